@@ -19,6 +19,8 @@ func (r *Replica) ProposeRaw(data []byte) error {
 
 // EditSnapshot changes the snapshot of a store in memory.
 func (s *Store) EditSnapshot(t testing.TB, edit func([]byte) []byte) {
+	s.open.mu.Lock() // raft may be reading it
+	defer s.open.mu.Unlock()
 	list, err := s.memory.List()
 	require.NoError(t, err)
 	meta, from, err := s.memory.Open(list[0].ID)

@@ -228,6 +228,9 @@ func TestASnapshotWithAnUnknownRecordStopsTheReplica(t *testing.T) {
 		for i := range 5 {
 			c.propose(update("a", int64(i)))
 		}
+		for _, name := range c.names[:3] {
+			c.nodes[name].version(6) // a voter that lags would get the snapshot, too
+		}
 		require.NoError(t, led.Snapshot())
 		led.store.EditSnapshot(t, edit)
 		fresh.open(false)
