@@ -63,8 +63,8 @@ func TestARejectionReachesTheClientWhateverCountersDo(t *testing.T) {
 					count, uncounted = 0, 1
 				}
 				require.Equal(t, coordinator.GroupOutcomes{Group: "id-g", Completed: 1, Throttled: 1, Uncounted: uncounted}, w.outcomes("g"))
-				// Six shards are searched, one loads its hit, and the search itself.
-				require.Equal(t, wlm.GroupStats{ID: "id-g", Completions: 8, Throttled: count}, w.stats("id-g"))
+				// Six shards are searched, five load hits, and the search itself.
+				require.Equal(t, wlm.GroupStats{ID: "id-g", Completions: 12, Throttled: count}, w.stats("id-g"))
 				require.Equal(t, wlm.GroupStats{ID: cluster.DefaultGroupID}, w.stats(cluster.DefaultGroupID))
 				w.idle()
 			})

@@ -1,6 +1,7 @@
 package datanode
 
 import (
+	"math"
 	"strings"
 
 	"github.com/wlmsim/wlmsim/cluster/wire"
@@ -44,7 +45,7 @@ func findHits(shard wire.ShardID, matches stream, skip, window int) wire.ShardAn
 	if total == 0 {
 		return answer
 	}
-	score := 1 + 15*matches.unit()
+	score := topScore * scoreRatio(&matches)
 	answer.MaxScore = float64(float32(score))
 	skip = min(skip, int(total))
 	n := min(window, int(total)-skip)
@@ -62,9 +63,13 @@ func findHits(shard wire.ShardID, matches stream, skip, window int) wire.ShardAn
 	return answer
 }
 
+// topScore is the same on all shards. With the gaps of scoreRatio each of the best hits
+// is then equally likely to be on any shard, as it is where documents are spread by a hash.
+const topScore = 10
+
 // scoreRatio returns the ratio of a hit's score to the one before. It is far
 // enough below 1 that scores also differ as float32.
-func scoreRatio(matches *stream) float64 { return 1 - (0.0005 + 0.002*matches.unit()) }
+func scoreRatio(matches *stream) float64 { return 1 - 1e-6 + 0.0015*math.Log(matches.unit()) }
 
 // idTexts returns the concatenated ids of n consecutive documents. Ids are unique
 // in a shard, since mix is a bijection and eleven digits contain its whole
