@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/cluster/task"
 	"github.com/wlmsim/wlmsim/cluster/wire"
 )
 
@@ -59,6 +60,23 @@ func errClosing(node string) *cluster.Error {
 // errCancelled returns the error of a search whose context has ended.
 func errCancelled(ctx context.Context, search string) error {
 	return fmt.Errorf("search [%s] was cancelled: %w", search, context.Cause(ctx))
+}
+
+// errInterrupted is errCancelled for an admitted search. If its task was cancelled while shards
+// were searched, it has failed in the phase query, or in the next one if some had answered.
+func (s *search) errInterrupted(ctx context.Context) error {
+	why, ok := errors.AsType[*cluster.Error](context.Cause(ctx))
+	answers, failures := collect(s.interrupted)
+	switch {
+	case !ok || why.Kind != task.Cancelled || len(failures) == 0:
+		return errCancelled(ctx, s.name)
+	case len(answers) > 0:
+		return &SearchError{Phase: "fetch", Cause: why}
+	}
+	for i := range failures {
+		failures[i].Error = why
+	}
+	return &SearchError{Phase: "query", Reason: AllShardsFailed, Failures: failures}
 }
 
 // failureOf returns the failure of the shards of a request that returned err.

@@ -85,7 +85,7 @@ func (s *search) withCancelAfter(ctx context.Context) (context.Context, context.
 	if s.limits.cancelAfter == 0 {
 		return ctx, func() {}
 	}
-	why := task.NewCancelled("Cancellation timeout of [" + cluster.FormatTime(s.limits.cancelAfter) + "] is expired")
+	why := task.NewCancelled("Cancellation timeout of " + cluster.FormatTime(s.limits.cancelAfter) + " is expired")
 	return context.WithDeadlineCause(ctx, s.started.Add(s.limits.cancelAfter), why)
 }
 

@@ -34,7 +34,8 @@ type search struct {
 	permit      wlm.Permit
 	admitted    bool
 	task        *task.Task
-	behind      int // length of this node's queue if the last answer came from it, else 0
+	interrupted []call // to the shards, if it ended while it waited for them
+	behind      int    // length of this node's queue if the last answer came from it, else 0
 
 	outcome   outcome
 	uncounted bool // throttled, but missing from the group's stats
@@ -118,7 +119,7 @@ func (s *search) run(ctx context.Context) (*Response, error) {
 	s.reportStep(probe.Merged)
 	if ctx.Err() != nil {
 		s.outcome = cancelled
-		return nil, errCancelled(ctx, s.name)
+		return nil, s.errInterrupted(ctx)
 	}
 	if err == nil {
 		s.outcome = completed
@@ -141,6 +142,7 @@ func (s *search) execute(ctx context.Context) (*Response, error) {
 	}
 	calls, err := s.fanOut(ctx, s.limits.patience(), p, s.template(ctx), nil)
 	if err != nil {
+		s.interrupted = calls
 		return nil, err
 	}
 	s.reportStep(probe.Merge)

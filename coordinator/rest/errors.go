@@ -273,7 +273,9 @@ func searchFailure(e *coordinator.SearchError) *errorObject {
 		return o
 	}
 	o.CausedBy = causeOf(e.Failures[0].Error)
-	o.CausedBy.CausedBy = causeOf(e.Failures[0].Error) // as in OpenSearch, twice
+	if o.CausedBy.Type != taskCancelled {
+		o.CausedBy.CausedBy = causeOf(e.Failures[0].Error) // as in OpenSearch, twice
+	}
 	type key struct {
 		index string
 		cluster.Error

@@ -725,7 +725,8 @@ func TestASearchIsCancelledByItsTask(t *testing.T) {
 		ended := <-answer
 		require.Equal(t, http.StatusInternalServerError, ended.status)
 		kind, reason := ended.failure(t)
-		require.Equal(t, "task_cancelled_exception: cancelled task with reason: by user request", kind+": "+reason)
+		require.Equal(t, "search_phase_execution_exception: all shards failed", kind+": "+reason)
+		require.Contains(t, ended.body, `"root_cause":[{"type":"task_cancelled_exception","reason":"cancelled task with reason: by user request"}]`)
 		time.Sleep(time.Second)
 		require.Equal(t, coordinator.GroupOutcomes{Group: s.group, Cancelled: 1}, s.outcomes("m1", s.group))
 		s.requireNoPermit()
@@ -819,7 +820,7 @@ func TestTheSettingsOfAGroup(t *testing.T) {
 			s.lab.t.Helper()
 			d, r := took(query, "1m")
 			require.Equal(s.lab.t, want, d, r.body)
-			require.Contains(s.lab.t, r.body, "cancelled task with reason: Cancellation timeout of ["+cluster.FormatTime(want)+"] is expired")
+			require.Contains(s.lab.t, r.body, "cancelled task with reason: Cancellation timeout of "+cluster.FormatTime(want)+" is expired")
 		}
 		before := s.outcomes("m1", s.group).Cancelled
 		configure("search.cancel_after_time_interval", "20s")
