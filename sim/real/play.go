@@ -67,6 +67,9 @@ func StartFor(ctx context.Context, f *scenario.File, dir string) (c *Cluster, no
 func configOf(f *scenario.File, dir string) Config {
 	c := Config{Dir: dir, Nodes: f.Cluster.Managers, Data: f.Cluster.Data, Settings: map[string]string{
 		"thread_pool.search.size": strconv.Itoa(f.Cluster.Workers), "thread_pool.search.queue_size": strconv.Itoa(f.Cluster.Queue),
+		// By default these follow the machine. A search of more than five shards queues one more task
+		// for each answer that arrives on the thread that sent the request: with two threads, for half.
+		"transport.netty.worker_count": strconv.Itoa(f.Cluster.Processors),
 	}}
 	for key, value := range f.Cluster.Settings {
 		c.Settings[key] = string(value)
@@ -93,6 +96,11 @@ func roomForTasks(filled, original *scenario.File) {
 // createIndex creates an index with documents and waits for its shards.
 func (c *Cluster) createIndex(ctx context.Context, name string, x scenario.Index) error {
 	if _, err := c.Do(ctx, 0, http.MethodPut, "/"+name, world.IndexBody(&x)); err != nil {
+		return err
+	}
+	// The cache keeps the answer to a search without hits together with the length of the node's
+	// queue at that time, by which replicas would be chosen from then on.
+	if _, err := c.Do(ctx, 0, http.MethodPut, "/"+name+"/_settings", `{"index.requests.cache.enable": false}`); err != nil {
 		return err
 	}
 	var bulk strings.Builder

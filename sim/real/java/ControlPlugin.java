@@ -90,7 +90,8 @@ public class ControlPlugin extends Plugin implements ActionPlugin, DiscoveryPlug
         if (time == null || !time.given()) {
           time = new ServiceTime(search.indexShard().indexSettings().getSettings().getByPrefix("index." + ServiceTime.NAME + "."));
         }
-        sleep(time.drawNanos(), search);
+        long nanos = time.drawNanos(), timeout = search.timeout() == null ? -1 : search.timeout().nanos();
+        sleep(timeout > 0 ? Math.min(nanos, timeout) : nanos, search); // a query that works ends at its timeout, too
       }
     });
   }

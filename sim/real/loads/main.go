@@ -44,6 +44,8 @@ var setups = []setup{
 	{"ten hits", `workers: 4, queue: 20, indices: {logs: {shards: 3, takes: {mean: 50ms}}}`, "size: 10", []int{60, 80, 100}},
 	{"a replica", `workers: 4, queue: 20, indices: {logs: {shards: 3, replicas: 1, takes: {mean: 50ms}}}`, "size: 0", []int{60, 80, 100}},
 	{"6 shards, 8 threads", `workers: 8, queue: 50, indices: {logs: {shards: 6, takes: {mean: 40ms}}}`, "size: 0", []int{60, 90, 110}},
+	{"cancelled after 200 ms", `workers: 4, queue: 20, indices: {logs: {shards: 3, takes: {mean: 50ms}}}, settings: {search.cancel_after_time_interval: 200ms}`, "size: 0", []int{30, 80}},
+	{"timeout of 150 ms", `workers: 4, queue: 20, indices: {logs: {shards: 3, takes: {mean: 50ms}}}`, "size: 0, timeout: 150ms", []int{30, 80}},
 }
 
 func (s *setup) file(rate int, length time.Duration) (*scenario.File, error) {
@@ -55,17 +57,23 @@ func main() {
 	runs := flag.Int("runs", 5, "real runs of each load")
 	length := flag.Duration("for", 20*time.Second, "length of a run")
 	picture := flag.String("picture", "", "SVG file to draw the first setup into")
+	only := flag.String("only", "", "measure only the setups whose name has this text")
 	flag.Parse()
+	setups := slices.DeleteFunc(slices.Clone(setups), func(s setup) bool { return !strings.Contains(s.name, *only) })
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	if err := measure(ctx, os.Stdout, flag.Arg(0), *runs, *length, *picture); err != nil {
+	err := measure(ctx, os.Stdout, setups, flag.Arg(0), *runs, *length, *picture)
+	if err == nil && *only == "" {
+		err = describe(ctx, os.Stdout, flag.Arg(0), time.Minute)
+	}
+	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
 }
 
-func measure(ctx context.Context, out io.Writer, dir string, runs int, length time.Duration, picture string) error {
-	fmt.Fprintln(out, "| | searches a second | median: real | simulated | p90: real | simulated | refused: real | simulated | shards missing: real | simulated |")
+func measure(ctx context.Context, out io.Writer, setups []setup, dir string, runs int, length time.Duration, picture string) error {
+	fmt.Fprintln(out, "| | searches a second | median: real | simulated | p90: real | simulated | failed: real | simulated | shards missing: real | simulated |")
 	fmt.Fprintln(out, "|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|")
 	for i, s := range setups {
 		panels, err := s.measure(ctx, out, dir, runs, length)
@@ -76,7 +84,7 @@ func measure(ctx context.Context, out io.Writer, dir string, runs int, length ti
 			return fmt.Errorf("%s: %w", s.name, err)
 		}
 	}
-	return describe(ctx, out, dir, length)
+	return nil
 }
 
 // describe imports a real cluster while it has a known load, and simulates what it got.
@@ -121,7 +129,7 @@ func describe(ctx context.Context, out io.Writer, dir string, length time.Durati
 
 func (s *setup) measure(ctx context.Context, out io.Writer, dir string, runs int, length time.Duration) ([]panel, error) {
 	panels := []panel{{title: "median of the searches served", unit: " ms"}, {title: "refused whole", unit: " %"}}
-	first, err := s.file(s.rates[0], length)
+	first, err := s.file(slices.Max(s.rates), length)
 	if err != nil {
 		return nil, err
 	}
@@ -130,8 +138,10 @@ func (s *setup) measure(ctx context.Context, out io.Writer, dir string, runs int
 		return nil, err
 	}
 	defer c.Stop()
-	if _, err := world.Play(ctx, first.Filled(), nodes, world.Options{}); err != nil { // until Java has compiled what is used most
-		return nil, err
+	for range 3 { // until Java has compiled what is used most
+		if _, err := world.Play(ctx, first.Filled(), nodes, world.Options{}); err != nil {
+			return nil, err
+		}
 	}
 	for _, rate := range s.rates {
 		f, err := s.file(rate, length)
