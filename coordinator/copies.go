@@ -22,6 +22,7 @@ type Copies struct {
 type seen struct {
 	known    bool    // a request was answered
 	pending  int     // requests without an answer
+	planned  int     // those and the ones that Order has just chosen
 	queue    float64 // number of waiting tasks
 	response float64 // milliseconds
 	service  float64 // milliseconds of a task
@@ -39,10 +40,13 @@ func (n *seen) add(queue, response, service float64) {
 // averageWeight is the weight of the last answer in a moving average.
 const averageWeight = 0.3
 
-// rank is OpenSearch's formula. Lower is better.
-func (n *seen) rank(pending, nodes int) float64 {
-	service := max(n.service, 0.001)
-	return n.response - 1/service + math.Pow(1+float64(pending*nodes)+math.Floor(n.queue), 3)/service
+// rank is OpenSearch's formula. Lower is better, and a node that was never asked is best.
+func (n *seen) rank(nodes int) float64 {
+	if !n.known {
+		return math.Inf(-1)
+	}
+	service, queue := max(n.service, 0.001), 1+float64(n.planned*nodes)+math.Floor(n.queue)
+	return n.response - 1/service + queue*queue*queue/service
 }
 
 // Sent records a request to a node.
@@ -81,9 +85,9 @@ func (c *Copies) nodeLocked(name string) *seen {
 func (c *Copies) Order(shards []PlacedCopies) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	known, pending := 0, map[string]int{}
-	for name, n := range c.nodes {
-		pending[name] = max(1, n.pending)
+	known := 0
+	for _, n := range c.nodes {
+		n.planned = max(1, n.pending)
 		if n.known {
 			known++
 		}
@@ -94,16 +98,9 @@ func (c *Copies) Order(shards []PlacedCopies) {
 		}
 		c.turn++
 		rotate(s.Nodes, c.turn)
-		ranks := map[string]float64{}
-		for _, name := range s.Nodes {
-			ranks[name] = math.Inf(-1) // a node that was never asked is tried first
-			if n := c.nodeLocked(name); n.known {
-				ranks[name] = n.rank(pending[name], known)
-			}
-		}
-		slices.SortStableFunc(s.Nodes, func(a, b string) int { return cmp.Compare(ranks[a], ranks[b]) })
+		slices.SortStableFunc(s.Nodes, func(a, b string) int { return cmp.Compare(c.nodeLocked(a).rank(known), c.nodeLocked(b).rank(known)) })
 		c.favourLocked(s.Nodes)
-		pending[s.Nodes[0]]++
+		c.nodeLocked(s.Nodes[0]).planned++
 	}
 }
 
@@ -124,5 +121,7 @@ func (c *Copies) favourLocked(nodes []string) {
 // rotate moves the first n elements of a list to its end.
 func rotate[T any](list []T, n int) {
 	n %= len(list)
-	copy(list, slices.Concat(list[n:], list[:n]))
+	slices.Reverse(list[:n])
+	slices.Reverse(list[n:])
+	slices.Reverse(list)
 }

@@ -2,6 +2,7 @@ package queue
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -21,6 +22,7 @@ type kind struct {
 	clients     *world.Tally // of the group
 	status      int          // of a search that fails without asking for shards, or 0
 	shards      []*shard
+	missing     int      // shards whose only copy is on the node that is down
 	targets     []target // unless some shards have copies
 	replicated  bool
 	concurrency int // of its shards on a node
@@ -65,9 +67,14 @@ func (m *model) kindOf(ctx context.Context, spec *scenario.Load, s *world.Planne
 		k.clients = m.groups.of(g.Name)
 	}
 	k.concurrency = seen.concurrency
+	slices.SortFunc(seen.shards, wire.ShardID.Compare) // the requests came in any order
 	for _, id := range seen.shards {
 		x := m.state.Index(id.Index)
 		one := &shard{ShardID: id, copies: x.Copies(id.Shard), service: x.ServiceTime, hits: seen.hits[id]}
+		if one.copies = slices.DeleteFunc(one.copies, func(name string) bool { return name == m.down }); len(one.copies) == 0 {
+			k.missing++
+			continue
+		}
 		if s.Service.Distribution != "" {
 			one.service = s.Service
 		}

@@ -97,7 +97,7 @@ func (r *request) happen() {
 		r.end(world.Cancelled, limit)
 		return
 	}
-	s := &search{request: r, on: r.nodes[r.plan.Node(r.Number, r.attempt)], kind: r.sender.kind, id: r.spec.Name + "-" + strconv.FormatUint(r.Number, 10)}
+	s := &search{model: r.model, request: r, on: r.nodes[r.plan.Node(r.Number, r.attempt)], kind: r.sender.kind, id: r.spec.Name + "-" + strconv.FormatUint(r.Number, 10)}
 	if r.attempt > 1 {
 		s.id += "." + strconv.Itoa(r.attempt)
 	}

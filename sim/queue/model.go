@@ -19,11 +19,13 @@ import (
 type model struct {
 	timeline
 	file   *scenario.File // with defaults
+	down   string         // name of a node, or ""
 	state  *cluster.State
 	ids    map[string]string // of groups, by name
 	nodes  map[string]*node
 	idle   *wlm.Throttle // admits everything
 	random *rand.Rand    // for the network between nodes
+	spare  *call         // the last of a list to use again
 	users  tallies
 	groups tallies
 	last   time.Duration // when the last search was sent
@@ -31,8 +33,13 @@ type model struct {
 }
 
 // Run simulates the loads of a file. Its steps, expectations and seed are not used.
-func Run(f *scenario.File, seed uint64) (*result.Result, error) {
+func Run(f *scenario.File, seed uint64) (*result.Result, error) { return RunWithout("", f, seed) }
+
+// RunWithout is [Run] while a data node of the file is down: its clients are spread over the
+// other nodes of their load, and its shards are searched on their replicas, or are missing.
+func RunWithout(down string, f *scenario.File, seed uint64) (*result.Result, error) {
 	m := &model{
+		down: down,
 		file: f.Filled(), ids: map[string]string{}, nodes: map[string]*node{}, users: tallies{}, groups: tallies{},
 		random: rand.New(rand.NewPCG(seed, 0)),
 	}
@@ -43,6 +50,7 @@ func Run(f *scenario.File, seed uint64) (*result.Result, error) {
 	for i := range m.file.Load {
 		spec := &m.file.Load[i]
 		l := &load{model: m, spec: spec, plan: world.NewPlan(m.file, spec, seed), senders: map[string]*sender{}}
+		l.plan.Avoid(down)
 		loads = append(loads, l)
 		l.begin()
 	}
@@ -76,6 +84,9 @@ func (m *model) busy() float64 {
 		worked += n.worked
 	}
 	threads := m.file.Cluster.Data * m.file.Cluster.Workers
+	if m.down != "" {
+		threads = max(1, threads-m.file.Cluster.Workers)
+	}
 	return min(1, worked.Seconds()/max(m.last.Seconds(), 1e-9)/float64(threads))
 }
 
@@ -116,19 +127,17 @@ func (m *model) build(seed uint64) error {
 	if m.idle, err = wlm.New(wlm.Config{Switches: switches}); err != nil {
 		return err
 	}
-	for _, x := range m.state.Nodes() {
-		n := &node{model: m, name: x.Name, draws: map[*node]datanode.Draws{}}
+	for i, x := range m.state.Nodes() {
+		n := &node{model: m, name: x.Name, number: i, workers: m.file.Cluster.Workers}
+		for _, from := range m.state.Nodes() {
+			n.draws = append(n.draws, datanode.NewDraws(world.ServiceSeed(seed), n.name, from.Name))
+		}
 		if n.throttle, err = wlm.New(wlm.Config{Switches: switches, Node: x.Name, Owners: owners{n}}); err != nil {
 			return err
 		}
 		_ = n.throttle.ApplySettings(nil, m.state) // neither ever fails
 		_ = n.throttle.ClusterChanged(cluster.Empty(), m.state)
 		m.nodes[x.Name] = n
-	}
-	for _, n := range m.nodes {
-		for _, from := range m.nodes {
-			n.draws[from] = datanode.NewDraws(world.ServiceSeed(seed), n.name, from.name)
-		}
 	}
 	return nil
 }
@@ -145,7 +154,7 @@ func (m *model) commands(s wlm.Switches) (all []cluster.Command) {
 		if i < m.file.Cluster.Managers {
 			role = cluster.Manager
 		}
-		all = append(all, &cluster.PutNode{Node: cluster.Node{Name: name, ID: name, Roles: []cluster.Role{role}}})
+		all = append(all, &cluster.PutNode{Node: cluster.Node{Name: name, ID: name, Roles: []cluster.Role{role}, Left: name == m.down}})
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.file.Cluster.Indices)) {
 		x := m.file.Cluster.Indices[name]

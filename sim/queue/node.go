@@ -15,9 +15,11 @@ import (
 type node struct {
 	*model
 	name     string
+	number   int
+	workers  int
 	throttle *wlm.Throttle
 	copies   coordinator.Copies
-	draws    map[*node]datanode.Draws // by coordinator
+	draws    []datanode.Draws // by the number of the coordinator
 
 	busy    int // workers
 	waiting []*task
@@ -44,14 +46,18 @@ const (
 	ended
 )
 
+// hasRoom reports whether so many workers are free, and some more. Then it does not matter in
+// which order the messages arrive that are on their way.
+func (n *node) hasRoom(tasks int) bool { return n.busy+tasks+4 <= n.workers }
+
 // submit starts or queues tasks of a call, up to its limit.
 func (n *node) submit(c *call) {
 	for ; c.next < len(c.tasks) && (c.limit <= 0 || c.active < c.limit); c.next++ {
 		t := &c.tasks[c.next]
 		switch {
-		case n.busy < n.file.Cluster.Workers && t.service <= 0:
+		case n.busy < n.workers && t.service <= 0:
 			n.complete(t)
-		case n.busy < n.file.Cluster.Workers:
+		case n.busy < n.workers:
 			c.active++
 			n.start(t)
 		case len(n.waiting) < n.file.Cluster.Queue:
@@ -59,12 +65,11 @@ func (n *node) submit(c *call) {
 			t.state = queued
 			n.waiting = append(n.waiting, t)
 		default:
-			t.state, t.rejected = ended, true
+			t.state, t.rejected, c.rejects = ended, true, true
 		}
 	}
 	if c.active == 0 && !c.answered {
-		c.answered = true
-		n.after(n.latency(n, c.search.on), c)
+		c.answer()
 	}
 }
 
@@ -90,13 +95,18 @@ func (t *task) happen() {
 
 func (n *node) complete(t *task) {
 	t.state, t.behind = ended, len(n.waiting)
-	n.average += time.Duration(datanode.RecentWeight * float64(t.service-n.average))
+	n.record(t.service)
 	t.average = n.average
+}
+
+// record adds the time of a task to the average.
+func (n *node) record(service time.Duration) {
+	n.average += time.Duration(datanode.RecentWeight * float64(service-n.average))
 }
 
 // dispatch starts waiting tasks on free workers.
 func (n *node) dispatch() {
-	for n.busy < n.file.Cluster.Workers && len(n.waiting) > 0 {
+	for n.busy < n.workers && len(n.waiting) > 0 {
 		t := n.waiting[0]
 		n.waiting = n.waiting[1:]
 		if t.service > 0 {

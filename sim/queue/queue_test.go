@@ -106,6 +106,25 @@ func TestAFullRunIsTheSameSearchBySearch(t *testing.T) {
 	requireNear(t, mean(t, 1, full(f))["all"], mean(t, 1, fast(f))["all"], 0.2, 0.01)
 }
 
+// A full run in which the node has crashed, and the clients go elsewhere, is the yardstick.
+func TestANodeThatIsDown(t *testing.T) {
+	const file = `
+cluster: {managers: 1, data: 3, workers: 4, indices: {logs: {shards: 3, replicas: %d, takes: {mean: 40ms}}}}
+groups: {g: {node_limit: 3}}
+load: {l: {group: g, via: %s, rate: 50/s, from: 20s, for: 30s}}
+steps: [{at: 0s, crash: d1}]
+`
+	for replicas := range 2 {
+		crashed, err := scenario.Parse("crashed.yaml", fmt.Appendf(nil, file, replicas, "[d2, d3]"))
+		require.NoError(t, err)
+		f, err := scenario.Parse("all.yaml", fmt.Appendf(nil, file, replicas, "[d1, d2, d3]"))
+		require.NoError(t, err)
+		down := mean(t, 2, func(seed uint64) (*result.Result, error) { return queue.RunWithout("d1", f, seed) })["l"]
+		requireNear(t, mean(t, 2, full(crashed))["l"], down, 1, 0.05)
+		require.Greater(t, down.Refused, 2*mean(t, 2, fast(f))["l"].Refused)
+	}
+}
+
 // A real OpenSearch 3.9.0 was measured once for 40 s at each rate: three nodes with 4 search
 // threads and 20 places in the queue each, three shards that take 50 ms. Single runs differ by
 // more than 5 %, so its figures have to be among those of some runs, or so near to them.

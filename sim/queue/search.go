@@ -1,7 +1,6 @@
 package queue
 
 import (
-	"cmp"
 	"net/http"
 	"slices"
 	"time"
@@ -14,18 +13,19 @@ import (
 
 // search is one attempt of a request on its coordinator.
 type search struct {
+	*model
 	*request
 	on     *node
 	kind   *kind
 	id     string
 	permit wlm.Permit
 
-	waiting  int     // calls without an answer
-	calls    *call   // the last one for shards
-	served   []*task // of shards whose hits may be loaded
-	answered int     // shards
+	waiting  int   // calls without an answer
+	calls    *call // the last one for shards
+	answered int   // shards
 	failed   int
-	behind   int // length of the coordinator's queue if the last answer came from it, else 0
+	behind   int           // length of the coordinator's queue if the last answer came from it, else 0
+	counted  time.Duration // when the last of the answers arrives that were counted beforehand
 	merging  bool
 	late     bool // some shards did not answer in time
 	over     bool
@@ -40,10 +40,14 @@ type call struct {
 	limit    int   // of active tasks; 0: none
 	previous *call // for shards of the search
 	sent     time.Duration
+	early    time.Duration // by how much its work began before its arrival
+	arrives  time.Duration // its answer
 
 	next, active int
+	hits         int           // shards that have answered and have some of the hits
 	behind       int           // length of the queue when the last task was completed
 	average      time.Duration // of the node's service times then
+	rejects      bool          // some of its tasks
 	answered     bool
 	gone         bool // nobody waits for the answer
 }
@@ -89,6 +93,10 @@ func (s *search) query() {
 	if k.patience > 0 {
 		s.after(k.patience, action(s.timeOut))
 	}
+	if s.failed = k.missing; len(k.shards) == 0 && k.missing > 0 {
+		s.end(s.failure(), false)
+		return
+	}
 	targets := k.targets
 	if k.replicated {
 		shards := make([]coordinator.PlacedCopies, len(k.shards))
@@ -108,32 +116,26 @@ type target struct {
 }
 
 // targetsOf groups shards by the nodes that are asked for them.
-func (m *model) targetsOf(shards []*shard, nodeOf func(i int) string) (targets []target) {
+func (m *model) targetsOf(shards []*shard, nodeOf func(i int) string) []target {
+	targets := make([]target, 0, len(shards))
 	for i, x := range shards {
 		on := m.nodes[nodeOf(i)]
 		j := slices.IndexFunc(targets, func(t target) bool { return t.on == on })
 		if j < 0 {
-			j = len(targets)
-			targets = append(targets, target{on: on})
+			targets = append(targets, target{on, shards[i : i+1 : i+1]})
+		} else {
+			targets[j].shards = append(targets[j].shards, x)
 		}
-		targets[j].shards = append(targets[j].shards, x)
 	}
-	slices.SortFunc(targets, func(a, b target) int { return cmp.Compare(a.on.name, b.on.name) })
 	return targets
 }
 
 // ask sends nodes the requests for their shards.
 func (s *search) ask(targets []target) {
-	shards := 0
 	for _, t := range targets {
-		shards += len(t.shards)
-	}
-	calls, tasks := make([]call, len(targets)), make([]task, shards)
-	for i, t := range targets {
-		c := &calls[i]
-		c.on, c.tasks, c.limit = t.on, tasks[:len(t.shards)], s.kind.concurrency
-		tasks = tasks[len(t.shards):]
-		draws := t.on.draws[s.on].Search(s.id)
+		c := s.newCall(t.on, toQuery, len(t.shards))
+		c.limit = s.kind.concurrency
+		draws := t.on.draws[s.on.number].Search(s.id)
 		for i, x := range t.shards {
 			c.tasks[i].shard, c.tasks[i].service = x, s.ServiceTime
 			if s.ServiceTime < 0 {
@@ -151,6 +153,17 @@ func (s *search) ask(targets []target) {
 	}
 }
 
+// newCall returns a call with so many tasks.
+func (m *model) newCall(on *node, p phase, tasks int) *call {
+	c := m.spare
+	if c == nil {
+		c = &call{}
+	}
+	m.spare = c.previous
+	*c = call{on: on, phase: p, tasks: append(c.tasks[:0], make([]task, tasks)...)}
+	return c
+}
+
 // send sends a call to its node.
 func (s *search) send(c *call) {
 	c.search, c.sent = s, s.now
@@ -158,7 +171,25 @@ func (s *search) send(c *call) {
 		c.tasks[i].call = c
 	}
 	s.waiting++
-	s.after(s.latency(s.on, c.on), c)
+	if there := s.latency(s.on, c.on); c.on.hasRoom(len(c.tasks)) {
+		c.early = there // it waits for nobody, so its arrival need not be an event
+		c.on.submit(c)
+	} else {
+		s.after(there, c)
+	}
+}
+
+// answer sends the answer to a call. Its arrival is an event only if the search then does
+// something: most answers are just counted while it waits for others.
+func (c *call) answer() {
+	s := c.search
+	c.answered, c.arrives = true, s.now+c.early+s.latency(c.on, s.on)
+	if s.waiting == 1 || c.gone || c.rejects || !s.on.hasRoom(1) || s.kind.patience > 0 {
+		s.after(c.arrives-s.now, c)
+		return
+	}
+	s.counted = max(s.counted, c.arrives)
+	c.end()
 }
 
 // happen is the arrival of a call at its node, or of its answer at the coordinator.
@@ -167,6 +198,8 @@ func (c *call) happen() {
 	case c.gone:
 	case !c.answered:
 		c.on.submit(c)
+	case c.waiting == 1 && c.now < c.counted: // another answer is the last
+		c.after(c.counted-c.now, c)
 	default:
 		c.end()
 	}
@@ -177,7 +210,7 @@ func (c *call) end() {
 	c.gone = true
 	s.waiting--
 	s.behind = 0
-	if c.on == s.on {
+	if c.on == s.on && c.arrives == s.now {
 		s.behind = c.behind
 	}
 	switch {
@@ -195,7 +228,7 @@ func (c *call) end() {
 // again on the next node with a copy.
 func (s *search) queried(c *call) {
 	if s.kind.replicated {
-		s.on.copies.Answered(c.on.name, s.now-c.sent, &wire.SearchAnswer{Queue: c.behind, Average: c.average})
+		s.on.copies.Answered(c.on.name, c.arrives-c.sent, &wire.SearchAnswer{Queue: c.behind, Average: c.average})
 	}
 	var again []*shard
 	for i := range c.tasks {
@@ -207,7 +240,7 @@ func (s *search) queried(c *call) {
 		case !t.rejected:
 			s.answered++
 			if t.shard.hits {
-				s.served = append(s.served, t)
+				c.hits++
 			}
 		case len(t.shard.copies) > 1:
 			next := *t.shard
@@ -234,7 +267,7 @@ func (s *search) merge() {
 	case s.behind >= s.file.Cluster.Queue:
 		s.end(http.StatusTooManyRequests, false)
 	default:
-		s.send(&call{on: s.on, phase: toMerge, tasks: make([]task, 1)})
+		s.send(s.newCall(s.on, toMerge, 1))
 	}
 }
 
@@ -244,21 +277,22 @@ func (s *search) fetch(merged *call) {
 		s.end(http.StatusTooManyRequests, false)
 		return
 	}
-	for i, t := range s.served {
-		if t == nil {
-			continue
-		}
-		n := 0
-		for j := i; j < len(s.served); j++ {
-			if other := s.served[j]; other != nil && other.on == t.on {
-				n, s.served[j] = n+1, nil
+	s.waiting++ // for the nodes with room, which answer at once
+	var slowest time.Duration
+	for c := s.calls; c != nil; c = c.previous {
+		switch {
+		case c.hits == 0:
+		case c.on.hasRoom(1):
+			for range c.hits {
+				c.on.record(0)
 			}
+			slowest = max(slowest, s.latency(s.on, c.on)+s.latency(c.on, s.on))
+		default:
+			s.send(s.newCall(c.on, toFetch, c.hits))
 		}
-		s.send(&call{on: t.on, phase: toFetch, tasks: make([]task, n)})
 	}
-	if s.waiting == 0 {
-		s.end(http.StatusOK, false)
-	}
+	*merged = call{search: s, phase: toFetch, answered: true}
+	s.after(slowest, merged)
 }
 
 func (s *search) fetched(c *call) {
@@ -279,7 +313,7 @@ func (s *search) fetched(c *call) {
 
 // failure returns the status of a search without the shards that it needs.
 func (s *search) failure() int {
-	if s.late {
+	if s.late || s.kind.missing > 0 {
 		return rest.StatusOf(wire.TimedOut)
 	}
 	return http.StatusTooManyRequests
@@ -318,6 +352,10 @@ func (s *search) end(status int, refused bool) {
 	}
 	s.over = true
 	s.permit.Release()
+	for s.waiting == 0 && !s.late && s.calls != nil { // no event refers to them
+		c := s.calls
+		s.calls, c.previous, s.spare = c.previous, s.spare, c
+	}
 	s.abandon()
 	s.request.answered(status, refused, s.failed > 0)
 }

@@ -20,7 +20,7 @@ func (q *Question) Answer(ctx context.Context, parallel int, done func()) (*resu
 	if done == nil {
 		done = func() {}
 	}
-	if err := q.run(ctx, q.lines, q.options.Runs, parallel, done); err != nil {
+	if err := q.run(ctx, q.lines, q.options.Down, q.options.Runs, parallel, done); err != nil {
 		return nil, err
 	}
 	r := &result.Result{
@@ -62,7 +62,7 @@ func (q *Question) Runs() int {
 }
 
 // run runs each line with several seeds and sums them up.
-func (q *Question) run(ctx context.Context, lines []line, runs, parallel int, done func()) error {
+func (q *Question) run(ctx context.Context, lines []line, down string, runs, parallel int, done func()) error {
 	results, errs := make([]*result.Result, len(lines)*runs), make([]error, len(lines)*runs)
 	var mu sync.Mutex
 	var workers sync.WaitGroup
@@ -74,7 +74,7 @@ func (q *Question) run(ctx context.Context, lines []line, runs, parallel int, do
 				if q.options.Profile != "" {
 					f = f.For(q.options.Profile)
 				}
-				results[i], errs[i] = queue.Run(f, q.options.Seed+uint64(i%runs))
+				results[i], errs[i] = queue.RunWithout(down, f, q.options.Seed+uint64(i%runs))
 				mu.Lock()
 				done()
 				mu.Unlock()
@@ -193,14 +193,15 @@ func (q *Question) checks(best int) (checks []result.Check) {
 // change is something that may be different from what the file says.
 type change struct {
 	words string
+	down  string
 	set   []string
 }
 
 // changes returns those for which the answer is tried again.
 func (q *Question) changes() (all []change) {
 	f := q.file.Filled()
-	if n := f.Cluster.Data - 1; n > 0 {
-		all = append(all, change{"one data node less", []string{fmt.Sprintf("cluster.data=%d", n)}})
+	if f.Cluster.Data > 1 && q.options.Down == "" {
+		all = append(all, change{words: "node d1 down", down: "d1"}) // it has a shard of every index
 	}
 	for _, x := range []struct {
 		words           string
@@ -213,7 +214,7 @@ func (q *Question) changes() (all []change) {
 			}
 		}
 		if set != nil {
-			all = append(all, change{x.words, set})
+			all = append(all, change{x.words, q.options.Down, set})
 		}
 	}
 	return all
@@ -241,11 +242,14 @@ func (q *Question) otherwise(ctx context.Context, best, parallel int, done func(
 			lines[i].file, err = q.lines[i].file.Set(c.set...)
 			wrong = cmp.Or(wrong, err)
 		}
-		if wrong != nil { // such as a load that goes by the missing node
+		if wrong != nil { // such as more users than a load can have
 			continue
 		}
-		if err := q.run(ctx, lines[:len(lines)-1], q.fewer(), parallel, done); err != nil {
+		if err := q.run(ctx, lines[:len(lines)-1], c.down, q.fewer(), parallel, done); err != nil {
 			return nil, err
+		}
+		if c.set == nil {
+			c.words += lines[best].incomplete()
 		}
 		switch other, met := q.choose(lines); {
 		case !met:
@@ -260,4 +264,17 @@ func (q *Question) otherwise(ctx context.Context, best, parallel int, done func(
 		words = append(words, fmt.Sprintf("It is still %s with %s.", q.name(best), listed(same, "or")))
 	}
 	return words, nil
+}
+
+// incomplete says in brackets how many of a line's searches were served without some shards, if any.
+func (l *line) incomplete() string {
+	var all result.Searches
+	for _, runs := range l.Loads {
+		s := result.Together(runs)
+		all.Sent, all.Partial = all.Sent+s.Sent, all.Partial+s.Partial
+	}
+	if all.Partial == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" (%s of the searches then lack shards)", result.Percent(all.Share(all.Partial)))
 }

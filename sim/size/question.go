@@ -10,6 +10,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/sim/world"
 )
 
 // Options say what to compare.
@@ -18,6 +19,7 @@ type Options struct {
 	Goals   []string // such as dashboards.refused < 2%
 	Seed    uint64   // of the first run
 	Runs    int      // of each line
+	Down    string   // a data node that is down all the time, or ""
 	Profile string   // "": the file's
 }
 
@@ -84,7 +86,7 @@ func Read(path string, o Options) (*Question, error) {
 			try(set)
 		}
 	}
-	err = q.readGoals(cmp.Or(q.file, plain))
+	err = errors.Join(q.readGoals(cmp.Or(q.file, plain)), q.checkDown(cmp.Or(q.file, plain)))
 	if len(faults) > 0 {
 		return nil, errors.Join(faults, err)
 	}
@@ -92,6 +94,15 @@ func Read(path string, o Options) (*Question, error) {
 		return nil, err
 	}
 	return q, q.makeLines()
+}
+
+// checkDown returns an error if the node that is down is not a data node of a file.
+func (q *Question) checkDown(f *scenario.File) error {
+	f = f.Filled()
+	if data := world.NodeNames(f)[f.Cluster.Managers:]; q.options.Down != "" && !slices.Contains(data, q.options.Down) {
+		return fmt.Errorf("--down %s: want a data node of %s, d1 to d%d", q.options.Down, q.path, len(data))
+	}
+	return nil
 }
 
 // readGoals reads the goals, which can be about the loads and groups of a file.
@@ -177,6 +188,9 @@ func (q *Question) makeLines() error {
 		}
 		var err error
 		if l.file, err = q.file.Set(l.set...); err != nil {
+			return err
+		}
+		if err := q.checkDown(l.file); err != nil {
 			return err
 		}
 		if !q.limits() || slices.ContainsFunc(l.file.Groups, func(g scenario.Group) bool { return q.asks(&g) && (g.NodeLimit > 0 || g.SharedLimit > 0) }) {

@@ -128,8 +128,12 @@ func (q *Question) notes(best int) []string {
 	if len(q.file.Steps) > 0 {
 		left = "The steps of the file, faults"
 	}
+	down := ""
+	if q.options.Down != "" {
+		down = ", with node " + q.options.Down + " down" + q.lines[best].incomplete()
+	}
 	return []string{
-		fmt.Sprintf("Times are those of searches served. %d runs for each line.", q.options.Runs),
+		fmt.Sprintf("Times are those of searches served. %d runs for each line%s.", q.options.Runs, down),
 		left + ", races and lag are left out; with them: " + result.Command(args...),
 	}
 }
@@ -152,6 +156,9 @@ func (q *Question) repeat() string {
 	}
 	for _, g := range q.options.Goals {
 		args = append(args, "--goal", g)
+	}
+	if q.options.Down != "" {
+		args = append(args, "--down", q.options.Down)
 	}
 	if q.options.Profile != "" {
 		args = append(args, "--profile", q.options.Profile)

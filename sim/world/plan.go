@@ -2,6 +2,7 @@ package world
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -44,6 +45,21 @@ func NewPlan(f *scenario.File, spec *scenario.Load, seed uint64) *Plan {
 		p.next = p.arrivals()
 	}
 	return p
+}
+
+// Avoid takes a node out of those that get the searches, as a load balancer does. If it was
+// the only one, all others get them. It is called before the plan is used.
+func (p *Plan) Avoid(node string) {
+	if !slices.Contains(p.via.nodes, node) {
+		return
+	}
+	is := func(name string) bool { return name == node }
+	via := scenario.Via{Word: p.spec.Via.Word, Nodes: slices.DeleteFunc(slices.Clone(p.spec.Via.Nodes), is), Weights: maps.Clone(p.spec.Via.Weights)}
+	delete(via.Weights, node)
+	if is(via.Word) {
+		via.Word = scenario.All
+	}
+	p.via = newBalancer(&via, slices.DeleteFunc(NodeNames(p.file), is), p.via.seed)
 }
 
 // NodeNames returns the nodes that a file starts with, managers first. The file's
