@@ -156,8 +156,11 @@ func (s *setup) measure(ctx context.Context, out io.Writer, dir string, runs int
 			}
 			measured = append(measured, r.Loads["all"])
 		}
-		for seed := range uint64(10 * runs) {
-			r, err := queue.Run(f, seed)
+		index := f.Cluster.Indices["logs"]
+		for i := range 10 * runs {
+			// The arrivals are those of the real runs. Service times also depend on the name of the index.
+			f.Cluster.Indices = map[string]scenario.Index{fmt.Sprint("logs", i): index}
+			r, err := queue.Run(f, uint64(i%runs))
 			if err != nil {
 				return nil, err
 			}
