@@ -236,6 +236,10 @@ func seedCommands() []cluster.Command {
 		&cluster.DeleteRule{ID: "b"},
 		&cluster.DeleteGroup{Name: "b"},
 		&cluster.PutNode{Node: cluster.Node{Name: "d2", ID: "id2", Roles: []cluster.Role{cluster.Data, cluster.Manager}}},
+		&cluster.UpdateIndices{Index: "a", Replicas: ptr(1), Settings: map[string]string{"refresh_interval": "-1"}},
+		&cluster.ChangeAliases{Actions: []cluster.AliasAction{{Index: "a", Name: "other", Add: &cluster.Alias{Write: ptr(true)}}}},
+		&cluster.PutTrouble{Trouble: &cluster.Trouble{ID: "t", Kind: "pool", Next: 2, Share: 1}},
+		&cluster.CountTrouble{ID: "t"},
 		&cluster.RemoveNode{Name: "d2"},
 	}
 }

@@ -18,6 +18,7 @@ func newCommand(kind string) Command {
 	for _, c := range []Command{
 		new(CreateGroup), new(UpdateGroup), new(DeleteGroup), new(PutSettings), new(CreateRule), new(UpdateRule),
 		new(DeleteRule), new(CreateIndex), new(DeleteIndex), new(PutNode), new(RemoveNode),
+		new(UpdateIndices), new(ChangeAliases), new(PutTrouble), new(CountTrouble),
 	} {
 		if c.kind() == kind {
 			return c
@@ -26,17 +27,21 @@ func newCommand(kind string) Command {
 	return nil
 }
 
-func (*CreateGroup) kind() string { return "create_group" }
-func (*UpdateGroup) kind() string { return "update_group" }
-func (*DeleteGroup) kind() string { return "delete_group" }
-func (*PutSettings) kind() string { return "put_settings" }
-func (*CreateRule) kind() string  { return "create_rule" }
-func (*UpdateRule) kind() string  { return "update_rule" }
-func (*DeleteRule) kind() string  { return "delete_rule" }
-func (*CreateIndex) kind() string { return "create_index" }
-func (*DeleteIndex) kind() string { return "delete_index" }
-func (*PutNode) kind() string     { return "put_node" }
-func (*RemoveNode) kind() string  { return "remove_node" }
+func (*CreateGroup) kind() string   { return "create_group" }
+func (*UpdateGroup) kind() string   { return "update_group" }
+func (*DeleteGroup) kind() string   { return "delete_group" }
+func (*PutSettings) kind() string   { return "put_settings" }
+func (*CreateRule) kind() string    { return "create_rule" }
+func (*UpdateRule) kind() string    { return "update_rule" }
+func (*DeleteRule) kind() string    { return "delete_rule" }
+func (*CreateIndex) kind() string   { return "create_index" }
+func (*UpdateIndices) kind() string { return "update_indices" }
+func (*ChangeAliases) kind() string { return "change_aliases" }
+func (*PutTrouble) kind() string    { return "put_trouble" }
+func (*CountTrouble) kind() string  { return "count_trouble" }
+func (*DeleteIndex) kind() string   { return "delete_index" }
+func (*PutNode) kind() string       { return "put_node" }
+func (*RemoveNode) kind() string    { return "remove_node" }
 
 type envelope struct {
 	Format int             `json:"format"`
@@ -116,7 +121,8 @@ func decodeStrict(data []byte, v any) error {
 // head and end are the first and the last record of an encoded state.
 type (
 	head struct {
-		Version uint64 `json:"version"`
+		Version uint64   `json:"version"`
+		Trouble *Trouble `json:"trouble,omitempty"`
 	}
 	end struct {
 		Records int `json:"records"` // before this one
@@ -137,7 +143,7 @@ func EncodeState(w io.Writer, s *State) error {
 		_, err = out.Write(append(text, '\n'))
 		return err
 	}
-	if err := firstOf(write("state", head{s.version}), write("settings", s.settings),
+	if err := firstOf(write("state", head{s.version, s.trouble}), write("settings", s.settings),
 		writeAll(write, "group", s.groups), writeAll(write, "rule", s.rules),
 		writeAll(write, "index", s.indices), writeAll(write, "node", s.nodes),
 		write("end", end{records})); err != nil {
@@ -185,7 +191,7 @@ func (s *State) decodeRecord(in *json.Decoder, before int) (done bool, err error
 	case "state":
 		var h head
 		err = decodeStrict(e.Body, &h)
-		s.version = h.Version
+		s.version, s.trouble = h.Version, h.Trouble
 	case "settings":
 		err = decodeStrict(e.Body, &s.settings)
 	case "group":

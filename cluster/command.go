@@ -1,13 +1,15 @@
 package cluster
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
 )
 
 // Command is one change of the state. The node that received the request sets its
-// ids and times. The concrete types are in this file.
+// ids and times. Most concrete types are in this file.
 type Command interface {
 	// Validate returns OpenSearch's error if the command is invalid in any state.
 	// The node that received the request calls it, and the leader again before it
@@ -77,6 +79,18 @@ type CreateIndex struct {
 	CPU         float64     `json:"cpu,omitzero"`    // as in [Index]
 	Memory      float64     `json:"memory,omitzero"` // the same
 	CreatedAt   int64       `json:"created_at"`
+
+	Mapping  string            `json:"mapping,omitempty"` // as in [Index], like the next two
+	Settings map[string]string `json:"settings,omitempty"`
+	Aliases  map[string]Alias  `json:"aliases,omitempty"`
+}
+
+// UpdateIndices changes the settings of the indices of an expression.
+type UpdateIndices struct {
+	Index       string            `json:"index"`
+	Replicas    *int              `json:"replicas,omitempty"` // nil: unchanged, like the next
+	ServiceTime *ServiceTime      `json:"service_time,omitempty"`
+	Settings    map[string]string `json:"settings,omitempty"` // "" removes one
 }
 
 // DeleteIndex deletes the index with a name.
@@ -305,13 +319,7 @@ func (c *CreateIndex) Validate() error {
 	if c.Shards > MaxShards {
 		return Errorf(IllegalArgument, "Failed to parse value [%d] for setting [index.number_of_shards] must be <= %d", c.Shards, MaxShards)
 	}
-	if c.Replicas < 0 {
-		return Errorf(IllegalArgument, "Failed to parse value [%d] for setting [index.number_of_replicas] must be >= 0", c.Replicas)
-	}
-	if err := c.ServiceTime.Check(); err != nil {
-		return Errorf(IllegalArgument, "index.wlmsim.service_time: %v", err)
-	}
-	return nil
+	return (&UpdateIndices{Replicas: &c.Replicas, ServiceTime: &c.ServiceTime}).Validate()
 }
 
 func (c *CreateIndex) apply(s *State) error {
@@ -321,31 +329,76 @@ func (c *CreateIndex) apply(s *State) error {
 	if c.Shards < 1 || c.Shards > MaxShards { // limits memory even if the command was not validated
 		return Errorf(IllegalArgument, "index [%s] cannot have %d shards: 1 to %d", c.Name, c.Shards, MaxShards)
 	}
-	var dataNodes []string
-	for _, n := range s.nodes {
-		if n.Has(Data) {
-			dataNodes = append(dataNodes, n.Name)
-		}
+	if s.Aliased(c.Name) != nil {
+		return Errorf(InvalidIndexName, "Invalid index name [%s], already exists as alias", c.Name)
 	}
+	dataNodes := s.dataNodes()
 	if len(dataNodes) == 0 {
 		return Errorf(ClusterBlock, "index [%s] cannot be created: the cluster has no data node yet", c.Name)
 	}
 	x := &Index{
-		Name: c.Name, UUID: c.UUID, ServiceTime: c.ServiceTime, CPU: c.CPU, Memory: c.Memory, CreatedAt: c.CreatedAt, Replicas: max(0, c.Replicas),
-		ShardNodes: make([]string, c.Shards),
+		Name: c.Name, UUID: c.UUID, ServiceTime: c.ServiceTime, CPU: c.CPU, Memory: c.Memory, CreatedAt: c.CreatedAt,
+		ShardNodes: make([]string, c.Shards), Mapping: c.Mapping, Settings: maps.Clone(c.Settings),
 	}
 	for shard := range x.ShardNodes {
 		x.ShardNodes[shard] = dataNodes[shard%len(dataNodes)]
+	}
+	x.placeReplicas(c.Replicas, dataNodes)
+	s.indices = with(s.indices, x, indexKey)
+	for name, alias := range c.Aliases {
+		s.changeAlias(c.Name, AliasAction{Name: name, Add: &alias})
+	}
+	return s.checkAliases()
+}
+
+func (s *State) dataNodes() (names []string) {
+	for _, n := range s.nodes {
+		if n.Has(Data) {
+			names = append(names, n.Name)
+		}
+	}
+	return names
+}
+
+// placeReplicas puts the replicas of each shard on the nodes after that of its primary.
+func (x *Index) placeReplicas(count int, dataNodes []string) {
+	x.Replicas, x.ReplicaNodes = max(0, count), nil
+	for _, primary := range x.ShardNodes {
 		var replicas []string
 		for n := range min(x.Replicas, len(dataNodes)-1) { // a node has one copy of a shard
-			replicas = append(replicas, dataNodes[(shard+n+1)%len(dataNodes)])
+			replicas = append(replicas, dataNodes[(slices.Index(dataNodes, primary)+n+1)%len(dataNodes)])
 		}
 		if replicas != nil {
 			x.ReplicaNodes = append(x.ReplicaNodes, replicas)
 		}
 	}
-	s.indices = with(s.indices, x, indexKey)
+}
+
+// Validate implements [Command].
+func (c *UpdateIndices) Validate() error {
+	if c.Replicas != nil && *c.Replicas < 0 {
+		return Errorf(IllegalArgument, "Failed to parse value [%d] for setting [index.number_of_replicas] must be >= 0", *c.Replicas)
+	}
+	if err := cmp.Or(c.ServiceTime, &ServiceTime{}).Check(); err != nil {
+		return Errorf(IllegalArgument, "index.wlmsim.service_time: %v", err)
+	}
 	return nil
+}
+
+func (c *UpdateIndices) apply(s *State) error {
+	indices, err := s.MatchIndices(c.Index)
+	for _, old := range indices {
+		x := *old
+		if c.Replicas != nil {
+			x.placeReplicas(*c.Replicas, s.dataNodes())
+		}
+		x.ServiceTime, x.Settings = *cmp.Or(c.ServiceTime, &old.ServiceTime), map[string]string{}
+		maps.Copy(x.Settings, old.Settings)
+		maps.Copy(x.Settings, c.Settings)
+		maps.DeleteFunc(x.Settings, func(_, value string) bool { return value == "" })
+		s.indices = with(s.indices, &x, indexKey)
+	}
+	return err
 }
 
 // Validate implements [Command].

@@ -44,6 +44,12 @@ type Index struct {
 	Replicas     int         `json:"replicas,omitempty"`      // of each shard, as it was asked for
 	ReplicaNodes [][]string  `json:"replica_nodes,omitempty"` // by shard; fewer than Replicas if there were too few nodes
 	CreatedAt    int64       `json:"created_at"`              // epoch milliseconds
+
+	// Mapping is the JSON with which a client has created the index. Without one, it was
+	// there from the start, and its hits are made up until a document is written.
+	Mapping  string            `json:"mapping,omitempty"`
+	Settings map[string]string `json:"settings,omitempty"` // all others, without "index."; a list as JSON
+	Aliases  map[string]Alias  `json:"aliases,omitempty"`
 }
 
 // Shards returns the number of the index's shards.
@@ -116,7 +122,14 @@ func (t ServiceTime) Check() error {
 
 // checkIndexName returns OpenSearch's error for an invalid index name.
 func checkIndexName(name string) error {
-	why := ""
+	if why := nameFault(name); why != "" {
+		return Errorf(InvalidIndexName, "Invalid index name [%s], %s", name, why)
+	}
+	return nil
+}
+
+// nameFault returns why a name is invalid for an index, or "".
+func nameFault(name string) (why string) {
 	switch {
 	case name == "" || name == "." || name == "..":
 		why = "must not be empty, '.' or '..'"
@@ -129,8 +142,5 @@ func checkIndexName(name string) error {
 	case strings.ContainsAny(name[:1], "_-+"):
 		why = "must not start with '_', '-', or '+'"
 	}
-	if why != "" {
-		return Errorf(InvalidIndexName, "Invalid index name [%s], %s", name, why)
-	}
-	return nil
+	return why
 }

@@ -59,7 +59,7 @@ func ParseWildcards(text string) (Wildcards, error) {
 }
 
 // MatchIndices returns the indices for the index expression of a search. "" and
-// "_all" mean all indices, a name must exist, and a pattern with '*' may match
+// "_all" mean all indices, an index or alias must exist, and a pattern with '*' may match
 // none. The result is sorted by name and must not be changed.
 func (s *State) MatchIndices(expression string) ([]*Index, error) {
 	return s.MatchIndicesBy(expression, IndexOptions{})
@@ -102,6 +102,8 @@ func (s *State) matchPart(part string, o IndexOptions) (matches []*Index, err er
 		switch {
 		case x != nil:
 			return []*Index{x}, nil
+		case s.Aliased(part) != nil:
+			return s.Aliased(part), nil
 		case o.IgnoreUnavailable:
 			return nil, nil
 		}
@@ -109,7 +111,7 @@ func (s *State) matchPart(part string, o IndexOptions) (matches []*Index, err er
 	}
 	if o.Wildcards == ExpandOpen {
 		for _, x := range s.indices {
-			if part == everything || MatchPattern(part, x.Name) {
+			if part == everything || MatchPattern(part, x.Name) || x.AliasesLike(part) != nil {
 				matches = append(matches, x)
 			}
 		}

@@ -15,6 +15,7 @@ type State struct {
 	rules    []*Rule  // by id
 	indices  []*Index // by name
 	nodes    []*Node  // by name
+	trouble  *Trouble
 }
 
 // Empty returns the state before the first command: version 0 with default settings.

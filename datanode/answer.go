@@ -7,8 +7,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/wire"
 )
 
-// MaxResultWindow is the maximum of from + size, like index.max_result_window in
-// OpenSearch.
+// MaxResultWindow is the maximum of from + size, unless the index has a max_result_window.
 const MaxResultWindow = 10000
 
 // A shard has between minDocuments and maxDocuments documents.

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -358,20 +359,25 @@ func (d *DataNode) check(x *cluster.Index, shard wire.ShardID, r *wire.SearchReq
 		return cluster.Errorf(cluster.IndexNotFound, "no such index [%s]", shard.Index)
 	case shard.Shard < 0 || shard.Shard >= x.Shards() || !slices.Contains(x.Copies(shard.Shard), d.config.Node):
 		return cluster.Errorf(wire.ShardNotFound, "no such shard %v on node [%s]", shard, d.config.Node)
-	case r.From < 0 || r.Size < 0 || r.From > MaxResultWindow || r.Size > MaxResultWindow-r.From:
-		return errWindow(r)
+	}
+	window := MaxResultWindow
+	if text := x.Settings["max_result_window"]; text != "" {
+		window, _ = strconv.Atoi(text) // the API has checked it
+	}
+	if r.From < 0 || r.Size < 0 || r.From > window || r.Size > window-r.From {
+		return errWindow(r, window)
 	}
 	return nil
 }
 
-func errWindow(r *wire.SearchRequest) *cluster.Error {
+func errWindow(r *wire.SearchRequest, window int) *cluster.Error {
 	if r.Phase == wire.OpenScroll {
 		return cluster.Errorf(cluster.IllegalArgument, "Batch size is too large, size must be less than or equal to: [%d] but was [%d]. "+
-			"Scroll batch sizes cost as much memory as result windows so they are controlled by the [index.max_result_window] index level setting.", MaxResultWindow, r.Size)
+			"Scroll batch sizes cost as much memory as result windows so they are controlled by the [index.max_result_window] index level setting.", window, r.Size)
 	}
 	return cluster.Errorf(cluster.IllegalArgument, "Result window is too large, from + size must be less than or equal to: [%d] but was [%d]. "+
 		"See the scroll api for a more efficient way to request large data sets. This limit can be set by changing the [index.max_result_window] index level setting.",
-		MaxResultWindow, r.From+r.Size)
+		window, r.From+r.Size)
 }
 
 // fill writes the hits of searched shards and the failures of rejected ones to

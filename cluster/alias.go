@@ -1,0 +1,130 @@
+package cluster
+
+import (
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Kinds of errors about aliases.
+const (
+	InvalidAliasName Kind = "invalid_alias_name_exception" // 400
+	AliasNotFound    Kind = "aliases_not_found_exception"  // 404
+)
+
+// Alias is another name of an index. Several indices can have the same.
+type Alias struct {
+	Filter string `json:"filter,omitempty"` // a query as JSON
+	Write  *bool  `json:"write,omitempty"`  // whether writes go to this index; nil: if it is the only one
+}
+
+// ChangeAliases applies all of its actions, or none.
+type ChangeAliases struct {
+	Actions []AliasAction `json:"actions"`
+}
+
+// AliasAction adds an alias to indices or removes it, or without a name deletes the indices.
+type AliasAction struct {
+	Index string `json:"index"`          // an expression
+	Name  string `json:"name,omitempty"` // to remove, it can be a pattern
+	Add   *Alias `json:"add,omitempty"`  // nil: remove
+}
+
+// Validate implements [Command].
+func (c *ChangeAliases) Validate() error { return nil }
+
+func (c *ChangeAliases) apply(s *State) error {
+	before, changed, names := *s, false, []string{}
+	for _, a := range c.Actions {
+		indices, err := before.MatchIndicesBy(a.Index, IndexOptions{RequireMatch: true})
+		if err != nil {
+			return err
+		}
+		for _, x := range indices {
+			changed = s.changeAlias(x.Name, a) || changed
+		}
+		names = append(names, a.Name)
+	}
+	if !changed {
+		return Errorf(AliasNotFound, "aliases [%s] missing", strings.Join(names, ", "))
+	}
+	return s.checkAliases()
+}
+
+// changeAlias reports whether the action did anything.
+func (s *State) changeAlias(index string, a AliasAction) bool {
+	old := s.Index(index)
+	if old == nil {
+		return false
+	} else if a.Name == "" && a.Add == nil {
+		s.indices = without(s.indices, index, indexKey)
+		return true
+	}
+	x := *old
+	x.Aliases = map[string]Alias{}
+	maps.Copy(x.Aliases, old.Aliases)
+	if a.Add != nil {
+		x.Aliases[a.Name] = Alias{a.Add.Filter, cloneOf(a.Add.Write)}
+	} else {
+		maps.DeleteFunc(x.Aliases, func(name string, _ Alias) bool { return a.Name == everything || MatchPattern(a.Name, name) })
+	}
+	s.indices = with(s.indices, &x, indexKey)
+	return a.Add != nil || len(x.Aliases) < len(old.Aliases)
+}
+
+func (s *State) checkAliases() error {
+	writes := map[string]string{}
+	for _, x := range s.indices {
+		for _, name := range slices.Sorted(maps.Keys(x.Aliases)) {
+			switch write, why := x.Aliases[name].Write, nameFault(strings.ToLower(name)); {
+			case why != "":
+				return Errorf(InvalidAliasName, "Invalid alias name [%s]: %s", name, why)
+			case s.Index(name) != nil:
+				return Errorf(InvalidAliasName, "Invalid alias name [%s], an index exists with the same name as the alias", name)
+			case write == nil || !*write:
+			case writes[name] != "":
+				return Errorf(IllegalState, "alias [%s] has more than one write index [%s,%s]", name, writes[name], x.Name)
+			default:
+				writes[name] = x.Name
+			}
+		}
+	}
+	return nil
+}
+
+// Aliased returns the indices that have an alias.
+func (s *State) Aliased(name string) (indices []*Index) {
+	for _, x := range s.indices {
+		if _, has := x.Aliases[name]; has {
+			indices = append(indices, x)
+		}
+	}
+	return indices
+}
+
+// AliasesLike returns the sorted aliases of the index that match one of some patterns.
+func (x *Index) AliasesLike(patterns ...string) (names []string) {
+	for name := range x.Aliases {
+		if slices.ContainsFunc(patterns, func(p string) bool { return p == everything || MatchPattern(p, name) }) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// WriteIndex returns the index that takes the writes to a name, or nil if neither an index nor
+// an alias has it.
+func (s *State) WriteIndex(name string) (*Index, error) {
+	indices := s.Aliased(name)
+	if indices == nil {
+		return s.Index(name), nil
+	}
+	for _, x := range indices {
+		if write := x.Aliases[name].Write; write == nil && len(indices) == 1 || write != nil && *write {
+			return x, nil
+		}
+	}
+	return nil, Errorf(IllegalArgument, "no write index is defined for alias [%s]. The write index may be explicitly disabled using "+
+		"is_write_index=false or the alias points to multiple indices without one being designated as a write index", name)
+}
