@@ -1,0 +1,102 @@
+package documents
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+)
+
+const noStats = `"count":0,"min":null,"max":null,"avg":null,"sum":0.0`
+
+// shapes have the answers of aggregations that found nothing. After a colon is the name of an
+// aggregation under typed_keys, by which typed clients decode it, if that is another.
+var shapes = []struct{ members, aggregations string }{
+	{`"doc_count_error_upper_bound":0,"sum_other_doc_count":0,"buckets":[]`, "terms:sterms multi_terms"},
+	{`"doc_count":0,"bg_count":0,"buckets":[]`, "significant_terms:sigsterms significant_text:sigsterms"},
+	{`"buckets":[],"interval":"1s"`, "auto_date_histogram"},
+	{`"buckets":[]`, `adjacency_matrix composite date_histogram date_range filters geo_distance geohash_grid geohex_grid geotile_grid
+		histogram ip_range range rare_terms:srareterms variable_width_histogram`},
+	{`"doc_count":0`, "children diversified_sampler:sampler filter global missing nested parent reverse_nested sampler"},
+	{`"doc_count":0,"fields":[]`, "matrix_stats"},
+	{`"value":null`, `avg max min sum median_absolute_deviation scripted_metric weighted_avg avg_bucket:simple_value sum_bucket:simple_value
+		bucket_script bucket_selector bucket_sort cumulative_sum derivative moving_avg moving_fn serial_diff`},
+	{`"value":null,"keys":[]`, "max_bucket:bucket_metric_value min_bucket:bucket_metric_value"},
+	{`"value":0`, "cardinality value_count"}, // clients decode these as integers
+	{`"values":{}`, "percentiles:tdigest_percentiles percentile_ranks:tdigest_percentile_ranks percentiles_bucket"},
+	{noStats, "stats stats_bucket"},
+	{noStats + `,"sum_of_squares":null,"variance":null,"variance_population":null,"variance_sampling":null,"std_deviation":null,` +
+		`"std_deviation_population":null,"std_deviation_sampling":null`, "extended_stats extended_stats_bucket"},
+	{`"hits":{"total":{"value":0,"relation":"eq"},"max_score":null,"hits":[]}`, "top_hits"},
+	{`"count":0`, "geo_centroid"},
+	{``, "geo_bounds"},
+}
+
+// Aggregate returns the answer to aggregations as JSON. None is evaluated: each has empty
+// buckets or no value. With typed, names have their type in front, which can depend on the views.
+func (s *Search) Aggregate(aggregations any, typed bool, views []View) ([]byte, error) {
+	c := compiler{Search: s}
+	if len(views) > 0 {
+		c.view = views[0]
+	}
+	answers := c.aggregate(aggregations, typed)
+	return encode(answers), c.err
+}
+
+func (c *compiler) aggregate(aggregations any, typed bool) object {
+	answers := object{}
+	for name, v := range members(aggregations) {
+		definition, _ := v.(object)
+		types := slices.DeleteFunc(slices.Sorted(maps.Keys(definition)), func(key string) bool { return key == "aggs" || key == "aggregations" || key == "meta" })
+		if len(types) != 1 {
+			c.fail(malformed("Expected one definition for aggregation [%s] but found %v", name, types))
+			continue
+		}
+		c.skip("aggregation [%s] of type [%s]", name, types[0])
+		prefix, answer := c.emptyAnswer(types[0], definition[types[0]])
+		for _, key := range []string{"aggs", "aggregations"} {
+			if inner := c.aggregate(definition[key], typed); answer["doc_count"] != nil && answer["buckets"] == nil {
+				maps.Copy(answer, inner)
+			}
+		}
+		if definition["meta"] != nil {
+			answer["meta"] = definition["meta"]
+		}
+		if typed {
+			name = prefix + "#" + name
+		}
+		answers[name] = answer
+	}
+	return answers
+}
+
+// emptyAnswer returns the answer to one aggregation, and its type under typed_keys.
+func (c *compiler) emptyAnswer(aggregation string, v any) (prefix string, answer object) {
+	answer = object{}
+	for _, shape := range shapes {
+		for entry := range strings.FieldsSeq(shape.aggregations) {
+			if name, other, _ := strings.Cut(entry, ":"); name == aggregation {
+				prefix, answer = cmp.Or(other, name), Decode([]byte("{"+shape.members+"}")).(object)
+			}
+		}
+	}
+	body, ok := v.(object)
+	_, named := body["filters"].(object)
+	switch f := c.view.field(textOf(body["field"])); {
+	case prefix == "":
+		c.fail(malformed("Unknown aggregation type [%s]", aggregation))
+	case !ok:
+		c.fail(malformed("Expected [START_OBJECT] under [%s]", aggregation))
+	case aggregation == "filter":
+		c.compile(body) // for its errors
+	case f != nil && f.onlyWords() && aggregation != "significant_text":
+		c.fail(errText(f))
+	case answer["buckets"] != nil && (body["keyed"] == true || named && aggregation == "filters"):
+		answer["buckets"] = object{}
+	case aggregation == "terms" && f != nil && f.isFloat():
+		prefix = "dterms"
+	case aggregation == "terms" && f != nil && (f.isNumber() || f.typ == "date" || f.typ == "boolean"):
+		prefix = "lterms"
+	}
+	return prefix, answer
+}

@@ -1,0 +1,145 @@
+package documents
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster"
+)
+
+// dates reads dates.
+type dates struct {
+	formats string // separated by ||; "": ISO 8601 or milliseconds
+	zone    *time.Location
+	up      bool // what a date leaves open is as late as possible
+}
+
+var (
+	isoFormat  = regexp.MustCompile(`^(strict_)?date(_optional_time(_nanos)?|_time(_no_millis)?|_hour_minute_second(_millis)?)?$`)
+	javaFormat = regexp.MustCompile(`^(yyyy|uuuu|dd|HH|mm|ss|\.SSS|XXX|'T'|MM(dd|[-/. ]|$)|[-/.: ])*$`)
+	isoDate    = regexp.MustCompile(`^(\d{4}(?:-\d\d(?:-\d\d(?:T\d\d(?::\d\d(?::\d\d)?)?)?)?)?)([.,]\d{1,9})?(Z|[+-]\d\d(?::?\d\d)?)?$`)
+	dateStep   = regexp.MustCompile(`^([-+]\d{0,9}|/)([yMwdhHms])`)
+	goLayout   = strings.NewReplacer("yyyy", "2006", "uuuu", "2006", "MM", "01", "dd", "02", "HH", "15", "mm", "04", "ss", "05", "SSS", "000", "XXX", "Z07:00", "'T'", "T")
+	epochUnits = map[string]float64{"epoch_millis": 1, "epoch_second": 1000}
+)
+
+func knownFormats(formats string) bool {
+	return !slices.ContainsFunc(strings.Split(formats, "||"), func(f string) bool {
+		return epochUnits[f] == 0 && !isoFormat.MatchString(f) && !javaFormat.MatchString(f)
+	})
+}
+
+func isDate(formats, text string) bool {
+	_, err := dates{formats: formats, zone: time.UTC}.parse(text)
+	return err == nil
+}
+
+func errDate(format string, args ...any) error {
+	return cluster.Errorf("parse_exception", format, args...)
+}
+
+func (d dates) parse(text string) (time.Time, error) {
+	formats := cmp.Or(d.formats, "strict_date_optional_time||epoch_millis")
+	for format := range strings.SplitSeq(formats, "||") {
+		if t, ok := d.parseAs(format, text); ok {
+			return t.In(d.zone), nil
+		}
+	}
+	return time.Time{}, errDate("failed to parse date field [%s] with format [%s]", text, formats)
+}
+
+func (d dates) parseAs(format, text string) (time.Time, bool) {
+	if unit := epochUnits[format]; unit > 0 {
+		n, err := strconv.ParseFloat(text, 64)
+		if n *= unit; d.up && !strings.Contains(text, ".") {
+			n += unit - 1
+		}
+		return time.UnixMilli(int64(n)), err == nil && strings.Trim(text, "-.0123456789") == ""
+	}
+	layout := goLayout.Replace(format)
+	if parts := isoDate.FindStringSubmatch(text); parts != nil && isoFormat.MatchString(format) {
+		layout = "2006-01-02T15:04:05"[:len(parts[1])] + ".000000000"[:len(parts[2])] + zoneLayouts[len(parts[3])]
+	}
+	t, err := time.ParseInLocation(layout, text, d.zone)
+	if d.up { // a missing month or day is the first, as in OpenSearch
+		unit := "dhms."[len(timeParts.FindAllString(layout, 4))]
+		t = shift(t, unit, 1).Add(-time.Millisecond)
+	}
+	return t, err == nil && text != format
+}
+
+var (
+	zoneLayouts = []string{1: "Z07", 3: "Z07", 5: "Z0700", 6: "Z07:00"} // by the length of a zone
+	timeParts   = regexp.MustCompile(`15|04|05|\.00`)
+)
+
+// calculate reads a date of a query, such as now-1d/d or 2011-09-23||+1M.
+func (d dates) calculate(text string, now time.Time) (t time.Time, err error) {
+	steps, relative := strings.CutPrefix(text, "now")
+	if t = now.In(d.zone); !relative {
+		text, steps, relative = strings.Cut(text, "||")
+		t, err = dates{d.formats, d.zone, d.up && !relative}.parse(text)
+	}
+	for steps != "" && err == nil {
+		step := dateStep.FindStringSubmatch(steps)
+		if step == nil {
+			return t, errDate("operator or unit not supported for date math [%s]", steps)
+		}
+		steps = steps[len(step[0]):]
+		switch unit := step[2][0]; step[1] {
+		case "/":
+			if t = truncate(t, unit); d.up {
+				t = shift(t, unit, 1).Add(-time.Millisecond)
+			}
+		case "+", "-":
+			steps = step[1] + "1" + step[2] + steps
+		default:
+			n, _ := strconv.Atoi(step[1]) // at most nine digits
+			t = shift(t, unit, n)
+		}
+	}
+	return t, err
+}
+
+// shift adds n units; '.' is a millisecond.
+func shift(t time.Time, unit byte, n int) time.Time {
+	switch unit {
+	case 'y':
+		return shift(t, 'M', 12*n)
+	case 'M':
+		later := t.AddDate(0, n, 0)
+		if later.Day() != t.Day() { // the month is shorter
+			return later.AddDate(0, 0, -later.Day())
+		}
+		return later
+	case 'w':
+		return t.AddDate(0, 0, 7*n)
+	case 'd':
+		return t.AddDate(0, 0, n)
+	}
+	return t.Add(time.Duration(n) * map[byte]time.Duration{'h': time.Hour, 'H': time.Hour, 'm': time.Minute, 's': time.Second, '.': time.Millisecond}[unit])
+}
+
+func truncate(t time.Time, unit byte) time.Time {
+	if unit == 'w' {
+		t = t.AddDate(0, 0, -(int(t.Weekday())+6)%7)
+	}
+	kept := map[byte]int{'y': 1, 'M': 2, 'w': 3, 'd': 3, 'h': 4, 'H': 4, 'm': 5, 's': 6}[unit]
+	p := []int{0, 1, 1, 0, 0, 0}
+	copy(p[:kept], []int{t.Year(), int(t.Month()), t.Day(), t.Hour(), t.Minute(), t.Second()})
+	return time.Date(p[0], time.Month(p[1]), p[2], p[3], p[4], p[5], 0, t.Location())
+}
+
+// zoneOf returns a time zone such as +01:00 or Europe/Berlin; "" is UTC.
+func zoneOf(name string) (*time.Location, error) {
+	if len(name) < len(zoneLayouts) {
+		if t, err := time.ParseInLocation(zoneLayouts[len(name)], name, time.UTC); err == nil {
+			return t.Location(), nil
+		}
+	}
+	return time.LoadLocation(name)
+}

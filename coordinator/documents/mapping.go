@@ -1,0 +1,123 @@
+package documents
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/cluster"
+)
+
+// mapping has the fields of an index by their dotted paths; that of the document is "". Views
+// share it, so it is cloned before a change.
+type mapping map[string]*field
+
+// Bounds of a mapping. The depth is OpenSearch's default, and its 1,000 fields can be raised.
+const maxFields, maxDepth = 10000, 20
+
+var fieldTypes = strings.Fields(`
+	alias binary boolean byte completion constant_keyword date date_nanos date_range double double_range flat_object float float_range
+	geo_point geo_shape half_float integer integer_range ip ip_range join keyword knn_vector long long_range match_only_text nested object
+	percolator rank_feature rank_features scaled_float search_as_you_type semantic short text token_count unsigned_long version wildcard xy_point xy_shape`)
+
+func newMapping() mapping { return mapping{"": {typ: "object"}} }
+
+// CheckMapping returns what a mapping has that is not evaluated, or an error if it is invalid.
+func CheckMapping(definition any) (skipped []string, err error) {
+	for name := range members(definition) {
+		switch name {
+		case "properties", "dynamic", "date_detection", "_meta", "enabled":
+		case "dynamic_templates", "dynamic_date_formats", "numeric_detection", "derived", "_source", "_routing", "_field_names":
+			skipped = append(skipped, "mapping ["+name+"]")
+		default:
+			return nil, cluster.Errorf(BadDocument, "Root mapping definition has unsupported parameters:  [%s]", name)
+		}
+	}
+	return skipped, newMapping().merge("", definition)
+}
+
+// PutMapping adds to the mappings of indices, of all or of none.
+func (s *Store) PutMapping(indices []*cluster.Index, definition any) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	merged := make([]mapping, len(indices))
+	for i, x := range indices {
+		merged[i] = maps.Clone(s.indexLocked(x).mapping)
+		if err := merged[i].merge("", definition); err != nil {
+			return err
+		}
+	}
+	for i, x := range indices {
+		s.indexLocked(x).mapping = merged[i]
+	}
+	return nil
+}
+
+// Mapping returns the mapping of an index as JSON. For a nil store it is that of its creation.
+func (s *Store) Mapping(x *cluster.Index) []byte {
+	if s == nil {
+		return []byte(cmp.Or(x.Mapping, "{}"))
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return encode(s.indexLocked(x).mapping.definition(""))
+}
+
+func (m mapping) definition(path string) object {
+	f, all, inner := m[path], object{}, object{}
+	maps.Copy(all, f.params)
+	for _, name := range f.children {
+		inner[name] = m.definition(join(path, name))
+	}
+	if len(inner) > 0 {
+		all[f.childrenKey()] = inner
+	}
+	if f.typ != "object" || len(inner) == 0 && path != "" {
+		all["type"] = f.typ
+	}
+	return all
+}
+
+// merge adds a field with all below it. A type never changes.
+func (m mapping) merge(path string, definition any) error {
+	given, ok := definition.(object)
+	f := &field{path: path, typ: cmp.Or(textOf(given["type"]), "object"), params: object{}}
+	old := cmp.Or(m[path], f)
+	switch {
+	case !ok:
+		return cluster.Errorf(BadDocument, "Expected map for property [fields] on field [%s] but got [%v]", path, definition)
+	case !slices.Contains(fieldTypes, f.typ):
+		return cluster.Errorf(BadDocument, "No handler for type [%s] declared on field [%s]", f.typ, path)
+	case old.typ != f.typ && (given["type"] != nil || !old.isObject()):
+		return illegal("mapper [%s] cannot be changed from type [%s] to [%s]", path, old.typ, f.typ)
+	case len(m) > maxFields:
+		return illegal("Limit of total fields [%d] has been exceeded", maxFields)
+	case strings.Count(path, ".") >= maxDepth:
+		return illegal("Limit of mapping depth [%d] has been exceeded due to object field [%s]", maxDepth, path)
+	}
+	f.typ, f.children, f.guessed = old.typ, slices.Clip(old.children), old.guessed
+	maps.Copy(f.params, old.params)
+	maps.Copy(f.params, given)
+	delete(f.params, "type")
+	delete(f.params, f.childrenKey())
+	if dynamic := f.param("dynamic"); dynamic != "" {
+		f.params["dynamic"] = dynamic // false is shown as "false"
+	}
+	m[path] = f
+	for name, child := range members(given[f.childrenKey()]) {
+		if first, rest, dotted := strings.Cut(name, "."); dotted {
+			name, child = first, object{"properties": object{rest: child}}
+		}
+		if name == "" {
+			return cluster.Errorf(BadDocument, "name cannot be empty string")
+		}
+		if m[join(path, name)] == nil {
+			f.children = append(f.children, name)
+		}
+		if err := m.merge(join(path, name), child); err != nil {
+			return err
+		}
+	}
+	return nil
+}

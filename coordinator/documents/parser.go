@@ -1,0 +1,158 @@
+package documents
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/wlmsim/wlmsim/cluster"
+)
+
+// value is one value of a field in a document.
+type value struct {
+	path string
+	term any // an int64, a float64 or a string; nil if the field is not evaluated
+}
+
+// parser finds the values in the source of a document, and maps its new fields.
+type parser struct {
+	mapping  mapping
+	cloned   bool
+	document *Document
+}
+
+var metadata = []string{"_id", "_index", "_routing", "_seq_no", "_source", "_version"}
+
+func (p *parser) parse() error {
+	source, ok := Decode(p.document.Source).(object)
+	if !ok {
+		return cluster.Errorf(BadDocument, "failed to parse")
+	}
+	p.document.values = []value{{"_id", p.document.ID}, {"_index", p.document.Index}}
+	return p.add(p.mapping[""], source, "true")
+}
+
+// add adds what a field has. dynamic says what happens to new fields below it.
+func (p *parser) add(f *field, v any, dynamic string) error {
+	switch list, many := v.([]any); {
+	case f.param("enabled") == "false":
+		return nil
+	case many:
+		for _, one := range list {
+			if err := p.add(f, one, dynamic); err != nil {
+				return err
+			}
+		}
+		return nil
+	case !f.isObject():
+		return p.addLeaf(f, v, true)
+	}
+	if _, ok := v.(object); !ok && v != nil {
+		return cluster.Errorf(BadDocument, "object mapping for [%s] tried to parse field [%[1]s] as object, but found a concrete value", f.path)
+	}
+	before := len(p.document.values)
+	for name, inner := range members(v) {
+		if err := p.addMember(f, name, inner, cmp.Or(f.param("dynamic"), dynamic)); err != nil {
+			return err
+		}
+	}
+	if f.typ == "nested" { // only a nested query finds them
+		p.document.values = p.document.values[:before]
+	}
+	return nil
+}
+
+func (p *parser) addMember(of *field, name string, v any, dynamic string) error {
+	if first, rest, dotted := strings.Cut(name, "."); dotted {
+		name, v = first, object{rest: v}
+	}
+	path, root := join(of.path, name), p.mapping[""]
+	switch {
+	case name == "":
+		return cluster.Errorf(BadDocument, "failed to parse: field name cannot be an empty string")
+	case slices.Contains(metadata, path):
+		return cluster.Errorf(BadDocument, "Field [%s] is a metadata field and cannot be added inside a document. Use the index API request parameters.", name)
+	case p.mapping[path] != nil:
+		return p.add(p.mapping[path], v, dynamic)
+	case dynamic == "strict":
+		return cluster.Errorf(UnknownField, "mapping set to strict, dynamic introduction of [%s] within [%s] is not allowed", name, cmp.Or(of.path, "_doc"))
+	}
+	definition := guess(v, root.param("date_detection") != "false")
+	if definition == nil || dynamic == "false" {
+		return nil
+	}
+	if !p.cloned {
+		p.mapping, p.cloned = maps.Clone(p.mapping), true
+	}
+	if err := p.mapping.merge(of.path, object{"properties": object{name: definition}}); err != nil {
+		return err
+	}
+	p.mapping[path].guessed = root.params["dynamic_templates"] != nil
+	return p.add(p.mapping[path], v, dynamic)
+}
+
+// guess returns the definition of a new field by its first value, or nil if it has none.
+func guess(v any, dates bool) object {
+	switch v := v.(type) {
+	case []any:
+		for _, one := range v {
+			if definition := guess(one, dates); definition != nil {
+				return definition
+			}
+		}
+	case object:
+		return object{}
+	case bool:
+		return object{"type": "boolean"}
+	case json.Number:
+		if strings.ContainsAny(string(v), ".eE") {
+			return object{"type": "float"}
+		}
+		return object{"type": "long"}
+	case string:
+		const slashes = "yyyy/MM/dd HH:mm:ss||yyyy/MM/dd"
+		if dates && len(v) > len("2011") && isDate("date_optional_time", v) {
+			return object{"type": "date"}
+		} else if dates && isDate(slashes, v) {
+			return object{"type": "date", "format": slashes + "||epoch_millis", "print_format": "yyyy/MM/dd HH:mm:ss"}
+		}
+		return object{"type": "text", "fields": object{"keyword": object{"type": "keyword", "ignore_above": json.Number("256")}}}
+	}
+	return nil
+}
+
+// addLeaf adds a value to a field, to its subfields, and with copies to those of copy_to.
+func (p *parser) addLeaf(f *field, v any, copies bool) error {
+	if v == nil {
+		v = f.params["null_value"]
+	}
+	if v == nil || v == "" && f.isNumber() {
+		return nil
+	}
+	term, err := f.term(v)
+	if err != nil && f.param("ignore_malformed") != "true" {
+		return cluster.Errorf(BadDocument, "failed to parse field [%s] of type [%s] in document with id '%s'. Preview of field's value: '%v'", f.path, f.typ, p.document.ID, v)
+	}
+	if longest, none := strconv.Atoi(f.param("ignore_above")); err == nil && (none != nil || utf8.RuneCountInString(textOf(v)) <= longest) {
+		p.document.values = append(p.document.values, value{f.path, term})
+	}
+	var others []*field
+	for _, name := range f.children {
+		others = append(others, p.mapping[join(f.path, name)])
+	}
+	for _, path := range listOf(f.params["copy_to"]) {
+		if to := p.mapping[textOf(path)]; to != nil && copies {
+			others = append(others, to)
+		}
+	}
+	for _, other := range others {
+		if err := p.addLeaf(other, v, false); err != nil {
+			return err
+		}
+	}
+	return nil
+}

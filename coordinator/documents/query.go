@@ -1,0 +1,317 @@
+package documents
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/cluster"
+)
+
+// queries are the names of OpenSearch's queries, with those of the modules and plugins of its
+// distribution.
+var queries = strings.Fields(`
+	bool boosting combined_fields common constant_score distance_feature dis_max exists field_masking_span function_score fuzzy
+	geo_bounding_box geo_distance geo_polygon geo_shape has_child has_parent hybrid ids intervals knn match match_all match_bool_prefix
+	match_none match_phrase match_phrase_prefix more_like_this multi_match nested neural neural_sparse parent_id percolate prefix
+	query_string range rank_feature regexp script script_score simple_query_string span_containing span_field_masking span_first span_gap
+	span_multi span_near span_not span_or span_term span_within template term terms terms_set wildcard wrapper xy_shape`)
+
+// IsQuery reports whether OpenSearch has a query of this name.
+func IsQuery(name string) bool { return slices.Contains(queries, name) }
+
+// Inner returns the members of a compound query that contain other queries.
+func Inner(query string) []string {
+	switch query {
+	case "bool":
+		return []string{"filter", "must", "must_not", "should"}
+	case "boosting":
+		return []string{"negative", "positive"}
+	case "constant_score":
+		return []string{"filter"}
+	case "dis_max", "hybrid":
+		return []string{"queries"}
+	case "function_score", "has_child", "has_parent", "nested", "script_score":
+		return []string{"query"}
+	}
+	return nil
+}
+
+// matcher reports whether a document matches a query, and its score if it does.
+type matcher func(*Document) (score float64, matches bool)
+
+func always(matches bool) matcher { return func(*Document) (float64, bool) { return 1, matches } }
+
+// compiler turns queries into matchers for one view.
+type compiler struct {
+	*Search
+	view    View
+	negated bool  // within must_not
+	err     error // the first
+}
+
+func (c *compiler) fail(err error) matcher {
+	c.err = cmp.Or(c.err, err)
+	return always(false)
+}
+
+// assume stands for what is not evaluated. It excludes no document, also within must_not.
+func (c *compiler) assume(format string, args ...any) matcher {
+	c.skip(format, args...)
+	return always(!c.negated)
+}
+
+func (c *compiler) compile(query any) matcher {
+	clause, _ := query.(object)
+	if len(clause) != 1 {
+		return c.fail(malformed("query malformed, must be an object with one clause"))
+	}
+	name := slices.Collect(maps.Keys(clause))[0]
+	body, ok := clause[name].(object)
+	switch {
+	case !ok:
+		return c.fail(malformed("[%s] query malformed, no start_object after query name", name))
+	case !IsQuery(name):
+		return c.fail(malformed("unknown query [%s]", name))
+	}
+	switch name {
+	case "match_all", "match_none":
+		return c.finish(always(name == "match_all"), name, body)
+	case "ids":
+		return c.finish(c.anyOf("_id", listOf(body["values"])), name, body, "values")
+	case "exists":
+		return c.finish(c.exists(textOf(body["field"])), name, body, "field")
+	case "bool":
+		return c.finish(c.boolean(body), name, body, append(Inner(name), "minimum_should_match", "adjust_pure_negative")...)
+	case "term", "terms", "range":
+		return c.ofField(name, body)
+	}
+	for _, member := range Inner(name) {
+		c.compileAll(body[member]) // for their errors
+	}
+	return c.assume("query [%s]", name)
+}
+
+func (c *compiler) compileAll(queries any) (all []matcher) {
+	for _, q := range listOf(queries) {
+		all = append(all, c.compile(q))
+	}
+	return all
+}
+
+// finish applies the boost of a query, and refuses members that are not known.
+func (c *compiler) finish(m matcher, query string, body object, known ...string) matcher {
+	for name := range members(body) {
+		if name == "_name" {
+			c.skip("[_name]")
+		} else if name != "boost" && !slices.Contains(known, name) {
+			c.fail(malformed("[%s] query does not support [%s]", query, name))
+		}
+	}
+	boost, err := strconv.ParseFloat(cmp.Or(textOf(body["boost"]), "1"), 32)
+	if err != nil || !(boost >= 0) {
+		return c.fail(illegal("[boost] of [%s] must be a number of 0 or more but was [%v]", query, body["boost"]))
+	}
+	return func(d *Document) (float64, bool) {
+		score, matches := m(d)
+		return score * boost, matches
+	}
+}
+
+// ofField compiles a query whose body has the name of a field.
+func (c *compiler) ofField(query string, body object) matcher {
+	paths := slices.DeleteFunc(slices.Sorted(maps.Keys(body)), func(name string) bool {
+		_, many := body[name].([]any)
+		return query == "terms" && !many && slices.Contains([]string{"boost", "_name", "value_type"}, name)
+	})
+	if len(paths) == 0 {
+		return c.fail(illegal("field name is null or empty"))
+	} else if len(paths) > 1 {
+		return c.fail(malformed("[%s] query doesn't support multiple fields, found [%s] and [%s]", query, paths[0], paths[1]))
+	}
+	path := paths[0]
+	options, long := body[path].(object)
+	values, many := body[path].([]any)
+	switch {
+	case query == "terms" && (long || body["value_type"] == "bitmap"):
+		return c.assume("query [terms] with a lookup or a bitmap")
+	case query == "terms" && many:
+		return c.finish(c.anyOf(path, values), query, body, path, "value_type")
+	case query == "range" && long:
+		return c.finish(c.within(path, options), query, options, "gt", "gte", "lt", "lte", "from", "to", "include_lower", "include_upper", "format", "time_zone", "relation")
+	case query != "term" || many:
+		return c.fail(malformed("[%s] query does not support [%s]", query, path))
+	case !long:
+		options = object{"value": body[path]}
+	}
+	c.finish(nil, query, options, "value", "case_insensitive") // an unknown member comes before a missing value
+	return c.finish(c.term(path, options["value"], textOf(options["case_insensitive"]) == "true"), query, options, "value", "case_insensitive")
+}
+
+// field returns a field that can be searched, or else nil and what a query of it matches.
+func (c *compiler) field(path string) (*field, matcher) {
+	switch f := c.view.field(path); {
+	case f == nil:
+		return nil, always(false)
+	case !f.evaluated() || f.typ == "text" && c.view.hasOwnAnalyzer():
+		return nil, c.assume("field [%s] of type [%s]", path, f.typ)
+	default:
+		return f, nil
+	}
+}
+
+// some matches the documents with a term in a field that passes a test.
+func some(f *field, test func(term any) bool) matcher {
+	return func(d *Document) (float64, bool) { return 1, slices.ContainsFunc(f.terms(d), test) }
+}
+
+// bound converts a value of a query; see [dates] for up.
+func (c *compiler) bound(f *field, v any, options object, up bool) any {
+	if f.typ != "date" {
+		term, err := f.bound(v)
+		if err != nil {
+			c.fail(cluster.Errorf(BadQuery, "failed to create query: %v", err))
+		}
+		return term
+	}
+	zone, _ := zoneOf(textOf(options["time_zone"])) // see within
+	formats := cmp.Or(textOf(options["format"]), f.param("format"))
+	if _, number := v.(json.Number); number && formats == "" {
+		formats = "epoch_millis"
+	}
+	t, err := dates{formats, zone, up}.calculate(textOf(v), c.Now)
+	c.fail(err)
+	return t.UnixMilli()
+}
+
+func (c *compiler) within(path string, options object) matcher {
+	if _, err := zoneOf(textOf(options["time_zone"])); err != nil {
+		return c.fail(illegal("Unknown time-zone ID: %v", options["time_zone"]))
+	}
+	f, instead := c.field(path)
+	if f == nil {
+		return instead
+	} else if !knownFormats(textOf(options["format"])) {
+		return c.assume("date format [%s]", options["format"])
+	}
+	var outside []func(term any) bool
+	for _, end := range []struct {
+		name             string
+		upper, inclusive bool
+	}{
+		{"gt", false, false}, {"gte", false, true}, {"from", false, textOf(options["include_lower"]) != "false"},
+		{"lt", true, false}, {"lte", true, true}, {"to", true, textOf(options["include_upper"]) != "false"},
+	} {
+		if options[end.name] != nil {
+			bound := c.bound(f, options[end.name], options, end.upper == end.inclusive)
+			outside = append(outside, func(term any) bool {
+				order := compareTerms(term, bound)
+				return order == 0 && !end.inclusive || order != 0 && order > 0 == end.upper
+			})
+		}
+	}
+	return some(f, func(term any) bool {
+		return !slices.ContainsFunc(outside, func(beyond func(any) bool) bool { return beyond(term) })
+	})
+}
+
+// anyOf matches the documents with one of some values. A date stands for all that it leaves open.
+func (c *compiler) anyOf(path string, values []any) matcher {
+	f, instead := c.field(path)
+	if slices.Contains(values, nil) {
+		return c.fail(malformed("No value specified for terms query"))
+	} else if f == nil {
+		return instead
+	}
+	var ranges [][2]any
+	for _, v := range values {
+		ranges = append(ranges, [2]any{c.bound(f, v, nil, false), c.bound(f, v, nil, true)})
+	}
+	return some(f, func(term any) bool {
+		return slices.ContainsFunc(ranges, func(r [2]any) bool { return compareTerms(term, r[0]) >= 0 && compareTerms(term, r[1]) <= 0 })
+	})
+}
+
+func (c *compiler) term(path string, v any, anyCase bool) matcher {
+	switch f, instead := c.field(path); {
+	case v == nil:
+		return c.fail(illegal("value cannot be null"))
+	case f == nil:
+		return instead
+	case anyCase && (f.typ == "text" || f.typ == "keyword"):
+		return some(f, func(term any) bool { return strings.EqualFold(textOf(term), textOf(v)) })
+	case f.typ == "text" || f.typ == "boolean":
+		return c.ranked(f, c.bound(f, v, nil, false))
+	}
+	return c.anyOf(path, []any{v})
+}
+
+// ranked matches a term and scores by BM25, with the statistics of each shard.
+func (c *compiler) ranked(f *field, wanted any) matcher {
+	type counts struct{ documents, terms, matches float64 }
+	shards, found := make([]counts, c.view.Index.Shards()), map[*Document]counts{}
+	for _, d := range c.view.documents {
+		terms := f.terms(d)
+		own, shard := counts{terms: float64(len(terms))}, &shards[d.Shard]
+		own.matches = float64(len(slices.DeleteFunc(terms, func(term any) bool { return term != wanted })))
+		*shard = counts{shard.documents + min(own.terms, 1), shard.terms + own.terms, shard.matches + min(own.matches, 1)}
+		found[d] = own
+	}
+	return func(d *Document) (float64, bool) {
+		const k1, b = 1.2, 0.75
+		own, shard := found[d], shards[d.Shard]
+		rarity := math.Log(1 + (shard.documents-shard.matches+0.5)/(shard.matches+0.5))
+		return rarity * own.matches / (own.matches + k1*(1-b+b*own.terms*shard.documents/shard.terms)), own.matches > 0
+	}
+}
+
+func (c *compiler) exists(pattern string) matcher {
+	if pattern == "" {
+		return c.fail(malformed("[exists] must be provided with a [field]"))
+	} else if f, instead := c.field(pattern); f == nil && c.view.field(pattern) != nil {
+		return instead
+	}
+	return func(d *Document) (float64, bool) {
+		return 1, slices.ContainsFunc(d.values, func(v value) bool { return covers(pattern, v.path) })
+	}
+}
+
+func (c *compiler) boolean(body object) matcher {
+	must, filter, should := c.compileAll(body["must"]), c.compileAll(body["filter"]), c.compileAll(body["should"])
+	c.negated = !c.negated
+	mustNot := c.compileAll(body["must_not"])
+	c.negated = !c.negated
+	if len(must)+len(filter)+len(should)+len(mustNot) == 0 {
+		return always(true)
+	}
+	least, err := strconv.Atoi(cmp.Or(textOf(body["minimum_should_match"]), "0"))
+	if err != nil || least < 0 {
+		return c.assume("query [bool] with minimum_should_match [%v]", body["minimum_should_match"])
+	}
+	if len(must)+len(filter)+len(should) == 0 {
+		least = 0
+	} else if len(must)+len(filter) == 0 {
+		least = max(least, 1)
+	}
+	return func(d *Document) (float64, bool) {
+		required, musts := count(must, d)
+		optional, shoulds := count(should, d)
+		_, filters := count(filter, d)
+		_, excluded := count(mustNot, d)
+		return required + optional, musts == len(must) && filters == len(filter) && shoulds >= least && excluded == 0
+	}
+}
+
+// count returns the sum of the scores, and how many of some queries match.
+func count(queries []matcher, d *Document) (sum float64, n int) {
+	for _, m := range queries {
+		if score, matches := m(d); matches {
+			sum, n = sum+score, n+1
+		}
+	}
+	return sum, n
+}

@@ -1,0 +1,252 @@
+package documents
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"reflect"
+	"slices"
+	"sync"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/coordinator"
+)
+
+// Capacity is the usual size of a store in bytes: enough for tests, and no danger to their machine.
+const Capacity = 64 << 20
+
+// Store has the documents and mappings of all indices. It is safe for concurrent use.
+type Store struct {
+	capacity int
+
+	mu      sync.Mutex
+	used    int
+	indices map[string]*index // by UUID
+	readers map[string]*reader
+}
+
+type index struct {
+	mapping   mapping
+	documents map[key]*Document // a deleted one stays without a source, for its version
+	writes    map[int]int64     // by shard
+	visible   []*Document       // to searches
+	stale     bool              // documents has changed since
+}
+
+type key struct {
+	shard int
+	id    string
+}
+
+// Document is one version of a document. It must not be changed.
+type Document struct {
+	Index, ID, Routing string
+	Shard              int
+	Version, SeqNo     int64
+	Source             []byte // as it was written
+	values             []value
+}
+
+// size returns how much of the capacity a document takes: about its memory.
+func (d *Document) size() int {
+	if d == nil {
+		return 0
+	}
+	return len(d.Source) + len(d.ID) + len(d.Routing) + 32*len(d.values) + 128
+}
+
+// NewStore returns an empty store for so many bytes.
+func NewStore(capacity int) *Store {
+	return &Store{capacity: capacity, indices: map[string]*index{}, readers: map[string]*reader{}}
+}
+
+// Has reports whether the hits of an index come from the store: a client has created it, or has
+// written to it. A nil store has no index.
+func (s *Store) Has(x *cluster.Index) bool {
+	if s == nil {
+		return false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return x.Mapping != "" || len(s.indexLocked(x).documents) > 0
+}
+
+func (s *Store) indexLocked(x *cluster.Index) *index {
+	if s.indices[x.UUID] == nil {
+		m := newMapping()
+		_ = m.merge("", Decode([]byte(x.Mapping))) // see CheckMapping
+		s.indices[x.UUID] = &index{mapping: m, documents: map[key]*Document{}, writes: map[int]int64{}}
+	}
+	return s.indices[x.UUID]
+}
+
+// Drop frees the documents of an index that was deleted.
+func (s *Store) Drop(x *cluster.Index) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, d := range s.indexLocked(x).documents {
+		s.used -= d.size()
+	}
+	delete(s.indices, x.UUID)
+}
+
+func keyOf(x *cluster.Index, id, routing string) key {
+	return key{coordinator.ShardOf(cmp.Or(routing, id), x.Shards()), id}
+}
+
+// Get returns the newest version of a document, or nil.
+func (s *Store) Get(x *cluster.Index, id, routing string) *Document {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if d := s.indexLocked(x).documents[keyOf(x, id, routing)]; d != nil && d.Source != nil {
+		return d
+	}
+	return nil
+}
+
+// Write is a change of one document.
+type Write struct {
+	Action      string // index, create, update or delete
+	ID, Routing string
+	Source      []byte // of an update: the fields to change
+	Upsert      []byte // what an update writes if there is no document; nil: it fails
+	Always      bool   // an update that changes nothing is a write, too
+
+	IfSeqNo, IfTerm *int64 // both or none
+	VersionType     string // external or external_gte, with Version; else the store counts
+	Version         int64
+}
+
+// Written is the outcome of a write.
+type Written struct {
+	*Document
+	Result string // created, updated, deleted, not_found or noop
+}
+
+// Write changes a document, and adds its new fields to the mapping.
+func (s *Store) Write(x *cluster.Index, w Write) (Written, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	in, k := s.indexLocked(x), keyOf(x, w.ID, w.Routing)
+	old := cmp.Or(in.documents[k], &Document{})
+	source, result, err := w.apply(old)
+	if err != nil || result == "noop" {
+		return Written{old, result}, err
+	}
+	d := &Document{Index: x.Name, ID: w.ID, Routing: w.Routing, Shard: k.shard, Version: old.Version + 1, SeqNo: in.writes[k.shard], Source: bytes.Clone(source)}
+	if w.VersionType != "" {
+		d.Version = w.Version
+	}
+	p := parser{mapping: in.mapping, document: d}
+	if w.Action != "delete" {
+		if err := p.parse(); err != nil {
+			return Written{}, err
+		}
+	}
+	used := s.used + d.size() - in.documents[k].size()
+	if used > s.capacity {
+		return Written{}, cluster.Errorf(Full, "[parent] Data too large, data for [documents] would be [%d/%dmb], which is larger than the limit of [%d/%dmb]: "+
+			"wlmsim keeps documents in memory, delete some or their index", used, used>>20, s.capacity, s.capacity>>20)
+	}
+	s.used, in.mapping, in.documents[k], in.stale = used, p.mapping, d, true
+	in.writes[k.shard]++
+	return Written{d, result}, nil
+}
+
+// apply returns the source after the write.
+func (w *Write) apply(old *Document) (source []byte, result string, err error) {
+	exists := old.Source != nil
+	switch why := w.conflict(old); {
+	case w.Action == "update" && !exists && w.Upsert == nil:
+		return nil, "", cluster.Errorf(Missing, "[%s]: document missing", w.ID)
+	case why != "":
+		return nil, "", cluster.Errorf(Conflict, "[%s]: version conflict, %s", w.ID, why)
+	case w.Action == "delete" && exists:
+		return nil, "deleted", nil
+	case w.Action == "delete":
+		return nil, "not_found", nil
+	case w.Action == "update" && exists:
+		merged := overlay(Decode(old.Source), Decode(w.Source))
+		if !w.Always && reflect.DeepEqual(merged, Decode(old.Source)) {
+			return nil, "noop", nil
+		}
+		return encode(merged), "updated", nil
+	case w.Action == "update":
+		return w.Upsert, "created", nil
+	case exists:
+		return w.Source, "updated", nil
+	}
+	return w.Source, "created", nil
+}
+
+// conflict returns which condition of the write is not met, or "".
+func (w *Write) conflict(old *Document) string {
+	switch {
+	case w.Action == "create" && old.Source != nil:
+		return fmt.Sprintf("document already exists (current version [%d])", old.Version)
+	case w.IfSeqNo != nil && old.Source == nil:
+		return fmt.Sprintf("required seqNo [%d], primary term [%d]. but no document was found", *w.IfSeqNo, *w.IfTerm)
+	case w.IfSeqNo != nil && (*w.IfSeqNo != old.SeqNo || *w.IfTerm != 1):
+		return fmt.Sprintf("required seqNo [%d], primary term [%d]. current document has seqNo [%d] and primary term [1]", *w.IfSeqNo, *w.IfTerm, old.SeqNo)
+	case w.VersionType == "external" && old.ID != "" && w.Version <= old.Version:
+		return fmt.Sprintf("current version [%d] is higher or equal to the one provided [%d]", old.Version, w.Version)
+	case w.VersionType == "external_gte" && w.Version < old.Version:
+		return fmt.Sprintf("current version [%d] is higher than the one provided [%d]", old.Version, w.Version)
+	}
+	return ""
+}
+
+// overlay merges objects, in place. Any other value replaces the old one.
+func overlay(old, change any) any {
+	into, was := old.(object)
+	from, is := change.(object)
+	if !was || !is {
+		return change
+	}
+	for name, v := range from {
+		into[name] = overlay(into[name], v)
+	}
+	return into
+}
+
+// View is an index as searches see it at one time.
+type View struct {
+	Index     *cluster.Index
+	Filter    any // a query that hits must also match, such as that of an alias; nil: none
+	mapping   mapping
+	documents []*Document // by shard, then in the order of their writes
+}
+
+// Len returns the number of documents.
+func (v View) Len() int { return len(v.documents) }
+
+// View returns what a search of an index sees now.
+func (s *Store) View(x *cluster.Index) View {
+	if RefreshesItself(x) {
+		s.Refresh(x)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	in := s.indexLocked(x)
+	return View{Index: x, mapping: in.mapping, documents: in.visible}
+}
+
+// RefreshesItself reports whether searches see the writes to an index without [Store.Refresh].
+func RefreshesItself(x *cluster.Index) bool { return x.Settings["refresh_interval"] != "-1" }
+
+// Refresh makes all writes to an index visible to searches.
+func (s *Store) Refresh(x *cluster.Index) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	in := s.indexLocked(x)
+	if !in.stale {
+		return
+	}
+	in.visible, in.stale = nil, false
+	for _, d := range in.documents {
+		if d.Source != nil {
+			in.visible = append(in.visible, d)
+		}
+	}
+	slices.SortFunc(in.visible, func(a, b *Document) int { return cmp.Or(a.Shard-b.Shard, cmp.Compare(a.SeqNo, b.SeqNo)) })
+}
