@@ -2,6 +2,8 @@ package rest
 
 import (
 	"bytes"
+	"compress/gzip"
+	"compress/zlib"
 	"errors"
 	"io"
 	"net/http"
@@ -20,6 +22,9 @@ import (
 
 // MaxBody is the maximum length of a request's body, in bytes.
 const MaxBody = 10_000_000
+
+// maxDocuments is the same for a body with documents, as in OpenSearch.
+const maxDocuments = 100 << 20
 
 // decode decodes the request's body. An empty body is an error.
 func (c *call) decode(body any) error {
@@ -46,15 +51,34 @@ func (c *call) body() ([]byte, error) {
 	if c.r.Body == nil || c.r.Body == http.NoBody || c.r.ContentLength == 0 {
 		return nil, nil
 	}
-	data, err := io.ReadAll(io.LimitReader(c.r.Body, MaxBody+1))
+	limit := MaxBody
+	if c.large {
+		limit = maxDocuments
+	}
+	data, err := readBody(c.r, limit+1)
 	if err != nil {
 		return nil, cluster.Errorf(cluster.Parsing, "request body cannot be read: %v", err)
 	}
-	if len(data) > MaxBody {
+	if len(data) > limit {
 		c.header("Connection", "close")
-		return nil, cluster.Errorf(cluster.IllegalArgument, "request body is longer than %d bytes, in field [%s]", MaxBody, lastField(data))
+		return nil, cluster.Errorf(cluster.IllegalArgument, "request body is longer than %d bytes, in field [%s]", limit, lastField(data))
 	}
 	return data, nil
+}
+
+// readBody returns up to limit bytes of a body, which may be compressed.
+func readBody(r *http.Request, limit int) (_ []byte, err error) {
+	from := r.Body
+	switch r.Header.Get("Content-Encoding") {
+	case "gzip":
+		from, err = gzip.NewReader(from)
+	case "deflate":
+		from, err = zlib.NewReader(from)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return io.ReadAll(io.LimitReader(from, int64(limit)))
 }
 
 // strict are the options for decoding bodies. The library itself rejects invalid
@@ -246,11 +270,19 @@ func typeName(t reflect.Type) string {
 		return "a string"
 	case reflect.Int:
 		return "an integer"
-	case reflect.Int64: // a time.Duration
-		return "a time"
+	case reflect.Float64:
+		return "a number"
+	case reflect.Int64:
+		if t == reflect.TypeFor[time.Duration]() {
+			return "a time"
+		}
+		return "an integer"
 	case reflect.Bool:
 		return "true or false"
 	case reflect.Slice:
+		if t.Elem().Kind() != reflect.String {
+			return "an array"
+		}
 		return "an array of strings"
 	}
 	return "an object"
@@ -273,15 +305,6 @@ var unknownFields = map[reflect.Type]cluster.Error{
 	reflect.TypeFor[indexBody]():     {Kind: parseFault, Reason: "unknown key [%[1]s] for create index"},
 }
 
-// notSimulated are the fields that OpenSearch has and the simulator has not.
-var notSimulated = map[reflect.Type][]string{
-	reflect.TypeFor[indexBody](): {"aliases", "mappings"},
-	reflect.TypeFor[searchBody](): strings.Fields(`
-		aggregations aggs collapse derived docvalue_fields explain fields highlight include_named_queries_score indices_boost min_score
-		post_filter profile rescore script_fields search_pipeline seq_no_primary_term slice stats stored_fields suggest terminate_after
-		track_scores verbose_pipeline version`),
-}
-
 func unknownField(t reflect.Type, at jsontext.Pointer, value jsontext.Kind) *cluster.Error {
 	var known []string
 	for _, f := range reflect.VisibleFields(t) {
@@ -292,9 +315,6 @@ func unknownField(t reflect.Type, at jsontext.Pointer, value jsontext.Kind) *clu
 	name, shape := shorten(at.LastToken()), "field"
 	if value == '{' || value == '[' {
 		shape = "object"
-	}
-	if slices.Contains(notSimulated[t], name) {
-		return cluster.Errorf(cluster.IllegalArgument, "[%s] is not simulated: one of %v", name, known)
 	}
 	if e, ok := unknownFields[t]; ok {
 		return cluster.Errorf(e.Kind, e.Reason, name, tokenOf(value), shape, known)

@@ -242,13 +242,18 @@ func (c *call) catIndices() error {
 		{name: "uuid", aliases: "id", about: "index uuid"},
 		{name: "pri", aliases: "p,shards.primary,shardsPrimary", about: "number of primary shards"},
 		{name: "rep", aliases: "r,shards.replica,shardsReplica", about: "number of replica shards"},
+		{name: "docs.count", aliases: "dc,docsCount", about: "available docs"},
 		{name: "creation.date", aliases: "cd", about: "index creation date (millisecond value)", extra: true},
 		{name: "creation.date.string", aliases: "cds", about: "index creation date (as string)", extra: true},
 	}}
 	v := c.clusterView()
 	for _, x := range indices {
 		n := v.count(x)
-		t.add(n.health(), "open", x.Name, x.UUID, x.Shards(), x.Replicas, x.CreatedAt, dateText(x.CreatedAt))
+		count := 0
+		if c.config.Documents.Has(x) {
+			count = c.config.Documents.View(x).Len()
+		}
+		t.add(n.health(), "open", x.Name, x.UUID, x.Shards(), x.Replicas, count, x.CreatedAt, dateText(x.CreatedAt))
 	}
 	return c.cat(t)
 }

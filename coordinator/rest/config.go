@@ -15,6 +15,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/cluster/task"
 	"github.com/wlmsim/wlmsim/coordinator"
+	"github.com/wlmsim/wlmsim/coordinator/documents"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
@@ -146,6 +147,11 @@ type Config struct {
 	// Permits and Outcomes are shown by /_wlmsim/state. Both are required.
 	Permits  func() []wlm.GroupPermits
 	Outcomes func() []coordinator.GroupOutcomes
+
+	// Documents are shared by all nodes of the cluster; nil: hits are made up, and writes are refused.
+	Documents *documents.Store
+	// Strict refuses what is not evaluated. Without it the answer has a warning.
+	Strict bool
 
 	ClusterName string // default "wlmsim"
 	Version     string // OpenSearch version to report; default "3.10.0"

@@ -1,4 +1,4 @@
-// Package rest is the HTTP API of a node: OpenSearch's routes for searches,
+// Package rest is the HTTP API of a node: OpenSearch's routes for searches, documents,
 // workload groups, rules, stats and settings, in OpenSearch's shapes, and a few
 // of the simulator's own under /_wlmsim.
 //
@@ -26,7 +26,7 @@
 //  1. A body must be one JSON object in UTF-8 of at most [MaxBody] bytes, without
 //     unknown or duplicate names. Integers must be plain digits; in throttling
 //     with the key by, everything that Java parses is allowed. Any other body
-//     gets a 400 that names the field, and changes nothing.
+//     gets a 400 that names the field, and changes nothing. Documents may be longer.
 //  2. In an update, an absent field changes nothing, null clears the field, and
 //     {} or null for settings or throttling clears all of it.
 //  3. Names of users and roles reach the [Searcher] unchanged, byte by byte. They
@@ -55,12 +55,10 @@
 //     that pool size.
 //   - _cluster/state is the state published on the node that answers, with or
 //     without ?local.
-//   - Tables of _cat have no columns for heap, load and documents, which
-//     simulated nodes do not have.
-//   - A search body may have query, from, size, timeout, track_total_hits, pit,
-//     sort by _score or _doc, _source and ext. Other fields are errors, since
-//     they could not be simulated. The query is not evaluated, but equal queries
-//     get equal results.
+//   - Tables of _cat have no columns for heap, load and disks, which simulated
+//     nodes do not have.
+//   - Package documents evaluates a part of the queries. The header Warning names
+//     what a request has beyond that; with [Config.Strict] it is an error.
 //   - JSON types are converted only in settings, resource limits, throttling, and
 //     from and size of a search. Elsewhere "5" is not accepted as a number, nor 5
 //     as a string.

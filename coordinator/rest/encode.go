@@ -19,7 +19,8 @@ var answerOptions = json.JoinOptions(
 	jsontext.AllowInvalidUTF8(true),
 	jsontext.AllowDuplicateNames(true),
 	json.WithMarshalers(json.JoinMarshalers(
-		json.MarshalFunc(func(f float64) ([]byte, error) { return javaDouble(f), nil }),
+		json.MarshalFunc(func(f float64) ([]byte, error) { return javaNumber(f, 64), nil }),
+		json.MarshalFunc(func(f float32) ([]byte, error) { return javaNumber(float64(f), 32), nil }),
 		json.MarshalToFunc(func(e *jsontext.Encoder, err *cluster.Error) error { return json.MarshalEncode(e, causeOf(err)) }),
 	)),
 )
@@ -42,6 +43,13 @@ type member struct {
 	value any
 }
 
+// add adds a member if a condition is true.
+func (o *object) add(when bool, name string, value any) {
+	if when {
+		*o = append(*o, member{name, value})
+	}
+}
+
 // MarshalJSONTo implements [json.MarshalerTo].
 func (o object) MarshalJSONTo(e *jsontext.Encoder) error {
 	if err := e.WriteToken(jsontext.BeginObject); err != nil {
@@ -58,8 +66,8 @@ func (o object) MarshalJSONTo(e *jsontext.Encoder) error {
 	return e.WriteToken(jsontext.EndObject)
 }
 
-// javaDouble formats f like Java: 0.3, 1.0, 1.0E-4. NaN and infinity become null.
-func javaDouble(f float64) []byte {
+// javaNumber formats a float of so many bits like Java: 0.3, 1.0, 1.0E-4. NaN and infinity become null.
+func javaNumber(f float64, bits int) []byte {
 	if math.IsNaN(f) || math.IsInf(f, 0) {
 		return []byte("null")
 	}
@@ -67,7 +75,7 @@ func javaDouble(f float64) []byte {
 	if size := math.Abs(f); size != 0 && (size < 1e-3 || size >= 1e7) {
 		format = 'E'
 	}
-	text := strconv.AppendFloat(make([]byte, 0, 24), f, format, -1, 64)
+	text := strconv.AppendFloat(make([]byte, 0, 24), f, format, -1, bits)
 	digits, exponent, _ := strings.Cut(string(text), "E")
 	if !strings.Contains(digits, ".") {
 		digits += ".0"

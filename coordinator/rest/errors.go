@@ -12,6 +12,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/task"
 	"github.com/wlmsim/wlmsim/cluster/wire"
 	"github.com/wlmsim/wlmsim/coordinator"
+	"github.com/wlmsim/wlmsim/coordinator/documents"
 )
 
 // statuses maps the kind of an error to its HTTP status.
@@ -22,6 +23,14 @@ var statuses = map[cluster.Kind]int{
 	cluster.ResourceExists:       http.StatusBadRequest,
 	cluster.InvalidIndexName:     http.StatusBadRequest,
 	cluster.InvalidSetting:       http.StatusBadRequest,
+	cluster.InvalidAliasName:     http.StatusBadRequest,
+	cluster.AliasNotFound:        http.StatusNotFound,
+	documents.BadDocument:        http.StatusBadRequest,
+	documents.UnknownField:       http.StatusBadRequest,
+	documents.BadQuery:           http.StatusBadRequest,
+	documents.Conflict:           http.StatusConflict,
+	documents.Missing:            http.StatusNotFound,
+	documents.Full:               http.StatusTooManyRequests,
 	numberFormat:                 http.StatusBadRequest,
 	unsupported:                  http.StatusInternalServerError,
 	cluster.ResourceNotFound:     http.StatusNotFound,

@@ -177,7 +177,7 @@ func TestMisspeltParametersAreExplained(t *testing.T) {
 		"/_list/wlm_stats?next_tokens=3&zzz=1": "request [/_list/wlm_stats] contains unrecognized parameters: [next_tokens] -> did you mean [next_token]?, [zzz]",
 		"/_cat/nodes?full=1":                   "request [/_cat/nodes] contains unrecognized parameter: [full] -> did you mean [full_id]?",
 		"/_wlm/workload_group/x?names=1":       "request [/_wlm/workload_group/x] contains unrecognized parameter: [names] -> did you mean [name]?",
-		"/_cluster/health?wait_for=1":          "request [/_cluster/health] contains unrecognized parameter: [wait_for] -> did you mean any of [wait_for_nodes, wait_for_status]?",
+		"/_cluster/health?wait_for=1":          "request [/_cluster/health] contains unrecognized parameter: [wait_for] -> did you mean any of [wait_for_nodes, wait_for_events, wait_for_status]?",
 	} {
 		r := w.do(http.MethodGet, target, "")
 		require.Equal(t, http.StatusBadRequest, r.Code)

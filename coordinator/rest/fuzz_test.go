@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/coordinator/documents"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
 )
 
@@ -244,5 +245,25 @@ func FuzzPrincipals(f *testing.F) {
 		if r.Code == 200 && name != "" {
 			require.Equal(t, name, w.searcher.principals[0].User)
 		}
+	})
+}
+
+// No body of a write is an error of the server.
+func FuzzWrites(f *testing.F) {
+	routes := []string{"POST /a/_bulk", "POST /a/_update/1", "PUT /b", "POST /_aliases", "PUT /a/_settings", "POST /a/_mget", "PUT /_wlmsim/refuse"}
+	for i, body := range []string{
+		"{\"index\":{\"_id\":1}}\n{\"n\":[1]}\n{\"delete\":{\"_id\":\"2\",\"version\":3,\"version_type\":\"external\"}}\n", `{"doc":{"o":{}},"_source":["o"]}`,
+		`{"mappings":{"properties":{"n":{"type":"long"}}},"aliases":{"x":{"filter":{"term":{"n":1}}}}}`, `{"actions":[{"add":{"index":"a","alias":"x"}}]}`,
+		`{"index":{"knn":true,"knn.x":["y"]}}`, `{"docs":[{"_id":1,"_source":false}]}`, `{"next":1,"share":0.5,"for":"1s"}`,
+	} {
+		f.Add(uint(i), body)
+	}
+	f.Fuzz(func(t *testing.T, route uint, body string) {
+		w := newWorld(t, func(c *rest.Config) { c.Documents = documents.NewStore(documents.Capacity) })
+		w.do("PUT", "/a", "")
+		require.Equal(t, http.StatusCreated, w.do("PUT", "/a/_doc/1", `{"n":1}`).Code)
+		method, path, _ := strings.Cut(routes[route%uint(len(routes))], " ")
+		require.Less(t, w.do(method, path, body).Code, http.StatusInternalServerError)
+		require.Equal(t, http.StatusOK, w.do("GET", "/_all", "").Code)
 	})
 }

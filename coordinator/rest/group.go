@@ -2,7 +2,6 @@ package rest
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -45,7 +44,7 @@ func (c *call) readGroup() (*cluster.UpdateGroup, *string, error) {
 	update.Settings.Set, errSettings = c.textSettings("settings", body.Settings.value)
 	update.Throttling, errThrottling = throttlingPatch(form, body.Throttling.value)
 	if update.Throttling.Attribute.Given && form == cluster.KeyByOrAttribute {
-		c.header("Warning", fmt.Sprintf("299 OpenSearch-%s-%s %q", c.config.Version, buildHash, "OpenSearch 3.10 refuses [throttling.attribute]: write [throttling.by], or neither for the whole group"))
+		c.warn("OpenSearch 3.10 refuses [throttling.attribute]: write [throttling.by], or neither for the whole group")
 	}
 	if err := cmp.Or(errLimits, errSettings, errThrottling); err != nil {
 		return nil, nil, err

@@ -90,12 +90,14 @@ func (h *Handler) Routes() []Route {
 // call is a request and its response.
 type call struct {
 	*Handler
-	w      http.ResponseWriter
-	r      *http.Request
-	vars   vars
-	query  url.Values
-	filter *pathFilter // nil: none
-	sender wlm.Principal
+	w       http.ResponseWriter
+	r       *http.Request
+	vars    vars
+	query   url.Values
+	filter  *pathFilter // nil: none
+	sender  wlm.Principal
+	large   bool     // the body has documents
+	skipped []string // what the warning names
 
 	status int
 	answer any  // a value to encode as JSON, or a plainText; nil: empty
@@ -115,13 +117,17 @@ func (c *call) header(name, value string) { c.w.Header()[name] = []string{value}
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer func() {
 		if v := recover(); v != nil {
-			h.config.Log.Error("a request panicked", "panic", v, "stack", string(debug.Stack()))
+			if v != errDisconnect {
+				h.config.Log.Error("a request panicked", "panic", v, "stack", string(debug.Stack()))
+			}
 			panic(http.ErrAbortHandler)
 		}
 	}()
 	c := &call{Handler: h, w: w, r: r, status: http.StatusOK, groupsKey: "workload_groups"}
 	route, err := c.serve()
-	if err != nil {
+	if err == errDisconnect {
+		panic(err) // the way of net/http to end a connection
+	} else if err != nil {
 		c.fail(err)
 	}
 	c.write()
@@ -155,7 +161,7 @@ func (c *call) serve() (*route, error) {
 		return route, cluster.Errorf(longHeaders, "HTTP header is larger than %d bytes.", MaxHeaders)
 	}
 	if route == nil {
-		return nil, cluster.Errorf(noHandler, "no handler found for uri [%s] and method [%s]", shorten(c.r.URL.RequestURI()), shorten(c.r.Method))
+		return nil, c.errNoRoute()
 	}
 	handler := route.handlers[c.r.Method]
 	if handler == nil {
@@ -164,7 +170,7 @@ func (c *call) serve() (*route, error) {
 		return route, cluster.Errorf(wrongMethod, "Incorrect HTTP method for uri [%s] and method [%s], allowed: [%s]",
 			shorten(c.r.URL.RequestURI()), shorten(c.r.Method), allowed)
 	}
-	if err := checkType(c.r); err != nil {
+	if err := checkType(c.r); err != nil && route.Pattern != troublePath { // for which curl -d is enough
 		return route, err
 	}
 	if err := c.parseQuery(route); err != nil {
@@ -252,13 +258,15 @@ func (c *call) write() {
 	}
 }
 
+var errNotRecovered = cluster.Errorf(cluster.ClusterBlock, "blocked by: [SERVICE_UNAVAILABLE/1/state not recovered / initialized];")
+
 // ready returns an error until the node has caught up with the cluster.
 func (c *call) ready() error {
 	if !c.caughtUp.Load() && c.config.Cluster.Status().Ready {
 		c.caughtUp.Store(true)
 	}
 	if !c.caughtUp.Load() {
-		return cluster.Errorf(cluster.ClusterBlock, "blocked by: [SERVICE_UNAVAILABLE/1/state not recovered / initialized];")
+		return errNotRecovered
 	}
 	return nil
 }

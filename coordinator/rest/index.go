@@ -1,6 +1,7 @@
 package rest
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -11,6 +12,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/coordinator/documents"
 )
 
 // The settings of a new index. Each may have the prefix "index.".
@@ -20,39 +22,63 @@ const (
 	settingServiceTime = "wlmsim.service_time"
 )
 
+// First words of OpenSearch's other settings of an index. All are kept and shown.
+var (
+	// harmlessSettings are evaluated, or change nothing that a client of the simulator could see.
+	harmlessSettings = strings.Fields(`allocation analysis analyze codec compound_format fielddata gc_deletes highlight indexing knn
+		load_fixed_bitset_filters_eagerly mapping max_docvalue_fields_search max_inner_result_window max_ngram_diff max_refresh_listeners
+		max_regex_length max_rescore_window max_result_window max_script_fields max_shingle_diff max_slices_per_pit max_slices_per_scroll
+		max_terms_count merge merge_on_flush priority queries query query_string refresh_interval replication requests routing search shard
+		soft_deletes store translog unassigned write`)
+	skippedSettings = strings.Fields(`append_only auto_expand_replicas blocks default_pipeline derived_source final_pipeline hidden
+		number_of_routing_shards number_of_search_replicas opendistro plugins routing_partition_size similarity sort`)
+)
+
 // indexBody is the body of PUT /{index}.
 type indexBody struct {
-	Settings map[string]any `json:"settings"`
+	Settings map[string]any            `json:"settings"`
+	Mappings map[string]jsontext.Value `json:"mappings"`
+	Aliases  map[string]aliasBody      `json:"aliases"`
 }
 
-// command returns the command that creates the index. The default is one shard with one
-// replica, as in OpenSearch, and a service time of zero.
-func (b *indexBody) command() (*cluster.CreateIndex, error) {
-	command := &cluster.CreateIndex{Shards: 1, Replicas: 1}
-	settings, err := flatten("settings", b.Settings, func(key string) string { return strings.TrimPrefix(key, "index.") })
-	if err != nil {
-		return nil, err
-	}
+// readSettings reads settings of an index. The number of shards is nil if they do not have it.
+func (c *call) readSettings(given map[string]any) (u cluster.UpdateIndices, shards *int, err error) {
+	settings, err := flatten("settings", given, func(key string) string { return strings.TrimPrefix(key, "index.") })
+	u.Settings = map[string]string{}
 	for _, key := range slices.Sorted(maps.Keys(settings)) {
 		text := plain(settings[key])
 		n, integer := plainInteger(text)
+		first, _, _ := strings.Cut(key, ".")
+		var wrong error
 		switch {
 		case key == settingServiceTime:
-			if err := (*serviceTime)(&command.ServiceTime).UnmarshalJSON(settings[key]); err != nil {
-				return nil, invalidValue("settings."+key, err, text)
-			}
-		case key != settingShards && key != settingReplicas:
-			return nil, cluster.Errorf(cluster.InvalidSetting, "unknown setting [index.%s]: one of [index.%s, index.%s, index.%s]",
-				shorten(key), settingShards, settingReplicas, settingServiceTime)
-		case !integer:
-			return nil, invalidValue("settings."+key, mustBe("an integer"), text)
+			u.ServiceTime = &cluster.ServiceTime{}
+			wrong = (*serviceTime)(u.ServiceTime).UnmarshalJSON(settings[key])
+		case key == settingReplicas && text == "null":
+			u.Replicas = new(1)
+		case !integer && (key == settingShards || key == settingReplicas || key == "max_result_window" && text != "null"):
+			wrong = mustBe("an integer")
 		case key == settingShards:
-			command.Shards = n
+			shards = &n
+		case key == settingReplicas:
+			u.Replicas = &n
+		case !slices.Contains(harmlessSettings, first) && !slices.Contains(skippedSettings, first):
+			return u, nil, cluster.Errorf(cluster.InvalidSetting, "unknown setting [index.%s] please check that any required plugins are installed, "+
+				"or check the breaking changes documentation for removed settings", shorten(key))
+		case text == "null":
+			u.Settings[key] = ""
 		default:
-			command.Replicas = n
+			if u.Settings[key] = text; key == "refresh_interval" {
+				_, wrong = parseTime(text)
+			} else if slices.Contains(skippedSettings, first) {
+				err = cmp.Or(err, c.skip("setting [index."+shorten(key)+"]"))
+			}
+		}
+		if wrong != nil {
+			return u, nil, invalidValue("settings."+key, wrong, text)
 		}
 	}
-	return command, nil
+	return u, shards, err
 }
 
 // serviceTime is a time or a distribution of times.
@@ -126,22 +152,74 @@ func parts(t *cluster.ServiceTime) []part {
 	return nil
 }
 
+// newIndex returns the command for an index with one shard and one replica, as in OpenSearch,
+// and a service time of zero.
+func (c *call) newIndex(name string) *cluster.CreateIndex {
+	return &cluster.CreateIndex{Name: name, Shards: 1, Replicas: 1, Mapping: "{}", UUID: c.config.Cluster.NewID(), CreatedAt: c.config.Cluster.Now().UnixMilli()}
+}
+
 func (c *call) createIndex() error {
 	var body indexBody
 	if _, err := c.decodeOptional(&body); err != nil {
 		return err
 	}
-	command, err := body.command()
+	u, shards, err := c.readSettings(body.Settings)
+	if err = cmp.Or(err, c.checkMapping(body.Mappings)); err != nil {
+		return err
+	}
+	x := c.newIndex(c.vars.get("index"))
+	x.Shards, x.Replicas, x.ServiceTime = *cmp.Or(shards, &x.Shards), *cmp.Or(u.Replicas, &x.Replicas), *cmp.Or(u.ServiceTime, &x.ServiceTime)
+	x.Settings, x.Mapping, x.Aliases = u.Settings, string(encode(body.Mappings)), map[string]cluster.Alias{}
+	for _, name := range slices.Sorted(maps.Keys(body.Aliases)) {
+		if x.Aliases[name], err = c.newAlias(body.Aliases[name]); err != nil {
+			return err
+		}
+	}
+	result, err := c.propose(x)
 	if err != nil {
 		return err
 	}
-	command.Name = c.vars.get("index")
-	command.UUID, command.CreatedAt = c.config.Cluster.NewID(), c.config.Cluster.Now().UnixMilli()
-	result, err := c.propose(command)
-	if err != nil {
+	return c.reply(createdIndex{result.Acknowledged, result.Acknowledged, x.Name})
+}
+
+func (c *call) checkMapping(body map[string]jsontext.Value) error {
+	skipped, err := documents.CheckMapping(documents.Decode(encode(body)))
+	return cmp.Or(err, c.skip(skipped...))
+}
+
+func (c *call) putMapping() error {
+	var body map[string]jsontext.Value
+	if err := c.decode(&body); err != nil {
 		return err
 	}
-	return c.reply(createdIndex{result.Acknowledged, result.Acknowledged, command.Name})
+	indices, err := c.indices()
+	if err = cmp.Or(err, c.checkMapping(body)); err != nil {
+		return err
+	}
+	c.answer = acknowledged{true}
+	return c.config.Documents.PutMapping(indices, documents.Decode(encode(body)))
+}
+
+func (c *call) putIndexSettings() error {
+	var body map[string]any
+	if err := c.decode(&body); err != nil {
+		return err
+	} else if inner, wrapped := body["settings"].(map[string]any); wrapped {
+		body = inner
+	}
+	indices, err := c.indices()
+	u, shards, wrong := c.readSettings(body)
+	switch {
+	case err != nil || wrong != nil:
+		return cmp.Or(err, wrong)
+	case len(body) == 0:
+		return invalid("no settings to update")
+	case shards != nil:
+		return cluster.Errorf(cluster.IllegalArgument, "Can't update non dynamic settings [[index.%s]] for open indices", settingShards)
+	}
+	c.views("", indices) // what was written so far stays visible, also if refreshes end now
+	u.Index = c.vars.get("index")
+	return c.acknowledge(&u)
 }
 
 type createdIndex struct {
@@ -151,7 +229,45 @@ type createdIndex struct {
 }
 
 func (c *call) deleteIndex() error {
-	return c.acknowledge(&cluster.DeleteIndex{Name: c.vars.get("index")})
+	expression := c.vars.get("index")
+	indices, err := c.concreteIndices(expression)
+	if cluster.KindOf(err) == cluster.IndexNotFound && !strings.ContainsAny(expression, ",*") {
+		return c.acknowledge(&cluster.DeleteIndex{Name: expression}) // the leader may know it already
+	}
+	c.answer = acknowledged{true}
+	for i := 0; i < len(indices) && err == nil; i++ {
+		err = c.acknowledgeDeleting(&cluster.DeleteIndex{Name: indices[i].Name}, indices[i])
+	}
+	return err
+}
+
+// acknowledgeDeleting is acknowledge for a command that deletes indices. It frees their documents.
+func (c *call) acknowledgeDeleting(command cluster.Command, indices ...*cluster.Index) error {
+	err := c.acknowledge(command)
+	for _, x := range indices {
+		if err == nil && c.config.Documents != nil {
+			c.config.Documents.Drop(x)
+		}
+	}
+	return err
+}
+
+// concreteIndices returns the indices that an expression names, but not by their aliases.
+func (c *call) concreteIndices(expression string) ([]*cluster.Index, error) {
+	state, parts := c.config.Cluster.State(), list(expression)
+	for _, part := range parts {
+		if state.Aliased(part) != nil {
+			return nil, cluster.Errorf(cluster.IllegalArgument, "The provided expression [%s] matches an alias, specify the corresponding concrete indices instead.", part)
+		}
+	}
+	options, _ := c.searchHeader().options() // valid, see parseQuery
+	indices, err := state.MatchIndicesBy(expression, options)
+	return slices.DeleteFunc(slices.Clone(indices), func(x *cluster.Index) bool { return !named(x, parts) }), err
+}
+
+// named reports whether one of some patterns matches the own name of an index.
+func named(x *cluster.Index, patterns []string) bool {
+	return slices.ContainsFunc(patterns, func(p string) bool { return p == "_all" || cluster.MatchPattern(p, x.Name) })
 }
 
 // indices returns the indices in the path.
@@ -159,7 +275,8 @@ func (c *call) indices() ([]*cluster.Index, error) {
 	if err := c.ready(); err != nil {
 		return nil, err
 	}
-	return c.config.Cluster.State().MatchIndices(c.vars.get("index"))
+	options, _ := c.searchHeader().options() // valid, see parseQuery
+	return c.config.Cluster.State().MatchIndicesBy(c.vars.get("index"), options)
 }
 
 func (c *call) headIndex() error {
@@ -167,57 +284,44 @@ func (c *call) headIndex() error {
 	return err
 }
 
-func (c *call) getIndex() error {
-	indices, err := c.indices()
-	if err != nil {
-		return err
+// describing returns a handler that answers with some parts of each index in the path.
+func describing(parts ...string) func(*call) error {
+	return func(c *call) error {
+		indices, err := c.indices()
+		if err != nil {
+			return err
+		}
+		answer := object{}
+		for _, x := range indices {
+			all := object{{"aliases", aliasesOf(x, "*")}, {"mappings", jsontext.Value(c.config.Documents.Mapping(x))}, {"settings", c.settingsOf(x)}}
+			answer.add(true, x.Name, slices.DeleteFunc(all, func(m member) bool { return !slices.Contains(parts, m.name) }))
+		}
+		c.answer = answer
+		return c.skipParams("include_defaults")
 	}
-	answer := map[string]indexAnswer{}
-	for _, x := range indices {
-		answer[x.Name] = indexAnswer{Settings: newIndexSettings(x, c.flag("human", false))}
-	}
-	return c.reply(answer)
 }
 
-func (c *call) indexSettings() error {
-	indices, err := c.indices()
-	if err != nil {
-		return err
+// settingsOf returns the settings of an index, all or those in the path.
+func (c *call) settingsOf(x *cluster.Index) map[string]any {
+	flat := map[string]any{
+		"creation_date": strconv.FormatInt(x.CreatedAt, 10), settingShards: itoa(x.Shards()), settingReplicas: itoa(x.Replicas),
+		"provided_name": x.Name, "uuid": x.UUID, settingServiceTime: serviceTimeAnswer(x.ServiceTime),
 	}
-	answer := map[string]any{}
-	for _, x := range indices {
-		answer[x.Name] = map[string]any{"settings": newIndexSettings(x, c.flag("human", false))}
+	if c.flag("human", false) {
+		flat["creation_date_string"] = dateText(x.CreatedAt)
 	}
-	return c.reply(answer)
-}
-
-type indexAnswer struct {
-	Aliases  struct{}      `json:"aliases"`
-	Mappings struct{}      `json:"mappings"`
-	Settings indexSettings `json:"settings"`
-}
-
-type indexSettings struct {
-	Index struct {
-		CreatedAtText string         `json:"creation_date_string,omitzero"`
-		CreatedAt     int64          `json:"creation_date,string"`
-		Replicas      int            `json:"number_of_replicas,string"`
-		Shards        int            `json:"number_of_shards,string"`
-		Name          string         `json:"provided_name"`
-		UUID          string         `json:"uuid"`
-		Wlmsim        map[string]any `json:"wlmsim"`
-	} `json:"index"`
-}
-
-// newIndexSettings returns the settings of an index. With human they also contain
-// the creation date as text.
-func newIndexSettings(x *cluster.Index, human bool) (s indexSettings) {
-	s.Index.CreatedAt, s.Index.Shards, s.Index.Replicas, s.Index.Name, s.Index.UUID = x.CreatedAt, x.Shards(), x.Replicas, x.Name, x.UUID
-	s.Index.Wlmsim = map[string]any{"service_time": serviceTimeAnswer(x.ServiceTime)}
-	if human {
-		s.Index.CreatedAtText = dateText(x.CreatedAt)
+	for key, text := range x.Settings {
+		if flat[key] = text; strings.HasPrefix(text, "[") && jsontext.Value(text).IsValid() {
+			flat[key] = jsontext.Value(text)
+		}
 	}
-	return s
+	shown, wanted := map[string]any{}, list(cmp.Or(c.vars.get("name"), "*"))
+	for key, value := range flat {
+		if slices.ContainsFunc(wanted, func(p string) bool { return p == "_all" || cluster.MatchPattern(p, "index."+key) }) {
+			shown["index."+key] = value
+		}
+	}
+	return form(shown, c.flag("flat_settings", false))
 }
 
 // serviceTimeAnswer returns a service time in the form that serviceTime decodes.

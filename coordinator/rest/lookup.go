@@ -10,6 +10,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/coordinator"
+	"github.com/wlmsim/wlmsim/coordinator/documents"
 )
 
 // MaxLookups is the maximum number of nested searches of a query, over all
@@ -43,19 +44,6 @@ func (l *termsLookup) fault() string {
 		return "requires specifying either the id or the query."
 	}
 	return ""
-}
-
-// inner lists the members of compound clauses that contain other clauses.
-var inner = map[string][]string{
-	"bool":           {"filter", "must", "must_not", "should"},
-	"boosting":       {"negative", "positive"},
-	"constant_score": {"filter"},
-	"dis_max":        {"queries"},
-	"function_score": {"query"},
-	"has_child":      {"query"},
-	"has_parent":     {"query"},
-	"nested":         {"query"},
-	"script_score":   {"query"},
 }
 
 // lookupsOf returns the terms lookups of a query that need a search, in canonical
@@ -104,7 +92,7 @@ func termsOf(clause any) (found []map[string]any) {
 			if kind == "terms" {
 				found = append(found, body)
 			}
-			for _, name := range inner[kind] {
+			for _, name := range documents.Inner(kind) {
 				found = append(found, termsOf(body[name])...)
 			}
 		}

@@ -42,16 +42,24 @@ func (c *call) runMultiSearch() error {
 	})
 	defer listed.End()
 	began := time.Now()
+	for _, s := range searches { // in order, so that it is the first ones
+		if s.err = c.trouble(&s.request); s.err == errDisconnect {
+			return s.err
+		}
+	}
 	limit := c.number("max_concurrent_searches", coordinator.ConcurrentSearches(c.config.Cluster.State()))
 	coordinator.RunEach(len(searches), limit, func(i int) { searches[i].run(ctx, c.config.Searcher) })
 	if ctx.Err() != nil { // the client has disconnected or cancelled the task
 		return context.Cause(ctx)
 	}
-	return c.reply(newMultiAnswer(searches, time.Since(began), c.flag("rest_total_hits_as_int", false)))
+	return c.reply(c.newMultiAnswer(searches, time.Since(began)))
 }
 
-// run runs one search and stores its result.
+// run runs one search and stores its result, unless it has one.
 func (s *subSearch) run(ctx context.Context, searcher Searcher) {
+	if s.err != nil {
+		return
+	}
 	s.err = cluster.Errorf(cluster.IllegalState, "the search ended unexpectedly; the node's log says why") // replaced unless Search panics
 	s.response, s.err = searcher.Search(ctx, s.request)
 }
@@ -120,6 +128,8 @@ type searchHeader struct {
 	IgnoreUnavailable quotedBool     `json:"ignore_unavailable,case:ignore"`
 	AllowNoIndices    quotedBool     `json:"allow_no_indices,case:ignore"`
 	ExpandWildcards   names          `json:"expand_wildcards,case:ignore"`
+	RequestCache      quotedBool     `json:"request_cache"`           // has no effect, like the parameter
+	Roundtrips        quotedBool     `json:"ccs_minimize_roundtrips"` // the same
 }
 
 // searchHeader returns the header from the path and the query string.
@@ -165,15 +175,18 @@ type multiAnswer struct {
 	Responses []any `json:"responses"` // a *searchAnswer or an *errorAnswer each
 }
 
-func newMultiAnswer(searches []*subSearch, took time.Duration, plainTotal bool) *multiAnswer {
+func (c *call) newMultiAnswer(searches []*subSearch, took time.Duration) *multiAnswer {
 	answer := &multiAnswer{Took: took.Milliseconds()}
 	for _, s := range searches {
+		var found *searchAnswer
+		if s.err == nil {
+			found, s.err = c.answerOf(s.search, s.response)
+		}
 		if s.err != nil {
 			_, failed := answerTo(s.err)
 			answer.Responses = append(answer.Responses, failed)
 			continue
 		}
-		found := newSearchAnswer(s.response, s.TrackTotalHits, plainTotal)
 		found.Status = http.StatusOK
 		answer.Responses = append(answer.Responses, found)
 	}

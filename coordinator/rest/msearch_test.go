@@ -143,7 +143,7 @@ func TestInvalidMultiSearchesAreRejected(t *testing.T) {
 		{"/_msearch", "{\"preference\":\"_x\"}\n{}\n", "no Preference for [_x]"},
 		{"/_msearch", "{\"search_type\":\"scan\"}\n{}\n", "No search type for [scan]"},
 		{"/_msearch", "{}\n\n{}\n{}\n", "request body is required"},
-		{"/_msearch", "{}\n{\"aggs\":{}}\n", "[aggs] is not simulated: one of [query ext from size timeout track_total_hits pit sort search_after _source]"},
+		{"/_msearch", "{}\n{\"aggs\":{\"a\":{\"nope\":{}}}}\n", "Unknown aggregation type [nope]"},
 		{"/_msearch", "{}\n{\"size\":-1}\n", "[size] parameter cannot be negative, found [-1]"},
 		{"/_msearch", "{}\n{\n}\n{}\n", "request body is not valid JSON: unexpected EOF at byte 1"},
 		{"/_msearch?max_concurrent_searches=0", "{}\n{}\n", "maxConcurrentSearchRequests must be positive"},

@@ -29,6 +29,9 @@ func (c *call) parseQuery(route *route) error {
 	}
 	for _, name := range names {
 		query[name] = query[name][len(query[name])-1:]
+		if name == "sort" && route.accepts("q") { // the sort of a search, not of a list
+			continue
+		}
 		if err := checkParam(name, query.Get(name)); err != nil {
 			return err
 		}
@@ -46,7 +49,7 @@ func checkParam(name, value string) (err error) {
 	switch name {
 	case "allow_no_indices", "allow_partial_pit_creation", "allow_partial_search_results", "ccs_minimize_roundtrips", "detailed", "error_trace", "flat_settings",
 		"full_id", "help", "human", "ignore_unavailable", "include_defaults", "local", "pretty", "request_cache", "rest_total_hits_as_int", "ts", "typed_keys",
-		"v", "wait_for_completion":
+		"v", "wait_for_completion", "require_alias", "seq_no_primary_term", "track_scores":
 		if value != "" && value != "true" && value != "false" {
 			return cluster.Errorf(cluster.IllegalArgument, "Failed to parse value [%s] as only [true] or [false] are allowed.", shorten(value))
 		}
@@ -65,6 +68,10 @@ func checkParam(name, value string) (err error) {
 	case "order":
 		if !strings.EqualFold(value, "asc") && !strings.EqualFold(value, "desc") {
 			return invalidPage("order", "'asc', 'desc'", "Invalid sort order: "+shorten(value)+". Allowed values: asc, desc")
+		}
+	case "refresh":
+		if !slices.Contains([]string{"", "true", "false", "wait_for"}, value) {
+			return cluster.Errorf(cluster.IllegalArgument, "Unknown value for refresh: [%s].", shorten(value))
 		}
 	case "preference":
 		_, err = coordinator.ParsePreference(value)

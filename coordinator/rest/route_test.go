@@ -92,7 +92,7 @@ func TestTheCoordinatorGetsAllParametersOfASearch(t *testing.T) {
 	}{
 		{"nothing", http.MethodGet, "/_search", "", coordinator.Request{Query: all, Size: 10, ServiceTime: -1}},
 		{"empty object", http.MethodPost, "/logs,l*/_search", "{}", coordinator.Request{Index: "logs,l*", Query: all, Size: 10, ServiceTime: -1}},
-		{"canonical query", http.MethodPost, "/_search", "{ \"query\" : { \"bool\" : { \"b\" : 1.50 , \"a\" : [ 1e2, \"\\u0041\" ] } } }", coordinator.Request{Query: []byte(`{"bool":{"a":[100,"A"],"b":1.5}}`), Size: 10, ServiceTime: -1}},
+		{"canonical query", http.MethodPost, "/_search", "{ \"query\" : { \"match\" : { \"b\" : 1.50 , \"a\" : [ 1e2, \"\\u0041\" ] } } }", coordinator.Request{Query: []byte(`{"match":{"a":[100,"A"],"b":1.5}}`), Size: 10, ServiceTime: -1}},
 		{"match_all", http.MethodPost, "/_search", `{"query": {"match_all": {} }}`, coordinator.Request{Query: all, Size: 10, ServiceTime: -1}},
 		{"body", http.MethodPost, "/_search", `{"from":5,"size":7,"timeout":"3s","_source":false,"track_total_hits":5,"ext":{"wlmsim":{"service_time":"1.5ms"}}}`, coordinator.Request{Query: all, From: 5, Size: 7, Timeout: 3 * time.Second, ServiceTime: 1500 * time.Microsecond}},
 		{"parameters before body", http.MethodPost, "/_search?from=1&size=0&timeout=-1&allow_partial_search_results=false", `{"from":5,"size":7,"timeout":"3s"}`, coordinator.Request{Query: all, From: 1, Timeout: -1, ServiceTime: -1, AllowPartial: &no}},
@@ -276,14 +276,13 @@ func TestTheServerHasTimeouts(t *testing.T) {
 }
 
 // If OpenSearch has an error for the request, it is that one.
-func TestSearchAfterIsRefused(t *testing.T) {
+func TestAWrongSearchAfterIsRefused(t *testing.T) {
 	for _, row := range []struct{ query, body, want string }{
 		{"", `"search_after":[1]`, "Sort must contain at least one field."},
 		{"", `"search_after":[1.5],"sort":"_score"`, "Sort must contain at least one field."},
 		{"", `"search_after":["a",null,true],"sort":["_score","_doc"]`, "search_after has 3 value(s) but sort has 2."},
 		{"", `"search_after":[1],"sort":["_doc"],"from":5`, "`from` parameter must be set to 0 when `search_after` is used."},
 		{"?scroll=1m", `"search_after":[1],"sort":["_doc"]`, "`search_after` cannot be used in a scroll context."},
-		{"", `"sort":["_doc"],"search_after":[1]`, "[search_after] is not simulated, since documents have no fields: page by from and size, or by a scroll"},
 		{"", `"search_after":[]`, "Values must contains at least one value."},
 		{"", `"search_after":1`, "Unknown key for a VALUE_NUMBER in [search_after]: it is an array, a value for each sort"},
 		{"", `"search_after":null`, "Unknown key for a VALUE_NULL in [search_after]: it is an array, a value for each sort"},

@@ -2,6 +2,7 @@ package rest
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"net/http"
 	"slices"
@@ -16,6 +17,15 @@ import (
 func itoa(n int) string { return strconv.Itoa(n) }
 
 func joined(names []string) string { return strings.Join(names, ",") }
+
+// faults collects all that is wrong with a request, for [invalid].
+type faults []string
+
+func (f *faults) add(bad bool, format string, args ...any) {
+	if bad && len(*f) < maxShown {
+		*f = append(*f, fmt.Sprintf(format, args...))
+	}
+}
 
 // invalid returns OpenSearch's error for a request with invalid contents, which
 // numbers the faults.
@@ -82,11 +92,9 @@ func (c *call) nextPage() error {
 		return err
 	}
 	s.request.ScrollID, s.request.Scroll = page.ScrollID, time.Duration(page.Scroll)
-	response, err := c.run(s.request)
-	if err != nil {
-		return err
-	}
-	return c.reply(newSearchAnswer(response, math.MaxInt64, c.flag("rest_total_hits_as_int", false)))
+	s.TrackTotalHits = math.MaxInt64
+	c.answer, err = c.run(s)
+	return err
 }
 
 // clearScroll closes scrolls. It needs no permit.
@@ -109,6 +117,7 @@ func (c *call) clearScroll() error {
 	if err != nil {
 		return err
 	}
+	c.closeReaders(ids)
 	if freed == 0 {
 		c.status = http.StatusNotFound
 	}
@@ -139,6 +148,10 @@ func (c *call) openPoint() error {
 	})
 	if err != nil {
 		return err
+	}
+	if reader := c.readerOf(&coordinator.Request{Index: c.vars.get("index"), Options: options}); reader.Views != nil {
+		id, _ := readerID(p.ID)
+		c.config.Documents.Open(id, reader, c.duration("keep_alive", 0))
 	}
 	return c.reply(pointAnswer{p.ID, p.Shards, p.Created.UnixMilli()})
 }
@@ -172,6 +185,7 @@ func (c *call) free(ids []string) error {
 	if err != nil {
 		return err
 	}
+	c.closeReaders(ids)
 	return c.reply(map[string]any{"pits": freed})
 }
 

@@ -9,7 +9,6 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/coordinator"
+	"github.com/wlmsim/wlmsim/coordinator/documents"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
@@ -42,17 +42,24 @@ type countBody struct {
 	} `json:"ext"`
 }
 
-// searchBody is the body of a search, with the fields that the simulator supports.
+// searchBody is the body of a search.
 type searchBody struct {
 	countBody
-	From           looseInt       `json:"from"`
-	Size           looseInt       `json:"size"`
-	Timeout        *time.Duration `json:"timeout"`
-	TrackTotalHits trackTotal     `json:"track_total_hits"`
-	Point          *point         `json:"pit"`
-	Sort           names          `json:"sort"`
-	SearchAfter    jsontext.Value `json:"search_after"`
-	Source         jsontext.Value `json:"_source"` // has no effect, since documents have no fields
+	From           looseInt                  `json:"from"`
+	Size           looseInt                  `json:"size"`
+	Timeout        *time.Duration            `json:"timeout"`
+	TrackTotalHits trackTotal                `json:"track_total_hits"`
+	Point          *point                    `json:"pit"`
+	Sort           jsontext.Value            `json:"sort"`
+	SearchAfter    jsontext.Value            `json:"search_after"`
+	Source         jsontext.Value            `json:"_source"`
+	PostFilter     query                     `json:"post_filter"`
+	TrackScores    quotedBool                `json:"track_scores"`
+	Version        quotedBool                `json:"version"`
+	SeqNo          quotedBool                `json:"seq_no_primary_term"`
+	Aggs           map[string]jsontext.Value `json:"aggs"`
+	Aggregations   map[string]jsontext.Value `json:"aggregations"`
+	skippedBody
 }
 
 type point struct {
@@ -81,8 +88,8 @@ func tokenOf(k jsontext.Kind) string {
 	return "START_OBJECT"
 }
 
-// query is an object with one clause, in canonical form. It is not evaluated, but
-// equal queries get equal results.
+// query is an object with one clause, in canonical form, so that data nodes make up the
+// same hits for equal queries.
 type query jsontext.Value
 
 // UnmarshalJSON implements [json.Unmarshaler].
@@ -100,7 +107,7 @@ func (q *query) UnmarshalJSON(text []byte) error {
 	name := first.String()
 	value, _ := d.ReadValue()
 	end := int(d.InputOffset())
-	if !slices.Contains(queries, name) {
+	if !documents.IsQuery(name) {
 		return &queryFault{end - len(value), func(line, column int) error {
 			return &detailed{
 				err: cluster.Errorf(cluster.Parsing, "unknown query [%s]", shorten(name)), line: line, column: column,
@@ -117,7 +124,7 @@ func (q *query) UnmarshalJSON(text []byte) error {
 		}}
 	}
 	*q = slices.Clone(text)
-	return (*jsontext.Value)(q).Canonicalize()
+	return (*jsontext.Value)(q).Canonicalize(jsontext.CanonicalizeRawInts(false)) // a long has more digits than a float
 }
 
 // queryFault is an error whose text depends on its place in the request's body.
@@ -128,15 +135,6 @@ type queryFault struct {
 
 // Error implements error.
 func (f *queryFault) Error() string { return f.at(1, f.offset+1).Error() }
-
-// queries are the names of OpenSearch's queries, with those of the modules that every
-// distribution has.
-var queries = strings.Fields(`
-	bool boosting combined_fields common constant_score distance_feature dis_max exists function_score fuzzy geo_bounding_box geo_distance
-	geo_polygon geo_shape has_child has_parent ids intervals match match_all match_bool_prefix match_none match_phrase match_phrase_prefix
-	more_like_this multi_match nested parent_id percolate prefix query_string range rank_feature regexp script script_score
-	simple_query_string span_containing span_first span_gap span_multi span_near span_not span_or span_term span_within template term terms
-	terms_set wildcard wrapper xy_shape`)
 
 // errToken is the error for a value that is no number at all.
 var errToken = errors.New("the value is no number")
@@ -182,6 +180,7 @@ func (t *trackTotal) UnmarshalJSON(text []byte) error {
 type search struct {
 	*searchBody
 	request coordinator.Request
+	wanted  documents.Search
 }
 
 // newSearch returns the search for a body and a header. Query parameters take
@@ -223,8 +222,10 @@ func (c *call) newSearch(b *searchBody, h *searchHeader) (*search, error) {
 	if err := s.check(); err != nil {
 		return nil, err
 	}
-	r.Lookups, err = lookupsOf(r.Query)
-	return s, err
+	if r.Lookups, err = lookupsOf(r.Query); err != nil {
+		return nil, err
+	}
+	return s, c.readWanted(s)
 }
 
 // limit converts an optional time limit for the coordinator, where 0 means not
@@ -242,30 +243,25 @@ func limit(d *time.Duration) time.Duration {
 // check returns an error for invalid combinations, as OpenSearch does before a
 // search starts.
 func (s *search) check() error {
-	var faults []string
-	fault := func(bad bool, text string) {
-		if bad {
-			faults = append(faults, text)
-		}
-	}
+	var f faults
 	r := &s.request
 	if r.PointID != "" {
-		fault(r.Index != "", "[indices] cannot be used with point in time")
-		fault(r.Routing != "", "[routing] cannot be used with point in time")
-		fault(r.Preference != "", "[preference] cannot be used with point in time")
+		f.add(r.Index != "", "[indices] cannot be used with point in time")
+		f.add(r.Routing != "", "[routing] cannot be used with point in time")
+		f.add(r.Preference != "", "[preference] cannot be used with point in time")
 	}
-	if len(faults) > 0 {
-		return invalid(faults...)
+	if f != nil {
+		return invalid(f...)
 	}
 	if r.Scroll > 0 {
-		fault(s.TrackTotalHits == noTotal, "disabling [track_total_hits] is not allowed in a scroll context")
-		fault(r.From > 0, "using [from] is not allowed in a scroll context")
-		fault(r.Size == 0, "[size] cannot be [0] in a scroll context")
+		f.add(s.TrackTotalHits == noTotal, "disabling [track_total_hits] is not allowed in a scroll context")
+		f.add(r.From > 0, "using [from] is not allowed in a scroll context")
+		f.add(r.Size == 0, "[size] cannot be [0] in a scroll context")
 		s.TrackTotalHits = math.MaxInt64 // as in OpenSearch, a scroll counts all hits
 	}
-	fault(r.PointID != "" && r.Scroll > 0, "using [point in time] is not allowed in a scroll context")
-	if len(faults) > 0 {
-		return invalid(faults...)
+	f.add(r.PointID != "" && r.Scroll > 0, "using [point in time] is not allowed in a scroll context")
+	if f != nil {
+		return invalid(f...)
 	}
 	refuse := func(format string, args ...any) error {
 		return cluster.Errorf(cluster.IllegalArgument, format, args...)
@@ -273,13 +269,8 @@ func (s *search) check() error {
 	if s.Point != nil && r.PointID == "" {
 		return refuse("point in time id is not provided")
 	}
-	for _, name := range s.Sort {
-		if name != "_score" && name != "_doc" { // _doc has the same effect as _score here
-			return refuse("No mapping found for [%s] in order to sort on: documents have no fields, sort by _score or _doc", shorten(name))
-		}
-	}
-	if s.SearchAfter != nil {
-		return s.refuseSearchAfter()
+	if err := s.checkSearchAfter(); err != nil {
+		return err
 	}
 	if err := cluster.ServiceTime(s.Ext.Wlmsim.ServiceTime).Check(); err != nil {
 		return refuse("ext.wlmsim.service_time: %v", err)
@@ -295,9 +286,10 @@ func (s *search) check() error {
 	return nil
 }
 
-// refuseSearchAfter returns the error for search_after, which is not simulated.
-// If OpenSearch would return an error too, it is that one.
-func (s *search) refuseSearchAfter() error {
+func (s *search) checkSearchAfter() error {
+	if s.SearchAfter == nil {
+		return nil
+	}
 	kind := s.SearchAfter.Kind()
 	if kind != '[' {
 		return cluster.Errorf(cluster.Parsing, "Unknown key for a %s in [search_after]: it is an array, a value for each sort", tokenOf(kind))
@@ -311,7 +303,7 @@ func (s *search) refuseSearchAfter() error {
 			return cluster.Errorf(cluster.Parsing, "Expected [VALUE_STRING] or [VALUE_NUMBER] or [VALUE_BOOLEAN] or [VALUE_NULL] but found [%s] inside search_after.", tokenOf(kind))
 		}
 	}
-	why := "[search_after] is not simulated, since documents have no fields: page by from and size, or by a scroll"
+	var why string
 	switch {
 	case len(values) == 0:
 		why = "Values must contains at least one value."
@@ -319,10 +311,8 @@ func (s *search) refuseSearchAfter() error {
 		why = "`search_after` cannot be used in a scroll context."
 	case s.request.From > 0:
 		why = "`from` parameter must be set to 0 when `search_after` is used."
-	case len(s.Sort) == 0 || len(s.Sort) == 1 && s.Sort[0] == "_score":
-		why = "Sort must contain at least one field."
-	case len(s.Sort) != len(values):
-		why = fmt.Sprintf("search_after has %d value(s) but sort has %d.", len(values), len(s.Sort))
+	default:
+		return nil
 	}
 	return cluster.Errorf(cluster.IllegalArgument, "%s", why)
 }
@@ -335,13 +325,17 @@ func (c *call) searchContext() context.Context {
 	return c.r.Context()
 }
 
-// run runs a search. The caller sets the response.
-func (c *call) run(r coordinator.Request) (*coordinator.Response, error) {
+// run runs a search and returns its answer.
+func (c *call) run(s *search) (*searchAnswer, error) {
 	if err := c.ready(); err != nil {
 		return nil, err
 	}
-	response, err := c.config.Searcher.Search(c.searchContext(), r)
-	if r.ScrollID == "" {
+	var response *coordinator.Response
+	err := c.trouble(&s.request)
+	if err == nil {
+		response, err = c.config.Searcher.Search(c.searchContext(), s.request)
+	}
+	if s.request.ScrollID == "" {
 		c.searches.add(err)
 	}
 	if rejection, ok := errors.AsType[*wlm.Rejection](err); ok {
@@ -352,7 +346,7 @@ func (c *call) run(r coordinator.Request) (*coordinator.Response, error) {
 	}
 	c.group = response.Group
 	c.header(HeaderPermit, strconv.FormatBool(response.Permit))
-	return response, nil
+	return c.answerOf(s, response)
 }
 
 // groupHeader returns the group id from the request's headers.
@@ -373,11 +367,8 @@ func (c *call) runSearch() error {
 	if err != nil {
 		return err
 	}
-	response, err := c.run(s.request)
-	if err != nil {
-		return err
-	}
-	return c.reply(newSearchAnswer(response, s.TrackTotalHits, c.flag("rest_total_hits_as_int", false)))
+	c.answer, err = c.run(s)
+	return err
 }
 
 func (c *call) runCount() error {
@@ -391,63 +382,14 @@ func (c *call) runCount() error {
 		return err
 	}
 	s.request.Count, s.request.Size = true, 0
-	response, err := c.run(s.request)
+	a, err := c.run(s)
 	if err != nil {
 		return err
 	}
-	return c.reply(countAnswer{response.Count, response.Shards})
+	return c.reply(countAnswer{a.Hits.count, a.Shards})
 }
 
 type countAnswer struct {
 	Count  int64                    `json:"count"`
 	Shards coordinator.ShardSummary `json:"_shards"`
-}
-
-type searchAnswer struct {
-	ScrollID     string                   `json:"_scroll_id,omitzero"`
-	PointID      string                   `json:"pit_id,omitzero"`
-	Took         int64                    `json:"took"`
-	TimedOut     bool                     `json:"timed_out"`
-	ReducePhases int                      `json:"num_reduce_phases,omitzero"`
-	Shards       coordinator.ShardSummary `json:"_shards"`
-	Hits         hitsAnswer               `json:"hits"`
-	Status       int                      `json:"status,omitzero"` // in a multi-search
-}
-
-type hitsAnswer struct {
-	Total    any               `json:"total,omitzero"` // a totalAnswer, or its number alone
-	MaxScore *float64          `json:"max_score"`
-	Hits     []coordinator.Hit `json:"hits"`
-}
-
-type totalAnswer struct {
-	Value    int64  `json:"value"`
-	Relation string `json:"relation"`
-}
-
-// newSearchAnswer returns the response to a search. The total is exact up to
-// limit; with plainTotal it is a number instead of an object.
-func newSearchAnswer(r *coordinator.Response, limit trackTotal, plainTotal bool) *searchAnswer {
-	a := &searchAnswer{
-		ScrollID: r.ScrollID, PointID: r.PointID, Took: r.Took.Milliseconds(), TimedOut: r.TimedOut,
-		Shards: r.Shards, Hits: hitsAnswer{Hits: r.Hits},
-	}
-	if r.ReducePhases > 1 {
-		a.ReducePhases = r.ReducePhases
-	}
-	if len(r.Hits) > 0 || r.Shards.Total == 0 { // as in OpenSearch, 0 if there is no index to search
-		a.Hits.MaxScore = &r.MaxScore
-	}
-	total := totalAnswer{max(r.Total, r.Count), "eq"}
-	if total.Value > int64(limit) {
-		total = totalAnswer{int64(limit), "gte"}
-	}
-	switch {
-	case limit == noTotal:
-	case plainTotal:
-		a.Hits.Total = total.Value
-	default:
-		a.Hits.Total = total
-	}
-	return a
 }

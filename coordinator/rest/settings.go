@@ -146,18 +146,18 @@ func defaults(set cluster.Settings) map[string]string {
 	return values
 }
 
-// form returns settings either flat or as nested objects. No name of a setting is
-// a prefix of another one.
-func form(values map[string]string, flat bool) map[string]any {
+// form returns settings either flat or as nested objects. Below a name that has a value,
+// the rest of a name keeps its dots.
+func form[V any](values map[string]V, flat bool) map[string]any {
 	shown := map[string]any{}
-	for key, value := range values {
-		object := shown
+	for _, key := range slices.Sorted(maps.Keys(values)) {
+		object, value := shown, values[key]
 		for !flat {
 			part, rest, more := strings.Cut(key, ".")
-			if !more {
+			inner, _ := object[part].(map[string]any)
+			if !more || inner == nil && object[part] != nil {
 				break
 			}
-			inner, _ := object[part].(map[string]any)
 			if inner == nil {
 				inner = map[string]any{}
 				object[part] = inner

@@ -3,6 +3,8 @@ package rest
 import (
 	"slices"
 
+	"github.com/go-json-experiment/json/jsontext"
+
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
@@ -123,14 +125,14 @@ func (c *call) clusterState() error {
 	answer := object{{"cluster_name", c.config.ClusterName}, {"cluster_uuid", noUUID}}
 	for _, metric := range stateMetrics {
 		if wanted(metric) {
-			answer = append(answer, v.metric(metric)...)
+			answer = append(answer, v.metric(c, metric)...)
 		}
 	}
 	return c.reply(answer)
 }
 
 // metric returns the JSON members for a metric.
-func (v *clusterView) metric(name string) object {
+func (v *clusterView) metric(c *call, name string) object {
 	switch name {
 	case "version":
 		return object{{name, v.state.Version()}, {"state_uuid", noUUID}}
@@ -144,7 +146,7 @@ func (v *clusterView) metric(name string) object {
 	case "nodes":
 		return object{{name, v.nodes()}}
 	case "metadata":
-		return object{{name, v.metadata()}}
+		return object{{name, v.metadata(c)}}
 	case "routing_table":
 		return object{{name, map[string]any{"indices": v.routingTable()}}}
 	case "routing_nodes":
@@ -186,17 +188,17 @@ type metadataAnswer struct {
 }
 
 type indexMetadata struct {
-	State    string        `json:"state"`
-	Settings indexSettings `json:"settings"`
-	Mappings struct{}      `json:"mappings"`
-	Aliases  []string      `json:"aliases"`
+	State    string         `json:"state"`
+	Settings map[string]any `json:"settings"`
+	Mappings object         `json:"mappings"`
+	Aliases  []string       `json:"aliases"`
 }
 
 // metadata returns the selected indices and all workload groups.
-func (v *clusterView) metadata() metadataAnswer {
+func (v *clusterView) metadata(c *call) metadataAnswer {
 	a := metadataAnswer{ClusterUUID: noUUID, Committed: true, Indices: map[string]indexMetadata{}, Groups: map[string]*groupAnswer{}}
 	for _, x := range v.indices {
-		a.Indices[x.Name] = indexMetadata{State: "open", Settings: newIndexSettings(x, false)}
+		a.Indices[x.Name] = indexMetadata{State: "open", Settings: c.settingsOf(x), Aliases: x.AliasesLike("*"), Mappings: object{{"_doc", jsontext.Value(c.config.Documents.Mapping(x))}}}
 	}
 	for _, g := range v.state.Groups() {
 		a.Groups[g.ID] = (*groupAnswer)(g)

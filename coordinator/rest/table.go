@@ -39,23 +39,23 @@ func newTable() []*route {
 	indices, shards, managers := methods{http.MethodGet: (*call).catIndices}, methods{http.MethodGet: (*call).catShards}, methods{http.MethodGet: (*call).catManager}
 	listParams := append([]string{"v"}, statsParams...)
 	clusterState := methods{http.MethodGet: (*call).clusterState}
-	indexParams := []string{"ignore_unavailable", "allow_no_indices", "expand_wildcards"}
-	countParams := append([]string{"q", "preference", "routing"}, indexParams...)
+	countParams := append([]string{"q", "preference", "routing", "analyze_wildcard", "analyzer", "default_operator", "df", "lenient", "min_score", "terminate_after"}, indexParams...)
 	stateParams := append([]string{"local", "flat_settings", "cluster_manager_timeout", "master_timeout"}, indexParams...)
 	pointParams := append([]string{"keep_alive", "allow_partial_pit_creation", "preference", "routing"}, indexParams...)
 	// The first three have no effect, since no shard is skipped, there is no cache and no remote cluster.
 	searchParams := append([]string{"pre_filter_shard_size", "request_cache", "ccs_minimize_roundtrips",
 		"q", "from", "size", "timeout", "allow_partial_search_results", "track_total_hits", "rest_total_hits_as_int", "typed_keys",
 		"scroll", "preference", "routing", "search_type", "cancel_after_time_interval", "max_concurrent_shard_requests", "batched_reduce_size"}, indexParams...)
+	searchParams = slices.Concat(searchParams, sourceParams, skippedParams, []string{"sort", "track_scores", "version", "seq_no_primary_term"})
 	multi := methods{http.MethodGet: (*call).runMultiSearch, http.MethodPost: (*call).runMultiSearch}
-	multiParams := append([]string{"max_concurrent_searches", "rest_total_hits_as_int", "typed_keys"}, indexParams...)
+	multiParams := append([]string{"max_concurrent_searches", "max_concurrent_shard_requests", "search_type", "pre_filter_shard_size", "ccs_minimize_roundtrips", "rest_total_hits_as_int", "typed_keys"}, indexParams...)
 	scrolling := methods{http.MethodGet: (*call).nextPage, http.MethodPost: (*call).nextPage, http.MethodDelete: (*call).clearScroll}
 	scrollParams := []string{"scroll", "scroll_id", "rest_total_hits_as_int"}
 	taskParams := []string{"actions", "nodes", "parent_task_id", "group_by", "timeout"}
-	health, healthParams := methods{http.MethodGet: (*call).health}, []string{"level", "wait_for_status", "wait_for_nodes", "timeout", "local"}
+	health, healthParams := methods{http.MethodGet: (*call).health}, []string{"level", "wait_for_status", "wait_for_nodes", "timeout", "local",
+		"cluster_manager_timeout", "master_timeout", "wait_for_events", "wait_for_no_initializing_shards", "wait_for_no_relocating_shards"} // shards never move
 	pools, counts := methods{http.MethodGet: (*call).catPools}, methods{http.MethodGet: (*call).catCount}
-	settings := methods{http.MethodGet: (*call).indexSettings}
-	return []*route{
+	return append([]*route{
 		on("/", methods{http.MethodGet: (*call).info, http.MethodHead: (*call).info}),
 		on("/_search", searching, searchParams...),
 		on("/{index}/_search", searching, searchParams...),
@@ -72,12 +72,6 @@ func newTable() []*route {
 		on("/_tasks/_cancel", methods{http.MethodPost: (*call).cancelTasks}, append([]string{"wait_for_completion"}, taskParams...)...),
 		on("/_tasks/{task}", methods{http.MethodGet: (*call).getTask}, "wait_for_completion", "timeout"),
 		on("/_tasks/{task}/_cancel", methods{http.MethodPost: (*call).cancelTask}, "wait_for_completion", "timeout"),
-		on("/{index}", methods{
-			http.MethodGet: (*call).getIndex, http.MethodHead: (*call).headIndex,
-			http.MethodPut: (*call).createIndex, http.MethodDelete: (*call).deleteIndex,
-		}),
-		on("/_settings", settings),
-		on("/{index}/_settings", settings),
 		on("/_wlm/workload_group", methods{http.MethodGet: (*call).listGroups, http.MethodPut: (*call).createGroup, http.MethodPost: (*call).createGroup}, "local"),
 		on("/_wlm/workload_group/{name}", methods{
 			http.MethodGet: (*call).getGroup, http.MethodPut: (*call).updateGroup,
@@ -127,7 +121,64 @@ func newTable() []*route {
 		on("/_cat/master", managers, catParams...),
 		on("/_wlmsim/state", methods{http.MethodGet: (*call).state}),
 		on("/_wlmsim/metrics", methods{http.MethodGet: (*call).showMetrics}),
+		on(troublePath, methods{http.MethodGet: (*call).getTrouble, http.MethodPut: (*call).putTrouble, http.MethodDelete: (*call).endTrouble}),
 		on("/_wlmsim/holds", methods{http.MethodGet: (*call).listHolds}),
 		on("/_wlmsim/holds/{step}", methods{http.MethodGet: (*call).getHold, http.MethodPut: (*call).hold, http.MethodDelete: (*call).release}),
-	}
+	}, slices.Concat(indexRoutes(), documentRoutes())...)
+}
+
+var indexParams = []string{"ignore_unavailable", "allow_no_indices", "expand_wildcards"}
+
+// onAll returns a route for the indices in the path, and one for all indices.
+func onAll(pattern string, handlers methods, params ...string) []*route {
+	return []*route{on(pattern, handlers, params...), on("/{index}"+pattern, handlers, params...)}
+}
+
+func indexRoutes() []*route {
+	changing := []string{"timeout", "cluster_manager_timeout", "master_timeout"}
+	params := slices.Concat(indexParams, changing, []string{"local", "flat_settings", "include_defaults", "wait_for_active_shards"})
+	refresh, putMapping, get, change := stored((*call).refresh), stored((*call).putMapping), (*call).getAliases, (*call).changeAlias
+	return slices.Concat(
+		onAll("/_settings", methods{"GET": describing("settings"), "PUT": (*call).putIndexSettings}, params...),
+		onAll("/_refresh", methods{"GET": refresh, "POST": refresh}, indexParams...),
+		onAll("/_flush", methods{"POST": refresh}, append([]string{"force", "wait_if_ongoing"}, indexParams...)...),
+		onAll("/_forcemerge", methods{"POST": refresh}, append([]string{"flush", "max_num_segments", "only_expunge_deletes"}, indexParams...)...),
+		onAll("/_alias", methods{"GET": get}, params...),
+		[]*route{
+			on("/{index}", methods{"GET": describing("aliases", "mappings", "settings"), "HEAD": (*call).headIndex, "PUT": (*call).createIndex, "DELETE": (*call).deleteIndex}, params...),
+			on("/{index}/_settings/{name}", methods{"GET": describing("settings")}, params...),
+			on("/_mapping", methods{"GET": describing("mappings")}, params...),
+			on("/{index}/_mapping", methods{"GET": describing("mappings"), "PUT": putMapping, "POST": putMapping}, params...),
+			on("/_aliases", methods{"GET": get, "POST": (*call).changeAliases}, changing...),
+			on("/_alias/{name}", methods{"GET": get, "HEAD": get}, params...),
+			on("/{index}/_alias/{name}", methods{"GET": get, "HEAD": get, "PUT": change, "POST": change, "DELETE": change}, params...),
+			on("/{index}/_aliases/{name}", methods{"PUT": change, "POST": change, "DELETE": change}, changing...),
+			on("/_cat/aliases", methods{"GET": (*call).catAliases}, catParams...),
+			on("/_cat/aliases/{name}", methods{"GET": (*call).catAliases}, catParams...),
+			on("/_index_template/{name}", ignored("index template"), append(changing, "create")...),
+			on("/_component_template/{name}", ignored("component template"), append(changing, "create")...),
+			on("/_template/{name}", ignored("template"), append(changing, "create")...),
+			on("/_ingest/pipeline/{name}", ignored("pipeline"), changing...),
+		})
+}
+
+func documentRoutes() []*route {
+	reads := append([]string{"routing", "refresh", "preference", "realtime", "stored_fields"}, sourceParams...)
+	bulks := append([]string{"routing", "refresh", "timeout", "wait_for_active_shards", "pipeline", "require_alias"}, sourceParams...)
+	writes := append([]string{"if_seq_no", "if_primary_term", "version", "version_type"}, bulks...)
+	byQuery := append([]string{"refresh", "conflicts", "timeout", "wait_for_completion"}, indexParams...)
+	get, source, many, bulk := stored((*call).getDocument), stored((*call).getSource), stored((*call).getDocuments), stored((*call).bulk)
+	return slices.Concat(
+		onAll("/_bulk", methods{"POST": bulk, "PUT": bulk}, bulks...),
+		onAll("/_mget", methods{"GET": many, "POST": many}, reads...),
+		[]*route{
+			on("/{index}/_doc", methods{"POST": writing("index")}, append([]string{"op_type"}, bulks...)...),
+			on("/{index}/_doc/{id}", methods{"GET": get, "HEAD": get, "PUT": writing("index"), "POST": writing("index"), "DELETE": writing("delete")},
+				append([]string{"op_type", "preference", "realtime", "stored_fields"}, writes...)...),
+			on("/{index}/_create/{id}", methods{"PUT": writing("create"), "POST": writing("create")}, writes...),
+			on("/{index}/_update/{id}", methods{"POST": writing("update")}, append([]string{"retry_on_conflict"}, writes...)...),
+			on("/{index}/_source/{id}", methods{"GET": source, "HEAD": source}, reads...),
+			on("/{index}/_delete_by_query", methods{"POST": stored((*call).deleteByQuery)}, byQuery...),
+			on("/{index}/_update_by_query", methods{"POST": stored((*call).updateByQuery)}, byQuery...),
+		})
 }

@@ -12,7 +12,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -115,6 +114,8 @@ var unreadable = map[string]string{
 	"/_nodes/{node}/{metric}": "a metric is one of 13 schemas in the document, and any word fits each",
 	"/_msearch":               "a line is one of two schemas in the document, and any object fits both",
 	"/{index}/_msearch":       "as above",
+	"/_bulk":                  "as above",
+	"/{index}/_bulk":          "as above",
 }
 
 // odd are refusals whose bodies are OpenSearch's own and not what the document
@@ -190,7 +191,7 @@ func (p *published) check(t *testing.T, url string, x *exchange) []byte {
 	require.NoError(t, err)
 	if x.body != "" {
 		request.Header.Set("Content-Type", "application/json")
-		if strings.Contains(x.pattern, "_msearch") {
+		if strings.Contains(x.pattern, "_msearch") || strings.Contains(x.pattern, "_bulk") {
 			request.Header.Set("Content-Type", "application/x-ndjson")
 		}
 	}
@@ -220,7 +221,11 @@ func (p *published) check(t *testing.T, url string, x *exchange) []byte {
 		RequestValidationInput: input, Status: response.StatusCode, Header: response.Header, Body: io.NopCloser(bytes.NewReader(body)),
 		Options: &openapi3filter.Options{IncludeResponseStatus: true, MultiError: true},
 	}
-	require.NoError(t, openapi3filter.ValidateResponse(ctx, output), "%s", body)
+	if err = openapi3filter.ValidateResponse(ctx, output); strings.HasSuffix(x.pattern, "_by_query") {
+		require.ErrorContains(t, err, "matches more than one", "any object fits the other schema, that of a task")
+	} else {
+		require.NoError(t, err, "%s", body)
+	}
 	return body
 }
 
@@ -253,8 +258,7 @@ func TestRoutesThatTheDocumentDoesNotKnow(t *testing.T) {
 			}
 		}
 	}
-	slices.Sort(unknown)
-	require.Equal(t, undocumented, unknown)
+	require.ElementsMatch(t, undocumented, unknown)
 }
 
 // The check has teeth: an answer with a field of the wrong type, or without a

@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/coordinator/documents"
 )
 
 // Options configure a cluster.
@@ -105,6 +106,7 @@ func Up(ctx context.Context, o Options) (*Cluster, error) {
 		return nil, err
 	}
 	if o.Process == nil {
+		o.Node.REST.Documents = documents.NewStore(documents.Capacity)
 		o.Process = func(n NodeOptions) (Member, error) {
 			started, err := StartNode(n)
 			return inProcess{started}, err

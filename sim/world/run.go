@@ -8,6 +8,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/wlmsim/wlmsim/coordinator/documents"
 	"github.com/wlmsim/wlmsim/sim/bubble"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/exact"
@@ -98,7 +99,9 @@ func prepare(f *scenario.File, o Options, body func(*Cluster)) (*world, error) {
 		return nil, err
 	}
 	w := newWorld(file, switches, seed, o)
-	w.body = body
+	if w.body = body; body != nil {
+		w.documents = documents.NewStore(documents.Capacity)
+	}
 	if w.programs, err = compile(file); err != nil {
 		return nil, err
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/gossip"
 	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/coordinator/documents"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/netsim"
 	"github.com/wlmsim/wlmsim/sim/node"
@@ -23,17 +24,18 @@ import (
 
 // world is one run. Everything but its preparation happens in the run's bubble.
 type world struct {
-	file     *scenario.File // with defaults, for its profile
-	options  Options
-	runSeed  uint64 // as in the file or the options
-	seed     stream // every random choice derives from it
-	switches wlm.Switches
-	roles    map[string][]string // of the users of the file
-	dir      string              // for Bolt files
-	programs *programs
-	body     func(*Cluster)                // of [Drive], or nil
-	extended atomic.Pointer[scenario.File] // file, plus the steps that the body started
-	jobs     chan job                      // from the body to the driver
+	file      *scenario.File // with defaults, for its profile
+	options   Options
+	runSeed   uint64 // as in the file or the options
+	seed      stream // every random choice derives from it
+	switches  wlm.Switches
+	roles     map[string][]string // of the users of the file
+	documents *documents.Store    // only for a body
+	dir       string              // for Bolt files
+	programs  *programs
+	body      func(*Cluster)                // of [Drive], or nil
+	extended  atomic.Pointer[scenario.File] // file, plus the steps that the body started
+	jobs      chan job                      // from the body to the driver
 
 	explorer Explorer  // or nil
 	bodies   *sync.Map // of requests, reused between executions; or nil

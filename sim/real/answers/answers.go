@@ -24,6 +24,9 @@ type Exchange struct {
 	// Counted is by how much the request increased the counters of workload management,
 	// added up over all groups and nodes.
 	Counted map[string]int `json:"counted,omitempty"`
+	// Documents marks a request about documents. Its counters are not compared, since documents
+	// have no effect on them in the simulator, and of errors only the status and the type.
+	Documents bool `json:"documents,omitempty"`
 }
 
 // String returns the request in one line.
@@ -77,6 +80,7 @@ func Play(ctx context.Context, url string, list []Exchange, limit time.Duration)
 		if err != nil {
 			return nil, err
 		}
+		x.Documents = recorded.Documents
 		for end := time.Now().Add(limit); ; {
 			after, err := counters(ctx, url)
 			if err != nil {

@@ -37,6 +37,10 @@ func Compare(real, simulated []Exchange) []Difference {
 		if r.Type != s.Type {
 			add("type", r.Type, s.Type)
 		}
+		if r.Documents {
+			compare("found", gist(normal("", r.Answer)), gist(normal("", s.Answer)), add)
+			continue
+		}
 		compare("answer", normal("", r.Answer), normal("", s.Answer), add)
 		for _, name := range slices.Sorted(maps.Keys(union(r.Counted, s.Counted))) {
 			if r.Counted[name] != s.Counted[name] {
@@ -45,6 +49,29 @@ func Compare(real, simulated []Exchange) []Difference {
 		}
 	}
 	return found
+}
+
+// gist returns an answer in which each error is only its type.
+func gist(v any) any {
+	switch v := v.(type) {
+	case map[string]any:
+		for key, value := range v {
+			if v[key] = gist(value); key == "error" || key == "failures" {
+				v[key] = typeOf(value)
+			}
+		}
+	case []any:
+		for i := range v {
+			v[i] = gist(v[i])
+		}
+	}
+	return v
+}
+
+// typeOf returns the type of an error. Those of OpenSearch's two parsers count as one.
+func typeOf(err any) string {
+	fields, _ := err.(map[string]any)
+	return strings.Replace(fmt.Sprint(fields["type"]), "x_content_parse", "parsing", 1)
 }
 
 func union[V any](a, b map[string]V) map[string]V {
@@ -92,7 +119,7 @@ func compare(path string, real, simulated any, add func(string, any, any)) {
 
 // What differs between any two runs of one server.
 var (
-	varying = regexp.MustCompile(`^(took|.*_in_(millis|nanos|bytes)|.*_millis|.*_time|timestamp|id|(max)?_?score|version|term|total_.*|create_weight|fetch|query|current_usage|completed)$`)
+	varying = regexp.MustCompile(`^(took|.*_in_(millis|nanos|bytes)|.*_millis|.*_time|timestamp|id|version|term|total_.*|create_weight|fetch|query|current_usage|completed)$`)
 	scrolls = regexp.MustCompile(`^[A-Za-z0-9_=-]{40,}$`)
 	ids     = regexp.MustCompile(`[A-Za-z0-9_-]{20,}`)
 	created = regexp.MustCompile(`^[0-9]{13}$`)
@@ -122,6 +149,9 @@ func normal(key string, v any) any {
 	case json.Number:
 		if varying.MatchString(key) {
 			return "a number"
+		}
+		if f, err := v.Float64(); err == nil && strings.HasSuffix(key, "_score") { // Lucene rounds at other places
+			return fmt.Sprintf("%.4f", f)
 		}
 		return v.String()
 	case string:

@@ -1,0 +1,298 @@
+package rest
+
+import (
+	"cmp"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/cluster/wire"
+	"github.com/wlmsim/wlmsim/coordinator"
+	"github.com/wlmsim/wlmsim/coordinator/documents"
+)
+
+// skippedBody has the members of a search that are accepted and not evaluated.
+type skippedBody struct {
+	Collapse        map[string]any `json:"collapse"`
+	Derived         map[string]any `json:"derived"`
+	DocValueFields  []any          `json:"docvalue_fields"`
+	Explain         quotedBool     `json:"explain"`
+	Fields          []any          `json:"fields"`
+	Highlight       map[string]any `json:"highlight"`
+	NamedScores     quotedBool     `json:"include_named_queries_score"`
+	IndicesBoost    any            `json:"indices_boost"`
+	MinScore        float64        `json:"min_score"`
+	Profile         quotedBool     `json:"profile"`
+	Rescore         any            `json:"rescore"`
+	ScriptFields    map[string]any `json:"script_fields"`
+	Pipeline        any            `json:"search_pipeline"`
+	Slice           map[string]any `json:"slice"`
+	Stats           []string       `json:"stats"`
+	StoredFields    names          `json:"stored_fields"`
+	Suggest         map[string]any `json:"suggest"`
+	TerminateAfter  looseInt       `json:"terminate_after"`
+	VerbosePipeline quotedBool     `json:"verbose_pipeline"`
+}
+
+// skippedParams are the same for the query string.
+var skippedParams = strings.Fields(`analyze_wildcard analyzer default_operator df docvalue_fields explain ignore_throttled include_named_queries_score lenient
+	min_score phase_took search_pipeline stats stored_fields suggest_field suggest_mode suggest_size suggest_text terminate_after verbose_pipeline`)
+
+func (b *skippedBody) given() (names []string) {
+	v := reflect.ValueOf(b).Elem()
+	for i := range v.NumField() {
+		if !v.Field(i).IsZero() {
+			names = append(names, "["+v.Type().Field(i).Tag.Get("json")+"]")
+		}
+	}
+	return names
+}
+
+// readWanted checks which documents a search asks for, before it is admitted.
+func (c *call) readWanted(s *search) (err error) {
+	w := &s.wanted
+	*w = documents.Search{
+		PostFilter: documents.Decode(s.PostFilter), Sort: documents.Decode(s.Sort), TrackScores: c.flag("track_scores", bool(s.TrackScores)),
+		Show: documents.Show{Version: c.flag("version", bool(s.Version)), SeqNo: c.flag("seq_no_primary_term", bool(s.SeqNo))},
+		Now:  c.config.Cluster.Now(), Skipped: s.skippedBody.given(),
+	}
+	if string(s.Query) != matchAll {
+		w.Query = documents.Decode(s.Query)
+	}
+	w.After, _ = documents.Decode(s.SearchAfter).([]any)
+	var sort []any
+	for _, element := range list(c.query.Get("sort")) {
+		field, order, _ := strings.Cut(element, ":")
+		sort = append(sort, map[string]any{field: order})
+		w.Sort = sort
+	}
+	w.Show.Source, err = c.sourceFilter(s.Source)
+	err = cmp.Or(err, w.Check())
+	_, wrong := c.aggregate(s, nil)
+	return cmp.Or(err, wrong, c.skip(w.Skipped...), c.skipParams(skippedParams...))
+}
+
+func (c *call) aggregate(s *search, views []documents.View) (jsontext.Value, error) {
+	given := s.Aggs
+	if len(given) == 0 {
+		given = s.Aggregations
+	}
+	if len(given) == 0 {
+		return nil, nil
+	}
+	return s.wanted.Aggregate(documents.Decode(encode(given)), c.flag("typed_keys", false), views)
+}
+
+// views returns those indices of an expression whose documents are stored.
+func (c *call) views(expression string, indices []*cluster.Index) (views []documents.View) {
+	for _, x := range indices {
+		if c.config.Documents.Has(x) {
+			v := c.config.Documents.View(x)
+			v.Filter = aliasFilter(x, list(cmp.Or(expression, "*")))
+			views = append(views, v)
+		}
+	}
+	return views
+}
+
+// readerID returns the part of the ID of a scroll or a point in time that never changes.
+func readerID(id string) (_ string, page int) {
+	x, err := wire.ParseContexts(id)
+	if err != nil {
+		return "", 0
+	}
+	return string(x.ID), x.Size
+}
+
+// readerOf returns the documents that a search looks at, if they are stored.
+func (c *call) readerOf(r *coordinator.Request) documents.Reader {
+	if c.config.Documents == nil {
+		return documents.Reader{}
+	} else if r.ScrollID+r.PointID != "" {
+		id, page := readerID(cmp.Or(r.ScrollID, r.PointID))
+		return c.config.Documents.Read(id, page, cmp.Or(r.Scroll, r.KeepAlive))
+	}
+	options := r.Options
+	options.IgnoreUnavailable, options.RequireMatch = true, false // an index may be deleted while it is searched
+	indices, _ := c.config.Cluster.State().MatchIndicesBy(r.Index, options)
+	return documents.Reader{Views: c.views(r.Index, indices)}
+}
+
+// closeReaders frees the documents of scrolls or points in time.
+func (c *call) closeReaders(ids []string) {
+	for _, text := range ids {
+		if id, _ := readerID(text); c.config.Documents != nil {
+			c.config.Documents.Close(id)
+		}
+	}
+}
+
+// answerOf returns the answer to a search that the cluster has served. If some of its indices
+// have stored documents, these replace the hits that the data nodes have made up.
+func (c *call) answerOf(s *search, r *coordinator.Response) (a *searchAnswer, err error) {
+	reader := c.readerOf(&s.request)
+	found := reader.Result
+	if reader.Views != nil {
+		if found, err = c.evaluate(s, r, reader.Views); err != nil {
+			return nil, err
+		}
+	} else if w := &s.wanted; r.Shards.Total > 0 && (w.Query != nil || w.Sort != nil || w.PostFilter != nil) {
+		w.Skipped = append(w.Skipped, "the query or sort: the hits of this index are made up until a document is written to it")
+	}
+	a = &searchAnswer{ScrollID: r.ScrollID, PointID: r.PointID, Took: r.Took.Milliseconds(), TimedOut: r.TimedOut, Shards: r.Shards}
+	if r.ReducePhases > 1 {
+		a.ReducePhases = r.ReducePhases
+	}
+	if found != nil {
+		a.Hits = storedHits(found, s.request.Size)
+	} else {
+		a.Hits = madeUpHits(r, s.wanted.Show)
+	}
+	a.Hits.Total = totalOf(a.Hits.count, s.TrackTotalHits, c.flag("rest_total_hits_as_int", false))
+	if a.Aggregations, err = c.aggregate(s, reader.Views); err != nil {
+		return nil, &coordinator.SearchError{Phase: "query", Reason: coordinator.AllShardsFailed, Failures: failuresOf(reader.Views[0].Index, err)}
+	}
+	a.Suggest = suggestions(s.Suggest, c.flag("typed_keys", false))
+	return a, c.skip(s.wanted.Skipped...)
+}
+
+// evaluate returns the page of documents that a search finds on the shards that have answered.
+func (c *call) evaluate(s *search, r *coordinator.Response, views []documents.View) (*documents.Result, error) {
+	routing := list(s.request.Routing)
+	s.wanted.Searched = func(x *cluster.Index, shard int) bool {
+		return (routing == nil || slices.ContainsFunc(routing, func(value string) bool { return coordinator.ShardOf(value, x.Shards()) == shard })) &&
+			!slices.ContainsFunc(r.Shards.Failures, func(f coordinator.ShardFailure) bool { return f.Index == x.Name && f.Shard == shard })
+	}
+	if strings.HasPrefix(s.request.Preference, "_shards") {
+		s.wanted.Skipped = append(s.wanted.Skipped, "preference [_shards]")
+	}
+	found, failed := s.wanted.Run(views)
+	for _, e := range failed {
+		for _, f := range failuresOf(e.Index, e.Cause) {
+			if s.wanted.Searched(e.Index, f.Shard) {
+				r.Shards.Successful, r.Shards.Failed, r.Shards.Failures = r.Shards.Successful-1, r.Shards.Failed+1, append(r.Shards.Failures, f)
+			}
+		}
+	}
+	if partial := cmp.Or(s.request.AllowPartial, new(c.config.Cluster.State().AllowPartialResults())); len(failed) == len(views) || failed != nil && !*partial {
+		return nil, &coordinator.SearchError{Phase: "query", Reason: coordinator.AllShardsFailed, Failures: failuresOf(failed[0].Index, failed[0].Cause)}
+	}
+	if r.ScrollID != "" {
+		id, _ := readerID(r.ScrollID)
+		c.config.Documents.Open(id, documents.Reader{Result: found.Page(s.request.Size, found.Total)}, s.request.Scroll)
+	}
+	return found.Page(s.request.From, s.request.Size), nil
+}
+
+// failuresOf returns the same failure for each shard of an index.
+func failuresOf(x *cluster.Index, err error) (failures []coordinator.ShardFailure) {
+	for shard, node := range x.ShardNodes {
+		failures = append(failures, coordinator.ShardFailure{Shard: shard, Index: x.Name, Node: node, Error: refusal(err)})
+	}
+	return failures
+}
+
+// suggestions returns an entry without options for each suggester.
+func suggestions(asked map[string]any, typed bool) (answer object) {
+	for _, name := range slices.Sorted(maps.Keys(asked)) {
+		suggester, _ := asked[name].(map[string]any)
+		text := ""
+		for _, given := range []any{asked["text"], suggester["text"], suggester["prefix"]} {
+			if s, ok := given.(string); ok {
+				text = s
+			}
+		}
+		for _, kind := range []string{"completion", "phrase", "term"} {
+			if typed && suggester[kind] != nil {
+				name = kind + "#" + name
+			}
+		}
+		answer.add(suggester != nil, name, []object{{{"text", text}, {"offset", 0}, {"length", len(text)}, {"options", []any{}}}})
+	}
+	return answer
+}
+
+type searchAnswer struct {
+	ScrollID     string                   `json:"_scroll_id,omitzero"`
+	PointID      string                   `json:"pit_id,omitzero"`
+	Took         int64                    `json:"took"`
+	TimedOut     bool                     `json:"timed_out"`
+	ReducePhases int                      `json:"num_reduce_phases,omitzero"`
+	Shards       coordinator.ShardSummary `json:"_shards"`
+	Hits         hitsAnswer               `json:"hits"`
+	Aggregations jsontext.Value           `json:"aggregations,omitzero"`
+	Suggest      object                   `json:"suggest,omitzero"`
+	Status       int                      `json:"status,omitzero"` // in a multi-search
+}
+
+type hitsAnswer struct {
+	Total    any         `json:"total,omitzero"` // a totalAnswer, or its number alone
+	MaxScore *float32    `json:"max_score"`
+	Hits     []hitAnswer `json:"hits"`
+	count    int64       // of all matches
+}
+
+type hitAnswer struct {
+	Index   string `json:"_index"`
+	ID      string `json:"_id"`
+	Version int64  `json:"_version,omitzero"`
+	revision
+	Score   *float32       `json:"_score"`
+	Routing string         `json:"_routing,omitzero"`
+	Source  jsontext.Value `json:"_source,omitzero"`
+	Sort    []any          `json:"sort,omitzero"`
+}
+
+func storedHits(found *documents.Result, size int) hitsAnswer {
+	a := hitsAnswer{count: int64(found.Total)}
+	if size > 0 {
+		a.MaxScore = found.MaxScore
+	}
+	for _, h := range found.Hits {
+		hit := hitAnswer{Index: h.Index, ID: h.ID, Routing: h.Routing, Source: found.Show.Source.Apply(h.Source), Sort: h.Sort}
+		if found.Scored {
+			hit.Score = &h.Score
+		}
+		if found.Show.Version {
+			hit.Version = h.Version
+		}
+		if found.Show.SeqNo {
+			hit.revision = revisionOf(h.Document)
+		}
+		a.Hits = append(a.Hits, hit)
+	}
+	return a
+}
+
+func madeUpHits(r *coordinator.Response, show documents.Show) hitsAnswer {
+	a, source := hitsAnswer{count: max(r.Total, r.Count), Hits: make([]hitAnswer, len(r.Hits))}, show.Source.Apply([]byte("{}"))
+	if len(r.Hits) > 0 || r.Shards.Total == 0 { // as in OpenSearch, 0 if there is no index to search
+		a.MaxScore = new(float32(r.MaxScore))
+	}
+	for i, h := range r.Hits {
+		a.Hits[i] = hitAnswer{Index: h.Index, ID: h.ID, Score: new(float32(h.Score)), Source: source}
+	}
+	return a
+}
+
+type totalAnswer struct {
+	Value    int64  `json:"value"`
+	Relation string `json:"relation"`
+}
+
+// totalOf returns the number of hits, exact up to a limit. With plain it is not an object.
+func totalOf(count int64, limit trackTotal, plain bool) any {
+	switch {
+	case limit == noTotal:
+		return nil
+	case plain:
+		return min(count, int64(limit))
+	case count > int64(limit):
+		return totalAnswer{int64(limit), "gte"}
+	}
+	return totalAnswer{count, "eq"}
+}

@@ -1,0 +1,120 @@
+package rest
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/coordinator"
+)
+
+const troublePath = "/_wlmsim/refuse"
+
+// troubleKinds are what a test can ask for, the default first.
+var troubleKinds = []string{"throttle", "resources", "pool", "unavailable", "slow", "disconnect"}
+
+// slowSearch is how long a search of the kind slow takes by default.
+const slowSearch = 5 * time.Second
+
+// errDisconnect ends the connection without an answer.
+var errDisconnect = errors.New("a test has asked to end the connection")
+
+type troubleBody struct {
+	Next  *int           `json:"next"`
+	User  string         `json:"user"`
+	Share float64        `json:"share"`
+	For   *time.Duration `json:"for"`
+	Kind  string         `json:"kind"`
+	Takes *time.Duration `json:"takes"`
+}
+
+func (c *call) putTrouble() error {
+	b := troubleBody{Kind: troubleKinds[0], Share: 1}
+	if err := c.decode(&b); err != nil {
+		return err
+	}
+	t := &cluster.Trouble{ID: c.config.Cluster.NewID(), Kind: b.Kind, User: b.User, Share: b.Share}
+	var f faults
+	f.add(!slices.Contains(troubleKinds, b.Kind), "kind must be one of %v but was [%s]", troubleKinds, shorten(b.Kind))
+	f.add(b.Share <= 0 || b.Share > 1, "share must be over 0 and at most 1 but was [%v]", b.Share)
+	f.add(len(b.User) > MaxName, "user must have at most %d bytes", MaxName)
+	f.add(b.User != "" && c.config.NoPrincipals, "user has no effect with --no-principals")
+	f.add(b.Takes != nil && b.Kind != "slow", "takes needs the kind slow")
+	if b.Next != nil {
+		t.Next = *b.Next
+		f.add(t.Next < 1, "next must be 1 or more but was [%d]: DELETE ends the refusals", t.Next)
+	}
+	if b.For != nil {
+		t.Until = c.config.Cluster.Now().Add(*b.For).UnixMilli()
+		f.add(*b.For <= 0, "for must be over 0, such as 30s")
+	}
+	if b.Kind == "slow" {
+		t.Takes = *cmp.Or(b.Takes, new(slowSearch))
+		f.add(t.Takes <= 0 || t.Takes > cluster.MaxServiceTime, "takes must be over 0 and at most %s", timeText(cluster.MaxServiceTime))
+	}
+	if f != nil {
+		return invalid(f...)
+	}
+	return c.acknowledge(&cluster.PutTrouble{Trouble: t})
+}
+
+func (c *call) endTrouble() error { return c.acknowledge(&cluster.PutTrouble{}) }
+
+// getTrouble answers with what is left of the trouble, in the form that asks for it.
+func (c *call) getTrouble() error {
+	now, answer := c.config.Cluster.Now(), object{}
+	if t := c.config.Cluster.State().Trouble(now); t != nil {
+		answer.add(true, "kind", t.Kind)
+		answer.add(t.Next > 0, "next", t.Next)
+		answer.add(t.User != "", "user", t.User)
+		answer.add(t.Share < 1, "share", t.Share)
+		answer.add(t.Until != 0, "for", fmt.Sprint(t.Until-now.UnixMilli(), "ms"))
+		answer.add(t.Takes > 0, "takes", timeText(t.Takes))
+	}
+	return c.reply(answer)
+}
+
+// trouble does to a search what a test has asked for: it makes it slow, or returns its error.
+// Such a search never reaches the throttle, whose permits and counters stay true.
+func (c *call) trouble(r *coordinator.Request) error {
+	state := c.config.Cluster.State()
+	t := state.Trouble(c.config.Cluster.Now())
+	if t == nil || t.User != "" && t.User != c.sender.User {
+		return nil
+	}
+	if rand.New(rand.NewChaCha8(sha256.Sum256([]byte(c.config.Cluster.NewID())))).Float64() >= t.Share { // IDs follow the seed of a run
+		return nil
+	}
+	if t.Next > 0 {
+		if _, err := c.propose(&cluster.CountTrouble{ID: t.ID}); cluster.KindOf(err) == cluster.ResourceNotFound {
+			return nil
+		} else if err != nil {
+			return err
+		}
+	}
+	group := cmp.Or(state.Group(r.GroupHeader), &cluster.Group{ID: "wlmsim", Name: "wlmsim"})
+	switch t.Kind {
+	case "slow":
+		r.ServiceTime, r.MaxConcurrentShards = t.Takes, cluster.MaxShards
+		return nil
+	case "disconnect":
+		return errDisconnect
+	case "unavailable":
+		return errNotRecovered
+	case "pool":
+		return &coordinator.SearchError{Phase: "fetch", Cause: cluster.Errorf(cluster.TooMany,
+			"rejected execution of TimedRunnable on QueueResizableOpenSearchThreadPoolExecutor[name = %s/search, queue capacity = 1000]", c.config.Cluster.Status().Node)}
+	case "resources":
+		return cluster.Errorf(cluster.TooMany, "WorkloadGroup %s is already contended. CPU limit is breaching for workload group %[1]s, 0.5 < 0.9, wlm mode is ENFORCED. ", group.ID)
+	}
+	who := ""
+	if c.sender.User != "" {
+		who = " for username [" + c.sender.User + "]"
+	}
+	return cluster.Errorf(cluster.TooMany, "Request throttled: workload group [%s]%s reached its per-node limit of 1 concurrent requests.", group.Name, who)
+}

@@ -1,0 +1,330 @@
+package rest
+
+import (
+	"bytes"
+	"cmp"
+	"maps"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/coordinator/documents"
+)
+
+// change is a write of one document. Its JSON is the line of an action in _bulk.
+type change struct {
+	address
+	IfSeqNo      *int64   `json:"if_seq_no"`
+	IfTerm       *int64   `json:"if_primary_term"`
+	Version      *int64   `json:"version"`
+	VersionType  string   `json:"version_type"`
+	OpType       string   `json:"op_type"`
+	Pipeline     string   `json:"pipeline"`
+	RequireAlias bool     `json:"require_alias"`
+	Retries      looseInt `json:"retry_on_conflict"` // never needed, since an update is atomic here
+
+	write documents.Write
+	show  documents.SourceFilter // of the document after an update
+}
+
+type updateBody struct {
+	Doc            jsontext.Value `json:"doc"`
+	Upsert         jsontext.Value `json:"upsert"`
+	DocAsUpsert    quotedBool     `json:"doc_as_upsert"`
+	DetectNoop     quotedBool     `json:"detect_noop"`
+	Script         jsontext.Value `json:"script"`
+	ScriptedUpsert quotedBool     `json:"scripted_upsert"`
+	Source         jsontext.Value `json:"_source"`
+	IfSeqNo        *int64         `json:"if_seq_no"`
+	IfTerm         *int64         `json:"if_primary_term"`
+}
+
+// maxID is the length of the longest ID of a document in bytes, as in OpenSearch.
+const maxID = 512
+
+// newChange returns the change of the path and the query string.
+func (c *call) newChange() (_ *change, err error) {
+	number := func(name string) *int64 {
+		if !c.query.Has(name) {
+			return nil
+		}
+		n, wrong := strconv.ParseInt(c.query.Get(name), 10, 64)
+		if wrong != nil {
+			err = invalidValue(name, mustBe("an integer"), c.query.Get(name))
+		}
+		return &n
+	}
+	ch := &change{
+		address: c.address(), IfSeqNo: number("if_seq_no"), IfTerm: number("if_primary_term"), Version: number("version"),
+		VersionType: c.query.Get("version_type"), OpType: c.query.Get("op_type"), Pipeline: c.query.Get("pipeline"), RequireAlias: c.flag("require_alias", false),
+	}
+	return ch, err
+}
+
+// prepare checks a change and completes it by its action and its body.
+func (c *call) prepare(ch *change, action string, body []byte) error {
+	w := &ch.write
+	*w = documents.Write{Action: action, ID: string(ch.ID), Routing: string(ch.Routing), Source: bytes.TrimSpace(body), IfSeqNo: ch.IfSeqNo, IfTerm: ch.IfTerm}
+	ch.show.None = true
+	switch {
+	case action == "update":
+		if err := c.readUpdate(ch, body); err != nil {
+			return err
+		}
+	case ch.OpType != "" && ch.OpType != "index" && ch.OpType != "create":
+		return cluster.Errorf(cluster.IllegalArgument, "opType must be 'create' or 'index', found: [%s]", shorten(ch.OpType))
+	case action != "delete":
+		w.Action, w.ID = cmp.Or(ch.OpType, action), cmp.Or(w.ID, c.config.Cluster.NewID()[2:])
+	}
+	if ch.Version != nil {
+		w.Version, w.VersionType = *ch.Version, strings.TrimSuffix(ch.VersionType, "_gt")
+	}
+	var f faults
+	f.add(ch.Index == "", "index is missing")
+	f.add(w.ID == "", "id is missing")
+	f.add(len(w.ID) > maxID, "id [%s] is too long, must be no longer than %d bytes but was: %d", shorten(w.ID), maxID, len(w.ID))
+	f.add((w.IfSeqNo == nil) != (w.IfTerm == nil), "if_seq_no and if_primary_term must be set together")
+	f.add(ch.Version != nil && w.VersionType != "external" && w.VersionType != "external_gte",
+		"internal versioning can not be used for optimistic concurrency control. Please use `if_seq_no` and `if_primary_term` instead")
+	if f != nil {
+		return invalid(f...)
+	} else if ch.Pipeline != "" && ch.Pipeline != "_none" {
+		return c.skip("pipeline [" + shorten(ch.Pipeline) + "]")
+	}
+	return nil
+}
+
+func (c *call) readUpdate(ch *change, body []byte) (err error) {
+	w, b := &ch.write, updateBody{DetectNoop: true, Source: ch.Source.Clone(), IfSeqNo: ch.IfSeqNo, IfTerm: ch.IfTerm}
+	if err := unmarshal(body, &b); err != nil {
+		return err
+	}
+	w.Source, w.Upsert, w.Always, w.IfSeqNo, w.IfTerm = b.Doc, b.Upsert, !bool(b.DetectNoop), b.IfSeqNo, b.IfTerm
+	if b.DocAsUpsert {
+		w.Upsert = b.Doc
+	}
+	if b.Source != nil || slices.ContainsFunc(sourceParams, c.query.Has) {
+		ch.show, err = c.sourceFilter(b.Source)
+	}
+	switch {
+	case b.Doc == nil && b.Script == nil:
+		return invalid("script or doc is missing")
+	case b.Doc != nil && b.Script != nil:
+		return invalid("can't provide both script and doc")
+	case b.Script != nil:
+		w.Source = []byte("{}")
+		return cmp.Or(err, c.skip("[script]"))
+	}
+	return err
+}
+
+type writeAnswer struct {
+	Index   string        `json:"_index"`
+	ID      string        `json:"_id"`
+	Version *int64        `json:"_version,omitzero"`
+	Result  string        `json:"result,omitzero"`
+	Forced  bool          `json:"forced_refresh,omitzero"`
+	Shards  *copiesAnswer `json:"_shards,omitzero"`
+	revision
+	Get    *documentAnswer `json:"get,omitzero"`
+	Status int             `json:"status,omitzero"` // in _bulk, as is
+	Error  *cause          `json:"error,omitzero"`
+
+	index *cluster.Index
+}
+
+// apply writes a prepared change.
+func (c *call) apply(ch *change) (*writeAnswer, error) {
+	x, err := c.writeIndex(ch)
+	if err != nil {
+		return nil, err
+	} else if ch.write.Action != "delete" && !jsontext.Value(ch.write.Source).IsValid() {
+		return nil, cluster.Errorf(documents.BadDocument, "failed to parse: %s is not valid JSON", lastField(ch.write.Source))
+	}
+	d, err := c.config.Documents.Write(x, ch.write)
+	if err != nil {
+		return nil, err
+	}
+	a := &writeAnswer{
+		Index: d.Index, ID: d.ID, Version: &d.Version, Result: d.Result, revision: revisionOf(d.Document), Status: http.StatusOK, index: x,
+		Forced: c.flag("refresh", false) && c.query.Get("refresh") != "wait_for", Shards: &copiesAnswer{Total: 1 + x.Replicas, Successful: len(x.Copies(d.Shard))},
+	}
+	switch d.Result {
+	case "created":
+		a.Status = http.StatusCreated
+	case "not_found":
+		a.Status = http.StatusNotFound
+	case "noop":
+		a.Forced, a.Shards = false, &copiesAnswer{}
+	}
+	if !ch.show.None {
+		a.Get = &documentAnswer{revision: a.revision, Found: true, Source: ch.show.Apply(d.Source)}
+	}
+	return a, nil
+}
+
+// writeIndex returns the index of a change. The first document creates it.
+func (c *call) writeIndex(ch *change) (*cluster.Index, error) {
+	for {
+		state := c.config.Cluster.State()
+		switch x, err := state.WriteIndex(ch.Index); {
+		case ch.RequireAlias && state.Aliased(ch.Index) == nil, x == nil && err == nil && ch.write.Action == "delete":
+			return nil, cluster.Errorf(cluster.IndexNotFound, "no such index [%s]", ch.Index)
+		case x != nil || err != nil:
+			return x, err
+		}
+		if created, err := c.propose(c.newIndex(ch.Index)); err == nil {
+			return created.Index, nil
+		} else if cluster.KindOf(err) != cluster.ResourceExists {
+			return nil, err
+		}
+		select { // another write has created it, and this node is about to publish that
+		case <-time.After(healthPoll):
+		case <-c.r.Context().Done():
+			return nil, c.r.Context().Err()
+		}
+	}
+}
+
+// writing returns the handler of an action on one document.
+func writing(action string) func(*call) error {
+	return stored(func(c *call) error {
+		body, err := c.body()
+		if err == nil && len(body) == 0 && action != "delete" {
+			return errNoBody
+		}
+		ch, wrong := c.newChange()
+		if err := cmp.Or(err, wrong, c.prepare(ch, action, body)); err != nil {
+			return err
+		}
+		a, err := c.apply(ch)
+		if err != nil {
+			return err
+		}
+		c.refreshIfAsked(a.index)
+		c.status, a.Status = a.Status, 0
+		return c.reply(a)
+	})
+}
+
+// bulk writes nothing if a line is malformed. After that, each change succeeds or fails alone.
+func (c *call) bulk() error {
+	began := time.Now()
+	changes, err := c.readBulk()
+	if err != nil {
+		return err
+	}
+	items, failed, written := make([]object, len(changes)), false, map[*cluster.Index]bool{}
+	for i, ch := range changes {
+		a, err := c.apply(ch)
+		if err != nil {
+			why := refusal(err)
+			a, failed = &writeAnswer{Index: ch.Index, ID: ch.write.ID, Status: StatusOf(why.Kind), Error: causeOf(why)}, true
+		} else {
+			written[a.index] = true
+		}
+		items[i] = object{{ch.write.Action, a}}
+	}
+	for x := range written {
+		c.refreshIfAsked(x)
+	}
+	return c.reply(object{{"took", time.Since(began).Milliseconds()}, {"errors", failed}, {"items", items}})
+}
+
+func (c *call) readBulk() (changes []*change, err error) {
+	data, err := c.body()
+	if err != nil || len(data) == 0 {
+		return nil, cmp.Or(err, error(errNoBody))
+	} else if data[len(data)-1] != '\n' {
+		return nil, cluster.Errorf(cluster.IllegalArgument, `The bulk request must be terminated by a newline [\n]`)
+	}
+	for number := 1; len(data) > 0; number++ {
+		var line, body []byte
+		if line, data, _ = bytes.Cut(data, []byte("\n")); len(bytes.TrimSpace(line)) == 0 {
+			continue
+		}
+		ch, _ := c.newChange() // this route has no numbers
+		action, err := ch.readLine(line)
+		if err != nil {
+			return nil, cluster.Errorf(cluster.IllegalArgument, "Malformed action/metadata line [%d], %v", number, err)
+		}
+		if action != "delete" && len(data) == 0 {
+			break // as in OpenSearch, an action without its document is ignored
+		} else if action != "delete" {
+			body, data, _ = bytes.Cut(data, []byte("\n"))
+			number++
+		}
+		if err := c.prepare(ch, action, body); err != nil {
+			return nil, err
+		}
+		changes = append(changes, ch)
+	}
+	if changes == nil {
+		return nil, invalid("no requests added")
+	}
+	return changes, nil
+}
+
+func (ch *change) readLine(line []byte) (action string, err error) {
+	var actions map[string]jsontext.Value
+	if err := unmarshal(line, &actions); err != nil {
+		return "", err
+	}
+	action = joined(slices.Sorted(maps.Keys(actions)))
+	if len(actions) != 1 || !slices.Contains([]string{"create", "delete", "index", "update"}, action) {
+		return "", cluster.Errorf(cluster.IllegalArgument, "expected one of [create, delete, index, update] but found [%s]", shorten(action))
+	}
+	return action, unmarshal(actions[action], ch)
+}
+
+// deleteByQuery refuses a query that is not evaluated, which would delete every document.
+func (c *call) deleteByQuery() error {
+	var body struct {
+		Query     jsontext.Value `json:"query"`
+		Conflicts string         `json:"conflicts"` // there are none
+	}
+	began := time.Now()
+	indices, err := c.indices()
+	err = cmp.Or(err, c.decode(&body))
+	s := documents.Search{Query: documents.Decode(body.Query), Now: c.config.Cluster.Now()}
+	if err = cmp.Or(err, s.Check()); err != nil {
+		return err
+	} else if s.Query == nil {
+		return invalid("query is missing")
+	}
+	found, failed := s.Run(c.views(c.vars.get("index"), indices))
+	if failed != nil {
+		return failed[0].Cause
+	} else if s.Skipped != nil {
+		return cluster.Errorf(cluster.IllegalArgument, "wlmsim does not evaluate %s, and has deleted nothing: delete by match_all, ids, term or range", s.Skipped[0])
+	}
+	for _, x := range indices {
+		for _, h := range found.Hits {
+			if h.Index == x.Name {
+				_, _ = c.config.Documents.Write(x, documents.Write{Action: "delete", ID: h.ID, Routing: h.Routing}) // it needs no room and has no condition
+			}
+		}
+		c.refreshIfAsked(x)
+	}
+	return c.reply(byQueryAnswer(began, found.Total))
+}
+
+// updateByQuery changes nothing, since scripts are not evaluated.
+func (c *call) updateByQuery() error {
+	_, err := c.indices()
+	c.answer = append(byQueryAnswer(time.Now(), 0), member{"updated", 0})
+	return cmp.Or(err, c.skip("[_update_by_query]"))
+}
+
+func byQueryAnswer(began time.Time, deleted int) object {
+	return object{
+		{"took", time.Since(began).Milliseconds()}, {"timed_out", false}, {"total", deleted}, {"deleted", deleted}, {"batches", min(1, deleted)},
+		{"version_conflicts", 0}, {"noops", 0}, {"retries", object{{"bulk", 0}, {"search", 0}}},
+		{"throttled_millis", 0}, {"requests_per_second", -1.0}, {"throttled_until_millis", 0}, {"failures", []any{}},
+	}
+}
