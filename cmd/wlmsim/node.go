@@ -54,7 +54,7 @@ func (f *nodeFlags) register(flags *pflag.FlagSet) {
 	flags.BoolVar(&f.allowHolds, "allow-holds", false, "allow clients to hold steps by PUT /_wlmsim/holds/{step}")
 	flags.BoolVar(&f.queryGroup, "query-group-alias", false, "also serve workload groups as query groups, their name before OpenSearch 3.0")
 	flags.BoolVar(&f.unnamed, "no-principals", false, "ignore user names, as OpenSearch does without its security plugin")
-	flags.BoolVar(&f.strict, "strict", false, "refuse the key throttling.attribute, as OpenSearch 3.10 does; without it the answer has a warning")
+	flags.BoolVar(&f.strict, "strict", false, "refuse what would get a warning: queries and aggregations that are not evaluated, and the key throttling.attribute, as OpenSearch 3.10 does")
 	flags.BoolVarP(&f.verbose, "verbose", "v", false, "log debug messages of the nodes")
 }
 
@@ -101,6 +101,7 @@ func (f *nodeFlags) options(stderr io.Writer) (live.NodeOptions, error) {
 	o.REST.Roles, err = f.readUserRoles()
 	fault(err)
 	o.REST.AllowHolds, o.REST.QueryGroupAlias, o.REST.NoPrincipals = f.allowHolds, f.queryGroup, f.unnamed
+	o.REST.Strict = f.strict
 	if f.unnamed && f.users != "" {
 		fault(errors.New("--users and --no-principals exclude each other"))
 	}
@@ -154,8 +155,7 @@ func (f *nodeFlags) readSwitches() (wlm.Switches, error) {
 }
 
 func (f *nodeFlags) readSettings() (cluster.SettingsChange, error) {
-	enabled, refresh := string(cluster.Enabled), "1000"
-	c := cluster.SettingsChange{Persistent: map[string]*string{cluster.SettingMode: &enabled, cluster.SettingRuleRefresh: &refresh}}
+	c := live.Settings()
 	for _, assignment := range f.settings {
 		key, value, found := strings.Cut(assignment, "=")
 		if !found {
@@ -183,7 +183,7 @@ cluster with --new-cluster, or joins the members given by --join. A node that re
 on its data folder needs neither. Do not use --new-cluster then: a node that has lost
 its folder must join.
 
-A node that listens off loopback needs a gossip key and TLS files.`,
+A node that listens off loopback needs a gossip key, TLS files and users.`,
 		Example: `  wlmsim node --name m1 --data-dir data/m1 --http 127.0.0.1:9200 --gossip 127.0.0.1:9400 --new-cluster
   wlmsim node --name m2 --data-dir data/m2 --http 127.0.0.1:9201 --join 127.0.0.1:9400`,
 		RunE: func(c *cobra.Command, _ []string) error {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -35,6 +36,7 @@ var upServiceTime = cluster.ServiceTime{Distribution: cluster.LogNormal, P50: 20
 
 func newUp(s streams) *cobra.Command {
 	var f nodeFlags
+	var secure secureFlags
 	var o live.Options
 	var processes, exitWithParent bool
 	var format, path string
@@ -45,6 +47,10 @@ func newUp(s streams) *cobra.Command {
 OpenSearch's HTTP API. Every node is a manager and a data node. A new cluster has
 workload management enabled and an index named logs.
 
+Documents are kept in memory, up to 64 MiB, but not with --processes. A header Warning names
+what a request has that is not evaluated. PUT /_wlmsim/refuse {"next": 3} makes the cluster
+refuse the next three searches.
+
 With --scenario the cluster is that of a file: its managers and data nodes, users,
 groups, rules, indices and load. The load arrives in real time and repeats until the
 cluster is stopped. The steps of the file are ignored.
@@ -54,6 +60,7 @@ Ctrl-C stops the cluster cleanly; a second one stops it at once. The exit code i
 when the process that started it ends, even by kill -9.`,
 		Example: `  wlmsim up                                     # three nodes on ports 9200 to 9202
   wlmsim up --nodes 5 --processes --data-dir data
+  wlmsim up --secure secrets                     # with TLS and users, as it must be off loopback
   wlmsim up --profile submitted --allow-holds    # with the known bugs of the pull request
   wlmsim up --scenario scenarios/load/a-noisy-neighbour-stays-outside.yaml  # a busy cluster to try a client on`,
 		Args: func(_ *cobra.Command, args []string) error {
@@ -72,6 +79,9 @@ when the process that started it ends, even by kill -9.`,
 					return err
 				}
 			}
+			if err := secure.generate(&f, file); err != nil {
+				return usageError{err}
+			}
 			if o.Node, err = f.options(s.err); err != nil {
 				return err
 			}
@@ -89,7 +99,7 @@ when the process that started it ends, even by kill -9.`,
 				ctx, stop = withParent(ctx)
 				defer stop()
 			}
-			return runUp(ctx, s, o, format, file)
+			return runUp(ctx, s, o, format, file, &secure)
 		},
 	}
 	flags := c.Flags()
@@ -99,6 +109,9 @@ when the process that started it ends, even by kill -9.`,
 	flags.StringVar(&o.DataDir, "data-dir", "", "folder for the cluster's state; default: a temporary one, removed at the end")
 	flags.BoolVar(&processes, "processes", false, "run every node in its own process")
 	flags.BoolVar(&exitWithParent, "exit-with-parent", false, "stop the cluster when the process that started this one ends")
+	flags.StringVar(&secure.dir, "secure", "", "folder in which to make a certificate and users at each start, and use them with a new gossip key; clients need its files ca.pem and password")
+	flags.StringVar(&secure.password, "password", "", "password of the users of --secure; default: a random one")
+	flags.StringSliceVar(&secure.names, "tls-name", nil, "names or addresses for the certificate of --secure, besides localhost and those of this machine")
 	flags.StringVar(&path, "scenario", "", "scenario file with the cluster and load to run")
 	flags.StringVar(&format, "format", "text", "format of the cluster's description: text or json")
 	return c
@@ -132,7 +145,7 @@ func processStarter(s streams, f *nodeFlags) (func(live.NodeOptions) (live.Membe
 
 // runUp runs a cluster, that of a filled scenario file if there is one, until
 // the context ends.
-func runUp(ctx context.Context, s streams, o live.Options, format string, file *scenario.File) error {
+func runUp(ctx context.Context, s streams, o live.Options, format string, file *scenario.File, secure *secureFlags) error {
 	defer collectLess()()
 	signal.Ignore(syscall.SIGPIPE) // to stop cleanly also when nobody reads the output any more
 	fmt.Fprintln(s.err, "starting the nodes")
@@ -140,7 +153,7 @@ func runUp(ctx context.Context, s streams, o live.Options, format string, file *
 	if err != nil {
 		return orInterrupted(ctx, orTaken(err, o.HTTP, max(o.Nodes, len(o.Places))))
 	}
-	err = orInterrupted(ctx, serveUp(ctx, s, c, o.Node, format, file))
+	err = orInterrupted(ctx, serveUp(ctx, s, c, o.Node, format, file, secure))
 	if closed := c.Close(); err == nil {
 		err = closed
 	}
@@ -156,27 +169,23 @@ func orInterrupted(ctx context.Context, err error) error {
 	return err
 }
 
-func serveUp(ctx context.Context, s streams, c *live.Cluster, o live.NodeOptions, format string, file *scenario.File) error {
+func serveUp(ctx context.Context, s streams, c *live.Cluster, o live.NodeOptions, format string, file *scenario.File, secure *secureFlags) error {
+	var groups map[string]string
+	var err error
+	index := upIndex
 	if file == nil {
-		err := c.CreateIndex(ctx, cluster.CreateIndex{Name: upIndex, UUID: node.NewID(uint64(time.Now().UnixNano())), Shards: upShards, ServiceTime: upServiceTime, CreatedAt: time.Now().UnixMilli()})
-		if err == nil {
-			err = describe(s.out, c, upIndex, format, o)
-		}
-		if err == nil {
-			<-ctx.Done()
-			fmt.Fprintln(s.err, "stopping")
-		}
-		return err
+		err = c.CreateIndex(ctx, cluster.CreateIndex{Name: upIndex, UUID: node.NewID(uint64(time.Now().UnixNano())), Shards: upShards, ServiceTime: upServiceTime, CreatedAt: time.Now().UnixMilli()})
+	} else {
+		groups, err = c.Populate(ctx, file)
+		index = slices.Min(slices.Collect(maps.Keys(file.Cluster.Indices)))
 	}
-	groups, err := c.Populate(ctx, file)
 	if err != nil {
 		return err
 	}
-	index := slices.Min(slices.Collect(maps.Keys(file.Cluster.Indices)))
-	if err := describe(s.out, c, index, format, o); err != nil {
+	if err := cmp.Or(secure.ready(s.err), describe(s.out, c, index, format, o)); err != nil {
 		return err
 	}
-	err = offer(ctx, s.err, c, file, groups, o.Security)
+	err = offer(ctx, s.err, c, file, groups, o.Security, secure.password)
 	fmt.Fprintln(s.err, "stopping")
 	return err
 }

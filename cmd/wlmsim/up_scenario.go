@@ -38,7 +38,7 @@ func readUpScenario(s streams, path string, given *pflag.FlagSet, f *nodeFlags, 
 		faults = append(faults, errors.New("--nodes excludes --scenario: the file has the nodes"))
 	}
 	if f.users != "" {
-		faults = append(faults, errors.New("--users excludes --scenario: the file has the users"))
+		faults = append(faults, errors.New("--users excludes --scenario: the file has the users, and --secure DIR gives them a password"))
 	}
 	if entries, err := os.ReadDir(o.DataDir); err == nil && len(entries) > 0 {
 		faults = append(faults, fmt.Errorf("--data-dir %s: --scenario needs an empty folder", o.DataDir))
@@ -74,8 +74,8 @@ func assignments[V ~string](prefix string, m map[string]V) []string {
 
 // offer offers the file's load to the cluster until the context ends, and tells
 // the counts.
-func offer(ctx context.Context, out io.Writer, c *live.Cluster, f *scenario.File, groups map[string]string, security live.Security) error {
-	if len(f.Load) == 0 {
+func offer(ctx context.Context, out io.Writer, c *live.Cluster, f *scenario.File, groups map[string]string, security live.Security, password string) error {
+	if f == nil || len(f.Load) == 0 {
 		<-ctx.Done()
 		return nil
 	}
@@ -89,7 +89,7 @@ func offer(ctx context.Context, out io.Writer, c *live.Cluster, f *scenario.File
 	for _, m := range c.Members {
 		urls[m.Name()] = scheme(config != nil) + "://" + m.Addresses().HTTP
 	}
-	d := live.Drive(ctx, live.DriverConfig{File: f, URLs: urls, Groups: groups, Seed: f.Seed, Client: &http.Client{Transport: transport}})
+	d := live.Drive(ctx, live.DriverConfig{File: f, URLs: urls, Groups: groups, Seed: f.Seed, Password: password, Client: &http.Client{Transport: transport}})
 	defer d.Wait()
 	tick := time.NewTicker(countsEvery)
 	defer tick.Stop()

@@ -263,7 +263,7 @@ func TestANodeOffLoopbackNeedsAKeyAndTLS(t *testing.T) {
 		}, "off loopback"},
 		{"half of TLS", func(o *live.NodeOptions) { o.Security.Cert = "x" }, "needs a certificate, its key and an authority"},
 		{"a short key", func(o *live.NodeOptions) { o.Security.GossipKey = []byte("short") }, "the gossip key has 5 bytes, want 16, 24 or 32"},
-		{"every interface", func(o *live.NodeOptions) { o.HTTP = "0.0.0.0:9200" }, "give the address of one interface"},
+		{"every interface", func(o *live.NodeOptions) { o.Raft = "0.0.0.0:9300" }, "give the address of one interface"},
 		{"a name", func(o *live.NodeOptions) { o.HTTP = "localhost:9200" }, "not an IP address and a port"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

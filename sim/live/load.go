@@ -27,12 +27,16 @@ const minRound = time.Second
 
 // DriverConfig configures the load on a live cluster.
 type DriverConfig struct {
-	File   *scenario.File    // filled
-	URLs   map[string]string // of the HTTP APIs of all nodes in the loads, by node name
-	Groups map[string]string // ids of the file's groups, by name
-	Seed   uint64            // for the first round of the loads; incremented for each further round
-	Client *http.Client      // should keep enough idle connections
+	File     *scenario.File    // filled
+	URLs     map[string]string // of the HTTP APIs of all nodes in the loads, by node name
+	Groups   map[string]string // ids of the file's groups, by name
+	Seed     uint64            // for the first round of the loads; incremented for each further round
+	Client   *http.Client      // should keep enough idle connections
+	Password string            // of all users, if the nodes ask for one
 }
+
+// Admin sends the searches without a user if the nodes ask for a password.
+const Admin = "admin"
 
 // Driver sends the loads of a scenario file over HTTP, in real time. When all
 // have ended, they start again.
@@ -193,6 +197,9 @@ func (d *Driver) attempt(ctx context.Context, spec *scenario.Load, s world.Plann
 		return 0, false
 	}
 	request.Header.Set("Content-Type", "application/json")
+	if d.config.Password != "" {
+		request.SetBasicAuth(Admin, d.config.Password)
+	}
 	if s.User != "" {
 		request.Header.Set(rest.HeaderUser, url.PathEscape(s.User))
 	}

@@ -60,7 +60,7 @@ func (o NodeOptions) withDefaults() NodeOptions {
 }
 
 func (o NodeOptions) check() error {
-	faults := []error{o.Security.check(append([]string{o.HTTP, o.Raft, o.Gossip}, o.Join...)...)}
+	faults := []error{o.Security.check(len(o.REST.Users) > 0, o.HTTP, append([]string{o.Raft, o.Gossip}, o.Join...)...)}
 	faults = append(faults, gossip.CheckName(o.Name))
 	if o.DataDir == "" {
 		faults = append(faults, errors.New("a node needs a data folder"))
@@ -272,6 +272,10 @@ func listen(o NodeOptions, remembered identity) (*sockets, error) {
 		return nil, errors.Join(fmt.Errorf("gossip: %w", err), s.close())
 	}
 	s.addresses = Addresses{HTTP: s.http.Addr().String(), Raft: s.raft.Addr().String(), Gossip: s.gossip.Addr().String()}
+	if at := *s.http.Addr().(*net.TCPAddr); at.IP.IsUnspecified() { // clients need an address to connect to
+		at.IP = s.gossip.Addr().(*net.TCPAddr).IP
+		s.addresses.HTTP = at.String()
+	}
 	return s, nil
 }
 

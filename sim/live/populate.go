@@ -28,6 +28,12 @@ func PlacesOf(f *scenario.File) []Place {
 	return places
 }
 
+// Settings returns those of a new cluster: workload management is enabled, and a new rule is
+// in force after a second.
+func Settings() cluster.SettingsChange {
+	return cluster.SettingsChange{Persistent: map[string]*string{cluster.SettingMode: new(string(cluster.Enabled)), cluster.SettingRuleRefresh: new("1000")}}
+}
+
 // Populate creates the indices, groups and rules of a filled scenario file in a
 // new cluster. It returns the groups' ids by name.
 func (c *Cluster) Populate(ctx context.Context, f *scenario.File) (groups map[string]string, err error) {
@@ -55,6 +61,11 @@ func (c *Cluster) Populate(ctx context.Context, f *scenario.File) (groups map[st
 		r.ID, r.UpdatedAt = id(), now
 		if err := c.Members[0].Propose(ctx, &cluster.CreateRule{Rule: r}); err != nil {
 			return nil, fmt.Errorf("rule %d: %w", i+1, err)
+		}
+	}
+	for _, m := range c.Members { // so that a test need not wait for the rules
+		if here, ok := m.(inProcess); ok {
+			here.Coordinator().RefreshRules()
 		}
 	}
 	return groups, nil

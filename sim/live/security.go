@@ -20,16 +20,17 @@ type Security struct {
 }
 
 // HowToSecure shows how to create the key and the files.
-const HowToSecure = `create a gossip key, an authority and a certificate for the node's address, for example:
+const HowToSecure = `wlmsim up --secure DIR makes all three. For nodes on several machines, for example:
   openssl rand -hex 16                      # --gossip-key, the same on every node
   openssl req -x509 -newkey rsa:2048 -nodes -days 365 -subj /CN=wlmsim -keyout ca.key -out ca.pem
   openssl req -newkey rsa:2048 -nodes -subj /CN=node -addext subjectAltName=IP:192.0.2.7 -keyout node.key -out node.csr
   openssl x509 -req -in node.csr -CA ca.pem -CAkey ca.key -CAcreateserial -copy_extensions copy -days 365 -out node.pem
-  wlmsim node ... --gossip-key KEY --tls-cert node.pem --tls-key node.key --tls-ca ca.pem`
+  wlmsim node ... --gossip-key KEY --tls-cert node.pem --tls-key node.key --tls-ca ca.pem --users users.yaml
+users.yaml has lines such as alice: {hash: BCRYPT}, with a hash from htpasswd -nB alice`
 
-// check returns an error for addresses off loopback unless there are a key and
-// certificates.
-func (s Security) check(addresses ...string) error {
+// check returns an error for addresses off loopback unless there are a key, certificates
+// and users. Only the address for clients can be that of all interfaces.
+func (s Security) check(users bool, clients string, addresses ...string) error {
 	var faults []error
 	if (s.Cert == "") != (s.Key == "") || (s.Cert == "") != (s.CA == "") {
 		faults = append(faults, fmt.Errorf("TLS needs a certificate, its key and an authority, got %q, %q and %q", s.Cert, s.Key, s.CA))
@@ -39,15 +40,15 @@ func (s Security) check(addresses ...string) error {
 	default:
 		faults = append(faults, fmt.Errorf("the gossip key has %d bytes, want 16, 24 or 32", len(s.GossipKey)))
 	}
-	for _, address := range addresses {
+	for i, address := range append([]string{clients}, addresses...) {
 		ap, err := netip.ParseAddrPort(address)
 		switch {
 		case err != nil:
 			faults = append(faults, fmt.Errorf("address %q is not an IP address and a port", address))
-		case ap.Addr().IsUnspecified():
+		case ap.Addr().IsUnspecified() && i > 0:
 			faults = append(faults, fmt.Errorf("other nodes cannot reach address %q: give the address of one interface", address))
-		case !ap.Addr().IsLoopback() && (len(s.GossipKey) == 0 || s.Cert == ""):
-			faults = append(faults, fmt.Errorf("address %q is off loopback, which requires a gossip key and TLS files; %s", address, HowToSecure))
+		case !ap.Addr().IsLoopback() && (len(s.GossipKey) == 0 || s.Cert == "" || !users):
+			faults = append(faults, fmt.Errorf("address %q is off loopback, which requires a gossip key, TLS files and users; %s", address, HowToSecure))
 			return errors.Join(faults...)
 		}
 	}

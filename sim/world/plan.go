@@ -77,6 +77,22 @@ func NodeNames(f *scenario.File) []string {
 	return names
 }
 
+// UserNames returns the users of a file and of its loads, sorted.
+func UserNames(f *scenario.File) []string {
+	names := slices.Collect(maps.Keys(f.Users))
+	for _, l := range f.Load {
+		names = append(names, l.User)
+		for i := range l.Users {
+			names = append(names, userName(i))
+		}
+		for _, row := range f.Trace(l.Name) {
+			names = append(names, row.User)
+		}
+	}
+	slices.Sort(names)
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == "" })
+}
+
 // ServiceSeed returns the seed of the data nodes in a run with a seed.
 func ServiceSeed(seed uint64) uint64 { return streamOf(seed).named("service").seed() }
 

@@ -1,0 +1,62 @@
+package live
+
+import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/pem"
+	"errors"
+	"net"
+	"os"
+	"path/filepath"
+	"time"
+)
+
+// NewSecurity makes a gossip key, and in a folder an authority ca.pem and a certificate for
+// localhost, the name and the addresses of this machine, and some more names. The key of the
+// authority is not kept, so trusting it means trusting this one certificate.
+func NewSecurity(dir string, names ...string) (Security, error) {
+	s := Security{GossipKey: make([]byte, 32), CA: filepath.Join(dir, "ca.pem"), Cert: filepath.Join(dir, "node.pem"), Key: filepath.Join(dir, "node.key")}
+	rand.Read(s.GossipKey)
+	node := &x509.Certificate{
+		Subject: pkix.Name{CommonName: "wlmsim node"}, KeyUsage: x509.KeyUsageDigitalSignature,
+		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
+	}
+	for _, name := range append(ownNames(), names...) {
+		if ip := net.ParseIP(name); ip != nil {
+			node.IPAddresses = append(node.IPAddresses, ip)
+		} else {
+			node.DNSNames = append(node.DNSNames, name)
+		}
+	}
+	authority := &x509.Certificate{Subject: pkix.Name{CommonName: "wlmsim"}, IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign, SubjectKeyId: []byte(rand.Text())}
+	signer, err1 := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	key, err2 := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err := errors.Join(err1, err2); err != nil {
+		return s, err
+	}
+	sign := func(path string, c *x509.Certificate, of *ecdsa.PrivateKey) error {
+		c.NotBefore, c.NotAfter = time.Now().AddDate(0, 0, -1), time.Now().AddDate(1, 0, 0)
+		der, err := x509.CreateCertificate(rand.Reader, c, authority, of.Public(), signer)
+		return errors.Join(err, os.WriteFile(path, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), 0o644))
+	}
+	der, err := x509.MarshalPKCS8PrivateKey(key)
+	return s, errors.Join(err, sign(s.CA, authority, signer), sign(s.Cert, node, key), os.WriteFile(s.Key, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), 0o600))
+}
+
+// ownNames returns the names and addresses of this machine, as far as they can be found.
+func ownNames() []string {
+	names := []string{"localhost", "127.0.0.1", "::1"}
+	if name, err := os.Hostname(); err == nil {
+		names = append(names, name)
+	}
+	addresses, _ := net.InterfaceAddrs()
+	for _, a := range addresses {
+		if network, ok := a.(*net.IPNet); ok && !network.IP.IsLoopback() {
+			names = append(names, network.IP.String())
+		}
+	}
+	return names
+}
