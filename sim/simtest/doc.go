@@ -19,6 +19,8 @@
 // returns at once, an hour later. The program under test has to accept an
 // http.RoundTripper or a dial function, since sockets do not work there.
 //
+// For a program that needs sockets, [Live] starts a cluster on loopback, in real time.
+//
 // Goroutines that the function starts must end with it. Use [Cluster.Context] instead
 // of the test's context, and share no channels or timers with code outside. If a
 // goroutine waits for a sync.Mutex while its holder sleeps, the simulated clock stops,

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/wlmsim/wlmsim/sim/bubble"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -82,6 +83,9 @@ func Run(t TB, o Options, f func(*Cluster)) *result.Result {
 		defer c.closeTransports()
 		f(c)
 	})
+	if left, ok := errors.AsType[*bubble.Error](err); ok && left.Kind == bubble.Leaked {
+		err = fmt.Errorf("%w\n\t%s, with defer within the function: t.Cleanup and t.Context come too late, c.Context does not", err, howToEnd)
+	}
 	switch {
 	case errors.Is(err, world.ErrExited): // the failure was reported already
 		if s, ok := t.(interface{ Skipped() bool }); ok && s.Skipped() {

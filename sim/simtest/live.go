@@ -1,0 +1,135 @@
+package simtest
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/wlmsim/wlmsim/coordinator/rest"
+	"github.com/wlmsim/wlmsim/sim/live"
+	"github.com/wlmsim/wlmsim/sim/world"
+)
+
+// LiveTB has the methods of a test that [Live] needs.
+type LiveTB interface {
+	TB
+	Cleanup(func())
+}
+
+// LiveCluster is a cluster on loopback in the process of a test.
+type LiveCluster struct {
+	URLs   []string          // of all nodes, such as http://127.0.0.1:41234
+	Groups map[string]string // IDs by name, for the header workloadGroupId
+
+	t       LiveTB
+	cluster *live.Cluster
+	client  *http.Client
+}
+
+// Time limits of a live cluster.
+const (
+	liveStart = time.Minute
+	liveEnd   = time.Second // for searches that their clients have just cancelled
+)
+
+// howToEnd is for a test whose client is still at work.
+const howToEnd = "end the client's work before the test ends: wait for the goroutines that send requests, or cancel their context; close the bodies of responses, and the client itself"
+
+// Live starts a cluster on free ports, in real time, for clients that need sockets. It is
+// gone when the test has ended. The test fails if searches are still running then.
+//
+// Without options it has a manager, two data nodes and an index logs. Of a scenario it has
+// the nodes, users, groups, rules and indices; steps, load and expectations need [Run].
+func Live(t LiveTB, options ...Options) *LiveCluster {
+	t.Helper()
+	c := &LiveCluster{t: t, client: &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}}
+	if len(options) > 1 {
+		stop(t, "Live takes one Options, not %d", len(options))
+	} else if err := c.start(append(options, Options{})[0]); err != nil {
+		stop(t, "%v", err)
+	}
+	return c
+}
+
+func (c *LiveCluster) start(o Options) error {
+	if o.Scenario+o.File == "" {
+		o.Scenario = "cluster: {managers: 1, data: 2}"
+	}
+	file, _, err := o.prepare()
+	if err != nil {
+		return err
+	} else if len(file.Steps)+len(file.Load)+len(file.Expect) > 0 || o.Seed != 0 || o.Limit != 0 {
+		return errors.New("steps, load, expect, Seed and Limit need the simulated clock of Run: leave them out for Live")
+	} else if o.Profile != "" {
+		file = file.For(o.Profile)
+	}
+	file = file.Filled()
+	node := live.NodeOptions{
+		Settings: live.Settings(), REST: rest.Config{Roles: file.Users}, Log: o.Log,
+		Processors: file.Cluster.Processors, Workers: file.Cluster.Workers, Queue: file.Cluster.Queue,
+	}
+	for key, value := range file.Cluster.Settings {
+		node.Settings.Persistent[key] = new(string(value))
+	}
+	if node.Switches, err = world.Switches(file); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), liveStart)
+	defer cancel()
+	if c.cluster, err = live.Up(ctx, live.Options{Places: live.PlacesOf(file), HTTP: "127.0.0.1:0", Node: node}); err != nil {
+		return err
+	}
+	c.t.Cleanup(c.close)
+	for _, m := range c.cluster.Members {
+		c.URLs = append(c.URLs, "http://"+m.Addresses().HTTP)
+	}
+	c.Groups, err = c.cluster.Populate(ctx, file)
+	return err
+}
+
+// Refuse asks for trouble by PUT /_wlmsim/refuse, such as {"next": 3}. An empty text ends it.
+func (c *LiveCluster) Refuse(body string) {
+	c.t.Helper()
+	method := http.MethodPut
+	if body == "" {
+		method = http.MethodDelete
+	}
+	if _, err := c.do(method, "/_wlmsim/refuse", body); err != nil {
+		stop(c.t, "refuse: %v", err)
+	}
+}
+
+func (c *LiveCluster) do(method, path, body string) (string, error) {
+	request, err := http.NewRequest(method, c.URLs[0]+path, strings.NewReader(body))
+	if err != nil {
+		return "", err
+	}
+	response, err := c.client.Do(request)
+	if err != nil {
+		return "", err
+	}
+	defer response.Body.Close()
+	answer, err := io.ReadAll(response.Body)
+	if response.StatusCode != http.StatusOK {
+		return "", errors.New(string(answer))
+	}
+	return string(answer), err
+}
+
+func (c *LiveCluster) close() {
+	for end := time.Now().Add(liveEnd); ; time.Sleep(liveEnd / 100) {
+		running, _ := c.do(http.MethodGet, "/_cat/tasks?detailed&actions=*read/search,*read/scroll&h=node,running_time,description", "")
+		if running == "" {
+			break
+		} else if time.Now().After(end) {
+			c.t.Errorf("simtest: searches are still running:\n%s%s", running, howToEnd)
+			break
+		}
+	}
+	if err := c.cluster.Close(); err != nil {
+		c.t.Errorf("simtest: stop the cluster: %v", err)
+	}
+}
