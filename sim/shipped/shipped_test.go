@@ -95,6 +95,7 @@ func requireHeld(t *testing.T, r *result.Result) {
 var breaking = map[string]string{
 	"3.10/a-rolling-restart-refuses-while-there-is-room.yaml":     "groups.g={node_limit: 10, by: username}",
 	"crash/a-node-comes-back-at-a-new-address.yaml":               "steps.second.join=d4",
+	"load/a-retry-storm-locks-the-others-out.yaml":                "groups.shared.by=username",
 	"load/a-retry-storm-with-one-second-waits.yaml":               "load.herd.retry.wait=100ms",
 	"load/clients-that-give-up-return-their-permits.yaml":         "load.impatient.cancel_after=1s",
 	"load/without-a-limit-everybody-waits.yaml":                   "groups.shared={node_limit: 3, by: username}",
