@@ -3,7 +3,7 @@
 // not get the clients.
 //
 // Start with opensearch_test.go. `make compat` runs all tests; it needs Node.js 18,
-// npm, bash, curl and Chromium. One of them alone:
+// npm, Python with pip, a JDK 17, Maven, bash, curl and Chromium. One of them alone:
 //
 //	cd sim/compat
 //	go test -run TestTheNpmClient .
