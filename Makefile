@@ -82,7 +82,7 @@ lint:
 
 check: vet lint test race demo ## runs what must pass before a change lands
 
-real: bin/opensearch ## compares answers, a race and loads with those of a real OpenSearch, in a quarter of an hour; needs Maven and a JDK 21
+real: bin/opensearch ## compares answers, a race and loads with those of a real OpenSearch, in twenty minutes; needs Maven and a JDK 21
 	$(GO) run ./sim/real/compare $<
 	$(GO) run ./cmd/wlmsim run scenarios/lag/the-first-completions-are-counted-elsewhere.yaml --opensearch $<
 	$(GO) run ./sim/real/loads -for 8s -picture docs/loads.svg $<

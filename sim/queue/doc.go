@@ -17,5 +17,6 @@
 //
 // Left out are the steps and faults of the file, and with them races and the lag of state
 // changes; messages that are lost, repeated or late; and limits on processors and memory. An owner decides on
-// a shared permit when it is asked, and not one message later.
+// a shared permit when it is asked, and not one message later. Likewise, a node with many free
+// workers starts on a request at once, and the answer takes the time of both messages.
 package queue
