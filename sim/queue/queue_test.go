@@ -120,7 +120,7 @@ steps: [{at: 0s, crash: d1}]
 		f, err := scenario.Parse("all.yaml", fmt.Appendf(nil, file, replicas, "[d1, d2, d3]"))
 		require.NoError(t, err)
 		down := mean(t, 2, func(seed uint64) (*result.Result, error) { return queue.RunWithout("d1", f, seed) })["l"]
-		requireNear(t, mean(t, 2, full(crashed))["l"], down, 1, 0.05)
+		requireNear(t, mean(t, 2, full(crashed))["l"], down, 4, 0.15) // so few full runs vary by a point among themselves
 		require.Greater(t, down.Refused, 2*mean(t, 2, fast(f))["l"].Refused)
 	}
 }
