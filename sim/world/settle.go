@@ -157,6 +157,9 @@ func (w *world) settle() error {
 		err := w.unsettled()
 		if err == nil {
 			w.awaitReturns()
+			err = w.unsettled() // meanwhile the leader may have noted that a member is back
+		}
+		if err == nil {
 			return nil
 		}
 		if !time.Now().Before(deadline) {
