@@ -31,6 +31,16 @@ type Peers interface {
 	Search(ctx context.Context, node string, r *wire.SearchRequest) (*wire.SearchAnswer, error)
 }
 
+// Pool is the search pool of the coordinator's own node. datanode.DataNode implements it, and
+// explains behind.
+type Pool interface {
+	// Merge takes a worker to merge the answers of the shards, or returns why it cannot.
+	Merge(ctx context.Context, behind int) error
+	// Defer is called when a shard of a search with many shards has answered. Unless it returns
+	// nil, the next request to that shard's node waits for the channel.
+	Defer(local bool, failure *cluster.Error) (behind <-chan int)
+}
+
 // Headers of a message to a data node, in addition to those of
 // [wlm.Throttle.CarrierHeaders].
 const (
@@ -38,11 +48,12 @@ const (
 	HeaderGroup    = "workloadGroupId"
 )
 
-// Config configures a [Coordinator]. Node, States, Peers and Throttle are required.
+// Config configures a [Coordinator]. Node, States, Peers, Pool and Throttle are required.
 type Config struct {
 	Node     string // the node's name
 	States   States
 	Peers    Peers
+	Pool     Pool
 	Throttle *wlm.Throttle
 
 	// Admitted is called for each admitted search, with its context and on its
@@ -50,10 +61,6 @@ type Config struct {
 	Admitted func(ctx context.Context)
 	// Tasks lists the running searches; nil: they are not listed.
 	Tasks *task.Registry
-
-	// Merge takes a worker of this node's search pool to merge the answers of the shards,
-	// or returns why it cannot; see datanode.DataNode.Merge. nil: merging needs none.
-	Merge func(ctx context.Context, behind int) error
 
 	Probe *probe.Probe
 	Log   *slog.Logger // nil: nothing is logged

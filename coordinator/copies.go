@@ -21,7 +21,7 @@ type Copies struct {
 // seen is what a coordinator has seen of a data node, as moving averages.
 type seen struct {
 	known    bool    // a request was answered
-	pending  int     // requests without an answer
+	pending  int     // shards without an answer
 	planned  int     // those and the ones that Order has just chosen
 	queue    float64 // number of waiting tasks
 	response float64 // milliseconds
@@ -45,26 +45,23 @@ func (n *seen) rank(nodes int) float64 {
 	if !n.known {
 		return math.Inf(-1)
 	}
-	service, queue := max(n.service, 0.001), 1+float64(n.planned*nodes)+math.Floor(n.queue)
+	service, queue := max(n.service, 0.001), 1+float64(max(1, n.planned)*nodes)+math.Floor(n.queue)
 	return n.response - 1/service + queue*queue*queue/service
 }
 
-// Sent records a request to a node.
-func (c *Copies) Sent(node string) {
+// Pending adds to the number of shards for which a node is being asked.
+func (c *Copies) Pending(node string, shards int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.nodeLocked(node).pending++
+	c.nodeLocked(node).pending += shards
 }
 
-// Answered records the end of a request; without an answer it is nil.
+// Answered records that a node has searched a shard. A refusal must not be recorded: it comes at
+// once, and would make the node look fast.
 func (c *Copies) Answered(node string, took time.Duration, answer *wire.SearchAnswer) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	n := c.nodeLocked(node)
-	n.pending--
-	if answer != nil {
-		n.add(float64(answer.Queue), milliseconds(took), milliseconds(answer.Average))
-	}
+	c.nodeLocked(node).add(float64(answer.Queue), milliseconds(took), milliseconds(answer.Average))
 }
 
 func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
@@ -87,7 +84,7 @@ func (c *Copies) Order(shards []PlacedCopies) {
 	defer c.mu.Unlock()
 	known := 0
 	for _, n := range c.nodes {
-		n.planned = max(1, n.pending)
+		n.planned = n.pending
 		if n.known {
 			known++
 		}

@@ -94,16 +94,23 @@ func TestAPreferenceSelectsACopy(t *testing.T) {
 	require.Equal(t, nodes("a session"), nodes("a session"))
 }
 
+type fullPool struct {
+	coordinator.Pool
+	err error
+}
+
+func (p fullPool) Merge(context.Context, int) error { return p.err }
+
 // The coordinator merges on its own pool, after the shards have answered.
 func TestASearchIsRefusedWholeIfItsCoordinatorCannotMerge(t *testing.T) {
 	full := cluster.Errorf(cluster.TooMany, "rejected execution")
-	w := newWorld(t, options{config: coordinator.Config{Merge: func(context.Context, int) error { return full }}})
+	w := newWorld(t, options{config: coordinator.Config{Pool: fullPool{datanode.New(datanode.Config{}), full}}})
 	w.group("g", cluster.ByGroup, 1)
 	a := w.search(t.Context(), in("one", "g"))
 	var failure *coordinator.SearchError
 	require.ErrorAs(t, a.err, &failure)
 	require.Equal(t, coordinator.SearchError{Phase: "fetch", Cause: full}, *failure)
-	require.EqualValues(t, 3, w.asked.Load(), "every data node has answered")
+	require.EqualValues(t, 6, w.asked.Load(), "every shard has answered")
 	require.Equal(t, coordinator.GroupOutcomes{Group: "id-g", Failed: 1}, w.outcomes("g"))
 	w.idle()
 }

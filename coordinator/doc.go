@@ -4,7 +4,7 @@
 // Start reading at [Coordinator.Search] in search.go, which follows a search from
 // top to bottom.
 //
-//	c := coordinator.New(coordinator.Config{Node: "m1", States: applier, Peers: peers, Throttle: throttle})
+//	c := coordinator.New(coordinator.Config{Node: "m1", States: applier, Peers: peers, Pool: dataNode, Throttle: throttle})
 //	defer c.Close()
 //	response, err := c.Search(wlm.WithPrincipal(ctx, user), coordinator.Request{Index: "logs", Size: 10})
 //	if rejection, ok := errors.AsType[*wlm.Rejection](err); ok {
@@ -24,7 +24,7 @@
 //     panic.
 //  4. Each search has one outcome, counted before Search returns: completed,
 //     failed, throttled or cancelled.
-//  5. Each data node gets one request to search, and all are sent at the same time.
+//  5. All data nodes are asked at the same time, each for a limited number of shards.
 //     A shard that fails is asked for on the next node with a copy. The
 //     response contains every shard as an answer or as a failure. An invalid
 //     answer of a data node fails all shards of its request.
@@ -63,9 +63,8 @@
 // request, else from its group, else from the cluster's settings. With
 // override_request_values the group comes first. The default for concurrent
 // shards is [DefaultConcurrentShards]; the next page of a scroll has no such
-// limit. All shards of a data node are in one request and the node enforces the
-// limit, while OpenSearch sends a request for each shard. search.max_buckets has
-// no effect, since simulated searches have no aggregations.
+// limit. search.max_buckets has no effect, since simulated searches have no
+// aggregations.
 //
 // # Nested searches
 //

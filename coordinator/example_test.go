@@ -32,7 +32,7 @@ func Example() {
 	}
 	node := datanode.New(datanode.Config{Node: "d1", States: stateOf{state}.State})
 	c := coordinator.New(coordinator.Config{
-		Node: "m1", States: stateOf{state}, Throttle: throttle,
+		Node: "m1", States: stateOf{state}, Pool: node, Throttle: throttle,
 		Peers: peers(func(ctx context.Context, _ string, r *wire.SearchRequest) (*wire.SearchAnswer, error) {
 			return node.Search(ctx, "m1", r)
 		}),

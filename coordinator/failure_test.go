@@ -170,7 +170,7 @@ func TestAnInvalidAnswerFailsItsShards(t *testing.T) {
 		"a score that is NaN": func(a *wire.SearchAnswer) { a.Shards[0].Hits[9].Score = nan() },
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, options{peers: func(next coordinator.Peers) coordinator.Peers {
+			w := newWorld(t, options{shards: 5, peers: func(next coordinator.Peers) coordinator.Peers { // two in the request to d2
 				return peers(func(ctx context.Context, node string, r *wire.SearchRequest) (*wire.SearchAnswer, error) {
 					a, err := next.Search(ctx, node, r)
 					if node == "d2" && err == nil {

@@ -2,7 +2,6 @@ package coordinator
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
@@ -14,124 +13,208 @@ import (
 type call struct {
 	node    string
 	request wire.SearchRequest
+	others  []string // further nodes with a copy of its only shard
 	answer  *wire.SearchAnswer
 	failure *cluster.Error // of every shard of the request; nil: the answer is valid
 }
 
-// fanOut sends a request to each node of a plan, all at once, and returns when
-// all have answered or patience has passed; 0 means for ever. It fails only if ctx has
-// ended. complete, if not nil, is called to complete each request.
-func (s *search) fanOut(ctx context.Context, patience time.Duration, p *plan, template wire.SearchRequest, complete func(*wire.SearchRequest)) ([]call, error) {
-	requests := ctx
-	if patience > 0 {
-		var stop context.CancelFunc
-		requests, stop = context.WithTimeout(ctx, patience)
-		defer stop()
+// shardFailure returns the failure of a call for one shard, or nil.
+func (k *call) shardFailure() *cluster.Error {
+	if k.failure != nil {
+		return k.failure
 	}
-	calls := s.askAll(requests, p, template, complete)
-	s.behind = 0
-	if n := len(calls); n > 0 && calls[n-1].node == s.c.config.Node && calls[n-1].failure == nil {
-		s.behind = calls[n-1].answer.Queue
-	}
-	return calls, ctx.Err()
+	return k.answer.Shards[0].Failure
 }
 
-// askAll sends a request to each node of a plan and returns the calls in the order of
-// the answers.
-func (s *search) askAll(ctx context.Context, p *plan, template wire.SearchRequest, complete func(*wire.SearchRequest)) (calls []call) {
-	// No WaitGroup: on a simulated clock the race detector loses what came before its Wait.
-	answered := make(chan []call, len(p.targets))
-	for _, t := range p.targets {
-		k := call{node: t.node, request: template}
-		k.request.Shards = t.shards
-		if complete != nil {
-			complete(&k.request)
-		}
-		go func() {
-			k.failure = errPanicked // unless ask returns
-			answer := []call{k}
-			defer func() { answered <- answer }()
-			answer = s.ask(ctx, k, p.others)
-		}()
+// fan is the calls of one phase of a search. Only the search's goroutine changes it.
+type fan struct {
+	*search
+	limit    int // of calls to a node at a time; 0: none
+	links    map[string]*link
+	answered chan *call
+	deferred []deferral // in the order of this node's queue
+}
+
+// link is the calls of a fan to one node.
+type link struct {
+	ctx     context.Context // ends if the node is silent
+	giveUp  context.CancelFunc
+	active  int
+	waiting []*call // over the limit
+}
+
+// deferral is a call that counts as active until a task in this node's queue has had its turn.
+type deferral struct {
+	node string
+	turn <-chan int
+}
+
+// fanOut makes calls, at most limit at a time to a node, and returns them in the order of
+// their answers. A shard that fails is asked for at once on the next node with a copy. fanOut
+// fails only if ctx has ended.
+func (s *search) fanOut(ctx context.Context, calls []*call, limit int) (ended []*call, err error) {
+	f := &fan{search: s, links: map[string]*link{}, answered: make(chan *call, len(calls))}
+	if len(calls) > limit {
+		f.limit = limit
 	}
-	if len(p.targets) > 0 && !p.again && (template.Phase == wire.Query || template.Phase == wire.OpenScroll) {
+	defer func() {
+		for _, l := range f.links {
+			l.giveUp()
+		}
+	}()
+	for _, k := range calls {
+		f.add(ctx, k)
+	}
+	if len(calls) > 0 && calls[0].request.Phase.Searches() {
 		s.reportStep(probe.FannedOut)
 	}
-	for range p.targets {
-		calls = append(calls, <-answered...)
-	}
-	return calls
-}
-
-// ask makes a call. A shard that fails is asked for again on the next node with a copy;
-// the first call is then returned without it.
-func (s *search) ask(ctx context.Context, k call, others map[wire.ShardID][]string) []call {
-	s.send(ctx, &k)
-	var again []PlacedCopies
-	for _, shard := range k.failed() {
-		if nodes := others[shard]; nodes != nil && ctx.Err() == nil {
-			again = append(again, PlacedCopies{shard, nodes})
+	for len(ended) < len(calls) {
+		k := f.await(ctx)
+		local := k.node == s.c.config.Node
+		if s.behind = 0; local && k.failure == nil {
+			s.behind = k.answer.Queue
 		}
-	}
-	if again == nil {
-		return []call{k}
-	}
-	p := planOfCopies(again)
-	p.again = true
-	return append([]call{k.without(again)}, s.askAll(ctx, p, k.request, nil)...)
-}
-
-// failed returns the shards of a call that have failed.
-func (k *call) failed() (shards []wire.ShardID) {
-	for i, shard := range k.request.Shards {
-		if k.failure != nil || k.answer.Shards[i].Failure != nil {
-			shards = append(shards, shard)
+		if len(k.others) > 0 && k.shardFailure() != nil && !k.timedOut() {
+			f.add(ctx, &call{node: k.others[0], request: k.request, others: k.others[1:]})
+		} else {
+			ended = append(ended, k)
 		}
-	}
-	return shards
-}
-
-// without returns the call as if some of its shards had not been asked for.
-func (k *call) without(asked []PlacedCopies) call {
-	rest := *k
-	rest.request.Shards = nil
-	if k.answer != nil {
-		answer := *k.answer
-		answer.Shards = nil
-		rest.answer = &answer
-	}
-	for i, shard := range k.request.Shards {
-		if slices.ContainsFunc(asked, func(a PlacedCopies) bool { return a.ShardID == shard }) {
+		if f.limit == 0 || len(ended) == len(calls) {
 			continue
 		}
-		rest.request.Shards = append(rest.request.Shards, shard)
-		if k.failure == nil {
-			rest.answer.Shards = append(rest.answer.Shards, k.answer.Shards[i])
+		if turn := s.c.config.Pool.Defer(local, k.shardFailure()); turn != nil {
+			f.deferred = append(f.deferred, deferral{k.node, turn})
+		} else {
+			f.sendNext(k.node, s.behind)
 		}
 	}
-	return rest
+	return ended, ctx.Err()
 }
 
-// send makes a call. If Peers.Search panics, the shards of the request fail.
-func (s *search) send(ctx context.Context, k *call) {
+// await returns the next call that ends. Meanwhile it sends those whose turn comes.
+func (f *fan) await(ctx context.Context) *call {
+	for ; len(f.deferred) > 0; f.deferred = f.deferred[1:] {
+		select {
+		case k := <-f.answered:
+			return k
+		case behind := <-f.deferred[0].turn:
+			f.sendNext(f.deferred[0].node, behind)
+		case <-ctx.Done():
+			f.sendNext(f.deferred[0].node, 0)
+		}
+	}
+	return <-f.answered
+}
+
+// add sends a call, or lets it wait if its node has too many.
+func (f *fan) add(ctx context.Context, k *call) {
+	l := f.links[k.node]
+	if l == nil {
+		l = &link{}
+		l.ctx, l.giveUp = context.WithCancel(ctx)
+		f.links[k.node] = l
+	}
+	if f.limit > 0 && l.active == f.limit {
+		l.waiting = append(l.waiting, k)
+		return
+	}
+	l.active++
+	k.request.Behind = 0
+	go f.send(l, k)
+}
+
+// sendNext gives the place of a call that has ended to the next one for its node.
+func (f *fan) sendNext(node string, behind int) {
+	l := f.links[node]
+	if len(l.waiting) == 0 {
+		l.active--
+		return
+	}
+	k := l.waiting[0]
+	l.waiting = l.waiting[1:]
+	if k.request.Behind = 0; node == f.c.config.Node {
+		k.request.Behind = behind
+	}
+	if l.ctx.Err() != nil {
+		k.failure = errSilent(node)
+		f.answered <- k
+		return
+	}
+	go f.send(l, k)
+}
+
+// send makes a call.
+func (f *fan) send(l *link, k *call) {
+	defer func() { f.answered <- k }()
+	defer f.watch(l, k)()
+	sent := time.Now()
+	f.c.copies.Pending(k.node, len(k.request.Shards))
+	defer f.c.copies.Pending(k.node, -len(k.request.Shards))
+	f.ask(l.ctx, k)
+	if k.request.Phase.Searches() && k.shardFailure() == nil {
+		f.c.copies.Answered(k.node, time.Since(sent), k.answer)
+	}
+}
+
+// ask sets the outcome of a call. If Peers.Search panics, the shards of the request fail.
+func (s *search) ask(ctx context.Context, k *call) {
 	defer func() {
 		if v := recover(); v != nil {
 			s.c.logPanic("a request to a data node", s.name, v)
 		}
 	}()
-	if k.request.Phase == wire.Query || k.request.Phase == wire.OpenScroll {
-		sent := time.Now()
-		s.c.copies.Sent(k.node)
-		defer func() { s.c.copies.Answered(k.node, time.Since(sent), k.answer) }()
-	}
 	k.failure = errPanicked // unless Peers.Search returns
 	answer, err := s.c.config.Peers.Search(ctx, k.node, &k.request)
 	k.answer, k.failure = answer, nil
 	if err != nil && ctx.Err() != nil {
-		k.failure = cluster.Errorf(wire.TimedOut, "node [%s] did not answer in time", k.node)
+		k.failure = errSilent(k.node)
 	} else if err != nil {
 		k.failure = failureOf(k.node, err)
 	} else if why := invalid(&k.request, answer); why != nil {
 		k.failure = cluster.Errorf(wire.BadAnswer, "[%s] sent an invalid answer: %v", k.node, why)
 	}
+}
+
+// A node is silent if it does not answer within these two times after the timeout of a request.
+const (
+	answerTime   = 10 * time.Millisecond // for the answer of a shard whose work was cut short
+	progressTime = 40 * time.Millisecond // for the answer to wire.Progress
+)
+
+// watch gives up on the node of a call that outlasts its timeout, so that a silent node does not
+// keep the search's permit. A timeout limits only the work on a shard, and not its time in the
+// queue: a node that still has shards of the search in its pool gets the same time again.
+func (f *fan) watch(l *link, k *call) (stop func()) {
+	r := &k.request
+	if r.Timeout == 0 {
+		return func() {}
+	}
+	ctx, cancel := context.WithCancel(l.ctx)
+	stopped := make(chan struct{})
+	go func() {
+		defer close(stopped)
+		for {
+			select {
+			case <-time.After(r.Timeout + answerTime):
+			case <-ctx.Done():
+				return
+			}
+			progress := call{node: k.node, request: wire.SearchRequest{Phase: wire.Progress, Search: r.Search, Task: r.Task}}
+			moment, release := context.WithTimeout(ctx, progressTime)
+			f.ask(moment, &progress)
+			<-moment.Done() // the answer to k may be on its way
+			release()
+			if ctx.Err() == nil && (progress.failure != nil || !progress.answer.Working) {
+				l.giveUp()
+			}
+		}
+	}()
+	return func() {
+		cancel()
+		<-stopped
+	}
+}
+
+func errSilent(node string) *cluster.Error {
+	return cluster.Errorf(wire.TimedOut, "node [%s] did not answer in time", node)
 }

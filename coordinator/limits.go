@@ -72,11 +72,11 @@ func limitsOf(r *Request, g *cluster.Group, state *cluster.State) limits {
 	}
 }
 
-// TimesOf returns after which time the shards of a search stop their work, how long the search
-// waits for them, and when it is cancelled. 0: never.
-func TimesOf(r *Request, g *cluster.Group, state *cluster.State) (timeout, patience, cancelAfter time.Duration) {
+// LimitsOf returns after which time the shards of a search stop their work and after which it is
+// cancelled, each 0 for never, and for how many shards it asks a node at a time.
+func LimitsOf(r *Request, g *cluster.Group, state *cluster.State) (timeout, cancelAfter time.Duration, concurrency int) {
 	l := limitsOf(r, g, state)
-	return l.timeout, l.patience(), l.cancelAfter
+	return l.timeout, l.cancelAfter, l.concurrency
 }
 
 // withCancelAfter returns a context that ends after the cancellation interval.
@@ -87,17 +87,6 @@ func (s *search) withCancelAfter(ctx context.Context) (context.Context, context.
 	}
 	why := task.NewCancelled("Cancellation timeout of " + cluster.FormatTime(s.limits.cancelAfter) + " is expired")
 	return context.WithDeadlineCause(ctx, s.started.Add(s.limits.cancelAfter), why)
-}
-
-// patience returns how long the search waits for its shards, 0 for ever. Their work is cut
-// short at the timeout. After another moment those that have not answered are failures, so
-// that a silent data node does not keep the search's permit.
-func (l *limits) patience() time.Duration {
-	if l.timeout == 0 {
-		return 0
-	}
-	const answers = 50 * time.Millisecond // time for the answers to arrive
-	return l.timeout + answers
 }
 
 // reducePhases returns how many reduce phases the answers of the shards need.

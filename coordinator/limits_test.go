@@ -1,11 +1,9 @@
 package coordinator_test
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -14,49 +12,28 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/cluster/wire"
 	"github.com/wlmsim/wlmsim/coordinator"
 )
 
 // The default is five concurrent shards, also for a point in time and the first
 // page of a scroll. Further pages have no limit.
-func TestEveryRequestToADataNodeLimitsItsConcurrentShards(t *testing.T) {
-	var mu sync.Mutex
-	seen := map[wire.Phase][]int{}
-	w := newWorld(t, options{peers: func(next coordinator.Peers) coordinator.Peers {
-		return peers(func(ctx context.Context, node string, r *wire.SearchRequest) (*wire.SearchAnswer, error) {
-			mu.Lock()
-			seen[r.Phase] = append(seen[r.Phase], r.Concurrency)
-			mu.Unlock()
-			return next.Search(ctx, node, r)
-		})
-	}})
-	limits := func(phase wire.Phase) []int {
-		mu.Lock()
-		defer mu.Unlock()
-		list := seen[phase]
-		clear(seen)
-		return list
-	}
-	ctx, plain := t.Context(), coordinator.Request{ID: "one", Index: "logs", Size: 1}
-	completed(t, w.search(ctx, plain))
-	require.Equal(t, []int{5, 5, 5}, limits(wire.Query))
-	some := plain
-	some.MaxConcurrentShards = 2
-	completed(t, w.search(ctx, some))
-	require.Equal(t, []int{2, 2, 2}, limits(wire.Query))
-
-	some.MaxConcurrentShards, some.Scroll = 0, time.Minute
-	first := completed(t, w.search(ctx, some))
-	require.Equal(t, []int{5, 5, 5}, limits(wire.OpenScroll))
-	completed(t, w.search(ctx, coordinator.Request{ID: "page", ScrollID: first.ScrollID, Scroll: time.Minute}))
-	require.Equal(t, []int{0, 0, 0}, limits(wire.Query))
-
-	point, err := w.c.OpenPoint(ctx, coordinator.PointRequest{Index: "logs", KeepAlive: time.Minute})
-	require.NoError(t, err)
-	limits(wire.OpenPoint)
-	completed(t, w.search(ctx, coordinator.Request{ID: "two", PointID: point.ID}))
-	require.Equal(t, []int{5, 5, 5}, limits(wire.Query))
+func TestANodeIsAskedForFewShardsAtATime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, options{dataNodes: 1, shards: 20})
+		takes := func(rounds time.Duration, r coordinator.Request) *coordinator.Response {
+			r.Size, r.ServiceTime = 1, time.Second
+			response := completed(t, w.search(t.Context(), r))
+			require.Equal(t, rounds*time.Second, response.Took)
+			return response
+		}
+		takes(4, coordinator.Request{Index: "logs"})
+		takes(10, coordinator.Request{Index: "logs", MaxConcurrentShards: 2})
+		first := takes(4, coordinator.Request{Index: "logs", Scroll: time.Minute})
+		takes(1, coordinator.Request{ScrollID: first.ScrollID, Scroll: time.Minute})
+		point, err := w.c.OpenPoint(t.Context(), coordinator.PointRequest{Index: "logs", KeepAlive: time.Minute})
+		require.NoError(t, err)
+		takes(4, coordinator.Request{PointID: point.ID})
+	})
 }
 
 // slots returns how long the tasks take if they start in order and at most limit

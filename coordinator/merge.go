@@ -19,7 +19,7 @@ type found struct {
 
 // merge merges the answers of the data nodes into a response or an error, and has the
 // hits of the response loaded.
-func (s *search) merge(ctx context.Context, p *plan, calls []call) (*Response, error) {
+func (s *search) merge(ctx context.Context, p *plan, calls []*call) (*Response, error) {
 	answers, failures := collect(calls)
 	if !s.allowsPartial() {
 		answers = slices.DeleteFunc(answers, func(a found) bool {
@@ -34,13 +34,11 @@ func (s *search) merge(ctx context.Context, p *plan, calls []call) (*Response, e
 	if err := s.judge("query", len(answers), failures); err != nil {
 		return nil, err
 	}
-	if s.c.config.Merge != nil {
-		if err := s.c.config.Merge(ctx, s.behind); err != nil {
-			return nil, &SearchError{Phase: "fetch", Cause: failureOf(s.c.config.Node, err)}
-		}
+	if err := s.c.config.Pool.Merge(ctx, s.behind); err != nil {
+		return nil, &SearchError{Phase: "fetch", Cause: failureOf(s.c.config.Node, err)}
 	}
 	r := &Response{
-		TimedOut:     slices.ContainsFunc(answers, func(a found) bool { return a.TimedOut }) || slices.ContainsFunc(calls, call.timedOut),
+		TimedOut:     slices.ContainsFunc(answers, func(a found) bool { return a.TimedOut }) || slices.ContainsFunc(calls, (*call).timedOut),
 		Group:        s.group,
 		Permit:       s.permit.Held(),
 		Shards:       ShardSummary{Total: p.shards, Successful: len(answers), Failed: len(failures), Failures: failures},
@@ -106,12 +104,13 @@ func (s *search) fetch(ctx context.Context, r *Response, answers []found, owners
 	if s.isScroll() {
 		template.Context = s.contexts.ID
 	}
-	calls, err := s.fanOut(ctx, 0, planOf(placed(from)), template, func(w *wire.SearchRequest) {
-		for _, shard := range w.Shards {
-			w.Returned = append(w.Returned, hits[shard])
+	calls := planOf(placed(from)).calls(template, 0)
+	for _, k := range calls {
+		for _, shard := range k.request.Shards {
+			k.request.Returned = append(k.request.Returned, hits[shard])
 		}
-	})
-	if err != nil {
+	}
+	if calls, err = s.fanOut(ctx, calls, 0); err != nil {
 		return nil, err
 	}
 	_, failures := collect(calls)
@@ -140,7 +139,7 @@ func byNode(a, b wire.PlacedShard) int {
 	return cmp.Or(cmp.Compare(a.Node, b.Node), a.Compare(b.ShardID))
 }
 
-func (k call) timedOut() bool { return k.failure != nil && k.failure.Kind == wire.TimedOut }
+func (k *call) timedOut() bool { return k.failure != nil && k.failure.Kind == wire.TimedOut }
 
 func (s *search) allowsPartial() bool {
 	if s.request.AllowPartial != nil {
@@ -151,9 +150,8 @@ func (s *search) allowsPartial() bool {
 
 // collect returns the answers and the failures of all shards, each sorted by
 // index and shard.
-func collect(calls []call) (answers []found, failures []ShardFailure) {
-	for i := range calls {
-		k := &calls[i]
+func collect(calls []*call) (answers []found, failures []ShardFailure) {
+	for _, k := range calls {
 		if k.failure != nil {
 			for _, shard := range k.request.Shards {
 				failures = append(failures, ShardFailure{shard.Shard, shard.Index, k.node, k.failure})

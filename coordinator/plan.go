@@ -14,13 +14,29 @@ type plan struct {
 	others  map[wire.ShardID][]string // further nodes with a copy, to try if a shard fails
 	missing []ShardFailure            // shards without a usable copy
 	shards  int                       // number of all shards, including missing ones
-	again   bool                      // the shards have failed on other nodes
 }
 
 // target is a node and its shards.
 type target struct {
 	node   string
 	shards []wire.ShardID // by index, then shard
+}
+
+// calls returns the calls of a plan, of which limit are made at a time to a node; 0: all. OpenSearch
+// sends a request for each shard. Here the shards of a node share one where that makes no
+// difference: if the limit is not exceeded and no shard has another copy.
+func (p *plan) calls(r wire.SearchRequest, limit int) (calls []*call) {
+	apart := len(p.others) > 0 || limit > 0 && p.shards > limit
+	for _, t := range p.targets {
+		if r.Shards = t.shards; !apart {
+			calls = append(calls, &call{node: t.node, request: r})
+			continue
+		}
+		for r.Shards = range slices.Chunk(t.shards, 1) {
+			calls = append(calls, &call{node: t.node, request: r, others: p.others[r.Shards[0]]})
+		}
+	}
+	return calls
 }
 
 // PlacedCopies is a shard and the nodes that have a copy, in the order in which a search

@@ -44,7 +44,7 @@ func (s *search) openPoint(ctx context.Context, r *PointRequest) (*Point, error)
 	}
 	opening := s.contextRequest(wire.OpenPoint, s.c.newContextID())
 	opening.KeepAlive, opening.Point, opening.Task = r.KeepAlive, true, s.task.ID().Number
-	calls, err := s.fanOut(ctx, contextsTimeout, p, opening, nil)
+	calls, err := s.fanOut(ctx, p.calls(opening, 0), 0)
 	if err != nil {
 		return nil, err
 	}
@@ -108,7 +108,7 @@ func (c *Coordinator) FreePoints(ctx context.Context, ids []string) (freed []Fre
 			}
 		}
 		for i, x := range points {
-			calls, err := s.fanOut(ctx, contextsTimeout, planOf(x.Shards), s.contextRequest(wire.Free, x.ID), nil)
+			calls, err := s.fanOut(ctx, planOf(x.Shards).calls(s.contextRequest(wire.Free, x.ID), 0), 0)
 			if err != nil {
 				return err
 			}
@@ -132,7 +132,7 @@ func (c *Coordinator) Points(ctx context.Context) (points []Point, err error) {
 
 // listPoints collects the points from the contexts of all data nodes.
 func (s *search) listPoints(ctx context.Context) ([]Point, error) {
-	calls, err := s.fanOut(ctx, contextsTimeout, everyDataNode(s.state), s.contextRequest(wire.ListPoints, ""), nil)
+	calls, err := s.fanOut(ctx, everyDataNode(s.state).calls(s.contextRequest(wire.ListPoints, ""), 0), 0)
 	if err != nil {
 		return nil, err
 	}

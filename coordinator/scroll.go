@@ -46,12 +46,12 @@ func (s *search) isScroll() bool { return s.contexts != nil && !s.contexts.Point
 
 // contextRequest returns a request that manages reader contexts and does not search.
 func (s *search) contextRequest(phase wire.Phase, id wire.ContextID) wire.SearchRequest {
-	return wire.SearchRequest{Search: s.name, Group: s.group, Phase: phase, Context: id}
+	return wire.SearchRequest{Search: s.name, Group: s.group, Phase: phase, Context: id, Timeout: contextsTimeout}
 }
 
 // freeOpened frees the contexts of a new scroll if the client gets an error. Without a
 // scroll id, the client cannot do it.
-func (s *search) freeOpened(ctx context.Context, calls []call) {
+func (s *search) freeOpened(ctx context.Context, calls []*call) {
 	if s.request.Scroll > 0 && s.request.ScrollID == "" && ctx.Err() == nil {
 		opened, _ := collect(calls)
 		_, _ = s.free(ctx, planOf(placed(opened)), s.contexts.ID) // the others expire
@@ -61,11 +61,11 @@ func (s *search) freeOpened(ctx context.Context, calls []call) {
 // free frees the contexts of an id on the nodes of a plan and returns their
 // number. It fails only if ctx has ended.
 func (s *search) free(ctx context.Context, p *plan, id wire.ContextID) (freed int, err error) {
-	calls, err := s.fanOut(ctx, contextsTimeout, p, s.contextRequest(wire.Free, id), nil)
+	calls, err := s.fanOut(ctx, p.calls(s.contextRequest(wire.Free, id), 0), 0)
 	return freedBy(calls), err
 }
 
-func freedBy(calls []call) (freed int) {
+func freedBy(calls []*call) (freed int) {
 	for _, k := range calls {
 		if k.failure == nil {
 			freed += max(0, k.answer.Freed)
@@ -108,7 +108,7 @@ func (c *Coordinator) ClearScrolls(ctx context.Context, ids []string) (freed int
 	}
 	err = c.manageContexts(ctx, ActionClearScroll, func(ctx context.Context, s *search) error {
 		if len(scrolls) == 0 {
-			calls, err := s.fanOut(ctx, contextsTimeout, everyDataNode(s.state), s.contextRequest(wire.FreeScrolls, ""), nil)
+			calls, err := s.fanOut(ctx, everyDataNode(s.state).calls(s.contextRequest(wire.FreeScrolls, ""), 0), 0)
 			freed = freedBy(calls)
 			return err
 		}

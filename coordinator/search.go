@@ -34,8 +34,8 @@ type search struct {
 	permit      wlm.Permit
 	admitted    bool
 	task        *task.Task
-	interrupted []call // to the shards, if it ended while it waited for them
-	behind      int    // length of this node's queue if the last answer came from it, else 0
+	interrupted []*call // to the shards, if it ended while it waited for them
+	behind      int     // length of this node's queue if the last answer came from it, else 0
 
 	outcome   outcome
 	uncounted bool // throttled, but missing from the group's stats
@@ -140,7 +140,11 @@ func (s *search) execute(ctx context.Context) (*Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	calls, err := s.fanOut(ctx, s.limits.patience(), p, s.template(ctx), nil)
+	limit := s.limits.concurrency
+	if s.request.ScrollID != "" {
+		limit = 0 // as in OpenSearch, which searches all shards of a next page at once
+	}
+	calls, err := s.fanOut(ctx, p.calls(s.template(ctx), limit), limit)
 	if err != nil {
 		s.interrupted = calls
 		return nil, err
@@ -211,13 +215,10 @@ func (s *search) template(ctx context.Context) wire.SearchRequest {
 		Headers: s.headers(ctx), Search: s.name, Group: s.group,
 		Query: s.request.Query, From: s.request.From, Size: s.request.Size,
 		ServiceTime: s.request.ServiceTime, Service: s.request.Service,
-		Timeout: s.limits.timeout, Concurrency: s.limits.concurrency, Task: s.task.ID().Number,
+		Timeout: s.limits.timeout, Task: s.task.ID().Number,
 	}
 	if s.request.Count {
 		r.From, r.Size = 0, 0
-	}
-	if s.request.ScrollID != "" {
-		r.Concurrency = 0 // as in OpenSearch, which searches all shards of a next page at once
 	}
 	switch {
 	case s.contexts != nil:

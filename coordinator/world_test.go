@@ -1,6 +1,7 @@
 package coordinator_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -91,7 +92,10 @@ func build(t testing.TB, o options) *world {
 		w.nodes[name] = datanode.New(config)
 	}
 	w.apply(&cluster.CreateIndex{Name: "logs", Shards: o.shards, ServiceTime: o.service})
-	o.config.Node, o.config.States, o.config.Throttle = "n1", w, w.throttle
+	o.config.Node, o.config.States, o.config.Throttle = cmp.Or(o.config.Node, "n1"), w, w.throttle
+	if o.config.Pool == nil {
+		o.config.Pool = cmp.Or(w.nodes[o.config.Node], datanode.New(o.pool))
+	}
 	o.config.Probe, o.config.Log = o.wlm.Probe, o.wlm.Log
 	o.config.Peers = peers(w.ask)
 	if o.peers != nil {

@@ -223,31 +223,6 @@ func TestAShardUsesTheServiceTimeOfItsSearch(t *testing.T) {
 	})
 }
 
-// Shards over the limit do not wait in the queue of the pool.
-func TestARequestLimitsItsConcurrentShards(t *testing.T) {
-	for most, want := range map[int]time.Duration{0: 2 * time.Second, 1: 8 * time.Second, 2: 4 * time.Second, 3: 3 * time.Second, 9: 2 * time.Second} {
-		synctest.Test(t, func(t *testing.T) {
-			logs := stateWith(t, "logs", 16, cluster.ServiceTime{})
-			d := datanode.New(datanode.Config{Node: "d1", Workers: 5, Queue: 3, States: func() *cluster.State { return logs }})
-			r := request("one", time.Second, 0, 2, 4, 6, 8, 10, 12, 14)
-			r.Concurrency = most
-			begun := time.Now()
-			a := ask(t, d, r)
-			for _, s := range a.Shards {
-				require.Nil(t, s.Failure)
-			}
-			require.Equal(t, want, time.Since(begun), "%d at once", most)
-			require.Equal(t, datanode.Stats{Completed: 8}, d.Stats())
-
-			ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
-			defer cancel()
-			_, err := d.Search(ctx, "m1", r)
-			require.Error(t, err)
-			require.Equal(t, datanode.Stats{Completed: 8, Cancelled: 8}, d.Stats())
-		})
-	}
-}
-
 // The parent task is on the coordinator's node.
 func TestShardsAreListedAsTasksWhileTheyAreSearched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

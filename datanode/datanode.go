@@ -62,6 +62,8 @@ type DataNode struct {
 
 	mu       sync.Mutex
 	names    occurrences
+	threads  Threads
+	working  map[searchKey]int
 	searches map[string]ShardSearches // by index
 	contexts map[contextKey]*readerContext
 }
@@ -86,7 +88,10 @@ func New(c Config) *DataNode {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
-	return &DataNode{config: c, pool: pool{workers: c.Workers, queueSize: c.Queue, jobs: map[*job]bool{}}, contexts: map[contextKey]*readerContext{}, searches: map[string]ShardSearches{}}
+	return &DataNode{
+		config: c, pool: pool{workers: c.Workers, queueSize: c.Queue, jobs: map[*job]bool{}}, threads: Threads{Count: c.Processors},
+		names: occurrences{}, working: map[searchKey]int{}, contexts: map[contextKey]*readerContext{}, searches: map[string]ShardSearches{},
+	}
 }
 
 // Search handles a request from the coordinator on node from. The answer has one
@@ -102,6 +107,8 @@ func (d *DataNode) Search(ctx context.Context, from string, r *wire.SearchReques
 		answer := emptyAnswer(r)
 		d.advance(r, answer)
 		return answer, nil
+	case wire.Progress:
+		return &wire.SearchAnswer{Working: d.addWorking(from, r, 0) > 0}, nil
 	default:
 		return d.manageContexts(r), nil
 	}
@@ -133,7 +140,9 @@ func (d *DataNode) Search(ctx context.Context, from string, r *wire.SearchReques
 
 	d.start(r, 1)
 	defer d.start(r, -1)
-	answer.Queue = d.pool.serve(ctx, &job{searches: searches, limit: r.Concurrency, name: r.Search, group: r.Group, began: time.Now()})
+	d.addWorking(from, r, 1)
+	answer.Queue = d.pool.serve(ctx, &job{searches: searches, name: r.Search, group: r.Group, began: time.Now()}, r.Behind)
+	d.addWorking(from, r, -1)
 	answer.Average = d.pool.average()
 	d.fill(r, searches, answer)
 	if ctx.Err() != nil {
@@ -147,6 +156,23 @@ func (d *DataNode) Search(ctx context.Context, from string, r *wire.SearchReques
 	return answer, nil
 }
 
+// searchKey identifies a search. Clients choose names, and may repeat them.
+type searchKey struct {
+	from, name string
+	task       uint64
+}
+
+// addWorking adds to the number of a search's requests in the pool, and returns it.
+func (d *DataNode) addWorking(from string, r *wire.SearchRequest, n int) int {
+	key := searchKey{from, r.Search, r.Task}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.working[key] += n; d.working[key] == 0 {
+		delete(d.working, key)
+	}
+	return d.working[key]
+}
+
 // fetch loads hits, which takes a worker but no time worth simulating.
 func (d *DataNode) fetch(ctx context.Context, r *wire.SearchRequest) (*wire.SearchAnswer, error) {
 	answer, loads := emptyAnswer(r), make([]shardSearch, len(r.Shards))
@@ -156,7 +182,7 @@ func (d *DataNode) fetch(ctx context.Context, r *wire.SearchRequest) (*wire.Sear
 			loads[i].state = planned
 		}
 	}
-	answer.Queue = d.pool.serve(ctx, &job{searches: loads})
+	answer.Queue = d.pool.serve(ctx, &job{searches: loads}, 0)
 	if ctx.Err() != nil {
 		return nil, d.errEnded(ctx, r)
 	}
@@ -190,11 +216,7 @@ func emptyAnswer(r *wire.SearchRequest) *wire.SearchAnswer {
 // the next task only afterwards. behind is then [wire.SearchAnswer.Queue], else 0.
 func (d *DataNode) Merge(ctx context.Context, behind int) error {
 	merge := []shardSearch{{state: planned}}
-	if behind < d.config.Queue {
-		d.pool.serve(ctx, &job{searches: merge})
-	} else {
-		d.pool.reject(&merge[0])
-	}
+	d.pool.serve(ctx, &job{searches: merge}, behind)
 	if merge[0].state == rejected {
 		return d.errFull()
 	}
@@ -312,8 +334,8 @@ type shardSearch struct {
 func (d *DataNode) plan(from string, r *wire.SearchRequest, answer *wire.SearchAnswer) []shardSearch {
 	state := d.config.States()
 	var draws Draws
-	if r.ServiceTime < 0 && r.Phase != wire.OpenPoint {
-		draws = d.drawsOf(from, r.Search)
+	if r.ServiceTime < 0 && r.Phase != wire.OpenPoint && len(r.Shards) > 0 {
+		draws = d.drawsOf(from, r)
 	}
 	searches := make([]shardSearch, len(r.Shards))
 	for i, shard := range r.Shards {
@@ -402,11 +424,11 @@ func (d *DataNode) fill(r *wire.SearchRequest, searches []shardSearch, answer *w
 	}
 }
 
-func (d *DataNode) drawsOf(from, search string) Draws {
-	name := hashBytes(uint64(NewDraws(d.config.Seed, d.config.Node, from)), search)
+func (d *DataNode) drawsOf(from string, r *wire.SearchRequest) Draws {
+	name := hashBytes(uint64(NewDraws(d.config.Seed, d.config.Node, from)), r.Search)
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return Draws(hashNumber(name, d.names.count(name)))
+	return Draws(hashNumber(name, d.names.count(hashShard(name, r.Shards[0])))) // a search can send several requests
 }
 
 // ShardSearches counts the searches of an index's shards on a node.

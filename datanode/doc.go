@@ -19,7 +19,8 @@
 //  1. At most Workers tasks run concurrently, and at most Queue tasks
 //     wait, in the order of arrival: searches of shards, fetches of their hits, and
 //     the merges of this node's coordinator. If the queue is full, further ones are
-//     rejected, and the others of the same request still run.
+//     rejected, and the others of the same request still run. Only those of
+//     [DataNode.Defer] are queued all the same.
 //  2. A worker is busy for exactly the service time of the shard. If the context
 //     of a request ends, its workers and queue slots are free at once.
 //  3. Hits depend only on the name of the index, the shard and the query.

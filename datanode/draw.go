@@ -44,6 +44,10 @@ func hashBytes[T string | []byte](h uint64, text T) uint64 {
 
 func hashNumber(h, n uint64) uint64 { return mix(h ^ mix(n+0x9e3779b97f4a7c15)) }
 
+func hashShard(h uint64, shard wire.ShardID) uint64 {
+	return hashNumber(hashBytes(h, shard.Index), uint64(shard.Shard))
+}
+
 // Draws are the random service times of searches. They depend on the seed, the data node,
 // the coordinator and the name of the search.
 type Draws uint64
@@ -58,7 +62,7 @@ func (d Draws) Search(name string) Draws { return Draws(hashNumber(hashBytes(uin
 
 // ServiceTime returns how long a shard works for the search.
 func (d Draws) ServiceTime(t cluster.ServiceTime, shard wire.ShardID) time.Duration {
-	return draw(t, stream(hashNumber(hashBytes(uint64(d), shard.Index), uint64(shard.Shard))))
+	return draw(t, stream(hashShard(uint64(d), shard)))
 }
 
 // normalP99 is the 99th percentile of the standard normal distribution.
@@ -92,18 +96,16 @@ func bounded(nanoseconds float64) time.Duration {
 	return max(0, time.Duration(nanoseconds))
 }
 
-// occurrences counts how often a search name was used before, in a fixed amount
-// of memory. Each slot stores only the last name, so the count of a name restarts
-// at 0 after another name used its slot. A name that is used once always has
-// count 0.
-type occurrences [128]struct{ name, count uint64 }
+// occurrences counts how often a search of some name has asked for a shard before. To bound its
+// memory, all counts restart at 0 when there are maxOccurrences of them.
+type occurrences map[uint64]uint64
 
-func (o *occurrences) count(name uint64) uint64 {
-	slot := &o[name%uint64(len(o))]
-	if slot.name != name {
-		slot.name, slot.count = name, 0
-		return 0
+const maxOccurrences = 4096
+
+func (o occurrences) count(name uint64) uint64 {
+	if len(o) == maxOccurrences {
+		clear(o)
 	}
-	slot.count++
-	return slot.count
+	o[name]++
+	return o[name] - 1
 }

@@ -25,7 +25,7 @@ func TestALateTimerDoesNotDelayTheNextSearch(t *testing.T) {
 				p := pool{workers: 1, queueSize: 1}
 				submit := func() *shardSearch {
 					searches := []shardSearch{{state: planned, service: 10 * time.Millisecond}}
-					p.submitLocked(&job{searches: searches, done: make(chan struct{})})
+					p.submit(&job{searches: searches}, 0)
 					return &searches[0]
 				}
 				first := submit()

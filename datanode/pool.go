@@ -3,7 +3,6 @@ package datanode
 import (
 	"container/list"
 	"context"
-	"slices"
 	"sync"
 	"time"
 
@@ -26,14 +25,14 @@ const (
 // job is the shard searches of one request.
 type job struct {
 	searches []shardSearch
-	limit    int    // maximum of active searches; 0: none
 	name     string // of the search
 	group    string
 	began    time.Time
-	next     int           // index of the first search that was not submitted yet
-	active   int           // number of waiting and running searches
-	behind   int           // length of the queue when the last search was served
-	done     chan struct{} // closed when all have ended
+	number   uint64   // in the order of arrival
+	forced   bool     // queued even if the queue is full
+	active   int      // number of waiting and running searches
+	behind   int      // length of the queue when the last search was served
+	done     chan int // gets behind when all have ended
 }
 
 // pool is a fixed number of workers with a bounded queue. A worker is a timer,
@@ -41,39 +40,26 @@ type job struct {
 type pool struct {
 	workers, queueSize int
 
-	mu     sync.Mutex
-	busy   int
-	jobs   map[*job]bool // that use resources
-	queue  list.List     // of *shardSearch
-	recent float64       // moving average of service times, in nanoseconds
-	counts Stats         // without Active and Queued
+	mu      sync.Mutex
+	busy    int
+	arrived uint64        // number of jobs so far
+	jobs    map[*job]bool // that use resources
+	queue   list.List     // of *shardSearch
+	recent  float64       // moving average of service times, in nanoseconds
+	counts  Stats         // without Active and Queued
 }
 
-// serve runs the planned searches of a job, at most its limit at a time. It returns when all
-// have been served or rejected, or when ctx ends. behind is the length of the queue
-// when the last search was served, before its worker took the next one.
-func (p *pool) serve(ctx context.Context, j *job) (behind int) {
-	j.done = make(chan struct{})
-	p.mu.Lock()
-	if slices.ContainsFunc(j.searches, func(s shardSearch) bool { return s.cpu+s.memory > 0 }) {
-		p.jobs[j] = true
-	}
-	p.submitLocked(j)
-	p.mu.Unlock()
+// serve runs the planned searches of a job. It returns when all have been served or rejected,
+// or when ctx ends. The result is the length of the queue when the last search was served,
+// before its worker took the next one.
+func (p *pool) serve(ctx context.Context, j *job, behind int) int {
 	select {
-	case <-j.done:
+	case behind := <-p.submit(j, behind):
+		return behind
 	case <-ctx.Done():
 		p.cancel(j)
+		return 0
 	}
-	return j.behind
-}
-
-// reject counts a search as rejected.
-func (p *pool) reject(s *shardSearch) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	s.state = rejected
-	p.counts.Rejected++
 }
 
 // average returns the moving average of service times.
@@ -83,30 +69,42 @@ func (p *pool) average() time.Duration {
 	return time.Duration(p.recent)
 }
 
-// submitLocked starts or queues searches of a job, up to its limit.
-func (p *pool) submitLocked(j *job) {
-	for ; j.next < len(j.searches) && (j.limit <= 0 || j.active < j.limit); j.next++ {
-		s := &j.searches[j.next]
-		s.job = j
+// submit starts, queues or rejects the planned searches of a job, and returns job.done.
+// [DataNode.Merge] explains behind.
+func (p *pool) submit(j *job, behind int) <-chan int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.arrived++
+	j.done, j.number = make(chan int, 1), p.arrived
+	for i := range j.searches {
+		s := &j.searches[i]
+		if s.job = j; s.cpu+s.memory > 0 {
+			p.jobs[j] = true
+		}
 		switch {
 		case s.state != planned:
+		case max(behind, p.queue.Len()) >= p.queueSize && !j.forced:
+			s.state = rejected
+			p.counts.Rejected++
 		case p.busy < p.workers && s.service <= 0:
 			p.completeLocked(s)
 		case p.busy < p.workers:
 			j.active++
 			p.startLocked(s, time.Now())
-		case p.queue.Len() < p.queueSize:
+		default:
 			j.active++
 			s.state, s.queued = waiting, time.Now()
 			s.element = p.queue.PushBack(s)
-		default:
-			s.state = rejected
-			p.counts.Rejected++
 		}
 	}
+	p.endIfDoneLocked(j)
+	return j.done
+}
+
+func (p *pool) endIfDoneLocked(j *job) {
 	if j.active == 0 {
 		delete(p.jobs, j)
-		close(j.done)
+		j.done <- j.behind // never waits
 	}
 }
 
@@ -125,9 +123,9 @@ func (p *pool) finish(s *shardSearch) {
 	}
 	p.completeLocked(s)
 	s.job.active--
+	p.endIfDoneLocked(s.job)
 	p.busy--
 	p.dispatchLocked(s.ends)
-	p.submitLocked(s.job)
 }
 
 func (p *pool) completeLocked(s *shardSearch) {
@@ -149,7 +147,7 @@ func (p *pool) dispatchLocked(since time.Time) {
 		case s.service <= 0:
 			p.completeLocked(s)
 			s.job.active--
-			p.submitLocked(s.job)
+			p.endIfDoneLocked(s.job)
 		case s.queued.After(since):
 			p.startLocked(s, s.queued)
 		default:
@@ -168,10 +166,10 @@ func (p *pool) kill(s *shardSearch, why *cluster.Error) {
 	s.timer.Stop()
 	s.state, s.failure = killed, why
 	s.job.active--
+	p.endIfDoneLocked(s.job)
 	p.busy--
 	p.counts.Cancelled++
 	p.dispatchLocked(time.Now())
-	p.submitLocked(s.job)
 }
 
 // cancel frees the workers and queue slots of a job.
@@ -187,7 +185,6 @@ func (p *pool) cancel(j *job) {
 			p.busy--
 		case waiting:
 			p.queue.Remove(s.element)
-		case planned:
 		default:
 			continue
 		}

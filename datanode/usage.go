@@ -19,7 +19,9 @@ func (d *DataNode) Usage() []task.Usage {
 	for j := range p.jobs {
 		jobs = append(jobs, j)
 	}
-	slices.SortFunc(jobs, func(a, b *job) int { return cmp.Or(a.began.Compare(b.began), cmp.Compare(a.name, b.name)) })
+	slices.SortFunc(jobs, func(a, b *job) int {
+		return cmp.Or(a.began.Compare(b.began), cmp.Compare(a.name, b.name), cmp.Compare(a.number, b.number))
+	})
 	var usage []task.Usage
 	for _, j := range jobs {
 		for i := range j.searches {

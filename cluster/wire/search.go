@@ -30,8 +30,7 @@ func (s ShardID) Compare(other ShardID) int {
 // Phase is the operation of a request.
 type Phase byte
 
-// The phases. All but Query manage reader contexts, the state of a scroll or a
-// point in time on each shard.
+// The phases. A context is the state of a scroll or a point in time on a shard.
 const (
 	Query       Phase = iota // search the shards, in the contexts with id Context if it is set
 	OpenScroll               // search the shards and open a context for each
@@ -41,7 +40,11 @@ const (
 	Free                     // free the contexts with id Context
 	FreeScrolls              // free all scroll contexts of the node; Shards is empty
 	ListPoints               // list the contexts of all points in time; Shards is empty
+	Progress                 // report whether shards of the search still wait or run; Shards is empty
 )
+
+// Searches reports whether the phase runs a query on the shards.
+func (p Phase) Searches() bool { return p == Query || p == OpenScroll }
 
 // SearchRequest is a request to a data node to search some of its shards.
 type SearchRequest struct {
@@ -54,10 +57,10 @@ type SearchRequest struct {
 	ServiceTime time.Duration // of each shard; negative: random, see Service
 	// Service is the distribution of random service times; the zero value: that
 	// of the index.
-	Service     cluster.ServiceTime
-	Timeout     time.Duration // of the work on each shard; 0: none
-	Concurrency int           // maximum number of concurrent shards; 0: no limit
-	Task        uint64        // number of the coordinator's task; 0: none
+	Service cluster.ServiceTime
+	Timeout time.Duration // of the work on each shard; 0: none
+	Behind  int           // length of the node's queue if one of its own workers sends the request, else 0
+	Task    uint64        // number of the coordinator's task; 0: none
 
 	Phase     Phase
 	Context   ContextID
@@ -86,9 +89,10 @@ type ShardAnswer struct {
 // SearchAnswer is the answer of a data node. It has one entry for each shard, in
 // the order of the request.
 type SearchAnswer struct {
-	Shards []ShardAnswer
-	Freed  int            // for Free and FreeScrolls: number of freed contexts
-	Points []PointContext // for ListPoints: sorted by shard
+	Shards  []ShardAnswer
+	Freed   int            // for Free and FreeScrolls: number of freed contexts
+	Points  []PointContext // for ListPoints: sorted by shard
+	Working bool           // for Progress
 
 	// By these a coordinator chooses among the copies of a shard.
 	Queue   int           // number of waiting tasks when the last shard was served
@@ -126,7 +130,7 @@ func (r *SearchRequest) fields(c *codec) {
 	number(c, &r.ServiceTime)
 	serviceTime(c, &r.Service)
 	number(c, &r.Timeout)
-	number(c, &r.Concurrency)
+	number(c, &r.Behind)
 	number(c, &r.Task)
 	number(c, &r.Phase)
 	text(c, &r.Context)
@@ -163,6 +167,7 @@ func DecodeSearchAnswer(data []byte) (*SearchAnswer, error) {
 func (a *SearchAnswer) fields(c *codec) {
 	list(c, &a.Shards, shardAnswer)
 	number(c, &a.Freed)
+	flag(c, &a.Working)
 	list(c, &a.Points, func(c *codec, p *PointContext) {
 		text(c, &p.ID)
 		shardID(c, &p.Shard)

@@ -37,9 +37,9 @@ func drawRequest(t *rapid.T) *wire.SearchRequest {
 		Shards: list(t, shards, "shards"), Query: list(t, rapid.Byte(), "query"),
 		From: rapid.IntRange(0, math.MaxInt32).Draw(t, "from"), Size: rapid.IntRange(0, math.MaxInt32).Draw(t, "size"),
 		ServiceTime: time.Duration(rapid.Int64().Draw(t, "service time")), Service: drawService(t),
-		Timeout:     time.Duration(rapid.Int64().Draw(t, "timeout")),
-		Concurrency: rapid.IntRange(0, math.MaxInt32).Draw(t, "concurrency"), Task: rapid.Uint64().Draw(t, "task"),
-		Phase:     wire.Phase(rapid.IntRange(int(wire.Query), int(wire.ListPoints)).Draw(t, "phase")),
+		Timeout: time.Duration(rapid.Int64().Draw(t, "timeout")),
+		Behind:  rapid.IntRange(0, math.MaxInt32).Draw(t, "behind"), Task: rapid.Uint64().Draw(t, "task"),
+		Phase:     wire.Phase(rapid.IntRange(int(wire.Query), int(wire.Progress)).Draw(t, "phase")),
 		Context:   wire.ContextID(text.Draw(t, "context")),
 		KeepAlive: time.Duration(rapid.Int64().Draw(t, "keep alive")), Point: rapid.Bool().Draw(t, "point"),
 		Returned: list(t, rapid.IntRange(0, math.MaxInt32), "returned"),
@@ -65,7 +65,7 @@ func drawAnswer(t *rapid.T) *wire.SearchAnswer {
 	points := rapid.Custom(func(t *rapid.T) wire.PointContext {
 		return wire.PointContext{ID: wire.ContextID(text.Draw(t, "id")), Shard: shards.Draw(t, "shard"), Created: rapid.Int64().Draw(t, "created"), KeepAlive: time.Duration(rapid.Int64().Draw(t, "keep alive"))}
 	})
-	return &wire.SearchAnswer{Queue: rapid.IntRange(0, math.MaxInt32).Draw(t, "queue"), Average: time.Duration(rapid.Int64().Draw(t, "average")), Freed: rapid.IntRange(0, math.MaxInt32).Draw(t, "freed"), Points: list(t, points, "points"), Shards: list(t, rapid.Custom(func(t *rapid.T) wire.ShardAnswer {
+	return &wire.SearchAnswer{Queue: rapid.IntRange(0, math.MaxInt32).Draw(t, "queue"), Average: time.Duration(rapid.Int64().Draw(t, "average")), Working: rapid.Bool().Draw(t, "working"), Freed: rapid.IntRange(0, math.MaxInt32).Draw(t, "freed"), Points: list(t, points, "points"), Shards: list(t, rapid.Custom(func(t *rapid.T) wire.ShardAnswer {
 		s := wire.ShardAnswer{Shard: shards.Draw(t, "shard")}
 		if rapid.Bool().Draw(t, "failed") {
 			s.Failure = &cluster.Error{Kind: cluster.Kind(text.Draw(t, "kind")), Reason: text.Draw(t, "reason")}
@@ -148,7 +148,7 @@ func TestARequestHasNoFieldForThePrincipal(t *testing.T) {
 		fields = append(fields, f.Name)
 	}
 	require.Equal(t, []string{"Headers", "Search", "Group", "Shards", "Query", "From", "Size", "ServiceTime",
-		"Service", "Timeout", "Concurrency", "Task", "Phase", "Context", "Point", "KeepAlive", "Returned"}, fields)
+		"Service", "Timeout", "Behind", "Task", "Phase", "Context", "Point", "KeepAlive", "Returned"}, fields)
 }
 
 func TestAShardIsFormattedAsInOpenSearch(t *testing.T) {
@@ -168,7 +168,7 @@ func FuzzDecodeSearchRequest(f *testing.F) {
 	f.Add(seedRequest.AppendTo(nil))
 	f.Add((&wire.SearchRequest{}).AppendTo(nil))
 	f.Add((&wire.SearchRequest{Phase: wire.Advance, Context: "m1/3/1", KeepAlive: time.Minute, Point: true, Returned: []int{1, 0},
-		Service: cluster.ServiceTime{Distribution: cluster.LogNormal, P50: 1, P99: 9}, Concurrency: 5, Task: 12}).AppendTo(nil))
+		Service: cluster.ServiceTime{Distribution: cluster.LogNormal, P50: 1, P99: 9}, Behind: 5, Task: 12}).AppendTo(nil))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if r, err := wire.DecodeSearchRequest(data); err == nil {
 			again, err := wire.DecodeSearchRequest(r.AppendTo(nil))

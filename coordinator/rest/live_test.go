@@ -21,6 +21,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/wire"
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
+	"github.com/wlmsim/wlmsim/datanode"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
@@ -63,7 +64,7 @@ func newLiveWorld(t *testing.T, throttling string, hooks ...probe.Hook) *liveWor
 	require.NoError(t, err)
 	var c *coordinator.Coordinator
 	l.world = newWorld(t, func(config *rest.Config) {
-		c = coordinator.New(coordinator.Config{Node: "m1", States: config.Cluster, Peers: l.peers, Throttle: l.throttle})
+		c = coordinator.New(coordinator.Config{Node: "m1", States: config.Cluster, Peers: l.peers, Pool: datanode.New(datanode.Config{}), Throttle: l.throttle})
 		config.Searcher, config.Permits, config.Outcomes = c, l.throttle.Permits, c.Outcomes
 		config.Probe = probe.New("m1", hooks...)
 	})

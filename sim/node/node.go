@@ -148,7 +148,7 @@ func (n *Node) startSearching() (err error) {
 	data.Contended, data.Completed = n.throttle.CheckResources, n.throttle.Completed
 	n.data = datanode.New(data)
 	n.coordinator = coordinator.New(coordinator.Config{
-		Node: c.Name, States: n.applier, Peers: peers{n}, Throttle: n.throttle, Merge: n.data.Merge, Admitted: c.Admitted, Tasks: n.tasks, Probe: n.probe, Log: n.log,
+		Node: c.Name, States: n.applier, Peers: peers{n}, Throttle: n.throttle, Pool: n.data, Admitted: c.Admitted, Tasks: n.tasks, Probe: n.probe, Log: n.log,
 	})
 	return nil
 }

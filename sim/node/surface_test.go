@@ -760,8 +760,6 @@ func TestAMultiSearchIsTheParentOfItsSearches(t *testing.T) {
 	})
 }
 
-// One shard of a search can be cancelled alone; those of its node go with it,
-// since they are one request.
 func TestAShardsTaskIsCancelledAlone(t *testing.T) {
 	inSurface(t, "m1 d1 d2", wlm.ProfileReviewed, 9, nil, func(s *surface) {
 		leave, answer := s.start("m1", http.MethodPost, "/logs/_search", costs("10s"))
@@ -771,7 +769,7 @@ func TestAShardsTaskIsCancelledAlone(t *testing.T) {
 		id := fmt.Sprintf("%s:%d", shards[1].Node, shards[1].ID)
 		require.Equal(t, http.StatusOK, s.do("m1", http.MethodPost, "/_tasks/"+id+"/_cancel", "").status)
 		p := s.page(t, <-answer)
-		require.Equal(t, 3, p.Shards.Failed)
+		require.Equal(t, 1, p.Shards.Failed)
 		require.Contains(t, p.Shards.Failures[0].Reason.Type, "task_cancelled_exception")
 		require.Equal(t, coordinator.GroupOutcomes{Group: s.group, Completed: 1}, s.outcomes("m1", s.group))
 	})

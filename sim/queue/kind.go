@@ -22,13 +22,12 @@ type kind struct {
 	clients     *world.Tally // of the group
 	status      int          // of a search that fails without asking for shards, or 0
 	shards      []*shard
-	missing     int      // shards whose only copy is on the node that is down
-	targets     []target // unless some shards have copies
+	missing     int // shards whose only copy is on the node that is down
 	replicated  bool
-	concurrency int // of its shards on a node
+	concurrency int  // of its shards on a node
+	crowded     bool // a node has more of them
 	partial     bool
 	timeout     time.Duration // after which shards stop their work
-	patience    time.Duration // for which it waits for them
 	cancelAfter time.Duration
 }
 
@@ -52,7 +51,7 @@ func (m *model) kindOf(ctx context.Context, spec *scenario.Load, s *world.Planne
 	}
 	seen := &rehearsal{model: m, hits: map[wire.ShardID]bool{}}
 	c := coordinator.New(coordinator.Config{
-		Node: m.state.Nodes()[0].Name, States: m, Peers: seen, Throttle: m.idle,
+		Node: m.state.Nodes()[0].Name, States: m, Peers: seen, Pool: datanode.New(datanode.Config{}), Throttle: m.idle,
 		Probe: probe.New("", probe.HookFunc(func(e probe.Event) {
 			if e.Step == probe.CoordinatorRead {
 				k.group = e.Group
@@ -62,11 +61,11 @@ func (m *model) kindOf(ctx context.Context, spec *scenario.Load, s *world.Planne
 	if _, err := c.Search(ctx, request); err != nil {
 		k.status, _, _ = rest.Explain(err)
 	}
-	k.timeout, k.patience, k.cancelAfter = coordinator.TimesOf(&request, m.state.Group(k.group), m.state)
+	k.timeout, k.cancelAfter, k.concurrency = coordinator.LimitsOf(&request, m.state.Group(k.group), m.state)
 	if g := m.state.Group(k.group); g != nil {
 		k.clients = m.groups.of(g.Name)
 	}
-	k.concurrency = seen.concurrency
+	held := map[string]int{}
 	slices.SortFunc(seen.shards, wire.ShardID.Compare) // the requests came in any order
 	for _, id := range seen.shards {
 		x := m.state.Index(id.Index)
@@ -79,18 +78,20 @@ func (m *model) kindOf(ctx context.Context, spec *scenario.Load, s *world.Planne
 			one.service = s.Service
 		}
 		k.shards, k.replicated = append(k.shards, one), k.replicated || len(one.copies) > 1
+		for _, name := range one.copies {
+			held[name]++
+			k.crowded = k.crowded || held[name] > k.concurrency
+		}
 	}
-	k.targets = m.targetsOf(k.shards, func(i int) string { return k.shards[i].copies[0] })
 	return k
 }
 
 // rehearsal implements [coordinator.Peers] for a search, and notes its requests.
 type rehearsal struct {
 	*model
-	mu          sync.Mutex
-	shards      []wire.ShardID
-	hits        map[wire.ShardID]bool
-	concurrency int
+	mu     sync.Mutex
+	shards []wire.ShardID
+	hits   map[wire.ShardID]bool
 }
 
 // Search implements [coordinator.Peers].
@@ -102,7 +103,7 @@ func (r *rehearsal) Search(ctx context.Context, node string, q *wire.SearchReque
 			r.hits[id] = true
 		}
 	} else {
-		r.shards, r.concurrency = append(r.shards, q.Shards...), q.Concurrency
+		r.shards = append(r.shards, q.Shards...)
 	}
 	return datanode.New(datanode.Config{Node: node, States: r.State}).Search(ctx, "", q)
 }

@@ -128,7 +128,7 @@ func (m *model) build(seed uint64) error {
 		return err
 	}
 	for i, x := range m.state.Nodes() {
-		n := &node{model: m, name: x.Name, number: i, workers: m.file.Cluster.Workers}
+		n := &node{model: m, name: x.Name, number: i, workers: m.file.Cluster.Workers, threads: datanode.Threads{Count: m.file.Cluster.Processors}}
 		for _, from := range m.state.Nodes() {
 			n.draws = append(n.draws, datanode.NewDraws(world.ServiceSeed(seed), n.name, from.Name))
 		}

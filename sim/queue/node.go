@@ -18,85 +18,56 @@ type node struct {
 	number   int
 	workers  int
 	throttle *wlm.Throttle
+	threads  datanode.Threads
 	copies   coordinator.Copies
 	draws    []datanode.Draws // by the number of the coordinator
 
 	busy    int // workers
-	waiting []*task
+	waiting []*call
 	average time.Duration // of service times
 	worked  time.Duration
 }
 
-// task is the work for one shard.
-type task struct {
-	*call
-	shard    *shard
-	service  time.Duration
-	state    state
-	rejected bool
-	late     bool // its work was cut short by the timeout of the search
-}
+// hasRoom reports whether several workers are free. Then it does not matter in which order
+// the messages arrive that are on their way.
+func (n *node) hasRoom() bool { return n.busy+5 <= n.workers }
 
-type state uint8
-
-const (
-	planned state = iota
-	queued
-	running
-	ended
-)
-
-// hasRoom reports whether so many workers are free, and some more. Then it does not matter in
-// which order the messages arrive that are on their way.
-func (n *node) hasRoom(tasks int) bool { return n.busy+tasks+4 <= n.workers }
-
-// submit starts or queues tasks of a call, up to its limit.
+// submit starts, queues or rejects a call.
 func (n *node) submit(c *call) {
-	for ; c.next < len(c.tasks) && (c.limit <= 0 || c.active < c.limit); c.next++ {
-		t := &c.tasks[c.next]
-		switch {
-		case n.busy < n.workers && t.service <= 0:
-			n.complete(t)
-		case n.busy < n.workers:
-			c.active++
-			n.start(t)
-		case len(n.waiting) < n.file.Cluster.Queue:
-			c.active++
-			t.state = queued
-			n.waiting = append(n.waiting, t)
-		default:
-			t.state, t.rejected, c.rejects = ended, true, true
-		}
-	}
-	if c.active == 0 && !c.answered {
+	switch {
+	case max(c.behind, len(n.waiting)) >= n.file.Cluster.Queue && c.phase != toDefer:
+		c.rejected, c.behind = true, 0
 		c.answer()
+	case n.busy < n.workers:
+		n.start(c)
+	default:
+		c.state = queued
+		n.waiting = append(n.waiting, c)
 	}
 }
 
-func (n *node) start(t *task) {
-	n.busy++
-	t.state = running
-	n.after(t.service, t)
-}
-
-// happen ends a task after its service time.
-func (t *task) happen() {
-	if t.state != running { // cancelled
+func (n *node) start(c *call) {
+	if c.service <= 0 {
+		n.complete(c)
 		return
 	}
-	n := t.on
-	n.worked += t.service
-	n.complete(t)
-	t.active--
-	n.busy--
-	n.dispatch()
-	n.submit(t.call)
+	n.busy++
+	c.state = running
+	n.after(c.service, c)
 }
 
-func (n *node) complete(t *task) {
-	t.state, t.behind = ended, len(n.waiting)
-	n.record(t.service)
-	t.average = n.average
+// finish ends a call after its service time.
+func (n *node) finish(c *call) {
+	n.worked += c.service
+	n.complete(c)
+	n.busy--
+	n.dispatch()
+}
+
+func (n *node) complete(c *call) {
+	n.record(c.service)
+	c.behind, c.average = len(n.waiting), n.average
+	c.answer()
 }
 
 // record adds the time of a task to the average.
@@ -104,35 +75,24 @@ func (n *node) record(service time.Duration) {
 	n.average += time.Duration(datanode.RecentWeight * float64(service-n.average))
 }
 
-// dispatch starts waiting tasks on free workers.
+// dispatch starts waiting calls on free workers.
 func (n *node) dispatch() {
 	for n.busy < n.workers && len(n.waiting) > 0 {
-		t := n.waiting[0]
+		c := n.waiting[0]
 		n.waiting = n.waiting[1:]
-		if t.service > 0 {
-			n.start(t)
-			continue
-		}
-		n.complete(t)
-		t.active--
-		n.submit(t.call)
+		n.start(c)
 	}
 }
 
-// cancel frees the workers and the places in the queue of a call.
+// cancel frees the worker of a call, or its place in the queue.
 func (n *node) cancel(c *call) {
-	c.answered = true
-	for i := range c.tasks {
-		t := &c.tasks[i]
-		switch t.state {
-		case running:
-			n.busy--
-		case queued:
-			n.waiting = slices.DeleteFunc(n.waiting, func(other *task) bool { return other == t })
-		}
-		t.state = ended
+	switch c.state {
+	case running:
+		n.busy--
+	case queued:
+		n.waiting = slices.DeleteFunc(n.waiting, func(other *call) bool { return other == c })
 	}
-	c.next = len(c.tasks)
+	c.state = ended
 	n.dispatch()
 }
 

@@ -67,12 +67,12 @@ func requireNear(t *testing.T, want, got figures, points, share float64) {
 	require.InEpsilon(t, want.P95, got.P95, share)
 }
 
-// The full runs of ten files were recorded. If this fails after a change of the node, record
+// The full runs of twelve files were recorded. If this fails after a change of the node, record
 // them again and make the model follow.
 func TestFullRunsHaveTheSameFigures(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.yaml")
 	require.NoError(t, err)
-	require.Len(t, files, 10)
+	require.Len(t, files, 12)
 	for _, path := range files {
 		name := strings.TrimSuffix(filepath.Base(path), ".yaml")
 		t.Run(name, func(t *testing.T) {

@@ -20,46 +20,21 @@ type search struct {
 	id     string
 	permit wlm.Permit
 
-	waiting  int   // calls without an answer
-	calls    *call // the last one for shards
-	answered int   // shards
+	waiting  int    // calls without an answer
+	calls    *call  // the last one
+	links    []link // by node, if the kind is crowded
+	answered int    // shards
 	failed   int
-	behind   int           // length of the coordinator's queue if the last answer came from it, else 0
 	counted  time.Duration // when the last of the answers arrives that were counted beforehand
-	merging  bool
-	late     bool // some shards did not answer in time
+	late     bool          // some shards have failed by the timeout
 	over     bool
 }
 
-// call is a request to one node.
-type call struct {
-	*search
-	on       *node
-	phase    phase
-	tasks    []task
-	limit    int   // of active tasks; 0: none
-	previous *call // for shards of the search
-	sent     time.Duration
-	early    time.Duration // by how much its work began before its arrival
-	arrives  time.Duration // its answer
-
-	next, active int
-	hits         int           // shards that have answered and have some of the hits
-	behind       int           // length of the queue when the last task was completed
-	average      time.Duration // of the node's service times then
-	rejects      bool          // some of its tasks
-	answered     bool
-	gone         bool // nobody waits for the answer
+// link is the calls of a search to one node.
+type link struct {
+	active  int
+	waiting []*call // over the limit
 }
-
-// phase is what a call is for.
-type phase uint8
-
-const (
-	toQuery phase = iota
-	toMerge
-	toFetch
-)
 
 // admit decides about a search that has just arrived.
 func (s *search) admit() {
@@ -90,217 +65,138 @@ func (s *search) query() {
 	if k.cancelAfter > 0 {
 		s.after(k.cancelAfter, action(func() { s.end(http.StatusInternalServerError, false) }))
 	}
-	if k.patience > 0 {
-		s.after(k.patience, action(s.timeOut))
-	}
 	if s.failed = k.missing; len(k.shards) == 0 && k.missing > 0 {
 		s.end(s.failure(), false)
 		return
 	}
-	targets := k.targets
-	if k.replicated {
-		shards := make([]coordinator.PlacedCopies, len(k.shards))
-		for i, x := range k.shards {
-			shards[i] = coordinator.PlacedCopies{ShardID: x.ShardID, Nodes: slices.Clone(x.copies)}
+	if k.crowded {
+		s.links = make([]link, len(s.nodes))
+	}
+	if !k.replicated {
+		for _, x := range k.shards {
+			s.ask(x, x.copies)
 		}
-		s.on.copies.Order(shards)
-		targets = s.targetsOf(k.shards, func(i int) string { return shards[i].Nodes[0] })
-	}
-	s.ask(targets)
-}
-
-// target is a node and its shards.
-type target struct {
-	on     *node
-	shards []*shard
-}
-
-// targetsOf groups shards by the nodes that are asked for them.
-func (m *model) targetsOf(shards []*shard, nodeOf func(i int) string) []target {
-	targets := make([]target, 0, len(shards))
-	for i, x := range shards {
-		on := m.nodes[nodeOf(i)]
-		j := slices.IndexFunc(targets, func(t target) bool { return t.on == on })
-		if j < 0 {
-			targets = append(targets, target{on, shards[i : i+1 : i+1]})
-		} else {
-			targets[j].shards = append(targets[j].shards, x)
-		}
-	}
-	return targets
-}
-
-// ask sends nodes the requests for their shards.
-func (s *search) ask(targets []target) {
-	for _, t := range targets {
-		c := s.newCall(t.on, toQuery, len(t.shards))
-		c.limit = s.kind.concurrency
-		draws := t.on.draws[s.on.number].Search(s.id)
-		for i, x := range t.shards {
-			c.tasks[i].shard, c.tasks[i].service = x, s.ServiceTime
-			if s.ServiceTime < 0 {
-				c.tasks[i].service = draws.ServiceTime(x.service, x.ShardID)
-			}
-			if limit := s.kind.timeout; limit > 0 && c.tasks[i].service > limit {
-				c.tasks[i].service, c.tasks[i].late = limit, true
-			}
-		}
-		c.previous, s.calls = s.calls, c
-		if s.kind.replicated {
-			s.on.copies.Sent(t.on.name)
-		}
-		s.send(c)
-	}
-}
-
-// newCall returns a call with so many tasks.
-func (m *model) newCall(on *node, p phase, tasks int) *call {
-	c := m.spare
-	if c == nil {
-		c = &call{}
-	}
-	m.spare = c.previous
-	*c = call{on: on, phase: p, tasks: append(c.tasks[:0], make([]task, tasks)...)}
-	return c
-}
-
-// send sends a call to its node.
-func (s *search) send(c *call) {
-	c.search, c.sent = s, s.now
-	for i := range c.tasks {
-		c.tasks[i].call = c
-	}
-	s.waiting++
-	if there := s.latency(s.on, c.on); c.on.hasRoom(len(c.tasks)) {
-		c.early = there // it waits for nobody, so its arrival need not be an event
-		c.on.submit(c)
-	} else {
-		s.after(there, c)
-	}
-}
-
-// answer sends the answer to a call. Its arrival is an event only if the search then does
-// something: most answers are just counted while it waits for others.
-func (c *call) answer() {
-	s := c.search
-	c.answered, c.arrives = true, s.now+c.early+s.latency(c.on, s.on)
-	if s.waiting == 1 || c.gone || c.rejects || !s.on.hasRoom(1) || s.kind.patience > 0 {
-		s.after(c.arrives-s.now, c)
 		return
 	}
-	s.counted = max(s.counted, c.arrives)
-	c.end()
-}
-
-// happen is the arrival of a call at its node, or of its answer at the coordinator.
-func (c *call) happen() {
-	switch {
-	case c.gone:
-	case !c.answered:
-		c.on.submit(c)
-	case c.waiting == 1 && c.now < c.counted: // another answer is the last
-		c.after(c.counted-c.now, c)
-	default:
-		c.end()
+	shards := make([]coordinator.PlacedCopies, len(k.shards))
+	for i, x := range k.shards {
+		shards[i] = coordinator.PlacedCopies{ShardID: x.ShardID, Nodes: slices.Clone(x.copies)}
+	}
+	s.on.copies.Order(shards)
+	for i, x := range k.shards {
+		s.ask(x, shards[i].Nodes)
 	}
 }
 
-func (c *call) end() {
-	s := c.search
-	c.gone = true
-	s.waiting--
-	s.behind = 0
-	if c.on == s.on && c.arrives == s.now {
-		s.behind = c.behind
+// ask asks the first of some nodes for a shard, as soon as that node has few enough calls.
+func (s *search) ask(x *shard, nodes []string) {
+	c := s.newCall(s.nodes[nodes[0]], toQuery)
+	if c.shard, c.others, c.service = x, nodes[1:], s.ServiceTime; c.service < 0 {
+		c.service = c.on.draws[s.on.number].Search(s.id).ServiceTime(x.service, x.ShardID)
 	}
-	switch {
-	case s.over:
-	case c.phase == toQuery:
-		s.queried(c)
-	case c.phase == toMerge:
-		s.fetch(c)
-	default:
-		s.fetched(c)
+	if limit := s.kind.timeout; limit > 0 && c.service > limit {
+		c.service, c.cut = limit, true
 	}
+	if s.kind.crowded {
+		l := &s.links[c.on.number]
+		if l.active == s.kind.concurrency {
+			l.waiting = append(l.waiting, c)
+			return
+		}
+		l.active++
+	}
+	c.send()
 }
 
-// queried counts the answer to a call of the query. A shard whose queue was full is asked for
-// again on the next node with a copy.
+// sendNext gives the place of a call that has ended to the next one for its node.
+func (s *search) sendNext(to *node, behind int) {
+	if !s.kind.crowded {
+		return
+	}
+	l := &s.links[to.number]
+	if len(l.waiting) == 0 {
+		l.active--
+		return
+	}
+	c := l.waiting[0]
+	if l.waiting = l.waiting[1:]; to == s.on {
+		c.behind = behind
+	}
+	c.send()
+}
+
+// queried counts the answer of a shard. One whose queue was full is asked for again on the next
+// node with a copy.
 func (s *search) queried(c *call) {
-	if s.kind.replicated {
+	if s.kind.replicated && !c.rejected {
 		s.on.copies.Answered(c.on.name, c.arrives-c.sent, &wire.SearchAnswer{Queue: c.behind, Average: c.average})
 	}
-	var again []*shard
-	for i := range c.tasks {
-		t := &c.tasks[i]
-		switch {
-		case t.late && !t.rejected && !s.kind.partial:
-			s.failed++
-			s.late = true
-		case !t.rejected:
-			s.answered++
-			if t.shard.hits {
-				c.hits++
-			}
-		case len(t.shard.copies) > 1:
-			next := *t.shard
-			next.copies = slices.DeleteFunc(slices.Clone(next.copies), func(name string) bool { return name == c.on.name })
-			again = append(again, &next)
-		default:
-			s.failed++
-		}
+	switch {
+	case c.rejected && len(c.others) > 0:
+		s.ask(c.shard, c.others)
+	case c.rejected:
+		s.failed++
+	case c.cut && !s.kind.partial:
+		s.failed++
+		s.late = true
+	default:
+		s.answered++
 	}
-	if again != nil {
-		s.ask(s.targetsOf(again, func(i int) string { return again[i].copies[0] }))
-	}
-	if s.waiting == 0 {
-		s.merge()
+	switch {
+	case s.waiting == 0:
+		s.merge(c)
+	case len(s.kind.shards) <= s.kind.concurrency:
+	case !s.on.threads.Same(c.on == s.on, c.rejected):
+		s.sendNext(c.on, c.behind)
+	case s.on.hasRoom():
+		s.on.record(0)
+		s.sendNext(c.on, 0)
+	default:
+		s.on.submit(&call{search: s, on: s.on, phase: toDefer, frees: c.on})
 	}
 }
 
 // merge takes a worker of the coordinator's pool to merge the answers of the shards.
-func (s *search) merge() {
-	s.merging = true
-	switch {
-	case s.answered == 0, s.failed > 0 && !s.kind.partial:
+func (s *search) merge(last *call) {
+	if s.answered == 0 || s.failed > 0 && !s.kind.partial {
 		s.end(s.failure(), false)
-	case s.behind >= s.file.Cluster.Queue:
-		s.end(http.StatusTooManyRequests, false)
-	default:
-		s.send(s.newCall(s.on, toMerge, 1))
+		return
 	}
+	c := s.newCall(s.on, toMerge)
+	if last.on == s.on && last.arrives == s.now {
+		c.behind = last.behind
+	}
+	c.send()
 }
 
 // fetch has the hits loaded, which takes a worker on each node that has some.
 func (s *search) fetch(merged *call) {
-	if merged.tasks[0].rejected {
+	if merged.rejected {
 		s.end(http.StatusTooManyRequests, false)
 		return
 	}
-	s.waiting++ // for the nodes with room, which answer at once
 	var slowest time.Duration
-	for c := s.calls; c != nil; c = c.previous {
+	for c := merged.previous; c != nil; c = c.previous {
 		switch {
-		case c.hits == 0:
-		case c.on.hasRoom(1):
-			for range c.hits {
-				c.on.record(0)
-			}
+		case c.rejected || !c.shard.hits:
+		case c.on.hasRoom():
+			c.on.record(0)
 			slowest = max(slowest, s.latency(s.on, c.on)+s.latency(c.on, s.on))
 		default:
-			s.send(s.newCall(c.on, toFetch, c.hits))
+			hits := s.newCall(c.on, toFetch)
+			hits.shard = c.shard
+			hits.send()
 		}
 	}
-	*merged = call{search: s, phase: toFetch, answered: true}
-	s.after(slowest, merged)
+	atOnce := s.newCall(s.on, toFetch) // for all nodes with room
+	atOnce.state = answered
+	s.after(slowest, atOnce)
 }
 
 func (s *search) fetched(c *call) {
-	for i := range c.tasks {
-		if c.tasks[i].rejected {
-			s.answered--
-			s.failed++
-		}
+	if c.rejected {
+		s.answered--
+		s.failed++
 	}
 	switch {
 	case s.waiting > 0:
@@ -319,27 +215,11 @@ func (s *search) failure() int {
 	return http.StatusTooManyRequests
 }
 
-// timeOut ends the wait for shards.
-func (s *search) timeOut() {
-	if s.over || s.merging {
-		return
-	}
-	for c := s.calls; c != nil; c = c.previous {
-		if !c.gone {
-			s.failed += len(c.tasks)
-		}
-	}
-	s.late, s.behind = true, 0
-	s.abandon()
-	s.merge()
-}
-
-// abandon tells the nodes that nobody waits for their answers.
+// abandon cancels the calls without an answer.
 func (s *search) abandon() {
 	for c := s.calls; c != nil; c = c.previous {
-		if !c.gone {
-			c.gone = true
-			s.waiting--
+		if c.state != planned && c.state != ended {
+			c.pending(-1)
 			s.after(s.latency(s.on, c.on), action(func() { c.on.cancel(c) }))
 		}
 	}
@@ -352,7 +232,7 @@ func (s *search) end(status int, refused bool) {
 	}
 	s.over = true
 	s.permit.Release()
-	for s.waiting == 0 && !s.late && s.calls != nil { // no event refers to them
+	for s.waiting == 0 && s.calls != nil { // no event refers to them
 		c := s.calls
 		s.calls, c.previous, s.spare = c.previous, s.spare, c
 	}
