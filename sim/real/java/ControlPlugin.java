@@ -91,16 +91,29 @@ public class ControlPlugin extends Plugin implements ActionPlugin, DiscoveryPlug
           time = new ServiceTime(search.indexShard().indexSettings().getSettings().getByPrefix("index." + ServiceTime.NAME + "."));
         }
         long nanos = time.drawNanos(), timeout = search.timeout() == null ? -1 : search.timeout().nanos();
-        sleep(timeout > 0 ? Math.min(nanos, timeout) : nanos, search); // a query that works ends at its timeout, too
+        if (timeout > 0 && nanos > timeout) { // a query that works ends at its timeout, too
+          nanos = timeout;
+          search.setSearchTimedOut(true);
+        }
+        sleep(nanos, search);
       }
     });
   }
 
-  /** Sleeps until the time is over or the search is cancelled, which has no signal. */
+  private static final long MAX_OVERHEAD_NANOS = 2_000_000;
+  private static final ThreadLocal<Long> lastEnd = ThreadLocal.withInitial(System::nanoTime); // of a worker's sleep, as planned
+
+  /**
+   * Sleeps until the time is over or the search is cancelled, which has no signal. The time
+   * counts from when the worker could have begun. Otherwise late timers and the server's own
+   * work would add a millisecond to each shard, and the pool would serve fewer than the file says.
+   */
   private static void sleep(long nanos, SearchContext search) {
-    long end = System.nanoTime() + nanos;
+    long now = System.nanoTime(), overhead = Math.min(now - lastEnd.get(), now - search.getTask().getStartTimeNanos());
+    long end = now + nanos - Math.clamp(overhead, 0, MAX_OVERHEAD_NANOS);
+    lastEnd.set(end);
     try {
-      for (long left = nanos; left > 0 && !search.isCancelled(); left = end - System.nanoTime()) {
+      for (long left = end - now; left > 0 && !search.isCancelled(); left = end - System.nanoTime()) {
         Thread.sleep(java.time.Duration.ofNanos(Math.min(left, 10_000_000)));
       }
     } catch (InterruptedException e) {
