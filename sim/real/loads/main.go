@@ -1,14 +1,3 @@
-// Command loads measures searches under load on real OpenSearch nodes, and simulates the
-// same. It prints a table: how long the median and the slow searches take, how many are
-// refused whole and how many lack shards. Each real figure is the range of several runs.
-//
-//	go run ./sim/real/loads bin/opensearch
-//
-// Then it describes the cluster by what it says of itself, as wlmsim import does, and
-// compares that with the load that it had.
-//
-// The machine has to be idle: the shards of the real nodes wait without using a processor,
-// but all else that the nodes do does.
 package main
 
 import (
@@ -41,9 +30,11 @@ const three = `managers: 1, data: 3, latency: 100us..300us`
 
 var setups = []setup{
 	{"size=0", `workers: 4, queue: 20, indices: {logs: {shards: 3, takes: {mean: 50ms}}}`, "size: 0", []int{30, 60, 70, 80, 90, 120}},
-	{"ten hits", `workers: 4, queue: 20, indices: {logs: {shards: 3, takes: {mean: 50ms}}}`, "size: 10", []int{60, 80, 100}},
-	{"a replica", `workers: 4, queue: 20, indices: {logs: {shards: 3, replicas: 1, takes: {mean: 50ms}}}`, "size: 0", []int{60, 80, 100}},
-	{"6 shards, 8 threads", `workers: 8, queue: 50, indices: {logs: {shards: 6, takes: {mean: 40ms}}}`, "size: 0", []int{60, 90, 110}},
+	{"ten hits", `workers: 4, queue: 20, indices: {logs: {shards: 3, takes: {mean: 50ms}}}`, "size: 10", []int{30, 60, 70, 80, 100, 120}},
+	{"a replica", `workers: 4, queue: 20, indices: {logs: {shards: 3, replicas: 1, takes: {mean: 50ms}}}`, "size: 0", []int{30, 60, 70, 80, 100, 120}},
+	{"6 shards, 8 threads", `workers: 8, queue: 50, indices: {logs: {shards: 6, takes: {mean: 40ms}}}`, "size: 0", []int{30, 60, 90, 100, 110, 140}},
+	{"12 shards, a replica, hits, 2 processors", `processors: 2, queue: 30, indices: {logs: {shards: 12, replicas: 1, takes: {mean: 30ms}}}`, "size: 10", []int{20, 40}},
+	{"30 shards, 8 processors", `processors: 8, queue: 60, indices: {logs: {shards: 30, takes: {p50: 40ms, p99: 200ms}}}`, "size: 0", []int{15, 35}},
 	{"cancelled after 200 ms", `workers: 4, queue: 20, indices: {logs: {shards: 3, takes: {mean: 50ms}}}, settings: {search.cancel_after_time_interval: 200ms}`, "size: 0", []int{30, 80}},
 	{"timeout of 150 ms", `workers: 4, queue: 20, indices: {logs: {shards: 3, takes: {mean: 50ms}}}`, "size: 0, timeout: 150ms", []int{30, 80}},
 }
@@ -75,8 +66,9 @@ func main() {
 func measure(ctx context.Context, out io.Writer, setups []setup, dir string, runs int, length time.Duration, picture string) error {
 	fmt.Fprintln(out, "| | searches a second | median: real | simulated | p90: real | simulated | failed: real | simulated | shards missing: real | simulated |")
 	fmt.Fprintln(out, "|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|")
+	total := &score{}
 	for i, s := range setups {
-		panels, err := s.measure(ctx, out, dir, runs, length)
+		panels, err := s.measure(ctx, out, total, dir, runs, length)
 		if err == nil && i == 0 && picture != "" {
 			err = writePicture(picture, panels)
 		}
@@ -84,6 +76,7 @@ func measure(ctx context.Context, out io.Writer, setups []setup, dir string, run
 			return fmt.Errorf("%s: %w", s.name, err)
 		}
 	}
+	fmt.Fprintf(out, "\n%v\n", total)
 	return nil
 }
 
@@ -127,7 +120,7 @@ func describe(ctx context.Context, out io.Writer, dir string, length time.Durati
 	return nil
 }
 
-func (s *setup) measure(ctx context.Context, out io.Writer, dir string, runs int, length time.Duration) ([]panel, error) {
+func (s *setup) measure(ctx context.Context, out io.Writer, total *score, dir string, runs int, length time.Duration) ([]panel, error) {
 	panels := []panel{{title: "median of the searches served", unit: " ms"}, {title: "refused whole", unit: " %"}}
 	first, err := s.file(slices.Max(s.rates), length)
 	if err != nil {
@@ -168,7 +161,7 @@ func (s *setup) measure(ctx context.Context, out io.Writer, dir string, runs int
 		}
 		cells := []string{s.name, fmt.Sprint(rate)}
 		for i, figure := range figures {
-			at, texts := figure.compare(measured, simulated)
+			at, texts := total.compare(&figure, measured, simulated)
 			at.rate = rate
 			if cells = append(cells, texts...); i%2 == 0 {
 				panels[i/2].points = append(panels[i/2].points, at)
@@ -177,50 +170,4 @@ func (s *setup) measure(ctx context.Context, out io.Writer, dir string, runs int
 		fmt.Fprintln(out, "| "+strings.Join(cells, " | ")+" |")
 	}
 	return panels, nil
-}
-
-// figure is a column: a time in milliseconds or a share of the searches.
-type figure struct {
-	unit   string
-	of     func(result.Searches) float64
-	within func(simulated, middle float64) bool
-}
-
-var (
-	nearTime  = func(simulated, middle float64) bool { return simulated > 0.95*middle && simulated < 1.05*middle }
-	nearShare = func(simulated, middle float64) bool { return simulated > middle-2 && simulated < middle+2 }
-	figures   = []figure{
-		{" ms", func(s result.Searches) float64 { return s.Latency.P50 }, nearTime},
-		{" ms", func(s result.Searches) float64 { return s.Latency.P90 }, nearTime},
-		{" %", func(s result.Searches) float64 { return 100 * float64(s.Failed) / float64(s.Sent) }, nearShare},
-		{" %", func(s result.Searches) float64 { return 100 * float64(s.Partial) / float64(s.Sent) }, nearShare},
-	}
-)
-
-// compare returns the range of the real runs and the median of the simulated ones, in bold
-// if that is neither in the range nor near its middle.
-func (f *figure) compare(measured, simulated []result.Searches) (point, []string) {
-	sorted := func(all []result.Searches) (values []float64) {
-		for _, s := range all {
-			values = append(values, f.of(s))
-		}
-		slices.Sort(values)
-		return values
-	}
-	was, is := sorted(measured), sorted(simulated)
-	least, most, middle, got := was[0], was[len(was)-1], was[len(was)/2], is[len(is)/2]
-	text := func(v float64) string {
-		if f.unit == " %" && v < 10 {
-			return fmt.Sprintf("%.1f", v)
-		}
-		return fmt.Sprintf("%.0f", v)
-	}
-	one := text(got) + f.unit
-	if (got < least || got > most) && !f.within(got, middle) {
-		one = "**" + one + "**"
-	}
-	if text(least) == text(most) {
-		return point{least: least, most: most, simulated: got}, []string{text(least) + f.unit, one}
-	}
-	return point{least: least, most: most, simulated: got}, []string{text(least) + "–" + text(most) + f.unit, one}
 }

@@ -1,0 +1,8 @@
+// Compare starts a real OpenSearch node beside a simulated one, sends both the recorded
+// requests and prints where their answers differ.
+//
+//	go run ./sim/real/compare bin/opensearch
+//
+// It exits with 1 if there is a difference that docs/fidelity.md does not list, or another
+// error, and with 3 if there is no JDK.
+package main

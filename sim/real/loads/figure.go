@@ -1,0 +1,80 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// figure is a column: a time in milliseconds or a share of the searches.
+type figure struct {
+	unit   string
+	of     func(result.Searches) float64
+	within func(simulated, middle float64) bool
+}
+
+var (
+	nearTime  = func(simulated, middle float64) bool { return simulated > 0.95*middle && simulated < 1.05*middle }
+	nearShare = func(simulated, middle float64) bool { return simulated > middle-2 && simulated < middle+2 }
+	figures   = []figure{
+		{" ms", func(s result.Searches) float64 { return s.Latency.P50 }, nearTime},
+		{" ms", func(s result.Searches) float64 { return s.Latency.P90 }, nearTime},
+		{" %", func(s result.Searches) float64 { return 100 * float64(s.Failed) / float64(s.Sent) }, nearShare},
+		{" %", func(s result.Searches) float64 { return 100 * float64(s.Partial) / float64(s.Sent) }, nearShare},
+	}
+)
+
+// sorted returns the figure of each run.
+func (f *figure) sorted(runs []result.Searches) (values []float64) {
+	for _, s := range runs {
+		values = append(values, f.of(s))
+	}
+	slices.Sort(values)
+	return values
+}
+
+// misses reports whether a value is neither in the range of some runs nor near their median.
+func (f *figure) misses(value float64, runs []result.Searches) bool {
+	was := f.sorted(runs)
+	return (value < was[0] || value > was[len(was)-1]) && !f.within(value, was[len(was)/2])
+}
+
+func (f *figure) text(v float64) string {
+	if f.unit == " %" && v < 10 {
+		return fmt.Sprintf("%.1f", v)
+	}
+	return fmt.Sprintf("%.0f", v)
+}
+
+// score counts the figures that miss the goal.
+type score struct {
+	figures, missed int
+	// byChance is how many miss it on average with simulated runs in place of the real ones,
+	// and so even for a perfect model.
+	byChance float64
+}
+
+// compare returns the range of the real runs and the median of the simulated ones, in bold
+// if that misses the goal.
+func (s *score) compare(f *figure, measured, simulated []result.Searches) (point, []string) {
+	was := f.sorted(measured)
+	p := point{least: was[0], most: was[len(was)-1], simulated: f.sorted(simulated)[len(simulated)/2]}
+	span, one := strings.Join(slices.Compact([]string{f.text(p.least), f.text(p.most)}), "–"), f.text(p.simulated)+f.unit
+	s.figures++
+	if f.misses(p.simulated, measured) {
+		s.missed++
+		one = "**" + one + "**"
+	}
+	for runs := range slices.Chunk(simulated, len(measured)) {
+		if f.misses(p.simulated, runs) {
+			s.byChance += float64(len(runs)) / float64(len(simulated))
+		}
+	}
+	return p, []string{span + f.unit, one}
+}
+
+func (s *score) String() string {
+	return fmt.Sprintf("%d of %d figures meet the goal. With simulated runs in place of the real ones, %.1f miss it by chance.", s.figures-s.missed, s.figures, s.byChance)
+}
