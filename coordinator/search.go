@@ -3,6 +3,7 @@ package coordinator
 import (
 	"container/list"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"strconv"
 	"time"
@@ -209,6 +210,10 @@ func (s *search) reportStep(step probe.Step) {
 	p.At(e)
 }
 
+// maxSentQuery is the length of the longest query that is sent as it is, once for each shard. Data
+// nodes only distinguish queries, for which a digest is as good.
+const maxSentQuery = 4096
+
 // template returns the request to the data nodes, without shards.
 func (s *search) template(ctx context.Context) wire.SearchRequest {
 	r := wire.SearchRequest{
@@ -216,6 +221,10 @@ func (s *search) template(ctx context.Context) wire.SearchRequest {
 		Query: s.request.Query, From: s.request.From, Size: s.request.Size,
 		ServiceTime: s.request.ServiceTime, Service: s.request.Service,
 		Timeout: s.limits.timeout, Task: s.task.ID().Number,
+	}
+	if len(r.Query) > maxSentQuery {
+		digest := sha256.Sum256(r.Query)
+		r.Query = digest[:]
 	}
 	if s.request.Count {
 		r.From, r.Size = 0, 0

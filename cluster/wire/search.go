@@ -52,7 +52,7 @@ type SearchRequest struct {
 	Search      string // name of the search in steps: its X-Opaque-Id or a number
 	Group       string // id of the workload group, for the data node's counters
 	Shards      []ShardID
-	Query       []byte        // in canonical form; equal queries get equal results
+	Query       []byte        // in canonical form, or its digest; equal queries get equal results
 	From, Size  int           // the data node returns the best From+Size hits of each shard
 	ServiceTime time.Duration // of each shard; negative: random, see Service
 	// Service is the distribution of random service times; the zero value: that

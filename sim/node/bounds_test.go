@@ -19,21 +19,10 @@ func sized(bytes int) string {
 	return head + strings.Repeat("a", bytes-len(head)-len(tail)) + tail
 }
 
-// What a body may hold reaches the data nodes.
+// The requests for its shards are small: five of its size would not fit into the queue to a node.
 func TestTheLargestQueryIsSearchedOnEveryNode(t *testing.T) {
-	inSurface(t, "m1 d1 d2", wlm.Profile310, 9, nil, func(s *surface) {
+	smallMessages := func(c *node.Config) { c.Gossip.Bounds = gossip.Bounds{MessageBytes: 10_000} }
+	inSurface(t, "m1 d1 d2", wlm.Profile310, 9, smallMessages, func(s *surface) {
 		require.Zero(t, s.page(t, s.do("m1", http.MethodPost, "/logs/_search", sized(rest.MaxBody))).Shards.Failed)
-	})
-}
-
-// What does not fit into a message is the client's to change, and no node's
-// failure.
-func TestAQueryThatFitsNoMessageIsRefused(t *testing.T) {
-	const most = 10_000
-	inSurface(t, "m1 d1 d2", wlm.Profile310, 9, func(c *node.Config) { c.Gossip.Bounds = gossip.Bounds{MessageBytes: most} }, func(s *surface) {
-		r := s.do("m1", http.MethodPost, "/logs/_search", sized(most))
-		require.Equal(t, http.StatusBadRequest, r.status, r.body)
-		require.Contains(t, r.body, "the request does not fit into a message between nodes")
-		require.Contains(t, r.body, "at most 10000")
 	})
 }

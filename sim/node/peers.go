@@ -2,10 +2,7 @@ package node
 
 import (
 	"context"
-	"errors"
 
-	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/cluster/gossip"
 	"github.com/wlmsim/wlmsim/cluster/wire"
 )
 
@@ -22,20 +19,11 @@ func (p peers) Search(ctx context.Context, name string, r *wire.SearchRequest) (
 	sealed, err := p.n.gossip.Request(ctx, name, r.AppendTo([]byte{byte(kindSearch)}))
 	p.n.reportAnswer(name, r.Search, err)
 	if err != nil {
-		return nil, unsent(err)
+		return nil, err
 	}
 	body, err := open(sealed)
 	if err != nil {
 		return nil, err
 	}
 	return wire.DecodeSearchAnswer(body)
-}
-
-// unsent makes a refusal of the client's request of the error that a message is
-// too large.
-func unsent(err error) error {
-	if errors.Is(err, gossip.ErrTooLarge) {
-		return cluster.Errorf(cluster.IllegalArgument, "the request does not fit into a message between nodes: %v", err)
-	}
-	return err
 }

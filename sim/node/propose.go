@@ -148,7 +148,9 @@ func askOther[Q, A any](ctx context.Context, n *Node, leader string, term uint64
 	}
 	ctx, release := n.whileLeading(ctx, leader, term)
 	sealed, err := n.gossip.Request(ctx, leader, append([]byte{byte(m.kind)}, body...))
-	err = unsent(err)
+	if errors.Is(err, gossip.ErrTooLarge) {
+		err = cluster.Errorf(cluster.IllegalArgument, "the request does not fit into a message between nodes: %v", err)
+	}
 	lost := context.Cause(ctx)
 	release()
 	if err == nil {
