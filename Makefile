@@ -2,6 +2,9 @@
 GO ?= go
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 
+# Tests and the compiler make much garbage on small heaps. Collecting it less often saves a third of the time.
+test race mutants lint: export GOGC ?= 400
+
 # The commit that wlmsim --version prints; empty outside a checkout.
 COMMIT = $(shell git describe --always --dirty 2>/dev/null)
 LDFLAGS = -ldflags "-X main.commit=$(COMMIT)"
@@ -82,9 +85,10 @@ lint:
 
 check: vet lint test race demo ## runs what must pass before a change lands
 
-real: bin/opensearch ## compares answers, a race and loads with those of a real OpenSearch, in twenty minutes; needs Maven and a JDK 21
+real: bin/opensearch ## compares answers, a race and loads with those of a real OpenSearch, in half an hour; needs Maven and a JDK 21
 	$(GO) run ./sim/real/compare $<
 	$(GO) run ./cmd/wlmsim run scenarios/lag/the-first-completions-are-counted-elsewhere.yaml --opensearch $<
+	$(GO) run ./cmd/wlmsim run scenarios/load/a-timeout-does-not-count-the-queue.yaml --opensearch $<
 	$(GO) run ./sim/real/loads -for 8s -picture docs/loads.svg $<
 
 bin/opensearch: sim/real/java/pom.xml ## fetches the jars of a real OpenSearch from Maven Central

@@ -86,7 +86,9 @@ func TestExplorationsFailWithoutTheirProfileOutcomes(t *testing.T) {
 func TestTogetherMakesOneVersion(t *testing.T) {
 	const path = "explore/settings-and-a-group-in-one-version.yaml"
 	steps := func(set ...string) int {
-		n, s := 0, explored(t, path, "", set...).Exploration.Outcomes[0].Schedule
+		r, err := explore.Run(read(t, path, set...), explore.Options{Schedules: 1})
+		require.NoError(t, err)
+		n, s := 0, r.Exploration.Outcomes[0].Schedule
 		schedule, err := explore.ParseSchedule(s)
 		require.NoError(t, err)
 		for _, thread := range schedule {
