@@ -233,7 +233,7 @@ func TestAClientThatDisconnectsFreesItsPermitAndItsDataNodes(t *testing.T) {
 				w := newWorld(t, options{})
 				w.group("g", cluster.ByUsername, 2)
 				if variant == "answer held" {
-					require.NoError(t, w.holds.Hold(probe.DataNodeAnswer, probe.Filter{Count: 6}))
+					require.NoError(t, w.holds.Hold(probe.DataNodeAnswer, probe.Filter{Count: 2 * 6})) // all shards of two searches
 				}
 				ctx, disconnect := context.WithCancel(as(t.Context(), "u1"))
 				var running []<-chan answer
