@@ -314,7 +314,7 @@ func naiveTag(rules []*cluster.Rule, user string, roles []string, index string) 
 func TestMessagesToDataNodesHaveOnlyTheDocumentedHeaders(t *testing.T) {
 	var got []wire.Header
 	var search string
-	w := newWorld(t, options{dataNodes: 1, peers: func(next coordinator.Peers) coordinator.Peers {
+	w := newWorld(t, options{dataNodes: 1, shards: 1, peers: func(next coordinator.Peers) coordinator.Peers {
 		return peers(func(ctx context.Context, node string, r *wire.SearchRequest) (*wire.SearchAnswer, error) {
 			got, search = r.Headers, r.Search
 			return next.Search(ctx, node, r)
@@ -329,7 +329,7 @@ func TestMessagesToDataNodesHaveOnlyTheDocumentedHeaders(t *testing.T) {
 	require.Empty(t, got)
 	require.Equal(t, "n1:1", search, "a search without an id is numbered")
 
-	withHeader := newWorld(t, options{dataNodes: 1, wlm: carrier(t), peers: func(next coordinator.Peers) coordinator.Peers {
+	withHeader := newWorld(t, options{dataNodes: 1, shards: 1, wlm: carrier(t), peers: func(next coordinator.Peers) coordinator.Peers {
 		return peers(func(ctx context.Context, node string, r *wire.SearchRequest) (*wire.SearchAnswer, error) {
 			got = r.Headers
 			return next.Search(ctx, node, r)
