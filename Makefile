@@ -72,8 +72,13 @@ SEQUENTIAL_TESTS = Scripts|ThePages|PassingExploration|ExploredFirst|GeneratedSc
 # A program with the race detector sleeps for a second when it ends, and tests start hundreds.
 RACE = GORACE=atexit_sleep_ms=0 $(GO) test -race -timeout 30m
 
+# The timers of a simulated clock share one state of Go's race detector, which can crash if two
+# processors run them at once. These packages have the most timers, and get one processor.
+MANY_TIMERS = sim/(simtest|world)
+
 race: ## runs the tests of concurrent code, with reduced counts, and every shipped scenario under the race detector
-	$(RACE) -short -skip '$(SEQUENTIAL_TESTS)' $$($(GO) list ./... | grep -vE '/($(SEQUENTIAL))$$')
+	$(RACE) -short -skip '$(SEQUENTIAL_TESTS)' $$($(GO) list ./... | grep -vE '/($(SEQUENTIAL)|$(MANY_TIMERS))$$')
+	$(RACE) -short -skip '$(SEQUENTIAL_TESTS)' -cpu 1 $$($(GO) list ./... | grep -E '/$(MANY_TIMERS)$$')
 	$(RACE) -run 'EveryFileHolds/.*/.*/3.10|AnyNumberOfWorkers' ./sim/explore ./sim/shipped
 
 vet:
