@@ -37,7 +37,7 @@ run: build ## runs every scenario and prints a line for each and a summary
 
 gallery: build ## writes ten lessons as a static site into dist/gallery, ready for any web server
 	rm -rf dist/gallery
-	$(GO) run ./sim/gallery bin/wlmsim dist/gallery
+	$(GO) run ./internal/tools/gallery bin/wlmsim dist/gallery
 
 picture: gallery ## writes the picture of the README
 	cp dist/gallery/light.svg dist/gallery/dark.svg docs/
@@ -54,8 +54,8 @@ test: ## runs all tests, with reduced counts, in under five minutes
 
 NAMES ?=
 
-mutants: ## runs every check on the mistakes in sim/mutants, or on those of NAMES="a b", and prints which notice them
-	$(GO) run ./sim/mutants $(NAMES)
+mutants: ## runs every check on the mistakes in internal/tools/mutants, or on those of NAMES="a b", and prints which notice them
+	$(GO) run ./internal/tools/mutants $(NAMES)
 
 compat: ## tests real clients, the pages in Chromium, the OpenAPI document and the README's curl commands; a separate module with its own downloads
 	cd sim/compat/js && npm ci
@@ -79,7 +79,7 @@ MANY_TIMERS = sim/(simtest|world)
 race: ## runs the tests of concurrent code, with reduced counts, and every shipped scenario under the race detector
 	$(RACE) -short -skip '$(SEQUENTIAL_TESTS)' $$($(GO) list ./... | grep -vE '/($(SEQUENTIAL)|$(MANY_TIMERS))$$')
 	$(RACE) -short -skip '$(SEQUENTIAL_TESTS)' -cpu 1 $$($(GO) list ./... | grep -E '/$(MANY_TIMERS)$$')
-	$(RACE) -run 'EveryFileHolds/.*/.*/3.10|AnyNumberOfWorkers' ./sim/explore ./sim/shipped
+	$(RACE) -run 'EveryFileHolds/.*/.*/3.10|AnyNumberOfWorkers' ./sim/explore ./internal/shipped
 
 vet:
 	$(GO) vet ./...
@@ -91,10 +91,10 @@ lint:
 check: vet lint test race demo ## runs what must pass before a change lands
 
 real: bin/opensearch ## compares answers, a race and loads with those of a real OpenSearch, in half an hour; needs Maven and a JDK 21
-	$(GO) run ./sim/real/compare $<
+	$(GO) run ./internal/tools/compare $<
 	$(GO) run ./cmd/wlmsim run scenarios/lag/the-first-completions-are-counted-elsewhere.yaml --opensearch $<
 	$(GO) run ./cmd/wlmsim run scenarios/load/a-timeout-does-not-count-the-queue.yaml --opensearch $<
-	$(GO) run ./sim/real/loads -for 8s -picture docs/loads.svg $<
+	$(GO) run ./internal/tools/loads -for 8s -picture docs/loads.svg $<
 
 bin/opensearch: sim/real/java/pom.xml ## fetches the jars of a real OpenSearch from Maven Central
 	rm -rf $@ $@.part

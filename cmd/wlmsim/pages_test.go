@@ -25,10 +25,10 @@ var elsewhere = map[string]struct{ file, text, reason string }{
 	"make compat":                 {file: ".ci/run", text: "make compat"},
 	"make demo":                   {file: ".ci/run", text: "make demo"},
 	"make faults":                 {file: ".ci/run", text: "make faults"},
-	"make gallery":                {file: "sim/compat/pages_test.go", text: `"./sim/gallery"`},
+	"make gallery":                {file: "sim/compat/pages_test.go", text: `"./internal/tools/gallery"`},
 	"make run":                    {file: ".ci/run", text: "make run"},
 	"make test":                   {file: ".ci/run", text: "make test"},
-	"go run ./sim/mutants -quick": {file: ".ci/run", text: "go run ./sim/mutants -quick"},
+	"go run ./internal/tools/mutants -quick": {file: ".ci/run", text: "go run ./internal/tools/mutants -quick"},
 
 	"make bench":                            {reason: "it takes an hour"},
 	"make fuzz":                             {reason: "it takes hours"},
@@ -42,9 +42,9 @@ var elsewhere = map[string]struct{ file, text, reason string }{
 	"wlmsim run scenarios":                   {file: "Makefile", text: "bin/wlmsim run scenarios\n"},
 	"wlmsim run scenarios/3.10":              {file: "Makefile", text: "bin/wlmsim run scenarios\n"},
 	"wlmsim run scenarios/partition --twice": {file: ".ci/run", text: "run scenarios/partition scenarios/crash --twice"},
-	"wlmsim run scenarios/load/a-noisy-neighbour-stays-outside.yaml --set groups.shared.node_limit=30": {file: "sim/shipped/explored_test.go", text: "func TestTheLimitsInTheReadme"},
-	"wlmsim explore scenarios/explore":                                                    {file: "sim/shipped/explored_test.go", text: "func TestEveryExplorationPassesUnderEveryProfile"},
-	"wlmsim explore scenarios/explore --profile submitted":                                {file: "sim/shipped/explored_test.go", text: "func TestEveryExplorationPassesUnderEveryProfile"},
+	"wlmsim run scenarios/load/a-noisy-neighbour-stays-outside.yaml --set groups.shared.node_limit=30": {file: "internal/shipped/explored_test.go", text: "func TestTheLimitsInTheReadme"},
+	"wlmsim explore scenarios/explore":                                                    {file: "internal/shipped/explored_test.go", text: "func TestEveryExplorationPassesUnderEveryProfile"},
+	"wlmsim explore scenarios/explore --profile submitted":                                {file: "internal/shipped/explored_test.go", text: "func TestEveryExplorationPassesUnderEveryProfile"},
 	"wlmsim explore scenarios/explore/the-registration-lag.yaml --preemptions 3":          {reason: "it measures the speed"},
 	"wlmsim explore scenarios/clusters --schedules 1000":                                  {file: "sim/explore/cluster_test.go", text: "func TestTheInvariantsHoldInWholeClusters"},
 	"wlmsim explore scenarios/clusters/the-lag-race-of-three-nodes.yaml --schedules 1000": {reason: "it measures the speed"},
@@ -67,9 +67,9 @@ var elsewhere = map[string]struct{ file, text, reason string }{
 	"wlmsim run lag.yaml --opensearch bin/opensearch":  {reason: "it needs Java"},
 
 	// The example of a patch is also a mutant.
-	"git apply sim/mutants/limits-from-a-listener.patch": {file: ".ci/run", text: "go run ./sim/mutants -quick"},
-	"failed       permits_required":                      {file: "sim/mutants/lab.go", text: "compareWithPage"},
-	"A search that failed keeps its permit.":             {file: "sim/mutants/a-failed-search-keeps-its-permit.patch", text: "A search that failed keeps its permit.\nnoticed by: run scenarios/throttle/failure-returns-the-permit.yaml\n"},
+	"git apply internal/tools/mutants/limits-from-a-listener.patch": {file: ".ci/run", text: "go run ./internal/tools/mutants -quick"},
+	"failed       permits_required":                      {file: "internal/tools/mutants/lab.go", text: "compareWithPage"},
+	"A search that failed keeps its permit.":             {file: "internal/tools/mutants/a-failed-search-keeps-its-permit.patch", text: "A search that failed keeps its permit.\nnoticed by: run scenarios/throttle/failure-returns-the-permit.yaml\n"},
 	"┌───────┬──────┬─────┬─────┐":                       {file: "sim/compat/readme_test.go", text: "func TestTheReadmesDemo"},
 }
 

@@ -23,7 +23,7 @@ var named = regexp.MustCompile(`\b(?:Test|Benchmark)[A-Z]\w*`)
 var java = regexp.MustCompile("(?s)```java.*?```")
 
 // shipped finds the scenarios that a page names.
-var shipped = regexp.MustCompile(`\b(?:scenarios|sim)/[\w/.-]*\.yaml\b`)
+var shipped = regexp.MustCompile(`\b(?:scenarios|sim|internal)/[\w/.-]*\.yaml\b`)
 
 // missing returns the tests that a page names and that no package has.
 func missing(page string, tests map[string]bool) []string {
@@ -94,6 +94,6 @@ func TestAPageThatNamesAnotherTestIsCaught(t *testing.T) {
 }
 
 func TestAPageThatNamesAnotherScenarioIsCaught(t *testing.T) {
-	require.Equal(t, []string{"scenarios/lag/none.yaml", "sim/shipped/testdata/none.yaml"},
-		absent("`scenarios/lag/none.yaml`, `sim/shipped/testdata/none.yaml`, `scenarios/lag/a-stale-node-keeps-the-old-limit.yaml`; `scenarios/lag/none.yaml`", "../.."))
+	require.Equal(t, []string{"scenarios/lag/none.yaml", "internal/shipped/testdata/none.yaml"},
+		absent("`scenarios/lag/none.yaml`, `internal/shipped/testdata/none.yaml`, `scenarios/lag/a-stale-node-keeps-the-old-limit.yaml`; `scenarios/lag/none.yaml`", "../.."))
 }

@@ -39,6 +39,9 @@ var mayImport = map[string][]string{
 	"sim":      {"*", "!cmd"},
 	"cmd":      {"*"},
 	"internal": {},
+
+	"internal/shipped": {"*", "!cmd"},
+	"internal/tools":   {"*", "!cmd"},
 }
 
 // standardOnly are the packages whose code, tests aside, needs no third party.
@@ -115,7 +118,7 @@ func refuse(file, imported string) (why []string) {
 	}
 	if folder, own := strings.CutPrefix(imported, module); own {
 		switch {
-		case test && below(folder, "sim") && !below(importer, "sim") && !below(importer, "cmd"):
+		case test && below(folder, "sim") && !below(importer, "sim") && !below(importer, "cmd") && !below(importer, "internal"):
 			why = append(why, "only sim and cmd know sim")
 		case !test && !allowed(importer, folder):
 			why = append(why, "imports point the other way")

@@ -10,7 +10,7 @@
 // testdata/answers.jsonl has the requests and what a real node answered. To add a
 // request, add a line with its method, path and body, and record the answers anew with
 //
-//	go run ./sim/real/compare -record bin/opensearch
+//	go run ./internal/tools/compare -record bin/opensearch
 //
 // A difference is either mended or listed in docs/fidelity.md with its reason, from where
 // [ReadKnown] reads it.

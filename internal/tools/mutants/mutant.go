@@ -26,7 +26,7 @@ type mutant struct {
 }
 
 const (
-	folder     = "sim/mutants" // of the patches
+	folder     = "internal/tools/mutants" // of the patches
 	noticedBy  = "noticed by: "
 	nothingYet = "nothing yet, " // followed by the reason
 )

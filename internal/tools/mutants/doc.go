@@ -13,9 +13,9 @@
 // Where no check notices the mistake, the line says "nothing yet, " and why. Such mutants
 // stay: they show what the checks do not see.
 //
-//	go run ./sim/mutants                    # all checks on all mutants: what notices each, by kind of check
-//	go run ./sim/mutants a-second-release   # only this one
-//	go run ./sim/mutants -quick             # fails if a check no longer notices its mutant
+//	go run ./internal/tools/mutants                    # all checks on all mutants: what notices each, by kind of check
+//	go run ./internal/tools/mutants a-second-release   # only this one
+//	go run ./internal/tools/mutants -quick             # fails if a check no longer notices its mutant
 //
 // Each writes the table of docs/mutants.md anew. The rest of the tree stays as it is:
 // mutants are built with `go build -overlay`. To add one, edit the node's code, write the

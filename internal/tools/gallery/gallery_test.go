@@ -14,7 +14,7 @@ import (
 )
 
 func TestTheGalleryHasAPageForEachLesson(t *testing.T) {
-	t.Chdir("../..")
+	t.Chdir("../../..")
 	folder := t.TempDir()
 	wlmsim := filepath.Join(folder, "wlmsim.exe")
 	out, err := exec.Command("go", "build", "-o", wlmsim, "./cmd/wlmsim").CombinedOutput()

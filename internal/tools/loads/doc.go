@@ -2,7 +2,7 @@
 // same. It prints a table: how long the median and the slow searches take, how many are
 // refused whole and how many lack shards. Each real figure is the range of several runs.
 //
-//	go run ./sim/real/loads bin/opensearch
+//	go run ./internal/tools/loads bin/opensearch
 //
 // Then it describes the cluster by what it says of itself, as wlmsim import does, and
 // compares that with the load that it had.

@@ -62,14 +62,14 @@ func TestRandomSeedsFindReviewBugsOnlyAsSubmitted(t *testing.T) {
 		t.Run(string(r.invariant)+"/reviewed", func(t *testing.T) {
 			t.Parallel()
 			for seed := range seeds(40, 10_000) {
-				requireHeld(t, seeded(t, f, "sim/shipped/"+path, "reviewed", seed))
+				requireHeld(t, seeded(t, f, "internal/shipped/"+path, "reviewed", seed))
 			}
 		})
 		t.Run(string(r.invariant)+"/submitted", func(t *testing.T) {
 			t.Parallel()
 			n, met := seeds(40, 10_000), uint64(0)
 			for seed := range n {
-				if shows(t, seeded(t, f, "sim/shipped/"+path, "submitted", seed), r.invariant) {
+				if shows(t, seeded(t, f, "internal/shipped/"+path, "submitted", seed), r.invariant) {
 					met++
 				}
 			}
@@ -113,8 +113,8 @@ func TestSearchesRefuseEachOtherOnlyWithRollback(t *testing.T) {
 	require.NoError(t, err)
 	n, refused := seeds(40, 10_000), uint64(0)
 	for seed := range n {
-		requireHeld(t, seeded(t, exact, "sim/shipped/"+path, "", seed))
-		if seeded(t, rollback, "sim/shipped/"+path, "", seed).Verdict == check.Failed {
+		requireHeld(t, seeded(t, exact, "internal/shipped/"+path, "", seed))
+		if seeded(t, rollback, "internal/shipped/"+path, "", seed).Verdict == check.Failed {
 			refused++
 		}
 	}

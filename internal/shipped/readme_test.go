@@ -65,7 +65,7 @@ func withTables(readme string, about map[string]string) string {
 
 // The README lists every file with its about:. After a change of one,
 //
-//	go test ./sim/shipped -run Readme -update
+//	go test ./internal/shipped -run Readme -update
 //
 // writes the tables anew and leaves the rest of the page as it is.
 func TestTheReadmeListsEveryFile(t *testing.T) {
@@ -80,7 +80,7 @@ func TestTheReadmeListsEveryFile(t *testing.T) {
 	if *update {
 		require.NoError(t, os.WriteFile(page, []byte(want), 0o666))
 	} else {
-		require.Equal(t, want, string(text), "go test ./sim/shipped -run Readme -update")
+		require.Equal(t, want, string(text), "go test ./internal/shipped -run Readme -update")
 	}
 	for path := range about {
 		require.Contains(t, want, "]("+path+")", "no table of its folder")

@@ -14,13 +14,13 @@ import (
 // Every patch applies to the code as it is now and compiles, and names a check that is
 // there. Whether the check notices the mutant is tested by .ci/run.
 func TestMutantsApplyAndCompile(t *testing.T) {
-	root, err := filepath.Abs("../..")
+	root, err := filepath.Abs("../../..")
 	require.NoError(t, err)
 	mutants, err := readMutants(root, nil)
 	require.NoError(t, err)
 	page, err := os.ReadFile(filepath.Join(root, "docs", "mutants.md"))
 	require.NoError(t, err)
-	require.Contains(t, string(page), tableHead+rows(mutants), "go run ./sim/mutants -quick writes the table")
+	require.Contains(t, string(page), tableHead+rows(mutants), "go run ./internal/tools/mutants -quick writes the table")
 	places := make(chan struct{}, runtime.GOMAXPROCS(0))
 	for _, m := range mutants {
 		t.Run(m.name, func(t *testing.T) {
