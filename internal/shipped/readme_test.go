@@ -40,11 +40,10 @@ func TestEveryFileIsOneLesson(t *testing.T) {
 // table matches the table under the heading of a folder.
 var table = regexp.MustCompile(`(?ms)^(## ([a-z0-9.]+): .*?^\| file \| about \|\n\|---\|---\|\n)((?:\|.*?\n)*)`)
 
-// withTables returns the README with a row for each file in the table of its folder. In
-// the table of regressions, which has more columns, only the symptoms are written.
+// withTables returns the README with a row for each file in the table of its folder.
 func withTables(readme string, about map[string]string) string {
 	cell := func(file string) string { return strings.ReplaceAll(about[file], "|", `\|`) }
-	readme = table.ReplaceAllStringFunc(readme, func(old string) string {
+	return table.ReplaceAllStringFunc(readme, func(old string) string {
 		m := table.FindStringSubmatch(old)
 		rows := m[1]
 		for _, file := range slices.Sorted(maps.Keys(about)) {
@@ -54,13 +53,25 @@ func withTables(readme string, about map[string]string) string {
 		}
 		return rows
 	})
-	return rowOfRegression.ReplaceAllStringFunc(readme, func(row string) string {
-		cells := strings.SplitN(row, " | ", 3)
-		if text := cell("regression/" + rowOfRegression.FindStringSubmatch(row)[2] + ".yaml"); text != "" && len(cells) == 3 {
-			cells[1] = text
+}
+
+// withRegressions replaces the end of the README by the tables of the catalog.
+func withRegressions(readme string, about map[string]string, c catalog) string {
+	const header = "| file | symptom | cause | fix |\n"
+	readme, _, _ = strings.Cut(readme, header)
+	readme += header + "|---|---|---|---|\n"
+	for _, r := range c.Regressions {
+		if r.Fix != "" {
+			r.Fix = "`" + r.Fix + "`"
 		}
-		return strings.Join(cells, " | ")
-	})
+		readme += fmt.Sprintf("| [%s](%s) | %s | %s | %s |\n", r.File, r.path(), about[r.path()], r.Cause, r.Fix)
+	}
+	readme += "\nEvery switch value in which a profile differs from `reviewed` has a file here, except for these:\n\n"
+	readme += "| switch | why it is not a bug |\n|---|---|\n"
+	for _, name := range c.variants() {
+		readme += fmt.Sprintf("| `%s` | %s |\n", name, c.Variants[name])
+	}
+	return readme
 }
 
 // The README lists every file with its about:. After a change of one,
@@ -76,7 +87,7 @@ func TestTheReadmeListsEveryFile(t *testing.T) {
 	page := filepath.Join(folder, "README.md")
 	text, err := os.ReadFile(page)
 	require.NoError(t, err)
-	want := withTables(string(text), about)
+	want := withRegressions(withTables(string(text), about), about, readCatalog(t))
 	if *update {
 		require.NoError(t, os.WriteFile(page, []byte(want), 0o666))
 	} else {
@@ -106,15 +117,10 @@ More by hand.
 |---|---|
 
 ## regression: bugs
-
-| file | symptom | cause | fix | command | last seen |
-|---|---|---|---|---|---|
-| [a-bug](regression/a-bug.yaml) | Old. | a cause | a fix | a command | a commit |
 `
-	got := withTables(text, map[string]string{"lag/b.yaml": "B.", "lag/a.yaml": "Name a|b.", "load/c.yaml": "C.", "regression/a-bug.yaml": "New."})
+	got := withTables(text, map[string]string{"lag/b.yaml": "B.", "lag/a.yaml": "Name a|b.", "load/c.yaml": "C."})
 	require.Equal(t, strings.NewReplacer(
 		"| [gone](lag/gone.yaml) | It is gone. |\n", "| [a](lag/a.yaml) | Name a\\|b. |\n| [b](lag/b.yaml) | B. |\n",
 		"|---|---|\n\n## regression", "|---|---|\n| [c](load/c.yaml) | C. |\n\n## regression",
-		"Old.", "New.",
 	).Replace(text), got)
 }

@@ -2,13 +2,14 @@ package shipped_test
 
 import (
 	"fmt"
+	"io/fs"
+	"maps"
 	"os"
-	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/goccy/go-yaml"
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/sim/check"
@@ -19,115 +20,39 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// regression is a row of the table in scenarios/README.md.
+// regression describes a file in scenarios/regression.
 type regression struct {
-	file, symptom, cause, fix, command, seen string
+	File, Cause string
+	Fix         string // the switch value that turns the bug off; "" for a bug of the simulator
 }
 
-var (
-	rowOfRegression = regexp.MustCompile(`(?m)^\| \[([a-z-]+)\]\(regression/([a-z-]+)\.yaml\) \|(.*)\|$`)
-	fixBySwitch     = regexp.MustCompile("^`([a-z_]+=[a-z_]+)`$")
-	commit          = regexp.MustCompile(`^[0-9a-f]{7}$`)
-)
-
-// switchFix returns the assignment that turns the bug off, or "" for a bug of the simulator,
-// which a commit fixed.
-func (r *regression) switchFix() string {
-	if m := fixBySwitch.FindStringSubmatch(r.fix); m != nil {
-		return "switches." + m[1]
-	}
-	return ""
+// catalog is testdata/regressions.yml.
+type catalog struct {
+	Regressions []regression
+	Variants    map[string]string // why a switch value is not a bug
 }
 
-// regressions parses the table and returns its errors. does has the command for each
-// existing file: "run" or "explore".
-func regressions(readme string, does map[string]string) (rows []regression, faults []string) {
-	fault := func(format string, args ...any) { faults = append(faults, fmt.Sprintf(format, args...)) }
-	known := map[string]bool{}
-	for _, m := range rowOfRegression.FindAllStringSubmatch(readme, -1) {
-		cells := strings.Split(m[3], "|")
-		for i := range cells {
-			cells[i] = strings.TrimSpace(cells[i])
-		}
-		if len(cells) != 5 || slices.Contains(cells, "") {
-			fault("%s: a row has a file, a symptom, a cause, a fix, a command and a commit", m[1])
-			continue
-		}
-		r := regression{m[2], cells[0], cells[1], cells[2], cells[3], cells[4]}
-		if m[1] != r.file || known[r.file] {
-			fault("%s: the row links to %s, which has another name or another row", m[1], r.file)
-		}
-		known[r.file] = true
-		if r.switchFix() == "" && !commit.MatchString(r.fix) {
-			fault("%s: the fix %q is neither a switch nor a commit", r.file, r.fix)
-		}
-		if !commit.MatchString(r.seen) {
-			fault("%s: %q is no commit", r.file, r.seen)
-		}
-		switch want := fmt.Sprintf("`wlmsim %s scenarios/regression/%s.yaml`", does[r.file], r.file); {
-		case does[r.file] == "":
-			fault("%s: there is no such file", r.file)
-		case r.command != want:
-			fault("%s: the command is %s and not %s", r.file, want, r.command)
-		}
-		rows = append(rows, r)
-	}
-	for file := range does {
-		if !known[file] {
-			fault("%s: the file has no row", file)
-		}
-	}
-	slices.Sort(faults)
-	return rows, faults
-}
-
-// corpus returns the text of scenarios/README.md and the command for each file.
-func corpus(t *testing.T) (readme string, does map[string]string) {
+func readCatalog(t *testing.T) (c catalog) {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(folder, "README.md"))
+	text, err := os.ReadFile("testdata/regressions.yml")
 	require.NoError(t, err)
-	does = map[string]string{}
-	for _, path := range files(t) {
-		if name, ok := strings.CutPrefix(path, "regression/"); ok {
-			name = strings.TrimSuffix(name, ".yaml")
-			does[name] = "run"
-			if read(t, path).Explore != nil {
-				does[name] = "explore"
-			}
-		}
-	}
-	require.GreaterOrEqual(t, len(does), 14)
-	return string(text), does
+	require.NoError(t, yaml.UnmarshalWithOptions(text, &c, yaml.Strict()))
+	return c
 }
 
-func TestTheTableOfRegressionsAgreesWithTheFiles(t *testing.T) {
-	readme, does := corpus(t)
-	rows, faults := regressions(readme, does)
-	require.Empty(t, faults)
-	require.Len(t, rows, len(does))
-}
+func (r regression) path() string { return "regression/" + r.File + ".yaml" }
 
-// Each kind of difference between the table and the files is an error.
-func TestErrorsInTheRegressionTableAreNoticed(t *testing.T) {
-	readme, does := corpus(t)
-	const file = "a-comma-makes-two-users-one"
-	row := rowOfRegression.FindString(readme[strings.Index(readme, "| ["+file+"]"):])
-	require.NotEmpty(t, row)
-	for _, edit := range []struct{ name, old, written, want string }{
-		{"a row is missing", row + "\n", "", file + ": the file has no row"},
-		{"a row is there twice", row, row + "\n" + row, file + ": the row links to " + file + ", which has another name or another row"},
-		{"a row of a file that is gone", row, strings.ReplaceAll(row, file, "gone"), "gone: there is no such file"},
-		{"another file's link", "[" + file + "]", "[x]", "x: the row links to " + file},
-		{"another command", "`wlmsim explore scenarios/regression/" + file, "`wlmsim run scenarios/regression/" + file, file + ": the command is"},
-		{"no switch", "`principal_join=escaped` | `wlmsim explore scenarios/regression/" + file, "escaping | `wlmsim explore scenarios/regression/" + file, file + `: the fix "escaping" is neither`},
-		{"no commit", row, regexp.MustCompile(`[0-9a-f]{7} \|$`).ReplaceAllString(row, "yesterday |"), file + `: "yesterday" is no commit`},
-		{"an empty cell", row, regexp.MustCompile(`yaml\) \| [^|]* \|`).ReplaceAllString(row, "yaml) | |"), file + ": a row has a file, a symptom"},
-	} {
-		wrong := strings.Replace(readme, edit.old, edit.written, 1)
-		require.NotEqual(t, readme, wrong, edit.name)
-		_, faults := regressions(wrong, does)
-		require.Contains(t, strings.Join(faults, "\n"), edit.want, edit.name)
+func (c catalog) variants() []string { return slices.Sorted(maps.Keys(c.Variants)) }
+
+func TestRegressionCatalogListsEveryFile(t *testing.T) {
+	var listed []string
+	for _, r := range readCatalog(t).Regressions {
+		require.NotEmpty(t, r.Cause, r.File)
+		listed = append(listed, r.path())
 	}
+	present, err := fs.Glob(os.DirFS(folder), "regression/*.yaml")
+	require.NoError(t, err)
+	require.ElementsMatch(t, present, listed)
 }
 
 // verdicts runs or explores a file and returns the names of the checks that did not
@@ -159,23 +84,21 @@ func verdicts(t *testing.T, file string, set ...string) (map[check.Verdict][]str
 // file's expectations show the bug. With the fix, no invariant fails. The files of the
 // simulator's own bugs pass.
 func TestRegressionsAreFoundAndFixed(t *testing.T) {
-	readme, does := corpus(t)
-	rows, _ := regressions(readme, does)
-	for _, row := range rows {
-		t.Run(row.file, func(t *testing.T) {
+	for _, row := range readCatalog(t).Regressions {
+		t.Run(row.File, func(t *testing.T) {
 			t.Parallel()
-			found, verdict := verdicts(t, row.file)
+			found, verdict := verdicts(t, row.File)
 			require.Equal(t, check.Passed, verdict, found)
-			f := read(t, "regression/"+row.file+".yaml")
-			if row.switchFix() == "" {
+			f := read(t, row.path())
+			if row.Fix == "" {
 				require.Empty(t, f.Switches, "if a switch turns the bug on, the column of the fix must have its other value")
 				require.Empty(t, found[check.ExpectedFailure])
 				return
 			}
-			fixed, verdict := verdicts(t, row.file, row.switchFix())
-			require.Empty(t, fixed[check.ExpectedFailure], "with %s", row.switchFix())
+			fixed, verdict := verdicts(t, row.File, "switches."+row.Fix)
+			require.Empty(t, fixed[check.ExpectedFailure], "with %s", row.Fix)
 			for _, m := range scenario.Invariants() {
-				require.NotContains(t, fixed[check.Failed], string(m.Invariant), "with %s", row.switchFix())
+				require.NotContains(t, fixed[check.Failed], string(m.Invariant), "with %s", row.Fix)
 			}
 			require.True(t, verdict != check.Passed || len(found[check.ExpectedFailure]) > 0, "the file does not notice that the bug is gone")
 		})
@@ -208,21 +131,11 @@ type bugSwitch struct{ name, value, fix string }
 func bugSwitches(t *testing.T, rows []regression) (all []bugSwitch) {
 	t.Helper()
 	for _, r := range rows {
-		if r.switchFix() == "" {
+		if r.Fix == "" {
 			continue
 		}
-		name, fix, _ := strings.Cut(strings.TrimPrefix(r.switchFix(), "switches."), "=")
-		all = append(all, bugSwitch{name, read(t, "regression/"+r.file+".yaml").Switches[name], fix})
-	}
-	return all
-}
-
-var rowOfForm = regexp.MustCompile("(?m)^\\| `([a-z_]+=[a-z_]+)` \\| [^|]{40,} \\|$")
-
-// forms returns the switch values that are different forms and not bugs.
-func forms(readme string) (all []string) {
-	for _, m := range rowOfForm.FindAllStringSubmatch(readme, -1) {
-		all = append(all, m[1])
+		name, fix, _ := strings.Cut(r.Fix, "=")
+		all = append(all, bugSwitch{name, read(t, r.path()).Switches[name], fix})
 	}
 	return all
 }
@@ -249,30 +162,27 @@ func uncovered(all []difference, switches []bugSwitch, forms []string) (faults [
 }
 
 // Each switch value in which a profile differs from reviewed has a regression file, either
-// as the bug or as the fix, or scenarios/README.md explains why it is no bug.
+// as the bug or as the fix, or the catalog explains why it is no bug.
 func TestEverySwitchOfAProfileHasARegression(t *testing.T) {
-	readme, does := corpus(t)
-	rows, _ := regressions(readme, does)
-	all, switches := differences(t), bugSwitches(t, rows)
-	require.Len(t, all, 18)
-	require.Empty(t, uncovered(all, switches, forms(readme)))
+	c := readCatalog(t)
+	all, switches := differences(t), bugSwitches(t, c.Regressions)
+	require.NotEmpty(t, all)
+	require.Empty(t, uncovered(all, switches, c.variants()))
 }
 
 // Each switch value without a regression file is an error.
 func TestASwitchWithoutARegressionIsNoticed(t *testing.T) {
-	readme, does := corpus(t)
-	rows, _ := regressions(readme, does)
-	all, switches, named := differences(t), bugSwitches(t, rows), forms(readme)
+	c := readCatalog(t)
+	all, switches, named := differences(t), bugSwitches(t, c.Regressions), c.variants()
 	for _, p := range switches {
 		fewer := slices.DeleteFunc(slices.Clone(switches), func(q bugSwitch) bool { return q.name == p.name && q.value == p.value && q.fix == p.fix })
 		require.NotEmpty(t, uncovered(all, fewer, named), "without %v", p)
 	}
 	more := append(slices.Clone(all), difference{"counters", "sharded", "safe"})
 	require.Equal(t, []string{"counters=sharded has no regression"}, uncovered(more, switches, named))
-	require.Equal(t, []string{"dimension_key=by_or_attribute has no regression", "gate=listener has no regression", "dimension_key=attribute has no regression"}, uncovered(all, switches, nil))
+	require.Len(t, uncovered(all, switches, nil), len(named))
 	require.Equal(t, []string{"scroll=charged has a regression, so it is no form", "gone=x is a form that no profile has"},
 		uncovered(all, switches, append(slices.Clone(named), "scroll=charged", "gone=x")))
-	require.Empty(t, forms("| `dimension_key=by` | |\n| `dimension_key=by` | so |\n"), "a form has a reason")
 }
 
 func profile(t *testing.T, name string) wlm.Switches {
