@@ -44,6 +44,11 @@ type Result struct {
 	// History what happened in it. Only the process that ran it has them.
 	Answers map[string]any `json:"-"`
 	History *history.Log   `json:"-"`
+
+	// Migrated means that release e61ace6 wrote the result. It has no Loads, no Names, no
+	// latency of served searches and no values of expectations.
+	Migrated bool `json:"migrated,omitempty"`
+	Legacy   `json:"-"`
 }
 
 // Name returns the name of the file without its folder and ending, or scenario.

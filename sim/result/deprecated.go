@@ -1,0 +1,45 @@
+package result
+
+import "cmp"
+
+// Legacy has the fields that a result had in release e61ace6. [Result.Add] derives them
+// from the current ones, which new code should read instead.
+type Legacy struct {
+	Scenario       string    // About, or else the name of the file
+	VirtualSeconds float64   // SimulatedSeconds
+	LatencyMS      LatencyMS // Searches.Latency; in a migrated result, that of all searches
+
+	Strategy  string    // "random" if Exploration.Drawn, else "dfs"
+	Schedules int       // Exploration.Schedules
+	Pruned    int       // 0, except in a migrated result
+	Complete  bool      // Exploration.Complete
+	Outcomes  []Outcome // Exploration.Outcomes
+}
+
+// deriveLegacy fills r.Legacy. It keeps the values that only a migrated result has.
+func (r *Result) deriveLegacy() {
+	r.Scenario = cmp.Or(r.About, r.Name())
+	r.VirtualSeconds = r.SimulatedSeconds
+	if r.Searches.Latency != nil {
+		r.LatencyMS = *r.Searches.Latency
+	}
+	e := r.Exploration
+	if e == nil {
+		return
+	}
+	r.Schedules, r.Complete, r.Outcomes = e.Schedules, e.Complete, e.Outcomes
+	switch {
+	case r.Migrated:
+	case e.Drawn:
+		r.Strategy = "random"
+	default:
+		r.Strategy = "dfs"
+	}
+}
+
+// WithLegacy returns a copy of the result whose [Legacy] fields are up to date.
+func (r *Result) WithLegacy() *Result {
+	updated := *r
+	updated.deriveLegacy()
+	return &updated
+}
