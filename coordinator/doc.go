@@ -36,17 +36,16 @@
 // The rules are those of the last [Coordinator.RefreshRules], since OpenSearch's
 // nodes poll their rule index. A rule applies if all of its attributes match:
 //
-//   - principal.username and principal.role: a value equals the user or one of
-//     the roles, byte by byte.
-//   - index_pattern: every index expression of the request starts with one of the
-//     values, without their '*'. The expressions are not expanded: test_* is
-//     compared as it is. A request without an index matches no pattern.
+//   - principal: one of its users matches the user, or one of its roles a role.
+//   - index_pattern: one of its values matches one index expression of the request.
+//     The expressions are not expanded: test_* is compared as it is. A request
+//     without an index matches no pattern.
 //
-// A group that matches in every attribute of the applicable rules wins. If there
-// is no such group, or more than one, username counts more than role, and role
-// more than index_pattern, where the longest prefix wins. OpenSearch's resolvers
-// differ here; this is the order of its documentation. If several groups are
-// still equal, the search has no tag. In mode disabled, rules are ignored.
+// A value matches exactly, or as a prefix if it ends in '*'; the switches index_match
+// and principal_match select older behaviour. A match scores the fraction of the
+// request's value that it covers, times 0.09 for a role. Scores are summed per group and
+// attribute. The highest principal score wins, then the highest index score; after a tie
+// in both, the search has no tag. In mode disabled, rules are ignored.
 //
 // Without a tag, the workloadGroupId header decides. The switch group_header
 // selects what happens if a request has both, such as a nested search whose outer

@@ -1,10 +1,10 @@
 package coordinator
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strings"
+	"unicode/utf16"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/wlm"
@@ -18,95 +18,131 @@ func (c *Coordinator) tag(ctx context.Context, state *cluster.State, index strin
 	if c.rules.Load() == nil {
 		c.RefreshRules()
 	}
-	principal, _ := wlm.PrincipalFrom(ctx)
-	var expressions []string
-	if index != "" {
-		expressions = strings.Split(index, ",")
-	}
-	var matches []match
-	for _, r := range c.rules.Load().Rules() {
-		m, applies := matchRule(r, principal, expressions)
-		if !applies {
-			continue
-		}
-		i := slices.IndexFunc(matches, func(other match) bool { return other.group == m.group })
-		if i < 0 {
-			matches = append(matches, m)
-			continue
-		}
-		g := &matches[i]
-		g.user, g.role, g.prefix = max(g.user, m.user), max(g.role, m.role), max(g.prefix, m.prefix)
-	}
-	return best(matches)
-}
-
-// match is a group whose rules apply to a request, and the attributes that match.
-type match struct {
-	group      string
-	user, role int // 1 if the attribute matches
-	prefix     int // 1 + length of the longest prefix; 0 if index_pattern does not match
-}
-
-// compare orders matches by policy 1 of the package. A group that matches in
-// every attribute is the greatest.
-func (m match) compare(other match) int {
-	return cmp.Or(cmp.Compare(m.user, other.user), cmp.Compare(m.role, other.role), cmp.Compare(m.prefix, other.prefix))
-}
-
-// matchRule reports whether a rule applies to a request, and its matching
-// attributes.
-func matchRule(r *cluster.Rule, principal wlm.Principal, expressions []string) (m match, applies bool) {
-	m.group = r.WorkloadGroup
-	if len(r.Usernames) > 0 {
-		if principal.User == "" || !slices.Contains(r.Usernames, principal.User) {
-			return m, false
-		}
-		m.user = 1
-	}
-	if len(r.Roles) > 0 {
-		if !slices.ContainsFunc(principal.Roles, func(role string) bool { return slices.Contains(r.Roles, role) }) {
-			return m, false
-		}
-		m.role = 1
-	}
-	if len(r.IndexPatterns) > 0 {
-		if m.prefix = commonPrefix(r.IndexPatterns, expressions); m.prefix == 0 {
-			return m, false
-		}
-	}
-	return m, m.user+m.role+m.prefix > 0 // a stored rule may have no attributes
-}
-
-// commonPrefix returns 0 if some expression matches no pattern. Otherwise it
-// finds the longest prefix for each expression and returns 1 plus the length of
-// the shortest of them.
-func commonPrefix(patterns, expressions []string) int {
-	shortest := 0
-	for i, expression := range expressions {
-		longest := 0
-		for _, pattern := range patterns {
-			prefix := strings.ReplaceAll(pattern, "*", "") // as OpenSearch does
-			if strings.HasPrefix(expression, prefix) {
-				longest = max(longest, len(prefix)+1)
-			}
-		}
-		if i == 0 || longest < shortest {
-			shortest = longest
-		}
-	}
-	return shortest
-}
-
-// best returns the group of the greatest match, or "" if several are equal.
-func best(matches []match) string {
-	if len(matches) == 0 {
+	rules := c.rules.Load().Rules()
+	if len(rules) == 0 {
 		return ""
 	}
-	first := slices.MaxFunc(matches, match.compare)
-	for _, other := range matches {
-		if other.group != first.group && other.compare(first) == 0 {
-			return ""
+	principal, _ := wlm.PrincipalFrom(ctx)
+	return bestGroup(rules, &c.config.Throttle.Switches, principal, index)
+}
+
+// OpenSearch's constants for match scores.
+const (
+	roleWeight     = 0.09 // an exact user outscores ten exact roles
+	scoreTolerance = 1e-6 // closer scores are a tie
+)
+
+// bestGroup implements policy 1 of the package.
+func bestGroup(rules []*cluster.Rule, switches *wlm.Switches, p wlm.Principal, index string) string {
+	wildcards := switches.PrincipalMatch == wlm.PrincipalWildcard
+	user := matcher{values: []string{p.User}, label: "username|", wildcards: wildcards}
+	roles := matcher{values: slices.Compact(slices.Sorted(slices.Values(p.Roles))), label: "role|", wildcards: wildcards}
+	indices := matcher{values: strings.Split(index, ","), wildcards: true, alwaysPrefix: switches.IndexMatch != wlm.IndexWildcard}
+
+	var candidates []candidate
+	for _, r := range rules {
+		anyone := len(r.Usernames)+len(r.Roles) == 0
+		anyIndex := len(r.IndexPatterns) == 0
+		switch {
+		case anyone && anyIndex, // a stored rule may have no attributes
+			!anyone && !user.matchesAny(r.Usernames) && !roles.matchesAny(r.Roles),
+			!anyIndex && !indices.matchesAny(r.IndexPatterns):
+			continue
+		}
+		i := slices.IndexFunc(candidates, func(c candidate) bool { return c.group == r.WorkloadGroup })
+		if i < 0 {
+			i = len(candidates)
+			candidates = append(candidates, candidate{group: r.WorkloadGroup})
+		}
+		c := &candidates[i]
+		c.principal += c.scoreOnce(&user, r.Usernames) + roleWeight*c.scoreOnce(&roles, r.Roles)
+		c.index += c.scoreOnce(&indices, r.IndexPatterns)
+	}
+	candidates = keepHighest(candidates, func(c candidate) float64 { return c.principal })
+	candidates = keepHighest(candidates, func(c candidate) float64 { return c.index })
+	if len(candidates) != 1 {
+		return ""
+	}
+	return candidates[0].group
+}
+
+// candidate is a group with a rule that applies to a request.
+type candidate struct {
+	group            string
+	principal, index float64       // sums of match scores
+	scored           []rulePattern // included in the sums
+}
+
+// scoreOnce returns the score of a rule's values, without those that another rule of the group
+// has contributed: OpenSearch stores a set of groups per value.
+func (c *candidate) scoreOnce(m *matcher, values []string) (sum float64) {
+	for _, value := range values {
+		pattern := m.parse(value)
+		if score := m.score(pattern); score > 0 && !slices.Contains(c.scored, pattern) {
+			c.scored = append(c.scored, pattern)
+			sum += score
 		}
 	}
-	return first.group
+	return sum
+}
+
+func keepHighest(candidates []candidate, score func(candidate) float64) []candidate {
+	highest := 0.0
+	for _, c := range candidates {
+		highest = max(highest, score(c))
+	}
+	return slices.DeleteFunc(candidates, func(c candidate) bool { return highest-score(c) >= scoreTolerance })
+}
+
+// matcher compares the values of rules with a request's user, roles or index expressions.
+type matcher struct {
+	values       []string // of the request
+	label        string   // precedes each value in OpenSearch, and counts towards its length
+	wildcards    bool     // a trailing '*' makes a prefix
+	alwaysPrefix bool
+}
+
+// rulePattern is a parsed value of a rule.
+type rulePattern struct {
+	label, text string
+	prefix      bool
+}
+
+func (p rulePattern) matches(value string) bool {
+	return value != "" && (value == p.text || p.prefix && strings.HasPrefix(value, p.text))
+}
+
+func (m *matcher) parse(value string) rulePattern {
+	p := rulePattern{label: m.label, text: value}
+	switch {
+	case m.alwaysPrefix:
+		p.text, p.prefix = strings.ReplaceAll(value, "*", ""), true
+	case m.wildcards:
+		p.text, p.prefix = strings.CutSuffix(value, "*")
+	}
+	return p
+}
+
+// matchesAny reports whether any of a rule's values matches any of the request's.
+func (m *matcher) matchesAny(values []string) bool {
+	return slices.ContainsFunc(values, func(value string) bool {
+		return slices.ContainsFunc(m.values, m.parse(value).matches)
+	})
+}
+
+// score sums, over the request's values that match, the fraction that the pattern covers.
+func (m *matcher) score(p rulePattern) (sum float64) {
+	for _, value := range m.values {
+		if p.matches(value) {
+			sum += float64(len(m.label)+utf16Len(p.text)) / float64(len(m.label)+utf16Len(value))
+		}
+	}
+	return sum
+}
+
+func utf16Len(s string) (n int) {
+	for _, r := range s {
+		n += utf16.RuneLen(r)
+	}
+	return n
 }

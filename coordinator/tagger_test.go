@@ -12,6 +12,8 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/wire"
 	"github.com/wlmsim/wlmsim/coordinator"
+	"github.com/wlmsim/wlmsim/internal/naive"
+	"github.com/wlmsim/wlmsim/wlm"
 )
 
 // rule creates a rule from a text such as "user=alice,bob role=admin
@@ -36,7 +38,11 @@ func (w *world) rule(id, group, text string) {
 
 // tagWorld has groups a, b and c without throttling.
 func tagWorld(t testing.TB) *world {
-	w := newWorld(t, options{quiet: true})
+	return tagWorldWith(t, wlm.Switches{IndexMatch: wlm.IndexWildcard, PrincipalMatch: wlm.PrincipalWildcard})
+}
+
+func tagWorldWith(t testing.TB, switches wlm.Switches) *world {
+	w := newWorld(t, options{quiet: true, wlm: wlm.Config{Switches: switches}})
 	for _, name := range []string{"a", "b", "c"} {
 		w.apply(&cluster.CreateGroup{Group: cluster.Group{ID: "id-" + name, Name: name, ResiliencyMode: cluster.Soft}})
 	}
@@ -78,27 +84,36 @@ func TestARuleTagsASearch(t *testing.T) {
 		{"any of its users", [][3]string{{"1", "a", "user=bob,alice"}}, "alice", "logs", "", "a"},
 		{"another user", [][3]string{{"1", "a", "user=alice"}}, "bob", "logs", "", ""},
 		{"users are compared exactly", [][3]string{{"1", "a", "user=alice,al*"}}, "Alice", "logs", "", ""},
-		{"a star in a user is a star", [][3]string{{"1", "a", "user=al*"}}, "alice", "logs", "", ""},
+		{"user prefix", [][3]string{{"1", "a", "user=al*"}}, "alice", "logs", "", "a"},
+		{"role prefix", [][3]string{{"1", "a", "role=ana*"}}, "alice analyst", "logs", "", "a"},
+		{"a star needs a user", [][3]string{{"1", "a", "user=*"}}, "", "logs", "", ""},
+		{"user or role: the user", [][3]string{{"1", "a", "user=alice role=x"}}, "alice", "logs", "", "a"},
+		{"user or role: the role", [][3]string{{"1", "a", "user=alice role=x"}}, "bob x", "logs", "", "a"},
+		{"two roles beat one", [][3]string{{"1", "a", "role=x,y"}, {"2", "b", "role=z"}}, "alice x y z", "logs", "", "a"},
+		{"the label counts: 9/14 beats 0.09", [][3]string{{"1", "a", "user=*"}, {"2", "b", "role=x"}}, "alice x", "logs", "", "a"},
+		{"10/14 + 11/14 beats an exact user", [][3]string{{"1", "a", "user=a*,al*"}, {"2", "b", "user=alice"}}, "alice", "logs", "", "a"},
 		{"no principal", [][3]string{{"1", "a", "user=alice"}, {"2", "b", "role=x"}}, "", "logs", "", ""},
 		{"role", [][3]string{{"1", "a", "role=analyst"}}, "alice analyst", "logs", "", "a"},
 		{"any of the user's roles", [][3]string{{"1", "a", "role=analyst"}}, "alice x y analyst", "logs", "", "a"},
 		{"a role is not a user", [][3]string{{"1", "a", "role=alice"}, {"2", "b", "user=analyst"}}, "alice analyst", "logs", "", ""},
 		{"index", [][3]string{{"1", "a", "index=logs"}}, "alice", "logs", "", "a"},
 		{"prefix with a star", [][3]string{{"1", "a", "index=lo*"}}, "alice", "logs", "", "a"},
-		{"prefix without a star", [][3]string{{"1", "a", "index=lo"}}, "alice", "logs", "", "a"},
+		{"exact without a star", [][3]string{{"1", "a", "index=lo"}}, "alice", "logs", "", ""},
 		{"a star alone", [][3]string{{"1", "a", "index=*"}}, "alice", "logs", "", "a"},
-		{"a star in the middle is dropped", [][3]string{{"1", "a", "index=l*gs"}, {"2", "b", "index=l*ogs"}}, "alice", "logs", "", "b"},
+		{"a stored star in the middle is literal", [][3]string{{"1", "a", "index=l*gs"}, {"2", "b", "index=l*ogs"}}, "alice", "logs", "", ""},
 		{"longer than the index", [][3]string{{"1", "a", "index=logs-2026"}}, "alice", "logs", "", ""},
 		{"expressions of the request are not expanded", [][3]string{{"1", "a", "index=test_1"}, {"2", "b", "index=test_2"}}, "alice", "test_*", "", ""},
-		{"test_* over two groups tags neither", [][3]string{{"1", "a", "index=test_ role=x"}, {"2", "b", "index=test_ role=y"}}, "alice x y", "test_*", "", ""},
+		{"test_* over two groups tags neither", [][3]string{{"1", "a", "index=test_* role=x"}, {"2", "b", "index=test_* role=y"}}, "alice x y", "test_*", "", ""},
 		{"all requested indices agree", [][3]string{{"1", "a", "index=logs,metrics"}}, "alice", "logs,metrics-1", "", "a"},
-		{"one requested index does not match", [][3]string{{"1", "a", "index=logs"}}, "alice", "logs,metrics", "", ""},
+		{"one matching index is enough", [][3]string{{"1", "a", "index=logs"}}, "alice", "logs,metrics", "", "a"},
 		{"two requested indices of two groups", [][3]string{{"1", "a", "index=logs"}, {"2", "b", "index=metrics"}}, "alice", "logs,metrics", "", ""},
 		{"a request without an index", [][3]string{{"1", "a", "index=*"}}, "alice", "", "", ""},
 		{"every attribute of a rule must match", [][3]string{{"1", "a", "user=alice index=logs"}}, "bob", "logs", "", ""},
 		{"every attribute matches", [][3]string{{"1", "a", "user=alice role=x index=logs"}}, "alice x", "logs", "", "a"},
-		{"the longest prefix", [][3]string{{"1", "a", "index=lo"}, {"2", "b", "index=logs"}, {"3", "c", "index=log"}}, "alice", "logs-1", "", "b"},
-		{"the longest prefix that all share", [][3]string{{"1", "a", "index=logs-1,lo"}, {"2", "b", "index=log"}}, "alice", "logs-1,logs-2", "", "b"},
+		{"the longest prefix", [][3]string{{"1", "a", "index=lo*"}, {"2", "b", "index=logs*"}, {"3", "c", "index=log*"}}, "alice", "logs-1", "", "b"},
+		{"index scores are summed", [][3]string{{"1", "a", "index=logs-1"}, {"2", "b", "index=logs*"}}, "alice", "logs-1,logs-2", "", "b"},
+		{"a value counts once per group", [][3]string{{"1", "a", "user=alice"}, {"2", "a", "user=alice index=lo*"}, {"3", "b", "user=alice index=logs"}}, "alice", "logs", "", "b"},
+		{"attributes meet within a rule", [][3]string{{"1", "a", "user=alice index=m*"}, {"2", "a", "user=bob index=l*"}}, "alice", "logs", "", ""},
 		{"user before index", [][3]string{{"1", "a", "index=logs-1"}, {"2", "b", "user=alice"}}, "alice", "logs-1", "", "b"},
 		{"user before role", [][3]string{{"1", "a", "role=x"}, {"2", "b", "user=alice"}}, "alice x", "logs", "", "b"},
 		{"role before index", [][3]string{{"1", "a", "index=logs"}, {"2", "b", "role=x"}}, "alice x", "logs", "", "b"},
@@ -201,7 +216,11 @@ func TestASearchWithAGroupHeaderAndAMatchingRule(t *testing.T) {
 
 func TestTheRulesAgreeWithANaiveModel(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		w := tagWorld(t)
+		switches := wlm.Switches{
+			IndexMatch:     rapid.SampledFrom([]wlm.IndexMatch{wlm.IndexWildcard, wlm.IndexPrefix}).Draw(rt, "index_match"),
+			PrincipalMatch: rapid.SampledFrom([]wlm.PrincipalMatch{wlm.PrincipalWildcard, wlm.PrincipalExact}).Draw(rt, "principal_match"),
+		}
+		w := tagWorldWith(t, switches)
 		subset := func(label string, of ...string) []string {
 			var list []string
 			for _, v := range of {
@@ -214,101 +233,22 @@ func TestTheRulesAgreeWithANaiveModel(t *testing.T) {
 		for i := range rapid.IntRange(0, 8).Draw(rt, "rules") {
 			r := cluster.Rule{
 				ID: fmt.Sprint(i), Description: "d", WorkloadGroup: "id-" + rapid.SampledFrom([]string{"a", "b", "c"}).Draw(rt, "group"),
-				Usernames: subset("user", "u", "v"), Roles: subset("role", "x", "y"), IndexPatterns: subset("pattern", "l", "lo*", "log", "m", "*"),
+				Usernames: subset("user", "u", "u*", "uv", "*"), Roles: subset("role", "x", "x*", "y", "u"),
+				IndexPatterns: subset("pattern", "l", "lo", "lo*", "l*g", "m*", "*"),
 			}
 			if next, err := cluster.Apply(w.State(), &cluster.CreateRule{Rule: r}); err == nil {
 				w.state = next
 			}
 		}
-		user := rapid.SampledFrom([]string{"u", "v", "w"}).Draw(rt, "as")
-		roles := subset("with", "x", "y", "z")
-		index := rapid.SampledFrom([]string{"", "l", "lo", "logs", "logs,lo", "logs,m", "m"}).Draw(rt, "index")
-		want := naiveTag(w.State().Rules(), user, roles, index)
-		if got := w.tagged(as(t.Context(), user, roles...), coordinator.Request{Index: index}); got != strings.TrimPrefix(want, "id-") {
-			rt.Fatalf("user %s roles %v index %q is tagged %q, want %q by %+v", user, roles, index, got, want, w.State().Rules())
+		for range 20 {
+			user := rapid.SampledFrom([]string{"", "u", "uv", "u*", "w"}).Draw(rt, "as")
+			roles := subset("with", "x", "xé", "y", "z", "x")
+			index := strings.Join(subset("index", "l", "lo", "logs", "l*g", "mé", "m😀", "lo"), ",")
+			want := naive.Tag(w.State().Rules(), switches, wlm.Principal{User: user, Roles: roles}, index)
+			got := w.tagged(as(t.Context(), user, roles...), coordinator.Request{Index: index})
+			require.Equal(rt, strings.TrimPrefix(want, "id-"), got, "user %q, roles %q, index %q", user, roles, index)
 		}
 	})
-}
-
-// naiveTag implements policy 1 with sets: the groups that match in each
-// attribute, their intersection, and the tie-break.
-func naiveTag(rules []*cluster.Rule, user string, roles []string, index string) string {
-	users, byRole, prefixes := map[string]int{}, map[string]int{}, map[string]int{} // group to rank
-	var expressions []string
-	if index != "" {
-		expressions = strings.Split(index, ",")
-	}
-	groups := map[string]bool{}
-	for _, r := range rules {
-		if len(r.Usernames)+len(r.Roles)+len(r.IndexPatterns) == 0 {
-			continue // a stored rule may have no attributes
-		}
-		rank := 0
-		if len(r.IndexPatterns) > 0 {
-			rank = 1 << 20
-			for _, e := range expressions {
-				longest := 0
-				for _, p := range r.IndexPatterns {
-					if p = strings.ReplaceAll(p, "*", ""); strings.HasPrefix(e, p) && len(p)+1 > longest {
-						longest = len(p) + 1
-					}
-				}
-				rank = min(rank, longest)
-			}
-			if rank == 0 || len(expressions) == 0 {
-				continue
-			}
-		}
-		if len(r.Usernames) > 0 && !contains(r.Usernames, user) {
-			continue
-		}
-		mine := false
-		for _, role := range roles {
-			mine = mine || contains(r.Roles, role)
-		}
-		if len(r.Roles) > 0 && !mine {
-			continue
-		}
-		groups[r.WorkloadGroup] = true
-		if len(r.Usernames) > 0 {
-			users[r.WorkloadGroup] = 1
-		}
-		if len(r.Roles) > 0 {
-			byRole[r.WorkloadGroup] = 1
-		}
-		if rank > 0 {
-			prefixes[r.WorkloadGroup] = max(prefixes[r.WorkloadGroup], rank)
-		}
-	}
-	left := map[string]bool{}
-	for g := range groups {
-		if (len(users) == 0 || users[g] > 0) && (len(byRole) == 0 || byRole[g] > 0) && (len(prefixes) == 0 || prefixes[g] > 0) {
-			left[g] = true
-		}
-	}
-	if len(left) == 0 {
-		left = groups
-	}
-	for _, attribute := range []map[string]int{users, byRole, prefixes} {
-		best := 0
-		for g := range left {
-			best = max(best, attribute[g])
-		}
-		next := map[string]bool{}
-		for g := range left {
-			if attribute[g] == best {
-				next[g] = true
-			}
-		}
-		left = next
-	}
-	if len(left) != 1 {
-		return ""
-	}
-	for g := range left {
-		return g
-	}
-	return ""
 }
 
 func TestMessagesToDataNodesHaveOnlyTheDocumentedHeaders(t *testing.T) {

@@ -52,6 +52,10 @@ func Profile(name string) (Switches, error) {
 			RoleChoice:    RoleSmallest,
 			GroupHeader:   HeaderKeepsOuter,
 			ResourceCheck: CheckRejects,
+
+			MonitorResources: MonitorExempt,
+			IndexMatch:       IndexWildcard,
+			PrincipalMatch:   PrincipalWildcard,
 		}
 	default:
 		return s, fmt.Errorf("profile %q is unknown: one of %s", name, strings.Join(Profiles(), ", "))

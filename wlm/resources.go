@@ -126,6 +126,9 @@ func (t *Throttle) CheckResources(state *cluster.State, groupID string) error {
 	if g == nil || !t.enabled.Load() || g.ResiliencyMode == cluster.Soft && !t.duress.Load() {
 		return nil
 	}
+	if g.ResiliencyMode == cluster.Monitor && t.Switches.MonitorResources == MonitorExempt {
+		return nil
+	}
 	c := t.countersOf(groupID)
 	if c == nil {
 		return nil

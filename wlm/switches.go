@@ -187,6 +187,38 @@ const (
 	CheckRejects ResourceCheck = "rejects"
 )
 
+// MonitorResources selects whether resource limits reject the searches of a group in
+// resiliency mode monitor. See OpenSearch's pull request 22654.
+type MonitorResources string
+
+const (
+	// MonitorChecked rejects them like those of an enforced group.
+	MonitorChecked MonitorResources = "checked"
+	// MonitorExempt never rejects them, on coordinators or on data nodes.
+	MonitorExempt MonitorResources = "exempt"
+)
+
+// IndexMatch selects how a rule's index pattern matches. See OpenSearch's pull request 22461.
+type IndexMatch string
+
+const (
+	// IndexPrefix drops every '*' and matches the rest as a prefix.
+	IndexPrefix IndexMatch = "prefix"
+	// IndexWildcard matches exactly, or as a prefix if the pattern ends in '*'.
+	IndexWildcard IndexMatch = "wildcard"
+)
+
+// PrincipalMatch selects how a rule's users and roles match. See pull request 6324 of
+// OpenSearch's security plugin.
+type PrincipalMatch string
+
+const (
+	// PrincipalExact matches exactly: '*' is an ordinary character.
+	PrincipalExact PrincipalMatch = "exact"
+	// PrincipalWildcard matches exactly, or as a prefix if the name ends in '*'.
+	PrincipalWildcard PrincipalMatch = "wildcard"
+)
+
 // Switches are the differences between the versions of OpenSearch's throttle;
 // docs/profiles.md compares them. The tag oneof lists the allowed values. The
 // first is that of profile reviewed, and the default of an empty field.
@@ -207,6 +239,9 @@ type Switches struct {
 	RoleChoice       RoleChoice           `json:"role_choice,omitempty" yaml:"role_choice,omitempty" oneof:"first smallest"`
 	GroupHeader      GroupHeader          `json:"group_header,omitempty" yaml:"group_header,omitempty" oneof:"put_once keeps_outer"`
 	ResourceCheck    ResourceCheck        `json:"resource_check,omitempty" yaml:"resource_check,omitempty" oneof:"counts rejects"`
+	MonitorResources MonitorResources     `json:"monitor_resources,omitempty" yaml:"monitor_resources,omitempty" oneof:"checked exempt"`
+	IndexMatch       IndexMatch           `json:"index_match,omitempty" yaml:"index_match,omitempty" oneof:"prefix wildcard"`
+	PrincipalMatch   PrincipalMatch       `json:"principal_match,omitempty" yaml:"principal_match,omitempty" oneof:"exact wildcard"`
 }
 
 // switches describes the fields of [Switches], in their order.

@@ -40,6 +40,7 @@ var mayImport = map[string][]string{
 	"cmd":      {"*"},
 	"internal": {},
 
+	"internal/naive":   {"cluster", "wlm"},
 	"internal/shipped": {"*", "!cmd"},
 	"internal/tools":   {"*", "!cmd"},
 }

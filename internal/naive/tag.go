@@ -1,0 +1,124 @@
+package naive
+
+import (
+	"maps"
+	"strings"
+	"unicode/utf16"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// value is a value of a rule's attribute. Users and roles are written "username|NAME" and
+// "role|NAME".
+type value struct {
+	text   string
+	prefix bool
+}
+
+type valueSet map[value]bool
+
+// Tag returns the ID of the group that rules assign to a search, or "". index is the
+// comma-separated index expression as the client sent it. The caller accounts for the cluster's
+// mode and the group header.
+func Tag(rules []*cluster.Rule, switches wlm.Switches, p wlm.Principal, index string) string {
+	principals, indices := requestWeights(p, index)
+	principalsOf, indicesOf := map[string]valueSet{}, map[string]valueSet{} // by candidate group
+	for _, r := range rules {
+		who, where := ruleValues(r, switches)
+		_, whoMatches := score(who, principals)
+		_, whereMatches := score(where, indices)
+		if !whoMatches || !whereMatches || len(who)+len(where) == 0 {
+			continue
+		}
+		if principalsOf[r.WorkloadGroup] == nil {
+			principalsOf[r.WorkloadGroup] = valueSet{}
+			indicesOf[r.WorkloadGroup] = valueSet{}
+		}
+		maps.Copy(principalsOf[r.WorkloadGroup], who)
+		maps.Copy(indicesOf[r.WorkloadGroup], where)
+	}
+	finalists := map[string]valueSet{}
+	for _, group := range highest(principalsOf, principals) {
+		finalists[group] = indicesOf[group]
+	}
+	if winners := highest(finalists, indices); len(winners) == 1 {
+		return winners[0]
+	}
+	return ""
+}
+
+// requestWeights returns a request's values for both attributes, with how much each counts.
+func requestWeights(p wlm.Principal, index string) (principals, indices map[string]float64) {
+	principals, indices = map[string]float64{}, map[string]float64{}
+	if p.User != "" {
+		principals["username|"+p.User] = 1
+	}
+	for _, role := range p.Roles {
+		if role != "" {
+			principals["role|"+role] = 0.09
+		}
+	}
+	for expression := range strings.SplitSeq(index, ",") {
+		if expression != "" {
+			indices[expression]++
+		}
+	}
+	return principals, indices
+}
+
+func ruleValues(r *cluster.Rule, switches wlm.Switches) (principals, indices valueSet) {
+	principals, indices = valueSet{}, valueSet{}
+	for label, names := range map[string][]string{"username|": r.Usernames, "role|": r.Roles} {
+		for _, name := range names {
+			if switches.PrincipalMatch == wlm.PrincipalWildcard {
+				principals[wildcard(label+name)] = true
+			} else {
+				principals[value{text: label + name}] = true
+			}
+		}
+	}
+	for _, pattern := range r.IndexPatterns {
+		if switches.IndexMatch == wlm.IndexWildcard {
+			indices[wildcard(pattern)] = true
+		} else {
+			indices[value{text: strings.ReplaceAll(pattern, "*", ""), prefix: true}] = true
+		}
+	}
+	return principals, indices
+}
+
+func wildcard(text string) value {
+	return value{text: strings.TrimSuffix(text, "*"), prefix: strings.HasSuffix(text, "*")}
+}
+
+// score sums over every pair of a rule's value and a request's value. An absent attribute
+// matches with score 0.
+func score(values valueSet, request map[string]float64) (sum float64, matches bool) {
+	for v := range values {
+		for text, weight := range request {
+			if text == v.text || v.prefix && strings.HasPrefix(text, v.text) {
+				sum += weight * javaLength(v.text) / javaLength(text)
+				matches = true
+			}
+		}
+	}
+	return sum, matches || len(values) == 0
+}
+
+func javaLength(s string) float64 { return float64(len(utf16.Encode([]rune(s)))) }
+
+// highest returns the groups that no other group outscores, in any order.
+func highest(groups map[string]valueSet, request map[string]float64) (best []string) {
+	top := 0.0
+	for _, values := range groups {
+		sum, _ := score(values, request)
+		top = max(top, sum)
+	}
+	for group, values := range groups {
+		if sum, _ := score(values, request); top-sum < 1e-6 {
+			best = append(best, group)
+		}
+	}
+	return best
+}
