@@ -59,6 +59,9 @@ type Config struct {
 	// Admitted is called for each admitted search, with its context and on its
 	// goroutine, before the search starts. It may be nil.
 	Admitted func(ctx context.Context)
+	// RoundTrip estimates the round-trip time to another node, so that a search with a timeout
+	// does not mistake a distant node for a silent one; nil: the network has no latency.
+	RoundTrip func(node string) time.Duration
 	// Tasks lists the running searches; nil: they are not listed.
 	Tasks *task.Registry
 

@@ -53,10 +53,11 @@ func (d delegate) NotifyLeave(n *memberlist.Node) {
 func (delegate) AckPayload() []byte { return nil }
 
 // NotifyPingComplete is called when a member itself has answered a ping.
-func (d delegate) NotifyPingComplete(n *memberlist.Node, _ time.Duration, _ []byte) {
+func (d delegate) NotifyPingComplete(n *memberlist.Node, took time.Duration, _ []byte) {
 	d.g.mu.Lock()
 	defer d.g.mu.Unlock()
 	if p := d.g.peers[n.Name]; p != nil {
+		d.g.observeRoundTripLocked(p, took)
 		d.g.seenLocked(p)
 	}
 }

@@ -24,6 +24,8 @@ type peer struct {
 	lostAt   time.Time // when it was last found dead
 	lastSeen time.Time // when it last sent something
 
+	roundTrip time.Duration // see Gossip.RoundTrip; 0: not measured
+
 	queue    []message // to be sent
 	queued   int       // bytes in queue
 	sending  bool

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/gossip"
@@ -31,6 +32,7 @@ type membership interface {
 	Members() []gossip.Member
 	Member(name string) (gossip.Member, bool)
 	Alive(name string) bool
+	RoundTrip(name string) time.Duration
 	Request(ctx context.Context, name string, body []byte) ([]byte, error)
 	Join(ctx context.Context, seeds []string) (int, error)
 	UpdateSelf(m gossip.Member) error

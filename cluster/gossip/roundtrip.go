@@ -1,0 +1,28 @@
+package gossip
+
+import (
+	"cmp"
+	"time"
+)
+
+// RoundTrip estimates the round-trip time to a member, erring on the high side. For a member
+// that was not measured yet it returns that of the slowest one, or else the probe timeout.
+func (g *Gossip) RoundTrip(name string) time.Duration {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if p := g.members[name]; p != nil && p.roundTrip > 0 {
+		return p.roundTrip
+	}
+	var slowest time.Duration
+	for _, p := range g.members {
+		slowest = max(slowest, p.roundTrip)
+	}
+	return cmp.Or(slowest, g.cfg.Timings.ProbeTimeout)
+}
+
+// observeRoundTripLocked records how long a ping or a dial took. The estimate rises at once and
+// decays slowly. Samples are capped, since a dial can last as long as a partition.
+func (g *Gossip) observeRoundTripLocked(p *peer, took time.Duration) {
+	sample := min(took, g.cfg.Timings.ProbeTimeout)
+	p.roundTrip = max(sample, p.roundTrip-p.roundTrip/8, time.Nanosecond)
+}
