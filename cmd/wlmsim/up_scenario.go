@@ -49,6 +49,9 @@ func readUpScenario(s streams, path string, given *pflag.FlagSet, f *nodeFlags, 
 	if len(file.Steps) > 0 {
 		fmt.Fprintf(s.err, "%s: steps are ignored: a live cluster uses the nodes, users, groups, rules, indices and load\n", path)
 	}
+	if file.Cluster.Delays != nil {
+		fmt.Fprintf(s.err, "%s: cluster.delays is ignored: it applies to simulated runs only\n", path)
+	}
 	if !given.Changed("profile") {
 		f.profile = file.Profile
 	}

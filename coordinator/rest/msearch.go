@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"context"
 	"net/http"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
@@ -52,7 +54,18 @@ func (c *call) runMultiSearch() error {
 	if ctx.Err() != nil { // the client has disconnected or cancelled the task
 		return context.Cause(ctx)
 	}
+	c.header(HeaderPermit, permitsOf(searches))
 	return c.reply(c.newMultiAnswer(searches, time.Since(began)))
+}
+
+// permitsOf returns the [HeaderPermit] of each search, separated by commas. It is cut off
+// after 1,000 searches, since clients limit the size of a header.
+func permitsOf(searches []*subSearch) string {
+	permits := make([]string, min(len(searches), 1000))
+	for i := range permits {
+		permits[i] = strconv.FormatBool(searches[i].response != nil && searches[i].response.Permit)
+	}
+	return strings.Join(permits, ",")
 }
 
 // run runs one search and stores its result, unless it has one.

@@ -49,7 +49,7 @@ func (x *execution) markNodes(a *scenario.Action) {
 	defer x.mu.Unlock()
 	if a.End != nil {
 		for _, name := range x.crashes[a.End.Of] {
-			if x.down[name] == crashed {
+			if x.down[name] == crashed && (a.End.Node == "" || a.End.Node == name) {
 				x.down[name] = restarting
 			}
 		}
@@ -70,6 +70,7 @@ func (x *execution) markNodes(a *scenario.Action) {
 		if x.down[name] == up {
 			x.down[name] = crashed
 			x.crashes[a.Crash.ID] = append(x.crashes[a.Crash.ID], name)
+			x.crashes[scenario.AllCrashes] = append(x.crashes[scenario.AllCrashes], name)
 		}
 	}
 }

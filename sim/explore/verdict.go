@@ -35,6 +35,7 @@ func (t *findings) result() *result.Result {
 		e.Outcomes = append(e.Outcomes, one)
 	}
 	r.Checks = t.invariants()
+	r.Checks = append(r.Checks, t.breaks(r.Checks)...)
 	for _, c := range t.world.Expectations() {
 		one := result.Check{Result: c}
 		if f := t.failures[c.Name]; f != nil && f.Verdict != check.Passed {
@@ -127,6 +128,27 @@ func (t *findings) invariants() []result.Check {
 				c.Step, _ = strconv.Atoi(at[1])
 			}
 			c.Message = instant.ReplaceAllString(c.Message, "in step $1")
+		}
+		checks = append(checks, c)
+	}
+	return checks
+}
+
+// breaks checks that some schedule violates each invariant in the file's breaks, and
+// turns these violations into expected failures.
+func (t *findings) breaks(invariants []result.Check) []result.Check {
+	var checks []result.Check
+	for i, name := range t.file.Breaks[t.file.Profile] {
+		invariant := &invariants[slices.IndexFunc(invariants, func(c result.Check) bool { return c.Name == string(name) })]
+		line := t.file.Line(fmt.Sprintf("breaks.%s[%d]", t.file.Profile, i))
+		c := result.Check{Result: check.Result{Name: "breaks " + invariant.Name, Verdict: check.Passed, Line: line}}
+		switch invariant.Verdict {
+		case check.Failed, check.ExpectedFailure:
+			invariant.Verdict = check.ExpectedFailure
+		case check.Passed:
+			t.shown(&c, "sometimes", scenario.Expression("a violation of "+name), nil)
+		default:
+			c.Verdict, c.Message = check.Inconclusive, fmt.Sprintf("the file says that %s breaks, but it is %s", name, invariant.Verdict)
 		}
 		checks = append(checks, c)
 	}

@@ -28,6 +28,9 @@ func (b *Build) Playable(f *scenario.File) error {
 		_, e := f.Expect[i].Word()
 		c.expression(fmt.Sprintf("expect[%d]", i), e)
 	}
+	if f.Breaks != nil {
+		c.add("breaks", "invariants are checked on simulated nodes only")
+	}
 	if f.Explore != nil {
 		c.add("explore", "only simulated nodes can be explored: write steps")
 	}
@@ -72,6 +75,9 @@ func (c *playable) cluster() {
 			}
 		}
 	}
+	if x.Delays != nil {
+		c.add("cluster.delays", "a real node can only be held: write a delay step")
+	}
 	if x.SnapshotThreshold > 0 {
 		c.add("cluster.snapshot_threshold", "OpenSearch has no raft log")
 	}
@@ -102,6 +108,8 @@ func (c *playable) step(path string, a *scenario.Action) {
 		c.add(path, noRules)
 	case a.Search != nil && len(a.Search.Lookups) > 0:
 		c.add(path+".lookups", "the documents of real nodes have no terms to look up")
+	case a.CreateIndex != nil:
+		c.add(path, "real nodes get their documents at the start: move the index to cluster.indices")
 	case a.Delay != nil:
 		c.delay(path, a.Delay)
 	case a.Request() == nil && a.End == nil && a.Name() != "expect":
@@ -114,7 +122,7 @@ func (c *playable) delay(path string, d *scenario.Delay) {
 		c.add(path+".delay", "real nodes can be held only between the publication of a state and its listeners: %s or %s", world.Holdable[0], world.Holdable[1])
 		return
 	}
-	for key, given := range map[string]bool{"by": d.By != nil, "only": d.Only != "", "count": d.Count > 0} {
+	for key, given := range map[string]bool{"by": d.By != nil, "only": d.Only != "", "group": d.Group != "", "listener": d.Listener != "", "count": d.Count > 0} {
 		if given {
 			c.add(path+"."+key, "a real node is held until the delay ends: write for, or a step with end")
 		}

@@ -50,9 +50,11 @@ type Action struct {
 	PutRule *PutRule `yaml:"put_rule,action"`
 	// DeleteRule deletes a rule.
 	DeleteRule *DeleteRule `yaml:"delete_rule,action"`
+	// CreateIndex creates an index.
+	CreateIndex *CreateIndex `yaml:"create_index,action"`
 	// DeleteIndex deletes an index.
 	DeleteIndex *DeleteIndex `yaml:"delete_index,action"`
-	// End ends what an earlier step began: a fault, a delay, a search, whose client disconnects, or a point in time.
+	// End ends what an earlier step began: a fault, a delay, a search, whose client disconnects, or a point in time. It also takes "all links" or "all crashes".
 	End *End `yaml:"end,action"`
 	// Link makes the network between sides slow or lossy; with loss 1 it is cut.
 	Link *Link `yaml:"link,action"`
@@ -166,6 +168,8 @@ type PutSettings struct {
 	Settings map[string]Setting `yaml:",key"`
 	// Transient settings override persistent ones, which are the default.
 	Transient bool `yaml:"transient"`
+	// Persistent settings to change in the same request as the transient ones.
+	Persistent map[string]Setting `yaml:"persistent"`
 	Request
 }
 
@@ -181,15 +185,30 @@ type DeleteRule struct {
 	Request
 }
 
+// CreateIndex is a new index with its name.
+type CreateIndex struct {
+	Name string `yaml:",key"`
+	Index
+	Request
+}
+
 // DeleteIndex names an index.
 type DeleteIndex struct {
 	Name string `yaml:",key"`
 	Request
 }
 
+// What an [End] accepts in place of an id.
+const (
+	AllLinks   = "all links"   // every link fault in force
+	AllCrashes = "all crashes" // every crash in force: the nodes restart
+)
+
 // End names an earlier step. The end of a point in time is a request.
 type End struct {
 	Of string `yaml:",key"`
+	// Node limits "all crashes" to one node.
+	Node string `yaml:"node"`
 	Request
 }
 
@@ -232,6 +251,10 @@ type Delay struct {
 	By *Range `yaml:"by"`
 	// Only delays what concerns this search or group.
 	Only string `yaml:"only"`
+	// Group to delay, where only names a search or a search has the group's name.
+	Group string `yaml:"group"`
+	// Listener to delay: wlm at applier.notify, or wlm.settings at applier.apply.
+	Listener string `yaml:"listener"`
 	// Count: delay this many arrivals and let later ones pass.
 	Count int `yaml:"count" jsonschema:"minimum=1,maximum=1000000"`
 	Lasting
@@ -363,6 +386,8 @@ func (a *Action) Request() *Request {
 		return &a.PutRule.Request
 	case a.DeleteRule != nil:
 		return &a.DeleteRule.Request
+	case a.CreateIndex != nil:
+		return &a.CreateIndex.Request
 	case a.DeleteIndex != nil:
 		return &a.DeleteIndex.Request
 	}
@@ -413,6 +438,8 @@ func (a *Action) fill(via string) {
 	switch {
 	case a.Search != nil:
 		fillSize(&a.Search.Size)
+	case a.CreateIndex != nil:
+		a.CreateIndex.Index.fill()
 	case a.End != nil:
 		fill(&a.End.Via, via)
 	case a.Crash != nil:

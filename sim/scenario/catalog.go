@@ -70,6 +70,7 @@ func actionItems() []Item {
 		{Requests, "put_settings", "changes the cluster's settings", "- {at: 10s, put_settings: {wlm.workload_group.mode: monitor_only}, transient: true}\n"},
 		{Requests, "put_rule", "creates a rule, or updates an existing one", "- {at: 10s, put_rule: analysts, group: analytics, roles: [analyst]}\n"},
 		{Requests, "delete_rule", "deletes a rule", "- {at: 10s, put_rule: logs, group: analytics, indices: [logs*]}\n- {at: 20s, delete_rule: logs}\n"},
+		{Requests, "create_index", "creates an index", "- {at: 10s, create_index: audit, shards: 3, takes: 20ms}\n"},
 		{Requests, "delete_index", "deletes an index", "- {at: 10s, delete_index: logs}\n"},
 		{FaultKind, "link", "makes the network between sides slow or lossy, or cuts it", "- {at: 10s, link: [[m1, d1], rest], loss: 1, one_way: true, for: 20s}\n- {at: 40s, link: [d1, rest], latency: 50ms..80ms, loss: 0.1, duplicate: 0.05, reorder: 0.2, for: 20s}\n"},
 		{FaultKind, "delay", "makes a node wait at a node step, at its disk, or at the gossip that it receives", "- {at: 10s, delay: applier.notify, node: d2, id: lag}\n- {at: 12s, end: lag}\n- {at: 20s, delay: datanode.answer, node: all, by: 100ms..500ms, for: 20s}\n- {at: 20s, delay: disk, node: m1, by: 10ms..50ms, for: 20s}\n- {at: 20s, delay: gossip, node: d2, for: 2s, every: 3s, times: 20}\n"},
@@ -79,7 +80,7 @@ func actionItems() []Item {
 		{FaultKind, "join", "starts a new node, or a second one with a name that is in use", "- {at: 10s, join: d4, expect: 200}\n"},
 		{FaultKind, "lead", "transfers the leadership to a manager, or to any other one", "- {at: 10s, lead: m2}\n- {at: 20s, lead: any, every: 100ms, times: 50}\n"},
 		{FaultKind, "clock", "sets a node's wall clock ahead or behind", "- {at: 10s, clock: m1, by: -8h}\n"},
-		{FaultKind, "end", "ends a fault, a delay or a point in time, or disconnects the client of a search", "- {at: 10s, search: long, takes: 1m}\n- {at: 11s, end: long}\n- {at: 12s, crash: d1, id: down}\n- {at: 20s, end: down}\n"},
+		{FaultKind, "end", "ends a fault, a delay or a point in time, or disconnects the client of a search", "- {at: 10s, search: long, takes: 1m}\n- {at: 11s, end: long}\n- {at: 12s, crash: d1, id: down}\n- {at: 20s, end: down}\n- {at: 30s, end: all links}\n- {at: 30s, end: all crashes, node: d2}\n"},
 		{Check, "expect", "checks the cluster at the time of the step", "- {at: 10s, expect: state.m1.leader != \"\"}\n"},
 	}
 }

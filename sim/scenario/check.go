@@ -32,6 +32,8 @@ func check(f *File, d *decoder) {
 	c := &checker{decoder: d, file: f.Filled()}
 	c.collect()
 	c.head()
+	c.breaks()
+	c.delays()
 	c.cluster()
 	c.users()
 	c.load()
@@ -100,6 +102,8 @@ func (c *checker) collectFrom(a *Action) {
 		add(&c.groups, a.PutGroup.Name)
 	case a.PutRule != nil:
 		add(&c.rules, a.PutRule.Name)
+	case a.CreateIndex != nil:
+		add(&c.indices, a.CreateIndex.Name)
 	case a.Join != nil && nodeName.MatchString(a.Join.Node):
 		add(&c.nodes, a.Join.Node)
 	}
@@ -117,6 +121,28 @@ func (c *checker) head() {
 		c.word(path, "profile", name, wlm.Profiles())
 		if name == f.Profile {
 			c.at(path, "%s is the file's own profile: put its expectations at the top level", name)
+		}
+	}
+}
+
+func (c *checker) breaks() {
+	var known []string
+	for _, m := range Invariants() {
+		known = append(known, string(m.Invariant))
+	}
+	for _, profile := range slices.Sorted(maps.Keys(c.file.Breaks)) {
+		c.word("breaks."+profile, "profile", profile, wlm.Profiles())
+		for i, name := range c.file.Breaks[profile] {
+			c.word(fmt.Sprintf("breaks.%s[%d]", profile, i), "invariant", string(name), known)
+		}
+	}
+}
+
+func (c *checker) delays() {
+	for _, step := range slices.Sorted(maps.Keys(c.file.Cluster.Delays)) {
+		c.word("cluster.delays."+step, "step", step, nodeSteps())
+		if c.file.Explore != nil {
+			c.at("cluster.delays", "an exploration has no times: remove delays")
 		}
 	}
 }

@@ -79,7 +79,7 @@ func (c *checker) timed(path string, s *Step, p *program) {
 		c.at(path, "a repeated step needs every and times")
 	case s.Every > Duration(MaxTime)/Duration(s.Times):
 		c.at(path+".every", "%d times every %v is out of range: at most %s", s.Times, s.Every, shortTime(MaxTime))
-	case s.Lasting() != nil && s.Lasting().ID != "" || s.End != nil || s.Join != nil || s.OpenPit != nil:
+	case s.Lasting() != nil && s.Lasting().ID != "" || s.End != nil && s.End.ID != "" || s.Join != nil || s.OpenPit != nil:
 		c.at(path+".every", "%s cannot be repeated", s.Name())
 	}
 }
@@ -141,6 +141,9 @@ func (c *checker) request(path string, a *Action, p *program) {
 		if len(a.PutSettings.Settings) == 0 {
 			c.at(at, "there are no settings")
 		}
+		if !a.PutSettings.Transient {
+			c.without(path, "%s needs transient: true, without which all settings are persistent", "persistent")
+		}
 		change := a.PutSettings.Change()
 		c.err(at, change.Validate(true))
 	case a.PutRule != nil:
@@ -149,12 +152,22 @@ func (c *checker) request(path string, a *Action, p *program) {
 		c.err(at, made.Check())
 	case a.DeleteRule != nil:
 		c.word(at, "rule", a.DeleteRule.Name, c.rules)
+	case a.CreateIndex != nil:
+		c.createIndex(path, a.CreateIndex)
 	case a.DeleteIndex != nil:
 		c.word(at, "index", a.DeleteIndex.Name, c.indices)
 	case a.Search != nil:
 		c.search(path, a.Search, p)
 	case a.OpenPit != nil:
 		c.openPit(path, a.OpenPit, p)
+	}
+}
+
+func (c *checker) createIndex(path string, x *CreateIndex) {
+	c.without(path, "only an index in cluster.indices has %s: remove it", "cpu", "memory")
+	if c.service(path+".takes", x.Takes) {
+		command := cluster.CreateIndex{Name: x.Name, Shards: x.Shards, Replicas: x.Replicas, ServiceTime: x.Takes.Cluster()}
+		c.err(path+".create_index", command.Validate())
 	}
 }
 
@@ -261,18 +274,34 @@ func (c *checker) end(path string, e *End, p *program) {
 	lasts := func(a *Action) bool {
 		return a.Search != nil && a.Search.Searches == 0 || a.OpenPit != nil || a.Lasting() != nil
 	}
-	c.word(path+".end", "earlier step that lasts", e.Of, p.earlier(lasts))
-	if of := p.steps[e.Of]; of != nil && of.OpenPit == nil {
+	all := e.Of == AllLinks || e.Of == AllCrashes
+	if !all {
+		c.word(path+".end", "earlier step that lasts", e.Of, p.earlier(lasts))
+	}
+	if e.Of != AllCrashes {
+		c.without(path, "%s belongs to end: all crashes", "node")
+	} else if e.Node != "" {
+		c.node(path+".node", e.Node)
+	}
+	if of := p.steps[e.Of]; all || of != nil && of.OpenPit == nil {
 		c.without(path, "only the end of a point in time is a request: remove %s", "id", "via", "expect")
 	}
 }
 
-func (c *checker) delay(path string, d *Delay, p *program) {
-	var known []string
-	for _, k := range append(probe.Steps(), DiskWrites, GossipReceived) {
-		known = append(known, string(k))
+// nodeSteps returns the names of all node steps and of more.
+func nodeSteps(more ...probe.Step) []string {
+	var names []string
+	for _, step := range append(probe.Steps(), more...) {
+		names = append(names, string(step))
 	}
-	c.word(path+".delay", "step", string(d.Step), known)
+	return names
+}
+
+func (c *checker) delay(path string, d *Delay, p *program) {
+	c.word(path+".delay", "step", string(d.Step), nodeSteps(DiskWrites, GossipReceived))
+	if d.Group != "" {
+		c.word(path+".group", "group", d.Group, c.groups)
+	}
 	c.node(path+".node", d.Node, Leader, All)
 	if d.Only != "" {
 		searches := []string{}
@@ -281,12 +310,17 @@ func (c *checker) delay(path string, d *Delay, p *program) {
 				searches = append(searches, a.Search.ID)
 			}
 		}
+		if d.Group != "" {
+			c.word(path+".only", "search", d.Only, searches)
+		}
 		c.word(path+".only", "search or group", d.Only, append(searches, c.groups...))
 	}
 	outside := d.Step == DiskWrites || d.Step == GossipReceived
 	switch {
 	case outside && (d.Only != "" || d.Count > 0):
 		c.at(path, "a delay of %s concerns the whole node: remove only and count", d.Step)
+	case outside && (d.Group != "" || d.Listener != ""):
+		c.at(path, "a delay of %s concerns the whole node: remove group and listener", d.Step)
 	case d.Step == DiskWrites && d.By == nil:
 		c.at(path, "a delay of disk lacks %q", "by")
 	case d.Step == GossipReceived && d.By != nil:

@@ -59,7 +59,7 @@ func (r *Rule) Cluster(group string) cluster.Rule {
 // Change returns the command that changes the settings.
 func (p *PutSettings) Change() cluster.SettingsChange {
 	if p.Transient {
-		return cluster.SettingsChange{Transient: pointers(p.Settings)}
+		return cluster.SettingsChange{Transient: pointers(p.Settings), Persistent: pointers(p.Persistent)}
 	}
 	return cluster.SettingsChange{Persistent: pointers(p.Settings)}
 }

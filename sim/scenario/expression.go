@@ -48,10 +48,10 @@ type MultiAnswer struct {
 	Items []ItemAnswer `expr:"items"` // of its searches, in their order
 }
 
-// ItemAnswer is the result of one search of a multi-search. It does not show whether the
-// search held a permit.
+// ItemAnswer is the result of one search of a multi-search.
 type ItemAnswer struct {
 	Answer
+	Permit   bool          `expr:"permit"` // it was admitted with a permit
 	TimedOut bool          `expr:"timed_out"`
 	Shards   ShardsSummary `expr:"shards"`
 }
@@ -140,6 +140,13 @@ type LoadAnswer struct {
 	RefusedShare float64 `expr:"refused_share"` // of those sent
 	// Latency of the searches served; nil if there were none.
 	Latency *Latency `expr:"latency"`
+
+	// By HTTP status, which does not tell a throttled search from a rejected one.
+	Status429      int     `expr:"status_429"`       // of the last attempt
+	Status429Share float64 `expr:"status_429_share"` // of those sent
+	StatusOther    int     `expr:"status_other"`     // neither 200 nor 429, and the client did not give up
+	// LatencyAll covers all searches that ended, served or not; zero if there were none.
+	LatencyAll Latency `expr:"latency_all"`
 }
 
 // Latency has percentiles of the time from the request to the last response.

@@ -34,6 +34,8 @@ type File struct {
 	Expect []Expectation `yaml:"expect,block"`
 	// Under has the expectations for other profiles, in place of those in expect.
 	Under map[string][]Expectation `yaml:"under,deep"`
+	// Breaks lists, by profile, the invariants that must be violated. Each violation is an expected failure.
+	Breaks map[string][]Invariant `yaml:"breaks,block"`
 
 	origin *origin
 }
@@ -85,6 +87,8 @@ type Cluster struct {
 	Network
 	// Indices that exist from the start: by default logs, with one shard.
 	Indices map[string]Index `yaml:"indices,block"`
+	// Delays at node steps, on every node and for the whole run. Unlike a delay step, they outlast the faults.
+	Delays map[string]Range `yaml:"delays"`
 }
 
 // Network describes links between nodes, and between clients and nodes.
@@ -300,10 +304,14 @@ func (c *Cluster) fill() {
 		c.Indices = map[string]Index{"logs": {}}
 	}
 	for name, x := range c.Indices {
-		fill(&x.Shards, 1)
-		fill(&x.Takes, &ServiceTime{Fixed: Duration(10e6)})
+		x.fill()
 		c.Indices[name] = x
 	}
+}
+
+func (x *Index) fill() {
+	fill(&x.Shards, 1)
+	fill(&x.Takes, &ServiceTime{Fixed: Duration(10e6)})
 }
 
 // fill sets what OpenSearch requires of a new group and rarely matters here. The default

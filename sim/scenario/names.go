@@ -227,7 +227,7 @@ func (r *resolver) path(node *ast.Node, n *ast.MemberNode) {
 	name, literal := n.Property.(*ast.StringNode)
 	isField := literal && slices.Contains(results[word].fields, name.Value) && !slices.Contains(known, name.Value)
 	switch {
-	case what == "" || isField && word == "outcomes" && len(args) == 1:
+	case what == "" || isField && len(args) == 1 && (word == "outcomes" || word == "stats" && r.mayBeGroup(args[0])):
 		return // a field of the result
 	case isField:
 		r.fault(n.Property, "%s lacks the %s: write %s", word, what, results[word].form)
@@ -237,6 +237,12 @@ func (r *resolver) path(node *ast.Node, n *ast.MemberNode) {
 	call := &ast.CallNode{Callee: &ast.IdentifierNode{Value: word}, Arguments: append(slices.Clone(args), n.Property)}
 	r.made[call] = true
 	ast.Patch(node, call)
+}
+
+// mayBeGroup reports whether a name is computed or that of a group.
+func (r *resolver) mayBeGroup(name ast.Node) bool {
+	text, literal := name.(*ast.StringNode)
+	return !literal || slices.Contains(r.groups, text.Value)
 }
 
 // next returns which names can follow a word of results and the names after it: none

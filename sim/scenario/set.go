@@ -151,7 +151,7 @@ func (a *assigner) key(v reflect.Value, rest, path string) {
 func (a *assigner) entry(v reflect.Value, rest, path string, r rules) {
 	elem := v.Type().Elem()
 	i, key, after := 0, rest, ""
-	if elem.Kind() == reflect.Struct {
+	if elem.Kind() == reflect.Struct && elem != reflect.TypeFor[Range]() {
 		keys := sortedKeys(v)
 		if i, after = match(rest, keys); i < 0 {
 			a.refuse("%s", unknown("name in "+last(path), head(rest), keys))

@@ -121,6 +121,9 @@ func (t *tracer) broken(err error) {
 }
 
 func (t *tracer) header(record []string) {
+	if last := len(record) - 1; record[last] == "service_time" { // its name in the first release
+		record[last] = "takes"
+	}
 	if !slices.Equal(record, traceColumns[:]) {
 		t.cell(0, "the first line must be %s", strings.Join(traceColumns[:], ","))
 	}

@@ -53,7 +53,7 @@ type shrinker struct {
 func shrink(ctx context.Context, f *scenario.File, failed *result.Result, probe prober) (*Shrunk, error) {
 	i := slices.IndexFunc(failed.Checks, func(c result.Check) bool {
 		word, _, _ := strings.Cut(c.Name, " ")
-		return c.Verdict == check.Failed && word != "sometimes" && word != "fails"
+		return c.Verdict == check.Failed && word != "sometimes" && word != "fails" && word != "breaks"
 	})
 	if i < 0 {
 		return nil, ErrNothing

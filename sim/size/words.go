@@ -128,6 +128,9 @@ func (q *Question) notes(best int) []string {
 	if len(q.file.Steps) > 0 {
 		left = "The steps of the file, faults"
 	}
+	if q.file.Cluster.Delays != nil {
+		left += ", cluster.delays"
+	}
 	down := ""
 	if q.options.Down != "" {
 		down = ", with node " + q.options.Down + " down" + q.lines[best].incomplete()

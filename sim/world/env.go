@@ -13,7 +13,7 @@ import (
 func (w *world) env() scenario.Env {
 	loads := map[string]scenario.LoadAnswer{}
 	for _, l := range w.loads {
-		loads[l.spec.Name] = l.answer()
+		loads[l.spec.Name] = l.statuses.addTo(l.answer())
 	}
 	return scenario.Env{
 		Answers: w.answers.all(), Loads: loads,
@@ -139,8 +139,8 @@ func (w *world) stateOf(node string) (scenario.NodeState, error) {
 	}, nil
 }
 
-// asksForPeaks reports whether an expression of the file asks for the peak of a bucket.
-func asksForPeaks(f *scenario.File) bool {
+// mentions reports whether an expression of the file contains a word.
+func mentions(f *scenario.File, word string) bool {
 	var all []scenario.Expression
 	for i := range f.Expect {
 		_, e := f.Expect[i].Word()
@@ -149,5 +149,5 @@ func asksForPeaks(f *scenario.File) bool {
 	for _, s := range f.Steps {
 		all = append(all, s.Expect...)
 	}
-	return slices.ContainsFunc(all, func(e scenario.Expression) bool { return strings.Contains(string(e), "peak") })
+	return slices.ContainsFunc(all, func(e scenario.Expression) bool { return strings.Contains(string(e), word) })
 }

@@ -254,7 +254,7 @@ func (c *Cluster) Execute(a *scenario.Action, together bool) error {
 			one.cancelClient()
 			one.cancelNode()
 		}
-		w.endFaults(a.End.Of)
+		w.endFaults(w.faultsOf(a.End))
 		return nil
 	case a.Lead != nil:
 		wait, err := w.transfer(a.Lead)

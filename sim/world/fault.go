@@ -48,6 +48,9 @@ type fault struct {
 	node string // "" for faults of the network or of all nodes
 	text string
 	end  func()
+
+	link    bool   // of the network
+	crashed string // the node that it keeps down, or ""
 }
 
 type delay struct {
@@ -83,12 +86,21 @@ func (w *world) endFault(one *fault) {
 	}
 }
 
-// endFaults ends the faults of a step.
-func (w *world) endFaults(id string) {
+// faultsOf returns the faults in force that a step ends.
+func (w *world) faultsOf(e *scenario.End) []*fault {
+	var ended []*fault
 	for _, one := range w.faults.list() {
-		if one.id == id {
-			w.endFault(one)
+		restarts := e.Of == scenario.AllCrashes && one.crashed != "" && (e.Node == "" || e.Node == one.crashed)
+		if one.id == e.Of || e.Of == scenario.AllLinks && one.link || restarts {
+			ended = append(ended, one)
 		}
+	}
+	return ended
+}
+
+func (w *world) endFaults(faults []*fault) {
+	for _, one := range faults {
+		w.endFault(one)
 	}
 }
 
@@ -136,7 +148,7 @@ func (w *world) link(l *scenario.Link) error {
 		}
 	}
 	w.linkStack.add(w.net, one)
-	w.startFault(&fault{text: "link " + one.faults.String(), end: func() { w.linkStack.remove(w.net, one) }}, &l.Lasting)
+	w.startFault(&fault{text: "link " + one.faults.String(), link: true, end: func() { w.linkStack.remove(w.net, one) }}, &l.Lasting)
 	return nil
 }
 
@@ -164,7 +176,7 @@ func (w *world) cut(l *scenario.Link, sides [][]string) error {
 			text += " " + c.String()
 		}
 	}
-	w.startFault(&fault{text: text, end: heal}, &l.Lasting)
+	w.startFault(&fault{text: text, link: true, end: heal}, &l.Lasting)
 	return nil
 }
 
@@ -277,7 +289,10 @@ func (w *world) delay(d *scenario.Delay) error {
 
 // filterOf returns what a delay concerns: a search, a group or everything.
 func (w *world) filterOf(d *scenario.Delay) probe.Filter {
-	filter := probe.Filter{Count: d.Count}
+	filter := probe.Filter{Count: d.Count, Listener: d.Listener}
+	if d.Group != "" {
+		filter.Group = w.ids.group(d.Group)
+	}
 	if of := w.stepOf(d.Only); d.Only != "" && of != nil && of.Search != nil {
 		filter.Search = d.Only
 	} else if d.Only != "" {
@@ -305,6 +320,14 @@ func (w *world) delayBy(node string, d *scenario.Delay) {
 	one := &delay{node: node, step: d.Step, filter: w.filterOf(d), by: *d.By}
 	w.delays.add(one)
 	w.startFault(&fault{node: node, text: "delay at " + string(d.Step), end: func() { w.delays.remove(one) }}, &d.Lasting)
+}
+
+// delayCluster puts the delays of the cluster in force. They are no faults and never end.
+func (w *world) delayCluster() {
+	for step, by := range w.file.Cluster.Delays {
+		w.delays.add(&delay{node: scenario.All, step: probe.Step(step), by: by})
+		w.delayed = true
+	}
 }
 
 // failCounts makes the counting of rejections fail on a node.
@@ -353,7 +376,7 @@ func (h *delayHook) Reach(e probe.Event) {
 	var from *draws // one for all delays
 	wait := time.Duration(0)
 	for _, d := range h.w.delays.list() {
-		if d.step != e.Step || d.node != e.Node || !d.filter.Matches(e) {
+		if d.step != e.Step || d.node != e.Node && d.node != scenario.All || !d.filter.Matches(e) {
 			continue
 		}
 		if from == nil {

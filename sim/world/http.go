@@ -96,11 +96,17 @@ func (w *world) messageOf(a *scenario.Action, state *cluster.State) message {
 		if a.PutSettings.Transient {
 			kind = "transient"
 		}
-		return message{method: http.MethodPut, path: "/_cluster/settings", body: jsonOf(object{kind: a.PutSettings.Settings})}
+		body := object{kind: a.PutSettings.Settings}
+		if a.PutSettings.Persistent != nil {
+			body["persistent"] = a.PutSettings.Persistent
+		}
+		return message{method: http.MethodPut, path: "/_cluster/settings", body: jsonOf(body)}
 	case a.PutRule != nil:
 		return w.putRule(&a.PutRule.Rule, state)
 	case a.DeleteRule != nil:
 		return message{method: http.MethodDelete, path: rulesPath + "/" + url.PathEscape(w.ids.rule(a.DeleteRule.Name))}
+	case a.CreateIndex != nil:
+		return message{method: http.MethodPut, path: "/" + url.PathEscape(a.CreateIndex.Name), body: IndexBody(&a.CreateIndex.Index)}
 	case a.DeleteIndex != nil:
 		return message{method: http.MethodDelete, path: "/" + url.PathEscape(a.DeleteIndex.Name)}
 	}

@@ -17,6 +17,8 @@ import (
 // load sends a stream of searches and counts their outcomes.
 type load struct {
 	Tally
+	statuses statusTally
+
 	w       *world
 	spec    *scenario.Load
 	plan    *Plan
@@ -54,6 +56,7 @@ type sender struct {
 
 func (w *world) newLoad(spec *scenario.Load) *load {
 	l := &load{w: w, spec: spec, plan: NewPlan(w.file, spec, w.runSeed), nodes: map[string]*member{}, senders: map[string]sender{}}
+	l.statuses.timed = w.body != nil || mentions(w.file, "latency_all")
 	for _, name := range NodeNames(w.file) {
 		l.nodes[name] = w.member(name)
 	}
@@ -138,6 +141,7 @@ func (l *load) finish(r *request, w *worker) {
 		status := l.attempt(r, l.nodes[l.plan.Node(r.Number, attempt)], attempt)
 		if end, over := l.end(r, status, attempt); over {
 			l.Add(end, attempt, time.Since(r.sent)+r.back)
+			l.statuses.add(end == Failed && status == 429, time.Since(r.sent)+r.back)
 			return
 		}
 		w.handOver()
@@ -146,6 +150,7 @@ func (l *load) finish(r *request, w *worker) {
 		r.back = back
 		if l.gaveUp(r, 0) {
 			l.Add(Cancelled, attempt, time.Duration(l.spec.CancelAfter))
+			l.statuses.add(false, time.Duration(l.spec.CancelAfter))
 			return
 		}
 	}

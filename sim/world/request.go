@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
@@ -160,11 +161,14 @@ func (w *world) sendMultiSearch(s *scenario.Search, m *member) func() any {
 	return func() any {
 		full := scenario.MultiAnswer{}
 		full.Answer = x.deliver(m, func(l *incarnation) scenario.Answer {
-			body, answer := l.send(w.ctx, message).read()
+			r := l.send(w.ctx, message)
+			body, answer := r.read()
+			permits := strings.Split(r.header.Get(rest.HeaderPermit), ",")
 			for i := range body.Responses {
 				one := &body.Responses[i]
 				full.Items = append(full.Items, scenario.ItemAnswer{
 					Answer: scenario.Answer{Status: one.Status, Error: one.failure()}, TimedOut: one.TimedOut, Shards: one.shards(),
+					Permit: i < len(permits) && permits[i] == "true",
 				})
 			}
 			return answer

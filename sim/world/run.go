@@ -112,8 +112,9 @@ func prepare(f *scenario.File, o Options, body func(*Cluster)) (*world, error) {
 		w.record.log, w.record.open, w.record.posted = history.NewLog(o.Keep), map[requestKey]history.Event{}, map[node.Message]time.Duration{}
 	}
 	w.delayed = w.anyStep(func(a *scenario.Action) bool { return a.Delay != nil && a.Delay.Step.About() != "" })
+	w.delayCluster()
 	w.starves = w.anyStep(func(a *scenario.Action) bool { return a.Delay != nil && a.Delay.Step == scenario.GossipReceived })
-	if body != nil || asksForPeaks(file) {
+	if body != nil || mentions(file, "peak") {
 		w.peaks = &peaks{}
 	}
 	return w, nil

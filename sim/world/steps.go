@@ -209,12 +209,17 @@ func (w *world) requestStep(a *scenario.Action, via string) error {
 // endStep ends what an earlier step began. The end of a point in time is a request.
 func (w *world) endStep(a *scenario.Action) error {
 	switch of := w.stepOf(a.End.Of); {
+	case a.End.Of == scenario.AllLinks:
+		w.endFaults(w.faultsOf(a.End))
+	case a.End.Of == scenario.AllCrashes:
+		crashes := w.faultsOf(a.End) // not those of later steps at this instant
+		w.client(func() { w.endFaults(crashes) })
 	case of.Search != nil:
 		w.cancel(a.End.Of)
 	case of.OpenPit != nil:
 		return w.requestStep(a, a.End.Via)
 	default:
-		w.client(func() { w.endFaults(a.End.Of) }) // it may wait for the goroutines of a crashed node
+		w.client(func() { w.endFaults(w.faultsOf(a.End)) }) // it may wait for the goroutines of a crashed node
 	}
 	return nil
 }
@@ -252,7 +257,7 @@ func (w *world) crash(c *scenario.Crash) error {
 		if c.Disk == "lost" {
 			text += ", disk lost"
 		}
-		w.startFault(&fault{text: text, end: func() {
+		w.startFault(&fault{text: text, crashed: m.name, end: func() {
 			<-closed
 			w.restart(m, c.Disk == "lost", c.NewAddress)
 		}}, &c.Lasting)

@@ -167,6 +167,7 @@ func (w *world) judge(r *result.Result, facts *check.Facts) {
 	env := w.env()
 	w.record.end()
 	checks := check.Complete(w.record.checks.Finish(facts), "the run recorded nothing")
+	checks = append(checks, w.breaks(checks)...)
 	checks = append(checks, w.expectations(env)...)
 	r.Answers = env.Answers
 	if w.record.on() {
@@ -175,6 +176,26 @@ func (w *world) judge(r *result.Result, facts *check.Facts) {
 	w.countSearches(r)
 	w.countGroups(r, facts)
 	r.Add(result.Of(checks)...)
+}
+
+// breaks checks that the invariants in the file's breaks were violated, and turns these
+// violations into expected failures.
+func (w *world) breaks(invariants []Check) []Check {
+	var checks []Check
+	for i, name := range w.file.Breaks[w.file.Profile] {
+		invariant := &invariants[slices.IndexFunc(invariants, func(c Check) bool { return c.Name == string(name) })]
+		c := Check{Name: "breaks " + invariant.Name, Verdict: check.Passed, Line: w.file.Line(fmt.Sprintf("breaks.%s[%d]", w.file.Profile, i))}
+		switch invariant.Verdict {
+		case check.Failed, check.ExpectedFailure:
+			invariant.Verdict = check.ExpectedFailure
+		case check.Passed:
+			c.Verdict, c.Message = check.Failed, invariant.Name+" holds, but the file says that it breaks"
+		default:
+			c.Verdict, c.Message = check.Inconclusive, fmt.Sprintf("the file says that %s breaks, but it is %s", name, invariant.Verdict)
+		}
+		checks = append(checks, c)
+	}
+	return checks
 }
 
 // expectations returns the steps that failed and the results of all expectations.
