@@ -47,27 +47,6 @@ type PutSettings struct {
 	SettingsChange
 }
 
-// CreateRule creates a rule for an existing group.
-type CreateRule struct {
-	Rule Rule `json:"rule"`
-}
-
-// UpdateRule changes the rule with an id.
-type UpdateRule struct {
-	ID            string   `json:"id"`
-	Description   string   `json:"description,omitempty"`    // "": unchanged
-	WorkloadGroup string   `json:"workload_group,omitempty"` // "": unchanged
-	IndexPatterns []string `json:"index_pattern,omitzero"`   // nil: unchanged, like the next two
-	Usernames     []string `json:"principal.username,omitzero"`
-	Roles         []string `json:"principal.role,omitzero"`
-	UpdatedAt     int64    `json:"updated_at"`
-}
-
-// DeleteRule deletes the rule with an id.
-type DeleteRule struct {
-	ID string `json:"id"`
-}
-
 // CreateIndex creates an index. Its shards are assigned round-robin to the data
 // nodes, sorted by name, and the replicas of a shard to the nodes after its own.
 type CreateIndex struct {
@@ -188,7 +167,7 @@ func (c *DeleteGroup) apply(s *State) error {
 		return noGroup(c.Name)
 	}
 	if rules := s.rulesOf(g.ID); len(rules) > 0 {
-		return Errorf(IllegalArgument, "WorkloadGroup %s cannot be deleted because rules still point to it: [%s]. Delete these rules or point them to another group first.", g.Name, listed(rules))
+		return Errorf(IllegalState, "%s workload group has rules with ids: [%s] .Please delete them first otherwise system will be an inconsistent state.", g.Name, listed(rules))
 	}
 	s.groups = without(s.groups, g.ID, groupKey)
 	return nil
@@ -226,85 +205,6 @@ func (c *PutSettings) apply(s *State) error {
 		return err
 	}
 	s.settings = next
-	return nil
-}
-
-// Validate implements [Command].
-func (c *CreateRule) Validate() error { return c.Rule.Check() }
-
-func (c *CreateRule) apply(s *State) error {
-	if most := s.settings.number(SettingMaxRules); int64(len(s.rules)) >= most {
-		return Errorf(TooMany, "This create operation will violate the cardinality limit of %d. Please delete some stale or redundant rules first", most)
-	}
-	if s.Rule(c.Rule.ID) != nil {
-		return Errorf(IllegalArgument, "Rule with ID %s already exists.", c.Rule.ID)
-	}
-	return s.putRule(c.Rule.clone())
-}
-
-// Validate implements [Command].
-func (c *UpdateRule) Validate() error {
-	r := Rule{Description: c.Description, WorkloadGroup: c.WorkloadGroup, IndexPatterns: c.IndexPatterns, Usernames: c.Usernames, Roles: c.Roles}
-	if r.Description == "" {
-		r.Description = "unchanged"
-	}
-	if r.WorkloadGroup == "" {
-		r.WorkloadGroup = "unchanged"
-	}
-	if r.IndexPatterns == nil && r.Usernames == nil && r.Roles == nil {
-		r.Usernames = []string{"unchanged"}
-	}
-	return r.Check()
-}
-
-func (c *UpdateRule) apply(s *State) error {
-	old := s.Rule(c.ID)
-	if old == nil {
-		return noRule(c.ID)
-	}
-	r := old.clone()
-	r.UpdatedAt = c.UpdatedAt
-	if c.Description != "" {
-		r.Description = c.Description
-	}
-	if c.WorkloadGroup != "" {
-		r.WorkloadGroup = c.WorkloadGroup
-	}
-	if c.IndexPatterns != nil {
-		r.IndexPatterns = slices.Clone(c.IndexPatterns)
-	}
-	if c.Usernames != nil {
-		r.Usernames = slices.Clone(c.Usernames)
-	}
-	if c.Roles != nil {
-		r.Roles = slices.Clone(c.Roles)
-	}
-	return s.putRule(r)
-}
-
-// putRule stores a rule. It returns an error if its group does not exist or
-// another rule has the same attributes.
-func (s *State) putRule(r *Rule) error {
-	if s.Group(r.WorkloadGroup) == nil {
-		return Errorf(IllegalArgument, "%s is not a valid workload group id", r.WorkloadGroup)
-	}
-	for _, other := range s.rules {
-		if other.ID != r.ID && other.sameRequirements(r) {
-			return Errorf(IllegalArgument, "Duplicate rule exists under id %s", other.ID)
-		}
-	}
-	s.rules = with(s.rules, r, ruleKey)
-	return nil
-}
-
-// Validate implements [Command].
-func (c *DeleteRule) Validate() error { return nil }
-
-func (c *DeleteRule) apply(s *State) error {
-	if s.Rule(c.ID) == nil {
-		return noRule(c.ID)
-	}
-	s.rules = without(s.rules, c.ID, ruleKey)
 	return nil
 }
 
@@ -477,5 +377,3 @@ func firstOf(errs ...error) error {
 func noGroup(name string) error {
 	return Errorf(ResourceNotFound, "No WorkloadGroup exists with the provided name: %s", name)
 }
-
-func noRule(id string) error { return Errorf(ResourceNotFound, "Rule with ID %s not found.", id) }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"crypto/md5"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,6 +14,7 @@ const (
 	MaxAttributeValues = 10  // values of one attribute
 	MaxAttributeLength = 100 // UTF-16 code units of one value
 	attributeIndex     = "index_pattern"
+	attributePrincipal = "principal"
 	attributeUsername  = "principal.username"
 	attributeRole      = "principal.role"
 )
@@ -29,10 +31,44 @@ type Rule struct {
 	UpdatedAt     int64    `json:"updated_at"` // epoch milliseconds
 }
 
+// ContentID returns the ID of a new rule: a version 3 UUID of its description, attributes and group,
+// so that creating the same rule twice gives one rule. OpenSearch derives its IDs from the same
+// fields, but its digits differ.
+func (r *Rule) ContentID() string {
+	sum := md5.Sum(fmt.Appendf(nil, "%q %q %q %q", r.Description, sortedSet(r.IndexPatterns), r.principals(), r.WorkloadGroup))
+	sum[6] = sum[6]&0x0f | 0x30 // version
+	sum[8] = sum[8]&0x3f | 0x80 // variant
+	return fmt.Sprintf("%x-%x-%x-%x-%x", sum[:4], sum[4:6], sum[6:8], sum[8:10], sum[10:])
+}
+
+// principals returns the values of OpenSearch's attribute principal, or nil if it is absent.
+func (r *Rule) principals() []string {
+	if r.Usernames == nil && r.Roles == nil {
+		return nil
+	}
+	values := []string{}
+	for _, name := range r.Usernames {
+		values = append(values, "username|"+name)
+	}
+	for _, name := range r.Roles {
+		values = append(values, "role|"+name)
+	}
+	return sortedSet(values)
+}
+
+// sortedSet returns a sorted copy without duplicates, which is nil only if values is.
+func sortedSet(values []string) []string {
+	set := slices.Clone(values)
+	slices.Sort(set)
+	return slices.Compact(set)
+}
+
 // Check returns OpenSearch's error if a rule is invalid. Several errors are
-// joined as in OpenSearch: "a;2: b".
-func (r *Rule) Check() error {
-	faults := r.faults()
+// joined as in OpenSearch: "a;2: b". It omits the checks of [CreateRule.Strict].
+func (r *Rule) Check() error { return r.check(false) }
+
+func (r *Rule) check(strict bool) error {
+	faults := r.faults(strict)
 	if len(faults) == 0 {
 		return nil
 	}
@@ -44,7 +80,7 @@ func (r *Rule) Check() error {
 }
 
 // faults returns all errors of a rule.
-func (r *Rule) faults() []string {
+func (r *Rule) faults(strict bool) []string {
 	var faults []string
 	switch n := len(utf16.Encode([]rune(r.Description))); {
 	case n == 0:
@@ -58,8 +94,8 @@ func (r *Rule) faults() []string {
 	if r.IndexPatterns == nil && r.Usernames == nil && r.Roles == nil {
 		faults = append(faults, "Rule should have at least 1 attribute requirement")
 	}
-	for _, a := range r.attributes() {
-		faults = append(faults, a.faults()...)
+	for _, a := range r.attributes(strict) {
+		faults = append(faults, a.faults(strict)...)
 	}
 	return faults
 }
@@ -69,11 +105,14 @@ type attribute struct {
 	values []string
 }
 
-func (r *Rule) attributes() []attribute {
+func (r *Rule) attributes(strict bool) []attribute {
+	if strict {
+		return []attribute{{attributeIndex, sortedSet(r.IndexPatterns)}, {attributePrincipal, r.principals()}}
+	}
 	return []attribute{{attributeIndex, r.IndexPatterns}, {attributeUsername, r.Usernames}, {attributeRole, r.Roles}}
 }
 
-func (a attribute) faults() []string {
+func (a attribute) faults(strict bool) []string {
 	switch n := len(a.values); {
 	case a.values != nil && n == 0:
 		return []string{fmt.Sprintf("Attribute values for %s cannot be empty.", a.name)}
@@ -82,11 +121,31 @@ func (a attribute) faults() []string {
 	}
 	var faults []string
 	for _, v := range a.values {
-		if strings.TrimSpace(v) == "" || len(utf16.Encode([]rune(v))) > MaxAttributeLength {
+		name := v
+		if a.name == attributePrincipal {
+			_, name, _ = strings.Cut(v, "|")
+		}
+		if strings.TrimSpace(name) == "" || len(utf16.Encode([]rune(v))) > MaxAttributeLength {
 			faults = append(faults, fmt.Sprintf("Attribute value [%s] is invalid (empty or exceeds %d characters)", v, MaxAttributeLength))
+		}
+		if strict && strings.Contains(strings.TrimSuffix(v, "*"), "*") {
+			faults = append(faults, fmt.Sprintf("Attribute value [%s] is invalid (only one '*' is allowed and it must appear at the end)", v))
 		}
 	}
 	return faults
+}
+
+// overlaps reports whether OpenSearch takes two rules for duplicates: they have the same
+// attributes, and a common value in each.
+func (r *Rule) overlaps(other *Rule) bool {
+	noIndex := len(r.IndexPatterns)+len(other.IndexPatterns) == 0
+	noPrincipal := len(r.Usernames)+len(r.Roles)+len(other.Usernames)+len(other.Roles) == 0
+	return (noIndex || intersect(r.IndexPatterns, other.IndexPatterns)) &&
+		(noPrincipal || intersect(r.Usernames, other.Usernames) || intersect(r.Roles, other.Roles))
+}
+
+func intersect(a, b []string) bool {
+	return slices.ContainsFunc(a, func(v string) bool { return slices.Contains(b, v) })
 }
 
 // sameRequirements reports whether two rules have the same attributes, ignoring

@@ -35,6 +35,13 @@ const (
 	defaultNodeRejectionLimit    = 0.90
 )
 
+// Values of [SettingMaxRules].
+const (
+	defaultMaxRules = 200
+	highestMaxRules = 500
+	lenientMaxRules = 10000 // the default for a [CreateRule] that is not strict
+)
+
 // Mode is the cluster's workload management mode.
 type Mode string
 
@@ -69,7 +76,7 @@ var knownSettings = map[string]Setting{
 	SettingMemoryCancellation:  {"0.9", true, below(defaultNodeCancellationLimit)},
 	SettingMaxGroups:           {"100", true, checkMaxGroups},
 	SettingRuleRefresh:         {"5000", false, atLeast(1000)},
-	SettingMaxRules:            {"10000", true, atLeast(10)},
+	SettingMaxRules:            {strconv.Itoa(defaultMaxRules), true, atLeast(10)},
 	SettingPublishTimeout:      {"30s", false, checkTime},
 	SettingSearchTimeout:       {"-1", true, checkTime},
 	SettingAllowPartialResults: {"true", true, checkBool},
@@ -97,6 +104,9 @@ func (s Settings) Get(key string) string {
 	}
 	return knownSettings[key].Default
 }
+
+// has reports whether key is set explicitly.
+func (s Settings) has(key string) bool { return s.Transient[key] != "" || s.Persistent[key] != "" }
 
 // SettingsChange is a change of settings. A nil value removes a key.
 type SettingsChange struct {
@@ -127,6 +137,20 @@ func (c SettingsChange) Validate(onlyDynamic bool) error {
 					return Errorf(IllegalArgument, "%s", err)
 				}
 			}
+		}
+	}
+	return nil
+}
+
+// CheckMaxRules returns OpenSearch's error if the change sets [SettingMaxRules] above 500. Only the
+// REST API enforces this: a higher value in a data directory or a scenario file stays in force.
+func (c SettingsChange) CheckMaxRules() error {
+	for _, value := range []*string{c.Persistent[SettingMaxRules], c.Transient[SettingMaxRules]} {
+		if value == nil {
+			continue
+		}
+		if n, _ := strconv.ParseInt(*value, 10, 64); n > highestMaxRules { // Validate reports bad syntax
+			return Errorf(IllegalArgument, "Failed to parse value [%s] for setting [%s] must be <= %d", *value, SettingMaxRules, highestMaxRules)
 		}
 	}
 	return nil

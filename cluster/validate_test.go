@@ -241,13 +241,13 @@ func TestAGroupWithRulesCannotBeDeleted(t *testing.T) {
 		t.Helper()
 		_, err := cluster.Apply(s, remove)
 		require.EqualError(t, err, message)
-		require.Equal(t, cluster.IllegalArgument, cluster.KindOf(err))
+		require.Equal(t, cluster.IllegalState, cluster.KindOf(err))
 	}
-	refused("WorkloadGroup analytics cannot be deleted because rules still point to it: [rule-00, rule-01, rule-02, rule-03, rule-04, rule-05, rule-06, rule-07, rule-08, rule-09 and 1 more]. Delete these rules or point them to another group first.")
+	refused("analytics workload group has rules with ids: [rule-00, rule-01, rule-02, rule-03, rule-04, rule-05, rule-06, rule-07, rule-08, rule-09 and 1 more] .Please delete them first otherwise system will be an inconsistent state.")
 	for n := range 10 {
 		s = apply(t, s, &cluster.DeleteRule{ID: fmt.Sprintf("rule-%02d", n)})
 	}
-	refused("WorkloadGroup analytics cannot be deleted because rules still point to it: [rule-10]. Delete these rules or point them to another group first.")
+	refused("analytics workload group has rules with ids: [rule-10] .Please delete them first otherwise system will be an inconsistent state.")
 	s = apply(t, s, &cluster.UpdateRule{ID: "rule-10", WorkloadGroup: "h"}, remove)
 	require.Nil(t, s.GroupNamed("analytics"))
 }

@@ -171,7 +171,7 @@ func (c *client) prepare(ctx context.Context) (string, error) {
 	if err := c.must(ctx, http.MethodPut, "/_wlm/workload_group", body, &group); err != nil {
 		return "", err
 	}
-	rule := fmt.Sprintf(`{"description":"the demo's users","workload_group":%q,"principal.username":["alice","bob"]}`, group.ID)
+	rule := fmt.Sprintf(`{"description":"the demo's users","workload_group":%q,"principal":{"username":["alice","bob"]}}`, group.ID)
 	if err := c.must(ctx, http.MethodPut, "/_rules/workload_group", rule, nil); err != nil {
 		return "", err
 	}

@@ -42,6 +42,9 @@ func readFiles(s streams, paths, set []string) ([]scenarioFile, error) {
 	for i := range files {
 		f := &files[i]
 		if f.parsed, err = scenario.Read(f.path, set...); err == nil {
+			if warnings := f.parsed.Warnings(); len(warnings) > 0 {
+				fmt.Fprintln(s.err, harmless(warnings.Error()))
+			}
 			continue
 		}
 		bad++

@@ -109,8 +109,8 @@ func TestInvalidRulesAreRejected(t *testing.T) {
 		})
 	}
 	r := l.do(http.MethodDelete, "/_rules/workload_group/nobody", "")
-	require.Equal(t, http.StatusNotFound, r.Code)
-	require.Equal(t, "Rule with ID nobody not found.", reason(t, r))
+	require.Equal(t, http.StatusOK, r.Code)
+	require.JSONEq(t, `{"acknowledged":false}`, r.Body.String())
 }
 
 func TestGroupsAreCreatedReadUpdatedAndDeleted(t *testing.T) {

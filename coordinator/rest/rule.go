@@ -10,8 +10,8 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// The attributes of a rule. In a body, those of the principal may be nested or
-// have dotted names.
+// The attributes of a rule. OpenSearch has the dotted names only as filters of a
+// listing; in a body they get a warning.
 const (
 	attributeIndex    = "index_pattern"
 	attributeUsername = "principal.username"
@@ -29,7 +29,7 @@ type ruleBody struct {
 	Description   *string        `json:"description"`
 	WorkloadGroup *string        `json:"workload_group"`
 	IndexPatterns []string       `json:"index_pattern"`
-	Principal     principalBody  `json:"principal"`
+	Principal     *principalBody `json:"principal"`
 	Usernames     []string       `json:"principal.username"`
 	Roles         []string       `json:"principal.role"`
 }
@@ -46,7 +46,7 @@ func (c *call) ruleBody() (*cluster.Rule, error) {
 	if err := c.decode(&body); err != nil {
 		return nil, err
 	}
-	rule := &cluster.Rule{IndexPatterns: body.IndexPatterns, Usernames: body.Usernames, Roles: body.Roles}
+	rule := &cluster.Rule{IndexPatterns: withoutRepeats(body.IndexPatterns)}
 	if body.Description != nil {
 		if rule.Description = *body.Description; rule.Description == "" {
 			return nil, cluster.Errorf(cluster.Validation, "Rule description can't be null or empty")
@@ -57,13 +57,44 @@ func (c *call) ruleBody() (*cluster.Rule, error) {
 			return nil, cluster.Errorf(cluster.Validation, "Rule featureValue can't be null or empty")
 		}
 	}
-	if nested := body.Principal; nested.Usernames != nil || nested.Roles != nil {
-		if body.Usernames != nil || body.Roles != nil {
-			return nil, cluster.Errorf(cluster.Parsing, "[principal] is given both as an object and as [%s] or [%s]", attributeUsername, attributeRole)
-		}
-		rule.Usernames, rule.Roles = nested.Usernames, nested.Roles
+	principal, err := c.rulePrincipal(&body)
+	rule.Usernames, rule.Roles = withoutRepeats(principal.Usernames), withoutRepeats(principal.Roles)
+	return rule, err
+}
+
+// rulePrincipal returns the users and roles of a body, whether nested or under dotted keys.
+func (c *call) rulePrincipal(body *ruleBody) (none principalBody, err error) {
+	dotted := ""
+	switch {
+	case body.Usernames != nil:
+		dotted = attributeUsername
+	case body.Roles != nil:
+		dotted = attributeRole
+	case body.Principal == nil:
+		return none, nil
+	case len(body.Principal.Usernames)+len(body.Principal.Roles) == 0:
+		return none, cluster.Errorf(cluster.Validation, "Attribute values for principal cannot be empty.")
+	default:
+		return *body.Principal, nil
 	}
-	return rule, nil
+	if c.config.Strict {
+		return none, cluster.Errorf(cluster.Validation, "%s is not a valid attribute within the workload_group feature.", dotted)
+	}
+	if body.Principal != nil {
+		return none, cluster.Errorf(cluster.Parsing, "[principal] is given both as an object and as [%s] or [%s]", attributeUsername, attributeRole)
+	}
+	c.warn("OpenSearch 3.10 rejects the key [" + dotted + "]: write [principal] as an object with the lists [username] and [role]")
+	return principalBody{body.Usernames, body.Roles}, nil
+}
+
+// withoutRepeats keeps the first of equal values, in place: an attribute is a set.
+func withoutRepeats(values []string) []string {
+	seen := map[string]bool{}
+	return slices.DeleteFunc(values, func(v string) bool {
+		repeated := seen[v]
+		seen[v] = true
+		return repeated
+	})
 }
 
 func (c *call) createRule() error {
@@ -71,8 +102,8 @@ func (c *call) createRule() error {
 	if err != nil {
 		return err
 	}
-	rule.ID, rule.UpdatedAt = c.config.Cluster.NewID(), c.config.Cluster.Now().UnixMilli()
-	return c.answerRule(&cluster.CreateRule{Rule: *rule})
+	rule.ID, rule.UpdatedAt = rule.ContentID(), c.config.Cluster.Now().UnixMilli()
+	return c.answerRule(&cluster.CreateRule{Rule: *rule, Strict: true})
 }
 
 func (c *call) updateRule() error {
@@ -83,7 +114,7 @@ func (c *call) updateRule() error {
 	return c.answerRule(&cluster.UpdateRule{
 		ID: c.vars.get("id"), Description: rule.Description, WorkloadGroup: rule.WorkloadGroup,
 		IndexPatterns: rule.IndexPatterns, Usernames: rule.Usernames, Roles: rule.Roles,
-		UpdatedAt: c.config.Cluster.Now().UnixMilli(),
+		UpdatedAt: c.config.Cluster.Now().UnixMilli(), Strict: true,
 	})
 }
 
@@ -96,7 +127,11 @@ func (c *call) answerRule(command cluster.Command) error {
 }
 
 func (c *call) deleteRule() error {
-	return c.acknowledge(&cluster.DeleteRule{ID: c.vars.get("id")})
+	err := c.acknowledge(&cluster.DeleteRule{ID: c.vars.get("id")})
+	if cluster.KindOf(err) == cluster.ResourceNotFound {
+		return c.reply(acknowledged{false})
+	}
+	return err
 }
 
 func (c *call) getRule() error {

@@ -34,7 +34,10 @@ func (c *call) settingsCommand() (*cluster.PutSettings, error) {
 	if len(command.Persistent)+len(command.Transient) == 0 {
 		return nil, invalid("no settings to update")
 	}
-	return command, command.SettingsChange.Validate(true)
+	if err := command.SettingsChange.Validate(true); err != nil {
+		return nil, err
+	}
+	return command, command.CheckMaxRules()
 }
 
 // flatten returns settings by their full names, which it passes through rename.

@@ -58,7 +58,7 @@ func (c *Cluster) Populate(ctx context.Context, f *scenario.File) (groups map[st
 	}
 	for i := range f.Rules {
 		r := f.Rules[i].Cluster(groups[f.Rules[i].Group])
-		r.ID, r.UpdatedAt = id(), now
+		r.ID, r.UpdatedAt = r.ContentID(), now
 		if err := c.Members[0].Propose(ctx, &cluster.CreateRule{Rule: r}); err != nil {
 			return nil, fmt.Errorf("rule %d: %w", i+1, err)
 		}

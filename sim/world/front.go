@@ -35,7 +35,7 @@ func (l *incarnation) wrap(c rest.Cluster, s rest.Searcher) (rest.Cluster, rest.
 	return l.front, l.front
 }
 
-// Propose implements [rest.Cluster]. It derives the IDs of new groups, rules and
+// Propose implements [rest.Cluster]. It derives the IDs of new groups and
 // indices from their names, so that a search can name a group that is still being
 // created.
 func (f *front) Propose(ctx context.Context, c cluster.Command) (*rest.Result, error) {
@@ -43,8 +43,6 @@ func (f *front) Propose(ctx context.Context, c cluster.Command) (*rest.Result, e
 	switch c := c.(type) {
 	case *cluster.CreateGroup:
 		c.Group.ID = w.ids.newGroup(c.Group.Name)
-	case *cluster.CreateRule:
-		c.Rule.ID = w.ids.next("rule", c.Rule.Description)
 	case *cluster.CreateIndex:
 		c.UUID = w.ids.next("index", c.Name)
 	}

@@ -307,6 +307,7 @@ func (w *world) populate() error {
 	}
 	for i := range w.file.Rules {
 		r := w.ruleOf(&w.file.Rules[i])
+		r.ID = r.ContentID()
 		r.UpdatedAt = now
 		if err := create("rule", r.Description, &cluster.CreateRule{Rule: r}); err != nil {
 			return err

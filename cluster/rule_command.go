@@ -1,0 +1,136 @@
+package cluster
+
+import "slices"
+
+// CreateRule creates a rule for an existing group.
+type CreateRule struct {
+	Rule Rule `json:"rule"`
+	// Strict applies all of OpenSearch's checks, and replaces a rule with the same ID. The REST
+	// API sets it. Without it a rule may overlap others, have a '*' anywhere, and be one of
+	// 10,000 by default. Stored logs hold such commands, and replay skips a command that fails,
+	// so the outcome without Strict must never change.
+	Strict bool `json:"strict,omitempty"`
+}
+
+// UpdateRule changes the rule with an id.
+type UpdateRule struct {
+	ID            string   `json:"id"`
+	Description   string   `json:"description,omitempty"`    // "": unchanged
+	WorkloadGroup string   `json:"workload_group,omitempty"` // "": unchanged
+	IndexPatterns []string `json:"index_pattern,omitzero"`   // nil: unchanged, like the next two
+	Usernames     []string `json:"principal.username,omitzero"`
+	Roles         []string `json:"principal.role,omitzero"`
+	UpdatedAt     int64    `json:"updated_at"`
+	Strict        bool     `json:"strict,omitempty"` // as in [CreateRule]
+}
+
+// DeleteRule deletes the rule with an id.
+type DeleteRule struct {
+	ID string `json:"id"`
+}
+
+// Validate implements [Command].
+func (c *CreateRule) Validate() error { return c.Rule.check(c.Strict) }
+
+func (c *CreateRule) apply(s *State) error {
+	if !c.Strict {
+		return c.applyLenient(s)
+	}
+	if int64(len(s.rules)) >= s.settings.number(SettingMaxRules) {
+		return tooManyRules(defaultMaxRules) // OpenSearch names the default, whatever the setting
+	}
+	return s.putRule(c.Rule.clone(), c.Rule.overlaps)
+}
+
+func (c *CreateRule) applyLenient(s *State) error {
+	most := int64(lenientMaxRules)
+	if s.settings.has(SettingMaxRules) {
+		most = s.settings.number(SettingMaxRules)
+	}
+	if int64(len(s.rules)) >= most {
+		return tooManyRules(most)
+	}
+	if s.Rule(c.Rule.ID) != nil {
+		return Errorf(IllegalArgument, "Rule with ID %s already exists.", c.Rule.ID)
+	}
+	return s.putRule(c.Rule.clone(), c.Rule.sameRequirements)
+}
+
+func tooManyRules(limit int64) error {
+	return Errorf(TooMany, "This create operation will violate the cardinality limit of %d. Please delete some stale or redundant rules first", limit)
+}
+
+// Validate implements [Command].
+func (c *UpdateRule) Validate() error {
+	r := Rule{Description: c.Description, WorkloadGroup: c.WorkloadGroup, IndexPatterns: c.IndexPatterns, Usernames: c.Usernames, Roles: c.Roles}
+	if r.Description == "" {
+		r.Description = "unchanged"
+	}
+	if r.WorkloadGroup == "" {
+		r.WorkloadGroup = "unchanged"
+	}
+	if r.IndexPatterns == nil && r.Usernames == nil && r.Roles == nil {
+		r.Usernames = []string{"unchanged"}
+	}
+	return r.check(c.Strict)
+}
+
+func (c *UpdateRule) apply(s *State) error {
+	old := s.Rule(c.ID)
+	if old == nil {
+		return noRule(c.ID)
+	}
+	r := old.clone()
+	r.UpdatedAt = c.UpdatedAt
+	if c.Description != "" {
+		r.Description = c.Description
+	}
+	if c.WorkloadGroup != "" {
+		r.WorkloadGroup = c.WorkloadGroup
+	}
+	if c.IndexPatterns != nil {
+		r.IndexPatterns = slices.Clone(c.IndexPatterns)
+	}
+	if c.Usernames != nil {
+		r.Usernames = slices.Clone(c.Usernames)
+	}
+	if c.Roles != nil {
+		r.Roles = slices.Clone(c.Roles)
+	}
+	// A stored rule that OpenSearch would reject can still get another description or group.
+	if !c.Strict || r.sameRequirements(old) {
+		return s.putRule(r, r.sameRequirements)
+	}
+	if err := r.check(true); err != nil { // new users and old roles may be too many together
+		return err
+	}
+	return s.putRule(r, r.overlaps)
+}
+
+// putRule stores a rule. It returns an error if its group does not exist or
+// another rule is a duplicate.
+func (s *State) putRule(r *Rule, duplicate func(*Rule) bool) error {
+	if s.Group(r.WorkloadGroup) == nil {
+		return Errorf(IllegalArgument, "%s is not a valid workload group id", r.WorkloadGroup)
+	}
+	for _, other := range s.rules {
+		if other.ID != r.ID && duplicate(other) {
+			return Errorf(IllegalArgument, "Duplicate rule exists under id %s", other.ID)
+		}
+	}
+	s.rules = with(s.rules, r, ruleKey)
+	return nil
+}
+
+// Validate implements [Command].
+func (c *DeleteRule) Validate() error { return nil }
+
+func (c *DeleteRule) apply(s *State) error {
+	if s.Rule(c.ID) == nil {
+		return noRule(c.ID)
+	}
+	s.rules = without(s.rules, c.ID, ruleKey)
+	return nil
+}
+
+func noRule(id string) error { return Errorf(ResourceNotFound, "Rule with ID %s not found.", id) }

@@ -1,0 +1,72 @@
+package scenario
+
+import (
+	"fmt"
+
+	"github.com/wlmsim/wlmsim/cluster"
+)
+
+// Warnings returns the rules and settings of a valid file that OpenSearch would reject. Those that
+// the file declares are in force nevertheless; a step that sends one gets OpenSearch's 400.
+func (f *File) Warnings() Faults {
+	var warnings Faults
+	state := cluster.Empty()
+	if value, set := f.Cluster.Settings[cluster.SettingMaxRules]; set {
+		change := cluster.SettingsChange{Persistent: map[string]*string{cluster.SettingMaxRules: new(string(value))}}
+		if err := change.CheckMaxRules(); err != nil {
+			warnings = append(warnings, f.rejectedUpstream("cluster.settings."+cluster.SettingMaxRules, "setting", err))
+		}
+		state = applyIfValid(state, &cluster.PutSettings{SettingsChange: change})
+	}
+	warnings = append(warnings, f.ruleWarnings(state)...)
+	return append(warnings, f.stepWarnings()...).sorted()
+}
+
+func (f *File) ruleWarnings(state *cluster.State) (warnings Faults) {
+	const group = "any" // no check of a rule depends on its group
+	state = applyIfValid(state, &cluster.CreateGroup{Group: cluster.Group{ID: group}})
+	full := false
+	for _, r := range f.Rules {
+		rule := r.Cluster(group)
+		rule.ID = r.Name
+		strict := &cluster.CreateRule{Rule: rule, Strict: true}
+		err := strict.Validate()
+		if err == nil && !full { // one warning covers all rules beyond the limit
+			_, err = cluster.Apply(state, strict)
+			full = cluster.KindOf(err) == cluster.TooMany
+		}
+		if err != nil {
+			warnings = append(warnings, f.rejectedUpstream("rules."+r.Name, "rule", err))
+		}
+		state = applyIfValid(state, &cluster.CreateRule{Rule: rule})
+	}
+	return warnings
+}
+
+func (f *File) stepWarnings() (warnings Faults) {
+	for i, step := range f.Steps {
+		var err error
+		switch {
+		case step.PutRule != nil:
+			err = (&cluster.CreateRule{Rule: step.PutRule.Cluster("any"), Strict: true}).Validate()
+		case step.PutSettings != nil:
+			err = step.PutSettings.Change().CheckMaxRules()
+		}
+		if err != nil {
+			warnings = append(warnings, f.Fault(fmt.Sprintf("steps[%d]", i), "warning: this request gets a 400, as from OpenSearch: %v", err))
+		}
+	}
+	return warnings
+}
+
+func (f *File) rejectedUpstream(path, what string, err error) Fault {
+	return f.Fault(path, "warning: wlmsim uses this %s, but OpenSearch would reject it: %v", what, err)
+}
+
+// applyIfValid ignores errors, which [Parse] reports.
+func applyIfValid(s *cluster.State, c cluster.Command) *cluster.State {
+	if next, err := cluster.Apply(s, c); err == nil {
+		return next
+	}
+	return s
+}
