@@ -13,8 +13,8 @@ const (
 	answerTime = 10 * time.Millisecond
 	// minProbeTime is the time for the response to a probe on a fast network.
 	minProbeTime = 40 * time.Millisecond
-	// roundTripsPerMessage bounds the delivery of a message. It may wait for the dial of the
-	// previous one, dials, and travels: 2.5 round trips. The rest allows for jitter.
+	// roundTripsPerMessage bounds the delivery of a message, which takes half a round trip on an
+	// open connection. The rest allows for a dial and for jitter.
 	roundTripsPerMessage = 4
 )
 

@@ -20,9 +20,7 @@ func (g *Gossip) RoundTrip(name string) time.Duration {
 	return cmp.Or(slowest, g.cfg.Timings.ProbeTimeout)
 }
 
-// observeRoundTripLocked records how long a ping or a dial took. The estimate rises at once and
-// decays slowly. Samples are capped, since a dial can last as long as a partition.
+// observeRoundTripLocked records how long a ping took. The estimate rises at once and decays slowly.
 func (g *Gossip) observeRoundTripLocked(p *peer, took time.Duration) {
-	sample := min(took, g.cfg.Timings.ProbeTimeout)
-	p.roundTrip = max(sample, p.roundTrip-p.roundTrip/8, time.Nanosecond)
+	p.roundTrip = max(took, p.roundTrip-p.roundTrip/8, time.Nanosecond)
 }

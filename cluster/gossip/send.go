@@ -37,12 +37,7 @@ func (g *Gossip) send(p *peer) {
 			return
 		}
 		buf = appendBatch(buf[:0], g.name, p.String(), batch)
-		began := time.Now()
-		if err := g.list.SendReliable(p.node, buf); err == nil {
-			g.mu.Lock()
-			g.observeRoundTripLocked(p, time.Since(began))
-			g.mu.Unlock()
-		} else if !g.retry(p, batch, err) {
+		if err := g.list.SendReliable(p.node, buf); err != nil && !g.retry(p, batch, err) {
 			return
 		}
 	}
