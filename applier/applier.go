@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"log/slog"
 	"runtime/debug"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/internal/preempt/atomic"
+	"github.com/wlmsim/wlmsim/internal/preempt/sync"
 )
 
 // DefaultQueue is the default number of versions that may wait to be applied. If

@@ -6,14 +6,14 @@ import (
 	"fmt"
 	"log/slog"
 	"runtime/debug"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/cluster/task"
 	"github.com/wlmsim/wlmsim/cluster/wire"
+	"github.com/wlmsim/wlmsim/internal/preempt/atomic"
+	"github.com/wlmsim/wlmsim/internal/preempt/sync"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 

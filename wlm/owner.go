@@ -3,11 +3,11 @@ package wlm
 import (
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/internal/preempt/sync"
 )
 
 // owned are the buckets of shared limits that this node owns, with their permits by id.

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync/atomic"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/task"
+	"github.com/wlmsim/wlmsim/internal/preempt/atomic"
 )
 
 // resources are the resources that groups have limits for, in OpenSearch's order.

@@ -4,11 +4,11 @@ import (
 	"context"
 	"log/slog"
 	"strconv"
-	"sync/atomic"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/internal/preempt/atomic"
 )
 
 // Config configures a [Throttle]. The zero value is profile reviewed.

@@ -145,6 +145,9 @@ func refuse(file, imported string) (why []string) {
 
 // allowed decides by the row of mayImport that fits the importer best.
 func allowed(importer, folder string) bool {
+	if below(folder, "internal/preempt") { // it stands in for the standard library
+		return true
+	}
 	row := importer
 	for _, known := mayImport[row]; !known; _, known = mayImport[row] {
 		if row == "." {

@@ -1,0 +1,65 @@
+package atomic
+
+import (
+	"sync/atomic"
+	"unsafe"
+
+	"github.com/wlmsim/wlmsim/internal/preempt"
+)
+
+// The integers of sync/atomic.
+type (
+	Int32  = integer[int32]
+	Int64  = integer[int64]
+	Uint32 = integer[uint32]
+	Uint64 = integer[uint64]
+)
+
+// integer keeps its value in the highest bits of a word, so that it overflows as a T does.
+type integer[T int32 | int64 | uint32 | uint64] struct{ std atomic.Uint64 }
+
+func (*integer[T]) pack(v T) uint64 { return uint64(v) << (64 - 8*unsafe.Sizeof(v)) }
+
+func (*integer[T]) unpack(word uint64) (v T) { return T(word >> (64 - 8*unsafe.Sizeof(v))) }
+
+// Load returns the value.
+func (a *integer[T]) Load() T {
+	preempt.Before(preempt.Load)
+	return a.unpack(a.std.Load())
+}
+
+// Store sets the value.
+func (a *integer[T]) Store(v T) {
+	preempt.Before(preempt.Store)
+	a.std.Store(a.pack(v))
+}
+
+// Swap sets the value and returns the old one.
+func (a *integer[T]) Swap(v T) T {
+	preempt.Before(preempt.Swap)
+	return a.unpack(a.std.Swap(a.pack(v)))
+}
+
+// CompareAndSwap sets the value if it is old.
+func (a *integer[T]) CompareAndSwap(old, v T) bool {
+	preempt.Before(preempt.CompareAndSwap)
+	return a.std.CompareAndSwap(a.pack(old), a.pack(v))
+}
+
+// Add adds v and returns the new value.
+func (a *integer[T]) Add(v T) T {
+	preempt.Before(preempt.Add)
+	return a.unpack(a.std.Add(a.pack(v)))
+}
+
+// And clears the bits that are not in v and returns the old value.
+func (a *integer[T]) And(v T) T {
+	preempt.Before(preempt.Add)
+	return a.unpack(a.std.And(a.pack(v)))
+}
+
+// Or sets the bits of v and returns the old value.
+func (a *integer[T]) Or(v T) T {
+	preempt.Before(preempt.Add)
+	return a.unpack(a.std.Or(a.pack(v)))
+}

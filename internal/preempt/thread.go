@@ -1,0 +1,131 @@
+package preempt
+
+import (
+	"context"
+	"runtime/pprof"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"unsafe"
+)
+
+// Op is the kind of an operation.
+type Op string
+
+// The operations. Methods that are not listed count as the closest one.
+const (
+	Lock           Op = "Lock"
+	Load           Op = "Load"
+	Add            Op = "Add"
+	Store          Op = "Store"
+	Swap           Op = "Swap"
+	CompareAndSwap Op = "CompareAndSwap"
+)
+
+var (
+	openThreads atomic.Int32
+	byLabels    sync.Map // *level by the result of labels
+)
+
+// labels identifies the profiler labels of the calling goroutine. The runtime keeps this
+// function for other modules: see go.dev/issue/67401.
+//
+//go:linkname labels runtime/pprof.runtime_getProfLabel
+func labels() unsafe.Pointer
+
+// Thread is a set of goroutines that call the same hook before their operations.
+type Thread struct{ unlocked level }
+
+// level stands for the goroutines of a thread that hold a certain number of locks.
+type level struct {
+	hook  func(Op) // nil under a lock
+	locks int
+	outer *level // with one lock less, or nil
+
+	once    sync.Once // sets the fields below
+	labeled context.Context
+	key     unsafe.Pointer
+	inner   *level // with one lock more
+}
+
+// NewThread returns a thread without goroutines. The caller must close it.
+func NewThread(hook func(Op)) *Thread {
+	openThreads.Add(1)
+	return &Thread{level{hook: hook}}
+}
+
+// Enter adds the calling goroutine to the thread, along with those that it starts from now on.
+// The goroutine must hold no lock. Its profiler labels are replaced.
+func (t *Thread) Enter() { t.unlocked.enter() }
+
+// Leave removes the calling goroutine from its thread.
+func Leave() { pprof.SetGoroutineLabels(context.Background()) }
+
+// Close frees the thread, once its goroutines have ended or left.
+func (t *Thread) Close() {
+	for l := &t.unlocked; l.inner != nil; l = l.inner {
+		byLabels.Delete(l.key)
+	}
+	openThreads.Add(-1)
+}
+
+func (l *level) enter() {
+	l.once.Do(func() {
+		l.labeled = pprof.WithLabels(context.Background(), pprof.Labels("wlmsim.locks", strconv.Itoa(l.locks)))
+		pprof.SetGoroutineLabels(l.labeled)
+		l.key = labels()
+		l.inner = &level{locks: l.locks + 1, outer: l}
+		byLabels.Store(l.key, l)
+	})
+	pprof.SetGoroutineLabels(l.labeled)
+}
+
+// currentLevel returns the level of the calling goroutine, or nil if it is in no thread.
+func currentLevel() *level {
+	key := labels()
+	if key == nil {
+		return nil
+	}
+	found, _ := byLabels.Load(key)
+	l, _ := found.(*level)
+	return l
+}
+
+// Before calls the hook of the goroutine's thread, if it is in one and holds no lock.
+func Before(op Op) {
+	if openThreads.Load() != 0 {
+		callHook(op)
+	}
+}
+
+func callHook(op Op) {
+	if l := currentLevel(); l != nil && l.hook != nil {
+		l.hook(op)
+	}
+}
+
+// Locked records that the calling goroutine holds one lock more.
+func Locked() {
+	if openThreads.Load() != 0 {
+		enterInner()
+	}
+}
+
+func enterInner() {
+	if l := currentLevel(); l != nil {
+		l.inner.enter()
+	}
+}
+
+// Unlocked records that the calling goroutine holds one lock less.
+func Unlocked() {
+	if openThreads.Load() != 0 {
+		enterOuter()
+	}
+}
+
+func enterOuter() {
+	if l := currentLevel(); l != nil && l.outer != nil {
+		l.outer.enter()
+	}
+}
