@@ -7,7 +7,7 @@ explore:
   actors:
     bob: [{search: bob, user: bob, group: g}]
     blank: [{search: blank, user: "bob ", group: g}]
-    front: [{search: front, user: " bob", group: g, expect: 200}]   # a blank in front stays
+    front: [{search: front, user: " bob", group: g, expect: 200}]   # only in wlmsim: the security plugin trims this too
 expect:
   - fails: bob == 200 and blank == 200
   - sometimes: bob == 429 and blank == 200
