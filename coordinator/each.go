@@ -7,20 +7,23 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// searchesPerNode is OpenSearch's min(10, size of the search pool); the simulated
-// pool is larger.
+// searchesPerNode is the most that a data node adds to the concurrency of a multi-search.
 const searchesPerNode = 10
 
 // ConcurrentSearches returns the default number of concurrent searches of a
 // multi-search: ten for each data node, at least one, as in OpenSearch.
-func ConcurrentSearches(s *cluster.State) int {
+func ConcurrentSearches(s *cluster.State) int { return ConcurrentSearchesFor(s, searchesPerNode) }
+
+// ConcurrentSearchesFor is [ConcurrentSearches] on a coordinator whose search pool has poolSize
+// workers by default. Fewer than ten lower the number per data node.
+func ConcurrentSearchesFor(s *cluster.State, poolSize int) int {
 	data := 0
 	for _, n := range s.Nodes() {
 		if n.Has(cluster.Data) {
 			data++
 		}
 	}
-	return max(1, data*searchesPerNode)
+	return max(1, data*min(poolSize, searchesPerNode))
 }
 
 // RunEach calls f for each number from 0 to n-1, in order, with at most limit

@@ -80,9 +80,9 @@ func LimitsOf(r *Request, g *cluster.Group, state *cluster.State) (timeout, canc
 }
 
 // withCancelAfter returns a context that ends after the cancellation interval.
-// The interval includes the admission, as in OpenSearch.
+// The interval includes the admission and does not apply to the next page of a scroll, as in OpenSearch.
 func (s *search) withCancelAfter(ctx context.Context) (context.Context, context.CancelFunc) {
-	if s.limits.cancelAfter == 0 {
+	if s.limits.cancelAfter == 0 || s.request.ScrollID != "" {
 		return ctx, func() {}
 	}
 	why := task.NewCancelled("Cancellation timeout of " + cluster.FormatTime(s.limits.cancelAfter) + " is expired")

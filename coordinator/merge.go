@@ -47,6 +47,10 @@ func (s *search) merge(ctx context.Context, p *plan, calls []*call) (*Response, 
 		ReducePhases: reducePhases(len(answers), s.limits.reduce),
 	}
 	for _, a := range answers {
+		if slices.Contains(s.request.Stored, a.Shard.Index) {
+			a.Hits = nil
+			continue
+		}
 		r.Count += a.Total
 		r.MaxScore = max(r.MaxScore, a.MaxScore)
 	}

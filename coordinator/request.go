@@ -26,6 +26,10 @@ type Request struct {
 	Service      cluster.ServiceTime
 	AllowPartial *bool // whether shards may fail; nil: the cluster's default
 	Count        bool  // return the number of hits only
+	DFS          bool  // search_type is dfs_query_then_fetch
+
+	// Stored names indices that are searched, but whose made-up hits are left out of the response.
+	Stored []string
 
 	// Preference and Routing select shards, see [ParsePreference]; "": all.
 	Preference, Routing string
@@ -40,7 +44,7 @@ type Request struct {
 	// Lookups are the nested searches of the query.
 	Lookups []Lookup
 
-	// Scroll, if positive, opens a scroll or renews it: it is the new keep-alive.
+	// Scroll, if positive, opens a scroll or renews it: it can only extend the keep-alive.
 	// ScrollID requests the next page; of the fields above, only ID, OpaqueID,
 	// GroupHeader and AllowPartial apply to it.
 	Scroll   time.Duration

@@ -58,6 +58,29 @@ func (s *search) freeOpened(ctx context.Context, calls []*call) {
 	}
 }
 
+// freeCancelledTimeout bounds the delay that a silent node adds to a cancelled page.
+const freeCancelledTimeout = time.Second
+
+// freeCancelled frees the contexts of a scroll whose task was cancelled: all of a new scroll, else
+// those of the shards that were interrupted. A client that disconnects keeps its scroll.
+func (s *search) freeCancelled(ctx context.Context, calls []*call) {
+	if !s.isScroll() || cluster.KindOf(context.Cause(ctx)) != task.Cancelled {
+		return
+	}
+	var shards []wire.PlacedShard
+	for _, k := range calls {
+		if k.failure == nil && s.request.ScrollID != "" {
+			continue
+		}
+		for _, shard := range k.request.Shards {
+			shards = append(shards, wire.PlacedShard{Node: k.node, ShardID: shard})
+		}
+	}
+	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), freeCancelledTimeout)
+	defer stop()
+	_, _ = s.free(ctx, planOf(shards), s.contexts.ID) // the others expire
+}
+
 // free frees the contexts of an id on the nodes of a plan and returns their
 // number. It fails only if ctx has ended.
 func (s *search) free(ctx context.Context, p *plan, id wire.ContextID) (freed int, err error) {

@@ -142,12 +142,19 @@ func (s *search) execute(ctx context.Context) (*Response, error) {
 		return nil, err
 	}
 	limit := s.limits.concurrency
+	if s.request.DFS && p.shards > 1 {
+		if p, err = s.runDFS(ctx, p); err != nil {
+			return nil, err
+		}
+		limit = 0 // it applies to the first phase only
+	}
 	if s.request.ScrollID != "" {
 		limit = 0 // as in OpenSearch, which searches all shards of a next page at once
 	}
 	calls, err := s.fanOut(ctx, p.calls(s.template(ctx), limit), limit)
 	if err != nil {
 		s.interrupted = calls
+		s.freeCancelled(ctx, calls)
 		return nil, err
 	}
 	s.reportStep(probe.Merge)

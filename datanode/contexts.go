@@ -21,6 +21,7 @@ type contextKey struct {
 type readerContext struct {
 	contextKey
 	point    bool
+	primary  bool   // the shard copy is the primary
 	matches  stream // of a scroll's query
 	returned int    // number of hits that a scroll has returned so far
 
@@ -46,6 +47,7 @@ func (d *DataNode) useContext(s *shardSearch, r *wire.SearchRequest, shard wire.
 		limits = state.Points()
 	}
 	if limits.KeepAlive >= 0 && r.KeepAlive > limits.KeepAlive {
+		d.failScroll(r, shard)
 		return errKeepAlive(r.Point, r.KeepAlive, limits.KeepAlive)
 	}
 	now, key := time.Now(), contextKey{r.Context, shard}
@@ -56,9 +58,8 @@ func (d *DataNode) useContext(s *shardSearch, r *wire.SearchRequest, shard wire.
 	switch {
 	case r.Phase == wire.Query && x == nil:
 		return errMissing(r.Context)
-	case r.Phase == wire.Query && r.KeepAlive > 0:
-		x.keepAlive = r.KeepAlive
 	case r.Phase == wire.Query:
+		x.keepAlive = max(x.keepAlive, r.KeepAlive) // a search never shortens it
 	case x != nil:
 		return cluster.Errorf(cluster.IllegalArgument, "the context of shard %v is open already", shard)
 	case d.countLocked(r.Point) >= limits.Max:
@@ -66,7 +67,9 @@ func (d *DataNode) useContext(s *shardSearch, r *wire.SearchRequest, shard wire.
 	default:
 		key.id, key.shard.Index = wire.ContextID(strings.Clone(string(key.id))), strings.Clone(key.shard.Index) // the originals would keep the whole message in memory
 		x = &readerContext{contextKey: key, point: r.Point, matches: s.matches, created: now, keepAlive: r.KeepAlive}
+		x.primary = state.Index(shard.Index).ShardNodes[shard.Shard] == d.config.Node
 		d.contexts[key] = x
+		d.countContextLocked(x, func(n *wire.ContextCount) { n.Open++ })
 	}
 	x.users++
 	s.context = x
@@ -87,9 +90,57 @@ func (d *DataNode) releaseContexts(searches []shardSearch, drop bool) {
 		d.mu.Lock()
 		s.context.release(now)
 		if drop {
-			delete(d.contexts, s.context.contextKey)
+			d.closeLocked(s.context.contextKey, now)
 		}
 		d.mu.Unlock()
+	}
+}
+
+// failScroll frees the context of a scroll whose page has failed on a shard, so that a retry
+// finds nothing. As in OpenSearch, a point in time survives failures.
+func (d *DataNode) failScroll(r *wire.SearchRequest, shard wire.ShardID) {
+	if r.Context == "" || r.Point {
+		return
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.closeLocked(contextKey{r.Context, shard}, time.Now())
+}
+
+// closeLocked deletes a context, if it exists.
+func (d *DataNode) closeLocked(key contextKey, at time.Time) {
+	x := d.contexts[key]
+	if x == nil {
+		return
+	}
+	delete(d.contexts, key)
+	d.countContextLocked(x, func(n *wire.ContextCount) {
+		n.Open--
+		n.Closed++
+		n.Time += at.Sub(x.created)
+	})
+}
+
+// countContextLocked updates each counter that covers a context.
+func (d *DataNode) countContextLocked(x *readerContext, update func(*wire.ContextCount)) {
+	stats := d.searches[x.shard.Index]
+	all, primaries := &stats.Contexts.Scrolls, &stats.PrimaryContexts.Scrolls
+	if x.point {
+		all, primaries = &stats.Contexts.Points, &stats.PrimaryContexts.Points
+	}
+	update(all)
+	if x.primary {
+		update(primaries)
+	}
+	d.searches[x.shard.Index] = stats
+}
+
+// dropOrphansLocked deletes the contexts of deleted indices.
+func (d *DataNode) dropOrphansLocked(state *cluster.State, now time.Time) {
+	for key, x := range d.contexts {
+		if x.users == 0 && state.Index(key.shard.Index) == nil {
+			d.closeLocked(key, now)
+		}
 	}
 }
 
@@ -107,7 +158,7 @@ func (d *DataNode) countLocked(points bool) (n int) {
 func (d *DataNode) dropExpiredLocked(now time.Time) {
 	for key, x := range d.contexts {
 		if x.expired(now) {
-			delete(d.contexts, key)
+			d.closeLocked(key, x.expires)
 		}
 	}
 }
@@ -124,7 +175,7 @@ func (d *DataNode) manageContexts(r *wire.SearchRequest) *wire.SearchAnswer {
 			if x.point && r.Phase == wire.ListPoints {
 				answer.Points = append(answer.Points, wire.PointContext{ID: x.id, Shard: x.shard, Created: x.created.UnixMilli(), KeepAlive: x.keepAlive})
 			} else if !x.point && r.Phase == wire.FreeScrolls {
-				delete(d.contexts, key)
+				d.closeLocked(key, time.Now())
 				answer.Freed++
 			}
 		}
@@ -133,7 +184,7 @@ func (d *DataNode) manageContexts(r *wire.SearchRequest) *wire.SearchAnswer {
 	}
 	for _, shard := range r.Shards {
 		if key := (contextKey{r.Context, shard}); d.contexts[key] != nil {
-			delete(d.contexts, key)
+			d.closeLocked(key, time.Now())
 			answer.Freed++
 		}
 	}

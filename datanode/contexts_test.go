@@ -90,7 +90,7 @@ func TestScrollContextsAgreeWithAModel(t *testing.T) {
 						continue
 					}
 					require.Equal(rt, hits[k.returned:k.returned+r.Size], a.Hits)
-					if r.KeepAlive > 0 {
+					if r.KeepAlive > k.keepAlive {
 						k.keepAlive = r.KeepAlive
 					}
 					k.expires = time.Now().Add(k.keepAlive)

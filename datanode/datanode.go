@@ -102,7 +102,7 @@ func New(c Config) *DataNode {
 // The error wraps the cause of ctx, or the cancellation of the task.
 func (d *DataNode) Search(ctx context.Context, from string, r *wire.SearchRequest) (*wire.SearchAnswer, error) {
 	switch r.Phase {
-	case wire.Query, wire.OpenScroll, wire.OpenPoint, wire.Fetch:
+	case wire.Query, wire.OpenScroll, wire.OpenPoint, wire.Fetch, wire.DFS:
 	case wire.Advance:
 		answer := emptyAnswer(r)
 		d.advance(r, answer)
@@ -124,7 +124,11 @@ func (d *DataNode) Search(ctx context.Context, from string, r *wire.SearchReques
 	if ctx.Err() != nil {
 		return nil, d.errEnded(ctx, r)
 	}
-	if r.Phase == wire.Fetch {
+	if r.Phase == wire.DFS {
+		d.addWorking(from, r, 1)
+		defer d.addWorking(from, r, -1)
+	}
+	if r.Phase == wire.Fetch || r.Phase == wire.DFS {
 		return d.fetch(ctx, r)
 	}
 	answer := emptyAnswer(r)
@@ -173,7 +177,7 @@ func (d *DataNode) addWorking(from string, r *wire.SearchRequest, n int) int {
 	return d.working[key]
 }
 
-// fetch loads hits, which takes a worker but no time worth simulating.
+// fetch loads hits or term statistics, which takes a worker but no time worth simulating.
 func (d *DataNode) fetch(ctx context.Context, r *wire.SearchRequest) (*wire.SearchAnswer, error) {
 	answer, loads := emptyAnswer(r), make([]shardSearch, len(r.Shards))
 	state := d.config.States()
@@ -189,7 +193,8 @@ func (d *DataNode) fetch(ctx context.Context, r *wire.SearchRequest) (*wire.Sear
 	for i := range loads {
 		if loads[i].state == rejected {
 			answer.Shards[i].Failure = d.errFull()
-		} else if loads[i].state == served {
+			d.failScroll(r, r.Shards[i])
+		} else if loads[i].state == served && r.Phase == wire.Fetch {
 			d.countFetch(r.Shards[i].Index)
 		}
 	}
@@ -269,6 +274,7 @@ func (d *DataNode) errEnded(ctx context.Context, r *wire.SearchRequest) error {
 const (
 	actionQuery  = "indices:data/read/search[phase/query]"
 	actionFetch  = "indices:data/read/search[phase/fetch/id]"
+	actionDFS    = "indices:data/read/search[phase/dfs]"
 	actionScroll = "indices:data/read/search[phase/query/scroll]"
 	actionOpen   = "indices:data/read/search[open_context]"
 )
@@ -293,6 +299,8 @@ func (d *DataNode) beginTask(ctx context.Context, from string, r *wire.SearchReq
 		s.Action = actionOpen
 	case r.Phase == wire.Fetch:
 		s.Action = actionFetch
+	case r.Phase == wire.DFS:
+		s.Action = actionDFS
 	case r.Context != "" && r.Phase == wire.Query:
 		s.Action = actionScroll
 	}
@@ -414,8 +422,10 @@ func (d *DataNode) fill(r *wire.SearchRequest, searches []shardSearch, answer *w
 			answer.Shards[i].TimedOut = s.timedOut
 		case killed:
 			answer.Shards[i].Failure = s.failure
+			d.failScroll(r, shard)
 		case rejected:
 			rejections++
+			d.failScroll(r, shard)
 			answer.Shards[i].Failure = d.errFull()
 		}
 	}
@@ -438,6 +448,8 @@ type ShardSearches struct {
 	Fetches   uint64        // how often hits were loaded
 	Current   int           // searches that wait or run
 	Time      time.Duration // of all, without the time in the queue
+
+	Contexts, PrimaryContexts wire.ContextCounts // on all shard copies, and on primaries
 }
 
 // start adds to the searches of the shards in a request that wait or run.
@@ -482,8 +494,11 @@ func (d *DataNode) countFetch(index string) {
 
 // Searches returns the searches of shards since the start, by index.
 func (d *DataNode) Searches() map[string]ShardSearches {
+	state, now := d.config.States(), time.Now()
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	d.dropExpiredLocked(now)
+	d.dropOrphansLocked(state, now)
 	return maps.Clone(d.searches)
 }
 

@@ -30,6 +30,7 @@
 //  5. If a shard is not on this node, only that shard fails.
 //  6. A reader context exists until it is freed or its keep-alive since its last
 //     use has passed. If a search fails, the contexts that it opened are deleted.
+//     So is that of a scroll whose page is rejected. A keep-alive never shrinks.
 //
 // All methods are safe for concurrent use.
 package datanode

@@ -41,6 +41,7 @@ const (
 	FreeScrolls              // free all scroll contexts of the node; Shards is empty
 	ListPoints               // list the contexts of all points in time; Shards is empty
 	Progress                 // report whether shards of the search still wait or run; Shards is empty
+	DFS                      // collect term statistics before the query, which takes a worker
 )
 
 // Searches reports whether the phase runs a query on the shards.

@@ -1,7 +1,6 @@
 package documents
 
 import (
-	"cmp"
 	"maps"
 	"time"
 )
@@ -30,7 +29,7 @@ func (s *Store) Open(id string, r Reader, keepAlive time.Duration) {
 }
 
 // Read returns a reader, which is empty if there is none, and moves a scroll on by a page of
-// hits. A keepAlive of 0 renews the former one.
+// hits. The keep-alive restarts, and never shrinks.
 func (s *Store) Read(id string, page int, keepAlive time.Duration) Reader {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -38,7 +37,7 @@ func (s *Store) Read(id string, page int, keepAlive time.Duration) Reader {
 	if r == nil {
 		return Reader{}
 	}
-	r.keepAlive, r.used = cmp.Or(keepAlive, r.keepAlive), time.Now()
+	r.keepAlive, r.used = max(keepAlive, r.keepAlive), time.Now()
 	read := r.Reader
 	if r.Result != nil {
 		read.Result, r.Result = r.Result.Page(0, page), r.Result.Page(page, r.Result.Total)

@@ -14,6 +14,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/cluster/task"
+	"github.com/wlmsim/wlmsim/cluster/wire"
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/coordinator/documents"
 	"github.com/wlmsim/wlmsim/wlm"
@@ -126,7 +127,8 @@ type NodeStats struct {
 type ShardSearches struct {
 	Total, Primaries, Fetches uint64
 	Current                   int
-	Time                      time.Duration // of all
+	Time                      time.Duration      // of all
+	Contexts, PrimaryContexts wire.ContextCounts // on all shard copies, and on primaries
 }
 
 // NodeFailure is a node that did not answer a request, and the error.
@@ -152,6 +154,10 @@ type Config struct {
 	Documents *documents.Store
 	// Strict refuses what is not evaluated. Without it the answer has a warning.
 	Strict bool
+
+	// DefaultWorkers is the size of the search pool that follows from the node's processors. It
+	// bounds the default concurrency of a multi-search; 0: no bound.
+	DefaultWorkers int
 
 	ClusterName string // default "wlmsim"
 	Version     string // OpenSearch version to report; default "3.10.0"

@@ -51,7 +51,7 @@ func (c *contextsEnd) Observe(e *history.Event) {
 			key.incarnation, id, e.Search, idle, x.keepAlive, e.At)
 	}
 	if d, err := time.ParseDuration(keepAlive); err == nil {
-		x.keepAlive = d
+		x.keepAlive = max(x.keepAlive, d) // a search never shortens it
 	}
 	x.users++
 	c.contexts[key] = x
