@@ -78,9 +78,14 @@ type Check interface {
 // order of [scenario.Invariants]. It panics if a name is not an invariant; package
 // scenario validates names from users.
 func All(s wlm.Switches, names ...scenario.Invariant) []Check {
+	return checksOf(newModel(s), names)
+}
+
+func checksOf(m *model, names []scenario.Invariant) []Check {
+	s := m.switches
 	all := []Check{
 		newPermitsBounded(), newPermitsReturn(), newPermitsRequired(s), newRejectionJustified(), newOneOutcome(), newCountersAddUp(), newRejectionAttribution(),
-		newRejectionKept(), &principalStays{}, newBucketsDistinct(), newContextsEnd(), newVersionsForward(), &statesEqual{},
+		newRejectionKept(), &principalStays{model: m}, newBucketsDistinct(), newContextsEnd(), newVersionsForward(), &statesEqual{},
 		&historyLinearizable{}, &settles{}, &noPanic{},
 	}
 	bugs := KnownBugs(s)
@@ -103,17 +108,20 @@ func All(s wlm.Switches, names ...scenario.Invariant) []Check {
 // Set is several checks of one run. Use [NewSet] to create it.
 type Set struct {
 	checks []Check
+	model  *model
 	event  history.Event // a copy of the current event, to avoid allocations
 }
 
 // NewSet returns a set of checks; see [All] for the names.
 func NewSet(switches wlm.Switches, names ...scenario.Invariant) *Set {
-	return &Set{checks: All(switches, names...)}
+	m := newModel(switches)
+	return &Set{checks: checksOf(m, names), model: m}
 }
 
 // Observe passes the next event to all checks.
 func (s *Set) Observe(e history.Event) {
 	s.event = e
+	s.model.observe(&s.event)
 	for _, c := range s.checks {
 		c.Observe(&s.event)
 	}

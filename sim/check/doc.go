@@ -17,7 +17,11 @@
 // reaches its node, [history.RequestAnswered] once after the node's last event of it.
 // No two searches on a node have the same name. A Set is not safe for concurrent use.
 //
-// The results depend only on the events and the facts. A check without the facts that it
+// Three invariants compare the nodes with a reference model (model.go, decision.go). It
+// needs a [Witness] in each node, which sees requests and states before the code under
+// test does.
+//
+// The results depend only on these inputs. A check without the facts that it
 // needs reports [NotChecked]. The message of a failed check is a sentence that is always
 // the same for the same bug, then the values of the first case, then the number of other
 // cases.

@@ -26,6 +26,7 @@ type Incarnation struct {
 	Running       int // searches that have not ended
 	Permits       []wlm.GroupPermits
 	ReleasedAgain uint64 // number of permits that were released twice
+	Entries       int    // see [wlm.Throttle.Entries]
 	Stats         []wlm.GroupStats
 	StatsErr      error // set if the stats cannot be read
 	Outcomes      []coordinator.GroupOutcomes

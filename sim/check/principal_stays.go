@@ -5,22 +5,32 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// principalStays: no message between nodes has the name of a user or role.
-type principalStays struct{ findings }
+// principalStays: no message between nodes has the name of a user or role. If the whole
+// network cannot be scanned for names, the requests of searches are; see [searchTraffic].
+type principalStays struct {
+	findings
+	model *model
+}
 
 func (c *principalStays) Name() scenario.Invariant { return scenario.PrincipalStays }
 func (c *principalStays) Observe(*history.Event)   {}
 
 func (c *principalStays) Finish(f *Facts) Result {
+	c.model.mu.Lock()
+	defer c.model.mu.Unlock()
+	wire := f.Wire
+	if wire == nil && c.model.traffic.inspected {
+		wire = &c.model.traffic.found
+	}
 	switch {
-	case f.Wire == nil:
+	case wire == nil:
 		c.notChecked("the run has no name to look for in the messages between nodes")
-	case f.Wire.Sightings > 0:
+	case wire.Sightings > 0:
 		open := []Window{AnyTime}
-		if f.Wire.OnlyKeys {
+		if wire.OnlyKeys {
 			open = append(open, KeysOfBuckets)
 		}
-		c.failIn(open, "the name of a user or a role left its node", "%s (%d in total)", f.Wire.First, f.Wire.Sightings)
+		c.failIn(open, "the name of a user or a role left its node", "%s (%d in total)", wire.First, wire.Sightings)
 	}
 	return c.result(c.Name())
 }

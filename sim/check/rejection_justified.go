@@ -25,7 +25,16 @@ type rejectionJustified struct {
 	buckets map[bucketOf]*occupation
 	node    map[request]bucketOf // in which searches look for a permit of their node
 	shared  map[request]bucketOf // of which searches hold a shared permit
-	faults  bool                 // there were any
+	// unanswered has the searches that stopped waiting for an owner. Those that were
+	// cancelled are not throttled.
+	unanswered map[request]denial
+	faults     bool // there were any
+}
+
+// denial is a failed attempt, and the windows in which known bugs explain it.
+type denial struct {
+	attempt
+	open []Window
 }
 
 // bucketOf identifies a bucket of a group in one incarnation.
@@ -55,7 +64,10 @@ type attempt struct {
 }
 
 func newRejectionJustified() *rejectionJustified {
-	return &rejectionJustified{limits: map[request]limitRead{}, buckets: map[bucketOf]*occupation{}, node: map[request]bucketOf{}, shared: map[request]bucketOf{}}
+	return &rejectionJustified{
+		limits: map[request]limitRead{}, buckets: map[bucketOf]*occupation{}, node: map[request]bucketOf{}, shared: map[request]bucketOf{},
+		unanswered: map[request]denial{},
+	}
 }
 
 func (c *rejectionJustified) Name() scenario.Invariant { return scenario.RejectionJustified }
@@ -69,6 +81,7 @@ func (c *rejectionJustified) Observe(e *history.Event) {
 		return
 	case string(probe.Released), history.RequestAnswered: // no permit was needed, or the node crashed
 		delete(c.limits, r)
+		delete(c.unanswered, r)
 		if key, held := c.shared[r]; held {
 			delete(c.shared, r)
 			c.occupationOf(key).held--
@@ -84,6 +97,10 @@ func (c *rejectionJustified) Observe(e *history.Event) {
 		return
 	case string(probe.Rejected), string(probe.Observed):
 		c.refused(e, r)
+		if d, waited := c.unanswered[r]; waited {
+			delete(c.unanswered, r)
+			c.judge(d.open, e, d.attempt)
+		}
 		return
 	}
 	if e.Bucket == 0 {
@@ -114,9 +131,6 @@ func (c *rejectionJustified) refused(e *history.Event, r request) {
 	delete(c.node, r)
 	a := c.occupationOf(key).fail(r)
 	c.forget(key)
-	if e.Kind == string(probe.Observed) {
-		return
-	}
 	var open []Window
 	if a.held+a.failed >= a.limit {
 		open = []Window{OthersTry}
@@ -167,7 +181,11 @@ func (c *rejectionJustified) observeShared(e *history.Event, r request) {
 		case !full && (c.faults || e.At-a.at >= ownerTimeout):
 			open = append(open, OwnerUnsure)
 		}
-		c.judge(open, e, a)
+		if e.Detail == wlm.SharedSilent {
+			c.unanswered[r] = denial{a, open}
+		} else {
+			c.judge(open, e, a)
+		}
 	}
 	c.forget(key)
 }

@@ -33,7 +33,10 @@ func (n *Node) Search(ctx context.Context, r coordinator.Request) (*coordinator.
 	if err := n.notReady(); err != nil {
 		return nil, err
 	}
-	return n.coordinator.Search(ctx, r)
+	done := n.config.Witness.Searching(ctx, r)
+	response, err := n.coordinator.Search(ctx, r)
+	done(response, err)
+	return response, err
 }
 
 // OpenPoint opens a point in time; see [Node.Search].

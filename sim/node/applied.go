@@ -26,7 +26,7 @@ func (n *Node) awaitApplied(ctx context.Context, s *cluster.State) bool {
 		waiting, cancel = context.WithTimeout(ctx, s.PublishTimeout())
 		defer cancel()
 	}
-	if own := n.applier.Wait(waiting, s.Version()); err == nil {
+	if own := n.acknowledge(waiting, s.Version()); err == nil {
 		err = own
 	}
 	if err != nil {
@@ -62,7 +62,7 @@ func (n *Node) awaitMember(ctx context.Context, m gossip.Member, version uint64)
 
 // awaitVersion waits for a version and returns the one that is applied then.
 func (n *Node) awaitVersion(ctx context.Context, version uint64) (uint64, error) {
-	err := n.applier.Wait(ctx, version)
+	err := n.acknowledge(ctx, version)
 	return n.applier.Applied(), err
 }
 

@@ -88,6 +88,7 @@ type Config struct {
 	// OnMessage, if set, is called with the messages of searches to other nodes. It must not
 	// block.
 	OnMessage func(Message, Passage)
+	Witness   Witness     // for checks; may be nil
 	OnStop    func(error) // called when the node cannot follow the cluster any more; nil: it is only logged
 	Log       *slog.Logger
 }
@@ -96,6 +97,9 @@ func (c Config) withDefaults() Config {
 	c.REST.Dimension = c.Switches.DimensionKey
 	if c.Now == nil {
 		c.Now = time.Now
+	}
+	if c.Witness == nil {
+		c.Witness = noWitness{}
 	}
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)

@@ -68,7 +68,7 @@ func (n *Node) catchUp() {
 }
 
 func (n *Node) setReady() {
-	n.coordinator.RefreshRules()
+	n.loadRules()
 	close(n.ready)
 	n.log.Info("the node is ready", "version", n.State().Version())
 }

@@ -132,10 +132,7 @@ func (n *Node) startSearching() (err error) {
 	publication := applier.Config{
 		Before:    []applier.Listener{{Name: "wlm.settings", Change: n.throttle.ApplySettings}},
 		Listeners: []applier.Listener{{Name: "wlm", Change: n.clusterChanged}},
-		Probe:     n.probe, Log: n.log,
-	}
-	if n.managerLast() {
-		publication.Gate = n.holdBack
+		Gate:      n.beforeApply, Probe: n.probe, Log: n.log,
 	}
 	if c.Alone != nil {
 		publication.Queue = 100 // an exploration starts thousands of nodes a second
@@ -145,7 +142,7 @@ func (n *Node) startSearching() (err error) {
 	n.tasks = task.New(c.ID)
 	data := c.DataNode
 	data.Node, data.Probe, data.Log, data.States, data.Tasks = c.Name, n.probe, n.log, n.applier.State, n.tasks
-	data.Contended, data.Completed = n.throttle.CheckResources, n.throttle.Completed
+	data.Contended, data.Completed = n.throttle.CheckResources, n.shardCompleted
 	n.data = datanode.New(data)
 	n.coordinator = coordinator.New(coordinator.Config{
 		Node: c.Name, States: n.applier, Peers: peers{n}, Throttle: n.throttle, Pool: n.data, Admitted: c.Admitted, Tasks: n.tasks, Probe: n.probe, Log: n.log,
@@ -275,6 +272,6 @@ func (n *Node) refreshRules() {
 		return
 	}
 	for n.await(n.ctx, n.State().RuleRefresh(), nil) == nil {
-		n.coordinator.RefreshRules()
+		n.loadRules()
 	}
 }

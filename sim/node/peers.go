@@ -15,6 +15,7 @@ func (p peers) Search(ctx context.Context, name string, r *wire.SearchRequest) (
 	if name == p.n.config.Name {
 		return p.n.data.Search(ctx, name, r)
 	}
+	p.n.config.Witness.Sending(r.Search, name, r)
 	p.n.report(p.n.config.Name, name, r.Search, Sent)
 	sealed, err := p.n.gossip.Request(ctx, name, r.AppendTo([]byte{byte(kindSearch)}))
 	p.n.reportAnswer(name, r.Search, err)

@@ -26,6 +26,7 @@ func (o owners) Acquire(ctx context.Context, owner string, r wlm.SharedRequest) 
 	if owner == o.n.config.Name {
 		return o.n.throttle.Grant(r, time.Now()), nil
 	}
+	o.n.config.Witness.Sending(r.Search, owner, r)
 	type result struct {
 		answer wlm.SharedAnswer
 		err    error

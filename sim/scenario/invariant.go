@@ -21,6 +21,9 @@ const (
 	HistoryLinearizable  Invariant = "history_linearizable"
 	Settles              Invariant = "settles"
 	NoPanic              Invariant = "no_panic"
+	AdmissionMatches     Invariant = "admission_matches"
+	GrantsMatch          Invariant = "grants_match"
+	StatsMatch           Invariant = "stats_match"
 )
 
 // Meaning is an invariant with its description.

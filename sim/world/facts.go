@@ -30,7 +30,7 @@ func (w *world) facts(took time.Duration, unsettled error) *check.Facts {
 func countersOf(l *incarnation) check.Incarnation {
 	stats, err := l.node.Throttle().Stats(nil)
 	return check.Incarnation{
-		Node: l.m.name, Number: l.number, Running: l.node.Coordinator().Running(),
+		Node: l.m.name, Number: l.number, Running: l.node.Coordinator().Running(), Entries: l.node.Throttle().Entries(),
 		Permits: l.node.Throttle().Permits(), ReleasedAgain: l.node.Throttle().ReleasedAgain(), Stats: stats, StatsErr: err, Outcomes: l.node.Coordinator().Outcomes(),
 	}
 }

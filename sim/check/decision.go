@@ -1,0 +1,215 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode/utf16"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/cluster/wire"
+	"github.com/wlmsim/wlmsim/coordinator"
+	"github.com/wlmsim/wlmsim/internal/naive"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// This file is the throttle's specification. It calls no code of package wlm, so a patch
+// that changes the intended behaviour has to change it too.
+
+// decision is what the throttle does with a search.
+type decision struct {
+	nodeLimit, sharedLimit int    // against which it was checked, or 0
+	result                 string // "" while it is undecided
+}
+
+// Results of a decision.
+const (
+	admittedFreely = "admitted without a permit"
+	admittedByNode = "admitted with a node permit"
+	admittedShared = "admitted with a shared permit"
+	onlyMonitored  = "admitted over the limit of a monitor group"
+	wasThrottled   = "throttled"
+)
+
+func (d decision) String() string {
+	if d.result == admittedFreely {
+		return d.result
+	}
+	return fmt.Sprintf("%s (node_limit %d, shared_limit %d)", d.result, d.nodeLimit, d.sharedLimit)
+}
+
+func (d decision) hasPermit() bool { return d.result == admittedByNode || d.result == admittedShared }
+
+// taggedIndex returns the index expression that rules are matched against.
+func taggedIndex(r *coordinator.Request) string {
+	if id := cmp.Or(r.ScrollID, r.PointID); id != "" {
+		if x, err := wire.ParseContexts(id); err == nil && x.Point == (r.ScrollID == "") {
+			return x.Indices
+		}
+	}
+	return r.Index
+}
+
+// possibleTags returns the group IDs that the header and the rules can give a search. ""
+// stands for none.
+func (m *model) possibleTags(s *modelSearch) []string {
+	putOnce := m.switches.GroupHeader == wlm.HeaderPutOnce
+	if s.read.Mode() == cluster.Disabled || !putOnce && !slices.Contains(s.headers, "") {
+		return slices.Clone(s.headers)
+	}
+	var tags []string
+	for v := s.rules; v != nil; v = v.next {
+		if v.next != nil && slices.Equal(v.Rules(), v.next.Rules()) {
+			continue
+		}
+		assigned := naive.Tag(v.Rules(), m.switches, s.principal, s.index)
+		for _, header := range s.headers {
+			if putOnce && header != "" && assigned != "" {
+				tags = append(tags, "") // the search fails
+			} else {
+				tags = append(tags, cmp.Or(header, assigned))
+			}
+		}
+	}
+	return tags
+}
+
+// bucketName identifies a bucket by what it must depend on.
+type bucketName struct {
+	group     string
+	by        cluster.Attribute
+	principal string
+	shared    bool
+}
+
+// bucketFor returns the node bucket of a search, and false if no limit applies to it.
+func (m *model) bucketFor(s *modelSearch) (bucketName, bool) {
+	g := s.read.Group(s.group)
+	if g == nil || g.Throttling == nil || len(g.Faults(m.switches.DimensionKey)) > 0 {
+		return bucketName{}, false
+	}
+	b := bucketName{group: g.ID, by: cmp.Or(g.Throttling.By, g.Throttling.Attribute, cluster.ByGroup)}
+	if b.by == cluster.ByGroup {
+		return b, true
+	}
+	names := slices.DeleteFunc(m.namesOf(s.principal, b.by), func(name string) bool { return name == "" })
+	if len(names) == 0 {
+		return b, false
+	}
+	b.principal = names[0]
+	if m.switches.RoleChoice == wlm.RoleSmallest {
+		b.principal = slices.MinFunc(names, compareAsJava)
+	}
+	return b, true
+}
+
+func compareAsJava(a, b string) int {
+	units := func(s string) []uint16 { return utf16.Encode([]rune(s)) }
+	return cmp.Or(slices.Compare(units(a), units(b)), strings.Compare(a, b))
+}
+
+// namesOf returns the user or the roles of a principal as they reach the throttle. Some
+// profiles split names at their separator and trim them.
+func (m *model) namesOf(p wlm.Principal, by cluster.Attribute) []string {
+	tokens := []string{"username|" + p.User}
+	for _, role := range p.Roles {
+		tokens = append(tokens, "role|"+role)
+	}
+	switch m.switches.PrincipalJoin {
+	case wlm.JoinComma:
+		tokens = splitAgain(tokens, ",")
+	case wlm.JoinUnitSeparator:
+		tokens = splitAgain(tokens, "\x1f")
+	}
+	var names []string
+	for _, token := range tokens {
+		if label, name, _ := strings.Cut(token, "|"); label == string(by) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+func splitAgain(tokens []string, separator string) []string {
+	tokens = strings.Split(strings.Join(tokens, separator), separator)
+	for i := range tokens {
+		tokens[i] = strings.TrimFunc(tokens[i], func(r rune) bool { return r <= ' ' })
+	}
+	return tokens
+}
+
+// possibleDecisions returns the correct decisions for a search. Whether a bucket had room
+// is taken from the actual decision: permits_bounded and rejection_justified judge that.
+func (m *model) possibleDecisions(s *modelSearch) []decision {
+	free := decision{result: admittedFreely}
+	if !s.limited || m.exempt(s) || !s.read.ever(modeEnabled) {
+		return []decision{free}
+	}
+	var possible []decision
+	g := s.read.Group(s.group)
+	if s.notified.ever(hasOwners) {
+		possible = append(possible, m.decide(s, g, limitOf(g.Throttling.SharedLimit)))
+	}
+	if s.notified.ever(not(hasOwners)) {
+		possible = append(possible, m.decide(s, g, 0))
+	}
+	gated := m.switches.Gate == wlm.GateListener && s.notified.ever(not(hasLimits))
+	if gated || s.read.ever(not(modeEnabled)) || m.mayInheritExemption(s) {
+		possible = append(possible, free)
+	}
+	return possible
+}
+
+// decide returns the decision for a search that is subject to the limits of its group.
+func (m *model) decide(s *modelSearch, g *cluster.Group, sharedLimit int) decision {
+	nodeLimit := limitOf(g.Throttling.NodeLimit)
+	switch {
+	case nodeLimit == 0 && sharedLimit == 0:
+		return decision{result: admittedFreely}
+	case nodeLimit > 0 && (s.decision.result == admittedByNode || s.decision.nodeLimit == 0):
+		return decision{nodeLimit, 0, admittedByNode}
+	case sharedLimit > 0 && (s.ownerSaid == wlm.SharedGranted || s.ownerSaid == ""):
+		return decision{nodeLimit, sharedLimit, admittedShared}
+	case g.ResiliencyMode == cluster.Monitor && m.switches.Monitor == wlm.MonitorObserves:
+		return decision{nodeLimit, sharedLimit, onlyMonitored}
+	}
+	return decision{nodeLimit, sharedLimit, wasThrottled}
+}
+
+// exempt reports whether the profile exempts a scroll page or a nested search.
+func (m *model) exempt(s *modelSearch) bool {
+	if s.page {
+		return m.switches.Scroll != wlm.ScrollCharged
+	}
+	return m.switches.Nested == wlm.NestedExempt && s.parent != nil &&
+		(s.parent.decision.hasPermit() || s.parent.decision.result == onlyMonitored)
+}
+
+// mayInheritExemption reports whether a search is nested in one that was exempt from a limit.
+func (m *model) mayInheritExemption(s *modelSearch) bool {
+	return s.parent != nil && s.parent.limited && (m.exempt(s.parent) || m.mayInheritExemption(s.parent))
+}
+
+func limitOf(setting *int64) int {
+	if setting == nil || *setting < 0 {
+		return 0
+	}
+	return int(*setting)
+}
+
+func modeEnabled(s *cluster.State) bool { return s.Mode() == cluster.Enabled }
+
+func hasOwners(s *cluster.State) bool {
+	return slices.ContainsFunc(s.Nodes(), func(n *cluster.Node) bool { return n.Has(cluster.Data) && !n.Left })
+}
+
+func hasLimits(s *cluster.State) bool {
+	return slices.ContainsFunc(s.Groups(), func(g *cluster.Group) bool {
+		return g.Throttling != nil && limitOf(g.Throttling.NodeLimit)+limitOf(g.Throttling.SharedLimit) > 0
+	})
+}
+
+func not(condition func(*cluster.State) bool) func(*cluster.State) bool {
+	return func(s *cluster.State) bool { return !condition(s) }
+}

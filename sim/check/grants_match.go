@@ -1,0 +1,127 @@
+package check
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// grantsMatch: nodes with the same view of the cluster agree on the owner of a shared
+// bucket. The owner counts a permit while its search runs, and reclaims it once its node
+// has left or its TTL has expired.
+type grantsMatch struct {
+	modelCheck
+	owners    map[bucketInView]string // up to [MaxPrincipals]
+	open      map[grantID]openGrant
+	lastFault time.Duration // when a fault last began or ended
+}
+
+// bucketInView is a shared bucket and the nodes that can own it.
+type bucketInView struct {
+	hash  uint64
+	nodes string
+}
+
+type grantID struct {
+	owner *Witness
+	request
+}
+
+// openGrant is a permit that its owner still counts.
+type openGrant struct {
+	search *modelSearch // nil if it had ended before the grant
+	newest *version     // of the owner at the grant
+	at     time.Duration
+}
+
+// reclaimBound is how long an owner may take to reclaim an abandoned permit: the TTL of
+// five minutes, and a minute for its periodic check.
+const reclaimBound = 6 * time.Minute
+
+func (c *grantsMatch) Name() scenario.Invariant { return scenario.GrantsMatch }
+
+// observeRequest records the oldest view with which each node can handle a search's request.
+func (c *grantsMatch) observeRequest(s *modelSearch) {
+	s.views = make(map[*Witness]*version, len(c.model.nodes))
+	for _, w := range c.model.nodes {
+		s.views[w] = w.notified
+	}
+}
+
+func (c *grantsMatch) observeGrant(owner *Witness, e *history.Event) {
+	if c.open == nil {
+		c.open, c.owners = map[grantID]openGrant{}, map[bucketInView]string{}
+	}
+	id := grantID{owner, request{e.Detail, e.Search}}
+	s := c.model.searches[id.request]
+	if _, reused := c.open[id]; reused {
+		s = nil // the events do not tell two searches with one name apart
+	}
+	c.open[id] = openGrant{s, owner.newest, e.At}
+	if s != nil && s.views[owner] != nil {
+		c.checkOwner(s.views[owner], e)
+	}
+}
+
+// checkOwner checks who granted a permit, unless the view of that node was changing.
+func (c *grantsMatch) checkOwner(view *version, e *history.Event) {
+	nodes := view.Owners()
+	if view.next.ever(func(s *cluster.State) bool { return !slices.Equal(s.Owners(), nodes) }) {
+		return
+	}
+	key := bucketInView{e.Bucket, strings.Join(nodes, ", ")}
+	if cmp.Or(c.owners[key], e.Node) != e.Node || !slices.Contains(nodes, e.Node) {
+		c.fail("a shared bucket was served by a node that does not own it", "group %s, search %s: granted by %s, and before by %s, both among %s, at %v",
+			e.Group, e.Search, e.Node, cmp.Or(c.owners[key], "none"), key.nodes, e.At)
+	}
+	if len(c.owners) < MaxPrincipals {
+		c.owners[key] = e.Node
+	}
+}
+
+func (c *grantsMatch) observeReturn(owner *Witness, e *history.Event) {
+	id := grantID{owner, request{e.Detail, e.Search}}
+	s := c.open[id].search
+	delete(c.open, id)
+	if s == nil || s.decision.result != admittedShared || s.merged || s.released || s.node.ended {
+		return
+	}
+	// An owner that lags behind may only now learn that the search's node had restarted.
+	view := s.views[owner]
+	if view != nil && view.Version() >= s.read.Version() && !view.ever(lacksNode(id.node)) {
+		c.fail("an owner reclaimed a shared permit that is still in use", "%v, owner %s, at %v", s, owner.node, e.At)
+	}
+}
+
+func lacksNode(name string) func(*cluster.State) bool {
+	return func(s *cluster.State) bool { return s.Node(name) == nil || s.Node(name).Left }
+}
+
+func (c *grantsMatch) Finish(f *Facts) Result { return c.finishWith(c.Name(), f, c.checkReclaimed) }
+
+// checkReclaimed checks the permits that an owner still counts at the end.
+func (c *grantsMatch) checkReclaimed(owner *Witness, _ *Incarnation) {
+	ids := slices.SortedFunc(maps.Keys(c.open), func(a, b grantID) int {
+		return cmp.Or(cmp.Compare(a.node, b.node), cmp.Compare(a.search, b.search))
+	})
+	for _, id := range ids {
+		g := c.open[id]
+		idle := c.model.now - max(g.at, c.lastFault)
+		if g.search != nil {
+			idle = min(idle, c.model.now-g.search.endedAt)
+		}
+		switch {
+		case id.owner != owner || owner.notified != owner.newest:
+		case g.newest.next.ever(lacksNode(id.node)):
+			c.fail("an owner still counts a shared permit of a node that left", "%v, search %s of node %s", owner.incarnation, id.search, id.node)
+		case idle > reclaimBound:
+			c.fail("an owner did not reclaim an abandoned shared permit after its TTL", "%v, search %s of node %s, unused for %v", owner.incarnation, id.search, id.node, idle)
+		}
+	}
+}

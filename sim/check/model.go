@@ -1,0 +1,184 @@
+package check
+
+import (
+	"sync"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/coordinator"
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// model is a reference model of the throttle. It derives the group, bucket, limits and
+// mode of each search from the request and the cluster state, as a [Witness] saw them, and
+// compares the node's events with that. The other checks count permits by the buckets and
+// limits in the events; the model is why they can.
+//
+// While a node applies a version, a search may see the old or the new mode, gate, owners,
+// rules and counters. The model accepts either.
+type model struct {
+	switches wlm.Switches
+
+	mu           sync.Mutex
+	nodes        map[incarnation]*Witness
+	searches     map[request]*modelSearch
+	acknowledged uint64 // the highest version, by any node
+	now          time.Duration
+
+	admission admissionMatches
+	grants    grantsMatch
+	stats     statsMatch
+	traffic   searchTraffic
+}
+
+// modelSearch is a search from its request to its response.
+type modelSearch struct {
+	node      *Witness
+	name      string
+	principal wlm.Principal
+	index     string
+	headers   []string // possible values of its group header; once it is tagged, of its nested searches
+	page      bool     // of a scroll, other than the first
+	lookups   []coordinator.Lookup
+	parent    *modelSearch
+	nested    []*modelSearch
+
+	rules, oldest *version // the oldest rules and the oldest state that it may use
+	read          *version // the state that it has read; nil before
+	notified      *version // the last one that the listeners had certainly seen by then
+	group         string
+	bucket        bucketName
+	limited       bool // it has a bucket
+	countFaults   int  // statsMatch.faultChanges by then
+
+	decision         decision
+	ownerSaid        string
+	views            map[*Witness]*version // of all nodes, when it requested a shared permit
+	merged, released bool
+
+	response *coordinator.Response
+	err      error
+	endedAt  time.Duration
+}
+
+func (s *modelSearch) String() string {
+	return s.node.incarnation.String() + ", group " + s.group + ", search " + s.name
+}
+
+func newModel(s wlm.Switches) *model {
+	m := &model{switches: s, nodes: map[incarnation]*Witness{}, searches: map[request]*modelSearch{}}
+	m.admission.model, m.grants.model, m.stats.model = m, m, m
+	return m
+}
+
+func (m *model) observe(e *history.Event) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.now = e.At
+	switch e.Kind {
+	case history.FaultBegin, history.FaultEnd, history.NodeStarted:
+		m.stats.observeFault(e)
+		m.grants.lastFault = e.At
+	case history.NodeCrashed, history.NodeStopped, string(probe.ApplierPublished), string(probe.ApplierNotified),
+		string(probe.SharedGrant), string(probe.SharedReturn), string(probe.CoordinatorRead):
+		if w := m.nodes[incarnationOf(e)]; w != nil {
+			m.observeNode(w, e)
+		}
+	case history.RequestAnswered:
+		if s := m.searches[requestOf(e)]; s != nil {
+			m.endSearch(s)
+			s.node.running--
+		}
+	case history.RequestSent, history.Message, string(probe.DataNodeAnswer): // frequent, and not needed
+	default:
+		if s := m.searches[requestOf(e)]; s != nil && s.read != nil && !s.node.untracked {
+			m.admission.observeStep(s, e)
+		}
+	}
+}
+
+func (m *model) observeNode(w *Witness, e *history.Event) {
+	switch e.Kind {
+	case history.NodeCrashed, history.NodeStopped:
+		w.ended = true
+	case string(probe.ApplierPublished):
+		w.published = w.published.advance(e.Version)
+	case string(probe.ApplierNotified):
+		w.notified = w.notified.advance(e.Version)
+	case string(probe.SharedGrant):
+		m.grants.observeGrant(w, e)
+	case string(probe.SharedReturn):
+		m.grants.observeReturn(w, e)
+	case string(probe.CoordinatorRead):
+		s := m.searchOf(requestOf(e))
+		w.untracked = w.untracked || s == nil
+		if !w.untracked {
+			s.notified, s.group, s.countFaults = w.notified, e.Group, m.stats.faultChanges
+			m.admission.checkRead(s, e)
+		}
+	}
+}
+
+// searchOf returns a client's search or one that is nested in it, or nil.
+func (m *model) searchOf(r request) *modelSearch {
+	if s := m.searches[r]; s != nil {
+		return s
+	}
+	outer, _ := coordinator.OuterName(r.search)
+	parent := m.searches[request{r.node, outer}]
+	if parent == nil {
+		return nil
+	}
+	for i, lookup := range parent.lookups {
+		if coordinator.NestedName(outer, i) == r.search {
+			m.searches[r] = &modelSearch{
+				node: parent.node, name: r.search, principal: parent.principal, index: lookup.Index, headers: parent.headers,
+				lookups: lookup.Lookups, parent: parent, rules: parent.rules, oldest: parent.oldest,
+			}
+			parent.nested = append(parent.nested, m.searches[r])
+		}
+	}
+	return m.searches[r]
+}
+
+func (m *model) endSearch(s *modelSearch) {
+	for _, nested := range s.nested {
+		m.endSearch(nested)
+	}
+	delete(m.searches, request{s.node.node, s.name})
+	s.endedAt = m.now
+	if s.read != nil && !s.node.untracked {
+		m.admission.checkResponse(s)
+		m.stats.expectSearch(s)
+	}
+}
+
+// modelCheck is embedded by the checks that get their events through the model.
+type modelCheck struct {
+	findings
+	model *model
+}
+
+func (*modelCheck) Observe(*history.Event) {}
+
+// finishWith calls judge for each incarnation that is still up, and returns the result.
+func (c *modelCheck) finishWith(name scenario.Invariant, f *Facts, judge func(*Witness, *Incarnation)) Result {
+	c.model.mu.Lock()
+	defer c.model.mu.Unlock()
+	if len(c.model.nodes) == 0 {
+		c.notChecked("the nodes' requests and states were not recorded")
+	}
+	for i := range f.Incarnations {
+		l := &f.Incarnations[i]
+		switch w := c.model.nodes[incarnation{l.Node, l.Number}]; {
+		case w == nil:
+		case w.untracked:
+			c.notChecked("a search was passed to a node directly, without a unique ID")
+		case !w.ended:
+			judge(w, l)
+		}
+	}
+	return c.result(name)
+}

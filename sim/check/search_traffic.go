@@ -1,0 +1,92 @@
+package check
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/cluster/wire"
+	"github.com/wlmsim/wlmsim/coordinator"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// searchTraffic looks for the principal of each search in the requests that it sends to
+// other nodes. Unlike a scan of the network, it is not confused by rules, which carry names
+// to every node, and it works for names that clients choose.
+type searchTraffic struct {
+	inspected bool // a request of a search with a principal
+	found     Wire
+}
+
+func (t *searchTraffic) inspect(s *modelSearch, to string, message any) {
+	if s.principal.User == "" && len(s.principal.Roles) == 0 {
+		return
+	}
+	t.inspected = true
+	// Identifiers and the client's own query can contain a short name by chance.
+	switch m := message.(type) {
+	case *wire.SearchRequest:
+		rest := *m
+		rest.Headers, rest.Search, rest.Group, rest.Shards, rest.Query, rest.Context = nil, "", "", nil, nil, ""
+		rest.Service.Distribution = ""
+		t.scan(s, to, "a shard request", reflect.ValueOf(&rest), false)
+		for _, h := range m.Headers {
+			if h != (wire.Header{Name: coordinator.HeaderOpaqueID, Value: m.Search}) && h != (wire.Header{Name: coordinator.HeaderGroup, Value: m.Group}) {
+				t.scan(s, to, "header "+h.Name, reflect.ValueOf(h.Value), false)
+			}
+		}
+	case wlm.SharedRequest:
+		parts := strings.SplitN(m.Bucket, ":", 3)
+		t.scan(s, to, "the key of a shared bucket", reflect.ValueOf(parts[len(parts)-1]), true)
+		m.Bucket, m.Permit, m.Node, m.Search = "", "", "", ""
+		t.scan(s, to, "a request for a shared permit", reflect.ValueOf(m), false)
+	}
+}
+
+func (t *searchTraffic) scan(s *modelSearch, to, where string, v reflect.Value, isKey bool) {
+	texts := appendTexts(nil, v)
+	if len(texts) == 0 {
+		return
+	}
+	for _, name := range append([]string{s.principal.User}, s.principal.Roles...) {
+		// The other parts of a name may be escaped or cut off.
+		words := strings.FieldsFunc(name, func(r rune) bool { return r <= ' ' || r == ',' || r == '\\' })
+		if len(words) == 0 || !slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(text, words[0]) }) {
+			continue
+		}
+		if t.found.Sightings == 0 || t.found.OnlyKeys && !isKey {
+			t.found.First = fmt.Sprintf("%s in %s, from %s to %s, search %s", name, where, s.node.node, to, s.name)
+			t.found.OnlyKeys = isKey
+		}
+		t.found.Sightings++
+	}
+}
+
+// appendTexts appends all text in a value, so that fields added later are covered too.
+func appendTexts(texts []string, v reflect.Value) []string {
+	switch v.Kind() {
+	case reflect.String:
+		if v.Len() > 0 {
+			texts = append(texts, v.String())
+		}
+	case reflect.Pointer, reflect.Interface:
+		texts = appendTexts(texts, v.Elem())
+	case reflect.Struct:
+		for i := range v.NumField() {
+			texts = appendTexts(texts, v.Field(i))
+		}
+	case reflect.Map:
+		for entry := v.MapRange(); entry.Next(); {
+			texts = appendTexts(texts, entry.Value())
+		}
+	case reflect.Slice:
+		if v.Len() > 0 && v.Type().Elem().Kind() == reflect.Uint8 {
+			return append(texts, string(v.Bytes()))
+		}
+		for i := range v.Len() {
+			texts = appendTexts(texts, v.Index(i))
+		}
+	}
+	return texts
+}
