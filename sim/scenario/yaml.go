@@ -9,7 +9,6 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/lexer"
-	"github.com/goccy/go-yaml/parser"
 	"github.com/goccy/go-yaml/token"
 )
 
@@ -21,13 +20,18 @@ const (
 
 // source is the text to which errors refer.
 type source struct {
-	name  string
-	lines []string
-	shift int // characters of the first line before the text that was parsed
+	name   string
+	lines  []string
+	widths []int // characters of each line; a JSON file can have all its values on one
+	shift  int   // characters of the first line before the text that was parsed
 }
 
 func sourceOf(name string, text []byte) source {
-	return source{name: name, lines: strings.Split(strings.ReplaceAll(string(text), "\r\n", "\n"), "\n")}
+	s := source{name: name, lines: strings.Split(strings.ReplaceAll(string(text), "\r\n", "\n"), "\n")}
+	for _, line := range s.lines {
+		s.widths = append(s.widths, utf8.RuneCountInString(line))
+	}
+	return s
 }
 
 // at returns a place in the source; a position outside it is moved inside.
@@ -37,7 +41,7 @@ func (s source) at(line, col int) Fault {
 	if line == 1 {
 		col += s.shift
 	}
-	return Fault{File: s.name, Line: line, Col: max(1, min(col, utf8.RuneCountInString(text)+1)), Text: text}
+	return Fault{File: s.name, Line: line, Col: max(1, min(col, s.widths[line-1]+1)), Text: text}
 }
 
 // top is the place of errors about the whole text.
@@ -59,7 +63,7 @@ func (d *decoder) parse(text []byte) (node ast.Node) {
 	if !d.admit(tokens) {
 		return nil
 	}
-	file, err := parser.Parse(tokens, 0, parser.AllowDuplicateMapKey())
+	file, err := parseInChunks(tokens, chunkEntries)
 	if err != nil {
 		d.syntax(err)
 		return nil

@@ -1,0 +1,127 @@
+package scenario
+
+import (
+	"slices"
+
+	"github.com/goccy/go-yaml/ast"
+	"github.com/goccy/go-yaml/parser"
+	"github.com/goccy/go-yaml/token"
+)
+
+// chunkEntries is how many entries of a block mapping are parsed together.
+const chunkEntries = 64
+
+// parseInChunks returns what parseTokens does, in linear time. For each key of a block
+// mapping, the YAML parser copies all later entries. So chunks of entries are removed from
+// the middle of long mappings, parsed separately, and spliced into the tree.
+func parseInChunks(tokens token.Tokens, entries int) (*ast.File, error) {
+	tokens = slices.DeleteFunc(slices.Clone(tokens), func(t *token.Token) bool { return t.Type == token.CommentType })
+	c := &chunker{entries: entries, before: map[*token.Token][]*ast.MappingValueNode{}}
+	brackets := 0
+	for i, t := range tokens {
+		switch {
+		case t.Type == token.SequenceStartType, t.Type == token.MappingStartType:
+			brackets++
+		case t.Type == token.SequenceEndType, t.Type == token.MappingEndType:
+			brackets--
+		case brackets != 0, i > 0 && tokens[i-1].Position.Line == t.Position.Line:
+		case t.Type == token.DocumentHeaderType, t.Type == token.DocumentEndType:
+			c.open = nil
+		case t.Type == token.SequenceEntryType:
+			c.closeDeeper(t.Position.Column)
+		case i+1 < len(tokens) && tokens[i+1].Type == token.MappingValueType:
+			c.addKey(t, tokens[i+1])
+		}
+		c.rest = append(c.rest, t)
+	}
+	file, err := parseTokens(c.rest)
+	if err != nil {
+		return nil, err
+	}
+	for _, doc := range file.Docs {
+		ast.Walk(c, doc)
+	}
+	if len(c.before) > 0 { // the parser disagrees about what is a key
+		return parseTokens(tokens)
+	}
+	return file, nil
+}
+
+func parseTokens(tokens token.Tokens) (*ast.File, error) {
+	return parser.Parse(tokens, 0, parser.AllowDuplicateMapKey())
+}
+
+// chunker is the state of parseInChunks.
+type chunker struct {
+	entries int
+	rest    token.Tokens                             // without the parsed chunks
+	open    []openChunk                              // one per enclosing mapping, outermost first
+	before  map[*token.Token][]*ast.MappingValueNode // parsed entries, by the key that follows them
+}
+
+// openChunk is the latest entries of a block mapping. The first entry is in no chunk.
+type openChunk struct {
+	column  int
+	start   int // in chunker.rest
+	entries int
+}
+
+func (c *chunker) closeDeeper(column int) {
+	for len(c.open) > 0 && c.open[len(c.open)-1].column > column {
+		c.open = c.open[:len(c.open)-1]
+	}
+}
+
+// addKey is called for a key at the start of a line, before it is added to rest.
+func (c *chunker) addKey(key, colon *token.Token) {
+	column := key.Position.Column
+	c.closeDeeper(column)
+	if len(c.open) == 0 || c.open[len(c.open)-1].column < column {
+		c.open = append(c.open, openChunk{column: column})
+		return
+	}
+	chunk := &c.open[len(c.open)-1]
+	if chunk.entries == c.entries {
+		c.extract(chunk.start, key, colon)
+		chunk.entries = 0
+	}
+	if chunk.entries == 0 {
+		chunk.start = len(c.rest)
+	}
+	chunk.entries++
+}
+
+// extract parses and removes the end of rest. The parser also gets the next key, which it
+// may look at. An invalid chunk stays, so that its error is reported in context.
+func (c *chunker) extract(start int, key, colon *token.Token) {
+	file, err := parseTokens(slices.Concat(c.rest[start:], token.Tokens{key, colon}))
+	if err != nil || len(file.Docs) != 1 {
+		return
+	}
+	mapping, ok := file.Docs[0].Body.(*ast.MappingNode)
+	if !ok || len(mapping.Values) != c.entries+1 || mapping.Values[c.entries].Key.GetToken() != key {
+		return
+	}
+	first := c.rest[start]
+	c.before[key] = append(c.before[first], mapping.Values[:c.entries]...)
+	delete(c.before, first)
+	c.rest = c.rest[:start]
+}
+
+// Visit implements [ast.Visitor]. It splices the parsed chunks into their mappings.
+func (c *chunker) Visit(n ast.Node) ast.Visitor {
+	if len(c.before) == 0 {
+		return nil
+	}
+	if mapping, ok := n.(*ast.MappingNode); ok {
+		var all []*ast.MappingValueNode
+		for _, entry := range mapping.Values {
+			key := entry.Key.GetToken()
+			all = append(all, c.before[key]...)
+			all = append(all, entry)
+			delete(c.before, key)
+		}
+		mapping.Values = all
+	}
+	return c
+}
