@@ -247,7 +247,7 @@ func (g *Gossip) serveLocked(p *peer, m message) {
 		_ = g.postLocked(p, message{kind: kindAnswer, status: statusBusy, id: m.id})
 		return
 	}
-	ctx, cancel := context.WithCancel(g.ctx)
+	ctx, cancel := context.WithCancel(context.Background()) // Close cancels every handler itself
 	handle := func() {
 		defer cancel()
 		body, err := g.cfg.Handler(ctx, p.name, m.body)

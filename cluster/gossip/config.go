@@ -17,10 +17,12 @@ type Network struct {
 	// Packets carries datagrams of at most 1,400 bytes (a few more when encrypted). Addresses it is given are
 	// *net.UDPAddr. It is closed by Close.
 	Packets net.PacketConn
-	// Dial opens a stream to "ip:port", one for each batch of messages. If nothing listens there, the error must match
+	// Dial opens a stream to "ip:port". If nothing listens there, the error must match
 	// syscall.ECONNREFUSED (errors.Is): the member then counts as dead at once. Dial must return when ctx ends. The
 	// connection must support deadlines.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
+	// Kept, if set, carries batches in place of streams where it can. It ends with the Listener.
+	Kept KeptConnections
 }
 
 // Handler answers requests. from is the requester's name. ctx is canceled when the requester cancels or dies, or when

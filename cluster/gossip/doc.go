@@ -25,7 +25,8 @@
 //
 // Every request has one answer. Until it arrives, the requester regularly pings the other node about the request, or
 // repeats the cancel if the caller has canceled it. A node that leaves announces that. All messages queued for one
-// member are sent in one memberlist stream. Messages in different streams may overtake each other.
+// member are sent as one batch: a memberlist packet on a kept connection ([KeptConnections]), or else a memberlist
+// stream. Batches may overtake each other. Probes and gossip are datagrams, and can be lost.
 //
 // # Invariants
 //

@@ -84,6 +84,7 @@ func (g *Gossip) libraryConfig() *memberlist.Config {
 	c.SuspicionMult, c.AwarenessMaxMultiplier = g.cfg.Timings.SuspicionMult, maxAwareness
 	c.GossipInterval, c.PushPullInterval = g.cfg.Timings.GossipInterval, pushPullInterval
 	c.TCPTimeout = g.cfg.Timings.Stream
+	c.HandoffQueueDepth = handoffDepth
 	c.EnableCompression = false
 	c.SecretKey = g.cfg.Key
 	c.Logger = libraryLog(g.cfg.Log)

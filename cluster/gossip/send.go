@@ -30,20 +30,20 @@ func (g *Gossip) postLocked(p *peer, m message) error {
 // send sends the queued messages of a peer in batches, and returns when the queue is empty. It runs once per peer at a
 // time.
 func (g *Gossip) send(p *peer) {
-	var buf []byte
+	buf := make([]byte, 0, 512) // on the stack, and enough for one shard request
 	for {
 		batch := g.nextBatch(p)
 		if len(batch) == 0 {
 			return
 		}
-		buf = appendBatch(buf[:0], g.name, p.String(), batch)
-		if err := g.list.SendReliable(p.node, buf); err != nil && !g.retry(p, batch, err) {
+		buf = appendBatch(buf[:0], g.name, p.text, batch)
+		if err := g.sendBatch(p, buf); err != nil && !g.retry(p, batch, err) {
 			return
 		}
 	}
 }
 
-// nextBatch removes the messages of the next stream from the queue. If there are none, the sender must return.
+// nextBatch removes the messages of the next batch from the queue. If there are none, the sender must return.
 func (g *Gossip) nextBatch(p *peer) []message {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -56,11 +56,12 @@ func (g *Gossip) nextBatch(p *peer) []message {
 		}
 		n++
 	}
-	batch := slices.Clone(p.queue[:n])
+	clear(p.batch)
+	p.batch = append(p.batch[:0], p.queue[:n]...)
 	p.queue = slices.Delete(p.queue, 0, n)
 	p.queued -= size
 	p.sending = n > 0
-	return batch
+	return p.batch
 }
 
 // retry handles a batch that could not be sent: its calls fail, and its answers are sent again, after a pause, until

@@ -55,6 +55,9 @@ func newTransport(ctx context.Context, cfg Config, self netip.AddrPort, refused 
 // receive starts to accept packets and streams.
 func (t *transport) receive() {
 	t.loops.Go(func() { t.repeat("accept", t.acceptOne) })
+	if t.network.Kept != nil {
+		t.network.Kept.Receive(t.deliverKept)
+	}
 	buf := make([]byte, maxPacket)
 	t.loops.Go(func() { t.repeat("read", func() error { return t.readOne(buf) }) })
 }
@@ -77,6 +80,9 @@ func (t *transport) WriteTo(b []byte, addr string) (time.Time, error) {
 }
 
 func (t *transport) WriteToAddress(b []byte, a memberlist.Address) (time.Time, error) {
+	if a.Name == viaKept && t.network.Kept != nil {
+		return time.Time{}, t.writeKept(b, a.Addr)
+	}
 	return t.WriteTo(b, a.Addr)
 }
 

@@ -15,12 +15,15 @@ import (
 // peer is one incarnation of another node. Gossip.mu guards it.
 type peer struct {
 	incarnation
-	node   *memberlist.Node // the address for SendReliable; without a name, since retry itself handles a refused dial
+	node   *memberlist.Node   // the address for SendReliable; without a name, since retry itself handles a refused dial
+	kept   memberlist.Address // the address for its kept connection
+	text   string             // the incarnation in text form
 	member Member
 
 	listed   bool      // memberlist counts it as alive or suspect
 	refused  bool      // its address refused a dial since its last message
 	gone     bool      // it left, or was replaced by a later incarnation at its address: it cannot return
+	newest   bool      // all known earlier incarnations at its address are gone
 	lostAt   time.Time // when it was last found dead
 	lastSeen time.Time // when it last sent something
 
@@ -29,6 +32,7 @@ type peer struct {
 	queue    []message // to be sent
 	queued   int       // bytes in queue
 	sending  bool
+	batch    []message                     // being sent; only the sender uses it
 	calls    map[uint64]*Call              // pending calls to it
 	handlers map[uint64]context.CancelFunc // running handlers of its requests
 }
@@ -51,8 +55,12 @@ func (g *Gossip) peerLocked(text string) (*peer, error) {
 	}
 	p := &peer{
 		incarnation: i, node: &memberlist.Node{Addr: i.address.Addr().AsSlice(), Port: i.address.Port()},
+		kept: memberlist.Address{Addr: i.address.String(), Name: viaKept}, text: text,
 		member: Member{Name: i.name, Address: i.address.String()}, lastSeen: time.Now(),
 		calls: make(map[uint64]*Call), handlers: make(map[uint64]context.CancelFunc),
+	}
+	for _, other := range g.peers {
+		other.newest = other.newest && other.address != p.address
 	}
 	g.peers[text] = p
 	return p, nil
@@ -122,6 +130,10 @@ func (g *Gossip) seenLocked(p *peer) {
 		p.refused = false
 		g.changedLocked()
 	}
+	if p.newest {
+		return
+	}
+	p.newest = true
 	for _, earlier := range g.peersLocked(func(q *peer) bool { return q.address == p.address && q.start < p.start && !q.gone }) {
 		earlier.gone = true
 		g.lostLocked(earlier)
@@ -175,7 +187,7 @@ func (g *Gossip) pruneLocked() {
 	for _, p := range g.peersLocked((*peer).silent) {
 		p.cancelHandlers()
 		if g.members[p.name] != p {
-			delete(g.peers, p.String())
+			delete(g.peers, p.text)
 		}
 	}
 	dead := g.peersLocked(func(p *peer) bool { return g.members[p.name] == p && !p.alive() })

@@ -163,7 +163,7 @@ func StartNode(o NodeOptions) (_ *Node, err error) {
 		Raft: node.RaftNetwork{Address: s.addresses.Raft, Listener: withinTLS(s.raft, raftTLS), Dial: dialer(raftTLS)},
 		Gossip: node.GossipNetwork{
 			Address: s.addresses.Gossip, Key: o.Security.GossipKey,
-			Network: gossip.Network{Listener: streams, Packets: s.packets, Dial: streams.Dial},
+			Network: gossip.Network{Listener: streams, Packets: s.packets, Dial: streams.Dial, Kept: streams},
 		},
 		HTTP:  node.HTTPNetwork{Address: s.addresses.HTTP, Listener: withinTLS(s.http, httpTLS)},
 		Store: replica.Bolt(filepath.Join(o.DataDir, "raft")), Settings: o.Settings, Seeds: append(slices.Clone(o.Join), self.Peers...), Seed: seed,

@@ -1,6 +1,7 @@
 package live
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"io"
@@ -12,8 +13,8 @@ import (
 	"github.com/hashicorp/yamux"
 )
 
-// sessions multiplexes the gossip streams, one for each batch of messages, over
-// one connection per address. After a connection breaks, the next Dial opens a
+// sessions multiplexes the gossip streams over one connection per address, and
+// has a kept connection beside each. After a connection breaks, the next Dial opens a
 // new one, which fails at once if the other process has ended.
 type sessions struct {
 	listener net.Listener
@@ -25,6 +26,10 @@ type sessions struct {
 	ctx     context.Context // ends with Close
 	cancel  context.CancelFunc
 	running sync.WaitGroup
+
+	kept      sync.Map      // outgoing kept connections: a net.Conn by netip.AddrPort
+	receiving chan struct{} // closed when deliver is set
+	deliver   func(packet []byte)
 
 	mu      sync.Mutex
 	current map[string]*yamux.Session // outgoing connections by address
@@ -39,6 +44,7 @@ func newSessions(l net.Listener, dial dialFunc, log *slog.Logger) *sessions {
 	config.KeepAliveInterval = 5 * time.Second // detects a peer that hangs
 	config.StreamOpenTimeout = 0               // keep-alive is enough, and needs no goroutine per stream
 	s := &sessions{listener: l, dial: dial, config: config, accepted: make(chan net.Conn), failed: make(chan error), current: map[string]*yamux.Session{}}
+	s.receiving = make(chan struct{})
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.running.Go(s.acceptSessions)
 	return s
@@ -78,6 +84,7 @@ func (s *sessions) session(ctx context.Context, address string) (*yamux.Session,
 	}
 	s.current[address] = dialled // replaces that of a concurrent Dial, which stays open for its streams
 	s.running.Go(func() { s.closeAtEnd(dialled) })
+	s.running.Go(func() { s.keepConnection(address, dialled) })
 	return dialled, nil
 }
 
@@ -121,25 +128,50 @@ func (s *sessions) acceptSessions() {
 				return
 			}
 		}
-		session, err := yamux.Server(conn, s.config)
+		s.running.Go(func() { s.serveConnection(conn) })
+	}
+}
+
+// serveConnection serves an incoming session or kept connection until it ends.
+func (s *sessions) serveConnection(conn net.Conn) {
+	defer conn.Close()
+	stop := context.AfterFunc(s.ctx, func() { _ = conn.Close() })
+	defer stop()
+	var start bytes.Buffer
+	_ = conn.SetReadDeadline(time.Now().Add(helloTimeout)) // a silent peer then fails the session's keep-alive
+	kept := readHello(io.TeeReader(conn, &start))
+	_ = conn.SetReadDeadline(time.Time{})
+	if kept {
+		s.serveKept(conn)
+	} else {
+		s.serveSession(rewoundConn{conn, io.MultiReader(&start, conn)})
+	}
+}
+
+// rewoundConn is a connection whose first bytes are read again.
+type rewoundConn struct {
+	net.Conn
+	all io.Reader
+}
+
+func (c rewoundConn) Read(b []byte) (int, error) { return c.all.Read(b) }
+
+func (s *sessions) serveSession(conn net.Conn) {
+	session, err := yamux.Server(conn, s.config)
+	if err != nil {
+		return
+	}
+	defer session.Close()
+	for {
+		stream, err := session.Accept()
 		if err != nil {
-			_ = conn.Close()
-			continue
+			return
 		}
-		s.running.Go(func() { s.closeAtEnd(session) })
-		s.running.Go(func() {
-			for {
-				stream, err := session.Accept()
-				if err != nil {
-					return
-				}
-				select {
-				case s.accepted <- stream:
-				case <-s.ctx.Done():
-					return
-				}
-			}
-		})
+		select {
+		case s.accepted <- stream:
+		case <-s.ctx.Done():
+			return
+		}
 	}
 }
 

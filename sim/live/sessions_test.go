@@ -12,14 +12,16 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// startSessions listens on an address, and counts the outgoing connections.
+// startSessions listens on an address, and counts the outgoing sessions.
 func startSessions(t *testing.T, address string) (s *sessions, dials *atomic.Int32) {
 	t.Helper()
 	l, err := net.Listen("tcp", address)
 	require.NoError(t, err)
 	dials = new(atomic.Int32)
 	s = newSessions(l, func(ctx context.Context, address string) (net.Conn, error) {
-		dials.Add(1)
+		if ctx == t.Context() { // a kept connection is dialed with another context
+			dials.Add(1)
+		}
 		return dialer(nil)(ctx, address)
 	}, slog.New(slog.DiscardHandler))
 	t.Cleanup(func() { _ = s.Close() })

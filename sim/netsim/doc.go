@@ -21,7 +21,8 @@
 // delays them until it heals, and a writer blocks when its window is full. A dial takes
 // one round trip. It is refused if the port is closed or the host is down, and waits
 // during a partition. Datagrams are lost, duplicated and reordered as the link's [Faults]
-// say, and dropped by partitions, full queues and closed ports.
+// say, and dropped by partitions, full queues and closed ports. [KeptConnections] is a
+// cheaper form of a stream that carries one message.
 //
 // A crash fails the host's own connections at once, and resets those of its peers after
 // the link's latency. Closing a connection with unread data resets it.

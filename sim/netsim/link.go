@@ -17,6 +17,8 @@ type link struct {
 	flows    map[flowKey]*flow
 	answered map[int]bool // ports that answered a dial since the last cut or crash
 	stalled  []*half      // directions of streams that a cut delays, in order
+
+	stalledPackets []*keptPacket // delayed likewise
 }
 
 // flowKey identifies a random stream of a link.
@@ -234,6 +236,10 @@ func (l *link) resumeLocked() {
 	for _, h := range stalled {
 		h.resumeLocked()
 	}
+	for _, p := range l.stalledPackets {
+		p.transmitLocked()
+	}
+	l.stalledPackets = nil
 	for e := l.from.conns.Front(); e != nil; e = e.Next() {
 		if c := e.Value.(*conn); c.in.uncredited > 0 && c.in.back == l {
 			c.in.uncredited = 0

@@ -15,6 +15,7 @@ type listener struct {
 	closed    bool
 	backlog   ring[*conn]
 	acceptors waiters
+	deliver   func(packet []byte) // see KeptConnections.Receive; can be nil
 }
 
 // Listen accepts connections on a port of the host. Port 0 stands for the lowest free

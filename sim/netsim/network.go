@@ -125,6 +125,9 @@ func (n *Network) deliverLocked(e event) (Delivery, bool) {
 	if e.half != nil {
 		return e.half.arriveLocked(e.seq)
 	}
+	if e.kept != nil {
+		return e.kept.arriveLocked()
+	}
 	return e.gram.arriveLocked(), true
 }
 

@@ -16,7 +16,7 @@ type Tap interface {
 	// Stream is called for each direction of a new connection. The returned function
 	// receives the bytes in order, in pieces of any size. It can be nil.
 	Stream(Flow) func([]byte)
-	// Datagram is called for each datagram.
+	// Datagram is called for each datagram, and for each packet of [KeptConnections].
 	Datagram(Flow, []byte)
 }
 

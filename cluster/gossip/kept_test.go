@@ -1,0 +1,70 @@
+package gossip_test
+
+import (
+	"bytes"
+	"net/netip"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/cluster/gossip"
+)
+
+// keptMesh has a kept connection between any two nodes.
+type keptMesh struct {
+	receivers      sync.Map // by address
+	sent, readable atomic.Int32
+}
+
+// keptEnd is one node's end of a keptMesh.
+type keptEnd struct {
+	*keptMesh
+	address string
+}
+
+func (k keptEnd) Receive(deliver func([]byte)) { k.receivers.Store(k.address, deliver) }
+
+func (k keptEnd) Send(to netip.AddrPort, packet []byte, _ time.Duration) bool {
+	deliver, open := k.receivers.Load(to.String())
+	if !open {
+		return false
+	}
+	k.sent.Add(1)
+	if bytes.Contains(packet, []byte("secret")) {
+		k.readable.Add(1)
+	}
+	deliver.(func([]byte))(packet)
+	return true
+}
+
+func TestKeptConnectionsCarryOnlyBatchesAndAreEncrypted(t *testing.T) {
+	for key, readable := range map[string]int{"": 2, "0123456789abcdef": 0} {
+		bubble(t, func(t *testing.T, f *fabric) {
+			mesh := &keptMesh{}
+			m1, m2, m3 := f.trio(t, func(c *gossip.Config) {
+				c.Key, c.Network.Kept = []byte(key), keptEnd{mesh, c.Self.Address}
+			})
+			defer closeAll(t, m1, m2, m3)
+			time.Sleep(10 * time.Second)
+			assert.Zero(t, mesh.sent.Load(), "probes and gossip are datagrams")
+
+			for _, body := range [][]byte{[]byte("secret"), make([]byte, 1<<20)} {
+				got, err := m1.Request(t.Context(), "m2", body)
+				require.NoError(t, err)
+				assert.Equal(t, body, got)
+				assert.EqualValues(t, 2, mesh.sent.Load(), "only the small request and its response")
+			}
+			assert.EqualValues(t, readable, mesh.readable.Load())
+
+			mesh.receivers.Delete(m2.address)
+			require.NoError(t, <-m1.ask("m2"), "a stream replaces a broken connection")
+			closeAll(t, m2)
+			require.ErrorIs(t, <-m1.ask("m2"), gossip.ErrNotSent)
+			assert.False(t, m1.Alive("m2"))
+		})
+	}
+}
