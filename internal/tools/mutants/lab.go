@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/wlmsim/wlmsim/sim/exact/overlay"
 )
@@ -19,11 +20,13 @@ import (
 // lab builds mutants and runs checks on them. All of it is the deterministic build, so
 // that a mutant is noticed each time or never.
 type lab struct {
-	root, dir string
-	toolchain map[string]string // the overlay of the deterministic build
+	root, dir   string
+	toolchain   map[string]string // the overlay of the deterministic build
+	schemata    *schemata
+	sharedBuild func() (program string, err error) // of the schemata
 }
 
-func newLab(root, dir string) (*lab, error) {
+func newLab(ctx context.Context, root, dir string, mutants []mutant) (*lab, error) {
 	path, err := overlay.Installed("go", filepath.Join(root, "bin", "_overlay"))
 	if err != nil {
 		return nil, fmt.Errorf("the deterministic build does not support this Go toolchain: %w", err)
@@ -33,7 +36,13 @@ func newLab(root, dir string) (*lab, error) {
 		return nil, err
 	}
 	var file struct{ Replace map[string]string }
-	return &lab{root, dir, file.Replace}, json.Unmarshal(text, &file)
+	if err := json.Unmarshal(text, &file); err != nil {
+		return nil, err
+	}
+	l := &lab{root: root, dir: dir, toolchain: file.Replace}
+	l.sharedBuild = sync.OnceValues(func() (string, error) { return l.compile(ctx, dir, l.schemata.replace) })
+	l.schemata, err = writeSchemata(root, dir, mutants)
+	return l, err
 }
 
 // check runs the one check that a mutant's patch names, and returns what it found, ""
@@ -47,8 +56,7 @@ func (l *lab) check(ctx context.Context, m *mutant) (found string, err error) {
 	if err != nil {
 		return "", err
 	}
-	defer os.Remove(program)
-	found, out, err := l.simulate(ctx, program, strings.Fields(m.noticedBy)...)
+	found, out, err := l.simulate(ctx, m, program, strings.Fields(m.noticedBy)...)
 	if err == nil && m.name == example {
 		err = l.compareWithPage(out)
 	}
@@ -86,14 +94,13 @@ func (l *lab) checkAll(ctx context.Context, m *mutant) (found findings, err erro
 	if err != nil {
 		return found, err
 	}
-	defer os.Remove(program)
 	scenarios, explorations, err := l.files()
 	if err != nil {
 		return found, err
 	}
 	for i, files := range [][]string{{faults}, scenarios, explorations} {
 		arguments := append([]string{"run", "--stop-at-first"}, files...)
-		if found[i], _, err = l.simulate(ctx, program, arguments...); err != nil {
+		if found[i], _, err = l.simulate(ctx, m, program, arguments...); err != nil {
 			return found, err
 		}
 	}
@@ -103,14 +110,33 @@ func (l *lab) checkAll(ctx context.Context, m *mutant) (found findings, err erro
 	return found, err
 }
 
+// sources returns the replacements for the files that a mutant changes.
+func (l *lab) sources(m *mutant) (map[string]string, error) {
+	if l.schemata.included[m.name] {
+		return l.schemata.replace, nil
+	}
+	return m.apply(l.root, filepath.Join(l.dir, m.name))
+}
+
 // build builds wlmsim with a mutant.
 func (l *lab) build(ctx context.Context, m *mutant) (program string, err error) {
-	list, err := m.overlay(l.root, filepath.Join(l.dir, m.name), l.toolchain)
+	if l.schemata.included[m.name] {
+		return l.sharedBuild()
+	}
+	sources, err := l.sources(m)
 	if err != nil {
 		return "", err
 	}
-	program = filepath.Join(l.dir, m.name, "wlmsim")
-	_, err = l.run(ctx, "go", "build", "-overlay", list, "-tags", "exact", "-ldflags", "-s -w", "-o", program, "./cmd/wlmsim")
+	return l.compile(ctx, filepath.Join(l.dir, m.name), sources)
+}
+
+func (l *lab) compile(ctx context.Context, dir string, sources map[string]string) (program string, err error) {
+	list, err := writeOverlay(dir, l.toolchain, sources)
+	if err != nil {
+		return "", err
+	}
+	program = filepath.Join(dir, "wlmsim")
+	_, err = l.run(ctx, "GOGC=400", "go", "build", "-overlay", list, "-tags", "exact", "-ldflags", "-s -w", "-o", program, "./cmd/wlmsim")
 	return program, err
 }
 
@@ -122,8 +148,8 @@ var (
 )
 
 // simulate runs wlmsim, and returns the first file that failed, and what it printed.
-func (l *lab) simulate(ctx context.Context, program string, arguments ...string) (failed string, out []byte, err error) {
-	out, err = l.run(ctx, program, append(arguments, "--limit", "3m")...)
+func (l *lab) simulate(ctx context.Context, m *mutant, program string, arguments ...string) (failed string, out []byte, err error) {
+	out, err = l.run(ctx, selector+"="+m.name, program, append(arguments, "--limit", "3m")...)
 	exit, ended := errors.AsType[*exec.ExitError](err)
 	switch {
 	case err == nil:
@@ -140,21 +166,27 @@ func (l *lab) simulate(ctx context.Context, program string, arguments ...string)
 
 // test runs go test with a mutant, and returns the first test that failed.
 func (l *lab) test(ctx context.Context, m *mutant, arguments ...string) (failed string, err error) {
-	list, err := m.overlay(l.root, filepath.Join(l.dir, m.name), nil)
+	sources, err := l.sources(m)
 	if err != nil {
 		return "", err
 	}
-	out, err := l.run(ctx, "go", append([]string{"test", "-failfast", "-vet=off", "-timeout", "3m", "-overlay", list}, arguments...)...)
+	list, err := writeOverlay(filepath.Join(l.dir, m.name), sources)
+	if err != nil {
+		return "", err
+	}
+	out, err := l.run(ctx, selector+"="+m.name, "go", append([]string{"test", "-count=1", "-failfast", "-vet=off", "-timeout", "3m", "-overlay", list}, arguments...)...)
 	if f := failedTest.FindSubmatch(out); err != nil && f != nil {
 		return string(bytes.Join(f[1:], nil)), nil
 	}
 	return "", err
 }
 
-// run runs a command in the project's root. Its error has the end of what it wrote.
-func (l *lab) run(ctx context.Context, name string, arguments ...string) ([]byte, error) {
+// run runs a command in the project's root, with one more environment variable.
+// Its error has the end of what it wrote.
+func (l *lab) run(ctx context.Context, variable, name string, arguments ...string) ([]byte, error) {
 	command := exec.CommandContext(ctx, name, arguments...)
 	command.Dir = l.root
+	command.Env = append(os.Environ(), variable)
 	out, err := command.CombinedOutput()
 	if err != nil {
 		err = fmt.Errorf("%s %s: %w\n%s", name, strings.Join(arguments, " "), err, out[max(0, len(out)-2000):])
@@ -167,7 +199,7 @@ const faults = "bin/faults"
 
 // writeFaults writes a few clusters under random faults.
 func (l *lab) writeFaults(ctx context.Context) error {
-	_, err := l.run(ctx, "env", "WLMSIM_FAULTS=1 5", "go", "test", "-count=1", "-run", "^TestWriteRandomFaults$", "./sim/world")
+	_, err := l.run(ctx, "WLMSIM_FAULTS=1 5", "go", "test", "-count=1", "-run", "^TestWriteRandomFaults$", "./sim/world")
 	return err
 }
 

@@ -41,7 +41,7 @@ func run(ctx context.Context, quick bool, names []string) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	l, err := newLab(root, dir)
+	l, err := newLab(ctx, root, dir, mutants)
 	if err != nil {
 		return err
 	}

@@ -89,22 +89,18 @@ func (m *mutant) packages() []string {
 	return slices.Compact(list)
 }
 
-// overlay writes the changed files into dir, and a file for "go build -overlay",
-// whose path it returns. The tree stays as it is. base is what the overlay replaces
-// besides.
-func (m *mutant) overlay(root, dir string, base map[string]string) (string, error) {
-	replace := maps.Clone(base)
-	if replace == nil {
-		replace = map[string]string{}
-	}
+// apply writes patched copies of the changed files into dir, and returns their paths by
+// those of the originals. The tree stays as it is.
+func (m *mutant) apply(root, dir string) (map[string]string, error) {
+	replace := map[string]string{}
 	for _, file := range m.files {
 		text, err := os.ReadFile(filepath.Join(root, file))
 		if err != nil {
-			return "", fmt.Errorf("%s: %w", m.name, err)
+			return nil, fmt.Errorf("%s: %w", m.name, err)
 		}
 		to := filepath.Join(dir, file)
 		if err := errors.Join(os.MkdirAll(filepath.Dir(to), 0o755), os.WriteFile(to, text, 0o644)); err != nil {
-			return "", err
+			return nil, err
 		}
 		replace[filepath.Join(root, file)] = to
 	}
@@ -113,13 +109,22 @@ func (m *mutant) overlay(root, dir string, base map[string]string) (string, erro
 		apply.Dir = dir
 		apply.Env = append(os.Environ(), "GIT_CEILING_DIRECTORIES="+filepath.Dir(dir)) // dir is in no repository
 		if out, err := apply.CombinedOutput(); err != nil {
-			return "", fmt.Errorf("%s.patch does not apply any more; edit the file again and write the patch with git diff -U1:\n%s", m.name, out)
+			return nil, fmt.Errorf("%s.patch does not apply any more; edit the file again and write the patch with git diff -U1:\n%s", m.name, out)
 		}
+	}
+	return replace, nil
+}
+
+// writeOverlay writes a file for "go build -overlay" into dir, and returns its path.
+func writeOverlay(dir string, replacements ...map[string]string) (string, error) {
+	replace := map[string]string{}
+	for _, r := range replacements {
+		maps.Copy(replace, r)
 	}
 	list, err := json.Marshal(map[string]any{"Replace": replace})
 	if err != nil {
 		return "", err
 	}
 	overlay := filepath.Join(dir, "overlay.json")
-	return overlay, os.WriteFile(overlay, list, 0o644)
+	return overlay, errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(overlay, list, 0o644))
 }

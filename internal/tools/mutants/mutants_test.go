@@ -4,16 +4,15 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 )
 
-// Every patch applies to the code as it is now and compiles, and names a check that is
-// there. Whether the check notices the mutant is tested by .ci/run.
-func TestMutantsApplyAndCompile(t *testing.T) {
+// Every patch applies to the code as it is now, and names a check that is there.
+// .ci/run compiles them and runs the checks.
+func TestMutantsApply(t *testing.T) {
 	root, err := filepath.Abs("../../..")
 	require.NoError(t, err)
 	mutants, err := readMutants(root, nil)
@@ -21,24 +20,51 @@ func TestMutantsApplyAndCompile(t *testing.T) {
 	page, err := os.ReadFile(filepath.Join(root, "docs", "mutants.md"))
 	require.NoError(t, err)
 	require.Contains(t, string(page), tableHead+rows(mutants), "go run ./internal/tools/mutants -quick writes the table")
-	places := make(chan struct{}, runtime.GOMAXPROCS(0))
 	for _, m := range mutants {
 		t.Run(m.name, func(t *testing.T) {
-			t.Parallel()
-			places <- struct{}{} // builds at a time
-			defer func() { <-places }()
 			for _, word := range strings.Fields(m.noticedBy) {
 				if strings.Contains(word, "/") {
 					_, err := os.Stat(filepath.Join(root, word)) // a file or a package
 					require.NoError(t, err)
 				}
 			}
-			list, err := m.overlay(root, t.TempDir(), nil)
+			_, err := m.apply(root, t.TempDir())
 			require.NoError(t, err)
-			build := exec.CommandContext(t.Context(), "go", append([]string{"build", "-overlay", list}, m.packages()...)...)
-			build.Dir = root
-			out, err := build.CombinedOutput()
-			require.NoError(t, err, "%s", out)
 		})
+	}
+}
+
+// One binary behaves as the original and as each mutant, with the line numbers of each.
+func TestSchemataRunOneMutant(t *testing.T) {
+	const program = `package main
+import "runtime"
+const step = 1
+func sum(_ bool, terms ...int) (total, line int) {
+	for _, n := range terms { total += n }
+	_, _, line, ok := runtime.Caller(0)
+	if !ok { panic(line) }
+	return
+}
+func main() { println(sum(true, step, 2)) }
+`
+	file := filepath.Join(t.TempDir(), "main.go")
+	parse := func(text string) *source {
+		require.NoError(t, os.WriteFile(file, []byte(text), 0o644))
+		s, err := parseSource(file)
+		require.NoError(t, err)
+		return s
+	}
+	original := parse(program)
+	mutate := func(name, from, to string) []branch {
+		return original.branchesTo(parse(strings.Replace(program, from, to, 1)), name)
+	}
+	require.Nil(t, mutate("constant", "step = 1", "step = 2"))
+	branches := append(mutate("minus", "+= n", "-= n\n"), mutate("argument", "step, 2", "step, 5")...)
+	text := strings.Replace(original.with(branches), `"runtime"`, `("os"; "runtime")`, 1)
+	parse(text + "var activeMutant = os.Args[1]\n")
+	for name, want := range map[string]string{"none": "3 6\n", "minus": "-3 7\n", "argument": "6 6\n"} {
+		out, err := exec.CommandContext(t.Context(), "go", "run", file, name).CombinedOutput()
+		require.NoError(t, err, "%s", out)
+		require.Equal(t, want, string(out), name)
 	}
 }

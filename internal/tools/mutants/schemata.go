@@ -1,0 +1,173 @@
+package main
+
+import (
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// selector is the environment variable that turns on one mutant of the schemata.
+// Worker processes would not inherit a name that begins with WLMSIM_.
+const selector = "MUTANT"
+
+// schemata are many mutants in one build, since compiling a mutant takes longer than
+// catching it. Each mutated function begins with a branch to its mutated bodies. A mutant
+// that changes more than function bodies needs a build of its own.
+type schemata struct {
+	included map[string]bool   // by the mutant's name
+	replace  map[string]string // for go build -overlay
+}
+
+// writeSchemata combines the mutants that can share a build, and writes the files to dir.
+func writeSchemata(root, dir string, mutants []mutant) (*schemata, error) {
+	s := &schemata{included: map[string]bool{}, replace: map[string]string{}}
+	branches := map[string][]branch{}
+	for _, m := range mutants {
+		own, err := m.branches(root, filepath.Join(dir, m.name))
+		if err != nil {
+			return nil, err
+		}
+		s.included[m.name] = len(own) > 0
+		for file, list := range own {
+			branches[file] = append(branches[file], list...)
+		}
+	}
+	for _, file := range slices.Sorted(maps.Keys(branches)) {
+		original, err := parseSource(file)
+		if err != nil {
+			return nil, err
+		}
+		if err := s.add(dir, file, original.with(branches[file])); err != nil {
+			return nil, err
+		}
+		variable := fmt.Sprintf("package %s\nimport \"os\"\nvar activeMutant = os.Getenv(%q)\n", original.syntax.Name, selector)
+		if err := s.add(dir, filepath.Join(filepath.Dir(file), "active_mutant.go"), variable); err != nil {
+			return nil, err
+		}
+	}
+	return s, nil
+}
+
+func (s *schemata) add(dir, file, text string) error {
+	if s.replace[file] == "" {
+		s.replace[file] = filepath.Join(dir, fmt.Sprintf("schema%d.go", len(s.replace)))
+	}
+	return os.WriteFile(s.replace[file], []byte(text), 0o644)
+}
+
+// branch is code to insert at the start of a function body.
+type branch struct {
+	at   token.Position
+	code string
+}
+
+// branches returns the mutant's branches by file, or nil if it needs a build of its own.
+func (m *mutant) branches(root, dir string) (map[string][]branch, error) {
+	patched, err := m.apply(root, dir)
+	if err != nil {
+		return nil, err
+	}
+	all := map[string][]branch{}
+	for file, patchedFile := range patched {
+		before, err := parseSource(file)
+		if err != nil {
+			return nil, err
+		}
+		after, err := parseSource(patchedFile)
+		if err != nil {
+			return nil, err
+		}
+		if all[file] = before.branchesTo(after, m.name); all[file] == nil {
+			return nil, nil
+		}
+	}
+	return all, nil
+}
+
+// source is a parsed Go file.
+type source struct {
+	text      string
+	syntax    *ast.File
+	positions *token.FileSet
+}
+
+func parseSource(file string) (*source, error) {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	s := &source{text: string(text), positions: token.NewFileSet()}
+	s.syntax, err = parser.ParseFile(s.positions, file, text, parser.SkipObjectResolution)
+	return s, err
+}
+
+func (s *source) of(n ast.Node) string {
+	return s.text[s.positions.Position(n.Pos()).Offset:s.positions.Position(n.End()).Offset]
+}
+
+// branchesTo returns nil unless the files differ in function bodies only.
+func (s *source) branchesTo(mutated *source, name string) (branches []branch) {
+	if len(s.syntax.Decls) != len(mutated.syntax.Decls) {
+		return nil
+	}
+	for i, decl := range s.syntax.Decls {
+		if s.of(decl) == mutated.of(mutated.syntax.Decls[i]) {
+			continue
+		}
+		before, _ := decl.(*ast.FuncDecl)
+		after, _ := mutated.syntax.Decls[i].(*ast.FuncDecl)
+		if before == nil || after == nil || s.of(before.Type) != mutated.of(after.Type) {
+			return nil
+		}
+		if strings.Contains(mutated.of(after), "recover()") { // which works only at its own call depth
+			return nil
+		}
+		code := fmt.Sprintf("if activeMutant == %q { %s };", name, mutated.inlineCall(after))
+		branches = append(branches, branch{s.positions.Position(before.Body.Lbrace + 1), code})
+	}
+	return branches
+}
+
+// inlineCall returns statements that run the body of f as a function literal and return.
+// The literal has f's parameters and results, so that := in the body keeps its meaning.
+func (s *source) inlineCall(f *ast.FuncDecl) string {
+	var parameters, arguments []string
+	for _, field := range f.Type.Params.List {
+		fieldType := s.of(field.Type)
+		if element, variadic := strings.CutPrefix(fieldType, "..."); variadic {
+			fieldType = "[]" + element
+		}
+		for _, name := range field.Names {
+			if name.Name != "_" {
+				parameters = append(parameters, name.Name+" "+fieldType)
+				arguments = append(arguments, name.Name)
+			}
+		}
+	}
+	head := "func(" + strings.Join(parameters, ", ") + ") "
+	tail := lineDirective(s.positions.Position(f.Body.Lbrace)) + s.of(f.Body) + "(" + strings.Join(arguments, ", ") + ")"
+	if f.Type.Results == nil {
+		return head + tail + "; return"
+	}
+	return "return " + head + s.of(f.Type.Results) + tail
+}
+
+// with returns the file's text with the branches. Every line keeps its number.
+func (s *source) with(branches []branch) string {
+	slices.SortStableFunc(branches, func(a, b branch) int { return b.at.Offset - a.at.Offset })
+	text := s.text
+	for _, b := range branches {
+		text = text[:b.at.Offset] + b.code + lineDirective(b.at) + text[b.at.Offset:]
+	}
+	return text
+}
+
+func lineDirective(at token.Position) string {
+	return fmt.Sprintf("/*line :%d:%d*/", at.Line, at.Column)
+}
