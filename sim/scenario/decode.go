@@ -19,14 +19,23 @@ type decoder struct {
 	places map[string]Fault // without a message, by path
 	broken map[string]bool  // paths that have a fault, at or within them
 	faults Faults
+	// assignments whose values are part of the syntax tree, where they have lines -1, -2 and so on.
+	assignments []source
 }
 
 func newDecoder(src source) *decoder {
 	return &decoder{source: src, places: map[string]Fault{}, broken: map[string]bool{}}
 }
 
+func (d *decoder) placeAt(p *token.Position) Fault {
+	if p.Line < 0 && -p.Line <= len(d.assignments) {
+		return d.assignments[-p.Line-1].at(1, p.Column)
+	}
+	return d.source.at(p.Line, p.Column)
+}
+
 func (d *decoder) fault(p *token.Position, format string, args ...any) {
-	f := d.source.at(p.Line, p.Column)
+	f := d.placeAt(p)
 	f.Message = fmt.Sprintf(format, args...)
 	d.faults = append(d.faults, f)
 }
@@ -46,7 +55,7 @@ func start(n ast.Node) *token.Position {
 
 // value decodes n into v, which is settable and zero.
 func (d *decoder) value(n ast.Node, v reflect.Value, path string, r rules) {
-	d.places[path] = d.source.at(start(n).Line, start(n).Column)
+	d.places[path] = d.placeAt(start(n))
 	before := len(d.faults)
 	d.decode(n, v, path, r)
 	d.broken[path] = len(d.faults) > before
@@ -274,7 +283,7 @@ func (d *decoder) named(p pair, v reflect.Value, path string, r rules) {
 	inner := path + "." + p.key
 	d.value(p.value, v, inner, r)
 	d.places[inner+"."] = d.places[inner]
-	d.places[inner] = d.source.at(start(p.at).Line, start(p.at).Column)
+	d.places[inner] = d.placeAt(start(p.at))
 }
 
 func (d *decoder) structure(n ast.Node, v reflect.Value, path string) {

@@ -190,9 +190,16 @@ type Program struct {
 }
 
 // Compile checks and compiles an expression for a scope. It must be a boolean, except
-// in [InExplore], where it can have any type.
+// in [InExplore], where it can have any type. An expression that is not valid in the
+// current language can be one of version 1.
 func (f *File) Compile(e Expression, scope Scope) (*Program, error) {
-	p, _, err := f.names(scope).compile(e, scope != InExplore)
+	known := f.names(scope)
+	p, _, err := known.compile(e, scope != InExplore)
+	if err != nil {
+		if old := known.compileVersion1(e, scope != InExplore); old != nil {
+			return old, nil
+		}
+	}
 	return p, err
 }
 

@@ -8,6 +8,10 @@ import (
 	"path/filepath"
 	"reflect"
 	"strings"
+
+	"github.com/goccy/go-yaml/ast"
+
+	"github.com/wlmsim/wlmsim/internal/scenariov1"
 )
 
 // origin is where a file was parsed from.
@@ -18,37 +22,38 @@ type origin struct {
 	set    []string
 	places map[string]Fault
 	traces map[string][]Traced // by name of the load
+
+	exploration *File // see [File.Exploration]
 }
 
 // Parse reads a scenario, applies the assignments (see [File.Set]) and checks everything.
 // Errors are of type [Faults] and have name as the name of the file. Traces are not read;
-// see [Read].
+// see [Read]. A file with version: 1 is translated to the current language.
 func Parse(name string, text []byte, set ...string) (*File, error) {
 	text = bytes.TrimPrefix(text, []byte("\uFEFF")) // a byte order mark, which some editors write
 	d := newDecoder(sourceOf(name, text))
-	f := d.file(text)
-	if f == nil {
-		return nil, d.faults.orNil()
+	var f *File
+	if root := d.parse(text); scenariov1.Marked(root) {
+		f = d.version1(root, set)
+	} else if root != nil {
+		f = d.file(root, set)
 	}
+	if err := d.faults.orNil(); err != nil {
+		return nil, err
+	}
+	f.origin.text, f.origin.set = text, set
+	return f, nil
+}
+
+// file decodes a file, applies the assignments and checks the result.
+func (d *decoder) file(root ast.Node, set []string) *File {
+	f := &File{}
+	d.value(root, reflect.ValueOf(f).Elem(), "", rules{})
 	for _, assignment := range set {
 		d.assign(assignment, f)
 	}
 	check(f, d)
-	if err := d.faults.orNil(); err != nil {
-		return nil, err
-	}
-	f.origin = &origin{name: name, text: text, set: set, places: d.places}
-	return f, nil
-}
-
-// file decodes a file. It returns nil if the text has no value.
-func (d *decoder) file(text []byte) *File {
-	node := d.parse(text)
-	if node == nil {
-		return nil
-	}
-	f := &File{}
-	d.value(node, reflect.ValueOf(f).Elem(), "", rules{})
+	f.origin = &origin{name: d.source.name, places: d.places}
 	return f
 }
 

@@ -43,17 +43,28 @@ func (f *File) source() *origin {
 func (d *decoder) assign(assignment string, f *File) {
 	file := d.source
 	defer func() { d.source = file }()
+	path, value := d.assignment(assignment)
+	if value == nil {
+		return
+	}
+	for _, one := range inCurrentLanguage(f, path, value) {
+		a := assigner{d, one.Value}
+		a.into(reflect.ValueOf(f).Elem(), one.Path, "", rules{})
+	}
+}
+
+// assignment makes an assignment the source and returns its path and its value, which is
+// nil after an error.
+func (d *decoder) assignment(assignment string) (string, ast.Node) {
 	path, value, ok := strings.Cut(assignment, "=")
 	d.source = sourceOf("--set", []byte(assignment))
 	a := assigner{decoder: d}
 	if !ok || path == "" || strings.ContainsAny(assignment, "\r\n") || !utf8.ValidString(assignment) {
 		a.refuse("%q is not an assignment: write PATH=VALUE on one line", assignment)
-		return
+		return "", nil
 	}
 	d.source.shift = utf8.RuneCountInString(path) + 1
-	if a.node = d.parse([]byte(value)); a.node != nil {
-		a.into(reflect.ValueOf(f).Elem(), path, "", rules{})
-	}
+	return path, d.parse([]byte(value))
 }
 
 // assigner follows a path to the value to set.

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"reflect"
 	"strings"
+
+	"github.com/goccy/go-yaml/ast"
 )
 
 // Then returns f with an additional step at a time. The text is the step's action as in
@@ -13,8 +15,18 @@ import (
 //
 // The step is checked as part of the file, so it can refer to names in the file and its
 // earlier steps. Errors show the text, with "step" as the name of the file.
+// A text that is not valid in the current language can be an action of version 1.
 func (f *File) Then(at Duration, action string) (*File, error) {
-	next := f.copied()
+	next, err := f.thenCurrent(at, action)
+	if err != nil {
+		if old, oldErr := f.thenVersion1(at, action); old != nil || oldErr != nil {
+			return old, oldErr
+		}
+	}
+	return next, err
+}
+
+func (f *File) thenCurrent(at Duration, action string) (*File, error) {
 	d := newDecoder(sourceOf("step", []byte(action)))
 	if !strings.HasPrefix(strings.TrimSpace(action), "{") {
 		d.source.shift = -1
@@ -24,6 +36,12 @@ func (f *File) Then(at Duration, action string) (*File, error) {
 	if node == nil {
 		return nil, d.faults.orNil()
 	}
+	return f.withStep(d, at, node)
+}
+
+// withStep decodes an action, adds it to a copy of f and checks the copy.
+func (f *File) withStep(d *decoder, at Duration, node ast.Node) (*File, error) {
+	next := f.copied()
 	step, path := Step{At: at}, fmt.Sprintf("steps[%d]", len(f.Steps))
 	d.value(node, reflect.ValueOf(&step.Action).Elem(), path, rules{})
 	d.places[path+".at"] = d.places[path]

@@ -80,6 +80,7 @@ func (o *Exploration) explore(t TB) (r *result.Result, text string, err error) {
 	if err != nil {
 		return nil, "", err
 	}
+	f = f.Exploration()
 	options := explore.Options{Schedules: o.Schedules, Preemptions: o.Preemptions, Profile: o.Profile, Path: o.File, Set: o.Set}
 	given, alone := os.LookupEnv(ScheduleVariable)
 	if alone {
@@ -117,7 +118,7 @@ func (o *Exploration) read() (*scenario.File, error) {
 	case o.File != "":
 		return scenario.Read(o.File, o.Set...)
 	}
-	return scenario.Parse("scenario", orDefault(o.Scenario), o.Set...)
+	return parseText(o.Scenario, o.Set)
 }
 
 // failFile has the smallest form of a test's last failure.

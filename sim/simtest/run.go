@@ -130,16 +130,25 @@ func (o *Options) prepare() (*scenario.File, world.Options, error) {
 		file, err := scenario.Read(o.File, o.Set...)
 		return file, wo, err
 	}
-	file, err := scenario.Parse("scenario", orDefault(o.Scenario), o.Set...)
+	file, err := parseText(o.Scenario, o.Set)
 	return file, wo, err
 }
 
-// orDefault returns a text for a file without settings if there is none.
-func orDefault(text string) []byte {
+// parseText parses the scenario of a test, which can be empty. In the first release such
+// texts needed no version, so one that is invalid is tried again as version 1.
+func parseText(text string, set []string) (*scenario.File, error) {
 	if strings.TrimSpace(text) == "" {
 		text = "{}"
 	}
-	return []byte(text)
+	f, err := scenario.Parse("scenario", []byte(text), set...)
+	if err == nil {
+		return f, nil
+	}
+	// At the end, so that every line keeps its number.
+	if old, oldErr := scenario.Parse("scenario", []byte(text+"\nversion: 1\n"), set...); oldErr == nil {
+		return old, nil
+	}
+	return nil, err
 }
 
 func seedOf(f *scenario.File, o *world.Options) uint64 {

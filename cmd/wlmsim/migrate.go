@@ -1,0 +1,46 @@
+package main
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+func newMigrate(s streams) *cobra.Command {
+	var exploration bool
+	c := &cobra.Command{
+		Use:   "migrate FILE",
+		Short: "Print a scenario file in the current language",
+		Long: `Print a scenario file in the current language, without its comments. The file itself
+is not changed. Files with version: 1 also run as they are; migrate one to use newer
+keys in it.`,
+		Example: `  wlmsim migrate old.yaml > new.yaml`,
+		Args:    atLeastOne("scenario file"),
+		RunE:    func(_ *cobra.Command, args []string) error { return migrate(s, args, exploration) },
+	}
+	c.Flags().BoolVar(&exploration, "explore", false, "print the exploration of a file that also has steps or load")
+	return c
+}
+
+func migrate(s streams, paths []string, exploration bool) error {
+	files, err := readFiles(s, paths, nil)
+	if err != nil {
+		return err
+	}
+	if len(files) != 1 {
+		return usageError{fmt.Errorf("migrate prints one file, not %d: run it once for each", len(files))}
+	}
+	path, f := files[0].path, files[0].parsed
+	switch {
+	case exploration && f.Exploration().Explore == nil:
+		return usageError{fmt.Errorf("%s has no explore: block: remove --explore", path)}
+	case exploration:
+		f = f.Exploration()
+	case f.Exploration() != f:
+		fmt.Fprintf(s.err, "%s: the explore: block now needs a file of its own; print that with --explore\n", path)
+	}
+	_, err = s.out.Write(scenario.Print(f))
+	return err
+}

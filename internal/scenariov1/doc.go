@@ -1,0 +1,16 @@
+// Package scenariov1 translates the scenario language of release e61ace6, whose files have
+// version: 1, into the current one. Only package scenario imports it.
+//
+// Start with [File]; language.go has every key of version 1 with its current name.
+//
+//	if scenariov1.Marked(root) {
+//		t := scenariov1.File(root, assignments)
+//		... // report t.Errors, or decode t.Scenario
+//	}
+//
+// It translates syntax trees, not text. Every translated value keeps the position of the
+// original, so that errors and failed expectations point at the user's own lines. This
+// package checks the keys and the nesting; package scenario checks the values afterwards.
+//
+// No function changes its arguments, and all are safe for concurrent use.
+package scenariov1

@@ -1,0 +1,148 @@
+package scenariov1
+
+import (
+	"slices"
+
+	"github.com/goccy/go-yaml/ast"
+	"github.com/goccy/go-yaml/token"
+)
+
+// shape is the kind of a YAML value, as error messages name it.
+type shape string
+
+const (
+	scalar  shape = "a single value"
+	list    shape = "a list"
+	mapping shape = "a mapping"
+)
+
+// node is a YAML value that is easy to rearrange. Methods that only read accept nil, which
+// stands for a missing key.
+type node struct {
+	shape    shape
+	at       *token.Position
+	key      string // in the parent mapping
+	keyAt    *token.Position
+	value    ast.Node // of a scalar
+	children []*node
+}
+
+func fromAST(from ast.Node) *node {
+	at := from.GetToken().Position
+	n := &node{at: at, keyAt: at}
+	switch from := from.(type) {
+	case *ast.SequenceNode:
+		n.shape = list
+		for _, item := range from.Values {
+			n.add(fromAST(item))
+		}
+	case *ast.MappingNode:
+		n.shape = mapping
+		for _, pair := range from.Values {
+			n.add(fromAST(pair.Value).keyedBy(fromAST(pair.Key)))
+		}
+		if !from.IsFlowStyle && len(n.children) > 0 { // its token is the first colon
+			n.at = n.children[0].keyAt
+		}
+	default:
+		n.shape, n.value = scalar, from
+	}
+	return n
+}
+
+func (n *node) toAST() ast.Node {
+	start := tokenAt(n.at, "")
+	switch n.shape {
+	case list:
+		made := ast.Sequence(start, true)
+		for _, c := range n.children {
+			made.Values = append(made.Values, c.toAST())
+		}
+		return made
+	case mapping:
+		made := ast.Mapping(start, true)
+		for _, c := range n.children {
+			key := tokenAt(c.keyAt, c.key)
+			made.Values = append(made.Values, ast.MappingValue(key, ast.String(key), c.toAST()))
+		}
+		return made
+	}
+	return n.value
+}
+
+func tokenAt(at *token.Position, text string) *token.Token { return token.String(text, text, at) }
+
+// derive returns a new node at the position of n.
+func (n *node) derive(s shape, key string, children ...*node) *node {
+	return &node{shape: s, key: key, at: n.at, keyAt: n.at, children: children}
+}
+
+// deriveText returns a new scalar at the position of n.
+func (n *node) deriveText(key, text string) *node {
+	made := n.derive(scalar, key)
+	made.setText(text)
+	return made
+}
+
+// keyedBy returns a copy of n with the text and position of name as its key.
+func (n *node) keyedBy(name *node) *node {
+	c := *n
+	c.key, c.keyAt = name.text(), name.at
+	return &c
+}
+
+// text returns the text of a scalar, or "".
+func (n *node) text() string {
+	if n == nil {
+		return ""
+	}
+	switch v := n.value.(type) {
+	case nil, *ast.NullNode:
+		return ""
+	case *ast.StringNode:
+		return v.Value
+	case *ast.LiteralNode:
+		return v.Value.Value
+	}
+	return n.value.GetToken().Value
+}
+
+func (n *node) setText(text string) { n.value = ast.String(tokenAt(n.at, text)) }
+
+func (n *node) items() []*node {
+	if n == nil {
+		return nil
+	}
+	return n.children
+}
+
+// get returns the value of a key, or nil.
+func (n *node) get(key string) *node {
+	for _, c := range n.items() {
+		if c.key == key {
+			return c
+		}
+	}
+	return nil
+}
+
+// remove removes a key and returns its value, or nil.
+func (n *node) remove(key string) *node {
+	found := n.get(key)
+	if found != nil {
+		n.children = slices.DeleteFunc(n.children, func(c *node) bool { return c == found })
+	}
+	return found
+}
+
+func (n *node) add(children ...*node) { n.children = append(n.children, children...) }
+
+// setDefault gives a mapping a key unless it has that with a value other than "".
+func (n *node) setDefault(key, text string) {
+	found := n.get(key)
+	if found == nil {
+		n.add(n.deriveText(key, text))
+	} else if s, ok := found.value.(*ast.StringNode); ok && s.Value == "" {
+		found.setText(text)
+	}
+}

@@ -1,0 +1,93 @@
+package scenariov1
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+)
+
+func checkVersion(t *translator, n *node) {
+	if n.text() != "1" {
+		t.errorf(n.at, "unknown version %q: only files of the first release have a version, which is 1", n.text())
+	}
+}
+
+func keepText(_ *translator, n *node) { n.setText(n.text()) }
+
+func renameProfile(_ *translator, n *node) { n.setText(currentProfile(n.text())) }
+
+func currentProfile(name string) string {
+	if name == "upstream" {
+		return "3.10"
+	}
+	return name
+}
+
+func listRoles(_ *translator, user *node) { user.shape = list }
+
+// keyByName turns a list of items with names into a mapping.
+func keyByName(t *translator, n *node) {
+	n.shape = mapping
+	for i, item := range n.children {
+		name := item.remove("name")
+		if name.text() == "" {
+			t.errorf(name.at, "name must be text, and not empty")
+		}
+		n.children[i] = item.keyedBy(name)
+	}
+}
+
+// keyRules is keyByName for rules, which needed no name.
+func keyRules(t *translator, rules *node) {
+	for i, rule := range rules.children {
+		rule.setDefault("name", fmt.Sprintf("unnamed-rule-%d", i+1))
+	}
+	keyByName(t, rules)
+}
+
+func clearEmptyThrottling(_ *translator, n *node) {
+	if len(n.children) == 0 {
+		n.setDefault("node_limit", "none")
+	}
+}
+
+// requestNoHits keeps the size that the searches of a load had.
+func requestNoHits(_ *translator, load *node) { load.setDefault("size", "0") }
+
+// checkArrival rejects combinations, some of which have a meaning today.
+func checkArrival(t *translator, n *node) {
+	kinds := 0
+	for _, c := range n.children {
+		if c.key != "think" && c.key != "burst" { // a burst is counted by its every
+			kinds++
+		}
+	}
+	if kinds != 1 {
+		t.errorf(n.at, "%d kinds of arrival: give one of poisson, constant, burst, closed, trace", kinds)
+	}
+}
+
+// rateToInterval turns 4/s into 250ms. It rounds up, or 3/s would send a fourth search
+// a nanosecond before the second is over.
+func rateToInterval(t *translator, n *node) {
+	const shortest, longest = 100 * time.Nanosecond, 365 * 24 * time.Hour
+	number, unit, _ := strings.Cut(n.text(), "/")
+	per := map[string]time.Duration{"s": time.Second, "m": time.Minute, "h": time.Hour}[unit]
+	count, err := strconv.ParseFloat(number, 64)
+	interval := math.Ceil(float64(per) / count)
+	if err == nil && interval >= float64(shortest) && interval <= float64(longest) {
+		n.setText(time.Duration(interval).String())
+		return
+	}
+	t.errorf(n.at, "constant: %q is not a rate: write one like 200/s, 10/m or 1/h, up to 10000000/s", n.text())
+}
+
+func rewriteExpression(t *translator, n *node) {
+	text, err := Expression(n.text())
+	if err != nil {
+		t.errorf(n.at, "%v", err)
+	}
+	n.setText(text)
+}

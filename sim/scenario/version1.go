@@ -1,0 +1,159 @@
+package scenario
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/goccy/go-yaml/ast"
+
+	"github.com/wlmsim/wlmsim/internal/scenariov1"
+)
+
+// This file connects the parser to the translation of the first release's language.
+
+// Exploration returns the file to explore. That is f itself, unless f comes from a file
+// with version: 1 that has an explore block besides its steps or load.
+func (f *File) Exploration() *File {
+	if f.origin != nil && f.origin.exploration != nil {
+		return f.origin.exploration
+	}
+	return f
+}
+
+// version1 translates, decodes and checks a file with version: 1.
+func (d *decoder) version1(root ast.Node, set []string) *File {
+	t := scenariov1.File(root, d.version1Assignments(set))
+	if !d.translated(t) {
+		return nil
+	}
+	var current []string
+	for _, i := range t.Skipped {
+		current = append(current, set[i])
+	}
+	defer d.reword(t)
+	if t.Exploration == nil {
+		return d.file(t.Scenario, current)
+	}
+	f := d.file(t.Scenario, withoutKeys(current, "explore"))
+	if len(d.faults) == 0 { // or errors in what the halves share would be reported twice
+		second := newDecoder(d.source)
+		second.assignments = d.assignments
+		f.origin.exploration = second.file(t.Exploration, withoutKeys(current, "steps", "load", "expect", "under"))
+		d.faults = second.faults
+	}
+	return f
+}
+
+// withoutKeys returns the assignments whose paths begin with none of the keys.
+func withoutKeys(set []string, keys ...string) []string {
+	return slices.DeleteFunc(slices.Clone(set), func(assignment string) bool {
+		path, _, _ := strings.Cut(assignment, "=")
+		return slices.Contains(keys, head(path))
+	})
+}
+
+// version1Assignments parses assignments whose values become part of the file's syntax
+// tree, and adds them to [decoder.assignments].
+func (d *decoder) version1Assignments(set []string) []scenariov1.Assignment {
+	var all []scenariov1.Assignment
+	for _, assignment := range set {
+		own := newDecoder(source{})
+		path, value := own.assignment(assignment)
+		d.faults = append(d.faults, own.faults...)
+		if value != nil {
+			d.assignments = append(d.assignments, own.source)
+			ast.Walk(lineSetter(-len(d.assignments)), value)
+			all = append(all, scenariov1.Assignment{Path: path, Value: value})
+		}
+	}
+	return all
+}
+
+// lineSetter moves all nodes of a tree to a line.
+type lineSetter int
+
+// Visit implements [ast.Visitor].
+func (line lineSetter) Visit(n ast.Node) ast.Visitor {
+	n.GetToken().Position.Line = int(line)
+	return line
+}
+
+// translated adds the errors of a translation, and reports whether d has none.
+func (d *decoder) translated(t *scenariov1.Translation) bool {
+	for _, e := range t.Errors {
+		if e.Message == "" {
+			e.Message = unknown("version 1 key", e.Key, e.Allowed)
+		}
+		d.fault(e.At, "%s", e.Message)
+	}
+	return len(d.faults) == 0
+}
+
+func (d *decoder) reword(t *scenariov1.Translation) {
+	for i, f := range d.faults {
+		d.faults[i].Message = t.Reword(f.Line, f.Col, f.Message)
+	}
+}
+
+// inCurrentLanguage returns the assignments to make for PATH=VALUE: itself, unless it fits
+// the file only as an assignment of version 1.
+func inCurrentLanguage(f *File, path string, value ast.Node) []scenariov1.Assignment {
+	given := []scenariov1.Assignment{{Path: path, Value: value}}
+	translated := given[0].Current()
+	if translated == nil || fits(f, given) || translated[0].Path == path && !fits(f, translated) {
+		return given
+	}
+	return translated
+}
+
+func fits(f *File, all []scenariov1.Assignment) bool {
+	trial, copied := newDecoder(sourceOf("", nil)), f.copied()
+	for _, one := range all {
+		a := assigner{trial, one.Value}
+		a.into(reflect.ValueOf(copied).Elem(), one.Path, "", rules{})
+	}
+	return len(trial.faults) == 0
+}
+
+// thenVersion1 is [File.Then] for an action of version 1. It returns nil, nil if the text
+// does not have that form.
+func (f *File) thenVersion1(at Duration, action string) (*File, error) {
+	d := newDecoder(sourceOf("step", []byte(action)))
+	root, ok := d.parse([]byte(action)).(*ast.MappingNode)
+	if !ok || len(root.Values) != 1 || shape(root.Values[0].Value) != "map" {
+		return nil, nil
+	}
+	t := scenariov1.Step(root, len(f.Steps), f.openHolds())
+	if d.translated(t) {
+		return f.withStep(d, at, t.Scenario)
+	}
+	if root.Values[0].Key.GetToken().Value == "put_settings" { // has a mapping in both languages
+		return nil, nil
+	}
+	return nil, d.faults.orNil()
+}
+
+// openHolds returns the ids of the delays that wait for a step to end them.
+func (f *File) openHolds() map[scenariov1.Hold]string {
+	holds, ended := map[scenariov1.Hold]string{}, map[string]bool{}
+	for _, i := range slices.Backward(f.Order()) {
+		step := &f.Steps[i]
+		if step.End != nil {
+			ended[step.End.Of] = true
+		} else if d := step.Delay; d != nil && d.By == nil && d.For == 0 && !ended[d.ID] {
+			holds[scenariov1.Hold{Node: d.Node, Step: string(d.Step)}] = d.ID
+		}
+	}
+	return holds
+}
+
+// compileVersion1 compiles an expression of version 1; nil if it is not a valid one.
+func (n *names) compileVersion1(e Expression, truth bool) *Program {
+	text, err := scenariov1.Expression(string(e))
+	if err != nil {
+		return nil
+	}
+	p, _, _ := n.compile(Expression(text), truth)
+	return p
+}
