@@ -83,7 +83,10 @@ func encode(kind string, body any) ([]byte, error) {
 // DecodeCommand decodes a command of [EncodeCommand]. An unknown format, kind or
 // field is an error, since this node's state would otherwise differ from the
 // others'.
-func DecodeCommand(data []byte) (Command, error) {
+func DecodeCommand(data []byte) (Command, error) { return Decoder{}.Command(data) }
+
+// Command decodes a command; see [DecodeCommand].
+func (d Decoder) Command(data []byte) (Command, error) {
 	var e envelope
 	if err := decodeStrict(data, &e); err != nil {
 		return nil, fmt.Errorf("decode command: %w", err)
@@ -95,7 +98,7 @@ func DecodeCommand(data []byte) (Command, error) {
 	if c == nil {
 		return nil, fmt.Errorf("decode command: kind %q is unknown; it was written by a newer version", e.Kind)
 	}
-	if err := decodeStrict(e.Body, c); err != nil {
+	if err := d.decodeBody(e.Body, c); err != nil {
 		return nil, fmt.Errorf("decode command %s: %w", e.Kind, err)
 	}
 	return c, nil
@@ -164,11 +167,14 @@ func writeAll[T any](write func(string, any) error, kind string, entries []*T) e
 // DecodeState decodes a state of [EncodeState]. Unknown formats, kinds and
 // fields, missing records, entries out of order, and text after the end are
 // errors.
-func DecodeState(r io.Reader) (*State, error) {
+func DecodeState(r io.Reader) (*State, error) { return Decoder{}.State(r) }
+
+// State decodes a state; see [DecodeState].
+func (d Decoder) State(r io.Reader) (*State, error) {
 	s, in := &State{}, json.NewDecoder(r)
 	in.DisallowUnknownFields()
 	for before := 0; ; before++ {
-		done, err := s.decodeRecord(in, before)
+		done, err := s.decodeRecord(d, in, before)
 		if err != nil {
 			return nil, fmt.Errorf("decode state, record %d: %w", before+1, err)
 		}
@@ -179,7 +185,7 @@ func DecodeState(r io.Reader) (*State, error) {
 }
 
 // decodeRecord decodes the next record. done reports whether it was the end.
-func (s *State) decodeRecord(in *json.Decoder, before int) (done bool, err error) {
+func (s *State) decodeRecord(d Decoder, in *json.Decoder, before int) (done bool, err error) {
 	var e envelope
 	if err := in.Decode(&e); err != nil {
 		return false, err
@@ -195,16 +201,16 @@ func (s *State) decodeRecord(in *json.Decoder, before int) (done bool, err error
 	case "settings":
 		err = decodeStrict(e.Body, &s.settings)
 	case "group":
-		s.groups, err = decodeEntry(e.Body, s.groups, groupKey)
+		s.groups, err = decodeEntry(d, e.Body, s.groups, groupKey)
 		if n := len(s.groups); err == nil && s.GroupNamed(s.groups[n-1].Name) != s.groups[n-1] {
 			err = fmt.Errorf("two groups are named %q", s.groups[n-1].Name)
 		}
 	case "rule":
-		s.rules, err = decodeEntry(e.Body, s.rules, ruleKey)
+		s.rules, err = decodeEntry(d, e.Body, s.rules, ruleKey)
 	case "index":
-		s.indices, err = decodeEntry(e.Body, s.indices, indexKey)
+		s.indices, err = decodeEntry(d, e.Body, s.indices, indexKey)
 	case "node":
-		s.nodes, err = decodeEntry(e.Body, s.nodes, nodeKey)
+		s.nodes, err = decodeEntry(d, e.Body, s.nodes, nodeKey)
 	case "end":
 		var counted end
 		err = decodeStrict(e.Body, &counted)
@@ -221,9 +227,9 @@ func (s *State) decodeRecord(in *json.Decoder, before int) (done bool, err error
 	return false, err
 }
 
-func decodeEntry[T any](body []byte, entries []*T, keyOf func(*T) string) ([]*T, error) {
+func decodeEntry[T any](d Decoder, body []byte, entries []*T, keyOf func(*T) string) ([]*T, error) {
 	v := new(T)
-	if err := decodeStrict(body, v); err != nil {
+	if err := d.decodeBody(body, v); err != nil {
 		return nil, err
 	}
 	if n := len(entries); n > 0 && keyOf(entries[n-1]) >= keyOf(v) {

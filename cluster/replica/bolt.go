@@ -21,11 +21,23 @@ import (
 func boltFile(dir string) string       { return filepath.Join(dir, "raft.db") }
 func snapshotFolder(dir string) string { return filepath.Join(dir, "snapshots") }
 
-// openBolt checks and opens the files of a store. A damaged or missing file is a
+// openBolt opens the store of a server, and migrates it if it is in an older format.
+func openBolt(dir string, self Server, log *slog.Logger) (backend, error) {
+	f, err := openFiles(dir, log)
+	if err != nil {
+		return backend{}, err
+	}
+	if err := f.migrate(self, log); err != nil {
+		return backend{}, errors.Join(err, f.log.Close())
+	}
+	return backend{f.log, f.log, f.snapshots, f.storeChecksum, f.log.Close}, nil
+}
+
+// openFiles checks and opens the files of a store. A damaged or missing file is a
 // [DamagedError].
-func openBolt(dir string, log *slog.Logger) (b backend, err error) {
+func openFiles(dir string, log *slog.Logger) (f files, err error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return b, err
+		return f, err
 	}
 	path := boltFile(dir)
 	options := *bbolt.DefaultOptions
@@ -35,20 +47,20 @@ func openBolt(dir string, log *slog.Logger) (b backend, err error) {
 		db, err = raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: &options})
 	}
 	if errors.Is(err, bolterrors.ErrTimeout) {
-		return b, fmt.Errorf("%s is in use by another process, stop it first: %w", path, err)
+		return f, fmt.Errorf("%s is in use by another process, stop it first: %w", path, err)
 	}
 	if err != nil {
-		return b, err
+		return f, err
 	}
 	snapshots, err := raft.NewFileSnapshotStoreWithLogger(dir, 1, raftLogger(log))
 	if err != nil {
-		return b, errors.Join(err, db.Close())
+		return f, errors.Join(err, db.Close())
 	}
-	f := files{dir, checkedLog{db, path}, snapshots}
+	f = files{dir, checkedLog{db, path}, snapshots}
 	if err := f.check(); err != nil {
-		return b, errors.Join(err, db.Close())
+		return f, errors.Join(err, db.Close())
 	}
-	return backend{f.log, f.log, snapshots, f.storeChecksum, db.Close}, nil
+	return f, nil
 }
 
 // damaged returns a [DamagedError] for a file, unless err is an error of the

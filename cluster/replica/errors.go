@@ -18,9 +18,9 @@ var ErrNotLeader = errors.New("not the leader")
 // committed, or may still be.
 var ErrOutcomeUnknown = errors.New("outcome unknown")
 
-// ErrOldStore is returned by [Open] for a store of a version before 0.1.0, whose
-// servers have no ids.
-var ErrOldStore = errors.New("the store was written by a version before 0.1.0, which this version cannot read: use the old version, or start a new cluster in an empty folder")
+// ErrOldStore is returned by [Open] for a store whose servers have no ids although it was
+// migrated, which means that release e61ace6 has written to it again.
+var ErrOldStore = errors.New("release e61ace6 has written to the store after its migration: restore the directory from a backup")
 
 // DamagedError is returned by [Open] if a file of a [Bolt] store is missing or
 // damaged, since acknowledged changes may be lost.

@@ -3,6 +3,7 @@ package replica
 import (
 	"bytes"
 	"io"
+	"log/slog"
 	"testing"
 
 	"github.com/hashicorp/raft"
@@ -70,7 +71,7 @@ type Machine struct{ m *machine }
 
 // NewMachine returns a state machine that delivers to deliver.
 func NewMachine(deliver func(*cluster.State) error) *Machine {
-	return &Machine{newMachine(deliver, func() {})}
+	return &Machine{newMachine(deliver, func() {}, slog.New(slog.DiscardHandler))}
 }
 
 // Apply applies an entry and returns the new state or an error.

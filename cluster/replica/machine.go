@@ -3,6 +3,7 @@ package replica
 import (
 	"fmt"
 	"io"
+	"log/slog"
 	"sync/atomic"
 
 	"github.com/hashicorp/raft"
@@ -12,6 +13,7 @@ import (
 
 // machine is raft's state machine. Raft calls it from one goroutine at a time.
 type machine struct {
+	decoder cluster.Decoder
 	deliver func(*cluster.State) error
 	changed func()     // called when the configuration has changed
 	failed  chan error // receives err
@@ -19,8 +21,11 @@ type machine struct {
 	state   atomic.Pointer[cluster.State]
 }
 
-func newMachine(deliver func(*cluster.State) error, changed func()) *machine {
+func newMachine(deliver func(*cluster.State) error, changed func(), log *slog.Logger) *machine {
 	m := &machine{deliver: deliver, changed: changed, failed: make(chan error, 1)}
+	m.decoder.OnUnknownField = func(group, field string) {
+		log.Warn("ignoring an unknown field of a stored workload group; the next snapshot drops it", "group", group, "field", field)
+	}
 	m.state.Store(cluster.Empty())
 	return m
 }
@@ -34,7 +39,7 @@ func (m *machine) Apply(entry *raft.Log) any {
 	if m.err != nil {
 		return m.err
 	}
-	command, err := cluster.DecodeCommand(entry.Data)
+	command, err := m.decoder.Command(entry.Data)
 	if err != nil {
 		return m.fail(fmt.Errorf("log entry %d of term %d: %w", entry.Index, entry.Term, err))
 	}
@@ -75,7 +80,7 @@ func (m *machine) Restore(from io.ReadCloser) error {
 	if m.err != nil {
 		return m.err
 	}
-	state, err := cluster.DecodeState(from)
+	state, err := m.decoder.State(from)
 	if err != nil {
 		return m.fail(fmt.Errorf("snapshot: %w", err))
 	}

@@ -33,12 +33,12 @@ type Replica struct {
 
 // Open starts a replica with the data in its store. It does not wait for a leader.
 func Open(c Config) (*Replica, error) {
-	disk, err := c.Store.openDisk(c.Log)
+	disk, err := c.Store.openDisk(c.server(), c.Log)
 	if err != nil {
 		return nil, errors.Join(err, c.Listener.Close())
 	}
 	r := &Replica{
-		cfg: c, disk: disk, streams: newStreams(c), machine: newMachine(c.Deliver, c.OnChange), done: make(chan struct{}),
+		cfg: c, disk: disk, streams: newStreams(c), machine: newMachine(c.Deliver, c.OnChange, c.Log), done: make(chan struct{}),
 	}
 	transport := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Logger:  raftLogger(c.Log),

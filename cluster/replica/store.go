@@ -75,13 +75,35 @@ func (s *Store) Lose() error {
 	return errors.Join(os.RemoveAll(boltFile(s.dir)), os.RemoveAll(snapshotFolder(s.dir)))
 }
 
-func (s *Store) openDisk(log *slog.Logger) (*disk, error) {
+// Empty reports whether the store has neither a log entry nor a snapshot. No replica may
+// use it at that time.
+func (s *Store) Empty() (bool, error) {
+	if s.dir == "" {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		return isEmpty(s.memory, s.memory)
+	}
+	f, err := openFiles(s.dir, slog.New(slog.DiscardHandler))
+	if err != nil {
+		return false, err
+	}
+	empty, err := isEmpty(f.log, f.snapshots)
+	return empty, errors.Join(err, f.log.Close())
+}
+
+func isEmpty(log raft.LogStore, snapshots raft.SnapshotStore) (bool, error) {
+	last, logErr := log.LastIndex()
+	list, listErr := snapshots.List()
+	return last == 0 && len(list) == 0, errors.Join(logErr, listErr)
+}
+
+func (s *Store) openDisk(self Server, log *slog.Logger) (*disk, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	d := &disk{backend: s.memory, fault: s.nextFault, log: log}
 	d.frozen, d.cancel = context.WithCancel(context.Background())
 	if s.dir != "" {
-		files, err := openBolt(s.dir, log)
+		files, err := openBolt(s.dir, self, log)
 		if err != nil {
 			return nil, fmt.Errorf("open the store: %w", err)
 		}

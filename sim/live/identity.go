@@ -12,11 +12,13 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/replica"
+	"github.com/wlmsim/wlmsim/internal/atomicfile"
 )
 
 // identity is the content of node.json in a node's data folder. A restarted node
 // reads its name, id and addresses from it.
 type identity struct {
+	Format int            `json:"format"` // see dataFormat; 0 if an early release wrote it
 	Name   string         `json:"name"`
 	ID     string         `json:"id"`
 	Roles  []cluster.Role `json:"roles"`
@@ -30,8 +32,12 @@ type identity struct {
 
 const identityFile = "node.json"
 
-// lockFolder locks a data folder until the lock is closed or the process ends.
+// lockFolder locks a data folder until the lock is closed or the process ends. It
+// leaves one in a newer format untouched.
 func lockFolder(dir string) (*flock.Flock, error) {
+	if err := checkFormat(filepath.Join(dir, identityFile)); err != nil {
+		return nil, err
+	}
 	lock := flock.New(filepath.Join(dir, "lock"))
 	free, err := lock.TryLock()
 	if err != nil {
@@ -64,8 +70,17 @@ func loadIdentity(dir string) (identity, error) {
 	if err := json.Unmarshal(text, &i); err != nil {
 		return i, &replica.DamagedError{Path: path, Err: err}
 	}
+	if i.Format == 0 && len(i.Peers) > 0 { // release e61ace6 did not record Started
+		i.Started = true
+	}
 	if i.Started && logErr != nil {
 		return i, &replica.DamagedError{Path: log, Err: logErr}
+	}
+	if i.Format == 0 && logErr == nil {
+		// This also fails while release e61ace6 runs here, which locks only raft's file.
+		empty, err := replica.Bolt(filepath.Dir(log)).Empty()
+		i.Started = i.Started || !empty
+		return i, err
 	}
 	return i, nil
 }
@@ -74,4 +89,7 @@ func loadIdentity(dir string) (identity, error) {
 // have failed.
 func (i identity) fresh() bool { return !i.Started }
 
-func (i identity) save(dir string) error { return saveJSON(filepath.Join(dir, identityFile), i) }
+func (i identity) save(dir string) error {
+	i.Format = dataFormat
+	return atomicfile.WriteJSON(filepath.Join(dir, identityFile), i)
+}

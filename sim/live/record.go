@@ -1,6 +1,7 @@
 package live
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,22 +12,32 @@ import (
 	"strings"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/atomicfile"
 )
 
 // record is the content of cluster.json in a cluster's folder. It shows that a
 // cluster exists, even if the folder of its first node is lost: that node must
 // then join it instead of starting a new one.
 type record struct {
+	Format   int      `json:"format"`   // see dataFormat
 	Managers []string `json:"managers"` // names, sorted; empty before the first start
 }
 
 const recordFile = "cluster.json"
 
 // loadRecord reads the record of a cluster's folder and the identities of its
-// nodes, by name. If there is no record because the first start failed, it lists
-// the managers that have run.
+// nodes, by name. If there is no record, because the first start failed or release
+// e61ace6 made the cluster, it lists the managers that have run.
 func loadRecord(dir string, places []Place) (r record, nodes map[string]identity, err error) {
 	path := filepath.Join(dir, recordFile)
+	stored := storedNodes(dir)
+	err = checkFormat(path)
+	for _, name := range stored {
+		err = cmp.Or(err, checkFormat(filepath.Join(dir, name, identityFile)))
+	}
+	if err != nil {
+		return r, nil, err
+	}
 	text, err := os.ReadFile(path)
 	if err == nil {
 		err = json.Unmarshal(text, &r)
@@ -38,16 +49,31 @@ func loadRecord(dir string, places []Place) (r record, nodes map[string]identity
 	for _, p := range places {
 		names = append(names, p.Name)
 	}
+	if text == nil {
+		names = append(names, stored...)
+	}
+	slices.Sort(names)
 	nodes = map[string]identity{}
-	for _, name := range names {
+	for _, name := range slices.Compact(names) {
 		if nodes[name], err = loadIdentity(filepath.Join(dir, name)); err != nil {
 			return r, nil, recovery(filepath.Join(dir, name), err)
 		}
 	}
-	if text == nil {
-		r = r.with(slices.DeleteFunc(slices.Clone(places), func(p Place) bool { return nodes[p.Name].fresh() }))
+	for name, n := range nodes {
+		if text == nil && !n.fresh() && n.Name == name { // not a copy under another name
+			r = r.with([]Place{{name, n.Roles}})
+		}
 	}
 	return r, nodes, nil
+}
+
+// storedNodes returns the names of the subdirectories that belong to nodes.
+func storedNodes(dir string) (names []string) {
+	paths, _ := fs.Glob(os.DirFS(dir), "*/"+identityFile) // the pattern is valid
+	for _, path := range paths {
+		names = append(names, filepath.Dir(path))
+	}
+	return names
 }
 
 // with returns the record with the managers among places added.
@@ -85,16 +111,7 @@ func (r record) check(dir string, nodes map[string]identity, places []Place) err
 	return OptionsError{errors.New(why)}
 }
 
-func (r record) save(dir string) error { return saveJSON(filepath.Join(dir, recordFile), r) }
-
-// saveJSON replaces a file atomically.
-func saveJSON(path string, v any) error {
-	text, err := json.MarshalIndent(v, "", "  ")
-	if err != nil {
-		return err
-	}
-	if err := os.WriteFile(path+".new", append(text, '\n'), 0o600); err != nil {
-		return err
-	}
-	return os.Rename(path+".new", path)
+func (r record) save(dir string) error {
+	r.Format = dataFormat
+	return atomicfile.WriteJSON(filepath.Join(dir, recordFile), r)
 }

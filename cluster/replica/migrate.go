@@ -1,0 +1,207 @@
+package replica
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"slices"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/atomicfile"
+)
+
+// In a store of release e61ace6, raft's configurations name each server without the id of
+// its store. The migration adds the ids and changes no command, index or term. It takes them
+// from the replicated state, so that nodes agree on them although each migrates alone.
+//
+// Each step is atomic and can be repeated. The oldest configuration that raft reads, by which
+// an old store is recognized, is rewritten last: after a crash the migration just runs again.
+
+// unknownID stands for the id of a server that was still joining, as far as this store knows.
+// No server responds to it, and the leader replaces it like that of a lost disk.
+const unknownID = "unknown"
+
+// migrate brings the files into the current format, if they are not.
+func (f files) migrate(self Server, log *slog.Logger) error {
+	steps, err := f.migration(self)
+	for i := 0; err == nil && i < len(steps); i++ {
+		err = steps[i]()
+	}
+	if err != nil {
+		return fmt.Errorf("migrate %s from the format of release e61ace6: %w", f.dir, err)
+	}
+	if len(steps) > 0 {
+		log.Warn("migrated the data of release e61ace6, which can no longer open it", "directory", f.dir)
+	}
+	return nil
+}
+
+// migration reads the store and returns the writes that migrate it; none if it is current.
+func (f files) migration(self Server) ([]func() error, error) {
+	snapshots, err := f.snapshots.List() // only the newest
+	if err != nil || !slices.ContainsFunc(f.baseConfiguration(snapshots).Servers, lacksID) {
+		return nil, err
+	}
+	entries, err := f.entries()
+	if err != nil {
+		return nil, err
+	}
+	ids := serverIDs{self.Name: self.ID}
+	var compacted uint64
+	if len(snapshots) > 0 {
+		compacted = snapshots[0].Index
+		if err := ids.readSnapshot(f.snapshots, snapshots[0].ID); err != nil {
+			return nil, err
+		}
+	}
+	if err := ids.readLog(entries, compacted); err != nil {
+		return nil, err
+	}
+	if err := ids.addToLog(entries); err != nil {
+		return nil, damaged(boltFile(f.dir), err)
+	}
+	steps := []func() error{func() error { return f.log.StoreLogs(entries) }} // one transaction, which adds checksums too
+	for _, s := range snapshots {
+		steps = append(steps, func() error { return f.setConfiguration(s.ID, ids.addTo(s.Configuration)) }, f.storeChecksum)
+	}
+	return steps, nil
+}
+
+func lacksID(s raft.Server) bool {
+	_, id := splitID(s.ID)
+	return id == ""
+}
+
+// baseConfiguration returns that of the snapshot, or else of the first log entry. An empty
+// store has none.
+func (f files) baseConfiguration(snapshots []*raft.SnapshotMeta) raft.Configuration {
+	if len(snapshots) > 0 {
+		return snapshots[0].Configuration
+	}
+	var first raft.Log
+	if f.log.GetLog(1, &first) != nil || first.Type != raft.LogConfiguration {
+		return raft.Configuration{}
+	}
+	c, err := decodeConfiguration(&first)
+	if err != nil { // only an old entry, without a checksum, can be damaged unnoticed; the migration reports it
+		return raft.Configuration{Servers: []raft.Server{{}}}
+	}
+	return c
+}
+
+func decodeConfiguration(entry *raft.Log) (c raft.Configuration, err error) {
+	defer func() {
+		if p := recover(); p != nil { // raft panics on invalid data
+			err = fmt.Errorf("log entry %d: %v", entry.Index, p)
+		}
+	}()
+	return raft.DecodeConfiguration(entry.Data), nil
+}
+
+// entries returns the whole log.
+func (f files) entries() ([]*raft.Log, error) {
+	first, firstErr := f.log.FirstIndex()
+	last, lastErr := f.log.LastIndex()
+	if err := errors.Join(firstErr, lastErr); err != nil {
+		return nil, err
+	}
+	var entries []*raft.Log
+	for index := first; index <= last; index++ {
+		entry := &raft.Log{}
+		err := f.log.GetLog(index, entry)
+		if errors.Is(err, raft.ErrLogNotFound) { // a gap before a snapshot from the leader
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		entries = append(entries, entry)
+	}
+	return entries, nil
+}
+
+// setConfiguration replaces the configuration in the description of a snapshot.
+func (f files) setConfiguration(snapshot string, c raft.Configuration) error {
+	text, err := os.ReadFile(f.description(snapshot))
+	if err != nil {
+		return err
+	}
+	var description struct {
+		raft.SnapshotMeta
+		CRC []byte
+	}
+	if err := json.Unmarshal(text, &description); err != nil {
+		return err
+	}
+	description.Configuration = c
+	return atomicfile.WriteJSON(f.description(snapshot), description)
+}
+
+// serverIDs has the latest id of each node, by name.
+type serverIDs map[string]string
+
+func (ids serverIDs) readSnapshot(store raft.SnapshotStore, id string) error {
+	_, content, err := store.Open(id)
+	if err != nil {
+		return err
+	}
+	defer content.Close()
+	state, err := quietDecoder().State(content)
+	if err != nil {
+		return err
+	}
+	for _, n := range state.Nodes() {
+		ids[n.Name] = n.ID
+	}
+	return nil
+}
+
+// readLog reads the entries that come after an index.
+func (ids serverIDs) readLog(entries []*raft.Log, after uint64) error {
+	for _, entry := range entries {
+		if entry.Type != raft.LogCommand || entry.Index <= after {
+			continue
+		}
+		command, err := quietDecoder().Command(entry.Data)
+		if err != nil {
+			return fmt.Errorf("log entry %d: %w", entry.Index, err)
+		}
+		if put, ok := command.(*cluster.PutNode); ok {
+			ids[put.Node.Name] = put.Node.ID
+		}
+	}
+	return nil
+}
+
+// quietDecoder leaves the warnings to the state machine, which reads the same data later.
+func quietDecoder() cluster.Decoder { return cluster.Decoder{OnUnknownField: func(_, _ string) {}} }
+
+func (ids serverIDs) addToLog(entries []*raft.Log) error {
+	for _, entry := range entries {
+		if entry.Type != raft.LogConfiguration {
+			continue
+		}
+		c, err := decodeConfiguration(entry)
+		if err != nil {
+			return err
+		}
+		entry.Data = raft.EncodeConfiguration(ids.addTo(c))
+	}
+	return nil
+}
+
+func (ids serverIDs) addTo(c raft.Configuration) raft.Configuration {
+	c = c.Clone()
+	for i, old := range c.Servers {
+		if lacksID(old) {
+			s := Server{Name: string(old.ID), ID: cmp.Or(ids[string(old.ID)], unknownID), Address: string(old.Address)}
+			c.Servers[i].ID, c.Servers[i].Address = s.raftID(), s.raftAddress()
+		}
+	}
+	return c
+}

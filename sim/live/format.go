@@ -1,0 +1,26 @@
+package live
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+)
+
+// dataFormat is the format of data directories, which node.json and cluster.json record.
+// Releases e61ace6 (format 1) and 8e3dde3 (format 2) recorded none; package replica tells
+// them apart. Raise it when an earlier release would misread a directory.
+const dataFormat = 2
+
+// checkFormat returns an error if one of those files is in a newer format. Any other problem
+// with it is left to its reader.
+func checkFormat(path string) error {
+	var marker struct {
+		Format int `json:"format"`
+	}
+	text, err := os.ReadFile(path)
+	if err != nil || json.Unmarshal(text, &marker) != nil || marker.Format <= dataFormat {
+		return nil
+	}
+	return OptionsError{fmt.Errorf("%s has data format %d, but this wlmsim reads formats up to %d: use a newer wlmsim or another directory; nothing was changed",
+		path, marker.Format, dataFormat)}
+}
