@@ -27,7 +27,7 @@ func Profiles() []string {
 // is an error that lists the known ones.
 func Profile(name string) (Switches, error) {
 	var s Switches
-	switch name {
+	switch CanonicalProfile(name) {
 	case ProfileReviewed:
 	case ProfileSubmitted:
 		s = Switches{

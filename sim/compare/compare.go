@@ -172,18 +172,23 @@ func (p *pair) differences() (rows [][]string) {
 	}
 	add("verdict", p.a.Verdict, p.b.Verdict)
 	add("profile", p.a.Profile, p.b.Profile)
+	migrated := p.a.Migrated || p.b.Migrated // then only what both results have is compared
 	values := func(r one) map[string]string {
 		all := map[string]string{}
 		for _, c := range r.Checks {
 			all[c.Name] = string(c.Verdict)
-			if c.Found != "" {
+			if c.Found != "" && !migrated {
 				all[c.Name] = c.Found + mark(c.Verdict)
 			}
 		}
 		return all
 	}
 	compare(add, values(p.a), values(p.b))
-	compare(add, loads(p.a), loads(p.b))
+	if migrated {
+		compare(add, totals(p.a), totals(p.b))
+	} else {
+		compare(add, loads(p.a), loads(p.b))
+	}
 	compare(add, outcomes(p.a), outcomes(p.b))
 	return rows
 }
@@ -225,6 +230,16 @@ func loads(r one) map[string]string {
 	return all
 }
 
+// totals returns the counts of all searches.
+func totals(r one) map[string]string {
+	all := map[string]string{}
+	s := r.Searches
+	for what, n := range map[string]int{"sent": s.Sent, "served": s.Served, "throttled": s.Refused, "cancelled": s.GaveUp, "failed": s.Failed} {
+		all["searches "+what] = strconv.Itoa(n)
+	}
+	return all
+}
+
 // outcomes returns how many orders lead to each outcome of an exploration.
 func outcomes(r one) map[string]string {
 	all := map[string]string{}
@@ -262,7 +277,7 @@ func (p *pair) parting() (searches [][]string, parting string, err error) {
 		if x != y {
 			searches = append(searches, []string{"answer to search " + search, text(x), text(y)})
 		}
-	}, answers(p.a, events[0]), answers(p.b, events[1]))
+	}, p.answers(p.a, events[0]), p.answers(p.b, events[1]))
 	d := history.FirstDifference(events[0], events[1])
 	if d == nil {
 		return searches, "", nil
@@ -281,11 +296,15 @@ func (p *pair) parting() (searches [][]string, parting string, err error) {
 }
 
 // answers returns the status of each search of a step.
-func answers(r one, events []history.Event) map[string]string {
+func (p *pair) answers(r one, events []history.Event) map[string]string {
 	all := map[string]string{}
 	for _, e := range events {
 		load := e.Search[:max(0, strings.LastIndex(e.Search, "-"))]
-		if _, ofLoad := r.Loads[load]; e.Kind == history.RequestAnswered && !ofLoad {
+		_, ofLoad := r.Loads[load]
+		if p.a.Migrated || p.b.Migrated { // it does not name its loads, whose searches are numbered
+			ofLoad = strings.HasSuffix(strings.TrimRight(e.Search, "0123456789"), "-")
+		}
+		if e.Kind == history.RequestAnswered && !ofLoad {
 			all[e.Search] = fmt.Sprint(e.Status)
 		}
 	}

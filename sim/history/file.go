@@ -3,6 +3,7 @@ package history
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"encoding/hex"
 	"encoding/json"
@@ -42,7 +43,7 @@ func Write(w io.Writer, h Header, events []Event) error {
 	line := append(h.append(nil), '\n')
 	_, err := b.Write(line)
 	for i := 0; i < len(events) && err == nil; i++ {
-		line = append(events[i].AppendJSON(line[:0]), '\n')
+		line = append(events[i].appendLine(line[:0], true, true), '\n')
 		_, err = b.Write(line)
 	}
 	return errors.Join(err, b.Flush())
@@ -59,7 +60,11 @@ func (h *Header) append(b []byte) []byte {
 }
 
 // AppendJSON appends the event's line without the line feed.
-func (e *Event) AppendJSON(b []byte) []byte {
+func (e *Event) AppendJSON(b []byte) []byte { return e.appendLine(b, true, false) }
+
+// appendLine writes Incarnation under the chosen keys. Release e61ace6 called it life and
+// 8e3dde3 incarnation, so files now have both.
+func (e *Event) appendLine(b []byte, incarnation, life bool) []byte {
 	b = append(b, `{"at":`...)
 	b = strconv.AppendInt(b, int64(e.At), 10)
 	b = append(b, `,"seq":`...)
@@ -67,7 +72,12 @@ func (e *Event) AppendJSON(b []byte) []byte {
 	b = append(b, `,"kind":`...)
 	b = appendText(b, e.Kind)
 	b = appendField(b, `,"node":`, e.Node)
-	b = appendNumber(b, `,"incarnation":`, e.Incarnation)
+	if incarnation {
+		b = appendNumber(b, `,"incarnation":`, e.Incarnation)
+	}
+	if life {
+		b = appendNumber(b, `,"life":`, e.Incarnation)
+	}
 	b = appendField(b, `,"search":`, e.Search)
 	b = appendField(b, `,"group":`, e.Group)
 	b = appendField(b, `,"listener":`, e.Listener)
@@ -147,6 +157,7 @@ type eventText struct {
 	Kind        string `json:"kind"`
 	Node        string `json:"node"`
 	Incarnation int    `json:"incarnation"`
+	Life        int    `json:"life"`
 	Search      string `json:"search"`
 	Group       string `json:"group"`
 	Listener    string `json:"listener"`
@@ -249,7 +260,7 @@ func parseEvent(line []byte) (Event, error) {
 		return Event{}, errors.New("an event without a kind")
 	}
 	e := Event{
-		At: time.Duration(t.At), Seq: t.Seq, Kind: t.Kind, Node: t.Node, Incarnation: t.Incarnation, Search: t.Search, Group: t.Group,
+		At: time.Duration(t.At), Seq: t.Seq, Kind: t.Kind, Node: t.Node, Incarnation: cmp.Or(t.Incarnation, t.Life), Search: t.Search, Group: t.Group,
 		Listener: t.Listener, Version: t.Version, Held: t.Held, Limit: t.Limit, Status: t.Status, Sent: time.Duration(t.Sent), Detail: t.Detail,
 	}
 	if t.Bucket != "" {
@@ -258,7 +269,7 @@ func parseEvent(line []byte) (Event, error) {
 			return Event{}, fmt.Errorf("bucket %q is not 16 hexadecimal digits", t.Bucket)
 		}
 	}
-	return e, canonical(line, e.AppendJSON(nil))
+	return e, canonical(line, e.appendLine(nil, t.Incarnation != 0, t.Life != 0))
 }
 
 // canonical returns an error if the line is not what this package writes.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"reflect"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -42,7 +43,7 @@ func ExampleWrite() {
 	// Output:
 	// {"wlmsim_history":1,"scenario":"A lag","seed":7,"profile":"reviewed","events":2,"dropped":0}
 	// {"at":11000000000,"seq":1,"kind":"request.sent","node":"d2","search":"one"}
-	// {"at":11002000000,"seq":2,"kind":"wlm.acquired","node":"d2","incarnation":1,"search":"one","group":"x1","version":9,"bucket":"00000000000000ff","held":1,"limit":1}
+	// {"at":11002000000,"seq":2,"kind":"wlm.acquired","node":"d2","incarnation":1,"life":1,"search":"one","group":"x1","version":9,"bucket":"00000000000000ff","held":1,"limit":1}
 }
 
 func TestOfCopiesEveryFieldOfAStep(t *testing.T) {
@@ -137,7 +138,8 @@ func FuzzRead(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		h, events, err := history.Read(bytes.NewReader(b))
 		if err == nil {
-			require.Equal(t, string(b), text(t, h, events...))
+			either := regexp.MustCompile(`(?:,"(?:incarnation|life)"(:-?\d+))+`) // a release may have written only one
+			require.Equal(t, either.ReplaceAllString(string(b), "$1"), either.ReplaceAllString(text(t, h, events...), "$1"))
 		}
 	})
 }

@@ -31,9 +31,9 @@ func (o *Options) fill() {
 // Formats returns the formats of [Write], the default first.
 func Formats() []string { return []string{"text", "json", "jsonl", "junit", "github"} }
 
-// CheckFormat returns an error unless the name is one of [Formats].
+// CheckFormat returns an error unless [Write] accepts the name.
 func CheckFormat(name string) error {
-	if !slices.Contains(Formats(), name) {
+	if !slices.Contains(Formats(), name) && name != markdown {
 		return fmt.Errorf("format %q: want one of %s", name, strings.Join(Formats(), ", "))
 	}
 	return nil
@@ -52,6 +52,8 @@ func Write(w io.Writer, format string, results []*result.Result, o Options) erro
 		return writeLines(w, results)
 	case "junit":
 		return writeJUnit(w, results, o.Source)
+	case markdown:
+		return writeMarkdown(w, results, o.Source)
 	case "github":
 		return writeGitHub(w, results, o)
 	}

@@ -196,7 +196,7 @@ func TestOneRunHasNoSummaryAndNoneAtAllHolds(t *testing.T) {
 	require.Equal(t, check.Passed, report.Verdict(nil))
 	b.Reset()
 	require.NoError(t, report.Write(&b, "json", nil, report.Options{}))
-	require.Equal(t, "{\n  \"results\": []\n}\n", b.String())
+	require.Equal(t, "{\n  \"format\": 2,\n  \"results\": []\n}\n", b.String())
 }
 
 func TestTheWorstVerdictCounts(t *testing.T) {

@@ -1,0 +1,105 @@
+package report
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// markdown is a format of release e61ace6. It is accepted, but not listed by [Formats].
+const markdown = "markdown"
+
+// writeMarkdown writes tables of the results and of what differs between profiles, and a
+// section for each exploration and for each run that did not pass.
+func writeMarkdown(w io.Writer, results []*result.Result, source Source) error {
+	b := bufio.NewWriter(w)
+	fmt.Fprintln(b, Summary(results))
+	markdownOverview(b, results)
+	for _, p := range parts(results) {
+		if len(p.profiles) > 1 {
+			markdownComparison(b, p)
+		}
+	}
+	for _, r := range results {
+		if r.Verdict != check.Passed || r.Exploration != nil {
+			markdownDetails(b, r.WithLegacy(), source)
+		}
+	}
+	return b.Flush()
+}
+
+func markdownOverview(w io.Writer, results []*result.Result) {
+	runs := [][]string{{"verdict", "scenario", "file", "seed", "profile", "virtual time", "searches", "throttled", "failed", "p99"}}
+	explorations := [][]string{{"verdict", "scenario", "file", "profile", "strategy", "executed", "time"}}
+	for _, r := range results {
+		r = r.WithLegacy()
+		row := []string{string(r.Verdict), r.Scenario, r.File}
+		if r.Exploration != nil {
+			explorations = append(explorations, append(row, r.Profile, r.Strategy, r.Orders(), seconds(r.WallSeconds)))
+			continue
+		}
+		p99 := absent
+		if r.LatencyMS != (result.LatencyMS{}) {
+			p99 = latencyText(r.LatencyMS.P99)
+		}
+		runs = append(runs, append(row, fmt.Sprint(r.Seed), r.Profile, seconds(r.SimulatedSeconds),
+			strconv.Itoa(r.Searches.Sent), strconv.Itoa(r.Searches.Refused), strconv.Itoa(r.Searches.Failed), p99))
+	}
+	markdownTable(w, runs)
+	markdownTable(w, explorations)
+}
+
+func markdownComparison(w io.Writer, p *part) {
+	fmt.Fprintf(w, "\n## %s side by side\n", escapeMarkdown(p.results[0].File))
+	rows := [][]string{append([]string{""}, p.profiles...)}
+	for _, r := range p.compare() {
+		if r.differs() || r.section == "verdict" {
+			rows = append(rows, append([]string{r.what}, r.cells...))
+		}
+	}
+	markdownTable(w, rows)
+}
+
+func markdownDetails(w io.Writer, r *result.Result, source Source) {
+	var text strings.Builder
+	(&printer{&text, Options{Source: source}}).result(r, true)
+	fence := "```"
+	for strings.Contains(text.String(), fence) {
+		fence += "`"
+	}
+	fmt.Fprintf(w, "\n## %s: %s\n\n%s\n%s%s\n", r.Verdict, escapeMarkdown(r.Scenario+", "+r.Profile), fence, &text, fence)
+}
+
+// markdownTable writes a header row and the rows after it, if there are any.
+func markdownTable(w io.Writer, rows [][]string) {
+	if len(rows) < 2 {
+		return
+	}
+	fmt.Fprintln(w)
+	for i, row := range rows {
+		for _, text := range row {
+			fmt.Fprintf(w, "| %s ", escapeMarkdown(text))
+		}
+		fmt.Fprintln(w, "|")
+		if i == 0 {
+			fmt.Fprintln(w, strings.Repeat("|---", len(row))+"|")
+		}
+	}
+}
+
+// escapeMarkdown keeps a text on one line and from being read as markup.
+func escapeMarkdown(text string) string {
+	var b strings.Builder
+	for _, r := range clean(strings.Join(strings.Fields(text), " ")) {
+		if strings.ContainsRune("\\|`*_<>[]#&~", r) {
+			b.WriteByte('\\')
+		}
+		b.WriteRune(r)
+	}
+	return b.String()
+}

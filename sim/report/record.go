@@ -1,0 +1,114 @@
+package report
+
+import (
+	"cmp"
+
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// record is a result in JSON: its own fields, and beside them those of format 1, for the
+// scripts that read them.
+type record struct {
+	result.Result
+
+	Searches       *searchesRecord `json:"searches,omitempty"`
+	Scenario       *string         `json:"scenario,omitempty"`
+	VirtualSeconds *float64        `json:"virtual_seconds,omitempty"`
+	LatencyMS      *latencyRecord  `json:"latency_ms,omitempty"`
+	Strategy       string          `json:"strategy,omitempty"`
+	Schedules      *int            `json:"schedules,omitempty"`
+	Pruned         *int            `json:"pruned,omitempty"`
+	Complete       *bool           `json:"complete,omitempty"`
+	Outcomes       []outcomeRecord `json:"outcomes,omitzero"`
+
+	Format int `json:"format,omitempty"` // only in JSON Lines, which have no enclosing document
+}
+
+type searchesRecord struct {
+	result.Searches
+	Completed int `json:"completed"`
+	Throttled int `json:"throttled"`
+	Cancelled int `json:"cancelled"`
+}
+
+type latencyRecord struct {
+	P50 float64 `json:"p50"`
+	P90 float64 `json:"p90"`
+	P99 float64 `json:"p99"`
+	Max float64 `json:"max"`
+}
+
+type outcomeRecord struct {
+	Observed    result.Observed `json:"observed"`
+	Schedules   int             `json:"schedules"`
+	Forbidden   bool            `json:"forbidden"`
+	Required    bool            `json:"required"`
+	Schedule    string          `json:"schedule"`
+	Preemptions int             `json:"preemptions"`
+}
+
+func recordOf(r *result.Result) *record {
+	r = r.WithLegacy()
+	rec := &record{Result: *r, Scenario: &r.Scenario}
+	isRun := r.Exploration == nil && r.Sizing == nil
+	if s := r.Searches; isRun || s.Sent > 0 {
+		rec.Searches = &searchesRecord{Searches: s, Completed: s.Served, Throttled: s.Refused, Cancelled: s.GaveUp}
+	}
+	if isRun {
+		rec.VirtualSeconds = &r.VirtualSeconds
+		rec.LatencyMS = &latencyRecord{r.LatencyMS.P50, r.LatencyMS.P90, r.LatencyMS.P99, r.LatencyMS.Max}
+	}
+	if r.Exploration != nil {
+		rec.Strategy, rec.Schedules, rec.Pruned, rec.Complete = r.Strategy, &r.Schedules, &r.Pruned, &r.Complete
+		rec.Outcomes = []outcomeRecord{}
+		for _, o := range r.Outcomes {
+			rec.Outcomes = append(rec.Outcomes, outcomeRecord{o.Observed, o.Schedules, o.Forbidden, o.Required, o.Schedule, o.Preemptions})
+		}
+	}
+	return rec
+}
+
+// toResult is the inverse of recordOf.
+func (rec *record) toResult() *result.Result {
+	r := &rec.Result
+	r.Searches = orZero(rec.Searches).Searches
+	if r.Migrated { // these cannot be derived from its other fields
+		l := orZero(rec.LatencyMS)
+		r.LatencyMS = result.LatencyMS{P50: l.P50, P90: l.P90, P99: l.P99, Max: l.Max}
+		r.Strategy, r.Pruned = rec.Strategy, orZero(rec.Pruned)
+	}
+	return r
+}
+
+func orZero[T any](p *T) T { return *cmp.Or(p, new(T)) }
+
+// difference is a value that differs between the profiles that a file ran under.
+type difference struct {
+	File  string            `json:"file"`
+	What  string            `json:"what"`
+	Under map[string]string `json:"under"` // by profile
+}
+
+// differenceNames has the names that format 1 gave to rows of the comparison.
+var differenceNames = map[string]string{
+	"sent": "searches", "served": "completed", "refused": "throttled", "gave up": "cancelled", "median": "latency p50", "p95": "latency p95",
+}
+
+func differences(results []*result.Result) (all []difference) {
+	for _, p := range parts(results) {
+		if len(p.profiles) < 2 {
+			continue
+		}
+		for _, r := range p.compare() {
+			if !r.differs() {
+				continue
+			}
+			d := difference{File: p.results[0].File, What: cmp.Or(differenceNames[r.what], r.what), Under: map[string]string{}}
+			for i, profile := range p.profiles {
+				d.Under[profile] = r.cells[i]
+			}
+			all = append(all, d)
+		}
+	}
+	return all
+}
