@@ -62,6 +62,9 @@ With several profiles, what differs in the outcomes of a file is shown side by s
   wlmsim explore scenarios/clusters --schedules 1000           # whole clusters`,
 		Args: atLeastOne("scenario file or folder"),
 		RunE: func(c *cobra.Command, args []string) error {
+			if err := noteObsoleteExploreFlags(s.err, c.Flags()); err != nil {
+				return usageError{err}
+			}
 			f.profiles = once(f.profiles)
 			o, err := f.options(c.Flags().Changed("schedule"))
 			if err != nil {
@@ -86,6 +89,7 @@ With several profiles, what differs in the outcomes of a file is shown side by s
 	flags.StringVar(&f.schedule, "schedule", "", "execute only this schedule, such as 'update applier×3 first'")
 	flags.StringSliceVar(&f.profiles, "profile", nil, "profiles to use, instead of the file's: "+strings.Join(wlm.Profiles(), ", "))
 	flags.StringArrayVar(&f.set, "set", nil, "PATH=VALUE: change a value of the files, such as switches.acquire=rollback (repeatable)")
+	addObsoleteExploreFlags(flags)
 	f.work.add(c, "explorations", "folder for index.html, a page that shows the results, and for the result of each exploration")
 	return c
 }

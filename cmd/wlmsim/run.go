@@ -129,9 +129,10 @@ func (f *runFlags) check(seed *uint64) (campaign.Seeds, error) {
 	return seeds, errors.Join(err, f.work.check(), checkProfiles(f.profiles))
 }
 
-// once returns the names without duplicates.
+// once returns the current names of profiles, without duplicates.
 func once(names []string) (kept []string) {
 	for _, name := range names {
+		name = wlm.CanonicalProfile(name)
 		if !slices.Contains(kept, name) {
 			kept = append(kept, name)
 		}

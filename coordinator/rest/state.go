@@ -185,6 +185,8 @@ type metadataAnswer struct {
 	Templates   struct{}                 `json:"templates"`
 	Indices     map[string]indexMetadata `json:"indices"`
 	Groups      map[string]*groupAnswer  `json:"queryGroups,omitempty"` // by id, under their old name as in OpenSearch
+	// LegacyGroups repeats Groups where release e61ace6 had them. OpenSearch has no such field.
+	LegacyGroups map[string]*groupAnswer `json:"workloadGroups"`
 }
 
 type indexMetadata struct {
@@ -203,6 +205,7 @@ func (v *clusterView) metadata(c *call) metadataAnswer {
 	for _, g := range v.state.Groups() {
 		a.Groups[g.ID] = (*groupAnswer)(g)
 	}
+	a.LegacyGroups = a.Groups
 	return a
 }
 
