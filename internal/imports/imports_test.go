@@ -26,7 +26,7 @@ var mayImport = map[string][]string{
 	"cluster/probe":         {"cluster"},
 	"cluster/wire":          {"cluster"},
 	"cluster/task":          {"cluster"},
-	"cluster/replica":       {"cluster", "cluster/probe", "cluster/wire"},
+	"cluster/replica":       {"cluster", "cluster/probe", "cluster/wire", "internal/atomicfile"},
 	"cluster/gossip":        {"cluster", "cluster/probe", "cluster/wire"},
 	"applier":               {"cluster", "cluster/probe", "cluster/wire"},
 	"wlm":                   {"cluster", "cluster/probe", "cluster/wire", "cluster/task"},
