@@ -3,13 +3,14 @@ GO ?= go
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 
 # Tests and the compiler make much garbage on small heaps. Collecting it less often saves a third of the time.
-test race mutants lint: export GOGC ?= 400
+build test test-docs test-exact race mutants mutants-quick vet lint compat: export GOGC ?= 400
 
 # The commit that wlmsim --version prints; empty outside a checkout.
 COMMIT = $(shell git describe --always --dirty 2>/dev/null)
 LDFLAGS = -ldflags "-X main.commit=$(COMMIT)"
 
 .PHONY: all build release run faults test real mutants compat soak race vet lint check demo bench fuzz gallery picture
+.PHONY: test-docs test-exact mutants-quick packages lint-scripts real-responses tree-is-clean
 
 all: build
 
@@ -49,13 +50,29 @@ faults: build ## runs COUNT clusters under random faults, with the seeds from SE
 	WLMSIM_FAULTS="$(SEED) $(COUNT)" $(GO) test -count=1 -run '^TestWriteRandomFaults$$' ./sim/world
 	bin/wlmsim run bin/faults || { echo "to repeat one in another clone: make faults COUNT=1 SEED=<its seed>" >&2; exit 1; }
 
-test: ## runs all tests, with reduced counts, in under five minutes
-	$(GO) test ./...
+# These tests run the commands of the manual, which replay shipped scenarios.
+DOC_TESTS = ^Test(ThePages|TheSizingPage|TheGalleryHasAPageForEachLesson)$$
+
+test: ## runs the tests with reduced counts, except those of test-docs and test-exact
+	$(GO) test -vet=off -skip '$(DOC_TESTS)' $$($(GO) list ./... | grep -v '/sim/exact$$')
+
+test-docs: ## runs the commands in the README and docs/, and builds the gallery
+	$(GO) test -vet=off -run '$(DOC_TESTS)' ./cmd/wlmsim ./internal/tools/gallery
+
+test-exact: build ## checks that a seed gives the same run every time; compiles the standard library again
+	$(GO) test -vet=off ./sim/exact
+	.ci/exact-seeds
 
 NAMES ?=
 
 mutants: ## runs every check on the mistakes in internal/tools/mutants, or on those of NAMES="a b", and prints which notice them
 	$(GO) run ./internal/tools/mutants $(NAMES)
+
+mutants-quick: ## fails unless each mutant is caught by the check that its patch names
+	$(GO) run ./internal/tools/mutants -quick
+
+packages: ## installs the Debian packages that compat, lint-scripts and real-responses need
+	.ci/packages
 
 compat: ## tests real clients, the pages in Chromium, the OpenAPI document and the README's curl commands; a separate module with its own downloads
 	cd sim/compat/js && npm ci
@@ -63,6 +80,8 @@ compat: ## tests real clients, the pages in Chromium, the OpenAPI document and t
 
 soak: ## runs all tests with the full counts
 	WLMSIM_SOAK=1 $(GO) test -timeout 120m ./...
+	$(MAKE) run race RACE_SCENARIOS=scenarios
+	WLMSIM_SOAK=1 .ci/exact-seeds
 
 # Packages and tests without anything for the race detector: they start no goroutines, run one at a
 # time, as explorations do, or start other programs.
@@ -70,16 +89,20 @@ SEQUENTIAL = internal/.*|sim/(check|columns|compare|exact.*|explore|gallery|hist
 SEQUENTIAL_TESTS = Scripts|ThePages|PassingExploration|ExploredFirst|GeneratedScenarios|OnlyImportsSimtest
 
 # A program with the race detector sleeps for a second when it ends, and tests start hundreds.
-RACE = GORACE=atexit_sleep_ms=0 $(GO) test -race -timeout 30m
+RACE = GORACE=atexit_sleep_ms=0 $(GO) test -race -vet=off -timeout 30m
 
 # The timers of a simulated clock share one state of Go's race detector, which can crash if two
 # processors run them at once. These packages have the most timers, and get one processor.
 MANY_TIMERS = sim/(simtest|world)
 
-race: ## runs the tests of concurrent code, with reduced counts, and every shipped scenario under the race detector
+RACE_SCENARIOS ?= scenarios/throttle scenarios/lag scenarios/crash
+
+race: ## runs the tests of concurrent code and the scenarios in RACE_SCENARIOS under the race detector
 	$(RACE) -short -skip '$(SEQUENTIAL_TESTS)' $$($(GO) list ./... | grep -vE '/($(SEQUENTIAL)|$(MANY_TIMERS))$$')
 	$(RACE) -short -skip '$(SEQUENTIAL_TESTS)' -cpu 1 $$($(GO) list ./... | grep -E '/$(MANY_TIMERS)$$')
-	$(RACE) -run 'EveryFileHolds/.*/.*/3.10|AnyNumberOfWorkers' ./sim/explore ./internal/shipped
+	$(RACE) -run AnyNumberOfWorkers ./sim/explore
+	$(GO) build -race -o bin/race/ ./cmd/wlmsim
+	GORACE='atexit_sleep_ms=0 halt_on_error=1' bin/race/wlmsim run $$(grep -rL --include='*.yaml' '^explore:' $(RACE_SCENARIOS))
 
 vet:
 	$(GO) vet ./...
@@ -87,14 +110,24 @@ vet:
 
 lint:
 	$(GO) run $(STATICCHECK) ./...
+	cd sim/compat && $(GO) run $(STATICCHECK) ./...
 
-check: vet lint test race demo ## runs what must pass before a change lands
+lint-scripts:
+	shellcheck .ci/*
+
+tree-is-clean:
+	test -z "$$(git status --porcelain)" || { git status --short; exit 1; }
+
+check: vet lint test run test-docs race demo ## runs what must pass before a change lands
 
 real: bin/opensearch ## compares answers, a race and loads with those of a real OpenSearch, in half an hour; needs Maven and a JDK 21
 	$(GO) run ./internal/tools/compare $<
 	$(GO) run ./cmd/wlmsim run scenarios/lag/the-first-completions-are-counted-elsewhere.yaml --opensearch $<
 	$(GO) run ./cmd/wlmsim run scenarios/load/a-timeout-does-not-count-the-queue.yaml --opensearch $<
 	$(GO) run ./internal/tools/loads -for 8s -picture docs/loads.svg $<
+
+real-responses: ## compares only the responses and counters; says "not checked" without the jars or a JDK 21
+	.ci/real-responses
 
 bin/opensearch: sim/real/java/pom.xml ## fetches the jars of a real OpenSearch from Maven Central
 	rm -rf $@ $@.part

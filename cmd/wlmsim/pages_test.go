@@ -20,28 +20,11 @@ import (
 // [TestThePages] does not try: where else it is done, as a file and a text in it, or the
 // reason why no test does it. The curl lines are run by sim/compat.
 var elsewhere = map[string]struct{ file, text, reason string }{
-	"make build":                  {file: "Makefile", text: "\nrun: build "},
-	"make check":                  {file: ".ci/run", text: "make race"}, // and its other parts
-	"make compat":                 {file: ".ci/run", text: "make compat"},
-	"make demo":                   {file: ".ci/run", text: "make demo"},
-	"make faults":                 {file: ".ci/run", text: "make faults"},
-	"make gallery":                {file: "sim/compat/pages_test.go", text: `"./internal/tools/gallery"`},
-	"make run":                    {file: ".ci/run", text: "make run"},
-	"make test":                   {file: ".ci/run", text: "make test"},
-	"go run ./internal/tools/mutants -quick": {file: ".ci/run", text: "go run ./internal/tools/mutants -quick"},
-
-	"make bench":                            {reason: "it takes an hour"},
-	"make fuzz":                             {reason: "it takes hours"},
-	"make mutants":                          {reason: "it takes an hour"},
-	"make release":                          {reason: "it compiles everything six times"},
-	"make real":                             {reason: "it needs Maven and a JDK"},
-	"make soak":                             {reason: "it takes hours"},
-	`make mutants NAMES="a-second-release"`: {reason: "it runs all checks; .ci/run has the quick one of each mutant"},
-	"make mutants NAMES=your-patch":         {reason: "the patch is the reader's"},
+	"go run ./internal/tools/mutants -quick": {file: ".ci/run", text: "make mutants-quick"},
 
 	"wlmsim run scenarios":                   {file: "Makefile", text: "bin/wlmsim run scenarios\n"},
 	"wlmsim run scenarios/3.10":              {file: "Makefile", text: "bin/wlmsim run scenarios\n"},
-	"wlmsim run scenarios/partition --twice": {file: ".ci/run", text: "run scenarios/partition scenarios/crash --twice"},
+	"wlmsim run scenarios/partition --twice": {file: ".ci/exact-seeds", text: "run scenarios/partition scenarios/crash --twice"},
 	"wlmsim run scenarios/load/a-noisy-neighbour-stays-outside.yaml --set groups.shared.node_limit=30": {file: "internal/shipped/explored_test.go", text: "func TestTheLimitsInTheReadme"},
 	"wlmsim explore scenarios/explore":                                                    {file: "internal/shipped/explored_test.go", text: "func TestEveryExplorationPassesUnderEveryProfile"},
 	"wlmsim explore scenarios/explore --profile submitted":                                {file: "internal/shipped/explored_test.go", text: "func TestEveryExplorationPassesUnderEveryProfile"},
@@ -58,7 +41,6 @@ var elsewhere = map[string]struct{ file, text, reason string }{
 	"wlmsim import https://search.example:9200 --server-user monitor --requests proxy.csv -o mine.yaml":  {reason: "the cluster is the reader's"},
 
 	// A real OpenSearch needs Java and its jars.
-	"make bin/opensearch": {file: "Makefile", text: "\nreal: bin/opensearch "},
 	"wlmsim run scenarios/lag/the-first-completions-are-counted-elsewhere.yaml --opensearch bin/opensearch":                                      {file: "Makefile", text: "scenarios/lag/the-first-completions-are-counted-elsewhere.yaml --opensearch $<"},
 	"passed       scenarios/lag/the-first-completions-are-counted-elsewhere.yaml  simulated in 10ms  on OpenSearch 3.9.0 in 4.1s":                {file: "Makefile", text: "scenarios/lag/the-first-completions-are-counted-elsewhere.yaml --opensearch $<"},
 	"wlmsim run scenarios/lag/the-first-completions-are-counted-elsewhere.yaml --opensearch ../OpenSearch/build/distribution/local/opensearch-*": {reason: "the build is the reader's"},
@@ -67,10 +49,10 @@ var elsewhere = map[string]struct{ file, text, reason string }{
 	"wlmsim run lag.yaml --opensearch bin/opensearch":  {reason: "it needs Java"},
 
 	// The example of a patch is also a mutant.
-	"git apply internal/tools/mutants/limits-from-a-listener.patch": {file: ".ci/run", text: "go run ./internal/tools/mutants -quick"},
-	"failed       permits_required":                      {file: "internal/tools/mutants/lab.go", text: "compareWithPage"},
-	"A search that failed keeps its permit.":             {file: "internal/tools/mutants/a-failed-search-keeps-its-permit.patch", text: "A search that failed keeps its permit.\nnoticed by: run scenarios/throttle/failure-returns-the-permit.yaml\n"},
-	"┌───────┬──────┬─────┬─────┐":                       {file: "sim/compat/readme_test.go", text: "func TestTheReadmesDemo"},
+	"git apply internal/tools/mutants/limits-from-a-listener.patch": {file: ".ci/run", text: "make mutants-quick"},
+	"failed       permits_required":                                 {file: "internal/tools/mutants/lab.go", text: "compareWithPage"},
+	"A search that failed keeps its permit.":                        {file: "internal/tools/mutants/a-failed-search-keeps-its-permit.patch", text: "A search that failed keeps its permit.\nnoticed by: run scenarios/throttle/failure-returns-the-permit.yaml\n"},
+	"┌───────┬──────┬─────┬─────┐":                                  {file: "sim/compat/readme_test.go", text: "func TestTheReadmesDemo"},
 }
 
 // failing are the commands that show something by a failure, as their pages say.
@@ -159,6 +141,9 @@ func readersFolder(t *testing.T, page string) (dir string) {
 // port, and are interrupted as soon as they have said where.
 func try(t *testing.T, dir, line string) string {
 	script, want := line, 0
+	if arguments, isMake := strings.CutPrefix(line, "make "); isMake { // .ci/run runs the targets that take minutes or less
+		script, dir = "make --dry-run "+arguments, "../.."
+	}
 	if isLive.MatchString(line) {
 		script = "exec " + strings.Replace(line, "GOSSIP_ADDRESS", "127.0.0.1:9400", 1) + " --http 127.0.0.1:0"
 	}

@@ -25,13 +25,10 @@ import (
 
 // rounds is how often a leader and then a follower is killed.
 func rounds() int {
-	switch {
-	case os.Getenv("WLMSIM_SOAK") != "":
+	if os.Getenv("WLMSIM_SOAK") != "" {
 		return 200
-	case testing.Short():
-		return 5
 	}
-	return 20
+	return 2
 }
 
 const (

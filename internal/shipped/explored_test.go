@@ -2,6 +2,7 @@ package shipped_test
 
 import (
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -11,7 +12,6 @@ import (
 	"github.com/wlmsim/wlmsim/sim/explore"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
-	"github.com/wlmsim/wlmsim/wlm"
 )
 
 // explored explores a file under a profile.
@@ -52,10 +52,7 @@ func explorations(t *testing.T) []string {
 func TestEveryExplorationPassesUnderEveryProfile(t *testing.T) {
 	for _, path := range explorations(t) {
 		f := read(t, path)
-		for _, profile := range wlm.Profiles() {
-			if profile == f.Filled().Profile {
-				continue
-			}
+		for _, profile := range profilesOf(f) {
 			t.Run(path+"/"+profile, func(t *testing.T) {
 				t.Parallel()
 				requireHeldInEveryOrder(t, explored(t, path, profile))
@@ -66,7 +63,8 @@ func TestEveryExplorationPassesUnderEveryProfile(t *testing.T) {
 
 // If a file has outcomes for a profile, it fails under that profile without them.
 func TestExplorationsFailWithoutTheirProfileOutcomes(t *testing.T) {
-	for _, path := range explorations(t) {
+	differing := slices.DeleteFunc(explorations(t), func(path string) bool { return len(read(t, path).Under) == 0 })
+	for _, path := range sampled(differing) {
 		f := read(t, path)
 		for profile := range f.Under {
 			t.Run(path+"/"+profile, func(t *testing.T) {

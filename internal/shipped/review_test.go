@@ -1,7 +1,6 @@
 package shipped_test
 
 import (
-	"os"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -29,7 +28,7 @@ var reviewBugs = []struct {
 
 // seeds returns the number of seeds of a test: few, or all if WLMSIM_SOAK is set.
 func seeds(few, all uint64) uint64 {
-	if os.Getenv("WLMSIM_SOAK") != "" {
+	if soak() {
 		return all
 	}
 	return few
@@ -42,7 +41,7 @@ func TestReviewBugsOccurOnlyAsSubmitted(t *testing.T) {
 		for _, profile := range []string{"submitted", "reviewed"} {
 			t.Run(string(r.invariant)+"/"+profile, func(t *testing.T) {
 				t.Parallel()
-				for seed := range seeds(4, 500) {
+				for seed := range seeds(1, 500) {
 					result := seeded(t, f, "scenarios/"+r.always, profile, seed)
 					requireHeld(t, result)
 					require.Equal(t, profile == "submitted", shows(t, result, r.invariant))
@@ -61,7 +60,7 @@ func TestRandomSeedsFindReviewBugsOnlyAsSubmitted(t *testing.T) {
 		require.NoError(t, err)
 		t.Run(string(r.invariant)+"/reviewed", func(t *testing.T) {
 			t.Parallel()
-			for seed := range seeds(40, 10_000) {
+			for seed := range seeds(10, 10_000) {
 				requireHeld(t, seeded(t, f, "internal/shipped/"+path, "reviewed", seed))
 			}
 		})

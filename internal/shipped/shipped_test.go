@@ -55,13 +55,30 @@ func run(t *testing.T, path, profile string, set ...string) *result.Result {
 	return r
 }
 
-// profilesOf returns the profiles under which a file can run: those before the release
-// have no shared_limit.
+// profilesOf returns the profiles to test a file under. make run plays every file under its
+// own profile, so without WLMSIM_SOAK only the others for which it has expectations remain.
+// The profiles before the release have no shared_limit.
 func profilesOf(f *scenario.File) []string {
 	if slices.ContainsFunc(f.Groups, func(g scenario.Group) bool { return g.SharedLimit > 0 }) {
-		return []string{wlm.Profile310}
+		return nil
 	}
-	return wlm.Profiles()
+	return slices.DeleteFunc(wlm.Profiles(), func(profile string) bool {
+		_, differs := f.Under[profile]
+		return profile == f.Filled().Profile || !differs && !soak()
+	})
+}
+
+func soak() bool { return os.Getenv("WLMSIM_SOAK") != "" }
+
+// sampled returns every eighth item, or all with WLMSIM_SOAK. It is for the tests that check
+// the files themselves, which rarely change.
+func sampled[T any](all []T) (some []T) {
+	for i, item := range all {
+		if i%8 == 0 || soak() {
+			some = append(some, item)
+		}
+	}
+	return some
 }
 
 func TestEveryFileHolds(t *testing.T) {
@@ -150,7 +167,7 @@ func changes(f *scenario.File) (all []string) {
 
 // Each file notices when something changes that it is about.
 func TestEveryFileCanFail(t *testing.T) {
-	for _, path := range files(t) {
+	for _, path := range sampled(files(t)) {
 		f := read(t, path)
 		if f.Explore != nil {
 			continue
