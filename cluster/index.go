@@ -28,6 +28,10 @@ type Node struct {
 	// Left is set while the leader does not see the node. It is kept only while a group
 	// has a shared limit, whose buckets then move to other nodes.
 	Left bool `json:"left,omitempty"`
+	// Started is when the node's process started, in epoch nanoseconds; 0 if unknown. Like
+	// OpenSearch's ephemeral ID, it reveals a restart. It is kept current only while a group has a
+	// shared limit.
+	Started int64 `json:"started,omitempty"`
 }
 
 // Has reports whether the node has a role.

@@ -114,15 +114,25 @@ func (t *Throttle) Keep(r SharedRequest, until time.Time) {
 }
 
 // updateOwners follows the nodes that can own shared buckets, and takes back the permits
-// of those that have left.
+// of those that have left or restarted.
 func (t *Throttle) updateOwners(next *cluster.State) {
 	names := next.Owners()
 	t.canOwn.Store(&names)
 	for _, r := range t.Granted() {
-		if n := next.Node(r.Node); n == nil || n.Left {
+		if processGone(next.Node(r.Node), r.started()) {
 			t.Return(r)
 		}
 	}
+}
+
+// processGone reports whether a node's entry in the cluster state shows that its process with a
+// start time is no longer a member. An entry about an earlier process does not: an owner may apply
+// it after it has granted permits to the next.
+func processGone(n *cluster.Node, started int64) bool {
+	if n == nil || n.Started > started {
+		return true
+	}
+	return n.Left && (n.Started == started || n.Started == 0)
 }
 
 func (t *Throttle) reportShared(step probe.Step, r SharedRequest, held int) {

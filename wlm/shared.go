@@ -96,12 +96,28 @@ type sharedPermit struct {
 	request SharedRequest
 }
 
+// Started returns when the throttle was created, in epoch nanoseconds. Once the cluster state has a
+// later [cluster.Node.Started] for this node, owners free the throttle's shared permits.
+func (t *Throttle) Started() int64 { return t.started }
+
+// newPermitID returns NODE/STARTED/NUMBER.
+func (t *Throttle) newPermitID() string {
+	return t.Node + "/" + strconv.FormatInt(t.started, 36) + "/" + strconv.FormatUint(t.asked.Add(1), 10)
+}
+
+// started returns the [Throttle.Started] of a permit's coordinator, or 0 if its ID has none.
+func (r *SharedRequest) started() int64 {
+	text, _, _ := strings.Cut(strings.TrimPrefix(r.Permit, r.Node+"/"), "/")
+	started, _ := strconv.ParseInt(text, 36, 64)
+	return started
+}
+
 // acquireShared asks the owner of a's bucket for a permit for p. It returns what the
 // owner said.
 func (t *Throttle) acquireShared(ctx context.Context, a *attempt, p *Permit) (said string) {
 	bucket := a.key.text()
 	s := &sharedPermit{t.Owners, t.ownerOf(bucket), SharedRequest{
-		Bucket: bucket, Limit: a.limit, Permit: t.started + strconv.FormatUint(t.asked.Add(1), 10), TTL: SharedTTL, Node: t.Node, Search: a.search,
+		Bucket: bucket, Limit: a.limit, Permit: t.newPermitID(), TTL: SharedTTL, Node: t.Node, Search: a.search,
 	}}
 	t.reportStep(a, probe.SharedAsk, 0)
 	t.permits.use(s.request.Permit, true)

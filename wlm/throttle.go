@@ -3,7 +3,6 @@ package wlm
 import (
 	"context"
 	"log/slog"
-	"strconv"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
@@ -39,7 +38,7 @@ type Throttle struct {
 	limited atomic.Bool              // under gate: listener, whether a group had a limit when the listener ran
 	canOwn  atomic.Pointer[[]string] // nodes, when the listener ran
 	owned   owned                    // permits that this node has granted to others
-	started string                   // begins the id of every shared permit, with the time of this node's start
+	started int64                    // epoch nanoseconds
 	asked   atomic.Uint64            // requests for shared permits so far
 }
 
@@ -51,7 +50,7 @@ func New(c Config) (*Throttle, error) {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
-	t := &Throttle{Config: c, started: c.Node + "/" + strconv.FormatInt(time.Now().UnixNano(), 36) + "/"}
+	t := &Throttle{Config: c, started: time.Now().UnixNano()}
 	t.counters.store(map[string]*counters{cluster.DefaultGroupID: {}})
 	return t, nil
 }

@@ -19,6 +19,8 @@ type Member struct {
 	Roles []string `json:"roles,omitempty"`
 	Raft  string   `json:"raft,omitempty"`
 	HTTP  string   `json:"http,omitempty"`
+	// Started is the start time that the node announces, in epoch nanoseconds.
+	Started int64 `json:"started,omitempty"`
 	// Alive is this node's own view. A member that memberlist only suspects to be dead is alive.
 	Alive bool `json:"-"`
 }

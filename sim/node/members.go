@@ -44,9 +44,9 @@ func (n *Node) manageOnce() error {
 	var errs []error
 	for _, m := range n.gossip.Members() {
 		switch {
-		case !m.Alive:
+		case !m.Alive && n.replica.State().Shared():
 			errs = append(errs, n.markLeft(m))
-		case !leaving(m):
+		case m.Alive && !leaving(m):
 			errs = append(errs, n.manage(m, servers))
 		}
 	}
@@ -81,6 +81,8 @@ func (n *Node) manage(m gossip.Member, servers []replica.Server) error {
 		if err = n.awaitCaughtUp(ctx, m.Name); err == nil {
 			err = n.putNode(ctx, m)
 		}
+	case known.Started != m.Started && n.replica.State().Shared(): // frees the old process's permits
+		err = n.putNode(ctx, m)
 	case !server.Voter && slices.Contains(m.Roles, string(cluster.Manager)):
 		err = n.promote(ctx, now)
 	default:
@@ -95,19 +97,36 @@ func (n *Node) manage(m gossip.Member, servers []replica.Server) error {
 // markLeft says in the state that a member is dead, so that its shared buckets get
 // another owner. Nothing else depends on it.
 func (n *Node) markLeft(m gossip.Member) error {
-	state := n.replica.State()
-	known := state.Node(m.Name)
-	if known == nil || known.Left || !state.Shared() {
+	known := n.replica.State().Node(m.Name)
+	if known == nil || known.Left && known.Started >= m.Started {
 		return nil
 	}
 	left := *known
-	left.Left = true
+	left.Left, left.Started = true, max(known.Started, m.Started)
 	_, err := n.replica.Propose(n.ctx, &cluster.PutNode{Node: left})
 	return err
 }
 
+// prepareOwners marks the dead members before a command sets the cluster's first shared limit.
+// OpenSearch has long removed them, so they must not own a bucket even for a moment.
+func (n *Node) prepareOwners(c cluster.Command) {
+	state := n.replica.State()
+	if state.Shared() {
+		return
+	}
+	for _, m := range n.gossip.Members() {
+		if m.Alive {
+			continue
+		}
+		if next, err := cluster.Apply(state, c); err != nil || !next.Shared() {
+			return
+		}
+		_ = n.markLeft(m) // manageMembers retries
+	}
+}
+
 func (n *Node) putNode(ctx context.Context, m gossip.Member) error {
-	_, err := n.replica.Propose(ctx, &cluster.PutNode{Node: cluster.Node{Name: m.Name, ID: m.ID, Roles: rolesOf(m.Roles)}})
+	_, err := n.replica.Propose(ctx, &cluster.PutNode{Node: cluster.Node{Name: m.Name, ID: m.ID, Roles: rolesOf(m.Roles), Started: m.Started}})
 	return err
 }
 

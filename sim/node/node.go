@@ -169,6 +169,7 @@ func (n *Node) startGossip() error {
 	g, err := gossip.Start(gossip.Config{
 		Self: gossip.Member{
 			Name: c.Name, ID: c.ID, Roles: roleNames(c.Roles), Address: c.Gossip.Address, Raft: c.Raft.Address, HTTP: c.HTTP.Address,
+			Started: n.throttle.Started(),
 		},
 		Network: c.Gossip.Network, Key: c.Gossip.Key, Bounds: c.Gossip.Bounds,
 		Handler: n.handle, OnChange: n.changed.fire, Log: n.log,

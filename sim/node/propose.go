@@ -57,12 +57,13 @@ func (n *Node) lead(ctx context.Context, p proposal) (*rest.Result, error) {
 	if err := n.checkUnnamed(c); err != nil {
 		return nil, err
 	}
+	n.prepareOwners(c)
 	state, err := n.replica.Propose(ctx, c)
 	if err != nil {
 		return nil, err
 	}
 	if state.Shared() {
-		n.changed.fire() // the first shared limit needs to know who has left
+		n.changed.fire() // the first shared limit needs to know who has left or restarted
 	}
 	result := &rest.Result{Version: state.Version(), Acknowledged: n.awaitApplied(ctx, state)}
 	switch c := c.(type) {
