@@ -104,12 +104,6 @@ func (l incarnation) String() string {
 	return "node " + l.node + ", incarnation " + strconv.Itoa(l.number)
 }
 
-// disturbs reports whether an event is a fault, which can delay or swallow messages
-// between nodes and change the view that they have of each other.
-func disturbs(e *history.Event) bool {
-	return e.Kind == history.FaultBegin || e.Kind == history.NodeCrashed || e.Kind == history.NodeStopped
-}
-
 // request identifies a search on its coordinator.
 type request struct{ node, search string }
 

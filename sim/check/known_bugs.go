@@ -10,7 +10,8 @@ import (
 )
 
 // Window is a situation in which a known bug shows. The checks derive it from the
-// events.
+// events. A window may excuse only what OpenSearch does; [sharedWindows] bounds those of shared
+// limits.
 type Window string
 
 // The windows.
@@ -75,7 +76,7 @@ func KnownBugs(s wlm.Switches) []KnownBug {
 		{s.Gate == wlm.GateListener, KnownBug{scenario.PermitsRequired, NoLimitYet, "searches skip the throttle until its listener has seen a limit"}},
 		{shared, KnownBug{scenario.PermitsReturn, MessagesLost, "a shared permit is given back by one message; if that is lost, the owner asks after five minutes"}},
 		{shared, KnownBug{scenario.RejectionJustified, OwnerUnsure, "a search is refused if the owner of its shared bucket does not answer within 200 ms, or is no longer the owner"}},
-		{shared, KnownBug{scenario.RejectionJustified, ReleaseOnItsWay, "a shared permit counts until its release has reached the owner"}},
+		{shared, KnownBug{scenario.RejectionJustified, ReleaseOnItsWay, "a shared permit counts until its release has reached the owner, or its node is removed from the cluster state"}},
 		{shared, KnownBug{scenario.PermitsBounded, TwoOwners, "the new owner of a shared bucket does not know the permits of the old one"}},
 		{shared, KnownBug{scenario.PermitsBounded, CutOff, "the owner of a shared bucket takes back the permits of a node that is gone, although its searches may still run"}},
 		{shared, KnownBug{scenario.PrincipalStays, KeysOfBuckets, "the key of a shared bucket has the name, and is sent to the owner"}},

@@ -85,7 +85,7 @@ func TestAKnownBugIsAnExpectedFailureOnlyInItsWindow(t *testing.T) {
 		{scenario.PermitsRequired, check.SeparatorInName, separator, [][]history.Event{unthrottled("\x1fbob")}, [][]history.Event{unthrottled(",bob")}},
 		{scenario.PermitsRequired, check.BlankAtEndOfName, separator, [][]history.Event{unthrottled(" ")}, [][]history.Event{unthrottled("bob")}},
 		{scenario.PermitsRequired, check.NoLimitYet, wlm.Switches{Gate: wlm.GateListener}, [][]history.Event{unthrottled("bob")}, [][]history.Event{events(limitSeen, unthrottled("bob"))}},
-		{scenario.PermitsBounded, check.TwoOwners, sharing, [][]history.Event{events(gets("d1", "a"), gets("d2", "b"))}, [][]history.Event{events(gets("d1", "a"), gets("d1", "b"))}},
+		{scenario.PermitsBounded, check.TwoOwners, sharing, [][]history.Event{events(gets("d1", "a"), cut, gets("d2", "b"))}, [][]history.Event{events(gets("d1", "a"), gets("d1", "b"))}},
 		{scenario.PermitsBounded, check.CutOff, sharing,
 			[][]history.Event{
 				events(gets("d1", "a"), cut, returns("d1", "a"), gets("d1", "b")),

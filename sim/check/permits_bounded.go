@@ -1,7 +1,7 @@
 package check
 
 import (
-	"slices"
+	"time"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/coordinator"
@@ -30,14 +30,15 @@ type permitsBounded struct {
 	buckets map[bucket]*occupancy
 	spare   []*occupancy // empty ones to reuse
 
-	grants map[request]sharedGrant // to searches that run
-	shared map[request]permit      // that searches hold
-	faults bool                    // there were any
+	grants  map[request]sharedGrant // to searches that run
+	shared  map[request]permit      // that searches hold
+	windows sharedWindows
 }
 
 // sharedGrant is a shared permit as its owner sees it.
 type sharedGrant struct {
 	owner incarnation
+	at    time.Duration
 	taken bool // back by the owner, as after a fault
 }
 
@@ -69,9 +70,7 @@ type bucket struct {
 // occupancy has the permits of a bucket that searches certainly hold.
 type occupancy struct {
 	held   int
-	limits []limitCount  // of these permits
-	owners []incarnation // that granted them, if the bucket is shared
-	taken  bool          // an owner has taken back one of them
+	limits []limitCount // of these permits
 }
 
 type limitCount struct{ limit, held int }
@@ -86,7 +85,7 @@ func newPermitsBounded() *permitsBounded {
 func (c *permitsBounded) Name() scenario.Invariant { return scenario.PermitsBounded }
 
 func (c *permitsBounded) Observe(e *history.Event) {
-	c.faults = c.faults || disturbs(e)
+	c.windows.observe(e)
 	switch r := requestOf(e); e.Kind {
 	case string(probe.CoordinatorRead):
 		c.read[r] = limitRead{e.Version, e.Limit, coordinator.ThrottledBy(e.Detail).Shared}
@@ -116,25 +115,23 @@ func (c *permitsBounded) Observe(e *history.Event) {
 	switch probe.Step(e.Kind) {
 	case probe.Acquired:
 		c.within(e, p)
-		c.admit(e, p, use, nil)
+		c.admit(e, p, use)
 	case probe.SharedGrant:
 		c.within(e, p)
-		c.grants[request{e.Detail, e.Search}] = sharedGrant{owner: p.incarnation}
+		c.grants[request{e.Detail, e.Search}] = sharedGrant{owner: p.incarnation, at: e.At}
 	case probe.SharedReturn:
 		r := request{e.Detail, e.Search}
-		if g, runs := c.grants[r]; runs && c.faults {
-			c.grants[r] = sharedGrant{g.owner, true}
-			if o := c.buckets[bucket{hash: e.Bucket}]; o != nil {
-				o.taken = true
-			}
+		if g, runs := c.grants[r]; runs && c.windows.mayBeRemoved(r.node) {
+			g.taken = true
+			c.grants[r] = g
 		}
 	case probe.SharedAnswered:
-		if grant, granted := c.grants[requestOf(e)]; e.Detail == wlm.SharedGranted {
+		if _, granted := c.grants[requestOf(e)]; e.Detail == wlm.SharedGranted {
 			if !granted {
 				c.fail("a search has a shared permit that no owner has counted", "%v, group %s, search %s, at %v", p.incarnation, e.Group, e.Search, e.At)
 			}
 			c.shared[requestOf(e)] = p
-			c.admit(e, p, use, &grant)
+			c.admit(e, p, use)
 		}
 	case probe.Merged:
 		if use.certain > 0 {
@@ -167,22 +164,9 @@ func (c *permitsBounded) within(e *history.Event, p permit) {
 	}
 }
 
-// admit counts a search that holds a permit from now on. grant is nil unless the bucket
-// is shared.
-func (c *permitsBounded) admit(e *history.Event, p permit, use permitUse, grant *sharedGrant) {
+// admit counts a search that holds a permit from now on.
+func (c *permitsBounded) admit(e *history.Event, p permit, use permitUse) {
 	o := c.enter(c.bucketOf(p))
-	var open []Window
-	if grant != nil {
-		if !slices.Contains(o.owners, grant.owner) {
-			o.owners = append(o.owners, grant.owner)
-		}
-		if len(o.owners) > 1 {
-			open = append(open, TwoOwners)
-		}
-		if o.taken = o.taken || grant.taken; o.taken {
-			open = append(open, CutOff)
-		}
-	}
 	if use.certain > 0 && e.Limit > use.limit { // searches with the same name count with one limit
 		o.change(use.limit, -use.certain)
 		o.change(e.Limit, use.certain)
@@ -193,9 +177,31 @@ func (c *permitsBounded) admit(e *history.Event, p permit, use permitUse, grant 
 	c.permits[p] = use
 	o.change(use.limit, 1)
 	if most := o.limit(); o.held > most {
-		c.failIn(open, "more searches held a permit of one bucket at the same time than their limits allow",
+		c.failIn(c.windowsOfExcess(p, most), "more searches held a permit of one bucket at the same time than their limits allow",
 			"%v, group %s, bucket %016x, search %s: %d of %d, at %v", p.incarnation, e.Group, e.Bucket, e.Search, o.held, most, e.At)
 	}
+}
+
+// windowsOfExcess returns the windows that explain why a new permit takes its bucket over a limit.
+// There are none if the permits that its owner should count exceed the limit by themselves.
+func (c *permitsBounded) windowsOfExcess(newest permit, limit int) (open []Window) {
+	owner := c.grants[request{newest.node, newest.search}].owner
+	counted := 0
+	for r, p := range c.shared {
+		switch g := c.grants[r]; {
+		case p.bucket != newest.bucket || c.permits[p].certain == 0:
+		case g.taken:
+			open = append(open, CutOff)
+		case g.owner != owner && c.windows.unsettledSince(g.at):
+			open = append(open, TwoOwners)
+		default:
+			counted++
+		}
+	}
+	if counted > limit {
+		return nil
+	}
+	return open
 }
 
 // bucketOf returns the bucket of a permit that a search holds.
@@ -241,7 +247,7 @@ func (c *permitsBounded) leave(p permit, limit int) {
 	o.change(limit, -1)
 	if o.held == 0 {
 		delete(c.buckets, b)
-		o.limits, o.owners, o.taken = o.limits[:0], o.owners[:0], false
+		o.limits = o.limits[:0]
 		c.spare = append(c.spare, o)
 	}
 }

@@ -17,9 +17,9 @@ import (
 // fault swallows it, the permit is in use there until the owner asks.
 type permitsReturn struct {
 	findings
-	held   map[permit]int
-	faults bool // there were any
-	ended  map[incarnation]bool
+	held    map[permit]int
+	windows sharedWindows
+	ended   map[incarnation]bool
 }
 
 func newPermitsReturn() *permitsReturn {
@@ -29,7 +29,7 @@ func newPermitsReturn() *permitsReturn {
 func (c *permitsReturn) Name() scenario.Invariant { return scenario.PermitsReturn }
 
 func (c *permitsReturn) Observe(e *history.Event) {
-	c.faults = c.faults || disturbs(e)
+	c.windows.observe(e)
 	if e.Kind == history.NodeCrashed || e.Kind == history.NodeStopped {
 		c.ended[incarnationOf(e)] = true
 	}
@@ -71,7 +71,11 @@ func (c *permitsReturn) judge(l *Incarnation) {
 	}
 	for _, g := range l.Permits {
 		if g.Shared > 0 && !c.ended[name] {
-			c.failIn(c.windows(), "an owner still counts shared permits although no search is running", "%v, group %s: %d", name, g.Group, g.Shared)
+			var open []Window
+			if g.Shared <= c.windows.strandedAtEnd(name, g.Group) {
+				open = []Window{MessagesLost}
+			}
+			c.failIn(open, "an owner still counts shared permits although no search is running", "%v, group %s: %d", name, g.Group, g.Shared)
 		}
 		if g.Held == 0 {
 			continue
@@ -81,14 +85,6 @@ func (c *permitsReturn) judge(l *Incarnation) {
 	for _, p := range c.left(name) {
 		c.fail("a search did not release its permit although no search is running", "%v, bucket %016x, search %s", name, p.bucket, p.search)
 	}
-}
-
-// windows returns those in which a release can be lost.
-func (c *permitsReturn) windows() []Window {
-	if c.faults {
-		return []Window{MessagesLost}
-	}
-	return nil
 }
 
 // left returns the permits of an incarnation that were not released, sorted.

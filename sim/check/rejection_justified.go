@@ -28,7 +28,7 @@ type rejectionJustified struct {
 	// unanswered has the searches that stopped waiting for an owner. Those that were
 	// cancelled are not throttled.
 	unanswered map[request]denial
-	faults     bool // there were any
+	windows    sharedWindows
 }
 
 // denial is a failed attempt, and the windows in which known bugs explain it.
@@ -48,9 +48,6 @@ type bucketOf struct {
 type occupation struct {
 	held   int
 	trying []attempt
-	// counted is the number of permits that the owner of a shared bucket counts. It can be
-	// more than searches hold, since a release takes time.
-	counted int
 }
 
 // attempt is a search between wlm.acquire_begin and the decision.
@@ -59,7 +56,7 @@ type attempt struct {
 	limit   int
 	held    int // searches that may have held a permit since it started
 	failed  int // other searches that tried since then and were rejected
-	counted int // permits that the owner may have counted since it started
+	counted int // permits that OpenSearch's owner may have counted since it started
 	at      time.Duration
 }
 
@@ -74,7 +71,7 @@ func (c *rejectionJustified) Name() scenario.Invariant { return scenario.Rejecti
 
 func (c *rejectionJustified) Observe(e *history.Event) {
 	r := requestOf(e)
-	c.faults = c.faults || disturbs(e)
+	c.windows.observe(e)
 	switch e.Kind {
 	case string(probe.CoordinatorRead):
 		c.limits[r] = limitRead{e.Version, e.Limit, coordinator.ThrottledBy(e.Detail).Shared}
@@ -92,7 +89,7 @@ func (c *rejectionJustified) Observe(e *history.Event) {
 		c.refused(e, r) // by its node
 		c.observeShared(e, r)
 		return
-	case string(probe.SharedGrant), string(probe.SharedAnswered), string(probe.SharedReturn):
+	case string(probe.SharedGrant), string(probe.SharedAnswered):
 		c.observeShared(e, r)
 		return
 	case string(probe.Rejected), string(probe.Observed):
@@ -110,7 +107,7 @@ func (c *rejectionJustified) Observe(e *history.Event) {
 	b := c.occupationOf(key)
 	switch e.Kind {
 	case string(probe.AcquireBegin):
-		b.begin(e, c.limitOf(e, r).limit)
+		b.begin(e, c.limitOf(e, r).limit, 0)
 		c.node[r] = key
 	case string(probe.Acquired):
 		b.end(r)
@@ -140,7 +137,7 @@ func (c *rejectionJustified) refused(e *history.Event, r request) {
 
 // forget removes a bucket that is empty.
 func (c *rejectionJustified) forget(key bucketOf) {
-	if b := c.buckets[key]; b.held == 0 && len(b.trying) == 0 && b.counted == 0 {
+	if b := c.buckets[key]; b.held == 0 && len(b.trying) == 0 {
 		delete(c.buckets, key)
 	}
 }
@@ -160,14 +157,11 @@ func (c *rejectionJustified) observeShared(e *history.Event, r request) {
 	b := c.occupationOf(key)
 	switch {
 	case e.Kind == string(probe.SharedGrant):
-		b.counted++
 		for i := range b.trying {
 			b.trying[i].counted++
 		}
-	case e.Kind == string(probe.SharedReturn):
-		b.counted = max(0, b.counted-1)
 	case e.Kind == string(probe.SharedAsk):
-		b.begin(e, c.limitOf(e, r).shared)
+		b.begin(e, c.limitOf(e, r).shared, c.windows.plausible(e.Bucket))
 	case e.Detail == wlm.SharedGranted:
 		b.end(r)
 		b.held++
@@ -178,7 +172,7 @@ func (c *rejectionJustified) observeShared(e *history.Event, r request) {
 		switch full := e.Detail == wlm.SharedFull; {
 		case full && a.counted >= a.limit:
 			open = append(open, ReleaseOnItsWay)
-		case !full && (c.faults || e.At-a.at >= ownerTimeout):
+		case !full && (c.windows.unsettledSince(a.at) || e.At-a.at >= ownerTimeout):
 			open = append(open, OwnerUnsure)
 		}
 		if e.Detail == wlm.SharedSilent {
@@ -214,8 +208,8 @@ func (c *rejectionJustified) judge(open []Window, e *history.Event, a attempt) {
 
 // begin adds a search that looks for a permit. Each of the other searches that look for
 // one may get it first.
-func (b *occupation) begin(e *history.Event, limit int) {
-	a := attempt{search: requestOf(e), limit: limit, held: b.held + len(b.trying), counted: b.counted, at: e.At}
+func (b *occupation) begin(e *history.Event, limit, counted int) {
+	a := attempt{search: requestOf(e), limit: limit, held: b.held + len(b.trying), counted: counted, at: e.At}
 	for i := range b.trying {
 		b.trying[i].held++
 	}

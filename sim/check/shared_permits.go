@@ -1,0 +1,174 @@
+package check
+
+import (
+	"slices"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+const (
+	// releaseBound is how long a release may take to reach the owner of a settled cluster.
+	releaseBound = 5 * time.Second
+	// sweepBound is how long an owner may count a permit whose release was lost: OpenSearch's TTL,
+	// and the 30 s by which a failed check extends it, twice.
+	sweepBound = 6 * time.Minute
+)
+
+// sharedWindows follows the permits that owners count, and knows which of them OpenSearch's owners
+// would count too. The zero value has seen no event.
+type sharedWindows struct {
+	disruptions
+	searches map[request]sharedUse      // that wait for a shared permit or hold one
+	counted  map[uint64][]countedPermit // by bucket, oldest first
+	// slowUntil follows an owner's timeout, the only sign of a network that is slow without a fault.
+	slowUntil time.Duration
+}
+
+type sharedUse struct {
+	bucket uint64
+	asked  time.Duration
+}
+
+// countedPermit is a shared permit that its owner has granted and not freed.
+type countedPermit struct {
+	owner    incarnation
+	group    string
+	search   request
+	ended    bool // its search has no use for it since endedAt
+	endedAt  time.Duration
+	lost     bool // a fault may have dropped its release
+	orphaned bool // its coordinator's process has ended
+}
+
+func (w *sharedWindows) observe(e *history.Event) {
+	w.disruptions.observe(e)
+	switch r := requestOf(e); e.Kind {
+	case string(probe.SharedAsk):
+		if w.searches == nil {
+			w.searches = map[request]sharedUse{}
+		}
+		w.searches[r] = sharedUse{e.Bucket, e.At}
+	case string(probe.SharedGrant):
+		w.granted(e)
+	case string(probe.SharedAnswered):
+		if use, known := w.searches[r]; known && e.At-use.asked >= ownerTimeout {
+			w.slowUntil = e.At + recoveryBound
+			w.allowRecovery()
+		}
+		if e.Detail != wlm.SharedGranted {
+			w.searchEnded(r)
+		}
+	case string(probe.Released), history.RequestAnswered:
+		w.searchEnded(r)
+	case string(probe.SharedReturn):
+		w.freed(e)
+	case history.FaultBegin:
+		for p := range w.permits {
+			p.lost = p.lost || w.lossy.active > 0 && w.inTransit(p)
+		}
+	case history.NodeCrashed, history.NodeStopped:
+		w.processEnded(e.Node)
+	}
+}
+
+// permits yields all counted permits, in any order.
+func (w *sharedWindows) permits(yield func(*countedPermit) bool) {
+	for _, permits := range w.counted {
+		for i := range permits {
+			if !yield(&permits[i]) {
+				return
+			}
+		}
+	}
+}
+
+func (w *sharedWindows) granted(e *history.Event) {
+	p := countedPermit{owner: incarnationOf(e), group: e.Group, search: request{e.Detail, e.Search}, orphaned: w.node(e.Detail).down}
+	if _, waits := w.searches[p.search]; !waits {
+		w.markEnded(&p)
+	}
+	if w.counted == nil {
+		w.counted = map[uint64][]countedPermit{}
+	}
+	w.counted[e.Bucket] = append(w.counted[e.Bucket], p)
+}
+
+func (w *sharedWindows) searchEnded(r request) {
+	use, known := w.searches[r]
+	if !known {
+		return
+	}
+	delete(w.searches, r)
+	permits := w.counted[use.bucket]
+	for i := range permits {
+		if p := &permits[i]; p.search == r && !p.ended {
+			w.markEnded(p)
+		}
+	}
+}
+
+func (w *sharedWindows) markEnded(p *countedPermit) {
+	p.ended, p.endedAt = true, w.now
+	p.lost = w.lossy.lastsPast(w.now)
+}
+
+func (w *sharedWindows) freed(e *history.Event) {
+	same := func(p countedPermit) bool {
+		return p.search == request{e.Detail, e.Search} && p.owner == incarnationOf(e)
+	}
+	permits := w.counted[e.Bucket]
+	if i := slices.IndexFunc(permits, same); i >= 0 {
+		w.counted[e.Bucket] = slices.Delete(permits, i, i+1)
+	}
+	if len(w.counted[e.Bucket]) == 0 {
+		delete(w.counted, e.Bucket)
+	}
+}
+
+func (w *sharedWindows) processEnded(node string) {
+	for bucket, permits := range w.counted {
+		w.counted[bucket] = slices.DeleteFunc(permits, func(p countedPermit) bool { return p.owner.node == node })
+	}
+	for p := range w.permits {
+		p.orphaned = p.orphaned || p.search.node == node
+	}
+}
+
+func (w *sharedWindows) inTransit(p *countedPermit) bool {
+	return p.ended && w.now-p.endedAt <= releaseBound
+}
+
+// stranded reports whether OpenSearch, too, would count a permit that no release will free: until
+// its coordinator is removed from the cluster state, or else until the owner checks on it.
+func (w *sharedWindows) stranded(p *countedPermit) bool {
+	if p.orphaned {
+		return w.unsettled()
+	}
+	return p.lost && (w.now-p.endedAt <= sweepBound || w.unsettled())
+}
+
+// plausible returns how many permits of a bucket OpenSearch's owner may count now.
+func (w *sharedWindows) plausible(bucket uint64) (n int) {
+	permits := w.counted[bucket]
+	for i := range permits {
+		if p := &permits[i]; !p.orphaned && (!p.ended || w.inTransit(p) || w.now < w.slowUntil) || w.stranded(p) {
+			n++
+		}
+	}
+	return n
+}
+
+// strandedAtEnd returns how many permits of a group OpenSearch's owner may count once the cluster
+// has settled. By then it knows of every restart.
+func (w *sharedWindows) strandedAtEnd(owner incarnation, group string) (n int) {
+	for p := range w.permits {
+		restarted := p.orphaned && !w.node(p.search.node).down && !w.quorumAtRisk()
+		if p.owner == owner && p.group == group && w.stranded(p) && !restarted {
+			n++
+		}
+	}
+	return n
+}
