@@ -158,11 +158,11 @@ type Rule struct {
 	Name string `yaml:",key"`
 	// Group of the searches that match.
 	Group string `yaml:"group" jsonschema:"required"`
-	// Indices: the search's index must match one of these patterns.
+	// Indices: names, or prefixes that end in `*`. One must match an index of the search.
 	Indices []string `yaml:"indices"`
-	// Users: the user must be one of them.
+	// Users: names, or prefixes that end in `*`. One user or one role must match.
 	Users []string `yaml:"users"`
-	// Roles: the user must have one of them.
+	// Roles: like users.
 	Roles []string `yaml:"roles"`
 }
 
