@@ -30,7 +30,7 @@ var mayImport = map[string][]string{
 	"cluster/gossip":        {"cluster", "cluster/probe", "cluster/wire"},
 	"applier":               {"cluster", "cluster/probe", "cluster/wire"},
 	"wlm":                   {"cluster", "cluster/probe", "cluster/wire", "cluster/task"},
-	"datanode":              {"cluster", "cluster/probe", "cluster/wire", "cluster/task"},
+	"datanode":              {"cluster", "cluster/probe", "cluster/wire", "cluster/task", "internal/splitmix"},
 	"coordinator":           {"cluster", "cluster/probe", "cluster/wire", "cluster/task", "wlm"},
 	"coordinator/rest":      {"cluster", "cluster/probe", "cluster/wire", "cluster/task", "wlm", "coordinator", "coordinator/documents"},
 	"coordinator/documents": {"cluster", "coordinator"},
@@ -40,6 +40,8 @@ var mayImport = map[string][]string{
 	"cmd":      {"*"},
 	"internal": {},
 
+	"internal/load":    {"*", "!cmd"},
+	"internal/player":  {"*", "!cmd"},
 	"internal/naive":   {"cluster", "wlm"},
 	"internal/shipped": {"*", "!cmd"},
 	"internal/tools":   {"*", "!cmd"},
@@ -123,6 +125,8 @@ func refuse(file, imported string) (why []string) {
 			why = append(why, "only sim and cmd know sim")
 		case !test && !allowed(importer, folder):
 			why = append(why, "imports point the other way")
+		case !test && breaksLayers(importer, folder):
+			why = append(why, "it is not in a lower layer")
 		}
 		return why
 	}
@@ -226,6 +230,9 @@ func TestAPlantedImportIsFound(t *testing.T) {
 		{"sim/node/a.go", module + "sim/bubble", "imports point the other way"},
 		{"sim/world/a.go", module + "sim/node", ""},
 		{"sim/world/a.go", module + "cmd/wlmsim", "imports point the other way"},
+		{"sim/live/a.go", module + "sim/world", "it is not in a lower layer"},
+		{"internal/load/a.go", module + "internal/player", "it is not in a lower layer"},
+		{"sim/unlisted/a.go", module + "sim/check", "it is not in a lower layer"},
 		{"cmd/wlmsim/a.go", module + "sim/world", ""},
 		{"a.go", module + "cluster", "imports point the other way"},
 		{"shelf/a.go", module + "cluster", "imports point the other way"},

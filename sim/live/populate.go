@@ -11,14 +11,13 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/sim/node"
 	"github.com/wlmsim/wlmsim/sim/scenario"
-	"github.com/wlmsim/wlmsim/sim/world"
 )
 
 // PlacesOf returns the nodes of a filled scenario file. Each is either a manager
 // or a data node.
 func PlacesOf(f *scenario.File) []Place {
 	var places []Place
-	for i, name := range world.NodeNames(f) {
+	for i, name := range f.NodeNames() {
 		role := cluster.Manager
 		if i >= f.Cluster.Managers {
 			role = cluster.Data

@@ -12,15 +12,15 @@ import (
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
 	"github.com/wlmsim/wlmsim/datanode"
+	"github.com/wlmsim/wlmsim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/scenario"
-	"github.com/wlmsim/wlmsim/sim/world"
 )
 
 // kind is what a coordinator does for the searches of a sender.
 type kind struct {
-	group       string       // ID
-	clients     *world.Tally // of the group
-	status      int          // of a search that fails without asking for shards, or 0
+	group       string      // ID
+	clients     *load.Tally // of the group
+	status      int         // of a search that fails without asking for shards, or 0
 	shards      []*shard
 	missing     int // shards whose only copy is on the node that is down
 	replicated  bool
@@ -41,14 +41,13 @@ type shard struct {
 
 // kindOf has a real coordinator carry out such a search on idle nodes, and notes what that
 // asks for.
-func (m *model) kindOf(ctx context.Context, spec *scenario.Load, s *world.Planned) *kind {
+func (m *model) kindOf(ctx context.Context, spec *scenario.Load, s *load.Request) *kind {
 	k := &kind{partial: m.state.AllowPartialResults()}
 	if spec.AllowPartial != nil {
 		k.partial = *spec.AllowPartial
 	}
-	request := coordinator.Request{
-		ID: "kind", Index: s.Index, Size: *spec.Size, Timeout: time.Duration(spec.Timeout), GroupHeader: m.ids[spec.Group],
-	}
+	request := s.Decoded(m.ids[spec.Group])
+	request.ID, request.ServiceTime, request.Service = "kind", 0, cluster.ServiceTime{}
 	seen := &rehearsal{model: m, hits: map[wire.ShardID]bool{}}
 	c := coordinator.New(coordinator.Config{
 		Node: m.state.Nodes()[0].Name, States: m, Peers: seen, Pool: datanode.New(datanode.Config{}), Throttle: m.idle,

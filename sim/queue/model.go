@@ -9,9 +9,9 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/datanode"
+	"github.com/wlmsim/wlmsim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
-	"github.com/wlmsim/wlmsim/sim/world"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
@@ -46,10 +46,10 @@ func RunWithout(down string, f *scenario.File, seed uint64) (*result.Result, err
 	if err := m.build(seed); err != nil {
 		return nil, err
 	}
-	var loads []*load
+	var loads []*source
 	for i := range m.file.Load {
 		spec := &m.file.Load[i]
-		l := &load{model: m, spec: spec, plan: world.NewPlan(m.file, spec, seed), senders: map[string]*sender{}}
+		l := &source{model: m, spec: spec, plan: load.NewPlan(m.file, spec, seed), senders: map[string]*sender{}}
 		l.plan.Avoid(down)
 		loads = append(loads, l)
 		l.begin()
@@ -60,12 +60,12 @@ func RunWithout(down string, f *scenario.File, seed uint64) (*result.Result, err
 		Profile: m.file.Profile, Seed: seed, SimulatedSeconds: m.now.Seconds(),
 		Loads: map[string]result.Searches{}, Users: map[string]result.Searches{}, Groups: map[string]result.Counters{},
 	}
-	var all []*world.Tally
+	var all []*load.Tally
 	for _, l := range loads {
 		r.Loads[l.spec.Name] = l.Searches()
 		all = append(all, &l.Tally)
 	}
-	r.Searches = world.Sum(all).Searches()
+	r.Searches = load.Sum(all).Searches()
 	for name, t := range m.users {
 		r.Users[name] = t.Searches()
 	}
@@ -91,11 +91,11 @@ func (m *model) busy() float64 {
 }
 
 // tallies has one for each name.
-type tallies map[string]*world.Tally
+type tallies map[string]*load.Tally
 
-func (t tallies) of(name string) *world.Tally {
+func (t tallies) of(name string) *load.Tally {
 	if t[name] == nil {
-		t[name] = &world.Tally{}
+		t[name] = &load.Tally{}
 	}
 	return t[name]
 }
@@ -114,7 +114,7 @@ func (m *model) latency(from, to *node) time.Duration {
 
 // build makes the nodes, and the state in which the cluster begins.
 func (m *model) build(seed uint64) error {
-	switches, err := world.Switches(m.file)
+	switches, err := m.file.NodeSwitches()
 	if err != nil {
 		return err
 	}
@@ -130,7 +130,7 @@ func (m *model) build(seed uint64) error {
 	for i, x := range m.state.Nodes() {
 		n := &node{model: m, name: x.Name, number: i, workers: m.file.Cluster.Workers, threads: datanode.Threads{Count: m.file.Cluster.Processors}}
 		for _, from := range m.state.Nodes() {
-			n.draws = append(n.draws, datanode.NewDraws(world.ServiceSeed(seed), n.name, from.Name))
+			n.draws = append(n.draws, datanode.NewDraws(load.ServiceSeed(seed), n.name, from.Name))
 		}
 		if n.throttle, err = wlm.New(wlm.Config{Switches: switches, Node: x.Name, Owners: owners{n}}); err != nil {
 			return err
@@ -149,7 +149,7 @@ func (m *model) commands(s wlm.Switches) (all []cluster.Command) {
 		settings[key] = new(string(value))
 	}
 	all = append(all, &cluster.PutSettings{SettingsChange: cluster.SettingsChange{Persistent: settings}})
-	for i, name := range world.NodeNames(m.file) {
+	for i, name := range m.file.NodeNames() {
 		role := cluster.Data
 		if i < m.file.Cluster.Managers {
 			role = cluster.Manager

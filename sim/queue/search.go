@@ -8,6 +8,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/wire"
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
+	"github.com/wlmsim/wlmsim/internal/load"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
@@ -237,5 +238,5 @@ func (s *search) end(status int, refused bool) {
 		s.calls, c.previous, s.spare = c.previous, s.spare, c
 	}
 	s.abandon()
-	s.request.answered(status, refused, s.failed > 0)
+	s.request.answered(load.Response{Status: status, Throttled: refused, Partial: s.failed > 0, Disconnected: status == 0})
 }

@@ -5,6 +5,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/wlmsim/wlmsim/internal/load"
+	"github.com/wlmsim/wlmsim/internal/player"
+	"github.com/wlmsim/wlmsim/internal/splitmix"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -13,18 +16,18 @@ var errNoSpace = errors.New("no space left on device")
 
 // diskFault delays writes to a member's store or makes them fail.
 type diskFault struct {
-	seed   stream
-	full   atomic.Int32            // number of faults that fill the disk
-	slow   inForce[scenario.Range] // the newest applies
-	writes atomic.Uint64           // while the disk was slow
+	seed   splitmix.Stream
+	full   atomic.Int32                   // number of faults that fill the disk
+	slow   player.InForce[scenario.Range] // the newest applies
+	writes atomic.Uint64                  // while the disk was slow
 }
 
 // write is called by the store before each write.
 func (d *diskFault) write() error {
 	full := d.full.Load() > 0
-	if slow := d.slow.list(); len(slow) > 0 {
-		from := d.seed.at(d.writes.Add(1)).draws()
-		time.Sleep(from.between(*slow[len(slow)-1]))
+	if slow := d.slow.List(); len(slow) > 0 {
+		from := d.seed.At(d.writes.Add(1)).Source()
+		time.Sleep(load.Between(from, *slow[len(slow)-1]))
 	}
 	if full {
 		return errNoSpace

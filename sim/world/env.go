@@ -3,22 +3,15 @@ package world
 import (
 	"fmt"
 	"slices"
-	"strings"
 
+	"github.com/wlmsim/wlmsim/internal/player"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// env returns the current values of everything that expressions can use.
-func (w *world) env() scenario.Env {
-	loads := map[string]scenario.LoadAnswer{}
-	for _, l := range w.loads {
-		loads[l.spec.Name] = l.statuses.addTo(l.answer())
-	}
-	return scenario.Env{
-		Answers: w.answers.all(), Loads: loads,
-		Stats: w.statsOf, Outcomes: w.outcomesOf, Permits: w.permitsOf, State: w.stateOf,
-	}
+// Observe implements [player.Backend].
+func (w *world) Observe() scenario.Env {
+	return scenario.Env{Stats: w.statsOf, Outcomes: w.outcomesOf, Permits: w.permitsOf, State: w.stateOf}
 }
 
 // up returns the running incarnation of a node, or an error.
@@ -43,35 +36,21 @@ func (w *world) statsOf(node, group string) (scenario.Stats, error) {
 		}
 		return l.statsOf(group)
 	}
-	var total scenario.Stats
-	for _, m := range w.list() {
-		l := m.current.Load()
-		if l == nil {
-			continue
+	return player.SumStats(w.list(), func(m *member) (scenario.Stats, error) {
+		if l := m.current.Load(); l != nil {
+			return l.statsOf(group)
 		}
-		one, err := l.statsOf(group)
-		if err != nil {
-			return total, err
-		}
-		total.TotalCompletions += one.TotalCompletions
-		total.TotalRejections += one.TotalRejections
-		total.TotalCancellations += one.TotalCancellations
-		total.TotalThrottled += one.TotalThrottled
-		total.TotalWouldThrottle += one.TotalWouldThrottle
-	}
-	return total, nil
+		return scenario.Stats{}, nil
+	})
 }
 
 // statsOf returns a node's counters of a group, or zeros if it has none.
 func (l *incarnation) statsOf(group string) (scenario.Stats, error) {
-	if l.m.w.remote != nil {
-		return l.m.w.remoteStats(l.m, group)
-	}
 	all, err := l.node.Throttle().Stats(nil)
 	if err != nil {
 		return scenario.Stats{}, err
 	}
-	id := l.m.w.ids.group(group)
+	id := l.m.w.IDs.Group(group)
 	i := slices.IndexFunc(all, func(s wlm.GroupStats) bool { return s.ID == id })
 	if i < 0 {
 		return scenario.Stats{}, nil
@@ -87,7 +66,7 @@ func (w *world) outcomesOf(node, group string) (scenario.Outcomes, error) {
 		return scenario.Outcomes{}, err
 	}
 	ids := map[string]bool{}
-	for _, id := range w.ids.allGroups(group) {
+	for _, id := range w.IDs.AllGroups(group) {
 		ids[id] = true
 	}
 	var total scenario.Outcomes
@@ -111,11 +90,11 @@ func (w *world) permitsOf(node, group string) (scenario.Permits, error) {
 	}
 	var permits scenario.Permits
 	if w.peaks != nil {
-		for _, id := range w.ids.allGroups(group) {
+		for _, id := range w.IDs.AllGroups(group) {
 			permits.Peak = max(permits.Peak, w.peaks.peak(node, id))
 		}
 	}
-	id := w.ids.group(group)
+	id := w.IDs.Group(group)
 	for _, p := range l.node.Throttle().Permits() {
 		if p.Group == id {
 			permits.Held, permits.Buckets, permits.Shared = p.Held, p.Buckets, p.Shared
@@ -129,25 +108,9 @@ func (w *world) stateOf(node string) (scenario.NodeState, error) {
 	if err != nil {
 		return scenario.NodeState{}, err
 	}
-	if w.remote != nil {
-		return w.remoteState(l.m)
-	}
 	n := l.node
 	return scenario.NodeState{
 		Version: int(n.State().Version()), Leader: n.Leader(),
 		RulesVersion: int(n.Coordinator().RulesVersion()), Members: len(alive(n.Members())),
 	}, nil
-}
-
-// mentions reports whether an expression of the file contains a word.
-func mentions(f *scenario.File, word string) bool {
-	var all []scenario.Expression
-	for i := range f.Expect {
-		_, e := f.Expect[i].Word()
-		all = append(all, e)
-	}
-	for _, s := range f.Steps {
-		all = append(all, s.Expect...)
-	}
-	return slices.ContainsFunc(all, func(e scenario.Expression) bool { return strings.Contains(string(e), word) })
 }

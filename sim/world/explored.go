@@ -5,19 +5,17 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
-	"sync"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/cluster/replica"
+	"github.com/wlmsim/wlmsim/internal/player"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/netsim"
 	"github.com/wlmsim/wlmsim/sim/node"
 	"github.com/wlmsim/wlmsim/sim/scenario"
-	"github.com/wlmsim/wlmsim/wlm"
 )
 
 // Explorer decides in which order the steps of an execution happen.
@@ -34,40 +32,28 @@ type Explorer interface {
 
 // Exploration executes the explore block of a file many times.
 type Exploration struct {
-	file     *scenario.File
-	programs programs // of the expectations beside actions
-	switches wlm.Switches
-	bodies   sync.Map // of requests; see [world.once]
+	setup
 
 	// The first execution of one node stores the state after the writes at the
 	// beginning of before:. Later ones start with it.
 	start   *cluster.State
-	ids     names
-	answers map[string]any
+	clients *player.Player    // has the IDs and responses so far
 	history []check.Operation // the operations that led to start
 	changes int               // number of actions in before: that start includes
 }
 
 // NewExploration prepares the exploration of a file whose defaults are filled in.
 func NewExploration(f *scenario.File) (*Exploration, error) {
-	x := &Exploration{file: f}
-	var errs []error
-	before := scenario.Actor{Actions: f.Explore.Before}
-	for k, actor := range append([]scenario.Actor{before}, f.Explore.Actors...) {
-		path := "explore.actors." + actor.Name
-		if k == 0 {
-			path = "explore.before"
-		}
-		for i := range actor.Actions {
-			errs = append(errs, x.programs.add(f, fmt.Sprintf("%s[%d]", path, i), &actor.Actions[i]))
-		}
-	}
+	x := &Exploration{setup: setup{file: f, runSeed: f.Seed}}
 	if f.Explore.Node != "" {
 		x.stopClock()
 	}
 	var err error
-	x.switches, err = Switches(f)
-	return x, errors.Join(append(errs, err)...)
+	if x.switches, err = f.NodeSwitches(); err != nil {
+		return nil, err
+	}
+	x.script, err = player.CompileExplore(f, x.switches)
+	return x, err
 }
 
 // stopClock sets all service times to 0. With one node only the order matters, and a
@@ -95,9 +81,8 @@ func (x *Exploration) stopClock() {
 // [Cluster.Execute]. Then it calls end with the values for expressions, and returns the
 // results of the checks. It must be called in a bubble.
 func (x *Exploration) Execute(e Explorer, body func(*Cluster) error, end func(scenario.Env)) (checks []check.Result, err error) {
-	w := newWorld(x.file, x.switches, x.file.Seed, Options{})
-	w.explorer, w.bodies, w.peaks, w.record.sink, w.record.clock = e, &x.bodies, &peaks{}, e.Event, func() time.Duration { return time.Duration(e.Now()) }
-	w.programs = &x.programs
+	w := newWorld(x.setup, Options{})
+	w.explorer, w.peaks, w.record.sink, w.record.clock = e, &peaks{}, e.Event, func() time.Duration { return time.Duration(e.Now()) }
 	w.startClock()
 	defer func() { err = errors.Join(err, w.tearDown()) }()
 	if x.file.Explore.Node != "" {
@@ -108,7 +93,9 @@ func (x *Exploration) Execute(e Explorer, body func(*Cluster) error, end func(sc
 	if err != nil {
 		return nil, fmt.Errorf("build the cluster: %w", err)
 	}
-	w.zero = time.Now()
+	if err := w.Start(); err != nil {
+		return nil, err
+	}
 	if err := body(&Cluster{w}); err != nil {
 		return nil, err
 	}
@@ -121,8 +108,8 @@ func (x *Exploration) Execute(e Explorer, body func(*Cluster) error, end func(sc
 	}
 	w.record.end()
 	checks = w.record.checks.Finish(w.facts(took, unsettled))
-	end(w.env())
-	return append(append(checks, w.failed.list()...), w.ofSteps()...), nil
+	end(w.Env())
+	return append(checks, w.StepChecks()...), nil
 }
 
 // Elsewhere is the name of a second, unexplored node. Writes that have to reach the
@@ -133,7 +120,8 @@ const Elsewhere = "elsewhere"
 func (x *Exploration) startNode(w *world) error {
 	e, founded := w.file.Explore, x.start != nil
 	if w.log = node.NewLog(cluster.Empty()); founded {
-		w.log, w.ids, w.answers.of = node.NewLog(x.start), x.ids.copied(), maps.Clone(x.answers)
+		w.log = node.NewLog(x.start)
+		w.Resume(x.clients)
 		w.record.ops = slices.Clone(x.history)
 	}
 	w.members = []*member{w.newMember(e.Node, e.Node, true)}
@@ -158,44 +146,23 @@ func (x *Exploration) startNode(w *world) error {
 		if !e.Before[i].Changes() {
 			break
 		}
-		wait, err := w.request(&e.Before[i], w.members[0])
+		wait, err := w.Send(&e.Before[i], e.Node)
 		if err != nil {
 			return err
 		}
 		wait()
 		x.changes++
 	}
-	x.start, x.ids, x.answers, x.history = w.log.State(), w.ids.copied(), w.answers.all(), w.record.operations()
+	x.start, x.clients, x.history = w.log.State(), &player.Player{}, w.record.operations()
+	x.clients.Resume(w.Player)
 	return nil
 }
 
 // GroupNames returns the names of groups by ID. The second group with a name is NAME#2.
-func (c *Cluster) GroupNames() map[string]string {
-	n := &c.w.ids
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	all := map[string]string{}
-	for name, ids := range n.groups {
-		for i, id := range ids {
-			all[id] = name
-			if i > 0 {
-				all[id] += "#" + strconv.Itoa(i+1)
-			}
-		}
-	}
-	return all
-}
+func (c *Cluster) GroupNames() map[string]string { return c.w.IDs.GroupNames() }
 
 // Expectations returns the checks of the expectations beside actions, as passed.
-func (x *Exploration) Expectations() []check.Result {
-	var all []check.Result
-	for _, e := range x.programs.steps {
-		for i := range e.programs {
-			all = append(all, e.check(x.file, i))
-		}
-	}
-	return all
-}
+func (x *Exploration) Expectations() []check.Result { return x.script.Expectations() }
 
 // Before returns the actions of before: that the body has to carry out.
 func (x *Exploration) Before() []scenario.Action { return x.file.Explore.Before[x.changes:] }
@@ -219,7 +186,7 @@ func (c *Cluster) Settle(leader string) error {
 		err := w.unsettled()
 		if m := w.leader(); err == nil && m.name != leader {
 			l := m.current.Load()
-			err = l.node.TransferLeadership(w.ctx, leader)
+			err = l.node.TransferLeadership(w.Context(), leader)
 			if err == nil {
 				err = fmt.Errorf("node %s leads and not %s", m.name, leader)
 			}
@@ -235,11 +202,7 @@ func (c *Cluster) Settle(leader string) error {
 }
 
 // Heal ends all faults. It returns when crashed nodes have been restarted.
-func (c *Cluster) Heal() {
-	for _, one := range c.w.faults.list() {
-		c.w.endFault(one)
-	}
-}
+func (c *Cluster) Heal() { c.w.Heal() }
 
 // Execute carries out an action of an explore block: a request, a fault or the end of
 // one. It returns when the action has ended, and expressions can use the answer. Messages
@@ -250,11 +213,8 @@ func (c *Cluster) Execute(a *scenario.Action, together bool) error {
 	w := c.w
 	switch {
 	case a.End != nil:
-		for _, one := range w.searches.ofStep(a.End.Of) {
-			one.cancelClient()
-			one.cancelNode()
-		}
-		w.endFaults(w.faultsOf(a.End))
+		w.Disconnect(a.End.Of)
+		w.EndFaults(a.End)
 		return nil
 	case a.Lead != nil:
 		wait, err := w.transfer(a.Lead)
@@ -271,13 +231,9 @@ func (c *Cluster) Execute(a *scenario.Action, together bool) error {
 	if together {
 		via = Elsewhere
 	}
-	members, err := w.resolve(via)
-	if err != nil {
-		return err
-	}
-	wait, err := w.request(a, members[0])
+	wait, err := w.Send(a, via)
 	if err == nil {
-		w.answered(a, wait())
+		w.Answered(a, wait())
 	}
 	return err
 }

@@ -22,7 +22,7 @@ func (w *world) facts(took time.Duration, unsettled error) *check.Facts {
 			f.States = append(f.States, check.NodeState{Node: m.name, State: l.node.State()})
 		}
 	}
-	f.Wire = w.sightings()
+	f.Wire = w.Principals.Sightings(w.search)
 	return f
 }
 

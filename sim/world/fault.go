@@ -8,50 +8,13 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/internal/load"
+	"github.com/wlmsim/wlmsim/internal/player"
+	"github.com/wlmsim/wlmsim/internal/splitmix"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/netsim"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
-
-// inForce has the faults of one kind that are in force, oldest first.
-type inForce[T any] struct {
-	mu  sync.Mutex
-	all []*T // replaced by each change
-}
-
-func (f *inForce[T]) add(one *T) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.all = append(slices.Clip(f.all), one)
-}
-
-// remove returns false if the fault had been removed.
-func (f *inForce[T]) remove(one *T) bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	i := slices.Index(f.all, one)
-	if i >= 0 {
-		f.all = slices.Delete(slices.Clone(f.all), i, i+1)
-	}
-	return i >= 0
-}
-
-func (f *inForce[T]) list() []*T {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return f.all
-}
-
-// fault is what a step does to one node, or to the network.
-type fault struct {
-	id   string // of its step, or ""
-	node string // "" for faults of the network or of all nodes
-	text string
-	end  func()
-
-	link    bool   // of the network
-	crashed string // the node that it keeps down, or ""
-}
 
 type delay struct {
 	node   string
@@ -63,66 +26,6 @@ type delay struct {
 type countFault struct {
 	node  string
 	group string // ID, or "" for all groups
-}
-
-// startFault records a fault that has started. It ends after its duration, with the step
-// that ends it, or at the end of the run.
-func (w *world) startFault(one *fault, l *scenario.Lasting) {
-	one.id = l.ID
-	w.awaited.faultBegan(one.id)
-	w.faults.add(one)
-	w.event(history.Event{Kind: history.FaultBegin, Node: one.node, Detail: one.text})
-	if l.For > 0 {
-		w.after(time.Duration(l.For), func() { w.endFault(one) })
-	}
-}
-
-// endFault ends a fault, unless that has been done.
-func (w *world) endFault(one *fault) {
-	if w.faults.remove(one) {
-		one.end()
-		w.event(history.Event{Kind: history.FaultEnd, Node: one.node, Detail: one.text})
-		w.awaited.ended(one.id)
-	}
-}
-
-// faultsOf returns the faults in force that a step ends.
-func (w *world) faultsOf(e *scenario.End) []*fault {
-	var ended []*fault
-	for _, one := range w.faults.list() {
-		restarts := e.Of == scenario.AllCrashes && one.crashed != "" && (e.Node == "" || e.Node == one.crashed)
-		if one.id == e.Of || e.Of == scenario.AllLinks && one.link || restarts {
-			ended = append(ended, one)
-		}
-	}
-	return ended
-}
-
-func (w *world) endFaults(faults []*fault) {
-	for _, one := range faults {
-		w.endFault(one)
-	}
-}
-
-// after calls f after a time, unless the run ends before.
-func (w *world) after(d time.Duration, f func()) {
-	w.run(func() {
-		timer := time.NewTimer(d)
-		defer timer.Stop()
-		select {
-		case <-timer.C:
-			f()
-		case <-w.healed:
-		}
-	})
-}
-
-// heal ends every fault.
-func (w *world) heal() {
-	close(w.healed)
-	for _, one := range w.faults.list() {
-		w.endFault(one)
-	}
 }
 
 // link changes the links between the sides, or cuts them.
@@ -148,7 +51,7 @@ func (w *world) link(l *scenario.Link) error {
 		}
 	}
 	w.linkStack.add(w.net, one)
-	w.startFault(&fault{text: "link " + one.faults.String(), link: true, end: func() { w.linkStack.remove(w.net, one) }}, &l.Lasting)
+	w.StartFault(&player.Fault{Text: "link " + one.faults.String(), Link: true, End: func() { w.linkStack.remove(w.net, one) }}, &l.Lasting)
 	return nil
 }
 
@@ -176,7 +79,7 @@ func (w *world) cut(l *scenario.Link, sides [][]string) error {
 			text += " " + c.String()
 		}
 	}
-	w.startFault(&fault{text: text, link: true, end: heal}, &l.Lasting)
+	w.StartFault(&player.Fault{Text: text, Link: true, End: heal}, &l.Lasting)
 	return nil
 }
 
@@ -247,7 +150,7 @@ func (w *world) fail(f *scenario.Fail) error {
 	for _, m := range members {
 		if f.What == scenario.DiskFull {
 			m.disk.full.Add(1)
-			w.startFault(&fault{text: "disk of " + m.name + " full", end: func() {
+			w.StartFault(&player.Fault{Text: "disk of " + m.name + " full", End: func() {
 				m.disk.full.Add(-1)
 				m.restartIfStopped()
 			}}, &f.Lasting)
@@ -267,15 +170,11 @@ func (w *world) delay(d *scenario.Delay) error {
 	for _, m := range members {
 		switch {
 		case d.Step == scenario.DiskWrites:
-			m.disk.slow.add(d.By)
-			w.startFault(&fault{text: "disk of " + m.name + " slow", end: func() { m.disk.slow.remove(d.By) }}, &d.Lasting)
+			m.disk.slow.Add(d.By)
+			w.StartFault(&player.Fault{Text: "disk of " + m.name + " slow", End: func() { m.disk.slow.Remove(d.By) }}, &d.Lasting)
 		case d.Step == scenario.GossipReceived:
 			m.gate.close()
-			w.startFault(&fault{text: "gossip of " + m.name + " starved", end: m.gate.reopen}, &d.Lasting)
-		case w.remote != nil:
-			if err := w.remoteHold(m, d); err != nil {
-				return err
-			}
+			w.StartFault(&player.Fault{Text: "gossip of " + m.name + " starved", End: m.gate.reopen}, &d.Lasting)
 		case d.By != nil:
 			w.delayBy(m.name, d)
 		default:
@@ -287,45 +186,31 @@ func (w *world) delay(d *scenario.Delay) error {
 	return nil
 }
 
-// filterOf returns what a delay concerns: a search, a group or everything.
-func (w *world) filterOf(d *scenario.Delay) probe.Filter {
-	filter := probe.Filter{Count: d.Count, Listener: d.Listener}
-	if d.Group != "" {
-		filter.Group = w.ids.group(d.Group)
-	}
-	if of := w.stepOf(d.Only); d.Only != "" && of != nil && of.Search != nil {
-		filter.Search = d.Only
-	} else if d.Only != "" {
-		filter.Group = w.ids.group(d.Only)
-	}
-	return filter
-}
-
 // hold makes goroutines wait at a step until the delay ends.
 func (w *world) hold(m *member, d *scenario.Delay) error {
 	l := m.current.Load()
 	if l == nil {
 		return fmt.Errorf("node %s is down", m.name)
 	}
-	holds, filter := l.node.Holds(), w.filterOf(d)
+	holds, filter := l.node.Holds(), w.FilterOf(d)
 	if err := holds.Hold(d.Step, filter); err != nil {
 		return err
 	}
-	w.startFault(&fault{node: m.name, text: "delay at " + string(d.Step), end: func() { holds.ReleaseOne(d.Step, filter) }}, &d.Lasting)
+	w.StartFault(&player.Fault{Node: m.name, Text: "delay at " + string(d.Step), End: func() { holds.ReleaseOne(d.Step, filter) }}, &d.Lasting)
 	return nil
 }
 
 // delayBy delays each goroutine that reaches a step.
 func (w *world) delayBy(node string, d *scenario.Delay) {
-	one := &delay{node: node, step: d.Step, filter: w.filterOf(d), by: *d.By}
-	w.delays.add(one)
-	w.startFault(&fault{node: node, text: "delay at " + string(d.Step), end: func() { w.delays.remove(one) }}, &d.Lasting)
+	one := &delay{node: node, step: d.Step, filter: w.FilterOf(d), by: *d.By}
+	w.delays.Add(one)
+	w.StartFault(&player.Fault{Node: node, Text: "delay at " + string(d.Step), End: func() { w.delays.Remove(one) }}, &d.Lasting)
 }
 
 // delayCluster puts the delays of the cluster in force. They are no faults and never end.
 func (w *world) delayCluster() {
 	for step, by := range w.file.Cluster.Delays {
-		w.delays.add(&delay{node: scenario.All, step: probe.Step(step), by: by})
+		w.delays.Add(&delay{node: scenario.All, step: probe.Step(step), by: by})
 		w.delayed = true
 	}
 }
@@ -334,10 +219,10 @@ func (w *world) delayCluster() {
 func (w *world) failCounts(node string, f *scenario.Fail) {
 	one := &countFault{node: node}
 	if f.Group != "" {
-		one.group = w.ids.group(f.Group)
+		one.group = w.IDs.Group(f.Group)
 	}
-	w.countFaults.add(one)
-	w.startFault(&fault{text: history.CountsFailOn + node, end: func() { w.countFaults.remove(one) }}, &f.Lasting)
+	w.countFaults.Add(one)
+	w.StartFault(&player.Fault{Text: history.CountsFailOn + node, End: func() { w.countFaults.Remove(one) }}, &f.Lasting)
 }
 
 var errCountFails = errors.New("the counting of rejections fails on this node")
@@ -349,7 +234,7 @@ func (w *world) countFault(node string) func(group string) error {
 		return nil
 	}
 	return func(group string) error {
-		for _, c := range w.countFaults.list() {
+		for _, c := range w.countFaults.List() {
 			if c.node == node && (c.group == "" || c.group == group) {
 				return errCountFails
 			}
@@ -367,23 +252,22 @@ func (w *world) anyStep(matches func(*scenario.Action) bool) bool {
 // delayHook delays the steps of a node.
 type delayHook struct {
 	w    *world
-	seed stream
+	seed splitmix.Stream
 }
 
 // Reach implements [probe.Hook]. The delay depends on the event's search, listener and
 // version, but not on the number of events before.
 func (h *delayHook) Reach(e probe.Event) {
-	var from *draws // one for all delays
+	var from *splitmix.Source // one for all delays
 	wait := time.Duration(0)
-	for _, d := range h.w.delays.list() {
+	for _, d := range h.w.delays.List() {
 		if d.step != e.Step || d.node != e.Node && d.node != scenario.All || !d.filter.Matches(e) {
 			continue
 		}
 		if from == nil {
-			d := h.seed.named(string(e.Step), e.Search, e.Listener).at(e.Version).draws()
-			from = &d
+			from = h.seed.Named(string(e.Step), e.Search, e.Listener).At(e.Version).Source()
 		}
-		wait += from.between(d.by)
+		wait += load.Between(from, d.by)
 	}
 	time.Sleep(wait)
 }
@@ -422,4 +306,8 @@ func (s *linkStack) applyLocked(n *netsim.Network, links [][2]string) {
 			panic(err)
 		}
 	}
+}
+
+func netRange(r scenario.Range) *netsim.Range {
+	return &netsim.Range{Min: time.Duration(r.Min), Max: time.Duration(r.Max)}
 }

@@ -10,8 +10,11 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
+	"github.com/wlmsim/wlmsim/internal/load"
+	"github.com/wlmsim/wlmsim/internal/player"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
@@ -26,9 +29,6 @@ type front struct {
 	running map[string]bool // names of the searches in progress
 }
 
-// reported is a context key for searches that sendSearch records.
-type reported struct{}
-
 // wrap puts a front between the HTTP handler and the node.
 func (l *incarnation) wrap(c rest.Cluster, s rest.Searcher) (rest.Cluster, rest.Searcher) {
 	l.front = &front{Cluster: c, search: s, incarnation: l, running: map[string]bool{}}
@@ -42,20 +42,20 @@ func (f *front) Propose(ctx context.Context, c cluster.Command) (*rest.Result, e
 	w, call := f.incarnation.m.w, f.incarnation.m.w.record.now()
 	switch c := c.(type) {
 	case *cluster.CreateGroup:
-		c.Group.ID = w.ids.newGroup(c.Group.Name)
+		c.Group.ID = w.IDs.NewGroup(c.Group.Name)
 	case *cluster.CreateIndex:
-		c.UUID = w.ids.next("index", c.Name)
+		c.UUID = w.IDs.Next("index", c.Name)
 	}
 	result, err := f.Cluster.Propose(ctx, c)
 	happened := err == nil || unknown(err) // certainly or possibly
 	switch c := c.(type) {
 	case *cluster.CreateGroup:
 		if !happened {
-			w.ids.refused(c.Group.Name, c.Group.ID)
+			w.IDs.ForgetGroup(c.Group.Name, c.Group.ID)
 		}
 	case *cluster.CreateRule:
 		if happened {
-			w.ids.setRule(c.Rule.Description, c.Rule.ID)
+			w.IDs.SetRule(c.Rule.Description, c.Rule.ID)
 		}
 	}
 	w.record.proposed(f.incarnation.m.name, call, c, result, err)
@@ -73,7 +73,7 @@ func (f *front) Groups(ctx context.Context) ([]*cluster.Group, error) {
 // Search implements [rest.Searcher]. It gives the search a name that no other search in
 // progress has.
 func (f *front) Search(ctx context.Context, r coordinator.Request) (*coordinator.Response, error) {
-	if ctx.Value(reported{}) != nil {
+	if player.Recorded(ctx) {
 		return f.search.Search(ctx, r)
 	}
 	w, node := f.incarnation.m.w, f.incarnation.m.name
@@ -81,19 +81,19 @@ func (f *front) Search(ctx context.Context, r coordinator.Request) (*coordinator
 	defer f.forget(r.ID)
 	p, _ := wlm.PrincipalFrom(ctx)
 	sent := time.Now()
-	w.tally.Send()
-	w.event(history.Event{Kind: history.RequestSent, Node: node, Search: r.ID, Detail: w.owner(p)})
+	w.Tally.Send()
+	w.event(history.Event{Kind: history.RequestSent, Node: node, Search: r.ID, Detail: w.Principals.Hash(p)})
 	response, err := f.search.Search(ctx, r)
 	answer := explain(err)
 	left := ctx.Err() != nil
 	if left || f.incarnation.isGone() {
-		answer = noAnswer(node, resetText)
+		answer = scenario.Answer{}
 	}
 	missing := 0
 	if response != nil {
 		missing = response.Shards.Failed
 	}
-	w.tally.Add(outcomeOf(answer, missing, left), 1, time.Since(sent))
+	w.Tally.Add(load.OutcomeOf(answer, missing, left), 1, time.Since(sent))
 	w.event(history.Event{Kind: history.RequestAnswered, Node: node, Search: r.ID, Status: answer.Status, Detail: answer.Error.Type})
 	return response, err
 }
@@ -102,7 +102,7 @@ func (f *front) Search(ctx context.Context, r coordinator.Request) (*coordinator
 // is in use.
 func (f *front) uniqueName(id string) string {
 	if id == "" {
-		return f.incarnation.m.w.ids.next("search", f.incarnation.m.name)
+		return f.incarnation.m.w.IDs.Next("search", f.incarnation.m.name)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()

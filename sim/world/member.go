@@ -17,6 +17,8 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/replica"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
 	"github.com/wlmsim/wlmsim/datanode"
+	"github.com/wlmsim/wlmsim/internal/load"
+	"github.com/wlmsim/wlmsim/internal/splitmix"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/netsim"
@@ -41,7 +43,7 @@ type member struct {
 	store *replica.Store
 	gate  gate
 	disk  *diskFault
-	seed  stream
+	seed  splitmix.Stream
 	clock atomic.Int64 // offset of its wall clock in nanoseconds
 	away  atomic.Bool  // it is not expected in the cluster: it left or was not admitted
 	moves atomic.Int32 // number of address changes
@@ -88,14 +90,14 @@ func (w *world) newMember(name, host string, founder bool) *member {
 	if name[0] == 'm' {
 		role = cluster.Manager
 	}
-	m := &member{w: w, name: name, roles: []cluster.Role{role}, founder: founder, seed: w.seed.named("node", host), disks: 1}
+	m := &member{w: w, name: name, roles: []cluster.Role{role}, founder: founder, seed: w.seed.Named("node", host), disks: 1}
 	m.id = m.newID()
 	if w.log != nil {
 		m.roles = []cluster.Role{cluster.Manager, cluster.Data}
 		return m
 	}
 	m.host = w.net.Host(host)
-	m.disk = &diskFault{seed: m.seed.named("disk")}
+	m.disk = &diskFault{seed: m.seed.Named("disk")}
 	m.store = w.newStore(host)
 	m.store.SetFault(m.disk.write)
 	return m
@@ -109,7 +111,7 @@ func (w *world) newStore(name string) *replica.Store {
 }
 
 func (m *member) newID() string {
-	return node.NewID(m.seed.named("id").at(uint64(m.disks)).seed())
+	return node.NewID(m.seed.Named("id").At(uint64(m.disks)).Seed())
 }
 
 func (m *member) port(base int) int { return base + int(m.moves.Load())*portStep }
@@ -134,14 +136,14 @@ func (m *member) start() error {
 }
 
 func (m *member) config(l *incarnation) (node.Config, error) {
-	w, seed := m.w, m.seed.at(uint64(l.number))
+	w, seed := m.w, m.seed.At(uint64(l.number))
 	c := node.Config{
 		Name: m.name, ID: m.id, Roles: m.roles, Switches: w.switches, Store: m.store,
-		Settings: w.settings(), Found: m.founder && m.incarnations == 0, Seed: seed.named("ids").seed(),
+		Settings: w.settings(), Found: m.founder && m.incarnations == 0, Seed: seed.Named("ids").Seed(),
 		DataNode: datanode.Config{Processors: w.file.Cluster.Processors, Workers: w.file.Cluster.Workers, Queue: w.file.Cluster.Queue, Seed: ServiceSeed(w.runSeed)},
 		Now:      func() time.Time { return time.Now().Add(time.Duration(m.clock.Load())) },
 		Hooks:    w.hooks(l), Holds: w.delayed, CountFault: w.countFault(m.name),
-		REST: rest.Config{Roles: w.roles, Documents: w.documents}, Front: l.wrap, Admitted: admitted, Log: check.PanicLog(w.options.Log, func(what string) {
+		REST: rest.Config{Roles: w.roles, Documents: w.documents}, Front: l.wrap, Admitted: load.Admitted, Log: check.PanicLog(w.options.Log, func(what string) {
 			w.event(history.Event{Kind: history.Panicked, Node: m.name, Incarnation: l.number, Detail: what})
 		}),
 		OnStop: func(err error) {
@@ -240,7 +242,7 @@ func (m *member) crash() <-chan struct{} {
 	m.store.Freeze()
 	m.w.event(history.Event{Kind: history.NodeCrashed, Node: m.name, Incarnation: l.number})
 	closed := make(chan struct{})
-	m.w.run(func() {
+	m.w.Background.Go(func() {
 		defer close(closed)
 		_ = l.node.Close() // its errors do not matter: a killed process would not have closed anything
 		m.addPast(l)

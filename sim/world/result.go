@@ -2,7 +2,6 @@ package world
 
 import (
 	"strconv"
-	"time"
 
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -19,5 +18,3 @@ func repeat(o *Options, file, profile string, seed uint64) string {
 	}
 	return result.Command(words...)
 }
-
-func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }

@@ -1,6 +1,7 @@
 package world
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,8 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/coordinator/documents"
+	"github.com/wlmsim/wlmsim/internal/player"
+	"github.com/wlmsim/wlmsim/internal/splitmix"
 	"github.com/wlmsim/wlmsim/sim/bubble"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/exact"
@@ -66,7 +69,7 @@ func runWith(f *scenario.File, o Options, body func(*Cluster)) (*result.Result, 
 		}
 		defer os.RemoveAll(w.dir)
 	}
-	exact.Begin(w.seed.named("jitter").seed(), exact.Options{})
+	exact.Begin(w.seed.Named("jitter").Seed(), exact.Options{})
 	defer exact.End()
 	r := &result.Result{
 		About: f.About, File: o.Path, Seed: uint64(w.runSeed), Profile: w.file.Profile,
@@ -83,29 +86,34 @@ func runWith(f *scenario.File, o Options, body func(*Cluster)) (*result.Result, 
 	return r, nil
 }
 
+// setup is a file that is ready to be played.
+type setup struct {
+	file     *scenario.File // with defaults, for its profile
+	runSeed  uint64         // as in the file or the options
+	switches wlm.Switches
+	script   *player.Script
+}
+
+func newSetup(f *scenario.File, o Options) (s setup, err error) {
+	s.file = f.For(cmp.Or(o.Profile, f.Filled().Profile)).Filled()
+	s.runSeed = *cmp.Or(o.Seed, &f.Seed)
+	if s.switches, err = s.file.NodeSwitches(); err != nil {
+		return s, err
+	}
+	s.script, err = player.Compile(s.file, s.switches)
+	return s, err
+}
+
 // prepare does everything that needs no bubble, and finds the errors of the file.
 func prepare(f *scenario.File, o Options, body func(*Cluster)) (*world, error) {
-	profile := o.Profile
-	if profile == "" {
-		profile = f.Filled().Profile
-	}
-	file := f.For(profile).Filled()
-	seed := file.Seed
-	if o.Seed != nil {
-		seed = *o.Seed
-	}
-	switches, err := Switches(file)
+	s, err := newSetup(f, o)
 	if err != nil {
 		return nil, err
 	}
-	w := newWorld(file, switches, seed, o)
+	w := newWorld(s, o)
 	if w.body = body; body != nil {
 		w.documents = documents.NewStore(documents.Capacity)
 	}
-	if w.programs, err = compile(file); err != nil {
-		return nil, err
-	}
-	w.record.checks = check.NewSet(w.switches)
 	if o.Bare {
 		w.record.checks = check.NewSet(w.switches, scenario.Settles)
 	} else {
@@ -114,45 +122,29 @@ func prepare(f *scenario.File, o Options, body func(*Cluster)) (*world, error) {
 	w.delayed = w.anyStep(func(a *scenario.Action) bool { return a.Delay != nil && a.Delay.Step.About() != "" })
 	w.delayCluster()
 	w.starves = w.anyStep(func(a *scenario.Action) bool { return a.Delay != nil && a.Delay.Step == scenario.GossipReceived })
-	if body != nil || mentions(file, "peak") {
+	if body != nil || s.script.Mentions("peak") {
 		w.peaks = &peaks{}
 	}
 	return w, nil
 }
 
 // newWorld returns a world without nodes.
-func newWorld(f *scenario.File, s wlm.Switches, seed uint64, o Options) *world {
-	w := &world{file: f, options: o, runSeed: seed, seed: streamOf(seed), switches: s, incarnations: map[string]int{}, roles: map[string][]string{}}
-	w.marks = newMarks(f)
-	for name, roles := range f.Users {
-		w.roles[w.marked(name)] = w.markedAll(roles)
-	}
-	w.ids = newNames(w.seed.named("names"))
-	w.record.checks = check.NewSet(s)
-	w.clientLinks = links{seed: w.seed.named("clients"), latency: *f.Cluster.Network.Latency}
-	w.extended.Store(f)
+func newWorld(s setup, o Options) *world {
+	w := &world{setup: s, options: o, seed: splitmix.Root(s.runSeed), incarnations: map[string]int{}}
+	w.record.checks = check.NewSet(s.switches)
 	return w
-}
-
-// Switches returns the profile's switches with the changes of the file.
-func Switches(f *scenario.File) (wlm.Switches, error) {
-	s, err := wlm.Profile(f.Profile)
-	if err != nil {
-		return s, err
-	}
-	for _, name := range sortedKeys(f.Switches) {
-		if s, err = s.With(name, f.Switches[name]); err != nil {
-			return s, err
-		}
-	}
-	return s, nil
 }
 
 // startClock creates what has to be created inside the bubble.
 func (w *world) startClock() {
 	w.record.start = time.Now()
-	w.healed = make(chan struct{})
-	w.ctx, w.giveUp = context.WithCancel(context.Background())
+	// With HTTP servers, clients choose the names, so none can be marked.
+	c := player.Config{Seed: w.runSeed, MarkNames: !w.options.HTTP, Inline: !w.delayed}
+	if w.record.on() {
+		c.Record = w.record.event
+	}
+	w.Player = player.New(context.Background(), w.script, c)
+	w.Backend, w.roles = w, w.Principals.Roles()
 }
 
 // execute is the part of a run that happens in the bubble.
@@ -162,15 +154,18 @@ func (w *world) execute(r *result.Result) (err error) {
 	if err := w.build(); err != nil {
 		return fmt.Errorf("build the cluster: %w", err)
 	}
-	w.zero = time.Now()
-	for i := range w.file.Load {
-		w.loads = append(w.loads, w.newLoad(&w.file.Load[i]))
+	if err := w.Start(); err != nil {
+		return err
 	}
-	if err := w.drive(w.startBody()); err != nil {
+	var body player.Body
+	if w.body != nil {
+		body = player.Body{Run: w.runBody, Limit: w.options.Limit}
+	}
+	if err := w.Play(body); err != nil {
 		return err
 	}
 	took, unsettled := w.finish()
 	w.judge(r, w.facts(took, unsettled))
-	r.SimulatedSeconds = w.now().Seconds()
+	r.SimulatedSeconds = w.Now().Seconds()
 	return nil
 }

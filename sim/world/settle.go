@@ -10,6 +10,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/gossip"
+	"github.com/wlmsim/wlmsim/internal/player"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -39,52 +40,11 @@ func SettleBound(f *scenario.File) time.Duration {
 
 func (w *world) settleBound() time.Duration { return SettleBound(w.file) }
 
-// patience is how long requests can continue after the last step and load before the
-// faults end. It is the time that a write may wait for a manager and then for all
-// nodes, with the default settings.
-const patience = time.Minute
-
 // drainBound returns how long requests may take after all faults have ended: the time
 // to settle, and the longest queue of the longest searches.
-func (w *world) drainBound() time.Duration {
-	turns := 2 + w.file.Cluster.Queue/w.file.Cluster.Workers
-	return w.settleBound() + time.Duration(turns)*w.longestSearch()
-}
-
-// longestSearch returns how long one search may take, generously.
-func (w *world) longestSearch() time.Duration {
-	longest := time.Duration(0)
-	look := func(s *scenario.ServiceTime) {
-		if s == nil {
-			return
-		}
-		t := s.Cluster()
-		longest = max(longest, 20*t.Mean, 10*t.P99, 1000*t.Min)
-	}
-	for _, x := range w.file.Cluster.Indices {
-		look(x.Takes)
-	}
-	for i := range w.file.Load {
-		look(w.file.Load[i].Takes)
-	}
-	for _, step := range w.extended.Load().Steps {
-		if s := step.Search; s != nil {
-			look(s.Takes)
-		}
-	}
-	return longest
-}
-
-// await waits until done is closed and returns true, or returns false after bound.
-func await(done <-chan struct{}, bound time.Duration) bool {
-	timer := time.NewTimer(bound)
-	defer timer.Stop()
-	select {
-	case <-done:
-		return true
-	case <-timer.C:
-		return false
-	}
+func drainBound(f *scenario.File, p *player.Player) time.Duration {
+	turns := 2 + f.Cluster.Queue/f.Cluster.Workers
+	return SettleBound(f) + time.Duration(turns)*p.LongestSearch()
 }
 
 // finish waits for the requests, ends all faults and holds, waits for the remaining
@@ -103,20 +63,15 @@ func (w *world) finish() (took time.Duration, err error) {
 // drain waits for the requests, ends all faults and holds, and waits for the remaining
 // requests. It returns when the faults ended, and an error if a request exceeded its bound.
 func (w *world) drain() (healed time.Time, unanswered error) {
-	answered := make(chan struct{})
-	w.run(func() {
-		w.clients.Wait()
-		close(answered)
+	bound := drainBound(w.file, w.Player)
+	answered := w.Drain(bound, func() {
+		w.releaseAll()
+		healed = time.Now()
 	})
-	await(answered, patience)
-	w.heal()
-	w.releaseAll()
-	w.event(history.Event{Kind: history.Healed})
-	healed = time.Now()
-	if !await(answered, w.drainBound()) {
-		unanswered = fmt.Errorf("requests without an answer %v after the last fault ended: %s", w.drainBound(), listEvents(w.record.unanswered()))
-		w.giveUp()
-		<-answered
+	if !answered {
+		unanswered = fmt.Errorf("requests without an answer %v after the last fault ended: %s", bound, listEvents(w.record.unanswered()))
+		w.Cancel()
+		w.Clients.Wait()
 	}
 	return healed, unanswered
 }
@@ -140,7 +95,7 @@ func listEvents(events []history.Event) string {
 // releaseAll ends every hold of a simulated node.
 func (w *world) releaseAll() {
 	for _, m := range w.list() {
-		if l := m.current.Load(); l != nil && l.node != nil && l.node.Holds() != nil {
+		if l := m.current.Load(); l != nil && l.node.Holds() != nil {
 			l.node.Holds().Close()
 		}
 	}

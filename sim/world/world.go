@@ -8,111 +8,60 @@ import (
 	"slices"
 	"strconv"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/gossip"
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/coordinator/documents"
+	"github.com/wlmsim/wlmsim/internal/player"
+	"github.com/wlmsim/wlmsim/internal/splitmix"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/netsim"
 	"github.com/wlmsim/wlmsim/sim/node"
 	"github.com/wlmsim/wlmsim/sim/scenario"
-	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// world is one run. Everything but its preparation happens in the run's bubble.
+// world is the simulated cluster of one run, and the backend of its player.
+// Everything but its preparation happens in the run's bubble.
 type world struct {
-	file      *scenario.File // with defaults, for its profile
+	setup
+	*player.Player // from startClock on
+
 	options   Options
-	runSeed   uint64 // as in the file or the options
-	seed      stream // every random choice derives from it
-	switches  wlm.Switches
+	seed      splitmix.Stream     // every random choice derives from it
 	roles     map[string][]string // of the users of the file
 	documents *documents.Store    // only for a body
 	dir       string              // for Bolt files
-	programs  *programs
-	body      func(*Cluster)                // of [Drive], or nil
-	extended  atomic.Pointer[scenario.File] // file, plus the steps that the body started
-	jobs      chan job                      // from the body to the driver
+	body      func(*Cluster)      // of [Drive], or nil
 
 	explorer Explorer  // or nil
-	bodies   *sync.Map // of requests, reused between executions; or nil
 	log      *node.Log // replaces the network if one node is explored alone; or nil
-	remote   *remote   // reaches the nodes of [Play], which are not simulated; or nil
 
 	delayed bool // nodes can be delayed at their steps, so a search can wait before it is admitted
 	starves bool // gossip goes through gates
 
 	net    *netsim.Network
 	search *netsim.Search
-	marks  *marks
-	zero   time.Time // time 0 of the file
 
 	mu           sync.Mutex
 	members      []*member      // in the order of their first start
 	incarnations map[string]int // number of starts, by name
 
-	ctx         context.Context // of all clients; cancelled when the world stops waiting for them
-	giveUp      context.CancelFunc
-	work        sync.WaitGroup // goroutines of the world that end by themselves
-	clients     sync.WaitGroup // requests and loads
-	faults      inForce[fault] // each ends once: at its time, with the step that ends it, or at the end of the run
-	delays      inForce[delay]
-	countFaults inForce[countFault]
-	ids         names
-	healed      chan struct{} // closed at the end, when all faults end
+	delays      player.InForce[delay]
+	countFaults player.InForce[countFault]
 	linkStack   linkStack
-	clientLinks links // from the clients of steps
-	searches    searches
-	scrolls     scrolls
-	pits        pitIDs
-	answers     answers
-	tally       Tally // of the searches of steps
-	loads       []*load
 	record      recorder
 	peaks       *peaks // nil if no expression needs it
-	failed      failures
-	beside      expectations // those beside steps
-	awaited     awaited
 }
-
-// run starts a goroutine that tearDown waits for.
-func (w *world) run(f func()) {
-	w.work.Add(1)
-	go func() {
-		defer w.work.Done()
-		f()
-	}()
-}
-
-// client starts a goroutine of a client. finish waits for it.
-func (w *world) client(f func()) {
-	w.clients.Add(1)
-	go func() {
-		defer w.clients.Done()
-		f()
-	}()
-}
-
-// now returns the time since time 0 of the file.
-func (w *world) now() time.Duration { return time.Since(w.zero) }
 
 // event records an event now.
 func (w *world) event(e history.Event) { w.record.event(e) }
 
-// sleepUntil waits until a time of the file. It returns at once if that has passed.
-func (w *world) sleepUntil(at time.Duration) {
-	if d := at - w.now(); d > 0 {
-		time.Sleep(d)
-	}
-}
-
 // build starts the cluster and creates the indices, groups and rules of the file.
 func (w *world) build() error {
 	link := w.file.Cluster.Network
-	search, err := netsim.NewSearch([]byte(mark), nil)
+	search, err := netsim.NewSearch([]byte(player.Mark), nil)
 	if err != nil {
 		return err
 	}
@@ -125,7 +74,7 @@ func (w *world) build() error {
 	if faults.Latency.Max == 0 { // a host is no farther from itself than from others
 		near.Latency = faults.Latency
 	}
-	w.net, err = netsim.New(netsim.Config{Seed: w.seed.named("network").seed(), Link: faults, Loopback: near, Taps: []netsim.Tap{search}})
+	w.net, err = netsim.New(netsim.Config{Seed: w.seed.Named("network").Seed(), Link: faults, Loopback: near, Taps: []netsim.Tap{search}})
 	if err != nil {
 		return err
 	}
@@ -231,10 +180,6 @@ func (w *world) member(name string) *member {
 
 // leader returns the member that leads now, or nil.
 func (w *world) leader() *member {
-	if w.remote != nil {
-		state, _ := w.remoteState(w.members[0]) // after an error there is none
-		return w.member(state.Leader)
-	}
 	var leader *member
 	var newest uint64
 	for _, m := range w.list() {
@@ -287,7 +232,7 @@ func (w *world) populate() error {
 	l := w.members[0].current.Load()
 	now := l.node.Now().UnixMilli()
 	create := func(what, name string, c cluster.Command) error {
-		if _, err := l.front.Propose(w.ctx, c); err != nil {
+		if _, err := l.front.Propose(w.Context(), c); err != nil {
 			return fmt.Errorf("%s %s: %w", what, name, err)
 		}
 		return nil
@@ -306,7 +251,7 @@ func (w *world) populate() error {
 		}
 	}
 	for i := range w.file.Rules {
-		r := w.ruleOf(&w.file.Rules[i])
+		r := w.RuleOf(&w.file.Rules[i])
 		r.ID = r.ContentID()
 		r.UpdatedAt = now
 		if err := create("rule", r.Description, &cluster.CreateRule{Rule: r}); err != nil {
@@ -321,7 +266,7 @@ func (w *world) populate() error {
 
 // tearDown closes everything and waits for all goroutines.
 func (w *world) tearDown() error {
-	w.giveUp()
+	w.Cancel()
 	var closing sync.WaitGroup
 	members := w.list()
 	errs := make([]error, len(members))
@@ -329,8 +274,7 @@ func (w *world) tearDown() error {
 		closing.Go(func() { errs[i] = m.close() })
 	}
 	closing.Wait()
-	w.work.Wait()
-	w.clients.Wait()
+	w.Close()
 	if w.net != nil {
 		errs = append(errs, w.net.Close())
 		time.Sleep(gossip.Timings{}.Linger())
@@ -358,7 +302,7 @@ func (w *world) hooks(l *incarnation) []probe.Hook {
 		hooks = append(hooks, w.peaks)
 	}
 	if w.delayed {
-		hooks = append(hooks, &delayHook{w: w, seed: l.m.seed.named("delays")})
+		hooks = append(hooks, &delayHook{w: w, seed: l.m.seed.Named("delays")})
 	}
 	if w.explorer != nil {
 		hooks = append(hooks, w.explorer)

@@ -1,10 +1,9 @@
-package world
+package player
 
 import (
 	"context"
+	"maps"
 	"sync"
-
-	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // answers holds the answers to the requests of steps, by the steps' ids.
@@ -45,10 +44,10 @@ func (a *answers) get(id string) (answer any, changed <-chan struct{}) {
 	return nil, a.changed
 }
 
-// await waits for the answer to a request.
-func (a *answers) await(ctx context.Context, id string) (any, error) {
+// Await waits for the answer to a request.
+func (p *Player) Await(ctx context.Context, id string) (any, error) {
 	for {
-		answer, changed := a.get(id)
+		answer, changed := p.answers.get(id)
 		if changed == nil {
 			return answer, nil
 		}
@@ -64,38 +63,9 @@ func (a *answers) all() map[string]any {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	all := make(map[string]any, len(a.of))
-	for id, answer := range a.of {
-		all[id] = answer
-	}
+	maps.Copy(all, a.of)
 	return all
 }
 
-// failures collects failed steps and the failed expectations of steps.
-type failures struct {
-	mu     sync.Mutex
-	checks []Check
-}
-
-func (f *failures) add(c Check) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.checks = append(f.checks, c)
-}
-
-func (f *failures) list() []Check {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return append([]Check(nil), f.checks...)
-}
-
-// noAnswer is what the client sees if its connection is refused or breaks.
-func noAnswer(node, reason string) scenario.Answer {
-	return scenario.Answer{Node: node, Error: scenario.Failure{Reason: reason}}
-}
-
-// Reasons of answers without a status.
-const (
-	refusedText = "connection refused"
-	resetText   = "connection reset"
-	gaveUpText  = "the client gave up"
-)
+// Resume takes over the IDs and responses that another player has now. It is called before Start.
+func (p *Player) Resume(from *Player) { p.IDs, p.answers.of = from.IDs.copied(), from.answers.all() }

@@ -1,12 +1,12 @@
-package world
+package player
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
-
-	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // searches has the searches of steps that are in progress, by their names.
@@ -49,7 +49,7 @@ func (s *searches) ofStep(id string) []running {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var all []running
-	for _, name := range sortedKeys(s.of) {
+	for _, name := range slices.Sorted(maps.Keys(s.of)) {
 		if s.of[name].id == id {
 			all = append(all, s.of[name])
 		}
@@ -57,46 +57,17 @@ func (s *searches) ofStep(id string) []running {
 	return all
 }
 
-// scroll is what a client sends to get the next page.
-type scroll struct {
-	id   string
-	keep time.Duration
-}
-
-// scrolls has the scrolls of steps, by the ids of their first searches.
-type scrolls struct {
-	mu sync.Mutex
-	of map[string]scroll
-}
-
-// set stores the scroll ID of an answer.
-func (s *scrolls) set(search *scenario.Search, id string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.of == nil {
-		s.of = map[string]scroll{}
-	}
-	if first := search.PageOf; first != "" {
-		s.of[first] = scroll{id: id, keep: s.of[first].keep}
-		return
-	}
-	s.of[search.ID] = scroll{id: id, keep: time.Duration(search.Scroll)}
-}
-
-func (s *scrolls) get(search string) (scroll, bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	one, ok := s.of[search]
-	return one, ok
-}
-
-// cancel breaks the connections of a step's searches. The node notices after the
+// Disconnect breaks the connections of a step's searches. The node notices after the
 // network's latency.
-func (w *world) cancel(id string) {
-	for _, one := range w.searches.ofStep(id) {
+func (p *Player) Disconnect(id string) {
+	for _, one := range p.searches.ofStep(id) {
 		one.cancelClient()
-		arrival, _ := w.clientLinks.link(one.node).send(time.Now())
-		w.client(func() {
+		if p.script.explored {
+			one.cancelNode()
+			continue
+		}
+		arrival, _ := p.links.send(one.node)
+		p.Clients.Go(func() {
 			time.Sleep(time.Until(arrival))
 			one.cancelNode()
 		})

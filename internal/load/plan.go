@@ -1,12 +1,14 @@
-package world
+package load
 
 import (
-	"fmt"
 	"maps"
+	"math"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/splitmix"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -17,10 +19,12 @@ import (
 type Plan struct {
 	file   *scenario.File
 	spec   *scenario.Load
-	seed   stream
+	seed   splitmix.Stream
 	via    balancer
 	next   func() (time.Duration, bool)
 	number uint64
+
+	latency scenario.Range // between clients and nodes
 }
 
 // Planned is a search of a plan.
@@ -39,8 +43,8 @@ type Planned struct {
 // NewPlan returns the plan of a load in a file from [scenario.Read], with defaults
 // filled in. It makes the same random choices as a run with the seed.
 func NewPlan(f *scenario.File, spec *scenario.Load, seed uint64) *Plan {
-	p := &Plan{file: f, spec: spec, seed: streamOf(seed).named("load", spec.Name)}
-	p.via = newBalancer(&spec.Via, NodeNames(f), p.seed.named("via"))
+	p := &Plan{file: f, spec: spec, latency: *f.Cluster.Latency, seed: splitmix.Root(seed).Named("load", spec.Name)}
+	p.via = newBalancer(&spec.Via, f.NodeNames(), p.seed.Named("via"))
 	if spec.Clients == 0 {
 		p.next = p.arrivals()
 	}
@@ -59,22 +63,7 @@ func (p *Plan) Avoid(node string) {
 	if is(via.Word) {
 		via.Word = scenario.All
 	}
-	p.via = newBalancer(&via, slices.DeleteFunc(NodeNames(p.file), is), p.via.seed)
-}
-
-// NodeNames returns the nodes that a file starts with, managers first. The file's
-// defaults must be filled in.
-func NodeNames(f *scenario.File) []string {
-	var names []string
-	for _, role := range []struct {
-		letter string
-		count  int
-	}{{"m", f.Cluster.Managers}, {"d", f.Cluster.Data}} {
-		for i := range role.count {
-			names = append(names, fmt.Sprintf("%s%d", role.letter, i+1))
-		}
-	}
-	return names
+	p.via = newBalancer(&via, slices.DeleteFunc(p.file.NodeNames(), is), p.via.seed)
 }
 
 // UserNames returns the users of a file and of its loads, sorted.
@@ -94,7 +83,7 @@ func UserNames(f *scenario.File) []string {
 }
 
 // ServiceSeed returns the seed of the data nodes in a run with a seed.
-func ServiceSeed(seed uint64) uint64 { return streamOf(seed).named("service").seed() }
+func ServiceSeed(seed uint64) uint64 { return splitmix.Root(seed).Named("service").Seed() }
 
 // arrivals returns a function that returns the times of an open load's searches in
 // order, then false.
@@ -102,11 +91,11 @@ func (p *Plan) arrivals() func() (at time.Duration, ok bool) {
 	length, number := time.Duration(p.spec.For), uint64(0)
 	switch spec := p.spec; {
 	case spec.Rate.Count > 0:
-		at, mean, seed, size := time.Duration(0), spec.Rate.Mean(), p.seed.named("arrivals"), uint64(max(spec.Burst, 1))
+		at, mean, seed, size := time.Duration(0), spec.Rate.Mean(), p.seed.Named("arrivals"), uint64(max(spec.Burst, 1))
 		return func() (time.Duration, bool) {
 			if number%size == 0 {
-				d := seed.at(number / size).draws()
-				at += d.exponential(mean)
+				d := seed.At(number / size).Source()
+				at += time.Duration(-math.Log1p(-d.Float()) * float64(mean)) // a Poisson process
 			}
 			number++
 			return at, at < length
@@ -170,8 +159,8 @@ func (p *Plan) userOf(number uint64) int {
 	if p.spec.Rate.Count == 0 {
 		return int(number % uint64(p.spec.Users))
 	}
-	d := p.seed.named("users").at(number / uint64(max(p.spec.Burst, 1))).draws()
-	return int(d.upTo(uint64(p.spec.Users - 1)))
+	d := p.seed.Named("users").At(number / uint64(max(p.spec.Burst, 1))).Source()
+	return int(d.UpTo(uint64(p.spec.Users - 1)))
 }
 
 // Sender returns a text that is the same for searches of the same user with the same roles.
@@ -203,11 +192,67 @@ func (p *Plan) Wait(number uint64, attempt int) time.Duration {
 // Trip returns how long the client waits before an attempt, and how long the attempt takes
 // through the simulated network to its node and back.
 func (p *Plan) Trip(number uint64, attempt int) (wait, there, back time.Duration) {
-	seed, latency := p.seed.at(number), *p.file.Cluster.Network.Latency
+	seed, latency := p.seed.At(number), p.latency
 	if attempt == 1 {
-		d := seed.draws()
-		return 0, d.between(latency), d.between(latency)
+		d := seed.Source()
+		return 0, Between(d, latency), Between(d, latency)
 	}
-	d := seed.at(uint64(attempt - 1)).draws()
-	return backoff(p.spec.Retry, attempt-1, &d), d.between(latency), d.between(latency)
+	d := seed.At(uint64(attempt - 1)).Source()
+	return backoff(p.spec.Retry, attempt-1, d), Between(d, latency), Between(d, latency)
+}
+
+// userName returns the name of a user of a load with users, counted from 0.
+func userName(i int) string { return "user-" + strconv.Itoa(i+1) }
+
+// backoff returns how long a client waits after an attempt.
+func backoff(b *scenario.Retry, attempt int, d *splitmix.Source) time.Duration {
+	longest := float64(scenario.MaxTime)
+	if b.Max > 0 {
+		longest = float64(b.Max)
+	}
+	wait := float64(b.Wait)
+	for range attempt - 1 {
+		if wait *= b.Factor; wait >= longest || b.Factor == 1 {
+			break
+		}
+	}
+	wait = min(wait, longest)
+	switch b.Jitter {
+	case "full":
+		wait *= d.Float()
+	case "equal":
+		wait *= (1 + d.Float()) / 2
+	}
+	return time.Duration(wait)
+}
+
+// serviceOf returns the service time that a search asks for, as fields of
+// [coordinator.Request]: a fixed time, or a distribution for its shards. For nil, the
+// index's distribution applies.
+func serviceOf(s *scenario.ServiceTime) (fixed time.Duration, drawn cluster.ServiceTime) {
+	if s == nil {
+		return -1, cluster.ServiceTime{}
+	}
+	t := s.Cluster()
+	if t.Distribution == cluster.Constant {
+		return t.Mean, cluster.ServiceTime{}
+	}
+	return -1, t
+}
+
+// Between returns a uniform duration in a range.
+func Between(source *splitmix.Source, r scenario.Range) time.Duration {
+	return time.Duration(r.Min) + time.Duration(source.UpTo(uint64(r.Max-r.Min)))
+}
+
+// End returns the time by which the loads of a file have sent their last search.
+func End(f *scenario.File) (end time.Duration) {
+	for _, spec := range f.Load {
+		length := time.Duration(spec.For)
+		if rows := f.Trace(spec.Name); len(rows) > 0 {
+			length = rows[len(rows)-1].At
+		}
+		end = max(end, time.Duration(spec.From)+length)
+	}
+	return end
 }

@@ -1,10 +1,11 @@
-package world
+package load
 
 import (
 	"maps"
 	"slices"
 	"sort"
 
+	"github.com/wlmsim/wlmsim/internal/splitmix"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -13,10 +14,10 @@ type balancer struct {
 	nodes  []string
 	upTo   []float64 // cumulative weights of the nodes; nil: equal weights
 	random bool
-	seed   stream
+	seed   splitmix.Stream
 }
 
-func newBalancer(v *scenario.Via, all []string, seed stream) balancer {
+func newBalancer(v *scenario.Via, all []string, seed splitmix.Stream) balancer {
 	b := balancer{nodes: all, random: v.Word == "random", seed: seed}
 	switch {
 	case v.Word != "" && v.Word != "random" && v.Word != scenario.All:
@@ -42,11 +43,11 @@ func (b *balancer) first(number uint64) int {
 	if !b.random {
 		return int(number % uint64(len(b.nodes)))
 	}
-	d := b.seed.at(number).draws()
+	d := b.seed.At(number).Source()
 	if b.upTo == nil {
-		return int(d.upTo(uint64(len(b.nodes) - 1)))
+		return int(d.UpTo(uint64(len(b.nodes) - 1)))
 	}
-	share := d.share()
+	share := d.Float()
 	return min(sort.Search(len(b.upTo), func(i int) bool { return share < b.upTo[i] }), len(b.nodes)-1)
 }
 

@@ -1,0 +1,13 @@
+// Package load generates the searches of a scenario's loads for the full simulation, the fast
+// model, live clusters and real OpenSearch: arrivals, balancing, retries, tallies and HTTP.
+//
+// Start with [Request], which has a client's decisions. It and its [Plan] read no clock, so
+// the fast model drives them from its event loop. All others use a [Runner]:
+//
+//	runner := &load.Runner{NewSender: newSender, RealTime: true}
+//	runner.Run(ctx, load.NewPlan(f, &f.Load[0], seed), time.Now())
+//	runner.Wait()
+//	fmt.Println(runner.Tally.Searches().Served)
+//
+// Every search is counted once, by what its client saw.
+package load

@@ -1,0 +1,150 @@
+package load
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/coordinator"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+type object = map[string]any
+
+// JSON encodes maps, strings and numbers, with sorted keys.
+func JSON(v any) string {
+	text, err := json.Marshal(v, json.Deterministic(true))
+	if err != nil {
+		panic(err) // impossible: v consists of maps, strings and numbers
+	}
+	return string(text)
+}
+
+// EncodeSearch returns the request of a search, a multi-search, or with pitID a search of a
+// point in time. The caller adds the principal and the group.
+func EncodeSearch(s *scenario.Search, pitID string) Message {
+	if s.Searches > 0 {
+		return encodeMultiSearch(s)
+	}
+	m := Message{Method: http.MethodPost, ID: s.ID}
+	body := searchBody(s.Takes)
+	if len(s.Lookups) > 0 {
+		var clauses []object
+		for _, index := range s.Lookups {
+			clauses = append(clauses, object{"terms": object{"name": object{"index": index, "path": "name", "query": object{"match_all": object{}}}}})
+		}
+		body["query"] = object{"bool": object{"filter": clauses}}
+	}
+	query := url.Values{}
+	if *s.Size != scenario.DefaultSize {
+		query.Set("size", strconv.Itoa(*s.Size))
+	}
+	if pitID != "" {
+		body["pit"] = object{"id": pitID}
+	}
+	if s.Scroll > 0 {
+		query.Set("scroll", TimeValue(time.Duration(s.Scroll)))
+	}
+	if s.Timeout > 0 {
+		query.Set("timeout", TimeValue(time.Duration(s.Timeout)))
+	}
+	if s.AllowPartial != nil {
+		query.Set("allow_partial_search_results", strconv.FormatBool(*s.AllowPartial))
+	}
+	m.Path = IndexPath(s.Index, "_search", query)
+	if len(body) > 0 {
+		m.Body = JSON(body)
+	}
+	return m
+}
+
+func encodeMultiSearch(s *scenario.Search) Message {
+	m := Message{Method: http.MethodPost, Path: "/_msearch", ID: s.ID}
+	if s.MaxConcurrent > 0 {
+		m.Path += "?max_concurrent_searches=" + strconv.Itoa(s.MaxConcurrent)
+	}
+	header := object{}
+	if s.Index != "" {
+		header["index"] = s.Index
+	}
+	m.Body = strings.Repeat(JSON(header)+"\n"+JSON(searchBody(s.Takes))+"\n", s.Searches)
+	return m
+}
+
+// Encode returns the current attempt as an HTTP request.
+func (r *Request) Encode(groupID string) Message {
+	spec := r.plan.spec
+	s := &scenario.Search{Index: r.Index, Takes: spec.Takes, Timeout: spec.Timeout, AllowPartial: spec.AllowPartial, Size: spec.Size}
+	if r.ServiceTime >= 0 {
+		s.Takes = &scenario.ServiceTime{Fixed: scenario.Duration(r.ServiceTime)}
+	}
+	m := EncodeSearch(s, "")
+	m.Body = cmp.Or(m.Body, "{}")
+	m.User, m.Roles, m.Group = r.User, r.Roles, groupID
+	return m
+}
+
+// Decoded returns the current attempt as a coordinator gets it. Simulated loads skip HTTP.
+func (r *Request) Decoded(groupID string) coordinator.Request {
+	spec := r.plan.spec
+	return coordinator.Request{
+		ID: r.ID(), Index: r.Index, Timeout: time.Duration(spec.Timeout), AllowPartial: spec.AllowPartial, Size: *spec.Size,
+		ServiceTime: r.ServiceTime, Service: r.Service, GroupHeader: groupID,
+	}
+}
+
+// IndexPath returns the path of an endpoint of an index, or of all for "".
+func IndexPath(index, what string, query url.Values) string {
+	path := "/" + what
+	if index != "" {
+		path = "/" + url.PathEscape(index) + path
+	}
+	if len(query) > 0 {
+		path += "?" + query.Encode()
+	}
+	return path
+}
+
+// searchBody returns the body of a search for all documents, with its service time
+// unless that is nil.
+func searchBody(t *scenario.ServiceTime) object {
+	if t == nil {
+		return object{}
+	}
+	return object{"ext": object{"wlmsim": object{"service_time": serviceTimeOf(t.Cluster())}}}
+}
+
+// IndexBody returns the body of the request that creates an index.
+func IndexBody(x *scenario.Index) string {
+	return JSON(object{"settings": object{
+		"number_of_shards": x.Shards, "number_of_replicas": x.Replicas, "wlmsim": object{"service_time": serviceTimeOf(x.Takes.Cluster())},
+	}})
+}
+
+func serviceTimeOf(t cluster.ServiceTime) any {
+	switch t.Distribution {
+	case cluster.Exponential:
+		return object{"exponential": object{"mean": t.Mean.String()}}
+	case cluster.LogNormal:
+		return object{"lognormal": object{"p50": t.P50.String(), "p99": t.P99.String()}}
+	case cluster.Pareto:
+		return jsontext.Value(fmt.Sprintf(`{"pareto":{"min":"%v","alpha":%v}}`, t.Min, t.Alpha))
+	}
+	return t.Mean.String()
+}
+
+// TimeValue formats a time for a query parameter, which must not have a fraction.
+func TimeValue(d time.Duration) string {
+	if d%time.Millisecond == 0 {
+		return strconv.FormatInt(d.Milliseconds(), 10) + "ms"
+	}
+	return strconv.FormatInt(d.Nanoseconds(), 10) + "nanos"
+}

@@ -1,0 +1,95 @@
+package load
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/coordinator/rest"
+)
+
+// Message is a client's HTTP request. Empty fields are not sent.
+type Message struct {
+	Method, Path string // Path is escaped and includes the query
+	Body         string
+	ID, User     string
+	Roles        []string
+	Group        string // ID of a workload group
+}
+
+// HTTP returns the request to the node at a URL. It fails if the URL is invalid.
+func (m *Message) HTTP(ctx context.Context, nodeURL string) (*http.Request, error) {
+	request, err := http.NewRequestWithContext(ctx, m.Method, nodeURL+m.Path, strings.NewReader(m.Body))
+	if err != nil {
+		return nil, err
+	}
+	add := func(header, value string) {
+		if value != "" {
+			request.Header.Add(header, value)
+		}
+	}
+	add("X-Opaque-Id", m.ID)
+	add(rest.HeaderGroup, m.Group)
+	add(rest.HeaderUser, url.PathEscape(m.User))
+	for _, role := range m.Roles {
+		add(rest.HeaderRole, url.PathEscape(role))
+	}
+	if m.Body != "" {
+		add("Content-Type", "application/json")
+	}
+	return request, nil
+}
+
+// Reply is a node's HTTP response. The zero value is a broken connection.
+type Reply struct {
+	Status      int
+	Header      http.Header
+	Body        []byte
+	Unreachable bool // the connection was refused
+}
+
+// Response reads the reply to a search.
+func (r Reply) Response() Response {
+	var body struct {
+		Error  struct{ Type cluster.Kind }
+		Shards struct{ Failed int } `json:"_shards"`
+	}
+	_ = json.Unmarshal(r.Body, &body, json.MatchCaseInsensitiveNames(true)) // for any other body the status decides
+	return Response{Status: r.Status, Throttled: body.Error.Type == cluster.TooMany, Partial: body.Shards.Failed > 0}
+}
+
+// Client sends messages to nodes on sockets.
+type Client struct {
+	HTTP           *http.Client
+	URLs           map[string]string // by node name
+	User, Password string            // for basic authentication, if there is a password
+}
+
+// Do sends a message and reads the whole response.
+func (c *Client) Do(ctx context.Context, node string, m Message) Reply {
+	request, err := m.HTTP(ctx, strings.TrimSuffix(c.URLs[node], "/"))
+	if err != nil {
+		return Reply{Unreachable: true}
+	}
+	if c.Password != "" {
+		request.SetBasicAuth(c.User, c.Password)
+	}
+	response, err := c.HTTP.Do(request)
+	if err != nil {
+		op, ok := errors.AsType[*net.OpError](err)
+		return Reply{Unreachable: ok && op.Op == "dial"}
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if err != nil {
+		return Reply{}
+	}
+	return Reply{Status: response.StatusCode, Header: response.Header, Body: body}
+}

@@ -1,0 +1,96 @@
+package load
+
+import (
+	"strconv"
+	"time"
+)
+
+// Request is one search as its client sees it, over all attempts. Its times count from
+// time 0 of the file.
+type Request struct {
+	Planned
+	Attempts int           // so far
+	Arrives  time.Duration // when the next attempt reaches its node
+	Outcome  Outcome       // once it has ended
+	Took     time.Duration // until the last response
+
+	plan   *Plan
+	status int // of the last attempt
+	sent   time.Duration
+	back   time.Duration // how long the response to the attempt travels
+}
+
+// Response is how an attempt ended on its node.
+type Response struct {
+	Status       int  // 0 if the connection was refused or broke
+	Throttled    bool // by a WLM limit; a full pool also has status 429
+	Partial      bool // some shards failed
+	Disconnected bool // the client had left
+}
+
+// Request returns the request for a search that is sent at a time.
+func (p *Plan) Request(s Planned, sent time.Duration) Request {
+	_, there, back := p.Trip(s.Number, 1)
+	return Request{Planned: s, Arrives: sent + there, plan: p, sent: sent, back: back}
+}
+
+// BeginAttempt counts an attempt that arrives now. It returns false, and ends the request,
+// if the client gave up during the backoff.
+func (r *Request) BeginAttempt(now time.Duration) bool {
+	if r.Attempts > 0 && r.TooLate(now-r.back) {
+		r.Outcome, r.Took = Cancelled, time.Duration(r.plan.spec.CancelAfter)
+		return false
+	}
+	r.Attempts++
+	return true
+}
+
+// EndAttempt takes the response that leaves the node now. It sets Arrives if the client
+// retries, and otherwise Outcome.
+func (r *Request) EndAttempt(now time.Duration, response Response) (retry bool) {
+	r.status = response.Status
+	response.Disconnected = response.Disconnected || r.TooLate(now)
+	if !response.Disconnected && r.plan.Again(response.Status, r.Attempts) {
+		wait, there, back := r.plan.Trip(r.Number, r.Attempts+1)
+		r.Arrives = now + r.back + wait + there
+		r.back = back
+		return true
+	}
+	r.Outcome, r.Took = response.Outcome(), now+r.back-r.sent
+	return false
+}
+
+// Node returns the node of the current attempt.
+func (r *Request) Node() string { return r.plan.Node(r.Number, r.Attempts) }
+
+// ID returns the name of the current attempt, from which data nodes derive its service times.
+func (r *Request) ID() string {
+	id := r.plan.spec.Name + "-" + strconv.FormatUint(r.Number, 10)
+	if r.Attempts > 1 {
+		id += "." + strconv.Itoa(r.Attempts)
+	}
+	return id
+}
+
+// TooLate reports whether the client gives up before a response that leaves now reaches it.
+func (r *Request) TooLate(now time.Duration) bool {
+	limit := time.Duration(r.plan.spec.CancelAfter)
+	return limit > 0 && now+r.back-r.sent > limit
+}
+
+// DisconnectsAt returns when the node learns that the client gave up, if it ever does.
+func (r *Request) DisconnectsAt() (at time.Duration, ok bool) {
+	limit := time.Duration(r.plan.spec.CancelAfter)
+	return r.sent + limit + r.back, limit > 0
+}
+
+// Successor returns the search that the client of a closed load sends after one that ends
+// now, and when. It returns false for an open load, and at the end of a closed one.
+func (r *Request) Successor(now time.Duration) (s Planned, sent time.Duration, ok bool) {
+	spec := r.plan.spec
+	sent = now + r.back + time.Duration(spec.Think)
+	if spec.Clients == 0 || sent >= time.Duration(spec.From+spec.For) {
+		return Planned{}, 0, false
+	}
+	return r.plan.search(r.Number + uint64(spec.Clients)), sent, true
+}

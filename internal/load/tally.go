@@ -1,0 +1,150 @@
+package load
+
+import (
+	"math"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// Outcome is how a request ended for its client.
+type Outcome uint8
+
+const (
+	Served    Outcome = iota
+	Partial           // served, but some shards are missing
+	Throttled         // by the limit of its group
+	Cancelled         // by the client
+	Failed
+)
+
+// Outcome returns the outcome of a request whose last attempt has this response.
+func (r Response) Outcome() Outcome {
+	switch {
+	case r.Disconnected:
+		return Cancelled
+	case r.Status == http.StatusOK && r.Partial:
+		return Partial
+	case r.Status == http.StatusOK:
+		return Served
+	case r.Status == http.StatusTooManyRequests && r.Throttled:
+		return Throttled
+	}
+	return Failed
+}
+
+// OutcomeOf returns the outcome of a search outside a load.
+func OutcomeOf(a scenario.Answer, shardsFailed int, gaveUp bool) Outcome {
+	return Response{Status: a.Status, Throttled: a.Error.Type == string(cluster.TooMany), Partial: shardsFailed > 0, Disconnected: gaveUp}.Outcome()
+}
+
+// Tally counts requests by outcome, and keeps how long those served took.
+type Tally struct {
+	CountOnly bool // keep no latencies, for a load without end
+	TimeAll   bool // also keep those of searches that were not served
+
+	mu       sync.Mutex
+	sent     int
+	attempts int
+	ends     [Failed + 1]int
+	took     []time.Duration
+	tookAll  []time.Duration
+	rejected int // failed with status 429
+}
+
+// Send counts a new request.
+func (t *Tally) Send() {
+	t.mu.Lock()
+	t.sent++
+	t.mu.Unlock()
+}
+
+// Add counts the end of a request.
+func (t *Tally) Add(o Outcome, attempts int, took time.Duration) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.ends[o]++
+	t.attempts += attempts
+	if !t.CountOnly && (o == Served || o == Partial) {
+		t.took = append(t.took, took)
+	}
+}
+
+// end counts the end of a load's request.
+func (t *Tally) end(r *Request) {
+	t.Add(r.Outcome, r.Attempts, r.Took)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if r.Outcome == Failed && r.status == http.StatusTooManyRequests {
+		t.rejected++
+	}
+	if t.TimeAll {
+		t.tookAll = append(t.tookAll, r.Took)
+	}
+}
+
+// Metrics returns the counts and latencies as expressions see them.
+func (t *Tally) Metrics() scenario.LoadAnswer {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	a := scenario.LoadAnswer{
+		Sent: t.sent, Attempts: t.attempts, Served: t.ends[Served] + t.ends[Partial], Partial: t.ends[Partial], Failed: t.ends[Failed],
+		Refused: t.ends[Throttled], GaveUp: t.ends[Cancelled], Latency: latencyOf(t.took),
+		Status429: t.ends[Throttled] + t.rejected, StatusOther: t.ends[Failed] - t.rejected,
+	}
+	a.RefusedShare = float64(a.Refused) / float64(max(t.sent, 1))
+	a.Status429Share = float64(a.Status429) / float64(max(t.sent, 1))
+	if all := latencyOf(t.tookAll); all != nil {
+		a.LatencyAll = *all
+	}
+	return a
+}
+
+// latencyOf sorts latencies and summarizes them. It returns nil if there are none.
+func latencyOf(took []time.Duration) *scenario.Latency {
+	if len(took) == 0 {
+		return nil
+	}
+	slices.Sort(took)
+	at := func(quantile float64) time.Duration {
+		return took[int(math.Ceil(quantile*float64(len(took))))-1].Truncate(time.Microsecond)
+	}
+	total := time.Duration(0)
+	for _, d := range took {
+		total += d
+	}
+	return &scenario.Latency{Mean: (total / time.Duration(len(took))).Truncate(time.Microsecond), P50: at(0.5), P90: at(0.9), P95: at(0.95), P99: at(0.99), Max: at(1)}
+}
+
+// Searches returns the counts and latencies as results have them.
+func (t *Tally) Searches() result.Searches {
+	a := t.Metrics()
+	s := result.Searches{Sent: a.Sent, Served: a.Served, Partial: a.Partial, Refused: a.Refused, GaveUp: a.GaveUp, Failed: a.Failed}
+	if l := a.Latency; l != nil {
+		s.Latency = &result.LatencyMS{Mean: milliseconds(l.Mean), P50: milliseconds(l.P50), P90: milliseconds(l.P90), P95: milliseconds(l.P95), P99: milliseconds(l.P99), Max: milliseconds(l.Max)}
+	}
+	return s
+}
+
+// Sum returns the sum of tallies.
+func Sum(tallies []*Tally) *Tally {
+	total := &Tally{}
+	for _, t := range tallies {
+		t.mu.Lock()
+		total.sent += t.sent
+		total.attempts += t.attempts
+		for o, n := range t.ends {
+			total.ends[o] += n
+		}
+		total.took = append(total.took, t.took...)
+		t.mu.Unlock()
+	}
+	return total
+}
+
+func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }

@@ -1,0 +1,128 @@
+package player
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// Body is a test function that runs beside the steps. The zero value is none.
+type Body struct {
+	Run   func(ended chan<- error) // sends one value, nil for success
+	Limit time.Duration
+}
+
+// bodyRun is the execution of a body.
+type bodyRun struct {
+	ended   <-chan error // receives one value, nil if the body returned
+	over    bool         // the body returned, or there is none
+	limit   time.Duration
+	timeout <-chan time.Time
+}
+
+// job is a function that the driver runs for the body. Only the driver starts steps.
+type job struct {
+	do   func() error
+	done chan error
+}
+
+func (p *Player) startBody(body Body) *bodyRun {
+	if body.Run == nil {
+		return &bodyRun{over: true}
+	}
+	ended := make(chan error, 1)
+	p.jobs = make(chan job)
+	go body.Run(ended)
+	return &bodyRun{ended: ended, limit: body.Limit, timeout: time.After(body.Limit)}
+}
+
+// waitUntil waits until a time of the file, or until a step has ended that others come
+// after: then it returns its id. Meanwhile it runs the body's jobs.
+func (p *Player) waitUntil(at time.Duration, b *bodyRun) (ended string, err error) {
+	d := at - p.Now()
+	if d <= 0 {
+		return "", nil
+	}
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	for {
+		select {
+		case <-timer.C:
+			return "", nil
+		case <-p.interrupt:
+			return "", cmp.Or(p.ctx.Err(), context.Canceled)
+		case id := <-p.awaited.over:
+			return id, nil
+		case j := <-p.jobs:
+			j.done <- j.do()
+		case err := <-b.ended:
+			b.over = err == nil
+			if err != nil {
+				return "", err
+			}
+		case <-b.timeout:
+			if !b.over {
+				return "", b.errTooLong()
+			}
+		}
+	}
+}
+
+// waitForBody waits until the body has returned.
+func (p *Player) waitForBody(b *bodyRun) error {
+	for !b.over {
+		select {
+		case j := <-p.jobs:
+			j.done <- j.do()
+		case err := <-b.ended:
+			b.over = err == nil
+			if err != nil {
+				return err
+			}
+		case <-b.timeout:
+			return b.errTooLong()
+		}
+	}
+	return nil
+}
+
+func (b *bodyRun) errTooLong() error {
+	return fmt.Errorf("the test function has not returned after %v of simulated time", b.limit)
+}
+
+// InDriver runs a function in the driver's goroutine.
+func (p *Player) InDriver(do func() error) error {
+	j := job{do, make(chan error, 1)}
+	select {
+	case p.jobs <- j:
+		return <-j.done
+	case <-p.ctx.Done():
+		return errors.New("the run has ended")
+	}
+}
+
+// Begin starts a step for the body, written as in a file, and returns its id.
+func (p *Player) Begin(text string) (id string, err error) {
+	err = p.InDriver(func() error {
+		at := p.Now()
+		next, err := p.extended.Load().Then(scenario.Duration(at), text)
+		if err != nil {
+			return err
+		}
+		step := &next.Filled().Steps[len(next.Steps)-1]
+		if step.Expect != nil {
+			return errors.New("a test checks answers itself: use Holds in place of expect")
+		}
+		p.extended.Store(next)
+		id = step.ID()
+		return p.startStep(at, &step.Action)
+	})
+	return id, err
+}
+
+// File returns the file with the steps that Begin has added.
+func (p *Player) File() *scenario.File { return p.extended.Load() }

@@ -1,0 +1,18 @@
+// Package player runs a scenario's steps, loads and expectations against a [Backend]:
+// the simulated nodes of sim/world, or nodes over [HTTP].
+//
+// Start with [Player]. It decides when things happen and what clients send; the backend
+// delivers requests, injects faults and reads counters.
+//
+//	script, err := player.Compile(file, switches)
+//	p := player.New(ctx, script, player.Config{RealTime: true})
+//	defer p.Close()
+//	p.Backend = player.NewHTTP(p, client)
+//	err = p.Start()
+//	err = p.Play(player.Body{})
+//	answered := p.Drain(bound, nil)
+//	checks := p.Report(&result)
+//
+// Steps at the same time start in file order and do not wait for one another. Each fault
+// ends once: at its time, with the step that ends it, or in [Player.Drain].
+package player

@@ -1,0 +1,67 @@
+package player
+
+import (
+	"time"
+
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// patience is how long requests can continue after the last step and load before the
+// faults end. It is the time that a write may wait for a manager and then for all
+// nodes, with the default settings.
+const patience = time.Minute
+
+// Drain waits for the requests, ends all faults, calls healed unless that is nil, and waits
+// for the remaining requests. It returns false if some are left after bound.
+func (p *Player) Drain(bound time.Duration, healed func()) bool {
+	answered := make(chan struct{})
+	p.Background.Go(func() {
+		p.Clients.Wait()
+		close(answered)
+	})
+	await(answered, patience)
+	close(p.healed)
+	p.Heal()
+	if healed != nil {
+		healed()
+	}
+	p.record(history.Event{Kind: history.Healed})
+	return await(answered, bound)
+}
+
+// await waits until done is closed and returns true, or returns false after bound.
+func await(done <-chan struct{}, bound time.Duration) bool {
+	timer := time.NewTimer(bound)
+	defer timer.Stop()
+	select {
+	case <-done:
+		return true
+	case <-timer.C:
+		return false
+	}
+}
+
+// LongestSearch returns how long one search may take, generously.
+func (p *Player) LongestSearch() time.Duration {
+	longest := time.Duration(0)
+	look := func(s *scenario.ServiceTime) {
+		if s == nil {
+			return
+		}
+		t := s.Cluster()
+		longest = max(longest, 20*t.Mean, 10*t.P99, 1000*t.Min)
+	}
+	for _, x := range p.script.file.Cluster.Indices {
+		look(x.Takes)
+	}
+	for i := range p.script.file.Load {
+		look(p.script.file.Load[i].Takes)
+	}
+	for _, step := range p.extended.Load().Steps {
+		if s := step.Search; s != nil {
+			look(s.Takes)
+		}
+	}
+	return longest
+}

@@ -1,0 +1,126 @@
+package player
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// InForce has the faults of one kind that are in force, oldest first.
+type InForce[T any] struct {
+	mu  sync.Mutex
+	all []*T // replaced by each change
+}
+
+// Add adds a fault.
+func (f *InForce[T]) Add(one *T) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.all = append(slices.Clip(f.all), one)
+}
+
+// Remove returns false if the fault had been removed.
+func (f *InForce[T]) Remove(one *T) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	i := slices.Index(f.all, one)
+	if i >= 0 {
+		f.all = slices.Delete(slices.Clone(f.all), i, i+1)
+	}
+	return i >= 0
+}
+
+// List returns a snapshot.
+func (f *InForce[T]) List() []*T {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.all
+}
+
+// Fault is what a step does to one node, or to the network.
+type Fault struct {
+	id   string // of its step, or ""
+	Node string // "" for faults of the network or of all nodes
+	Text string // for the history
+	End  func()
+
+	Link    bool   // of the network
+	Crashed string // the node that it keeps down, or ""
+}
+
+// StartFault records a fault that has started. It ends after its duration, with the step
+// that ends it, or at the end of the run.
+func (p *Player) StartFault(one *Fault, l *scenario.Lasting) {
+	one.id = l.ID
+	p.awaited.faultBegan(one.id)
+	p.faults.Add(one)
+	p.record(history.Event{Kind: history.FaultBegin, Node: one.Node, Detail: one.Text})
+	if l.For > 0 {
+		p.after(time.Duration(l.For), func() { p.endFault(one) })
+	}
+}
+
+// endFault ends a fault, unless that has been done.
+func (p *Player) endFault(one *Fault) {
+	if p.faults.Remove(one) {
+		one.End()
+		p.record(history.Event{Kind: history.FaultEnd, Node: one.Node, Detail: one.Text})
+		p.awaited.ended(one.id)
+	}
+}
+
+// EndFaults ends the faults that a step names.
+func (p *Player) EndFaults(e *scenario.End) { p.endFaults(p.faultsOf(e)) }
+
+// faultsOf returns the faults in force that a step ends.
+func (p *Player) faultsOf(e *scenario.End) []*Fault {
+	var ended []*Fault
+	for _, one := range p.faults.List() {
+		restarts := e.Of == scenario.AllCrashes && one.Crashed != "" && (e.Node == "" || e.Node == one.Crashed)
+		if one.id == e.Of || e.Of == scenario.AllLinks && one.Link || restarts {
+			ended = append(ended, one)
+		}
+	}
+	return ended
+}
+
+func (p *Player) endFaults(faults []*Fault) {
+	for _, one := range faults {
+		p.endFault(one)
+	}
+}
+
+// after calls f after a time, unless the run ends before.
+func (p *Player) after(d time.Duration, f func()) {
+	p.Background.Go(func() {
+		timer := time.NewTimer(d)
+		defer timer.Stop()
+		select {
+		case <-timer.C:
+			f()
+		case <-p.healed:
+		case <-p.interrupt:
+		}
+	})
+}
+
+// Heal ends the faults that are in force.
+func (p *Player) Heal() { p.endFaults(p.faults.List()) }
+
+// FilterOf returns what a delay concerns: a search, a group or everything.
+func (p *Player) FilterOf(d *scenario.Delay) probe.Filter {
+	filter := probe.Filter{Count: d.Count, Listener: d.Listener}
+	if d.Group != "" {
+		filter.Group = p.IDs.Group(d.Group)
+	}
+	if of := p.Step(d.Only); d.Only != "" && of != nil && of.Search != nil {
+		filter.Search = d.Only
+	} else if d.Only != "" {
+		filter.Group = p.IDs.Group(d.Only)
+	}
+	return filter
+}

@@ -1,0 +1,130 @@
+package player
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// Script is a file with its expressions compiled. Any number of players can share it.
+type Script struct {
+	file     *scenario.File
+	switches wlm.Switches
+	explored bool // the schedule is explored, so clients' messages take no time and loads are left out
+	expect   []*scenario.Program
+	steps    []*expected // in file order
+	byAction map[*scenario.Action]*expected
+	byID     map[string]*scenario.Action
+	bodies   sync.Map // of requests, by bodyKey
+}
+
+func newScript(f *scenario.File, switches wlm.Switches) *Script {
+	return &Script{file: f, switches: switches, byAction: map[*scenario.Action]*expected{}, byID: map[string]*scenario.Action{}}
+}
+
+// Compile prepares the steps and expectations of a file whose defaults are filled in.
+func Compile(f *scenario.File, switches wlm.Switches) (*Script, error) {
+	s := newScript(f, switches)
+	for i := range f.Expect {
+		_, e := f.Expect[i].Word()
+		one, err := f.Compile(e, scenario.InRun)
+		if err != nil {
+			return nil, fmt.Errorf("expression %q: %w", e, err)
+		}
+		s.expect = append(s.expect, one)
+	}
+	for i := range f.Steps {
+		if err := s.add(fmt.Sprintf("steps[%d]", i), &f.Steps[i].Action); err != nil {
+			return nil, err
+		}
+	}
+	return s, nil
+}
+
+// CompileExplore prepares the actions of a file's explore block.
+func CompileExplore(f *scenario.File, switches wlm.Switches) (*Script, error) {
+	s := newScript(f, switches)
+	s.explored = true
+	var errs []error
+	add := func(path string, actions []scenario.Action) {
+		for i := range actions {
+			errs = append(errs, s.add(fmt.Sprintf("%s[%d]", path, i), &actions[i]))
+		}
+	}
+	add("explore.before", f.Explore.Before)
+	for _, actor := range f.Explore.Actors {
+		add("explore.actors."+actor.Name, actor.Actions)
+	}
+	return s, errors.Join(errs...)
+}
+
+// add compiles the expectations of an action, which are about its answer if it has one.
+func (s *Script) add(path string, a *scenario.Action) error {
+	s.byID[a.ID()] = a
+	if len(a.Expect) == 0 {
+		return nil
+	}
+	one := &expected{action: a, path: path}
+	for _, e := range a.Expect {
+		var program *scenario.Program
+		var err error
+		if a.Answered() {
+			program, err = s.file.CompileBeside(a, e)
+		} else {
+			program, err = s.file.Compile(e, scenario.InRun)
+		}
+		if err != nil {
+			return fmt.Errorf("expression %q: %w", e, err)
+		}
+		one.programs = append(one.programs, program)
+	}
+	s.steps = append(s.steps, one)
+	s.byAction[a] = one
+	return nil
+}
+
+// expected has the expectations of a step or of an explored action.
+type expected struct {
+	action   *scenario.Action
+	path     string
+	programs []*scenario.Program
+}
+
+// check returns the check of an expectation, as passed.
+func (e *expected) check(f *scenario.File, i int) check.Result {
+	c := check.Result{Name: fmt.Sprintf("expect %s", e.action.Expect[i]), Verdict: check.Passed, Line: f.Line(fmt.Sprintf("%s.expect[%d]", e.path, i))}
+	if e.action.Answered() {
+		c.Name = fmt.Sprintf("expect %s: %s", e.action, e.action.Expect[i])
+	}
+	return c
+}
+
+// Expectations returns the checks of the expectations beside actions, as passed.
+func (s *Script) Expectations() []check.Result {
+	var all []check.Result
+	for _, e := range s.steps {
+		for i := range e.programs {
+			all = append(all, e.check(s.file, i))
+		}
+	}
+	return all
+}
+
+// Mentions reports whether an expression of the file contains a word.
+func (s *Script) Mentions(word string) bool {
+	var all []scenario.Expression
+	for i := range s.file.Expect {
+		_, e := s.file.Expect[i].Word()
+		all = append(all, e)
+	}
+	for _, step := range s.file.Steps {
+		all = append(all, step.Expect...)
+	}
+	return slices.ContainsFunc(all, func(e scenario.Expression) bool { return strings.Contains(string(e), word) })
+}

@@ -1,0 +1,106 @@
+package player
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// Play starts the loads, and each step at its time. It returns after the last step and load
+// and the body have ended, or with an error if the body fails or the player's context ends.
+func (p *Player) Play(body Body) error {
+	b, a := p.startBody(body), p.agenda()
+	timeAll := body.Run != nil || p.script.Mentions("latency_all") // it costs memory for each search
+	for i, l := range p.loads {
+		l.Tally.TimeAll = timeAll
+		p.Clients.Go(func() { p.runLoad(l, &p.script.file.Load[i]) })
+	}
+	stalled := patience + p.LongestSearch()
+	for len(a.timed)+len(a.after) > 0 {
+		next := max(a.end, p.Now()) + stalled
+		if len(a.timed) > 0 {
+			next = a.timed[0].At
+		}
+		ended, err := p.waitUntil(next, b)
+		switch {
+		case err != nil:
+			return err
+		case ended != "":
+			for _, number := range a.after[ended] {
+				a.add(number, &p.script.file.Steps[number], p.Now())
+			}
+			delete(a.after, ended)
+		case len(a.timed) > 0:
+			number := a.timed.Pop().Value
+			if err := p.startStep(next, &p.script.file.Steps[number].Action); err != nil {
+				p.inconclusive(number, fmt.Sprintf("the step at %v failed: %v", next, err))
+			}
+		default:
+			p.neverBegan(a)
+			a.after = nil
+		}
+	}
+	if _, err := p.waitUntil(a.end, b); err != nil {
+		return err
+	}
+	return p.waitForBody(b)
+}
+
+// neverBegan reports the steps after steps that do not end.
+func (p *Player) neverBegan(a *agenda) {
+	for _, id := range slices.Sorted(maps.Keys(a.after)) {
+		for _, number := range a.after[id] {
+			p.inconclusive(number, fmt.Sprintf("the step did not begin: it comes after %s, which has not ended", id))
+		}
+	}
+}
+
+// inconclusive reports a step that could not be carried out.
+func (p *Player) inconclusive(number int, why string) {
+	p.AddCheck(check.Result{Name: p.script.file.Steps[number].Name(), Verdict: check.Inconclusive, Line: p.script.file.Line(fmt.Sprintf("steps[%d]", number)), Message: why})
+}
+
+// startStep starts a step. It returns an error if that was not possible.
+func (p *Player) startStep(at time.Duration, a *scenario.Action) error {
+	switch {
+	case a.Request() != nil:
+		return p.startRequest(a, a.Request().Via)
+	case a.Name() == "expect":
+		p.evaluate(p.script.byAction[a], p.script.file.Vars(scenario.InRun, p.Env()), fmt.Sprintf(" at %v", at))
+	case a.End == nil:
+		return p.Backend.Inject(a)
+	case a.End.Of == scenario.AllLinks:
+		p.EndFaults(a.End)
+	case a.End.Of == scenario.AllCrashes:
+		crashes := p.faultsOf(a.End) // not those of later steps at this instant
+		p.Clients.Go(func() { p.endFaults(crashes) })
+	case p.Step(a.End.Of).OpenPit != nil:
+		return p.startRequest(a, a.End.Via)
+	case p.Step(a.End.Of).Search != nil:
+		p.Disconnect(a.End.Of)
+	default:
+		p.Clients.Go(func() { p.EndFaults(a.End) }) // it may wait for the goroutines of a crashed node
+	}
+	return nil
+}
+
+func (p *Player) startRequest(a *scenario.Action, via string) error {
+	wait, err := p.Send(a, via)
+	if err == nil {
+		p.Clients.Go(func() { p.Answered(a, wait()) })
+	}
+	return err
+}
+
+// Step returns the action with an id, or nil.
+func (p *Player) Step(id string) *scenario.Action {
+	begun := p.extended.Load().Steps[len(p.script.file.Steps):]
+	if i := slices.IndexFunc(begun, func(s scenario.Step) bool { return s.ID() == id }); i >= 0 {
+		return &begun[i].Action
+	}
+	return p.script.byID[id]
+}
