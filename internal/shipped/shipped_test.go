@@ -127,6 +127,7 @@ var breaking = map[string]string{
 	"load/a-full-coordinator-refuses-whole-searches.yaml":         "load.all.rate=20/s",
 	"regression/a-refused-search-is-counted-twice.yaml":           "switches.resource_check=rejects",
 	"resources/a-heavy-group-is-refused-before-the-throttle.yaml": "cluster.indices.logs.cpu=0",
+	"resources/a-monitor-group-is-never-rejected.yaml":            "switches.monitor_resources=checked",
 	"resources/the-greediest-search-is-cancelled.yaml":            "cluster.indices.logs.cpu=0",
 	"throttle/a-scroll-ends-with-its-keep-alive.yaml":             "steps.first.scroll=2m",
 	"throttle/success-returns-the-permit.yaml":                    "load.chain.clients=2",

@@ -69,3 +69,6 @@ variants:
   dimension_key=attribute: "only the name of a key in the body of a group; the default accepts `by` too"
   dimension_key=by_or_attribute: "the same for the key of OpenSearch 3.10, which also takes the older one here"
   gate=listener: "the release's own gate, whose window [the-first-limit-is-late](3.10/the-first-limit-is-late.yaml) shows"
+  index_match=wildcard: "the rule syntax of 3.10, in which only a trailing `*` makes a prefix"
+  principal_match=wildcard: "3.10 allows prefixes for users and roles"
+  monitor_resources=exempt: "a fix in 3.10, which [a-monitor-group-is-never-rejected](resources/a-monitor-group-is-never-rejected.yaml) compares with `reviewed`"
