@@ -47,12 +47,11 @@ func (rec *record) migrate() error {
 }
 
 func migrateCheck(c *result.Check) error {
-	message, expected := strings.CutPrefix(c.Message, oldExpectedFailure)
 	switch {
 	case oldVerdicts[c.Verdict] == "":
 		return fmt.Errorf("verdict %q: want held, broken or undecided", c.Verdict)
-	case expected:
-		c.Verdict, c.Message = check.ExpectedFailure, message
+	case strings.HasPrefix(c.Message, oldExpectedFailure):
+		c.Verdict = check.ExpectedFailure
 	case strings.HasPrefix(c.Message, oldUnexpectedPass):
 		c.Verdict = check.Failed
 	default:

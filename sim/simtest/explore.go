@@ -44,6 +44,10 @@ type Exploration struct {
 	// Schedules and Preemptions are those of [explore.Options].
 	Schedules   int
 	Preemptions *int
+	// Strategy has no effect, and the test's log says so.
+	//
+	// Deprecated: One node is explored systematically, and a whole cluster at random.
+	Strategy string
 
 	// Failures is the folder of fail files. "": DefaultFailures, in the folder of the
 	// test.
@@ -64,6 +68,9 @@ type Exploration struct {
 // The result is that of the scenario or of the fail file; nil if the test was ended.
 func Explore(t TB, o Exploration) *result.Result {
 	t.Helper()
+	if l, ok := t.(interface{ Logf(string, ...any) }); ok && o.Strategy != "" {
+		l.Logf("simtest: Strategy no longer has any effect: Schedules and Preemptions set the bounds")
+	}
 	r, text, err := o.explore(t)
 	switch {
 	case err != nil:
