@@ -1,0 +1,16 @@
+// Package releases records what a release stored and offered, and tests that the current code
+// still opens and offers all of it. `make add-release COMMIT=...` calls [Record], which fills
+// testdata/COMMIT using the release's own binary:
+//
+//	data.zip       the data directory of three nodes, each with a snapshot and later log entries
+//	state.txt      the groups, rules, settings, indices and nodes in it, as the release served them
+//	results/       the JSON of runs and explorations, and an --out directory
+//	scenarios/     the shipped scenario files
+//	simtest/       the examples of package simtest
+//	interface.txt  commands, flags, routes and JSON fields
+//	api.zip        the exported Go API, for `make apidiff`
+//
+// These files are never edited. Release e61ace6 has no api.zip, since 8e3dde3 changed its API.
+//
+// Routes and their fields are found by sending requests.txt: add new routes there.
+package releases

@@ -1,0 +1,13 @@
+about: A user with a comma in the name takes another user's permit.
+switches: {principal_join: comma}   # the parts of a principal are joined with commas
+groups:
+  g: {node_limit: 1, by: username}
+explore:
+  node: m1
+  actors:
+    bob: [{search: bob, user: bob, group: g}]
+    mallory: [{search: mallory, user: "bob,username|eve", group: g}]
+expect:
+  - fails: bob == 200 and mallory == 200
+  - sometimes: bob == 429 and mallory == 200
+  - sometimes: bob == 200 and mallory == 429

@@ -1,0 +1,11 @@
+about: Statistics lack a node on which a group is being created.
+switches: {counters: plain}   # a map that cannot be read during a write
+explore:
+  node: m1
+  actors:
+    update: [{put_group: late}]
+    reader: [{get_stats: late, id: seen}]
+  observe: {error: seen.error.type}
+expect:
+  - fails: error != "illegal_state_exception"
+  - sometimes: error == ""

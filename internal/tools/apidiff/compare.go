@@ -1,0 +1,80 @@
+package main
+
+import (
+	"fmt"
+	"go/token"
+	"go/types"
+	"slices"
+	"strings"
+
+	"golang.org/x/exp/apidiff"
+	"golang.org/x/tools/go/packages"
+)
+
+// api has the importable packages of a module, by path.
+type api map[string]*types.Package
+
+func loadAPI(dir string) (api, error) {
+	loaded, err := packages.Load(&packages.Config{Dir: dir, Mode: packages.NeedName | packages.NeedTypes | packages.NeedImports}, "./...")
+	if err != nil {
+		return nil, err
+	}
+	found := api{}
+	for _, p := range loaded {
+		if len(p.Errors) > 0 {
+			return nil, fmt.Errorf("load %s: %w", p.PkgPath, p.Errors[0])
+		}
+		internal := strings.Contains(p.PkgPath+"/", "/internal/")
+		if !internal && p.Name != "main" && slices.ContainsFunc(p.Types.Scope().Names(), token.IsExported) {
+			found[p.PkgPath] = p.Types
+		}
+	}
+	if len(found) == 0 {
+		return nil, fmt.Errorf("%s has no importable package", dir)
+	}
+	return found, nil
+}
+
+func incompatibleChanges(dir, baseline string) ([]string, error) {
+	old, err := readBaseline(baseline)
+	if err != nil {
+		return nil, fmt.Errorf("read %s: %w", baseline, err)
+	}
+	current, err := loadAPI(dir)
+	if err != nil {
+		return nil, err
+	}
+	var changes []string
+	for path, p := range old {
+		if current[path] == nil {
+			changes = append(changes, path+": removed")
+			delete(old, path)
+			continue
+		}
+		undoMoves(p, current[path])
+	}
+	for path, p := range old {
+		for _, c := range apidiff.Changes(p, current[path]).Changes {
+			if !c.Compatible {
+				changes = append(changes, path+": "+c.Message)
+			}
+		}
+	}
+	slices.Sort(changes)
+	return changes, nil
+}
+
+// undoMoves gives each type that is now behind an alias its old package and name. Package
+// apidiff would otherwise report every use of it as changed, and not compare its members.
+func undoMoves(old, current *types.Package) {
+	for _, name := range old.Scope().Names() {
+		was, _ := old.Scope().Lookup(name).(*types.TypeName)
+		is, _ := current.Scope().Lookup(name).(*types.TypeName)
+		if was == nil || is == nil || was.IsAlias() || !is.IsAlias() {
+			continue
+		}
+		if moved, ok := types.Unalias(is.Type()).(*types.Named); ok {
+			*moved.Obj() = *types.NewTypeName(is.Pos(), current, name, moved)
+		}
+	}
+}

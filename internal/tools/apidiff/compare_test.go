@@ -1,0 +1,60 @@
+package main
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/fstest"
+)
+
+// sources has the only file of each package, by directory; "" removes the package.
+type sources map[string]string
+
+func writeModule(t *testing.T, changed sources) string {
+	all := sources{
+		"a":    "package a; type T struct{ N int }; func (T) M() {}",
+		"b":    `package b; import "m/a"; const C = 1; func F(a.T) {}`,
+		"tool": "package main; func main() {}; func Exported() {}",
+	}
+	maps.Copy(all, changed)
+	files := fstest.MapFS{"go.mod": {Data: []byte("module m\ngo 1.26\n")}}
+	for dir, text := range all {
+		if text != "" {
+			files[dir+"/x.go"] = &fstest.MapFile{Data: []byte(text)}
+		}
+	}
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, files); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+func TestOnlyIncompatibleChangesFail(t *testing.T) {
+	baseline := filepath.Join(t.TempDir(), "api.zip")
+	if err := run(true, []string{writeModule(t, nil), baseline}); err != nil {
+		t.Fatal(err)
+	}
+	const alias = `package a; import "m/internal/i"; type T = i.U`
+	for name, row := range map[string]struct {
+		changed sources
+		want    string // in the error; "" if compatible
+	}{
+		"main package removed":   {sources{"tool": ""}, ""},
+		"type moved":             {sources{"a": alias, "internal/i": "package i; type U struct{ N, More int }; func (U) M() {}"}, ""},
+		"moved without a method": {sources{"a": alias, "internal/i": "package i; type U struct{ N int }"}, "T.M: removed"},
+		"moved without a field":  {sources{"a": alias, "internal/i": "package i; type U struct{}; func (U) M() {}"}, "T.N: removed"},
+		"package removed":        {sources{"b": ""}, "m/b: removed"},
+		"constant changed":       {sources{"b": `package b; import "m/a"; const C = 2; func F(a.T) {}`}, "C: value changed"},
+		"signature changed":      {sources{"b": `package b; const C = 1; func F() {}`}, "F: changed"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			err := run(false, []string{writeModule(t, row.changed), baseline})
+			if (err == nil) != (row.want == "") || err != nil && !strings.Contains(err.Error(), row.want) {
+				t.Errorf("got error %v, want %q", err, row.want)
+			}
+		})
+	}
+}

@@ -1,0 +1,11 @@
+// Apidiff fails if the exported Go API of a module is incompatible with a baseline.
+//
+//	apidiff -write MODULE_DIR BASELINE
+//	apidiff MODULE_DIR BASELINE...
+//
+// The comparison is that of golang.org/x/exp/apidiff. Unlike its command, this one ignores
+// packages that offer nothing to import, and follows a type that has moved to another package
+// behind an alias. A baseline is a file, so no git history is needed.
+//
+// It is a separate module, which keeps its dependencies out of wlmsim's.
+package main
