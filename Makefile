@@ -11,6 +11,7 @@ LDFLAGS = -ldflags "-X main.commit=$(COMMIT)"
 
 .PHONY: all build release run faults test real mutants compat soak race vet lint check demo bench fuzz gallery picture
 .PHONY: test-docs test-exact mutants-quick packages lint-scripts real-responses tree-is-clean
+.PHONY: exact apidiff test-releases add-release
 
 all: build
 
@@ -114,6 +115,30 @@ lint:
 
 lint-scripts:
 	shellcheck .ci/*
+
+RELEASES = $(CURDIR)/internal/releases/testdata
+
+apidiff: ## fails if the exported Go API is incompatible with that of a release
+	$(GO) -C internal/tools/apidiff test -vet=all .
+	$(GO) -C internal/tools/apidiff run . "$(CURDIR)" "$(RELEASES)"/*/api.zip
+
+test-releases: ## runs the simtest examples of each release against the current code
+	$(GO) test ./internal/releases/testdata/*/simtest
+
+add-release: ## records the test data and the Go API of COMMIT, by default HEAD, in internal/releases/testdata
+	@test ! -e "$(RELEASES)/$(COMMIT)" || { echo "$(RELEASES)/$(COMMIT) exists: give COMMIT=<a new release>" >&2; exit 1; }
+	work=$$(mktemp -d) && trap 'rm -rf "$$work"' EXIT && \
+	git archive --prefix=source/ -o "$$work/source.tar" $(COMMIT) && tar -xf "$$work/source.tar" -C "$$work" && \
+	$(GO) -C "$$work/source" build -o bin/ ./cmd/wlmsim && \
+	$(GO) run ./internal/releases/add "$$work/source" "$$work/data" && \
+	$(GO) -C internal/tools/apidiff run . -write "$$work/source" "$$work/data/api.zip" && \
+	mv "$$work/data" "$(RELEASES)/$(COMMIT)"
+
+# Release e61ace6 had a separate deterministic binary, which its replay commands name.
+exact: build
+	@bin/wlmsim version | grep -q 'deterministic build$$' || { echo "the deterministic build does not support this Go toolchain" >&2; exit 1; }
+	cp bin/wlmsim bin/wlmsim-exact
+	@echo "make build is deterministic now: bin/wlmsim-exact is a copy of bin/wlmsim" >&2
 
 tree-is-clean:
 	test -z "$$(git status --porcelain)" || { git status --short; exit 1; }

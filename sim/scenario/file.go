@@ -3,6 +3,7 @@ package scenario
 import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/datanode"
+	"github.com/wlmsim/wlmsim/wlm"
 )
 
 // File is a scenario. A zero value means that the file does not set the field; see
@@ -375,6 +376,7 @@ func fill[T comparable](field *T, value T) {
 // For returns f with a profile. If it is not the file's own, the expectations are those
 // of under:.
 func (f *File) For(profile string) *File {
+	profile = wlm.CanonicalProfile(profile)
 	c := f.copied()
 	if profile == f.Filled().Profile {
 		return c
