@@ -1,6 +1,7 @@
 package check_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -61,7 +62,7 @@ func TestSharedWindowsExcuseOnlyWhatOpenSearchDoes(t *testing.T) {
 		{"the new owner grants too many", scenario.PermitsBounded, events(started("d2")), 2, events(gets("d2", "b"), gets("d2", "c")), failed},
 		{"freed when a third node crashes", scenario.PermitsBounded, events(crashed("d3"), returns("d1", "a")), 2, gets("d1", "b"), failed},
 	} {
-		all := events(started("m1"), started("m2"), started("m3"), gets("d1", "a"), atSecond(1, row.cause), atSecond(row.second, row.effect))
+		all := slices.Concat(atSecond(0, started("m1"), started("m2"), started("m3"), gets("d1", "a")), atSecond(1, row.cause), atSecond(row.second, row.effect))
 		owner := facts(check.Incarnation{Node: "d1", Number: 1, Permits: []wlm.GroupPermits{{Group: "g", Shared: 1}}})
 		checks := check.NewSet(released310(t), row.invariant)
 		for _, e := range all {
