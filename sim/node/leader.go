@@ -82,7 +82,8 @@ func (n *Node) catchUpOnce() error {
 		return err
 	}
 	state := n.replica.State()
-	if self := state.Node(n.config.Name); self == nil || self.ID != n.config.ID || state.Shared() && self.Started != n.throttle.Started() {
+	tracksRestarts := state.Shared() && n.config.Alone == nil // the executions of an exploration share one state
+	if self := state.Node(n.config.Name); self == nil || self.ID != n.config.ID || tracksRestarts && self.Started != n.throttle.Started() {
 		return fmt.Errorf("this node is not in the state of version %d yet", state.Version())
 	}
 	if err := n.votes(); err != nil {
