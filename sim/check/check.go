@@ -86,7 +86,7 @@ func checksOf(m *model, names []scenario.Invariant) []Check {
 	all := []Check{
 		newPermitsBounded(), newPermitsReturn(), newPermitsRequired(s), newRejectionJustified(), newOneOutcome(), newCountersAddUp(), newRejectionAttribution(),
 		newRejectionKept(), &principalStays{model: m}, newBucketsDistinct(), newContextsEnd(), newVersionsForward(), &statesEqual{},
-		&historyLinearizable{}, &settles{}, &noPanic{},
+		&historyLinearizable{}, &settles{}, &noPanic{}, &m.admission, &m.grants, &m.stats,
 	}
 	bugs := KnownBugs(s)
 	for _, c := range all {

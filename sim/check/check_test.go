@@ -43,7 +43,7 @@ func TestChecksWithoutTheirFactsAreNotChecked(t *testing.T) {
 	}
 	require.Equal(t, []string{
 		"permits_return", "one_outcome", "counters_add_up", "rejection_attribution", "principal_stays", "states_equal",
-		"history_linearizable", "settles",
+		"history_linearizable", "settles", "admission_matches", "grants_match", "stats_match",
 	}, skipped, "the others watch events alone")
 }
 
@@ -67,6 +67,7 @@ func TestCompleteAddsTheInvariantsThatWereNotChecked(t *testing.T) {
 // changes.
 func TestAllChecksPassForACorrectRun(t *testing.T) {
 	set, one := check.NewSet(wlm.Switches{}), admittedRun("one")
+	set.Witness("m2", 1)
 	for _, e := range events(cleanVersions(), one[:5], refusedRun("two"), one[5:]) {
 		set.Observe(e)
 	}

@@ -68,5 +68,11 @@ func Invariants() []Meaning {
 			"the cluster does not recover from its last fault"},
 		{NoPanic, "no node panics, even if the panic is recovered",
 			"a node panics"},
+		{AdmissionMatches, "a search gets the group, bucket, limits and response that follow from its request and the current cluster state",
+			"the throttle departs from its reference model"},
+		{GrantsMatch, "only a bucket's owner grants shared permits; it keeps those in use and reclaims abandoned ones",
+			"a shared permit is granted by the wrong node, or reclaimed at the wrong time"},
+		{StatsMatch, "each group's completions, failures and throttled searches on a node match what happened there",
+			"the stats of a group are wrong"},
 	}
 }

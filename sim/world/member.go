@@ -155,6 +155,9 @@ func (m *member) config(l *incarnation) (node.Config, error) {
 			}
 		},
 	}
+	if w.record.on() {
+		c.Witness = w.record.checks.Witness(m.name, l.number)
+	}
 	if w.record.posted != nil {
 		c.OnMessage = w.record.message
 	}

@@ -116,8 +116,7 @@ func TestRandomFaultsBreakNoInvariant(t *testing.T) {
 		repeat := fmt.Sprintf("to repeat it: make faults COUNT=1 SEED=%d", seed)
 		require.NoError(t, err, repeat)
 		for _, c := range r.Checks {
-			notChecked := seed%2 == 0 && c.Name == string(scenario.PrincipalStays)
-			require.Equal(t, notChecked, c.Verdict == check.NotChecked, "%+v; %s", c, repeat)
+			require.NotEqual(t, check.NotChecked, c.Verdict, "%+v; %s", c, repeat)
 			require.NotContains(t, []check.Verdict{check.Failed, check.Inconclusive}, c.Verdict, "%+v; %s", c, repeat)
 		}
 	}
