@@ -281,7 +281,7 @@ func FormatTime(d time.Duration) string {
 // invalid.
 func (s Settings) valid(key string) string {
 	setting, value := knownSettings[key], s.Get(key)
-	if setting.check(key, value) != nil {
+	if value == setting.Default || setting.check(key, value) != nil {
 		return setting.Default
 	}
 	return value

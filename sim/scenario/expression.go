@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/expr-lang/expr"
@@ -187,6 +188,7 @@ type Program struct {
 	vm    *vm.Program
 	kind  reflect.Type
 	names *names
+	parts *sync.Map // compiled subexpressions by their text: an exploration needs them in every schedule
 }
 
 // Compile checks and compiles an expression for a scope. It must be a boolean, except

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 )
 
 // field is one key of a struct of the format, as its tags describe it: the
@@ -34,6 +35,9 @@ type rules struct {
 // fieldsOf lists the fields of a struct type, those of embedded structs
 // included, in the order of the source.
 func fieldsOf(t reflect.Type) []field {
+	if known, ok := fieldsByType.Load(t); ok {
+		return known.([]field)
+	}
 	var fields []field
 	for i := range t.NumField() {
 		f := t.Field(i)
@@ -47,8 +51,12 @@ func fieldsOf(t reflect.Type) []field {
 			fields = append(fields, fieldOf(f, i))
 		}
 	}
+	fieldsByType.Store(t, fields)
 	return fields
 }
+
+// fieldsByType caches the results of fieldsOf, which callers must not change.
+var fieldsByType sync.Map
 
 func fieldOf(f reflect.StructField, i int) field {
 	name, option, _ := strings.Cut(f.Tag.Get("yaml"), ",")

@@ -94,11 +94,17 @@ func (p *Program) found(n ast.Node, want bool, vars map[string]any) []string {
 
 // valueOf evaluates a part of an expression; false if it cannot be evaluated alone.
 func (p *Program) valueOf(n ast.Node, vars map[string]any) (any, bool) {
-	part, _, err := p.names.compile(Expression(plain(n.String())), false)
-	if err != nil {
-		return nil, false
+	text := n.String()
+	part, known := p.parts.Load(text)
+	if !known {
+		compiled, _, err := p.names.compile(Expression(plain(text)), false)
+		if err != nil {
+			return nil, false
+		}
+		part = compiled
+		p.parts.Store(text, part)
 	}
-	v, err := part.Eval(vars)
+	v, err := part.(*Program).Eval(vars)
 	return v, err == nil
 }
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/expr-lang/expr"
 	"github.com/expr-lang/expr/ast"
@@ -120,7 +121,7 @@ func (n *names) compile(e Expression, truth bool) (*Program, int, error) {
 	if kind == nil || kind.Kind() == reflect.Interface {
 		return nil, 0, errors.New("the value has no fixed type")
 	}
-	return &Program{text: Expression(text), vm: program, kind: kind, names: n}, 0, nil
+	return &Program{text: Expression(text), vm: program, kind: kind, names: n, parts: &sync.Map{}}, 0, nil
 }
 
 // resolver gives the parts of a parsed expression their meaning.
