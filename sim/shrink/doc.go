@@ -14,10 +14,12 @@
 //
 // There is one idea: remove something from the file, or make a number smaller. If the file
 // is still valid and still fails, go on from there, until nothing more can be removed.
+// The exception is an expectation that failed in an exploration. It was written for the whole
+// scenario, so only its schedule is shortened.
 //
 // Invariants, which the tests name by number:
 //
-//  1. The result fails in the same way, and no single cut of it does, unless the context
+//  1. The result fails in the same way, and no single cut that was allowed does, unless the context
 //     ended first, which [Shrunk] reports.
 //  2. The written file parses to the same file with its failure.
 //  3. A run counts as failing if it fails twice with the same seed.

@@ -27,6 +27,11 @@ type Failure struct {
 	Seed     uint64           // that shows it, of a run
 }
 
+// OfExpectation reports whether an expectation of the file failed, and not an invariant.
+func (f Failure) OfExpectation() bool {
+	return strings.HasPrefix(f.Check, "expect ") || strings.HasPrefix(f.Check, "never ")
+}
+
 // Shrunk is the smallest file that was found to fail in the same way.
 type Shrunk struct {
 	File    *scenario.File
@@ -49,22 +54,27 @@ type shrinker struct {
 	bySwitches bool
 }
 
-// shrink shrinks a file whose result is failed.
-func shrink(ctx context.Context, f *scenario.File, failed *result.Result, probe prober) (*Shrunk, error) {
+// firstFailure returns the first failure of a result that can be shrunk.
+func firstFailure(failed *result.Result) (Failure, error) {
 	i := slices.IndexFunc(failed.Checks, func(c result.Check) bool {
 		word, _, _ := strings.Cut(c.Name, " ")
-		return c.Verdict == check.Failed && word != "sometimes" && word != "fails" && word != "breaks"
+		return c.Verdict == check.Failed && word != "sometimes" && word != "fails"
 	})
 	if i < 0 {
-		return nil, ErrNothing
+		return Failure{}, ErrNothing
 	}
-	c := failed.Checks[i]
-	schedule, err := explore.ParseSchedule(c.Schedule)
+	schedule, err := explore.ParseSchedule(failed.Checks[i].Schedule)
+	return Failure{Check: failed.Checks[i].Name, Schedule: schedule, Seed: failed.Seed}, err
+}
+
+// shrink shrinks a file whose result is failed.
+func shrink(ctx context.Context, f *scenario.File, failed *result.Result, probe prober) (*Shrunk, error) {
+	failure, err := firstFailure(failed)
 	if err != nil {
 		return nil, err
 	}
 	s := &shrinker{ctx: ctx, probe: probe, tried: map[string]bool{}}
-	s.File, s.Failure = f.For(failed.Profile), Failure{Check: c.Name, Schedule: schedule, Seed: failed.Seed}
+	s.File, s.Failure = f.For(failed.Profile), failure
 	again := s.try(func(g *scenario.File) { prepare(g, failed.Exploration) })
 	switch {
 	case ctx.Err() != nil:
@@ -72,8 +82,12 @@ func shrink(ctx context.Context, f *scenario.File, failed *result.Result, probe 
 	case !again:
 		return nil, ErrNothing
 	}
-	s.bySwitches = len(s.File.Switches) > 0 && !s.failsWithoutSwitches(s.File)
-	for s.round() {
+	round := s.shortenSchedule
+	if failed.Exploration == nil || !failure.OfExpectation() {
+		round = s.round
+		s.bySwitches = len(s.File.Switches) > 0 && !s.failsWithoutSwitches(s.File)
+	}
+	for round() {
 	}
 	s.Least = ctx.Err() == nil
 	return &s.Shrunk, nil
@@ -192,7 +206,9 @@ const (
 	maxDrawn  = 20 // of a whole cluster, which takes longer
 )
 
-// Explore shrinks a file that failed in an exploration, whose result is failed.
+// Explore shrinks a file that failed in an exploration, whose result is failed. If an
+// expectation failed, it keeps the scenario and shortens only the schedule: in a smaller
+// scenario the expectation can be false without any race.
 func Explore(ctx context.Context, f *scenario.File, failed *result.Result) (*Shrunk, error) {
 	s, err := shrink(ctx, f, failed, func(f *scenario.File, last Failure) (Failure, bool) {
 		o := explore.Options{Context: ctx, Schedules: maxOrders}

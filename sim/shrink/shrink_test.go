@@ -28,56 +28,30 @@ func read(t *testing.T, path string, set ...string) *scenario.File {
 	return f
 }
 
-// Invariants 1 and 2: what is left of a race is what it needs, the same each time, and it
-// fails again by its schedule.
-func TestAnExplorationShrinks(t *testing.T) {
-	for _, row := range []struct {
-		file string
-		set  string
-		want string
-	}{
-		{"explore/exact-permits-refuse-nobody-needlessly.yaml", "switches.acquire=rollback", `# check: expect first == 200 or second == 200
-# message: forbidden outcome is possible: first 429, second 429 instead of first == 200 or second == 200
-# schedule: first×3 second×4 first×6 second×5
-# repeat: wlmsim explore small.yaml --schedule 'first×3 second×4 first×6 second×5'
-switches: {acquire: rollback}
-groups:
-  g: {node_limit: 1}
+// Without their group, both searches would get 200 in every schedule, race or not.
+func TestFailedExpectationKeepsItsScenarioAndShortensItsSchedule(t *testing.T) {
+	f, err := scenario.Parse("f", []byte(`profile: "3.10"
+groups: {g: {node_limit: 1}}
 explore:
   node: m1
   actors:
     first: [{search: first, group: g}]
     second: [{search: second, group: g}]
-expect:
-  - first == 200 or second == 200
-`},
-		{"clusters/the-lag-race-of-three-nodes.yaml", "expect=[{never: second == 429}]", `# check: never second == 429
-# message: forbidden outcome is possible: second == 429, with first 200, second 429
-# schedule: update×2 applier×7 first×6 second×7 first×4
-# repeat: wlmsim explore small.yaml --schedule 'update×2 applier×7 first×6 second×7 first×4'
-explore:
-  node: m1
-  actors:
-    update: [{put_group: late, node_limit: 1}]
-    first: [{search: first, group: late}]
-    second: [{search: second, group: late}]
-expect:
-  - never: second == 429
-`}, // one node is enough
-	} {
-		t.Run(filepath.Base(row.file), func(t *testing.T) {
-			f := read(t, row.file, row.set)
-			r, err := explore.Run(f, explore.Options{})
-			require.NoError(t, err)
-			small, err := shrink.Explore(t.Context(), f, r)
-			require.NoError(t, err)
-			require.True(t, small.Least)
-			require.Equal(t, row.want, string(small.Text("small.yaml")))
-			again, err := explore.Run(small.File, explore.Options{Schedule: small.Failure.Schedule})
-			require.NoError(t, err)
-			require.Equal(t, check.Failed, again.Verdict)
-		})
-	}
+expect: [{never: first == 200 and second == 200}]
+`))
+	require.NoError(t, err)
+	long, err := explore.ParseSchedule("first second first second first×7 second×2 first")
+	require.NoError(t, err)
+	r, err := explore.Run(f, explore.Options{Schedule: long})
+	require.NoError(t, err)
+	small, err := shrink.Explore(t.Context(), f, r)
+	require.NoError(t, err)
+	require.True(t, small.Least)
+	require.Equal(t, string(scenario.Print(f)), string(scenario.Print(small.File)))
+	require.Equal(t, "first×10 second×10", small.Failure.Schedule.String())
+	again, err := explore.Run(small.File, explore.Options{Schedule: small.Failure.Schedule})
+	require.NoError(t, err)
+	require.Equal(t, check.Failed, again.Verdict)
 }
 
 // Invariants 1 and 2 for runs.

@@ -1,0 +1,46 @@
+package shrink
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/sim/explore"
+)
+
+// shortenSchedule tries the failure's schedule without its later entries, and without each
+// single one. It reports whether that led to a failing schedule with fewer thread switches.
+func (s *shrinker) shortenSchedule() (shorter bool) {
+	for i := 0; s.ctx.Err() == nil; i++ {
+		entries := strings.Fields(s.Failure.Schedule.String())
+		if i >= len(entries) {
+			return shorter
+		}
+		without := slices.Concat(entries[:i], entries[i+1:])
+		if s.trySchedule(entries[:i], len(entries)) || s.trySchedule(without, len(entries)) {
+			shorter = true
+		}
+	}
+	return false
+}
+
+// trySchedule follows entries as far as they fit. It keeps the executed schedule if that fails
+// and has fewer than limit entries.
+func (s *shrinker) trySchedule(entries []string, limit int) bool {
+	schedule, err := explore.ParseSchedule(strings.Join(entries, " "))
+	if err != nil || len(schedule) == 0 {
+		return false
+	}
+	r, err := explore.Run(s.File, explore.Options{Context: s.ctx, Schedule: schedule, Loose: true})
+	if err != nil {
+		return false
+	}
+	c := shown(r, s.Failure)
+	if c == nil || len(strings.Fields(c.Schedule)) >= limit {
+		return false
+	}
+	executed, err := explore.ParseSchedule(c.Schedule)
+	if err == nil {
+		s.Failure.Schedule, s.Failure.Message = executed, c.Message
+	}
+	return err == nil
+}
