@@ -68,9 +68,10 @@ func (w *work) check() error {
 // do does the tasks, writes the results, and shrinks the files of those that failed.
 func (w *work) do(ctx context.Context, s streams, noun string, tasks []campaign.Task, o explore.Options) error {
 	if w.exitWithParent {
-		var stop context.CancelFunc
-		ctx, stop = withParent(ctx)
+		// Nobody is left to read a result, and a hung simulation would not notice a cancellation.
+		parent, stop := withParent(context.Background())
 		defer stop()
+		defer context.AfterFunc(parent, func() { os.Exit(exitInterrupted) })()
 	}
 	if err := makeFolder(w.out); err != nil {
 		return usageError{err}
@@ -153,5 +154,6 @@ func startWorker(args ...string) *exec.Cmd {
 	c.Err = errors.Join(c.Err, err)
 	c.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "WLMSIM_") })
 	c.SysProcAttr = ownGroup()
+	killWithParent(c.SysProcAttr)
 	return c
 }
