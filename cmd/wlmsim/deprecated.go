@@ -11,7 +11,7 @@ import (
 // addObsoleteExploreFlags adds the hidden flags that explore had in release e61ace6.
 func addObsoleteExploreFlags(flags *pflag.FlagSet) {
 	flags.String("strategy", "", "one node is explored systematically, and a whole cluster at random; --schedules and --preemptions set the bounds")
-	flags.Bool("no-reduction", false, "no schedule is skipped as equivalent to another")
+	flags.Bool("no-reduction", false, "no interleaving of named steps is skipped as equivalent to another")
 	flags.Lookup("strategy").Hidden = true
 	flags.Lookup("no-reduction").Hidden = true
 }

@@ -20,6 +20,7 @@ import (
 type exploreFlags struct {
 	schedules   int
 	preemptions string
+	anywhere    string
 	schedule    string
 	profiles    []string
 	set         []string
@@ -30,31 +31,33 @@ func newExplore(s streams) *cobra.Command {
 	var f exploreFlags
 	c := &cobra.Command{
 		Use:   "explore PATH...",
-		Short: "Find races: execute the explore: blocks of scenario files in all orders of their steps",
-		Long: `Execute the explore: block of each file in every order of its steps, those with the
-fewest preemptions first, and print the possible outcomes, each with the number of orders
-that lead to it and the shortest one. A folder means every .yaml file under it that has
-such a block.
+		Short: "Find races: execute the explore: blocks of scenario files under many schedules",
+		Long: `Execute the explore: block of each file under every schedule within a bound on
+preemptions, fewest first, and print the possible outcomes, each with the number of
+schedules that lead to it and the shortest one. A directory means every .yaml file under
+it that has such a block.
 
-A step begins before each action of a client and at each named step of the node's code
-(see wlmsim steps). The code between two of them runs as one step: a race inside it is
-not found. A preemption is a switch from a thread that could have gone on. By default
-orders have at most 2, or as many as the file says; the output says whether more remain.
+A preemption is a switch from a thread that could have gone on. It can happen before each
+action of a client, at each named step (see wlmsim steps), and before each lock and atomic
+operation of the throttle, the applier and the coordinator, unless the thread holds a
+lock. By default a schedule has one preemption at any of these points, or two at named
+steps, locks and stores. The verdict says what was covered.
 
-A block without a node explores the whole cluster, including raft: a step is then also
-the arrival of a message between two nodes. There are too many orders to execute them
-all, so they are drawn at random from the file's seed.
+A block without a node explores the whole cluster, including raft, at named steps and at
+the arrival of messages. Its schedules are sampled from the file's seed, so the bounds on
+preemptions do not apply to it.
 
 Explorations run in worker processes, --jobs of them in parallel; a single one executes
-as many orders in parallel. A panic in an explored node is a failure: the report has the
+as many schedules in parallel. A panic in an explored node is a failure: the report has the
 schedule and the command that repeats it. An exploration whose process dies in another
 way is inconclusive, as is one that exceeds --limit, with what it has seen.
 
 With several profiles, what differs in the outcomes of a file is shown side by side.`,
 		Example: `  wlmsim explore scenarios/explore                              # every file
   wlmsim explore lag.yaml --set switches.missing_counters=default_group
-  wlmsim explore lag.yaml --schedule 'update×2 applier first×3' # one order, step by step
+  wlmsim explore lag.yaml --schedule 'update×2 applier first×3' # one schedule, step by step
   wlmsim explore lag.yaml --preemptions 4
+  wlmsim explore lag.yaml --preemptions-anywhere 2
   wlmsim explore lag.yaml --preemptions all --format json
   wlmsim explore lag.yaml --profile submitted,reviewed          # side by side
   wlmsim explore lag.yaml --out lag                             # see it: lag/index.html
@@ -76,7 +79,7 @@ With several profiles, what differs in the outcomes of a file is shown side by s
 			}
 			like := campaign.Task{Set: f.set, Out: f.out}
 			c.Flags().Visit(func(flag *pflag.Flag) { // which choose the schedules
-				if slices.Contains([]string{"schedules", "preemptions", "schedule"}, flag.Name) {
+				if slices.Contains([]string{"schedules", "preemptions", "preemptions-anywhere", "schedule"}, flag.Name) {
 					like.Flags = append(like.Flags, "--"+flag.Name+"="+flag.Value.String())
 				}
 			})
@@ -84,8 +87,9 @@ With several profiles, what differs in the outcomes of a file is shown side by s
 		},
 	}
 	flags := c.Flags()
-	flags.IntVar(&f.schedules, "schedules", 0, fmt.Sprintf("maximum number of orders; default: no maximum for one node, %d for a whole cluster", explore.DefaultDrawn))
-	flags.StringVar(&f.preemptions, "preemptions", "", fmt.Sprintf("maximum number of preemptions in an order, or all; default: the file's, or %d", explore.DefaultPreemptions))
+	flags.IntVar(&f.schedules, "schedules", 0, fmt.Sprintf("maximum number of schedules; default: no maximum for one node, %d for a whole cluster", explore.DefaultDrawn))
+	flags.StringVar(&f.preemptions, "preemptions", "", fmt.Sprintf("maximum number of preemptions in a schedule, or all; default: the file's, or %d", explore.DefaultPreemptions))
+	flags.StringVar(&f.anywhere, "preemptions-anywhere", "", fmt.Sprintf("maximum for schedules that preempt at any lock or atomic, or all; one more if none is at a load or add; 0: named steps only; default: %d", explore.DefaultAnywhere))
 	flags.StringVar(&f.schedule, "schedule", "", "execute only this schedule, such as 'update applier×3 first'")
 	flags.StringSliceVar(&f.profiles, "profile", nil, "profiles to use, instead of the file's: "+strings.Join(wlm.Profiles(), ", "))
 	flags.StringArrayVar(&f.set, "set", nil, "PATH=VALUE: change a value of the files, such as switches.acquire=rollback (repeatable)")
@@ -96,19 +100,10 @@ With several profiles, what differs in the outcomes of a file is shown side by s
 
 // options checks all flags and returns the options that all explorations share.
 func (f *exploreFlags) options(replayed bool) (explore.Options, error) {
-	o := explore.Options{Schedules: f.schedules}
-	var faults []error
-	if f.preemptions != "" {
-		n, err := strconv.Atoi(f.preemptions)
-		switch {
-		case f.preemptions == "all":
-			n = explore.AllPreemptions
-		case err != nil || n < 0:
-			faults = append(faults, fmt.Errorf("--preemptions %s: want 0 or more, or all", f.preemptions))
-		}
-		o.Preemptions = &n
-	}
-	faults = append(faults, o.Check(), f.work.check(), checkProfiles(f.profiles))
+	preemptions, badPreemptions := parseBound("--preemptions", f.preemptions)
+	anywhere, badAnywhere := parseBound("--preemptions-anywhere", f.anywhere)
+	o := explore.Options{Schedules: f.schedules, Preemptions: preemptions, Anywhere: anywhere}
+	faults := []error{badPreemptions, badAnywhere, o.Check(), f.work.check(), checkProfiles(f.profiles)}
 	if replayed {
 		var err error
 		if o.Schedule, err = explore.ParseSchedule(f.schedule); o.Schedule == nil {
@@ -119,10 +114,27 @@ func (f *exploreFlags) options(replayed bool) (explore.Options, error) {
 	return o, errors.Join(faults...)
 }
 
+// parseBound parses the value of a flag that bounds preemptions. It returns nil for "".
+func parseBound(flag, value string) (*int, error) {
+	n, err := strconv.Atoi(value)
+	switch {
+	case value == "":
+		return nil, nil
+	case value == "all":
+		n = explore.AllPreemptions
+	case err != nil || n < 0:
+		return nil, fmt.Errorf("%s %s: want 0 or more, or all", flag, value)
+	}
+	return &n, nil
+}
+
+// bounded reports whether a flag bounds the preemptions.
+func (f *exploreFlags) bounded() bool { return f.preemptions != "" || f.anywhere != "" }
+
 // alone returns an error if --schedule is combined with flags that choose schedules.
 func (f *exploreFlags) alone() error {
-	if f.schedules != 0 || f.preemptions != "" {
-		return errors.New("--schedule excludes --schedules and --preemptions")
+	if f.schedules != 0 || f.bounded() {
+		return errors.New("--schedule excludes --schedules and --preemptions, and --preemptions-anywhere too")
 	}
 	return nil
 }
@@ -133,12 +145,16 @@ func readExplorations(s streams, paths []string, flags *exploreFlags) ([]scenari
 	if err != nil {
 		return nil, err
 	}
+	anySingle := slices.ContainsFunc(files, func(f scenarioFile) bool { return f.parsed.Explore != nil && !explore.Whole(f.parsed) })
 	var kept []scenarioFile
 	var faults []error
 	for _, f := range files {
 		switch {
-		case f.named && flags.preemptions != "" && explore.Whole(f.parsed):
+		case flags.bounded() && !anySingle && explore.Whole(f.parsed) && f.named:
 			faults = append(faults, fmt.Errorf("%s explores a whole cluster, whose orders are drawn at random: --preemptions is for those of one node", f.path))
+		case flags.bounded() && explore.Whole(f.parsed):
+			fmt.Fprintf(s.err, "%s explores a whole cluster: its schedules are sampled, with no bound on preemptions\n", f.path)
+			kept = append(kept, f)
 		case f.parsed.Explore != nil:
 			kept = append(kept, f)
 		case f.named:
@@ -160,6 +176,9 @@ func explorations(files []scenarioFile, profiles []string, like campaign.Task, j
 	all := tasksOf(files, profiles, like)
 	for i := range all {
 		all[i].Processors = min(max(1, jobs/len(all)), explore.MaxWorkers)
+		if explore.Whole(all[i].File) {
+			all[i].Flags = slices.DeleteFunc(slices.Clone(like.Flags), func(flag string) bool { return strings.HasPrefix(flag, "--preemptions") })
+		}
 	}
 	return all
 }

@@ -11,28 +11,12 @@ import (
 	simworld "github.com/wlmsim/wlmsim/sim/world"
 )
 
-// clients runs functions on goroutines that are reused, because a new goroutine has to
-// grow its stack first. It belongs to a bubble and must be closed at its end.
-type clients chan func()
-
-func (c clients) start(f func()) {
-	select {
-	case c <- f:
-	default:
-		go func() {
-			for more := true; more; f, more = <-c {
-				f()
-			}
-		}()
-	}
-}
-
 // start starts a client.
 func (x *execution) start(f func()) {
 	x.mu.Lock()
 	x.running++
 	x.mu.Unlock()
-	x.clients.start(func() {
+	x.worker.startClient(func() {
 		f()
 		x.mu.Lock()
 		x.running--
@@ -60,9 +44,10 @@ func (x *execution) prepare(a *scenario.Action) {
 // step.
 func (x *execution) act(thread int) {
 	a := &x.actors[thread]
+	x.worker.adopt(thread)
 	for i := range a.actions {
 		if i == 0 || !a.together {
-			x.park(thread, place{})
+			x.park(thread, place{}, "before its next action")
 		}
 		x.mu.Lock()
 		stopped := x.stopped
@@ -118,7 +103,7 @@ func (x *execution) open(id string) {
 // park waits until a thread is chosen. If several goroutines of one request wait, as in
 // a search on several shards, they take their steps in the order of their places. The
 // order of their arrival depends on Go's scheduler.
-func (x *execution) park(thread int, at place) {
+func (x *execution) park(thread int, at place, where string) {
 	x.mu.Lock()
 	if x.free || x.down[at.node] != up {
 		x.mu.Unlock()
@@ -127,7 +112,7 @@ func (x *execution) park(thread int, at place) {
 	turn := make(chan struct{})
 	waiting := x.parked[thread]
 	i, _ := slices.BinarySearchFunc(waiting, at, func(p parked, at place) int { return p.compare(at) })
-	x.parked[thread] = slices.Insert(waiting, i, parked{at, turn})
+	x.parked[thread] = slices.Insert(waiting, i, parked{at, turn, where})
 	x.mu.Unlock()
 	x.notify()
 	<-turn
@@ -141,8 +126,16 @@ func (x *execution) Reach(e probe.Event) {
 	if skip {
 		return
 	}
+	if x.reached != nil {
+		x.reached(e.Step)
+	}
 	if thread := x.threadOf(e.Node, e.Search, string(e.Step)); thread != noThread {
-		x.park(thread, place{e.Step, e.Search, e.Node})
+		where := ""
+		if x.traced {
+			where = "at " + nodeCallers(1)[0]
+		}
+		x.worker.adopt(thread)
+		x.park(thread, place{e.Step, e.Search, e.Node}, where)
 	}
 	if e.Step == probe.DataNodeAnswer {
 		x.holdPermit(e.Search, e.Node)

@@ -29,11 +29,16 @@
 // Its searches take no time. A search with hold: true keeps its permit until no thread can
 // go on.
 //
-// # Orders
+// # Preemptions
 //
-// A preemption is a switch from a thread that could have gone on. Every order with at most
-// [Options.Preemptions] of them is executed once, those with the fewest first. Package
-// check checks the invariants of each.
+// A preemption is a switch from a thread that could have gone on. On one node it can also
+// happen within a step, before a lock or atomic operation of wlm, applier or coordinator,
+// unless the goroutine holds a lock (operation.go). A step has at most one such stop. Every
+// schedule within [Options.Preemptions] and [Options.Anywhere] is executed once, those with
+// the fewest preemptions first, and package check checks the invariants of each.
+//
+// Two points of a thread with no lock or atomic between them are equivalent. Schedules that
+// combine a stop within a step with another preemption use only the first of the two.
 //
 // # Schedules
 //
@@ -42,10 +47,15 @@
 //
 //	update×2 applier×2 first×6 second×7 applier×5
 //
+// A suffix cuts the last of these steps short, before the lock or atomic at a line. #N selects
+// the Nth operation there in that step, and a second name a thread that the step has woken:
+//
+//	first×3@wlm/permits.go:106 second×6 applier×6@update:applier/applier.go:182#2
+//
 // In full, where ACTOR is a name under actors: and N a number from 1:
 //
 //	schedule = [ entry { blanks entry } ]
-//	entry    = thread [ ( "×" | "*" ) N ]
+//	entry    = thread [ ( "×" | "*" ) N ] [ "@" [ thread ":" ] FILE ":" LINE [ "#" N ] ]
 //	thread   = ACTOR | "applier" | NODE ".applier" | channel [ "." 2..9 ] | "cluster.time"
 //	channel  = NODE ">" NODE ( ".raft" | ".gossip" )
 //

@@ -17,14 +17,21 @@ import (
 	simworld "github.com/wlmsim/wlmsim/sim/world"
 )
 
-// chooser chooses the thread of the next step from the set of ready ones. last is the
-// thread of the step before, or noThread.
+// chooser chooses the steps of an execution.
 type chooser interface {
-	choose(step int, ready uint64, last int) (int, error)
+	// choose chooses the next step from the set of ready threads. last is the thread of the
+	// step before, or noThread.
+	choose(step int, ready uint64, last int) (move, error)
+	// missed is called if a step ended without reaching the stop of its move. The execution
+	// goes on if it returns nil.
+	missed(step int, stop *operation) error
 }
 
 // errTooLong means that an execution reached its maximum number of steps.
 var errTooLong = errors.New("the schedule has more steps than the bound")
+
+// errWarmedUp ends an execution without a chooser, which only starts the node.
+var errWarmedUp = errors.New("the node has started")
 
 // firstLeader is the leader at the start of each execution of a whole cluster.
 const firstLeader = "m1"
@@ -37,8 +44,10 @@ type execution struct {
 	maxSteps int
 	network  bool // there are other nodes
 	journal  func(schedule string)
+	reached  func(probe.Step)
 
-	clients   clients
+	worker    *worker
+	watching  atomic.Bool // the operations of the current step matter
 	cluster   *simworld.Cluster
 	base      uint64 // version of the state before the first step
 	step      atomic.Int64
@@ -59,7 +68,8 @@ type execution struct {
 	ended     []bool               // by actor
 	holds     map[string]*hold     // by ID of the search
 	events    []event              // of the current step
-	traced    bool                 // trace is needed
+	watch     watch
+	traced    bool // trace is needed
 
 	executed
 }
@@ -67,8 +77,8 @@ type execution struct {
 // executed is the result of an execution. It does not refer to the cluster, so a batch
 // of results takes little memory.
 type executed struct {
-	taken       []uint8  // threads of the steps
-	ready       []uint64 // threads that could take each step
+	taken       []move
+	forks       []fork // by step
 	preemptions int
 	stuck       string // thread that waits forever, or ""
 	problem     string // why the execution is inconclusive, or ""
@@ -88,7 +98,8 @@ type event struct {
 // parked is a goroutine that waits until its thread is chosen.
 type parked struct {
 	place
-	turn chan struct{}
+	turn  chan struct{}
+	where string // for the trace, such as "at wlm/throttle.go:88"
 }
 
 // place is where a goroutine waits. The zero value stands for a client before an
@@ -112,15 +123,16 @@ type hold struct {
 }
 
 // newExecution must be called in the bubble that executes it.
-func (p *program) newExecution(c chooser, o *Options, traced bool, clients clients) *execution {
+func (p *program) newExecution(c chooser, o *Options, traced bool, w *worker) *execution {
 	x := &execution{
-		program: p, chooser: c, maxSteps: o.Steps, journal: o.Journal, traced: traced, clients: clients, network: !p.alone, last: noThread,
+		program: p, chooser: c, maxSteps: o.Steps, journal: o.Journal, reached: o.Reached, traced: traced, worker: w, network: !p.alone, last: noThread,
 		changed: make(chan struct{}, 1), parked: make([][]parked, len(p.threads)), events: make([]event, 0, 16),
 		ended: make([]bool, len(p.actors)), down: map[string]nodeState{}, crashes: map[string][]string{}, holds: map[string]*hold{},
 	}
 	for _, id := range p.holding {
 		x.holds[id] = &hold{open: make(chan struct{}), crashed: map[string]chan struct{}{}}
 	}
+	w.current.Store(x)
 	return x
 }
 
@@ -158,6 +170,9 @@ func (x *execution) Now() int { return int(x.step.Load()) }
 
 // run carries out the actions of before:, and then explores those of the actors.
 func (x *execution) run(c *simworld.Cluster) error {
+	if x.chooser == nil {
+		return errWarmedUp
+	}
 	x.cluster = c
 	if x.network {
 		if err := c.Settle(firstLeader); err != nil {
@@ -192,12 +207,8 @@ func (x *execution) run(c *simworld.Cluster) error {
 
 // explore takes one step after the other until no thread can go on.
 func (x *execution) explore() error {
-	x.taken, x.ready = make([]uint8, 0, 32), make([]uint64, 0, 32) // most orders have fewer steps
-	for {
-		ready := x.settle()
-		if ready == 0 {
-			return nil
-		}
+	x.taken, x.forks = make([]move, 0, 32), make([]fork, 0, 32) // most schedules have fewer steps
+	for ready := x.settle(); ready != 0; {
 		if len(x.taken) == x.maxSteps {
 			return fmt.Errorf("%w of %d", errTooLong, x.maxSteps)
 		}
@@ -205,17 +216,49 @@ func (x *execution) explore() error {
 		if err != nil {
 			return err
 		}
-		if preempts(ready, x.last, next) {
-			x.preemptions++
+		x.beginStep(next, ready)
+		if ready, err = x.endStep(); err != nil {
+			return err
 		}
-		x.taken, x.ready = append(x.taken, uint8(next)), append(x.ready, ready)
-		if x.journal != nil {
-			x.journal(x.schedule(x.taken).String())
-		}
-		x.step.Add(1)
-		x.last = next
-		x.release(next)
 	}
+	return nil
+}
+
+// beginStep records a move and lets its thread go on.
+func (x *execution) beginStep(next move, ready uint64) {
+	if preempts(ready, x.last, int(next.thread)) {
+		x.preempted(x.last)
+	}
+	x.taken, x.forks = append(x.taken, next), append(x.forks, fork{ready: ready})
+	if x.journal != nil {
+		x.journal(x.schedule(x.taken).String())
+	}
+	x.step.Add(1)
+	x.last = int(next.thread)
+	x.beginWatch(next)
+	x.release(x.last)
+}
+
+// endStep waits for the end of the step and returns the threads that can take the next one.
+// A thread that has stopped before an operation gives way to the others.
+func (x *execution) endStep() (ready uint64, err error) {
+	ready = x.settle()
+	step := len(x.taken) - 1
+	w := x.endWatch()
+	x.forks[step].operations = w.seen
+	if m := &x.taken[step]; m.listed {
+		m.idle = w.named && len(w.seen) == 0 && !x.cancels && ready&^x.forks[step].ready == 0
+	}
+	switch stop := x.taken[step].stop; {
+	case stop == nil:
+	case !w.reached:
+		x.taken[step].stop = nil
+		err = x.chooser.missed(step, stop)
+	case ready != 1<<stop.thread:
+		x.preempted(stop.thread)
+		ready &^= 1 << stop.thread
+	}
+	return ready, err
 }
 
 // settle waits until all threads are blocked, and returns those that can take a step.

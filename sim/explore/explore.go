@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/bubble"
 	"github.com/wlmsim/wlmsim/sim/exact"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -21,6 +22,9 @@ const (
 	// DefaultPreemptions bounds the preemptions of an order, unless the file or the
 	// options set another bound. Most races need one or two.
 	DefaultPreemptions = 2
+	// DefaultAnywhere bounds the preemptions of a schedule that has one at an atomic load or
+	// add. There are many of those, and one preemption finds a load followed by an add.
+	DefaultAnywhere = 1
 	// AllPreemptions means no bound.
 	AllPreemptions = -1
 	// DefaultSteps bounds the steps of an order. Usual programs have far fewer.
@@ -50,13 +54,17 @@ type Options struct {
 	// Preemptions is the maximum per order, or AllPreemptions. Nil means the file's
 	// maximum, or else DefaultPreemptions.
 	Preemptions *int
+	// Anywhere is the maximum for schedules that preempt at any lock or atomic, or
+	// AllPreemptions. One more is allowed if none is at a load or add. With 0, threads are
+	// preempted at named steps only. Nil means DefaultAnywhere. Preemptions caps it, if set.
+	Anywhere *int
 	// If Schedule is not nil, only this schedule is executed. With Loose it can come
 	// from a similar file: steps that cannot be taken are skipped.
 	Schedule Schedule
 	Loose    bool
 	// Until is called when there is a new outcome or failure, unless it is nil. If it
 	// returns true, the exploration ends, without repeating schedules to confirm their
-	// outcomes.
+	// outcomes, except for the failures of one node.
 	Until func(*result.Result) bool
 	// Steps is the maximum per order. 0 means DefaultSteps.
 	Steps int
@@ -72,10 +80,12 @@ type Options struct {
 	// Journal is called before each step with the schedule up to and including it,
 	// which is needed if the step ends the process. It can be nil.
 	Journal func(schedule string)
+	// Reached is called at each named step, possibly concurrently. It can be nil.
+	Reached func(probe.Step)
 	// Context ends the exploration early when it is cancelled. It can be nil.
 	Context context.Context
 
-	bound int // Preemptions, or its default
+	bounds bounds // from Preemptions, Anywhere and their defaults
 }
 
 // Check returns all errors of the options, or nil.
@@ -86,6 +96,9 @@ func (o *Options) Check() error {
 	}
 	if o.Preemptions != nil && *o.Preemptions < AllPreemptions {
 		faults = append(faults, fmt.Errorf("%d preemptions: 0 or more, or all", *o.Preemptions))
+	}
+	if o.Anywhere != nil && *o.Anywhere < AllPreemptions {
+		faults = append(faults, fmt.Errorf("%d preemptions anywhere: 0 or more, or all", *o.Anywhere))
 	}
 	if o.Steps < 0 || o.Steps > MaxSteps {
 		faults = append(faults, fmt.Errorf("%d steps: want 1 to %d, or 0 for %d", o.Steps, MaxSteps, DefaultSteps))
@@ -132,12 +145,25 @@ func Run(f *scenario.File, o Options) (*result.Result, error) {
 // Whole reports whether a file explores a whole cluster and not one node.
 func Whole(f *scenario.File) bool { return f.Explore != nil && f.Explore.Node == "" }
 
+// boundOf returns the bound that an option stands for.
+func boundOf(option *int, otherwise int) int {
+	switch {
+	case option == nil:
+		return otherwise
+	case *option == AllPreemptions:
+		return unbounded
+	}
+	return min(*option, unbounded)
+}
+
 func (o *Options) fill(e *scenario.Explore) {
-	o.bound = DefaultPreemptions
-	for _, given := range []*int{e.Preemptions, o.Preemptions} {
-		if given != nil {
-			o.bound = *given
-		}
+	if e.Node == "" { // sampled schedules have no bounds, so the repeat command must name none
+		o.Preemptions, o.Anywhere = nil, nil
+	}
+	most := boundOf(o.Preemptions, max(boundOf(e.Preemptions, DefaultPreemptions), boundOf(o.Anywhere, 0)))
+	o.bounds = bounds{atSteps: most}
+	if n := boundOf(o.Anywhere, DefaultAnywhere); n > 0 {
+		o.bounds[atLocks], o.bounds[anywhere] = min(n+1, most), min(n, most)
 	}
 	o.Steps = cmp.Or(o.Steps, DefaultSteps)
 	o.Workers = cmp.Or(o.Workers, min(runtime.GOMAXPROCS(0), MaxWorkers))
@@ -153,8 +179,10 @@ const batch = 256
 // explore executes the orders that the options ask for. Then it repeats the schedules
 // in the result.
 func (t *findings) explore() error {
-	var err error
+	err := t.warmUp()
 	switch {
+	case err != nil:
+		return err
 	case t.options.Schedule != nil:
 		return t.runSchedule()
 	case t.alone:
@@ -162,17 +190,31 @@ func (t *findings) explore() error {
 	default:
 		err = t.sample()
 	}
-	if err != nil || t.options.Until != nil {
-		return err
+	switch {
+	case err == nil && t.options.Until == nil:
+		return t.confirm(t.witnesses(true))
+	case t.alone: // however it ended, a failure comes with its steps
+		return cmp.Or(err, t.confirm(t.witnesses(false)))
 	}
-	return t.confirm()
+	return err
 }
 
-// search executes all orders of one node's steps within the bound.
+// warmUp starts a single node once. The first start also founds the cluster, after which
+// requests make other operations than in later executions.
+func (t *findings) warmUp() error {
+	if !t.alone {
+		return nil
+	}
+	if err := t.execute([]chooser{nil}, false)[0].err; !errors.Is(err, errWarmedUp) {
+		return err
+	}
+	return nil
+}
+
+// search executes all schedules of one node within the bounds.
 func (t *findings) search() error {
-	todo := &orders{bound: t.options.bound}
-	next := []order{{}}
-	for len(next) > 0 {
+	todo := newOrders(t.options.bounds)
+	for next := todo.next(batch); len(next) > 0; next = todo.next(batch) {
 		if limit := t.options.Schedules; limit > 0 {
 			next = next[:min(len(next), limit-t.schedules)]
 		}
@@ -184,17 +226,13 @@ func (t *findings) search() error {
 			if goOn, err := t.add(x); !goOn {
 				return err
 			}
-			from := 0
-			if next[i].steps != nil {
-				from = next[i].prefix + 1
-			}
-			todo.branch(x.taken, x.ready, from)
+			todo.branch(x.taken, x.forks, next[i].prefix)
 		}
-		if next = todo.next(batch); t.options.Schedules > 0 && t.schedules == t.options.Schedules {
+		if t.schedules == t.options.Schedules {
 			return nil
 		}
 	}
-	t.complete, t.more = true, todo.more
+	t.complete, t.beyond = true, todo.beyond
 	return nil
 }
 
@@ -212,21 +250,25 @@ func (t *findings) sample() error {
 
 // runSchedule executes the schedule of the options.
 func (t *findings) runSchedule() error {
-	var steps []uint8
-	for i, name := range t.options.Schedule {
-		thread, known := t.index[name]
+	var steps []move
+	for i, step := range t.options.Schedule {
+		m, err := t.parseMove(step)
 		switch {
-		case known:
-			steps = append(steps, uint8(thread))
+		case err == nil:
+			steps = append(steps, m)
 		case !t.options.Loose:
-			return invalid("schedule: step %d: unknown thread %q: one of %v", i+1, name, t.threads)
+			return invalid("schedule: step %d: %v", i+1, err)
 		}
 	}
-	var c chooser = &replay{t.program, steps, ErrUsage}
+	strict := &replay{t.program, steps, ErrUsage}
+	var c chooser = strict
 	if t.options.Loose {
 		c = &looseReplay{steps}
 	}
 	x := t.execute([]chooser{c}, true)[0]
+	if x.err == nil && x.stuck == "" && t.alone && !t.options.Loose {
+		x.err = strict.checkEnd(len(x.taken))
+	}
 	_, err := t.add(x)
 	return err
 }
@@ -238,14 +280,14 @@ func (t *findings) execute(choosers []chooser, traced bool) []executed {
 	all := make([]executed, len(choosers))
 	var begun atomic.Int64
 	some := func(most int) {
-		clients := make(clients)
-		defer close(clients)
+		w := t.newWorker()
+		defer w.close()
 		for range most {
 			i := int(begun.Add(1)) - 1
 			if i >= len(choosers) {
 				return
 			}
-			all[i] = t.newExecution(choosers[i], &t.options, traced, clients).execute()
+			all[i] = t.newExecution(choosers[i], &t.options, traced, w).execute()
 		}
 	}
 	if !t.alone {

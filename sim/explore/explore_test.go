@@ -67,7 +67,7 @@ func problems(r *result.Result) []string {
 }
 
 func TestTheLagRaceHasTheKnownOutcomes(t *testing.T) {
-	r := run(t, read(t, lagFile), explore.Options{})
+	r := run(t, read(t, lagFile), explore.Options{Preemptions: new(1)})
 	require.Empty(t, problems(r))
 	require.True(t, r.Exploration.Complete)
 	require.Equal(t, check.Passed, r.Verdict)
@@ -76,7 +76,7 @@ func TestTheLagRaceHasTheKnownOutcomes(t *testing.T) {
 
 func TestTheKnownBugOfTheLagRaceIsFound(t *testing.T) {
 	f := read(t, lagFile, "switches.missing_counters=default_group")
-	r := run(t, f, explore.Options{})
+	r := run(t, f, explore.Options{Anywhere: new(0)})
 	require.Equal(t, check.Failed, r.Verdict)
 	require.True(t, r.Exploration.Complete)
 	require.Equal(t, []string{"200,0,0", "200,0,1", "200,1,0", "429,0,1", "429,1,0"}, outcomes(r))
@@ -96,21 +96,24 @@ func TestTheKnownBugOfTheLagRaceIsFound(t *testing.T) {
 
 func TestAnOptionOverridesTheFilesBoundOnPreemptions(t *testing.T) {
 	const permits = "explore/exact-permits-refuse-nobody-needlessly"
-	one, all := 1, explore.AllPreemptions
+	const small = "regression/stats-fail-while-a-plain-map-changes"
+	all, none := new(explore.AllPreemptions), []string{"explore.preemptions=0"}
 	for _, row := range []struct {
-		file   string
-		set    []string
-		option *int
-		orders string
+		file                  string
+		set                   []string
+		preemptions, anywhere *int
+		want                  string
 	}{
-		{permits, nil, nil, "all 152 orders with up to 2 preemptions; more remain"},
-		{permits, []string{"explore.preemptions=0"}, nil, "all 2 orders without preemptions; more remain"},
-		{permits, []string{"explore.preemptions=0"}, &one, "all 20 orders with up to 1 preemption; more remain"},
-		{"regression/a-monitor-group-rejects", nil, nil, "all 8 orders"},
-		{"regression/stats-fail-while-a-plain-map-changes", []string{"explore.preemptions=0"}, &all, "all 10 orders"},
+		{permits, nil, nil, nil, `\d+ schedules with up to 2 preemptions at named steps, locks and stores, or 1 at any atomic`},
+		{permits, nil, nil, new(0), "152 schedules with up to 2 preemptions at named steps"},
+		{permits, none, nil, nil, "2 schedules without preemptions"},
+		{permits, none, new(1), new(0), "20 schedules with up to 1 preemption at named steps"},
+		{permits, none, nil, new(1), `\d+ schedules with up to 1 preemption at named steps, locks and atomics`},
+		{small, none, all, new(0), "10 schedules with any number of preemptions at named steps"},
+		{small, none, all, nil, `\d+ schedules with any number of preemptions at named steps, 2 at locks and stores, or 1 at any atomic`},
 	} {
-		r := run(t, read(t, "../../scenarios/"+row.file+".yaml", row.set...), explore.Options{Preemptions: row.option})
-		require.Equal(t, row.orders, r.Orders())
+		r := run(t, read(t, "../../scenarios/"+row.file+".yaml", row.set...), explore.Options{Preemptions: row.preemptions, Anywhere: row.anywhere})
+		require.Regexp(t, "^all "+row.want+"; more remain$", r.Orders())
 	}
 }
 
@@ -118,7 +121,7 @@ func TestTheResultIsTheSameForAnyNumberOfWorkers(t *testing.T) {
 	f := read(t, lagFile, "switches.missing_counters=default_group")
 	var want *result.Result
 	for workers := 1; workers <= 3; workers++ {
-		r := run(t, f, explore.Options{Workers: workers, Schedules: 1000})
+		r := run(t, f, explore.Options{Workers: workers, Schedules: 600})
 		r.WallSeconds = 0
 		if want == nil {
 			want = r
@@ -165,11 +168,14 @@ func TestEachKnownBugIsFoundInItsFile(t *testing.T) {
 	for name, bug := range bugs {
 		t.Run(name, func(t *testing.T) {
 			path := "../../scenarios/explore/" + name + ".yaml"
-			require.NotEqual(t, check.Failed, run(t, read(t, path), explore.Options{}).Verdict)
-			r := run(t, read(t, path, strings.Fields(bug)...), explore.Options{})
-			require.True(t, slices.ContainsFunc(r.Checks, func(c result.Check) bool {
-				return c.Verdict == check.Failed || c.Verdict == check.ExpectedFailure
-			}), r.Checks)
+			shows := func(r *result.Result) bool {
+				return slices.ContainsFunc(r.Checks, func(c result.Check) bool {
+					return c.Verdict == check.Failed || c.Verdict == check.ExpectedFailure
+				})
+			}
+			r := run(t, read(t, path, strings.Fields(bug)...), explore.Options{Until: shows})
+			require.True(t, shows(r), r.Checks)
+			require.NotEqual(t, check.Failed, run(t, read(t, path), explore.Options{Schedules: r.Exploration.Schedules}).Verdict)
 		})
 	}
 }

@@ -23,7 +23,7 @@ type findings struct {
 
 	schedules    int
 	complete     bool           // every order within the bound was executed
-	more         bool           // there are orders beyond the bound
+	beyond       [grains]bool   // there are schedules of the grain beyond its bound
 	problem      string         // why the exploration ended and is inconclusive, or ""
 	unrepeatable int            // number of schedules that did not lead to the same outcome again
 	cameBack     map[string]int // how often a failing schedule led to the same outcome again, of so many repeats
@@ -31,7 +31,7 @@ type findings struct {
 
 // shortest is the shortest schedule to an outcome or failure.
 type shortest struct {
-	steps       []uint8
+	steps       []move
 	preemptions int
 	trace       []event // nil until confirm has repeated the schedule
 }
@@ -97,12 +97,12 @@ func (t *findings) add(x executed) (goOn bool, err error) {
 	return true, t.options.Context.Err()
 }
 
-// shorten replaces the schedule if the new one has fewer preemptions, then fewer
-// switches, then fewer steps, then smaller thread numbers.
+// shorten replaces the schedule if the new one has fewer preemptions, then fewer stops within
+// steps, then fewer switches, then fewer steps, then smaller thread numbers.
 func (s *shortest) shorten(by shortest) bool {
 	if s.steps != nil && cmp.Or(
-		cmp.Compare(by.preemptions, s.preemptions), cmp.Compare(switches(by.steps), switches(s.steps)),
-		cmp.Compare(len(by.steps), len(s.steps)), slices.Compare(by.steps, s.steps),
+		cmp.Compare(by.preemptions, s.preemptions), cmp.Compare(stops(by.steps), stops(s.steps)), cmp.Compare(switches(by.steps), switches(s.steps)),
+		cmp.Compare(len(by.steps), len(s.steps)), slices.CompareFunc(by.steps, s.steps, func(a, b move) int { return cmp.Compare(a.thread, b.thread) }),
 	) >= 0 {
 		return false
 	}
@@ -110,10 +110,20 @@ func (s *shortest) shorten(by shortest) bool {
 	return true
 }
 
-func switches(steps []uint8) int {
+func stops(steps []move) int {
+	n := 0
+	for _, m := range steps {
+		if m.stop != nil {
+			n++
+		}
+	}
+	return n
+}
+
+func switches(steps []move) int {
 	n := 0
 	for i := range steps {
-		if i > 0 && steps[i] != steps[i-1] {
+		if i > 0 && steps[i].thread != steps[i-1].thread {
 			n++
 		}
 	}
@@ -154,29 +164,45 @@ func (t *findings) keys() []string {
 }
 
 const (
-	// maxConfirmed bounds the schedules that are repeated.
+	// maxConfirmed bounds the schedules that are repeated although they did not fail.
 	maxConfirmed = 100
 	// repeats is how often a schedule of a whole cluster is repeated in the normal
 	// build, where Go's scheduler decides between goroutines of one node.
 	repeats = 10
 )
 
-// confirm repeats the shortest schedules to get their traces, and checks that they lead
-// to the same outcomes.
-func (t *findings) confirm() error {
-	type again struct {
-		*shortest
-		key string
+// witness is the shortest schedule to an outcome or failure, with the key of its outcome.
+type witness struct {
+	*shortest
+	key string
+}
+
+// witnesses returns the schedules of failed checks, and with all, the others after them.
+func (t *findings) witnesses(all bool) []witness {
+	failing := map[string]bool{}
+	for _, c := range t.result().Checks {
+		failing[c.Schedule] = failing[c.Schedule] || c.Verdict == check.Failed
 	}
-	var todo []again
+	var failed, others []witness
+	add := func(w witness) {
+		if failing[t.schedule(w.steps).String()] {
+			failed = append(failed, w)
+		} else if all {
+			others = append(others, w)
+		}
+	}
 	for _, key := range t.keys() {
-		todo = append(todo, again{&t.outcomes[key].shortest, key})
+		add(witness{&t.outcomes[key].shortest, key})
 	}
 	for _, name := range slices.Sorted(maps.Keys(t.failures)) {
-		f := t.failures[name]
-		todo = append(todo, again{&f.shortest, f.outcome})
+		add(witness{&t.failures[name].shortest, t.failures[name].outcome})
 	}
-	todo = todo[:min(len(todo), maxConfirmed)]
+	return append(failed, others[:min(len(others), maxConfirmed)]...)
+}
+
+// confirm repeats schedules to get their traces, and checks that they lead to the same
+// outcomes.
+func (t *findings) confirm(todo []witness) error {
 	if t.alone || exact.Enabled {
 		choosers := make([]chooser, len(todo))
 		for i := range todo {

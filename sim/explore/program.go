@@ -28,6 +28,7 @@ type program struct {
 	actors  []actor
 	owner   map[string]int // threads by ID of their requests
 	holding []string       // IDs of the searches with hold: true
+	cancels bool           // an action can cancel a search, which any later step of it may notice
 
 	// Of a whole cluster.
 	channels map[channel][]int // threads of each channel
@@ -97,6 +98,7 @@ func (p *program) add(thread string) int {
 func (p *program) nameRequests(owner string, actions []scenario.Action, thread int) {
 	for i := range actions {
 		a := &actions[i]
+		p.cancels = p.cancels || a.End != nil
 		r := a.Request()
 		if r == nil {
 			continue
@@ -134,13 +136,4 @@ func (p *program) threadOf(node, request, kind string) int {
 		return thread
 	}
 	return noThread
-}
-
-// schedule converts the numbers of threads to a schedule.
-func (p *program) schedule(threads []uint8) Schedule {
-	s := make(Schedule, len(threads))
-	for i, thread := range threads {
-		s[i] = p.threads[thread]
-	}
-	return s
 }

@@ -10,25 +10,47 @@ import (
 // MaxSteps bounds the length of a schedule.
 const MaxSteps = 100_000
 
-// Schedule lists the names of the threads in the order of their steps. The package
+// Schedule lists the names of the threads in the order of their steps. A step that ends before
+// a lock or atomic has its position as a suffix, as in "first@wlm/permits.go:104". The package
 // comment has the syntax.
 type Schedule []string
 
-var entry = regexp.MustCompile(`^([A-Za-z_][A-Za-z0-9_]*(?:>[a-z][0-9]+)?(?:\.[a-z]+)?(?:\.[2-9])?)(?:[×*]([1-9][0-9]*))?$`)
+// entry is a parsed word of a schedule.
+type entry struct {
+	thread string
+	count  string // of steps; "": one
+	suffix string // from @ on; the fields below are its parts
+	woken  string // the thread that stops, if it is another one
+	site   string
+	nth    int
+}
+
+var entrySyntax = regexp.MustCompile(`^([A-Za-z_]\w*(?:>[a-z]\d+)?(?:\.[a-z]+)?(?:\.[2-9])?)` +
+	`(?:[×*]([1-9]\d*))?` +
+	`(@(?:([A-Za-z_]\w*):)?([^:@#]+:\d+)(?:#([1-9]\d{0,5}))?)?$`)
+
+func parseEntry(word string) (e entry, ok bool) {
+	m := entrySyntax.FindStringSubmatch(word)
+	if m == nil {
+		return entry{}, false
+	}
+	nth, _ := strconv.Atoi(m[6]) // 0 if it is left out
+	return entry{thread: m[1], count: m[2], suffix: m[3], woken: m[4], site: m[5], nth: max(1, nth)}, true
+}
 
 // ParseSchedule parses a schedule. It accepts what [Schedule.String] returns.
 func ParseSchedule(text string) (Schedule, error) {
 	var s Schedule
 	for i, word := range strings.Fields(text) {
-		m := entry.FindStringSubmatch(word)
-		if m == nil {
-			return nil, fmt.Errorf("schedule: entry %d is %q: want THREAD or THREAD×STEPS", i+1, word)
+		e, ok := parseEntry(word)
+		if !ok {
+			return nil, fmt.Errorf("schedule: entry %d is %q: want THREAD or THREAD×STEPS, optionally followed by @FILE:LINE", i+1, word)
 		}
 		steps := 1
-		if m[2] != "" {
-			n, err := strconv.Atoi(m[2])
+		if e.count != "" {
+			n, err := strconv.Atoi(e.count)
 			if err != nil || n > MaxSteps {
-				return nil, fmt.Errorf("schedule: entry %d, %q, has %s steps: at most %d", i+1, word, m[2], MaxSteps)
+				return nil, fmt.Errorf("schedule: entry %d, %q, has %s steps: at most %d", i+1, word, e.count, MaxSteps)
 			}
 			steps = n
 		}
@@ -36,28 +58,28 @@ func ParseSchedule(text string) (Schedule, error) {
 			return nil, fmt.Errorf("schedule: more than %d steps", MaxSteps)
 		}
 		for range steps {
-			s = append(s, m[1])
+			s = append(s, e.thread)
 		}
+		s[len(s)-1] += e.suffix
 	}
 	return s, nil
 }
 
 // String formats the schedule. Steps of one thread in a row are one entry.
 func (s Schedule) String() string {
-	var b strings.Builder
-	for i := 0; i < len(s); {
-		n := 1
-		for i+n < len(s) && s[i+n] == s[i] {
-			n++
+	var entries []string
+	steps := 0
+	for i, step := range s {
+		steps++
+		thread, _, stops := strings.Cut(step, "@")
+		if !stops && i+1 < len(s) && (s[i+1] == thread || strings.HasPrefix(s[i+1], thread+"@")) {
+			continue
 		}
-		if i > 0 {
-			b.WriteByte(' ')
+		if steps > 1 {
+			step = thread + "×" + strconv.Itoa(steps) + step[len(thread):]
 		}
-		b.WriteString(s[i])
-		if n > 1 {
-			b.WriteString("×" + strconv.Itoa(n))
-		}
-		i += n
+		entries = append(entries, step)
+		steps = 0
 	}
-	return b.String()
+	return strings.Join(entries, " ")
 }

@@ -14,13 +14,29 @@ var errDiverged = errors.New("the same schedule led to other steps")
 // first returns the first thread of a set. The set must not be empty.
 func first(set uint64) int { return bits.TrailingZeros64(set) }
 
-// onward returns the thread that goes on without a preemption: the last one, or the
+// move is the choice of one step.
+type move struct {
+	stop   *operation // a thread is preempted before it; nil: the step runs to its end
+	thread uint8
+	listed bool // the step's operations are needed, to branch from them
+	// idle is set afterwards, if the step went from one named step to the next without a lock
+	// or atomic. As far as those can tell, a preemption after it is the same as one before it.
+	idle bool
+}
+
+// fork has what else could have been chosen in a step.
+type fork struct {
+	ready      uint64      // threads
+	operations []operation // if the move was listed
+}
+
+// onward returns the move without a preemption: that of the last thread, or of the
 // first ready one if the last cannot go on.
-func onward(ready uint64, last int) int {
+func onward(ready uint64, last int) move {
 	if last != noThread && ready&(1<<last) != 0 {
-		return last
+		return move{thread: uint8(last)}
 	}
-	return first(ready)
+	return move{thread: uint8(first(ready))}
 }
 
 // preempts reports whether choosing next is a preemption: the last thread could have
@@ -29,73 +45,154 @@ func preempts(ready uint64, last, next int) bool {
 	return last != noThread && next != last && ready&(1<<last) != 0
 }
 
-// order is an order that has not been executed. It starts like an executed one, then
-// takes a step of another thread, and continues without preemptions. Thus each order is
-// reached exactly once, from the last step at which it does not simply go on.
+// grain says where a schedule has preemptions. Each grain includes the ones before it.
+type grain uint8
+
+const (
+	atSteps  grain = iota // named steps
+	atLocks               // and locks, stores and swaps
+	anywhere              // and loads and adds
+	grains
+)
+
+// cost is the number of preemptions of a schedule, and the finest grain among them.
+type cost struct {
+	preemptions int
+	grain       grain
+	afterIdle   bool // one of them follows an idle step
+}
+
+// plus returns the cost with one more preemption.
+func (c cost) plus(g grain) cost { return cost{c.preemptions + 1, max(c.grain, g), c.afterIdle} }
+
+// switched returns the cost after a choice of the next thread.
+func (c cost) switched(ready uint64, before []move, next int) cost {
+	if len(before) == 0 {
+		return c
+	}
+	last := before[len(before)-1]
+	if preempts(ready, int(last.thread), next) {
+		c = c.plus(atSteps)
+		c.afterIdle = c.afterIdle || last.idle
+	}
+	return c
+}
+
+// bounds has the maximum number of preemptions for the schedules of each grain.
+type bounds [grains]int
+
+// unbounded is a bound that no schedule reaches.
+const unbounded = 2 * MaxSteps
+
+func (b *bounds) allow(c cost) bool { return c.preemptions <= b[c.grain] }
+
+// order is a schedule that has not been executed. It starts like an executed one, then makes
+// another move, and continues without preemptions. Thus each schedule is reached exactly once,
+// from the last step at which it does not simply go on.
 type order struct {
-	steps  []uint8 // of the executed order
-	prefix int     // number of steps to repeat
-	next   uint8   // thread of the step after them
+	steps  []move // of the executed schedule
+	prefix int    // number of steps to repeat; -1 for the first schedule of all
+	next   move   // of the step after them; if it is listed, so are all later ones
 }
 
 // choose implements [chooser].
-func (o *order) choose(step int, ready uint64, last int) (int, error) {
+func (o *order) choose(step int, ready uint64, last int) (move, error) {
 	next := onward(ready, last)
 	switch {
 	case step < o.prefix:
-		next = int(o.steps[step])
-	case step == o.prefix && o.steps != nil:
-		next = int(o.next)
+		next = o.steps[step]
+	case step == o.prefix:
+		next = o.next
 	}
-	if ready&(1<<next) == 0 {
-		return noThread, fmt.Errorf("%w: thread %d cannot take step %d; ready: %b", errDiverged, next, step+1, ready)
+	if ready&(1<<next.thread) == 0 {
+		return move{}, fmt.Errorf("%w: thread %d cannot take step %d; ready: %b", errDiverged, next.thread, step+1, ready)
 	}
+	next.listed = o.next.listed && step >= o.prefix
 	return next, nil
 }
 
-// orders has the orders that have not been executed, by their number of preemptions.
-type orders struct {
-	byPreemptions [][]order
-	bound         int  // on preemptions, or negative
-	more          bool // there are orders beyond the bound
+// missed implements [chooser].
+func (*order) missed(step int, stop *operation) error {
+	return fmt.Errorf("%w: step %d does not reach %s", errDiverged, step+1, stop.position())
 }
 
-// next removes and returns up to n orders, those with the fewest preemptions first.
+// orders has the schedules that have not been executed.
+type orders struct {
+	byCost [][]order // by preemptions, then by grain
+	bounds bounds
+	beyond [grains]bool // there are schedules of the grain beyond its bound
+}
+
+func newOrders(b bounds) *orders {
+	o := &orders{bounds: b}
+	o.push(order{prefix: -1}, cost{})
+	return o
+}
+
+// push adds a schedule, unless it is beyond the bounds or redundant. Interleavings of named steps
+// alone are never redundant, since they also order channel operations and events.
+func (o *orders) push(one order, c cost) {
+	if c.afterIdle && c.grain != atSteps {
+		return
+	}
+	if !o.bounds.allow(c) {
+		o.beyond[c.grain] = true
+		return
+	}
+	one.next.listed = !c.afterIdle && o.bounds.allow(c.plus(atLocks))
+	i := c.preemptions*int(grains) + int(c.grain)
+	for len(o.byCost) <= i {
+		o.byCost = append(o.byCost, nil)
+	}
+	o.byCost[i] = append(o.byCost[i], one)
+}
+
+// next removes and returns up to n schedules, those with the fewest preemptions first.
 func (o *orders) next(n int) []order {
-	for preemptions, left := range o.byPreemptions {
+	for i, left := range o.byCost {
 		if len(left) > 0 {
 			from := max(0, len(left)-n)
-			o.byPreemptions[preemptions] = left[:from]
+			o.byCost[i] = left[:from]
 			return slices.Clone(left[from:])
 		}
 	}
 	return nil
 }
 
-// branch adds the orders that differ from an executed one at step from or later.
-func (o *orders) branch(steps []uint8, ready []uint64, from int) {
-	preemptions, last := 0, noThread
+// branch adds the schedules that differ from an executed one after the move at which it
+// differed from its own parent.
+func (o *orders) branch(steps []move, forks []fork, prefix int) {
+	var spent cost
 	for i, taken := range steps {
-		if i >= from {
-			for others := ready[i] &^ (1 << taken); others != 0; others &= others - 1 {
-				next, total := first(others), preemptions
-				if preempts(ready[i], last, next) {
-					total++
-				}
-				if o.bound >= 0 && total > o.bound {
-					o.more = true
-					continue
-				}
-				for len(o.byPreemptions) <= total {
-					o.byPreemptions = append(o.byPreemptions, nil)
-				}
-				o.byPreemptions[total] = append(o.byPreemptions[total], order{steps, i, uint8(next)})
-			}
+		ready := forks[i].ready
+		for others := ready &^ (1 << taken.thread); i > prefix && others != 0; others &= others - 1 {
+			next := first(others)
+			o.push(order{steps, i, move{thread: uint8(next)}}, spent.switched(ready, steps[:i], next))
 		}
-		if preempts(ready[i], last, int(taken)) {
-			preemptions++
+		spent = spent.switched(ready, steps[:i], int(taken.thread))
+		switch {
+		case i+1 == len(steps):
+		case taken.stop == nil && i >= prefix:
+			o.branchWithin(steps, forks, i, spent)
+		case taken.stop == nil:
+		case taken.stop.thread == int(steps[i+1].thread):
+			return // no other thread was ready yet, so this is its parent again
+		default:
+			spent = spent.plus(taken.stop.grain)
 		}
-		last = int(taken)
+	}
+}
+
+// branchWithin adds the schedules that preempt a thread within step i.
+func (o *orders) branchWithin(steps []move, forks []fork, i int, spent cost) {
+	thread, readyAfter := steps[i].thread, forks[i+1].ready
+	if !steps[i].listed && !spent.afterIdle && readyAfter&^(1<<thread) != 0 {
+		o.beyond[atLocks] = true
+	}
+	for k := range forks[i].operations {
+		if stop := &forks[i].operations[k]; readyAfter&^(1<<stop.thread) != 0 {
+			o.push(order{steps, i, move{thread: thread, stop: stop}}, spent.plus(stop.grain))
+		}
 	}
 }
 
@@ -109,7 +206,7 @@ type sampler struct {
 }
 
 // choose implements [chooser].
-func (d *sampler) choose(_ int, ready uint64, _ int) (int, error) {
+func (d *sampler) choose(_ int, ready uint64, _ int) (move, error) {
 	best := first(ready)
 	for ; ready != 0; ready &= ready - 1 {
 		thread := first(ready)
@@ -121,47 +218,8 @@ func (d *sampler) choose(_ int, ready uint64, _ int) (int, error) {
 		}
 	}
 	d.priority[best] = 0
-	return best, nil
+	return move{thread: uint8(best)}, nil
 }
 
-// replay executes a schedule, and then continues without preemptions.
-type replay struct {
-	*program
-	steps []uint8
-	// wrong is wrapped by the error if a thread cannot take its step: [ErrUsage] for a
-	// schedule from the user, [errDiverged] for an executed one.
-	wrong error
-}
-
-// choose implements [chooser].
-func (r *replay) choose(step int, ready uint64, last int) (int, error) {
-	if step >= len(r.steps) {
-		return onward(ready, last), nil
-	}
-	next := r.steps[step]
-	if ready&(1<<next) == 0 {
-		var names Schedule
-		for ; ready != 0; ready &= ready - 1 {
-			names = append(names, r.threads[first(ready)])
-		}
-		return noThread, fmt.Errorf("%w: schedule: thread %s cannot take step %d: it has ended or is waiting; ready threads: %v",
-			r.wrong, r.threads[next], step+1, names)
-	}
-	return int(next), nil
-}
-
-// looseReplay executes the schedule of a similar file. It skips steps of threads that
-// are not ready, and then continues without preemptions.
-type looseReplay struct{ steps []uint8 }
-
-// choose implements [chooser].
-func (f *looseReplay) choose(_ int, ready uint64, last int) (int, error) {
-	for len(f.steps) > 0 {
-		next := f.steps[0]
-		f.steps = f.steps[1:]
-		if ready&(1<<next) != 0 {
-			return int(next), nil
-		}
-	}
-	return onward(ready, last), nil
-}
+// missed implements [chooser]. A sampler chooses no stops.
+func (*sampler) missed(int, *operation) error { return nil }

@@ -2,103 +2,115 @@ package explore
 
 import (
 	"fmt"
+	"slices"
+	"strconv"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 )
 
-// steps executes an order of independent threads. left has the number of steps of each.
-func steps(t require.TestingT, o *order, left []int) (taken []uint8, ready []uint64) {
-	left = append([]int(nil), left...)
-	for last := noThread; ; {
-		var set uint64
-		for thread, n := range left {
-			if n > 0 {
-				set |= 1 << thread
+// model is a program of independent threads. A thread is a list of instructions, each with the
+// grain of a preemption before it. The first one begins a step.
+type model [][]grain
+
+// execute executes a schedule, and returns the threads of the instructions as well.
+func (m model) execute(t require.TestingT, o *order) (taken []move, forks []fork, interleaving string) {
+	done := make([]int, len(m))
+	for last, stopped := noThread, noThread; ; {
+		var f fork
+		for thread := range m {
+			if done[thread] < len(m[thread]) && thread != stopped {
+				f.ready |= 1 << thread
 			}
 		}
-		if set == 0 {
-			return taken, ready
+		if f.ready == 0 {
+			return taken, forks, interleaving
 		}
-		next, err := o.choose(len(taken), set, last)
+		next, err := o.choose(len(taken), f.ready, last)
 		require.NoError(t, err)
-		taken, ready, last = append(taken, uint8(next)), append(ready, set), next
-		left[next]--
+		last, stopped = int(next.thread), noThread
+		for stopped == noThread {
+			interleaving += strconv.Itoa(last)
+			done[last]++
+			if done[last] == len(m[last]) || m[last][done[last]] == atSteps {
+				break
+			}
+			op := operation{thread: last, nth: done[last], grain: m[last][done[last]]}
+			if next.listed {
+				f.operations = append(f.operations, op)
+			}
+			if next.stop != nil && *next.stop == op {
+				stopped = last
+			}
+		}
+		taken, forks = append(taken, next), append(forks, f)
 	}
 }
 
-// count returns the number of orders with at most bound preemptions.
-func count(left []int, last, bound int) int {
-	n, ended := 0, true
-	for thread := range left {
-		if left[thread] == 0 {
+// enumerate adds every interleaving of the instructions to all, with its cost.
+func (m model) enumerate(all map[string]cost, prefix string, last int, spent cost) {
+	ended := true
+	for thread := range m {
+		if len(m[thread]) == 0 {
 			continue
 		}
 		ended = false
-		cost := 0
-		if last != noThread && thread != last && left[last] > 0 {
-			cost = 1
+		c := spent
+		if last != noThread && thread != last && len(m[last]) > 0 {
+			c = cost{preemptions: c.preemptions + 1, grain: max(c.grain, m[last][0])}
 		}
-		if cost > bound {
-			continue
-		}
-		left[thread]--
-		n += count(left, thread, bound-cost)
-		left[thread]++
+		rest := slices.Clone(m)
+		rest[thread] = rest[thread][1:]
+		rest.enumerate(all, prefix+strconv.Itoa(thread), thread, c)
 	}
 	if ended {
-		return 1
+		all[prefix] = spent
 	}
-	return n
 }
 
-// Orders with fewer preemptions come first, and more is true if there are orders beyond
-// the bound.
-func TestEveryOrderWithinTheBoundIsExecutedOnce(t *testing.T) {
+// Schedules with fewer preemptions come first, and those that are left out are reported.
+func TestEveryScheduleWithinTheBoundsIsExecutedOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		left := rapid.SliceOfN(rapid.IntRange(1, 3), 1, 4).Draw(t, "steps of the threads")
-		bound := rapid.IntRange(AllPreemptions, 4).Draw(t, "bound")
-		at := rapid.IntRange(1, 10).Draw(t, "batch")
-		todo, seen, fewest := &orders{bound: bound}, map[string]bool{}, 0
-		for next := []order{{}}; len(next) > 0; next = todo.next(at) {
+		instruction := rapid.SampledFrom([]grain{atSteps, atLocks, anywhere})
+		m := model(rapid.SliceOfN(rapid.SliceOfN(instruction, 1, 3), 1, 3).Draw(t, "threads"))
+		limits := rapid.SliceOfN(rapid.SampledFrom([]int{0, 1, 2, 3, unbounded}), 3, 3).Draw(t, "bounds")
+		slices.Sort(limits)
+		slices.Reverse(limits)
+		size := rapid.IntRange(1, 10).Draw(t, "batch")
+		left := map[string]cost{}
+		m.enumerate(left, "", noThread, cost{})
+
+		todo, fewest := newOrders(bounds(limits)), 0
+		for next := todo.next(size); len(next) > 0; next = todo.next(size) {
 			for i := range next {
-				taken, ready := steps(t, &next[i], left)
-				from := 0
-				if next[i].steps != nil {
-					from = next[i].prefix + 1
-				}
-				todo.branch(taken, ready, from)
-				require.False(t, seen[string(taken)], "executed twice: %v", taken)
-				seen[string(taken)] = true
-				preemptions, last := 0, noThread
-				for k := range taken {
-					if preempts(ready[k], last, int(taken[k])) {
-						preemptions++
-					}
-					last = int(taken[k])
-				}
-				require.GreaterOrEqual(t, preemptions, fewest)
-				fewest = preemptions
+				taken, forks, interleaving := m.execute(t, &next[i])
+				todo.branch(taken, forks, next[i].prefix)
+				c, ok := left[interleaving]
+				require.True(t, ok, "executed twice: %s", interleaving)
+				require.LessOrEqual(t, c.preemptions, limits[c.grain])
+				require.GreaterOrEqual(t, c.preemptions, fewest)
+				fewest = c.preemptions
+				delete(left, interleaving)
 			}
 		}
-		all := count(left, noThread, 100)
-		want := all
-		if bound >= 0 {
-			want = count(left, noThread, bound)
+		namedLeft := false
+		for interleaving, c := range left {
+			require.Greater(t, c.preemptions, limits[c.grain], "not executed: %s", interleaving)
+			require.NotZero(t, todo.beyond)
+			namedLeft = namedLeft || c.grain == atSteps
 		}
-		require.Len(t, seen, want)
-		require.Equal(t, want < all, todo.more)
+		require.Equal(t, namedLeft, todo.beyond[atSteps])
 	})
 }
 
 func TestAScheduleThatNoLongerFitsIsAnError(t *testing.T) {
-	o := &order{steps: []uint8{0, 1}, prefix: 1, next: 2}
+	o := &order{steps: []move{{thread: 0}, {thread: 1}}, prefix: 1, next: move{thread: 2}}
 	_, err := o.choose(0, 1<<1, noThread)
 	require.ErrorIs(t, err, errDiverged)
 	_, err = o.choose(1, 1<<1, noThread)
 	require.ErrorIs(t, err, errDiverged)
 	next, err := o.choose(2, 1<<1, 2)
 	require.NoError(t, err)
-	require.Equal(t, "1", fmt.Sprint(next))
+	require.Equal(t, "1", fmt.Sprint(next.thread))
 }

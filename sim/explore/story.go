@@ -24,6 +24,8 @@ func (t *findings) steps(trace []event) []result.Step {
 			Search: e.Search, Group: e.Group, Version: e.Version, Held: e.Held, Limit: e.Limit, Status: e.Status, Detail: e.Detail,
 		}
 		switch {
+		case e.Kind == result.Preempted:
+			s.Words = "" // it is nothing that the thread did
 		case t.alone && e.Kind == string(probe.ClusterProposed):
 			s.Words = "" // nobody else has to agree
 		case changes && e.Kind == string(probe.CoordinatorRead) && e.Version == 0:
@@ -54,6 +56,8 @@ func words(e *history.Event) string {
 	switch e.Kind {
 	case history.RequestSent:
 		return "search"
+	case result.Preempted:
+		return "preempted " + e.Detail
 	case history.WriteBegin:
 		return e.Detail
 	case history.RequestAnswered, history.WriteEnd:

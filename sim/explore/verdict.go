@@ -16,8 +16,8 @@ import (
 func (t *findings) result() *result.Result {
 	o := &t.options
 	e := &result.Exploration{Schedules: t.schedules, Complete: t.complete, Drawn: !t.alone && o.Schedule == nil, Outcomes: []result.Outcome{}}
-	if t.alone && o.Schedule == nil && (t.more || !t.complete) && o.bound >= 0 {
-		e.Preemptions = &o.bound
+	if t.alone && o.Schedule == nil {
+		t.addBounds(e)
 	}
 	r := &result.Result{
 		File: o.Path, About: t.file.About, Profile: t.file.Profile, Seed: t.file.Seed, Verdict: check.Passed, Repeat: o.command(), Exploration: e,
@@ -80,6 +80,20 @@ func (t *findings) result() *result.Result {
 	return r
 }
 
+// exhausted reports whether every schedule was executed, with any number of preemptions.
+func (t *findings) exhausted() bool { return t.complete && t.beyond == [grains]bool{} }
+
+// addBounds adds the bounds that may have left schedules out.
+func (t *findings) addBounds(e *result.Exploration) {
+	b := t.options.bounds
+	if (t.beyond[atSteps] || !t.complete) && b[atSteps] != unbounded {
+		e.Preemptions = &b[atSteps]
+	}
+	if !t.exhausted() && b[anywhere] != unbounded {
+		e.Within = &result.Within{AtLocks: b[atLocks], Anywhere: b[anywhere]}
+	}
+}
+
 // maxTold is the number of outcomes up to which each has its steps.
 const maxTold = 20
 
@@ -117,7 +131,7 @@ func (t *findings) invariants() []result.Check {
 	for _, m := range scenario.Invariants() {
 		c := result.Check{Result: check.Result{Name: string(m.Invariant), Verdict: check.Passed}}
 		if t.schedules == 0 {
-			c.Verdict, c.Message = check.NotChecked, "no order was executed"
+			c.Verdict, c.Message = check.NotChecked, "no schedule was executed"
 		}
 		if f := t.failures[c.Name]; f != nil {
 			c.Result = f.Result
@@ -204,13 +218,16 @@ func (t *findings) shown(c *result.Check, word string, text scenario.Expression,
 	case t.options.Schedule != nil: // one schedule does not have to show everything
 		c.Message = "did not occur in this schedule"
 		return
-	case t.complete && !t.more:
+	case t.exhausted():
 		c.Verdict, how = check.Failed, "is impossible"
+	case t.complete && !t.beyond[atSteps]:
+		c.Verdict, how = check.Failed, "did not occur in any interleaving of the named steps"
+		more = "; more preemptions at locks and atomics may show it: see --preemptions-anywhere"
 	case t.complete:
-		c.Verdict, how = check.Inconclusive, fmt.Sprintf("did not occur with up to %d preemptions", t.options.bound)
+		c.Verdict, how = check.Inconclusive, fmt.Sprintf("did not occur with up to %d preemptions", t.options.bounds[atSteps])
 		more = "; more may show it: see --preemptions"
 	default:
-		c.Verdict, how = check.Inconclusive, "did not occur in the orders that were executed"
+		c.Verdict, how = check.Inconclusive, "did not occur in the schedules that were executed"
 	}
 	c.Message = fmt.Sprintf("required outcome %s: %s%s", how, text, more)
 	if word == "fails" {
@@ -227,13 +244,20 @@ func (o *Options) command() string {
 	if o.Schedules > 0 {
 		words = append(words, "--schedules", strconv.Itoa(o.Schedules))
 	}
-	if p := o.Preemptions; p != nil && *p == AllPreemptions {
-		words = append(words, "--preemptions", "all")
-	} else if p != nil {
-		words = append(words, "--preemptions", strconv.Itoa(*p))
-	}
+	words = appendBound(words, "--preemptions", o.Preemptions)
+	words = appendBound(words, "--preemptions-anywhere", o.Anywhere)
 	for _, set := range o.Set {
 		words = append(words, "--set", set)
 	}
 	return result.Command(words...)
+}
+
+func appendBound(words []string, flag string, bound *int) []string {
+	switch {
+	case bound == nil:
+		return words
+	case *bound == AllPreemptions:
+		return append(words, flag, "all")
+	}
+	return append(words, flag, strconv.Itoa(*bound))
 }

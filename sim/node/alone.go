@@ -8,6 +8,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/gossip"
 	"github.com/wlmsim/wlmsim/cluster/replica"
+	"github.com/wlmsim/wlmsim/internal/preempt"
 	"github.com/wlmsim/wlmsim/internal/preempt/sync"
 )
 
@@ -45,7 +46,7 @@ type membership interface {
 // node with the same log has made reach it with the next one, or by [Log.Sync]. Make it
 // with [NewLog].
 type Log struct {
-	mu    sync.Mutex
+	mu    sync.Mutex // preemptible, since it is held around calls of the applier
 	state *cluster.State
 	nodes []*Node
 }
@@ -55,6 +56,8 @@ func NewLog(s *cluster.State) *Log { return &Log{state: s} }
 
 // State returns the newest state.
 func (l *Log) State() *cluster.State {
+	preempt.Locked() // no preemption point: this stands in for raft, which is not under test
+	defer preempt.Unlocked()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.state

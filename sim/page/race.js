@@ -14,7 +14,7 @@ function showRace(main, r) {
   return () => {
     const chosen = within(+address().outcome || 1, 1, outcomes.length), o = outcomes[chosen - 1];
     table.replaceChildren(
-      h('thead', {}, row(h('th', {}, 'Outcome'), names.map(n => h('th', {class: 'num'}, breakable(e.observes[n] ?? n))), h('th', {class: 'num'}, 'Orders'), short && h('th', {class: 'order'}, 'Shortest order'))),
+      h('thead', {}, row(h('th', {}, 'Outcome'), names.map(n => h('th', {class: 'num'}, breakable(e.observes[n] ?? n))), h('th', {class: 'num'}, 'Schedules'), short && h('th', {class: 'order'}, 'Shortest schedule'))),
       h('tbody', {}, outcomes.map((o, i) => {
         const kind = fails(o) ? h('span', {class: 'fault'}, o.forbidden ? '✕ forbidden' : '✕ failed invariant') : o.required ? 'required' : 'allowed';
         const tr = row(h('td', {class: 'verdict'}, h('a', {href: link({outcome: i + 1, step: undefined}), 'aria-current': i + 1 === chosen && 'true'}, kind)),
@@ -24,7 +24,7 @@ function showRace(main, r) {
       })));
     if (!o) return;
     drawOrder(order, r, o);
-    note.textContent = 'Below: the shortest order to the chosen outcome. Time runs down, each thread has a lane, and one row is one step.'
+    note.textContent = 'Below: the shortest schedule to the chosen outcome. Time runs down, each thread has a lane, and one row is one step.'
       + (o.story.rows.some(s => s.begins) && !o.story.rows.some(s => s.lag) ? ' A lane is shaded during the registration lag: its node enforces a group that has no counters yet.' : '');
   };
 }
@@ -41,7 +41,8 @@ function storyOf(r, o) {
     const node = alone ? s.thread : s.thread?.endsWith('.applier') ? s.node : s.thread === 'leader' || !s.thread ? s.node : undefined;
     const lane = s.kind === 'message' ? undefined : node ?? s.thread;
     if (lane && !nodes.includes(lane) && s.node && (s.kind === 'request.sent' || !home.has(lane))) home.set(lane, s.node);
-    return {...s, lane, thread: s.kind === 'message' ? 'messages' : s.thread ?? s.node};
+    const words = s.kind === 'preempted' ? `is ${s.text}` : s.words;
+    return {...s, words, lane, thread: s.kind === 'message' ? 'messages' : s.thread ?? s.node};
   });
   const clients = [...home.keys()];
   const writes = lane => events.some(e => e.lane === lane && e.kind === 'write.begin') ? 0 : lane === 'applier' ? 1 : 2;
@@ -84,7 +85,7 @@ function storyOf(r, o) {
 
 function drawOrder(order, r, o) {
   const {rows, lanes, places, states, end, last} = storyOf(r, o);
-  const repeat = [h('h3', {}, 'Repeat this order'), command(`${r.repeat.replace(/ --(schedules|preemptions) \S+/g, '')} --schedule '${o.schedule}'`)];
+  const repeat = [h('h3', {}, 'Replay this schedule'), command(`${r.repeat.replace(/ --(schedules|preemptions|preemptions-anywhere) \S+/g, '')} --schedule '${o.schedule}'`)];
   if (!rows.length) {
     order.replaceChildren(h('p', {}, 'The steps of this outcome are not in the result. The command shows them.'), h('div', {}, repeat));
     return;

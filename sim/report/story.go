@@ -8,10 +8,19 @@ import (
 	"strings"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/columns"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
+
+// Steps returns the tables of steps that the text format has for an exploration: one for each
+// failing schedule, or for the only one.
+func Steps(r *result.Result) string {
+	var b strings.Builder
+	(&printer{Writer: &b}).stories(r)
+	return b.String()
+}
 
 // stories writes the schedules of forbidden outcomes and failed checks step by step,
 // or the only one.
@@ -28,8 +37,12 @@ func (p *printer) stories(r *result.Result) {
 		}
 	}
 	for _, o := range r.Exploration.Outcomes {
-		if o.Forbidden || r.Exploration.Schedules == 1 {
-			tell(o.Observed.String(), o.Steps)
+		failed := slices.IndexFunc(r.Checks, func(c result.Check) bool { return c.Verdict == check.Failed && c.Schedule == o.Schedule })
+		switch {
+		case o.Forbidden || r.Exploration.Schedules == 1:
+			tell(cmp.Or(o.Observed.String(), o.Schedule), o.Steps)
+		case failed >= 0: // the outcome has the steps of the check
+			tell(r.Checks[failed].Name, o.Steps)
 		}
 	}
 	for _, c := range r.Checks {
@@ -116,13 +129,13 @@ type scene struct {
 }
 
 // scenes puts the events into rows. One that opens or closes the registration lag
-// begins a row.
+// begins a row, and so does a preemption.
 func scenes(steps []result.Step) []scene {
 	var all []scene
 	for i := range steps {
 		s := &steps[i]
 		thread := threadOf(s)
-		if len(all) > 0 && !bounds(s) {
+		if len(all) > 0 && !bounds(s) && s.Kind != result.Preempted {
 			if l := &all[len(all)-1]; l.thread == thread && (l.last == s.Number || thread == messages) {
 				l.last, l.events = s.Number, append(l.events, *s)
 				continue

@@ -187,7 +187,7 @@ func (p *printer) outcomeRows(outcomes []result.Outcome) [][]string {
 	for _, v := range outcomes[0].Observed {
 		head = append(head, clean(v.Name))
 	}
-	rows := [][]string{append(head, "", "orders", "preemptions", "shortest")}
+	rows := [][]string{append(head, "", "schedules", "preemptions", "shortest")}
 	for _, o := range outcomes {
 		var row []string
 		for _, v := range o.Observed {

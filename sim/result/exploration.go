@@ -8,16 +8,28 @@ import (
 // Exploration is what can happen in a race.
 type Exploration struct {
 	Schedules int `json:"schedules"` // orders that were executed
-	// Complete says that every order was executed, or with Preemptions every one
-	// within that bound.
+	// Complete says that every order was executed, or with Preemptions or Within
+	// every one within those bounds.
 	Complete bool `json:"complete"`
-	// Preemptions is the bound that left orders out; nil: none did.
+	// Preemptions is the bound that left out interleavings of named steps; nil: none did.
 	Preemptions *int      `json:"preemptions,omitempty"`
-	Drawn       bool      `json:"drawn,omitempty"`    // the orders were drawn at random, from the seed
-	Orders      string    `json:"orders"`             // which were executed, such as "all 4,092 orders"
-	Observes    Observed  `json:"observes,omitempty"` // what the observed values are, in words
-	Outcomes    []Outcome `json:"outcomes"`           // forbidden ones first, then required ones, then those with more schedules
+	Within      *Within   `json:"within_steps,omitempty"` // nil: no bound left a schedule out, or it is a whole cluster
+	Drawn       bool      `json:"drawn,omitempty"`        // the orders were drawn at random, from the seed
+	Orders      string    `json:"orders"`                 // which were executed, such as "all 4,092 schedules"
+	Observes    Observed  `json:"observes,omitempty"`     // what the observed values are, in words
+	Outcomes    []Outcome `json:"outcomes"`               // forbidden ones first, then required ones, then those with more schedules
 }
+
+// Within has the maximum number of preemptions of the schedules that preempt a thread between
+// two named steps.
+type Within struct {
+	AtLocks  int `json:"at_locks"` // each at a named step, a lock, or an atomic store or swap
+	Anywhere int `json:"anywhere"` // at atomic loads and adds, too
+}
+
+// Preempted is the kind of a [Step] whose detail says where its thread was preempted, with file
+// and line.
+const Preempted = "preempted"
 
 // Outcome is one combination of observed values.
 type Outcome struct {
@@ -41,7 +53,7 @@ type Step struct {
 	Number int    `json:"number"`           // from 1
 	Thread string `json:"thread,omitempty"` // of a [Message], its channel, such as m1>d1.raft
 	Node   string `json:"node,omitempty"`
-	Kind   string `json:"kind"` // a named step of the node's code, a kind of package history, or Message
+	Kind   string `json:"kind"` // a named step of the node's code, a kind of package history, Message or Preempted
 	Text   string `json:"text"` // as in a trace, with the names of groups
 	// Words says what the thread did, such as "asks for a permit of late"; "" for details.
 	Words string `json:"words,omitempty"`
@@ -56,40 +68,55 @@ type Step struct {
 	Detail  string `json:"detail,omitempty"`
 }
 
-// Orders says which orders were executed, such as "all 4,092 orders"; "" of a run.
+// Orders says which orders were executed, such as "all 4,092 schedules"; "" of a run.
 func (r *Result) Orders() string {
 	e := r.Exploration
 	if e == nil {
 		return ""
 	}
-	text := thousands(e.Schedules) + " orders"
-	if e.Schedules == 1 {
-		text = "1 order"
-	}
+	text := count(e.Schedules, "schedule")
+	exhausted := e.Complete && e.Preemptions == nil && e.Within == nil
 	switch {
 	case e.Schedules == 0:
-		return "no order executed"
+		return "no schedule executed"
+	case e.Drawn && r.Migrated: // it has no seed
+		return text + " sampled at random"
 	case e.Drawn:
-		return fmt.Sprintf("%s drawn at random from seed %d", text, r.Seed)
-	case e.Complete && e.Preemptions == nil && e.Schedules == 1:
-		return "the only order"
-	case e.Complete && e.Preemptions == nil:
+		return fmt.Sprintf("%s sampled from seed %d", text, r.Seed)
+	case exhausted && e.Schedules == 1:
+		return "the only schedule"
+	case exhausted:
 		return "all " + text
 	case e.Complete:
 		text = "all " + text
 	case e.Schedules == 1: // as for a schedule that was asked for
 		return text
 	}
-	switch p := e.Preemptions; {
-	case p == nil:
-	case *p == 0:
-		text += " without preemptions"
-	case *p == 1:
-		text += " with up to 1 preemption"
-	default:
-		text += fmt.Sprintf(" with up to %d preemptions", *p)
+	return text + e.bounds() + "; more remain"
+}
+
+// bounds says how many preemptions the schedules have, and where.
+func (e *Exploration) bounds() string {
+	p, w := e.Preemptions, e.Within
+	text := " with any number of preemptions"
+	if p != nil {
+		text = " with up to " + count(*p, "preemption")
 	}
-	return text + "; more remain"
+	switch {
+	case p == nil && w == nil:
+		return ""
+	case p != nil && *p == 0:
+		return " without preemptions"
+	case w == nil:
+		return text
+	case w.AtLocks == 0:
+		return text + " at named steps"
+	case p != nil && *p == w.Anywhere:
+		return text + " at named steps, locks and atomics"
+	case p != nil && *p == w.AtLocks:
+		return fmt.Sprintf("%s at named steps, locks and stores, or %d at any atomic", text, w.Anywhere)
+	}
+	return fmt.Sprintf("%s at named steps, %d at locks and stores, or %d at any atomic", text, w.AtLocks, w.Anywhere)
 }
 
 // thousands writes a number with commas.

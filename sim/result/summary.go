@@ -39,9 +39,9 @@ func (r *Result) summary() string {
 	}
 	if e := r.Exploration; e != nil {
 		if len(e.Outcomes) == 1 {
-			return fmt.Sprintf("%s lead to the same outcome", count(e.Schedules, "order"))
+			return fmt.Sprintf("%s lead to the same outcome", count(e.Schedules, "schedule"))
 		}
-		return fmt.Sprintf("%s lead to %s, and none is forbidden", count(e.Schedules, "order"), count(len(e.Outcomes), "outcome"))
+		return fmt.Sprintf("%s lead to %s, and none is forbidden", count(e.Schedules, "schedule"), count(len(e.Outcomes), "outcome"))
 	}
 	return r.traffic()
 }
@@ -79,7 +79,7 @@ func (r *Result) trouble() string {
 			}
 		}
 		if forbidden > 0 {
-			return fmt.Sprintf("%s, in %s of %s orders", text, thousands(forbidden), thousands(e.Schedules))
+			return fmt.Sprintf("%s, in %s of %s schedules", text, thousands(forbidden), thousands(e.Schedules))
 		}
 	}
 	if len(bad) > 1 {

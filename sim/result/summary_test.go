@@ -29,7 +29,7 @@ func TestTheSummarySaysWhatHappened(t *testing.T) {
 		{"a is 7, expected < 5; 1 more check failed", result.Result{}, []result.Check{failed, failed}},
 		{"p99 latency of a is 7s, expected < 5s", result.Result{}, []result.Check{one(check.Failed, "expect load.a.latency.p99 < 5s", "expectation failed: load.a.latency.p99 is 7s, expected < 5s", "")}},
 		{"a user name leaves its node", result.Result{}, []result.Check{one(check.Failed, "principal_stays", "…", "")}},
-		{"a refused search is counted on the wrong group, in 2 of 4,000 orders", result.Result{Exploration: race()}, []result.Check{bug, forbidden}},
+		{"a refused search is counted on the wrong group, in 2 of 4,000 schedules", result.Result{Exploration: race()}, []result.Check{bug, forbidden}},
 		{"a known bug shows: a refused search is counted on the wrong group", result.Result{}, []result.Check{bug}},
 		{"15 of 20 searches of noisy are refused, all 1,200 searches of quiet are served", result.Result{Loads: loads}, nil},
 		{"1 of 3 searches failed", result.Result{Searches: result.Searches{Sent: 3, Failed: 1}}, nil},

@@ -1,0 +1,59 @@
+package explore
+
+import (
+	"sync/atomic"
+
+	"github.com/wlmsim/wlmsim/internal/preempt"
+)
+
+// worker has what the executions of one bubble reuse. It must be closed before the bubble ends.
+type worker struct {
+	// idle reaches the goroutines of clients that have ended. They are reused because a new
+	// goroutine has to grow its stack first.
+	idle    chan func()
+	threads []*preempt.Thread // by thread; none for a whole cluster
+	current atomic.Pointer[execution]
+}
+
+func (p *program) newWorker() *worker {
+	w := &worker{idle: make(chan func())}
+	if !p.alone {
+		return w
+	}
+	for thread := range p.threads {
+		w.threads = append(w.threads, preempt.NewThread(func(kind preempt.Op) {
+			if x := w.current.Load(); x.watching.Load() {
+				x.beforeOperation(thread, kind, preempt.Site())
+			}
+		}))
+	}
+	return w
+}
+
+// startClient calls f on another goroutine.
+func (w *worker) startClient(f func()) {
+	select {
+	case w.idle <- f:
+	default:
+		go func() {
+			for more := true; more; f, more = <-w.idle {
+				f()
+				preempt.Leave()
+			}
+		}()
+	}
+}
+
+// adopt makes the locks and atomics of the calling goroutine preemption points of a thread.
+func (w *worker) adopt(thread int) {
+	if w.threads != nil {
+		w.threads[thread].Enter()
+	}
+}
+
+func (w *worker) close() {
+	close(w.idle)
+	for _, thread := range w.threads {
+		thread.Close()
+	}
+}
