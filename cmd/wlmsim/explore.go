@@ -145,6 +145,9 @@ func readExplorations(s streams, paths []string, flags *exploreFlags) ([]scenari
 	if err != nil {
 		return nil, err
 	}
+	for i := range files {
+		files[i].parsed = files[i].parsed.Exploration()
+	}
 	anySingle := slices.ContainsFunc(files, func(f scenarioFile) bool { return f.parsed.Explore != nil && !explore.Whole(f.parsed) })
 	var kept []scenarioFile
 	var faults []error

@@ -15,6 +15,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/explore"
+	reports "github.com/wlmsim/wlmsim/sim/report"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/sim/shrink"
@@ -41,9 +42,10 @@ type Exploration struct {
 	// Profile to explore under. "": the scenario's.
 	Profile string
 
-	// Schedules and Preemptions are those of [explore.Options].
+	// Schedules, Preemptions and Anywhere are those of [explore.Options].
 	Schedules   int
 	Preemptions *int
+	Anywhere    *int
 	// Strategy has no effect, and the test's log says so.
 	//
 	// Deprecated: One node is explored systematically, and a whole cluster at random.
@@ -57,13 +59,14 @@ type Exploration struct {
 }
 
 // Explore executes the orders of the scenario's actors. It fails the test if an invariant
-// or expectation fails, or if the result is inconclusive. The message has the schedule and
-// the command that repeats it.
+// or expectation fails, or if the result is inconclusive. The message has the schedule, its
+// steps with the file and line of each preemption, and the command that repeats it.
 //
 // The smallest form of a failure is written to the test's fail file, which is explored
 // first from then on. While it fails, nothing else is explored; when it passes, it is
 // removed. If the scenario, its assignments or its profile have changed, the fail file is
-// ignored, and the next failure replaces it.
+// ignored, and the next failure replaces it. For a failed expectation the scenario is kept
+// whole, and only the schedule is shortened.
 //
 // The result is that of the scenario or of the fail file; nil if the test was ended.
 func Explore(t TB, o Exploration) *result.Result {
@@ -88,7 +91,7 @@ func (o *Exploration) explore(t TB) (r *result.Result, text string, err error) {
 		return nil, "", err
 	}
 	f = f.Exploration()
-	options := explore.Options{Schedules: o.Schedules, Preemptions: o.Preemptions, Profile: o.Profile, Path: o.File, Set: o.Set}
+	options := explore.Options{Schedules: o.Schedules, Preemptions: o.Preemptions, Anywhere: o.Anywhere, Profile: o.Profile, Path: o.File, Set: o.Set}
 	given, alone := os.LookupEnv(ScheduleVariable)
 	if alone {
 		schedule, err := explore.ParseSchedule(given)
@@ -99,15 +102,15 @@ func (o *Exploration) explore(t TB) (r *result.Result, text string, err error) {
 	}
 	file := o.failFile(t.Name(), f)
 	if !alone {
-		if r, text, err = file.again(t, options); err != nil || text != "" {
+		if r, text, err = file.again(t, f.For(cmp.Or(o.Profile, f.Filled().Profile)), options); err != nil || text != "" {
 			return r, text, err
 		}
 	}
 	if r, err = explore.Run(f, options); err != nil || r.Verdict == check.Passed {
 		return r, "", err
 	}
-	text = report(r) + "\n\trun it again: "
-	if i := slices.IndexFunc(r.Checks, func(c result.Check) bool { return c.Verdict != check.Passed && c.Schedule != "" }); i >= 0 {
+	text = reportWithSteps(r) + "\n\trun it again: "
+	if i := slices.IndexFunc(r.Checks, func(c result.Check) bool { return c.Verdict == r.Verdict && c.Schedule != "" }); i >= 0 {
 		text += ScheduleVariable + "='" + r.Checks[i].Schedule + "' "
 	}
 	text += "go test -count=1 -run " + pattern(t.Name()) + " " + tested()
@@ -115,6 +118,11 @@ func (o *Exploration) explore(t TB) (r *result.Result, text string, err error) {
 		text += file.keep(f, r, cmp.Or(o.Shrink, DefaultShrink))
 	}
 	return r, text, nil
+}
+
+// reportWithSteps returns the message for a failed exploration.
+func reportWithSteps(r *result.Result) string {
+	return strings.TrimRight(report(r)+"\n"+reports.Steps(r), "\n")
 }
 
 // read reads the scenario.
@@ -147,7 +155,7 @@ func (o *Exploration) failFile(test string, f *scenario.File) failFile {
 }
 
 // again explores the fail file, if there is one, and returns a message if it fails.
-func (x failFile) again(t TB, o explore.Options) (*result.Result, string, error) {
+func (x failFile) again(t TB, own *scenario.File, o explore.Options) (*result.Result, string, error) {
 	if text, err := os.ReadFile(x.path); errors.Is(err, os.ErrNotExist) || err == nil && !strings.HasPrefix(string(text), x.heading) {
 		return nil, "", nil
 	}
@@ -155,14 +163,17 @@ func (x failFile) again(t TB, o explore.Options) (*result.Result, string, error)
 	if err != nil {
 		return nil, "", fmt.Errorf("the fail file cannot be read; repair or remove it: %w", err)
 	}
-	r, found, err := shrink.Again(f, failure, explore.Options{Schedules: o.Schedules, Preemptions: o.Preemptions})
+	if failure.OfExpectation() { // release 8e3dde3 shrank such scenarios, too, often to one that always fails
+		f = own
+	}
+	r, found, err := shrink.Again(f, failure, explore.Options{Schedules: o.Schedules, Preemptions: o.Preemptions, Anywhere: o.Anywhere})
 	switch {
 	case err != nil:
 		return nil, "", fmt.Errorf("%s: %w", x.path, err)
 	case found.Check != "":
 		small := shrink.Shrunk{File: f, Failure: found}
-		return r, fmt.Sprintf("%s\n\tby the fail file %s: %s", report(r), x.path, small.Repeat(x.path)), nil
-	case r.Verdict == check.Passed:
+		return r, fmt.Sprintf("%s\n\tby the fail file %s: %s", reportWithSteps(r), x.path, small.Repeat(x.path)), nil
+	case r.Verdict != check.Inconclusive:
 		if l, ok := t.(interface{ Logf(string, ...any) }); ok {
 			l.Logf("simtest: the fail file %s no longer fails; it is removed", x.path)
 		}

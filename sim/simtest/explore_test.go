@@ -50,7 +50,7 @@ func exploredBy(o simtest.Exploration) (*recorder, *result.Result) {
 
 func TestAPassingExploration(t *testing.T) {
 	failures := t.TempDir()
-	r, result := exploredBy(simtest.Exploration{Scenario: lag, Failures: failures})
+	r, result := exploredBy(simtest.Exploration{Scenario: lag, Preemptions: new(1), Failures: failures})
 	require.Empty(t, r.text.String())
 	require.Equal(t, check.Passed, result.Verdict)
 	require.True(t, result.Exploration.Complete)
@@ -62,13 +62,14 @@ func TestAPassingExploration(t *testing.T) {
 // Invariants 5 and 6: the message has the schedule and the command that repeats it, and the
 // smallest form of the failure is explored first from then on, until it no longer fails.
 func TestAFailureIsSavedAndExploredFirst(t *testing.T) {
-	o := simtest.Exploration{Scenario: lag, Set: []string{knownBug}, Failures: filepath.Join(t.TempDir(), "a", "b")}
+	o := simtest.Exploration{Scenario: lag, Set: []string{knownBug}, Preemptions: new(1), Anywhere: new(0), Failures: filepath.Join(t.TempDir(), "a", "b")}
 	r, result := exploredBy(o)
 	require.False(t, r.ended, "it goes on, as after Errorf")
 	require.NotEqual(t, 1, result.Exploration.Schedules)
 	text := r.text.String()
 	require.Contains(t, text, "never default > 0 failed: forbidden outcome is possible")
 	require.Contains(t, text, "(line 9 of the scenario)")
+	require.Regexp(t, `(?s)step by step:.*preempted at applier/applier.go:\d+`, text)
 	path := filepath.Join(o.Failures, "TestOf_it_s_me_.yaml")
 	require.Contains(t, text, "shrunk to "+path+", which is explored first from now on: wlmsim explore "+path+" --schedule '")
 
@@ -96,9 +97,9 @@ func TestAFailureIsSavedAndExploredFirst(t *testing.T) {
 	require.True(t, result.Exploration.Complete)
 	require.FileExists(t, path)
 
-	// The bug is fixed.
-	fixed := strings.Replace(string(kept), "switches: {missing_counters: default_group}\n", "", 1)
-	require.NotEqual(t, string(kept), fixed)
+	// The fail file has an expectation that holds in the test's scenario by now. That it fails
+	// in the file's own scenario, as in those that release 8e3dde3 shrank, does not count.
+	fixed := strings.ReplaceAll(string(kept), "default > 0", "default >= 0")
 	require.NoError(t, os.WriteFile(path, []byte(fixed), 0o600))
 	r, _ = exploredBy(o)
 	require.Contains(t, r.log.String(), "the fail file "+path+" no longer fails; it is removed")
