@@ -18,10 +18,10 @@ const (
 // oldRoutes returns the routes of workload groups with their old name.
 func oldRoutes() []*route {
 	return []*route{
-		on("/_wlm/query_group", methods{"GET": withOldKey((*call).listGroups), "PUT": (*call).createGroup, "POST": (*call).createGroup}, "local"),
+		on("/_wlm/query_group", methods{"GET": withOldKey((*call).listGroups), "PUT": (*call).createGroup, "POST": (*call).createGroup}, groupParams...),
 		on("/_wlm/query_group/{name}", methods{
 			"GET": withOldKey((*call).getGroup), "PUT": (*call).updateGroup, "POST": (*call).updateGroup, "DELETE": (*call).deleteGroup,
-		}, "local"),
+		}, groupParams...),
 	}
 }
 

@@ -49,7 +49,7 @@ func (c *call) decodeOptional(body any) (present bool, err error) {
 // body returns the request's body, which may be empty.
 func (c *call) body() ([]byte, error) {
 	if c.r.Body == nil || c.r.Body == http.NoBody || c.r.ContentLength == 0 {
-		return nil, nil
+		return c.sourceParam()
 	}
 	limit := MaxBody
 	if c.large {
@@ -64,6 +64,19 @@ func (c *call) body() ([]byte, error) {
 		return nil, cluster.Errorf(cluster.IllegalArgument, "request body is longer than %d bytes, in field [%s]", limit, lastField(data))
 	}
 	return data, nil
+}
+
+// sourceParam returns a body that is sent in the query string, or nil.
+func (c *call) sourceParam() ([]byte, error) {
+	switch kind := c.query.Get("source_content_type"); {
+	case !c.query.Has("source"):
+		return nil, nil
+	case kind == "":
+		return nil, cluster.Errorf(cluster.IllegalState, "source and source_content_type parameters are required")
+	case !strings.Contains(kind, "json"):
+		return nil, errNotSimulated("source_content_type ["+shorten(kind)+"]", "use application/json")
+	}
+	return []byte(c.query.Get("source")), nil
 }
 
 // readBody returns up to limit bytes of a body, which may be compressed.
@@ -295,7 +308,6 @@ var unknownFields = map[reflect.Type]cluster.Error{
 	reflect.TypeFor[searchBody]():    {Kind: cluster.Parsing, Reason: "Unknown key for a %[2]s in [%[1]s]."},
 	reflect.TypeFor[countBody]():     {Kind: cluster.Parsing, Reason: "request does not support [%[1]s]"},
 	reflect.TypeFor[point]():         {Kind: cluster.Parsing, Reason: "[pit] unknown field [%[1]s]"},
-	reflect.TypeFor[searchHeader]():  {Kind: cluster.IllegalArgument, Reason: "key [%[1]s] is not supported in the metadata section"},
 	reflect.TypeFor[pageBody]():      {Kind: cluster.IllegalArgument, Reason: "Unknown parameter [%[1]s] in request body or parameter is of the wrong type"},
 	reflect.TypeFor[clearBody]():     {Kind: cluster.IllegalArgument, Reason: "Unknown parameter [%[1]s] in request body or parameter is of the wrong type"},
 	reflect.TypeFor[freeBody]():      {Kind: cluster.IllegalArgument, Reason: "Unknown parameter [%[1]s] in request body or parameter is of the wrong type"},

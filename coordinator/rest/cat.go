@@ -15,8 +15,9 @@ import (
 
 // catParams are the parameters of all _cat routes: v prints the column names, h
 // selects columns, s sorts the rows, help describes the columns. The tables
-// always show this node's view, so the timeouts have no effect.
-var catParams = []string{"v", "h", "s", "help", "local", "cluster_manager_timeout", "master_timeout"}
+// always show this node's view, so the timeouts have no effect. Nor have the units,
+// since no column has a size.
+var catParams = []string{"v", "h", "s", "help", "local", "cluster_manager_timeout", "master_timeout", "timeout", "bytes", "size", "time", "pri", "ts"}
 
 // column is a column of a table.
 type column struct {
@@ -24,6 +25,7 @@ type column struct {
 	aliases string // comma-separated
 	about   string
 	extra   bool // hidden by default
+	missing bool // OpenSearch has it, but wlmsim has no data for it
 }
 
 // table is a response of _cat or _list.
@@ -161,6 +163,9 @@ func (c *call) catPools() error {
 		{name: "completed", aliases: "c", about: "number of completed tasks", extra: true},
 	}}
 	pools := c.vars.get("pool")
+	if slices.ContainsFunc(list(pools), func(name string) bool { return name != "search" }) {
+		c.note("thread pools other than [search]")
+	}
 	if pools != "" && !slices.ContainsFunc(list(pools), func(name string) bool { return cluster.MatchPattern(name, "search") }) {
 		return c.cat(t)
 	}
@@ -249,6 +254,9 @@ func (c *call) catIndices() error {
 	v := c.clusterView()
 	for _, x := range indices {
 		n := v.count(x)
+		if wanted := c.query.Get("health"); wanted != "" && !strings.EqualFold(wanted, n.health()) {
+			continue
+		}
 		count := 0
 		if c.config.Documents.Has(x) {
 			count = c.config.Documents.View(x).Len()
@@ -300,6 +308,10 @@ func (c *call) cat(t *table) error {
 	if c.flag("help", false) {
 		return c.reply(plainText(t.help().text(false)))
 	}
+	t, err := c.completeColumns(t)
+	if err != nil {
+		return err
+	}
 	if err := t.sort(list(c.query.Get("s"))); err != nil {
 		return err
 	}
@@ -312,9 +324,10 @@ func (c *call) cat(t *table) error {
 
 // find returns the index of the column with a name or alias, or -1.
 func (t *table) find(name string) int {
-	return slices.IndexFunc(t.columns, func(c column) bool {
-		return c.name == name || slices.Contains(strings.Split(c.aliases, ","), name)
-	})
+	if i := slices.IndexFunc(t.columns, func(c column) bool { return c.name == name }); i >= 0 || name == "" {
+		return i
+	}
+	return slices.IndexFunc(t.columns, func(c column) bool { return slices.Contains(strings.Split(c.aliases, ","), name) })
 }
 
 // pick returns a table with the requested columns, given by name, alias or

@@ -55,13 +55,14 @@
 //     that pool size.
 //   - _cluster/state is the state published on the node that answers, with or
 //     without ?local.
-//   - Tables of _cat have no columns for heap, load and disks, which simulated
-//     nodes do not have.
+//   - Tables of _cat have no data for heap, load and disks. Such a column is
+//     left out by default, and empty if it is selected.
 //   - Package documents evaluates a part of the queries. The header Warning names
 //     what a request has beyond that; with [Config.Strict] it is an error.
-//   - JSON types are converted only in settings, resource limits, throttling, and
-//     from and size of a search. Elsewhere "5" is not accepted as a number, nor 5
-//     as a string.
+//     unsimulated.go lists the parameters and APIs that are not simulated.
+//   - JSON types are converted only in settings, resource limits, throttling, the
+//     header lines of a multi-search, and from and size of a search. Elsewhere
+//     "5" is not accepted as a number, nor 5 as a string.
 //   - Simulated searches use no aggregation buckets. The setting that limits these
 //     is checked, stored and shown, and has no effect.
 //   - Rules are read from the published state, not from an index.

@@ -303,6 +303,12 @@ func searchFailure(e *coordinator.SearchError) *errorObject {
 func (c *call) fail(err error) {
 	c.failed = true
 	c.status, c.answer = answerTo(err)
+	if cluster.KindOf(err) == cluster.InvalidSetting {
+		c.warn("wlmsim knows only some of OpenSearch's settings: this one may be valid there")
+	}
+	if c.flag("error_trace", false) {
+		c.note("[error_trace]")
+	}
 	if c.status == http.StatusUnauthorized {
 		c.header("Www-Authenticate", `Basic realm="wlmsim", charset="UTF-8"`)
 	}

@@ -92,6 +92,7 @@ type call struct {
 	*Handler
 	w       http.ResponseWriter
 	r       *http.Request
+	api     string // of the route, see apiOf
 	vars    vars
 	query   url.Values
 	filter  *pathFilter // nil: none
@@ -167,6 +168,9 @@ func (c *call) serve() (*route, error) {
 	if handler == nil {
 		allowed := strings.Join(route.Methods, ", ")
 		c.header("Allow", allowed)
+		if route.api == "/_alias" && (c.r.Method == http.MethodPut || c.r.Method == http.MethodPost) {
+			c.note("an alias whose index or name is in the body: use POST /_aliases")
+		}
 		return route, cluster.Errorf(wrongMethod, "Incorrect HTTP method for uri [%s] and method [%s], allowed: [%s]",
 			shorten(c.r.URL.RequestURI()), shorten(c.r.Method), allowed)
 	}
@@ -176,6 +180,10 @@ func (c *call) serve() (*route, error) {
 	if err := c.parseQuery(route); err != nil {
 		return route, err
 	}
+	if err := c.checkSimulated(route); err != nil {
+		return route, err
+	}
+	c.api = route.api
 	return route, handler(c)
 }
 
@@ -280,6 +288,7 @@ func (c *call) propose(command cluster.Command) (*Result, error) {
 	if c.config.Probe.On() {
 		ctx = probe.WithRequest(ctx, c.id)
 	}
+	defer c.noteTimeouts(time.Now())
 	result, err := c.config.Cluster.Propose(ctx, command)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", cluster.KindName(command), err)

@@ -39,7 +39,7 @@ type skippedBody struct {
 }
 
 // skippedParams are the same for the query string.
-var skippedParams = strings.Fields(`analyze_wildcard analyzer default_operator df docvalue_fields explain ignore_throttled include_named_queries_score lenient
+var skippedParams = strings.Fields(`analyze_wildcard analyzer default_operator df docvalue_fields explain include_named_queries_score lenient
 	min_score phase_took search_pipeline stats stored_fields suggest_field suggest_mode suggest_size suggest_text terminate_after verbose_pipeline`)
 
 func (b *skippedBody) given() (names []string) {
@@ -149,6 +149,9 @@ func (c *call) answerOf(s *search, r *coordinator.Response) (a *searchAnswer, er
 	}
 	if found != nil {
 		a.Hits = storedHits(found, s.request.Size)
+		if s.mixed {
+			a.Hits.appendMadeUp(madeUpHits(r, s.wanted.Show), s.request.From, s.request.Size)
+		}
 	} else {
 		a.Hits = madeUpHits(r, s.wanted.Show)
 	}
@@ -287,7 +290,7 @@ type totalAnswer struct {
 // totalOf returns the number of hits, exact up to a limit. With plain it is not an object.
 func totalOf(count int64, limit trackTotal, plain bool) any {
 	switch {
-	case limit == noTotal:
+	case limit == noTotal && !plain:
 		return nil
 	case plain:
 		return min(count, int64(limit))

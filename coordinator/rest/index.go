@@ -25,13 +25,14 @@ const (
 // First words of OpenSearch's other settings of an index. All are kept and shown.
 var (
 	// harmlessSettings are evaluated, or change nothing that a client of the simulator could see.
-	harmlessSettings = strings.Fields(`allocation analysis analyze codec compound_format fielddata gc_deletes highlight indexing knn
+	harmlessSettings = strings.Fields(`analysis analyze codec compound_format fielddata gc_deletes highlight indexing knn
 		load_fixed_bitset_filters_eagerly mapping max_docvalue_fields_search max_inner_result_window max_ngram_diff max_refresh_listeners
 		max_regex_length max_rescore_window max_result_window max_script_fields max_shingle_diff max_slices_per_pit max_slices_per_scroll
-		max_terms_count merge merge_on_flush priority queries query query_string refresh_interval replication requests routing search shard
-		soft_deletes store translog unassigned write`)
-	skippedSettings = strings.Fields(`append_only auto_expand_replicas blocks default_pipeline derived_source final_pipeline hidden
-		number_of_routing_shards number_of_search_replicas opendistro plugins routing_partition_size similarity sort`)
+		max_terms_count merge merge_on_flush priority queries query query_string refresh_interval replication search shard
+		soft_deletes store translog`)
+	skippedSettings = strings.Fields(`allocation append_only auto_expand_replicas blocks default_pipeline derived_source final_pipeline hidden
+		number_of_routing_shards number_of_search_replicas opendistro plugins requests routing routing_partition_size similarity sort
+		unassigned write search.default_pipeline search.throttled`)
 )
 
 // indexBody is the body of PUT /{index}.
@@ -70,7 +71,7 @@ func (c *call) readSettings(given map[string]any) (u cluster.UpdateIndices, shar
 		default:
 			if u.Settings[key] = text; key == "refresh_interval" {
 				_, wrong = parseTime(text)
-			} else if slices.Contains(skippedSettings, first) {
+			} else if slices.Contains(skippedSettings, first) || slices.Contains(skippedSettings, key) {
 				err = cmp.Or(err, c.skip("setting [index."+shorten(key)+"]"))
 			}
 		}

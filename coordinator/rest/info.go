@@ -81,13 +81,14 @@ func (c *call) health() error {
 	return c.reply(answer)
 }
 
-// healthWanted parses wait_for_status and wait_for_nodes.
+// healthWanted parses wait_for_status, wait_for_nodes and wait_for_active_shards.
 func (c *call) healthWanted() (func(*healthAnswer) bool, error) {
-	status := c.query.Get("wait_for_status")
+	status := strings.ToLower(c.query.Get("wait_for_status"))
 	if !slices.Contains([]string{"", "green", "yellow", "red"}, status) {
 		return nil, cluster.Errorf(cluster.IllegalArgument, "No enum constant org.opensearch.cluster.health.ClusterHealthStatus.%s", strings.ToUpper(shorten(status)))
 	}
 	text := cmp.Or(c.query.Get("wait_for_nodes"), ">=0")
+	text = strings.NewReplacer("ge(", ">=", "le(", "<=", "gt(", ">", "lt(", "<", ")", "").Replace(text)
 	digits := strings.TrimLeft(text, "<>=")
 	n, ok := plainInteger(digits)
 	enough, known := map[string]func(alive int) bool{
@@ -100,9 +101,25 @@ func (c *call) healthWanted() (func(*healthAnswer) bool, error) {
 	if !ok || !known {
 		return nil, cluster.Errorf(cluster.IllegalArgument, "wait_for_nodes must be N, >=N, <=N, >N or <N but was [%s]", shorten(text))
 	}
+	active, err := c.activeShardsWanted()
+	if err != nil {
+		return nil, err
+	}
 	return func(a *healthAnswer) bool {
-		return !a.missing && (status == "" || status == "red" || a.Status == "green" || a.Status == status) && enough(a.Nodes)
+		return !a.missing && (status == "" || status == "red" || a.Status == "green" || a.Status == status) && enough(a.Nodes) && active(a)
 	}, nil
+}
+
+func (c *call) activeShardsWanted() (func(*healthAnswer) bool, error) {
+	text := cmp.Or(c.query.Get("wait_for_active_shards"), "0")
+	if text == "all" {
+		return func(a *healthAnswer) bool { return a.UnassignedShards == 0 }, nil
+	}
+	n, ok := plainInteger(text)
+	if !ok || n < 0 {
+		return nil, invalidValue("wait_for_active_shards", mustBe("all or a number from 0"), text)
+	}
+	return func(a *healthAnswer) bool { return a.ActiveShards >= n }, nil
 }
 
 type healthAnswer struct {

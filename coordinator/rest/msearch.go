@@ -2,7 +2,9 @@ package rest
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"math"
 	"net/http"
 	"strconv"
 	"strings"
@@ -20,9 +22,14 @@ const MaxSubSearches = 10000
 // subSearch is one search of a multi-search, and its result.
 type subSearch struct {
 	*search
+	sent     coordinator.Request // see requestOf
 	response *coordinator.Response
 	err      error
 }
+
+// errParentCancelled is the result of a search that was still waiting when its multi-search was
+// cancelled. Those that had finished keep their responses.
+var errParentCancelled = cluster.Errorf(task.Cancelled, "Parent task was cancelled")
 
 // runMultiSearch handles _msearch. Each search of it may need a permit, and a
 // rejected one is an error item in a response with status 200. The multi-search
@@ -45,13 +52,21 @@ func (c *call) runMultiSearch() error {
 	defer listed.End()
 	began := time.Now()
 	for _, s := range searches { // in order, so that it is the first ones
-		if s.err = c.trouble(&s.request); s.err == errDisconnect {
+		if s.err = cmp.Or(s.err, c.trouble(&s.request)); s.err == errDisconnect {
 			return s.err
 		}
+		s.sent = c.requestOf(s.search)
 	}
-	limit := c.number("max_concurrent_searches", coordinator.ConcurrentSearches(c.config.Cluster.State()))
-	coordinator.RunEach(len(searches), limit, func(i int) { searches[i].run(ctx, c.config.Searcher) })
-	if ctx.Err() != nil { // the client has disconnected or cancelled the task
+	limit := c.number("max_concurrent_searches", coordinator.ConcurrentSearchesFor(c.config.Cluster.State(), cmp.Or(c.config.DefaultWorkers, math.MaxInt)))
+	coordinator.RunEach(len(searches), limit, func(i int) {
+		if ctx.Err() != nil {
+			searches[i].err = errParentCancelled
+			return
+		}
+		searches[i].run(ctx, c.config.Searcher)
+		c.searches.add(searches[i].err)
+	})
+	if c.r.Context().Err() != nil { // the client has disconnected
 		return context.Cause(ctx)
 	}
 	c.header(HeaderPermit, permitsOf(searches))
@@ -74,7 +89,7 @@ func (s *subSearch) run(ctx context.Context, searcher Searcher) {
 		return
 	}
 	s.err = cluster.Errorf(cluster.IllegalState, "the search ended unexpectedly; the node's log says why") // replaced unless Search panics
-	s.response, s.err = searcher.Search(ctx, s.request)
+	s.response, s.err = searcher.Search(ctx, s.sent)
 }
 
 // readSubSearches parses the lines of a body, headers and bodies in turn. An
@@ -86,6 +101,7 @@ func (c *call) readSubSearches(data []byte) ([]*subSearch, error) {
 	if data[len(data)-1] != '\n' {
 		return nil, cluster.Errorf(cluster.IllegalArgument, "The msearch request must be terminated by a newline [\n]")
 	}
+	data = bytes.TrimPrefix(data, []byte("\n")) // as in OpenSearch, an empty first line is no header
 	var searches []*subSearch
 	for len(data) > 0 {
 		header, rest, _ := bytes.Cut(data, []byte("\n"))
@@ -94,7 +110,10 @@ func (c *call) readSubSearches(data []byte) ([]*subSearch, error) {
 		}
 		body, after, complete := bytes.Cut(rest, []byte("\n"))
 		if !complete {
-			break // as in OpenSearch, a header without a body is ignored
+			if _, err := c.readHeaderLine(header); err != nil {
+				return nil, err
+			}
+			break // as in OpenSearch, a valid header without a body is ignored
 		}
 		if len(searches) == MaxSubSearches {
 			return nil, cluster.Errorf(cluster.IllegalArgument, "a multi search has at most %d searches, this one has more", MaxSubSearches)
@@ -112,11 +131,12 @@ func (c *call) readSubSearches(data []byte) ([]*subSearch, error) {
 }
 
 func (c *call) readSubSearch(headerLine, bodyLine []byte) (*subSearch, error) {
-	header := c.searchHeader()
-	if len(bytes.TrimSpace(headerLine)) > 0 {
-		if err := unmarshal(headerLine, header); err != nil {
-			return nil, err
-		}
+	if len(bytes.TrimSpace(headerLine)) == 0 {
+		headerLine = []byte("{}")
+	}
+	header, err := c.readHeaderLine(headerLine)
+	if err != nil {
+		return nil, err
 	}
 	if len(bytes.TrimSpace(bodyLine)) == 0 {
 		return nil, errNoBody
@@ -126,48 +146,7 @@ func (c *call) readSubSearch(headerLine, bodyLine []byte) (*subSearch, error) {
 		return nil, err
 	}
 	s, err := c.newSearch(body, header)
-	return &subSearch{search: s}, err
-}
-
-// searchHeader selects the shards of a search. In a multi-search it is the line
-// before the body, where some names may be in camel case.
-type searchHeader struct {
-	Index             names          `json:"index"`
-	Preference        string         `json:"preference"`
-	Routing           string         `json:"routing"`
-	SearchType        string         `json:"search_type"`
-	AllowPartial      *bool          `json:"allow_partial_search_results"`
-	CancelAfter       *time.Duration `json:"cancel_after_time_interval"`
-	IgnoreUnavailable quotedBool     `json:"ignore_unavailable,case:ignore"`
-	AllowNoIndices    quotedBool     `json:"allow_no_indices,case:ignore"`
-	ExpandWildcards   names          `json:"expand_wildcards,case:ignore"`
-	RequestCache      quotedBool     `json:"request_cache"`           // has no effect, like the parameter
-	Roundtrips        quotedBool     `json:"ccs_minimize_roundtrips"` // the same
-}
-
-// searchHeader returns the header from the path and the query string.
-func (c *call) searchHeader() *searchHeader {
-	h := &searchHeader{
-		Index: list(c.vars.get("index")), Preference: c.query.Get("preference"), Routing: c.query.Get("routing"),
-		IgnoreUnavailable: quotedBool(c.flag("ignore_unavailable", false)), AllowNoIndices: quotedBool(c.flag("allow_no_indices", true)),
-		ExpandWildcards: list(c.query.Get("expand_wildcards")),
-	}
-	if c.query.Has("allow_partial_search_results") {
-		h.AllowPartial = new(c.flag("allow_partial_search_results", true))
-	}
-	if c.query.Has("cancel_after_time_interval") {
-		h.CancelAfter = new(c.duration("cancel_after_time_interval", 0))
-	}
-	return h
-}
-
-// options returns the options for resolving index names.
-func (h *searchHeader) options() (o cluster.IndexOptions, err error) {
-	o.IgnoreUnavailable, o.RequireMatch = bool(h.IgnoreUnavailable), !bool(h.AllowNoIndices)
-	if h.ExpandWildcards != nil {
-		o.Wildcards, err = cluster.ParseWildcards(shorten(joined(h.ExpandWildcards)))
-	}
-	return o, err
+	return &subSearch{search: s, err: c.checkIndexExpression(joined(header.Index), true)}, err
 }
 
 // quotedBool is true or false, with or without quotes.

@@ -3,7 +3,6 @@ package rest
 import (
 	"net"
 	"slices"
-	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
 )
@@ -29,7 +28,7 @@ var (
 		"_all", "adaptive_selection", "admission_control", "breaker", "cluster_manager_throttling", "discovery", "file_cache", "fs", "http",
 		"indexing_pressure", "indices", "ingest", "jvm", "os", "process", "repositories", "resource_usage_stats", "script", "script_cache",
 		"search_backpressure", "search_pipeline", "segment_replication_backpressure", "shard_indexing_pressure", "task_cancellation",
-		"thread_pool", "transport", "weighted_routing",
+		"thread_pool", "transport", "weighted_routing", "caches", "concurrency_limiter", "native_allocator", "native_memory", "remote_store",
 	}
 )
 
@@ -42,6 +41,9 @@ func (c *call) nodes() error {
 	}
 	if slices.Contains(metrics, "_all") {
 		metrics = nil
+	}
+	if err := c.skipMetrics(metrics, "os", "thread_pool", "http"); err != nil {
+		return err
 	}
 	live := c.liveNodes(asked)
 	names := make([]string, len(live))
@@ -93,110 +95,6 @@ type nodeAnswer struct {
 	HTTP             *httpInfo             `json:"http,omitzero"`
 	Tasks            map[string]taskAnswer `json:"tasks,omitzero"`
 	Indices          *indicesStats         `json:"indices,omitzero"`
-}
-
-// indicesStats is the part of _nodes/stats for which simulated nodes have data.
-type indicesStats struct {
-	Search        searchStats `json:"search"`
-	StatusCounter struct {
-		Search SearchStatus `json:"search_response_status"`
-	} `json:"status_counter"`
-}
-
-// searchStats counts searches of shards, and on a node also those that it coordinates.
-// Loading hits takes no time here, and there are no suggestions. Scrolls are not counted.
-type searchStats struct {
-	Queries       uint64        `json:"query_total"`
-	QueryMillis   int64         `json:"query_time_in_millis"`
-	Current       int           `json:"query_current"`
-	Fetches       uint64        `json:"fetch_total"`
-	FetchMillis   int           `json:"fetch_time_in_millis"`
-	FetchCurrent  int           `json:"fetch_current"`
-	Scrolls       int           `json:"scroll_total"`
-	ScrollMillis  int           `json:"scroll_time_in_millis"`
-	ScrollCurrent int           `json:"scroll_current"`
-	Suggests      int           `json:"suggest_total"`
-	SuggestMillis int           `json:"suggest_time_in_millis"`
-	SuggestNow    int           `json:"suggest_current"`
-	Request       *requestStats `json:"request,omitzero"`
-}
-
-// add adds the searches of an index on a node.
-func (s *searchStats) add(n ShardSearches) {
-	s.Queries += n.Total
-	s.QueryMillis += n.Time.Milliseconds()
-	s.Current += n.Current
-	s.Fetches += n.Fetches
-}
-
-type requestStats struct {
-	Took struct {
-		Millis  int64  `json:"time_in_millis"`
-		Current int    `json:"current"`
-		Total   uint64 `json:"total"`
-	} `json:"took"`
-}
-
-func newIndicesStats(n *NodeStats) *indicesStats {
-	s := &indicesStats{Search: searchStats{Request: &requestStats{}}}
-	for _, shards := range n.Shards {
-		s.Search.add(shards)
-	}
-	took := &s.Search.Request.Took
-	took.Millis, took.Current, took.Total = n.Served.Took.Milliseconds(), n.Running, n.Served.Total
-	s.StatusCounter.Search = n.Searches
-	return s
-}
-
-type indexStatsAnswer struct {
-	Shards struct {
-		Total      int `json:"total"`
-		Successful int `json:"successful"`
-		Failed     int `json:"failed"`
-	} `json:"_shards"`
-	All     indexStats            `json:"_all"`
-	Indices map[string]indexStats `json:"indices"`
-}
-
-type indexStats struct {
-	UUID      string        `json:"uuid,omitzero"`
-	Primaries indexSearches `json:"primaries"`
-	Total     indexSearches `json:"total"`
-}
-
-type indexSearches struct {
-	Search searchStats `json:"search"`
-}
-
-// searchesOf handles _stats: how often the shards of each index were searched, and how
-// long that took.
-func (c *call) searchesOf() error {
-	indices, err := c.indices()
-	if err != nil {
-		return err
-	}
-	nodes, _ := c.askStats()
-	v, answer := c.clusterView(), indexStatsAnswer{Indices: map[string]indexStats{}}
-	for _, x := range indices {
-		one := indexStats{UUID: x.UUID}
-		for _, n := range nodes {
-			s := n.Shards[x.Name]
-			one.Total.Search.add(s)
-			answer.All.Total.Search.add(s)
-			if s.Total > 0 { // of the rest, nodes do not tell primaries and replicas apart
-				s.Time = s.Time * time.Duration(s.Primaries) / time.Duration(s.Total)
-				s.Fetches = s.Fetches * s.Primaries / s.Total
-			}
-			s.Total = s.Primaries
-			one.Primaries.Search.add(s)
-			answer.All.Primaries.Search.add(s)
-		}
-		answer.Indices[x.Name] = one
-		shards := v.count(x)
-		answer.Shards.Total += shards.active + shards.unassigned
-		answer.Shards.Successful += shards.active
-	}
-	return c.reply(answer)
 }
 
 // SearchStatus counts the searches of a coordinator by the status of their responses:
@@ -263,13 +161,12 @@ type nodesAnswer struct {
 
 // nodeStats handles _nodes/stats.
 func (c *call) nodeStats() error {
-	metrics := list(c.vars.get("metric"))
-	unknown := slices.DeleteFunc(slices.Clone(metrics), func(m string) bool { return slices.Contains(statMetrics, m) })
-	if len(unknown) > 0 {
-		return unrecognized(c.r.URL.Path, "metric", unknown, statMetrics)
+	metrics, ofIndices := list(c.vars.get("metric")), list(c.vars.get("index_metric"))
+	if err := c.checkMetrics("metric", metrics, statMetrics, "indices", "thread_pool"); err != nil {
+		return err
 	}
-	wanted := func(metric string) bool {
-		return metrics == nil || slices.Contains(metrics, "_all") || slices.Contains(metrics, metric)
+	if err := c.checkMetrics("index metric", ofIndices, indexMetrics, "search"); err != nil {
+		return err
 	}
 	answers, failures := c.askStats()
 	nodes := map[string]*nodeAnswer{}
@@ -280,10 +177,13 @@ func (c *call) nodeStats() error {
 		}
 		n := newNodeAnswer(&m)
 		n.Timestamp = c.config.Cluster.Now().UnixMilli()
-		if wanted("indices") {
+		if wantsMetric(metrics, "indices") {
 			n.Indices = newIndicesStats(&answers[i])
+			if !wantsMetric(ofIndices, "search") {
+				n.Indices.Search = nil
+			}
 		}
-		if pool := answers[i].Pool; wanted("thread_pool") {
+		if pool := answers[i].Pool; wantsMetric(metrics, "thread_pool") {
 			n.ThreadPool = map[string]any{"search": poolStats{pool.Workers, pool.Queued, pool.Active, pool.Rejected, pool.Workers, pool.Completed}}
 		}
 		nodes[m.ID] = n

@@ -29,14 +29,19 @@ func (c *call) parseQuery(route *route) error {
 	}
 	for _, name := range names {
 		query[name] = query[name][len(query[name])-1:]
-		if name == "sort" && route.accepts("q") { // the sort of a search, not of a list
-			continue
+		if name == "sort" && route.accepts("q") || name == "order" && !route.accepts("sort") || name == "size" && route.accepts("h") {
+			continue // the sort of a search, the order of a template and the unit of a table are not those of a list
 		}
 		if err := checkParam(name, query.Get(name)); err != nil {
 			return err
 		}
 	}
 	c.query = query
+	if query.Has("index") && c.vars.get("index") == "" {
+		inPath := c.vars
+		c.vars = vars{"index": query.Get("index")}
+		maps.Copy(c.vars, inPath)
+	}
 	if text := query.Get("filter_path"); text != "" {
 		c.filter = parsePathFilter(text)
 	}
@@ -49,16 +54,14 @@ func checkParam(name, value string) (err error) {
 	switch name {
 	case "allow_no_indices", "allow_partial_pit_creation", "allow_partial_search_results", "ccs_minimize_roundtrips", "detailed", "error_trace", "flat_settings",
 		"full_id", "help", "human", "ignore_unavailable", "include_defaults", "local", "pretty", "request_cache", "rest_total_hits_as_int", "ts", "typed_keys",
-		"v", "wait_for_completion", "require_alias", "seq_no_primary_term", "track_scores":
+		"v", "wait_for_completion", "require_alias", "seq_no_primary_term", "track_scores", "ignore_throttled", "phase_took", "realtime":
 		if value != "" && value != "true" && value != "false" {
 			return cluster.Errorf(cluster.IllegalArgument, "Failed to parse value [%s] as only [true] or [false] are allowed.", shorten(value))
 		}
 	case "batched_reduce_size", "from", "max_concurrent_searches", "max_concurrent_shard_requests", "pre_filter_shard_size", "size":
 		return checkNumber(name, value)
-	case "cancel_after_time_interval", "cluster_manager_timeout", "master_timeout", "timeout":
+	case "cancel_after_time_interval", "cluster_manager_timeout", "master_timeout", "timeout", "keep_alive", "scroll":
 		_, err = parseTime(value)
-	case "keep_alive", "scroll":
-		_, err = parseKeepAlive(value)
 	case "expand_wildcards":
 		_, err = cluster.ParseWildcards(shorten(value))
 	case "format":
@@ -83,7 +86,7 @@ func checkParam(name, value string) (err error) {
 		if value != "" {
 			err = new(trackTotal).UnmarshalJSON([]byte(value))
 		}
-	case "search_type": // both types are the same here, since there are no term frequencies to collect
+	case "search_type":
 		if value != "" && value != "query_then_fetch" && value != "dfs_query_then_fetch" {
 			return cluster.Errorf(cluster.IllegalArgument, "No search type for [%s]", shorten(value))
 		}

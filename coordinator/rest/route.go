@@ -19,6 +19,8 @@ type Route struct {
 type route struct {
 	Route
 	segments []string // of the pattern
+	api      string   // see apiOf
+	others   otherParams
 	handlers methods
 	number   int // in the table
 }
@@ -41,7 +43,7 @@ func (h *Handler) find(u *url.URL) (*route, vars) {
 		}
 	}
 	for _, r := range h.routes {
-		if v, ok := r.match(path); ok {
+		if v, ok := r.match(path); ok && !isMissingAPI(r, v) {
 			return r, v
 		}
 	}
@@ -75,14 +77,20 @@ func segments(path string) []string { return strings.Split(strings.Trim(path, "/
 
 // on returns a route with a handler for each method.
 func on(pattern string, handlers methods, params ...string) *route {
+	api := apiOf(pattern)
+	others := otherParamsByAPI[api]
+	params = slices.Concat(params, others.names())
+	slices.Sort(params)
 	return &route{
-		Route:    Route{Pattern: pattern, Methods: slices.Sorted(maps.Keys(handlers)), Params: slices.Sorted(slices.Values(params))},
-		segments: segments(pattern), handlers: handlers,
+		Route:    Route{Pattern: pattern, Methods: slices.Sorted(maps.Keys(handlers)), Params: slices.Compact(params)},
+		segments: segments(pattern), api: api, others: others, handlers: handlers,
 	}
 }
 
+// accepts reports whether a route has a parameter. As in OpenSearch, that includes the variable
+// segments of the path, which take precedence.
 func (r *route) accepts(param string) bool {
-	return slices.Contains(r.Params, param) || slices.Contains(commonParams, param)
+	return slices.Contains(r.Params, param) || slices.Contains(commonParams, param) || slices.Contains(r.segments, "{"+param+"}")
 }
 
 // known returns the names to suggest for a misspelt parameter. As in OpenSearch,

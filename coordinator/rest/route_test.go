@@ -101,7 +101,7 @@ func TestTheCoordinatorGetsAllParametersOfASearch(t *testing.T) {
 		{"q", http.MethodGet, "/_search?q=a%22b", "", coordinator.Request{Query: []byte(`{"query_string":{"query":"a\"b"}}`), Size: 10, ServiceTime: -1}},
 		{"q replaces a query with a terms lookup", http.MethodPost, "/_search?q=a", `{"query":{"terms":{"a":{"index":"users","path":"p","query":{"match_all":{}}}}}}`, coordinator.Request{Query: []byte(`{"query_string":{"query":"a"}}`), Size: 10, ServiceTime: -1}},
 		{"where and how", http.MethodGet, "/_search?preference=_shards:0,2%7C_local&routing=a,b&search_type=dfs_query_then_fetch&cancel_after_time_interval=5s&max_concurrent_shard_requests=3&batched_reduce_size=2", "", coordinator.Request{
-			Query: all, Size: 10, ServiceTime: -1, Preference: "_shards:0,2|_local", Routing: "a,b", CancelAfter: 5 * time.Second, MaxConcurrentShards: 3, BatchedReduce: 2}},
+			Query: all, Size: 10, ServiceTime: -1, Preference: "_shards:0,2|_local", Routing: "a,b", CancelAfter: 5 * time.Second, MaxConcurrentShards: 3, BatchedReduce: 2, DFS: true}},
 		{"a distribution", http.MethodPost, "/_search", `{"ext":{"wlmsim":{"service_time":{"lognormal":{"p50":"2ms","p99":"9ms"}}}},"sort":["_doc","_score"]}`, coordinator.Request{
 			Query: all, Size: 10, ServiceTime: -1, Service: cluster.ServiceTime{Distribution: cluster.LogNormal, P50: 2 * time.Millisecond, P99: 9 * time.Millisecond}}},
 		{"a scroll", http.MethodPost, "/logs/_search?scroll=1m", `{"size":100,"sort":"_doc"}`, coordinator.Request{Index: "logs", Query: all, Size: 100, ServiceTime: -1, Scroll: time.Minute}},

@@ -64,22 +64,30 @@ type keepAlive time.Duration
 
 // UnmarshalJSON implements [json.Unmarshaler].
 func (k *keepAlive) UnmarshalJSON(text []byte) error {
-	d, err := parseKeepAlive(plain(text))
-	*k = keepAlive(d)
+	d, err := parseTime(plain(text))
+	*k = renewal(d)
 	return err
 }
 
-func parseKeepAlive(text string) (time.Duration, error) {
-	d, err := parseTime(text)
-	if err == nil && d <= 0 {
-		return 0, mustBe("over 0")
+// renewal returns a keep-alive that a request has set, which is positive. One of 0 or -1 changes
+// nothing, like any that is shorter than the current one.
+func renewal(d time.Duration) keepAlive { return keepAlive(max(d, time.Nanosecond)) }
+
+// checkKeepAlive checks the parameter that opens a context. With 0, OpenSearch keeps the context
+// until its next periodic cleanup, where here it would expire at once.
+func (c *call) checkKeepAlive(name string) error {
+	if c.query.Has(name) && c.duration(name, 0) <= 0 {
+		return errNotSimulated("["+name+"] of "+shorten(c.query.Get(name)), "use a time over 0")
 	}
-	return d, err
+	return nil
 }
 
 // nextPage returns the next page of a scroll.
 func (c *call) nextPage() error {
-	page := pageBody{ScrollID: c.scrollID(), Scroll: keepAlive(c.duration("scroll", 0))}
+	page := pageBody{ScrollID: c.scrollID()}
+	if c.query.Has("scroll") {
+		page.Scroll = renewal(c.duration("scroll", 0))
+	}
 	if _, err := c.decodeOptional(&page); err != nil {
 		return err
 	}
@@ -93,8 +101,24 @@ func (c *call) nextPage() error {
 	}
 	s.request.ScrollID, s.request.Scroll = page.ScrollID, time.Duration(page.Scroll)
 	s.TrackTotalHits = math.MaxInt64
-	c.answer, err = c.run(s)
-	return err
+	answer, err := c.run(s)
+	if err != nil {
+		return err
+	}
+	if page.Scroll == 0 {
+		c.endScroll(answer)
+	}
+	return c.reply(answer)
+}
+
+// endScroll handles a page without a keep-alive, which is meant to be the last. OpenSearch returns
+// no ID, and frees the context if the scroll has only one.
+func (c *call) endScroll(page *searchAnswer) {
+	if ids := []string{page.ScrollID}; page.Shards.Total == 1 {
+		_, _ = c.config.Contexts.ClearScrolls(c.r.Context(), ids) // or else it expires
+		c.closeReaders(ids)
+	}
+	page.ScrollID = ""
 }
 
 // clearScroll closes scrolls. It needs no permit.
@@ -118,7 +142,7 @@ func (c *call) clearScroll() error {
 		return err
 	}
 	c.closeReaders(ids)
-	if freed == 0 {
+	if freed == 0 && ids != nil {
 		c.status = http.StatusNotFound
 	}
 	return c.reply(clearedAnswer{true, freed})
@@ -134,7 +158,7 @@ func (c *call) openPoint() error {
 	if !c.query.Has("keep_alive") {
 		return invalid("keep alive not specified")
 	}
-	if err := c.ready(); err != nil {
+	if err := cmp.Or(c.checkKeepAlive("keep_alive"), c.ready()); err != nil {
 		return err
 	}
 	h := c.searchHeader()
@@ -170,6 +194,9 @@ func (c *call) freePoints() error {
 	}
 	if len(body.PointID) == 0 || slices.Contains(body.PointID, "") {
 		return invalid("no pit ids specified")
+	}
+	if joined(body.PointID) == "_all" {
+		return c.freeEveryPoint()
 	}
 	return c.free(body.PointID)
 }

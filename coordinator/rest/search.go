@@ -2,7 +2,6 @@ package rest
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -168,7 +167,7 @@ func (t *trackTotal) UnmarshalJSON(text []byte) error {
 		*t = math.MaxInt64
 	case string(text) == "false":
 		*t = noTotal
-	case ok && n >= 0:
+	case ok && n >= -1:
 		*t = trackTotal(n)
 	default:
 		return cluster.Errorf(numberFormat, "For input string: %q", shorten(plain(text)))
@@ -181,6 +180,7 @@ type search struct {
 	*searchBody
 	request coordinator.Request
 	wanted  documents.Search
+	mixed   bool // see requestOf
 }
 
 // newSearch returns the search for a body and a header. Query parameters take
@@ -196,8 +196,11 @@ func (c *call) newSearch(b *searchBody, h *searchHeader) (*search, error) {
 	if text := c.query.Get("track_total_hits"); text != "" {
 		_ = b.TrackTotalHits.UnmarshalJSON([]byte(text)) // valid, see parseQuery
 	}
+	if c.flag("rest_total_hits_as_int", false) && b.TrackTotalHits == coordinator.MaxTrackedHits {
+		b.TrackTotalHits = math.MaxInt64 // a plain number cannot say that it is a lower bound
+	}
 	options, err := h.options()
-	if err = cmp.Or(err, checkParam("preference", h.Preference), checkParam("search_type", h.SearchType)); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	s := &search{searchBody: b, request: coordinator.Request{
@@ -206,7 +209,7 @@ func (c *call) newSearch(b *searchBody, h *searchHeader) (*search, error) {
 		Query: b.Query, From: c.number("from", int(b.From)), Size: c.number("size", int(b.Size)), Scroll: c.duration("scroll", 0),
 		Timeout: limit(b.Timeout), CancelAfter: limit(h.CancelAfter),
 		MaxConcurrentShards: c.number("max_concurrent_shard_requests", 0), BatchedReduce: c.number("batched_reduce_size", 0),
-		ServiceTime: -1,
+		ServiceTime: -1, DFS: h.SearchType == "dfs_query_then_fetch",
 	}}
 	r := &s.request
 	if b.Point != nil {
@@ -247,6 +250,7 @@ func (s *search) check() error {
 	r := &s.request
 	if r.PointID != "" {
 		f.add(r.Index != "", "[indices] cannot be used with point in time")
+		f.add(r.Options != cluster.IndexOptions{}, "[indicesOptions] cannot be used with point in time")
 		f.add(r.Routing != "", "[routing] cannot be used with point in time")
 		f.add(r.Preference != "", "[preference] cannot be used with point in time")
 	}
@@ -333,7 +337,7 @@ func (c *call) run(s *search) (*searchAnswer, error) {
 	var response *coordinator.Response
 	err := c.trouble(&s.request)
 	if err == nil {
-		response, err = c.config.Searcher.Search(c.searchContext(), s.request)
+		response, err = c.config.Searcher.Search(c.searchContext(), c.requestOf(s))
 	}
 	if s.request.ScrollID == "" {
 		c.searches.add(err)
@@ -359,6 +363,9 @@ func (c *call) groupHeader() string {
 
 func (c *call) runSearch() error {
 	c.search = true
+	if err := c.checkKeepAlive("scroll"); err != nil {
+		return err
+	}
 	body := newSearchBody()
 	if _, err := c.decodeOptional(body); err != nil {
 		return err

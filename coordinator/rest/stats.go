@@ -100,8 +100,8 @@ func (c *call) pickNodes(asked []string) (names []string, named bool) {
 	status := c.config.Cluster.Status()
 	for _, m := range status.Members {
 		for _, want := range asked {
-			if want == m.Name || want == m.ID || (want == "_local" && m.Name == status.Node) ||
-				(want == "_cluster_manager" && m.Name == status.Leader) {
+			if cluster.MatchPattern(want, m.Name) || want == m.ID || (want == "_local" && m.Name == status.Node) ||
+				((want == "_cluster_manager" || want == "_master") && m.Name == status.Leader) {
 				names = append(names, m.Name)
 				break
 			}

@@ -60,6 +60,9 @@ func (c *call) listTasks() error {
 	if err != nil {
 		return err
 	}
+	if err := c.skipParams("wait_for_completion"); err != nil {
+		return err
+	}
 	return c.answerTasks(q, nodes, found, c.flag("detailed", false))
 }
 
@@ -78,6 +81,9 @@ func (c *call) cancelTasks() error {
 
 // cancelTask cancels one task, on any node.
 func (c *call) cancelTask() error {
+	if err := c.skipParams("actions", "nodes", "parent_task_id", "group_by"); err != nil {
+		return err
+	}
 	id, node, err := c.taskNode()
 	if id.Node != "" && err != nil {
 		return c.replyTasks(nil, []NodeFailure{{ID: id.Node, Err: cluster.Errorf(noSuchNode, "No such node [%s]", shorten(id.Node))}}, "nodes", true)

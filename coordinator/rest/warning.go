@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
 )
@@ -19,13 +20,18 @@ func (c *call) skip(parts ...string) error {
 	if len(parts) > 0 && c.config.Strict {
 		return cluster.Errorf(cluster.IllegalArgument, "wlmsim does not evaluate %s; without --strict this is a warning", strings.Join(parts, ", "))
 	}
+	c.note(parts...)
+	return nil
+}
+
+// note is skip for what the client has not asked for explicitly: it is never an error.
+func (c *call) note(parts ...string) {
 	for _, part := range parts {
 		if len(c.skipped) < maxShown && !slices.Contains(c.skipped, part) {
 			c.skipped = append(c.skipped, part)
 			c.warn("wlmsim has not evaluated " + strings.Join(c.skipped, " and ")) // some clients split at commas
 		}
 	}
-	return nil
 }
 
 // skipParams is skip for those of some parameters that the request has.
@@ -51,13 +57,22 @@ func ignored(what string) methods {
 	return methods{"PUT": accept, "POST": accept, "DELETE": accept, "GET": missing, "HEAD": missing}
 }
 
-// errNoRoute returns the error for an unknown path, which says if OpenSearch has it.
-func (c *call) errNoRoute() error {
-	text := fmt.Sprintf("no handler found for uri [%s] and method [%s]", shorten(c.r.URL.RequestURI()), shorten(c.r.Method))
-	for api := range strings.FieldsSeq("_analyze _cache _clone _close _data_stream _explain _field_caps _open _plugins _reindex _rollover _scripts _shrink _snapshot _split _termvectors _validate") {
-		if slices.Contains(segments(c.r.URL.Path), api) {
-			text += ": wlmsim does not have OpenSearch's API " + api
+// skipMetrics is skip for the requested metrics that are not among the simulated ones.
+func (c *call) skipMetrics(requested []string, simulated ...string) error {
+	var skipped []string
+	for _, metric := range requested {
+		if metric != "_all" && !slices.Contains(simulated, metric) {
+			skipped = append(skipped, "metric ["+shorten(metric)+"]")
 		}
 	}
-	return cluster.Errorf(noHandler, "%s", text)
+	return c.skip(skipped...)
+}
+
+// noteTimeouts warns of the timeouts that a change of the cluster state has outlasted.
+func (c *call) noteTimeouts(began time.Time) {
+	for _, name := range changeParams {
+		if limit := c.duration(name, -1); limit >= 0 && time.Since(began) > limit {
+			c.note("[" + name + "]")
+		}
+	}
 }

@@ -170,6 +170,9 @@ func (c *call) apply(ch *change) (*writeAnswer, error) {
 
 // writeIndex returns the index of a change. The first document creates it.
 func (c *call) writeIndex(ch *change) (*cluster.Index, error) {
+	if err := c.checkIndexExpression(ch.Index, false); err != nil {
+		return nil, err
+	}
 	for {
 		state := c.config.Cluster.State()
 		switch x, err := state.WriteIndex(ch.Index); {

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -190,6 +191,7 @@ func (n *Node) startHTTP() error {
 	api.Contexts, api.Tasks = n.coordinator, n.tasks
 	api.Probe, api.Log, api.Holds = n.probe, n.log, n.holds
 	var err error
+	api.DefaultWorkers = datanode.Workers(cmp.Or(c.DataNode.Processors, datanode.DefaultProcessors))
 	if n.handler, err = rest.New(api); err != nil || c.HTTP.Listener == nil {
 		return err
 	}

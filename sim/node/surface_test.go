@@ -753,10 +753,9 @@ func TestAMultiSearchIsTheParentOfItsSearches(t *testing.T) {
 
 		require.Equal(t, http.StatusOK, s.do("d1", http.MethodPost, "/_tasks/_cancel?actions=*msearch", "").status)
 		r := <-answer
-		require.Equal(t, http.StatusInternalServerError, r.status, r.body)
-		kind, _ := r.failure(t)
-		require.Equal(t, "task_cancelled_exception", kind)
-		require.Equal(t, coordinator.GroupOutcomes{Group: s.group, Cancelled: 3}, s.outcomes("m1", s.group))
+		require.Equal(t, http.StatusOK, r.status, r.body)
+		require.Equal(t, 3, strings.Count(r.body, `"status":500`))
+		require.Equal(t, coordinator.GroupOutcomes{Group: s.group, Cancelled: 2}, s.outcomes("m1", s.group), "the third never started")
 	})
 }
 

@@ -3,6 +3,6 @@
 //
 //	go run ./internal/tools/compare bin/opensearch
 //
-// It exits with 1 if there is a difference that docs/fidelity.md does not list, or another
+// It exits with 1 if there is a difference that testdata/known.txt does not list, or another
 // error, and with 3 if there is no JDK.
 package main

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	recorded = "sim/real/answers/testdata/answers.jsonl"
-	page     = "docs/fidelity.md"
+	recorded  = "sim/real/answers/testdata/answers.jsonl"
+	knownFile = "sim/real/answers/testdata/known.txt"
 )
 
 func main() {
@@ -44,7 +44,7 @@ func run(ctx context.Context, dir string, record bool) error {
 	if err != nil {
 		return err
 	}
-	fidelity, err := os.ReadFile(page)
+	known, err := os.ReadFile(knownFile)
 	if err != nil {
 		return err
 	}
@@ -67,16 +67,16 @@ func run(ctx context.Context, dir string, record bool) error {
 		return err
 	}
 	found := answers.Compare(played, simulated)
-	unknown, gone := answers.ReadKnown(string(fidelity)).Check(found)
+	unknown, gone := answers.ReadKnown(string(known)).Check(found)
 	for _, d := range unknown {
 		fmt.Println(d)
 	}
 	for _, k := range gone {
-		fmt.Printf("%s\n    no longer differs: remove it from %s\n", k, page)
+		fmt.Printf("%s\n    no longer differs: remove it from %s\n", k, knownFile)
 	}
-	fmt.Printf("%d requests: %d differences, %d of them not in %s\n", len(requests), len(found), len(unknown), page)
+	fmt.Printf("%d requests: %d differences, %d of them not in %s\n", len(requests), len(found), len(unknown), knownFile)
 	if len(unknown)+len(gone) > 0 {
-		return fmt.Errorf("mend the simulator, or list the difference in %s with its reason", page)
+		return fmt.Errorf("fix the simulator, or list the difference in %s with its reason", knownFile)
 	}
 	return nil
 }

@@ -75,12 +75,14 @@ func Play(ctx context.Context, url string, list []Exchange, limit time.Duration)
 	if err != nil {
 		return nil, err
 	}
+	ids := contextIDs{}
 	for i, recorded := range list {
-		x, err := send(ctx, url, recorded.Method, recorded.Path, recorded.Body)
+		x, err := send(ctx, url, recorded.Method, recorded.Path, ids.fill(recorded.Body))
 		if err != nil {
 			return nil, err
 		}
-		x.Documents = recorded.Documents
+		ids.remember(x.Answer)
+		x.Body, x.Documents = recorded.Body, recorded.Documents
 		for end := time.Now().Add(limit); ; {
 			after, err := counters(ctx, url)
 			if err != nil {
@@ -94,6 +96,25 @@ func Play(ctx context.Context, url string, list []Exchange, limit time.Duration)
 		}
 	}
 	return played, nil
+}
+
+// contextIDs are the last IDs of a scroll and of a point in time, by their field in a response.
+type contextIDs map[string]string
+
+func (ids contextIDs) remember(response any) {
+	fields, _ := response.(map[string]any)
+	for _, name := range []string{"_scroll_id", "pit_id"} {
+		if id, ok := fields[name].(string); ok {
+			ids[name] = id
+		}
+	}
+}
+
+func (ids contextIDs) fill(body string) string {
+	for name, id := range ids {
+		body = strings.ReplaceAll(body, "$"+name, id)
+	}
+	return body
 }
 
 // increase returns by how much each counter has grown, or nil if none has.

@@ -12,6 +12,8 @@
 //
 //	go run ./internal/tools/compare -record bin/opensearch
 //
-// A difference is either mended or listed in docs/fidelity.md with its reason, from where
+// In a body, $_scroll_id and $pit_id stand for the last such ID that the node returned.
+//
+// A difference is either fixed or listed in testdata/known.txt with its reason, from where
 // [ReadKnown] reads it.
 package answers

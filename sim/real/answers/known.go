@@ -1,33 +1,23 @@
 package answers
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 )
 
-// Known are the differences that docs/fidelity.md lists with a reason. Each is a request,
+// Known are the differences that testdata/known.txt lists with a reason. Each is a request,
 // whose answer may differ in everything, or the path of a field that may differ in all
 // answers.
 type Known []string
 
-// section begins the table of known differences in docs/fidelity.md.
-const section = "## 9 Answers of a real node\n"
-
-var quoted = regexp.MustCompile("`([^`]+)`")
-
-// ReadKnown returns the known differences of docs/fidelity.md: what is in backquotes in
-// the last column of its table.
-func ReadKnown(page string) Known {
+// ReadKnown parses known differences in the format of testdata/known.txt: one per line, apart from
+// empty lines and comments, which start with #.
+func ReadKnown(text string) Known {
 	var known Known
-	_, table, _ := strings.Cut(page, section)
-	table, _, _ = strings.Cut(table, "\n## ")
-	for line := range strings.Lines(table) {
-		if row, found := strings.CutPrefix(line, "| "); found {
-			_, column, _ := strings.Cut(row, " | ")
-			for _, match := range quoted.FindAllStringSubmatch(column, -1) {
-				known = append(known, match[1])
-			}
+	for line := range strings.Lines(text) {
+		line = strings.TrimSpace(line)
+		if line != "" && !strings.HasPrefix(line, "#") {
+			known = append(known, line)
 		}
 	}
 	return known

@@ -1,0 +1,75 @@
+package rest
+
+import (
+	_ "embed"
+	"slices"
+	"strings"
+)
+
+//go:embed cat_columns.txt
+var realColumns string
+
+// realColumnsOf returns the columns that a _cat API has in OpenSearch, or nil if wlmsim has all.
+func realColumnsOf(api string) (columns []column) {
+	prefix := strings.TrimPrefix(api, "/_cat/") + " "
+	for line := range strings.Lines(realColumns) {
+		if entry, found := strings.CutPrefix(line, prefix); found {
+			entry, byDefault := strings.CutPrefix(strings.TrimSpace(entry), "*")
+			name, aliases, _ := strings.Cut(entry, " ")
+			columns = append(columns, column{name: name, aliases: aliases, extra: !byDefault})
+		}
+	}
+	return columns
+}
+
+// withColumns returns a table with OpenSearch's columns in their order, followed by those that
+// only t has. The columns that t lacks are hidden by default, and filled with a placeholder.
+func (t *table) withColumns(real []column, placeholder string) *table {
+	full := &table{rows: make([][]string, len(t.rows))}
+	for _, wanted := range slices.Concat(real, t.columns) {
+		sameName := func(c column) bool { return c.name == wanted.name }
+		if slices.ContainsFunc(full.columns, sameName) {
+			continue
+		}
+		i := slices.IndexFunc(t.columns, sameName)
+		wanted.missing = i < 0
+		wanted.extra = wanted.missing || t.columns[i].extra
+		if !wanted.missing {
+			wanted.aliases += "," + t.columns[i].aliases
+		}
+		full.columns = append(full.columns, wanted)
+		for n, row := range t.rows {
+			cell := placeholder
+			if !wanted.missing {
+				cell = row[i]
+			}
+			full.rows[n] = append(full.rows[n], cell)
+		}
+	}
+	return full
+}
+
+// completeColumns adds the columns that wlmsim has no data for, so that asking for one neither
+// fails nor shifts the others, and reports those that the request uses.
+func (c *call) completeColumns(t *table) (*table, error) {
+	real, placeholder := realColumnsOf(c.api), "-"
+	if c.structured() {
+		placeholder = ""
+	}
+	used := list(c.query.Get("h"))
+	if used == nil && slices.ContainsFunc(real, func(r column) bool { return !r.extra && t.find(r.name) < 0 }) {
+		c.note("some default columns and left them out: select columns with [h]")
+	}
+	for _, key := range list(c.query.Get("s")) {
+		name, _, _ := strings.Cut(key, ":")
+		used = append(used, name)
+	}
+	full := t.withColumns(real, placeholder)
+	var missing []string
+	for _, picked := range full.pick(used).columns {
+		if picked.missing {
+			missing = append(missing, "column ["+picked.name+"]")
+		}
+	}
+	return full, c.skip(missing...)
+}

@@ -1,0 +1,116 @@
+package rest
+
+import (
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/wlmsim/wlmsim/cluster"
+)
+
+// searchHeader selects the shards of a search. It comes from the path and the query string, and
+// in a multi-search also from the line before the body.
+type searchHeader struct {
+	Index             []string
+	Preference        string
+	Routing           string
+	SearchType        string
+	AllowPartial      *bool
+	CancelAfter       *time.Duration
+	IgnoreUnavailable bool
+	AllowNoIndices    bool
+	ExpandWildcards   []string
+}
+
+// searchHeader returns the header from the path and the query string.
+func (c *call) searchHeader() *searchHeader {
+	h := &searchHeader{
+		Index: list(c.vars.get("index")), Preference: c.query.Get("preference"), Routing: c.query.Get("routing"), SearchType: c.query.Get("search_type"),
+		IgnoreUnavailable: c.query.Get("ignore_unavailable") == "true", // unlike other flags, it is false without a value
+		AllowNoIndices:    c.flag("allow_no_indices", true),
+		ExpandWildcards:   list(c.query.Get("expand_wildcards")),
+	}
+	if c.query.Has("allow_partial_search_results") {
+		h.AllowPartial = new(c.flag("allow_partial_search_results", true))
+	}
+	if c.query.Has("cancel_after_time_interval") {
+		h.CancelAfter = new(c.duration("cancel_after_time_interval", 0))
+	}
+	return h
+}
+
+// options returns the options for resolving index names.
+func (h *searchHeader) options() (o cluster.IndexOptions, err error) {
+	o.IgnoreUnavailable, o.RequireMatch = h.IgnoreUnavailable, !h.AllowNoIndices
+	if h.ExpandWildcards != nil {
+		o.Wildcards, err = cluster.ParseWildcards(shorten(joined(h.ExpandWildcards)))
+	}
+	return o, err
+}
+
+// headerFields are the fields of a header line, each with its spellings. The first is the query
+// parameter of the same meaning.
+var headerFields = [][]string{
+	{"index", "indices"}, {"preference"}, {"routing"}, {"allow_partial_search_results"}, {"phase_took"},
+	{"search_type", "searchType"}, {"request_cache", "requestCache"},
+	{"cancel_after_time_interval", "cancelAfterTimeInterval"}, {"ccs_minimize_roundtrips", "ccsMinimizeRoundtrips"},
+	{"allow_no_indices", "allowNoIndices"}, {"expand_wildcards", "expandWildcards"},
+	{"ignore_throttled", "ignoreThrottled"}, {"ignore_unavailable", "ignoreUnavailable"},
+}
+
+// readHeaderLine returns the header of one search of a multi-search. Its fields override the path
+// and the query string.
+func (c *call) readHeaderLine(line []byte) (*searchHeader, error) {
+	var fields map[string]jsontext.Value
+	if err := unmarshal(line, &fields); err != nil {
+		return nil, err
+	}
+	params := url.Values{}
+	maps.Copy(params, c.query)
+	params.Set("index", c.vars.get("index"))
+	for _, key := range slices.Sorted(maps.Keys(fields)) {
+		if err := setHeaderField(params, key, fields[key]); err != nil {
+			return nil, err
+		}
+	}
+	item := &call{query: params, vars: vars{"index": params.Get("index")}}
+	return item.searchHeader(), c.skip(item.requested("request_cache=false phase_took=false")...)
+}
+
+func setHeaderField(params url.Values, key string, value jsontext.Value) error {
+	i := slices.IndexFunc(headerFields, func(spellings []string) bool { return slices.Contains(spellings, key) })
+	switch {
+	case i < 0:
+		return cluster.Errorf(cluster.IllegalArgument, "key [%s] is not supported in the metadata section", shorten(key))
+	case value.Kind() == 'n':
+		return nil
+	}
+	name := headerFields[i][0]
+	params.Set(name, headerText(name, value))
+	if name == "preference" { // an invalid one fails only its own search
+		return nil
+	}
+	return checkParam(name, params.Get(name))
+}
+
+// headerText returns a value as text. OpenSearch accepts every JSON type, and reads an array where
+// it expects none as Java prints it.
+func headerText(name string, value jsontext.Value) string {
+	var elements []jsontext.Value
+	if value.Kind() != '[' || json.Unmarshal(value, &elements) != nil {
+		return plain(value)
+	}
+	texts := make([]string, len(elements))
+	for i, element := range elements {
+		texts[i] = plain(element)
+	}
+	if name == "index" || name == "expand_wildcards" {
+		return joined(texts)
+	}
+	return "[" + strings.Join(texts, ", ") + "]"
+}

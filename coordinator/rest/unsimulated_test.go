@@ -1,0 +1,74 @@
+package rest_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/coordinator/documents"
+	"github.com/wlmsim/wlmsim/coordinator/rest"
+)
+
+func worldWithLogs(t *testing.T, strict bool) *world {
+	w := newWorld(t, func(c *rest.Config) { c.Strict, c.Documents = strict, documents.NewStore(1<<20) })
+	w.cluster.apply(t, &cluster.CreateIndex{Name: "logs", Shards: 1})
+	return w
+}
+
+func TestUnsimulatedPartsWarnOrFailWhenStrict(t *testing.T) {
+	for _, row := range []struct{ request, body, names string }{
+		{"GET /_search?pre_filter_shard_size=1", "", "[pre_filter_shard_size]"},
+		{"GET /_search?request_cache", "", "[request_cache]"},
+		{"POST /*,-lo*/_search", "", "[-lo*]"},
+		{"POST /_msearch", "{\"phase_took\":true}\n{}\n", "[phase_took]"},
+		{"POST /logs/_mget?realtime=false", `{"ids":[1]}`, "[realtime]"},
+		{"PUT /logs/_doc/1?wait_for_active_shards=all", "{}", "[wait_for_active_shards]"},
+		{"PUT /logs/_settings", `{"routing.allocation.exclude._name":"d1"}`, "[index.routing.allocation.exclude._name]"},
+		{"GET /_stats/docs", "", "metric [docs]"},
+		{"GET /_stats?level=shards", "", "[level]"},
+		{"GET /_nodes/m1/stats/indices/merge", "", "metric [merge]"},
+		{"GET /_nodes/data:true", "", "node filter [data:true]"},
+		{"GET /_tasks?wait_for_completion", "", "[wait_for_completion]"},
+		{"GET /_cat/shards?s=docs:desc", "", "column [docs]"},
+		{"GET /_cat/nodes?h=name,hp", "", "column [heap.percent]"},
+	} {
+		method, target, _ := strings.Cut(row.request, " ")
+		r := worldWithLogs(t, false).do(method, target, row.body)
+		require.Less(t, r.Code, 300, "%s: %s", row.request, r.Body)
+		require.Contains(t, r.Header().Get("Warning"), row.names, row.request)
+		r = worldWithLogs(t, true).do(method, target, row.body)
+		require.Equal(t, http.StatusBadRequest, r.Code, row.request)
+		require.Contains(t, reason(t, r), row.names)
+	}
+}
+
+func TestNeutralValuesGetNoWarning(t *testing.T) {
+	for _, target := range []string{"/_search?request_cache=false", "/*,-.*/_search", "/_stats?level=indices&ignore_unavailable", "/_cat/shards?h=index&bytes=b&size=k"} {
+		r := worldWithLogs(t, true).do(http.MethodGet, target, "")
+		require.Equal(t, http.StatusOK, r.Code, "%s: %s", target, r.Body)
+		require.Empty(t, r.Header().Get("Warning"), target)
+	}
+}
+
+func TestUnsimulatedRequestsThatCannotGoOnSaySo(t *testing.T) {
+	for _, request := range []string{
+		"GET /%3Clogs-%7Bnow%2Fd%7D%3E/_search?ignore_unavailable=true", "DELETE /*,-lo*", "GET /l*,-logs/_search", "GET /_search?scroll=0s",
+		"POST /logs/_delete_by_query?max_docs=1", "PUT /logs/_settings?preserve_existing",
+		"GET /_nodes/hot_threads", "GET /_cat/allocation", "POST /_ingest/pipeline/_simulate",
+	} {
+		method, target, _ := strings.Cut(request, " ")
+		r := worldWithLogs(t, false).do(method, target, "")
+		require.Equal(t, http.StatusBadRequest, r.Code, request)
+		require.Contains(t, r.Body.String(), "wlmsim does not", request)
+	}
+}
+
+func TestMissingColumnKeepsItsPlace(t *testing.T) {
+	const target = "/_cat/thread_pool?h=name,total_wait_time,no_such,queue_size"
+	w := newWorld(t)
+	require.Equal(t, "search - 1000\nsearch - 1000\n", w.do(http.MethodGet, target, "").Body.String())
+	require.Contains(t, w.do(http.MethodGet, target+"&format=json", "").Body.String(), `{"name":"search","total_wait_time":null,"queue_size":"1000"}`)
+}
