@@ -7,6 +7,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/cluster/wire"
+	"github.com/wlmsim/wlmsim/internal/dispatch"
 )
 
 // call is one request to one data node and its outcome.
@@ -37,10 +38,9 @@ type fan struct {
 
 // link is the calls of a fan to one node.
 type link struct {
-	ctx     context.Context // ends if the node is silent
-	giveUp  context.CancelFunc
-	active  int
-	waiting []*call // over the limit
+	ctx    context.Context // ends if the node is silent
+	giveUp context.CancelFunc
+	dispatch.Window[*call]
 }
 
 // deferral is a call that counts as active until a task in this node's queue has had its turn.
@@ -54,9 +54,7 @@ type deferral struct {
 // fails only if ctx has ended.
 func (s *search) fanOut(ctx context.Context, calls []*call, limit int) (ended []*call, err error) {
 	f := &fan{search: s, links: map[string]*link{}, answered: make(chan *call, len(calls))}
-	if len(calls) > limit {
-		f.limit = limit
-	}
+	f.limit = dispatch.Limit(len(calls), limit)
 	defer func() {
 		for _, l := range f.links {
 			l.giveUp()
@@ -74,7 +72,7 @@ func (s *search) fanOut(ctx context.Context, calls []*call, limit int) (ended []
 		if s.behind = 0; local && k.failure == nil {
 			s.behind = k.answer.Queue
 		}
-		if len(k.others) > 0 && k.shardFailure() != nil && !k.timedOut() {
+		if k.shardFailure() != nil && dispatch.FailsOver(len(k.others), k.timedOut()) {
 			f.add(ctx, &call{node: k.others[0], request: k.request, others: k.others[1:]})
 		} else {
 			ended = append(ended, k)
@@ -114,11 +112,9 @@ func (f *fan) add(ctx context.Context, k *call) {
 		l.ctx, l.giveUp = context.WithCancel(ctx)
 		f.links[k.node] = l
 	}
-	if f.limit > 0 && l.active == f.limit {
-		l.waiting = append(l.waiting, k)
+	if !l.Add(k, f.limit) {
 		return
 	}
-	l.active++
 	k.request.Behind = 0
 	go f.send(l, k)
 }
@@ -126,12 +122,10 @@ func (f *fan) add(ctx context.Context, k *call) {
 // sendNext gives the place of a call that has ended to the next one for its node.
 func (f *fan) sendNext(node string, behind int) {
 	l := f.links[node]
-	if len(l.waiting) == 0 {
-		l.active--
+	k, ok := l.Next()
+	if !ok {
 		return
 	}
-	k := l.waiting[0]
-	l.waiting = l.waiting[1:]
 	if k.request.Behind = 0; node == f.c.config.Node {
 		k.request.Behind = behind
 	}

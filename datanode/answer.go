@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/wlmsim/wlmsim/cluster/wire"
+	"github.com/wlmsim/wlmsim/internal/splitmix"
 )
 
 // MaxResultWindow is the maximum of from + size, unless the index has a max_result_window.
@@ -26,8 +27,8 @@ func shardStream(shard wire.ShardID) stream {
 // matchStream returns the random stream for the results of a query on a shard.
 func matchStream(shard wire.ShardID, query []byte) stream {
 	s := shardStream(shard)
-	s.next()
-	s.next()
+	s.Next()
+	s.Next()
 	return stream(hashBytes(uint64(s), query))
 }
 
@@ -35,11 +36,11 @@ func matchStream(shard wire.ShardID, query []byte) stream {
 // first hits and returns at most window.
 func findHits(shard wire.ShardID, matches stream, skip, window int) wire.ShardAnswer {
 	own := shardStream(shard)
-	documents := minDocuments + own.next()%(maxDocuments-minDocuments)
-	names := own.next()
+	documents := minDocuments + own.Next()%(maxDocuments-minDocuments)
+	names := own.Next()
 
-	total := matches.next() % (documents/8 + 1)
-	start := matches.next() % documents
+	total := matches.Next() % (documents/8 + 1)
+	start := matches.Next() % documents
 	answer := wire.ShardAnswer{Shard: shard, Total: int64(total), Searched: int64(documents)}
 	if total == 0 {
 		return answer
@@ -68,7 +69,7 @@ const topScore = 10
 
 // scoreRatio returns the ratio of a hit's score to the one before. It is far
 // enough below 1 that scores also differ as float32.
-func scoreRatio(matches *stream) float64 { return 1 - 1e-6 + 0.0015*math.Log(matches.unit()) }
+func scoreRatio(matches *stream) float64 { return 1 - 1e-6 + 0.0015*math.Log(unit(matches)) }
 
 // idTexts returns the concatenated ids of n consecutive documents. Ids are unique
 // in a shard, since mix is a bijection and eleven digits contain its whole
@@ -79,8 +80,8 @@ func idTexts(names, start, documents uint64, n int) string {
 	for i := range n {
 		document := (start + uint64(i)) % documents
 		var id [idLength]byte
-		digits(id[:11], mix(names+document))
-		digits(id[11:], mix(names^^document))
+		digits(id[:11], splitmix.Mix(names+document))
+		digits(id[11:], splitmix.Mix(names^^document))
 		text.Write(id[:])
 	}
 	return text.String()

@@ -6,31 +6,18 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/wire"
+	"github.com/wlmsim/wlmsim/internal/splitmix"
 )
 
-// stream is a pseudo-random generator (splitmix64). Its value is its state.
-type stream uint64
-
-// next returns the next random number.
-func (s *stream) next() uint64 {
-	*s += 0x9e3779b97f4a7c15
-	return mix(uint64(*s))
-}
-
-// mix is a bijection of 64 bits in which each bit of the result depends on every
-// bit of v.
-func mix(v uint64) uint64 {
-	v = (v ^ v>>30) * 0xbf58476d1ce4e5b9
-	v = (v ^ v>>27) * 0x94d049bb133111eb
-	return v ^ v>>31
-}
+// stream is a pseudo-random generator. Its value is its state.
+type stream = splitmix.Source
 
 // unit returns a random number in (0, 1].
-func (s *stream) unit() float64 { return float64(s.next()>>11+1) / (1 << 53) }
+func unit(s *stream) float64 { return float64(s.Next()>>11+1) / (1 << 53) }
 
 // normal returns a random number with the standard normal distribution (Box–Muller).
-func (s *stream) normal() float64 {
-	return math.Sqrt(-2*math.Log(s.unit())) * math.Cos(2*math.Pi*s.unit())
+func normal(s *stream) float64 {
+	return math.Sqrt(-2*math.Log(unit(s))) * math.Cos(2*math.Pi*unit(s))
 }
 
 // hashBytes adds a string and its length to an FNV-1a hash. Without the length,
@@ -42,7 +29,7 @@ func hashBytes[T string | []byte](h uint64, text T) uint64 {
 	return hashNumber(h, uint64(len(text)))
 }
 
-func hashNumber(h, n uint64) uint64 { return mix(h ^ mix(n+0x9e3779b97f4a7c15)) }
+func hashNumber(h, n uint64) uint64 { return splitmix.Mix(h ^ splitmix.Mix(n+splitmix.Golden)) }
 
 func hashShard(h uint64, shard wire.ShardID) uint64 {
 	return hashNumber(hashBytes(h, shard.Index), uint64(shard.Shard))
@@ -74,17 +61,17 @@ func draw(t cluster.ServiceTime, s stream) time.Duration {
 	case cluster.Constant:
 		return t.Mean
 	case cluster.Exponential:
-		return bounded(-math.Log(s.unit()) * float64(t.Mean))
+		return bounded(-math.Log(unit(&s)) * float64(t.Mean))
 	case cluster.LogNormal:
 		if t.P50 <= 0 {
 			return 0
 		}
 		sigma := math.Log(float64(t.P99)/float64(t.P50)) / normalP99
-		return bounded(float64(t.P50) * math.Exp(sigma*s.normal()))
+		return bounded(float64(t.P50) * math.Exp(sigma*normal(&s)))
 	case cluster.Uniform:
-		return bounded(float64(t.Min) + s.unit()*float64(t.Max-t.Min))
+		return bounded(float64(t.Min) + unit(&s)*float64(t.Max-t.Min))
 	case cluster.Pareto:
-		return bounded(float64(t.Min) * math.Pow(s.unit(), -1/t.Alpha))
+		return bounded(float64(t.Min) * math.Pow(unit(&s), -1/t.Alpha))
 	}
 	return 0
 }

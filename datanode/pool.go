@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/dispatch"
 )
 
 // progress is the state of a shard search.
@@ -83,7 +84,7 @@ func (p *pool) submit(j *job, behind int) <-chan int {
 		}
 		switch {
 		case s.state != planned:
-		case max(behind, p.queue.Len()) >= p.queueSize && !j.forced:
+		case dispatch.Rejects(p.queue.Len(), behind, p.queueSize, j.forced):
 			s.state = rejected
 			p.counts.Rejected++
 		case p.busy < p.workers && s.service <= 0:

@@ -2,9 +2,11 @@ package load
 
 import (
 	"context"
+	"runtime"
 	"sync"
 	"time"
 
+	"github.com/wlmsim/wlmsim/internal/minheap"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -21,9 +23,7 @@ type Runner struct {
 	// interrupts waits. Without it the runner must be in a bubble.
 	RealTime bool
 	// Slots bounds the in-flight searches of an open load in real time, unless it is nil.
-	Slots chan struct{}
-	// Inline promises that an attempt calls [Admitted] before it waits; see [worker].
-	Inline  bool
+	Slots   chan struct{}
 	OnStart func() // called when the load begins; may be nil
 	Tally   Tally
 
@@ -51,13 +51,10 @@ func (r *Runner) Run(ctx context.Context, plan *Plan, zero time.Time) {
 	if r.OnStart != nil {
 		r.OnStart()
 	}
-	switch {
-	case plan.spec.Clients > 0:
+	if plan.spec.Clients > 0 {
 		l.runClosed()
-	case r.RealTime:
+	} else {
 		l.runOpen()
-	default:
-		l.runWorkers()
 	}
 }
 
@@ -98,23 +95,66 @@ func (l *round) sleepUntil(at time.Duration) bool {
 	return l.ctx.Err() == nil
 }
 
+// readyAt reports whether a search is to be sent. In real time it waits until then; a
+// simulation saves that timer and waits only for the arrival.
+func (l *round) readyAt(at time.Duration) bool {
+	return l.ctx.Err() == nil && (!l.RealTime || l.sleepUntil(at))
+}
+
 // send counts a search and returns its request.
 func (l *round) send(s Planned, at time.Duration) Request {
 	l.Tally.Send()
 	return l.plan.Request(s, at)
 }
 
-// runOpen starts a goroutine for each search at its time.
+// runOpen hands each request to a goroutine when it arrives. It never waits for one, so no
+// search delays another.
 func (l *round) runOpen() {
-	for s, more := l.plan.Next(); more && l.sleepUntil(l.from()+s.At) && l.acquireSlot(); s, more = l.plan.Next() {
-		r := l.send(s, l.now())
-		l.inFlight.Go(func() {
-			l.complete(&r, nil)
+	idle := make(chan Request) // to goroutines whose stacks have already grown
+	defer close(idle)
+	for r := range l.arrivals {
+		l.sleepUntil(r.Arrives)
+		select {
+		case idle <- r:
+		default:
+			l.startWorker(r, idle)
+		}
+		if !l.RealTime {
+			runtime.Gosched() // so that a burst reuses the goroutines of its throttled searches
+		}
+	}
+}
+
+// arrivals yields the requests of an open load as they reach their nodes. On the simulated
+// network one can overtake another, so it looks ahead.
+func (l *round) arrivals(yield func(Request) bool) {
+	var inTransit minheap.Heap[Request]
+	for s, more := l.plan.Next(); ; {
+		at := l.from() + s.At
+		switch {
+		case len(inTransit) > 0 && (!more || inTransit[0].At <= at):
+			if !yield(inTransit.Pop().Value) {
+				return
+			}
+		case more && l.readyAt(at) && l.acquireSlot():
+			r := l.send(s, at)
+			inTransit.Push(r.Arrives, r.Number, r)
+			s, more = l.plan.Next()
+		default:
+			return
+		}
+	}
+}
+
+func (l *round) startWorker(r Request, next <-chan Request) {
+	l.inFlight.Go(func() {
+		for more := true; more; r, more = <-next {
+			l.complete(&r)
 			if l.Slots != nil {
 				<-l.Slots
 			}
-		})
-	}
+		}
+	})
 }
 
 func (l *round) acquireSlot() bool {
@@ -134,28 +174,26 @@ func (l *round) runClosed() {
 		clients.Go(func() {
 			var r Request
 			for s, at, more := l.plan.OfClient(client, 0), l.now(), true; more; s, at, more = r.Successor(l.now()) {
-				if l.ctx.Err() != nil || l.RealTime && !l.sleepUntil(at) {
+				if !l.readyAt(at) {
 					return
 				}
 				r = l.send(s, at)
 				l.sleepUntil(r.Arrives)
-				l.complete(&r, nil)
+				l.complete(&r)
 			}
 		})
 	}
 	clients.Wait()
 }
 
-// complete makes the attempts of a request that has just arrived. leader may be nil.
-func (l *round) complete(r *Request, leader *worker) {
+// complete makes the attempts of a request that has just arrived.
+func (l *round) complete(r *Request) {
 	sender := l.senderOf(&r.Planned)
-	sender.Context = leader.leading(sender.Context)
 	for r.BeginAttempt(l.now()) {
 		response := l.attempt(sender, r)
 		if !r.EndAttempt(l.now(), response) {
 			break
 		}
-		leader.handOver()
 		if !l.sleepUntil(r.Arrives) {
 			r.Outcome = Cancelled
 			break

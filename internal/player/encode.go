@@ -3,6 +3,7 @@ package player
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -125,12 +126,13 @@ func (p *Player) groupBody(g *scenario.Group, exists, limited bool) string {
 func (p *Player) putRule(r *scenario.Rule, state *cluster.State) load.Message {
 	rule := p.RuleOf(r)
 	body := object{"description": rule.Description, "workload_group": rule.WorkloadGroup}
-	for name, values := range map[string][]string{
-		"index_pattern": rule.IndexPatterns, "principal.username": rule.Usernames, "principal.role": rule.Roles,
-	} {
-		if values != nil {
-			body[name] = values
-		}
+	if rule.IndexPatterns != nil {
+		body["index_pattern"] = rule.IndexPatterns
+	}
+	principal := map[string][]string{"username": rule.Usernames, "role": rule.Roles}
+	maps.DeleteFunc(principal, func(_ string, values []string) bool { return values == nil })
+	if len(principal) > 0 {
+		body["principal"] = principal
 	}
 	m := load.Message{Method: http.MethodPut, Path: rulesPath, Body: load.JSON(body)}
 	if id := p.IDs.rule(r.Name); id != "" && state.Rule(id) != nil {

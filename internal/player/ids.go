@@ -22,8 +22,9 @@ type IDs struct {
 	rules  map[string]string   // IDs by name
 }
 
-func newIDs(seed splitmix.Stream) *IDs {
-	return &IDs{seed: seed, counts: map[string]uint64{}, groups: map[string][]string{}, rules: map[string]string{}}
+// NewIDs returns the IDs of a run with a seed.
+func NewIDs(seed uint64) *IDs {
+	return &IDs{seed: splitmix.Root(seed).Named("names"), counts: map[string]uint64{}, groups: map[string][]string{}, rules: map[string]string{}}
 }
 
 // copied returns an independent copy.

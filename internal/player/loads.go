@@ -22,7 +22,7 @@ func (p *Player) prepareLoads() (err error) {
 	}
 	for _, spec := range f.Load {
 		newSender := func(user string, roles []string) load.Sender { return p.newSender(nodes, spec.Group, user, roles) }
-		p.loads = append(p.loads, &load.Runner{NewSender: newSender, RealTime: p.config.RealTime, Inline: p.config.Inline})
+		p.loads = append(p.loads, &load.Runner{NewSender: newSender, RealTime: p.config.RealTime})
 	}
 	return nil
 }

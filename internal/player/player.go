@@ -41,7 +41,6 @@ type Config struct {
 	Record    func(history.Event) // gets the events of clients and faults
 	MarkNames bool                // see [Mark]
 	RealTime  bool                // see [load.Runner]
-	Inline    bool                // see [load.Runner]
 }
 
 // Player is one run of a script. After Start its methods are safe for concurrent use.
@@ -76,7 +75,7 @@ type Player struct {
 func New(ctx context.Context, s *Script, c Config) *Player {
 	seed := splitmix.Root(c.Seed)
 	p := &Player{
-		IDs: newIDs(seed.Named("names")), Principals: newPrincipals(s, c.MarkNames),
+		IDs: NewIDs(c.Seed), Principals: newPrincipals(s, c.MarkNames),
 		script: s, config: c, interrupt: ctx.Done(), healed: make(chan struct{}), links: links{seed: seed.Named("clients")},
 	}
 	if !c.RealTime {

@@ -162,3 +162,9 @@ func TestTheFirstNodeHasToBeAManager(t *testing.T) {
 	_, err = live.Up(t.Context(), live.Options{Places: make([]live.Place, live.MaxNodes+1)})
 	require.ErrorContains(t, err, "1 to 99 nodes, not 100")
 }
+
+func TestLoadSendsItsSize(t *testing.T) {
+	a := &fakeCluster{answer: status(200)}
+	drive(t, "via: d1, burst: 1, size: 0", time.Millisecond, a)
+	require.Equal(t, []string{"POST http://d1/_search?size=0 {}"}, a.seen)
+}

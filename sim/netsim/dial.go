@@ -67,8 +67,8 @@ func (n *Network) newStreamLocked(from, to *Host, port int) *stream {
 	s := &stream{id: n.streams, port: port}
 	there, back := from.linkLocked(to), to.linkLocked(from)
 	seeds := there.flowLocked("stream", port).next()
-	s.there = half{net: n, from: &s.dialer, to: &s.server, link: there, back: back, seed: seeds.next()}
-	s.back = half{net: n, from: &s.server, to: &s.dialer, link: back, back: there, seed: seeds.next()}
+	s.there = half{net: n, from: &s.dialer, to: &s.server, link: there, back: back, seed: seeds.Next()}
+	s.back = half{net: n, from: &s.server, to: &s.dialer, link: back, back: there, seed: seeds.Next()}
 	near, far := from.tcpAddr(from.nextDialPortLocked()), to.tcpAddr(port)
 	s.dialer = conn{stream: s, host: from, local: near, remote: far, in: &s.back, out: &s.there}
 	s.server = conn{stream: s, host: to, local: far, remote: near, in: &s.there, out: &s.back}

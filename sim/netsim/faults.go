@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/wlmsim/wlmsim/internal/splitmix"
 )
 
 // Range is an inclusive range of durations for uniform random choices. Its text is
@@ -44,8 +46,8 @@ func (r Range) check(name string) error {
 	return nil
 }
 
-func (r Range) draw(from *random) int64 {
-	return int64(r.Min) + int64(from.upTo(uint64(r.Max-r.Min)))
+func (r Range) draw(from *splitmix.Source) int64 {
+	return int64(r.Min) + int64(from.UpTo(uint64(r.Max-r.Min)))
 }
 
 // Faults is the behaviour of a link in one direction. Its text is like "latency
@@ -118,10 +120,10 @@ const (
 
 // streamDelay returns the time that a message of a stream takes: the latency, and the
 // time until it is sent again for each loss.
-func (f Faults) streamDelay(m random, wait time.Duration) (delay int64, lost bool) {
+func (f Faults) streamDelay(m splitmix.Source, wait time.Duration) (delay int64, lost bool) {
 	delay = f.Latency.draw(&m)
 	for range maxRetransmissions {
-		if !m.chance(f.Loss) {
+		if m.Float() >= f.Loss {
 			break
 		}
 		lost = true
@@ -141,13 +143,13 @@ type fate struct {
 
 // datagramFate returns the fate of a datagram. It always draws every number, so that
 // changing one fault does not change which datagrams the others affect.
-func (f Faults) datagramFate(m random) fate {
+func (f Faults) datagramFate(m splitmix.Source) fate {
 	return fate{
 		latency:  f.Latency.draw(&m),
-		lost:     m.chance(f.Loss),
-		twice:    m.chance(f.Duplicate),
+		lost:     m.Float() < f.Loss,
+		twice:    m.Float() < f.Duplicate,
 		echo:     1 + f.Latency.draw(&m),
-		heldBack: m.chance(f.Reorder),
-		extra:    1 + int64(m.upTo(uint64(f.Latency.Max))),
+		heldBack: m.Float() < f.Reorder,
+		extra:    1 + int64(m.UpTo(uint64(f.Latency.Max))),
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/wlmsim/wlmsim/internal/splitmix"
 )
 
 // link is the connection from one host to another. It is created on its first use.
@@ -56,7 +58,7 @@ func (l *link) flowLocked(purpose string, port int) *flow {
 	key := flowKey{purpose, port}
 	f := l.flows[key]
 	if f == nil {
-		seed := derive(l.from.net.cfg.Seed, l.from.name, l.to.name, purpose, strconv.Itoa(port))
+		seed := splitmix.Derive(l.from.net.cfg.Seed, l.from.name, l.to.name, purpose, strconv.Itoa(port))
 		f = &flow{link: l, seed: seed}
 		l.flows[key] = f
 	}
@@ -64,7 +66,7 @@ func (l *link) flowLocked(purpose string, port int) *flow {
 }
 
 // next returns the random numbers for the flow's next message.
-func (f *flow) next() random {
+func (f *flow) next() splitmix.Source {
 	f.count++
 	return message(f.seed, f.count)
 }
@@ -246,4 +248,10 @@ func (l *link) resumeLocked() {
 			c.in.writers.wake()
 		}
 	}
+}
+
+// message returns the generator of a message. Each has its own, so the choices for one do not
+// affect others.
+func message(seed, number uint64) splitmix.Source {
+	return splitmix.Source(splitmix.Mix(seed + number*splitmix.Golden))
 }

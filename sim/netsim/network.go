@@ -6,6 +6,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"github.com/wlmsim/wlmsim/internal/minheap"
 )
 
 // Network is a network of hosts. Its methods are safe for concurrent use.
@@ -22,7 +24,7 @@ type Network struct {
 	byName   map[string]*Host
 	cuts     []*Cut  // in force, oldest first
 	changed  []*link // links with their own faults
-	events   events
+	events   minheap.Heap[event]
 	lastSeq  uint64
 	armed    int64 // when the timer fires, or never
 	stepping bool  // run is delivering events and will set the timer afterwards
@@ -109,12 +111,12 @@ func (n *Network) step() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.stepping, n.armed = true, never
-	for now := n.nowLocked(); len(n.events) > 0 && n.events[0].at <= now; {
-		n.observeLocked(n.deliverLocked(n.events.pop()))
+	for now := n.nowLocked(); len(n.events) > 0 && n.events[0].Value.at <= now; {
+		n.observeLocked(n.deliverLocked(n.events.Pop().Value))
 	}
 	n.stepping = false
 	if len(n.events) > 0 {
-		n.armLocked(n.events[0].at)
+		n.armLocked(n.events[0].Value.at)
 	}
 	return !n.closed
 }
@@ -157,7 +159,7 @@ func (n *Network) scheduleLocked(e event) uint64 {
 	}
 	n.lastSeq++
 	e.seq = n.lastSeq
-	n.events.push(e)
+	n.events.Push(time.Duration(e.at), e.seq, e)
 	if e.at < n.armed && !n.stepping {
 		n.armLocked(e.at)
 	}

@@ -6,16 +6,16 @@ import (
 	"slices"
 	"time"
 
+	"github.com/wlmsim/wlmsim/internal/dispatch"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
 // OpenSearch's times for shared limits.
 const (
-	sharedWait    = 200 * time.Millisecond // a search waits so long for the owner of its bucket
-	sharedTimeout = 30 * time.Second       // of a request for a permit, and of a release
-	checkTimeout  = 5 * time.Second        // of a question about old permits
-	checkAgain    = 30 * time.Second       // after a coordinator did not answer it, and between two looks for old ones
-	maxChecked    = 1024                   // permits in one question
+	sharedTimeout = 30 * time.Second // of a request for a permit, and of a release
+	checkTimeout  = 5 * time.Second  // of a question about old permits
+	checkAgain    = 30 * time.Second // after a coordinator did not answer it, and between two looks for old ones
+	maxChecked    = 1024             // permits in one question
 )
 
 // owners implements [wlm.Owners] by messages.
@@ -31,7 +31,7 @@ func (o owners) Acquire(ctx context.Context, owner string, r wlm.SharedRequest) 
 		answer wlm.SharedAnswer
 		err    error
 	}
-	waiting, stop := context.WithTimeout(ctx, sharedWait)
+	waiting, stop := context.WithTimeout(ctx, dispatch.OwnerTimeout)
 	defer stop()
 	results := make(chan result)
 	o.n.work.Go(func() {

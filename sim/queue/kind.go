@@ -12,6 +12,7 @@ import (
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
 	"github.com/wlmsim/wlmsim/datanode"
+	"github.com/wlmsim/wlmsim/internal/dispatch"
 	"github.com/wlmsim/wlmsim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -22,9 +23,10 @@ type kind struct {
 	clients     *load.Tally // of the group
 	status      int         // of a search that fails without asking for shards, or 0
 	shards      []*shard
-	missing     int // shards whose only copy is on the node that is down
+	missing     int  // shards whose only copy is on the node that is down
+	shared      bool // its group has a shared limit
 	replicated  bool
-	concurrency int  // of its shards on a node
+	concurrency int  // of its shards on a node; see [dispatch.Limit]
 	crowded     bool // a node has more of them
 	partial     bool
 	timeout     time.Duration // after which shards stop their work
@@ -46,7 +48,7 @@ func (m *model) kindOf(ctx context.Context, spec *scenario.Load, s *load.Request
 	if spec.AllowPartial != nil {
 		k.partial = *spec.AllowPartial
 	}
-	request := s.Decoded(m.ids[spec.Group])
+	request := s.Decoded(m.ids.Group(spec.Group))
 	request.ID, request.ServiceTime, request.Service = "kind", 0, cluster.ServiceTime{}
 	seen := &rehearsal{model: m, hits: map[wire.ShardID]bool{}}
 	c := coordinator.New(coordinator.Config{
@@ -63,6 +65,7 @@ func (m *model) kindOf(ctx context.Context, spec *scenario.Load, s *load.Request
 	k.timeout, k.cancelAfter, k.concurrency = coordinator.LimitsOf(&request, m.state.Group(k.group), m.state)
 	if g := m.state.Group(k.group); g != nil {
 		k.clients = m.groups.of(g.Name)
+		k.shared = g.Throttling != nil && g.Throttling.SharedLimit != nil
 	}
 	held := map[string]int{}
 	slices.SortFunc(seen.shards, wire.ShardID.Compare) // the requests came in any order
@@ -82,6 +85,7 @@ func (m *model) kindOf(ctx context.Context, spec *scenario.Load, s *load.Request
 			k.crowded = k.crowded || held[name] > k.concurrency
 		}
 	}
+	k.concurrency = dispatch.Limit(len(k.shards), k.concurrency)
 	return k
 }
 

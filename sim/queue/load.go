@@ -90,7 +90,11 @@ func (r *request) happen() {
 	if at, ok := r.DisconnectsAt(); ok {
 		r.after(max(0, at-r.now), action(func() { s.end(0, false) }))
 	}
-	s.admit()
+	if s.kind.shared {
+		r.coroutine(s.admit)
+	} else {
+		s.admit()
+	}
 }
 
 // answered is the end of an attempt on its node.

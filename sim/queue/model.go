@@ -10,6 +10,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/datanode"
 	"github.com/wlmsim/wlmsim/internal/load"
+	"github.com/wlmsim/wlmsim/internal/player"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/wlm"
@@ -21,15 +22,15 @@ type model struct {
 	file   *scenario.File // with defaults
 	down   string         // name of a node, or ""
 	state  *cluster.State
-	ids    map[string]string // of groups, by name
+	ids    *player.IDs // as in a full run, so that buckets have the same owners
 	nodes  map[string]*node
 	idle   *wlm.Throttle // admits everything
 	random *rand.Rand    // for the network between nodes
 	spare  *call         // the last of a list to use again
 	users  tallies
 	groups tallies
-	last   time.Duration // when the last search was sent
-	asked  time.Duration // how long the last admission waited for the owner of a shared permit
+	last   time.Duration            // when the last search was sent
+	sleep  func(time.Duration) bool // of the running [model.coroutine]
 }
 
 // Run simulates the loads of a file. Its steps, expectations and seed are not used.
@@ -40,7 +41,7 @@ func Run(f *scenario.File, seed uint64) (*result.Result, error) { return RunWith
 func RunWithout(down string, f *scenario.File, seed uint64) (*result.Result, error) {
 	m := &model{
 		down: down,
-		file: f.Filled(), ids: map[string]string{}, nodes: map[string]*node{}, users: tallies{}, groups: tallies{},
+		file: f.Filled(), ids: player.NewIDs(seed), nodes: map[string]*node{}, users: tallies{}, groups: tallies{},
 		random: rand.New(rand.NewPCG(seed, 0)),
 	}
 	if err := m.build(seed); err != nil {
@@ -162,12 +163,11 @@ func (m *model) commands(s wlm.Switches) (all []cluster.Command) {
 	}
 	for i := range m.file.Groups {
 		g := m.file.Groups[i].Create()
-		g.ID = fmt.Sprintf("group-%d", i+1)
-		m.ids[g.Name] = g.ID
+		g.ID = m.ids.NewGroup(g.Name)
 		all = append(all, s.DimensionKey.Create(g))
 	}
 	for i := range m.file.Rules {
-		r := m.file.Rules[i].Cluster(m.ids[m.file.Rules[i].Group])
+		r := m.file.Rules[i].Cluster(m.ids.Group(m.file.Rules[i].Group))
 		r.ID = fmt.Sprintf("rule-%d", i+1)
 		all = append(all, &cluster.CreateRule{Rule: r})
 	}

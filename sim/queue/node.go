@@ -1,12 +1,12 @@
 package queue
 
 import (
-	"context"
 	"slices"
 	"time"
 
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/datanode"
+	"github.com/wlmsim/wlmsim/internal/dispatch"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
@@ -35,7 +35,7 @@ func (n *node) hasRoom() bool { return n.busy+5 <= n.workers }
 // submit starts, queues or rejects a call.
 func (n *node) submit(c *call) {
 	switch {
-	case max(c.behind, len(n.waiting)) >= n.file.Cluster.Queue && c.phase != toDefer:
+	case dispatch.Rejects(len(n.waiting), c.behind, n.file.Cluster.Queue, c.phase == toDefer):
 		c.rejected, c.behind = true, 0
 		c.answer()
 	case n.busy < n.workers:
@@ -94,20 +94,4 @@ func (n *node) cancel(c *call) {
 	}
 	c.state = ended
 	n.dispatch()
-}
-
-// owners implements [wlm.Owners].
-type owners struct{ *node }
-
-// Acquire implements [wlm.Owners].
-func (o owners) Acquire(_ context.Context, owner string, r wlm.SharedRequest) (wlm.SharedAnswer, error) {
-	to := o.nodes[owner]
-	o.asked += o.latency(o.node, to) + o.latency(to, o.node)
-	return to.throttle.Grant(r, time.Time{}), nil
-}
-
-// Release implements [wlm.Owners].
-func (o owners) Release(owner string, r wlm.SharedRequest) {
-	to := o.nodes[owner]
-	o.after(o.latency(o.node, to), action(func() { to.throttle.Return(r) }))
 }

@@ -1,13 +1,8 @@
 package queue_test
 
 import (
-	"encoding/json"
-	"flag"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -18,11 +13,6 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/sim/world"
 )
-
-// go test ./sim/queue -run TestFullRuns/retries -update
-var update = flag.Bool("update", false, "record the figures of full runs, which takes a minute for each file")
-
-const seeds = 20
 
 // figures are the means over some seeds. Outcomes are shares of the searches sent, times are
 // in milliseconds.
@@ -65,37 +55,6 @@ func requireNear(t *testing.T, want, got figures, points, share float64) {
 	}
 	require.InEpsilon(t, want.P50, got.P50, share)
 	require.InEpsilon(t, want.P95, got.P95, share)
-}
-
-// The full runs of twelve files were recorded. If this fails after a change of the node, record
-// them again and make the model follow.
-func TestFullRunsHaveTheSameFigures(t *testing.T) {
-	files, err := filepath.Glob("testdata/*.yaml")
-	require.NoError(t, err)
-	require.Len(t, files, 12)
-	for _, path := range files {
-		name := strings.TrimSuffix(filepath.Base(path), ".yaml")
-		t.Run(name, func(t *testing.T) {
-			f, err := scenario.Read(path)
-			require.NoError(t, err)
-			record := filepath.Join("testdata", name+".json")
-			if *update {
-				text, err := json.MarshalIndent(mean(t, seeds, full(f)), "", "  ")
-				require.NoError(t, err)
-				require.NoError(t, os.WriteFile(record, append(text, '\n'), 0o666))
-			}
-			t.Parallel()
-			text, err := os.ReadFile(record)
-			require.NoError(t, err)
-			var want map[string]figures
-			require.NoError(t, json.Unmarshal(text, &want))
-			got := mean(t, seeds, fast(f))
-			require.Len(t, got, len(want))
-			for load := range want {
-				requireNear(t, want[load], got[load], 1, 0.05)
-			}
-		})
-	}
 }
 
 // Where messages always take the same time, a full run with the same seed has the same

@@ -8,6 +8,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/wire"
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
+	"github.com/wlmsim/wlmsim/internal/dispatch"
 	"github.com/wlmsim/wlmsim/internal/load"
 	"github.com/wlmsim/wlmsim/wlm"
 )
@@ -21,36 +22,22 @@ type search struct {
 	id     string
 	permit wlm.Permit
 
-	waiting  int    // calls without an answer
-	calls    *call  // the last one
-	links    []link // by node, if the kind is crowded
-	answered int    // shards
+	waiting  int                      // calls without an answer
+	calls    *call                    // the last one
+	links    []dispatch.Window[*call] // by node, if the kind is crowded
+	answered int                      // shards
 	failed   int
 	counted  time.Duration // when the last of the answers arrives that were counted beforehand
 	late     bool          // some shards have failed by the timeout
 	over     bool
 }
 
-// link is the calls of a search to one node.
-type link struct {
-	active  int
-	waiting []*call // over the limit
-}
-
 // admit decides about a search that has just arrived.
 func (s *search) admit() {
-	s.asked = 0
 	err := s.on.throttle.Admit(s.sender.ctx, s.state, s.kind.group, "", nil, &s.permit)
-	if s.asked > 0 { // the answer of the owner of a shared permit is still on its way
-		s.after(s.asked, action(func() { s.admitted(err) }))
-		return
-	}
-	s.admitted(err)
-}
-
-func (s *search) admitted(err error) {
 	switch {
-	case s.over: // the client gave up
+	case s.over: // the client gave up while it waited for the owner
+		s.permit.Release()
 	case err != nil:
 		s.end(http.StatusTooManyRequests, true)
 	case s.kind.status != 0:
@@ -71,7 +58,7 @@ func (s *search) query() {
 		return
 	}
 	if k.crowded {
-		s.links = make([]link, len(s.nodes))
+		s.links = make([]dispatch.Window[*call], len(s.nodes))
 	}
 	if !k.replicated {
 		for _, x := range k.shards {
@@ -98,15 +85,9 @@ func (s *search) ask(x *shard, nodes []string) {
 	if limit := s.kind.timeout; limit > 0 && c.service > limit {
 		c.service, c.cut = limit, true
 	}
-	if s.kind.crowded {
-		l := &s.links[c.on.number]
-		if l.active == s.kind.concurrency {
-			l.waiting = append(l.waiting, c)
-			return
-		}
-		l.active++
+	if !s.kind.crowded || s.links[c.on.number].Add(c, s.kind.concurrency) {
+		c.send()
 	}
-	c.send()
 }
 
 // sendNext gives the place of a call that has ended to the next one for its node.
@@ -114,13 +95,11 @@ func (s *search) sendNext(to *node, behind int) {
 	if !s.kind.crowded {
 		return
 	}
-	l := &s.links[to.number]
-	if len(l.waiting) == 0 {
-		l.active--
+	c, ok := s.links[to.number].Next()
+	if !ok {
 		return
 	}
-	c := l.waiting[0]
-	if l.waiting = l.waiting[1:]; to == s.on {
+	if to == s.on {
 		c.behind = behind
 	}
 	c.send()
@@ -133,7 +112,7 @@ func (s *search) queried(c *call) {
 		s.on.copies.Answered(c.on.name, c.arrives-c.sent, &wire.SearchAnswer{Queue: c.behind, Average: c.average})
 	}
 	switch {
-	case c.rejected && len(c.others) > 0:
+	case c.rejected && dispatch.FailsOver(len(c.others), false):
 		s.ask(c.shard, c.others)
 	case c.rejected:
 		s.failed++
@@ -146,7 +125,7 @@ func (s *search) queried(c *call) {
 	switch {
 	case s.waiting == 0:
 		s.merge(c)
-	case len(s.kind.shards) <= s.kind.concurrency:
+	case s.kind.concurrency == 0:
 	case !s.on.threads.Same(c.on == s.on, c.rejected):
 		s.sendNext(c.on, c.behind)
 	case s.on.hasRoom():

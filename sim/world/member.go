@@ -17,7 +17,6 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/replica"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
 	"github.com/wlmsim/wlmsim/datanode"
-	"github.com/wlmsim/wlmsim/internal/load"
 	"github.com/wlmsim/wlmsim/internal/splitmix"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/history"
@@ -143,7 +142,7 @@ func (m *member) config(l *incarnation) (node.Config, error) {
 		DataNode: datanode.Config{Processors: w.file.Cluster.Processors, Workers: w.file.Cluster.Workers, Queue: w.file.Cluster.Queue, Seed: ServiceSeed(w.runSeed)},
 		Now:      func() time.Time { return time.Now().Add(time.Duration(m.clock.Load())) },
 		Hooks:    w.hooks(l), Holds: w.delayed, CountFault: w.countFault(m.name),
-		REST: rest.Config{Roles: w.roles, Documents: w.documents}, Front: l.wrap, Admitted: load.Admitted, Log: check.PanicLog(w.options.Log, func(what string) {
+		REST: rest.Config{Roles: w.roles, Documents: w.documents}, Front: l.wrap, Log: check.PanicLog(w.options.Log, func(what string) {
 			w.event(history.Event{Kind: history.Panicked, Node: m.name, Incarnation: l.number, Detail: what})
 		}),
 		OnStop: func(err error) {

@@ -139,7 +139,7 @@ func newWorld(s setup, o Options) *world {
 func (w *world) startClock() {
 	w.record.start = time.Now()
 	// With HTTP servers, clients choose the names, so none can be marked.
-	c := player.Config{Seed: w.runSeed, MarkNames: !w.options.HTTP, Inline: !w.delayed}
+	c := player.Config{Seed: w.runSeed, MarkNames: !w.options.HTTP}
 	if w.record.on() {
 		c.Record = w.record.event
 	}

@@ -1,4 +1,4 @@
-package world_test
+package load_test
 
 import (
 	"testing"
@@ -7,23 +7,23 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/scenario"
-	"github.com/wlmsim/wlmsim/sim/world"
 )
 
-func plan(t *testing.T, load string, seed uint64) *world.Plan {
+func plan(t *testing.T, spec string, seed uint64) *load.Plan {
 	t.Helper()
 	f, err := scenario.Parse("plan.yaml", []byte(`
 cluster: {managers: 1, data: 2}
 users: {alice: [analyst, ops]}
-load: {l: {index: logs, `+load+`}}
+load: {l: {index: logs, `+spec+`}}
 `))
 	require.NoError(t, err)
 	f = f.Filled()
-	return world.NewPlan(f, &f.Load[0], seed)
+	return load.NewPlan(f, &f.Load[0], seed)
 }
 
-func all(p *world.Plan) (searches []world.Planned) {
+func all(p *load.Plan) (searches []load.Planned) {
 	for s, more := p.Next(); more; s, more = p.Next() {
 		searches = append(searches, s)
 	}
@@ -34,7 +34,7 @@ func TestAPlanHasTheSearchesNodesAndRetriesOfALoad(t *testing.T) {
 	p := plan(t, "user: alice, every: 100ms, for: 1s, via: [d2, m1], retry: {attempts: 3, wait: 100ms, factor: 2}", 1)
 	searches := all(p)
 	require.Len(t, searches, 10)
-	require.Equal(t, world.Planned{
+	require.Equal(t, load.Planned{
 		Number: 3, At: 300 * time.Millisecond, User: "alice", Roles: []string{"analyst", "ops"}, Index: "logs", ServiceTime: -1,
 	}, searches[3])
 	require.Equal(t, []string{"d2", "m1", "d2", "m1"}, []string{p.Node(0, 1), p.Node(0, 2), p.Node(0, 3), p.Node(1, 1)})
@@ -46,15 +46,15 @@ func TestAPlanHasTheSearchesNodesAndRetriesOfALoad(t *testing.T) {
 }
 
 func TestTheSeedDeterminesAPlan(t *testing.T) {
-	const load = "rate: 100/s, for: 2s, via: random, takes: {mean: 50ms}"
-	first := all(plan(t, load, 1))
+	const spec = "rate: 100/s, for: 2s, via: random, takes: {mean: 50ms}"
+	first := all(plan(t, spec, 1))
 	require.NotEmpty(t, first)
-	require.Equal(t, first, all(plan(t, load, 1)))
-	require.NotEqual(t, first, all(plan(t, load, 2)))
+	require.Equal(t, first, all(plan(t, spec, 1)))
+	require.NotEqual(t, first, all(plan(t, spec, 2)))
 }
 
 func TestAPlanHasTheServiceTimeOfItsLoad(t *testing.T) {
-	for text, want := range map[string]world.Planned{
+	for text, want := range map[string]load.Planned{
 		"":                      {ServiceTime: -1},
 		", takes: 5ms":          {ServiceTime: 5 * time.Millisecond},
 		", takes: {mean: 50ms}": {ServiceTime: -1, Service: cluster.ServiceTime{Distribution: cluster.Exponential, Mean: 50 * time.Millisecond}},
@@ -88,5 +88,5 @@ func TestClientsOfAClosedLoadHaveDifferentSearches(t *testing.T) {
 func TestNodeNames(t *testing.T) {
 	f, err := scenario.Parse("plan.yaml", []byte("cluster: {managers: 2, data: 3}"))
 	require.NoError(t, err)
-	require.Equal(t, []string{"m1", "m2", "d1", "d2", "d3"}, world.NodeNames(f.Filled()))
+	require.Equal(t, []string{"m1", "m2", "d1", "d2", "d3"}, f.Filled().NodeNames())
 }

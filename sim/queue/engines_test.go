@@ -1,0 +1,141 @@
+package queue_test
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/queue"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/sim/world"
+)
+
+func soak() bool { return os.Getenv("WLMSIM_SOAK") != "" }
+
+// metrics returns what the engines must agree on: percentages of the searches sent, and
+// latencies if enough were served.
+func metrics(r *result.Result) map[string]float64 {
+	all := map[string]float64{}
+	for load, s := range r.Loads {
+		if load == "warm-up" {
+			continue
+		}
+		for name, n := range map[string]int{"served": s.Served, "partial": s.Partial, "throttled": s.Refused, "gave up": s.GaveUp, "failed": s.Failed} {
+			all[load+" "+name+" %"] = 100 * float64(n) / float64(s.Sent)
+		}
+		all[load+" sent"] = float64(s.Sent)
+		if s.Served >= 20 {
+			all[load+" p50"], all[load+" p95"] = s.Latency.P50, s.Latency.P95
+		}
+	}
+	return all
+}
+
+// pairs has the values of a metric in both engines, summed over seeds.
+type pairs struct{ n, full, fast, squares float64 }
+
+// agree reports whether the means are within 2 percentage points or 5%, plus some standard
+// errors of their difference.
+func (p pairs) agree(metric string, standardErrors float64) bool {
+	tolerance, difference := 0.05*p.full/p.n, (p.full-p.fast)/p.n
+	if strings.HasSuffix(metric, "%") {
+		tolerance = 2
+	}
+	variance := max(0, p.squares/p.n-difference*difference)
+	return math.Abs(difference) <= tolerance+standardErrors*math.Sqrt(variance/p.n)
+}
+
+// requireAgreement runs both engines. They share arrivals and service times, so one seed is often
+// enough; but one tie that is broken differently changes all that follows, so it adds seeds while
+// the means differ.
+func requireAgreement(t *testing.T, f *scenario.File) {
+	const maxSeeds = 20
+	sums := map[string]pairs{}
+	for seed := uint64(1); seed <= maxSeeds; seed++ {
+		// With HTTP, names are not marked, so per-user buckets have the same owners.
+		full, err := world.Run(f, world.Options{Seed: &seed, Bare: true, HTTP: true})
+		require.NoError(t, err)
+		fast, err := queue.Run(f, seed)
+		require.NoError(t, err)
+		got := metrics(fast)
+		for metric, a := range metrics(full) {
+			if b, ok := got[metric]; ok {
+				p := sums[metric]
+				sums[metric] = pairs{p.n + 1, p.full + a, p.fast + b, p.squares + (a-b)*(a-b)}
+			}
+		}
+		require.NotEmpty(t, sums)
+		if !slices.ContainsFunc(slices.Collect(maps.Keys(sums)), func(m string) bool { return !sums[m].agree(m, 0) }) {
+			return
+		}
+	}
+	for metric, p := range sums {
+		if p.n >= maxSeeds/2 && !p.agree(metric, 2) {
+			t.Errorf("%s: %.1f in the full simulation, %.1f in the fast model", metric, p.full/p.n, p.fast/p.n)
+		}
+	}
+}
+
+// generate returns a scenario of about 200 searches. Its first load opens the connections
+// between nodes, which the fast model leaves out.
+func generate(seed uint64) string {
+	random := rand.New(rand.NewPCG(seed, 0))
+	oneOf := func(choices ...string) string { return choices[random.IntN(len(choices))] }
+	return fmt.Sprintf(`
+cluster: {managers: 1, data: 3, latency: %s, %s, indices: {all: {shards: 3}, logs: {shards: %s, replicas: %s, takes: %s}}}
+groups: {g: {%s%s}}
+load:
+  warm-up: {index: all, every: 100ms, for: 400ms}
+  l: {group: g, users: 3, index: logs, from: 2s, for: 5s, via: %s, size: %s, %s%s%s}
+`,
+		oneOf("100us", "1ms..5ms", "1ms..5ms", "25ms", "10ms..40ms", "60ms..130ms"),
+		oneOf("workers: 25", "workers: 7, queue: 30", "workers: 3, queue: 6"),
+		oneOf("1", "3", "3", "6", "18"), oneOf("0", "1"), oneOf("{mean: 20ms}", "{mean: 60ms}", "{p50: 30ms, p99: 200ms}"),
+		oneOf("node_limit: 2", "node_limit: 20", "node_limit: 1, shared_limit: 2", "shared_limit: 5"), oneOf("", ", by: username"),
+		oneOf("all", "random", "[d1, d2]", "m1"), oneOf("0", "10"),
+		oneOf("rate: 40/s", "rate: 40/s", "rate: 8/s, burst: 5", "clients: 6, think: 80ms"),
+		oneOf("", "", ", timeout: 70ms", ", timeout: 110ms, allow_partial: false", ", cancel_after: 333ms"),
+		oneOf("", ", retry: {attempts: 3, wait: 50ms, factor: 2, jitter: full}"))
+}
+
+func TestEnginesAgreeOnGeneratedScenarios(t *testing.T) {
+	count := uint64(6)
+	if soak() {
+		count = 300
+	}
+	for seed := range count {
+		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
+			t.Log(generate(seed))
+			f, err := scenario.Parse("generated.yaml", []byte(generate(seed)))
+			require.NoError(t, err)
+			requireAgreement(t, f)
+		})
+	}
+}
+
+func TestEnginesAgreeOnFiles(t *testing.T) {
+	pattern := "testdata/a-distant-owner.yaml"
+	if soak() {
+		pattern = "testdata/*.yaml"
+	}
+	files, err := filepath.Glob(pattern)
+	require.NoError(t, err)
+	require.NotEmpty(t, files)
+	for _, path := range files {
+		t.Run(filepath.Base(path), func(t *testing.T) {
+			f, err := scenario.Read(path)
+			require.NoError(t, err)
+			requireAgreement(t, f)
+		})
+	}
+}
