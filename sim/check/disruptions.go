@@ -57,6 +57,8 @@ func (d *disruptions) observe(e *history.Event) {
 	switch e.Kind {
 	case history.FaultBegin, history.FaultEnd:
 		d.observeFault(e)
+	case history.TimePassed:
+		d.allowRecovery()
 	case history.NodeCrashed, history.NodeStopped:
 		n := d.node(e.Node)
 		n.down, n.stalled = true, false

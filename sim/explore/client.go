@@ -200,8 +200,15 @@ func (x *execution) record() {
 			x.events[k], x.events[k-1] = x.events[k-1], x.events[k]
 		}
 	}
+	for _, e := range x.events { // the checks must see a crash before what the dying node still does
+		if e.Kind == history.NodeCrashed {
+			x.cluster.Record(e.Event)
+		}
+	}
 	for _, e := range x.events {
-		x.cluster.Record(e.Event)
+		if e.Kind != history.NodeCrashed {
+			x.cluster.Record(e.Event)
+		}
 		if x.traced && x.Now() > 0 {
 			e.At = time.Duration(x.Now())
 			e.Version -= min(e.Version, x.base)

@@ -143,4 +143,4 @@ func (x *execution) letTimePass() {
 }
 
 // timePassed is the kind of the event for a step of timeThread.
-const timePassed = "time passes"
+const timePassed = history.TimePassed

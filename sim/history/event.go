@@ -42,6 +42,8 @@ const (
 	// LoadBegin and LoadEnd: a load. Detail has its name.
 	LoadBegin = "load.begin"
 	LoadEnd   = "load.end"
+	// TimePassed: an exploration let time pass while it held messages or goroutines.
+	TimePassed = "time passes"
 	// Healed: all faults have ended.
 	Healed = "healed"
 	// Settled: the cluster has settled.
