@@ -15,7 +15,7 @@ const (
 	minProbeTime = 40 * time.Millisecond
 	// roundTripsPerMessage bounds the delivery of a message, which takes half a round trip on an
 	// open connection. The rest allows for a dial and for jitter.
-	roundTripsPerMessage = 4
+	roundTripsPerMessage = 2
 )
 
 // watch gives up on the node of a call that outlasts its timeout, so that a silent node does not

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/wlmsim/wlmsim/internal/splitmix"
 )
@@ -84,6 +85,18 @@ func (l *link) faultsLocked() Faults {
 	faults := *l.own
 	fill(&faults.Latency, common.Latency)
 	return faults
+}
+
+// MaxRoundTrip returns the longest round-trip time to host:port at the links' current latencies,
+// without losses and partitions. It returns 0 for an unknown address.
+func (h *Host) MaxRoundTrip(address string) time.Duration {
+	h.net.mu.Lock()
+	defer h.net.mu.Unlock()
+	to, _, err := h.resolveLocked(address)
+	if err != nil {
+		return 0
+	}
+	return h.linkLocked(to).faultsLocked().Latency.Max + to.linkLocked(h).faultsLocked().Latency.Max
 }
 
 // SetLink replaces the faults of the link from one host to another until ClearLink or

@@ -30,6 +30,10 @@ type GossipNetwork struct {
 	Network gossip.Network
 	Key     []byte        // encrypts gossip; nil: plain text
 	Bounds  gossip.Bounds // zero fields have gossip's defaults
+
+	// RoundTrip returns the round-trip time to an address, on a network that knows it. It may be
+	// nil. Gossip measures it too, but takes seconds to notice a change.
+	RoundTrip func(address string) time.Duration
 }
 
 // HTTPNetwork is where clients reach a node.

@@ -147,7 +147,7 @@ func (n *Node) startSearching() (err error) {
 	n.data = datanode.New(data)
 	n.coordinator = coordinator.New(coordinator.Config{
 		Node: c.Name, States: n.applier, Peers: peers{n}, Throttle: n.throttle, Pool: n.data, Admitted: c.Admitted, Tasks: n.tasks, Probe: n.probe, Log: n.log,
-		RoundTrip: func(name string) time.Duration { return n.gossip.RoundTrip(name) }, // gossip starts later
+		RoundTrip: peers{n}.roundTrip,
 	})
 	return nil
 }

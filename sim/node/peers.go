@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"time"
 
 	"github.com/wlmsim/wlmsim/cluster/wire"
 )
@@ -27,4 +28,13 @@ func (p peers) Search(ctx context.Context, name string, r *wire.SearchRequest) (
 		return nil, err
 	}
 	return wire.DecodeSearchAnswer(body)
+}
+
+// roundTrip estimates the round-trip time to another node.
+func (p peers) roundTrip(name string) time.Duration {
+	measured, known := p.n.gossip.RoundTrip(name), p.n.config.Gossip.RoundTrip
+	if member, found := p.n.gossip.Member(name); found && known != nil {
+		return max(measured, known(member.Address))
+	}
+	return measured
 }

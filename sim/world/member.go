@@ -190,6 +190,7 @@ func (m *member) listen(c *node.Config, l *incarnation) error {
 	}
 	c.Raft = node.RaftNetwork{Address: m.raftAddress(), Listener: raft, Dial: m.host.Dial}
 	c.Gossip = node.GossipNetwork{Address: m.gossipAddress(), Network: gossip.Network{Listener: streams, Packets: packets, Dial: m.host.DialPooled}}
+	c.Gossip.RoundTrip = m.host.MaxRoundTrip
 	c.Gossip.Network.Kept = m.host.KeptConnections(m.port(GossipPort))
 	if m.w.starves {
 		c.Gossip.Network = m.gate.network(c.Gossip.Network)
