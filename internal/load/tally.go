@@ -88,17 +88,26 @@ func (t *Tally) end(r *Request) {
 	}
 }
 
-// Metrics returns the counts and latencies as expressions see them.
-func (t *Tally) Metrics() scenario.LoadAnswer {
+// Counts returns the counts as expressions see them.
+func (t *Tally) Counts() scenario.LoadAnswer {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	a := scenario.LoadAnswer{
 		Sent: t.sent, Attempts: t.attempts, Served: t.ends[Served] + t.ends[Partial], Partial: t.ends[Partial], Failed: t.ends[Failed],
-		Refused: t.ends[Throttled], GaveUp: t.ends[Cancelled], Latency: latencyOf(t.took),
+		Refused: t.ends[Throttled], GaveUp: t.ends[Cancelled],
 		Status429: t.ends[Throttled] + t.rejected, StatusOther: t.ends[Failed] - t.rejected,
 	}
 	a.RefusedShare = float64(a.Refused) / float64(max(t.sent, 1))
 	a.Status429Share = float64(a.Status429) / float64(max(t.sent, 1))
+	return a
+}
+
+// Metrics is Counts with the latencies.
+func (t *Tally) Metrics() scenario.LoadAnswer {
+	a := t.Counts()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	a.Latency = latencyOf(t.took)
 	if all := latencyOf(t.tookAll); all != nil {
 		a.LatencyAll = *all
 	}

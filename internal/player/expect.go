@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/wlmsim/wlmsim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/check"
@@ -46,11 +47,31 @@ func (p *Player) Answered(a *scenario.Action, answer any) {
 // Env returns the current values of everything that expressions can use.
 func (p *Player) Env() scenario.Env {
 	env := p.Backend.Observe()
-	env.Answers, env.Loads = p.answers.all(), map[string]scenario.LoadAnswer{}
-	for i, l := range p.loads {
-		env.Loads[p.script.file.Load[i].Name] = l.Tally.Metrics()
-	}
+	env.Answers, env.Loads = p.answers.all(), p.loadMetrics((*load.Tally).Metrics)
 	return env
+}
+
+func (p *Player) loadMetrics(read func(*load.Tally) scenario.LoadAnswer) map[string]scenario.LoadAnswer {
+	all := map[string]scenario.LoadAnswer{}
+	for i, l := range p.loads {
+		all[p.script.file.Load[i].Name] = read(&l.Tally)
+	}
+	return all
+}
+
+// expectNow evaluates a step that has only expectations. A file can have thousands, so it
+// copies only the responses that they mention, and sorts latencies only if they need them.
+func (p *Player) expectNow(at time.Duration, e *expected) {
+	env, read := p.Backend.Observe(), (*load.Tally).Counts
+	if mentions(e.action.Expect, "latency") {
+		read = (*load.Tally).Metrics
+	}
+	env.Loads = p.loadMetrics(read)
+	p.answers.mu.Lock()
+	env.Answers = p.answers.of
+	vars := p.script.file.VarsFor(e.programs, env)
+	p.answers.mu.Unlock()
+	p.evaluate(e, vars, fmt.Sprintf(" at %v", at))
 }
 
 // evaluate evaluates the expectations of a step. Messages say where they are.

@@ -16,6 +16,7 @@ import (
 type Script struct {
 	file     *scenario.File
 	switches wlm.Switches
+	compiler *scenario.Compiler
 	explored bool // the schedule is explored, so clients' messages take no time and loads are left out
 	expect   []*scenario.Program
 	steps    []*expected // in file order
@@ -25,7 +26,7 @@ type Script struct {
 }
 
 func newScript(f *scenario.File, switches wlm.Switches) *Script {
-	return &Script{file: f, switches: switches, byAction: map[*scenario.Action]*expected{}, byID: map[string]*scenario.Action{}}
+	return &Script{file: f, switches: switches, compiler: f.Compiler(scenario.InRun), byAction: map[*scenario.Action]*expected{}, byID: map[string]*scenario.Action{}}
 }
 
 // Compile prepares the steps and expectations of a file whose defaults are filled in.
@@ -33,7 +34,7 @@ func Compile(f *scenario.File, switches wlm.Switches) (*Script, error) {
 	s := newScript(f, switches)
 	for i := range f.Expect {
 		_, e := f.Expect[i].Word()
-		one, err := f.Compile(e, scenario.InRun)
+		one, err := s.compiler.Compile(e)
 		if err != nil {
 			return nil, fmt.Errorf("expression %q: %w", e, err)
 		}
@@ -75,9 +76,9 @@ func (s *Script) add(path string, a *scenario.Action) error {
 		var program *scenario.Program
 		var err error
 		if a.Answered() {
-			program, err = s.file.CompileBeside(a, e)
+			program, err = s.compiler.CompileBeside(a, e)
 		} else {
-			program, err = s.file.Compile(e, scenario.InRun)
+			program, err = s.compiler.Compile(e)
 		}
 		if err != nil {
 			return fmt.Errorf("expression %q: %w", e, err)
@@ -126,5 +127,9 @@ func (s *Script) Mentions(word string) bool {
 	for _, step := range s.file.Steps {
 		all = append(all, step.Expect...)
 	}
+	return mentions(all, word)
+}
+
+func mentions(all []scenario.Expression, word string) bool {
 	return slices.ContainsFunc(all, func(e scenario.Expression) bool { return strings.Contains(string(e), word) })
 }

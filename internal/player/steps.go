@@ -70,7 +70,7 @@ func (p *Player) startStep(at time.Duration, a *scenario.Action) error {
 	case a.Request() != nil:
 		return p.startRequest(a, a.Request().Via)
 	case a.Name() == "expect":
-		p.evaluate(p.script.byAction[a], p.script.file.Vars(scenario.InRun, p.Env()), fmt.Sprintf(" at %v", at))
+		p.expectNow(at, p.script.byAction[a])
 	case a.End == nil:
 		return p.Backend.Inject(a)
 	case a.End.Of == scenario.AllLinks:

@@ -37,6 +37,13 @@ func (p *program) earlier(matches func(*Action) bool) []string {
 	return slices.Sorted(maps.Keys(ids))
 }
 
+// earlier checks that an id names an earlier step that matches. It lists them only for an error.
+func (c *checker) earlier(path, what, id string, p *program, matches func(*Action) bool) {
+	if a := p.steps[id]; a == nil || !matches(a) {
+		c.word(path, what, id, p.earlier(matches))
+	}
+}
+
 // steps looks at the steps in the order in which they start. Those after another step
 // are in file order.
 func (c *checker) steps() {
@@ -71,7 +78,7 @@ func (c *checker) timed(path string, s *Step, p *program) {
 	case parsed && !given && s.After == "":
 		c.at(path, "the step lacks a time: give at, or after with the id of an earlier step")
 	case s.After != "":
-		c.word(path+".after", "earlier step", s.After, p.earlier(func(a *Action) bool { return a.Answered() || a.Lasting() != nil }))
+		c.earlier(path+".after", "earlier step", s.After, p, func(a *Action) bool { return a.Answered() || a.Lasting() != nil })
 	}
 	switch {
 	case s.Every == 0 && s.Times == 0:
@@ -207,14 +214,14 @@ func (c *checker) search(path string, s *Search, p *program) {
 		c.exploredSearch(path, s, p.explore)
 		return
 	}
-	scrolls := p.earlier(func(a *Action) bool { return a.Search != nil && a.Search.Scroll > 0 })
-	points := p.earlier(func(a *Action) bool { return a.OpenPit != nil })
+	scrolls := func(a *Action) bool { return a.Search != nil && a.Search.Scroll > 0 }
+	points := func(a *Action) bool { return a.OpenPit != nil }
 	switch {
 	case s.PageOf != "":
-		c.word(path+".page_of", "earlier search with scroll", s.PageOf, scrolls)
+		c.earlier(path+".page_of", "earlier search with scroll", s.PageOf, p, scrolls)
 		c.without(path, "a page takes its %s from the search with scroll: remove it", "scroll", "index", "takes", "timeout", "size", "lookups", "searches", "pit")
 	case s.Pit != "":
-		c.word(path+".pit", "earlier open_pit", s.Pit, points)
+		c.earlier(path+".pit", "earlier open_pit", s.Pit, p, points)
 		c.without(path, "a search of a point in time has no %s: remove it", "index", "scroll", "searches")
 	case s.Searches > 0:
 		c.without(path, "a multi-search has no %s: remove it", "timeout", "allow_partial", "size", "scroll", "lookups", "unread", "hold")
@@ -276,7 +283,7 @@ func (c *checker) end(path string, e *End, p *program) {
 	}
 	all := e.Of == AllLinks || e.Of == AllCrashes
 	if !all {
-		c.word(path+".end", "earlier step that lasts", e.Of, p.earlier(lasts))
+		c.earlier(path+".end", "earlier step that lasts", e.Of, p, lasts)
 	}
 	if e.Of != AllCrashes {
 		c.without(path, "%s belongs to end: all crashes", "node")

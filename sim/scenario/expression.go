@@ -191,27 +191,6 @@ type Program struct {
 	parts *sync.Map // compiled subexpressions by their text: an exploration needs them in every schedule
 }
 
-// Compile checks and compiles an expression for a scope. It must be a boolean, except
-// in [InExplore], where it can have any type. An expression that is not valid in the
-// current language can be one of version 1.
-func (f *File) Compile(e Expression, scope Scope) (*Program, error) {
-	known := f.names(scope)
-	p, _, err := known.compile(e, scope != InExplore)
-	if err != nil {
-		if old := known.compileVersion1(e, scope != InExplore); old != nil {
-			return old, nil
-		}
-	}
-	return p, err
-}
-
-// CompileBeside checks and compiles an expectation of an action's answer. Its values are
-// those of [AnswerVars].
-func (f *File) CompileBeside(a *Action, e Expression) (*Program, error) {
-	p, _, err := f.names(InRun).beside(a).compile(e, true)
-	return p, err
-}
-
 // Eval evaluates the expression with the values of [File.Vars], or with the observed
 // values. It is safe for concurrent use.
 func (p *Program) Eval(vars map[string]any) (any, error) {

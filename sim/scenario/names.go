@@ -105,7 +105,7 @@ func (n *names) compile(e Expression, truth bool) (*Program, int, error) {
 		text = fmt.Sprintf("status == %d", status)
 	}
 	r := &resolver{names: n, made: map[ast.Node]bool{}}
-	options := []expr.Option{expr.Env(n.vars), expr.Patch(r), expr.DisableBuiltin("duration")}
+	options := []expr.Option{expr.Env(n.mentioned(text)), expr.Patch(r), expr.DisableBuiltin("duration")}
 	if truth {
 		options = append(options, expr.AsBool())
 	}
