@@ -92,7 +92,7 @@ func rewriteSettings(t *translator, n *node) {
 }
 
 // keepStreams keeps a link with loss 1 from becoming a partition: in version 1 it lost
-// datagrams only.
+// every datagram, but only delayed streams.
 func keepStreams(_ *translator, link *node) {
 	loss := link.get("loss")
 	if value, err := strconv.ParseFloat(loss.text(), 64); err == nil && value == 1 {
