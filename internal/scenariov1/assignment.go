@@ -56,8 +56,14 @@ func (a Assignment) segments() []segment {
 
 // applyTo sets a value in a file of version 1, and reports whether the file has the path.
 func (a Assignment) applyTo(file *node) bool {
-	path := a.segments()
-	return path != nil && assign(file, fileForm, path, fromAST(a.Value))
+	path, value := a.segments(), fromAST(a.Value)
+	if path == nil {
+		return false
+	}
+	if f := path[len(path)-1].form; f.shape() != "" && f.shape() != value.shape && !f.orScalar {
+		return false // such as steps.1.crash=d2, which is the current language
+	}
+	return assign(file, fileForm, path, value)
 }
 
 // assign sets the value at a path within n. If it returns false, n is unchanged.

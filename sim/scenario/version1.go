@@ -101,7 +101,16 @@ func (d *decoder) reword(t *scenariov1.Translation) {
 func inCurrentLanguage(f *File, path string, value ast.Node) []scenariov1.Assignment {
 	given := []scenariov1.Assignment{{Path: path, Value: value}}
 	translated := given[0].Current()
-	if translated == nil || fits(f, given) || translated[0].Path == path && !fits(f, translated) {
+	if translated == nil {
+		return given
+	}
+	current := translated[0].Path
+	user, _ := strings.CutPrefix(current, "users.")
+	_, declared := f.Users[user]
+	switch {
+	case path == "profile", declared && path == current+".roles": // any name would fit
+		return translated
+	case fits(f, given), current == path && !fits(f, translated):
 		return given
 	}
 	return translated
