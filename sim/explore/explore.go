@@ -233,7 +233,7 @@ func (t *findings) search() error {
 		}
 	}
 	t.complete, t.beyond = true, todo.beyond
-	return nil
+	return t.sampleWitnesses()
 }
 
 // sample executes random orders of a whole cluster.

@@ -22,6 +22,7 @@ type findings struct {
 	groups   map[string]string   // names, by ID
 
 	schedules    int
+	sampled      int            // schedules of [findings.sampleWitnesses]
 	complete     bool           // every order within the bound was executed
 	beyond       [grains]bool   // there are schedules of the grain beyond its bound
 	problem      string         // why the exploration ended and is inconclusive, or ""

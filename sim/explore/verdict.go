@@ -55,6 +55,9 @@ func (t *findings) result() *result.Result {
 			c.Message += fmt.Sprintf("\ncame back %d of %d times", n, repeats)
 		}
 	}
+	if t.sampled > 0 {
+		explored(check.Passed, fmt.Sprintf("%d more schedules were sampled without a preemption bound, to look for required outcomes", t.sampled))
+	}
 	if t.unrepeatable > 0 {
 		explored(check.Passed, fmt.Sprintf("%d schedules did not lead to the same outcome in %d more executions: only the deterministic build repeats them", t.unrepeatable, repeats))
 	}
