@@ -72,7 +72,7 @@ func readOriginal(t *testing.T, path string) (o original) {
 func execute(t *testing.T, f *scenario.File) *result.Result {
 	t.Helper()
 	if f.Explore != nil {
-		r, err := explore.Run(f, explore.Options{})
+		r, err := explore.Run(f, explore.Options{Anywhere: new(0)}) // at named steps, like the first release
 		require.NoError(t, err)
 		return r
 	}
@@ -160,9 +160,24 @@ func TestEveryNegatedExpectationFails(t *testing.T) {
 func TestBreaksRequiresAViolation(t *testing.T) {
 	const path = "testdata/run-and-explore.yaml"
 	for carrier, want := range map[string]check.Verdict{"header": check.Passed, "context": check.Failed} {
-		f := read(t, path, "breaks=[principal_stays]", "switches.principal_carrier="+carrier,
-			"explore.actors={only: [{search: {id: one, user: bob, group: g}}]}", "explore.require=[]")
+		f := read(t, path, "breaks=[principal_stays]", "switches.principal_carrier="+carrier)
 		require.Equal(t, want, execute(t, f).Verdict, "run with %s", carrier)
-		require.Equal(t, want, execute(t, f.Exploration()).Verdict, "exploration with %s", carrier)
 	}
+	for invariant, want := range map[string]check.Verdict{"principal_stays": check.Passed, "permits_return": check.Failed} {
+		f := read(t, path, "breaks=["+invariant+"]", "switches.principal_carrier=header",
+			"explore.actors={only: [{search: {id: one, user: bob, group: g}}]}", "explore.require=[]")
+		require.Equal(t, want, execute(t, f.Exploration()).Verdict, "exploration that breaks %s", invariant)
+	}
+}
+
+// The first release had no preemption bound. Here each search is preempted after its
+// increment, which takes more than the default of two preemptions.
+func TestRequiredOutcomeBeyondTheDefaultBound(t *testing.T) {
+	t.Parallel()
+	f := read(t, "../releases/testdata/e61ace6/scenarios/explore/a-rollback-refuses-everybody.yaml")
+	r := execute(t, f)
+	require.Equal(t, check.Passed, r.Verdict)
+	require.True(t, slices.ContainsFunc(r.Exploration.Outcomes, func(o result.Outcome) bool {
+		return o.Required && o.Preemptions > explore.DefaultPreemptions
+	}))
 }

@@ -24,7 +24,8 @@ const Patience = 10 * time.Minute
 // nodes, the leader and more.
 type Cluster struct {
 	*world.Cluster
-	t TB
+	t           TB
+	defaultGate bool // the test chose neither a profile nor the switch gate
 
 	mu         sync.Mutex
 	transports []*http.Transport
@@ -101,7 +102,7 @@ func (c *Cluster) Node(name string) *node.Node {
 // and does not wait until it ends. `wlmsim steps` lists all steps.
 func (c *Cluster) Begin(step string) {
 	c.t.Helper()
-	_, err := c.Cluster.Begin(step)
+	_, err := c.begin(step)
 	c.check(err)
 }
 
@@ -113,7 +114,7 @@ func (c *Cluster) Begin(step string) {
 // [Cluster.Expect] can use for the whole response.
 func (c *Cluster) Ask(request string) scenario.Answer {
 	c.t.Helper()
-	id, err := c.Cluster.Begin(request)
+	id, err := c.begin(request)
 	c.check(err)
 	if id == "" {
 		c.check(errors.New("the step is not a request with an id: " + request))

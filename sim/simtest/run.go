@@ -79,7 +79,7 @@ func Run(t TB, o Options, f func(*Cluster)) *result.Result {
 		return stop(t, "%v", err)
 	}
 	r, err := world.Drive(file, wo, func(inner *world.Cluster) {
-		c := &Cluster{Cluster: inner, t: t}
+		c := &Cluster{Cluster: inner, t: t, defaultGate: o.Profile == "" && file.Profile == "" && file.Switches["gate"] == ""}
 		defer c.closeTransports()
 		f(c)
 	})
