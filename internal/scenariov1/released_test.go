@@ -25,7 +25,7 @@ var corrected = map[string][]int{
 	"a-group-with-rules-is-not-deleted":    {25},         // the status is 500
 	"clocks-that-disagree":                 {27},         // a timeout gives 200
 	"a-rejection-reaches-the-client":       {32, 33, 34}, // a fetch counts as a completion
-	"a-request-is-lost-with-its-stream":    {15},         // the response beats the partition
+	"a-request-is-lost-with-its-stream":    {15},         // the request beats the partition
 	"a-one-way-cut":                        {22},         // a silent node gets 50 ms more
 	"a-slow-data-node-holds-nobody-up":     {28, 33, 34}, // a silent node gets 50 ms more
 	"stats-fail-while-a-plain-map-changes": {16},         // a failed node gives 200
