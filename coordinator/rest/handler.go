@@ -14,6 +14,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/internal/preempt"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
@@ -270,7 +271,7 @@ var errNotRecovered = cluster.Errorf(cluster.ClusterBlock, "blocked by: [SERVICE
 
 // ready returns an error until the node has caught up with the cluster.
 func (c *call) ready() error {
-	if !c.caughtUp.Load() && c.config.Cluster.Status().Ready {
+	if !c.caughtUp.Load() && preempt.Unpreempted(c.config.Cluster.Status).Ready {
 		c.caughtUp.Store(true)
 	}
 	if !c.caughtUp.Load() {

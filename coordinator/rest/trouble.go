@@ -11,6 +11,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/coordinator"
+	"github.com/wlmsim/wlmsim/internal/preempt"
 )
 
 const troublePath = "/_wlmsim/refuse"
@@ -82,7 +83,7 @@ func (c *call) getTrouble() error {
 // trouble does to a search what a test has asked for: it makes it slow, or returns its error.
 // Such a search never reaches the throttle, whose permits and counters stay true.
 func (c *call) trouble(r *coordinator.Request) error {
-	state := c.config.Cluster.State()
+	state := preempt.Unpreempted(c.config.Cluster.State)
 	t := state.Trouble(c.config.Cluster.Now())
 	if t == nil || t.User != "" && t.User != c.sender.User {
 		return nil

@@ -5,7 +5,7 @@
 //
 //	thread := preempt.NewThread(func(op preempt.Op) {
 //		fmt.Println(op, preempt.Site()) // Lock wlm/permits.go:104; it may block
-//	})
+//	}, nil)
 //	defer thread.Close()
 //	thread.Enter()
 //	defer preempt.Leave()

@@ -38,7 +38,8 @@ type Thread struct{ unlocked level }
 
 // level stands for the goroutines of a thread that hold a certain number of locks.
 type level struct {
-	hook  func(Op) // nil under a lock
+	hook  func(Op)     // nil under a lock
+	start func(func()) // nil under a lock
 	locks int
 	outer *level // with one lock less, or nil
 
@@ -48,10 +49,11 @@ type level struct {
 	inner   *level // with one lock more
 }
 
-// NewThread returns a thread without goroutines. The caller must close it.
-func NewThread(hook func(Op)) *Thread {
+// NewThread returns a thread without goroutines, which the caller must close. Unless start is nil,
+// it takes over the functions that the thread passes to [Go].
+func NewThread(hook func(Op), start func(func())) *Thread {
 	openThreads.Add(1)
-	return &Thread{level{hook: hook}}
+	return &Thread{level{hook: hook, start: start}}
 }
 
 // Enter adds the calling goroutine to the thread, along with those that it starts from now on.
@@ -128,4 +130,22 @@ func enterOuter() {
 	if l := currentLevel(); l != nil && l.outer != nil {
 		l.outer.enter()
 	}
+}
+
+// Go calls f on a new goroutine. An explorer starts such goroutines one after the other, so that
+// their operations have the same order in every execution.
+func Go(f func()) {
+	if l := currentLevel(); l != nil && l.start != nil {
+		l.start(f)
+		return
+	}
+	go f()
+}
+
+// Unpreempted returns the result of read, in which the goroutine is not preempted. It is for
+// reads by the simulator's own machinery, which would only multiply the schedules.
+func Unpreempted[T any](read func() T) T {
+	Locked()
+	defer Unlocked()
+	return read()
 }

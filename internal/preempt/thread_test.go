@@ -17,7 +17,7 @@ func operations(f func()) (ops []preempt.Op, sites []string) {
 	thread := preempt.NewThread(func(op preempt.Op) {
 		ops = append(ops, op)
 		sites = append(sites, preempt.Site())
-	})
+	}, nil)
 	defer thread.Close()
 	thread.Enter()
 	defer preempt.Leave()
@@ -54,6 +54,7 @@ func TestHookIsNotCalledUnderALock(t *testing.T) {
 		inner.RUnlock()
 		new(sync.Once).Do(func() { n.Add(1) })
 		sync.OnceValue(n.Load)()
+		preempt.Unpreempted(n.Load)
 		n.Store(0)
 	})
 	require.Equal(t, []preempt.Op{preempt.Lock, preempt.Lock, preempt.Store}, ops)

@@ -16,13 +16,41 @@ func (x *execution) start(f func()) {
 	x.mu.Lock()
 	x.running++
 	x.mu.Unlock()
-	x.worker.startClient(func() {
+	x.worker.spawn(func() {
 		f()
 		x.mu.Lock()
 		x.running--
 		x.mu.Unlock()
 		x.notify()
 	})
+}
+
+// enqueue adds a goroutine that starts later in the current step, when all others are blocked.
+func (x *execution) enqueue(f func()) {
+	x.mu.Lock()
+	free := x.free
+	if !free {
+		x.unstarted = append(x.unstarted, f)
+	}
+	x.mu.Unlock()
+	if free {
+		x.worker.spawn(f)
+	}
+	x.notify()
+}
+
+// startEnqueued starts the oldest of those goroutines. It returns false if there is none.
+func (x *execution) startEnqueued() bool {
+	x.mu.Lock()
+	if len(x.unstarted) == 0 {
+		x.mu.Unlock()
+		return false
+	}
+	f := x.unstarted[0]
+	x.unstarted = x.unstarted[1:]
+	x.mu.Unlock()
+	x.worker.spawn(f)
+	return true
 }
 
 // prepare carries out an action of before:. It returns when the action has ended or

@@ -63,6 +63,7 @@ type execution struct {
 	down      map[string]nodeState // nodes that crashed and have not caught up yet
 	crashes   map[string][]string  // nodes that crashed, by the id of the step
 	parked    [][]parked           // by thread, sorted by place
+	unstarted []func()             // goroutines of the current step, such as the requests to shards
 	running   int                  // number of clients
 	held      int                  // number of them that only hold permits
 	ended     []bool               // by actor
@@ -295,6 +296,9 @@ func (x *execution) settle() uint64 {
 // arrived.
 func (x *execution) waitUntilBlocked() {
 	bubble.Wait()
+	for x.startEnqueued() {
+		bubble.Wait()
+	}
 	if x.network {
 		x.arrive()
 	}

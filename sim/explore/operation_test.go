@@ -59,6 +59,21 @@ func TestRaceBetweenTwoLoadsIsFoundAtItsLineAndReplays(t *testing.T) {
 	require.Equal(t, found, again.Exploration.Outcomes[0])
 }
 
+// The requests to the shards run on goroutines of their own, and differ in whether they fail.
+func TestSearchIsPreemptedBetweenItsShards(t *testing.T) {
+	r := run(t, parse(t, `cluster: {indices: {logs: {}, other: {}}}
+explore:
+  node: m1
+  preemptions: 1
+  actors:
+    a: [{search: a, index: "logs,other"}]
+    drop: [{delete_index: logs}]
+  observe: {status: a.status, failed: a.shards.failed}
+`), explore.Options{})
+	require.Empty(t, problems(r))
+	require.Equal(t, []string{"200,0", "200,1", "404,0"}, outcomes(r))
+}
+
 func TestScheduleThatDoesNotFitSaysSo(t *testing.T) {
 	f := parse(t, tornStats)
 	for text, want := range map[string]string{

@@ -8,7 +8,7 @@ import (
 
 // worker has what the executions of one bubble reuse. It must be closed before the bubble ends.
 type worker struct {
-	// idle reaches the goroutines of clients that have ended. They are reused because a new
+	// idle reaches the goroutines whose functions have returned. They are reused because a new
 	// goroutine has to grow its stack first.
 	idle    chan func()
 	threads []*preempt.Thread // by thread; none for a whole cluster
@@ -21,17 +21,24 @@ func (p *program) newWorker() *worker {
 		return w
 	}
 	for thread := range p.threads {
-		w.threads = append(w.threads, preempt.NewThread(func(kind preempt.Op) {
+		hook := func(kind preempt.Op) {
 			if x := w.current.Load(); x.watching.Load() {
 				x.beforeOperation(thread, kind, preempt.Site())
 			}
-		}))
+		}
+		start := func(f func()) {
+			w.current.Load().enqueue(func() {
+				w.adopt(thread)
+				f()
+			})
+		}
+		w.threads = append(w.threads, preempt.NewThread(hook, start))
 	}
 	return w
 }
 
-// startClient calls f on another goroutine.
-func (w *worker) startClient(f func()) {
+// spawn calls f on another goroutine.
+func (w *worker) spawn(f func()) {
 	select {
 	case w.idle <- f:
 	default:
