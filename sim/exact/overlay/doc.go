@@ -31,5 +31,5 @@
 // Always: a context cancels its children in the order of their creation, and the server
 // of net/http closes its connections in that order. Other maps with more than eight
 // entries whose keys contain pointers still have a random order, which must not affect
-// results.
+// results. Goroutines start with 8 KB of stack, which is faster.
 package overlay
