@@ -96,7 +96,7 @@ func (s *search) fetch(ctx context.Context, r *Response, answers []found, owners
 	if r.Shards.Total == 1 {
 		phase = wire.Advance // a single shard has loaded its hits with the query
 	}
-	if phase == wire.Advance && !s.isScroll() {
+	if phase == wire.Advance && !s.isScroll() || len(owners) == 0 {
 		return nil, nil
 	}
 	hits := map[wire.ShardID]int{}
@@ -155,6 +155,7 @@ func (s *search) allowsPartial() bool {
 // collect returns the answers and the failures of all shards, each sorted by
 // index and shard.
 func collect(calls []*call) (answers []found, failures []ShardFailure) {
+	answers = make([]found, 0, len(calls))
 	for _, k := range calls {
 		if k.failure != nil {
 			for _, shard := range k.request.Shards {
@@ -203,7 +204,10 @@ func invalid(r *wire.SearchRequest, a *wire.SearchAnswer) error {
 
 // compareHits orders the hits of a shard by descending score, then id.
 func compareHits(a, b wire.Hit) int {
-	return cmp.Or(cmp.Compare(b.Score, a.Score), cmp.Compare(a.ID, b.ID))
+	if a.Score == b.Score {
+		return cmp.Compare(a.ID, b.ID)
+	}
+	return cmp.Compare(b.Score, a.Score)
 }
 
 // mergeHits merges the sorted hits of all shards. It returns the hits between
@@ -211,6 +215,7 @@ func compareHits(a, b wire.Hit) int {
 // compares all shards for each hit, which is fast enough for a page.
 func mergeHits(answers []found, from, size int) (hits []Hit, owners []int) {
 	hits, merged := make([]Hit, 0, min(size, 100)), make([]int, len(answers))
+	owners = make([]int, 0, cap(hits))
 	for n := range from + size {
 		best := -1
 		for i, a := range answers {

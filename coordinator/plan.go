@@ -27,6 +27,7 @@ type target struct {
 // difference: if the limit is not exceeded and no shard has another copy.
 func (p *plan) calls(r wire.SearchRequest, limit int) (calls []*call) {
 	apart := len(p.others) > 0 || limit > 0 && p.shards > limit
+	calls = make([]*call, 0, p.shards)
 	for _, t := range p.targets {
 		if r.Shards = t.shards; !apart {
 			calls = append(calls, &call{node: t.node, request: r})
@@ -71,6 +72,7 @@ func (c *Coordinator) newPlan(s *cluster.State, r *Request) (*plan, error) {
 	replicated := false
 	for _, x := range indices {
 		chosen := routed(r.Routing, x.Shards())
+		shards = slices.Grow(shards, x.Shards())
 		for shard, node := range x.ShardNodes {
 			if preference.shards != nil && !slices.Contains(preference.shards, shard) || chosen != nil && !slices.Contains(chosen, shard) {
 				continue
@@ -111,7 +113,7 @@ func planOfCopies(shards []PlacedCopies) *plan {
 
 // planOf returns the plan for shards with known nodes.
 func planOf(shards []wire.PlacedShard) *plan {
-	p := &plan{shards: len(shards)}
+	p := &plan{shards: len(shards), targets: make([]target, 0, min(len(shards), 16))}
 	for _, x := range shards {
 		i, known := slices.BinarySearchFunc(p.targets, x.Node, func(t target, node string) int { return cmp.Compare(t.node, node) })
 		if !known {

@@ -168,6 +168,9 @@ type searchKey struct {
 
 // addWorking adds to the number of a search's requests in the pool, and returns it.
 func (d *DataNode) addWorking(from string, r *wire.SearchRequest, n int) int {
+	if r.Timeout == 0 && r.Phase != wire.Progress { // only searches with a timeout are probed
+		return 0
+	}
 	key := searchKey{from, r.Search, r.Task}
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -252,7 +255,8 @@ func (d *DataNode) reportContext(step probe.Step, r *wire.SearchRequest) {
 // reportAnswer reports the step datanode.answer. It returns early if ctx ends, so
 // a search that is held at this step can be cancelled.
 func (d *DataNode) reportAnswer(ctx context.Context, r *wire.SearchRequest) {
-	if !d.config.Probe.On() {
+	if !d.config.Probe.MayBlock() {
+		d.config.Probe.At(probe.Event{Step: probe.DataNodeAnswer, Group: r.Group, Search: r.Search})
 		return
 	}
 	reached := make(chan struct{})

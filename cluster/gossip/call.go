@@ -1,9 +1,7 @@
 package gossip
 
 import (
-	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -23,6 +21,10 @@ type Call struct {
 	sent     bool      // the request may have reached the peer
 	canceled bool      // outcome was called; the peer has yet to end its handler
 	missing  time.Time // when the peer first reported that it has no such request, although it must have arrived by then
+
+	// The outcome, once the call has ended.
+	body []byte
+	err  error
 }
 
 // Request sends body to another member and waits for its handler's answer. Errors: ErrUnknownMember, ErrGone, ErrFull,
@@ -37,15 +39,14 @@ func (g *Gossip) Request(ctx context.Context, to string, body []byte) ([]byte, e
 
 // wait starts a call and waits for its outcome, or until ctx ends.
 func wait(ctx context.Context, ask func(outcome func([]byte, error)) (*Call, error)) ([]byte, error) {
-	var body []byte
-	done := make(chan error, 1)
-	c, err := ask(func(b []byte, err error) { body = b; done <- err })
+	done := make(chan struct{})
+	c, err := ask(func([]byte, error) { close(done) })
 	if err != nil {
 		return nil, err
 	}
 	select {
-	case err := <-done:
-		return body, err
+	case <-done:
+		return c.body, c.err
 	case <-ctx.Done():
 		c.Cancel()
 		return nil, ctx.Err()
@@ -117,26 +118,36 @@ func (c *Call) Cancel() {
 	}
 }
 
-// endCall removes a call and returns the function that reports its outcome, to be run without the lock.
-func (p *peer) endCall(c *Call, body []byte, err error) (outcomes []func()) {
+// endCall removes a call and sets its outcome. It returns the call for reportOutcomes, or nil if it was canceled.
+func (p *peer) endCall(c *Call, body []byte, err error) *Call {
 	delete(p.calls, c.id)
 	if c.canceled {
 		return nil
 	}
-	return []func(){func() { c.outcome(body, err) }}
+	c.body, c.err = body, err
+	return c
+}
+
+// reportOutcomes reports the results of endCall. The lock must not be held.
+func reportOutcomes(ended []*Call) {
+	for _, c := range ended {
+		if c != nil {
+			c.outcome(c.body, c.err)
+		}
+	}
 }
 
 // failCalls ends every call to a peer, in order.
-func (p *peer) failCalls(why func(*Call) error) (outcomes []func()) {
+func (p *peer) failCalls(why func(*Call) error) (outcomes []*Call) {
 	for _, id := range slices.Sorted(maps.Keys(p.calls)) {
 		c := p.calls[id]
-		outcomes = append(outcomes, p.endCall(c, nil, why(c))...)
+		outcomes = append(outcomes, p.endCall(c, nil, why(c)))
 	}
 	return outcomes
 }
 
-// answeredLocked handles the answer to a call.
-func (g *Gossip) answeredLocked(p *peer, m message) (outcomes []func()) {
+// answeredLocked handles the answer to a call. It returns the call if that has ended.
+func (g *Gossip) answeredLocked(p *peer, m message) *Call {
 	c := p.calls[m.id]
 	if c == nil {
 		return nil
@@ -190,28 +201,36 @@ func (g *Gossip) checkCalls() {
 	}
 }
 
-// receive handles one batch. It does not block.
+// receive handles one batch. It does not block. It keeps b, since memberlist and the transport allocate each
+// message anew.
 func (g *Gossip) receive(b []byte) {
-	outcomes, err := g.receiveBatch(bytes.Clone(b))
+	outcomes, err := g.receiveBatch(b, make([]*Call, 0, usualBatch))
 	if err != nil {
 		g.cfg.Log.Warn("gossip: message dropped", "error", err)
 	}
-	runAll(outcomes)
+	reportOutcomes(outcomes)
 }
 
-func (g *Gossip) receiveBatch(b []byte) (outcomes []func(), err error) {
-	from, to, batch, err := decodeBatch(b)
+// usualBatch is how many messages of a batch are handled without an allocation.
+const usualBatch = 8
+
+// receiveBatch appends the calls that a batch ends to outcomes.
+func (g *Gossip) receiveBatch(b []byte, outcomes []*Call) ([]*Call, error) {
+	from, to, batch, err := decodeBatch(b, make([]message, 0, usualBatch))
 	if err != nil || len(batch) == 0 {
 		return nil, err
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	p, err := g.peerLocked(from)
+	p := g.peers[string(from)] // allocates no string
+	if p == nil {
+		p, err = g.peerLocked(string(from))
+	}
 	if err != nil || p.gone {
 		return nil, err
 	}
 	g.seenLocked(p)
-	if to != g.name { // for an earlier incarnation of this node; any message from this one shows the sender that it is gone
+	if string(to) != g.name { // for an earlier incarnation of this node; any message from this one shows the sender that it is gone
 		if batch[0].kind != kindAnswer {
 			_ = g.postLocked(p, message{kind: kindAnswer, status: statusMissing})
 		}
@@ -222,13 +241,13 @@ func (g *Gossip) receiveBatch(b []byte) (outcomes []func(), err error) {
 		case kindRequest:
 			g.serveLocked(p, m)
 		case kindAnswer:
-			outcomes = append(outcomes, g.answeredLocked(p, m)...)
+			outcomes = append(outcomes, g.answeredLocked(p, m))
 		case kindCancel, kindPing:
 			cancel := p.handlers[m.id]
 			if cancel == nil {
 				_ = g.postLocked(p, message{kind: kindAnswer, status: statusMissing, id: m.id})
 			} else if m.kind == kindCancel {
-				cancel()
+				cancel(nil)
 			}
 		case kindLeave:
 			p.gone = true
@@ -239,39 +258,4 @@ func (g *Gossip) receiveBatch(b []byte) (outcomes []func(), err error) {
 		}
 	}
 	return outcomes, nil
-}
-
-// serveLocked runs the handler for a request, in a goroutine of its own.
-func (g *Gossip) serveLocked(p *peer, m message) {
-	if g.handled == g.cfg.Bounds.Handled {
-		_ = g.postLocked(p, message{kind: kindAnswer, status: statusBusy, id: m.id})
-		return
-	}
-	ctx, cancel := context.WithCancel(context.Background()) // Close cancels every handler itself
-	handle := func() {
-		defer cancel()
-		body, err := g.cfg.Handler(ctx, p.name, m.body)
-		if err == nil {
-			err = g.checkSize(body)
-		}
-		answer := message{kind: kindAnswer, id: m.id, body: body}
-		if err != nil {
-			text := []byte(err.Error())
-			answer.status, answer.body = statusFailed, text[:min(len(text), g.cfg.Bounds.MessageBytes)]
-		}
-		g.mu.Lock()
-		g.handled--
-		delete(p.handlers, m.id)
-		err = g.postLocked(p, answer)
-		g.mu.Unlock()
-		if err != nil && !errors.Is(err, ErrClosed) {
-			g.cfg.Log.Warn("gossip: answer dropped", "to", p.name, "error", err)
-		}
-	}
-	if g.startLocked(handle) {
-		g.handled++
-		p.handlers[m.id] = cancel
-	} else {
-		cancel()
-	}
 }

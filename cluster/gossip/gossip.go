@@ -177,13 +177,13 @@ func (g *Gossip) Close() error {
 	if g.ended == nil {
 		g.ended = ErrClosed
 	}
-	var outcomes []func()
+	var outcomes []*Call
 	all := g.peersLocked(func(*peer) bool { return true })
 	for _, p := range all {
 		outcomes = append(outcomes, p.failCalls(func(*Call) error { return ErrClosed })...)
 	}
 	g.mu.Unlock()
-	runAll(outcomes)
+	reportOutcomes(outcomes)
 	g.leaving.Wait()
 	g.mu.Lock()
 	for _, p := range all { // sorted: a simulated run must be repeatable
@@ -194,10 +194,4 @@ func (g *Gossip) Close() error {
 	g.transport.closeStreams()
 	g.running.Wait()
 	return g.list.Shutdown()
-}
-
-func runAll(outcomes []func()) {
-	for _, outcome := range outcomes {
-		outcome()
-	}
 }

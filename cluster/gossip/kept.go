@@ -2,8 +2,6 @@ package gossip
 
 import (
 	"errors"
-	"net/netip"
-	"runtime"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -16,8 +14,9 @@ type KeptConnections interface {
 	// Send takes ownership of a packet, which arrives once unless the connection breaks or stalls for longer than the
 	// timeout. Packets may overtake each other. Send returns false if the packet will not arrive, for example because
 	// no connection to the address is open; the batch is then sent in a stream.
-	Send(to netip.AddrPort, packet []byte, timeout time.Duration) bool
+	Send(address string, packet []byte, timeout time.Duration) bool
 	// Receive sets the function that takes ownership of incoming packets. It is called once and must not block.
+	// memberlist dispatches last in, first out: yield between packets that arrive together to keep their order.
 	Receive(deliver func(packet []byte))
 }
 
@@ -26,7 +25,7 @@ type KeptConnections interface {
 const viaKept = "kept connection"
 
 // handoffDepth bounds the packets that memberlist has decrypted but not dispatched; it drops any more. Dispatching never
-// waits, and deliverKept yields to it, so the queue is short. The bound is far above the number of pending calls.
+// waits, so the queue is short. The bound is far above the number of pending calls.
 const handoffDepth = 1 << 20
 
 var errNotKept = errors.New("gossip: no kept connection")
@@ -41,11 +40,7 @@ func (g *Gossip) sendBatch(p *peer, batch []byte) error {
 }
 
 func (t *transport) writeKept(packet []byte, address string) error {
-	to, err := netip.ParseAddrPort(address)
-	if err != nil {
-		return err
-	}
-	if t.ctx.Err() != nil || !t.network.Kept.Send(to, packet, t.timings.Stream) {
+	if t.ctx.Err() != nil || !t.network.Kept.Send(address, packet, t.timings.Stream) {
 		return errNotKept
 	}
 	return nil
@@ -53,9 +48,14 @@ func (t *transport) writeKept(packet []byte, address string) error {
 
 // deliverKept passes a packet to memberlist.
 func (t *transport) deliverKept(packet []byte) {
+	p := &memberlist.Packet{Buf: packet, From: keptSender{}}
 	select {
-	case t.packets <- &memberlist.Packet{Buf: packet, From: keptSender{}}:
-		runtime.Gosched() // memberlist dispatches its queue last in, first out: let it finish before the next packet
+	case t.packets <- p: // the usual case, and much cheaper than the select below
+		return
+	default:
+	}
+	select {
+	case t.packets <- p:
 	case <-t.ctx.Done():
 	}
 }

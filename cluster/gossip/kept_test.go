@@ -2,7 +2,6 @@ package gossip_test
 
 import (
 	"bytes"
-	"net/netip"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -28,8 +27,8 @@ type keptEnd struct {
 
 func (k keptEnd) Receive(deliver func([]byte)) { k.receivers.Store(k.address, deliver) }
 
-func (k keptEnd) Send(to netip.AddrPort, packet []byte, _ time.Duration) bool {
-	deliver, open := k.receivers.Load(to.String())
+func (k keptEnd) Send(to string, packet []byte, _ time.Duration) bool {
+	deliver, open := k.receivers.Load(to)
 	if !open {
 		return false
 	}

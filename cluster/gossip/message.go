@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"slices"
 )
 
 // kind is the type of a message. The numbers are part of the wire format.
@@ -39,9 +40,14 @@ const headerBytes = 1 + 1 + 8 + 4
 
 func (m message) size() int { return headerBytes + len(m.body) }
 
-// appendBatch appends the content of one stream: the sender's and the receiver's incarnation, a line each, and the
+// appendBatch appends one batch: the sender's and the receiver's incarnation, a line each, and the
 // messages.
 func appendBatch(b []byte, from, to string, batch []message) []byte {
+	size := len(from) + len(to) + 2
+	for _, m := range batch {
+		size += m.size()
+	}
+	b = slices.Grow(b, size)
 	b = append(b, from...)
 	b = append(b, '\n')
 	b = append(b, to...)
@@ -55,24 +61,25 @@ func appendBatch(b []byte, from, to string, batch []message) []byte {
 	return b
 }
 
-// decodeBatch is the inverse of appendBatch. The bodies share memory with b.
-func decodeBatch(b []byte) (from, to string, batch []message, err error) {
-	parts := bytes.SplitN(b, []byte("\n"), 3)
-	if len(parts) < 3 {
-		return "", "", nil, fmt.Errorf("%w: it does not begin with two incarnations", errMalformed)
+// decodeBatch is the inverse of appendBatch. It appends the messages to batch. The results share memory with b.
+func decodeBatch(b []byte, batch []message) (from, to []byte, _ []message, err error) {
+	from, rest, _ := bytes.Cut(b, []byte("\n"))
+	to, rest, found := bytes.Cut(rest, []byte("\n"))
+	if !found {
+		return nil, nil, nil, fmt.Errorf("%w: it does not begin with two incarnations", errMalformed)
 	}
-	for rest := parts[2]; len(rest) > 0; {
+	for len(rest) > 0 {
 		if len(rest) < headerBytes {
-			return "", "", nil, fmt.Errorf("%w: %d bytes left, want a header of %d", errMalformed, len(rest), headerBytes)
+			return nil, nil, nil, fmt.Errorf("%w: %d bytes left, want a header of %d", errMalformed, len(rest), headerBytes)
 		}
 		m := message{kind: kind(rest[0]), status: status(rest[1]), id: binary.BigEndian.Uint64(rest[2:])}
 		size := int64(binary.BigEndian.Uint32(rest[10:]))
 		rest = rest[headerBytes:]
 		if size > int64(len(rest)) {
-			return "", "", nil, fmt.Errorf("%w: a body of %d bytes, only %d left", errMalformed, size, len(rest))
+			return nil, nil, nil, fmt.Errorf("%w: a body of %d bytes, only %d left", errMalformed, size, len(rest))
 		}
 		m.body, rest = rest[:size:size], rest[size:]
 		batch = append(batch, m)
 	}
-	return string(parts[0]), string(parts[1]), batch, nil
+	return from, to, batch, nil
 }

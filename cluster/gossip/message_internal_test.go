@@ -18,10 +18,10 @@ func TestDecodingReversesEncoding(t *testing.T) {
 			}
 		})).Draw(t, "batch")
 		b := appendBatch(nil, from, to, batch)
-		gotFrom, gotTo, got, err := decodeBatch(b)
+		gotFrom, gotTo, got, err := decodeBatch(b, nil)
 		require.NoError(t, err)
-		require.Equal(t, from, gotFrom)
-		require.Equal(t, to, gotTo)
+		require.Equal(t, from, string(gotFrom))
+		require.Equal(t, to, string(gotTo))
 		require.Equal(t, len(batch), len(got))
 		for i := range batch {
 			require.Equal(t, batch[i].kind, got[i].kind)
@@ -49,8 +49,8 @@ func FuzzDecodeBatch(f *testing.F) {
 	f.Add(appendBatch(nil, "m1@10.0.0.1:7946#1", "m2@10.0.0.2:7946#1", []message{{kind: kindRequest, id: 1, body: []byte("body")}, {kind: kindPing, id: 2}}))
 	f.Add([]byte("a\nb\n\x01\x00\x00\x00\x00\x00\x00\x00\x00\x01\xff\xff\xff\xff"))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		from, to, batch, err := decodeBatch(b)
-		if err == nil && string(appendBatch(nil, from, to, batch)) != string(b) {
+		from, to, batch, err := decodeBatch(b, nil)
+		if err == nil && string(appendBatch(nil, string(from), string(to), batch)) != string(b) {
 			t.Errorf("%q is encoded differently", b)
 		}
 	})

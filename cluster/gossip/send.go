@@ -8,29 +8,36 @@ import (
 
 // postLocked queues a message for a peer, and starts the peer's sender if it is not running.
 func (g *Gossip) postLocked(p *peer, m message) error {
+	mustSend, err := g.enqueueLocked(p, m)
+	if mustSend {
+		g.running.Go(func() { g.send(p) })
+	}
+	return err
+}
+
+// enqueueLocked queues a message for a peer. If no sender is running, the caller must run send.
+func (g *Gossip) enqueueLocked(p *peer, m message) (mustSend bool, err error) {
 	limit := g.cfg.Bounds.QueueBytes
 	if m.kind == kindAnswer { // requests in the queue must not prevent answers
 		limit *= 2
 	}
 	if g.closed {
-		return ErrClosed
+		return false, ErrClosed
 	}
 	if n := p.queued + m.size(); n > limit && len(p.queue) > 0 {
-		return fmt.Errorf("%w: %d bytes for %s, at most %d", ErrFull, n, p.name, limit)
+		return false, fmt.Errorf("%w: %d bytes for %s, at most %d", ErrFull, n, p.name, limit)
 	}
 	p.queue = append(p.queue, m)
 	p.queued += m.size()
-	if !p.sending {
-		p.sending = true
-		g.running.Go(func() { g.send(p) })
-	}
-	return nil
+	mustSend = !p.sending
+	p.sending = true
+	return mustSend, nil
 }
 
 // send sends the queued messages of a peer in batches, and returns when the queue is empty. It runs once per peer at a
 // time.
 func (g *Gossip) send(p *peer) {
-	buf := make([]byte, 0, 512) // on the stack, and enough for one shard request
+	buf := make([]byte, 0, 768) // on the stack, and enough for the hits of one shard
 	for {
 		batch := g.nextBatch(p)
 		if len(batch) == 0 {
@@ -71,7 +78,7 @@ func (g *Gossip) retry(p *peer, batch []message, cause error) bool {
 	refused, sent := isRefused(cause), !isDialError(cause)
 	var (
 		again    []message
-		outcomes []func()
+		outcomes []*Call
 	)
 	g.mu.Lock()
 	for _, m := range batch {
@@ -81,7 +88,7 @@ func (g *Gossip) retry(p *peer, batch []message, cause error) bool {
 			again = append(again, m)
 			p.queued += m.size()
 		case m.kind == kindRequest && c != nil, m.kind == kindPing && c != nil && c.probe:
-			outcomes = append(outcomes, p.endCall(c, nil, goneError(p.name, sent, cause))...)
+			outcomes = append(outcomes, p.endCall(c, nil, goneError(p.name, sent, cause)))
 		}
 	}
 	p.queue = append(again, p.queue...)
@@ -90,7 +97,7 @@ func (g *Gossip) retry(p *peer, batch []message, cause error) bool {
 		g.lostLocked(p)
 	}
 	g.mu.Unlock()
-	runAll(outcomes)
+	reportOutcomes(outcomes)
 	if refused {
 		return true
 	}

@@ -32,9 +32,9 @@ type peer struct {
 	queue    []message // to be sent
 	queued   int       // bytes in queue
 	sending  bool
-	batch    []message                     // being sent; only the sender uses it
-	calls    map[uint64]*Call              // pending calls to it
-	handlers map[uint64]context.CancelFunc // running handlers of its requests
+	batch    []message                          // being sent; only the sender uses it
+	calls    map[uint64]*Call                   // pending calls to it
+	handlers map[uint64]context.CancelCauseFunc // running handlers of its requests
 }
 
 func (p *peer) alive() bool { return p.listed && !p.refused && !p.gone }
@@ -57,7 +57,7 @@ func (g *Gossip) peerLocked(text string) (*peer, error) {
 		incarnation: i, node: &memberlist.Node{Addr: i.address.Addr().AsSlice(), Port: i.address.Port()},
 		kept: memberlist.Address{Addr: i.address.String(), Name: viaKept}, text: text,
 		member: Member{Name: i.name, Address: i.address.String()}, lastSeen: time.Now(),
-		calls: make(map[uint64]*Call), handlers: make(map[uint64]context.CancelFunc),
+		calls: make(map[uint64]*Call), handlers: make(map[uint64]context.CancelCauseFunc),
 	}
 	for _, other := range g.peers {
 		other.newest = other.newest && other.address != p.address
@@ -164,7 +164,7 @@ func (g *Gossip) lostLocked(p *peer) {
 		p.queued += m.size()
 	}
 	if outcomes := p.failCalls(func(c *Call) error { return goneError(p.name, c.sent, nil) }); len(outcomes) > 0 {
-		g.startLocked(func() { runAll(outcomes) }) // memberlist may hold a lock here
+		g.startLocked(func() { reportOutcomes(outcomes) }) // memberlist may hold a lock here
 	}
 	if g.members[p.name] == p {
 		others := g.peersLocked(func(q *peer) bool { return q.name == p.name && q.alive() })
@@ -177,7 +177,7 @@ func (g *Gossip) lostLocked(p *peer) {
 
 func (p *peer) cancelHandlers() {
 	for _, id := range slices.Sorted(maps.Keys(p.handlers)) {
-		p.handlers[id]()
+		p.handlers[id](nil)
 	}
 }
 

@@ -1,6 +1,9 @@
 package probe
 
-import "context"
+import (
+	"context"
+	"slices"
+)
 
 // Event describes a goroutine that has reached a step. Fields that do not apply
 // are zero. An Event never contains a user.
@@ -44,6 +47,12 @@ type HookFunc func(Event)
 // Reach calls f.
 func (f HookFunc) Reach(e Event) { f(e) }
 
+// Observer is a [Hook] that never blocks.
+type Observer func(Event)
+
+// Reach calls f.
+func (f Observer) Reach(e Event) { f(e) }
+
 // Probe passes the events of one node to its hooks. A nil Probe does nothing.
 type Probe struct {
 	node  string
@@ -70,6 +79,14 @@ func (p *Probe) reach(e Event) {
 	for _, h := range p.hooks {
 		h.Reach(e)
 	}
+}
+
+// MayBlock reports whether any hook is not an [Observer].
+func (p *Probe) MayBlock() bool {
+	return p != nil && slices.ContainsFunc(p.hooks, func(h Hook) bool {
+		_, observes := h.(Observer)
+		return !observes
+	})
 }
 
 // On reports whether there are hooks. Callers use it to avoid the cost of

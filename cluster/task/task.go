@@ -96,12 +96,24 @@ type Spec struct {
 type Task struct {
 	context.Context
 	registry *Registry
-	cancel   context.CancelCauseFunc
+	cancel   context.CancelCauseFunc // nil if Context is a requestContext
 	spec     Spec
 	first    uint64 // number of the first of spec.Count tasks
 	started  time.Time
-	element  *list.Element // in Registry.tasks
-	ended    chan struct{} // closed by End
+	element  *list.Element // in Registry.tasks; nil after End
+	ended    chan struct{} // closed by End; nil until someone waits; guarded by Registry.mu
+}
+
+// requestContext is the context of a single request from another node. Its task uses it
+// directly, since deriving a context is among the largest costs of a shard request.
+type requestContext interface{ CancelRequest(cause error) }
+
+func (t *Task) cancelWith(cause error) {
+	if request, own := t.Context.(requestContext); own {
+		request.CancelRequest(cause)
+	} else {
+		t.cancel(cause)
+	}
 }
 
 type taskKey struct{}
@@ -148,8 +160,10 @@ func (r *Registry) Begin(ctx context.Context, s Spec) (context.Context, *Task) {
 		return ctx, nil
 	}
 	s.Count = max(1, s.Count)
-	t := &Task{registry: r, spec: s, started: time.Now(), ended: make(chan struct{})}
-	t.Context, t.cancel = context.WithCancelCause(ctx)
+	t := &Task{Context: ctx, registry: r, spec: s, started: time.Now()}
+	if _, own := ctx.(requestContext); !own {
+		t.Context, t.cancel = context.WithCancelCause(ctx)
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	t.first = r.number + 1
@@ -165,9 +179,28 @@ func (t *Task) End() {
 	}
 	t.registry.mu.Lock()
 	t.registry.tasks.Remove(t.element)
+	t.element = nil
+	ended := t.ended
 	t.registry.mu.Unlock()
-	t.cancel(nil)
-	close(t.ended)
+	if t.cancel != nil {
+		t.cancel(nil)
+	}
+	if ended != nil {
+		close(ended)
+	}
+}
+
+// endSignal returns a channel that is closed when the task has ended.
+func (t *Task) endSignal() <-chan struct{} {
+	t.registry.mu.Lock()
+	defer t.registry.mu.Unlock()
+	if t.ended == nil {
+		t.ended = make(chan struct{})
+		if t.element == nil {
+			close(t.ended)
+		}
+	}
+	return t.ended
 }
 
 // Len returns the number of calls of Begin without an End.
@@ -221,12 +254,12 @@ func infos(found []match) []Info {
 func (r *Registry) Cancel(ctx context.Context, f Filter, reason string, wait bool) []Info {
 	found := r.find(f)
 	for _, m := range found {
-		m.cancel(NewCancelled(reason))
+		m.cancelWith(NewCancelled(reason))
 	}
 	list := infos(found)
 	for i := 0; wait && i < len(found); i++ {
 		select {
-		case <-found[i].ended:
+		case <-found[i].endSignal():
 		case <-ctx.Done():
 			return list
 		}

@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
-	"slices"
 )
 
 // format is the first byte of every message. Other formats are errors.
@@ -24,7 +23,7 @@ type codec struct {
 type message interface{ fields(c *codec) }
 
 func encode(b []byte, m message) []byte {
-	c := codec{data: append(slices.Grow(b, 512), format)}
+	c := codec{data: append(b, format)}
 	m.fields(&c)
 	return c.data
 }

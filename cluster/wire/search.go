@@ -3,6 +3,7 @@ package wire
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
@@ -24,7 +25,10 @@ func (s ShardID) String() string { return fmt.Sprintf("[%s][%d]", s.Index, s.Sha
 
 // Compare orders shards by index, then number.
 func (s ShardID) Compare(other ShardID) int {
-	return cmp.Or(cmp.Compare(s.Index, other.Index), cmp.Compare(s.Shard, other.Shard))
+	if s.Index == other.Index {
+		return cmp.Compare(s.Shard, other.Shard)
+	}
+	return cmp.Compare(s.Index, other.Index)
 }
 
 // Phase is the operation of a request.
@@ -109,7 +113,10 @@ type PointContext struct {
 }
 
 // AppendTo appends the encoded request to b.
-func (r *SearchRequest) AppendTo(b []byte) []byte { return encode(b, r) }
+func (r *SearchRequest) AppendTo(b []byte) []byte {
+	size := 48 + 48*len(r.Headers) + len(r.Search) + len(r.Group) + 16*len(r.Shards) + len(r.Query) // an estimate
+	return encode(slices.Grow(b, size), r)
+}
 
 // DecodeSearchRequest decodes a request of [SearchRequest.AppendTo].
 func DecodeSearchRequest(data []byte) (*SearchRequest, error) {
@@ -157,7 +164,13 @@ func serviceTime(c *codec, t *cluster.ServiceTime) {
 }
 
 // AppendTo appends the encoded answer to b.
-func (a *SearchAnswer) AppendTo(b []byte) []byte { return encode(b, a) }
+func (a *SearchAnswer) AppendTo(b []byte) []byte {
+	size := 16 // an estimate
+	for i := range a.Shards {
+		size += 40 + 29*len(a.Shards[i].Hits)
+	}
+	return encode(slices.Grow(b, size), a)
+}
 
 // DecodeSearchAnswer decodes an answer of [SearchAnswer.AppendTo].
 func DecodeSearchAnswer(data []byte) (*SearchAnswer, error) {

@@ -6,7 +6,6 @@ import (
 	"encoding/binary"
 	"io"
 	"net"
-	"net/netip"
 	"runtime"
 	"time"
 
@@ -31,10 +30,6 @@ var _ gossip.KeptConnections = (*sessions)(nil)
 // keepConnection maintains the kept connection to an address. It ends with the session,
 // whose keep-alive detects a peer that hangs.
 func (s *sessions) keepConnection(address string, session *yamux.Session) {
-	to, err := netip.ParseAddrPort(address)
-	if err != nil {
-		return
-	}
 	ctx, cancel := context.WithTimeout(s.ctx, helloTimeout)
 	defer cancel()
 	conn, err := s.dial(ctx, address)
@@ -48,9 +43,9 @@ func (s *sessions) keepConnection(address string, session *yamux.Session) {
 	if _, err := io.WriteString(conn, keptHello); err != nil || !readHello(conn) {
 		return
 	}
-	s.kept.Store(to, conn)
+	s.kept.Store(address, conn)
 	_, _ = io.Copy(io.Discard, conn) // until the connection breaks
-	s.kept.CompareAndDelete(to, conn)
+	s.kept.CompareAndDelete(address, conn)
 	_ = session.Close() // the next Dial opens both again
 }
 
@@ -61,8 +56,8 @@ func readHello(r io.Reader) bool {
 }
 
 // Send implements [gossip.KeptConnections].
-func (s *sessions) Send(to netip.AddrPort, packet []byte, timeout time.Duration) bool {
-	kept, open := s.kept.Load(to)
+func (s *sessions) Send(address string, packet []byte, timeout time.Duration) bool {
+	kept, open := s.kept.Load(address)
 	if !open || len(packet) > maxKeptPacket {
 		return false
 	}
@@ -106,5 +101,8 @@ func (s *sessions) serveKept(conn io.ReadWriter) {
 			return
 		}
 		s.deliver(packet)
+		if r.Buffered() > 0 {
+			runtime.Gosched() // see gossip.KeptConnections.Receive
+		}
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"io"
 	"net"
-	"net/netip"
 	"runtime"
 	"testing"
 	"time"
@@ -18,7 +17,7 @@ func TestKeptConnectionLastsAsLongAsItsSession(t *testing.T) {
 	far, _ := startSessions(t, "127.0.0.1:0")
 	packets := make(chan []byte, 1)
 	far.Receive(func(packet []byte) { packets <- packet })
-	to := netip.MustParseAddrPort(far.Addr().String())
+	to := far.Addr().String()
 	require.False(t, near.Send(to, nil, time.Minute), "before the first stream")
 
 	send(t, near, far, "a stream")
@@ -33,7 +32,7 @@ func TestKeptConnectionLastsAsLongAsItsSession(t *testing.T) {
 	}
 	require.False(t, near.Send(to, make([]byte, maxKeptPacket+1), time.Minute))
 
-	session := near.open(to.String())
+	session := near.open(to)
 	require.False(t, near.Send(to, []byte("late"), -time.Second))
 	<-session.CloseChan()
 	require.False(t, near.Send(to, nil, time.Minute), "after a failed write")

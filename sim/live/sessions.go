@@ -27,7 +27,7 @@ type sessions struct {
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 
-	kept      sync.Map      // outgoing kept connections: a net.Conn by netip.AddrPort
+	kept      sync.Map      // outgoing kept connections: a net.Conn by address
 	receiving chan struct{} // closed when deliver is set
 	deliver   func(packet []byte)
 

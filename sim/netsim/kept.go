@@ -1,7 +1,7 @@
 package netsim
 
 import (
-	"net/netip"
+	"runtime"
 	"time"
 )
 
@@ -9,12 +9,22 @@ import (
 // behaves like [Host.DialPooled], one Write and Close, but takes one event and no stream:
 // it has its own latency, and loss and partitions delay it.
 type KeptConnections struct {
-	host *Host
-	port int
+	host   *Host
+	port   int
+	routes map[string]*keptRoute // by address; guarded by the network's lock
+}
+
+// keptRoute caches the lookups for packets to one listener.
+type keptRoute struct {
+	link *link
+	flow *flow
+	to   *listener
 }
 
 // KeptConnections returns the pooled connections of the listener on a port.
-func (h *Host) KeptConnections(port int) KeptConnections { return KeptConnections{h, port} }
+func (h *Host) KeptConnections(port int) KeptConnections {
+	return KeptConnections{h, port, map[string]*keptRoute{}}
+}
 
 // Receive passes incoming packets to deliver until the listener closes. deliver owns
 // the packet. It runs on the network's goroutine and must not wait for the network.
@@ -30,22 +40,18 @@ func (k KeptConnections) Receive(deliver func(packet []byte)) {
 // within the timeout. Send returns false, having sent nothing, if the packet needs a
 // stream: a dial would take a round trip, the packet exceeds the window, the listener
 // receives no packets, or [Network.HoldBack] is in force.
-func (k KeptConnections) Send(to netip.AddrPort, packet []byte, timeout time.Duration) bool {
+func (k KeptConnections) Send(address string, packet []byte, timeout time.Duration) bool {
 	n := k.host.net
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	target, port := k.host.atLocked(to.Addr()), int(to.Port())
-	if target == nil || n.holds != nil || len(packet) > n.cfg.Window {
-		return false
-	}
-	link, receiver := k.host.linkLocked(target), target.listeners[port]
-	if !link.answered[port] || receiver == nil || receiver.deliver == nil {
+	r := k.routeLocked(address)
+	if r == nil || !r.link.answered[r.to.port] || r.to.deliver == nil || n.holds != nil || len(packet) > n.cfg.Window {
 		return false
 	}
 	n.streams++
 	n.stats.StreamBytes += uint64(len(packet))
-	p := &keptPacket{link: link, to: receiver, stream: n.streams, bytes: packet, expires: n.nowLocked() + int64(timeout)}
-	flow := Flow{From: k.host.name, To: target.name, FromPort: k.port, ToPort: port, Stream: p.stream}
+	p := &keptPacket{keptRoute: r, stream: n.streams, bytes: packet, expires: n.nowLocked() + int64(timeout)}
+	flow := Flow{From: k.host.name, To: r.link.to.name, FromPort: k.port, ToPort: r.to.port, Stream: p.stream}
 	for _, tap := range n.cfg.Taps {
 		n.unlocked(func() { tap.Datagram(flow, packet) })
 	}
@@ -53,10 +59,23 @@ func (k KeptConnections) Send(to netip.AddrPort, packet []byte, timeout time.Dur
 	return true
 }
 
+// routeLocked returns the route to an address, or nil if nothing listens there.
+func (k KeptConnections) routeLocked(address string) *keptRoute {
+	if r := k.routes[address]; r != nil && !r.to.closed {
+		return r
+	}
+	target, port, err := k.host.resolveLocked(address)
+	if err != nil || target.listeners[port] == nil {
+		return nil
+	}
+	link := k.host.linkLocked(target)
+	k.routes[address] = &keptRoute{link, link.flowLocked("stream", port), target.listeners[port]}
+	return k.routes[address]
+}
+
 // keptPacket is a packet of [KeptConnections] in flight.
 type keptPacket struct {
-	link    *link
-	to      *listener
+	*keptRoute
 	stream  uint64
 	bytes   []byte
 	expires int64
@@ -65,7 +84,7 @@ type keptPacket struct {
 // transmitLocked schedules the packet's arrival.
 func (p *keptPacket) transmitLocked() {
 	n := p.link.from.net
-	draws := p.link.flowLocked("stream", p.to.port).next()
+	draws := p.flow.next()
 	delay, lost := p.link.faultsLocked().streamDelay(draws, n.cfg.Retransmit)
 	if lost {
 		n.stats.Retransmissions++
@@ -85,7 +104,12 @@ func (p *keptPacket) arriveLocked() (Delivery, bool) {
 		p.link.stalledPackets = append(p.link.stalledPackets, p)
 		return Delivery{}, false
 	}
-	deliver := p.to.deliver
-	p.link.from.net.unlocked(func() { deliver(p.bytes) })
+	n, deliver := p.link.from.net, p.to.deliver
+	now := n.nowLocked()
+	if p.to.lastPacket == now {
+		n.unlocked(runtime.Gosched) // so that the receiver handles simultaneous packets in order
+	}
+	p.to.lastPacket = now
+	n.unlocked(func() { deliver(p.bytes) })
 	return Delivery{Kind: Data, From: p.link.from.name, To: p.link.to.name, Port: p.to.port, Stream: p.stream, Bytes: len(p.bytes)}, true
 }

@@ -2,7 +2,6 @@ package netsim_test
 
 import (
 	"context"
-	"net/netip"
 	"testing"
 	"time"
 
@@ -21,7 +20,7 @@ func keptPair(n *netsim.Network) (send func(string) bool, arrivals chan time.Dur
 	arrivals = make(chan time.Duration, 1000)
 	b.KeptConnections(1).Receive(func([]byte) { arrivals <- time.Since(start) })
 	return func(text string) bool {
-		return a.KeptConnections(1).Send(netip.AddrPortFrom(b.IP(), 1), []byte(text), 10*time.Second)
+		return a.KeptConnections(1).Send("b:1", []byte(text), 10*time.Second)
 	}, arrivals
 }
 

@@ -12,10 +12,11 @@ type listener struct {
 	addr *net.TCPAddr
 
 	// Guarded by the network's lock.
-	closed    bool
-	backlog   ring[*conn]
-	acceptors waiters
-	deliver   func(packet []byte) // see KeptConnections.Receive; can be nil
+	closed     bool
+	backlog    ring[*conn]
+	acceptors  waiters
+	deliver    func(packet []byte) // see KeptConnections.Receive; can be nil
+	lastPacket int64               // when deliver was last called
 }
 
 // Listen accepts connections on a port of the host. Port 0 stands for the lowest free

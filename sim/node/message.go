@@ -82,6 +82,11 @@ func (n *Node) handle(ctx context.Context, from string, message []byte) ([]byte,
 // awaitStart waits until the node has all its parts.
 func (n *Node) awaitStart(ctx context.Context) error {
 	select {
+	case <-n.started: // the usual case; ctx.Done allocates
+		return nil
+	default:
+	}
+	select {
 	case <-n.started:
 		return nil
 	case <-ctx.Done():
@@ -96,7 +101,7 @@ func (n *Node) handleSearch(ctx context.Context, from string, body []byte) []byt
 	}
 	n.report(from, n.config.Name, request.Search, Received)
 	answer, err := n.data.Search(ctx, from, request)
-	if ctx.Err() == nil {
+	if context.Cause(ctx) != context.Canceled { // the requester still waits, also if the task was cancelled
 		n.report(n.config.Name, from, request.Search, Sent)
 	}
 	if err != nil {

@@ -296,7 +296,7 @@ func (w *world) nextIncarnation(name string) int {
 func (w *world) hooks(l *incarnation) []probe.Hook {
 	var hooks []probe.Hook
 	if w.record.on() {
-		hooks = append(hooks, l)
+		hooks = append(hooks, probe.Observer(l.Reach))
 	}
 	if w.peaks != nil {
 		hooks = append(hooks, w.peaks)

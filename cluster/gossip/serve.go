@@ -1,0 +1,61 @@
+package gossip
+
+import (
+	"context"
+	"errors"
+)
+
+// handlerContext is the context of one request's handler.
+type handlerContext struct {
+	context.Context
+	cancel context.CancelCauseFunc
+}
+
+// CancelRequest lets the handler cancel its context, which saves it deriving another one.
+func (h *handlerContext) CancelRequest(cause error) { h.cancel(cause) }
+
+// serveLocked runs the handler for a request, in a goroutine of its own.
+func (g *Gossip) serveLocked(p *peer, m message) {
+	if g.closed {
+		return
+	}
+	if g.handled == g.cfg.Bounds.Handled {
+		_ = g.postLocked(p, message{kind: kindAnswer, status: statusBusy, id: m.id})
+		return
+	}
+	ctx, cancel := context.WithCancelCause(context.Background()) // Close cancels every handler itself
+	g.handled++
+	p.handlers[m.id] = cancel
+	g.running.Add(1)
+	go g.respond(&handlerContext{ctx, cancel}, p, m)
+}
+
+// respond handles a request and queues the response. It then becomes the peer's sender if there is none.
+func (g *Gossip) respond(ctx *handlerContext, p *peer, request message) {
+	defer g.running.Done()
+	response := g.callHandler(ctx, p.name, request)
+	ctx.cancel(nil)
+	g.mu.Lock()
+	g.handled--
+	delete(p.handlers, request.id)
+	mustSend, err := g.enqueueLocked(p, response)
+	g.mu.Unlock()
+	if err != nil && !errors.Is(err, ErrClosed) {
+		g.cfg.Log.Warn("gossip: answer dropped", "to", p.name, "error", err)
+	}
+	if mustSend {
+		g.send(p)
+	}
+}
+
+func (g *Gossip) callHandler(ctx context.Context, from string, request message) message {
+	body, err := g.cfg.Handler(ctx, from, request.body)
+	if err == nil {
+		err = g.checkSize(body)
+	}
+	if err != nil {
+		text := []byte(err.Error())
+		return message{kind: kindAnswer, id: request.id, status: statusFailed, body: text[:min(len(text), g.cfg.Bounds.MessageBytes)]}
+	}
+	return message{kind: kindAnswer, id: request.id, body: body}
+}
