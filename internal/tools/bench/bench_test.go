@@ -1,0 +1,40 @@
+package main
+
+import (
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestTableHasRatiosOfMediansAndNoFailedWorkload(t *testing.T) {
+	samples := map[string][]cost{"old": {{8, 6}, {90, 90}, {7, 5}}, "new": {{1, 1}, {2, 3}, {5, 5}}}
+	works := workload{"works", 80, func(binary string) (cost, error) {
+		next := samples[binary][0]
+		samples[binary] = samples[binary][1:]
+		return next, nil
+	}}
+	fails := workload{"fails", 1, func(string) (cost, error) { return cost{}, errors.New("exit 2") }}
+	var out strings.Builder
+	require.EqualError(t, compare(&out, []workload{fails, works}, [2]string{"old", "new"}, 3), "fails, with old: exit 2")
+	_, rows, _ := strings.Cut(out.String(), "\n")
+	require.Equal(t, strings.Fields("works 8.00 s 2.00 s 4.0x 2.0x 10/s 40/s"), strings.Fields(rows))
+}
+
+func TestClientSendsEveryRequestAndChecksResponses(t *testing.T) {
+	var requests atomic.Int32
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		requests.Add(1)
+		_, _ = io.WriteString(w, `"successful":5`)
+	}))
+	defer server.Close()
+	nodes := []liveNode{{server.Listener.Addr().String()}}
+	require.NoError(t, exchange{"POST /", "{}", `"successful":5`}.repeat(nodes, 200))
+	require.EqualValues(t, 200, requests.Load())
+	require.ErrorContains(t, exchange{"POST /", "{}", `"successful":6`}.repeat(nodes, 1), `want 200 with "successful":6`)
+}

@@ -1,0 +1,84 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+)
+
+// workload is a fixed amount of work for a binary.
+type workload struct {
+	name    string
+	items   int // searches, steps or users
+	measure func(binary string) (cost, error)
+}
+
+// workloads has steps and users at two sizes each: the rate of linear code stays the same.
+func workloads() []workload {
+	return []workload{
+		{"run: 15 nodes, 12 shards, 100 searches/s for 1m", 6000, onScenario("run", busyCluster)},
+		{fmt.Sprintf("live: 3 nodes, 6 shards, %d searches", liveSearches), liveSearches, measureLive},
+		manySteps(200), manySteps(2000),
+		manyUsers(5000), manyUsers(50_000),
+	}
+}
+
+const busyCluster = `
+cluster: {managers: 3, data: 12, indices: {logs: {shards: 12}}}
+load: {l: {user: u, rate: 100/s, for: 1m}}
+expect: [load.l.served > 5700]
+`
+
+func manySteps(n int) workload {
+	text := []byte("steps:\n")
+	for i := range n {
+		text = fmt.Appendf(text, "- {at: %dms, search: s%d, expect: 200}\n", 5*i, i)
+	}
+	return workload{fmt.Sprintf("%d steps with expect", n), n, onScenario("run", string(text))}
+}
+
+func manyUsers(n int) workload {
+	text := []byte("steps: [{at: 1s, search: a}]\nusers:\n")
+	for i := range n {
+		text = fmt.Appendf(text, "  u%d: [r]\n", i)
+	}
+	return workload{fmt.Sprintf("validate: %d users", n), n, onScenario("validate", string(text))}
+}
+
+// onScenario measures a subcommand on a scenario file, from its start to its exit.
+func onScenario(subcommand, text string) func(binary string) (cost, error) {
+	return func(binary string) (cost, error) {
+		dir, err := os.MkdirTemp("", "wlmsim-bench")
+		if err != nil {
+			return cost{}, err
+		}
+		defer os.RemoveAll(dir)
+		path := filepath.Join(dir, "bench.yaml")
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			return cost{}, err
+		}
+		c := untunedCommand(binary, subcommand, path)
+		start := time.Now()
+		if output, err := c.CombinedOutput(); err != nil {
+			return cost{}, fmt.Errorf("%w\n%s", err, output)
+		}
+		return cost{time.Since(start).Seconds(), cpuSeconds(c)}, nil
+	}
+}
+
+// untunedCommand returns a command without the variables that configure Go or wlmsim.
+func untunedCommand(binary string, args ...string) *exec.Cmd {
+	c := exec.Command(binary, args...)
+	c.Env = slices.DeleteFunc(os.Environ(), func(v string) bool {
+		return strings.HasPrefix(v, "GO") || strings.HasPrefix(v, "WLMSIM_")
+	})
+	return c
+}
+
+func cpuSeconds(ended *exec.Cmd) float64 {
+	return (ended.ProcessState.UserTime() + ended.ProcessState.SystemTime()).Seconds()
+}
