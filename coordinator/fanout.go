@@ -53,11 +53,13 @@ type deferral struct {
 // their answers. A shard that fails is asked for at once on the next node with a copy. fanOut
 // fails only if ctx has ended.
 func (s *search) fanOut(ctx context.Context, calls []*call, limit int) (ended []*call, err error) {
-	f := &fan{search: s, links: map[string]*link{}, answered: make(chan *call, len(calls))}
+	f := &fan{search: s, links: make(map[string]*link, min(len(calls), 16)), answered: make(chan *call, len(calls))}
 	f.limit = dispatch.Limit(len(calls), limit)
 	defer func() {
 		for _, l := range f.links {
-			l.giveUp()
+			if l.giveUp != nil {
+				l.giveUp()
+			}
 		}
 	}()
 	for _, k := range calls {
@@ -66,6 +68,7 @@ func (s *search) fanOut(ctx context.Context, calls []*call, limit int) (ended []
 	if len(calls) > 0 && calls[0].request.Phase.Searches() {
 		s.reportStep(probe.FannedOut)
 	}
+	ended = make([]*call, 0, len(calls))
 	for len(ended) < len(calls) {
 		k := f.await(ctx)
 		local := k.node == s.c.config.Node
@@ -109,7 +112,10 @@ func (f *fan) add(ctx context.Context, k *call) {
 	l := f.links[k.node]
 	if l == nil {
 		l = &link{}
-		l.ctx, l.giveUp = context.WithCancel(ctx)
+		l.ctx = ctx
+		if k.request.Timeout != 0 { // only watch gives up on a node
+			l.ctx, l.giveUp = context.WithCancel(ctx)
+		}
 		f.links[k.node] = l
 	}
 	if !l.Add(k, f.limit) {

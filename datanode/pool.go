@@ -54,8 +54,12 @@ type pool struct {
 // or when ctx ends. The result is the length of the queue when the last search was served,
 // before its worker took the next one.
 func (p *pool) serve(ctx context.Context, j *job, behind int) int {
+	done := p.submit(j, behind)
+	if len(done) > 0 { // nothing had to wait; ctx.Done allocates
+		return <-done
+	}
 	select {
-	case behind := <-p.submit(j, behind):
+	case behind := <-done:
 		return behind
 	case <-ctx.Done():
 		p.cancel(j)
