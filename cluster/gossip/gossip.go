@@ -92,12 +92,11 @@ func (g *Gossip) libraryConfig() *memberlist.Config {
 	return c
 }
 
-// startLocked runs f in a goroutine that Close waits for. After Close it returns false and does not run f.
-func (g *Gossip) startLocked(f func()) bool {
+// startLocked runs f in a goroutine that Close waits for. After Close it does not run f.
+func (g *Gossip) startLocked(f func()) {
 	if !g.closed {
 		g.running.Go(f)
 	}
-	return !g.closed
 }
 
 func (g *Gossip) changedLocked() {

@@ -51,7 +51,7 @@ func Open(c Config) (*Replica, error) {
 		MaxRPCsInFlight:       1,
 		ServerAddressProvider: r,
 	})
-	r.raft, err = raft.NewRaft(c.raftConfig(), r.machine, disk, disk, disk, transport)
+	r.raft, err = raft.NewRaft(c.raftConfig(), r.machine, disk, disk, disk, r.paceHeartbeats(transport))
 	if err != nil {
 		if r.machine.err != nil {
 			err = r.machine.err // more specific than raft's
