@@ -166,8 +166,10 @@ func (w *world) joined(m *member) scenario.Answer {
 	if err == nil {
 		return scenario.Answer{Status: 200}
 	}
-	m.away.Store(true)
-	_ = m.close()
+	if !l.isGone() { // after a crash, it restarts and joins then
+		m.away.Store(true)
+		_ = m.close()
+	}
 	if errors.Is(err, gossip.ErrNameTaken) {
 		return scenario.Answer{Status: 409, Error: scenario.Failure{Type: "name_taken", Reason: err.Error()}}
 	}
