@@ -21,6 +21,7 @@ import (
 // that a mutant is noticed each time or never.
 type lab struct {
 	root, dir   string
+	seeds       string            // for wlmsim fuzz
 	toolchain   map[string]string // the overlay of the deterministic build
 	schemata    *schemata
 	sharedBuild func() (program string, err error) // of the schemata
@@ -40,7 +41,9 @@ func newLab(ctx context.Context, root, dir string, mutants []mutant) (*lab, erro
 		return nil, err
 	}
 	l := &lab{root: root, dir: dir, toolchain: file.Replace}
-	l.sharedBuild = sync.OnceValues(func() (string, error) { return l.compile(ctx, dir, l.schemata.replace) })
+	l.sharedBuild = sync.OnceValues(func() (string, error) {
+		return l.compile(ctx, filepath.Join(root, "bin", "mutants"), l.schemata.replace)
+	})
 	l.schemata, err = writeSchemata(root, dir, mutants)
 	return l, err
 }
@@ -51,6 +54,10 @@ func (l *lab) check(ctx context.Context, m *mutant) (found string, err error) {
 	what, arguments, _ := strings.Cut(m.noticedBy, " ")
 	if what == "test" {
 		return l.test(ctx, m, strings.Fields(arguments)...)
+	}
+	if seeds, fuzzed := strings.CutPrefix(m.noticedBy, "fuzz --seeds "); fuzzed {
+		c, err := l.fuzz(ctx, m, seeds)
+		return c.check, err
 	}
 	program, err := l.build(ctx, m)
 	if err != nil {
@@ -82,7 +89,7 @@ func (l *lab) compareWithPage(printed []byte) error {
 const inconclusive = "inconclusive"
 
 // columns are the kinds of checks that the table compares.
-var columns = [...]string{"random faults", "scenarios", "explorations", "tests"}
+var columns = [...]string{"fuzz", "scenarios", "explorations", "tests"}
 
 // findings has for each column what noticed a mutant first, "" where nothing did.
 type findings [len(columns)]string
@@ -98,9 +105,14 @@ func (l *lab) checkAll(ctx context.Context, m *mutant) (found findings, err erro
 	if err != nil {
 		return found, err
 	}
-	for i, files := range [][]string{{faults}, scenarios, explorations} {
+	c, err := l.fuzz(ctx, m, l.seeds)
+	if err != nil {
+		return found, err
+	}
+	found[0] = c.check
+	for i, files := range [][]string{scenarios, explorations} {
 		arguments := append([]string{"run", "--stop-at-first"}, files...)
-		if found[i], _, err = l.simulate(ctx, m, program, arguments...); err != nil {
+		if found[i+1], _, err = l.simulate(ctx, m, program, arguments...); err != nil {
 			return found, err
 		}
 	}
@@ -120,7 +132,7 @@ func (l *lab) sources(m *mutant) (map[string]string, error) {
 
 // build builds wlmsim with a mutant.
 func (l *lab) build(ctx context.Context, m *mutant) (program string, err error) {
-	if l.schemata.included[m.name] {
+	if l.schemata.included[m.name] || len(m.files) == 0 {
 		return l.sharedBuild()
 	}
 	sources, err := l.sources(m)
@@ -192,15 +204,6 @@ func (l *lab) run(ctx context.Context, variable, name string, arguments ...strin
 		err = fmt.Errorf("%s %s: %w\n%s", name, strings.Join(arguments, " "), err, out[max(0, len(out)-2000):])
 	}
 	return out, err
-}
-
-// faults is the folder of the random faults, as make faults has them.
-const faults = "bin/faults"
-
-// writeFaults writes a few clusters under random faults.
-func (l *lab) writeFaults(ctx context.Context) error {
-	_, err := l.run(ctx, "WLMSIM_FAULTS=1 5", "go", "test", "-count=1", "-run", "^TestWriteRandomFaults$", "./sim/world")
-	return err
 }
 
 // files lists the shipped files that run and those that are explored.

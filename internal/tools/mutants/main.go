@@ -12,24 +12,37 @@ import (
 	"sync"
 )
 
+type options struct {
+	quick, fuzz, mechanical bool
+	seeds                   string
+}
+
 func main() {
-	quick := flag.Bool("quick", false, "run only the check that each patch names, and fail if it no longer notices the mutant")
+	var o options
+	flag.BoolVar(&o.quick, "quick", false, "run only the check that each patch names, and fail if it no longer notices the mutant")
+	flag.BoolVar(&o.fuzz, "fuzz", false, "run only wlmsim fuzz, and count the mutants that it catches")
+	flag.BoolVar(&o.mechanical, "mechanical", false, "like -fuzz, with mutants derived from the code; arguments are patterns such as 'wlm.acquire.*'")
+	flag.StringVar(&o.seeds, "seeds", "1..400", "seeds for wlmsim fuzz")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	if err := run(ctx, *quick, flag.Args()); err != nil {
+	if err := run(ctx, o, flag.Args()); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		stop()
 		os.Exit(1)
 	}
 }
 
-func run(ctx context.Context, quick bool, names []string) error {
+func run(ctx context.Context, o options, names []string) error {
 	root, err := os.Getwd()
 	if err != nil {
 		return err
 	}
-	mutants, err := readMutants(root, names)
+	read := readMutants
+	if o.mechanical {
+		read = mechanicalMutants
+	}
+	mutants, err := read(root, names)
 	if err != nil {
 		return err
 	}
@@ -45,7 +58,11 @@ func run(ctx context.Context, quick bool, names []string) error {
 	if err != nil {
 		return err
 	}
-	if quick {
+	l.seeds = o.seeds
+	if o.fuzz || o.mechanical {
+		return l.score(ctx, mutants)
+	}
+	if o.quick {
 		return l.confirm(ctx, mutants)
 	}
 	return l.compare(ctx, mutants, len(names) == 0)
@@ -79,9 +96,6 @@ func (l *lab) confirm(ctx context.Context, mutants []mutant) error {
 // compare runs all checks on each mutant and prints what they notice. With all
 // mutants it begins with the code as it is, in which no check may find anything.
 func (l *lab) compare(ctx context.Context, mutants []mutant, all bool) error {
-	if err := l.writeFaults(ctx); err != nil {
-		return err
-	}
 	if all {
 		unchanged := mutant{name: "no mutant", files: nil}
 		if found, err := l.checkAll(ctx, &unchanged); err != nil || found != (findings{}) {

@@ -23,6 +23,8 @@ type mutant struct {
 	noticedBy string
 	reason    string
 	files     []string // that the patch changes, relative to the root of the project
+	patch     string   // its path
+	text      string   // of the one changed file of a mechanical mutant, which has no patch
 }
 
 const (
@@ -49,6 +51,15 @@ func readMutants(root string, names []string) ([]mutant, error) {
 			all = append(all, m)
 		}
 	}
+	for _, name := range names {
+		if strings.HasSuffix(name, ".patch") { // from elsewhere, and without the two lines
+			m := mutant{name: strings.TrimSuffix(filepath.Base(name), ".patch")}
+			if _, err := m.readDiff(name); err != nil {
+				return nil, err
+			}
+			all = append(all, m)
+		}
+	}
 	if len(all) < len(names) {
 		errs = append(errs, fmt.Errorf("%v: some are no patches in %s", names, folder))
 	}
@@ -56,17 +67,30 @@ func readMutants(root string, names []string) ([]mutant, error) {
 	return all, errors.Join(errs...)
 }
 
-func (m *mutant) read(file string) error {
+// readDiff reads a patch and finds the files that it changes.
+func (m *mutant) readDiff(file string) ([]byte, error) {
 	text, err := os.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	for _, match := range changed.FindAllSubmatch(text, -1) {
+		m.files = append(m.files, string(match[1]))
+	}
+	if len(m.files) == 0 {
+		return nil, fmt.Errorf("%s changes no file: write it with git diff", file)
+	}
+	m.patch, err = filepath.Abs(file)
+	return text, err
+}
+
+func (m *mutant) read(file string) error {
+	text, err := m.readDiff(file)
 	if err != nil {
 		return err
 	}
 	lines := strings.SplitN(string(text), "\n", 3)
-	for _, match := range changed.FindAllStringSubmatch(string(text), -1) {
-		m.files = append(m.files, match[1])
-	}
 	check, found := strings.CutPrefix(lines[min(1, len(lines)-1)], noticedBy)
-	if !found || !strings.HasSuffix(lines[0], ".") || len(m.files) == 0 {
+	if !found || !strings.HasSuffix(lines[0], ".") {
 		return fmt.Errorf("%s: a patch begins with a sentence and a line %q", file, noticedBy+"...")
 	}
 	m.mistake = lines[0]
@@ -98,14 +122,17 @@ func (m *mutant) apply(root, dir string) (map[string]string, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", m.name, err)
 		}
+		if m.text != "" {
+			text = []byte(m.text)
+		}
 		to := filepath.Join(dir, file)
 		if err := errors.Join(os.MkdirAll(filepath.Dir(to), 0o755), os.WriteFile(to, text, 0o644)); err != nil {
 			return nil, err
 		}
 		replace[filepath.Join(root, file)] = to
 	}
-	if len(m.files) > 0 {
-		apply := exec.Command("git", "apply", "--whitespace=nowarn", filepath.Join(root, folder, m.name+".patch"))
+	if m.patch != "" {
+		apply := exec.Command("git", "apply", "--whitespace=nowarn", m.patch)
 		apply.Dir = dir
 		apply.Env = append(os.Environ(), "GIT_CEILING_DIRECTORIES="+filepath.Dir(dir)) // dir is in no repository
 		if out, err := apply.CombinedOutput(); err != nil {
