@@ -47,9 +47,17 @@ picture: gallery ## writes the picture of the README
 SEED ?= 1
 COUNT ?= 160
 
-faults: build ## runs COUNT clusters under random faults, with the seeds from SEED on
-	WLMSIM_FAULTS="$(SEED) $(COUNT)" $(GO) test -count=1 -run '^TestWriteRandomFaults$$' ./sim/world
-	bin/wlmsim run bin/faults || { echo "to repeat one in another clone: make faults COUNT=1 SEED=<its seed>" >&2; exit 1; }
+faults: build ## runs COUNT generated clusters, from number SEED on: the even seeds of wlmsim fuzz
+	bin/wlmsim fuzz --seeds $$((2 * $(SEED)))..$$((2 * ($(SEED) + $(COUNT) - 1))) --shard 0/2
+
+.PHONY: fuzz-quick check-patch
+
+fuzz-quick: build ## runs wlmsim fuzz on fixed seeds
+	bin/wlmsim fuzz --seeds 1..150
+
+check-patch: export GOGC ?= 400
+check-patch: ## checks your change to the node with explore, the race detector and fuzz, and prints one verdict
+	@$(GO) run ./internal/tools/checkpatch -go $(GO)
 
 # These tests run the commands of the manual, which replay shipped scenarios.
 DOC_TESTS = ^Test(ThePages|TheSizingPage|TheGalleryHasAPageForEachLesson)$$
@@ -83,6 +91,7 @@ soak: ## runs all tests with the full counts
 	WLMSIM_SOAK=1 $(GO) test -timeout 120m ./...
 	$(MAKE) run race RACE_SCENARIOS=scenarios
 	WLMSIM_SOAK=1 .ci/exact-seeds
+	bin/wlmsim fuzz --for 10m
 
 # Packages and tests without anything for the race detector: they start no goroutines, run one at a
 # time, as explorations do, or start other programs.

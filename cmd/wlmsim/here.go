@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"os"
 
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/internal/fuzz"
 	"github.com/wlmsim/wlmsim/sim/bubble"
 	"github.com/wlmsim/wlmsim/sim/campaign"
 	"github.com/wlmsim/wlmsim/sim/check"
@@ -28,7 +30,7 @@ func (w *work) here(ctx context.Context, tasks []campaign.Task, o explore.Option
 			}
 			var r *result.Result
 			if t.Seeds.Count > 0 {
-				r, err = runHere(t, t.Seeds.At(uint64(n)))
+				r, err = w.runHere(t, t.Seeds.At(uint64(n)))
 			} else {
 				r, err = w.exploreHere(ctx, t, o)
 			}
@@ -45,9 +47,9 @@ func (w *work) here(ctx context.Context, tasks []campaign.Task, o explore.Option
 	return results, nil
 }
 
-func runHere(t *campaign.Task, seed uint64) (*result.Result, error) {
+func (w *work) runHere(t *campaign.Task, seed uint64) (*result.Result, error) {
 	o := world.Options{Seed: &seed, Profile: t.Profile, Path: t.Path, Set: t.Set}
-	if t.Out != "" {
+	if t.Out != "" || w.reached {
 		o.Keep = maxEvents
 	}
 	r, err := world.Run(t.File, o)
@@ -59,6 +61,13 @@ func runHere(t *campaign.Task, seed uint64) (*result.Result, error) {
 	}
 	if err != nil {
 		return nil, err
+	}
+	if w.reached {
+		var steps fuzz.Recorder
+		for _, e := range r.History.Events() {
+			steps.Reach(probe.Step(e.Kind))
+		}
+		r.Reached = steps.Reached()
 	}
 	r.Answers, r.History = nil, nil // of which a campaign would keep very many
 	return r, nil
@@ -83,7 +92,14 @@ func (w *work) exploreHere(ctx context.Context, t *campaign.Task, o explore.Opti
 			}
 		}
 	}
+	var steps fuzz.Recorder
+	if w.reached {
+		o.Reached = steps.Reach
+	}
 	r, err := explore.Run(t.File, o)
+	if r != nil {
+		r.Reached = steps.Reached()
+	}
 	if r != nil && t.Out != "" {
 		err = errors.Join(err, campaign.Keep(campaign.Folder(t.Out, r), r, t.File))
 	}

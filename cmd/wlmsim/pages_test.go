@@ -40,6 +40,11 @@ var elsewhere = map[string]struct{ file, text, reason string }{
 	"wlmsim run mine.yaml --set groups.dashboards.node_limit=2":                                          {file: "cmd/wlmsim/sizing_test.go", text: "func TestTheSizingPage"},
 	"wlmsim import https://search.example:9200 --server-user monitor --requests proxy.csv -o mine.yaml":  {reason: "the cluster is the reader's"},
 
+	"wlmsim fuzz --for 1m":                                                   {file: "Makefile", text: "bin/wlmsim fuzz --for "},
+	"wlmsim fuzz --seeds 1..100":                                             {file: "Makefile", text: "bin/wlmsim fuzz --seeds 1.."},
+	"wlmsim fuzz --for 1h --stop-at-first=false --out found":                 {reason: "it takes an hour"},
+	"wlmsim fuzz --seeds 1..100000 --shard 3/9 --format json > shard-3.json": {file: "cmd/wlmsim/testdata/script/fuzz.txtar", text: "--shard 0/2 --format json"},
+
 	// A real OpenSearch needs Java and its jars.
 	"wlmsim run scenarios/lag/the-first-completions-are-counted-elsewhere.yaml --opensearch bin/opensearch":                                      {file: "Makefile", text: "scenarios/lag/the-first-completions-are-counted-elsewhere.yaml --opensearch $<"},
 	"passed       scenarios/lag/the-first-completions-are-counted-elsewhere.yaml  simulated in 10ms  on OpenSearch 3.9.0 in 4.1s":                {file: "Makefile", text: "scenarios/lag/the-first-completions-are-counted-elsewhere.yaml --opensearch $<"},
@@ -66,7 +71,7 @@ var (
 	block     = regexp.MustCompile("(?ms)^ *```(\\w*)\n(.*?)^ *```$")
 	span      = regexp.MustCompile("`([^`\n]+)`")
 	isCommand = regexp.MustCompile(`^(?:wlmsim|make|go|git) .*`)
-	isName    = regexp.MustCompile(`^(wlmsim (run|explore|size|diff|merge|node|validate)$|go |git )`)
+	isName    = regexp.MustCompile(`^(wlmsim (run|explore|fuzz|size|diff|merge|node|validate)$|go |git )`)
 	isLive    = regexp.MustCompile(`^wlmsim (up|node)\b`)
 	beginning = regexp.MustCompile(`^[^:\n]*`)
 	comment   = regexp.MustCompile(`\s+#.*`)

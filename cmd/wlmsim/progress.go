@@ -22,8 +22,9 @@ const (
 type progress struct {
 	out                         io.Writer
 	width                       int    // of the terminal; 0: not a terminal
-	noun                        string // "run" or "exploration"
+	noun                        string // "run", "exploration" or "test"
 	total                       int
+	duration                    time.Duration // after which no more are started; 0: no limit
 	ended, failed, inconclusive int
 	began, printed              time.Time
 }
@@ -65,7 +66,11 @@ func (p *progress) now() {
 }
 
 func (p *progress) print() {
-	text := fmt.Sprintf("%d of %d %ss, %d failed, %d inconclusive, %v", p.ended, p.total, p.noun, p.failed, p.inconclusive, time.Since(p.began).Round(time.Second))
+	count, full := fmt.Sprintf("%d of %d", p.ended, p.total), barWidth*p.ended/p.total
+	if p.duration > 0 {
+		count, full = fmt.Sprint(p.ended), max(full, min(barWidth, int(barWidth*time.Since(p.began)/p.duration)))
+	}
+	text := fmt.Sprintf("%s %ss, %d failed, %d inconclusive, %v", count, p.noun, p.failed, p.inconclusive, time.Since(p.began).Round(time.Second))
 	if left := p.left(); left > 0 {
 		text += fmt.Sprintf(", about %v left", left)
 	}
@@ -73,7 +78,6 @@ func (p *progress) print() {
 		fmt.Fprintln(p.out, text)
 		return
 	}
-	full := barWidth * p.ended / p.total
 	line := fmt.Sprintf("[%s%s] %s", strings.Repeat("#", full), strings.Repeat(".", barWidth-full), text)
 	if p.width < barWidth+utf8.RuneCountInString(text) {
 		line = text
@@ -90,7 +94,11 @@ func (p *progress) left() time.Duration {
 		return 0
 	}
 	took := time.Since(p.began)
-	return time.Duration(float64(took) / float64(p.ended) * float64(p.total-p.ended)).Round(time.Second)
+	left := time.Duration(float64(took) / float64(p.ended) * float64(p.total-p.ended))
+	if p.duration > 0 {
+		left = min(left, p.duration-took)
+	}
+	return left.Round(time.Second)
 }
 
 // clear erases the bar, so that a line can be printed.

@@ -33,6 +33,7 @@ type work struct {
 	twice, stopAtFirst bool
 	shrink             shrinkFlags
 	exitWithParent     bool
+	reached            bool   // results list the named steps that were reached
 	journal            string // file for the schedule under way
 }
 
@@ -45,7 +46,8 @@ func (w *work) add(c *cobra.Command, what, out string) {
 	flags.DurationVar(&w.limit, "limit", campaign.DefaultLimit, "timeout for one run or exploration; on timeout, dump goroutines and report it as inconclusive")
 	flags.BoolVar(&w.exitWithParent, "exit-with-parent", false, "stop when the process that started this one ends")
 	flags.StringVar(&w.journal, "journal", "", "with --jobs 0, file for the schedule under way")
-	for _, hidden := range []string{"exit-with-parent", "journal"} {
+	flags.BoolVar(&w.reached, "reached", false, "with --jobs 0, list the named steps that were reached in each result")
+	for _, hidden := range []string{"exit-with-parent", "journal", "reached"} {
 		_ = flags.MarkHidden(hidden) // it is there
 	}
 	w.shrink.add(c)

@@ -40,6 +40,7 @@ var mayImport = map[string][]string{
 	"cmd":      {"*"},
 	"internal": {},
 
+	"internal/fuzz":    {"*", "!cmd"},
 	"internal/load":    {"*", "!cmd"},
 	"internal/player":  {"*", "!cmd"},
 	"internal/naive":   {"cluster", "wlm"},

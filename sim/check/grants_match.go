@@ -103,6 +103,15 @@ func lacksNode(name string) func(*cluster.State) bool {
 	return func(s *cluster.State) bool { return s.Node(name) == nil || s.Node(name).Left }
 }
 
+// outlives returns whether a state says that the process of a search has left.
+func outlives(s *modelSearch) func(*cluster.State) bool {
+	then := s.read.Node(s.node.node)
+	return func(later *cluster.State) bool {
+		now := later.Node(s.node.node)
+		return later.Version() > s.read.Version() && (now == nil || then != nil && !then.Left && now.Left && now.Started == then.Started && now.Started > 0)
+	}
+}
+
 func (c *grantsMatch) Finish(f *Facts) Result { return c.finishWith(c.Name(), f, c.checkReclaimed) }
 
 // checkReclaimed checks the permits that an owner still counts at the end.
@@ -118,7 +127,7 @@ func (c *grantsMatch) checkReclaimed(owner *Witness, _ *Incarnation) {
 		}
 		switch {
 		case id.owner != owner || owner.notified != owner.newest:
-		case g.newest.next.ever(lacksNode(id.node)):
+		case g.search != nil && g.search.read != nil && g.newest.next.ever(outlives(g.search)):
 			c.fail("an owner still counts a shared permit of a node that left", "%v, search %s of node %s", owner.incarnation, id.search, id.node)
 		case idle > reclaimBound:
 			c.fail("an owner did not reclaim an abandoned shared permit after its TTL", "%v, search %s of node %s, unused for %v", owner.incarnation, id.search, id.node, idle)

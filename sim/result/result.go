@@ -24,6 +24,8 @@ type Result struct {
 	// TraceHash covers all events and their times; "" if they were not recorded, and
 	// of an exploration but for one schedule in the deterministic build.
 	TraceHash string `json:"trace_hash,omitempty"`
+	// Reached has the named steps that a test of `wlmsim fuzz` reached.
+	Reached []string `json:"reached,omitempty"`
 
 	// Of a run.
 	SimulatedSeconds float64             `json:"simulated_seconds,omitempty"`

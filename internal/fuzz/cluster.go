@@ -1,0 +1,192 @@
+package fuzz
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+// timeline generates the steps of a cluster as episodes. Each fills a bucket, disturbs it
+// while it is full, and searches it during and after that.
+type timeline struct {
+	*generator
+	managers, data, nodes []string
+	diskLoser             string // the only manager that may lose its disk: two would lose acknowledged writes
+	joined                bool   // a node was added
+
+	// Of the current episode.
+	now     time.Duration
+	group   string
+	via     string
+	holders []string // IDs of the searches that fill the bucket
+}
+
+const (
+	ms       = time.Millisecond
+	episodes = 10
+)
+
+func (g *generator) writeCluster() {
+	t := &timeline{generator: g, now: time.Second}
+	t.writeNodes()
+	g.writeGroups()
+	g.printf("steps:")
+	t.writePrelude()
+	disturbances := subset(g, t.changeGroup, t.changeGroup, t.cancelHolder, t.lagApplier, t.recreateGroup, t.slowStep)
+	gap := 1200 * ms
+	if g.chance(50) { // without faults, no known bug excuses a shared limit
+		disturbances = append(disturbances, t.faults()...)
+		gap = 4 * time.Second
+	}
+	probes := append(subset(g, t.multiSearch, t.scrollPage, t.pointSearch, t.nestedSearch, t.failingSearch, t.abandonedSearch), t.plainSearch)
+	for range episodes {
+		t.fillBucket()
+		pick(g, disturbances...)()
+		for range 6 {
+			pick(g, probes...)(t.upTo(900 * ms))
+		}
+		t.now += gap
+	}
+	length := t.now
+	if g.shared && g.chance(25) {
+		t.outliveTTL()
+	}
+	t.writeLoad(length)
+}
+
+func (t *timeline) writeNodes() {
+	g := t.generator
+	t.managers = []string{"m1", "m2", "m3"}[:pick(g, 1, 1, 3)]
+	t.data = []string{"d1", "d2", "d3"}[:pick(g, 1, 2, 2, 3)]
+	t.nodes = append(append(t.nodes, t.managers...), t.data...)
+	t.diskLoser = pick(g, t.managers...)
+	g.printf("cluster:\n  managers: %d\n  data: %d", len(t.managers), len(t.data))
+	g.printf("  snapshot_threshold: %d%s", pick(g, 4, 20, 8192), g.maybe(5, "\n  storage: bolt"))
+	g.printf("  settings: {wlm.rule.sync_refresh_interval_ms: 1000}%s", g.maybe(10, "\n  workers: 2\n  queue: 2"))
+	g.printf("  indices: {logs: {shards: %d, replicas: %d, takes: {mean: 30ms}}, other: {}, gone: {}}", 1+g.IntN(2), g.IntN(min(2, len(t.data))))
+}
+
+// writePrelude opens a scroll and a point in time while nothing can prevent it.
+func (t *timeline) writePrelude() {
+	t.printf("  - {at: 0s, search: scrolled, index: logs, scroll: %s, size: 1, takes: 100ms}", pick(t.generator, "3s", "5m"))
+	t.printf("  - {at: 300ms, open_pit: point, index: logs, keep_alive: %s}", pick(t.generator, "3s", "5m"))
+	t.printf("  - {at: 500ms, delete_index: gone}")
+}
+
+func (t *timeline) writeLoad(length time.Duration) {
+	t.printf("load:")
+	t.printf("  open: {from: 1s, for: %v, rate: %d/s, size: 0, index: logs%s, retry: {statuses: [429, 503], attempts: 2, wait: 50ms, jitter: full}}",
+		length, max(1, 60*time.Second/length), t.sender("a"))
+	t.printf("  closed: {from: 1s, for: %v, clients: 3, think: %v, size: 0, index: logs%s, via: random, cancel_after: %v}",
+		length, length/20, t.sender("a"), t.upTo(60*ms))
+}
+
+// step writes a step at a time of the episode.
+func (t *timeline) step(at time.Duration, format string, args ...any) {
+	t.printf("  - {at: %v, %s}", t.now+at, fmt.Sprintf(format, args...))
+}
+
+// upTo returns whole milliseconds, at least one.
+func (t *timeline) upTo(most time.Duration) time.Duration {
+	return ms + time.Duration(t.Int64N(int64(most/ms)))*ms
+}
+
+func (t *timeline) anyNode() string { return pick(t.generator, t.nodes...) }
+
+// nearNode mostly returns the node whose bucket is full.
+func (t *timeline) nearNode() string { return pick(t.generator, t.via, t.via, t.anyNode()) }
+
+func (t *timeline) fillBucket() {
+	t.group, t.via, t.holders = pick(t.generator, "a", "a", "a", "b"), t.anyNode(), nil
+	for range t.capacity + t.IntN(2) {
+		id := t.newID()
+		t.holders = append(t.holders, id)
+		t.step(0, "search: %s%s, via: %s, index: logs, size: 0, takes: %v", id, t.aimed(t.group), t.via, 200*ms+t.upTo(600*ms))
+	}
+}
+
+func (t *timeline) search(at time.Duration, fields string) (id string) {
+	id = t.newID()
+	t.step(at, "search: %s%s, via: %s, %s", id, t.sender(t.group), t.nearNode(), fields)
+	return id
+}
+
+func (t *timeline) plainSearch(at time.Duration) {
+	t.search(at, fmt.Sprintf("index: %s, takes: %v", pick(t.generator, "logs", "logs", "other", `"logs,other"`), t.upTo(300*ms)))
+}
+
+func (t *timeline) multiSearch(at time.Duration) {
+	t.search(at, fmt.Sprintf("index: logs, searches: 3, max_concurrent: %d", 1+t.IntN(3)))
+}
+
+func (t *timeline) scrollPage(at time.Duration) {
+	t.search(at, pick(t.generator, "page_of: scrolled", "page_of: scrolled", "index: logs, scroll: 1s"))
+}
+
+func (t *timeline) pointSearch(at time.Duration) { t.search(at, "pit: point") }
+
+func (t *timeline) nestedSearch(at time.Duration) {
+	t.search(at, "index: "+pick(t.generator, "logs, lookups: [other]", "other, lookups: [logs, logs]", "logs, lookups: [gone]"))
+}
+
+func (t *timeline) failingSearch(at time.Duration) {
+	t.search(at, pick(t.generator, "index: gone", "takes: 200ms, timeout: 50ms", "takes: 200ms, timeout: 50ms, allow_partial: false"))
+}
+
+// abandonedSearch is cancelled at about the time of its admission.
+func (t *timeline) abandonedSearch(at time.Duration) {
+	id := t.search(at, "index: logs")
+	t.step(at+t.upTo(6*ms), "end: %s", id)
+}
+
+// changeGroup makes a change, and undoes one that would leave nothing to test.
+func (t *timeline) changeGroup() {
+	change := t.change(t.group)
+	if t.chance(10) {
+		change = "put_group: " + t.group + ", settings: {search.cancel_after_time_interval: 400ms}"
+	}
+	t.step(t.upTo(200*ms), "%s, via: %s", change, t.anyNode())
+	t.step(t.upTo(400*ms), "get_groups: %s, via: %s", t.newID(), t.anyNode())
+	switch undo := 300*ms + t.upTo(700*ms); {
+	case strings.HasPrefix(change, "put_settings"):
+		t.step(undo, "%s", setMode("enabled"))
+	case strings.HasPrefix(change, "delete_group"), strings.HasSuffix(change, "none"):
+		t.limitGroup(undo)
+	}
+}
+
+func (t *timeline) limitGroup(at time.Duration) {
+	limits, _ := t.limits()
+	t.step(at, "put_group: %s, %s, via: %s", t.group, limits, t.anyNode())
+}
+
+func (t *timeline) recreateGroup() {
+	t.step(20*ms, "delete_group: %s", t.group)
+	t.limitGroup(100 * ms)
+}
+
+func (t *timeline) cancelHolder() { t.step(t.upTo(300*ms), "end: %s", pick(t.generator, t.holders...)) }
+
+func (t *timeline) lagApplier() {
+	step := pick(t.generator, "applier.received", "applier.apply", "applier.published", "applier.notify", "wlm.map_write_begin", "wlm.map_write_end")
+	t.step(0, "delay: %s, node: %s, by: 50ms..400ms, for: 1s", step, t.nearNode())
+	pick(t.generator, t.changeGroup, t.recreateGroup)()
+}
+
+func (t *timeline) slowStep() {
+	step := pick(t.generator, "coordinator.state_read", "wlm.acquire_begin", "wlm.acquired", "wlm.shared_ask", "wlm.shared_grant", "wlm.shared_grant", "wlm.rejected", "coordinator.merged")
+	t.step(0, "delay: %s, node: all, by: 0s..300ms, for: 1s", step)
+	pick(t.generator, t.changeGroup, t.cancelHolder)()
+}
+
+// outliveTTL ends the test with a lost release, and a search that runs for longer than the
+// TTL of its shared permit.
+func (t *timeline) outliveTTL() {
+	t.now += 30 * time.Second
+	t.step(0, "put_group: slow, shared_limit: 2")
+	t.step(time.Second, "search: long, group: slow, via: %s, index: other, takes: 6m30s", t.anyNode())
+	t.step(time.Second, "delay: coordinator.merged, node: m1, only: lost, by: 1s, for: 1s")
+	t.step(time.Second, "search: lost, group: slow, via: m1, index: other")
+	t.step(1500*ms, "link: [m1, rest], loss: 1, for: 2s")
+	t.step(7*time.Minute, "search: last, group: slow, index: other")
+}

@@ -1,0 +1,92 @@
+package fuzz
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// Coverage divides names into those that some test reached and the others.
+type Coverage struct{ Reached, Missed []string }
+
+// String counts what was reached, and names the rest.
+func (c Coverage) String() string {
+	if len(c.Missed) == 0 {
+		return fmt.Sprintf("all %d reached", len(c.Reached))
+	}
+	return fmt.Sprintf("%d of %d reached; never: %s", len(c.Reached), len(c.Reached)+len(c.Missed), strings.Join(c.Missed, ", "))
+}
+
+func (c *Coverage) add(name string, reached bool) {
+	if reached {
+		c.Reached = append(c.Reached, name)
+	} else {
+		c.Missed = append(c.Missed, name)
+	}
+}
+
+// Steps returns the coverage of the named steps.
+func Steps(results []*result.Result) (c Coverage) {
+	for _, step := range probe.Steps() {
+		c.add(string(step), slices.ContainsFunc(results, func(r *result.Result) bool { return slices.Contains(r.Reached, string(step)) }))
+	}
+	return c
+}
+
+// Invariants returns the coverage of the invariants. A test reaches one if it was checked
+// and did not hold vacuously.
+func Invariants(results []*result.Result) (c Coverage) {
+	for _, m := range scenario.Invariants() {
+		c.add(string(m.Invariant), slices.ContainsFunc(results, func(r *result.Result) bool { return exercises(r, m.Invariant) }))
+	}
+	return c
+}
+
+func exercises(r *result.Result, invariant scenario.Invariant) bool {
+	checked := func(c result.Check) bool { return c.Name == string(invariant) && c.Verdict != check.NotChecked }
+	reached := func(step probe.Step) bool { return slices.Contains(r.Reached, string(step)) }
+	return slices.ContainsFunc(r.Checks, checked) && slices.ContainsFunc(premises(invariant), reached)
+}
+
+// premises returns the steps of which one must occur for an invariant to say anything.
+func premises(invariant scenario.Invariant) []probe.Step {
+	switch invariant {
+	case scenario.PermitsBounded, scenario.PermitsReturn, scenario.PermitsRequired, scenario.BucketsDistinct:
+		return []probe.Step{probe.Acquired, probe.SharedGrant}
+	case scenario.RejectionJustified, scenario.CountersAddUp, scenario.RejectionAttribution, scenario.RejectionKept:
+		return []probe.Step{probe.Rejected}
+	case scenario.GrantsMatch:
+		return []probe.Step{probe.SharedGrant}
+	case scenario.ContextsEnd:
+		return []probe.Step{probe.ContextUsed}
+	case scenario.VersionsForward, scenario.StatesEqual, scenario.HistoryLinearizable:
+		return []probe.Step{probe.ApplierPublished}
+	}
+	return []probe.Step{probe.CoordinatorRead}
+}
+
+// Recorder collects the named steps that one test reaches. It is safe for concurrent use.
+type Recorder struct{ seen sync.Map }
+
+// Reach records a step.
+func (r *Recorder) Reach(step probe.Step) {
+	if _, seen := r.seen.Load(step); !seen {
+		r.seen.Store(step, true)
+	}
+}
+
+// Reached returns the recorded steps in the order of [probe.Steps].
+func (r *Recorder) Reached() (names []string) {
+	for _, step := range probe.Steps() {
+		if _, seen := r.seen.Load(step); seen {
+			names = append(names, string(step))
+		}
+	}
+	return names
+}

@@ -1,0 +1,15 @@
+// Package fuzz generates the tests of `wlmsim fuzz` and sums up what they reached.
+//
+// Start with [Generate], which turns a seed into the text of a scenario file:
+//
+//	test := fuzz.Generate(seed, nil)
+//	f, err := scenario.Parse(test.Name, test.Text)
+//
+// Odd seeds give small races to explore (race.go), even seeds clusters under load and
+// faults (cluster.go). The files have no expectations: the invariants judge them, and
+// correct code passes every one.
+//
+// Bugs of a throttle show at a full bucket, so most searches and changes of a test aim at
+// one bucket. Each test also leaves out a random part of the actions (swarm testing), which
+// makes rare combinations of the others more frequent.
+package fuzz

@@ -1,0 +1,69 @@
+package fuzz
+
+import "time"
+
+// faults returns the kinds of faults of a test. All faults end, and the cluster can recover
+// from every combination.
+func (t *timeline) faults() []func() {
+	return subset(t.generator, t.crashNode, t.loseDisk, t.partition, t.degradeLink, t.disturbNode, t.failCounts, t.moveLeader, t.joinNode)
+}
+
+// fault starts a fault while the bucket is full, and sometimes a change with it.
+func (t *timeline) fault(action string) {
+	longest := pick(t.generator, time.Second, 4*time.Second, 25*time.Second)
+	t.step(t.upTo(300*ms), "%s, for: %v", action, t.upTo(longest))
+	if t.chance(50) {
+		t.changeGroup()
+	}
+}
+
+func (t *timeline) crashNode() {
+	if t.chance(15) {
+		t.fault("crash: all")
+		return
+	}
+	// With one manager, a node that moves may know no address that still works.
+	node := t.nearNode()
+	if len(t.nodes) > 3 {
+		node += t.maybe(30, ", new_address: true")
+	}
+	t.fault("crash: " + node)
+}
+
+func (t *timeline) loseDisk() {
+	node := pick(t.generator, t.data...)
+	if len(t.managers) > 1 && t.chance(30) {
+		node = t.diskLoser
+	}
+	t.fault("crash: " + node + ", disk: lost")
+}
+
+func (t *timeline) partition() {
+	t.fault("link: [" + t.nearNode() + ", rest], loss: 1" + t.maybe(40, ", one_way: true"))
+}
+
+func (t *timeline) degradeLink() {
+	t.fault("link: [" + t.nearNode() + ", rest], " + pick(t.generator, "latency: 50ms..250ms", "latency: 1ms..2s, loss: 0.3"))
+}
+
+func (t *timeline) disturbNode() {
+	t.fault(pick(t.generator, "delay: disk, by: 0s..300ms", "fail: disk", "delay: gossip") + ", node: " + t.anyNode())
+}
+
+func (t *timeline) failCounts() { t.fault("fail: counts, node: " + t.via) }
+
+func (t *timeline) moveLeader() {
+	t.step(t.upTo(200*ms), "lead: any")
+	t.changeGroup()
+}
+
+// joinNode adds a data node, once. Shared buckets move while one node still has the old view.
+func (t *timeline) joinNode() {
+	if t.joined {
+		t.partition()
+		return
+	}
+	t.joined = true
+	t.step(0, "delay: applier.published, node: %s, by: 2s, for: 3s", t.via)
+	t.step(0, "join: d4")
+}

@@ -1,0 +1,177 @@
+package fuzz
+
+import (
+	"bytes"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// Test is a generated scenario.
+type Test struct {
+	Name      string // of its file, such as race-7.yaml
+	Text      []byte
+	Schedules int // how many to explore at most; 0: the scenario is run
+}
+
+// Generate returns the test of a seed, under one of some profiles. Without any, most
+// tests use 3.10 and the rest another profile or a changed switch.
+func Generate(seed uint64, profiles []string) Test {
+	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0x776c6d73696d))}
+	g.printf("seed: %d", seed)
+	g.writeProfile(profiles)
+	g.writeUsers()
+	test := Test{Name: fmt.Sprintf("cluster-%d.yaml", seed)}
+	if seed%2 == 1 {
+		test.Name = fmt.Sprintf("race-%d.yaml", seed)
+		test.Schedules = g.writeRace()
+	} else {
+		g.writeCluster()
+	}
+	test.Text = g.text.Bytes()
+	return test
+}
+
+// generator writes one scenario.
+type generator struct {
+	*rand.Rand
+	text bytes.Buffer
+
+	shared   bool     // the test uses shared limits
+	users    []string // most searches are of the first
+	ruled    bool     // there are rules
+	capacity int      // of a bucket of group a, at the start
+	ids      int
+}
+
+func (g *generator) printf(format string, args ...any) { fmt.Fprintf(&g.text, format+"\n", args...) }
+
+func (g *generator) chance(percent int) bool { return g.IntN(100) < percent }
+
+// maybe returns text with a probability, and otherwise "".
+func (g *generator) maybe(percent int, text string) string {
+	if g.chance(percent) {
+		return text
+	}
+	return ""
+}
+
+func pick[T any](g *generator, from ...T) T { return from[g.IntN(len(from))] }
+
+// subset returns about half of the choices, and at least one.
+func subset[T any](g *generator, from ...T) []T {
+	one := pick(g, from...)
+	return append(slices.DeleteFunc(slices.Clone(from), func(T) bool { return g.chance(60) }), one)
+}
+
+func (g *generator) newID() string {
+	g.ids++
+	return fmt.Sprintf("s%d", g.ids)
+}
+
+func (g *generator) writeProfile(given []string) {
+	profile := wlm.Profile310
+	switch {
+	case len(given) > 0:
+		profile = pick(g, given...)
+	case g.chance(20):
+		profile = pick(g, wlm.ProfileReviewed, wlm.ProfileSubmitted)
+	case g.chance(20):
+		g.printf("switches: {%s}", pick(g, "acquire: rollback", "acquire: rollback", "nested: charged", "gate: none", "role_choice: first"))
+	}
+	g.printf("profile: %q", profile)
+	g.shared = profile == wlm.Profile310 && g.chance(50) // the pull request had none
+}
+
+// writeUsers declares users whose names and roles are easy to confuse.
+func (g *generator) writeUsers() {
+	g.users = pick(g,
+		[]string{"bob", "Bob", "ｂｏｂ"},
+		[]string{"bob", "bob ", "bob,ann"},
+		[]string{"ren\u00e9", "rene\u0301", "ren"},
+		[]string{"ops:eu", "ops:us", "ops"},
+		[]string{"bob@eu.example", "bob@us.example", "bob"},
+		[]string{"service-account-of-the-nightly-reports-1", "service-account-of-the-nightly-reports-2", "ops"},
+	)
+	g.printf("users:")
+	for i, user := range g.users {
+		roles := append([]string{"ops", "Zoo"}, g.users...)
+		g.Shuffle(len(roles), func(a, b int) { roles[a], roles[b] = roles[b], roles[a] })
+		list := fmt.Sprintf("%+q", pick(g, user, roles[0])) + g.maybe(50, fmt.Sprintf(", %+q, analyst", roles[1]))
+		if i > 0 && g.chance(15) {
+			list = ""
+		}
+		g.printf("  %+q: [%s]", user, list)
+	}
+}
+
+// writeGroups declares group a, at which the test aims, another group b, and rules.
+func (g *generator) writeGroups() {
+	var limits string
+	limits, g.capacity = g.limits()
+	if g.chance(8) {
+		limits = "" // the test's changes add the first limit
+	}
+	other, _ := g.limits()
+	g.printf("groups:\n  a: {%s}\n  b: {%s}", limits, pick(g, limits, other, ""))
+	if g.ruled = g.chance(35); g.ruled {
+		g.printf("rules:\n  first: {group: a, %s}", pick(g, "indices: [logs]", `indices: ["lo*"]`, fmt.Sprintf("users: [%+q]", g.users[0])))
+		g.printf("  second: {group: b, %s}", pick(g, "indices: [other]", `indices: ["l*"]`, "roles: [analyst]"))
+	}
+}
+
+// limits returns the settings of a limited group, and how many searches fill a bucket.
+func (g *generator) limits() (text string, capacity int) {
+	capacity = pick(g, 1, 1, 2, 2, 3)
+	switch {
+	case !g.shared || g.chance(15):
+		text = fmt.Sprintf("node_limit: %d", capacity)
+	case capacity == 1 || g.chance(35):
+		text = fmt.Sprintf("shared_limit: %d", capacity)
+	default:
+		node := 1 + g.IntN(capacity-1)
+		text = fmt.Sprintf("node_limit: %d, shared_limit: %d", node, capacity-node)
+	}
+	text += ", by: " + pick(g, "group", "username", "role")
+	return text + ", resiliency_mode: " + pick(g, "enforced", "enforced", "enforced", "soft", "monitor"), capacity
+}
+
+// aimed returns the fields of a search for the first user's bucket of a group.
+func (g *generator) aimed(group string) string {
+	return fmt.Sprintf(", user: %+q, group: %s", g.users[0], group)
+}
+
+// sender returns the user and group of a search, which mostly aims at the same bucket.
+func (g *generator) sender(group string) string {
+	user := fmt.Sprintf(", user: %+q", pick(g, g.users...))
+	switch {
+	case g.ruled && g.chance(30):
+		return user
+	case g.chance(65):
+		return g.aimed(group)
+	}
+	return g.maybe(85, user) + g.maybe(90, ", group: "+pick(g, group, group, "b"))
+}
+
+// change returns a request that changes or reads what throttles a group.
+func (g *generator) change(group string) string {
+	limits, _ := g.limits()
+	changes := []string{
+		"put_group: " + group + ", " + limits,
+		"put_group: " + group + ", " + limits,
+		fmt.Sprintf("put_group: %s, node_limit: %s", group, pick(g, "1", "1", "2", "3", "none")),
+		"put_group: " + group + ", resiliency_mode: " + pick(g, "monitor", "soft", "enforced"),
+		"put_group: " + pick(g, "b", "c") + ", " + limits,
+		"delete_group: " + pick(g, group, group, "b"),
+		setMode(pick(g, "monitor_only", "disabled")),
+		"get_stats: " + group,
+	}
+	if g.ruled {
+		changes = append(changes, pick(g, "delete_rule: first", "put_rule: first, group: b, indices: [logs]", `put_rule: third, group: b, indices: ["log*"]`))
+	}
+	return pick(g, changes...)
+}
+
+func setMode(mode string) string { return "put_settings: {wlm.workload_group.mode: " + mode + "}" }

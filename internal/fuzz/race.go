@@ -1,0 +1,108 @@
+package fuzz
+
+import (
+	"fmt"
+	"strings"
+)
+
+// How many schedules of a race are explored. Those with the fewest preemptions come first,
+// and another race is more likely to find a bug than the rest of them.
+const (
+	nodeSchedules    = 600
+	clusterSchedules = 10
+)
+
+// race generates the actors of an exploration.
+type race struct {
+	*generator
+	whole    bool     // a cluster is explored, so searches take time and send messages
+	group    string   // at which it aims
+	searches []string // IDs so far
+}
+
+// writeRace writes two to four actors, and returns how many schedules to explore.
+func (g *generator) writeRace() (schedules int) {
+	r := &race{generator: g, whole: g.chance(8), group: "a"}
+	var actors [][]string
+	settings := ""
+	switch limits, _ := g.limits(); {
+	case g.chance(12):
+		r.group = "late" // for the registration lag
+		actors = append(actors, r.thenSearch("put_group: late, "+limits))
+	case g.chance(8):
+		settings = ", settings: {wlm.workload_group.mode: monitor_only}"
+		actors = append(actors, r.thenSearch(setMode("enabled")))
+	}
+	g.printf("cluster: {managers: 1, data: 2, indices: {logs: {}, other: {}, gone: {}}%s}", settings)
+	g.writeGroups()
+	g.printf("explore:\n  observe: {running: permits.m1.a.held}")
+	r.writeBefore()
+	actors = append(actors, pick(g, r.searcher, r.searcher, r.searcher, r.searcher, r.searcher, r.changer)())
+	for n := pick(g, 2, 2, 2, 2, 2, 2, 2, 2, 2, 3, 3, 4); len(actors) < n; {
+		actors = append(actors, pick(g, r.searcher, r.searcher, r.searcher, r.searcher, r.changer, r.changer, r.canceller)())
+	}
+	g.printf("  actors:")
+	for i, actions := range actors {
+		g.printf("    client%d: [{%s}]", i+1, strings.Join(actions, "}, {"))
+	}
+	if r.whole {
+		return clusterSchedules
+	}
+	g.printf("  node: m1%s", g.maybe(85, "\n  preemptions: 1")) // a second one costs as much as five more races
+	return nodeSchedules
+}
+
+// writeBefore fills the bucket until no, one or two permits are left.
+func (r *race) writeBefore() {
+	r.printf("  before:\n    - {delete_index: gone}")
+	for range r.capacity - pick(r.generator, 0, 1, 1, 2) {
+		r.printf("    - {search: %s%s, index: logs, hold: true}", r.newID(), r.aimed("a"))
+	}
+}
+
+// search returns a search that finishes, fails, times out or has a nested search.
+func (r *race) search() string {
+	id := r.newID()
+	r.searches = append(r.searches, id)
+	text := "search: " + id + r.sender(r.group)
+	switch {
+	case r.chance(20):
+		return text + ", index: gone"
+	case r.whole:
+		return text + ", index: logs, via: " + pick(r.generator, "m1", "d1", "d2") + r.maybe(40, ", takes: 50ms, timeout: 10ms")
+	}
+	return text + ", index: logs" + r.maybe(10, ", lookups: [other]")
+}
+
+// searcher sends one or two searches. The last may keep its permit.
+func (r *race) searcher() []string {
+	actions := []string{r.search()}
+	if r.chance(30) {
+		actions = append(actions, r.search())
+	}
+	actions[len(actions)-1] += r.maybe(50, ", hold: true")
+	return actions
+}
+
+func (r *race) changer() []string {
+	actions := r.thenSearch(r.change(r.group))
+	if r.chance(25) {
+		actions = append(actions, r.change(r.group))
+	}
+	return actions
+}
+
+// thenSearch may add a search to a change, which must be in force for it.
+func (r *race) thenSearch(change string) []string {
+	if r.chance(50) {
+		return []string{change, r.search()}
+	}
+	return []string{change}
+}
+
+func (r *race) canceller() []string {
+	if len(r.searches) == 0 {
+		return r.searcher()
+	}
+	return r.thenSearch(fmt.Sprintf("end: %s", pick(r.generator, r.searches...)))
+}

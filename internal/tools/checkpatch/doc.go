@@ -1,0 +1,6 @@
+// Command checkpatch is `make check-patch`. It checks the working tree with the explorer,
+// the race detector and the fuzzer, stops at the first stage that does not pass, and
+// prints one verdict. Run it in the root of the project.
+//
+// The exit code is that of wlmsim: 0 passed, 1 failed, 3 inconclusive.
+package main

@@ -1,0 +1,7 @@
+about: If a new manager voted before it had caught up, losing it would cost a cluster of one manager its quorum.
+cluster: {managers: 1, data: 1, settings: {cluster.publish.timeout: 1s}}
+steps:
+  - {at: 1s, join: m2}
+  - {at: 1s, delay: applier.received, node: m2, by: 5s, for: 3s}
+  - {at: 3s, crash: m2, for: 1m}
+  - {at: 15s, put_group: g, node_limit: 1, expect: [200, took < 5s]}
