@@ -17,6 +17,10 @@ type Role string
 const (
 	Manager Role = "cluster_manager" // a raft voter
 	Data    Role = "data"            // holds shards
+
+	// CoordinatingOnly configures a node without roles. As in OpenSearch, the cluster state
+	// and the HTTP API show an empty list for it.
+	CoordinatingOnly Role = "coordinating_only"
 )
 
 // Node is a member of the cluster. It is added when it joins and removed when it

@@ -40,7 +40,7 @@ func valuesOf(c *cobra.Command, f *pflag.Flag) cobra.CompletionFunc {
 	case "profile":
 		return words(f, wlm.Profiles()...)
 	case "roles":
-		return words(f, string(cluster.Manager), string(cluster.Data))
+		return words(f, string(cluster.Manager), string(cluster.Data), string(cluster.CoordinatingOnly))
 	case "format":
 		if c.Name() == "up" || c.Name() == "node" {
 			return words(f, "text", "json")

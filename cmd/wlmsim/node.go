@@ -205,7 +205,7 @@ A node that listens off loopback needs a gossip key, TLS files and users.`,
 	flags := c.Flags()
 	f.register(flags)
 	flags.StringVar(&o.Name, "name", "", "the node's name, unique in the cluster")
-	flags.StringSliceVar(&roles, "roles", []string{string(cluster.Manager), string(cluster.Data)}, "roles of the node: cluster_manager, data")
+	flags.StringSliceVar(&roles, "roles", []string{string(cluster.Manager), string(cluster.Data)}, "roles of the node: cluster_manager, data; or coordinating_only")
 	flags.StringSliceVar(&o.Join, "join", nil, "gossip addresses of members to join")
 	flags.BoolVar(&o.NewCluster, "new-cluster", false, "start a new cluster, on an empty data folder")
 	flags.StringVar(&o.HTTP, "http", "127.0.0.1:9200", "ip:port of the HTTP API")

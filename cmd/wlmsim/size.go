@@ -59,7 +59,7 @@ It leaves out steps, faults, races, lag, and limits on processors and memory.`,
 	flags.StringArrayVar(&f.Set, "set", nil, "PATH=VALUE,VALUE...: compare values of the file, such as groups.analytics.node_limit=1,2,none (repeatable)")
 	flags.StringArrayVar(&f.Goals, "goal", nil, "what the values have to reach, such as 'dashboards.refused < 2%' (repeatable)")
 	flags.StringVar(&f.seeds, "seeds", "1..10", "run each line with every seed from A to B, inclusive, as A..B")
-	flags.StringVar(&f.Down, "down", "", "data node that is down, such as d1: the others get its clients, and replicas the searches of its shards")
+	flags.StringVar(&f.Down, "down", "", "data node or coordinator that is down, such as d1: the others get its clients, and replicas the searches of its shards")
 	flags.StringVar(&f.Profile, "profile", "", "profile to use, instead of the file's")
 	flags.StringVar(&f.format, "format", sizeFormats[0], strings.Join(sizeFormats, ", "))
 	flags.StringVar(&f.out, "out", "", "folder for index.html, a page that shows the answer")

@@ -105,6 +105,7 @@ when the process that started it ends, even by kill -9.`,
 	flags := c.Flags()
 	f.register(flags)
 	flags.IntVar(&o.Nodes, "nodes", 3, fmt.Sprintf("number of nodes, 1 to %d", live.MaxNodes))
+	flags.IntVar(&o.Coordinators, "coordinators", 0, "number of additional coordinating-only nodes, which hold no shards and do not vote")
 	flags.StringVar(&o.HTTP, "http", "127.0.0.1:9200", "ip:port of the first node's HTTP API; the next nodes take the next ports; port 0: free ones")
 	flags.StringVar(&o.DataDir, "data-dir", "", "folder for the cluster's state; default: a temporary one, removed at the end")
 	flags.BoolVar(&processes, "processes", false, "run every node in its own process")
@@ -151,7 +152,7 @@ func runUp(ctx context.Context, s streams, o live.Options, format string, file *
 	fmt.Fprintln(s.err, "starting the nodes")
 	c, err := live.Up(ctx, o)
 	if err != nil {
-		return orInterrupted(ctx, orTaken(err, o.HTTP, max(o.Nodes, len(o.Places))))
+		return orInterrupted(ctx, orTaken(err, o.HTTP, max(o.Nodes+o.Coordinators, len(o.Places))))
 	}
 	err = orInterrupted(ctx, serveUp(ctx, s, c, o.Node, format, file, secure))
 	if closed := c.Close(); err == nil {

@@ -34,8 +34,10 @@ func readUpScenario(s streams, path string, given *pflag.FlagSet, f *nodeFlags, 
 	}
 	file := files[0].parsed.Filled()
 	var faults []error
-	if given.Changed("nodes") {
-		faults = append(faults, errors.New("--nodes excludes --scenario: the file has the nodes"))
+	for _, flag := range []string{"nodes", "coordinators"} {
+		if given.Changed(flag) {
+			faults = append(faults, fmt.Errorf("--%s excludes --scenario: the file has the nodes", flag))
+		}
 	}
 	if f.users != "" {
 		faults = append(faults, errors.New("--users excludes --scenario: the file has the users, and --secure DIR gives them a password"))

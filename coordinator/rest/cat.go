@@ -98,6 +98,9 @@ func (c *call) nodeRow(m *Member, leader string, fullID bool) []any {
 	if slices.Contains(m.Roles, cluster.Manager) {
 		letters += "m"
 	}
+	if len(roles) == 0 {
+		letters, roles = "-", []string{"-"}
+	}
 	return []any{id, host(m.HTTP), m.HTTP, c.config.Version, letters, strings.Join(roles, ","), manages, m.Name, m.AppliedVersion}
 }
 

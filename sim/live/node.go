@@ -69,8 +69,11 @@ func (o NodeOptions) check() error {
 		faults = append(faults, fmt.Errorf("a node cannot have %d processors, %d workers and a queue of %d: 1 or more, or 0 for the default", o.Processors, o.Workers, o.Queue))
 	}
 	for _, r := range o.Roles {
-		if r != cluster.Manager && r != cluster.Data {
-			faults = append(faults, fmt.Errorf("unknown role %q: want %s or %s", r, cluster.Manager, cluster.Data))
+		switch {
+		case r == cluster.CoordinatingOnly && len(o.Roles) > 1:
+			faults = append(faults, fmt.Errorf("role %s excludes all other roles", r))
+		case r != cluster.Manager && r != cluster.Data && r != cluster.CoordinatingOnly:
+			faults = append(faults, fmt.Errorf("unknown role %q: want %s or %s, or %s alone", r, cluster.Manager, cluster.Data, cluster.CoordinatingOnly))
 		}
 	}
 	return optionsError(errors.Join(faults...))

@@ -13,16 +13,11 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// PlacesOf returns the nodes of a filled scenario file. Each is either a manager
-// or a data node.
+// PlacesOf returns the nodes of a filled scenario file.
 func PlacesOf(f *scenario.File) []Place {
 	var places []Place
-	for i, name := range f.NodeNames() {
-		role := cluster.Manager
-		if i >= f.Cluster.Managers {
-			role = cluster.Data
-		}
-		places = append(places, Place{name, []cluster.Role{role}})
+	for _, name := range f.NodeNames() {
+		places = append(places, Place{name, []cluster.Role{scenario.RoleOf(name)}})
 	}
 	return places
 }

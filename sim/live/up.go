@@ -18,13 +18,15 @@ import (
 // Options configure a cluster.
 type Options struct {
 	Nodes   int     // 1 to [MaxNodes] nodes m1, m2 and so on, all of them managers and data nodes
-	Places  []Place // used instead of Nodes if set; the first node must be a manager
+	Places  []Place // used instead of Nodes and Coordinators if set; the first node must be a manager
 	HTTP    string  // ip:port of the first node; the others use the following ports, or free ones if it is 0
 	DataDir string  // "": a temporary folder, which Close removes
 	// Process, if set, starts a node in a separate process. By default all nodes
 	// run in this process.
 	Process func(NodeOptions) (Member, error)
 	Node    NodeOptions // for every node; Up sets Name, Roles, HTTP, DataDir, Join and NewCluster
+
+	Coordinators int // coordinating-only nodes c1, c2 and so on, in addition to Nodes
 }
 
 // Place is the name and the roles of a node to start.
@@ -45,10 +47,16 @@ func (o Options) places() ([]Place, error) {
 	if n < 1 || n > MaxNodes {
 		return nil, OptionsError{fmt.Errorf("a cluster has 1 to %d nodes, not %d", MaxNodes, n)}
 	}
+	if o.Coordinators < 0 || o.Coordinators > MaxNodes-n {
+		return nil, OptionsError{fmt.Errorf("a cluster of %d other nodes has 0 to %d coordinators, not %d", n, MaxNodes-n, o.Coordinators)}
+	}
 	if o.Places == nil {
 		places := make([]Place, n)
 		for i := range places {
 			places[i] = Place{"m" + strconv.Itoa(i+1), []cluster.Role{cluster.Manager, cluster.Data}}
+		}
+		for i := range o.Coordinators {
+			places = append(places, Place{"c" + strconv.Itoa(i+1), []cluster.Role{cluster.CoordinatingOnly}})
 		}
 		return places, nil
 	}

@@ -154,10 +154,13 @@ func roleNames(roles []cluster.Role) []string {
 	return names
 }
 
+// rolesOf returns the roles that a member has in the cluster state.
 func rolesOf(names []string) []cluster.Role {
-	roles := make([]cluster.Role, len(names))
-	for i, name := range names {
-		roles[i] = cluster.Role(name)
+	roles := []cluster.Role{}
+	for _, name := range names {
+		if role := cluster.Role(name); role != cluster.CoordinatingOnly {
+			roles = append(roles, role)
+		}
 	}
 	return roles
 }

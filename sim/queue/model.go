@@ -36,7 +36,7 @@ type model struct {
 // Run simulates the loads of a file. Its steps, expectations and seed are not used.
 func Run(f *scenario.File, seed uint64) (*result.Result, error) { return RunWithout("", f, seed) }
 
-// RunWithout is [Run] while a data node of the file is down: its clients are spread over the
+// RunWithout is [Run] while a data node or coordinator is down: its clients are spread over the
 // other nodes of their load, and its shards are searched on their replicas, or are missing.
 func RunWithout(down string, f *scenario.File, seed uint64) (*result.Result, error) {
 	m := &model{
@@ -85,7 +85,7 @@ func (m *model) busy() float64 {
 		worked += n.worked
 	}
 	threads := m.file.Cluster.Data * m.file.Cluster.Workers
-	if m.down != "" {
+	if m.down != "" && scenario.RoleOf(m.down) == cluster.Data {
 		threads = max(1, threads-m.file.Cluster.Workers)
 	}
 	return min(1, worked.Seconds()/max(m.last.Seconds(), 1e-9)/float64(threads))
@@ -150,11 +150,8 @@ func (m *model) commands(s wlm.Switches) (all []cluster.Command) {
 		settings[key] = new(string(value))
 	}
 	all = append(all, &cluster.PutSettings{SettingsChange: cluster.SettingsChange{Persistent: settings}})
-	for i, name := range m.file.NodeNames() {
-		role := cluster.Data
-		if i < m.file.Cluster.Managers {
-			role = cluster.Manager
-		}
+	for _, name := range m.file.NodeNames() {
+		role := scenario.RoleOf(name)
 		all = append(all, &cluster.PutNode{Node: cluster.Node{Name: name, ID: name, Roles: []cluster.Role{role}, Left: name == m.down}})
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.file.Cluster.Indices)) {

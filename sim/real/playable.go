@@ -75,6 +75,9 @@ func (c *playable) cluster() {
 			}
 		}
 	}
+	if x.Coordinators > 0 {
+		c.add("cluster.coordinators", "real coordinating-only nodes are not supported: send the searches via the managers, which hold no data either")
+	}
 	if x.Delays != nil {
 		c.add("cluster.delays", "a real node can only be held: write a delay step")
 	}

@@ -80,14 +80,14 @@ type Action struct {
 type Request struct {
 	// ID of the response in expressions. It must be unique.
 	ID string `yaml:"id"`
-	// Via is the node that receives the request, or leader: m1 by default.
+	// Via is the node that receives the request, or leader: by default m1, or c1 if there are coordinators.
 	Via string `yaml:"via"`
 }
 
 // Named is a [Request] whose id is the value of the action's key.
 type Named struct {
 	ID string `yaml:",key"`
-	// Via is the node that receives the request, or leader: m1 by default.
+	// Via is the node that receives the request, or leader: by default m1, or c1 if there are coordinators.
 	Via string `yaml:"via"`
 }
 
@@ -299,7 +299,7 @@ type Leave struct {
 
 // Join starts a node. The status of its answer is 200 once it is a member, or 409 if it was refused.
 type Join struct {
-	// Node that joins: m and a number for a manager, d and a number for a data node.
+	// Node that joins: m and a number for a manager, d for a data node, c for a coordinating-only node.
 	Node string `yaml:",key"`
 	// ID of the response in expressions.
 	ID string `yaml:"id"`

@@ -71,12 +71,7 @@ func (c *checker) err(path string, err error) {
 
 // collect lists the names that other parts of the file may use.
 func (c *checker) collect() {
-	for i := range c.file.Cluster.Managers {
-		c.nodes = append(c.nodes, fmt.Sprintf("m%d", i+1))
-	}
-	for i := range c.file.Cluster.Data {
-		c.nodes = append(c.nodes, fmt.Sprintf("d%d", i+1))
-	}
+	c.nodes = c.file.NodeNames()
 	for _, g := range c.file.Groups {
 		c.groups = append(c.groups, g.Name)
 	}
@@ -109,8 +104,8 @@ func (c *checker) collectFrom(a *Action) {
 	}
 }
 
-// nodeName matches the names of managers and data nodes.
-var nodeName = regexp.MustCompile(`^[md][1-9][0-9]{0,3}$`)
+// nodeName matches the names of managers, data nodes and coordinators.
+var nodeName = regexp.MustCompile(`^[mdc][1-9][0-9]{0,3}$`)
 
 func (c *checker) head() {
 	f := c.file
@@ -163,11 +158,9 @@ func (c *checker) switches() {
 func (c *checker) cluster() {
 	s := cluster.Empty()
 	for _, name := range c.nodes {
-		role := cluster.Data
-		if name[0] == 'm' {
-			role = cluster.Manager
+		if role := RoleOf(name); role != cluster.CoordinatingOnly {
+			s = c.apply("cluster", s, &cluster.PutNode{Node: cluster.Node{Name: name, ID: name, Roles: []cluster.Role{role}}})
 		}
-		s = c.apply("cluster", s, &cluster.PutNode{Node: cluster.Node{Name: name, ID: name, Roles: []cluster.Role{role}}})
 	}
 	for _, key := range slices.Sorted(maps.Keys(c.file.Cluster.Settings)) {
 		value := string(c.file.Cluster.Settings[key])

@@ -23,7 +23,7 @@ func (c *checker) explore() {
 	if e == nil {
 		return
 	}
-	switch nodes := c.file.Cluster.Managers + c.file.Cluster.Data; {
+	switch nodes := len(c.file.NodeNames()); {
 	case e.Node != "":
 		c.node("explore.node", e.Node)
 	case nodes > MaxExploredNodes:

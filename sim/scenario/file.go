@@ -73,6 +73,8 @@ type Cluster struct {
 	Managers int `yaml:"managers" jsonschema:"minimum=1,maximum=9"`
 	// Data nodes are d1, d2 and so on: 3 by default.
 	Data int `yaml:"data" jsonschema:"minimum=1,maximum=200"`
+	// Coordinators are coordinating-only nodes c1, c2 and so on: none by default. If there are any, they receive all requests without via.
+	Coordinators int `yaml:"coordinators" jsonschema:"minimum=0,maximum=200"`
 	// Storage of the raft log: memory by default, or bolt.
 	Storage string `yaml:"storage" jsonschema:"enum=memory,enum=bolt"`
 	// SnapshotThreshold is the number of changes in raft's log after which a snapshot replaces them: 8192 by default.
@@ -180,7 +182,7 @@ type Load struct {
 	Group string `yaml:"group"`
 	// Index to search, as an OpenSearch expression: all by default.
 	Index string `yaml:"index"`
-	// Via selects the nodes that receive the searches: all by default.
+	// Via selects the nodes that receive the searches: by default the coordinators in turn, or all nodes if there are none.
 	Via Via `yaml:"via"`
 	// Rate of searches that arrive at random times, like those of many people: 20/s. With burst it is that of bursts.
 	Rate Rate `yaml:"rate"`
@@ -276,13 +278,13 @@ func (f *File) Filled() *File {
 		c.Groups[i].fill()
 	}
 	for i := range c.Load {
-		c.Load[i].fill()
+		c.Load[i].fill(numbered("c", c.Cluster.Coordinators))
 	}
 	for i := range c.Steps {
-		c.Steps[i].fill("m1")
+		c.Steps[i].fill(c.Cluster.defaultVia())
 	}
 	if c.Explore != nil {
-		c.Explore.fill()
+		c.Explore.fill(c.Cluster.defaultVia())
 	}
 	return c
 }
@@ -324,7 +326,10 @@ func (g *Group) fill() {
 	}
 }
 
-func (l *Load) fill() {
+func (l *Load) fill(coordinators []string) {
+	if l.Via.Word == "" && l.Via.Nodes == nil && l.Via.Weights == nil {
+		l.Via.Nodes = coordinators
+	}
 	if l.Via.Nodes == nil && l.Via.Weights == nil {
 		fill(&l.Via.Word, All)
 	}
@@ -338,9 +343,9 @@ func (l *Load) fill() {
 	}
 }
 
-func (e *Explore) fill() {
+func (e *Explore) fill(defaultVia string) {
 	via := e.Node
-	fill(&via, "m1")
+	fill(&via, defaultVia)
 	for i := range e.Before {
 		e.Before[i].fill(via)
 	}

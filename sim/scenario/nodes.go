@@ -4,23 +4,43 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
+	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
 // NodeNames returns the nodes that a file starts with, managers first. The file's
 // defaults must be filled in.
 func (f *File) NodeNames() []string {
-	var names []string
-	for _, role := range []struct {
-		letter string
-		count  int
-	}{{"m", f.Cluster.Managers}, {"d", f.Cluster.Data}} {
-		for i := range role.count {
-			names = append(names, fmt.Sprintf("%s%d", role.letter, i+1))
-		}
+	c := &f.Cluster
+	return slices.Concat(numbered("m", c.Managers), numbered("d", c.Data), numbered("c", c.Coordinators))
+}
+
+func numbered(prefix string, count int) (names []string) {
+	for i := range count {
+		names = append(names, fmt.Sprintf("%s%d", prefix, i+1))
 	}
 	return names
+}
+
+// RoleOf returns the role of a scenario's node, which follows from its name.
+func RoleOf(node string) cluster.Role {
+	switch prefix := strings.TrimRight(node, "0123456789"); {
+	case strings.HasSuffix(prefix, "m"):
+		return cluster.Manager
+	case strings.HasSuffix(prefix, "c"):
+		return cluster.CoordinatingOnly
+	}
+	return cluster.Data
+}
+
+// defaultVia returns the node that receives a step's request by default.
+func (c *Cluster) defaultVia() string {
+	if c.Coordinators > 0 {
+		return "c1"
+	}
+	return "m1"
 }
 
 // NodeSwitches returns the profile's switches with the changes of the file.

@@ -168,18 +168,20 @@ func oneNode(f *scenario.File) {
 	}
 	e.Actors = slices.DeleteFunc(e.Actors, func(a scenario.Actor) bool { return len(a.Actions) == 0 })
 	e.Node, f.Cluster.Managers, f.Cluster.Data = "m1", 0, 0
+	f.Cluster.Coordinators = 0
 	rename(f, "m1")
 }
 
-// firstNodes lets everything happen on m1 and d1.
+// firstNodes lets everything happen on m1, d1 and c1.
 func firstNodes(f *scenario.File) {
 	if f.Cluster.Managers > 0 {
 		f.Cluster.Managers, f.Cluster.Data = 1, 1
+		f.Cluster.Coordinators = min(1, f.Cluster.Coordinators)
 		rename(f, "${1}1")
 	}
 }
 
-var nodeName = regexp.MustCompile(`\b([md])[1-9][0-9]{0,3}\b`)
+var nodeName = regexp.MustCompile(`\b([mdc])[1-9][0-9]{0,3}\b`)
 
 // rename renames all nodes.
 func rename(f *scenario.File, to string) {

@@ -203,6 +203,9 @@ func (q *Question) changes() (all []change) {
 	if f.Cluster.Data > 1 && q.options.Down == "" {
 		all = append(all, change{words: "node d1 down", down: "d1"}) // it has a shard of every index
 	}
+	if f.Cluster.Coordinators > 1 && q.options.Down == "" {
+		all = append(all, change{words: "node c1 down", down: "c1"}) // its permits are lost with it
+	}
 	for _, x := range []struct {
 		words           string
 		multiply, among int

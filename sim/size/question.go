@@ -96,11 +96,15 @@ func Read(path string, o Options) (*Question, error) {
 	return q, q.makeLines()
 }
 
-// checkDown returns an error if the node that is down is not a data node of a file.
+// checkDown returns an error if the node that is down is neither a data node nor a coordinator.
 func (q *Question) checkDown(f *scenario.File) error {
 	f = f.Filled()
 	if data := world.NodeNames(f)[f.Cluster.Managers:]; q.options.Down != "" && !slices.Contains(data, q.options.Down) {
-		return fmt.Errorf("--down %s: want a data node of %s, d1 to d%d", q.options.Down, q.path, len(data))
+		want := fmt.Sprintf("a data node of %s, d1 to d%d", q.path, f.Cluster.Data)
+		if f.Cluster.Coordinators > 0 {
+			want += fmt.Sprintf(", or a coordinator, c1 to c%d", f.Cluster.Coordinators)
+		}
+		return fmt.Errorf("--down %s: want %s", q.options.Down, want)
 	}
 	return nil
 }

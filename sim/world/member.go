@@ -22,6 +22,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/netsim"
 	"github.com/wlmsim/wlmsim/sim/node"
+	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // Ports of a node. Each new address adds 100 to them.
@@ -85,10 +86,7 @@ func (l *incarnation) isGone() bool {
 // newMember returns a member that has not started. host is the node's name, unless
 // another member has that host.
 func (w *world) newMember(name, host string, founder bool) *member {
-	role := cluster.Data
-	if name[0] == 'm' {
-		role = cluster.Manager
-	}
+	role := scenario.RoleOf(name)
 	m := &member{w: w, name: name, roles: []cluster.Role{role}, founder: founder, seed: w.seed.Named("node", host), disks: 1}
 	m.id = m.newID()
 	if w.log != nil {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"sync"
 	"time"
 
@@ -88,11 +87,8 @@ func (w *world) build() error {
 }
 
 func (w *world) startMembers() error {
-	for i := range w.file.Cluster.Managers {
-		w.members = append(w.members, w.first("m", i, i == 0))
-	}
-	for i := range w.file.Cluster.Data {
-		w.members = append(w.members, w.first("d", i, false))
+	for i, name := range w.file.NodeNames() {
+		w.members = append(w.members, w.newMember(name, name, i == 0))
 	}
 	for _, m := range w.members {
 		if err := m.start(); err != nil {
@@ -100,12 +96,6 @@ func (w *world) startMembers() error {
 		}
 	}
 	return nil
-}
-
-// first returns the (i+1)th member of a role.
-func (w *world) first(role string, i int, founder bool) *member {
-	name := role + strconv.Itoa(i+1)
-	return w.newMember(name, name, founder)
 }
 
 // nodeNames returns the names of all members without duplicates, in the order of their
