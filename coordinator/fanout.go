@@ -8,6 +8,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/cluster/wire"
 	"github.com/wlmsim/wlmsim/internal/dispatch"
+	"github.com/wlmsim/wlmsim/internal/preempt"
 )
 
 // call is one request to one data node and its outcome.
@@ -122,7 +123,7 @@ func (f *fan) add(ctx context.Context, k *call) {
 		return
 	}
 	k.request.Behind = 0
-	go f.send(l, k)
+	preempt.Go(func() { f.send(l, k) })
 }
 
 // sendNext gives the place of a call that has ended to the next one for its node.
@@ -140,7 +141,7 @@ func (f *fan) sendNext(node string, behind int) {
 		f.answered <- k
 		return
 	}
-	go f.send(l, k)
+	preempt.Go(func() { f.send(l, k) })
 }
 
 // send makes a call.
