@@ -14,8 +14,26 @@ import (
 // grain of a preemption before it. The first one begins a step.
 type model [][]grain
 
+// idle reports whether an instruction is a whole step, other than the first.
+func (m model) idle(thread, i int) bool {
+	return i > 0 && m[thread][i] == atSteps && (i+1 == len(m[thread]) || m[thread][i+1] == atSteps)
+}
+
+// effects returns an interleaving without its idle instructions.
+func (m model) effects(interleaving string) (kept string) {
+	done := make([]int, len(m))
+	for _, digit := range interleaving {
+		thread := int(digit - '0')
+		if !m.idle(thread, done[thread]) {
+			kept += string(digit)
+		}
+		done[thread]++
+	}
+	return kept
+}
+
 // execute executes a schedule, and returns the threads of the instructions as well.
-func (m model) execute(t require.TestingT, o *order) (taken []move, forks []fork, interleaving string) {
+func (m model) execute(t require.TestingT, o *order, markIdle bool) (taken []move, forks []fork, interleaving string) {
 	done := make([]int, len(m))
 	for last, stopped := noThread, noThread; ; {
 		var f fork
@@ -30,6 +48,9 @@ func (m model) execute(t require.TestingT, o *order) (taken []move, forks []fork
 		next, err := o.choose(len(taken), f.ready, last)
 		require.NoError(t, err)
 		last, stopped = int(next.thread), noThread
+		if markIdle && next.listed {
+			next.idle = m.idle(last, done[last])
+		}
 		for stopped == noThread {
 			interleaving += strconv.Itoa(last)
 			done[last]++
@@ -84,7 +105,7 @@ func TestEveryScheduleWithinTheBoundsIsExecutedOnce(t *testing.T) {
 		todo, fewest := newOrders(bounds(limits)), 0
 		for next := todo.next(size); len(next) > 0; next = todo.next(size) {
 			for i := range next {
-				taken, forks, interleaving := m.execute(t, &next[i])
+				taken, forks, interleaving := m.execute(t, &next[i], false)
 				todo.branch(taken, forks, next[i].prefix)
 				c, ok := left[interleaving]
 				require.True(t, ok, "executed twice: %s", interleaving)
@@ -101,6 +122,25 @@ func TestEveryScheduleWithinTheBoundsIsExecutedOnce(t *testing.T) {
 			namedLeft = namedLeft || c.grain == atSteps
 		}
 		require.Equal(t, namedLeft, todo.beyond[atSteps])
+	})
+}
+
+func TestPruningAfterIdleStepsLosesNoInterleavingOfOperations(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		instruction := rapid.SampledFrom([]grain{atSteps, atSteps, atLocks, anywhere})
+		m := model(rapid.SliceOfN(rapid.SliceOfN(instruction, 3, 6), 2, 2).Draw(t, "threads"))
+		limits := rapid.SampledFrom([]bounds{{2, 2, 1}, {3, 3, 2}}).Draw(t, "bounds")
+		todo, executed := newOrders(limits), map[string]bool{}
+		for next := todo.next(1); len(next) > 0; next = todo.next(1) {
+			taken, forks, interleaving := m.execute(t, &next[0], true)
+			todo.branch(taken, forks, next[0].prefix)
+			executed[m.effects(interleaving)] = true
+		}
+		all := map[string]cost{}
+		m.enumerate(all, "", noThread, cost{})
+		for interleaving, c := range all {
+			require.True(t, !limits.allow(c) || executed[m.effects(interleaving)], interleaving)
+		}
 	})
 }
 

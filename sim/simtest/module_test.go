@@ -42,11 +42,11 @@ func TestClient(t *testing.T) {
 }
 
 func TestPasses(t *testing.T) {
-	simtest.Explore(t, simtest.Exploration{Scenario: lag})
+	simtest.Explore(t, simtest.Exploration{Scenario: lag, Preemptions: new(1)})
 }
 
 func TestKnownBug(t *testing.T) {
-	simtest.Explore(t, simtest.Exploration{Scenario: lag, Set: []string{"switches.missing_counters=default_group"}})
+	simtest.Explore(t, simtest.Exploration{Scenario: lag, Preemptions: new(1), Set: []string{"switches.missing_counters=default_group"}})
 }
 
 func TestGenerated(t *testing.T) {
@@ -88,6 +88,7 @@ func TestAModuleThatOnlyImportsSimtest(t *testing.T) {
 	require.Error(t, err, out)
 	require.Contains(t, out, "never default > 0 failed: forbidden outcome is possible")
 	require.Contains(t, out, "go test -count=1 -run '^TestKnownBug$' example.org/client")
+	require.Regexp(t, `preempted at applier/applier.go:\d+`, out)
 	require.FileExists(t, filepath.Join(dir, "testdata", "wlmsim", "TestKnownBug.yaml"))
 	out, err = tested("TestKnownBug")
 	require.Error(t, err, out)
