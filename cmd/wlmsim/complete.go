@@ -18,7 +18,7 @@ func completeValues(root *cobra.Command) {
 	for _, c := range root.Commands() {
 		if c.ValidArgsFunction == nil {
 			switch c.Name() {
-			case "run", "explore", "size", "validate":
+			case "run", "explore", "size", "validate", "migrate":
 				c.ValidArgsFunction = files("yaml")
 			case "merge":
 				c.ValidArgsFunction = files("json")

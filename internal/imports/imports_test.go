@@ -40,12 +40,13 @@ var mayImport = map[string][]string{
 	"cmd":      {"*"},
 	"internal": {},
 
-	"internal/fuzz":    {"*", "!cmd"},
-	"internal/load":    {"*", "!cmd"},
-	"internal/player":  {"*", "!cmd"},
-	"internal/naive":   {"cluster", "wlm"},
-	"internal/shipped": {"*", "!cmd"},
-	"internal/tools":   {"*", "!cmd"},
+	"internal/fuzz":       {"*", "!cmd"},
+	"internal/load":       {"*", "!cmd"},
+	"internal/player":     {"*", "!cmd"},
+	"internal/naive":      {"cluster", "wlm"},
+	"internal/scenariov1": {},
+	"internal/shipped":    {"*", "!cmd"},
+	"internal/tools":      {"*", "!cmd"},
 }
 
 // standardOnly are the packages whose code, tests aside, needs no third party.
