@@ -58,8 +58,8 @@ func (g *Gossip) nextBatch(p *peer) []message {
 	for n < len(p.queue) && (n == 0 || size+p.queue[n].size() <= batchBytes) {
 		m := p.queue[n]
 		size += m.size()
-		if c := p.calls[m.id]; c != nil && m.kind == kindRequest {
-			c.sent = true
+		if m.kind == kindRequest && p.calls[m.id] != nil {
+			p.calls[m.id].sent = true
 		}
 		n++
 	}

@@ -23,6 +23,9 @@ const (
 	keptHello     = "wlmsim kept\n"
 	helloTimeout  = 10 * time.Second
 	maxKeptPacket = 1 << 20
+	// yieldsPerPacket lets other goroutines fill the next batch, which saves system calls
+	// under load. On an idle node a yield returns at once.
+	yieldsPerPacket = 4
 )
 
 var _ gossip.KeptConnections = (*sessions)(nil)
@@ -68,7 +71,9 @@ func (s *sessions) Send(address string, packet []byte, timeout time.Duration) bo
 		_ = conn.Close() // the receiver discards an incomplete packet
 		return false
 	}
-	runtime.Gosched() // under load, other goroutines fill the next batch meanwhile
+	for range yieldsPerPacket {
+		runtime.Gosched()
+	}
 	return true
 }
 

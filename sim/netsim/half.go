@@ -185,7 +185,9 @@ func (h *half) applyLocked(item sending) {
 		h.to.dialledLocked()
 	case Connected:
 		h.to.opened = true
-		h.back.answered[h.from.stream.port] = true
+		if port := h.from.stream.port; !h.back.pooledLocked(port) {
+			h.back.answered = append(h.back.answered, port)
+		}
 	case Data:
 		h.applyDataLocked(item.bytes)
 	case End:

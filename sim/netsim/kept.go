@@ -45,7 +45,7 @@ func (k KeptConnections) Send(address string, packet []byte, timeout time.Durati
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	r := k.routeLocked(address)
-	if r == nil || !r.link.answered[r.to.port] || r.to.deliver == nil || n.holds != nil || len(packet) > n.cfg.Window {
+	if r == nil || !r.link.pooledLocked(r.to.port) || r.to.deliver == nil || n.holds != nil || len(packet) > n.cfg.Window {
 		return false
 	}
 	n.streams++

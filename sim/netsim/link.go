@@ -18,8 +18,8 @@ type link struct {
 	cuts     int     // number of cuts in force
 	inFlight int     // number of datagrams in flight
 	flows    map[flowKey]*flow
-	answered map[int]bool // ports that answered a dial since the last cut or crash
-	stalled  []*half      // directions of streams that a cut delays, in order
+	answered []int   // ports that answered a dial since the last cut or crash
+	stalled  []*half // directions of streams that a cut delays, in order
 
 	stalledPackets []*keptPacket // delayed likewise
 }
@@ -43,16 +43,19 @@ type flow struct {
 func (h *Host) linkLocked(to *Host) *link {
 	l := h.links[to]
 	if l == nil {
-		l = &link{from: h, to: to, flows: make(map[flowKey]*flow), answered: make(map[int]bool)}
+		l = &link{from: h, to: to, flows: make(map[flowKey]*flow)}
 		h.links[to] = l
 	}
 	return l
 }
 
+// pooledLocked reports whether a pooled dial to a port needs no round trip.
+func (l *link) pooledLocked(port int) bool { return slices.Contains(l.answered, port) }
+
 // forgetDialsLocked makes the next pooled dials between two hosts take a round trip.
 func (h *Host) forgetDialsLocked(other *Host) {
-	clear(h.linkLocked(other).answered)
-	clear(other.linkLocked(h).answered)
+	h.linkLocked(other).answered = nil
+	other.linkLocked(h).answered = nil
 }
 
 func (l *link) flowLocked(purpose string, port int) *flow {
