@@ -171,7 +171,21 @@ bin/opensearch: sim/real/java/pom.xml ## fetches the jars of a real OpenSearch f
 demo: build ## runs three live nodes that throttle 30 searches; fails unless exactly 15 are refused
 	bin/demo bin/wlmsim
 
-bench: ## prints the figures of docs/performance.md
+BASELINE ?= bin/wlmsim-8e3dde3
+ROUNDS ?= 1
+
+.PHONY: ratios
+
+ratios: build $(BASELINE) ## prints how many times as fast bin/wlmsim is as BASELINE; ONLY=live selects a workload
+	$(GO) run ./internal/tools/bench -rounds $(ROUNDS) -only '$(ONLY)' '$(abspath $(BASELINE))' bin/wlmsim
+
+bin/wlmsim-8e3dde3:
+	@git cat-file -e 8e3dde3 || { echo "the baseline needs the Git history: git fetch --unshallow, or set BASELINE to a binary" >&2; exit 1; }
+	work=$$(mktemp -d) && trap 'rm -rf "$$work"' EXIT && \
+	git archive 8e3dde3 | tar -xf - -C "$$work" && \
+	$(MAKE) -C "$$work" build COMMIT=8e3dde3 && mkdir -p bin && mv "$$work/bin/wlmsim" $@
+
+bench: ratios ## prints the ratios, then runs every Go benchmark; see docs/performance.md
 	$(GO) test -p 1 -run '^$$' -bench . -benchmem -timeout 60m ./...
 
 FUZZTIME ?= 10m

@@ -9,8 +9,9 @@
 //	defer c.Close()
 //	url := "http://" + c.Members[0].Addresses().HTTP
 //
-// All gossip streams to one address share a yamux connection. (In a simulated
-// network every stream has its own connection.)
+// All gossip streams to one address share a yamux connection, and a second
+// connection carries batches of messages as packets. (In a simulated network each
+// stream and packet travels independently.)
 //
 // Callers rely on these invariants:
 //

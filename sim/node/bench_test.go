@@ -15,7 +15,6 @@ import (
 
 // BenchmarkIdleManagers tells how much faster than the wall clock three managers
 // with gossip, and nobody else, pass an hour, their start and end included.
-// Budget: 4,000 times.
 func BenchmarkIdleManagers(b *testing.B) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // as commands do
 	defer debug.SetGCPercent(debug.SetGCPercent(400))

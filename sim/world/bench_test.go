@@ -31,7 +31,7 @@ func measured(b *testing.B, text string) (wall float64, last *result.Result) {
 	return wall, last
 }
 
-// BenchmarkThrottled counts rejected requests per second of wall time. Budget: 900,000.
+// BenchmarkThrottled counts rejected requests per second of wall time.
 func BenchmarkThrottled(b *testing.B) {
 	wall, r := measured(b, `
 cluster: {managers: 1, data: 1}
@@ -45,7 +45,7 @@ load:
 }
 
 // BenchmarkSearches counts searches of 6 shards on 4 data nodes per second of wall
-// time. Budget: 25,000.
+// time.
 func BenchmarkSearches(b *testing.B) {
 	wall, r := measured(b, `
 cluster: {managers: 3, data: 4, workers: 10000, indices: {logs: {shards: 6, takes: 20ms}}}
@@ -56,7 +56,6 @@ load: {l: {user: u, rate: 20000/s, for: 2s}}
 }
 
 // BenchmarkIdle measures how much faster than the wall clock an idle cluster runs.
-// Budget: 4,000 times for three managers.
 func BenchmarkIdle(b *testing.B) {
 	for name, cluster := range map[string]string{
 		"3managers": "{managers: 3, data: 1}",
@@ -71,7 +70,7 @@ func BenchmarkIdle(b *testing.B) {
 }
 
 // BenchmarkBusy measures how much faster than the wall clock a cluster of 3 managers
-// and 10 data nodes runs with 100 searches a second. Budget: 150 times.
+// and 10 data nodes runs with 100 searches a second.
 func BenchmarkBusy(b *testing.B) {
 	wall, r := measured(b, `
 cluster: {managers: 3, data: 10}
@@ -98,7 +97,6 @@ load: {l: {user: u, rate: 4000/s, for: 2s}}
 }
 
 // BenchmarkMemory measures the heap of a cluster after a minute with a few searches.
-// Budget: 512 MiB for a hundred nodes.
 func BenchmarkMemory(b *testing.B) {
 	for _, data := range []int{1, 10, 97} {
 		b.Run(fmt.Sprintf("3and%d", data), func(b *testing.B) {
