@@ -9,7 +9,7 @@
 //  1. cluster < applier, wlm, datanode < coordinator < sim/node < the rest of sim <
 //     cmd: a package imports only packages to its left, or in its own folder. Packages
 //     on the same level do not import each other, and the coordinator imports neither
-//     applier nor datanode.
+//     applier nor datanode. Within sim, imports point to a lower layer of layers_test.go.
 //  2. cluster, cluster/probe, cluster/wire, cluster/task, applier, wlm, datanode and
 //     coordinator import only the standard library and this module.
 //  3. Only cluster/replica imports Raft and its store, only cluster/gossip memberlist,
