@@ -92,9 +92,12 @@ type Config struct {
 	// OnMessage, if set, is called with the messages of searches to other nodes. It must not
 	// block.
 	OnMessage func(Message, Passage)
-	Witness   Witness     // for checks; may be nil
-	OnStop    func(error) // called when the node cannot follow the cluster any more; nil: it is only logged
-	Log       *slog.Logger
+	Witness   Witness // for checks; may be nil
+	// WitnessLocal also shows the Witness the shard requests that stay on the node, as
+	// stand-ins for those that a larger cluster would send.
+	WitnessLocal bool
+	OnStop       func(error) // called when the node cannot follow the cluster any more; nil: it is only logged
+	Log          *slog.Logger
 }
 
 func (c Config) withDefaults() Config {

@@ -14,6 +14,9 @@ type peers struct{ n *Node }
 // Search implements [coordinator.Peers].
 func (p peers) Search(ctx context.Context, name string, r *wire.SearchRequest) (*wire.SearchAnswer, error) {
 	if name == p.n.config.Name {
+		if p.n.config.WitnessLocal {
+			p.n.config.Witness.Sending(r.Search, name, r)
+		}
 		return p.n.data.Search(ctx, name, r)
 	}
 	p.n.config.Witness.Sending(r.Search, name, r)

@@ -154,6 +154,7 @@ func (m *member) config(l *incarnation) (node.Config, error) {
 	}
 	if w.record.on() {
 		c.Witness = w.record.checks.Witness(m.name, l.number)
+		c.WitnessLocal = w.log != nil && slices.Contains(w.file.Breaks[w.file.Profile], scenario.PrincipalStays)
 	}
 	if w.record.posted != nil {
 		c.OnMessage = w.record.message
