@@ -22,6 +22,7 @@ import (
 // corrected not to do. All other lines, and those of the files in testdata, pass as they
 // do with the binary of e61ace6.
 var corrected = map[string][]int{
+	"a-search-meets-a-newer-state":         {24},         // an error groups equal shard failures
 	"a-group-with-rules-is-not-deleted":    {25},         // the status is 500
 	"clocks-that-disagree":                 {27},         // a timeout gives 200
 	"a-rejection-reaches-the-client":       {32, 33, 34}, // a fetch counts as a completion
