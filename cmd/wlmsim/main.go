@@ -79,7 +79,7 @@ or could not run, 130 interrupted.`,
 		RunE:              func(c *cobra.Command, _ []string) error { return c.Help() },
 		PersistentPreRunE: func(c *cobra.Command, _ []string) error { return fromEnvironment(c, os.LookupEnv) },
 	}
-	root.AddCommand(newRun(s), newExplore(s), newFuzz(s), newSize(s), newMerge(s), newDiff(s), newValidate(s), newMigrate(s), newSchema(s), newSteps(s), newInit(s), newImport(s), newUp(s), newNode(s),
+	root.AddCommand(newRun(s), newExplore(s), newFuzz(s), newSize(s), newMerge(s), newDiff(s), newValidate(s), newMigrate(s), newSchema(s), newSteps(s), newInit(s), newImport(s), newUp(s), newCtl(s), newNode(s),
 		newOverlay(s), newVersion(s), newLanguage(s))
 	flagUsages := fmt.Sprintf(".FlagUsagesWrapped %d", cmp.Or(widthOf(s.out), helpWidth))
 	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages", flagUsages))

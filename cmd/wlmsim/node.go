@@ -173,7 +173,7 @@ func newNode(s streams) *cobra.Command {
 	var f nodeFlags
 	var o live.NodeOptions
 	var roles []string
-	var format string
+	var format, links string
 	var followInput, leave bool
 	c := &cobra.Command{
 		Use:   "node --name NAME --data-dir DIR",
@@ -196,6 +196,10 @@ A node that listens off loopback needs a gossip key, TLS files and users.`,
 			}
 			given.Name, given.DataDir, given.HTTP, given.Raft, given.Gossip, given.Join, given.NewCluster = o.Name, o.DataDir, o.HTTP, o.Raft, o.Gossip, o.Join, o.NewCluster
 			given.Processors, given.Workers, given.Queue = o.Processors, o.Workers, o.Queue
+			given.REST.PageURL = o.REST.PageURL
+			if err := json.Unmarshal([]byte(links), &given.Links); err != nil {
+				return usageError{fmt.Errorf("--links: %w", err)}
+			}
 			for _, r := range roles {
 				given.Roles = append(given.Roles, cluster.Role(r))
 			}
@@ -218,8 +222,11 @@ A node that listens off loopback needs a gossip key, TLS files and users.`,
 	flags.StringVar(&format, "format", "text", "text, or json: one event per line")
 	flags.BoolVar(&leave, "leave", false, "leave the cluster for good when stopped; the node's shards are lost")
 	flags.BoolVar(&followInput, "follow-input", false, "read cluster commands from standard input, one per line, and stop at its end")
-	_ = c.MarkFlagRequired("name")     // the flag is defined above
-	_ = c.MarkFlagRequired("data-dir") // the flag is defined above
+	flags.StringVar(&o.REST.PageURL, "page-url", "", "for up: the URL of its live page")
+	flags.StringVar(&links, "links", "null", "for up: the faults of the node's links, as JSON")
+	_ = errors.Join(flags.MarkHidden("page-url"), flags.MarkHidden("links")) // the flags are defined above
+	_ = c.MarkFlagRequired("name")                                           // the flag is defined above
+	_ = c.MarkFlagRequired("data-dir")                                       // the flag is defined above
 	return c
 }
 
@@ -264,7 +271,7 @@ func runNode(ctx context.Context, s streams, o live.NodeOptions, b nodeBehaviour
 	}()
 	if b.followInput {
 		go func() { // ends with the input, at the latest when the process ends
-			followCommands(ctx, s.in, n, report)
+			followCommands(ctx, s, n, report)
 			stop(nil)
 		}()
 	}
@@ -289,10 +296,13 @@ func runNode(ctx context.Context, s streams, o live.NodeOptions, b nodeBehaviour
 // nodeFailed is why a node ended by itself.
 type nodeFailed struct{ error }
 
-// followCommands proposes each line of in until it ends.
-func followCommands(ctx context.Context, in io.Reader, n *live.Node, report func(live.Event, string)) {
-	lines := bufio.NewScanner(in)
+// followCommands proposes each line of the input, or passes it to the node's agent, until the input ends.
+func followCommands(ctx context.Context, s streams, n *live.Node, report func(live.Event, string)) {
+	lines := bufio.NewScanner(s.in)
 	for lines.Scan() {
+		if n.Agent().ServeLine(ctx, lines.Bytes(), s.out) {
+			continue
+		}
 		c, err := cluster.DecodeCommand(lines.Bytes())
 		if err == nil {
 			_, err = n.Propose(ctx, c)

@@ -13,12 +13,14 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/console"
 	"github.com/wlmsim/wlmsim/sim/columns"
 	"github.com/wlmsim/wlmsim/sim/live"
 	"github.com/wlmsim/wlmsim/sim/node"
@@ -37,6 +39,7 @@ var upServiceTime = cluster.ServiceTime{Distribution: cluster.LogNormal, P50: 20
 func newUp(s streams) *cobra.Command {
 	var f nodeFlags
 	var secure secureFlags
+	var control upControl
 	var o live.Options
 	var processes, exitWithParent bool
 	var format, path string
@@ -53,12 +56,18 @@ refuse the next three searches.
 
 With --scenario the cluster is that of a file: its managers and data nodes, users,
 groups, rules, indices and load. The load arrives in real time and repeats until the
-cluster is stopped. The steps of the file are ignored.
+cluster is stopped. The steps of the file are ignored: wlmsim run --live plays them.
+
+The live page shows the nodes, their permits and the registration lag. With --allow-faults,
+the page and wlmsim ctl can stop, kill, partition, slow down and hold nodes. A line is logged
+when a node goes down or returns and when the leader changes. If every node dies without
+such a command, the exit code is 3.
 
 Ctrl-C stops the cluster cleanly; a second one stops it at once. The exit code is 0, or
 130 if the cluster was not ready yet. With --exit-with-parent the cluster also stops
 when the process that started it ends, even by kill -9.`,
 		Example: `  wlmsim up                                     # three nodes on ports 9200 to 9202
+  wlmsim up --allow-faults                      # then open the live page, or run wlmsim ctl
   wlmsim up --nodes 5 --processes --data-dir data
   wlmsim up --secure secrets                     # with TLS and users, as it must be off loopback
   wlmsim up --profile submitted --allow-holds    # with the known bugs of the pull request
@@ -79,6 +88,10 @@ when the process that started it ends, even by kill -9.`,
 					return err
 				}
 			}
+			if err := control.checkFaults(&o); err != nil {
+				return err
+			}
+			f.allowHolds = f.allowHolds || control.allowFaults
 			if err := secure.generate(&f, file); err != nil {
 				return usageError{err}
 			}
@@ -99,11 +112,12 @@ when the process that started it ends, even by kill -9.`,
 				ctx, stop = withParent(ctx)
 				defer stop()
 			}
-			return runUp(ctx, s, o, format, file, &secure)
+			return runUp(ctx, s, o, format, file, &secure, &control)
 		},
 	}
 	flags := c.Flags()
 	f.register(flags)
+	control.register(flags)
 	flags.IntVar(&o.Nodes, "nodes", 3, fmt.Sprintf("number of nodes, 1 to %d", live.MaxNodes))
 	flags.IntVar(&o.Coordinators, "coordinators", 0, "number of additional coordinating-only nodes, which hold no shards and do not vote")
 	flags.StringVar(&o.HTTP, "http", "127.0.0.1:9200", "ip:port of the first node's HTTP API; the next nodes take the next ports; port 0: free ones")
@@ -127,6 +141,8 @@ func processStarter(s streams, f *nodeFlags) (func(live.NodeOptions) (live.Membe
 	return func(o live.NodeOptions) (live.Member, error) {
 		args := append([]string{"node", "--follow-input", "--format", "json", "--name", o.Name, "--data-dir", o.DataDir, "--http", o.HTTP,
 			"--processors", strconv.Itoa(o.Processors), "--workers", strconv.Itoa(o.Workers), "--queue", strconv.Itoa(o.Queue)}, f.args()...)
+		links, _ := json.Marshal(o.Links) // numbers and strings always encode
+		args = append(args, "--links", string(links), "--page-url", o.REST.PageURL)
 		for _, role := range o.Roles {
 			args = append(args, "--roles", string(role))
 		}
@@ -146,15 +162,24 @@ func processStarter(s streams, f *nodeFlags) (func(live.NodeOptions) (live.Membe
 
 // runUp runs a cluster, that of a filled scenario file if there is one, until
 // the context ends.
-func runUp(ctx context.Context, s streams, o live.Options, format string, file *scenario.File, secure *secureFlags) error {
+func runUp(ctx context.Context, s streams, o live.Options, format string, file *scenario.File, secure *secureFlags, control *upControl) error {
 	defer collectLess()()
 	signal.Ignore(syscall.SIGPIPE) // to stop cleanly also when nobody reads the output any more
+	if err := control.listen(&o); err != nil {
+		return err
+	}
+	defer control.listener.Close()
+	if o.DataDir != "" {
+		o.Node.REST.OnDocumentWrite = sync.OnceFunc(func() {
+			fmt.Fprintln(s.err, "warning: documents are not stored in --data-dir: they are kept in memory and lost when the cluster stops")
+		})
+	}
 	fmt.Fprintln(s.err, "starting the nodes")
 	c, err := live.Up(ctx, o)
 	if err != nil {
 		return orInterrupted(ctx, orTaken(err, o.HTTP, max(o.Nodes+o.Coordinators, len(o.Places))))
 	}
-	err = orInterrupted(ctx, serveUp(ctx, s, c, o.Node, format, file, secure))
+	err = orInterrupted(ctx, serveUp(ctx, s, c, o.Node, format, file, secure, control))
 	if closed := c.Close(); err == nil {
 		err = closed
 	}
@@ -170,7 +195,7 @@ func orInterrupted(ctx context.Context, err error) error {
 	return err
 }
 
-func serveUp(ctx context.Context, s streams, c *live.Cluster, o live.NodeOptions, format string, file *scenario.File, secure *secureFlags) error {
+func serveUp(ctx context.Context, s streams, c *live.Cluster, o live.NodeOptions, format string, file *scenario.File, secure *secureFlags, control *upControl) error {
 	var groups map[string]string
 	var err error
 	index := upIndex
@@ -183,19 +208,23 @@ func serveUp(ctx context.Context, s streams, c *live.Cluster, o live.NodeOptions
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(secure.ready(s.err), describe(s.out, c, index, format, o)); err != nil {
+	if err := cmp.Or(secure.ready(s.err), describe(s.out, c, index, format, control.url, o)); err != nil {
 		return err
 	}
-	err = offer(ctx, s.err, c, file, groups, o.Security, secure.password)
+	err = control.serve(ctx, s.err, c, o, index, func(ctx context.Context) error {
+		return offer(ctx, s.err, c, file, groups, o.Security, secure.password)
+	})
 	fmt.Fprintln(s.err, "stopping")
 	return err
 }
 
 // upCluster is how `up` describes the cluster.
 type upCluster struct {
-	Leader string   `json:"leader"`
-	Index  string   `json:"index"`
-	Nodes  []upNode `json:"nodes"`
+	Leader  string   `json:"leader"`
+	Index   string   `json:"index"`
+	Nodes   []upNode `json:"nodes"`
+	Control string   `json:"control"` // URL for ctl --control
+	UI      string   `json:"ui"`      // URL of the live page
 }
 
 type upNode struct {
@@ -219,9 +248,9 @@ func curl(o live.NodeOptions) string {
 	return command + " -u '" + strings.ReplaceAll(user, "'", `'\''`) + "'"
 }
 
-func describe(out io.Writer, c *live.Cluster, index, format string, o live.NodeOptions) error {
+func describe(out io.Writer, c *live.Cluster, index, format, control string, o live.NodeOptions) error {
 	secure := o.Security.Cert != ""
-	u := upCluster{Leader: c.Leader, Index: index}
+	u := upCluster{Leader: c.Leader, Index: index, Control: control, UI: control + console.PagePath}
 	for i, m := range c.Members {
 		at := m.Addresses()
 		u.Nodes = append(u.Nodes, upNode{m.Name(), scheme(secure) + "://" + at.HTTP, c.Places[i].Roles, m.PID(), at})
@@ -243,6 +272,6 @@ func describe(out io.Writer, c *live.Cluster, index, format string, o live.NodeO
 			return err
 		}
 	}
-	_, err := fmt.Fprintf(out, "\n%s '%s/%s/_search?pretty'\n", curl(o), u.Nodes[0].URL, index)
+	_, err := fmt.Fprintf(out, "\nlive page and control API: %s\n\n%s '%s/%s/_search?pretty'\n", u.UI, curl(o), u.Nodes[0].URL, index)
 	return err
 }

@@ -93,7 +93,7 @@ func TestAnInterruptOnTheWayUpIsOne(t *testing.T) {
 	var err error
 	o.Node, err = (&nodeFlags{profile: wlm.ProfileReviewed}).options(io.Discard)
 	require.NoError(t, err)
-	err = runUp(ctx, streams{out: io.Discard, err: io.Discard}, o, "text", nil, &secureFlags{})
+	err = runUp(ctx, streams{out: io.Discard, err: io.Discard}, o, "text", nil, &secureFlags{}, &upControl{})
 	require.Equal(t, exitInterrupted, exitCode(err, true), "%v", err)
 	left, err := os.ReadDir(os.Getenv("TMPDIR"))
 	require.NoError(t, err)

@@ -152,6 +152,10 @@ type Config struct {
 
 	// Documents are shared by all nodes of the cluster; nil: hits are made up, and writes are refused.
 	Documents *documents.Store
+	// OnDocumentWrite, if set, is called after each write of a document.
+	OnDocumentWrite func()
+	// PageURL is where /_wlmsim/ui redirects to; "": there is no live page.
+	PageURL string
 	// Strict refuses what is not evaluated. Without it the answer has a warning.
 	Strict bool
 

@@ -124,6 +124,7 @@ func newTable() []*route {
 		on("/_cat/cluster_manager", managers, catParams...),
 		on("/_cat/master", managers, catParams...),
 		on("/_wlmsim/state", methods{http.MethodGet: (*call).state}),
+		on("/_wlmsim/ui", methods{http.MethodGet: (*call).redirectToPage, http.MethodHead: (*call).redirectToPage}),
 		on("/_wlmsim/metrics", methods{http.MethodGet: (*call).showMetrics}),
 		on(troublePath, methods{http.MethodGet: (*call).getTrouble, http.MethodPut: (*call).putTrouble, http.MethodDelete: (*call).endTrouble}),
 		on("/_wlmsim/holds", methods{http.MethodGet: (*call).listHolds}),

@@ -150,6 +150,9 @@ func (c *call) apply(ch *change) (*writeAnswer, error) {
 	if err != nil {
 		return nil, err
 	}
+	if c.config.OnDocumentWrite != nil {
+		c.config.OnDocumentWrite()
+	}
 	a := &writeAnswer{
 		Index: d.Index, ID: d.ID, Version: &d.Version, Result: d.Result, revision: revisionOf(d.Document), Status: http.StatusOK, index: x,
 		Forced: c.flag("refresh", false) && c.query.Get("refresh") != "wait_for", Shards: &copiesAnswer{Total: 1 + x.Replicas, Successful: len(x.Copies(d.Shard))},

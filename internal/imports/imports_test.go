@@ -41,6 +41,8 @@ var mayImport = map[string][]string{
 	"internal": {},
 
 	"internal/fuzz":       {"*", "!cmd"},
+	"internal/control":    {"*", "!cmd"},
+	"internal/console":    {"*", "!cmd"},
 	"internal/load":       {"*", "!cmd"},
 	"internal/player":     {"*", "!cmd"},
 	"internal/naive":      {"cluster", "wlm"},

@@ -5,11 +5,11 @@ import "slices"
 // layers orders the packages of sim and those behind it, lowest first. ARCHITECTURE.md draws them.
 var layers = [][]string{
 	{"sim/scenario", "sim/history", "sim/node", "sim/netsim", "sim/bubble", "sim/exact", "sim/columns"},
-	{"sim/check"},
+	{"sim/check", "internal/control"},
 	{"sim/result"},
 	{"internal/load", "sim/report"},
 	{"internal/player", "sim/campaign", "sim/page"},
-	{"sim/world", "sim/live", "sim/queue"},
+	{"sim/world", "sim/live", "sim/queue", "internal/console"},
 	{"sim/explore", "sim/real", "sim/size", "sim/survey", "sim/compare"},
 	{"sim/shrink"},
 	{"sim/simtest"},

@@ -207,6 +207,8 @@ var undocumented = []string{
 	"GET /_wlmsim/holds/{step}",
 	"GET /_wlmsim/metrics",
 	"GET /_wlmsim/state",
+	"GET /_wlmsim/ui",
+	"HEAD /_wlmsim/ui",
 	"POST /_wlm/query_group",
 	"POST /_wlm/query_group/{name}",
 	"POST /_wlm/workload_group",

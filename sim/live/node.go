@@ -18,6 +18,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/replica"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
 	"github.com/wlmsim/wlmsim/datanode"
+	"github.com/wlmsim/wlmsim/internal/livenet"
 	"github.com/wlmsim/wlmsim/sim/node"
 	"github.com/wlmsim/wlmsim/wlm"
 )
@@ -42,6 +43,8 @@ type NodeOptions struct {
 	Processors     int                    // of the node; 0 means the default of [datanode.Config], also below
 	Workers, Queue int                    // of its search pool
 	Log            *slog.Logger           // nil: no log
+	// Links, unless nil, allow faults, and are those in force at the start. See [Cluster.Control].
+	Links livenet.Links
 }
 
 func (o NodeOptions) withDefaults() NodeOptions {
@@ -105,10 +108,17 @@ type Node struct {
 	Addresses Addresses
 	failed    chan error
 	folder    *flock.Flock
+	store     *replica.Store
+	host      *livenet.Host // nil unless faults are allowed
 }
 
 // Close stops the node without leaving the cluster, and unlocks its data folder.
-func (n *Node) Close() error { return errors.Join(n.Node.Close(), n.folder.Close()) }
+func (n *Node) Close() error {
+	if n.host != nil {
+		defer n.host.Close()
+	}
+	return errors.Join(n.Node.Close(), n.folder.Close())
+}
 
 // Failed returns a channel that receives an error if the node can no longer be a
 // member: another node has its name, or its replica has stopped. The caller must
@@ -160,10 +170,11 @@ func StartNode(o NodeOptions) (_ *Node, err error) {
 	if err := self.save(o.DataDir); err != nil {
 		return nil, errors.Join(err, s.close())
 	}
-	streams := newSessions(s.gossip, dialer(nil), o.Log)
+	host, dial := s.withFaults(o.Links)
+	streams := newSessions(s.gossip, dial, o.Log)
 	c := node.Config{
 		Name: o.Name, ID: self.ID, Roles: o.Roles, Switches: o.Switches,
-		Raft: node.RaftNetwork{Address: s.addresses.Raft, Listener: withinTLS(s.raft, raftTLS), Dial: dialer(raftTLS)},
+		Raft: node.RaftNetwork{Address: s.addresses.Raft, Listener: withinTLS(s.raft, raftTLS), Dial: dial.withinTLS(raftTLS)},
 		Gossip: node.GossipNetwork{
 			Address: s.addresses.Gossip, Key: o.Security.GossipKey,
 			Network: gossip.Network{Listener: streams, Packets: s.packets, Dial: streams.Dial, Kept: streams},
@@ -171,7 +182,7 @@ func StartNode(o NodeOptions) (_ *Node, err error) {
 		HTTP:  node.HTTPNetwork{Address: s.addresses.HTTP, Listener: withinTLS(s.http, httpTLS)},
 		Store: replica.Bolt(filepath.Join(o.DataDir, "raft")), Settings: o.Settings, Seeds: append(slices.Clone(o.Join), self.Peers...), Seed: seed,
 		DataNode: datanode.Config{Processors: o.Processors, Workers: o.Workers, Queue: o.Queue, Seed: seed},
-		REST:     o.REST, Holds: o.REST.AllowHolds, Log: o.Log,
+		REST:     o.REST, Holds: o.REST.AllowHolds || host != nil, Log: o.Log,
 		OnMembers: rememberPeers(o.DataDir, self, o.Log), Found: o.NewCluster,
 	}
 	failed := make(chan error, 1)
@@ -185,7 +196,7 @@ func StartNode(o NodeOptions) (_ *Node, err error) {
 	if err != nil {
 		return nil, recovery(o.DataDir, err)
 	}
-	return &Node{Node: n, Addresses: s.addresses, failed: failed, folder: folder}, nil
+	return &Node{Node: n, Addresses: s.addresses, failed: failed, folder: folder, store: c.Store, host: host}, nil
 }
 
 // checkFirstStart returns an error if the node would start a second cluster, or
@@ -241,6 +252,16 @@ type sockets struct {
 	http, raft, gossip net.Listener
 	packets            net.PacketConn
 	addresses          Addresses
+}
+
+// withFaults puts the sockets behind a host, unless links is nil, and returns how the node dials.
+func (s *sockets) withFaults(links livenet.Links) (*livenet.Host, dialFunc) {
+	if links == nil {
+		return nil, dialer(nil)
+	}
+	host := livenet.NewHost(links)
+	s.http, s.raft, s.gossip, s.packets = host.Listener(s.http), host.Listener(s.raft), host.Listener(s.gossip), host.Packets(s.packets)
+	return host, host.Dial
 }
 
 func (s *sockets) close() error {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/control"
 )
 
 // Event is a line of JSON on the standard output of a node's process.
@@ -37,8 +38,18 @@ type Process struct {
 	addresses Addresses
 	command   *exec.Cmd
 	input     io.WriteCloser
-	output    *bufio.Scanner // one Event a line
+	events    chan Event // closed at the end of the output
+	pipe      *control.Pipe
+	ended     chan struct{} // closed when exit is set
+	exit      error
+	failed    chan error // receives how the process ended
 }
+
+// Bounds of a process's output: events that nobody waits for, and the bytes of a line.
+const (
+	maxUnreadEvents = 16
+	maxLine         = 16 << 20
+)
 
 // stopTimeout is how long a process may take to stop before it is killed.
 const stopTimeout = 10 * time.Second
@@ -59,7 +70,9 @@ func StartProcess(name, path string, args []string, stderr io.Writer) (*Process,
 	if err := p.command.Start(); err != nil {
 		return nil, err
 	}
-	p.input, p.output = input, bufio.NewScanner(output)
+	p.events, p.ended, p.failed = make(chan Event, maxUnreadEvents), make(chan struct{}), make(chan error, 1)
+	p.input, p.pipe = input, control.NewPipe(input, p.ended)
+	go p.readOutput(output)
 	started, err := p.await(context.Background(), EventStarted)
 	if err != nil {
 		return nil, errors.Join(err, p.Close())
@@ -68,12 +81,30 @@ func StartProcess(name, path string, args []string, stderr io.Writer) (*Process,
 	return p, nil
 }
 
-// await reads the output until an event. If ctx ends first, it stops the process.
+// readOutput passes on the lines of the process, and then waits for its end.
+func (p *Process) readOutput(output io.Reader) {
+	lines := bufio.NewScanner(output)
+	lines.Buffer(nil, maxLine)
+	for lines.Scan() {
+		var e Event
+		if p.pipe.ReadLine(lines.Bytes()) || json.Unmarshal(lines.Bytes(), &e) != nil { // a library may write other lines
+			continue
+		}
+		if e.Event != "" && len(p.events) < maxUnreadEvents {
+			p.events <- e
+		}
+	}
+	close(p.events)
+	p.exit = p.command.Wait()
+	p.failed <- fmt.Errorf("process %d ended with %v", p.PID(), p.command.ProcessState)
+	close(p.ended)
+}
+
+// await waits for an event. If ctx ends first, it stops the process.
 func (p *Process) await(ctx context.Context, event string) (Event, error) {
 	defer context.AfterFunc(ctx, func() { _ = p.input.Close() })()
-	for p.output.Scan() {
-		var e Event
-		if json.Unmarshal(p.output.Bytes(), &e) == nil && e.Event == event { // a library may write other lines
+	for e := range p.events {
+		if e.Event == event {
 			return e, nil
 		}
 	}
@@ -125,14 +156,12 @@ func (p *Process) Kill() {
 func (p *Process) Close() error {
 	_ = p.input.Close() // the process stops at the end of its input
 	kill := time.AfterFunc(stopTimeout, func() { _ = p.command.Process.Kill() })
-	for p.output.Scan() { // Wait must not be called before all output is read
-	}
-	err := p.command.Wait()
+	<-p.ended
 	if !kill.Stop() {
 		return fmt.Errorf("node %s did not stop within %v and was killed", p.name, stopTimeout)
 	}
-	if err != nil {
-		return fmt.Errorf("node %s: %w", p.name, err)
+	if p.exit != nil {
+		return fmt.Errorf("node %s: %w", p.name, p.exit)
 	}
 	return nil
 }

@@ -103,13 +103,50 @@ type dialFunc func(ctx context.Context, address string) (net.Conn, error)
 
 // dialer returns a function that opens TCP connections, with TLS if c is not nil.
 func dialer(c *tls.Config) dialFunc {
-	var d interface {
-		DialContext(ctx context.Context, network, address string) (net.Conn, error)
-	} = &net.Dialer{}
-	if c != nil {
-		d = &tls.Dialer{Config: c}
+	return dialFunc(func(ctx context.Context, address string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, "tcp", address)
+	}).withinTLS(c)
+}
+
+// withinTLS adds a TLS handshake, unless c is nil.
+func (dial dialFunc) withinTLS(c *tls.Config) dialFunc {
+	if c == nil {
+		return dial
 	}
-	return func(ctx context.Context, address string) (net.Conn, error) { return d.DialContext(ctx, "tcp", address) }
+	return func(ctx context.Context, address string) (net.Conn, error) {
+		conn, err := dial(ctx, address)
+		if err != nil {
+			return nil, err
+		}
+		config := c.Clone()
+		config.ServerName, _, _ = net.SplitHostPort(address) // the dial has checked it
+		secured := tls.Client(conn, config)
+		if err := secured.HandshakeContext(ctx); err != nil {
+			return nil, errors.Join(err, conn.Close())
+		}
+		return secured, nil
+	}
+}
+
+// CheckAddress returns an [OptionsError] unless such a node may serve HTTP at an address.
+func (o NodeOptions) CheckAddress(address string) error {
+	return optionsError(o.Security.check(len(o.REST.Users) > 0, address))
+}
+
+// ListenHTTP opens another listener under the rules, and with the TLS, of such a node's HTTP API.
+func (o NodeOptions) ListenHTTP(address string) (net.Listener, error) {
+	if err := o.CheckAddress(address); err != nil {
+		return nil, err
+	}
+	_, config, err := o.Security.tlsConfigs()
+	if err != nil {
+		return nil, OptionsError{err}
+	}
+	l, err := net.Listen("tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	return withinTLS(l, config), nil
 }
 
 func withinTLS(l net.Listener, c *tls.Config) net.Listener {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/coordinator/documents"
+	"github.com/wlmsim/wlmsim/internal/control"
 )
 
 // Options configure a cluster.
@@ -104,6 +105,10 @@ type Cluster struct {
 	Leader    string               // name of the leader when the last node became ready
 	form      cluster.DimensionKey // of throttling limits, for new groups
 	temporary string               // folder that Close removes
+
+	startMember func(NodeOptions) (Member, error)
+	started     []NodeOptions       // of the members
+	controller  *control.Controller // owns the nodes after Control
 }
 
 // Up starts a cluster and waits until every node is ready. If it fails, it stops
@@ -120,7 +125,7 @@ func Up(ctx context.Context, o Options) (*Cluster, error) {
 			return inProcess{started}, err
 		}
 	}
-	c := &Cluster{Places: places, form: o.Node.Switches.DimensionKey}
+	c := &Cluster{Places: places, form: o.Node.Switches.DimensionKey, startMember: o.Process}
 	if o.DataDir == "" {
 		dir, err := os.MkdirTemp("", "wlmsim-up-")
 		if err != nil {
@@ -165,6 +170,7 @@ func (c *Cluster) start(ctx context.Context, o Options) error {
 			return fmt.Errorf("node %s: %w", n.Name, err)
 		}
 		c.Members = append(c.Members, m)
+		c.started = append(c.started, n)
 		nodes[n.Name] = identity{Gossip: m.Addresses().Gossip}
 	}
 	errs, leaders := make([]error, len(c.Members)), make([]string, len(c.Members))
@@ -214,8 +220,12 @@ func (c *Cluster) CreateIndex(ctx context.Context, x cluster.CreateIndex) error 
 // Close stops all nodes, in reverse order, and removes the temporary folder.
 func (c *Cluster) Close() error {
 	var errs []error
-	for i := len(c.Members) - 1; i >= 0; i-- {
-		errs = append(errs, c.Members[i].Close())
+	if c.controller != nil {
+		errs = append(errs, c.controller.Close())
+	} else {
+		for _, m := range slices.Backward(c.Members) {
+			errs = append(errs, m.Close())
+		}
 	}
 	if c.temporary != "" {
 		errs = append(errs, os.RemoveAll(c.temporary))

@@ -44,32 +44,6 @@ function phrase(event) {
 
 // ---- Elements -------------------------------------------------------------------------------
 
-const $ = id => document.getElementById(id);
-
-// h makes an element: h('a', {href: '#'}, 'text', another).
-function h(tag, attributes = {}, ...children) {
-  const e = document.createElement(tag);
-  for (const [name, value] of Object.entries(attributes)) {
-    if (name.startsWith('on')) e[name] = value;
-    else if (value !== false && value !== undefined && value !== null) e.setAttribute(name, value === true ? '' : value);
-  }
-  e.append(...children.flat(Infinity).filter(c => c !== null && c !== undefined && c !== false));
-  return e;
-}
-const breakable = text => String(text).split('_').flatMap((part, i) => i ? ['_', h('wbr'), part] : part);   // long names
-const code = text => h('code', {}, breakable(text));
-
-// wide holds a table that may be wider than a phone: then keys can scroll it.
-function wide(...children) {
-  const box = h('div', {class: 'wide'}, children);
-  new ResizeObserver(() => box.scrollWidth > box.clientWidth ? box.tabIndex = 0 : box.removeAttribute('tabindex')).observe(box);
-  return box;
-}
-const row = (...cells) => h('tr', {}, ...cells);
-const number = n => n.toLocaleString('en-GB');
-const many = (n, noun) => `${number(n)} ${noun}${n === 1 ? '' : 's'}`;
-const css = name => getComputedStyle(document.documentElement).getPropertyValue(name).trim();
-
 function time(ms) {
   if (ms === undefined) return '–';
   return ms < 1000 ? `${+ms.toPrecision(3)} ms` : `${+(ms / 1000).toPrecision(3)} s`;

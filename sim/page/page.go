@@ -25,7 +25,7 @@ import (
 // MaxBytes bounds a page, so that it can be sent by mail and opens at once.
 const MaxBytes = 10 << 20
 
-//go:embed page.html style.css *.js uplot
+//go:embed page.html style.css *.js uplot live/*.js live/*.css live/*.html
 var files embed.FS
 
 // Write writes a page with the list of all results, and the details of those that did not
@@ -33,16 +33,13 @@ var files embed.FS
 // out. history opens the history of a run, or returns [fs.ErrNotExist].
 func Write(w io.Writer, results []*result.Result, history func(*result.Result) (fs.File, error)) error {
 	var page bytes.Buffer
-	file := func(name string) {
-		text, _ := files.ReadFile(name) // it is embedded
-		page.Write(text)
-	}
+	file := func(name string) { page.Write(embedded(name)) }
 	file("page.html")
 	page.WriteString("<style>")
 	file("uplot/uPlot.min.css")
 	file("style.css")
 	page.WriteString("</style>\n")
-	scripts := []string{"uplot/uPlot.iife.min.js", "data.js", "list.js", "lanes.js", "race.js", "run.js", "size.js", "page.js"}
+	scripts := []string{"uplot/uPlot.iife.min.js", "elements.js", "curve.js", "data.js", "list.js", "lanes.js", "race.js", "run.js", "size.js", "page.js"}
 	room := MaxBytes - page.Len()
 	for _, name := range scripts {
 		text, _ := files.ReadFile(name)

@@ -113,7 +113,7 @@ function drawCurves(box, r, history, searches, faults) {
   const nice = [1, 2, 5].flatMap(n => [.001, .01, .1, 1, 10, 100].map(m => n * m)).sort((a, b) => a - b);
   const width = nice.find(w => end / w <= curvePoints) ?? end / curvePoints, bins = Math.ceil(end / width) + 1;
   const xs = Array.from({length: bins}, (_, i) => i * width), bin = ns => Math.min(bins - 1, Math.floor(seconds(ns) / width));
-  const draw = {xs, faults, end};
+  const draw = {xs, faults, end, onclick: showFrom};
 
   if (faults.length) {
     box.append(h('h2', {}, 'Faults'), h('ol', {type: 'A'}, faults.slice(0, shownFaults).map(f => h('li', {}, f.text, h('span', {class: 'soft'}, `, from ${+seconds(f.from).toFixed(2)} s to ${+seconds(f.to).toFixed(2)} s`)))));
@@ -175,47 +175,6 @@ function drawPermits(box, draw, searches, bin) {
     {label: 'permits taken', fill: '--work', stroke: '--work', values: b.values, steps: true},
     {label: 'limit', stroke: '--ink', dash: [5, 4], width: 1.5, values: b.limits, steps: true}], 110, [0, Math.max(...b.limits)]));
   box.append(h('div', {class: 'load'}, shown));
-}
-
-// curve draws series over the time of the run, with faults as bands.
-function curve(title, {xs, faults, end}, series, height = 170, ticks = undefined) {
-  series = series.filter(Boolean);
-  const box = h('figure', {style: 'margin: 0 0 12px'}, h('figcaption', {}, h('h3', {}, title)));
-  const ratio = devicePixelRatio, ink = css('--soft'), line = css('--line');
-  const bands = u => {
-    const {ctx, bbox} = u;
-    ctx.save();
-    ctx.font = `${12 * ratio}px sans-serif`;
-    faults.slice(0, 26).forEach((f, i) => {
-      const from = u.valToPos(seconds(f.from), 'x', true), to = Math.max(u.valToPos(seconds(f.to), 'x', true), from + 2 * ratio);
-      ctx.fillStyle = css('--window');
-      ctx.fillRect(from, bbox.top, to - from, bbox.height);
-      ctx.fillStyle = ink;
-      ctx.fillText(String.fromCharCode(65 + i), from + 3 * ratio, bbox.top + 12 * ratio);
-    });
-    ctx.restore();
-  };
-  const axis = {stroke: ink, grid: {stroke: line, width: 1}, ticks: {stroke: line, width: 1}, font: '12px sans-serif'};
-  const make = width => new uPlot({
-    width, height, padding: [8, 18, 0, 0],
-    scales: {x: {time: false, range: [0, end]}, y: {range: (_, least, most) => [0, Math.max(most * 1.1, 1)]}},
-    axes: [{...axis, size: 26, values: (_, all) => all.map(v => v + ' s')}, {...axis, size: 46, splits: ticks && (() => ticks)}],
-    cursor: {y: false, sync: {key: 'time'}, drag: {x: false, y: false}},
-    legend: {live: false, markers: {dash: (_, i) => series[i - 1]?.dash ? 'dashed' : 'solid'}},
-    hooks: {drawClear: [bands], ready: [u => u.over.addEventListener('click', () => showFrom(+u.posToVal(u.cursor.left, 'x').toFixed(4)))]},
-    series: [{}, ...series.map(s => ({
-      label: s.label, stroke: css(s.stroke), width: s.width ?? 1, dash: s.dash, fill: s.fill && css(s.fill) + '99', spanGaps: true,
-      paths: s.steps ? uPlot.paths.stepped({align: 1}) : undefined, points: {show: !!s.dots && s.values.filter(v => v !== null).length < 20, size: 4},
-    }))],
-  }, [xs, ...series.map(s => s.values)], box);
-  let plot;
-  new ResizeObserver(() => {
-    const width = Math.floor(box.clientWidth);
-    if (!width) return;
-    if (!plot) plot = make(width);
-    else if (plot.width !== width) plot.setSize({width, height});
-  }).observe(box);
-  return box;
 }
 
 // showFrom shows the steps from a time on.

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/coordinator/rest"
+	"github.com/wlmsim/wlmsim/internal/control"
+	"github.com/wlmsim/wlmsim/internal/livenet"
 	"github.com/wlmsim/wlmsim/sim/live"
 	"github.com/wlmsim/wlmsim/sim/world"
 )
@@ -26,6 +28,7 @@ type LiveCluster struct {
 
 	t       LiveTB
 	cluster *live.Cluster
+	control *control.Controller
 	client  *http.Client
 }
 
@@ -68,7 +71,7 @@ func (c *LiveCluster) start(o Options) error {
 	}
 	file = file.Filled()
 	node := live.NodeOptions{
-		Settings: live.Settings(), REST: rest.Config{Roles: file.Users}, Log: o.Log,
+		Settings: live.Settings(), REST: rest.Config{Roles: file.Users}, Log: o.Log, Links: livenet.Links{},
 		Processors: file.Cluster.Processors, Workers: file.Cluster.Workers, Queue: file.Cluster.Queue,
 	}
 	for key, value := range file.Cluster.Settings {
@@ -81,6 +84,9 @@ func (c *LiveCluster) start(o Options) error {
 	defer cancel()
 	if c.cluster, err = live.Up(ctx, live.Options{Places: live.PlacesOf(file), HTTP: "127.0.0.1:0", Node: node}); err != nil {
 		return err
+	}
+	if c.control, err = c.cluster.Control(); err != nil {
+		return errors.Join(err, c.cluster.Close())
 	}
 	c.t.Cleanup(c.close)
 	for _, m := range c.cluster.Members {
@@ -103,7 +109,7 @@ func (c *LiveCluster) Refuse(body string) {
 }
 
 func (c *LiveCluster) do(method, path, body string) (string, error) {
-	request, err := http.NewRequest(method, c.URLs[0]+path, strings.NewReader(body))
+	request, err := http.NewRequest(method, c.runningURL()+path, strings.NewReader(body))
 	if err != nil {
 		return "", err
 	}
@@ -120,6 +126,7 @@ func (c *LiveCluster) do(method, path, body string) (string, error) {
 }
 
 func (c *LiveCluster) close() {
+	c.Heal()
 	for end := time.Now().Add(liveEnd); ; time.Sleep(liveEnd / 100) {
 		running, _ := c.do(http.MethodGet, "/_cat/tasks?detailed&actions=*read/search,*read/scroll&h=node,running_time,description", "")
 		if running == "" {

@@ -1,0 +1,217 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/internal/console"
+	"github.com/wlmsim/wlmsim/internal/control"
+	"github.com/wlmsim/wlmsim/sim/columns"
+	"github.com/wlmsim/wlmsim/sim/live"
+)
+
+// ctlTimeout is longer than any command takes.
+const ctlTimeout = 2 * time.Minute
+
+// ctlFlags are the flags of `ctl`.
+type ctlFlags struct {
+	address, format            string
+	secure, ca, user, password string
+	duration, latency          string
+	request                    control.Request
+}
+
+func newCtl(s streams) *cobra.Command {
+	var f ctlFlags
+	c := &cobra.Command{
+		Use:   "ctl COMMAND [ARGUMENT...]",
+		Short: "Show the nodes of a live cluster, or inject a fault",
+		Long: `Show the nodes of a cluster of wlmsim up, or inject a fault. Faults need up --allow-faults,
+and mean the same as the scenario step in parentheses.
+
+  status             show the nodes, their state versions and the faults in force
+  stop NODE          leave the cluster, and the quorum, and shut down (leave)
+  kill NODE          end at once, like kill -9 (crash)
+  start NODE         restart with the same data and URL
+  partition SIDE...  block raft, gossip and open connections (link with loss: 1)
+  slow SIDE...       delay them by --latency in each direction (link with latency)
+  hold NODE [STEP]   wait at a step, by default applier.published (delay)
+  heal [ID]          end one partition, slow link or hold, or all; restarts no node
+
+NODE is a name, leader or all. SIDE is a comma-separated list of nodes, or rest; a single
+side is separated from the rest. Clients still reach every running node. Each command
+prints the status once it is in force.`,
+		Example: `  wlmsim ctl status
+  wlmsim ctl kill leader --for 10s
+  wlmsim ctl partition m1 m2,m3
+  wlmsim ctl slow m3 --latency 100ms..300ms
+  wlmsim ctl hold m2 applier.published    # the registration lag
+  wlmsim ctl heal`,
+		ValidArgs: append([]string{"status"}, control.Commands()...),
+		Args:      atLeastOne("command, such as status"),
+		RunE:      func(c *cobra.Command, args []string) error { return f.run(c.Context(), s, args[0], args[1:]) },
+	}
+	flags := c.Flags()
+	flags.StringVar(&f.address, "control", fmt.Sprintf("127.0.0.1:%d", defaultControlPort), "address or URL of the control API, which up prints, or of a running node")
+	flags.StringVar(&f.duration, "for", "", "end the fault after this time, such as 10s")
+	flags.StringVar(&f.latency, "latency", "", "with slow, a time such as 200ms or a range such as 100ms..300ms")
+	flags.BoolVar(&f.request.OneWay, "one-way", false, "with partition or slow, affect only traffic from an earlier side to a later one")
+	flags.StringVar(&f.request.Group, "group", "", "with hold, hold only what concerns this group")
+	flags.StringVar(&f.secure, "secure", "", "directory of up --secure, for the authority and the password")
+	flags.StringVar(&f.ca, "tls-ca", "", "PEM certificate of the authority to trust")
+	flags.StringVar(&f.user, "user", live.Admin, "user to log in as")
+	flags.StringVar(&f.password, "password", "", "password of the user")
+	flags.StringVar(&f.format, "format", "text", "text or json")
+	return c
+}
+
+func (f *ctlFlags) run(ctx context.Context, s streams, command string, args []string) error {
+	if err := cmp.Or(f.readFlags(), readCtlArguments(command, args, &f.request)); err != nil {
+		return usageError{err}
+	}
+	client, err := f.client()
+	if err != nil {
+		return usageError{err}
+	}
+	defer client.HTTP.CloseIdleConnections()
+	status, err := client.Do(ctx, command, f.request)
+	switch {
+	case err != nil:
+		return explainCtl(err)
+	case f.format == "json":
+		return json.NewEncoder(s.out).Encode(status)
+	}
+	_, err = io.WriteString(s.out, harmless(statusText(status)))
+	return err
+}
+
+func (f *ctlFlags) readFlags() error {
+	if f.format != "text" && f.format != "json" {
+		return fmt.Errorf("--format %s: want text or json", f.format)
+	}
+	if err := f.request.For.UnmarshalText([]byte(cmp.Or(f.duration, "0s"))); err != nil {
+		return fmt.Errorf("--for: %w", err)
+	}
+	if err := f.request.Latency.UnmarshalText([]byte(cmp.Or(f.latency, "0s"))); err != nil {
+		return fmt.Errorf("--latency: %w", err)
+	}
+	return nil
+}
+
+// readCtlArguments completes a request and checks it.
+func readCtlArguments(command string, args []string, r *control.Request) error {
+	next := func() (arg string) {
+		if len(args) > 0 {
+			arg, args = args[0], args[1:]
+		}
+		return arg
+	}
+	switch command {
+	case "status":
+		if !reflect.ValueOf(*r).IsZero() {
+			return errors.New("status takes none of --for, --latency, --one-way and --group")
+		}
+		return noArguments(nil, args)
+	case "partition", "slow":
+		for len(args) > 0 {
+			r.Sides = append(r.Sides, strings.Split(next(), ","))
+		}
+	case "hold":
+		r.Node = next()
+		r.Step = cmp.Or(probe.Step(next()), probe.ApplierPublished)
+	case "heal":
+		r.ID = next()
+	default:
+		r.Node = next()
+	}
+	if err := cmp.Or(control.Check(command, *r), noArguments(nil, args)); err != nil {
+		return fmt.Errorf("%w; see wlmsim ctl --help", err)
+	}
+	return nil
+}
+
+func (f *ctlFlags) client() (*console.Client, error) {
+	if f.secure != "" {
+		f.ca = cmp.Or(f.ca, filepath.Join(f.secure, "ca.pem"))
+	}
+	if f.secure != "" && f.password == "" {
+		password, err := os.ReadFile((&secureFlags{dir: f.secure}).passwordFile())
+		if err != nil {
+			return nil, fmt.Errorf("--secure: %w", err)
+		}
+		f.password = string(password)
+	}
+	if !strings.Contains(f.address, "://") {
+		f.address = scheme(f.ca != "") + "://" + f.address
+	}
+	at, err := url.Parse(f.address)
+	if err != nil || at.Port() == "" {
+		return nil, fmt.Errorf("--control %.80q: want host:port or a URL with a port", f.address)
+	}
+	trusted, err := live.Security{CA: f.ca}.Client()
+	client := &http.Client{Transport: &http.Transport{TLSClientConfig: trusted}, Timeout: ctlTimeout}
+	return &console.Client{HTTP: client, URL: at, User: f.user, Password: f.password}, err
+}
+
+// explainCtl adds what to do to an error of the control API.
+func explainCtl(err error) error {
+	response, responded := errors.AsType[*console.Error](err)
+	switch {
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return fmt.Errorf("%w; start a cluster with wlmsim up, or pass the address that it printed to --control", err)
+	case !responded || response.Status >= http.StatusConflict:
+		return err
+	case response.Status == http.StatusUnauthorized:
+		err = fmt.Errorf("%w; log in with --secure DIR, or --user and --password", err)
+	}
+	return usageError{err}
+}
+
+func statusText(s *control.Status) string {
+	rows := [][]string{{"node", "http", "state", "sees", "published", "notified", ""}}
+	for _, n := range s.Nodes {
+		cells := []string{"-", "-", "-", n.Reason}
+		if n.Report != nil {
+			cells = []string{fmt.Sprint(n.Members), fmt.Sprint(n.Published), fmt.Sprint(n.Notified), nodeNotes(n, s.Leader)}
+		}
+		rows = append(rows, slices.Concat([]string{n.Name, n.URL, string(n.State)}, cells))
+	}
+	lines := columns.Lines(rows, 0)
+	if s.Leader == "" {
+		lines = append(lines, "the cluster has no leader")
+	}
+	for _, f := range s.Faults {
+		lines = append(lines, "fault "+f.ID+": "+f.Description)
+	}
+	return strings.Join(lines, "\n") + "\n"
+}
+
+func nodeNotes(n control.NodeStatus, leader string) string {
+	var notes []string
+	if n.Name == leader {
+		notes = append(notes, "leader")
+	}
+	if n.Notified < n.Published {
+		notes = append(notes, "registration lag")
+	}
+	for _, step := range n.Holds {
+		notes = append(notes, "held at "+string(step))
+	}
+	return strings.Join(notes, ", ")
+}

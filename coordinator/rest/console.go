@@ -1,0 +1,38 @@
+package rest
+
+import (
+	"net"
+	"net/http"
+	"net/url"
+
+	"github.com/wlmsim/wlmsim/cluster"
+)
+
+// RequireLogin puts the login rules of a node in front of another handler.
+func RequireLogin(config Config, next http.Handler) http.Handler {
+	config.fillDefaults()
+	h := &Handler{config: config, guard: guard{ignoreNames: config.NoPrincipals, users: config.Users, verified: map[string][32]byte{}}}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if _, err := h.guard.principal(r); err != nil {
+			c := &call{Handler: h, w: w, r: r}
+			c.fail(err)
+			c.write()
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// redirectToPage handles /_wlmsim/ui.
+func (c *call) redirectToPage() error {
+	page, err := url.Parse(c.config.PageURL)
+	if err != nil || page.Host == "" {
+		return cluster.Errorf(cluster.ResourceNotFound, "only a cluster of wlmsim up has a live page")
+	}
+	if net.ParseIP(page.Hostname()).IsUnspecified() { // the client knows a name of this machine
+		page.Host = net.JoinHostPort((&url.URL{Host: c.r.Host}).Hostname(), page.Port())
+	}
+	c.header("Location", page.String())
+	c.status = http.StatusFound
+	return c.reply(plainText(page.String() + "\n"))
+}

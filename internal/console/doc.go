@@ -1,0 +1,9 @@
+// Package console serves the control API and the live page of wlmsim up, on a listener that
+// belongs to no node. Start with [New]; [Client] is the other end, for wlmsim ctl.
+//
+//	server := console.New(console.Config{Controller: cluster.Control(), Nodes: client})
+//	err := server.Serve(listener)
+//
+// Callers log in as they do on the nodes. Searches and changes of groups go to a node with the
+// caller's own credentials. Web pages of other origins can neither call the API nor frame the page.
+package console

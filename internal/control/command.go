@@ -1,0 +1,128 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// Request has the arguments of a command. They mean what they mean in a scenario.
+type Request struct {
+	Node    string            `json:"node,omitzero"`  // a name, leader or all
+	Sides   [][]string        `json:"sides,omitzero"` // names, leader or rest; a single side faces the rest
+	OneWay  bool              `json:"one_way,omitzero"`
+	Latency scenario.Range    `json:"latency,omitzero"`
+	Step    probe.Step        `json:"step,omitzero"`
+	Group   string            `json:"group,omitzero"` // name
+	For     scenario.Duration `json:"for,omitzero"`   // 0: until a command ends the fault
+	ID      string            `json:"id,omitzero"`    // of the fault to heal; "": all
+}
+
+// ErrFaultsDisabled is returned by [Controller.Do] unless faults are allowed.
+var ErrFaultsDisabled = errors.New("faults are disabled: start the cluster with wlmsim up --allow-faults")
+
+// InvalidError reports a request that is wrong, as opposed to one that is impossible now.
+type InvalidError string
+
+func (e InvalidError) Error() string { return string(e) }
+
+// Invalid formats an [InvalidError].
+func Invalid(format string, args ...any) error { return InvalidError(fmt.Sprintf(format, args...)) }
+
+// command is an entry of the API. run returns the ID of a new fault, if there is one.
+type command struct {
+	name               string
+	required, optional []string // fields of a Request
+	run                func(*Controller, Request) (id string, err error)
+}
+
+var commands = []command{
+	{"stop", []string{"node"}, []string{"for"}, (*Controller).stopNodes},
+	{"kill", []string{"node"}, []string{"for"}, (*Controller).killNodes},
+	{"start", []string{"node"}, nil, (*Controller).startNodes},
+	{"partition", []string{"sides"}, []string{"one_way", "for"}, (*Controller).changeLinks},
+	{"slow", []string{"sides", "latency"}, []string{"one_way", "for"}, (*Controller).changeLinks},
+	{"hold", []string{"node", "step"}, []string{"group", "for"}, (*Controller).holdStep},
+	{"heal", nil, []string{"id"}, (*Controller).heal},
+}
+
+// Commands returns the names that [Controller.Do] accepts.
+func Commands() (names []string) {
+	for _, c := range commands {
+		names = append(names, c.name)
+	}
+	return names
+}
+
+// Check returns an error unless a command exists and the request has its fields and no others.
+func Check(name string, r Request) error {
+	i := slices.Index(Commands(), name)
+	if i < 0 {
+		return Invalid("unknown command %.40q: one of status, %s", name, strings.Join(Commands(), ", "))
+	}
+	allowed := slices.Concat(commands[i].required, commands[i].optional)
+	for field, value := range reflect.ValueOf(r).Fields() {
+		key, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+		switch {
+		case value.IsZero() && slices.Contains(commands[i].required, key):
+			return Invalid("%s needs %q", name, key)
+		case !value.IsZero() && !slices.Contains(allowed, key):
+			return Invalid("%s does not take %q, only %s", name, key, strings.Join(allowed, ", "))
+		}
+	}
+	return nil
+}
+
+// Do executes a command and returns the status once it is in force.
+func (c *Controller) Do(ctx context.Context, name string, r Request) (*Status, error) {
+	if !c.allowFaults {
+		return nil, ErrFaultsDisabled
+	}
+	if err := Check(name, r); err != nil {
+		return nil, err
+	}
+	var id string
+	err := c.inTurn(ctx, func() (err error) {
+		id, err = commands[slices.Index(Commands(), name)].run(c, r)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	if name == "start" {
+		c.awaitReady(ctx)
+	}
+	s := c.Status(ctx)
+	s.ID = id
+	return s, nil
+}
+
+// resolve returns the members that a word names: a node, the leader or all.
+func (c *Controller) resolve(word string) ([]*member, error) {
+	switch word {
+	case scenario.All:
+		return c.members, nil
+	case scenario.Leader:
+		if word = c.Status(c.ctx).Leader; word == "" {
+			return nil, errors.New("there is no leader at this moment")
+		}
+	}
+	names := namesOf(c.members)
+	if i := slices.Index(names, word); i >= 0 {
+		return c.members[i : i+1], nil
+	}
+	return nil, Invalid("unknown node %.40q: one of %s, or leader", word, strings.Join(names, ", "))
+}
+
+func namesOf(members []*member) (names []string) {
+	for _, m := range members {
+		names = append(names, m.Name)
+	}
+	return names
+}

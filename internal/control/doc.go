@@ -1,0 +1,13 @@
+// Package control watches the nodes of a live cluster and injects faults into them. It is
+// behind wlmsim ctl, the live page and simtest.Live. Start with [Controller].
+//
+//	c := cluster.Control()
+//	status, err := c.Do(ctx, "partition", control.Request{Sides: [][]string{{"leader"}}})
+//	status, err = c.Do(ctx, "heal", control.Request{ID: status.ID})
+//
+// The controller sends each node a [Call], which an [Agent] in the node's process executes.
+// Calls do not use the nodes' network, so they work during any fault.
+//
+// Commands take effect one at a time, and an invalid one changes nothing. [Controller.Status]
+// never waits for a command. A node that restarts during a partition starts behind it.
+package control

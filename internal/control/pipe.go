@@ -1,0 +1,95 @@
+package control
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+)
+
+// linePrefix marks calls and replies among the other lines of a node's standard streams.
+const linePrefix = "control "
+
+type reply struct {
+	Report *Report
+	Error  string
+}
+
+func writeLine(w io.Writer, v any) error {
+	text, err := json.Marshal(v)
+	if err == nil {
+		_, err = fmt.Fprintf(w, "%s%s\n", linePrefix, text)
+	}
+	return err
+}
+
+// ServeLine executes the call in a line and writes the reply. It reports whether the line is a call.
+func (a Agent) ServeLine(ctx context.Context, line []byte, out io.Writer) bool {
+	text, isCall := bytes.CutPrefix(line, []byte(linePrefix))
+	if !isCall {
+		return false
+	}
+	var call Call
+	var r reply
+	err := json.Unmarshal(text, &call)
+	if err == nil {
+		r.Report, err = a.Call(ctx, call)
+	}
+	if err != nil {
+		r.Error = err.Error()
+	}
+	_ = writeLine(out, r) // fails only if the caller has ended
+	return true
+}
+
+// Pipe calls the agent of another process, through its standard streams.
+type Pipe struct {
+	input   io.Writer
+	ended   <-chan struct{}
+	pending chan chan reply // the one call in progress, also after its caller gave up
+}
+
+// NewPipe returns the pipe to a process. ended is closed when that has ended.
+func NewPipe(input io.Writer, ended <-chan struct{}) *Pipe {
+	return &Pipe{input, ended, make(chan chan reply, 1)}
+}
+
+// ReadLine takes a line of the process's output. It reports whether the line is a reply.
+func (p *Pipe) ReadLine(line []byte) bool {
+	text, isReply := bytes.CutPrefix(line, []byte(linePrefix))
+	if !isReply || len(p.pending) == 0 {
+		return false
+	}
+	var r reply
+	if err := json.Unmarshal(text, &r); err != nil {
+		r.Error = err.Error()
+	}
+	caller := <-p.pending
+	caller <- r
+	return true
+}
+
+// Call is [Agent.Call] in the other process.
+func (p *Pipe) Call(ctx context.Context, c Call) (*Report, error) {
+	replied, turn := make(chan reply, 1), p.pending
+	for {
+		select {
+		case turn <- replied:
+			turn = nil
+			if err := writeLine(p.input, c); err != nil {
+				return nil, err
+			}
+		case r := <-replied:
+			if r.Error != "" {
+				return r.Report, errors.New(r.Error)
+			}
+			return r.Report, nil
+		case <-p.ended:
+			return nil, errors.New("the process of a node has ended")
+		case <-ctx.Done():
+			return nil, fmt.Errorf("the process of a node does not respond: %w", ctx.Err())
+		}
+	}
+}

@@ -1,0 +1,142 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster"
+)
+
+// State says whether a node is running, or why not.
+type State string
+
+// The states.
+const (
+	Running      State = "running"
+	Starting     State = "starting"     // it has not caught up with the cluster
+	Unresponsive State = "unresponsive" // its process sent no report in time
+	Stopped      State = "stopped"
+	Killed       State = "killed"
+	Died         State = "died" // without a command
+)
+
+// Status is the state of a cluster.
+type Status struct {
+	ID          string       `json:"id,omitempty"` // of the fault that a command has started
+	Leader      string       `json:"leader"`       // "": none
+	AllowFaults bool         `json:"allow_faults"`
+	Nodes       []NodeStatus `json:"nodes"`
+	Faults      []*Fault     `json:"faults"`
+}
+
+// NodeStatus is the state of a node.
+type NodeStatus struct {
+	Name    string         `json:"name"`
+	URL     string         `json:"url"`
+	Roles   []cluster.Role `json:"roles"`
+	State   State          `json:"state"`
+	Reason  string         `json:"reason,omitempty"` // why it died, or could not leave
+	PID     int            `json:"pid,omitempty"`
+	*Report                // nil unless it is running or starting
+}
+
+const (
+	reportTimeout = 2 * time.Second
+	pollInterval  = 200 * time.Millisecond // well below the time that an election takes
+)
+
+// Status requests a report from every running node.
+func (c *Controller) Status(ctx context.Context) *Status {
+	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
+	defer cancel()
+	s := &Status{AllowFaults: c.allowFaults, Nodes: make([]NodeStatus, len(c.members)), Faults: *c.faults.Load()}
+	var calls sync.WaitGroup
+	for i, m := range c.members {
+		calls.Go(func() { s.Nodes[i] = m.status(ctx) })
+	}
+	calls.Wait()
+	s.Leader = s.newestLeader()
+	return s
+}
+
+func (m *member) status(ctx context.Context) NodeStatus {
+	l := m.life.Load()
+	s := NodeStatus{Name: m.Name, URL: m.URL, Roles: m.Roles, State: l.state, Reason: l.reason}
+	if l.state != Running {
+		return s
+	}
+	s.PID = l.PID
+	s.Report, _ = l.Call(ctx, Call{}) // nil after an error
+	if s.Report == nil {
+		s.State = Unresponsive
+	} else if !s.Ready {
+		s.State = Starting
+	}
+	return s
+}
+
+// newestLeader returns the leader of the highest term. Followers remember a lost leader for
+// a while, so they count only for a leader that joined from outside and sends no reports.
+func (s *Status) newestLeader() (leader string) {
+	var term uint64
+	for _, n := range s.Nodes {
+		if n.Report != nil && n.Leader != "" && n.Term >= term && (n.Leader == n.Name || s.Node(n.Leader) == nil) {
+			leader, term = n.Leader, n.Term
+		}
+	}
+	return leader
+}
+
+// Node returns the node with a name, or nil.
+func (s *Status) Node(name string) *NodeStatus {
+	if i := slices.IndexFunc(s.Nodes, func(n NodeStatus) bool { return n.Name == name }); i >= 0 {
+		return &s.Nodes[i]
+	}
+	return nil
+}
+
+// Group returns a group of the newest state that a node has published.
+func (s *Status) Group(name string) (Group, error) {
+	newest := &Report{}
+	for _, n := range s.Nodes {
+		if n.Report != nil && n.Published > newest.Published {
+			newest = n.Report
+		}
+	}
+	if i := slices.IndexFunc(newest.Groups, func(g Group) bool { return g.Name == name }); i >= 0 {
+		return newest.Groups[i], nil
+	}
+	return Group{}, Invalid("no running node has a group named %.40q", name)
+}
+
+// Watch logs a line when a node goes down or returns and when the leader changes, until ctx
+// ends. It returns an error when every node has died without a command.
+func (c *Controller) Watch(ctx context.Context, log func(string)) error {
+	c.log.Store(&log)
+	defer c.log.Store(nil)
+	for leader := c.Status(ctx).Leader; c.pause(ctx, pollInterval); {
+		s := c.Status(ctx)
+		switch {
+		case ctx.Err() != nil:
+		case !slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool { return n.State != Died }):
+			return errors.New("every node has died")
+		case s.Leader == leader:
+		case s.Leader == "":
+			log("the cluster has no leader")
+		default:
+			log("the leader is now " + s.Leader)
+		}
+		leader = s.Leader
+	}
+	return nil
+}
+
+func (c *Controller) logf(format string, args ...any) {
+	if log := c.log.Load(); log != nil {
+		(*log)(fmt.Sprintf(format, args...))
+	}
+}

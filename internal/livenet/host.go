@@ -1,0 +1,120 @@
+package livenet
+
+import (
+	"context"
+	"io"
+	"net"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// Host applies faults to the sockets of one run of a node.
+type Host struct {
+	// Tap, if set, is called for each direction of a dialed connection and for each datagram.
+	// The function that it returns receives the bytes. Set it before the first use.
+	Tap func(peer string, incoming, datagram bool) func([]byte)
+
+	ctx    context.Context // ends with Close
+	cancel context.CancelFunc
+	table  atomic.Pointer[linkTable]
+	open   sync.Map // its keys are the sockets that Close closes
+}
+
+type linkTable struct {
+	links    Links
+	replaced chan struct{}
+}
+
+// NewHost returns a host with its first links.
+func NewHost(links Links) *Host {
+	h := &Host{}
+	h.ctx, h.cancel = context.WithCancel(context.Background())
+	h.table.Store(&linkTable{links, make(chan struct{})})
+	return h
+}
+
+// SetLinks replaces the links, also those of open connections.
+func (h *Host) SetLinks(links Links) {
+	close(h.table.Swap(&linkTable{links, make(chan struct{})}).replaced)
+}
+
+// Close closes all connections, as the end of a process does. Nothing is sent afterwards.
+// Listeners are left to their owner, but reset what they accept.
+func (h *Host) Close() {
+	h.cancel()
+	for socket := range h.open.Range {
+		_ = socket.(io.Closer).Close() // it may be closed already
+	}
+}
+
+func (h *Host) path(peer string, d direction) Path { return h.table.Load().links[peer][d] }
+
+// arrival returns when a message that is sent now arrives, unless a partition delays it.
+func (h *Host) arrival(peer string, d direction) time.Time {
+	return time.Now().Add(h.path(peer, d).latency())
+}
+
+// awaitArrival waits until a time, and then for as long as the path is partitioned.
+func (h *Host) awaitArrival(ctx context.Context, peer string, d direction, at time.Time) error {
+	for h.ctx.Err() == nil {
+		table := h.table.Load()
+		var due <-chan time.Time
+		if wait := time.Until(at); wait > 0 {
+			due = time.After(wait)
+		} else if !table.links[peer][d].Blocked {
+			return nil
+		}
+		select {
+		case <-due:
+		case <-table.replaced:
+		case <-h.ctx.Done():
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return net.ErrClosed
+}
+
+func (h *Host) tap(peer string, d direction, datagram bool) func([]byte) {
+	if h.Tap == nil {
+		return func([]byte) {}
+	}
+	return h.Tap(peer, d == inbound, datagram)
+}
+
+// ownedConn is a connection that ends with its host.
+type ownedConn struct {
+	net.Conn
+	host *Host
+}
+
+func (h *Host) own(conn net.Conn) net.Conn {
+	owned := &ownedConn{conn, h}
+	h.open.Store(owned, nil)
+	if h.ctx.Err() != nil {
+		_ = owned.Close() // its first use reports that
+	}
+	return owned
+}
+
+func (c *ownedConn) Close() error {
+	c.host.open.Delete(c)
+	return c.Conn.Close()
+}
+
+// Listener returns a listener whose connections end with the host.
+func (h *Host) Listener(l net.Listener) net.Listener { return ownedListener{l, h} }
+
+type ownedListener struct {
+	net.Listener
+	host *Host
+}
+
+func (l ownedListener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	return l.host.own(conn), nil
+}

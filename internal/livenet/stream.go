@@ -1,0 +1,73 @@
+package livenet
+
+import (
+	"bytes"
+	"context"
+	"net"
+	"time"
+)
+
+// A writer blocks when maxSegments of up to segmentBytes are in flight, as with a full TCP window.
+const (
+	maxSegments  = 1024
+	segmentBytes = 16 << 10
+)
+
+// segment is a piece of a stream in flight. One without bytes is its end.
+type segment struct {
+	bytes   []byte
+	arrival time.Time
+}
+
+// Dial opens a TCP connection. It takes one round trip, and waits during a partition.
+func (h *Host) Dial(ctx context.Context, address string) (net.Conn, error) {
+	for _, d := range []direction{outbound, inbound} {
+		if err := h.awaitArrival(ctx, address, d, h.arrival(address, d)); err != nil {
+			return nil, &net.OpError{Op: "dial", Net: "tcp", Err: err}
+		}
+	}
+	socket, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	near, far := net.Pipe() // which implements the deadlines
+	socket, far = h.own(socket), h.own(far)
+	go h.relay(far, socket, address, outbound)
+	go h.relay(socket, far, address, inbound)
+	return relayedConn{near, socket}, nil
+}
+
+// relay copies one direction of a connection until its source ends, and then closes the
+// destination, which ends the other direction.
+func (h *Host) relay(from, to net.Conn, peer string, d direction) {
+	inFlight := make(chan segment, maxSegments)
+	go h.readSegments(from, peer, d, inFlight)
+	defer to.Close()
+	for s := range inFlight {
+		if h.awaitArrival(h.ctx, peer, d, s.arrival) == nil && len(s.bytes) > 0 {
+			_, _ = to.Write(s.bytes) // the other direction reports a broken connection
+		}
+	}
+}
+
+func (h *Host) readSegments(from net.Conn, peer string, d direction, inFlight chan<- segment) {
+	defer close(inFlight)
+	tap, buffer := h.tap(peer, d, false), make([]byte, segmentBytes)
+	for {
+		n, err := from.Read(buffer)
+		tap(buffer[:n])
+		inFlight <- segment{bytes.Clone(buffer[:n]), h.arrival(peer, d)}
+		if err != nil {
+			return
+		}
+	}
+}
+
+// relayedConn is the dialer's end of a connection, with the addresses of the socket behind it.
+type relayedConn struct {
+	net.Conn
+	socket net.Conn
+}
+
+func (c relayedConn) LocalAddr() net.Addr  { return c.socket.LocalAddr() }
+func (c relayedConn) RemoteAddr() net.Addr { return c.socket.RemoteAddr() }

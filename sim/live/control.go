@@ -1,0 +1,86 @@
+package live
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+
+	"github.com/wlmsim/wlmsim/internal/control"
+	"github.com/wlmsim/wlmsim/internal/livenet"
+)
+
+// Control hands the nodes over to a controller, for wlmsim up and simtest.Live. It allows
+// faults if the nodes have [NodeOptions.Links]. Members keeps the first run of each node.
+func (c *Cluster) Control() (*control.Controller, error) {
+	if c.controller != nil {
+		return c.controller, nil
+	}
+	scheme := "http://"
+	if c.started[0].Security.Cert != "" {
+		scheme = "https://"
+	}
+	nodes := make([]control.Node, len(c.Members))
+	for i, m := range c.Members {
+		first, err := instanceOf(m)
+		if err != nil {
+			return nil, err
+		}
+		nodes[i] = control.Node{
+			Name: m.Name(), URL: scheme + m.Addresses().HTTP, Roles: c.Places[i].Roles, First: first,
+			Restart: func(links livenet.Links) (*control.Instance, error) { return c.restart(i, links) },
+		}
+	}
+	c.controller = control.New(nodes, c.started[0].Links != nil)
+	return c.controller, nil
+}
+
+// restart starts a member again on its data directory and its HTTP port.
+func (c *Cluster) restart(i int, links livenet.Links) (*control.Instance, error) {
+	o := c.started[i]
+	o.NewCluster, o.Links, o.Join = false, links, nil
+	o.HTTP = withPortOf(o.HTTP, c.Members[i].Addresses().HTTP)
+	for j, other := range c.Members {
+		if j != i {
+			o.Join = append(o.Join, other.Addresses().Gossip)
+		}
+	}
+	m, err := c.startMember(o)
+	if err != nil {
+		return nil, err
+	}
+	instance, err := instanceOf(m)
+	if err != nil {
+		return nil, errors.Join(err, m.Close())
+	}
+	return instance, nil
+}
+
+// withPortOf returns a valid address with the port of another.
+func withPortOf(address, other string) string {
+	return netip.AddrPortFrom(netip.MustParseAddrPort(address).Addr(), netip.MustParseAddrPort(other).Port()).String()
+}
+
+func instanceOf(m Member) (*control.Instance, error) {
+	i := &control.Instance{PID: m.PID(), Addresses: []string{m.Addresses().Raft, m.Addresses().Gossip}, Close: m.Close}
+	switch m := m.(type) {
+	case inProcess:
+		i.Call, i.Failed, i.Kill = m.Agent().Call, m.failed, m.kill
+	case *Process:
+		i.Call, i.Failed, i.Kill = m.pipe.Call, m.failed, m.Kill
+	default:
+		return nil, fmt.Errorf("node %s is a %T, which cannot be controlled", m.Name(), m)
+	}
+	return i, nil
+}
+
+// Agent returns what executes a controller's calls on this node.
+func (n *Node) Agent() control.Agent { return control.Agent{Node: n.Node, Host: n.host} }
+
+// kill ends the node like kill -9: first its connections break and its store stops changing.
+func (n *Node) kill() {
+	if n.host != nil {
+		n.host.Close()
+	}
+	n.store.Freeze()
+	_ = n.Close() // a killed process would have closed nothing
+}

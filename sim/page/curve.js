@@ -1,0 +1,96 @@
+'use strict';
+// Charts over time, for the result pages and the live page.
+
+/**
+ * @typedef {object} Timeline
+ * @property {number[]} xs seconds
+ * @property {number} [start] of the axis; default 0
+ * @property {number} end
+ * @property {{from: number, to: number}[]} faults in nanoseconds
+ * @property {(seconds: number) => void} [onclick]
+ */
+
+/**
+ * @typedef {object} Series
+ * @property {string} label
+ * @property {(number | null)[]} values
+ * @property {string} stroke a custom property, as is fill
+ * @property {string} [fill]
+ * @property {number} [width]
+ * @property {number[]} [dash]
+ * @property {boolean} [steps]
+ * @property {boolean} [dots]
+ */
+
+/**
+ * Draws series over time, with faults as bands. The figure's setData replaces the values.
+ * @param {string} title
+ * @param {Timeline} timeline
+ * @param {(Series | false)[]} given
+ * @param {number} height
+ * @param {number[]} [ticks]
+ */
+function curve(title, timeline, given, height = 170, ticks = undefined) {
+  const series = given.filter(s => !!s);
+  const box = h('figure', {style: 'margin: 0 0 12px'}, h('figcaption', {}, h('h3', {}, title)));
+  /** @type {import('uplot').AlignedData} */
+  let data = [timeline.xs, ...series.map(s => s.values)];
+  /** @type {import('uplot') | undefined} */
+  let plot;
+  new ResizeObserver(() => {
+    const width = Math.floor(box.clientWidth);
+    if (!width) return;
+    if (!plot) plot = new uPlot({width, height, ...plotOptions(timeline, series, ticks)}, data, box);
+    else if (plot.width !== width) plot.setSize({width, height});
+  }).observe(box);
+  /** @param {import('uplot').AlignedData} next */
+  const setData = next => {
+    data = next;
+    plot?.setData(data);
+  };
+  return Object.assign(box, {setData});
+}
+
+/**
+ * @param {Timeline} timeline
+ * @param {Series[]} series
+ * @param {number[]} [ticks]
+ * @returns {Omit<import('uplot').Options, 'width' | 'height'>}
+ */
+function plotOptions({start = 0, end, faults, onclick}, series, ticks) {
+  const line = {stroke: css('--line'), width: 1};
+  const axis = {stroke: css('--soft'), grid: line, ticks: line, font: '12px sans-serif'};
+  return {
+    padding: [8, 18, 0, 0],
+    scales: {x: {time: false, range: [start, end]}, y: {range: (_, least, most) => [0, Math.max(most * 1.1, 1)]}},
+    axes: [{...axis, size: 26, values: (_, all) => all.map(v => v + ' s')}, {...axis, size: 46, splits: ticks && (() => ticks)}],
+    cursor: {y: false, sync: {key: 'time'}, drag: {x: false, y: false}},
+    legend: {live: false, markers: {dash: (_, i) => series[i - 1]?.dash ? 'dashed' : 'solid'}},
+    hooks: {
+      drawClear: [u => drawBands(u, faults)],
+      ready: [u => u.over.addEventListener('click', () => onclick?.(+u.posToVal(u.cursor.left ?? 0, 'x').toFixed(4)))],
+    },
+    series: [{}, ...series.map(s => ({
+      label: s.label, stroke: css(s.stroke), width: s.width ?? 1, dash: s.dash, fill: s.fill && css(s.fill) + '99', spanGaps: true,
+      paths: s.steps ? uPlot.paths.stepped?.({align: 1}) : undefined, points: {show: !!s.dots && s.values.filter(v => v !== null).length < 20, size: 4},
+    }))],
+  };
+}
+
+/**
+ * @param {import('uplot')} u
+ * @param {Timeline['faults']} faults
+ */
+function drawBands(u, faults) {
+  const {ctx, bbox} = u, ratio = devicePixelRatio;
+  ctx.save();
+  ctx.font = `${12 * ratio}px sans-serif`;
+  faults.slice(0, 26).forEach((f, i) => {
+    const from = u.valToPos(f.from / 1e9, 'x', true), to = Math.max(u.valToPos(f.to / 1e9, 'x', true), from + 2 * ratio);
+    ctx.fillStyle = css('--window');
+    ctx.fillRect(from, bbox.top, to - from, bbox.height);
+    ctx.fillStyle = css('--soft');
+    ctx.fillText(String.fromCharCode(65 + i), from + 3 * ratio, bbox.top + 12 * ratio);
+  });
+  ctx.restore();
+}

@@ -1,0 +1,51 @@
+'use strict';
+// Elements and formats that the result pages and the live page share.
+
+/** @param {string} id */
+const $ = id => /** @type {HTMLElement} */ (document.getElementById(id));
+
+/**
+ * Makes an element: h('a', {href: '#'}, 'text', another). Strings become text, never markup.
+ * @template {keyof HTMLElementTagNameMap} Tag
+ * @param {Tag} tag
+ * @param {Record<string, unknown>} attributes
+ * @param {...unknown} children nodes, text and nested lists; null, undefined and false are left out
+ * @returns {HTMLElementTagNameMap[Tag]}
+ */
+function h(tag, attributes = {}, ...children) {
+  const e = document.createElement(tag);
+  for (const [name, value] of Object.entries(attributes)) {
+    if (name.startsWith('on')) Object.assign(e, {[name]: value});
+    else if (value !== false && value !== undefined && value !== null) e.setAttribute(name, value === true ? '' : String(value));
+  }
+  e.append(.../** @type {(Node | string)[]} */ (children.flat(Infinity).filter(c => c !== null && c !== undefined && c !== false)));
+  return e;
+}
+
+/** @param {string} text a long name, which may break after each underscore */
+const breakable = text => String(text).split('_').flatMap((part, i) => i ? ['_', h('wbr'), part] : part);
+
+/** @param {string} text */
+const code = text => h('code', {}, breakable(text));
+
+/**
+ * Holds a table that may be wider than a phone: then keys can scroll it.
+ * @param {...unknown} children
+ */
+function wide(...children) {
+  const box = h('div', {class: 'wide'}, children);
+  new ResizeObserver(() => box.scrollWidth > box.clientWidth ? box.tabIndex = 0 : box.removeAttribute('tabindex')).observe(box);
+  return box;
+}
+
+/** @param {...unknown} cells */
+const row = (...cells) => h('tr', {}, ...cells);
+
+/** @param {number} n */
+const number = n => n.toLocaleString('en-GB');
+
+/** @type {(n: number, noun: string) => string} */
+const many = (n, noun) => `${number(n)} ${noun}${n === 1 ? '' : 's'}`;
+
+/** @param {string} name of a custom property */
+const css = name => getComputedStyle(document.documentElement).getPropertyValue(name).trim();

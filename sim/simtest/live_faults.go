@@ -1,0 +1,95 @@
+package simtest
+
+import (
+	"context"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/internal/control"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+type (
+	// LiveStatus is what wlmsim ctl status shows: the Leader, the Nodes and the Faults in force.
+	LiveStatus = control.Status
+	// LiveNode has a node's Name, URL and State. While it runs, it also has the Published and
+	// Notified versions of the cluster state, its Groups and the Buckets in use.
+	LiveNode = control.NodeStatus
+)
+
+// Status returns the current state of the cluster.
+func (c *LiveCluster) Status() *LiveStatus { return c.control.Status(context.Background()) }
+
+// Stop makes a node leave the cluster and shut down, like the step leave. Here and below, a
+// node is a name, "leader" or "all", and the test fails if the command is impossible.
+func (c *LiveCluster) Stop(node string) {
+	c.t.Helper()
+	c.command("stop", control.Request{Node: node})
+}
+
+// Kill ends a node at once, like the step crash.
+func (c *LiveCluster) Kill(node string) {
+	c.t.Helper()
+	c.command("kill", control.Request{Node: node})
+}
+
+// Start restarts a node with its data and its URL. It waits up to 30 seconds for the node to
+// catch up, unless a fault is in force or most managers are down.
+func (c *LiveCluster) Start(node string) {
+	c.t.Helper()
+	c.command("start", control.Request{Node: node})
+}
+
+// Partition blocks all traffic between the sides; a single side is separated from the rest.
+// Clients still reach every node. It returns an ID for [LiveCluster.Heal].
+func (c *LiveCluster) Partition(sides ...[]string) string {
+	c.t.Helper()
+	return c.command("partition", control.Request{Sides: sides})
+}
+
+// Slow is like [LiveCluster.Partition], but delays the traffic in each direction.
+func (c *LiveCluster) Slow(latency time.Duration, sides ...[]string) string {
+	c.t.Helper()
+	d := scenario.Duration(latency)
+	return c.command("slow", control.Request{Sides: sides, Latency: scenario.Range{Min: d, Max: d}})
+}
+
+// Hold makes a node's goroutines wait at a step. It returns an ID for [LiveCluster.Heal].
+func (c *LiveCluster) Hold(node string, step probe.Step) string {
+	c.t.Helper()
+	return c.command("hold", control.Request{Node: node, Step: step})
+}
+
+// Heal ends some partitions, slow links and holds, or without IDs all. It restarts no node.
+func (c *LiveCluster) Heal(ids ...string) {
+	c.t.Helper()
+	if len(ids) == 0 {
+		c.command("heal", control.Request{})
+	}
+	for _, id := range ids {
+		c.command("heal", control.Request{ID: id})
+	}
+}
+
+func (c *LiveCluster) command(name string, r control.Request) (id string) {
+	c.t.Helper()
+	status, err := c.control.Do(context.Background(), name, r)
+	if err != nil {
+		stop(c.t, "%s: %v", name, err)
+		return ""
+	}
+	return status.ID
+}
+
+// runningURL returns the URL of the leader, or else of a running node if there is one.
+func (c *LiveCluster) runningURL() string {
+	status, url := c.Status(), c.URLs[0]
+	for _, n := range status.Nodes {
+		if n.Name == status.Leader {
+			return n.URL
+		} else if n.State == control.Running {
+			url = n.URL
+		}
+	}
+	return url
+}
