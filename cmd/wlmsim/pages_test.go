@@ -71,7 +71,7 @@ var (
 	block     = regexp.MustCompile("(?ms)^ *```(\\w*)\n(.*?)^ *```$")
 	span      = regexp.MustCompile("`([^`\n]+)`")
 	isCommand = regexp.MustCompile(`^(?:wlmsim|make|go|git) .*`)
-	isName    = regexp.MustCompile(`^(wlmsim (run|explore|fuzz|size|diff|merge|node|validate)$|go |git )`)
+	isName    = regexp.MustCompile(`^(wlmsim (run|explore|fuzz|size|diff|merge|node|ctl|validate)$|go |git )`)
 	isLive    = regexp.MustCompile(`^wlmsim (up|node)\b`)
 	beginning = regexp.MustCompile(`^[^:\n]*`)
 	comment   = regexp.MustCompile(`\s+#.*`)
@@ -151,6 +151,9 @@ func try(t *testing.T, dir, line string) string {
 	}
 	if isLive.MatchString(line) {
 		script = "exec " + strings.Replace(line, "GOSSIP_ADDRESS", "127.0.0.1:9400", 1) + " --http 127.0.0.1:0"
+	}
+	if strings.HasPrefix(line, "wlmsim ctl ") { // on a cluster of its own
+		script += " --control " + startControlled(t, "--allow-faults").Control
 	}
 	if slices.Contains(failing, line) {
 		want = 1
