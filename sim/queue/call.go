@@ -58,10 +58,13 @@ func (s *search) newCall(on *node, p phase) *call {
 }
 
 // send sends a call to its node.
-func (c *call) send() {
+func (c *call) send() { c.sendIn(c.latency(c.search.on, c.on)) }
+
+// sendIn sends a call in a message that travels for a time.
+func (c *call) sendIn(there time.Duration) {
 	c.state, c.sent = sent, c.now
 	c.pending(1)
-	if there := c.latency(c.search.on, c.on); c.on.hasRoom() {
+	if c.on.hasRoom() {
 		c.early = there // it waits for nobody, so its arrival need not be an event
 		c.on.submit(c)
 	} else {
@@ -71,7 +74,7 @@ func (c *call) send() {
 
 // pending counts a call for a shard, for the choice among copies.
 func (c *call) pending(n int) {
-	if c.kind.replicated && c.shard != nil {
+	if c.hasReplicas && c.shard != nil {
 		c.search.on.copies.Pending(c.on.name, n)
 	}
 }

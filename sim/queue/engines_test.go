@@ -87,7 +87,8 @@ func requireAgreement(t *testing.T, f *scenario.File) {
 }
 
 // generate returns a scenario of about 200 searches. Its first load opens the connections
-// between nodes, which the fast model leaves out.
+// between nodes, which the fast model leaves out. Short latencies are ranges, because the engines
+// break ties between messages differently, which shows in full queues.
 func generate(seed uint64) string {
 	random := rand.New(rand.NewPCG(seed, 0))
 	oneOf := func(choices ...string) string { return choices[random.IntN(len(choices))] }
@@ -98,7 +99,7 @@ load:
   warm-up: {index: all, every: 100ms, for: 400ms}
   l: {group: g, users: 3, index: logs, from: 2s, for: 5s, via: %s, size: %s, %s%s%s}
 `,
-		oneOf("100us", "1ms..5ms", "1ms..5ms", "25ms", "10ms..40ms", "60ms..130ms"),
+		oneOf("50us..150us", "1ms..5ms", "1ms..5ms", "25ms", "10ms..40ms", "60ms..130ms"),
 		oneOf("workers: 25", "workers: 7, queue: 30", "workers: 3, queue: 6"),
 		oneOf("1", "3", "3", "6", "18"), oneOf("0", "1"), oneOf("{mean: 20ms}", "{mean: 60ms}", "{p50: 30ms, p99: 200ms}"),
 		oneOf("node_limit: 2", "node_limit: 20", "node_limit: 1, shared_limit: 2", "shared_limit: 5"), oneOf("", ", by: username"),

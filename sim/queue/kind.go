@@ -2,6 +2,7 @@ package queue
 
 import (
 	"context"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -23,8 +24,10 @@ type kind struct {
 	clients     *load.Tally // of the group
 	status      int         // of a search that fails without asking for shards, or 0
 	shards      []*shard
-	missing     int  // shards whose only copy is on the node that is down
-	shared      bool // its group has a shared limit
+	missing     int     // shards whose only copy is on the node that is down
+	shared      bool    // its group has a shared limit
+	size        int     // hits to fetch
+	lowestScore float64 // that is fetched if all shards respond
 	replicated  bool
 	concurrency int  // of its shards on a node; see [dispatch.Limit]
 	crowded     bool // a node has more of them
@@ -38,7 +41,7 @@ type shard struct {
 	wire.ShardID
 	copies  []string // nodes
 	service cluster.ServiceTime
-	hits    bool // it has some of the answer
+	scores  []float64 // of its hits, descending
 }
 
 // kindOf has a real coordinator carry out such a search on idle nodes, and notes what that
@@ -50,7 +53,7 @@ func (m *model) kindOf(ctx context.Context, spec *scenario.Load, s *load.Request
 	}
 	request := s.Decoded(m.ids.Group(spec.Group))
 	request.ID, request.ServiceTime, request.Service = "kind", 0, cluster.ServiceTime{}
-	seen := &rehearsal{model: m, hits: map[wire.ShardID]bool{}}
+	seen := &rehearsal{model: m, scores: map[wire.ShardID][]float64{}}
 	c := coordinator.New(coordinator.Config{
 		Node: m.state.Nodes()[0].Name, States: m, Peers: seen, Pool: datanode.New(datanode.Config{}), Throttle: m.idle,
 		Probe: probe.New("", probe.HookFunc(func(e probe.Event) {
@@ -71,7 +74,7 @@ func (m *model) kindOf(ctx context.Context, spec *scenario.Load, s *load.Request
 	slices.SortFunc(seen.shards, wire.ShardID.Compare) // the requests came in any order
 	for _, id := range seen.shards {
 		x := m.state.Index(id.Index)
-		one := &shard{ShardID: id, copies: x.Copies(id.Shard), service: x.ServiceTime, hits: seen.hits[id]}
+		one := &shard{ShardID: id, copies: x.Copies(id.Shard), service: x.ServiceTime, scores: seen.scores[id]}
 		if one.copies = slices.DeleteFunc(one.copies, func(name string) bool { return name == m.down }); len(one.copies) == 0 {
 			k.missing++
 			continue
@@ -86,7 +89,24 @@ func (m *model) kindOf(ctx context.Context, spec *scenario.Load, s *load.Request
 		}
 	}
 	k.concurrency = dispatch.Limit(len(k.shards), k.concurrency)
+	if len(seen.shards) > 1 { // a single shard loads its hits with the query
+		k.size = *spec.Size
+	}
+	k.lowestScore = lowestScore(k.shards, k.size)
 	return k
+}
+
+// lowestScore returns the score that a hit needs to be among the best of some shards.
+func lowestScore(shards []*shard, size int) float64 {
+	var scores []float64
+	for _, x := range shards {
+		scores = append(scores, x.scores...)
+	}
+	if size == 0 || len(scores) == 0 {
+		return math.Inf(1)
+	}
+	slices.Sort(scores)
+	return scores[max(0, len(scores)-size)]
 }
 
 // rehearsal implements [coordinator.Peers] for a search, and notes its requests.
@@ -94,19 +114,22 @@ type rehearsal struct {
 	*model
 	mu     sync.Mutex
 	shards []wire.ShardID
-	hits   map[wire.ShardID]bool
+	scores map[wire.ShardID][]float64
 }
 
 // Search implements [coordinator.Peers].
 func (r *rehearsal) Search(ctx context.Context, node string, q *wire.SearchRequest) (*wire.SearchAnswer, error) {
+	answer, err := datanode.New(datanode.Config{Node: node, States: r.State}).Search(ctx, "", q)
+	if err != nil || !q.Phase.Searches() {
+		return answer, err
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if q.Phase == wire.Fetch {
-		for _, id := range q.Shards {
-			r.hits[id] = true
+	r.shards = append(r.shards, q.Shards...)
+	for _, x := range answer.Shards {
+		for _, hit := range x.Hits {
+			r.scores[x.Shard] = append(r.scores[x.Shard], hit.Score)
 		}
-	} else {
-		r.shards = append(r.shards, q.Shards...)
 	}
-	return datanode.New(datanode.Config{Node: node, States: r.State}).Search(ctx, "", q)
+	return answer, nil
 }

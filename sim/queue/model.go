@@ -31,6 +31,8 @@ type model struct {
 	groups tallies
 	last   time.Duration            // when the last search was sent
 	sleep  func(time.Duration) bool // of the running [model.coroutine]
+
+	hasReplicas bool // some index has; then the searches of all indices inform replica selection
 }
 
 // Run simulates the loads of a file. Its steps, expectations and seed are not used.
@@ -118,6 +120,9 @@ func (m *model) build(seed uint64) error {
 	switches, err := m.file.NodeSwitches()
 	if err != nil {
 		return err
+	}
+	for _, x := range m.file.Cluster.Indices {
+		m.hasReplicas = m.hasReplicas || x.Replicas > 0
 	}
 	m.state = cluster.Empty()
 	for _, c := range m.commands(switches) {

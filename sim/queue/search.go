@@ -108,7 +108,7 @@ func (s *search) sendNext(to *node, behind int) {
 // queried counts the answer of a shard. One whose queue was full is asked for again on the next
 // node with a copy.
 func (s *search) queried(c *call) {
-	if s.kind.replicated && !c.rejected {
+	if s.hasReplicas && !c.rejected {
 		s.on.copies.Answered(c.on.name, c.arrives-c.sent, &wire.SearchAnswer{Queue: c.behind, Average: c.average})
 	}
 	switch {
@@ -155,22 +155,42 @@ func (s *search) fetch(merged *call) {
 		s.end(http.StatusTooManyRequests, false)
 		return
 	}
+	lowest := s.lowestFetched(merged)
+	there := map[*node]time.Duration{} // a node gets one message for all its shards
 	var slowest time.Duration
 	for c := merged.previous; c != nil; c = c.previous {
 		switch {
-		case c.rejected || !c.shard.hits:
+		case c.rejected || len(c.shard.scores) == 0 || c.shard.scores[0] < lowest:
 		case c.on.hasRoom():
 			c.on.record(0)
 			slowest = max(slowest, s.latency(s.on, c.on)+s.latency(c.on, s.on))
 		default:
 			hits := s.newCall(c.on, toFetch)
 			hits.shard = c.shard
-			hits.send()
+			if _, sent := there[c.on]; !sent {
+				there[c.on] = s.latency(s.on, c.on)
+			}
+			hits.sendIn(there[c.on])
 		}
 	}
 	atOnce := s.newCall(s.on, toFetch) // for all nodes with room
 	atOnce.state = answered
 	s.after(slowest, atOnce)
+}
+
+// lowestFetched returns the lowest score in the response. If shards failed, the hits of the
+// others move up.
+func (s *search) lowestFetched(merged *call) float64 {
+	if s.failed == s.kind.missing || s.kind.size == 0 {
+		return s.kind.lowestScore
+	}
+	var responded []*shard
+	for c := merged.previous; c != nil; c = c.previous {
+		if !c.rejected {
+			responded = append(responded, c.shard)
+		}
+	}
+	return lowestScore(responded, s.kind.size)
 }
 
 func (s *search) fetched(c *call) {
