@@ -38,7 +38,7 @@
 // the fewest preemptions first, and package check checks the invariants of each.
 //
 // Two points of a thread with no lock or atomic between them are equivalent. Schedules that
-// combine a stop within a step with another preemption use only the first of the two.
+// combine a stop within a step with another preemption use only one of the two.
 //
 // # Schedules
 //

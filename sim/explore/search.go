@@ -22,6 +22,9 @@ type move struct {
 	// idle is set afterwards, if the step went from one named step to the next without a lock
 	// or atomic. As far as those can tell, a preemption after it is the same as one before it.
 	idle bool
+	// early is set if it preempts a thread that had only idle steps left before it would have
+	// blocked. Letting that thread finish them is the same, without a preemption.
+	early bool
 }
 
 // fork has what else could have been chosen in a step.
@@ -59,21 +62,21 @@ const (
 type cost struct {
 	preemptions int
 	grain       grain
-	afterIdle   bool // one of them follows an idle step
+	redundant   bool // one of them is equivalent to an earlier one, or to none
 }
 
 // plus returns the cost with one more preemption.
-func (c cost) plus(g grain) cost { return cost{c.preemptions + 1, max(c.grain, g), c.afterIdle} }
+func (c cost) plus(g grain) cost { return cost{c.preemptions + 1, max(c.grain, g), c.redundant} }
 
 // switched returns the cost after a choice of the next thread.
-func (c cost) switched(ready uint64, before []move, next int) cost {
+func (c cost) switched(ready uint64, before []move, next move) cost {
 	if len(before) == 0 {
 		return c
 	}
 	last := before[len(before)-1]
-	if preempts(ready, int(last.thread), next) {
+	if preempts(ready, int(last.thread), int(next.thread)) {
 		c = c.plus(atSteps)
-		c.afterIdle = c.afterIdle || last.idle
+		c.redundant = c.redundant || last.idle || next.early
 	}
 	return c
 }
@@ -132,14 +135,14 @@ func newOrders(b bounds) *orders {
 // push adds a schedule, unless it is beyond the bounds or redundant. Interleavings of named steps
 // alone are never redundant, since they also order channel operations and events.
 func (o *orders) push(one order, c cost) {
-	if c.afterIdle && c.grain != atSteps {
+	if c.redundant && c.grain != atSteps {
 		return
 	}
 	if !o.bounds.allow(c) {
 		o.beyond[c.grain] = true
 		return
 	}
-	one.next.listed = !c.afterIdle && o.bounds.allow(c.plus(atLocks))
+	one.next.listed = !c.redundant && o.bounds.allow(c.plus(atLocks))
 	i := c.preemptions*int(grains) + int(c.grain)
 	for len(o.byCost) <= i {
 		o.byCost = append(o.byCost, nil)
@@ -166,10 +169,10 @@ func (o *orders) branch(steps []move, forks []fork, prefix int) {
 	for i, taken := range steps {
 		ready := forks[i].ready
 		for others := ready &^ (1 << taken.thread); i > prefix && others != 0; others &= others - 1 {
-			next := first(others)
-			o.push(order{steps, i, move{thread: uint8(next)}}, spent.switched(ready, steps[:i], next))
+			next := move{thread: uint8(first(others)), early: idleUntilSwitch(steps[i:])}
+			o.push(order{steps, i, next}, spent.switched(ready, steps[:i], next))
 		}
-		spent = spent.switched(ready, steps[:i], int(taken.thread))
+		spent = spent.switched(ready, steps[:i], taken)
 		switch {
 		case i+1 == len(steps):
 		case taken.stop == nil && i >= prefix:
@@ -183,10 +186,23 @@ func (o *orders) branch(steps []move, forks []fork, prefix int) {
 	}
 }
 
+// idleUntilSwitch reports whether all steps are idle until another thread takes one.
+func idleUntilSwitch(steps []move) bool {
+	for _, m := range steps {
+		if m.thread != steps[0].thread {
+			break
+		}
+		if !m.idle {
+			return false
+		}
+	}
+	return true
+}
+
 // branchWithin adds the schedules that preempt a thread within step i.
 func (o *orders) branchWithin(steps []move, forks []fork, i int, spent cost) {
 	thread, readyAfter := steps[i].thread, forks[i+1].ready
-	if !steps[i].listed && !spent.afterIdle && readyAfter&^(1<<thread) != 0 {
+	if !steps[i].listed && !spent.redundant && readyAfter&^(1<<thread) != 0 {
 		o.beyond[atLocks] = true
 	}
 	for k := range forks[i].operations {
