@@ -41,6 +41,10 @@ const (
 	// OutcomeUnknown: the leader was lost during a command, which may have been
 	// committed (503).
 	OutcomeUnknown Kind = "process_cluster_event_timeout_exception"
+	// ConnectFailed: no node of a remote cluster is reachable (500).
+	ConnectFailed Kind = "connect_transport_exception"
+	// NoSuchRemote: the remote cluster of a scroll or a point in time was removed (404).
+	NoSuchRemote Kind = "no_such_remote_cluster_exception"
 )
 
 // Error is an error with a kind and a message for the client. It keeps both when

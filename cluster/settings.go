@@ -125,7 +125,7 @@ func (c SettingsChange) Validate(onlyDynamic bool) error {
 		set  map[string]*string
 	}{{"persistent", c.Persistent}, {"transient", c.Transient}} {
 		for _, key := range sortedKeys(part.set) {
-			setting, ok := knownSettings[key]
+			setting, ok := lookUpSetting(key, part.set[key])
 			switch value := part.set[key]; {
 			case !ok:
 				return Errorf(InvalidSetting, "%s setting [%s], not recognized", part.name, key)
@@ -157,7 +157,7 @@ func (c SettingsChange) CheckMaxRules() error {
 }
 
 func (s Settings) merge(c SettingsChange) (Settings, error) {
-	next := Settings{mergeText(s.Persistent, c.Persistent), mergeText(s.Transient, c.Transient)}
+	next := Settings{mergeSettings(s.Persistent, c.Persistent), mergeSettings(s.Transient, c.Transient)}
 	for _, pair := range [][2]string{{SettingCPUCancellation, SettingCPURejection}, {SettingMemoryCancellation, SettingMemoryRejection}} {
 		cancellation, errC := strconv.ParseFloat(next.Get(pair[0]), 64)
 		rejection, errR := strconv.ParseFloat(next.Get(pair[1]), 64)
@@ -165,7 +165,7 @@ func (s Settings) merge(c SettingsChange) (Settings, error) {
 			return s, Errorf(IllegalArgument, "%s value should not be less than %s", pair[0], pair[1])
 		}
 	}
-	return next, nil
+	return next, next.checkRemotes()
 }
 
 func checkClusterMode(_, v string) error {

@@ -55,6 +55,7 @@ type Config struct {
 	Peers    Peers
 	Pool     Pool
 	Throttle *wlm.Throttle
+	Remotes  Remotes // nil: no cross-cluster search
 
 	// Admitted is called for each admitted search, with its context and on its
 	// goroutine, before the search starts. It may be nil.

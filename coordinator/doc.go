@@ -29,6 +29,7 @@
 //     response contains every shard as an answer or as a failure. An invalid
 //     answer of a data node fails all shards of its request.
 //  6. A search ends when its context ends, since the methods of [Peers] return then.
+//     Only a request to a remote cluster is awaited nevertheless, as in OpenSearch.
 //  7. Hits are sorted by descending score, then index, shard and id.
 //
 // # Policy 1: the group of a search
@@ -70,6 +71,12 @@
 // If a query looks up terms by another query, that search runs first, after the
 // admission of the outer one, as in OpenSearch; see [Request.Lookups]. It has its
 // own outcome. If nested searches fail, the outer one fails with the first error.
+//
+// # Cross-cluster search
+//
+// An admitted search is split by cluster (remote.go), and its permit covers all legs. By
+// default each remote cluster gets a whole search (remote_minimized.go). Otherwise, and for
+// scrolls and points in time, remote shards are searched like local ones (remote_shards.go).
 //
 // # Scrolls and points in time
 //

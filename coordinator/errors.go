@@ -68,6 +68,8 @@ func (s *search) errInterrupted(ctx context.Context) error {
 	why, ok := errors.AsType[*cluster.Error](context.Cause(ctx))
 	answers, failures := collect(s.interrupted)
 	switch {
+	case ok && why.Kind == task.Cancelled && s.cross != nil && len(answers) > 0 && len(failures) == 0: // remote shards ran to their end
+		return &SearchError{Phase: "fetch", Cause: cluster.Errorf(task.Cancelled, "request has been terminated")}
 	case !ok || why.Kind != task.Cancelled || len(failures) == 0:
 		return errCancelled(ctx, s.name)
 	case len(answers) > 0:

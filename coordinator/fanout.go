@@ -22,7 +22,7 @@ type call struct {
 
 // shardFailure returns the failure of a call for one shard, or nil.
 func (k *call) shardFailure() *cluster.Error {
-	if k.failure != nil {
+	if k.failure != nil || len(k.request.Shards) == 0 {
 		return k.failure
 	}
 	return k.answer.Shards[0].Failure
@@ -165,7 +165,7 @@ func (s *search) ask(ctx context.Context, k *call) {
 		}
 	}()
 	k.failure = errPanicked // unless Peers.Search returns
-	answer, err := s.c.config.Peers.Search(ctx, k.node, &k.request)
+	answer, err := s.sendCall(ctx, k)
 	k.answer, k.failure = answer, nil
 	if err != nil && ctx.Err() != nil {
 		k.failure = errSilent(k.node)

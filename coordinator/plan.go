@@ -59,16 +59,20 @@ func (s *search) plan() (*plan, error) {
 }
 
 func (c *Coordinator) newPlan(s *cluster.State, r *Request) (*plan, error) {
+	shards, missing, err := c.Locate(s, r)
+	return planOfCopies(shards, missing), err
+}
+
+// Locate returns the shards of a search in this cluster, and those without a usable copy.
+func (c *Coordinator) Locate(s *cluster.State, r *Request) (shards []PlacedCopies, missing []ShardFailure, err error) {
 	preference, err := ParsePreference(r.Preference)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	indices, err := s.MatchIndicesBy(r.Index, r.Options)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	var shards []PlacedCopies
-	var missing []ShardFailure
 	replicated := false
 	for _, x := range indices {
 		chosen := routed(r.Routing, x.Shards())
@@ -83,7 +87,7 @@ func (c *Coordinator) newPlan(s *cluster.State, r *Request) (*plan, error) {
 				shards = append(shards, PlacedCopies{wire.ShardID{Index: x.Name, Shard: shard}, nodes})
 				replicated = replicated || len(nodes) > 1
 			case why.Kind == cluster.IllegalArgument:
-				return nil, why
+				return nil, nil, why
 			default:
 				missing = append(missing, ShardFailure{shard, x.Name, node, why})
 			}
@@ -92,13 +96,11 @@ func (c *Coordinator) newPlan(s *cluster.State, r *Request) (*plan, error) {
 	if replicated && preference.free() {
 		c.copies.Order(shards)
 	}
-	p := planOfCopies(shards)
-	p.missing, p.shards = missing, p.shards+len(missing)
-	return p, nil
+	return shards, missing, nil
 }
 
 // planOfCopies returns a plan that asks the first node of each shard.
-func planOfCopies(shards []PlacedCopies) *plan {
+func planOfCopies(shards []PlacedCopies, missing []ShardFailure) *plan {
 	first, others := make([]wire.PlacedShard, len(shards)), map[wire.ShardID][]string{}
 	for i, s := range shards {
 		first[i] = wire.PlacedShard{Node: s.Nodes[0], ShardID: s.ShardID}
@@ -108,6 +110,7 @@ func planOfCopies(shards []PlacedCopies) *plan {
 	}
 	p := planOf(first)
 	p.others = others
+	p.missing, p.shards = missing, p.shards+len(missing)
 	return p
 }
 

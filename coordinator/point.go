@@ -18,6 +18,7 @@ type PointRequest struct {
 	KeepAlive           time.Duration        // after its last use; must be positive
 	Preference, Routing string
 	AllowPartial        bool // whether shards may be missing
+	WantDocuments       bool // as in [Request]
 }
 
 // Point is a point in time.
@@ -25,7 +26,8 @@ type Point struct {
 	ID        string
 	Created   time.Time
 	KeepAlive time.Duration
-	Shards    ShardSummary // of [Coordinator.OpenPoint]
+	Shards    ShardSummary      // of [Coordinator.OpenPoint]
+	Documents map[string][]byte // the same; as in [Response]
 }
 
 // OpenPoint opens a point in time. It needs no permit and has no outcome.
@@ -38,7 +40,7 @@ func (c *Coordinator) OpenPoint(ctx context.Context, r PointRequest) (point *Poi
 }
 
 func (s *search) openPoint(ctx context.Context, r *PointRequest) (*Point, error) {
-	p, err := s.c.newPlan(s.state, &Request{Index: r.Index, Options: r.Options, Preference: r.Preference, Routing: r.Routing})
+	p, documents, err := s.planPoint(ctx, r)
 	if err != nil {
 		return nil, err
 	}
@@ -62,9 +64,21 @@ func (s *search) openPoint(ctx context.Context, r *PointRequest) (*Point, error)
 	}
 	return &Point{
 		ID:      pointID(opening.Context, placed(answers)),
-		Created: s.started, KeepAlive: r.KeepAlive,
+		Created: s.started, KeepAlive: r.KeepAlive, Documents: documents,
 		Shards: ShardSummary{Total: p.shards, Successful: len(answers), Failed: len(failures), Failures: failures},
 	}, nil
+}
+
+// planPoint returns the shards of a new point in time, and the documents of its remote indices.
+func (s *search) planPoint(ctx context.Context, r *PointRequest) (*plan, map[string][]byte, error) {
+	s.request = Request{Index: r.Index, Options: r.Options, Preference: r.Preference, Routing: r.Routing, WantDocuments: r.WantDocuments}
+	s.findRemotes()
+	if s.cross == nil {
+		p, err := s.plan()
+		return p, nil, err
+	}
+	p, err := s.planAcrossClusters(ctx)
+	return p, s.cross.documents, err
 }
 
 // pointID returns the id of a point in time. It contains the indices, which the rules

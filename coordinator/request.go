@@ -41,6 +41,14 @@ type Request struct {
 	MaxConcurrentShards int           // per data node
 	BatchedReduce       int           // batch size of the reduce phase
 
+	// FullRoundTrips is ccs_minimize_roundtrips=false: this node searches remote shards itself.
+	FullRoundTrips bool
+	// WantDocuments asks remote clusters for the stored documents of the searched indices, in
+	// place of made-up hits.
+	WantDocuments bool
+	// Alias is set if another cluster has sent the search: it is that cluster's name for this one.
+	Alias string
+
 	// Lookups are the nested searches of the query.
 	Lookups []Lookup
 
@@ -91,6 +99,10 @@ type Response struct {
 	ScrollID     string // for the next page; "": not a scroll
 	PointID      string // the point in time that was searched, if any
 	ReducePhases int
+
+	Clusters        *ClusterSummary   // nil unless the search names a remote cluster
+	SkippedClusters []string          // their aliases
+	Documents       map[string][]byte // by remote index; see [Request.WantDocuments]
 }
 
 // Hit is one matching document.

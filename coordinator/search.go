@@ -31,6 +31,7 @@ type search struct {
 	contextsErr error          // the id of the scroll or point in time is invalid
 	header      string         // workloadGroupId that nested searches inherit
 	group       string         // id of the workload group
+	cross       *crossCluster  // nil unless it involves remote clusters
 	limits      limits
 	permit      wlm.Permit
 	admitted    bool
@@ -118,7 +119,7 @@ func (s *search) run(ctx context.Context) (*Response, error) {
 
 	response, err := s.execute(ctx)
 	s.reportStep(probe.Merged)
-	if ctx.Err() != nil {
+	if ctx.Err() != nil && (s.cross == nil || !s.cross.minimized) { // whose legs alone decide
 		s.outcome = cancelled
 		return nil, s.errInterrupted(ctx)
 	}
@@ -137,10 +138,19 @@ func (s *search) execute(ctx context.Context) (*Response, error) {
 	if err := s.runLookups(ctx); err != nil {
 		return nil, err
 	}
+	s.findRemotes()
+	if s.cross != nil {
+		return s.searchClusters(ctx)
+	}
 	p, err := s.plan()
 	if err != nil {
 		return nil, err
 	}
+	return s.searchShards(ctx, p)
+}
+
+// searchShards runs the phases of a search on the shards of a plan.
+func (s *search) searchShards(ctx context.Context, p *plan) (_ *Response, err error) {
 	limit := s.limits.concurrency
 	if s.request.DFS && p.shards > 1 {
 		if p, err = s.runDFS(ctx, p); err != nil {

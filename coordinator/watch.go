@@ -22,7 +22,7 @@ const (
 // keep the search's permit. A timeout limits only the work on a shard, and not its time in the
 // queue: a node that still has shards of the search in its pool gets the same time again.
 func (f *fan) watch(l *link, k *call) (stop func()) {
-	if k.request.Timeout == 0 {
+	if k.request.Timeout == 0 || k.alias() != "" { // OpenSearch never gives up on a remote node
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(l.ctx)

@@ -53,7 +53,7 @@ func valuesOf(c *cobra.Command, f *pflag.Flag) cobra.CompletionFunc {
 		return completeSwitch
 	case "scenario", "users":
 		return files("yaml")
-	case "tls-ca", "tls-cert", "tls-key":
+	case "remote-ca", "tls-ca", "tls-cert", "tls-key":
 		return files("pem", "crt", "key")
 	case "out", "data-dir", "opensearch":
 		return folders

@@ -33,6 +33,7 @@ type nodeFlags struct {
 	gossipKey  string
 	cert, key  string
 	ca         string
+	remoteCA   string
 	allowHolds bool
 	queryGroup bool
 	unnamed    bool
@@ -51,6 +52,7 @@ func (f *nodeFlags) register(flags *pflag.FlagSet) {
 	flags.StringVar(&f.cert, "tls-cert", "", "PEM certificate of the node, for raft and HTTP")
 	flags.StringVar(&f.key, "tls-key", "", "PEM key of the certificate")
 	flags.StringVar(&f.ca, "tls-ca", "", "PEM certificate of the authority that signed every node's certificate")
+	flags.StringVar(&f.remoteCA, "remote-ca", "", "PEM certificates of the authorities of other clusters, for cross-cluster search; default: --tls-ca")
 	flags.BoolVar(&f.allowHolds, "allow-holds", false, "allow clients to hold steps by PUT /_wlmsim/holds/{step}")
 	flags.BoolVar(&f.queryGroup, "query-group-alias", false, "also serve workload groups as query groups, their name before OpenSearch 3.0")
 	flags.BoolVar(&f.unnamed, "no-principals", false, "ignore user names, as OpenSearch does without its security plugin")
@@ -60,7 +62,7 @@ func (f *nodeFlags) register(flags *pflag.FlagSet) {
 
 // args returns the flags again, for a node in a process of its own.
 func (f *nodeFlags) args() []string {
-	args := []string{"--profile", f.profile, "--users", f.users, "--gossip-key", f.gossipKey, "--tls-cert", f.cert, "--tls-key", f.key, "--tls-ca", f.ca,
+	args := []string{"--profile", f.profile, "--users", f.users, "--gossip-key", f.gossipKey, "--tls-cert", f.cert, "--tls-key", f.key, "--tls-ca", f.ca, "--remote-ca", f.remoteCA,
 		fmt.Sprintf("--allow-holds=%t", f.allowHolds), fmt.Sprintf("--query-group-alias=%t", f.queryGroup), fmt.Sprintf("--no-principals=%t", f.unnamed), fmt.Sprintf("--strict=%t", f.strict), fmt.Sprintf("--verbose=%t", f.verbose)}
 	for _, s := range f.switches {
 		args = append(args, "--set", s)
@@ -88,7 +90,7 @@ func (f *nodeFlags) options(stderr io.Writer) (live.NodeOptions, error) {
 	fault(err)
 	o.Settings, err = f.readSettings()
 	fault(err)
-	o.Security = live.Security{Cert: f.cert, Key: f.key, CA: f.ca}
+	o.Security = live.Security{Cert: f.cert, Key: f.key, CA: f.ca, RemoteCA: f.remoteCA}
 	if f.gossipKey != "" {
 		if o.Security.GossipKey, err = hex.DecodeString(f.gossipKey); err != nil {
 			fault(fmt.Errorf("--gossip-key: %w", err))

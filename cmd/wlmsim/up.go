@@ -223,6 +223,7 @@ type upCluster struct {
 	Leader  string   `json:"leader"`
 	Index   string   `json:"index"`
 	Nodes   []upNode `json:"nodes"`
+	Seeds   []string `json:"seeds"`   // for cluster.remote.ALIAS.seeds of another cluster
 	Control string   `json:"control"` // URL for ctl --control
 	UI      string   `json:"ui"`      // URL of the live page
 }
@@ -253,6 +254,7 @@ func describe(out io.Writer, c *live.Cluster, index, format, control string, o l
 	u := upCluster{Leader: c.Leader, Index: index, Control: control, UI: control + console.PagePath}
 	for i, m := range c.Members {
 		at := m.Addresses()
+		u.Seeds = append(u.Seeds, at.Gossip)
 		u.Nodes = append(u.Nodes, upNode{m.Name(), scheme(secure) + "://" + at.HTTP, c.Places[i].Roles, m.PID(), at})
 	}
 	if format == "json" {
@@ -272,6 +274,6 @@ func describe(out io.Writer, c *live.Cluster, index, format, control string, o l
 			return err
 		}
 	}
-	_, err := fmt.Fprintf(out, "\nlive page and control API: %s\n\n%s '%s/%s/_search?pretty'\n", u.UI, curl(o), u.Nodes[0].URL, index)
+	_, err := fmt.Fprintf(out, "\nlive page and control API: %s\nseeds for cross-cluster search: %s\n\n%s '%s/%s/_search?pretty'\n", u.UI, strings.Join(u.Seeds, ","), curl(o), u.Nodes[0].URL, index)
 	return err
 }

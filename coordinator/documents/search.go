@@ -98,7 +98,7 @@ func (s *Search) Run(views []View) (r *Result, failed []*ShardError) {
 		if s.order == nil {
 			order = cmp.Compare(b.Score, a.Score)
 		}
-		return cmp.Or(order, a.Shard-b.Shard, strings.Compare(a.Index, b.Index), cmp.Compare(a.SeqNo, b.SeqNo))
+		return cmp.Or(order, a.Shard-b.Shard, compareIndices(a.Index, b.Index), cmp.Compare(a.SeqNo, b.SeqNo))
 	})
 	if len(r.Hits) > 0 && (s.order == nil || s.TrackScores || s.order[0].path == "_score" && s.order[0].descending) {
 		r.MaxScore = new(slices.MaxFunc(r.Hits, func(a, b Hit) int { return cmp.Compare(a.Score, b.Score) }).Score)

@@ -150,6 +150,9 @@ type Config struct {
 	Permits  func() []wlm.GroupPermits
 	Outcomes func() []coordinator.GroupOutcomes
 
+	// RemoteConnections counts the node's connections to a remote cluster; nil: there are none.
+	RemoteConnections func(ctx context.Context, alias string) int
+
 	// Documents are shared by all nodes of the cluster; nil: hits are made up, and writes are refused.
 	Documents *documents.Store
 	// OnDocumentWrite, if set, is called after each write of a document.

@@ -44,6 +44,7 @@ var statuses = map[cluster.Kind]int{
 	wire.ShardNotFound:           http.StatusServiceUnavailable,
 	wire.NodeNotConnected:        http.StatusServiceUnavailable,
 	wire.TimedOut:                http.StatusServiceUnavailable,
+	cluster.NoSuchRemote:         http.StatusNotFound,
 	wire.ContextMissing:          http.StatusNotFound,
 	coordinator.NoShardAvailable: http.StatusServiceUnavailable,
 	parseFault:                   http.StatusBadRequest,
@@ -242,6 +243,9 @@ func answerTo(err error) (status int, answer *errorAnswer) {
 	o := &errorObject{cause: *causeOf(e)}
 	if e.Kind == cluster.Validation {
 		o.CausedBy = &cause{Type: e.Kind, Reason: strings.TrimPrefix(o.Reason, wrapped)}
+	}
+	if e.Kind == cluster.ConnectFailed {
+		o.CausedBy = &cause{Type: "annotated_connect_exception", Reason: strings.TrimPrefix(err.Error(), e.Reason+": ")}
 	}
 	if d, ok := errors.AsType[*detailed](err); ok {
 		o.Line, o.Column = d.line, d.column

@@ -135,6 +135,9 @@ func (c *call) closeReaders(ids []string) {
 // have stored documents, these replace the hits that the data nodes have made up.
 func (c *call) answerOf(s *search, r *coordinator.Response) (a *searchAnswer, err error) {
 	reader := c.readerOf(&s.request)
+	if err := c.addRemoteViews(&reader, s, r); err != nil {
+		return nil, err
+	}
 	found := reader.Result
 	if reader.Views != nil {
 		if found, err = c.evaluate(s, r, reader.Views); err != nil {
@@ -143,9 +146,9 @@ func (c *call) answerOf(s *search, r *coordinator.Response) (a *searchAnswer, er
 	} else if w := &s.wanted; r.Shards.Total > 0 && (w.Query != nil || w.Sort != nil || w.PostFilter != nil) {
 		w.Skipped = append(w.Skipped, "the query or sort: the hits of this index are made up until a document is written to it")
 	}
-	a = &searchAnswer{ScrollID: r.ScrollID, PointID: r.PointID, Took: r.Took.Milliseconds(), TimedOut: r.TimedOut, Shards: r.Shards}
-	if r.ReducePhases > 1 {
-		a.ReducePhases = r.ReducePhases
+	a = &searchAnswer{ScrollID: r.ScrollID, PointID: r.PointID, Took: r.Took.Milliseconds(), TimedOut: r.TimedOut, Shards: r.Shards, Clusters: r.Clusters}
+	if r.ReducePhases > 1 || allSkipped(r) {
+		a.ReducePhases = &r.ReducePhases
 	}
 	if found != nil {
 		a.Hits = storedHits(found, s.request.Size)
@@ -154,6 +157,9 @@ func (c *call) answerOf(s *search, r *coordinator.Response) (a *searchAnswer, er
 		}
 	} else {
 		a.Hits = madeUpHits(r, s.wanted.Show)
+		if s.mixed { // no cluster had documents after all
+			a.Hits.Hits = a.Hits.Hits[min(s.request.From, len(a.Hits.Hits)):]
+		}
 	}
 	a.Hits.Total = totalOf(a.Hits.count, s.TrackTotalHits, c.flag("rest_total_hits_as_int", false))
 	if a.Aggregations, err = c.aggregate(s, reader.Views); err != nil {
@@ -220,16 +226,17 @@ func suggestions(asked map[string]any, typed bool) (answer object) {
 }
 
 type searchAnswer struct {
-	ScrollID     string                   `json:"_scroll_id,omitzero"`
-	PointID      string                   `json:"pit_id,omitzero"`
-	Took         int64                    `json:"took"`
-	TimedOut     bool                     `json:"timed_out"`
-	ReducePhases int                      `json:"num_reduce_phases,omitzero"`
-	Shards       coordinator.ShardSummary `json:"_shards"`
-	Hits         hitsAnswer               `json:"hits"`
-	Aggregations jsontext.Value           `json:"aggregations,omitzero"`
-	Suggest      object                   `json:"suggest,omitzero"`
-	Status       int                      `json:"status,omitzero"` // in a multi-search
+	ScrollID     string                      `json:"_scroll_id,omitzero"`
+	PointID      string                      `json:"pit_id,omitzero"`
+	Took         int64                       `json:"took"`
+	TimedOut     bool                        `json:"timed_out"`
+	ReducePhases *int                        `json:"num_reduce_phases,omitzero"`
+	Shards       coordinator.ShardSummary    `json:"_shards"`
+	Clusters     *coordinator.ClusterSummary `json:"_clusters,omitzero"`
+	Hits         hitsAnswer                  `json:"hits"`
+	Aggregations jsontext.Value              `json:"aggregations,omitzero"`
+	Suggest      object                      `json:"suggest,omitzero"`
+	Status       int                         `json:"status,omitzero"` // in a multi-search
 }
 
 type hitsAnswer struct {
@@ -273,7 +280,7 @@ func storedHits(found *documents.Result, size int) hitsAnswer {
 
 func madeUpHits(r *coordinator.Response, show documents.Show) hitsAnswer {
 	a, source := hitsAnswer{count: max(r.Total, r.Count), Hits: make([]hitAnswer, len(r.Hits))}, show.Source.Apply([]byte("{}"))
-	if len(r.Hits) > 0 || r.Shards.Total == 0 { // as in OpenSearch, 0 if there is no index to search
+	if len(r.Hits) > 0 || r.Shards.Total == 0 && !allSkipped(r) { // as in OpenSearch, 0 if there is no index to search
 		a.MaxScore = new(float32(r.MaxScore))
 	}
 	for i, h := range r.Hits {

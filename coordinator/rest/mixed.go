@@ -17,10 +17,14 @@ func (c *call) requestOf(s *search) coordinator.Request {
 		return r
 	}
 	stored, madeUp := c.splitIndices(&r)
-	if stored == nil || madeUp == nil {
+	r.WantDocuments = mayCrossClusters(r.Index) // then either kind may be among its indices
+	if !r.WantDocuments && (stored == nil || madeUp == nil) {
 		return r
 	}
 	if w := &s.wanted; w.Query != nil || w.Sort != nil || w.PostFilter != nil || r.Scroll > 0 || r.PointID != "" {
+		if r.WantDocuments {
+			return r // see addRemoteViews
+		}
 		for _, name := range madeUp {
 			c.note("index [" + name + "]: it has no documents and its made-up hits are left out")
 		}

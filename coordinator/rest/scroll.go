@@ -169,11 +169,16 @@ func (c *call) openPoint() error {
 	p, err := c.config.Contexts.OpenPoint(c.r.Context(), coordinator.PointRequest{
 		Index: c.vars.get("index"), Options: options, KeepAlive: c.duration("keep_alive", 0),
 		Preference: h.Preference, Routing: h.Routing, AllowPartial: c.flag("allow_partial_pit_creation", true),
+		WantDocuments: c.config.Documents != nil,
 	})
 	if err != nil {
 		return err
 	}
-	if reader := c.readerOf(&coordinator.Request{Index: c.vars.get("index"), Options: options}); reader.Views != nil {
+	reader := c.readerOf(&coordinator.Request{Index: c.vars.get("index"), Options: options})
+	if err := importDocuments(&reader, p.Documents); err != nil {
+		return err
+	}
+	if reader.Views != nil {
 		id, _ := readerID(p.ID)
 		c.config.Documents.Open(id, reader, c.duration("keep_alive", 0))
 	}

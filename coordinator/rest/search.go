@@ -212,6 +212,12 @@ func (c *call) newSearch(b *searchBody, h *searchHeader) (*search, error) {
 		ServiceTime: -1, DFS: h.SearchType == "dfs_query_then_fetch",
 	}}
 	r := &s.request
+	if h.MinimizeRoundTrips != nil {
+		r.FullRoundTrips = !*h.MinimizeRoundTrips
+		if b.Point != nil && !r.FullRoundTrips && c.api == "/_search" {
+			return nil, invalid("[ccs_minimize_roundtrips] cannot be used with point in time")
+		}
+	}
 	if b.Point != nil {
 		r.PointID, r.KeepAlive = b.Point.ID, time.Duration(b.Point.KeepAlive)
 	}

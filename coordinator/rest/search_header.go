@@ -16,15 +16,16 @@ import (
 // searchHeader selects the shards of a search. It comes from the path and the query string, and
 // in a multi-search also from the line before the body.
 type searchHeader struct {
-	Index             []string
-	Preference        string
-	Routing           string
-	SearchType        string
-	AllowPartial      *bool
-	CancelAfter       *time.Duration
-	IgnoreUnavailable bool
-	AllowNoIndices    bool
-	ExpandWildcards   []string
+	Index              []string
+	Preference         string
+	Routing            string
+	SearchType         string
+	AllowPartial       *bool
+	MinimizeRoundTrips *bool
+	CancelAfter        *time.Duration
+	IgnoreUnavailable  bool
+	AllowNoIndices     bool
+	ExpandWildcards    []string
 }
 
 // searchHeader returns the header from the path and the query string.
@@ -37,6 +38,9 @@ func (c *call) searchHeader() *searchHeader {
 	}
 	if c.query.Has("allow_partial_search_results") {
 		h.AllowPartial = new(c.flag("allow_partial_search_results", true))
+	}
+	if c.query.Has("ccs_minimize_roundtrips") {
+		h.MinimizeRoundTrips = new(c.flag("ccs_minimize_roundtrips", true))
 	}
 	if c.query.Has("cancel_after_time_interval") {
 		h.CancelAfter = new(c.duration("cancel_after_time_interval", 0))

@@ -72,6 +72,10 @@ func (c *call) textSettings(field string, nested map[string]any) (map[string]*st
 		case 'n':
 			texts[key] = nil
 		case '[', '{':
+			if value.Kind() == '[' && cluster.IsListSetting(key) {
+				texts[key] = new(string(value))
+				continue
+			}
 			return nil, invalidValue(field+"."+key, mustBe("a string, a number or a boolean"), string(value))
 		default:
 			texts[key] = new(plain(value))
@@ -99,7 +103,7 @@ func (c *call) putSettings() error {
 	}
 	flat := c.flag("flat_settings", false)
 	return c.reply(changedSettings{result.Acknowledged, settingsAnswer{
-		Persistent: form(nonNull(command.Persistent), flat), Transient: form(nonNull(command.Transient), flat),
+		Persistent: form(withLists(nonNull(command.Persistent)), flat), Transient: form(withLists(nonNull(command.Transient)), flat),
 	}})
 }
 
@@ -129,7 +133,7 @@ func nonNull(set map[string]*string) map[string]string {
 func (c *call) getSettings() error {
 	flat := c.flag("flat_settings", false)
 	settings := c.config.Cluster.State().Settings()
-	answer := settingsAnswer{Persistent: form(settings.Persistent, flat), Transient: form(settings.Transient, flat)}
+	answer := settingsAnswer{Persistent: form(withLists(settings.Persistent), flat), Transient: form(withLists(settings.Transient), flat)}
 	if c.flag("include_defaults", false) {
 		answer.Defaults = form(defaults(settings), flat)
 	}

@@ -42,7 +42,6 @@ func newTable() []*route {
 	countParams := append([]string{"q", "preference", "routing", "analyze_wildcard", "analyzer", "default_operator", "df", "lenient", "min_score", "terminate_after"}, selectParams...)
 	stateParams := append([]string{"local", "flat_settings", "cluster_manager_timeout", "master_timeout"}, indexParams...)
 	pointParams := append([]string{"keep_alive", "allow_partial_pit_creation", "preference", "routing"}, indexParams...)
-	// The first has no effect, since there is no remote cluster.
 	searchParams := append([]string{"ccs_minimize_roundtrips",
 		"q", "from", "size", "timeout", "allow_partial_search_results", "track_total_hits", "rest_total_hits_as_int", "typed_keys",
 		"scroll", "preference", "routing", "search_type", "cancel_after_time_interval", "max_concurrent_shard_requests", "batched_reduce_size"}, selectParams...)
@@ -96,6 +95,7 @@ func newTable() []*route {
 		on("/_cluster/state", clusterState, stateParams...),
 		on("/_cluster/state/{metric}", clusterState, stateParams...),
 		on("/_cluster/state/{metric}/{index}", clusterState, stateParams...),
+		on("/_remote/info", methods{http.MethodGet: (*call).remoteInfo}),
 		on("/_cluster/settings", methods{http.MethodGet: (*call).getSettings, http.MethodPut: (*call).putSettings}, "flat_settings", "include_defaults", "timeout", "cluster_manager_timeout", "master_timeout", "local"),
 		on("/_nodes", nodes, "flat_settings", "timeout"),
 		on("/_nodes/stats", nodeStats, "timeout"),

@@ -112,6 +112,9 @@ func (c *call) checkIndexExpression(expression string, reads bool) error {
 		if strings.HasPrefix(part, "<") && strings.HasSuffix(part, ">") {
 			return errNotSimulated("date math in the index name ["+shorten(part)+"]", "send the resolved name")
 		}
+		if _, remote, _ := strings.Cut(part, ":"); strings.HasPrefix(remote, "-") || strings.HasPrefix(remote, "<") {
+			return errNotSimulated("exclusions and date math on a remote cluster", "name the indices")
+		}
 		if excluded, minus := strings.CutPrefix(part, "-"); minus && afterWildcard {
 			if err := c.checkExclusion(excluded, reads); err != nil {
 				return err
@@ -140,7 +143,7 @@ func errNotSimulated(what, advice string) error {
 
 // missingAPIs are consecutive path segments that identify the APIs which wlmsim does not have.
 var missingAPIs = strings.Fields(`_analyze _block _cache _clone _close _dangling _data_stream _explain _field_caps _insights _ltr _mtermvectors
-	_open _opendistro _plugins _rank_eval _recovery _reindex _remote _remotestore _render _resolve _rethrottle _rollover _script_context
+	_open _opendistro _plugins _rank_eval _recovery _reindex _remotestore _render _resolve _rethrottle _rollover _script_context
 	_script_language _scripts _search_shards _segments _shard_stores _shrink _simulate _simulate_index _snapshot _split _termvectors _upgrade _validate
 	_aliases _bulk/stream _component_template _index_template _ingest _template ingestion _mapping/field _msearch/template _search/pipeline _search/template
 	_cat/allocation _cat/fielddata _cat/nodeattrs _cat/pending_tasks _cat/pit_segments _cat/plugins _cat/recovery _cat/repositories

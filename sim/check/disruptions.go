@@ -4,8 +4,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // How long the nodes may disagree about the membership after an event.
@@ -128,7 +130,7 @@ func (d *disruptions) mayBeRemoved(name string) bool {
 func (d *disruptions) quorumAtRisk() bool {
 	managers, lost := 0, 0
 	for name, n := range d.nodes {
-		if !strings.HasPrefix(name, "m") {
+		if scenario.RoleOf(name) != cluster.Manager {
 			continue
 		}
 		managers++

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -36,12 +37,29 @@ func (t *searchTraffic) inspect(s *modelSearch, to string, message any) {
 				t.scan(s, to, "header "+h.Name, reflect.ValueOf(h.Value), false)
 			}
 		}
+	case *coordinator.RemoteRequest:
+		t.inspectRemote(s, to, *m)
 	case wlm.SharedRequest:
 		parts := strings.SplitN(m.Bucket, ":", 3)
 		t.scan(s, to, "the key of a shared bucket", reflect.ValueOf(parts[len(parts)-1]), true)
 		m.Bucket, m.Permit, m.Node, m.Search = "", "", "", ""
 		t.scan(s, to, "a request for a shared permit", reflect.ValueOf(m), false)
 	}
+}
+
+// inspectRemote covers a request to another cluster.
+func (t *searchTraffic) inspectRemote(s *modelSearch, to string, m coordinator.RemoteRequest) {
+	if m.Shards != nil {
+		t.inspect(s, to, m.Shards)
+	}
+	if whole := cmp.Or(m.Search, m.Locate); whole != nil {
+		rest := *whole
+		rest.ID, rest.OpaqueID, rest.Alias, rest.Index, rest.GroupHeader = "", "", "", "", ""
+		rest.Query, rest.Preference, rest.Routing, rest.Service.Distribution = nil, "", "", ""
+		m.Search = &rest
+	}
+	m.Name, m.Node, m.Shards, m.Locate = "", "", nil, nil
+	t.scan(s, to, "a request to a remote cluster", reflect.ValueOf(m), false)
 }
 
 func (t *searchTraffic) scan(s *modelSearch, to, where string, v reflect.Value, isKey bool) {

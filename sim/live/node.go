@@ -171,9 +171,10 @@ func StartNode(o NodeOptions) (_ *Node, err error) {
 		return nil, errors.Join(err, s.close())
 	}
 	host, dial := s.withFaults(o.Links)
-	streams := newSessions(s.gossip, dial, o.Log)
+	remotes := newRemoteLinks(o.Security, raftTLS, s.gossip.Addr(), dial)
+	streams := newSessions(s.gossip, dial, remotes.divert, o.Log)
 	c := node.Config{
-		Name: o.Name, ID: self.ID, Roles: o.Roles, Switches: o.Switches,
+		Name: o.Name, ID: self.ID, Roles: o.Roles, Switches: o.Switches, Remote: remotes.network(),
 		Raft: node.RaftNetwork{Address: s.addresses.Raft, Listener: withinTLS(s.raft, raftTLS), Dial: dial.withinTLS(raftTLS)},
 		Gossip: node.GossipNetwork{
 			Address: s.addresses.Gossip, Key: o.Security.GossipKey,

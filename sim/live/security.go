@@ -17,6 +17,7 @@ type Security struct {
 	GossipKey []byte // AES key of 16, 24 or 32 bytes for all gossip
 	Cert, Key string // PEM files for raft and HTTP; the certificate must contain the node's addresses
 	CA        string // PEM file of the authority that signed every node's certificate
+	RemoteCA  string // PEM file of the authorities of other clusters; default: CA
 }
 
 // HowToSecure shows how to create the key and the files.
@@ -34,6 +35,9 @@ func (s Security) check(users bool, clients string, addresses ...string) error {
 	var faults []error
 	if (s.Cert == "") != (s.Key == "") || (s.Cert == "") != (s.CA == "") {
 		faults = append(faults, fmt.Errorf("TLS needs a certificate, its key and an authority, got %q, %q and %q", s.Cert, s.Key, s.CA))
+	}
+	if s.RemoteCA != "" && s.Cert == "" {
+		faults = append(faults, errors.New("--remote-ca needs TLS: give --secure or the TLS files"))
 	}
 	switch len(s.GossipKey) {
 	case 0, 16, 24, 32:

@@ -19,6 +19,7 @@ import (
 type sessions struct {
 	listener net.Listener
 	dial     dialFunc
+	divert   func(conn net.Conn, hello string) (served bool) // serves other protocols on the port; may be nil
 	config   *yamux.Config
 	accepted chan net.Conn // streams
 	failed   chan error    // of the listener
@@ -38,12 +39,12 @@ type sessions struct {
 var _ net.Listener = (*sessions)(nil)
 
 // newSessions starts to accept connections. It owns the listener from then on.
-func newSessions(l net.Listener, dial dialFunc, log *slog.Logger) *sessions {
+func newSessions(l net.Listener, dial dialFunc, divert func(net.Conn, string) bool, log *slog.Logger) *sessions {
 	config := yamux.DefaultConfig()
 	config.LogOutput, config.Logger = nil, slog.NewLogLogger(log.Handler(), slog.LevelDebug)
 	config.KeepAliveInterval = 5 * time.Second // detects a peer that hangs
 	config.StreamOpenTimeout = 0               // keep-alive is enough, and needs no goroutine per stream
-	s := &sessions{listener: l, dial: dial, config: config, accepted: make(chan net.Conn), failed: make(chan error), current: map[string]*yamux.Session{}}
+	s := &sessions{listener: l, dial: dial, divert: divert, config: config, accepted: make(chan net.Conn), failed: make(chan error), current: map[string]*yamux.Session{}}
 	s.receiving = make(chan struct{})
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.running.Go(s.acceptSessions)
@@ -143,7 +144,7 @@ func (s *sessions) serveConnection(conn net.Conn) {
 	_ = conn.SetReadDeadline(time.Time{})
 	if kept {
 		s.serveKept(conn)
-	} else {
+	} else if s.divert == nil || !s.divert(conn, start.String()) {
 		s.serveSession(rewoundConn{conn, io.MultiReader(&start, conn)})
 	}
 }

@@ -53,6 +53,7 @@ type Config struct {
 	Raft    RaftNetwork
 	Gossip  GossipNetwork
 	HTTP    HTTPNetwork
+	Remote  RemoteNetwork
 	Store   *replica.Store
 	Timings replica.Timings // zero fields have raft's defaults
 
@@ -105,6 +106,9 @@ func (c Config) withDefaults() Config {
 	if c.Now == nil {
 		c.Now = time.Now
 	}
+	if c.Remote.Dial == nil {
+		c.Remote.Dial = dialNowhere
+	}
 	if c.Witness == nil {
 		c.Witness = noWitness{}
 	}
@@ -118,7 +122,7 @@ func (c Config) withDefaults() Config {
 // closed yet.
 func (c Config) closeListeners() error {
 	var errs []error
-	for _, l := range []io.Closer{c.HTTP.Listener, c.Raft.Listener, c.Gossip.Network.Listener, c.Gossip.Network.Packets} {
+	for _, l := range []io.Closer{c.HTTP.Listener, c.Remote.Listener, c.Raft.Listener, c.Gossip.Network.Listener, c.Gossip.Network.Packets} {
 		if l == nil {
 			continue
 		}

@@ -20,6 +20,7 @@ import (
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
 	"github.com/wlmsim/wlmsim/datanode"
+	"github.com/wlmsim/wlmsim/internal/remotelink"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
@@ -38,6 +39,8 @@ type Node struct {
 	coordinator *coordinator.Coordinator // leads the searches that come in here
 	replica     consensus                // commits changes of the cluster state
 	gossip      membership               // finds the other members and carries messages
+	remotes     *remotelink.Pool         // connects to other clusters
+	searcher    rest.Searcher            // the node behind Config.Front
 	handler     *rest.Handler            // the HTTP API
 	server      *http.Server             // nil: no HTTP
 
@@ -65,6 +68,7 @@ func Start(config Config) (*Node, error) {
 		started: make(chan struct{}), ready: make(chan struct{}), changed: newSignal(),
 	}
 	n.ctx, n.stop = context.WithCancel(context.Background())
+	n.remotes = remotelink.NewPool(n.ctx, config.Remote.Dial)
 	parts := []func() error{n.startSearching, n.startReplica, n.startGossip, n.startHTTP}
 	if config.Alone != nil {
 		parts = []func() error{n.startSearching, n.startAlone, n.startHTTP}
@@ -87,6 +91,7 @@ func Start(config Config) (*Node, error) {
 	n.work.Go(n.catchUp)
 	n.work.Go(n.refreshRules)
 	n.work.Go(n.checkShared)
+	n.work.Go(n.serveGateway)
 	return n, nil
 }
 
@@ -115,6 +120,7 @@ func (n *Node) Close() error {
 	}
 	n.work.Wait()
 	n.connections.Wait()
+	n.remotes.Wait()
 	return errors.Join(append(errs, n.config.closeListeners())...)
 }
 
@@ -146,7 +152,7 @@ func (n *Node) startSearching() (err error) {
 	data.Contended, data.Completed = n.throttle.CheckResources, n.shardCompleted
 	n.data = datanode.New(data)
 	n.coordinator = coordinator.New(coordinator.Config{
-		Node: c.Name, States: n.applier, Peers: peers{n}, Throttle: n.throttle, Pool: n.data, Admitted: c.Admitted, Tasks: n.tasks, Probe: n.probe, Log: n.log,
+		Node: c.Name, States: n.applier, Peers: peers{n}, Remotes: remotes{n}, Throttle: n.throttle, Pool: n.data, Admitted: c.Admitted, Tasks: n.tasks, Probe: n.probe, Log: n.log,
 		RoundTrip: peers{n}.roundTrip,
 	})
 	return nil
@@ -188,6 +194,7 @@ func (n *Node) startHTTP() error {
 	if c.Front != nil {
 		api.Cluster, api.Searcher = c.Front(n, n)
 	}
+	n.searcher, api.RemoteConnections = api.Searcher, n.remotes.Connected
 	api.Contexts, api.Tasks = n.coordinator, n.tasks
 	api.Probe, api.Log, api.Holds = n.probe, n.log, n.holds
 	var err error

@@ -24,6 +24,9 @@ func (n *Node) Propose(ctx context.Context, c cluster.Command) (*rest.Result, er
 	if err := n.checkUnnamed(c); err != nil {
 		return nil, err
 	}
+	if err := n.checkRemoteAddresses(c); err != nil {
+		return nil, err
+	}
 	n.pending.Add(1)
 	defer n.pending.Add(-1)
 	return askLeader(ctx, n, methodPropose, proposal{c})

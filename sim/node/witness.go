@@ -44,6 +44,7 @@ func (n *Node) beforeApply(ctx context.Context, next *cluster.State, committed t
 	if n.managerLast() {
 		n.holdBack(ctx, next, committed)
 	}
+	n.remotes.Update(next.Remotes())
 	n.config.Witness.Applying(next)
 }
 

@@ -1,0 +1,193 @@
+package coordinator
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/cluster/wire"
+)
+
+// Remotes sends requests to remote clusters. Its methods must return when the node closes.
+type Remotes interface {
+	// Connect returns an error unless a remote cluster is connected or can be.
+	Connect(ctx context.Context, alias string) error
+	// Send returns the response of one of its gateway nodes.
+	Send(ctx context.Context, alias string, r *RemoteRequest) (*RemoteResponse, error)
+}
+
+// RemoteRequest is a request to a remote cluster. One of Search, Locate and Shards is set.
+type RemoteRequest struct {
+	Name    string              // of the search in its own cluster
+	Headers []wire.Header       // of Search and Locate; see [wlm.Throttle.CarrierHeaders]
+	Search  *Request            // run a whole search
+	Locate  *Request            // list the shards of a search
+	Shards  *wire.SearchRequest // pass this to a data node
+	Node    string              // that node
+}
+
+// RemoteResponse is the response to a [RemoteRequest].
+type RemoteResponse struct {
+	Search    *Response
+	Located   []PlacedCopies
+	Missing   []ShardFailure // shards without a usable copy
+	Shards    *wire.SearchAnswer
+	Documents map[string][]byte // see [Request.WantDocuments]
+}
+
+// ClusterSummary counts the clusters of a cross-cluster search, the local one if it was named.
+type ClusterSummary struct {
+	Total      int `json:"total"`
+	Successful int `json:"successful"`
+	Skipped    int `json:"skipped"`
+}
+
+// crossCluster is the state of a search that involves remote clusters. Their indices and nodes
+// are named ALIAS:NAME.
+type crossCluster struct {
+	local     []string // index expressions
+	legs      []*leg
+	minimized bool
+	skipped   []string          // aliases
+	documents map[string][]byte // by index
+}
+
+// leg is the part of a search on one remote cluster.
+type leg struct {
+	cluster.Remote
+	indices  []string
+	response *RemoteResponse // nil after an error
+	err      error
+}
+
+func (l *leg) qualify(name string) string { return l.Alias + ":" + name }
+
+// splitByCluster returns nil if an index expression names no remote cluster. As in OpenSearch,
+// a part with an unknown alias is a local name.
+func splitByCluster(state *cluster.State, expression string) *crossCluster {
+	if !strings.Contains(expression, ":") {
+		return nil
+	}
+	x := &crossCluster{documents: map[string][]byte{}}
+	for _, r := range state.Remotes() {
+		x.legs = append(x.legs, &leg{Remote: r})
+	}
+	for part := range strings.SplitSeq(expression, ",") {
+		pattern, index, qualified := strings.Cut(part, ":")
+		local := true
+		for _, l := range x.legs {
+			if qualified && index != "" && cluster.MatchPattern(pattern, l.Alias) {
+				l.indices = append(l.indices, index)
+				local = false
+			}
+		}
+		if local {
+			x.local = append(x.local, part)
+		}
+	}
+	x.legs = slices.DeleteFunc(x.legs, func(l *leg) bool { return l.indices == nil })
+	if len(x.legs) == 0 {
+		return nil
+	}
+	return x
+}
+
+// findRemotes sets s.cross. The leg of another cluster's search goes no further.
+func (s *search) findRemotes() {
+	switch {
+	case s.c.config.Remotes == nil || s.request.Alias != "" || s.contextsErr != nil:
+	case s.contexts == nil:
+		s.cross = splitByCluster(s.state, s.request.Index)
+	default:
+		var indices []string
+		for _, shard := range s.contexts.Shards {
+			indices = append(indices, shard.Index)
+		}
+		s.cross = splitByCluster(s.state, strings.Join(indices, ","))
+	}
+}
+
+// searchClusters executes a cross-cluster search. The search's one permit covers all legs.
+func (s *search) searchClusters(ctx context.Context) (*Response, error) {
+	x, r := s.cross, &s.request
+	x.minimized = !r.FullRoundTrips && !r.DFS && r.Scroll == 0 && s.contexts == nil
+	execute := s.searchAllShards
+	if x.minimized {
+		execute = s.searchMinimized
+	}
+	response, err := execute(ctx)
+	if err != nil {
+		return nil, err
+	}
+	response.Documents, response.SkippedClusters = x.documents, x.skipped
+	if r.ScrollID == "" {
+		total := len(x.legs) + min(1, len(x.local))
+		response.Clusters = &ClusterSummary{Total: total, Successful: total - len(x.skipped), Skipped: len(x.skipped)}
+	}
+	return response, nil
+}
+
+// legRequest returns the search as a remote cluster gets it: with the group's ID, even an unknown
+// one, and the group's search settings.
+func (s *search) legRequest(l *leg) *Request {
+	r := s.request
+	r.Alias, r.Index, r.GroupHeader = l.Alias, strings.Join(l.indices, ","), s.header
+	r.Lookups, r.Stored = nil, nil
+	own := limitsOf(&r, s.state.Group(s.group), cluster.Empty()) // the remote has its own defaults
+	r.Timeout, r.CancelAfter = own.timeout, own.cancelAfter
+	if r.MaxConcurrentShards != 0 || own.concurrency != DefaultConcurrentShards {
+		r.MaxConcurrentShards = own.concurrency
+	}
+	if r.BatchedReduce != 0 || own.reduce != DefaultBatchedReduce {
+		r.BatchedReduce = own.reduce
+	}
+	return &r
+}
+
+// sendLeg sets the outcome of a leg. As in OpenSearch, no timeout or cancellation ends the wait.
+func (s *search) sendLeg(ctx context.Context, l *leg, r *RemoteRequest) {
+	r.Name = s.name
+	r.Headers = s.c.config.Throttle.CarrierHeaders(ctx)
+	l.response, l.err = s.c.config.Remotes.Send(context.WithoutCancel(ctx), l.Alias, r)
+	if failed, ok := errors.AsType[*SearchError](l.err); ok {
+		l.qualifyFailures(failed.Failures)
+	}
+}
+
+func (l *leg) qualifyFailures(failures []ShardFailure) {
+	for i := range failures {
+		failures[i].Index = l.qualify(failures[i].Index)
+	}
+}
+
+// collectLegs returns the legs that have succeeded, or the error of one that cannot be skipped.
+// skip_unavailable hides every error, also a 429.
+func (x *crossCluster) collectLegs() (succeeded []*leg, err error) {
+	for _, l := range x.legs {
+		switch {
+		case l.err == nil:
+			succeeded = append(succeeded, l)
+			for index, documents := range l.response.Documents {
+				x.documents[l.qualify(index)] = documents
+			}
+		case l.SkipUnavailable:
+			x.skipped = append(x.skipped, l.Alias)
+		default:
+			err = l.err
+		}
+	}
+	return succeeded, err
+}
+
+// storedIndices returns the remote indices whose hits are documents.
+func (x *crossCluster) storedIndices() []string { return slices.Sorted(maps.Keys(x.documents)) }
+
+// localRequest returns the search without its remote indices.
+func (s *search) localRequest() *Request {
+	r := s.request
+	r.Index = strings.Join(s.cross.local, ",")
+	return &r
+}

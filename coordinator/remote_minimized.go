@@ -1,0 +1,85 @@
+package coordinator
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster/probe"
+)
+
+// searchMinimized sends each remote cluster a whole search, which that cluster tags and throttles
+// like a client's, and merges the responses. It waits for all legs, also after one has failed.
+func (s *search) searchMinimized(ctx context.Context) (*Response, error) {
+	from, size := s.request.From, s.request.Size
+	s.request.From, s.request.Size = 0, from+size
+	var remote sync.WaitGroup
+	defer remote.Wait() // after a panic
+	for _, l := range s.cross.legs {
+		request := &RemoteRequest{Search: s.legRequest(l)}
+		remote.Go(func() { s.sendLeg(ctx, l, request) })
+	}
+	responses, localErr := s.searchLocalLeg(ctx)
+	remote.Wait()
+	legs, err := s.cross.collectLegs()
+	if err := cmp.Or(err, localErr); err != nil {
+		return nil, err
+	}
+	for _, l := range legs {
+		r := l.response.Search
+		l.qualifyFailures(r.Shards.Failures)
+		for i := range r.Hits {
+			r.Hits[i].Index = l.qualify(r.Hits[i].Index)
+		}
+		responses = append(responses, r)
+	}
+	r := mergeResponses(responses, from, size)
+	if len(responses) > 0 && len(s.cross.local)+len(s.cross.legs) > 1 { // a lone remote's response is passed on
+		r.ReducePhases++
+	}
+	r.Took, r.Group, r.Permit = time.Since(s.started), s.group, s.permit.Held()
+	return r, nil
+}
+
+// searchLocalLeg returns the response of this cluster, if the search names it.
+func (s *search) searchLocalLeg(ctx context.Context) ([]*Response, error) {
+	if s.cross.local == nil {
+		s.reportStep(probe.FannedOut)
+		return nil, nil
+	}
+	p, err := s.c.newPlan(s.state, s.localRequest())
+	if err != nil {
+		return nil, err
+	}
+	response, err := s.searchShards(ctx, p)
+	if ctx.Err() != nil {
+		s.outcome = cancelled
+		return nil, s.errInterrupted(ctx)
+	}
+	return []*Response{response}, err
+}
+
+func mergeResponses(responses []*Response, from, size int) *Response {
+	sum := &Response{Relation: "eq"}
+	for _, r := range responses {
+		sum.TimedOut = sum.TimedOut || r.TimedOut
+		sum.Shards.Total += r.Shards.Total
+		sum.Shards.Successful += r.Shards.Successful
+		sum.Shards.Failed += r.Shards.Failed
+		sum.Shards.Failures = append(sum.Shards.Failures, r.Shards.Failures...)
+		sum.Count += r.Count
+		sum.MaxScore = max(sum.MaxScore, r.MaxScore)
+		sum.ReducePhases += r.ReducePhases
+		sum.Hits = append(sum.Hits, r.Hits...)
+	}
+	sum.Total = min(sum.Count, MaxTrackedHits)
+	if sum.Count > MaxTrackedHits {
+		sum.Relation = "gte"
+	}
+	sortFailures(sum.Shards.Failures)
+	slices.SortStableFunc(sum.Hits, func(a, b Hit) int { return cmp.Or(cmp.Compare(b.Score, a.Score), cmp.Compare(a.Index, b.Index)) })
+	sum.Hits = sum.Hits[min(from, len(sum.Hits)):min(from+size, len(sum.Hits))]
+	return sum
+}

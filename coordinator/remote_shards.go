@@ -1,0 +1,126 @@
+package coordinator
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/cluster/wire"
+)
+
+// searchAllShards searches remote shards like local ones. No remote coordinator takes part, so
+// the remote clusters neither tag nor throttle the search.
+func (s *search) searchAllShards(ctx context.Context) (*Response, error) {
+	makePlan := s.planAcrossClusters
+	if s.contexts != nil {
+		makePlan = s.planRemoteContexts
+	}
+	p, err := makePlan(ctx)
+	if err != nil {
+		return nil, err
+	}
+	s.request.Stored = slices.Concat(s.request.Stored, s.cross.storedIndices())
+	response, err := s.searchShards(ctx, p)
+	if failed, ok := errors.AsType[*SearchError](err); ok {
+		unqualifyNodes(failed.Failures)
+	} else if err == nil {
+		unqualifyNodes(response.Shards.Failures)
+	}
+	return response, err
+}
+
+func unqualifyNodes(failures []ShardFailure) {
+	for i, f := range failures {
+		failures[i].Node = strings.TrimPrefix(f.Node, aliasOf(f.Index)+":")
+	}
+}
+
+// planAcrossClusters asks each remote cluster where its shards are.
+func (s *search) planAcrossClusters(ctx context.Context) (*plan, error) {
+	x := s.cross
+	RunEach(len(x.legs), len(x.legs), func(i int) {
+		s.sendLeg(ctx, x.legs[i], &RemoteRequest{Locate: s.legRequest(x.legs[i])})
+	})
+	legs, err := x.collectLegs()
+	var shards []PlacedCopies
+	var missing []ShardFailure
+	if err == nil && x.local != nil {
+		shards, missing, err = s.c.Locate(s.state, s.localRequest())
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, l := range legs {
+		for _, shard := range l.response.Located {
+			shard.Index = l.qualify(shard.Index)
+			for i, node := range shard.Nodes {
+				shard.Nodes[i] = l.qualify(node)
+			}
+			shards = append(shards, shard)
+		}
+		l.qualifyFailures(l.response.Missing)
+		missing = append(missing, l.response.Missing...)
+	}
+	return planOfCopies(shards, missing), nil
+}
+
+// planRemoteContexts returns the plan of a scroll or a point in time. A scroll fails without one
+// of its clusters, despite skip_unavailable.
+func (s *search) planRemoteContexts(ctx context.Context) (*plan, error) {
+	shards := slices.Clone(s.contexts.Shards)
+	for _, l := range s.cross.legs {
+		err := s.c.config.Remotes.Connect(context.WithoutCancel(ctx), l.Alias)
+		if err == nil {
+			continue
+		}
+		if s.isScroll() || !l.SkipUnavailable {
+			return nil, err
+		}
+		s.cross.skipped = append(s.cross.skipped, l.Alias)
+		shards = slices.DeleteFunc(shards, func(shard wire.PlacedShard) bool { return aliasOf(shard.Index) == l.Alias })
+	}
+	return planOf(shards), nil
+}
+
+// aliasOf returns the remote cluster of an index, or "". No index has a colon in its own name.
+func aliasOf(index string) string { return index[:max(0, strings.IndexByte(index, ':'))] }
+
+// alias returns the remote cluster of a call's node, or "".
+func (k *call) alias() string {
+	if len(k.request.Shards) == 0 {
+		return ""
+	}
+	return aliasOf(k.request.Shards[0].Index)
+}
+
+// sendCall sends a call to its data node, through a gateway if that is in a remote cluster.
+func (s *search) sendCall(ctx context.Context, k *call) (*wire.SearchAnswer, error) {
+	alias := k.alias()
+	if alias == "" || s.c.config.Remotes == nil {
+		return s.c.config.Peers.Search(ctx, k.node, &k.request)
+	}
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	if k.request.Phase != wire.Free {
+		ctx = context.WithoutCancel(ctx) // a cancellation reaches no remote task
+	}
+	prefix, r := alias+":", k.request
+	if s.header != "" {
+		r.Group = s.header // which only the remote cluster may know
+	}
+	r.Shards = slices.Clone(r.Shards)
+	for i := range r.Shards {
+		r.Shards[i].Index = strings.TrimPrefix(r.Shards[i].Index, prefix)
+	}
+	response, err := s.c.config.Remotes.Send(ctx, alias, &RemoteRequest{Name: s.name, Shards: &r, Node: strings.TrimPrefix(k.node, prefix)})
+	if err != nil {
+		return nil, err
+	}
+	for i := range response.Shards.Shards {
+		shard := &response.Shards.Shards[i].Shard
+		shard.Index = prefix + shard.Index
+	}
+	return response.Shards, nil
+}

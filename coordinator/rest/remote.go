@@ -1,0 +1,104 @@
+package rest
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/coordinator"
+	"github.com/wlmsim/wlmsim/coordinator/documents"
+)
+
+// connectWait is how long _remote/info waits for new connections. In OpenSearch, the request
+// that changes the settings waits as long.
+const connectWait = 10 * time.Second
+
+// remoteInfo handles _remote/info.
+func (c *call) remoteInfo() error {
+	ctx, cancel := context.WithTimeout(c.r.Context(), connectWait)
+	defer cancel()
+	all := map[string]object{}
+	for _, r := range c.config.Cluster.State().Remotes() {
+		connected := 0
+		if c.config.RemoteConnections != nil {
+			connected = c.config.RemoteConnections(ctx, r.Alias)
+		}
+		mode := object{{"mode", "sniff"}, {"seeds", r.Addresses}, {"num_nodes_connected", connected}, {"max_connections_per_cluster", r.Connections}}
+		if r.Proxy {
+			mode = object{{"mode", "proxy"}, {"proxy_address", r.Addresses[0]}, {"num_proxy_sockets_connected", connected}, {"max_proxy_socket_connections", r.Connections}}
+		}
+		all[r.Alias] = slices.Concat(object{{"connected", connected > 0}}, mode, object{{"initial_connect_timeout", "30s"}, {"skip_unavailable", r.SkipUnavailable}})
+	}
+	return c.reply(all)
+}
+
+// withLists returns settings for a response: a list that was set as an array is one again.
+func withLists(settings map[string]string) map[string]any {
+	values := map[string]any{}
+	for key, text := range settings {
+		values[key] = text
+		if list := jsontext.Value(text); cluster.IsListSetting(key) && list.IsValid() {
+			values[key] = list
+		}
+	}
+	return values
+}
+
+// mayCrossClusters reports whether an index expression may name a remote cluster.
+func mayCrossClusters(expression string) bool { return strings.Contains(expression, ":") }
+
+// ExportDocuments returns, by index, the stored documents that another cluster's search looks at.
+func (h *Handler) ExportDocuments(r *coordinator.Request) map[string][]byte {
+	if !r.WantDocuments {
+		return nil
+	}
+	exported := map[string][]byte{}
+	for _, v := range (&call{Handler: h}).readerOf(r).Views {
+		exported[v.Index.Name] = v.Export()
+	}
+	return exported
+}
+
+// importDocuments adds the documents of remote indices to a reader.
+func importDocuments(reader *documents.Reader, exported map[string][]byte) error {
+	for _, name := range slices.Sorted(maps.Keys(exported)) {
+		v, err := documents.Import(name, exported[name])
+		if err != nil {
+			return err
+		}
+		reader.Views = append(reader.Views, v)
+	}
+	return nil
+}
+
+// addRemoteViews makes a reader cover the clusters that have responded to a search.
+func (c *call) addRemoteViews(reader *documents.Reader, s *search, r *coordinator.Response) error {
+	if r.Clusters == nil {
+		return nil
+	}
+	if err := importDocuments(reader, r.Documents); err != nil {
+		return err
+	}
+	var views []documents.View
+	shards := 0
+	for _, v := range reader.Views {
+		alias, _, remote := strings.Cut(v.Index.Name, ":")
+		if !remote || !slices.Contains(r.SkippedClusters, alias) { // a point in time still has those views
+			views = append(views, v)
+			shards += v.Index.Shards()
+		}
+	}
+	reader.Views = views
+	if views != nil && !s.mixed && shards < r.Shards.Total {
+		c.note("the indices without documents: their made-up hits are left out")
+	}
+	return nil
+}
+
+// allSkipped reports whether a search with minimized round trips had no response to reduce.
+func allSkipped(r *coordinator.Response) bool { return r.Clusters != nil && r.ReducePhases == 0 }

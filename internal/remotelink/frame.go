@@ -1,0 +1,56 @@
+package remotelink
+
+import (
+	"context"
+	"encoding/binary"
+	"fmt"
+	"io"
+	"net"
+)
+
+// maxFrame has room for a full document store.
+const maxFrame = 256 << 20
+
+// frame is a request, or the response with the same id. The server's first frame is its [Hello].
+type frame struct {
+	id   uint32
+	body []byte
+}
+
+func readFrame(r io.Reader) (frame, error) {
+	var header [8]byte
+	if _, err := io.ReadFull(r, header[:]); err != nil {
+		return frame{}, err
+	}
+	size := int64(binary.BigEndian.Uint32(header[4:]))
+	if size > maxFrame {
+		return frame{}, fmt.Errorf("a message has %d bytes: at most %d", size, maxFrame)
+	}
+	body, err := io.ReadAll(io.LimitReader(r, size)) // allocates only for what arrives
+	if err == nil && int64(len(body)) < size {
+		err = io.ErrUnexpectedEOF
+	}
+	return frame{binary.BigEndian.Uint32(header[:]), body}, err
+}
+
+func (f frame) encode() []byte {
+	header := binary.BigEndian.AppendUint32(nil, f.id)
+	header = binary.BigEndian.AppendUint32(header, uint32(len(f.body)))
+	return append(header, f.body...)
+}
+
+// writeFrames writes frames until ctx ends or a write fails, and then closes the connection.
+func writeFrames(ctx context.Context, conn net.Conn, frames <-chan frame) {
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })() // interrupts a write
+	for {
+		select {
+		case f := <-frames:
+			if _, err := conn.Write(f.encode()); err != nil {
+				return
+			}
+		case <-ctx.Done():
+			return
+		}
+	}
+}

@@ -1,0 +1,179 @@
+package live
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/wlmsim/wlmsim/sim/node"
+)
+
+// Other clusters connect to a node's gossip port, which _nodes shows as its transport address.
+// Both ends first send one of these, which are as long as keptHello. Mutual TLS follows if the
+// nodes have certificates.
+const (
+	plainRemoteHello  = "wlmsim ccs \n"
+	secureRemoteHello = "wlmsim ccss\n"
+)
+
+// remoteLinks dials other clusters, and is the listener for their connections.
+type remoteLinks struct {
+	security Security
+	tls      *tls.Config // nil: plain text
+	address  net.Addr
+	dial     dialFunc
+	accepted chan net.Conn
+	ctx      context.Context // ends with Close
+	cancel   context.CancelFunc
+}
+
+func newRemoteLinks(s Security, config *tls.Config, address net.Addr, dial dialFunc) *remoteLinks {
+	l := &remoteLinks{security: s, tls: config, address: address, dial: dial, accepted: make(chan net.Conn)}
+	l.ctx, l.cancel = context.WithCancel(context.Background())
+	return l
+}
+
+func (l *remoteLinks) network() node.RemoteNetwork {
+	return node.RemoteNetwork{Listener: l, Dial: l.dialRemote, Check: l.security.checkRemote}
+}
+
+func (l *remoteLinks) hello() string {
+	if l.tls == nil {
+		return plainRemoteHello
+	}
+	return secureRemoteHello
+}
+
+// checkRemote returns an error for a remote cluster off loopback, unless there is TLS.
+func (s Security) checkRemote(address string) error {
+	host, _, _ := net.SplitHostPort(address)
+	if s.Cert == "" && host != "localhost" && !net.ParseIP(host).IsLoopback() {
+		return fmt.Errorf("remote cluster address %q is off loopback, which requires TLS: start the nodes of both clusters with --tls-cert, --tls-key and --tls-ca", address)
+	}
+	return nil
+}
+
+// tlsConfig reads the other cluster's authority anew, since up --secure replaces it at each start.
+func (l *remoteLinks) tlsConfig() (*tls.Config, error) {
+	config := l.tls.Clone()
+	if l.security.RemoteCA == "" {
+		return config, nil
+	}
+	authority, err := Security{CA: l.security.RemoteCA}.authority()
+	config.RootCAs, config.ClientCAs = authority, authority
+	return config, err
+}
+
+func (l *remoteLinks) dialRemote(ctx context.Context, address string) (net.Conn, error) {
+	if err := l.security.checkRemote(address); err != nil {
+		return nil, err
+	}
+	conn, err := l.dial(ctx, address)
+	if err != nil {
+		return nil, err
+	}
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	secured, err := l.greet(ctx, conn, address)
+	if err != nil {
+		_ = conn.Close()
+	}
+	return secured, err
+}
+
+func (l *remoteLinks) greet(ctx context.Context, conn net.Conn, address string) (net.Conn, error) {
+	reply := make([]byte, len(l.hello()))
+	_, _ = io.WriteString(conn, l.hello()) // after an error, the reply is missing
+	_, _ = io.ReadFull(conn, reply)
+	switch {
+	case !isRemoteHello(string(reply)):
+		return nil, errors.New("no wlmsim node responds at this transport address: use the seeds that wlmsim up prints")
+	case string(reply) != l.hello():
+		return nil, errors.New("only one of the two clusters uses TLS")
+	case l.tls == nil:
+		return conn, nil
+	}
+	config, err := l.tlsConfig()
+	if err != nil {
+		return nil, err
+	}
+	config.ServerName, _, _ = net.SplitHostPort(address)
+	secured := tls.Client(conn, config)
+	if err := secured.HandshakeContext(ctx); err != nil {
+		return nil, fmt.Errorf("%w; the clusters need the same --tls-ca, or each other's as --remote-ca", err)
+	}
+	return secured, nil
+}
+
+func isRemoteHello(text string) bool { return text == plainRemoteHello || text == secureRemoteHello }
+
+// divert serves a connection to the gossip port if its first bytes are another cluster's.
+func (l *remoteLinks) divert(conn net.Conn, hello string) (served bool) {
+	if !isRemoteHello(hello) {
+		return false
+	}
+	l.serveRemote(conn, hello)
+	return true
+}
+
+// serveRemote passes an incoming connection to Accept, and returns when it has been closed.
+func (l *remoteLinks) serveRemote(socket net.Conn, hello string) {
+	if _, err := io.WriteString(socket, l.hello()); err != nil || hello != l.hello() {
+		return
+	}
+	closed := make(chan struct{})
+	conn, err := l.authenticate(watchedConn{socket, sync.OnceFunc(func() { close(closed) })})
+	if err != nil {
+		return
+	}
+	select {
+	case l.accepted <- conn:
+		<-closed
+	case <-l.ctx.Done():
+	}
+}
+
+func (l *remoteLinks) authenticate(conn net.Conn) (net.Conn, error) {
+	if l.tls == nil {
+		return conn, nil
+	}
+	config, err := l.tlsConfig()
+	if err != nil {
+		return nil, err
+	}
+	_ = conn.SetDeadline(time.Now().Add(helloTimeout))
+	defer conn.SetDeadline(time.Time{})
+	secured := tls.Server(conn, config)
+	return secured, secured.Handshake()
+}
+
+// watchedConn is a connection that reports its Close.
+type watchedConn struct {
+	net.Conn
+	onClose func()
+}
+
+func (c watchedConn) Close() error {
+	defer c.onClose()
+	return c.Conn.Close()
+}
+
+func (l *remoteLinks) Accept() (net.Conn, error) {
+	select {
+	case conn := <-l.accepted:
+		return conn, nil
+	case <-l.ctx.Done():
+		return nil, net.ErrClosed
+	}
+}
+
+func (l *remoteLinks) Addr() net.Addr { return l.address }
+
+func (l *remoteLinks) Close() error {
+	l.cancel()
+	return nil
+}

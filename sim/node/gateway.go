@@ -1,0 +1,83 @@
+package node
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"runtime/debug"
+	"slices"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/cluster/wire"
+	"github.com/wlmsim/wlmsim/coordinator"
+	"github.com/wlmsim/wlmsim/internal/remotelink"
+)
+
+// serveGateway serves other clusters until the node closes.
+func (n *Node) serveGateway() {
+	if l := n.config.Remote.Listener; l != nil {
+		remotelink.Server{Hello: n.listGateways, Handle: n.handleRemote}.Serve(n.ctx, l)
+	}
+}
+
+// listGateways lists the live nodes, except dedicated managers, as OpenSearch does.
+func (n *Node) listGateways() remotelink.Hello {
+	hello := remotelink.Hello{Node: n.config.Name}
+	for _, m := range n.gossip.Members() {
+		if m.Alive && slices.ContainsFunc(m.Roles, func(role string) bool { return role != string(cluster.Manager) }) {
+			hello.Gateways = append(hello.Gateways, m.Address)
+		}
+	}
+	return hello
+}
+
+func (n *Node) handleRemote(ctx context.Context, body []byte) []byte {
+	var request remoteRequest
+	var response remoteResponse
+	err := json.Unmarshal(body, &request)
+	if err == nil {
+		n.report(request.From, n.config.Name, request.Name, Received)
+		response.RemoteResponse, err = n.serveRemote(ctx, &request)
+		n.report(n.config.Name, request.From, request.Name, Sent)
+	}
+	if failed, ok := errors.AsType[*coordinator.SearchError](err); ok {
+		response = remoteResponse{Failed: failed}
+	} else if err != nil {
+		response = remoteResponse{Error: refusalOf(err)}
+	}
+	body, _ = json.Marshal(response) // the sender reports an empty body
+	return body
+}
+
+// serveRemote carries out the request of another cluster, which has no principal here.
+func (n *Node) serveRemote(ctx context.Context, r *remoteRequest) (response coordinator.RemoteResponse, err error) {
+	defer func() {
+		if v := recover(); v != nil {
+			n.log.Error("a panic was caught", "in", "a request of another cluster", "search", r.Name, "panic", fmt.Sprint(v), "stack", string(debug.Stack()))
+			err = errors.New("the request ended unexpectedly; the remote node's log says why")
+		}
+	}()
+	switch err = n.notReady(); {
+	case err != nil:
+	case r.Search != nil:
+		response.Documents = n.handler.ExportDocuments(r.Search)
+		r.Search.Stored = slices.Sorted(maps.Keys(response.Documents))
+		response.Search, err = n.searcher.Search(ctx, *r.Search)
+	case r.Locate != nil:
+		response.Documents = n.handler.ExportDocuments(r.Locate)
+		response.Located, response.Missing, err = n.coordinator.Locate(n.State(), r.Locate)
+	case r.Shards == nil:
+		err = errors.New("unknown request: the sender runs a newer version")
+	case r.Node == n.config.Name:
+		response.Shards, err = n.data.Search(ctx, r.FromID, r.Shards)
+	default:
+		r.Shards.Task = 0 // the data node would take it for a task of this node
+		response.Shards, err = peers{n}.Search(ctx, r.Node, r.Shards)
+		if err != nil && cluster.KindOf(err) == "" {
+			err = cluster.Errorf(wire.NodeNotConnected, "[%s] %v", r.Node, err)
+		}
+	}
+	return response, err
+}
