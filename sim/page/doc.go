@@ -11,5 +11,8 @@
 // which is in list.js, race.js or run.js; lanes.js draws the space-time picture that the last
 // two share.
 //
+// [Live] serves the page of a running cluster, from the directory live. It shares elements.js,
+// curve.js and style.css with the result pages; make compat lints and type-checks its scripts.
+//
 // uplot has uPlot 1.6.32, which draws the curves, as the npm package has it.
 package page

@@ -19,7 +19,8 @@ const failure = error => h('span', {class: 'fault'}, '✕ ', error instanceof Er
 
 /** @param {Command} command */
 function curlOf([name, body]) {
-  return `${about.curl} '${apiURL}${name}' -d '${JSON.stringify(body).replaceAll("'", "'\\''")}'`;
+  const fields = Object.entries(body).filter(([, value]) => value !== undefined).map(([key, value]) => `"${key}": ${JSON.stringify(value)}`);
+  return `${about.curl} '${apiURL}${name}' -d '{${fields.join(', ').replaceAll("'", "'\\''")}}'`;
 }
 
 /**

@@ -41,7 +41,7 @@ function drawStatus(status) {
   const up = nodesUp(status);
   replaceIfChanged('headline', h('span', {}, `${up.length} of ${many(status.nodes.length, 'node')} up, `,
     status.leader ? `${status.leader} is the leader` : h('span', {class: 'fault'}, 'no leader')));
-  replaceIfChanged('nodes', tableOf(['Node', 'State', 'Sees', 'Published', 'Notified', ''], status.nodes.map(n => nodeRow(n, status.leader))));
+  replaceIfChanged('nodes', tableOf(['Node', 'State', 'Sees', 'Published', 'Notified', ''], status.nodes.map(n => nodeRow(n, status))));
   replaceIfChanged('faults', h('div', {}, status.faults.map(f => h('p', {}, `Fault ${f.id}: `, code(f.description), ' ',
     h('button', {onclick: () => send(['heal', {id: f.id}])}, 'Heal')))));
   replaceIfChanged('groups', groupTable(groupsOf(status), up));
@@ -50,14 +50,24 @@ function drawStatus(status) {
 
 /**
  * @param {NodeUp | NodeDown} node
- * @param {string} leader
+ * @param {ClusterStatus} status
  */
-function nodeRow(node, leader) {
+function nodeRow(node, status) {
   const name = [h('b', {}, node.name), ' ', h('span', {class: 'soft mono extra'}, new URL(node.url).host)];
   if (!('groups' in node)) return row(cells(name, h('span', {class: 'fault verdict'}, `✕ ${node.state}`), '–', '–', '–', node.reason));
-  const note = lags(node) ? h('b', {}, 'registration lag') : node.holds.map(step => `held at ${step}`).join(', ');
   return h('tr', {class: lags(node) && 'lag'},
-    cells(name, node.name === leader ? h('b', {}, 'leader') : node.state, many(node.members, 'node'), `v${node.published_version}`, `v${node.notified_version}`, note));
+    cells(name, node.name === status.leader ? h('b', {}, 'leader') : node.state, many(node.members, 'node'), `v${node.published_version}`, `v${node.notified_version}`, noteOn(node, status)));
+}
+
+/**
+ * @param {NodeUp} node
+ * @param {ClusterStatus} status
+ */
+function noteOn(node, status) {
+  if (lags(node)) return h('b', {}, 'registration lag');
+  if (node.holds.length) return `held at ${node.holds.join(', ')}`;
+  const behind = nodesUp(status).some(n => n.published_version > node.published_version);
+  return behind && h('span', {class: 'soft'}, node.name === status.leader ? 'the leader applies last' : 'behind');
 }
 
 /** @param {Group} group */
@@ -84,7 +94,7 @@ function groupTable(groups, nodes) {
 function counterCell(newest, node) {
   const own = node.groups.find(g => g.id === newest.id);
   if (!own) return h('td', {class: 'soft'}, 'not published');
-  if (own.total_throttled === null) return h('td', {class: 'lag'}, 'no counters');
+  if (own.total_throttled === null) return h('td', {}, h('span', {class: 'lag'}, 'no counters'));
   return h('td', {}, number(own.total_throttled), limitText(own) !== limitText(newest) && h('span', {class: 'soft'}, ` (still ${limitText(own)})`));
 }
 

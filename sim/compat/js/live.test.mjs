@@ -1,0 +1,121 @@
+// The live page in a real Chromium. WLMSIM_URL is a node of a new cluster with --allow-faults;
+// the tests change it in turn. With WLMSIM_SCREENSHOTS, pictures go into that directory.
+import assert from 'node:assert/strict';
+import { execSync } from 'node:child_process';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import test, { after } from 'node:test';
+import axe from 'axe-core';
+import { chromium } from 'playwright-core';
+
+const browser = await chromium.launch({ executablePath: process.env.WLMSIM_CHROMIUM, args: ['--no-sandbox'] });
+after(() => browser.close());
+const page = await browser.newPage({ viewport: { width: 1400, height: 1000 } });
+/** @type {string[]} */
+const errors = [];
+/** @type {string[]} */
+const requests = [];
+page.on('console', (m) => errors.push(m.text()));
+page.on('pageerror', (e) => errors.push(e.message));
+page.on('request', (r) => requests.push(r.url()));
+await page.goto(`${process.env.WLMSIM_URL}/_wlmsim/ui`);
+const { origin } = new URL(page.url());
+
+/** @type {(selector: string, hasText: string | RegExp) => Promise<void>} */
+const shows = (selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
+
+/** @param {string} name */
+const click = (name) => page.getByRole('button', { name, exact: true }).click();
+
+/** @type {(command: string, node: string) => Promise<void>} */
+const inject = async (command, node) => {
+  await page.selectOption('#fault [name=command]', command);
+  await page.selectOption('#fault-node', node);
+  await click('Run');
+  await shows('#fault output', 'done');
+};
+
+test('two clicks show both windows of the registration lag', async () => {
+  await shows('h1', '3 of 3 nodes up');
+  await click('1. First limited group');
+  await shows('#findings', /first on m\d: 3 served, 0 throttled\. The limit is not enforced/);
+  await click('2. A later group');
+  await shows('#findings', /later on m\d: 1 served, 2 throttled\. Throttled before its counters exist/);
+  await shows('#groups tr', /later.*no counters/);
+  const [, published, notified] = (await page.innerText('#nodes .lag')).match(/v(\d+)\tv(\d+)\tregistration lag/) ?? [];
+  assert.equal(+published, +notified + 1);
+});
+
+test('the controls work while that write is pending', async () => {
+  await page.selectOption('#burst-group', 'first');
+  await page.fill('#burst [name=takes]', '50s');
+  await click('Send burst');
+  await shows('#buckets tr', /whole group.*first.*m1.*1 of 1/);
+  await shows('#commands li', /limit: pending.*"later"/);
+  const throttled = 'Math.max(...rates.samples.map(s => s.throttled))';
+  assert.ok(Number(await page.evaluate(throttled)) > 0, 'the chart has the throttled searches');
+});
+
+for (const colorScheme of /** @type {const} */ (['light', 'dark'])) {
+  for (const width of [400, 1400]) {
+    test(`the page is accessible in ${colorScheme}, ${width} pixels wide`, async () => {
+      await page.emulateMedia({ colorScheme });
+      await page.setViewportSize({ width, height: 1000 });
+      await page.evaluate(axe.source);
+      const { violations } = /** @type {axe.AxeResults} */ (await page.evaluate('axe.run()'));
+      if (process.env.WLMSIM_SCREENSHOTS) await page.screenshot({ path: `${process.env.WLMSIM_SCREENSHOTS}/${colorScheme}-${width}.png`, fullPage: true });
+      assert.deepEqual(violations.filter((v) => v.impact === 'serious' || v.impact === 'critical').map((v) => `${v.id}: ${v.nodes[0].html}`), []);
+      assert.equal(await page.evaluate(() => document.documentElement.scrollWidth - innerWidth), 0, 'it scrolls sideways');
+    });
+  }
+}
+
+test('after the release the throttled searches are still uncounted', async () => {
+  await click('Release');
+  await shows('#commands li', /limit: ✓ done.*"later"/);
+  await shows('#groups tr', /^later1 per node000$/);
+});
+
+test('names stay text, on the page and in its curl commands', async () => {
+  const name = `<i>o'neil</i> $(echo x) "&amp;`;
+  await page.fill('#limit [name=group]', name);
+  assert.equal(JSON.parse(execSync(`${await page.innerText('#limit pre')} -sS --noproxy '*'`, { encoding: 'utf8' })).name, name);
+  await page.selectOption('#burst-group', name);
+  await page.fill('#burst [name=user]', name);
+  await click('Send burst');
+  await shows('#buckets tr', `${name}${name}m12 of 2`);
+  await page.fill('#limit [name=node_limit]', '5');
+  await click('Set limit');
+  await shows('#buckets tr', '2 of 5');
+  assert.equal(await page.locator('i').count(), 0);
+});
+
+test('a page of another origin cannot kill a node', async (t) => {
+  const server = createServer((_, response) => response.end('another site')).listen(0, '127.0.0.1');
+  t.after(() => server.close());
+  await once(server, 'listening');
+  const other = await browser.newPage();
+  await other.goto(`http://127.0.0.1:${/** @type {import('node:net').AddressInfo} */ (server.address()).port}`);
+  await other.evaluate((url) => fetch(url, { method: 'POST', mode: 'no-cors', body: '{"node": "all"}' }), `${origin}/_wlmsim/ctl/kill`);
+  await other.close();
+  assert.doesNotMatch(await (await fetch(`${origin}/_wlmsim/ctl/status`)).text(), /killed/);
+});
+
+test('the page survives the loss of any node', async () => {
+  await inject('kill', 'm1');
+  await shows('h1', /2 of 3 nodes up, m[23] is the leader/);
+  await inject('kill', 'all');
+  await page.reload();
+  await shows('h1', '0 of 3 nodes up, no leader');
+  await inject('start', 'all');
+  await shows('h1', /3 of 3 nodes up, m\d is the leader/);
+  await inject('partition', 'm3');
+  await shows('#faults', 'partition m3 | m1,m2');
+  await click('Heal');
+  await page.locator('#faults p').waitFor({ state: 'detached' });
+});
+
+test('there were no errors and no outside requests', () => {
+  assert.deepEqual(errors, []);
+  assert.deepEqual(requests.slice(1).filter((url) => !url.startsWith(`${origin}/`)), []);
+});

@@ -1,0 +1,23 @@
+package compat_test
+
+import (
+	"os"
+	"os/exec"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// TestLivePage runs js/live.test.mjs in Chromium, on a cluster of three processes.
+func TestLivePage(t *testing.T) {
+	installed(t)
+	browser, err := exec.LookPath("chromium")
+	require.NoError(t, err, "the live page is tested in Chromium: apt-get install chromium")
+	c := up(t, "--allow-faults", "--processes")
+	run := command(t, "node", "--test", "--test-reporter=tap", "live.test.mjs")
+	run.Dir = js
+	run.Env = append(os.Environ(), "WLMSIM_URL="+c.urls[0], "WLMSIM_CHROMIUM="+browser)
+	out, err := run.CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	require.Regexp(t, `(?m)^# pass [1-9]`, string(out), "no test ran")
+}
