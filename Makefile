@@ -84,7 +84,7 @@ packages: ## installs the Debian packages that compat, lint-scripts and real-res
 	.ci/packages
 
 compat: ## tests real clients, the pages in Chromium, the OpenAPI document and the README's curl commands; a separate module with its own downloads
-	cd sim/compat/js && npm ci
+	cd sim/compat/js && npm ci && npm run check
 	cd sim/compat && $(GO) vet ./... && $(GO) test ./...
 
 soak: ## runs all tests with the full counts
