@@ -59,6 +59,9 @@ func EncodeSearch(s *scenario.Search, pitID string) Message {
 	if s.AllowPartial != nil {
 		query.Set("allow_partial_search_results", strconv.FormatBool(*s.AllowPartial))
 	}
+	if s.MinimizeRoundTrips != nil {
+		query.Set("ccs_minimize_roundtrips", strconv.FormatBool(*s.MinimizeRoundTrips))
+	}
 	m.Path = IndexPath(s.Index, "_search", query)
 	if len(body) > 0 {
 		m.Body = JSON(body)
@@ -75,6 +78,9 @@ func encodeMultiSearch(s *scenario.Search) Message {
 	if s.Index != "" {
 		header["index"] = s.Index
 	}
+	if s.MinimizeRoundTrips != nil {
+		header["ccs_minimize_roundtrips"] = *s.MinimizeRoundTrips
+	}
 	m.Body = strings.Repeat(JSON(header)+"\n"+JSON(searchBody(s.Takes))+"\n", s.Searches)
 	return m
 }
@@ -82,7 +88,7 @@ func encodeMultiSearch(s *scenario.Search) Message {
 // Encode returns the current attempt as an HTTP request.
 func (r *Request) Encode(groupID string) Message {
 	spec := r.plan.spec
-	s := &scenario.Search{Index: r.Index, Takes: spec.Takes, Timeout: spec.Timeout, AllowPartial: spec.AllowPartial, Size: spec.Size}
+	s := &scenario.Search{Index: r.Index, Takes: spec.Takes, Timeout: spec.Timeout, AllowPartial: spec.AllowPartial, Size: spec.Size, MinimizeRoundTrips: spec.MinimizeRoundTrips}
 	if r.ServiceTime >= 0 {
 		s.Takes = &scenario.ServiceTime{Fixed: scenario.Duration(r.ServiceTime)}
 	}
@@ -97,7 +103,7 @@ func (r *Request) Decoded(groupID string) coordinator.Request {
 	spec := r.plan.spec
 	return coordinator.Request{
 		ID: r.ID(), Index: r.Index, Timeout: time.Duration(spec.Timeout), AllowPartial: spec.AllowPartial, Size: *spec.Size,
-		ServiceTime: r.ServiceTime, Service: r.Service, GroupHeader: groupID,
+		ServiceTime: r.ServiceTime, Service: r.Service, GroupHeader: groupID, FullRoundTrips: spec.MinimizeRoundTrips != nil && !*spec.MinimizeRoundTrips,
 	}
 }
 

@@ -7,19 +7,21 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // content has the fields of response bodies that expressions can use.
 type content struct {
-	Status    int            `json:"status"`
-	Error     jsontext.Value `json:"error"`
-	TimedOut  bool           `json:"timed_out"`
-	ScrollID  string         `json:"_scroll_id"`
-	PointID   string         `json:"pit_id"`
-	Shards    shards         `json:"_shards"`
-	Responses []content      `json:"responses"`
+	Status    int                        `json:"status"`
+	Error     jsontext.Value             `json:"error"`
+	TimedOut  bool                       `json:"timed_out"`
+	ScrollID  string                     `json:"_scroll_id"`
+	PointID   string                     `json:"pit_id"`
+	Shards    shards                     `json:"_shards"`
+	Clusters  coordinator.ClusterSummary `json:"_clusters"`
+	Responses []content                  `json:"responses"`
 	Pits      []struct {
 		Successful bool `json:"successful"`
 	} `json:"pits"`

@@ -55,6 +55,11 @@ func (p *Player) LongestSearch() time.Duration {
 	for _, x := range p.script.file.Cluster.Indices {
 		look(x.Takes)
 	}
+	for _, r := range p.script.file.Remotes {
+		for _, x := range r.Cluster.Indices {
+			look(x.Takes)
+		}
+	}
 	for i := range p.script.file.Load {
 		look(p.script.file.Load[i].Takes)
 	}

@@ -15,7 +15,11 @@ func (p *Player) prepareLoads() (err error) {
 		return nil
 	}
 	nodes := map[string]Node{}
-	for _, name := range f.NodeNames() {
+	names := f.NodeNames()
+	for _, r := range f.Remotes {
+		names = append(names, r.NodeNames()...)
+	}
+	for _, name := range names {
 		if nodes[name], err = p.Backend.Node(name); err != nil {
 			return err
 		}

@@ -126,7 +126,7 @@ func (p *Player) sendSearch(s *scenario.Search, n Node) (func() any, error) {
 			if body.ScrollID != "" {
 				p.contexts.Store(cmp.Or(s.PageOf, s.ID), body.ScrollID)
 			}
-			full = scenario.SearchAnswer{Permit: r.Header.Get(rest.HeaderPermit) == "true", TimedOut: body.TimedOut, Shards: body.shards()}
+			full = scenario.SearchAnswer{Permit: r.Header.Get(rest.HeaderPermit) == "true", TimedOut: body.TimedOut, Shards: body.shards(), Clusters: scenario.ClustersSummary(body.Clusters)}
 			return answer
 		})
 		gone := client.Err() != nil
@@ -139,7 +139,7 @@ func (p *Player) sendSearch(s *scenario.Search, n Node) (func() any, error) {
 		}
 		full.Answer = answer
 		if !p.script.explored { // explorations do not measure times
-			p.Tally.Add(load.OutcomeOf(answer, full.Shards.Failed, gone), 1, answer.Took)
+			p.Tally.Add(load.OutcomeOf(answer, full.Shards.Failed+full.Clusters.Skipped, gone), 1, answer.Took)
 		}
 		p.record(history.Event{Kind: history.RequestAnswered, Node: x.node, Search: message.ID, Status: answer.Status, Detail: answer.Error.Type})
 		if s.Unread {
@@ -163,7 +163,7 @@ func (p *Player) sendMultiSearch(s *scenario.Search, message load.Message, n Nod
 			for i := range body.Responses {
 				one := &body.Responses[i]
 				full.Items = append(full.Items, scenario.ItemAnswer{
-					Answer: scenario.Answer{Status: one.Status, Error: one.failure()}, TimedOut: one.TimedOut, Shards: one.shards(),
+					Answer: scenario.Answer{Status: one.Status, Error: one.failure()}, TimedOut: one.TimedOut, Shards: one.shards(), Clusters: scenario.ClustersSummary(one.Clusters),
 					Permit: i < len(permits) && permits[i] == "true",
 				})
 			}

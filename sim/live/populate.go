@@ -31,6 +31,9 @@ func Settings() cluster.SettingsChange {
 // Populate creates the indices, groups and rules of a filled scenario file in a
 // new cluster. It returns the groups' ids by name.
 func (c *Cluster) Populate(ctx context.Context, f *scenario.File) (groups map[string]string, err error) {
+	if err := f.RequireLocal("only simulated runs start remote clusters: connect a second wlmsim up with cluster.remote.ALIAS.seeds instead"); err != nil {
+		return nil, err
+	}
 	seed := rand.Uint64()
 	id := func() string { seed++; return node.NewID(seed) }
 	now := time.Now().UnixMilli()

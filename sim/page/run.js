@@ -7,7 +7,7 @@ const seconds = ns => ns / 1e9;
 async function showRun(main, r, number) {
   const history = await historyOf(number), searches = history && searchesOf(history.events, r);
   const curves = h('div'), story = h('div'), filters = h('div', {class: 'filters'});
-  main.replaceChildren(...heading(r), h('div', {class: 'tables'}, h('section', {}, checks(r)), h('section', {}, loadTable(r))), curves, h('h2', {}, 'Step by step'), filters, story, h('h2', {}, 'Repeat this run'), ...command(r.repeat));
+  main.replaceChildren(...heading(r), h('div', {class: 'tables'}, h('section', {}, checks(r)), h('section', {}, loadTable(r), remoteTable(r))), curves, h('h2', {}, 'Step by step'), filters, story, h('h2', {}, 'Repeat this run'), ...command(r.repeat));
   if (!history) {
     story.append(h('p', {}, 'The events of this run were left out, so that the page stays small. They are in the folder beside it; the command below writes a page of this run alone with --out.'));
     filters.remove();
@@ -46,6 +46,16 @@ function loadTable(r) {
     h('tbody', {}, loads.map(([name, s]) => row(h('td', {}, code(name)), cells(s), [s.latency_ms?.p50, s.latency_ms?.p95].map(ms => h('td', {class: 'num'}, time(ms))))))))];
 }
 
+// remoteTable lists the remote clusters, with what their own groups throttled.
+function remoteTable(r) {
+  if (!r.remotes) return [];
+  const throttled = alias => Object.entries(r.groups).reduce((sum, [name, g]) => sum + (name.startsWith(alias + '-') ? g.total_throttled : 0), 0);
+  return [h('h2', {}, 'Remote clusters'), wide(h('table', {},
+    h('thead', {}, row(h('th', {}, 'Alias'), h('th', {}, 'Nodes'), h('th', {class: 'num'}, 'Throttled there'))),
+    h('tbody', {}, r.remotes.map(x => row(h('td', {}, code(x.alias)), h('td', {}, x.nodes.join(', ')), h('td', {class: 'num'}, number(throttled(x.alias)))))))),
+  h('p', {class: 'soft'}, 'Below, ', code('NAME@' + r.remotes[0].alias), ' is the part of a search that runs there.')];
+}
+
 // ---- From events to searches and faults -----------------------------------------------------------------
 
 function searchesOf(events, r) {
@@ -53,7 +63,8 @@ function searchesOf(events, r) {
   for (const e of events) {
     if (e.kind === 'request.sent') {
       const [user, role] = (e.detail ?? '').split('/'), load = e.search.replace(/-\d+(\.\d+)?$/, '');
-      const s = {name: e.search, load: r.loads?.[load] ? load : 'steps', node: e.node, user: names[user], role: names[role], from: e.at};
+      const remote = r.remotes?.find(x => e.search.includes('@' + x.alias) && x.nodes.includes(e.node));
+      const s = {name: e.search, load: remote ? `sent to ${remote.alias}` : r.loads?.[load] ? load : 'steps', node: e.node, user: names[user], role: names[role], from: e.at};
       open.set(e.search, s);
       all.push(s);
     }
@@ -99,7 +110,8 @@ function messagesOf(events) {
   for (const e of events) {
     if (e.kind === 'message' || e.kind === 'message.lost') all.push({thread: e.search.split('/')[0], from: e.detail, to: e.node, sent: e.sent, at: e.at, lost: e.kind === 'message.lost'});
     if (e.kind !== 'applier.received') continue;
-    const first = committed.get(e.version) ?? committed.set(e.version, e).get(e.version);
+    const state = e.node.replace(/[^-]*$/, '') + e.version;  // each cluster counts its own versions
+    const first = committed.get(state) ?? committed.set(state, e).get(state);
     if (first.node !== e.node) states.set(`${e.node} ${e.at}`, {thread: e.node, version: e.version, from: first.node, to: e.node, sent: first.at, at: e.at});
   }
   return [...all, ...states.values()];

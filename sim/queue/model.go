@@ -41,6 +41,9 @@ func Run(f *scenario.File, seed uint64) (*result.Result, error) { return RunWith
 // RunWithout is [Run] while a data node or coordinator is down: its clients are spread over the
 // other nodes of their load, and its shards are searched on their replicas, or are missing.
 func RunWithout(down string, f *scenario.File, seed uint64) (*result.Result, error) {
+	if err := f.RequireLocal("the fast model does not model remote clusters"); err != nil {
+		return nil, err
+	}
 	m := &model{
 		down: down,
 		file: f.Filled(), ids: player.NewIDs(seed), nodes: map[string]*node{}, users: tallies{}, groups: tallies{},

@@ -28,6 +28,9 @@ func (b *Build) Playable(f *scenario.File) error {
 		_, e := f.Expect[i].Word()
 		c.expression(fmt.Sprintf("expect[%d]", i), e)
 	}
+	if len(f.Remotes) > 0 {
+		c.add("remotes", "only one real cluster is started: remove remotes")
+	}
 	if f.Breaks != nil {
 		c.add("breaks", "invariants are checked on simulated nodes only")
 	}

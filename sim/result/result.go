@@ -30,6 +30,7 @@ type Result struct {
 	// Of a run.
 	SimulatedSeconds float64             `json:"simulated_seconds,omitempty"`
 	Searches         Searches            `json:"searches,omitzero"`
+	Remotes          []Remote            `json:"remotes,omitempty"`
 	Loads            map[string]Searches `json:"loads,omitempty"`  // by name
 	Groups           map[string]Counters `json:"groups,omitempty"` // by name
 	Users            map[string]Searches `json:"users,omitempty"`  // by name; package queue alone has them

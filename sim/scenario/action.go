@@ -109,6 +109,8 @@ type Search struct {
 	Timeout Duration `yaml:"timeout"`
 	// AllowPartial allows responses with failed shards: the cluster's setting by default.
 	AllowPartial *bool `yaml:"allow_partial"`
+	// MinimizeRoundTrips sends each remote cluster a whole search instead of shard requests: true by default.
+	MinimizeRoundTrips *bool `yaml:"ccs_minimize_roundtrips"`
 	// Size is the maximum number of hits: 10 by default.
 	Size *int `yaml:"size" jsonschema:"minimum=0,maximum=10000"`
 	// Scroll keeps the search context open for this long, for its next page.
@@ -220,7 +222,7 @@ type Lasting struct {
 	For Duration `yaml:"for"`
 }
 
-// Side is a list of nodes, or one word: a node, or rest for every node on no other side.
+// Side is a list of nodes, or one word: a node, a remote cluster, or rest for every node on no other side.
 type Side struct {
 	Word  string   `yaml:",scalar"`
 	Nodes []string `yaml:",list"`

@@ -19,7 +19,8 @@ const MaxPrincipalBytes = 1024
 // checker finds errors in a decoded file, without changing it.
 type checker struct {
 	*decoder
-	file    *File // with defaults
+	file    *File  // with defaults
+	prefix  string // of paths, if file stands for a remote cluster
 	nodes   []string
 	groups  []string
 	indices []string
@@ -35,6 +36,7 @@ func check(f *File, d *decoder) {
 	c.breaks()
 	c.delays()
 	c.cluster()
+	c.remotes()
 	c.users()
 	c.load()
 	c.steps()
@@ -46,6 +48,7 @@ func (c *checker) at(path, format string, args ...any) { c.shifted(path, 0, form
 
 // shifted reports an error at col characters after the start of a path's text.
 func (c *checker) shifted(path string, col int, format string, args ...any) {
+	path = c.prefix + path
 	whole := strings.TrimSuffix(path, ".") // see [decoder.named]
 	if c.broken[whole] {
 		return
@@ -79,6 +82,7 @@ func (c *checker) collect() {
 		c.rules = append(c.rules, r.Name)
 	}
 	c.indices = slices.Sorted(maps.Keys(c.file.Cluster.Indices))
+	c.collectRemotes()
 	for _, scope := range []Scope{InRun, InExplore} {
 		for _, a := range c.file.actions(scope) {
 			c.collectFrom(a)
@@ -98,7 +102,7 @@ func (c *checker) collectFrom(a *Action) {
 	case a.PutRule != nil:
 		add(&c.rules, a.PutRule.Name)
 	case a.CreateIndex != nil:
-		add(&c.indices, a.CreateIndex.Name)
+		add(&c.indices, strings.TrimPrefix(c.file.RemoteOf(a.CreateIndex.Via)+":"+a.CreateIndex.Name, ":"))
 	case a.Join != nil && nodeName.MatchString(a.Join.Node):
 		add(&c.nodes, a.Join.Node)
 	}
@@ -260,7 +264,7 @@ func (c *checker) load() {
 		path := "load." + l.Name
 		c.identifier(path, "load", l.Name)
 		c.arrival(path, l)
-		c.target(path, l.User, l.Group, l.Index)
+		c.seenFrom(append(slices.Clip(l.Via.Nodes), l.Via.Word)[0]).target(path, l.User, l.Group, l.Index)
 		if l.User != "" && l.Users > 0 {
 			c.at(path+".users", "a load is sent by one user or by users: remove one")
 		}
@@ -329,6 +333,12 @@ func (c *checker) target(path, user, group, index string) {
 // searched checks an index expression.
 func (c *checker) searched(path, index string) {
 	for part := range strings.SplitSeq(index, ",") {
+		if alias, name, remote := strings.Cut(part, ":"); remote && len(c.file.Remotes) > 0 && !strings.Contains(alias, "*") {
+			c.word(path, "remote cluster", alias, c.file.aliases())
+			if name == "_all" {
+				continue
+			}
+		}
 		if part != "" && part != "_all" && !strings.Contains(part, "*") {
 			c.word(path, "index", part, c.indices)
 		}

@@ -22,6 +22,11 @@ func (c *checker) program(scope Scope) *program {
 	for _, g := range c.file.Groups {
 		p.groups[g.Name] = true
 	}
+	for _, r := range c.file.Remotes {
+		for _, g := range r.Groups {
+			p.groups[r.Qualify(g.Name)] = true
+		}
+	}
 	return p
 }
 
@@ -108,7 +113,10 @@ func (c *checker) action(path string, a *Action, p *program) bool {
 	if r := a.Request(); r != nil && (p.explore == nil || r.Via != p.explore.Node) { // explore.node is checked separately
 		c.node(path+".via", r.Via, Leader)
 	}
-	c.request(path, a, p)
+	if r := a.Request(); r != nil {
+		c.seenFrom(r.Via).request(path, a, p)
+	}
+	c.rightCluster(path, a)
 	c.fault(path, a, p)
 	if a.ID() != "" {
 		p.steps[a.ID()] = a
@@ -219,10 +227,10 @@ func (c *checker) search(path string, s *Search, p *program) {
 	switch {
 	case s.PageOf != "":
 		c.earlier(path+".page_of", "earlier search with scroll", s.PageOf, p, scrolls)
-		c.without(path, "a page takes its %s from the search with scroll: remove it", "scroll", "index", "takes", "timeout", "size", "lookups", "searches", "pit")
+		c.without(path, "a page takes its %s from the search with scroll: remove it", "scroll", "index", "takes", "timeout", "size", "lookups", "searches", "pit", "ccs_minimize_roundtrips")
 	case s.Pit != "":
 		c.earlier(path+".pit", "earlier open_pit", s.Pit, p, points)
-		c.without(path, "a search of a point in time has no %s: remove it", "index", "scroll", "searches")
+		c.without(path, "a search of a point in time has no %s: remove it", "index", "scroll", "searches", "ccs_minimize_roundtrips")
 	case s.Searches > 0:
 		c.without(path, "a multi-search has no %s: remove it", "timeout", "allow_partial", "size", "scroll", "lookups", "unread", "hold")
 	case s.MaxConcurrent > 0:
@@ -253,7 +261,7 @@ func (c *checker) fault(path string, a *Action, p *program) {
 	case a.Delay != nil:
 		c.delay(path, a.Delay, p)
 	case a.Fail != nil:
-		c.node(path+".node", a.Fail.Node, Leader, All)
+		c.faultTarget(path+".node", a.Fail.Node, Leader, All)
 		if a.Fail.Group != "" {
 			c.word(path+".group", "group", a.Fail.Group, c.groups)
 		}
@@ -261,15 +269,15 @@ func (c *checker) fault(path string, a *Action, p *program) {
 			c.at(path+".group", "group belongs to fail: counts")
 		}
 	case a.Crash != nil:
-		c.node(at, a.Crash.Node, Leader, All)
+		c.faultTarget(at, a.Crash.Node, Leader, All)
 	case a.Leave != nil:
 		c.node(at, a.Leave.Node, Leader)
 	case a.Join != nil:
 		if !nodeName.MatchString(a.Join.Node) {
-			c.at(at, "node %q: a manager is m and a number, a data node d and a number, from 1 to 9999", a.Join.Node)
+			c.at(at, "node %q: a manager is m and a number, a data node d and a number, a coordinator c and a number, from 1 to 9999", a.Join.Node)
 		}
 	case a.Lead != nil:
-		managers := slices.DeleteFunc(slices.Clone(c.nodes), func(n string) bool { return n[0] != 'm' })
+		managers := slices.DeleteFunc(slices.Clone(c.nodes), func(n string) bool { return n[0] != 'm' || !nodeName.MatchString(n) })
 		c.word(at, "manager", a.Lead.Node, append(managers, Any))
 	case a.Clock != nil:
 		c.node(at, a.Clock.Node)
@@ -309,7 +317,7 @@ func (c *checker) delay(path string, d *Delay, p *program) {
 	if d.Group != "" {
 		c.word(path+".group", "group", d.Group, c.groups)
 	}
-	c.node(path+".node", d.Node, Leader, All)
+	c.faultTarget(path+".node", d.Node, Leader, All)
 	if d.Only != "" {
 		searches := []string{}
 		for _, a := range p.all {
@@ -368,12 +376,12 @@ func (c *checker) sides(path string, sides []Side) {
 			c.at(at, "this side is empty")
 		}
 		if side.Word != "" {
-			c.node(at, side.Word, Leader, Rest)
+			c.faultTarget(at, side.Word, Leader, Rest)
 			c.once(at, side.Word, seen)
 		}
 		for j, name := range side.Nodes {
 			where := fmt.Sprintf("%s[%d]", at, j)
-			c.node(where, name, Leader)
+			c.faultTarget(where, name, Leader)
 			c.once(where, name, seen)
 		}
 	}
@@ -384,4 +392,9 @@ func (c *checker) once(path, name string, seen map[string]bool) {
 		c.at(path, "%s is on two sides", name)
 	}
 	seen[name] = true
+	for _, node := range c.nodes {
+		if c.file.RemoteOf(node) == name && name != "" {
+			c.once(path, node, seen)
+		}
+	}
 }

@@ -38,9 +38,10 @@ type Answer struct {
 // SearchAnswer is the response to a search.
 type SearchAnswer struct {
 	Answer
-	Permit   bool          `expr:"permit"` // it was admitted with a permit
-	TimedOut bool          `expr:"timed_out"`
-	Shards   ShardsSummary `expr:"shards"`
+	Permit   bool            `expr:"permit"` // it was admitted with a permit
+	TimedOut bool            `expr:"timed_out"`
+	Shards   ShardsSummary   `expr:"shards"`
+	Clusters ClustersSummary `expr:"clusters"`
 }
 
 // MultiAnswer is the response to a multi-search. Its status is 200 even if searches failed.
@@ -52,9 +53,10 @@ type MultiAnswer struct {
 // ItemAnswer is the result of one search of a multi-search.
 type ItemAnswer struct {
 	Answer
-	Permit   bool          `expr:"permit"` // it was admitted with a permit
-	TimedOut bool          `expr:"timed_out"`
-	Shards   ShardsSummary `expr:"shards"`
+	Permit   bool            `expr:"permit"` // it was admitted with a permit
+	TimedOut bool            `expr:"timed_out"`
+	Shards   ShardsSummary   `expr:"shards"`
+	Clusters ClustersSummary `expr:"clusters"`
 }
 
 // ShardsSummary counts the shards of a search.

@@ -25,6 +25,8 @@ type File struct {
 	Groups []Group `yaml:"groups,block"`
 	// Rules that exist from the start.
 	Rules []Rule `yaml:"rules,block"`
+	// Remotes are other clusters for cross-cluster search, by alias.
+	Remotes []Remote `yaml:"remotes,block"`
 	// Load: streams of searches.
 	Load []Load `yaml:"load,block"`
 	// Steps at their times. Steps at the same time start in file order and do not wait for one another.
@@ -208,6 +210,8 @@ type Load struct {
 	Timeout Duration `yaml:"timeout"`
 	// AllowPartial allows responses with failed shards: the cluster's setting by default.
 	AllowPartial *bool `yaml:"allow_partial"`
+	// MinimizeRoundTrips sends each remote cluster a whole search instead of shard requests: true by default.
+	MinimizeRoundTrips *bool `yaml:"ccs_minimize_roundtrips"`
 	// CancelAfter is the time after which the client cancels a search: never by default.
 	CancelAfter Duration `yaml:"cancel_after"`
 	// Retry is the client's retry policy.
@@ -274,6 +278,9 @@ func (f *File) Filled() *File {
 	c := f.copied()
 	fill(&c.Profile, "3.10")
 	c.Cluster.fill()
+	for i := range c.Remotes {
+		c.Remotes[i].fill(&c.Cluster)
+	}
 	for i := range c.Groups {
 		c.Groups[i].fill()
 	}

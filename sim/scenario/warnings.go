@@ -19,6 +19,7 @@ func (f *File) Warnings() Faults {
 		state = applyIfValid(state, &cluster.PutSettings{SettingsChange: change})
 	}
 	warnings = append(warnings, f.ruleWarnings(state)...)
+	warnings = append(warnings, f.remoteWarnings()...)
 	return append(warnings, f.stepWarnings()...).sorted()
 }
 

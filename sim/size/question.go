@@ -58,6 +58,9 @@ func Read(path string, o Options) (*Question, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := plain.RequireLocal("size does not model remote clusters: remove them, or compare limits with wlmsim run --set"); err != nil {
+		return nil, err
+	}
 	var first []string
 	var all []axis
 	for _, set := range o.Set {

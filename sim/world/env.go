@@ -36,7 +36,7 @@ func (w *world) statsOf(node, group string) (scenario.Stats, error) {
 		}
 		return l.statsOf(group)
 	}
-	return player.SumStats(w.list(), func(m *member) (scenario.Stats, error) {
+	return player.SumStats(w.clusterOf(group).list(), func(m *member) (scenario.Stats, error) {
 		if l := m.current.Load(); l != nil {
 			return l.statsOf(group)
 		}

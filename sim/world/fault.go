@@ -100,17 +100,19 @@ func (w *world) sides(sides []scenario.Side) ([][]string, error) {
 			if slices.Contains(named, m[0].name) {
 				return nil, errors.New(m[0].name + " leads at this moment and is on two sides")
 			}
-			named = append(named, m[0].name)
-			lists[i] = append(lists[i], m[0].name)
+			for _, one := range m {
+				named = append(named, one.name)
+				lists[i] = append(lists[i], one.name)
+			}
 		}
 	}
 	for i, s := range sides {
 		if s.Word != scenario.Rest {
 			continue
 		}
-		for _, name := range w.nodeNames() {
-			if !slices.Contains(named, name) {
-				lists[i] = append(lists[i], name)
+		for _, m := range w.everyMember() {
+			if !slices.Contains(named, m.name) && !slices.Contains(lists[i], m.name) {
+				lists[i] = append(lists[i], m.name)
 			}
 		}
 	}
@@ -156,7 +158,7 @@ func (w *world) fail(f *scenario.Fail) error {
 			}}, &f.Lasting)
 			continue
 		}
-		w.failCounts(m.name, f)
+		m.w.failCounts(m.name, f)
 	}
 	return nil
 }
@@ -176,7 +178,7 @@ func (w *world) delay(d *scenario.Delay) error {
 			m.gate.close()
 			w.StartFault(&player.Fault{Text: "gossip of " + m.name + " starved", End: m.gate.reopen}, &d.Lasting)
 		case d.By != nil:
-			w.delayBy(m.name, d)
+			m.w.delayBy(m.name, d)
 		default:
 			if err := w.hold(m, d); err != nil {
 				return err

@@ -77,11 +77,15 @@ func (f *front) Search(ctx context.Context, r coordinator.Request) (*coordinator
 		return f.search.Search(ctx, r)
 	}
 	w, node := f.incarnation.m.w, f.incarnation.m.name
+	tally := &w.Tally
+	if r.Alias != "" { // a leg of a search that its own cluster counts
+		r.ID, tally = r.ID+"@"+r.Alias, &load.Tally{}
+	}
 	r.ID = f.uniqueName(r.ID)
 	defer f.forget(r.ID)
 	p, _ := wlm.PrincipalFrom(ctx)
 	sent := time.Now()
-	w.Tally.Send()
+	tally.Send()
 	w.event(history.Event{Kind: history.RequestSent, Node: node, Search: r.ID, Detail: w.Principals.Hash(p)})
 	response, err := f.search.Search(ctx, r)
 	answer := explain(err)
@@ -91,9 +95,9 @@ func (f *front) Search(ctx context.Context, r coordinator.Request) (*coordinator
 	}
 	missing := 0
 	if response != nil {
-		missing = response.Shards.Failed
+		missing = response.Shards.Failed + len(response.SkippedClusters)
 	}
-	w.Tally.Add(load.OutcomeOf(answer, missing, left), 1, time.Since(sent))
+	tally.Add(load.OutcomeOf(answer, missing, left), 1, time.Since(sent))
 	w.event(history.Event{Kind: history.RequestAnswered, Node: node, Search: r.ID, Status: answer.Status, Detail: answer.Error.Type})
 	return response, err
 }

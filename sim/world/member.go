@@ -1,6 +1,7 @@
 package world
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -156,8 +157,8 @@ func (m *member) config(l *incarnation) (node.Config, error) {
 		c.Witness = w.record.checks.Witness(m.name, l.number)
 		c.WitnessLocal = w.log != nil && slices.Contains(w.file.Breaks[w.file.Profile], scenario.PrincipalStays)
 	}
-	if w.record.posted != nil {
-		c.OnMessage = w.record.message
+	if local := cmp.Or(w.local, w); local.record.posted != nil {
+		c.OnMessage = local.record.message
 	}
 	if w.log != nil {
 		c.Alone = w.log
@@ -193,6 +194,9 @@ func (m *member) listen(c *node.Config, l *incarnation) error {
 	c.Gossip.Network.Kept = m.host.KeptConnections(m.port(GossipPort))
 	if m.w.starves {
 		c.Gossip.Network = m.gate.network(c.Gossip.Network)
+	}
+	if c.Remote, err = m.remoteNetwork(); err != nil {
+		return errors.Join(fmt.Errorf("gateway of %s: %w", m.name, err), raft.Close(), streams.Close(), packets.Close())
 	}
 	if !m.w.options.HTTP {
 		return nil

@@ -23,6 +23,8 @@ type recorder struct {
 	// clock returns the number of the step.
 	sink  func(history.Event)
 	clock func() time.Duration
+	// observe, if set, passes events to the checks of several clusters.
+	observe func(history.Event)
 
 	mu     sync.Mutex
 	log    *history.Log // nil if no events are recorded
@@ -71,7 +73,11 @@ func (r *recorder) add(e history.Event) {
 	if r.ended {
 		return
 	}
-	r.checks.Observe(e)
+	if r.observe != nil {
+		r.observe(e)
+	} else {
+		r.checks.Observe(e)
+	}
 	if r.log == nil {
 		return
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/wlmsim/wlmsim/coordinator/documents"
@@ -63,7 +64,7 @@ func runWith(f *scenario.File, o Options, body func(*Cluster)) (*result.Result, 
 	if err != nil {
 		return nil, err
 	}
-	if w.file.Cluster.Storage == "bolt" {
+	if w.file.Cluster.Storage == "bolt" || slices.ContainsFunc(f.Remotes, func(r scenario.Remote) bool { return r.Cluster.Storage == "bolt" }) {
 		if w.dir, err = os.MkdirTemp("", "wlmsim-run-"); err != nil {
 			return nil, err
 		}

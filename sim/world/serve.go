@@ -47,11 +47,12 @@ func (m *member) Search(ctx context.Context, r *load.Request, groupID string) lo
 	case l.isGone():
 		return load.Response{}
 	case err == nil:
-		return load.Response{Status: http.StatusOK, Partial: response.Shards.Failed > 0}
+		return load.Response{Status: http.StatusOK, Partial: response.Shards.Failed+len(response.SkippedClusters) > 0}
 	case throttled: // no explain: under overload its texts would take most of the time
 		return load.Response{Status: http.StatusTooManyRequests, Throttled: true}
 	}
-	return load.Response{Status: explain(err).Status}
+	answer := explain(err) // a remote cluster may have throttled it
+	return load.Response{Status: answer.Status, Throttled: load.OutcomeOf(answer, 0, false) == load.Throttled}
 }
 
 // explain returns the answer for the error of a search.

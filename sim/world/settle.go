@@ -35,6 +35,11 @@ func SettleBound(f *scenario.File) time.Duration {
 	if l := f.Cluster.Network.Latency; l != nil {
 		slowest = time.Duration(l.Max)
 	}
+	for _, r := range f.Remotes {
+		if r.Latency != nil {
+			slowest = max(slowest, time.Duration(r.Latency.Max))
+		}
+	}
 	return 2*rejoin + gossip.Timings{}.Linger() + pushPull + 10*election + request + manager + publish + 100*slowest
 }
 
@@ -44,6 +49,9 @@ func (w *world) settleBound() time.Duration { return SettleBound(w.file) }
 // to settle, and the longest queue of the longest searches.
 func drainBound(f *scenario.File, p *player.Player) time.Duration {
 	turns := 2 + f.Cluster.Queue/f.Cluster.Workers
+	for _, r := range f.Remotes {
+		turns = max(turns, 2+r.Cluster.Queue/r.Cluster.Workers)
+	}
 	return SettleBound(f) + time.Duration(turns)*p.LongestSearch()
 }
 
@@ -94,7 +102,7 @@ func listEvents(events []history.Event) string {
 
 // releaseAll ends every hold of a simulated node.
 func (w *world) releaseAll() {
-	for _, m := range w.list() {
+	for _, m := range w.everyMember() {
 		if l := m.current.Load(); l != nil && l.node.Holds() != nil {
 			l.node.Holds().Close()
 		}
@@ -134,7 +142,7 @@ func (w *world) awaitReturns() {
 		l := m.current.Load()
 		return l != nil && len(l.node.Throttle().Granted()) > 0
 	}
-	for deadline := time.Now().Add(returnBound); slices.ContainsFunc(w.list(), counts) && time.Now().Before(deadline); {
+	for deadline := time.Now().Add(returnBound); slices.ContainsFunc(w.everyMember(), counts) && time.Now().Before(deadline); {
 		time.Sleep(settleInterval)
 	}
 }
@@ -165,6 +173,11 @@ func (w *world) unsettled() error {
 	var faults []error
 	for _, m := range members {
 		faults = append(faults, unsettledMember(m, leader.name, names, version))
+	}
+	for _, r := range w.remotes {
+		if err := r.unsettled(); err != nil {
+			faults = append(faults, fmt.Errorf("remote cluster %s: %w", r.remote.Alias, err))
+		}
 	}
 	return errors.Join(faults...)
 }

@@ -12,12 +12,14 @@ import (
 func (w *world) judge(r *result.Result, facts *check.Facts) {
 	w.record.end()
 	checks := check.Complete(w.record.checks.Finish(facts), "the run recorded nothing")
+	w.judgeRemotes(checks)
 	checks = append(checks, w.breaks(checks)...)
 	checks = append(checks, w.Report(r)...)
 	if w.record.on() {
 		r.History, r.TraceHash, r.Names = w.record.log, w.record.log.Hash(), w.Names()
 	}
 	w.countGroups(r, facts)
+	w.reportRemotes(r)
 	r.Add(result.Of(checks)...)
 }
 

@@ -34,6 +34,10 @@ type world struct {
 	dir       string              // for Bolt files
 	body      func(*Cluster)      // of [Drive], or nil
 
+	remotes []*world         // of the local cluster; see remote.go
+	local   *world           // of a remote cluster, else nil
+	remote  *scenario.Remote // the same
+
 	explorer Explorer  // or nil
 	log      *node.Log // replaces the network if one node is explored alone; or nil
 
@@ -77,7 +81,15 @@ func (w *world) build() error {
 	if err != nil {
 		return err
 	}
-	if err := w.startMembers(); err != nil {
+	if err := w.startRemotes(); err != nil {
+		return err
+	}
+	return w.startCluster(w.file.NodeNames())
+}
+
+// startCluster starts the nodes of one cluster and populates it.
+func (w *world) startCluster(names []string) error {
+	if err := w.startMembers(names); err != nil {
 		return err
 	}
 	if err := w.awaitReady(); err != nil {
@@ -86,8 +98,8 @@ func (w *world) build() error {
 	return w.populate()
 }
 
-func (w *world) startMembers() error {
-	for i, name := range w.file.NodeNames() {
+func (w *world) startMembers(names []string) error {
+	for i, name := range names {
 		w.members = append(w.members, w.newMember(name, name, i == 0))
 	}
 	for _, m := range w.members {
@@ -134,6 +146,7 @@ const maxSeeds = 10
 
 func (w *world) settings() cluster.SettingsChange {
 	change := cluster.SettingsChange{Persistent: map[string]*string{}}
+	w.addRemoteSettings(change)
 	for key, value := range w.file.Cluster.Settings {
 		text := string(value)
 		change.Persistent[key] = &text
@@ -157,6 +170,9 @@ func (w *world) addMember(m *member) {
 // member returns the member with a name, or nil. If two have the name, it returns the
 // one that is up, or else the first.
 func (w *world) member(name string) *member {
+	if r := w.clusterOf(name); r != w {
+		return r.member(name)
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	var found *member
@@ -186,7 +202,7 @@ func (w *world) leader() *member {
 
 var errNoLeader = errors.New("there is no leader at this moment")
 
-// resolve returns the members that a step names: a node, the leader or all. It returns
+// resolve returns the members that a step names: a node, the leader, all local ones or a remote cluster. It returns
 // an error if there is no leader, or if the node has not joined yet.
 func (w *world) resolve(name string) ([]*member, error) {
 	switch name {
@@ -197,6 +213,9 @@ func (w *world) resolve(name string) ([]*member, error) {
 			return []*member{m}, nil
 		}
 		return nil, errNoLeader
+	}
+	if r := w.remoteNamed(name); r != nil {
+		return r.list(), nil
 	}
 	if m := w.member(name); m != nil {
 		return []*member{m}, nil
@@ -258,7 +277,7 @@ func (w *world) populate() error {
 func (w *world) tearDown() error {
 	w.Cancel()
 	var closing sync.WaitGroup
-	members := w.list()
+	members := w.everyMember()
 	errs := make([]error, len(members))
 	for i, m := range members {
 		closing.Go(func() { errs[i] = m.close() })

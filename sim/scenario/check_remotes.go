@@ -1,0 +1,126 @@
+package scenario
+
+import (
+	"cmp"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/cluster"
+)
+
+// maxRemotes bounds the remote clusters of a file.
+const maxRemotes = 10
+
+// aliasName has no hyphen, which ends the alias in the names of nodes.
+var aliasName = regexp.MustCompile(`^[a-z][a-z0-9_]{0,19}$`)
+
+// collectRemotes adds the qualified names of the remote clusters.
+func (c *checker) collectRemotes() {
+	for _, r := range c.file.Remotes {
+		c.nodes = append(c.nodes, r.NodeNames()...)
+		for _, g := range r.Groups {
+			c.groups = append(c.groups, r.Qualify(g.Name))
+		}
+		for _, rule := range r.Rules {
+			c.rules = append(c.rules, r.Qualify(rule.Name))
+		}
+		for _, index := range slices.Sorted(maps.Keys(r.Cluster.Indices)) {
+			c.indices = append(c.indices, r.Alias+":"+index)
+		}
+	}
+}
+
+func (c *checker) remotes() {
+	switch n := len(c.file.Remotes); {
+	case n > 0 && c.file.Explore != nil:
+		c.at("remotes", "remote clusters cannot be explored: write steps")
+	case n > maxRemotes:
+		c.at("remotes", "%d remote clusters: at most %d", n, maxRemotes)
+	}
+	for i := range c.file.Remotes {
+		c.remote(&c.file.Remotes[i])
+	}
+	for _, g := range c.file.Groups {
+		c.ownedBy("groups."+g.Name, g.Name, "")
+	}
+	for _, r := range c.file.Rules {
+		c.ownedBy("rules."+r.Name, r.Name, "")
+	}
+}
+
+func (c *checker) remote(r *Remote) {
+	path := "remotes." + r.Alias
+	switch {
+	case !aliasName.MatchString(r.Alias):
+		c.at(path, "invalid alias %q: want up to 20 lowercase letters, digits and _, and a letter first", r.Alias)
+	case nodeName.MatchString(r.Alias) || slices.Contains([]string{Leader, All, Any, Rest, "random"}, r.Alias):
+		c.at(path, "the alias %q already stands for nodes: choose another", r.Alias)
+	}
+	f := &File{Cluster: r.Cluster, Groups: r.Groups, Rules: r.Rules}
+	inner := &checker{decoder: c.decoder, file: f, prefix: path + "."}
+	inner.collect()
+	inner.delays()
+	inner.cluster()
+	groups, _ := r.Qualified()
+	for i, g := range groups { // the longer name must be valid too
+		c.err(path+".groups."+r.Groups[i].Name, cluster.KeyByOrAttribute.Create((&Group{Name: g.Name}).Create()).Validate())
+	}
+}
+
+// ownedBy checks that the name of a group or rule is one of the cluster with an alias.
+func (c *checker) ownedBy(path, name, alias string) {
+	switch owner := c.file.RemoteOf(name); {
+	case owner == alias:
+	case owner == "":
+		c.at(path, "%s is a name of the local cluster: on %s it is %[2]s-%[1]s", name, alias)
+	default:
+		c.at(path, "%s is a name of remote cluster %s: declare it there, and send its requests via %[2]s-m1", name, owner)
+	}
+}
+
+// rightCluster checks that a request goes to the cluster that has its group or rule.
+func (c *checker) rightCluster(path string, a *Action) {
+	var names []string
+	switch {
+	case a.PutGroup != nil:
+		names = []string{a.PutGroup.Name}
+	case a.DeleteGroup != nil:
+		names = []string{a.DeleteGroup.Name}
+	case a.PutRule != nil:
+		names = []string{a.PutRule.Name, a.PutRule.Group}
+	case a.DeleteRule != nil:
+		names = []string{a.DeleteRule.Name}
+	case a.GetStats != nil && a.GetStats.Group != cluster.DefaultGroupID:
+		names = []string{a.GetStats.Group}
+	case a.Delay != nil && a.Delay.Only != "" && !slices.Contains(c.groups, a.Delay.Only):
+		if c.file.hasRemote(cmp.Or(c.file.RemoteOf(a.Delay.Node), a.Delay.Node)) {
+			c.at(path+".only", "on a remote cluster, only takes a group; use count for a single search")
+		}
+	}
+	for _, name := range names {
+		c.ownedBy(path, name, c.file.RemoteOf(a.Request().Via))
+	}
+}
+
+// seenFrom returns a checker that knows the indices by the names that a node has for them.
+func (c *checker) seenFrom(node string) *checker {
+	alias := c.file.RemoteOf(node)
+	if alias == "" {
+		return c
+	}
+	there := *c
+	there.indices = nil
+	for _, index := range c.indices {
+		if name, ok := strings.CutPrefix(index, alias+":"); ok {
+			there.indices = append(there.indices, name)
+		}
+	}
+	return &there
+}
+
+// faultTarget checks the name of a node, or the alias that stands for all nodes of a remote cluster.
+func (c *checker) faultTarget(path, name string, words ...string) {
+	c.node(path, name, slices.Concat(words, c.file.aliases())...)
+}

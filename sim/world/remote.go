@@ -1,0 +1,172 @@
+package world
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/coordinator/documents"
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/netsim"
+	"github.com/wlmsim/wlmsim/sim/node"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// A remote cluster is a world with its own members and checks. It shares the network, the
+// player and the history of the local one.
+
+// remotePort is where a node accepts other clusters. It stays the same when the node moves.
+const remotePort = 9300
+
+// startRemotes builds the remote clusters, before the local nodes start and connect to them.
+func (w *world) startRemotes() error {
+	for i := range w.file.Remotes {
+		w.remotes = append(w.remotes, w.newRemote(&w.file.Remotes[i]))
+	}
+	if len(w.remotes) > 0 {
+		w.record.observe = w.observeByCluster
+	}
+	for _, r := range w.remotes {
+		names := r.remote.NodeNames()
+		w.connectHosts(names, names, r.linkFaults(&scenario.Network{}))
+		w.connectHosts(names, w.file.NodeNames(), w.linkFaults(&scenario.Network{Latency: r.remote.Latency}))
+		if err := r.startCluster(names); err != nil {
+			return fmt.Errorf("remote cluster %s: %w", r.remote.Alias, err)
+		}
+	}
+	return nil
+}
+
+func (w *world) newRemote(spec *scenario.Remote) *world {
+	s := w.setup
+	s.file = &scenario.File{Cluster: spec.Cluster, Steps: w.file.Steps}
+	s.file.Groups, s.file.Rules = spec.Qualified()
+	r := newWorld(s, w.options)
+	r.local, r.remote = w, spec
+	r.Player, r.net, r.roles, r.dir, r.body = w.Player, w.net, w.roles, w.dir, w.body
+	r.delayed, r.starves, r.peaks = w.delayed, w.starves, w.peaks
+	r.delayCluster()
+	r.record.start = w.record.start
+	if w.record.on() {
+		r.record.sink = w.event
+	}
+	if w.documents != nil {
+		r.documents = documents.NewStore(documents.Capacity)
+	}
+	return r
+}
+
+// connectHosts sets the links between two sets of hosts, for when no fault applies.
+func (w *world) connectHosts(some, others []string, usual netsim.Faults) {
+	base := &linkFault{faults: usual}
+	for _, a := range some {
+		for _, b := range others {
+			if w.net.Host(a) != w.net.Host(b) {
+				base.links = append(base.links, [2]string{a, b}, [2]string{b, a})
+			}
+		}
+	}
+	w.linkStack.add(w.net, base)
+}
+
+// addRemoteSettings adds the settings that connect to the remote clusters.
+func (w *world) addRemoteSettings(change cluster.SettingsChange) {
+	for _, r := range w.file.Remotes {
+		var seeds []string
+		for _, name := range r.NodeNames()[r.Cluster.Managers:] {
+			seeds = append(seeds, remoteAddress(name))
+		}
+		prefix := "cluster.remote." + r.Alias
+		change.Persistent[prefix+".seeds"] = new(strings.Join(seeds[:min(len(seeds), 3)], ","))
+		if r.SkipUnavailable {
+			change.Persistent[prefix+".skip_unavailable"] = new("true")
+		}
+	}
+}
+
+func remoteAddress(host string) string { return net.JoinHostPort(host, strconv.Itoa(remotePort)) }
+
+// remoteNetwork connects a member with the other clusters, if there are any.
+func (m *member) remoteNetwork() (n node.RemoteNetwork, err error) {
+	if m.w.remote == nil && len(m.w.remotes) == 0 {
+		return n, nil
+	}
+	n.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+		host, _, _ := net.SplitHostPort(address)
+		return m.host.Dial(ctx, remoteAddress(host))
+	}
+	n.Listener, err = m.host.Listen(remotePort)
+	return n, err
+}
+
+// remoteNamed returns the remote cluster with an alias, or nil.
+func (w *world) remoteNamed(alias string) *world {
+	if i := slices.IndexFunc(w.remotes, func(r *world) bool { return r.remote.Alias == alias }); i >= 0 {
+		return w.remotes[i]
+	}
+	return nil
+}
+
+// clusterOf returns the cluster that has a node or a group.
+func (w *world) clusterOf(name string) *world {
+	if r := w.remoteNamed(w.file.RemoteOf(name)); r != nil {
+		return r
+	}
+	return w
+}
+
+// everyMember returns the members of all clusters.
+func (w *world) everyMember() []*member {
+	members := w.list()
+	for _, r := range w.remotes {
+		members = append(members, r.list()...)
+	}
+	return members
+}
+
+// observeByCluster passes an event to the checks of its node's cluster, or of all if it has no node.
+func (w *world) observeByCluster(e history.Event) {
+	w.clusterOf(e.Node).record.checks.Observe(e)
+	if e.Node == "" {
+		for _, r := range w.remotes {
+			r.record.checks.Observe(e)
+		}
+	}
+}
+
+// judgeRemotes replaces each invariant by that of a remote cluster if that is worse.
+func (w *world) judgeRemotes(invariants []Check) {
+	if !w.record.on() {
+		return
+	}
+	for _, r := range w.remotes {
+		for i, c := range check.Complete(r.record.checks.Finish(r.facts(0, nil)), "") {
+			covered := c.Name == string(scenario.PrincipalStays) && c.Verdict == check.NotChecked // no user searched there
+			if !covered && check.Worse(c.Verdict, invariants[i].Verdict) {
+				c.Message = "remote cluster " + r.remote.Alias + ": " + c.Message
+				invariants[i] = c
+			}
+		}
+	}
+}
+
+// reportRemotes adds the remote clusters and the counters of their groups to a result.
+func (w *world) reportRemotes(to *result.Result) {
+	for _, r := range w.remotes {
+		to.Remotes = append(to.Remotes, result.Remote{Alias: r.remote.Alias, Nodes: r.nodeNames()})
+		var own result.Result
+		r.countGroups(&own, r.facts(0, nil))
+		for name, counters := range own.Groups {
+			if w.clusterOf(name) != r {
+				name = r.remote.Qualify(name)
+			}
+			to.Groups[name] = counters
+		}
+	}
+}
