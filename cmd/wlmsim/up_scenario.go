@@ -34,6 +34,9 @@ func readUpScenario(s streams, path string, given *pflag.FlagSet, f *nodeFlags, 
 	}
 	file := files[0].parsed.Filled()
 	var faults []error
+	if err := live.CheckLocal(file); err != nil {
+		faults = append(faults, err)
+	}
 	for _, flag := range []string{"nodes", "coordinators"} {
 		if given.Changed(flag) {
 			faults = append(faults, fmt.Errorf("--%s excludes --scenario: the file has the nodes", flag))

@@ -28,10 +28,15 @@ func Settings() cluster.SettingsChange {
 	return cluster.SettingsChange{Persistent: map[string]*string{cluster.SettingMode: new(string(cluster.Enabled)), cluster.SettingRuleRefresh: new("1000")}}
 }
 
+// CheckLocal returns a validation error if a scenario file has remote clusters.
+func CheckLocal(f *scenario.File) error {
+	return f.RequireLocal("only simulated runs start remote clusters: connect a second wlmsim up with cluster.remote.ALIAS.seeds instead")
+}
+
 // Populate creates the indices, groups and rules of a filled scenario file in a
 // new cluster. It returns the groups' ids by name.
 func (c *Cluster) Populate(ctx context.Context, f *scenario.File) (groups map[string]string, err error) {
-	if err := f.RequireLocal("only simulated runs start remote clusters: connect a second wlmsim up with cluster.remote.ALIAS.seeds instead"); err != nil {
+	if err := CheckLocal(f); err != nil {
 		return nil, err
 	}
 	seed := rand.Uint64()

@@ -125,7 +125,7 @@ func ends(s Searches, of string) (text string, well bool) {
 	for _, e := range []struct {
 		n    int
 		what string
-	}{{s.Refused, "are refused"}, {s.Failed, "failed"}, {s.GaveUp, "were given up"}} {
+	}{{s.Refused, "are refused"}, {s.Failed, "failed"}, {s.GaveUp, "were given up"}, {s.Partial, "are served with partial results"}} {
 		if e.n == 1 {
 			e.what = strings.NewReplacer("are", "is", "were", "was").Replace(e.what)
 		}

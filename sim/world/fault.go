@@ -37,7 +37,7 @@ func (w *world) link(l *scenario.Link) error {
 	if l.Loss == 1 {
 		return w.cut(l, sides)
 	}
-	one := &linkFault{faults: w.linkFaults(&l.Network)}
+	one := &linkFault{faults: w.linkFaults(&l.Network), setsLatency: l.Latency != nil}
 	for i, a := range sides {
 		for j, b := range sides {
 			if i == j || l.OneWay && j < i {
@@ -139,8 +139,9 @@ func (w *world) linkFaults(n *scenario.Network) netsim.Faults {
 }
 
 type linkFault struct {
-	links  [][2]string
-	faults netsim.Faults
+	links       [][2]string
+	faults      netsim.Faults
+	setsLatency bool
 }
 
 // fail makes the disk of nodes full, or the counting of their rejections fail.
@@ -278,6 +279,8 @@ func (h *delayHook) Reach(e probe.Event) {
 type linkStack struct {
 	mu     sync.Mutex
 	active []*linkFault
+	// latencies has the usual latencies of the links to and within remote clusters.
+	latencies map[[2]string]*netsim.Range
 }
 
 func (s *linkStack) add(n *netsim.Network, one *linkFault) {
@@ -300,7 +303,11 @@ func (s *linkStack) applyLocked(n *netsim.Network, links [][2]string) {
 		err := n.ClearLink(l[0], l[1])
 		for _, o := range slices.Backward(s.active) {
 			if slices.Contains(o.links, l) {
-				err = n.SetLink(l[0], l[1], o.faults)
+				faults := o.faults
+				if usual := s.latencies[l]; usual != nil && !o.setsLatency {
+					faults.Latency = usual
+				}
+				err = n.SetLink(l[0], l[1], faults)
 				break
 			}
 		}

@@ -4,12 +4,14 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/coordinator/documents"
+	"github.com/wlmsim/wlmsim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/netsim"
@@ -43,6 +45,16 @@ func (w *world) startRemotes() error {
 	return nil
 }
 
+// awaitRemotes waits for the nodes' connections, so that the first searches need not.
+func (w *world) awaitRemotes() {
+	if len(w.remotes) == 0 {
+		return
+	}
+	for _, m := range w.list() {
+		m.Do(w.Context(), load.Message{Method: http.MethodGet, Path: "/_remote/info"})
+	}
+}
+
 func (w *world) newRemote(spec *scenario.Remote) *world {
 	s := w.setup
 	s.file = &scenario.File{Cluster: spec.Cluster, Steps: w.file.Steps}
@@ -65,12 +77,18 @@ func (w *world) newRemote(spec *scenario.Remote) *world {
 // connectHosts sets the links between two sets of hosts, for when no fault applies.
 func (w *world) connectHosts(some, others []string, usual netsim.Faults) {
 	base := &linkFault{faults: usual}
+	if w.linkStack.latencies == nil {
+		w.linkStack.latencies = map[[2]string]*netsim.Range{}
+	}
 	for _, a := range some {
 		for _, b := range others {
 			if w.net.Host(a) != w.net.Host(b) {
 				base.links = append(base.links, [2]string{a, b}, [2]string{b, a})
 			}
 		}
+	}
+	for _, link := range base.links {
+		w.linkStack.latencies[link] = usual.Latency
 	}
 	w.linkStack.add(w.net, base)
 }

@@ -43,7 +43,8 @@ remotes:
 load:
   burst: {from: 5s, burst: 6, index: "far:logs", via: m1, takes: 1s}
 steps:
-  - {at: 2s, search: every, group: g, index: "*,*:*", expect: [permit, clusters.total == 3, shards.total == 4, took > 200ms, took < 300ms]}
+  - {at: 0s, search: every, group: g, index: "*,*:*", expect: [permit, clusters.total == 3, shards.total == 4, took > 200ms, took < 300ms]}
+  - {at: 3s, link: [far, rest], duplicate: 0.5, for: 1s} # keeps the latency
   - {at: 3s, search: trips, index: "far:logs", ccs_minimize_roundtrips: false, expect: [took > 600ms, took < 700ms]}
   - {at: 3s, search: direct, via: near-d1, index: events, expect: [200, clusters.total == 0]}
   - {at: 4s, put_group: far-g, node_limit: 1, via: far-m1, expect: 200}

@@ -95,6 +95,7 @@ func (w *world) startCluster(names []string) error {
 	if err := w.awaitReady(); err != nil {
 		return err
 	}
+	w.awaitRemotes()
 	return w.populate()
 }
 
