@@ -30,7 +30,7 @@ func (w *work) here(ctx context.Context, tasks []campaign.Task, o explore.Option
 			}
 			var r *result.Result
 			if t.Seeds.Count > 0 {
-				r, err = w.runHere(t, t.Seeds.At(uint64(n)))
+				r, err = w.runHere(ctx, t, t.Seeds.At(uint64(n)))
 			} else {
 				r, err = w.exploreHere(ctx, t, o)
 			}
@@ -47,12 +47,12 @@ func (w *work) here(ctx context.Context, tasks []campaign.Task, o explore.Option
 	return results, nil
 }
 
-func (w *work) runHere(t *campaign.Task, seed uint64) (*result.Result, error) {
+func (w *work) runHere(ctx context.Context, t *campaign.Task, seed uint64) (*result.Result, error) {
 	o := world.Options{Seed: &seed, Profile: t.Profile, Path: t.Path, Set: t.Set}
 	if t.Out != "" || w.reached {
 		o.Keep = maxEvents
 	}
-	r, err := world.Run(t.File, o)
+	r, err := w.runOnce(ctx, t.File, o)
 	if e, ok := errors.AsType[*bubble.Error](err); ok && e.Kind == bubble.Panicked {
 		panic(fmt.Sprintf("%v\n%s", e.Value, e.Stack)) // ends the process, as a panic of any other goroutine does
 	}

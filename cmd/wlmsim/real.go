@@ -12,6 +12,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/real"
 	"github.com/wlmsim/wlmsim/sim/report"
 	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/sim/world"
 )
 
@@ -28,14 +29,7 @@ func runReal(ctx context.Context, s streams, f *runFlags, seed *uint64, given *p
 	if err != nil {
 		return err
 	}
-	bad := 0
-	for _, file := range files {
-		if err := build.Playable(file.parsed); err != nil {
-			fmt.Fprintln(s.err, harmless(err.Error()))
-			bad++
-		}
-	}
-	if bad > 0 {
+	if bad := countUnplayable(s, files, build.Playable); bad > 0 {
 		return usageError{fmt.Errorf("%d of %d scenario files cannot be played on OpenSearch %s", bad, len(files), build.Version)}
 	}
 	var all []*result.Result
@@ -81,4 +75,15 @@ func checkReal(f *runFlags, given *pflag.FlagSet) (*real.Build, error) {
 	}
 	_, noJDK := real.FindJDK()
 	return build, errors.Join(append(faults, err, noJDK)...)
+}
+
+// countUnplayable prints why files cannot be played, and returns their number.
+func countUnplayable(s streams, files []scenarioFile, playable func(*scenario.File) error) (bad int) {
+	for _, file := range files {
+		if err := playable(file.parsed); err != nil {
+			fmt.Fprintln(s.err, harmless(err.Error()))
+			bad++
+		}
+	}
+	return bad
 }

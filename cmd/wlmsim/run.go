@@ -47,6 +47,10 @@ dies in another way or exceeds --limit is inconclusive. Such a run is repeated a
 the result says whether that happened again. An interrupt writes the results of the runs
 that have finished.
 
+With --live the same nodes run on loopback sockets, Bolt files and the wall clock, one run
+at a time, with the same expectations, report and page. What cannot be played live is listed
+before anything starts, with exit code 2.
+
 With --opensearch DIR the file also runs on real nodes, in real time, and the values of its
 expectations and loads stand side by side. DIR has the jars of OpenSearch: those of
 make bin/opensearch, or a distribution of your own. It needs a JDK. What real nodes cannot
@@ -69,6 +73,9 @@ column for each profile. A dash means that a profile has no such value.`,
 			if c.Flags().Changed("seed") {
 				seed = &f.seed
 			}
+			if f.live {
+				return runLive(c.Context(), s, &f, seed, c.Flags(), args)
+			}
 			if f.openSearch != "" {
 				return runReal(c.Context(), s, &f, seed, c.Flags(), args)
 			}
@@ -81,6 +88,7 @@ column for each profile. A dash means that a profile has no such value.`,
 	flags.StringVar(&f.shard, "shard", "", "with --seeds, run only every N-th seed, as I/N with I from 0 to N-1")
 	flags.StringSliceVar(&f.profiles, "profile", nil, "profiles to use, instead of the file's: "+strings.Join(wlm.Profiles(), ", "))
 	flags.StringArrayVar(&f.set, "set", nil, "PATH=VALUE: change a value of the files, such as groups.analytics.node_limit=5 (repeatable)")
+	flags.BoolVar(&f.live, "live", false, "run on real sockets, Bolt files and the wall clock")
 	flags.StringVar(&f.openSearch, "opensearch", "", "folder of a real OpenSearch, to also play the files on its nodes")
 	f.work.add(c, "runs", "folder for index.html, a page that shows the results, and for the history, result and scenario of each run")
 	flags.BoolVar(&f.twice, "twice", false, "do each run twice and compare the histories; a difference is a note, in the deterministic build a failure")

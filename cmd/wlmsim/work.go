@@ -33,6 +33,7 @@ type work struct {
 	twice, stopAtFirst bool
 	shrink             shrinkFlags
 	exitWithParent     bool
+	live               bool   // runs are on sockets and the wall clock
 	reached            bool   // results list the named steps that were reached
 	journal            string // file for the schedule under way
 }
@@ -83,7 +84,7 @@ func (w *work) do(ctx context.Context, s streams, noun string, tasks []campaign.
 		total += tasks[i].Results()
 		drawn = drawn || tasks[i].Seeds.Count > 0 || tasks[i].File.Explore.Node == ""
 	}
-	if drawn && !exact.Enabled && !w.exitWithParent { // a worker leaves it to its parent
+	if drawn && !w.live && !exact.Enabled && !w.exitWithParent { // a worker leaves it to its parent
 		fmt.Fprintln(s.err, "seeds are not exact in this normal build: what fails may pass next time; `make build` builds the deterministic program, where the installed Go allows it")
 	}
 	progress := newProgress(s.err, noun, total)

@@ -111,7 +111,7 @@ func (p *Player) sendSearch(s *scenario.Search, n Node) (func() any, error) {
 	}
 	x := p.newExchange(n)
 	p.Tally.Send()
-	node, stop := context.WithCancel(context.WithValue(p.ctx, recordedKey{}, true))
+	node, stop := context.WithCancel(WithRecorded(p.ctx))
 	client, leave := context.WithCancel(p.ctx)
 	message.ID = p.searches.add(running{id: s.ID, node: x.node, cancelClient: leave, cancelNode: stop})
 	p.record(history.Event{Kind: history.RequestSent, Node: x.node, Search: message.ID, Detail: p.Principals.Hash(principal)})
@@ -192,6 +192,11 @@ func do(ctx context.Context, n Node, m load.Message) load.Reply {
 }
 
 type recordedKey struct{}
+
+// WithRecorded marks the context of a search; see [Recorded].
+func WithRecorded(ctx context.Context) context.Context {
+	return context.WithValue(ctx, recordedKey{}, true)
+}
 
 // Recorded reports whether the player records and counts the search with this context.
 func Recorded(ctx context.Context) bool { return ctx.Value(recordedKey{}) != nil }

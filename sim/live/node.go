@@ -261,7 +261,7 @@ func (s *sockets) withFaults(links livenet.Links) (*livenet.Host, dialFunc) {
 		return nil, dialer(nil)
 	}
 	host := livenet.NewHost(links)
-	s.http, s.raft, s.gossip, s.packets = host.Listener(s.http), host.Listener(s.raft), host.Listener(s.gossip), host.Packets(s.packets)
+	s.putBehind(host)
 	return host, host.Dial
 }
 

@@ -161,6 +161,8 @@ func about(r *result.Result) []string {
 	switch {
 	case r.Exploration != nil:
 		return []string{r.Profile, r.Orders()}
+	case r.Live:
+		return []string{seed, r.Profile, "live " + took, searches(r.Searches)}
 	case r.SimulatedSeconds == 0 && r.Searches.Sent == 0: // it could not start
 		return []string{seed, r.Profile, took}
 	}

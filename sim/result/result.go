@@ -27,6 +27,9 @@ type Result struct {
 	// Reached has the named steps that a test of `wlmsim fuzz` reached.
 	Reached []string `json:"reached,omitempty"`
 
+	// Live means that the run was on sockets and the wall clock. It has no SimulatedSeconds.
+	Live bool `json:"live,omitempty"`
+
 	// Of a run.
 	SimulatedSeconds float64             `json:"simulated_seconds,omitempty"`
 	Searches         Searches            `json:"searches,omitzero"`

@@ -4,7 +4,7 @@
 // whose backend this package is.
 //
 // Start with [Run]. [Drive] also runs a test function, and [Exploration] lets an explorer
-// choose what happens next.
+// choose what happens next. [RunLive] puts the same run on sockets and the wall clock.
 //
 //	f, err := scenario.Read("lag.yaml")
 //	if err != nil {

@@ -34,6 +34,10 @@ func (w *world) link(l *scenario.Link) error {
 	if err != nil {
 		return err
 	}
+	if w.live != nil {
+		w.live.network.link(l, sides)
+		return nil
+	}
 	if l.Loss == 1 {
 		return w.cut(l, sides)
 	}

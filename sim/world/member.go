@@ -40,7 +40,7 @@ type member struct {
 	w     *world
 	name  string
 	roles []cluster.Role
-	host  *netsim.Host
+	host  *netsim.Host // nil in a live run
 	store *replica.Store
 	gate  gate
 	disk  *diskFault
@@ -94,7 +94,9 @@ func (w *world) newMember(name, host string, founder bool) *member {
 		m.roles = []cluster.Role{cluster.Manager, cluster.Data}
 		return m
 	}
-	m.host = w.net.Host(host)
+	if w.live == nil {
+		m.host = w.net.Host(host)
+	}
 	m.disk = &diskFault{seed: m.seed.Named("disk")}
 	m.store = w.newStore(host)
 	m.store.SetFault(m.disk.write)
@@ -102,7 +104,7 @@ func (w *world) newMember(name, host string, founder bool) *member {
 }
 
 func (w *world) newStore(name string) *replica.Store {
-	if w.file.Cluster.Storage == "bolt" {
+	if w.file.Cluster.Storage == "bolt" || w.live != nil {
 		return replica.Bolt(filepath.Join(w.dir, name))
 	}
 	return replica.Memory()
@@ -114,8 +116,14 @@ func (m *member) newID() string {
 
 func (m *member) port(base int) int { return base + int(m.moves.Load())*portStep }
 
-func (m *member) gossipAddress() string { return m.host.Address(m.port(GossipPort)) }
-func (m *member) raftAddress() string   { return m.host.Address(m.port(RaftPort)) }
+func (m *member) gossipAddress() string {
+	if m.w.live != nil {
+		return m.w.live.network.endpointOf(m).Gossip
+	}
+	return m.host.Address(m.port(GossipPort))
+}
+
+func (m *member) raftAddress() string { return m.host.Address(m.port(RaftPort)) }
 
 // start starts a new incarnation of the member.
 func (m *member) start() error {
@@ -176,6 +184,9 @@ func (m *member) config(l *incarnation) (node.Config, error) {
 
 // listen opens the node's listeners. After an error none is left open.
 func (m *member) listen(c *node.Config, l *incarnation) error {
+	if m.w.live != nil {
+		return m.w.live.network.listen(c, l)
+	}
 	raft, err := m.host.Listen(m.port(RaftPort))
 	if err != nil {
 		return fmt.Errorf("raft of %s: %w", m.name, err)
@@ -244,7 +255,11 @@ func (m *member) crash() <-chan struct{} {
 		return nil
 	}
 	l.end()
-	m.host.Crash()
+	if m.w.live != nil {
+		m.w.live.network.endpointOf(m).host.Close()
+	} else {
+		m.host.Crash()
+	}
 	m.store.Freeze()
 	m.w.event(history.Event{Kind: history.NodeCrashed, Node: m.name, Incarnation: l.number})
 	closed := make(chan struct{})

@@ -2,7 +2,6 @@ package world
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -140,11 +139,11 @@ func newWorld(s setup, o Options) *world {
 func (w *world) startClock() {
 	w.record.start = time.Now()
 	// With HTTP servers, clients choose the names, so none can be marked.
-	c := player.Config{Seed: w.runSeed, MarkNames: !w.options.HTTP}
+	c := player.Config{Seed: w.runSeed, MarkNames: !w.options.HTTP, RealTime: w.live != nil}
 	if w.record.on() {
 		c.Record = w.record.event
 	}
-	w.Player = player.New(context.Background(), w.script, c)
+	w.Player = player.New(w.callerContext(), w.script, c)
 	w.Backend, w.roles = w, w.Principals.Roles()
 }
 
@@ -157,6 +156,9 @@ func (w *world) execute(r *result.Result) (err error) {
 	}
 	if err := w.Start(); err != nil {
 		return err
+	}
+	if w.live != nil {
+		w.live.clients.lastStep.Clear() // Start has looked up the nodes of the loads, which take no turns
 	}
 	var body player.Body
 	if w.body != nil {

@@ -21,6 +21,9 @@ func (w *world) Node(name string) (player.Node, error) {
 	if err != nil {
 		return nil, err
 	}
+	if w.live != nil {
+		return w.live.clients.nodeOf(members[0]), nil
+	}
 	return members[0], nil
 }
 

@@ -125,7 +125,7 @@ func (w *world) settle() error {
 		if err == nil {
 			return nil
 		}
-		if !time.Now().Before(deadline) {
+		if !time.Now().Before(deadline) || w.callerContext().Err() != nil {
 			return fmt.Errorf("not settled after %v: %w", w.settleBound(), err)
 		}
 		time.Sleep(settleInterval)

@@ -80,7 +80,9 @@ func (w *world) restart(m *member, lost, moved bool) {
 	if w.Context().Err() != nil || w.member(m.name).current.Load() != nil { // a node with this name may have joined
 		return
 	}
-	m.host.Restart()
+	if m.host != nil {
+		m.host.Restart()
+	}
 	if moved {
 		m.moves.Add(1)
 	}

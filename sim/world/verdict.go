@@ -13,6 +13,9 @@ func (w *world) judge(r *result.Result, facts *check.Facts) {
 	w.record.end()
 	checks := check.Complete(w.record.checks.Finish(facts), "the run recorded nothing")
 	w.judgeRemotes(checks)
+	if w.live != nil {
+		withholdTimed(checks)
+	}
 	checks = append(checks, w.breaks(checks)...)
 	checks = append(checks, w.Report(r)...)
 	if w.record.on() {

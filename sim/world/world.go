@@ -46,6 +46,7 @@ type world struct {
 
 	net    *netsim.Network
 	search *netsim.Search
+	live   *liveRun // replaces net, or is nil
 
 	mu           sync.Mutex
 	members      []*member      // in the order of their first start
@@ -63,6 +64,9 @@ func (w *world) event(e history.Event) { w.record.event(e) }
 
 // build starts the cluster and creates the indices, groups and rules of the file.
 func (w *world) build() error {
+	if w.live != nil {
+		return w.buildLive()
+	}
 	link := w.file.Cluster.Network
 	search, err := netsim.NewSearch([]byte(player.Mark), nil)
 	if err != nil {

@@ -1,0 +1,27 @@
+package live
+
+import (
+	"github.com/wlmsim/wlmsim/cluster/gossip"
+	"github.com/wlmsim/wlmsim/internal/livenet"
+	"github.com/wlmsim/wlmsim/sim/node"
+)
+
+// Attach gives a node that another package starts the transports of a live node, on loopback
+// and behind a host. Raft and gossip reuse their previous addresses if those are free.
+func Attach(c *node.Config, host *livenet.Host, previous Addresses) (Addresses, error) {
+	o := NodeOptions{}.withDefaults()
+	s, err := listen(o, identity{Raft: previous.Raft, Gossip: previous.Gossip})
+	if err != nil {
+		return Addresses{}, err
+	}
+	s.putBehind(host)
+	streams := newSessions(s.gossip, host.Dial, nil, o.Log)
+	c.Raft = node.RaftNetwork{Address: s.addresses.Raft, Listener: s.raft, Dial: host.Dial}
+	c.Gossip = node.GossipNetwork{Address: s.addresses.Gossip, Network: gossip.Network{Listener: streams, Packets: s.packets, Dial: streams.Dial, Kept: streams}}
+	c.HTTP = node.HTTPNetwork{Address: s.addresses.HTTP, Listener: s.http}
+	return s.addresses, nil
+}
+
+func (s *sockets) putBehind(host *livenet.Host) {
+	s.http, s.raft, s.gossip, s.packets = host.Listener(s.http), host.Listener(s.raft), host.Listener(s.gossip), host.Packets(s.packets)
+}

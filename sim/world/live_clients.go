@@ -1,0 +1,137 @@
+package world
+
+import (
+	"context"
+	"crypto/rand"
+	"net"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/wlmsim/wlmsim/coordinator/rest"
+	"github.com/wlmsim/wlmsim/internal/load"
+	"github.com/wlmsim/wlmsim/internal/player"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// socketClients carries the requests of a live run over HTTP. It has both ends of each,
+// because the checks need a response to be recorded after the node's last event of it,
+// even if the client has disconnected.
+type socketClients struct {
+	transport *http.Transport
+	expected  sync.Map // an *exchange by its ID, until it reaches its node
+	lastStep  sync.Map // by *member, the channel arrived of the last step sent to it
+}
+
+// exchangeHeader has the ID of an exchange. Nodes serve no other requests.
+const exchangeHeader = "X-Wlmsim-Exchange"
+
+// exchange is one request, and the [http.RoundTripper] that marks it.
+type exchange struct {
+	id        string
+	transport *http.Transport
+	recorded  bool // see [player.Recorded]
+	arrive    func()
+	handled   chan struct{}
+}
+
+// RoundTrip implements [http.RoundTripper].
+func (x *exchange) RoundTrip(r *http.Request) (*http.Response, error) {
+	r = r.Clone(r.Context())
+	r.Header.Set(exchangeHeader, x.id)
+	return x.transport.RoundTrip(r)
+}
+
+func newSocketClients() *socketClients {
+	return &socketClients{transport: &http.Transport{MaxIdleConnsPerHost: maxIdleRemote, DisableCompression: true}}
+}
+
+// serve runs the HTTP server of an incarnation until that or the run ends.
+func (c *socketClients) serve(l *incarnation, listener net.Listener) {
+	handle := func(w http.ResponseWriter, r *http.Request) { c.handle(l, w, r) }
+	server := &http.Server{Handler: http.HandlerFunc(handle), MaxHeaderBytes: rest.MaxHeaderBytes, ReadHeaderTimeout: rest.ReadHeaderTimeout}
+	l.m.w.Background.Go(func() { _ = server.Serve(listener) }) // until it is closed below
+	l.m.w.Background.Go(func() {
+		defer server.Close()
+		select {
+		case <-l.gone:
+		case <-l.m.w.Context().Done():
+		}
+	})
+}
+
+func (c *socketClients) handle(l *incarnation, w http.ResponseWriter, r *http.Request) {
+	if l.m.current.Load() != l {
+		panic(http.ErrAbortHandler)
+	}
+	found, expected := c.expected.LoadAndDelete(r.Header.Get(exchangeHeader))
+	if !expected {
+		panic(http.ErrAbortHandler)
+	}
+	x := found.(*exchange)
+	defer close(x.handled)
+	if x.recorded {
+		r = r.WithContext(player.WithRecorded(r.Context()))
+	}
+	x.arrive()
+	l.node.ServeHTTP(w, r)
+}
+
+// send sends a request, calls arrive if it reaches the node, and waits until the node is done with it.
+func (c *socketClients) send(ctx context.Context, m *member, message load.Message, arrive func()) load.Reply {
+	l := m.current.Load()
+	if l == nil { // another program may have its port
+		return load.Reply{Unreachable: true}
+	}
+	x := &exchange{id: rand.Text(), transport: c.transport, recorded: player.Recorded(ctx), arrive: arrive, handled: make(chan struct{})}
+	c.expected.Store(x.id, x)
+	client := load.Client{HTTP: &http.Client{Transport: x}, URLs: map[string]string{m.name: "http://" + m.w.live.network.endpointOf(m).HTTP}}
+	reply := client.Do(ctx, m.name, message)
+	if _, neverArrived := c.expected.LoadAndDelete(x.id); !neverArrived {
+		<-x.handled
+	}
+	if l.isGone() {
+		return load.Reply{}
+	}
+	return reply
+}
+
+// The requests of steps reach a node in file order, each on its own connection.
+const (
+	stepSpacing = 2 * time.Millisecond   // the head start of the earlier one
+	maxTurnWait = 250 * time.Millisecond // for an earlier step that never sends its request
+)
+
+// socketNode implements [player.Node] for one step, or for the loads.
+type socketNode struct {
+	*member
+	turn   <-chan struct{} // closed when the previous step's request has arrived; nil if there is none
+	arrive func()
+}
+
+func (c *socketClients) nodeOf(m *member) socketNode {
+	arrived := make(chan struct{})
+	previous, _ := c.lastStep.Swap(m, arrived)
+	turn, _ := previous.(chan struct{})
+	n := socketNode{m, turn, sync.OnceFunc(func() { close(arrived) })}
+	time.AfterFunc(maxTurnWait, n.arrive)
+	return n
+}
+
+// Do implements [player.Node].
+func (n socketNode) Do(ctx context.Context, message load.Message) load.Reply {
+	defer n.arrive()
+	if n.turn != nil {
+		<-n.turn
+	}
+	time.Sleep(stepSpacing)
+	return n.w.live.clients.send(ctx, n.member, message, n.arrive)
+}
+
+// Search implements [player.Node].
+func (n socketNode) Search(ctx context.Context, r *load.Request, groupID string) load.Response {
+	message := r.Encode(groupID)
+	principal, _ := wlm.PrincipalFrom(ctx) // its names may be marked
+	message.ID, message.User, message.Roles = r.ID(), principal.User, principal.Roles
+	return n.w.live.clients.send(player.WithRecorded(ctx), n.member, message, n.arrive).Response()
+}
