@@ -1,0 +1,133 @@
+package searchlog
+
+import (
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/internal/textfile"
+)
+
+// maxTitleLines is how many lines may precede the header.
+const maxTitleLines = 20
+
+// findHeader looks for the line and delimiter that give a time column and the most known columns.
+func (r *reader) findHeader(head string) (offset int, found bool) {
+	most, position := 0, 0
+	lines := strings.SplitAfterN(head, "\n", maxTitleLines+1)
+	for number, line := range lines[:min(len(lines), maxTitleLines)] {
+		if strings.HasPrefix(line, "{") || strings.HasPrefix(line, "[") {
+			break
+		}
+		for _, delimiter := range ",;\t|" {
+			names, _ := newCSV(strings.NewReader(line), delimiter).Read()
+			if known := r.countColumns(names); known > most {
+				most, offset = known, position
+				r.delimiter, r.line = delimiter, number
+			}
+		}
+		position += len(line)
+	}
+	return offset, most > 0
+}
+
+// countColumns counts the known columns of a header. Without a time it returns 0.
+func (r *reader) countColumns(names []string) (known int) {
+	timed := false
+	for _, name := range names {
+		if f := r.fieldNamed(name); f != nil {
+			known++
+			timed = timed || f.meaning == timeField || f.meaning == dateField
+		}
+	}
+	if !timed {
+		return 0
+	}
+	return known
+}
+
+func newCSV(in io.Reader, delimiter rune) *csv.Reader {
+	rows := csv.NewReader(in)
+	rows.Comma, rows.FieldsPerRecord, rows.ReuseRecord = delimiter, -1, true
+	rows.TrimLeadingSpace = delimiter != '\t'
+	return rows
+}
+
+func (r *reader) readCSV(in io.Reader) error {
+	r.Format = CSV
+	rows, titleLines := newCSV(in, r.delimiter), r.line
+	header, err := rows.Read()
+	if err != nil {
+		return err
+	}
+	header = slices.Clone(header)
+	columns := r.chooseColumns(header)
+	for {
+		cells, err := rows.Read()
+		syntax, _ := errors.AsType[*csv.ParseError](err)
+		switch {
+		case err == io.EOF:
+			return nil
+		case syntax != nil && syntax.Line > syntax.StartLine:
+			return fmt.Errorf("line %d: a quote is not closed", titleLines+syntax.StartLine)
+		case syntax != nil:
+			r.invalid(titleLines+syntax.Line, syntax.Err.Error(), "")
+		case err != nil:
+			return err
+		case !allBlank(cells) && !slices.Equal(cells, header): // concatenated files repeat their header
+			line, _ := rows.FieldPos(0)
+			r.line = titleLines + line
+			r.addRow(columns, cells)
+		}
+	}
+}
+
+// chooseColumns returns the field of each column, or nil for an unused one.
+func (r *reader) chooseColumns(header []string) []*field {
+	joined := strings.Replace(strings.Join(header, ","), "service_time", "takes", 1)
+	r.verbatim = strings.HasPrefix(joined, "time,user,roles,index,takes")
+	var best record
+	for _, name := range header {
+		best.set(r.fieldNamed(name), name)
+	}
+	columns := make([]*field, len(header))
+	for i, name := range header {
+		if f := r.fieldNamed(name); f != nil && best[f.meaning].field == f && f.meaning < idField {
+			columns[i] = f
+		} else if name != "" {
+			r.Unused = append(r.Unused, name)
+		}
+	}
+	return columns
+}
+
+func (r *reader) addRow(columns []*field, cells []string) {
+	if len(cells) > len(columns) && !allBlank(cells[len(columns):]) {
+		r.invalid(r.line, "more cells than columns in", strings.Join(cells, string(r.delimiter)))
+		return
+	}
+	var rec record
+	for i, text := range cells[:min(len(cells), len(columns))] {
+		if !r.verbatim {
+			text = withoutPlaceholder(strings.TrimSpace(text))
+		}
+		rec.set(columns[i], textfile.UnescapeCell(text))
+	}
+	r.addRecord(&rec)
+}
+
+// withoutPlaceholder returns "" for what programs write in place of a missing value.
+func withoutPlaceholder(text string) string {
+	switch text {
+	case "-", "(empty)", "<NONE>", "N/A", "n/a", "#N/A", "NULL":
+		return ""
+	}
+	return text
+}
+
+func allBlank(cells []string) bool {
+	return !slices.ContainsFunc(cells, func(text string) bool { return strings.TrimSpace(text) != "" })
+}

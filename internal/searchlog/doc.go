@@ -1,0 +1,19 @@
+// Package searchlog reads searches from slow logs, audit logs, Query Insights, nginx access logs
+// and CSV. Start reading at [Read].
+//
+//	log, err := searchlog.Read(file, searchlog.Options{})
+//	if err != nil {
+//		return err
+//	}
+//	fmt.Println(log.Format, log.Fields, len(log.Searches))
+//
+// Each syntax (csv.go, json.go, lines.go) only splits its input into named fields. fields.go says
+// what the names mean, and record.go turns the fields into a search.
+//
+// Callers rely on these invariants:
+//
+//  1. Every record becomes a search, or is counted in [Log].Ignored or [Log].Invalid.
+//  2. An ambiguous value is settled from its whole column, or the error names the flag that
+//     settles it.
+//  3. Memory grows with the number of searches, not with the length of their lines.
+package searchlog

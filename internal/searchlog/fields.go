@@ -1,0 +1,147 @@
+package searchlog
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+)
+
+// meaning is what a field says about a search.
+type meaning int
+
+const (
+	timeField meaning = iota
+	userField
+	rolesField
+	indexField
+	durationField
+	nodeField
+	groupField
+	takesField
+	shardsField
+	dateField
+	requestField
+	statusField
+	privilegeField
+	categoryField
+	taskField
+	idField
+	typeField
+	meanings
+)
+
+// choosable names the first meanings, which [Options].Fields can assign.
+var choosable = []string{"time", "user", "roles", "index", "duration", "node", "group"}
+
+// knownNames are the normalized names for each meaning, best first.
+var knownNames = [meanings]string{
+	timeField:      "start start_time started msec timestamp time datetime date_time ts audit_utc_timestamp time_iso8601 time_local end end_time",
+	userField:      "user username user_name audit_request_effective_user remote_user principal user_id",
+	rolesField:     "roles role user_roles",
+	indexField:     "indices audit_trace_indices index index_name index_pattern",
+	durationField:  "duration took_millis took request_time measurements_latency_number latency elapsed response_time upstream_response_time",
+	nodeField:      "node node_name coordinator audit_node_name node_id audit_node_id upstream_addr",
+	groupField:     "workload_group wlm_group_id workloadgroupid http_workloadgroupid query_group_id group",
+	takesField:     "takes service_time",
+	shardsField:    "total_shards shards",
+	dateField:      "date",
+	requestField:   "audit_rest_request_path request request_uri uri path url",
+	statusField:    "status",
+	privilegeField: "audit_request_privilege",
+	categoryField:  "audit_category",
+	taskField:      "audit_trace_task_id",
+	idField:        "id",
+	typeField:      "type",
+}
+
+// unitOf gives the unit that a name, or its last word, stands for.
+var unitOf = map[string]string{
+	"s": "s", "sec": "s", "secs": "s", "seconds": "s", "request_time": "s", "upstream_response_time": "s",
+	"ms": "ms", "millis": "ms", "milliseconds": "ms", "took": "ms", "measurements_latency_number": "ms",
+	"us": "us", "µs": "us", "micros": "us", "microseconds": "us", "ns": "ns", "nanos": "ns", "nanoseconds": "ns",
+}
+
+var units = map[string]time.Duration{"days": 24 * time.Hour, "s": time.Second, "ms": time.Millisecond, "us": time.Microsecond, "ns": 1}
+
+// field is a column or key of a log.
+type field struct {
+	name    string // as written
+	meaning meaning
+	rank    int    // the lowest wins among fields with one meaning
+	unit    string // a key of units, or ""
+	end     bool   // a time at which the search ended
+	readAs  string // how its values were interpreted
+}
+
+// maxCachedFields bounds the cache for logs with arbitrary keys.
+const maxCachedFields = 10_000
+
+// fieldNamed returns nil for a name without a meaning.
+func (r *reader) fieldNamed(name string) *field {
+	f, cached := r.fields[name]
+	if !cached {
+		f = newField(name, r.options.Fields)
+		if len(r.fields) < maxCachedFields {
+			r.fields[name] = f
+		}
+	}
+	return f
+}
+
+func newField(name string, chosen map[string]string) *field {
+	name = strings.TrimSpace(name)
+	bare := strings.TrimSuffix(strings.TrimPrefix(strings.ToLower(name), "_source."), ".keyword")
+	words := strings.FieldsFunc(bare, func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) })
+	whole := strings.Join(words, "_")
+	f := &field{name: name, unit: unitOf[whole], rank: -1}
+	stem := strings.TrimSuffix(whole, "_utc")
+	if last := len(words) - 1; last > 0 && unitOf[words[last]] != "" {
+		f.unit = unitOf[words[last]]
+		stem = strings.TrimSuffix(strings.Join(words[:last], "_"), "_in")
+	}
+	f.end = slices.Contains([]string{"end", "end_time", "msec", "time_local", "time_iso8601"}, stem)
+	for m, what := range choosable {
+		if name != "" && strings.EqualFold(chosen[what], name) {
+			f.meaning = meaning(m)
+			return f
+		}
+	}
+	if strings.HasPrefix(bare, "_") { // _index and _id say where the log itself is stored
+		return nil
+	}
+	for m, names := range knownNames {
+		f.meaning = meaning(m)
+		f.rank = slices.IndexFunc(strings.Fields(names), func(known string) bool { return known == whole || known == stem })
+		if f.rank >= 0 && (m >= len(choosable) || chosen[choosable[m]] == "") {
+			return f
+		}
+	}
+	return nil
+}
+
+func (r *reader) checkChosenFields() error {
+	var errs []error
+	for m, what := range choosable {
+		if name := r.options.Fields[what]; name != "" && r.used[m] == nil && len(r.Searches) > 0 {
+			errs = append(errs, fmt.Errorf("--field %s=%s: no search has this field", what, name))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func (r *reader) describeFields() {
+	labels := slices.Concat([]string{"start"}, choosable[1:], []string{"shard time", "shards", "date"})
+	if r.timeIsEnd() {
+		labels[timeField] = "end"
+	}
+	for m, label := range labels {
+		if f := r.used[m]; f != nil && f.readAs != "" {
+			r.Fields = append(r.Fields, fmt.Sprintf("%s from %q (%s)", label, f.name, f.readAs))
+		} else if f != nil {
+			r.Fields = append(r.Fields, fmt.Sprintf("%s from %q", label, f.name))
+		}
+	}
+}

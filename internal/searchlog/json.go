@@ -1,0 +1,127 @@
+package searchlog
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"io"
+	"regexp"
+	"strings"
+
+	"github.com/go-json-experiment/json/jsontext"
+)
+
+// documentStart matches an array of objects, an indented object, or a response with a list of records.
+var documentStart = regexp.MustCompile(`^\s*(\[\s*[{\]]|\{\s*\n|\{\s*"top_queries"|\{[^\n]{0,999}"hits"\s*:\s*\[)`)
+
+func isJSONDocument(head string) bool { return documentStart.MatchString(head) }
+
+// jsonReader flattens JSON objects into records.
+type jsonReader struct {
+	*reader
+	decoder jsontext.Decoder
+	path    []byte // of the current value, with dots
+}
+
+func (j *jsonReader) reset(in io.Reader) {
+	j.decoder.Reset(in, jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
+}
+
+// readJSONDocuments numbers records in place of lines.
+func (r *reader) readJSONDocuments(in io.Reader) error {
+	j := &jsonReader{reader: r}
+	j.reset(in)
+	r.line = 1
+	for {
+		if err := j.readRecords(); err == io.EOF {
+			return nil
+		} else if err != nil {
+			return fmt.Errorf("invalid JSON: %w", err)
+		}
+	}
+}
+
+// readRecords reads a record, or a value with a list of them.
+func (j *jsonReader) readRecords() error {
+	switch j.decoder.PeekKind() {
+	case '[':
+		return j.eachMember(']', j.readRecords)
+	case '{':
+		var rec record
+		before := j.line
+		j.path = j.path[:0]
+		if err := j.readObject(&rec); err != nil || j.line > before {
+			return err
+		}
+		j.Format = cmp.Or(formatOf(&rec), j.Format, JSON)
+		j.addRecord(&rec)
+		j.line++
+		return nil
+	}
+	return j.decoder.SkipValue()
+}
+
+func (j *jsonReader) eachMember(end jsontext.Kind, read func() error) error {
+	_, err := j.decoder.ReadToken()
+	for err == nil && j.decoder.PeekKind() != end {
+		err = read()
+	}
+	if err == nil {
+		_, err = j.decoder.ReadToken()
+	}
+	return err
+}
+
+func (j *jsonReader) readObject(rec *record) error {
+	prefix := string(j.path)
+	return j.eachMember('}', func() error {
+		name, err := j.decoder.ReadValue()
+		if err != nil {
+			return err
+		}
+		j.path = append(append(j.path[:0], prefix...), name[1:len(name)-1]...)
+		return j.readValue(rec)
+	})
+}
+
+func (j *jsonReader) readValue(rec *record) error {
+	switch kind := j.decoder.PeekKind(); {
+	case kind == '[' && (string(j.path) == "top_queries" || string(j.path) == "hits.hits"):
+		return j.readRecords()
+	case kind == '{' && !bytes.HasSuffix(j.path, []byte(".source")) && string(j.path) != "source": // not the query
+		j.path = append(j.path, '.')
+		return j.readObject(rec)
+	}
+	f, cached := j.fields[string(j.path)] // does not allocate
+	if !cached {
+		f = j.fieldNamed(string(j.path))
+	}
+	value, err := j.decoder.ReadValue()
+	if err != nil || f == nil || value.Kind() == 'n' {
+		return err
+	}
+	if value.Kind() == '"' {
+		var buffer [64]byte
+		value, _ = jsontext.AppendUnquote(buffer[:0], value) // replaces invalid UTF-8
+	}
+	rec.set(f, withoutPlaceholder(string(value)))
+	return nil
+}
+
+// formatOf recognizes a JSON record by its fields, or returns "".
+func formatOf(rec *record) string {
+	durationIs := func(suffix string) bool {
+		return rec[durationField].field != nil && strings.HasSuffix(rec[durationField].name, suffix)
+	}
+	switch {
+	case strings.HasSuffix(rec[typeField].text, "slowlog"), strings.HasPrefix(rec[shardsField].text, "{total:"):
+		return SlowLog
+	case rec[categoryField].text != "", rec[privilegeField].text != "":
+		return AuditLog
+	case durationIs("latency.number"), rec[shardsField].text != "" && rec[nodeField].text != "" && strings.HasSuffix(rec[nodeField].name, "node_id"):
+		return Insights
+	case durationIs("request_time") && rec[requestField].text != "":
+		return Nginx
+	}
+	return ""
+}

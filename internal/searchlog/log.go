@@ -1,0 +1,266 @@
+package searchlog
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/wlmsim/wlmsim/internal/splitmix"
+	"github.com/wlmsim/wlmsim/internal/textfile"
+)
+
+// The formats of a [Log].
+const (
+	CSV      = "CSV"
+	JSON     = "JSON log"
+	SlowLog  = "search request slow log"
+	AuditLog = "security audit log"
+	Insights = "Query Insights"
+	Nginx    = "nginx access log"
+)
+
+// Unknown is a duration that the log lacks.
+const Unknown time.Duration = -1
+
+// Search is one search of a log. Text that the log lacks is empty.
+type Search struct {
+	Start    time.Duration // since the Unix epoch, if the log has dates
+	Duration time.Duration // of the whole search
+	Takes    time.Duration // of a shard
+	User     string
+	Roles    string // separated by semicolons
+	Index    string // the expression, as the client sent it
+	Node     string // the coordinator
+	Group    string // name or ID
+}
+
+// Log is the content of one file.
+type Log struct {
+	Format   string
+	Searches []Search       // by start
+	Shards   map[string]int // the most that were logged, by index expression
+	Dated    bool           // times are not offsets
+
+	Fields        []string       // which field was taken for what
+	Unused        []string       // columns of a CSV file
+	OpaqueUsers   bool           // users are X-Opaque-Id values, which may not be users
+	Spread        time.Duration  // coarse times were spread over this interval; 0: they were not
+	MultiSearches int            // _msearch requests, each counted as one search
+	Ignored       map[string]int // records that are not searches, by reason
+	Invalid       []Invalid
+}
+
+// Invalid is the first of the lines that share an error.
+type Invalid struct {
+	Line    int
+	Problem string
+	Value   string
+	Count   int
+}
+
+// Message describes the error, without its line number.
+func (v Invalid) Message() string {
+	text := v.Problem
+	if v.Value != "" {
+		text += fmt.Sprintf(" %.40q", v.Value)
+	}
+	if v.Count > 1 {
+		text += fmt.Sprintf(" (and %d more)", v.Count-1)
+	}
+	return text
+}
+
+// reader holds the state of one call to [Read].
+type reader struct {
+	Log
+	options   Options
+	fields    map[string]*field // by name, as written
+	used      [meanings]*field
+	names     map[string]string // interned
+	roles     map[string]string // normalized, by cell
+	seen      map[string]bool   // IDs of events
+	line      int
+	delimiter rune // 0 outside CSV
+	verbatim  bool // a trace as wlmsim writes it: names are not cleaned up
+
+	clock      clock
+	durations  []cell // bare numbers, which wait for their column
+	restEvents []int  // searches from the REST layer of an audit log
+}
+
+// cell is a value that cannot be interpreted without the rest of its column.
+type cell struct {
+	search, line int
+	text         string
+}
+
+// dropped is the start of a search that turned out to be invalid or a duplicate.
+const dropped time.Duration = -1 << 63
+
+// Read detects the format, compression and encoding of a log and reads it. The options must
+// have passed [Options.Check].
+func Read(file io.Reader, o Options) (*Log, error) {
+	in, err := decompress(file)
+	if err != nil {
+		return nil, err
+	}
+	r := &reader{options: o, fields: map[string]*field{}, names: map[string]string{}, roles: map[string]string{}, seen: map[string]bool{}}
+	r.Shards, r.Ignored = map[string]int{}, map[string]int{}
+	if err := r.readAny(textfile.NewReader(in)); err != nil {
+		return nil, err
+	}
+	if err := errors.Join(r.checkChosenFields(), r.settleTimes(), r.settleDurations()); err != nil {
+		return nil, err
+	}
+	r.finish()
+	return new(r.Log), nil
+}
+
+func decompress(file io.Reader) (io.Reader, error) {
+	in := bufio.NewReader(file)
+	switch magic, err := in.Peek(4); {
+	case err != nil && err != io.EOF:
+		return nil, err
+	case bytes.HasPrefix(magic, []byte("\x1f\x8b")):
+		return gzip.NewReader(in)
+	case string(magic) == "PK\x03\x04":
+		return nil, errors.New("this is a workbook or a zip archive: save it as CSV, or unpack it")
+	}
+	return in, nil
+}
+
+func (r *reader) readAny(in *bufio.Reader) error {
+	peeked, _ := in.Peek(textfile.HeadBytes)
+	head := string(peeked)
+	if isJSONDocument(head) {
+		return r.readJSONDocuments(in)
+	}
+	if offset, found := r.findHeader(head); found {
+		_, _ = in.Discard(offset) // it was peeked
+		return r.readCSV(in)
+	}
+	if err := r.readLines(in); err != nil {
+		return err
+	}
+	if first, _, _ := bytes.Cut(bytes.TrimSpace([]byte(head)), []byte("\n")); r.Format == "" && len(first) > 0 {
+		return fmt.Errorf("unknown format, starting with %.80q: want a search request slow log, an audit log, Query Insights, "+
+			"an nginx access log, or CSV with a time column (import takes another name with --field time=NAME)", first)
+	}
+	return nil
+}
+
+func (r *reader) finish() {
+	if len(r.restEvents) < len(r.Searches) {
+		for _, i := range r.restEvents {
+			r.Searches[i].Start = dropped
+			r.Ignored["REST events, which the transport events repeat"]++
+		}
+	}
+	r.Searches = slices.DeleteFunc(r.Searches, func(s Search) bool { return s.Start == dropped })
+	r.judgeOpaqueIDs()
+	r.spreadCoarseTimes()
+	if r.timeIsEnd() {
+		for i := range r.Searches {
+			r.Searches[i].Start -= max(0, r.Searches[i].Duration)
+		}
+	}
+	Sort(r.Searches)
+	r.describeFields()
+	slices.SortStableFunc(r.Invalid, func(a, b Invalid) int { return cmp.Compare(a.Line, b.Line) })
+}
+
+// Sort orders searches by start. Simultaneous searches keep their order.
+func Sort(searches []Search) {
+	if slices.IsSortedFunc(searches, func(a, b Search) int { return cmp.Compare(a.Start, b.Start) }) {
+		return
+	}
+	order := make([]int, len(searches)) // a stable sort would move each large struct many times
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortFunc(order, func(a, b int) int { return cmp.Or(cmp.Compare(searches[a].Start, searches[b].Start), a-b) })
+	unsorted := slices.Clone(searches)
+	for i, from := range order {
+		searches[i] = unsorted[from]
+	}
+}
+
+func (r *reader) timeIsEnd() bool {
+	if r.options.TimeIs != "" {
+		return r.options.TimeIs == "end"
+	}
+	return r.Format == SlowLog || r.Format == Nginx || r.used[timeField] != nil && r.used[timeField].end
+}
+
+// judgeOpaqueIDs keeps X-Opaque-Id values as users only if nearly all searches have one, and
+// they repeat. Otherwise they identify requests.
+func (r *reader) judgeOpaqueIDs() {
+	if !r.OpaqueUsers {
+		return
+	}
+	counts := map[string]int{}
+	for i := range r.Searches {
+		counts[r.Searches[i].User]++
+	}
+	if len(counts) <= len(r.Searches)/2 && counts[""] <= len(r.Searches)/10 {
+		return
+	}
+	r.OpaqueUsers, r.used[userField] = false, nil
+	for i := range r.Searches {
+		r.Searches[i].User = ""
+	}
+}
+
+// spreadCoarseTimes keeps the searches of one second or minute from arriving as a burst.
+func (r *reader) spreadCoarseTimes() {
+	if r.options.KeepTimes || r.clock.offsets {
+		return
+	}
+	interval, distinct := time.Minute, map[time.Duration]bool{}
+	var seed uint64 // differs between the files of a cluster
+	for i := range r.Searches {
+		s := &r.Searches[i]
+		if s.Start%time.Second != 0 {
+			return
+		}
+		if s.Start%time.Minute != 0 {
+			interval = time.Second
+		}
+		distinct[s.Start] = true
+		seed += uint64(s.Start + s.Duration)
+	}
+	const beyondChance = 20 // so many round times were truncated, whatever digits they show
+	few := len(distinct) < beyondChance
+	if len(distinct) == len(r.Searches) || few && r.clock.fractions {
+		return
+	}
+	if few && !r.clock.minutes {
+		interval = time.Second
+	}
+	r.Spread = interval
+	random := splitmix.Root(seed).Source()
+	for i := range r.Searches {
+		r.Searches[i].Start += time.Duration(random.Float() * float64(interval)).Truncate(time.Microsecond)
+	}
+}
+
+func (r *reader) invalid(line int, problem, value string) {
+	if i := slices.IndexFunc(r.Invalid, func(v Invalid) bool { return v.Problem == problem }); i >= 0 {
+		r.Invalid[i].Count++
+		return
+	}
+	r.Invalid = append(r.Invalid, Invalid{line, problem, value, 1})
+}
+
+func (r *reader) dropInvalid(c cell, problem string) {
+	if s := &r.Searches[c.search]; s.Start != dropped {
+		s.Start = dropped
+		r.invalid(c.line, problem, c.text)
+	}
+}

@@ -1,0 +1,157 @@
+package searchlog
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// maxDuration is the longest search that a scenario can have.
+const maxDuration = 24 * time.Hour
+
+// groupMarks only ever separate thousands.
+const groupMarks = " '’\u00a0\u202f"
+
+func isDigit(c rune) bool { return c >= '0' && c <= '9' }
+
+func allDigits(text string) bool { return text != "" && strings.TrimLeftFunc(text, isDigit) == "" }
+
+func isNumber(text string) bool {
+	return text != "" && strings.TrimLeftFunc(text, func(c rune) bool { return isDigit(c) || strings.ContainsRune(".,"+groupMarks, c) }) == ""
+}
+
+// parseNumber fails unless every other mark than the decimal mark precedes three digits.
+func parseNumber(text string, decimalMark byte) (float64, bool) {
+	if !allDigits(text) {
+		whole, fraction, _ := strings.Cut(text, string(decimalMark))
+		groups := strings.FieldsFunc(whole, func(c rune) bool { return !isDigit(c) })
+		for i, group := range groups {
+			if i > 0 && (len(group) != 3 || groups[0] == "0") {
+				return 0, false
+			}
+		}
+		text = strings.Join(groups, "") + "." + fraction
+	}
+	v, err := strconv.ParseFloat(text, 64)
+	return v, err == nil
+}
+
+func otherMark(mark byte) byte { return '.' + ',' - mark }
+
+// decimalMark settles whether 2,400 is 2400 or 2.4. unit is "" if the column does not name it.
+func (r *reader) decimalMark(column []cell, unit string) (byte, error) {
+	if r.options.DecimalMark != "" {
+		return map[string]byte{"point": '.', "comma": ','}[r.options.DecimalMark], nil
+	}
+	var ambiguous cell
+	var short, long, padded bool // 80, 2400 and 2,400
+	for _, c := range column {
+		at := strings.LastIndexAny(c.text, ".,")
+		switch {
+		case at < 0:
+			short, long = short || len(c.text) <= 3, long || len(c.text) > 3
+		case strings.IndexByte(c.text, c.text[at]) < at:
+			if _, ok := parseNumber(c.text, otherMark(c.text[at])); ok {
+				return otherMark(c.text[at]), nil
+			}
+		case at == 0 || at > 3 || c.text[0] == '0' || len(c.text)-at != 4:
+			return c.text[at], nil
+		default:
+			ambiguous = cmp.Or(ambiguous, c)
+			padded = padded || strings.HasSuffix(c.text, "0")
+		}
+	}
+	if ambiguous.text == "" {
+		return '.', nil
+	}
+	switch mark := ambiguous.text[len(ambiguous.text)-4]; {
+	case unit == "s", long, r.Format != CSV && mark == '.':
+		return mark, nil
+	case short && padded: // with three decimals, 80 would be 80,000
+		return otherMark(mark), nil
+	case r.delimiter == ',' && (mark == '.' || short):
+		return '.', nil
+	}
+	return 0, fmt.Errorf("line %d: %q can have decimals or a thousands separator: import with --decimal-mark point or --decimal-mark comma", ambiguous.line, ambiguous.text)
+}
+
+// parseWithUnit reads a duration as Go or OpenSearch writes it.
+func parseWithUnit(text string) (time.Duration, bool) {
+	d, err := time.ParseDuration(text)
+	if at := strings.LastIndexFunc(text, isDigit) + 1; err != nil {
+		d, err = time.ParseDuration(text[:at] + unitOf[strings.ToLower(strings.TrimSpace(text[at:]))])
+	}
+	return d, err == nil && d >= 0
+}
+
+func (r *reader) addDuration(c cell) {
+	if isNumber(c.text) {
+		c.text = strings.Clone(c.text)
+		r.durations = append(r.durations, c)
+	} else if c.text != "" {
+		r.Searches[c.search].Duration = r.boundedDuration(c, invalidDuration)
+	}
+}
+
+const invalidDuration = "want a duration of up to 24h, such as 120ms, but got"
+
+func (r *reader) addTakes(c cell) {
+	if c.text != "" {
+		r.Searches[c.search].Takes = r.boundedDuration(c, "takes: "+invalidDuration)
+	}
+}
+
+func (r *reader) boundedDuration(c cell, problem string) time.Duration {
+	d, ok := parseWithUnit(c.text)
+	if !ok || d > maxDuration {
+		r.dropInvalid(c, problem)
+	}
+	return d
+}
+
+func (r *reader) settleDurations() error {
+	if len(r.durations) == 0 {
+		return nil
+	}
+	f := r.used[durationField]
+	unit := cmp.Or(r.options.DurationUnit, f.unit)
+	mark, err := r.decimalMark(r.durations, unit)
+	if err != nil {
+		return err
+	}
+	f.readAs = unit
+	if unit == "" {
+		if c := r.durations[0]; !plausibleMillis(r.durations, mark) {
+			return fmt.Errorf("line %d: column %q has no unit, and values such as %q may not be milliseconds: import with --duration-unit s, ms, us or ns", c.line, f.name, c.text)
+		}
+		unit, f.readAs = "ms", "ms assumed; see --duration-unit"
+	}
+	for _, c := range r.durations {
+		v, ok := parseNumber(c.text, mark)
+		v *= float64(units[unit])
+		if !ok || v > float64(maxDuration) {
+			r.dropInvalid(c, invalidDuration)
+			continue
+		}
+		r.Searches[c.search].Duration = time.Duration(math.Round(v))
+	}
+	return nil
+}
+
+// plausibleMillis reports whether most values look like neither seconds nor microseconds.
+func plausibleMillis(column []cell, mark byte) bool {
+	small, large, fractions := 0, 0, false
+	for _, c := range column {
+		v, _ := parseNumber(c.text, mark)
+		fractions = fractions || v != math.Trunc(v)
+		if v < 10 {
+			small++
+		} else if v > 60_000 {
+			large++
+		}
+	}
+	return large <= len(column)/2 && (small <= len(column)/2 || !fractions)
+}

@@ -1,0 +1,206 @@
+package searchlog
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// clock is what is known of the time column.
+type clock struct {
+	layout    string // that matched last
+	numbers   []cell
+	regional  []cell // dates such as 3/4/2026
+	offsets   bool   // such as 1.5s
+	fractions bool   // of a second are written
+	minutes   bool   // seconds are not
+}
+
+const invalidTime = "invalid time"
+
+var (
+	dateLayouts = []string{
+		"2006-01-02T", "2006-1-2 ", "2006/1/2 ", "2006.1.2 ", "02/Jan/2006:", "Jan 2, 2006 @ ", "Jan 2, 2006 ", "Jan 2, 2006, ",
+		"January 2, 2006 ", "2 Jan 2006 ", "2 January 2006 ", "2-Jan-2006 ", "2-Jan-06 ", "Mon, 2 Jan 2006 ",
+	}
+	clockLayouts = []string{"15:04:05", "3:04:05 PM", "3:04:05 pm", "15:04", "3:04 PM"} // package time accepts fractions after seconds
+	zoneLayouts  = []string{"", "Z07:00", "Z0700", "Z07", " Z0700", " Z07:00", " UTC", " GMT"}
+	regionalDate = regexp.MustCompile(`^(\d\d?)([./-])(\d\d?)[./-](\d{4}|\d\d),? +`)
+)
+
+func (r *reader) addTime(c cell) {
+	switch {
+	case c.text == "":
+		r.dropInvalid(c, "no time")
+	case isNumber(c.text):
+		c.text = strings.Clone(c.text)
+		r.clock.numbers = append(r.clock.numbers, c)
+	case !strings.Contains(c.text, ":"):
+		offset, ok := parseWithUnit(c.text)
+		r.clock.offsets = r.clock.offsets || ok
+		r.setStart(c, offset, ok)
+	case regionalDate.MatchString(c.text):
+		c.text = strings.Clone(c.text)
+		r.clock.regional = append(r.clock.regional, c)
+	default:
+		r.setDate(c, c.text)
+	}
+}
+
+func (r *reader) setStart(c cell, start time.Duration, ok bool) {
+	if s := &r.Searches[c.search]; !ok {
+		r.dropInvalid(c, invalidTime)
+	} else if s.Start != dropped {
+		s.Start = start
+	}
+}
+
+func (r *reader) setDate(c cell, text string) {
+	t, ok := r.clock.parse(strings.ReplaceAll(text, "\u202f", " "))
+	r.Dated = r.Dated || ok
+	r.setStart(c, time.Duration(t.UnixNano()), ok && t.Year() >= 1970 && t.Year() < 2200)
+}
+
+func (c *clock) parse(text string) (time.Time, bool) {
+	if t, err := time.Parse(c.layout, text); err == nil {
+		return t, true
+	}
+	for _, date := range dateLayouts {
+		_, err := time.Parse(date, text)
+		if mismatch, ok := errors.AsType[*time.ParseError](err); ok && mismatch.LayoutElem != "" {
+			continue // the date itself does not match
+		}
+		for _, timeOfDay := range clockLayouts {
+			for _, zone := range zoneLayouts {
+				if t, err := time.Parse(date+timeOfDay+zone, text); err == nil {
+					c.layout = date + timeOfDay + zone
+					c.minutes = !strings.Contains(timeOfDay, "05")
+					c.fractions = c.fractions || strings.ContainsAny(text[strings.IndexByte(text, ':'):], ".,")
+					return t, true
+				}
+			}
+		}
+	}
+	return time.Time{}, false
+}
+
+func (r *reader) settleTimes() error {
+	if err := r.settleRegionalDates(); err != nil {
+		return err
+	}
+	return r.settleNumericTimes()
+}
+
+func (r *reader) settleRegionalDates() error {
+	if len(r.clock.regional) == 0 {
+		return nil
+	}
+	order := cmp.Or(r.options.DateOrder, dateOrder(r.clock.regional))
+	if c := r.clock.regional[0]; order == "" {
+		return fmt.Errorf("line %d: %q can start with the day or the month: import with --date-order dmy or --date-order mdy", c.line, c.text)
+	}
+	r.used[timeField].readAs = order
+	for _, c := range r.clock.regional {
+		parts := regionalDate.FindStringSubmatch(c.text)
+		day, month, year := parts[1], parts[3], parts[4]
+		if order == "mdy" {
+			day, month = month, day
+		}
+		if len(year) == 2 {
+			year = "20" + year
+		}
+		r.setDate(c, year+"-"+month+"-"+day+" "+c.text[len(parts[0]):])
+	}
+	return nil
+}
+
+// dateOrder returns dmy or mdy, or "" if the order matters and the column does not show it.
+func dateOrder(column []cell) string {
+	dates := map[string]bool{}
+	for _, c := range column {
+		parts := regionalDate.FindStringSubmatch(c.text)
+		first, _ := strconv.Atoi(parts[1])
+		second, _ := strconv.Atoi(parts[3])
+		switch {
+		case second > 12:
+			return "mdy"
+		case first > 12, parts[2] == ".":
+			return "dmy"
+		}
+		dates[parts[0]] = true
+	}
+	if len(dates) == 1 {
+		return "one day, so the date order does not matter"
+	}
+	return ""
+}
+
+// Excel's serial dates count days since 1899-12-30.
+const (
+	excel1970 = 25569
+	excel2010 = 40179
+	excel2060 = 58441
+)
+
+func (r *reader) settleNumericTimes() error {
+	column, f := r.clock.numbers, r.used[timeField]
+	if len(column) == 0 {
+		return nil
+	}
+	mark, err := r.decimalMark(column, cmp.Or(r.options.TimeUnit, f.unit, "s"))
+	if err != nil {
+		return err
+	}
+	values := make([]float64, len(column))
+	for i, c := range column {
+		var ok bool
+		if values[i], ok = parseNumber(c.text, mark); !ok {
+			r.dropInvalid(c, invalidTime)
+		}
+		r.clock.fractions = r.clock.fractions || strings.IndexByte(c.text, mark) >= 0
+	}
+	unit := cmp.Or(r.options.TimeUnit, f.unit, timeUnit(values))
+	if unit == "" {
+		return fmt.Errorf("line %d: time %q can be seconds or a spreadsheet's days: import with --time-unit s or --time-unit days", column[0].line, column[0].text)
+	}
+	f.readAs = unit + "; see --time-unit"
+	epoch, precision := 0.0, time.Microsecond
+	if unit == "days" {
+		epoch, precision = excel1970, time.Millisecond
+	}
+	const earliestDate, latestDate = 1e17, 7e18 // nanoseconds: 1973 and 2191
+	nanoseconds := func(v float64) float64 { return (v - epoch) * float64(units[unit]) }
+	r.Dated = r.Dated || nanoseconds(values[len(values)/2]) > earliestDate
+	for i, c := range column {
+		v := nanoseconds(values[i])
+		r.setStart(c, time.Duration(v).Round(precision), v >= 0 && v < latestDate && r.Dated == (v > earliestDate))
+	}
+	return nil
+}
+
+// timeUnit infers the unit from the magnitude of the values, or returns "".
+func timeUnit(values []float64) string {
+	sorted := slices.Sorted(slices.Values(values))
+	quantile := func(quarters int) float64 { return sorted[quarters*len(sorted)/4] }
+	finerThanMillis := func(v float64) bool { return math.Abs(v*1000-math.Round(v*1000)) > 1e-6 }
+	const month = 31
+	switch median := quantile(2); {
+	case median > 1e17:
+		return "ns"
+	case median > 1e14:
+		return "us"
+	case median > 1e11:
+		return "ms"
+	case median < excel2010, median > excel2060, quantile(3)-quantile(1) > month:
+		return "s"
+	case slices.ContainsFunc(values, finerThanMillis):
+		return "days"
+	}
+	return ""
+}

@@ -1,0 +1,58 @@
+package textfile
+
+import (
+	"bufio"
+	"bytes"
+	"io"
+
+	"golang.org/x/text/encoding/unicode"
+)
+
+// HeadBytes is how far the reader from [NewReader] can peek.
+const HeadBytes = 64 << 10
+
+// NewReader converts UTF-16 to UTF-8, drops a byte order mark, and converts line endings that
+// are a lone CR to LF. Invalid UTF-8 passes through.
+func NewReader(r io.Reader) *bufio.Reader {
+	in := bufio.NewReaderSize(r, HeadBytes)
+	head, _ := in.Peek(4) // the next read repeats an error
+	if order, ok := utf16Order(head); ok {
+		in = bufio.NewReaderSize(unicode.UTF16(order, unicode.UseBOM).NewDecoder().Reader(in), HeadBytes)
+	} else if bytes.HasPrefix(head, []byte("\uFEFF")) {
+		_, _ = in.Discard(len("\uFEFF"))
+	}
+	if head, _ = in.Peek(HeadBytes); bytes.Contains(head, []byte("\r")) && !bytes.Contains(head, []byte("\n")) {
+		return bufio.NewReaderSize(carriageReturns{in}, HeadBytes)
+	}
+	return in
+}
+
+// Decode is [NewReader] for a whole file. It also converts CRLF to LF.
+func Decode(text []byte) []byte {
+	decoded, _ := io.ReadAll(NewReader(bytes.NewReader(text))) // the decoder replaces what is invalid
+	return bytes.ReplaceAll(decoded, []byte("\r\n"), []byte("\n"))
+}
+
+// utf16Order recognizes UTF-16 by its byte order mark, or by two leading ASCII characters.
+func utf16Order(head []byte) (order unicode.Endianness, ok bool) {
+	switch {
+	case len(head) < 4:
+	case head[0] == 0xff && head[1] == 0xfe, head[0] != 0 && head[1] == 0 && head[3] == 0:
+		return unicode.LittleEndian, true
+	case head[0] == 0xfe && head[1] == 0xff, head[1] != 0 && head[0] == 0 && head[2] == 0:
+		return unicode.BigEndian, true
+	}
+	return order, false
+}
+
+type carriageReturns struct{ io.Reader }
+
+func (r carriageReturns) Read(p []byte) (int, error) {
+	n, err := r.Reader.Read(p)
+	for i := range n {
+		if p[i] == '\r' {
+			p[i] = '\n'
+		}
+	}
+	return n, err
+}
