@@ -48,7 +48,7 @@ func (c *ChangeAliases) apply(s *State) error {
 	if !changed {
 		return Errorf(AliasNotFound, "aliases [%s] missing", strings.Join(names, ", "))
 	}
-	return s.checkAliases()
+	return s.checkAliases(s.indices...)
 }
 
 // changeAlias reports whether the action did anything.
@@ -72,9 +72,9 @@ func (s *State) changeAlias(index string, a AliasAction) bool {
 	return a.Add != nil || len(x.Aliases) < len(old.Aliases)
 }
 
-func (s *State) checkAliases() error {
+func (s *State) checkAliases(indices ...*Index) error {
 	writes := map[string]string{}
-	for _, x := range s.indices {
+	for _, x := range indices {
 		for _, name := range slices.Sorted(maps.Keys(x.Aliases)) {
 			switch write, why := x.Aliases[name].Write, nameFault(strings.ToLower(name)); {
 			case why != "":

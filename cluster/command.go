@@ -53,7 +53,8 @@ type CreateIndex struct {
 	Name        string      `json:"name"`
 	UUID        string      `json:"uuid"`
 	Shards      int         `json:"shards"`
-	Replicas    int         `json:"replicas,omitzero"` // of each shard
+	Replicas    int         `json:"replicas,omitzero"`   // of each shard
+	FirstNode   int         `json:"first_node,omitzero"` // position of shard 0 among the data nodes
 	ServiceTime ServiceTime `json:"service_time,omitzero"`
 	CPU         float64     `json:"cpu,omitzero"`    // as in [Index]
 	Memory      float64     `json:"memory,omitzero"` // the same
@@ -241,14 +242,17 @@ func (c *CreateIndex) apply(s *State) error {
 		ShardNodes: make([]string, c.Shards), Mapping: c.Mapping, Settings: maps.Clone(c.Settings),
 	}
 	for shard := range x.ShardNodes {
-		x.ShardNodes[shard] = dataNodes[shard%len(dataNodes)]
+		x.ShardNodes[shard] = dataNodes[(max(0, c.FirstNode)%len(dataNodes)+shard)%len(dataNodes)]
 	}
 	x.placeReplicas(c.Replicas, dataNodes)
 	s.indices = with(s.indices, x, indexKey)
 	for name, alias := range c.Aliases {
 		s.changeAlias(c.Name, AliasAction{Name: name, Add: &alias})
 	}
-	return s.checkAliases()
+	if !slices.ContainsFunc(slices.Collect(maps.Values(c.Aliases)), func(a Alias) bool { return a.Write != nil }) {
+		return s.checkAliases(s.Index(c.Name)) // only a write index can conflict with other indices
+	}
+	return s.checkAliases(s.indices...)
 }
 
 func (s *State) dataNodes() (names []string) {

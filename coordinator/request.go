@@ -24,9 +24,10 @@ type Request struct {
 	// Service is the distribution of random service times; the zero value: that
 	// of the index.
 	Service      cluster.ServiceTime
-	AllowPartial *bool // whether shards may fail; nil: the cluster's default
-	Count        bool  // return the number of hits only
-	DFS          bool  // search_type is dfs_query_then_fetch
+	SlowestShard time.Duration // if positive, one shard takes this long instead
+	AllowPartial *bool         // whether shards may fail; nil: the cluster's default
+	Count        bool          // return the number of hits only
+	DFS          bool          // search_type is dfs_query_then_fetch
 
 	// Stored names indices that are searched, but whose made-up hits are left out of the response.
 	Stored []string

@@ -161,7 +161,7 @@ func (s *search) searchShards(ctx context.Context, p *plan) (_ *Response, err er
 	if s.request.ScrollID != "" {
 		limit = 0 // as in OpenSearch, which searches all shards of a next page at once
 	}
-	calls, err := s.fanOut(ctx, p.calls(s.template(ctx), limit), limit)
+	calls, err := s.fanOut(ctx, s.queryCalls(ctx, p, limit), limit)
 	if err != nil {
 		s.interrupted = calls
 		s.freeCancelled(ctx, calls)

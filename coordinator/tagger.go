@@ -26,6 +26,11 @@ func (c *Coordinator) tag(ctx context.Context, state *cluster.State, index strin
 	return bestGroup(rules, &c.config.Throttle.Switches, principal, index)
 }
 
+// MatchRules returns the ID of the group that rules assign to a search of an index expression, or "".
+func MatchRules(rules []*cluster.Rule, switches *wlm.Switches, p wlm.Principal, index string) string {
+	return bestGroup(rules, switches, p, index)
+}
+
 // OpenSearch's constants for match scores.
 const (
 	roleWeight     = 0.09 // an exact user outscores ten exact roles

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/wlmsim/wlmsim/internal/textfile"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -115,7 +116,7 @@ func sourceOf(path string, line int) string {
 	if err != nil || line < 1 {
 		return ""
 	}
-	lines := strings.Split(string(text), "\n")
+	lines := strings.Split(string(textfile.Decode(text)), "\n")
 	if line > len(lines) {
 		return ""
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"github.com/wlmsim/wlmsim/coordinator/rest"
+	"github.com/wlmsim/wlmsim/internal/textfile"
 )
 
 // readUsers reads a file of users: names with a bcrypt hash and roles each. All
@@ -20,7 +21,7 @@ func readUsers(path string) (map[string]rest.User, error) {
 		Hash  string   `yaml:"hash"`
 		Roles []string `yaml:"roles"`
 	}
-	if err := yaml.UnmarshalWithOptions(text, &file, yaml.Strict()); err != nil {
+	if err := yaml.UnmarshalWithOptions(textfile.Decode(text), &file, yaml.Strict()); err != nil {
 		return nil, fmt.Errorf("--users %s: %s", path, yaml.FormatError(err, false, true))
 	}
 	users := make(map[string]rest.User, len(file))

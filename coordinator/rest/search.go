@@ -36,7 +36,8 @@ type countBody struct {
 	Query query `json:"query"`
 	Ext   struct {
 		Wlmsim struct {
-			ServiceTime serviceTime `json:"service_time"` // of each shard
+			ServiceTime  serviceTime `json:"service_time"`  // of each shard
+			SlowestShard serviceTime `json:"slowest_shard"` // of one shard instead
 		} `json:"wlmsim"`
 	} `json:"ext"`
 }
@@ -221,6 +222,7 @@ func (c *call) newSearch(b *searchBody, h *searchHeader) (*search, error) {
 	if b.Point != nil {
 		r.PointID, r.KeepAlive = b.Point.ID, time.Duration(b.Point.KeepAlive)
 	}
+	r.SlowestShard = b.Ext.Wlmsim.SlowestShard.Mean
 	switch t := cluster.ServiceTime(b.Ext.Wlmsim.ServiceTime); t.Distribution {
 	case "":
 	case cluster.Constant:
@@ -281,6 +283,9 @@ func (s *search) check() error {
 	}
 	if err := s.checkSearchAfter(); err != nil {
 		return err
+	}
+	if t := cluster.ServiceTime(s.Ext.Wlmsim.SlowestShard); t.Check() != nil || t.Distribution != "" && t.Distribution != cluster.Constant {
+		return refuse("ext.wlmsim.slowest_shard: want a time of up to %v", cluster.MaxServiceTime)
 	}
 	if err := cluster.ServiceTime(s.Ext.Wlmsim.ServiceTime).Check(); err != nil {
 		return refuse("ext.wlmsim.service_time: %v", err)

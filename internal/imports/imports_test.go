@@ -46,6 +46,7 @@ var mayImport = map[string][]string{
 	"internal/load":       {"*", "!cmd"},
 	"internal/player":     {"*", "!cmd"},
 	"internal/remotelink": {"cluster"},
+	"internal/searchlog":  {"internal/textfile", "internal/splitmix"},
 	"internal/naive":      {"cluster", "wlm"},
 	"internal/scenariov1": {},
 	"internal/shipped":    {"*", "!cmd"},

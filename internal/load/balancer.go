@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/internal/splitmix"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -14,12 +15,22 @@ type balancer struct {
 	nodes  []string
 	upTo   []float64 // cumulative weights of the nodes; nil: equal weights
 	random bool
+	traced []scenario.Traced // if they name their nodes
 	seed   splitmix.Stream
 }
 
-func newBalancer(v *scenario.Via, all []string, seed splitmix.Stream) balancer {
+func newBalancer(v *scenario.Via, all []string, rows []scenario.Traced, seed splitmix.Stream) balancer {
 	b := balancer{nodes: all, random: v.Word == "random", seed: seed}
 	switch {
+	case v.Word == scenario.ViaData:
+		b.chooseAmong(func(name string) bool { return scenario.RoleOf(name) == cluster.Data })
+	case v.Word == scenario.ViaTrace:
+		named := map[string]bool{}
+		for i := range rows {
+			named[rows[i].Node] = true
+		}
+		b.traced = rows
+		b.chooseAmong(func(name string) bool { return named[name] })
 	case v.Word != "" && v.Word != "random" && v.Word != scenario.All:
 		b.nodes = []string{v.Word}
 	case len(v.Nodes) > 0:
@@ -38,8 +49,21 @@ func newBalancer(v *scenario.Via, all []string, seed splitmix.Stream) balancer {
 	return b
 }
 
+// chooseAmong makes the choice random among the eligible nodes, or among all if there is none.
+func (b *balancer) chooseAmong(eligible func(name string) bool) {
+	b.random = true
+	if slices.ContainsFunc(b.nodes, eligible) {
+		b.nodes = slices.DeleteFunc(b.nodes, func(name string) bool { return !eligible(name) })
+	}
+}
+
 // first returns the index of the node for a request's first attempt.
 func (b *balancer) first(number uint64) int {
+	if b.traced != nil {
+		if i := slices.Index(b.nodes, b.traced[number].Node); i >= 0 {
+			return i
+		}
+	}
 	if !b.random {
 		return int(number % uint64(len(b.nodes)))
 	}

@@ -94,6 +94,9 @@ func (r *Request) Encode(groupID string) Message {
 	}
 	m := EncodeSearch(s, "")
 	m.Body = cmp.Or(m.Body, "{}")
+	if r.SlowestShard > 0 {
+		m.Body = JSON(object{"ext": object{"wlmsim": object{"service_time": r.ServiceTime.String(), "slowest_shard": r.SlowestShard.String()}}})
+	}
 	m.User, m.Roles, m.Group = r.User, r.Roles, groupID
 	return m
 }
@@ -103,7 +106,7 @@ func (r *Request) Decoded(groupID string) coordinator.Request {
 	spec := r.plan.spec
 	return coordinator.Request{
 		ID: r.ID(), Index: r.Index, Timeout: time.Duration(spec.Timeout), AllowPartial: spec.AllowPartial, Size: *spec.Size,
-		ServiceTime: r.ServiceTime, Service: r.Service, GroupHeader: groupID, FullRoundTrips: spec.MinimizeRoundTrips != nil && !*spec.MinimizeRoundTrips,
+		ServiceTime: r.ServiceTime, Service: r.Service, SlowestShard: r.SlowestShard, GroupHeader: groupID, FullRoundTrips: spec.MinimizeRoundTrips != nil && !*spec.MinimizeRoundTrips,
 	}
 }
 

@@ -21,6 +21,7 @@ type Plan struct {
 	spec   *scenario.Load
 	seed   splitmix.Stream
 	via    balancer
+	rows   []scenario.Traced
 	next   func() (time.Duration, bool)
 	number uint64
 
@@ -37,14 +38,17 @@ type Planned struct {
 	ServiceTime time.Duration // of each shard; -1: use Service
 	// Service is the distribution of the shards' service times. The zero value stands
 	// for the index's distribution.
-	Service cluster.ServiceTime
+	Service      cluster.ServiceTime
+	SlowestShard time.Duration // if positive, one shard takes this long instead
+	Group        string        // name of the group in the header, or ""
 }
 
 // NewPlan returns the plan of a load in a file from [scenario.Read], with defaults
 // filled in. It makes the same random choices as a run with the seed.
 func NewPlan(f *scenario.File, spec *scenario.Load, seed uint64) *Plan {
 	p := &Plan{file: f, spec: spec, latency: *f.Cluster.Latency, seed: splitmix.Root(seed).Named("load", spec.Name)}
-	p.via = newBalancer(&spec.Via, f.NodeNames(), p.seed.Named("via"))
+	p.rows = f.Trace(spec.Name)
+	p.via = newBalancer(&spec.Via, f.NodeNames(), p.rows, p.seed.Named("via"))
 	if spec.Clients == 0 {
 		p.next = p.arrivals()
 	}
@@ -63,7 +67,7 @@ func (p *Plan) Avoid(node string) {
 	if is(via.Word) {
 		via.Word = scenario.All
 	}
-	p.via = newBalancer(&via, slices.DeleteFunc(p.file.NodeNames(), is), p.via.seed)
+	p.via = newBalancer(&via, slices.DeleteFunc(p.file.NodeNames(), is), p.rows, p.via.seed)
 }
 
 // UserNames returns the users of a file and of its loads, sorted.
@@ -108,7 +112,7 @@ func (p *Plan) arrivals() func() (at time.Duration, ok bool) {
 			return time.Duration(round) * every, round == 0 || every > 0 && time.Duration(round)*every < length
 		}
 	}
-	rows := p.file.Trace(p.spec.Name)
+	rows := p.rows
 	return func() (time.Duration, bool) {
 		if number == uint64(len(rows)) {
 			return 0, false
@@ -137,18 +141,14 @@ func (p *Plan) OfClient(client, n uint64) Planned {
 }
 
 func (p *Plan) search(number uint64) Planned {
-	s := Planned{Number: number, User: p.spec.User, Index: p.spec.Index}
+	s := Planned{Number: number, User: p.spec.User, Index: p.spec.Index, Group: p.spec.Group}
 	if p.spec.Users > 0 {
 		s.User = userName(p.userOf(number))
 	}
 	s.Roles = p.file.Users[s.User]
 	s.ServiceTime, s.Service = serviceOf(p.spec.Takes)
 	if p.spec.Trace != "" {
-		row := p.file.Trace(p.spec.Name)[number]
-		s.User, s.Roles, s.Index = row.User, row.Roles, row.Index
-		if row.ServiceTime >= 0 {
-			s.ServiceTime, s.Service = row.ServiceTime, cluster.ServiceTime{}
-		}
+		p.replay(&s, &p.rows[number])
 	}
 	return s
 }

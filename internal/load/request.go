@@ -89,6 +89,9 @@ func (r *Request) DisconnectsAt() (at time.Duration, ok bool) {
 func (r *Request) Successor(now time.Duration) (s Planned, sent time.Duration, ok bool) {
 	spec := r.plan.spec
 	sent = now + r.back + time.Duration(spec.Think)
+	if sent == r.sent { // without latency, a throttled client would loop forever at one instant
+		sent += time.Millisecond
+	}
 	if spec.Clients == 0 || sent >= time.Duration(spec.From+spec.For) {
 		return Planned{}, 0, false
 	}

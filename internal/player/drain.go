@@ -62,6 +62,9 @@ func (p *Player) LongestSearch() time.Duration {
 	}
 	for i := range p.script.file.Load {
 		look(p.script.file.Load[i].Takes)
+		for _, row := range p.script.file.Trace(p.script.file.Load[i].Name) {
+			longest = max(longest, row.ServiceTime, row.Duration)
+		}
 	}
 	for _, step := range p.extended.Load().Steps {
 		if s := step.Search; s != nil {

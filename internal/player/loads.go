@@ -24,8 +24,8 @@ func (p *Player) prepareLoads() (err error) {
 			return err
 		}
 	}
-	for _, spec := range f.Load {
-		newSender := func(user string, roles []string) load.Sender { return p.newSender(nodes, spec.Group, user, roles) }
+	for range f.Load {
+		newSender := func(user string, roles []string) load.Sender { return p.newSender(nodes, user, roles) }
 		p.loads = append(p.loads, &load.Runner{NewSender: newSender, RealTime: p.config.RealTime})
 	}
 	return nil
@@ -39,17 +39,17 @@ func (p *Player) runLoad(runner *load.Runner, spec *scenario.Load) {
 	p.record(history.Event{Kind: history.LoadEnd, Detail: spec.Name})
 }
 
-func (p *Player) newSender(nodes map[string]Node, group, user string, roles []string) load.Sender {
+func (p *Player) newSender(nodes map[string]Node, user string, roles []string) load.Sender {
 	principal := p.Principals.of(user, roles)
 	owner := p.Principals.Hash(principal)
 	attempt := func(ctx context.Context, r *load.Request) load.Response {
 		node := r.Node()
 		if p.config.Record == nil {
-			return nodes[node].Search(ctx, r, p.IDs.Group(group))
+			return nodes[node].Search(ctx, r, p.IDs.Group(r.Group))
 		}
 		id := r.ID()
 		p.record(history.Event{Kind: history.RequestSent, Node: node, Search: id, Detail: owner})
-		response := nodes[node].Search(ctx, r, p.IDs.Group(group))
+		response := nodes[node].Search(ctx, r, p.IDs.Group(r.Group))
 		seen := response.Status
 		if r.TooLate(p.Now()) || ctx.Err() != nil {
 			seen = 0

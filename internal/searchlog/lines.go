@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"net/netip"
@@ -11,8 +12,8 @@ import (
 	"strings"
 )
 
-// maxLineBytes exceeds OpenSearch's largest request, which a slow log may quote.
-const maxLineBytes = 128 << 20
+// maxLineBytes leaves room for the large queries that a slow log quotes.
+const maxLineBytes = 16 << 20
 
 // readLines reads the formats with one record per line.
 func (r *reader) readLines(in io.Reader) error {
@@ -36,6 +37,9 @@ func (r *reader) readLines(in io.Reader) error {
 		default:
 			r.invalid(number, "unknown format of", string(line))
 		}
+	}
+	if errors.Is(lines.Err(), bufio.ErrTooLong) {
+		return fmt.Errorf("line %d is longer than %d MiB: want one search per line", r.line+1, maxLineBytes>>20)
 	}
 	if err := lines.Err(); err != nil {
 		return fmt.Errorf("after line %d: %w", r.line, err)

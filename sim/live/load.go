@@ -58,7 +58,7 @@ func Drive(ctx context.Context, c DriverConfig) *Driver {
 	began, round := time.Now(), max(minRound, load.End(c.File))
 	for _, spec := range c.File.Load {
 		sender := load.Sender{Context: ctx, Attempt: func(ctx context.Context, r *load.Request) load.Response {
-			return client.Do(ctx, r.Node(), r.Encode(c.Groups[spec.Group])).Response()
+			return client.Do(ctx, r.Node(), r.Encode(c.Groups[r.Group])).Response()
 		}}
 		runner := &load.Runner{NewSender: func(string, []string) load.Sender { return sender }, RealTime: true, Slots: slots}
 		runner.Tally.CountOnly = true

@@ -3,9 +3,7 @@ package live
 import (
 	"context"
 	"fmt"
-	"maps"
 	"math/rand/v2"
-	"slices"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
@@ -42,9 +40,9 @@ func (c *Cluster) Populate(ctx context.Context, f *scenario.File) (groups map[st
 	seed := rand.Uint64()
 	id := func() string { seed++; return node.NewID(seed) }
 	now := time.Now().UnixMilli()
-	for _, name := range slices.Sorted(maps.Keys(f.Cluster.Indices)) {
-		x := f.Cluster.Indices[name]
-		create := cluster.CreateIndex{Name: name, UUID: id(), Shards: x.Shards, Replicas: x.Replicas, ServiceTime: x.Takes.Cluster(), CPU: x.CPU, Memory: x.Memory, CreatedAt: now}
+	for _, create := range f.Cluster.CreateIndices() {
+		name := create.Name
+		create.UUID, create.CreatedAt = id(), now
 		if err := c.CreateIndex(ctx, create); err != nil {
 			return nil, fmt.Errorf("index %s: %w", name, err)
 		}

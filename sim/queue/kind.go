@@ -18,7 +18,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// kind is what a coordinator does for the searches of a sender.
+// kind is what a coordinator does for the searches of an index in a group.
 type kind struct {
 	group       string      // ID
 	clients     *load.Tally // of the group
@@ -36,6 +36,9 @@ type kind struct {
 	cancelAfter time.Duration
 }
 
+// kindKey is all that a [kind] depends on within a load.
+type kindKey struct{ index, header, assigned string }
+
 // shard is a shard that a search asks for.
 type shard struct {
 	wire.ShardID
@@ -51,7 +54,8 @@ func (m *model) kindOf(ctx context.Context, spec *scenario.Load, s *load.Request
 	if spec.AllowPartial != nil {
 		k.partial = *spec.AllowPartial
 	}
-	request := s.Decoded(m.ids.Group(spec.Group))
+	request := s.Decoded(m.ids.Group(s.Group))
+	request.SlowestShard = 0
 	request.ID, request.ServiceTime, request.Service = "kind", 0, cluster.ServiceTime{}
 	seen := &rehearsal{model: m, scores: map[wire.ShardID][]float64{}}
 	c := coordinator.New(coordinator.Config{

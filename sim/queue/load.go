@@ -14,15 +14,15 @@ type source struct {
 	*model
 	spec    *scenario.Load
 	plan    *load.Plan
-	senders map[string]*sender // by user, roles and index
+	senders map[string]*sender // by user and roles
+	kinds   map[kindKey]*kind
 	load.Tally
 }
 
-// sender is who sends searches of one kind.
+// sender is a principal.
 type sender struct {
 	ctx     context.Context
-	tallies []*load.Tally // of its load, user and group
-	kind    *kind
+	tallies []*load.Tally // of its load and user
 }
 
 // request is one search for its client.
@@ -30,6 +30,7 @@ type request struct {
 	*source
 	load.Request
 	sender *sender
+	kind   *kind
 }
 
 // begin sends the next search of an open load, or starts the clients of a closed one.
@@ -55,7 +56,14 @@ func (l *source) open(from time.Duration) {
 func (l *source) send(s load.Planned) {
 	r := &request{source: l, Request: l.plan.Request(s, l.now)}
 	r.sender = l.senderOf(&r.Request)
-	l.last = l.now
+	key := kindKey{s.Index, s.Group, l.tagger.Group(s.User, s.Roles, s.Index)}
+	if r.kind = l.kinds[key]; r.kind == nil {
+		r.kind = l.kindOf(r.sender.ctx, l.spec, &r.Request)
+		l.kinds[key] = r.kind
+	}
+	if r.kind.clients != nil {
+		r.kind.clients.Send()
+	}
 	for _, t := range r.sender.tallies {
 		t.Send()
 	}
@@ -63,17 +71,13 @@ func (l *source) send(s load.Planned) {
 }
 
 func (l *source) senderOf(s *load.Request) *sender {
-	key := s.Sender() + "\x01" + s.Index
+	key := s.Sender()
 	from := l.senders[key]
 	if from == nil {
 		from = &sender{ctx: context.Background(), tallies: []*load.Tally{&l.Tally}}
 		if s.User != "" || len(s.Roles) > 0 {
 			from.ctx = wlm.WithPrincipal(from.ctx, wlm.Principal{User: s.User, Roles: s.Roles})
 			from.tallies = append(from.tallies, l.users.of(s.User))
-		}
-		from.kind = l.kindOf(from.ctx, l.spec, s)
-		if from.kind.clients != nil {
-			from.tallies = append(from.tallies, from.kind.clients)
 		}
 		l.senders[key] = from
 	}
@@ -86,7 +90,7 @@ func (r *request) happen() {
 		r.end()
 		return
 	}
-	s := &search{model: r.model, request: r, on: r.nodes[r.Node()], kind: r.sender.kind, id: r.ID()}
+	s := &search{model: r.model, request: r, on: r.nodes[r.Node()], kind: r.kind, id: r.ID()}
 	if at, ok := r.DisconnectsAt(); ok {
 		r.after(max(0, at-r.now), action(func() { s.end(0, false) }))
 	}
@@ -107,6 +111,10 @@ func (r *request) answered(response load.Response) {
 }
 
 func (r *request) end() {
+	r.last = r.now
+	if r.kind.clients != nil {
+		r.kind.clients.Add(r.Outcome, r.Attempts, r.Took)
+	}
 	for _, t := range r.sender.tallies {
 		t.Add(r.Outcome, r.Attempts, r.Took)
 	}

@@ -2,9 +2,7 @@ package queue
 
 import (
 	"fmt"
-	"maps"
 	"math/rand/v2"
-	"slices"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
@@ -27,9 +25,10 @@ type model struct {
 	idle   *wlm.Throttle // admits everything
 	random *rand.Rand    // for the network between nodes
 	spare  *call         // the last of a list to use again
+	tagger *scenario.Tagger
 	users  tallies
 	groups tallies
-	last   time.Duration            // when the last search was sent
+	last   time.Duration            // when the last search ended
 	sleep  func(time.Duration) bool // of the running [model.coroutine]
 
 	hasReplicas bool // some index has; then the searches of all indices inform replica selection
@@ -47,7 +46,7 @@ func RunWithout(down string, f *scenario.File, seed uint64) (*result.Result, err
 	m := &model{
 		down: down,
 		file: f.Filled(), ids: player.NewIDs(seed), nodes: map[string]*node{}, users: tallies{}, groups: tallies{},
-		random: rand.New(rand.NewPCG(seed, 0)),
+		random: rand.New(rand.NewPCG(seed, 0)), tagger: f.Tagger(),
 	}
 	if err := m.build(seed); err != nil {
 		return nil, err
@@ -55,7 +54,7 @@ func RunWithout(down string, f *scenario.File, seed uint64) (*result.Result, err
 	var loads []*source
 	for i := range m.file.Load {
 		spec := &m.file.Load[i]
-		l := &source{model: m, spec: spec, plan: load.NewPlan(m.file, spec, seed), senders: map[string]*sender{}}
+		l := &source{model: m, spec: spec, plan: load.NewPlan(m.file, spec, seed), senders: map[string]*sender{}, kinds: map[kindKey]*kind{}}
 		l.plan.Avoid(down)
 		loads = append(loads, l)
 		l.begin()
@@ -83,7 +82,7 @@ func RunWithout(down string, f *scenario.File, seed uint64) (*result.Result, err
 	return r, nil
 }
 
-// busy returns the share of the data nodes' search threads that worked while searches came.
+// busy returns the share of the data nodes' search threads that worked until the last search ended.
 func (m *model) busy() float64 {
 	var worked time.Duration
 	for _, n := range m.nodes {
@@ -162,9 +161,9 @@ func (m *model) commands(s wlm.Switches) (all []cluster.Command) {
 		role := scenario.RoleOf(name)
 		all = append(all, &cluster.PutNode{Node: cluster.Node{Name: name, ID: name, Roles: []cluster.Role{role}, Left: name == m.down}})
 	}
-	for _, name := range slices.Sorted(maps.Keys(m.file.Cluster.Indices)) {
-		x := m.file.Cluster.Indices[name]
-		all = append(all, &cluster.CreateIndex{Name: name, Shards: x.Shards, Replicas: x.Replicas, ServiceTime: x.Takes.Cluster()})
+	for _, x := range m.file.Cluster.CreateIndices() {
+		x.CPU, x.Memory = 0, 0
+		all = append(all, &x)
 	}
 	for i := range m.file.Groups {
 		g := m.file.Groups[i].Create()

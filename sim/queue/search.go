@@ -17,10 +17,11 @@ import (
 type search struct {
 	*model
 	*request
-	on     *node
-	kind   *kind
-	id     string
-	permit wlm.Permit
+	on      *node
+	kind    *kind
+	id      string
+	permit  wlm.Permit
+	slowest *shard // see [load.Planned].SlowestShard
 
 	waiting  int                      // calls without an answer
 	calls    *call                    // the last one
@@ -57,10 +58,15 @@ func (s *search) query() {
 		s.end(s.failure(), false)
 		return
 	}
+	if len(k.shards) == 0 { // a pattern without a match
+		s.end(http.StatusOK, false)
+		return
+	}
 	if k.crowded {
 		s.links = make([]dispatch.Window[*call], len(s.nodes))
 	}
 	if !k.replicated {
+		s.chooseSlowest(func(i int) string { return k.shards[i].copies[0] })
 		for _, x := range k.shards {
 			s.ask(x, x.copies)
 		}
@@ -71,9 +77,23 @@ func (s *search) query() {
 		shards[i] = coordinator.PlacedCopies{ShardID: x.ShardID, Nodes: slices.Clone(x.copies)}
 	}
 	s.on.copies.Order(shards)
+	s.chooseSlowest(func(i int) string { return shards[i].Nodes[0] })
 	for i, x := range k.shards {
 		s.ask(x, shards[i].Nodes)
 	}
+}
+
+// chooseSlowest chooses a shard that is the first on its node, as the coordinator does.
+func (s *search) chooseSlowest(nodeOf func(shard int) string) {
+	if s.SlowestShard <= 0 {
+		return
+	}
+	node := nodeOf(dispatch.SlowestShard(s.id, len(s.kind.shards)))
+	first := 0
+	for nodeOf(first) != node {
+		first++
+	}
+	s.slowest = s.kind.shards[first]
 }
 
 // ask asks the first of some nodes for a shard, as soon as that node has few enough calls.
@@ -81,6 +101,9 @@ func (s *search) ask(x *shard, nodes []string) {
 	c := s.newCall(s.nodes[nodes[0]], toQuery)
 	if c.shard, c.others, c.service = x, nodes[1:], s.ServiceTime; c.service < 0 {
 		c.service = c.on.draws[s.on.number].Search(s.id).ServiceTime(x.service, x.ShardID)
+	}
+	if x == s.slowest {
+		c.service = s.SlowestShard
 	}
 	if limit := s.kind.timeout; limit > 0 && c.service > limit {
 		c.service, c.cut = limit, true

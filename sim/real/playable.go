@@ -78,6 +78,14 @@ func (c *playable) cluster() {
 			}
 		}
 	}
+	if len(x.Aliases) > 0 {
+		c.add("cluster.aliases", "aliases are not created on real nodes: name the indices")
+	}
+	for _, l := range c.file.Load {
+		if slices.ContainsFunc(c.file.Trace(l.Name), func(row scenario.Traced) bool { return row.Duration > 0 }) {
+			c.add("load."+l.Name+".trace", "real nodes cannot replay the duration of a whole search: give takes only")
+		}
+	}
 	if x.Coordinators > 0 {
 		c.add("cluster.coordinators", "real coordinating-only nodes are not supported: send the searches via the managers, which hold no data either")
 	}

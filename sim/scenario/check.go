@@ -81,7 +81,7 @@ func (c *checker) collect() {
 	for _, r := range c.file.Rules {
 		c.rules = append(c.rules, r.Name)
 	}
-	c.indices = slices.Sorted(maps.Keys(c.file.Cluster.Indices))
+	c.indices = c.file.Cluster.searchableNames()
 	c.collectRemotes()
 	for _, scope := range []Scope{InRun, InExplore} {
 		for _, a := range c.file.actions(scope) {
@@ -171,10 +171,7 @@ func (c *checker) cluster() {
 		change := cluster.SettingsChange{Persistent: map[string]*string{key: &value}}
 		s = c.apply("cluster.settings."+key, s, &cluster.PutSettings{SettingsChange: change})
 	}
-	for _, name := range slices.Sorted(maps.Keys(c.file.Cluster.Indices)) {
-		s = c.index("cluster.indices."+name, s, name, c.file.Cluster.Indices[name])
-	}
-	c.tagging(s)
+	c.tagging(c.createIndices(s))
 }
 
 // tagging adds groups and rules to the state.
@@ -227,13 +224,6 @@ func (c *checker) apply(path string, s *cluster.State, command cluster.Command) 
 	return next
 }
 
-func (c *checker) index(path string, s *cluster.State, name string, x Index) *cluster.State {
-	if !c.service(path+".takes", x.Takes) {
-		return s
-	}
-	return c.apply(path, s, &cluster.CreateIndex{Name: name, UUID: name, Shards: x.Shards, Replicas: x.Replicas, ServiceTime: x.Takes.Cluster(), CPU: x.CPU, Memory: x.Memory})
-}
-
 func (c *checker) service(path string, t *ServiceTime) bool {
 	if t == nil {
 		return true
@@ -268,7 +258,9 @@ func (c *checker) load() {
 		if l.User != "" && l.Users > 0 {
 			c.at(path+".users", "a load is sent by one user or by users: remove one")
 		}
-		c.via(path+".via", &l.Via)
+		if l.Via.Word != ViaData && (l.Via.Word != ViaTrace || l.Trace == "") {
+			c.via(path+".via", &l.Via)
+		}
 		c.service(path+".takes", l.Takes)
 		c.retry(path+".retry", l.Retry)
 	}

@@ -2,7 +2,6 @@ package scenario
 
 import (
 	"cmp"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -26,7 +25,7 @@ func (c *checker) collectRemotes() {
 		for _, rule := range r.Rules {
 			c.rules = append(c.rules, r.Qualify(rule.Name))
 		}
-		for _, index := range slices.Sorted(maps.Keys(r.Cluster.Indices)) {
+		for _, index := range r.Cluster.searchableNames() {
 			c.indices = append(c.indices, r.Alias+":"+index)
 		}
 	}

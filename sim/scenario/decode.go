@@ -345,6 +345,10 @@ func (d *decoder) unknownKey(p pair, members []member, noAction bool) {
 			return // the check of the whole step reports that there is no action
 		}
 	}
+	if slices.Contains(names, "node_limit") && (p.key == "name" || p.key == "throttling") {
+		d.faultAt(p.at, "%q is a key of OpenSearch's request body: here a group is written NAME: {node_limit: 2, by: username}", p.key)
+		return
+	}
 	d.faultAt(p.at, "%s", unknown("key", p.key, names))
 }
 

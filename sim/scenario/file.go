@@ -11,6 +11,8 @@ import (
 type File struct {
 	// About says what would go wrong without the behaviour that the scenario shows.
 	About string `yaml:"about"`
+	// Imported is written by wlmsim import, for wlmsim size.
+	Imported *Imported `yaml:"imported,block"`
 	// Seed of all random choices: 0 by default.
 	Seed uint64 `yaml:"seed"`
 	// Profile to run under, by default 3.10.
@@ -41,6 +43,16 @@ type File struct {
 	Breaks map[string][]Invariant `yaml:"breaks,block"`
 
 	origin *origin
+}
+
+// Imported says how far an imported scenario can be trusted. Remove what you have corrected.
+type Imported struct {
+	// UsersAssumed makes size give a range, from the users in the file to a single busy one.
+	UsersAssumed bool `yaml:"users_assumed"`
+	// DurationsAssumed makes size give a range, from a tenth of the indices' times to ten times as much.
+	DurationsAssumed bool `yaml:"durations_assumed"`
+	// Warnings that size repeats.
+	Warnings []string `yaml:"warnings,block"`
 }
 
 // Expectation is one line of expect, written in exactly one way: as an expression, or
@@ -92,6 +104,10 @@ type Cluster struct {
 	Network
 	// Indices that exist from the start: by default logs, with one shard.
 	Indices map[string]Index `yaml:"indices,block"`
+	// Aliases, each with its indices. A data stream is an alias of its backing indices.
+	Aliases map[string][]string `yaml:"aliases,block"`
+	// Placement of these indices' shards: by default each index starts on d1 (aligned). With balanced, each continues where the previous one ended.
+	Placement string `yaml:"placement" jsonschema:"enum=aligned,enum=balanced"`
 	// Delays at node steps, on every node and for the whole run. Unlike a delay step, they outlast the faults.
 	Delays map[string]Range `yaml:"delays"`
 }
@@ -184,7 +200,7 @@ type Load struct {
 	Group string `yaml:"group"`
 	// Index to search, as an OpenSearch expression: all by default.
 	Index string `yaml:"index"`
-	// Via selects the nodes that receive the searches: by default the coordinators in turn, or all nodes if there are none.
+	// Via selects the nodes that receive the searches: by default the coordinators in turn, or all nodes if there are none. Besides all and random, data is a random data node, and trace is the trace's node column.
 	Via Via `yaml:"via"`
 	// Rate of searches that arrive at random times, like those of many people: 20/s. With burst it is that of bursts.
 	Rate Rate `yaml:"rate"`
@@ -196,7 +212,7 @@ type Load struct {
 	Clients int `yaml:"clients" jsonschema:"minimum=1,maximum=100000"`
 	// Think is the time that a client waits before its next search.
 	Think Duration `yaml:"think"`
-	// Trace is a CSV file beside this one with the columns time, user, roles, index, takes.
+	// Trace is a log or CSV file beside this one. Its columns are time, and optionally user, roles, index, takes (of each shard), duration (of the whole search), node and group.
 	Trace string `yaml:"trace"`
 	// From is the time at which the load begins.
 	From Duration `yaml:"from"`

@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	"bytes"
 	"fmt"
 	"maps"
 	"os"
@@ -12,6 +11,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 
 	"github.com/wlmsim/wlmsim/internal/scenariov1"
+	"github.com/wlmsim/wlmsim/internal/textfile"
 )
 
 // origin is where a file was parsed from.
@@ -21,7 +21,7 @@ type origin struct {
 	text   []byte
 	set    []string
 	places map[string]Fault
-	traces map[string][]Traced // by name of the load
+	traces map[string]*trace // by path, as the file has it
 
 	exploration *File // see [File.Exploration]
 }
@@ -30,7 +30,7 @@ type origin struct {
 // Errors are of type [Faults] and have name as the name of the file. Traces are not read;
 // see [Read]. A file with version: 1 is translated to the current language.
 func Parse(name string, text []byte, set ...string) (*File, error) {
-	text = bytes.TrimPrefix(text, []byte("\uFEFF")) // a byte order mark, which some editors write
+	text = textfile.Decode(text)
 	d := newDecoder(sourceOf(name, text))
 	var f *File
 	if root := d.parse(text); scenariov1.Marked(root) {
@@ -68,38 +68,6 @@ func Read(path string, set ...string) (*File, error) {
 		return nil, err
 	}
 	return f, f.readTraces(filepath.Dir(path))
-}
-
-func (f *File) readTraces(dir string) error {
-	f.origin.dir = dir
-	var faults Faults
-	for _, l := range f.Load {
-		if l.Trace == "" || dir == "" {
-			continue
-		}
-		rows, err := readTrace(filepath.Join(dir, filepath.FromSlash(l.Trace)))
-		if bad, ok := err.(Faults); ok {
-			faults = append(faults, bad...)
-		} else if err != nil {
-			fault := f.origin.place("load." + l.Name + ".trace")
-			fault.Message = err.Error()
-			faults = append(faults, fault)
-		}
-		if f.origin.traces == nil {
-			f.origin.traces = map[string][]Traced{}
-		}
-		f.origin.traces[l.Name] = rows
-	}
-	return faults.orNil()
-}
-
-// Trace returns the arrivals in the trace of a load; nil if it has none, or if the file
-// comes from [Parse].
-func (f *File) Trace(load string) []Traced {
-	if f.origin == nil {
-		return nil
-	}
-	return f.origin.traces[load]
 }
 
 // Line returns the line of a path such as "expect[0]" or "steps[3].search", or of the

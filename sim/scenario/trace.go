@@ -2,154 +2,201 @@ package scenario
 
 import (
 	"bytes"
-	"encoding/csv"
+	"cmp"
 	"errors"
-	"fmt"
 	"io"
+	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/searchlog"
 )
 
-// MaxTraceBytes is the maximum size of a trace.
+// MaxTraceBytes was the maximum size of a trace.
+//
+// Deprecated: traces are read as a stream and have no maximum size.
 const MaxTraceBytes = 64 << 20
 
-// traceColumns are the columns of a trace, as in its first line.
-var traceColumns = [...]string{"time", "user", "roles", "index", "takes"}
+// Words for the [Via] of a load.
+const (
+	ViaData  = "data"  // a random data node
+	ViaTrace = "trace" // the node that the trace names
+)
 
 // Traced is one arrival of a trace.
 type Traced struct {
 	At          time.Duration // from the start of the load
 	User        string        // "": no principal
-	Roles       []string
+	Roles       []string      // shared between arrivals
 	Index       string        // "": all
 	ServiceTime time.Duration // of each shard; -1: the index's own
+	// Duration, if positive, is how long the whole search takes on idle nodes. One shard works
+	// that long, and the others for ServiceTime, or not at all.
+	Duration time.Duration
+	Node     string // the coordinator under [ViaTrace]; "": any of the trace
+	Group    string // for the workloadGroupId header; "": the load's
 }
 
-func readTrace(path string) ([]Traced, error) {
-	text, err := os.ReadFile(path)
+// trace is immutable, and shared between the copies of a file.
+type trace struct {
+	rows                   []Traced
+	indices, nodes, groups []string // distinct and sorted
+}
+
+func newTrace(rows []Traced) *trace {
+	distinct := func(column func(*Traced) string) []string {
+		seen := map[string]bool{}
+		for i := range rows {
+			seen[column(&rows[i])] = true
+		}
+		delete(seen, "")
+		return slices.Sorted(maps.Keys(seen))
+	}
+	return &trace{
+		rows:    rows,
+		indices: distinct(func(t *Traced) string { return t.Index }),
+		nodes:   distinct(func(t *Traced) string { return t.Node }),
+		groups:  distinct(func(t *Traced) string { return t.Group }),
+	}
+}
+
+// Trace returns the arrivals in the trace of a load; nil if it has none, or if the file
+// comes from [Parse].
+func (f *File) Trace(load string) []Traced {
+	for i := range f.Load {
+		if l := &f.Load[i]; l.Name == load && f.origin != nil && f.origin.traces[l.Trace] != nil {
+			return f.origin.traces[l.Trace].rows
+		}
+	}
+	return nil
+}
+
+// WithTrace returns a copy of f in which the trace at a path has these arrivals. They must be
+// in order of time, and are not checked.
+func (f *File) WithTrace(path string, rows []Traced) *File {
+	c := f.copied()
+	c.origin = new(*cmp.Or(f.origin, &origin{}))
+	c.origin.setTrace(path, rows)
+	return c
+}
+
+func (o *origin) setTrace(path string, rows []Traced) {
+	traces := map[string]*trace{}
+	maps.Copy(traces, o.traces)
+	traces[path] = newTrace(rows)
+	o.traces = traces
+}
+
+// readTraces reads the traces that the file does not have yet, and checks all of them.
+func (f *File) readTraces(dir string) error {
+	f.origin.dir = dir
+	var faults Faults
+	for _, l := range f.Load {
+		if l.Trace == "" || dir == "" {
+			continue
+		}
+		if err := f.origin.readTrace(l.Trace); err == nil {
+			faults = append(faults, f.checkTrace(&l)...)
+		} else if invalid, ok := errors.AsType[Faults](err); ok {
+			faults = append(faults, invalid...)
+		} else {
+			faults = append(faults, f.Fault("load."+l.Name+".trace", "%v", err))
+		}
+	}
+	return faults.orNil()
+}
+
+func (o *origin) readTrace(path string) error {
+	if o.traces[path] != nil {
+		return nil
+	}
+	file, err := os.Open(filepath.Join(o.dir, filepath.FromSlash(path)))
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return ParseTrace(path, text)
+	defer file.Close()
+	rows, err := decodeTrace(file.Name(), file)
+	if err == nil {
+		o.setTrace(path, rows)
+	}
+	return err
 }
 
-// ParseTrace reads a CSV file. The first line has the names of the columns: time, user,
-// roles (separated by semicolons), index and takes. Each other line is an arrival,
-// in order of time. All cells but the time can be empty. Errors are of type [Faults].
+// checkTrace reports the first unknown name in a trace.
+func (f *File) checkTrace(l *Load) Faults {
+	c := &checker{decoder: newDecoder(sourceOf(f.origin.name, nil)), file: f.Filled()}
+	c.places = f.origin.places
+	c.collect()
+	t, path := f.origin.traces[l.Trace], "load."+l.Name+".trace"
+	for _, index := range t.indices {
+		if len(c.faults) == 0 { // each suggestion compares all names
+			c.searched(path, index)
+		}
+	}
+	for _, group := range t.groups {
+		c.word(path, "group", group, c.groups)
+	}
+	if l.Via.Word == ViaTrace {
+		if len(t.nodes) == 0 {
+			c.at(path, "via: trace needs a node column in %s", l.Trace)
+		}
+		for _, node := range t.nodes {
+			c.word(path, "node", node, c.file.NodeNames())
+		}
+	}
+	return c.faults
+}
+
+// ParseTrace reads arrivals in any format that wlmsim import reads, and sorts them by time.
+// Dates count from the first arrival. Errors are of type [Faults].
 func ParseTrace(name string, text []byte) ([]Traced, error) {
-	if len(text) > MaxTraceBytes {
-		return nil, Faults{{File: name, Line: 1, Col: 1, Message: fmt.Sprintf("the trace has %d bytes: at most %d", len(text), MaxTraceBytes)}}
+	return decodeTrace(name, bytes.NewReader(text))
+}
+
+func decodeTrace(name string, in io.Reader) ([]Traced, error) {
+	fault := func(line int, message string) Fault { return Fault{File: name, Line: line, Col: 1, Message: message} }
+	log, err := searchlog.Read(in, searchlog.Options{KeepTimes: true})
+	switch {
+	case err != nil:
+		return nil, Faults{fault(1, err.Error())}
+	case log.Format == "":
+		return nil, Faults{fault(1, "the trace is empty: want a header such as time,user,roles,index,takes")}
 	}
-	t := tracer{source: sourceOf(name, text), repeats: map[string]*repeated{}}
-	t.Reader = csv.NewReader(bytes.NewReader(text))
-	t.FieldsPerRecord = -1
-	for first := true; ; first = false {
-		record, err := t.Read()
-		switch {
-		case err == io.EOF:
-			if first {
-				t.fault(1, 1, "the trace lacks its first line: %s", strings.Join(traceColumns[:], ","))
-			}
-			return t.rows, t.all()
-		case err != nil:
-			t.broken(err)
-			return nil, t.all()
-		case first:
-			t.header(record)
-		case len(record) != len(traceColumns):
-			t.cell(0, "%d cells: there are %d columns", len(record), len(traceColumns))
-		default:
-			t.row(record)
+	var faults Faults
+	for _, v := range log.Invalid {
+		f := fault(v.Line, v.Message())
+		f.Text = v.Value
+		faults = append(faults, f)
+	}
+	rows := arrivalsOf(log)
+	if len(rows) > 0 && rows[len(rows)-1].At > MaxTime {
+		faults = append(faults, fault(1, "the trace is longer than "+shortTime(MaxTime)))
+	}
+	return rows, faults.orNil()
+}
+
+func arrivalsOf(log *searchlog.Log) []Traced {
+	var zero time.Duration
+	if len(log.Searches) > 0 && (log.Dated || log.Searches[0].Start < 0) {
+		zero = log.Searches[0].Start
+	}
+	rows := make([]Traced, len(log.Searches))
+	roles := map[string][]string{}
+	for i, s := range log.Searches {
+		if s.Roles != "" && roles[s.Roles] == nil {
+			roles[s.Roles] = strings.Split(s.Roles, ";")
+		}
+		rows[i] = Traced{At: s.Start - zero, User: s.User, Roles: roles[s.Roles], Index: s.Index, ServiceTime: s.Takes, Node: s.Node}
+		if s.Duration != searchlog.Unknown {
+			rows[i].Duration = max(1, s.Duration)
+		}
+		if s.Group != cluster.DefaultGroupID {
+			rows[i].Group = s.Group
 		}
 	}
-}
-
-type tracer struct {
-	*csv.Reader
-	source  source
-	rows    []Traced
-	faults  Faults
-	repeats map[string]*repeated // faults of cells, by column and format
-}
-
-// repeated is a fault that many lines can have.
-type repeated struct{ fault, more int }
-
-func (t *tracer) fault(line, col int, format string, args ...any) {
-	f := t.source.at(line, col)
-	f.Message = fmt.Sprintf(format, args...)
-	t.faults = append(t.faults, f)
-}
-
-// cell reports a fault of a cell: the first of its kind, with the number of lines that
-// repeat it.
-func (t *tracer) cell(i int, format string, args ...any) {
-	kind := fmt.Sprint(i, format)
-	if again := t.repeats[kind]; again != nil {
-		again.more++
-		return
-	}
-	line, col := t.FieldPos(i)
-	t.repeats[kind] = &repeated{fault: len(t.faults)}
-	t.fault(line, col, format, args...)
-}
-
-// all returns the faults, or nil.
-func (t *tracer) all() error {
-	for _, r := range t.repeats {
-		switch {
-		case r.more == 1:
-			t.faults[r.fault].Message += " (and 1 more line like this)"
-		case r.more > 1:
-			t.faults[r.fault].Message += fmt.Sprintf(" (and %d more lines like this)", r.more)
-		}
-	}
-	return t.faults.orNil()
-}
-
-func (t *tracer) broken(err error) {
-	var bad *csv.ParseError
-	if errors.As(err, &bad) {
-		t.fault(bad.Line, bad.Column, "%v", bad.Err)
-		return
-	}
-	t.fault(1, 1, "%v", err)
-}
-
-func (t *tracer) header(record []string) {
-	if last := len(record) - 1; record[last] == "service_time" { // its name in the first release
-		record[last] = "takes"
-	}
-	if !slices.Equal(record, traceColumns[:]) {
-		t.cell(0, "the first line must be %s", strings.Join(traceColumns[:], ","))
-	}
-}
-
-func (t *tracer) row(record []string) {
-	row := Traced{User: record[1], Index: record[3], ServiceTime: -1}
-	row.At = t.time(record, 0)
-	if n := len(t.rows); n > 0 && row.At < t.rows[n-1].At {
-		t.cell(0, "time %s is before the line above", record[0])
-	}
-	if record[2] != "" {
-		row.Roles = strings.Split(record[2], ";")
-	}
-	if record[4] != "" {
-		if row.ServiceTime = t.time(record, 4); row.ServiceTime > cluster.MaxServiceTime {
-			t.cell(4, "service time %s is over %s", record[4], shortTime(cluster.MaxServiceTime))
-		}
-	}
-	t.rows = append(t.rows, row)
-}
-
-func (t *tracer) time(record []string, i int) time.Duration {
-	var d Duration
-	if err := d.UnmarshalText([]byte(record[i])); err != nil {
-		t.cell(i, "%s: %v", traceColumns[i], err)
-	}
-	return time.Duration(d)
+	return rows
 }

@@ -3,7 +3,6 @@ package scenario_test
 import (
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
@@ -25,15 +24,13 @@ func TestParseTrace(t *testing.T) {
 
 func TestErrorsOfATrace(t *testing.T) {
 	for _, test := range []struct{ text, want string }{
-		{"", "t.csv:1:1: the trace lacks its first line: time,user,roles,index,takes"},
-		{"time,user\n", "t.csv:1:1: the first line must be time,user,roles,index,takes"},
-		{columns + "1s,a\n", "t.csv:2:1: 2 cells: there are 5 columns"},
-		{columns + "1,a,,,\n", "t.csv:2:1: time: time 1 lacks a unit"},
-		{columns + "1s,a,,,-1s\n", "t.csv:2:8: takes: time -1s is negative"},
-		{columns + "1s,a,,,25h\n", "t.csv:2:8: service time 25h is over 24h"},
-		{columns + "2s,a,,,\n1s,a,,,\n", "t.csv:3:1: time 1s is before the line above"},
+		{"", "t.csv:1:1: the trace is empty"},
+		{"user,index\n", "t.csv:1:1: unknown format"},
+		{columns + "1s,a,,,,x\n", "t.csv:2:1: more cells than columns"},
+		{columns + "1s,a,,,-1s\n", "t.csv:2:1: takes: want a duration of up to 24h"},
+		{columns + "1s,a,,,25h\n", "t.csv:2:1: takes: want a duration of up to 24h"},
+		{columns + "9999h,a,,,\n", "t.csv:1:1: the trace is longer than 8760h"},
 		{columns + "2s,\"a,,,\n", "t.csv:2:"},
-		{strings.Repeat(" ", scenario.MaxTraceBytes+1), "t.csv:1:1: the trace has 67108865 bytes: at most 67108864"},
 	} {
 		_, err := scenario.ParseTrace("t.csv", []byte(test.text))
 		require.IsType(t, scenario.Faults{}, err)
@@ -44,12 +41,8 @@ func TestErrorsOfATrace(t *testing.T) {
 // A mistake that many lines repeat, such as a missing unit, is reported once.
 func TestRepeatedErrorsOfATraceAreCounted(t *testing.T) {
 	_, err := scenario.ParseTrace("t.csv", []byte(columns+"1,a,,,\n2,a,,,5\n3,a,,,6\n"))
-	require.EqualError(t, err, `t.csv:2:1: time: time 1 lacks a unit: ns, us, ms, s, m or h (and 2 more lines like this)
-    1,a,,,
-    ^
-t.csv:3:7: takes: time 5 lacks a unit: ns, us, ms, s, m or h (and 1 more line like this)
-    2,a,,,5
-          ^`)
+	require.Len(t, err, 1)
+	require.ErrorContains(t, err, `t.csv:3:1: takes: want a duration of up to 24h, such as 120ms, but got "5" (and 1 more)`)
 }
 
 func TestReadFindsTracesInTheFolderOfTheFile(t *testing.T) {
@@ -65,7 +58,11 @@ func TestReadFindsTracesInTheFolderOfTheFile(t *testing.T) {
 
 	write("day.csv", columns+"x,,,,\n")
 	_, err = scenario.Read(path)
-	require.ErrorContains(t, err, "day.csv:2:1: time: \"x\" is not a time: write one like 250ms, 1m30s or 2h")
+	require.ErrorContains(t, err, `day.csv:2:1: invalid time "x"`)
+
+	write("day.csv", "\uFEFFIndex;Time\r\nlogs ;0s\r\nlgos;1s\r\n")
+	_, err = scenario.Read(path)
+	require.ErrorContains(t, err, `unknown index "lgos"`)
 
 	write("day.csv", columns+"1s,,,,\n")
 	f, err := scenario.Read(path, "cluster.data=3")

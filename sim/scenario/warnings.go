@@ -2,12 +2,14 @@ package scenario
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
 // Warnings returns the rules and settings of a valid file that OpenSearch would reject. Those that
 // the file declares are in force nevertheless; a step that sends one gets OpenSearch's 400.
+// It also returns the rules and index patterns that match nothing.
 func (f *File) Warnings() Faults {
 	var warnings Faults
 	state := cluster.Empty()
@@ -20,7 +22,7 @@ func (f *File) Warnings() Faults {
 	}
 	warnings = append(warnings, f.ruleWarnings(state)...)
 	warnings = append(warnings, f.remoteWarnings()...)
-	return append(warnings, f.stepWarnings()...).sorted()
+	return slices.Concat(warnings, f.stepWarnings(), f.unmatchedRules(), f.unmatchedPatterns()).sorted()
 }
 
 func (f *File) ruleWarnings(state *cluster.State) (warnings Faults) {

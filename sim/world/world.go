@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -251,9 +250,9 @@ func (w *world) populate() error {
 		}
 		return nil
 	}
-	for _, name := range slices.Sorted(maps.Keys(w.file.Cluster.Indices)) {
-		x := w.file.Cluster.Indices[name]
-		if err := create("index", name, &cluster.CreateIndex{Name: name, Shards: x.Shards, Replicas: x.Replicas, ServiceTime: x.Takes.Cluster(), CPU: x.CPU, Memory: x.Memory, CreatedAt: now}); err != nil {
+	for _, x := range w.file.Cluster.CreateIndices() {
+		x.CreatedAt = now
+		if err := create("index", x.Name, &x); err != nil {
 			return err
 		}
 	}

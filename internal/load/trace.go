@@ -1,0 +1,70 @@
+package load
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// replay fills in a search from its arrival in a trace.
+func (p *Plan) replay(s *Planned, row *scenario.Traced) {
+	s.User, s.Roles, s.Index, s.Group = row.User, row.Roles, row.Index, cmp.Or(row.Group, s.Group)
+	s.ServiceTime = row.ServiceTime
+	if row.Duration <= 0 {
+		return
+	}
+	// A logged duration includes the round trips of the query and fetch phases. The search ends
+	// a nanosecond early, before one that starts at its logged end.
+	network := time.Duration(p.latency.Min + p.latency.Max)
+	if *p.spec.Size > 0 {
+		network *= 2
+	}
+	s.SlowestShard = max(1, row.Duration-network-1)
+	s.ServiceTime = min(max(0, row.ServiceTime), s.SlowestShard)
+}
+
+// searchOverhead is what a search costs the fast model besides its shards, in shard requests.
+const searchOverhead = 4
+
+// Cost estimates the work of simulating arrivals on a filled cluster, in shard requests.
+func Cost(c *scenario.Cluster, rows []scenario.Traced) (cost int) {
+	counts := map[string]int{}
+	for i := range rows {
+		counts[rows[i].Index]++
+	}
+	for index, n := range counts {
+		cost += n * (searchOverhead + c.Shards(index))
+	}
+	return cost
+}
+
+// Busiest returns a run of arrivals whose [Cost] is about the budget, or all of them: the one with
+// the highest rate of those that matter. Its times count from the returned offset.
+func Busiest(c *scenario.Cluster, rows []scenario.Traced, budget int, matters func(*scenario.Traced) bool) (period []scenario.Traced, offset time.Duration) {
+	cost := Cost(c, rows)
+	if cost <= budget {
+		return rows, 0
+	}
+	before := make([]int, len(rows)+1) // how many matter before each arrival
+	for i := range rows {
+		before[i+1] = before[i]
+		if matters(&rows[i]) {
+			before[i+1]++
+		}
+	}
+	n := max(1, int(float64(len(rows))*float64(budget)/float64(cost)))
+	rate := func(i int) float64 { return float64(before[i+n]-before[i]) / float64(1+rows[i+n-1].At-rows[i].At) }
+	first := 0
+	for i := range len(rows) - n + 1 {
+		if rate(i) > rate(first) {
+			first = i
+		}
+	}
+	period, offset = slices.Clone(rows[first:first+n]), rows[first].At
+	for i := range period {
+		period[i].At -= offset
+	}
+	return period, offset
+}
