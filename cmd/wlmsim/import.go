@@ -2,8 +2,11 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
+	"io"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,7 +15,6 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"github.com/wlmsim/wlmsim/sim/queue"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/sim/survey"
@@ -20,12 +22,11 @@ import (
 
 // importFlags are the flags of `import`.
 type importFlags struct {
-	login     survey.Login
-	watch     time.Duration
-	users     int
-	requests  string
-	keepNames bool
-	output    string
+	login    survey.Login
+	logs     survey.LogOptions
+	watch    time.Duration
+	requests []string
+	output   string
 }
 
 // passwordVariable has the password of --server-user.
@@ -34,38 +35,44 @@ const passwordVariable = "WLMSIM_SERVER_PASSWORD"
 func newImport(s streams) *cobra.Command {
 	var f importFlags
 	c := &cobra.Command{
-		Use:   "import SOURCE",
-		Short: "Describe a running cluster and its searches as a scenario",
-		Long: `Describe a running cluster as a scenario: its nodes, search pools, indices and workload
-groups, and searches as often and as long as it has. SOURCE is the address of a node, or a
-table of requests (see --requests). The cluster is watched for a while through its ordinary
-APIs, and nothing is changed.
+		Use:   "import SOURCE...",
+		Short: "Describe a running cluster, or its logs, as a scenario",
+		Long: `Describe a cluster and its searches as a scenario. A SOURCE is the address of a node, or a log.
+The cluster is only read: its nodes, indices, aliases, groups and rules, and its counters for a
+while. HTTPS_PROXY, HTTP_PROXY and NO_PROXY apply.
 
-Every figure is marked as measured, fitted or assumed, in the file and on standard error. No
-counter says who searches: give the number of users, or a table of requests with their
-names, which become pseudonyms.`,
+The searches of a log are replayed, with pseudonyms for users and roles. The format is detected:
+search request slow log (text or JSON), security audit log, Query Insights, nginx access log, or
+CSV; also gzipped, or one file per node.
+
+Every value is marked as measured, fitted or assumed. The scenario is validated and simulated, and
+a warning says if it is far from what was observed.`,
 		Example: `  wlmsim import https://localhost:9200 --for 1m --user-count 40 -o mine.yaml
   wlmsim import https://search.example:9200 --server-user monitor --requests proxy.csv -o mine.yaml
   wlmsim import proxy.csv -o mine.yaml`,
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) != 1 {
-				return usageError{errors.New("import needs one source: the address of a node such as https://localhost:9200, or a CSV file")}
-			}
-			return nil
-		},
+		Args: cobra.ArbitraryArgs,
 		RunE: func(c *cobra.Command, args []string) error {
-			if err := f.check(args[0]); err != nil {
+			if err := errors.Join(f.readSources(args), f.check(), f.logs.Check(), f.checkUnusedFlags(c)); err != nil {
 				return usageError{err}
 			}
-			return f.run(c, s, args[0])
+			return f.run(c.Context(), s)
 		},
 	}
 	flags := c.Flags()
 	flags.StringVarP(&f.output, "output", "o", "cluster.yaml", "file to write, which must not exist")
 	flags.DurationVar(&f.watch, "for", time.Minute, "how long to watch the cluster")
-	flags.IntVar(&f.users, "user-count", 40, "number of users, who are equally active")
-	flags.StringVar(&f.requests, "requests", "", "CSV file with the columns time, user, roles, index, duration; its searches are repeated")
-	flags.BoolVar(&f.keepNames, "keep-names", false, "keep the names of users and roles of the table")
+	flags.IntVar(&f.logs.Users, "user-count", 40, "number of equally active users to assume if no log names them: 1 to 100000")
+	flags.StringArrayVar(&f.requests, "requests", nil, "log whose searches are replayed on the cluster (repeatable)")
+	flags.BoolVar(&f.logs.KeepNames, "keep-names", false, "keep the names of the log's users and roles")
+	flags.BoolVar(&f.logs.KeepTimes, "keep-times", false, "do not spread the searches of a whole second over that second")
+	flags.StringToStringVar(&f.logs.Fields, "field", nil, "the log's name for time, user, roles, index, duration, node or group, such as user=account (repeatable)")
+	flags.StringVar(&f.logs.DateOrder, "date-order", "", "dmy or mdy, for dates such as 3/4/2026")
+	flags.StringVar(&f.logs.DecimalMark, "decimal-mark", "", "point or comma, for numbers such as 2,400")
+	flags.StringVar(&f.logs.DurationUnit, "duration-unit", "", "s, ms, us or ns, for durations without a unit")
+	flags.StringVar(&f.logs.TimeUnit, "time-unit", "", "s, ms, us, ns or days (a spreadsheet's serial dates), for times that are numbers")
+	flags.StringVar(&f.logs.TimeIs, "time-is", "", "start or end: which moment of a search the log records")
+	flags.StringVar(&f.login.Cert, "server-cert", "", "PEM file with a client certificate for the cluster")
+	flags.StringVar(&f.login.Key, "server-key", "", "PEM file with the key of --server-cert")
 	flags.StringVar(&f.login.User, "server-user", "", "user of the cluster, who may monitor it; the password is in "+passwordVariable+", or asked for")
 	flags.StringVar(&f.login.CA, "server-ca", "", "file with the certificates to trust")
 	flags.BoolVar(&f.login.Insecure, "server-insecure", false, "trust any certificate of the cluster")
@@ -75,16 +82,49 @@ names, which become pseudonyms.`,
 // trace is the file for the requests, beside the scenario.
 func (f *importFlags) trace() string { return strings.TrimSuffix(f.output, ".yaml") + "-requests.csv" }
 
-func isAddress(source string) bool { return strings.Contains(source, "://") }
+// readSources sorts the arguments into the cluster and the logs.
+func (f *importFlags) readSources(args []string) error {
+	if len(args)+len(f.requests) == 0 {
+		return errors.New("import needs a source: the address of a node such as https://localhost:9200, or a log")
+	}
+	var errs []error
+	for _, source := range args {
+		switch _, err := os.Stat(source); {
+		case err == nil:
+			f.requests = append(f.requests, source)
+		case !strings.Contains(source, "://"):
+			errs = append(errs, fmt.Errorf("%s is neither the address of a node, such as https://localhost:9200, nor a file", source))
+		case f.login.URL != "":
+			errs = append(errs, errors.New("give one address: any node reports on the whole cluster"))
+		default:
+			f.login.URL = source
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func (f *importFlags) checkUnusedFlags(c *cobra.Command) error {
+	var errs []error
+	needs := func(what string, given bool, flags ...string) {
+		for _, name := range flags {
+			if c.Flags().Changed(name) && !given {
+				errs = append(errs, fmt.Errorf("--%s needs %s", name, what))
+			}
+		}
+	}
+	needs("a log", len(f.requests) > 0, "keep-times", "field", "date-order", "decimal-mark", "duration-unit", "time-unit", "time-is")
+	needs("the address of a node", f.login.URL != "", "server-cert", "server-key")
+	return errors.Join(errs...)
+}
 
 // check reports all that is wrong with the flags, before the cluster is watched.
-func (f *importFlags) check(source string) error {
+func (f *importFlags) check() error {
 	var errs []error
 	if _, err := os.Stat(f.output); err == nil {
 		errs = append(errs, fmt.Errorf("%s already exists: remove it, or choose another file with -o", f.output))
 	}
-	if _, err := os.Stat(f.trace()); err == nil && (f.requests != "" || !isAddress(source)) {
-		errs = append(errs, fmt.Errorf("%s already exists, in which the requests of %s would stand: remove it, or choose another file with -o", f.trace(), f.output))
+	if _, err := os.Stat(f.trace()); err == nil && len(f.requests) > 0 {
+		errs = append(errs, fmt.Errorf("%s already exists, and would be the trace of %s: remove it, or choose another file with -o", f.trace(), f.output))
 	}
 	if filepath.Ext(f.output) != ".yaml" {
 		errs = append(errs, fmt.Errorf("-o %s: a scenario file ends in .yaml", f.output))
@@ -92,92 +132,93 @@ func (f *importFlags) check(source string) error {
 	if f.watch < time.Second || f.watch > 24*time.Hour {
 		errs = append(errs, fmt.Errorf("--for %v: want 1s to 24h", f.watch))
 	}
-	if f.users < 1 || f.users > 100000 {
-		errs = append(errs, fmt.Errorf("--user-count %d: want 1 to 100000", f.users))
+	if f.logs.Users < 1 || f.logs.Users > 100000 {
+		errs = append(errs, fmt.Errorf("--user-count %d: want 1 to 100000", f.logs.Users))
 	}
-	if !isAddress(source) {
-		if f.requests != "" {
-			errs = append(errs, fmt.Errorf("%s is a table of requests already: leave out --requests, or name a cluster such as https://localhost:9200", source))
-		}
-		if _, err := os.Stat(source); err != nil {
-			errs = append(errs, fmt.Errorf("%s is neither the address of a node, such as https://localhost:9200, nor a file", source))
-		}
-		f.requests = source
+	if _, err := os.Stat(filepath.Dir(f.output)); err != nil {
+		errs = append(errs, fmt.Errorf("-o %s: %w", f.output, err))
 	}
 	return errors.Join(errs...)
 }
 
-func (f *importFlags) run(c *cobra.Command, s streams, source string) error {
+func (f *importFlags) run(ctx context.Context, s streams) (err error) {
 	var requests *survey.Requests
-	var err error
-	if f.requests != "" { // first, since the cluster takes a minute
-		if requests, err = survey.ReadRequests(f.requests, f.keepNames); err != nil {
+	if len(f.requests) > 0 { // first, since the cluster takes a minute
+		if requests, err = survey.ReadLogs(f.requests, f.logs); err != nil {
 			return usageError{err}
 		}
 	}
 	var cluster *survey.Cluster
-	if isAddress(source) {
-		if f.login.URL, f.login.Password = source, os.Getenv(passwordVariable); f.login.User != "" && f.login.Password == "" {
-			if f.login.Password, err = askPassword(s, f.login.User); err != nil {
-				return usageError{err}
-			}
-		}
-		fmt.Fprintf(s.err, "watching %s for %v\n", source, f.watch)
-		if cluster, err = survey.Watch(c.Context(), f.login, f.watch, func(passed time.Duration) {
-			if widthOf(s.err) > 0 {
-				fmt.Fprintf(s.err, "\r%v of %v ", passed.Round(time.Second), f.watch)
-			}
-		}); err != nil {
+	if f.login.URL != "" {
+		if cluster, err = f.watchCluster(ctx, s); err != nil {
 			return err
 		}
-		if widthOf(s.err) > 0 {
-			fmt.Fprint(s.err, "\r\x1b[K")
-		}
 	}
-	draft := &survey.Draft{}
-	trace := f.trace()
+	var draft *survey.Draft
 	if requests != nil {
-		draft = requests.Replay(cluster, filepath.Base(trace))
-		if err := writeTrace(trace, requests); err != nil {
-			return err
-		}
+		draft = requests.Replay(cluster, filepath.Base(f.trace()))
 	} else {
-		draft = cluster.Draft(f.users)
-		if err := draft.Fit(meanSearch); err != nil {
-			return err
-		}
+		draft = cluster.Draft(f.logs.Users)
 	}
-	if err := os.WriteFile(f.output, draft.Text(), 0o666); err != nil {
+	if err := cmp.Or(draft.Verify(), ctx.Err()); err != nil {
 		return err
 	}
-	for _, group := range []struct {
-		mark  string
-		lines []string
-	}{{"measured", draft.Measured}, {"fitted", draft.Fitted}, {"assumed", draft.Assumed}, {"checked", draft.Checked}, {"skipped", draft.Skipped}} {
-		for _, line := range group.lines {
-			fmt.Fprintf(s.err, "%-9s %s\n", group.mark, line)
-		}
+	var report strings.Builder
+	draft.Report(&report)
+	next := result.Command("size", f.output, "--goal", draft.FirstGroup()+".throttled < 2%")
+	fmt.Fprintf(&report, "wrote %s; next: %s\n", result.Quoted(f.output), next)
+	if err := f.write(draft.Text(), requests); err != nil {
+		return err
 	}
-	first := cmp.Or(draft.FirstGroup(), "GROUP")
-	fmt.Fprintf(s.err, "wrote %s; next: wlmsim size %[1]s --set groups.%s.node_limit=1,2,5,none\n", result.Quoted(f.output), first)
+	fmt.Fprint(s.err, harmless(report.String()))
 	return nil
 }
 
-// meanSearch returns the mean time and the mean number of the searches in flight of a file.
-func meanSearch(f *scenario.File) (time.Duration, error) {
-	r, err := queue.Run(f, 1)
-	if err != nil || r.Searches.Latency == nil {
-		return 0, err
+func (f *importFlags) watchCluster(ctx context.Context, s streams) (_ *survey.Cluster, err error) {
+	f.login.Password = os.Getenv(passwordVariable)
+	if f.login.User != "" && f.login.Password == "" {
+		if f.login.Password, err = askPassword(s, f.login.User); err != nil {
+			return nil, usageError{err}
+		}
 	}
-	return time.Duration(r.Searches.Latency.Mean * float64(time.Millisecond)), nil
+	if address, err := url.Parse(f.login.URL); err == nil {
+		fmt.Fprintf(s.err, "watching %s for %v\n", address.Redacted(), f.watch)
+	}
+	tick := func(time.Duration) {}
+	if widthOf(s.err) > 0 {
+		tick = func(passed time.Duration) { fmt.Fprintf(s.err, "\r%v of %v ", passed.Round(time.Second), f.watch) }
+		defer fmt.Fprint(s.err, "\r\x1b[K")
+	}
+	return survey.Watch(ctx, f.login, f.watch, tick)
 }
 
-func writeTrace(path string, r *survey.Requests) error {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
-	if err != nil {
-		return err
+// write writes the scenario and its trace and reads them back. After an error neither remains.
+func (f *importFlags) write(text []byte, requests *survey.Requests) error {
+	var created []string
+	create := func(path string, fill func(io.Writer) error) error {
+		file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
+		if err != nil {
+			return err
+		}
+		created = append(created, path)
+		return errors.Join(fill(file), file.Close())
 	}
-	return errors.Join(r.WriteTrace(f), f.Close())
+	err := create(f.output, func(w io.Writer) error {
+		_, err := w.Write(text)
+		return err
+	})
+	if err == nil && requests != nil {
+		err = create(f.trace(), requests.WriteTrace)
+	}
+	if err == nil {
+		_, err = scenario.Read(f.output)
+	}
+	if err != nil {
+		for _, path := range created {
+			err = errors.Join(err, os.Remove(path))
+		}
+	}
+	return err
 }
 
 func askPassword(s streams, user string) (string, error) {

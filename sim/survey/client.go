@@ -1,6 +1,7 @@
 package survey
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -8,9 +9,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"os"
+	"slices"
 	"strings"
 	"time"
 )
@@ -20,6 +23,7 @@ type Login struct {
 	URL            string // such as https://localhost:9200
 	User, Password string
 	CA             string // file with certificates to trust; "": the system's
+	Cert, Key      string // files with a client certificate and its key; "": none
 	Insecure       bool   // trust any certificate
 
 	Transport http.RoundTripper // nil: the network
@@ -31,74 +35,138 @@ type client struct {
 	Login
 }
 
-const requestTimeout = 10 * time.Second
+// A busy cluster gets several attempts, with exponential backoff.
+const (
+	requestTimeout = 10 * time.Second
+	maxAttempts    = 5
+	firstBackoff   = 200 * time.Millisecond
+)
+
+// maxResponseBytes has room for the stats of some 100,000 indices.
+const maxResponseBytes = 256 << 20
 
 func newClient(l Login) (*client, error) {
 	at, err := url.Parse(l.URL)
 	if err != nil || at.Host == "" || at.Scheme != "http" && at.Scheme != "https" {
-		return nil, fmt.Errorf("%s is no address of a cluster: want one such as https://localhost:9200", l.URL)
+		return nil, errors.New("invalid cluster address: want one such as https://localhost:9200")
 	}
-	l.URL = strings.TrimSuffix(l.URL, "/")
-	trust := &tls.Config{InsecureSkipVerify: l.Insecure}
+	if at.User != nil && l.User == "" {
+		l.User = at.User.Username()
+		l.Password, _ = at.User.Password()
+	}
+	at.User = nil // messages quote the URL
+	l.URL = strings.TrimSuffix(at.String(), "/")
+	config, err := l.tlsConfig()
+	if err != nil {
+		return nil, err
+	}
+	if l.Transport == nil {
+		l.Transport = &http.Transport{TLSClientConfig: config, Proxy: http.ProxyFromEnvironment}
+	}
+	return &client{Login: l, Client: http.Client{Timeout: requestTimeout, Transport: l.Transport}}, nil
+}
+
+func (l *Login) tlsConfig() (*tls.Config, error) {
+	config := &tls.Config{InsecureSkipVerify: l.Insecure}
 	if l.CA != "" {
 		text, err := os.ReadFile(l.CA)
 		if err != nil {
 			return nil, fmt.Errorf("--server-ca: %w", err)
 		}
-		if trust.RootCAs = x509.NewCertPool(); !trust.RootCAs.AppendCertsFromPEM(text) {
+		config.RootCAs = x509.NewCertPool()
+		if !config.RootCAs.AppendCertsFromPEM(text) {
 			return nil, fmt.Errorf("--server-ca: %s has no certificate in PEM format", l.CA)
 		}
 	}
-	if l.Transport == nil {
-		l.Transport = &http.Transport{TLSClientConfig: trust}
+	if l.Cert != "" || l.Key != "" {
+		pair, err := tls.LoadX509KeyPair(cmp.Or(l.Cert, l.Key), cmp.Or(l.Key, l.Cert))
+		if err != nil {
+			return nil, fmt.Errorf("--server-cert and --server-key: %w", err)
+		}
+		config.Certificates = []tls.Certificate{pair}
 	}
-	return &client{Login: l, Client: http.Client{Timeout: requestTimeout, Transport: l.Transport}}, nil
+	return config, nil
 }
 
-// errNoRoute is the error of a path that the cluster does not have, such as those of a
-// plugin that is not installed.
-var errNoRoute = errors.New("this cluster has no route for it")
+// route is a path, and the permission that the security plugin requires for it.
+type route struct{ path, permission string }
 
-// get decodes the JSON answer to a path.
-func (c *client) get(ctx context.Context, path string, answer any) error {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, c.URL+path, nil)
+// statusError is a response other than 200.
+type statusError struct {
+	route
+	status int
+	body   []byte
+}
+
+func (e *statusError) Error() string {
+	path, _, _ := strings.Cut(e.path, "?")
+	switch {
+	case e.denied():
+		return fmt.Sprintf("GET %s: %d %s: it needs a login (--server-user or --server-cert) with the permission %s", path, e.status, http.StatusText(e.status), e.permission)
+	case e.absent():
+		return "this cluster has no GET " + path
+	}
+	return fmt.Sprintf("GET %s: %d %s: %.200q", path, e.status, http.StatusText(e.status), e.body)
+}
+
+func (e *statusError) denied() bool {
+	return e.status == http.StatusUnauthorized || e.status == http.StatusForbidden
+}
+
+func (e *statusError) absent() bool {
+	return slices.Contains([]int{http.StatusBadRequest, http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusNotImplemented}, e.status)
+}
+
+func isTransient(err error) bool {
+	if e, ok := errors.AsType[*statusError](err); ok {
+		return e.status == http.StatusTooManyRequests || e.status == http.StatusRequestTimeout || e.status >= http.StatusBadGateway
+	}
+	e, ok := errors.AsType[net.Error](err)
+	return ok && e.Timeout() || errors.Is(err, io.ErrUnexpectedEOF)
+}
+
+// get decodes the JSON response of a route, and retries transient errors.
+func (c *client) get(ctx context.Context, r route, response any) error {
+	for attempt := 1; ; attempt++ {
+		err := c.getOnce(ctx, r, response)
+		if attempt == maxAttempts || !isTransient(err) {
+			return err
+		}
+		select {
+		case <-time.After(firstBackoff << (attempt - 1)):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+func (c *client) getOnce(ctx context.Context, r route, decoded any) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, c.URL+r.path, nil)
 	if err != nil {
 		return err
 	}
 	if c.User != "" {
-		r.SetBasicAuth(c.User, c.Password)
+		request.SetBasicAuth(c.User, c.Password)
 	}
-	response, err := c.Do(r)
+	response, err := c.Do(request)
 	if err != nil {
 		return c.explain(err)
 	}
 	defer response.Body.Close()
-	body, err := io.ReadAll(response.Body)
-	switch status := response.StatusCode; {
-	case err != nil:
-		return err
-	case status == http.StatusUnauthorized && c.User == "":
-		return fmt.Errorf("%s asks for a login: use --server-user", c.URL)
-	case status == http.StatusUnauthorized:
-		return fmt.Errorf("%s does not accept the login of --server-user %s", c.URL, c.User)
-	case status == http.StatusForbidden:
-		return fmt.Errorf("GET %s: %s may not read it: use --server-user with one who may monitor the cluster", path, who(c.User))
-	case status == http.StatusNotFound, status == http.StatusBadRequest, status == http.StatusMethodNotAllowed:
-		return errNoRoute
-	case status != http.StatusOK:
-		return fmt.Errorf("GET %s: %s: %.200s", path, response.Status, body)
+	body, err := io.ReadAll(http.MaxBytesReader(nil, response.Body, maxResponseBytes))
+	if _, large := errors.AsType[*http.MaxBytesError](err); large {
+		return fmt.Errorf("GET %s: the response is larger than %d MiB", r.path, maxResponseBytes>>20)
 	}
-	if err := json.Unmarshal(body, answer); err != nil {
-		return fmt.Errorf("GET %s: the answer is not that of an OpenSearch: %w", path, err)
+	if err != nil {
+		return fmt.Errorf("GET %s: %w", r.path, err)
+	}
+	if response.StatusCode != http.StatusOK {
+		return &statusError{r, response.StatusCode, body}
+	}
+	if err := json.Unmarshal(body, decoded); err != nil {
+		return fmt.Errorf("GET %s: the response is not OpenSearch's: %w", r.path, err)
 	}
 	return nil
-}
-
-func who(user string) string {
-	if user == "" {
-		return "a client without a login"
-	}
-	return user
 }
 
 // explain adds to a failed connection what helps.
@@ -108,10 +176,12 @@ func (c *client) explain(err error) error {
 	switch {
 	case errors.As(err, &unknown):
 		return fmt.Errorf("%s has a certificate that is not trusted: use --server-ca FILE, or --server-insecure: %w", c.URL, unknown.Err)
-	case errors.As(err, &plain):
+	case strings.Contains(err.Error(), "remote error: tls") && strings.Contains(err.Error(), "certificate"):
+		return fmt.Errorf("%s wants a client certificate that it trusts: use --server-cert and --server-key: %w", c.URL, errors.Unwrap(err))
+	case errors.As(err, &plain), errors.Is(err, http.ErrSchemeMismatch):
 		return fmt.Errorf("%s does not speak TLS: use http://", c.URL)
 	case strings.HasPrefix(c.URL, "http://") && errors.Is(err, io.EOF):
 		return fmt.Errorf("%s closed the connection: it may want https://", c.URL)
 	}
-	return fmt.Errorf("%s does not answer: %w", c.URL, errors.Unwrap(err))
+	return fmt.Errorf("%s does not respond: %w", c.URL, errors.Unwrap(err))
 }

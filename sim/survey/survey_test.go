@@ -1,9 +1,6 @@
 package survey_test
 
 import (
-	"bytes"
-	"os"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -52,56 +49,7 @@ func TestAnImportedClusterBehavesLikeTheOriginal(t *testing.T) {
 		rates[l.Name] = l.Rate.Count
 	}
 	require.InEpsilon(t, 18, rates["dash"], 0.05)
-	require.InEpsilon(t, 4, rates["nightly-2026-12-01"], 0.05)
+	require.InEpsilon(t, 4, rates["nightly"], 0.05)
 	require.InEpsilon(t, want.Loads["a"].Latency.P50, got.Loads["dash"].Latency.P50, 0.1)
-	require.InEpsilon(t, want.Loads["b"].Latency.P50, got.Loads["nightly-2026-12-01"].Latency.P50, 0.1)
-}
-
-func TestATableOfRequestsIsReadAsPeopleSaveIt(t *testing.T) {
-	for name, text := range map[string]string{
-		"commas":     "time,user,roles,index,duration\n2026-12-17T10:00:00Z,ann,analyst,logs,12\n2026-12-17T10:00:01.5Z,bob,,logs,30ms\n",
-		"a sheet":    "\ufeffTime;User;Roles;Index;Duration\r\n2026-12-17 10:00:00;ann;analyst;logs;12,0\r\n2026-12-17 10:00:01,5;bob;;logs;30\r\n",
-		"tabs":       "user\ttime\tindex\ttook\troles\nann\t1797487800\tlogs\t12\tanalyst\nbob\t1797487801.5\tlogs\t30\t\n",
-		"disordered": "time,user,roles,index,duration\n1797487801500,bob,,logs,30\n1797487800000,ann,analyst,logs,12\n",
-	} {
-		t.Run(name, func(t *testing.T) {
-			path := filepath.Join(t.TempDir(), "r.csv")
-			require.NoError(t, os.WriteFile(path, []byte(text), 0o666))
-			r, err := survey.ReadRequests(path, true)
-			require.NoError(t, err)
-			require.Empty(t, r.Malformed)
-			var trace bytes.Buffer
-			require.NoError(t, r.WriteTrace(&trace))
-			require.Equal(t, "time,user,roles,index,takes\n0ms,ann,analyst,logs,12000us\n1500ms,bob,,logs,30000us\n", trace.String())
-			again, err := scenario.ParseTrace("t.csv", trace.Bytes())
-			require.NoError(t, err)
-			require.Len(t, again, 2)
-
-			r, err = survey.ReadRequests(path, false)
-			require.NoError(t, err)
-			trace.Reset()
-			require.NoError(t, r.WriteTrace(&trace))
-			require.NotContains(t, trace.String(), "ann")
-			require.Contains(t, trace.String(), "user-")
-		})
-	}
-}
-
-func TestMalformedLinesAreCounted(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "r.csv")
-	require.NoError(t, os.WriteFile(path, []byte("time,user,duration\n1,ann,12\nyesterday,bob,3\nnever,bob,3\n2,ann,long\n"), 0o666))
-	r, err := survey.ReadRequests(path, true)
-	require.NoError(t, err)
-	require.Equal(t, 1, r.Len())
-	require.Equal(t, []string{`line 3: "yesterday" is no time (and 1 more line like this)`, `line 5: "long" is no duration`}, r.Malformed)
-	for text, want := range map[string]string{
-		"":                  "is empty",
-		"user,index\na,b\n": "no column time",
-		"time\nx\n":         `"x" is no time`,
-		"time\n":            "only column names",
-	} {
-		require.NoError(t, os.WriteFile(path, []byte(text), 0o666))
-		_, err := survey.ReadRequests(path, true)
-		require.ErrorContains(t, err, want)
-	}
+	require.InEpsilon(t, want.Loads["b"].Latency.P50, got.Loads["nightly"].Latency.P50, 0.1)
 }

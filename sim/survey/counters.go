@@ -1,0 +1,102 @@
+package survey
+
+import (
+	"encoding/json"
+	"time"
+)
+
+// counts are the cumulative counters of an index, of a coordinator, or of a group on a node.
+type counts struct{ total, millis, fetches, throttled int64 }
+
+// reading is the response of one stats API.
+type reading struct {
+	at      time.Time
+	counts  map[string]counts
+	missing int // shards that did not report
+}
+
+type readings []reading
+
+func (w *watcher) readCounters() error {
+	if err := w.readIndexStats(); err != nil {
+		return err
+	}
+	if len(w.Groups) > 0 && w.Skipped["group stats"] == "" {
+		w.readGroupStats()
+	}
+	return w.readNodeStats()
+}
+
+func (w *watcher) readIndexStats() error {
+	var stats struct {
+		Shards  struct{ Failed int } `json:"_shards"`
+		Indices map[string]struct {
+			Total struct {
+				Search struct {
+					Queries int64 `json:"query_total"`
+					Millis  int64 `json:"query_time_in_millis"`
+					Fetches int64 `json:"fetch_total"`
+				}
+			}
+		}
+	}
+	const path = "/_stats/search?expand_wildcards=open,hidden&filter_path=_shards.failed,indices.*.total.search"
+	if err := w.api.get(w.ctx, route{path, "indices:monitor/stats"}, &stats); err != nil {
+		return err
+	}
+	r := reading{time.Now(), map[string]counts{}, stats.Shards.Failed}
+	for name, x := range stats.Indices {
+		r.counts[name] = counts{total: x.Total.Search.Queries, millis: x.Total.Search.Millis, fetches: x.Total.Search.Fetches}
+	}
+	w.indexStats = append(w.indexStats, r)
+	return nil
+}
+
+func (w *watcher) readNodeStats() error {
+	var stats struct {
+		Nodes map[string]struct {
+			Indices struct {
+				Search struct {
+					Request struct {
+						Took *struct {
+							Total  int64
+							Millis int64 `json:"time_in_millis"`
+						}
+					}
+				}
+			}
+		}
+	}
+	if err := w.api.get(w.ctx, route{"/_nodes/stats/indices/search", "cluster:monitor/nodes/stats"}, &stats); err != nil {
+		return err
+	}
+	r := reading{at: time.Now(), counts: map[string]counts{}}
+	for id, n := range stats.Nodes {
+		if took := n.Indices.Search.Request.Took; took != nil {
+			r.counts[id] = counts{total: took.Total, millis: took.Millis}
+		}
+	}
+	w.nodeStats = append(w.nodeStats, r)
+	return nil
+}
+
+func (w *watcher) readGroupStats() {
+	var stats map[string]json.RawMessage
+	if !w.getOptional("group stats", route{"/_wlm/stats", "cluster:monitor/wlm/stats"}, &stats) {
+		return
+	}
+	r := reading{at: time.Now(), counts: map[string]counts{}}
+	for node, text := range stats {
+		var n struct {
+			Groups map[string]struct {
+				Completions int64 `json:"total_completions"`
+				Throttled   int64 `json:"total_throttled"`
+			} `json:"workload_groups"`
+		}
+		_ = json.Unmarshal(text, &n) // cluster_name stands among the nodes
+		for id, g := range n.Groups {
+			r.counts[node+" "+id] = counts{total: g.Completions, throttled: g.Throttled}
+		}
+	}
+	w.groupStats = append(w.groupStats, r)
+}

@@ -1,0 +1,119 @@
+package survey
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/wlmsim/wlmsim/datanode"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+const (
+	assumedDuration = 200 * time.Millisecond // if neither the log nor the cluster has one
+	shardWindow     = 5                      // OpenSearch's max_concurrent_shard_requests
+)
+
+// replayDurations divides each logged duration among the shards, and gives the indices a time
+// for the searches without one.
+func (d *Draft) replayDurations(rows []scenario.Traced) {
+	var logged []time.Duration
+	sums, counts, untimed := map[string]float64{}, map[string]float64{}, 0
+	for _, t := range rows {
+		if t.Duration > 0 {
+			logged = append(logged, t.Duration)
+			sums[t.Index] += float64(t.Duration)
+			counts[t.Index]++
+		} else if t.ServiceTime < 0 {
+			untimed++
+		}
+	}
+	fractions := map[string]float64{}
+	for _, expression := range slices.Sorted(maps.Keys(sums)) {
+		fractions[expression] = d.otherShardsFraction(expression, sums[expression]/counts[expression])
+	}
+	for i := range rows {
+		if t := &rows[i]; t.Duration > 0 && t.ServiceTime < 0 {
+			t.ServiceTime = time.Duration(fractions[t.Index] * float64(t.Duration)).Truncate(time.Microsecond)
+		}
+	}
+	if untimed > 0 {
+		d.supplyDurations(untimed, logged)
+	}
+}
+
+// otherShardsFraction returns how long the shards besides the slowest work, as a fraction of
+// the search's duration.
+func (d *Draft) otherShardsFraction(expression string, meanDuration float64) float64 {
+	f := &d.File.Cluster
+	var shards, measuredShards, measuredWork float64
+	for _, name := range f.Resolve(expression) {
+		n := float64(f.Indices[name].Shards)
+		shards += n
+		if mean := d.shardTimes[name]; mean > 0 {
+			measuredShards += n
+			measuredWork += n * float64(mean)
+		}
+	}
+	if shards <= 1 {
+		return 1
+	}
+	const eulerGamma = 0.5772
+	mean := 1 / (math.Log(shards+0.5) + eulerGamma) // of exponential times whose maximum is 1
+	if measuredShards > 0 {
+		mean = measuredWork / measuredShards / meanDuration
+		addLine(&d.Fitted, "the slowest shard takes the logged duration, and the others what the cluster's mean shard time leaves")
+	} else {
+		addLine(&d.Assumed, "the slowest shard takes the logged duration, and the others as much as with exponential shard times")
+	}
+	rounds := 1.0 // in which a node serves its shards
+	if shards > shardWindow {
+		rounds = math.Ceil(2 * shards / float64(f.Data) / (shardWindow - 1)) // a node may get twice its share
+	}
+	return min(max(0, (shards*mean-1)/(shards-1)), 1/rounds)
+}
+
+func (d *Draft) supplyDurations(untimed int, logged []time.Duration) {
+	fallback, searches := assumedDuration, counted(untimed, "search")
+	if len(logged) > 0 {
+		fallback = median(logged)
+	}
+	var unmeasured []string
+	for _, name := range slices.Sorted(maps.Keys(d.File.Cluster.Indices)) {
+		if d.shardTimes[name] == 0 {
+			d.shardTimes[name] = fallback
+			unmeasured = append(unmeasured, name)
+		}
+	}
+	d.setShardTimes(1, 1)
+	if len(unmeasured) < len(d.File.Cluster.Indices) {
+		addLine(&d.Measured, "the cluster's shard times, for %s without a duration", searches)
+	}
+	if unmeasured != nil {
+		addLine(&d.Assumed, "%s per shard of %s, for %s without a duration", millis(fallback), examples(unmeasured), searches)
+		d.File.Imported.DurationsAssumed = untimed > len(logged)/10
+	}
+}
+
+// assumeSearchPool makes room for the log's peak. Its durations already include any queueing,
+// and a pool of a guessed size must not add more.
+func (d *Draft) assumeSearchPool(rows []scenario.Traced) {
+	f := &d.File.Cluster
+	ends := make([]time.Duration, len(rows))
+	for i, t := range rows {
+		ends[i] = t.At + cmp.Or(t.Duration, max(t.ServiceTime, assumedDuration))
+	}
+	slices.Sort(ends)
+	peak, ended := 0, 0
+	for i := range rows {
+		for ends[ended] < rows[i].At {
+			ended++
+		}
+		peak = max(peak, i+1-ended)
+	}
+	f.Workers = min(max(peak*shardWindow, datanode.Workers(datanode.DefaultProcessors)), maxWorkers)
+	d.notes["cluster.workers"] = "assumed: enough that no search queues"
+	addLine(&d.Assumed, "search pools that never fill; to see how a limit affects latency, import the cluster with --requests")
+}

@@ -1,0 +1,123 @@
+package survey
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// flow is the searches of one index expression that reach one group.
+type flow struct {
+	scenario.Load // with the index, and the header or user that selects the group
+	roles         []string
+	target        string // "": no group
+	rate          float64
+	sole          bool // the only flow of its group
+}
+
+// flows divides the searches of each expression among the groups.
+func (d *Draft) flows(rates map[string]float64, tagger *scenario.Tagger) (flows []flow) {
+	var assumed map[string]string
+	if len(d.File.Groups) == 0 {
+		assumed = d.assumeGroups(rates)
+	}
+	for _, expression := range slices.Sorted(maps.Keys(rates)) {
+		plain := flow{Load: scenario.Load{Index: expression, Group: assumed[expression]}, rate: rates[expression]}
+		plain.target = cmp.Or(plain.Group, tagger.Group("user-1", nil, expression))
+		flows = append(flows, plain)
+		for i, g := range d.cluster.Groups {
+			if g.Name != plain.target && d.cluster.groupTasks[g.ID] > 0 {
+				flows = append(flows, d.flowsInto(&d.File.Groups[i], plain, tagger)...)
+			}
+		}
+	}
+	if len(flows) > len(rates) {
+		flows = d.fitFlows(flows, rates)
+	}
+	perGroup := map[string]int{}
+	for _, f := range flows {
+		perGroup[f.target]++
+	}
+	for i := range flows {
+		flows[i].sole = perGroup[flows[i].target] == 1
+	}
+	for _, g := range d.cluster.Groups {
+		if perGroup[g.Name] == 0 {
+			addLine(&d.Assumed, "group %q has no searches", g.Name)
+		}
+	}
+	return flows
+}
+
+// flowsInto returns the ways in which searches can reach another group than by their index: as
+// a user whom its rules name, with a header, or as a single user with a matching role or prefix.
+func (d *Draft) flowsInto(g *scenario.Group, plain flow, tagger *scenario.Tagger) []flow {
+	var named, standIns []flow
+	try := func(list *[]flow, user string, roles ...string) {
+		if tagger.Group(user, roles, plain.Index) == g.Name {
+			*list = append(*list, flow{Load: scenario.Load{Index: plain.Index, User: user}, roles: roles, target: g.Name, rate: plain.rate})
+		}
+	}
+	for _, r := range d.File.Rules {
+		for _, user := range r.Users {
+			if prefix, wildcard := strings.CutSuffix(user, "*"); wildcard {
+				try(&standIns, prefix+"any")
+			} else {
+				try(&named, user)
+			}
+		}
+		for _, role := range r.Roles {
+			role = strings.Replace(role, "*", "any", 1)
+			try(&standIns, "any-"+role, role)
+		}
+	}
+	switch {
+	case named != nil && standIns == nil:
+		return named
+	case plain.target == "" && (g.By != cluster.ByRole || standIns == nil):
+		plain.Group, plain.target = g.Name, g.Name
+		return []flow{plain}
+	case standIns != nil:
+		addLine(&d.Assumed, "a single user stands for each role or prefix in the rules of group %q", g.Name)
+	}
+	return append(named, standIns...)
+}
+
+// fitFlows uses iterative proportional fitting, so that each expression keeps its rate and each
+// group gets its share of the completed tasks.
+func (d *Draft) fitFlows(flows []flow, rates map[string]float64) []flow {
+	measured, tasksPerSearch := map[string]float64{}, map[string]float64{}
+	for id, tasks := range d.cluster.groupTasks {
+		measured[d.cluster.groupName(id)] = tasks
+	}
+	for expression := range rates {
+		tasksPerSearch[expression] = float64(1 + d.File.Cluster.Shards(expression))
+	}
+	const iterations, tiny, negligible = 200, 1e-9, 0.02
+	for range iterations {
+		tasks, searches := map[string]float64{}, map[string]float64{}
+		for _, f := range flows {
+			tasks[f.target] += f.rate * tasksPerSearch[f.Index]
+		}
+		for i, f := range flows {
+			flows[i].rate *= (measured[f.target] + tiny) / (tasks[f.target] + tiny)
+			searches[f.Index] += flows[i].rate
+		}
+		for i, f := range flows {
+			flows[i].rate *= rates[f.Index] / searches[f.Index]
+		}
+	}
+	addLine(&d.Fitted, "each group's share of the searches, from its completed tasks")
+	d.warn("counters do not show which indices a group searches by header, user or role, so these groups' rates and durations are estimates")
+	largest := map[string]float64{}
+	for _, f := range flows {
+		largest[f.target] = max(largest[f.target], f.rate)
+	}
+	return slices.DeleteFunc(flows, func(f flow) bool {
+		return f.rate < negligible*rates[f.Index] && (f.rate < negligible*largest[f.target] || measured[f.target] == 0)
+	})
+}

@@ -1,0 +1,154 @@
+package survey
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+var (
+	backingIndex = regexp.MustCompile(`^\.ds-(.+?)(-\d{4}\.\d\d\.\d\d)?-\d{6}$`)
+	serialSuffix = regexp.MustCompile(`([-_.][0-9][-_.0-9]*)?(\*.*)?$`)
+	invalidChars = regexp.MustCompile(`[\\/?"<>| #:{}\p{C}]+`)
+)
+
+// dataStreamOf returns the data stream of a backing index, or "".
+func dataStreamOf(index string) string {
+	if parts := backingIndex.FindStringSubmatch(index); parts != nil {
+		return parts[1]
+	}
+	return ""
+}
+
+func isSystemIndex(name string) bool {
+	name = strings.TrimPrefix(name, ".ds-")
+	return strings.HasPrefix(name, ".") || strings.HasPrefix(name, "top_queries-") || strings.HasPrefix(name, "security-auditlog-")
+}
+
+// seriesOf returns a name or pattern without its date, generation or wildcard: logs for
+// logs-2026.03.17 and for logs-*.
+func seriesOf(name string) string {
+	if name == "_all" {
+		return ""
+	}
+	return cmp.Or(dataStreamOf(name), strings.TrimRight(serialSuffix.ReplaceAllString(name, ""), "-_."))
+}
+
+func (d *Draft) copyIndices() {
+	f := &d.File.Cluster
+	f.Indices, f.Aliases, f.Placement = map[string]scenario.Index{}, map[string][]string{}, "balanced"
+	d.notes["cluster.placement"] = "assumed"
+	for _, x := range slices.Concat(d.cluster.Indices, d.cluster.idle) {
+		f.Indices[x.Name] = scenario.Index{Shards: min(x.Shards, cluster.MaxShards), Replicas: min(x.Replicas, maxNodes-1)}
+		if x.Rate > 0 {
+			d.shardTimes[x.Name] = max(x.Shard, time.Microsecond)
+		}
+	}
+	maps.Copy(f.Aliases, d.cluster.aliases)
+	d.pruneAliases()
+}
+
+// keepSearched removes the indices that none of the expressions selects.
+func (d *Draft) keepSearched(expressions iter.Seq[string]) {
+	f, searched := &d.File.Cluster, map[string]scenario.Index{}
+	for expression := range expressions {
+		for _, name := range f.Resolve(expression) {
+			searched[name] = f.Indices[name]
+		}
+	}
+	f.Indices = searched
+	d.pruneAliases()
+	if len(f.Aliases) == 0 {
+		f.Aliases = nil
+	}
+}
+
+func (d *Draft) pruneAliases() {
+	f := &d.File.Cluster
+	for alias, indices := range f.Aliases {
+		f.Aliases[alias] = slices.DeleteFunc(slices.Sorted(slices.Values(indices)), func(name string) bool { return f.Indices[name].Shards == 0 })
+		if len(f.Aliases[alias]) == 0 {
+			delete(f.Aliases, alias)
+		}
+	}
+}
+
+// simplifyExpression rewrites what a scenario cannot express: exclusions and system indices are
+// left out, and remote indices and date math become local names.
+func (d *Draft) simplifyExpression(expression string) string {
+	var parts []string
+	for part := range strings.SplitSeq(expression, ",") {
+		if part == "" || part[0] == '-' || isSystemIndex(part) {
+			continue
+		}
+		if part != "_all" && d.File.Cluster.Aliases[part] == nil {
+			part = strings.TrimLeft(invalidChars.ReplaceAllString(strings.ToLower(part), "-"), "-_+")
+			part = cmp.Or(strings.ToValidUTF8(part[:min(len(part), 240)], ""), "index")
+		}
+		parts = append(parts, part)
+	}
+	return strings.Join(parts, ",")
+}
+
+// replayIndices gives every expression of the trace indices to search.
+func (d *Draft) replayIndices(rows []scenario.Traced) {
+	simplified := map[string]string{}
+	var changed, names, patterns []string
+	for _, expression := range slices.Sorted(maps.Keys(countBy(rows, indexOf))) {
+		simplified[expression] = d.simplifyExpression(expression)
+		if simplified[expression] != expression {
+			changed = append(changed, fmt.Sprintf("%q is %q", expression, simplified[expression]))
+		}
+		for part := range strings.SplitSeq(simplified[expression], ",") {
+			if part == "" || part == "_all" || strings.Contains(part, "*") {
+				patterns = append(patterns, part)
+			} else {
+				names = append(names, part)
+			}
+		}
+	}
+	for i := range rows {
+		rows[i].Index = simplified[rows[i].Index]
+	}
+	if changed != nil {
+		addLine(&d.Assumed, "index expression %s", examples(changed))
+	}
+	slices.SortStableFunc(patterns, func(a, b string) int { return len(b) - len(a) }) // narrow ones first
+	d.addMissingIndices(slices.Concat(names, patterns))
+	d.keepSearched(maps.Values(simplified))
+}
+
+func (d *Draft) addMissingIndices(parts []string) {
+	f := &d.File.Cluster
+	bySeries := map[string]scenario.Index{}
+	for _, name := range slices.Sorted(maps.Keys(f.Indices)) {
+		bySeries[seriesOf(name)] = f.Indices[name]
+	}
+	var assumed []string
+	for _, part := range parts {
+		if f.Shards(part) > 0 {
+			continue
+		}
+		name := cmp.Or(strings.TrimPrefix(strings.ReplaceAll(part, "*", "all"), "_"), "all")
+		x := cmp.Or(bySeries[seriesOf(part)], scenario.Index{Replicas: min(1, f.Data-1)}) // OpenSearch's default
+		x.Shards = min(cmp.Or(d.requests.shards[part], x.Shards, 1), cluster.MaxShards)
+		f.Indices[name] = x
+		if d.requests.shards[part] == 0 {
+			assumed = append(assumed, fmt.Sprintf("%s for %s", counted(x.Shards, "shard"), name))
+			d.notes["cluster.indices."+name] = "assumed"
+		}
+	}
+	if assumed != nil {
+		addLine(&d.Assumed, "%s", examples(assumed))
+	}
+}
+
+func indexOf(t *scenario.Traced) string { return t.Index }

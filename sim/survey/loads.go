@@ -1,0 +1,98 @@
+package survey
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// Draft describes the cluster as a scenario: the same nodes, indices, groups and rules, and loads
+// like those that were seen. The searches are those of users, who are equally active.
+func (c *Cluster) Draft(users int) *Draft {
+	d := c.newDraft()
+	d.File.About = fmt.Sprintf("The searches that a cluster served in %v.", c.Watched.Round(time.Second))
+	d.File.Cluster.Latency = &scenario.Range{Min: scenario.Duration(100 * time.Microsecond), Max: scenario.Duration(500 * time.Microsecond)}
+	d.notes["cluster.latency"], d.notes["load"] = "assumed", "the rates are measured; the users are assumed"
+	d.notes["cluster.indices"] = "shards and mean times are measured; the spread is fitted"
+	via := d.via(d.copyNodes())
+	d.keepSearched(maps.Keys(d.shardTimes))
+	d.setShardTimes(1, 1)
+
+	tagger, streams := d.File.Tagger(), c.streams()
+	rates, samples := map[string]float64{}, map[string]Index{} // by expression
+	for _, s := range streams {
+		expression := d.expressionOf(s, tagger)
+		rates[expression] += s.rate
+		samples[expression] = s.indices[len(s.indices)-1]
+	}
+	for _, f := range d.flows(rates, tagger) {
+		f.Via, f.For = via, loadLength(streams)
+		if f.User == "" {
+			f.Users = users
+		}
+		d.addLoad(f, samples[f.Index])
+	}
+	if users > 0 {
+		d.assumeUsers(users)
+	}
+	return d
+}
+
+// loadLength returns enough minutes for rates within a few percent.
+func loadLength(streams []stream) scenario.Duration {
+	const arrivals, maxMinutes = 600, 60
+	perMinute := 0.0
+	for _, s := range streams {
+		perMinute += 60 * s.rate / max(1, s.indices[0].Burst)
+	}
+	return scenario.Duration(min(math.Ceil(arrivals/perMinute), maxMinutes) * float64(time.Minute))
+}
+
+// addLoad adds a flow whose searches are like those of index x.
+func (d *Draft) addLoad(f flow, x Index) {
+	f.Name = d.loadName(f)
+	f.Rate = scenario.Rate{Count: significant(f.rate), Per: time.Second}
+	text := fmt.Sprintf("%s %v searches/s, %s per shard", f.Name, f.Rate.Count, millis(x.Shard))
+	if x.Burst > 1 {
+		f.Burst = int(math.Round(x.Burst))
+		f.Rate = scenario.Rate{Count: significant(60 * f.rate / float64(f.Burst)), Per: time.Minute}
+		text += fmt.Sprintf(", in bursts of %d", f.Burst)
+	}
+	if !x.Hits {
+		f.Size = new(0)
+	}
+	if f.roles != nil {
+		if d.File.Users == nil {
+			d.File.Users = map[string][]string{}
+		}
+		d.File.Users[f.User] = f.roles
+	}
+	d.File.Load = append(d.File.Load, f.Load)
+	d.Measured = append(d.Measured, text)
+	d.searches[f.target] += f.rate
+}
+
+var notIdentifier = regexp.MustCompile(`[^a-z0-9_]+`)
+
+// loadName returns an unused name. In a goal a load hides the group of the same name, so only
+// a group's sole load may have it.
+func (d *Draft) loadName(f flow) string {
+	base := strings.Trim(notIdentifier.ReplaceAllString(cmp.Or(d.commonSeries(f.Index), "mixed"), "-"), "-")
+	if _, err := scenario.Parse("", fmt.Appendf(nil, "load: {%q: {burst: 1}}", base)); err != nil { // a reserved word, or a leading digit
+		base = "index-" + base
+	}
+	for name, n := base, 1; ; name, n = base+"-"+strconv.Itoa(n), n+1 {
+		hidesGroup := slices.ContainsFunc(d.File.Groups, func(g scenario.Group) bool { return g.Name == name }) && !(f.sole && f.target == name)
+		if !hidesGroup && !slices.ContainsFunc(d.File.Load, func(l scenario.Load) bool { return l.Name == name }) {
+			return name
+		}
+	}
+}

@@ -1,0 +1,173 @@
+package survey
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// Bounds of the scenario language.
+const (
+	maxManagers = 9
+	maxNodes    = 200
+	maxWorkers  = 100_000
+	maxQueue    = 1_000_000
+)
+
+// copyNodes returns the scenario's name for each of the cluster's nodes.
+func (d *Draft) copyNodes() (names []string) {
+	f := &d.File.Cluster
+	for _, n := range d.cluster.Nodes {
+		prefix, count := "c", &f.Coordinators
+		if n.Data {
+			prefix, count = "d", &f.Data
+		} else if n.Manager && f.Managers < maxManagers {
+			prefix, count = "m", &f.Managers
+		}
+		*count++
+		names = append(names, prefix+strconv.Itoa(*count))
+	}
+	for _, key := range []string{"managers", "data", "coordinators", "processors", "workers", "queue"} {
+		d.notes["cluster."+key] = "measured"
+	}
+	if f.Managers == 0 {
+		f.Managers = 1
+		d.notes["cluster.managers"] = "assumed: a scenario needs a dedicated manager; it gets no searches"
+	}
+	if f.Data > 0 {
+		d.copySearchPool()
+	}
+	return names
+}
+
+// copySearchPool takes the most common search pool of the data nodes.
+func (d *Draft) copySearchPool() {
+	data := slices.DeleteFunc(slices.Clone(d.cluster.Nodes), func(n Node) bool { return !n.Data })
+	sizes := map[int]int{}
+	for _, n := range data {
+		sizes[n.Workers]++
+	}
+	typical := slices.MaxFunc(data, func(a, b Node) int { return cmp.Or(sizes[a.Workers]-sizes[b.Workers], a.Workers-b.Workers) })
+	f := &d.File.Cluster
+	f.Processors, f.Workers, f.Queue = typical.Processors, typical.Workers, typical.Queue
+	if f.Queue < 0 || f.Queue > maxQueue { // -1: unbounded
+		f.Queue = maxQueue
+	}
+	addLine(&d.Measured, "%s with %s", counted(len(data), "data node"), counted(f.Workers, "search thread"))
+	if len(sizes) > 1 {
+		addLine(&d.Assumed, "every data node has the search pool of %s, although their pools differ", typical.Name)
+	}
+}
+
+// via spreads searches over the nodes that coordinated them, at random: a balancer that takes
+// turns does not do so for each user.
+func (d *Draft) via(names []string) scenario.Via {
+	weights, even := map[string]float64{}, true
+	for i, n := range d.cluster.Nodes {
+		if n.Share > 0 {
+			weights[names[i]] = significant(n.Share)
+		}
+		if n.Data {
+			even = even && math.Abs(n.Share*float64(d.File.Cluster.Data)-1) < 0.2
+		} else {
+			even = even && n.Share == 0
+		}
+	}
+	if len(weights) == 0 {
+		return d.assumeVia()
+	}
+	addLine(&d.Measured, "%s coordinated searches", counted(len(weights), "node"))
+	if even {
+		return scenario.Via{Word: scenario.ViaData}
+	}
+	return scenario.Via{Weights: weights}
+}
+
+func (d *Draft) assumeVia() scenario.Via {
+	if d.File.Cluster.Coordinators == 0 {
+		addLine(&d.Assumed, "a random data node coordinates each search")
+		return scenario.Via{Word: scenario.ViaData}
+	}
+	addLine(&d.Assumed, "a random coordinating-only node receives each search")
+	weights := map[string]float64{}
+	for i := range d.File.Cluster.Coordinators {
+		weights["c"+strconv.Itoa(i+1)] = 1
+	}
+	return scenario.Via{Weights: weights}
+}
+
+// replayNodes describes the nodes, and renames those of the trace.
+func (d *Draft) replayNodes(rows []scenario.Traced) scenario.Via {
+	logged := slices.SortedFunc(maps.Keys(countBy(rows, func(t *scenario.Traced) string { return t.Node })), compareNames)
+	logged = slices.DeleteFunc(logged, func(name string) bool { return name == "" })
+	names := d.copyNodes()
+	var renamed map[string]string
+	if len(names) == 0 {
+		renamed = d.nodesFromLog(logged)
+	} else {
+		renamed = d.matchNodes(logged, names)
+	}
+	for i := range rows {
+		rows[i].Node = renamed[rows[i].Node]
+	}
+	if len(renamed) > 0 {
+		addLine(&d.Measured, "the coordinator of each search, among %s", counted(len(renamed), "node"))
+		return scenario.Via{Word: scenario.ViaTrace}
+	}
+	if len(logged) > 0 {
+		d.warn("the log's nodes (%s) do not fit the cluster and are ignored", examples(logged))
+	}
+	return d.via(names)
+}
+
+func (d *Draft) nodesFromLog(logged []string) map[string]string {
+	if len(logged) == 0 || len(logged) > maxNodes {
+		d.File.Cluster.Data = 3
+		d.notes["cluster.data"] = "assumed"
+		d.warn("the log does not name its nodes, so 3 are assumed; node_limit applies per node, so correct cluster.data if you have another number")
+		return nil
+	}
+	d.File.Cluster.Data = len(logged)
+	d.notes["cluster.data"] = "assumed: the nodes that the log names"
+	renamed := map[string]string{}
+	for i, name := range logged {
+		renamed[name] = "d" + strconv.Itoa(i+1)
+	}
+	return renamed
+}
+
+// matchNodes pairs the log's nodes with the cluster's by name, ID or address, and the rest with
+// the busiest coordinators. It returns nil if the log has more nodes.
+func (d *Draft) matchNodes(logged, names []string) map[string]string {
+	renamed, taken := map[string]string{}, map[string]bool{}
+	nodes := d.cluster.Nodes
+	for _, name := range logged {
+		for i, n := range nodes {
+			if name == n.Name || name == n.id || strings.HasPrefix(name, n.ip+":") && !taken[names[i]] {
+				renamed[name], taken[names[i]] = names[i], true
+				break
+			}
+		}
+	}
+	for _, name := range logged {
+		if renamed[name] != "" {
+			continue
+		}
+		busiest := -1
+		for i, n := range nodes {
+			if !taken[names[i]] && (busiest < 0 || n.Share > nodes[busiest].Share) {
+				busiest = i
+			}
+		}
+		if busiest < 0 {
+			return nil
+		}
+		renamed[name], taken[names[busiest]] = names[busiest], true
+	}
+	return renamed
+}

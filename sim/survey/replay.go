@@ -1,0 +1,146 @@
+package survey
+
+import (
+	"cmp"
+	"encoding/csv"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/wlmsim/wlmsim/internal/searchlog"
+	"github.com/wlmsim/wlmsim/internal/splitmix"
+	"github.com/wlmsim/wlmsim/internal/textfile"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// Replay describes the cluster as a scenario that replays the requests. The caller then writes
+// them beside it, as the trace with this name. c is nil if only the requests are known.
+func (r *Requests) Replay(c *Cluster, trace string) *Draft {
+	d := cmp.Or(c, &Cluster{}).newDraft()
+	d.requests = r
+	d.describeLogs()
+	rows := r.arrivals()
+	d.File.Load = []scenario.Load{{Name: "requests", Trace: trace, Via: d.replayNodes(rows)}}
+	d.File.Cluster.Latency = &scenario.Range{Min: scenario.Duration(10 * time.Microsecond), Max: scenario.Duration(10 * time.Microsecond)}
+	d.notes["cluster.latency"] = "assumed: the durations already include the network"
+	d.replayIndices(rows)
+	d.replayDurations(rows)
+	if c == nil {
+		d.assumeSearchPool(rows)
+	}
+	d.replayUsers(rows)
+	d.replayGroups(rows)
+	if !r.options.KeepNames {
+		pseudonymize(rows, d.File.Rules)
+	}
+	d.keepNeededHeaders(rows)
+	r.replayed = rows
+	return d
+}
+
+func (d *Draft) describeLogs() {
+	r := d.requests
+	summary := fmt.Sprintf("%s of %s in %v", counted(r.Len(), "search"), counted(r.Users, "user"), r.Length().Round(time.Millisecond))
+	d.File.About = "A replay of " + summary + "."
+	d.Read = slices.Clone(r.read)
+	if lacking := r.lacking(); lacking != nil {
+		addLine(&d.Read, "the log lacks %s", strings.Join(lacking, ", "))
+	}
+	d.Measured = append(d.Measured, summary)
+	d.Assumed = append(d.Assumed, r.assumed...)
+	d.Skipped = slices.Concat(d.Skipped, r.skipped, r.Malformed)
+	d.File.Imported.Warnings = append(d.File.Imported.Warnings, r.warnings...)
+	if rate := float64(r.Len()) / r.Length().Seconds(); rate*1.5 < d.cluster.Searches {
+		d.warn("the log has %v searches/s, but the cluster now serves %v: the log may lack nodes or fast searches, or cover a quieter period", significant(rate), significant(d.cluster.Searches))
+	}
+}
+
+// lacking names the fields that no search has.
+func (r *Requests) lacking() (fields []string) {
+	var present [5]bool
+	for _, s := range r.searches {
+		for i, has := range [...]bool{s.User != "", s.Roles != "", s.Index != "", s.Duration >= 0 || s.Takes >= 0, s.Node != ""} {
+			present[i] = present[i] || has
+		}
+	}
+	for i, name := range []string{"users", "roles", "indices", "durations", "nodes"} {
+		if !present[i] {
+			fields = append(fields, name)
+		}
+	}
+	return fields
+}
+
+func (r *Requests) arrivals() []scenario.Traced {
+	rows := make([]scenario.Traced, r.Len())
+	for i, s := range r.searches {
+		rows[i] = scenario.Traced{At: s.Start - r.searches[0].Start, User: s.User, Index: s.Index, Node: s.Node, Group: s.Group, ServiceTime: s.Takes}
+		if s.Roles != "" {
+			rows[i].Roles = strings.Split(s.Roles, ";")
+		}
+		if s.Duration != searchlog.Unknown {
+			rows[i].Duration = cmp.Or(s.Duration, time.Millisecond/2) // logs round down to 0 ms
+		}
+	}
+	return rows
+}
+
+func (d *Draft) replayUsers(rows []scenario.Traced) {
+	switch r := d.requests; {
+	case r.opaqueUsers:
+		d.File.Imported.UsersAssumed = true
+		addLine(&d.Assumed, "each X-Opaque-Id is a user, so size gives a range; --field user=id confirms it")
+	case r.Users == 0:
+		users := max(1, r.options.Users)
+		d.assumeUsers(users)
+		random := splitmix.Root(0).Source()
+		for i := range rows {
+			rows[i].User = "assumed-" + strconv.FormatUint(random.UpTo(uint64(users-1))+1, 10)
+		}
+	}
+}
+
+func (d *Draft) assumeUsers(users int) {
+	d.File.Imported.UsersAssumed = true
+	addLine(&d.Assumed, "%s, equally active (--user-count), so size gives a range; a log with users settles it", counted(users, "user"))
+}
+
+func countBy(rows []scenario.Traced, column func(*scenario.Traced) string) map[string]float64 {
+	counts := map[string]float64{}
+	for i := range rows {
+		counts[column(&rows[i])]++
+	}
+	return counts
+}
+
+// WriteTrace writes the trace of the last call to [Requests.Replay]. Before any, it is that
+// of a replay without a cluster.
+func (r *Requests) WriteTrace(w io.Writer) error {
+	if r.replayed == nil {
+		r.Replay(nil, "")
+	}
+	out := csv.NewWriter(w)
+	out.Write([]string{"time", "user", "roles", "index", "takes", "duration", "node", "group"})
+	for _, t := range r.replayed {
+		cells := [...]string{timeCell(t.At), t.User, strings.Join(t.Roles, ";"), t.Index, timeCell(t.ServiceTime), timeCell(cmp.Or(t.Duration, -1)), t.Node, t.Group}
+		for i := range cells {
+			cells[i] = textfile.EscapeCell(cells[i])
+		}
+		out.Write(cells[:]) // Error reports a failure
+	}
+	out.Flush()
+	return out.Error()
+}
+
+func timeCell(d time.Duration) string {
+	switch {
+	case d < 0:
+		return ""
+	case d%time.Millisecond == 0:
+		return strconv.FormatInt(d.Milliseconds(), 10) + "ms"
+	}
+	return strconv.FormatInt(d.Microseconds(), 10) + "us"
+}

@@ -1,0 +1,143 @@
+package survey
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strconv"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// readSetup reads what does not change while the cluster is watched.
+func (w *watcher) readSetup() (err error) {
+	if err := w.readNodes(); err != nil {
+		return err
+	}
+	if w.before, err = w.readIndices(); err != nil {
+		return err
+	}
+	var groups struct {
+		Groups []Group `json:"workload_groups"`
+	}
+	w.getOptional("groups", route{"/_wlm/workload_group", "cluster:admin/opensearch/wlm/workload_group/_get"}, &groups)
+	w.Groups = groups.Groups
+	slices.SortFunc(w.Groups, func(a, b Group) int { return cmp.Compare(a.Name, b.Name) })
+	w.readRules()
+	w.readSettings()
+	return nil
+}
+
+// getOptional notes a failure in Skipped, and reports whether the request succeeded.
+func (w *watcher) getOptional(what string, r route, response any) bool {
+	err := w.api.get(w.ctx, r, response)
+	if err == nil {
+		return true
+	}
+	w.Skipped[what] = err.Error()
+	if e, ok := errors.AsType[*statusError](err); (what == "groups" || what == "rules") && !(ok && e.absent()) {
+		w.warnings = append(w.warnings, "the cluster's "+what+" could not be read, so its searches may belong to other groups than here")
+	}
+	return false
+}
+
+func (w *watcher) readNodes() error {
+	var response struct {
+		Nodes map[string]struct {
+			Name, IP string
+			Roles    []string
+			OS       struct {
+				Allocated int `json:"allocated_processors"`
+			}
+			ThreadPool struct {
+				Search struct {
+					Size  int
+					Queue int `json:"queue_size"`
+				}
+			} `json:"thread_pool"`
+		}
+	}
+	if err := w.api.get(w.ctx, route{"/_nodes/_all/os,thread_pool", "cluster:monitor/nodes/info"}, &response); err != nil {
+		return err
+	}
+	for id, n := range response.Nodes {
+		has := func(roles ...string) bool {
+			return slices.ContainsFunc(n.Roles, func(role string) bool { return slices.Contains(roles, role) })
+		}
+		w.Nodes = append(w.Nodes, Node{
+			Name: n.Name, id: id, ip: n.IP, Data: has("data", "search", "warm"), Manager: has("cluster_manager", "master"),
+			Processors: n.OS.Allocated, Workers: n.ThreadPool.Search.Size, Queue: n.ThreadPool.Search.Queue,
+		})
+	}
+	slices.SortFunc(w.Nodes, func(a, b Node) int { return cmp.Or(compareNames(a.Name, b.Name), cmp.Compare(a.id, b.id)) })
+	if !slices.ContainsFunc(w.Nodes, func(n Node) bool { return n.Data }) {
+		return fmt.Errorf("%s reports no data node", w.api.URL)
+	}
+	return nil
+}
+
+// compareNames sorts n2 before n10.
+func compareNames(a, b string) int { return cmp.Or(len(a)-len(b), cmp.Compare(a, b)) }
+
+// readIndices includes hidden indices, such as those of data streams.
+func (w *watcher) readIndices() (map[string]Index, error) {
+	var rows []struct{ Index, Pri, Rep string }
+	list := route{"/_cat/indices?format=json&h=index,pri,rep&expand_wildcards=open,hidden", "cluster_monitor and indices_monitor"}
+	err := w.api.get(w.ctx, list, &rows)
+	indices := map[string]Index{}
+	for _, row := range rows {
+		shards, _ := strconv.Atoi(row.Pri)
+		replicas, _ := strconv.Atoi(row.Rep)
+		indices[row.Index] = Index{Name: row.Index, Shards: max(1, shards), Replicas: replicas}
+	}
+	return indices, err
+}
+
+func (w *watcher) readRules() {
+	requested := map[string]bool{}
+	for query := ""; !requested[query]; {
+		requested[query] = true
+		var page struct {
+			Rules []Rule
+			After []string `json:"search_after"`
+		}
+		w.getOptional("rules", route{"/_rules/workload_group" + query, "cluster:admin/opensearch/rule/_get"}, &page)
+		w.Rules = append(w.Rules, page.Rules...)
+		if len(page.After) > 0 && page.After[0] != "" {
+			query = "?search_after=" + url.QueryEscape(page.After[0])
+		}
+	}
+}
+
+func (w *watcher) readSettings() {
+	var flat struct{ Persistent, Transient, Defaults map[string]any }
+	w.getOptional("settings", route{"/_cluster/settings?flat_settings&include_defaults", "cluster:monitor/state"}, &flat)
+	w.settings = map[string]scenario.Setting{}
+	for _, all := range []map[string]any{flat.Defaults, flat.Persistent, flat.Transient} {
+		if mode, set := all[cluster.SettingMode].(string); set {
+			w.Mode = mode
+		}
+		for key, count := range map[string]int{cluster.SettingMaxGroups: len(w.Groups), cluster.SettingMaxRules: len(w.Rules)} {
+			if value, set := all[key].(string); set && count > maxGroups {
+				w.settings[key] = scenario.Setting(value)
+			}
+		}
+	}
+}
+
+func (w *watcher) readAliases() {
+	w.aliases = map[string][]string{}
+	var rows []struct{ Alias, Index string }
+	w.getOptional("aliases", route{"/_cat/aliases?format=json&h=alias,index", "indices:admin/aliases/get"}, &rows)
+	for _, row := range rows {
+		w.aliases[row.Alias] = append(w.aliases[row.Alias], row.Index)
+	}
+	for name := range w.after {
+		if stream := dataStreamOf(name); stream != "" {
+			w.aliases[stream] = append(w.aliases[stream], name)
+		}
+	}
+}

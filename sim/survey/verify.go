@@ -1,0 +1,126 @@
+package survey
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/wlmsim/wlmsim/internal/load"
+	"github.com/wlmsim/wlmsim/sim/queue"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// Budgets for one run, as in [load.Cost].
+const (
+	fitBudget    = 100_000
+	verifyBudget = 600_000
+)
+
+// Verify fits the shard times if the searches have no durations, validates the scenario, and
+// simulates it without limits. It adds the comparison with what was observed to Checked, and a
+// warning if they are far apart.
+func (d *Draft) Verify() error {
+	if len(d.File.Load) == 0 {
+		return fmt.Errorf("nobody searched the cluster for %v: watch it while it is in use, or longer (--for), or give a log (--requests)", d.cluster.Watched.Round(time.Second))
+	}
+	if _, err := scenario.Parse("imported scenario", d.Text()); err != nil {
+		return fmt.Errorf("this cluster does not fit a scenario: %w", err)
+	}
+	if d.timedByCluster() {
+		if err := d.Fit(d.meanDuration); err != nil {
+			return err
+		}
+	}
+	f := d.sample(d.File, verifyBudget)
+	r, err := queue.Run(f, 1)
+	if err != nil {
+		return err
+	}
+	d.compare(f, r.Searches)
+	return nil
+}
+
+func (d *Draft) timedByCluster() bool {
+	return d.requests == nil || slices.Contains(d.requests.lacking(), "durations") && !d.File.Imported.DurationsAssumed
+}
+
+func (d *Draft) meanDuration(f *scenario.File) (time.Duration, error) {
+	r, err := queue.Run(d.sample(f, fitBudget), 1)
+	if err != nil || r.Searches.Latency == nil {
+		return 0, err
+	}
+	return time.Duration(r.Searches.Latency.Mean * float64(time.Millisecond)), nil
+}
+
+// sample returns a file without limits, since only admitted searches were observed, and with the
+// busiest period of a long trace.
+func (d *Draft) sample(f *scenario.File, budget int) *scenario.File {
+	f = f.Filled()
+	for i := range f.Groups {
+		f.Groups[i].NodeLimit, f.Groups[i].SharedLimit = scenario.NoLimit, 0
+	}
+	if d.requests == nil {
+		return f
+	}
+	rows, _ := load.Busiest(&f.Cluster, d.requests.replayed, budget, func(*scenario.Traced) bool { return true })
+	return f.WithTrace(f.Load[0].Trace, rows)
+}
+
+// observation has zeros for what is unknown.
+type observation struct{ seconds, rate, medianMS, meanMS float64 }
+
+func (d *Draft) observe(f *scenario.File) observation {
+	o := observation{seconds: max(1, load.End(f).Seconds()), rate: d.cluster.Searches}
+	if d.timedByCluster() {
+		o.meanMS = d.cluster.Took.Seconds() * 1000
+	}
+	if d.requests == nil {
+		return o
+	}
+	rows := f.Trace(f.Load[0].Name)
+	if len(rows) < d.requests.Len() {
+		addLine(&d.Checked, "only the busiest %v, with %s", load.End(f).Round(time.Second), counted(len(rows), "search"))
+	}
+	o.rate = float64(len(rows)) / o.seconds
+	var durations []float64
+	sum := 0.0
+	for _, t := range rows {
+		if ms := t.Duration.Seconds() * 1000; ms > 0 {
+			durations = append(durations, ms)
+			sum += ms
+		}
+	}
+	if durations != nil {
+		o.medianMS, o.meanMS = median(durations), sum/float64(len(durations))
+	}
+	return o
+}
+
+func (d *Draft) compare(f *scenario.File, s result.Searches) {
+	o := d.observe(f)
+	latency := cmp.Or(s.Latency, &result.LatencyMS{})
+	rate := float64(s.Served-s.Partial) / o.seconds
+	var apart []string
+	check := func(metric, unit string, observed, simulated float64) {
+		if observed == 0 {
+			addLine(&d.Checked, "%s: not observed, simulated %v%s", metric, significant(simulated), unit)
+			return
+		}
+		line := fmt.Sprintf("%s: observed %v%s, simulated %v%[3]s", metric, significant(observed), unit, significant(simulated))
+		d.Checked = append(d.Checked, line)
+		const tolerance = 1.25
+		if max(observed, simulated) > tolerance*min(observed, simulated) {
+			apart = append(apart, line)
+		}
+	}
+	check("rate", "/s", o.rate, rate)
+	check("median", " ms", o.medianMS, latency.P50)
+	check("mean", " ms", o.meanMS, latency.Mean)
+	check("concurrency", "", o.rate*o.meanMS/1000, rate*latency.Mean/1000)
+	if apart != nil {
+		d.warn("the simulation is far from what was observed (%s): correct the scenario before you trust a limit", strings.Join(apart, "; "))
+	}
+}
