@@ -30,19 +30,20 @@ func newSize(s streams) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "size FILE",
 		Short: "Find the limit that a group needs: compare values of a scenario by many fast runs",
-		Long: `Find the limit that a group needs. Each --set gives one or more values, separated by commas.
-Every combination has a line, with the share of searches refused, how long those served took,
-and who is refused most; one more line has no limit. A --goal chooses the line that meets it:
-the smallest limit, or the largest if all goals are about times. The answer is tried again with
-one data node down, and with a quarter and four times of the users that users: assumes.
+		Long: `Find the limit that a group needs. With only a --goal, size searches for the smallest node_limit
+that meets it, or the largest if all goals are about latency. With --set it compares the values
+given, separated by commas. Each combination has a line with the percentage throttled, the latency
+and the most throttled user; one more line has no limit. The choice is tried again with a node
+down. Where users or durations are assumed, size also gives a range.
 
-A goal has the name of a load or a group, a figure and a bound. Figures are refused, gave_up,
-failed and served, as shares of the searches sent, and median, p90, p95 and p99 of those served.
-If no value meets the goals, the exit code is 1.
+A goal has the name of a load or a group, a metric and a bound. Metrics are throttled (or refused),
+gave_up, failed and served, as percentages of the searches sent, and median, p90, p95 and p99 of
+those served. The exit code is 1 if no value meets the goals, and 2 if no limit could apply.
 
 Runs use a model of the nodes with the real throttle, a hundred times as fast as wlmsim run.
 It leaves out steps, faults, races, lag, and limits on processors and memory.`,
-		Example: `  wlmsim size dashboards.yaml --set groups.dashboards.node_limit=1,2,5,none --goal 'dashboards.refused < 2%'
+		Example: `  wlmsim size dashboards.yaml --set groups.dashboards.node_limit=1,2,5,none --goal 'dashboards.throttled < 2%'
+  wlmsim size dashboards.yaml --goal 'dashboards.throttled < 2%'
   wlmsim size dashboards.yaml --set groups.dashboards.node_limit=1,2 --set groups.dashboards.by=username,role
   wlmsim size dashboards.yaml --set groups.dashboards.node_limit=1,2 --set groups.dashboards.shared_limit=none,5
   wlmsim size dashboards.yaml --set 'load.dashboards.retry={attempts: 2},{attempts: 5, wait: 1s}'
@@ -53,16 +54,19 @@ It leaves out steps, faults, races, lag, and limits on processors and memory.`,
 			}
 			return nil
 		},
-		RunE: func(c *cobra.Command, args []string) error { return f.run(c.Context(), s, args[0]) },
+		RunE: func(c *cobra.Command, args []string) error {
+			f.Sample = !c.Flags().Changed("seeds")
+			return f.run(c.Context(), s, args[0])
+		},
 	}
 	flags := c.Flags()
 	flags.StringArrayVar(&f.Set, "set", nil, "PATH=VALUE,VALUE...: compare values of the file, such as groups.analytics.node_limit=1,2,none (repeatable)")
-	flags.StringArrayVar(&f.Goals, "goal", nil, "what the values have to reach, such as 'dashboards.refused < 2%' (repeatable)")
-	flags.StringVar(&f.seeds, "seeds", "1..10", "run each line with every seed from A to B, inclusive, as A..B")
+	flags.StringArrayVar(&f.Goals, "goal", nil, "what the values have to reach, such as 'dashboards.throttled < 2%' (repeatable)")
+	flags.StringVar(&f.seeds, "seeds", "1..10", "run each line with every seed from A to B, inclusive, as A..B; unless it is given, a long trace is sampled")
 	flags.StringVar(&f.Down, "down", "", "data node or coordinator that is down, such as d1: the others get its clients, and replicas the searches of its shards")
 	flags.StringVar(&f.Profile, "profile", "", "profile to use, instead of the file's")
 	flags.StringVar(&f.format, "format", sizeFormats[0], strings.Join(sizeFormats, ", "))
-	flags.StringVar(&f.out, "out", "", "folder for index.html, a page that shows the answer")
+	flags.StringVar(&f.out, "out", "", "directory for index.html, a page that shows the answer")
 	return c
 }
 
@@ -71,9 +75,14 @@ func (f *sizeFlags) run(ctx context.Context, s streams, path string) error {
 	if err != nil {
 		return usageError{err}
 	}
-	defer collectLess()()
+	if !q.Long() {
+		defer collectLess()()
+	}
 	progress := newProgress(s.err, "run", q.Runs())
-	r, err := q.Answer(ctx, runtime.GOMAXPROCS(0), func() { progress.done(&result.Result{Verdict: "passed"}) })
+	r, err := q.Answer(ctx, runtime.GOMAXPROCS(0), func() {
+		progress.total = max(progress.total, progress.ended+1)
+		progress.done(&result.Result{Verdict: check.Passed})
+	})
 	progress.end()
 	if err != nil {
 		return err

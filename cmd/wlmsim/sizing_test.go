@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -37,6 +38,7 @@ func TestTheSizingPage(t *testing.T) {
 	require.NoError(t, json.NewDecoder(out).Decode(&cluster))
 
 	commands, _ := commandsOf(string(page))
+	commands = slices.DeleteFunc(commands, func(line string) bool { return !strings.HasPrefix(line, "wlmsim ") })
 	require.Len(t, commands, 3)
 	for _, line := range commands {
 		c := exec.Command("sh", "-c", strings.NewReplacer("https://localhost:9200", cluster.Nodes[0].URL, "--for 1m", "--for 3s").Replace(line))
@@ -49,7 +51,7 @@ func TestTheSizingPage(t *testing.T) {
 				require.Contains(t, string(printed), mark)
 			}
 		case strings.HasPrefix(line, "wlmsim size"):
-			require.Contains(t, string(printed), "that refuses less than 2 % of the searches of dashboards")
+			require.Contains(t, string(printed), `that throttles under 2 % of load "dashboards"`)
 		}
 	}
 }

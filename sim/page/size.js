@@ -1,5 +1,5 @@
 'use strict';
-// Which limit: how many searches each refuses, how long the others take, and who is hit.
+// Which limit: how many searches each throttles, how long the others take, and who is hit.
 
 const shownUsers = 12;
 const share = (s, n = s.refused) => s.sent ? n / s.sent : 0;
@@ -18,6 +18,20 @@ const place = (value, top) => `${100 * Math.min(value / top, 1)}%`;
 const rule = (value, top, height) => value <= top ? `<line x1="${place(value, top)}" x2="${place(value, top)}" y2="${height}" class="goal"/>` : '';
 const beyond = (y, colour) => `<text x="100%" y="${y}" text-anchor="end" font-size="16" fill="${colour}">→</text>`;
 
+const markerShapes = ['M-4.5 0a4.5 4.5 0 1 0 9 0a4.5 4.5 0 1 0-9 0', 'M-4-4h8v8h-8z', 'M0-5l5 9h-10z', 'M0-5.5l5.5 5.5l-5.5 5.5l-5.5-5.5z', 'M0 5l5-9h-10z'];
+
+/**
+ * Draws the marker of a series: one of five shapes, filled or hollow, and beyond these its number.
+ * @param {number} series
+ * @param {string|number} x
+ * @param {number} y
+ * @returns {string} SVG
+ */
+function seriesMarker(series, x, y) {
+  if (series >= 2 * markerShapes.length) return `<text x="${x}" y="${y + 4}" text-anchor="middle">${series + 1}</text>`;
+  return `<svg x="${x}" y="${y}" overflow="visible"><path d="${markerShapes[series % markerShapes.length]}" class="load-${series % 2}"/></svg>`;
+}
+
 // scale writes the ends of an axis, and the goal on it.
 function scale(top, goal, words) {
   const at = goal !== undefined && goal <= top;
@@ -29,13 +43,13 @@ function showSize(main, r) {
   const s = r.sizing, lines = s.lines, loads = [...s.names], limited = lines.filter(l => !l.without_limit);
   // The goals that are drawn: the share refused of a load, and a p95.
   const goalOf = (name, figure) => {
-    const found = (s.goals ?? []).map(g => g.match(/^\s*(.+)\.(\w+)\s*[<>]=?\s*([\d.]+)\s*(%|ms|s)\s*$/)).find(g => g && g[1] === name && g[2] === figure);
+    const found = (s.goals ?? []).map(g => g.match(/^\s*(.+)\.(\w+)\s*[<>]=?\s*([\d.]+)\s*(%|ms|s)\s*$/)).find(g => g && g[1] === name && g[2].replace('refused', 'throttled') === figure);
     return found && +found[3] * {'%': .01, ms: 1, s: 1000}[found[4]];
   };
   const refused = (l, name) => runsOf(l, name).map(run => share(run)), worst = name => Math.max(...lines.flatMap(l => refused(l, name)));
-  const hit = loads.find(name => goalOf(name, 'refused') !== undefined) ?? loads.reduce((a, b) => worst(b) > worst(a) ? b : a);
+  const hit = loads.find(name => goalOf(name, 'throttled') !== undefined) ?? loads.reduce((a, b) => worst(b) > worst(a) ? b : a);
   loads.sort((a, b) => (b === hit) - (a === hit));
-  const goal = goalOf(hit, 'refused'), mostRefused = Math.max(.01, goal === undefined ? worst(hit) : within(worst(hit), 1.3 * goal, 4 * goal));
+  const goal = goalOf(hit, 'throttled'), mostRefused = Math.max(.01, goal === undefined ? worst(hit) : within(worst(hit), 1.3 * goal, 4 * goal));
   const p95 = (l, name) => runsOf(l, name).map(run => run.latency_ms?.p95).filter(v => v !== undefined);
   const highest = some => Math.max(1, ...some.flatMap(l => loads.flatMap(name => p95(l, name)))), slowest = Math.min(highest(lines), 2 * highest(limited.length ? limited : lines));
   const timed = loads.map(name => goalOf(name, 'p95')).find(g => g !== undefined);
@@ -52,7 +66,7 @@ function showSize(main, r) {
     const all = p95(l, name), y = height * (i + .5) / loads.length, x = v => place(v, slowest);
     if (!all.length) return [];
     if (median(all) > slowest) return [beyond(y + 5, 'var(--ink)')];
-    return [`<line x1="${x(Math.min(...all))}" x2="${x(Math.max(...all))}" y1="${y}" y2="${y}" class="load-${i ? 1 : 0}"/>`, `<circle cx="${x(median(all))}" cy="${y}" r="4.5" class="load-${i ? 1 : 0}"/>`];
+    return [`<line x1="${x(Math.min(...all))}" x2="${x(Math.max(...all))}" y1="${y}" y2="${y}" class="load-${i % 2}"/>`, seriesMarker(i, x(median(all)), y)];
   })].filter(Boolean));
 
   const table = h('table', {class: 'sizes'}), users = h('div'), failed = r.verdict !== 'passed';
@@ -67,21 +81,21 @@ function showSize(main, r) {
   return () => {
     const now = within(+address().line || s.best || 1, 1, lines.length), line = lines[now - 1];
     table.replaceChildren(
-      h('thead', {}, row(...(titles.length ? titles : ['']).map(t => h('th', {}, breakable(t))), h('th', {colspan: 2}, `Refused of ${hit}: a dot for each run`),
-        h('th', {colspan: 2}, 'p95 of the searches served: ', loads.map((name, i) => [i > 0 && ', ', h('span', {class: 'key'}, plot(12, [`<circle cx="6" cy="6" r="4.5" class="load-${i ? 1 : 0}"/>`]), name)])), h('th', {class: 'num'}, 'Threads busy')),
+      h('thead', {}, row(...(titles.length ? titles : ['']).map(t => h('th', {}, breakable(t))), h('th', {colspan: 2}, `Throttled in ${hit}: a dot for each run`),
+        h('th', {colspan: 2}, 'p95 of the searches served: ', loads.map((name, i) => [i > 0 && ', ', h('span', {class: 'key'}, plot(12, [seriesMarker(i, 6, 6)]), name)])), h('th', {class: 'num'}, 'Threads busy')),
       row(...(titles.length ? titles : ['']).map(() => h('th')), h('th'), h('th', {class: 'drawn'}, scale(mostRefused, goal, percent)), h('th'), h('th', {class: 'drawn'}, scale(slowest, timed, time)), h('th'))),
       h('tbody', {}, lines.map((l, i) => {
         const values = l.values.length && l.values.some(Boolean) ? l.values : [named(l), ...l.values.slice(1)];
         return h('tr', {class: [i + 1 === s.best && 'best', i + 1 === now && 'current'].filter(Boolean).join(' ')},
-          values.map((v, j) => h('td', {}, j ? v : h('a', {href: link({line: i + 1}), 'aria-current': i + 1 === now && 'true'}, v || '–', i + 1 === s.best && (failed ? ' (nearest)' : ' ✓')))),
+          values.map((v, j) => h('td', {}, j ? v : h('a', {href: link({line: i + 1}), 'aria-current': i + 1 === now && 'true'}, v || '–', i + 1 === s.best && (failed ? ' (nearest)' : s.range ? ' (as assumed)' : ' ✓')))),
           h('td', {class: 'num'}, percent(mean(refused(l, hit)))), h('td', {class: 'drawn'}, refusals(l)),
           h('td', {class: 'num'}, loads.map((name, j) => [j > 0 && h('br'), time(+median(p95(l, name))?.toPrecision(3) || undefined)])), h('td', {class: 'drawn'}, times(l)),
           h('td', {class: 'num'}, percent(l.busy)));
       })));
     const most = line.users.filter(u => u.refused).slice(0, shownUsers), top = most.length && share(most[0]);
-    users.replaceChildren(h('h2', {}, most.length ? `With ${named(line)}, ${most[0].name} is refused most: ${percent(top)} of their searches` : `With ${named(line)}, no user is refused`),
-      ...most.length ? [h('table', {class: 'sizes users'}, h('thead', {}, row(h('th', {}, 'User'), h('th', {class: 'num'}, 'Sent'), h('th', {colspan: 2}, 'Refused, in all runs together'))),
-        h('tbody', {}, [...most.map(u => [u.name, number(u.sent), share(u)]), ['the user in the middle', '', line.median_user]].map(([name, sent, v]) =>
+    users.replaceChildren(h('h2', {}, most.length ? `With ${named(line)}, ${most[0].name} is throttled most: ${percent(top)} of their searches` : `With ${named(line)}, no user is throttled`),
+      ...most.length ? [h('table', {class: 'sizes users'}, h('thead', {}, row(h('th', {}, 'User'), h('th', {class: 'num'}, 'Sent'), h('th', {colspan: 2}, 'Throttled, in all runs together'))),
+        h('tbody', {}, [...most.map(u => [u.name, number(u.sent), share(u)]), ['median user', '', line.median_user]].map(([name, sent, v]) =>
           row(h('td', {}, name), h('td', {class: 'num'}, sent), h('td', {class: 'num'}, percent(v)), h('td', {class: 'drawn'}, plot(16, [`<rect width="${place(v, top)}" y="3" height="10" fill="var(--soft)"/>`]))))))] : []);
   };
 }

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/wlmsim/wlmsim/internal/textfile"
 	"github.com/wlmsim/wlmsim/sim/columns"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
@@ -52,7 +53,7 @@ func Sizing(w io.Writer, r *result.Result, o Options) error {
 	}
 	add("threads", "busy", func(l *result.Line) string { return result.Percent(l.Busy) })
 	if slices.ContainsFunc(s.Lines, func(l result.Line) bool { return len(l.Users) > 1 && l.Users[0].Refused > 0 }) {
-		add("refused most", "", worst)
+		add("most throttled", "", worst)
 	}
 	text := columns.Lines(append([][]string{head, second}, rows...), max(o.Width, 0))
 	for i := range text {
@@ -73,10 +74,10 @@ var sizes = []struct {
 	worth  func(s *result.Searches) bool // else in some line
 	cell   func(runs []result.Searches) string
 }{
-	{"refused", true, nil, func(runs []result.Searches) string {
+	{"throttled", true, nil, func(runs []result.Searches) string {
 		s, spread := result.Together(runs), result.Percent(result.Spread(runs))
-		if s.Refused == 0 {
-			return "0 %"
+		if s.Refused == 0 || len(runs) == 1 {
+			return result.Percent(s.Share(s.Refused))
 		}
 		return result.Percent(s.Share(s.Refused)) + " ±" + strings.TrimSuffix(spread, " %")
 	}},
@@ -124,6 +125,9 @@ func SizingCSV(w io.Writer, r *result.Result) error {
 				median, p95 = number(s.Latency.P50), number(s.Latency.P95)
 			}
 			cells := append(slices.Clone(l.Values), kind, name)
+			for i := range cells {
+				cells[i] = textfile.EscapeCell(cells[i])
+			}
 			for _, n := range []int{s.Sent, s.Served, s.Refused, s.GaveUp, s.Failed} {
 				cells = append(cells, strconv.Itoa(n))
 			}

@@ -18,6 +18,8 @@ type Sizing struct {
 	Best   int      `json:"best,omitempty"`
 	Names  []string `json:"names"`  // of the loads and groups to show
 	Answer []string `json:"answer"` // in sentences, the choice first
+	// Range has the lowest and the highest values to choose, if that depends on assumed users or durations.
+	Range [][]string `json:"range,omitempty"`
 }
 
 // Line has the runs with one choice of values.
@@ -121,7 +123,7 @@ func Spread(runs []Searches) float64 {
 	for _, s := range runs {
 		squares += math.Pow(s.Share(s.Refused)-mean, 2)
 	}
-	return math.Sqrt(squares / max(1, n-1))
+	return math.Round(math.Sqrt(squares/max(1, n-1))*1e9) / 1e9 // equal runs leave rounding errors
 }
 
 // Titles returns short names for paths into a file: their last keys, as far as these differ.

@@ -29,7 +29,7 @@ type figure struct {
 }
 
 var figures = []figure{
-	{"refused", false, func(s *result.Searches) float64 { return s.Share(s.Refused) }},
+	{"throttled", false, func(s *result.Searches) float64 { return s.Share(s.Refused) }},
 	{"gave_up", false, func(s *result.Searches) float64 { return s.Share(s.GaveUp) }},
 	{"failed", false, func(s *result.Searches) float64 { return s.Share(s.Failed) }},
 	{"served", false, func(s *result.Searches) float64 { return s.Share(s.Served) }},
@@ -50,7 +50,7 @@ func latency(of func(*result.LatencyMS) float64) func(*result.Searches) float64 
 
 var goalForm = regexp.MustCompile(`^\s*(.+)\.(\w+)\s*(<=|>=|<|>)\s*(\S.*?)\s*$`)
 
-// parseGoal reads a goal such as dashboards.refused < 2%. names are the loads and groups that
+// parseGoal reads a goal such as dashboards.throttled < 2%. names are the loads and groups that
 // there are.
 func parseGoal(text string, names []string) (goal, error) {
 	wrong := func(format string, args ...any) (goal, error) {
@@ -58,11 +58,14 @@ func parseGoal(text string, names []string) (goal, error) {
 	}
 	parts := goalForm.FindStringSubmatch(text)
 	if parts == nil {
-		return wrong("want a load or group, a figure and a bound, such as '%s.refused < 2%%' or '%[1]s.p95 < 500ms'", names[0])
+		return wrong("want a load or group, a metric and a bound, such as '%s.throttled < 2%%' or '%[1]s.p95 < 500ms'", names[0])
 	}
 	g := goal{text: strings.TrimSpace(text), name: parts[1], op: parts[3]}
 	if !slices.Contains(names, g.name) {
 		return wrong("no load or group is named %q: %s", g.name, oneOf(g.name, names))
+	}
+	if parts[2] == "refused" { // its earlier name
+		parts[2] = "throttled"
 	}
 	var known []string
 	for _, f := range figures {
@@ -71,7 +74,7 @@ func parseGoal(text string, names []string) (goal, error) {
 		}
 	}
 	if g.figure.of == nil {
-		return wrong("%q is no figure: %s", parts[2], oneOf(parts[2], known))
+		return wrong("unknown metric %q: %s", parts[2], oneOf(parts[2], known))
 	}
 	if g.figure.time {
 		d, err := time.ParseDuration(parts[4])
@@ -84,7 +87,7 @@ func parseGoal(text string, names []string) (goal, error) {
 	number, percent := strings.CutSuffix(parts[4], "%")
 	share, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
 	if err != nil || !percent || !(share >= 0 && share <= 100) {
-		return wrong("%q is not a share: write one like 2%%", parts[4])
+		return wrong("%q is not a percentage: write one like 2%%", parts[4])
 	}
 	g.bound = share / 100
 	return g, nil

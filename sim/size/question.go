@@ -16,11 +16,13 @@ import (
 // Options say what to compare.
 type Options struct {
 	Set     []string // assignments like those of [scenario.Read], with one or more values, separated by commas
-	Goals   []string // such as dashboards.refused < 2%
+	Goals   []string // such as dashboards.throttled < 2%
 	Seed    uint64   // of the first run
 	Runs    int      // of each line
 	Down    string   // a data node that is down all the time, or ""
 	Profile string   // "": the file's
+	// Sample allows fewer runs of a long trace, or only its busiest period. The answer says so.
+	Sample bool
 }
 
 // Question is a scenario with the values to compare.
@@ -30,7 +32,13 @@ type Question struct {
 	file    *scenario.File // with the first value of each assignment
 	axes    []axis
 	goals   []goal
-	lines   []line
+	lines   []line // the last has no limit
+
+	census    census
+	bisect    bool     // the axes are node limits without values
+	enforcing []string // assignments without which the limits would not apply
+	remarks   []string
+	sample    sample
 }
 
 // axis is an assignment with several values.
@@ -43,8 +51,10 @@ type axis struct {
 // line is a choice of values.
 type line struct {
 	result.Line
-	set  []string
-	file *scenario.File
+	set     []string
+	file    *scenario.File
+	inert   error  // why its limits do not apply
+	failing string // says whose searches mostly fail, if any do
 }
 
 // maxLines bounds the combinations of values.
@@ -72,7 +82,7 @@ func Read(path string, o Options) (*Question, error) {
 	}
 	var faults scenario.Faults
 	try := func(set []string) *scenario.File {
-		f, err := scenario.Read(path, set...)
+		f, err := plain.Set(set...)
 		found, _ := errors.AsType[scenario.Faults](err)
 		for _, fault := range found {
 			if !slices.Contains(faults, fault) {
@@ -96,7 +106,49 @@ func Read(path string, o Options) (*Question, error) {
 	if err != nil {
 		return nil, err
 	}
-	return q, q.makeLines()
+	return q, q.prepare()
+}
+
+// prepare makes the lines. It fails if no limit could affect the goals.
+func (q *Question) prepare() error {
+	q.census = takeCensus(q.profiled(q.file))
+	if err := q.checkGoalsHaveSearches(); err != nil {
+		return err
+	}
+	q.chooseBisectedGroups()
+	if err := q.enforce(); err != nil {
+		return err
+	}
+	if err := q.makeLines(); err != nil {
+		return err
+	}
+	q.sample = q.sampleFor(lineBudget, q.options.Runs)
+	if len(q.goals) > 0 && len(q.lines) > 1 && !slices.ContainsFunc(q.lines, func(l line) bool { return l.inert == nil && !l.Free }) {
+		return q.lines[0].inert
+	}
+	return nil
+}
+
+// profiled returns a filled copy of a file, with the profile of the options.
+func (q *Question) profiled(f *scenario.File) *scenario.File {
+	if q.options.Profile != "" {
+		f = f.For(q.options.Profile)
+	}
+	return f.Filled()
+}
+
+// newLine returns the line with a value for each axis.
+func (q *Question) newLine(values []string) (l line, err error) {
+	l.Values = values
+	for i, a := range q.axes {
+		l.set = append(l.set, a.path+"="+values[i])
+	}
+	if l.file, err = q.file.Set(l.set...); err != nil {
+		return l, err
+	}
+	f := q.profiled(l.file)
+	l.inert = q.whyInert(f)
+	return l, errors.Join(q.checkDown(f), checkProfile(f))
 }
 
 // checkDown returns an error if the node that is down is neither a data node nor a coordinator.
@@ -184,20 +236,13 @@ func (q *Question) makeLines() error {
 		}
 	}
 	for n := range count {
-		l := line{}
-		l.Values = make([]string, len(q.axes))
+		values := make([]string, len(q.axes))
 		for i, a := range slices.Backward(q.axes) {
-			l.Values[i] = a.values[n%len(a.values)]
+			values[i] = a.values[n%len(a.values)]
 			n /= len(a.values)
 		}
-		for i, a := range q.axes {
-			l.set = append(l.set, a.path+"="+l.Values[i])
-		}
-		var err error
-		if l.file, err = q.file.Set(l.set...); err != nil {
-			return err
-		}
-		if err := q.checkDown(l.file); err != nil {
+		l, err := q.newLine(values)
+		if err != nil {
 			return err
 		}
 		if !q.limits() || slices.ContainsFunc(l.file.Groups, func(g scenario.Group) bool { return q.asks(&g) && (g.NodeLimit > 0 || g.SharedLimit > 0) }) {
@@ -232,5 +277,15 @@ func (q *Question) limits() bool {
 // asks reports whether the question is about the limit of a group: if about none, it is about
 // those of all.
 func (q *Question) asks(g *scenario.Group) bool {
-	return !q.limits() || slices.ContainsFunc(q.axes, func(a axis) bool { return a.limit && strings.HasPrefix(a.path, "groups."+g.Name+".") })
+	return !q.limits() || slices.ContainsFunc(q.axes, func(a axis) bool { return a.limit && q.groupOf(a) == g.Name })
+}
+
+// groupOf returns the group of a limit's axis, whose path has its name or its position.
+func (q *Question) groupOf(a axis) string {
+	name := strings.TrimPrefix(a.path[:strings.LastIndexByte(a.path, '.')], "groups.")
+	named := slices.ContainsFunc(q.file.Groups, func(g scenario.Group) bool { return g.Name == name })
+	if n, _ := strconv.Atoi(name); !named && n >= 1 && n <= len(q.file.Groups) {
+		return q.file.Groups[n-1].Name
+	}
+	return name
 }

@@ -6,16 +6,14 @@ import (
 	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // name returns the values of a line, as in a sentence.
-func (q *Question) name(i int) string {
-	if len(q.axes) == 1 {
-		return q.lines[i].Values[0]
-	}
+func (q *Question) name(l *line) string {
 	var words []string
 	for j, title := range result.Titles(q.paths()) {
-		words = append(words, title+" "+q.lines[i].Values[j])
+		words = append(words, title+" "+l.Values[j])
 	}
 	return strings.Join(words, ", ")
 }
@@ -27,49 +25,72 @@ func (q *Question) paths() (paths []string) {
 	return paths
 }
 
-// noun returns what the lines differ in.
-func (q *Question) noun() string {
-	if len(q.axes) == 1 && q.axes[0].limit {
-		return "limit"
+// described returns the name in a goal with its kind.
+func (q *Question) described(name string) string {
+	if q.isLoad(name) {
+		return fmt.Sprintf("load %q", name)
 	}
-	return "choice"
+	return fmt.Sprintf("group %q", name)
 }
 
-// words says which line was chosen, and what it does to others.
-func (q *Question) words(best int, met bool) []string {
-	if len(q.goals) == 0 {
-		text := fmt.Sprintf("A goal such as --goal '%s.refused < 2%%' chooses a line.", q.file.Load[0].Name)
-		if len(q.axes) == 0 && len(q.file.Groups) > 0 {
-			text = fmt.Sprintf("Compare limits by --set groups.%s.node_limit=1,2,5,10. %s", q.file.Groups[0].Name, text)
+// headlines returns the choice, and its range if it depends on assumptions. For those of
+// wlmsim import the range is the answer.
+func (q *Question) headlines(chosen *line, s sensitivity) []string {
+	choice := q.choice(chosen)
+	assumed := q.imported().UsersAssumed || q.imported().DurationsAssumed
+	if s.low == s.high || !q.onlyLimitsVary() {
+		if assumed && (len(q.goals) == 0 || !chosen.Meets) {
+			return []string{choice, "Warning: users or durations were assumed by wlmsim import; a goal without --set gives the range of limits."}
 		}
-		return []string{text}
+		return []string{choice}
 	}
-	var goals []string
+	high := q.name(s.high)
+	if len(q.axes) == 1 {
+		high = s.high.Values[0]
+	}
+	span := fmt.Sprintf("The range is %s to %s, because the %s are assumed.", q.name(s.low), high, listed(s.assumed, "and"))
+	if assumed {
+		return []string{span, "As assumed in the file, " + choice}
+	}
+	return []string{choice, span}
+}
+
+// choice says which line was chosen, or why none was.
+func (q *Question) choice(l *line) string {
+	var goals, values []string
 	for _, g := range q.goals {
-		goals = append(goals, g.words())
+		goals = append(goals, g.words(q.described(g.name)))
+		values = append(values, g.value(g.figure.of(new(result.Together(l.Runs(g.name))))))
 	}
-	wanted := listed(goals, "and")
-	l := &q.lines[best]
-	if !met {
-		var values []string
-		for _, g := range q.goals {
-			s := result.Together(l.Runs(g.name))
-			values = append(values, g.value(g.figure.of(&s)))
-		}
-		return []string{fmt.Sprintf("No %s here %s: %s comes nearest, with %s.", q.noun(), wanted, q.name(best), listed(values, "and"))}
+	switch {
+	case len(q.goals) == 0:
+		return fmt.Sprintf("A goal such as --goal '%s.throttled < 2%%' chooses a limit.", q.file.Load[0].Name)
+	case l.failing != "":
+		return fmt.Sprintf("No limit can be recommended: %s.", l.failing)
+	case (len(q.axes) == 0 || l.Free) && l.Meets:
+		return fmt.Sprintf("Without a limit, the cluster %s.", listed(goals, "and"))
+	case len(q.axes) == 0 || l.Free:
+		return fmt.Sprintf("Without a limit, the cluster misses the goals, with %s.", listed(values, "and"))
+	case !l.Meets:
+		return fmt.Sprintf("No value here %s: %s comes nearest, with %s.", listed(goals, "and"), q.name(l), listed(values, "and"))
 	}
-	which := map[bool]string{false: "smallest", true: "largest"}[q.highest()]
-	if q.noun() != "limit" {
-		which = "first"
+	text := fmt.Sprintf("%s is the %s that %s", q.name(l), q.superlative(), listed(goals, "and"))
+	if l.Met < q.sample.runs {
+		text += fmt.Sprintf(", in %d of %d runs", l.Met, q.sample.runs)
 	}
-	text := fmt.Sprintf("%s is the %s %s that %s", q.name(best), which, q.noun(), wanted)
-	if l.Met < q.options.Runs {
-		text += fmt.Sprintf(", in %d of %d runs", l.Met, q.options.Runs)
+	return text + "."
+}
+
+func (q *Question) superlative() string {
+	switch {
+	case !q.bisect && (len(q.axes) > 1 || !q.limits()):
+		return "first choice"
+	case q.highest() && q.bisect && q.lines[len(q.lines)-1].Meets:
+		return "largest tried"
+	case q.highest():
+		return "largest"
 	}
-	if !q.limits() {
-		return []string{text + "."}
-	}
-	return append([]string{text + "."}, q.others(best)...)
+	return "smallest"
 }
 
 // listed joins words, such as a, b and c.
@@ -85,8 +106,14 @@ func listed(words []string, last string) string {
 const gain = 0.9
 
 // others says which loads the chosen line makes faster, compared with that without a limit.
-func (q *Question) others(best int) (words []string) {
+func (q *Question) others(chosen *line) (words []string) {
+	if len(q.goals) == 0 || !chosen.Meets || !q.limits() {
+		return nil
+	}
 	free := &q.lines[len(q.lines)-1]
+	if q.highest() && free.Meets {
+		words = append(words, "The goals are also met without a limit.")
+	}
 	var same []string
 	for i := range q.file.Load {
 		name := q.file.Load[i].Name
@@ -94,7 +121,7 @@ func (q *Question) others(best int) (words []string) {
 			s := result.Together(l.Loads[name])
 			return s.Share(s.Failed)
 		}
-		if failed(free) > failed(&q.lines[best])+0.01 {
+		if failed(free) > failed(chosen)+0.01 {
 			words = append(words, fmt.Sprintf("Without a limit, %s of the searches of %s fail.", result.Percent(failed(free)), name))
 		}
 		if len(q.file.Load) > 1 && slices.ContainsFunc(q.goals, func(g goal) bool { return g.name == name }) {
@@ -104,7 +131,7 @@ func (q *Question) others(best int) (words []string) {
 			s := result.Together(l.Loads[name])
 			return latency(func(l *result.LatencyMS) float64 { return l.P95 })(&s)
 		}
-		before, after := p95(free), p95(&q.lines[best])
+		before, after := p95(free), p95(chosen)
 		switch {
 		case after < gain*before:
 			words = append(words, fmt.Sprintf("It makes %s faster: p95 is %s, and %s without a limit.", name, result.Milliseconds(after), result.Milliseconds(before)))
@@ -112,17 +139,25 @@ func (q *Question) others(best int) (words []string) {
 			same = append(same, name)
 		}
 	}
-	if same != nil && words == nil {
+	// A replay keeps its logged durations, including any queueing that a limit would prevent.
+	replayed := slices.ContainsFunc(q.file.Load, func(l scenario.Load) bool { return l.Trace != "" })
+	if same != nil && words == nil && !replayed {
 		words = append(words, fmt.Sprintf("No limit here makes %s faster: at this load you may not need one.", listed(same, "or")))
 	}
 	return words
 }
 
 // notes says what the figures are, and what is missing in them.
-func (q *Question) notes(best int) []string {
+func (q *Question) notes(chosen *line) (notes []string) {
+	if q.sample.long {
+		notes = append(notes, fmt.Sprintf("The trace is long, so each line uses %v, and no further node is taken down; --seeds simulates all of it.", &q.sample))
+	}
 	args := []string{"run", q.path}
-	for _, set := range append(slices.Clone(q.fixed()), q.lines[best].set...) {
+	for _, set := range slices.Concat(q.fixed(), q.enforcing, chosen.set) {
 		args = append(args, "--set", set)
+	}
+	if q.options.Profile != "" {
+		args = append(args, "--profile", q.options.Profile)
 	}
 	left := "Faults"
 	if len(q.file.Steps) > 0 {
@@ -133,12 +168,12 @@ func (q *Question) notes(best int) []string {
 	}
 	down := ""
 	if q.options.Down != "" {
-		down = ", with node " + q.options.Down + " down" + q.lines[best].incomplete()
+		down = ", with node " + q.options.Down + " down" + chosen.incomplete()
 	}
-	return []string{
-		fmt.Sprintf("Times are those of searches served. %d runs for each line%s.", q.options.Runs, down),
-		left + ", races and lag are left out; with them: " + result.Command(args...),
-	}
+	return append(notes,
+		fmt.Sprintf("Latencies are those of served searches. Runs per line: %d%s.", q.sample.runs, down),
+		left+", races and lag are left out; with them: "+result.Command(args...),
+	)
 }
 
 // fixed returns the assignments that all lines share.
@@ -166,21 +201,24 @@ func (q *Question) repeat() string {
 	if q.options.Profile != "" {
 		args = append(args, "--profile", q.options.Profile)
 	}
+	if q.sample.long {
+		return result.Command(args...)
+	}
 	return result.Command(append(args, "--seeds", fmt.Sprintf("%d..%d", q.options.Seed, q.options.Seed+uint64(q.options.Runs)-1))...)
 }
 
 // words says what a limit does that meets the goal.
-func (g *goal) words() string {
-	bound := map[string]string{"<": "less than ", "<=": "at most ", ">": "more than ", ">=": "at least "}[g.op] + g.value(g.bound)
+func (g *goal) words(subject string) string {
+	bound := map[string]string{"<": "under ", "<=": "at most ", ">": "over ", ">=": "at least "}[g.op] + g.value(g.bound)
 	switch {
 	case g.figure.time:
-		return fmt.Sprintf("serves %s with a %s of %s", g.name, g.figure.name, bound)
-	case g.figure.name == "refused":
-		return fmt.Sprintf("refuses %s of the searches of %s", bound, g.name)
+		return fmt.Sprintf("serves %s with a %s of %s", subject, g.figure.name, bound)
+	case g.figure.name == "throttled":
+		return fmt.Sprintf("throttles %s of %s", bound, subject)
 	case g.figure.name == "served":
-		return fmt.Sprintf("serves %s of the searches of %s", bound, g.name)
+		return fmt.Sprintf("serves %s of %s", bound, subject)
 	}
-	return fmt.Sprintf("lets %s of the searches of %s end as %s", bound, g.name, strings.ReplaceAll(g.figure.name, "_", " "))
+	return fmt.Sprintf("lets %s of %s end as %s", bound, subject, strings.ReplaceAll(g.figure.name, "_", " "))
 }
 
 // value writes a value of the goal's figure.
