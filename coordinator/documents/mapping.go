@@ -41,15 +41,19 @@ func CheckMapping(definition any) (skipped []string, err error) {
 func (s *Store) PutMapping(indices []*cluster.Index, definition any) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	merged := make([]mapping, len(indices))
+	merged, growth := make([]mapping, len(indices)), 0
 	for i, x := range indices {
 		merged[i] = maps.Clone(s.indexLocked(x).mapping)
 		if err := merged[i].merge("", definition); err != nil {
 			return err
 		}
+		growth += merged[i].size() - s.indexLocked(x).mappingBytes
+		if err := s.checkMappingsLocked(growth); err != nil {
+			return err
+		}
 	}
 	for i, x := range indices {
-		s.indexLocked(x).mapping = merged[i]
+		s.setMappingLocked(s.indexLocked(x), merged[i])
 	}
 	return nil
 }

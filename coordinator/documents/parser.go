@@ -133,6 +133,9 @@ func (p *parser) addLeaf(f *field, v any, copies bool) error {
 	if v == nil || v == "" && f.isNumber() {
 		return nil
 	}
+	if size := p.document.size(); size > Capacity { // subfields and copy_to multiply values
+		return errFull("document", size, Capacity, "index fewer values")
+	}
 	term, err := f.term(v)
 	if err != nil && f.param("ignore_malformed") != "true" {
 		return cluster.Errorf(BadDocument, "failed to parse field [%s] of type [%s] in document with id '%s'. Preview of field's value: '%v'", f.path, f.typ, p.document.ID, v)

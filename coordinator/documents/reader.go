@@ -1,7 +1,6 @@
 package documents
 
 import (
-	"maps"
 	"time"
 )
 
@@ -13,6 +12,7 @@ type Reader struct {
 
 type reader struct {
 	Reader
+	pinned    Reader // as it was opened
 	keepAlive time.Duration
 	used      time.Time
 }
@@ -20,12 +20,40 @@ type reader struct {
 // grace is how long a reader outlives its keep-alive: data nodes keep a context while it is searched.
 const grace = 10 * time.Minute
 
+// shortGrace replaces grace when readers are short of memory.
+const shortGrace = 10 * time.Second
+
 // Open keeps a reader, and forgets those that have expired.
 func (s *Store) Open(id string, r Reader, keepAlive time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	maps.DeleteFunc(s.readers, func(_ string, r *reader) bool { return time.Since(r.used) > r.keepAlive+grace })
-	s.readers[id] = &reader{r, keepAlive, time.Now()}
+	s.expireLocked(grace)
+	s.closeLocked(id)
+	s.readers[id] = &reader{r, r, keepAlive, time.Now()}
+	s.pinLocked(r, 1)
+}
+
+// TryOpen is Open, but returns an error of kind [Full] if readers would hold too much memory.
+func (s *Store) TryOpen(id string, r Reader, keepAlive time.Duration) error {
+	s.Open(id, r, keepAlive)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.readerBytes > maxReaderBytes {
+		s.expireLocked(shortGrace)
+	}
+	if wanted := s.readerBytes; wanted > maxReaderBytes {
+		s.closeLocked(id)
+		return errFull("search contexts", wanted, maxReaderBytes, "close some scrolls or points in time")
+	}
+	return nil
+}
+
+func (s *Store) expireLocked(grace time.Duration) {
+	for id, r := range s.readers {
+		if time.Since(r.used) > r.keepAlive+grace {
+			s.closeLocked(id)
+		}
+	}
 }
 
 // Read returns a reader, which is empty if there is none, and moves a scroll on by a page of
@@ -41,6 +69,10 @@ func (s *Store) Read(id string, page int, keepAlive time.Duration) Reader {
 	read := r.Reader
 	if r.Result != nil {
 		read.Result, r.Result = r.Result.Page(0, page), r.Result.Page(page, r.Result.Total)
+		if len(r.Result.Hits) == 0 { // many clients never clear a scroll that they have read
+			s.pinLocked(r.pinned, -1)
+			r.pinned, r.Result.Hits = Reader{}, nil
+		}
 	}
 	return read
 }
@@ -49,5 +81,23 @@ func (s *Store) Read(id string, page int, keepAlive time.Duration) Reader {
 func (s *Store) Close(id string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.readers, id)
+	s.closeLocked(id)
+}
+
+// CloseAll forgets the readers of all scrolls, or else of all points in time.
+func (s *Store) CloseAll(scrolls bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for id, r := range s.readers {
+		if scrolls == (r.Result != nil) {
+			s.closeLocked(id)
+		}
+	}
+}
+
+func (s *Store) closeLocked(id string) {
+	if r := s.readers[id]; r != nil {
+		s.pinLocked(r.pinned, -1)
+		delete(s.readers, id)
+	}
 }

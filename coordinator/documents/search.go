@@ -65,7 +65,7 @@ type ShardError struct {
 func (e *ShardError) Error() string { return e.Cause.Error() }
 
 func (s *Search) skip(format string, args ...any) {
-	if what := fmt.Sprintf(format, args...); !slices.Contains(s.Skipped, what) {
+	if what := fmt.Sprintf(format, args...); len(s.Skipped) < maxSkipped && !slices.Contains(s.Skipped, what) {
 		s.Skipped = append(s.Skipped, what)
 	}
 }

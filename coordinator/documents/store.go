@@ -23,6 +23,9 @@ type Store struct {
 	used    int
 	indices map[string]*index // by UUID
 	readers map[string]*reader
+
+	mappingBytes, readerBytes int
+	pins                      map[*Document]int // how many readers have a document
 }
 
 type index struct {
@@ -31,6 +34,8 @@ type index struct {
 	writes    map[int]int64     // by shard
 	visible   []*Document       // to searches
 	stale     bool              // documents has changed since
+
+	mappingBytes int
 }
 
 type key struct {
@@ -52,12 +57,12 @@ func (d *Document) size() int {
 	if d == nil {
 		return 0
 	}
-	return len(d.Source) + len(d.ID) + len(d.Routing) + 32*len(d.values) + 128
+	return len(d.Source) + len(d.ID) + len(d.Routing) + valueBytes*len(d.values) + 128
 }
 
 // NewStore returns an empty store for so many bytes.
 func NewStore(capacity int) *Store {
-	return &Store{capacity: capacity, indices: map[string]*index{}, readers: map[string]*reader{}}
+	return &Store{capacity: capacity, indices: map[string]*index{}, readers: map[string]*reader{}, pins: map[*Document]int{}}
 }
 
 // Has reports whether the hits of an index come from the store: a client has created it, or has
@@ -87,6 +92,7 @@ func (s *Store) Drop(x *cluster.Index) {
 	for _, d := range s.indexLocked(x).documents {
 		s.used -= d.size()
 	}
+	s.setMappingLocked(s.indexLocked(x), nil)
 	delete(s.indices, x.UUID)
 }
 
@@ -145,10 +151,15 @@ func (s *Store) Write(x *cluster.Index, w Write) (Written, error) {
 	}
 	used := s.used + d.size() - in.documents[k].size()
 	if used > s.capacity {
-		return Written{}, cluster.Errorf(Full, "[parent] Data too large, data for [documents] would be [%d/%dmb], which is larger than the limit of [%d/%dmb]: "+
-			"wlmsim keeps documents in memory, delete some or their index", used, used>>20, s.capacity, s.capacity>>20)
+		return Written{}, errFull("documents", used, s.capacity, "wlmsim keeps documents in memory, delete some or their index")
 	}
-	s.used, in.mapping, in.documents[k], in.stale = used, p.mapping, d, true
+	if p.cloned {
+		if err := s.checkMappingsLocked(p.mapping.size() - in.mappingBytes); err != nil {
+			return Written{}, err
+		}
+		s.setMappingLocked(in, p.mapping)
+	}
+	s.used, in.documents[k], in.stale = used, d, true
 	in.writes[k.shard]++
 	return Written{d, result}, nil
 }

@@ -46,8 +46,17 @@ func (c *call) decodeOptional(body any) (present bool, err error) {
 	return true, unmarshal(data, body)
 }
 
-// body returns the request's body, which may be empty.
+// body returns the request's body, which may be empty, and reserves the memory to parse it.
 func (c *call) body() ([]byte, error) {
+	data, err := c.rawBody()
+	if err != nil || len(data) == 0 {
+		return nil, err
+	}
+	return data, c.reserveDecoded(data)
+}
+
+// rawBody is body for a caller that reserves that memory itself.
+func (c *call) rawBody() ([]byte, error) {
 	if c.r.Body == nil || c.r.Body == http.NoBody || c.r.ContentLength == 0 {
 		return c.sourceParam()
 	}
@@ -55,7 +64,12 @@ func (c *call) body() ([]byte, error) {
 	if c.large {
 		limit = maxDocuments
 	}
-	data, err := readBody(c.r, limit+1)
+	data, err := c.readBody(limit + 1)
+	if tripped(err) {
+		c.memory.ReleaseAll()
+		_, _ = io.CopyN(io.Discard, c.r.Body, int64(limit)) // many clients read no response until they have sent everything
+		return nil, err
+	}
 	if err != nil {
 		return nil, cluster.Errorf(cluster.Parsing, "request body cannot be read: %v", err)
 	}
@@ -80,9 +94,9 @@ func (c *call) sourceParam() ([]byte, error) {
 }
 
 // readBody returns up to limit bytes of a body, which may be compressed.
-func readBody(r *http.Request, limit int) (_ []byte, err error) {
-	from := r.Body
-	switch r.Header.Get("Content-Encoding") {
+func (c *call) readBody(limit int) (_ []byte, err error) {
+	from := c.r.Body
+	switch c.r.Header.Get("Content-Encoding") {
 	case "gzip":
 		from, err = gzip.NewReader(from)
 	case "deflate":
@@ -91,7 +105,7 @@ func readBody(r *http.Request, limit int) (_ []byte, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return io.ReadAll(io.LimitReader(from, int64(limit)))
+	return c.memory.ReadAll(forRequest, io.LimitReader(from, int64(limit)))
 }
 
 // strict are the options for decoding bodies. The library itself rejects invalid
@@ -344,7 +358,7 @@ func fieldAt(p jsontext.Pointer) string {
 
 // lastField returns the field at which a text ends or becomes invalid JSON.
 func lastField(data []byte) string {
-	d := jsontext.NewDecoder(bytes.NewBuffer(data))
+	d := jsontext.NewDecoder(bytes.NewBuffer(data[:min(len(data), MaxBody+1)]))
 	for {
 		if _, err := d.ReadToken(); err != nil {
 			return fieldAt(d.StackPointer())

@@ -17,6 +17,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/wire"
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/coordinator/documents"
+	"github.com/wlmsim/wlmsim/internal/breaker"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
@@ -155,6 +156,8 @@ type Config struct {
 
 	// Documents are shared by all nodes of the cluster; nil: hits are made up, and writes are refused.
 	Documents *documents.Store
+	// Breaker bounds the memory of requests. Nodes in one process share it; nil: the node has its own.
+	Breaker *breaker.Breaker
 	// OnDocumentWrite, if set, is called after each write of a document.
 	OnDocumentWrite func()
 	// PageURL is where /_wlmsim/ui redirects to; "": there is no live page.
@@ -202,6 +205,9 @@ func (c *Config) fillDefaults() {
 	}
 	if c.Dimension == "" {
 		c.Dimension = cluster.KeyEither
+	}
+	if c.Breaker == nil {
+		c.Breaker = breaker.New(breaker.DefaultLimit)
 	}
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)

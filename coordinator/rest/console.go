@@ -14,7 +14,8 @@ func RequireLogin(config Config, next http.Handler) http.Handler {
 	h := &Handler{config: config, guard: guard{ignoreNames: config.NoPrincipals, users: config.Users, verified: map[string][32]byte{}}}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if _, err := h.guard.principal(r); err != nil {
-			c := &call{Handler: h, w: w, r: r}
+			c := h.newCall(w, r)
+			defer c.memory.ReleaseAll()
 			c.fail(err)
 			c.write()
 			return

@@ -98,7 +98,8 @@ func (c *call) lookUp(a address) (*documentAnswer, error) {
 	if d == nil {
 		return &documentAnswer{Index: indices[0].Name, ID: string(a.ID)}, nil
 	}
-	return &documentAnswer{d.Index, d.ID, d.Version, revisionOf(d), d.Routing, true, filter.Apply(d.Source)}, nil
+	source, err := c.filteredSource(filter, d.Source)
+	return &documentAnswer{d.Index, d.ID, d.Version, revisionOf(d), d.Routing, true, source}, err
 }
 
 func (c *call) getDocument() error {
@@ -139,7 +140,12 @@ func (c *call) getDocuments() error {
 		a.Index, a.Routing = cmp.Or(a.Index, c.address().Index), cmp.Or(a.Routing, c.address().Routing)
 		f.add(a.Index == "", "index is missing for doc %d", i)
 		f.add(a.ID == "", "id is missing for doc %d", i)
-		if found, err := c.lookUp(a); err != nil {
+		if err := c.reserveItem(&a); err != nil {
+			return err
+		}
+		if found, err := c.lookUp(a); tripped(err) {
+			return err
+		} else if err != nil {
 			_, failed := answerTo(err)
 			answers = append(answers, object{{"_index", a.Index}, {"_id", a.ID}, {"error", failed.Error}})
 		} else {

@@ -13,6 +13,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/wire"
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/coordinator/documents"
+	"github.com/wlmsim/wlmsim/internal/breaker"
 )
 
 // statuses maps the kind of an error to its HTTP status.
@@ -115,6 +116,9 @@ func refusal(err error) *cluster.Error {
 		}
 		return e
 	}
+	if full, ok := errors.AsType[*breaker.Error](err); ok {
+		return cluster.Errorf(documents.Full, "%v", full)
+	}
 	switch {
 	case errors.Is(err, context.Canceled):
 		return cluster.Errorf(taskCancelled, "The task was cancelled: %v", err)
@@ -155,6 +159,11 @@ type cause struct {
 	IndexUUID    string `json:"index_uuid,omitzero"`
 
 	NodeID string `json:"node_id,omitzero"` // only for an unknown node
+
+	// Only for a tripped circuit breaker.
+	BytesWanted int64  `json:"bytes_wanted,omitzero"`
+	BytesLimit  int64  `json:"bytes_limit,omitzero"`
+	Durability  string `json:"durability,omitzero"`
 
 	// Only for a fault in a search's body: where it is, from 1 on.
 	Line   int `json:"line,omitzero"`
@@ -253,6 +262,12 @@ func answerTo(err error) (status int, answer *errorAnswer) {
 			o.CausedBy = causeOf(d.causedBy)
 		}
 	}
+	if full, ok := errors.AsType[*breaker.Error](err); ok {
+		o.BytesWanted, o.BytesLimit, o.Durability = full.Wanted, full.Limit, "TRANSIENT"
+		if full.Permanent {
+			o.Durability = "PERMANENT"
+		}
+	}
 	o.RootCause = []*cause{&o.cause}
 	return status, &errorAnswer{Error: o, Status: status}
 }
@@ -307,6 +322,9 @@ func searchFailure(e *coordinator.SearchError) *errorObject {
 func (c *call) fail(err error) {
 	c.failed = true
 	c.status, c.answer = answerTo(err)
+	if c.status == http.StatusTooManyRequests && c.advancedScroll != "" {
+		c.freeScroll(c.advancedScroll) // or a retry would silently skip the page
+	}
 	if cluster.KindOf(err) == cluster.InvalidSetting {
 		c.warn("wlmsim knows only some of OpenSearch's settings: this one may be valid there")
 	}

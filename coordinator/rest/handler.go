@@ -14,6 +14,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/internal/breaker"
 	"github.com/wlmsim/wlmsim/internal/preempt"
 	"github.com/wlmsim/wlmsim/wlm"
 )
@@ -48,6 +49,7 @@ func NewServer(h *Handler) *http.Server {
 		ReadHeaderTimeout: ReadHeaderTimeout,
 		ReadTimeout:       ReadTimeout,
 		IdleTimeout:       IdleTimeout,
+		ConnState:         breaker.ConnState,
 		ErrorLog:          slog.NewLogLogger(h.config.Log.Handler(), slog.LevelDebug),
 	}
 }
@@ -105,12 +107,21 @@ type call struct {
 	answer any  // a value to encode as JSON, or a plainText; nil: empty
 	failed bool // the answer is an error, to which filter_path does not apply
 
+	memory         breaker.Account
+	largestParse   int    // see reserveParsing
+	wrote          bool   // the request may have changed something
+	advancedScroll string // ID of a scroll whose page is in the response
+
 	groupsKey string // the JSON name of a list of groups
 
 	// For the step rest.answered of a search.
 	search bool
 	id     string
 	group  string
+}
+
+func (h *Handler) newCall(w http.ResponseWriter, r *http.Request) *call {
+	return &call{Handler: h, w: w, r: r, status: http.StatusOK, groupsKey: "workload_groups", memory: breaker.Account{Breaker: h.config.Breaker}}
 }
 
 func (c *call) header(name, value string) { c.w.Header()[name] = []string{value} }
@@ -125,7 +136,8 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			panic(http.ErrAbortHandler)
 		}
 	}()
-	c := &call{Handler: h, w: w, r: r, status: http.StatusOK, groupsKey: "workload_groups"}
+	c := h.newCall(w, r)
+	defer c.memory.ReleaseAll()
 	route, err := c.serve()
 	if err == errDisconnect {
 		panic(err) // the way of net/http to end a connection
@@ -184,6 +196,9 @@ func (c *call) serve() (*route, error) {
 	if err := c.checkSimulated(route); err != nil {
 		return route, err
 	}
+	if err := c.reserveListing(route); err != nil {
+		return route, err
+	}
 	c.api = route.api
 	return route, handler(c)
 }
@@ -238,12 +253,10 @@ func (c *call) encoded() (body []byte, contentType string) {
 	if text, plain := c.answer.(plainText); plain {
 		return []byte(text), typeText
 	}
-	body = encode(c.answer)
-	if c.filter != nil && !c.failed {
-		body = c.filter.apply(body)
-	}
-	if c.flag("pretty", false) {
-		body = pretty(body)
+	body, err := c.encodeWithinBudget()
+	if err != nil {
+		c.fail(err)
+		return c.encoded()
 	}
 	if c.format() == "yaml" { // JSON is YAML, too
 		return append([]byte("---\n"), append(body, '\n')...), "application/yaml"
@@ -254,6 +267,8 @@ func (c *call) encoded() (body []byte, contentType string) {
 // write sends the response.
 func (c *call) write() {
 	body, contentType := c.encoded()
+	c.answer = nil
+	c.memory.Settle(cap(body)) // a slow client holds nothing else
 	c.header("Content-Type", contentType)
 	c.header("Content-Length", strconv.Itoa(len(body)))
 	control := http.NewResponseController(c.w)
@@ -285,6 +300,10 @@ func (c *call) propose(command cluster.Command) (*Result, error) {
 	if err := command.Validate(); err != nil {
 		return nil, err
 	}
+	if err := c.checkGrowth(command); err != nil {
+		return nil, err
+	}
+	c.wrote = true
 	ctx := c.r.Context()
 	if c.config.Probe.On() {
 		ctx = probe.WithRequest(ctx, c.id)

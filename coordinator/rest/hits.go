@@ -122,8 +122,11 @@ func (c *call) readerOf(r *coordinator.Request) documents.Reader {
 	return documents.Reader{Views: c.views(r.Index, indices)}
 }
 
-// closeReaders frees the documents of scrolls or points in time.
-func (c *call) closeReaders(ids []string) {
+// closeReaders frees the documents of scrolls or points in time; nil: of all.
+func (c *call) closeReaders(ids []string, scrolls bool) {
+	if ids == nil && c.config.Documents != nil {
+		c.config.Documents.CloseAll(scrolls)
+	}
 	for _, text := range ids {
 		if id, _ := readerID(text); c.config.Documents != nil {
 			c.config.Documents.Close(id)
@@ -134,6 +137,17 @@ func (c *call) closeReaders(ids []string) {
 // answerOf returns the answer to a search that the cluster has served. If some of its indices
 // have stored documents, these replace the hits that the data nodes have made up.
 func (c *call) answerOf(s *search, r *coordinator.Response) (a *searchAnswer, err error) {
+	if c.config.Documents == nil {
+		return c.buildAnswer(s, r)
+	}
+	err = c.config.Breaker.Compute(c.r.Context(), func() error {
+		a, err = c.buildAnswer(s, r)
+		return err
+	})
+	return a, err
+}
+
+func (c *call) buildAnswer(s *search, r *coordinator.Response) (a *searchAnswer, err error) {
 	reader := c.readerOf(&s.request)
 	if err := c.addRemoteViews(&reader, s, r); err != nil {
 		return nil, err
@@ -151,7 +165,9 @@ func (c *call) answerOf(s *search, r *coordinator.Response) (a *searchAnswer, er
 		a.ReducePhases = &r.ReducePhases
 	}
 	if found != nil {
-		a.Hits = storedHits(found, s.request.Size)
+		if a.Hits, err = c.storedHits(found, s.request.Size); err != nil {
+			return nil, err
+		}
 		if s.mixed {
 			a.Hits.appendMadeUp(madeUpHits(r, s.wanted.Show), s.request.From, s.request.Size)
 		}
@@ -179,6 +195,11 @@ func (c *call) evaluate(s *search, r *coordinator.Response, views []documents.Vi
 	if strings.HasPrefix(s.request.Preference, "_shards") {
 		s.wanted.Skipped = append(s.wanted.Skipped, "preference [_shards]")
 	}
+	needed := s.wanted.Memory(views)
+	if err := c.memory.Reserve(forSearch, needed); err != nil {
+		return nil, err
+	}
+	defer c.memory.Release(needed)
 	found, failed := s.wanted.Run(views)
 	for _, e := range failed {
 		for _, f := range failuresOf(e.Index, e.Cause) {
@@ -192,7 +213,9 @@ func (c *call) evaluate(s *search, r *coordinator.Response, views []documents.Vi
 	}
 	if r.ScrollID != "" {
 		id, _ := readerID(r.ScrollID)
-		c.config.Documents.Open(id, documents.Reader{Result: found.Page(s.request.Size, found.Total)}, s.request.Scroll)
+		if err := c.config.Documents.TryOpen(id, documents.Reader{Result: found.Page(s.request.Size, found.Total)}, s.request.Scroll); err != nil {
+			return nil, err
+		}
 	}
 	return found.Page(s.request.From, s.request.Size), nil
 }
@@ -257,13 +280,17 @@ type hitAnswer struct {
 	Sort    []any          `json:"sort,omitzero"`
 }
 
-func storedHits(found *documents.Result, size int) hitsAnswer {
+func (c *call) storedHits(found *documents.Result, size int) (hitsAnswer, error) {
 	a := hitsAnswer{count: int64(found.Total)}
 	if size > 0 {
 		a.MaxScore = found.MaxScore
 	}
 	for _, h := range found.Hits {
-		hit := hitAnswer{Index: h.Index, ID: h.ID, Routing: h.Routing, Source: found.Show.Source.Apply(h.Source), Sort: h.Sort}
+		source, err := c.filteredSource(found.Show.Source, h.Source)
+		if err = cmp.Or(err, c.memory.Reserve(forResponse, hitBytes+cellBytes*len(h.Sort))); err != nil {
+			return a, err
+		}
+		hit := hitAnswer{Index: h.Index, ID: h.ID, Routing: h.Routing, Source: source, Sort: h.Sort}
 		if found.Scored {
 			hit.Score = &h.Score
 		}
@@ -275,7 +302,7 @@ func storedHits(found *documents.Result, size int) hitsAnswer {
 		}
 		a.Hits = append(a.Hits, hit)
 	}
-	return a
+	return a, nil
 }
 
 func madeUpHits(r *coordinator.Response, show documents.Show) hitsAnswer {

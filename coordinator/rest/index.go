@@ -52,6 +52,8 @@ func (c *call) readSettings(given map[string]any) (u cluster.UpdateIndices, shar
 		first, _, _ := strings.Cut(key, ".")
 		var wrong error
 		switch {
+		case len(key) > maxSettingName:
+			return u, nil, cluster.Errorf(cluster.InvalidSetting, "the name of setting [index.%s] has %d bytes: at most %d", shorten(key), len(key), maxSettingName)
 		case key == settingServiceTime:
 			u.ServiceTime = &cluster.ServiceTime{}
 			wrong = (*serviceTime)(u.ServiceTime).UnmarshalJSON(settings[key])

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
@@ -58,19 +59,30 @@ func (c *call) runMultiSearch() error {
 		s.sent = c.requestOf(s.search)
 	}
 	limit := c.number("max_concurrent_searches", coordinator.ConcurrentSearchesFor(c.config.Cluster.State(), cmp.Or(c.config.DefaultWorkers, math.MaxInt)))
+	var firstTripped atomic.Pointer[subSearch] // fails the whole request
+	if err := c.memory.Reserve(forSearch, goroutineBytes*min(limit, len(searches))); err != nil {
+		return err
+	}
 	coordinator.RunEach(len(searches), limit, func(i int) {
-		if ctx.Err() != nil {
+		if ctx.Err() != nil || firstTripped.Load() != nil {
 			searches[i].err = errParentCancelled
 			return
 		}
-		searches[i].run(ctx, c.config.Searcher)
+		searches[i].run(ctx, c)
 		c.searches.add(searches[i].err)
+		if tripped(searches[i].err) {
+			firstTripped.CompareAndSwap(nil, searches[i])
+		}
 	})
+	if s := firstTripped.Load(); s != nil {
+		return s.err
+	}
 	if c.r.Context().Err() != nil { // the client has disconnected
 		return context.Cause(ctx)
 	}
 	c.header(HeaderPermit, permitsOf(searches))
-	return c.reply(c.newMultiAnswer(searches, time.Since(began)))
+	c.answer, err = c.newMultiAnswer(searches, time.Since(began))
+	return err
 }
 
 // permitsOf returns the [HeaderPermit] of each search, separated by commas. It is cut off
@@ -84,12 +96,12 @@ func permitsOf(searches []*subSearch) string {
 }
 
 // run runs one search and stores its result, unless it has one.
-func (s *subSearch) run(ctx context.Context, searcher Searcher) {
+func (s *subSearch) run(ctx context.Context, c *call) {
 	if s.err != nil {
 		return
 	}
 	s.err = cluster.Errorf(cluster.IllegalState, "the search ended unexpectedly; the node's log says why") // replaced unless Search panics
-	s.response, s.err = searcher.Search(ctx, s.sent)
+	s.response, s.err = c.searchWithinBudget(ctx, s.sent)
 }
 
 // readSubSearches parses the lines of a body, headers and bodies in turn. An
@@ -117,6 +129,9 @@ func (c *call) readSubSearches(data []byte) ([]*subSearch, error) {
 		}
 		if len(searches) == MaxSubSearches {
 			return nil, cluster.Errorf(cluster.IllegalArgument, "a multi search has at most %d searches, this one has more", MaxSubSearches)
+		}
+		if err := c.memory.Reserve(forRequest, itemBytes+4*len(c.r.RequestURI)); err != nil {
+			return nil, err
 		}
 		s, err := c.readSubSearch(header, body)
 		if err != nil {
@@ -167,12 +182,15 @@ type multiAnswer struct {
 	Responses []any `json:"responses"` // a *searchAnswer or an *errorAnswer each
 }
 
-func (c *call) newMultiAnswer(searches []*subSearch, took time.Duration) *multiAnswer {
+func (c *call) newMultiAnswer(searches []*subSearch, took time.Duration) (*multiAnswer, error) {
 	answer := &multiAnswer{Took: took.Milliseconds()}
 	for _, s := range searches {
 		var found *searchAnswer
 		if s.err == nil {
 			found, s.err = c.answerOf(s.search, s.response)
+		}
+		if tripped(s.err) {
+			return nil, s.err
 		}
 		if s.err != nil {
 			_, failed := answerTo(s.err)
@@ -182,5 +200,5 @@ func (c *call) newMultiAnswer(searches []*subSearch, took time.Duration) *multiA
 		found.Status = http.StatusOK
 		answer.Responses = append(answer.Responses, found)
 	}
-	return answer
+	return answer, nil
 }

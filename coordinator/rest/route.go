@@ -23,6 +23,8 @@ type route struct {
 	others   otherParams
 	handlers methods
 	number   int // in the table
+
+	listsIndices bool
 }
 
 // commonParams are accepted by every route. error_trace has no effect, since
@@ -83,7 +85,7 @@ func on(pattern string, handlers methods, params ...string) *route {
 	slices.Sort(params)
 	return &route{
 		Route:    Route{Pattern: pattern, Methods: slices.Sorted(maps.Keys(handlers)), Params: slices.Compact(params)},
-		segments: segments(pattern), api: api, others: others, handlers: handlers,
+		segments: segments(pattern), api: api, others: others, handlers: handlers, listsIndices: listingRoutes.MatchString(pattern),
 	}
 }
 

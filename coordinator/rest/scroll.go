@@ -114,11 +114,15 @@ func (c *call) nextPage() error {
 // endScroll handles a page without a keep-alive, which is meant to be the last. OpenSearch returns
 // no ID, and frees the context if the scroll has only one.
 func (c *call) endScroll(page *searchAnswer) {
-	if ids := []string{page.ScrollID}; page.Shards.Total == 1 {
-		_, _ = c.config.Contexts.ClearScrolls(c.r.Context(), ids) // or else it expires
-		c.closeReaders(ids)
+	if page.Shards.Total == 1 {
+		c.freeScroll(page.ScrollID)
 	}
 	page.ScrollID = ""
+}
+
+func (c *call) freeScroll(id string) {
+	_, _ = c.config.Contexts.ClearScrolls(c.r.Context(), []string{id}) // or else it expires
+	c.closeReaders([]string{id}, true)
 }
 
 // clearScroll closes scrolls. It needs no permit.
@@ -141,7 +145,7 @@ func (c *call) clearScroll() error {
 	if err != nil {
 		return err
 	}
-	c.closeReaders(ids)
+	c.closeReaders(ids, true)
 	if freed == 0 && ids != nil {
 		c.status = http.StatusNotFound
 	}
@@ -180,7 +184,10 @@ func (c *call) openPoint() error {
 	}
 	if reader.Views != nil {
 		id, _ := readerID(p.ID)
-		c.config.Documents.Open(id, reader, c.duration("keep_alive", 0))
+		if err := c.config.Documents.TryOpen(id, reader, c.duration("keep_alive", 0)); err != nil {
+			_, _ = c.config.Contexts.FreePoints(c.r.Context(), []string{p.ID}) // or else it expires
+			return err
+		}
 	}
 	return c.reply(pointAnswer{p.ID, p.Shards, p.Created.UnixMilli()})
 }
@@ -217,7 +224,7 @@ func (c *call) free(ids []string) error {
 	if err != nil {
 		return err
 	}
-	c.closeReaders(ids)
+	c.closeReaders(ids, false)
 	return c.reply(map[string]any{"pits": freed})
 }
 

@@ -348,7 +348,10 @@ func (c *call) run(s *search) (*searchAnswer, error) {
 	var response *coordinator.Response
 	err := c.trouble(&s.request)
 	if err == nil {
-		response, err = c.config.Searcher.Search(c.searchContext(), c.requestOf(s))
+		response, err = c.searchWithinBudget(c.searchContext(), c.requestOf(s))
+	}
+	if response != nil {
+		c.advancedScroll = response.ScrollID
 	}
 	if s.request.ScrollID == "" {
 		c.searches.add(err)

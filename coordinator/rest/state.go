@@ -75,17 +75,13 @@ func (v *clusterView) count(indices ...*cluster.Index) (sum shardCounts) {
 }
 
 func (v *clusterView) countShard(x *cluster.Index, shard int) (n shardCounts) {
-	for _, r := range v.routes(x, shard) {
-		switch {
-		case r.Node == nil:
-			n.unassigned++
-		case r.Primary:
-			n.primaries++
-			n.active++
-		default:
+	for _, node := range x.Copies(shard) {
+		if v.member(node) != nil && v.state.Node(node) != nil {
 			n.active++
 		}
 	}
+	n.primaries = min(1, n.active)
+	n.unassigned = max(0, 1+x.Replicas-n.active)
 	n.lost = 1 - n.primaries
 	return n
 }

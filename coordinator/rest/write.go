@@ -68,6 +68,9 @@ func (c *call) newChange() (_ *change, err error) {
 
 // prepare checks a change and completes it by its action and its body.
 func (c *call) prepare(ch *change, action string, body []byte) error {
+	if err := cmp.Or(c.reserveItem(&ch.address), c.reserveParsing(body)); err != nil {
+		return err
+	}
 	w := &ch.write
 	*w = documents.Write{Action: action, ID: string(ch.ID), Routing: string(ch.Routing), Source: bytes.TrimSpace(body), IfSeqNo: ch.IfSeqNo, IfTerm: ch.IfTerm}
 	ch.show.None = true
@@ -101,7 +104,7 @@ func (c *call) prepare(ch *change, action string, body []byte) error {
 
 func (c *call) readUpdate(ch *change, body []byte) (err error) {
 	w, b := &ch.write, updateBody{DetectNoop: true, Source: ch.Source.Clone(), IfSeqNo: ch.IfSeqNo, IfTerm: ch.IfTerm}
-	if err := unmarshal(body, &b); err != nil {
+	if err := cmp.Or(c.memory.Reserve(forRequest, len(body)), unmarshal(body, &b)); err != nil {
 		return err
 	}
 	w.Source, w.Upsert, w.Always, w.IfSeqNo, w.IfTerm = b.Doc, b.Upsert, !bool(b.DetectNoop), b.IfSeqNo, b.IfTerm
@@ -110,6 +113,7 @@ func (c *call) readUpdate(ch *change, body []byte) (err error) {
 	}
 	if b.Source != nil || slices.ContainsFunc(sourceParams, c.query.Has) {
 		ch.show, err = c.sourceFilter(b.Source)
+		err = cmp.Or(err, c.memory.Reserve(forRequest, cellBytes*(len(ch.show.Includes)+len(ch.show.Excludes))))
 	}
 	switch {
 	case b.Doc == nil && b.Script == nil:
@@ -146,6 +150,10 @@ func (c *call) apply(ch *change) (*writeAnswer, error) {
 	} else if ch.write.Action != "delete" && !jsontext.Value(ch.write.Source).IsValid() {
 		return nil, cluster.Errorf(documents.BadDocument, "failed to parse: %s is not valid JSON", lastField(ch.write.Source))
 	}
+	if err := c.reserveUpdate(x, ch); err != nil {
+		return nil, err
+	}
+	c.wrote = true
 	d, err := c.config.Documents.Write(x, ch.write)
 	if err != nil {
 		return nil, err
@@ -200,7 +208,7 @@ func (c *call) writeIndex(ch *change) (*cluster.Index, error) {
 // writing returns the handler of an action on one document.
 func writing(action string) func(*call) error {
 	return stored(func(c *call) error {
-		body, err := c.body()
+		body, err := c.rawBody()
 		if err == nil && len(body) == 0 && action != "delete" {
 			return errNoBody
 		}
@@ -230,6 +238,9 @@ func (c *call) bulk() error {
 		a, err := c.apply(ch)
 		if err != nil {
 			why := refusal(err)
+			if c.memory.Reserve(forResponse, 3*min(len(why.Reason), maxReason)) != nil {
+				why = cluster.Errorf(why.Kind, "%s", shorten(why.Reason))
+			}
 			a, failed = &writeAnswer{Index: ch.Index, ID: ch.write.ID, Status: StatusOf(why.Kind), Error: causeOf(why)}, true
 		} else {
 			written[a.index] = true
@@ -243,7 +254,7 @@ func (c *call) bulk() error {
 }
 
 func (c *call) readBulk() (changes []*change, err error) {
-	data, err := c.body()
+	data, err := c.rawBody()
 	if err != nil || len(data) == 0 {
 		return nil, cmp.Or(err, error(errNoBody))
 	} else if data[len(data)-1] != '\n' {
@@ -253,6 +264,9 @@ func (c *call) readBulk() (changes []*change, err error) {
 		var line, body []byte
 		if line, data, _ = bytes.Cut(data, []byte("\n")); len(bytes.TrimSpace(line)) == 0 {
 			continue
+		}
+		if err := c.reserveParsing(line); err != nil {
+			return nil, err
 		}
 		ch, _ := c.newChange() // this route has no numbers
 		action, err := ch.readLine(line)
@@ -303,7 +317,12 @@ func (c *call) deleteByQuery() error {
 	} else if s.Query == nil {
 		return invalid("query is missing")
 	}
-	found, failed := s.Run(c.views(c.vars.get("index"), indices))
+	views := c.views(c.vars.get("index"), indices)
+	if err := c.memory.Reserve(forSearch, s.Memory(views)); err != nil {
+		return err
+	}
+	c.wrote = true
+	found, failed := s.Run(views)
 	if failed != nil {
 		return failed[0].Cause
 	} else if s.Skipped != nil {

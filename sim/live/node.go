@@ -18,6 +18,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/replica"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
 	"github.com/wlmsim/wlmsim/datanode"
+	"github.com/wlmsim/wlmsim/internal/breaker"
 	"github.com/wlmsim/wlmsim/internal/livenet"
 	"github.com/wlmsim/wlmsim/sim/node"
 	"github.com/wlmsim/wlmsim/wlm"
@@ -48,6 +49,9 @@ type NodeOptions struct {
 }
 
 func (o NodeOptions) withDefaults() NodeOptions {
+	if o.REST.Breaker == nil {
+		o.REST.Breaker = breaker.New(breaker.DefaultLimit)
+	}
 	for _, address := range []*string{&o.HTTP, &o.Raft, &o.Gossip} {
 		if *address == "" {
 			*address = "127.0.0.1:0"
@@ -180,7 +184,7 @@ func StartNode(o NodeOptions) (_ *Node, err error) {
 			Address: s.addresses.Gossip, Key: o.Security.GossipKey,
 			Network: gossip.Network{Listener: streams, Packets: s.packets, Dial: streams.Dial, Kept: streams},
 		},
-		HTTP:  node.HTTPNetwork{Address: s.addresses.HTTP, Listener: withinTLS(s.http, httpTLS)},
+		HTTP:  node.HTTPNetwork{Address: s.addresses.HTTP, Listener: withinTLS(o.REST.Breaker.Listener(s.http), httpTLS)},
 		Store: replica.Bolt(filepath.Join(o.DataDir, "raft")), Settings: o.Settings, Seeds: append(slices.Clone(o.Join), self.Peers...), Seed: seed,
 		DataNode: datanode.Config{Processors: o.Processors, Workers: o.Workers, Queue: o.Queue, Seed: seed},
 		REST:     o.REST, Holds: o.REST.AllowHolds || host != nil, Log: o.Log,

@@ -1,6 +1,7 @@
 package live
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/coordinator/documents"
+	"github.com/wlmsim/wlmsim/internal/breaker"
 	"github.com/wlmsim/wlmsim/internal/control"
 )
 
@@ -120,6 +122,7 @@ func Up(ctx context.Context, o Options) (*Cluster, error) {
 	}
 	if o.Process == nil {
 		o.Node.REST.Documents = documents.NewStore(documents.Capacity)
+		o.Node.REST.Breaker = cmp.Or(o.Node.REST.Breaker, breaker.New(breaker.DefaultLimit))
 		o.Process = func(n NodeOptions) (Member, error) {
 			started, err := StartNode(n)
 			return inProcess{started}, err

@@ -1,0 +1,115 @@
+package documents
+
+import (
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/breaker"
+)
+
+// Bounds on what a store holds besides its current documents, in estimated bytes.
+const (
+	maxMappingBytes = 64 << 20
+	maxReaderBytes  = 3 * Capacity // with the documents that readers keep alive
+)
+
+// Estimated bytes of memory.
+const (
+	valueBytes   = 32
+	hitBytes     = 80
+	sortKeyBytes = 64
+)
+
+// maxSkipped is more than a warning shows.
+const maxSkipped = 200
+
+func errFull(what string, wanted, limit int, advice string) error {
+	return cluster.Errorf(Full, "%v: %s", &breaker.Error{Label: what, Wanted: int64(wanted), Limit: int64(limit)}, advice)
+}
+
+// Memory estimates the bytes that [Search.Run] needs if every document matches.
+func (s *Search) Memory(views []View) (bytes int) {
+	for _, v := range views {
+		bytes += v.Len() * (2*hitBytes + sortKeyBytes*len(s.order))
+	}
+	return bytes
+}
+
+// decodedBytes estimates the memory of a result of [Decode].
+func decodedBytes(v any) int {
+	size := valueBytes
+	switch v := v.(type) {
+	case object:
+		size += 10 * valueBytes
+		for name, inner := range v {
+			size += len(name) + decodedBytes(inner)
+		}
+	case []any:
+		for _, inner := range v {
+			size += decodedBytes(inner)
+		}
+	default:
+		size += len(textOf(v))
+	}
+	return size
+}
+
+func (m mapping) size() (bytes int) {
+	for path, f := range m {
+		bytes += len(path) + decodedBytes(f.params)
+	}
+	return bytes
+}
+
+// MappingSize estimates the memory of a mapping that has changed since its index was created.
+// It is 0 for any other, and for a nil store.
+func (s *Store) MappingSize(x *cluster.Index) int {
+	if s == nil {
+		return 0
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if in := s.indices[x.UUID]; in != nil {
+		return in.mappingBytes
+	}
+	return 0
+}
+
+// checkMappingsLocked returns an error unless the mappings can grow by some bytes.
+func (s *Store) checkMappingsLocked(growth int) error {
+	if s.mappingBytes+growth > maxMappingBytes {
+		return errFull("mappings", s.mappingBytes+growth, maxMappingBytes, "delete some indices")
+	}
+	return nil
+}
+
+func (s *Store) setMappingLocked(in *index, m mapping) {
+	size := m.size()
+	s.mappingBytes += size - in.mappingBytes
+	in.mapping, in.mappingBytes = m, size
+}
+
+// pinLocked counts a reader's memory: by is 1 when it opens and -1 when it closes. A document
+// counts once, however many readers have it.
+func (s *Store) pinLocked(r Reader, by int) {
+	pin := func(d *Document, bytes int) {
+		before := s.pins[d]
+		s.pins[d] += by
+		if before == 0 || before+by == 0 {
+			bytes += d.size()
+		}
+		if before+by == 0 {
+			delete(s.pins, d)
+		}
+		s.readerBytes += by * bytes
+	}
+	for _, v := range r.Views {
+		s.readerBytes += by * valueBytes * len(v.mapping)
+		for _, d := range v.documents {
+			pin(d, 8)
+		}
+	}
+	if r.Result != nil {
+		for _, h := range r.Result.Hits {
+			pin(h.Document, hitBytes+sortKeyBytes*len(h.keys))
+		}
+	}
+}

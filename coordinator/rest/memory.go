@@ -1,0 +1,227 @@
+package rest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"regexp"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/cluster/wire"
+	"github.com/wlmsim/wlmsim/coordinator"
+	"github.com/wlmsim/wlmsim/coordinator/documents"
+	"github.com/wlmsim/wlmsim/internal/breaker"
+	"github.com/wlmsim/wlmsim/internal/preempt"
+)
+
+// Every body and every response passes the circuit breaker. So does whatever a handler builds
+// in between that can be much larger than the body. This file has the estimates.
+
+// Labels of reservations, which a 429 shows.
+const (
+	forRequest  = "<http_request>"
+	forSearch   = "<search>"
+	forResponse = "<http_response>"
+)
+
+// Estimated bytes of memory.
+const (
+	itemBytes     = 768 // an item of _bulk, _mget or _msearch, with its response
+	shardBytes    = 256 // a shard in a search or a listing
+	shardHitBytes = 100 // a hit on its way from a shard
+	hitBytes      = 256 // a hit in a response
+	cellBytes     = 64  // a cell of a _cat table, or a sort value
+
+	goroutineBytes = 16 << 10
+)
+
+const (
+	// usualShardHits is a little over the mean number of made-up hits that a shard has.
+	usualShardHits = 4000
+	// assumedRemoteShards stands for the shards of other clusters, which are not known in advance.
+	assumedRemoteShards = 16
+)
+
+func tripped(err error) bool {
+	_, ok := errors.AsType[*breaker.Error](err)
+	return ok
+}
+
+// reserveDecoded reserves what parsing a body needs. Some parts are held in two forms.
+func (c *call) reserveDecoded(body []byte) error {
+	return c.memory.Reserve(forRequest, 2*breaker.MeasureJSON(body).Decoded)
+}
+
+// reserveItem reserves an item of a batch, whose response can repeat the index several times.
+func (c *call) reserveItem(a *address) error {
+	return c.memory.Reserve(forRequest, itemBytes+8*len(a.Index)+4*(len(a.ID)+len(a.Routing)))
+}
+
+// reserveParsing reserves what parsing a document needs. Documents are parsed one after the
+// other, so only the largest counts.
+func (c *call) reserveParsing(text []byte) error {
+	more := max(0, breaker.MeasureJSON(text).Decoded-c.largestParse)
+	err := c.memory.Reserve(forRequest, more)
+	if err == nil {
+		c.largestParse += more
+	}
+	return err
+}
+
+// reserveUpdate reserves what an update needs for the stored document, before it is changed.
+func (c *call) reserveUpdate(x *cluster.Index, ch *change) error {
+	if ch.write.Action != "update" {
+		return nil
+	}
+	old := cmp.Or(c.config.Documents.Get(x, ch.write.ID, ch.write.Routing), &documents.Document{}).Source
+	if err := c.reserveParsing(old); err != nil || ch.show.None {
+		return err
+	}
+	return c.memory.Reserve(forResponse, 3*(len(old)+len(ch.write.Source)+len(ch.write.Upsert)))
+}
+
+// filteredSource returns the part of a document that goes into a response.
+func (c *call) filteredSource(f documents.SourceFilter, source []byte) ([]byte, error) {
+	if !f.None && len(f.Includes)+len(f.Excludes) > 0 {
+		if err := c.reserveParsing(source); err != nil {
+			return nil, err
+		}
+	}
+	part := f.Apply(source)
+	return part, c.memory.Reserve(forResponse, len(part))
+}
+
+// fanOutBytes estimates the responses of all shards to a search.
+func fanOutBytes(state *cluster.State, r *coordinator.Request) int {
+	shards, window := shardsOf(state, r.Index), r.From+r.Size
+	if id := cmp.Or(r.ScrollID, r.PointID); id != "" {
+		if contexts, err := wire.ParseContexts(id); err == nil {
+			shards, window = len(contexts.Shards), max(window, contexts.Size)
+		}
+	}
+	return shards * (shardBytes + shardHitBytes*min(window, usualShardHits))
+}
+
+func shardsOf(state *cluster.State, expression string) (shards int) {
+	if x := state.Index(expression); x != nil {
+		return x.Shards()
+	}
+	if mayCrossClusters(expression) {
+		shards = assumedRemoteShards
+	}
+	for _, x := range existingIndices(state, expression) {
+		shards += x.Shards()
+	}
+	return shards
+}
+
+func existingIndices(state *cluster.State, expression string) []*cluster.Index {
+	indices, _ := state.MatchIndicesBy(expression, cluster.IndexOptions{IgnoreUnavailable: true}) // the handler reports errors
+	return indices
+}
+
+// searchWithinBudget reserves the fan-out of a search while it runs, and then its hits.
+func (c *call) searchWithinBudget(ctx context.Context, request coordinator.Request) (*coordinator.Response, error) {
+	fanOut := fanOutBytes(c.stateForEstimates(), &request)
+	if err := c.memory.Reserve(forSearch, fanOut); err != nil {
+		return nil, err
+	}
+	r, err := c.config.Searcher.Search(ctx, request)
+	c.memory.Release(fanOut)
+	kept := itemBytes
+	if failed, ok := errors.AsType[*coordinator.SearchError](err); ok {
+		kept += shardBytes * len(failed.Failures)
+	} else if err != nil {
+		return nil, err
+	} else {
+		kept += hitBytes*len(r.Hits) + shardBytes*len(r.Shards.Failures)
+		for _, exported := range r.Documents {
+			kept += 3 * len(exported)
+		}
+	}
+	return r, cmp.Or(c.memory.Reserve(forResponse, kept), err)
+}
+
+// listingRoutes matches the patterns of routes whose response describes indices or shards.
+var listingRoutes = regexp.MustCompile(`^/\{index\}$|/_cat/(shards|indices|aliases)|/_cluster/state|/_(stats|alias|settings|mapping)`)
+
+// reserveListing reserves a description of the indices of a request, if it asks for one.
+func (c *call) reserveListing(r *route) error {
+	if c.r.Method != http.MethodGet || !r.listsIndices && !c.query.Has("level") {
+		return nil
+	}
+	size := 0
+	for _, x := range existingIndices(c.stateForEstimates(), c.vars.get("index")) {
+		size += metadataBytes(x) + c.config.Documents.MappingSize(x) + shardBytes*shardCopies(x)
+	}
+	return c.memory.Reserve(forResponse, size)
+}
+
+// reserveTable reserves the requested columns of a table, which can repeat.
+func (c *call) reserveTable(t *table, names []string) error {
+	widest := 0
+	for _, row := range t.rows {
+		for _, cell := range row {
+			widest = max(widest, len(cell))
+		}
+	}
+	columns := len((&table{columns: t.columns}).pick(names).columns)
+	return c.memory.Reserve(forResponse, len(t.rows)*columns*(cellBytes+2*widest))
+}
+
+// responseBuffer collects a response as long as the breaker allows it.
+type responseBuffer struct {
+	memory *breaker.Account
+	text   []byte
+}
+
+func (b *responseBuffer) Write(p []byte) (int, error) {
+	if len(b.text)+len(p) > breaker.Small {
+		if err := b.memory.Reserve(forResponse, 2*len(p)); err != nil {
+			return 0, err
+		}
+	}
+	b.text = append(b.text, p...)
+	return len(p), nil
+}
+
+// encodeWithinBudget returns the response as JSON. A 429 must not hide an error, or a write that
+// has happened: writes reserve their response in advance, and at worst it is not formatted.
+func (c *call) encodeWithinBudget() ([]byte, error) {
+	if c.failed || c.wrote {
+		body := encode(c.answer)
+		if formatted, err := c.formatWithinBudget(body); err == nil {
+			return formatted, nil
+		}
+		c.note("[pretty]", "[filter_path]")
+		return body, nil
+	}
+	buffer := responseBuffer{memory: &c.memory}
+	if err := json.MarshalWrite(&buffer, c.answer, answerOptions); err != nil {
+		return nil, err
+	}
+	return c.formatWithinBudget(buffer.text)
+}
+
+// formatWithinBudget applies filter_path and pretty.
+func (c *call) formatWithinBudget(body []byte) ([]byte, error) {
+	if c.filter != nil && !c.failed {
+		if err := c.memory.Reserve(forResponse, 3*len(body)); err != nil {
+			return nil, err
+		}
+		body = c.filter.apply(body)
+	}
+	if !c.flag("pretty", false) {
+		return body, nil
+	}
+	if err := c.memory.Reserve(forResponse, 4*breaker.MeasureJSON(body).Indented); err != nil {
+		return nil, err
+	}
+	return pretty(body), nil
+}
+
+// stateForEstimates reads the cluster state without adding schedules to an exploration.
+func (c *call) stateForEstimates() *cluster.State { return preempt.Unpreempted(c.config.Cluster.State) }

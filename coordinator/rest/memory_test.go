@@ -1,0 +1,84 @@
+package rest_test
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/coordinator/documents"
+	"github.com/wlmsim/wlmsim/coordinator/rest"
+	"github.com/wlmsim/wlmsim/internal/breaker"
+)
+
+// smallWorld has 2 MiB for requests, and the indices a, with a long and a deep document, and wide.
+func smallWorld(t *testing.T) (*world, *breaker.Breaker) {
+	b := breaker.New(2 << 20)
+	w := newWorld(t, func(c *rest.Config) { c.Documents, c.Breaker = documents.NewStore(documents.Capacity), b })
+	require.Equal(t, 201, w.do("PUT", "/a/_doc/long", `{"t":"`+strings.Repeat("x", 50_000)+`"}`).Code)
+	require.Equal(t, 201, w.do("PUT", "/a/_doc/deep", `{"n":`+strings.Repeat("[", 900)+strings.Repeat("]", 900)+`}`).Code)
+	require.Equal(t, 200, w.do("PUT", "/wide", `{"settings":{"number_of_shards":100}}`).Code)
+	return w, b
+}
+
+func numberedList(n int, format string) string {
+	var items []string
+	for i := range n {
+		items = append(items, fmt.Sprintf(format, i))
+	}
+	return strings.Join(items, ",")
+}
+
+func TestBreakerStopsAmplification(t *testing.T) {
+	w, b := smallWorld(t)
+	long := strings.Repeat("x", 20_000)
+	for name, r := range map[string]struct{ method, path, body string }{
+		"long body":       {"POST", "/a/_search", strings.Repeat(" ", 2<<20)},
+		"many values":     {"PUT", "/a/_doc/1", `{"n":[` + strings.Repeat("1,", 50_000) + `1]}`},
+		"many bulk items": {"POST", "/a/_bulk", strings.Repeat("{\"index\":{}}\n{}\n", 5000)},
+		"msearch":         {"POST", "/a/_msearch", strings.Repeat("{}\n{}\n", 100)},
+		"mget":            {"POST", "/a/_mget", `{"ids":[` + strings.Repeat(`"long",`, 100) + `"1"]}`},
+		"shards by size":  {"GET", "/wide/_search?size=10000", ""},
+		"indentation":     {"GET", "/a/_doc/deep?pretty", ""},
+		"repeated text":   {"POST", "/a/_search", `{"suggest":{"text":"` + long + `",` + numberedList(200, `"s%d":{}`) + `}}`},
+		"repeated prefix": {"PUT", "/_cluster/settings", `{"persistent":{"` + long + `":{` + numberedList(200, `"s%d":1`) + `}}}`},
+		"repeated filter": {"POST", "/_aliases", `{"actions":[{"add":{"index":"*","filter":{"term":{"t":"` + long + `"}},"aliases":[` + numberedList(2000, `"s%d"`) + `]}}]}`},
+	} {
+		response := w.do(r.method, r.path, r.body)
+		require.Equal(t, http.StatusTooManyRequests, response.Code, name)
+		require.Regexp(t, `(?s)"circuit_breaking_exception".*"\[parent\] Data too large.*"bytes_limit".*"PERMANENT"`, response.Body.String(), name)
+		require.Zero(t, b.Used(), name)
+	}
+	require.Contains(t, w.do("GET", "/a/_count", "").Body.String(), `"count":2,`)
+}
+
+func TestBreakerCountsOtherRequests(t *testing.T) {
+	w, b := smallWorld(t)
+	other := breaker.Account{Breaker: b}
+	require.NoError(t, other.Reserve("other", 1900<<10))
+	require.Contains(t, w.do("GET", "/wide/_search", "").Body.String(), `"durability":"TRANSIENT"`)
+	require.Equal(t, http.StatusOK, w.do("GET", "/_cluster/health", "").Code)
+	other.ReleaseAll()
+	require.Equal(t, http.StatusOK, w.do("GET", "/wide/_search", "").Code)
+}
+
+func TestBreakerDoesNotHideWrites(t *testing.T) {
+	w, _ := smallWorld(t)
+	response := w.do("POST", "/a/_bulk?pretty&_source=true", strings.Repeat(`{"update":{"_id":"long"}}`+"\n"+`{"doc":{},"detect_noop":false}`+"\n", 30))
+	require.Equal(t, http.StatusOK, response.Code)
+	require.Contains(t, response.Body.String(), "circuit_breaking_exception")
+	updated := strings.Count(response.Body.String(), `"updated"`)
+	require.Positive(t, updated)
+	require.Contains(t, w.do("GET", "/a/_doc/long?_source=false", "").Body.String(), fmt.Sprintf(`"_version":%d,`, 1+updated))
+}
+
+func TestShardLimitCountsReplicas(t *testing.T) {
+	w, _ := smallWorld(t)
+	for _, path := range []string{"/new", "/a/_settings"} {
+		response := w.do("PUT", path, `{"settings":{"number_of_replicas":2000000000}}`)
+		require.Equal(t, http.StatusBadRequest, response.Code)
+		require.Contains(t, reason(t, response), "/[200000] maximum shards open")
+	}
+}

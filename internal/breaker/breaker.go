@@ -1,0 +1,121 @@
+package breaker
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"sync/atomic"
+)
+
+// DefaultLimit is the limit of a process, in bytes.
+const DefaultLimit = 256 << 20
+
+// Small is the size up to which an account may use the last sixteenth of the limit, so that
+// large requests cannot starve ordinary ones.
+const Small = 64 << 10
+
+// maxComputing is how many requests can be in [Breaker.Compute].
+const maxComputing = 8
+
+// Breaker is a memory budget.
+type Breaker struct {
+	limit     int64
+	used      atomic.Int64
+	computing chan struct{}
+}
+
+// New returns a breaker with a limit in bytes.
+func New(limit int64) *Breaker {
+	return &Breaker{limit: limit, computing: make(chan struct{}, maxComputing)}
+}
+
+// Used returns the sum of all reservations.
+func (b *Breaker) Used() int64 { return b.used.Load() }
+
+// Compute queues CPU-bound work that needs much memory for a short time. Running all of it
+// concurrently would be no faster, and would trip the breaker.
+func (b *Breaker) Compute(ctx context.Context, work func() error) error {
+	select {
+	case b.computing <- struct{}{}: // a free slot wins over an ended context
+	default:
+		select {
+		case b.computing <- struct{}{}:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	defer func() { <-b.computing }()
+	return work()
+}
+
+// Error is a reservation that does not fit.
+type Error struct {
+	Label         string // what the memory was for
+	Wanted, Limit int64
+	Permanent     bool // waiting for other requests will not help
+}
+
+// Error returns OpenSearch's message.
+func (e *Error) Error() string {
+	return fmt.Sprintf("[parent] Data too large, data for [%s] would be [%d/%dmb], which is larger than the limit of [%d/%dmb]",
+		e.Label, e.Wanted, e.Wanted>>20, e.Limit, e.Limit>>20)
+}
+
+// Account holds the reservations of one request.
+type Account struct {
+	Breaker *Breaker
+	held    atomic.Int64
+}
+
+// Reserve adds bytes to the account, or returns an [*Error] and adds nothing.
+func (a *Account) Reserve(label string, bytes int) error {
+	n, limit := int64(bytes), a.Breaker.limit
+	own := a.held.Load() + n
+	if own > Small {
+		limit -= limit / 16
+	}
+	for {
+		used := a.Breaker.used.Load()
+		if used+n > limit {
+			return &Error{Label: label, Wanted: used + n, Limit: limit, Permanent: own > limit}
+		}
+		if a.Breaker.used.CompareAndSwap(used, used+n) {
+			a.held.Add(n)
+			return nil
+		}
+	}
+}
+
+// Release returns reserved bytes.
+func (a *Account) Release(bytes int) {
+	a.held.Add(-int64(bytes))
+	a.Breaker.used.Add(-int64(bytes))
+}
+
+// Settle replaces all reservations with bytes that are already allocated, even over the limit.
+func (a *Account) Settle(bytes int) { a.Breaker.used.Add(int64(bytes) - a.held.Swap(int64(bytes))) }
+
+// ReleaseAll empties the account.
+func (a *Account) ReleaseAll() { a.Settle(0) }
+
+// ReadAll is [io.ReadAll], and reserves the memory of its result.
+func (a *Account) ReadAll(label string, r io.Reader) ([]byte, error) {
+	data, err := io.ReadAll(meteredReader{r, a, label})
+	a.Release(len(data))
+	return data, err
+}
+
+// meteredReader reserves each byte twice, since a growing buffer is copied.
+type meteredReader struct {
+	io.Reader
+	account *Account
+	label   string
+}
+
+func (m meteredReader) Read(p []byte) (int, error) {
+	n, err := m.Reader.Read(p)
+	if full := m.account.Reserve(m.label, 2*n); full != nil {
+		return 0, full
+	}
+	return n, err
+}

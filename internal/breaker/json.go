@@ -1,0 +1,66 @@
+package breaker
+
+import "bytes"
+
+// JSONSize estimates the bytes that a JSON text needs in other forms.
+type JSONSize struct {
+	Decoded  int // as maps and slices, with the full dotted path of each member
+	Indented int // with a line for each value
+}
+
+// What decoding allocates besides the text, in bytes.
+const (
+	objectBytes = 352
+	valueBytes  = 80
+)
+
+// maxDepth is the nesting at which JSON decoders give up.
+const maxDepth = 10000
+
+// MeasureJSON scans a text, which may be invalid or have several values.
+func MeasureJSON(text []byte) JSONSize {
+	size := JSONSize{Decoded: 3 * len(text), Indented: len(text)}
+	var name []byte               // the latest string
+	parents := make([]int, 1, 16) // path lengths of the open objects and arrays
+	path := 0
+	for i := 0; i < len(text); i++ {
+		switch text[i] {
+		case '"':
+			name = stringAt(text[i+1:])
+			i += len(name) + 1
+		case ':':
+			path = parents[len(parents)-1] + len(name)
+			size.Decoded += valueBytes + path + objectBytes*bytes.Count(name, []byte("."))
+			size.Indented += len("  ")
+			name = nil
+		case '{', '[':
+			if text[i] == '{' {
+				size.Decoded += objectBytes
+			}
+			size.Decoded += valueBytes
+			size.Indented += 4 * len(parents)
+			if len(parents) <= maxDepth {
+				parents = append(parents, path)
+			}
+		case '}', ']':
+			parents = parents[:max(1, len(parents)-1)]
+			path = parents[len(parents)-1]
+		case ',':
+			size.Decoded += valueBytes
+			size.Indented += 2 * len(parents)
+		}
+	}
+	return size
+}
+
+// stringAt returns a text up to its first unescaped quote or the end of its line.
+func stringAt(text []byte) []byte {
+	escaped := false
+	for i, c := range text {
+		if c == '\n' || c == '"' && !escaped {
+			return text[:i]
+		}
+		escaped = c == '\\' && !escaped
+	}
+	return text
+}
