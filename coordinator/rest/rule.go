@@ -39,6 +39,12 @@ type principalBody struct {
 	Roles     []string `json:"role"`
 }
 
+// replacement returns p with an empty list for a missing one. Users and roles are one
+// attribute, which an update replaces whole, whereas nil would mean no change.
+func (p *principalBody) replacement() principalBody {
+	return principalBody{append([]string{}, p.Usernames...), append([]string{}, p.Roles...)}
+}
+
 // ruleBody parses the rule in the request's body. It checks for empty strings,
 // since they would mean no change in an update.
 func (c *call) ruleBody() (*cluster.Rule, error) {
@@ -74,6 +80,8 @@ func (c *call) rulePrincipal(body *ruleBody) (none principalBody, err error) {
 		return none, nil
 	case len(body.Principal.Usernames)+len(body.Principal.Roles) == 0:
 		return none, cluster.Errorf(cluster.Validation, "Attribute values for principal cannot be empty.")
+	case c.vars.get("id") != "":
+		return body.Principal.replacement(), nil
 	default:
 		return *body.Principal, nil
 	}
@@ -198,8 +206,8 @@ type ruleAnswer struct {
 }
 
 type principalPattern struct {
-	Usernames []string `json:"username,omitzero"`
-	Roles     []string `json:"role,omitzero"`
+	Usernames []string `json:"username,omitempty"`
+	Roles     []string `json:"role,omitempty"`
 }
 
 // IsZero reports whether the rule has no attribute of the principal.

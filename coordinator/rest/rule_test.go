@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
 )
 
@@ -17,5 +18,21 @@ func TestDottedRuleKeysAreInvalidWhenStrict(t *testing.T) {
 			require.Equal(t, http.StatusBadRequest, r.Code)
 			require.Contains(t, reason(t, r), key+" is not a valid attribute")
 		}
+	}
+}
+
+func TestRuleUpdateReplacesTheWholePrincipal(t *testing.T) {
+	for update, want := range map[string]string{
+		`{"principal":{"role":["dev"]}}`:     `{"role":["dev"]}`,
+		`{"principal":{"username":["bob"]}}`: `{"username":["bob"]}`,
+		`{"index_pattern":["logs"]}`:         `{"username":["alice"],"role":["ops"]}`,
+		`{"principal.role":["dev"]}`:         `{"username":["alice"],"role":["dev"]}`,
+	} {
+		w := worldWithLogs(t, false)
+		w.cluster.apply(t, &cluster.CreateGroup{Group: cluster.Group{ID: "g", Name: "g"}})
+		rule := cluster.Rule{ID: "r", Description: "d", WorkloadGroup: "g", Usernames: []string{"alice"}, Roles: []string{"ops"}}
+		w.cluster.apply(t, &cluster.CreateRule{Rule: rule})
+		r := w.do(http.MethodPut, "/_rules/workload_group/r", update)
+		require.Contains(t, r.Body.String(), `"principal":`+want, update)
 	}
 }

@@ -129,15 +129,16 @@ func (p *Player) putRule(r *scenario.Rule, state *cluster.State) load.Message {
 	if rule.IndexPatterns != nil {
 		body["index_pattern"] = rule.IndexPatterns
 	}
-	principal := map[string][]string{"username": rule.Usernames, "role": rule.Roles}
-	maps.DeleteFunc(principal, func(_ string, values []string) bool { return values == nil })
-	if len(principal) > 0 {
-		body["principal"] = principal
-	}
-	m := load.Message{Method: http.MethodPut, Path: rulesPath, Body: load.JSON(body)}
+	m := load.Message{Method: http.MethodPut, Path: rulesPath}
+	old := &cluster.Rule{}
 	if id := p.IDs.rule(r.Name); id != "" && state.Rule(id) != nil {
 		m.Path += "/" + url.PathEscape(id)
+		old = state.Rule(id)
 	}
+	if rule.Usernames != nil || rule.Roles != nil {
+		body["principal"] = mergedPrincipal(old, rule.Usernames, rule.Roles)
+	}
+	m.Body = load.JSON(body)
 	return m
 }
 
@@ -169,4 +170,18 @@ func (p *Player) contextID(step string) (string, error) {
 		return "", fmt.Errorf("open_pit %s has not been answered with a point in time", step)
 	}
 	return "", fmt.Errorf("search %s has not been answered with a scroll id", step)
+}
+
+// mergedPrincipal fills in the list that a step omits: a step changes only the keys that it
+// has, but the API replaces users and roles together.
+func mergedPrincipal(old *cluster.Rule, users, roles []string) map[string][]string {
+	if users == nil {
+		users = old.Usernames
+	}
+	if roles == nil {
+		roles = old.Roles
+	}
+	principal := map[string][]string{"username": users, "role": roles}
+	maps.DeleteFunc(principal, func(_ string, values []string) bool { return values == nil })
+	return principal
 }
