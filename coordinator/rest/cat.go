@@ -24,9 +24,13 @@ type column struct {
 	name    string
 	aliases string // comma-separated
 	about   string
-	extra   bool // hidden by default
-	missing bool // OpenSearch has it, but wlmsim has no data for it
+	heading string // the name or alias that the request used, if any
+	extra   bool   // hidden by default
+	missing bool   // OpenSearch has it, but wlmsim has no data for it
 }
+
+// key returns the name under which a column appears in the response.
+func (c column) key() string { return cmp.Or(c.heading, c.name) }
 
 // table is a response of _cat or _list.
 type table struct {
@@ -255,6 +259,7 @@ func (c *call) catIndices() error {
 		{name: "creation.date.string", aliases: "cds", about: "index creation date (as string)", extra: true},
 	}}
 	v := c.clusterView()
+	synthetic := false
 	for _, x := range indices {
 		n := v.count(x)
 		if wanted := c.query.Get("health"); wanted != "" && !strings.EqualFold(wanted, n.health()) {
@@ -263,8 +268,13 @@ func (c *call) catIndices() error {
 		count := 0
 		if c.config.Documents.Has(x) {
 			count = c.config.Documents.View(x).Len()
+		} else {
+			synthetic = true
 		}
 		t.add(n.health(), "open", x.Name, x.UUID, x.Shards(), x.Replicas, count, x.CreatedAt, dateText(x.CreatedAt))
+	}
+	if synthetic && t.pick(list(c.query.Get("h"))).find("docs.count") >= 0 {
+		c.note("[docs.count] of indices with synthetic hits (shown as 0)")
 	}
 	return c.cat(t)
 }
@@ -337,6 +347,7 @@ func (t *table) find(name string) int {
 // pattern. Like OpenSearch, it ignores unknown columns.
 func (t *table) pick(names []string) *table {
 	var places []int
+	headings := map[int]string{} // by position in places
 	for i, column := range t.columns {
 		if names == nil && !column.extra {
 			places = append(places, i)
@@ -344,6 +355,7 @@ func (t *table) pick(names []string) *table {
 	}
 	for _, name := range names {
 		if i := t.find(name); i >= 0 {
+			headings[len(places)] = name
 			places = append(places, i)
 			continue
 		}
@@ -354,8 +366,9 @@ func (t *table) pick(names []string) *table {
 		}
 	}
 	picked := &table{rows: make([][]string, len(t.rows))}
-	for _, i := range places {
+	for position, i := range places {
 		picked.columns = append(picked.columns, t.columns[i])
+		picked.columns[position].heading = headings[position]
 		for n, row := range t.rows {
 			picked.rows[n] = append(picked.rows[n], row[i])
 		}
@@ -408,7 +421,7 @@ func (t *table) text(heading bool) string {
 	if heading {
 		names := []string{}
 		for _, column := range t.columns {
-			names = append(names, column.name)
+			names = append(names, column.key())
 		}
 		rows = slices.Insert(slices.Clone(rows), 0, names)
 	}
@@ -419,12 +432,17 @@ func (t *table) text(heading bool) string {
 	return b.String()
 }
 
-// objects returns the table for JSON, as an object for each row.
+// objects returns the table for JSON, as an object for each row. A column that was requested
+// by an alias has that key, as in OpenSearch, and also its full name, which earlier releases used.
 func (t *table) objects() []object {
 	rows := make([]object, len(t.rows))
 	for n, row := range t.rows {
 		for i, cell := range row {
-			rows[n] = append(rows[n], member{t.columns[i].name, orNull(cell)})
+			c := t.columns[i]
+			rows[n] = append(rows[n], member{c.key(), orNull(cell)})
+			if !slices.ContainsFunc(t.columns, func(other column) bool { return other.key() == c.name }) {
+				rows[n] = append(rows[n], member{c.name, orNull(cell)})
+			}
 		}
 	}
 	return rows

@@ -72,3 +72,23 @@ func TestMissingColumnKeepsItsPlace(t *testing.T) {
 	require.Equal(t, "search - 1000\nsearch - 1000\n", w.do(http.MethodGet, target, "").Body.String())
 	require.Contains(t, w.do(http.MethodGet, target+"&format=json", "").Body.String(), `{"name":"search","total_wait_time":null,"queue_size":"1000"}`)
 }
+
+func TestCatColumnAppearsUnderTheRequestedAlias(t *testing.T) {
+	w := worldWithLogs(t, false)
+	require.Equal(t, "i    pri\nlogs 1\n", w.do(http.MethodGet, "/_cat/indices?v&h=i,pri", "").Body.String())
+	for _, columns := range []string{"i", "i,index"} {
+		r := w.do(http.MethodGet, "/_cat/indices?format=json&h="+columns, "")
+		require.Equal(t, `[{"i":"logs","index":"logs"}]`, strings.TrimSpace(r.Body.String()))
+	}
+}
+
+func TestDocumentCountOfSyntheticHitsWarns(t *testing.T) {
+	w := worldWithLogs(t, false)
+	warning := func(columns string) string {
+		return w.do(http.MethodGet, "/_cat/indices?h="+columns, "").Header().Get("Warning")
+	}
+	require.Contains(t, warning("dc"), "[docs.count]")
+	require.Empty(t, warning("index"))
+	w.do(http.MethodPut, "/logs/_doc/1", "{}")
+	require.Empty(t, warning("dc"))
+}
