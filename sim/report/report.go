@@ -89,15 +89,16 @@ func Summary(results []*result.Result) string {
 	if simulated > 0 {
 		text += fmt.Sprintf("; %s of simulated time in %s of work", seconds(simulated), seconds(wall))
 	}
-	return text + notChecked(results)
+	return text + runsWith(check.ExpectedFailure, results) + runsWith(check.NotChecked, results)
 }
 
-// notChecked names the invariants that runs could not check, and how many could not.
-func notChecked(results []*result.Result) string {
+// runsWith names the checks that have a verdict, and in how many runs. Expectations marked
+// with fails are left out, since the file itself shows them.
+func runsWith(verdict check.Verdict, results []*result.Result) string {
 	runs := map[string]int{}
 	for i := range results {
 		for _, c := range results[i].Checks {
-			if c.Verdict == check.NotChecked {
+			if c.Verdict == verdict && !strings.HasPrefix(c.Name, "fails ") {
 				runs[c.Name]++
 			}
 		}
@@ -109,7 +110,7 @@ func notChecked(results []*result.Result) string {
 	if names == nil {
 		return ""
 	}
-	return "; not checked: " + strings.Join(names, ", ")
+	return "; " + string(verdict) + ": " + strings.Join(names, ", ")
 }
 
 func many(n int, noun string) string {
@@ -133,8 +134,8 @@ func seconds(s float64) string {
 
 // telling returns the checks that are worth showing: those that did not pass, and
 // those that passed with a note. The expected failures of a run that passed are left
-// out; those of an exploration have a schedule to look at. What was not checked is in
-// the summary.
+// to the summary, like what was not checked; those of an exploration have a schedule
+// to look at.
 func telling(r *result.Result) []result.Check {
 	var shown []result.Check
 	for _, c := range r.Checks {

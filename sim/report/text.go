@@ -55,10 +55,23 @@ func writeText(w io.Writer, results []*result.Result, o Options) error {
 	}
 	if len(results) > 1 {
 		fmt.Fprintf(p, "\n%s\n", p.wrapped(Summary(results), 0))
-	} else if text := notChecked(results); text != "" {
-		fmt.Fprintf(p, "  %s\n", p.wrapped(strings.TrimPrefix(text, "; "), 2))
+	} else if len(results) == 1 {
+		p.caveats(results[0])
 	}
 	return b.Flush()
+}
+
+// caveats stands in for the summary of a single result. It writes the expected failures
+// that were not shown yet, and what was not checked.
+func (p *printer) caveats(r *result.Result) {
+	for _, c := range r.Checks {
+		if r.Verdict == check.Passed && c.Verdict == check.ExpectedFailure && c.Schedule == "" {
+			p.check(r.File, &c)
+		}
+	}
+	if text := runsWith(check.NotChecked, []*result.Result{r}); text != "" {
+		fmt.Fprintf(p, "  %s\n", p.wrapped(strings.TrimPrefix(text, "; "), 2))
+	}
 }
 
 // maxTables is the number of results up to which each has a table of its loads or its
