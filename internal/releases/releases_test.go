@@ -143,3 +143,13 @@ func TestDiffReadsOutDirectory(t *testing.T) {
 		require.Regexp(t, `(?s)profile +reviewed +submitted.*the runs part at event`, string(wlmsim(t, "diff", stored, now)))
 	})
 }
+
+func TestDiffOmitsRespelledExpectations(t *testing.T) {
+	dir, err := filepath.Abs(filepath.Join("testdata", "e61ace6"))
+	require.NoError(t, err)
+	now := t.TempDir()
+	wlmsim(t, "run", filepath.Join(dir, sampleScenario), "--out", now)
+	text := string(wlmsim(t, "diff", filepath.Join(dir, "results", "out"), now))
+	require.Contains(t, text, "passed in both")
+	require.NotRegexp(t, `passed +–|– +passed`, text)
+}

@@ -183,7 +183,13 @@ func (p *pair) differences() (rows [][]string) {
 		}
 		return all
 	}
-	compare(add, values(p.a), values(p.b))
+	compare(func(name string, a, b any) {
+		// Expectations are spelled differently since e61ace6, and there are more invariants.
+		passed := string(check.Passed)
+		if unmatchedPass := a == "" && b == passed || a == passed && b == ""; p.a.Migrated == p.b.Migrated || !unmatchedPass {
+			add(name, a, b)
+		}
+	}, values(p.a), values(p.b))
 	if migrated {
 		compare(add, totals(p.a), totals(p.b))
 	} else {
@@ -274,7 +280,8 @@ func (p *pair) parting() (searches [][]string, parting string, err error) {
 		}
 	}
 	compare(func(search string, x, y any) {
-		if x != y {
+		renamed := p.a.Migrated != p.b.Migrated && (x == "" || y == "") // as searches without an id are
+		if x != y && !renamed {
 			searches = append(searches, []string{"answer to search " + search, text(x), text(y)})
 		}
 	}, p.answers(p.a, events[0]), p.answers(p.b, events[1]))
