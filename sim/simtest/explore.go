@@ -71,8 +71,8 @@ type Exploration struct {
 // The result is that of the scenario or of the fail file; nil if the test was ended.
 func Explore(t TB, o Exploration) *result.Result {
 	t.Helper()
-	if l, ok := t.(interface{ Logf(string, ...any) }); ok && o.Strategy != "" {
-		l.Logf("simtest: Strategy no longer has any effect: Schedules and Preemptions set the bounds")
+	if o.Strategy != "" {
+		logf(t, "Strategy no longer has any effect: Schedules and Preemptions set the bounds")
 	}
 	r, text, err := o.explore(t)
 	switch {
@@ -90,6 +90,7 @@ func (o *Exploration) explore(t TB) (r *result.Result, text string, err error) {
 	if err != nil {
 		return nil, "", err
 	}
+	logWarnings(t, f)
 	f = f.Exploration()
 	options := explore.Options{Schedules: o.Schedules, Preemptions: o.Preemptions, Anywhere: o.Anywhere, Profile: o.Profile, Path: o.File, Set: o.Set}
 	given, alone := os.LookupEnv(ScheduleVariable)
@@ -174,9 +175,7 @@ func (x failFile) again(t TB, own *scenario.File, o explore.Options) (*result.Re
 		small := shrink.Shrunk{File: f, Failure: found}
 		return r, fmt.Sprintf("%s\n\tby the fail file %s: %s", reportWithSteps(r), x.path, small.Repeat(x.path)), nil
 	case r.Verdict != check.Inconclusive:
-		if l, ok := t.(interface{ Logf(string, ...any) }); ok {
-			l.Logf("simtest: the fail file %s no longer fails; it is removed", x.path)
-		}
+		logf(t, "the fail file %s no longer fails; it is removed", x.path)
 		return nil, "", os.Remove(x.path)
 	}
 	return nil, "", nil // inconclusive

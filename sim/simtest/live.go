@@ -69,6 +69,7 @@ func (c *LiveCluster) start(o Options) error {
 	} else if o.Profile != "" {
 		file = file.For(o.Profile)
 	}
+	logWarnings(c.t, file)
 	file = file.Filled()
 	node := live.NodeOptions{
 		Settings: live.Settings(), REST: rest.Config{Roles: file.Users}, Log: o.Log, Links: livenet.Links{},

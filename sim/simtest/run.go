@@ -78,6 +78,7 @@ func Run(t TB, o Options, f func(*Cluster)) *result.Result {
 	if err != nil {
 		return stop(t, "%v", err)
 	}
+	logWarnings(t, file)
 	r, err := world.Drive(file, wo, func(inner *world.Cluster) {
 		c := &Cluster{Cluster: inner, t: t, defaultGate: o.Profile == "" && file.Profile == "" && file.Switches["gate"] == ""}
 		defer c.closeTransports()
@@ -108,6 +109,22 @@ func stop(t TB, format string, args ...any) *result.Result {
 	t.Errorf("simtest: "+format, args...)
 	t.FailNow()
 	return nil
+}
+
+// logf writes to the test's log, if it has one.
+func logf(t TB, format string, args ...any) {
+	t.Helper()
+	if l, ok := t.(interface{ Logf(string, ...any) }); ok {
+		l.Logf("simtest: "+format, args...)
+	}
+}
+
+// logWarnings logs the warnings that wlmsim validate prints for a scenario.
+func logWarnings(t TB, f *scenario.File) {
+	t.Helper()
+	if warnings := f.Warnings(); len(warnings) > 0 {
+		logf(t, "%v", warnings)
+	}
 }
 
 // prepare reads the scenario and the seed.
