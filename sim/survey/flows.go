@@ -25,13 +25,17 @@ func (d *Draft) flows(rates map[string]float64, tagger *scenario.Tagger) (flows 
 	if len(d.File.Groups) == 0 {
 		assumed = d.assumeGroups(rates)
 	}
+	byIndex := map[string]bool{} // groups that index rules explain
+	for expression := range rates {
+		byIndex[tagger.Group("user-1", nil, expression)] = true
+	}
 	for _, expression := range slices.Sorted(maps.Keys(rates)) {
 		plain := flow{Load: scenario.Load{Index: expression, Group: assumed[expression]}, rate: rates[expression]}
 		plain.target = cmp.Or(plain.Group, tagger.Group("user-1", nil, expression))
 		flows = append(flows, plain)
 		for i, g := range d.cluster.Groups {
 			if g.Name != plain.target && d.cluster.groupTasks[g.ID] > 0 {
-				flows = append(flows, d.flowsInto(&d.File.Groups[i], plain, tagger)...)
+				flows = append(flows, d.flowsInto(&d.File.Groups[i], plain, tagger, byIndex[g.Name])...)
 			}
 		}
 	}
@@ -55,7 +59,7 @@ func (d *Draft) flows(rates map[string]float64, tagger *scenario.Tagger) (flows 
 
 // flowsInto returns the ways in which searches can reach another group than by their index: as
 // a user whom its rules name, with a header, or as a single user with a matching role or prefix.
-func (d *Draft) flowsInto(g *scenario.Group, plain flow, tagger *scenario.Tagger) []flow {
+func (d *Draft) flowsInto(g *scenario.Group, plain flow, tagger *scenario.Tagger, byIndex bool) []flow {
 	var named, standIns []flow
 	try := func(list *[]flow, user string, roles ...string) {
 		if tagger.Group(user, roles, plain.Index) == g.Name {
@@ -76,7 +80,7 @@ func (d *Draft) flowsInto(g *scenario.Group, plain flow, tagger *scenario.Tagger
 		}
 	}
 	switch {
-	case named != nil && standIns == nil:
+	case standIns == nil && (named != nil || byIndex):
 		return named
 	case plain.target == "" && (g.By != cluster.ByRole || standIns == nil):
 		plain.Group, plain.target = g.Name, g.Name

@@ -121,7 +121,7 @@ func (r *Requests) noteFormat(log *searchlog.Log) {
 	}
 	if log.Spread > 0 {
 		addLine(&r.assumed, "times are truncated to %v, so searches are spread at random over that interval; if they arrived together, use --keep-times", scenario.Duration(log.Spread))
-		addLine(&r.warnings, "times in steps of %v hide bursts, such as the panels of a dashboard, which need a higher limit", scenario.Duration(log.Spread))
+		addLine(&r.warnings, "times in steps of %v make the throttled percentages approximate, and hide bursts such as the panels of a dashboard", scenario.Duration(log.Spread))
 	}
 	if log.MultiSearches > 0 {
 		addLine(&r.warnings, "each _msearch counts as one search here, but each of its searches needs a permit")

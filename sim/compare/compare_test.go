@@ -1,0 +1,55 @@
+package compare_test
+
+import (
+	"bytes"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/campaign"
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/compare"
+	"github.com/wlmsim/wlmsim/sim/report"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+func run(file string, seed uint64, verdict check.Verdict, served int) *result.Result {
+	return &result.Result{File: file, Repeat: "wlmsim run", Seed: seed, Profile: "3.10", Verdict: verdict, Summary: "why", Loads: map[string]result.Searches{"web": {Served: served}}}
+}
+
+func directory(t *testing.T, results ...*result.Result) string {
+	var text bytes.Buffer
+	require.NoError(t, report.JSON(&text, results))
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, campaign.ResultFile), text.Bytes(), 0o666))
+	return dir
+}
+
+func TestResultsArePairedByFileAndSeed(t *testing.T) {
+	first, second := run("a.yaml", 1, check.Passed, 5), run("a.yaml", 2, check.Passed, 6)
+	before := directory(t, first, second)
+	for want, after := range map[string]string{
+		`^0 of 2 results differ`:                       directory(t, second, first),
+		`(?s)load web: served +6 +7\n.*1 of 2 results`: directory(t, first, run("a.yaml", 2, check.Passed, 7)),
+		`passed in \S+, failed in \S+: why`:            directory(t, first, run("a.yaml", 2, check.Failed, 6)),
+		`2 results are in one of`:                      directory(t, first, run("b.yaml", 2, check.Passed, 6)),
+	} {
+		var out strings.Builder
+		equal, err := compare.Folders(&out, before, after)
+		require.NoError(t, err)
+		require.Regexp(t, want, out.String())
+		require.Equal(t, strings.HasPrefix(want, "^0"), equal, want)
+	}
+}
+
+func TestNothingToCompareIsAnError(t *testing.T) {
+	before := directory(t, run("a.yaml", 1, check.Passed, 5), run("a.yaml", 2, check.Passed, 5))
+	_, err := compare.Folders(io.Discard, before, directory(t, run("b.yaml", 1, check.Passed, 5)))
+	require.ErrorContains(t, err, "no scenario in common")
+	_, err = compare.Folders(io.Discard, before, t.TempDir())
+	require.ErrorIs(t, err, os.ErrNotExist)
+}

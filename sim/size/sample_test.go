@@ -1,0 +1,26 @@
+package size
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+func TestLongTraceLosesSeedsAndThenQuietPeriods(t *testing.T) {
+	f, err := scenario.Parse("f.yaml", []byte("groups: {g: {node_limit: 1}}\nload: {l: {trace: t.csv}}"))
+	require.NoError(t, err)
+	rows := make([]scenario.Traced, 50) // a burst outside the group
+	for _, second := range []time.Duration{100, 200, 201, 202, 300} {
+		rows = append(rows, scenario.Traced{At: second * time.Second, Group: "g"})
+	}
+	q := &Question{file: f.WithTrace("t.csv", rows), axes: []axis{axisOf("groups.g.node_limit=1")}, options: Options{Sample: true}}
+	for budget, want := range map[int]string{9999: "10 seeds", 600: "2 seeds", 15: "1 seed and only the busiest 2s (3 searches, from 3m20s on)"} {
+		q.sample = q.sampleFor(budget, 10)
+		require.Equal(t, want, q.sample.String())
+		require.Equal(t, budget < 9999, strings.Contains(q.notes(&line{})[0], want))
+	}
+}

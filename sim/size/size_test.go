@@ -1,0 +1,98 @@
+package size_test
+
+import (
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/size"
+)
+
+// burst needs a limit of 5.
+const burst = `
+cluster: {managers: 1, data: 2}
+users: {alice: [analyst]}
+groups: {g: {node_limit: 2, by: username}, idle: {node_limit: 2}}
+rules: {r: {group: g, roles: [analyst]}}
+load:
+  web: {user: alice, index: logs, via: d2, burst: 5, takes: 100ms}
+  other: {burst: 1, from: 20ms}
+`
+
+const oneOrNine = "groups.g.node_limit=1,9"
+
+func writeFile(t testing.TB, text string) string {
+	path := filepath.Join(t.TempDir(), "file.yaml")
+	require.NoError(t, os.WriteFile(path, []byte(text), 0o666))
+	return path
+}
+
+func goal(text string, set ...string) size.Options {
+	return size.Options{Goals: []string{text}, Set: set, Runs: 1, Seed: 1}
+}
+
+func answer(t testing.TB, path string, o size.Options) *result.Result {
+	t.Helper()
+	q, err := size.Read(path, o)
+	require.NoError(t, err)
+	r, err := q.Answer(t.Context(), runtime.GOMAXPROCS(0), nil)
+	require.NoError(t, err)
+	return r
+}
+
+func best(s *result.Sizing) string { return strings.Join(s.Lines[s.Best-1].Values, " ") }
+
+func TestChosenLimit(t *testing.T) {
+	for _, test := range []struct {
+		options    size.Options
+		want, says string
+	}{
+		{goal("web.throttled < 2%"), "5", "With node d1 down, 100 % of the admitted"},
+		{goal("g.refused <= 0%", "load.web.burst=37"), "37", "smallest"},
+		{goal("web.served >= 60%"), "3", "smallest"},
+		{goal("other.p95 < 50ms", "cluster.workers=4"), "3", "largest"},
+		{goal("web.throttled < 2%", oneOrNine, "groups.g.resiliency_mode=monitor"), "9", "as if enforced"},
+		{goal("web.throttled < 2%", oneOrNine, "groups.g.resiliency_mode=monitor,soft"), "9 soft", "monitor mode"},
+		{goal("web.throttled < 2%", oneOrNine, "cluster.settings={wlm.workload_group.mode: monitor_only}"), "9", "as if enabled"},
+		{goal("g.throttled < 2%", oneOrNine, "load.web.user=alcie,alice"), "9 alice", "no search reaches"},
+		{goal("web.throttled < 2%", "imported.warnings=[far off]"), "5", "Warning: far off."},
+		{goal("web.throttled < 2%", "load.web={users: 6, group: g, via: [d1, d2], burst: 6, takes: 1s}", "groups.g.node_limit=1,2"), "1", "node_limit 1 to 6"},
+		{goal("web.throttled < 2%", "load.web={user: a, group: g, via: d1, clients: 2, for: 100ms}", "cluster.latency=0s"), "2", "smallest"},
+	} {
+		s := answer(t, writeFile(t, burst), test.options).Sizing
+		require.Equal(t, test.want, best(s), test.options)
+		require.Contains(t, strings.Join(s.Answer, " "), test.says, test.options)
+	}
+}
+
+func TestLimitThatCannotApplyIsAnError(t *testing.T) {
+	for want, options := range map[string]size.Options{
+		`no search reaches group "g"`:                 goal("web.throttled < 2%", "load.web.user=alcie"),
+		`no search reaches group "idle"`:              goal("idle.throttled < 2%", oneOrNine),
+		`no search of load "other" reaches group "g"`: goal("other.throttled < 2%", oneOrNine),
+		"the searches have no user":                   goal("web.throttled < 2%", oneOrNine, "load.web={group: g, burst: 5}"),
+		"the searches have no role":                   goal("web.throttled < 2%", "groups.g.by=role", "load.web={user: bob, group: g, burst: 5}"),
+		"match no index":                              goal("web.throttled < 2%", "load.web.index=logs-*"),
+		"invalid under profile submitted":             {Set: []string{"groups.g.shared_limit=1"}, Profile: "submitted"},
+	} {
+		_, err := size.Read(writeFile(t, burst), options)
+		require.ErrorContains(t, err, want)
+	}
+}
+
+func TestFailingSearchesGetNoLimit(t *testing.T) {
+	o := goal("web.throttled < 2%", oneOrNine)
+	o.Down, o.Profile = "d1", "submitted"
+	r := answer(t, writeFile(t, burst), o)
+	require.Equal(t, check.Failed, r.Verdict)
+	require.Zero(t, r.Sizing.Best)
+	require.Contains(t, r.Sizing.Answer[0], "No limit can be recommended")
+	require.Equal(t, "submitted", r.Profile)
+	require.Contains(t, strings.Join(r.Sizing.Answer, " "), "--profile submitted")
+}
