@@ -159,6 +159,7 @@ real: bin/opensearch ## compares answers, a race and loads with those of a real 
 	$(GO) run ./cmd/wlmsim run scenarios/lag/the-first-completions-are-counted-elsewhere.yaml --opensearch $<
 	$(GO) run ./cmd/wlmsim run scenarios/load/a-timeout-does-not-count-the-queue.yaml --opensearch $<
 	$(GO) run ./internal/tools/loads -for 8s -picture docs/loads.svg $<
+	$(GO) run ./internal/tools/slowlog $<
 
 real-responses: ## compares only the responses and counters; says "not checked" without the jars or a JDK 21
 	.ci/real-responses

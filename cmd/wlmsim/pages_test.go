@@ -33,12 +33,11 @@ var elsewhere = map[string]struct{ file, text, reason string }{
 	"wlmsim explore scenarios/clusters/the-lag-race-of-three-nodes.yaml --schedules 1000": {reason: "it measures the speed"},
 	`go test -overlay "$(wlmsim overlay)" -tags exact ./...`:                              {reason: "the tests are the reader's"},
 
-	"wlmsim import https://localhost:9200 -o mine.yaml":                                                  {reason: "the cluster is the reader's"},
-	"wlmsim import https://localhost:9200 --for 1m --user-count 40 -o mine.yaml":                         {file: "cmd/wlmsim/sizing_test.go", text: "func TestTheSizingPage"},
-	"measured  dashboards 20.3 searches/s, 44.6 ms a shard":                                              {file: "cmd/wlmsim/sizing_test.go", text: "measured  dashboards "},
-	"wlmsim size mine.yaml --set groups.dashboards.node_limit=1,2,none --goal 'dashboards.refused < 2%'": {file: "cmd/wlmsim/sizing_test.go", text: "func TestTheSizingPage"},
-	"wlmsim run mine.yaml --set groups.dashboards.node_limit=2":                                          {file: "cmd/wlmsim/sizing_test.go", text: "func TestTheSizingPage"},
-	"wlmsim import https://search.example:9200 --server-user monitor --requests proxy.csv -o mine.yaml":  {reason: "the cluster is the reader's"},
+	"wlmsim import https://localhost:9200 -o mine.yaml":                                                 {reason: "the cluster is the reader's"},
+	"wlmsim import https://localhost:9200 --for 1m --user-count 40 -o mine.yaml":                        {file: "cmd/wlmsim/sizing_test.go", text: "func TestTheSizingPage"},
+	"wlmsim size mine.yaml --goal 'dashboards.throttled < 2%'":                                          {file: "cmd/wlmsim/sizing_test.go", text: "func TestTheSizingPage"},
+	"wlmsim run mine.yaml --set groups.dashboards.node_limit=2":                                         {file: "cmd/wlmsim/sizing_test.go", text: "func TestTheSizingPage"},
+	"wlmsim import https://search.example:9200 --server-user monitor --requests proxy.csv -o mine.yaml": {reason: "the cluster is the reader's"},
 
 	"wlmsim fuzz --for 1m":                                                   {file: "Makefile", text: "bin/wlmsim fuzz --for "},
 	"wlmsim fuzz --seeds 1..100":                                             {file: "Makefile", text: "bin/wlmsim fuzz --seeds 1.."},

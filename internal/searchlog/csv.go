@@ -27,6 +27,7 @@ func (r *reader) findHeader(head string) (offset int, found bool) {
 			if known := r.countColumns(names); known > most {
 				most, offset = known, position
 				r.delimiter, r.line = delimiter, number
+				r.verbatim = strings.HasPrefix(strings.Replace(line, "service_time", "takes", 1), "time,user,roles,index,takes")
 			}
 		}
 		position += len(line)
@@ -59,6 +60,7 @@ func newCSV(in io.Reader, delimiter rune) *csv.Reader {
 func (r *reader) readCSV(in io.Reader) error {
 	r.Format = CSV
 	rows, titleLines := newCSV(in, r.delimiter), r.line
+	rows.TrimLeadingSpace = rows.TrimLeadingSpace && !r.verbatim
 	header, err := rows.Read()
 	if err != nil {
 		return err
@@ -87,8 +89,6 @@ func (r *reader) readCSV(in io.Reader) error {
 
 // chooseColumns returns the field of each column, or nil for an unused one.
 func (r *reader) chooseColumns(header []string) []*field {
-	joined := strings.Replace(strings.Join(header, ","), "service_time", "takes", 1)
-	r.verbatim = strings.HasPrefix(joined, "time,user,roles,index,takes")
 	var best record
 	for _, name := range header {
 		best.set(r.fieldNamed(name), name)

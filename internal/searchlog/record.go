@@ -53,7 +53,7 @@ func (r *reader) addRecord(rec *record) {
 	r.addTakes(cellOf(takesField))
 	if text := rec[shardsField].text; text != "" {
 		total, _, _ := strings.Cut(strings.TrimPrefix(text, "{total:"), ",")
-		shards, _ := strconv.Atoi(total) // 0: unknown
+		shards, _ := strconv.Atoi(strings.TrimSuffix(total, ".0")) // 0: unknown
 		r.Shards[s.Index] = max(r.Shards[s.Index], shards)
 	}
 	for m := range rec {

@@ -4,9 +4,6 @@
 //
 //	go run ./internal/tools/loads bin/opensearch
 //
-// Then it describes the cluster by what it says of itself, as wlmsim import does, and
-// compares that with the load that it had.
-//
 // The machine has to be idle: the shards of the real nodes wait without using a processor,
 // but all else that the nodes do does.
 package main

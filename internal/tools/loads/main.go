@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -16,7 +15,6 @@ import (
 	"github.com/wlmsim/wlmsim/sim/real"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
-	"github.com/wlmsim/wlmsim/sim/survey"
 	"github.com/wlmsim/wlmsim/sim/world"
 )
 
@@ -54,9 +52,6 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
 	err := measure(ctx, os.Stdout, setups, flag.Arg(0), *runs, *length, *picture)
-	if err == nil && *only == "" {
-		err = describe(ctx, os.Stdout, flag.Arg(0), time.Minute)
-	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
@@ -77,46 +72,6 @@ func measure(ctx context.Context, out io.Writer, setups []setup, dir string, run
 		}
 	}
 	fmt.Fprintf(out, "\n%v\n", total)
-	return nil
-}
-
-// describe imports a real cluster while it has a known load, and simulates what it got.
-func describe(ctx context.Context, out io.Writer, dir string, length time.Duration) error {
-	const rate = 30
-	f, err := setups[0].file(rate, length+10*time.Second)
-	if err != nil {
-		return err
-	}
-	c, nodes, err := real.StartFor(ctx, f.Filled(), dir)
-	if err != nil {
-		return err
-	}
-	defer c.Stop()
-	seen := make(chan error, 1)
-	var draft *survey.Draft
-	go func() {
-		time.Sleep(5 * time.Second) // until the load is there
-		cluster, err := survey.Watch(ctx, survey.Login{URL: c.URLs[0]}, length, func(time.Duration) {})
-		if err == nil {
-			draft = cluster.Draft(40)
-		}
-		seen <- err
-	}()
-	played, err := world.Play(ctx, f.Filled(), nodes, world.Options{})
-	if err := errors.Join(err, <-seen); err != nil {
-		return err
-	}
-	var simulated *result.Result
-	if err := draft.Fit(func(f *scenario.File) (mean time.Duration, err error) {
-		if simulated, err = queue.Run(f, 1); err != nil {
-			return 0, err
-		}
-		return time.Duration(simulated.Searches.Latency.Mean * float64(time.Millisecond)), nil
-	}); err != nil {
-		return err
-	}
-	fmt.Fprintf(out, "\nimported from a cluster with %d searches a second, which took %.0f ms (median) and %.0f ms (p90): %s; simulated they take %.0f ms and %.0f ms\n",
-		rate, played.Searches.Latency.P50, played.Searches.Latency.P90, strings.Join(draft.Measured, "; "), simulated.Searches.Latency.P50, simulated.Searches.Latency.P90)
 	return nil
 }
 
