@@ -22,7 +22,7 @@ func writeGitHub(w io.Writer, results []*result.Result, o Options) error {
 		for _, c := range r.Checks {
 			if level := levels[c.Verdict]; level != "" {
 				fmt.Fprintf(b, "::%s file=%s,line=%d,title=%s::%s\n", level,
-					property(r.File), max(1, c.Line), property(c.Name), data.Replace(checkText(&c)+"\nrepeat: "+r.Repeat))
+					property(r.File), max(1, c.Line), property(c.Name), data(checkText(&c)+"\nrepeat: "+r.Repeat))
 			}
 		}
 	}
@@ -30,9 +30,11 @@ func writeGitHub(w io.Writer, results []*result.Result, o Options) error {
 }
 
 // data escapes a text in an annotation.
-var data = strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A", "\x1b", "\uFFFD", "\x00", "\uFFFD")
+func data(text string) string {
+	return clean(strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A").Replace(text))
+}
 
 // property escapes the value of an annotation's property.
 func property(text string) string {
-	return strings.NewReplacer(":", "%3A", ",", "%2C").Replace(data.Replace(text))
+	return strings.NewReplacer(":", "%3A", ",", "%2C").Replace(data(text))
 }

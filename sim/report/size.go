@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/internal/textfile"
 	"github.com/wlmsim/wlmsim/sim/columns"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -60,7 +61,7 @@ func Sizing(w io.Writer, r *result.Result, o Options) error {
 		text[i] = strings.TrimPrefix(text[i], strings.Repeat(" ", columns.Gap))
 	}
 	p := &printer{w, o}
-	_, err := fmt.Fprintln(w, strings.Join(text, "\n")+"\n")
+	_, err := fmt.Fprintln(w, safetext.NoCommands(strings.Join(text, "\n"))+"\n")
 	for _, sentence := range s.Answer {
 		_, err = fmt.Fprintln(w, p.wrapped(sentence, 0))
 	}
@@ -117,17 +118,14 @@ func worst(l *result.Line) string {
 func SizingCSV(w io.Writer, r *result.Result) error {
 	out := csv.NewWriter(w)
 	s := r.Sizing
-	out.Write(append(slices.Clone(s.Set), "kind", "name", "sent", "served", "refused", "gave_up", "failed", "refused_share", "spread", "median_ms", "p95_ms", "busy"))
+	out.Write(append(csvCells(s.Set), "kind", "name", "sent", "served", "refused", "gave_up", "failed", "refused_share", "spread", "median_ms", "p95_ms", "busy"))
 	for _, l := range s.Lines {
 		row := func(kind, name string, s result.Searches, spread string) {
 			median, p95 := "", ""
 			if s.Latency != nil {
 				median, p95 = number(s.Latency.P50), number(s.Latency.P95)
 			}
-			cells := append(slices.Clone(l.Values), kind, name)
-			for i := range cells {
-				cells[i] = textfile.EscapeCell(cells[i])
-			}
+			cells := csvCells(append(slices.Clone(l.Values), kind, name))
 			for _, n := range []int{s.Sent, s.Served, s.Refused, s.GaveUp, s.Failed} {
 				cells = append(cells, strconv.Itoa(n))
 			}
@@ -145,6 +143,13 @@ func SizingCSV(w io.Writer, r *result.Result) error {
 	}
 	out.Flush()
 	return out.Error()
+}
+
+func csvCells(texts []string) (cells []string) {
+	for _, text := range texts {
+		cells = append(cells, textfile.EscapeCell(clean(text)))
+	}
+	return cells
 }
 
 func number(v float64) string { return strconv.FormatFloat(v, 'g', 4, 64) }

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/columns"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -22,6 +23,12 @@ const lineWidth = 120
 type printer struct {
 	io.Writer
 	Options
+}
+
+// Write takes whole lines, and keeps GitHub Actions from executing any.
+func (p *printer) Write(lines []byte) (int, error) {
+	_, err := io.WriteString(p.Writer, safetext.NoCommands(string(lines)))
+	return len(lines), err
 }
 
 // writeText writes a line for each result, details for those that did not pass, and a
@@ -107,7 +114,7 @@ func (p *printer) check(file string, c *result.Check) {
 	over := strings.Repeat("-", columns.Width(verdict)-checkIndent) // stands for it while the text is wrapped
 	fmt.Fprintf(p, "%s%s\n", verdict, strings.TrimPrefix(p.wrapped(over+checkText(c), checkIndent), over))
 	if line := strings.TrimSpace(p.Source(file, c.Line)); line != "" {
-		place := fmt.Sprintf("%s:%d:", file, c.Line)
+		place := fmt.Sprintf("%s:%d:", clean(file), c.Line)
 		if p.Width > 0 && checkIndent+columns.Width(place+" "+line) > p.Width {
 			p.below(place)
 			place = " "
@@ -327,11 +334,4 @@ func searches(s result.Searches) string {
 }
 
 // clean replaces control characters.
-func clean(text string) string {
-	return strings.Map(func(r rune) rune {
-		if r < ' ' && r != '\t' || r >= 0x7f && r < 0xa0 {
-			return '\uFFFD'
-		}
-		return r
-	}, text)
-}
+func clean(text string) string { return safetext.Line(text) }

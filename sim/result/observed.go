@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+
+	"github.com/wlmsim/wlmsim/internal/safetext"
 )
 
 // Value is one observed value and its name. It is a bool, an int, a float64 or a string.
@@ -22,7 +24,7 @@ func (o Observed) String() string {
 	for _, v := range o {
 		parts = append(parts, fmt.Sprintf("%s %v", v.Name, v.Value))
 	}
-	return strings.Join(parts, ", ")
+	return safetext.Line(strings.Join(parts, ", "))
 }
 
 // MarshalJSON implements [json.Marshaler].

@@ -1,0 +1,55 @@
+package safetext
+
+import (
+	"regexp"
+	"strings"
+	"unicode"
+)
+
+// The bytes of a word and of a line above which [Message] shortens them.
+const (
+	maxWord = 300
+	maxLine = 1000
+)
+
+// Line replaces line breaks and all other control characters except the tab.
+func Line(text string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) && r != '\t' {
+			return unicode.ReplacementChar
+		}
+		return r
+	}, text)
+}
+
+// Message makes each line of an error harmless, and shortens the input that it quotes.
+func Message(text string) string {
+	lines := strings.Split(text, "\n")
+	for i, line := range lines {
+		words := strings.Split(elide(line, maxLine), " ")
+		for j, word := range words {
+			words[j] = elide(word, maxWord)
+		}
+		lines[i] = Line(strings.Join(words, " "))
+	}
+	return NoCommands(strings.Join(lines, "\n"))
+}
+
+// elide drops the middle of a text that is over a limit, since its end often says what is allowed.
+func elide(text string, limit int) string {
+	if len(text) <= limit {
+		return text
+	}
+	return strings.ToValidUTF8(text[:limit/4]+"..."+text[len(text)-limit/4:], "")
+}
+
+var commandStart = regexp.MustCompile(`(?m)^([\t\pZ]*)::`)
+
+// NoCommands breaks up what GitHub Actions would execute as a workflow command: :: at the start
+// of a line, also after blanks, and ##[ anywhere.
+func NoCommands(text string) string {
+	if strings.Contains(text, "::") {
+		text = commandStart.ReplaceAllString(text, "${1}: :")
+	}
+	return strings.ReplaceAll(text, "##[", "## [")
+}
