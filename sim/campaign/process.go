@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -20,6 +21,9 @@ import (
 // grace is how long a process has to write what it has, or its goroutines, before it is
 // killed.
 const grace = 5 * time.Second
+
+// workerMemory is the soft limit at which a worker starts to collect its garbage more often.
+const workerMemory = "GOMEMLIMIT=1400MiB"
 
 // process has the public command do a batch, and hands over each result when it is
 // done, until that is told to be enough. At the limit, an exploration is asked for what
@@ -34,7 +38,8 @@ func (c *campaign) process(ctx context.Context, b batch, out, journal string, ta
 	}
 	end := &ending{}
 	p := c.Start(args...)
-	p.Env = append(p.Environ(), "GOGC=800", fmt.Sprintf("GOMAXPROCS=%d", max(1, b.Processors)))
+	p.Env = append([]string{workerMemory}, p.Environ()...) // of which the last counts
+	p.Env = append(p.Env, "GOGC=800", fmt.Sprintf("GOMAXPROCS=%d", max(1, b.Processors)))
 	if journal != "" {
 		p.Env = append(p.Env, "GOMAXPROCS=1") // so that one schedule is under way
 	}
@@ -115,14 +120,21 @@ type ending struct {
 	noise bytes.Buffer  // what it wrote to standard error
 }
 
+// busy matches a goroutine of the simulation that is not blocked.
+var busy = regexp.MustCompile(`(?m)^goroutine .*\[runn(ing|able).*synctest bubble`)
+
 // check says what it means that the process ended without a result: a panic of a node
 // is a failure, everything else leaves it open.
 func (e *ending) check() check.Result {
 	c := check.Result{Name: ProcessCheck, Verdict: check.Inconclusive}
 	text := e.noise.String()
 	switch why, dump := panicked(text); {
+	case e.limit > 0 && busy.MatchString(text):
+		c.Message = fmt.Sprintf("timeout after %v while still computing: shorten the scenario or raise --limit; it was at:\n%s", e.limit, blocked(text))
 	case e.limit > 0:
 		c.Message = fmt.Sprintf("timeout after %v; blocked on:\n%s", e.limit, blocked(text))
+	case strings.Contains(why, "out of memory") || strings.Contains(why, "cannot allocate memory"):
+		c.Message = "its process ran out of memory: use fewer concurrent searches, shards or nodes"
 	case why != "":
 		c.Verdict, c.Message = check.Failed, "panic in a simulated node: "+why+"\n"+beginning(dump, shownLines)
 	default:

@@ -31,6 +31,9 @@ type checker struct {
 // error, or contains one, gets no second one, since that may only be a consequence.
 func check(f *File, d *decoder) {
 	c := &checker{decoder: d, file: f.Filled()}
+	if !c.withinBounds() {
+		return
+	}
 	c.collect()
 	c.head()
 	c.breaks()
@@ -61,7 +64,7 @@ func (c *checker) shifted(path string, col int, format string, args ...any) {
 }
 
 func (c *checker) word(path, what, word string, allowed []string) {
-	if !slices.Contains(allowed, word) {
+	if !c.hasEnoughErrors() && !slices.Contains(allowed, word) {
 		c.at(path, "%s", unknown(what, word, allowed))
 	}
 }
@@ -442,6 +445,9 @@ func (c *checker) outcome(e *Explore) {
 }
 
 func (c *checker) expression(path string, e Expression, known *names, truth bool) {
+	if c.hasEnoughErrors() {
+		return
+	}
 	if _, col, err := known.compile(e, truth); err != nil {
 		c.shifted(path, c.column(path, e, col), "%v", err)
 	}

@@ -44,7 +44,7 @@ func (p *program) earlier(matches func(*Action) bool) []string {
 
 // earlier checks that an id names an earlier step that matches. It lists them only for an error.
 func (c *checker) earlier(path, what, id string, p *program, matches func(*Action) bool) {
-	if a := p.steps[id]; a == nil || !matches(a) {
+	if a := p.steps[id]; (a == nil || !matches(a)) && !c.hasEnoughErrors() {
 		c.word(path, what, id, p.earlier(matches))
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/wlmsim/wlmsim/internal/safetext"
 )
 
 // MaxFaults is the maximum number of errors that [Faults.Error] shows.
@@ -47,7 +49,8 @@ func (fs Faults) Error() string {
 // String returns the error as [Faults.Error] shows it, with a final newline.
 func (f Fault) String() string {
 	text, col := window([]rune(f.Text), f.Col)
-	return fmt.Sprintf("%s:%d:%d: %s\n    %s\n    %s^\n", f.File, f.Line, f.Col, f.Message, string(text), indent(text, col))
+	return fmt.Sprintf("%s:%d:%d: %s\n    %s\n    %s^\n", safetext.Line(f.File), f.Line, f.Col,
+		safetext.Message(safetext.Line(f.Message)), safetext.Line(string(text)), indent(text, col))
 }
 
 // window returns the part of a long line around col, and the position of col in it.

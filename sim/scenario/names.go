@@ -104,6 +104,9 @@ func (n *names) compile(e Expression, truth bool) (*Program, int, error) {
 	if status, err := strconv.Atoi(text); err == nil && n.answer && truth {
 		text = fmt.Sprintf("status == %d", status)
 	}
+	if err := checkCost(text); err != nil {
+		return nil, 0, err
+	}
 	r := &resolver{names: n, made: map[ast.Node]bool{}}
 	options := []expr.Option{expr.Env(n.mentioned(text)), expr.Patch(r), expr.DisableBuiltin("duration")}
 	if truth {

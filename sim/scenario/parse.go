@@ -3,7 +3,6 @@ package scenario
 import (
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"reflect"
 	"strings"
@@ -59,9 +58,9 @@ func (d *decoder) file(root ast.Node, set []string) *File {
 
 // Read parses the file at a path and its traces.
 func Read(path string, set ...string) (*File, error) {
-	text, err := os.ReadFile(path)
+	text, err := readText(path)
 	if err != nil {
-		return nil, fmt.Errorf("read scenario: %w", err)
+		return nil, err
 	}
 	f, err := Parse(path, text, set...)
 	if err != nil {

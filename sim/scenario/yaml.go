@@ -12,11 +12,13 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// Bounds on the text of a file, so that reading it cannot exhaust the stack.
-const (
-	MaxFileBytes = 1 << 20
-	maxNesting   = 32 // brackets within brackets, or dashes on one line
-)
+// MaxFileBytes was the size limit of a file.
+//
+// Deprecated: files can be larger now; [Parse] reports the limit.
+const MaxFileBytes = 1 << 20
+
+// maxNesting bounds brackets within brackets, and dashes on one line, to protect the stack.
+const maxNesting = 32
 
 // source is the text to which errors refer.
 type source struct {
@@ -60,7 +62,7 @@ func (d *decoder) parse(text []byte) (node ast.Node) {
 		return nil
 	}
 	tokens := lexer.Tokenize(string(text))
-	if !d.admit(tokens) {
+	if !d.admit(tokens) || !d.admitCost(tokens) {
 		return nil
 	}
 	file, err := parseInChunks(tokens, chunkEntries)
@@ -73,12 +75,12 @@ func (d *decoder) parse(text []byte) (node ast.Node) {
 
 func unreadable(text []byte) string {
 	switch {
-	case len(text) > MaxFileBytes:
-		return fmt.Sprintf("the file has %d bytes: at most %d", len(text), MaxFileBytes)
+	case len(text) > maxTextBytes:
+		return fmt.Sprintf("the file has %d bytes: at most %d", len(text), maxTextBytes)
 	case !utf8.Valid(text):
 		return "the file is not UTF-8 text"
 	}
-	return ""
+	return tooCostlyToScan(string(text))
 }
 
 // admit reports YAML features that the format does not have, and nesting that is too
@@ -95,7 +97,7 @@ func (d *decoder) admit(tokens token.Tokens) bool {
 		case token.SequenceStartType, token.MappingStartType:
 			depth++
 		case token.SequenceEndType, token.MappingEndType:
-			depth--
+			depth = max(0, depth-1)
 		case token.SequenceEntryType:
 			dashes++
 		}

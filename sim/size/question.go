@@ -126,7 +126,7 @@ func (q *Question) prepare() error {
 	if len(q.goals) > 0 && len(q.lines) > 1 && !slices.ContainsFunc(q.lines, func(l line) bool { return l.inert == nil && !l.Free }) {
 		return q.lines[0].inert
 	}
-	return nil
+	return q.checkWork()
 }
 
 // profiled returns a filled copy of a file, with the profile of the options.

@@ -1,0 +1,181 @@
+package scenario
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster"
+)
+
+// Bounds on the work of one run. Traces are exempt: their cost is linear in their size.
+const (
+	maxRequests   = 20_000_000
+	maxConcurrent = 100_000
+	maxRunTime    = Duration(31 * 24 * time.Hour)
+)
+
+// CheckWork returns [Faults] if a simulation of a valid file could not finish. [Parse] does not
+// call it, since a live cluster can serve a load for as long as it likes.
+func (f *File) CheckWork() error {
+	filled := f.Filled()
+	_, faults := filled.countRequests()
+	return slices.Concat(faults, filled.checkConcurrency(), filled.checkRunTime()).orNil()
+}
+
+// EstimatedRequests returns about how many requests a run sends, without those of traces.
+func (f *File) EstimatedRequests() float64 {
+	total, _ := f.Filled().countRequests()
+	return total
+}
+
+func (f *File) countRequests() (total float64, faults Faults) {
+	largest, largestPath := 0.0, ""
+	add := func(path string, requests float64) {
+		total += requests
+		if requests > largest {
+			largest, largestPath = requests, path
+		}
+	}
+	for i := range f.Load {
+		l := &f.Load[i]
+		if requests := f.requestsOf(l); math.IsInf(requests, 0) {
+			faults = append(faults, f.Fault("load."+l.Name, "load %s can loop while no time passes: think and cluster.latency are 0s, "+
+				"and a search can end at once, as when it is throttled; set think, such as 1ms", l.Name))
+		} else {
+			add("load."+l.Name, requests)
+		}
+	}
+	for i, s := range f.Steps {
+		add(fmt.Sprintf("steps[%d]", i), float64(max(1, s.Times)*max(1, cmp.Or(s.Search, &Search{}).Searches)))
+	}
+	if total > maxRequests {
+		faults = append(faults, f.Fault(largestPath, "a run would send about %.0f searches and other requests: at most %d; shorten this part or slow it down", total, maxRequests))
+	}
+	return total, faults
+}
+
+// requestsOf estimates the requests of a load. It is infinite if the clock could stand still.
+func (f *File) requestsOf(l *Load) float64 {
+	if l.Clients > 0 {
+		return f.closedLoopRequests(l)
+	}
+	requests := float64(max(1, l.Burst))
+	switch {
+	case l.Rate.Count > 0:
+		requests *= l.Rate.Count * float64(l.For) / float64(l.Rate.Per)
+	case l.Every > 0:
+		requests *= math.Ceil(float64(l.For) / float64(l.Every))
+	}
+	if r := l.Retry; r != nil && (slices.Contains(r.Statuses, 200) || r.Wait+f.Cluster.Latency.Max == 0 && f.mayFailAtOnce(l)) {
+		requests *= float64(r.Attempts) // every attempt ends like the first
+	}
+	return requests
+}
+
+// closedLoopRequests divides the duration by the cycle time: that of a served search, as far as
+// the workers keep up, or that of a 429 for the clients over the limits.
+func (f *File) closedLoopRequests(l *Load) float64 {
+	c := &f.Cluster
+	turnaround := l.Think + c.Latency.Min + c.Latency.Max
+	service := f.typicalServiceTime(l)
+	served := float64(l.For) * min(float64(l.Clients)/float64(turnaround+service), float64(c.Workers*c.Data)/float64(service))
+	if r := l.Retry; r != nil && slices.Contains(r.Statuses, 429) {
+		turnaround += r.Wait
+	}
+	if turnaround == 0 && f.mayFailAtOnce(l) {
+		return math.Inf(1)
+	}
+	excess := max(0, l.Clients-f.admitted(l, c.Managers+c.Data+c.Coordinators))
+	return max(served, float64(excess)*float64(l.For)/float64(max(1, turnaround)))
+}
+
+// typicalServiceTime returns that of the slowest index of a load.
+func (f *File) typicalServiceTime(l *Load) (longest Duration) {
+	for _, name := range f.Cluster.Resolve(l.Index) {
+		t := cmp.Or(l.Takes, f.Cluster.Indices[name].Takes)
+		longest = max(longest, t.Fixed, t.Mean, t.P50, t.Min)
+	}
+	return longest
+}
+
+// admitted returns how many concurrent searches of a load fit the limits on some nodes, and the queues.
+func (f *File) admitted(l *Load, nodes int) int {
+	if nodeName.MatchString(l.Via.Word) {
+		nodes = 1
+	}
+	return min(f.permits(l, nodes), (f.Cluster.Workers+f.Cluster.Queue)*f.Cluster.Data)
+}
+
+// permits returns how many permits the group of a load has on some nodes.
+func (f *File) permits(l *Load, nodes int) int {
+	name := l.Group
+	if len(f.Rules) > 0 {
+		for sender := range f.Senders(l) {
+			name = cmp.Or(f.Tagger().Group(sender.User, sender.Roles, sender.Index), name)
+			break // the first stands for all
+		}
+	}
+	for _, g := range f.Groups {
+		if limit := int(max(0, g.NodeLimit))*nodes + int(max(0, g.SharedLimit)); g.Name == name && limit > 0 {
+			if g.By != "" && g.By != cluster.ByGroup {
+				limit *= max(1, l.Users)
+			}
+			return limit
+		}
+	}
+	return math.MaxInt
+}
+
+// mayFailAtOnce reports whether a search of a load may be throttled or rejected, or find its node down.
+func (f *File) mayFailAtOnce(l *Load) bool {
+	competing := l.Clients == 0 || len(f.Load) > 1 || slices.ContainsFunc(f.Steps, func(s Step) bool { return s.Search != nil })
+	return l.Clients > min(f.permits(l, 1), f.Cluster.Workers+f.Cluster.Queue) ||
+		competing && f.permits(l, 1) < math.MaxInt ||
+		slices.ContainsFunc(f.Steps, func(s Step) bool {
+			return s.Crash != nil || s.Leave != nil || s.DeleteIndex != nil || s.PutGroup != nil && s.PutGroup.NodeLimit > 0
+		})
+}
+
+// checkConcurrency bounds the clients and the admitted searches of bursts that start together.
+func (f *File) checkConcurrency() Faults {
+	starting := map[Duration]int{}
+	for i := range f.Load {
+		l := &f.Load[i]
+		burst := l.Burst
+		if burst > 1 && l.Retry == nil { // a throttled search holds no memory
+			burst = min(burst, f.permits(l, len(f.NodeNames())))
+		}
+		starting[l.From] += l.Clients + burst
+		if n := starting[l.From]; n > maxConcurrent {
+			return Faults{f.Fault("load."+l.Name, "bursts and clients would start %d concurrent searches: at most %d", n, maxConcurrent)}
+		}
+	}
+	return nil
+}
+
+func (f *File) checkRunTime() Faults {
+	end, lastPath := Duration(0), ""
+	reach := func(path string, at Duration) {
+		if at > end {
+			end, lastPath = at, path
+		}
+	}
+	for _, l := range f.Load {
+		reach("load."+l.Name, l.From+l.For)
+	}
+	ends := map[string]Duration{}
+	for i, s := range f.Steps {
+		at := ends[s.After] + s.At + s.Every*Duration(max(0, s.Times-1))
+		reach(fmt.Sprintf("steps[%d]", i), at)
+		if s.ID() != "" {
+			ends[s.ID()] = at
+		}
+	}
+	if end > maxRunTime {
+		return Faults{f.Fault(lastPath, "a run would last %v: at most %v, since even idle nodes exchange heartbeats", end, maxRunTime)}
+	}
+	return nil
+}
