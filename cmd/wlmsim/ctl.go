@@ -9,7 +9,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -151,11 +150,11 @@ func (f *ctlFlags) client() (*console.Client, error) {
 		f.ca = cmp.Or(f.ca, filepath.Join(f.secure, "ca.pem"))
 	}
 	if f.secure != "" && f.password == "" {
-		password, err := os.ReadFile((&secureFlags{dir: f.secure}).passwordFile())
+		password, err := (&secureFlags{dir: f.secure}).readPassword(f.user)
 		if err != nil {
 			return nil, fmt.Errorf("--secure: %w", err)
 		}
-		f.password = string(password)
+		f.password = password
 	}
 	if !strings.Contains(f.address, "://") {
 		f.address = scheme(f.ca != "") + "://" + f.address

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/internal/textfile"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -33,8 +34,18 @@ func readScenarios(s streams, paths, set []string) (runnable, exploring []scenar
 	return runnable, exploring, err
 }
 
-// readFiles reads all files of the paths, and writes the faults of all.
+// readFiles reads all files of the paths, and writes the faults of all. A run of each must be able to finish.
 func readFiles(s streams, paths, set []string) ([]scenarioFile, error) {
+	return readFilesWith(s, paths, func(path string, _ ...string) (*scenario.File, error) {
+		f, err := scenario.Read(path, set...)
+		if err != nil {
+			return nil, err
+		}
+		return f, f.CheckWork()
+	})
+}
+
+func readFilesWith(s streams, paths []string, read func(string, ...string) (*scenario.File, error)) ([]scenarioFile, error) {
 	files, err := findScenarios(paths)
 	if err != nil {
 		return nil, usageError{err}
@@ -42,7 +53,7 @@ func readFiles(s streams, paths, set []string) ([]scenarioFile, error) {
 	bad := 0
 	for i := range files {
 		f := &files[i]
-		if f.parsed, err = scenario.Read(f.path, set...); err == nil {
+		if f.parsed, err = read(f.path); err == nil {
 			if warnings := f.parsed.Warnings(); len(warnings) > 0 {
 				fmt.Fprintln(s.err, harmless(warnings.Error()))
 			}
@@ -52,7 +63,7 @@ func readFiles(s streams, paths, set []string) ([]scenarioFile, error) {
 		if faults, ok := errors.AsType[scenario.Faults](err); ok {
 			fmt.Fprint(s.err, harmless(strings.TrimRight(faults.Error(), "\n"))+"\n")
 		} else {
-			fmt.Fprintln(s.err, err)
+			fmt.Fprintln(s.err, harmless(safetext.Line(err.Error())))
 		}
 	}
 	if bad > 0 {
@@ -63,14 +74,7 @@ func readFiles(s streams, paths, set []string) ([]scenarioFile, error) {
 
 // harmless replaces what would do something to a terminal: a file that is no
 // text is shown, too.
-func harmless(text string) string {
-	return strings.Map(func(r rune) rune {
-		if r < ' ' && r != '\t' && r != '\n' || r >= 0x7f && r < 0xa0 {
-			return '\uFFFD'
-		}
-		return r
-	}, text)
-}
+func harmless(text string) string { return safetext.Message(text) }
 
 // findScenarios lists the files of the paths: a folder means every .yaml file
 // under it, by name. A file that is met twice counts once.
@@ -105,7 +109,9 @@ func findScenarios(paths []string) ([]scenarioFile, error) {
 				err = fmt.Errorf("folder %s has no .yaml file; wlmsim init %s writes a first scenario", path, filepath.Join(path, "first.yaml"))
 			}
 		}
-		faults = append(faults, err)
+		if err != nil {
+			faults = append(faults, errors.New(safetext.Line(err.Error())))
+		}
 	}
 	return files, errors.Join(faults...)
 }

@@ -1,6 +1,13 @@
 package main
 
-import "runtime/debug"
+import (
+	"context"
+	"math"
+	"runtime/debug"
+	"runtime/metrics"
+	"sync"
+	"time"
+)
 
 const (
 	// usualGarbage is Go's own, unless GOGC says otherwise.
@@ -18,5 +25,33 @@ func collectLess() (back func()) {
 	if before != usualGarbage {
 		debug.SetGCPercent(before)
 	}
-	return func() { debug.SetGCPercent(before) }
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	running.Go(func() { boundGarbage(ctx) })
+	return func() {
+		cancel()
+		running.Wait()
+		debug.SetGCPercent(before)
+	}
+}
+
+// softMemory is the size of the process from which garbage is collected more often.
+const softMemory = 550 << 20
+
+// boundGarbage sets a soft memory limit until ctx ends, unless GOMEMLIMIT has. The limit stays
+// above what is in use, or else a large cluster would do little but collect.
+func boundGarbage(ctx context.Context) {
+	if debug.SetMemoryLimit(-1) != math.MaxInt64 {
+		return
+	}
+	defer debug.SetMemoryLimit(math.MaxInt64)
+	used := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"}}
+	for ctx.Err() == nil {
+		metrics.Read(used)
+		debug.SetMemoryLimit(max(softMemory, int64(used[0].Value.Uint64()+used[1].Value.Uint64())*3/2))
+		select {
+		case <-time.After(time.Second / 2):
+		case <-ctx.Done():
+		}
+	}
 }

@@ -51,7 +51,7 @@ func execute(s streams, args []string) int {
 	root.SetErr(s.err)
 	c, err := root.ExecuteContextC(ctx)
 	if err != nil && err.Error() != "" {
-		fmt.Fprintln(s.err, "wlmsim:", err)
+		fmt.Fprintln(s.err, "wlmsim:", harmless(err.Error()))
 		if !ran {
 			fmt.Fprintf(s.err, "see %s --help\n", c.CommandPath())
 		}

@@ -25,7 +25,7 @@ keys in it.`,
 }
 
 func migrate(s streams, paths []string, exploration bool) error {
-	files, err := readFiles(s, paths, nil)
+	files, err := readFilesWith(s, paths, scenario.Read)
 	if err != nil {
 		return err
 	}

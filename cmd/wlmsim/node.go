@@ -29,6 +29,7 @@ type nodeFlags struct {
 	switches   []string
 	settings   []string
 	users      string
+	admins     []string
 	userRoles  []string
 	gossipKey  string
 	cert, key  string
@@ -47,8 +48,9 @@ func (f *nodeFlags) register(flags *pflag.FlagSet) {
 	flags.StringArrayVar(&f.settings, "setting", nil,
 		"cluster setting of a new cluster: KEY=VALUE (repeatable); defaults: "+cluster.SettingMode+"=enabled, "+cluster.SettingRuleRefresh+"=1000")
 	flags.StringVar(&f.users, "users", "", "YAML file of users, bcrypt hashes and roles; only they may log in")
+	flags.StringArrayVar(&f.admins, "admin", nil, "`USER` who may change groups, rules and settings, use /_wlmsim and send identity headers; others get 403 (repeatable); default: every user may")
 	flags.StringArrayVar(&f.userRoles, "user-role", nil, "NAME=ROLE, both percent-encoded: a role of a user, in addition to those in the request (repeatable)")
-	flags.StringVar(&f.gossipKey, "gossip-key", "", "key that encrypts gossip, 32, 48 or 64 hex digits, the same on every node")
+	flags.StringVar(&f.gossipKey, "gossip-key", "", "key that encrypts gossip, 32, 48 or 64 hex digits, the same on every node; set WLMSIM_GOSSIP_KEY to keep it off the command line")
 	flags.StringVar(&f.cert, "tls-cert", "", "PEM certificate of the node, for raft and HTTP")
 	flags.StringVar(&f.key, "tls-key", "", "PEM key of the certificate")
 	flags.StringVar(&f.ca, "tls-ca", "", "PEM certificate of the authority that signed every node's certificate")
@@ -60,9 +62,10 @@ func (f *nodeFlags) register(flags *pflag.FlagSet) {
 	flags.BoolVarP(&f.verbose, "verbose", "v", false, "log debug messages of the nodes")
 }
 
-// args returns the flags again, for a node in a process of its own.
+// args returns the flags again, for a node in a process of its own. The gossip key is not
+// among them, since every user of a machine can read command lines.
 func (f *nodeFlags) args() []string {
-	args := []string{"--profile", f.profile, "--users", f.users, "--gossip-key", f.gossipKey, "--tls-cert", f.cert, "--tls-key", f.key, "--tls-ca", f.ca, "--remote-ca", f.remoteCA,
+	args := []string{"--profile", f.profile, "--users", f.users, "--tls-cert", f.cert, "--tls-key", f.key, "--tls-ca", f.ca, "--remote-ca", f.remoteCA,
 		fmt.Sprintf("--allow-holds=%t", f.allowHolds), fmt.Sprintf("--query-group-alias=%t", f.queryGroup), fmt.Sprintf("--no-principals=%t", f.unnamed), fmt.Sprintf("--strict=%t", f.strict), fmt.Sprintf("--verbose=%t", f.verbose)}
 	for _, s := range f.switches {
 		args = append(args, "--set", s)
@@ -72,6 +75,9 @@ func (f *nodeFlags) args() []string {
 	}
 	for _, s := range f.userRoles {
 		args = append(args, "--user-role", s)
+	}
+	for _, name := range f.admins {
+		args = append(args, "--admin", name)
 	}
 	return args
 }
@@ -100,6 +106,8 @@ func (f *nodeFlags) options(stderr io.Writer) (live.NodeOptions, error) {
 		o.REST.Users, err = readUsers(f.users)
 		fault(err)
 	}
+	o.REST.Admins = f.admins
+	fault(f.checkAdmins(o.REST.Users))
 	o.REST.Roles, err = f.readUserRoles()
 	fault(err)
 	o.REST.AllowHolds, o.REST.QueryGroupAlias, o.REST.NoPrincipals = f.allowHolds, f.queryGroup, f.unnamed
@@ -204,6 +212,9 @@ A node that listens off loopback needs a gossip key, TLS files and users.`,
 			}
 			for _, r := range roles {
 				given.Roles = append(given.Roles, cluster.Role(r))
+			}
+			if !followInput { // else up has warned
+				f.warnWithoutAdmins(s.err, o.HTTP)
 			}
 			return runNode(c.Context(), s, given, nodeBehaviour{format: format, followInput: followInput, leave: leave})
 		},

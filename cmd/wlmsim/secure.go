@@ -24,6 +24,9 @@ import (
 type secureFlags struct {
 	dir, password string
 	names         []string
+
+	admins    []string
+	passwords map[string]string // by user
 }
 
 // generatedUsers is the file by which a folder is known to be one of --secure.
@@ -42,13 +45,16 @@ func (s *secureFlags) generate(f *nodeFlags, file *scenario.File) error {
 	case len(entries) > 0 && !slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() == generatedUsers }):
 		return fmt.Errorf("--secure %s: the folder has other files, which might be overwritten: name a new one", s.dir)
 	}
-	s.password = cmp.Or(s.password, rand.Text())
+	s.admins = f.admins
+	if len(s.admins) == 0 {
+		s.password = cmp.Or(s.password, rand.Text())
+	}
 	users, err := s.users(f, file)
 	if err != nil {
 		return err
 	}
 	f.users, f.userRoles = filepath.Join(s.dir, generatedUsers), nil
-	if err := cmp.Or(os.MkdirAll(s.dir, 0o755), os.RemoveAll(s.passwordFile()), os.WriteFile(f.users, users, 0o600)); err != nil {
+	if err := cmp.Or(os.MkdirAll(s.dir, 0o755), os.RemoveAll(s.passwordFile()), os.RemoveAll(s.passwordsFile()), os.WriteFile(f.users, users, 0o600)); err != nil {
 		return fmt.Errorf("--secure: %w", err)
 	}
 	made, err := live.NewSecurity(s.dir, s.names...)
@@ -62,16 +68,22 @@ func (s *secureFlags) users(f *nodeFlags, file *scenario.File) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	hash, err := bcrypt.GenerateFromPassword([]byte(s.password), bcrypt.MinCost) // the password itself lies beside it
-	if err != nil {
-		return nil, fmt.Errorf("--password: %w", err)
-	}
 	names := slices.AppendSeq([]string{live.Admin, "alice", "bob"}, maps.Keys(roles))
+	names = append(names, s.admins...)
 	if file != nil {
 		names = append(names, world.UserNames(file)...)
 	}
 	users := map[string]any{}
+	s.passwords = map[string]string{}
+	var hash []byte
 	for _, name := range names {
+		s.passwords[name] = cmp.Or(s.password, rand.Text())
+		if hash == nil || s.password == "" {
+			hash, err = bcrypt.GenerateFromPassword([]byte(s.passwords[name]), bcrypt.MinCost) // the password itself lies beside it
+		}
+		if err != nil {
+			return nil, fmt.Errorf("--password: %w", err)
+		}
 		users[name] = map[string]any{"hash": string(hash), "roles": roles[name]}
 	}
 	return json.MarshalIndent(users, "", " ")
@@ -79,11 +91,37 @@ func (s *secureFlags) users(f *nodeFlags, file *scenario.File) ([]byte, error) {
 
 func (s *secureFlags) passwordFile() string { return filepath.Join(s.dir, "password") }
 
+// passwordsFile exists if each user has a different password.
+func (s *secureFlags) passwordsFile() string { return filepath.Join(s.dir, "passwords.json") }
+
+// readPassword returns the password that a running cluster has written for a user.
+func (s *secureFlags) readPassword(user string) (string, error) {
+	text, err := os.ReadFile(s.passwordsFile())
+	if errors.Is(err, os.ErrNotExist) {
+		text, err = os.ReadFile(s.passwordFile())
+		return string(text), err
+	}
+	var passwords map[string]string
+	err = cmp.Or(err, json.Unmarshal(text, &passwords))
+	return passwords[user], err
+}
+
+// loadUser returns who sends the load of a scenario on behalf of its users.
+func (s *secureFlags) loadUser() string { return cmp.Or(cmp.Or(s.admins...), live.Admin) }
+
 // ready writes the password. It comes last, so that a health check which needs it also waits
 // for the groups and rules of a scenario.
 func (s *secureFlags) ready(log io.Writer) error {
 	if s.dir == "" {
 		return nil
+	}
+	if s.password == "" {
+		fmt.Fprintf(log, "each user's password is in %s, and that of admin also in %s\n", s.passwordsFile(), s.passwordFile())
+		all, _ := json.MarshalIndent(s.passwords, "", " ") // strings always encode
+		return cmp.Or(os.WriteFile(s.passwordsFile(), all, 0o600), os.WriteFile(s.passwordFile(), []byte(s.passwords[live.Admin]), 0o600))
+	}
+	if len(s.admins) > 0 {
+		fmt.Fprintln(log, "warning: all users share --password, so each can log in as an admin; leave it out to get one for each user")
 	}
 	fmt.Fprintf(log, "the password of admin, alice and bob is in %s\n", s.passwordFile())
 	return os.WriteFile(s.passwordFile(), []byte(s.password), 0o600)

@@ -8,6 +8,7 @@ import (
 	"io"
 	"maps"
 	"os"
+	"os/exec"
 	"os/signal"
 	"path/filepath"
 	"slices"
@@ -88,7 +89,7 @@ when the process that started it ends, even by kill -9.`,
 					return err
 				}
 			}
-			if err := control.checkFaults(&o); err != nil {
+			if err := control.checkFaults(&o, f.admins); err != nil {
 				return err
 			}
 			f.allowHolds = f.allowHolds || control.allowFaults
@@ -101,6 +102,7 @@ when the process that started it ends, even by kill -9.`,
 			if file != nil {
 				o.Node.Processors, o.Node.Workers, o.Node.Queue = file.Cluster.Processors, file.Cluster.Workers, file.Cluster.Queue
 			}
+			f.warnWithoutAdmins(s.err, o.HTTP, control.address)
 			if processes {
 				if o.Process, err = processStarter(s, &f); err != nil {
 					return err
@@ -125,7 +127,7 @@ when the process that started it ends, even by kill -9.`,
 	flags.BoolVar(&processes, "processes", false, "run every node in its own process")
 	flags.BoolVar(&exitWithParent, "exit-with-parent", false, "stop the cluster when the process that started this one ends")
 	flags.StringVar(&secure.dir, "secure", "", "folder in which to make a certificate and users at each start, and use them with a new gossip key; clients need its files ca.pem and password")
-	flags.StringVar(&secure.password, "password", "", "password of the users of --secure; default: a random one")
+	flags.StringVar(&secure.password, "password", "", "password of the users of --secure; default: a random one, and with --admin one for each user, in passwords.json")
 	flags.StringSliceVar(&secure.names, "tls-name", nil, "names or addresses for the certificate of --secure, besides localhost and those of this machine")
 	flags.StringVar(&path, "scenario", "", "scenario file with the cluster and load to run")
 	flags.StringVar(&format, "format", "text", "format of the cluster's description: text or json")
@@ -152,7 +154,10 @@ func processStarter(s streams, f *nodeFlags) (func(live.NodeOptions) (live.Membe
 		if len(o.Join) > 0 {
 			args = append(args, "--join", strings.Join(o.Join, ","))
 		}
-		p, err := live.StartProcess(o.Name, path, args, s.err)
+		command := exec.Command(path, args...)
+		command.Env = append(os.Environ(), "WLMSIM_GOSSIP_KEY="+f.gossipKey)
+		command.Stderr = s.err
+		p, err := live.StartCommand(o.Name, command)
 		if err != nil {
 			return nil, err
 		}
@@ -212,7 +217,7 @@ func serveUp(ctx context.Context, s streams, c *live.Cluster, o live.NodeOptions
 		return err
 	}
 	err = control.serve(ctx, s.err, c, o, index, func(ctx context.Context) error {
-		return offer(ctx, s.err, c, file, groups, o.Security, secure.password)
+		return offer(ctx, s.err, c, file, groups, o.Security, secure)
 	})
 	fmt.Fprintln(s.err, "stopping")
 	return err
@@ -245,6 +250,9 @@ func curl(o live.NodeOptions) string {
 	}
 	if len(o.REST.Users) > 0 {
 		user = slices.Min(slices.Collect(maps.Keys(o.REST.Users)))
+	}
+	if len(o.REST.Admins) > 0 {
+		user = o.REST.Admins[0]
 	}
 	return command + " -u '" + strings.ReplaceAll(user, "'", `'\''`) + "'"
 }

@@ -34,15 +34,15 @@ type upControl struct {
 }
 
 func (u *upControl) register(flags *pflag.FlagSet) {
-	flags.BoolVar(&u.allowFaults, "allow-faults", false, "let wlmsim ctl and the live page inject faults; implies --allow-holds; on loopback only")
+	flags.BoolVar(&u.allowFaults, "allow-faults", false, "let wlmsim ctl and the live page inject faults; implies --allow-holds; off loopback it needs --admin")
 	flags.StringVar(&u.address, "control", "", fmt.Sprintf("ip:port of the live page and the control API; default: port %d if --http has port %d, otherwise a free one", defaultControlPort, defaultHTTPPort))
 }
 
-// checkFaults returns an error if other machines could inject faults.
-func (u *upControl) checkFaults(o *live.Options) error {
+// checkFaults returns an error if any user on another machine could inject faults.
+func (u *upControl) checkFaults(o *live.Options, admins []string) error {
 	for _, address := range []string{o.HTTP, u.address} {
-		if at, err := netip.ParseAddrPort(address); err == nil && u.allowFaults && !at.Addr().IsLoopback() {
-			return usageError{fmt.Errorf("--allow-faults works on loopback only, not on %s", address)}
+		if u.allowFaults && len(admins) == 0 && offLoopback(address) {
+			return usageError{fmt.Errorf("--allow-faults works on loopback only, not on %s, unless --admin says who may inject them", address)}
 		}
 	}
 	return nil

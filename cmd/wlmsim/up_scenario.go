@@ -25,7 +25,7 @@ const countsEvery = time.Second
 // readUpScenario reads the file whose cluster `up` shall be, and puts into the
 // flags and options what it says and no flag does.
 func readUpScenario(s streams, path string, given *pflag.FlagSet, f *nodeFlags, o *live.Options) (*scenario.File, error) {
-	files, err := readFiles(s, []string{path}, nil)
+	files, err := readFilesWith(s, []string{path}, scenario.Read)
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +82,7 @@ func assignments[V ~string](prefix string, m map[string]V) []string {
 
 // offer offers the file's load to the cluster until the context ends, and tells
 // the counts.
-func offer(ctx context.Context, out io.Writer, c *live.Cluster, f *scenario.File, groups map[string]string, security live.Security, password string) error {
+func offer(ctx context.Context, out io.Writer, c *live.Cluster, f *scenario.File, groups map[string]string, security live.Security, secure *secureFlags) error {
 	if f == nil || len(f.Load) == 0 {
 		<-ctx.Done()
 		return nil
@@ -97,7 +97,7 @@ func offer(ctx context.Context, out io.Writer, c *live.Cluster, f *scenario.File
 	for _, m := range c.Members {
 		urls[m.Name()] = scheme(config != nil) + "://" + m.Addresses().HTTP
 	}
-	d := live.Drive(ctx, live.DriverConfig{File: f, URLs: urls, Groups: groups, Seed: f.Seed, Password: password, Client: &http.Client{Transport: transport}})
+	d := live.Drive(ctx, live.DriverConfig{File: f, URLs: urls, Groups: groups, Seed: f.Seed, User: secure.loadUser(), Password: secure.passwords[secure.loadUser()], Client: &http.Client{Transport: transport}})
 	defer d.Wait()
 	tick := time.NewTicker(countsEvery)
 	defer tick.Stop()

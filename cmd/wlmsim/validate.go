@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	"github.com/spf13/cobra"
+
+	"github.com/wlmsim/wlmsim/internal/safetext"
 )
 
 func newValidate(s streams) *cobra.Command {
@@ -23,7 +25,7 @@ output. A folder means every .yaml file under it.`,
 				return err
 			}
 			for _, f := range files {
-				if _, err := fmt.Fprintf(s.out, "%s: ok\n", f.path); err != nil {
+				if _, err := fmt.Fprintf(s.out, "%s: ok\n", safetext.NoCommands(safetext.Line(f.path))); err != nil {
 					return err
 				}
 			}

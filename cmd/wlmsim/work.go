@@ -54,10 +54,16 @@ func (w *work) add(c *cobra.Command, what, out string) {
 	w.shrink.add(c)
 }
 
+// maxJobs is more processes than a machine has cores.
+const maxJobs = 1024
+
 func (w *work) check() error {
 	faults := []error{report.CheckFormat(w.format), w.shrink.check(w.out)}
 	if w.jobs < 0 {
 		faults = append(faults, fmt.Errorf("--jobs %d: want 0 or more", w.jobs))
+	}
+	if w.jobs > maxJobs {
+		faults = append(faults, fmt.Errorf("--jobs %d: at most %d", w.jobs, maxJobs))
 	}
 	if w.limit <= 0 {
 		faults = append(faults, fmt.Errorf("--limit %v: want more than 0", w.limit))

@@ -328,7 +328,11 @@ func (c *call) cat(t *table) error {
 	if err := t.sort(list(c.query.Get("s"))); err != nil {
 		return err
 	}
-	t = t.pick(list(c.query.Get("h")))
+	names := list(c.query.Get("h"))
+	if err := c.reserveTable(t, names); err != nil {
+		return err
+	}
+	t = t.pick(names)
 	if c.structured() {
 		return c.reply(t.objects())
 	}

@@ -187,6 +187,9 @@ type Config struct {
 	// Users are the users for basic auth, by name. nil accepts any name with any
 	// password.
 	Users map[string]User
+	// Admins are the only Users who may change groups, rules and settings, use /_wlmsim and send
+	// identity headers. If there are none, every user may.
+	Admins []string
 	// Roles are additional roles by user name, if Users is nil.
 	Roles map[string][]string
 	// AllowHolds enables /_wlmsim/holds. It needs Holds.
@@ -231,7 +234,7 @@ func (c *Config) check() error {
 	if c.NoPrincipals && c.Users != nil {
 		faults = append(faults, errors.New("rest: NoPrincipals and Users exclude each other"))
 	}
-	return errors.Join(append(faults, CheckUsers(c.Users))...)
+	return errors.Join(append(faults, CheckUsers(c.Users), CheckAdmins(c.Admins, c.Users))...)
 }
 
 // CheckUsers returns all errors in a table of users: names and roles that are

@@ -1,6 +1,7 @@
 package rest
 
 import (
+	"cmp"
 	"net"
 	"net/http"
 	"net/url"
@@ -8,12 +9,14 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// RequireLogin puts the login rules of a node in front of another handler.
+// RequireLogin puts the login rules of a node in front of another handler. If the node has
+// admins, only they pass.
 func RequireLogin(config Config, next http.Handler) http.Handler {
 	config.fillDefaults()
-	h := &Handler{config: config, guard: guard{ignoreNames: config.NoPrincipals, users: config.Users, verified: map[string][32]byte{}}}
+	h := &Handler{config: config, guard: guard{ignoreNames: config.NoPrincipals, users: config.Users, admins: config.Admins, verified: map[string][32]byte{}}}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if _, err := h.guard.principal(r); err != nil {
+		_, err := h.guard.principal(r)
+		if err = cmp.Or(err, h.guard.requireAdmin(r, r.Method+" "+r.URL.Path)); err != nil {
 			c := h.newCall(w, r)
 			defer c.memory.ReleaseAll()
 			c.fail(err)

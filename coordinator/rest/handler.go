@@ -74,7 +74,7 @@ func New(config Config) (*Handler, error) {
 	}
 	h := &Handler{
 		config: config,
-		guard:  guard{ignoreNames: config.NoPrincipals, users: config.Users, roles: config.Roles, verified: map[string][32]byte{}},
+		guard:  guard{ignoreNames: config.NoPrincipals, users: config.Users, admins: config.Admins, roles: config.Roles, verified: map[string][32]byte{}},
 	}
 	h.routes = routesOf(config.QueryGroupAlias)
 	h.counts = make([]routeCounts, len(h.routes))
@@ -186,6 +186,9 @@ func (c *call) serve() (*route, error) {
 		}
 		return route, cluster.Errorf(wrongMethod, "Incorrect HTTP method for uri [%s] and method [%s], allowed: [%s]",
 			shorten(c.r.URL.RequestURI()), shorten(c.r.Method), allowed)
+	}
+	if err := c.guard.authorize(c.r, route); err != nil {
+		return route, err
 	}
 	if err := checkType(c.r); err != nil && route.Pattern != troublePath { // for which curl -d is enough
 		return route, err

@@ -42,6 +42,7 @@ func TestBreakerStopsAmplification(t *testing.T) {
 		"mget":            {"POST", "/a/_mget", `{"ids":[` + strings.Repeat(`"long",`, 100) + `"1"]}`},
 		"shards by size":  {"GET", "/wide/_search?size=10000", ""},
 		"indentation":     {"GET", "/a/_doc/deep?pretty", ""},
+		"columns":         {"GET", "/_cat/shards?h=" + strings.Repeat("*,", 100), ""},
 		"repeated text":   {"POST", "/a/_search", `{"suggest":{"text":"` + long + `",` + numberedList(200, `"s%d":{}`) + `}}`},
 		"repeated prefix": {"PUT", "/_cluster/settings", `{"persistent":{"` + long + `":{` + numberedList(200, `"s%d":1`) + `}}}`},
 		"repeated filter": {"POST", "/_aliases", `{"actions":[{"add":{"index":"*","filter":{"term":{"t":"` + long + `"}},"aliases":[` + numberedList(2000, `"s%d"`) + `]}}]}`},

@@ -42,6 +42,7 @@ type guard struct {
 	ignoreNames bool
 	users       map[string]User // nil: any name with any password
 	roles       map[string][]string
+	admins      []string
 
 	mu       sync.Mutex
 	verified map[string][sha256.Size]byte // hash of each user's last accepted password
@@ -51,10 +52,15 @@ type guard struct {
 // [HeaderUserInfo], else [HeaderUser], else basic auth. The roles come from
 // [HeaderUserInfo], the table of users and [HeaderRole]. With a table of users,
 // basic auth must contain the user's password, even if the name comes from a
-// header.
+// header. With admins, see checkLogin instead.
 func (g *guard) principal(r *http.Request) (wlm.Principal, error) {
 	if g.ignoreNames {
 		return wlm.Principal{}, nil
+	}
+	if len(g.admins) > 0 {
+		if err := g.checkLogin(r); err != nil {
+			return wlm.Principal{}, err
+		}
 	}
 	names, roles, infos := r.Header[HeaderUser], r.Header[HeaderRole], r.Header[HeaderUserInfo]
 	if g.users == nil && names == nil && roles == nil && infos == nil && r.Header["Authorization"] == nil {
@@ -70,8 +76,8 @@ func (g *guard) principal(r *http.Request) (wlm.Principal, error) {
 		}
 	}
 	if g.users != nil {
-		if !g.authenticate(p.User, password) {
-			return wlm.Principal{}, cluster.Errorf(unauthorized, "Unauthorized")
+		if len(g.admins) == 0 && !g.authenticate(p.User, password) {
+			return wlm.Principal{}, errUnauthorized
 		}
 		p.Roles = append(p.Roles, g.users[p.User].Roles...)
 	}

@@ -1,6 +1,7 @@
 package live
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"sync"
@@ -24,7 +25,8 @@ type DriverConfig struct {
 	Groups   map[string]string // ids of the file's groups, by name
 	Seed     uint64            // for the first round of the loads; incremented for each further round
 	Client   *http.Client      // should keep enough idle connections
-	Password string            // of all users, if the nodes ask for one
+	Password string            // of all users, or of an admin, if the nodes ask for one
+	User     string            // who logs in; default: [Admin]
 }
 
 // Admin sends the searches without a user if the nodes ask for a password.
@@ -53,7 +55,7 @@ type LoadCounts struct {
 // Drive starts the loads. They run until ctx ends.
 func Drive(ctx context.Context, c DriverConfig) *Driver {
 	d := &Driver{file: c.File}
-	client := &load.Client{HTTP: c.Client, URLs: c.URLs, User: Admin, Password: c.Password}
+	client := &load.Client{HTTP: c.Client, URLs: c.URLs, User: cmp.Or(c.User, Admin), Password: c.Password}
 	slots := make(chan struct{}, MaxInFlight)
 	began, round := time.Now(), max(minRound, load.End(c.File))
 	for _, spec := range c.File.Load {

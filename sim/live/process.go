@@ -57,8 +57,14 @@ const stopTimeout = 10 * time.Second
 // StartProcess runs a command that starts a node and writes an [Event] a line to
 // standard output. It returns after EventStarted.
 func StartProcess(name, path string, args []string, stderr io.Writer) (*Process, error) {
-	p := &Process{name: name, command: exec.Command(path, args...)}
-	p.command.Stderr = stderr
+	command := exec.Command(path, args...)
+	command.Stderr = stderr
+	return StartCommand(name, command)
+}
+
+// StartCommand is [StartProcess] for a prepared command, such as one with secrets in its environment.
+func StartCommand(name string, command *exec.Cmd) (*Process, error) {
+	p := &Process{name: name, command: command}
 	input, err := p.command.StdinPipe()
 	if err != nil {
 		return nil, err

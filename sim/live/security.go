@@ -22,11 +22,11 @@ type Security struct {
 
 // HowToSecure shows how to create the key and the files.
 const HowToSecure = `wlmsim up --secure DIR makes all three. For nodes on several machines, for example:
-  openssl rand -hex 16                      # --gossip-key, the same on every node
+  openssl rand -hex 16                      # KEY, the same on every node
   openssl req -x509 -newkey rsa:2048 -nodes -days 365 -subj /CN=wlmsim -keyout ca.key -out ca.pem
   openssl req -newkey rsa:2048 -nodes -subj /CN=node -addext subjectAltName=IP:192.0.2.7 -keyout node.key -out node.csr
   openssl x509 -req -in node.csr -CA ca.pem -CAkey ca.key -CAcreateserial -copy_extensions copy -days 365 -out node.pem
-  wlmsim node ... --gossip-key KEY --tls-cert node.pem --tls-key node.key --tls-ca ca.pem --users users.yaml
+  WLMSIM_GOSSIP_KEY=KEY wlmsim node ... --tls-cert node.pem --tls-key node.key --tls-ca ca.pem --users users.yaml --admin alice
 users.yaml has lines such as alice: {hash: BCRYPT}, with a hash from htpasswd -nB alice`
 
 // check returns an error for addresses off loopback unless there are a key, certificates
