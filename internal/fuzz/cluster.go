@@ -2,7 +2,6 @@ package fuzz
 
 import (
 	"fmt"
-	"strings"
 	"time"
 )
 
@@ -37,6 +36,9 @@ func (g *generator) writeCluster() {
 	if g.chance(50) { // without faults, no known bug excuses a shared limit
 		disturbances = append(disturbances, t.faults()...)
 		gap = 4 * time.Second
+		if g.chance(30) {
+			t.leaveNode()
+		}
 	}
 	probes := append(subset(g, t.multiSearch, t.scrollPage, t.pointSearch, t.nestedSearch, t.failingSearch, t.abandonedSearch), t.plainSearch)
 	for range episodes {
@@ -63,7 +65,8 @@ func (t *timeline) writeNodes() {
 	g.printf("cluster:\n  managers: %d\n  data: %d", len(t.managers), len(t.data))
 	g.printf("  snapshot_threshold: %d%s", pick(g, 4, 20, 8192), g.maybe(5, "\n  storage: bolt"))
 	g.printf("  settings: {wlm.rule.sync_refresh_interval_ms: 1000}%s", g.maybe(10, "\n  workers: 2\n  queue: 2"))
-	g.printf("  indices: {logs: {shards: %d, replicas: %d, takes: {mean: 30ms}}, other: {}, gone: {}}", 1+g.IntN(2), g.IntN(min(2, len(t.data))))
+	g.printf("  indices: {logs: {shards: %d, replicas: %d, takes: {mean: 30ms}%s}, other: {}, gone: {}}",
+		1+g.IntN(2), g.IntN(min(2, len(t.data))), g.maybe(12, ", cpu: 0.5"))
 }
 
 // writePrelude opens a scroll and a point in time while nothing can prevent it.
@@ -101,7 +104,7 @@ func (t *timeline) fillBucket() {
 	for range t.capacity + t.IntN(2) {
 		id := t.newID()
 		t.holders = append(t.holders, id)
-		t.step(0, "search: %s%s, via: %s, index: logs, size: 0, takes: %v", id, t.aimed(t.group), t.via, 200*ms+t.upTo(600*ms))
+		t.step(0, "search: %s%s, via: %s, index: logs, size: 0, takes: %v", id, t.aimed(t.group), t.via, 200*ms+t.upTo(800*ms))
 	}
 }
 
@@ -145,13 +148,10 @@ func (t *timeline) changeGroup() {
 	if t.chance(10) {
 		change = "put_group: " + t.group + ", settings: {search.cancel_after_time_interval: 400ms}"
 	}
-	t.step(t.upTo(200*ms), "%s, via: %s", change, t.anyNode())
+	t.step(t.upTo(150*ms), "%s, via: %s", change, t.anyNode())
 	t.step(t.upTo(400*ms), "get_groups: %s, via: %s", t.newID(), t.anyNode())
-	switch undo := 300*ms + t.upTo(700*ms); {
-	case strings.HasPrefix(change, "put_settings"):
-		t.step(undo, "%s", setMode("enabled"))
-	case strings.HasPrefix(change, "delete_group"), strings.HasSuffix(change, "none"):
-		t.limitGroup(undo)
+	if undo := t.undo(change, t.group); undo != "" {
+		t.step(200*ms+t.upTo(400*ms), "%s", undo)
 	}
 }
 

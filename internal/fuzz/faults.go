@@ -67,3 +67,13 @@ func (t *timeline) joinNode() {
 	t.step(0, "delay: applier.published, node: %s, by: 2s, for: 3s", t.via)
 	t.step(0, "join: d4")
 }
+
+// leaveNode is an episode of its own. It comes first, since a node must be up to leave.
+func (t *timeline) leaveNode() {
+	t.fillBucket()
+	t.step(100*ms, "leave: %s, for: 2s", pick(t.generator, t.data...))
+	for range 6 {
+		t.plainSearch(t.upTo(900 * ms))
+	}
+	t.now += 10 * time.Second
+}

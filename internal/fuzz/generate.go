@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 
 	"github.com/wlmsim/wlmsim/wlm"
 )
@@ -23,6 +24,8 @@ func Generate(seed uint64, profiles []string) Test {
 	g.printf("seed: %d", seed)
 	g.writeProfile(profiles)
 	g.writeUsers()
+	g.aim, g.transient = pick(g, 40, 75, 100), g.chance(20)
+	g.initial, g.capacity = g.limits()
 	test := Test{Name: fmt.Sprintf("cluster-%d.yaml", seed)}
 	if seed%2 == 1 {
 		test.Name = fmt.Sprintf("race-%d.yaml", seed)
@@ -39,11 +42,14 @@ type generator struct {
 	*rand.Rand
 	text bytes.Buffer
 
-	shared   bool     // the test uses shared limits
-	users    []string // most searches are of the first
-	ruled    bool     // there are rules
-	capacity int      // of a bucket of group a, at the start
-	ids      int
+	shared    bool     // the test uses shared limits
+	users     []string // most searches are of the first
+	aim       int      // percentage of searches for the first user's bucket
+	transient bool     // mode changes are transient settings
+	ruled     bool     // there are rules
+	initial   string   // the limits of group a
+	capacity  int      // of a bucket of group a, at the start
+	ids       int
 }
 
 func (g *generator) printf(format string, args ...any) { fmt.Fprintf(&g.text, format+"\n", args...) }
@@ -78,8 +84,10 @@ func (g *generator) writeProfile(given []string) {
 		profile = pick(g, given...)
 	case g.chance(20):
 		profile = pick(g, wlm.ProfileReviewed, wlm.ProfileSubmitted)
-	case g.chance(20):
-		g.printf("switches: {%s}", pick(g, "acquire: rollback", "acquire: rollback", "nested: charged", "gate: none", "role_choice: first"))
+	case g.chance(15):
+		g.printf("switches: {acquire: rollback}")
+	case g.chance(10):
+		g.printf("switches: {%s}", pick(g, "nested: charged", "gate: none", "role_choice: first"))
 	}
 	g.printf("profile: %q", profile)
 	g.shared = profile == wlm.Profile310 && g.chance(50) // the pull request had none
@@ -109,8 +117,7 @@ func (g *generator) writeUsers() {
 
 // writeGroups declares group a, at which the test aims, another group b, and rules.
 func (g *generator) writeGroups() {
-	var limits string
-	limits, g.capacity = g.limits()
+	limits := g.initial
 	if g.chance(8) {
 		limits = "" // the test's changes add the first limit
 	}
@@ -124,7 +131,7 @@ func (g *generator) writeGroups() {
 
 // limits returns the settings of a limited group, and how many searches fill a bucket.
 func (g *generator) limits() (text string, capacity int) {
-	capacity = pick(g, 1, 1, 2, 2, 3)
+	capacity = pick(g, 1, 1, 1, 2, 2, 2, 3)
 	switch {
 	case !g.shared || g.chance(15):
 		text = fmt.Sprintf("node_limit: %d", capacity)
@@ -135,7 +142,7 @@ func (g *generator) limits() (text string, capacity int) {
 		text = fmt.Sprintf("node_limit: %d, shared_limit: %d", node, capacity-node)
 	}
 	text += ", by: " + pick(g, "group", "username", "role")
-	return text + ", resiliency_mode: " + pick(g, "enforced", "enforced", "enforced", "soft", "monitor"), capacity
+	return text + ", resiliency_mode: " + pick(g, "enforced", "enforced", "soft", "monitor"), capacity
 }
 
 // aimed returns the fields of a search for the first user's bucket of a group.
@@ -147,9 +154,9 @@ func (g *generator) aimed(group string) string {
 func (g *generator) sender(group string) string {
 	user := fmt.Sprintf(", user: %+q", pick(g, g.users...))
 	switch {
-	case g.ruled && g.chance(30):
+	case g.ruled && g.chance(40):
 		return user
-	case g.chance(65):
+	case g.chance(g.aim):
 		return g.aimed(group)
 	}
 	return g.maybe(85, user) + g.maybe(90, ", group: "+pick(g, group, group, "b"))
@@ -165,7 +172,7 @@ func (g *generator) change(group string) string {
 		"put_group: " + group + ", resiliency_mode: " + pick(g, "monitor", "soft", "enforced"),
 		"put_group: " + pick(g, "b", "c") + ", " + limits,
 		"delete_group: " + pick(g, group, group, "b"),
-		setMode(pick(g, "monitor_only", "disabled")),
+		g.setMode(pick(g, "monitor_only", "disabled")),
 		"get_stats: " + group,
 	}
 	if g.ruled {
@@ -174,4 +181,17 @@ func (g *generator) change(group string) string {
 	return pick(g, changes...)
 }
 
-func setMode(mode string) string { return "put_settings: {wlm.workload_group.mode: " + mode + "}" }
+func (g *generator) setMode(mode string) string {
+	return fmt.Sprintf("put_settings: {wlm.workload_group.mode: %s}, transient: %t", mode, g.transient)
+}
+
+// undo returns the request that throttles a group again after a change, or "" if it still is.
+func (g *generator) undo(change, group string) string {
+	switch {
+	case strings.HasPrefix(change, "put_settings"):
+		return g.setMode("enabled")
+	case strings.HasPrefix(change, "delete_group"), strings.HasSuffix(change, "none"):
+		return "put_group: " + group + ", " + g.initial
+	}
+	return ""
+}

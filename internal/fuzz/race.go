@@ -1,7 +1,7 @@
 package fuzz
 
 import (
-	"fmt"
+	"cmp"
 	"strings"
 )
 
@@ -17,6 +17,7 @@ type race struct {
 	*generator
 	whole    bool     // a cluster is explored, so searches take time and send messages
 	group    string   // at which it aims
+	same     string   // the fields of all searches, which then contend for everything; or ""
 	searches []string // IDs so far
 }
 
@@ -31,12 +32,13 @@ func (g *generator) writeRace() (schedules int) {
 		actors = append(actors, r.thenSearch("put_group: late, "+limits))
 	case g.chance(8):
 		settings = ", settings: {wlm.workload_group.mode: monitor_only}"
-		actors = append(actors, r.thenSearch(setMode("enabled")))
+		actors = append(actors, r.thenSearch(g.setMode("enabled")))
 	}
 	g.printf("cluster: {managers: 1, data: 2, indices: {logs: {}, other: {}, gone: {}}%s}", settings)
 	g.writeGroups()
 	g.printf("explore:\n  observe: {running: permits.m1.a.held}")
 	r.writeBefore()
+	r.same = g.maybe(45, r.fields())
 	actors = append(actors, pick(g, r.searcher, r.searcher, r.searcher, r.searcher, r.searcher, r.changer)())
 	for n := pick(g, 2, 2, 2, 2, 2, 2, 2, 2, 2, 3, 3, 4); len(actors) < n; {
 		actors = append(actors, pick(g, r.searcher, r.searcher, r.searcher, r.searcher, r.changer, r.changer, r.canceller)())
@@ -55,45 +57,51 @@ func (g *generator) writeRace() (schedules int) {
 // writeBefore fills the bucket until no, one or two permits are left.
 func (r *race) writeBefore() {
 	r.printf("  before:\n    - {delete_index: gone}")
-	for range r.capacity - pick(r.generator, 0, 1, 1, 2) {
+	for range r.capacity - pick(r.generator, 0, 0, 1, 1, 1, 2) {
 		r.printf("    - {search: %s%s, index: logs, hold: true}", r.newID(), r.aimed("a"))
 	}
 }
 
-// search returns a search that finishes, fails, times out or has a nested search.
-func (r *race) search() string {
-	id := r.newID()
-	r.searches = append(r.searches, id)
-	text := "search: " + id + r.sender(r.group)
+// fields returns those of a search that finishes, fails, times out or has a nested search.
+func (r *race) fields() string {
+	text := r.sender(r.group)
 	switch {
 	case r.chance(20):
 		return text + ", index: gone"
 	case r.whole:
 		return text + ", index: logs, via: " + pick(r.generator, "m1", "d1", "d2") + r.maybe(40, ", takes: 50ms, timeout: 10ms")
 	}
-	return text + ", index: logs" + r.maybe(10, ", lookups: [other]")
+	return text + ", index: logs" + r.maybe(8, ", lookups: [other]")
 }
 
-// searcher sends one or two searches. The last may keep its permit.
+func (r *race) search() string {
+	id := r.newID()
+	r.searches = append(r.searches, id)
+	return "search: " + id + cmp.Or(r.same, r.fields())
+}
+
+// searcher sends one search, or two: a bucket that empties and fills again exposes a stale
+// reference to it. The last search may keep its permit.
 func (r *race) searcher() []string {
-	actions := []string{r.search()}
-	if r.chance(30) {
-		actions = append(actions, r.search())
+	if r.chance(35) {
+		return []string{r.search(), r.search() + r.maybe(80, ", hold: true")}
 	}
-	actions[len(actions)-1] += r.maybe(50, ", hold: true")
-	return actions
+	return []string{r.search() + r.maybe(40, ", hold: true")}
 }
 
 func (r *race) changer() []string {
-	actions := r.thenSearch(r.change(r.group))
-	if r.chance(25) {
-		actions = append(actions, r.change(r.group))
+	change := r.change(r.group)
+	if r.chance(35) {
+		return append([]string{change}, r.thenSearch(cmp.Or(r.undo(change, r.group), r.change(r.group)))...)
 	}
-	return actions
+	return r.thenSearch(change)
 }
 
 // thenSearch may add a search to a change, which must be in force for it.
 func (r *race) thenSearch(change string) []string {
+	if !r.whole {
+		change += ", expect: took < 1s" // on one node, time passes only after a lost wakeup
+	}
 	if r.chance(50) {
 		return []string{change, r.search()}
 	}
@@ -104,5 +112,6 @@ func (r *race) canceller() []string {
 	if len(r.searches) == 0 {
 		return r.searcher()
 	}
-	return r.thenSearch(fmt.Sprintf("end: %s", pick(r.generator, r.searches...)))
+	cancel := "end: " + pick(r.generator, r.searches...)
+	return []string{cancel, r.search()}
 }

@@ -19,6 +19,7 @@ type grantsMatch struct {
 	modelCheck
 	owners    map[bucketInView]string // up to [MaxPrincipals]
 	open      map[grantID]openGrant
+	settled   bool
 	lastFault time.Duration // when a fault last began or ended
 }
 
@@ -115,7 +116,11 @@ func outlives(s *modelSearch) func(*cluster.State) bool {
 func (c *grantsMatch) Finish(f *Facts) Result { return c.finishWith(c.Name(), f, c.checkReclaimed) }
 
 // checkReclaimed checks the permits that an owner still counts at the end.
-func (c *grantsMatch) checkReclaimed(owner *Witness, _ *Incarnation) {
+func (c *grantsMatch) checkReclaimed(owner *Witness, l *Incarnation) {
+	counted := 0
+	for _, g := range l.Permits {
+		counted += g.Shared
+	}
 	ids := slices.SortedFunc(maps.Keys(c.open), func(a, b grantID) int {
 		return cmp.Or(cmp.Compare(a.node, b.node), cmp.Compare(a.search, b.search))
 	})
@@ -127,6 +132,9 @@ func (c *grantsMatch) checkReclaimed(owner *Witness, _ *Incarnation) {
 		}
 		switch {
 		case id.owner != owner || owner.notified != owner.newest:
+		case !c.settled && id.node != owner.node: // an exploration stops recording while releases are in transit
+		case counted == 0:
+			c.fail("an owner lost track of a shared permit", "%v, search %s of node %s: granted, never returned and no longer counted", owner.incarnation, id.search, id.node)
 		case g.search != nil && g.search.read != nil && g.newest.next.ever(outlives(g.search)):
 			c.fail("an owner still counts a shared permit of a node that left", "%v, search %s of node %s", owner.incarnation, id.search, id.node)
 		case idle > reclaimBound:

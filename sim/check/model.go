@@ -86,6 +86,8 @@ func (m *model) observe(e *history.Event) {
 		if w := m.nodes[incarnationOf(e)]; w != nil {
 			m.observeNode(w, e)
 		}
+	case history.Settled:
+		m.grants.settled = true
 	case history.RequestAnswered:
 		if s := m.searches[requestOf(e)]; s != nil {
 			m.endSearch(s)
