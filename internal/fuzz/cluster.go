@@ -25,22 +25,31 @@ const (
 	episodes = 10
 )
 
-func (g *generator) writeCluster() {
+func (g *generator) writeCluster(withRemote bool) {
 	t := &timeline{generator: g, now: time.Second}
 	t.writeNodes()
 	g.writeGroups()
+	if withRemote {
+		t.writeRemote()
+	}
 	g.printf("steps:")
 	t.writePrelude()
 	disturbances := subset(g, t.changeGroup, t.changeGroup, t.cancelHolder, t.lagApplier, t.recreateGroup, t.slowStep)
 	gap := 1200 * ms
 	if g.chance(50) { // without faults, no known bug excuses a shared limit
 		disturbances = append(disturbances, t.faults()...)
+		if withRemote {
+			disturbances = append(disturbances, t.disturbRemote, t.disturbRemote)
+		}
 		gap = 4 * time.Second
 		if g.chance(30) {
 			t.leaveNode()
 		}
 	}
 	probes := append(subset(g, t.multiSearch, t.scrollPage, t.pointSearch, t.nestedSearch, t.failingSearch, t.abandonedSearch), t.plainSearch)
+	if withRemote {
+		probes = append(probes, t.remoteSearch, t.remoteSearch)
+	}
 	for range episodes {
 		t.fillBucket()
 		pick(g, disturbances...)()

@@ -31,7 +31,7 @@ func Generate(seed uint64, profiles []string) Test {
 		test.Name = fmt.Sprintf("race-%d.yaml", seed)
 		test.Schedules = g.writeRace()
 	} else {
-		g.writeCluster()
+		g.writeCluster(seed%10 == 0)
 	}
 	test.Text = g.text.Bytes()
 	return test

@@ -1,0 +1,32 @@
+package fuzz
+
+import (
+	"fmt"
+	"time"
+)
+
+// writeRemote declares a remote cluster whose rule assigns searches to a small bucket.
+func (t *timeline) writeRemote() {
+	g := t.generator
+	g.printf("remotes:\n  far:\n    skip_unavailable: %t\n    latency: %s", g.chance(50), pick(g, "1ms", "5ms..30ms"))
+	g.printf("    cluster: {data: %d, indices: {logs: {shards: 2}}%s}", pick(g, 1, 1, 2), g.maybe(20, ", workers: 1, queue: 2"))
+	g.printf("    groups: {a: {node_limit: 1}}\n    rules: {first: {group: a, indices: [logs]}}")
+}
+
+// remoteSearch is a cross-cluster search. Only one without a group meets the remote's limit.
+func (t *timeline) remoteSearch(at time.Duration) {
+	g := t.generator
+	fields := fmt.Sprintf("index: %q, takes: %v%s", pick(g, "far:logs", "logs,far:logs", "*:l*"), t.upTo(400*ms),
+		pick(g, "", "", ", ccs_minimize_roundtrips: false", ", scroll: 1s", ", timeout: 50ms"))
+	if g.chance(30) {
+		t.step(at, `search: %s, via: %s, index: "far:logs", searches: 3`, t.newID(), t.anyNode())
+	}
+	id := t.search(at, fields)
+	if g.chance(20) {
+		t.step(at+t.upTo(100*ms), "end: %s", id)
+	}
+}
+
+func (t *timeline) disturbRemote() {
+	t.fault(pick(t.generator, "link: [far, rest], loss: 1", "link: [far, rest], latency: 100ms..500ms", "crash: far", "crash: far-d1"))
+}
