@@ -89,8 +89,8 @@ func (d *Draft) simplifyExpression(expression string) string {
 		if part == "" || part[0] == '-' || isSystemIndex(part) {
 			continue
 		}
-		if part != "_all" && d.File.Cluster.Aliases[part] == nil {
-			part = strings.TrimLeft(invalidChars.ReplaceAllString(strings.ToLower(part), "-"), "-_+")
+		if part != "_all" && d.File.Cluster.Shards(part) == 0 {
+			part = strings.TrimLeft(invalidChars.ReplaceAllString(strings.ToLower(part), "-"), "-_+.")
 			part = cmp.Or(strings.ToValidUTF8(part[:min(len(part), 240)], ""), "index")
 		}
 		parts = append(parts, part)
@@ -137,7 +137,7 @@ func (d *Draft) addMissingIndices(parts []string) {
 		if f.Shards(part) > 0 {
 			continue
 		}
-		name := cmp.Or(strings.TrimPrefix(strings.ReplaceAll(part, "*", "all"), "_"), "all")
+		name := cmp.Or(strings.TrimPrefix(strings.ReplaceAll(strings.Replace(part, "*", "all", 1), "*", ""), "_"), "all")
 		x := cmp.Or(bySeries[seriesOf(part)], scenario.Index{Replicas: min(1, f.Data-1)}) // OpenSearch's default
 		x.Shards = min(cmp.Or(d.requests.shards[part], x.Shards, 1), cluster.MaxShards)
 		f.Indices[name] = x
