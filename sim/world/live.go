@@ -46,7 +46,9 @@ func RunLive(ctx context.Context, f *scenario.File, o Options) (*result.Result, 
 		About: f.About, File: o.Path, Seed: w.runSeed, Profile: w.file.Profile, Live: true,
 		Repeat: repeat(&o, o.Path, w.file.Profile, w.runSeed) + " --live",
 	}
+	longestStall := watchStalls()
 	err = w.execute(r)
+	noteStall(r, longestStall())
 	if err = cmp.Or(ctx.Err(), err); err != nil {
 		return nil, err
 	}

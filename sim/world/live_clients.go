@@ -3,6 +3,7 @@ package world
 import (
 	"context"
 	"crypto/rand"
+	mathrand "math/rand/v2"
 	"net"
 	"net/http"
 	"sync"
@@ -114,12 +115,23 @@ func (c *socketClients) nodeOf(m *member) socketNode {
 	previous, _ := c.lastStep.Swap(m, arrived)
 	turn, _ := previous.(chan struct{})
 	n := socketNode{m, turn, sync.OnceFunc(func() { close(arrived) })}
-	time.AfterFunc(maxTurnWait, n.arrive)
+	time.AfterFunc(time.Duration(m.w.file.Cluster.Latency.Max)+maxTurnWait, n.arrive)
 	return n
+}
+
+// travel waits for the latency between a client and the node.
+func (n socketNode) travel() {
+	latency := n.w.file.Cluster.Latency
+	select {
+	case <-time.After(time.Duration(latency.Min + mathrand.N(latency.Max-latency.Min+1))):
+	case <-n.w.Context().Done():
+	}
 }
 
 // Do implements [player.Node].
 func (n socketNode) Do(ctx context.Context, message load.Message) load.Reply {
+	n.travel()
+	defer n.travel()
 	defer n.arrive()
 	if n.turn != nil {
 		<-n.turn
@@ -130,6 +142,8 @@ func (n socketNode) Do(ctx context.Context, message load.Message) load.Reply {
 
 // Search implements [player.Node].
 func (n socketNode) Search(ctx context.Context, r *load.Request, groupID string) load.Response {
+	n.travel()
+	defer n.travel()
 	message := r.Encode(groupID)
 	principal, _ := wlm.PrincipalFrom(ctx) // its names may be marked
 	message.ID, message.User, message.Roles = r.ID(), principal.User, principal.Roles

@@ -63,7 +63,7 @@ func run(ctx context.Context, o options, names []string) error {
 		return l.score(ctx, mutants)
 	}
 	if o.quick {
-		return l.confirm(ctx, mutants)
+		return errors.Join(l.confirm(ctx, mutants), l.confirm(ctx, withLiveChecks(mutants)))
 	}
 	return l.compare(ctx, mutants, len(names) == 0)
 }
