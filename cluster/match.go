@@ -81,12 +81,19 @@ func (s *State) MatchIndicesBy(expression string, o IndexOptions) ([]*Index, err
 			return nil, err
 		}
 		found = append(found, matches...)
+		if len(found) > 2*len(s.indices) { // an expression can repeat a pattern many times
+			found = distinctIndices(found)
+		}
 	}
 	if len(found) == 0 && o.RequireMatch {
 		return nil, noSuchIndex(expression)
 	}
+	return distinctIndices(found), nil
+}
+
+func distinctIndices(found []*Index) []*Index {
 	slices.SortFunc(found, func(a, b *Index) int { return cmp.Compare(a.Name, b.Name) })
-	return slices.Compact(found), nil
+	return slices.Compact(found)
 }
 
 // everything is the name for all indices.

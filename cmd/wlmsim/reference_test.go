@@ -39,7 +39,7 @@ func reference(t *testing.T) string {
 	var page strings.Builder
 	fmt.Fprintf(&page, `# Reference
 
-All commands, and the whole language of scenario files. To begin, see the [README](../README.md); [scenarios](../scenarios/README.md) has examples.
+All commands, and the whole language of scenario files. To begin, see the [README](../README.md); [scenarios](../scenarios/README.md) has examples. [Limits](limits.md) has the maximum sizes of files, runs and requests.
 
 <!-- Written by: %s -->
 

@@ -10,9 +10,15 @@ import (
 	"github.com/wlmsim/wlmsim/internal/textfile"
 )
 
+// maxUsersBytes has room for 100,000 users.
+const maxUsersBytes = 16 << 20
+
 // readUsers reads a file of users: names with a bcrypt hash and roles each. All
 // that is wrong with them comes back at once.
 func readUsers(path string) (map[string]rest.User, error) {
+	if info, err := os.Stat(path); err == nil && info.Size() > maxUsersBytes {
+		return nil, fmt.Errorf("--users %s: the file has %d bytes: at most %d", path, info.Size(), maxUsersBytes)
+	}
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, fmt.Errorf("--users: %w", err)

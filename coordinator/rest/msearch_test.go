@@ -146,6 +146,7 @@ func TestInvalidMultiSearchesAreRejected(t *testing.T) {
 		{"/_msearch", "{}\n{\n}\n{}\n", "request body is not valid JSON: unexpected EOF at byte 1"},
 		{"/_msearch?max_concurrent_searches=0", "{}\n{}\n", "maxConcurrentSearchRequests must be positive"},
 		{"/_msearch?max_concurrent_searches=x", "{}\n{}\n", "Failed to parse int parameter [max_concurrent_searches] with value [x]"},
+		{"/_msearch", `{"index":"` + strings.Repeat("*,", 40000) + "\"}\n{}\n", "a header line of a multi search has 80012 bytes: at most 65536"},
 		{"/_msearch", strings.Repeat("{}\n{}\n", rest.MaxSubSearches+1), "a multi search has at most 10000 searches, this one has more"},
 	} {
 		r := w.do(http.MethodPost, c.target, c.body)

@@ -67,9 +67,15 @@ var headerFields = [][]string{
 	{"ignore_throttled", "ignoreThrottled"}, {"ignore_unavailable", "ignoreUnavailable"},
 }
 
+// maxHeaderLine bounds the lists of indices and routing values of a search in a multi-search.
+const maxHeaderLine = 64 << 10
+
 // readHeaderLine returns the header of one search of a multi-search. Its fields override the path
 // and the query string.
 func (c *call) readHeaderLine(line []byte) (*searchHeader, error) {
+	if len(line) > maxHeaderLine {
+		return nil, cluster.Errorf(cluster.IllegalArgument, "a header line of a multi search has %d bytes: at most %d", len(line), maxHeaderLine)
+	}
 	var fields map[string]jsontext.Value
 	if err := unmarshal(line, &fields); err != nil {
 		return nil, err

@@ -12,7 +12,11 @@ type JSONSize struct {
 const (
 	objectBytes = 352
 	valueBytes  = 80
+	levelBytes  = 1024 // of stack
 )
+
+// shallow is the nesting that fits the stack that a request has anyway.
+const shallow = 8
 
 // maxDepth is the nesting at which JSON decoders give up.
 const maxDepth = 10000
@@ -22,7 +26,7 @@ func MeasureJSON(text []byte) JSONSize {
 	size := JSONSize{Decoded: 3 * len(text), Indented: len(text)}
 	var name []byte               // the latest string
 	parents := make([]int, 1, 16) // path lengths of the open objects and arrays
-	path := 0
+	path, deepest := 0, 0
 	for i := 0; i < len(text); i++ {
 		switch text[i] {
 		case '"':
@@ -41,6 +45,7 @@ func MeasureJSON(text []byte) JSONSize {
 			size.Indented += 4 * len(parents)
 			if len(parents) <= maxDepth {
 				parents = append(parents, path)
+				deepest = max(deepest, len(parents)-1)
 			}
 		case '}', ']':
 			parents = parents[:max(1, len(parents)-1)]
@@ -50,6 +55,7 @@ func MeasureJSON(text []byte) JSONSize {
 			size.Indented += 2 * len(parents)
 		}
 	}
+	size.Decoded += levelBytes * max(0, deepest-shallow)
 	return size
 }
 

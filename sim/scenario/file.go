@@ -206,7 +206,7 @@ type Load struct {
 	Rate Rate `yaml:"rate"`
 	// Every is the time from one search, or one burst, to the next.
 	Every Duration `yaml:"every"`
-	// Burst is the number of searches that arrive together: once, every so often, or at a rate, like the panels of a dashboard that one user opens. At most 100000 of them may be admitted.
+	// Burst is the number of searches that arrive together: once, every so often, or at a rate, like the panels of a dashboard that one user opens. At most 50000 of them may be admitted.
 	Burst int `yaml:"burst" jsonschema:"minimum=1,maximum=1000000"`
 	// Clients that each send the next search after the response to the one before.
 	Clients int `yaml:"clients" jsonschema:"minimum=1,maximum=100000"`

@@ -12,9 +12,10 @@ import (
 
 // Bounds on the work of one run. Traces are exempt: their cost is linear in their size.
 const (
-	maxRequests   = 20_000_000
-	maxConcurrent = 100_000
-	maxRunTime    = Duration(31 * 24 * time.Hour)
+	maxRequests = 20_000_000
+	maxBurst    = 50_000
+	maxClients  = 100_000
+	maxRunTime  = Duration(31 * 24 * time.Hour)
 )
 
 // CheckWork returns [Faults] if a simulation of a valid file could not finish. [Parse] does not
@@ -141,16 +142,20 @@ func (f *File) mayFailAtOnce(l *Load) bool {
 
 // checkConcurrency bounds the clients and the admitted searches of bursts that start together.
 func (f *File) checkConcurrency() Faults {
-	starting := map[Duration]int{}
+	bursts, clients := map[Duration]int{}, map[Duration]int{}
 	for i := range f.Load {
 		l := &f.Load[i]
 		burst := l.Burst
 		if burst > 1 && l.Retry == nil { // a throttled search holds no memory
 			burst = min(burst, f.permits(l, len(f.NodeNames())))
 		}
-		starting[l.From] += l.Clients + burst
-		if n := starting[l.From]; n > maxConcurrent {
-			return Faults{f.Fault("load."+l.Name, "bursts and clients would start %d concurrent searches: at most %d", n, maxConcurrent)}
+		bursts[l.From] += burst
+		clients[l.From] += l.Clients
+		switch {
+		case bursts[l.From] > maxBurst:
+			return Faults{f.Fault("load."+l.Name, "bursts would start %d concurrent searches: at most %d", bursts[l.From], maxBurst)}
+		case clients[l.From] > maxClients:
+			return Faults{f.Fault("load."+l.Name, "loads would start %d clients together: at most %d", clients[l.From], maxClients)}
 		}
 	}
 	return nil
