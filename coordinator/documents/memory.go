@@ -33,6 +33,14 @@ func (s *Search) Memory(views []View) (bytes int) {
 	return bytes
 }
 
+// Size estimates the memory of a view's documents.
+func (v View) Size() (bytes int) {
+	for _, d := range v.documents {
+		bytes += d.size()
+	}
+	return bytes
+}
+
 // decodedBytes estimates the memory of a result of [Decode].
 func decodedBytes(v any) int {
 	size := valueBytes

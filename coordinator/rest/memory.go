@@ -43,6 +43,8 @@ const (
 	usualShardHits = 4000
 	// assumedRemoteShards stands for the shards of other clusters, which are not known in advance.
 	assumedRemoteShards = 16
+	// exportCopies is how often documents are copied on their way to another cluster.
+	exportCopies = 8
 )
 
 func tripped(err error) bool {
@@ -143,6 +145,25 @@ func (c *call) searchWithinBudget(ctx context.Context, request coordinator.Reque
 		}
 	}
 	return r, cmp.Or(c.memory.Reserve(forResponse, kept), err)
+}
+
+// ReserveRemote reserves the memory for another cluster's search, which may be nil, and for
+// [Handler.ExportDocuments]. The caller must call release, also after an error.
+func (h *Handler) ReserveRemote(r *coordinator.Request) (release func(), err error) {
+	if r == nil {
+		return func() {}, nil
+	}
+	c := h.newCall(nil, nil)
+	size := max(0, fanOutBytes(c.stateForEstimates(), r))
+	if r.WantDocuments {
+		for _, v := range c.readerOf(r).Views {
+			size += exportCopies * v.Size()
+		}
+	}
+	if err := c.memory.Reserve(forSearch, size); err != nil {
+		return c.memory.ReleaseAll, refusal(err)
+	}
+	return c.memory.ReleaseAll, nil
 }
 
 // listingRoutes matches the patterns of routes whose response describes indices or shards.

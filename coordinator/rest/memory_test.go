@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/coordinator/documents"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
 	"github.com/wlmsim/wlmsim/internal/breaker"
@@ -63,6 +64,15 @@ func TestBreakerCountsOtherRequests(t *testing.T) {
 	require.Equal(t, http.StatusOK, w.do("GET", "/_cluster/health", "").Code)
 	other.ReleaseAll()
 	require.Equal(t, http.StatusOK, w.do("GET", "/wide/_search", "").Code)
+}
+
+func TestBreakerCountsSearchesOfOtherClusters(t *testing.T) {
+	w, _ := smallWorld(t)
+	var err error
+	for range 5 {
+		_, err = w.handler.ReserveRemote(&coordinator.Request{Index: "a", WantDocuments: true})
+	}
+	require.ErrorContains(t, err, "Data too large")
 }
 
 func TestBreakerDoesNotHideWrites(t *testing.T) {

@@ -38,6 +38,7 @@ func (c *conn) Read(p []byte) (int, error) {
 	n, err := c.TCPConn.Read(p)
 	if !c.inHandler.Load() && c.headerBytes.Add(int64(n)) > Small {
 		if full := c.account.Reserve("<http_headers>", headerFactor*n); full != nil {
+			_ = c.Close() // or the server might read on, without these bytes
 			return 0, full
 		}
 	}

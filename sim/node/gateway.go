@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -59,7 +60,9 @@ func (n *Node) serveRemote(ctx context.Context, r *remoteRequest) (response coor
 			err = errors.New("the request ended unexpectedly; the remote node's log says why")
 		}
 	}()
-	switch err = n.notReady(); {
+	release, err := n.handler.ReserveRemote(cmp.Or(r.Search, r.Locate))
+	defer release()
+	switch err = cmp.Or(n.notReady(), err); {
 	case err != nil:
 	case r.Search != nil:
 		response.Documents = n.handler.ExportDocuments(r.Search)

@@ -203,7 +203,11 @@ func (n *Node) startHTTP() error {
 		return err
 	}
 	n.server = rest.NewServer(n.handler)
-	n.server.ConnState = n.countConnection
+	meter := n.server.ConnState
+	n.server.ConnState = func(c net.Conn, s http.ConnState) {
+		meter(c, s)
+		n.countConnection(c, s)
+	}
 	n.work.Go(n.serve)
 	return nil
 }
