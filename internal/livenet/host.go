@@ -50,6 +50,11 @@ func (h *Host) Close() {
 
 func (h *Host) path(peer string, d direction) Path { return h.table.Load().links[peer][d] }
 
+// MaxRoundTrip returns the most latency that the links add to a round trip to a peer.
+func (h *Host) MaxRoundTrip(peer string) time.Duration {
+	return h.path(peer, outbound).MaxLatency + h.path(peer, inbound).MaxLatency
+}
+
 // arrival returns when a message that is sent now arrives, unless a partition delays it.
 func (h *Host) arrival(peer string, d direction) time.Time {
 	return time.Now().Add(h.path(peer, d).latency())

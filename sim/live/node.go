@@ -190,6 +190,9 @@ func StartNode(o NodeOptions) (_ *Node, err error) {
 		REST:     o.REST, Holds: o.REST.AllowHolds || host != nil, Log: o.Log,
 		OnMembers: rememberPeers(o.DataDir, self, o.Log), Found: o.NewCluster,
 	}
+	if host != nil {
+		c.Gossip.RoundTrip = host.MaxRoundTrip
+	}
 	failed := make(chan error, 1)
 	c.OnStop = func(err error) {
 		select {
