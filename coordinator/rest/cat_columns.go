@@ -49,6 +49,11 @@ func (t *table) withColumns(real []column, placeholder string) *table {
 	return full
 }
 
+// pickColumns returns the columns that pick would, without copying any row.
+func (t *table) pickColumns(names []string) []column {
+	return (&table{columns: t.columns}).pick(names).columns
+}
+
 // completeColumns adds the columns that wlmsim has no data for, so that asking for one neither
 // fails nor shifts the others, and reports those that the request uses.
 func (c *call) completeColumns(t *table) (*table, error) {
@@ -64,9 +69,12 @@ func (c *call) completeColumns(t *table) (*table, error) {
 		name, _, _ := strings.Cut(key, ":")
 		used = append(used, name)
 	}
+	if err := c.memory.Reserve(forResponse, len(t.rows)*len(real)*cellBytes/2); err != nil { // the cells share their text
+		return nil, err
+	}
 	full := t.withColumns(real, placeholder)
 	var missing []string
-	for _, picked := range full.pick(used).columns {
+	for _, picked := range full.pickColumns(used) {
 		if picked.missing {
 			missing = append(missing, "column ["+picked.name+"]")
 		}

@@ -189,7 +189,7 @@ func (c *call) reserveTable(t *table, names []string) error {
 			widest = max(widest, len(cell))
 		}
 	}
-	columns := len((&table{columns: t.columns}).pick(names).columns)
+	columns := len(t.pickColumns(names))
 	return c.memory.Reserve(forResponse, len(t.rows)*columns*(cellBytes+2*widest))
 }
 

@@ -3,6 +3,7 @@ package rest_test
 import (
 	"fmt"
 	"net/http"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -48,7 +49,11 @@ func TestBreakerStopsAmplification(t *testing.T) {
 		"repeated prefix": {"PUT", "/_cluster/settings", `{"persistent":{"` + long + `":{` + numberedList(200, `"s%d":1`) + `}}}`},
 		"repeated filter": {"POST", "/_aliases", `{"actions":[{"add":{"index":"*","filter":{"term":{"t":"` + long + `"}},"aliases":[` + numberedList(2000, `"s%d"`) + `]}}]}`},
 	} {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
 		response := w.do(r.method, r.path, r.body)
+		runtime.ReadMemStats(&after)
+		require.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(40<<20), "%s allocates before it reserves", name)
 		require.Equal(t, http.StatusTooManyRequests, response.Code, name)
 		require.Regexp(t, `(?s)"circuit_breaking_exception".*"\[parent\] Data too large.*"bytes_limit".*"PERMANENT"`, response.Body.String(), name)
 		require.Zero(t, b.Used(), name)
