@@ -27,10 +27,16 @@ func errFull(what string, wanted, limit int, advice string) error {
 
 // Memory estimates the bytes that [Search.Run] needs if every document matches.
 func (s *Search) Memory(views []View) (bytes int) {
+	largest := 0
 	for _, v := range views {
 		bytes += v.Len() * (2*hitBytes + sortKeyBytes*len(s.order))
+		if s.Query != nil || s.PostFilter != nil || s.order != nil || v.Filter != nil {
+			for _, d := range v.documents {
+				largest = max(largest, len(d.Source))
+			}
+		}
 	}
-	return bytes
+	return bytes + valueBytes*largest // texts are split into words, one document at a time
 }
 
 // Size estimates the memory of a view's documents.

@@ -253,17 +253,20 @@ func (c *compiler) term(path string, v any, anyCase bool) matcher {
 // ranked matches a term and scores by BM25, with the statistics of each shard.
 func (c *compiler) ranked(f *field, wanted any) matcher {
 	type counts struct{ documents, terms, matches float64 }
-	shards, found := make([]counts, c.view.Index.Shards()), map[*Document]counts{}
-	for _, d := range c.view.documents {
+	shards := make([]counts, c.view.Index.Shards())
+	countsOf := func(d *Document) counts { // not cached, which would take memory for each clause and document
 		terms := f.terms(d)
-		own, shard := counts{terms: float64(len(terms))}, &shards[d.Shard]
+		own := counts{terms: float64(len(terms))}
 		own.matches = float64(len(slices.DeleteFunc(terms, func(term any) bool { return term != wanted })))
+		return own
+	}
+	for _, d := range c.view.documents {
+		own, shard := countsOf(d), &shards[d.Shard]
 		*shard = counts{shard.documents + min(own.terms, 1), shard.terms + own.terms, shard.matches + min(own.matches, 1)}
-		found[d] = own
 	}
 	return func(d *Document) (float64, bool) {
 		const k1, b = 1.2, 0.75
-		own, shard := found[d], shards[d.Shard]
+		own, shard := countsOf(d), shards[d.Shard]
 		rarity := math.Log(1 + (shard.documents-shard.matches+0.5)/(shard.matches+0.5))
 		return rarity * own.matches / (own.matches + k1*(1-b+b*own.terms*shard.documents/shard.terms)), own.matches > 0
 	}

@@ -80,6 +80,12 @@ func TestBreakerCountsSearchesOfOtherClusters(t *testing.T) {
 	require.ErrorContains(t, err, "Data too large")
 }
 
+func TestBreakerCountsTheWordsOfADocument(t *testing.T) {
+	w, _ := smallWorld(t)
+	require.Equal(t, http.StatusCreated, w.do("PUT", "/a/_doc/1", `{"t":"`+strings.Repeat("x ", 50_000)+`"}`).Code)
+	require.Equal(t, http.StatusTooManyRequests, w.do("POST", "/a/_count", `{"query":{"term":{"t":"y"}}}`).Code)
+}
+
 func TestBreakerDoesNotHideWrites(t *testing.T) {
 	w, _ := smallWorld(t)
 	response := w.do("POST", "/a/_bulk?pretty&_source=true", strings.Repeat(`{"update":{"_id":"long"}}`+"\n"+`{"doc":{},"detect_noop":false}`+"\n", 30))
