@@ -34,7 +34,7 @@ func (g *generator) writeCluster(withRemote bool) {
 	}
 	g.printf("steps:")
 	t.writePrelude()
-	disturbances := subset(g, t.changeGroup, t.changeGroup, t.cancelHolder, t.lagApplier, t.recreateGroup, t.slowStep)
+	disturbances := subset(g, t.changeGroup, t.changeGroup, t.lowerLimit, t.cancelHolder, t.lagApplier, t.recreateGroup, t.slowStep)
 	gap := 1200 * ms
 	if g.chance(50) { // without faults, no known bug excuses a shared limit
 		disturbances = append(disturbances, t.faults()...)
@@ -167,6 +167,17 @@ func (t *timeline) changeGroup() {
 func (t *timeline) limitGroup(at time.Duration) {
 	limits, _ := t.limits()
 	t.step(at, "put_group: %s, %s, via: %s", t.group, limits, t.anyNode())
+}
+
+// lowerLimit leaves a bucket with more permits than its limit.
+func (t *timeline) lowerLimit() {
+	limit := "node_limit"
+	if t.shared && t.chance(70) {
+		limit = "shared_limit"
+	}
+	t.step(0, "put_group: %s, %s: 3", t.group, limit)
+	t.step(80*ms, "search: %s%s, via: %s, index: logs, takes: 700ms, searches: 3", t.newID(), t.aimed(t.group), t.via)
+	t.step(150*ms, "put_group: %s, %s: 1", t.group, limit)
 }
 
 func (t *timeline) recreateGroup() {

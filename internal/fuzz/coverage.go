@@ -2,6 +2,7 @@ package fuzz
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -46,6 +47,22 @@ func Invariants(results []*result.Result) (c Coverage) {
 		c.add(string(m.Invariant), slices.ContainsFunc(results, func(r *result.Result) bool { return exercises(r, m.Invariant) }))
 	}
 	return c
+}
+
+// ExpectedFailures lists the invariants that known bugs broke, each with its number of tests.
+func ExpectedFailures(results []*result.Result) (counts []string) {
+	tests := map[string]int{}
+	for _, r := range results {
+		for i := range r.Checks {
+			if r.Checks[i].Verdict == check.ExpectedFailure {
+				tests[r.Checks[i].Name]++
+			}
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(tests)) {
+		counts = append(counts, fmt.Sprintf("%s in %d", name, tests[name]))
+	}
+	return counts
 }
 
 func exercises(r *result.Result, invariant scenario.Invariant) bool {

@@ -65,12 +65,19 @@ func (t *timeline) joinNode() {
 	}
 	t.joined = true
 	t.step(0, "delay: applier.published, node: %s, by: 2s, for: 3s", t.via)
+	t.slowGrants()
 	t.step(0, "join: d4")
+}
+
+// slowGrants lets a bucket move while its owner grants a permit.
+func (t *timeline) slowGrants() {
+	t.step(0, "delay: wlm.shared_grant, node: all, by: 120ms..180ms, for: 1s")
 }
 
 // leaveNode is an episode of its own. It comes first, since a node must be up to leave.
 func (t *timeline) leaveNode() {
 	t.fillBucket()
+	t.slowGrants()
 	t.step(100*ms, "leave: %s, for: 2s", pick(t.generator, t.data...))
 	for range 6 {
 		t.plainSearch(t.upTo(900 * ms))

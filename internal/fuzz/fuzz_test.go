@@ -42,10 +42,11 @@ func TestCoverageLeavesOutVacuousAndUncheckedInvariants(t *testing.T) {
 	recorder.Reach(probe.Acquired)
 	recorder.Reach(probe.CoordinatorRead)
 	results := []*result.Result{{Reached: recorder.Reached(), Checks: result.Of([]check.Result{
-		{Name: "permits_bounded", Verdict: check.Passed},
+		{Name: "permits_bounded", Verdict: check.ExpectedFailure},
 		{Name: "rejection_kept", Verdict: check.Passed},
 		{Name: "principal_stays", Verdict: check.NotChecked},
 	})}}
 	require.Equal(t, []string{"coordinator.state_read", "wlm.acquired"}, fuzz.Steps(results).Reached)
+	require.Equal(t, []string{"permits_bounded in 1"}, fuzz.ExpectedFailures(results))
 	require.Equal(t, []string{"permits_bounded"}, fuzz.Invariants(results).Reached)
 }

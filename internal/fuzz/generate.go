@@ -171,7 +171,8 @@ func (g *generator) change(group string) string {
 		fmt.Sprintf("put_group: %s, node_limit: %s", group, pick(g, "1", "1", "2", "3", "none")),
 		"put_group: " + group + ", resiliency_mode: " + pick(g, "monitor", "soft", "enforced"),
 		"put_group: " + pick(g, "b", "c") + ", " + limits,
-		"delete_group: " + pick(g, group, group, "b"),
+		"delete_group: " + group,
+		"delete_group: " + pick(g, group, "b"),
 		g.setMode(pick(g, "monitor_only", "disabled")),
 		"get_stats: " + group,
 	}

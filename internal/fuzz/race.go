@@ -41,7 +41,7 @@ func (g *generator) writeRace() (schedules int) {
 	r.same = g.maybe(45, r.fields())
 	actors = append(actors, pick(g, r.searcher, r.searcher, r.searcher, r.searcher, r.searcher, r.changer)())
 	for n := pick(g, 2, 2, 2, 2, 2, 2, 2, 2, 2, 3, 3, 4); len(actors) < n; {
-		actors = append(actors, pick(g, r.searcher, r.searcher, r.searcher, r.searcher, r.changer, r.changer, r.canceller)())
+		actors = append(actors, pick(g, r.searcher, r.searcher, r.searcher, r.searcher, r.changer, r.changer, r.changer, r.canceller)())
 	}
 	g.printf("  actors:")
 	for i, actions := range actors {

@@ -61,6 +61,9 @@ func (c *admissionMatches) observeStep(s *modelSearch, e *history.Event) {
 		c.model.grants.observeRequest(s)
 	case probe.SharedAnswered:
 		s.ownerSaid = e.Detail
+		if e.Detail == wlm.SharedNotOwner {
+			c.model.grants.observeDenial(s)
+		}
 		if e.Detail == wlm.SharedGranted {
 			c.checkDecision(s, admittedShared)
 		}

@@ -24,6 +24,7 @@ type contextOn struct {
 
 type readerContext struct {
 	keepAlive time.Duration
+	opener    string        // the first search
 	users     int           // number of searches that use it
 	released  time.Duration // when the last search ended
 }
@@ -46,7 +47,11 @@ func (c *contextsEnd) Observe(e *history.Event) {
 		c.contexts[key] = x
 		return
 	}
-	if idle := e.At - x.released; known && x.users == 0 && idle >= x.keepAlive {
+	if !known {
+		x.opener = e.Search
+	}
+	opens := !known || e.Search == x.opener && keepAlive != "" // its other shards can arrive much later
+	if idle := e.At - x.released; !opens && x.users == 0 && idle >= x.keepAlive {
 		c.fail("a scroll or a point in time outlived its keep-alive", "%v, context %s, search %s: unused for %v, keep-alive %v, at %v",
 			key.incarnation, id, e.Search, idle, x.keepAlive, e.At)
 	}

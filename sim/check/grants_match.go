@@ -100,6 +100,15 @@ func (c *grantsMatch) observeReturn(owner *Witness, e *history.Event) {
 	}
 }
 
+// observeDenial checks that a node that denies owning a bucket has kept no permit for a search.
+func (c *grantsMatch) observeDenial(s *modelSearch) {
+	for owner := range s.views {
+		if c.open[grantID{owner, request{s.node.node, s.name}}].search == s {
+			c.fail("an owner counts a shared permit that it denied", "%v, owner %s, at %v", s, owner.node, c.model.now)
+		}
+	}
+}
+
 func lacksNode(name string) func(*cluster.State) bool {
 	return func(s *cluster.State) bool { return s.Node(name) == nil || s.Node(name).Left }
 }
