@@ -91,6 +91,7 @@ func python(t *testing.T) client {
 	requireShown(t, "python/start.py", "python/policy.py")
 	dir := t.TempDir()
 	output(t, "python3", "-m", "pip", "install", "--quiet", "--target", dir, "-r", "python/requirements.txt")
+	output(t, "env", "PYTHONPATH="+dir, "python3", "-B", "python/recipes.py", up(t).urls[0])
 	return foreign(t, "python/start.py", "python/measure.py", "env", "PYTHONPATH="+dir, "python3", "-B")
 }
 
