@@ -9,30 +9,41 @@ build test test-docs test-exact race mutants mutants-quick vet lint compat: expo
 COMMIT = $(shell git describe --always --dirty 2>/dev/null)
 LDFLAGS = -ldflags "-X main.commit=$(COMMIT)"
 
+# The go command with the overlay and flags of the deterministic build.
+EXACT_GO = $(GO) run ./internal/tools/exactgo -go $(GO)
+
 .PHONY: all build release run faults test real mutants compat soak race vet lint check demo bench fuzz gallery picture
 .PHONY: test-docs test-exact mutants-quick packages lint-scripts real-responses tree-is-clean
-.PHONY: exact apidiff test-releases add-release
+.PHONY: install test-install exact apidiff test-releases add-release
 
 all: build
 
 build: ## builds bin/wlmsim and bin/demo; where the installed Go allows it, a seed gives the same run every time
-	overlay=$$($(GO) run ./sim/exact/overlay/write $(GO) bin/_overlay) && \
-	$(GO) build $(LDFLAGS) $${overlay:+-overlay "$$overlay" -tags exact} -o bin/ ./cmd/...
+	$(EXACT_GO) -fallback build $(LDFLAGS) -o bin/ ./cmd/...
+
+install: ## installs the deterministic build where go install would
+	$(EXACT_GO) -fallback install $(LDFLAGS) ./cmd/wlmsim
 
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64
+DIST = dist
 
-release: ## writes the program for all PLATFORMS, shell completions and checksums into dist/release
-	rm -rf dist/release && mkdir -p dist/release
-	overlay=$$($(GO) run ./sim/exact/overlay/write $(GO) bin/_overlay) && \
+release: ## writes binaries for all PLATFORMS, shell completions, licenses and checksums into dist/release
+	rm -rf "$(DIST)/release" && mkdir -p "$(DIST)/release"
 	for platform in $(PLATFORMS); do \
-		export CGO_ENABLED=0 GOOS=$${platform%/*} GOARCH=$${platform#*/}; \
-		$(GO) build -trimpath -ldflags "-s -w -X main.commit=$(COMMIT)" $${overlay:+-overlay "$$overlay" -tags exact} \
-			-o dist/release/wlmsim-$$GOOS-$$GOARCH$$($(GO) env GOEXE) ./cmd/wlmsim || exit 1; \
+		os=$${platform%/*}; \
+		$(EXACT_GO) -platform $$platform build -ldflags "-s -w -X main.commit=$(COMMIT)" \
+			-o "$(DIST)/release/wlmsim-$$os-$${platform#*/}$$(GOOS=$$os $(GO) env GOEXE)" ./cmd/wlmsim || exit 1; \
 	done
-	wlmsim=dist/release/wlmsim-$$($(GO) env GOHOSTOS)-$$($(GO) env GOHOSTARCH) && \
-	for shell in bash zsh fish; do $$wlmsim completion $$shell > dist/release/wlmsim.$$shell || exit 1; done && \
-	$$wlmsim completion powershell > dist/release/wlmsim.ps1
-	cd dist/release && $$(command -v sha256sum || echo shasum -a 256) wlmsim* > SHA256SUMS
+	wlmsim="$(DIST)/release/wlmsim-$$($(GO) env GOHOSTOS)-$$($(GO) env GOHOSTARCH)" && \
+	for shell in bash zsh fish; do "$$wlmsim" completion $$shell > "$(DIST)/release/wlmsim.$$shell" || exit 1; done && \
+	"$$wlmsim" completion powershell > "$(DIST)/release/wlmsim.ps1"
+	cp LICENSE "$(DIST)/release"
+	GO=$(GO) .ci/licenses $(PLATFORMS) > "$(DIST)/release/THIRD_PARTY_LICENSES"
+	cd "$(DIST)/release" && $$(command -v sha256sum || echo shasum -a 256) wlmsim* *LICENSE* > SHA256SUMS
+
+test-install: export GOGC ?= 400
+test-install: ## installs from a Git URL and from a release, and runs the README's commands in an empty directory
+	.ci/install
 
 run: build ## runs every scenario and prints a line for each and a summary
 	bin/wlmsim run scenarios
@@ -170,7 +181,7 @@ bin/opensearch: sim/real/java/pom.xml ## fetches the jars of a real OpenSearch f
 	mv $@.part $@
 
 demo: build ## runs three live nodes that throttle 30 searches; fails unless exactly 15 are refused
-	bin/demo bin/wlmsim
+	bin/wlmsim demo
 
 BASELINE ?= bin/wlmsim-8e3dde3
 ROUNDS ?= 1

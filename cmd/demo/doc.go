@@ -1,6 +1,3 @@
-// Command demo shows the throttle on a live cluster: it starts `wlmsim up`, sends
-// searches over HTTP, and exits with 0 only if exactly the searches over the limit were
-// refused.
-//
-//	make demo
+// Command demo runs `wlmsim demo` with the given binary. It remains for scripts written
+// against earlier releases.
 package main

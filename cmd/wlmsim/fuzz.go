@@ -64,6 +64,9 @@ test reached. A seed gives the same test only with the same build of wlmsim.`,
 				}
 				return err
 			}
+			if err := f.describeShard([]string{"fuzz"}, nil); err != nil {
+				return err
+			}
 			return f.runTests(c.Context(), s, seeds)
 		},
 	}
@@ -126,14 +129,14 @@ func (f *fuzzFlags) runTests(ctx context.Context, s streams, seeds campaign.Seed
 	}
 	defer os.RemoveAll(dir)
 	if !exact.Enabled {
-		fmt.Fprintln(s.err, "seeds are not exact in this build: a cluster that fails may pass next time; `make build` builds the deterministic binary")
+		fmt.Fprintln(s.err, inexactSeeds)
 	}
 	z := &fuzzer{fuzzFlags: f, streams: s, dir: dir}
 	err = z.runSeeds(ctx, seeds)
 	if err != nil && len(z.results) == 0 {
 		return err
 	}
-	if err := errors.Join(err, z.report(), ctx.Err()); err != nil {
+	if err := errors.Join(err, z.report(int(seeds.Count)), ctx.Err()); err != nil {
 		return err
 	}
 	if len(z.distinct) > 0 {
@@ -153,7 +156,7 @@ func (f *fuzzFlags) runTests(ctx context.Context, s streams, seeds campaign.Seed
 }
 
 // report writes the results. As text, it shows one test for each way of failing.
-func (z *fuzzer) report() error {
+func (z *fuzzer) report(planned int) error {
 	out := z.streams.out
 	switch z.format {
 	case "text", "github":
@@ -165,7 +168,7 @@ func (z *fuzzer) report() error {
 		return writeFuzzSummary(out, z.results)
 	case "jsonl": // written as they came
 	default:
-		if err := report.Write(out, z.format, z.results, styleOf(out)); err != nil {
+		if err := z.writeResults(out, z.results, planned); err != nil {
 			return err
 		}
 	}
@@ -195,6 +198,9 @@ func writeFuzzSummary(w io.Writer, results []*result.Result) error {
 		{"clusters", fmt.Sprintf("%d, with %d searches", len(results)-races, searches)},
 		{"named steps", fuzz.Steps(results).String()},
 		{"invariants", fuzz.Invariants(results).String()},
+	}
+	if known := fuzz.ExpectedFailures(results); known != nil {
+		rows = append(rows, []string{"known bugs", "expected failures of " + strings.Join(known, ", ")})
 	}
 	_, err := fmt.Fprintln(w, strings.Join(columns.Lines(rows, cmp.Or(widthOf(w), helpWidth)), "\n"))
 	return err

@@ -70,6 +70,9 @@ func newRoot(s streams) *cobra.Command {
 workload management (WLM) does: each group, user or role can have a limited number of
 searches at a time on a node, and more are refused with 429.
 
+Start with wlmsim demo. The files under scenarios/ that help texts name are built in:
+wlmsim examples scenarios writes them.
+
 Every flag can also be set by an environment variable: --data-dir is WLMSIM_DATA_DIR.
 Exit codes: 0 all passed, 1 something failed, 2 bad usage or a bad file, 3 inconclusive
 or could not run, 130 interrupted.`,
@@ -80,7 +83,7 @@ or could not run, 130 interrupted.`,
 		PersistentPreRunE: func(c *cobra.Command, _ []string) error { return fromEnvironment(c, os.LookupEnv) },
 	}
 	root.AddCommand(newRun(s), newExplore(s), newFuzz(s), newSize(s), newMerge(s), newDiff(s), newValidate(s), newMigrate(s), newSchema(s), newSteps(s), newInit(s), newImport(s), newUp(s), newCtl(s), newNode(s),
-		newOverlay(s), newVersion(s), newLanguage(s))
+		newDemo(s), newExamples(s), newRebuild(s), newOverlay(s), newVersion(s), newLanguage(s))
 	flagUsages := fmt.Sprintf(".FlagUsagesWrapped %d", cmp.Or(widthOf(s.out), helpWidth))
 	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages", flagUsages))
 	root.SetVersionTemplate("{{.Version}}\n")

@@ -101,6 +101,10 @@ func wanted(kind string) string {
 
 // missingFile returns the error for a path that does not exist, with what may be meant.
 func missingFile(path string) error {
+	_, withExtension := os.Stat(path + ".yaml")
+	if hint := exampleHint(path); hint != "" && withExtension != nil {
+		return fmt.Errorf("there is no file or directory %s; %s", path, hint)
+	}
 	folder, name := filepath.Split(path)
 	entries, _ := os.ReadDir(filepath.Clean(folder)) // without a folder nothing is near
 	var names []string

@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/wlmsim/wlmsim/sim/exact/overlay"
+	"github.com/wlmsim/wlmsim/internal/toolchain"
 )
 
 func newOverlay(s streams) *cobra.Command {
@@ -19,16 +19,22 @@ code is 3 if this version of the toolchain is not supported.
 
   go test -overlay "$(wlmsim overlay)" -tags exact ./...`,
 		Args: atMostOne("folder"),
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(c *cobra.Command, args []string) error {
 			dir := "bin/_overlay"
 			if len(args) == 1 {
 				dir = args[0]
 			}
-			path, err := overlay.Installed("go", dir)
+			t, err := toolchain.Find(c.Context(), "go", ".")
 			if err != nil {
-				return fmt.Errorf("the deterministic build does not support this Go toolchain: %w", err)
+				return err
 			}
-			_, err = fmt.Fprintln(s.out, path)
+			if err := t.Patch(dir); err != nil {
+				return err
+			}
+			if t.Copied {
+				fmt.Fprintf(s.err, "Go allows no overlay on a toolchain in the module cache: instead of go, run its copy, %s\n", t.Go())
+			}
+			_, err = fmt.Fprintln(s.out, t.Overlay)
 			return err
 		},
 	}

@@ -44,6 +44,8 @@ var elsewhere = map[string]struct{ file, text, reason string }{
 	"wlmsim fuzz --for 1h --stop-at-first=false --out found":                 {reason: "it takes an hour"},
 	"wlmsim fuzz --seeds 1..100000 --shard 3/9 --format json > shard-3.json": {file: "cmd/wlmsim/testdata/script/fuzz.txtar", text: "--shard 0/2 --format json"},
 
+	"wlmsim rebuild": {file: ".ci/install", text: `wlmsim" rebuild`},
+
 	// A real OpenSearch needs Java and its jars.
 	"wlmsim run scenarios/lag/the-first-completions-are-counted-elsewhere.yaml --opensearch bin/opensearch":                                      {file: "Makefile", text: "scenarios/lag/the-first-completions-are-counted-elsewhere.yaml --opensearch $<"},
 	"passed       scenarios/lag/the-first-completions-are-counted-elsewhere.yaml  simulated in 10ms  on OpenSearch 3.9.0 in 4.1s":                {file: "Makefile", text: "scenarios/lag/the-first-completions-are-counted-elsewhere.yaml --opensearch $<"},

@@ -114,6 +114,9 @@ func runScenarios(ctx context.Context, s streams, f *runFlags, seed *uint64, pat
 	if len(tasks) == 0 {
 		fmt.Fprintf(s.err, "wlmsim: nothing to run: --shard %s contains no seeds\n", f.shard)
 	}
+	if err := f.describeShard(append([]string{"run"}, paths...), slices.Concat(files, exploring)); err != nil {
+		return err
+	}
 	return f.work.do(ctx, s, "run", tasks, explore.Options{})
 }
 

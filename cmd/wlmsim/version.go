@@ -3,8 +3,10 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"runtime"
 	"runtime/debug"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -21,17 +23,34 @@ var commit string
 func version() string {
 	from := commit
 	if info, ok := debug.ReadBuildInfo(); ok && from == "" {
-		for _, s := range info.Settings {
-			if s.Key == "vcs.revision" {
-				from = s.Value[:min(len(s.Value), 7)]
-			}
-		}
+		from = commitOf(info)
 	}
-	build := "normal build: seeds are not exact"
+	build := "normal build: seeds are not exact until you run wlmsim rebuild"
 	if exact.Enabled {
 		build = "deterministic build"
 	}
 	return fmt.Sprintf("wlmsim %s, commit %s, %s %s/%s, %s", release, cmp.Or(from, "unknown"), runtime.Version(), runtime.GOOS, runtime.GOARCH, build)
+}
+
+// commitOf returns the commit of a build from a clone or from a downloaded module, the tag
+// if the module has one, or "".
+func commitOf(info *debug.BuildInfo) string {
+	var revision, dirty string
+	for _, s := range info.Settings {
+		switch {
+		case s.Key == "vcs.revision":
+			revision = s.Value[:min(len(s.Value), 7)]
+		case s.Key == "vcs.modified" && s.Value == "true":
+			dirty = "-dirty"
+		}
+	}
+	if revision != "" {
+		return revision + dirty
+	}
+	if pseudo := regexp.MustCompile(`\d{14}-([0-9a-f]{7})`).FindStringSubmatch(info.Main.Version); pseudo != nil {
+		return pseudo[1]
+	}
+	return strings.TrimPrefix(info.Main.Version, "(devel)")
 }
 
 func newVersion(s streams) *cobra.Command {

@@ -36,6 +36,8 @@ type work struct {
 	live               bool   // runs are on sockets and the wall clock
 	reached            bool   // results list the named steps that were reached
 	journal            string // file for the schedule under way
+
+	part *report.Shard // recorded in JSON results; nil without --seeds
 }
 
 // add adds the flags; what names the tasks.
@@ -91,7 +93,7 @@ func (w *work) do(ctx context.Context, s streams, noun string, tasks []campaign.
 		drawn = drawn || tasks[i].Seeds.Count > 0 || tasks[i].File.Explore.Node == ""
 	}
 	if drawn && !w.live && !exact.Enabled && !w.exitWithParent { // a worker leaves it to its parent
-		fmt.Fprintln(s.err, "seeds are not exact in this normal build: what fails may pass next time; `make build` builds the deterministic program, where the installed Go allows it")
+		fmt.Fprintln(s.err, inexactSeeds)
 	}
 	progress := newProgress(s.err, noun, total)
 	var unwritten error
@@ -112,7 +114,7 @@ func (w *work) do(ctx context.Context, s streams, noun string, tasks []campaign.
 	}
 	progress.end()
 	if w.format != "jsonl" {
-		unwritten = report.Write(s.out, w.format, results, styleOf(s.out))
+		unwritten = w.writeResults(s.out, results, total)
 	}
 	switch {
 	case unwritten != nil:

@@ -4,6 +4,7 @@ package exact_test
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"math/rand"
@@ -11,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -18,8 +20,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/internal/toolchain"
 	"github.com/wlmsim/wlmsim/sim/exact"
-	"github.com/wlmsim/wlmsim/sim/exact/overlay"
 )
 
 // counts returns the count for an ordinary or for a soak run.
@@ -32,8 +34,12 @@ func counts(ordinary, full int) int {
 
 // laid is the overlay of the installed toolchain, where make build has it too,
 // so that both find each other's builds in the cache.
-var laid = sync.OnceValues(func() (string, error) {
-	return overlay.Installed("go", filepath.Join("..", "..", "bin", "_overlay"))
+var laid = sync.OnceValues(func() (*toolchain.Toolchain, error) {
+	installed, err := toolchain.Find(context.Background(), "go", ".")
+	if err != nil {
+		return nil, err
+	}
+	return installed, installed.Patch(filepath.Join("..", "..", "bin", "_overlay"))
 })
 
 // built returns the path of the trial command, built with the overlay.
@@ -55,13 +61,16 @@ func TestMain(m *testing.M) {
 
 // build builds the trial command with the overlay and more flags.
 func build(name string, flags ...string) (string, error) {
-	file, err := laid()
+	patched, err := laid()
 	if err != nil {
 		return "", err
 	}
 	path := filepath.Join(folder, name)
-	args := append([]string{"build", "-overlay", file, "-tags", "exact", "-o", path}, flags...)
-	if out, err := exec.Command("go", append(args, "./testdata/trial")...).CombinedOutput(); err != nil {
+	c := patched.Command(context.Background(), "build", append(flags, "-o", path, "./testdata/trial")...)
+	if slices.Contains(flags, "-race") {
+		c.Env = append(c.Env, "CGO_ENABLED=1")
+	}
+	if out, err := c.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("%w: %s", err, out)
 	}
 	return path, nil
@@ -205,9 +214,9 @@ func TestLiveNodesDrawDifferentNumbers(t *testing.T) {
 // The tests of the switch itself need the overlay; so do tests that run with
 // it, in this way.
 func TestGoTestTakesTheOverlay(t *testing.T) {
-	file, err := laid()
+	patched, err := laid()
 	require.NoError(t, err)
-	out, err := exec.Command("go", "test", "-overlay", file, "-tags", "exact", "-run", "^TestSwitch", "-v", ".").CombinedOutput()
+	out, err := patched.Command(t.Context(), "test", "-vet=off", "-run", "^TestSwitch", "-v", ".").CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	require.Contains(t, string(out), "--- PASS: TestSwitch")
 }

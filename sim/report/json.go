@@ -18,9 +18,20 @@ import (
 // (format 2) wrote none. Raise it when the meaning of a field changes.
 const resultFormat = 2
 
+// Document is the content of a JSON file of results.
+type Document struct {
+	Results   []*result.Result
+	Shards    []Shard  // the parts of campaigns that the results come from
+	Unchecked bool     // merged from files of which some had no shards
+	Problems  []string // gaps and mixed builds that a merge found
+}
+
 // document is what `--format json` writes.
 type document struct {
 	Format      int          `json:"format"`
+	Shards      []Shard      `json:"shards,omitempty"`
+	Unchecked   bool         `json:"completeness_not_checked,omitempty"`
+	Problems    []string     `json:"problems,omitempty"`
 	Results     []*record    `json:"results"`
 	Differences []difference `json:"differences,omitempty"`
 }
@@ -28,8 +39,16 @@ type document struct {
 // JSON writes one document with a format number, an array "results" and, if a file ran under
 // several profiles, an array "differences".
 func JSON(w io.Writer, results []*result.Result) error {
-	d := document{Format: resultFormat, Results: []*record{}, Differences: differences(results)}
-	for _, r := range results {
+	return Document{Results: results}.WriteJSON(w)
+}
+
+// WriteJSON is [JSON] with the record of shards.
+func (doc Document) WriteJSON(w io.Writer) error {
+	d := document{
+		Format: resultFormat, Shards: doc.Shards, Unchecked: doc.Unchecked, Problems: doc.Problems,
+		Results: []*record{}, Differences: differences(doc.Results),
+	}
+	for _, r := range doc.Results {
 		d.Results = append(d.Results, recordOf(r))
 	}
 	e := json.NewEncoder(w)
@@ -54,9 +73,20 @@ func writeLines(w io.Writer, results []*result.Result) error {
 
 // Read reads the document that [JSON] writes, or that any earlier release wrote.
 func Read(r io.Reader) ([]*result.Result, error) {
-	d, err := readDocument(r)
+	doc, err := ReadDocument(r)
+	return doc.Results, err
+}
+
+// ReadDocument is [Read] with the record of shards.
+func ReadDocument(r io.Reader) (Document, error) {
+	d, err := decodeDocument(r)
 	if err != nil {
-		return nil, err
+		return Document{}, err
+	}
+	for i, shard := range d.Shards {
+		if err := shard.validate(); err != nil {
+			return Document{}, fmt.Errorf("shards[%d]: %w", i, err)
+		}
 	}
 	results := make([]*result.Result, len(d.Results))
 	for i, rec := range d.Results {
@@ -66,13 +96,13 @@ func Read(r io.Reader) ([]*result.Result, error) {
 		}
 		results[i] = rec.toResult()
 		if err = cmp.Or(err, sound(results[i])); err != nil {
-			return nil, fmt.Errorf("results[%d]: %w", i, err)
+			return Document{}, fmt.Errorf("results[%d]: %w", i, err)
 		}
 	}
-	return results, nil
+	return Document{Results: results, Shards: d.Shards, Unchecked: d.Unchecked, Problems: d.Problems}, nil
 }
 
-func readDocument(r io.Reader) (d document, err error) {
+func decodeDocument(r io.Reader) (d document, err error) {
 	// PowerShell redirects output as UTF-16, or with a byte order mark.
 	decoder := json.NewDecoder(transform.NewReader(r, unicode.BOMOverride(transform.Nop)))
 	decoder.DisallowUnknownFields()

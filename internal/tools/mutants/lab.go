@@ -14,7 +14,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/wlmsim/wlmsim/sim/exact/overlay"
+	"github.com/wlmsim/wlmsim/internal/toolchain"
 )
 
 // lab builds mutants and runs checks on them. All of it is the deterministic build, so
@@ -23,16 +23,20 @@ type lab struct {
 	root, dir   string
 	seeds       string            // for wlmsim fuzz
 	toolchain   map[string]string // the overlay of the deterministic build
+	compiler    *toolchain.Toolchain
 	schemata    *schemata
 	sharedBuild func() (program string, err error) // of the schemata
 }
 
 func newLab(ctx context.Context, root, dir string, mutants []mutant) (*lab, error) {
-	path, err := overlay.Installed("go", filepath.Join(root, "bin", "_overlay"))
+	compiler, err := toolchain.Find(ctx, "go", root)
 	if err != nil {
-		return nil, fmt.Errorf("the deterministic build does not support this Go toolchain: %w", err)
+		return nil, err
 	}
-	text, err := os.ReadFile(path)
+	if err := compiler.Patch(filepath.Join(root, "bin", "_overlay")); err != nil {
+		return nil, err
+	}
+	text, err := os.ReadFile(compiler.Overlay)
 	if err != nil {
 		return nil, err
 	}
@@ -40,7 +44,7 @@ func newLab(ctx context.Context, root, dir string, mutants []mutant) (*lab, erro
 	if err := json.Unmarshal(text, &file); err != nil {
 		return nil, err
 	}
-	l := &lab{root: root, dir: dir, toolchain: file.Replace}
+	l := &lab{root: root, dir: dir, toolchain: file.Replace, compiler: compiler}
 	l.sharedBuild = sync.OnceValues(func() (string, error) {
 		return l.compile(ctx, filepath.Join(root, "bin", "mutants"), l.schemata.replace)
 	})
@@ -148,8 +152,14 @@ func (l *lab) compile(ctx context.Context, dir string, sources map[string]string
 		return "", err
 	}
 	program = filepath.Join(dir, "wlmsim")
-	_, err = l.run(ctx, "GOGC=400", "go", "build", "-overlay", list, "-tags", "exact", "-ldflags", "-s -w", "-o", program, "./cmd/wlmsim")
-	return program, err
+	compiler := *l.compiler
+	compiler.Overlay = list
+	build := compiler.Command(ctx, "build", "-ldflags", "-s -w", "-o", program, "./cmd/wlmsim")
+	build.Dir, build.Env = l.root, append(build.Env, "GOGC=400")
+	if out, err := build.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("build %s: %w\n%s", program, err, out)
+	}
+	return program, nil
 }
 
 // failedRun finds the file of a failed run in the output of wlmsim, failedTest the name

@@ -21,7 +21,7 @@ func sources() []source {
 		{"runtime/rand.go", []edit{
 			{"globalRand.state.Init(*seed)", "wlmsimStartup(seed)\n\tglobalRand.state.Init(*seed)", 1},
 			// A new thread takes nothing from the thread that makes it.
-			{"mp.cheaprand = rand()", "mp.cheaprand = bootstrapRand()", 1},
+			{"func mrandinit(mp *m) {", "func mrandinit(mp *m) {\n\trand := bootstrapRand", 1},
 			{"c := &mp.chacha8", "if wlmsimDraws() {\n\t\treturn wlmsimNext()\n\t}\n\tc := &mp.chacha8", 1},
 		}},
 		{"runtime/select.go", []edit{
@@ -59,8 +59,8 @@ func sources() []source {
 			{"for child := range c.children {", "for _, child := range wlmsimOrdered(c.children) {", 1},
 		}},
 		{"net/http/server.go", []edit{
-			{"activeConn map[*conn]struct{}", "born       uint64\n\tactiveConn map[*conn]uint64", 1},
-			{"make(map[*conn]struct{})", "make(map[*conn]uint64)", 1},
+			{"type Server struct {", "type Server struct {\n\tborn uint64", 1},
+			{"map[*conn]struct{}", "map[*conn]uint64", 2},
 			{"s.activeConn[c] = struct{}{}", "s.born++\n\t\ts.activeConn[c] = s.born", 1},
 			{"for c := range s.activeConn {", "for _, c := range wlmsimOrdered(s.activeConn) {", 2},
 		}},

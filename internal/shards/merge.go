@@ -1,0 +1,74 @@
+package shards
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/sim/report"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// File is a file of results.
+type File struct {
+	Path string
+	report.Document
+}
+
+// Merge sorts the results and shards of all files, and notes duplicates and files without
+// a record of their shard. Different verdicts for one run are an error.
+func Merge(files []File, notes io.Writer) (merged report.Document, err error) {
+	for _, file := range files {
+		merged.Shards = append(merged.Shards, file.Shards...)
+		if file.Unchecked || len(file.Shards) == 0 {
+			merged.Unchecked = true
+			fmt.Fprintf(notes, "%s: completeness not checked: it has results written without --seeds or by an earlier release\n", file.Path)
+		}
+	}
+	slices.SortFunc(merged.Shards, compareShards)
+	merged.Shards = slices.Compact(merged.Shards)
+	merged.Results, err = distinctResults(files, notes)
+	if mixed := MixedBuilds(merged.Shards); err != nil && mixed != nil { // the likely cause
+		err = fmt.Errorf("%w\n%s", err, mixed[0])
+	}
+	slices.SortFunc(merged.Results, compareResults)
+	return merged, err
+}
+
+func distinctResults(files []File, notes io.Writer) (distinct []*result.Result, err error) {
+	type origin struct {
+		*result.Result
+		path string
+	}
+	var conflicts []error
+	seen := map[string]origin{} // by replay command
+	for _, file := range files {
+		for _, r := range file.Results {
+			first, duplicate := seen[r.Repeat]
+			switch {
+			case !duplicate:
+				seen[r.Repeat] = origin{r, file.Path}
+				distinct = append(distinct, r)
+			case first.Verdict != r.Verdict:
+				conflicts = append(conflicts, fmt.Errorf("%s says %s and %s says %s: %s", first.path, first.Verdict, file.Path, r.Verdict, r.Repeat))
+			case len(file.Shards) > 0 && strings.HasPrefix(r.Repeat, result.Command("explore")):
+				// Explorations have no seeds, so every shard runs them.
+			default:
+				fmt.Fprintf(notes, "%s: counted once, as %s has it too: %s\n", file.Path, first.path, r.Repeat)
+			}
+		}
+	}
+	return distinct, errors.Join(conflicts...)
+}
+
+func compareResults(a, b *result.Result) int {
+	return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Profile, b.Profile), cmp.Compare(a.Seed, b.Seed), cmp.Compare(a.Repeat, b.Repeat))
+}
+
+func compareShards(a, b report.Shard) int {
+	return cmp.Or(cmp.Compare(a.Inputs, b.Inputs), cmp.Compare(a.Count, b.Count), cmp.Compare(a.Index, b.Index),
+		cmp.Compare(a.Finished, b.Finished), cmp.Compare(a.Build, b.Build), cmp.Compare(a.Command, b.Command))
+}

@@ -1,0 +1,12 @@
+// Package toolchain runs the go command with the overlay of the deterministic build.
+//
+// Start with [Find]:
+//
+//	t, err := toolchain.Find(ctx, "go", ".")
+//	err = t.Patch("bin/_overlay")
+//	err = t.Command(ctx, "build", "./cmd/wlmsim").Run()
+//
+// Go allows no overlay on files in the module cache, which is where GOTOOLCHAIN installs a
+// toolchain. Such a toolchain is copied once to wlmsim/ in the user's cache directory. The
+// original is never modified.
+package toolchain

@@ -1,0 +1,12 @@
+package scenarios
+
+import (
+	"embed"
+	"io/fs"
+)
+
+//go:embed */*
+var files embed.FS
+
+// FS returns the examples, with paths such as "explore/the-registration-lag.yaml".
+func FS() fs.FS { return files }
