@@ -1,6 +1,8 @@
 # Runs your scenarios on every push: what failed is shown at its line in the pull request,
 # and the pages of all runs are an artifact of the job. Copy this file to
-# .github/workflows/scenarios.yml, and change the folder `scenarios` if yours has another name.
+# .github/workflows/scenarios.yml, and change the directory `scenarios` if yours has another name.
+# Set the repository variable WLMSIM_COMMIT to the full hash of the wlmsim commit to use:
+# a seed replays only with the same build.
 name: Scenarios
 on: [push, pull_request]
 permissions:
@@ -9,20 +11,29 @@ jobs:
   scenarios:
     runs-on: ubuntu-latest
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/checkout@v4
+      - name: Check that wlmsim is pinned
+        env:
+          COMMIT: ${{ vars.WLMSIM_COMMIT }}
+        run: |
+          [[ $COMMIT =~ ^[0-9a-f]{40}$ ]] || { echo "::error::set the repository variable WLMSIM_COMMIT to a full commit hash"; exit 1; }
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           repository: wlmsim/wlmsim
+          ref: ${{ vars.WLMSIM_COMMIT }}
           path: .wlmsim
-      - uses: actions/setup-go@v5
+          persist-credentials: false
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version-file: .wlmsim/go.mod
+          go-version: 1.27.5
           cache-dependency-path: .wlmsim/go.sum
       - name: Build wlmsim
         run: make -C .wlmsim build
       - name: Run the scenarios
         run: .wlmsim/bin/wlmsim run scenarios --out runs --format github
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         if: ${{ !cancelled() }}
         with:
           name: runs

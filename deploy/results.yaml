@@ -1,0 +1,34 @@
+# The volume of campaign.yaml, and an idle pod through which kubectl cp reads it.
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: wlmsim-results
+spec:
+  accessModes: [ReadWriteMany] # add a storageClassName if the default class lacks this mode
+  resources:
+    requests: {storage: 10Gi}
+---
+apiVersion: v1
+kind: Pod
+metadata:
+  name: wlmsim-results
+spec:
+  automountServiceAccountToken: false
+  terminationGracePeriodSeconds: 1
+  securityContext:
+    runAsNonRoot: true
+    fsGroup: 65532
+    seccompProfile: {type: RuntimeDefault}
+  containers:
+    - name: wlmsim
+      image: registry.example.com/wlmsim:COMMIT # replace with the image that you pushed
+      command: [sleep, infinity]
+      workingDir: /results
+      securityContext:
+        allowPrivilegeEscalation: false
+        capabilities: {drop: [ALL]}
+      volumeMounts:
+        - {name: results, mountPath: /results}
+  volumes:
+    - name: results
+      persistentVolumeClaim: {claimName: wlmsim-results}
