@@ -22,8 +22,8 @@ func (p *Permit) LoseFromBucket() {
 // observed, or had a counted parent.
 func (p *Permit) Counted() bool { return p.counted }
 
-// Buckets returns the number of buckets in memory, with or without permits.
-func (t *Throttle) Buckets() int {
+// BucketCount returns the number of buckets in memory, with or without permits.
+func (t *Throttle) BucketCount() int {
 	t.permits.mu.Lock()
 	defer t.permits.mu.Unlock()
 	return len(t.permits.buckets)

@@ -172,7 +172,7 @@ func TestRollbackMayRefuseOneTooMany(t *testing.T) {
 	for range 2 {
 		require.ErrorAs(t, <-errs, new(*wlm.Rejection))
 	}
-	require.Zero(t, th.Buckets())
+	require.Zero(t, th.BucketCount())
 	require.EqualValues(t, 2, stats(t, th, "g").Throttled)
 	require.NoError(t, th.Admit(context.Background(), s, "g", "", nil, new(wlm.Permit)), "both increments were undone")
 }
@@ -202,7 +202,7 @@ func TestAnIncrementKeepsItsBucket(t *testing.T) {
 	for _, held := range []*wlm.Permit{&others[0], &p, &others[1]} {
 		require.True(t, held.Release())
 	}
-	require.Zero(t, th.Buckets())
+	require.Zero(t, th.BucketCount())
 }
 
 // TestOnePermitIsReleasedOnce is case C06 at the throttle.
@@ -322,7 +322,7 @@ func TestPastUsersLeaveNothing(t *testing.T) {
 		require.True(t, many[i].Release())
 	}
 	require.Empty(t, th.Permits())
-	require.Zero(t, th.Buckets())
+	require.Zero(t, th.BucketCount())
 	many = nil
 	for i := range 64 {
 		require.NoError(t, th.Admit(user(strings.Repeat("x", 1<<20)+fmt.Sprint(i)), s, "g", "", nil, &window[i]))

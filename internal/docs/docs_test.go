@@ -25,11 +25,11 @@ var java = regexp.MustCompile("(?s)```java.*?```")
 // shipped finds the scenarios that a page names.
 var shipped = regexp.MustCompile(`\b(?:scenarios|sim|internal)/[\w/.-]*\.yaml\b`)
 
-// missing returns the tests that a page names and that no package has.
+// missing returns the tests that a page names and that neither it nor a package defines.
 func missing(page string, tests map[string]bool) []string {
 	var none []string
 	for _, name := range named.FindAllString(page, -1) {
-		if !tests[name] && !slices.Contains(none, name) {
+		if !tests[name] && !strings.Contains(page, "func "+name+"(") && !slices.Contains(none, name) {
 			none = append(none, name)
 		}
 	}

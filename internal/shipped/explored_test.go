@@ -14,10 +14,18 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
+// anywhere leaves the preemptions at locks and atomics to make run and make soak.
+func anywhere() *int {
+	if soak() {
+		return nil
+	}
+	return new(0)
+}
+
 // explored explores a file under a profile.
 func explored(t *testing.T, path, profile string, set ...string) *result.Result {
 	t.Helper()
-	r, err := explore.Run(read(t, path, set...), explore.Options{Path: "scenarios/" + path, Profile: profile, Set: set})
+	r, err := explore.Run(read(t, path, set...), explore.Options{Path: "scenarios/" + path, Profile: profile, Set: set, Anywhere: anywhere()})
 	require.NoError(t, err)
 	return r
 }
@@ -71,7 +79,7 @@ func TestExplorationsFailWithoutTheirProfileOutcomes(t *testing.T) {
 				t.Parallel()
 				f := read(t, path)
 				f.Under = nil
-				r, err := explore.Run(f, explore.Options{Profile: profile, Schedules: 5_000})
+				r, err := explore.Run(f, explore.Options{Profile: profile, Schedules: 5_000, Anywhere: anywhere()})
 				require.NoError(t, err)
 				require.NotEqual(t, check.Passed, r.Verdict, "the file passes without the outcomes for this profile")
 			})

@@ -68,7 +68,7 @@ func verdicts(t *testing.T, file string, set ...string) (map[check.Verdict][]str
 		require.NoError(t, err)
 		all, verdict = r.Checks, r.Verdict
 	} else {
-		r, err := explore.Run(read(t, path, set...), explore.Options{Path: "scenarios/" + path, Set: set})
+		r, err := explore.Run(read(t, path, set...), explore.Options{Path: "scenarios/" + path, Set: set, Anywhere: anywhere()})
 		require.NoError(t, err)
 		require.True(t, r.Exploration.Complete || r.Exploration.Drawn)
 		all, verdict = r.Checks, r.Verdict

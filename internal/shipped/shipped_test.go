@@ -110,6 +110,7 @@ func requireHeld(t *testing.T, r *result.Result) {
 
 // breaking has what must not change in files that notice none of [changes].
 var breaking = map[string]string{
+	"partition/a-deposed-leader-serves-no-stale-read.yaml":        "steps.4.put_group=other",
 	"3.10/a-rolling-restart-refuses-while-there-is-room.yaml":     "groups.g={node_limit: 10, by: username}",
 	"crash/a-node-comes-back-at-a-new-address.yaml":               "steps.second.join=d4",
 	"load/a-retry-storm-locks-the-others-out.yaml":                "groups.shared.by=username",
