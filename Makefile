@@ -106,8 +106,8 @@ soak: ## runs all tests with the full counts
 
 # Packages and tests without anything for the race detector: they start no goroutines, run one at a
 # time, as explorations do, or start other programs.
-SEQUENTIAL = internal/.*|sim/(check|columns|compare|exact.*|explore|gallery|history|mutants|page|report|result|scenario|shipped|shrink)
-SEQUENTIAL_TESTS = Scripts|ThePages|PassingExploration|ExploredFirst|GeneratedScenarios|OnlyImportsSimtest
+SEQUENTIAL = internal/(docs|fuzz|imports|minheap|naive|releases.*|safetext|scenariov1|searchlog|shards|shipped|splitmix|toolchain|tools/.*)|sim/(check|columns|compare|exact.*|explore|history|page|queue|report|result|scenario|shrink|size)
+SEQUENTIAL_TESTS = Scripts|ThePages|TheSizingPage|ErlangB|PassingExploration|ExploredFirst|GeneratedScenarios|OnlyImportsSimtest
 
 # A program with the race detector sleeps for a second when it ends, and tests start hundreds.
 RACE = GORACE=atexit_sleep_ms=0 $(GO) test -race -vet=off -timeout 30m
@@ -132,9 +132,13 @@ vet:
 lint:
 	$(GO) run $(STATICCHECK) ./...
 	cd sim/compat && $(GO) run $(STATICCHECK) ./...
+	cd internal/tools/apidiff && $(GO) run $(STATICCHECK) ./...
 
 lint-scripts:
 	shellcheck .ci/*
+	test -d bin/_pylint || python3 -m pip install -q --target bin/_pylint ruff==0.6.9 mypy==1.11.2
+	bin/_pylint/bin/ruff check --no-cache sim/compat/python/recipes.py
+	PYTHONPATH=bin/_pylint python3 -m mypy --cache-dir bin/_mypy --ignore-missing-imports --follow-imports silent sim/compat/python/recipes.py
 
 RELEASES = $(CURDIR)/internal/releases/testdata
 
