@@ -34,9 +34,9 @@ for (const [kind, hash, text] of [
   ['race', '', 'Failed: a refused search is counted on the wrong group'],
   ['cluster', '', 'Passed: the lag race of three nodes'],
   ['load', '', 'Failed: p99 latency of quiet is'],
-  ['folder', '', 'All 8 passed'],
-  ['folder', '#run=4', 'Passed: a minority keeps the old limit'],
-  ['size', '', '3 is the smallest limit that refuses less than 2 % of the searches of quiet'],
+  ['folder', '', 'All 9 passed'],
+  ['folder', '#run=5', 'Passed: a minority keeps the old limit'],
+  ['size', '', 'node_limit 3 is the smallest that throttles under 2 % of load "quiet"'],
   ['gallery', '', 'What a search limit does to users'],
   ['gallery/a-late-answer-is-a-refusal.html', '', 'A slow network is answered with 429'],
 ]) {
@@ -72,7 +72,7 @@ test('a limit shows who is refused under it', async (t) => {
   assert.match(await page.locator('tr.best').innerText(), /^3 ✓/);
   await page.getByRole('link', { name: '1', exact: true }).click();
   await drawn(page, '#line=1');
-  assert.match(await page.locator('h2').first().innerText(), /^With 1, mallory is refused most/);
+  assert.match(await page.locator('h2').first().innerText(), /^With 1, mallory is throttled most/);
 });
 
 test('keys step through a run, and filters choose a user', async (t) => {
@@ -85,7 +85,7 @@ test('keys step through a run, and filters choose a user', async (t) => {
 });
 
 test('a run shows the messages between nodes, and the filters choose among them', async (t) => {
-  const page = await open(t, 'folder', '#run=4'), lost = page.locator('#lanes [style*=dasharray]');
+  const page = await open(t, 'folder', '#run=5'), lost = page.locator('#lanes [style*=dasharray]');
   assert.match(await page.locator('#steps').innerText(), /d1 publishes state v11, 45 s after m2 committed it/);
   assert.equal(await lost.count(), 1);
   await page.getByRole('link', { name: 'big gets permit' }).click();
