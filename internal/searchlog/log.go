@@ -54,6 +54,8 @@ type Log struct {
 	MultiSearches int            // _msearch requests, each counted as one search
 	Ignored       map[string]int // records that are not searches, by reason
 	Invalid       []Invalid
+	// UnitAssumed is whether durations without a unit were read as milliseconds.
+	UnitAssumed bool
 }
 
 // Invalid is the first of the lines that share an error.

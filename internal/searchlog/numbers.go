@@ -128,6 +128,7 @@ func (r *reader) settleDurations() error {
 			return fmt.Errorf("line %d: column %q has no unit, and values such as %q may not be milliseconds: import with --duration-unit s, ms, us or ns", c.line, f.name, c.text)
 		}
 		unit, f.readAs = "ms", "ms assumed; see --duration-unit"
+		r.UnitAssumed = true
 	}
 	for _, c := range r.durations {
 		v, ok := parseNumber(c.text, mark)

@@ -151,6 +151,9 @@ func (q *Question) warnings(chosen *line) (all []string) {
 			warn("%s of the searches of %s fail", result.Percent(s.Share(s.Failed)), q.described(g.name))
 		}
 	}
+	if !q.bisect && q.oneNodeLimit() && len(q.goals) > 0 && chosen.Meets {
+		all = append(all, "Only the listed limits were tried; a goal without --set searches all of them.")
+	}
 	const most = 5 // wlmsim validate has all
 	ofFile := q.file.Warnings()
 	for _, w := range ofFile[:min(len(ofFile), most)] {

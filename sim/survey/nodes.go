@@ -116,7 +116,11 @@ func (d *Draft) replayNodes(rows []scenario.Traced) scenario.Via {
 		rows[i].Node = renamed[rows[i].Node]
 	}
 	if len(renamed) > 0 {
-		addLine(&d.Measured, "the coordinator of each search, among %s", counted(len(renamed), "node"))
+		origin := &d.Measured
+		if d.requests.fileNodes {
+			origin = &d.Assumed
+		}
+		addLine(origin, "the coordinator of each search, among %s", counted(len(renamed), "node"))
 		return scenario.Via{Word: scenario.ViaTrace}
 	}
 	if len(logged) > 0 {

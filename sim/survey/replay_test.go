@@ -105,6 +105,11 @@ func TestClusterSuppliesMissingDurations(t *testing.T) {
 	require.InEpsilon(t, 120, simulate(t, f).Searches.Latency.Mean, 0.05)
 }
 
+func TestAssumedUnitIsAWarningOfTheScenario(t *testing.T) {
+	r := readLog(t, "time,user,index,duration\n2026-01-05T10:00:00.100Z,bob,logs,20\n2026-01-05T10:00:01.350Z,bob,logs,35\n")
+	require.Contains(t, strings.Join(imported(t, r, nil).Imported.Warnings, "\n"), "assumed to be milliseconds")
+}
+
 func TestOneFilePerNode(t *testing.T) {
 	a, b := writeFile(t, "time\n0\n9\n"), writeFile(t, "time\n1\n8\n")
 	r, err := survey.ReadLogs([]string{a, b, writeFile(t, "")}, survey.LogOptions{})

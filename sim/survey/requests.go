@@ -24,6 +24,7 @@ type Requests struct {
 	searches    []searchlog.Search
 	shards      map[string]int // as logged, by index expression
 	opaqueUsers bool
+	fileNodes   bool              // whether each file was assumed to be a node
 	replayed    []scenario.Traced // by the last call to Replay
 
 	read, assumed, skipped, warnings []string // for the draft
@@ -123,6 +124,9 @@ func (r *Requests) noteFormat(log *searchlog.Log) {
 		addLine(&r.assumed, "times are truncated to %v, so searches are spread at random over that interval; if they arrived together, use --keep-times", scenario.Duration(log.Spread))
 		addLine(&r.warnings, "times in steps of %v make the throttled percentages approximate, and hide bursts such as the panels of a dashboard", scenario.Duration(log.Spread))
 	}
+	if log.UnitAssumed {
+		addLine(&r.warnings, "the durations have no unit and are assumed to be milliseconds; import with --duration-unit to settle it")
+	}
 	if log.MultiSearches > 0 {
 		addLine(&r.warnings, "each _msearch counts as one search here, but each of its searches needs a permit")
 	}
@@ -174,7 +178,8 @@ func (r *Requests) compareFiles(files []logFile) error {
 		}
 	}
 	if simultaneous {
-		addLine(&r.assumed, "each file is the log of one coordinator, since they cover the same period; if not, concatenate them")
+		r.fileNodes = true
+		addLine(&r.warnings, "each file is assumed to be the log of one coordinator, since they cover the same period; if not, concatenate them")
 		for _, f := range files {
 			for i := range f.Searches {
 				f.Searches[i].Node = f.path
