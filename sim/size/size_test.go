@@ -63,7 +63,7 @@ func TestChosenLimit(t *testing.T) {
 		{goal("g.throttled < 2%", oneOrNine, "load.web.user=alcie,alice"), "9 alice", "no search reaches"},
 		{goal("web.throttled < 2%", "imported.warnings=[far off]"), "5", "Warning: far off."},
 		{goal("web.throttled < 2%", "load.web={users: 6, group: g, via: [d1, d2], burst: 6, takes: 1s}", "groups.g.node_limit=1,2"), "1", "node_limit 1 to 6"},
-		{goal("web.throttled < 2%", "load.web={user: a, group: g, via: d1, clients: 2, for: 100ms}", "cluster.latency=0s"), "2", "smallest"},
+		{goal("web.throttled < 2%", "load.web={user: a, group: g, via: d1, clients: 2, think: 1ms, for: 100ms}", "cluster.latency=0s"), "2", "smallest"},
 	} {
 		s := answer(t, writeFile(t, burst), test.options).Sizing
 		require.Equal(t, test.want, best(s), test.options)
