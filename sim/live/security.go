@@ -21,7 +21,18 @@ type Security struct {
 }
 
 // HowToSecure shows how to create the key and the files.
+//
+// Deprecated: it puts the gossip key on the command line; set WLMSIM_GOSSIP_KEY instead.
 const HowToSecure = `wlmsim up --secure DIR makes all three. For nodes on several machines, for example:
+  openssl rand -hex 16                      # --gossip-key, the same on every node
+  openssl req -x509 -newkey rsa:2048 -nodes -days 365 -subj /CN=wlmsim -keyout ca.key -out ca.pem
+  openssl req -newkey rsa:2048 -nodes -subj /CN=node -addext subjectAltName=IP:192.0.2.7 -keyout node.key -out node.csr
+  openssl x509 -req -in node.csr -CA ca.pem -CAkey ca.key -CAcreateserial -copy_extensions copy -days 365 -out node.pem
+  wlmsim node ... --gossip-key KEY --tls-cert node.pem --tls-key node.key --tls-ca ca.pem --users users.yaml
+users.yaml has lines such as alice: {hash: BCRYPT}, with a hash from htpasswd -nB alice`
+
+// howToSecure shows how to create the key and the files.
+const howToSecure = `wlmsim up --secure DIR makes all three. For nodes on several machines, for example:
   openssl rand -hex 16                      # KEY, the same on every node
   openssl req -x509 -newkey rsa:2048 -nodes -days 365 -subj /CN=wlmsim -keyout ca.key -out ca.pem
   openssl req -newkey rsa:2048 -nodes -subj /CN=node -addext subjectAltName=IP:192.0.2.7 -keyout node.key -out node.csr
@@ -52,7 +63,7 @@ func (s Security) check(users bool, clients string, addresses ...string) error {
 		case ap.Addr().IsUnspecified() && i > 0:
 			faults = append(faults, fmt.Errorf("other nodes cannot reach address %q: give the address of one interface", address))
 		case !ap.Addr().IsLoopback() && (len(s.GossipKey) == 0 || s.Cert == "" || !users):
-			faults = append(faults, fmt.Errorf("address %q is off loopback, which requires a gossip key, TLS files and users; %s", address, HowToSecure))
+			faults = append(faults, fmt.Errorf("address %q is off loopback, which requires a gossip key, TLS files and users; %s", address, howToSecure))
 			return errors.Join(faults...)
 		}
 	}
