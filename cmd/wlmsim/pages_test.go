@@ -70,7 +70,7 @@ var (
 	block     = regexp.MustCompile("(?ms)^ *```(\\w*)\n(.*?)^ *```$")
 	span      = regexp.MustCompile("`([^`\n]+)`")
 	isCommand = regexp.MustCompile(`^(?:wlmsim|make|go|git) .*`)
-	isName    = regexp.MustCompile(`^(wlmsim (run|explore|fuzz|size|diff|merge|node|ctl|validate)$|go |git )`)
+	isName    = regexp.MustCompile(`^(wlmsim (run|explore|fuzz|size|diff|merge|migrate|node|ctl|validate)$|go |git )`)
 	isLive    = regexp.MustCompile(`^wlmsim (up|node)\b`)
 	beginning = regexp.MustCompile(`^[^:\n]*`)
 	comment   = regexp.MustCompile(`\s+#.*`)
@@ -126,6 +126,7 @@ func readersFolder(t *testing.T, page string) (dir string) {
 	_, results, _ := command("run", "../../scenarios/throttle/each-user-has-a-bucket.yaml", "--jobs", "0", "--format", "json")
 	files := map[string]string{
 		"lag.yaml": lag, "FILE": lag, "dashboards.yaml": dashboards, "scenarios/regression/FILE.yaml": lag, "live.yaml": "groups: {g: {node_limit: 1}}\n", "shard-0.json": results,
+		"old.yaml":  "version: 1\nname: old\nsteps:\n  - {at: 1s, search: {id: one}}\n",
 		"proxy.csv": "time,user,roles,index,duration\n2026-12-17T10:00:00Z,bob,analyst,logs,20ms\n",
 	}
 	if !strings.Contains(page, "-o mine.yaml") { // else a command writes it
@@ -146,7 +147,7 @@ func readersFolder(t *testing.T, page string) (dir string) {
 func try(t *testing.T, dir, line string) string {
 	script, want := line, 0
 	if arguments, isMake := strings.CutPrefix(line, "make "); isMake { // .ci/run runs the targets that take minutes or less
-		script, dir = "make --dry-run "+arguments, "../.."
+		script, dir = "make --dry-run --assume-old bin/wlmsim-8e3dde3 --assume-old ../old/wlmsim "+arguments, "../.."
 	}
 	if isLive.MatchString(line) {
 		script = "exec " + strings.Replace(line, "GOSSIP_ADDRESS", "127.0.0.1:9400", 1) + " --http 127.0.0.1:0"
