@@ -28,7 +28,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: wlmsim
-          image: registry.example.com/wlmsim:COMMIT # replace with the image that you pushed
+          image: REGISTRY/wlmsim:COMMIT # replace with the image that you pushed
           env:
             - {name: SHARDS, value: "9"}
             - {name: SCENARIOS, value: /scenarios}

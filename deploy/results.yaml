@@ -21,7 +21,7 @@ spec:
     seccompProfile: {type: RuntimeDefault}
   containers:
     - name: wlmsim
-      image: registry.example.com/wlmsim:COMMIT # replace with the image that you pushed
+      image: REGISTRY/wlmsim:COMMIT # replace with the image that you pushed
       command: [sleep, infinity]
       workingDir: /results
       securityContext:
