@@ -1,0 +1,5 @@
+// Command exactgo runs "go build" or "go install" with the overlay of the deterministic
+// build, for the Makefile:
+//
+//	exactgo [-go COMMAND] [-fallback] [-platform OS/ARCH] build ARG...
+package main
