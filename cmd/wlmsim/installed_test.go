@@ -3,7 +3,6 @@ package main
 import (
 	"flag"
 	"os"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -11,9 +10,6 @@ import (
 )
 
 var installedDir = flag.String("installed", "", "directory of the wlmsim binary for TestInstalledBinary")
-
-// writesFile matches a command of the README that writes a file for a later one.
-var writesFile = regexp.MustCompile(`(?ms)^echo '[^']*' > \S+$|^cat [^\n]*<<.*?^EOF$`)
 
 // The wlmsim commands of the README work, in their order, in an empty directory.
 func TestInstalledBinary(t *testing.T) {
@@ -25,9 +21,7 @@ func TestInstalledBinary(t *testing.T) {
 	readme, err := os.ReadFile("../../README.md")
 	require.NoError(t, err)
 	dir := t.TempDir()
-	for _, script := range writesFile.FindAllString(string(readme), -1) {
-		try(t, dir, script)
-	}
+	writeFilesOf(t, dir, string(readme))
 	commands, _ := commandsOf(string(readme))
 	require.Contains(t, commands, "wlmsim demo")
 	tried := &pages{seen: map[string]bool{}}

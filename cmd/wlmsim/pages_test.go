@@ -13,6 +13,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -62,7 +63,6 @@ var elsewhere = map[string]struct{ file, text, reason string }{
 // failing are the commands that show something by a failure, as their pages say.
 var failing = []string{
 	"wlmsim explore scenarios/explore/the-registration-lag.yaml --set switches.missing_counters=default_group",
-	"wlmsim explore scenarios/explore/the-registration-lag.yaml --set switches.missing_counters=default_group --schedule 'update×2 applier×2 first×6 second×7 applier×5'",
 	"wlmsim run scenarios/throttle/each-user-has-a-bucket.yaml --set groups.analytics.node_limit=5",
 }
 
@@ -125,21 +125,27 @@ func readersFolder(t *testing.T, page string) (dir string) {
 	require.NoError(t, os.CopyFS(filepath.Join(dir, "scenarios"), os.DirFS("../../scenarios")))
 	_, results, _ := command("run", "../../scenarios/throttle/each-user-has-a-bucket.yaml", "--jobs", "0", "--format", "json")
 	files := map[string]string{
-		"lag.yaml": lag, "FILE": lag, "dashboards.yaml": dashboards, "scenarios/regression/FILE.yaml": lag, "live.yaml": "groups: {g: {node_limit: 1}}\n", "shard-0.json": results,
+		"lag.yaml": lag, "FILE": lag, "dashboards.yaml": dashboards, "live.yaml": "groups: {g: {node_limit: 1}}\n", "shard-0.json": results,
 		"old.yaml":  "version: 1\nname: old\nsteps:\n  - {at: 1s, search: {id: one}}\n",
 		"proxy.csv": "time,user,roles,index,duration\n2026-12-17T10:00:00Z,bob,analyst,logs,20ms\n",
 	}
 	if !strings.Contains(page, "-o mine.yaml") { // else a command writes it
 		files["mine.yaml"] = dashboards
 	}
-	if _, mine, found := strings.Cut(page, "   ```yaml\n"); found { // a step of docs/your-patch.md
-		mine, _, _ = strings.Cut(mine, "```")
-		files["mine.yaml"] = strings.ReplaceAll("\n"+mine, "\n   ", "\n")
-	}
 	for name, text := range files {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o666))
 	}
+	writeFilesOf(t, dir, page)
 	return dir
+}
+
+// writesFile matches a command that writes a file for a later one.
+var writesFile = regexp.MustCompile(`(?ms)^echo '[^']*' > \S+$|^cat [^\n]*<<.*?^EOF$`)
+
+func writeFilesOf(t *testing.T, dir, page string) {
+	for _, script := range writesFile.FindAllString(page, -1) {
+		try(t, dir, script)
+	}
 }
 
 // try runs a command in a shell and returns what it prints. Live nodes listen on a free
@@ -229,15 +235,15 @@ func TestThePages(t *testing.T) {
 	})
 	for _, output := range shown {
 		if p.see(beginning.FindString(output)) {
-			require.Contains(t, p.printed.String(), output)
+			assert.True(t, strings.Contains(p.printed.String(), output), "no command prints this:\n%s", output)
 		}
 	}
 	for what, where := range elsewhere {
-		require.True(t, p.seen[what], "no page has this any more: %s", what)
+		assert.True(t, p.seen[what], "no page has this any more: %s", what)
 		if where.file != "" {
 			text, err := os.ReadFile(filepath.Join("../..", where.file))
 			require.NoError(t, err)
-			require.Contains(t, string(text), where.text, what)
+			assert.Contains(t, string(text), where.text, what)
 		}
 	}
 }

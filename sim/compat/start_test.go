@@ -10,7 +10,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/simtest"
 )
 
-func TestARefusalReachesTheProgram(t *testing.T) {
+func TestClientReports429(t *testing.T) {
 	cluster := simtest.Live(t)
 	client, err := opensearchapi.NewClient(opensearchapi.Config{Client: opensearch.Config{Addresses: cluster.URLs}})
 	require.NoError(t, err)
