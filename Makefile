@@ -71,13 +71,13 @@ check-patch: ## checks your change to the node with explore, the race detector a
 	@$(GO) run ./internal/tools/checkpatch -go $(GO)
 
 # These tests run the commands of the manual, which replay shipped scenarios.
-DOC_TESTS = ^Test(ThePages|TheSizingPage|TheGalleryHasAPageForEachLesson)$$
+DOC_TESTS = ^Test(ThePages|TheSizingPage|GuideToGoRaces|TheGalleryHasAPageForEachLesson)$$
 
 test: ## runs the tests with reduced counts, except those of test-docs and test-exact
 	$(GO) test -vet=off -skip '$(DOC_TESTS)' $$($(GO) list ./... | grep -v '/sim/exact$$')
 
 test-docs: ## runs the commands in the README and docs/, and builds the gallery
-	$(GO) test -vet=off -run '$(DOC_TESTS)' ./cmd/wlmsim ./internal/tools/gallery
+	$(GO) test -vet=off -run '$(DOC_TESTS)' ./cmd/wlmsim ./sim/simtest ./internal/tools/gallery
 
 test-exact: build ## checks that a seed gives the same run every time; compiles the standard library again
 	$(GO) test -vet=off ./sim/exact
@@ -107,7 +107,7 @@ soak: ## runs all tests with the full counts
 # Packages and tests without anything for the race detector: they start no goroutines, run one at a
 # time, as explorations do, or start other programs.
 SEQUENTIAL = internal/(docs|fuzz|imports|minheap|naive|releases.*|safetext|scenariov1|searchlog|shards|shipped|splitmix|toolchain|tools/.*)|sim/(check|columns|compare|exact.*|explore|history|page|queue|report|result|scenario|shrink|size)
-SEQUENTIAL_TESTS = Scripts|ThePages|TheSizingPage|ErlangB|PassingExploration|ExploredFirst|GeneratedScenarios|OnlyImportsSimtest
+SEQUENTIAL_TESTS = Scripts|ThePages|TheSizingPage|GuideToGoRaces|ErlangB|PassingExploration|ExploredFirst|GeneratedScenarios|OnlyImportsSimtest
 
 # A program with the race detector sleeps for a second when it ends, and tests start hundreds.
 RACE = GORACE=atexit_sleep_ms=0 $(GO) test -race -vet=off -timeout 30m

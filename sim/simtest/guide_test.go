@@ -1,0 +1,54 @@
+package simtest_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// The Go blocks of the guide pass in a module outside the checkout, and fail in the two
+// ways that it describes.
+func TestGuideToGoRaces(t *testing.T) {
+	root, err := filepath.Abs("../..")
+	require.NoError(t, err)
+	read := func(name string) string {
+		text, err := os.ReadFile(filepath.Join(root, name))
+		require.NoError(t, err)
+		return string(text)
+	}
+	dir := t.TempDir()
+	goTest := func(source string) (string, error) {
+		files := map[string]string{"go.mod": otherModule(root, read("go.mod")), "go.sum": read("go.sum"), "races_test.go": source}
+		for name, text := range files {
+			require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
+		}
+		command := exec.CommandContext(t.Context(), "go", "test", "-vet=off")
+		command.Dir = dir
+		command.Env = append(os.Environ(), "GOPROXY=off", "GOWORK=off", "GOTOOLCHAIN=local")
+		out, err := command.CombinedOutput()
+		return string(out), err
+	}
+
+	guide := read("docs/go-races.md")
+	var source string
+	for _, block := range regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(guide, -1) {
+		source += block[1]
+	}
+	out, err := goTest(source)
+	require.NoError(t, err, out)
+
+	out, err = goTest(strings.NewReplacer(
+		"groups: {other: {node_limit: 1}}", "groups: {other: {}}",
+		"simtest.Exploration{", `simtest.Exploration{Set: []string{"switches.acquire=rollback"}, `,
+	).Replace(source))
+	require.Error(t, err, out)
+	require.Contains(t, out, "status 200, want 429")
+	schedule := regexp.MustCompile(`WLMSIM_SCHEDULE='[^']+'`).FindString(out)
+	require.NotEmpty(t, schedule, out)
+	require.Contains(t, guide, schedule)
+}
