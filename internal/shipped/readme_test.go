@@ -18,7 +18,7 @@ import (
 
 var update = flag.Bool("update", false, "write the tables of scenarios/README.md anew")
 
-// The first line says what would go wrong without what the file shows, and the rest fits
+// The first line says what the file shows, and the rest fits
 // on the same screen.
 func TestEveryFileIsOneLesson(t *testing.T) {
 	const maxAbout, maxLines = 140, 45
@@ -57,7 +57,7 @@ func withTables(readme string, about map[string]string) string {
 
 // withRegressions replaces the end of the README by the tables of the catalog.
 func withRegressions(readme string, about map[string]string, c catalog) string {
-	const header = "| file | symptom | cause | fix |\n"
+	const header = "| file | about | cause of the bug | fix |\n"
 	readme, _, _ = strings.Cut(readme, header)
 	readme += header + "|---|---|---|---|\n"
 	for _, r := range c.Regressions {
@@ -66,8 +66,8 @@ func withRegressions(readme string, about map[string]string, c catalog) string {
 		}
 		readme += fmt.Sprintf("| [%s](%s) | %s | %s | %s |\n", r.File, r.path(), about[r.path()], r.Cause, r.Fix)
 	}
-	readme += "\nEvery switch value in which a profile differs from `reviewed` has a file here, except for these:\n\n"
-	readme += "| switch | why it is not a bug |\n|---|---|\n"
+	readme += "\nThese switch values also differ from profile `reviewed`, but have no regression file:\n\n"
+	readme += "| switch | reason |\n|---|---|\n"
 	for _, name := range c.variants() {
 		readme += fmt.Sprintf("| `%s` | %s |\n", name, c.Variants[name])
 	}

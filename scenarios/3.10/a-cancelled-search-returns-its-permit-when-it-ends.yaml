@@ -1,4 +1,4 @@
-about: If a cancelled search kept its permit until the data nodes are done, clients that leave would fill the bucket.
+about: When a client disconnects, its search releases the permit without waiting for the data nodes.
 groups: {g: {node_limit: 1}}
 steps:
   - {at: 1s, search: left, group: g, takes: 60s}

@@ -1,4 +1,4 @@
-about: If a deleted group still had a limit, searches would be refused because of a group that nobody can change.
+about: Deleting a workload group lifts its limit immediately, even while its searches are running.
 groups: {g: {node_limit: 1}}
 steps:
   - {at: 1s, search: before, group: g, takes: 5s, expect: 200}

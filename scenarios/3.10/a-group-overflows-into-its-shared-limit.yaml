@@ -1,4 +1,4 @@
-about: Every node has its own permits, and a full one takes those that all nodes share.
+about: Once a node reaches node_limit, further searches acquire permits from the cluster-wide shared_limit.
 groups:
   g: {node_limit: 1, shared_limit: 1}
 steps:
@@ -10,4 +10,4 @@ steps:
     group: g
     via: d2
     expect: [429, error.reason contains "reached its per-node limit of 1 and shared limit of 1 concurrent requests"]
-  - {at: 8s, search: again, group: g, via: d2, takes: 1s, expect: [200, permit]}   # all are back
+  - {at: 8s, search: again, group: g, via: d2, takes: 1s, expect: [200, permit]}   # the earlier searches have finished

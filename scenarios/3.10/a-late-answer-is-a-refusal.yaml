@@ -1,6 +1,6 @@
-about: A search waits 200 ms for the owner of a shared bucket, so a slow network refuses it although nothing runs.
-# The owner's grant comes later and is given back. As soon as the network is fast again, the limit is
-# free.
+about: A search waits only 200 ms for a shared bucket's owner, so a slow network causes a 429 on an idle cluster.
+# The late grant is released when it arrives, so the permit is available again
+# as soon as the network recovers.
 groups:
   g: {shared_limit: 1}
 steps:

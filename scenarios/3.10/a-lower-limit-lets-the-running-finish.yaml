@@ -1,4 +1,4 @@
-about: If a lower limit forgot the running searches, it would admit new ones while too many are running already.
+about: Lowering a limit lets running searches finish, and they count against the new limit.
 groups: {g: {node_limit: 2}}
 steps:
   - {at: 1s, search: short, group: g, takes: 3s, expect: 200}

@@ -1,4 +1,4 @@
-about: The owner trusts the limit that a search has read, so a node that is behind gets permits by the old one.
+about: A bucket's owner trusts the limit that the coordinator sends, so a lagging node keeps using the old shared_limit.
 groups:
   g: {shared_limit: 2}
 cluster: {settings: {cluster.publish.timeout: 2s}}

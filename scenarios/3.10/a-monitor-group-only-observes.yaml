@@ -1,4 +1,4 @@
-about: If monitor groups refused searches, nobody could try out a limit without harm to users.
+about: A group in monitor mode admits searches over its limit and counts them in total_would_throttle.
 groups: {watched: {node_limit: 1, resiliency_mode: monitor}}
 steps:
   - {at: 1s, search: first, group: watched, takes: 3s, expect: 200}

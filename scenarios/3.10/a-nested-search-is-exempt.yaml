@@ -1,4 +1,4 @@
-about: If a terms lookup, which is a search of its own, needed a permit, a search could be refused because of itself.
+about: A nested search, such as a terms lookup, needs no permit of its own.
 groups: {g: {node_limit: 1}}
 steps:
   - {at: 1s, search: outer, group: g, lookups: [logs]}

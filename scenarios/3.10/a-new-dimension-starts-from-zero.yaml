@@ -1,4 +1,4 @@
-about: After a change from a bucket for the group to one for each user, more searches can run than either limit allows.
+about: Switching from a per-group to a per-user limit starts with empty buckets, so concurrency can temporarily exceed the limit.
 groups: {g: {node_limit: 1}}
 steps:
   - {at: 1s, search: old, user: alice, group: g, takes: 5s, expect: 200}

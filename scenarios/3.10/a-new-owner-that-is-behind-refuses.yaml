@@ -1,6 +1,6 @@
-about: A node that owns a bucket and does not know it yet refuses, although nothing runs.
-# d3 leaves, and d1 gets the new cluster state late. Whoever has a bucket that d1 owns now is refused
-# until then.
+about: A node that has not yet learned that it owns a shared bucket throttles that bucket's searches, even on an idle cluster.
+# d3 crashes and d1 receives the new cluster state late. Until it does, users whose buckets
+# moved to d1 are throttled.
 cluster: {settings: {cluster.publish.timeout: 2s}}
 groups:
   g: {shared_limit: 1, by: username}

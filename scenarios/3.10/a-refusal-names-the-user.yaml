@@ -1,4 +1,4 @@
-about: If a refusal had only the limit, a client could not tell whether it is because of its own searches.
+about: A 429 response names the workload group, the user and the limit that was reached.
 groups: {g: {node_limit: 1, by: username}}
 steps:
   - {at: 1s, search: first, user: alice, group: g, takes: 3s, expect: 200}

@@ -1,6 +1,6 @@
-about: Clients who need exactly the shared limit are refused now and then, since a release takes a message to arrive.
-# Eight clients never run more than eight searches at a time. With two permits to spare nearly nobody
-# is refused.
+about: Clients that run at exactly the shared_limit are occasionally throttled, because releases take time to reach the bucket's owner.
+# Eight clients never have more than eight searches in flight.
+# Two spare permits prevent almost all throttling.
 groups:
   exact: {shared_limit: 8}
   spare: {shared_limit: 10}

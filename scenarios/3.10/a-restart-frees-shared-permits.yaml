@@ -1,4 +1,4 @@
-about: A coordinator's shared permits are freed when it restarts, even if no node noticed that it was down.
+about: A coordinator's shared permits are released when it restarts, even if no node detected the outage.
 groups:
   reports: {shared_limit: 1}
 steps:

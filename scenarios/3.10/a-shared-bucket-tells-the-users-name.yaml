@@ -1,5 +1,5 @@
-about: With a shared limit by user, the user's name is sent to another node, in the key of the bucket.
-# The invariant principal_stays finds it there: an expected failure.
+about: A per-user shared_limit sends the username to another node as part of the bucket key.
+# The principal_stays invariant reports this as an expected failure.
 groups: {g: {shared_limit: 1, by: username}}
 steps:
   - {at: 1s, search: one, user: alice, group: g, via: m1, takes: 3s, expect: 200}

@@ -1,4 +1,4 @@
-about: If soft mode applied to the throttle as well, a soft group would have no limit while its node is idle.
+about: A group in soft mode is throttled at its limit, even if the node has resources to spare.
 groups: {soft: {node_limit: 1, resiliency_mode: soft}}
 steps:
   - {at: 1s, search: first, group: soft, takes: 3s, expect: 200}

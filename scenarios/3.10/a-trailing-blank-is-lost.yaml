@@ -1,4 +1,4 @@
-about: OpenSearch drops a blank at the end of a name, so user "bob " uses up the limit of user bob.
+about: OpenSearch trims trailing spaces from usernames, so "bob " and "bob" share a bucket.
 groups: {g: {node_limit: 1, by: username}}
 steps:
   - {at: 1s, search: first, user: "bob ", group: g, takes: 3s, expect: 200}

@@ -1,5 +1,5 @@
-about: When the owner of a shared bucket crashes, the next owner does not know its permits, and the limit admits twice as many.
-# Each user may run one search. Whose bucket d3 owned may run a second one after the crash.
+about: When a shared bucket's owner crashes, the new owner starts from zero, so up to twice the limit can run.
+# Each user is limited to one search. Users whose bucket was on d3 can start a second after the crash.
 groups:
   g: {shared_limit: 1, by: username}
 load:

@@ -1,4 +1,4 @@
-about: If removing a limit dropped its permits, setting it again would admit too many searches.
+about: A running search keeps its permit when the limit is removed, and counts again when the limit is restored.
 groups: {g: {node_limit: 1}}
 steps:
   - {at: 1s, search: before, group: g, takes: 9s, expect: 200}

@@ -1,6 +1,6 @@
-about: A search that reads the first group with a limit before the listeners have run is not throttled, and never counted.
-# OpenSearch 3.10 skips the throttle while no group has a limit, by a flag that a listener sets. If
-# another group has a limit, the flag is set already, and no search passes: see
+about: Searches that arrive just after a cluster's first limit is published can bypass the throttle.
+# OpenSearch 3.10 skips the throttle until a cluster state listener has seen a group with a limit.
+# If another group already has a limit, there is no such window; see
 # explore/the-registration-lag.yaml.
 explore:
   node: m1

@@ -1,5 +1,5 @@
-about: When a node is cut off, the permits of its searches are given to others, although the searches still run.
-cluster: {indices: {logs: {shards: 3}, local: {shards: 1}}}   # the shard of local is on d1
+about: A partitioned node's shared permits are granted to other searches while its own are still running.
+cluster: {indices: {logs: {shards: 3}, local: {shards: 1}}}   # the only shard of "local" is on d1
 groups: {g: {shared_limit: 1}}
 steps:
   - {at: 5s, search: long, index: local, group: g, via: d1, takes: 1m, expect: 200}

@@ -1,4 +1,4 @@
-about: If the first role in the list were charged, users with the same roles could have different buckets.
+about: A search is charged to the role that sorts first, regardless of the order in which the user's roles are listed.
 users: {ann: [b-team, a-team], ben: [a-team, b-team]}
 groups: {teams: {node_limit: 1, by: role}}
 steps:

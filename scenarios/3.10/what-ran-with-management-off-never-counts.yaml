@@ -1,4 +1,4 @@
-about: Searches that started while management was off have no permits, so more can run afterwards than the limit allows.
+about: Searches that start while WLM is disabled hold no permits, so concurrency can exceed the limit after it is enabled.
 groups: {g: {node_limit: 1}}
 steps:
   - {at: 1s, put_settings: {wlm.workload_group.mode: disabled}, expect: 200}

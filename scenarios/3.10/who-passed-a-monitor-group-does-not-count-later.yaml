@@ -1,4 +1,4 @@
-about: Searches beyond the limit of a monitor group have no permits, so more can run once the group is enforced.
+about: Searches admitted over the limit in monitor mode hold no permits, so they do not count once the group is enforced.
 groups: {g: {node_limit: 1, resiliency_mode: monitor}}
 steps:
   - {at: 1s, search: first, group: g, takes: 4s, expect: 200}

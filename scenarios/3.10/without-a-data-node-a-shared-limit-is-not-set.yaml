@@ -1,5 +1,5 @@
-about: While no data node is left, nobody counts the permits of a shared limit, and it counts as not set.
-# The searches after the crash fail, since their data nodes are gone, but none is refused.
+about: With no data node left to own its bucket, a shared_limit is treated as unset.
+# After the crashes, searches fail because their shards are unavailable, but none is throttled.
 groups: {g: {shared_limit: 1}}
 load:
   before: {group: g, via: m1, burst: 5, from: 5s, takes: 1s}

@@ -1,4 +1,4 @@
-about: If a crash left a search waiting, or ended it twice, its permit would be released never, or twice.
+about: A search releases its permit exactly once, no matter when a data node crashes.
 cluster: {managers: 1, data: 2, indices: {logs: {shards: 2, takes: 0s}}}
 groups:
   g: {node_limit: 1}
@@ -10,7 +10,7 @@ explore:
   observe:
     first: first.status
     second: second.status
-    failed: first.shards.failed + second.shards.failed   # OpenSearch tries another copy of the shard first
+    failed: first.shards.failed + second.shards.failed   # OpenSearch would try a replica first
     held: permits.m1.g.held
     throttled: stats.m1.g.total_throttled
 expect:
@@ -21,7 +21,7 @@ expect:
   - sometimes: first == 429
   - sometimes: second == 429
 under:
-  submitted:   # where both can be refused
+  submitted:   # here both searches can be throttled
     - held == 0
     - sometimes: failed > 0
     - sometimes: first == 429 and second == 429

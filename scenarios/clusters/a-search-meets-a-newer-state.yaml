@@ -1,4 +1,4 @@
-about: If a search whose index some nodes have deleted did not release its permit, its bucket would stay full.
+about: A search that races with the deletion of its index always releases its permit.
 cluster: {managers: 1, data: 2, indices: {logs: {shards: 2, takes: 0s}}}
 groups:
   g: {node_limit: 1}
@@ -7,10 +7,10 @@ explore:
     drop: [{delete_index: logs, expect: 200}]
     search: [{search: search, via: d2, user: bob, group: g, index: logs}]
   observe: {search: search.status, error: search.error.type, failed: search.shards.failed, held: permits.d2.g.held}
-expect:   # the same in OpenSearch
+expect:   # as in OpenSearch
   - held == 0
   - search in [200, 404]
   - sometimes: search == 200 and failed == 0
-  - sometimes: search == 200 and failed == 1                 # one node has deleted its shard
-  - sometimes: error == "search_phase_execution_exception"   # both have
-  - sometimes: error == "index_not_found_exception"          # the coordinator has
+  - sometimes: search == 200 and failed == 1                 # one data node has deleted its shard
+  - sometimes: error == "search_phase_execution_exception"   # both data nodes have
+  - sometimes: error == "index_not_found_exception"          # the coordinator has applied the deletion

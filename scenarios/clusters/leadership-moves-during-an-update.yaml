@@ -1,4 +1,4 @@
-about: If a client got a guess when the leadership moves during its update, it could repeat a change that was made.
+about: An update that races with a leadership transfer either succeeds or returns 503, outcome unknown.
 cluster: {managers: 3, data: 1}
 explore:
   actors:
@@ -6,6 +6,6 @@ explore:
     move: [{lead: m2}]
   observe: {put: put.status, leader: state.d1.leader}
 expect:
-  - put in [200, 503]   # 503: outcome unknown; OpenSearch sends the update again
+  - put in [200, 503]   # OpenSearch retries the update instead of returning 503
   - sometimes: put == 200
   - sometimes: put == 503

@@ -1,4 +1,4 @@
-about: If a leader said yes before other managers have a change, the change could be lost in its crash.
+about: An acknowledged update survives a leader crash, while one that returns 503 may or may not have been applied.
 cluster: {managers: 3, data: 1}
 explore:
   actors:
@@ -6,7 +6,7 @@ explore:
     crash: [{crash: m1}]
   observe: {put: put.status, read: here.status, here: len(here.groups)}
 expect:
-  - put in [200, 503]   # 503: outcome unknown; OpenSearch sends the update again
+  - put in [200, 503]   # OpenSearch retries the update instead of returning 503
   - never: put == 200 and read == 200 and here == 0
   - sometimes: put == 200
   - sometimes: put == 503 and here == 0

@@ -1,10 +1,10 @@
-about: If nodes applied two updates in different orders, they would end with different groups.
+about: Concurrent updates sent through different nodes are applied in the same order on every node.
 cluster: {managers: 3, data: 1}
 groups:
   g: {node_limit: 1}
-explore:   # OpenSearch, too, applies updates one at a time
+explore:   # OpenSearch also serializes updates
   before:
-    - {search: kept, via: m2, group: g, hold: true}   # has the only permit
+    - {search: kept, via: m2, group: g, hold: true}   # holds the only permit
   actors:
     limit: [{put_group: g, node_limit: 2, via: m2, expect: 200}, {search: second, via: m2, group: g, expect: 200}]
     memory: [{put_group: g, resource_limits: {memory: 0.2}, via: m3, expect: 200}]

@@ -1,7 +1,7 @@
-about: If a restarted node still had its permits, users would be locked out; without its limits, everybody would get in.
+about: A restarted coordinator holds no permits and enforces its limits from the first search it serves.
 groups:
   g: {node_limit: 1}
-load:   # searches knock from the start of the node on
+load:   # begins as m3 restarts
   knocking: {group: g, via: m3, every: 10ms, from: 10s, for: 5s, takes: 8s}
 steps:
   - {at: 1s, search: lost, group: g, via: m3, takes: 30s, expect: error.reason == "connection reset"}
@@ -10,5 +10,5 @@ steps:
   - {at: 5s, search: down, group: g, via: m3, expect: error.reason == "connection refused"}
 expect:
   - load.knocking.served == 1
-  - load.knocking.refused > 100                           # of 500: the node has caught up within four seconds
-  - stats.m3.g.total_throttled == load.knocking.refused   # counted from 0
+  - load.knocking.refused > 100                           # out of 500, so m3 caught up within 4 seconds
+  - stats.m3.g.total_throttled == load.knocking.refused   # the counter restarted at 0

@@ -1,4 +1,4 @@
-about: If a coordinator waited for a dead node until the timeout, a crash would keep buckets full for half a minute.
+about: When a data node crashes, searches promptly return partial results or fail, instead of holding permits until they time out.
 cluster: {indices: {logs: {shards: 6, takes: 200ms}}}
 groups:
   g: {node_limit: 30}
@@ -12,4 +12,4 @@ steps:
 expect:
   - load.steady.served == load.steady.sent
   - load.steady.latency.max < 2s
-  - load.strict.failed > 30 and load.strict.failed < 110   # those while d3 was down
+  - load.strict.failed > 30 and load.strict.failed < 110   # those sent while d3 was down

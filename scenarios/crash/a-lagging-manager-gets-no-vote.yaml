@@ -1,4 +1,4 @@
-about: If a new manager voted before it had caught up, losing it would cost a cluster of one manager its quorum.
+about: A joining cluster manager becomes a voter only after it catches up, so losing it earlier does not cost the quorum.
 cluster: {managers: 1, data: 1, settings: {cluster.publish.timeout: 1s}}
 steps:
   - {at: 1s, join: m2}

@@ -1,4 +1,4 @@
-about: If searches waited for the log of changes, one slow disk would slow down every user.
+about: A slow disk delays cluster state updates but not searches.
 cluster: {data: 2, latency: 1ms}
 groups:
   g: {node_limit: 5}
@@ -10,7 +10,7 @@ steps:
   - {at: 10s, delay: disk, node: m1, by: 300ms..400ms, for: 10s}
   - {at: 11s, put_group: g, node_limit: 3, expect: [200, took > 300ms]}
   - {at: 25s, delay: disk, node: d2, by: 300ms..400ms, for: 10s}
-  - {at: 26s, put_group: g, node_limit: 6, expect: [200, took > 300ms]}   # ends when every node has applied it
+  - {at: 26s, put_group: g, node_limit: 6, expect: [200, took > 300ms]}   # returns once every node has applied it
 expect:
   - load.steady.served == load.steady.sent
   - load.steady.latency.max < 50ms

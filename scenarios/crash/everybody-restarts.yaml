@@ -1,4 +1,4 @@
-about: If nodes served searches before they have replayed their log, no limit would apply right after a power failure.
+about: After a full cluster restart, nodes recover their groups and limits before they serve searches.
 cluster: {data: 2, storage: bolt}
 groups:
   g: {node_limit: 5}
@@ -10,6 +10,6 @@ steps:
   - {at: 5s, crash: all, for: 5s}
   - {at: 25s, get_groups: listed, via: d2, local: true, expect: "groups == [g, h]"}
 expect:
-  - load.knocking.served == 5    # one on each node
-  - load.knocking.failed > 100   # while the nodes start
+  - load.knocking.served == 5    # one per node
+  - load.knocking.failed > 100   # while the nodes are down or starting
   - permits.d1.g.peak == 1

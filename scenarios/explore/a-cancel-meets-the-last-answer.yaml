@@ -1,4 +1,4 @@
-about: If a cancellation and an answer could both end a search, its permit would be released twice, or never.
+about: A search whose cancellation races with its last shard response ends once and releases its permit once.
 groups:
   g: {node_limit: 1}
 explore:
@@ -7,7 +7,7 @@ explore:
     client: [{search: one, user: bob, group: g}]
     leave: [{end: one}]   # the client disconnects
   observe:
-    one: one.status   # 0: the client got no answer
+    one: one.status   # 0 means no response
     completed: outcomes.m1.completed
     cancelled: outcomes.m1.cancelled
     buckets: permits.m1.g.buckets

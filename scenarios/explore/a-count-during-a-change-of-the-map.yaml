@@ -1,10 +1,10 @@
-about: If a search were admitted because its rejection cannot be counted, it would run without a permit.
+about: A search over the limit is throttled even while another group's counters are being registered.
 groups:
   g: {node_limit: 1}
 explore:
   node: m1
   actors:
-    update: [{put_group: other}]   # its new counters can be in the way of a count
+    update: [{put_group: other}]   # writes to the map of counters
     first: [{search: first, group: g, hold: true}]
     second: [{search: second, group: g}]
   observe:

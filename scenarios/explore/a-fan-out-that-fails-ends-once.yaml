@@ -1,4 +1,4 @@
-about: If a search could end twice, its second end would release another search's permit.
+about: A search that races with both an index deletion and a client disconnect ends exactly once.
 groups:
   g: {node_limit: 1}
 explore:
@@ -20,5 +20,5 @@ expect:
   - sometimes: status == 200 and completed == 1
   - sometimes: status == 0 and failed == 1
   - sometimes: status == 0 and cancelled == 1
-  - sometimes: type == "index_not_found_exception"          # on the coordinator, after the search got its permit
+  - sometimes: type == "index_not_found_exception"   # on the coordinator, after the permit was acquired
   - sometimes: type == "search_phase_execution_exception"   # on the data node

@@ -1,4 +1,4 @@
-about: If a search read the limit again after its group, it could be checked against another version's limit.
+about: A search that races with a lowered limit is checked against the limit in the one cluster state that it read.
 groups:
   g: {node_limit: 2}
 explore:
@@ -12,11 +12,11 @@ expect:
   - peak <= 2
   - never: first == 429 and second == 429
   - sometimes: second == 200 and peak == 2      # the old limit
-  - sometimes: second == 429 and counted == 1   # the new one
+  - sometimes: second == 429 and counted == 1   # the new limit
   - sometimes: first == 429 and counted == 1
 under:
   submitted:
     - peak <= 2
     - sometimes: second == 200 and peak == 2
     - sometimes: second == 429 and counted == 1
-    - sometimes: first == 429 and second == 429   # a known bug: see a-rollback-refuses-everybody
+    - sometimes: first == 429 and second == 429   # a known bug; see a-rollback-refuses-everybody.yaml

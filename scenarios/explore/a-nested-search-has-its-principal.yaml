@@ -1,5 +1,5 @@
-about: If a nested search did not have the user of the outer one, it would run without a permit.
-profile: reviewed   # where nested searches need a permit
+about: Under the reviewed profile, a nested search inherits the outer search's principal and is charged to that user or role.
+profile: reviewed   # in 3.10, nested searches need no permit
 cluster: {indices: {users: {}}}
 users: {bob: [analyst]}
 groups:
@@ -12,8 +12,8 @@ explore:
   observe: {one: one.status, throttled: stats.g.total_throttled}
 expect:
   - one == 429 and throttled == 1 or one == 200 and throttled == 0
-  - sometimes: one == 429   # the outer search has bob's only permit
-  - sometimes: one == 200   # the nested search has the permit of bob's role
+  - sometimes: one == 429   # the outer search holds bob's only permit
+  - sometimes: one == 200   # the nested search is charged to bob's role
 under:
   3.10:
     - one == 200 and throttled == 0

@@ -1,4 +1,4 @@
-about: If buckets belonged to the name of a group, a search of a deleted group would release a permit of the new one.
+about: A search that outlives its group never releases a permit of a new group with the same name.
 groups:
   g: {node_limit: 1}
 explore:
@@ -19,4 +19,4 @@ expect:
   - cancelled == 1
   - sometimes: second == 429
   - sometimes: second == 200 and permit
-  - sometimes: second == 200 and not permit   # while there is no group
+  - sometimes: second == 200 and not permit   # between deletion and re-creation

@@ -1,5 +1,5 @@
-about: If permits are taken first and rolled back over the limit, searches refuse each other although there is room.
-switches: {acquire: rollback}   # a known bug; with exact, nobody is refused needlessly
+about: An acquire that increments first and rolls back when over the limit can throttle searches while permits are free.
+switches: {acquire: rollback}   # a known bug, fixed by acquire: exact
 groups:
   g: {node_limit: 2}
 explore:
@@ -14,9 +14,9 @@ explore:
     third: third.status
     peak: permits.m1.g.peak
     buckets: permits.m1.g.buckets
-expect:   # with --preemptions 4 all three can be refused
+expect:   # with --preemptions 4, all three can be throttled
   - peak <= 2
   - buckets == 0
-  - sometimes: third == 429 and peak == 1   # although there was room for it
+  - sometimes: third == 429 and peak == 1   # throttled although a permit was free
   - sometimes: third == 429 and peak == 2
   - sometimes: first == 200 and second == 200 and third == 200 and peak == 2

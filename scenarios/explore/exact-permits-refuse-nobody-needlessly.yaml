@@ -1,4 +1,4 @@
-about: If the check and the increment were two steps, two searches could refuse each other although there is room.
+about: When two searches race for one permit, at least one is admitted and the limit is never exceeded.
 groups:
   g: {node_limit: 1}
 explore:

@@ -1,10 +1,10 @@
-about: If a version were readable before its settings are in force, a search could be refused by a mode that is gone.
+about: A node stops throttling as soon as the cluster state that sets WLM to monitor_only is visible.
 groups:
   g: {node_limit: 1}
 explore:
   node: m1
   before:
-    - {search: first, group: g, hold: true}   # has the only permit
+    - {search: first, group: g, hold: true}   # holds the only permit
   actors:
     change: [{put_group: mark}, {put_settings: {wlm.workload_group.mode: monitor_only}}]
     second: [{get_groups: saw, local: true}, {search: second, group: g}]

@@ -1,4 +1,4 @@
-about: If names were joined with commas, a user could choose a name that uses up another user's limit.
+about: A username crafted with a comma cannot consume another user's permits.
 groups:
   g: {node_limit: 1, by: username}
 explore:

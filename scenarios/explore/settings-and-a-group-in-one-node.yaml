@@ -1,6 +1,6 @@
-about: If a group were visible before the mode that enforces it, searches would run although its bucket is full.
+about: A group created right after WLM is enabled is enforced as soon as it is visible.
 cluster: {settings: {wlm.workload_group.mode: monitor_only}}
-groups: {other: {node_limit: 1}}   # not the cluster's first limit
+groups: {other: {node_limit: 1}}   # so that "late" is not the cluster's first limit
 explore:
   node: m1
   actors:
@@ -11,4 +11,4 @@ explore:
 expect:
   - peak <= 1
   - sometimes: first and second == 429
-  - sometimes: not first and permit   # the first search came before the group
+  - sometimes: not first and permit   # the first search arrived before the group existed

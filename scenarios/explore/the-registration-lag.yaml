@@ -1,8 +1,8 @@
-about: If a new group without counters used those of the default group, that one would show rejections it never had.
+about: A new group is enforced before its counters exist, and searches throttled in that window must not count against the default group.
 explore:
   node: m1
   before:
-    - {put_group: other, node_limit: 1}          # not the cluster's first limit
+    - {put_group: other, node_limit: 1}          # so that "late" is not the cluster's first limit
   actors:
     update: [{put_group: late, node_limit: 1}]   # enforced before it has counters
     first: [{search: first, group: late, hold: true}]
@@ -14,8 +14,8 @@ explore:
 expect:
   - never: default > 0
   - sometimes: second == 429 and group == 1
-  - sometimes: second == 429 and group == 0   # refused before the counters exist
-  - sometimes: second == 200 and group == 1   # the first search was refused
+  - sometimes: second == 429 and group == 0   # throttled before the counters exist
+  - sometimes: second == 200 and group == 1   # the first search was throttled
 under:
   submitted:
     - fails: default == 0

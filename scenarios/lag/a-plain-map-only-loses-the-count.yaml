@@ -1,13 +1,13 @@
-about: If the counters were a plain map, refusals would not be counted while groups are created or deleted.
+about: With counters in an unsynchronized map, a search throttled while a group is being created is missing from the stats.
 switches: {counters: plain}
 groups: {busy: {node_limit: 1}}
 steps:
   - {at: 1s, search: first, group: busy, takes: 5s, expect: 200}
-  - {at: 2s, delay: wlm.map_write_begin, node: m1, for: 3s}    # m1 is adding the counters of a new group
+  - {at: 2s, delay: wlm.map_write_begin, node: m1, for: 3s}    # m1 stalls while registering the new group
   - {at: 2s, put_group: other}
   - {at: 3s, search: second, group: busy}
 expect:
-  - second.status == 429                                       # the limit holds nevertheless
+  - second.status == 429                                       # the limit still holds
   - fails: stats.m1.busy.total_throttled == 1
 under:
   submitted:

@@ -1,4 +1,4 @@
-about: Each node refreshes its rules by itself, so for a while searches run without the limit of a new rule.
+about: Each node refreshes its rules periodically, so a new or deleted rule takes effect only at the next refresh.
 cluster:
   settings: {wlm.rule.sync_refresh_interval_ms: 30000}
 groups: {g: {node_limit: 1}}
@@ -7,6 +7,6 @@ steps:
   - {at: 2s, put_rule: logs, group: g, indices: [logs], expect: 200}
   - {at: 3s, search: early, index: logs, expect: 200}
   - {at: 35s, search: late, index: logs, expect: 429}
-  - {at: 36s, delete_rule: logs, expect: 200}                  # the same when a rule is deleted
+  - {at: 36s, delete_rule: logs, expect: 200}                  # a deletion lags too
   - {at: 37s, search: still, index: logs, expect: 429}
   - {at: 65s, search: free, index: logs, expect: 200}

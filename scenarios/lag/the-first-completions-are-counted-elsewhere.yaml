@@ -1,7 +1,7 @@
-about: A search that ends before its node has counters for a new group is counted on the default group, for good.
+about: Searches that complete before a new group's counters exist are permanently counted against the default group.
 cluster: {managers: 1, data: 1}
 steps:
-  - {at: 1s, delay: applier.notify, node: d1, id: lag}        # d1 has the new group, but no counters for it
+  - {at: 1s, delay: applier.notify, node: d1, id: lag}        # d1 has the new group but not its counters
   - {at: 1s, put_group: new, id: create}
   - {at: 2s, get_groups: seen, via: d1, local: true, expect: new in groups}
   - {at: 2s, search: first, group: new, via: d1, expect: 200}

@@ -1,4 +1,4 @@
-about: If a node had a fixed time to report that shards are still queued, searches with a timeout would fail on a slow network.
+about: Searches with a short timeout still succeed when their data node is busy or behind a slow link.
 cluster: {managers: 1, data: 1, workers: 1, latency: 25ms}
 load:
   web: {via: m1, burst: 4, takes: 200ms, timeout: 100ms, size: 0}

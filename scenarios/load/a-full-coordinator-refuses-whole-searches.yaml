@@ -1,12 +1,12 @@
-about: If merging needed no worker, overload would cost a few shards of a search, and not whole searches.
+about: The reduce phase needs a search thread, so a coordinator with a full queue rejects entire searches, not just single shards.
 cluster:
   data: 3
-  workers: 4                                           # of each node's search pool
+  workers: 4                                           # search threads per node
   queue: 20
-  indices: {logs: {shards: 3, takes: {mean: 50ms}}}    # 80 searches a second are all that three nodes can do
+  indices: {logs: {shards: 3, takes: {mean: 50ms}}}    # capacity is 80 searches per second
 load:
   all: {rate: 90/s, for: 20s, size: 0, via: [d1, d2, d3]}
 expect:
   - load.all.refused == 0                              # no group has a limit
-  - load.all.failed > 5 * load.all.sent / 100          # each a 429 with phase fetch, after the shards had answered
+  - load.all.failed > 5 * load.all.sent / 100          # 429s in the fetch phase, after the shards responded
   - load.all.partial > load.all.failed

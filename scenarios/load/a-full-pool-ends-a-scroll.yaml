@@ -1,4 +1,4 @@
-about: If a scroll survived a page that a full pool rejects, a retry would succeed here and get a 404 from OpenSearch.
+about: A scroll is closed when a full search queue rejects one of its pages, so a retry gets a 404, as in OpenSearch.
 cluster: {data: 1, workers: 1, queue: 1, indices: {logs: {shards: 1}}}
 steps:
   - {at: 1s, search: first, scroll: 5m, via: m1, expect: 200}

@@ -1,8 +1,8 @@
-about: Without a limit for each user, one client fills the queues of the data nodes, and all searches become slow.
+about: A per-user limit throttles a noisy neighbor and keeps another user's searches fast.
 cluster:
   managers: 1
   data: 2
-  workers: 8                                           # on each data node
+  workers: 8                                           # search threads per data node
   queue: 300
   indices: {logs: {shards: 2, takes: {mean: 20ms}}}
 groups: {shared: {node_limit: 3, by: username}}

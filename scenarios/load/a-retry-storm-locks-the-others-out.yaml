@@ -1,7 +1,7 @@
-about: Clients that retry at once take each permit that comes back, and whoever shares their limit is refused.
+about: Clients that retry without backoff grab permits as soon as they are released, crowding out other users of the same bucket.
 cluster: {managers: 1, data: 1, indices: {logs: {takes: 100ms}}}
-groups: {shared: {node_limit: 4}}                      # with by: username alice would not notice
-load:                                                  # the same batch twice: without pauses, then with them
+groups: {shared: {node_limit: 4}}                      # by: username would protect alice
+load:   # the same batch job, first without backoff and then with it
   storm: {user: batch, group: shared, via: d1, burst: 40, every: 4s, for: 8s, retry: {attempts: 10000}}
   beside-storm: {user: alice, group: shared, via: d1, every: 200ms, for: 8s, retry: {attempts: 2, wait: 100ms}}
   polite: {user: batch, group: shared, via: d1, burst: 40, every: 4s, from: 10s, for: 8s, retry: {attempts: 10, wait: 3s, jitter: full}}
@@ -10,4 +10,4 @@ expect:
   - load.beside-storm.refused_share > 5%
   - load.beside-polite.refused_share <= 5%
   - load.storm.attempts > 10 * load.polite.attempts
-  - load.storm.served == load.polite.served            # all of them
+  - load.storm.served == load.polite.served            # backoff loses no searches

@@ -1,7 +1,7 @@
-about: If all clients wait one second after a refusal, they come in waves, and the limit could be idle in between.
+about: A fixed one-second backoff cuts retry traffic sharply while the group still runs near its capacity.
 groups: {g: {node_limit: 2}}
 load:
   herd: {group: g, via: m1, clients: 100, for: 10s, takes: 50ms, retry: {attempts: 1000, wait: 1s}}
 expect:
-  - load.herd.served > 300                             # of about 400 that are possible
-  - load.herd.attempts < 5000                          # without the wait it would be ten times as many
+  - load.herd.served > 300                             # capacity is about 400
+  - load.herd.attempts < 5000                          # over 40,000 without backoff

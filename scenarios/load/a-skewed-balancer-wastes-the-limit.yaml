@@ -1,4 +1,4 @@
-about: With a skewed load balancer, one node refuses searches while others have room, as each node has its own limit.
+about: Because node_limit is per node, a skewed load balancer causes throttling on one node while others have permits to spare.
 groups: {even: {node_limit: 8}, skewed: {node_limit: 8}}
 load:
   even: {group: even, via: [d1, d2, d3], rate: 75/s, for: 10s, takes: {mean: 200ms}}

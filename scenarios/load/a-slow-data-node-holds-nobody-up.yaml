@@ -1,6 +1,6 @@
-about: Without a timeout, a data node that does not answer would keep the permits of all searches that need it.
+about: A search timeout releases the permit when a data node stops responding, and searches that skip that node are unaffected.
 cluster:
-  indices: {wide: {shards: 3}, narrow: {}}             # wide is on d1, d2 and d3, narrow on d1 alone
+  indices: {wide: {shards: 3}, narrow: {}}             # "wide" is on d1, d2 and d3; "narrow" only on d1
 groups: {g: {node_limit: 1, by: username}}
 steps:
   - {at: 1s, delay: datanode.answer, node: d3}

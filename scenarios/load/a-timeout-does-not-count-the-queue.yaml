@@ -1,4 +1,4 @@
-about: If a timeout ended the wait in a queue, searches on a busy node would release their permits earlier than on a real one.
+about: As in OpenSearch, time spent in the search queue does not count toward a search's timeout.
 cluster: {managers: 1, data: 1, workers: 1, latency: 0s}
 steps:
   - {at: 1s, search: long, takes: 2s, expect: 200}

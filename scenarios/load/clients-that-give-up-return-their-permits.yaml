@@ -1,4 +1,4 @@
-about: If cancelled searches kept their permits, clients that give up early would fill the bucket and be refused.
+about: Cancelled searches release their permits, so clients that give up early do not fill the bucket.
 groups: {g: {node_limit: 2}}
 load:
   impatient: {group: g, via: m1, every: 100ms, for: 10s, takes: 2s, cancel_after: 150ms}

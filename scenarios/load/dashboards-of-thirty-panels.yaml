@@ -1,15 +1,15 @@
-about: If a limit were chosen by how many people search at a time, everybody who opens a dashboard would lose most of its panels.
+about: Under a per-user limit of 5, a 30-panel dashboard loses most of its panels unless the client retries.
 cluster:
   data: 3
   processors: 8
   indices: {logs: {shards: 3, takes: {p50: 20ms, p99: 150ms}}}
 groups: {dashboards: {node_limit: 5, by: username}}
-load:                                                  # forty people, each burst is the dashboard of one of them
+load:                                                  # 40 users; each burst is one user opening a dashboard
   give-up: {users: 40, group: dashboards, via: d1, rate: 30/m, burst: 30, size: 0, for: 1m}
   retry:   {users: 40, group: dashboards, via: [d2, d3], rate: 30/m, burst: 30, size: 0, for: 1m,
             retry: {attempts: 8, wait: 50ms, factor: 2, jitter: full, statuses: [0, 429, 503]}}
 steps:
-  - {at: 30s, crash: d3, for: 10s}                     # clients that retry go on to d2
+  - {at: 30s, crash: d3, for: 10s}                     # retries fail over to d2
 expect:
   - load.give-up.refused_share > 75%
   - load.retry.refused_share < 5%

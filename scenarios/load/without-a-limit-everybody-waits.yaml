@@ -1,5 +1,5 @@
-about: Without a limit, one user slows all others down, until the data nodes refuse searches of everybody.
-# The same load as in a-noisy-neighbour-stays-outside.
+about: Without a limit, a noisy neighbor fills the search queues, so another user's searches are slow or rejected.
+# The same load as in a-noisy-neighbour-stays-outside.yaml.
 cluster:
   managers: 1
   data: 2
@@ -12,4 +12,4 @@ load:
   noisy: {user: mallory, group: shared, rate: 400/s, from: 4s, for: 5s, takes: 100ms}
 expect:
   - load.quiet.latency.p90 > 2s
-  - load.quiet.failed > 0                              # the queues are full
+  - load.quiet.failed > 0                              # rejected by full queues

@@ -1,8 +1,8 @@
-about: If a new leader answered before it has applied all acknowledged changes, a client would read an old state.
+about: Reads and updates stay linearizable while the leader crashes repeatedly.
 cluster: {data: 1}
 groups:
   g: {}
-steps:   # rounds of 6 s; the invariant history_linearizable compares reads and writes
+steps:   # 50 rounds of 6s, checked by the history_linearizable invariant
   - {at: 300ms, put_group: g, node_limit: 2, via: d1, every: 6s, times: 50}
   - {at: 997ms, put_group: g, node_limit: 3, via: d1, every: 6s, times: 50}
   - {at: 1s, crash: leader, for: 2s, every: 6s, times: 50}

@@ -1,4 +1,4 @@
-about: If a lost message were not sent again, or a duplicate handled twice, permits and counters would drift.
+about: Permits and stats stay exact on a network that drops, duplicates and reorders messages.
 cluster:
   latency: 1ms..20ms
   loss: 0.1
@@ -15,6 +15,6 @@ steps:
   - {at: 18s, put_group: g, node_limit: 5, via: m2, expect: 200}
 expect:
   - load.steady.failed == 0
-  - load.crowd.served == 12   # 4 of each burst
+  - load.crowd.served == 12   # 4 per burst
   - load.crowd.refused == 18
   - stats.g.total_throttled == load.crowd.refused + load.steady.refused

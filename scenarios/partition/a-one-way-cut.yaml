@@ -1,4 +1,4 @@
-about: If a search only ended when a connection breaks, it would keep its permit for as long as a one-way cut lasts.
+about: During a one-way partition, searches time out with partial results and release their permits.
 cluster: {indices: {logs: {shards: 3}}}
 groups:
   g: {node_limit: 2}

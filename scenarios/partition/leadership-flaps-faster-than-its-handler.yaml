@@ -1,7 +1,7 @@
-about: If a node noticed too late that it has lost the leadership, there would be two leaders.
+about: The cluster settles on one leader after leadership changes faster than its nodes can react.
 cluster: {data: 1}
 steps:
-  # With slow disks, an election and a leader's first entry in the log take longer than 100 ms.
+  # With slow disks, winning an election and writing the first log entry take over 100 ms.
   - {at: 1s, delay: disk, node: all, by: 60ms..80ms, for: 12s}
   - {at: 2s, lead: any, every: 100ms, times: 50}
   - {at: 13s, put_group: g, via: d1, expect: [200, took < 2s]}

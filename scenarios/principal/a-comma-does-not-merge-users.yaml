@@ -1,4 +1,4 @@
-about: If names were joined with commas, anyone who can choose the name "a,b" could use up the limit of user a.
+about: Users "a,b" and "a" have separate buckets.
 groups: {g: {node_limit: 1, by: username}}
 steps:
   - {at: 1s, search: first, user: "a,b", group: g, takes: 3s, expect: 200}

@@ -1,5 +1,5 @@
-about: If the user's name were sent along with a search, each data node could write it to its logs and files.
-# The invariant principal_stays looks for it in all messages between nodes. These searches end in different ways.
+about: With a per-user node_limit, the username never leaves the coordinator, however the search ends.
+# The principal_stays invariant checks every message between nodes for the username.
 cluster:
   indices: {logs: {shards: 3}}
 groups: {g: {node_limit: 1, by: username}}

@@ -1,10 +1,10 @@
-about: If names were trimmed, lower-cased or normalized, a user could use up another user's limit with a similar name.
+about: Usernames that differ only in case, a leading space, a prefix or Unicode normalization have separate buckets.
 groups: {g: {node_limit: 1, by: username}}
 steps:
   - {at: 1s, search: bob, user: bob, group: g, takes: 3s, expect: 200}
   - {at: 2s, search: capital, user: Bob, group: g, expect: 200}
   - {at: 2s, search: blank, user: " bob", group: g, expect: 200}
-  - {at: 2s, search: prefix, user: username|bob, group: g, expect: 200}            # as OpenSearch has it in its headers
+  - {at: 2s, search: prefix, user: username|bob, group: g, expect: 200}   # OpenSearch's internal format for a principal
 
   - {at: 5s, search: composed, user: "caf\u00e9", group: g, takes: 3s, expect: 200}
-  - {at: 6s, search: combining, user: "cafe\u0301", group: g, expect: 200}         # an e and an accent
+  - {at: 6s, search: combining, user: "cafe\u0301", group: g, expect: 200}         # e plus a combining accent

@@ -1,5 +1,5 @@
-about: A user without a role, but with a comma in the name, takes the permit of a role.
-switches: {principal_join: comma}   # the parts of a principal are joined with commas
+about: With principal_join=comma, a crafted username consumes the permits of a role that the user does not have.
+switches: {principal_join: comma}   # joins the username and roles with commas
 users: {root: [admin]}
 groups:
   g: {node_limit: 1, by: role}

@@ -1,5 +1,5 @@
-about: A user with a comma in the name takes another user's permit.
-switches: {principal_join: comma}   # the parts of a principal are joined with commas
+about: With principal_join=comma, a crafted username consumes another user's permits.
+switches: {principal_join: comma}   # joins the username and roles with commas
 groups:
   g: {node_limit: 1, by: username}
 explore:

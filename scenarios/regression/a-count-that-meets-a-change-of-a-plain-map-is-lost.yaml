@@ -1,4 +1,4 @@
-about: A search that is refused while another group is created is not counted.
+about: With counters=plain, a search throttled while another group is being created can be missing from the stats.
 switches: {counters: plain}   # a map that cannot be read during a write
 groups:
   g: {node_limit: 1}
@@ -12,10 +12,10 @@ explore:
 expect:
   - fails: uncounted == 0
   - counted + uncounted <= 1
-  - sometimes: second == 429 and uncounted == 1   # still refused
+  - sometimes: second == 429 and uncounted == 1   # still throttled
   - sometimes: second == 429 and counted == 1
 under:
-  submitted:   # where it is admitted instead
+  submitted:   # here the search is admitted instead
     - uncounted == 0
     - counted <= 2
     - sometimes: second == 429 and counted == 1

@@ -1,4 +1,4 @@
-about: A search over the limit is admitted if its rejection cannot be counted.
+about: With count_failure=swallows_rejection, a search over the limit is admitted if its 429 cannot be counted.
 switches: {count_failure: swallows_rejection}
 groups:
   g: {node_limit: 1}

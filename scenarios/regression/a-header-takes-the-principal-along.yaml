@@ -1,5 +1,5 @@
-about: A data node is sent the name of the user.
-switches: {principal_carrier: header}   # breaks the invariant principal_stays
+about: With principal_carrier=header, the username leaks to data nodes.
+switches: {principal_carrier: header}   # violates the principal_stays invariant
 cluster: {managers: 1, data: 1}
 groups:
   g: {node_limit: 1, by: username}

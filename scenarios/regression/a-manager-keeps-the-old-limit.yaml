@@ -1,5 +1,5 @@
-about: While one node is slow, the manager admits searches by an old limit that other nodes no longer have.
-switches: {publication: manager_last}   # the manager applies a change when all others have
+about: With publication=manager_last, one slow node keeps the cluster manager on the old limit after other nodes have the new one.
+switches: {publication: manager_last}   # the cluster manager waits for all other nodes
 groups:
   g: {node_limit: 2}
 steps:

@@ -1,4 +1,4 @@
-about: A group that is only monitored refuses searches.
+about: With monitor=rejects, a group in monitor mode throttles searches.
 switches: {monitor: rejects}
 groups:
   watched: {node_limit: 1, resiliency_mode: monitor}
@@ -12,5 +12,5 @@ explore:
   observe: {second: second.status, permit: second.permit}
 expect:
   - fails: second == 200
-  - sometimes: second == 200 and permit   # after the first search has left
+  - sometimes: second == 200 and permit   # after the first search is cancelled
   - never: second == 200 and not permit

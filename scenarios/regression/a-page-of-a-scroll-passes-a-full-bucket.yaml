@@ -1,4 +1,4 @@
-about: The next page of a scroll ignores the limit.
+about: With scroll=free, scroll pages after the first bypass the limit.
 switches: {scroll: free}
 groups:
   g: {node_limit: 1}

@@ -1,4 +1,4 @@
-about: Refusals of two groups read the same, so a client cannot tell which limit was reached.
+about: With rejection_text=node_level, a 429 does not say which group or user reached its limit.
 switches: {rejection_text: node_level}
 groups:
   a: {node_limit: 1}

@@ -1,4 +1,4 @@
-about: A search that is refused because its group uses too much is counted twice.
+about: With resource_check=counts, a search rejected by a resource limit is counted twice.
 switches: {resource_check: counts}
 cluster:
   processors: 4

@@ -1,6 +1,6 @@
-about: A rejection of a new group is counted on DEFAULT_WORKLOAD_GROUP.
-switches: {missing_counters: default_group}   # used for any group that has no counters yet
-groups: {other: {node_limit: 1}}   # the first limit would open another window
+about: With missing_counters=default_group, a new group's throttled search can be counted against DEFAULT_WORKLOAD_GROUP.
+switches: {missing_counters: default_group}   # the fallback for a group with no counters yet
+groups: {other: {node_limit: 1}}   # so that "late" is not the cluster's first limit
 explore:
   node: m1
   actors:
@@ -10,4 +10,4 @@ explore:
   observe: {default: stats.DEFAULT_WORKLOAD_GROUP.total_throttled}
 expect:
   - fails: default == 0
-  - sometimes: default == 0   # if its own counters exist by then
+  - sometimes: default == 0   # when the group's own counters exist in time

@@ -1,4 +1,4 @@
-about: A search waits forever, with its permit, if its request is on the way to a data node when the network is cut.
+about: A search whose shard request is lost in a partition fails instead of holding its permit forever.
 cluster: {data: 2, latency: 100ms}
 groups:
   g: {node_limit: 1}

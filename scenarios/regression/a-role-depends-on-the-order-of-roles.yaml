@@ -1,4 +1,4 @@
-about: Two users with the same roles in another order have a bucket each.
+about: With role_choice=first, users with the same roles in a different order are charged to different buckets.
 switches: {role_choice: first}   # charges the first role in the list
 users: {bob: [reader, writer], eve: [writer, reader]}
 groups:
@@ -9,4 +9,4 @@ explore:
     bob: [{search: bob, user: bob, group: g, hold: true}]
     eve: [{search: eve, user: eve, group: g, hold: true}]
 expect:
-  - fails: bob == 429 or eve == 429   # with a limit of one
+  - fails: bob == 429 or eve == 429   # they should compete for one permit

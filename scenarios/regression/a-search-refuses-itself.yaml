@@ -1,5 +1,5 @@
-about: A search with a terms lookup gets 429 although nothing else runs.
-switches: {nested: charged}   # the lookup needs the permit that the search has
+about: With nested=charged, a search with a terms lookup throttles itself on an idle cluster.
+switches: {nested: charged}   # the lookup needs the permit that the outer search holds
 groups:
   g: {node_limit: 1}
 steps:

@@ -1,4 +1,4 @@
-about: A search over the limit is admitted while a new group gets its counters.
+about: With counters=plain and count_failure=swallows_rejection, creating a group can let another group's search bypass its limit.
 switches: {counters: plain, count_failure: swallows_rejection}
 groups:
   g: {node_limit: 1}

@@ -1,4 +1,4 @@
-about: A search waits forever, with its permit, if its answer cannot be delivered for some seconds.
+about: A shard response blocked by a one-way partition is delivered when it heals, so the search does not hold its permit forever.
 cluster: {data: 2}
 groups:
   g: {node_limit: 1}

@@ -1,4 +1,4 @@
-about: Statistics lack a node on which a group is being created.
+about: With counters=plain, a stats request can fail on a node that is registering a new group.
 switches: {counters: plain}   # a map that cannot be read during a write
 explore:
   node: m1

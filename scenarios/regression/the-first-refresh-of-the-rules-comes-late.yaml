@@ -1,4 +1,4 @@
-about: In a new cluster, a rule takes effect after the default of five seconds, whatever the settings say.
+about: A new cluster's first rule refresh uses the configured interval, not the five-second default.
 cluster: {settings: {wlm.rule.sync_refresh_interval_ms: 1000}}
 groups:
   g: {}

@@ -10,5 +10,5 @@ steps:
 expect:
   - unknown == 200 and not unknown.permit
 under:
-  submitted: [unknown == 400]                                          # a header and a rule conflicted
+  submitted: [unknown == 400]   # here the header conflicts with the rule
   reviewed: [unknown == 400]

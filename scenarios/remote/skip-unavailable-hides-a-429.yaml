@@ -1,4 +1,4 @@
-about: With skip_unavailable, a search that a remote cluster throttles returns 200 without that cluster's hits and without a failed shard.
+about: With skip_unavailable, a search throttled by a remote cluster returns 200 with no failed shards and none of that cluster's hits.
 cluster: {managers: 1, data: 1}
 remotes:
   far:

@@ -1,4 +1,4 @@
-about: A monitor group loses no search to its resource limits, on a coordinator or on a data node.
+about: A group in monitor mode is never rejected for exceeding its resource limits, on either the coordinator or the data node.
 cluster: {processors: 2, data: 1, indices: {logs: {takes: 10s, cpu: 1}}}
 groups:
   watched: {resiliency_mode: monitor, resource_limits: {cpu: 0.2}}

@@ -1,4 +1,4 @@
-about: If a group over its limit only lost new searches, one that runs for hours could keep a node busy.
+about: When a group exceeds its CPU limit, its most expensive search is cancelled and a cheaper one finishes.
 cluster:
   processors: 4
   data: 1

@@ -1,4 +1,4 @@
-about: If a group could be deleted while a rule refers to it, the rule's searches would run without a limit.
+about: A workload group cannot be deleted while a rule refers to it.
 groups: {g: {node_limit: 1}}
 rules: {ours: {group: g, users: [alice]}}
 steps:

@@ -1,4 +1,4 @@
-about: If a change of a limit cancelled running searches or forgot them, nobody could make one on a busy cluster.
+about: Lowering or raising a limit applies to new searches immediately and does not interrupt running ones.
 groups: {g: {node_limit: 3}}
 steps:
   - {at: 1s, search: short, group: g, takes: 3s, expect: 200}

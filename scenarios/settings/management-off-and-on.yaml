@@ -1,4 +1,4 @@
-about: If turning management off did not end refusals at once, it would not help in an emergency.
+about: Setting WLM to monitor_only or disabled stops throttling immediately, and running searches keep their permits.
 groups: {g: {node_limit: 1}}
 steps:
   - {at: 1s, search: before, group: g, takes: 9s, expect: 200}
@@ -8,4 +8,4 @@ steps:
   - {at: 4s, put_settings: {wlm.workload_group.mode: disabled}, expect: 200}
   - {at: 5s, search: off, group: g, expect: 200}
   - {at: 6s, put_settings: {wlm.workload_group.mode: enabled}, expect: 200}
-  - {at: 7s, search: on, group: g, expect: 429}                # before has kept its permit
+  - {at: 7s, search: on, group: g, expect: 429}                # "before" still holds its permit

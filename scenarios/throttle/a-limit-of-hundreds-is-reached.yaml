@@ -1,4 +1,4 @@
-about: If the throttle had a maximum of its own, a limit of several hundred would refuse searches too early.
+about: Large limits are exact too, so a limit of 400 admits 400 of 500 concurrent searches.
 groups: {wide: {node_limit: 400}}
 load:
   burst: {group: wide, via: m1, burst: 500, takes: 2s}

@@ -1,4 +1,4 @@
-about: If a search were admitted because its refusal cannot be counted, the limit would have no effect.
+about: A search over the limit gets its 429 even if updating the stats fails.
 groups: {g: {node_limit: 1}}
 steps:
   - {at: 1s, search: first, group: g, takes: 3s, expect: 200}

@@ -1,4 +1,4 @@
-about: If refused searches stayed in the bucket, it would still be full after the admitted ones have ended.
+about: Throttled searches hold no permits, so the bucket is free as soon as the admitted search finishes.
 groups: {one: {node_limit: 1}}
 load:
   refused: {group: one, via: m1, every: 5ms, from: 2s, for: 2s}

@@ -1,4 +1,4 @@
-about: Without a bucket for each user, one busy user uses up the limit of all.
+about: With a per-user limit, a busy user is throttled without affecting other users.
 groups: {analytics: {node_limit: 10, by: username}}
 load:
   alice: {user: alice, group: analytics, via: m1, burst: 15, takes: 3s}

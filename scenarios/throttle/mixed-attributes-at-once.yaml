@@ -1,4 +1,4 @@
-about: If groups shared a count, searches of one group would be refused because of another.
+about: Groups with per-group, per-user and per-role limits count independently, even for the same user.
 users: {rita: [ops]}
 groups:
   whole: {node_limit: 4}

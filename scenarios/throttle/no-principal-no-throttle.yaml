@@ -1,4 +1,4 @@
-about: If a limit for each user applied to searches without one, clients without authentication would be locked out.
+about: Per-user limits do not apply to anonymous searches, and per-role limits do not apply to users without roles.
 groups:
   users: {node_limit: 1, by: username}
   roles: {node_limit: 1, by: role}

@@ -1,4 +1,4 @@
-about: If soft groups were throttled only when a node runs short of resources, their limit would act too late.
+about: Soft resiliency mode does not relax a group's node_limit.
 groups: {soft: {node_limit: 1, resiliency_mode: soft}}
 steps:
   - {at: 1s, search: first, group: soft, takes: 3s, expect: 200}

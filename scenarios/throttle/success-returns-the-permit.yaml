@@ -1,4 +1,4 @@
-about: If permits were released after the answer, a client that sends one search after another would refuse itself.
+about: A permit is released before the response is sent, so a sequential client is never throttled by a node_limit of 1.
 groups: {one: {node_limit: 1}}
 load:
   chain: {group: one, via: m1, clients: 1, for: 10s}

@@ -4,71 +4,71 @@
 # One entry per file in scenarios/regression. A bug of the simulator itself has no fix switch.
 regressions:
   - file: a-swallowed-rejection-runs-without-a-permit
-    cause: a plain map cannot be read during a write, and that failure replaces the rejection
+    cause: a failed map read masks the 429
     fix: counters=safe
   - file: a-failing-count-admits-a-search
-    cause: any failure to count replaces the rejection
+    cause: the stats error masks the 429
     fix: count_failure=keeps_rejection
   - file: a-count-that-meets-a-change-of-a-plain-map-is-lost
-    cause: a plain map cannot be read during a write
+    cause: unsynchronized map
     fix: counters=safe
   - file: stats-fail-while-a-plain-map-changes
-    cause: a plain map cannot be read during a write
+    cause: unsynchronized map
     fix: counters=safe
   - file: a-rejection-on-the-default-group
-    cause: a group without counters uses those of the default group
+    cause: registration lag
     fix: missing_counters=skip
   - file: a-header-takes-the-principal-along
-    cause: the user is in a header that is sent with every request
+    cause: headers propagate to shard requests
     fix: principal_carrier=context
   - file: a-comma-makes-two-users-one
-    cause: names are joined with a comma
+    cause: unescaped separator
     fix: principal_join=escaped
   - file: a-comma-lends-a-role
-    cause: names are joined with a comma
+    cause: unescaped separator
     fix: principal_join=escaped
   - file: a-trailing-blank-makes-two-users-one
-    cause: names are trimmed when they are split
+    cause: parsing trims names
     fix: principal_join=escaped
   - file: a-rollback-refuses-one-too-many
-    cause: an increment counts until it is rolled back
+    cause: increment before check
     fix: acquire=exact
   - file: a-monitor-group-rejects
-    cause: no special case for monitor
+    cause: the resiliency mode is ignored
     fix: monitor=observes
   - file: a-role-depends-on-the-order-of-roles
-    cause: the first role in the list is charged
+    cause: roles are not sorted
     fix: role_choice=smallest
   - file: a-page-of-a-scroll-passes-a-full-bucket
     cause: only new searches are checked
     fix: scroll=charged
   - file: a-search-refuses-itself
-    cause: nested searches are charged like others
+    cause: the lookup needs a second permit
     fix: nested=exempt
   - file: a-rule-on-top-of-a-header-fails-a-search
-    cause: the header of the group can be set only once
+    cause: the group header can be set only once
     fix: group_header=keeps_outer
   - file: a-manager-keeps-the-old-limit
-    cause: the manager applies a change last
+    cause: it applies updates last
     fix: publication=leader_first
   - file: a-refusal-does-not-say-whose-it-is
-    cause: the message has only the limit
+    cause: the message gives only the limit
     fix: rejection_text=names_group
   - file: a-refused-search-is-counted-twice
-    cause: the coordinator counts it and lets it go on to the data node, which refuses it
+    cause: the coordinator counts it but still forwards it
     fix: resource_check=rejects
   - file: an-answer-behind-a-one-way-cut-is-dropped
-    cause: an answer was dropped after four attempts
+    cause: responses were dropped after four attempts
   - file: a-request-is-lost-with-its-stream
-    cause: a request was not sent again after its stream had ended
+    cause: no resend after a stream closed
   - file: the-first-refresh-of-the-rules-comes-late
-    cause: the first refresh was scheduled before the settings were known
+    cause: scheduled before the settings were applied
 
 # Switch values that differ from profile reviewed and are not bugs.
 variants:
-  dimension_key=attribute: "only the name of a key in the body of a group; the default accepts `by` too"
-  dimension_key=by_or_attribute: "the same for the key of OpenSearch 3.10, which also takes the older one here"
-  gate=listener: "the release's own gate, whose window [the-first-limit-is-late](3.10/the-first-limit-is-late.yaml) shows"
-  index_match=wildcard: "the rule syntax of 3.10, in which only a trailing `*` makes a prefix"
+  dimension_key=attribute: "only changes which key names the API accepts"
+  dimension_key=by_or_attribute: "only changes which key names the API accepts"
+  gate=listener: "covered by [the-first-limit-is-late](3.10/the-first-limit-is-late.yaml)"
+  index_match=wildcard: "in 3.10, a prefix needs a trailing `*`"
   principal_match=wildcard: "3.10 allows prefixes for users and roles"
-  monitor_resources=exempt: "a fix in 3.10, which [a-monitor-group-is-never-rejected](resources/a-monitor-group-is-never-rejected.yaml) compares with `reviewed`"
+  monitor_resources=exempt: "a fix in 3.10; see [a-monitor-group-is-never-rejected](resources/a-monitor-group-is-never-rejected.yaml)"
