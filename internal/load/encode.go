@@ -28,6 +28,15 @@ func JSON(v any) string {
 	return string(text)
 }
 
+// termsLookup returns a query with depth nested searches, each within the last.
+func termsLookup(index string, depth int) object {
+	query := object{"match_all": object{}}
+	for range depth {
+		query = object{"terms": object{"name": object{"index": index, "path": "name", "query": query}}}
+	}
+	return query
+}
+
 // EncodeSearch returns the request of a search, a multi-search, or with pitID a search of a
 // point in time. The caller adds the principal and the group.
 func EncodeSearch(s *scenario.Search, pitID string) Message {
@@ -39,7 +48,7 @@ func EncodeSearch(s *scenario.Search, pitID string) Message {
 	if len(s.Lookups) > 0 {
 		var clauses []object
 		for _, index := range s.Lookups {
-			clauses = append(clauses, object{"terms": object{"name": object{"index": index, "path": "name", "query": object{"match_all": object{}}}}})
+			clauses = append(clauses, termsLookup(index, max(1, s.LookupDepth)))
 		}
 		body["query"] = object{"bool": object{"filter": clauses}}
 	}

@@ -121,6 +121,8 @@ type Search struct {
 	Pit string `yaml:"pit"`
 	// Lookups are the indices of terms lookups in the query. Each is a nested search that runs first.
 	Lookups []string `yaml:"lookups"`
+	// LookupDepth is how many levels deep each lookup nests, on the same index: 1 by default.
+	LookupDepth int `yaml:"lookup_depth" jsonschema:"minimum=1,maximum=4"`
 	// Searches sends this many equal searches as one multi-search.
 	Searches int `yaml:"searches" jsonschema:"minimum=1,maximum=1000"`
 	// MaxConcurrent is how many searches of a multi-search run at a time: ten for each data node by default.

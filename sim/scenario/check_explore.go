@@ -1,7 +1,9 @@
 package scenario
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 )
 
 // Bounds of an exploration. They limit the number of threads: with more, there are too
@@ -117,6 +119,8 @@ func (c *checker) explored(path string, a *Action, p *program) {
 		c.at(path, "an exploration can only cut links: give loss: 1")
 	case a.Lasting() != nil && a.Lasting().For > 0:
 		c.at(path+".for", "an exploration has no times: let an actor end the %s, or remove for: it ends at the end", a.Name())
+	case a.End != nil && slices.Contains(p.earlier(func(of *Action) bool { return of.OpenPit != nil }), a.End.Of):
+		c.at(path, "closing a point in time cannot be explored: use steps")
 	case a.Disturbs() || a.End != nil:
 	case r == nil:
 		c.at(path, "%s cannot be explored: requests and end can, and in a whole cluster crash, link and lead", a.Name())
@@ -125,18 +129,25 @@ func (c *checker) explored(path string, a *Action, p *program) {
 	}
 }
 
-// needSteps is the error for what an exploration cannot do.
-const needSteps = "%s need steps: an exploration supports single searches only"
+// needNode is the error for what cannot be explored in a whole cluster.
+const needNode = "%s can be explored on a single node only: set explore.node, or use steps"
 
-func (c *checker) exploredSearch(path string, s *Search, e *Explore) {
+// exploredSearch reports whether an exploration supports a search.
+func (c *checker) exploredSearch(path string, s *Search, e *Explore) bool {
+	opener := cmp.Or(s.PageOf, s.Pit)
 	switch {
-	case s.Scroll > 0 || s.PageOf != "":
-		c.at(path, needSteps, "scrolls")
-	case s.Pit != "":
-		c.at(path, needSteps, "points in time")
 	case s.Searches > 0 || s.MaxConcurrent > 0:
-		c.at(path, needSteps, "multi-searches")
+		c.at(path, "multi-searches cannot be explored: use single searches, or steps")
+	case e.Node == "" && (s.Scroll > 0 || s.PageOf != ""):
+		c.at(path, needNode, "scrolls")
+	case e.Node == "" && s.Pit != "":
+		c.at(path, needNode, "points in time")
+	case opener != "" && !slices.ContainsFunc(e.Before, func(a Action) bool { return a.ID() == opener && (a.Search == nil || !a.Search.Hold) }):
+		c.at(path, "%q must be open in every schedule: open it in explore.before, without hold", opener)
 	case len(s.Lookups) > 1 || len(s.Lookups) > 0 && e.Node == "":
 		c.at(path+".lookups", "an exploration supports one nested search, and only with explore.node")
+	default:
+		return true
 	}
+	return false
 }

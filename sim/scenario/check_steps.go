@@ -189,8 +189,8 @@ func (c *checker) createIndex(path string, x *CreateIndex) {
 // openPit checks a point in time.
 func (c *checker) openPit(path string, o *OpenPit, p *program) {
 	c.searched(path+".index", o.Index)
-	if p.explore != nil {
-		c.at(path, needSteps, "points in time")
+	if p.explore != nil && p.explore.Node == "" {
+		c.at(path, needNode, "points in time")
 	}
 	if _, given := c.places[path+".keep_alive"]; given && o.KeepAlive == 0 {
 		c.at(path+".keep_alive", "keep_alive must be over 0s")
@@ -218,8 +218,10 @@ func (c *checker) search(path string, s *Search, p *program) {
 		c.searched(fmt.Sprintf("%s.lookups[%d]", path, i), index)
 	}
 	c.service(path+".takes", s.Takes)
-	if p.explore != nil {
-		c.exploredSearch(path, s, p.explore)
+	if len(s.Lookups) == 0 {
+		c.without(path, "%s requires lookups", "lookup_depth")
+	}
+	if p.explore != nil && !c.exploredSearch(path, s, p.explore) {
 		return
 	}
 	scrolls := func(a *Action) bool { return a.Search != nil && a.Search.Scroll > 0 }
@@ -236,7 +238,7 @@ func (c *checker) search(path string, s *Search, p *program) {
 	case s.MaxConcurrent > 0:
 		c.at(path+".max_concurrent", "max_concurrent belongs to several searches: give searches")
 	}
-	if s.Hold {
+	if s.Hold && p.explore == nil {
 		c.at(path+".hold", "hold needs explore: in steps, say how long the search takes")
 	}
 }
