@@ -20,14 +20,14 @@ import (
 
 func main() {
 	if len(os.Args) != 3 {
-		fmt.Fprintln(os.Stderr, "usage: gallery WLMSIM FOLDER")
+		fmt.Fprintln(os.Stderr, "usage: gallery WLMSIM DIR")
 		os.Exit(2)
 	}
 	if err := write(os.Args[1], os.Args[2]); err != nil {
 		fmt.Fprintln(os.Stderr, "gallery:", err)
 		os.Exit(1)
 	}
-	fmt.Printf("open %s in a browser, or copy the folder to any web server\n", filepath.Join(os.Args[2], "index.html"))
+	fmt.Printf("open %s in a browser, or copy the directory to any web server\n", filepath.Join(os.Args[2], "index.html"))
 }
 
 // card is a lesson in the index.

@@ -224,7 +224,7 @@ func (d *drawing) race(h happened) {
 		}
 	}
 	d.height = len(threads)*row + 18
-	d.text(left, float64(d.height-3), 12, "start", "soft", fmt.Sprintf("%d steps, in the order that shows it", last))
+	d.text(left, float64(d.height-3), 12, "start", "soft", fmt.Sprintf("a schedule of %d steps", last))
 }
 
 // Colours of the two pictures of the README. An image in a page cannot use those of the page.
@@ -239,12 +239,12 @@ func neighbours(without, with happened, colours *strings.Replacer) string {
 	d := &drawing{}
 	for i, run := range []happened{without, with} {
 		x := left + float64(i)*(panel+gap)
-		title := []string{"Without a limit", "With 3 searches at a time for each user"}[i]
+		title := []string{"Without a limit", "With a per-user limit of 3"}[i]
 		quiet, noisy := run.result.Loads["quiet"], run.result.Loads["noisy"]
 		d.text(x, 20, 18, "start", "ink", title)
 		lost := fmt.Sprintf("alice: %d of %d searches failed", quiet.Sent-quiet.Served, quiet.Sent)
 		if quiet.Sent == quiet.Served {
-			lost = fmt.Sprintf("alice: all %d searches served; mallory: %.0f %% got 429", quiet.Sent, 100*float64(noisy.Refused)/float64(noisy.Sent))
+			lost = fmt.Sprintf("alice: all %d searches served; mallory: %.0f%% throttled", quiet.Sent, 100*float64(noisy.Refused)/float64(noisy.Sent))
 		}
 		d.text(x, 42, 14, "start", "soft", lost)
 		const height = 150.0
@@ -260,7 +260,7 @@ func neighbours(without, with happened, colours *strings.Replacer) string {
 		at := func(t time.Duration) float64 { return x + panel*float64(t)/float64(length) }
 		first, last := at(busy[0].from), at(busy[len(busy)-1].from)
 		d.rect(first, top-16, last-first, height+38, "window")
-		d.text((first+last)/2, top, 13, "middle", "ink", "mallory sends 400 a second")
+		d.text((first+last)/2, top, 13, "middle", "ink", "mallory: 400 searches/s")
 		for j, label := range []string{"10 ms", "0.1 s", "1 s", "10 s"} {
 			y := top + 8 + height - float64(j)*height/3
 			d.rect(x, y, panel, 1, "line")
@@ -274,6 +274,6 @@ func neighbours(without, with happened, colours *strings.Replacer) string {
 			d.text(at(time.Duration(2*s)*time.Second), top+height+42, 12, anchor, "soft", fmt.Sprintf("%d s", 2*s))
 		}
 	}
-	d.text(left, h-4, 13, "start", "soft", "Each dot is a search of alice, higher if it took longer. Red: searches that failed.")
+	d.text(left, h-4, 13, "start", "soft", "Dots show the latency of alice's searches. Bars below the axis mark her failed searches.")
 	return colours.Replace(fmt.Sprintf(`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %g %g" font-family="-apple-system, Segoe UI, Helvetica Neue, Liberation Sans, Arial, sans-serif">%s</svg>`+"\n", w, h, d))
 }

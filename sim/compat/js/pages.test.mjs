@@ -37,7 +37,7 @@ for (const [kind, hash, text] of [
   ['folder', '', 'All 9 passed'],
   ['folder', '#run=5', 'Passed: a minority keeps the old limit'],
   ['size', '', 'node_limit 3 is the smallest that throttles under 2 % of load "quiet"'],
-  ['gallery', '', 'What a search limit does to users'],
+  ['gallery', '', 'How search throttling affects users'],
   ['gallery/a-late-answer-is-a-refusal.html', '', 'A slow network is answered with 429'],
 ]) {
   for (const colorScheme of ['light', 'dark']) {
