@@ -18,7 +18,7 @@ EXACT_GO = $(GO) run ./internal/tools/exactgo -go $(GO)
 
 all: build
 
-build: ## builds bin/wlmsim and bin/demo; where the installed Go allows it, a seed gives the same run every time
+build: ## builds bin/wlmsim and bin/demo, with exact seeds if the Go toolchain supports them
 	$(EXACT_GO) -fallback build $(LDFLAGS) -o bin/ ./cmd/...
 
 install: ## installs the deterministic build where go install would
@@ -45,20 +45,20 @@ test-install: export GOGC ?= 400
 test-install: ## installs from a Git URL and from a release, and runs the README's commands in an empty directory
 	.ci/install
 
-run: build ## runs every scenario and prints a line for each and a summary
+run: build ## runs every example scenario
 	bin/wlmsim run scenarios
 
-gallery: build ## writes ten lessons as a static site into dist/gallery, ready for any web server
+gallery: build ## builds a static site of example reports in dist/gallery
 	rm -rf dist/gallery
 	$(GO) run ./internal/tools/gallery bin/wlmsim dist/gallery
 
-picture: gallery ## writes the picture of the README
+picture: gallery ## regenerates the README's charts
 	cp dist/gallery/light.svg dist/gallery/dark.svg docs/
 
 SEED ?= 1
 COUNT ?= 160
 
-faults: build ## runs COUNT generated clusters, from number SEED on: the even seeds of wlmsim fuzz
+faults: build ## fuzzes COUNT generated clusters, starting at SEED (the even seeds of wlmsim fuzz)
 	bin/wlmsim fuzz --seeds $$((2 * $(SEED)))..$$((2 * ($(SEED) + $(COUNT) - 1))) --shard 0/2
 
 .PHONY: fuzz-quick check-patch
@@ -73,19 +73,19 @@ check-patch: ## checks your change to the node with explore, the race detector a
 # These tests run the commands of the manual, which replay shipped scenarios.
 DOC_TESTS = ^Test(ThePages|TheSizingPage|GuideToGoRaces|TheGalleryHasAPageForEachLesson)$$
 
-test: ## runs the tests with reduced counts, except those of test-docs and test-exact
+test: ## runs the tests with reduced iteration counts; excludes test-docs and test-exact
 	$(GO) test -vet=off -skip '$(DOC_TESTS)' $$($(GO) list ./... | grep -v '/sim/exact$$')
 
 test-docs: ## runs the commands in the README and docs/, and builds the gallery
 	$(GO) test -vet=off -run '$(DOC_TESTS)' ./cmd/wlmsim ./sim/simtest ./internal/tools/gallery
 
-test-exact: build ## checks that a seed gives the same run every time; compiles the standard library again
+test-exact: build ## checks that seeds replay exactly; recompiles the standard library
 	$(GO) test -vet=off ./sim/exact
 	.ci/exact-seeds
 
 NAMES ?=
 
-mutants: ## runs every check on the mistakes in internal/tools/mutants, or on those of NAMES="a b", and prints which notice them
+mutants: ## reports which checks catch each mutant; NAMES="a b" selects mutants
 	$(GO) run ./internal/tools/mutants $(NAMES)
 
 mutants-quick: ## fails unless each mutant is caught by the check that its patch names
@@ -98,7 +98,7 @@ compat: ## tests real clients, the pages in Chromium, the OpenAPI document and t
 	cd sim/compat/js && npm ci && npm run check
 	cd sim/compat && $(GO) vet ./... && $(GO) test ./...
 
-soak: ## runs all tests with the full counts
+soak: ## runs all tests with full iteration counts
 	WLMSIM_SOAK=1 $(GO) test -timeout 120m ./...
 	$(MAKE) run race RACE_SCENARIOS=scenarios
 	WLMSIM_SOAK=1 .ci/exact-seeds
@@ -125,16 +125,16 @@ race: ## runs the tests of concurrent code and the scenarios in RACE_SCENARIOS u
 	$(GO) build -race -o bin/race/ ./cmd/wlmsim
 	GORACE='atexit_sleep_ms=0 halt_on_error=1' bin/race/wlmsim run $$(grep -rL --include='*.yaml' '^explore:' $(RACE_SCENARIOS))
 
-vet:
+vet: ## runs go vet and checks formatting
 	$(GO) vet ./...
 	unformatted=$$(gofmt -l $$(git ls-files '*.go')) && { test -z "$$unformatted" || { echo "$$unformatted" >&2; exit 1; }; }
 
-lint:
+lint: ## runs staticcheck
 	$(GO) run $(STATICCHECK) ./...
 	cd sim/compat && $(GO) run $(STATICCHECK) .
 	cd internal/tools/apidiff && $(GO) run $(STATICCHECK) ./...
 
-lint-scripts:
+lint-scripts: ## lints the shell scripts and Python recipes
 	shellcheck .ci/*
 	test -d bin/_pylint || python3 -m pip install -q --target bin/_pylint ruff==0.6.9 mypy==1.11.2
 	bin/_pylint/bin/ruff check --no-cache sim/compat/python/recipes.py
@@ -164,27 +164,27 @@ exact: build
 	cp bin/wlmsim bin/wlmsim-exact
 	@echo "make build is deterministic now: bin/wlmsim-exact is a copy of bin/wlmsim" >&2
 
-tree-is-clean:
+tree-is-clean: ## fails if the working tree has uncommitted changes
 	test -z "$$(git status --porcelain)" || { git status --short; exit 1; }
 
-check: vet lint test run test-docs race demo ## runs what must pass before a change lands
+check: vet lint test run test-docs race demo ## runs the checks to pass before submitting a change
 
-real: bin/opensearch ## compares answers, a race and loads with those of a real OpenSearch, in half an hour; needs Maven and a JDK 21
+real: bin/opensearch ## compares responses, a race and loads with real OpenSearch; takes 30 minutes and needs Maven and JDK 21
 	$(GO) run ./internal/tools/compare $<
 	$(GO) run ./cmd/wlmsim run scenarios/lag/the-first-completions-are-counted-elsewhere.yaml --opensearch $<
 	$(GO) run ./cmd/wlmsim run scenarios/load/a-timeout-does-not-count-the-queue.yaml --opensearch $<
 	$(GO) run ./internal/tools/loads -for 8s -picture docs/loads.svg $<
 	$(GO) run ./internal/tools/slowlog $<
 
-real-responses: ## compares only the responses and counters; says "not checked" without the jars or a JDK 21
+real-responses: ## compares only responses and counters; reports "not checked" without the JARs or JDK 21
 	.ci/real-responses
 
-bin/opensearch: sim/real/java/pom.xml ## fetches the jars of a real OpenSearch from Maven Central
+bin/opensearch: sim/real/java/pom.xml ## downloads the OpenSearch JARs from Maven Central
 	rm -rf $@ $@.part
 	mvn -q -f $< dependency:copy-dependencies -DoutputDirectory=$(CURDIR)/$@.part
 	mv $@.part $@
 
-demo: build ## runs three live nodes that throttle 30 searches; fails unless exactly 15 are refused
+demo: build ## sends 30 searches to three live nodes and checks that exactly 15 are throttled
 	bin/wlmsim demo
 
 BASELINE ?= bin/wlmsim-8e3dde3
@@ -192,7 +192,7 @@ ROUNDS ?= 1
 
 .PHONY: ratios
 
-ratios: build $(BASELINE) ## prints how many times as fast bin/wlmsim is as BASELINE; ONLY=live selects a workload
+ratios: build $(BASELINE) ## prints the speedup over BASELINE; ONLY=live selects a workload
 	$(GO) run ./internal/tools/bench -rounds $(ROUNDS) -only '$(ONLY)' '$(abspath $(BASELINE))' bin/wlmsim
 
 bin/wlmsim-8e3dde3:
@@ -206,7 +206,7 @@ bench: ratios ## prints the ratios, then runs every Go benchmark; see docs/perfo
 
 FUZZTIME ?= 10m
 
-fuzz: ## runs every fuzz target for FUZZTIME
+fuzz: ## runs each Go fuzz target for FUZZTIME
 	grep -rl '^func Fuzz' --include='*_test.go' --exclude-dir=bin . | xargs -n1 dirname | sort -u | while read -r dir; do \
 		for target in $$(sed -n 's/^func \(Fuzz[A-Za-z0-9]*\)(.*/\1/p' "$$dir"/*_test.go); do \
 			$(GO) test -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) "$$dir" || exit 1; \

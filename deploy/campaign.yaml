@@ -14,7 +14,7 @@ spec:
     rules:
       - action: Ignore # an eviction does not use up a retry
         onPodConditions: [{type: DisruptionTarget}]
-      - action: FailIndex # failed, invalid input or inconclusive: a retry would repeat it
+      - action: FailIndex # failed, invalid input or inconclusive: retrying would not help
         onExitCodes: {operator: In, values: [1, 2, 3]}
   template:
     spec:

@@ -1,6 +1,6 @@
-# Runs your scenarios on every push: what failed is shown at its line in the pull request,
-# and the pages of all runs are an artifact of the job. Copy this file to
-# .github/workflows/scenarios.yml, and change the directory `scenarios` if yours has another name.
+# Runs your scenarios on every push, annotates failures in the pull request
+# and uploads the HTML report as an artifact. Copy this file to
+# .github/workflows/scenarios.yml and adjust the `scenarios` path if needed.
 # Set the repository variable WLMSIM_COMMIT to the full hash of the wlmsim commit to use:
 # a seed replays only with the same build.
 name: Scenarios

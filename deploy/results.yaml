@@ -1,4 +1,4 @@
-# The volume of campaign.yaml, and an idle pod through which kubectl cp reads it.
+# The results volume for campaign.yaml, and an idle pod for kubectl cp.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
