@@ -38,7 +38,7 @@ for (const [kind, hash, text] of [
   ['folder', '#run=5', 'Passed: a minority keeps the old limit'],
   ['size', '', 'node_limit 3 is the smallest that throttles under 2 % of load "quiet"'],
   ['gallery', '', 'How search throttling affects users'],
-  ['gallery/a-late-answer-is-a-refusal.html', '', 'A slow network is answered with 429'],
+  ['gallery/a-late-answer-is-a-refusal.html', '', 'A slow network causes a 429 on an idle cluster'],
 ]) {
   for (const colorScheme of ['light', 'dark']) {
     for (const width of [400, 1400]) {
