@@ -51,8 +51,14 @@ func (g *guard) requireAdmin(r *http.Request, action string) error {
 func (g *guard) authorize(r *http.Request, to *route) error {
 	first := to.segments[0]
 	configures := first == "_wlm" || first == "_rules" || strings.HasSuffix(to.Pattern, "settings")
-	if first == "_wlmsim" || configures && r.Method != http.MethodGet && r.Method != http.MethodHead {
+	if first == "_wlmsim" || affectsOthers(r.Method, to.Pattern) || configures && r.Method != http.MethodGet && r.Method != http.MethodHead {
 		return g.requireAdmin(r, r.Method+" "+to.Pattern)
 	}
 	return nil
+}
+
+// affectsOthers reports whether a route can end the work of other users. Tasks and indices have
+// no owner, and recreating an index changes its settings. The list of points in time has their IDs.
+func affectsOthers(method, pattern string) bool {
+	return strings.HasSuffix(pattern, "/_cancel") || pattern == "/_search/point_in_time/_all" || pattern == "/{index}" && method == http.MethodDelete
 }
