@@ -1,0 +1,10 @@
+// Package safeyaml reads users' YAML in bounded time and memory. The YAML library is quadratic or
+// worse on some input, so such input is rejected or split before the library sees it.
+//
+// [Parse] returns a syntax tree, and [Unmarshal] fills a Go value:
+//
+//	var roles map[string][]string
+//	err := safeyaml.Unmarshal(text, 600_000, &roles)
+//
+// The caller bounds the size of the text. Everything is safe for concurrent use.
+package safeyaml

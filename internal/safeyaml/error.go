@@ -1,0 +1,60 @@
+package safeyaml
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/goccy/go-yaml"
+	"github.com/goccy/go-yaml/token"
+)
+
+// Error is invalid YAML, or YAML over a limit.
+type Error struct {
+	Line, Column int // from 1
+	Message      string
+}
+
+func (e *Error) Error() string {
+	return fmt.Sprintf("line %d, column %d: %s", e.Line, e.Column, e.Message)
+}
+
+// errorAt returns an error at a token, or for nil at the start of the text.
+func errorAt(t *token.Token, format string, args ...any) error {
+	e := &Error{Line: 1, Column: 1, Message: fmt.Sprintf(format, args...)}
+	if t != nil {
+		e.Line, e.Column = t.Position.Line, t.Position.Column
+	}
+	return e
+}
+
+// syntaxErrors has plainer messages for some of the YAML parser's, by their beginnings.
+var syntaxErrors = []struct{ theirs, ours string }{
+	{"value is not allowed", "unexpected text: check the indentation, and whether quotes begin and end where the whole text does"},
+	{"mapping value is not allowed", "unexpected colon: put a text with a colon in quotes, and each key on a line of its own or in { }"},
+	{"sequence end token", "this [ has no ]"},
+	{"could not find flow mapping end token", "this { has no }"},
+	{"tab character", "indent with spaces, not with tabs"},
+	{"found character '\t'", "indent with spaces, not with tabs"},
+}
+
+// fromLibrary converts an error of the YAML library, whose own text can quote the whole file.
+func fromLibrary(err error) error {
+	located, ok := errors.AsType[yaml.Error](err)
+	if !ok {
+		return errorAt(nil, "%v", err)
+	}
+	for _, e := range syntaxErrors {
+		if strings.HasPrefix(located.GetMessage(), e.theirs) {
+			return errorAt(located.GetToken(), "%s", e.ours)
+		}
+	}
+	return errorAt(located.GetToken(), "%s", located.GetMessage())
+}
+
+// recoverLibrary is deferred to turn a panic of the YAML library into an error.
+func recoverLibrary(err *error) {
+	if p := recover(); p != nil {
+		*err = errorAt(nil, "the YAML parser failed: %v", p)
+	}
+}

@@ -1,0 +1,51 @@
+package safeyaml
+
+import (
+	"strings"
+	"unicode/utf8"
+
+	"github.com/goccy/go-yaml/ast"
+	"github.com/goccy/go-yaml/lexer"
+	"github.com/goccy/go-yaml/token"
+)
+
+// maxAngles bounds a run of <, which the lexer scans again from each.
+const maxAngles = 1024
+
+// Parse returns the syntax tree of a text, which may have a few duplicate keys. maxMarks bounds
+// the characters that can end a token, since a token takes hundreds of bytes. admit sees the
+// tokens first. The error is that of admit, or an [*Error].
+func Parse(text []byte, maxMarks int, admit func(token.Tokens) error) (file *ast.File, err error) {
+	defer recoverLibrary(&err)
+	if err := checkText(string(text), maxMarks); err != nil {
+		return nil, err
+	}
+	tokens := lexer.Tokenize(string(text))
+	if err := admit(tokens); err != nil {
+		return nil, err
+	}
+	if err := checkCost(tokens); err != nil {
+		return nil, err
+	}
+	if file, err = parseInChunks(tokens, chunkEntries); err != nil {
+		return nil, fromLibrary(err)
+	}
+	return file, nil
+}
+
+// checkText returns an error if the lexer must not see a text.
+func checkText(text string, maxMarks int) error {
+	marks := strings.Count(text, "- ") + strings.Count(text, `"`)/2 + strings.Count(text, "'")/2
+	for _, c := range "\n\r\t,:[]{}&*!?|>%@`" {
+		marks += strings.Count(text, string(c))
+	}
+	switch {
+	case !utf8.ValidString(text):
+		return errorAt(nil, "the file is not UTF-8 text")
+	case marks > maxMarks:
+		return errorAt(nil, "the file has %d line breaks and YAML punctuation marks: at most %d", marks, maxMarks)
+	case strings.Contains(text, strings.Repeat("<", maxAngles+1)):
+		return errorAt(nil, "the file has over %d < in a row", maxAngles)
+	}
+	return nil
+}

@@ -1,0 +1,81 @@
+package safeyaml
+
+import (
+	"github.com/goccy/go-yaml"
+	"github.com/goccy/go-yaml/ast"
+	"github.com/goccy/go-yaml/token"
+)
+
+// Unmarshal decodes the first document of a text. Unknown and duplicate keys are errors. maxMarks
+// is that of [Parse], and also bounds the values to which aliases expand.
+func Unmarshal(text []byte, maxMarks int, into any) (err error) {
+	defer recoverLibrary(&err)
+	file, err := Parse(text, maxMarks, func(token.Tokens) error { return nil })
+	if err != nil {
+		return err
+	}
+	for _, doc := range file.Docs {
+		if doc.Body != nil && doc.Body.Type() != ast.DirectiveType {
+			return decode(doc.Body, maxMarks, into)
+		}
+	}
+	return nil
+}
+
+func decode(root ast.Node, maxAliased int, into any) error {
+	e := &expansion{limit: maxAliased, anchors: map[string]int{}}
+	ast.Walk(e, root)
+	if e.err != nil {
+		return e.err
+	}
+	if err := yaml.NodeToValue(root, into, yaml.Strict()); err != nil {
+		return fromLibrary(err)
+	}
+	return nil
+}
+
+// expansion counts the nodes of a tree as if each alias were a copy of its anchor.
+type expansion struct {
+	written, aliased, limit int
+
+	anchors map[string]int // nodes, by name
+	err     error
+}
+
+// Visit implements [ast.Visitor].
+func (e *expansion) Visit(n ast.Node) ast.Visitor {
+	if e.err != nil {
+		return nil
+	}
+	e.written++
+	switch n := n.(type) {
+	case *ast.AnchorNode:
+		e.addAnchor(n)
+	case *ast.AliasNode:
+		e.addAlias(n)
+	default:
+		return e
+	}
+	return nil
+}
+
+func (e *expansion) addAnchor(n *ast.AnchorNode) {
+	name, before := n.Name.GetToken().Value, e.written+e.aliased
+	ast.Walk(e, n.Value)
+	if _, defined := e.anchors[name]; defined { // the library would also use it for earlier aliases, which allows cycles
+		e.err = errorAt(n.Start, "duplicate anchor &%s: give each anchor its own name", name)
+	}
+	e.anchors[name] = e.written + e.aliased - before
+}
+
+func (e *expansion) addAlias(n *ast.AliasNode) {
+	name := n.Value.GetToken().Value
+	nodes, defined := e.anchors[name]
+	e.aliased += nodes
+	switch {
+	case !defined:
+		e.err = errorAt(n.Start, "alias *%s must come after the value that it refers to", name)
+	case e.aliased > e.limit:
+		e.err = errorAt(n.Start, "aliases expand to over %d values", e.limit)
+	}
+}
