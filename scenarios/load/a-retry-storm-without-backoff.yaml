@@ -5,5 +5,5 @@ load:
 steps:
   - {at: 30s, search: afterwards, group: g, expect: [200, took < 50ms]}
 expect:
-  - load.storm.served > 300                            # capacity is about 400
+  - load.storm.served > 300                            # the limit allows about 400 in 10s
   - load.storm.attempts > 40000

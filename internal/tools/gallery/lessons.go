@@ -7,7 +7,7 @@ type lesson struct{ title, text, command string }
 var lessons = []lesson{
 	{"Without a limit, one user slows everyone down", "A noisy user overloads the cluster for five seconds. A quiet user's searches queue up, and many are rejected.", "run scenarios/load/without-a-limit-everybody-waits.yaml"},
 	{"A per-user limit contains a noisy neighbor", "The same load, with each user limited to three concurrent searches per node. The excess is throttled.", "run scenarios/load/a-noisy-neighbour-stays-outside.yaml"},
-	{"Without jitter, clients retry in lockstep", "Two bursts have the same retry budget. With jitter, the burst gets through; without it, most clients give up.", "run scenarios/load/a-retry-storm-with-jitter.yaml"},
+	{"Without jitter, clients retry in lockstep", "Two bursts have the same retry budget. With jitter, the burst gets through; without it, most clients run out of attempts.", "run scenarios/load/a-retry-storm-with-jitter.yaml"},
 	{"A skewed load balancer wastes permits", "The load and the per-node limit are the same, but sending most searches to one node throttles far more of them.", "run scenarios/load/a-skewed-balancer-wastes-the-limit.yaml"},
 	{"A new group is enforced before it has counters", "A search throttled during this registration lag is counted against the default group. Fixed before OpenSearch 3.10.", "explore scenarios/explore/the-registration-lag.yaml --set switches.missing_counters=default_group"},
 	{"Two searches race for one permit, and both lose", "Each sees the other's increment before it is rolled back, so both get a 429. Fixed before OpenSearch 3.10.", "explore scenarios/explore/exact-permits-refuse-nobody-needlessly.yaml --set switches.acquire=rollback"},
