@@ -18,7 +18,7 @@ const (
 )
 
 func main() {
-	record := flag.Bool("record", false, "write the real answers to "+recorded)
+	record := flag.Bool("record", false, "write the real responses to "+recorded)
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	err := run(ctx, flag.Arg(0), *record)
@@ -74,7 +74,7 @@ func run(ctx context.Context, dir string, record bool) error {
 	for _, k := range gone {
 		fmt.Printf("%s\n    no longer differs: remove it from %s\n", k, knownFile)
 	}
-	fmt.Printf("%d requests: %d differences, %d of them not in %s\n", len(requests), len(found), len(unknown), knownFile)
+	fmt.Printf("%d requests: %d differences, %d not listed in %s\n", len(requests), len(found), len(unknown), knownFile)
 	if len(unknown)+len(gone) > 0 {
 		return fmt.Errorf("fix the simulator, or list the difference in %s with its reason", knownFile)
 	}

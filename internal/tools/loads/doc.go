@@ -1,9 +1,9 @@
-// Command loads measures searches under load on real OpenSearch nodes, and simulates the
-// same. It prints a table: how long the median and the slow searches take, how many are
-// refused whole and how many lack shards. Each real figure is the range of several runs.
+// Command loads runs the same search loads on real OpenSearch nodes and in the fast model. It
+// prints the Markdown table of docs/real.md: median and p90 latency, and the percentages of failed
+// and partial searches. Each cell has the simulated value and the range of the real runs.
 //
-//	go run ./internal/tools/loads bin/opensearch
+//	go run ./internal/tools/loads -short -for 8s bin/opensearch
 //
-// The machine has to be idle: the shards of the real nodes wait without using a processor,
-// but all else that the nodes do does.
+// Run it on an idle machine. The real shards sleep for their service time, but the rest of
+// the nodes' work needs CPU.
 package main

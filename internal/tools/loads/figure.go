@@ -21,8 +21,8 @@ var (
 	figures   = []figure{
 		{" ms", func(s result.Searches) float64 { return s.Latency.P50 }, nearTime},
 		{" ms", func(s result.Searches) float64 { return s.Latency.P90 }, nearTime},
-		{" %", func(s result.Searches) float64 { return 100 * float64(s.Failed) / float64(s.Sent) }, nearShare},
-		{" %", func(s result.Searches) float64 { return 100 * float64(s.Partial) / float64(s.Sent) }, nearShare},
+		{"%", func(s result.Searches) float64 { return 100 * float64(s.Failed) / float64(s.Sent) }, nearShare},
+		{"%", func(s result.Searches) float64 { return 100 * float64(s.Partial) / float64(s.Sent) }, nearShare},
 	}
 )
 
@@ -42,7 +42,7 @@ func (f *figure) misses(value float64, runs []result.Searches) bool {
 }
 
 func (f *figure) text(v float64) string {
-	if f.unit == " %" && v < 10 {
+	if f.unit == "%" && v < 10 {
 		return fmt.Sprintf("%.1f", v)
 	}
 	return fmt.Sprintf("%.0f", v)
@@ -56,12 +56,12 @@ type score struct {
 	byChance float64
 }
 
-// compare returns the range of the real runs and the median of the simulated ones, in bold
-// if that misses the goal.
-func (s *score) compare(f *figure, measured, simulated []result.Searches) (point, []string) {
+// compare returns a chart point and a table cell: the median of the simulated runs, in bold
+// if it misses the goal, and the range of the real ones.
+func (s *score) compare(f *figure, measured, simulated []result.Searches) (point, string) {
 	was := f.sorted(measured)
 	p := point{least: was[0], most: was[len(was)-1], simulated: f.sorted(simulated)[len(simulated)/2]}
-	span, one := strings.Join(slices.Compact([]string{f.text(p.least), f.text(p.most)}), "–"), f.text(p.simulated)+f.unit
+	span, one := strings.Join(slices.Compact([]string{f.text(p.least), f.text(p.most)}), "–"), f.text(p.simulated)
 	s.figures++
 	if f.misses(p.simulated, measured) {
 		s.missed++
@@ -72,9 +72,9 @@ func (s *score) compare(f *figure, measured, simulated []result.Searches) (point
 			s.byChance += float64(len(runs)) / float64(len(simulated))
 		}
 	}
-	return p, []string{span + f.unit, one}
+	return p, one + " (" + span + ")"
 }
 
 func (s *score) String() string {
-	return fmt.Sprintf("%d of %d figures meet the goal. With simulated runs in place of the real ones, %.1f miss it by chance.", s.figures-s.missed, s.figures, s.byChance)
+	return fmt.Sprintf("%d of %d simulated values are within tolerance. A perfect model would miss about %.1f by chance.", s.figures-s.missed, s.figures, s.byChance)
 }

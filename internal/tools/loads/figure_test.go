@@ -18,11 +18,11 @@ func TestAFigureThatMissesTheGoalIsBoldAndCounted(t *testing.T) {
 	total := &score{}
 	for name, c := range map[string]struct {
 		real []result.Searches
-		want []string
+		want string
 	}{
-		"in the range":    {failed(10, 11, 21), []string{"10–21 %", "20 %"}},
-		"near the middle": {failed(19, 19, 19), []string{"19 %", "20 %"}},
-		"neither":         {failed(21, 23, 30), []string{"21–30 %", "**20 %**"}},
+		"in the range":    {failed(10, 11, 21), "20 (10–21)"},
+		"near the middle": {failed(19, 19, 19), "20 (19)"},
+		"neither":         {failed(21, 23, 30), "**20** (21–30)"},
 	} {
 		_, got := total.compare(&figures[2], c.real, failed(10, 11, 12, 20, 21, 22))
 		require.Equal(t, c.want, got, name)

@@ -18,23 +18,24 @@ import (
 	"github.com/wlmsim/wlmsim/sim/world"
 )
 
-// setup is a cluster and the loads, in searches a second, to try on it.
+// setup is a cluster and the rates, in searches per second, at which it is measured.
 type setup struct {
 	name, cluster, load string
 	rates               []int
+	shortRates          []int // the subset for -short
 }
 
 const three = `managers: 1, data: 3, latency: 100us..300us`
 
 var setups = []setup{
-	{"size=0", `workers: 4, queue: 20, indices: {logs: {shards: 3, takes: {mean: 50ms}}}`, "size: 0", []int{30, 60, 70, 80, 90, 120}},
-	{"ten hits", `workers: 4, queue: 20, indices: {logs: {shards: 3, takes: {mean: 50ms}}}`, "size: 10", []int{30, 60, 70, 80, 100, 120}},
-	{"a replica", `workers: 4, queue: 20, indices: {logs: {shards: 3, replicas: 1, takes: {mean: 50ms}}}`, "size: 0", []int{30, 60, 70, 80, 100, 120}},
-	{"6 shards, 8 threads", `workers: 8, queue: 50, indices: {logs: {shards: 6, takes: {mean: 40ms}}}`, "size: 0", []int{30, 60, 90, 100, 110, 140}},
-	{"12 shards, a replica, hits, 2 processors", `processors: 2, queue: 30, indices: {logs: {shards: 12, replicas: 1, takes: {mean: 30ms}}}`, "size: 10", []int{20, 40}},
-	{"30 shards, 8 processors", `processors: 8, queue: 60, indices: {logs: {shards: 30, takes: {p50: 40ms, p99: 200ms}}}`, "size: 0", []int{15, 35}},
-	{"cancelled after 200 ms", `workers: 4, queue: 20, indices: {logs: {shards: 3, takes: {mean: 50ms}}}, settings: {search.cancel_after_time_interval: 200ms}`, "size: 0", []int{30, 80}},
-	{"timeout of 150 ms", `workers: 4, queue: 20, indices: {logs: {shards: 3, takes: {mean: 50ms}}}`, "size: 0, timeout: 150ms", []int{30, 80}},
+	{"baseline", `workers: 4, queue: 20, indices: {logs: {shards: 3, takes: {mean: 50ms}}}`, "size: 0", []int{30, 60, 70, 80, 90, 120}, []int{30, 60, 80, 120}},
+	{"10 hits", `workers: 4, queue: 20, indices: {logs: {shards: 3, takes: {mean: 50ms}}}`, "size: 10", []int{30, 60, 70, 80, 100, 120}, []int{80}},
+	{"1 replica", `workers: 4, queue: 20, indices: {logs: {shards: 3, replicas: 1, takes: {mean: 50ms}}}`, "size: 0", []int{30, 60, 70, 80, 100, 120}, []int{80}},
+	{"6 shards, 8 threads", `workers: 8, queue: 50, indices: {logs: {shards: 6, takes: {mean: 40ms}}}`, "size: 0", []int{30, 60, 90, 100, 110, 140}, []int{110}},
+	{"12 shards, 1 replica, 10 hits, 2 processors", `processors: 2, queue: 30, indices: {logs: {shards: 12, replicas: 1, takes: {mean: 30ms}}}`, "size: 10", []int{20, 40}, []int{40}},
+	{"30 shards, 8 processors", `processors: 8, queue: 60, indices: {logs: {shards: 30, takes: {p50: 40ms, p99: 200ms}}}`, "size: 0", []int{15, 35}, []int{15, 35}},
+	{"canceled after 200 ms", `workers: 4, queue: 20, indices: {logs: {shards: 3, takes: {mean: 50ms}}}, settings: {search.cancel_after_time_interval: 200ms}`, "size: 0", []int{30, 80}, []int{80}},
+	{"150 ms timeout", `workers: 4, queue: 20, indices: {logs: {shards: 3, takes: {mean: 50ms}}}`, "size: 0, timeout: 150ms", []int{30, 80}, []int{80}},
 }
 
 func (s *setup) file(rate int, length time.Duration) (*scenario.File, error) {
@@ -43,12 +44,18 @@ func (s *setup) file(rate int, length time.Duration) (*scenario.File, error) {
 }
 
 func main() {
-	runs := flag.Int("runs", 5, "real runs of each load")
-	length := flag.Duration("for", 20*time.Second, "length of a run")
-	picture := flag.String("picture", "", "SVG file to draw the first setup into")
-	only := flag.String("only", "", "measure only the setups whose name has this text")
+	runs := flag.Int("runs", 5, "number of real runs per rate")
+	length := flag.Duration("for", 20*time.Second, "duration of each run")
+	picture := flag.String("picture", "", "write a chart of the first setup to this SVG file")
+	only := flag.String("only", "", "measure only the setups whose name contains this text")
+	short := flag.Bool("short", false, "measure only the rates in docs/real.md, in about half the time")
 	flag.Parse()
 	setups := slices.DeleteFunc(slices.Clone(setups), func(s setup) bool { return !strings.Contains(s.name, *only) })
+	if *short {
+		for i := range setups {
+			setups[i].rates = setups[i].shortRates
+		}
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
 	err := measure(ctx, os.Stdout, setups, flag.Arg(0), *runs, *length, *picture)
@@ -59,8 +66,8 @@ func main() {
 }
 
 func measure(ctx context.Context, out io.Writer, setups []setup, dir string, runs int, length time.Duration, picture string) error {
-	fmt.Fprintln(out, "| | searches a second | median: real | simulated | p90: real | simulated | failed: real | simulated | shards missing: real | simulated |")
-	fmt.Fprintln(out, "|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|")
+	fmt.Fprintln(out, "| Setup | Searches/s | Median (ms) | p90 (ms) | Failed (%) | Partial (%) |")
+	fmt.Fprintln(out, "|---|--:|--:|--:|--:|--:|")
 	total := &score{}
 	for i, s := range setups {
 		panels, err := s.measure(ctx, out, total, dir, runs, length)
@@ -76,7 +83,7 @@ func measure(ctx context.Context, out io.Writer, setups []setup, dir string, run
 }
 
 func (s *setup) measure(ctx context.Context, out io.Writer, total *score, dir string, runs int, length time.Duration) ([]panel, error) {
-	panels := []panel{{title: "median of the searches served", unit: " ms"}, {title: "refused whole", unit: " %"}}
+	panels := []panel{{title: "Median latency", unit: " ms"}, {title: "Rejected searches", unit: "%"}}
 	first, err := s.file(slices.Max(s.rates), length)
 	if err != nil {
 		return nil, err
@@ -116,9 +123,10 @@ func (s *setup) measure(ctx context.Context, out io.Writer, total *score, dir st
 		}
 		cells := []string{s.name, fmt.Sprint(rate)}
 		for i, figure := range figures {
-			at, texts := total.compare(&figure, measured, simulated)
+			at, cell := total.compare(&figure, measured, simulated)
 			at.rate = rate
-			if cells = append(cells, texts...); i%2 == 0 {
+			cells = append(cells, cell)
+			if i%2 == 0 {
 				panels[i/2].points = append(panels[i/2].points, at)
 			}
 		}

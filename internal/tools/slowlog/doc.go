@@ -1,6 +1,6 @@
-// Slowlog imports a real OpenSearch cluster under load, from its counters and with its own slow
-// log, and prints observed beside simulated metrics. It fails if the slow log's searches are
-// not those that were served, or if a simulation is far from what was observed.
+// Slowlog imports a real OpenSearch cluster under load, once from its counters and once from its
+// slow log, and compares observed with simulated metrics. It fails if the number of searches in
+// the log differs from the number served, or if either import has warnings.
 //
 //	go run ./internal/tools/slowlog bin/opensearch
 package main

@@ -38,7 +38,7 @@ load:
 `
 
 func main() {
-	length := flag.Duration("for", time.Minute, "length of the load")
+	length := flag.Duration("for", time.Minute, "duration of the load")
 	flag.Parse()
 	if err := run(context.Background(), flag.Arg(0), *length); err != nil {
 		fmt.Fprintln(os.Stderr, "slowlog:", err)
@@ -66,9 +66,9 @@ func run(ctx context.Context, jars string, length time.Duration) error {
 		return err
 	}
 	if requests.Len() != played.Searches.Served {
-		return fmt.Errorf("%d searches were served, but %d read from the slow log", played.Searches.Served, requests.Len())
+		return fmt.Errorf("%d searches were served, but the slow log has %d", played.Searches.Served, requests.Len())
 	}
-	fmt.Printf("clients saw %d searches with a median of %.0f ms\n", played.Searches.Served, played.Searches.Latency.P50)
+	fmt.Printf("clients saw %d searches with a median latency of %.0f ms\n", played.Searches.Served, played.Searches.Latency.P50)
 	return errors.Join(verify("counters", seen.Draft(40)), verify("slow log", requests.Replay(seen, "requests.csv")))
 }
 
