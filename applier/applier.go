@@ -143,11 +143,11 @@ func (a *Applier) reportStep(e probe.Event, next *cluster.State) {
 func (a *Applier) notify(l Listener, prev, next *cluster.State) {
 	defer func() {
 		if p := recover(); p != nil {
-			a.config.Log.Error("a listener of the cluster state panicked", "listener", l.Name, "version", next.Version(), "panic", p, "stack", string(debug.Stack()))
+			a.config.Log.Error("a cluster state listener panicked", "listener", l.Name, "version", next.Version(), "panic", p, "stack", string(debug.Stack()))
 		}
 	}()
 	if err := l.Change(prev, next); err != nil {
-		a.config.Log.Error("a listener of the cluster state failed", "listener", l.Name, "version", next.Version(), "error", err)
+		a.config.Log.Error("a cluster state listener failed", "listener", l.Name, "version", next.Version(), "error", err)
 	}
 }
 
@@ -174,7 +174,7 @@ func (a *Applier) Enqueue(next *cluster.State) error {
 		a.last = next.Version()
 		return nil
 	default:
-		return fmt.Errorf("enqueue version %d: %w: %d versions wait; version %d is applied", next.Version(), ErrQueueFull, len(a.queue), a.Applied())
+		return fmt.Errorf("enqueue version %d: %w: %d versions are pending; version %d is applied", next.Version(), ErrQueueFull, len(a.queue), a.Applied())
 	}
 }
 

@@ -187,10 +187,10 @@ settings
 wlm
   ack called with 1 to 2, state reads 2, applied 1`, "\n"), l.drain())
 		require.Equal(t, strings.TrimPrefix(`
-level=ERROR msg="a listener of the cluster state failed" listener=settings version=1 error="on purpose"
-level=ERROR msg="a listener of the cluster state failed" listener=wlm version=1 error="on purpose"
-level=ERROR msg="a listener of the cluster state panicked" listener=settings version=2 panic="on purpose"
-level=ERROR msg="a listener of the cluster state panicked" listener=wlm version=2 panic="on purpose"
+level=ERROR msg="a cluster state listener failed" listener=settings version=1 error="on purpose"
+level=ERROR msg="a cluster state listener failed" listener=wlm version=1 error="on purpose"
+level=ERROR msg="a cluster state listener panicked" listener=settings version=2 panic="on purpose"
+level=ERROR msg="a cluster state listener panicked" listener=wlm version=2 panic="on purpose"
 `, "\n"), text.String())
 	})
 }
@@ -214,7 +214,7 @@ func TestEnqueueFailsWhenTheQueueIsFull(t *testing.T) {
 		}
 		err := a.Enqueue(after(t, s, 1))
 		require.ErrorIs(t, err, applier.ErrQueueFull)
-		require.EqualError(t, err, "enqueue version 5: the applier's queue is full: 3 versions wait; version 0 is applied")
+		require.EqualError(t, err, "enqueue version 5: the applier's queue is full: 3 versions are pending; version 0 is applied")
 		require.NoError(t, a.Wait(t.Context(), 4))
 		require.Equal(t, "1\n2\n3\n4", applied.drain(), "the rejected version was not queued")
 		require.NoError(t, a.Enqueue(after(t, s, 1)), "it can be enqueued again")

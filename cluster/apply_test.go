@@ -737,7 +737,7 @@ func TestParseTime(t *testing.T) {
 		"unit is missing or unrecognized":          {"", "5", "s", "-2", "5 s", "5S", "5w", "5nano", "msms"},
 		"fractional time values are not supported": {"1.5s"},
 		"negative durations are not supported":     {"-5s"},
-		"it is over 146 years":                     {"9223372036854775808ms", "99999999999d"},
+		"the maximum is 146 years":                 {"9223372036854775808ms", "99999999999d"},
 	} {
 		for _, text := range texts {
 			_, err := cluster.ParseTime(text)

@@ -228,7 +228,7 @@ func (c *CreateIndex) apply(s *State) error {
 		return Errorf(ResourceExists, "index [%s/%s] already exists", c.Name, old.UUID)
 	}
 	if c.Shards < 1 || c.Shards > MaxShards { // limits memory even if the command was not validated
-		return Errorf(IllegalArgument, "index [%s] cannot have %d shards: 1 to %d", c.Name, c.Shards, MaxShards)
+		return Errorf(IllegalArgument, "index [%s] cannot have %d shards: must be 1 to %d", c.Name, c.Shards, MaxShards)
 	}
 	if s.Aliased(c.Name) != nil {
 		return Errorf(InvalidIndexName, "Invalid index name [%s], already exists as alias", c.Name)
@@ -323,7 +323,7 @@ func (c *PutNode) Validate() error {
 	}
 	for _, r := range c.Node.Roles {
 		if r != Manager && r != Data {
-			return Errorf(IllegalArgument, "unknown role [%s]: one of [%s, %s]", r, Manager, Data)
+			return Errorf(IllegalArgument, "unknown role [%s]: must be one of [%s, %s]", r, Manager, Data)
 		}
 	}
 	return nil

@@ -117,7 +117,7 @@ const (
 func (k DimensionKey) checkKeys(attribute, by, shared bool) error {
 	switch {
 	case k != "" && k != KeyEither && k != KeyAttribute && !k.released(): // from a newer version
-		return Errorf(IllegalArgument, "throttling has no form [%s]: one of [%s, %s, %s, %s]", k, KeyEither, KeyAttribute, KeyBy, KeyByOrAttribute)
+		return Errorf(IllegalArgument, "unknown throttling form [%s]: must be one of [%s, %s, %s, %s]", k, KeyEither, KeyAttribute, KeyBy, KeyByOrAttribute)
 	case attribute && !k.Allows(KeyAttribute):
 		return UnknownThrottleSetting(string(KeyAttribute))
 	case by && !k.Allows(KeyBy):
@@ -125,7 +125,7 @@ func (k DimensionKey) checkKeys(attribute, by, shared bool) error {
 	case shared && !k.released():
 		return UnknownThrottleSetting(SharedLimit)
 	case attribute && by:
-		return Errorf(IllegalArgument, "throttling has both [by] and [attribute]: [by] is the name in OpenSearch 3.10, [attribute] an older one; give one of them")
+		return Errorf(IllegalArgument, "throttling has both [by] and [attribute]: set only one; [by] is the OpenSearch 3.10 name for the older [attribute]")
 	}
 	return nil
 }

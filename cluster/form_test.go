@@ -84,7 +84,7 @@ func TestCreatesWithTheKeyBy(t *testing.T) {
 		})
 	}
 	err := (&cluster.CreateGroup{Group: group("g", "g"), Form: "per"}).Validate()
-	require.EqualError(t, err, "throttling has no form [per]: one of [either, attribute, by, by_or_attribute]")
+	require.EqualError(t, err, "unknown throttling form [per]: must be one of [either, attribute, by, by_or_attribute]")
 }
 
 func TestUpdatesWithTheKeyBy(t *testing.T) {
@@ -144,7 +144,7 @@ func TestThrottlingWithEitherKey(t *testing.T) {
 	attribute := func(a cluster.Attribute) *cluster.Throttling {
 		return &cluster.Throttling{Attribute: a, NodeLimit: ptr[int64](5)}
 	}
-	const both = "throttling has both [by] and [attribute]: [by] is the name in OpenSearch 3.10, [attribute] an older one; give one of them"
+	const both = "throttling has both [by] and [attribute]: set only one; [by] is the OpenSearch 3.10 name for the older [attribute]"
 	for _, row := range []struct {
 		name  string
 		old   *cluster.Throttling

@@ -190,7 +190,7 @@ func checkGroupSettings(settings map[string]string) error {
 func checkGroupSetting(key, value string) error {
 	check, known := groupSettings[key]
 	if !known {
-		return Errorf(IllegalArgument, "Unknown workload group setting: %s; one of %v", key, sortedKeys(groupSettings))
+		return Errorf(IllegalArgument, "Unknown workload group setting: %s; must be one of %v", key, sortedKeys(groupSettings))
 	}
 	if err := check(key, value); err != nil {
 		return Errorf(IllegalArgument, "Invalid value '%s' for %s: %s", value, key, err)

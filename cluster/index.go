@@ -103,7 +103,7 @@ const MaxServiceTime = 24 * time.Hour
 func (t ServiceTime) Check() error {
 	for _, d := range []time.Duration{t.Mean, t.P50, t.P99, t.Min, t.Max} {
 		if d < 0 || d > MaxServiceTime {
-			return fmt.Errorf("service time %v is out of bounds: 0s to %v", d, MaxServiceTime)
+			return fmt.Errorf("service time %v is out of range: want 0s to %v", d, MaxServiceTime)
 		}
 	}
 	switch t.Distribution {
@@ -121,11 +121,11 @@ func (t ServiceTime) Check() error {
 		return nil
 	case Pareto:
 		if t.Min <= 0 || !(t.Alpha > 1) {
-			return fmt.Errorf("a pareto service time needs min over 0s and alpha over 1, so that it has a mean, but min was %v and alpha was %v", t.Min, t.Alpha)
+			return fmt.Errorf("a pareto service time needs min > 0s and alpha > 1 (for a finite mean) but min was %v and alpha was %v", t.Min, t.Alpha)
 		}
 		return nil
 	}
-	return fmt.Errorf("service time distribution %q is unknown: one of constant, exponential, lognormal, uniform, pareto", t.Distribution)
+	return fmt.Errorf("unknown service time distribution %q: want one of constant, exponential, lognormal, uniform, pareto", t.Distribution)
 }
 
 // checkIndexName returns OpenSearch's error for an invalid index name.

@@ -97,7 +97,7 @@ func checkAddresses(key, value string) error {
 
 func checkRemoteMode(key, value string) error {
 	if !strings.EqualFold(value, "sniff") && !strings.EqualFold(value, "proxy") {
-		return fmt.Errorf("invalid value [%s] for setting [%s]: sniff or proxy", value, key)
+		return fmt.Errorf("invalid value [%s] for setting [%s]: must be sniff or proxy", value, key)
 	}
 	return nil
 }

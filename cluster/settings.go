@@ -260,7 +260,7 @@ func ParseTime(v string) (time.Duration, error) {
 		case number < 1<<62/float64(unit.length):
 			why = "fractional time values are not supported"
 		default:
-			why = "it is over 146 years"
+			why = "the maximum is 146 years"
 		}
 	}
 	return 0, errors.New(why)

@@ -46,7 +46,7 @@ func (c *CountTrouble) Validate() error { return nil }
 
 func (c *CountTrouble) apply(s *State) error {
 	if s.trouble == nil || s.trouble.ID != c.ID {
-		return Errorf(ResourceNotFound, "trouble [%s] is over", c.ID)
+		return Errorf(ResourceNotFound, "injected failure [%s] has ended", c.ID)
 	}
 	s.trouble = cloneOf(s.trouble)
 	if s.trouble.Next--; s.trouble.Next <= 0 {

@@ -64,7 +64,7 @@ var badGroups = []struct {
 	{"node_limit zero", func(g *cluster.Group) { g.Throttling.NodeLimit = ptr[int64](0) }, cluster.IllegalArgument, ceiling},
 	{"node_limit negative", func(g *cluster.Group) { g.Throttling.NodeLimit = ptr[int64](-5) }, cluster.IllegalArgument, "throttling.node_limit must be non-negative but was -5"},
 	{"node_limit over the greatest", func(g *cluster.Group) { g.Throttling.NodeLimit = ptr[int64](2147483648) }, cluster.IllegalArgument, "throttling.node_limit must not exceed 2147483647 but was 2147483648"},
-	{"setting unknown", func(g *cluster.Group) { g.Settings = map[string]string{"search.max_bucket": "1"} }, cluster.IllegalArgument, "Unknown workload group setting: search.max_bucket; one of [override_request_values search.batched_reduce_size search.cancel_after_time_interval search.default_search_timeout search.max_buckets search.max_concurrent_shard_requests]"},
+	{"setting unknown", func(g *cluster.Group) { g.Settings = map[string]string{"search.max_bucket": "1"} }, cluster.IllegalArgument, "Unknown workload group setting: search.max_bucket; must be one of [override_request_values search.batched_reduce_size search.cancel_after_time_interval search.default_search_timeout search.max_buckets search.max_concurrent_shard_requests]"},
 	{"setting no time", func(g *cluster.Group) { g.Settings = map[string]string{"search.default_search_timeout": "soon"} }, cluster.IllegalArgument, "Invalid value 'soon' for search.default_search_timeout: failed to parse setting [search.default_search_timeout] with value [soon] as a time value: unit is missing or unrecognized"},
 	{"setting too small", func(g *cluster.Group) { g.Settings = map[string]string{"search.batched_reduce_size": "1"} }, cluster.IllegalArgument, "Invalid value '1' for search.batched_reduce_size: Failed to parse value [1] for setting [search.batched_reduce_size] must be >= 2"},
 	{"setting no boolean", func(g *cluster.Group) { g.Settings = map[string]string{"override_request_values": "yes"} }, cluster.IllegalArgument, "Invalid value 'yes' for override_request_values: Failed to parse value [yes] as only [true] or [false] are allowed."},
@@ -346,13 +346,13 @@ func TestInvalidIndicesAndNodesAreRejected(t *testing.T) {
 		{index(strings.Repeat("l", 256), 1), "Invalid index name [" + strings.Repeat("l", 256) + "], index name is too long, (256 > 255)"},
 		{index("logs", 0), "Failed to parse value [0] for setting [index.number_of_shards] must be >= 1"},
 		{index("logs", 1025), "Failed to parse value [1025] for setting [index.number_of_shards] must be <= 1024"},
-		{&cluster.CreateIndex{Name: "logs", Shards: 1, ServiceTime: cluster.ServiceTime{Distribution: "zipf"}}, `index.wlmsim.service_time: service time distribution "zipf" is unknown: one of constant, exponential, lognormal, uniform, pareto`},
-		{&cluster.CreateIndex{Name: "logs", Shards: 1, ServiceTime: cluster.ServiceTime{Mean: -1}}, "index.wlmsim.service_time: service time -1ns is out of bounds: 0s to 24h0m0s"},
+		{&cluster.CreateIndex{Name: "logs", Shards: 1, ServiceTime: cluster.ServiceTime{Distribution: "zipf"}}, `index.wlmsim.service_time: unknown service time distribution "zipf": want one of constant, exponential, lognormal, uniform, pareto`},
+		{&cluster.CreateIndex{Name: "logs", Shards: 1, ServiceTime: cluster.ServiceTime{Mean: -1}}, "index.wlmsim.service_time: service time -1ns is out of range: want 0s to 24h0m0s"},
 		{&cluster.CreateIndex{Name: "logs", Shards: 1, ServiceTime: cluster.ServiceTime{Distribution: cluster.LogNormal, P50: 2, P99: 1}}, "index.wlmsim.service_time: a lognormal service time needs 0s < p50 <= p99 but p50 was 2ns and p99 was 1ns"},
 		{&cluster.CreateIndex{Name: "logs", Shards: 1, ServiceTime: cluster.ServiceTime{Distribution: cluster.Uniform, Min: 2, Max: 1}}, "index.wlmsim.service_time: a uniform service time needs min <= max but min was 2ns and max was 1ns"},
-		{&cluster.CreateIndex{Name: "logs", Shards: 1, ServiceTime: cluster.ServiceTime{Distribution: cluster.Pareto, Min: 1, Alpha: 1}}, "index.wlmsim.service_time: a pareto service time needs min over 0s and alpha over 1, so that it has a mean, but min was 1ns and alpha was 1"},
+		{&cluster.CreateIndex{Name: "logs", Shards: 1, ServiceTime: cluster.ServiceTime{Distribution: cluster.Pareto, Min: 1, Alpha: 1}}, "index.wlmsim.service_time: a pareto service time needs min > 0s and alpha > 1 (for a finite mean) but min was 1ns and alpha was 1"},
 		{&cluster.PutNode{Node: cluster.Node{Name: "n"}}, "a node needs a name and an id but had [n] and []"},
-		{&cluster.PutNode{Node: cluster.Node{Name: "n", ID: "i", Roles: []cluster.Role{"ingest"}}}, "unknown role [ingest]: one of [cluster_manager, data]"},
+		{&cluster.PutNode{Node: cluster.Node{Name: "n", ID: "i", Roles: []cluster.Role{"ingest"}}}, "unknown role [ingest]: must be one of [cluster_manager, data]"},
 	} {
 		err := row.command.Validate()
 		require.EqualError(t, err, row.message)

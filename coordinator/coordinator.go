@@ -167,5 +167,5 @@ func (c *Coordinator) Served() Served {
 }
 
 func (c *Coordinator) logPanic(what, search string, v any) {
-	c.config.Log.Error("a panic was caught", "in", what, "search", search, "panic", fmt.Sprint(v), "stack", string(debug.Stack()))
+	c.config.Log.Error("recovered from a panic", "in", what, "search", search, "panic", fmt.Sprint(v), "stack", string(debug.Stack()))
 }

@@ -51,7 +51,7 @@ func (e *SearchError) Unwrap() (causes []error) {
 
 // errPanicked is the error of a search that panicked. The client does not get the
 // panic's text, which may contain data of other users; it is in the node's log.
-var errPanicked = cluster.Errorf(cluster.IllegalState, "the search ended unexpectedly; the node's log says why")
+var errPanicked = cluster.Errorf(cluster.IllegalState, "the search ended unexpectedly; see the node's log")
 
 func errClosing(node string) *cluster.Error {
 	return cluster.Errorf(cluster.ClusterBlock, "node [%s] is closing", node)

@@ -172,6 +172,6 @@ func (s *search) ask(ctx context.Context, k *call) {
 	} else if err != nil {
 		k.failure = failureOf(k.node, err)
 	} else if why := invalid(&k.request, answer); why != nil {
-		k.failure = cluster.Errorf(wire.BadAnswer, "[%s] sent an invalid answer: %v", k.node, why)
+		k.failure = cluster.Errorf(wire.BadAnswer, "[%s] sent an invalid response: %v", k.node, why)
 	}
 }

@@ -183,18 +183,18 @@ func invalid(r *wire.SearchRequest, a *wire.SearchAnswer) error {
 		return fmt.Errorf("it is empty")
 	}
 	if len(a.Shards) != len(r.Shards) {
-		return fmt.Errorf("it has %d shards, %d were asked for", len(a.Shards), len(r.Shards))
+		return fmt.Errorf("it has %d shards, want %d", len(a.Shards), len(r.Shards))
 	}
 	for i := range a.Shards {
 		s := &a.Shards[i]
 		switch {
 		case s.Shard != r.Shards[i]:
-			return fmt.Errorf("it has shard %v in place of %v", s.Shard, r.Shards[i])
+			return fmt.Errorf("it has shard %v, want %v", s.Shard, r.Shards[i])
 		case s.Failure != nil:
 		case s.Total < 0 || s.Total > math.MaxInt32: // as many documents as a shard can have
-			return fmt.Errorf("shard %v counts %d documents", s.Shard, s.Total)
+			return fmt.Errorf("shard %v reports %d documents", s.Shard, s.Total)
 		case len(s.Hits) > r.From+r.Size || int64(len(s.Hits)) > s.Total:
-			return fmt.Errorf("shard %v has %d hits of %d documents, at most %d were asked for", s.Shard, len(s.Hits), s.Total, r.From+r.Size)
+			return fmt.Errorf("shard %v has %d hits of %d documents, but at most %d were requested", s.Shard, len(s.Hits), s.Total, r.From+r.Size)
 		case !slices.IsSortedFunc(s.Hits, compareHits) || slices.ContainsFunc(s.Hits, func(h wire.Hit) bool { return math.IsNaN(h.Score) }):
 			return fmt.Errorf("the hits of shard %v are out of order", s.Shard)
 		}

@@ -80,7 +80,7 @@ func (p *Preference) pick(s *cluster.State, self string, x *cluster.Index, shard
 	case p.kind == "_only_nodes":
 		return nil, cluster.Errorf(cluster.IllegalArgument, "no data nodes with criteria [%s] found for shard: [%s][%d]", p.nodes, x.Name, shard)
 	}
-	return nil, cluster.Errorf(NoShardAvailable, "no shard available for [%s][%d] by the search's preference", x.Name, shard)
+	return nil, cluster.Errorf(NoShardAvailable, "no shard available for [%s][%d] that matches the preference", x.Name, shard)
 }
 
 // matches reports whether the preference names a copy. n is nil if its node is not in

@@ -81,5 +81,5 @@ func (c *Coordinator) roundTrip(node string) time.Duration {
 }
 
 func errSilent(node string) *cluster.Error {
-	return cluster.Errorf(wire.TimedOut, "node [%s] did not answer in time", node)
+	return cluster.Errorf(wire.TimedOut, "node [%s] did not respond in time", node)
 }

@@ -61,7 +61,7 @@ func (d *DataNode) useContext(s *shardSearch, r *wire.SearchRequest, shard wire.
 	case r.Phase == wire.Query:
 		x.keepAlive = max(x.keepAlive, r.KeepAlive) // a search never shortens it
 	case x != nil:
-		return cluster.Errorf(cluster.IllegalArgument, "the context of shard %v is open already", shard)
+		return cluster.Errorf(cluster.IllegalArgument, "the context of shard %v is already open", shard)
 	case d.countLocked(r.Point) >= limits.Max:
 		return errTooMany(r.Point, limits.Max)
 	default:

@@ -32,7 +32,7 @@ func (r *registry) store(next map[string]*counters) { r.current.Store(&next) }
 // change.
 func (t *Throttle) allCounters() (map[string]*counters, error) {
 	if t.Switches.Counters == CountersPlain && t.counters.changing.Load() {
-		return nil, errors.New("the map of counters was read during a write")
+		return nil, errors.New("the counter map was read during a write")
 	}
 	return *t.counters.current.Load(), nil
 }

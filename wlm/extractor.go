@@ -20,7 +20,7 @@ const MaxUserInfoFields = 8
 func ExtractPrincipal(info string) (Principal, error) {
 	fields := splitPipes(info)
 	if len(fields) > MaxUserInfoFields {
-		return Principal{}, fmt.Errorf("user info has %d fields: at most %d", len(fields), MaxUserInfoFields)
+		return Principal{}, fmt.Errorf("user info has %d fields: the maximum is %d", len(fields), MaxUserInfoFields)
 	}
 	p := Principal{User: fields[0]}
 	if p.User == "" {

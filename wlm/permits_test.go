@@ -354,7 +354,7 @@ func TestReusingAHeldPermitPanics(t *testing.T) {
 	require.Zero(t, p.Bucket())
 	require.NoError(t, th.Admit(context.Background(), s, "g", "", nil, &p))
 	require.NotZero(t, p.Bucket())
-	require.PanicsWithValue(t, "wlm: a permit that is held is used for another search", func() {
+	require.PanicsWithValue(t, "wlm: a held permit was reused for another search", func() {
 		_ = th.Admit(context.Background(), s, "g", "", nil, &p)
 	})
 	require.True(t, p.Release())

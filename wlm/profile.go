@@ -58,7 +58,7 @@ func Profile(name string) (Switches, error) {
 			PrincipalMatch:   PrincipalWildcard,
 		}
 	default:
-		return s, fmt.Errorf("profile %q is unknown: one of %s", name, strings.Join(Profiles(), ", "))
+		return s, fmt.Errorf("unknown profile %q: want one of %s", name, strings.Join(Profiles(), ", "))
 	}
 	err := s.fill()
 	return s, err

@@ -453,7 +453,7 @@ func TestUserInfoIsReadByTheRulesOfThePlugin(t *testing.T) {
 		{"", wlm.Principal{}, "user info has no name"},
 		{"||role1", wlm.Principal{}, "user info has no name"},
 		{"a|||||||h", wlm.Principal{User: "a"}, ""},
-		{"a||||||||i", wlm.Principal{}, "user info has 9 fields: at most 8"},
+		{"a||||||||i", wlm.Principal{}, "user info has 9 fields: the maximum is 8"},
 	} {
 		got, err := wlm.ExtractPrincipal(row.info)
 		if row.err != "" {

@@ -302,14 +302,14 @@ func (s Switches) With(name, value string) (Switches, error) {
 			return s, f.check(value)
 		}
 	}
-	return s, fmt.Errorf("switch %q is unknown: one of %s", name, strings.Join(s.Names(), ", "))
+	return s, fmt.Errorf("unknown switch %q: want one of %s", name, strings.Join(s.Names(), ", "))
 }
 
 func (f switchField) check(value string) error {
 	if slices.Contains(f.values, value) {
 		return nil
 	}
-	return fmt.Errorf("switch %s cannot be %q: one of %s", f.name, value, strings.Join(f.values, ", "))
+	return fmt.Errorf("switch %s cannot be %q: want one of %s", f.name, value, strings.Join(f.values, ", "))
 }
 
 // fill sets empty fields to their defaults. Its error lists every invalid value.

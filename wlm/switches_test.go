@@ -27,7 +27,7 @@ func TestProfilesSetEverySwitch(t *testing.T) {
 		require.NoError(t, err)
 	}
 	_, err := wlm.Profile("upstrem")
-	require.EqualError(t, err, `profile "upstrem" is unknown: one of 3.10, reviewed, submitted`)
+	require.EqualError(t, err, `unknown profile "upstrem": want one of 3.10, reviewed, submitted`)
 }
 
 func TestOneSwitchIsSetAlone(t *testing.T) {
@@ -54,12 +54,12 @@ func TestOneSwitchIsSetAlone(t *testing.T) {
 
 func TestUnknownSwitchesAndValuesListWhatIsAllowed(t *testing.T) {
 	_, err := wlm.Switches{}.With("counter", "safe")
-	require.EqualError(t, err, `switch "counter" is unknown: one of counters, missing_counters, count_failure, principal_carrier, principal_join, acquire, publication, dimension_key, rejection_text, monitor, gate, nested, scroll, role_choice, group_header, resource_check, monitor_resources, index_match, principal_match`)
+	require.EqualError(t, err, `unknown switch "counter": want one of counters, missing_counters, count_failure, principal_carrier, principal_join, acquire, publication, dimension_key, rejection_text, monitor, gate, nested, scroll, role_choice, group_header, resource_check, monitor_resources, index_match, principal_match`)
 	_, err = wlm.Switches{}.With("acquire", "Exact")
-	require.EqualError(t, err, `switch acquire cannot be "Exact": one of exact, rollback`)
+	require.EqualError(t, err, `switch acquire cannot be "Exact": want one of exact, rollback`)
 }
 
 func TestNewReportsEveryFaultAtOnce(t *testing.T) {
 	_, err := wlm.New(wlm.Config{Switches: wlm.Switches{Counters: "quick", PrincipalJoin: "dot"}})
-	require.EqualError(t, err, "switch counters cannot be \"quick\": one of safe, plain\nswitch principal_join cannot be \"dot\": one of escaped, comma, unit_separator")
+	require.EqualError(t, err, "switch counters cannot be \"quick\": want one of safe, plain\nswitch principal_join cannot be \"dot\": want one of escaped, comma, unit_separator")
 }

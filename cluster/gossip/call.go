@@ -76,7 +76,7 @@ func (g *Gossip) Ask(to string, body []byte, outcome func([]byte, error)) (*Call
 
 func (g *Gossip) checkSize(body []byte) error {
 	if len(body) > g.cfg.Bounds.MessageBytes {
-		return fmt.Errorf("%w: %d bytes, at most %d", ErrTooLarge, len(body), g.cfg.Bounds.MessageBytes)
+		return fmt.Errorf("%w: %d bytes, the maximum is %d", ErrTooLarge, len(body), g.cfg.Bounds.MessageBytes)
 	}
 	return nil
 }

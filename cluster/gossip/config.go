@@ -140,7 +140,7 @@ func (c Config) check() error {
 		fault("the key has %d bytes, want 16, 24 or 32", len(c.Key))
 	}
 	if c.Bounds.MessageBytes > maxMessage {
-		fault("message bytes is %d, at most %d", c.Bounds.MessageBytes, maxMessage)
+		fault("the message size limit is %d bytes, the maximum is %d", c.Bounds.MessageBytes, maxMessage)
 	}
 	return errors.Join(faults...)
 }

@@ -16,7 +16,7 @@ var (
 	// ErrFull: the queue for the member has reached Bounds.QueueBytes. Nothing was sent.
 	ErrFull = errors.New("gossip: queue is full")
 	// ErrBusy: the member already handles Bounds.Handled requests and rejected this one.
-	ErrBusy = errors.New("gossip: member handles too many requests")
+	ErrBusy = errors.New("gossip: member has too many requests in flight")
 	// ErrTooLarge: the body exceeds Bounds.MessageBytes. Nothing was sent.
 	ErrTooLarge = errors.New("gossip: message is too large")
 	// ErrNameTaken: another live node has this node's name. This node has left the cluster and can only be closed.
@@ -25,7 +25,7 @@ var (
 	ErrClosed = errors.New("gossip: closed")
 
 	errMalformed = errors.New("gossip: malformed message")
-	errLost      = errors.New("the member is alive, but the request or its answer was lost")
+	errLost      = errors.New("the member is alive, but the request or its response was lost")
 )
 
 // RemoteError is an error that the handler of another member returned.

@@ -47,7 +47,7 @@ func CheckName(name string) error {
 	case name == "":
 		return errors.New("gossip: a node needs a name")
 	case len(name) > maxName:
-		return fmt.Errorf("gossip: a name of %d bytes, at most %d", len(name), maxName)
+		return fmt.Errorf("gossip: the name is %d bytes long, the maximum is %d", len(name), maxName)
 	case strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r == '@' || r == '#' || r == '/' || r == 0x7f }):
 		return fmt.Errorf("gossip: name %q contains a space, a control character, '@', '#' or '/'", name)
 	}
@@ -60,7 +60,7 @@ func parseAddress(address string) (netip.AddrPort, error) {
 	case err != nil:
 		return ap, fmt.Errorf("gossip: address %q, want ip:port", address)
 	case ap.Addr().IsUnspecified() || ap.Port() == 0 || ap.Addr().Zone() != "":
-		return ap, fmt.Errorf("gossip: others cannot dial address %q", address)
+		return ap, fmt.Errorf("gossip: other nodes cannot dial address %q", address)
 	}
 	return netip.AddrPortFrom(ap.Addr().Unmap(), ap.Port()), nil
 }

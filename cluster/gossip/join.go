@@ -88,14 +88,14 @@ func (g *Gossip) withdraw(other *peer) error {
 	g.mu.Lock()
 	err, before := g.ended, g.ended != nil
 	if !before {
-		err = fmt.Errorf("%w: %s answers at %s", ErrNameTaken, other.name, other.address)
+		err = fmt.Errorf("%w: %s is running at %s", ErrNameTaken, other.name, other.address)
 		g.ended = err
 	}
 	g.mu.Unlock()
 	if before { // memberlist must not leave after its shutdown
 		return err
 	}
-	g.cfg.Log.Error("gossip: name is taken, this node withdraws", "name", other.name, "address", other.address)
+	g.cfg.Log.Error("gossip: name is taken, leaving the cluster", "name", other.name, "address", other.address)
 	// After Leave alone memberlist would continue to gossip.
 	if err := errors.Join(g.list.Leave(leaveTimeout), g.list.Shutdown()); err != nil {
 		g.cfg.Log.Debug("gossip: withdraw", "error", err)

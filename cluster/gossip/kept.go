@@ -28,7 +28,7 @@ const viaKept = "kept connection"
 // waits, so the queue is short. The bound is far above the number of pending calls.
 const handoffDepth = 1 << 20
 
-var errNotKept = errors.New("gossip: no kept connection")
+var errNotKept = errors.New("gossip: no persistent connection")
 
 // sendBatch sends an encoded batch over the kept connection if there is one, and otherwise in a stream. Only the dial of a
 // stream finds out that a member is dead or unreachable.

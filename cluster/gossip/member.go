@@ -34,7 +34,7 @@ func (m Member) clone() Member {
 func encodeMeta(m Member) ([]byte, error) {
 	b, err := json.Marshal(m)
 	if err == nil && len(b) > memberlist.MetaMaxSize {
-		err = fmt.Errorf("gossip: id, roles and addresses take %d bytes, at most %d", len(b), memberlist.MetaMaxSize)
+		err = fmt.Errorf("gossip: id, roles and addresses total %d bytes, the maximum is %d", len(b), memberlist.MetaMaxSize)
 	}
 	return b, err
 }

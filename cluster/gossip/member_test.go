@@ -31,7 +31,7 @@ func TestMembersCarryRolesAndAddresses(t *testing.T) {
 			n.awaitChange(func() bool { return n.Members()[2].Raft == "r2" })
 			require.Equal(t, want, n.Members()[2])
 		}
-		require.ErrorContains(t, m3.UpdateSelf(gossip.Member{ID: strings.Repeat("x", 600)}), "at most 512")
+		require.ErrorContains(t, m3.UpdateSelf(gossip.Member{ID: strings.Repeat("x", 600)}), "the maximum is 512")
 		require.Equal(t, want, m3.Members()[2])
 	})
 }
@@ -480,7 +480,7 @@ func TestStartReportsAllFaultsOfAConfig(t *testing.T) {
 		Bounds: gossip.Bounds{MessageBytes: 17 << 20},
 	})
 	for _, want := range []string{
-		`"a@b"`, "0.0.0.0:7946", "at most 512", "listener", "handler", "5 bytes", "message bytes is 17825792",
+		`"a@b"`, "0.0.0.0:7946", "the maximum is 512", "listener", "handler", "5 bytes", "message size limit is 17825792",
 	} {
 		require.ErrorContains(t, err, want)
 	}

@@ -353,7 +353,7 @@ func TestQueuesAndBodiesAreBounded(t *testing.T) {
 		}
 		err := ask("m2", 501)
 		require.ErrorIs(t, err, gossip.ErrTooLarge)
-		require.ErrorContains(t, err, "501 bytes, at most 500")
+		require.ErrorContains(t, err, "501 bytes, the maximum is 500")
 
 		// The first is being sent, the others are queued.
 		require.NoError(t, ask("m2", 500))
@@ -396,7 +396,7 @@ func TestOversizeAnswerIsAnError(t *testing.T) {
 		var remote *gossip.RemoteError
 		require.ErrorAs(t, err, &remote)
 		require.Equal(t, "m2", remote.Member)
-		require.Contains(t, remote.Text, "101 bytes, at most 100")
+		require.Contains(t, remote.Text, "101 bytes, the maximum is 100")
 	})
 }
 

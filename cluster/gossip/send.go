@@ -25,7 +25,7 @@ func (g *Gossip) enqueueLocked(p *peer, m message) (mustSend bool, err error) {
 		return false, ErrClosed
 	}
 	if n := p.queued + m.size(); n > limit && len(p.queue) > 0 {
-		return false, fmt.Errorf("%w: %d bytes for %s, at most %d", ErrFull, n, p.name, limit)
+		return false, fmt.Errorf("%w: %d bytes for %s, the maximum is %d", ErrFull, n, p.name, limit)
 	}
 	p.queue = append(p.queue, m)
 	p.queued += m.size()

@@ -41,7 +41,7 @@ func (g *Gossip) respond(ctx *handlerContext, p *peer, request message) {
 	mustSend, err := g.enqueueLocked(p, response)
 	g.mu.Unlock()
 	if err != nil && !errors.Is(err, ErrClosed) {
-		g.cfg.Log.Warn("gossip: answer dropped", "to", p.name, "error", err)
+		g.cfg.Log.Warn("gossip: response dropped", "to", p.name, "error", err)
 	}
 	if mustSend {
 		g.send(p)

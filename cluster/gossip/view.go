@@ -204,7 +204,7 @@ func (g *Gossip) pruneLocked() {
 func (g *Gossip) resolve(current, rival *peer) {
 	if g.answers(current) {
 		if current.address != rival.address { // otherwise rival is an earlier incarnation that gossip still lists
-			g.cfg.Log.Warn("gossip: name is taken", "name", rival.name, "by", current.address, "refused", rival.address)
+			g.cfg.Log.Warn("gossip: name is taken", "name", rival.name, "by", current.address, "rejected", rival.address)
 		}
 		return
 	}
@@ -216,7 +216,7 @@ func (g *Gossip) resolve(current, rival *peer) {
 	}
 	g.mu.Unlock()
 	if replace {
-		g.cfg.Log.Info("gossip: member is back", "name", rival.name, "old address", current.address, "new", rival.address)
+		g.cfg.Log.Info("gossip: member rejoined", "name", rival.name, "old address", current.address, "new", rival.address)
 	}
 }
 

@@ -48,10 +48,10 @@ func (o *hold) matches(e Event) bool {
 // step, a negative count, and a second hold with the same filter are errors.
 func (h *Holds) Hold(step Step, filter Filter) error {
 	if step.About() == "" {
-		return fmt.Errorf("step %q is unknown: one of %v", step, Steps())
+		return fmt.Errorf("unknown step %q: want one of %v", step, Steps())
 	}
 	if filter.Count < 0 {
-		return fmt.Errorf("count %d is negative: it must be the number of events to park, or 0 for no limit", filter.Count)
+		return fmt.Errorf("count %d is negative: want the number of events to hold, or 0 for no limit", filter.Count)
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()

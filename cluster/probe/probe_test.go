@@ -166,8 +166,8 @@ func TestCloseReleasesAllHoldsAndPreventsNewOnes(t *testing.T) {
 
 func TestInvalidHoldsAreErrors(t *testing.T) {
 	var h probe.Holds
-	require.EqualError(t, h.Hold("applier.guessed", probe.Filter{}), fmt.Sprintf("step %q is unknown: one of %v", "applier.guessed", probe.Steps()))
-	require.EqualError(t, h.Hold(probe.Merge, probe.Filter{Count: -1}), "count -1 is negative: it must be the number of events to park, or 0 for no limit")
+	require.EqualError(t, h.Hold("applier.guessed", probe.Filter{}), fmt.Sprintf("unknown step %q: want one of %v", "applier.guessed", probe.Steps()))
+	require.EqualError(t, h.Hold(probe.Merge, probe.Filter{Count: -1}), "count -1 is negative: want the number of events to hold, or 0 for no limit")
 	require.Empty(t, h.Active())
 }
 

@@ -159,7 +159,7 @@ func (f files) check() (err error) {
 		}
 	}
 	if term, err := f.log.GetUint64(keyTerm); term < entry.Term {
-		return damaged(boltFile(f.dir), errors.Join(fmt.Errorf("its term is %d, but that of its last entry %d", term, entry.Term), err))
+		return damaged(boltFile(f.dir), errors.Join(fmt.Errorf("its term is %d, but its last entry has term %d", term, entry.Term), err))
 	}
 	return nil
 }

@@ -75,7 +75,7 @@ func TestOpeningADamagedStoreReturnsAnErrorWithTheFile(t *testing.T) {
 		{"log overwritten", "raft.db", edit(func(b []byte) []byte { clear(b[2*os.Getpagesize():]); return b }), "raft.db is damaged: page "},
 		{"log overwritten at its beginning", "raft.db", edit(func(b []byte) []byte { clear(b[:100]); return b }), "raft.db is damaged: page 0 is damaged"},
 		{"another group in an entry", "raft.db", replace("group-n", "group-x"), "does not match its checksum"},
-		{"no term", "raft.db", replace("CurrentTerm", "CurrentTurn"), "raft.db is damaged: its term is 0, but that of its last entry "},
+		{"no term", "raft.db", replace("CurrentTerm", "CurrentTurn"), "raft.db is damaged: its term is 0, but its last entry has term "},
 		{"log under another name", "raft.db", replace("logs", "lost"), "raft.db is damaged: one of its buckets is missing"},
 		{"snapshot missing", "snapshots/*", missing, "snapshots is damaged: the snapshot of log entry 1 is missing"},
 		{"all snapshots missing", "snapshots", missing, "snapshots is damaged: the snapshot of log entry 1 is missing"},

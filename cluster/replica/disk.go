@@ -51,7 +51,7 @@ func (d *disk) write(do func() error) error {
 			return err
 		}
 		if !warned {
-			d.log.Warn("cannot write to disk: this node does not participate in changes until it can", "error", err)
+			d.log.Warn("cannot write to disk: this node will not replicate changes until the disk is writable", "error", err)
 		}
 		select {
 		case <-time.After(retryWrite):
@@ -156,7 +156,7 @@ func (k *sink) store() error {
 	// added again. Raft would install it and then panic, since the log no longer
 	// has the entries after it.
 	if len(list) > 0 && k.index < list[0].Index {
-		return fmt.Errorf("the snapshot of log entry %d is older than the newest, of log entry %d", k.index, list[0].Index)
+		return fmt.Errorf("the snapshot at log entry %d is older than the latest one, at log entry %d", k.index, list[0].Index)
 	}
 	to, err := k.create()
 	if err != nil {

@@ -86,7 +86,7 @@ func (r *Replica) found(transport *raft.NetworkTransport) error {
 	}
 	now := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
 	if err := transport.TimeoutNow(self.raftID(), self.raftAddress(), now, &raft.TimeoutNowResponse{}); err != nil {
-		r.cfg.Log.Info("this node becomes the leader after the election timeout", "error", err)
+		r.cfg.Log.Info("this node will become the leader after the election timeout", "error", err)
 	}
 	return nil
 }
@@ -100,7 +100,7 @@ func (r *Replica) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
 	name, store := splitID(id)
 	address, known := r.cfg.Resolve(name)
 	if !known {
-		return "", fmt.Errorf("no newer address of %s is known", name)
+		return "", fmt.Errorf("no newer address is known for %s", name)
 	}
 	return Server{ID: store, Address: address}.raftAddress(), nil
 }

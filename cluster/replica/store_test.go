@@ -385,7 +385,7 @@ func TestASnapshotOlderThanTheNewestIsRefused(t *testing.T) {
 				n := c.leader()
 				require.NoError(t, n.Snapshot())
 				_, newest := n.store.Size(t)
-				require.ErrorContains(t, n.store.InstallSnapshot(newest-1), "is older than the newest")
+				require.ErrorContains(t, n.store.InstallSnapshot(newest-1), "is older than the latest")
 				_, after := n.store.Size(t)
 				require.Equal(t, newest, after)
 			})

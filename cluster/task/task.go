@@ -270,7 +270,7 @@ func (r *Registry) Cancel(ctx context.Context, f Filter, reason string, wait boo
 // Check returns an error if a filter is invalid.
 func (f Filter) Check() error {
 	if len(f.Actions) > maxActions {
-		return fmt.Errorf("%d actions are more than %d", len(f.Actions), maxActions)
+		return fmt.Errorf("%d actions exceed the maximum of %d", len(f.Actions), maxActions)
 	}
 	return nil
 }

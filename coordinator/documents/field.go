@@ -72,7 +72,7 @@ func (f *field) bound(v any) (any, error) {
 	text := textOf(v)
 	switch _, isObject := v.(object); {
 	case isObject:
-		return nil, illegal("an object is no value of type [%s]", f.typ)
+		return nil, illegal("an object is not a valid value of type [%s]", f.typ)
 	case f.typ == "date":
 		t, err := dates{formats: f.param("format"), zone: time.UTC}.parse(text)
 		return t.UnixMilli(), err

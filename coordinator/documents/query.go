@@ -114,7 +114,7 @@ func (c *compiler) finish(m matcher, query string, body object, known ...string)
 	}
 	boost, err := strconv.ParseFloat(cmp.Or(textOf(body["boost"]), "1"), 32)
 	if err != nil || !(boost >= 0) {
-		return c.fail(illegal("[boost] of [%s] must be a number of 0 or more but was [%v]", query, body["boost"]))
+		return c.fail(illegal("[boost] of [%s] must be a non-negative number but was [%v]", query, body["boost"]))
 	}
 	return func(d *Document) (float64, bool) {
 		score, matches := m(d)

@@ -27,7 +27,7 @@ func ParseSourceFilter(v any) (f SourceFilter, err error) {
 			case ok && (name == "excludes" || name == "exclude"):
 				f.Excludes = append(f.Excludes, text)
 			default:
-				return f, malformed("[_source] must be true, false, names of fields, or an object with includes and excludes")
+				return f, malformed("[_source] must be true, false, field names, or an object with includes and excludes")
 			}
 		}
 	}

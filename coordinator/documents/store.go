@@ -151,7 +151,7 @@ func (s *Store) Write(x *cluster.Index, w Write) (Written, error) {
 	}
 	used := s.used + d.size() - in.documents[k].size()
 	if used > s.capacity {
-		return Written{}, errFull("documents", used, s.capacity, "wlmsim keeps documents in memory, delete some or their index")
+		return Written{}, errFull("documents", used, s.capacity, "wlmsim keeps documents in memory, so delete some documents or indices")
 	}
 	if p.cloned {
 		if err := s.checkMappingsLocked(p.mapping.size() - in.mappingBytes); err != nil {

@@ -32,7 +32,7 @@ func TestOnlyAdminsConfigure(t *testing.T) {
 	for _, request := range []string{
 		"PUT /_wlm/workload_group", "POST /_wlm/workload_group/g", "DELETE /_wlm/query_group/g", "DELETE /%5Fwlm/workload_group/g/",
 		"PUT /_rules/workload_group", "DELETE /_rules/workload_group/r", "PUT /_cluster/settings", "PUT /_settings", "PUT /a/_settings",
-		"GET /_wlmsim/state", "GET /_wlmsim/ui", "PUT /_wlmsim/refuse", "PUT /_wlmsim/holds/wlm.acquired",
+		"GET /_wlmsim/state", "GET /_wlmsim/ui", "PUT /_wlmsim/throttle", "PUT /_wlmsim/refuse", "PUT /_wlmsim/holds/wlm.acquired",
 	} {
 		require.Equal(t, http.StatusForbidden, status("bob", request), request)
 		require.Equal(t, http.StatusUnauthorized, status("nobody", request), request)

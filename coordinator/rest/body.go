@@ -71,7 +71,7 @@ func (c *call) rawBody() ([]byte, error) {
 		return nil, err
 	}
 	if err != nil {
-		return nil, cluster.Errorf(cluster.Parsing, "request body cannot be read: %v", err)
+		return nil, cluster.Errorf(cluster.Parsing, "cannot read the request body: %v", err)
 	}
 	if len(data) > limit {
 		c.header("Connection", "close")
@@ -301,7 +301,7 @@ func typeName(t reflect.Type) string {
 		return "a number"
 	case reflect.Int64:
 		if t == reflect.TypeFor[time.Duration]() {
-			return "a time"
+			return "a time value"
 		}
 		return "an integer"
 	case reflect.Bool:
@@ -345,7 +345,7 @@ func unknownField(t reflect.Type, at jsontext.Pointer, value jsontext.Kind) *clu
 	if e, ok := unknownFields[t]; ok {
 		return cluster.Errorf(e.Kind, e.Reason, name, tokenOf(value), shape, known)
 	}
-	return cluster.Errorf(cluster.Parsing, "unknown field [%s]: one of %v", fieldAt(at), known)
+	return cluster.Errorf(cluster.Parsing, "unknown field [%s]: must be one of %v", fieldAt(at), known)
 }
 
 // fieldAt returns a JSON pointer as a dotted name.

@@ -63,7 +63,7 @@ func (c *call) structured() bool { return c.format() == "json" || c.format() == 
 func (c *call) catNodes() error {
 	fullID := c.flag("full_id", false)
 	t := &table{columns: []column{
-		{name: "id", aliases: "nodeId", about: "unique node id, four characters of it without full_id", extra: true},
+		{name: "id", aliases: "nodeId", about: "unique node id, shortened to four characters without full_id", extra: true},
 		{name: "ip", aliases: "i", about: "ip address"},
 		{name: "http_address", aliases: "http", about: "bound http address", extra: true},
 		{name: "version", aliases: "v", about: "version", extra: true},

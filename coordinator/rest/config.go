@@ -232,7 +232,7 @@ func (c *Config) check() error {
 		}
 	}
 	if c.NoPrincipals && c.Users != nil {
-		faults = append(faults, errors.New("rest: NoPrincipals and Users exclude each other"))
+		faults = append(faults, errors.New("rest: NoPrincipals and Users are mutually exclusive"))
 	}
 	return errors.Join(append(faults, CheckUsers(c.Users), CheckAdmins(c.Admins, c.Users))...)
 }
@@ -249,17 +249,17 @@ func CheckUsers(users map[string]User) error {
 
 func checkUser(name string, u User) (faults []error) {
 	if name == "" || len(name) > MaxName {
-		faults = append(faults, fmt.Errorf("user %q has a name of %d bytes: 1 to %d", shorten(name), len(name), MaxName))
+		faults = append(faults, fmt.Errorf("the name of user %q is %d bytes long: want 1 to %d", shorten(name), len(name), MaxName))
 	}
 	if _, err := bcrypt.Cost(u.PasswordHash); err != nil {
 		faults = append(faults, fmt.Errorf("user %q has no bcrypt hash: %w", shorten(name), err))
 	}
 	if len(u.Roles) > MaxRoles {
-		faults = append(faults, fmt.Errorf("user %q has %d roles: at most %d", shorten(name), len(u.Roles), MaxRoles))
+		faults = append(faults, fmt.Errorf("user %q has %d roles: the maximum is %d", shorten(name), len(u.Roles), MaxRoles))
 	}
 	for _, role := range u.Roles {
 		if role == "" || len(role) > MaxName {
-			faults = append(faults, fmt.Errorf("user %q has a role with a name of %d bytes: 1 to %d", shorten(name), len(role), MaxName))
+			faults = append(faults, fmt.Errorf("user %q has a role name that is %d bytes long: want 1 to %d", shorten(name), len(role), MaxName))
 		}
 	}
 	return faults

@@ -31,7 +31,7 @@ func RequireLogin(config Config, next http.Handler) http.Handler {
 func (c *call) redirectToPage() error {
 	page, err := url.Parse(c.config.PageURL)
 	if err != nil || page.Host == "" {
-		return cluster.Errorf(cluster.ResourceNotFound, "only a cluster of wlmsim up has a live page")
+		return cluster.Errorf(cluster.ResourceNotFound, "the live page is only available on clusters started with wlmsim up")
 	}
 	if net.ParseIP(page.Hostname()).IsUnspecified() { // the client knows a name of this machine
 		page.Host = net.JoinHostPort((&url.URL{Host: c.r.Host}).Hostname(), page.Port())

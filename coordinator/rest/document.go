@@ -14,7 +14,7 @@ import (
 func stored(handler func(*call) error) func(*call) error {
 	return func(c *call) error {
 		if c.config.Documents == nil {
-			return cluster.Errorf(cluster.IllegalArgument, "documents are kept in the memory of one process, and each node of this cluster has its own: use wlmsim up without --processes")
+			return cluster.Errorf(cluster.IllegalArgument, "documents are stored in one process's memory, but each node of this cluster is a separate process: use wlmsim up without --processes")
 		}
 		if err := c.ready(); err != nil {
 			return err

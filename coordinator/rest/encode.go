@@ -29,7 +29,7 @@ var answerOptions = json.JoinOptions(
 func encode(answer any) []byte {
 	text, err := json.Marshal(answer, answerOptions)
 	if err != nil {
-		panic("rest: an answer cannot be encoded: " + err.Error())
+		panic("rest: cannot encode a response: " + err.Error())
 	}
 	return text
 }
@@ -96,7 +96,7 @@ var (
 // the library: "name" : { }.
 func pretty(text jsontext.Value) []byte {
 	if err := text.Indent(jsontext.WithIndent("  "), jsontext.AllowDuplicateNames(true)); err != nil {
-		panic("rest: an answer is not JSON: " + err.Error())
+		panic("rest: a response is not JSON: " + err.Error())
 	}
 	formatted := nameInLine.ReplaceAll(text, []byte(`$1 : `))
 	return append(emptyInLine.ReplaceAll(formatted, []byte(`$1 $2`)), '\n')

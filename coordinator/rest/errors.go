@@ -326,7 +326,7 @@ func (c *call) fail(err error) {
 		c.freeScroll(c.advancedScroll) // or a retry would silently skip the page
 	}
 	if cluster.KindOf(err) == cluster.InvalidSetting {
-		c.warn("wlmsim knows only some of OpenSearch's settings: this one may be valid there")
+		c.warn("wlmsim supports only some of OpenSearch's settings: this one may be valid in OpenSearch")
 	}
 	if c.flag("error_trace", false) {
 		c.note("[error_trace]")

@@ -25,7 +25,7 @@ func TestThrottlingIsParsedInTheFormOfTheProfile(t *testing.T) {
 			{`{"attribute":"username","node_limit":5}`, `{"attribute":"username","node_limit":5}`},
 			{`{"node_limit":5}`, `{"node_limit":5}`},
 			{`{"attribute":"group","node_limit":5}`, `{"attribute":"group","node_limit":5}`},
-			{`{"by":"role","attribute":"role","node_limit":5}`, "throttling has both [by] and [attribute]: [by] is the name in OpenSearch 3.10, [attribute] an older one; give one of them"},
+			{`{"by":"role","attribute":"role","node_limit":5}`, "throttling has both [by] and [attribute]: set only one; [by] is the OpenSearch 3.10 name for the older [attribute]"},
 			{`{"either":"role","node_limit":5}`, "Unknown throttle setting: either"},
 			{`{"node_limit":"10"}`, `throttling.node_limit must be an integer but was '"10"'`},
 		},
@@ -171,8 +171,8 @@ func TestUserInfoNamesThePrincipal(t *testing.T) {
 		{[]string{rest.HeaderUserInfo, "alice||ops", "Authorization", basic("bob", "any"), rest.HeaderRole, "more"}, wlm.Principal{User: "alice", Roles: []string{"ops", "more"}}, ""},
 		{[]string{rest.HeaderUserInfo, "||ops"}, wlm.Principal{}, "header X-Wlmsim-User-Info: user info has no name"},
 		{[]string{rest.HeaderUserInfo, "%zz"}, wlm.Principal{}, `header X-Wlmsim-User-Info is not percent-encoded: invalid URL escape "%zz"`},
-		{[]string{rest.HeaderUserInfo, strings.Repeat("n", rest.MaxName+1)}, wlm.Principal{}, "header X-Wlmsim-User-Info: a name of 1025 bytes is longer than 1024"},
-		{[]string{rest.HeaderUserInfo, "a", rest.HeaderUserInfo, "b"}, wlm.Principal{}, "header X-Wlmsim-User-Info stands 2 times: a request has one user"},
+		{[]string{rest.HeaderUserInfo, strings.Repeat("n", rest.MaxName+1)}, wlm.Principal{}, "header X-Wlmsim-User-Info: the name is 1025 bytes long, the maximum is 1024"},
+		{[]string{rest.HeaderUserInfo, "a", rest.HeaderUserInfo, "b"}, wlm.Principal{}, "header X-Wlmsim-User-Info appears 2 times: a request can have only one user"},
 	} {
 		w := newWorld(t)
 		r := w.do(http.MethodGet, "/_search", "", row.headers...)
@@ -193,5 +193,5 @@ func TestNoPrincipalsIgnoresTheUserOfARequest(t *testing.T) {
 	require.Empty(t, w.searcher.principals)
 
 	_, err := rest.New(rest.Config{NoPrincipals: true, Users: map[string]rest.User{}})
-	require.ErrorContains(t, err, "rest: NoPrincipals and Users exclude each other")
+	require.ErrorContains(t, err, "rest: NoPrincipals and Users are mutually exclusive")
 }

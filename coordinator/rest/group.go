@@ -44,7 +44,7 @@ func (c *call) readGroup() (*cluster.UpdateGroup, *string, error) {
 	update.Settings.Set, errSettings = c.textSettings("settings", body.Settings.value)
 	update.Throttling, errThrottling = throttlingPatch(form, body.Throttling.value)
 	if update.Throttling.Attribute.Given && form == cluster.KeyByOrAttribute {
-		c.warn("OpenSearch 3.10 refuses [throttling.attribute]: write [throttling.by], or neither for the whole group")
+		c.warn("OpenSearch 3.10 rejects [throttling.attribute]: use [throttling.by], or omit both to limit the whole group")
 	}
 	if err := cmp.Or(errLimits, errSettings, errThrottling); err != nil {
 		return nil, nil, err

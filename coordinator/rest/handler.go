@@ -162,7 +162,7 @@ func (c *call) serve() (*route, error) {
 		c.header("X-Opaque-Id", id[0])
 		if c.id = id[0]; len(c.id) > MaxName {
 			c.w.Header().Del("X-Opaque-Id")
-			return nil, cluster.Errorf(cluster.IllegalArgument, "header X-Opaque-Id: an id of %d bytes is longer than %d", len(c.id), MaxName)
+			return nil, cluster.Errorf(cluster.IllegalArgument, "header X-Opaque-Id: the id is %d bytes long, the maximum is %d", len(c.id), MaxName)
 		}
 	}
 	route, vars := c.find(c.r.URL)
@@ -190,7 +190,7 @@ func (c *call) serve() (*route, error) {
 	if err := c.guard.authorize(c.r, route); err != nil {
 		return route, err
 	}
-	if err := checkType(c.r); err != nil && route.Pattern != troublePath { // for which curl -d is enough
+	if err := checkType(c.r); err != nil && route.Pattern != throttlePath && route.Pattern != refusePath { // for which curl -d is enough
 		return route, err
 	}
 	if err := c.parseQuery(route); err != nil {

@@ -158,7 +158,7 @@ func (c *call) buildAnswer(s *search, r *coordinator.Response) (a *searchAnswer,
 			return nil, err
 		}
 	} else if w := &s.wanted; r.Shards.Total > 0 && (w.Query != nil || w.Sort != nil || w.PostFilter != nil) {
-		w.Skipped = append(w.Skipped, "the query or sort: the hits of this index are made up until a document is written to it")
+		w.Skipped = append(w.Skipped, "the query or sort: this index returns synthetic hits until a document is written to it")
 	}
 	a = &searchAnswer{ScrollID: r.ScrollID, PointID: r.PointID, Took: r.Took.Milliseconds(), TimedOut: r.TimedOut, Shards: r.Shards, Clusters: r.Clusters}
 	if r.ReducePhases > 1 || allSkipped(r) {

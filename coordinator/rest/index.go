@@ -53,7 +53,7 @@ func (c *call) readSettings(given map[string]any) (u cluster.UpdateIndices, shar
 		var wrong error
 		switch {
 		case len(key) > maxSettingName:
-			return u, nil, cluster.Errorf(cluster.InvalidSetting, "the name of setting [index.%s] has %d bytes: at most %d", shorten(key), len(key), maxSettingName)
+			return u, nil, cluster.Errorf(cluster.InvalidSetting, "the name of setting [index.%s] is %d bytes long: the maximum is %d", shorten(key), len(key), maxSettingName)
 		case key == settingServiceTime:
 			u.ServiceTime = &cluster.ServiceTime{}
 			wrong = (*serviceTime)(u.ServiceTime).UnmarshalJSON(settings[key])
@@ -87,7 +87,7 @@ func (c *call) readSettings(given map[string]any) (u cluster.UpdateIndices, shar
 // serviceTime is a time or a distribution of times.
 type serviceTime cluster.ServiceTime
 
-const serviceTimes = `a time such as "20ms" or a distribution such as {"exponential":{"mean":"20ms"}}, {"lognormal":{"p50":"20ms","p99":"120ms"}}, ` +
+const serviceTimes = `a time value such as "20ms" or a distribution such as {"exponential":{"mean":"20ms"}}, {"lognormal":{"p50":"20ms","p99":"120ms"}}, ` +
 	`{"uniform":{"min":"1ms","max":"20ms"}} or {"pareto":{"min":"5ms","alpha":1.5}}`
 
 // UnmarshalJSON implements [json.Unmarshaler].
@@ -130,7 +130,7 @@ func parseServiceTime(text jsontext.Value) (time.Duration, error) {
 	if d, err := time.ParseDuration(plain(text)); err == nil && d >= 0 {
 		return d, nil
 	}
-	return 0, mustBe("a time such as 20ms")
+	return 0, mustBe("a time value such as 20ms")
 }
 
 // part is a parameter of a distribution, which is a time or a number.

@@ -105,7 +105,7 @@ func (c *call) aliasActions(verb string, a aliasAction) (actions []cluster.Alias
 		add = &cluster.Alias{}
 		*add, err = c.newAlias(a.aliasBody)
 	case verb != "remove":
-		return nil, cluster.Errorf(cluster.Parsing, "[alias_action] unknown field [%s]: one of [add, remove, remove_index]", shorten(verb))
+		return nil, cluster.Errorf(cluster.Parsing, "[alias_action] unknown field [%s]: must be one of [add, remove, remove_index]", shorten(verb))
 	case a.MustExist:
 		err = c.skip("[must_exist]")
 	}

@@ -117,7 +117,7 @@ func (c *call) activeShardsWanted() (func(*healthAnswer) bool, error) {
 	}
 	n, ok := plainInteger(text)
 	if !ok || n < 0 {
-		return nil, invalidValue("wait_for_active_shards", mustBe("all or a number from 0"), text)
+		return nil, invalidValue("wait_for_active_shards", mustBe("all or a non-negative number"), text)
 	}
 	return func(a *healthAnswer) bool { return a.ActiveShards >= n }, nil
 }

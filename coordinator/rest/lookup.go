@@ -117,7 +117,7 @@ func newLookup(given any, remaining *int) ([]coordinator.Lookup, error) {
 		return nil, nil
 	}
 	if *remaining--; *remaining < 0 {
-		return nil, cluster.Errorf(cluster.IllegalArgument, "a query may look terms up by at most %d other queries", MaxLookups)
+		return nil, cluster.Errorf(cluster.IllegalArgument, "a query may contain at most %d terms lookups by query", MaxLookups)
 	}
 	nested, err := findLookups(l.Query, remaining)
 	return []coordinator.Lookup{{Index: l.Index, Query: l.Query, Routing: l.Routing, ServiceTime: -1, Lookups: nested}}, err

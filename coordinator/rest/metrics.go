@@ -101,16 +101,16 @@ func (m collector) Collect(ch chan<- prometheus.Metric) {
 			alive++
 		}
 	}
-	send(prometheus.GaugeValue, "state_version", "Version of the cluster state that is published on this node.", float64(status.Version), nil)
+	send(prometheus.GaugeValue, "state_version", "Cluster state version published on this node.", float64(status.Version), nil)
 	send(prometheus.GaugeValue, "rules_version", "Version of the cluster state whose rules this node uses.", float64(status.RulesVersion), nil)
 	send(prometheus.GaugeValue, "members_alive", "Members that are alive in this node's view.", float64(alive), nil)
 	for _, p := range m.h.config.Permits() {
-		send(prometheus.GaugeValue, "permits_held", "Permits held by searches of a group.", float64(p.Held), labels{"group": p.Group})
-		send(prometheus.GaugeValue, "permit_buckets", "Buckets of a group that hold permits.", float64(p.Buckets), labels{"group": p.Group})
+		send(prometheus.GaugeValue, "permits_held", "Permits held, by workload group.", float64(p.Held), labels{"group": p.Group})
+		send(prometheus.GaugeValue, "permit_buckets", "Buckets that hold permits, by workload group.", float64(p.Buckets), labels{"group": p.Group})
 	}
 	for _, o := range m.h.config.Outcomes() {
 		for outcome, n := range map[string]uint64{"completed": o.Completed, "failed": o.Failed, "throttled": o.Throttled, "cancelled": o.Cancelled} {
-			send(prometheus.CounterValue, "searches_total", "Searches of a group by outcome.", float64(n), labels{"group": o.Group, "outcome": outcome})
+			send(prometheus.CounterValue, "searches_total", "Searches by workload group and outcome.", float64(n), labels{"group": o.Group, "outcome": outcome})
 		}
 	}
 }

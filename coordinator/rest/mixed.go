@@ -26,7 +26,7 @@ func (c *call) requestOf(s *search) coordinator.Request {
 			return r // see addRemoteViews
 		}
 		for _, name := range madeUp {
-			c.note("index [" + name + "]: it has no documents and its made-up hits are left out")
+			c.note("index [" + name + "]: it has no documents, and its synthetic hits are omitted")
 		}
 		return r
 	}

@@ -100,7 +100,7 @@ func (s *subSearch) run(ctx context.Context, c *call) {
 	if s.err != nil {
 		return
 	}
-	s.err = cluster.Errorf(cluster.IllegalState, "the search ended unexpectedly; the node's log says why") // replaced unless Search panics
+	s.err = cluster.Errorf(cluster.IllegalState, "the search ended unexpectedly; see the node's log") // replaced unless Search panics
 	s.response, s.err = c.searchWithinBudget(ctx, s.sent)
 }
 
@@ -128,7 +128,7 @@ func (c *call) readSubSearches(data []byte) ([]*subSearch, error) {
 			break // as in OpenSearch, a valid header without a body is ignored
 		}
 		if len(searches) == MaxSubSearches {
-			return nil, cluster.Errorf(cluster.IllegalArgument, "a multi search has at most %d searches, this one has more", MaxSubSearches)
+			return nil, cluster.Errorf(cluster.IllegalArgument, "a multi-search may contain at most %d searches", MaxSubSearches)
 		}
 		if err := c.memory.Reserve(forRequest, itemBytes+4*len(c.r.RequestURI)); err != nil {
 			return nil, err

@@ -146,8 +146,8 @@ func TestInvalidMultiSearchesAreRejected(t *testing.T) {
 		{"/_msearch", "{}\n{\n}\n{}\n", "request body is not valid JSON: unexpected EOF at byte 1"},
 		{"/_msearch?max_concurrent_searches=0", "{}\n{}\n", "maxConcurrentSearchRequests must be positive"},
 		{"/_msearch?max_concurrent_searches=x", "{}\n{}\n", "Failed to parse int parameter [max_concurrent_searches] with value [x]"},
-		{"/_msearch", `{"index":"` + strings.Repeat("*,", 40000) + "\"}\n{}\n", "a header line of a multi search has 80012 bytes: at most 65536"},
-		{"/_msearch", strings.Repeat("{}\n{}\n", rest.MaxSubSearches+1), "a multi search has at most 10000 searches, this one has more"},
+		{"/_msearch", `{"index":"` + strings.Repeat("*,", 40000) + "\"}\n{}\n", "a multi-search header line is 80012 bytes long: the maximum is 65536"},
+		{"/_msearch", strings.Repeat("{}\n{}\n", rest.MaxSubSearches+1), "a multi-search may contain at most 10000 searches"},
 	} {
 		r := w.do(http.MethodPost, c.target, c.body)
 		require.Equal(t, http.StatusBadRequest, r.Code, "%.100q", c.body)
@@ -166,7 +166,7 @@ func TestLookupsAreBounded(t *testing.T) {
 	require.Equal(t, http.StatusOK, w.do(http.MethodPost, "/_search", `{"query":`+query+`}`).Code)
 	r := w.do(http.MethodPost, "/_search", `{"query":{"bool":{"should":[`+query+`,`+lookup(`{"match_all":{}}`)+`]}}}`)
 	require.Equal(t, http.StatusBadRequest, r.Code)
-	require.Equal(t, "a query may look terms up by at most 16 other queries", reason(t, r))
+	require.Equal(t, "a query may contain at most 16 terms lookups by query", reason(t, r))
 }
 
 func FuzzMultiSearchBodies(f *testing.F) {

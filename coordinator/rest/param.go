@@ -66,7 +66,7 @@ func checkParam(name, value string) (err error) {
 		_, err = cluster.ParseWildcards(shorten(value))
 	case "format":
 		if value == "cbor" || value == "smile" { // as in OpenSearch, an unknown one is ignored
-			return cluster.Errorf(cluster.IllegalArgument, "format [%s] is not simulated: one of [text, json, yaml]", value)
+			return cluster.Errorf(cluster.IllegalArgument, "format [%s] is not simulated: use one of [text, json, yaml]", value)
 		}
 	case "order":
 		if !strings.EqualFold(value, "asc") && !strings.EqualFold(value, "desc") {

@@ -83,7 +83,7 @@ func (g *guard) principal(r *http.Request) (wlm.Principal, error) {
 	}
 	p.Roles = append(p.Roles, g.roles[p.User]...)
 	if len(roles)+len(p.Roles) > MaxRoles {
-		return wlm.Principal{}, cluster.Errorf(cluster.IllegalArgument, "header %s: %d roles are more than %d", HeaderRole, len(roles)+len(p.Roles), MaxRoles)
+		return wlm.Principal{}, cluster.Errorf(cluster.IllegalArgument, "header %s: %d roles exceed the maximum of %d", HeaderRole, len(roles)+len(p.Roles), MaxRoles)
 	}
 	for _, text := range roles {
 		role, err := decodeName(HeaderRole, text)
@@ -100,14 +100,14 @@ func credentials(r *http.Request, names []string) (p wlm.Principal, password str
 	if scheme, _, _ := strings.Cut(r.Header.Get("Authorization"), " "); strings.EqualFold(scheme, "basic") {
 		var ok bool
 		if p.User, password, ok = r.BasicAuth(); !ok {
-			return p, "", cluster.Errorf(cluster.IllegalArgument, "header Authorization is not valid basic authentication: base64 of user:password is wanted")
+			return p, "", cluster.Errorf(cluster.IllegalArgument, "header Authorization is not valid basic authentication: expected base64-encoded user:password")
 		}
 		if err := checkLength("Authorization", p.User); err != nil {
 			return p, "", err
 		}
 	}
 	if len(names) > 1 {
-		return p, "", cluster.Errorf(cluster.IllegalArgument, "header %s stands %d times: a request has one user", HeaderUser, len(names))
+		return p, "", cluster.Errorf(cluster.IllegalArgument, "header %s appears %d times: a request can have only one user", HeaderUser, len(names))
 	}
 	if len(names) == 1 {
 		if p.User, err = decodeName(HeaderUser, names[0]); err != nil {
@@ -120,7 +120,7 @@ func credentials(r *http.Request, names []string) (p wlm.Principal, password str
 // parseUserInfo parses [HeaderUserInfo].
 func parseUserInfo(infos []string) (wlm.Principal, error) {
 	if len(infos) > 1 {
-		return wlm.Principal{}, cluster.Errorf(cluster.IllegalArgument, "header %s stands %d times: a request has one user", HeaderUserInfo, len(infos))
+		return wlm.Principal{}, cluster.Errorf(cluster.IllegalArgument, "header %s appears %d times: a request can have only one user", HeaderUserInfo, len(infos))
 	}
 	text, err := url.PathUnescape(infos[0])
 	if err != nil {
@@ -148,7 +148,7 @@ func decodeName(header, text string) (string, error) {
 
 func checkLength(header, name string) error {
 	if len(name) > MaxName {
-		return cluster.Errorf(cluster.IllegalArgument, "header %s: a name of %d bytes is longer than %d", header, len(name), MaxName)
+		return cluster.Errorf(cluster.IllegalArgument, "header %s: the name is %d bytes long, the maximum is %d", header, len(name), MaxName)
 	}
 	return nil
 }

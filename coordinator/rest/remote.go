@@ -95,7 +95,7 @@ func (c *call) addRemoteViews(reader *documents.Reader, s *search, r *coordinato
 	}
 	reader.Views = views
 	if views != nil && !s.mixed && shards < r.Shards.Total {
-		c.note("the indices without documents: their made-up hits are left out")
+		c.note("the indices without documents: their synthetic hits are omitted")
 	}
 	return nil
 }

@@ -260,7 +260,7 @@ func TestNewReportsAllErrorsOfTheConfig(t *testing.T) {
 		Users:      map[string]rest.User{"": {}, "a": {PasswordHash: []byte("plain"), Roles: []string{""}}},
 	})
 	require.Error(t, err)
-	for _, fault := range []string{"Cluster is", "Searcher is", "Contexts is", "Permits is", "Outcomes is", "Holds, which AllowHolds needs", `user "" has a name`, `user "a" has no bcrypt hash`, `user "a" has a role`} {
+	for _, fault := range []string{"Cluster is", "Searcher is", "Contexts is", "Permits is", "Outcomes is", "Holds, which AllowHolds needs", `name of user "" is 0 bytes`, `user "a" has no bcrypt hash`, `user "a" has a role`} {
 		require.ErrorContains(t, err, fault)
 	}
 }
@@ -284,8 +284,8 @@ func TestAWrongSearchAfterIsRefused(t *testing.T) {
 		{"", `"search_after":[1],"sort":["_doc"],"from":5`, "`from` parameter must be set to 0 when `search_after` is used."},
 		{"?scroll=1m", `"search_after":[1],"sort":["_doc"]`, "`search_after` cannot be used in a scroll context."},
 		{"", `"search_after":[]`, "Values must contains at least one value."},
-		{"", `"search_after":1`, "Unknown key for a VALUE_NUMBER in [search_after]: it is an array, a value for each sort"},
-		{"", `"search_after":null`, "Unknown key for a VALUE_NULL in [search_after]: it is an array, a value for each sort"},
+		{"", `"search_after":1`, "Unknown key for a VALUE_NUMBER in [search_after]: expected an array with one value per sort field"},
+		{"", `"search_after":null`, "Unknown key for a VALUE_NULL in [search_after]: expected an array with one value per sort field"},
 		{"", `"search_after":[1,[2]]`, "Expected [VALUE_STRING] or [VALUE_NUMBER] or [VALUE_BOOLEAN] or [VALUE_NULL] but found [START_ARRAY] inside search_after."},
 	} {
 		w := newWorld(t)

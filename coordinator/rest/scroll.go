@@ -77,7 +77,7 @@ func renewal(d time.Duration) keepAlive { return keepAlive(max(d, time.Nanosecon
 // until its next periodic cleanup, where here it would expire at once.
 func (c *call) checkKeepAlive(name string) error {
 	if c.query.Has(name) && c.duration(name, 0) <= 0 {
-		return errNotSimulated("["+name+"] of "+shorten(c.query.Get(name)), "use a time over 0")
+		return errNotSimulated("["+name+"] of "+shorten(c.query.Get(name)), "use a time value greater than 0")
 	}
 	return nil
 }

@@ -137,7 +137,7 @@ type queryFault struct {
 func (f *queryFault) Error() string { return f.at(1, f.offset+1).Error() }
 
 // errToken is the error for a value that is no number at all.
-var errToken = errors.New("the value is no number")
+var errToken = errors.New("the value is not a number")
 
 // looseInt is an integer that may be in quotes or have a fraction, which is cut off.
 type looseInt int
@@ -285,14 +285,14 @@ func (s *search) check() error {
 		return err
 	}
 	if t := cluster.ServiceTime(s.Ext.Wlmsim.SlowestShard); t.Check() != nil || t.Distribution != "" && t.Distribution != cluster.Constant {
-		return refuse("ext.wlmsim.slowest_shard: want a time of up to %v", cluster.MaxServiceTime)
+		return refuse("ext.wlmsim.slowest_shard must be a time value of at most %v", cluster.MaxServiceTime)
 	}
 	if err := cluster.ServiceTime(s.Ext.Wlmsim.ServiceTime).Check(); err != nil {
 		return refuse("ext.wlmsim.service_time: %v", err)
 	}
 	switch {
 	case len(r.GroupHeader) > MaxName:
-		return refuse("header %s: an id of %d bytes is longer than %d", HeaderGroup, len(r.GroupHeader), MaxName)
+		return refuse("header %s: the id is %d bytes long, the maximum is %d", HeaderGroup, len(r.GroupHeader), MaxName)
 	case r.From < 0:
 		return refuse("[from] parameter cannot be negative, found [%d]", r.From)
 	case r.Size < 0:
@@ -307,7 +307,7 @@ func (s *search) checkSearchAfter() error {
 	}
 	kind := s.SearchAfter.Kind()
 	if kind != '[' {
-		return cluster.Errorf(cluster.Parsing, "Unknown key for a %s in [search_after]: it is an array, a value for each sort", tokenOf(kind))
+		return cluster.Errorf(cluster.Parsing, "Unknown key for a %s in [search_after]: expected an array with one value per sort field", tokenOf(kind))
 	}
 	var values []jsontext.Value
 	if err := json.Unmarshal(s.SearchAfter, &values); err != nil {

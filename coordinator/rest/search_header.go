@@ -74,7 +74,7 @@ const maxHeaderLine = 64 << 10
 // and the query string.
 func (c *call) readHeaderLine(line []byte) (*searchHeader, error) {
 	if len(line) > maxHeaderLine {
-		return nil, cluster.Errorf(cluster.IllegalArgument, "a header line of a multi search has %d bytes: at most %d", len(line), maxHeaderLine)
+		return nil, cluster.Errorf(cluster.IllegalArgument, "a multi-search header line is %d bytes long: the maximum is %d", len(line), maxHeaderLine)
 	}
 	var fields map[string]jsontext.Value
 	if err := unmarshal(line, &fields); err != nil {

@@ -57,6 +57,7 @@ func newTable() []*route {
 	indexStatsParams := append([]string{"index", "timeout"}, indexParams...)
 	catIndicesParams := slices.Concat([]string{"index", "health"}, catParams, indexParams)
 	pools, counts := methods{http.MethodGet: (*call).catPools}, methods{http.MethodGet: (*call).catCount}
+	injecting := methods{http.MethodGet: (*call).getTrouble, http.MethodPut: (*call).putTrouble, http.MethodDelete: (*call).endTrouble}
 	return append([]*route{
 		on("/", methods{http.MethodGet: (*call).info, http.MethodHead: (*call).info}),
 		on("/_search", searching, searchParams...),
@@ -126,7 +127,8 @@ func newTable() []*route {
 		on("/_wlmsim/state", methods{http.MethodGet: (*call).state}),
 		on("/_wlmsim/ui", methods{http.MethodGet: (*call).redirectToPage, http.MethodHead: (*call).redirectToPage}),
 		on("/_wlmsim/metrics", methods{http.MethodGet: (*call).showMetrics}),
-		on(troublePath, methods{http.MethodGet: (*call).getTrouble, http.MethodPut: (*call).putTrouble, http.MethodDelete: (*call).endTrouble}),
+		on(throttlePath, injecting),
+		on(refusePath, injecting),
 		on("/_wlmsim/holds", methods{http.MethodGet: (*call).listHolds}),
 		on("/_wlmsim/holds/{step}", methods{http.MethodGet: (*call).getHold, http.MethodPut: (*call).hold, http.MethodDelete: (*call).release}),
 	}, slices.Concat(indexRoutes(), documentRoutes())...)

@@ -14,7 +14,11 @@ import (
 	"github.com/wlmsim/wlmsim/internal/preempt"
 )
 
-const troublePath = "/_wlmsim/refuse"
+// The two paths of the route that injects failures.
+const (
+	throttlePath = "/_wlmsim/throttle"
+	refusePath   = "/_wlmsim/refuse"
+)
 
 // troubleKinds are what a test can ask for, the default first.
 var troubleKinds = []string{"throttle", "resources", "pool", "unavailable", "slow", "disconnect"}
@@ -23,7 +27,7 @@ var troubleKinds = []string{"throttle", "resources", "pool", "unavailable", "slo
 const slowSearch = 5 * time.Second
 
 // errDisconnect ends the connection without an answer.
-var errDisconnect = errors.New("a test has asked to end the connection")
+var errDisconnect = errors.New("injected disconnect")
 
 type troubleBody struct {
 	Next  *int           `json:"next"`
@@ -42,21 +46,21 @@ func (c *call) putTrouble() error {
 	t := &cluster.Trouble{ID: c.config.Cluster.NewID(), Kind: b.Kind, User: b.User, Share: b.Share}
 	var f faults
 	f.add(!slices.Contains(troubleKinds, b.Kind), "kind must be one of %v but was [%s]", troubleKinds, shorten(b.Kind))
-	f.add(b.Share <= 0 || b.Share > 1, "share must be over 0 and at most 1 but was [%v]", b.Share)
-	f.add(len(b.User) > MaxName, "user must have at most %d bytes", MaxName)
+	f.add(b.Share <= 0 || b.Share > 1, "share must be greater than 0 and at most 1 but was [%v]", b.Share)
+	f.add(len(b.User) > MaxName, "user must be at most %d bytes long", MaxName)
 	f.add(b.User != "" && c.config.NoPrincipals, "user has no effect with --no-principals")
-	f.add(b.Takes != nil && b.Kind != "slow", "takes needs the kind slow")
+	f.add(b.Takes != nil && b.Kind != "slow", "takes applies only to kind [slow]")
 	if b.Next != nil {
 		t.Next = *b.Next
-		f.add(t.Next < 1, "next must be 1 or more but was [%d]: DELETE ends the refusals", t.Next)
+		f.add(t.Next < 1, "next must be at least 1 but was [%d]: use DELETE to stop injecting failures", t.Next)
 	}
 	if b.For != nil {
 		t.Until = c.config.Cluster.Now().Add(*b.For).UnixMilli()
-		f.add(*b.For <= 0, "for must be over 0, such as 30s")
+		f.add(*b.For <= 0, "for must be greater than 0, such as 30s")
 	}
 	if b.Kind == "slow" {
 		t.Takes = *cmp.Or(b.Takes, new(slowSearch))
-		f.add(t.Takes <= 0 || t.Takes > cluster.MaxServiceTime, "takes must be over 0 and at most %s", timeText(cluster.MaxServiceTime))
+		f.add(t.Takes <= 0 || t.Takes > cluster.MaxServiceTime, "takes must be greater than 0 and at most %s", timeText(cluster.MaxServiceTime))
 	}
 	if f != nil {
 		return invalid(f...)

@@ -166,7 +166,7 @@ func isMissingAPI(r *route, v vars) bool {
 func (c *call) errNoRoute() error {
 	path, hint := strings.Trim(c.r.URL.Path, "/"), ""
 	if path == "_cat" || path == "_list" || slices.ContainsFunc(missingAPIs, func(api string) bool { return strings.Contains("/"+path+"/", "/"+api+"/") }) {
-		hint = ": wlmsim does not have this API of OpenSearch"
+		hint = ": wlmsim does not implement this OpenSearch API"
 	}
 	return cluster.Errorf(noHandler, "no handler found for uri [%s] and method [%s]%s", shorten(c.r.URL.RequestURI()), shorten(c.r.Method), hint)
 }

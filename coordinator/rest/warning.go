@@ -29,7 +29,7 @@ func (c *call) note(parts ...string) {
 	for _, part := range parts {
 		if len(c.skipped) < maxShown && !slices.Contains(c.skipped, part) {
 			c.skipped = append(c.skipped, part)
-			c.warn("wlmsim has not evaluated " + strings.Join(c.skipped, " and ")) // some clients split at commas
+			c.warn("wlmsim did not evaluate " + strings.Join(c.skipped, " and ")) // some clients split at commas
 		}
 	}
 }
@@ -52,7 +52,7 @@ func ignored(what string) methods {
 		return c.skip(what + " [" + c.vars.get("name") + "]")
 	}
 	missing := func(c *call) error {
-		return cluster.Errorf(cluster.ResourceNotFound, "%s matching [%s] not found: wlmsim keeps none", what, c.vars.get("name"))
+		return cluster.Errorf(cluster.ResourceNotFound, "%s matching [%s] not found: wlmsim does not store them", what, c.vars.get("name"))
 	}
 	return methods{"PUT": accept, "POST": accept, "DELETE": accept, "GET": missing, "HEAD": missing}
 }

@@ -326,7 +326,7 @@ func (c *call) deleteByQuery() error {
 	if failed != nil {
 		return failed[0].Cause
 	} else if s.Skipped != nil {
-		return cluster.Errorf(cluster.IllegalArgument, "wlmsim does not evaluate %s, and has deleted nothing: delete by match_all, ids, term or range", s.Skipped[0])
+		return cluster.Errorf(cluster.IllegalArgument, "wlmsim does not evaluate %s, so nothing was deleted: use a match_all, ids, term or range query", s.Skipped[0])
 	}
 	for _, x := range indices {
 		for _, h := range found.Hits {

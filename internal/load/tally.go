@@ -98,6 +98,7 @@ func (t *Tally) Counts() scenario.LoadAnswer {
 		Status429: t.ends[Throttled] + t.rejected, StatusOther: t.ends[Failed] - t.rejected,
 	}
 	a.RefusedShare = float64(a.Refused) / float64(max(t.sent, 1))
+	a.Throttled, a.ThrottledShare = a.Refused, a.RefusedShare
 	a.Status429Share = float64(a.Status429) / float64(max(t.sent, 1))
 	return a
 }

@@ -115,7 +115,7 @@ func (p *Player) Begin(text string) (id string, err error) {
 		}
 		step := &next.Filled().Steps[len(next.Steps)-1]
 		if step.Expect != nil {
-			return errors.New("a test checks answers itself: use Holds in place of expect")
+			return errors.New("a Go test checks responses itself: use Holds instead of expect")
 		}
 		p.extended.Store(next)
 		id = step.ID()

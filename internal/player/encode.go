@@ -56,7 +56,7 @@ func (p *Player) messageOf(a *scenario.Action, state *cluster.State) load.Messag
 	case a.DeleteIndex != nil:
 		return load.Message{Method: http.MethodDelete, Path: "/" + url.PathEscape(a.DeleteIndex.Name)}
 	}
-	panic("player: " + a.Name() + " is no request")
+	panic("player: " + a.Name() + " is not a request")
 }
 
 // bodyKey identifies a cached body. An exploration sends the same few thousands of times a second.
@@ -167,9 +167,9 @@ func (p *Player) contextID(step string) (string, error) {
 		return id.(string), nil
 	}
 	if p.Step(step).OpenPit != nil {
-		return "", fmt.Errorf("open_pit %s has not been answered with a point in time", step)
+		return "", fmt.Errorf("open_pit %s has not returned a point in time", step)
 	}
-	return "", fmt.Errorf("search %s has not been answered with a scroll id", step)
+	return "", fmt.Errorf("search %s has not returned a scroll ID", step)
 }
 
 // mergedPrincipal fills in the list that a step omits: a step changes only the keys that it

@@ -106,7 +106,7 @@ func judgeOne(c *check.Result, e scenario.Expectation, p *scenario.Program, vars
 	case err != nil:
 		c.Verdict, c.Message = check.Inconclusive, fmt.Sprintf("expectation cannot be evaluated%s: %v", where, err)
 	case word == "fails" && holds:
-		c.Verdict, c.Message = check.Failed, fmt.Sprintf("%s is true, but the file says that it fails: remove fails if the bug is fixed", text)
+		c.Verdict, c.Message = check.Failed, fmt.Sprintf("%s is true, but is marked as an expected failure: remove fails if the bug is fixed", text)
 	case word == "fails":
 		c.Verdict, c.Message = check.ExpectedFailure, found()
 	case holds != wanted:

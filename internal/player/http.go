@@ -47,7 +47,7 @@ func (h *HTTP) Node(name string) (Node, error) {
 		name = cmp.Or(state.Leader, name)
 	}
 	if h.client.URLs[name] == "" {
-		return nil, fmt.Errorf("there is no %s at this moment", name)
+		return nil, fmt.Errorf("there is currently no %s", name)
 	}
 	h.State() // for the IDs of groups
 	return httpNode{h, name}, nil
@@ -57,7 +57,7 @@ func (h *HTTP) Node(name string) (Node, error) {
 func (h *HTTP) Inject(a *scenario.Action) error {
 	d := a.Delay
 	if d == nil || d.By != nil || h.player.FilterOf(d) != (probe.Filter{}) {
-		return fmt.Errorf("%s: nodes over HTTP support only a delay without by and filters", a)
+		return fmt.Errorf("%s: nodes reached over HTTP support only delays without \"by\" or filters", a)
 	}
 	nodes, path := h.nodes, "/_wlmsim/holds/"+url.PathEscape(string(d.Step))
 	if d.Node != scenario.All {
@@ -84,7 +84,7 @@ func (h *HTTP) Observe() scenario.Env {
 }
 
 func unobservable[T any](_, _ string) (none T, err error) {
-	return none, errors.New("nodes over HTTP report neither outcomes nor permits")
+	return none, errors.New("nodes reached over HTTP do not report outcomes or permits")
 }
 
 // Counters returns the counters of each group, summed over all nodes.

@@ -54,7 +54,7 @@ func (p *Player) Play(body Body) error {
 func (p *Player) neverBegan(a *agenda) {
 	for _, id := range slices.Sorted(maps.Keys(a.after)) {
 		for _, number := range a.after[id] {
-			p.inconclusive(number, fmt.Sprintf("the step did not begin: it comes after %s, which has not ended", id))
+			p.inconclusive(number, fmt.Sprintf("the step never started: it waits for %s, which has not ended", id))
 		}
 	}
 }

@@ -24,7 +24,7 @@ func readFrame(r io.Reader) (frame, error) {
 	}
 	size := int64(binary.BigEndian.Uint32(header[4:]))
 	if size > maxFrame {
-		return frame{}, fmt.Errorf("a message has %d bytes: at most %d", size, maxFrame)
+		return frame{}, fmt.Errorf("the message is %d bytes long: the maximum is %d", size, maxFrame)
 	}
 	body, err := io.ReadAll(io.LimitReader(r, size)) // allocates only for what arrives
 	if err == nil && int64(len(body)) < size {

@@ -87,7 +87,7 @@ func rewriteSettings(t *translator, n *node) {
 	case persistent != nil:
 		persistent.key = "put_settings"
 	default:
-		t.errorf(n.at, "there are no settings: give persistent or transient")
+		t.errorf(n.at, "no settings to update: set persistent or transient")
 	}
 }
 
@@ -112,9 +112,9 @@ func rewriteDisk(t *translator, n *node) {
 	case fault.text() == "slow":
 		n.setDefault("delay", "disk")
 	case fault.text() != "full":
-		t.errorf(fault.at, "unknown fault %q: one of full, slow", fault.text())
+		t.errorf(fault.at, "unknown fault %q: want full or slow", fault.text())
 	case n.get("by") != nil:
-		t.errorf(n.get("by").at, "by belongs to a slow disk")
+		t.errorf(n.get("by").at, "by applies only to a slow disk")
 	default:
 		n.setDefault("fail", "disk")
 	}

@@ -178,7 +178,7 @@ func (e *expression) call(i int) (text string, next int) {
 	f := functions[e.tokens[i].Value]
 	args, next := e.arguments(i)
 	if len(args) < f.min || len(args) > f.max {
-		e.err = fmt.Errorf("%s takes %s, written between its parentheses", e.tokens[i].Value, f.usage)
+		e.err = fmt.Errorf("%s takes the arguments %s", e.tokens[i].Value, f.usage)
 	}
 	text = f.head
 	for _, a := range args {
@@ -200,7 +200,7 @@ func (e *expression) duration(i int) (text string, next int) {
 	d, err := time.ParseDuration(text)
 	switch {
 	case err != nil:
-		e.err = errors.New(`duration takes one time in quotes, like "250ms" or "1m30s"`)
+		e.err = errors.New(`duration takes one quoted argument, such as "250ms" or "1m30s"`)
 	case d < 0:
 		return "(0s - " + d.Abs().String() + ")", next
 	}

@@ -130,11 +130,11 @@ func (t *translator) checkKeys(n *node, known keys, name string) {
 		seen[c.key] = true
 	}
 	if len(given) > 1 {
-		t.errorf(n.at, "%s and %s in one step: give each a step of its own", given[0], given[1])
+		t.errorf(n.at, "%s and %s in one step: put each in its own step", given[0], given[1])
 	}
 	for _, key := range allowed {
 		if known[key].required && !seen[key] {
-			t.errorf(n.at, "%s lacks %q", name, key)
+			t.errorf(n.at, "%s is missing %q", name, key)
 		}
 	}
 }

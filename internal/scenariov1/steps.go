@@ -53,7 +53,7 @@ func (t *translator) connect(steps []*node, earlier int, holds map[Hold]string) 
 func (t *translator) hold(step *node, id string, open map[Hold]string) {
 	place := Hold{step.get("node").text(), step.get("delay").text()}
 	if open[place] != "" {
-		t.errorf(step.get("delay").at, "%s of %s is already held: release it first", place.Step, place.Node)
+		t.errorf(step.get("delay").at, "%s on %s is already held: release it first", place.Step, place.Node)
 	}
 	step.setDefault("id", id)
 	open[place] = id
@@ -63,7 +63,7 @@ func (t *translator) release(step *node, open map[Hold]string) {
 	released := step.remove(releaseKey)
 	place := Hold{step.remove("node").text(), released.text()}
 	if open[place] == "" {
-		t.errorf(released.at, "no earlier step holds %s of %s", place.Step, place.Node)
+		t.errorf(released.at, "no earlier step holds %s on %s", place.Step, place.Node)
 	}
 	step.add(released.deriveText("end", open[place]))
 	delete(open, place)

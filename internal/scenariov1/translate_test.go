@@ -41,19 +41,19 @@ func TestExpressions(t *testing.T) {
 func TestErrorsPointAtTheUsersLines(t *testing.T) {
 	for text, want := range map[string]string{
 		"steps:\n  - at: 1s\n    search: {servce_time: 1s}":          `f.yaml:4:14: unknown version 1 key "servce_time": did you mean "service_time"?`,
-		"steps:\n  - at: 1s\n    search:\n      service_time: 5":     `f.yaml:5:21: service_time: time 5 lacks a unit`,
+		"steps:\n  - at: 1s\n    search:\n      service_time: 5":     `f.yaml:5:21: service_time: duration 5 is missing a unit`,
 		"steps:\n  - at: 1s\n    crash:\n      node: d9":             `f.yaml:5:13: unknown node "d9"`,
 		"steps: [{at: 1s, crash: d1}]":                               `f.yaml:2:25: crash must be a mapping in version 1`,
 		"steps: [{at: 1s, crash: {}}]":                               `f.yaml:2:25: crash lacks "node"`,
 		"steps: [{at: 1s, search: {}, expect: [1 > 0]}]":             `f.yaml:2:9: search and expect in one step`,
-		"steps: [{at: 1s, release: {node: m1, step: wlm.acquired}}]": `f.yaml:2:44: no earlier step holds wlm.acquired of m1`,
+		"steps: [{at: 1s, release: {node: m1, step: wlm.acquired}}]": `f.yaml:2:44: no earlier step holds wlm.acquired on m1`,
 		"rules:\n  - {workload_group: g}":                            `f.yaml:3:22: unknown group "g"`,
-		"load: [{name: a, arrive: {constant: 0/s}}]":                 `f.yaml:2:37: constant: "0/s" is not a rate`,
-		"load: [{name: a, arrive: {poisson: 1/s, closed: 1}}]":       `f.yaml:2:26: 2 kinds of arrival`,
+		"load: [{name: a, arrive: {constant: 0/s}}]":                 `f.yaml:2:37: constant: invalid rate "0/s"`,
+		"load: [{name: a, arrive: {poisson: 1/s, closed: 1}}]":       `f.yaml:2:26: 2 arrival patterns`,
 		"expect:\n  - state(\"m9\").members == 1":                    `f.yaml:3:5: unknown node "m9"`,
 		"expect:\n  - bucket_peak(\"m1\") == 1":                      `f.yaml:3:5: bucket_peak takes (node, group)`,
 		"under:\n  upstream:\n    breaks: [setles]":                  `f.yaml:4:14: unknown invariant "setles"`,
-		"under:\n  upstream:\n    forbid: [1 > 0]":                   `f.yaml:4:5: forbid needs an explore: block`,
+		"under:\n  upstream:\n    forbid: [1 > 0]":                   `f.yaml:4:5: forbid requires an explore block`,
 	} {
 		_, err := scenario.Parse("f.yaml", []byte("version: 1\n"+text))
 		require.ErrorContains(t, err, want)
@@ -97,7 +97,7 @@ func TestOldAndCurrentPathsWorkOnOldAndCurrentFiles(t *testing.T) {
 	}
 	for _, text := range []string{small, migrated} {
 		_, err := scenario.Parse("f.yaml", []byte(text), "seed=1", "groups.g.1.throttling.node_limit=0")
-		require.ErrorContains(t, err, `--set:1:34: node_limit: "0" is not a limit`)
+		require.ErrorContains(t, err, `--set:1:34: node_limit: invalid limit "0"`)
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 
 func checkVersion(t *translator, n *node) {
 	if n.text() != "1" {
-		t.errorf(n.at, "unknown version %q: only files of the first release have a version, which is 1", n.text())
+		t.errorf(n.at, "unknown version %q: use 1 for the first release's format, or omit version for the current one", n.text())
 	}
 }
 
@@ -33,7 +33,7 @@ func keyByName(t *translator, n *node) {
 	for i, item := range n.children {
 		name := item.remove("name")
 		if name.text() == "" {
-			t.errorf(name.at, "name must be text, and not empty")
+			t.errorf(name.at, "name must be a non-empty string")
 		}
 		n.children[i] = item.keyedBy(name)
 	}
@@ -65,7 +65,7 @@ func checkArrival(t *translator, n *node) {
 		}
 	}
 	if kinds != 1 {
-		t.errorf(n.at, "%d kinds of arrival: give one of poisson, constant, burst, closed, trace", kinds)
+		t.errorf(n.at, "%d arrival patterns: set exactly one of poisson, constant, burst, closed, trace", kinds)
 	}
 }
 
@@ -81,7 +81,7 @@ func rateToInterval(t *translator, n *node) {
 		n.setText(time.Duration(interval).String())
 		return
 	}
-	t.errorf(n.at, "constant: %q is not a rate: write one like 200/s, 10/m or 1/h, up to 10000000/s", n.text())
+	t.errorf(n.at, "constant: invalid rate %q: want a value such as 200/s, 10/m or 1/h, up to 10000000/s", n.text())
 }
 
 func rewriteExpression(t *translator, n *node) {

@@ -72,11 +72,11 @@ func (e *Error) headline() string {
 	case Panicked:
 		return fmt.Sprintf("the function panicked: %v%s", e.Value, e.leftover())
 	case Exited:
-		return "the function ended its goroutine (runtime.Goexit)" + e.leftover()
+		return "the function called runtime.Goexit" + e.leftover()
 	case Nested:
 		return "run was called from within a bubble"
 	default:
-		return fmt.Sprintf("refused: %v", e.Value)
+		return fmt.Sprintf("synctest panicked: %v", e.Value)
 	}
 }
 

@@ -259,7 +259,7 @@ func TestACommandThatCannotBeStartedIsToldOf(t *testing.T) {
 func TestDoneTwice(t *testing.T) {
 	one := task(t, 1)
 	one.Out = t.TempDir()
-	for harm, message := range map[string]string{"none": "", "differ": "two runs with the same seed differ\nthe histories differ from event 1"} {
+	for harm, message := range map[string]string{"none": "", "differ": "two runs with the same seed differ\nthe histories diverge at event 1"} {
 		r := run(t, harm, campaign.Config{Twice: true}, one)[0]
 		c := r.Checks[len(r.Checks)-1]
 		require.Equal(t, campaign.TwiceCheck, c.Name)

@@ -188,6 +188,7 @@ var exchanges = []exchange{
 // undocumented are the routes that are served and that the document does not
 // know, sorted.
 var undocumented = []string{
+	"DELETE /_wlmsim/throttle", "GET /_wlmsim/throttle", "PUT /_wlmsim/throttle",
 	"DELETE /_wlmsim/refuse", "GET /_wlmsim/refuse", "PUT /_wlmsim/refuse", "GET /_aliases", "HEAD /_ingest/pipeline/{name}", "POST /_ingest/pipeline/{name}",
 	"DELETE /_rules/workload_group/{id}",
 	"DELETE /_wlm/workload_group/{name}",

@@ -39,7 +39,7 @@ func FirstDifference(a, b []Event) *Difference {
 // String returns the equal events, then the two that differ.
 func (d *Difference) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "the histories differ from event %d\n", d.Index+1)
+	fmt.Fprintf(&b, "the histories diverge at event %d\n", d.Index+1)
 	for _, e := range d.Before {
 		fmt.Fprintf(&b, "   both  %v\n", e)
 	}

@@ -226,7 +226,7 @@ func readLine(r *bufio.Reader) ([]byte, error) {
 		case err == nil:
 			return line[:len(line)-1], nil
 		case err == io.EOF && len(line) > 0:
-			return nil, errors.New("the line feed at its end is missing")
+			return nil, errors.New("missing final newline")
 		case err != bufio.ErrBufferFull:
 			return nil, err
 		}
@@ -236,16 +236,16 @@ func readLine(r *bufio.Reader) ([]byte, error) {
 func parseHeader(line []byte) (Header, error) {
 	var t headerText
 	if err := json.Unmarshal(line, &t); err != nil {
-		return Header{}, fmt.Errorf("not the header of a history: %w", err)
+		return Header{}, fmt.Errorf("invalid history header: %w", err)
 	}
 	if t.Version == nil {
-		return Header{}, errors.New("not the header of a history: wlmsim_history is missing")
+		return Header{}, errors.New("invalid history header: wlmsim_history is missing")
 	}
 	if *t.Version != Version {
-		return Header{}, fmt.Errorf("history version %d: this program reads version %d", *t.Version, Version)
+		return Header{}, fmt.Errorf("history version %d: this binary reads version %d", *t.Version, Version)
 	}
 	if t.Events < 0 {
-		return Header{}, fmt.Errorf("events is %d: 0 or more", t.Events)
+		return Header{}, fmt.Errorf("events is %d: want 0 or more", t.Events)
 	}
 	h := Header{Scenario: t.Scenario, Seed: t.Seed, Profile: t.Profile, Events: t.Events, Dropped: t.Dropped}
 	return h, canonical(line, h.append(nil))
@@ -254,10 +254,10 @@ func parseHeader(line []byte) (Header, error) {
 func parseEvent(line []byte) (Event, error) {
 	var t eventText
 	if err := json.Unmarshal(line, &t); err != nil {
-		return Event{}, fmt.Errorf("not an event: %w", err)
+		return Event{}, fmt.Errorf("invalid event: %w", err)
 	}
 	if t.Kind == "" {
-		return Event{}, errors.New("an event without a kind")
+		return Event{}, errors.New("the event has no kind")
 	}
 	e := Event{
 		At: time.Duration(t.At), Seq: t.Seq, Kind: t.Kind, Node: t.Node, Incarnation: cmp.Or(t.Incarnation, t.Life), Search: t.Search, Group: t.Group,
@@ -277,5 +277,5 @@ func canonical(line, want []byte) error {
 	if bytes.Equal(line, want) {
 		return nil
 	}
-	return fmt.Errorf("not in the canonical form, which is %s", want)
+	return fmt.Errorf("not in canonical form: want %s", want)
 }

@@ -100,27 +100,27 @@ func TestReadAcceptsOnlyTheCanonicalTextAndNamesTheLine(t *testing.T) {
 	require.NoError(t, err)
 	for _, c := range []struct{ name, text, want string }{
 		{"empty", "", "line 1: EOF"},
-		{"no header", event, "line 1: not the header of a history: wlmsim_history is missing"},
-		{"other version", strings.Replace(header, ":1,", ":2,", 1) + event, "line 1: history version 2: this program reads version 1"},
-		{"not JSON", "x\n", "line 1: not the header of a history"},
-		{"negative count", strings.Replace(header, `"events":1`, `"events":-1`, 1) + event, "line 1: events is -1: 0 or more"},
-		{"header key unknown", strings.Replace(header, `"seed"`, `"more":1,"seed"`, 1) + event, "line 1: not in the canonical form"},
+		{"no header", event, "line 1: invalid history header: wlmsim_history is missing"},
+		{"other version", strings.Replace(header, ":1,", ":2,", 1) + event, "line 1: history version 2: this binary reads version 1"},
+		{"not JSON", "x\n", "line 1: invalid history header"},
+		{"negative count", strings.Replace(header, `"events":1`, `"events":-1`, 1) + event, "line 1: events is -1: want 0 or more"},
+		{"header key unknown", strings.Replace(header, `"seed"`, `"more":1,"seed"`, 1) + event, "line 1: not in canonical form"},
 		{"too few", header, "the history has 0 events: its header says 1"},
 		{"too many", header + event + strings.Replace(event, `"seq":1`, `"seq":2`, 1), "the history has 2 events: its header says 1"},
-		{"cut off", header + strings.TrimSuffix(event, "\n"), "line 2: the line feed at its end is missing"},
-		{"blank line", header + "\n" + event, "line 2: not an event"},
-		{"no kind", header + `{"at":1,"seq":1}` + "\n", "line 2: an event without a kind"},
-		{"key unknown", header + strings.Replace(event, "{", `{"user":"bob",`, 1), "line 2: not in the canonical form"},
-		{"key twice", header + strings.Replace(event, "{", `{"at":1,`, 1), "line 2: not in the canonical form"},
-		{"key of another case", header + strings.Replace(event, "at", "At", 1), "line 2: not in the canonical form"},
-		{"keys in another order", header + `{"seq":1,"at":1,"kind":"k","node":"m1"}` + "\n", "line 2: not in the canonical form"},
-		{"a zero that is left out", header + strings.Replace(event, `"node"`, `"incarnation":0,"node"`, 1), "line 2: not in the canonical form"},
-		{"space", header + strings.Replace(event, ":", ": ", 1), "line 2: not in the canonical form"},
-		{"carriage return", header + strings.Replace(event, "\n", "\r\n", 1), "line 2: not in the canonical form"},
-		{"wrong type", header + strings.Replace(event, `"m1"`, "1", 1), "line 2: not an event"},
-		{"number too large", header + strings.Replace(event, `"at":1`, `"at":9223372036854775808`, 1), "line 2: not an event"},
+		{"cut off", header + strings.TrimSuffix(event, "\n"), "line 2: missing final newline"},
+		{"blank line", header + "\n" + event, "line 2: invalid event"},
+		{"no kind", header + `{"at":1,"seq":1}` + "\n", "line 2: the event has no kind"},
+		{"key unknown", header + strings.Replace(event, "{", `{"user":"bob",`, 1), "line 2: not in canonical form"},
+		{"key twice", header + strings.Replace(event, "{", `{"at":1,`, 1), "line 2: not in canonical form"},
+		{"key of another case", header + strings.Replace(event, "at", "At", 1), "line 2: not in canonical form"},
+		{"keys in another order", header + `{"seq":1,"at":1,"kind":"k","node":"m1"}` + "\n", "line 2: not in canonical form"},
+		{"a zero that is left out", header + strings.Replace(event, `"node"`, `"incarnation":0,"node"`, 1), "line 2: not in canonical form"},
+		{"space", header + strings.Replace(event, ":", ": ", 1), "line 2: not in canonical form"},
+		{"carriage return", header + strings.Replace(event, "\n", "\r\n", 1), "line 2: not in canonical form"},
+		{"wrong type", header + strings.Replace(event, `"m1"`, "1", 1), "line 2: invalid event"},
+		{"number too large", header + strings.Replace(event, `"at":1`, `"at":9223372036854775808`, 1), "line 2: invalid event"},
 		{"bucket", header + strings.Replace(event, `"m1"`, `"m1","bucket":"xyz"`, 1), `line 2: bucket "xyz" is not 16 hexadecimal digits`},
-		{"short bucket", header + strings.Replace(event, `"m1"`, `"m1","bucket":"ff"`, 1), "line 2: not in the canonical form"},
+		{"short bucket", header + strings.Replace(event, `"m1"`, `"m1","bucket":"ff"`, 1), "line 2: not in canonical form"},
 		{"out of order", header + strings.Replace(event, `"seq":1`, `"seq":2`, 1), "line 2: seq is 2: want 1"},
 		{"long line", header + strings.Repeat(" ", history.MaxLine+1), "line 2: longer than 1048576 bytes"},
 	} {
@@ -238,7 +238,7 @@ func TestFirstDifferenceShowsTheEqualEventsBeforeIt(t *testing.T) {
 	require.Equal(t, 6, d.Index)
 	require.Equal(t, &a[6], d.A)
 	require.Equal(t, &b[6], d.B)
-	require.Equal(t, `the histories differ from event 7
+	require.Equal(t, `the histories diverge at event 7
    both  1ms #2 m1 k
    both  2ms #3 m1 k
    both  3ms #4 m1 k
@@ -248,7 +248,7 @@ func TestFirstDifferenceShowsTheEqualEventsBeforeIt(t *testing.T) {
    other 6ms #7 m1 k held=2
 `, d.String())
 	d = history.FirstDifference(a[:1], nil)
-	require.Equal(t, "the histories differ from event 1\n   first 0s #1 m1 k\n   other (has ended)\n", d.String())
+	require.Equal(t, "the histories diverge at event 1\n   first 0s #1 m1 k\n   other (has ended)\n", d.String())
 	require.Contains(t, history.FirstDifference(a[:1], a).String(), "first (has ended)\n   other 1ms #2 m1 k\n")
 }
 

@@ -22,7 +22,7 @@ func TestNewReturnsAllErrorsOfAConfig(t *testing.T) {
 		Retransmit:  -6,
 	})
 	for _, text := range []string{
-		"link: latency 5ns..1ns must not be negative, nor end before it starts",
+		"link: latency 5ns..1ns must not be negative or end before it starts",
 		"loss 1.5 is not in 0..1", "duplicate NaN is not in 0..1", "loopback: latency 0s..25h0m0s is longer than 24h0m0s", "reorder -0.1 is not in 0..1",
 		"window -1 must be positive", "queue -2", "in flight -3", "backlog -4", "dial timeout -5", "retransmit -6",
 	} {

@@ -41,7 +41,7 @@ func (r Range) String() string {
 
 func (r Range) check(name string) error {
 	if r.Min < 0 || r.Max < r.Min {
-		return fmt.Errorf("%s %s must not be negative, nor end before it starts", name, r)
+		return fmt.Errorf("%s %s must not be negative or end before it starts", name, r)
 	}
 	return nil
 }

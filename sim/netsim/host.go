@@ -35,7 +35,7 @@ const (
 
 func newHost(n *Network, name string, number int) *Host {
 	if number > maxHosts {
-		panic(fmt.Sprintf("netsim: host %q is number %d, addresses end at %d", name, number, maxHosts))
+		panic(fmt.Sprintf("netsim: host %q is number %d, but there are only %d addresses", name, number, maxHosts))
 	}
 	return &Host{
 		net:       n,

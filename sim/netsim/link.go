@@ -196,7 +196,7 @@ func disjoint(a, b []string) error {
 	var errs []error
 	for _, name := range a {
 		if slices.Contains(b, name) {
-			errs = append(errs, fmt.Errorf("netsim: host %q is on both sides of the cut", name))
+			errs = append(errs, fmt.Errorf("netsim: host %q is on both sides of the partition", name))
 		}
 	}
 	return errors.Join(errs...)

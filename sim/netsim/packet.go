@@ -69,7 +69,7 @@ func (p *PacketConn) WriteTo(b []byte, to net.Addr) (int, error) {
 	}
 	addr, err := netip.ParseAddrPort(to.String())
 	if err != nil {
-		return 0, p.failed("write", fmt.Errorf("netsim: datagrams go to an IP address and port: %w", err))
+		return 0, p.failed("write", fmt.Errorf("netsim: a datagram needs an IP address and port: %w", err))
 	}
 	return p.WriteToUDPAddrPort(b, addr)
 }

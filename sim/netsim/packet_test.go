@@ -137,7 +137,7 @@ func TestPacketConnBehavesLikeOneOfPackageNet(t *testing.T) {
 		_, err := p.WriteTo(make([]byte, 65508), p.LocalAddr())
 		require.ErrorIs(t, err, syscall.EMSGSIZE)
 		_, err = p.WriteTo(nil, textAddr("a:5"))
-		require.ErrorContains(t, err, "datagrams go to an IP address and port")
+		require.ErrorContains(t, err, "a datagram needs an IP address and port")
 		must(p.WriteTo([]byte("truncated"), textAddr("127.0.0.1:5")))
 		buf := make([]byte, 5)
 		k, from, err := p.ReadFromUDPAddrPort(buf)

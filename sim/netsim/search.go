@@ -49,7 +49,7 @@ type Search struct {
 // which between returns true; nil means all. The pattern must not be empty.
 func NewSearch(pattern []byte, between func(from, to string) bool) (*Search, error) {
 	if len(pattern) == 0 {
-		return nil, errors.New("netsim: the pattern to search for is empty")
+		return nil, errors.New("netsim: the search pattern is empty")
 	}
 	if between == nil {
 		between = func(string, string) bool { return true }

@@ -414,7 +414,7 @@ func TestALinkWorksAgainAfterAllOfItsCuts(t *testing.T) {
 		_, err = n.Partition([]string{"a", "x"}, []string{"y", "a"})
 		require.ErrorContains(t, err, `no host "x"`)
 		require.ErrorContains(t, err, `no host "y"`)
-		require.ErrorContains(t, err, `host "a" is on both sides of the cut`)
+		require.ErrorContains(t, err, `host "a" is on both sides of the partition`)
 	})
 }
 

@@ -60,7 +60,7 @@ func (n *Node) notReady() error {
 	if n.CaughtUp() {
 		return nil
 	}
-	return cluster.Errorf(cluster.ClusterBlock, "node [%s] has not caught up with the cluster since its start", n.config.Name)
+	return cluster.Errorf(cluster.ClusterBlock, "node [%s] has not caught up with the cluster since it started", n.config.Name)
 }
 
 // Status returns this node's view of the cluster.

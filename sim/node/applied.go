@@ -30,7 +30,7 @@ func (n *Node) awaitApplied(ctx context.Context, s *cluster.State) bool {
 		err = own
 	}
 	if err != nil {
-		n.log.Warn("not every member has applied a version in time", "version", s.Version(), "timeout", s.PublishTimeout(), "error", err)
+		n.log.Warn("timed out waiting for all members to apply a state version", "version", s.Version(), "timeout", s.PublishTimeout(), "error", err)
 	}
 	return err == nil
 }
@@ -92,6 +92,6 @@ func (n *Node) holdBack(ctx context.Context, next *cluster.State, committed time
 	ctx, release := n.whileLeading(ctx, n.config.Name, term)
 	defer release()
 	if err := n.awaitOthers(ctx, next); err != nil {
-		n.log.Debug("this manager applies a version that not every member has applied", "version", next.Version(), "error", context.Cause(ctx))
+		n.log.Debug("applying a state version on this manager before all members have applied it", "version", next.Version(), "error", context.Cause(ctx))
 	}
 }

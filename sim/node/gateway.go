@@ -56,8 +56,8 @@ func (n *Node) handleRemote(ctx context.Context, body []byte) []byte {
 func (n *Node) serveRemote(ctx context.Context, r *remoteRequest) (response coordinator.RemoteResponse, err error) {
 	defer func() {
 		if v := recover(); v != nil {
-			n.log.Error("a panic was caught", "in", "a request of another cluster", "search", r.Name, "panic", fmt.Sprint(v), "stack", string(debug.Stack()))
-			err = errors.New("the request ended unexpectedly; the remote node's log says why")
+			n.log.Error("recovered from a panic", "in", "a cross-cluster request", "search", r.Name, "panic", fmt.Sprint(v), "stack", string(debug.Stack()))
+			err = errors.New("the request ended unexpectedly; see the remote node's log")
 		}
 	}()
 	release, err := n.handler.ReserveRemote(cmp.Or(r.Search, r.Locate))

@@ -62,7 +62,7 @@ func (n *Node) Leading() (term uint64, leads bool) {
 // stepped down.
 func (n *Node) TransferLeadership(ctx context.Context, to string) error {
 	if !n.replica.IsLeader() {
-		return cluster.Errorf(cluster.NotDiscovered, "node [%s] does not lead", n.config.Name)
+		return cluster.Errorf(cluster.NotDiscovered, "node [%s] is not the leader", n.config.Name)
 	}
 	return n.refusal(n.replica.TransferLeadership(ctx, to))
 }

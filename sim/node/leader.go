@@ -84,7 +84,7 @@ func (n *Node) catchUpOnce() error {
 	state := n.replica.State()
 	tracksRestarts := state.Shared() && n.config.Alone == nil // the executions of an exploration share one state
 	if self := state.Node(n.config.Name); self == nil || self.ID != n.config.ID || tracksRestarts && self.Started != n.throttle.Started() {
-		return fmt.Errorf("this node is not in the state of version %d yet", state.Version())
+		return fmt.Errorf("cluster state version %d does not include this node yet", state.Version())
 	}
 	if err := n.votes(); err != nil {
 		return err
@@ -100,7 +100,7 @@ func (n *Node) votes() error {
 		return err
 	}
 	if !slices.ContainsFunc(servers, func(s replica.Server) bool { return s.Name == n.config.Name && s.ID == n.config.ID && s.Voter }) {
-		return errors.New("this manager has no vote yet")
+		return errors.New("this manager is not a voter yet")
 	}
 	return nil
 }

@@ -21,7 +21,7 @@ func (n *Node) manageMembers() {
 		}
 		retry := time.Hour
 		if err := n.manageOnce(); err != nil && n.ctx.Err() == nil {
-			n.log.Debug("the membership is not in order yet", "error", err)
+			n.log.Debug("cluster membership is not reconciled yet", "error", err)
 			retry = retryInterval
 		}
 		if n.await(n.ctx, retry, changed) != nil {
@@ -69,7 +69,7 @@ func (n *Node) manage(m gossip.Member, servers []replica.Server) error {
 	case server.Name == "":
 		err = n.replica.AddNonvoter(ctx, now)
 	case server.ID != m.ID:
-		n.log.Info("a member came back without its disk and has to catch up", "member", m.Name)
+		n.log.Info("a member rejoined without its disk and must catch up", "member", m.Name)
 		err = n.replica.Remove(ctx, server)
 	case server.Address != m.Raft && server.Voter:
 		err = n.replica.AddVoter(ctx, now)

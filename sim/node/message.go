@@ -70,7 +70,7 @@ func (n *Node) handle(ctx context.Context, from string, message []byte) ([]byte,
 		return nil, err
 	}
 	if len(message) == 0 {
-		return nil, fmt.Errorf("an empty message from %s", from)
+		return nil, fmt.Errorf("empty message from %s", from)
 	}
 	k, body := kind(message[0]), message[1:]
 	if k == kindSearch {
@@ -164,7 +164,7 @@ func (n *Node) answer(ctx context.Context, k kind, body []byte) ([]byte, error) 
 	case kindLeave:
 		return answerJSON(ctx, n, methodLeave, body)
 	}
-	return nil, cluster.Errorf(cluster.IllegalState, "node %s does not know messages of kind %q; the sender runs a newer version", n.config.Name, byte(k))
+	return nil, cluster.Errorf(cluster.IllegalState, "node %s does not support messages of kind %q; the sender runs a newer version", n.config.Name, byte(k))
 }
 
 func answerJSON[Q, A any](ctx context.Context, n *Node, m method[Q, A], body []byte) ([]byte, error) {
@@ -195,7 +195,7 @@ func ask[Q, A any](ctx context.Context, n *Node, name string, m method[Q, A], re
 	case errors.Is(err, context.DeadlineExceeded):
 		return answer, cluster.Errorf(rest.ReceiveTimeout, "[%s] timed out after [%dms]", name, time.Since(began).Milliseconds())
 	case err != nil:
-		return answer, cluster.Errorf(cluster.IllegalState, "node [%s] did not answer: %v", name, err)
+		return answer, cluster.Errorf(cluster.IllegalState, "node [%s] did not respond: %v", name, err)
 	}
 	if body, err = open(sealed); err != nil {
 		return answer, err
@@ -229,14 +229,14 @@ func refusalOf(err error) *cluster.Error {
 // open is the other side of seal.
 func open(answer []byte) ([]byte, error) {
 	if len(answer) == 0 {
-		return nil, errors.New("the answer is empty")
+		return nil, errors.New("the response is empty")
 	}
 	if answer[0] == answerOK {
 		return answer[1:], nil
 	}
 	refusal := &cluster.Error{}
 	if err := json.Unmarshal(answer[1:], refusal); err != nil {
-		return nil, fmt.Errorf("decode refusal: %w", err)
+		return nil, fmt.Errorf("decode error response: %w", err)
 	}
 	return nil, refusal
 }

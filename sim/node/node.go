@@ -219,7 +219,7 @@ func (n *Node) ServeHTTP(w http.ResponseWriter, r *http.Request) { n.handler.Ser
 // stopped is called when the replica cannot go on. The node keeps serving
 // searches from the state that it has.
 func (n *Node) stopped(err error) {
-	n.log.Error("the replica stopped: this node applies no further changes", "error", err)
+	n.log.Error("the replica stopped: this node will not apply further changes", "error", err)
 	if n.config.OnStop != nil {
 		n.config.OnStop(err)
 	}
@@ -270,7 +270,7 @@ func (n *Node) join() {
 			return
 		}
 		if try == 8 { // after more than a second
-			n.log.Warn("no member answers yet at the addresses to join; trying on", "addresses", n.config.Seeds, "error", err)
+			n.log.Warn("no response from the join addresses yet; retrying", "addresses", n.config.Seeds, "error", err)
 		}
 		if n.await(n.ctx, wait, nil) != nil {
 			return

@@ -89,7 +89,7 @@ func TestANodeThatDoesNotStartClosesItsListeners(t *testing.T) {
 		change func(*node.Config)
 		want   string
 	}{
-		"a switch": {func(c *node.Config) { c.Switches.Acquire = "first" }, `start node m2: switch acquire cannot be "first": one of exact, rollback`},
+		"a switch": {func(c *node.Config) { c.Switches.Acquire = "first" }, `start node m2: switch acquire cannot be "first": want one of exact, rollback`},
 		"a name":   {func(c *node.Config) { c.Name = "a/b" }, `start node a/b: gossip: name "a/b" contains`},
 		"a user":   {func(c *node.Config) { c.REST.Users = map[string]rest.User{"alice": {}} }, `user "alice" has no bcrypt hash`},
 		"a timing": {func(c *node.Config) { c.Timings.Heartbeat = 1 }, "start node m2: "},
@@ -119,7 +119,7 @@ func TestANodeThatFindsNoMemberSaysSo(t *testing.T) {
 		c.Seeds, c.Log = []string{"192.0.2.1:9400"}, slog.New(warnings)
 	}, func(l *lab) {
 		time.Sleep(time.Minute)
-		require.Len(l.t, warnings.matching("no member answers yet at the addresses to join; trying on addresses=[192.0.2.1:9400]"), 1)
+		require.Len(l.t, warnings.matching("no response from the join addresses yet; retrying addresses=[192.0.2.1:9400]"), 1)
 	})
 }
 

@@ -119,7 +119,7 @@ func askLeader[Q, A any](ctx context.Context, n *Node, m method[Q, A], request Q
 const notLeadingKind cluster.Kind = "not_leader"
 
 var (
-	errNotLeading = cluster.Errorf(notLeadingKind, "the node does not lead")
+	errNotLeading = cluster.Errorf(notLeadingKind, "the node is not the leader")
 	errClosed     = cluster.Errorf(cluster.ClusterBlock, "the node is closing")
 )
 
@@ -136,7 +136,7 @@ func (n *Node) refusal(err error) error {
 	case errors.Is(err, replica.ErrOutcomeUnknown):
 		return cluster.Errorf(cluster.OutcomeUnknown, "%v", err) // it begins with these words
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
-		return cluster.Errorf(cluster.OutcomeUnknown, "outcome unknown: the wait ended: %v", err)
+		return cluster.Errorf(cluster.OutcomeUnknown, "outcome unknown: stopped waiting: %v", err)
 	case errors.Is(err, replica.ErrClosed):
 		return errClosed
 	}
@@ -153,7 +153,7 @@ func askOther[Q, A any](ctx context.Context, n *Node, leader string, term uint64
 	ctx, release := n.whileLeading(ctx, leader, term)
 	sealed, err := n.gossip.Request(ctx, leader, append([]byte{byte(m.kind)}, body...))
 	if errors.Is(err, gossip.ErrTooLarge) {
-		err = cluster.Errorf(cluster.IllegalArgument, "the request does not fit into a message between nodes: %v", err)
+		err = cluster.Errorf(cluster.IllegalArgument, "the request is too large to forward between nodes: %v", err)
 	}
 	lost := context.Cause(ctx)
 	release()
@@ -163,7 +163,7 @@ func askOther[Q, A any](ctx context.Context, n *Node, leader string, term uint64
 	switch {
 	case err == nil:
 		if err := json.Unmarshal(body, &answer); err != nil {
-			return answer, cluster.Errorf(cluster.OutcomeUnknown, "outcome unknown: the leader's answer cannot be read: %v", err)
+			return answer, cluster.Errorf(cluster.OutcomeUnknown, "outcome unknown: cannot decode the leader's response: %v", err)
 		}
 		return answer, nil
 	case cluster.KindOf(err) == notLeadingKind, errors.Is(err, gossip.ErrUnknownMember), errors.Is(err, gossip.ErrFull), errors.Is(err, gossip.ErrNotSent):
@@ -171,13 +171,13 @@ func askOther[Q, A any](ctx context.Context, n *Node, leader string, term uint64
 	case cluster.KindOf(err) != "":
 		return answer, err
 	case errors.Is(err, gossip.ErrBusy):
-		return answer, cluster.Errorf(cluster.TooMany, "leader [%s] is busy and did not take the request: nothing was changed, try again later", leader)
+		return answer, cluster.Errorf(cluster.TooMany, "leader [%s] is busy and rejected the request: nothing was changed, try again later", leader)
 	case errors.Is(lost, errLeaderLost):
-		return answer, cluster.Errorf(cluster.OutcomeUnknown, "outcome unknown: leader [%s] of term %d was lost before it answered", leader, term)
+		return answer, cluster.Errorf(cluster.OutcomeUnknown, "outcome unknown: leader [%s] of term %d was lost before it responded", leader, term)
 	case errors.Is(err, gossip.ErrGone):
-		return answer, cluster.Errorf(cluster.OutcomeUnknown, "outcome unknown: the connection to leader [%s] broke before it answered", leader)
+		return answer, cluster.Errorf(cluster.OutcomeUnknown, "outcome unknown: the connection to leader [%s] was lost before it responded", leader)
 	}
-	return answer, cluster.Errorf(cluster.OutcomeUnknown, "outcome unknown: leader [%s] did not answer: %v", leader, err)
+	return answer, cluster.Errorf(cluster.OutcomeUnknown, "outcome unknown: leader [%s] did not respond: %v", leader, err)
 }
 
 var errLeaderLost = errors.New("the leader was lost")

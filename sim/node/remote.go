@@ -21,7 +21,7 @@ type RemoteNetwork struct {
 }
 
 func dialNowhere(context.Context, string) (net.Conn, error) {
-	return nil, errors.New("the node has no network to other clusters")
+	return nil, errors.New("the node has no transport for remote clusters")
 }
 
 // checkRemoteAddresses rejects settings with which no connection can be made.

@@ -66,7 +66,7 @@ func (o owners) Release(owner string, r wlm.SharedRequest) {
 		ctx, stop := context.WithTimeout(o.n.ctx, sharedTimeout)
 		defer stop()
 		if _, err := ask(ctx, o.n, owner, methodReturn, r); err != nil {
-			o.n.log.Debug("a shared permit was not given back", "owner", owner, "permit", r.Permit, "error", err)
+			o.n.log.Debug("could not release a shared permit", "owner", owner, "permit", r.Permit, "error", err)
 		}
 	})
 }

@@ -40,7 +40,7 @@ func Run(f *scenario.File, seed uint64) (*result.Result, error) { return RunWith
 // RunWithout is [Run] while a data node or coordinator is down: its clients are spread over the
 // other nodes of their load, and its shards are searched on their replicas, or are missing.
 func RunWithout(down string, f *scenario.File, seed uint64) (*result.Result, error) {
-	if err := f.RequireLocal("the fast model does not model remote clusters"); err != nil {
+	if err := f.RequireLocal("the fast model does not support remote clusters"); err != nil {
 		return nil, err
 	}
 	m := &model{

@@ -16,13 +16,13 @@ const (
 
 // Step is one action at one time.
 type Step struct {
-	// After is the id of an earlier step: a request that was answered, or a fault that ended.
+	// After is the id of an earlier step to wait for, until its request gets a response or its fault ends.
 	After string `yaml:"after"`
-	// At is when the step starts: from the start of the run, or from the end of the step in after.
+	// At is the start time, relative to the start of the run or to the end of the step named by after.
 	At Duration `yaml:"at"`
-	// Every is the time from one start to the next of a step that is repeated.
+	// Every is the interval between the starts of a repeated step.
 	Every Duration `yaml:"every"`
-	// Times is how often a step with every runs in total.
+	// Times is the total number of times that a repeated step runs.
 	Times int `yaml:"times" jsonschema:"minimum=2,maximum=1000000"`
 	Action
 }
@@ -34,7 +34,7 @@ type Step struct {
 type Action struct {
 	// Search sends a search. The value is its id in expressions.
 	Search *Search `yaml:"search,action"`
-	// OpenPit opens a point in time for later searches, until a step ends it.
+	// OpenPit opens a point in time for later searches. An end step closes it.
 	OpenPit *OpenPit `yaml:"open_pit,action"`
 	// PutGroup creates a group, or updates an existing one.
 	PutGroup *PutGroup `yaml:"put_group,action"`
@@ -42,9 +42,9 @@ type Action struct {
 	DeleteGroup *DeleteGroup `yaml:"delete_group,action"`
 	// GetGroups lists the groups. The value is the id of the response.
 	GetGroups *GetGroups `yaml:"get_groups,action"`
-	// GetStats reads the counters of a group on the node that receives the request.
+	// GetStats reads a group's stats on the node that receives the request.
 	GetStats *GetStats `yaml:"get_stats,action"`
-	// PutSettings changes the cluster's settings.
+	// PutSettings updates the cluster settings.
 	PutSettings *PutSettings `yaml:"put_settings,action"`
 	// PutRule creates a rule, or updates an existing one.
 	PutRule *PutRule `yaml:"put_rule,action"`
@@ -54,40 +54,40 @@ type Action struct {
 	CreateIndex *CreateIndex `yaml:"create_index,action"`
 	// DeleteIndex deletes an index.
 	DeleteIndex *DeleteIndex `yaml:"delete_index,action"`
-	// End ends what an earlier step began: a fault, a delay, a search, whose client disconnects, or a point in time. It also takes "all links" or "all crashes".
+	// End ends an earlier fault, closes a point in time, or disconnects a search's client. It also accepts "all links" and "all crashes".
 	End *End `yaml:"end,action"`
-	// Link makes the network between sides slow or lossy; with loss 1 it is cut.
+	// Link adds latency or packet loss between sets of nodes. A loss of 1 partitions them.
 	Link *Link `yaml:"link,action"`
-	// Delay makes a node wait at a step of its code, at its disk or at its gossip.
+	// Delay delays a node step, a node's disk writes, or its incoming gossip.
 	Delay *Delay `yaml:"delay,action"`
-	// Fail makes a node's disk full, or the counting of its rejections fail.
+	// Fail fills a node's disk, or makes updates of its throttle counters fail.
 	Fail *Fail `yaml:"fail,action"`
-	// Crash kills a node: its links are cut and its disk is frozen.
+	// Crash kills a node: its connections drop and its disk is frozen.
 	Crash *Crash `yaml:"crash,action"`
-	// Leave shuts a node down after it has left the cluster.
+	// Leave removes a node from the cluster and shuts it down.
 	Leave *Leave `yaml:"leave,action"`
-	// Join starts another node, or a second one with a name that is in use.
+	// Join starts a new node, or a second node with an existing name.
 	Join *Join `yaml:"join,action"`
-	// Lead transfers the leadership to a manager, or to any other one.
+	// Lead transfers leadership to the named manager, or to any other.
 	Lead *Lead `yaml:"lead,action"`
-	// Clock sets a node's wall clock, the source of its timestamps, ahead or behind.
+	// Clock skews a node's wall clock, which is the source of its timestamps.
 	Clock *Clock `yaml:"clock,action"`
-	// Expect lists what is true of the response, such as 200 for its status. Without an action it is about the cluster at that time.
+	// Expect lists conditions on the response; a bare number such as 200 is its status. In a step without an action, it checks the cluster at that time.
 	Expect []Expression `yaml:"expect,one"`
 }
 
 // Request has the fields that all requests share.
 type Request struct {
-	// ID of the response in expressions. It must be unique.
+	// ID names the response in expressions. It must be unique.
 	ID string `yaml:"id"`
-	// Via is the node that receives the request, or leader: by default m1, or c1 if there are coordinators.
+	// Via is the node that receives the request: a name or leader. Default: c1 if there are coordinators, otherwise m1.
 	Via string `yaml:"via"`
 }
 
 // Named is a [Request] whose id is the value of the action's key.
 type Named struct {
 	ID string `yaml:",key"`
-	// Via is the node that receives the request, or leader: by default m1, or c1 if there are coordinators.
+	// Via is the node that receives the request: a name or leader. Default: c1 if there are coordinators, otherwise m1.
 	Via string `yaml:"via"`
 }
 
@@ -97,48 +97,48 @@ const DefaultSize = 10
 // Search is one search, or several in one request.
 type Search struct {
 	Named
-	// User who sends the search; without one it has no principal.
+	// User is the user who sends the search. Default: no principal.
 	User string `yaml:"user"`
-	// Group to send in the workloadGroupId header; without one the rules decide.
+	// Group is the group to send in the workloadGroupId header. Default: assigned by the rules.
 	Group string `yaml:"group"`
-	// Index to search, as an OpenSearch expression: all by default.
+	// Index is the index expression to search. Default: all indices.
 	Index string `yaml:"index"`
-	// Takes is how long each shard works, in place of the index's time.
+	// Takes is the service time on each shard. Default: the index's service time.
 	Takes *ServiceTime `yaml:"takes"`
-	// Timeout in the search request: the cluster's by default.
+	// Timeout is the timeout parameter of the search request. Default: the cluster setting.
 	Timeout Duration `yaml:"timeout"`
-	// AllowPartial allows responses with failed shards: the cluster's setting by default.
+	// AllowPartial allows responses with failed shards. Default: the cluster setting.
 	AllowPartial *bool `yaml:"allow_partial"`
-	// MinimizeRoundTrips sends each remote cluster a whole search instead of shard requests: true by default.
+	// MinimizeRoundTrips sends each remote cluster one search instead of individual shard requests. Default: true.
 	MinimizeRoundTrips *bool `yaml:"ccs_minimize_roundtrips"`
-	// Size is the maximum number of hits: 10 by default.
+	// Size is the maximum number of hits. Default: 10.
 	Size *int `yaml:"size" jsonschema:"minimum=0,maximum=10000"`
-	// Scroll keeps the search context open for this long, for its next page.
+	// Scroll starts a scroll with this keep-alive.
 	Scroll Duration `yaml:"scroll"`
-	// PageOf is the id of an earlier search with scroll, to get its next page.
+	// PageOf fetches the next page of a scroll. The value is the id of the initial search.
 	PageOf string `yaml:"page_of"`
-	// Pit is the id of an earlier open_pit, to search its point in time instead of an index.
+	// Pit searches a point in time instead of an index. The value is the id of an earlier open_pit.
 	Pit string `yaml:"pit"`
-	// Lookups are the indices of terms lookups in the query. Each is a nested search that runs first.
+	// Lookups lists the indices of the query's terms lookups. Each is a nested search that runs first.
 	Lookups []string `yaml:"lookups"`
-	// LookupDepth is how many levels deep each lookup nests, on the same index: 1 by default.
+	// LookupDepth is how many levels deep each lookup nests, on the same index. Default: 1.
 	LookupDepth int `yaml:"lookup_depth" jsonschema:"minimum=1,maximum=4"`
-	// Searches sends this many equal searches as one multi-search.
+	// Searches sends this many identical searches as one multi-search.
 	Searches int `yaml:"searches" jsonschema:"minimum=1,maximum=1000"`
-	// MaxConcurrent is how many searches of a multi-search run at a time: ten for each data node by default.
+	// MaxConcurrent limits the concurrent searches within a multi-search. Default: 10 per data node.
 	MaxConcurrent int `yaml:"max_concurrent" jsonschema:"minimum=1,maximum=1000"`
-	// Unread: the client does not read the response.
+	// Unread makes the client leave the response unread.
 	Unread bool `yaml:"unread"`
-	// Hold, only in explore: the search keeps its permit to the end.
+	// Hold makes the search keep its permit until the schedule ends. It applies only to explore.
 	Hold bool `yaml:"hold"`
 }
 
 // OpenPit opens a point in time, which needs no permit.
 type OpenPit struct {
 	Named
-	// Index to open, as an OpenSearch expression: all by default.
+	// Index is the index expression to open. Default: all indices.
 	Index string `yaml:"index"`
-	// KeepAlive is the time after which it expires.
+	// KeepAlive is how long the point in time stays open before it expires.
 	KeepAlive Duration `yaml:"keep_alive" jsonschema:"required"`
 }
 
@@ -170,9 +170,9 @@ type GetStats struct {
 // PutSettings is a change of settings.
 type PutSettings struct {
 	Settings map[string]Setting `yaml:",key"`
-	// Transient settings override persistent ones, which are the default.
+	// Transient makes the settings transient, so that they override persistent ones. Default: false.
 	Transient bool `yaml:"transient"`
-	// Persistent settings to change in the same request as the transient ones.
+	// Persistent holds persistent settings to update in the same request as the transient ones.
 	Persistent map[string]Setting `yaml:"persistent"`
 	Request
 }
@@ -218,9 +218,9 @@ type End struct {
 
 // Lasting has the fields of steps that last.
 type Lasting struct {
-	// ID for a step that ends this one, or comes after it.
+	// ID names the fault, so that end and after can refer to it.
 	ID string `yaml:"id"`
-	// For is the duration: by default until a step ends it, or all faults end at the end of the run.
+	// For is the duration of the fault. Default: until an end step or the end of the run.
 	For Duration `yaml:"for"`
 }
 
@@ -234,7 +234,7 @@ type Side struct {
 type Link struct {
 	Sides []Side `yaml:",key"`
 	Network
-	// OneWay: only messages from an earlier side to a later one are affected.
+	// OneWay limits the fault to messages from an earlier side in the list to a later one.
 	OneWay bool `yaml:"one_way"`
 	Lasting
 }
@@ -249,17 +249,17 @@ const (
 type Delay struct {
 	// Step is a node step, disk or gossip.
 	Step probe.Step `yaml:",key"`
-	// Node with the step: a name, leader or all.
+	// Node is the node to delay: a name, leader or all.
 	Node string `yaml:"node" jsonschema:"required"`
-	// By is how long each arrival waits: by default until the delay ends.
+	// By is the delay added each time the step is reached. Default: block until the fault ends.
 	By *Range `yaml:"by"`
-	// Only delays what concerns this search or group.
+	// Only limits the delay to one search or group.
 	Only string `yaml:"only"`
-	// Group to delay, where only names a search or a search has the group's name.
+	// Group limits the delay to one group. Use it when "only" names a search, or when a search has the same name as the group.
 	Group string `yaml:"group"`
-	// Listener to delay: wlm at applier.notify, or wlm.settings at applier.apply.
+	// Listener limits the delay to one listener: wlm at applier.notify, or wlm.settings at applier.apply.
 	Listener string `yaml:"listener"`
-	// Count: delay this many arrivals and let later ones pass.
+	// Count limits the delay to the first N arrivals at the step.
 	Count int `yaml:"count" jsonschema:"minimum=1,maximum=1000000"`
 	Lasting
 }
@@ -274,9 +274,9 @@ const (
 type Fail struct {
 	// What fails: disk or counts.
 	What string `yaml:",key" jsonschema:"enum=disk,enum=counts"`
-	// Node on which it fails: a name, leader or all.
+	// Node is the affected node: a name, leader or all.
 	Node string `yaml:"node" jsonschema:"required"`
-	// Group whose rejections cannot be counted: all groups by default.
+	// Group limits a counter failure to one group. Default: all groups.
 	Group string `yaml:"group"`
 	Lasting
 }
@@ -285,9 +285,9 @@ type Fail struct {
 type Crash struct {
 	// Node that crashes: a name, leader or all.
 	Node string `yaml:",key"`
-	// Disk is kept or lost when the node restarts: kept by default.
+	// Disk selects whether the node's data survives the crash. Default: kept.
 	Disk string `yaml:"disk" jsonschema:"enum=kept,enum=lost"`
-	// NewAddress: it returns with another address.
+	// NewAddress restarts the node at a different address.
 	NewAddress bool `yaml:"new_address"`
 	Lasting
 }
@@ -296,7 +296,7 @@ type Crash struct {
 type Leave struct {
 	// Node that leaves: a name or leader.
 	Node string `yaml:",key"`
-	// NewAddress: it returns with another address.
+	// NewAddress restarts the node at a different address.
 	NewAddress bool `yaml:"new_address"`
 	Lasting
 }
@@ -305,7 +305,7 @@ type Leave struct {
 type Join struct {
 	// Node that joins: m and a number for a manager, d for a data node, c for a coordinating-only node.
 	Node string `yaml:",key"`
-	// ID of the response in expressions.
+	// ID names the response in expressions.
 	ID string `yaml:"id"`
 }
 
@@ -318,7 +318,7 @@ type Lead struct {
 // Clock sets a node's wall clock for the rest of the run.
 type Clock struct {
 	Node string `yaml:",key"`
-	// By is the difference from the correct time: 8h is ahead, -8h is behind.
+	// By is the clock offset: 8h is ahead, -8h is behind.
 	By Offset `yaml:"by" jsonschema:"required"`
 }
 

@@ -14,16 +14,16 @@ import (
 
 func TestCheckWork(t *testing.T) {
 	const limited, instant = "groups: {g: {node_limit: 1}}\n", "cluster: {latency: 0s}\n"
-	const stands = "load a can loop while no time passes: think"
+	const stands = "load a could loop forever without advancing the clock: think"
 	for _, row := range []struct{ text, want string }{
-		{"load: {a: {rate: 10000000/s, for: 1h}}", "about 36000000000 searches and other requests: at most 20000000"},
+		{"load: {a: {rate: 10000000/s, for: 1h}}", "about 36000000000 searches and other requests: the maximum is 20000000"},
 		{"load: {a: {every: 1ns, for: 1s}}", "about 1000000000 "},
 		{"load: {a: {rate: 1000/s, burst: 1000, for: 1m}}", "about 60000000 "},
 		{"load: {a: {rate: 5000/s, for: 1h}, b: {rate: 5000/s, for: 1h}}", "about 36000000 "},
 		{"steps: [{at: 0s, every: 1ms, times: 1000000, search: a, searches: 1000}]", "about 1000000000 "},
-		{"load: {a: {burst: 1000000}}", "1000000 concurrent searches: at most 50000"},
-		{"load: {a: {clients: 100000, for: 1ms}, b: {clients: 1, for: 1ms}}", "100001 clients together"},
-		{"steps: [{at: 8760h, search: a}]", "would last 8760h: at most 744h"},
+		{"load: {a: {burst: 1000000}}", "1000000 concurrent searches: the maximum is 50000"},
+		{"load: {a: {clients: 100000, for: 1ms}, b: {clients: 1, for: 1ms}}", "100001 concurrent clients"},
+		{"steps: [{at: 8760h, search: a}]", "would last 8760h: the maximum is 744h"},
 		{"steps: [{at: 500h, search: a}, {after: a, at: 500h, search: b}]", "would last 1000h"},
 		{instant + limited + "load: {a: {clients: 2, via: d1, for: 1s, group: g}}", stands},
 		{instant + limited + "rules: {r: {group: g, users: [u]}}\nload: {a: {clients: 2, for: 1s, user: u}}", stands},

@@ -144,7 +144,7 @@ func (c *checker) delays() {
 	for _, step := range slices.Sorted(maps.Keys(c.file.Cluster.Delays)) {
 		c.word("cluster.delays."+step, "step", step, nodeSteps())
 		if c.file.Explore != nil {
-			c.at("cluster.delays", "an exploration has no times: remove delays")
+			c.at("cluster.delays", "an exploration does not model time: remove delays")
 		}
 	}
 }
@@ -210,7 +210,7 @@ func (c *checker) limited(path string, g *Group) bool {
 	if g.By == "" || g.NodeLimit != 0 || g.SharedLimit != 0 {
 		return true
 	}
-	c.at(path+".by", "by needs a node_limit for each bucket, or none to try one later")
+	c.at(path+".by", "by requires node_limit: set a limit, or node_limit: none to choose one later")
 	return false
 }
 
@@ -247,7 +247,7 @@ func (c *checker) users() {
 
 func (c *checker) principal(path, name string) {
 	if name == "" || len(name) > MaxPrincipalBytes {
-		c.at(path, "the name has %d bytes: want 1 to %d", len(name), MaxPrincipalBytes)
+		c.at(path, "the name is %d bytes long: want 1 to %d", len(name), MaxPrincipalBytes)
 	}
 }
 
@@ -259,7 +259,7 @@ func (c *checker) load() {
 		c.arrival(path, l)
 		c.seenFrom(append(slices.Clip(l.Via.Nodes), l.Via.Word)[0]).target(path, l.User, l.Group, l.Index)
 		if l.User != "" && l.Users > 0 {
-			c.at(path+".users", "a load is sent by one user or by users: remove one")
+			c.at(path+".users", "user and users are mutually exclusive: remove one")
 		}
 		if l.Via.Word != ViaData && (l.Via.Word != ViaTrace || l.Trace == "") {
 			c.via(path+".via", &l.Via)
@@ -273,9 +273,9 @@ func (c *checker) identifier(path, what, name string) {
 	why := ""
 	switch {
 	case !identifier.MatchString(name):
-		why = "cannot be used in expressions: want letters, digits, _ and -, and a letter first"
+		why = "cannot be used in expressions: start with a letter and use only letters, digits, _ and -"
 	case slices.Contains(reserved(), name):
-		why = "is a reserved word of expressions"
+		why = "is a reserved word in expressions"
 	default:
 		return
 	}
@@ -296,21 +296,21 @@ func (c *checker) arrival(path string, l *Load) {
 	}
 	switch {
 	case len(kinds) > 1:
-		c.at(path+"."+kinds[1], "searches arrive by %s or by %s: remove one", kinds[0], kinds[1])
+		c.at(path+"."+kinds[1], "%s and %s are mutually exclusive: remove one", kinds[0], kinds[1])
 	case len(kinds) == 0:
-		c.at(path, "load %s does not say when searches arrive: give a rate such as 20/s, or every, burst, clients or trace", l.Name)
+		c.at(path, "load %s has no arrival pattern: set rate (such as 20/s), every, burst, clients or trace", l.Name)
 	case l.Think > 0 && l.Clients == 0:
-		c.at(path+".think", "think belongs to clients: others do not wait for answers")
+		c.at(path+".think", "think requires clients: other loads do not wait for responses")
 	case l.Burst > 0 && l.For > 0 && l.Every == 0 && l.Rate.Count == 0:
-		c.at(path+".for", "a burst without every comes once: remove for, or add every")
+		c.at(path+".for", "a single burst has no duration: remove for, or add every to repeat it")
 	case l.Trace != "" && !filepath.IsLocal(filepath.FromSlash(l.Trace)):
-		c.at(path+".trace", "trace %q must lie beside the scenario or below it", l.Trace)
+		c.at(path+".trace", "trace %q must be in the scenario's directory or a subdirectory", l.Trace)
 	case l.Trace != "" && l.For > 0:
-		c.at(path+".for", "a trace ends by itself: remove for")
+		c.at(path+".for", "a trace determines its own duration: remove for")
 	case l.Trace != "" && (l.User != "" || l.Users > 0 || l.Index != "" || l.Takes != nil):
-		c.at(path, "a trace has its own users, indices and times: remove them")
+		c.at(path, "a trace supplies its own users, indices and service times: remove them from the load")
 	case l.Trace == "" && l.For == 0 && (l.Burst == 0 || l.Every > 0 || l.Rate.Count > 0):
-		c.at(path, "load %s lacks %q", l.Name, "for")
+		c.at(path, "load %s is missing %q", l.Name, "for")
 	}
 }
 
@@ -355,7 +355,7 @@ func (c *checker) via(path string, v *Via) {
 	for _, node := range slices.Sorted(maps.Keys(v.Weights)) {
 		c.node(path+"."+node, node)
 		if w := v.Weights[node]; !(w > 0 && w <= 1e6) {
-			c.at(path+"."+node+".", "weight %v of %s is out of range: over 0, at most 1000000", w, node)
+			c.at(path+"."+node+".", "weight %v of %s is out of range: want more than 0, up to 1000000", w, node)
 		}
 	}
 }
@@ -364,9 +364,9 @@ func (c *checker) retry(path string, r *Retry) {
 	switch {
 	case r == nil:
 	case r.Wait == 0 && (r.Factor != 1 || r.Max > 0 || r.Jitter != "none"):
-		c.at(path, "a wait of 0s stays 0s: give wait")
+		c.at(path, "factor, max and jitter have no effect without a backoff: set wait")
 	case r.Max > 0 && r.Max < r.Wait:
-		c.at(path+".max", "max %v is under wait %v", r.Max, r.Wait)
+		c.at(path+".max", "max %v is less than wait %v", r.Max, r.Wait)
 	}
 }
 
@@ -405,9 +405,9 @@ func (c *checker) expected(path string, all []Expectation, known *names) {
 		}
 		switch {
 		case count(all[i].Always, all[i].Never, all[i].Sometimes, all[i].Fails) > 1:
-			c.at(at, "two expectations in one line: give each a line of its own")
+			c.at(at, "two expectations in one list item: put each in its own item")
 		case word == "sometimes" && c.file.Explore == nil:
-			c.at(at, "sometimes needs an explore: block, since a run is a single order")
+			c.at(at, "sometimes requires an explore block, because a run executes only one schedule")
 		default:
 			c.expression(at, e, known, true)
 		}
@@ -427,7 +427,7 @@ func (c *checker) answered(path string, a *Action, known *names) {
 	case a.Answered():
 		known = known.beside(a)
 	case len(a.Names()) > 0:
-		c.at(path+".expect", "%s has no answer: give the expectation a step of its own", a.Name())
+		c.at(path+".expect", "%s has no response: move the expectation to its own step", a.Name())
 		return
 	}
 	for i, e := range a.Expect {

@@ -29,22 +29,22 @@ func (c *checker) explore() {
 	case e.Node != "":
 		c.node("explore.node", e.Node)
 	case nodes > MaxExploredNodes:
-		c.at("explore", "without explore.node the whole cluster is explored, and it has %d nodes: at most %d; give cluster.managers and cluster.data", nodes, MaxExploredNodes)
+		c.at("explore", "without explore.node the whole cluster is explored, but it has %d nodes and the maximum is %d: reduce cluster.managers and cluster.data", nodes, MaxExploredNodes)
 	}
 	if e.Node == "" && e.Preemptions != nil {
-		c.at("explore.preemptions", "preemptions needs explore.node: the schedules of a whole cluster are drawn at random")
+		c.at("explore.preemptions", "preemptions requires explore.node: whole-cluster schedules are sampled at random")
 	}
 	switch n := len(e.Actors); {
 	case n == 0:
-		c.at("explore.actors", "there are no actors: add some")
+		c.at("explore.actors", "explore has no actors: add at least one")
 	case n > MaxExploredActors:
-		c.at("explore.actors", "%d actors: at most %d", n, MaxExploredActors)
+		c.at("explore.actors", "%d actors: the maximum is %d", n, MaxExploredActors)
 	}
 	if len(c.file.Steps)+len(c.file.Load) > 0 {
-		c.at("explore", "a file has steps and load, or explore: give the race a file of its own")
+		c.at("explore", "explore cannot be combined with steps or load: move the race to its own file")
 	}
 	if len(e.Actors) > 0 && len(e.Observe) == 0 {
-		c.at("explore", "no search is explored: say what to observe")
+		c.at("explore", "no actor sends a search, so there is no default outcome: set observe")
 	}
 	p := c.program(InExplore)
 	p.explore = e
@@ -67,12 +67,12 @@ func (c *checker) together(path, name string, e *Explore) {
 	}
 	c.word(path, "actor", name, names)
 	if e.Node == "" {
-		c.at(path, "together needs explore.node")
+		c.at(path, "together requires explore.node")
 	}
 	for _, actor := range e.Actors {
 		for i := range actor.Actions {
 			if actor.Name == name && !actor.Actions[i].Changes() {
-				c.at(path, "actor %s does more than change the cluster state, so it cannot be part of one version", name)
+				c.at(path, "actor %s does more than change the cluster state, so it cannot be batched into one state version", name)
 			}
 		}
 	}
@@ -87,7 +87,7 @@ func (c *checker) actor(actor *Actor, p *program) {
 	path := "explore.actors." + actor.Name
 	c.identifier(path, "actor", actor.Name)
 	if actor.Name == ApplierThread && p.explore.Node != "" {
-		c.at(path, "%s is the name of the applier's thread: rename the actor", ApplierThread)
+		c.at(path, "%s is reserved for the applier thread: rename the actor", ApplierThread)
 	}
 	if len(actor.Actions) == 0 {
 		c.at(path, "actor %s has no actions", actor.Name)
@@ -96,7 +96,7 @@ func (c *checker) actor(actor *Actor, p *program) {
 		a := &actor.Actions[i]
 		c.explored(fmt.Sprintf("%s[%d]", path, i), a, p)
 		if a.Search != nil && a.Search.Hold && i < len(actor.Actions)-1 {
-			c.at(fmt.Sprintf("%s[%d].hold", path, i), "a search with hold: true keeps its permit to the end, so it is the last action of its actor")
+			c.at(fmt.Sprintf("%s[%d].hold", path, i), "a search with hold: true never finishes, so it must be its actor's last action")
 		}
 	}
 }
@@ -114,16 +114,16 @@ func (c *checker) explored(path string, a *Action, p *program) {
 	r := a.Request()
 	switch {
 	case a.Disturbs() && p.explore.Node != "":
-		c.at(path, "%s needs a whole cluster, but only %s is explored: remove explore.node", a.Name(), p.explore.Node)
+		c.at(path, "%s requires a whole cluster, but only %s is explored: remove explore.node", a.Name(), p.explore.Node)
 	case a.Link != nil && a.Link.Loss != 1:
-		c.at(path, "an exploration can only cut links: give loss: 1")
+		c.at(path, "the only link fault in an exploration is a partition: set loss: 1")
 	case a.Lasting() != nil && a.Lasting().For > 0:
-		c.at(path+".for", "an exploration has no times: let an actor end the %s, or remove for: it ends at the end", a.Name())
+		c.at(path+".for", "an exploration does not model time: remove for; the %s lasts until an actor ends it or the schedule finishes", a.Name())
 	case a.End != nil && slices.Contains(p.earlier(func(of *Action) bool { return of.OpenPit != nil }), a.End.Of):
 		c.at(path, "closing a point in time cannot be explored: use steps")
 	case a.Disturbs() || a.End != nil:
 	case r == nil:
-		c.at(path, "%s cannot be explored: requests and end can, and in a whole cluster crash, link and lead", a.Name())
+		c.at(path, "%s cannot be explored: use requests and end or, on a whole cluster, crash, link and lead", a.Name())
 	case p.explore.Node != "" && r.Via != p.explore.Node:
 		c.at(path+".via", "only node %s is explored: remove via", p.explore.Node)
 	}

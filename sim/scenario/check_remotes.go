@@ -34,9 +34,9 @@ func (c *checker) collectRemotes() {
 func (c *checker) remotes() {
 	switch n := len(c.file.Remotes); {
 	case n > 0 && c.file.Explore != nil:
-		c.at("remotes", "remote clusters cannot be explored: write steps")
+		c.at("remotes", "remote clusters cannot be explored: use steps instead")
 	case n > maxRemotes:
-		c.at("remotes", "%d remote clusters: at most %d", n, maxRemotes)
+		c.at("remotes", "%d remote clusters: the maximum is %d", n, maxRemotes)
 	}
 	for i := range c.file.Remotes {
 		c.remote(&c.file.Remotes[i])
@@ -53,9 +53,9 @@ func (c *checker) remote(r *Remote) {
 	path := "remotes." + r.Alias
 	switch {
 	case !aliasName.MatchString(r.Alias):
-		c.at(path, "invalid alias %q: want up to 20 lowercase letters, digits and _, and a letter first", r.Alias)
+		c.at(path, "invalid alias %q: want up to 20 lowercase letters, digits and _, starting with a letter", r.Alias)
 	case nodeName.MatchString(r.Alias) || slices.Contains([]string{Leader, All, Any, Rest, "random"}, r.Alias):
-		c.at(path, "the alias %q already stands for nodes: choose another", r.Alias)
+		c.at(path, "alias %q is reserved for selecting nodes: choose another", r.Alias)
 	}
 	f := &File{Cluster: r.Cluster, Groups: r.Groups, Rules: r.Rules}
 	inner := &checker{decoder: c.decoder, file: f, prefix: path + "."}
@@ -73,9 +73,9 @@ func (c *checker) ownedBy(path, name, alias string) {
 	switch owner := c.file.RemoteOf(name); {
 	case owner == alias:
 	case owner == "":
-		c.at(path, "%s is a name of the local cluster: on %s it is %[2]s-%[1]s", name, alias)
+		c.at(path, "%s belongs to the local cluster: on %s, use %[2]s-%[1]s", name, alias)
 	default:
-		c.at(path, "%s is a name of remote cluster %s: declare it there, and send its requests via %[2]s-m1", name, owner)
+		c.at(path, "%s belongs to remote cluster %s: declare it there, and send its requests via %[2]s-m1", name, owner)
 	}
 }
 
@@ -95,7 +95,7 @@ func (c *checker) rightCluster(path string, a *Action) {
 		names = []string{a.GetStats.Group}
 	case a.Delay != nil && a.Delay.Only != "" && !slices.Contains(c.groups, a.Delay.Only):
 		if c.file.hasRemote(cmp.Or(c.file.RemoteOf(a.Delay.Node), a.Delay.Node)) {
-			c.at(path+".only", "on a remote cluster, only takes a group; use count for a single search")
+			c.at(path+".only", "on a remote cluster, \"only\" must name a group; use count to delay a single search")
 		}
 	}
 	for _, name := range names {

@@ -81,16 +81,16 @@ func (c *checker) timed(path string, s *Step, p *program) {
 	_, given := c.places[path+".at"]
 	switch {
 	case parsed && !given && s.After == "":
-		c.at(path, "the step lacks a time: give at, or after with the id of an earlier step")
+		c.at(path, "the step has no start time: set at, or set after to the id of an earlier step")
 	case s.After != "":
 		c.earlier(path+".after", "earlier step", s.After, p, func(a *Action) bool { return a.Answered() || a.Lasting() != nil })
 	}
 	switch {
 	case s.Every == 0 && s.Times == 0:
 	case s.Every == 0 || s.Times == 0:
-		c.at(path, "a repeated step needs every and times")
+		c.at(path, "a repeated step requires both every and times")
 	case s.Every > Duration(MaxTime)/Duration(s.Times):
-		c.at(path+".every", "%d times every %v is out of range: at most %s", s.Times, s.Every, shortTime(MaxTime))
+		c.at(path+".every", "repeating %d times every %v takes too long: the maximum is %s", s.Times, s.Every, shortTime(MaxTime))
 	case s.Lasting() != nil && s.Lasting().ID != "" || s.End != nil && s.End.ID != "" || s.Join != nil || s.OpenPit != nil:
 		c.at(path+".every", "%s cannot be repeated", s.Name())
 	}
@@ -101,10 +101,10 @@ func (c *checker) action(path string, a *Action, p *program) bool {
 	names := a.Names()
 	switch {
 	case len(names) > 1:
-		c.at(path, "%s and %s in one step: give each a step of its own", names[0], names[1])
+		c.at(path, "%s and %s in one step: put each in its own step", names[0], names[1])
 		return false
 	case len(names) == 0 && len(a.Expect) == 0:
-		c.at(path, "the step does nothing: give an action, one of %s; or expect", listed(actionNames()))
+		c.at(path, "the step does nothing: add expect or an action (%s)", listed(actionNames()))
 		return false
 	case len(names) == 0:
 		return true
@@ -138,7 +138,7 @@ func (c *checker) id(path string, a *Action, p *program) {
 	}
 	c.identifier(at, "id", id)
 	if p.steps[id] != nil {
-		c.at(at, "id %q is used twice", id)
+		c.at(at, "duplicate id %q", id)
 	}
 }
 
@@ -154,10 +154,10 @@ func (c *checker) request(path string, a *Action, p *program) {
 		c.word(at, "group", a.GetStats.Group, append(slices.Clone(c.groups), cluster.DefaultGroupID))
 	case a.PutSettings != nil:
 		if len(a.PutSettings.Settings) == 0 {
-			c.at(at, "there are no settings")
+			c.at(at, "no settings to update")
 		}
 		if !a.PutSettings.Transient {
-			c.without(path, "%s needs transient: true, without which all settings are persistent", "persistent")
+			c.without(path, "%s requires transient: true; otherwise all settings are already persistent", "persistent")
 		}
 		change := a.PutSettings.Change()
 		c.err(at, change.Validate(true))
@@ -179,7 +179,7 @@ func (c *checker) request(path string, a *Action, p *program) {
 }
 
 func (c *checker) createIndex(path string, x *CreateIndex) {
-	c.without(path, "only an index in cluster.indices has %s: remove it", "cpu", "memory")
+	c.without(path, "%s can only be set in cluster.indices: remove it", "cpu", "memory")
 	if c.service(path+".takes", x.Takes) {
 		command := cluster.CreateIndex{Name: x.Name, Shards: x.Shards, Replicas: x.Replicas, ServiceTime: x.Takes.Cluster()}
 		c.err(path+".create_index", command.Validate())
@@ -193,7 +193,7 @@ func (c *checker) openPit(path string, o *OpenPit, p *program) {
 		c.at(path, needNode, "points in time")
 	}
 	if _, given := c.places[path+".keep_alive"]; given && o.KeepAlive == 0 {
-		c.at(path+".keep_alive", "keep_alive must be over 0s")
+		c.at(path+".keep_alive", "keep_alive must be greater than 0s")
 	}
 }
 
@@ -229,17 +229,17 @@ func (c *checker) search(path string, s *Search, p *program) {
 	switch {
 	case s.PageOf != "":
 		c.earlier(path+".page_of", "earlier search with scroll", s.PageOf, p, scrolls)
-		c.without(path, "a page takes its %s from the search with scroll: remove it", "scroll", "index", "takes", "timeout", "size", "lookups", "searches", "pit", "ccs_minimize_roundtrips")
+		c.without(path, "a scroll page inherits %s from the initial search: remove it", "scroll", "index", "takes", "timeout", "size", "lookups", "searches", "pit", "ccs_minimize_roundtrips")
 	case s.Pit != "":
 		c.earlier(path+".pit", "earlier open_pit", s.Pit, p, points)
-		c.without(path, "a search of a point in time has no %s: remove it", "index", "scroll", "searches", "ccs_minimize_roundtrips")
+		c.without(path, "a point-in-time search does not support %s: remove it", "index", "scroll", "searches", "ccs_minimize_roundtrips")
 	case s.Searches > 0:
-		c.without(path, "a multi-search has no %s: remove it", "timeout", "allow_partial", "size", "scroll", "lookups", "unread", "hold")
+		c.without(path, "a multi-search does not support %s: remove it", "timeout", "allow_partial", "size", "scroll", "lookups", "unread", "hold")
 	case s.MaxConcurrent > 0:
-		c.at(path+".max_concurrent", "max_concurrent belongs to several searches: give searches")
+		c.at(path+".max_concurrent", "max_concurrent applies only to a multi-search: set searches")
 	}
 	if s.Hold && p.explore == nil {
-		c.at(path+".hold", "hold needs explore: in steps, say how long the search takes")
+		c.at(path+".hold", "hold applies only to explore: in steps, use takes to keep a search running")
 	}
 }
 
@@ -268,7 +268,7 @@ func (c *checker) fault(path string, a *Action, p *program) {
 			c.word(path+".group", "group", a.Fail.Group, c.groups)
 		}
 		if a.Fail.Group != "" && a.Fail.What != CountsFail {
-			c.at(path+".group", "group belongs to fail: counts")
+			c.at(path+".group", "group applies only to fail: counts")
 		}
 	case a.Crash != nil:
 		c.faultTarget(at, a.Crash.Node, Leader, All)
@@ -276,7 +276,7 @@ func (c *checker) fault(path string, a *Action, p *program) {
 		c.node(at, a.Leave.Node, Leader)
 	case a.Join != nil:
 		if !nodeName.MatchString(a.Join.Node) {
-			c.at(at, "node %q: a manager is m and a number, a data node d and a number, a coordinator c and a number, from 1 to 9999", a.Join.Node)
+			c.at(at, "invalid node name %q: want m (manager), d (data node) or c (coordinator), followed by a number from 1 to 9999", a.Join.Node)
 		}
 	case a.Lead != nil:
 		managers := slices.DeleteFunc(slices.Clone(c.nodes), func(n string) bool { return n[0] != 'm' || !nodeName.MatchString(n) })
@@ -293,15 +293,15 @@ func (c *checker) end(path string, e *End, p *program) {
 	}
 	all := e.Of == AllLinks || e.Of == AllCrashes
 	if !all {
-		c.earlier(path+".end", "earlier step that lasts", e.Of, p, lasts)
+		c.earlier(path+".end", "earlier fault, search or point in time", e.Of, p, lasts)
 	}
 	if e.Of != AllCrashes {
-		c.without(path, "%s belongs to end: all crashes", "node")
+		c.without(path, "%s applies only to end: all crashes", "node")
 	} else if e.Node != "" {
 		c.node(path+".node", e.Node)
 	}
 	if of := p.steps[e.Of]; all || of != nil && of.OpenPit == nil {
-		c.without(path, "only the end of a point in time is a request: remove %s", "id", "via", "expect")
+		c.without(path, "end sends a request only when it closes a point in time: remove %s", "id", "via", "expect")
 	}
 }
 
@@ -335,15 +335,15 @@ func (c *checker) delay(path string, d *Delay, p *program) {
 	outside := d.Step == DiskWrites || d.Step == GossipReceived
 	switch {
 	case outside && (d.Only != "" || d.Count > 0):
-		c.at(path, "a delay of %s concerns the whole node: remove only and count", d.Step)
+		c.at(path, "a delay of %s affects the whole node: remove \"only\" and \"count\"", d.Step)
 	case outside && (d.Group != "" || d.Listener != ""):
-		c.at(path, "a delay of %s concerns the whole node: remove group and listener", d.Step)
+		c.at(path, "a delay of %s affects the whole node: remove \"group\" and \"listener\"", d.Step)
 	case d.Step == DiskWrites && d.By == nil:
-		c.at(path, "a delay of disk lacks %q", "by")
+		c.at(path, "a disk delay is missing %q", "by")
 	case d.Step == GossipReceived && d.By != nil:
-		c.at(path+".by", "gossip is delayed until the delay ends: give for instead")
+		c.at(path+".by", "gossip is held until the delay ends: use \"for\" instead of \"by\"")
 	case d.By != nil && d.Count > 0:
-		c.at(path+".count", "count belongs to a delay without by")
+		c.at(path+".count", "count and by are mutually exclusive: remove one")
 	}
 }
 
@@ -355,15 +355,15 @@ func (c *checker) link(path string, l *Link) {
 		value float64
 	}{{"loss", l.Loss}, {"duplicate", l.Duplicate}, {"reorder", l.Reorder}} {
 		if _, given := c.places[path+"."+share.key]; given && share.value == 0 {
-			c.at(path+"."+share.key, "%s 0 changes nothing: a link can only get worse than the cluster's network", share.key)
+			c.at(path+"."+share.key, "%s 0 has no effect: a link fault can only degrade the cluster's network", share.key)
 			return
 		}
 	}
 	if l.Loss == 1 {
-		c.without(path, "no message arrives at loss 1, and %s changes nothing: remove it", "latency", "duplicate", "reorder")
+		c.without(path, "loss: 1 drops every message, so %s has no effect: remove it", "latency", "duplicate", "reorder")
 	}
 	if l.Network == (Network{}) {
-		c.at(path, "the link does not change: give latency, loss, duplicate or reorder; loss 1 cuts it")
+		c.at(path, "the link fault has no effect: set latency, loss, duplicate or reorder (loss: 1 is a partition)")
 	}
 }
 

@@ -109,7 +109,7 @@ func (t *ServiceTime) check() error {
 		}
 	}
 	if kinds > 1 {
-		return errors.New("more than one distribution: give mean, or p50 and p99, or min and alpha")
+		return errors.New("more than one distribution: set either mean, p50 and p99, or min and alpha")
 	}
 	return t.Cluster().Check()
 }

@@ -63,7 +63,7 @@ func (d *decoder) value(n ast.Node, v reflect.Value, path string, r rules) {
 
 func (d *decoder) decode(n ast.Node, v reflect.Value, path string, r rules) {
 	if n.Type() == ast.NullType {
-		d.faultAt(n, "%s has no value: give it one or remove it", last(path))
+		d.faultAt(n, "%s has no value: set one or remove it", last(path))
 		return
 	}
 	if v.Kind() == reflect.Pointer {
@@ -135,11 +135,11 @@ func (d *decoder) word(n ast.Node, v reflect.Value, path string, r rules) {
 	text, _, ok := scalar(n)
 	switch {
 	case !ok:
-		d.faultAt(n, "%s must be text but is %s", last(path), kind(n))
+		d.faultAt(n, "%s must be a string but is %s", last(path), kind(n))
 	case v.Type() == reflect.TypeFor[Expression](), path == "profile": // such as 200 or true, and 3.10
 		v.SetString(text)
 	case n.Type() != ast.StringType && n.Type() != ast.LiteralType:
-		d.faultAt(n, "%s must be text but %s is %s: write %q", last(path), text, kind(n), text)
+		d.faultAt(n, "%s must be a string but %s is %s: write %q", last(path), text, kind(n), text)
 	case r.enum != nil && !slices.Contains(r.enum, text):
 		d.faultAt(n, "%s", unknown(last(path), text, r.enum))
 	default:
@@ -160,14 +160,14 @@ func (d *decoder) number(n ast.Node, v reflect.Value, path string, r rules) {
 	switch {
 	case ok && plain && plainNumber.MatchString(text):
 	case kind(n) == "a number":
-		d.faultAt(n, "%s must be a number in decimal digits but is %s", last(path), text)
+		d.faultAt(n, "%s must be a decimal number but is %s", last(path), text)
 		return
 	default:
 		d.faultAt(n, "%s must be a number but is %s", last(path), kind(n))
 		return
 	}
 	if f, _ := strconv.ParseFloat(text, 64); r.max != 0 && (f < r.min || f > r.max) { // infinity is over any bound
-		d.faultAt(n, "%s %s is out of range: %.0f to %.0f", last(path), text, r.min, r.max)
+		d.faultAt(n, "%s %s is out of range: want %.0f to %.0f", last(path), text, r.min, r.max)
 		return
 	}
 	var err error
@@ -196,9 +196,9 @@ func whole(v reflect.Value) string {
 	case v.CanFloat():
 		return "a finite number"
 	case v.CanUint():
-		return "a whole number, 0 or more"
+		return "a non-negative integer"
 	}
-	return "a whole number"
+	return "an integer"
 }
 
 func (d *decoder) list(n ast.Node, v reflect.Value, path string, r rules) {
@@ -242,7 +242,7 @@ func (d *decoder) pairs(n ast.Node, path string) ([]pair, bool) {
 		key, _, ok := scalar(m.Key)
 		switch {
 		case !ok:
-			d.faultAt(m.Key, "a key must be text but is %s", kind(m.Key))
+			d.faultAt(m.Key, "a key must be a string but is %s", kind(m.Key))
 		case seen[key]:
 			d.faultAt(m.Key, "duplicate key %q", key)
 		default:
@@ -316,7 +316,7 @@ func (d *decoder) structure(n ast.Node, v reflect.Value, path string) {
 	for _, m := range members {
 		inner := join(path, m.name)
 		if _, given := d.places[inner]; m.rules.required && !given {
-			d.faultAt(n, "%s lacks %q", subject, m.name)
+			d.faultAt(n, "%s is missing %q", subject, m.name)
 			d.broken[inner] = true
 		}
 	}
@@ -346,7 +346,7 @@ func (d *decoder) unknownKey(p pair, members []member, noAction bool) {
 		}
 	}
 	if slices.Contains(names, "node_limit") && (p.key == "name" || p.key == "throttling") {
-		d.faultAt(p.at, "%q is a key of OpenSearch's request body: here a group is written NAME: {node_limit: 2, by: username}", p.key)
+		d.faultAt(p.at, "%q belongs in OpenSearch's request body: in a scenario, write a group as NAME: {node_limit: 2, by: username}", p.key)
 		return
 	}
 	d.faultAt(p.at, "%s", unknown("key", p.key, names))
@@ -386,9 +386,9 @@ func kind(n ast.Node) string {
 	case ast.IntegerType, ast.FloatType, ast.InfinityType, ast.NanType:
 		return "a number"
 	case ast.BoolType:
-		return "true or false"
+		return "a boolean"
 	case ast.NullType:
-		return "nothing"
+		return "null"
 	}
-	return "text"
+	return "a string"
 }

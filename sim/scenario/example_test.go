@@ -22,7 +22,7 @@ expect:
 	// late.yaml:4:27: unknown key "grup": did you mean "group"?
 	//       - {at: 2s, search: two, grup: late, expect: 429}
 	//                               ^
-	// late.yaml:6:16: a number has no space before its unit: write 5s
+	// late.yaml:6:16: remove the space between the number and its unit, as in 5s
 	//       - two.took < 1 s
 	//                    ^
 }

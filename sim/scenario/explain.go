@@ -40,10 +40,10 @@ var (
 func habit(text string) (col int, why string) {
 	bare := inQuotes.ReplaceAllStringFunc(text, func(s string) string { return strings.Repeat(" ", len(s)) })
 	if at := single.FindStringSubmatchIndex(bare); at != nil {
-		return utf8.RuneCountInString(text[:at[2]]), "= does not compare: write =="
+		return utf8.RuneCountInString(text[:at[2]]), "= is not a comparison: use =="
 	}
 	if at := spaced.FindStringSubmatchIndex(bare); at != nil {
-		return utf8.RuneCountInString(text[:at[0]]), "a number has no space before its unit: write 5" + text[at[2]:at[3]]
+		return utf8.RuneCountInString(text[:at[0]]), "remove the space between the number and its unit, as in 5" + text[at[2]:at[3]]
 	}
 	return 0, ""
 }
@@ -72,15 +72,15 @@ func (n *names) reworded(message string) string {
 	case is(noField):
 		return n.unknownField(m[1], m[2])
 	case is(unfinished):
-		return fmt.Sprintf("%s lacks a name: write %s", m[1], results[m[1]].form)
+		return fmt.Sprintf("%s is missing a name: write %s", m[1], results[m[1]].form)
 	case is(mismatched):
 		return fmt.Sprintf("cannot use %s with %s and %s", m[1], n.describe(m[2]), n.describe(m[3]))
 	case is(notFor):
 		return fmt.Sprintf("cannot use %s with %s", m[1], n.describe(m[2]))
 	case is(notWithin):
-		return "the list never has " + n.describe(m[1])
+		return "the list cannot contain " + n.describe(m[1])
 	case is(tooShort):
-		return "the expression ends too early"
+		return "unexpected end of expression"
 	case is(unexpected):
 		return fmt.Sprintf("unexpected %q", m[1])
 	case is(notBool):
@@ -97,16 +97,16 @@ func (n *names) describe(kind string) string {
 	case "int", "float64":
 		return "a number"
 	case "string":
-		return "text"
+		return "a string"
 	case "time.Duration":
-		return "a time (like 250ms)"
+		return "a duration (such as 250ms)"
 	}
 	if t := typesOf(n.vars)[kind]; t != nil {
 		return "a result (with " + strings.Join(exprFields(t), ", ") + ")"
 	}
 	switch {
 	case strings.HasPrefix(kind, "func"):
-		return "an unfinished name"
+		return "an incomplete name"
 	case strings.HasPrefix(kind, "[]"):
 		return "a list"
 	}
@@ -115,7 +115,7 @@ func (n *names) describe(kind string) string {
 
 func (n *names) unknown(name string) string {
 	if n.answer && (name == "load" || results[name].form != "") {
-		return fmt.Sprintf("an expectation beside a request is about its response: give the one of %s a step of its own", name)
+		return fmt.Sprintf("a request's expect can only refer to its response: check %s in a separate step", name)
 	}
 	known := slices.Sorted(maps.Keys(n.vars))
 	if near := Nearest(name, slices.Concat(known, n.nodes, n.groups)); near != "" {
@@ -127,7 +127,7 @@ func (n *names) unknown(name string) string {
 // unknownWord is like [unknown], but explains a minus without spaces.
 func unknownWord(what, word string, allowed []string) string {
 	if first, _, minus := strings.Cut(word, "-"); minus && slices.Contains(allowed, first) {
-		return fmt.Sprintf("unknown %s %q: a minus needs spaces around it", what, word)
+		return fmt.Sprintf("unknown %s %q: put spaces around a minus sign", what, word)
 	}
 	return unknown(what, word, allowed)
 }

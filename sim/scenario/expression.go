@@ -144,6 +144,10 @@ type LoadAnswer struct {
 	// Latency of the searches served; nil if there were none.
 	Latency *Latency `expr:"latency"`
 
+	// Synonyms of Refused and RefusedShare.
+	Throttled      int     `expr:"throttled"`
+	ThrottledShare float64 `expr:"throttled_share"`
+
 	// By HTTP status, which does not tell a throttled search from a rejected one.
 	Status429      int     `expr:"status_429"`       // of the last attempt
 	Status429Share float64 `expr:"status_429_share"` // of those sent
@@ -216,7 +220,7 @@ func plainError(err error) error {
 	case !errors.As(err, &at):
 		return err
 	case strings.HasSuffix(at.Message, " from latency"): // it is nil
-		return errors.New("no search of the load was served, so there is no latency")
+		return errors.New("the load has no latency because none of its searches was served")
 	}
 	return errors.New(at.Message)
 }

@@ -35,7 +35,7 @@ func checkCost(text string) error {
 	}
 	c := &costEstimator{bound: map[string]extent{}}
 	if c.of(tree.Node); c.exceeded {
-		return fmt.Errorf("memory budget exceeded: the expression could take over %d bytes or steps", maxExpressionCost)
+		return fmt.Errorf("memory budget exceeded: the expression could need more than %d bytes or steps", maxExpressionCost)
 	}
 	return nil
 }

@@ -94,9 +94,9 @@ func unknown(what, word string, allowed []string) string {
 		return fmt.Sprintf("unknown %s %q: did you mean %q?", what, word, near)
 	}
 	if len(allowed) == 0 {
-		return fmt.Sprintf("unknown %s %q: there is none", what, word)
+		return fmt.Sprintf("unknown %s %q: none is defined", what, word)
 	}
-	return fmt.Sprintf("unknown %s %q: one of %s", what, word, listed(allowed))
+	return fmt.Sprintf("unknown %s %q: want one of %s", what, word, listed(allowed))
 }
 
 // listed joins the first words.

@@ -9,35 +9,35 @@ import (
 // File is a scenario. A zero value means that the file does not set the field; see
 // [File.Filled] for the defaults.
 type File struct {
-	// About says what would go wrong without the behaviour that the scenario shows.
+	// About states what the scenario shows.
 	About string `yaml:"about"`
-	// Imported is written by wlmsim import, for wlmsim size.
+	// Imported records the assumptions of wlmsim import, which wlmsim size takes into account.
 	Imported *Imported `yaml:"imported,block"`
-	// Seed of all random choices: 0 by default.
+	// Seed determines all random choices. Default: 0.
 	Seed uint64 `yaml:"seed"`
-	// Profile to run under, by default 3.10.
+	// Profile selects the version of OpenSearch's behavior to simulate. Default: 3.10.
 	Profile string `yaml:"profile"`
-	// Switches that override those of the profile.
+	// Switches overrides individual switches of the profile.
 	Switches map[string]string `yaml:"switches"`
-	// Cluster to run.
+	// Cluster configures the nodes, network and indices.
 	Cluster Cluster `yaml:"cluster,block"`
-	// Users with their roles. A user without roles need not be declared.
+	// Users maps users to their roles. A user without roles need not be declared.
 	Users map[string][]string `yaml:"users,block"`
-	// Groups that exist from the start.
+	// Groups defines the initial workload groups.
 	Groups []Group `yaml:"groups,block"`
-	// Rules that exist from the start.
+	// Rules defines the initial rules, which assign searches to groups.
 	Rules []Rule `yaml:"rules,block"`
-	// Remotes are other clusters for cross-cluster search, by alias.
+	// Remotes defines remote clusters for cross-cluster search, by alias.
 	Remotes []Remote `yaml:"remotes,block"`
-	// Load: streams of searches.
+	// Load defines named streams of searches.
 	Load []Load `yaml:"load,block"`
-	// Steps at their times. Steps at the same time start in file order and do not wait for one another.
+	// Steps lists timed requests, faults and checks. Simultaneous steps start in file order and do not wait for one another.
 	Steps []Step `yaml:"steps,block"`
-	// Explore describes a race to explore in all orders.
+	// Explore defines a race for wlmsim explore.
 	Explore *Explore `yaml:"explore,block"`
-	// Expect lists what is true at the end of a run, or in every order of an exploration.
+	// Expect lists the conditions that must hold at the end of a run, or in every schedule of an exploration.
 	Expect []Expectation `yaml:"expect,block"`
-	// Under has the expectations for other profiles, in place of those in expect.
+	// Under lists, by profile, the expectations that replace expect when the file runs under that profile.
 	Under map[string][]Expectation `yaml:"under,deep"`
 	// Breaks lists, by profile, the invariants that must be violated. Each violation is an expected failure.
 	Breaks map[string][]Invariant `yaml:"breaks,block"`
@@ -47,11 +47,11 @@ type File struct {
 
 // Imported says how far an imported scenario can be trusted. Remove what you have corrected.
 type Imported struct {
-	// UsersAssumed makes size give a range, from the users in the file to a single busy one.
+	// UsersAssumed makes wlmsim size report a range, from the users in the file to a single busy user.
 	UsersAssumed bool `yaml:"users_assumed"`
-	// DurationsAssumed makes size give a range, from a tenth of the indices' times to ten times as much.
+	// DurationsAssumed makes wlmsim size report a range, for service times from a tenth to ten times those of the indices.
 	DurationsAssumed bool `yaml:"durations_assumed"`
-	// Warnings that size repeats.
+	// Warnings lists import warnings for wlmsim size to repeat.
 	Warnings []string `yaml:"warnings,block"`
 }
 
@@ -60,11 +60,11 @@ type Imported struct {
 type Expectation struct {
 	// Always is an expression that has to be true.
 	Always Expression `yaml:",scalar"`
-	// Never has to be false: at the end of a run, or in every order.
+	// Never must be false at the end of a run, or in every schedule of an exploration.
 	Never Expression `yaml:"never"`
-	// Sometimes has to be true in some order of an exploration.
+	// Sometimes must be true in at least one schedule of an exploration.
 	Sometimes Expression `yaml:"sometimes"`
-	// Fails should be true but is not: an expected failure, such as a known bug of the profile.
+	// Fails marks an expected failure: the expression should be true but is not, for example because of a known bug in the profile.
 	Fails Expression `yaml:"fails"`
 }
 
@@ -83,58 +83,58 @@ func (e *Expectation) Word() (string, Expression) {
 
 // Cluster describes the nodes and their network.
 type Cluster struct {
-	// Managers are the raft voters m1, m2 and so on: 3 by default.
+	// Managers is the number of cluster manager nodes (m1, m2, ...), which are the Raft voters. Default: 3.
 	Managers int `yaml:"managers" jsonschema:"minimum=1,maximum=9"`
-	// Data nodes are d1, d2 and so on: 3 by default.
+	// Data is the number of data nodes (d1, d2, ...). Default: 3.
 	Data int `yaml:"data" jsonschema:"minimum=1,maximum=200"`
-	// Coordinators are coordinating-only nodes c1, c2 and so on: none by default. If there are any, they receive all requests without via.
+	// Coordinators is the number of coordinating-only nodes (c1, c2, ...). They receive all requests that do not set via. Default: 0.
 	Coordinators int `yaml:"coordinators" jsonschema:"minimum=0,maximum=200"`
-	// Storage of the raft log: memory by default, or bolt.
+	// Storage selects the Raft log store. Default: memory.
 	Storage string `yaml:"storage" jsonschema:"enum=memory,enum=bolt"`
-	// SnapshotThreshold is the number of changes in raft's log after which a snapshot replaces them: 8192 by default.
+	// SnapshotThreshold is the number of Raft log entries that triggers a snapshot. Default: 8192.
 	SnapshotThreshold int `yaml:"snapshot_threshold" jsonschema:"minimum=1,maximum=1000000"`
-	// Processors of each node: 16 by default. They give the size of its search pool: 3 workers for 2 processors, and one more.
+	// Processors is the number of CPUs per node. The search thread pool has 1.5 threads per CPU, plus one. Default: 16.
 	Processors int `yaml:"processors" jsonschema:"minimum=1,maximum=1024"`
-	// Workers of each node's search pool, in place of the size that the processors give.
+	// Workers is the size of each node's search thread pool. Default: derived from processors.
 	Workers int `yaml:"workers" jsonschema:"minimum=1,maximum=100000"`
-	// Queue of each node's search pool: 1000 tasks by default.
+	// Queue is the queue size of each node's search thread pool. Default: 1000.
 	Queue int `yaml:"queue" jsonschema:"minimum=1,maximum=1000000"`
-	// Settings of the cluster. Workload management is enabled by default.
+	// Settings holds the initial cluster settings. Workload management is enabled by default.
 	Settings map[string]Setting `yaml:"settings"`
 	Network
-	// Indices that exist from the start: by default logs, with one shard.
+	// Indices defines the initial indices. Default: logs, with one shard.
 	Indices map[string]Index `yaml:"indices,block"`
-	// Aliases, each with its indices. A data stream is an alias of its backing indices.
+	// Aliases maps each alias to its indices. Model a data stream as an alias of its backing indices.
 	Aliases map[string][]string `yaml:"aliases,block"`
-	// Placement of these indices' shards: by default each index starts on d1 (aligned). With balanced, each continues where the previous one ended.
+	// Placement controls shard allocation for the initial indices: aligned starts each index on d1, and balanced continues where the previous index ended. Default: aligned.
 	Placement string `yaml:"placement" jsonschema:"enum=aligned,enum=balanced"`
-	// Delays at node steps, on every node and for the whole run. Unlike a delay step, they outlast the faults.
+	// Delays maps node steps to delays that apply on every node for the whole run. Unlike a delay step, they continue after all faults have ended.
 	Delays map[string]Range `yaml:"delays"`
 }
 
 // Network describes links between nodes, and between clients and nodes.
 type Network struct {
-	// Latency of one message, one way: 1ms..5ms by default.
+	// Latency is the one-way message latency. Default for the cluster: 1ms..5ms.
 	Latency *Range `yaml:"latency"`
-	// Loss is the share of datagrams that are lost. At 1 no message arrives at all.
+	// Loss is the fraction of datagrams dropped. A loss of 1 blocks all traffic.
 	Loss float64 `yaml:"loss" jsonschema:"minimum=0,maximum=1"`
-	// Duplicate is the share of datagrams that arrive twice.
+	// Duplicate is the fraction of datagrams delivered twice.
 	Duplicate float64 `yaml:"duplicate" jsonschema:"minimum=0,maximum=1"`
-	// Reorder is the share of datagrams that later ones may overtake.
+	// Reorder is the fraction of datagrams that may be delivered out of order.
 	Reorder float64 `yaml:"reorder" jsonschema:"minimum=0,maximum=1"`
 }
 
 // Index is spread over the data nodes: shard s is on the (s mod n)th by name.
 type Index struct {
-	// Shards of the index: 1 by default.
+	// Shards is the number of primary shards. Default: 1.
 	Shards int `yaml:"shards" jsonschema:"minimum=1,maximum=1024"`
-	// Replicas of each shard, on the next data nodes by name: 0 by default.
+	// Replicas is the number of replicas per shard, placed on the next data nodes in name order. Default: 0.
 	Replicas int `yaml:"replicas" jsonschema:"minimum=0,maximum=199"`
-	// Takes is how long each shard works for each search: 10ms by default.
+	// Takes is the service time of a search on each shard. Default: 10ms.
 	Takes *ServiceTime `yaml:"takes"`
-	// CPU is the share of a processor that a shard uses while it works: 0 by default. It counts for a group's limit on cpu.
+	// CPU is the fraction of one CPU that a running shard search uses. It counts toward the group's cpu limit. Default: 0.
 	CPU float64 `yaml:"cpu" jsonschema:"minimum=0,maximum=1"`
-	// Memory is the share of a node's memory that a shard uses while it works: 0 by default.
+	// Memory is the fraction of a node's memory that a running shard search uses. Default: 0.
 	Memory float64 `yaml:"memory" jsonschema:"minimum=0,maximum=1"`
 }
 
@@ -143,15 +143,15 @@ type Index struct {
 // a fixed 0s.
 type ServiceTime struct {
 	Fixed Duration `yaml:",scalar"`
-	// Mean of an exponential distribution.
+	// Mean is the mean of an exponential distribution.
 	Mean Duration `yaml:"mean"`
 	// P50 is the median of a lognormal distribution.
 	P50 Duration `yaml:"p50"`
-	// P99 is its 99th percentile.
+	// P99 is the 99th percentile of a lognormal distribution.
 	P99 Duration `yaml:"p99"`
-	// Min is the least value of a Pareto distribution.
+	// Min is the minimum of a Pareto distribution.
 	Min Duration `yaml:"min"`
-	// Alpha is its shape: the smaller, the heavier the tail; over 1, so that there is a mean.
+	// Alpha is the shape of a Pareto distribution; smaller values give a heavier tail. It must be greater than 1 for the mean to be finite.
 	Alpha float64 `yaml:"alpha" jsonschema:"minimum=1,maximum=100"`
 }
 
@@ -159,17 +159,17 @@ type ServiceTime struct {
 type Group struct {
 	// Name of the group: at most 50 characters.
 	Name string `yaml:",key"`
-	// NodeLimit is how many searches each bucket admits at a time on each node. By default, and with none, there is no limit.
+	// NodeLimit is the maximum number of concurrent searches per bucket on each node. Default: none (unlimited).
 	NodeLimit Limit `yaml:"node_limit"`
-	// SharedLimit is how many more each bucket admits in the whole cluster, over the node_limit. By default there is none. The profile has to know it.
+	// SharedLimit is the number of concurrent searches per bucket allowed cluster-wide on top of node_limit. It requires a profile with shared limits. Default: none.
 	SharedLimit Limit `yaml:"shared_limit"`
-	// By gives each user or role a bucket. By default the whole group shares one.
+	// By gives each user or role its own bucket. Default: one bucket for the whole group.
 	By cluster.Attribute `yaml:"by" jsonschema:"enum=username,enum=role,enum=group"`
-	// ResiliencyMode of the group: enforced by default.
+	// ResiliencyMode is the group's resiliency mode, as in OpenSearch. Default: enforced.
 	ResiliencyMode cluster.ResiliencyMode `yaml:"resiliency_mode" jsonschema:"enum=soft,enum=enforced,enum=monitor"`
-	// ResourceLimits gives shares of cpu and memory, over 0 up to 1: {cpu: 0.01} by default.
+	// ResourceLimits sets the group's cpu and memory limits, as fractions greater than 0 and at most 1. Default: {cpu: 0.01}.
 	ResourceLimits map[string]float64 `yaml:"resource_limits"`
-	// Settings for the searches of the group.
+	// Settings holds the search settings that apply to the group.
 	Settings map[string]Setting `yaml:"settings"`
 }
 
@@ -177,13 +177,13 @@ type Group struct {
 type Rule struct {
 	// Name that steps use to change or delete the rule.
 	Name string `yaml:",key"`
-	// Group of the searches that match.
+	// Group is the group that matching searches are assigned to.
 	Group string `yaml:"group" jsonschema:"required"`
-	// Indices: names, or prefixes that end in `*`. One must match an index of the search.
+	// Indices lists index names, or prefixes ending in `*`. One must match an index of the search.
 	Indices []string `yaml:"indices"`
-	// Users: names, or prefixes that end in `*`. One user or one role must match.
+	// Users lists usernames, or prefixes ending in `*`. One user or one role must match.
 	Users []string `yaml:"users"`
-	// Roles: like users.
+	// Roles lists role names, or prefixes ending in `*`. One user or one role must match.
 	Roles []string `yaml:"roles"`
 }
 
@@ -192,43 +192,43 @@ type Rule struct {
 type Load struct {
 	// Name for expressions, as load.NAME.
 	Name string `yaml:",key"`
-	// User who sends the searches; without one they have no principal.
+	// User is the user who sends the searches. Default: no principal.
 	User string `yaml:"user"`
-	// Users is a number of users, user-1 and so on, who are equally active.
+	// Users is the number of equally active users (user-1, user-2, ...).
 	Users int `yaml:"users" jsonschema:"minimum=1,maximum=100000"`
-	// Group to send in the workloadGroupId header; without one the rules decide.
+	// Group is the group to send in the workloadGroupId header. Default: assigned by the rules.
 	Group string `yaml:"group"`
-	// Index to search, as an OpenSearch expression: all by default.
+	// Index is the index expression to search. Default: all indices.
 	Index string `yaml:"index"`
-	// Via selects the nodes that receive the searches: by default the coordinators in turn, or all nodes if there are none. Besides all and random, data is a random data node, and trace is the trace's node column.
+	// Via selects the nodes that receive the searches: a name, a list (round-robin), a mapping of weights, all, random, data (a random data node) or trace (the trace's node column). Default: round-robin over the coordinators, or over all nodes if there are none.
 	Via Via `yaml:"via"`
-	// Rate of searches that arrive at random times, like those of many people: 20/s. With burst it is that of bursts.
+	// Rate is the mean rate of random (Poisson) arrivals, such as 20/s. With burst, it is the rate of bursts.
 	Rate Rate `yaml:"rate"`
-	// Every is the time from one search, or one burst, to the next.
+	// Every is the fixed interval between searches or bursts.
 	Every Duration `yaml:"every"`
-	// Burst is the number of searches that arrive together: once, every so often, or at a rate, like the panels of a dashboard that one user opens. At most 50000 of them may be admitted.
+	// Burst is the number of searches that arrive together, like the panels of one user's dashboard. Set every or rate to repeat it. At most 50000 of them may be admitted.
 	Burst int `yaml:"burst" jsonschema:"minimum=1,maximum=1000000"`
-	// Clients that each send the next search after the response to the one before.
+	// Clients is the number of closed-loop clients. Each waits for a response before sending its next search.
 	Clients int `yaml:"clients" jsonschema:"minimum=1,maximum=100000"`
-	// Think is the time that a client waits before its next search.
+	// Think is how long a client waits between a response and its next search.
 	Think Duration `yaml:"think"`
-	// Trace is a log or CSV file beside this one. Its columns are time, and optionally user, roles, index, takes (of each shard), duration (of the whole search), node and group.
+	// Trace is a log or CSV file to replay, relative to the scenario file. Its columns are time and, optionally, user, roles, index, takes (per shard), duration (of the whole search), node and group.
 	Trace string `yaml:"trace"`
-	// From is the time at which the load begins.
+	// From is the start time of the load.
 	From Duration `yaml:"from"`
-	// For is the duration of the load. A single burst and a trace end by themselves.
+	// For is the duration of the load. Omit it for a single burst or a trace.
 	For Duration `yaml:"for"`
-	// Takes is how long each shard works for each search, in place of the index's time.
+	// Takes is the service time on each shard. Default: the index's service time.
 	Takes *ServiceTime `yaml:"takes"`
-	// Size is the maximum number of hits of each search: 10 by default.
+	// Size is the maximum number of hits per search. Default: 10.
 	Size *int `yaml:"size" jsonschema:"minimum=0,maximum=10000"`
-	// Timeout in the search request: the cluster's by default.
+	// Timeout is the timeout parameter of the search request. Default: the cluster setting.
 	Timeout Duration `yaml:"timeout"`
-	// AllowPartial allows responses with failed shards: the cluster's setting by default.
+	// AllowPartial allows responses with failed shards. Default: the cluster setting.
 	AllowPartial *bool `yaml:"allow_partial"`
-	// MinimizeRoundTrips sends each remote cluster a whole search instead of shard requests: true by default.
+	// MinimizeRoundTrips sends each remote cluster one search instead of individual shard requests. Default: true.
 	MinimizeRoundTrips *bool `yaml:"ccs_minimize_roundtrips"`
-	// CancelAfter is the time after which the client cancels a search: never by default.
+	// CancelAfter is how long the client waits before canceling a search. Default: indefinitely.
 	CancelAfter Duration `yaml:"cancel_after"`
 	// Retry is the client's retry policy.
 	Retry *Retry `yaml:"retry"`
@@ -246,31 +246,31 @@ type Via struct {
 type Retry struct {
 	// Attempts is the maximum number of attempts, including the first.
 	Attempts int `yaml:"attempts" jsonschema:"required,minimum=2,maximum=1000000"`
-	// Statuses to retry: 429 by default. 0 means that the node could not be reached.
+	// Statuses lists the HTTP statuses to retry; 0 stands for an unreachable node. Default: [429].
 	Statuses []int `yaml:"statuses" jsonschema:"minimum=0,maximum=599"`
-	// Wait before the second attempt: none by default.
+	// Wait is the backoff before the first retry. Default: 0s.
 	Wait Duration `yaml:"wait"`
-	// Factor between successive waits: 1 by default.
+	// Factor multiplies the backoff after each retry. Default: 1.
 	Factor float64 `yaml:"factor" jsonschema:"minimum=1,maximum=100"`
-	// Max is the longest wait.
+	// Max is the maximum backoff.
 	Max Duration `yaml:"max"`
-	// Jitter draws the wait: none, full (from 0 to the wait), or equal (from half of it).
+	// Jitter randomizes the backoff: full picks 0 to 100% of it, and equal picks 50 to 100%. Default: none.
 	Jitter string `yaml:"jitter" jsonschema:"enum=none,enum=full,enum=equal"`
 }
 
 // Explore is a small concurrent program whose steps are executed in all orders.
 type Explore struct {
-	// Node to explore, without the others. By default the whole cluster is explored, with at most 5 nodes.
+	// Node is the node to explore in isolation. Default: the whole cluster, which may have up to 5 nodes.
 	Node string `yaml:"node"`
-	// Before runs first, in order, and is not explored.
+	// Before lists setup actions, which run in sequence and are not explored.
 	Before []Action `yaml:"before,block"`
-	// Actors run concurrently, each its actions in order.
+	// Actors run concurrently. Each performs its actions in sequence.
 	Actors []Actor `yaml:"actors,block" jsonschema:"required"`
-	// Together lists actors whose changes reach the node as one version, like those of a snapshot.
+	// Together lists actors whose changes reach the node in a single state version, as they would in a snapshot.
 	Together []string `yaml:"together"`
-	// Preemptions is the maximum number of preemptions in an order: 2 by default.
+	// Preemptions is the maximum number of preemptions per schedule. Default: 2.
 	Preemptions *int `yaml:"preemptions" jsonschema:"minimum=0,maximum=100"`
-	// Observe has the named values that make up an outcome: by default the status of each search.
+	// Observe names the expressions whose values make up an outcome. Default: the status of each search.
 	Observe []Observed `yaml:"observe,block"`
 }
 

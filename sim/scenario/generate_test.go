@@ -65,13 +65,13 @@ func (g *generator) value(t reflect.Type, r rules) object {
 	zero := object{"type": "integer", "enum": []any{0}}
 	switch t {
 	case reflect.TypeFor[Duration]():
-		return anyOf(text("^"+times+"$", "a time, like 250ms or 1m30s"), zero)
+		return anyOf(text("^"+times+"$", "a duration, such as 250ms or 1m30s"), zero)
 	case reflect.TypeFor[Offset]():
-		return text("^-?"+times+"$", "a time ahead or, with a minus, behind")
+		return text("^-?"+times+"$", "a signed duration, such as 8h or -8h")
 	case reflect.TypeFor[Range]():
-		return anyOf(text(`^[0-9a-zµ.]+(\.\.[0-9a-zµ.]+)?$`, "a time, or a range to draw from, like 1ms..5ms"), zero)
+		return anyOf(text(`^[0-9a-zµ.]+(\.\.[0-9a-zµ.]+)?$`, "a duration or range, such as 1ms..5ms"), zero)
 	case reflect.TypeFor[Rate]():
-		return text(`^[0-9.eE+-]+/[smh]$`, "a rate, like 200/s or 10/m")
+		return text(`^[0-9.eE+-]+/[smh]$`, "a rate, such as 200/s or 10/m")
 	case reflect.TypeFor[Limit]():
 		return anyOf(object{"type": "integer", "minimum": 1}, object{"type": "string", "enum": []any{"none"}})
 	case reflect.TypeFor[Setting](), reflect.TypeFor[Expression]():

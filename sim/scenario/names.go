@@ -99,7 +99,7 @@ func plain(text string) string {
 func (n *names) compile(e Expression, truth bool) (*Program, int, error) {
 	text := string(e)
 	if len(text) > maxExpression {
-		return nil, 0, fmt.Errorf("the expression has %d bytes: at most %d", len(text), maxExpression)
+		return nil, 0, fmt.Errorf("the expression is %d bytes long: the maximum is %d", len(text), maxExpression)
 	}
 	if status, err := strconv.Atoi(text); err == nil && n.answer && truth {
 		text = fmt.Sprintf("status == %d", status)
@@ -157,7 +157,7 @@ func (r *resolver) Visit(node *ast.Node) {
 		}
 	case *ast.CallNode:
 		if word := wordOf(n.Callee); word != "" && !r.made[n] {
-			r.fault(n, "%s is no function: write %s", word, results[word].form)
+			r.fault(n, "%s is not a function: write %s", word, results[word].form)
 		}
 	}
 }
@@ -234,7 +234,7 @@ func (r *resolver) path(node *ast.Node, n *ast.MemberNode) {
 	case what == "" || isField && len(args) == 1 && (word == "outcomes" || word == "stats" && r.mayBeGroup(args[0])):
 		return // a field of the result
 	case isField:
-		r.fault(n.Property, "%s lacks the %s: write %s", word, what, results[word].form)
+		r.fault(n.Property, "%s is missing the %s: write %s", word, what, results[word].form)
 	case literal && !slices.Contains(known, name.Value):
 		r.fault(n.Property, "%s", unknown(what, name.Value, known))
 	}

@@ -24,7 +24,7 @@ type Duration time.Duration
 func (d *Duration) UnmarshalText(text []byte) error {
 	v, err := parseTime(string(text))
 	if err == nil && v < 0 {
-		err = fmt.Errorf("time %s is negative", text)
+		err = fmt.Errorf("duration %s is negative", text)
 	}
 	*d = Duration(v)
 	return err
@@ -53,11 +53,11 @@ func parseTime(text string) (time.Duration, error) {
 	v, err := time.ParseDuration(text)
 	switch {
 	case err != nil && plainNumber.MatchString(text):
-		return 0, fmt.Errorf("time %s lacks a unit: ns, us, ms, s, m or h", text)
+		return 0, fmt.Errorf("duration %s is missing a unit: use ns, us, ms, s, m or h", text)
 	case err != nil:
-		return 0, fmt.Errorf("%q is not a time: write one like 250ms, 1m30s or 2h", text)
+		return 0, fmt.Errorf("invalid duration %q: want a value such as 250ms, 1m30s or 2h", text)
 	case v > MaxTime || v < -MaxTime:
-		return 0, fmt.Errorf("time %s is out of range: at most %s", text, shortTime(MaxTime))
+		return 0, fmt.Errorf("duration %s is out of range: the maximum is %s", text, shortTime(MaxTime))
 	}
 	return v, nil
 }
@@ -131,10 +131,10 @@ func (r *Rate) UnmarshalText(text []byte) error {
 	}
 	var err error
 	if r.Count, err = strconv.ParseFloat(count, 64); err != nil || r.Per == 0 || !plainNumber.MatchString(count) {
-		return fmt.Errorf("%q is not a rate: write one like 200/s, 10/m or 1/h", text)
+		return fmt.Errorf("invalid rate %q: want a value such as 200/s, 10/m or 1/h", text)
 	}
 	if !(r.Count > 0) || r.Count/r.Per.Seconds() > MaxRate || r.Mean() > MaxTime {
-		return fmt.Errorf("%s is out of range: over 0, at most %d/s, at least one in %s", text, MaxRate, shortTime(MaxTime))
+		return fmt.Errorf("%s is out of range: want at most %d/s and at least one per %s", text, MaxRate, shortTime(MaxTime))
 	}
 	return nil
 }
@@ -146,7 +146,7 @@ func (r Rate) MarshalText() ([]byte, error) {
 			return fmt.Appendf(nil, "%s/%s", strconv.FormatFloat(r.Count, 'g', -1, 64), u.name), nil
 		}
 	}
-	return nil, fmt.Errorf("rate of %v in %v has no unit: a second, a minute or an hour", r.Count, r.Per)
+	return nil, fmt.Errorf("a rate of %v per %v cannot be written: the unit must be a second, a minute or an hour", r.Count, r.Per)
 }
 
 // Mean returns the mean time between two events.
@@ -182,7 +182,7 @@ func (l *Limit) UnmarshalText(text []byte) error {
 	}
 	n, err := strconv.ParseInt(string(text), 10, 64)
 	if err != nil || n < 1 || n > cluster.MaxNodeLimit {
-		return fmt.Errorf("%q is not a limit: write a number from 1 to %d, or none", text, cluster.MaxNodeLimit)
+		return fmt.Errorf("invalid limit %q: want a number from 1 to %d, or none", text, cluster.MaxNodeLimit)
 	}
 	*l = Limit(n)
 	return nil

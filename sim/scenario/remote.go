@@ -9,15 +9,15 @@ import (
 // file its nodes, groups and rules are ALIAS-NAME, such as far-d1.
 type Remote struct {
 	Alias string `yaml:",key"`
-	// SkipUnavailable lets a search succeed without this cluster, whatever its error: false by default.
+	// SkipUnavailable lets a search succeed without this cluster, whatever error it returns. Default: false.
 	SkipUnavailable bool `yaml:"skip_unavailable"`
-	// Latency of one message to or from this cluster, one way: that of the local cluster by default.
+	// Latency is the one-way latency to and from this cluster. Default: the local cluster's latency.
 	Latency *Range `yaml:"latency"`
-	// Cluster has its nodes, settings and indices. Here the default is one manager and one data node.
+	// Cluster configures the remote cluster's nodes, settings and indices. Default: one manager and one data node.
 	Cluster Cluster `yaml:"cluster"`
-	// Groups that it has from the start.
+	// Groups defines the remote cluster's initial workload groups.
 	Groups []Group `yaml:"groups"`
-	// Rules that it has from the start.
+	// Rules defines the remote cluster's initial rules.
 	Rules []Rule `yaml:"rules"`
 }
 
@@ -91,7 +91,7 @@ func (f *File) RequireLocal(message string) error {
 
 // remoteWarnings names what cannot apply to cross-cluster searches, which arrive without a principal.
 func (f *File) remoteWarnings() (warnings Faults) {
-	const text = "warning: this %s applies only to searches sent directly to %s: unlike OpenSearch's security plugin, wlmsim forwards no user to a remote cluster"
+	const text = "warning: this %s applies only to searches sent directly to %s: unlike OpenSearch's security plugin, wlmsim does not forward the user to a remote cluster"
 	for _, r := range f.Remotes {
 		for _, g := range r.Groups {
 			if g.By != "" && g.By != "group" {

@@ -12,11 +12,11 @@ func TestRemoteValidationErrors(t *testing.T) {
 	const far = "remotes: {far: {groups: {g: {}}}}\n"
 	for text, want := range map[string]string{
 		"remotes: {eu-west: {}}": "invalid alias",
-		"remotes: {d1: {}}":      "already stands for nodes",
+		"remotes: {d1: {}}":      "reserved for selecting nodes",
 		"groups: {g: {}}\nremotes: {far: {rules: {r: {group: g, indices: [logs]}}}}": `2:36: unknown group "g"`,
-		far + "groups: {far-h: {}}":                                   "a name of remote cluster far",
+		far + "groups: {far-h: {}}":                                   "belongs to remote cluster far",
 		far + "steps: [{at: 0s, put_group: far-g, node_limit: 1}]":    "via far-m1",
-		far + "steps: [{at: 0s, put_group: h, via: far-m1}]":          "on far it is far-h",
+		far + "steps: [{at: 0s, put_group: h, via: far-m1}]":          "on far, use far-h",
 		far + `steps: [{at: 0s, search: s, index: "fra:*"}]`:          `unknown remote cluster "fra"`,
 		far + `steps: [{at: 0s, search: s, index: "far:log"}]`:        `did you mean "far:logs"`,
 		far + "steps: [{at: 0s, link: [far, far-d1], loss: 1}]":       "far-d1 is on two sides",
@@ -30,5 +30,5 @@ func TestRemoteValidationErrors(t *testing.T) {
 func TestRemotePerUserLimitGetsAWarning(t *testing.T) {
 	f, err := scenario.Parse("remote.yaml", []byte("remotes: {far: {groups: {g: {node_limit: 1, by: username}}}}"))
 	require.NoError(t, err)
-	require.ErrorContains(t, f.Warnings(), "forwards no user")
+	require.ErrorContains(t, f.Warnings(), "does not forward the user")
 }

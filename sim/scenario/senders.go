@@ -128,7 +128,7 @@ func (f *File) unmatchedRules() (warnings Faults) {
 	}
 	for i, r := range f.Rules {
 		if !t.matched[i] && len(t.byIndex) > 0 {
-			warnings = append(warnings, f.Fault("rules."+r.Name, "warning: rule %q of group %q matches no search of this file: check its users, roles and indices", r.Name, r.Group))
+			warnings = append(warnings, f.Fault("rules."+r.Name, "warning: rule %q of group %q matches no search in this file: check its users, roles and indices", r.Name, r.Group))
 		}
 	}
 	return warnings
@@ -146,7 +146,7 @@ func (f *File) unmatchedPatterns() (warnings Faults) {
 			patterns = f.origin.traces[l.Trace].indices
 		}
 		if i := slices.IndexFunc(patterns, func(p string) bool { return !strings.Contains(p, ":") && declared.Shards(p) == 0 }); i >= 0 {
-			warnings = append(warnings, f.Fault("load."+l.Name+".index", "warning: pattern %q matches no index, so its searches return at once", patterns[i]))
+			warnings = append(warnings, f.Fault("load."+l.Name+".index", "warning: pattern %q matches no index, so its searches return immediately", patterns[i]))
 		}
 	}
 	return warnings

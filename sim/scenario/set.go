@@ -111,7 +111,7 @@ func (a *assigner) into(v reflect.Value, rest, path string, r rules) {
 	case v.Kind() == reflect.Slice && v.Type().Elem().Kind() == reflect.Struct:
 		a.item(v, rest, path)
 	case v.Kind() == reflect.Slice:
-		a.refuse("%s is a list without names: set it as a whole, like %s=[a, b]", last(path), path)
+		a.refuse("%s is a list of unnamed items: set the whole list, as in %s=[a, b]", last(path), path)
 	default:
 		a.refuse("%s is a single value and has no %q", last(path), rest)
 	}

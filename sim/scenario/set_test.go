@@ -99,24 +99,24 @@ func TestErrorsOfSet(t *testing.T) {
 		file      *scenario.File
 		set, want string
 	}{
-		{f, "groups.analytics.node_limit=0", `--set:1:29: node_limit: "0" is not a limit: write a number from 1 to 2147483647, or none`},
+		{f, "groups.analytics.node_limit=0", `--set:1:29: node_limit: invalid limit "0": want a number from 1 to 2147483647, or none`},
 		{f, "groups.analytic.node_limit=5", `--set:1:1: unknown name in groups "analytic": did you mean "analytics"?`},
-		{f, "groups.2.by=role", `unknown name in groups "2": one of analytics`},
-		{f, "steps.20.at=1s", `unknown name in steps "20": one of lag, one, two, three, or a number from 1 to 8`},
+		{f, "groups.2.by=role", `unknown name in groups "2": want one of analytics`},
+		{f, "steps.20.at=1s", `unknown name in steps "20": want one of lag, one, two, three, or a number from 1 to 8`},
 		{f, "clutser.data=5", `unknown key "clutser": did you mean "cluster"?`},
-		{f, "load.nightly.via.m1=1", `via is a list without names: set it as a whole, like load.nightly.via=[a, b]`},
+		{f, "load.nightly.via.m1=1", `via is a list of unnamed items: set the whole list, as in load.nightly.via=[a, b]`},
 		{f, "seed.x=1", `seed is a single value and has no "x"`},
 		{f, "load.nightly.for.x=1s", `for is a single value and has no "x"`},
 		{f, "seed", `"seed" is not an assignment: write PATH=VALUE on one line`},
 		{f, "=5", `"=5" is not an assignment: write PATH=VALUE on one line`},
 		{f, "seed=", `--set:1:6: the file is empty`},
 		{f, "seed=[", `this [ has no ]`},
-		{f, "switches.counters=plane", `--set:1:19: unknown value of counters "plane": one of safe, plain`},
-		{f, "steps.one.search=two", `id "two" is used twice`},
-		{f, "steps.lag.id=log", `file.yaml:22:20: unknown earlier step that lasts "lag"`},
+		{f, "switches.counters=plane", `--set:1:19: unknown value of counters "plane": want one of safe, plain`},
+		{f, "steps.one.search=two", `duplicate id "two"`},
+		{f, "steps.lag.id=log", `file.yaml:22:20: unknown earlier fault, search or point in time "lag"`},
 		{f, "expect=[two.statos == 1]", `--set:1:13: unknown field "statos": did you mean "status"?`},
 		{explored, "explore.actors.frist.1.user=x", `unknown name in actors "frist": did you mean "first"?`},
-		{explored, "explore.actors.first.first.takes=-1s", `--set:1:34: takes: time -1s is negative`},
+		{explored, "explore.actors.first.first.takes=-1s", `--set:1:34: takes: duration -1s is negative`},
 	} {
 		got, err := test.file.Set(test.set)
 		require.IsType(t, scenario.Faults{}, err, test.set)

@@ -25,13 +25,13 @@ func TestThenChecksTheStepWithTheFile(t *testing.T) {
 	require.NoError(t, err, "the file's own search is known")
 
 	for text, want := range map[string]string{
-		"search: one":              `step:1:9: id "one" is used twice`,
+		"search: one":              `step:1:9: duplicate id "one"`,
 		"search: a, group: lte":    `step:1:19: unknown group "lte": did you mean "late"?`,
 		"search: a, grup: late":    `step:1:12: unknown key "grup": did you mean "group"?`,
 		"search: a, end: one":      "search and end in one step",
 		"search: [":                "step:1",
 		"crash: m9":                `step:1:8: unknown node "m9"`,
-		"{search: a, expect: 5 +}": `step:1:23: the expression ends too early`,
+		"{search: a, expect: 5 +}": `step:1:23: unexpected end of expression`,
 	} {
 		_, err := g.Then(second, text)
 		require.ErrorContains(t, err, want, text)

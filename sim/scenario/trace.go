@@ -142,7 +142,7 @@ func (f *File) checkTrace(l *Load) Faults {
 	}
 	if l.Via.Word == ViaTrace {
 		if len(t.nodes) == 0 {
-			c.at(path, "via: trace needs a node column in %s", l.Trace)
+			c.at(path, "via: trace requires a node column in %s", l.Trace)
 		}
 		for _, node := range t.nodes {
 			c.word(path, "node", node, c.file.NodeNames())

@@ -56,14 +56,14 @@ func (f *File) stepWarnings() (warnings Faults) {
 			err = step.PutSettings.Change().CheckMaxRules()
 		}
 		if err != nil {
-			warnings = append(warnings, f.Fault(fmt.Sprintf("steps[%d]", i), "warning: this request gets a 400, as from OpenSearch: %v", err))
+			warnings = append(warnings, f.Fault(fmt.Sprintf("steps[%d]", i), "warning: this request gets a 400, as it would from OpenSearch: %v", err))
 		}
 	}
 	return warnings
 }
 
 func (f *File) rejectedUpstream(path, what string, err error) Fault {
-	return f.Fault(path, "warning: wlmsim uses this %s, but OpenSearch would reject it: %v", what, err)
+	return f.Fault(path, "warning: wlmsim accepts this %s, but OpenSearch would reject it: %v", what, err)
 }
 
 // applyIfValid ignores errors, which [Parse] reports.

@@ -43,8 +43,8 @@ func (f *File) countRequests() (total float64, faults Faults) {
 	for i := range f.Load {
 		l := &f.Load[i]
 		if requests := f.requestsOf(l); math.IsInf(requests, 0) {
-			faults = append(faults, f.Fault("load."+l.Name, "load %s can loop while no time passes: think and cluster.latency are 0s, "+
-				"and a search can end at once, as when it is throttled; set think, such as 1ms", l.Name))
+			faults = append(faults, f.Fault("load."+l.Name, "load %s could loop forever without advancing the clock: think and cluster.latency are 0s, "+
+				"and a search can finish instantly, for example when throttled; set think to 1ms or so", l.Name))
 		} else {
 			add("load."+l.Name, requests)
 		}
@@ -53,7 +53,7 @@ func (f *File) countRequests() (total float64, faults Faults) {
 		add(fmt.Sprintf("steps[%d]", i), float64(max(1, s.Times)*max(1, cmp.Or(s.Search, &Search{}).Searches)))
 	}
 	if total > maxRequests {
-		faults = append(faults, f.Fault(largestPath, "a run would send about %.0f searches and other requests: at most %d; shorten this part or slow it down", total, maxRequests))
+		faults = append(faults, f.Fault(largestPath, "a run would send about %.0f searches and other requests: the maximum is %d; reduce this duration or rate", total, maxRequests))
 	}
 	return total, faults
 }
@@ -153,9 +153,9 @@ func (f *File) checkConcurrency() Faults {
 		clients[l.From] += l.Clients
 		switch {
 		case bursts[l.From] > maxBurst:
-			return Faults{f.Fault("load."+l.Name, "bursts would start %d concurrent searches: at most %d", bursts[l.From], maxBurst)}
+			return Faults{f.Fault("load."+l.Name, "bursts would start %d concurrent searches: the maximum is %d", bursts[l.From], maxBurst)}
 		case clients[l.From] > maxClients:
-			return Faults{f.Fault("load."+l.Name, "loads would start %d clients together: at most %d", clients[l.From], maxClients)}
+			return Faults{f.Fault("load."+l.Name, "loads would run %d concurrent clients: the maximum is %d", clients[l.From], maxClients)}
 		}
 	}
 	return nil
@@ -180,7 +180,7 @@ func (f *File) checkRunTime() Faults {
 		}
 	}
 	if end > maxRunTime {
-		return Faults{f.Fault(lastPath, "a run would last %v: at most %v, since even idle nodes exchange heartbeats", end, maxRunTime)}
+		return Faults{f.Fault(lastPath, "a run would last %v: the maximum is %v, because even idle nodes exchange heartbeats", end, maxRunTime)}
 	}
 	return nil
 }

@@ -85,6 +85,18 @@ func refused(c *simtest.Cluster, searches int) (n int) {
 	return n
 }
 
+func TestThrottleAndRefuseAreOneRoute(t *testing.T) {
+	withApps(t, func(_ *simtest.Cluster, alice, bob app) {
+		bob.do(`PUT /_wlmsim/throttle {"next": 3}`)
+		require.Equal(t, 429, alice.do(search).status)
+		for _, name := range []string{"throttle", "refuse"} {
+			require.JSONEq(t, `{"kind": "throttle", "next": 2}`, bob.do("GET /_wlmsim/%s", name).body)
+		}
+		bob.do("DELETE /_wlmsim/throttle")
+		require.Equal(t, 200, alice.do(search).status)
+	})
+}
+
 func TestRefusalsHoldForTheCluster(t *testing.T) {
 	withApps(t, func(c *simtest.Cluster, alice, bob app) {
 		bob.do(`PUT /_wlmsim/refuse {"next": 3}`)
@@ -170,7 +182,7 @@ func TestTheWarningNamesWhatIsNotEvaluated(t *testing.T) {
 		alice.do(`PUT /logs/_doc/1 {"n": 1, "from": "::1"}`)
 		for body, want := range map[string]string{
 			`{"query": {"term": {"n": 1}}, "explain": false}`:           `^$`,
-			`{"query": {"match": {"n": 2}}}`:                            `not evaluated query \[match\]"$`,
+			`{"query": {"match": {"n": 2}}}`:                            `did not evaluate query \[match\]"$`,
 			`{"query": {"bool": {"must_not": {"prefix": {"n": "1"}}}}}`: `query \[prefix\]`,
 			`{"query": {"term": {"from": "10.0.0.0/8"}}}`:               `field \[from\] of type \[ip\]`,
 			`{"aggs": {"a": {"max": {"field": "n"}}}, "highlight": {}}`: `\[highlight\] and aggregation \[a\] of type \[max\]`,

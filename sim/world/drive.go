@@ -19,7 +19,7 @@ import (
 )
 
 // ErrExited is returned by [Drive] if the body ended its goroutine, as FailNow does.
-var ErrExited = errors.New("the test function ended its goroutine (runtime.Goexit)")
+var ErrExited = errors.New("the test function called runtime.Goexit")
 
 // PanicError is returned by [Drive] if the body panicked.
 type PanicError struct {
@@ -102,7 +102,7 @@ func (c *Cluster) Client() *netsim.Host { return c.w.net.Host("client") }
 func (c *Cluster) Address(name string) (string, error) {
 	m := c.w.member(name)
 	if m == nil {
-		return "", fmt.Errorf("unknown node %s: one of %s", name, strings.Join(c.Nodes(), ", "))
+		return "", fmt.Errorf("unknown node %s: want one of %s", name, strings.Join(c.Nodes(), ", "))
 	}
 	return m.host.Name() + ":" + strconv.Itoa(m.port(httpPort)), nil
 }
@@ -159,7 +159,7 @@ func (c *Cluster) Release(node string, step probe.Step) error {
 		}
 		c.w.event(history.Event{Kind: history.FaultEnd, Node: node, Detail: "hold " + string(step)})
 		if !l.node.Holds().Release(step) {
-			return fmt.Errorf("%s of %s is not held: the node was started again since", step, node)
+			return fmt.Errorf("%s on %s is not held: the node has restarted", step, node)
 		}
 		return nil
 	})

@@ -188,7 +188,7 @@ func (c *Cluster) Settle(leader string) error {
 			l := m.current.Load()
 			err = l.node.TransferLeadership(w.Context(), leader)
 			if err == nil {
-				err = fmt.Errorf("node %s leads and not %s", m.name, leader)
+				err = fmt.Errorf("the leader is %s, want %s", m.name, leader)
 			}
 		}
 		switch {

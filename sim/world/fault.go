@@ -102,7 +102,7 @@ func (w *world) sides(sides []scenario.Side) ([][]string, error) {
 				return nil, err
 			}
 			if slices.Contains(named, m[0].name) {
-				return nil, errors.New(m[0].name + " leads at this moment and is on two sides")
+				return nil, errors.New(m[0].name + " is currently the leader, so it is on two sides")
 			}
 			for _, one := range m {
 				named = append(named, one.name)
@@ -232,7 +232,7 @@ func (w *world) failCounts(node string, f *scenario.Fail) {
 	w.StartFault(&player.Fault{Text: history.CountsFailOn + node, End: func() { w.countFaults.Remove(one) }}, &f.Lasting)
 }
 
-var errCountFails = errors.New("the counting of rejections fails on this node")
+var errCountFails = errors.New("injected failure of this node's throttle counters")
 
 // countFault returns the function that a node's throttle calls before it counts a
 // rejection. It is nil if the file has no such faults.

@@ -62,21 +62,21 @@ func PlayableLive(f *scenario.File) error {
 	checkNetwork := func(path, what string, n scenario.Network) {
 		for key, rate := range map[string]float64{"loss": n.Loss, "duplicate": n.Duplicate, "reorder": n.Reorder} {
 			if rate > 0 {
-				found = append(found, f.Fault(path+"."+key, "%s with %s: %v needs the simulated network: a live run plays latency and partitions (a link with loss: 1)", what, key, rate))
+				found = append(found, f.Fault(path+"."+key, "%s with %s: %v requires the simulated network: a live run supports only latency and partitions (a link with loss: 1)", what, key, rate))
 			}
 		}
 	}
 	checkNetwork("cluster", "a cluster", f.Cluster.Network)
 	for i, s := range f.Steps {
 		if s.Link != nil && s.Link.Loss != 1 {
-			checkNetwork(fmt.Sprintf("steps[%d]", i), "step link", s.Link.Network)
+			checkNetwork(fmt.Sprintf("steps[%d]", i), "a link step", s.Link.Network)
 		}
 	}
 	if f.Explore != nil {
-		found = append(found, f.Fault("explore", "explore needs the simulated scheduler: a live run plays steps and load"))
+		found = append(found, f.Fault("explore", "explore requires the simulated scheduler: a live run supports only steps and load"))
 	}
 	if len(f.Remotes) > 0 {
-		found = append(found, f.Fault("remotes", "remotes need the simulated network: a live run has one cluster"))
+		found = append(found, f.Fault("remotes", "remotes require the simulated network: a live run has only one cluster"))
 	}
 	if found == nil {
 		return nil
@@ -119,5 +119,5 @@ func (w *world) callerContext() context.Context {
 // withholdTimed takes back the verdict of an invariant that the wall clock cannot decide.
 func withholdTimed(checks []Check) {
 	i := slices.IndexFunc(checks, func(c Check) bool { return c.Name == string(scenario.ContextsEnd) })
-	checks[i].Verdict, checks[i].Message = check.NotChecked, "it compares exact times, which needs the simulated clock"
+	checks[i].Verdict, checks[i].Message = check.NotChecked, "it compares exact times, which requires the simulated clock"
 }

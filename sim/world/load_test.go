@@ -85,6 +85,7 @@ rules: {logs: {group: g, indices: [logs]}}
 load: {t: {via: m1, trace: t.csv, from: 1s}}
 expect:
   - load.t.sent == 4 and load.t.refused == 1 and load.t.served == 3
+  - load.t.throttled == 1 and load.t.throttled_share == 25%
   - load.t.latency.max > 1s
 `), 0o600))
 	f, err := scenario.Read(path)

@@ -77,7 +77,7 @@ func (w *world) drain() (healed time.Time, unanswered error) {
 		healed = time.Now()
 	})
 	if !answered {
-		unanswered = fmt.Errorf("requests without an answer %v after the last fault ended: %s", bound, listEvents(w.record.unanswered()))
+		unanswered = fmt.Errorf("requests without a response %v after the last fault ended: %s", bound, listEvents(w.record.unanswered()))
 		w.Cancel()
 		w.Clients.Wait()
 	}
@@ -205,7 +205,7 @@ func unsettledMember(m *member, leader string, names []string, version uint64) e
 	case m.w.log == nil && !slices.Equal(known, names):
 		return fmt.Errorf("node %s has %s in its state, want %s", m.name, list(known), list(names))
 	case n.Coordinator().Running() > 0:
-		return fmt.Errorf("node %s still coordinates %d searches", m.name, n.Coordinator().Running())
+		return fmt.Errorf("node %s still has searches in flight (%d)", m.name, n.Coordinator().Running())
 	}
 	return nil
 }

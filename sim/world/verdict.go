@@ -37,9 +37,9 @@ func (w *world) breaks(invariants []Check) []Check {
 		case check.Failed, check.ExpectedFailure:
 			invariant.Verdict = check.ExpectedFailure
 		case check.Passed:
-			c.Verdict, c.Message = check.Failed, invariant.Name+" holds, but the file says that it breaks"
+			c.Verdict, c.Message = check.Failed, invariant.Name+" holds, but is listed under breaks"
 		default:
-			c.Verdict, c.Message = check.Inconclusive, fmt.Sprintf("the file says that %s breaks, but it is %s", name, invariant.Verdict)
+			c.Verdict, c.Message = check.Inconclusive, fmt.Sprintf("%s is listed under breaks, but it is %s", name, invariant.Verdict)
 		}
 		checks = append(checks, c)
 	}

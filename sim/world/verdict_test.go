@@ -104,7 +104,7 @@ expect:
 6 never one.status == 429: passed
 7 never one.status == 200: failed: expectation failed: one.status is 200, expected not 200
 8 fails one.status == 429: expected failure: one.status is 200, expected 429
-9 fails one.status == 200: failed: one.status == 200 is true, but the file says that it fails: remove fails if the bug is fixed
+9 fails one.status == 200: failed: one.status == 200 is true, but is marked as an expected failure: remove fails if the bug is fixed
 `, judged(r))
 	holds(t, run(t, "expect: [{fails: state.m1.version == 0}]"))
 }
@@ -118,9 +118,9 @@ func TestAStepAfterOneThatDoesNotEndDoesNotBegin(t *testing.T) {
   - {after: next, at: 1s, crash: d1}
 `)
 	require.Equal(t, check.Inconclusive, r.Verdict)
-	require.Equal(t, `4 search: inconclusive: the step did not begin: it comes after held, which has not ended
-6 crash: inconclusive: the step did not begin: it comes after next, which has not ended
-5 expect: inconclusive: the step did not begin: it comes after stuck, which has not ended
+	require.Equal(t, `4 search: inconclusive: the step never started: it waits for held, which has not ended
+6 crash: inconclusive: the step never started: it waits for next, which has not ended
+5 expect: inconclusive: the step never started: it waits for stuck, which has not ended
 `, judged(r))
 }
 
@@ -128,7 +128,7 @@ func TestAStepThatCannotStartMakesTheRunInconclusive(t *testing.T) {
 	for text, want := range map[string]string{
 		"{at: 2s, delay: applier.published, node: d1}":  "delay: inconclusive: the step at 2s failed: node d1 is down",
 		"{at: 2s, clock: d9, by: 1h}":                   "clock: inconclusive: the step at 2s failed: node d9 has not joined yet",
-		"{at: 2s, link: [leader, m1, m2, m3], loss: 1}": "link: inconclusive: the step at 2s failed: m1 leads at this moment and is on two sides",
+		"{at: 2s, link: [leader, m1, m2, m3], loss: 1}": "link: inconclusive: the step at 2s failed: m1 is currently the leader, so it is on two sides",
 	} {
 		r := run(t, "steps:\n  - {at: 1s, crash: d1}\n  - "+text+"\n  - {at: 9s, join: d9}\n")
 		require.Equal(t, check.Inconclusive, r.Verdict)
@@ -227,8 +227,8 @@ func TestWhatWasNotAnsweredCannotBeUsed(t *testing.T) {
   - {at: 6s, search: page, page_of: first}
 `)
 	require.Equal(t, check.Inconclusive, r.Verdict)
-	require.Equal(t, `4 search: inconclusive: the step at 3s failed: open_pit point has not been answered with a point in time
-5 end: inconclusive: the step at 4s failed: open_pit point has not been answered with a point in time
-7 search: inconclusive: the step at 6s failed: search first has not been answered with a scroll id
+	require.Equal(t, `4 search: inconclusive: the step at 3s failed: open_pit point has not returned a point in time
+5 end: inconclusive: the step at 4s failed: open_pit point has not returned a point in time
+7 search: inconclusive: the step at 6s failed: search first has not returned a scroll ID
 `, judged(r))
 }

@@ -204,7 +204,7 @@ func (w *world) leader() *member {
 	return leader
 }
 
-var errNoLeader = errors.New("there is no leader at this moment")
+var errNoLeader = errors.New("there is currently no leader")
 
 // resolve returns the members that a step names: a node, the leader, all local ones or a remote cluster. It returns
 // an error if there is no leader, or if the node has not joined yet.
@@ -233,7 +233,7 @@ func (w *world) awaitReady() error {
 	defer cancel()
 	for _, m := range w.list() {
 		if err := m.current.Load().node.Ready(ctx); err != nil {
-			return fmt.Errorf("node %s was not ready within %v of its start: %w", m.name, w.settleBound(), err)
+			return fmt.Errorf("node %s was not ready within %v of starting: %w", m.name, w.settleBound(), err)
 		}
 	}
 	return nil
