@@ -80,7 +80,7 @@ func (c *bucketsDistinct) checkBucket(e *history.Event, r request) {
 			return
 		}
 		if principal == "" {
-			c.failIn(windowsOfNames(o.user, o.role), "a search without a principal has a principal's bucket", "%v, group %s by %s, search %s, bucket %016x", incarnationOf(e), e.Group, attribute, e.Search, e.Bucket)
+			c.failIn(windowsOfNames(o.user, o.role), "a search without a principal was charged to a principal's bucket", "%v, group %s by %s, search %s, bucket %016x", incarnationOf(e), e.Group, attribute, e.Search, e.Bucket)
 			return
 		}
 	}
@@ -104,7 +104,7 @@ func (c *bucketsDistinct) match(e *history.Event, s space, principal string) {
 	case has && bucket != e.Bucket:
 		c.failIn(windowsOfNames(principal), "one principal has two buckets", "%v, group %s by %s, buckets %016x and %016x, search %s", s.incarnation, s.group, s.attribute, bucket, e.Bucket, e.Search)
 	case !has && c.pairCount == c.most:
-		c.inconclusive("there are more than %d buckets of principals", c.most)
+		c.inconclusive("there are more than %d per-principal buckets", c.most)
 	case !has:
 		c.pairCount++
 		p.bucketOf[principal], p.ownerOf[e.Bucket] = e.Bucket, principal

@@ -47,7 +47,7 @@ func TestBucketsDistinct(t *testing.T) {
 		{name: "attributes are apart", events: events(look("s", "bob", nil, "username", 1), look("t", "bob", ab, "role", 2), look("u", "bob", nil, "group", 3)), want: check.Passed},
 		{name: "nodes are apart", events: events(look("s", "bob", nil, "username", 1), look("t", "bob", nil, "username", 2, onNode("m2"))), want: check.Passed},
 		{name: "incarnations are apart", events: events(look("s", "bob", nil, "username", 1), look("t", "bob", nil, "username", 2, inIncarnation(2))), want: check.Passed},
-		{name: "a search without a principal", events: events(look("s", "", ab, "username", 1)), want: check.Failed, message: "a search without a principal has a principal's bucket: "},
+		{name: "a search without a principal", events: events(look("s", "", ab, "username", 1)), want: check.Failed, message: "a search without a principal was charged to a principal's bucket: "},
 		{name: "an unknown principal", events: events(noted, at(probe.AcquireBegin, "s", bucket(1), detail("username"))), want: check.Inconclusive, message: "the principal of search s on node m1 is unknown"},
 		{name: "a nested search has the outer one's principal", events: events(nested("s", "s/1", 1), look("t", "bob", nil, "username", 1)), want: check.Passed},
 		{name: "a nested search of a nested one", events: events(nested("s", "s/1/2", 2), look("t", "bob", nil, "username", 1)), want: check.Failed, message: two},
@@ -69,5 +69,5 @@ func TestBucketsDistinctIsInconclusiveBeyondMaxPrincipals(t *testing.T) {
 	}
 	r := c.Finish(&check.Facts{})
 	require.Equal(t, check.Inconclusive, r.Verdict)
-	require.Equal(t, "there are more than 2 buckets of principals", r.Message)
+	require.Equal(t, "there are more than 2 per-principal buckets", r.Message)
 }

@@ -99,7 +99,7 @@ func checksOf(m *model, names []scenario.Invariant) []Check {
 	}
 	for _, name := range names {
 		if !slices.ContainsFunc(all, func(c Check) bool { return c.Name() == name }) {
-			panic(fmt.Sprintf("check: %q is no invariant", name))
+			panic(fmt.Sprintf("check: unknown invariant %q", name))
 		}
 	}
 	return slices.DeleteFunc(all, func(c Check) bool { return !slices.Contains(names, c.Name()) })

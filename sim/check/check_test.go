@@ -28,7 +28,7 @@ func TestSelectedChecksKeepTheirOrder(t *testing.T) {
 	require.Len(t, all, 2)
 	require.Equal(t, scenario.PermitsReturn, all[0].Name())
 	require.Equal(t, scenario.Settles, all[1].Name())
-	require.PanicsWithValue(t, `check: "guess" is no invariant`, func() { check.All(wlm.Switches{}, "guess") })
+	require.PanicsWithValue(t, `check: unknown invariant "guess"`, func() { check.All(wlm.Switches{}, "guess") })
 }
 
 func TestChecksWithoutTheirFactsAreNotChecked(t *testing.T) {
@@ -81,7 +81,7 @@ func TestAllChecksPassForACorrectRun(t *testing.T) {
 
 func TestAMessageHasTheFirstCaseAndTheNumberOfOthers(t *testing.T) {
 	r := runCheck(wlm.Switches{}, scenario.PermitsBounded, events(acquired("one", 2, 1), acquired("two", 3, 1)), &check.Facts{})
-	require.Equal(t, "a bucket held more permits than its search's limit, or none: "+
+	require.Equal(t, "a bucket's permit count was zero or over the limit after an acquire: "+
 		"node m1, incarnation 1, group g, bucket 0000000000000007, search one: 2 held, limit 1 in version 0, at 0s; and 2 more", r.Message)
 }
 

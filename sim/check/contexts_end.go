@@ -52,7 +52,7 @@ func (c *contextsEnd) Observe(e *history.Event) {
 	}
 	opens := !known || e.Search == x.opener && keepAlive != "" // its other shards can arrive much later
 	if idle := e.At - x.released; !opens && x.users == 0 && idle >= x.keepAlive {
-		c.fail("a scroll or a point in time outlived its keep-alive", "%v, context %s, search %s: unused for %v, keep-alive %v, at %v",
+		c.fail("a scroll or point in time outlived its keep-alive", "%v, context %s, search %s: unused for %v, keep-alive %v, at %v",
 			key.incarnation, id, e.Search, idle, x.keepAlive, e.At)
 	}
 	if d, err := time.ParseDuration(keepAlive); err == nil {

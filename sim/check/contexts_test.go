@@ -11,7 +11,7 @@ import (
 )
 
 func TestContextsEnd(t *testing.T) {
-	const late = "a scroll or a point in time outlived its keep-alive: "
+	const late = "a scroll or point in time outlived its keep-alive: "
 	step := func(s probe.Step, after time.Duration, what string, more ...func(*history.Event)) history.Event {
 		e := at(s, "page", append(more, detail(what))...)
 		e.At = after

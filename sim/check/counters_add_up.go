@@ -84,7 +84,7 @@ func (c *countersAddUp) judge(l *Incarnation) {
 	given := uint64(c.given[name])
 	if inStats+ofGone+uncounted != given || throttled != given {
 		c.fail("the throttled counters do not add up to the number of 429s",
-			"%v refused %d searches: %d are counted, %d were counted on deleted groups, %d were not counted; %d searches ended as throttled",
+			"%v throttled %d: %d counted, %d counted against deleted groups, %d not counted; the coordinator recorded %d as throttled",
 			name, given, inStats, ofGone, uncounted, throttled)
 	}
 }

@@ -154,11 +154,15 @@ func (m *model) possibleDecisions(s *modelSearch) []decision {
 	if s.notified.ever(not(hasOwners)) {
 		possible = append(possible, m.decide(s, g, 0))
 	}
-	gated := m.switches.Gate == wlm.GateListener && s.notified.ever(not(hasLimits))
-	if gated || s.read.ever(not(modeEnabled)) || m.mayInheritExemption(s) {
+	if m.maySkipThrottle(s) || m.mayInheritExemption(s) {
 		possible = append(possible, free)
 	}
 	return possible
+}
+
+// maySkipThrottle reports whether the gate or the mode can have let a search pass.
+func (m *model) maySkipThrottle(s *modelSearch) bool {
+	return m.switches.Gate == wlm.GateListener && s.notified.ever(not(hasLimits)) || s.read.ever(not(modeEnabled))
 }
 
 // decide returns the decision for a search that is subject to the limits of its group.
@@ -183,7 +187,17 @@ func (m *model) exempt(s *modelSearch) bool {
 		return m.switches.Scroll != wlm.ScrollCharged
 	}
 	return m.switches.Nested == wlm.NestedExempt && s.parent != nil &&
-		(s.parent.decision.hasPermit() || s.parent.decision.result == onlyMonitored)
+		(s.parent.decision.hasPermit() || s.parent.decision.result == onlyMonitored || m.passesExemption(s.parent))
+}
+
+// passesExemption reports whether a search was certainly exempted from a limit, and with it
+// the searches nested in it.
+func (m *model) passesExemption(s *modelSearch) bool {
+	if !s.limited || !m.exempt(s) || m.maySkipThrottle(s) {
+		return false
+	}
+	limits := s.read.Group(s.group).Throttling
+	return limitOf(limits.NodeLimit) > 0 || limitOf(limits.SharedLimit) > 0 && !s.notified.ever(not(hasOwners))
 }
 
 // mayInheritExemption reports whether a search is nested in one that was exempt from a limit.

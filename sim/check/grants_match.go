@@ -10,6 +10,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/wlm"
 )
 
 // grantsMatch: nodes with the same view of the cluster agree on the owner of a shared
@@ -18,7 +19,8 @@ import (
 type grantsMatch struct {
 	modelCheck
 	owners    map[bucketInView]string // up to [MaxPrincipals]
-	open      map[grantID]openGrant
+	open      map[grantID][]openGrant // oldest first
+	abandoned map[request]bool        // names of ended searches whose request may still be granted
 	settled   bool
 	lastFault time.Duration // when a fault last began or ended
 }
@@ -29,14 +31,17 @@ type bucketInView struct {
 	nodes string
 }
 
+// grantID is what events tell about a permit. It is not unique: the searches of a multi-search
+// or a repeated step reuse a name, and a request can overtake the previous release.
 type grantID struct {
-	owner *Witness
+	owner  *Witness
+	bucket uint64
 	request
 }
 
 // openGrant is a permit that its owner still counts.
 type openGrant struct {
-	search *modelSearch // nil if it had ended before the grant
+	search *modelSearch // nil if it may have ended before the grant
 	newest *version     // of the owner at the grant
 	at     time.Duration
 }
@@ -57,17 +62,48 @@ func (c *grantsMatch) observeRequest(s *modelSearch) {
 
 func (c *grantsMatch) observeGrant(owner *Witness, e *history.Event) {
 	if c.open == nil {
-		c.open, c.owners = map[grantID]openGrant{}, map[bucketInView]string{}
+		c.open, c.owners = map[grantID][]openGrant{}, map[bucketInView]string{}
 	}
-	id := grantID{owner, request{e.Detail, e.Search}}
+	id := grantID{owner, e.Bucket, request{e.Detail, e.Search}}
 	s := c.model.searches[id.request]
-	if _, reused := c.open[id]; reused {
-		s = nil // the events do not tell two searches with one name apart
+	if c.abandoned[id.request] {
+		s = nil
 	}
-	c.open[id] = openGrant{s, owner.newest, e.At}
-	if s != nil && s.views[owner] != nil {
+	c.open[id] = append(c.open[id], openGrant{s, owner.newest, e.At})
+	if s == nil {
+		return
+	}
+	s.grant, s.earlierGrants = id, len(c.open[id])-1
+	if s.views[owner] != nil {
 		c.checkOwner(s.views[owner], e)
 	}
+}
+
+// observeEnd remembers a search that stopped waiting for an owner, so that its late grant
+// is not attributed to the next search with its name.
+func (c *grantsMatch) observeEnd(s *modelSearch) {
+	unanswered := s.ownerSaid == "" || s.ownerSaid == wlm.SharedSilent
+	if s.views == nil || !unanswered || s.grant.owner != nil {
+		return
+	}
+	if c.abandoned == nil || len(c.abandoned) == MaxPrincipals {
+		c.abandoned = map[request]bool{}
+	}
+	c.abandoned[request{s.node.node, s.name}] = true
+}
+
+// closeOldest removes the oldest permit with an ID, and returns its search or nil. Only the
+// newest can still be in use.
+func (c *grantsMatch) closeOldest(id grantID) *modelSearch {
+	grants := c.open[id]
+	if len(grants) == 0 {
+		return nil
+	}
+	c.open[id] = grants[1:]
+	if len(grants) == 1 {
+		delete(c.open, id)
+	}
+	return grants[0].search
 }
 
 // checkOwner checks who granted a permit, unless the view of that node was changing.
@@ -78,7 +114,7 @@ func (c *grantsMatch) checkOwner(view *version, e *history.Event) {
 	}
 	key := bucketInView{e.Bucket, strings.Join(nodes, ", ")}
 	if cmp.Or(c.owners[key], e.Node) != e.Node || !slices.Contains(nodes, e.Node) {
-		c.fail("a shared bucket was served by a node that does not own it", "group %s, search %s: granted by %s, and before by %s, both among %s, at %v",
+		c.fail("a shared bucket was served by a node that does not own it", "group %s, search %s: granted by %s, previously by %s; eligible owners: %s, at %v",
 			e.Group, e.Search, e.Node, cmp.Or(c.owners[key], "none"), key.nodes, e.At)
 	}
 	if len(c.owners) < MaxPrincipals {
@@ -87,9 +123,8 @@ func (c *grantsMatch) checkOwner(view *version, e *history.Event) {
 }
 
 func (c *grantsMatch) observeReturn(owner *Witness, e *history.Event) {
-	id := grantID{owner, request{e.Detail, e.Search}}
-	s := c.open[id].search
-	delete(c.open, id)
+	id := grantID{owner, e.Bucket, request{e.Detail, e.Search}}
+	s := c.closeOldest(id)
 	if s == nil || s.decision.result != admittedShared || s.merged || s.released || s.node.ended {
 		return
 	}
@@ -102,10 +137,8 @@ func (c *grantsMatch) observeReturn(owner *Witness, e *history.Event) {
 
 // observeDenial checks that a node that denies owning a bucket has kept no permit for a search.
 func (c *grantsMatch) observeDenial(s *modelSearch) {
-	for owner := range s.views {
-		if c.open[grantID{owner, request{s.node.node, s.name}}].search == s {
-			c.fail("an owner counts a shared permit that it denied", "%v, owner %s, at %v", s, owner.node, c.model.now)
-		}
+	if len(c.open[s.grant]) > s.earlierGrants {
+		c.fail("an owner counts a shared permit that it denied", "%v, owner %s, at %v", s, s.grant.owner.node, c.model.now)
 	}
 }
 
@@ -131,10 +164,10 @@ func (c *grantsMatch) checkReclaimed(owner *Witness, l *Incarnation) {
 		counted += g.Shared
 	}
 	ids := slices.SortedFunc(maps.Keys(c.open), func(a, b grantID) int {
-		return cmp.Or(cmp.Compare(a.node, b.node), cmp.Compare(a.search, b.search))
+		return cmp.Or(cmp.Compare(a.node, b.node), cmp.Compare(a.search, b.search), cmp.Compare(a.bucket, b.bucket))
 	})
 	for _, id := range ids {
-		g := c.open[id]
+		g := c.open[id][0]
 		idle := c.model.now - max(g.at, c.lastFault)
 		if g.search != nil {
 			idle = min(idle, c.model.now-g.search.endedAt)

@@ -41,7 +41,7 @@ func (c *historyLinearizable) Observe(*history.Event)   {}
 
 func (c *historyLinearizable) Finish(f *Facts) Result {
 	if f.Operations == nil {
-		c.notChecked("the operations on groups were not recorded")
+		c.notChecked("group operations were not recorded")
 	}
 	tries := MaxSearch
 	for _, name := range namesIn(f.Operations) {
@@ -275,14 +275,14 @@ func unexplained(steps []step) string {
 		return !ok && decided
 	})
 	if i == len(ends) {
-		return "all of them together"
+		return "no single operation is responsible"
 	}
 	for j := range steps {
 		if s := &steps[j]; s.answer != unknown && s.Return == ends[i] {
-			return fmt.Sprintf("the first operation without an explanation is %v", s)
+			return fmt.Sprintf("the first operation that cannot be linearized is %v", s)
 		}
 	}
-	return "all of them together"
+	return "no single operation is responsible"
 }
 
 // until returns the operations up to a time. Those that had no answer then have an

@@ -56,6 +56,8 @@ type modelSearch struct {
 	decision         decision
 	ownerSaid        string
 	views            map[*Witness]*version // of all nodes, when it requested a shared permit
+	grant            grantID               // of its shared permit
+	earlierGrants    int                   // with that ID, still open at its grant
 	merged, released bool
 
 	response *coordinator.Response
@@ -151,6 +153,7 @@ func (m *model) endSearch(s *modelSearch) {
 	}
 	delete(m.searches, request{s.node.node, s.name})
 	s.endedAt = m.now
+	m.grants.observeEnd(s)
 	if s.read != nil && !s.node.untracked {
 		m.admission.checkResponse(s)
 		m.stats.expectSearch(s)

@@ -58,7 +58,7 @@ func (c *oneOutcome) Observe(e *history.Event) {
 	switch r := requestOf(e); e.Kind {
 	case history.RequestSent:
 		if _, known := c.open[r]; known {
-			c.inconclusive("search %s was sent to node %s a second time before its answer was there", r.search, r.node)
+			c.inconclusive("search %s was sent to node %s again before its response arrived", r.search, r.node)
 		}
 		c.open[r] = sent{}
 	case string(probe.CoordinatorRead):
@@ -92,7 +92,7 @@ func (c *oneOutcome) begin(e *history.Event, r request) {
 func (c *oneOutcome) answer(e *history.Event, r request) {
 	s, known := c.open[r]
 	if !known {
-		c.fail("a client received an answer to a search that was not in progress", "node %s, search %s, status %d, at %v", e.Node, e.Search, e.Status, e.At)
+		c.fail("a client received a response to a search that was not in progress", "node %s, search %s, status %d, at %v", e.Node, e.Search, e.Status, e.At)
 		return
 	}
 	k := kindOf(e.Status, s.rejected)
@@ -102,7 +102,7 @@ func (c *oneOutcome) answer(e *history.Event, r request) {
 	}
 	c.unbegun[e.Node]++
 	if k == completed {
-		c.fail("a client received an answer to a search that no coordinator started", "node %s, search %s, status %d, at %v", e.Node, e.Search, e.Status, e.At)
+		c.fail("a client received a response to a search that no coordinator started", "node %s, search %s, status %d, at %v", e.Node, e.Search, e.Status, e.At)
 	}
 }
 
@@ -131,7 +131,7 @@ func (c *oneOutcome) of(l incarnation) *tally {
 
 func (c *oneOutcome) Finish(f *Facts) Result {
 	for _, r := range c.unanswered() {
-		c.fail("the client of a search received no answer", "node %s, search %s", r.node, r.search)
+		c.fail("a client received no response to its search", "node %s, search %s", r.node, r.search)
 	}
 	if f.Incarnations == nil {
 		c.notChecked("the nodes' outcomes were not read")
@@ -157,7 +157,7 @@ func (c *oneOutcome) unanswered() []request {
 func (c *oneOutcome) judge(l *Incarnation) {
 	name := incarnation{l.Node, l.Number}
 	if l.Running > 0 {
-		c.inconclusive("%d searches are still running on %v", l.Running, name)
+		c.inconclusive("searches are still running on %v: %d", name, l.Running)
 		return
 	}
 	t := c.of(name)
@@ -170,7 +170,7 @@ func (c *oneOutcome) judge(l *Incarnation) {
 	// A coordinator that is closing fails searches without starting them.
 	total, spare := outcomes[completed]+outcomes[throttled]+outcomes[failed], c.unbegun[l.Node]
 	if total < t.begun || total > t.begun+spare {
-		c.fail("a coordinator does not have exactly one outcome for each search", "%v: %d outcomes, %d searches started, %d sent but not started", name, total, t.begun, spare)
+		c.fail("a coordinator does not have exactly one outcome for each search", "%v: %d ended, %d started, %d sent but not started", name, total, t.begun, spare)
 		return
 	}
 	for k := completed; k < kinds; k++ {
@@ -180,7 +180,7 @@ func (c *oneOutcome) judge(l *Incarnation) {
 		}
 		if outcomes[k] < t.seen[k] || outcomes[k] > most {
 			c.fail("a coordinator's outcomes differ from those that its clients saw",
-				"%v: %s %d, but clients saw %d, and %d searches had no answer", name, kindNames[k], outcomes[k], t.seen[k], t.seen[unseen])
+				"%v: %s %d, but clients saw %d, and %d got no response", name, kindNames[k], outcomes[k], t.seen[k], t.seen[unseen])
 		}
 	}
 }

@@ -141,7 +141,7 @@ func (c *permitsBounded) Observe(e *history.Event) {
 		}
 	case probe.Released:
 		if !known {
-			c.fail("a permit was released that was not held", "%v, group %s, search %s, at %v", p.incarnation, e.Group, e.Search, e.At)
+			c.fail("a search released a permit that it did not hold", "%v, group %s, search %s, at %v", p.incarnation, e.Group, e.Search, e.At)
 			return
 		}
 		c.release(p, use)
@@ -151,15 +151,15 @@ func (c *permitsBounded) Observe(e *history.Event) {
 // compare checks that the throttle used the limit that the search had read.
 func (c *permitsBounded) compare(e *history.Event, read limitRead, limit int) {
 	if e.Limit != limit || e.Version != read.version {
-		c.fail("a search was checked against another limit than that of the state it read",
-			"%v, group %s, search %s: against %d of version %d, but it had read %d in version %d, at %v", incarnationOf(e), e.Group, e.Search, e.Limit, e.Version, limit, read.version, e.At)
+		c.fail("a search was checked against a different limit from the one it read",
+			"%v, group %s, search %s: limit %d in version %d, but it read %d in version %d, at %v", incarnationOf(e), e.Group, e.Search, e.Limit, e.Version, limit, read.version, e.At)
 	}
 }
 
 // within checks what a node has counted itself.
 func (c *permitsBounded) within(e *history.Event, p permit) {
 	if e.Held < 1 || e.Held > e.Limit {
-		c.fail("a bucket held more permits than its search's limit, or none",
+		c.fail("a bucket's permit count was zero or over the limit after an acquire",
 			"%v, group %s, bucket %016x, search %s: %d held, limit %d in version %d, at %v", p.incarnation, e.Group, e.Bucket, e.Search, e.Held, e.Limit, e.Version, e.At)
 	}
 }
@@ -177,7 +177,7 @@ func (c *permitsBounded) admit(e *history.Event, p permit, use permitUse) {
 	c.permits[p] = use
 	o.change(use.limit, 1)
 	if most := o.limit(); o.held > most {
-		c.failIn(c.windowsOfExcess(p, most), "more searches held a permit of one bucket at the same time than their limits allow",
+		c.failIn(c.windowsOfExcess(p, most), "a bucket had more concurrent searches than its limit allows",
 			"%v, group %s, bucket %016x, search %s: %d of %d, at %v", p.incarnation, e.Group, e.Bucket, e.Search, o.held, most, e.At)
 	}
 }

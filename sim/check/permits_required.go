@@ -139,6 +139,9 @@ func (c *permitsRequired) mode(e *history.Event) *modeInForce {
 // read decides whether a search needs a permit.
 func (c *permitsRequired) read(e *history.Event, r request) {
 	t, mode := coordinator.ThrottledBy(e.Detail), c.mode(e)
+	if e.Limit+t.Shared > 0 && c.exempt(r) { // even while the mode changes
+		return
+	}
 	limit, shared := e.Limit, e.Limit < 1
 	if shared && mode.owner {
 		limit = t.Shared
@@ -157,9 +160,6 @@ func (c *permitsRequired) read(e *history.Event, r request) {
 		case t.By == cluster.ByUsername && user == "", t.By == cluster.ByRole && role == "":
 			return
 		}
-	}
-	if c.exempt(r) {
-		return
 	}
 	c.needs[r] = need{limit, e.Version, t.Monitor, mode.ends, key, mode.gate, shared}
 }
@@ -193,7 +193,7 @@ func (c *permitsRequired) run(e *history.Event, r request) {
 		if !n.gate || !m.gate {
 			open = append(open, NoLimitYet)
 		}
-		c.failIn(open, "a search that needs a permit ran without one", "%v, group %s, search %s: limit %d in version %d, which it had read, at %v",
+		c.failIn(open, "a search that needs a permit ran without one", "%v, group %s, search %s: it read limit %d in version %d, at %v",
 			incarnationOf(e), e.Group, e.Search, n.limit, n.version, e.At)
 	}
 }

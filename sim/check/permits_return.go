@@ -63,10 +63,10 @@ func (c *permitsReturn) Finish(f *Facts) Result {
 func (c *permitsReturn) judge(l *Incarnation) {
 	name := incarnation{l.Node, l.Number}
 	if l.ReleasedAgain > 0 {
-		c.fail("a permit was released twice", "%v, %d times", name, l.ReleasedAgain)
+		c.fail("a permit was released twice", "%v, double releases: %d", name, l.ReleasedAgain)
 	}
 	if l.Running > 0 {
-		c.inconclusive("%d searches are still running on %v", l.Running, name)
+		c.inconclusive("searches are still running on %v: %d", name, l.Running)
 		return
 	}
 	for _, g := range l.Permits {
@@ -80,10 +80,10 @@ func (c *permitsReturn) judge(l *Incarnation) {
 		if g.Held == 0 {
 			continue
 		}
-		c.fail("permits are still held although no search is running", "%v, group %s: %d in %d buckets", name, g.Group, g.Held, g.Buckets)
+		c.fail("permits are still held although no search is running", "%v, group %s: held %d, buckets %d", name, g.Group, g.Held, g.Buckets)
 	}
 	for _, p := range c.left(name) {
-		c.fail("a search did not release its permit although no search is running", "%v, bucket %016x, search %s", name, p.bucket, p.search)
+		c.fail("a finished search never released its permit", "%v, bucket %016x, search %s", name, p.bucket, p.search)
 	}
 }
 

@@ -19,10 +19,10 @@ import (
 )
 
 func TestPermitsBounded(t *testing.T) {
-	const over = "a bucket held more permits than its search's limit, or none: "
-	const many = "more searches held a permit of one bucket at the same time than their limits allow: "
-	const twice = "a permit was released that was not held: "
-	const other = "a search was checked against another limit than that of the state it read: "
+	const over = "a bucket's permit count was zero or over the limit after an acquire: "
+	const many = "a bucket had more concurrent searches than its limit allows: "
+	const twice = "a search released a permit that it did not hold: "
+	const other = "a search was checked against a different limit from the one it read: "
 	sees := func(search string, v uint64, limit int) history.Event {
 		return at(probe.CoordinatorRead, search, version(v), fill(0, limit))
 	}
@@ -60,7 +60,7 @@ func TestAPermitIsReleasedOnce(t *testing.T) {
 	again.ReleasedAgain = 2
 	testAll(t, scenario.PermitsReturn, []testCase{
 		{name: "once", events: events(admittedRun("a")), facts: facts(countersOf(1, 0, 0)), want: check.Passed},
-		{name: "twice", events: events(admittedRun("a")), facts: facts(again), want: check.Failed, message: "a permit was released twice: node m1, incarnation 1, 2 times"},
+		{name: "twice", events: events(admittedRun("a")), facts: facts(again), want: check.Failed, message: "a permit was released twice: node m1, incarnation 1, double releases: 2"},
 	})
 }
 
@@ -163,10 +163,10 @@ func TestPermitsReturn(t *testing.T) {
 	testAll(t, scenario.PermitsReturn, []testCase{
 		{name: "all back", events: events(admittedRun("a")), facts: facts(idle), want: check.Passed},
 		{name: "facts are missing", want: check.NotChecked, message: "the nodes' permits were not read"},
-		{name: "a search is still running", facts: facts(running), want: check.Inconclusive, message: "2 searches are still running on node m1, incarnation 1"},
-		{name: "a bucket is left", facts: facts(left), want: check.Failed, message: "permits are still held although no search is running: node m1, incarnation 1, group g: 3 in 1 buckets"},
+		{name: "a search is still running", facts: facts(running), want: check.Inconclusive, message: "searches are still running on node m1, incarnation 1"},
+		{name: "a bucket is left", facts: facts(left), want: check.Failed, message: "permits are still held although no search is running: node m1, incarnation 1, group g: held 3, buckets 1"},
 		{name: "the throttle has lost a permit", events: events(acquired("a", 1, 1)), facts: facts(idle), want: check.Failed,
-			message: "a search did not release its permit although no search is running: node m1, incarnation 1, bucket 0000000000000007, search a"},
+			message: "a finished search never released its permit: node m1, incarnation 1, bucket 0000000000000007, search a"},
 		{name: "of an incarnation without facts", events: events(acquired("a", 1, 1)), facts: facts(second), want: check.Passed},
 		{name: "permits left on one node while another is busy", facts: facts(running, func() check.Incarnation { l := left; l.Node = "m2"; return l }()),
 			want: check.Failed, message: "permits are still held although no search is running: node m2"},

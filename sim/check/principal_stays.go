@@ -24,13 +24,13 @@ func (c *principalStays) Finish(f *Facts) Result {
 	}
 	switch {
 	case wire == nil:
-		c.notChecked("the run has no name to look for in the messages between nodes")
+		c.notChecked("no search with a user or role sent a request to another node")
 	case wire.Sightings > 0:
 		open := []Window{AnyTime}
 		if wire.OnlyKeys {
 			open = append(open, KeysOfBuckets)
 		}
-		c.failIn(open, "the name of a user or a role left its node", "%s (%d in total)", wire.First, wire.Sightings)
+		c.failIn(open, "a user or role name left its node", "%s (%d in total)", wire.First, wire.Sightings)
 	}
 	return c.result(c.Name())
 }

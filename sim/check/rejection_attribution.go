@@ -55,7 +55,7 @@ func (c *rejectionAttribution) count(e *history.Event, group groupOf, without bo
 	if without && on == cluster.DefaultGroupID {
 		open = []Window{CountersMissing}
 	}
-	c.failIn(open, "a rejection was counted on another group", "%v, search %s of group %s was counted on %s at %v", group.incarnation, e.Search, e.Group, on, e.At)
+	c.failIn(open, "a throttled search was counted against the wrong group", "%v, search %s of group %s was counted against %s at %v", group.incarnation, e.Search, e.Group, on, e.At)
 	c.rejected[groupOf{group.incarnation, on}]++ // so that Finish does not report it again
 }
 
@@ -72,7 +72,7 @@ func (c *rejectionAttribution) Finish(f *Facts) Result {
 		}
 		for _, s := range l.Stats {
 			if n := c.rejected[groupOf{name, s.ID}]; s.Throttled > n {
-				c.fail("a group's throttled counter is higher than its rejections", "%v, group %s: %d counted, %d rejections", name, s.ID, s.Throttled, n)
+				c.fail("a group's total_throttled exceeds its throttled searches", "%v, group %s: %d counted, %d throttled", name, s.ID, s.Throttled, n)
 			}
 		}
 	}

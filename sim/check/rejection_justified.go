@@ -191,18 +191,18 @@ const ownerTimeout = 200 * time.Millisecond
 func (c *rejectionJustified) limitOf(e *history.Event, r request) limitRead {
 	limit, known := c.limits[r]
 	if !known {
-		c.inconclusive("the limit that search %s on node %s has read is unknown", e.Search, e.Node)
+		c.inconclusive("the limit read by search %s on node %s is unknown", e.Search, e.Node)
 	}
 	return limit
 }
 
-// judge fails if a search was refused although its bucket had room. open are the windows
+// judge fails if a search was throttled although its bucket had room. open are the windows
 // in which known bugs do that.
 func (c *rejectionJustified) judge(open []Window, e *history.Event, a attempt) {
 	if a.held >= a.limit {
 		return
 	}
-	c.failIn(open, "a search was refused although its bucket had room", "%v, group %s, bucket %016x, search %s: at most %d of %d permits were held, at %v",
+	c.failIn(open, "a search was throttled although its bucket had room", "%v, group %s, bucket %016x, search %s: at most %d of %d permits were held, at %v",
 		incarnationOf(e), e.Group, e.Bucket, e.Search, a.held, a.limit, e.At)
 }
 

@@ -107,7 +107,7 @@ func (c *rejectionKept) run(e *history.Event, r request) {
 	case e.Kind != history.RequestAnswered:
 		c.failIn(x.open, "a search ran although its bucket was full", "%v, group %s, search %s reached %s at %v", incarnationOf(e), e.Group, e.Search, e.Kind, e.At)
 	case e.Status != 0 && e.Status != http.StatusTooManyRequests:
-		c.fail("a search was not answered with 429 although its bucket was full", "node %s, search %s was answered with %d at %v", e.Node, e.Search, e.Status, e.At)
+		c.fail("a search did not get a 429 although its bucket was full", "node %s, search %s got status %d at %v", e.Node, e.Search, e.Status, e.At)
 	}
 }
 

@@ -19,7 +19,7 @@ func swallowedRun(search string) []history.Event {
 
 func TestRejectionKept(t *testing.T) {
 	const ran = "a search ran although its bucket was full: "
-	const told = "a search was not answered with 429 although its bucket was full: "
+	const told = "a search did not get a 429 although its bucket was full: "
 	testAll(t, scenario.RejectionKept, []testCase{
 		{name: "refused", events: events(refusedRun("a")), want: check.Passed},
 		{name: "admitted", events: events(admittedRun("a")), want: check.Passed},
@@ -34,8 +34,8 @@ func TestRejectionKept(t *testing.T) {
 }
 
 func TestRejectionAttribution(t *testing.T) {
-	const other = "a rejection was counted on another group: "
-	const more = "a group's throttled counter is higher than its rejections: "
+	const other = "a throttled search was counted against the wrong group: "
+	const more = "a group's total_throttled exceeds its throttled searches: "
 	unread := countersOf(0, 1, 0)
 	unread.StatsErr = errors.New("a write was under way")
 	testAll(t, scenario.RejectionAttribution, []testCase{
@@ -64,7 +64,7 @@ func TestCountersAddUp(t *testing.T) {
 		{name: "of a group that was deleted", events: events(refusedRun("a")), facts: facts(countersOf(0, 1, 0)), want: check.Passed},
 		{name: "a search that ran although its bucket was full", events: swallowedRun("a"), facts: facts(countersOf(1, 0, 0, throttledOf("g", 0))), want: check.Passed},
 		{name: "a count is lost", events: events(refusedRun("a")), facts: facts(countersOf(0, 1, 0, throttledOf("g", 0))), want: check.Failed,
-			message: mismatch + "node m1, incarnation 1 refused 1 searches: 0 are counted, 0 were counted on deleted groups, 0 were not counted; 1 searches ended as throttled"},
+			message: mismatch + "node m1, incarnation 1 throttled 1: 0 counted, 0 counted against deleted groups, 0 not counted; the coordinator recorded 1 as throttled"},
 		{name: "counted twice", events: events(refusedRun("a")), facts: facts(countersOf(0, 1, 0, throttledOf("g", 2))), want: check.Failed, message: mismatch},
 		{name: "counted and also uncounted", events: events(refusedRun("a")), facts: facts(countersOf(0, 1, 1, throttledOf("g", 1))), want: check.Failed, message: mismatch},
 		{name: "rejected without an outcome", events: events(refusedRun("a")), facts: facts(countersOf(1, 0, 0, throttledOf("g", 1))), want: check.Failed, message: mismatch},

@@ -44,7 +44,7 @@ func TestPermitsRequired(t *testing.T) {
 		{name: "refused", events: events(on, bobReads, rejected("a"), answered("a", 429)), want: check.Passed},
 		{name: "run after a refusal, which is for rejection_kept", events: events(on, bobReads, rejected("a"), runs("a")), want: check.Passed},
 		{name: "neither admitted nor rejected", events: events(on, bobReads, runs("a")), want: check.Failed,
-			message: ran + "node m1, incarnation 1, group g, search a: limit 1 in version 0, which it had read, at 4ms"},
+			message: ran + "node m1, incarnation 1, group g, search a: it read limit 1 in version 0, at 4ms"},
 		{name: "without either, on no data node", events: events(on, bobReads, at(probe.Merged, "a")), want: check.Failed, message: ran},
 		{name: "failed before the admission", events: events(on, bobReads, answered("a", 400)), want: check.Passed},
 		{name: "its group has no limit", events: events(on, unlimited, runs("a")), want: check.Passed},
@@ -84,7 +84,7 @@ func TestPermitsRequired(t *testing.T) {
 }
 
 func TestRejectionJustified(t *testing.T) {
-	const room = "a search was refused although its bucket had room: "
+	const room = "a search was throttled although its bucket had room: "
 	begins := func(search string, limit int) []history.Event {
 		return []history.Event{at(probe.CoordinatorRead, search, fill(0, limit)), at(probe.AcquireBegin, search, bucket(7))}
 	}
@@ -109,6 +109,6 @@ func TestRejectionJustified(t *testing.T) {
 			at(probe.AcquireBegin, "b", bucket(7), ofGroup("h")), at(probe.Rejected, "b", bucket(7), ofGroup("h"))), want: check.Failed, message: room},
 		{name: "because of another node", events: events(at(probe.Acquired, "a", bucket(7), onNode("m2")), begins("b", 1), rejected("b")), want: check.Failed, message: room},
 		{name: "an observed search needs no permit", events: events(begins("a", 1), at(probe.Observed, "a", bucket(7)), begins("b", 1), rejected("b")), want: check.Failed, message: room},
-		{name: "an unknown limit", events: events(at(probe.AcquireBegin, "b", bucket(7)), rejected("b")), want: check.Inconclusive, message: "the limit that search b on node m1 has read is unknown"},
+		{name: "an unknown limit", events: events(at(probe.AcquireBegin, "b", bucket(7)), rejected("b")), want: check.Inconclusive, message: "the limit read by search b on node m1 is unknown"},
 	})
 }

@@ -120,7 +120,12 @@ func (w *sharedWindows) freed(e *history.Event) {
 		return p.search == request{e.Detail, e.Search} && p.owner == incarnationOf(e)
 	}
 	permits := w.counted[e.Bucket]
-	if i := slices.IndexFunc(permits, same); i >= 0 {
+	// Successive searches can have one name. A release that was lost is the least likely to arrive.
+	i := slices.IndexFunc(permits, func(p countedPermit) bool { return same(p) && p.ended && !p.lost && !p.orphaned })
+	if i < 0 {
+		i = slices.IndexFunc(permits, same)
+	}
+	if i >= 0 {
 		w.counted[e.Bucket] = slices.Delete(permits, i, i+1)
 	}
 	if len(w.counted[e.Bucket]) == 0 {

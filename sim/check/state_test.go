@@ -29,9 +29,9 @@ func applied(v uint64) []history.Event {
 func cleanVersions() []history.Event { return events(applied(0), applied(1), applied(2)) }
 
 func TestVersionsForward(t *testing.T) {
-	const back = "a node's published version went back: "
-	const skipped = "a version was skipped by a listener: "
-	const order = "listeners were notified in another order than before: "
+	const back = "a node published an older cluster state version: "
+	const skipped = "a listener skipped a version: "
+	const order = "the order of listener notifications changed: "
 	const wrong = "a listener was notified of a version that is not the published one: "
 	testAll(t, scenario.VersionsForward, []testCase{
 		{name: "one after the other", events: cleanVersions(), want: check.Passed},
@@ -81,9 +81,9 @@ func TestStatesEqual(t *testing.T) {
 		{name: "equal", facts: of(apply(t, one), apply(t, one), apply(t, one)), want: check.Passed},
 		{name: "one node", facts: of(apply(t, one)), want: check.NotChecked, message: "there is only one node"},
 		{name: "a group differs", facts: of(apply(t, one), apply(t, one), apply(t, two)), want: check.Failed,
-			message: "two nodes have different states: a has version 1, c has version 1; different: group " + one.Group.ID + ", group " + two.Group.ID},
+			message: "two nodes have different states: a has version 1, c has version 1; differences: group " + one.Group.ID + ", group " + two.Group.ID},
 		{name: "the version differs", facts: of(apply(t, one), apply(t, one, two2(), &cluster.DeleteGroup{Name: "other"})), want: check.Failed,
-			message: "two nodes have different states: a has version 1, b has version 3; different: only the version"},
+			message: "two nodes have different states: a has version 1, b has version 3; differences: only the version"},
 		{name: "facts are missing", facts: &check.Facts{Settle: settled}, want: check.NotChecked, message: "the nodes' states were not read"},
 		{name: "the run did not wait", facts: waited, want: check.NotChecked, message: "the run did not wait for the cluster to settle"},
 		{name: "not settled", facts: unsettled, want: check.Inconclusive, message: "the cluster did not settle, so its states may differ: no leader"},
@@ -101,7 +101,7 @@ func TestStatesEqualListsAllDifferences(t *testing.T) {
 	)
 	r := runCheck(wlm.Switches{}, scenario.StatesEqual, nil, &check.Facts{Settle: &check.Settle{}, States: []check.NodeState{{Node: "a", State: a}, {Node: "b", State: b}}})
 	require.Equal(t, check.Failed, r.Verdict)
-	require.Contains(t, r.Message, "different: settings, group "+create("late", "1").Group.ID+", index logs, node d1")
+	require.Contains(t, r.Message, "differences: settings, group "+create("late", "1").Group.ID+", index logs, node d1")
 }
 
 func ptr[T any](v T) *T { return &v }
@@ -110,8 +110,8 @@ func TestPrincipalStays(t *testing.T) {
 	testAll(t, scenario.PrincipalStays, []testCase{
 		{name: "no name found", facts: &check.Facts{Wire: &check.Wire{}}, want: check.Passed},
 		{name: "names found", facts: &check.Facts{Wire: &check.Wire{Sightings: 2, First: "m1 -> d1"}}, want: check.Failed,
-			message: "the name of a user or a role left its node: m1 -> d1 (2 in total)"},
-		{name: "no search for names", want: check.NotChecked, message: "the run has no name to look for in the messages between nodes"},
+			message: "a user or role name left its node: m1 -> d1 (2 in total)"},
+		{name: "no search for names", want: check.NotChecked, message: "no search with a user or role sent a request to another node"},
 	})
 }
 
@@ -119,8 +119,8 @@ func TestSettles(t *testing.T) {
 	testAll(t, scenario.Settles, []testCase{
 		{name: "in time", facts: &check.Facts{Settle: &check.Settle{Bound: 2, Took: 2}}, want: check.Passed},
 		{name: "not settled", facts: &check.Facts{Settle: &check.Settle{Bound: 2, Took: 3, Err: errors.New("two leaders")}}, want: check.Failed,
-			message: "the cluster did not settle: two leaders (gave up after 3ns, the bound is 2ns)"},
-		{name: "too late", facts: &check.Facts{Settle: &check.Settle{Bound: 2, Took: 3}}, want: check.Failed, message: "the cluster settled too late: after 3ns, the bound is 2ns"},
+			message: "the cluster did not settle: two leaders (gave up after 3ns; the limit is 2ns)"},
+		{name: "too late", facts: &check.Facts{Settle: &check.Settle{Bound: 2, Took: 3}}, want: check.Failed, message: "the cluster settled too late: after 3ns; the limit is 2ns"},
 		{name: "the run did not wait", want: check.NotChecked, message: "the run did not wait for the cluster to settle"},
 	})
 }

@@ -41,6 +41,6 @@ func (c *statesEqual) compare(a, b NodeState) {
 		}
 		changes = []string{"only the version"}
 	}
-	c.fail("two nodes have different states", "%s has version %d, %s has version %d; different: %s",
+	c.fail("two nodes have different states", "%s has version %d, %s has version %d; differences: %s",
 		a.Node, a.State.Version(), b.Node, b.State.Version(), strings.Join(changes, ", "))
 }

@@ -52,10 +52,10 @@ func (c *versionsForward) publicationOf(e *history.Event) *publication {
 
 func (c *versionsForward) publish(e *history.Event, p *publication) {
 	if p.published && e.Version <= p.version {
-		c.fail("a node's published version went back", "%v: from %d to %d at %v", incarnationOf(e), p.version, e.Version, e.At)
+		c.fail("a node published an older cluster state version", "%v: from %d to %d at %v", incarnationOf(e), p.version, e.Version, e.At)
 	}
 	if p.published && !p.notified {
-		c.fail("a version was skipped by a listener", "%v: version %d was published before all listeners had %d, at %v", incarnationOf(e), e.Version, p.version, e.At)
+		c.fail("a listener skipped a version", "%v: version %d was published before all listeners had %d, at %v", incarnationOf(e), e.Version, p.version, e.At)
 	}
 	p.version, p.published, p.notified, p.notifiedCount = e.Version, true, false, 0
 }
@@ -68,14 +68,14 @@ func (c *versionsForward) notify(e *history.Event, p *publication) {
 	case !p.complete:
 		p.listeners = append(p.listeners, e.Listener)
 	case p.notifiedCount == len(p.listeners) || p.listeners[p.notifiedCount] != e.Listener:
-		c.fail("listeners were notified in another order than before", "%v, listener %s: version %d, listener number %d of %q, at %v", incarnationOf(e), e.Listener, e.Version, p.notifiedCount+1, p.listeners, e.At)
+		c.fail("the order of listener notifications changed", "%v, listener %s: version %d, listener number %d of %q, at %v", incarnationOf(e), e.Listener, e.Version, p.notifiedCount+1, p.listeners, e.At)
 	}
 	p.notifiedCount++
 }
 
 func (c *versionsForward) end(e *history.Event, p *publication) {
 	if !p.published || e.Version != p.version || p.notified || p.notifiedCount < len(p.listeners) {
-		c.fail("a version was skipped by a listener", "%v: version %d was reported as applied, published %d, %d of %d listeners were notified, at %v", incarnationOf(e), e.Version, p.version, p.notifiedCount, len(p.listeners), e.At)
+		c.fail("a listener skipped a version", "%v: version %d was reported as applied, published %d, %d of %d listeners were notified, at %v", incarnationOf(e), e.Version, p.version, p.notifiedCount, len(p.listeners), e.At)
 	}
 	p.notified, p.complete = true, true
 }

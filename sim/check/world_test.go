@@ -64,9 +64,9 @@ func TestEachKnownBugOfANodeBreaksOnlyItsInvariant(t *testing.T) {
 		{nil, "", ""},
 		{map[string]string{"acquire": "rollback"}, "", ""},
 		{map[string]string{"counters": "plain"}, "", ""},
-		{map[string]string{"missing_counters": "default_group"}, scenario.RejectionAttribution, "a rejection was counted on another group: "},
+		{map[string]string{"missing_counters": "default_group"}, scenario.RejectionAttribution, "a throttled search was counted against the wrong group: "},
 		{map[string]string{"counters": "plain", "count_failure": "swallows_rejection"}, scenario.RejectionKept, "a search ran although its bucket was full: "},
-		{map[string]string{"principal_carrier": "header"}, scenario.PrincipalStays, "the name of a user or a role left its node: "},
+		{map[string]string{"principal_carrier": "header"}, scenario.PrincipalStays, "a user or role name left its node: "},
 		{map[string]string{"principal_join": "comma"}, scenario.BucketsDistinct, "two principals share a bucket: "},
 	} {
 		name := []string{"switches"}

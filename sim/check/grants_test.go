@@ -1,0 +1,36 @@
+package check_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/sim/world"
+)
+
+// Successive searches of a multi-search or a repeated step have the same name in events.
+func TestSharedPermitsOfSearchesWithOneNameAreToldApart(t *testing.T) {
+	const head = "cluster: {managers: 1, data: 1}\ngroups: {g: {shared_limit: 3}}\nsteps:\n"
+	for name, steps := range map[string]string{
+		"a request overtakes the previous release": `
+  - {at: 0s, link: [m1, d1], latency: 1ms..60ms, for: 60s}
+  - {at: 0s, search: s, group: g, via: m1, searches: 100, max_concurrent: 1}`,
+		"a grant arrives after its search timed out": `
+  - {at: 0s, link: [m1, d1], latency: 1ms..250ms, for: 60s}
+  - {at: 0s, search: s, group: g, via: m1, searches: 100, max_concurrent: 1}`,
+		"an earlier release was lost": `
+  - {at: 1s, delay: coordinator.merged, node: m1, by: 1s, for: 1s}
+  - {at: 1s, search: s, group: g, via: m1, every: 90s, times: 2}
+  - {at: 1500ms, link: [m1, rest], loss: 1, for: 2s}`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			f, err := scenario.Parse("f", []byte(head+steps))
+			require.NoError(t, err)
+			r, err := world.Run(f, world.Options{})
+			require.NoError(t, err)
+			require.Equal(t, check.Passed, r.Verdict, "%v", r.Checks)
+		})
+	}
+}
