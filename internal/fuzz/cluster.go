@@ -27,6 +27,10 @@ const (
 
 func (g *generator) writeCluster(withRemote bool) {
 	t := &timeline{generator: g, now: time.Second}
+	if g.chance(12) {
+		g.capacity = 4 + g.IntN(7)
+		g.initial = g.limitsOf(g.capacity)
+	}
 	t.writeNodes()
 	g.writeGroups()
 	if withRemote {
@@ -70,8 +74,12 @@ func (t *timeline) writeNodes() {
 	t.managers = []string{"m1", "m2", "m3"}[:pick(g, 1, 1, 3)]
 	t.data = []string{"d1", "d2", "d3"}[:pick(g, 1, 2, 2, 3)]
 	t.nodes = append(append(t.nodes, t.managers...), t.data...)
+	coordinators := g.maybe(25, "\n  coordinators: 1")
+	if coordinators != "" {
+		t.nodes = append(t.nodes, "c1")
+	}
 	t.diskLoser = pick(g, t.managers...)
-	g.printf("cluster:\n  managers: %d\n  data: %d", len(t.managers), len(t.data))
+	g.printf("cluster:\n  managers: %d\n  data: %d%s", len(t.managers), len(t.data), coordinators)
 	g.printf("  snapshot_threshold: %d%s", pick(g, 4, 20, 8192), g.maybe(5, "\n  storage: bolt"))
 	g.printf("  settings: {wlm.rule.sync_refresh_interval_ms: 1000}%s", g.maybe(10, "\n  workers: 2\n  queue: 2"))
 	g.printf("  indices: {logs: {shards: %d, replicas: %d, takes: {mean: 30ms}%s}, other: {}, gone: {}}",
@@ -138,7 +146,7 @@ func (t *timeline) scrollPage(at time.Duration) {
 func (t *timeline) pointSearch(at time.Duration) { t.search(at, "pit: point") }
 
 func (t *timeline) nestedSearch(at time.Duration) {
-	t.search(at, "index: "+pick(t.generator, "logs, lookups: [other]", "other, lookups: [logs, logs]", "logs, lookups: [gone]"))
+	t.search(at, "index: "+pick(t.generator, "logs, lookups: [other]", "other, lookups: [logs, logs]", "logs, lookups: [gone]")+t.maybe(40, ", lookup_depth: 2"))
 }
 
 func (t *timeline) failingSearch(at time.Duration) {

@@ -24,7 +24,7 @@ func (t *timeline) crashNode() {
 	}
 	// With one manager, a node that moves may know no address that still works.
 	node := t.nearNode()
-	if len(t.nodes) > 3 {
+	if len(t.managers)+len(t.data) > 3 {
 		node += t.maybe(30, ", new_address: true")
 	}
 	t.fault("crash: " + node)

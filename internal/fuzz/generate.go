@@ -22,6 +22,7 @@ type Test struct {
 func Generate(seed uint64, profiles []string) Test {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0x776c6d73696d))}
 	g.printf("seed: %d", seed)
+	g.theme = themeOf(seed)
 	g.writeProfile(profiles)
 	g.writeUsers()
 	g.aim, g.transient = pick(g, 40, 75, 100), g.chance(20)
@@ -42,6 +43,7 @@ type generator struct {
 	*rand.Rand
 	text bytes.Buffer
 
+	theme     theme
 	shared    bool     // the test uses shared limits
 	users     []string // most searches are of the first
 	aim       int      // percentage of searches for the first user's bucket
@@ -82,15 +84,19 @@ func (g *generator) writeProfile(given []string) {
 	switch {
 	case len(given) > 0:
 		profile = pick(g, given...)
+	case g.theme == rollback:
+		g.printf("switches: {acquire: rollback}")
+	case g.theme == firstLimit && g.chance(50):
+		g.printf("switches: {gate: none}")
 	case g.chance(20):
 		profile = pick(g, wlm.ProfileReviewed, wlm.ProfileSubmitted)
-	case g.chance(15):
+	case g.chance(8):
 		g.printf("switches: {acquire: rollback}")
 	case g.chance(10):
 		g.printf("switches: {%s}", pick(g, "nested: charged", "gate: none", "role_choice: first"))
 	}
 	g.printf("profile: %q", profile)
-	g.shared = profile == wlm.Profile310 && g.chance(50) // the pull request had none
+	g.shared = profile == wlm.Profile310 && g.theme != rollback && g.chance(50) // the pull request had none
 }
 
 // writeUsers declares users whose names and roles are easy to confuse.
@@ -118,10 +124,13 @@ func (g *generator) writeUsers() {
 // writeGroups declares group a, at which the test aims, another group b, and rules.
 func (g *generator) writeGroups() {
 	limits := g.initial
-	if g.chance(8) {
+	if g.theme == mixed && g.chance(8) {
 		limits = "" // the test's changes add the first limit
 	}
 	other, _ := g.limits()
+	if g.theme == firstLimit {
+		limits, other = "", ""
+	}
 	g.printf("groups:\n  a: {%s}\n  b: {%s}", limits, pick(g, limits, other, ""))
 	if g.ruled = g.chance(35); g.ruled {
 		g.printf("rules:\n  first: {group: a, %s}", pick(g, "indices: [logs]", `indices: ["lo*"]`, fmt.Sprintf("users: [%+q]", g.users[0])))
@@ -132,6 +141,10 @@ func (g *generator) writeGroups() {
 // limits returns the settings of a limited group, and how many searches fill a bucket.
 func (g *generator) limits() (text string, capacity int) {
 	capacity = pick(g, 1, 1, 1, 2, 2, 2, 3)
+	return g.limitsOf(capacity), capacity
+}
+
+func (g *generator) limitsOf(capacity int) (text string) {
 	switch {
 	case !g.shared || g.chance(15):
 		text = fmt.Sprintf("node_limit: %d", capacity)
@@ -142,7 +155,7 @@ func (g *generator) limits() (text string, capacity int) {
 		text = fmt.Sprintf("node_limit: %d, shared_limit: %d", node, capacity-node)
 	}
 	text += ", by: " + pick(g, "group", "username", "role")
-	return text + ", resiliency_mode: " + pick(g, "enforced", "enforced", "soft", "monitor"), capacity
+	return text + ", resiliency_mode: " + pick(g, "enforced", "enforced", "soft", "monitor")
 }
 
 // aimed returns the fields of a search for the first user's bucket of a group.
@@ -175,6 +188,9 @@ func (g *generator) change(group string) string {
 		"delete_group: " + pick(g, group, "b"),
 		g.setMode(pick(g, "monitor_only", "disabled")),
 		"get_stats: " + group,
+	}
+	if g.shared {
+		changes = append(changes, "put_group: "+group+", shared_limit: "+pick(g, "1", "2", "none"))
 	}
 	if g.ruled {
 		changes = append(changes, pick(g, "delete_rule: first", "put_rule: first, group: b, indices: [logs]", `put_rule: third, group: b, indices: ["log*"]`))

@@ -23,25 +23,18 @@ type race struct {
 
 // writeRace writes two to four actors, and returns how many schedules to explore.
 func (g *generator) writeRace() (schedules int) {
-	r := &race{generator: g, whole: g.chance(8), group: "a"}
-	var actors [][]string
+	r := &race{generator: g, whole: g.theme == mixed && g.chance(14), group: "a"}
 	settings := ""
-	switch limits, _ := g.limits(); {
-	case g.chance(12):
-		r.group = "late" // for the registration lag
-		actors = append(actors, r.thenSearch("put_group: late, "+limits))
-	case g.chance(8):
+	if g.theme == enabling {
 		settings = ", settings: {wlm.workload_group.mode: monitor_only}"
-		actors = append(actors, r.thenSearch(g.setMode("enabled")))
 	}
 	g.printf("cluster: {managers: 1, data: 2, indices: {logs: {}, other: {}, gone: {}}%s}", settings)
 	g.writeGroups()
 	g.printf("explore:\n  observe: {running: permits.m1.a.held}")
 	r.writeBefore()
-	r.same = g.maybe(45, r.fields())
-	actors = append(actors, pick(g, r.searcher, r.searcher, r.searcher, r.searcher, r.searcher, r.changer)())
-	for n := pick(g, 2, 2, 2, 2, 2, 2, 2, 2, 2, 3, 3, 4); len(actors) < n; {
-		actors = append(actors, pick(g, r.searcher, r.searcher, r.searcher, r.searcher, r.changer, r.changer, r.changer, r.canceller)())
+	actors := r.leadActors()
+	for n := pick(g, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 3, 3, 4); len(actors) < n; {
+		actors = append(actors, pick(g, r.searcher, r.searcher, r.searcher, r.changer, r.changer, r.changer, r.canceller)())
 	}
 	g.printf("  actors:")
 	for i, actions := range actors {
@@ -54,10 +47,17 @@ func (g *generator) writeRace() (schedules int) {
 	return nodeSchedules
 }
 
-// writeBefore fills the bucket until no, one or two permits are left.
+// writeBefore fills the bucket until few permits or none are left.
 func (r *race) writeBefore() {
 	r.printf("  before:\n    - {delete_index: gone}")
-	for range r.capacity - pick(r.generator, 0, 0, 1, 1, 1, 2) {
+	if r.theme == contexts {
+		r.printf("    - {search: scrolled, index: logs, scroll: 5m, size: 1}\n    - {open_pit: point, index: logs, keep_alive: 5m}")
+	}
+	free := pick(r.generator, 0, 0, 1, 1, 1, 2)
+	if r.theme == rollback || r.theme == refill || r.theme == lateRelease {
+		free = pick(r.generator, 1, r.capacity)
+	}
+	for range r.capacity - free {
 		r.printf("    - {search: %s%s, index: logs, hold: true}", r.newID(), r.aimed("a"))
 	}
 }
@@ -66,12 +66,14 @@ func (r *race) writeBefore() {
 func (r *race) fields() string {
 	text := r.sender(r.group)
 	switch {
+	case r.theme == contexts:
+		return text + pick(r.generator, ", page_of: scrolled", ", page_of: scrolled", ", pit: point", ", index: logs, scroll: 1m, size: 1")
 	case r.chance(20):
 		return text + ", index: gone"
 	case r.whole:
 		return text + ", index: logs, via: " + pick(r.generator, "m1", "d1", "d2") + r.maybe(40, ", takes: 50ms, timeout: 10ms")
 	}
-	return text + ", index: logs" + r.maybe(8, ", lookups: [other]")
+	return text + ", index: logs" + r.maybe(8, ", lookups: [other]"+r.maybe(30, ", lookup_depth: 2"))
 }
 
 func (r *race) search() string {
