@@ -14,8 +14,9 @@
 //
 // There is one idea: remove something from the file, or make a number smaller. If the file
 // is still valid and still fails, go on from there, until nothing more can be removed.
-// The exception is an expectation that failed in an exploration. It was written for the whole
-// scenario, so only its schedule is shortened.
+// The exception is a failed expectation. It was written for the whole scenario, so only the
+// schedule is shortened. A run is still shrunk if its switches cause the failure: each
+// smaller file must then meet the expectation without them.
 //
 // Invariants, which the tests name by number:
 //

@@ -24,7 +24,7 @@ func (s *Shrunk) Repeat(path string) string {
 // comments above it:
 //
 //	# check: rejection_attribution
-//	# message: a rejection was counted on another group: ...
+//	# message: a throttled search was counted against the wrong group: ...
 //	# schedule: update applier first×4 second×4 applier
 //	# repeat: wlmsim explore lag.reviewed.yaml --schedule 'update applier ...'
 //
@@ -67,7 +67,7 @@ func Read(path string) (*scenario.File, Failure, error) {
 		}
 	}
 	if failure.Check == "" || how == "" {
-		err = errors.Join(err, errors.New("the comments above the file must have check, and schedule or seed"))
+		err = errors.Join(err, errors.New("the file's header comments must have check, and either schedule or seed"))
 	}
 	if err != nil {
 		return nil, Failure{}, fmt.Errorf("%s: %w", path, err)

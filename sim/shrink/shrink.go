@@ -38,6 +38,9 @@ type Shrunk struct {
 	Failure Failure
 	Tried   int  // files that were run or explored
 	Least   bool // nothing can be removed; false: there was no time to find out
+	// Whole reports that the scenario was kept, since a smaller one could fail its
+	// expectation for another reason.
+	Whole bool
 }
 
 // prober looks for the failure of a larger file in a smaller one, and returns how it fails.
@@ -78,14 +81,17 @@ func shrink(ctx context.Context, f *scenario.File, failed *result.Result, probe 
 	again := s.try(func(g *scenario.File) { prepare(g, failed.Exploration) })
 	switch {
 	case ctx.Err() != nil:
-		return nil, fmt.Errorf("there was no time to see it fail again: %w", context.Cause(ctx))
+		return nil, fmt.Errorf("timed out before reproducing the failure: %w", context.Cause(ctx))
 	case !again:
 		return nil, ErrNothing
 	}
-	round := s.shortenSchedule
 	if failed.Exploration == nil || !failure.OfExpectation() {
-		round = s.round
 		s.bySwitches = len(s.File.Switches) > 0 && !s.failsWithoutSwitches(s.File)
+	}
+	s.Whole = failure.OfExpectation() && !s.bySwitches
+	round := s.round
+	if s.Whole {
+		round = s.shortenSchedule // a run has none
 	}
 	for round() {
 	}
@@ -172,7 +178,8 @@ func InProcess(_ context.Context, f *scenario.File, seed uint64) (*result.Result
 // seeds is how many seeds a smaller file is run with.
 const seeds = 3
 
-// Run shrinks a file that failed in a run, whose result is failed.
+// Run shrinks a file that failed in a run, whose result is failed. If an expectation
+// failed, the scenario is kept whole unless its switches are the cause.
 func Run(ctx context.Context, f *scenario.File, failed *result.Result, run Runner) (*Shrunk, error) {
 	once := func(f *scenario.File, last Failure, seed uint64) (Failure, bool) {
 		if r, err := run(ctx, f, seed); err == nil {

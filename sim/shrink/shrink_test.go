@@ -54,6 +54,27 @@ expect: [{never: first == 200 and second == 200}]
 	require.Equal(t, check.Failed, again.Verdict)
 }
 
+// Without the first search or the group, the second would get 200 whatever the limit is.
+func TestFailedExpectationOfRunKeepsItsCause(t *testing.T) {
+	f, err := scenario.Parse("f", []byte(`cluster: {managers: 1, data: 1}
+groups: {g: {node_limit: 2}}
+steps:
+  - {at: 0s, search: first, group: g, takes: 2s}
+  - {at: 1s, search: second, group: g, expect: 429}
+`))
+	require.NoError(t, err)
+	r, err := world.Run(f, world.Options{})
+	require.NoError(t, err)
+	small, err := shrink.Run(t.Context(), f, r, shrink.InProcess)
+	require.NoError(t, err)
+	require.True(t, small.Whole)
+	fixed, err := scenario.Parse("f", small.Text("f"), "groups.g.node_limit=1")
+	require.NoError(t, err)
+	r, err = world.Run(fixed, world.Options{})
+	require.NoError(t, err)
+	require.Equal(t, check.Passed, r.Verdict)
+}
+
 // Invariants 1 and 2 for runs.
 func TestARunShrinks(t *testing.T) {
 	f := read(t, "regression/a-search-refuses-itself.yaml", "profile=3.10", "under={}", "expect=[alone.status == 200]")
@@ -167,7 +188,7 @@ func TestTheTimeIsOver(t *testing.T) {
 	require.Empty(t, small.File.Load)
 	require.NotEmpty(t, small.File.Steps)
 	_, err = shrink.Run(ctx, f, r, run)
-	require.ErrorContains(t, err, "no time to see it fail again")
+	require.ErrorContains(t, err, "timed out before reproducing")
 }
 
 // Nothing is shrunk where less in the file would show less, or where nothing fails again.
