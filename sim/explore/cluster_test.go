@@ -58,14 +58,14 @@ func TestTheKnownBugIsFoundInAWholeCluster(t *testing.T) {
 // The tests are a normal build, in which a schedule may not lead to the same outcome again.
 func TestAFailureOfAWholeClusterSaysHowOftenItCameBack(t *testing.T) {
 	r := run(t, read(t, wholeLagFile, "expect=[{never: default == 0}]"), explore.Options{Schedules: 3})
-	require.Regexp(t, `forbidden outcome is possible: .*\ncame back ([0-9]|10) of 10 times`, strings.Join(problems(r), "\n"))
+	require.Regexp(t, `forbidden outcome is possible: .*\nreproduced in ([0-9]|10) of 10 replays`, strings.Join(problems(r), "\n"))
 }
 
 func TestAScheduleWithAnUnknownThreadListsTheThreadsOfACluster(t *testing.T) {
 	for _, row := range []struct{ actors, thread, want string }{
 		{
 			"a: [{search: one}]", "applier",
-			`unknown thread "applier": one of [a m1.applier d1.applier leader m1>d1.gossip m1>d1.raft d1>m1.gossip d1>m1.raft m1>d1.gossip.2 m1>d1.raft.2 d1>m1.gossip.2 d1>m1.raft.2 m1>d1.gossip.3 m1>d1.raft.3 d1>m1.gossip.3 d1>m1.raft.3]`,
+			`unknown thread "applier": want one of [a m1.applier d1.applier leader m1>d1.gossip m1>d1.raft d1>m1.gossip d1>m1.raft m1>d1.gossip.2 m1>d1.raft.2 d1>m1.gossip.2 d1>m1.raft.2 m1>d1.gossip.3 m1>d1.raft.3 d1>m1.gossip.3 d1>m1.raft.3]`,
 		},
 		{"a: [{search: one}, {crash: d1}]", "time", `d1>m1.raft.3]`},
 	} {

@@ -28,7 +28,7 @@ type chooser interface {
 }
 
 // errTooLong means that an execution reached its maximum number of steps.
-var errTooLong = errors.New("the schedule has more steps than the bound")
+var errTooLong = errors.New("the schedule exceeds the step limit")
 
 // errWarmedUp ends an execution without a chooser, which only starts the node.
 var errWarmedUp = errors.New("the node has started")
@@ -159,7 +159,7 @@ func (x *execution) observeEnd(env scenario.Env) {
 	for _, p := range x.observe {
 		v, err := p.Eval(vars)
 		if err != nil {
-			x.problem = fmt.Sprintf("a value cannot be observed: %v", err)
+			x.problem = fmt.Sprintf("cannot evaluate an observed value: %v", err)
 			return
 		}
 		x.values = append(x.values, v)

@@ -92,19 +92,19 @@ type Options struct {
 func (o *Options) Check() error {
 	var faults []error
 	if o.Schedules < 0 {
-		faults = append(faults, fmt.Errorf("%d schedules: 1 or more, or 0 for no bound", o.Schedules))
+		faults = append(faults, fmt.Errorf("%d schedules: want 1 or more, or 0 for no limit", o.Schedules))
 	}
 	if o.Preemptions != nil && *o.Preemptions < AllPreemptions {
-		faults = append(faults, fmt.Errorf("%d preemptions: 0 or more, or all", *o.Preemptions))
+		faults = append(faults, fmt.Errorf("%d preemptions: want 0 or more, or all", *o.Preemptions))
 	}
 	if o.Anywhere != nil && *o.Anywhere < AllPreemptions {
-		faults = append(faults, fmt.Errorf("%d preemptions anywhere: 0 or more, or all", *o.Anywhere))
+		faults = append(faults, fmt.Errorf("%d preemptions anywhere: want 0 or more, or all", *o.Anywhere))
 	}
 	if o.Steps < 0 || o.Steps > MaxSteps {
 		faults = append(faults, fmt.Errorf("%d steps: want 1 to %d, or 0 for %d", o.Steps, MaxSteps, DefaultSteps))
 	}
 	if o.Workers < 0 || o.Workers > MaxWorkers {
-		faults = append(faults, fmt.Errorf("%d workers: want 1 to %d, or 0 for one per processor", o.Workers, MaxWorkers))
+		faults = append(faults, fmt.Errorf("%d workers: want 1 to %d, or 0 for one per CPU", o.Workers, MaxWorkers))
 	}
 	return errors.Join(faults...)
 }
@@ -135,7 +135,7 @@ func Run(f *scenario.File, o Options) (*result.Result, error) {
 		return nil, err
 	}
 	if err != nil {
-		t.problem = cmp.Or(t.problem, "it was stopped early")
+		t.problem = cmp.Or(t.problem, "the exploration was stopped early")
 	}
 	r := t.result()
 	r.WallSeconds = time.Since(start).Seconds()
@@ -215,8 +215,10 @@ func (t *findings) warmUp() error {
 func (t *findings) search() error {
 	todo := newOrders(t.options.bounds)
 	for next := todo.next(batch); len(next) > 0; next = todo.next(batch) {
-		if limit := t.options.Schedules; limit > 0 {
-			next = next[:min(len(next), limit-t.schedules)]
+		left := t.options.Schedules - t.schedules
+		truncated := t.options.Schedules > 0 && len(next) > left
+		if truncated {
+			next = next[:left]
 		}
 		choosers := make([]chooser, len(next))
 		for i := range next {
@@ -228,7 +230,7 @@ func (t *findings) search() error {
 			}
 			todo.branch(x.taken, x.forks, next[i].prefix)
 		}
-		if t.schedules == t.options.Schedules {
+		if truncated {
 			return nil
 		}
 	}

@@ -133,7 +133,7 @@ func TestTheResultIsTheSameForAnyNumberOfWorkers(t *testing.T) {
 func TestInvalidOptionsAndSchedulesAreErrors(t *testing.T) {
 	f := parse(t, "explore: {node: m1, actors: {a: [{search: one}]}}")
 	for thread, want := range map[string]string{
-		"b":       `unknown thread "b": one of [a applier]`,
+		"b":       `unknown thread "b": want one of [a applier]`,
 		"applier": "thread applier cannot take step 1",
 	} {
 		_, err := explore.Run(f, explore.Options{Schedule: explore.Schedule{thread}})
@@ -151,7 +151,7 @@ func TestAScheduleWithTooManyStepsIsInconclusive(t *testing.T) {
 	r := run(t, read(t, lagFile), explore.Options{Steps: 5})
 	require.Equal(t, check.Inconclusive, r.Verdict)
 	require.False(t, r.Exploration.Complete)
-	require.Contains(t, strings.Join(problems(r), "\n"), "the schedule has more steps than the bound of 5; schedule: update")
+	require.Contains(t, strings.Join(problems(r), "\n"), "the schedule exceeds the step limit of 5; schedule: update")
 }
 
 // bugs are the switches of known bugs, by the file in which they cause a forbidden
@@ -232,9 +232,9 @@ expect:
 11 never a == 429 and b == 429: passed
 12 never b == 429: failed: forbidden outcome is possible: b == 429, with a 200, b 429
 13 sometimes b == 429: passed
-14 sometimes a == 503: inconclusive: required outcome did not occur with up to 2 preemptions: a == 503; more may show it: see --preemptions
+14 sometimes a == 503: inconclusive: required outcome did not occur within the preemption bound of 2: a == 503; more may reach it: see --preemptions
 15 fails b == 200: expected failure: b == 200 is false, with a 200, b 429
-16 fails a + b == 629: inconclusive: a + b == 629 is true, but the file says that it fails: a failure did not occur with up to 2 preemptions; more may show it: see --preemptions
+16 fails a + b == 629: inconclusive: a + b == 629 holds, but the file expects it to fail: a failure did not occur within the preemption bound of 2; more may reach it: see --preemptions
 `, expectations(r))
 
 	r = run(t, parse(t, `explore: {node: m1, actors: {a: [{search: a}]}}
@@ -243,7 +243,7 @@ expect:
   - fails: a == 200
 `), explore.Options{})
 	require.Equal(t, `3 sometimes a == 429: failed: required outcome is impossible: a == 429
-4 fails a == 200: failed: a == 200 is true, but the file says that it fails: a failure is impossible
+4 fails a == 200: failed: a == 200 holds, but the file expects it to fail: a failure is impossible
 `, expectations(r))
 }
 

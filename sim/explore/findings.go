@@ -71,7 +71,7 @@ func (t *findings) add(x executed) (goOn bool, err error) {
 	switch {
 	case o != nil:
 	case len(t.outcomes) == MaxOutcomes:
-		t.problem = fmt.Sprintf("there are more than %d outcomes: observe less", MaxOutcomes)
+		t.problem = fmt.Sprintf("there are more than %d outcomes: observe fewer values", MaxOutcomes)
 		return false, nil
 	default:
 		o, news = &outcome{values: x.values}, true
@@ -214,7 +214,7 @@ func (t *findings) confirm(todo []witness) error {
 				return x.err
 			}
 			if x.err != nil || keyOf(x.values) != todo[i].key {
-				t.problem = fmt.Sprintf("the same schedule did not lead to the same outcome again: a goroutine runs that the explorer does not control; schedule: %v", t.schedule(todo[i].steps))
+				t.problem = fmt.Sprintf("replaying a schedule produced a different outcome: a goroutine is running outside the explorer's control; schedule: %v", t.schedule(todo[i].steps))
 				return nil
 			}
 			todo[i].trace = x.trace

@@ -102,7 +102,7 @@ func (p *program) parseMove(step string) (move, error) {
 	stopped := cmp.Or(e.woken, e.thread)
 	for _, name := range []string{e.thread, stopped} {
 		if !slices.Contains(p.threads, name) {
-			return move{}, fmt.Errorf("unknown thread %q: one of %v", name, p.threads)
+			return move{}, fmt.Errorf("unknown thread %q: want one of %v", name, p.threads)
 		}
 	}
 	m := move{thread: uint8(p.index[e.thread])}

@@ -9,7 +9,7 @@ import (
 )
 
 // errDiverged means that repeating a schedule led to other steps.
-var errDiverged = errors.New("the same schedule led to other steps")
+var errDiverged = errors.New("replaying a schedule produced different steps")
 
 // first returns the first thread of a set. The set must not be empty.
 func first(set uint64) int { return bits.TrailingZeros64(set) }

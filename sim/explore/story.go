@@ -62,7 +62,7 @@ func words(e *history.Event) string {
 		return e.Detail
 	case history.RequestAnswered, history.WriteEnd:
 		if e.Status == 0 {
-			return "→ no answer"
+			return "→ no response"
 		}
 		return "→ " + strconv.Itoa(e.Status)
 	}

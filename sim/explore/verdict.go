@@ -52,14 +52,14 @@ func (t *findings) result() *result.Result {
 	for i := range r.Checks {
 		c := &r.Checks[i]
 		if n, repeated := t.cameBack[c.Schedule]; repeated && c.Verdict == check.Failed {
-			c.Message += fmt.Sprintf("\ncame back %d of %d times", n, repeats)
+			c.Message += fmt.Sprintf("\nreproduced in %d of %d replays", n, repeats)
 		}
 	}
 	if t.sampled > 0 {
 		explored(check.Passed, fmt.Sprintf("%d more schedules were sampled without a preemption bound, to look for required outcomes", t.sampled))
 	}
 	if t.unrepeatable > 0 {
-		explored(check.Passed, fmt.Sprintf("%d schedules did not lead to the same outcome in %d more executions: only the deterministic build repeats them", t.unrepeatable, repeats))
+		explored(check.Passed, fmt.Sprintf("%d of the schedules did not reproduce in %d replays; exact replay needs the deterministic build", t.unrepeatable, repeats))
 	}
 	if t.problem != "" {
 		explored(check.Inconclusive, t.problem)
@@ -165,7 +165,7 @@ func (t *findings) breaks(invariants []result.Check) []result.Check {
 		case check.Passed:
 			t.shown(&c, "sometimes", scenario.Expression("a violation of "+name), nil)
 		default:
-			c.Verdict, c.Message = check.Inconclusive, fmt.Sprintf("the file says that %s breaks, but it is %s", name, invariant.Verdict)
+			c.Verdict, c.Message = check.Inconclusive, fmt.Sprintf("the file lists %s under breaks, but its verdict is %s", name, invariant.Verdict)
 		}
 		checks = append(checks, c)
 	}
@@ -225,16 +225,16 @@ func (t *findings) shown(c *result.Check, word string, text scenario.Expression,
 		c.Verdict, how = check.Failed, "is impossible"
 	case t.complete && !t.beyond[atSteps]:
 		c.Verdict, how = check.Failed, "did not occur in any interleaving of the named steps"
-		more = "; more preemptions at locks and atomics may show it: see --preemptions-anywhere"
+		more = "; more preemptions at locks and atomics may reach it: see --preemptions-anywhere"
 	case t.complete:
-		c.Verdict, how = check.Inconclusive, fmt.Sprintf("did not occur with up to %d preemptions", t.options.bounds[atSteps])
-		more = "; more may show it: see --preemptions"
+		c.Verdict, how = check.Inconclusive, fmt.Sprintf("did not occur within the preemption bound of %d", t.options.bounds[atSteps])
+		more = "; more may reach it: see --preemptions"
 	default:
-		c.Verdict, how = check.Inconclusive, "did not occur in the schedules that were executed"
+		c.Verdict, how = check.Inconclusive, "did not occur in the explored schedules"
 	}
 	c.Message = fmt.Sprintf("required outcome %s: %s%s", how, text, more)
 	if word == "fails" {
-		c.Message = fmt.Sprintf("%s is true, but the file says that it fails: a failure %s%s", text, how, more)
+		c.Message = fmt.Sprintf("%s holds, but the file expects it to fail: a failure %s%s", text, how, more)
 	}
 }
 

@@ -89,7 +89,7 @@ func (r *Result) Orders() string {
 		return "all " + text
 	case e.Complete:
 		text = "all " + text
-	case e.Schedules == 1: // as for a schedule that was asked for
+	case e.Schedules == 1 && e.Preemptions == nil && e.Within == nil: // as for a schedule that was asked for
 		return text
 	}
 	return text + e.bounds() + "; more remain"

@@ -213,7 +213,7 @@ func TestALiveClusterEndsWithItsTest(t *testing.T) {
 	}
 	require.Equal(t, 429, <-statuses, "the rule is in force from the start")
 	test.cleanup()
-	require.Regexp(t, `searches are still running:\nd1 .*logs.*\nend the client's work`, test.text.String())
+	require.Regexp(t, `searches are still running:\nd1 .*logs.*\nstop the client`, test.text.String())
 	require.NotEqual(t, 200, <-statuses)
 	require.Zero(t, alice.do("GET /").status)
 }
@@ -227,7 +227,7 @@ func TestARunSaysHowToEndWhatAClientLeft(t *testing.T) {
 	again.Env = append(os.Environ(), "LEAVE_A_GOROUTINE=1")
 	out, err := again.CombinedOutput()
 	require.Error(t, err)
-	require.Regexp(t, `(?s)client_test.go.*end the client's work before the test ends`, string(out))
+	require.Regexp(t, `(?s)client_test.go.*stop the client before the test ends`, string(out))
 }
 
 // BenchmarkLive measures how long a test waits for its cluster, and for its end.

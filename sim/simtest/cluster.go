@@ -172,7 +172,7 @@ func (c *Cluster) AwaitHeld(node string, step probe.Step, n int) []probe.Event {
 	ctx, cancel := context.WithTimeout(c.Context(), Patience)
 	defer cancel()
 	if !holds.Await(ctx.Done(), step, n) {
-		c.check(errors.New("fewer arrivals than awaited are held at " + string(step) + " of " + node))
+		c.check(errors.New("fewer goroutines than expected are held at " + string(step) + " on " + node))
 	}
 	return holds.Parked(step)
 }

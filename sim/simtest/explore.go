@@ -110,7 +110,7 @@ func (o *Exploration) explore(t TB) (r *result.Result, text string, err error) {
 	if r, err = explore.Run(f, options); err != nil || r.Verdict == check.Passed {
 		return r, "", err
 	}
-	text = reportWithSteps(r) + "\n\trun it again: "
+	text = reportWithSteps(r) + "\n\treplay: "
 	if i := slices.IndexFunc(r.Checks, func(c result.Check) bool { return c.Verdict == r.Verdict && c.Schedule != "" }); i >= 0 {
 		text += ScheduleVariable + "='" + r.Checks[i].Schedule + "' "
 	}
@@ -130,7 +130,7 @@ func reportWithSteps(r *result.Result) string {
 func (o *Exploration) read() (*scenario.File, error) {
 	switch {
 	case o.File != "" && o.Scenario != "":
-		return nil, errors.New("fields Scenario and File exclude each other")
+		return nil, errors.New("fields Scenario and File are mutually exclusive")
 	case o.File != "":
 		return scenario.Read(o.File, o.Set...)
 	}
@@ -162,7 +162,7 @@ func (x failFile) again(t TB, own *scenario.File, o explore.Options) (*result.Re
 	}
 	f, failure, err := shrink.Read(x.path)
 	if err != nil {
-		return nil, "", fmt.Errorf("the fail file cannot be read; repair or remove it: %w", err)
+		return nil, "", fmt.Errorf("cannot read the fail file; fix or delete it: %w", err)
 	}
 	if failure.OfExpectation() { // release 8e3dde3 shrank such scenarios, too, often to one that always fails
 		f = own
@@ -173,9 +173,9 @@ func (x failFile) again(t TB, own *scenario.File, o explore.Options) (*result.Re
 		return nil, "", fmt.Errorf("%s: %w", x.path, err)
 	case found.Check != "":
 		small := shrink.Shrunk{File: f, Failure: found}
-		return r, fmt.Sprintf("%s\n\tby the fail file %s: %s", reportWithSteps(r), x.path, small.Repeat(x.path)), nil
+		return r, fmt.Sprintf("%s\n\treproduced from the fail file %s: %s", reportWithSteps(r), x.path, small.Repeat(x.path)), nil
 	case r.Verdict != check.Inconclusive:
-		logf(t, "the fail file %s no longer fails; it is removed", x.path)
+		logf(t, "the fail file %s no longer fails and was deleted", x.path)
 		return nil, "", os.Remove(x.path)
 	}
 	return nil, "", nil // inconclusive
@@ -196,7 +196,7 @@ func (x failFile) keep(f *scenario.File, r *result.Result, limit time.Duration) 
 		err = os.WriteFile(x.path, append([]byte(x.heading), small.Text(x.path)...), 0o666)
 	}
 	if err != nil {
-		return fmt.Sprintf("\n\tnot kept: %v", err)
+		return fmt.Sprintf("\n\tfail file not saved: %v", err)
 	}
 	return fmt.Sprintf("\n\tshrunk to %s, which is explored first from now on: %s", x.path, small.Repeat(x.path))
 }

@@ -73,7 +73,7 @@ func TestAFailureIsSavedAndExploredFirst(t *testing.T) {
 	path := filepath.Join(o.Failures, "TestOf_it_s_me_.yaml")
 	require.Contains(t, text, "shrunk to "+path+", which is explored first from now on: wlmsim explore "+path+" --schedule '")
 
-	line := regexp.MustCompile(`run it again: WLMSIM_SCHEDULE='(.*)' go test -count=1 -run '\^TestOf\$/\^it'\\''s \\\(me\\\)\$' github.com/wlmsim/wlmsim/sim/simtest\n`).FindStringSubmatch(text)
+	line := regexp.MustCompile(`replay: WLMSIM_SCHEDULE='(.*)' go test -count=1 -run '\^TestOf\$/\^it'\\''s \\\(me\\\)\$' github.com/wlmsim/wlmsim/sim/simtest\n`).FindStringSubmatch(text)
 	require.NotNil(t, line, text)
 	t.Setenv(simtest.ScheduleVariable, line[1])
 	r, result = exploredBy(o)
@@ -87,7 +87,7 @@ func TestAFailureIsSavedAndExploredFirst(t *testing.T) {
 	r, result = exploredBy(o)
 	require.Equal(t, 1, result.Exploration.Schedules)
 	require.Contains(t, r.text.String(), "never default > 0 failed: forbidden outcome is possible")
-	require.Contains(t, r.text.String(), "by the fail file "+path+": wlmsim explore "+path)
+	require.Contains(t, r.text.String(), "reproduced from the fail file "+path+": wlmsim explore "+path)
 
 	// The fail file is ignored for another scenario.
 	other := o
@@ -102,13 +102,13 @@ func TestAFailureIsSavedAndExploredFirst(t *testing.T) {
 	fixed := strings.ReplaceAll(string(kept), "default > 0", "default >= 0")
 	require.NoError(t, os.WriteFile(path, []byte(fixed), 0o600))
 	r, _ = exploredBy(o)
-	require.Contains(t, r.log.String(), "the fail file "+path+" no longer fails; it is removed")
+	require.Contains(t, r.log.String(), "the fail file "+path+" no longer fails and was deleted")
 	require.Contains(t, r.text.String(), "shrunk to "+path, "the whole was explored, and fails")
 
 	require.NoError(t, os.WriteFile(path, []byte(strings.Replace(string(kept), "# schedule: ", "# schedule: 0", 1)), 0o600))
 	r, _ = exploredBy(o)
 	require.True(t, r.ended)
-	require.Contains(t, r.text.String(), "the fail file cannot be read; repair or remove it: "+path)
+	require.Contains(t, r.text.String(), "cannot read the fail file; fix or delete it: "+path)
 }
 
 func TestInvalidExplorationsEndTheTest(t *testing.T) {
@@ -118,7 +118,7 @@ func TestInvalidExplorationsEndTheTest(t *testing.T) {
 	}{
 		"bad scenario":       {simtest.Exploration{Scenario: "groups: {g: {by_user: x}}"}, `unknown key "by_user"`},
 		"nothing to explore": {simtest.Exploration{}, "the file has no explore: block"},
-		"both":               {simtest.Exploration{Scenario: lag, File: "x"}, "simtest: fields Scenario and File exclude each other"},
+		"both":               {simtest.Exploration{Scenario: lag, File: "x"}, "simtest: fields Scenario and File are mutually exclusive"},
 		"no file":            {simtest.Exploration{File: "none.yaml"}, "none.yaml"},
 	} {
 		t.Run(name, func(t *testing.T) {

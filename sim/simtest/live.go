@@ -39,7 +39,7 @@ const (
 )
 
 // howToEnd is for a test whose client is still at work.
-const howToEnd = "end the client's work before the test ends: wait for the goroutines that send requests, or cancel their context; close the bodies of responses, and the client itself"
+const howToEnd = "stop the client before the test ends: wait for the goroutines that send requests, or cancel their context; close response bodies and the client"
 
 // Live starts a cluster on free ports, in real time, for clients that need sockets. It is
 // gone when the test has ended. The test fails if searches are still running then.
@@ -105,7 +105,7 @@ func (c *LiveCluster) Refuse(body string) {
 		method = http.MethodDelete
 	}
 	if _, err := c.do(method, "/_wlmsim/refuse", body); err != nil {
-		stop(c.t, "refuse: %v", err)
+		stop(c.t, "Refuse: %v", err)
 	}
 }
 

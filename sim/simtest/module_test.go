@@ -92,5 +92,5 @@ func TestAModuleThatOnlyImportsSimtest(t *testing.T) {
 	require.FileExists(t, filepath.Join(dir, "testdata", "wlmsim", "TestKnownBug.yaml"))
 	out, err = tested("TestKnownBug")
 	require.Error(t, err, out)
-	require.Contains(t, out, "by the fail file testdata/wlmsim/TestKnownBug.yaml")
+	require.Contains(t, out, "reproduced from the fail file testdata/wlmsim/TestKnownBug.yaml")
 }

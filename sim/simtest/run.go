@@ -85,7 +85,7 @@ func Run(t TB, o Options, f func(*Cluster)) *result.Result {
 		f(c)
 	})
 	if left, ok := errors.AsType[*bubble.Error](err); ok && left.Kind == bubble.Leaked {
-		err = fmt.Errorf("%w\n\t%s, with defer within the function: t.Cleanup and t.Context come too late, c.Context does not", err, howToEnd)
+		err = fmt.Errorf("%w\n\t%s, using defer or c.Context inside the function: t.Cleanup and t.Context take effect too late", err, howToEnd)
 	}
 	switch {
 	case errors.Is(err, world.ErrExited): // the failure was reported already
@@ -141,7 +141,7 @@ func (o *Options) prepare() (*scenario.File, world.Options, error) {
 		wo.Seed = &seed
 	}
 	if o.File != "" && o.Scenario != "" {
-		return nil, wo, errors.New("fields Scenario and File exclude each other")
+		return nil, wo, errors.New("fields Scenario and File are mutually exclusive")
 	}
 	if o.File != "" {
 		file, err := scenario.Read(o.File, o.Set...)
@@ -200,7 +200,7 @@ func report(r *result.Result) string {
 // repeat returns the seed and the commands that repeat a test with it.
 func repeat(test string, seed uint64) string {
 	again := fmt.Sprintf("%s=%d go test -count=1 -run %s", SeedVariable, seed, pattern(test))
-	return fmt.Sprintf("\tseed %d; run it again: %s %s\n\tto the bit: %s -tags exact -overlay \"$(wlmsim overlay)\" %s", seed, again, tested(), again, tested())
+	return fmt.Sprintf("\tseed %d; replay: %s %s\n\texact replay: %s -tags exact -overlay \"$(wlmsim overlay)\" %s", seed, again, tested(), again, tested())
 }
 
 // pattern returns the -run pattern of go test for one test, quoted for a shell.

@@ -77,8 +77,8 @@ func TestAFailedRunFailsTheTest(t *testing.T) {
 	require.False(t, r.ended, "the test continues, as after Errorf")
 	require.Equal(t, check.Failed, result.Verdict)
 	require.Contains(t, r.text.String(), "simtest: failed\n\texpect stats.")
-	require.Contains(t, r.text.String(), "\tseed 7; run it again: WLMSIM_SEED=7 go test -count=1 -run "+
-		`'^TestOf$/^it'\''s \(me\)$' github.com/wlmsim/wlmsim/sim/simtest`+"\n\tto the bit: ")
+	require.Contains(t, r.text.String(), "\tseed 7; replay: WLMSIM_SEED=7 go test -count=1 -run "+
+		`'^TestOf$/^it'\''s \(me\)$' github.com/wlmsim/wlmsim/sim/simtest`+"\n\texact replay: ")
 }
 
 func TestAnExpectationOfTheScenarioFailsTheTest(t *testing.T) {
@@ -120,19 +120,19 @@ func TestInvalidUseEndsTheTest(t *testing.T) {
 	}{
 		"bad scenario":  {simtest.Options{Scenario: "groups: {g: {by_user: x}}"}, nil, `scenario:1:14: unknown key "by_user"`},
 		"bad set":       {simtest.Options{Set: []string{"x=1"}}, nil, `unknown key "x"`},
-		"both":          {simtest.Options{Scenario: small, File: "x"}, nil, "simtest: fields Scenario and File exclude each other"},
+		"both":          {simtest.Options{Scenario: small, File: "x"}, nil, "simtest: fields Scenario and File are mutually exclusive"},
 		"no file":       {simtest.Options{File: "none.yaml"}, nil, "none.yaml"},
 		"bad profile":   {simtest.Options{Profile: "x"}, nil, `"x"`},
 		"panic":         {simtest.Options{}, func(*simtest.Cluster) { panic("seven") }, "the test function panicked: seven"},
 		"limit":         {simtest.Options{Limit: time.Second}, func(c *simtest.Cluster) { <-c.Context().Done() }, "not returned after 1s"},
-		"unknown node":  {simtest.Options{}, func(c *simtest.Cluster) { c.URL("m9") }, "unknown node m9: one of m1, d1, at 0s"},
+		"unknown node":  {simtest.Options{}, func(c *simtest.Cluster) { c.URL("m9") }, "unknown node m9: want one of m1, d1, at 0s"},
 		"node is down":  {simtest.Options{}, func(c *simtest.Cluster) { c.Begin("crash: d1, for: 1s"); c.Node("d1") }, "node d1 is down"},
 		"bad step":      {simtest.Options{}, func(c *simtest.Cluster) { c.Begin("crash: d7") }, `unknown node "d7"`},
 		"no request":    {simtest.Options{}, func(c *simtest.Cluster) { c.Ask("delete_index: logs") }, "simtest: the step is not a request with an id: delete_index: logs, at 0s"},
 		"bad expect":    {simtest.Options{}, func(c *simtest.Cluster) { c.Expect("x.status == 1") }, "unknown"},
 		"unknown step":  {simtest.Options{}, func(c *simtest.Cluster) { c.Hold("m1", "x", probe.Filter{}) }, `step "x" is unknown`},
 		"not held":      {simtest.Options{}, func(c *simtest.Cluster) { c.Release("m1", probe.Merged) }, "not held"},
-		"no arrivals":   {simtest.Options{}, awaitNoArrival, "fewer arrivals than awaited are held at coordinator.merged of m1, at 10m0s"},
+		"no arrivals":   {simtest.Options{}, awaitNoArrival, "fewer goroutines than expected are held at coordinator.merged on m1, at 10m0s"},
 		"stats of none": {simtest.Options{}, func(c *simtest.Cluster) { c.Stats("m9", "g") }, "simtest: unknown node m9, at 0s"},
 	} {
 		t.Run(name, func(t *testing.T) {
