@@ -19,7 +19,7 @@ type options struct {
 
 func main() {
 	var o options
-	flag.BoolVar(&o.quick, "quick", false, "run only the check that each patch names, and fail if it no longer notices the mutant")
+	flag.BoolVar(&o.quick, "quick", false, "run only the check that each patch names, and fail if it no longer catches the mutant")
 	flag.BoolVar(&o.fuzz, "fuzz", false, "run only wlmsim fuzz, and count the mutants that it catches")
 	flag.BoolVar(&o.mechanical, "mechanical", false, "like -fuzz, with mutants derived from the code; arguments are patterns such as 'wlm.acquire.*'")
 	flag.StringVar(&o.seeds, "seeds", "1..400", "seeds for wlmsim fuzz")
@@ -44,9 +44,6 @@ func run(ctx context.Context, o options, names []string) error {
 	}
 	mutants, err := read(root, names)
 	if err != nil {
-		return err
-	}
-	if err := writeTable(root); err != nil {
 		return err
 	}
 	dir, err := os.MkdirTemp("", "mutants")
@@ -83,7 +80,7 @@ func (l *lab) confirm(ctx context.Context, mutants []mutant) error {
 			defer func() { <-places }()
 			found, err := l.check(ctx, m)
 			if err == nil && found == "" {
-				err = fmt.Errorf("%s is no longer noticed by: %s", m.name, m.noticedBy)
+				err = fmt.Errorf("%s is no longer caught by: %s", m.name, m.noticedBy)
 			}
 			errs[i] = err
 			fmt.Printf("%-55s %s\n", m.name, found)

@@ -19,6 +19,8 @@ var concurrentFiles = []string{"wlm/*.go", "applier/*.go", "coordinator/coordina
 var decidingFunctions = []string{
 	"wlm.Admit", "wlm.AdmitPage", "wlm.needOf", "wlm.acquire", "wlm.dropLocked", "wlm.Release", "wlm.giveBack",
 	"wlm.acquireShared", "wlm.add", "wlm.remove", "coordinator.admit", "coordinator.release",
+	"wlm.Grant", "wlm.updateOwners", "wlm.processGone", "wlm.use", "wlm.grantLocked", "wlm.ApplySettings",
+	"wlm.count", "wlm.updateGroups", "wlm.deletedGroups", "wlm.Tag", "wlm.valueOf", "coordinator.tag",
 }
 
 // mutator derives the mutants of one function.

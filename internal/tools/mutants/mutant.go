@@ -21,7 +21,6 @@ type mutant struct {
 	// noticedBy is the quickest check that notices the mistake, as in the second
 	// line; "" where that line says "nothing yet", and the reason.
 	noticedBy string
-	reason    string
 	files     []string // that the patch changes, relative to the root of the project
 	patch     string   // its path
 	text      string   // of the one changed file of a mechanical mutant, which has no patch
@@ -29,7 +28,7 @@ type mutant struct {
 
 const (
 	folder     = "internal/tools/mutants" // of the patches
-	noticedBy  = "noticed by: "
+	noticedBy  = "caught by: "
 	nothingYet = "nothing yet, " // followed by the reason
 )
 
@@ -61,7 +60,7 @@ func readMutants(root string, names []string) ([]mutant, error) {
 		}
 	}
 	if len(all) < len(names) {
-		errs = append(errs, fmt.Errorf("%v: some are no patches in %s", names, folder))
+		errs = append(errs, fmt.Errorf("unknown mutant among %v: want the name of a patch in %s, or a path ending in .patch", names, folder))
 	}
 	slices.SortStableFunc(all, func(a, b mutant) int { return strings.Compare(a.where(), b.where()) })
 	return all, errors.Join(errs...)
@@ -91,11 +90,11 @@ func (m *mutant) read(file string) error {
 	lines := strings.SplitN(string(text), "\n", 3)
 	check, found := strings.CutPrefix(lines[min(1, len(lines)-1)], noticedBy)
 	if !found || !strings.HasSuffix(lines[0], ".") {
-		return fmt.Errorf("%s: a patch begins with a sentence and a line %q", file, noticedBy+"...")
+		return fmt.Errorf("%s: a patch must begin with a sentence and a line %q", file, noticedBy+"...")
 	}
 	m.mistake = lines[0]
-	if m.reason, found = strings.CutPrefix(check, nothingYet); !found {
-		m.noticedBy, m.reason = check, ""
+	if !strings.HasPrefix(check, nothingYet) {
+		m.noticedBy = check
 	}
 	return nil
 }
@@ -136,7 +135,7 @@ func (m *mutant) apply(root, dir string) (map[string]string, error) {
 		apply.Dir = dir
 		apply.Env = append(os.Environ(), "GIT_CEILING_DIRECTORIES="+filepath.Dir(dir)) // dir is in no repository
 		if out, err := apply.CombinedOutput(); err != nil {
-			return nil, fmt.Errorf("%s.patch does not apply any more; edit the file again and write the patch with git diff -U1:\n%s", m.name, out)
+			return nil, fmt.Errorf("%s.patch no longer applies; redo the edit and regenerate the patch with git diff -U1:\n%s", m.name, out)
 		}
 	}
 	return replace, nil

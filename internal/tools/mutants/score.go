@@ -67,7 +67,7 @@ func (l *lab) score(ctx context.Context, mutants []mutant) error {
 	}
 	fmt.Printf("seeds %s caught %d of %d mutants\n", l.seeds, caught, len(mutants))
 	if unexplained > 0 {
-		return fmt.Errorf("%d mechanical mutants were missed that %s/survivors.txt does not explain", unexplained, folder)
+		return fmt.Errorf("%s/survivors.txt has no entry for %d of the missed mutants", folder, unexplained)
 	}
 	return nil
 }
