@@ -15,7 +15,7 @@ func CheckAdmins(admins []string, users map[string]User) error {
 	var all []error
 	for _, name := range admins {
 		if _, known := users[name]; !known {
-			all = append(all, fmt.Errorf("admin %q is not among the users", shorten(name)))
+			all = append(all, fmt.Errorf("admin %q is not a configured user", shorten(name)))
 		}
 	}
 	return errors.Join(all...)
@@ -43,7 +43,7 @@ func (g *guard) requireAdmin(r *http.Request, action string) error {
 	if len(g.admins) == 0 || slices.Contains(g.admins, name) {
 		return nil
 	}
-	return cluster.Errorf(security, "no permissions for [%s] and User [name=%s]: only users of --admin have them", shorten(action), shorten(name))
+	return cluster.Errorf(security, "no permissions for [%s] and User [name=%s]: requires a user listed in --admin", shorten(action), shorten(name))
 }
 
 // authorize checks an authenticated request against its route. Unlike the path, the route has

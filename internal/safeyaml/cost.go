@@ -25,11 +25,11 @@ func checkCost(tokens token.Tokens) error {
 		c.add(t)
 		switch {
 		case len(c.brackets) > maxNesting || c.dashes > maxNesting:
-			return errorAt(t, "nested deeper than %d", maxNesting)
+			return errorAt(t, "nested deeper than %d levels", maxNesting)
 		case c.pathBytes > maxPathBytes:
-			return errorAt(t, "keys are too long for so many values: their paths have over %d bytes", maxPathBytes)
+			return errorAt(t, "the keys are too long for this many values: their paths total more than %d bytes", maxPathBytes)
 		case c.emptyValues > maxEmptyValues:
-			return errorAt(t, "over %d keys and list items have no value", maxEmptyValues)
+			return errorAt(t, "more than %d keys and list items have no value", maxEmptyValues)
 		case c.properties > maxProperties:
 			return errorAt(t, "over %d YAML anchors, tags, explicit keys and directives", maxProperties)
 		case c.documents > maxDocuments:

@@ -30,12 +30,12 @@ func errorAt(t *token.Token, format string, args ...any) error {
 
 // syntaxErrors has plainer messages for some of the YAML parser's, by their beginnings.
 var syntaxErrors = []struct{ theirs, ours string }{
-	{"value is not allowed", "unexpected text: check the indentation, and whether quotes begin and end where the whole text does"},
-	{"mapping value is not allowed", "unexpected colon: put a text with a colon in quotes, and each key on a line of its own or in { }"},
-	{"sequence end token", "this [ has no ]"},
-	{"could not find flow mapping end token", "this { has no }"},
-	{"tab character", "indent with spaces, not with tabs"},
-	{"found character '\t'", "indent with spaces, not with tabs"},
+	{"value is not allowed", "unexpected text: check the indentation, and that any quotes enclose the whole value"},
+	{"mapping value is not allowed", "unexpected colon: quote values that contain a colon, and put each key on its own line or inside { }"},
+	{"sequence end token", "this [ has no closing ]"},
+	{"could not find flow mapping end token", "this { has no closing }"},
+	{"tab character", "indent with spaces, not tabs"},
+	{"found character '\t'", "indent with spaces, not tabs"},
 }
 
 // fromLibrary converts an error of the YAML library, whose own text can quote the whole file.

@@ -57,7 +57,7 @@ func TestPathologicalYAMLIsInvalid(t *testing.T) {
 		{strings.Repeat("- ", 33), "nested deeper"},
 		{"a: " + strings.Repeat("!a ", 1001) + "x", "anchors, tags"},
 		{strings.Repeat("a\n---\n", 101), "document markers"},
-		{strings.Repeat(",", maxMarks+1), "at most 50000"},
+		{strings.Repeat(",", maxMarks+1), "the maximum is 50000"},
 	} {
 		require.ErrorContains(t, safeyaml.Unmarshal([]byte(row.text), maxMarks, new(users)), row.want)
 	}

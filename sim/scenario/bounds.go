@@ -35,7 +35,7 @@ func readText(path string) ([]byte, error) {
 	if info, err := f.Stat(); err == nil && info.Size() > maxTextBytes {
 		size = fmt.Sprint(info.Size())
 	}
-	return nil, Faults{{File: path, Line: 1, Col: 1, Message: fmt.Sprintf("the file has %s bytes: at most %d", size, maxTextBytes)}}
+	return nil, Faults{{File: path, Line: 1, Col: 1, Message: fmt.Sprintf("the file is %s bytes long: the maximum is %d", size, maxTextBytes)}}
 }
 
 // withinBounds reports an error, and false, if the clusters of a file are too large to be built.
@@ -52,12 +52,12 @@ func (c *checker) withinBounds() bool {
 	}
 	within := func(path, what string, n, limit int) bool {
 		if n > limit {
-			c.at(path, "the file has %d %s: at most %d", n, what, limit)
+			c.at(path, "the file has %d %s: the maximum is %d", n, what, limit)
 		}
 		return n <= limit
 	}
 	return within("cluster.indices", "indices", indices, maxNamed) && within("groups", "groups", groups, maxNamed) &&
-		within("rules", "rules", rules, maxNamed) && within("cluster.indices", "shards, with replicas", copies, maxShardCopies)
+		within("rules", "rules", rules, maxNamed) && within("cluster.indices", "shards, including replicas", copies, maxShardCopies)
 }
 
 // hasEnoughErrors ends the checks whose errors are costly to word.

@@ -71,15 +71,15 @@ func TestCostlyExpressionsAreInvalid(t *testing.T) {
 func TestPathologicalFilesGetShortErrors(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "a.yaml")
 	for _, row := range []struct{ text, want string }{
-		{strings.Repeat("#", 5_000_000), "5000000 bytes: at most 4194304"},
-		{strings.Repeat("]", 700_000), "punctuation marks: at most 600000"},
-		{"a: " + strings.Repeat("<", 2000), "in a row"},
+		{strings.Repeat("#", 5_000_000), "5000000 bytes long: the maximum is 4194304"},
+		{strings.Repeat("]", 700_000), "punctuation marks: the maximum is 600000"},
+		{"a: " + strings.Repeat("<", 2000), "consecutive <"},
 		{strings.Repeat("-\n", 2000), "have no value"},
 		{strings.Repeat("- a:\n", 2000), "have no value"},
 		{"{" + strings.Repeat("a,", 2000) + "}", "have no value"},
 		{strings.Repeat("k", 100_000) + ": [" + strings.Repeat("a,", 1000) + "]", "keys are too long"},
 		{"profile: " + strings.Repeat("k", 100_000), "unknown profile"},
-		{"cluster: {indices: {a: {shards: 1024, replicas: 199}}}", "204800 shards, with replicas: at most 200000"},
+		{"cluster: {indices: {a: {shards: 1024, replicas: 199}}}", "204800 shards, including replicas: the maximum is 200000"},
 	} {
 		require.NoError(t, os.WriteFile(path, []byte(row.text), 0o600))
 		_, err := scenario.Read(path)

@@ -117,7 +117,7 @@ func TestTextsThatAreNotScenarios(t *testing.T) {
 		{"[]", "the file must be a mapping but is a list"},
 		{strings.Repeat("[", 100000), "nested deeper than 32"},
 		{strings.Repeat("- ", 100000), "nested deeper than 32"},
-		{"a: " + strings.Repeat(" ", 4<<20), "bytes: at most 4194304"},
+		{"a: " + strings.Repeat(" ", 4<<20), "bytes long: the maximum is 4194304"},
 		{"steps: [{at: 1s, search: a, user: " + strings.Repeat("u", 1025) + "}]", "the name is 1025 bytes long: want 1 to 1024"},
 		{"expect: [" + strings.Repeat("1 + ", 1000) + "1 == 1001]", "the expression is 4009 bytes long: the maximum is 2000"},
 		{"explore: {actors: {a: [{search: s}]}}", "without explore.node the whole cluster is explored, but it has 6 nodes and the maximum is 5"},

@@ -48,7 +48,7 @@ var top = &token.Position{Line: 1, Column: 1}
 // parse returns the only value of a text, or nil after an error.
 func (d *decoder) parse(text []byte) ast.Node {
 	if len(text) > maxTextBytes {
-		d.fault(top, "the file has %d bytes: at most %d", len(text), maxTextBytes)
+		d.fault(top, "the file is %d bytes long: the maximum is %d", len(text), maxTextBytes)
 		return nil
 	}
 	file, err := safeyaml.Parse(text, maxMarks, d.admit)
@@ -67,7 +67,7 @@ func (d *decoder) admit(tokens token.Tokens) error {
 	for _, t := range tokens {
 		switch t.Type {
 		case token.AnchorType, token.AliasType, token.TagType, token.MergeKeyType, token.MappingKeyType, token.DirectiveType:
-			d.fault(t.Position, "%s is YAML that scenario files do not support", strings.TrimSpace(t.Origin))
+			d.fault(t.Position, "%s is YAML syntax that scenario files do not support", strings.TrimSpace(t.Origin))
 		}
 	}
 	return d.faults[before:].orNil()
@@ -87,6 +87,6 @@ func (d *decoder) only(file *ast.File) ast.Node {
 	case 1:
 		return bodies[0]
 	}
-	d.faultAt(bodies[1], "a second document: a file holds one scenario")
+	d.faultAt(bodies[1], "unexpected second YAML document: a file holds one scenario")
 	return nil
 }
