@@ -8,7 +8,7 @@ import (
 
 func main() {
 	if len(os.Args) != 2 {
-		fmt.Fprintln(os.Stderr, "usage: demo PATH_OF_WLMSIM")
+		fmt.Fprintln(os.Stderr, "usage: demo PATH_TO_WLMSIM")
 		os.Exit(2)
 	}
 	demo := exec.Command(os.Args[1], "demo")

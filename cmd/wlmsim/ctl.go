@@ -41,21 +41,21 @@ func newCtl(s streams) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "ctl COMMAND [ARGUMENT...]",
 		Short: "Show the nodes of a live cluster, or inject a fault",
-		Long: `Show the nodes of a cluster of wlmsim up, or inject a fault. Faults need up --allow-faults,
-and mean the same as the scenario step in parentheses.
+		Long: `Show the status of a cluster started by wlmsim up, or inject a fault into it. Faults require
+up --allow-faults. The equivalent scenario step is in parentheses.
 
-  status             show the nodes, their state versions and the faults in force
-  stop NODE          leave the cluster, and the quorum, and shut down (leave)
-  kill NODE          end at once, like kill -9 (crash)
+  status             show the nodes, their state versions and the active faults
+  stop NODE          leave the cluster and the quorum, then shut down (leave)
+  kill NODE          terminate immediately, like kill -9 (crash)
   start NODE         restart with the same data and URL
   partition SIDE...  block raft, gossip and open connections (link with loss: 1)
-  slow SIDE...       delay them by --latency in each direction (link with latency)
-  hold NODE [STEP]   wait at a step, by default applier.published (delay)
-  heal [ID]          end one partition, slow link or hold, or all; restarts no node
+  slow SIDE...       delay that traffic by --latency in each direction (link with latency)
+  hold NODE [STEP]   pause at a named step, by default applier.published (delay)
+  heal [ID]          end one or all partitions, slow links and holds; does not restart nodes
 
-NODE is a name, leader or all. SIDE is a comma-separated list of nodes, or rest; a single
-side is separated from the rest. Clients still reach every running node. Each command
-prints the status once it is in force.`,
+NODE is a node name, "leader" or "all". SIDE is a comma-separated list of nodes, or "rest";
+a single side is separated from all other nodes. Clients can still reach every running node.
+Each command prints the status once it has taken effect.`,
 		Example: `  wlmsim ctl status
   wlmsim ctl kill leader --for 10s
   wlmsim ctl partition m1 m2,m3
@@ -67,16 +67,16 @@ prints the status once it is in force.`,
 		RunE:      func(c *cobra.Command, args []string) error { return f.run(c.Context(), s, args[0], args[1:]) },
 	}
 	flags := c.Flags()
-	flags.StringVar(&f.address, "control", fmt.Sprintf("127.0.0.1:%d", defaultControlPort), "address or URL of the control API, which up prints, or of a running node")
-	flags.StringVar(&f.duration, "for", "", "end the fault after this time, such as 10s")
-	flags.StringVar(&f.latency, "latency", "", "with slow, a time such as 200ms or a range such as 100ms..300ms")
+	flags.StringVar(&f.address, "control", fmt.Sprintf("127.0.0.1:%d", defaultControlPort), "address or URL of the control API (printed by wlmsim up) or of a running node")
+	flags.StringVar(&f.duration, "for", "", "end the fault after this duration, such as 10s")
+	flags.StringVar(&f.latency, "latency", "", "with slow, a duration such as 200ms or a range such as 100ms..300ms")
 	flags.BoolVar(&f.request.OneWay, "one-way", false, "with partition or slow, affect only traffic from an earlier side to a later one")
-	flags.StringVar(&f.request.Group, "group", "", "with hold, hold only what concerns this group")
-	flags.StringVar(&f.secure, "secure", "", "directory of up --secure, for the authority and the password")
-	flags.StringVar(&f.ca, "tls-ca", "", "PEM certificate of the authority to trust")
+	flags.StringVar(&f.request.Group, "group", "", "with hold, pause only operations on this group")
+	flags.StringVar(&f.secure, "secure", "", "directory passed to up --secure, from which to read the CA certificate and password")
+	flags.StringVar(&f.ca, "tls-ca", "", "CA certificate to trust (PEM file)")
 	flags.StringVar(&f.user, "user", live.Admin, "user to log in as")
-	flags.StringVar(&f.password, "password", "", "password of the user")
-	flags.StringVar(&f.format, "format", "text", "text or json")
+	flags.StringVar(&f.password, "password", "", "password for --user")
+	flags.StringVar(&f.format, "format", "text", "output format: text or json")
 	return c
 }
 
@@ -124,7 +124,7 @@ func readCtlArguments(command string, args []string, r *control.Request) error {
 	switch command {
 	case "status":
 		if !reflect.ValueOf(*r).IsZero() {
-			return errors.New("status takes none of --for, --latency, --one-way and --group")
+			return errors.New("status does not accept --for, --latency, --one-way or --group")
 		}
 		return noArguments(nil, args)
 	case "partition", "slow":

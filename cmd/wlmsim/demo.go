@@ -22,7 +22,7 @@ Next, see the registration lag count a throttled search on the wrong group:
 func newDemo(s streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "demo",
-		Short: "Show a per-user limit on a temporary live cluster",
+		Short: "Demonstrate a per-user limit on a temporary live cluster",
 		Long: `Start three live nodes on free ports, limit each user to 10 concurrent searches per node,
 and send 25 searches as alice and 5 as bob. The exit code is 1 unless exactly 15 are
 throttled. It takes a few seconds and leaves no files.`,

@@ -12,20 +12,21 @@ import (
 func newDiff(s streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "diff A B",
-		Short: "Show what differs between two folders that --out wrote",
-		Long: `Show what differs between two folders that "run --out" or "explore --out" wrote, such as
-before and after a change: verdicts, values of expectations, figures by load, answers to
-named searches and outcomes of races. Two runs of one seed also show the first event at
-which they part. The last line has the answer.
+		Short: "Compare two result directories written by --out",
+		Long: `Compare two directories written by "run --out" or "explore --out", for example before and
+after a change. The report covers verdicts, expectation values, per-load metrics, responses
+to named searches and race outcomes. For two runs with the same seed, it also shows the
+first event at which they diverge. The last line is a summary.
 
-The exit code is that of diff: 0 if nothing differs, 1 if something does, for better or
-worse, and 2 if the folders cannot be compared.`,
-		Example: `  wlmsim run lag.yaml --out before
-  wlmsim run lag.yaml --out after --set groups.analytics.node_limit=5
+As with diff(1), the exit code is 0 if the results are the same, 1 if they differ, and 2 if
+they cannot be compared.`,
+		Example: `  wlmsim examples scenarios
+  wlmsim explore scenarios/explore/the-registration-lag.yaml --out before
+  wlmsim explore scenarios/explore/the-registration-lag.yaml --out after --profile submitted
   wlmsim diff before after`,
 		Args: func(c *cobra.Command, args []string) error {
 			if len(args) != 2 {
-				return fmt.Errorf("want two folders: %s", c.UseLine())
+				return fmt.Errorf("want two directories: %s", c.UseLine())
 			}
 			return nil
 		},

@@ -25,9 +25,9 @@ func newExamples(s streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "examples [DIR]",
 		Short: "List the built-in example scenarios, or write them to a directory",
-		Long: `List the built-in example scenarios, each with its description. With DIR, write them
-there instead. Existing files are never overwritten; those that differ are listed.
-Help texts and the manual assume that DIR is scenarios.`,
+		Long: `List the built-in example scenarios with their descriptions. With DIR, write them to that
+directory instead. Existing files are never overwritten; any that differ are listed.
+The help pages and the manual assume that DIR is "scenarios".`,
 		Example: `  wlmsim examples | grep lag
   wlmsim examples scenarios`,
 		Args:              atMostOne("directory"),

@@ -31,39 +31,48 @@ func newExplore(s streams) *cobra.Command {
 	var f exploreFlags
 	c := &cobra.Command{
 		Use:   "explore PATH...",
-		Short: "Find races: execute the explore: blocks of scenario files under many schedules",
-		Long: `Execute the explore: block of each file under every schedule within a bound on
-preemptions, fewest first, and print the possible outcomes, each with the number of
-schedules that lead to it and the shortest one. A directory means every .yaml file under
-it that has such a block.
+		Short: "Find races by running a scenario under many schedules",
+		Long: `Run each file's explore: block under every schedule up to a preemption bound, fewest
+preemptions first. The report lists each possible outcome, how many schedules produce it, and
+the shortest of them. Directories are searched recursively for .yaml files with such a block.
 
-A preemption is a switch from a thread that could have gone on. It can happen before each
-action of a client, at each named step (see wlmsim steps), and before each lock and atomic
-operation of the throttle, the applier and the coordinator, unless the thread holds a
-lock. By default a schedule has one preemption at any of these points, or two at named
-steps, locks and stores. The verdict says what was covered.
+A preemption is a context switch away from a runnable thread. It can occur before each client
+action, at each named step (see wlmsim steps), and before each lock or atomic operation in the
+throttle, the applier and the coordinator, unless the thread holds a lock. By default, a
+schedule has up to one preemption at any of these points, or up to two at named steps, locks
+and stores. The verdict states what was covered.
 
-A block without a node explores the whole cluster, including raft, at named steps and at
-the arrival of messages. Its schedules are sampled from the file's seed, so the bounds on
-preemptions do not apply to it.
+A block without a node: key explores the whole cluster, including raft, at named steps and
+message deliveries. Its schedules are sampled using the file's seed, so preemption bounds do
+not apply.
 
-Explorations run in worker processes, --jobs of them in parallel; a single one executes
-as many schedules in parallel. A panic in an explored node is a failure: the report has the
-schedule and the command that repeats it. An exploration whose process dies in another
-way is inconclusive, as is one that exceeds --limit, with what it has seen.
+Up to --jobs explorations run in parallel, in worker processes; a single exploration runs that
+many schedules in parallel. A panic in an explored node is a failure, reported with its
+schedule and a replay command. An exploration is inconclusive if its process dies for another
+reason, or if it exceeds --limit, in which case the outcomes found so far are reported.
 
-With several profiles, what differs in the outcomes of a file is shown side by side.`,
-		Example: `  wlmsim explore scenarios/explore                              # every file
-  wlmsim explore lag.yaml --set switches.missing_counters=default_group
-  wlmsim explore lag.yaml --schedule 'update×2 applier first×3' # one schedule, step by step
-  wlmsim explore lag.yaml --preemptions 4
-  wlmsim explore lag.yaml --preemptions-anywhere 2
-  wlmsim explore lag.yaml --preemptions all --format json
-  wlmsim explore lag.yaml --profile submitted,reviewed          # side by side
-  wlmsim explore lag.yaml --out lag                             # see it: lag/index.html
-  wlmsim explore lag.yaml --shrink --out small                  # the smallest file that still fails
-  wlmsim explore scenarios/clusters --schedules 1000           # whole clusters`,
-		Args: atLeastOne("scenario file or folder"),
+With several profiles, outcomes that differ are shown side by side.`,
+		Example: `  # Write the built-in examples, then explore single-node and whole-cluster races
+  wlmsim examples scenarios
+  wlmsim explore scenarios/explore
+  wlmsim explore scenarios/clusters --schedules 1000
+
+  # Write an HTML report to lag/index.html
+  wlmsim explore scenarios/explore/the-registration-lag.yaml --out lag
+
+  # Replay one schedule step by step
+  wlmsim explore scenarios/explore/the-registration-lag.yaml --schedule 'update×2 applier first×3'
+
+  # Raise the preemption bounds
+  wlmsim explore scenarios/explore/the-registration-lag.yaml --preemptions 3 --preemptions-anywhere 2
+
+  # Compare profiles side by side
+  wlmsim explore scenarios/explore/the-registration-lag.yaml --profile submitted,reviewed
+
+  # Reintroduce a known bug and shrink the failing scenario (exit code 1)
+  wlmsim explore scenarios/explore/the-registration-lag.yaml \
+    --set switches.missing_counters=default_group --shrink --out small`,
+		Args: atLeastOne("scenario file or directory"),
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := noteObsoleteExploreFlags(s.err, c.Flags()); err != nil {
 				return usageError{err}
@@ -87,14 +96,14 @@ With several profiles, what differs in the outcomes of a file is shown side by s
 		},
 	}
 	flags := c.Flags()
-	flags.IntVar(&f.schedules, "schedules", 0, fmt.Sprintf("maximum number of schedules; default: no maximum for one node, %d for a whole cluster", explore.DefaultDrawn))
-	flags.StringVar(&f.preemptions, "preemptions", "", fmt.Sprintf("maximum number of preemptions in a schedule, or all; default: the file's, or %d", explore.DefaultPreemptions))
-	flags.StringVar(&f.anywhere, "preemptions-anywhere", "", fmt.Sprintf("maximum for schedules that preempt at any lock or atomic, or all; one more if none is at a load or add; 0: named steps only; default: %d", explore.DefaultAnywhere))
-	flags.StringVar(&f.schedule, "schedule", "", "execute only this schedule, such as 'update applier×3 first'")
-	flags.StringSliceVar(&f.profiles, "profile", nil, "profiles to use, instead of the file's: "+strings.Join(wlm.Profiles(), ", "))
-	flags.StringArrayVar(&f.set, "set", nil, "PATH=VALUE: change a value of the files, such as switches.acquire=rollback (repeatable)")
+	flags.IntVar(&f.schedules, "schedules", 0, fmt.Sprintf("maximum number of schedules; default: unlimited for one node, %d for a whole cluster", explore.DefaultDrawn))
+	flags.StringVar(&f.preemptions, "preemptions", "", fmt.Sprintf("maximum preemptions per schedule, or \"all\"; default: the file's value, or %d", explore.DefaultPreemptions))
+	flags.StringVar(&f.anywhere, "preemptions-anywhere", "", fmt.Sprintf("maximum preemptions in schedules that preempt at any lock or atomic, or \"all\"; one more is allowed if none is at an atomic load or add; 0 means named steps only; default: %d", explore.DefaultAnywhere))
+	flags.StringVar(&f.schedule, "schedule", "", "run only this schedule, such as 'update applier×3 first'")
+	flags.StringSliceVar(&f.profiles, "profile", nil, "override the file's profile with one or more of: "+strings.Join(wlm.Profiles(), ", "))
+	flags.StringArrayVar(&f.set, "set", nil, "override a scenario value with `PATH=VALUE`, such as switches.acquire=rollback (repeatable)")
 	addObsoleteExploreFlags(flags)
-	f.work.add(c, "explorations", "folder for index.html, a page that shows the results, and for the result of each exploration")
+	f.work.add(c, "explorations", "output directory for the HTML report (index.html) and each exploration's result")
 	return c
 }
 
@@ -134,7 +143,7 @@ func (f *exploreFlags) bounded() bool { return f.preemptions != "" || f.anywhere
 // alone returns an error if --schedule is combined with flags that choose schedules.
 func (f *exploreFlags) alone() error {
 	if f.schedules != 0 || f.bounded() {
-		return errors.New("--schedule excludes --schedules and --preemptions, and --preemptions-anywhere too")
+		return errors.New("--schedule cannot be combined with --schedules, --preemptions or --preemptions-anywhere")
 	}
 	return nil
 }
@@ -154,14 +163,14 @@ func readExplorations(s streams, paths []string, flags *exploreFlags) ([]scenari
 	for _, f := range files {
 		switch {
 		case flags.bounded() && !anySingle && explore.Whole(f.parsed) && f.named:
-			faults = append(faults, fmt.Errorf("%s explores a whole cluster, whose orders are drawn at random: --preemptions is for those of one node", f.path))
+			faults = append(faults, fmt.Errorf("%s explores a whole cluster, whose schedules are sampled at random: --preemptions applies only to single-node explorations", f.path))
 		case flags.bounded() && explore.Whole(f.parsed):
 			fmt.Fprintf(s.err, "%s explores a whole cluster: its schedules are sampled, with no bound on preemptions\n", f.path)
 			kept = append(kept, f)
 		case f.parsed.Explore != nil:
 			kept = append(kept, f)
 		case f.named:
-			faults = append(faults, fmt.Errorf("%s has no explore: block: wlmsim run %s runs it", f.path, result.Quoted(f.path)))
+			faults = append(faults, fmt.Errorf("%s has no explore: block: use wlmsim run %s", f.path, result.Quoted(f.path)))
 		}
 	}
 	if len(faults) == 0 && len(kept) == 0 {

@@ -67,7 +67,7 @@ func readFilesWith(s streams, paths []string, read func(string, ...string) (*sce
 		}
 	}
 	if bad > 0 {
-		return nil, usageError{fmt.Errorf("%d of %d scenario files are invalid", bad, len(files))}
+		return nil, usageError{fmt.Errorf("invalid scenario files: %d of %d", bad, len(files))}
 	}
 	return files, nil
 }
@@ -106,7 +106,7 @@ func findScenarios(paths []string) ([]scenarioFile, error) {
 				return err
 			})
 			if err == nil && found == 0 {
-				err = fmt.Errorf("folder %s has no .yaml file; wlmsim init %s writes a first scenario", path, filepath.Join(path, "first.yaml"))
+				err = fmt.Errorf("directory %s has no .yaml files; create one with wlmsim init %s", path, filepath.Join(path, "first.yaml"))
 			}
 		}
 		if err != nil {
@@ -143,7 +143,7 @@ func makeFolder(path string) error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("--out %s: want a writable folder: %w", path, err)
+		return fmt.Errorf("--out %s: want a writable directory: %w", path, err)
 	}
 	return nil
 }

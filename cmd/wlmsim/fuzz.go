@@ -37,16 +37,16 @@ func newFuzz(s streams) *cobra.Command {
 	var f fuzzFlags
 	c := &cobra.Command{
 		Use:   "fuzz",
-		Short: "Generate races and faulty clusters from seeds, and check the invariants",
-		Long: `Generate tests from seeds and check the invariants, to find bugs in the node's code
-without writing a scenario. An odd seed gives a race of two to four clients, which is
-explored as by wlmsim explore. An even seed gives a cluster under load, changes and
-faults, which is run as by wlmsim run.
+		Short: "Generate random races and fault scenarios, and check the invariants",
+		Long: `Generate tests from seeds and check the invariants, to find bugs in the node code without
+writing a scenario. An odd seed generates a race between two to four clients, explored as in
+wlmsim explore. An even seed generates a cluster with load, configuration changes and faults,
+run as in wlmsim run.
 
-By default, fuzz starts at a random seed and stops after a minute or at the first test
-that does not pass. That test is saved as a scenario file and shrunk, and the command
-that replays it is printed. The summary lists the named steps and invariants that no
-test reached. A seed gives the same test only with the same build of wlmsim.`,
+By default, fuzz starts at a random seed and stops after a minute or at the first test that
+does not pass. It saves that test as a scenario file, shrinks it and prints a replay command.
+The summary lists the named steps and invariants that no test reached. A seed generates the
+same test only with the same build of wlmsim.`,
 		Example: `  wlmsim fuzz --for 1m                     # new seeds
   wlmsim fuzz --seeds 1..100               # the same tests every time
   wlmsim fuzz --seed 7 --print             # the scenario of a seed
@@ -72,15 +72,15 @@ test reached. A seed gives the same test only with the same build of wlmsim.`,
 	}
 	flags := c.Flags()
 	flags.DurationVar(&f.duration, "for", 0, "start new tests for this long; default: 1m, or no limit with --seed and --seeds")
-	flags.Uint64Var(&f.seed, "seed", 0, "run only the test of this seed")
-	flags.StringVar(&f.seeds, "seeds", "", "run the test of every seed from A to B, inclusive, as A..B")
-	flags.StringVar(&f.shard, "shard", "", "with --seeds, run only every N-th seed, as I/N with I from 0 to N-1")
+	flags.Uint64Var(&f.seed, "seed", 0, "run only the test for this seed")
+	flags.StringVar(&f.seeds, "seeds", "", "run every seed in the inclusive range `A..B`")
+	flags.StringVar(&f.shard, "shard", "", "with --seeds, run only shard `I/N`: every Nth seed, with I from 0 to N-1")
 	flags.StringSliceVar(&f.profiles, "profile", nil, "profiles that the tests choose from; default: "+strings.Join(wlm.Profiles(), ", "))
-	flags.StringArrayVar(&f.set, "set", nil, "PATH=VALUE: change a value of every test, such as switches.acquire=rollback (repeatable)")
+	flags.StringArrayVar(&f.set, "set", nil, "override a value in every test with `PATH=VALUE`, such as switches.acquire=rollback (repeatable)")
 	flags.BoolVar(&f.print, "print", false, "with --seed, print the scenario instead of running it")
-	flags.BoolVar(&f.twice, "twice", false, "run each cluster twice and compare the histories; a difference is a note, in the deterministic build a failure")
+	flags.BoolVar(&f.twice, "twice", false, "run each cluster twice and compare the histories; a difference is reported, and is a failure in the deterministic build")
 	flags.BoolVar(&f.stopAtFirst, "stop-at-first", true, "stop at the first test that does not pass")
-	f.work.add(c, "tests", "directory for the tests that do not pass, and for index.html, a page that shows them")
+	f.work.add(c, "tests", "output directory for tests that do not pass and their HTML report (index.html)")
 	for name, value := range map[string]string{"out": "fuzz-failures", "shrink": "true", "shrink-limit": "30s", "limit": fuzzLimit.String()} {
 		flags.Lookup(name).DefValue = value
 		_ = flags.Lookup(name).Value.Set(value) // it is valid
@@ -139,12 +139,15 @@ func (f *fuzzFlags) runTests(ctx context.Context, s streams, seeds campaign.Seed
 	if err := errors.Join(err, z.report(int(seeds.Count)), ctx.Err()); err != nil {
 		return err
 	}
+	if len(z.results) == 0 {
+		return verdictError{check.Inconclusive, "nothing to run: --shard or --for leaves no seeds"}
+	}
 	if len(z.distinct) > 0 {
 		path, err := writePage(f.out, z.distinct)
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(s.err, "open %s in a browser to see what happened\n", path)
+		fmt.Fprintf(s.err, "open %s in a browser to see the report\n", path)
 	}
 	if err := f.shrink.all(ctx, &f.work, s, z.saved, z.distinct); err != nil {
 		return err

@@ -107,7 +107,7 @@ func (f *fuzzFlags) generate(seed uint64) (fuzz.Test, *scenario.File, error) {
 	switch {
 	case len(f.set) == 0:
 	case err != nil:
-		err = usageError{fmt.Errorf("--set does not fit the test of seed %d:\n%w", seed, err)}
+		err = usageError{fmt.Errorf("--set cannot be applied to the test for seed %d:\n%w", seed, err)}
 	case file.Seed != seed:
 		err = usageError{errors.New("--set cannot change the seed: use --seed")}
 	default:

@@ -88,7 +88,7 @@ func (w *work) exploreHere(ctx context.Context, t *campaign.Task, o explore.Opti
 				_, err = f.WriteAt([]byte(schedule), 0)
 			}
 			if err != nil {
-				fmt.Fprintln(os.Stderr, "wlmsim: cannot record the schedule under way:", err)
+				fmt.Fprintln(os.Stderr, "wlmsim: cannot record the current schedule:", err)
 			}
 		}
 	}

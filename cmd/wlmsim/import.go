@@ -36,17 +36,17 @@ func newImport(s streams) *cobra.Command {
 	var f importFlags
 	c := &cobra.Command{
 		Use:   "import SOURCE...",
-		Short: "Describe a running cluster, or its logs, as a scenario",
-		Long: `Describe a cluster and its searches as a scenario. A SOURCE is the address of a node, or a log.
-The cluster is only read: its nodes, indices, aliases, groups and rules, and its counters for a
-while. HTTPS_PROXY, HTTP_PROXY and NO_PROXY apply.
+		Short: "Create a scenario from a running cluster or its logs",
+		Long: `Create a scenario that models a cluster and its searches. Each SOURCE is a node URL or a log file.
+Access to the cluster is read-only: import fetches its nodes, indices, aliases, groups and rules,
+then samples its counters. HTTPS_PROXY, HTTP_PROXY and NO_PROXY are honored.
 
-The searches of a log are replayed, with pseudonyms for users and roles. The format is detected:
-search request slow log (text or JSON), security audit log, Query Insights, nginx access log, or
-CSV; also gzipped, or one file per node.
+Logged searches are replayed, with pseudonyms for users and roles. The format is detected
+automatically: search request slow log (text or JSON), security audit log, Query Insights, nginx
+access log or CSV. Logs can be gzipped, and there can be one per node.
 
-Every value is marked as measured, fitted or assumed. The scenario is validated and simulated, and
-a warning says if it is far from what was observed.`,
+Every value is marked as measured, fitted or assumed. The scenario is then validated and simulated,
+with a warning if the simulation is far from what was observed.`,
 		Example: `  wlmsim import https://localhost:9200 --for 1m --user-count 40 -o mine.yaml
   wlmsim import https://search.example:9200 --server-user monitor --requests proxy.csv -o mine.yaml
   wlmsim import proxy.csv -o mine.yaml`,
@@ -59,23 +59,23 @@ a warning says if it is far from what was observed.`,
 		},
 	}
 	flags := c.Flags()
-	flags.StringVarP(&f.output, "output", "o", "cluster.yaml", "file to write, which must not exist")
-	flags.DurationVar(&f.watch, "for", time.Minute, "how long to watch the cluster")
+	flags.StringVarP(&f.output, "output", "o", "cluster.yaml", "output file, which must not already exist")
+	flags.DurationVar(&f.watch, "for", time.Minute, "how long to sample the cluster's counters")
 	flags.IntVar(&f.logs.Users, "user-count", 40, "number of equally active users to assume if no log names them: 1 to 100000")
-	flags.StringArrayVar(&f.requests, "requests", nil, "log whose searches are replayed on the cluster (repeatable)")
-	flags.BoolVar(&f.logs.KeepNames, "keep-names", false, "keep the names of the log's users and roles")
-	flags.BoolVar(&f.logs.KeepTimes, "keep-times", false, "do not spread the searches of a whole second over that second")
+	flags.StringArrayVar(&f.requests, "requests", nil, "log of searches to replay on the simulated cluster (repeatable)")
+	flags.BoolVar(&f.logs.KeepNames, "keep-names", false, "keep user and role names instead of replacing them with pseudonyms")
+	flags.BoolVar(&f.logs.KeepTimes, "keep-times", false, "keep whole-second timestamps instead of spreading the searches over that second")
 	flags.StringToStringVar(&f.logs.Fields, "field", nil, "the log's name for time, user, roles, index, duration, node or group, such as user=account (repeatable)")
 	flags.StringVar(&f.logs.DateOrder, "date-order", "", "dmy or mdy, for dates such as 3/4/2026")
 	flags.StringVar(&f.logs.DecimalMark, "decimal-mark", "", "point or comma, for numbers such as 2,400")
 	flags.StringVar(&f.logs.DurationUnit, "duration-unit", "", "s, ms, us or ns, for durations without a unit")
-	flags.StringVar(&f.logs.TimeUnit, "time-unit", "", "s, ms, us, ns or days (a spreadsheet's serial dates), for times that are numbers")
-	flags.StringVar(&f.logs.TimeIs, "time-is", "", "start or end: which moment of a search the log records")
-	flags.StringVar(&f.login.Cert, "server-cert", "", "PEM file with a client certificate for the cluster")
-	flags.StringVar(&f.login.Key, "server-key", "", "PEM file with the key of --server-cert")
-	flags.StringVar(&f.login.User, "server-user", "", "user of the cluster, who may monitor it; the password is in "+passwordVariable+", or asked for")
-	flags.StringVar(&f.login.CA, "server-ca", "", "file with the certificates to trust")
-	flags.BoolVar(&f.login.Insecure, "server-insecure", false, "trust any certificate of the cluster")
+	flags.StringVar(&f.logs.TimeUnit, "time-unit", "", "s, ms, us, ns or days (spreadsheet serial dates), for numeric timestamps")
+	flags.StringVar(&f.logs.TimeIs, "time-is", "", "start or end: whether a timestamp marks the start or the end of a search")
+	flags.StringVar(&f.login.Cert, "server-cert", "", "client certificate for the cluster (PEM file)")
+	flags.StringVar(&f.login.Key, "server-key", "", "private key for --server-cert (PEM file)")
+	flags.StringVar(&f.login.User, "server-user", "", "cluster user with monitoring permissions; the password is read from "+passwordVariable+" or prompted for")
+	flags.StringVar(&f.login.CA, "server-ca", "", "CA certificates to trust (PEM file)")
+	flags.BoolVar(&f.login.Insecure, "server-insecure", false, "skip verification of the cluster's certificate")
 	return c
 }
 
@@ -85,7 +85,7 @@ func (f *importFlags) trace() string { return strings.TrimSuffix(f.output, ".yam
 // readSources sorts the arguments into the cluster and the logs.
 func (f *importFlags) readSources(args []string) error {
 	if len(args)+len(f.requests) == 0 {
-		return errors.New("import needs a source: the address of a node such as https://localhost:9200, or a log")
+		return errors.New("import needs a source: a node URL such as https://localhost:9200, or a log file")
 	}
 	var errs []error
 	for _, source := range args {
@@ -93,9 +93,9 @@ func (f *importFlags) readSources(args []string) error {
 		case err == nil:
 			f.requests = append(f.requests, source)
 		case !strings.Contains(source, "://"):
-			errs = append(errs, fmt.Errorf("%s is neither the address of a node, such as https://localhost:9200, nor a file", source))
+			errs = append(errs, fmt.Errorf("%s is neither a file nor a node URL such as https://localhost:9200", source))
 		case f.login.URL != "":
-			errs = append(errs, errors.New("give one address: any node reports on the whole cluster"))
+			errs = append(errs, errors.New("pass only one URL: any node reports on the whole cluster"))
 		default:
 			f.login.URL = source
 		}
@@ -113,7 +113,7 @@ func (f *importFlags) checkUnusedFlags(c *cobra.Command) error {
 		}
 	}
 	needs("a log", len(f.requests) > 0, "keep-times", "field", "date-order", "decimal-mark", "duration-unit", "time-unit", "time-is")
-	needs("the address of a node", f.login.URL != "", "server-cert", "server-key")
+	needs("a node URL", f.login.URL != "", "server-cert", "server-key")
 	return errors.Join(errs...)
 }
 
@@ -124,10 +124,10 @@ func (f *importFlags) check() error {
 		errs = append(errs, fmt.Errorf("%s already exists: remove it, or choose another file with -o", f.output))
 	}
 	if _, err := os.Stat(f.trace()); err == nil && len(f.requests) > 0 {
-		errs = append(errs, fmt.Errorf("%s already exists, and would be the trace of %s: remove it, or choose another file with -o", f.trace(), f.output))
+		errs = append(errs, fmt.Errorf("%s already exists and would be overwritten by the trace for %s: remove it, or choose another file with -o", f.trace(), f.output))
 	}
 	if filepath.Ext(f.output) != ".yaml" {
-		errs = append(errs, fmt.Errorf("-o %s: a scenario file ends in .yaml", f.output))
+		errs = append(errs, fmt.Errorf("-o %s: the file name must end in .yaml", f.output))
 	}
 	if f.watch < time.Second || f.watch > 24*time.Hour {
 		errs = append(errs, fmt.Errorf("--for %v: want 1s to 24h", f.watch))
@@ -225,7 +225,7 @@ func askPassword(s streams, user string) (string, error) {
 	if !term.IsTerminal(int(os.Stdin.Fd())) {
 		return "", fmt.Errorf("--server-user %s: set its password in %s", user, passwordVariable)
 	}
-	fmt.Fprintf(s.err, "password of %s: ", user)
+	fmt.Fprintf(s.err, "password for %s: ", user)
 	password, err := term.ReadPassword(int(os.Stdin.Fd()))
 	fmt.Fprintln(s.err)
 	return string(password), err

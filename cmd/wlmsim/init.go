@@ -14,8 +14,8 @@ import (
 func newInit(s streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "init [FILE]",
-		Short: "Write the shortest scenario with a refusal",
-		Long:  "Write a scenario of four lines, with comments, into FILE (default scenario.yaml), which must not exist.\n`wlmsim help scenario` has the whole language on two screens.",
+		Short: "Create a minimal scenario in which a search is throttled",
+		Long:  "Write a commented four-line scenario to FILE (default scenario.yaml), which must not already exist.\nSee `wlmsim help scenario` for the file format.",
 		Args:  atMostOne("file"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			path := "scenario.yaml"
@@ -24,7 +24,7 @@ func newInit(s streams) *cobra.Command {
 			}
 			f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
 			if errors.Is(err, os.ErrExist) {
-				return usageError{fmt.Errorf("%s already exists: wlmsim init FILE writes another one", path)}
+				return usageError{fmt.Errorf("%s already exists: choose another name with wlmsim init FILE", path)}
 			}
 			if err != nil {
 				return err
@@ -33,7 +33,7 @@ func newInit(s streams) *cobra.Command {
 			if err := errors.Join(err, f.Close()); err != nil {
 				return err
 			}
-			fmt.Fprintf(s.err, "wrote %s; next: wlmsim run %s, and wlmsim help scenario for more\n", path, result.Quoted(path))
+			fmt.Fprintf(s.err, "wrote %s; next: wlmsim run %s, or wlmsim help scenario for the file format\n", path, result.Quoted(path))
 			return nil
 		},
 	}

@@ -13,7 +13,7 @@ func newLanguage(s streams) *cobra.Command {
 	show := func() { fmt.Fprint(s.out, scenario.Language()) }
 	c := &cobra.Command{
 		Use:   "scenario",
-		Short: "Show the language of scenario files, on two screens",
+		Short: "Show a quick reference for scenario files",
 		RunE: func(*cobra.Command, []string) error {
 			show()
 			return nil

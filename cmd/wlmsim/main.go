@@ -65,17 +65,17 @@ const helpWidth = 100
 func newRoot(s streams) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "wlmsim",
-		Short: "Clusters of simulated search nodes that throttle like OpenSearch's workload management",
-		Long: `wlmsim runs clusters of simulated search nodes that throttle searches as OpenSearch's
-workload management (WLM) does: each group, user or role can have a limited number of
-searches at a time on a node, and more are refused with 429.
+		Short: "Simulate search throttling in OpenSearch workload management",
+		Long: `wlmsim simulates search throttling in OpenSearch workload management (WLM). Each group,
+user or role can be limited to a number of concurrent searches per node; searches over the
+limit are throttled with HTTP 429.
 
-Start with wlmsim demo. The files under scenarios/ that help texts name are built in:
-wlmsim examples scenarios writes them.
+Start with "wlmsim demo". The example files used in the help pages are built in; run
+"wlmsim examples scenarios" to write them to scenarios/.
 
-Every flag can also be set by an environment variable: --data-dir is WLMSIM_DATA_DIR.
-Exit codes: 0 all passed, 1 something failed, 2 bad usage or a bad file, 3 inconclusive
-or could not run, 130 interrupted.`,
+Every flag can also be set with an environment variable, such as WLMSIM_DATA_DIR for --data-dir.
+Exit codes: 0 passed, 1 failed, 2 invalid usage or input, 3 inconclusive or could not run,
+130 interrupted.`,
 		Version:       version(),
 		SilenceErrors: true, SilenceUsage: true,
 		Args:              knownCommand,

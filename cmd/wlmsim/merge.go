@@ -29,7 +29,7 @@ A run that is in two files counts once if the verdicts agree; otherwise it is an
 Completeness is not checked for results written without --seeds or by an earlier release.`,
 		Example: `  wlmsim merge shard-*.json
   wlmsim merge --partial --format json shard-*.json > so-far.json`,
-		Args: atLeastOne("file of results"),
+		Args: atLeastOne("result file"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			if err := report.CheckFormat(format); err != nil {
 				return usageError{err}
@@ -57,7 +57,7 @@ Completeness is not checked for results written without --seeds or by an earlier
 func reportMerged(s streams, format string, merged report.Document, problems string, paths []string) (err error) {
 	shown := merged.Results
 	if len(shown) == 0 {
-		fmt.Fprintln(s.err, "wlmsim: no file has a result")
+		fmt.Fprintln(s.err, "wlmsim: the files contain no results")
 	}
 	if problems != "" && (format == "junit" || format == "github") { // CI services show these without the exit code
 		shown = append(shown, &result.Result{
@@ -107,7 +107,7 @@ func readResults(path string) (report.Document, error) {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		err = fmt.Errorf("%s: empty or truncated; if its shard was killed, run that shard again", path)
 	case err != nil:
-		err = fmt.Errorf("%s: want what wlmsim run --format json writes: %w", path, err)
+		err = fmt.Errorf("%s: want the output of wlmsim run --format json: %w", path, err)
 	}
 	return document, err
 }

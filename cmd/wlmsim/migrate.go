@@ -12,15 +12,14 @@ func newMigrate(s streams) *cobra.Command {
 	var exploration bool
 	c := &cobra.Command{
 		Use:   "migrate FILE",
-		Short: "Print a scenario file in the current language",
-		Long: `Print a scenario file in the current language, without its comments. The file itself
-is not changed. Files with version: 1 also run as they are; migrate one to use newer
-keys in it.`,
+		Short: "Convert a scenario file to the current format",
+		Long: `Print a scenario file in the current format, without its comments. The file itself is
+not modified. Files with version: 1 still run as they are; migrate one only to use newer keys.`,
 		Example: `  wlmsim migrate old.yaml > new.yaml`,
 		Args:    atLeastOne("scenario file"),
 		RunE:    func(_ *cobra.Command, args []string) error { return migrate(s, args, exploration) },
 	}
-	c.Flags().BoolVar(&exploration, "explore", false, "print the exploration of a file that also has steps or load")
+	c.Flags().BoolVar(&exploration, "explore", false, "print the explore: block of a file that also has steps or load")
 	return c
 }
 
@@ -30,7 +29,7 @@ func migrate(s streams, paths []string, exploration bool) error {
 		return err
 	}
 	if len(files) != 1 {
-		return usageError{fmt.Errorf("migrate prints one file, not %d: run it once for each", len(files))}
+		return usageError{fmt.Errorf("migrate takes one file, not %d: run it once per file", len(files))}
 	}
 	path, f := files[0].path, files[0].parsed
 	switch {

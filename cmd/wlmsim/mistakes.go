@@ -37,7 +37,7 @@ func knownCommand(root *cobra.Command, args []string) error {
 	}
 	word := args[0]
 	if _, err := os.Stat(word); err == nil {
-		return fmt.Errorf("missing command before %s: wlmsim run %[1]s, or explore, validate", word)
+		return fmt.Errorf("missing command before %s: try wlmsim run %[1]s (or explore, or validate)", word)
 	}
 	var names []string
 	for _, c := range root.Commands() {
@@ -88,11 +88,11 @@ func flagError(c *cobra.Command, err error) error {
 func wanted(kind string) string {
 	switch kind {
 	case "int":
-		return "a whole number"
+		return "an integer"
 	case "uint64":
-		return "a whole number, 0 or more"
+		return "a non-negative integer"
 	case "duration":
-		return "a time such as 500ms, 90s or 1h30m"
+		return "a duration such as 500ms, 90s or 1h30m"
 	case "bool":
 		return "true or false"
 	}
@@ -103,7 +103,7 @@ func wanted(kind string) string {
 func missingFile(path string) error {
 	_, withExtension := os.Stat(path + ".yaml")
 	if hint := exampleHint(path); hint != "" && withExtension != nil {
-		return fmt.Errorf("there is no file or directory %s; %s", path, hint)
+		return fmt.Errorf("%s: no such file or directory; %s", path, hint)
 	}
 	folder, name := filepath.Split(path)
 	entries, _ := os.ReadDir(filepath.Clean(folder)) // without a folder nothing is near
@@ -114,12 +114,12 @@ func missingFile(path string) error {
 		}
 	}
 	if near := scenario.Nearest(name, names); near != "" {
-		return fmt.Errorf("there is no file or folder %s: did you mean %s?", path, folder+near)
+		return fmt.Errorf("%s: no such file or directory; did you mean %s?", path, folder+near)
 	}
 	if filepath.Ext(name) != ".yaml" {
 		name = "first.yaml"
 	}
-	return fmt.Errorf("there is no file or folder %s; wlmsim init %s writes a first scenario", path, name)
+	return fmt.Errorf("%s: no such file or directory; create a scenario with wlmsim init %s", path, name)
 }
 
 // portsTried is the number of places where free ports are looked for, a hundred apart.

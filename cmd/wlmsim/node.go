@@ -43,23 +43,23 @@ type nodeFlags struct {
 }
 
 func (f *nodeFlags) register(flags *pflag.FlagSet) {
-	flags.StringVar(&f.profile, "profile", wlm.Profile310, "profile: "+strings.Join(wlm.Profiles(), " or "))
-	flags.StringArrayVar(&f.switches, "set", nil, "one switch alone: switches.NAME=VALUE (repeatable)")
+	flags.StringVar(&f.profile, "profile", wlm.Profile310, "behavior profile: "+strings.Join(wlm.Profiles(), " or "))
+	flags.StringArrayVar(&f.switches, "set", nil, "override one of the profile's switches with switches.NAME=VALUE (repeatable)")
 	flags.StringArrayVar(&f.settings, "setting", nil,
-		"cluster setting of a new cluster: KEY=VALUE (repeatable); defaults: "+cluster.SettingMode+"=enabled, "+cluster.SettingRuleRefresh+"=1000")
-	flags.StringVar(&f.users, "users", "", "YAML file of users, bcrypt hashes and roles; only they may log in")
-	flags.StringArrayVar(&f.admins, "admin", nil, "`USER` who may change groups, rules and settings, use /_wlmsim and send identity headers; others get 403 (repeatable); default: every user may")
-	flags.StringArrayVar(&f.userRoles, "user-role", nil, "NAME=ROLE, both percent-encoded: a role of a user, in addition to those in the request (repeatable)")
-	flags.StringVar(&f.gossipKey, "gossip-key", "", "key that encrypts gossip, 32, 48 or 64 hex digits, the same on every node; set WLMSIM_GOSSIP_KEY to keep it off the command line")
-	flags.StringVar(&f.cert, "tls-cert", "", "PEM certificate of the node, for raft and HTTP")
-	flags.StringVar(&f.key, "tls-key", "", "PEM key of the certificate")
-	flags.StringVar(&f.ca, "tls-ca", "", "PEM certificate of the authority that signed every node's certificate")
-	flags.StringVar(&f.remoteCA, "remote-ca", "", "PEM certificates of the authorities of other clusters, for cross-cluster search; default: --tls-ca")
-	flags.BoolVar(&f.allowHolds, "allow-holds", false, "allow clients to hold steps by PUT /_wlmsim/holds/{step}")
+		"initial setting for a new cluster, as `KEY=VALUE` (repeatable); defaults: "+cluster.SettingMode+"=enabled, "+cluster.SettingRuleRefresh+"=1000")
+	flags.StringVar(&f.users, "users", "", "YAML file of users, bcrypt hashes and roles; only these users can log in")
+	flags.StringArrayVar(&f.admins, "admin", nil, "`USER` allowed to change groups, rules and settings, use /_wlmsim and send identity headers; others get 403 (repeatable); default: all users")
+	flags.StringArrayVar(&f.userRoles, "user-role", nil, "give a user a role in addition to those in the request, as `NAME=ROLE`, both percent-encoded (repeatable)")
+	flags.StringVar(&f.gossipKey, "gossip-key", "", "gossip encryption key: 32, 48 or 64 hex digits, the same on every node; set WLMSIM_GOSSIP_KEY to keep it off the command line")
+	flags.StringVar(&f.cert, "tls-cert", "", "node certificate for raft and HTTP (PEM file)")
+	flags.StringVar(&f.key, "tls-key", "", "private key for --tls-cert (PEM file)")
+	flags.StringVar(&f.ca, "tls-ca", "", "certificate of the CA that signed the node certificates (PEM file)")
+	flags.StringVar(&f.remoteCA, "remote-ca", "", "CA certificates of remote clusters, for cross-cluster search (PEM file); default: --tls-ca")
+	flags.BoolVar(&f.allowHolds, "allow-holds", false, "allow clients to pause nodes at named steps with PUT /_wlmsim/holds/{step}")
 	flags.BoolVar(&f.queryGroup, "query-group-alias", false, "also serve workload groups as query groups, their name before OpenSearch 3.0")
 	flags.BoolVar(&f.unnamed, "no-principals", false, "ignore user names, as OpenSearch does without its security plugin")
-	flags.BoolVar(&f.strict, "strict", false, "refuse what would get a warning: queries and aggregations that are not evaluated, and the key throttling.attribute, as OpenSearch 3.10 does")
-	flags.BoolVarP(&f.verbose, "verbose", "v", false, "log debug messages of the nodes")
+	flags.BoolVar(&f.strict, "strict", false, "return errors instead of warnings for queries and aggregations that are not evaluated, and for throttling.attribute, which is invalid in OpenSearch 3.10")
+	flags.BoolVarP(&f.verbose, "verbose", "v", false, "enable debug logging")
 }
 
 // args returns the flags again, for a node in a process of its own. The gossip key is not
@@ -113,7 +113,7 @@ func (f *nodeFlags) options(stderr io.Writer) (live.NodeOptions, error) {
 	o.REST.AllowHolds, o.REST.QueryGroupAlias, o.REST.NoPrincipals = f.allowHolds, f.queryGroup, f.unnamed
 	o.REST.Strict = f.strict
 	if f.unnamed && f.users != "" {
-		fault(errors.New("--users and --no-principals exclude each other"))
+		fault(errors.New("--users cannot be combined with --no-principals"))
 	}
 	level := slog.LevelWarn
 	if f.verbose {
@@ -128,7 +128,7 @@ func (f *nodeFlags) options(stderr io.Writer) (live.NodeOptions, error) {
 
 func (f *nodeFlags) readUserRoles() (map[string][]string, error) {
 	if len(f.userRoles) > 0 && f.users != "" {
-		return nil, errors.New("--user-role and --users exclude each other: the file has the roles")
+		return nil, errors.New("--user-role cannot be combined with --users: the users file defines the roles")
 	}
 	roles := map[string][]string{}
 	for _, assignment := range f.userRoles {
@@ -155,7 +155,7 @@ func (f *nodeFlags) readSwitches() (wlm.Switches, error) {
 		path, value, found := strings.Cut(assignment, "=")
 		name, isSwitch := strings.CutPrefix(path, "switches.")
 		if !found || !isSwitch {
-			return s, fmt.Errorf("--set %s: a live node takes switches.NAME=VALUE", assignment)
+			return s, fmt.Errorf("--set %s: a live node accepts only switches.NAME=VALUE", assignment)
 		}
 		if s, err = s.With(name, value); err != nil {
 			return s, fmt.Errorf("--set %s: %w", assignment, err)
@@ -188,12 +188,12 @@ func newNode(s streams) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "node --name NAME --data-dir DIR",
 		Short: "Run one live node of a cluster that may span machines",
-		Long: `Run one live node until it is interrupted. On an empty data folder it starts a new
-cluster with --new-cluster, or joins the members given by --join. A node that restarts
-on its data folder needs neither. Do not use --new-cluster then: a node that has lost
-its folder must join.
+		Long: `Run one live node until interrupted. With an empty data directory, the node either
+bootstraps a cluster (--new-cluster) or joins an existing one (--join). Restarting on an
+existing data directory needs neither flag. Never pass --new-cluster on a restart: a node
+that has lost its data must rejoin with --join.
 
-A node that listens off loopback needs a gossip key, TLS files and users.`,
+Listening on a non-loopback address requires a gossip key, TLS files and users.`,
 		Example: `  wlmsim node --name m1 --data-dir data/m1 --http 127.0.0.1:9200 --gossip 127.0.0.1:9400 --new-cluster
   wlmsim node --name m2 --data-dir data/m2 --http 127.0.0.1:9201 --join 127.0.0.1:9400`,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -221,20 +221,20 @@ A node that listens off loopback needs a gossip key, TLS files and users.`,
 	}
 	flags := c.Flags()
 	f.register(flags)
-	flags.StringVar(&o.Name, "name", "", "the node's name, unique in the cluster")
-	flags.StringSliceVar(&roles, "roles", []string{string(cluster.Manager), string(cluster.Data)}, "roles of the node: cluster_manager, data; or coordinating_only")
+	flags.StringVar(&o.Name, "name", "", "node name, unique within the cluster")
+	flags.StringSliceVar(&roles, "roles", []string{string(cluster.Manager), string(cluster.Data)}, "node roles: cluster_manager, data or both, or coordinating_only")
 	flags.StringSliceVar(&o.Join, "join", nil, "gossip addresses of members to join")
-	flags.BoolVar(&o.NewCluster, "new-cluster", false, "start a new cluster, on an empty data folder")
+	flags.BoolVar(&o.NewCluster, "new-cluster", false, "bootstrap a new cluster; requires an empty data directory")
 	flags.StringVar(&o.HTTP, "http", "127.0.0.1:9200", "ip:port of the HTTP API")
-	flags.StringVar(&o.Raft, "raft", "127.0.0.1:0", "ip:port of raft; port 0: the previous one, or any")
-	flags.StringVar(&o.Gossip, "gossip", "127.0.0.1:0", "ip:port of gossip; port 0: the previous one, or any")
-	flags.StringVar(&o.DataDir, "data-dir", "", "folder for the node's state")
-	flags.IntVar(&o.Processors, "processors", 0, "processors that the node pretends to have; 0: 16")
-	flags.IntVar(&o.Workers, "workers", 0, "size of the node's search pool; 0: as OpenSearch has for its processors")
-	flags.IntVar(&o.Queue, "queue", 0, "tasks that can wait for a worker of the search pool; 0: 1000")
-	flags.StringVar(&format, "format", "text", "text, or json: one event per line")
-	flags.BoolVar(&leave, "leave", false, "leave the cluster for good when stopped; the node's shards are lost")
-	flags.BoolVar(&followInput, "follow-input", false, "read cluster commands from standard input, one per line, and stop at its end")
+	flags.StringVar(&o.Raft, "raft", "127.0.0.1:0", "ip:port for raft; port 0 reuses the previous port or picks a free one")
+	flags.StringVar(&o.Gossip, "gossip", "127.0.0.1:0", "ip:port for gossip; port 0 reuses the previous port or picks a free one")
+	flags.StringVar(&o.DataDir, "data-dir", "", "directory for the node's state")
+	flags.IntVar(&o.Processors, "processors", 0, "number of simulated processors; 0 means 16")
+	flags.IntVar(&o.Workers, "workers", 0, "search thread pool size; 0 derives it from --processors, as OpenSearch does")
+	flags.IntVar(&o.Queue, "queue", 0, "search thread pool queue size; 0 means 1000")
+	flags.StringVar(&format, "format", "text", "output format: text, or json with one event per line")
+	flags.BoolVar(&leave, "leave", false, "leave the cluster permanently on shutdown; the node's shards are lost")
+	flags.BoolVar(&followInput, "follow-input", false, "read cluster commands from standard input, one per line, and stop at EOF")
 	flags.StringVar(&o.REST.PageURL, "page-url", "", "for up: the URL of its live page")
 	flags.StringVar(&links, "links", "null", "for up: the faults of the node's links, as JSON")
 	_ = errors.Join(flags.MarkHidden("page-url"), flags.MarkHidden("links")) // the flags are defined above
@@ -272,7 +272,7 @@ func runNode(ctx context.Context, s streams, o live.NodeOptions, b nodeBehaviour
 		fmt.Fprintln(s.out, text)
 	}
 	report(live.Event{Event: live.EventStarted},
-		fmt.Sprintf("node %s listens: http %s, raft %s, gossip %s", o.Name, n.Addresses.HTTP, n.Addresses.Raft, n.Addresses.Gossip))
+		fmt.Sprintf("node %s is listening: http %s, raft %s, gossip %s", o.Name, n.Addresses.HTTP, n.Addresses.Raft, n.Addresses.Gossip))
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	go func() { // ends with ctx
@@ -289,7 +289,7 @@ func runNode(ctx context.Context, s streams, o live.NodeOptions, b nodeBehaviour
 		}()
 	}
 	if n.Ready(ctx) == nil {
-		report(live.Event{Event: live.EventReady, Leader: n.Leader()}, fmt.Sprintf("node %s is ready; others join it with --join %s", o.Name, n.Addresses.Gossip))
+		report(live.Event{Event: live.EventReady, Leader: n.Leader()}, fmt.Sprintf("node %s is ready; add nodes with --join %s", o.Name, n.Addresses.Gossip))
 		<-ctx.Done()
 	}
 	var failed nodeFailed

@@ -11,14 +11,14 @@ import (
 func newOverlay(s streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "overlay [DIR]",
-		Short: "Write the build overlay of the deterministic build and print its path",
-		Long: `Write copies of some source files of the installed Go toolchain, edited so that a seed
-determines every order in a run, into DIR (default bin/_overlay), and print the path of
-the overlay file, for the tests of your own client. ` + "`make build`" + ` uses it by itself. The exit
-code is 3 if this version of the toolchain is not supported.
+		Short: "Write the Go build overlay that makes seeds exact, and print its path",
+		Long: `Write patched copies of a few Go toolchain source files to DIR (default bin/_overlay) and
+print the path of the overlay file. With the overlay, a seed determines the entire schedule
+of a run. Use it for your own Go tests; ` + "`wlmsim rebuild`" + ` applies it to this binary.
+The exit code is 3 if the installed Go version is not supported.
 
   go test -overlay "$(wlmsim overlay)" -tags exact ./...`,
-		Args: atMostOne("folder"),
+		Args: atMostOne("directory"),
 		RunE: func(c *cobra.Command, args []string) error {
 			dir := "bin/_overlay"
 			if len(args) == 1 {
@@ -32,7 +32,7 @@ code is 3 if this version of the toolchain is not supported.
 				return err
 			}
 			if t.Copied {
-				fmt.Fprintf(s.err, "Go allows no overlay on a toolchain in the module cache: instead of go, run its copy, %s\n", t.Go())
+				fmt.Fprintf(s.err, "Go does not allow overlays on a toolchain in the module cache: instead of go, run its copy, %s\n", t.Go())
 			}
 			_, err = fmt.Fprintln(s.out, t.Overlay)
 			return err

@@ -51,7 +51,6 @@ var elsewhere = map[string]struct{ file, text, reason string }{
 	"wlmsim run scenarios/lag/the-first-completions-are-counted-elsewhere.yaml --opensearch ../OpenSearch/build/distribution/local/opensearch-*": {reason: "the build is the reader's"},
 	"wlmsim run FILE --opensearch DIR":                 {reason: "it needs Java"},
 	"wlmsim run mine.yaml --opensearch bin/opensearch": {reason: "it needs Java"},
-	"wlmsim run lag.yaml --opensearch bin/opensearch":  {reason: "it needs Java"},
 
 	// The example of a patch is also a mutant.
 	"git apply internal/tools/mutants/limits-from-a-listener.patch": {file: ".ci/run", text: "make mutants-quick"},
@@ -62,6 +61,9 @@ var elsewhere = map[string]struct{ file, text, reason string }{
 
 // failing are the commands that show something by a failure, as their pages say.
 var failing = []string{
+	"wlmsim diff before after",
+	"wlmsim explore scenarios/explore/the-registration-lag.yaml --set switches.missing_counters=default_group --shrink --out small",
+	"wlmsim run scenarios/throttle/each-user-has-a-bucket.yaml --set groups.analytics.node_limit=5 --shrink --out small",
 	"wlmsim explore scenarios/explore/the-registration-lag.yaml --set switches.missing_counters=default_group",
 	"wlmsim run scenarios/throttle/each-user-has-a-bucket.yaml --set groups.analytics.node_limit=5",
 }

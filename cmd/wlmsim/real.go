@@ -30,7 +30,7 @@ func runReal(ctx context.Context, s streams, f *runFlags, seed *uint64, given *p
 		return err
 	}
 	if bad := countUnplayable(s, files, build.Playable); bad > 0 {
-		return usageError{fmt.Errorf("%d of %d scenario files cannot be played on OpenSearch %s", bad, len(files), build.Version)}
+		return usageError{fmt.Errorf("scenario files that cannot run on OpenSearch %s: %d of %d", build.Version, bad, len(files))}
 	}
 	var all []*result.Result
 	for _, t := range tasksOf(files, f.profiles, campaign.Task{Set: f.set}) {
@@ -66,7 +66,7 @@ func checkReal(f *runFlags, given *pflag.FlagSet) (*real.Build, error) {
 	faults := []error{report.CheckFormat(f.format), checkProfiles(f.profiles)}
 	given.Visit(func(flag *pflag.Flag) {
 		if !slices.Contains(withReal, flag.Name) {
-			faults = append(faults, fmt.Errorf("--opensearch excludes --%s", flag.Name))
+			faults = append(faults, fmt.Errorf("--opensearch cannot be combined with --%s", flag.Name))
 		}
 	})
 	build, err := real.Open(f.openSearch)

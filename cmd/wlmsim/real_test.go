@@ -17,7 +17,7 @@ func TestWhatARealOpenSearchNeedsIsNamed(t *testing.T) {
 	code, out, errs := command("run", file, "--opensearch", dir, "--seeds", "1..3", "--shrink")
 	require.Equal(t, exitUsage, code)
 	require.Empty(t, out)
-	require.Contains(t, errs, "--opensearch excludes --seeds")
-	require.Contains(t, errs, "--opensearch excludes --shrink")
-	require.Contains(t, errs, dir+" has no jar of opensearch, lucene-core")
+	require.Contains(t, errs, "--opensearch cannot be combined with --seeds")
+	require.Contains(t, errs, "--opensearch cannot be combined with --shrink")
+	require.Contains(t, errs, "no jar for opensearch, lucene-core")
 }

@@ -22,12 +22,12 @@ func newRebuild(s streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "rebuild [CLONE]",
 		Short: "Replace this binary with the deterministic build, whose seeds replay exactly",
-		Long: `Compile wlmsim with the runtime overlay that makes seeds exact, which go install cannot do,
-and replace this binary with the result. It needs Go and takes a few minutes. If it fails,
-the binary is unchanged.
+		Long: `Recompile wlmsim with the runtime overlay that makes seeds exact, which go install cannot do,
+and replace this binary with the result. This requires Go and takes a few minutes. If the build
+fails, the binary is left unchanged.
 
-The source is the directory CLONE. By default it is the clone in which this binary was
-built, as it is now, or else the same version of the module, which Go downloads if necessary.`,
+CLONE is the source directory. It defaults to the clone this binary was built from, in its
+current state, or else to the same module version, which Go downloads if necessary.`,
 		Args:              atMostOne("directory"),
 		ValidArgsFunction: folders,
 		RunE: func(c *cobra.Command, args []string) error {
@@ -97,7 +97,7 @@ func installedPath() (string, error) {
 		return "", err
 	}
 	if strings.Contains(filepath.ToSlash(self), "/go-build") {
-		return "", usageError{errors.New("go run made this temporary binary: use make build, or go install it first")}
+		return "", usageError{errors.New("cannot replace a temporary binary created by go run: install wlmsim with go install first")}
 	}
 	return filepath.EvalSymlinks(self)
 }

@@ -34,40 +34,50 @@ func newRun(s streams) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "run PATH...",
 		Short: "Run scenario files on a simulated clock and check the results",
-		Long: `Run scenario files on a simulated clock. Each run starts the cluster described in the
-file, running the simulator's own node code, applies the steps, load and faults, and
-checks the invariants and the file's expectations. A folder means every .yaml file
-under it. A file with an explore: block is explored once, as by wlmsim explore, whatever
-the seeds.
+		Long: `Run scenario files on a simulated clock. Each run starts the cluster described in the file,
+applies its steps, load and faults, and checks the invariants and the file's expectations.
+Directories are searched recursively for .yaml files. A file with an explore: block is
+explored once, as in wlmsim explore, regardless of the seeds.
 
-Results go to standard output, a line for each run. A run that did not pass also shows
-the checks that failed, with their line in the file, and the command that repeats it.
-Runs happen in worker processes. A panic in a node fails its run; a run whose process
-dies in another way or exceeds --limit is inconclusive. Such a run is repeated alone, and
-the result says whether that happened again. An interrupt writes the results of the runs
-that have finished.
+Results go to standard output, one line per run. A run that does not pass also shows the
+failed checks, their lines in the file and a replay command. Searches over a concurrency limit
+are reported as throttled; other 429s (full thread pool, resource limit) as rejected.
 
-With --live the same nodes run on loopback sockets, Bolt files and the wall clock, one run
-at a time, with the same expectations, report and page. What cannot be played live is listed
-before anything starts, with exit code 2.
+Runs use worker processes. A panic in a node fails the run. If a worker dies for another
+reason or exceeds --limit, the run is inconclusive. Such a run is retried in isolation, and
+the result says whether the problem recurred. On interrupt, finished runs are still reported.
 
-With --opensearch DIR the file also runs on real nodes, in real time, and the values of its
-expectations and loads stand side by side. DIR has the jars of OpenSearch: those of
-make bin/opensearch, or a distribution of your own. It needs a JDK. What real nodes cannot
-do is listed before anything starts, with exit code 2. The exit code is 1 if something
-failed on either side; a difference alone is no failure.
+With --live, the same nodes run on loopback sockets, Bolt files and the wall clock, one run
+at a time, with the same expectations and reports.
 
-With several profiles, what differs in the results of a file is shown side by side, a
-column for each profile. A dash means that a profile has no such value.`,
-		Example: `  wlmsim run scenarios                                  # every file
-  wlmsim run lag.yaml --seed 7 --out runs               # one run: see runs/index.html
-  wlmsim run lag.yaml --seeds 1..10000 --stop-at-first  # a campaign
-  wlmsim run lag.yaml --shrink --out small              # the smallest file that still fails
-  wlmsim run lag.yaml --seeds 1..10000 --shard 3/10 --format json > shard-3.json
-  wlmsim run lag.yaml --profile submitted,reviewed,3.10  # side by side
-  wlmsim run lag.yaml --set groups.analytics.node_limit=5
-  wlmsim run lag.yaml --opensearch bin/opensearch       # beside a real OpenSearch`,
-		Args: atLeastOne("scenario file or folder"),
+With --opensearch DIR, the file also runs on real OpenSearch nodes, in real time, and the
+expectation values and load metrics are shown side by side. DIR is an unpacked OpenSearch
+distribution or a directory of its jars; a JDK is required. The exit code is 1 if either
+side fails; a difference alone is not a failure.
+
+In both modes, unsupported scenario features are listed before anything starts (exit code 2).
+
+With several profiles, results that differ are shown side by side, one column per profile.
+A dash means that the profile has no such value.`,
+		Example: `  # Write the built-in examples and run them all
+  wlmsim examples scenarios
+  wlmsim run scenarios
+
+  # Run one seed and write an HTML report to runs/index.html
+  wlmsim run scenarios/throttle/each-user-has-a-bucket.yaml --seed 7 --out runs
+
+  # Run many seeds, or one shard of a campaign
+  wlmsim run scenarios/throttle/each-user-has-a-bucket.yaml --seeds 1..20 --stop-at-first
+  wlmsim run scenarios/throttle/each-user-has-a-bucket.yaml \
+    --seeds 1..100 --shard 3/10 --format json > shard-3.json
+
+  # Compare profiles side by side
+  wlmsim run scenarios/throttle/each-user-has-a-bucket.yaml --profile submitted,reviewed,3.10
+
+  # Lower a limit and shrink the failing scenario (exit code 1)
+  wlmsim run scenarios/throttle/each-user-has-a-bucket.yaml \
+    --set groups.analytics.node_limit=5 --shrink --out small`,
+		Args: atLeastOne("scenario file or directory"),
 		RunE: func(c *cobra.Command, args []string) error {
 			var seed *uint64
 			if c.Flags().Changed("seed") {
@@ -83,16 +93,16 @@ column for each profile. A dash means that a profile has no such value.`,
 		},
 	}
 	flags := c.Flags()
-	flags.Uint64Var(&f.seed, "seed", 0, "random seed, instead of the file's")
-	flags.StringVar(&f.seeds, "seeds", "", "run with every seed from A to B, inclusive, as A..B")
-	flags.StringVar(&f.shard, "shard", "", "with --seeds, run only every N-th seed, as I/N with I from 0 to N-1")
-	flags.StringSliceVar(&f.profiles, "profile", nil, "profiles to use, instead of the file's: "+strings.Join(wlm.Profiles(), ", "))
-	flags.StringArrayVar(&f.set, "set", nil, "PATH=VALUE: change a value of the files, such as groups.analytics.node_limit=5 (repeatable)")
+	flags.Uint64Var(&f.seed, "seed", 0, "override the file's random seed")
+	flags.StringVar(&f.seeds, "seeds", "", "run every seed in the inclusive range `A..B`")
+	flags.StringVar(&f.shard, "shard", "", "with --seeds, run only shard `I/N`: every Nth seed, with I from 0 to N-1")
+	flags.StringSliceVar(&f.profiles, "profile", nil, "override the file's profile with one or more of: "+strings.Join(wlm.Profiles(), ", "))
+	flags.StringArrayVar(&f.set, "set", nil, "override a scenario value with `PATH=VALUE`, such as groups.analytics.node_limit=5 (repeatable)")
 	flags.BoolVar(&f.live, "live", false, "run on real sockets, Bolt files and the wall clock")
-	flags.StringVar(&f.openSearch, "opensearch", "", "folder of a real OpenSearch, to also play the files on its nodes")
-	f.work.add(c, "runs", "folder for index.html, a page that shows the results, and for the history, result and scenario of each run")
-	flags.BoolVar(&f.twice, "twice", false, "do each run twice and compare the histories; a difference is a note, in the deterministic build a failure")
-	flags.BoolVar(&f.stopAtFirst, "stop-at-first", false, "stop at the first run that failed")
+	flags.StringVar(&f.openSearch, "opensearch", "", "also run the files on real nodes, using the OpenSearch distribution in `DIR`")
+	f.work.add(c, "runs", "output directory for the HTML report (index.html) and each run's history, result and scenario")
+	flags.BoolVar(&f.twice, "twice", false, "run each seed twice and compare the histories; a difference is reported, and is a failure in the deterministic build")
+	flags.BoolVar(&f.stopAtFirst, "stop-at-first", false, "stop at the first failed run")
 	return c
 }
 
@@ -132,7 +142,7 @@ func verdictOf(results []*result.Result) error {
 func (f *runFlags) check(seed *uint64) (campaign.Seeds, error) {
 	seeds, err := parseSeeds(f.seeds, f.shard)
 	if seed != nil && f.seeds != "" {
-		err = errors.Join(err, errors.New("--seed and --seeds exclude each other"))
+		err = errors.Join(err, errors.New("--seed cannot be combined with --seeds"))
 	}
 	if seed != nil {
 		seeds = campaign.Seeds{From: *seed, Count: 1, Every: 1}
@@ -167,7 +177,7 @@ const maxRuns = 1_000_000
 // tasks returns the runs of each file under each profile.
 func (f *runFlags) tasks(files []scenarioFile, seeds campaign.Seeds) ([]campaign.Task, error) {
 	if n := uint64(len(files)) * uint64(max(1, len(f.profiles))); n > 0 && seeds.Count > maxRuns/n {
-		return nil, fmt.Errorf("%d files and profiles with %d seeds each are more than %d runs", n, seeds.Count, maxRuns)
+		return nil, fmt.Errorf("too many runs: %d (files × profiles) × %d seeds is more than %d", n, seeds.Count, maxRuns)
 	}
 	var tasks []campaign.Task
 	for _, t := range tasksOf(files, f.profiles, campaign.Task{Set: f.set, Out: f.work.out, Seeds: seeds}) {

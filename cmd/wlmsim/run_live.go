@@ -25,7 +25,7 @@ func runLive(ctx context.Context, s streams, f *runFlags, seed *uint64, given *p
 	seeds, err := f.check(seed)
 	given.Visit(func(flag *pflag.Flag) {
 		if !slices.Contains(withLive, flag.Name) && (flag.Name != "jobs" || f.jobs > 1) {
-			err = errors.Join(err, fmt.Errorf("--live excludes --%s: it plays one run at a time, in this process", flag.Name))
+			err = errors.Join(err, fmt.Errorf("--live cannot be combined with --%s: live runs execute one at a time, in this process", flag.Name))
 		}
 	})
 	if err != nil {
@@ -36,13 +36,13 @@ func runLive(ctx context.Context, s streams, f *runFlags, seed *uint64, given *p
 		return err
 	}
 	if bad := countUnplayable(s, files, world.PlayableLive); bad > 0 {
-		return usageError{fmt.Errorf("%d of %d scenario files cannot be played live", bad, len(files))}
+		return usageError{fmt.Errorf("scenario files that cannot run live: %d of %d", bad, len(files))}
 	}
 	tasks, err := f.tasks(files, seeds)
 	if err != nil {
 		return usageError{err}
 	}
-	fmt.Fprintln(s.err, "playing in real time: latencies and close races depend on this machine")
+	fmt.Fprintln(s.err, "running in real time: latencies and tight races depend on this machine")
 	f.jobs = 0
 	if !given.Changed("limit") { // a file takes as long as it says
 		f.limit = math.MaxInt64
@@ -59,7 +59,7 @@ func (w *work) runOnce(ctx context.Context, f *scenario.File, o world.Options) (
 	defer cancel()
 	r, err := world.RunLive(ctx, f, o)
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return nil, fmt.Errorf("%s did not end within --limit %v", o.Path, w.limit)
+		return nil, fmt.Errorf("%s did not finish within --limit %v", o.Path, w.limit)
 	}
 	return r, err
 }

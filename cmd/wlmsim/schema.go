@@ -9,9 +9,9 @@ import (
 func newSchema(s streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "schema",
-		Short: "Print the JSON schema of scenario files",
+		Short: "Print the JSON Schema for scenario files",
 		Example: `  wlmsim schema > wlmsim.schema.json
-  # then, in a comment at the top of a scenario file, for editors:
+  # For editor completion, start a scenario file with this comment:
   # yaml-language-server: $schema=wlmsim.schema.json`,
 		RunE: func(*cobra.Command, []string) error {
 			_, err := s.out.Write(scenario.Schema())

@@ -41,9 +41,9 @@ func (s *secureFlags) generate(f *nodeFlags, file *scenario.File) error {
 	case s.dir == "":
 		return nil
 	case f.gossipKey+f.cert+f.key+f.ca+f.users != "" || f.unnamed:
-		return errors.New("--secure makes the gossip key, the TLS files and the users: leave out --gossip-key, --tls-cert, --tls-key, --tls-ca, --users and --no-principals")
+		return errors.New("--secure generates the gossip key, TLS files and users: omit --gossip-key, --tls-cert, --tls-key, --tls-ca, --users and --no-principals")
 	case len(entries) > 0 && !slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() == generatedUsers }):
-		return fmt.Errorf("--secure %s: the folder has other files, which might be overwritten: name a new one", s.dir)
+		return fmt.Errorf("--secure %s: the directory has other files, which could be overwritten: choose a new one", s.dir)
 	}
 	s.admins = f.admins
 	if len(s.admins) == 0 {
@@ -116,13 +116,13 @@ func (s *secureFlags) ready(log io.Writer) error {
 		return nil
 	}
 	if s.password == "" {
-		fmt.Fprintf(log, "each user's password is in %s, and that of admin also in %s\n", s.passwordsFile(), s.passwordFile())
+		fmt.Fprintf(log, "each user's password is in %s; the admin password is also in %s\n", s.passwordsFile(), s.passwordFile())
 		all, _ := json.MarshalIndent(s.passwords, "", " ") // strings always encode
 		return cmp.Or(os.WriteFile(s.passwordsFile(), all, 0o600), os.WriteFile(s.passwordFile(), []byte(s.passwords[live.Admin]), 0o600))
 	}
 	if len(s.admins) > 0 {
-		fmt.Fprintln(log, "warning: all users share --password, so each can log in as an admin; leave it out to get one for each user")
+		fmt.Fprintln(log, "warning: all users share --password, so anyone can log in as an admin; omit it to generate one password per user")
 	}
-	fmt.Fprintf(log, "the password of admin, alice and bob is in %s\n", s.passwordFile())
+	fmt.Fprintf(log, "the password for admin, alice and bob is in %s\n", s.passwordFile())
 	return os.WriteFile(s.passwordFile(), []byte(s.password), 0o600)
 }

@@ -13,7 +13,7 @@ import (
 func parseSeeds(seeds, shard string) (campaign.Seeds, error) {
 	if seeds == "" {
 		if shard != "" {
-			return campaign.Seeds{}, errors.New("--shard spreads seeds, and needs --seeds A..B")
+			return campaign.Seeds{}, errors.New("--shard requires --seeds A..B")
 		}
 		return campaign.Seeds{}, nil
 	}
@@ -24,9 +24,9 @@ func parseSeeds(seeds, shard string) (campaign.Seeds, error) {
 	case !ok || errA != nil || errB != nil:
 		return campaign.Seeds{}, fmt.Errorf("--seeds %q: want A..B, such as 1..100", seeds)
 	case a > b:
-		return campaign.Seeds{}, fmt.Errorf("--seeds %s: %d is over %d", seeds, a, b)
+		return campaign.Seeds{}, fmt.Errorf("--seeds %s: %d is greater than %d", seeds, a, b)
 	case b-a >= maxRuns*maxShards:
-		return campaign.Seeds{}, fmt.Errorf("--seeds %s: over %d seeds", seeds, maxRuns*maxShards)
+		return campaign.Seeds{}, fmt.Errorf("--seeds %s: more than %d seeds", seeds, maxRuns*maxShards)
 	}
 	r := campaign.Seeds{From: a, Count: b - a + 1, Every: 1}
 	if shard == "" {

@@ -28,14 +28,14 @@ type shrinkFlags struct {
 
 func (f *shrinkFlags) add(c *cobra.Command) {
 	flags := c.Flags()
-	flags.BoolVar(&f.on, "shrink", false, "shrink each failed file to the smallest one that still fails, and write it to the folder of --out")
+	flags.BoolVar(&f.on, "shrink", false, "shrink each failing file to a minimal one that still fails, and write it to the --out directory")
 	flags.DurationVar(&f.limit, "shrink-limit", time.Minute, "time limit for shrinking one file")
 }
 
 func (f *shrinkFlags) check(out string) error {
 	var faults []error
 	if f.on && out == "" {
-		faults = append(faults, errors.New("--shrink needs --out, the folder for the shrunk files"))
+		faults = append(faults, errors.New("--shrink needs --out, the directory for the shrunk files"))
 	}
 	if f.limit <= 0 {
 		faults = append(faults, fmt.Errorf("--shrink-limit %v: want more than 0", f.limit))
@@ -69,7 +69,7 @@ func (f *shrinkFlags) all(ctx context.Context, w *work, s streams, tasks []campa
 			continue
 		}
 		done[key] = true
-		fmt.Fprintf(s.err, "%s: shrinking, for up to %v\n", r.File, f.limit)
+		fmt.Fprintf(s.err, "%s: shrinking for up to %v\n", r.File, f.limit)
 		small, err := f.one(ctx, files[r.File], r)
 		if err == nil {
 			err = copyTraces(small.File, filepath.Dir(r.File), w.out)
@@ -82,7 +82,7 @@ func (f *shrinkFlags) all(ctx context.Context, w *work, s streams, tasks []campa
 		case err != nil && ctx.Err() != nil:
 			return ctx.Err()
 		case errors.Is(err, shrink.ErrNothing):
-			fmt.Fprintf(s.err, "%s: not shrunk: a smaller file would show no more, or it did not fail again\n", r.File)
+			fmt.Fprintf(s.err, "%s: not shrunk: a smaller file would be no more informative, or the failure did not reproduce\n", r.File)
 		case err != nil:
 			fmt.Fprintf(s.err, "%s: not shrunk: %v\n", r.File, err)
 		default:
@@ -90,9 +90,9 @@ func (f *shrinkFlags) all(ctx context.Context, w *work, s streams, tasks []campa
 			repeats = append(repeats, small.Repeat(path))
 			more := ""
 			if !small.Least {
-				more = "; out of time, so there may be a smaller one"
+				more = "; time limit reached, so it may not be minimal"
 			}
-			fmt.Fprintf(s.err, "%s: shrunk to %s: %d files tried%s\n", r.File, path, small.Tried, more)
+			fmt.Fprintf(s.err, "%s: shrunk to %s (candidates tried: %d)%s\n", r.File, path, small.Tried, more)
 		}
 	}
 	for _, command := range repeats {
@@ -107,7 +107,7 @@ func (f *shrinkFlags) one(ctx context.Context, file *scenario.File, r *result.Re
 	defer cancel()
 	if r.Exploration != nil {
 		if slices.ContainsFunc(r.Checks, func(c result.Check) bool { return c.Name == campaign.ProcessCheck }) {
-			return nil, errors.New("it would end this process, too")
+			return nil, errors.New("the failure would crash this process too")
 		}
 		return shrink.Explore(ctx, file, r)
 	}
@@ -170,7 +170,7 @@ func copyTraces(f *scenario.File, from, to string) error {
 		}
 		target := filepath.Join(to, trace)
 		if there, err := os.ReadFile(target); err == nil && !bytes.Equal(there, text) {
-			return fmt.Errorf("%s differs from %s: use another folder", target, filepath.Join(from, trace))
+			return fmt.Errorf("%s differs from %s: use another directory", target, filepath.Join(from, trace))
 		}
 		if err := os.MkdirAll(filepath.Dir(target), 0o777); err != nil {
 			return err

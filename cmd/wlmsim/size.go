@@ -29,25 +29,35 @@ func newSize(s streams) *cobra.Command {
 	var f sizeFlags
 	c := &cobra.Command{
 		Use:   "size FILE",
-		Short: "Find the limit that a group needs: compare values of a scenario by many fast runs",
-		Long: `Find the limit that a group needs. With only a --goal, size searches for the smallest node_limit
-that meets it, or the largest if all goals are about latency. With --set it compares the values
-given, separated by commas. Each combination has a line with the percentage throttled, the latency
-and the most throttled user; one more line has no limit. The choice is tried again with a node
-down. Where users or durations are assumed, size also gives a range.
+		Short: "Find the limit a group needs, using many fast simulations",
+		Long: `Find the limit a group needs. Given only --goal, size searches for the smallest node_limit that
+meets it, or the largest if all goals are about latency. With --set, it compares the given
+comma-separated values. Each combination gets a row with the percentage throttled, the latency and
+the most throttled user; an extra row shows the result without a limit. The recommendation is
+rechecked with one node down. If users or durations are assumed, size also reports a range.
 
-A goal has the name of a load or a group, a metric and a bound. Metrics are throttled (or refused),
-gave_up, failed and served, as percentages of the searches sent, and median, p90, p95 and p99 of
-those served. The exit code is 1 if no value meets the goals, and 2 if no limit could apply.
+A goal consists of a load or group name, a metric and a bound. The metrics throttled (alias:
+refused), gave_up, failed and served are percentages of the searches sent; failed includes
+rejections by a full thread pool. The metrics median, p90, p95 and p99 are latencies of served
+searches. The exit code is 1 if no value meets the goals, and 2 if no limit could apply.
 
-Runs use a model of the nodes with the real throttle, a hundred times as fast as wlmsim run.
-It leaves out steps, faults, races, lag, and limits on processors and memory.`,
-		Example: `  wlmsim size dashboards.yaml --set groups.dashboards.node_limit=1,2,5,none --goal 'dashboards.throttled < 2%'
-  wlmsim size dashboards.yaml --goal 'dashboards.throttled < 2%'
-  wlmsim size dashboards.yaml --set groups.dashboards.node_limit=1,2 --set groups.dashboards.by=username,role
-  wlmsim size dashboards.yaml --set groups.dashboards.node_limit=1,2 --set groups.dashboards.shared_limit=none,5
-  wlmsim size dashboards.yaml --set 'load.dashboards.retry={attempts: 2},{attempts: 5, wait: 1s}'
-  wlmsim size dashboards.yaml --set groups.dashboards.node_limit=1,2,5 --out sizes   # see it: sizes/index.html`,
+Runs use the real throttle in a queueing model that is much faster than wlmsim run. The model
+ignores steps, faults, races, lag, and CPU and memory limits.`,
+		Example: `  # Write the built-in examples, then find the smallest limit that meets a goal
+  wlmsim examples scenarios
+  wlmsim size scenarios/load/a-noisy-neighbour-stays-outside.yaml --goal 'quiet.throttled < 2%'
+
+  # Compare specific limits and write an HTML report to sizes/index.html
+  wlmsim size scenarios/load/a-noisy-neighbour-stays-outside.yaml \
+    --set groups.shared.node_limit=1,2,5,none --goal 'quiet.throttled < 2%' --out sizes
+
+  # Compare every combination of two settings
+  wlmsim size scenarios/load/a-noisy-neighbour-stays-outside.yaml \
+    --set groups.shared.node_limit=1,2 --set groups.shared.shared_limit=none,5
+
+  # Compare retry policies
+  wlmsim size scenarios/load/a-noisy-neighbour-stays-outside.yaml \
+    --set 'load.quiet.retry={attempts: 2},{attempts: 5, wait: 1s}'`,
 		Args: func(c *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return fmt.Errorf("want one scenario file: %s", c.UseLine())
@@ -60,13 +70,13 @@ It leaves out steps, faults, races, lag, and limits on processors and memory.`,
 		},
 	}
 	flags := c.Flags()
-	flags.StringArrayVar(&f.Set, "set", nil, "PATH=VALUE,VALUE...: compare values of the file, such as groups.analytics.node_limit=1,2,none (repeatable)")
-	flags.StringArrayVar(&f.Goals, "goal", nil, "what the values have to reach, such as 'dashboards.throttled < 2%' (repeatable)")
-	flags.StringVar(&f.seeds, "seeds", "1..10", "run each line with every seed from A to B, inclusive, as A..B; unless it is given, a long trace is sampled")
-	flags.StringVar(&f.Down, "down", "", "data node or coordinator that is down, such as d1: the others get its clients, and replicas the searches of its shards")
-	flags.StringVar(&f.Profile, "profile", "", "profile to use, instead of the file's")
+	flags.StringArrayVar(&f.Set, "set", nil, "scenario values to compare, as `PATH=A,B,...`, such as groups.analytics.node_limit=1,2,none (repeatable)")
+	flags.StringArrayVar(&f.Goals, "goal", nil, "goal to meet, such as 'dashboards.throttled < 2%' (repeatable)")
+	flags.StringVar(&f.seeds, "seeds", "1..10", "run each row with every seed in the inclusive range `A..B`; without this flag, long traces are sampled")
+	flags.StringVar(&f.Down, "down", "", "data node or coordinator to take down, such as d1; its clients fail over to other nodes and its shards to replicas")
+	flags.StringVar(&f.Profile, "profile", "", "override the file's profile")
 	flags.StringVar(&f.format, "format", sizeFormats[0], strings.Join(sizeFormats, ", "))
-	flags.StringVar(&f.out, "out", "", "directory for index.html, a page that shows the answer")
+	flags.StringVar(&f.out, "out", "", "output directory for the HTML report (index.html)")
 	return c
 }
 
@@ -104,7 +114,7 @@ func (f *sizeFlags) run(ctx context.Context, s streams, path string) error {
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(s.err, "open %s in a browser to see the answer\n", page)
+		fmt.Fprintf(s.err, "open %s in a browser to see the report\n", page)
 	}
 	if r.Verdict != check.Passed {
 		return verdictError{r.Verdict, "no value meets the goals"}

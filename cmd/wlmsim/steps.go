@@ -13,7 +13,7 @@ import (
 func newSteps(s streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "steps",
-		Short: "List the vocabulary of scenario files: steps, faults, node steps and invariants, each with an example",
+		Short: "List scenario steps, faults, node steps and invariants, with examples",
 		RunE: func(*cobra.Command, []string) error {
 			w := bufio.NewWriter(s.out)
 			var kind scenario.Kind

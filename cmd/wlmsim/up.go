@@ -46,33 +46,35 @@ func newUp(s streams) *cobra.Command {
 	var format, path string
 	c := &cobra.Command{
 		Use:   "up",
-		Short: "Run a live cluster on this machine until it is interrupted",
-		Long: `Run a live cluster of nodes on loopback: real raft on Bolt files, real gossip, and
-OpenSearch's HTTP API. Every node is a manager and a data node. A new cluster has
+		Short: "Run a live cluster on this machine until interrupted",
+		Long: `Run a live cluster on loopback, with real raft on Bolt files, real gossip and the OpenSearch
+HTTP API. By default, every node is both a cluster manager and a data node. A new cluster has
 workload management enabled and an index named logs.
 
-Documents are kept in memory, up to 64 MiB, but not with --processes. A header Warning names
-what a request has that is not evaluated. PUT /_wlmsim/refuse {"next": 3} makes the cluster
-refuse the next three searches.
+Up to 64 MiB of documents are kept in memory (none with --processes). The Warning response
+header lists any parts of a request that were not evaluated. To throttle the next three
+searches, send PUT /_wlmsim/refuse {"next": 3}.
 
-With --scenario the cluster is that of a file: its managers and data nodes, users,
-groups, rules, indices and load. The load arrives in real time and repeats until the
-cluster is stopped. The steps of the file are ignored: wlmsim run --live plays them.
+With --scenario, the nodes, users, groups, rules, indices and load come from a file. The load
+runs in real time and repeats until the cluster stops. The file's steps are ignored; use
+wlmsim run --live to run them.
 
 The live page shows the nodes, their permits and the registration lag. With --allow-faults,
-the page and wlmsim ctl can stop, kill, partition, slow down and hold nodes. A line is logged
-when a node goes down or returns and when the leader changes. If every node dies without
-such a command, the exit code is 3.
+the page and wlmsim ctl can stop, kill, partition, slow down and hold nodes. Node failures,
+restarts and leader changes are logged. If every node dies unexpectedly, the exit code is 3.
 
-Ctrl-C stops the cluster cleanly; a second one stops it at once. The exit code is 0, or
-130 if the cluster was not ready yet. With --exit-with-parent the cluster also stops
-when the process that started it ends, even by kill -9.`,
+Ctrl-C shuts the cluster down cleanly; a second Ctrl-C exits immediately. The exit code is 0,
+or 130 if the cluster was not ready yet. With --exit-with-parent, the cluster also stops when
+its parent process exits, even after kill -9.`,
 		Example: `  wlmsim up                                     # three nodes on ports 9200 to 9202
   wlmsim up --allow-faults                      # then open the live page, or run wlmsim ctl
   wlmsim up --nodes 5 --processes --data-dir data
-  wlmsim up --secure secrets                     # with TLS and users, as it must be off loopback
-  wlmsim up --profile submitted --allow-holds    # with the known bugs of the pull request
-  wlmsim up --scenario scenarios/load/a-noisy-neighbour-stays-outside.yaml  # a busy cluster to try a client on`,
+  wlmsim up --secure secrets                    # TLS and users, required beyond loopback
+  wlmsim up --profile submitted --allow-holds   # with the original pull request's known bugs
+
+  # Start a busy cluster to test a client against
+  wlmsim examples scenarios
+  wlmsim up --scenario scenarios/load/a-noisy-neighbour-stays-outside.yaml`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 0 && filepath.Ext(args[0]) == ".yaml" {
 				return fmt.Errorf("unexpected argument %q: did you mean --scenario %[1]s?", args[0])
@@ -122,15 +124,15 @@ when the process that started it ends, even by kill -9.`,
 	control.register(flags)
 	flags.IntVar(&o.Nodes, "nodes", 3, fmt.Sprintf("number of nodes, 1 to %d", live.MaxNodes))
 	flags.IntVar(&o.Coordinators, "coordinators", 0, "number of additional coordinating-only nodes, which hold no shards and do not vote")
-	flags.StringVar(&o.HTTP, "http", "127.0.0.1:9200", "ip:port of the first node's HTTP API; the next nodes take the next ports; port 0: free ones")
-	flags.StringVar(&o.DataDir, "data-dir", "", "folder for the cluster's state; default: a temporary one, removed at the end")
+	flags.StringVar(&o.HTTP, "http", "127.0.0.1:9200", "ip:port of the first node's HTTP API; the other nodes use consecutive ports; port 0 picks free ports")
+	flags.StringVar(&o.DataDir, "data-dir", "", "directory for the cluster's state; default: a temporary directory, removed on exit")
 	flags.BoolVar(&processes, "processes", false, "run every node in its own process")
-	flags.BoolVar(&exitWithParent, "exit-with-parent", false, "stop the cluster when the process that started this one ends")
-	flags.StringVar(&secure.dir, "secure", "", "folder in which to make a certificate and users at each start, and use them with a new gossip key; clients need its files ca.pem and password")
-	flags.StringVar(&secure.password, "password", "", "password of the users of --secure; default: a random one, and with --admin one for each user, in passwords.json")
-	flags.StringSliceVar(&secure.names, "tls-name", nil, "names or addresses for the certificate of --secure, besides localhost and those of this machine")
+	flags.BoolVar(&exitWithParent, "exit-with-parent", false, "stop the cluster when the parent process exits")
+	flags.StringVar(&secure.dir, "secure", "", "generate a certificate and users in `DIR` on each start, and use them with a new gossip key; clients need DIR/ca.pem and DIR/password")
+	flags.StringVar(&secure.password, "password", "", "password for the --secure users; default: random, and with --admin one per user, in passwords.json")
+	flags.StringSliceVar(&secure.names, "tls-name", nil, "names or addresses for the --secure certificate, in addition to localhost and this machine's own")
 	flags.StringVar(&path, "scenario", "", "scenario file with the cluster and load to run")
-	flags.StringVar(&format, "format", "text", "format of the cluster's description: text or json")
+	flags.StringVar(&format, "format", "text", "output format for the cluster description: text or json")
 	return c
 }
 

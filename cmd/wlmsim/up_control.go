@@ -34,7 +34,7 @@ type upControl struct {
 }
 
 func (u *upControl) register(flags *pflag.FlagSet) {
-	flags.BoolVar(&u.allowFaults, "allow-faults", false, "let wlmsim ctl and the live page inject faults; implies --allow-holds; off loopback it needs --admin")
+	flags.BoolVar(&u.allowFaults, "allow-faults", false, "let wlmsim ctl and the live page inject faults; implies --allow-holds; requires --admin on a non-loopback address")
 	flags.StringVar(&u.address, "control", "", fmt.Sprintf("ip:port of the live page and the control API; default: port %d if --http has port %d, otherwise a free one", defaultControlPort, defaultHTTPPort))
 }
 
@@ -42,7 +42,7 @@ func (u *upControl) register(flags *pflag.FlagSet) {
 func (u *upControl) checkFaults(o *live.Options, admins []string) error {
 	for _, address := range []string{o.HTTP, u.address} {
 		if u.allowFaults && len(admins) == 0 && offLoopback(address) {
-			return usageError{fmt.Errorf("--allow-faults works on loopback only, not on %s, unless --admin says who may inject them", address)}
+			return usageError{fmt.Errorf("--allow-faults on non-loopback address %s requires --admin, to restrict who can inject faults", address)}
 		}
 	}
 	return nil

@@ -39,14 +39,14 @@ func readUpScenario(s streams, path string, given *pflag.FlagSet, f *nodeFlags, 
 	}
 	for _, flag := range []string{"nodes", "coordinators"} {
 		if given.Changed(flag) {
-			faults = append(faults, fmt.Errorf("--%s excludes --scenario: the file has the nodes", flag))
+			faults = append(faults, fmt.Errorf("--%s cannot be combined with --scenario: the file defines the nodes", flag))
 		}
 	}
 	if f.users != "" {
-		faults = append(faults, errors.New("--users excludes --scenario: the file has the users, and --secure DIR gives them a password"))
+		faults = append(faults, errors.New("--users cannot be combined with --scenario: the file defines the users, and --secure DIR gives them a password"))
 	}
 	if entries, err := os.ReadDir(o.DataDir); err == nil && len(entries) > 0 {
-		faults = append(faults, fmt.Errorf("--data-dir %s: --scenario needs an empty folder", o.DataDir))
+		faults = append(faults, fmt.Errorf("--data-dir %s: --scenario needs an empty directory", o.DataDir))
 	}
 	if len(faults) > 0 {
 		return nil, usageError{errors.Join(faults...)}
@@ -104,7 +104,7 @@ func offer(ctx context.Context, out io.Writer, c *live.Cluster, f *scenario.File
 	for {
 		select {
 		case <-tick.C:
-			fmt.Fprintln(out, countsText(d.Counts()))
+			fmt.Fprintln(out, countsText(d))
 		case <-ctx.Done():
 			return nil
 		}
@@ -118,11 +118,13 @@ func scheme(secure bool) string {
 	return "http"
 }
 
-func countsText(all []live.LoadCounts) string {
+func countsText(d *live.Driver) string {
 	var texts []string
-	for _, l := range all {
-		texts = append(texts, fmt.Sprintf("%s: %d sent in %d attempts, %d served, %d refused, %d gave up, %d failed",
-			l.Name, l.Sent, l.Attempts, l.Completed, l.Throttled, l.Gone, l.Failed))
+	searches := d.Searches()
+	for i, l := range d.Counts() {
+		s := searches[i]
+		texts = append(texts, fmt.Sprintf("%s: %d sent in %d attempts, %d served, %d throttled, %d rejected, %d gave up, %d failed",
+			l.Name, s.Sent, l.Attempts, s.Served, s.Throttled(), s.Rejected, s.GaveUp, s.Errors()))
 	}
 	return strings.Join(texts, "; ")
 }

@@ -13,12 +13,13 @@ func newValidate(s streams) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "validate PATH...",
 		Short: "Check scenario files without running them",
-		Long: `Check scenario files without running them. All errors of all files go to standard
-error, as file:line:col: message and the line itself; valid files are named on standard
-output. A folder means every .yaml file under it.`,
-		Example: `  wlmsim validate scenarios
-  wlmsim validate lag.yaml --set seed=8`,
-		Args: atLeastOne("scenario file or folder"),
+		Long: `Check scenario files without running them. Every validation error goes to standard error as
+file:line:col: message, followed by the offending line. Valid files are listed on standard
+output. Directories are searched recursively for .yaml files.`,
+		Example: `  wlmsim examples scenarios
+  wlmsim validate scenarios
+  wlmsim validate scenarios/throttle/each-user-has-a-bucket.yaml --set seed=8`,
+		Args: atLeastOne("scenario file or directory"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			files, err := readFiles(s, args, set)
 			if err != nil {
@@ -32,6 +33,6 @@ output. A folder means every .yaml file under it.`,
 			return nil
 		},
 	}
-	c.Flags().StringArrayVar(&set, "set", nil, "PATH=VALUE: change a value of the files before they are checked (repeatable)")
+	c.Flags().StringArrayVar(&set, "set", nil, "override a scenario value with `PATH=VALUE` before validating (repeatable)")
 	return c
 }

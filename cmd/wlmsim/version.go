@@ -56,7 +56,7 @@ func commitOf(info *debug.BuildInfo) string {
 func newVersion(s streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
-		Short: "Print the version and commit of wlmsim, as --version does",
+		Short: "Print the version and commit (same as --version)",
 		RunE: func(*cobra.Command, []string) error {
 			_, err := fmt.Fprintln(s.out, version())
 			return err

@@ -43,12 +43,12 @@ type work struct {
 // add adds the flags; what names the tasks.
 func (w *work) add(c *cobra.Command, what, out string) {
 	flags := c.Flags()
-	flags.StringVar(&w.format, "format", report.Formats()[0], strings.Join(report.Formats(), ", ")+"; jsonl writes each result when it is done, github is text with annotations")
+	flags.StringVar(&w.format, "format", report.Formats()[0], strings.Join(report.Formats(), ", ")+"; jsonl streams results as they finish; github is text with annotations")
 	flags.StringVar(&w.out, "out", "", out)
-	flags.IntVar(&w.jobs, "jobs", runtime.GOMAXPROCS(0), "number of worker processes; 0: no worker, the "+what+" are done in this process, without a limit")
+	flags.IntVar(&w.jobs, "jobs", runtime.GOMAXPROCS(0), "number of worker processes; with 0, "+what+" execute in this process, with no timeout")
 	flags.DurationVar(&w.limit, "limit", campaign.DefaultLimit, "timeout for one run or exploration; on timeout, dump goroutines and report it as inconclusive")
-	flags.BoolVar(&w.exitWithParent, "exit-with-parent", false, "stop when the process that started this one ends")
-	flags.StringVar(&w.journal, "journal", "", "with --jobs 0, file for the schedule under way")
+	flags.BoolVar(&w.exitWithParent, "exit-with-parent", false, "stop when the parent process exits")
+	flags.StringVar(&w.journal, "journal", "", "with --jobs 0, file that records the current schedule")
 	flags.BoolVar(&w.reached, "reached", false, "with --jobs 0, list the named steps that were reached in each result")
 	for _, hidden := range []string{"exit-with-parent", "journal", "reached"} {
 		_ = flags.MarkHidden(hidden) // it is there
@@ -65,13 +65,13 @@ func (w *work) check() error {
 		faults = append(faults, fmt.Errorf("--jobs %d: want 0 or more", w.jobs))
 	}
 	if w.jobs > maxJobs {
-		faults = append(faults, fmt.Errorf("--jobs %d: at most %d", w.jobs, maxJobs))
+		faults = append(faults, fmt.Errorf("--jobs %d: want at most %d", w.jobs, maxJobs))
 	}
 	if w.limit <= 0 {
 		faults = append(faults, fmt.Errorf("--limit %v: want more than 0", w.limit))
 	}
 	if w.jobs == 0 && (w.twice || w.limit != campaign.DefaultLimit) {
-		faults = append(faults, errors.New("--jobs 0 excludes --twice and --limit, which need worker processes"))
+		faults = append(faults, errors.New("--jobs 0 cannot be combined with --twice or --limit, which need worker processes"))
 	}
 	return errors.Join(faults...)
 }
@@ -120,7 +120,7 @@ func (w *work) do(ctx context.Context, s streams, noun string, tasks []campaign.
 	case unwritten != nil:
 		return unwritten
 	case ctx.Err() != nil:
-		return fmt.Errorf("%d of %d %ss have a result: %w", len(results), total, noun, ctx.Err())
+		return fmt.Errorf("%d of %d %ss finished: %w", len(results), total, noun, ctx.Err())
 	case errors.Is(err, explore.ErrUsage) || isRefused(err):
 		return usageError{err}
 	case err != nil:
@@ -131,7 +131,7 @@ func (w *work) do(ctx context.Context, s streams, noun string, tasks []campaign.
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(s.err, "open %s in a browser to see what happened\n", path)
+		fmt.Fprintf(s.err, "open %s in a browser to see the report\n", path)
 	}
 	if err := w.shrink.all(ctx, w, s, tasks, results); err != nil {
 		return err

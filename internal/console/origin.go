@@ -15,7 +15,7 @@ func sameOriginOnly(next http.Handler) http.HandlerFunc {
 		asWrite := *r
 		asWrite.Method = http.MethodPost // Check exempts reads
 		if protection.Check(&asWrite) != nil {
-			writeError(w, &Error{cause{"a web page of another origin cannot call the control API"}, http.StatusForbidden})
+			writeError(w, &Error{cause{"cross-origin requests to the control API are not allowed"}, http.StatusForbidden})
 			return
 		}
 		next.ServeHTTP(w, r)

@@ -24,7 +24,7 @@ func (s *server) sender(r *http.Request, status *control.Status, name string) (f
 	first := slices.IndexFunc(status.Nodes, func(n control.NodeStatus) bool { return n.State == control.Running })
 	switch {
 	case n == nil && name != "":
-		return nil, control.Invalid("unknown node %.40q: status lists the nodes", name)
+		return nil, control.Invalid("unknown node %.40q: wlmsim ctl status lists the nodes", name)
 	case n == nil && first < 0:
 		return nil, errors.New("no node is running")
 	case n == nil:
@@ -44,7 +44,7 @@ func (s *server) sender(r *http.Request, status *control.Status, name string) (f
 
 func errorOfReply(reply load.Reply) error {
 	if reply.Status == 0 {
-		return &Error{cause{"the connection to the node broke: outcome unknown"}, http.StatusBadGateway}
+		return &Error{cause{"the connection to the node was lost: outcome unknown"}, http.StatusBadGateway}
 	}
 	return errorOf(reply.Status, reply.Body)
 }
@@ -127,11 +127,11 @@ type burstResult struct {
 
 func (s *server) sendBurst(r *http.Request, b burst) (any, error) {
 	if b.Searches < 1 || b.Searches > maxSearches || b.Takes > maxTakes {
-		return nil, control.Invalid("a burst has 1 to %d searches that take at most %v, not %d that take %v", maxSearches, maxTakes, b.Searches, b.Takes)
+		return nil, control.Invalid("a burst must have 1 to %d searches of at most %v each, got %d of %v", maxSearches, maxTakes, b.Searches, b.Takes)
 	}
 	defer s.searches.Add(-b.Searches)
 	if s.searches.Add(b.Searches) > maxSearches {
-		return nil, fmt.Errorf("bursts can have %d searches in flight: wait for the earlier ones", maxSearches)
+		return nil, fmt.Errorf("at most %d burst searches can be in flight: wait for earlier bursts to finish", maxSearches)
 	}
 	status := s.Controller.Status(r.Context())
 	send, err := s.sender(r, status, b.Node)

@@ -41,7 +41,7 @@ func (a Agent) Call(ctx context.Context, c Call) (*Report, error) {
 	switch {
 	case c.Links == nil && c.Hold == nil && c.Release == nil && !c.ReleaseAll && !c.Leave:
 	case a.Host == nil || holds == nil:
-		err = errors.New("the node allows no faults")
+		err = errors.New("faults are disabled on this node")
 	case c.Links != nil:
 		a.Host.SetLinks(c.Links)
 	case c.Hold != nil:

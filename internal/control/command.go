@@ -64,7 +64,7 @@ func Commands() (names []string) {
 func Check(name string, r Request) error {
 	i := slices.Index(Commands(), name)
 	if i < 0 {
-		return Invalid("unknown command %.40q: one of status, %s", name, strings.Join(Commands(), ", "))
+		return Invalid("unknown command %.40q: want one of status, %s", name, strings.Join(Commands(), ", "))
 	}
 	allowed := slices.Concat(commands[i].required, commands[i].optional)
 	for field, value := range reflect.ValueOf(r).Fields() {
@@ -110,14 +110,14 @@ func (c *Controller) resolve(word string) ([]*member, error) {
 		return c.members, nil
 	case scenario.Leader:
 		if word = c.Status(c.ctx).Leader; word == "" {
-			return nil, errors.New("there is no leader at this moment")
+			return nil, errors.New("the cluster currently has no leader")
 		}
 	}
 	names := namesOf(c.members)
 	if i := slices.Index(names, word); i >= 0 {
 		return c.members[i : i+1], nil
 	}
-	return nil, Invalid("unknown node %.40q: one of %s, or leader", word, strings.Join(names, ", "))
+	return nil, Invalid("unknown node %.40q: want one of %s, or leader", word, strings.Join(names, ", "))
 }
 
 func namesOf(members []*member) (names []string) {

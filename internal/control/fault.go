@@ -30,7 +30,7 @@ const maxFaults = 1000
 func (c *Controller) beginFaults(faults []*Fault, d scenario.Duration, apply func() error) (string, error) {
 	all := slices.Concat(*c.faults.Load(), faults)
 	if len(all) > maxFaults {
-		return "", fmt.Errorf("at most %d faults can be in force: heal some first", maxFaults)
+		return "", fmt.Errorf("at most %d faults can be active: heal some first", maxFaults)
 	}
 	c.lastID++
 	id := "f" + strconv.Itoa(c.lastID)
@@ -70,7 +70,7 @@ func (c *Controller) heal(r Request) (string, error) {
 		return "", errors.Join(c.sendLinks(), c.callAll(c.members, func(*member) Call { return Call{ReleaseAll: true} }))
 	}
 	if !slices.ContainsFunc(*c.faults.Load(), func(f *Fault) bool { return f.ID == r.ID }) {
-		return "", Invalid("no fault with ID %.40q is in force: status lists them", r.ID)
+		return "", Invalid("no active fault has ID %.40q: wlmsim ctl status lists them", r.ID)
 	}
 	return "", c.endFaults(r.ID)
 }
@@ -106,11 +106,11 @@ func (c *Controller) holdOf(r Request) (*Hold, error) {
 	hold := &Hold{Step: r.Step}
 	switch {
 	case r.Step.About() == "":
-		return nil, Invalid("unknown step %.40q: wlmsim steps lists them, such as applier.published", r.Step)
+		return nil, Invalid("unknown step %.40q: want one listed by wlmsim steps, such as applier.published", r.Step)
 	case r.Group == "":
 		return hold, nil
 	case strings.HasPrefix(string(r.Step), "applier.") || strings.HasPrefix(string(r.Step), "cluster."):
-		return nil, Invalid("step %s concerns the whole cluster state: leave out the group", r.Step)
+		return nil, Invalid("step %s applies to the whole cluster state: omit the group", r.Step)
 	}
 	group, err := c.Status(c.ctx).Group(r.Group)
 	hold.Filter.Group = group.ID

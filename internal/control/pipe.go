@@ -87,9 +87,9 @@ func (p *Pipe) Call(ctx context.Context, c Call) (*Report, error) {
 			}
 			return r.Report, nil
 		case <-p.ended:
-			return nil, errors.New("the process of a node has ended")
+			return nil, errors.New("a node process has exited")
 		case <-ctx.Done():
-			return nil, fmt.Errorf("the process of a node does not respond: %w", ctx.Err())
+			return nil, fmt.Errorf("a node process is not responding: %w", ctx.Err())
 		}
 	}
 }

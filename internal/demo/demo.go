@@ -98,7 +98,7 @@ func (c *client) show(ctx context.Context, out, notes io.Writer) error {
 	if err := errors.Join(alice.judge(nodeLimit), bob.judge(bobSearches), wantThrottled(throttled)); err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "alice may have %d searches at a time on a node, so %d of her %d got 429; bob has a limit of his own.\n", nodeLimit, throttled, aliceSearches)
+	fmt.Fprintf(out, "alice is limited to %d concurrent searches per node, so %d of her %d were throttled; bob has his own bucket.\n", nodeLimit, throttled, aliceSearches)
 	return nil
 }
 
@@ -183,7 +183,7 @@ func (t *tally) judge(admitted int) error {
 	if t.statuses[200] == admitted && t.statuses[429] == t.sent-admitted {
 		return nil
 	}
-	return errors.Join(fmt.Errorf("%s: of %d searches %d must be admitted and %d throttled, but the statuses are %v", t.user, t.sent, admitted, t.sent-admitted, t.statuses), errors.Join(t.errs...))
+	return errors.Join(fmt.Errorf("%s: sent %d searches, want %d admitted and %d throttled, got statuses %v", t.user, t.sent, admitted, t.sent-admitted, t.statuses), errors.Join(t.errs...))
 }
 
 // fire sends all searches of all users at once and waits for the answers.
@@ -224,5 +224,5 @@ func (c *client) throttled(ctx context.Context, group string) (int, error) {
 		}
 		return node.Groups[group].Throttled, nil
 	}
-	return 0, errors.New("no node answered for its stats")
+	return 0, errors.New("no node responded to the stats request")
 }

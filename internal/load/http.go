@@ -11,7 +11,6 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
 )
 
@@ -58,11 +57,13 @@ type Reply struct {
 // Response reads the reply to a search.
 func (r Reply) Response() Response {
 	var body struct {
-		Error  struct{ Type cluster.Kind }
+		Error  struct{ Type, Reason string }
 		Shards struct{ Failed int } `json:"_shards"`
 	}
 	_ = json.Unmarshal(r.Body, &body, json.MatchCaseInsensitiveNames(true)) // for any other body the status decides
-	return Response{Status: r.Status, Throttled: body.Error.Type == cluster.TooMany, Partial: body.Shards.Failed > 0}
+	response := ResponseOf(r.Status, body.Error.Type, body.Error.Reason)
+	response.Partial = body.Shards.Failed > 0
+	return response
 }
 
 // Client sends messages to nodes on sockets.

@@ -14,16 +14,16 @@ type Request struct {
 	Outcome  Outcome       // once it has ended
 	Took     time.Duration // until the last response
 
-	plan   *Plan
-	status int // of the last attempt
-	sent   time.Duration
-	back   time.Duration // how long the response to the attempt travels
+	plan *Plan
+	sent time.Duration
+	back time.Duration // how long the response to the attempt travels
 }
 
 // Response is how an attempt ended on its node.
 type Response struct {
 	Status       int  // 0 if the connection was refused or broke
-	Throttled    bool // by a WLM limit; a full pool also has status 429
+	Throttled    bool // by a concurrency limit; a full pool also has status 429
+	Contended    bool // rejected by a resource limit
 	Partial      bool // some shards failed
 	Disconnected bool // the client had left
 }
@@ -48,7 +48,6 @@ func (r *Request) BeginAttempt(now time.Duration) bool {
 // EndAttempt takes the response that leaves the node now. It sets Arrives if the client
 // retries, and otherwise Outcome.
 func (r *Request) EndAttempt(now time.Duration, response Response) (retry bool) {
-	r.status = response.Status
 	response.Disconnected = response.Disconnected || r.TooLate(now)
 	if !response.Disconnected && r.plan.Again(response.Status, r.Attempts) {
 		wait, there, back := r.plan.Trip(r.Number, r.Attempts+1)

@@ -4,6 +4,7 @@ import (
 	"math"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -21,6 +22,8 @@ const (
 	Throttled         // by the limit of its group
 	Cancelled         // by the client
 	Failed
+	Contended // rejected by a resource limit of its group
+	Rejected  // any other 429, such as that of a full pool
 )
 
 // Outcome returns the outcome of a request whose last attempt has this response.
@@ -32,15 +35,29 @@ func (r Response) Outcome() Outcome {
 		return Partial
 	case r.Status == http.StatusOK:
 		return Served
-	case r.Status == http.StatusTooManyRequests && r.Throttled:
+	case r.Status != http.StatusTooManyRequests:
+		return Failed
+	case r.Throttled:
 		return Throttled
+	case r.Contended:
+		return Contended
 	}
-	return Failed
+	return Rejected
+}
+
+// ResponseOf classifies a response by its error, if it has one. Concurrency and resource
+// limits have the same error type, so only the reason distinguishes them.
+func ResponseOf(status int, errorType, reason string) Response {
+	byGroup := errorType == string(cluster.TooMany)
+	contended := byGroup && strings.HasPrefix(reason, "WorkloadGroup ")
+	return Response{Status: status, Throttled: byGroup && !contended, Contended: contended}
 }
 
 // OutcomeOf returns the outcome of a search outside a load.
 func OutcomeOf(a scenario.Answer, shardsFailed int, gaveUp bool) Outcome {
-	return Response{Status: a.Status, Throttled: a.Error.Type == string(cluster.TooMany), Partial: shardsFailed > 0, Disconnected: gaveUp}.Outcome()
+	r := ResponseOf(a.Status, a.Error.Type, a.Error.Reason)
+	r.Partial, r.Disconnected = shardsFailed > 0, gaveUp
+	return r.Outcome()
 }
 
 // Tally counts requests by outcome, and keeps how long those served took.
@@ -51,10 +68,9 @@ type Tally struct {
 	mu       sync.Mutex
 	sent     int
 	attempts int
-	ends     [Failed + 1]int
+	ends     [Rejected + 1]int
 	took     []time.Duration
 	tookAll  []time.Duration
-	rejected int // failed with status 429
 }
 
 // Send counts a new request.
@@ -80,9 +96,6 @@ func (t *Tally) end(r *Request) {
 	t.Add(r.Outcome, r.Attempts, r.Took)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if r.Outcome == Failed && r.status == http.StatusTooManyRequests {
-		t.rejected++
-	}
 	if t.TimeAll {
 		t.tookAll = append(t.tookAll, r.Took)
 	}
@@ -92,10 +105,14 @@ func (t *Tally) end(r *Request) {
 func (t *Tally) Counts() scenario.LoadAnswer {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	return t.countsLocked()
+}
+
+func (t *Tally) countsLocked() scenario.LoadAnswer {
 	a := scenario.LoadAnswer{
-		Sent: t.sent, Attempts: t.attempts, Served: t.ends[Served] + t.ends[Partial], Partial: t.ends[Partial], Failed: t.ends[Failed],
-		Refused: t.ends[Throttled], GaveUp: t.ends[Cancelled],
-		Status429: t.ends[Throttled] + t.rejected, StatusOther: t.ends[Failed] - t.rejected,
+		Sent: t.sent, Attempts: t.attempts, Served: t.ends[Served] + t.ends[Partial], Partial: t.ends[Partial], Failed: t.ends[Failed] + t.ends[Rejected],
+		Refused: t.ends[Throttled] + t.ends[Contended], GaveUp: t.ends[Cancelled],
+		Status429: t.ends[Throttled] + t.ends[Contended] + t.ends[Rejected], StatusOther: t.ends[Failed],
 	}
 	a.RefusedShare = float64(a.Refused) / float64(max(t.sent, 1))
 	a.Throttled, a.ThrottledShare = a.Refused, a.RefusedShare
@@ -133,9 +150,12 @@ func latencyOf(took []time.Duration) *scenario.Latency {
 
 // Searches returns the counts and latencies as results have them.
 func (t *Tally) Searches() result.Searches {
-	a := t.Metrics()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	a := t.countsLocked()
 	s := result.Searches{Sent: a.Sent, Served: a.Served, Partial: a.Partial, Refused: a.Refused, GaveUp: a.GaveUp, Failed: a.Failed}
-	if l := a.Latency; l != nil {
+	s.Rejected, s.Contended = t.ends[Contended]+t.ends[Rejected], t.ends[Contended]
+	if l := latencyOf(t.took); l != nil {
 		s.Latency = &result.LatencyMS{Mean: milliseconds(l.Mean), P50: milliseconds(l.P50), P90: milliseconds(l.P90), P95: milliseconds(l.P95), P99: milliseconds(l.P99), Max: milliseconds(l.Max)}
 	}
 	return s

@@ -140,7 +140,7 @@ func TestDiffReadsOutDirectory(t *testing.T) {
 		stored, now := filepath.Join(dir, "results", "out"), t.TempDir()
 		wlmsim(t, "run", filepath.Join(dir, sampleScenario), "--profile", "submitted", "--out", now)
 		require.Equal(t, "no difference", string(bytes.TrimSpace(wlmsim(t, "diff", stored, stored))))
-		require.Regexp(t, `(?s)profile +reviewed +submitted.*the runs part at event`, string(wlmsim(t, "diff", stored, now)))
+		require.Regexp(t, `(?s)profile +reviewed +submitted.*the runs diverge at event`, string(wlmsim(t, "diff", stored, now)))
 	})
 }
 

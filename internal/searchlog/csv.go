@@ -74,7 +74,7 @@ func (r *reader) readCSV(in io.Reader) error {
 		case err == io.EOF:
 			return nil
 		case syntax != nil && syntax.Line > syntax.StartLine:
-			return fmt.Errorf("line %d: a quote is not closed", titleLines+syntax.StartLine)
+			return fmt.Errorf("line %d: unterminated quote", titleLines+syntax.StartLine)
 		case syntax != nil:
 			r.invalid(titleLines+syntax.Line, syntax.Err.Error(), "")
 		case err != nil:

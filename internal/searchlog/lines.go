@@ -35,7 +35,7 @@ func (r *reader) readLines(in io.Reader) error {
 		case line[0] == '[': // another logger that shares the file
 			r.Ignored[notSearches]++
 		default:
-			r.invalid(number, "unknown format of", string(line))
+			r.invalid(number, "unknown format in", string(line))
 		}
 	}
 	if errors.Is(lines.Err(), bufio.ErrTooLong) {
@@ -88,7 +88,7 @@ func (r *reader) addNginxLine(line string) {
 	request, rest, complete := strings.Cut(rest, `" `)
 	bracket := strings.LastIndex(prefix, " [")
 	if bracket < 0 || !complete {
-		r.invalid(r.line, "unknown format of", line)
+		r.invalid(r.line, "unknown format in", line)
 		return
 	}
 	r.Format = Nginx

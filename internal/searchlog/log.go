@@ -161,7 +161,7 @@ func (r *reader) finish() {
 	if len(r.restEvents) < len(r.Searches) {
 		for _, i := range r.restEvents {
 			r.Searches[i].Start = dropped
-			r.Ignored["REST events, which the transport events repeat"]++
+			r.Ignored["REST events that duplicate transport events"]++
 		}
 	}
 	r.Searches = slices.DeleteFunc(r.Searches, func(s Search) bool { return s.Start == dropped })

@@ -75,7 +75,7 @@ func (r *reader) decimalMark(column []cell, unit string) (byte, error) {
 	case r.delimiter == ',' && (mark == '.' || short):
 		return '.', nil
 	}
-	return 0, fmt.Errorf("line %d: %q can have decimals or a thousands separator: import with --decimal-mark point or --decimal-mark comma", ambiguous.line, ambiguous.text)
+	return 0, fmt.Errorf("line %d: the separator in %q could mark decimals or thousands: import with --decimal-mark point or --decimal-mark comma", ambiguous.line, ambiguous.text)
 }
 
 // parseWithUnit reads a duration as Go or OpenSearch writes it.

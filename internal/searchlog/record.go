@@ -29,7 +29,7 @@ func (rec *record) set(f *field, text string) {
 // Reasons in [Log].Ignored.
 const (
 	notSearches  = "not searches"
-	shardEntries = "entries of the shard slow log (for whole searches, set cluster.search.request.slowlog.threshold.trace to 0ms)"
+	shardEntries = "shard slow log entries (to log whole searches, set cluster.search.request.slowlog.threshold.trace to 0ms)"
 )
 
 // addRecord counts a record as a search, as ignored or as invalid.

@@ -103,7 +103,7 @@ func (r *reader) settleRegionalDates() error {
 	}
 	order := cmp.Or(r.options.DateOrder, dateOrder(r.clock.regional))
 	if c := r.clock.regional[0]; order == "" {
-		return fmt.Errorf("line %d: %q can start with the day or the month: import with --date-order dmy or --date-order mdy", c.line, c.text)
+		return fmt.Errorf("line %d: %q could start with the day or the month: import with --date-order dmy or --date-order mdy", c.line, c.text)
 	}
 	r.used[timeField].readAs = order
 	for _, c := range r.clock.regional {
@@ -167,7 +167,7 @@ func (r *reader) settleNumericTimes() error {
 	}
 	unit := cmp.Or(r.options.TimeUnit, f.unit, timeUnit(values))
 	if unit == "" {
-		return fmt.Errorf("line %d: time %q can be seconds or a spreadsheet's days: import with --time-unit s or --time-unit days", column[0].line, column[0].text)
+		return fmt.Errorf("line %d: time %q could be seconds or a spreadsheet serial date: import with --time-unit s or --time-unit days", column[0].line, column[0].text)
 	}
 	f.readAs = unit + "; see --time-unit"
 	epoch, precision := 0.0, time.Microsecond

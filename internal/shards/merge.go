@@ -57,7 +57,7 @@ func distinctResults(files []File, notes io.Writer) (distinct []*result.Result, 
 			case len(file.Shards) > 0 && strings.HasPrefix(r.Repeat, result.Command("explore")):
 				// Explorations have no seeds, so every shard runs them.
 			default:
-				fmt.Fprintf(notes, "%s: counted once, as %s has it too: %s\n", file.Path, first.path, r.Repeat)
+				fmt.Fprintf(notes, "%s: duplicate of a run in %s, counted once: %s\n", file.Path, first.path, r.Repeat)
 			}
 		}
 	}

@@ -68,7 +68,7 @@ func (c Config) withDefaults() Config {
 
 func (c Config) check() error {
 	if c.Start == nil || c.Jobs < 1 || c.Limit < 0 {
-		return fmt.Errorf("campaign: Start is required, and %d jobs and limit %v must be more than 0", c.Jobs, c.Limit)
+		return fmt.Errorf("campaign: Start is required, and Jobs (%d) and Limit (%v) must be positive", c.Jobs, c.Limit)
 	}
 	return nil
 }
@@ -231,7 +231,7 @@ func (c *campaign) again(ctx context.Context, b batch, out string, end *ending) 
 	}
 	found := result.Check{Result: end.check()}
 	if r != nil {
-		found.Message += "\nrepeated alone, it did not happen again"
+		found.Message += "\ndid not recur when retried in isolation"
 	} else {
 		r = b.blank(b.first)
 		if found.Verdict != check.Failed {

@@ -170,7 +170,7 @@ func TestACrashThatDoesNotHappenAgainCountsAllTheSame(t *testing.T) {
 	require.Equal(t, map[uint64]check.Verdict{3: check.Failed}, verdicts(t, results))
 	require.Equal(t, "same", results[2].TraceHash, "of the second time")
 	require.Contains(t, results[2].Checks[0].Message, "injected")
-	require.Contains(t, results[2].Checks[0].Message, "repeated alone, it did not happen again")
+	require.Contains(t, results[2].Checks[0].Message, "did not recur when retried in isolation")
 }
 
 // Invariants 2 and 3.
@@ -220,14 +220,14 @@ func TestAFailureSaysHowOftenItCameBack(t *testing.T) {
 	one := task(t, 12)
 	one.Out = t.TempDir()
 	always := run(t, "fail 3", campaign.Config{}, one)[2]
-	require.Equal(t, "no\ncame back 10 of 10 times", always.Checks[0].Message)
+	require.Equal(t, "no\nreproduced 10 of 10 times", always.Checks[0].Message)
 	kept, err := os.ReadFile(filepath.Join(campaign.Folder(one.Out, always), campaign.ResultFile))
 	require.NoError(t, err)
-	require.Contains(t, string(kept), "came back 10 of 10 times")
+	require.Contains(t, string(kept), "reproduced 10 of 10 times")
 
 	once := run(t, "fail 3 "+filepath.Join(t.TempDir(), "once"), campaign.Config{}, task(t, 12))[2]
 	require.Equal(t, check.Failed, once.Verdict)
-	require.Equal(t, "no\ncame back 0 of 10 times", once.Checks[0].Message)
+	require.Equal(t, "no\nreproduced 0 of 10 times", once.Checks[0].Message)
 }
 
 // Invariant 5.

@@ -90,7 +90,7 @@ func (c *campaign) process(ctx context.Context, b batch, out, journal string, ta
 				return end
 			case end.limit > 0:
 				r.Add(result.Check{Result: check.Result{
-					Name: ProcessCheck, Verdict: check.Inconclusive, Message: fmt.Sprintf("timeout after %v: there may be more to see", c.Limit),
+					Name: ProcessCheck, Verdict: check.Inconclusive, Message: fmt.Sprintf("timeout after %v: the results may be incomplete", c.Limit),
 				}})
 			}
 			if take != nil && !take(r) {
@@ -130,20 +130,20 @@ func (e *ending) check() check.Result {
 	text := e.noise.String()
 	switch why, dump := panicked(text); {
 	case e.limit > 0 && busy.MatchString(text):
-		c.Message = fmt.Sprintf("timeout after %v while still computing: shorten the scenario or raise --limit; it was at:\n%s", e.limit, blocked(text))
+		c.Message = fmt.Sprintf("timeout after %v while still computing: shorten the scenario or raise --limit; stack:\n%s", e.limit, blocked(text))
 	case e.limit > 0:
 		c.Message = fmt.Sprintf("timeout after %v; blocked on:\n%s", e.limit, blocked(text))
 	case strings.Contains(why, "out of memory") || strings.Contains(why, "cannot allocate memory"):
-		c.Message = "its process ran out of memory: use fewer concurrent searches, shards or nodes"
+		c.Message = "the worker process ran out of memory: use fewer concurrent searches, shards or nodes"
 	case why != "":
 		c.Verdict, c.Message = check.Failed, "panic in a simulated node: "+why+"\n"+beginning(dump, shownLines)
 	default:
 		if _, own, ok := strings.Cut(text, "wlmsim: "); ok {
 			text = own // and not the progress before
 		}
-		c.Message = fmt.Sprintf("its process ended: %v\n%s", e.how, beginning(text, shownLines))
+		c.Message = fmt.Sprintf("the worker process exited: %v\n%s", e.how, beginning(text, shownLines))
 		if failed, ok := errors.AsType[*exec.ExitError](e.how); ok && failed.Sys().(syscall.WaitStatus).Signal() == syscall.SIGKILL {
-			c.Message = "its process was killed (out of memory?)"
+			c.Message = "the worker process was killed (out of memory?)"
 		}
 	}
 	return c

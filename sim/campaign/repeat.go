@@ -41,7 +41,7 @@ func (c *campaign) repeat(ctx context.Context, b batch, r *result.Result) error 
 	}
 	for i := range r.Checks {
 		if f := &r.Checks[i]; f.Verdict == check.Failed {
-			f.Message += fmt.Sprintf("\ncame back %d of %d times", again[key(f)], repeats)
+			f.Message += fmt.Sprintf("\nreproduced %d of %d times", again[key(f)], repeats)
 		}
 	}
 	if b.Out == "" {

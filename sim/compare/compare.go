@@ -74,10 +74,10 @@ func Folders(w io.Writer, a, b string) (equal bool, err error) {
 		}
 	}
 	if len(differ) > maxShown {
-		fmt.Fprintf(w, "%d more differ\n\n", len(differ)-maxShown)
+		fmt.Fprintf(w, "and %d more with differences\n\n", len(differ)-maxShown)
 	}
 	if alone > 0 {
-		fmt.Fprintf(w, "%d results are in one of the folders only\n\n", alone)
+		fmt.Fprintf(w, "results in only one directory: %d\n\n", alone)
 	}
 	if len(differ) == 0 {
 		answer = "no difference"
@@ -99,7 +99,7 @@ func (p *pair) answer(a, b string) string {
 		return text
 	}
 	if p.a.Verdict == p.b.Verdict {
-		return fmt.Sprintf("%s: %s in both, but not in the same way", p.a.Name(), p.a.Verdict)
+		return fmt.Sprintf("%s: %s in both, but the details differ", p.a.Name(), p.a.Verdict)
 	}
 	if p.a.Verdict == check.Passed {
 		return fmt.Sprintf("%s: %s, %s", p.a.Name(), says(p.a, a), says(p.b, b))
@@ -120,7 +120,7 @@ func read(folder string) ([]one, error) {
 	for _, path := range paths {
 		f, err := os.Open(path)
 		if err != nil {
-			return nil, fmt.Errorf("%s is no folder of --out: %w", folder, err)
+			return nil, fmt.Errorf("%s is not a result directory written by --out: %w", folder, err)
 		}
 		results, err := report.Read(f)
 		f.Close()
@@ -222,11 +222,16 @@ func compare(add func(string, any, any), a, b map[string]string) {
 	}
 }
 
+// counts names the outcomes of searches as the reports do.
+func counts(s result.Searches) map[string]int {
+	return map[string]int{"sent": s.Sent, "served": s.Served, "throttled": s.Throttled(), "rejected": s.Rejected, "gave up": s.GaveUp, "failed": s.Errors()}
+}
+
 // loads returns the figures of each load.
 func loads(r one) map[string]string {
 	all := map[string]string{}
 	for name, s := range r.Loads {
-		for what, n := range map[string]int{"sent": s.Sent, "served": s.Served, "refused": s.Refused, "gave up": s.GaveUp, "failed": s.Failed} {
+		for what, n := range counts(s) {
 			all["load "+name+": "+what] = strconv.Itoa(n)
 		}
 		if s.Latency != nil {
@@ -239,8 +244,7 @@ func loads(r one) map[string]string {
 // totals returns the counts of all searches.
 func totals(r one) map[string]string {
 	all := map[string]string{}
-	s := r.Searches
-	for what, n := range map[string]int{"sent": s.Sent, "served": s.Served, "throttled": s.Refused, "cancelled": s.GaveUp, "failed": s.Failed} {
+	for what, n := range counts(r.Searches) {
 		all["searches "+what] = strconv.Itoa(n)
 	}
 	return all
@@ -253,7 +257,10 @@ func outcomes(r one) map[string]string {
 		return all
 	}
 	for _, o := range r.Exploration.Outcomes {
-		all[o.Observed.String()] = fmt.Sprintf("%d orders", o.Schedules)
+		all[o.Observed.String()] = fmt.Sprintf("%d schedules", o.Schedules)
+		if o.Schedules == 1 {
+			all[o.Observed.String()] = "1 schedule"
+		}
 		if o.Forbidden {
 			all[o.Observed.String()] += ", forbidden"
 		}
@@ -282,7 +289,7 @@ func (p *pair) parting() (searches [][]string, parting string, err error) {
 	compare(func(search string, x, y any) {
 		renamed := p.a.Migrated != p.b.Migrated && (x == "" || y == "") // as searches without an id are
 		if x != y && !renamed {
-			searches = append(searches, []string{"answer to search " + search, text(x), text(y)})
+			searches = append(searches, []string{"response to search " + search, text(x), text(y)})
 		}
 	}, p.answers(p.a, events[0]), p.answers(p.b, events[1]))
 	d := history.FirstDifference(events[0], events[1])
@@ -290,7 +297,7 @@ func (p *pair) parting() (searches [][]string, parting string, err error) {
 		return searches, "", nil
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "  the runs part at event %d:\n", d.Index+1)
+	fmt.Fprintf(&b, "  the runs diverge at event %d:\n", d.Index+1)
 	for _, e := range d.Before[max(0, len(d.Before)-maxEvents):] {
 		fmt.Fprintf(&b, "    both    %s\n", p.words(&e))
 	}
@@ -321,7 +328,7 @@ func (p *pair) answers(r one, events []history.Event) map[string]string {
 // words returns an event in words; nil means that the run has ended.
 func (p *pair) words(e *history.Event) string {
 	if e == nil {
-		return "has ended"
+		return "(end of run)"
 	}
 	named := p.named(e)
 	return strings.Join(slices.DeleteFunc([]string{e.At.Round(time.Microsecond).String(), e.Node, e.Search, cmp.Or(named.Words(), e.Kind)}, func(t string) bool { return t == "" }), " ")

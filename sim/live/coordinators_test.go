@@ -26,5 +26,5 @@ func TestCoordinatingOnlyNodeServesSearchesWithoutRoles(t *testing.T) {
 		require.Contains(t, body, want, path)
 	}
 	_, err = live.StartNode(live.NodeOptions{Name: "c2", DataDir: t.TempDir(), Roles: []cluster.Role{cluster.CoordinatingOnly, cluster.Data}})
-	require.ErrorContains(t, err, "excludes all other roles")
+	require.ErrorContains(t, err, "cannot be combined with other roles")
 }

@@ -41,11 +41,11 @@ func lockFolder(dir string) (*flock.Flock, error) {
 	lock := flock.New(filepath.Join(dir, "lock"))
 	free, err := lock.TryLock()
 	if err != nil {
-		return nil, fmt.Errorf("lock data folder %s: %w", dir, err)
+		return nil, fmt.Errorf("lock data directory %s: %w", dir, err)
 	}
 	if !free {
 		i, _ := loadIdentity(dir) // only for the message
-		return nil, fmt.Errorf("data folder %s is in use by process %d, which runs node %s: stop that process or choose another folder", dir, i.PID, i.Name)
+		return nil, fmt.Errorf("data directory %s is in use by process %d, which runs node %s: stop that process or choose another directory", dir, i.PID, i.Name)
 	}
 	return lock, nil
 }

@@ -93,7 +93,7 @@ func TestTheErrorForAFolderInUseNamesTheProcess(t *testing.T) {
 	require.NoError(t, err)
 	defer n.Close()
 	_, err = live.StartNode(o)
-	require.ErrorContains(t, err, fmt.Sprintf("data folder %s is in use by process %d, which runs node m1: stop that process or choose another folder", o.DataDir, os.Getpid()))
+	require.ErrorContains(t, err, fmt.Sprintf("data directory %s is in use by process %d, which runs node m1: stop that process or choose another directory", o.DataDir, os.Getpid()))
 	var wrong live.OptionsError
 	require.False(t, errors.As(err, &wrong), "the options are valid")
 }
@@ -252,18 +252,18 @@ func TestANodeOffLoopbackNeedsAKeyAndTLS(t *testing.T) {
 		change func(*live.NodeOptions)
 		want   string
 	}{
-		{"HTTP in plain text", func(o *live.NodeOptions) { o.HTTP = "192.0.2.1:9200" }, "off loopback"},
-		{"raft in plain text", func(o *live.NodeOptions) { o.Raft = "192.0.2.1:9300" }, "off loopback"},
+		{"HTTP in plain text", func(o *live.NodeOptions) { o.HTTP = "192.0.2.1:9200" }, "not a loopback address"},
+		{"raft in plain text", func(o *live.NodeOptions) { o.Raft = "192.0.2.1:9300" }, "not a loopback address"},
 		{"gossip in plain text", func(o *live.NodeOptions) { o.Gossip = "192.0.2.1:9400" }, "openssl rand"},
-		{"a member elsewhere", func(o *live.NodeOptions) { o.Join = []string{"192.0.2.1:9400"} }, "off loopback"},
-		{"IPv6", func(o *live.NodeOptions) { o.HTTP = "[2001:db8::1]:9200" }, "off loopback"},
-		{"a key alone", func(o *live.NodeOptions) { o.HTTP, o.Security.GossipKey = "192.0.2.1:9200", key }, "off loopback"},
+		{"a member elsewhere", func(o *live.NodeOptions) { o.Join = []string{"192.0.2.1:9400"} }, "not a loopback address"},
+		{"IPv6", func(o *live.NodeOptions) { o.HTTP = "[2001:db8::1]:9200" }, "not a loopback address"},
+		{"a key alone", func(o *live.NodeOptions) { o.HTTP, o.Security.GossipKey = "192.0.2.1:9200", key }, "not a loopback address"},
 		{"TLS alone", func(o *live.NodeOptions) {
 			o.HTTP, o.Security = "192.0.2.1:9200", certificates
-		}, "off loopback"},
-		{"half of TLS", func(o *live.NodeOptions) { o.Security.Cert = "x" }, "needs a certificate, its key and an authority"},
+		}, "not a loopback address"},
+		{"half of TLS", func(o *live.NodeOptions) { o.Security.Cert = "x" }, "needs a certificate, its key and a CA certificate"},
 		{"a short key", func(o *live.NodeOptions) { o.Security.GossipKey = []byte("short") }, "the gossip key has 5 bytes, want 16, 24 or 32"},
-		{"every interface", func(o *live.NodeOptions) { o.Raft = "0.0.0.0:9300" }, "give the address of one interface"},
+		{"every interface", func(o *live.NodeOptions) { o.Raft = "0.0.0.0:9300" }, "use the address of a specific interface"},
 		{"a name", func(o *live.NodeOptions) { o.HTTP = "localhost:9200" }, "not an IP address and a port"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -364,12 +364,12 @@ func TestAClusterDoesNotStartWithoutAMajorityOfItsFolders(t *testing.T) {
 		require.ErrorAs(t, err, new(live.OptionsError))
 		return err
 	}
-	require.ErrorContains(t, start(1), "needs the data of more than half of them; not among the nodes to start: m2, m3")
+	require.ErrorContains(t, start(1), "needs the data of a majority; not among the nodes to start: m2, m3")
 	require.NoError(t, os.RemoveAll(filepath.Join(dir, "m1")))
 	require.NoError(t, os.RemoveAll(filepath.Join(dir, "m3")))
 	err := start(3)
 	require.ErrorContains(t, err, "the cluster in "+dir+" has 3 managers (m1, m2, m3)")
-	require.ErrorContains(t, err, "missing folders: "+filepath.Join(dir, "m1")+", "+filepath.Join(dir, "m3")+"; restore them, or remove "+dir+" to start a new cluster")
+	require.ErrorContains(t, err, "missing directories: "+filepath.Join(dir, "m1")+", "+filepath.Join(dir, "m3")+"; restore them, or remove "+dir+" to start a new cluster")
 	require.NoDirExists(t, filepath.Join(dir, "m1"))
 }
 
@@ -377,7 +377,7 @@ func TestAnEmptyFolderNeedsAMemberToJoinOrANewCluster(t *testing.T) {
 	o := options(t)
 	o.Name, o.DataDir = "m1", t.TempDir()
 	_, err := live.StartNode(o)
-	require.ErrorContains(t, err, "is empty: give the gossip address of a member to join (--join), or start a new cluster (--new-cluster)")
+	require.ErrorContains(t, err, "is empty: pass a member's gossip address to --join, or start a new cluster with --new-cluster")
 	require.ErrorAs(t, err, new(live.OptionsError))
 	o.NewCluster = true
 	n, err := live.StartNode(o)

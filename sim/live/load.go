@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/internal/load"
+	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -77,6 +78,15 @@ func Drive(ctx context.Context, c DriverConfig) *Driver {
 
 // Wait waits until all loads have ended.
 func (d *Driver) Wait() { d.running.Wait() }
+
+// Searches returns the searches of every load as reports count them, in the order of the file.
+func (d *Driver) Searches() []result.Searches {
+	var all []result.Searches
+	for _, l := range d.loads {
+		all = append(all, l.Tally.Searches())
+	}
+	return all
+}
 
 // Counts returns the counts of every load, in the order of the file.
 func (d *Driver) Counts() []LoadCounts {

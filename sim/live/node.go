@@ -70,15 +70,15 @@ func (o NodeOptions) check() error {
 	faults := []error{o.Security.check(len(o.REST.Users) > 0, o.HTTP, append([]string{o.Raft, o.Gossip}, o.Join...)...)}
 	faults = append(faults, gossip.CheckName(o.Name))
 	if o.DataDir == "" {
-		faults = append(faults, errors.New("a node needs a data folder"))
+		faults = append(faults, errors.New("a node needs a data directory"))
 	}
 	if o.Processors < 0 || o.Workers < 0 || o.Queue < 0 {
-		faults = append(faults, fmt.Errorf("a node cannot have %d processors, %d workers and a queue of %d: 1 or more, or 0 for the default", o.Processors, o.Workers, o.Queue))
+		faults = append(faults, fmt.Errorf("processors (%d), workers (%d) and queue (%d) must each be positive, or 0 for the default", o.Processors, o.Workers, o.Queue))
 	}
 	for _, r := range o.Roles {
 		switch {
 		case r == cluster.CoordinatingOnly && len(o.Roles) > 1:
-			faults = append(faults, fmt.Errorf("role %s excludes all other roles", r))
+			faults = append(faults, fmt.Errorf("role %s cannot be combined with other roles", r))
 		case r != cluster.Manager && r != cluster.Data && r != cluster.CoordinatingOnly:
 			faults = append(faults, fmt.Errorf("unknown role %q: want %s or %s, or %s alone", r, cluster.Manager, cluster.Data, cluster.CoordinatingOnly))
 		}
@@ -157,7 +157,7 @@ func StartNode(o NodeOptions) (_ *Node, err error) {
 		return nil, recovery(o.DataDir, err)
 	}
 	if remembered.Name != "" && remembered.Name != o.Name {
-		return nil, OptionsError{fmt.Errorf("folder %s belongs to node %q, not to %q", o.DataDir, remembered.Name, o.Name)}
+		return nil, OptionsError{fmt.Errorf("directory %s belongs to node %q, not to %q", o.DataDir, remembered.Name, o.Name)}
 	}
 	if err := o.checkFirstStart(remembered); err != nil {
 		return nil, err
@@ -213,13 +213,13 @@ func (o NodeOptions) checkFirstStart(remembered identity) error {
 	var why string
 	switch {
 	case o.NewCluster && len(o.Join) > 0:
-		why = "it cannot both join a cluster and start a new one"
+		why = "cannot both join a cluster and start a new one"
 	case o.NewCluster && !slices.Contains(o.Roles, cluster.Manager):
-		why = "only a manager can start a new cluster: give the gossip address of a member to join"
+		why = "only a manager can start a new cluster: pass a member's gossip address to --join"
 	case o.NewCluster && !remembered.fresh():
-		why = fmt.Sprintf("according to folder %s it is already a member of a cluster: start it without --new-cluster", o.DataDir)
+		why = fmt.Sprintf("directory %s shows that it is already a member of a cluster: start it without --new-cluster", o.DataDir)
 	case !o.NewCluster && len(o.Join) == 0 && remembered.fresh():
-		why = fmt.Sprintf("folder %s is empty: give the gossip address of a member to join (--join), or start a new cluster (--new-cluster)", o.DataDir)
+		why = fmt.Sprintf("directory %s is empty: pass a member's gossip address to --join, or start a new cluster with --new-cluster", o.DataDir)
 	default:
 		return nil
 	}
@@ -231,8 +231,8 @@ func recovery(dir string, err error) error {
 	if _, damaged := errors.AsType[*replica.DamagedError](err); !damaged {
 		return err
 	}
-	return fmt.Errorf("%w; if the cluster has other managers, move %s away and start the node with an empty folder: "+
-		"it receives the state from them; if not, restore the folder from a backup", err, dir)
+	return fmt.Errorf("%w; if the cluster has other managers, move %s away and restart with an empty "+
+		"directory to recover the state from them; otherwise, restore the directory from a backup", err, dir)
 }
 
 // rememberPeers returns a callback that writes the gossip addresses of the other
@@ -250,7 +250,7 @@ func rememberPeers(dir string, self identity, log *slog.Logger) func([]gossip.Me
 		}
 		self.Started, self.Peers = true, peers
 		if err := self.save(dir); err != nil {
-			log.Warn("cannot write the members to the data folder", "folder", dir, "error", err)
+			log.Warn("cannot write the member list to the data directory", "directory", dir, "error", err)
 		}
 	}
 }

@@ -117,7 +117,7 @@ func (p *Process) await(ctx context.Context, event string) (Event, error) {
 	if ctx.Err() != nil {
 		return Event{}, ctx.Err()
 	}
-	return Event{}, fmt.Errorf("the process of node %s ended before it was %s", p.name, event)
+	return Event{}, fmt.Errorf("the process for node %s exited before it was %s", p.name, event)
 }
 
 // Name implements [Member].

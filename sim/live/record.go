@@ -43,7 +43,7 @@ func loadRecord(dir string, places []Place) (r record, nodes map[string]identity
 		err = json.Unmarshal(text, &r)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return r, nil, fmt.Errorf("cannot read %s: %w; if you remove the file, it is restored from the folders of the nodes", path, err)
+		return r, nil, fmt.Errorf("cannot read %s: %w; remove the file to have it rebuilt from the node directories", path, err)
 	}
 	names := slices.Clone(r.Managers)
 	for _, p := range places {
@@ -101,9 +101,9 @@ func (r record) check(dir string, nodes map[string]identity, places []Place) err
 	if len(r.Managers) == 0 || 2*(len(lost)+len(absent)) < len(r.Managers) {
 		return nil
 	}
-	why := fmt.Sprintf("the cluster in %s has %d managers (%s) and needs the data of more than half of them", dir, len(r.Managers), strings.Join(r.Managers, ", "))
+	why := fmt.Sprintf("the cluster in %s has %d managers (%s) and needs the data of a majority", dir, len(r.Managers), strings.Join(r.Managers, ", "))
 	if len(lost) > 0 {
-		why += "; missing folders: " + strings.Join(lost, ", ") + "; restore them, or remove " + dir + " to start a new cluster"
+		why += "; missing directories: " + strings.Join(lost, ", ") + "; restore them, or remove " + dir + " to start a new cluster"
 	}
 	if len(absent) > 0 {
 		why += "; not among the nodes to start: " + strings.Join(absent, ", ")

@@ -53,7 +53,7 @@ func (l *remoteLinks) hello() string {
 func (s Security) checkRemote(address string) error {
 	host, _, _ := net.SplitHostPort(address)
 	if s.Cert == "" && host != "localhost" && !net.ParseIP(host).IsLoopback() {
-		return fmt.Errorf("remote cluster address %q is off loopback, which requires TLS: start the nodes of both clusters with --tls-cert, --tls-key and --tls-ca", address)
+		return fmt.Errorf("remote cluster address %q is not a loopback address, so it requires TLS: start the nodes of both clusters with --tls-cert, --tls-key and --tls-ca", address)
 	}
 	return nil
 }

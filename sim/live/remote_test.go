@@ -66,5 +66,5 @@ func TestClustersConnectOnlyWithMutualTrust(t *testing.T) {
 func TestRemoteOffLoopbackRequiresTLS(t *testing.T) {
 	m := upWithIndex(t, live.Security{})
 	err := putSeed(t, m, strings.Replace(m.Addresses().Gossip, "127.0.0.1", "0.0.0.0", 1))
-	require.ErrorContains(t, err, "off loopback, which requires TLS")
+	require.ErrorContains(t, err, "not a loopback address, so it requires TLS")
 }

@@ -32,7 +32,7 @@ const HowToSecure = `wlmsim up --secure DIR makes all three. For nodes on severa
 users.yaml has lines such as alice: {hash: BCRYPT}, with a hash from htpasswd -nB alice`
 
 // howToSecure shows how to create the key and the files.
-const howToSecure = `wlmsim up --secure DIR makes all three. For nodes on several machines, for example:
+const howToSecure = `wlmsim up --secure DIR generates all three. For nodes on several machines, for example:
   openssl rand -hex 16                      # KEY, the same on every node
   openssl req -x509 -newkey rsa:2048 -nodes -days 365 -subj /CN=wlmsim -keyout ca.key -out ca.pem
   openssl req -newkey rsa:2048 -nodes -subj /CN=node -addext subjectAltName=IP:192.0.2.7 -keyout node.key -out node.csr
@@ -45,10 +45,10 @@ users.yaml has lines such as alice: {hash: BCRYPT}, with a hash from htpasswd -n
 func (s Security) check(users bool, clients string, addresses ...string) error {
 	var faults []error
 	if (s.Cert == "") != (s.Key == "") || (s.Cert == "") != (s.CA == "") {
-		faults = append(faults, fmt.Errorf("TLS needs a certificate, its key and an authority, got %q, %q and %q", s.Cert, s.Key, s.CA))
+		faults = append(faults, fmt.Errorf("TLS needs a certificate, its key and a CA certificate, got %q, %q and %q", s.Cert, s.Key, s.CA))
 	}
 	if s.RemoteCA != "" && s.Cert == "" {
-		faults = append(faults, errors.New("--remote-ca needs TLS: give --secure or the TLS files"))
+		faults = append(faults, errors.New("--remote-ca needs TLS: pass --secure or the TLS files"))
 	}
 	switch len(s.GossipKey) {
 	case 0, 16, 24, 32:
@@ -61,9 +61,9 @@ func (s Security) check(users bool, clients string, addresses ...string) error {
 		case err != nil:
 			faults = append(faults, fmt.Errorf("address %q is not an IP address and a port", address))
 		case ap.Addr().IsUnspecified() && i > 0:
-			faults = append(faults, fmt.Errorf("other nodes cannot reach address %q: give the address of one interface", address))
+			faults = append(faults, fmt.Errorf("other nodes cannot reach address %q: use the address of a specific interface", address))
 		case !ap.Addr().IsLoopback() && (len(s.GossipKey) == 0 || s.Cert == "" || !users):
-			faults = append(faults, fmt.Errorf("address %q is off loopback, which requires a gossip key, TLS files and users; %s", address, howToSecure))
+			faults = append(faults, fmt.Errorf("address %q is not a loopback address, so it requires a gossip key, TLS files and users; %s", address, howToSecure))
 			return errors.Join(faults...)
 		}
 	}
@@ -83,11 +83,11 @@ func (s Security) Client() (*tls.Config, error) {
 func (s Security) authority() (*x509.CertPool, error) {
 	pem, err := os.ReadFile(s.CA)
 	if err != nil {
-		return nil, fmt.Errorf("TLS authority: %w", err)
+		return nil, fmt.Errorf("TLS CA: %w", err)
 	}
 	authority := x509.NewCertPool()
 	if !authority.AppendCertsFromPEM(pem) {
-		return nil, fmt.Errorf("TLS authority %s: the file contains no PEM certificate", s.CA)
+		return nil, fmt.Errorf("TLS CA %s: the file contains no PEM certificate", s.CA)
 	}
 	return authority, nil
 }

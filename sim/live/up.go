@@ -48,10 +48,10 @@ func (o Options) places() ([]Place, error) {
 		n = len(o.Places)
 	}
 	if n < 1 || n > MaxNodes {
-		return nil, OptionsError{fmt.Errorf("a cluster has 1 to %d nodes, not %d", MaxNodes, n)}
+		return nil, OptionsError{fmt.Errorf("a cluster must have 1 to %d nodes, not %d", MaxNodes, n)}
 	}
 	if o.Coordinators < 0 || o.Coordinators > MaxNodes-n {
-		return nil, OptionsError{fmt.Errorf("a cluster of %d other nodes has 0 to %d coordinators, not %d", n, MaxNodes-n, o.Coordinators)}
+		return nil, OptionsError{fmt.Errorf("with a node count of %d, a cluster can have 0 to %d coordinators, not %d", n, MaxNodes-n, o.Coordinators)}
 	}
 	if o.Places == nil {
 		places := make([]Place, n)
@@ -206,7 +206,7 @@ func nthAddress(address string, n int) (string, error) {
 		port = 0
 	}
 	if port > 65535 {
-		return "", OptionsError{fmt.Errorf("HTTP address %q: node %d would have port %d, over 65535", address, n+1, port)}
+		return "", OptionsError{fmt.Errorf("HTTP address %q: node %d would need port %d, above 65535", address, n+1, port)}
 	}
 	return netip.AddrPortFrom(first.Addr(), uint16(port)).String(), nil
 }

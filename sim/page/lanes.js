@@ -198,13 +198,13 @@ function panel(nodes, before, places) {
     const now = nodes[p.node]?.groups?.[p.group] ?? {...none, counters: p.counters}, then = before[p.node]?.groups?.[p.group] ?? {...none, counters: p.counters};
     return h('td', {}, show(now, then));
   });
-  const holders = list => list.length ? [list.slice(0, 4).map((n, i) => [i ? ' ' : '', h('span', {class: 'held'}, n)]), list.length > 4 && ` and ${list.length - 4} more`] : 'nobody';
+  const holders = list => list.length ? [list.slice(0, 4).map((n, i) => [i ? ' ' : '', h('span', {class: 'held'}, n)]), list.length > 4 && ` and ${list.length - 4} more`] : 'none';
   const known = names.some(node => nodes[node]?.version !== undefined || before[node]?.version !== undefined);
   return [h('p', {}, known ? states : names.length > 0 && ['Node ', h('b', {}, names.join(', '))]), columns.length > 0 && h('table', {},
     h('thead', {}, row(h('td'), columns.map(p => h('th', {}, code(p.group), several && ` on ${p.node}`)))),
     h('tbody', {},
       h('tr', {class: columns.every(p => (nodes[p.node]?.groups?.[p.group] ?? p).counters) && 'usual'}, h('th', {}, 'Has counters'), cells((now, then) => now.counters ? marked(true, then.counters, () => 'yes') : h('span', {class: 'missing'}, 'no'))),
       row(h('th', {}, 'Permits held by'), cells((now, then) => [marked(now.holders, then.holders, holders), now.limit && h('span', {class: 'soft'}, `, limit ${now.limit}`)])),
-      row(h('th', {}, 'Refusals counted'), cells((now, then) => [marked(now.refused, then.refused, String, now.refused !== now.expected),
+      row(h('th', {}, 'Throttled count'), cells((now, then) => [marked(now.refused, then.refused, String, now.refused !== now.expected),
         now.refused !== now.expected && h('span', {class: 'fault'}, `, expected ${now.expected}`)]))))];
 }

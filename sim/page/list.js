@@ -12,8 +12,8 @@ function showList(main) {
   document.title = title;
   main.replaceChildren(
     h('h1', {}, failed ? [h('span', {class: 'fault'}, '✕ '), title] : title),
-    h('p', {}, 'Each row is a scenario on simulated search nodes. Open one to see what happened, step by step.'),
-    h('div', {class: 'filters'}, h('label', {}, 'Find', find), failed > 0 && failed < results.length && h('label', {class: 'box'}, only, ' only what did not pass')),
+    h('p', {}, 'Each row is one scenario run on simulated search nodes. Open one to see what happened, step by step.'),
+    h('div', {class: 'filters'}, h('label', {}, 'Find', find), failed > 0 && failed < results.length && h('label', {class: 'box'}, only, ' hide passed')),
     wide(table), left);
 
   const seeds = new Set(results.map(r => r.file + r.profile)).size < results.length;
@@ -47,9 +47,9 @@ function showList(main) {
     }
     table.replaceChildren(h('thead', {}, row(...['', 'Scenario', 'What happened', profiles && 'Profile', seeds && 'Seed'].filter(t => t !== false).map(t => h(t ? 'th' : 'td', {class: t === 'Seed' && 'num'}, t)))), body);
     left.replaceChildren(
-      rows.length > listed ? `The first ${listed} of ${number(rows.length)} are shown: use Find for the others. ` : '',
-      rows.length < found.length ? 'Find a seed, or any word, to see runs one by one. ' : '',
-      about.results > results.length ? `${number(about.results - results.length)} results that passed were left out, so that the page stays small. ` : '',
-      silent ? `${many(silent, 'run')} of these ${silent === 1 ? 'has its' : 'have their'} figures here, and the events only in the folder beside this page.` : '');
+      rows.length > listed ? `Showing the first ${listed} of ${number(rows.length)}; use Find to see the rest. ` : '',
+      rows.length < found.length ? 'Search for a seed or any word to list runs individually. ' : '',
+      about.results > results.length ? `To stay small, this page omits ${many(about.results - results.length, 'passing result')}. ` : '',
+      silent ? `For ${many(silent, 'run')}, this page has only the metrics; the events are in the output directory.` : '');
   };
 }

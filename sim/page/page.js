@@ -9,7 +9,7 @@ function heading(r) {
   const lesson = $('lesson') && JSON.parse($('lesson').textContent);
   if (lesson) {
     document.title = lesson.title;
-    return [h('p', {class: 'soft'}, h('a', {href: 'index.html'}, '← All lessons')), h('h1', {}, lesson.title), h('p', {}, lesson.text), h('p', {}, sentence(r.summary))];
+    return [h('p', {class: 'soft'}, h('a', {href: 'index.html'}, '← All examples')), h('h1', {}, lesson.title), h('p', {}, lesson.text), h('p', {}, sentence(r.summary))];
   }
   const name = nameOf(r), passed = r.verdict === 'passed';
   const word = {passed: 'Passed', failed: 'Failed', inconclusive: 'Inconclusive'}[r.verdict];
@@ -33,9 +33,9 @@ function checks(r) {
   const lines = text => text.split('\n').map((l, i) => [i > 0 && h('br'), l]);
   const line = c => row(h('td', {}, verdict(c.verdict)), h('td', {}, about.invariants[c.name] ?? code(c.name)),
     h('td', {}, c.found ? [c.found, c.verdict !== 'passed' && c.message.includes(' at ') && h('span', {class: 'soft'}, ' ', c.message)] : lines(c.message)));
-  const table = some => wide(h('table', {}, h('thead', {}, row(h('td'), h('th', {}, 'Expected'), some.some(c => c.found || c.message) && h('th', {}, 'Found'))), h('tbody', {}, some.map(line))));
+  const table = some => wide(h('table', {}, h('thead', {}, row(h('td'), h('th', {}, 'Expected'), some.some(c => c.found || c.message) && h('th', {}, 'Actual'))), h('tbody', {}, some.map(line))));
   return [
-    h('h2', {}, 'What was expected'),
+    h('h2', {}, 'Checks'),
     others.length > folded.length && table(others.filter(c => !folded.includes(c))),
     folded.length > 0 && h('details', {}, h('summary', {}, `${many(folded.length, 'expectation')} passed`), table(folded)),
     h('details', {}, h('summary', {}, `${many(held.filter(c => c.verdict === 'passed').length, 'invariant')} passed`, held.some(c => c.verdict !== 'passed') && `, ${held.filter(c => c.verdict !== 'passed').length} not checked`),

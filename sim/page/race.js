@@ -24,7 +24,7 @@ function showRace(main, r) {
       })));
     if (!o) return;
     drawOrder(order, r, o);
-    note.textContent = 'Below: the shortest schedule to the chosen outcome. Time runs down, each thread has a lane, and one row is one step.'
+    note.textContent = 'Below is the shortest schedule for the selected outcome. Time runs downward, with one lane per thread and one row per step.'
       + (o.story.rows.some(s => s.begins) && !o.story.rows.some(s => s.lag) ? ' A lane is shaded during the registration lag: its node enforces a group that has no counters yet.' : '');
   };
 }
@@ -68,7 +68,7 @@ function storyOf(r, o) {
     }
     s.lag = alone && open > 0;
     const group = events.find(e => e.kind === 'wlm.map_write_end')?.group;
-    if (alone && open && !rows[i - 1].lag) s.note = [h('b', {}, 'Registration lag'), group ? [': ', code(group), ' is in force and has no counters yet'] : ': searches read the new state, and its listeners have not run yet'];
+    if (alone && open && !rows[i - 1].lag) s.note = [h('b', {}, 'Registration lag'), group ? [': ', code(group), ' is enforced but has no counters yet'] : ': searches read the new state, but its listeners have not run yet'];
   }
   const created = new Set(events.filter(e => e.kind === 'write.begin' && e.detail?.startsWith('put_group ')).map(e => e.detail.split(' ')[1]));
   const changed = new Set(events.filter(e => e.kind === 'wlm.map_write_end').map(e => e.group));
@@ -87,7 +87,7 @@ function drawOrder(order, r, o) {
   const {rows, lanes, places, states, end, last} = storyOf(r, o);
   const repeat = [h('h3', {}, 'Replay this schedule'), command(`${r.repeat.replace(/ --(schedules|preemptions|preemptions-anywhere) \S+/g, '')} --schedule '${o.schedule}'`)];
   if (!rows.length) {
-    order.replaceChildren(h('p', {}, 'The steps of this outcome are not in the result. The command shows them.'), h('div', {}, repeat));
+    order.replaceChildren(h('p', {}, 'The result does not include the steps for this outcome. Run the command below to see them.'), h('div', {}, repeat));
     return;
   }
   const step = +address().step, wrong = rows.findIndex(s => s.wrong);      // without a step: where it goes wrong

@@ -7,9 +7,9 @@ const seconds = ns => ns / 1e9;
 async function showRun(main, r, number) {
   const history = await historyOf(number), searches = history && searchesOf(history.events, r);
   const curves = h('div'), story = h('div'), filters = h('div', {class: 'filters'});
-  main.replaceChildren(...heading(r), h('div', {class: 'tables'}, h('section', {}, checks(r)), h('section', {}, loadTable(r), remoteTable(r))), curves, h('h2', {}, 'Step by step'), filters, story, h('h2', {}, 'Repeat this run'), ...command(r.repeat));
+  main.replaceChildren(...heading(r), h('div', {class: 'tables'}, h('section', {}, checks(r)), h('section', {}, loadTable(r), remoteTable(r))), curves, h('h2', {}, 'Step by step'), filters, story, h('h2', {}, 'Replay this run'), ...command(r.repeat));
   if (!history) {
-    story.append(h('p', {}, 'The events of this run were left out, so that the page stays small. They are in the folder beside it; the command below writes a page of this run alone with --out.'));
+    story.append(h('p', {}, 'This run’s events were omitted to keep the page small; they are in the output directory. To get a page for this run alone, add --out to the command below.'));
     filters.remove();
     return () => {};
   }
@@ -22,7 +22,7 @@ async function showRun(main, r, number) {
     return [name, select];
   });
   const from = h('input', {type: 'number', min: 0, step: 'any', onchange: () => go({at: from.value, step: undefined})});
-  filters.append(h('label', {}, 'From second', from));
+  filters.append(h('label', {}, 'Start time (s)', from));
 
   let drawn;
   return () => {
@@ -37,12 +37,18 @@ async function showRun(main, r, number) {
   };
 }
 
+// countsOf separates rejected searches from throttled and failed ones, as result.Searches does.
+function countsOf({sent, served, refused, gave_up, failed, rejected = 0, contended = 0}) {
+  return {Sent: sent, Served: served, Throttled: refused - contended, Rejected: rejected, 'Gave up': gave_up, Failed: failed - (rejected - contended)};
+}
+
 function loadTable(r) {
   const loads = Object.entries(r.loads ?? {});
   if (!loads.length) return [];
-  const cells = s => [s.sent, s.served, s.refused, s.gave_up, s.failed].map(n => h('td', {class: 'num'}, n.toLocaleString('en-GB')));
+  const columns = ['Sent', 'Served', 'Throttled', r.searches.rejected && 'Rejected', 'Gave up', 'Failed'].filter(Boolean);
+  const cells = s => columns.map(name => h('td', {class: 'num'}, number(countsOf(s)[name])));
   return [h('h2', {}, 'Searches by load'), wide(h('table', {},
-    h('thead', {}, row(h('th', {}, 'Load'), ['Sent', 'Served', 'Refused', 'Gave up', 'Failed', 'Median', 'p95'].map(t => h('th', {class: 'num'}, t)))),
+    h('thead', {}, row(h('th', {}, 'Load'), [...columns, 'Median', 'p95'].map(t => h('th', {class: 'num'}, t)))),
     h('tbody', {}, loads.map(([name, s]) => row(h('td', {}, code(name)), cells(s), [s.latency_ms?.p50, s.latency_ms?.p95].map(ms => h('td', {class: 'num'}, time(ms))))))))];
 }
 
@@ -74,7 +80,7 @@ function searchesOf(events, r) {
       case 'wlm.acquire_begin': Object.assign(s, {group: e.group, by: e.detail, limit: e.limit, bucket: e.node + e.bucket}); break;
       case 'wlm.acquired': s.got = e.at; break;
       case 'wlm.shared_ask':                                 // of the permits that all nodes share
-        s.shared = {limit: e.limit, bucket: 'shared' + e.bucket, where: 'all nodes together'};
+        s.shared = {limit: e.limit, bucket: 'shared' + e.bucket, where: 'all nodes (shared limit)'};
         if (!s.limit) Object.assign(s, s.shared, {group: e.group, by: e.detail});
         break;
       case 'wlm.shared_answered': if (e.detail === 'granted') Object.assign(s, s.shared, {got: e.at}); break;
@@ -140,24 +146,26 @@ function drawCurves(box, r, history, searches, faults) {
   box.append(h('h2', {}, 'Searches'));
   for (const [name, all] of [...loads].slice(0, shownLoads)) {
     const served = new Array(bins).fill(0), refused = new Array(bins).fill(0), other = new Array(bins).fill(0), took = Array.from({length: bins}, () => []);
+    const rejected = new Array(bins).fill(0);
     for (const s of all) {
-      const i = bin(s.to ?? s.from), how = s.status === 200 ? served : s.refused ? refused : other;
+      const i = bin(s.to ?? s.from), how = s.status === 200 ? served : s.refused ? refused : s.status === 429 ? rejected : other;
       how[i] += 1 / width;
       if (s.status === 200) took[i].push((s.to - s.from) / 1e6);
     }
     took.forEach(t => t.sort((a, b) => a - b));
     const count = how => number(Math.round(how.reduce((sum, n) => sum + n, 0) * width));
     box.append(h('div', {class: 'load'},
-      curve(`${name}: searches a second`, draw, [
+      curve(`${name}: searches per second`, draw, [
         {label: `served (${count(served)})`, fill: '--work', stroke: '--work', values: served, steps: true},
-        refused.some(Boolean) && {label: `refused (${count(refused)})`, stroke: '--ink', width: 2, values: refused, steps: true},
-        other.some(Boolean) && {label: `failed or given up (${count(other)})`, stroke: '--fault', dash: [3, 3], width: 2, values: other, steps: true}]),
-      curve(`${name}: time until served, ms`, draw, [
+        refused.some(Boolean) && {label: `throttled (${count(refused)})`, stroke: '--ink', width: 2, values: refused, steps: true},
+        rejected.some(Boolean) && {label: `${r.remotes ? 'other 429' : 'rejected'} (${count(rejected)})`, stroke: '--fault', width: 2, values: rejected, steps: true},
+        other.some(Boolean) && {label: `failed or gave up (${count(other)})`, stroke: '--fault', dash: [3, 3], width: 2, values: other, steps: true}]),
+      curve(`${name}: latency of served searches (ms)`, draw, [
         {label: 'median', stroke: '--work', width: 2, values: took.map(t => t[t.length >> 1] ?? null), dots: true},
-        {label: 'slowest', stroke: '--ink', dash: [4, 3], values: took.map(t => t.at(-1) ?? null), dots: true}])));
+        {label: 'max', stroke: '--ink', dash: [4, 3], values: took.map(t => t.at(-1) ?? null), dots: true}])));
   }
-  if (loads.size > shownLoads) box.append(h('p', {class: 'soft'}, `${loads.size - shownLoads} more loads are not drawn.`));
-  box.append(h('p', {class: 'soft'}, `Each point sums up ${time(width * 1000)}, out of ${number(history.all)} events${history.dropped ? `; ${number(history.dropped)} later ones were not kept` : ''}. Click into a curve to see what happened then, below.`));
+  if (loads.size > shownLoads) box.append(h('p', {class: 'soft'}, `${many(loads.size - shownLoads, 'more load')} not shown.`));
+  box.append(h('p', {class: 'soft'}, `Each point covers ${time(width * 1000)}. The charts are based on ${number(history.all)} events${history.dropped ? `; ${number(history.dropped)} later ones were not kept` : ''}. Click a chart to jump to the steps at that time.`));
 }
 
 // drawPermits draws the buckets in which the most searches were refused: each user, role or
@@ -179,12 +187,12 @@ function drawPermits(box, draw, searches, bin) {
     for (const s of all) limits[bin(s.from)] = s.limit;
     limits.forEach((l, i) => { if (l === null && i) limits[i] = limits[i - 1]; });
     const who = s.by === 'username' ? s.user : s.by === 'role' ? s.role : s.group;
-    return {title: `${who ?? 'somebody'} on ${s.where ?? s.node}`, values, limits, refused: all.filter(s => s.refused).length, peak: Math.max(...values)};
+    return {title: `${who ?? 'unknown'} on ${s.where ?? s.node}`, values, limits, refused: all.filter(s => s.refused).length, peak: Math.max(...values)};
   }).sort((a, b) => b.refused - a.refused || b.peak - a.peak);
   if (!buckets.length) return;
-  box.append(h('h2', {}, 'Permits in flight'), h('p', {class: 'soft'}, buckets.length > shownBuckets ? `The ${shownBuckets} of ${number(buckets.length)} with the most refusals. ` : '', 'A search is refused when the blue area reaches the dashed limit.'));
-  const shown = buckets.slice(0, shownBuckets).map(b => curve(`${b.title}: ${many(b.refused, 'search').replace('searchs', 'searches')} refused`, draw, [
-    {label: 'permits taken', fill: '--work', stroke: '--work', values: b.values, steps: true},
+  box.append(h('h2', {}, 'Permits in flight'), h('p', {class: 'soft'}, buckets.length > shownBuckets ? `The ${shownBuckets} of ${number(buckets.length)} buckets with the most throttling. ` : '', 'Searches are throttled while the blue area is at the dashed limit.'));
+  const shown = buckets.slice(0, shownBuckets).map(b => curve(`${b.title}: ${many(b.refused, 'search').replace('searchs', 'searches')} throttled`, draw, [
+    {label: 'permits held', fill: '--work', stroke: '--work', values: b.values, steps: true},
     {label: 'limit', stroke: '--ink', dash: [5, 4], width: 1.5, values: b.limits, steps: true}], 110, [0, Math.max(...b.limits)]));
   box.append(h('div', {class: 'load'}, shown));
 }
@@ -217,7 +225,7 @@ function drawStory(box, events, searches, messages, chosen, at) {
   const past = {events: events.slice(0, start)}, states = replay([past, ...rows], {has: g => g !== 'DEFAULT_WORKLOAD_GROUP'});
   const here = Math.max(0, rows.findLastIndex(r => r.number <= (+at.step || 0))), current = rows[here];
   if (!current) {
-    box.replaceChildren(h('p', {}, 'Nothing happened from here on.'));
+    box.replaceChildren(h('p', {}, 'No events after this time.'));
     return from;
   }
   const later = events.slice(next).find(wanted);
@@ -241,15 +249,15 @@ function drawStory(box, events, searches, messages, chosen, at) {
   const view = picture(rows, [...lanes.values()].sort((a, b) => a.id.localeCompare(b.id, 'en', {numeric: true})), here, r => link({at: from, step: r.number}));
   view.classList.add('timed');
   box.replaceChildren(
-    h('p', {class: 'soft'}, 'Time runs down. A search has a lane beside its node, blue while it holds a permit. Thin lines are messages between nodes',
-      rows.messages.some(m => m.lost) && '; a lost one ends with ✕', '.',
-      sent.length > shownMessages && ` ${shownMessages} of ${number(sent.length)} are drawn, those of the chosen row first.`,
-      begun.length > shownBegun && ` ${number(begun.length)} searches hold permits from before; each is drawn from when something happens to it.`),
+    h('p', {class: 'soft'}, 'Time runs downward. Each search has a lane next to its node, blue while it holds a permit. Thin lines are messages between nodes',
+      rows.messages.some(m => m.lost) && '; a lost message ends with ✕', '.',
+      sent.length > shownMessages && ` ${shownMessages} of ${number(sent.length)} are shown, starting with those of the selected row.`,
+      begun.length > shownBegun && ` ${number(begun.length)} searches already hold permits; each is shown from its next event.`),
     h('div', {id: 'order'}, view, h('div', {id: 'side'}, h('div', {id: 'node'},
       h('nav', {}, h('button', {onclick: () => moves(-1), disabled: here === 0}, '← Back'), h('button', {onclick: () => moves(+1), disabled: !rows[here + 1] && !later}, 'Next →'),
         h('span', {class: 'soft', 'aria-live': 'polite'}, `${seconds(current.events[0].at).toFixed(4)} s`)),
       panel(states[here + 1], states[here], placesOf(current.events)), listMessages(sent.filter(mine))))),
-    h('p', {}, later && h('a', {href: link({at: seconds(later.at), step: undefined})}, `Go on from ${seconds(later.at).toFixed(3)} s`)));
+    h('p', {}, later && h('a', {href: link({at: seconds(later.at), step: undefined})}, `Continue from ${seconds(later.at).toFixed(3)} s`)));
   if (at.step || focused) {
     const now = box.querySelector('[aria-current]');
     if (focused) now.focus({preventScroll: true});

@@ -6,7 +6,7 @@ const share = (s, n = s.refused) => s.sent ? n / s.sent : 0;
 const median = list => { const s = [...list].sort((a, b) => a - b), n = s.length; return n ? (s[(n - 1) >> 1] + s[n >> 1]) / 2 : undefined; };
 const runsOf = (line, name) => line.loads[name] ?? line.groups[name];
 const mean = list => list.reduce((a, b) => a + b, 0) / list.length;
-const percent = v => `${100 * v >= 9.95 || !v ? (100 * v).toFixed(0) : +(100 * v).toPrecision(100 * v < .1 ? 1 : 2)} %`;
+const percent = v => `${100 * v >= 9.95 || !v ? (100 * v).toFixed(0) : +(100 * v).toPrecision(100 * v < .1 ? 1 : 2)}%`;
 
 // plot draws marks whose x are shares of its width, so that nothing is measured.
 function plot(height, marks) {
@@ -76,25 +76,25 @@ function showSize(main, r) {
     h('p', {class: 'soft'}, results.length > 1 && [h('a', {href: '#'}, 'All results'), ' / '], code(r.file)),
     h('h1', {}, failed && h('span', {class: 'fault'}, '✕ '), answer.replace(/\.$/, '')),
     r.about && h('p', {}, r.about), ...others.map(text => h('p', {}, text)).slice(0, -2),
-    table, users, h('p', {class: 'soft'}, others.slice(-2).join(' ')), h('h2', {}, 'Repeat'), ...command(r.repeat));
+    table, users, h('p', {class: 'soft'}, others.slice(-2).join(' ')), h('h2', {}, 'Run it again'), ...command(r.repeat));
 
   return () => {
     const now = within(+address().line || s.best || 1, 1, lines.length), line = lines[now - 1];
     table.replaceChildren(
-      h('thead', {}, row(...(titles.length ? titles : ['']).map(t => h('th', {}, breakable(t))), h('th', {colspan: 2}, `Throttled in ${hit}: a dot for each run`),
-        h('th', {colspan: 2}, 'p95 of the searches served: ', loads.map((name, i) => [i > 0 && ', ', h('span', {class: 'key'}, plot(12, [seriesMarker(i, 6, 6)]), name)])), h('th', {class: 'num'}, 'Threads busy')),
+      h('thead', {}, row(...(titles.length ? titles : ['']).map(t => h('th', {}, breakable(t))), h('th', {colspan: 2}, `Throttled in ${hit}: one dot per run`),
+        h('th', {colspan: 2}, 'p95 of served searches: ', loads.map((name, i) => [i > 0 && ', ', h('span', {class: 'key'}, plot(12, [seriesMarker(i, 6, 6)]), name)])), h('th', {class: 'num'}, 'Threads busy')),
       row(...(titles.length ? titles : ['']).map(() => h('th')), h('th'), h('th', {class: 'drawn'}, scale(mostRefused, goal, percent)), h('th'), h('th', {class: 'drawn'}, scale(slowest, timed, time)), h('th'))),
       h('tbody', {}, lines.map((l, i) => {
         const values = l.values.length && l.values.some(Boolean) ? l.values : [named(l), ...l.values.slice(1)];
         return h('tr', {class: [i + 1 === s.best && 'best', i + 1 === now && 'current'].filter(Boolean).join(' ')},
-          values.map((v, j) => h('td', {}, j ? v : h('a', {href: link({line: i + 1}), 'aria-current': i + 1 === now && 'true'}, v || '–', i + 1 === s.best && (failed ? ' (nearest)' : s.range ? ' (as assumed)' : ' ✓')))),
+          values.map((v, j) => h('td', {}, j ? v : h('a', {href: link({line: i + 1}), 'aria-current': i + 1 === now && 'true'}, v || '–', i + 1 === s.best && (failed ? ' (closest)' : s.range ? ' (as assumed)' : ' ✓')))),
           h('td', {class: 'num'}, percent(mean(refused(l, hit)))), h('td', {class: 'drawn'}, refusals(l)),
           h('td', {class: 'num'}, loads.map((name, j) => [j > 0 && h('br'), time(+median(p95(l, name))?.toPrecision(3) || undefined)])), h('td', {class: 'drawn'}, times(l)),
           h('td', {class: 'num'}, percent(l.busy)));
       })));
     const most = line.users.filter(u => u.refused).slice(0, shownUsers), top = most.length && share(most[0]);
     users.replaceChildren(h('h2', {}, most.length ? `With ${named(line)}, ${most[0].name} is throttled most: ${percent(top)} of their searches` : `With ${named(line)}, no user is throttled`),
-      ...most.length ? [h('table', {class: 'sizes users'}, h('thead', {}, row(h('th', {}, 'User'), h('th', {class: 'num'}, 'Sent'), h('th', {colspan: 2}, 'Throttled, in all runs together'))),
+      ...most.length ? [h('table', {class: 'sizes users'}, h('thead', {}, row(h('th', {}, 'User'), h('th', {class: 'num'}, 'Sent'), h('th', {colspan: 2}, 'Throttled across all runs'))),
         h('tbody', {}, [...most.map(u => [u.name, number(u.sent), share(u)]), ['median user', '', line.median_user]].map(([name, sent, v]) =>
           row(h('td', {}, name), h('td', {class: 'num'}, sent), h('td', {class: 'num'}, percent(v)), h('td', {class: 'drawn'}, plot(16, [`<rect width="${place(v, top)}" y="3" height="10" fill="var(--soft)"/>`]))))))] : []);
   };

@@ -34,9 +34,9 @@ func Open(dir string) (*Build, error) {
 	if err != nil {
 		return nil, err
 	}
-	const fetch = "`make bin/opensearch` fetches the jars of a release into that folder, `./gradlew localDistro` builds them from OpenSearch's source"
+	const fetch = "unpack an OpenSearch distribution there, or build one with `./gradlew localDistro` in the OpenSearch source tree"
 	if _, err := os.Stat(dir); err != nil {
-		return nil, fmt.Errorf("folder of OpenSearch's jars: %w: %s", err, fetch)
+		return nil, fmt.Errorf("OpenSearch directory: %w: %s", err, fetch)
 	}
 	folders := []string{dir, filepath.Join(dir, "lib")}
 	modules, _ := filepath.Glob(filepath.Join(dir, "modules", "*")) // fails only for a malformed pattern
@@ -54,7 +54,7 @@ func Open(dir string) (*Build, error) {
 		}
 	}
 	if len(missing) > 0 {
-		return nil, fmt.Errorf("%s has no jar of %s, neither there nor in lib or modules, as in a distribution of OpenSearch: %s",
+		return nil, fmt.Errorf("no jar for %[2]s in %[1]s or its lib and modules directories: %[3]s",
 			dir, strings.Join(missing, ", "), fetch)
 	}
 	for _, folder := range folders {

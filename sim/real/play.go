@@ -30,13 +30,13 @@ func Play(ctx context.Context, f *scenario.File, dir string, o world.Options, lo
 	}
 	filled := f.Filled()
 	roomForTasks(filled, f)
-	fmt.Fprintf(log, "starting %d nodes of OpenSearch %s\n", len(world.NodeNames(filled)), build.Version)
+	fmt.Fprintf(log, "starting a %d-node OpenSearch %s cluster\n", len(world.NodeNames(filled)), build.Version)
 	c, nodes, err := StartFor(ctx, filled, dir)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, c.Stop()) }()
-	fmt.Fprintf(log, "playing %s in real time; m1 is %s\n", o.Path, nodes["m1"])
+	fmt.Fprintf(log, "running %s in real time; m1 is %s\n", o.Path, nodes["m1"])
 	if r, err = world.Play(ctx, filled, nodes, o); err != nil {
 		return nil, err
 	}

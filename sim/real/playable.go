@@ -35,7 +35,7 @@ func (b *Build) Playable(f *scenario.File) error {
 		c.add("breaks", "invariants are checked on simulated nodes only")
 	}
 	if f.Explore != nil {
-		c.add("explore", "only simulated nodes can be explored: write steps")
+		c.add("explore", "only simulated nodes can be explored: use steps instead")
 	}
 	if len(c.faults) == 0 {
 		return nil
@@ -55,7 +55,7 @@ func (c *playable) add(path, format string, args ...any) {
 	c.faults = append(c.faults, c.file.Fault(path, format, args...))
 }
 
-const noRules = "rules need the plugin workload-management, which these nodes do not have: name the group in each search"
+const noRules = "rules need the workload-management plugin, which these nodes do not have: name the group in each search"
 
 func (c *playable) cluster() {
 	x := &c.file.Cluster
@@ -69,12 +69,12 @@ func (c *playable) cluster() {
 				at = "cluster." + share.key
 			}
 		}
-		c.add(at, "the network of real nodes is that of this machine, and nothing changes it")
+		c.add(at, "real nodes use this machine's network, which cannot be altered")
 	}
 	for name, index := range x.Indices {
 		for key, share := range map[string]float64{"cpu": index.CPU, "memory": index.Memory} {
 			if share > 0 {
-				c.add("cluster.indices."+name+"."+key, "the searches of real nodes only wait for the time in takes")
+				c.add("cluster.indices."+name+"."+key, "searches on real nodes only sleep for the duration in takes")
 			}
 		}
 	}
@@ -83,14 +83,14 @@ func (c *playable) cluster() {
 	}
 	for _, l := range c.file.Load {
 		if slices.ContainsFunc(c.file.Trace(l.Name), func(row scenario.Traced) bool { return row.Duration > 0 }) {
-			c.add("load."+l.Name+".trace", "real nodes cannot replay the duration of a whole search: give takes only")
+			c.add("load."+l.Name+".trace", "real nodes cannot replay the duration of a whole search: use takes only")
 		}
 	}
 	if x.Coordinators > 0 {
 		c.add("cluster.coordinators", "real coordinating-only nodes are not supported: send the searches via the managers, which hold no data either")
 	}
 	if x.Delays != nil {
-		c.add("cluster.delays", "a real node can only be held: write a delay step")
+		c.add("cluster.delays", "a real node can only be held: use a delay step")
 	}
 	if x.SnapshotThreshold > 0 {
 		c.add("cluster.snapshot_threshold", "OpenSearch has no raft log")
@@ -103,11 +103,11 @@ func (c *playable) group(path string, g *scenario.Group) {
 		given bool
 	}{{"node_limit", g.NodeLimit > 0}, {"shared_limit", g.SharedLimit > 0}, {"by", g.By != ""}} {
 		if limit.given && !c.build.Throttles {
-			c.add(path+"."+limit.key, "OpenSearch %s does not limit the number of searches", c.build.Version)
+			c.add(path+"."+limit.key, "OpenSearch %s does not support search throttling", c.build.Version)
 		}
 	}
 	if g.By != "" && g.By != "group" && c.build.Throttles {
-		c.add(path+".by", "these nodes know no users, for which OpenSearch needs its security plugin")
+		c.add(path+".by", "these nodes have no users, because they run without the security plugin")
 	}
 }
 
@@ -121,9 +121,9 @@ func (c *playable) step(path string, a *scenario.Action) {
 	case a.PutRule != nil || a.DeleteRule != nil:
 		c.add(path, noRules)
 	case a.Search != nil && len(a.Search.Lookups) > 0:
-		c.add(path+".lookups", "the documents of real nodes have no terms to look up")
+		c.add(path+".lookups", "documents on real nodes have no terms to look up")
 	case a.CreateIndex != nil:
-		c.add(path, "real nodes get their documents at the start: move the index to cluster.indices")
+		c.add(path, "real nodes index their documents at startup: move the index to cluster.indices")
 	case a.Delay != nil:
 		c.delay(path, a.Delay)
 	case a.Request() == nil && a.End == nil && a.Name() != "expect":
@@ -133,12 +133,12 @@ func (c *playable) step(path string, a *scenario.Action) {
 
 func (c *playable) delay(path string, d *scenario.Delay) {
 	if !slices.Contains(world.Holdable, d.Step) {
-		c.add(path+".delay", "real nodes can be held only between the publication of a state and its listeners: %s or %s", world.Holdable[0], world.Holdable[1])
+		c.add(path+".delay", "real nodes can be held only between publishing a state and notifying its listeners: %s or %s", world.Holdable[0], world.Holdable[1])
 		return
 	}
 	for key, given := range map[string]bool{"by": d.By != nil, "only": d.Only != "", "group": d.Group != "", "listener": d.Listener != "", "count": d.Count > 0} {
 		if given {
-			c.add(path+"."+key, "a real node is held until the delay ends: write for, or a step with end")
+			c.add(path+"."+key, "a real node is held until the delay ends: use for, or an end step")
 		}
 	}
 }
@@ -148,6 +148,6 @@ var simulated = regexp.MustCompile(`\b(permits?|outcomes|rules_version)\b`)
 
 func (c *playable) expression(path string, e scenario.Expression) {
 	if word := simulated.FindString(string(e)); word != "" {
-		c.add(path, "real nodes have no %s to look at", word)
+		c.add(path, "real nodes do not expose %s", word)
 	}
 }

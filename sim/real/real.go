@@ -95,13 +95,13 @@ func (c *Cluster) start(ctx context.Context, jdk, jars string, config Config) er
 	select {
 	case c.URLs = <-c.output.ready:
 	case <-c.exited:
-		return fmt.Errorf("OpenSearch ended before it was ready. The end of its log:\n%s", c.output.end())
+		return fmt.Errorf("OpenSearch exited before it was ready; last log lines:\n%s", c.output.end())
 	case <-ctx.Done():
-		return fmt.Errorf("OpenSearch is not ready: %w. The end of its log:\n%s", ctx.Err(), c.output.end())
+		return fmt.Errorf("OpenSearch is not ready: %w; last log lines:\n%s", ctx.Err(), c.output.end())
 	}
 	nodes := config.Nodes + config.Data
 	if _, err := c.Do(ctx, 0, "GET", fmt.Sprintf("/_cluster/health?wait_for_nodes=%d&timeout=30s", nodes), ""); err != nil {
-		return fmt.Errorf("not all of %d nodes joined the cluster: %w. The end of the log:\n%s", nodes, err, c.output.end())
+		return fmt.Errorf("not all %d nodes joined the cluster: %w; last log lines:\n%s", nodes, err, c.output.end())
 	}
 	return nil
 }

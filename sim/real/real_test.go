@@ -38,12 +38,12 @@ func TestMissingJarsAreReported(t *testing.T) {
 	require.NoError(t, os.RemoveAll(filepath.Join(dir, "modules")))
 	require.NoError(t, os.Remove(filepath.Join(dir, "lib", "lucene-core-10.5.1.jar")))
 	_, err := real.Open(dir)
-	require.ErrorContains(t, err, dir+" has no jar of lucene-core, transport-netty4-client, neither there nor in lib or modules")
-	require.ErrorContains(t, err, "`make bin/opensearch` fetches")
+	require.ErrorContains(t, err, "no jar for lucene-core, transport-netty4-client in "+dir)
+	require.ErrorContains(t, err, "unpack an OpenSearch distribution")
 
 	_, err = real.Open(filepath.Join(dir, "nothing"))
 	require.ErrorContains(t, err, "no such file")
-	require.ErrorContains(t, err, "`make bin/opensearch` fetches")
+	require.ErrorContains(t, err, "unpack an OpenSearch distribution")
 }
 
 // Everything that real nodes cannot do is named at once, with its place.
@@ -65,22 +65,22 @@ expect:
 `))
 	require.NoError(t, err)
 	require.Equal(t, []string{
-		"1 the network of real nodes is that of this machine, and nothing changes it",
-		"1 the searches of real nodes only wait for the time in takes",
-		"2 OpenSearch 3.9.0 does not limit the number of searches",
-		"3 rules need the plugin workload-management, which these nodes do not have: name the group in each search",
-		"6 real nodes can be held only between the publication of a state and its listeners: applier.published or applier.notify",
-		"7 a real node is held until the delay ends: write for, or a step with end",
+		"1 real nodes use this machine's network, which cannot be altered",
+		"1 searches on real nodes only sleep for the duration in takes",
+		"2 OpenSearch 3.9.0 does not support search throttling",
+		"3 rules need the workload-management plugin, which these nodes do not have: name the group in each search",
+		"6 real nodes can be held only between publishing a state and notifying its listeners: applier.published or applier.notify",
+		"7 a real node is held until the delay ends: use for, or an end step",
 		"8 crash: real nodes stay up and connected",
-		"9 real nodes have no permit to look at",
-		"12 real nodes have no permits to look at",
+		"9 real nodes do not expose permit",
+		"12 real nodes do not expose permits",
 	}, named(t, old.Playable(file)))
 
 	patched, err := real.Open(distribution(t, "node_limit"))
 	require.NoError(t, err)
 	file, err = scenario.Parse("file.yaml", []byte("groups:\n  one: {node_limit: 1}\n  two: {node_limit: 1, by: username}\n"))
 	require.NoError(t, err)
-	require.Equal(t, []string{"3 these nodes know no users, for which OpenSearch needs its security plugin"}, named(t, patched.Playable(file)))
+	require.Equal(t, []string{"3 these nodes have no users, because they run without the security plugin"}, named(t, patched.Playable(file)))
 }
 
 // named returns the lines and messages of the faults of a file.

@@ -30,7 +30,8 @@ func TestARealRunStandsBesideTheSimulatedOne(t *testing.T) {
   load busy  simulated  real
   sent       10         10
   served     10         8
-  refused    0          2
+  throttled  0          2
+  rejected   0          0
   gave up    0          0
   failed     0          0
   median     20 ms      20 ms

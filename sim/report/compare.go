@@ -179,9 +179,9 @@ func (p *printer) compared(of *part) {
 		}
 	}
 	fmt.Fprintln(p, of.title())
-	title := "equal"
+	title := "identical"
 	if len(rows) == 1 {
-		title = "nothing differs; equal"
+		title = "no differences; identical"
 	} else {
 		p.rows(rows)
 	}

@@ -113,7 +113,7 @@ func decodeDocument(r io.Reader) (d document, err error) {
 	case err != nil:
 		return d, err
 	case d.Results == nil:
-		return d, errors.New(`there is no array "results"`)
+		return d, errors.New(`missing "results" array`)
 	}
 	return d, nil
 }

@@ -34,7 +34,7 @@ func writeMarkdown(w io.Writer, results []*result.Result, source Source) error {
 }
 
 func markdownOverview(w io.Writer, results []*result.Result) {
-	runs := [][]string{{"verdict", "scenario", "file", "seed", "profile", "virtual time", "searches", "throttled", "failed", "p99"}}
+	runs := [][]string{{"verdict", "scenario", "file", "seed", "profile", "virtual time", "searches", "throttled", "failed", "p99", "rejected"}}
 	explorations := [][]string{{"verdict", "scenario", "file", "profile", "strategy", "executed", "time"}}
 	for _, r := range results {
 		r = r.WithLegacy()
@@ -48,7 +48,7 @@ func markdownOverview(w io.Writer, results []*result.Result) {
 			p99 = latencyText(r.LatencyMS.P99)
 		}
 		runs = append(runs, append(row, fmt.Sprint(r.Seed), r.Profile, seconds(r.SimulatedSeconds),
-			strconv.Itoa(r.Searches.Sent), strconv.Itoa(r.Searches.Refused), strconv.Itoa(r.Searches.Failed), p99))
+			strconv.Itoa(r.Searches.Sent), strconv.Itoa(r.Searches.Throttled()), strconv.Itoa(r.Searches.Errors()), p99, strconv.Itoa(r.Searches.Rejected)))
 	}
 	markdownTable(w, runs)
 	markdownTable(w, explorations)

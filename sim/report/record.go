@@ -91,7 +91,7 @@ type difference struct {
 
 // differenceNames has the names that format 1 gave to rows of the comparison.
 var differenceNames = map[string]string{
-	"sent": "searches", "served": "completed", "refused": "throttled", "gave up": "cancelled", "median": "latency p50", "p95": "latency p95",
+	"sent": "searches", "served": "completed", "gave up": "cancelled", "median": "latency p50", "p95": "latency p95",
 }
 
 func differences(results []*result.Result) (all []difference) {

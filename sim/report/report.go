@@ -87,7 +87,7 @@ func Summary(results []*result.Result) string {
 	text := fmt.Sprintf("%s of %s: %d passed, %d failed, %d inconclusive", many(len(results), noun), many(len(files), "file"),
 		count[check.Passed], count[check.Failed], count[check.Inconclusive])
 	if simulated > 0 {
-		text += fmt.Sprintf("; %s of simulated time in %s of work", seconds(simulated), seconds(wall))
+		text += fmt.Sprintf("; %s simulated in %s of run time", seconds(simulated), seconds(wall))
 	}
 	return text + runsWith(check.ExpectedFailure, results) + runsWith(check.NotChecked, results)
 }

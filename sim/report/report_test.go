@@ -90,9 +90,9 @@ func TestSeedsAddUp(t *testing.T) {
 	require.NoError(t, report.Write(&b, "text", []*result.Result{first, second}, report.Options{}))
 	require.Contains(t, b.String(), `
 scenarios/throttle/username.yaml  2 seeds  passed
-  load        sent  served  refused  gave up  failed  median            p95
-  dashboards  2000  1999    0        1        0       20 ms to 24.5 ms  101.5 ms to 1.50 s
-  nightly     200   0       190      3        7       -                 -
+  load        sent  served  throttled  gave up  failed  median            p95
+  dashboards  2000  1999    0          1        0       20 ms to 24.5 ms  101.5 ms to 1.50 s
+  nightly     200   0       190        3        7       -                 -
 `)
 }
 
@@ -151,7 +151,7 @@ func TestProfilesThatDoNotDiffer(t *testing.T) {
 	same[1].Profile = "3.10"
 	var b bytes.Buffer
 	require.NoError(t, report.Write(&b, "text", same, report.Options{}))
-	require.Contains(t, b.String(), "lag.yaml  seed 7\n  nothing differs; equal: the verdict (passed) and 21 other values\n")
+	require.Contains(t, b.String(), "lag.yaml  seed 7\n  no differences; identical: the verdict (passed) and 22 other values\n")
 }
 
 // On a terminal lines are wrapped to its width, but for paths and commands, and what did not
@@ -192,7 +192,7 @@ func TestNothingBreaksOutOfItsPlace(t *testing.T) {
 func TestOneRunHasNoSummaryAndNoneAtAllHolds(t *testing.T) {
 	var b bytes.Buffer
 	require.NoError(t, report.Write(&b, "text", sample()[:1], report.Options{Source: source}))
-	require.NotContains(t, b.String(), "of simulated time")
+	require.NotContains(t, b.String(), "simulated in")
 	require.Equal(t, check.Passed, report.Verdict(nil))
 	b.Reset()
 	require.NoError(t, report.Write(&b, "json", nil, report.Options{}))
@@ -238,8 +238,8 @@ func TestReadTakesNothingElse(t *testing.T) {
 	whole := b.String()
 	for _, c := range []struct{ name, text, want string }{
 		{"nothing", "", "EOF"},
-		{"no results", "{}", `no array "results"`},
-		{"null", `{"results": null}`, `no array "results"`},
+		{"no results", "{}", `missing "results" array`},
+		{"null", `{"results": null}`, `missing "results" array`},
 		{"an unknown member", strings.Replace(whole, `"seed"`, `"sead": 1, "seed"`, 1), "sead"},
 		{"a wrong type", strings.Replace(whole, `"seed": 7`, `"seed": "7"`, 1), "seed"},
 		{"an unknown verdict", strings.Replace(whole, `"passed"`, `"fine"`, 1), `results[0]: verdict "fine"`},

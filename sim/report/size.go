@@ -80,7 +80,7 @@ var sizes = []struct {
 		if s.Refused == 0 || len(runs) == 1 {
 			return result.Percent(s.Share(s.Refused))
 		}
-		return result.Percent(s.Share(s.Refused)) + " ±" + strings.TrimSuffix(spread, " %")
+		return result.Percent(s.Share(s.Refused)) + " ±" + strings.TrimSuffix(spread, "%")
 	}},
 	{"gave up", false, func(s *result.Searches) bool { return s.Share(s.GaveUp) > 0.0005 }, share(func(s *result.Searches) int { return s.GaveUp })},
 	{"failed", false, func(s *result.Searches) bool { return s.Share(s.Failed) > 0.0005 }, share(func(s *result.Searches) int { return s.Failed })},

@@ -230,16 +230,28 @@ func mark(o *result.Outcome) string {
 	return ""
 }
 
-// counts are the outcomes of searches, as every report names them.
-var counts = []struct {
+// counter is a number of searches that is shown.
+type counter struct {
 	name string
 	of   func(s result.Searches) int
-}{
+}
+
+// counts are the outcomes of searches, as every report names them.
+var counts = []counter{
 	{"sent", func(s result.Searches) int { return s.Sent }},
 	{"served", func(s result.Searches) int { return s.Served }},
-	{"refused", func(s result.Searches) int { return s.Refused }},
+	{"throttled", func(s result.Searches) int { return s.Throttled() }},
+	{"rejected", func(s result.Searches) int { return s.Rejected }},
 	{"gave up", func(s result.Searches) int { return s.GaveUp }},
-	{"failed", func(s result.Searches) int { return s.Failed }},
+	{"failed", func(s result.Searches) int { return s.Errors() }},
+}
+
+// countsFor omits the column of rejected searches if the runs have none.
+func countsFor(runs []*result.Result) []counter {
+	if slices.ContainsFunc(runs, func(r *result.Result) bool { return r.Searches.Rejected > 0 }) {
+		return counts
+	}
+	return slices.DeleteFunc(slices.Clone(counts), func(c counter) bool { return c.name == "rejected" })
 }
 
 // percentile is a latency that is shown.
@@ -281,8 +293,9 @@ func (p percentile) spread(runs ...result.Searches) string {
 // loadRows returns a row for each load of the runs: the sums of their counts, and the
 // ranges of their percentiles.
 func loadRows(runs ...*result.Result) [][]string {
+	shown := countsFor(runs)
 	head := []string{"load"}
-	for _, n := range counts {
+	for _, n := range shown {
 		head = append(head, n.name)
 	}
 	for _, p := range percentiles {
@@ -295,7 +308,7 @@ func loadRows(runs ...*result.Result) [][]string {
 			all = append(all, r.Loads[name])
 		}
 		row := []string{clean(name)}
-		for _, n := range counts {
+		for _, n := range shown {
 			sum := 0
 			for _, s := range all {
 				sum += n.of(s)

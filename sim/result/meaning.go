@@ -7,13 +7,13 @@ var meanings = []struct {
 	part  *regexp.Regexp
 	words string
 }{
-	{regexp.MustCompile(`^(\w+)\.status$`), "$1 gets"},
+	{regexp.MustCompile(`^(\w+)\.status$`), "status of $1"},
 	{regexp.MustCompile(`\bload\.(\w+)\.latency\.(\w+)`), "$2 latency of $1"},
-	{regexp.MustCompile(`\bload\.(\w+)\.refused_share`), "refused share of $1"},
-	{regexp.MustCompile(`\bstats\.(\w+)\.(\w+)\.total_throttled`), "refusals counted on $2 by $1"},
-	{regexp.MustCompile(`\bstats\.(\w+)\.total_throttled`), "refusals counted on $1"},
-	{regexp.MustCompile(`\bpermits\.(\w+)\.(\w+)\.peak`), "most permits of $2 on $1"},
-	{regexp.MustCompile(`\bpermits\.(\w+)\.peak`), "most permits of $1"},
+	{regexp.MustCompile(`\bload\.(\w+)\.(?:refused|throttled)_share`), "throttled fraction of $1"},
+	{regexp.MustCompile(`\bstats\.(\w+)\.(\w+)\.total_throttled`), "throttled count of $2 on $1"},
+	{regexp.MustCompile(`\bstats\.(\w+)\.total_throttled`), "throttled count of $1"},
+	{regexp.MustCompile(`\bpermits\.(\w+)\.(\w+)\.peak`), "peak permits of $2 on $1"},
+	{regexp.MustCompile(`\bpermits\.(\w+)\.peak`), "peak permits of $1"},
 }
 
 // InWords returns an expression, or a message with one, with its usual parts in words:

@@ -65,7 +65,7 @@ func (o *Observed) UnmarshalJSON(text []byte) error {
 			value, err = number(n)
 		}
 		if _, nested := value.(json.Delim); nested || value == nil || err != nil {
-			return fmt.Errorf("observed value %v: want a number, a text, true or false", name)
+			return fmt.Errorf("observed value %v: want a number, string or boolean", name)
 		}
 		*o = append(*o, Value{name.(string), value})
 	}

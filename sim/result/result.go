@@ -91,7 +91,18 @@ type Searches struct {
 	GaveUp  int        `json:"gave_up"`              // the client did
 	Failed  int        `json:"failed"`               // in another way, such as a 429 of a node whose queue is full
 	Latency *LatencyMS `json:"latency_ms,omitempty"` // of those served; nil if none was
+
+	// Rejected counts the 429s that no concurrency limit caused. Contended of them are due to
+	// the group's resource limits and are part of Refused; the others are part of Failed.
+	Rejected  int `json:"rejected,omitempty"`
+	Contended int `json:"contended,omitempty"`
 }
+
+// Throttled returns the number of searches that were over a concurrency limit.
+func (s *Searches) Throttled() int { return s.Refused - s.Contended }
+
+// Errors returns the number of searches that failed without being rejected.
+func (s *Searches) Errors() int { return s.Failed - (s.Rejected - s.Contended) }
 
 // LatencyMS holds percentiles of the time from a search to its last answer, in
 // milliseconds.

@@ -89,6 +89,8 @@ func Together(runs []Searches) (sum Searches) {
 		sum.Refused += s.Refused
 		sum.GaveUp += s.GaveUp
 		sum.Failed += s.Failed
+		sum.Rejected += s.Rejected
+		sum.Contended += s.Contended
 		if s.Latency != nil {
 			latencies = append(latencies, *s.Latency)
 		}
@@ -142,7 +144,7 @@ func Titles(paths []string) []string {
 }
 
 // Percent writes a share with two digits, such as 1.2 %.
-func Percent(share float64) string { return digits(100*share) + " %" }
+func Percent(share float64) string { return digits(100*share) + "%" }
 
 // Milliseconds writes a time with two or three digits, such as 210 ms or 1.9 s.
 func Milliseconds(ms float64) string {

@@ -34,14 +34,14 @@ func (r *Result) summary() string {
 	}
 	for i := range r.Checks {
 		if c := &r.Checks[i]; c.Verdict == check.ExpectedFailure {
-			return "a known bug shows: " + cmp.Or(broken(c), c.Message)
+			return "known bug reproduced: " + cmp.Or(broken(c), c.Message)
 		}
 	}
 	if e := r.Exploration; e != nil {
 		if len(e.Outcomes) == 1 {
-			return fmt.Sprintf("%s lead to the same outcome", count(e.Schedules, "schedule"))
+			return fmt.Sprintf("%s produced a single outcome", count(e.Schedules, "schedule"))
 		}
-		return fmt.Sprintf("%s lead to %s, and none is forbidden", count(e.Schedules, "schedule"), count(len(e.Outcomes), "outcome"))
+		return fmt.Sprintf("%s produced %s, none forbidden", count(e.Schedules, "schedule"), count(len(e.Outcomes), "outcome"))
 	}
 	return r.traffic()
 }
@@ -102,7 +102,7 @@ func broken(c *Check) string {
 func (r *Result) traffic() string {
 	var trouble, fine []string
 	for name, s := range r.Loads {
-		if text, well := ends(s, " of "+name); well {
+		if text, well := ends(s, " from "+name); well {
 			fine = append(fine, text)
 		} else {
 			trouble = append(trouble, text)
@@ -125,15 +125,24 @@ func ends(s Searches, of string) (text string, well bool) {
 	for _, e := range []struct {
 		n    int
 		what string
-	}{{s.Refused, "are refused"}, {s.Failed, "failed"}, {s.GaveUp, "were given up"}, {s.Partial, "are served with partial results"}} {
+	}{
+		{s.Throttled(), "were throttled"}, {s.Rejected, "were rejected"}, {s.Errors(), "failed"},
+		{s.GaveUp, "were canceled by the client"}, {s.Partial, "returned partial results"},
+	} {
 		if e.n == 1 {
-			e.what = strings.NewReplacer("are", "is", "were", "was").Replace(e.what)
+			e.what = strings.Replace(e.what, "were", "was", 1)
+		}
+		if e.n == 1 && s.Sent == 1 {
+			return fmt.Sprintf("the only search%s %s", of, e.what), false
 		}
 		if e.n > 0 {
 			return fmt.Sprintf("%s of %s searches%s %s", thousands(e.n), thousands(s.Sent), of, e.what), false
 		}
 	}
-	return fmt.Sprintf("all %s searches%s are served", thousands(s.Sent), of), true
+	if s.Sent == 1 {
+		return fmt.Sprintf("the only search%s was served", of), true
+	}
+	return fmt.Sprintf("all %s searches%s were served", thousands(s.Sent), of), true
 }
 
 func count(n int, noun string) string {

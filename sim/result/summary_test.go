@@ -13,7 +13,7 @@ func TestTheSummarySaysWhatHappened(t *testing.T) {
 	one := func(v check.Verdict, name, message, schedule string) result.Check {
 		return result.Check{Result: check.Result{Verdict: v, Name: name, Message: message}, Schedule: schedule}
 	}
-	failed := one(check.Failed, "expect a < 5", "expectation failed: a is 7, expected < 5\ncame back 10 of 10 times", "")
+	failed := one(check.Failed, "expect a < 5", "expectation failed: a is 7, expected < 5\nreproduced 10 of 10 times", "")
 	forbidden := one(check.Failed, "never a > 0", "forbidden outcome is possible: a > 0, with a 1", "x y")
 	bug := one(check.ExpectedFailure, "rejection_attribution", "a rejection was counted on another group: …", "x y")
 	race := func() *result.Exploration {
@@ -30,10 +30,10 @@ func TestTheSummarySaysWhatHappened(t *testing.T) {
 		{"p99 latency of a is 7s, expected < 5s", result.Result{}, []result.Check{one(check.Failed, "expect load.a.latency.p99 < 5s", "expectation failed: load.a.latency.p99 is 7s, expected < 5s", "")}},
 		{"a user name leaves its node", result.Result{}, []result.Check{one(check.Failed, "principal_stays", "…", "")}},
 		{"a refused search is counted on the wrong group, in 2 of 4,000 schedules", result.Result{Exploration: race()}, []result.Check{bug, forbidden}},
-		{"a known bug shows: a refused search is counted on the wrong group", result.Result{}, []result.Check{bug}},
-		{"15 of 20 searches of noisy are refused, all 1,200 searches of quiet are served", result.Result{Loads: loads}, nil},
+		{"known bug reproduced: a refused search is counted on the wrong group", result.Result{}, []result.Check{bug}},
+		{"15 of 20 searches from noisy were throttled, all 1,200 searches from quiet were served", result.Result{Loads: loads}, nil},
 		{"1 of 3 searches failed", result.Result{Searches: result.Searches{Sent: 3, Failed: 1}}, nil},
-		{"1 of 3 searches is refused", result.Result{Searches: result.Searches{Sent: 3, Refused: 1}}, nil},
+		{"1 of 3 searches was throttled", result.Result{Searches: result.Searches{Sent: 3, Refused: 1}}, nil},
 		{"all invariants and expectations hold", result.Result{}, nil},
 	} {
 		row.r.Add(row.checks...)

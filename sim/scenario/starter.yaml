@@ -1,4 +1,4 @@
-groups: {g: {node_limit: 1}}                                # group g may have one search at a time on each node
-steps:                                                      # at: from the start; takes: how long each shard works
-  - {at: 1s, search: a, group: g, takes: 3s, expect: 200}   # a has the group's permit until 4s
-  - {at: 2s, search: b, group: g, expect: 429}              # so b is refused
+groups: {g: {node_limit: 1}}                                # limit group g to one concurrent search per node
+steps:                                                      # at: time since the start; takes: time per shard
+  - {at: 1s, search: a, group: g, takes: 3s, expect: 200}   # a holds the group's only permit until 4s
+  - {at: 2s, search: b, group: g, expect: 429}              # so b is throttled

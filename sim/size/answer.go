@@ -177,7 +177,7 @@ func (q *Question) judge(l *line, runs int) {
 		case s.Sent == 0:
 			l.failing = q.described(g.name) + " has no searches"
 		case s.Failed+s.GaveUp > s.Served:
-			l.failing = fmt.Sprintf("%s of the admitted searches of %s fail or time out", result.Percent(float64(s.Failed+s.GaveUp)/float64(s.Sent-s.Refused)), q.described(g.name))
+			l.failing = fmt.Sprintf("%s of the admitted searches in %s fail or time out", result.Percent(float64(s.Failed+s.GaveUp)/float64(s.Sent-s.Refused)), q.described(g.name))
 		}
 	}
 	if l.failing != "" || l.inert != nil {
@@ -237,7 +237,7 @@ func (q *Question) checks(chosen *line) (checks []result.Check) {
 		if chosen.failing != "" {
 			c.Verdict, c.Message = check.Failed, chosen.failing
 		} else if !g.met(&s) {
-			c.Verdict, c.Message = check.Failed, fmt.Sprintf("%s is %s, the goal is %s", g.text[:strings.LastIndex(g.text, g.op)], c.Found, g.text)
+			c.Verdict, c.Message = check.Failed, fmt.Sprintf("%s is %s, but the goal is %s", g.text[:strings.LastIndex(g.text, g.op)], c.Found, g.text)
 		}
 		checks = append(checks, result.Check{Result: c})
 	}
@@ -257,5 +257,5 @@ func (l *line) incomplete() string {
 	if all.Partial == 0 {
 		return ""
 	}
-	return fmt.Sprintf(" (%s of the searches then lack shards)", result.Percent(all.Share(all.Partial)))
+	return fmt.Sprintf(" (%s of the searches then return partial results)", result.Percent(all.Share(all.Partial)))
 }

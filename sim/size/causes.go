@@ -97,7 +97,7 @@ func (q *Question) whyInert(f *scenario.File) error {
 			err := whyUnlimited(f, &group, s)
 			affected = affected || err == nil
 			if s.all == 0 {
-				cause = fmt.Errorf("no search of %s reaches group %q, so its limit cannot affect the goal", q.described(g.name), group.Name)
+				cause = fmt.Errorf("no search from %s reaches group %q, so its limit cannot affect the goal", q.described(g.name), group.Name)
 			} else if err != nil {
 				cause = fmt.Errorf("%s: %w", q.described(g.name), err)
 			}
@@ -116,7 +116,7 @@ func whyUnlimited(f *scenario.File, g *scenario.Group, s senders) error {
 	case count == 0:
 		return fmt.Errorf("group %q has per-%s buckets, but the searches have no %[2]s, so no limit applies: give them one, or set by: group", g.Name, needs)
 	case s.withShards == 0:
-		return fmt.Errorf("the searches of group %q match no index and return at once, so it cannot be sized", g.Name)
+		return fmt.Errorf("searches in group %q match no index and return immediately, so it cannot be sized", g.Name)
 	case g.ResiliencyMode == cluster.Monitor:
 		return fmt.Errorf("a limit in monitor mode is never chosen for group %q", g.Name)
 	case modeOf(f) != cluster.Enabled:
@@ -143,16 +143,16 @@ func (q *Question) warnings(chosen *line) (all []string) {
 	for _, g := range chosen.file.Groups {
 		s := q.census.inGroup(g.Name, "")
 		if count, needs := s.bucketed(&g); q.asks(&g) && count > 0 && count < s.all {
-			warn("some searches of group %q have no %s and are never throttled", g.Name, needs)
+			warn("some searches in group %q have no %s and are never throttled", g.Name, needs)
 		}
 	}
 	for _, g := range q.goals {
 		if s := result.Together(chosen.Runs(g.name)); chosen.failing == "" && s.Share(s.Failed) > 0.01 {
-			warn("%s of the searches of %s fail", result.Percent(s.Share(s.Failed)), q.described(g.name))
+			warn("%s of the searches in %s fail", result.Percent(s.Share(s.Failed)), q.described(g.name))
 		}
 	}
 	if !q.bisect && q.oneNodeLimit() && len(q.goals) > 0 && chosen.Meets {
-		all = append(all, "Only the listed limits were tried; a goal without --set searches all of them.")
+		all = append(all, "Only the listed limits were tried; use --goal without --set to search all limits.")
 	}
 	const most = 5 // wlmsim validate has all
 	ofFile := q.file.Warnings()

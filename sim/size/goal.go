@@ -79,7 +79,7 @@ func parseGoal(text string, names []string) (goal, error) {
 	if g.figure.time {
 		d, err := time.ParseDuration(parts[4])
 		if err != nil || d <= 0 {
-			return wrong("%q is not a time: write one like 500ms or 2s", parts[4])
+			return wrong("%q is not a duration such as 500ms or 2s", parts[4])
 		}
 		g.bound = float64(d) / float64(time.Millisecond)
 		return g, nil
@@ -87,7 +87,7 @@ func parseGoal(text string, names []string) (goal, error) {
 	number, percent := strings.CutSuffix(parts[4], "%")
 	share, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
 	if err != nil || !percent || !(share >= 0 && share <= 100) {
-		return wrong("%q is not a percentage: write one like 2%%", parts[4])
+		return wrong("%q is not a percentage such as 2%%", parts[4])
 	}
 	g.bound = share / 100
 	return g, nil
@@ -98,7 +98,7 @@ func oneOf(word string, allowed []string) string {
 	if near := scenario.Nearest(word, allowed); near != "" {
 		return "did you mean " + near + "?"
 	}
-	return "one of " + strings.Join(allowed, ", ")
+	return "want one of " + strings.Join(allowed, ", ")
 }
 
 // met reports whether some searches meet the goal.

@@ -26,11 +26,11 @@ func (q *Question) checkWork() error {
 	const advice = "use fewer --seeds or fewer values in --set"
 	switch runs := q.Runs(); {
 	case runs > maxRuns:
-		return fmt.Errorf("%d seeds for each line are %d runs: at most %d; %s", q.sample.runs, runs, maxRuns, advice)
+		return fmt.Errorf("%d seeds per row would need %d runs: at most %d are allowed; %s", q.sample.runs, runs, maxRuns, advice)
 	case requests*float64(runs) > maxSearches:
-		return fmt.Errorf("%d runs would send about %.0f searches: at most %d; %s", runs, requests*float64(runs), int64(maxSearches), advice)
+		return fmt.Errorf("%d runs would send about %.0f searches: at most %d are allowed; %s", runs, requests*float64(runs), int64(maxSearches), advice)
 	case tallies > maxTallies:
-		return fmt.Errorf("%d runs would have %d results of users and loads: at most %d; %s", runs, tallies, maxTallies, advice)
+		return fmt.Errorf("%d runs would produce %d per-user and per-load results: at most %d are allowed; %s", runs, tallies, maxTallies, advice)
 	}
 	return nil
 }

@@ -106,7 +106,7 @@ func TestRecordedLogWithLessDetail(t *testing.T) {
 		o.Runs = 3
 		s := answer(t, importLog(t, text, nil), o).Sizing
 		requireOracle(t, s, log, "logs-*", "logs", 0.02)
-		require.Regexp(t, "(?m)^Warning: (the log does not name its nodes|times in steps of 1s)", strings.Join(s.Answer, "\n"))
+		require.Regexp(t, "(?m)^Warning: (the log does not name its nodes|a timestamp resolution of 1s)", strings.Join(s.Answer, "\n"))
 	}
 	for _, column := range []string{"user", "duration"} {
 		s := answer(t, importLog(t, strings.Replace(log, column, "x", 1), nil), goal("logs.throttled < 2%")).Sizing

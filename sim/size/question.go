@@ -155,7 +155,7 @@ func (q *Question) newLine(values []string) (l line, err error) {
 func (q *Question) checkDown(f *scenario.File) error {
 	f = f.Filled()
 	if data := world.NodeNames(f)[f.Cluster.Managers:]; q.options.Down != "" && !slices.Contains(data, q.options.Down) {
-		want := fmt.Sprintf("a data node of %s, d1 to d%d", q.path, f.Cluster.Data)
+		want := fmt.Sprintf("a data node in %s, d1 to d%d", q.path, f.Cluster.Data)
 		if f.Cluster.Coordinators > 0 {
 			want += fmt.Sprintf(", or a coordinator, c1 to c%d", f.Cluster.Coordinators)
 		}
@@ -175,7 +175,7 @@ func (q *Question) readGoals(f *scenario.File) error {
 	}
 	slices.Sort(names)
 	if names = slices.Compact(names); len(f.Load) == 0 {
-		return fmt.Errorf("%s has no load: without searches no limit is better than another", q.path)
+		return fmt.Errorf("%s has no load: add one to size a limit", q.path)
 	}
 	var faults []error
 	for _, text := range q.options.Goals {
@@ -232,7 +232,7 @@ func (q *Question) makeLines() error {
 	count := 1
 	for _, a := range q.axes {
 		if count *= len(a.values); count > maxLines {
-			return fmt.Errorf("--set: over %d combinations of values", maxLines)
+			return fmt.Errorf("--set: more than %d combinations of values", maxLines)
 		}
 	}
 	for n := range count {

@@ -159,18 +159,18 @@ func (r *runner) tryVariants(chosen *line) (s sensitivity, err error) {
 		}
 		switch {
 		case l.failing != "":
-			s.sentences = append(s.sentences, fmt.Sprintf("With %s, %s, so no limit can be named.", v.words, l.failing))
+			s.sentences = append(s.sentences, fmt.Sprintf("With %s, %s, so no limit can be recommended.", v.words, l.failing))
 		case !l.Meets:
-			s.sentences = append(s.sentences, fmt.Sprintf("With %s, none of these is enough.", v.words))
+			s.sentences = append(s.sentences, fmt.Sprintf("With %s, none of these values meets the goals.", v.words))
 		case slices.Equal(l.Values, chosen.Values):
 			same = append(same, v.words)
 		default:
-			s.sentences = append(s.sentences, fmt.Sprintf("With %s, it is %s.", v.words, r.name(l)))
+			s.sentences = append(s.sentences, fmt.Sprintf("With %s, the result is %s.", v.words, r.name(l)))
 			s.widen(v.assumed, l)
 		}
 	}
 	if same != nil {
-		s.sentences = append(s.sentences, fmt.Sprintf("It is still %s with %s.", r.name(chosen), listed(same, "or")))
+		s.sentences = append(s.sentences, fmt.Sprintf("The result is still %s with %s.", r.name(chosen), listed(same, "or")))
 	}
 	if sample.period != nil {
 		s.sentences = append(s.sentences, fmt.Sprintf("These variants use %v.", &sample))

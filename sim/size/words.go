@@ -50,7 +50,7 @@ func (q *Question) headlines(chosen *line, s sensitivity) []string {
 	}
 	span := fmt.Sprintf("The range is %s to %s, because the %s are assumed.", q.name(s.low), high, listed(s.assumed, "and"))
 	if assumed {
-		return []string{span, "As assumed in the file, " + choice}
+		return []string{span, "Under the file's assumptions, " + choice}
 	}
 	return []string{choice, span}
 }
@@ -64,7 +64,7 @@ func (q *Question) choice(l *line) string {
 	}
 	switch {
 	case len(q.goals) == 0:
-		return fmt.Sprintf("A goal such as --goal '%s.throttled < 2%%' chooses a limit.", q.file.Load[0].Name)
+		return fmt.Sprintf("To get a recommendation, add a goal such as --goal '%s.throttled < 2%%'.", q.file.Load[0].Name)
 	case l.failing != "":
 		return fmt.Sprintf("No limit can be recommended: %s.", l.failing)
 	case (len(q.axes) == 0 || l.Free) && l.Meets:
@@ -72,7 +72,7 @@ func (q *Question) choice(l *line) string {
 	case len(q.axes) == 0 || l.Free:
 		return fmt.Sprintf("Without a limit, the cluster misses the goals, with %s.", listed(values, "and"))
 	case !l.Meets:
-		return fmt.Sprintf("No value here %s: %s comes nearest, with %s.", listed(goals, "and"), q.name(l), listed(values, "and"))
+		return fmt.Sprintf("No value tried %s: %s comes closest, with %s.", listed(goals, "and"), q.name(l), listed(values, "and"))
 	}
 	text := fmt.Sprintf("%s is the %s that %s", q.name(l), q.superlative(), listed(goals, "and"))
 	if l.Met < q.sample.runs {
@@ -84,7 +84,7 @@ func (q *Question) choice(l *line) string {
 func (q *Question) superlative() string {
 	switch {
 	case !q.bisect && (len(q.axes) > 1 || !q.limits()):
-		return "first choice"
+		return "first option"
 	case q.highest() && q.bisect && q.lines[len(q.lines)-1].Meets:
 		return "largest tried"
 	case q.highest():
@@ -122,7 +122,7 @@ func (q *Question) others(chosen *line) (words []string) {
 			return s.Share(s.Failed)
 		}
 		if failed(free) > failed(chosen)+0.01 {
-			words = append(words, fmt.Sprintf("Without a limit, %s of the searches of %s fail.", result.Percent(failed(free)), name))
+			words = append(words, fmt.Sprintf("Without a limit, %s of the searches from %s fail.", result.Percent(failed(free)), name))
 		}
 		if len(q.file.Load) > 1 && slices.ContainsFunc(q.goals, func(g goal) bool { return g.name == name }) {
 			continue
@@ -134,7 +134,7 @@ func (q *Question) others(chosen *line) (words []string) {
 		before, after := p95(free), p95(chosen)
 		switch {
 		case after < gain*before:
-			words = append(words, fmt.Sprintf("It makes %s faster: p95 is %s, and %s without a limit.", name, result.Milliseconds(after), result.Milliseconds(before)))
+			words = append(words, fmt.Sprintf("The limit makes %s faster: p95 is %s, compared with %s without a limit.", name, result.Milliseconds(after), result.Milliseconds(before)))
 		case !slices.ContainsFunc(q.lines[:len(q.lines)-1], func(l line) bool { return p95(&l) < gain*before }):
 			same = append(same, name)
 		}
@@ -142,7 +142,7 @@ func (q *Question) others(chosen *line) (words []string) {
 	// A replay keeps its logged durations, including any queueing that a limit would prevent.
 	replayed := slices.ContainsFunc(q.file.Load, func(l scenario.Load) bool { return l.Trace != "" })
 	if same != nil && words == nil && !replayed {
-		words = append(words, fmt.Sprintf("No limit here makes %s faster: at this load you may not need one.", listed(same, "or")))
+		words = append(words, fmt.Sprintf("None of these limits makes %s faster: at this load you may not need one.", listed(same, "or")))
 	}
 	return words
 }
@@ -150,7 +150,7 @@ func (q *Question) others(chosen *line) (words []string) {
 // notes says what the figures are, and what is missing in them.
 func (q *Question) notes(chosen *line) (notes []string) {
 	if q.sample.long {
-		notes = append(notes, fmt.Sprintf("The trace is long, so each line uses %v, and no further node is taken down; --seeds simulates all of it.", &q.sample))
+		notes = append(notes, fmt.Sprintf("The trace is long, so each row uses %v, and the node-down check is skipped; pass --seeds to simulate all of it.", &q.sample))
 	}
 	args := []string{"run", q.path}
 	for _, set := range slices.Concat(q.fixed(), q.enforcing, chosen.set) {
@@ -161,7 +161,7 @@ func (q *Question) notes(chosen *line) (notes []string) {
 	}
 	left := "Faults"
 	if len(q.file.Steps) > 0 {
-		left = "The steps of the file, faults"
+		left = "The file's steps, faults"
 	}
 	if q.file.Cluster.Delays != nil {
 		left += ", cluster.delays"
@@ -171,8 +171,8 @@ func (q *Question) notes(chosen *line) (notes []string) {
 		down = ", with node " + q.options.Down + " down" + chosen.incomplete()
 	}
 	return append(notes,
-		fmt.Sprintf("Latencies are those of served searches. Runs per line: %d%s.", q.sample.runs, down),
-		left+", races and lag are left out; with them: "+result.Command(args...),
+		fmt.Sprintf("Latencies cover served searches only. Runs per row: %d%s.", q.sample.runs, down),
+		left+", races and lag are not modeled; to include them: "+result.Command(args...),
 	)
 }
 
@@ -218,7 +218,7 @@ func (g *goal) words(subject string) string {
 	case g.figure.name == "served":
 		return fmt.Sprintf("serves %s of %s", bound, subject)
 	}
-	return fmt.Sprintf("lets %s of %s end as %s", bound, subject, strings.ReplaceAll(g.figure.name, "_", " "))
+	return fmt.Sprintf("leaves %s of %s with the outcome %q", bound, subject, strings.ReplaceAll(g.figure.name, "_", " "))
 }
 
 // value writes a value of the goal's figure.

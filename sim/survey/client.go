@@ -102,9 +102,9 @@ func (e *statusError) Error() string {
 	path, _, _ := strings.Cut(e.path, "?")
 	switch {
 	case e.denied():
-		return fmt.Sprintf("GET %s: %d %s: it needs a login (--server-user or --server-cert) with the permission %s", path, e.status, http.StatusText(e.status), e.permission)
+		return fmt.Sprintf("GET %s: %d %s: log in (--server-user or --server-cert) as a user with the permission %s", path, e.status, http.StatusText(e.status), e.permission)
 	case e.absent():
-		return "this cluster has no GET " + path
+		return "this cluster does not support GET " + path
 	}
 	return fmt.Sprintf("GET %s: %d %s: %.200q", path, e.status, http.StatusText(e.status), e.body)
 }
@@ -164,7 +164,7 @@ func (c *client) getOnce(ctx context.Context, r route, decoded any) error {
 		return &statusError{r, response.StatusCode, body}
 	}
 	if err := json.Unmarshal(body, decoded); err != nil {
-		return fmt.Errorf("GET %s: the response is not OpenSearch's: %w", r.path, err)
+		return fmt.Errorf("GET %s: not an OpenSearch response: %w", r.path, err)
 	}
 	return nil
 }
@@ -177,11 +177,11 @@ func (c *client) explain(err error) error {
 	case errors.As(err, &unknown):
 		return fmt.Errorf("%s has a certificate that is not trusted: use --server-ca FILE, or --server-insecure: %w", c.URL, unknown.Err)
 	case strings.Contains(err.Error(), "remote error: tls") && strings.Contains(err.Error(), "certificate"):
-		return fmt.Errorf("%s wants a client certificate that it trusts: use --server-cert and --server-key: %w", c.URL, errors.Unwrap(err))
+		return fmt.Errorf("%s requires a trusted client certificate: use --server-cert and --server-key: %w", c.URL, errors.Unwrap(err))
 	case errors.As(err, &plain), errors.Is(err, http.ErrSchemeMismatch):
 		return fmt.Errorf("%s does not speak TLS: use http://", c.URL)
 	case strings.HasPrefix(c.URL, "http://") && errors.Is(err, io.EOF):
-		return fmt.Errorf("%s closed the connection: it may want https://", c.URL)
+		return fmt.Errorf("%s closed the connection: try https://", c.URL)
 	}
-	return fmt.Errorf("%s does not respond: %w", c.URL, errors.Unwrap(err))
+	return fmt.Errorf("%s is not responding: %w", c.URL, errors.Unwrap(err))
 }

@@ -64,9 +64,9 @@ func (d *Draft) otherShardsFraction(expression string, meanDuration float64) flo
 	mean := 1 / (math.Log(shards+0.5) + eulerGamma) // of exponential times whose maximum is 1
 	if measuredShards > 0 {
 		mean = measuredWork / measuredShards / meanDuration
-		addLine(&d.Fitted, "the slowest shard takes the logged duration, and the others what the cluster's mean shard time leaves")
+		addLine(&d.Fitted, "the slowest shard takes the logged duration; the others are scaled to match the cluster's mean shard time")
 	} else {
-		addLine(&d.Assumed, "the slowest shard takes the logged duration, and the others as much as with exponential shard times")
+		addLine(&d.Assumed, "the slowest shard takes the logged duration; the others follow from exponentially distributed shard times")
 	}
 	rounds := 1.0 // in which a node serves its shards
 	if shards > shardWindow {

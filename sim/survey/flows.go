@@ -86,7 +86,7 @@ func (d *Draft) flowsInto(g *scenario.Group, plain flow, tagger *scenario.Tagger
 		plain.Group, plain.target = g.Name, g.Name
 		return []flow{plain}
 	case standIns != nil:
-		addLine(&d.Assumed, "a single user stands for each role or prefix in the rules of group %q", g.Name)
+		addLine(&d.Assumed, "a single user represents each role or prefix in the rules of group %q", g.Name)
 	}
 	return append(named, standIns...)
 }

@@ -105,7 +105,7 @@ func (d *Draft) replayIndices(rows []scenario.Traced) {
 	for _, expression := range slices.Sorted(maps.Keys(countBy(rows, indexOf))) {
 		simplified[expression] = d.simplifyExpression(expression)
 		if simplified[expression] != expression {
-			changed = append(changed, fmt.Sprintf("%q is %q", expression, simplified[expression]))
+			changed = append(changed, fmt.Sprintf("%q is treated as %q", expression, simplified[expression]))
 		}
 		for part := range strings.SplitSeq(simplified[expression], ",") {
 			if part == "" || part == "_all" || strings.Contains(part, "*") {

@@ -124,7 +124,7 @@ func (d *Draft) replayNodes(rows []scenario.Traced) scenario.Via {
 		return scenario.Via{Word: scenario.ViaTrace}
 	}
 	if len(logged) > 0 {
-		d.warn("the log's nodes (%s) do not fit the cluster and are ignored", examples(logged))
+		d.warn("the log's nodes (%s) do not match the cluster and are ignored", examples(logged))
 	}
 	return d.via(names)
 }
@@ -133,7 +133,7 @@ func (d *Draft) nodesFromLog(logged []string) map[string]string {
 	if len(logged) == 0 || len(logged) > maxNodes {
 		d.File.Cluster.Data = 3
 		d.notes["cluster.data"] = "assumed"
-		d.warn("the log does not name its nodes, so 3 are assumed; node_limit applies per node, so correct cluster.data if you have another number")
+		d.warn("the log does not name its nodes, so 3 are assumed; node_limit applies per node, so set cluster.data to your node count")
 		return nil
 	}
 	d.File.Cluster.Data = len(logged)

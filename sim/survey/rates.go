@@ -112,7 +112,7 @@ func (w *watcher) measureIndex(x Index, peak float64) Index {
 	intervals := withoutJumps(w.indexStats.increases(x.Name), peak*float64(x.Shards))
 	sum := sumOf(intervals)
 	if len(intervals) == 0 && last.counts[x.Name].total > 0 && !isSystemIndex(x.Name) {
-		w.warnings = append(w.warnings, fmt.Sprintf("index %s has no two consistent readings, so its searches were not measured: watch longer", x.Name))
+		w.warnings = append(w.warnings, fmt.Sprintf("index %s has fewer than two consistent readings, so its searches were not measured: increase --for", x.Name))
 	}
 	if _, remains := w.after[x.Name]; !remains {
 		sum.seconds = last.at.Sub(first.at).Seconds()
@@ -153,7 +153,7 @@ func (w *watcher) excludeSystemIndex(x Index) {
 	if x.Rate > 0 {
 		w.Searches = max(0, w.Searches-x.Rate)
 		w.InFlight = max(0, w.InFlight-x.Rate*x.Shard.Seconds())
-		w.Skipped["system indices"] = "their searches are left out"
+		w.Skipped["system indices"] = "their searches are excluded"
 	}
 }
 
@@ -169,7 +169,7 @@ func (w *watcher) measureGroups() {
 			}
 		}
 		if throttled > 0 {
-			w.warnings = append(w.warnings, fmt.Sprintf("group %q throttled %d searches while it was watched: counters and slow logs lack them, so the demand is higher", g.Name, throttled))
+			w.warnings = append(w.warnings, fmt.Sprintf("group %q throttled %d searches while it was watched: counters and slow logs omit them, so actual demand is higher", g.Name, throttled))
 		}
 	}
 }

@@ -105,7 +105,7 @@ func (d *Draft) replayUsers(rows []scenario.Traced) {
 
 func (d *Draft) assumeUsers(users int) {
 	d.File.Imported.UsersAssumed = true
-	addLine(&d.Assumed, "%s, equally active (--user-count), so size gives a range; a log with users settles it", counted(users, "user"))
+	addLine(&d.Assumed, "%s, equally active (--user-count), so size gives a range; import a log with user names to narrow it", counted(users, "user"))
 }
 
 func countBy(rows []scenario.Traced, column func(*scenario.Traced) string) map[string]float64 {

@@ -118,14 +118,14 @@ func (r *Requests) noteInvalid(log *searchlog.Log, path string, severalFiles boo
 func (r *Requests) noteFormat(log *searchlog.Log) {
 	addLine(&r.read, "%s: %s", log.Format, strings.Join(log.Fields, ", "))
 	if log.Unused != nil {
-		addLine(&r.skipped, "unused columns %q; --field assigns one", log.Unused)
+		addLine(&r.skipped, "unused columns %q; map them with --field", log.Unused)
 	}
 	if log.Spread > 0 {
 		addLine(&r.assumed, "times are truncated to %v, so searches are spread at random over that interval; if they arrived together, use --keep-times", scenario.Duration(log.Spread))
-		addLine(&r.warnings, "times in steps of %v make the throttled percentages approximate, and hide bursts such as the panels of a dashboard", scenario.Duration(log.Spread))
+		addLine(&r.warnings, "a timestamp resolution of %v makes the throttled percentages approximate and hides bursts, such as a dashboard loading its panels", scenario.Duration(log.Spread))
 	}
 	if log.UnitAssumed {
-		addLine(&r.warnings, "the durations have no unit and are assumed to be milliseconds; import with --duration-unit to settle it")
+		addLine(&r.warnings, "the durations have no unit and are assumed to be milliseconds; specify it with --duration-unit")
 	}
 	if log.MultiSearches > 0 {
 		addLine(&r.warnings, "each _msearch counts as one search here, but each of its searches needs a permit")
@@ -160,7 +160,7 @@ func (r *Requests) merge(files []logFile) error {
 	}
 	r.Users = len(users) - 1
 	if r.Length() > scenario.MaxTime {
-		return fmt.Errorf("the searches span %.0f days, but a scenario at most a year: check the first and last times, and --time-unit", r.Length().Hours()/24)
+		return fmt.Errorf("the searches span %.0f days, but a scenario is limited to a year: check the first and last timestamps, and --time-unit", r.Length().Hours()/24)
 	}
 	return nil
 }

@@ -39,7 +39,7 @@ func (w *watcher) getOptional(what string, r route, response any) bool {
 	}
 	w.Skipped[what] = err.Error()
 	if e, ok := errors.AsType[*statusError](err); (what == "groups" || what == "rules") && !(ok && e.absent()) {
-		w.warnings = append(w.warnings, "the cluster's "+what+" could not be read, so its searches may belong to other groups than here")
+		w.warnings = append(w.warnings, "the cluster's "+what+" could not be read, so searches may be assigned to the wrong groups")
 	}
 	return false
 }

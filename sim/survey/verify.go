@@ -24,10 +24,10 @@ const (
 // warning if they are far apart.
 func (d *Draft) Verify() error {
 	if len(d.File.Load) == 0 {
-		return fmt.Errorf("nobody searched the cluster for %v: watch it while it is in use, or longer (--for), or give a log (--requests)", d.cluster.Watched.Round(time.Second))
+		return fmt.Errorf("the cluster received no searches in %v: import it while it is in use, watch longer (--for), or pass a log (--requests)", d.cluster.Watched.Round(time.Second))
 	}
 	if _, err := scenario.Parse("imported scenario", d.Text()); err != nil {
-		return fmt.Errorf("this cluster does not fit a scenario: %w", err)
+		return fmt.Errorf("this cluster cannot be expressed as a scenario: %w", err)
 	}
 	if d.timedByCluster() {
 		if err := d.Fit(d.meanDuration); err != nil {

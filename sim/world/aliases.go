@@ -28,7 +28,11 @@ const (
 
 // OutcomeOf returns the outcome of the last attempt of a request.
 func OutcomeOf(status int, refused, partial bool) Outcome {
-	return load.Response{Status: status, Throttled: refused, Partial: partial}.Outcome()
+	o := load.Response{Status: status, Throttled: refused, Partial: partial}.Outcome()
+	if o == load.Rejected { // not among this package's outcomes
+		return Failed
+	}
+	return o
 }
 
 // NewPlan returns the plan of a load of a filled file, as in a run with the seed.

@@ -55,7 +55,7 @@ func (m *member) Search(ctx context.Context, r *load.Request, groupID string) lo
 		return load.Response{Status: http.StatusTooManyRequests, Throttled: true}
 	}
 	answer := explain(err) // a remote cluster may have throttled it
-	return load.Response{Status: answer.Status, Throttled: load.OutcomeOf(answer, 0, false) == load.Throttled}
+	return load.ResponseOf(answer.Status, answer.Error.Type, answer.Error.Reason)
 }
 
 // explain returns the answer for the error of a search.

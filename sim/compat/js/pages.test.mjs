@@ -31,12 +31,12 @@ const drawn = (page, hash) => page.waitForFunction((h) => document.body.dataset.
 const step = (page) => new URLSearchParams(new URL(page.url()).hash.slice(1)).get('step');
 
 for (const [kind, hash, text] of [
-  ['race', '', 'Failed: a refused search is counted on the wrong group'],
+  ['race', '', 'Failed: a throttled search is counted on the wrong group'],
   ['cluster', '', 'Passed: the lag race of three nodes'],
   ['load', '', 'Failed: p99 latency of quiet is'],
   ['folder', '', 'All 9 passed'],
   ['folder', '#run=5', 'Passed: a minority keeps the old limit'],
-  ['size', '', 'node_limit 3 is the smallest that throttles under 2 % of load "quiet"'],
+  ['size', '', 'node_limit 3 is the smallest that throttles under 2% of load "quiet"'],
   ['gallery', '', 'How search throttling affects users'],
   ['gallery/a-late-answer-is-a-refusal.html', '', 'A slow network causes a 429 on an idle cluster'],
 ]) {
@@ -103,6 +103,6 @@ test('a run with more than 100,000 events is drawn within 2 seconds', async (t) 
   await page.reload();                                       // from here on it counts
   await drawn(page);
   const { metrics } = await devtools.send('Performance.getMetrics'), { value: took } = metrics.find((m) => m.name === 'TaskDuration');
-  assert.match(await page.locator('main').innerText(), /out of 1\d\d,\d\d\d events/);
+  assert.match(await page.locator('main').innerText(), /based on 1\d\d,\d\d\d events/);
   assert.ok(took > 0.1 && took < 2, `${took} s`);
 });

@@ -47,7 +47,7 @@ func (e *MissingError) Error() string {
 func Installed(command, dir string) (string, error) {
 	goroot, err := exec.Command(command, "env", "GOROOT").Output()
 	if err != nil {
-		return "", fmt.Errorf("ask %s for its GOROOT: %w", command, err)
+		return "", fmt.Errorf("get GOROOT from %s: %w", command, err)
 	}
 	return Write(strings.TrimSpace(string(goroot)), dir)
 }

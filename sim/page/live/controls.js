@@ -37,7 +37,7 @@ function refreshForm(form) {
 function setOptions(id, values) {
   const list = $(id);
   if (JSON.stringify([...list.querySelectorAll('option')].map(o => o.value)) === JSON.stringify(values)) return;
-  list.replaceChildren(...values.map(value => h('option', {value, selected: value === list.dataset.chosen}, value || 'by the rules')));
+  list.replaceChildren(...values.map(value => h('option', {value, selected: value === list.dataset.chosen}, value || '(use rules)')));
 }
 
 /** @param {ClusterStatus} status */

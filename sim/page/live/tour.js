@@ -47,7 +47,7 @@ const settled = status => status.leader !== '' && new Set(nodesUp(status).flatMa
  */
 async function showWindow(which) {
   await releaseAppliers();
-  const status = await awaitStatus(s => settled(s) && s, 'the nodes have no leader or different versions: heal the cluster first');
+  const status = await awaitStatus(s => settled(s) && s, 'there is no leader, or the nodes have different state versions: heal the cluster first');
   const groups = groupsOf(status);
   const limited = groups.filter(g => g.node_limit || g.shared_limit);
   if (which === 'first' && limited.length) return offerToRemoveLimits(limited);
@@ -83,7 +83,7 @@ function offerToRemoveLimits(limited) {
     for (const g of limited) await sendOrThrow(['limit', {group: g.name, node_limit: 0}]);
     return showWindow('first');
   };
-  return ['Window 1 needs a cluster without limits. Limited now: ', code(limited.map(g => g.name).join(', ')), '. ',
+  return ['Window 1 needs a cluster without limits. Groups with a limit: ', code(limited.map(g => g.name).join(', ')), '. ',
     h('button', {onclick: () => runTour(removeAndShow, true)}, 'Remove these limits and continue')];
 }
 
