@@ -11,5 +11,5 @@ steps:
   - {at: 5s, delay: applier.received, node: d1, for: 15s}
   - {at: 6s, crash: d3}
 expect:
-  - load.while.refused > 0
-  - load.later.refused == 0
+  - load.while.throttled > 0
+  - load.later.throttled == 0

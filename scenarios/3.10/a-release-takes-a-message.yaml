@@ -8,6 +8,6 @@ load:
   exact: {clients: 8, group: exact, from: 5s, for: 5s}
   spare: {clients: 8, group: spare, from: 5s, for: 5s}
 expect:
-  - load.exact.refused > 0
-  - load.exact.refused_share < 2%
-  - load.spare.refused < load.exact.refused
+  - load.exact.throttled > 0
+  - load.exact.throttled_share < 2%
+  - load.spare.throttled < load.exact.throttled

@@ -7,4 +7,4 @@ steps:
   - {at: 10s, crash: d2, for: 5s}
   - {at: 20s, crash: d3, for: 5s}
 expect:
-  - load.users.refused > 0 and load.users.refused_share < 1%
+  - load.users.throttled > 0 and load.users.throttled_share < 1%

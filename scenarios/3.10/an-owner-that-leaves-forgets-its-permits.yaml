@@ -9,4 +9,4 @@ steps:
   - {at: 10s, crash: d3}
 expect:
   - load.after.served > 0
-  - load.after.refused > load.after.served
+  - load.after.throttled > load.after.served

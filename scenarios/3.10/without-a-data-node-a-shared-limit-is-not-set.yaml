@@ -9,5 +9,5 @@ steps:
   - {at: 10s, crash: d2}
   - {at: 10s, crash: d3}
 expect:
-  - load.before.refused == 4
-  - load.after.refused == 0 and load.after.failed == 5
+  - load.before.throttled == 4
+  - load.after.throttled == 0 and load.after.failed == 5

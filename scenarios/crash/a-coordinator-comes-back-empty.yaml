@@ -10,5 +10,5 @@ steps:
   - {at: 5s, search: down, group: g, via: m3, expect: error.reason == "connection refused"}
 expect:
   - load.knocking.served == 1
-  - load.knocking.refused > 100                           # out of 500, so m3 caught up within 4 seconds
-  - stats.m3.g.total_throttled == load.knocking.refused   # the counter restarted at 0
+  - load.knocking.throttled > 100                         # out of 500, so m3 caught up within 4 seconds
+  - stats.m3.g.total_throttled == load.knocking.throttled   # the counter restarted at 0

@@ -7,6 +7,6 @@ cluster:
 load:
   all: {rate: 90/s, for: 20s, size: 0, via: [d1, d2, d3]}
 expect:
-  - load.all.refused == 0                              # no group has a limit
+  - load.all.throttled == 0                            # no group has a limit
   - load.all.failed > 5 * load.all.sent / 100          # 429s in the fetch phase, after the shards responded
   - load.all.partial > load.all.failed

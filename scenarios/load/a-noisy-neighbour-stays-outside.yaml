@@ -10,6 +10,6 @@ load:
   quiet: {user: alice, group: shared, rate: 20/s, for: 10s}
   noisy: {user: mallory, group: shared, rate: 400/s, from: 4s, for: 5s, takes: 100ms}
 expect:
-  - load.quiet.refused_share < 5%
+  - load.quiet.throttled_share < 5%
   - load.quiet.latency.p99 < 400ms
-  - load.noisy.refused_share > 60%
+  - load.noisy.throttled_share > 60%

@@ -7,7 +7,7 @@ load:   # the same batch job, first without backoff and then with it
   polite: {user: batch, group: shared, via: d1, burst: 40, every: 4s, from: 10s, for: 8s, retry: {attempts: 10, wait: 3s, jitter: full}}
   beside-polite: {user: alice, group: shared, via: d1, every: 200ms, from: 10s, for: 8s, retry: {attempts: 2, wait: 100ms}}
 expect:
-  - load.beside-storm.refused_share > 5%
-  - load.beside-polite.refused_share <= 5%
+  - load.beside-storm.throttled_share > 5%
+  - load.beside-polite.throttled_share <= 5%
   - load.storm.attempts > 10 * load.polite.attempts
   - load.storm.served == load.polite.served            # backoff loses no searches

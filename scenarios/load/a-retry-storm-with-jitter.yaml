@@ -4,5 +4,5 @@ load:                                                  # 60 searches per user, u
   jitter: {user: ada, group: g, via: m1, burst: 60, retry: {attempts: 8, wait: 100ms, factor: 2, jitter: full}}
   equal: {user: bea, group: g, via: m1, burst: 60, retry: {attempts: 8, wait: 100ms, factor: 2}}
 expect:
-  - load.jitter.refused <= 2
-  - load.equal.refused >= 40                           # each of the 8 waves admits 2 searches
+  - load.jitter.throttled <= 2
+  - load.equal.throttled >= 40                         # each of the 8 waves admits 2 searches

@@ -11,6 +11,6 @@ load:                                                  # 40 users; each burst is
 steps:
   - {at: 30s, crash: d3, for: 10s}                     # retries fail over to d2
 expect:
-  - load.give-up.refused_share > 75%
-  - load.retry.refused_share < 5%
+  - load.give-up.throttled_share > 75%
+  - load.retry.throttled_share < 5%
   - load.retry.failed < 2 * load.retry.sent / 100

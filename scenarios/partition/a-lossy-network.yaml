@@ -16,5 +16,5 @@ steps:
 expect:
   - load.steady.failed == 0
   - load.crowd.served == 12   # 4 per burst
-  - load.crowd.refused == 18
-  - stats.g.total_throttled == load.crowd.refused + load.steady.refused
+  - load.crowd.throttled == 18
+  - stats.g.total_throttled == load.crowd.throttled + load.steady.throttled

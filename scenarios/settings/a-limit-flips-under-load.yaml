@@ -8,5 +8,5 @@ steps:
   - {at: 2100ms, every: 200ms, times: 50, put_group: g, node_limit: 10, via: m2}
   - {at: 14s, put_group: g, node_limit: 4, via: m3, expect: 200}
 expect:
-  - load.steady.refused > 100
+  - load.steady.throttled > 100
   - load.last.served == 24

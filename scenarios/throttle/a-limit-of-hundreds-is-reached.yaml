@@ -4,4 +4,4 @@ load:
   burst: {group: wide, via: m1, burst: 500, takes: 2s}
 expect:
   - load.burst.served == 400
-  - load.burst.refused == 100
+  - load.burst.throttled == 100

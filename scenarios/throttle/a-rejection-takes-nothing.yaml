@@ -6,4 +6,4 @@ steps:
   - {at: 1s, search: first, group: one, takes: 5s, expect: 200}
   - {after: first, search: next, group: one, expect: 200}
 expect:
-  - load.refused.refused == 400
+  - load.refused.throttled == 400

@@ -6,4 +6,4 @@ steps:
   - {at: 2s, search: bob, user: bob, group: analytics, expect: 200}
 expect:
   - load.alice.served == 10
-  - load.alice.refused == 5
+  - load.alice.throttled == 5

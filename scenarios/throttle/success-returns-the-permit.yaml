@@ -4,4 +4,4 @@ load:
   chain: {group: one, via: m1, clients: 1, for: 10s}
 expect:
   - load.chain.served > 300
-  - load.chain.refused == 0
+  - load.chain.throttled == 0
