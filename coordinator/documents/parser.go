@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/breaker"
 )
 
 // value is one value of a field in a document.
@@ -28,6 +29,9 @@ type parser struct {
 var metadata = []string{"_id", "_index", "_routing", "_seq_no", "_source", "_version"}
 
 func (p *parser) parse() error {
+	if err := breaker.CheckNesting(p.document.Source); err != nil {
+		return cluster.Errorf(BadDocument, "failed to parse: %v", err)
+	}
 	source, ok := Decode(p.document.Source).(object)
 	if !ok {
 		return cluster.Errorf(BadDocument, "failed to parse")

@@ -223,7 +223,7 @@ func plain(value jsontext.Value) string {
 func unmarshal(data []byte, into any) error {
 	err := json.Unmarshal(data, into, strict)
 	if err == nil {
-		return nil
+		return checkNesting(data)
 	}
 	if refusal, ok := errors.AsType[*cluster.Error](err); ok {
 		return refusal

@@ -43,15 +43,14 @@ const (
 // WriteTimeout, since that would include the duration of a search; the handler
 // sets AnswerTimeout itself.
 func NewServer(h *Handler) *http.Server {
-	return &http.Server{
+	return breaker.Metered(&http.Server{
 		Handler:           h,
 		MaxHeaderBytes:    MaxHeaderBytes,
 		ReadHeaderTimeout: ReadHeaderTimeout,
 		ReadTimeout:       ReadTimeout,
 		IdleTimeout:       IdleTimeout,
-		ConnState:         breaker.ConnState,
 		ErrorLog:          slog.NewLogLogger(h.config.Log.Handler(), slog.LevelDebug),
-	}
+	})
 }
 
 // Handler is the HTTP API of one node. It is safe for concurrent use.

@@ -57,6 +57,13 @@ func (c *call) reserveDecoded(body []byte) error {
 	return c.memory.Reserve(forRequest, 2*breaker.MeasureJSON(body).Decoded)
 }
 
+func checkNesting(body []byte) error {
+	if err := breaker.CheckNesting(body); err != nil {
+		return cluster.Errorf(cluster.Parsing, "request body: %v", err)
+	}
+	return nil
+}
+
 // reserveItem reserves an item of a batch, whose response can repeat the index several times.
 func (c *call) reserveItem(a *address) error {
 	return c.memory.Reserve(forRequest, itemBytes+8*len(a.Index)+4*(len(a.ID)+len(a.Routing)))

@@ -22,11 +22,14 @@ type Breaker struct {
 	limit     int64
 	used      atomic.Int64
 	computing chan struct{}
+
+	connections *connections
 }
 
-// New returns a breaker with a limit in bytes.
+// New returns a breaker with a limit in bytes. HTTP headers may take half as much again.
 func New(limit int64) *Breaker {
-	return &Breaker{limit: limit, computing: make(chan struct{}, maxComputing)}
+	all := &connections{headers: &Breaker{limit: limit / 2}, limit: maxConnections, open: map[*conn]bool{}}
+	return &Breaker{limit: limit, computing: make(chan struct{}, maxComputing), connections: all}
 }
 
 // Used returns the sum of all reservations.

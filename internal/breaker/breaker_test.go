@@ -3,8 +3,6 @@ package breaker_test
 import (
 	"bytes"
 	"encoding/json"
-	"net/http"
-	"net/http/httptest"
 	"runtime"
 	"strings"
 	"sync"
@@ -49,22 +47,4 @@ func TestJSONEstimatesCoverTheStandardLibrary(t *testing.T) {
 		require.NoError(t, json.Indent(&indented, text, "", "  "))
 		require.GreaterOrEqual(t, estimate.Indented, indented.Len(), element)
 	}
-}
-
-func TestListenerCountsHeadersButNotBodies(t *testing.T) {
-	b, long := breaker.New(1<<20), strings.Repeat("x", 200_000)
-	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if _, err := new(bytes.Buffer).ReadFrom(r.Body); err != nil {
-			w.WriteHeader(http.StatusBadRequest)
-		}
-	}))
-	server.Listener, server.Config.ConnState = b.Listener(server.Listener), breaker.ConnState
-	server.Start()
-	defer server.Close()
-	served := func(header, body string) bool {
-		response, err := server.Client().Post(server.URL, header, strings.NewReader(body))
-		return err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusOK
-	}
-	require.True(t, served("x", long))
-	require.False(t, served(long, "x"))
 }

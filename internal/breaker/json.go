@@ -1,11 +1,16 @@
 package breaker
 
-import "bytes"
+import (
+	"bytes"
+	"fmt"
+)
 
 // JSONSize estimates the bytes that a JSON text needs in other forms.
 type JSONSize struct {
 	Decoded  int // as maps and slices, with the full dotted path of each member
 	Indented int // with a line for each value
+
+	depth int
 }
 
 // What decoding allocates besides the text, in bytes.
@@ -56,7 +61,22 @@ func MeasureJSON(text []byte) JSONSize {
 		}
 	}
 	size.Decoded += levelBytes * max(0, deepest-shallow)
+	size.depth = deepest
 	return size
+}
+
+// maxNesting is far below maxDepth, so that a response can wrap whatever a request has stored.
+const maxNesting = 1000
+
+// CheckNesting returns an error if a JSON text is nested too deeply.
+func CheckNesting(text []byte) error {
+	if len(text) <= 2*maxNesting {
+		return nil
+	}
+	if depth := MeasureJSON(text).depth; depth > maxNesting {
+		return fmt.Errorf("nesting depth (%d) exceeds the maximum allowed (%d)", depth, maxNesting)
+	}
+	return nil
 }
 
 // stringAt returns a text up to its first unescaped quote or the end of its line.

@@ -1,43 +1,100 @@
 package breaker
 
 import (
+	"context"
 	"crypto/tls"
 	"net"
 	"net/http"
+	"sync"
 	"sync/atomic"
 )
 
-// headerFactor is the memory for each byte of very short HTTP headers.
-const headerFactor = 24
+// maxConnections bounds the HTTP connections of a process. Each takes tens of kilobytes.
+const maxConnections = 10_000
 
-// Listener accounts for long HTTP headers, which a server reads before any handler runs.
-// The server's ConnState must be [ConnState]. TLS goes on top of the result.
-func (b *Breaker) Listener(l net.Listener) net.Listener { return listener{l, b} }
+// Estimates for HTTP headers.
+const (
+	freeHeaderBytes = 2 << 10 // of a request, which are not counted
+	headerFactor    = 24      // the memory for each byte of very short headers
+	headerLineBytes = 128     // the memory of a parsed header, besides its text
+)
+
+// connections are those of all listeners of a breaker.
+type connections struct {
+	// headers is separate from the budget of requests, so that a request over that still gets its 429.
+	headers *Breaker
+	limit   int
+
+	mu   sync.Mutex
+	open map[*conn]bool
+}
+
+// add registers a connection. At the limit, it returns one to close: any without a request in
+// flight, so that silent clients cannot lock out others, or else the new one.
+func (all *connections) add(c *conn) (excess *conn) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if len(all.open) < all.limit {
+		all.open[c] = true
+		return nil
+	}
+	for other := range all.open {
+		if !other.inHandler.Load() {
+			delete(all.open, other)
+			all.open[c] = true
+			return other
+		}
+	}
+	return c
+}
+
+func (all *connections) remove(c *conn) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	delete(all.open, c)
+}
+
+// Listener bounds what a server holds before any handler runs: connections and their headers.
+// The server must come from [Metered]. TLS goes on top of the result.
+func (b *Breaker) Listener(l net.Listener) net.Listener { return listener{l, b.connections} }
 
 type listener struct {
 	net.Listener
-	breaker *Breaker
+	all *connections
 }
 
 func (l listener) Accept() (net.Conn, error) {
-	c, err := l.Listener.Accept()
-	if tcp, ok := c.(*net.TCPConn); ok {
-		return &conn{TCPConn: tcp, account: Account{Breaker: l.breaker}}, err
+	for {
+		accepted, err := l.Listener.Accept()
+		if err != nil {
+			return nil, err
+		}
+		c := &conn{Conn: accepted, all: l.all, headers: Account{Breaker: l.all.headers}}
+		excess := l.all.add(c)
+		if excess != nil {
+			_ = excess.Close() // it may be closed already
+		}
+		if excess != c {
+			return c, nil
+		}
 	}
-	return c, err
 }
 
 type conn struct {
-	*net.TCPConn
-	account     Account
+	net.Conn
+	all         *connections
+	headers     Account
 	inHandler   atomic.Bool
 	headerBytes atomic.Int64
 }
 
 func (c *conn) Read(p []byte) (int, error) {
-	n, err := c.TCPConn.Read(p)
-	if !c.inHandler.Load() && c.headerBytes.Add(int64(n)) > Small {
-		if full := c.account.Reserve("<http_headers>", headerFactor*n); full != nil {
+	n, err := c.Conn.Read(p)
+	if c.inHandler.Load() {
+		return n, err
+	}
+	if counted := min(n, int(c.headerBytes.Add(int64(n)))-freeHeaderBytes); counted > 0 {
+		if full := c.headers.Reserve("<http_headers>", headerFactor*counted); full != nil {
 			_ = c.Close() // or the server might read on, without these bytes
 			return 0, full
 		}
@@ -45,16 +102,60 @@ func (c *conn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// ConnState tells a connection of [Breaker.Listener] where headers begin and end.
-func ConnState(c net.Conn, state http.ConnState) {
-	if secured, ok := c.(*tls.Conn); ok {
-		c = secured.NetConn()
+func (c *conn) Close() error {
+	c.all.remove(c)
+	return c.Conn.Close()
+}
+
+// CloseWrite lets net/http deliver a response to a client that is still sending.
+func (c *conn) CloseWrite() error {
+	if tcp, ok := c.Conn.(*net.TCPConn); ok {
+		return tcp.CloseWrite()
 	}
-	if metered, ok := c.(*conn); ok {
+	return nil
+}
+
+type connKey struct{}
+
+// Metered makes a server tell the connections of [Breaker.Listener] where headers begin and end.
+func Metered(s *http.Server) *http.Server {
+	next := s.Handler
+	s.ConnState = trackState
+	s.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
+		return context.WithValue(ctx, connKey{}, withoutTLS(c))
+	}
+	s.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if c, ok := r.Context().Value(connKey{}).(*conn); ok && c.headers.held.Load() > 0 {
+			c.headers.Settle(parsedHeaderBytes(r)) // much of what was read may be the body
+		}
+		next.ServeHTTP(w, r)
+	})
+	return s
+}
+
+func parsedHeaderBytes(r *http.Request) int {
+	size := 3*len(r.RequestURI) + len(r.Method) + len(r.Host) + headerLineBytes*len(r.Trailer)
+	for name, values := range r.Header {
+		for _, value := range values {
+			size += headerLineBytes + len(name) + len(value)
+		}
+	}
+	return size
+}
+
+func trackState(c net.Conn, state http.ConnState) {
+	if metered, ok := withoutTLS(c).(*conn); ok {
 		metered.inHandler.Store(state == http.StateActive)
 		metered.headerBytes.Store(0)
 		if state != http.StateActive {
-			metered.account.ReleaseAll()
+			metered.headers.ReleaseAll()
 		}
 	}
+}
+
+func withoutTLS(c net.Conn) net.Conn {
+	if secured, ok := c.(*tls.Conn); ok {
+		return secured.NetConn()
+	}
+	return c
 }

@@ -303,6 +303,7 @@ func listen(o NodeOptions, remembered identity) (*sockets, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("gossip: %w", err), s.close())
 	}
+	s.raft, s.gossip = limitConnections(s.raft), limitConnections(s.gossip)
 	s.addresses = Addresses{HTTP: s.http.Addr().String(), Raft: s.raft.Addr().String(), Gossip: s.gossip.Addr().String()}
 	if at := *s.http.Addr().(*net.TCPAddr); at.IP.IsUnspecified() { // clients need an address to connect to
 		at.IP = s.gossip.Addr().(*net.TCPAddr).IP

@@ -161,7 +161,7 @@ func (o NodeOptions) ListenHTTP(address string) (net.Listener, error) {
 	if err != nil {
 		return nil, err
 	}
-	return withinTLS(l, config), nil
+	return withinTLS(limitConnections(l), config), nil
 }
 
 func withinTLS(l net.Listener, c *tls.Config) net.Listener {
