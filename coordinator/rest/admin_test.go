@@ -52,3 +52,21 @@ func TestOnlyAdminsSendIdentityHeaders(t *testing.T) {
 	w.do("GET", "/_search", "", "Authorization", basic("root", "root"), rest.HeaderUser, "bob", rest.HeaderRole, "extra")
 	require.Equal(t, []wlm.Principal{{User: "bob", Roles: []string{"bob", "extra"}}}, w.searcher.principals)
 }
+
+func TestOnlyAdminsEndTheWorkOfOthers(t *testing.T) {
+	w := adminWorld(t)
+	require.Equal(t, http.StatusOK, w.do("PUT", "/a", "", "Authorization", basic("bob", "bob")).Code)
+	for _, r := range []struct{ method, path, body string }{
+		{"POST", "/_tasks/_cancel", ""},
+		{"POST", "/_tasks/n:1/_cancel", ""},
+		{"POST", "/_aliases", `{"actions":[{"remove_index":{"index":"a"}}]}`},
+		{"DELETE", "/a", ""},
+		{"DELETE", "/_search/scroll/x,_all", ""},
+		{"GET", "/_search/point_in_time/_all", ""},
+		{"DELETE", "/_search/point_in_time/_all", ""},
+		{"DELETE", "/_search/point_in_time", `{"pit_id":"_all"}`},
+	} {
+		require.Equal(t, http.StatusForbidden, w.do(r.method, r.path, r.body, "Authorization", basic("bob", "bob")).Code, r)
+		require.NotContains(t, []int{401, 403}, w.do(r.method, r.path, r.body, "Authorization", basic("root", "root")).Code, r)
+	}
+}

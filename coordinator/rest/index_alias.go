@@ -73,6 +73,9 @@ func (c *call) applyAliases(actions ...map[string]aliasAction) error {
 	var deleted []*cluster.Index
 	for _, one := range actions {
 		for verb, a := range one {
+			if err := c.guard.requireAdmin(c.r, verb); err != nil && verb == "remove_index" {
+				return err
+			}
 			more, err := c.aliasActions(verb, a)
 			if err == nil && verb == "remove_index" {
 				var indices []*cluster.Index

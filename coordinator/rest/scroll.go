@@ -136,6 +136,9 @@ func (c *call) clearScroll() error {
 	case len(ids) == 0 || slices.Contains(ids, ""):
 		return invalid("no scroll ids specified")
 	case slices.Contains(ids, "_all"):
+		if err := c.guard.requireAdmin(c.r, "clear all scrolls"); err != nil {
+			return err
+		}
 		ids = nil
 	}
 	if err := c.ready(); err != nil {
@@ -208,6 +211,9 @@ func (c *call) freePoints() error {
 		return invalid("no pit ids specified")
 	}
 	if joined(body.PointID) == "_all" {
+		if err := c.guard.requireAdmin(c.r, "delete all points in time"); err != nil {
+			return err
+		}
 		return c.freeEveryPoint()
 	}
 	return c.free(body.PointID)
