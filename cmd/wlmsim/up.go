@@ -206,11 +206,11 @@ func serveUp(ctx context.Context, s streams, c *live.Cluster, o live.NodeOptions
 	var groups map[string]string
 	var err error
 	index := upIndex
-	if file == nil {
-		err = c.CreateIndex(ctx, cluster.CreateIndex{Name: upIndex, UUID: node.NewID(uint64(time.Now().UnixNano())), Shards: upShards, ServiceTime: upServiceTime, CreatedAt: time.Now().UnixMilli()})
-	} else {
+	if file != nil {
 		groups, err = c.Populate(ctx, file)
 		index = slices.Min(slices.Collect(maps.Keys(file.Cluster.Indices)))
+	} else if !c.Restarted {
+		err = c.CreateIndex(ctx, cluster.CreateIndex{Name: upIndex, UUID: node.NewID(uint64(time.Now().UnixNano())), Shards: upShards, ServiceTime: upServiceTime, CreatedAt: time.Now().UnixMilli()})
 	}
 	if err != nil {
 		return err

@@ -105,6 +105,7 @@ type Cluster struct {
 	Members   []Member
 	Places    []Place              // of the members, in the same order
 	Leader    string               // name of the leader when the last node became ready
+	Restarted bool                 // the cluster in the data directory had been ready before
 	form      cluster.DimensionKey // of throttling limits, for new groups
 	temporary string               // folder that Close removes
 
@@ -150,6 +151,8 @@ func (c *Cluster) start(ctx context.Context, o Options) error {
 	if err := founded.check(o.DataDir, nodes, c.Places); err != nil {
 		return err
 	}
+	_, err = os.Stat(filepath.Join(o.DataDir, recordFile))
+	c.Restarted = err == nil
 	for i, place := range c.Places {
 		n := o.Node
 		n.Name, n.Roles = place.Name, place.Roles
