@@ -179,3 +179,11 @@ func fuzzFormat(f *testing.F, format string) {
 		}
 	})
 }
+
+func TestDurationsInScientificNotation(t *testing.T) {
+	for text, want := range map[string]time.Duration{"2.400E+03": 2400 * ms, "2,4E+03": 2400 * ms, "5e-01": ms / 2} {
+		log := read(t, "time;duration_ms\n0s;"+text+"\n1s;1,5\n", searchlog.Options{})
+		require.Equal(t, want, log.Searches[0].Duration, text)
+		require.Equal(t, 3*ms/2, log.Searches[1].Duration, text)
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -23,9 +24,18 @@ func isNumber(text string) bool {
 	return text != "" && strings.TrimLeftFunc(text, func(c rune) bool { return isDigit(c) || strings.ContainsRune(".,"+groupMarks, c) }) == ""
 }
 
+var scientific = regexp.MustCompile(`^\d([.,]\d+)?[eE][+-]?\d+$`)
+
+// isScientific reports whether a text is like 2.4E+03, in which either mark is a decimal mark.
+func isScientific(text string) bool {
+	return strings.ContainsAny(text, "eE") && scientific.MatchString(text)
+}
+
 // parseNumber fails unless every other mark than the decimal mark precedes three digits.
 func parseNumber(text string, decimalMark byte) (float64, bool) {
-	if !allDigits(text) {
+	if isScientific(text) {
+		text = strings.Replace(text, ",", ".", 1)
+	} else if !allDigits(text) {
 		whole, fraction, _ := strings.Cut(text, string(decimalMark))
 		groups := strings.FieldsFunc(whole, func(c rune) bool { return !isDigit(c) })
 		for i, group := range groups {
@@ -51,6 +61,7 @@ func (r *reader) decimalMark(column []cell, unit string) (byte, error) {
 	for _, c := range column {
 		at := strings.LastIndexAny(c.text, ".,")
 		switch {
+		case isScientific(c.text):
 		case at < 0:
 			short, long = short || len(c.text) <= 3, long || len(c.text) > 3
 		case strings.IndexByte(c.text, c.text[at]) < at:
@@ -88,7 +99,7 @@ func parseWithUnit(text string) (time.Duration, bool) {
 }
 
 func (r *reader) addDuration(c cell) {
-	if isNumber(c.text) {
+	if isNumber(c.text) || isScientific(c.text) {
 		c.text = strings.Clone(c.text)
 		r.durations = append(r.durations, c)
 	} else if c.text != "" {
