@@ -241,11 +241,17 @@ func (c *Config) check() error {
 // empty or too long, and invalid hashes.
 func CheckUsers(users map[string]User) error {
 	var faults []error
-	for _, name := range slices.Sorted(maps.Keys(users)) {
+	for i, name := range slices.Sorted(maps.Keys(users)) {
+		if left := len(users) - i; len(faults) >= maxUserErrors && left > 1 {
+			return errors.Join(append(faults, fmt.Errorf("%d more users were not checked", left))...)
+		}
 		faults = append(faults, checkUser(name, users[name])...)
 	}
 	return errors.Join(faults...)
 }
+
+// maxUserErrors is how many errors end [CheckUsers].
+const maxUserErrors = 100
 
 func checkUser(name string, u User) (faults []error) {
 	if name == "" || len(name) > MaxName {
@@ -256,6 +262,7 @@ func checkUser(name string, u User) (faults []error) {
 	}
 	if len(u.Roles) > MaxRoles {
 		faults = append(faults, fmt.Errorf("user %q has %d roles: the maximum is %d", shorten(name), len(u.Roles), MaxRoles))
+		return faults
 	}
 	for _, role := range u.Roles {
 		if role == "" || len(role) > MaxName {

@@ -1,8 +1,10 @@
 package safeyaml
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/goccy/go-yaml"
@@ -50,6 +52,18 @@ func fromLibrary(err error) error {
 		}
 	}
 	return errorAt(located.GetToken(), "%s", located.GetMessage())
+}
+
+// misplacedNoBreak matches a no-break space where YAML needs a space, as in text copied from a web page.
+var misplacedNoBreak = regexp.MustCompile(`(?m)(^ *-?|:)\x{a0}`)
+
+// withNoBreakHint adds a likely cause, which is invisible, to a syntax error.
+func withNoBreakHint(err error, text []byte) error {
+	at := misplacedNoBreak.FindIndex(text)
+	if e, ok := errors.AsType[*Error](err); ok && at != nil {
+		e.Message += fmt.Sprintf("; line %d has a no-break space (U+00A0): replace it with a space", 1+bytes.Count(text[:at[0]], []byte("\n")))
+	}
+	return err
 }
 
 // recoverLibrary is deferred to turn a panic of the YAML library into an error.

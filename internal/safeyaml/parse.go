@@ -28,7 +28,7 @@ func Parse(text []byte, maxMarks int, admit func(token.Tokens) error) (file *ast
 		return nil, err
 	}
 	if file, err = parseInChunks(tokens, chunkEntries); err != nil {
-		return nil, fromLibrary(err)
+		return nil, withNoBreakHint(fromLibrary(err), text)
 	}
 	return file, nil
 }

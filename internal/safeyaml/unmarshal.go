@@ -34,6 +34,9 @@ func decode(root ast.Node, maxAliased int, into any) error {
 	return nil
 }
 
+// bytesPerValue is how much of a long string counts as one more value.
+const bytesPerValue = 64
+
 // expansion counts the nodes of a tree as if each alias were a copy of its anchor.
 type expansion struct {
 	written, aliased, limit int
@@ -53,6 +56,8 @@ func (e *expansion) Visit(n ast.Node) ast.Visitor {
 		e.addAnchor(n)
 	case *ast.AliasNode:
 		e.addAlias(n)
+	case *ast.StringNode:
+		e.written += len(n.Value) / bytesPerValue
 	default:
 		return e
 	}
@@ -76,6 +81,6 @@ func (e *expansion) addAlias(n *ast.AliasNode) {
 	case !defined:
 		e.err = errorAt(n.Start, "alias *%s must come after the value that it refers to", name)
 	case e.aliased > e.limit:
-		e.err = errorAt(n.Start, "aliases expand to over %d values", e.limit)
+		e.err = errorAt(n.Start, "aliases expand to over %d values or %d bytes", e.limit, e.limit*bytesPerValue)
 	}
 }

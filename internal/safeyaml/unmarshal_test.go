@@ -46,6 +46,8 @@ func TestPathologicalYAMLIsInvalid(t *testing.T) {
 	}
 	for _, row := range []struct{ text, want string }{
 		{laughs, "aliases expand to over 50000"},
+		{"[&a " + strings.Repeat("x", 10_000) + strings.Repeat(", *a", 400) + "]", "3200000 bytes"},
+		{"a:\u00a0b\nc:\n  hash: x\n", "line 1 has a no-break space"},
 		{"a: &a {<<: *a}", "must come after"},
 		{"a: &a {}\nb: &b {<<: *a}\nc: &a {<<: *b}", "duplicate anchor &a"},
 		{"a: {}\na: {}", `line 2, column 1: duplicate key "a"`},

@@ -338,6 +338,10 @@ func setActions(possible []field, pairs []pair, v reflect.Value) []string {
 // unknownKey reports a key that no member has. Without an action, the fields of actions
 // are not to blame.
 func (d *decoder) unknownKey(p pair, members []member, noAction bool) {
+	if d.hasEnoughErrors() {
+		d.faultAt(p.at, "unknown key %q", p.key)
+		return
+	}
 	names := namesOf(members)
 	if noAction {
 		names = append(names, actionNames()...)
