@@ -2,7 +2,7 @@ package main
 
 import (
 	"context"
-	"math"
+	"os"
 	"runtime/debug"
 	"runtime/metrics"
 	"sync"
@@ -41,14 +41,15 @@ const softMemory = 550 << 20
 // boundGarbage sets a soft memory limit until ctx ends, unless GOMEMLIMIT has. The limit stays
 // above what is in use, or else a large cluster would do little but collect.
 func boundGarbage(ctx context.Context) {
-	if debug.SetMemoryLimit(-1) != math.MaxInt64 {
+	if os.Getenv("GOMEMLIMIT") != "" {
 		return
 	}
-	defer debug.SetMemoryLimit(math.MaxInt64)
+	ceiling := debug.SetMemoryLimit(-1) // see exitBeforeOutOfMemory
+	defer debug.SetMemoryLimit(ceiling)
 	used := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"}}
 	for ctx.Err() == nil {
 		metrics.Read(used)
-		debug.SetMemoryLimit(max(softMemory, int64(used[0].Value.Uint64()+used[1].Value.Uint64())*3/2))
+		debug.SetMemoryLimit(min(ceiling, max(softMemory, int64(used[0].Value.Uint64()+used[1].Value.Uint64())*3/2)))
 		select {
 		case <-time.After(time.Second / 2):
 		case <-ctx.Done():

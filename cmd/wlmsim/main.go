@@ -42,6 +42,7 @@ func execute(s streams, args []string) int {
 		do := c.RunE
 		c.RunE = func(c *cobra.Command, args []string) error {
 			ran = true
+			defer exitBeforeOutOfMemory(c)()
 			return do(c, args)
 		}
 	}

@@ -34,7 +34,7 @@ func (q *Question) Answer(ctx context.Context, parallel int, done func()) (*resu
 	if q.Long() {
 		parallel = min(parallel, maxLongRuns)
 	}
-	r := &runner{q, ctx, parallel, done}
+	r := &runner{q, ctx, min(parallel, q.runsThatFit()), done}
 	if err := r.runLines(); err != nil {
 		return nil, err
 	}

@@ -34,3 +34,15 @@ func (q *Question) checkWork() error {
 	}
 	return nil
 }
+
+// maxKeptSearches bounds the searches of concurrent runs, each of which keeps its latencies.
+const maxKeptSearches = 20_000_000
+
+// runsThatFit returns how many runs may be concurrent, so that more cores need no more memory.
+func (q *Question) runsThatFit() int {
+	requests := 1.0
+	for _, l := range q.lines {
+		requests = max(requests, l.file.EstimatedRequests())
+	}
+	return max(1, int(maxKeptSearches/requests))
+}

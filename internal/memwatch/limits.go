@@ -1,0 +1,72 @@
+package memwatch
+
+import (
+	"fmt"
+	"io/fs"
+	"path"
+	"strings"
+)
+
+const (
+	statusFile = "proc/self/status"
+	resident   = "VmRSS:"
+)
+
+// limit bounds one measure of the memory of this process.
+type limit struct {
+	name           string
+	measure        string // its label in statusFile
+	bytes, atStart int64
+}
+
+func (l limit) room() int64 { return l.bytes - l.atStart }
+
+// readLimits returns the limits that are set, and none without /proc.
+func readLimits(root fs.FS) (limits []limit) {
+	status, ulimits := readText(root, statusFile), readText(root, "proc/self/limits")
+	add := func(name, measure string, bytes int64) {
+		if l := (limit{name, measure, bytes, kilobytesAfter(status, measure)}); l.room() > 0 {
+			limits = append(limits, l)
+		}
+	}
+	add("ulimit -d", "VmData:", numberAfter(ulimits, "Max data size"))
+	add("ulimit -v", "VmSize:", numberAfter(ulimits, "Max address space"))
+	add("the machine's memory", resident, kilobytesAfter(readText(root, "proc/meminfo"), "MemTotal:"))
+	for _, file := range cgroupLimitFiles(readText(root, "proc/self/cgroup")) {
+		add("the cgroup's limit", resident, numberAfter(readText(root, file), ""))
+	}
+	return limits
+}
+
+// cgroupLimitFiles returns the files of the process's cgroups and their parents, for v1 and v2.
+func cgroupLimitFiles(cgroups string) (files []string) {
+	for line := range strings.Lines(cgroups) {
+		_, entry, _ := strings.Cut(strings.TrimSpace(line), ":")
+		controller, group, _ := strings.Cut(entry, ":")
+		name, ok := map[string]string{"": "memory.max", "memory": "memory.limit_in_bytes"}[controller]
+		if !ok {
+			continue
+		}
+		dir := path.Join("sys/fs/cgroup", controller)
+		for part := range strings.SplitSeq(group, "/") {
+			dir = path.Join(dir, part)
+			files = append(files, path.Join(dir, name))
+		}
+	}
+	return files
+}
+
+func readText(root fs.FS, name string) string {
+	text, _ := fs.ReadFile(root, name) // a missing file sets no limit
+	return string(text)
+}
+
+// numberAfter returns the number that follows a label.
+func numberAfter(text, label string) (n int64) {
+	_, rest, _ := strings.Cut(text, label)
+	_, _ = fmt.Sscan(rest, &n) // leaves 0 for "unlimited" and "max"
+	return n
+}
+
+// kilobytesAfter returns, in bytes, the kB that follow a label.
+func kilobytesAfter(text, label string) int64 { return numberAfter(text, label) << 10 }

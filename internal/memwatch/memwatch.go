@@ -1,0 +1,72 @@
+package memwatch
+
+import (
+	"fmt"
+	"io/fs"
+	"math"
+	"os"
+	"runtime/debug"
+	"sync"
+	"time"
+)
+
+// interval is short enough that a process seldom allocates the last eighth of its memory in it.
+const interval = 20 * time.Millisecond
+
+// Watch calls exhausted, once and on another goroutine, if seven eighths of the available memory
+// are used. From five eighths on, garbage is collected more often. stop undoes both.
+func Watch(exhausted func(error)) (stop func()) {
+	root := os.DirFS("/")
+	limits := readLimits(root)
+	if len(limits) == 0 {
+		return func() {}
+	}
+	room := int64(math.MaxInt64)
+	for _, l := range limits {
+		room = min(room, l.room())
+	}
+	before := debug.SetMemoryLimit(min(debug.SetMemoryLimit(-1), room/8*5))
+	stopped := make(chan struct{})
+	var polling sync.WaitGroup
+	polling.Go(func() {
+		if err := poll(root, limits, stopped); err != nil {
+			exhausted(err)
+		}
+	})
+	return func() {
+		close(stopped)
+		polling.Wait()
+		debug.SetMemoryLimit(before)
+	}
+}
+
+func poll(root fs.FS, limits []limit, stopped <-chan struct{}) error {
+	tick := time.NewTicker(interval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-stopped:
+			return nil
+		case <-tick.C:
+			if err := check(readText(root, statusFile), limits); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+// smallProcess is a resident size below which the input is not to blame: threads reserve much
+// address space that they never use.
+const smallProcess = 128 << 20
+
+func check(status string, limits []limit) error {
+	if kilobytesAfter(status, resident) < smallProcess {
+		return nil
+	}
+	for _, l := range limits {
+		if used := kilobytesAfter(status, l.measure); used > l.bytes-l.room()/8 {
+			return fmt.Errorf("out of memory: %d MiB in use, and %s is %d MiB", used>>20, l.name, l.bytes>>20)
+		}
+	}
+	return nil
+}
