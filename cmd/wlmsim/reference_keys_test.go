@@ -116,7 +116,7 @@ func (k *keyTables) allowed(n schemaNode) string {
 	case n.Minimum != nil && n.Maximum != nil:
 		return fmt.Sprintf("%.0f to %.0f", *n.Minimum, *n.Maximum)
 	case n.Minimum != nil:
-		return fmt.Sprintf("%.0f or more", *n.Minimum)
+		return fmt.Sprintf("at least %.0f", *n.Minimum)
 	case len(n.AnyOf) > 0 && n.AnyOf[0].Description != "":
 		short, _, _ := strings.Cut(n.AnyOf[0].Description, ", such as")
 		return strings.TrimPrefix(short, "a ")
@@ -127,7 +127,10 @@ func (k *keyTables) allowed(n schemaNode) string {
 		}
 		return strings.Join(slices.Compact(forms), " or ")
 	}
-	kind, _ := n.Type.(string)
+	kind, single := n.Type.(string)
+	if !single { // any scalar
+		return "expression"
+	}
 	return cmp.Or(map[string]string{"array": "list", "object": "mapping"}[kind], kind)
 }
 

@@ -112,10 +112,11 @@ func (t *Tally) countsLocked() scenario.LoadAnswer {
 	a := scenario.LoadAnswer{
 		Sent: t.sent, Attempts: t.attempts, Served: t.ends[Served] + t.ends[Partial], Partial: t.ends[Partial], Failed: t.ends[Failed] + t.ends[Rejected],
 		Refused: t.ends[Throttled] + t.ends[Contended], GaveUp: t.ends[Cancelled],
+		Throttled: t.ends[Throttled], Rejected: t.ends[Contended] + t.ends[Rejected],
 		Status429: t.ends[Throttled] + t.ends[Contended] + t.ends[Rejected], StatusOther: t.ends[Failed],
 	}
 	a.RefusedShare = float64(a.Refused) / float64(max(t.sent, 1))
-	a.Throttled, a.ThrottledShare = a.Refused, a.RefusedShare
+	a.ThrottledShare = float64(a.Throttled) / float64(max(t.sent, 1))
 	a.Status429Share = float64(a.Status429) / float64(max(t.sent, 1))
 	return a
 }
@@ -154,7 +155,7 @@ func (t *Tally) Searches() result.Searches {
 	defer t.mu.Unlock()
 	a := t.countsLocked()
 	s := result.Searches{Sent: a.Sent, Served: a.Served, Partial: a.Partial, Refused: a.Refused, GaveUp: a.GaveUp, Failed: a.Failed}
-	s.Rejected, s.Contended = t.ends[Contended]+t.ends[Rejected], t.ends[Contended]
+	s.Rejected, s.Contended = a.Rejected, t.ends[Contended]
 	if l := latencyOf(t.took); l != nil {
 		s.Latency = &result.LatencyMS{Mean: milliseconds(l.Mean), P50: milliseconds(l.P50), P90: milliseconds(l.P90), P95: milliseconds(l.P95), P99: milliseconds(l.P99), Max: milliseconds(l.Max)}
 	}

@@ -144,9 +144,10 @@ type LoadAnswer struct {
 	// Latency of the searches served; nil if there were none.
 	Latency *Latency `expr:"latency"`
 
-	// Synonyms of Refused and RefusedShare.
+	// The 429s by cause. Unlike Refused, Throttled excludes rejections by resource limits.
 	Throttled      int     `expr:"throttled"`
 	ThrottledShare float64 `expr:"throttled_share"`
+	Rejected       int     `expr:"rejected"`
 
 	// By HTTP status, which does not tell a throttled search from a rejected one.
 	Status429      int     `expr:"status_429"`       // of the last attempt

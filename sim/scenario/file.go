@@ -132,9 +132,9 @@ type Index struct {
 	Replicas int `yaml:"replicas" jsonschema:"minimum=0,maximum=199"`
 	// Takes is the service time of a search on each shard. Default: 10ms.
 	Takes *ServiceTime `yaml:"takes"`
-	// CPU is the fraction of one CPU that a running shard search uses. It counts toward the group's cpu limit. Default: 0.
+	// CPU is the fraction of one CPU that a running shard search uses. It counts toward the group's cpu limit, and can only be set in cluster.indices. Default: 0.
 	CPU float64 `yaml:"cpu" jsonschema:"minimum=0,maximum=1"`
-	// Memory is the fraction of a node's memory that a running shard search uses. Default: 0.
+	// Memory is the fraction of a node's memory that a running shard search uses. It can only be set in cluster.indices. Default: 0.
 	Memory float64 `yaml:"memory" jsonschema:"minimum=0,maximum=1"`
 }
 
@@ -228,7 +228,7 @@ type Load struct {
 	AllowPartial *bool `yaml:"allow_partial"`
 	// MinimizeRoundTrips sends each remote cluster one search instead of individual shard requests. Default: true.
 	MinimizeRoundTrips *bool `yaml:"ccs_minimize_roundtrips"`
-	// CancelAfter is how long the client waits before canceling a search. Default: indefinitely.
+	// CancelAfter is how long the client waits before it cancels a search. Default: no limit.
 	CancelAfter Duration `yaml:"cancel_after"`
 	// Retry is the client's retry policy.
 	Retry *Retry `yaml:"retry"`
@@ -264,7 +264,7 @@ type Explore struct {
 	Node string `yaml:"node"`
 	// Before lists setup actions, which run in sequence and are not explored.
 	Before []Action `yaml:"before,block"`
-	// Actors run concurrently. Each performs its actions in sequence.
+	// Actors defines concurrent clients. Each performs its actions in sequence.
 	Actors []Actor `yaml:"actors,block" jsonschema:"required"`
 	// Together lists actors whose changes reach the node in a single state version, as they would in a snapshot.
 	Together []string `yaml:"together"`

@@ -177,7 +177,7 @@ func TestTheDocumentsOfAFailedShardAreMissing(t *testing.T) {
 
 func TestTheWarningNamesWhatIsNotEvaluated(t *testing.T) {
 	withApps(t, func(_ *simtest.Cluster, alice, _ app) {
-		require.Contains(t, alice.do(search+` {"sort": "n"}`).warning, "made up")
+		require.Contains(t, alice.do(search+` {"sort": "n"}`).warning, "synthetic hits")
 		alice.do(`PUT /logs/_mapping {"properties": {"from": {"type": "ip"}}}`)
 		alice.do(`PUT /logs/_doc/1 {"n": 1, "from": "::1"}`)
 		for body, want := range map[string]string{

@@ -97,14 +97,21 @@ func (c *LiveCluster) start(o Options) error {
 	return err
 }
 
-// Refuse asks for trouble by PUT /_wlmsim/refuse, such as {"next": 3}. An empty text ends it.
+// Refuse is a synonym of [LiveCluster.Throttle].
 func (c *LiveCluster) Refuse(body string) {
+	c.t.Helper()
+	c.Throttle(body)
+}
+
+// Throttle injects search failures by sending body, such as {"next": 3}, to PUT /_wlmsim/throttle.
+// An empty body stops the injection.
+func (c *LiveCluster) Throttle(body string) {
 	c.t.Helper()
 	method := http.MethodPut
 	if body == "" {
 		method = http.MethodDelete
 	}
-	if _, err := c.do(method, "/_wlmsim/refuse", body); err != nil {
+	if _, err := c.do(method, "/_wlmsim/throttle", body); err != nil {
 		stop(c.t, "Refuse: %v", err)
 	}
 }

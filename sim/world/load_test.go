@@ -75,6 +75,28 @@ expect: [load.l.refused == 3]
 `))
 }
 
+func TestLoadMetricsSeparateThrottledFromRejected(t *testing.T) {
+	holds(t, run(t, `
+cluster: {managers: 1, data: 1, processors: 4, indices: {logs: {takes: 5s, cpu: 1}}}
+groups: {g: {resource_limits: {cpu: 0.6}, node_limit: 2}}
+load:
+  early: {group: g, via: d1, from: 1s, burst: 5}
+  late: {group: g, via: d1, from: 3s, burst: 4}
+expect:
+  - load.early.throttled == 3 and load.early.refused == 3 and load.early.rejected == 0
+  - load.late.throttled == 0 and load.late.refused == 4 and load.late.rejected == 4
+  - load.early.throttled_share == 60% and load.late.throttled_share == 0%
+  - stats.g.total_throttled == 3 and stats.g.total_rejections == 4
+  - outcomes.d1.throttled == 3 and outcomes.d1.failed == 4
+`))
+	holds(t, run(t, `
+cluster: {managers: 1, data: 1, workers: 1, queue: 1}
+load: {l: {via: m1, burst: 5, takes: 1s}}
+expect:
+  - load.l.throttled == 0 and load.l.refused == 0 and load.l.rejected == 3 and load.l.failed == 3
+`))
+}
+
 func TestALoadReplaysItsTrace(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "t.csv"), []byte("time,user,roles,index,takes\n0s,ann,,logs,1s\n10ms,ann,,logs,\n20ms,bob,r;s,,5ms\n2s,,,logs,\n"), 0o600))

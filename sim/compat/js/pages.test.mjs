@@ -88,7 +88,7 @@ test('a run shows the messages between nodes, and the filters choose among them'
   const page = await open(t, 'folder', '#run=5'), lost = page.locator('#lanes [style*=dasharray]');
   assert.match(await page.locator('#steps').innerText(), /d1 publishes state v11, 45 s after m2 committed it/);
   assert.equal(await lost.count(), 1);
-  await page.getByRole('link', { name: 'big gets permit' }).click();
+  await page.getByRole('link', { name: 'big acquires permit' }).click();
   await page.getByText('Messages: d3 → d1 ✕ lost').waitFor();
   await page.getByLabel('Node').selectOption('d2');
   await page.waitForFunction(() => !document.querySelector('#steps').textContent.includes('big'));
