@@ -112,7 +112,7 @@ func (c *LiveCluster) Throttle(body string) {
 		method = http.MethodDelete
 	}
 	if _, err := c.do(method, "/_wlmsim/throttle", body); err != nil {
-		stop(c.t, "Refuse: %v", err)
+		stop(c.t, "inject search failures: %v", err)
 	}
 }
 

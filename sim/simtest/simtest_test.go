@@ -130,7 +130,7 @@ func TestInvalidUseEndsTheTest(t *testing.T) {
 		"bad step":      {simtest.Options{}, func(c *simtest.Cluster) { c.Begin("crash: d7") }, `unknown node "d7"`},
 		"no request":    {simtest.Options{}, func(c *simtest.Cluster) { c.Ask("delete_index: logs") }, "simtest: the step is not a request with an id: delete_index: logs, at 0s"},
 		"bad expect":    {simtest.Options{}, func(c *simtest.Cluster) { c.Expect("x.status == 1") }, "unknown"},
-		"unknown step":  {simtest.Options{}, func(c *simtest.Cluster) { c.Hold("m1", "x", probe.Filter{}) }, `step "x" is unknown`},
+		"unknown step":  {simtest.Options{}, func(c *simtest.Cluster) { c.Hold("m1", "x", probe.Filter{}) }, `unknown step "x"`},
 		"not held":      {simtest.Options{}, func(c *simtest.Cluster) { c.Release("m1", probe.Merged) }, "not held"},
 		"no arrivals":   {simtest.Options{}, awaitNoArrival, "fewer goroutines than expected are held at coordinator.merged on m1, at 10m0s"},
 		"stats of none": {simtest.Options{}, func(c *simtest.Cluster) { c.Stats("m9", "g") }, "simtest: unknown node m9, at 0s"},
