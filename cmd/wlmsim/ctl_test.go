@@ -145,7 +145,7 @@ func TestUpWithoutFaultsServesThePageAndWarnsOfDocuments(t *testing.T) {
 		"kill m1":               "wlmsim up --allow-faults",
 		"kill":                  `kill needs "node"`,
 		"kill m1 m2":            `unexpected argument "m2"`,
-		"kill m1 --for 5":       "lacks a unit",
+		"kill m1 --for 5":       "is missing a unit",
 		"start m1 --latency 1s": `start does not take "latency"`,
 		"slow m1":               `slow needs "latency"`,
 		"explode":               "one of status, stop",

@@ -63,15 +63,15 @@ With several profiles, outcomes that differ are shown side by side.`,
   # Replay one schedule step by step
   wlmsim explore scenarios/explore/the-registration-lag.yaml --schedule 'update×2 applier first×3'
 
-  # Raise the preemption bounds
-  wlmsim explore scenarios/explore/the-registration-lag.yaml --preemptions 3 --preemptions-anywhere 2
+  # Allow three preemptions, at named steps only
+  wlmsim explore scenarios/explore/the-registration-lag.yaml --preemptions 3 --preemptions-anywhere 0
 
   # Compare profiles side by side
   wlmsim explore scenarios/explore/the-registration-lag.yaml --profile submitted,reviewed
 
-  # Reintroduce a known bug and shrink the failing scenario (exit code 1)
+  # Reintroduce a known bug (exit code 1)
   wlmsim explore scenarios/explore/the-registration-lag.yaml \
-    --set switches.missing_counters=default_group --shrink --out small`,
+    --set switches.missing_counters=default_group`,
 		Args: atLeastOne("scenario file or directory"),
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := noteObsoleteExploreFlags(s.err, c.Flags()); err != nil {

@@ -62,8 +62,6 @@ var elsewhere = map[string]struct{ file, text, reason string }{
 // failing are the commands that show something by a failure, as their pages say.
 var failing = []string{
 	"wlmsim diff before after",
-	"wlmsim explore scenarios/explore/the-registration-lag.yaml --set switches.missing_counters=default_group --shrink --out small",
-	"wlmsim run scenarios/throttle/each-user-has-a-bucket.yaml --set groups.analytics.node_limit=5 --shrink --out small",
 	"wlmsim explore scenarios/explore/the-registration-lag.yaml --set switches.missing_counters=default_group",
 	"wlmsim run scenarios/throttle/each-user-has-a-bucket.yaml --set groups.analytics.node_limit=5",
 }
@@ -106,7 +104,7 @@ func commandsOf(page string) (commands, outputs []string) {
 	return commands, outputs
 }
 
-// lag is the race of the examples in help texts.
+// lag stands in for a FILE of the reader's.
 const lag = `groups: {analytics: {node_limit: 1}}
 explore:
   node: m1
@@ -115,7 +113,7 @@ explore:
     first: [{search: first}]
 `
 
-// dashboards is what they ask for a limit.
+// dashboards stands in for an imported scenario.
 const dashboards = `groups: {dashboards: {node_limit: 2, by: username}}
 load: {dashboards: {users: 40, group: dashboards, rate: 20/s, for: 10s}}
 `
@@ -127,7 +125,7 @@ func readersFolder(t *testing.T, page string) (dir string) {
 	require.NoError(t, os.CopyFS(filepath.Join(dir, "scenarios"), os.DirFS("../../scenarios")))
 	_, results, _ := command("run", "../../scenarios/throttle/each-user-has-a-bucket.yaml", "--jobs", "0", "--format", "json")
 	files := map[string]string{
-		"lag.yaml": lag, "FILE": lag, "dashboards.yaml": dashboards, "live.yaml": "groups: {g: {node_limit: 1}}\n", "shard-0.json": results,
+		"FILE": lag, "live.yaml": "groups: {g: {node_limit: 1}}\n", "shard-0.json": results,
 		"old.yaml":  "version: 1\nname: old\nsteps:\n  - {at: 1s, search: {id: one}}\n",
 		"proxy.csv": "time,user,roles,index,duration\n2026-12-17T10:00:00Z,bob,analyst,logs,20ms\n",
 	}

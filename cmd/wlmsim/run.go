@@ -74,9 +74,8 @@ A dash means that the profile has no such value.`,
   # Compare profiles side by side
   wlmsim run scenarios/throttle/each-user-has-a-bucket.yaml --profile submitted,reviewed,3.10
 
-  # Lower a limit and shrink the failing scenario (exit code 1)
-  wlmsim run scenarios/throttle/each-user-has-a-bucket.yaml \
-    --set groups.analytics.node_limit=5 --shrink --out small`,
+  # Lower a limit, so that the file's expectations fail (exit code 1)
+  wlmsim run scenarios/throttle/each-user-has-a-bucket.yaml --set groups.analytics.node_limit=5`,
 		Args: atLeastOne("scenario file or directory"),
 		RunE: func(c *cobra.Command, args []string) error {
 			var seed *uint64
@@ -177,7 +176,7 @@ const maxRuns = 1_000_000
 // tasks returns the runs of each file under each profile.
 func (f *runFlags) tasks(files []scenarioFile, seeds campaign.Seeds) ([]campaign.Task, error) {
 	if n := uint64(len(files)) * uint64(max(1, len(f.profiles))); n > 0 && seeds.Count > maxRuns/n {
-		return nil, fmt.Errorf("too many runs: %d (files × profiles) × %d seeds is more than %d", n, seeds.Count, maxRuns)
+		return nil, fmt.Errorf("%d seeds would need more than %d runs (%d per seed): use fewer seeds, or --shard", seeds.Count, maxRuns, n)
 	}
 	var tasks []campaign.Task
 	for _, t := range tasksOf(files, f.profiles, campaign.Task{Set: f.set, Out: f.work.out, Seeds: seeds}) {

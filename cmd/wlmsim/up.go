@@ -53,7 +53,7 @@ workload management enabled and an index named logs.
 
 Up to 64 MiB of documents are kept in memory (none with --processes). The Warning response
 header lists any parts of a request that were not evaluated. To throttle the next three
-searches, send PUT /_wlmsim/refuse {"next": 3}.
+searches, send PUT /_wlmsim/throttle {"next": 3}.
 
 With --scenario, the nodes, users, groups, rules, indices and load come from a file. The load
 runs in real time and repeats until the cluster stops. The file's steps are ignored; use

@@ -43,7 +43,7 @@ type work struct {
 // add adds the flags; what names the tasks.
 func (w *work) add(c *cobra.Command, what, out string) {
 	flags := c.Flags()
-	flags.StringVar(&w.format, "format", report.Formats()[0], strings.Join(report.Formats(), ", ")+"; jsonl streams results as they finish; github is text with annotations")
+	flags.StringVar(&w.format, "format", report.Formats()[0], "output format: "+strings.Join(report.Formats(), ", ")+"; jsonl streams results as they finish; github is text with annotations")
 	flags.StringVar(&w.out, "out", "", out)
 	flags.IntVar(&w.jobs, "jobs", runtime.GOMAXPROCS(0), "number of worker processes; with 0, "+what+" execute in this process, with no timeout")
 	flags.DurationVar(&w.limit, "limit", campaign.DefaultLimit, "timeout for one run or exploration; on timeout, dump goroutines and report it as inconclusive")

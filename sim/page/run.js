@@ -45,7 +45,7 @@ function countsOf({sent, served, refused, gave_up, failed, rejected = 0, contend
 function loadTable(r) {
   const loads = Object.entries(r.loads ?? {});
   if (!loads.length) return [];
-  const columns = ['Sent', 'Served', 'Throttled', r.searches.rejected && 'Rejected', 'Gave up', 'Failed'].filter(Boolean);
+  const columns = ['Sent', 'Served', 'Throttled', r.searches?.rejected && 'Rejected', 'Gave up', 'Failed'].filter(Boolean);
   const cells = s => columns.map(name => h('td', {class: 'num'}, number(countsOf(s)[name])));
   return [h('h2', {}, 'Searches by load'), wide(h('table', {},
     h('thead', {}, row(h('th', {}, 'Load'), [...columns, 'Median', 'p95'].map(t => h('th', {class: 'num'}, t)))),

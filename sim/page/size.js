@@ -54,7 +54,7 @@ function showSize(main, r) {
   const highest = some => Math.max(1, ...some.flatMap(l => loads.flatMap(name => p95(l, name)))), slowest = Math.min(highest(lines), 2 * highest(limited.length ? limited : lines));
   const timed = loads.map(name => goalOf(name, 'p95')).find(g => g !== undefined);
   const titles = s.set.map((path, i) => path.split('.').slice(s.set.some((other, j) => j !== i && other.split('.').pop() === path.split('.').pop()) ? -2 : -1).join('.'));
-  const named = l => l.values.filter(Boolean).join(', ') || (l.without_limit ? 'no limit' : 'as in the file');
+  const named = l => l.values.map((v, i) => v && `${titles[i]} ${v}`).filter(Boolean).join(', ') || (l.without_limit ? 'no limit' : 'as in the file');
   const height = Math.max(30, 22 * loads.length);
 
   const refusals = l => {

@@ -83,7 +83,8 @@ var sizes = []struct {
 		return result.Percent(s.Share(s.Refused)) + " ±" + strings.TrimSuffix(spread, "%")
 	}},
 	{"gave up", false, func(s *result.Searches) bool { return s.Share(s.GaveUp) > 0.0005 }, share(func(s *result.Searches) int { return s.GaveUp })},
-	{"failed", false, func(s *result.Searches) bool { return s.Share(s.Failed) > 0.0005 }, share(func(s *result.Searches) int { return s.Failed })},
+	{"rejected", false, func(s *result.Searches) bool { return s.Share(s.Rejected) > 0.0005 }, share(func(s *result.Searches) int { return s.Rejected })},
+	{"failed", false, func(s *result.Searches) bool { return s.Share(s.Errors()) > 0.0005 }, share((*result.Searches).Errors)},
 	{"median", true, nil, took(func(l *result.LatencyMS) float64 { return l.P50 })},
 	{"p95", true, nil, took(func(l *result.LatencyMS) float64 { return l.P95 })},
 }

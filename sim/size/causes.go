@@ -148,7 +148,7 @@ func (q *Question) warnings(chosen *line) (all []string) {
 	}
 	for _, g := range q.goals {
 		if s := result.Together(chosen.Runs(g.name)); chosen.failing == "" && s.Share(s.Failed) > 0.01 {
-			warn("%s of the searches in %s fail", result.Percent(s.Share(s.Failed)), q.described(g.name))
+			warn("%s of the searches in %s are rejected or fail", result.Percent(s.Share(s.Failed)), q.described(g.name))
 		}
 	}
 	if !q.bisect && q.oneNodeLimit() && len(q.goals) > 0 && chosen.Meets {

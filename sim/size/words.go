@@ -122,7 +122,7 @@ func (q *Question) others(chosen *line) (words []string) {
 			return s.Share(s.Failed)
 		}
 		if failed(free) > failed(chosen)+0.01 {
-			words = append(words, fmt.Sprintf("Without a limit, %s of the searches from %s fail.", result.Percent(failed(free)), name))
+			words = append(words, fmt.Sprintf("Without a limit, %s of the searches from %s are rejected or fail.", result.Percent(failed(free)), name))
 		}
 		if len(q.file.Load) > 1 && slices.ContainsFunc(q.goals, func(g goal) bool { return g.name == name }) {
 			continue

@@ -31,7 +31,7 @@ const drawn = (page, hash) => page.waitForFunction((h) => document.body.dataset.
 const step = (page) => new URLSearchParams(new URL(page.url()).hash.slice(1)).get('step');
 
 for (const [kind, hash, text] of [
-  ['race', '', 'Failed: a throttled search is counted on the wrong group'],
+  ['race', '', 'Failed: a throttled search is counted against the wrong group'],
   ['cluster', '', 'Passed: the lag race of three nodes'],
   ['load', '', 'Failed: p99 latency of quiet is'],
   ['folder', '', 'All 9 passed'],
@@ -72,7 +72,7 @@ test('a limit shows who is refused under it', async (t) => {
   assert.match(await page.locator('tr.best').innerText(), /^3 ✓/);
   await page.getByRole('link', { name: '1', exact: true }).click();
   await drawn(page, '#line=1');
-  assert.match(await page.locator('h2').first().innerText(), /^With 1, mallory is throttled most/);
+  assert.match(await page.locator('h2').first().innerText(), /^With node_limit 1, mallory is throttled most/);
 });
 
 test('keys step through a run, and filters choose a user', async (t) => {

@@ -38,7 +38,7 @@ async function request(name, options) {
 const fetchStatus = () => request('status', {signal: AbortSignal.timeout(statusTimeoutMs)});
 
 /** @param {BurstResult} r */
-const burstText = r => `${r.served} served, ${r.throttled} throttled${r.failed ? `, ${r.failed} failed (${r.failure})` : ''}`;
+const burstText = r => `${r.served} served, ${r.throttled} throttled${r.failed ? `, ${r.failed} rejected or failed (${r.failure})` : ''}`;
 
 /**
  * Sends a command and lists it with its outcome. Returns the response, or undefined if it failed.
