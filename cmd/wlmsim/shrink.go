@@ -88,6 +88,10 @@ func (f *shrinkFlags) all(ctx context.Context, w *work, s streams, tasks []campa
 		default:
 			done[path] = true
 			repeats = append(repeats, small.Repeat(path))
+			if small.Whole {
+				fmt.Fprintf(s.err, "%s: saved to %s; the scenario was kept whole, since a smaller one could fail the expectation for another reason\n", r.File, path)
+				continue
+			}
 			more := ""
 			if !small.Least {
 				more = "; time limit reached, so it may not be minimal"

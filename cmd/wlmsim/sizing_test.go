@@ -51,7 +51,7 @@ func TestTheSizingPage(t *testing.T) {
 				require.Contains(t, string(printed), mark)
 			}
 		case strings.HasPrefix(line, "wlmsim size"):
-			require.Contains(t, string(printed), `that throttles under 2 % of load "dashboards"`)
+			require.Contains(t, string(printed), `that throttles under 2% of load "dashboards"`)
 		}
 	}
 }

@@ -253,7 +253,7 @@ func TestACommandThatCannotBeStartedIsToldOf(t *testing.T) {
 	require.Equal(t, check.Inconclusive, results[0].Verdict)
 	require.Contains(t, results[0].Checks[0].Message, "/is/not/there")
 	_, err = campaign.Run(t.Context(), campaign.Config{Start: missing, Jobs: -1}, nil)
-	require.ErrorContains(t, err, "-1 jobs")
+	require.ErrorContains(t, err, "Jobs (-1)")
 }
 
 func TestDoneTwice(t *testing.T) {

@@ -18,7 +18,7 @@ func TestLongTraceLosesSeedsAndThenQuietPeriods(t *testing.T) {
 		rows = append(rows, scenario.Traced{At: second * time.Second, Group: "g"})
 	}
 	q := &Question{file: f.WithTrace("t.csv", rows), axes: []axis{axisOf("groups.g.node_limit=1")}, options: Options{Sample: true}}
-	for budget, want := range map[int]string{9999: "10 seeds", 600: "2 seeds", 15: "1 seed and only the busiest 2s (3 searches, from 3m20s on)"} {
+	for budget, want := range map[int]string{9999: "10 seeds", 600: "2 seeds", 15: "1 seed and only the busiest 2s (3 searches, starting at 3m20s)"} {
 		q.sample = q.sampleFor(budget, 10)
 		require.Equal(t, want, q.sample.String())
 		require.Equal(t, budget < 9999, strings.Contains(q.notes(&line{})[0], want))

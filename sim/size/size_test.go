@@ -53,7 +53,7 @@ func TestChosenLimit(t *testing.T) {
 		options    size.Options
 		want, says string
 	}{
-		{goal("web.throttled < 2%"), "5", "With node d1 down, 100 % of the admitted"},
+		{goal("web.throttled < 2%"), "5", "With node d1 down, 100% of the admitted"},
 		{goal("g.refused <= 0%", "load.web.burst=37"), "37", "smallest"},
 		{goal("web.served >= 60%"), "3", "smallest"},
 		{goal("other.p95 < 50ms", "cluster.workers=4"), "3", "largest"},

@@ -96,7 +96,7 @@ func TestVerifyWarnsIfTheSimulationIsFarOff(t *testing.T) {
 	d := fake{indices: []string{"logs"}, traffic: []traffic{{"logs", 10, 5, 900}}}.watch(t).Draft(40)
 	require.NoError(t, d.Verify())
 	require.Contains(t, string(d.Text()), "far from what was observed")
-	require.ErrorContains(t, fake{indices: week()}.watch(t).Draft(40).Verify(), "nobody searched")
+	require.ErrorContains(t, fake{indices: week()}.watch(t).Draft(40).Verify(), "received no searches")
 }
 
 func TestClientCertificateIsPresented(t *testing.T) {

@@ -67,7 +67,7 @@ func (w *world) cut(l *scenario.Link, sides [][]string) error {
 			c.Heal()
 		}
 	}
-	text := "cut"
+	text := "partition"
 	for i, a := range sides {
 		for _, b := range sides[i+1:] {
 			cut := w.net.Partition
