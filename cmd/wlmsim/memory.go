@@ -17,11 +17,16 @@ func exitBeforeOutOfMemory(c *cobra.Command) (stop func()) {
 	if slices.Contains([]string{"up", "node"}, c.Name()) || c.Flags().Changed("exit-with-parent") {
 		return func() {}
 	}
-	if jobs, err := c.Flags().GetInt("jobs"); exact.Enabled && err == nil && jobs == 0 {
+	if exact.Enabled && simulatesInProcess(c) {
 		return func() {} // system calls on another goroutine could change the schedule of a seed
 	}
 	return memwatch.Watch(func(err error) {
 		fmt.Fprintf(c.ErrOrStderr(), "wlmsim: %v; use smaller files, or fewer searches, shards or nodes\n", err)
 		os.Exit(exitInconclusive) // neither a simulation nor a decoder can be cancelled in time
 	})
+}
+
+func simulatesInProcess(c *cobra.Command) bool {
+	jobs, err := c.Flags().GetInt("jobs")
+	return err == nil && jobs == 0 || c.Name() == "fuzz" || c.Flags().Changed("shrink") || c.Flags().Changed("opensearch")
 }

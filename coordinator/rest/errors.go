@@ -14,6 +14,7 @@ import (
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/coordinator/documents"
 	"github.com/wlmsim/wlmsim/internal/breaker"
+	"github.com/wlmsim/wlmsim/internal/safetext"
 )
 
 // statuses maps the kind of an error to its HTTP status.
@@ -207,8 +208,16 @@ var (
 	invalidName   = regexp.MustCompile(`^Invalid index name \[(.*)\], `)
 )
 
+// shortReason drops the middle of an overlong reason, whose end often says what is wrong.
+func shortReason(reason string) string {
+	if len(reason) <= maxReason {
+		return reason
+	}
+	return cut(safetext.Message(reason[:maxReason/2]+"..."+reason[len(reason)-maxReason/2:]), maxReason)
+}
+
 func causeOf(e *cluster.Error) *cause {
-	c := &cause{Type: e.Kind, Reason: cut(e.Reason, maxReason)}
+	c := &cause{Type: e.Kind, Reason: shortReason(e.Reason)}
 	switch e.Kind {
 	case cluster.Validation:
 		c.Type, c.Reason = cluster.IllegalArgument, wrapped+"Validation Failed: 1: "+c.Reason+";"

@@ -104,3 +104,10 @@ func TestShardLimitCountsReplicas(t *testing.T) {
 		require.Contains(t, reason(t, response), "/[200000] maximum shards open")
 	}
 }
+
+func TestLongReasonsKeepTheirEnd(t *testing.T) {
+	w, _ := smallWorld(t)
+	body := w.do("PUT", "/_cluster/settings", `{"persistent":{"`+strings.Repeat("x", 10_000)+`":1}}`).Body.String()
+	require.Contains(t, body, "x], not recognized")
+	require.Less(t, len(body), 1300)
+}

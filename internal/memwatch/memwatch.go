@@ -70,3 +70,15 @@ func check(status string, limits []limit) error {
 	}
 	return nil
 }
+
+// CheckRoom returns an error unless an allocation fits. It is for those too large for [Watch].
+func CheckRoom(bytes int64) error { return checkRoom(readLimits(os.DirFS("/")), bytes) }
+
+func checkRoom(limits []limit, bytes int64) error {
+	for _, l := range limits {
+		if bytes > l.room()-l.bytes/16 {
+			return fmt.Errorf("out of memory: %d MiB needed, and %s is %d MiB", (l.atStart+bytes)>>20, l.name, l.bytes>>20)
+		}
+	}
+	return nil
+}

@@ -26,6 +26,8 @@ func TestEachKindOfLimitIsNoticed(t *testing.T) {
 			"sys/fs/cgroup/a/b/memory.max": {Data: []byte("max\n")},
 			row.file:                       {Data: []byte(row.text)},
 		})
+		require.NoError(t, checkRoom(limits, 700<<20), row.file)
+		require.ErrorContains(t, checkRoom(limits, 900<<20), "1124 MiB needed, and "+row.name)
 		require.NoError(t, check(statusWith(924), limits), row.file)
 		require.EqualError(t, check(statusWith(925), limits), "out of memory: 925 MiB in use, and "+row.name+" is 1024 MiB")
 	}

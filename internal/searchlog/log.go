@@ -82,6 +82,7 @@ func (v Invalid) Message() string {
 type reader struct {
 	Log
 	options   Options
+	input     abortableReader
 	fields    map[string]*field // by name, as written
 	used      [meanings]*field
 	names     map[string]string // interned
@@ -114,7 +115,9 @@ func Read(file io.Reader, o Options) (*Log, error) {
 	}
 	r := &reader{options: o, fields: map[string]*field{}, names: map[string]string{}, roles: map[string]string{}, seen: map[string]bool{}}
 	r.Shards, r.Ignored = map[string]int{}, map[string]int{}
-	if err := r.readAny(textfile.NewReader(in)); err != nil {
+	r.input.from = in
+	err = r.readAny(textfile.NewReader(&r.input))
+	if err := cmp.Or(r.input.err, err); err != nil {
 		return nil, err
 	}
 	if err := errors.Join(r.checkChosenFields(), r.settleTimes(), r.settleDurations()); err != nil {

@@ -38,6 +38,9 @@ func (r *reader) addRecord(rec *record) {
 		r.Ignored[reason]++
 		return
 	}
+	if !r.hasRoom() {
+		return
+	}
 	r.deriveFields(rec)
 	s := Search{
 		User: r.intern(rec[userField].text), Roles: r.roleList(rec[rolesField].text), Index: r.intern(indexList(rec[indexField].text)),

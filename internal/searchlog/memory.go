@@ -1,0 +1,35 @@
+package searchlog
+
+import (
+	"fmt"
+	"io"
+	"reflect"
+
+	"github.com/wlmsim/wlmsim/internal/memwatch"
+)
+
+// manySearches is the length from which growing the list of searches is a huge allocation.
+const manySearches = 500_000
+
+// hasRoom reports whether another search fits in memory. If not, the input ends with an error.
+func (r *reader) hasRoom() bool {
+	if n := len(r.Searches); n >= manySearches && n == cap(r.Searches) && r.input.err == nil {
+		if err := memwatch.CheckRoom(int64(n+n/4) * int64(reflect.TypeFor[Search]().Size())); err != nil {
+			r.input.err = fmt.Errorf("after %d searches: %w; use a shorter period", n, err)
+		}
+	}
+	return r.input.err == nil
+}
+
+// abortableReader fails once err is set.
+type abortableReader struct {
+	from io.Reader
+	err  error
+}
+
+func (a *abortableReader) Read(p []byte) (int, error) {
+	if a.err != nil {
+		return 0, a.err
+	}
+	return a.from.Read(p)
+}
