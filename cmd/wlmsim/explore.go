@@ -63,8 +63,8 @@ With several profiles, outcomes that differ are shown side by side.`,
   # Replay one schedule step by step
   wlmsim explore scenarios/explore/the-registration-lag.yaml --schedule 'update×2 applier first×3'
 
-  # Allow three preemptions, at named steps only
-  wlmsim explore scenarios/explore/the-registration-lag.yaml --preemptions 3 --preemptions-anywhere 0
+  # Change the preemption bound: lower is faster, higher is more thorough
+  wlmsim explore scenarios/explore/the-registration-lag.yaml --preemptions 1
 
   # Compare profiles side by side
   wlmsim explore scenarios/explore/the-registration-lag.yaml --profile submitted,reviewed

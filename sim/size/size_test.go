@@ -73,13 +73,13 @@ func TestChosenLimit(t *testing.T) {
 
 func TestLimitThatCannotApplyIsAnError(t *testing.T) {
 	for want, options := range map[string]size.Options{
-		`no search reaches group "g"`:                 goal("web.throttled < 2%", "load.web.user=alcie"),
-		`no search reaches group "idle"`:              goal("idle.throttled < 2%", oneOrNine),
+		`no search reaches group "g"`:                   goal("web.throttled < 2%", "load.web.user=alcie"),
+		`no search reaches group "idle"`:                goal("idle.throttled < 2%", oneOrNine),
 		`no search from load "other" reaches group "g"`: goal("other.throttled < 2%", oneOrNine),
-		"the searches have no user":                   goal("web.throttled < 2%", oneOrNine, "load.web={group: g, burst: 5}"),
-		"the searches have no role":                   goal("web.throttled < 2%", "groups.g.by=role", "load.web={user: bob, group: g, burst: 5}"),
-		"match no index":                              goal("web.throttled < 2%", "load.web.index=logs-*"),
-		"invalid under profile submitted":             {Set: []string{"groups.g.shared_limit=1"}, Profile: "submitted"},
+		"the searches have no user":                     goal("web.throttled < 2%", oneOrNine, "load.web={group: g, burst: 5}"),
+		"the searches have no role":                     goal("web.throttled < 2%", "groups.g.by=role", "load.web={user: bob, group: g, burst: 5}"),
+		"match no index":                                goal("web.throttled < 2%", "load.web.index=logs-*"),
+		"invalid under profile submitted":               {Set: []string{"groups.g.shared_limit=1"}, Profile: "submitted"},
 	} {
 		_, err := size.Read(writeFile(t, burst), options)
 		require.ErrorContains(t, err, want)
