@@ -28,7 +28,6 @@ var elsewhere = map[string]struct{ file, text, reason string }{
 	"wlmsim run scenarios/partition --twice": {file: ".ci/exact-seeds", text: "run scenarios/partition scenarios/crash --twice"},
 	"wlmsim run scenarios/load/a-noisy-neighbour-stays-outside.yaml --set groups.shared.node_limit=30": {file: "internal/shipped/explored_test.go", text: "func TestTheLimitsInTheReadme"},
 	"wlmsim explore scenarios/explore":                       {file: "internal/shipped/explored_test.go", text: "func TestEveryExplorationPassesUnderEveryProfile"},
-	"wlmsim explore scenarios/explore --profile submitted":   {file: "internal/shipped/explored_test.go", text: "func TestEveryExplorationPassesUnderEveryProfile"},
 	"wlmsim explore scenarios/clusters --schedules 1000":     {file: "sim/explore/cluster_test.go", text: "func TestTheInvariantsHoldInWholeClusters"},
 	`go test -overlay "$(wlmsim overlay)" -tags exact ./...`: {reason: "the tests are the reader's"},
 
@@ -55,7 +54,7 @@ var elsewhere = map[string]struct{ file, text, reason string }{
 	// The example of a patch is also a mutant.
 	"git apply internal/tools/mutants/limits-from-a-listener.patch": {file: ".ci/run", text: "make mutants-quick"},
 	"failed       permits_required":                                 {file: "internal/tools/mutants/lab.go", text: "compareWithPage"},
-	"A search that failed keeps its permit.":                        {file: "internal/tools/mutants/a-failed-search-keeps-its-permit.patch", text: "A search that failed keeps its permit.\nnoticed by: run scenarios/throttle/failure-returns-the-permit.yaml\n"},
+	"A search that failed keeps its permit.":                        {file: "internal/tools/mutants/a-failed-search-keeps-its-permit.patch", text: "A search that failed keeps its permit.\ncaught by: run scenarios/throttle/failure-returns-the-permit.yaml\n"},
 	"┌───────┬──────┬─────┬─────┐":                                  {file: "sim/compat/readme_test.go", text: "func TestTheReadmesDemo"},
 }
 
@@ -70,7 +69,7 @@ var (
 	block     = regexp.MustCompile("(?ms)^ *```(\\w*)\n(.*?)^ *```$")
 	span      = regexp.MustCompile("`([^`\n]+)`")
 	isCommand = regexp.MustCompile(`^(?:wlmsim|make|go|git) .*`)
-	isName    = regexp.MustCompile(`^(wlmsim (run|explore|fuzz|size|diff|merge|migrate|node|ctl|validate)$|go |git )`)
+	isName    = regexp.MustCompile(`^(wlmsim (run|explore|fuzz|size|diff|merge|migrate|node|ctl( \w+)?|validate)( --schedule)?$|go |git )`)
 	isLive    = regexp.MustCompile(`^wlmsim (up|node)\b`)
 	beginning = regexp.MustCompile(`^[^:\n]*`)
 	comment   = regexp.MustCompile(`\s+#.*`)

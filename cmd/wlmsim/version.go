@@ -13,7 +13,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/exact"
 )
 
-// release is the section of CHANGELOG.md that tells what this program can do.
+// release is the version number that wlmsim prints before its commit.
 const release = "0.1.0"
 
 // commit is set by the Makefile; else the build may know it.
