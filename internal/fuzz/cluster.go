@@ -46,7 +46,7 @@ func (g *generator) writeCluster(withRemote bool) {
 			disturbances = append(disturbances, t.disturbRemote, t.disturbRemote)
 		}
 		gap = 4 * time.Second
-		if g.chance(30) {
+		if g.chance(20) || g.shared && g.chance(60) {
 			t.leaveNode()
 		}
 	}

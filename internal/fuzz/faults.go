@@ -79,8 +79,8 @@ func (t *timeline) leaveNode() {
 	t.fillBucket()
 	t.slowGrants()
 	t.step(100*ms, "leave: %s, for: 2s", pick(t.generator, t.data...))
-	for range 6 {
-		t.plainSearch(t.upTo(900 * ms))
+	for range 12 {
+		t.plainSearch(t.upTo(pick(t.generator, 300*ms, 900*ms)))
 	}
 	t.now += 10 * time.Second
 }

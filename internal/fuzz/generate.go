@@ -22,11 +22,14 @@ type Test struct {
 func Generate(seed uint64, profiles []string) Test {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0x776c6d73696d))}
 	g.printf("seed: %d", seed)
-	g.theme = themeOf(seed)
+	g.setTheme(seed)
 	g.writeProfile(profiles)
 	g.writeUsers()
 	g.aim, g.transient = pick(g, 40, 75, 100), g.chance(20)
 	g.initial, g.capacity = g.limits()
+	if g.theme == contended {
+		g.initial, g.capacity = g.contendedLimits()
+	}
 	test := Test{Name: fmt.Sprintf("cluster-%d.yaml", seed)}
 	if seed%2 == 1 {
 		test.Name = fmt.Sprintf("race-%d.yaml", seed)
@@ -43,15 +46,16 @@ type generator struct {
 	*rand.Rand
 	text bytes.Buffer
 
-	theme     theme
-	shared    bool     // the test uses shared limits
-	users     []string // most searches are of the first
-	aim       int      // percentage of searches for the first user's bucket
-	transient bool     // mode changes are transient settings
-	ruled     bool     // there are rules
-	initial   string   // the limits of group a
-	capacity  int      // of a bucket of group a, at the start
-	ids       int
+	theme      theme
+	contention contention // of theme contended
+	shared     bool       // the test uses shared limits
+	users      []string   // most searches are of the first
+	aim        int        // percentage of searches for the first user's bucket
+	transient  bool       // mode changes are transient settings
+	ruled      bool       // there are rules
+	initial    string     // the limits of group a
+	capacity   int        // of a bucket of group a, at the start
+	ids        int
 }
 
 func (g *generator) printf(format string, args ...any) { fmt.Fprintf(&g.text, format+"\n", args...) }
@@ -84,8 +88,9 @@ func (g *generator) writeProfile(given []string) {
 	switch {
 	case len(given) > 0:
 		profile = pick(g, given...)
-	case g.theme == rollback:
+	case g.contention.kind == rollbackLimit:
 		g.printf("switches: {acquire: rollback}")
+	case g.theme == contended:
 	case g.theme == firstLimit && g.chance(50):
 		g.printf("switches: {gate: none}")
 	case g.chance(20):
@@ -96,7 +101,8 @@ func (g *generator) writeProfile(given []string) {
 		g.printf("switches: {%s}", pick(g, "nested: charged", "gate: none", "role_choice: first"))
 	}
 	g.printf("profile: %q", profile)
-	g.shared = profile == wlm.Profile310 && g.theme != rollback && g.chance(50) // the pull request had none
+	wanted := g.contention.kind.shared() || g.theme != contended && g.chance(60)
+	g.shared = wanted && profile == wlm.Profile310 // the pull request had none
 }
 
 // writeUsers declares users whose names and roles are easy to confuse.

@@ -23,7 +23,7 @@ type race struct {
 
 // writeRace writes two to four actors, and returns how many schedules to explore.
 func (g *generator) writeRace() (schedules int) {
-	r := &race{generator: g, whole: g.theme == mixed && g.chance(14), group: "a"}
+	r := &race{generator: g, whole: g.theme == mixed && g.chance(20), group: "a"}
 	settings := ""
 	if g.theme == enabling {
 		settings = ", settings: {wlm.workload_group.mode: monitor_only}"
@@ -33,7 +33,7 @@ func (g *generator) writeRace() (schedules int) {
 	g.printf("explore:\n  observe: {running: permits.m1.a.held}")
 	r.writeBefore()
 	actors := r.leadActors()
-	for n := pick(g, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 3, 3, 4); len(actors) < n; {
+	for n := pick(g, 2, 2, 2, 2, 2, 2, 2, 2, 2, 3, 3, 4); len(actors) < n && g.theme != contended; {
 		actors = append(actors, pick(g, r.searcher, r.searcher, r.searcher, r.changer, r.changer, r.changer, r.canceller)())
 	}
 	g.printf("  actors:")
@@ -43,7 +43,10 @@ func (g *generator) writeRace() (schedules int) {
 	if r.whole {
 		return clusterSchedules
 	}
-	g.printf("  node: m1%s", g.maybe(85, "\n  preemptions: 1")) // a second one costs as much as five more races
+	g.printf("  node: m1")
+	if !g.contention.deep && g.chance(90) {
+		g.printf("  preemptions: 1") // a second one costs as much as five more races
+	}
 	return nodeSchedules
 }
 
@@ -54,7 +57,10 @@ func (r *race) writeBefore() {
 		r.printf("    - {search: scrolled, index: logs, scroll: 5m, size: 1}\n    - {open_pit: point, index: logs, keep_alive: 5m}")
 	}
 	free := pick(r.generator, 0, 0, 1, 1, 1, 2)
-	if r.theme == rollback || r.theme == refill || r.theme == lateRelease {
+	switch r.theme {
+	case contended:
+		free = r.contention.free
+	case lateRelease:
 		free = pick(r.generator, 1, r.capacity)
 	}
 	for range r.capacity - free {
@@ -76,10 +82,12 @@ func (r *race) fields() string {
 	return text + ", index: logs" + r.maybe(8, ", lookups: [other]"+r.maybe(30, ", lookup_depth: 2"))
 }
 
-func (r *race) search() string {
+func (r *race) search() string { return r.searchWith(cmp.Or(r.same, r.fields())) }
+
+func (r *race) searchWith(fields string) string {
 	id := r.newID()
 	r.searches = append(r.searches, id)
-	return "search: " + id + cmp.Or(r.same, r.fields())
+	return "search: " + id + fields
 }
 
 // searcher sends one search, or two: a bucket that empties and fills again exposes a stale

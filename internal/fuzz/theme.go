@@ -6,9 +6,7 @@ type theme int
 
 const (
 	mixed       theme = iota // any actors
-	twins                    // equal searches contend for every lock and counter
-	refill                   // a bucket empties and fills again
-	rollback                 // the same, with acquire: rollback
+	contended                // equal clients at one bucket; see [contention]
 	newGroup                 // the registration lag
 	firstLimit               // the cluster's first limit opens the gate
 	enabling                 // the mode changes to enabled
@@ -16,38 +14,40 @@ const (
 	contexts                 // scroll pages and point-in-time searches
 )
 
-// themeOf cycles through the themes, so that any 34 consecutive seeds have all of them. The
-// length is prime, so that most shards do too. Clusters have no theme.
-func themeOf(seed uint64) theme {
-	cycle := [17]theme{
-		twins, mixed, refill, newGroup, twins, rollback, mixed, lateRelease, twins,
-		firstLimit, mixed, refill, contexts, twins, mixed, enabling, mixed,
-	}
+// setTheme cycles through the themes every 38 seeds, and through each contention with each
+// kind of limit every 152. A round has a prime number of races, so that most shards see all
+// of them. Clusters have no theme.
+func (g *generator) setTheme(seed uint64) {
 	if seed%2 == 0 {
-		return mixed
+		return
 	}
-	return cycle[seed/2%uint64(len(cycle))]
+	themes := [...]theme{mixed, newGroup, mixed, lateRelease, mixed, firstLimit, mixed, contexts, mixed, enabling}
+	perRound := uint64(len(themes) + len(contentions))
+	round, slot := seed/2/perRound, seed/2%perRound
+	if slot%2 == 0 {
+		g.theme = themes[slot/2]
+		return
+	}
+	g.theme = contended
+	g.contention = contentions[slot/2]
+	g.contention.kind = limitKind((round + slot/2) % uint64(limitKinds))
 }
 
 // leadActors returns the actors that the theme calls for.
 func (r *race) leadActors() [][]string {
-	const hold = ", hold: true"
 	if r.theme == newGroup {
 		r.group = "late"
 	}
 	r.same = r.aimed(r.group) + ", index: logs"
 	switch r.theme {
-	case twins:
-		r.same = r.fields()
-		return [][]string{{r.search() + r.maybe(40, hold)}, {r.search() + r.maybe(40, hold)}}
-	case refill, rollback:
-		return [][]string{{r.search(), r.search() + hold}, {r.search() + r.maybe(60, hold)}}
+	case contended:
+		return [][]string{r.contender(), r.contender()}
 	case newGroup, firstLimit:
 		return [][]string{r.thenSearch("put_group: " + r.group + ", " + r.initial), r.searcher()}
 	case enabling:
 		return [][]string{r.thenSearch(r.setMode("enabled")), r.searcher()}
 	case lateRelease:
-		holder := r.search() + hold
+		holder := r.search() + ", hold: true"
 		change := pick(r.generator, "delete_group: a", r.change("a"))
 		return [][]string{{holder}, append([]string{change}, r.canceller()...)}
 	}
