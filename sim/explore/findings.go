@@ -95,7 +95,8 @@ func (t *findings) add(x executed) (goOn bool, err error) {
 			return false, nil
 		}
 	}
-	return true, t.options.Context.Err()
+	err = t.options.Context.Err()
+	return err == nil, err
 }
 
 // shorten replaces the schedule if the new one has fewer preemptions, then fewer stops within

@@ -1,6 +1,7 @@
 package explore_test
 
 import (
+	"context"
 	"slices"
 	"testing"
 
@@ -49,4 +50,14 @@ func TestALooseScheduleSkipsStepsThatCannotBeTaken(t *testing.T) {
 	again := run(t, f, explore.Options{Schedule: taken})
 	require.Equal(t, r.Exploration.Outcomes[0].Schedule, again.Exploration.Outcomes[0].Schedule, "what was taken fits")
 	require.Equal(t, outcomes(again), outcomes(r))
+}
+
+func TestCancellationKeepsWhatWasFoundAndExecutesNoMore(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	r, err := explore.Run(read(t, lagFile), explore.Options{Context: ctx})
+	require.ErrorIs(t, err, context.Canceled)
+	require.Equal(t, check.Inconclusive, r.Verdict)
+	require.Equal(t, 1, r.Exploration.Schedules)
+	require.False(t, r.Exploration.Complete)
 }
