@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"context"
 	"fmt"
 	"math/rand/v2"
 	"time"
@@ -40,6 +41,11 @@ func Run(f *scenario.File, seed uint64) (*result.Result, error) { return RunWith
 // RunWithout is [Run] while a data node or coordinator is down: its clients are spread over the
 // other nodes of their load, and its shards are searched on their replicas, or are missing.
 func RunWithout(down string, f *scenario.File, seed uint64) (*result.Result, error) {
+	return RunContext(context.Background(), down, f, seed)
+}
+
+// RunContext is [RunWithout], but returns the error of ctx soon after it ends. With down "", all nodes are up.
+func RunContext(ctx context.Context, down string, f *scenario.File, seed uint64) (*result.Result, error) {
 	if err := f.RequireLocal("the fast model does not support remote clusters"); err != nil {
 		return nil, err
 	}
@@ -59,7 +65,10 @@ func RunWithout(down string, f *scenario.File, seed uint64) (*result.Result, err
 		loads = append(loads, l)
 		l.begin()
 	}
-	for m.next() {
+	for events := 0; m.next(); events++ {
+		if events%1024 == 0 && ctx.Err() != nil {
+			return nil, ctx.Err()
+		}
 	}
 	r := &result.Result{
 		Profile: m.file.Profile, Seed: seed, SimulatedSeconds: m.now.Seconds(),

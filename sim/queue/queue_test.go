@@ -1,6 +1,7 @@
 package queue_test
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"testing"
@@ -130,4 +131,13 @@ load: {l: {group: g, via: d1, rate: %v/s, for: 5m, takes: %s}}
 		require.NoError(t, err)
 		require.InDelta(t, want, mean(t, 2, fast(f))["l"].Refused, 0.01, takes)
 	}
+}
+
+func TestCanceledContextEndsARun(t *testing.T) {
+	f, err := scenario.Parse("a.yaml", []byte("load: {a: {rate: 100/s, for: 1m}}"))
+	require.NoError(t, err)
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	_, err = queue.RunContext(ctx, "", f, 1)
+	require.ErrorIs(t, err, context.Canceled)
 }

@@ -95,7 +95,7 @@ func (q *Question) Runs() int {
 	return runs
 }
 
-func (q *Question) simulate(l *line, v variant, seed uint64) (*result.Result, error) {
+func (q *Question) simulate(ctx context.Context, l *line, v variant, seed uint64) (*result.Result, error) {
 	f := q.profiled(l.file)
 	if v.period != nil {
 		f = f.WithTrace(q.file.Load[0].Trace, v.period)
@@ -103,7 +103,7 @@ func (q *Question) simulate(l *line, v variant, seed uint64) (*result.Result, er
 	if v.change != nil {
 		v.change(f)
 	}
-	return queue.RunWithout(cmp.Or(v.down, q.options.Down), f, seed)
+	return queue.RunContext(ctx, cmp.Or(v.down, q.options.Down), f, seed)
 }
 
 // run runs each line with several seeds and sums them up.
@@ -116,7 +116,7 @@ func (r *runner) run(lines []line, v variant) error {
 	for range max(1, r.parallel) {
 		workers.Go(func() {
 			for i := range next {
-				results[i], errs[i] = r.simulate(&lines[i/runs], v, r.options.Seed+uint64(i%runs))
+				results[i], errs[i] = r.simulate(r.ctx, &lines[i/runs], v, r.options.Seed+uint64(i%runs))
 				mu.Lock()
 				r.done()
 				mu.Unlock()
