@@ -19,6 +19,7 @@ type Search struct {
 	Show              Show
 	Now               time.Time                              // for dates such as now-1d
 	Searched          func(x *cluster.Index, shard int) bool // nil: all shards were
+	Abandoned         func() bool                            // if it reports true, Run returns early with only some hits; nil: never
 
 	// Skipped names what was not evaluated. Check, Aggregate and Run add to it.
 	Skipped []string
@@ -114,6 +115,9 @@ func (s *Search) collect(v View, r *Result) error {
 		return c.err
 	}
 	for _, d := range v.documents {
+		if s.Abandoned != nil && s.Abandoned() {
+			break
+		}
 		score, matches := query(d)
 		if _, passed := count(filters, d); !matches || passed < len(filters) || s.Searched != nil && !s.Searched(v.Index, d.Shard) {
 			continue

@@ -58,7 +58,7 @@ func (c *call) readWanted(s *search) (err error) {
 	*w = documents.Search{
 		PostFilter: documents.Decode(s.PostFilter), Sort: documents.Decode(s.Sort), TrackScores: c.flag("track_scores", bool(s.TrackScores)),
 		Show: documents.Show{Version: c.flag("version", bool(s.Version)), SeqNo: c.flag("seq_no_primary_term", bool(s.SeqNo))},
-		Now:  c.config.Cluster.Now(), Skipped: s.skippedBody.given(),
+		Now:  c.config.Cluster.Now(), Skipped: s.skippedBody.given(), Abandoned: c.abandoned,
 	}
 	if string(s.Query) != matchAll {
 		w.Query = documents.Decode(s.Query)
@@ -134,6 +134,10 @@ func (c *call) closeReaders(ids []string, scrolls bool) {
 	}
 }
 
+// abandoned reports whether the client has disconnected. Its search must then stop computing,
+// since others are queued behind it.
+func (c *call) abandoned() bool { return c.r.Context().Err() != nil }
+
 // answerOf returns the answer to a search that the cluster has served. If some of its indices
 // have stored documents, these replace the hits that the data nodes have made up.
 func (c *call) answerOf(s *search, r *coordinator.Response) (a *searchAnswer, err error) {
@@ -201,6 +205,9 @@ func (c *call) evaluate(s *search, r *coordinator.Response, views []documents.Vi
 	}
 	defer c.memory.Release(needed)
 	found, failed := s.wanted.Run(views)
+	if c.abandoned() {
+		return nil, c.r.Context().Err()
+	}
 	for _, e := range failed {
 		for _, f := range failuresOf(e.Index, e.Cause) {
 			if s.wanted.Searched(e.Index, f.Shard) {

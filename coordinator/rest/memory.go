@@ -95,6 +95,9 @@ func (c *call) reserveUpdate(x *cluster.Index, ch *change) error {
 // filteredSource returns the part of a document that goes into a response.
 func (c *call) filteredSource(f documents.SourceFilter, source []byte) ([]byte, error) {
 	if !f.None && len(f.Includes)+len(f.Excludes) > 0 {
+		if c.abandoned() {
+			return nil, c.r.Context().Err()
+		}
 		if err := c.reserveParsing(source); err != nil {
 			return nil, err
 		}

@@ -1,8 +1,10 @@
 package rest_test
 
 import (
+	"context"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"runtime"
 	"strings"
 	"testing"
@@ -110,4 +112,17 @@ func TestLongReasonsKeepTheirEnd(t *testing.T) {
 	body := w.do("PUT", "/_cluster/settings", `{"persistent":{"`+strings.Repeat("x", 10_000)+`":1}}`).Body.String()
 	require.Contains(t, body, "x], not recognized")
 	require.Less(t, len(body), 1300)
+}
+
+func TestAbandonedRequestsStopComputing(t *testing.T) {
+	w, b := smallWorld(t)
+	ctx, disconnect := context.WithCancel(t.Context())
+	disconnect()
+	for _, path := range []string{"/a/_search", "/a/_doc/long?_source=t"} {
+		require.Contains(t, w.do("GET", path, "").Body.String(), `"_source"`)
+		response := httptest.NewRecorder()
+		w.handler.ServeHTTP(response, httptest.NewRequestWithContext(ctx, "GET", path, nil))
+		require.NotRegexp(t, `"hits"|"_source"`, response.Body.String(), path)
+		require.Zero(t, b.Used(), path)
+	}
 }
