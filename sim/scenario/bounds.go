@@ -56,7 +56,8 @@ func (c *checker) withinBounds() bool {
 		}
 		return n <= limit
 	}
-	return within("cluster.indices", "indices", indices, maxNamed) && within("groups", "groups", groups, maxNamed) &&
+	return within("remotes", "remote clusters", len(f.Remotes), maxRemotes) &&
+		within("cluster.indices", "indices", indices, maxNamed) && within("groups", "groups", groups, maxNamed) &&
 		within("rules", "rules", rules, maxNamed) && within("cluster.indices", "shards, including replicas", copies, maxShardCopies)
 }
 

@@ -14,6 +14,7 @@ import (
 
 func TestCheckWork(t *testing.T) {
 	const limited, instant = "groups: {g: {node_limit: 1}}\n", "cluster: {latency: 0s}\n"
+	const wide = "cluster: {indices: {a: {shards: 1000}}}\n"
 	const stands = "load a could loop forever without advancing the clock: think"
 	for _, row := range []struct{ text, want string }{
 		{"load: {a: {rate: 10000000/s, for: 1h}}", "about 36000000000 searches and other requests: the maximum is 20000000"},
@@ -31,7 +32,12 @@ func TestCheckWork(t *testing.T) {
 		{instant + "load: {a: {clients: 1, for: 2s}}\nsteps: [{at: 1s, crash: d1}]", stands},
 		{instant + limited + "load: {a: {clients: 2, via: d1, for: 1s, group: g, think: 1ns}}", "about 1000000000 "},
 		{instant + limited + "load: {a: {burst: 100, group: g, retry: {attempts: 1000000}}}", "about 100000000 "},
+		{wide + "load: {a: {burst: 50000}}", "about 50000000 shard searches per burst: the maximum is 10000000"},
+		{wide + "load: {a: {rate: 5000/s, for: 1h}}", "about 18000000000 shard searches: the maximum is 10000000000"},
+		{limited + "load: {a: {rate: 100/s, for: 1h, takes: 1h, group: g, retry: {attempts: 1000000, wait: 1ms}}}", "retries: the maximum is 1000000000"},
 
+		{wide + limited + "load: {a: {burst: 50000, group: g}}", ""},
+		{limited + "load: {a: {rate: 100/s, for: 1h, group: g, retry: {attempts: 1000000, wait: 1ms}}}", ""},
 		{instant + limited + "load: {a: {clients: 1, for: 1s, group: g}}", ""},
 		{instant + limited + "load: {a: {clients: 2, for: 1s, group: g, think: 1ms}}", ""},
 		{limited + "load: {a: {burst: 1000000, group: g}}", ""},
@@ -87,4 +93,15 @@ func TestPathologicalFilesGetShortErrors(t *testing.T) {
 		require.Less(t, len(err.Error()), 1000)
 	}
 	parse(t, "steps:\n"+strings.Repeat("-\n  at:\n    1s\n  expect:\n  - 1 < 2\n", 1100))
+}
+
+func TestTooManyRemotesAreNotBuilt(t *testing.T) {
+	text := "remotes:\n"
+	for i := range 500 {
+		text += fmt.Sprintf("  r%d: {cluster: {data: 200}}\n", i)
+	}
+	path := filepath.Join(t.TempDir(), "a.yaml")
+	require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
+	_, err := scenario.Read(path)
+	require.ErrorContains(t, err, "500 remote clusters: the maximum is 10")
 }

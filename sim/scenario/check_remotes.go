@@ -32,11 +32,8 @@ func (c *checker) collectRemotes() {
 }
 
 func (c *checker) remotes() {
-	switch n := len(c.file.Remotes); {
-	case n > 0 && c.file.Explore != nil:
+	if len(c.file.Remotes) > 0 && c.file.Explore != nil {
 		c.at("remotes", "remote clusters cannot be explored: use steps instead")
-	case n > maxRemotes:
-		c.at("remotes", "%d remote clusters: the maximum is %d", n, maxRemotes)
 	}
 	for i := range c.file.Remotes {
 		c.remote(&c.file.Remotes[i])

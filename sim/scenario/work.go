@@ -18,11 +18,21 @@ const (
 	maxRunTime  = Duration(31 * 24 * time.Hour)
 )
 
+// Bounds on what the searches of one load multiply into. They are generous, since the estimates are rough.
+const (
+	maxShardSearches      = 1e10
+	maxBurstShardSearches = 1e7
+	maxRetries            = 1e9
+)
+
 // CheckWork returns [Faults] if a simulation of a valid file could not finish. [Parse] does not
 // call it, since a live cluster can serve a load for as long as it likes.
 func (f *File) CheckWork() error {
 	filled := f.Filled()
 	_, faults := filled.countRequests()
+	if len(faults) == 0 {
+		faults = filled.checkAmplification()
+	}
 	return slices.Concat(faults, filled.checkConcurrency(), filled.checkRunTime()).orNil()
 }
 
@@ -145,11 +155,7 @@ func (f *File) checkConcurrency() Faults {
 	bursts, clients := map[Duration]int{}, map[Duration]int{}
 	for i := range f.Load {
 		l := &f.Load[i]
-		burst := l.Burst
-		if burst > 1 && l.Retry == nil { // a throttled search holds no memory
-			burst = min(burst, f.permits(l, len(f.NodeNames())))
-		}
-		bursts[l.From] += burst
+		bursts[l.From] += f.concurrentBurst(l)
 		clients[l.From] += l.Clients
 		switch {
 		case bursts[l.From] > maxBurst:
@@ -159,6 +165,50 @@ func (f *File) checkConcurrency() Faults {
 		}
 	}
 	return nil
+}
+
+// concurrentBurst returns how many searches of a burst stay in flight.
+func (f *File) concurrentBurst(l *Load) int {
+	if l.Burst > 1 && l.Retry == nil { // a throttled search holds no memory
+		return min(l.Burst, f.permits(l, len(f.NodeNames())))
+	}
+	return l.Burst
+}
+
+// checkAmplification bounds the shard searches and the retries of each load.
+func (f *File) checkAmplification() (faults Faults) {
+	for i := range f.Load {
+		l := &f.Load[i]
+		bound := func(n, limit float64, what, advice string) {
+			if n > limit {
+				faults = append(faults, f.Fault("load."+l.Name, "load %s would cause about %.0f %s: the maximum is %.0f; %s", l.Name, n, what, limit, advice))
+			}
+		}
+		shards := float64(f.Cluster.Shards(l.Index))
+		bound(shards*f.requestsOf(l), maxShardSearches, "shard searches", "reduce its duration, rate or shards")
+		bound(shards*float64(f.concurrentBurst(l)), maxBurstShardSearches, "shard searches per burst", "reduce its burst or shards")
+		bound(f.futileRetries(l), maxRetries, "retries", "reduce retry.attempts")
+	}
+	return faults
+}
+
+// futileRetries estimates the retries of the searches that run out of attempts before there is
+// room for them. It is 0 if a step, a timeout or an ever longer backoff could make room.
+func (f *File) futileRetries(l *Load) float64 {
+	r := l.Retry
+	if r == nil || l.Clients > 0 || !slices.Contains(r.Statuses, 429) {
+		return 0
+	}
+	if len(f.Steps) > 0 || l.CancelAfter > 0 || l.Timeout > 0 || r.Factor > 1 && r.Max == 0 {
+		return 0
+	}
+	interval := max(r.Wait, r.Max) + f.Cluster.Latency.Min + f.Cluster.Latency.Max
+	if interval == 0 || slices.Contains(r.Statuses, 200) {
+		return 0 // requestsOf counts them
+	}
+	window := float64(l.For) + float64(r.Attempts)*float64(interval)
+	served := float64(f.admitted(l, len(f.NodeNames()))) * (1 + window/float64(max(1, f.typicalServiceTime(l))))
+	return max(0, f.requestsOf(l)-served) * float64(r.Attempts-1)
 }
 
 func (f *File) checkRunTime() Faults {
