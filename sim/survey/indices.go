@@ -17,7 +17,7 @@ import (
 var (
 	backingIndex = regexp.MustCompile(`^\.ds-(.+?)(-\d{4}\.\d\d\.\d\d)?-\d{6}$`)
 	serialSuffix = regexp.MustCompile(`([-_.][0-9][-_.0-9]*)?(\*.*)?$`)
-	invalidChars = regexp.MustCompile(`[\\/?"<>| #:{}\p{C}]+`)
+	invalidChars = regexp.MustCompile(`[\\/?"<>| #:{}\[\]\p{C}\p{Z}]+`)
 )
 
 // dataStreamOf returns the data stream of a backing index, or "".

@@ -134,3 +134,10 @@ func FuzzNames(f *testing.F) {
 		require.Equal(t, 1, simulate(t, imported(t, r, nil)).Users[user].Served)
 	})
 }
+
+func TestOddIndexNamesSurviveTheTrace(t *testing.T) {
+	for _, name := range []string{"\x1b[31m", "##[error]y", "#\u00a0a", "=1+1", "null", "<<"} {
+		f := imported(t, readLog(t, "time,index,took\n0,logs,9\n1,"+name+",9\n"), nil)
+		require.Equal(t, 2, simulate(t, f).Searches.Served, "%q", name)
+	}
+}
