@@ -14,6 +14,7 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/spf13/cobra"
 
+	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/scenarios"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
@@ -87,7 +88,7 @@ func writeExamples(notes io.Writer, dir string) error {
 			return createExample(target, text)
 		}
 		if err == nil && !bytes.Equal(existing, text) {
-			fmt.Fprintf(notes, "kept %s, which differs from the built-in example\n", target)
+			safetext.Printf(notes, "kept %s, which differs from the built-in example\n", target)
 		}
 		return err
 	})
@@ -95,7 +96,7 @@ func writeExamples(notes io.Writer, dir string) error {
 		return err
 	}
 	first := filepath.Join(dir, "explore", "the-registration-lag.yaml")
-	fmt.Fprintf(notes, "wrote %d of %d examples to %s; next: %s\n", written, total, dir, result.Command("explore", first))
+	safetext.Printf(notes, "wrote %d of %d examples to %s; next: %s\n", written, total, dir, result.Command("explore", first))
 	return nil
 }
 

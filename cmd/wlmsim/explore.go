@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/campaign"
 	"github.com/wlmsim/wlmsim/sim/explore"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -165,7 +166,7 @@ func readExplorations(s streams, paths []string, flags *exploreFlags) ([]scenari
 		case flags.bounded() && !anySingle && explore.Whole(f.parsed) && f.named:
 			faults = append(faults, fmt.Errorf("%s explores a whole cluster, whose schedules are sampled at random: --preemptions applies only to single-node explorations", f.path))
 		case flags.bounded() && explore.Whole(f.parsed):
-			fmt.Fprintf(s.err, "%s explores a whole cluster: its schedules are sampled, with no bound on preemptions\n", f.path)
+			safetext.Printf(s.err, "%s explores a whole cluster: its schedules are sampled, with no bound on preemptions\n", f.path)
 			kept = append(kept, f)
 		case f.parsed.Explore != nil:
 			kept = append(kept, f)

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/wlmsim/wlmsim/internal/fuzz"
+	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/campaign"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/columns"
@@ -147,7 +148,7 @@ func (f *fuzzFlags) runTests(ctx context.Context, s streams, seeds campaign.Seed
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(s.err, "open %s in a browser to see the report\n", path)
+		safetext.Printf(s.err, "open %s in a browser to see the report\n", path)
 	}
 	if err := f.shrink.all(ctx, &f.work, s, z.saved, z.distinct); err != nil {
 		return err

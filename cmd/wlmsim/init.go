@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -33,7 +34,7 @@ func newInit(s streams) *cobra.Command {
 			if err := errors.Join(err, f.Close()); err != nil {
 				return err
 			}
-			fmt.Fprintf(s.err, "wrote %s; next: wlmsim run %s, or wlmsim help scenario for the file format\n", path, result.Quoted(path))
+			safetext.Printf(s.err, "wrote %s; next: wlmsim run %s, or wlmsim help scenario for the file format\n", path, result.Quoted(path))
 			return nil
 		},
 	}

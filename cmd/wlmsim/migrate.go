@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -38,7 +39,7 @@ func migrate(s streams, paths []string, exploration bool) error {
 	case exploration:
 		f = f.Exploration()
 	case f.Exploration() != f:
-		fmt.Fprintf(s.err, "%s: the explore: block now needs a file of its own; print that with --explore\n", path)
+		safetext.Printf(s.err, "%s: the explore: block now needs a file of its own; print that with --explore\n", path)
 	}
 	_, err = s.out.Write(scenario.Print(f))
 	return err

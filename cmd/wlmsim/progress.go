@@ -7,6 +7,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
@@ -48,7 +49,7 @@ func (p *progress) done(r *result.Result) {
 		if r.Exploration == nil {
 			seed = fmt.Sprintf(" seed %d", r.Seed)
 		}
-		fmt.Fprintf(p.out, "%s: %s%s profile %s\n", r.Verdict, r.File, seed, r.Profile)
+		safetext.Printf(p.out, "%s: %s%s profile %s\n", r.Verdict, r.File, seed, r.Profile)
 	}
 	p.now()
 }

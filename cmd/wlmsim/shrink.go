@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/campaign"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -69,7 +70,7 @@ func (f *shrinkFlags) all(ctx context.Context, w *work, s streams, tasks []campa
 			continue
 		}
 		done[key] = true
-		fmt.Fprintf(s.err, "%s: shrinking for up to %v\n", r.File, f.limit)
+		safetext.Printf(s.err, "%s: shrinking for up to %v\n", r.File, f.limit)
 		small, err := f.one(ctx, files[r.File], r)
 		if err == nil {
 			err = copyTraces(small.File, filepath.Dir(r.File), w.out)
@@ -82,21 +83,21 @@ func (f *shrinkFlags) all(ctx context.Context, w *work, s streams, tasks []campa
 		case err != nil && ctx.Err() != nil:
 			return ctx.Err()
 		case errors.Is(err, shrink.ErrNothing):
-			fmt.Fprintf(s.err, "%s: not shrunk: a smaller file would be no more informative, or the failure did not reproduce\n", r.File)
+			safetext.Printf(s.err, "%s: not shrunk: a smaller file would be no more informative, or the failure did not reproduce\n", r.File)
 		case err != nil:
-			fmt.Fprintf(s.err, "%s: not shrunk: %v\n", r.File, err)
+			safetext.Printf(s.err, "%s: not shrunk: %v\n", r.File, err)
 		default:
 			done[path] = true
 			repeats = append(repeats, small.Repeat(path))
 			if small.Whole {
-				fmt.Fprintf(s.err, "%s: saved to %s; the scenario was kept whole, since a smaller one could fail the expectation for another reason\n", r.File, path)
+				safetext.Printf(s.err, "%s: saved to %s; the scenario was kept whole, since a smaller one could fail the expectation for another reason\n", r.File, path)
 				continue
 			}
 			more := ""
 			if !small.Least {
 				more = "; time limit reached, so it may not be minimal"
 			}
-			fmt.Fprintf(s.err, "%s: shrunk to %s (candidates tried: %d)%s\n", r.File, path, small.Tried, more)
+			safetext.Printf(s.err, "%s: shrunk to %s (candidates tried: %d)%s\n", r.File, path, small.Tried, more)
 		}
 	}
 	for _, command := range repeats {

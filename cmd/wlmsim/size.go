@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/report"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -114,7 +115,7 @@ func (f *sizeFlags) run(ctx context.Context, s streams, path string) error {
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(s.err, "open %s in a browser to see the report\n", page)
+		safetext.Printf(s.err, "open %s in a browser to see the report\n", page)
 	}
 	if r.Verdict != check.Passed {
 		return verdictError{r.Verdict, "no value meets the goals"}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/live"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -52,10 +53,10 @@ func readUpScenario(s streams, path string, given *pflag.FlagSet, f *nodeFlags, 
 		return nil, usageError{errors.Join(faults...)}
 	}
 	if len(file.Steps) > 0 {
-		fmt.Fprintf(s.err, "%s: steps are ignored: a live cluster uses the nodes, users, groups, rules, indices and load\n", path)
+		safetext.Printf(s.err, "%s: steps are ignored: a live cluster uses the nodes, users, groups, rules, indices and load\n", path)
 	}
 	if file.Cluster.Delays != nil {
-		fmt.Fprintf(s.err, "%s: cluster.delays is ignored: it applies to simulated runs only\n", path)
+		safetext.Printf(s.err, "%s: cluster.delays is ignored: it applies to simulated runs only\n", path)
 	}
 	if !given.Changed("profile") {
 		f.profile = file.Profile

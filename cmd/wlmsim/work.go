@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/campaign"
 	"github.com/wlmsim/wlmsim/sim/exact"
 	"github.com/wlmsim/wlmsim/sim/explore"
@@ -131,7 +132,7 @@ func (w *work) do(ctx context.Context, s streams, noun string, tasks []campaign.
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(s.err, "open %s in a browser to see the report\n", path)
+		safetext.Printf(s.err, "open %s in a browser to see the report\n", path)
 	}
 	if err := w.shrink.all(ctx, w, s, tasks, results); err != nil {
 		return err

@@ -1,6 +1,8 @@
 package safetext
 
 import (
+	"fmt"
+	"io"
 	"regexp"
 	"strings"
 	"unicode"
@@ -20,6 +22,12 @@ func Line(text string) string {
 		}
 		return r
 	}, text)
+}
+
+// Printf writes one line, formatted as by [fmt.Sprintf]. Nothing in it can start another line or a
+// workflow command. A final newline in the format is optional.
+func Printf(w io.Writer, format string, args ...any) {
+	fmt.Fprintln(w, NoCommands(Line(fmt.Sprintf(strings.TrimSuffix(format, "\n"), args...))))
 }
 
 // Message makes each line of an error harmless, and shortens the input that it quotes.

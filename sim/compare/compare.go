@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/campaign"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/columns"
@@ -64,9 +65,9 @@ func Folders(w io.Writer, a, b string) (equal bool, err error) {
 		if err != nil {
 			return false, err
 		}
-		fmt.Fprintf(w, "%s  seed %d\n", p.a.File, p.a.Seed)
+		safetext.Printf(w, "%s  seed %d\n", p.a.File, p.a.Seed)
 		for _, line := range columns.Lines(slices.Concat([][]string{{"", a, b}}, rows, searches), width) {
-			fmt.Fprintln(w, line)
+			safetext.Printf(w, "%s\n", line)
 		}
 		fmt.Fprintf(w, "%s\n", parting)
 		if answer == "" || p.a.Verdict != p.b.Verdict {
@@ -85,7 +86,7 @@ func Folders(w io.Writer, a, b string) (equal bool, err error) {
 	if len(pairs) > 1 {
 		answer = fmt.Sprintf("%d of %d results differ; %s", len(differ), len(pairs), answer)
 	}
-	fmt.Fprintln(w, answer)
+	safetext.Printf(w, "%s\n", answer)
 	return len(differ) == 0 && alone == 0, nil
 }
 
@@ -299,13 +300,14 @@ func (p *pair) parting() (searches [][]string, parting string, err error) {
 	var b strings.Builder
 	fmt.Fprintf(&b, "  the runs diverge at event %d:\n", d.Index+1)
 	for _, e := range d.Before[max(0, len(d.Before)-maxEvents):] {
-		fmt.Fprintf(&b, "    both    %s\n", p.words(&e))
+		safetext.Printf(&b, "    both    %s\n", p.words(&e))
 	}
 	x, y := p.words(d.A), p.words(d.B)
 	if x == y {
 		x, y = p.named(d.A).String(), p.named(d.B).String()
 	}
-	fmt.Fprintf(&b, "    first   %s\n    second  %s\n", x, y)
+	safetext.Printf(&b, "    first   %s\n", x)
+	safetext.Printf(&b, "    second  %s\n", y)
 	return searches, b.String(), nil
 }
 

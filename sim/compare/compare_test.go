@@ -53,3 +53,12 @@ func TestNothingToCompareIsAnError(t *testing.T) {
 	_, err = compare.Folders(io.Discard, before, t.TempDir())
 	require.ErrorIs(t, err, os.ErrNotExist)
 }
+
+func TestNamesStayText(t *testing.T) {
+	const name = "a\x1b[31m\n::error::##[error].yaml"
+	var out strings.Builder
+	_, err := compare.Folders(&out, directory(t, run(name, 1, check.Passed, 5)), directory(t, run(name, 1, check.Failed, 5)))
+	require.NoError(t, err)
+	require.Contains(t, out.String(), "[31m")
+	require.NotRegexp(t, `(?m)\x1b|^\s*::|##\[`, out.String())
+}
