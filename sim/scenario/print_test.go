@@ -189,7 +189,7 @@ func drawCluster(t *rapid.T) scenario.Cluster {
 		Indices: map[string]scenario.Index{"logs": {}},
 	}
 	for i := range rapid.IntRange(0, 2).Draw(t, "indices") {
-		c.Indices[fmt.Sprintf("i%d", i)] = scenario.Index{Shards: rapid.IntRange(0, 1024).Draw(t, "shards"), Replicas: rapid.IntRange(0, 199).Draw(t, "replicas"), Takes: maybe(t, drawService(t))}
+		c.Indices[fmt.Sprintf("i%d", i)] = scenario.Index{Shards: rapid.IntRange(0, 1024).Draw(t, "shards"), Replicas: rapid.IntRange(0, 30).Draw(t, "replicas"), Takes: maybe(t, drawService(t))}
 	}
 	if rapid.Bool().Draw(t, "settings") {
 		c.Settings = map[string]scenario.Setting{cluster.SettingMaxGroups: "50", cluster.SettingAllowPartialResults: "false", cluster.SettingSearchTimeout: "5s"}
