@@ -16,7 +16,7 @@ func TestClientReports429(t *testing.T) {
 	require.NoError(t, err)
 	defer client.Close()
 
-	cluster.Refuse(`{"next": 10}`)
+	cluster.Throttle(`{"next": 10}`)
 	_, err = client.Search(t.Context(), nil)
 	require.ErrorContains(t, err, "rejected_execution_exception")
 }

@@ -12,7 +12,7 @@ public class Start {
     try (var transport = ApacheHttpClient5TransportBuilder.builder(HttpHost.create(url)).build()) {
       var client = new OpenSearchClient(transport);
       client.index(i -> i.index("films").id("1").document(Map.of("title", "Up")));
-      client.generic().execute(Requests.builder().method("PUT").endpoint("/_wlmsim/refuse").json("{\"next\": 1}").build()).close();
+      client.generic().execute(Requests.builder().method("PUT").endpoint("/_wlmsim/throttle").json("{\"next\": 1}").build()).close();
       try { client.search(s -> s.index("films"), Map.class); } catch (ResponseException e) { System.out.println(e.status()); } // 429
       System.out.println(client.search(s -> s.index("films"), Map.class).hits().hits().get(0).source().get("title")); // Up
     } finally { up.destroy(); }

@@ -19,6 +19,6 @@ def patiently(search, attempts=5, retry=is_429):  # patiently(lambda: client.sea
 class PatientTransport(Transport):  # helpers.scan(OpenSearch(urls, transport_class=PatientTransport), ...)
     def perform_request(self, method, url, params=None, *args, **kwargs):
         send = super().perform_request  # it removes options from params, so each attempt gets a copy
-        attempts = 5 if url.endswith(("/_search", "/_search/scroll")) else 1
+        attempts = 5 if url.endswith(("/_search", "/_search/scroll", "/_count")) else 1
         return patiently(lambda: send(method, url, dict(params or {}), *args, **kwargs), attempts,
                          retry=lambda e: e.error == "rejected_execution_exception")  # not a full pool

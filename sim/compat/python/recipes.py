@@ -18,7 +18,7 @@ class Recipes(unittest.TestCase):
         helpers.bulk(self.client, ({"_index": "numbers", "_id": n, "n": n} for n in range(10)), refresh=True)
 
     def inject(self, count: int, kind: str = "throttle") -> None:
-        self.client.http.put("/_wlmsim/refuse", body={"next": count, "kind": kind})
+        self.client.http.put("/_wlmsim/throttle", body={"next": count, "kind": kind})
 
     def two_searches(self, index: str = "numbers") -> MultiSearch:
         return MultiSearch(using=self.client, index=index).add(Search()).add(Search())
@@ -55,6 +55,11 @@ class Recipes(unittest.TestCase):
             self.inject(1, "pool")
             self.assertRaises(TransportError, self.scan, patient)
         self.assertEqual(self.backoff.call_count, 3)
+
+    def test_count_is_retried(self) -> None:
+        self.inject(2)
+        with OpenSearch(URL, transport_class=PatientTransport) as patient:
+            self.assertEqual(patient.count(index="numbers")["count"], 10)
 
 
 unittest.main()
