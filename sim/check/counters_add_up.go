@@ -36,7 +36,7 @@ func (c *countersAddUp) Observe(e *history.Event) {
 			c.given[incarnationOf(e)]--
 			delete(c.refused, r)
 		}
-	case history.RequestAnswered:
+	case history.RequestAnswered, string(probe.CoordinatorRead): // a nested search has no response event
 		delete(c.refused, r)
 	}
 }

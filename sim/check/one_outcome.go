@@ -63,9 +63,9 @@ func (c *oneOutcome) Observe(e *history.Event) {
 		c.open[r] = sent{}
 	case string(probe.CoordinatorRead):
 		c.begin(e, r)
-	case string(probe.Rejected):
+	case string(probe.Rejected), string(probe.Released): // if it runs nevertheless, a 429 has another cause
 		if s, known := c.open[r]; known {
-			s.rejected = true
+			s.rejected = e.Kind == string(probe.Rejected)
 			c.open[r] = s
 		}
 	case history.RequestAnswered:

@@ -3,6 +3,7 @@ package check_test
 import (
 	"testing"
 
+	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/history"
@@ -26,6 +27,7 @@ func TestOneOutcome(t *testing.T) {
 		{name: "one completed, one throttled", events: events(admittedRun("a"), refusedRun("b")), facts: facts(countersOf(1, 1, 0)), want: check.Passed},
 		{name: "failed", events: run(503), facts: facts(failed(1)), want: check.Passed},
 		{name: "rejected by all data nodes, which is a failure", events: run(429), facts: facts(failed(1)), want: check.Passed},
+		{name: "its 429 was swallowed, then data nodes rejected it", events: run(429, rejected("a"), at(probe.Released, "a")), facts: facts(failed(1)), want: check.Passed},
 		{name: "a client that gave up can have any outcome", events: run(0), facts: facts(countersOf(0, 1, 0)), want: check.Passed},
 		{name: "rejected before a coordinator started it", events: events(sent("a"), answered("a", 503)), facts: facts(countersOf(0, 0, 0)), want: check.Passed},
 		{name: "refused by a coordinator that closes", events: events(sent("a"), answered("a", 503)), facts: facts(failed(1)), want: check.Passed},

@@ -73,6 +73,7 @@ func (c *permitsRequired) Observe(e *history.Event) {
 	case history.RequestSent:
 		c.senders[r] = e.Detail
 	case string(probe.CoordinatorRead):
+		delete(c.needs, r) // of an earlier nested search with this name
 		c.read(e, r)
 	case string(probe.Acquired):
 		delete(c.needs, r)

@@ -52,6 +52,8 @@ func (c *rejectionKept) Observe(e *history.Event) {
 		c.maps[incarnationOf(e)] = m
 	case history.FaultBegin, history.FaultEnd:
 		c.fault(e)
+	case string(probe.CoordinatorRead): // an earlier nested search with this name had no response event
+		delete(c.refused, r)
 	case string(probe.Rejected):
 		c.refused[r] = refusal{}
 	case string(probe.MapRead):

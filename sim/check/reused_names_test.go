@@ -11,7 +11,7 @@ import (
 )
 
 // Successive searches of a multi-search or a repeated step have the same name in events.
-func TestSharedPermitsOfSearchesWithOneNameAreToldApart(t *testing.T) {
+func TestSearchesWithOneNameAreToldApart(t *testing.T) {
 	const head = "cluster: {managers: 1, data: 1}\ngroups: {g: {shared_limit: 3}}\nsteps:\n"
 	for name, steps := range map[string]string{
 		"a request overtakes the previous release": `
@@ -20,6 +20,12 @@ func TestSharedPermitsOfSearchesWithOneNameAreToldApart(t *testing.T) {
 		"a grant arrives after its search timed out": `
   - {at: 0s, link: [m1, d1], latency: 1ms..250ms, for: 60s}
   - {at: 0s, search: s, group: g, via: m1, searches: 100, max_concurrent: 1}`,
+		"an earlier nested search was throttled": `
+  - {at: 0s, put_group: one, node_limit: 1}
+  - {at: 0s, create_index: other}
+  - {at: 1s, put_rule: r, group: one, indices: [other]}
+  - {at: 10s, search: holder, index: other, via: m1, takes: 2s}
+  - {at: 11s, search: s, index: logs, lookups: [other], via: m1, every: 5s, times: 2}`,
 		"an earlier release was lost": `
   - {at: 1s, delay: coordinator.merged, node: m1, by: 1s, for: 1s}
   - {at: 1s, search: s, group: g, via: m1, every: 90s, times: 2}
