@@ -37,10 +37,11 @@ comma-separated values. Each combination gets a row with the percentage throttle
 the most throttled user; an extra row shows the result without a limit. The recommendation is
 rechecked with one node down. If users or durations are assumed, size also reports a range.
 
-A goal consists of a load or group name, a metric and a bound. The metrics throttled (alias:
-refused), gave_up, failed and served are percentages of the searches sent; failed includes
-rejections by a full thread pool. The metrics median, p90, p95 and p99 are latencies of served
-searches. The exit code is 1 if no value meets the goals, and 2 if no limit could apply.
+A goal consists of a load or group name, a metric and a bound. The metrics throttled (aliases:
+throttled_share, refused, refused_share), rejected, gave_up, failed and served are percentages of
+the searches sent; rejected counts rejections by a full thread pool, which failed includes. The
+metrics median (alias: p50), p90, p95 and p99 are latencies of served searches.
+The exit code is 1 if no value meets the goals, and 2 if no limit could apply.
 
 Runs use the real throttle in a queueing model that is much faster than wlmsim run. The model
 ignores steps, faults, races, lag, and CPU and memory limits.`,

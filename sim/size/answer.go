@@ -40,6 +40,7 @@ func (q *Question) Answer(ctx context.Context, parallel int, done func()) (*resu
 	}
 	best := q.choose(q.lines[:max(1, len(q.lines)-1)])
 	chosen := &q.lines[best]
+	chosen.traffic = q.trafficOf(chosen)
 	var varied sensitivity
 	if len(q.goals) > 0 && len(q.axes) > 0 && chosen.Meets && !chosen.Free {
 		var err error
@@ -72,7 +73,7 @@ func (q *Question) resultOf(best int, varied sensitivity) *result.Result {
 	if varied.low != varied.high && q.onlyLimitsVary() {
 		s.Range = [][]string{varied.low.Values, varied.high.Values}
 	}
-	s.Answer = slices.Concat(q.headlines(chosen, varied), q.warnings(chosen), q.remarks, q.others(chosen), varied.sentences, q.notes(chosen))
+	s.Answer = slices.Concat(q.headlines(chosen, varied), q.nearMiss(best), q.warnings(chosen), q.remarks, q.others(chosen), varied.sentences, q.spread(chosen), q.notes(chosen))
 	for _, l := range q.lines {
 		s.Lines = append(s.Lines, l.Line)
 	}
@@ -90,7 +91,9 @@ func (q *Question) Runs() int {
 	}
 	runs := lines * q.sample.runs
 	if len(q.goals) > 0 {
-		runs += len(q.variants()) * (lines - 1) * (q.sample.runs + 1) / 2
+		for _, v := range q.variants(nil) {
+			runs += (lines - 1) * cmp.Or(v.runs, (q.sample.runs+1)/2)
+		}
 	}
 	return runs
 }
@@ -169,17 +172,34 @@ func (l *line) sumUp(runs []*result.Result) {
 	}
 }
 
-// judge compares a line with the goals.
-func (q *Question) judge(l *line, runs int) {
-	l.failing = ""
+// whyFailing says whose searches mostly fail: those of a goal, or of a group that is being sized.
+func (q *Question) whyFailing(l *line) (why string) {
 	for _, g := range q.goals {
-		switch s := result.Together(l.Runs(g.name)); {
-		case s.Sent == 0:
-			l.failing = q.described(g.name) + " has no searches"
-		case s.Failed+s.GaveUp > s.Served:
-			l.failing = fmt.Sprintf("%s of the admitted searches in %s fail or time out", result.Percent(float64(s.Failed+s.GaveUp)/float64(s.Sent-s.Refused)), q.described(g.name))
+		s := result.Together(l.Runs(g.name))
+		if s.Sent == 0 {
+			return q.described(g.name) + " has no searches"
+		}
+		why = cmp.Or(why, mostlyFailing(s, q.described(g.name)))
+	}
+	for _, g := range l.file.Groups {
+		if len(q.goals) > 0 && q.limits() && q.asks(&g) {
+			why = cmp.Or(why, mostlyFailing(result.Together(l.Groups[g.Name]), fmt.Sprintf("group %q", g.Name)))
 		}
 	}
+	return why
+}
+
+func mostlyFailing(s result.Searches, subject string) string {
+	lost := s.Failed + s.GaveUp
+	if lost <= s.Served {
+		return ""
+	}
+	return fmt.Sprintf("%s of the admitted searches in %s are rejected, fail or time out", result.Percent(float64(lost)/float64(s.Sent-s.Refused)), subject)
+}
+
+// judge compares a line with the goals.
+func (q *Question) judge(l *line, runs int) {
+	l.failing = q.whyFailing(l)
 	if l.failing != "" || l.inert != nil {
 		return
 	}

@@ -108,7 +108,7 @@ func (q *Question) highEnough(l *line, group string) bool {
 		return !l.Meets
 	}
 	return !slices.ContainsFunc(q.goalsAbout(group), func(g goal) bool {
-		return g.figure.name != "failed" && !g.met(new(result.Together(l.Runs(g.name))))
+		return g.figure.name != "failed" && g.figure.name != "rejected" && !g.met(new(result.Together(l.Runs(g.name))))
 	})
 }
 

@@ -151,7 +151,7 @@ func (q *Question) warnings(chosen *line) (all []string) {
 			warn("%s of the searches in %s are rejected or fail", result.Percent(s.Share(s.Failed)), q.described(g.name))
 		}
 	}
-	if !q.bisect && q.oneNodeLimit() && len(q.goals) > 0 && chosen.Meets {
+	if !q.bisect && q.oneNodeLimit() && len(q.goals) > 0 && (chosen.Meets || chosen.failing != "") {
 		all = append(all, "Only the listed limits were tried; use --goal without --set to search all limits.")
 	}
 	const most = 5 // wlmsim validate has all

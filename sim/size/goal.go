@@ -30,6 +30,7 @@ type figure struct {
 
 var figures = []figure{
 	{"throttled", false, func(s *result.Searches) float64 { return s.Share(s.Refused) }},
+	{"rejected", false, func(s *result.Searches) float64 { return s.Share(s.Rejected) }},
 	{"gave_up", false, func(s *result.Searches) float64 { return s.Share(s.GaveUp) }},
 	{"failed", false, func(s *result.Searches) float64 { return s.Share(s.Failed) }},
 	{"served", false, func(s *result.Searches) float64 { return s.Share(s.Served) }},
@@ -64,8 +65,11 @@ func parseGoal(text string, names []string) (goal, error) {
 	if !slices.Contains(names, g.name) {
 		return wrong("no load or group is named %q: %s", g.name, oneOf(g.name, names))
 	}
-	if parts[2] == "refused" { // its earlier name
+	switch parts[2] { // as named in expectations and results
+	case "refused", "refused_share", "throttled_share":
 		parts[2] = "throttled"
+	case "p50":
+		parts[2] = "median"
 	}
 	var known []string
 	for _, f := range figures {

@@ -53,8 +53,9 @@ type line struct {
 	result.Line
 	set     []string
 	file    *scenario.File
-	inert   error  // why its limits do not apply
-	failing string // says whose searches mostly fail, if any do
+	inert   error   // why its limits do not apply
+	failing string  // says whose searches mostly fail, if any do
+	traffic traffic // of the chosen line only
 }
 
 // maxLines bounds the combinations of values.

@@ -53,7 +53,13 @@ func TestChosenLimit(t *testing.T) {
 		options    size.Options
 		want, says string
 	}{
-		{goal("web.throttled < 2%"), "5", "With node d1 down, 100% of the admitted"},
+		{goal("web.throttled < 2%", "load.web.via=d1"), "5", "The check with node d1 down is inconclusive: 100% of the admitted"},
+		{goal("web.throttled_share < 2%"), "5", "node d2 down"},
+		{goal("web.refused_share < 2%"), "5", "the searches all go to d2. Latencies"},
+		{goal("web.throttled < 2%", "load.web.via=all"), "2", "over 3 coordinators. Cluster managers (m1)"},
+		{goal("web.throttled < 2%", "load.web.via=[d1, d2]"), "3", "over 2 coordinators. Latencies"},
+		{goal("other.p50 < 50ms", "cluster.workers=4"), "3", "a median of"},
+		{goal("web.rejected >= 20%", oneOrNine, "cluster.workers=3", "cluster.queue=1"), "9", `"rejected"`},
 		{goal("g.refused <= 0%", "load.web.burst=37"), "37", "smallest"},
 		{goal("web.served >= 60%"), "3", "smallest"},
 		{goal("other.p95 < 50ms", "cluster.workers=4"), "3", "largest"},
@@ -95,4 +101,36 @@ func TestFailingSearchesGetNoLimit(t *testing.T) {
 	require.Contains(t, r.Sizing.Answer[0], "No limit can be recommended")
 	require.Equal(t, "submitted", r.Profile)
 	require.Contains(t, strings.Join(r.Sizing.Answer, " "), "--profile submitted")
+}
+
+func TestOverloadOutsideTheGoalIsNotIgnored(t *testing.T) {
+	flooded := func(group string) *result.Sizing {
+		flood := "load.other={user: bob, group: " + group + ", burst: 50, from: 1s, takes: 100ms}"
+		return answer(t, writeFile(t, burst), goal("web.throttled < 2%", "groups.g.node_limit=300", "cluster.workers=5", "cluster.queue=1", flood)).Sizing
+	}
+	s := flooded("g")
+	require.Zero(t, s.Best)
+	require.Regexp(t, `with node_limit 300, 8\d% of the admitted searches in group "g"`, s.Answer[0])
+	s = flooded("idle")
+	require.Equal(t, "300", best(s))
+	require.NotContains(t, strings.Join(s.Answer, " "), "may not need")
+}
+
+func TestNodeDownCheckAgreesWithDownOption(t *testing.T) {
+	path := writeFile(t, `
+cluster: {managers: 1, data: 2, indices: {logs: {replicas: 1}}}
+groups: {g: {node_limit: 1}}
+load: {web: {group: g, via: {d1: 1, d2: 4}, rate: 6/s, takes: 200ms, for: 20s}}
+`)
+	var all string
+	for seed := range uint64(8) {
+		o := size.Options{Goals: []string{"web.throttled < 3%"}, Seed: 1 + 4*seed, Runs: 4}
+		text := strings.Join(answer(t, path, o).Sizing.Answer, " ")
+		o.Down = "d2"
+		down := answer(t, path, o).Sizing
+		require.Regexp(t, "With node d2 down, the result is node_limit "+best(down)+"|still node_limit "+best(down)+" with node d2 down", text)
+		all += text + strings.Join(down.Answer, " ")
+	}
+	require.Regexp(t, `the result is node_limit \d\. It is borderline: it meets the goal on average, but in only [1-3] of 4 runs`, all)
+	require.Regexp(t, `node_limit \d is borderline: it meets the goal in [1-3] of 4 runs, but not on average`, all)
 }

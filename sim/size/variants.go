@@ -19,14 +19,14 @@ type variant struct {
 }
 
 // variants returns those for which the answer is tried again.
-func (q *Question) variants() (all []variant) {
+func (q *Question) variants(t traffic) (all []variant) {
 	f := q.file.Filled()
 	if q.options.Down == "" && !q.sample.long {
 		if f.Cluster.Data > 1 {
-			all = append(all, variant{words: "node d1 down", down: "d1"})
+			all = append(all, q.withoutNode(t.busiest("d1")))
 		}
 		if f.Cluster.Coordinators > 1 {
-			all = append(all, variant{words: "node c1 down", down: "c1"}) // its permits are lost with it
+			all = append(all, q.withoutNode(t.busiest("c1"))) // its permits are lost with it
 		}
 	}
 	worst := variant{change: func(*scenario.File) {}}
@@ -48,6 +48,11 @@ func (q *Question) variants() (all []variant) {
 		all = append(all, shorter, longer)
 	}
 	return all
+}
+
+// withoutNode uses the table's seeds, so that its result is that of [Options].Down.
+func (q *Question) withoutNode(name string) variant {
+	return variant{sample: q.sample, words: "node " + name + " down", down: name}
 }
 
 // assumesUsers reports whether a load has made-up users that matter to a limit in question.
@@ -142,14 +147,16 @@ type sensitivity struct {
 
 func (r *runner) tryVariants(chosen *line) (s sensitivity, err error) {
 	s.low, s.high = chosen, chosen
-	variants := r.variants()
+	variants := r.variants(chosen.traffic)
 	if len(variants) == 0 {
 		return s, nil
 	}
 	var same []string
 	sample := r.variantSample()
 	for _, v := range variants {
-		v.sample = sample
+		if v.down == "" {
+			v.sample = sample
+		}
 		l, err := r.chooseUnder(v)
 		if err != nil {
 			return s, err
@@ -159,9 +166,11 @@ func (r *runner) tryVariants(chosen *line) (s sensitivity, err error) {
 		}
 		switch {
 		case l.failing != "":
-			s.sentences = append(s.sentences, fmt.Sprintf("With %s, %s, so no limit can be recommended.", v.words, l.failing))
+			s.sentences = append(s.sentences, fmt.Sprintf("The check with %s is inconclusive: %s.", v.words, l.failing))
 		case !l.Meets:
 			s.sentences = append(s.sentences, fmt.Sprintf("With %s, none of these values meets the goals.", v.words))
+		case v.down != "" && l.Met < v.runs:
+			s.sentences = append(s.sentences, fmt.Sprintf("With %s, the result is %s. %s", v.words, r.name(l), r.borderline(l)))
 		case slices.Equal(l.Values, chosen.Values):
 			same = append(same, v.words)
 		default:
@@ -172,8 +181,8 @@ func (r *runner) tryVariants(chosen *line) (s sensitivity, err error) {
 	if same != nil {
 		s.sentences = append(s.sentences, fmt.Sprintf("The result is still %s with %s.", r.name(chosen), listed(same, "or")))
 	}
-	if sample.period != nil {
-		s.sentences = append(s.sentences, fmt.Sprintf("These variants use %v.", &sample))
+	if sample.period != nil && slices.ContainsFunc(variants, func(v variant) bool { return v.assumed != "" }) {
+		s.sentences = append(s.sentences, fmt.Sprintf("The checks of assumed values use %v.", &sample))
 	}
 	return s, nil
 }

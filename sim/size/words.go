@@ -65,6 +65,8 @@ func (q *Question) choice(l *line) string {
 	switch {
 	case len(q.goals) == 0:
 		return fmt.Sprintf("To get a recommendation, add a goal such as --goal '%s.throttled < 2%%'.", q.file.Load[0].Name)
+	case l.failing != "" && len(q.axes) > 0 && !l.Free:
+		return fmt.Sprintf("No limit can be recommended: with %s, %s.", q.name(l), l.failing)
 	case l.failing != "":
 		return fmt.Sprintf("No limit can be recommended: %s.", l.failing)
 	case (len(q.axes) == 0 || l.Free) && l.Meets:
@@ -76,9 +78,33 @@ func (q *Question) choice(l *line) string {
 	}
 	text := fmt.Sprintf("%s is the %s that %s", q.name(l), q.superlative(), listed(goals, "and"))
 	if l.Met < q.sample.runs {
-		text += fmt.Sprintf(", in %d of %d runs", l.Met, q.sample.runs)
+		return text + ". " + q.borderline(l)
 	}
 	return text + "."
+}
+
+func (q *Question) borderline(l *line) string {
+	return fmt.Sprintf("It is borderline: it meets %s on average, but in only %d of %d runs.", q.theGoals(), l.Met, q.sample.runs)
+}
+
+// nearMiss names the line that was passed over last, if it meets the goals in some runs.
+func (q *Question) nearMiss(best int) []string {
+	at := best - 1
+	if q.highest() {
+		at = best + 1
+	}
+	if len(q.goals) == 0 || !q.lines[best].Meets || at < 0 || at >= len(q.lines)-1 || q.lines[at].Met == 0 {
+		return nil
+	}
+	l := &q.lines[at]
+	return []string{fmt.Sprintf("%s is borderline: it meets %s in %d of %d runs, but not on average.", q.name(l), q.theGoals(), l.Met, q.sample.runs)}
+}
+
+func (q *Question) theGoals() string {
+	if len(q.goals) == 1 {
+		return "the goal"
+	}
+	return "the goals"
 }
 
 func (q *Question) superlative() string {
@@ -122,7 +148,7 @@ func (q *Question) others(chosen *line) (words []string) {
 			return s.Share(s.Failed)
 		}
 		if failed(free) > failed(chosen)+0.01 {
-			words = append(words, fmt.Sprintf("Without a limit, %s of the searches from %s are rejected or fail.", result.Percent(failed(free)), name))
+			words = append(words, fmt.Sprintf("Without a limit, %s of the searches in load %q are rejected or fail.", result.Percent(failed(free)), name))
 		}
 		if len(q.file.Load) > 1 && slices.ContainsFunc(q.goals, func(g goal) bool { return g.name == name }) {
 			continue
@@ -134,17 +160,27 @@ func (q *Question) others(chosen *line) (words []string) {
 		before, after := p95(free), p95(chosen)
 		switch {
 		case after < gain*before:
-			words = append(words, fmt.Sprintf("The limit makes %s faster: p95 is %s, compared with %s without a limit.", name, result.Milliseconds(after), result.Milliseconds(before)))
+			words = append(words, fmt.Sprintf("The limit makes load %q faster: p95 is %s, compared with %s without a limit.", name, result.Milliseconds(after), result.Milliseconds(before)))
 		case !slices.ContainsFunc(q.lines[:len(q.lines)-1], func(l line) bool { return p95(&l) < gain*before }):
-			same = append(same, name)
+			same = append(same, q.described(name))
 		}
 	}
 	// A replay keeps its logged durations, including any queueing that a limit would prevent.
 	replayed := slices.ContainsFunc(q.file.Load, func(l scenario.Load) bool { return l.Trace != "" })
-	if same != nil && words == nil && !replayed {
+	if same != nil && words == nil && !replayed && !free.losesSearches() {
 		words = append(words, fmt.Sprintf("None of these limits makes %s faster: at this load you may not need one.", listed(same, "or")))
 	}
 	return words
+}
+
+// losesSearches reports whether over 1% of any load fails or times out.
+func (l *line) losesSearches() bool {
+	for _, runs := range l.Loads {
+		if s := result.Together(runs); s.Share(s.Failed+s.GaveUp) > 0.01 {
+			return true
+		}
+	}
+	return false
 }
 
 // notes says what the figures are, and what is missing in them.

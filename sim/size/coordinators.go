@@ -1,0 +1,77 @@
+package size
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/load"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// traffic counts, by coordinator, the searches of the groups in question.
+type traffic map[string]int
+
+// trafficOf counts the first attempts in the first run of a line.
+func (q *Question) trafficOf(l *line) traffic {
+	f := q.profiled(l.file)
+	t, tagger, asked := traffic{}, f.Tagger(), map[string]bool{}
+	c := q.census
+	if !q.onlyLimitsVary() {
+		c = takeCensus(f)
+	}
+	for _, g := range f.Groups {
+		asked[g.Name] = q.asks(&g)
+	}
+	for _, spec := range f.Load {
+		reached := func(g scenario.Group) bool { return asked[g.Name] && c.inGroup(g.Name, spec.Name).all > 0 }
+		if !slices.ContainsFunc(f.Groups, reached) {
+			continue
+		}
+		plan := load.NewPlan(f, &spec, q.options.Seed)
+		plan.Avoid(q.options.Down)
+		for i, row := range f.Trace(spec.Name) {
+			if asked[cmp.Or(row.Group, spec.Group, tagger.Group(row.User, row.Roles, row.Index))] {
+				t[plan.Node(uint64(i), 1)]++
+			}
+		}
+		if runs := l.Loads[spec.Name]; spec.Trace == "" && len(runs) > 0 {
+			for i := range uint64(runs[0].Sent) {
+				t[plan.Node(i, 1)]++
+			}
+		}
+	}
+	return t
+}
+
+// busiest returns the node that coordinates the most searches, among those with the role of first.
+func (t traffic) busiest(first string) string {
+	const margin = 1.2 // so that chance rarely chooses among evenly loaded nodes
+	node, most := first, int(margin*float64(t[first]))
+	for _, name := range slices.Sorted(maps.Keys(t)) {
+		if scenario.RoleOf(name) == scenario.RoleOf(first) && t[name] > most {
+			node, most = name, t[name]
+		}
+	}
+	return node
+}
+
+// spread says how many coordinators share the searches, since each has its own node_limit.
+func (q *Question) spread(l *line) []string {
+	limited := slices.ContainsFunc(l.file.Groups, func(g scenario.Group) bool { return q.asks(&g) && g.NodeLimit > 0 })
+	if !limited || len(l.traffic) == 0 {
+		return nil
+	}
+	nodes := slices.Sorted(maps.Keys(l.traffic))
+	text := fmt.Sprintf("node_limit applies per coordinator, and the searches are spread over %d coordinators.", len(nodes))
+	if len(nodes) == 1 {
+		text = fmt.Sprintf("node_limit applies per coordinator, and the searches all go to %s.", nodes[0])
+	}
+	managers := slices.DeleteFunc(nodes, func(name string) bool { return scenario.RoleOf(name) != cluster.Manager })
+	if len(managers) == 0 {
+		return []string{text}
+	}
+	return []string{text, fmt.Sprintf(`Cluster managers (%s) coordinate searches here; if your clients connect only to data nodes, set "via: data" on each load.`, listed(managers, "and"))}
+}
