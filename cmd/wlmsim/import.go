@@ -166,7 +166,11 @@ func (f *importFlags) run(ctx context.Context, s streams) (err error) {
 	var report strings.Builder
 	draft.Report(&report)
 	next := result.Command("size", f.output, "--goal", draft.FirstGroup()+".throttled < 2%")
-	fmt.Fprintf(&report, "wrote %s; next: %s\n", result.Quoted(f.output), next)
+	written := result.Quoted(f.output)
+	if requests != nil {
+		written += " and its trace, " + result.Quoted(f.trace())
+	}
+	fmt.Fprintf(&report, "wrote %s; next: %s\n", written, next)
 	if err := f.write(draft.Text(), requests); err != nil {
 		return err
 	}
@@ -182,7 +186,7 @@ func (f *importFlags) watchCluster(ctx context.Context, s streams) (_ *survey.Cl
 		}
 	}
 	if address, err := url.Parse(f.login.URL); err == nil {
-		fmt.Fprintf(s.err, "watching %s for %v\n", address.Redacted(), f.watch)
+		fmt.Fprintf(s.err, "sampling %s for %v\n", address.Redacted(), f.watch)
 	}
 	tick := func(time.Duration) {}
 	if widthOf(s.err) > 0 {

@@ -120,7 +120,7 @@ func (d *Draft) replayNodes(rows []scenario.Traced) scenario.Via {
 		if d.requests.fileNodes {
 			origin = &d.Assumed
 		}
-		addLine(origin, "the coordinator of each search, among %s", counted(len(renamed), "node"))
+		addLine(origin, "the coordinator of each search (%s)", counted(len(renamed), "node"))
 		return scenario.Via{Word: scenario.ViaTrace}
 	}
 	if len(logged) > 0 {

@@ -169,7 +169,7 @@ func (w *watcher) measureGroups() {
 			}
 		}
 		if throttled > 0 {
-			w.warnings = append(w.warnings, fmt.Sprintf("group %q throttled %d searches while it was watched: counters and slow logs omit them, so actual demand is higher", g.Name, throttled))
+			w.warnings = append(w.warnings, fmt.Sprintf("group %q throttled %s during sampling: counters and slow logs omit them, so actual demand is higher", g.Name, counted(int(throttled), "search")))
 		}
 	}
 }

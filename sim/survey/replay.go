@@ -43,7 +43,11 @@ func (r *Requests) Replay(c *Cluster, trace string) *Draft {
 
 func (d *Draft) describeLogs() {
 	r := d.requests
-	summary := fmt.Sprintf("%s of %s in %v", counted(r.Len(), "search"), counted(r.Users, "user"), r.Length().Round(time.Millisecond))
+	summary := counted(r.Len(), "search")
+	if r.Users > 0 {
+		summary += " from " + counted(r.Users, "user")
+	}
+	summary += fmt.Sprintf(" in %v", r.Length().Round(time.Millisecond))
 	d.File.About = "A replay of " + summary + "."
 	d.Read = slices.Clone(r.read)
 	if lacking := r.lacking(); lacking != nil {
@@ -92,7 +96,7 @@ func (d *Draft) replayUsers(rows []scenario.Traced) {
 	switch r := d.requests; {
 	case r.opaqueUsers:
 		d.File.Imported.UsersAssumed = true
-		addLine(&d.Assumed, "each X-Opaque-Id is a user, so size gives a range; --field user=id confirms it")
+		addLine(&d.Assumed, "each X-Opaque-Id is a user (--field user=id confirms it); size gives a range only for groups with by: username")
 	case r.Users == 0:
 		users := max(1, r.options.Users)
 		d.assumeUsers(users)
@@ -105,7 +109,7 @@ func (d *Draft) replayUsers(rows []scenario.Traced) {
 
 func (d *Draft) assumeUsers(users int) {
 	d.File.Imported.UsersAssumed = true
-	addLine(&d.Assumed, "%s, equally active (--user-count), so size gives a range; import a log with user names to narrow it", counted(users, "user"))
+	addLine(&d.Assumed, "%s, equally active (--user-count); size gives a range only for groups with by: username, and a log with user names narrows it", counted(users, "user"))
 }
 
 func countBy(rows []scenario.Traced, column func(*scenario.Traced) string) map[string]float64 {

@@ -24,7 +24,7 @@ const (
 // warning if they are far apart.
 func (d *Draft) Verify() error {
 	if len(d.File.Load) == 0 {
-		return fmt.Errorf("the cluster received no searches in %v: import it while it is in use, watch longer (--for), or pass a log (--requests)", d.cluster.Watched.Round(time.Second))
+		return fmt.Errorf("the cluster received no searches in %v: import it while it is in use, sample for longer (--for), or pass a log (--requests)", d.cluster.Watched.Round(time.Second))
 	}
 	if _, err := scenario.Parse("imported scenario", d.Text()); err != nil {
 		return fmt.Errorf("this cluster cannot be expressed as a scenario: %w", err)
