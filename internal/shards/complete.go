@@ -28,32 +28,58 @@ func Gaps(all []report.Shard) (gaps []string) {
 	return gaps
 }
 
-// campaignGaps names gaps by the smallest shard count, since a shard may have been split for a retry.
+// shardID is the value of --shard.
+type shardID struct{ index, count uint64 }
+
+func (id shardID) String() string { return fmt.Sprintf("%d/%d", id.index, id.count) }
+
+// campaignGaps names gaps by the smallest shard count, or by their parts if a shard was split for a retry.
 func campaignGaps(campaign []report.Shard) (gaps []string) {
-	count, seeds := campaign[0].Count, campaign[0].Seeds
-	finished, stopped := coverage{}, map[uint64]report.Shard{}
+	finished, stopped := coverage{}, map[shardID]report.Shard{}
 	for _, s := range campaign {
 		if s.Finished >= s.Planned {
 			finished.add(s)
-		} else if s.Count == count {
-			stopped[s.Index] = s
-		}
-	}
-	var missing []uint64
-	for index := range count {
-		if finished.hasShard(index, count, seeds) {
-			continue
-		}
-		if s, started := stopped[index]; started {
-			gaps = append(gaps, fmt.Sprintf("shard %d of %d stopped after %d of %d runs", index, count, s.Finished, s.Planned))
 		} else {
-			missing = append(missing, index)
+			stopped[shardID{s.Index, s.Count}] = s
 		}
 	}
-	if missing != nil {
-		gaps = append(gaps, "missing "+listShards(missing, count))
+	splits, missing := splitsOf(campaign), map[uint64][]uint64{}
+	var visit func(whole shardID, count uint64)
+	visit = func(whole shardID, count uint64) {
+		for index := whole.index; index < count; index += whole.count {
+			id := shardID{index, count}
+			switch s, started := stopped[id]; {
+			case finished.hasShard(index, count, campaign[0].Seeds):
+			case splits[id] > 0:
+				visit(id, splits[id])
+			case started:
+				gaps = append(gaps, fmt.Sprintf("shard %v stopped after %d of %d runs", id, s.Finished, s.Planned))
+			default:
+				missing[count] = append(missing[count], index)
+			}
+		}
+	}
+	visit(shardID{0, 1}, campaign[0].Count)
+	for _, count := range slices.Sorted(maps.Keys(missing)) {
+		slices.Sort(missing[count])
+		gaps = append(gaps, "missing "+listShards(missing[count], count))
 	}
 	return gaps
+}
+
+// splitsOf returns the smallest shard count among the parts of each split shard of a sorted campaign.
+func splitsOf(campaign []report.Shard) map[shardID]uint64 {
+	splits, counts := map[shardID]uint64{}, map[uint64]bool{}
+	for _, s := range campaign {
+		counts[s.Count] = true
+		for count := range counts {
+			whole := shardID{s.Index % count, count}
+			if count < s.Count && s.Count%count == 0 && splits[whole] == 0 {
+				splits[whole] = s.Count
+			}
+		}
+	}
+	return splits
 }
 
 // coverage holds the indices of finished shards, by shard count.
@@ -118,20 +144,20 @@ func groupBy(all []report.Shard, key func(report.Shard) string) (groups [][]repo
 	return groups
 }
 
-// listShards formats ascending indices as "shards 0..2, 4 of 10".
+// listShards formats ascending indices as "shards 0/10 to 2/10, 4/10".
 func listShards(indices []uint64, count uint64) string {
 	if len(indices) == 1 {
-		return fmt.Sprintf("shard %d of %d", indices[0], count)
+		return fmt.Sprintf("shard %v", shardID{indices[0], count})
 	}
 	var ranges []string
 	var first uint64
 	for i, index := range indices {
 		if i > 0 && index == indices[i-1]+1 {
-			ranges[len(ranges)-1] = fmt.Sprintf("%d..%d", first, index)
+			ranges[len(ranges)-1] = fmt.Sprintf("%v to %v", shardID{first, count}, shardID{index, count})
 			continue
 		}
 		first = index
-		ranges = append(ranges, fmt.Sprint(index))
+		ranges = append(ranges, shardID{index, count}.String())
 	}
-	return fmt.Sprintf("shards %s of %d", strings.Join(ranges, ", "), count)
+	return "shards " + strings.Join(ranges, ", ")
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path"
 	"slices"
 	"strings"
 
@@ -47,10 +48,11 @@ func distinctResults(files []File, notes io.Writer) (distinct []*result.Result, 
 	seen := map[string]origin{} // by replay command
 	for _, file := range files {
 		for _, r := range file.Results {
-			first, duplicate := seen[r.Repeat]
+			command := strings.Replace(r.Repeat, " "+result.Quoted(r.File), " "+result.Quoted(path.Clean(r.File)), 1)
+			first, duplicate := seen[command]
 			switch {
 			case !duplicate:
-				seen[r.Repeat] = origin{r, file.Path}
+				seen[command] = origin{r, file.Path}
 				distinct = append(distinct, r)
 			case first.Verdict != r.Verdict:
 				conflicts = append(conflicts, fmt.Errorf("%s says %s and %s says %s: %s", first.path, first.Verdict, file.Path, r.Verdict, r.Repeat))
@@ -65,7 +67,7 @@ func distinctResults(files []File, notes io.Writer) (distinct []*result.Result, 
 }
 
 func compareResults(a, b *result.Result) int {
-	return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Profile, b.Profile), cmp.Compare(a.Seed, b.Seed), cmp.Compare(a.Repeat, b.Repeat))
+	return cmp.Or(cmp.Compare(path.Clean(a.File), path.Clean(b.File)), cmp.Compare(a.Profile, b.Profile), cmp.Compare(a.Seed, b.Seed), cmp.Compare(a.Repeat, b.Repeat))
 }
 
 func compareShards(a, b report.Shard) int {

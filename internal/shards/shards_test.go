@@ -13,10 +13,20 @@ import (
 )
 
 func TestGapsAreNamed(t *testing.T) {
-	require.Equal(t, []string{"fuzz: shard 8 of 10 stopped after 4 of 10 runs", "fuzz: missing shards 0..2, 4..7, 9 of 10"}, Gaps([]report.Shard{
+	require.Equal(t, []string{"fuzz: shard 8/10 stopped after 4 of 10 runs", "fuzz: missing shards 0/10 to 2/10, 4/10 to 7/10, 9/10"}, Gaps([]report.Shard{
 		{Command: "fuzz", Seeds: 100, Index: 3, Count: 10, Planned: 10, Finished: 10},
 		{Command: "fuzz", Seeds: 100, Index: 8, Count: 10, Planned: 10, Finished: 4},
 	}))
+}
+
+func TestGapsOfASplitShardAreItsParts(t *testing.T) {
+	shard := func(index, count uint64, finished int) report.Shard {
+		return report.Shard{Command: "fuzz", Seeds: 16, Index: index, Count: count, Planned: int(16 / count), Finished: finished}
+	}
+	all := []report.Shard{shard(0, 2, 8), shard(1, 4, 4)}
+	require.Equal(t, []string{"fuzz: missing shard 3/4"}, Gaps(all))
+	all = append(all, shard(1, 2, 1), shard(3, 8, 1))
+	require.Equal(t, []string{"fuzz: shard 3/8 stopped after 1 of 2 runs", "fuzz: missing shard 7/8"}, Gaps(all))
 }
 
 // randomShard returns a shard that has either finished or stopped before its first run.

@@ -110,6 +110,8 @@ func decodeDocument(r io.Reader) (d document, err error) {
 	switch {
 	case d.Format > resultFormat:
 		return d, fmt.Errorf("the results have format %d, but this wlmsim reads formats up to %d: use a newer wlmsim", d.Format, resultFormat)
+	case err != nil && d.Results == nil && err.Error() == `json: unknown field "file"`: // a bare result; the error has no type
+		return d, errors.New("this looks like the output of --format jsonl, which cannot be read back")
 	case err != nil:
 		return d, err
 	case d.Results == nil:

@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 	"io"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -77,7 +78,7 @@ func Summary(results []*result.Result) string {
 	noun := "exploration"
 	for _, r := range results {
 		count[r.Verdict]++
-		files[r.File] = true
+		files[path.Clean(r.File)] = true
 		simulated += r.SimulatedSeconds
 		wall += r.WallSeconds
 		if r.Exploration == nil {
