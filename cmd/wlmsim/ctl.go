@@ -139,10 +139,21 @@ func readCtlArguments(command string, args []string, r *control.Request) error {
 	default:
 		r.Node = next()
 	}
-	if err := cmp.Or(control.Check(command, *r), noArguments(nil, args)); err != nil {
+	if err := cmp.Or(control.Check(command, *r, ctlSpelling), noArguments(nil, args)); err != nil {
 		return fmt.Errorf("%w; see wlmsim ctl --help", err)
 	}
 	return nil
+}
+
+// ctlSpelling returns the argument or flag that sets a field of a request.
+func ctlSpelling(field string) string {
+	switch field {
+	case "node", "step", "id":
+		return strings.ToUpper(field)
+	case "sides":
+		return "SIDE"
+	}
+	return "--" + strings.ReplaceAll(field, "_", "-")
 }
 
 func (f *ctlFlags) client() (*console.Client, error) {
@@ -174,6 +185,8 @@ func explainCtl(err error) error {
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return fmt.Errorf("%w; start a cluster with wlmsim up, or pass the address that it printed to --control", err)
+	case errors.Is(err, console.ErrTLSRequired):
+		err = fmt.Errorf("%w; pass --secure DIR with the directory given to wlmsim up (a URL in --control must start with https://)", err)
 	case !responded || response.Status >= http.StatusConflict:
 		return err
 	case response.Status == http.StatusUnauthorized:
@@ -183,7 +196,7 @@ func explainCtl(err error) error {
 }
 
 func statusText(s *control.Status) string {
-	rows := [][]string{{"node", "http", "state", "sees", "published", "notified", ""}}
+	rows := [][]string{{"node", "http", "state", "members", "published", "notified", ""}}
 	for _, n := range s.Nodes {
 		cells := []string{"-", "-", "-", n.Reason}
 		if n.Report != nil {

@@ -143,11 +143,11 @@ func TestUpWithoutFaultsServesThePageAndWarnsOfDocuments(t *testing.T) {
 	require.Regexp(t, `m1 +http://\S+ +running +1 .*leader`, out)
 	for line, want := range map[string]string{
 		"kill m1":               "wlmsim up --allow-faults",
-		"kill":                  `kill needs "node"`,
+		"kill":                  `kill needs NODE`,
 		"kill m1 m2":            `unexpected argument "m2"`,
 		"kill m1 --for 5":       "is missing a unit",
-		"start m1 --latency 1s": `start does not take "latency"`,
-		"slow m1":               `slow needs "latency"`,
+		"start m1 --latency 1s": `start does not take --latency, only NODE`,
+		"slow m1":               `slow needs --latency`,
 		"explode":               "one of status, stop",
 	} {
 		code, _, errs := c.try(line)
@@ -169,6 +169,11 @@ func TestCtlLogsInOverTLS(t *testing.T) {
 	require.Equal(t, exitUsage, code)
 	require.Contains(t, errs, "Unauthorized")
 	require.Equal(t, control.Running, c.ctl("hold m1").Node("m1").State)
+	for _, address := range []string{c.Control, c.Nodes[0].URL} {
+		code, _, errs = command("ctl", "status", "--control", strings.TrimPrefix(address, "https://"))
+		require.Equal(t, exitUsage, code)
+		require.Contains(t, errs, "the cluster uses TLS; pass --secure DIR")
+	}
 }
 
 func TestControlOffLoopbackIsRejectedBeforeListening(t *testing.T) {

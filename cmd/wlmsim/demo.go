@@ -14,9 +14,9 @@ import (
 )
 
 const afterDemo = `
-Next, see the registration lag count a throttled search on the wrong group:
+Next, turn on a known bug and find the schedule that counts a 429 on the wrong group:
   wlmsim examples scenarios
-  wlmsim explore scenarios/regression/a-rejection-on-the-default-group.yaml
+  wlmsim explore scenarios/explore/the-registration-lag.yaml --set switches.missing_counters=default_group
 `
 
 func newDemo(s streams) *cobra.Command {

@@ -43,7 +43,7 @@ type nodeFlags struct {
 }
 
 func (f *nodeFlags) register(flags *pflag.FlagSet) {
-	flags.StringVar(&f.profile, "profile", wlm.Profile310, "behavior profile: "+strings.Join(wlm.Profiles(), " or "))
+	flags.StringVar(&f.profile, "profile", wlm.Profile310, "behavior profile, one of: "+strings.Join(wlm.Profiles(), ", "))
 	flags.StringArrayVar(&f.switches, "set", nil, "override one of the profile's switches with switches.NAME=VALUE (repeatable)")
 	flags.StringArrayVar(&f.settings, "setting", nil,
 		"initial setting for a new cluster, as `KEY=VALUE` (repeatable); defaults: "+cluster.SettingMode+"=enabled, "+cluster.SettingRuleRefresh+"=1000")

@@ -124,8 +124,9 @@ func countsText(d *live.Driver) string {
 	searches := d.Searches()
 	for i, l := range d.Counts() {
 		s := searches[i]
-		texts = append(texts, fmt.Sprintf("%s: %d sent in %d attempts, %d served, %d throttled, %d rejected, %d gave up, %d failed",
-			l.Name, s.Sent, l.Attempts, s.Served, s.Throttled(), s.Rejected, s.GaveUp, s.Errors()))
+		inFlight := s.Sent - s.Served - s.Refused - s.GaveUp - s.Failed
+		texts = append(texts, fmt.Sprintf("%s: %d sent, %d in flight, %d served, %d throttled, %d rejected, %d gave up, %d failed (completed attempts: %d)",
+			l.Name, s.Sent, inFlight, s.Served, s.Throttled(), s.Rejected, s.GaveUp, s.Errors(), l.Attempts))
 	}
 	return strings.Join(texts, "; ")
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -18,6 +19,9 @@ type Client struct {
 	URL            *url.URL // of the console, or of a running node; its path is ignored
 	User, Password string
 }
+
+// ErrTLSRequired is returned when a plain HTTP request reaches a TLS port.
+var ErrTLSRequired = errors.New("the cluster uses TLS")
 
 // maxResponse is well above the status of the largest cluster.
 const maxResponse = 64 << 20
@@ -62,6 +66,9 @@ func (c *Client) exchange(ctx context.Context, method string, server *url.URL, p
 	}
 	defer response.Body.Close()
 	text, err := io.ReadAll(io.LimitReader(response.Body, maxResponse))
+	if response.StatusCode == http.StatusBadRequest && bytes.HasPrefix(text, []byte("Client sent an HTTP request to an HTTPS server")) {
+		return nil, nil, ErrTLSRequired // net/http reports this only as text
+	}
 	if response.StatusCode != http.StatusOK {
 		err = errorOf(response.StatusCode, text)
 	}

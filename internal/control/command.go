@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
@@ -61,7 +62,8 @@ func Commands() (names []string) {
 }
 
 // Check returns an error unless a command exists and the request has its fields and no others.
-func Check(name string, r Request) error {
+// spell returns the name of a JSON field as the user writes it.
+func Check(name string, r Request, spell func(field string) string) error {
 	i := slices.Index(Commands(), name)
 	if i < 0 {
 		return Invalid("unknown command %.40q: want one of status, %s", name, strings.Join(Commands(), ", "))
@@ -71,9 +73,12 @@ func Check(name string, r Request) error {
 		key, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 		switch {
 		case value.IsZero() && slices.Contains(commands[i].required, key):
-			return Invalid("%s needs %q", name, key)
+			return Invalid("%s needs %s", name, spell(key))
 		case !value.IsZero() && !slices.Contains(allowed, key):
-			return Invalid("%s does not take %q, only %s", name, key, strings.Join(allowed, ", "))
+			for j := range allowed {
+				allowed[j] = spell(allowed[j])
+			}
+			return Invalid("%s does not take %s, only %s", name, spell(key), strings.Join(allowed, ", "))
 		}
 	}
 	return nil
@@ -84,7 +89,7 @@ func (c *Controller) Do(ctx context.Context, name string, r Request) (*Status, e
 	if !c.allowFaults {
 		return nil, ErrFaultsDisabled
 	}
-	if err := Check(name, r); err != nil {
+	if err := Check(name, r, strconv.Quote); err != nil {
 		return nil, err
 	}
 	var id string

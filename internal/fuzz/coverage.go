@@ -60,7 +60,11 @@ func ExpectedFailures(results []*result.Result) (counts []string) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(tests)) {
-		counts = append(counts, fmt.Sprintf("%s in %d", name, tests[name]))
+		noun := "tests"
+		if tests[name] == 1 {
+			noun = "test"
+		}
+		counts = append(counts, fmt.Sprintf("%s in %d %s", name, tests[name], noun))
 	}
 	return counts
 }

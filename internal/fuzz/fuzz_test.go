@@ -47,6 +47,6 @@ func TestCoverageLeavesOutVacuousAndUncheckedInvariants(t *testing.T) {
 		{Name: "principal_stays", Verdict: check.NotChecked},
 	})}}
 	require.Equal(t, []string{"coordinator.state_read", "wlm.acquired"}, fuzz.Steps(results).Reached)
-	require.Equal(t, []string{"permits_bounded in 1"}, fuzz.ExpectedFailures(results))
+	require.Equal(t, []string{"permits_bounded in 1 test"}, fuzz.ExpectedFailures(results))
 	require.Equal(t, []string{"permits_bounded"}, fuzz.Invariants(results).Reached)
 }

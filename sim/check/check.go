@@ -3,6 +3,7 @@ package check
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -44,10 +45,16 @@ type Result struct {
 	Name    string  `json:"name"`
 	Verdict Verdict `json:"verdict"`
 	Message string  `json:"message"` // "" if passed
-	Line    int     `json:"line"`    // in the scenario; 0 for an invariant
+	Line    int     `json:"line"`    // in the scenario; 0 for an invariant, and for what --set added
 	// Found is the value of an expectation, or "a is 1, b is 2" if it compares several;
 	// "" for an invariant.
 	Found string `json:"found,omitempty"`
+}
+
+// FromScenario reports whether the scenario asks for the check, in its file or by an assignment.
+func (r Result) FromScenario() bool {
+	word, _, _ := strings.Cut(r.Name, " ")
+	return r.Line > 0 || slices.Contains([]string{"expect", "never", "sometimes", "fails", "breaks"}, word)
 }
 
 // Complete returns one result for each invariant, in the order of

@@ -52,7 +52,7 @@ func TestRejectionAttribution(t *testing.T) {
 }
 
 func TestCountersAddUp(t *testing.T) {
-	const mismatch = "the throttled counters do not add up to the number of 429s: "
+	const mismatch = "the throttled counters do not add up to the number of throttled searches: "
 	unread := countersOf(0, 1, 0)
 	unread.StatsErr = errors.New("a write was under way")
 	uncounted := events(sent("a"), read("a"), rejected("a"), counted("a", ""), answered("a", 429))

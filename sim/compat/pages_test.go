@@ -28,6 +28,7 @@ func TestThePages(t *testing.T) {
 		"cluster": {"explore", "scenarios/clusters/the-lag-race-of-three-nodes.yaml", "--schedules", "20", "--set", "expect=[]"},
 		"load":    {"run", "scenarios/load/a-noisy-neighbour-stays-outside.yaml", "--set", "groups.shared.node_limit=30"},
 		"folder":  {"run", "scenarios/partition"},
+		"raised":  {"run", file, "--set", "load={}", "--set", "steps=[{at: 1s, search: a, group: g, user: al}, {at: 5s, put_group: g, node_limit: 3}, {at: 9s, search: b, group: g, user: al}]"},
 		"large":   {"run", file},
 		"size":    {"size", "scenarios/load/a-noisy-neighbour-stays-outside.yaml", "--set", "groups.shared.node_limit=1,3,30", "--goal", "quiet.refused < 2%"},
 	} {

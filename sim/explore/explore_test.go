@@ -113,7 +113,7 @@ func TestAnOptionOverridesTheFilesBoundOnPreemptions(t *testing.T) {
 		{small, none, all, nil, `\d+ schedules with any number of preemptions at named steps, 2 at locks and stores, or 1 at any atomic`},
 	} {
 		r := run(t, read(t, "../../scenarios/"+row.file+".yaml", row.set...), explore.Options{Preemptions: row.preemptions, Anywhere: row.anywhere})
-		require.Regexp(t, "^all "+row.want+"; more remain$", r.Orders())
+		require.Regexp(t, "^all "+row.want+"; higher bounds not explored$", r.Orders())
 	}
 }
 

@@ -55,7 +55,7 @@ func (w randomWalk) choose(step int, ready uint64, last int) (move, error) {
 
 // lacksWitness reports whether an expectation of the file is still inconclusive.
 func (t *findings) lacksWitness() bool {
-	return slices.ContainsFunc(t.result().Checks, func(c result.Check) bool { return c.Verdict == check.Inconclusive && c.Line > 0 })
+	return slices.ContainsFunc(t.result().Checks, func(c result.Check) bool { return c.Verdict == check.Inconclusive && c.FromScenario() })
 }
 
 // repeatsFindings reports whether an execution shows nothing new.

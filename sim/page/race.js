@@ -9,7 +9,7 @@ function showRace(main, r) {
   const outcomes = [...broken, ...e.outcomes].sort((a, b) => fails(b) - fails(a));
   const short = outcomes.every(o => o.schedule.length < 90);
   const table = h('table', {id: 'outcomes'}), order = h('div', {id: 'order'}), note = h('p', {class: 'soft'});
-  main.replaceChildren(...heading(r), h('p', {class: 'soft'}, `Executed: ${e.orders}.`), wide(table), note, order, ...checks(r));
+  main.replaceChildren(...heading(r), h('p', {class: 'soft'}, `Coverage: ${e.orders}.`), wide(table), note, order, ...checks(r));
 
   return () => {
     const chosen = within(+address().outcome || 1, 1, outcomes.length), o = outcomes[chosen - 1];

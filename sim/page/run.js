@@ -139,7 +139,7 @@ function drawCurves(box, r, history, searches, faults) {
   }
   if (!searches.length) return;
 
-  drawPermits(box, draw, searches, bin);
+  drawPermits(box, draw, searches, bin, history.events);
   const loads = Map.groupBy(searches, s => s.load);
   if ((loads.get('steps')?.length ?? 0) < fewSearches) loads.delete('steps');
   if (!loads.size) return;
@@ -168,9 +168,23 @@ function drawCurves(box, r, history, searches, faults) {
   box.append(h('p', {class: 'soft'}, `Each point covers ${time(width * 1000)}. The charts are based on ${number(history.all)} events${history.dropped ? `; ${number(history.dropped)} later ones were not kept` : ''}. Click a chart to jump to the steps at that time.`));
 }
 
+// limitsOf returns the limit of the searches' bucket in each bin. Any search of the group, on any
+// node, shows the limit of a state version; it applies from when the bucket's node publishes that.
+function limitsOf(searches, events, bin, bins) {
+  const first = searches[0], nodes = new Set(searches.map(s => s.node)), kind = first.where ? 'wlm.shared_ask' : 'wlm.acquire_begin';
+  const read = events.filter(e => e.kind === kind && e.group === first.group && e.detail === first.by && e.limit);
+  const published = events.filter(e => e.kind === 'applier.published' && nodes.has(e.node));
+  const limits = new Array(bins).fill(null).fill(first.limit, bin(first.from));
+  for (const [version, [earliest]] of [...Map.groupBy(read, e => e.version)].sort((a, b) => a[0] - b[0])) {
+    const since = published.find(e => e.version >= version);
+    if (since) limits.fill(earliest.limit, bin(since.at));
+  }
+  return limits;
+}
+
 // drawPermits draws the buckets in which the most searches were refused: each user, role or
 // group has one on each node.
-function drawPermits(box, draw, searches, bin) {
+function drawPermits(box, draw, searches, bin, events) {
   const buckets = [...Map.groupBy(searches.filter(s => s.limit), s => s.bucket).values()].map(all => {
     const s = all[0], changes = all.filter(s => s.got !== undefined).flatMap(s => [[s.got, 1], [s.returned ?? s.to ?? Infinity, -1]]).sort((a, b) => a[0] - b[0] || a[1] - b[1]);
     const values = new Array(draw.xs.length).fill(0);
@@ -183,15 +197,13 @@ function drawPermits(box, draw, searches, bin) {
       values[i] = Math.max(values[i], held);
     }
     for (i++; i < values.length; i++) values[i] = held;
-    const limits = new Array(draw.xs.length).fill(null);
-    for (const s of all) limits[bin(s.from)] = s.limit;
-    limits.forEach((l, i) => { if (l === null && i) limits[i] = limits[i - 1]; });
     const who = s.by === 'username' ? s.user : s.by === 'role' ? s.role : s.group;
-    return {title: `${who ?? 'unknown'} on ${s.where ?? s.node}`, values, limits, refused: all.filter(s => s.refused).length, peak: Math.max(...values)};
+    return {title: `${who ?? 'unknown'} on ${s.where ?? s.node}`, values, all, refused: all.filter(s => s.refused).length, peak: Math.max(...values)};
   }).sort((a, b) => b.refused - a.refused || b.peak - a.peak);
   if (!buckets.length) return;
   box.append(h('h2', {}, 'Permits in flight'), h('p', {class: 'soft'}, buckets.length > shownBuckets ? `The ${shownBuckets} of ${number(buckets.length)} buckets with the most throttling. ` : '', 'Searches are throttled while the blue area is at the dashed limit.'));
-  const shown = buckets.slice(0, shownBuckets).map(b => curve(`${b.title}: ${many(b.refused, 'search').replace('searchs', 'searches')} throttled`, draw, [
+  const limited = buckets.slice(0, shownBuckets).map(b => ({...b, limits: limitsOf(b.all, events, bin, draw.xs.length)}));
+  const shown = limited.map(b => curve(`${b.title}: ${many(b.refused, 'search').replace('searchs', 'searches')} throttled`, draw, [
     {label: 'permits held', fill: '--work', stroke: '--work', values: b.values, steps: true},
     {label: 'limit', stroke: '--ink', dash: [5, 4], width: 1.5, values: b.limits, steps: true}], 110, [0, Math.max(...b.limits)]));
   box.append(h('div', {class: 'load'}, shown));
@@ -251,7 +263,7 @@ function drawStory(box, events, searches, messages, chosen, at) {
   box.replaceChildren(
     h('p', {class: 'soft'}, 'Time runs downward. Each search has a lane next to its node, blue while it holds a permit. Thin lines are messages between nodes',
       rows.messages.some(m => m.lost) && '; a lost message ends with ✕', '.',
-      sent.length > shownMessages && ` ${shownMessages} of ${number(sent.length)} are shown, starting with those of the selected row.`,
+      sent.length > shownMessages && ` ${shownMessages} of ${number(sent.length)} messages are shown, starting with those of the selected row.`,
       begun.length > shownBegun && ` ${number(begun.length)} searches already hold permits; each is shown from its next event.`),
     h('div', {id: 'order'}, view, h('div', {id: 'side'}, h('div', {id: 'node'},
       h('nav', {}, h('button', {onclick: () => moves(-1), disabled: here === 0}, '← Back'), h('button', {onclick: () => moves(+1), disabled: !rows[here + 1] && !later}, 'Next →'),

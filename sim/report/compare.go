@@ -85,7 +85,7 @@ func valuesOf(r *result.Result, alone bool) []value {
 		}
 	}
 	for _, c := range r.Checks {
-		if r.Exploration == nil || c.Line == 0 { // the outcomes say it
+		if r.Exploration == nil || !c.FromScenario() { // the outcomes say it
 			all = append(all, value{"checks", c.Name, 0, string(c.Verdict)})
 		}
 	}

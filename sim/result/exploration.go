@@ -88,11 +88,17 @@ func (r *Result) Orders() string {
 	case exhausted:
 		return "all " + text
 	case e.Complete:
-		text = "all " + text
-	case e.Schedules == 1 && e.Preemptions == nil && e.Within == nil: // as for a schedule that was asked for
+		return "all " + text + e.bounds() + "; higher bounds not explored"
+	case !e.stoppedEarly():
 		return text
 	}
-	return text + e.bounds() + "; more remain"
+	return "stopped after " + text + "; preemption bound not covered"
+}
+
+// stoppedEarly reports whether a systematic exploration left schedules within its bounds out.
+func (e *Exploration) stoppedEarly() bool {
+	replayed := e.Schedules == 1 && e.Preemptions == nil && e.Within == nil
+	return !e.Complete && !e.Drawn && !replayed
 }
 
 // bounds says how many preemptions the schedules have, and where.
@@ -103,8 +109,6 @@ func (e *Exploration) bounds() string {
 		text = " with up to " + count(*p, "preemption")
 	}
 	switch {
-	case p == nil && w == nil:
-		return ""
 	case p != nil && *p == 0:
 		return " without preemptions"
 	case w == nil:

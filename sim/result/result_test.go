@@ -12,17 +12,17 @@ import (
 func TestOrdersSaysWhatWasExecuted(t *testing.T) {
 	none, one, two := 0, 1, 2
 	for want, e := range map[string]*result.Exploration{
-		"":                           nil,
-		"all 4,092 schedules":        {Schedules: 4092, Complete: true},
-		"the only schedule":          {Schedules: 1, Complete: true},
-		"no schedule executed":       {},
-		"1 schedule":                 {Schedules: 1},
-		"500 schedules; more remain": {Schedules: 500},
-		"all 1,890 schedules with up to 2 preemptions; more remain": {Schedules: 1890, Complete: true, Preemptions: &two},
-		"all 12 schedules with up to 1 preemption; more remain":     {Schedules: 12, Complete: true, Preemptions: &one},
-		"all 2 schedules without preemptions; more remain":          {Schedules: 2, Complete: true, Preemptions: &none},
-		"1,000,000 schedules with up to 2 preemptions; more remain": {Schedules: 1_000_000, Preemptions: &two},
-		"100 schedules sampled from seed 7":                         {Schedules: 100, Drawn: true},
+		"":                     nil,
+		"all 4,092 schedules":  {Schedules: 4092, Complete: true},
+		"the only schedule":    {Schedules: 1, Complete: true},
+		"no schedule executed": {},
+		"1 schedule":           {Schedules: 1},
+		"stopped after 500 schedules; preemption bound not covered":                {Schedules: 500},
+		"all 1,890 schedules with up to 2 preemptions; higher bounds not explored": {Schedules: 1890, Complete: true, Preemptions: &two},
+		"all 12 schedules with up to 1 preemption; higher bounds not explored":     {Schedules: 12, Complete: true, Preemptions: &one},
+		"all 2 schedules without preemptions; higher bounds not explored":          {Schedules: 2, Complete: true, Preemptions: &none},
+		"stopped after 1,000,000 schedules; preemption bound not covered":          {Schedules: 1_000_000, Preemptions: &two},
+		"100 schedules sampled from seed 7":                                        {Schedules: 100, Drawn: true},
 	} {
 		require.Equal(t, want, (&result.Result{Seed: 7, Exploration: e}).Orders())
 	}

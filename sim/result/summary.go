@@ -38,6 +38,9 @@ func (r *Result) summary() string {
 		}
 	}
 	if e := r.Exploration; e != nil {
+		if e.stoppedEarly() {
+			return r.Orders()
+		}
 		if len(e.Outcomes) == 1 {
 			return fmt.Sprintf("%s produced a single outcome", count(e.Schedules, "schedule"))
 		}

@@ -448,8 +448,15 @@ func (c *checker) expression(path string, e Expression, known *names, truth bool
 	if c.hasEnoughErrors() {
 		return
 	}
-	if _, col, err := known.compile(e, truth); err != nil {
+	p, col, err := known.compile(e, truth)
+	if err != nil {
 		c.shifted(path, c.column(path, e, col), "%v", err)
+		return
+	}
+	for _, mistake := range p.mistakes {
+		warning := placeOf(c.places, path)
+		warning.Message = "warning: " + mistake.message
+		c.warnings = append(c.warnings, warning)
 	}
 }
 

@@ -19,6 +19,8 @@ type decoder struct {
 	places map[string]Fault // without a message, by path
 	broken map[string]bool  // paths that have a fault, at or within them
 	faults Faults
+	// warnings about expressions, for [File.Warnings].
+	warnings Faults
 	// assignments whose values are part of the syntax tree, where they have lines -1, -2 and so on.
 	assignments []source
 }
@@ -141,7 +143,7 @@ func (d *decoder) word(n ast.Node, v reflect.Value, path string, r rules) {
 	case n.Type() != ast.StringType && n.Type() != ast.LiteralType:
 		d.faultAt(n, "%s must be a string but %s is %s: write %q", last(path), text, kind(n), text)
 	case r.enum != nil && !slices.Contains(r.enum, text):
-		d.faultAt(n, "%s", unknown(last(path), text, r.enum))
+		d.faultAt(n, "invalid value %q for %s: %s", text, last(path), suggestion(text, r.enum))
 	default:
 		v.SetString(text)
 	}
@@ -353,7 +355,20 @@ func (d *decoder) unknownKey(p pair, members []member, noAction bool) {
 		d.faultAt(p.at, "%q belongs in OpenSearch's request body: in a scenario, write a group as NAME: {node_limit: 2, by: username}", p.key)
 		return
 	}
+	if other, known := synonyms[p.key]; known && slices.Contains(names, other.key) {
+		d.faultAt(p.at, "unknown key %q: use %s, as in %s", p.key, other.key, other.example)
+		return
+	}
 	d.faultAt(p.at, "%s", unknown("key", p.key, names))
+}
+
+// synonyms maps words that wlmsim uses elsewhere, such as the commands of ctl, to scenario keys.
+var synonyms = map[string]struct{ key, example string }{
+	"kill":      {"crash", "{at: 1s, crash: m1, for: 5s}"},
+	"stop":      {"leave", "{at: 1s, leave: m1}"},
+	"partition": {"link", "{at: 1s, link: [m1, rest], loss: 1, for: 5s}"},
+	"slow":      {"link", "{at: 1s, link: [m1, rest], latency: 200ms, for: 5s}"},
+	"median":    {"p50", "{p50: 20ms, p99: 120ms}"},
 }
 
 // notEmpty reports an empty list or mapping in place of a struct.

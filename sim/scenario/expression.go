@@ -196,11 +196,16 @@ type Program struct {
 	kind  reflect.Type
 	names *names
 	parts *sync.Map // compiled subexpressions by their text: an exploration needs them in every schedule
+
+	mistakes []unitMistake
 }
 
 // Eval evaluates the expression with the values of [File.Vars], or with the observed
-// values. It is safe for concurrent use.
+// values. Comparing a count with a non-zero percentage is an error. It is safe for concurrent use.
 func (p *Program) Eval(vars map[string]any) (any, error) {
+	if err := p.unitError(); err != nil {
+		return nil, err
+	}
 	v, err := expr.Run(p.vm, vars)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", p.text, plainError(err))

@@ -90,13 +90,18 @@ func (fs Faults) orNil() error {
 // unknown returns the error for a word that is not allowed, with the most similar word
 // or a list of the allowed ones.
 func unknown(what, word string, allowed []string) string {
+	return fmt.Sprintf("unknown %s %q: %s", what, word, suggestion(word, allowed))
+}
+
+// suggestion says what to write instead of a word that is not allowed.
+func suggestion(word string, allowed []string) string {
 	if near := Nearest(word, allowed); near != "" {
-		return fmt.Sprintf("unknown %s %q: did you mean %q?", what, word, near)
+		return fmt.Sprintf("did you mean %q?", near)
 	}
 	if len(allowed) == 0 {
-		return fmt.Sprintf("unknown %s %q: none is defined", what, word)
+		return "none is defined"
 	}
-	return fmt.Sprintf("unknown %s %q: want one of %s", what, word, listed(allowed))
+	return "want one of " + listed(allowed)
 }
 
 // listed joins the first words.

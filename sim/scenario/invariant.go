@@ -46,7 +46,7 @@ func Invariants() []Meaning {
 			"a search is throttled while permits are free"},
 		{OneOutcome, "every search has exactly one outcome on its coordinator, and its client sees that outcome",
 			"a search has no outcome, or two"},
-		{CountersAddUp, "on each node, total_throttled across all groups, plus throttled searches that could not be counted, equals the number of 429s",
+		{CountersAddUp, "on each node, total_throttled across all groups, plus throttled searches that could not be counted, equals the number of throttled searches",
 			"the counters miss throttled searches"},
 		{RejectionAttribution, "every throttled search is counted against its own group",
 			"a throttled search is counted against the wrong group"},

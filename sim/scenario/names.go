@@ -107,7 +107,7 @@ func (n *names) compile(e Expression, truth bool) (*Program, int, error) {
 	if err := checkCost(text); err != nil {
 		return nil, 0, err
 	}
-	r := &resolver{names: n, made: map[ast.Node]bool{}}
+	r := &resolver{names: n, made: map[ast.Node]bool{}, percentages: map[ast.Node]string{}}
 	options := []expr.Option{expr.Env(n.mentioned(text)), expr.Patch(r), expr.DisableBuiltin("duration")}
 	if truth {
 		options = append(options, expr.AsBool())
@@ -124,7 +124,7 @@ func (n *names) compile(e Expression, truth bool) (*Program, int, error) {
 	if kind == nil || kind.Kind() == reflect.Interface {
 		return nil, 0, errors.New("the value has no fixed type")
 	}
-	return &Program{text: Expression(text), vm: program, kind: kind, names: n, parts: &sync.Map{}}, 0, nil
+	return &Program{text: Expression(text), vm: program, kind: kind, names: n, parts: &sync.Map{}, mistakes: r.unitMistakes()}, 0, nil
 }
 
 // resolver gives the parts of a parsed expression their meaning.
@@ -133,6 +133,9 @@ type resolver struct {
 	made map[ast.Node]bool // calls that stand for paths; 1 < x < 3 visits x twice
 	err  error
 	col  int
+
+	percentages map[ast.Node]string // as they were written
+	comparisons []comparison
 }
 
 func (r *resolver) fault(at ast.Node, format string, args ...any) {
@@ -150,11 +153,15 @@ func (r *resolver) Visit(node *ast.Node) {
 		n.Value = plain(n.Value)
 		r.identifier(node, n)
 	case *ast.MemberNode:
+		if of := fieldName(n.Node); fieldName(n) == "median" && (of == "latency" || of == "latency_all") {
+			ast.Patch(&n.Property, &ast.StringNode{Value: "p50"})
+		}
 		r.path(node, n)
 	case *ast.BinaryNode:
 		if _, number := n.Right.(*ast.IntegerNode); number {
 			r.status(&n.Left)
 		}
+		r.noteComparison(n)
 	case *ast.CallNode:
 		if word := wordOf(n.Callee); word != "" && !r.made[n] {
 			r.fault(n, "%s is not a function: write %s", word, results[word].form)
@@ -183,6 +190,7 @@ func (r *resolver) identifier(node *ast.Node, n *ast.IdentifierNode) {
 			r.fault(n, "%q is not a percentage", n.Value)
 		}
 		ast.Patch(node, &ast.FloatNode{Value: value / 100})
+		r.percentages[*node] = n.Value
 		return
 	}
 	if n.Value[0] >= '0' && n.Value[0] <= '9' {

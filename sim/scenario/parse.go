@@ -22,7 +22,8 @@ type origin struct {
 	places map[string]Fault
 	traces map[string]*trace // by path, as the file has it
 
-	exploration *File // see [File.Exploration]
+	warnings    Faults // about expressions
+	exploration *File  // see [File.Exploration]
 }
 
 // Parse reads a scenario, applies the assignments (see [File.Set]) and checks everything.
@@ -52,7 +53,7 @@ func (d *decoder) file(root ast.Node, set []string) *File {
 		d.assign(assignment, f)
 	}
 	check(f, d)
-	f.origin = &origin{name: d.source.name, places: d.places}
+	f.origin = &origin{name: d.source.name, places: d.places, warnings: d.warnings}
 	return f
 }
 
@@ -70,9 +71,10 @@ func Read(path string, set ...string) (*File, error) {
 }
 
 // Line returns the line of a path such as "expect[0]" or "steps[3].search", or of the
-// nearest parent that the file has; 0 for a File that was not parsed.
+// nearest parent that the file has; 0 for a File that was not parsed, and for a value that
+// comes from an assignment.
 func (f *File) Line(path string) int {
-	if f.origin == nil {
+	if f.origin == nil || f.origin.place(path).File == assignmentSource {
 		return 0
 	}
 	return f.origin.place(path).Line

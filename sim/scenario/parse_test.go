@@ -222,3 +222,16 @@ func TestGroupsAreConvertedToCommands(t *testing.T) {
 	require.Equal(t, &cluster.Throttling{Attribute: cluster.ByRole, NodeLimit: &limit}, g.Create().Throttling)
 	require.Equal(t, cluster.ThrottlingPatch{Attribute: cluster.Give(cluster.ByRole), NodeLimit: cluster.Give(limit)}, g.Update().Throttling)
 }
+
+func TestCtlCommandsSuggestAValidStep(t *testing.T) {
+	for _, command := range []string{"kill", "stop", "partition", "slow"} {
+		_, err := scenario.Parse("f.yaml", []byte("steps: [{at: 1s, "+command+": m1, for: 5s}]"))
+		var faults scenario.Faults
+		require.ErrorAs(t, err, &faults)
+		require.Len(t, faults, 1)
+		_, example, found := strings.Cut(faults[0].Message, ", as in ")
+		require.True(t, found, faults[0].Message)
+		_, err = scenario.Parse("f.yaml", []byte("steps: ["+example+"]"))
+		require.NoError(t, err)
+	}
+}

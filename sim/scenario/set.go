@@ -12,6 +12,9 @@ import (
 	"github.com/goccy/go-yaml/ast"
 )
 
+// assignmentSource stands for the file name in the place of an assigned value.
+const assignmentSource = "--set"
+
 // Set returns a copy of f with assignments of the form PATH=VALUE, and checks all of it.
 // A path has keys of the file, joined by dots. An item of a list is given by its name or
 // by its number, from 1; a step by the id of its request. VALUE is YAML on one line.
@@ -57,7 +60,7 @@ func (d *decoder) assign(assignment string, f *File) {
 // nil after an error.
 func (d *decoder) assignment(assignment string) (string, ast.Node) {
 	path, value, ok := strings.Cut(assignment, "=")
-	d.source = sourceOf("--set", []byte(assignment))
+	d.source = sourceOf(assignmentSource, []byte(assignment))
 	a := assigner{decoder: d}
 	if !ok || path == "" || strings.ContainsAny(assignment, "\r\n") || !utf8.ValidString(assignment) {
 		a.refuse("%q is not an assignment: write PATH=VALUE on one line", assignment)
@@ -165,7 +168,7 @@ func (a *assigner) entry(v reflect.Value, rest, path string, r rules) {
 	if elem.Kind() == reflect.Struct && elem != reflect.TypeFor[Range]() {
 		keys := sortedKeys(v)
 		if i, after = match(rest, keys); i < 0 {
-			a.refuse("%s", unknown("name in "+last(path), head(rest), keys))
+			a.refuse("unknown name %q in %s: %s", head(rest), last(path), suggestion(head(rest), keys))
 			return
 		}
 		key = keys[i]
@@ -199,11 +202,25 @@ func (a *assigner) item(v reflect.Value, rest, path string) {
 	}
 	switch {
 	case i < 0:
-		a.refuse("%s, or a number from 1 to %d", unknown("name in "+last(path), head(rest), slices.DeleteFunc(labels, func(l string) bool { return l == "" })), v.Len())
+		a.refuse("unknown name %q in %s: %s", head(rest), last(path), itemSuggestion(head(rest), labels))
 	case named:
 		a.into(v.Index(i), after, path+"."+labels[i], rules{})
 		v.Index(i).FieldByIndex(name.index).SetString(labels[i])
 	default:
 		a.into(v.Index(i), after, fmt.Sprintf("%s[%d]", path, i), rules{})
 	}
+}
+
+// itemSuggestion says how to refer to an item of a list. Unnamed items have the label "".
+func itemSuggestion(word string, labels []string) string {
+	names := slices.DeleteFunc(slices.Clone(labels), func(l string) bool { return l == "" })
+	switch {
+	case len(names) == len(labels) || Nearest(word, names) != "":
+		return suggestion(word, names)
+	case len(labels) == 1:
+		return "want 1, the number of the only item"
+	case len(names) == 0:
+		return fmt.Sprintf("want a number from 1 to %d", len(labels))
+	}
+	return fmt.Sprintf("%s, or a number from 1 to %d", suggestion(word, names), len(labels))
 }

@@ -100,9 +100,9 @@ func TestErrorsOfSet(t *testing.T) {
 		set, want string
 	}{
 		{f, "groups.analytics.node_limit=0", `--set:1:29: node_limit: invalid limit "0": want a number from 1 to 2147483647, or none`},
-		{f, "groups.analytic.node_limit=5", `--set:1:1: unknown name in groups "analytic": did you mean "analytics"?`},
-		{f, "groups.2.by=role", `unknown name in groups "2": want one of analytics`},
-		{f, "steps.20.at=1s", `unknown name in steps "20": want one of lag, one, two, three, or a number from 1 to 8`},
+		{f, "groups.analytic.node_limit=5", `--set:1:1: unknown name "analytic" in groups: did you mean "analytics"?` + "\n"},
+		{f, "groups.2.by=role", `unknown name "2" in groups: want one of analytics`},
+		{f, "steps.20.at=1s", `unknown name "20" in steps: want one of lag, one, two, three, or a number from 1 to 8`},
 		{f, "clutser.data=5", `unknown key "clutser": did you mean "cluster"?`},
 		{f, "load.nightly.via.m1=1", `via is a list of unnamed items: set the whole list, as in load.nightly.via=[a, b]`},
 		{f, "seed.x=1", `seed is a single value and has no "x"`},
@@ -115,7 +115,7 @@ func TestErrorsOfSet(t *testing.T) {
 		{f, "steps.one.search=two", `duplicate id "two"`},
 		{f, "steps.lag.id=log", `file.yaml:22:20: unknown earlier fault, search or point in time "lag"`},
 		{f, "expect=[two.statos == 1]", `--set:1:13: unknown field "statos": did you mean "status"?`},
-		{explored, "explore.actors.frist.1.user=x", `unknown name in actors "frist": did you mean "first"?`},
+		{explored, "explore.actors.frist.1.user=x", `unknown name "frist" in actors: did you mean "first"?`},
 		{explored, "explore.actors.first.first.takes=-1s", `--set:1:34: takes: duration -1s is negative`},
 	} {
 		got, err := test.file.Set(test.set)
@@ -123,4 +123,11 @@ func TestErrorsOfSet(t *testing.T) {
 		require.Nil(t, got)
 		require.ErrorContains(t, err, test.want, test.set)
 	}
+}
+
+func TestAssignedValuesHaveNoLine(t *testing.T) {
+	f, err := scenario.Parse("f.yaml", []byte(loadA), "expect=[load.a.sent > 1]")
+	require.NoError(t, err)
+	require.Zero(t, f.Line("expect[0]"))
+	require.Equal(t, 2, f.Line("load.a"))
 }

@@ -9,9 +9,13 @@ import (
 
 // Warnings returns the rules and settings of a valid file that OpenSearch would reject. Those that
 // the file declares are in force nevertheless; a step that sends one gets OpenSearch's 400.
-// It also returns the rules and index patterns that match nothing.
+// It also returns the rules and index patterns that match nothing, and the expressions that
+// confuse counts, shares and percentages.
 func (f *File) Warnings() Faults {
 	var warnings Faults
+	if f.origin != nil {
+		warnings = slices.Clone(f.origin.warnings)
+	}
 	state := cluster.Empty()
 	if value, set := f.Cluster.Settings[cluster.SettingMaxRules]; set {
 		change := cluster.SettingsChange{Persistent: map[string]*string{cluster.SettingMaxRules: new(string(value))}}

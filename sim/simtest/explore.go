@@ -107,8 +107,14 @@ func (o *Exploration) explore(t TB) (r *result.Result, text string, err error) {
 			return r, text, err
 		}
 	}
-	if r, err = explore.Run(f, options); err != nil || r.Verdict == check.Passed {
+	if r, err = explore.Run(f, options); err != nil {
 		return r, "", err
+	}
+	if r.Verdict == check.Passed {
+		if e := r.Exploration; !e.Complete && !e.Drawn && !alone {
+			logf(t, "passed, but %s", r.Orders())
+		}
+		return r, "", nil
 	}
 	text = reportWithSteps(r) + "\n\treplay: "
 	if i := slices.IndexFunc(r.Checks, func(c result.Check) bool { return c.Verdict == r.Verdict && c.Schedule != "" }); i >= 0 {

@@ -59,6 +59,14 @@ func TestAPassingExploration(t *testing.T) {
 	require.Empty(t, entries)
 }
 
+func TestTruncatedExplorationSaysSo(t *testing.T) {
+	const want = "stopped after 5 schedules; preemption bound not covered"
+	r, result := exploredBy(simtest.Exploration{Scenario: lag, Set: []string{"expect=[]"}, Schedules: 5, Failures: t.TempDir()})
+	require.Empty(t, r.text.String())
+	require.Contains(t, r.log.String(), "passed, but "+want)
+	require.Equal(t, want, result.Summary)
+}
+
 // Invariants 5 and 6: the message has the schedule and the command that repeats it, and the
 // smallest form of the failure is explored first from then on, until it no longer fails.
 func TestAFailureIsSavedAndExploredFirst(t *testing.T) {

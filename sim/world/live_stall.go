@@ -33,7 +33,7 @@ func watchStalls() (stop func() time.Duration) {
 // noteStall adds to each failed expectation that a busy machine may be its cause.
 func noteStall(r *result.Result, stall time.Duration) {
 	for i, c := range r.Checks {
-		if stall >= notableStall && c.Verdict == check.Failed && c.Line > 0 {
+		if stall >= notableStall && c.Verdict == check.Failed && c.FromScenario() {
 			r.Checks[i].Message += fmt.Sprintf(" (this machine was busy: timers fired up to %v late)", stall.Round(time.Millisecond))
 		}
 	}

@@ -55,6 +55,12 @@ for (const [kind, hash, text] of [
   }
 }
 
+test('a chart raises the limit when it changes, not at the next search', async (t) => {
+  const page = await open(t, 'raised');
+  const bySecond = 'historyOf(1).then(({events}) => limitsOf(searchesOf(events, {}).slice(0, 1), events, ns => Math.floor(ns / 1e9), 10))';
+  assert.deepEqual(await page.evaluate(bySecond), [2, 2, 2, 2, 2, 3, 3, 3, 3, 3]);
+});
+
 test('keys step through a race, and a link opens it at a step', async (t) => {
   const page = await open(t, 'race');
   await page.keyboard.press('ArrowRight');
@@ -73,6 +79,12 @@ test('a limit shows who is refused under it', async (t) => {
   await page.getByRole('link', { name: '1', exact: true }).click();
   await drawn(page, '#line=1');
   assert.match(await page.locator('h2').first().innerText(), /^With node_limit 1, mallory is throttled most/);
+});
+
+test('a chart raises the limit when it changes, not at the next search', async (t) => {
+  const page = await open(t, 'raised');
+  const bySecond = 'historyOf(1).then(({events}) => limitsOf(searchesOf(events, {}).slice(0, 1), events, ns => Math.floor(ns / 1e9), 10))';
+  assert.deepEqual(await page.evaluate(bySecond), [2, 2, 2, 2, 2, 3, 3, 3, 3, 3]);
 });
 
 test('keys step through a run, and filters choose a user', async (t) => {

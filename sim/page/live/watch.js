@@ -41,7 +41,7 @@ function drawStatus(status) {
   const up = nodesUp(status);
   replaceIfChanged('headline', h('span', {}, `${up.length} of ${many(status.nodes.length, 'node')} up, `,
     status.leader ? `${status.leader} is the leader` : h('span', {class: 'fault'}, 'no leader')));
-  replaceIfChanged('nodes', tableOf(['Node', 'State', 'Sees', 'Published', 'Notified', ''], status.nodes.map(n => nodeRow(n, status))));
+  replaceIfChanged('nodes', tableOf(['Node', 'State', 'Members', 'Published', 'Notified', ''], status.nodes.map(n => nodeRow(n, status))));
   replaceIfChanged('faults', h('div', {}, status.faults.map(f => h('p', {}, `Fault ${f.id}: `, code(f.description), ' ',
     h('button', {onclick: () => send(['heal', {id: f.id}])}, 'Heal')))));
   replaceIfChanged('groups', groupTable(groupsOf(status), up));
