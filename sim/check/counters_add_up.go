@@ -7,7 +7,7 @@ import (
 )
 
 // countersAddUp: on each incarnation of a node, total_throttled of all groups plus the
-// uncounted rejections equals the number of 429s.
+// uncounted rejections equals the number of throttled searches.
 //
 // Every search that reached step wlm.rejected got a 429 unless it ran nevertheless. A
 // deleted group no longer has counters, so its counts come from the events.
@@ -83,7 +83,7 @@ func (c *countersAddUp) judge(l *Incarnation) {
 	}
 	given := uint64(c.given[name])
 	if inStats+ofGone+uncounted != given || throttled != given {
-		c.fail("the throttled counters do not add up to the number of 429s",
+		c.fail("the throttled counters do not add up to the number of throttled searches",
 			"%v throttled %d: %d counted, %d counted against deleted groups, %d not counted; the coordinator recorded %d as throttled",
 			name, given, inStats, ofGone, uncounted, throttled)
 	}
