@@ -453,7 +453,7 @@ func (c *checker) expression(path string, e Expression, known *names, truth bool
 		c.shifted(path, c.column(path, e, col), "%v", err)
 		return
 	}
-	for _, mistake := range p.mistakes {
+	for _, mistake := range *p.mistakes {
 		warning := placeOf(c.places, path)
 		warning.Message = "warning: " + mistake.message
 		c.warnings = append(c.warnings, warning)

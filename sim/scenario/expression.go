@@ -197,7 +197,7 @@ type Program struct {
 	names *names
 	parts *sync.Map // compiled subexpressions by their text: an exploration needs them in every schedule
 
-	mistakes []unitMistake
+	mistakes *[]unitMistake // a pointer keeps Program comparable
 }
 
 // Eval evaluates the expression with the values of [File.Vars], or with the observed

@@ -124,7 +124,7 @@ func (n *names) compile(e Expression, truth bool) (*Program, int, error) {
 	if kind == nil || kind.Kind() == reflect.Interface {
 		return nil, 0, errors.New("the value has no fixed type")
 	}
-	return &Program{text: Expression(text), vm: program, kind: kind, names: n, parts: &sync.Map{}, mistakes: r.unitMistakes()}, 0, nil
+	return &Program{text: Expression(text), vm: program, kind: kind, names: n, parts: &sync.Map{}, mistakes: new(r.unitMistakes())}, 0, nil
 }
 
 // resolver gives the parts of a parsed expression their meaning.

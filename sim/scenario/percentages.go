@@ -3,7 +3,6 @@ package scenario
 import (
 	"fmt"
 	"reflect"
-	"slices"
 	"strings"
 
 	"github.com/expr-lang/expr/ast"
@@ -87,8 +86,13 @@ func fieldName(n ast.Node) string {
 
 // unitError returns the first mistake that prevents evaluation, or nil.
 func (p *Program) unitError() error {
-	if i := slices.IndexFunc(p.mistakes, func(m unitMistake) bool { return m.fatal }); i >= 0 {
-		return fmt.Errorf("%s: %s", p.text, p.mistakes[i].message)
+	if p.mistakes == nil {
+		return nil
+	}
+	for _, mistake := range *p.mistakes {
+		if mistake.fatal {
+			return fmt.Errorf("%s: %s", p.text, mistake.message)
+		}
 	}
 	return nil
 }
