@@ -17,7 +17,7 @@ func TestMutantsApply(t *testing.T) {
 	require.NoError(t, err)
 	mutants, err := readMutants(root, nil)
 	require.NoError(t, err)
-	paths, err := filepath.Glob("blind/*.patch")
+	paths, err := filepath.Glob("*/*.patch")
 	require.NoError(t, err)
 	blind, err := readMutants(root, paths)
 	require.NoError(t, err)
