@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"os"
 	"strings"
 	"time"
@@ -114,7 +113,8 @@ func (f *fuzzFlags) resolve(given func(flag string) bool) (campaign.Seeds, error
 		err = makeFolder(f.out)
 	}
 	if seeds.Every == 0 {
-		seeds = campaign.Seeds{From: rand.Uint64N(1e9), Count: maxRuns, Every: 1}
+		// Not math/rand: in the deterministic build it repeats its values in other processes.
+		seeds = campaign.Seeds{From: uint64(time.Now().UnixMicro()) % 1e9, Count: maxRuns, Every: 1}
 		if f.duration == 0 {
 			f.duration = time.Minute
 		}
