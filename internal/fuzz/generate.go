@@ -31,10 +31,13 @@ func Generate(seed uint64, profiles []string) Test {
 		g.initial, g.capacity = g.contendedLimits()
 	}
 	test := Test{Name: fmt.Sprintf("cluster-%d.yaml", seed)}
-	if seed%2 == 1 {
+	switch {
+	case seed%2 == 1:
 		test.Name = fmt.Sprintf("race-%d.yaml", seed)
 		test.Schedules = g.writeRace()
-	} else {
+	case seed%40 == 38 && g.shared:
+		g.writeCalmCluster()
+	default:
 		g.writeCluster(seed%10 == 0)
 	}
 	test.Text = g.text.Bytes()

@@ -1,0 +1,25 @@
+package fuzz
+
+import "time"
+
+// writeCalmCluster writes an idle cluster in which one thing happens at a time. No other
+// fault can excuse a leaked shared permit, and the number of throttled searches is known.
+func (g *generator) writeCalmCluster() {
+	t := &timeline{generator: g}
+	limit := 1 + g.IntN(3)
+	g.printf("cluster: {managers: 1, data: 1, coordinators: 1}")
+	g.printf("groups:\n  fits: {node_limit: 4, shared_limit: 1}\n  moves: {shared_limit: %d, by: username}", limit)
+	g.printf("expect: [stats.fits.total_throttled == 0]\nsteps:")
+
+	// The update keeps the shared limit, and on the owner a release takes no time.
+	t.step(0, "put_group: fits, node_limit: %d", limit)
+	t.step(time.Second, "search: multi, group: fits, via: d1, searches: 6, max_concurrent: %d, takes: 100ms", limit+1)
+
+	for user := range 4 {
+		t.step(2*time.Second, "search: %s, user: user%d, group: moves, via: %s, takes: 8s", g.newID(), user, pick(g, "m1", "d1"))
+	}
+	t.step(2*time.Second+t.upTo(time.Second), "join: d4")
+
+	t.step(40*time.Second, "search: orphan%s, via: c1, takes: 5s", g.aimed("moves"))
+	t.step(41*time.Second, "crash: c1, for: %v", t.upTo(time.Second))
+}
