@@ -135,6 +135,14 @@ func processGone(n *cluster.Node, started int64) bool {
 	return n.Left && (n.Started == started || n.Started == 0)
 }
 
+// ReclaimBefore releases the shared permits granted to the processes of a node that started
+// before a time, in epoch nanoseconds. It is for restarts that the cluster state does not show.
+func (t *Throttle) ReclaimBefore(node string, started int64) {
+	for _, r := range t.owned.pick(func(g *grant) bool { return g.Node == node && g.started() < started }) {
+		t.Return(r)
+	}
+}
+
 func (t *Throttle) reportShared(step probe.Step, r SharedRequest, held int) {
 	if !t.Probe.On() {
 		return

@@ -19,6 +19,7 @@ func (n *Node) manageMembers() {
 		if n.config.OnMembers != nil {
 			n.config.OnMembers(n.gossip.Members())
 		}
+		n.reclaimAfterUnrecordedRestarts()
 		retry := time.Hour
 		if err := n.manageOnce(); err != nil && n.ctx.Err() == nil {
 			n.log.Debug("cluster membership is not reconciled yet", "error", err)
@@ -28,6 +29,30 @@ func (n *Node) manageMembers() {
 			return
 		}
 	}
+}
+
+// reclaimAfterUnrecordedRestarts runs on every node. The leader records restarts only while a
+// group has a shared limit, but permits can outlive the last such limit.
+func (n *Node) reclaimAfterUnrecordedRestarts() {
+	if !n.hasLeftoverPermits(n.replica.State()) {
+		return
+	}
+	for _, m := range n.gossip.Members() {
+		n.throttle.ReclaimBefore(m.Name, m.Started)
+	}
+}
+
+func (n *Node) hasLeftoverPermits(state *cluster.State) bool {
+	return !state.Shared() && len(n.throttle.Granted()) > 0
+}
+
+// deliverState hands a committed state to the applier. A lagging owner can hear of a restart
+// before it learns that the last shared limit is gone, so manageMembers must look again.
+func (n *Node) deliverState(next *cluster.State) error {
+	if n.hasLeftoverPermits(next) {
+		n.changed.fire()
+	}
+	return n.applier.Enqueue(next)
 }
 
 func (n *Node) manageOnce() error {

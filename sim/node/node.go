@@ -162,7 +162,7 @@ func (n *Node) startReplica() error {
 	c := n.config
 	r, err := replica.Open(replica.Config{
 		Name: c.Name, ID: c.ID, Address: c.Raft.Address, Listener: c.Raft.Listener, Dial: c.Raft.Dial, Store: c.Store,
-		Found: c.Found, Timings: c.Timings, Resolve: n.resolve, Deliver: n.applier.Enqueue, OnChange: n.changed.fire, OnStop: n.stopped,
+		Found: c.Found, Timings: c.Timings, Resolve: n.resolve, Deliver: n.deliverState, OnChange: n.changed.fire, OnStop: n.stopped,
 		Log: n.log, Probe: n.probe,
 	})
 	if err == nil {

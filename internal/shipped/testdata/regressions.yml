@@ -63,6 +63,10 @@ regressions:
     cause: no resend after a stream closed
   - file: the-first-refresh-of-the-rules-comes-late
     cause: scheduled before the settings were applied
+  - file: a-permit-outlives-the-last-shared-limit
+    cause: restarts were tracked only while a shared limit existed
+  - file: a-lagging-owner-keeps-a-leftover-permit
+    cause: the owner heard of the restart before the update
 
 # Switch values that differ from profile reviewed and are not bugs.
 variants:
