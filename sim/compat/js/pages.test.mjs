@@ -62,6 +62,7 @@ test('keys step through a race, and a link opens it at a step', async (t) => {
   await page.keyboard.press('ArrowRight');
   const next = await step(page);
   assert.ok(next > 0);
+  await drawn(page, await page.evaluate(() => location.hash));
   await page.keyboard.press('ArrowLeft');
   assert.ok(await step(page) < next);
   const linked = await open(t, 'race', '#outcome=2&step=5');
