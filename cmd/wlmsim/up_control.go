@@ -103,12 +103,13 @@ func (u *upControl) serve(ctx context.Context, log io.Writer, c *live.Cluster, o
 		return err
 	}
 	ctx, cancel := context.WithCancel(ctx)
+	poll := controller.Watch(ctx, func(line string) { fmt.Fprintln(log, time.Now().Format(time.TimeOnly), harmless(line)) })
 	var died error
 	var running sync.WaitGroup
 	running.Go(func() { _ = server.Serve(u.listener) }) // until it is closed below
 	running.Go(func() {
 		defer cancel()
-		died = controller.Watch(ctx, func(line string) { fmt.Fprintln(log, time.Now().Format(time.TimeOnly), harmless(line)) })
+		died = poll()
 	})
 	err = errors.Join(body(ctx), server.Close())
 	cancel()

@@ -108,7 +108,7 @@ func TestWatchLogsEachDeathOnce(t *testing.T) {
 			time.AfterFunc(time.Duration(i+1)*time.Second, func() { n.failed <- errors.New("disk full") })
 		}
 		lines := make(chan string, 10)
-		require.EqualError(t, f.Watch(t.Context(), func(line string) { lines <- line }), "every node has died")
+		require.EqualError(t, f.Watch(t.Context(), func(line string) { lines <- line })(), "every node has died")
 		for _, want := range []string{"node m1 died: disk full", "the cluster has no leader", "node m2 died: disk full", "node m3 died: disk full"} {
 			require.Equal(t, want, <-lines)
 		}

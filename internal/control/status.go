@@ -114,11 +114,17 @@ func (s *Status) Group(name string) (Group, error) {
 }
 
 // Watch logs a line when a node goes down or returns and when the leader changes, until ctx
-// ends. It returns an error when every node has died without a command.
-func (c *Controller) Watch(ctx context.Context, log func(string)) error {
+// ends. Nothing after its return is missed. The caller must run poll, which returns an error
+// when every node has died without a command.
+func (c *Controller) Watch(ctx context.Context, log func(string)) (poll func() error) {
 	c.log.Store(&log)
+	leader := c.Status(ctx).Leader
+	return func() error { return c.pollNodes(ctx, leader, log) }
+}
+
+func (c *Controller) pollNodes(ctx context.Context, leader string, log func(string)) error {
 	defer c.log.Store(nil)
-	for leader := c.Status(ctx).Leader; c.pause(ctx, pollInterval); {
+	for c.pause(ctx, pollInterval) {
 		s := c.Status(ctx)
 		switch {
 		case ctx.Err() != nil:
