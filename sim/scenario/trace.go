@@ -159,7 +159,8 @@ func ParseTrace(name string, text []byte) ([]Traced, error) {
 
 func decodeTrace(name string, in io.Reader) ([]Traced, error) {
 	fault := func(line int, message string) Fault { return Fault{File: name, Line: line, Col: 1, Message: message} }
-	log, err := searchlog.Read(in, searchlog.Options{KeepTimes: true})
+	var names searchlog.Names
+	log, err := searchlog.Read(in, searchlog.Options{KeepTimes: true}, &names)
 	switch {
 	case err != nil:
 		return nil, Faults{fault(1, err.Error())}
@@ -172,30 +173,30 @@ func decodeTrace(name string, in io.Reader) ([]Traced, error) {
 		f.Text = v.Value
 		faults = append(faults, f)
 	}
-	rows := arrivalsOf(log)
+	rows := arrivalsOf(log, &names)
 	if len(rows) > 0 && rows[len(rows)-1].At > MaxTime {
 		faults = append(faults, fault(1, "the trace is longer than "+shortTime(MaxTime)))
 	}
 	return rows, faults.orNil()
 }
 
-func arrivalsOf(log *searchlog.Log) []Traced {
+func arrivalsOf(log *searchlog.Log, names *searchlog.Names) []Traced {
 	var zero time.Duration
 	if len(log.Searches) > 0 && (log.Dated || log.Searches[0].Start < 0) {
 		zero = log.Searches[0].Start
 	}
 	rows := make([]Traced, len(log.Searches))
-	roles := map[string][]string{}
+	roles := map[searchlog.Name][]string{}
 	for i, s := range log.Searches {
-		if s.Roles != "" && roles[s.Roles] == nil {
-			roles[s.Roles] = strings.Split(s.Roles, ";")
+		if s.Roles != 0 && roles[s.Roles] == nil {
+			roles[s.Roles] = strings.Split(names.Text(s.Roles), ";")
 		}
-		rows[i] = Traced{At: s.Start - zero, User: s.User, Roles: roles[s.Roles], Index: s.Index, ServiceTime: s.Takes, Node: s.Node}
+		rows[i] = Traced{At: s.Start - zero, User: names.Text(s.User), Roles: roles[s.Roles], Index: names.Text(s.Index), ServiceTime: s.Takes, Node: names.Text(s.Node)}
 		if s.Duration != searchlog.Unknown {
 			rows[i].Duration = max(1, s.Duration)
 		}
-		if s.Group != cluster.DefaultGroupID {
-			rows[i].Group = s.Group
+		if group := names.Text(s.Group); group != cluster.DefaultGroupID {
+			rows[i].Group = group
 		}
 	}
 	return rows

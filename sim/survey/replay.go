@@ -66,7 +66,7 @@ func (d *Draft) describeLogs() {
 func (r *Requests) lacking() (fields []string) {
 	var present [5]bool
 	for _, s := range r.searches {
-		for i, has := range [...]bool{s.User != "", s.Roles != "", s.Index != "", s.Duration >= 0 || s.Takes >= 0, s.Node != ""} {
+		for i, has := range [...]bool{s.User != 0, s.Roles != 0, s.Index != 0, s.Duration >= 0 || s.Takes >= 0, s.Node != 0} {
 			present[i] = present[i] || has
 		}
 	}
@@ -80,10 +80,11 @@ func (r *Requests) lacking() (fields []string) {
 
 func (r *Requests) arrivals() []scenario.Traced {
 	rows := make([]scenario.Traced, r.Len())
+	text := r.names.Text
 	for i, s := range r.searches {
-		rows[i] = scenario.Traced{At: s.Start - r.searches[0].Start, User: s.User, Index: s.Index, Node: s.Node, Group: s.Group, ServiceTime: s.Takes}
-		if s.Roles != "" {
-			rows[i].Roles = strings.Split(s.Roles, ";")
+		rows[i] = scenario.Traced{At: s.Start - r.searches[0].Start, User: text(s.User), Index: text(s.Index), Node: text(s.Node), Group: text(s.Group), ServiceTime: s.Takes}
+		if s.Roles != 0 {
+			rows[i].Roles = strings.Split(text(s.Roles), ";")
 		}
 		if s.Duration != searchlog.Unknown {
 			rows[i].Duration = cmp.Or(s.Duration, time.Millisecond/2) // logs round down to 0 ms

@@ -22,6 +22,7 @@ type Requests struct {
 
 	options     LogOptions
 	searches    []searchlog.Search
+	names       searchlog.Names
 	shards      map[string]int // as logged, by index expression
 	opaqueUsers bool
 	fileNodes   bool              // whether each file was assumed to be a node
@@ -55,7 +56,7 @@ func ReadLogs(paths []string, o LogOptions) (*Requests, error) {
 	var files []logFile
 	ignored := map[string]int{}
 	for _, path := range paths {
-		log, err := readLog(path, o.Options)
+		log, err := r.readLog(path)
 		if err != nil {
 			return nil, err
 		}
@@ -79,18 +80,18 @@ func ReadLogs(paths []string, o LogOptions) (*Requests, error) {
 	return r, r.merge(files)
 }
 
-func readLog(path string, o searchlog.Options) (*searchlog.Log, error) {
+func (r *Requests) readLog(path string) (*searchlog.Log, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-	log, err := searchlog.Read(file, o)
+	log, err := searchlog.Read(file, r.options.Options, &r.names)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	log.Searches = slices.DeleteFunc(log.Searches, func(s searchlog.Search) bool {
-		for part := range strings.SplitSeq(s.Index, ",") {
+		for part := range strings.SplitSeq(r.names.Text(s.Index), ",") {
 			if !isSystemIndex(part) {
 				return false
 			}
@@ -154,7 +155,7 @@ func (r *Requests) merge(files []logFile) error {
 	}
 	r.searches = slices.Concat(all...)
 	searchlog.Sort(r.searches)
-	users := map[string]bool{"": true}
+	users := map[searchlog.Name]bool{0: true}
 	for i := range r.searches {
 		users[r.searches[i].User] = true
 	}
@@ -174,7 +175,7 @@ func (r *Requests) compareFiles(files []logFile) error {
 			if a.duplicates(b) {
 				return fmt.Errorf("%s and %s seem to record the same searches, which would count twice: import one of them", b.path, a.path)
 			}
-			simultaneous = simultaneous && a.overlaps(b) && a.Searches[0].Node == "" && b.Searches[0].Node == ""
+			simultaneous = simultaneous && a.overlaps(b) && a.Searches[0].Node == 0 && b.Searches[0].Node == 0
 		}
 	}
 	if simultaneous {
@@ -182,7 +183,7 @@ func (r *Requests) compareFiles(files []logFile) error {
 		addLine(&r.warnings, "each file is assumed to be the log of one coordinator, since they cover the same period; if not, concatenate them")
 		for _, f := range files {
 			for i := range f.Searches {
-				f.Searches[i].Node = f.path
+				f.Searches[i].Node = r.names.Of(f.path)
 			}
 		}
 	}
@@ -199,14 +200,14 @@ func (a logFile) overlaps(b logFile) bool {
 func (a logFile) duplicates(b logFile) bool {
 	x, y := a.Searches[0], b.Searches[0]
 	if a.Format != b.Format {
-		return a.overlaps(b) && (x.Node == y.Node || x.Node == "" || y.Node == "")
+		return a.overlaps(b) && (x.Node == y.Node || x.Node == 0 || y.Node == 0)
 	}
 	// The text and JSON slow logs of a node can differ in their time zone.
 	same := func(p, q searchlog.Search) bool {
 		return p.Start-x.Start == q.Start-y.Start && p.Duration == q.Duration && p.Node == q.Node
 	}
 	return strings.TrimSuffix(a.path, ".gz") == strings.TrimSuffix(b.path, ".gz") ||
-		x.Node != "" && (x.Start-y.Start)%(15*time.Minute) == 0 && (x.Start-y.Start).Abs() <= 14*time.Hour && slices.EqualFunc(a.Searches, b.Searches, same)
+		x.Node != 0 && (x.Start-y.Start)%(15*time.Minute) == 0 && (x.Start-y.Start).Abs() <= 14*time.Hour && slices.EqualFunc(a.Searches, b.Searches, same)
 }
 
 // Length returns the time from the first search to the last.

@@ -1,11 +1,12 @@
 // Package searchlog reads searches from slow logs, audit logs, Query Insights, nginx access logs
 // and CSV. Start reading at [Read].
 //
-//	log, err := searchlog.Read(file, searchlog.Options{})
+//	var names searchlog.Names
+//	log, err := searchlog.Read(file, searchlog.Options{}, &names)
 //	if err != nil {
 //		return err
 //	}
-//	fmt.Println(log.Format, log.Fields, len(log.Searches))
+//	fmt.Println(log.Format, log.Fields, len(log.Searches), names.Text(log.Searches[0].User))
 //
 // Each syntax (csv.go, json.go, lines.go) only splits its input into named fields. fields.go says
 // what the names mean, and record.go turns the fields into a search.

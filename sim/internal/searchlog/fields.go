@@ -24,6 +24,8 @@ const (
 	shardsField
 	dateField
 	requestField
+	methodField
+	queryField
 	statusField
 	privilegeField
 	categoryField
@@ -49,7 +51,9 @@ var knownNames = [meanings]string{
 	shardsField:    "total_shards shards",
 	dateField:      "date",
 	requestField:   "audit_rest_request_path request request_uri uri path url",
-	statusField:    "status",
+	methodField:    "audit_rest_request_method request_method method",
+	queryField:     "audit_rest_request_params_scroll args query_string request_query",
+	statusField:    "status status_code response_code",
 	privilegeField: "audit_request_privilege",
 	categoryField:  "audit_category",
 	taskField:      "audit_trace_task_id",

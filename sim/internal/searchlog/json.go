@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"strconv"
 	"strings"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -86,8 +87,19 @@ func (j *jsonReader) readObject(rec *record) error {
 
 func (j *jsonReader) readValue(rec *record) error {
 	switch kind := j.decoder.PeekKind(); {
-	case kind == '[' && (string(j.path) == "top_queries" || string(j.path) == "hits.hits"):
+	case kind == '[' && string(j.path) == "top_queries":
 		return j.readRecords()
+	case kind == '[' && string(j.path) == "hits.hits":
+		return j.eachMember(']', func() error {
+			j.Export.Hits++
+			return j.readRecords()
+		})
+	case kind != '{' && bytes.HasPrefix(j.path, []byte("hits.total")):
+		value, err := j.decoder.ReadValue()
+		total, _ := strconv.Atoi(string(value)) // 0 for the relation
+		j.Export.Total = max(j.Export.Total, total)
+		j.Export.AtLeast = j.Export.AtLeast || string(value) == `"gte"`
+		return err
 	case kind == '{' && !bytes.HasSuffix(j.path, []byte(".source")) && string(j.path) != "source": // not the query
 		j.path = append(j.path, '.')
 		return j.readObject(rec)
@@ -110,17 +122,14 @@ func (j *jsonReader) readValue(rec *record) error {
 
 // formatOf recognizes a JSON record by its fields, or returns "".
 func formatOf(rec *record) string {
-	durationIs := func(suffix string) bool {
-		return rec[durationField].field != nil && strings.HasSuffix(rec[durationField].name, suffix)
-	}
 	switch {
 	case strings.HasSuffix(rec[typeField].text, "slowlog"), strings.HasPrefix(rec[shardsField].text, "{total:"):
 		return SlowLog
 	case rec[categoryField].text != "", rec[privilegeField].text != "":
 		return AuditLog
-	case durationIs("latency.number"), rec[shardsField].text != "" && rec[nodeField].text != "" && strings.HasSuffix(rec[nodeField].name, "node_id"):
+	case rec.nameEndsWith(durationField, "latency.number"), rec[shardsField].text != "" && rec.nameEndsWith(nodeField, "node_id"):
 		return Insights
-	case durationIs("request_time") && rec[requestField].text != "":
+	case rec.nameEndsWith(durationField, "request_time") && rec[requestField].text != "":
 		return Nginx
 	}
 	return ""

@@ -28,17 +28,40 @@ const (
 // Unknown is a duration that the log lacks.
 const Unknown time.Duration = -1
 
-// Search is one search of a log. Text that the log lacks is empty.
+// Search is one search of a log. Names that the log lacks are zero.
 type Search struct {
-	Start    time.Duration // since the Unix epoch, if the log has dates
-	Duration time.Duration // of the whole search
-	Takes    time.Duration // of a shard
-	User     string
-	Roles    string // separated by semicolons
-	Index    string // the expression, as the client sent it
-	Node     string // the coordinator
-	Group    string // name or ID
+	Start     time.Duration // since the Unix epoch, if the log has dates
+	Duration  time.Duration // of the whole search
+	Takes     time.Duration // of a shard
+	User      Name
+	Roles     Name   // separated by semicolons
+	Index     Name   // the expression, as the client sent it
+	Node      Name   // the coordinator
+	Group     Name   // name or ID
+	Shards    uint16 // that were not skipped; 0: unknown
+	Kind      Kind
+	Status429 bool // it never ran, so its duration is unknown
 }
+
+// Kind is the API that a search used, as far as the log shows it.
+type Kind uint8
+
+// The kinds of a [Search].
+const (
+	Plain       Kind = iota
+	OpensScroll      // slow logs and transport audit events show it as Plain
+	ScrollPage       // names no index
+	MultiSearch      // a whole _msearch request
+)
+
+// Export compares the hits in the search responses that a file holds with their hits.total.
+type Export struct {
+	Hits, Total int
+	AtLeast     bool // Total is a lower bound
+}
+
+// Truncated reports whether the query matched more records than were exported.
+func (e Export) Truncated() bool { return e.Hits < e.Total || e.AtLeast && e.Hits == e.Total }
 
 // Log is the content of one file.
 type Log struct {
@@ -46,6 +69,7 @@ type Log struct {
 	Searches []Search       // by start
 	Shards   map[string]int // the most that were logged, by index expression
 	Dated    bool           // times are not offsets
+	Export   Export         // zero unless the file holds search responses
 
 	Fields        []string       // which field was taken for what
 	Unused        []string       // columns of a CSV file
@@ -85,9 +109,9 @@ type reader struct {
 	input     abortableReader
 	fields    map[string]*field // by name, as written
 	used      [meanings]*field
-	names     map[string]string // interned
-	roles     map[string]string // normalized, by cell
-	seen      map[string]bool   // IDs of events
+	names     *Names
+	roles     map[Name]Name   // normalized, by cell
+	seen      map[string]bool // IDs of events
 	line      int
 	delimiter rune // 0 outside CSV
 	verbatim  bool // a trace as wlmsim writes it: names are not cleaned up
@@ -107,13 +131,13 @@ type cell struct {
 const dropped time.Duration = -1 << 63
 
 // Read detects the format, compression and encoding of a log and reads it. The options must
-// have passed [Options.Check].
-func Read(file io.Reader, o Options) (*Log, error) {
+// have passed [Options.Check]. Logs that are read with the same names can be compared and merged.
+func Read(file io.Reader, o Options, names *Names) (*Log, error) {
 	in, err := decompress(file)
 	if err != nil {
 		return nil, err
 	}
-	r := &reader{options: o, fields: map[string]*field{}, names: map[string]string{}, roles: map[string]string{}, seen: map[string]bool{}}
+	r := &reader{options: o, fields: map[string]*field{}, names: names, roles: map[Name]Name{}, seen: map[string]bool{}}
 	r.Shards, r.Ignored = map[string]int{}, map[string]int{}
 	r.input.from = in
 	err = r.readAny(textfile.NewReader(&r.input))
@@ -209,16 +233,16 @@ func (r *reader) judgeOpaqueIDs() {
 	if !r.OpaqueUsers {
 		return
 	}
-	counts := map[string]int{}
+	counts := map[Name]int{}
 	for i := range r.Searches {
 		counts[r.Searches[i].User]++
 	}
-	if len(counts) <= len(r.Searches)/2 && counts[""] <= len(r.Searches)/10 {
+	if len(counts) <= len(r.Searches)/2 && counts[0] <= len(r.Searches)/10 {
 		return
 	}
 	r.OpaqueUsers, r.used[userField] = false, nil
 	for i := range r.Searches {
-		r.Searches[i].User = ""
+		r.Searches[i].User = 0
 	}
 }
 

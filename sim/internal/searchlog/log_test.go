@@ -2,6 +2,7 @@ package searchlog_test
 
 import (
 	"compress/gzip"
+	"io"
 	"maps"
 	"os"
 	"path/filepath"
@@ -23,9 +24,38 @@ func sample(t testing.TB, name string) string {
 	return string(text)
 }
 
-func read(t *testing.T, text string, o searchlog.Options) *searchlog.Log {
+// textLog is a log whose searches have texts in place of names.
+type textLog struct {
+	*searchlog.Log
+	Searches []textSearch
+}
+
+type textSearch struct {
+	Start, Duration                 time.Duration
+	User, Roles, Index, Node, Group string
+	Shards                          uint16
+	Kind                            searchlog.Kind
+	Status429                       bool
+}
+
+func parse(in io.Reader, o searchlog.Options) (*textLog, error) {
+	var names searchlog.Names
+	log, err := searchlog.Read(in, o, &names)
+	if err != nil {
+		return nil, err
+	}
+	result, text := &textLog{Log: log}, names.Text
+	for _, s := range log.Searches {
+		result.Searches = append(result.Searches, textSearch{
+			s.Start, s.Duration, text(s.User), text(s.Roles), text(s.Index), text(s.Node), text(s.Group), s.Shards, s.Kind, s.Status429,
+		})
+	}
+	return result, nil
+}
+
+func read(t *testing.T, text string, o searchlog.Options) *textLog {
 	t.Helper()
-	log, err := searchlog.Read(strings.NewReader(text), o)
+	log, err := parse(strings.NewReader(text), o)
 	require.NoError(t, err, text)
 	require.Empty(t, log.Invalid, text)
 	return log
@@ -81,7 +111,7 @@ func TestNginxLogFormats(t *testing.T) {
 		require.Equal(t, 1, log.MultiSearches, name)
 		first := log.Searches[0]
 		require.Equal(t, []string{`jö "x" [y]`, "logs-*,a"}, []string{first.User, first.Index}, name)
-		require.Equal(t, name != "combined", slices.ContainsFunc(log.Searches, func(s searchlog.Search) bool { return s.Duration == ms }), name)
+		require.Equal(t, name != "combined", slices.ContainsFunc(log.Searches, func(s textSearch) bool { return s.Duration == ms }), name)
 		require.Equal(t, name == "labelled" || name == "json", first.Node == "127.0.0.1:19382", name)
 	}
 }
@@ -107,7 +137,7 @@ func TestAmbiguousValuesAreSettledOrRejected(t *testing.T) {
 		{"Zeit,took\n1,500\n2,0", "--field", searchlog.Options{Fields: map[string]string{"time": "zeit"}, TimeIs: "end"}, 1500 * ms, 500 * ms},
 	} {
 		if test.flag != "" {
-			_, err := searchlog.Read(strings.NewReader(test.text), searchlog.Options{})
+			_, err := parse(strings.NewReader(test.text), searchlog.Options{})
 			require.ErrorContains(t, err, test.flag, test.text)
 		}
 		s := read(t, test.text, test.options).Searches
@@ -137,7 +167,7 @@ func TestUniqueOpaqueIDsAreNotUsers(t *testing.T) {
 }
 
 func TestInvalidLinesAreCounted(t *testing.T) {
-	log, err := searchlog.Read(strings.NewReader("time,duration\n1,12\nyesterday,3\nnever,3\n2,long\n3,2,400\n"), searchlog.Options{})
+	log, err := parse(strings.NewReader("time,duration\n1,12\nyesterday,3\nnever,3\n2,long\n3,2,400\n"), searchlog.Options{})
 	require.NoError(t, err)
 	require.Len(t, log.Searches, 1)
 	require.Len(t, log.Invalid, 3)
@@ -147,7 +177,7 @@ func TestInvalidLinesAreCounted(t *testing.T) {
 func TestTruncatedArchiveIsAnError(t *testing.T) {
 	for name := range formats {
 		text := gzipped(sample(t, name))
-		_, err := searchlog.Read(strings.NewReader(text[:len(text)-12]), searchlog.Options{})
+		_, err := parse(strings.NewReader(text[:len(text)-12]), searchlog.Options{})
 		require.Error(t, err, name)
 	}
 }
@@ -165,7 +195,7 @@ func fuzzFormat(f *testing.F, format string) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		log, err := searchlog.Read(strings.NewReader(text), searchlog.Options{})
+		log, err := parse(strings.NewReader(text), searchlog.Options{})
 		if err != nil {
 			return
 		}

@@ -2,13 +2,10 @@ package searchlog
 
 import (
 	"cmp"
+	"math"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
-	"unicode/utf8"
-
-	"golang.org/x/text/encoding/charmap"
 )
 
 // record holds the best field for each meaning in one entry of a log.
@@ -26,6 +23,16 @@ func (rec *record) set(f *field, text string) {
 	}
 }
 
+func (rec *record) nameEndsWith(m meaning, suffix string) bool {
+	return rec[m].field != nil && strings.HasSuffix(rec[m].name, suffix)
+}
+
+// The actions in an audit log that acquire a permit. Each search of an _msearch has its own event.
+const (
+	searchAction = "indices:data/read/search"
+	scrollAction = "indices:data/read/scroll"
+)
+
 // Reasons in [Log].Ignored.
 const (
 	notSearches  = "not searches"
@@ -34,17 +41,27 @@ const (
 
 // addRecord counts a record as a search, as ignored or as invalid.
 func (r *reader) addRecord(rec *record) {
-	if reason := r.whyIgnored(rec); reason != "" {
+	req := requestOf(rec)
+	if reason := r.whyIgnored(rec, req); reason != "" {
 		r.Ignored[reason]++
 		return
 	}
 	if !r.hasRoom() {
 		return
 	}
-	r.deriveFields(rec)
+	r.deriveFields(rec, req)
 	s := Search{
-		User: r.intern(rec[userField].text), Roles: r.roleList(rec[rolesField].text), Index: r.intern(indexList(rec[indexField].text)),
-		Node: r.intern(rec[nodeField].text), Group: r.intern(rec[groupField].text), Duration: Unknown, Takes: Unknown,
+		User: r.names.Of(rec[userField].text), Roles: r.roleList(rec[rolesField].text), Index: r.names.Of(indexList(rec[indexField].text)),
+		Node: r.names.Of(rec[nodeField].text), Group: r.names.Of(rec[groupField].text), Duration: Unknown, Takes: Unknown,
+		Kind: req.kind, Status429: rec[statusField].text == "429",
+	}
+	if rec[privilegeField].text == scrollAction {
+		s.Kind = ScrollPage
+	}
+	if text := rec[shardsField].text; text != "" {
+		total, searched := countShards(text)
+		index := r.names.Text(s.Index)
+		s.Shards, r.Shards[index] = searched, max(r.Shards[index], total)
 	}
 	if rec[categoryField].text != "" && rec[privilegeField].text == "" {
 		r.restEvents = append(r.restEvents, len(r.Searches))
@@ -54,27 +71,21 @@ func (r *reader) addRecord(rec *record) {
 	r.addTime(cellOf(timeField))
 	r.addDuration(cellOf(durationField))
 	r.addTakes(cellOf(takesField))
-	if text := rec[shardsField].text; text != "" {
-		total, _, _ := strings.Cut(strings.TrimPrefix(text, "{total:"), ",")
-		shards, _ := strconv.Atoi(strings.TrimSuffix(total, ".0")) // 0: unknown
-		r.Shards[s.Index] = max(r.Shards[s.Index], shards)
-	}
 	for m := range rec {
 		r.used[m] = cmp.Or(r.used[m], rec[m].field)
 	}
 }
 
-func (r *reader) whyIgnored(rec *record) string {
+func (r *reader) whyIgnored(rec *record, req request) string {
 	privilege, category, status := rec[privilegeField].text, rec[categoryField].text, rec[statusField].text
-	_, endpoint := searchPath(rec[requestField].text)
 	switch {
 	case rec[typeField].text == "index_search_slowlog":
 		return shardEntries
-	case privilege != "" && privilege != "indices:data/read/search",
-		privilege == "" && endpoint == "" && (category != "" || r.Format == Nginx || strings.Contains(rec[requestField].text, "/")),
+	case privilege != "" && privilege != searchAction && privilege != scrollAction,
+		privilege == "" && !req.search && (category != "" || r.Format == Nginx || strings.Contains(rec[requestField].text, "/")),
 		r.Format == SlowLog && rec[durationField].text == "":
 		return notSearches
-	case category != "" && category != "GRANTED_PRIVILEGES" && category != "AUTHENTICATED",
+	case category != "" && category != "GRANTED_PRIVILEGES" && category != "AUTHENTICATED" && category != "REQUEST_AUDIT",
 		len(status) == 3 && status >= "300" && status <= "405":
 		return "denied, redirected or invalid requests"
 	case r.Format == Insights && r.repeats(rec[idField].text, rec), r.repeats(rec[taskField].text, rec):
@@ -94,12 +105,11 @@ func (r *reader) repeats(id string, rec *record) bool {
 }
 
 // deriveFields fills in the fields that follow from others.
-func (r *reader) deriveFields(rec *record) {
-	index, endpoint := searchPath(rec[requestField].text)
-	if rec[indexField].text == "" && index != "" {
-		rec[indexField].field, rec[indexField].text = rec[requestField].field, index
+func (r *reader) deriveFields(rec *record, req request) {
+	if rec[indexField].text == "" && req.index != "" {
+		rec[indexField].field, rec[indexField].text = rec[requestField].field, req.index
 	}
-	if endpoint == "_msearch" {
+	if req.kind == MultiSearch {
 		r.MultiSearches++
 	}
 	if r.Format == SlowLog && rec[userField].text == "" && rec[idField].text != "" {
@@ -116,42 +126,54 @@ func (r *reader) deriveFields(rec *record) {
 	}
 }
 
-// searchPath splits a path or an HTTP request line. endpoint is "" unless it is a search.
-func searchPath(request string) (index, endpoint string) {
-	method, path, _ := strings.Cut(request, "/")
-	if method == "DELETE " || method == "OPTIONS " || method == "HEAD " {
-		return "", ""
-	}
-	if end := strings.IndexAny(path, "? "); end >= 0 {
-		path = path[:end]
-	}
-	before, endpoint, _ := strings.Cut(strings.Replace("/"+path, "/_all/", "/%5Fall/", 1), "/_")
-	endpoint = "_" + strings.TrimSuffix(strings.TrimSuffix(endpoint, "/"), "/template")
-	if !slices.Contains([]string{"_search", "_msearch", "_count", "_search/scroll"}, endpoint) {
-		return "", ""
-	}
-	index = before[strings.LastIndexByte(before, '/')+1:]
-	if decoded, err := url.PathUnescape(index); err == nil {
-		index = decoded
-	}
-	return index, endpoint
+// request is what the path of a record says.
+type request struct {
+	search bool
+	kind   Kind
+	index  string
 }
 
-// intern returns a shared copy of a name, which would otherwise keep its whole line in memory.
-func (r *reader) intern(text string) string {
-	if text == "" {
-		return ""
+// requestOf reads a path or an HTTP request line, and the fields that hold its other parts.
+func requestOf(rec *record) request {
+	method, path, found := strings.Cut(rec[requestField].text, "/")
+	method = cmp.Or(rec[methodField].text, strings.TrimSpace(method))
+	if !found || method == "DELETE" || method == "OPTIONS" || method == "HEAD" {
+		return request{}
 	}
-	name, known := r.names[text]
-	if !known {
-		text = strings.Clone(text)
-		name = text
-		if !utf8.ValidString(text) { // Excel's plain CSV
-			name, _ = charmap.Windows1252.NewDecoder().String(text)
-		}
-		r.names[text] = name
+	path, _, _ = strings.Cut(path, " ")
+	path, query, _ := strings.Cut(path, "?")
+	before, endpoint, _ := strings.Cut(strings.Replace("/"+path, "/_all/", "/%5Fall/", 1), "/_")
+	req := request{search: true, index: before[strings.LastIndexByte(before, '/')+1:]}
+	switch endpoint = strings.TrimSuffix(strings.TrimSuffix(endpoint, "/"), "/template"); {
+	case endpoint == "search/scroll", strings.HasPrefix(endpoint, "search/scroll/"):
+		return request{search: true, kind: ScrollPage}
+	case endpoint == "msearch":
+		req.kind = MultiSearch
+	case endpoint != "search" && endpoint != "count":
+		return request{}
+	case strings.Contains("&"+cmp.Or(query, rec[queryField].text), "&scroll="), rec.nameEndsWith(queryField, "scroll"):
+		req.kind = OpensScroll
 	}
-	return name
+	if decoded, err := url.PathUnescape(req.index); err == nil {
+		req.index = decoded
+	}
+	return req
+}
+
+// countShards reads a number, or the slow log's {total:6, successful:6, skipped:4, failed:0}.
+// What is unknown is 0.
+func countShards(text string) (total int, searched uint16) {
+	number := func(text string) int {
+		text, _, _ = strings.Cut(text, ",")
+		n, _ := strconv.Atoi(strings.TrimSuffix(text, ".0"))
+		return max(0, n)
+	}
+	total = number(strings.TrimPrefix(text, "{total:"))
+	skipped := 0
+	if _, rest, found := strings.Cut(text, "skipped:"); found {
+		skipped = number(rest)
+	}
+	return total, uint16(min(total, max(1, total-skipped), math.MaxUint16))
 }
 
 func indexList(text string) string {
@@ -161,19 +183,19 @@ func indexList(text string) string {
 	return strings.Join(splitList(text, ",; "), ",")
 }
 
-func (r *reader) roleList(text string) string {
-	text = r.intern(text)
-	if r.verbatim || text == "" {
-		return text
+func (r *reader) roleList(text string) Name {
+	name := r.names.Of(text)
+	if r.verbatim || name == 0 {
+		return name
 	}
-	list, known := r.roles[text]
+	list, known := r.roles[name]
 	if !known {
 		separators := ",;|"
 		if !strings.ContainsAny(text, separators+"[") {
 			separators = " "
 		}
-		list = strings.Join(splitList(text, separators), ";")
-		r.roles[text] = list
+		list = r.names.Of(strings.Join(splitList(r.names.Text(name), separators), ";"))
+		r.roles[name] = list
 	}
 	return list
 }

@@ -1,0 +1,79 @@
+package searchlog_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/internal/searchlog"
+)
+
+func TestKindsAnd429sInEachFormat(t *testing.T) {
+	requests := []struct {
+		method, path, query string
+		status              int
+		kind                searchlog.Kind
+	}{
+		{"GET", "/a/_search", "q=scroll=1", 200, searchlog.Plain},
+		{"POST", "/a/_search", "size=9&scroll=1m", 200, searchlog.OpensScroll},
+		{"POST", "/_search/scroll", "scroll=1m", 429, searchlog.ScrollPage},
+		{"GET", "/_search/scroll/FGlu_Y2x1", "", 200, searchlog.ScrollPage},
+		{"POST", "/a/_msearch/template", "", 429, searchlog.MultiSearch},
+		{"DELETE", "/_search/scroll", "", 200, 0},
+	}
+	for _, layout := range []string{
+		`192.0.2.1 - ann [17/Mar/2026:09:00:0%d +0000] "%s %s?%s HTTP/1.1" %d 5 "-" "curl" 0.000`,
+		`{"time":"2026-03-17T09:00:0%dZ","method":"%s","path":"%s","request_query":"%s","status":%d,"request_time":0}`,
+		`%d,%s,%s,%s,%d,0`,
+	} {
+		text := ""
+		if layout[0] == '%' {
+			text = "time,method,path,args,status_code,took\n"
+		}
+		for i, r := range requests {
+			text += fmt.Sprintf(layout+"\n", i, r.method, r.path, r.query, r.status)
+		}
+		log := read(t, text, searchlog.Options{})
+		require.Len(t, log.Searches, len(requests)-1, text)
+		for i, s := range log.Searches {
+			throttled := requests[i].status == 429
+			require.Equal(t, []any{requests[i].kind, throttled, throttled}, []any{s.Kind, s.Status429, s.Duration == searchlog.Unknown}, "search %d of\n%s", i, text)
+		}
+	}
+}
+
+func TestAuditLogHasScrollPages(t *testing.T) {
+	for _, category := range []string{"GRANTED_PRIVILEGES", "REQUEST_AUDIT"} {
+		text := ""
+		for i, action := range []string{"search", "scroll", "scroll/clear", "msearch", "search[phase/query/scroll]"} {
+			text += fmt.Sprintf(`{"@timestamp":"2026-03-17T09:00:0%dZ","audit_category":%q,"audit_request_privilege":"indices:data/read/%s"}`+"\n", i, category, action)
+		}
+		s := read(t, text, searchlog.Options{}).Searches
+		require.Len(t, s, 2)
+		require.Equal(t, []searchlog.Kind{searchlog.Plain, searchlog.ScrollPage}, []searchlog.Kind{s[0].Kind, s[1].Kind})
+	}
+}
+
+func TestSkippedShardsDoNotCount(t *testing.T) {
+	for _, name := range []string{"slowlog.log", "slowlog.json"} {
+		for skipped, want := range []uint16{3, 2, 1, 1} { // OpenSearch always searches one
+			log := read(t, strings.ReplaceAll(sample(t, name), "skipped:0", fmt.Sprint("skipped:", skipped)), searchlog.Options{})
+			require.Equal(t, want, log.Searches[0].Shards, name)
+			require.Equal(t, 3, log.Shards["orders"], name)
+		}
+	}
+}
+
+func TestTruncatedExport(t *testing.T) {
+	hits := `[{"_source":` + strings.ReplaceAll(strings.TrimSpace(sample(t, "audit.jsonl")), "\n", `},{"_source":`) + "}]"
+	n := strings.Count(hits, "_source")
+	for total, want := range map[string]bool{
+		fmt.Sprint(n): false, "500": true, `{"value":500,"relation":"eq"}`: true,
+		fmt.Sprintf(`{"value":%d,"relation":"eq"}`, n): false, fmt.Sprintf(`{"value":%d,"relation":"gte"}`, n): true,
+	} {
+		export := read(t, `{"hits":{"total":`+total+`,"hits":`+hits+"}}", searchlog.Options{}).Export
+		require.Equal(t, []any{n, want}, []any{export.Hits, export.Truncated()}, total)
+	}
+}
