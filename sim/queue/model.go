@@ -39,7 +39,8 @@ type model struct {
 func Run(f *scenario.File, seed uint64) (*result.Result, error) { return RunWithout("", f, seed) }
 
 // RunWithout is [Run] while a data node or coordinator is down: its clients are spread over the
-// other nodes of their load, and its shards are searched on their replicas, or are missing.
+// other nodes of their load, or all move to one node if they are pinned. Its shards are searched
+// on their replicas, or are missing.
 func RunWithout(down string, f *scenario.File, seed uint64) (*result.Result, error) {
 	return RunContext(context.Background(), down, f, seed)
 }

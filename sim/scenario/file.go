@@ -244,7 +244,7 @@ type Via struct {
 	Weights map[string]float64 `yaml:",map"`
 }
 
-// Retry is a client's retry policy. A retry goes to the next node of via.
+// Retry is a client's retry policy. A retry goes to the next node of via. A client that is pinned, by a node's name or by trace, keeps its node, and moves to one other node only after status 0.
 type Retry struct {
 	// Attempts is the maximum number of attempts, including the first.
 	Attempts int `yaml:"attempts" jsonschema:"required,minimum=2,maximum=1000000"`

@@ -15,6 +15,7 @@ type balancer struct {
 	nodes  []string
 	upTo   []float64 // cumulative weights of the nodes; nil: equal weights
 	random bool
+	pinned bool              // a client keeps its node when it retries
 	traced []scenario.Traced // if they name their nodes
 	seed   splitmix.Stream
 }
@@ -29,10 +30,10 @@ func newBalancer(v *scenario.Via, all []string, rows []scenario.Traced, seed spl
 		for i := range rows {
 			named[rows[i].Node] = true
 		}
-		b.traced = rows
+		b.traced, b.pinned = rows, true
 		b.chooseAmong(func(name string) bool { return named[name] })
 	case v.Word != "" && v.Word != "random" && v.Word != scenario.All:
-		b.nodes = []string{v.Word}
+		b.nodes, b.pinned = []string{v.Word}, true
 	case len(v.Nodes) > 0:
 		b.nodes = v.Nodes
 	case len(v.Weights) > 0:
@@ -75,5 +76,36 @@ func (b *balancer) first(number uint64) int {
 	return min(sort.Search(len(b.upTo), func(i int) bool { return share < b.upTo[i] }), len(b.nodes)-1)
 }
 
-// next returns the index of the node for a retry: each goes to the next node.
-func (b *balancer) next(first, retries int) int { return (first + retries) % len(b.nodes) }
+// node returns the node for a request after some retries. Each goes to the next node, unless
+// the client is pinned.
+func (b *balancer) node(number uint64, retries int) string {
+	if b.pinned {
+		retries = 0
+	}
+	return b.nodes[(b.first(number)+retries)%len(b.nodes)]
+}
+
+// Failover returns the node to which a client that is pinned to home has moved after some nodes,
+// home being the first, were down. It tries the nodes of its cluster that follow home: those with
+// the same role first, and dedicated cluster managers last. All clients of a node move together.
+func Failover(f *scenario.File, home string, down int) string {
+	nodes := f.NodeNames()
+	for _, r := range f.Remotes {
+		if r.Alias == f.RemoteOf(home) {
+			nodes = r.NodeNames()
+		}
+	}
+	rank := func(name string) int {
+		switch scenario.RoleOf(name) {
+		case cluster.Manager:
+			return 2
+		case scenario.RoleOf(home):
+			return 0
+		}
+		return 1
+	}
+	i := slices.Index(nodes, home)
+	nodes = slices.Concat(nodes[i:], nodes[:i])
+	slices.SortStableFunc(nodes[1:], func(a, b string) int { return rank(a) - rank(b) })
+	return nodes[down%len(nodes)]
+}

@@ -26,6 +26,8 @@ type Plan struct {
 	number uint64
 
 	latency scenario.Range // between clients and nodes
+
+	down, standby string // see [Plan.Avoid]
 }
 
 // Planned is a search of a plan.
@@ -55,18 +57,19 @@ func NewPlan(f *scenario.File, spec *scenario.Load, seed uint64) *Plan {
 	return p
 }
 
-// Avoid takes a node out of those that get the searches, as a load balancer does. If it was
-// the only one, all others get them. It is called before the plan is used.
+// Avoid takes a node out of those that get the searches, as a load balancer does. Clients that
+// are pinned to it, or know no other, all move to one node. It is called before the plan is used.
 func (p *Plan) Avoid(node string) {
 	if !slices.Contains(p.via.nodes, node) {
+		return
+	}
+	if p.via.pinned || len(p.via.nodes) == 1 {
+		p.down, p.standby = node, Failover(p.file, node, 1)
 		return
 	}
 	is := func(name string) bool { return name == node }
 	via := scenario.Via{Word: p.spec.Via.Word, Nodes: slices.DeleteFunc(slices.Clone(p.spec.Via.Nodes), is), Weights: maps.Clone(p.spec.Via.Weights)}
 	delete(via.Weights, node)
-	if is(via.Word) {
-		via.Word = scenario.All
-	}
 	p.via = newBalancer(&via, slices.DeleteFunc(p.file.NodeNames(), is), p.rows, p.via.seed)
 }
 
@@ -174,7 +177,10 @@ func (s *Planned) Sender() string {
 
 // Node returns the node for an attempt of a search. Attempts count from 1.
 func (p *Plan) Node(number uint64, attempt int) string {
-	return p.via.nodes[p.via.next(p.via.first(number), attempt-1)]
+	if node := p.via.node(number, attempt-1); node != p.down {
+		return node
+	}
+	return p.standby
 }
 
 // Again reports whether the client retries after an attempt with this status.

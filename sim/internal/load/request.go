@@ -19,6 +19,7 @@ type Request struct {
 	plan *Plan
 	sent time.Duration
 	back time.Duration // how long the response to the attempt travels
+	down int           // attempts that got no response
 }
 
 // Response is how an attempt ended on its node.
@@ -55,8 +56,11 @@ func (r *Request) EndAttempt(now time.Duration, response Response) (retry bool) 
 		wait, there, back := r.plan.Trip(r.Number, r.Attempts+1)
 		r.Arrives = now + r.back + wait + there
 		r.back = back
-		if response.Status == http.StatusTooManyRequests {
+		switch response.Status {
+		case http.StatusTooManyRequests:
 			r.Retried429++
+		case 0:
+			r.down++
 		}
 		return true
 	}
@@ -64,8 +68,14 @@ func (r *Request) EndAttempt(now time.Duration, response Response) (retry bool) 
 	return false
 }
 
-// Node returns the node of the current attempt.
-func (r *Request) Node() string { return r.plan.Node(r.Number, r.Attempts) }
+// Node returns the node of the current attempt. A pinned client leaves a node only if it is down.
+func (r *Request) Node() string {
+	node := r.plan.Node(r.Number, r.Attempts)
+	if r.down > 0 && r.plan.via.pinned {
+		return Failover(r.plan.file, node, r.down)
+	}
+	return node
+}
 
 // ID returns the name of the current attempt, from which data nodes derive its service times.
 func (r *Request) ID() string {
