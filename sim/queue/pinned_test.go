@@ -25,7 +25,7 @@ func TestPinnedClientsUseOneNode(t *testing.T) {
 			require.NoError(t, os.WriteFile(path, []byte(`
 cluster: {managers: 1, data: 3, indices: {logs: {shards: 1, replicas: 2, takes: 1s}}}
 groups: {g: {node_limit: 2}}
-load: {l: {group: g, index: logs, from: 20s, retry: {attempts: 4, wait: 50ms, statuses: [0, 429]}, `+arrivals+`}}
+load: {l: {group: g, from: 20s, retry: {attempts: 4, wait: 50ms, statuses: [0, 429]}, `+arrivals+`}}
 steps: `+steps), 0o600))
 			f, err := scenario.Read(path)
 			require.NoError(t, err)

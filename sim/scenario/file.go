@@ -230,7 +230,7 @@ type Load struct {
 	MinimizeRoundTrips *bool `yaml:"ccs_minimize_roundtrips"`
 	// CancelAfter is how long the client waits before it cancels a search. Default: no limit.
 	CancelAfter Duration `yaml:"cancel_after"`
-	// Retry is the client's retry policy.
+	// Retry is the client's retry policy. A retry goes to the next node of via, unless via pins the client with a node's name or trace. A pinned client moves only when it retries status 0.
 	Retry *Retry `yaml:"retry"`
 	// AllowNoEffect says that the load is meant to send nothing, or to lack the user or role that its group's limit needs, so it gets no warning.
 	AllowNoEffect bool `yaml:"allow_no_effect"`
@@ -244,7 +244,7 @@ type Via struct {
 	Weights map[string]float64 `yaml:",map"`
 }
 
-// Retry is a client's retry policy. A retry goes to the next node of via. A client that is pinned, by a node's name or by trace, keeps its node, and moves to one other node only after status 0.
+// Retry is a client's retry policy.
 type Retry struct {
 	// Attempts is the maximum number of attempts, including the first.
 	Attempts int `yaml:"attempts" jsonschema:"required,minimum=2,maximum=1000000"`
