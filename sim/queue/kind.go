@@ -20,7 +20,8 @@ import (
 
 // kind is what a coordinator does for the searches of an index in a group.
 type kind struct {
-	group       string      // ID
+	group       string // ID
+	groupName   string
 	clients     *load.Tally // of the group
 	status      int         // of a search that fails without asking for shards, or 0
 	shards      []*shard
@@ -71,7 +72,7 @@ func (m *model) kindOf(ctx context.Context, spec *scenario.Load, s *load.Request
 	}
 	k.timeout, k.cancelAfter, k.concurrency = coordinator.LimitsOf(&request, m.state.Group(k.group), m.state)
 	if g := m.state.Group(k.group); g != nil {
-		k.clients = m.groups.of(g.Name)
+		k.groupName, k.clients = g.Name, m.groups.of(g.Name)
 		k.shared = g.Throttling != nil && g.Throttling.SharedLimit != nil
 	}
 	held := map[string]int{}

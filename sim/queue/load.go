@@ -121,6 +121,9 @@ func (r *request) end() {
 	for _, t := range r.sender.tallies {
 		load.CountEnd(t, &r.Request)
 	}
+	if r.observer != nil {
+		r.observer(r.spec.Name, r.kind.groupName, &r.Request)
+	}
 	if s, at, ok := r.Successor(r.now); ok {
 		r.after(at-r.now, action(func() { r.send(s) }))
 	}

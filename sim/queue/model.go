@@ -32,7 +32,8 @@ type model struct {
 	last   time.Duration            // when the last search ended
 	sleep  func(time.Duration) bool // of the running [model.coroutine]
 
-	hasReplicas bool // some index has; then the searches of all indices inform replica selection
+	observer    load.Observer // may be nil
+	hasReplicas bool          // some index has; then the searches of all indices inform replica selection
 }
 
 // Run simulates the loads of a file. Its steps, expectations and seed are not used.
@@ -53,7 +54,7 @@ func RunContext(ctx context.Context, down string, f *scenario.File, seed uint64)
 	m := &model{
 		down: down,
 		file: f.Filled(), ids: player.NewIDs(seed), nodes: map[string]*node{}, users: tallies{}, groups: tallies{},
-		random: rand.New(rand.NewPCG(seed, 0)), tagger: f.Tagger(),
+		random: rand.New(rand.NewPCG(seed, 0)), tagger: f.Tagger(), observer: load.ObserverIn(ctx),
 	}
 	if err := m.build(seed); err != nil {
 		return nil, err

@@ -1,14 +1,13 @@
 package survey
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/wlmsim/wlmsim/sim/internal/searchlog"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -63,7 +62,7 @@ func pseudonymize(rows []scenario.Traced, rules []scenario.Rule) {
 		userPatterns = append(userPatterns, r.Users...)
 		rolePatterns = append(rolePatterns, r.Roles...)
 	}
-	users := newPseudonyms("user", userPatterns, hashToken)
+	users := newPseudonyms("user", userPatterns, searchlog.UserToken)
 	roles := newPseudonyms("role", rolePatterns, rankTokens(rows, rolePatterns))
 	for _, r := range rules {
 		users.renamePatterns(r.Users)
@@ -75,12 +74,6 @@ func pseudonymize(rows []scenario.Traced, rules []scenario.Rule) {
 			rows[i].Roles[j] = roles.name(role)
 		}
 	}
-}
-
-// hashToken is the same for a user in every import.
-func hashToken(name string) string {
-	hash := sha256.Sum256([]byte("user " + name))
-	return hex.EncodeToString(hash[:5])
 }
 
 // rankTokens numbers roles in sort order, since a search is charged to its first role.
