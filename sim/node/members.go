@@ -48,10 +48,11 @@ func (n *Node) hasLeftoverPermits(state *cluster.State) bool {
 	return !state.Shared() && len(n.throttle.Granted()) > 0
 }
 
-// deliverState hands a committed state to the applier. A lagging owner can hear of a restart
-// before it learns that the last shared limit is gone, so manageMembers must look again.
+// deliverState hands a committed state to the applier. It wakes manageMembers, which may have seen
+// a restart before this state: a new leader before it applied the first shared limit, or a lagging
+// owner before it learned that the last one is gone.
 func (n *Node) deliverState(next *cluster.State) error {
-	if n.hasLeftoverPermits(next) {
+	if next.Shared() || n.hasLeftoverPermits(next) {
 		n.changed.fire()
 	}
 	return n.applier.Enqueue(next)

@@ -65,9 +65,6 @@ func (n *Node) lead(ctx context.Context, p proposal) (*rest.Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if state.Shared() {
-		n.changed.fire() // the first shared limit needs to know who has left or restarted
-	}
 	result := &rest.Result{Version: state.Version(), Acknowledged: n.awaitApplied(ctx, state)}
 	switch c := c.(type) {
 	case *cluster.CreateGroup:

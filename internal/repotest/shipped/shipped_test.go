@@ -126,6 +126,7 @@ var breaking = map[string]string{
 	"remote/skip-unavailable-hides-a-429.yaml":                      "remotes.far.groups.guests.node_limit=2",
 	"remote/a-principal-stays-in-its-cluster.yaml":                  "groups.analytics={}",
 	"regression/a-lagging-owner-keeps-a-leftover-permit.yaml":       "steps.5.at=5s",
+	"regression/a-restart-misses-a-shared-limit.yaml":               "steps.3.for=1m",
 	"load/a-full-pool-ends-a-scroll.yaml":                           "cluster.queue=2",
 	"load/a-distant-node-is-not-silent.yaml":                        "steps.1={at: 2s, link: [m1, d1], loss: 1, for: 2s}",
 	"3.10/a-serial-multi-search-does-not-overtake-its-release.yaml": "steps.serial.max_concurrent=2",

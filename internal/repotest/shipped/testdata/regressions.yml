@@ -67,6 +67,8 @@ regressions:
     cause: restarts were tracked only while a shared limit existed
   - file: a-lagging-owner-keeps-a-leftover-permit
     cause: the owner heard of the restart before the update
+  - file: a-restart-misses-a-shared-limit
+    cause: the new leader saw the restarts before it had applied its log
 
 # Switch values that differ from profile reviewed and are not bugs.
 variants:
