@@ -1,5 +1,5 @@
 about: A deposed leader never serves a stale read, even before it learns of its successor.
-cluster: {data: 1, latency: 1ms}
+cluster: {data: 1, latency: 1us}   # so that the link catches no heartbeat in flight, which would delay the transfer
 steps:
   - {at: 1s, lead: m1}
   - {at: 5s, lead: m2}
