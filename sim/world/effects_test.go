@@ -103,8 +103,9 @@ func TestStepWithoutEffectWarns(t *testing.T) {
 		"end of a finished search":    {[]string{search, "at: 4s, end: a"}, "", "5: end a had no effect"},
 		"end of a search":             {[]string{search + ", takes: 5s", "at: 4s, end: a"}, "", ""},
 		"end of no links":             {[]string{"at: 1s, end: all links"}, "", "4: .* nothing to end"},
-		"leave and clock":             {[]string{"at: 1s, leave: d1", "at: 1s, clock: m1, by: 1h"}, "", ""},
-		"clock set twice":             {[]string{"at: 1s, clock: m1, by: 1h", "at: 2s, clock: m1, by: 1h"}, "", "5: .* already had"},
+		"leave and clock":             {[]string{"at: 1s, leave: d1", "at: 0s, clock: m1, by: 1h", write + ", via: m1", "at: 5s, clock: m1, by: 0s"}, "", ""},
+		"clock that nothing reads":    {[]string{"at: 1s, clock: d1, by: 1h"}, "", "4: clock d1 had no effect: .* no timestamp"},
+		"clock set twice":             {[]string{"at: 1s, clock: m1, by: 1h", "at: 2s, clock: m1, by: 1h", "at: 3s, put_group: g, via: m1"}, "", "5: .* already had"},
 		"no user":                     {[]string{write + ", by: username", search}, "", `4: the limit of group "g" throttles nothing`},
 		"no role":                     {[]string{write + ", by: role", search + ", user: u"}, "", "4: .* it is per role"},
 		"one user":                    {[]string{write + ", by: username", search, "at: 3s, search: b, group: g, user: u"}, "", ""},
@@ -173,7 +174,8 @@ func TestBodyStepsRecordEffects(t *testing.T) {
 func TestLiveStepsRecordEffects(t *testing.T) {
 	r, err := world.RunLive(context.Background(), withSteps(t, []string{
 		"at: 0s, delay: datanode.answer, node: m1", "at: 0s, link: [[m1, d1], rest], loss: 1", "at: 0s, link: [m1, d1], latency: 1ms", "at: 0s, search: a",
+		"after: a, crash: d1, id: down", "after: a, link: [m1, d1], loss: 1, id: cut", "after: a, search: b, via: m1, timeout: 50ms", "after: b, end: cut", "after: cut, end: down",
 	}, ""), world.Options{})
 	require.NoError(t, err)
-	require.Regexp(t, "^4: .* nothing reached.*\n5: .* rest is empty.*\n$", warningsOf(r))
+	require.Regexp(t, "^4: .* nothing reached.*\n5: .* rest is empty.*\n9: .* no message crossed.*\n$", warningsOf(r))
 }

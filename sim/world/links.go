@@ -22,13 +22,11 @@ func (w *world) link(l *scenario.Link, effect *player.Effect) error {
 	one := &linkFault{links: linksBetween(sides, l.OneWay), faults: w.linkFaults(&l.Network), own: l.Network, effect: effect, outage: w.outage}
 	if len(one.links) == 0 {
 		effect.Miss("rest is empty, since every node is on another side")
-	} else if w.live != nil {
-		effect.Hit() // messages on sockets are not counted
 	} else {
 		effect.Miss("no message crossed these links between running nodes while it was in force, or other faults overrode it")
 	}
 	if w.live != nil {
-		w.live.network.link(l, sides)
+		w.live.network.link(l, sides, effect)
 		return nil
 	}
 	text, heal := "link "+one.faults.String(), func() {}

@@ -24,7 +24,12 @@ type socketNetwork struct {
 
 	mu        sync.Mutex
 	endpoints []endpoint // of all incarnations, oldest first
-	faults    []*livenet.Fault
+	faults    []socketFault
+}
+
+type socketFault struct {
+	*livenet.Fault
+	effect *player.Effect
 }
 
 // endpoint has the sockets of an incarnation.
@@ -51,12 +56,17 @@ func (n *socketNetwork) endpointOf(m *member) endpoint {
 	return n.newest(func(e endpoint) bool { return e.member == m })
 }
 
+func (n *socketNetwork) endpointAt(address string) endpoint {
+	return n.newest(func(e endpoint) bool { return e.Raft == address || e.Gossip == address })
+}
+
 // listen opens the sockets of an incarnation.
 func (n *socketNetwork) listen(c *node.Config, l *incarnation) (err error) {
 	e := endpoint{member: l.m, moves: l.m.moves.Load(), host: livenet.NewHost(nil)}
 	e.host.Tap = func(peer string, incoming, datagram bool) func([]byte) {
 		return n.tap(l.m.name, peer, incoming, datagram)
 	}
+	e.host.Sent = func(peer string, incoming bool) { n.hitFaults(l.m, peer, incoming) }
 	if previous := n.endpointOf(l.m); previous.moves == e.moves {
 		e.Addresses = previous.Addresses
 	}
@@ -76,7 +86,7 @@ func (n *socketNetwork) listen(c *node.Config, l *incarnation) (err error) {
 func (n *socketNetwork) tap(self, peer string, incoming, datagram bool) func([]byte) {
 	address, _ := netip.ParseAddrPort(peer) // only for a message
 	flow := netsim.Flow{From: self, To: peer, ToPort: int(address.Port())}
-	if e := n.newest(func(e endpoint) bool { return e.Raft == peer || e.Gossip == peer }); e.member != nil {
+	if e := n.endpointAt(peer); e.member != nil {
 		flow.To = e.member.name
 	}
 	if incoming {
@@ -88,12 +98,32 @@ func (n *socketNetwork) tap(self, peer string, incoming, datagram bool) func([]b
 	return n.w.search.Stream(flow)
 }
 
+// hitFaults records a message between running nodes in the faults that decide its path.
+func (n *socketNetwork) hitFaults(self *member, peer string, incoming bool) {
+	from, to := self, n.endpointAt(peer).member
+	if to == nil || to.current.Load() == nil || from.current.Load() == nil {
+		return
+	}
+	if incoming {
+		from, to = to, from
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	overridden := false
+	for _, f := range slices.Backward(n.faults) {
+		if f.Affects(from.name, to.name) && (f.Blocked || !overridden) {
+			f.effect.Hit()
+			overridden = true
+		}
+	}
+}
+
 // link plays the step link.
-func (n *socketNetwork) link(l *scenario.Link, sides [][]string) {
+func (n *socketNetwork) link(l *scenario.Link, sides [][]string, effect *player.Effect) {
 	fault := &livenet.Fault{Sides: sides, OneWay: l.OneWay, Path: pathWith(cmp.Or(l.Latency, n.w.file.Cluster.Latency))}
 	fault.Blocked = l.Loss == 1
-	n.change(func() { n.faults = append(n.faults, fault) })
-	remove := func() { n.faults = slices.DeleteFunc(n.faults, func(f *livenet.Fault) bool { return f == fault }) }
+	n.change(func() { n.faults = append(n.faults, socketFault{fault, effect}) })
+	remove := func() { n.faults = slices.DeleteFunc(n.faults, func(f socketFault) bool { return f.Fault == fault }) }
 	n.w.StartFault(&player.Fault{Text: fault.String(), Type: linkType(&l.Network, sides...), Link: true, End: func() { n.change(remove) }}, &l.Lasting)
 }
 
@@ -112,7 +142,10 @@ func (n *socketNetwork) change(edit func()) {
 		addresses[e.member.name] = append(addresses[e.member.name], e.Raft, e.Gossip)
 		usual.Sides = append(usual.Sides, []string{e.member.name})
 	}
-	faults := append([]*livenet.Fault{usual}, n.faults...)
+	faults := []*livenet.Fault{usual}
+	for _, f := range n.faults {
+		faults = append(faults, f.Fault)
+	}
 	for _, e := range n.endpoints {
 		e.host.SetLinks(livenet.LinksOf(e.member.name, addresses, faults))
 	}

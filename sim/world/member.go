@@ -11,7 +11,6 @@ import (
 	"strconv"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/gossip"
@@ -45,7 +44,7 @@ type member struct {
 	gate  gate
 	disk  *diskFault
 	seed  splitmix.Stream
-	clock atomic.Int64 // offset of its wall clock in nanoseconds
+	clock wallClock
 	away  atomic.Bool  // it is not expected in the cluster: it left or was not admitted
 	moves atomic.Int32 // number of address changes
 
@@ -152,7 +151,7 @@ func (m *member) config(l *incarnation) (node.Config, error) {
 		Name: m.name, ID: m.id, Roles: m.roles, Switches: w.switches, Store: m.store,
 		Settings: w.settings(), Found: m.founder && m.incarnations == 0, Seed: seed.Named("ids").Seed(),
 		DataNode: datanode.Config{Processors: w.file.Cluster.Processors, Workers: w.file.Cluster.Workers, Queue: w.file.Cluster.Queue, Seed: ServiceSeed(w.runSeed)},
-		Now:      func() time.Time { return time.Now().Add(time.Duration(m.clock.Load())) },
+		Now:      m.clock.now,
 		Hooks:    w.hooks(l), Holds: w.delayed, CountFault: w.countFault(m.name),
 		REST: rest.Config{Roles: w.roles, Documents: w.documents}, Front: l.wrap, Log: check.PanicLog(w.options.Log, func(what string) {
 			w.event(history.Event{Kind: history.Panicked, Node: m.name, Incarnation: l.number, Detail: what})

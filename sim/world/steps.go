@@ -46,19 +46,6 @@ func (w *world) Inject(a *scenario.Action) error {
 	return nil
 }
 
-func (w *world) setClock(c *scenario.Clock, effect *player.Effect) error {
-	members, err := w.resolve(c.Node)
-	if err != nil {
-		return err
-	}
-	if members[0].clock.Swap(int64(c.By)) == int64(c.By) {
-		effect.Miss("the clock already had that offset")
-	} else {
-		effect.Hit()
-	}
-	return nil
-}
-
 // crash kills nodes and restarts them later. Nodes that are down are left alone.
 func (w *world) crash(c *scenario.Crash, effect *player.Effect) error {
 	members, err := w.resolve(c.Node)

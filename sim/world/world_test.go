@@ -11,7 +11,10 @@ import (
 	"github.com/wlmsim/wlmsim/sim/world"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+// After a live run, a memberlist probe can wait for its timeout, which is longer than goleak waits.
+func TestMain(m *testing.M) {
+	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"))
+}
 
 // run runs a valid file.
 func run(t testing.TB, text string, options ...func(*world.Options)) *result.Result {

@@ -14,6 +14,8 @@ type Host struct {
 	// Tap, if set, is called for each direction of a dialed connection and for each datagram.
 	// The function that it returns receives the bytes. Set it before the first use.
 	Tap func(peer string, incoming, datagram bool) func([]byte)
+	// Sent, if set, is called for each dial, datagram and piece of a stream, even if a partition stops it.
+	Sent func(peer string, incoming bool)
 
 	ctx    context.Context // ends with Close
 	cancel context.CancelFunc
@@ -55,10 +57,16 @@ func (h *Host) MaxRoundTrip(peer string) time.Duration {
 	return h.path(peer, outbound).MaxLatency + h.path(peer, inbound).MaxLatency
 }
 
-// arrival returns when a message that is sent now arrives, unless a partition delays it.
-func (h *Host) arrival(peer string, d direction) time.Time {
-	return time.Now().Add(h.path(peer, d).latency())
+// send reports a message and returns its latency.
+func (h *Host) send(peer string, d direction) time.Duration {
+	if h.Sent != nil {
+		h.Sent(peer, d == inbound)
+	}
+	return h.path(peer, d).latency()
 }
+
+// arrival returns when a message that is sent now arrives, unless a partition delays it.
+func (h *Host) arrival(peer string, d direction) time.Time { return time.Now().Add(h.send(peer, d)) }
 
 // awaitArrival waits until a time, and then for as long as the path is partitioned.
 func (h *Host) awaitArrival(ctx context.Context, peer string, d direction, at time.Time) error {

@@ -40,7 +40,8 @@ type Fault struct {
 	Path
 }
 
-func (f *Fault) affects(from, to string) bool {
+// Affects reports whether the fault applies to the messages from one node to another.
+func (f *Fault) Affects(from, to string) bool {
 	sideOf := func(node string) int {
 		return slices.IndexFunc(f.Sides, func(side []string) bool { return slices.Contains(side, node) })
 	}
@@ -67,7 +68,7 @@ func LinksOf(node string, addresses map[string][]string, faults []*Fault) Links 
 func pathOf(from, to string, faults []*Fault) (p Path) {
 	for _, f := range faults {
 		switch {
-		case !f.affects(from, to):
+		case !f.Affects(from, to):
 		case f.Blocked:
 			p.Blocked = true
 		default:

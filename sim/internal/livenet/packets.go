@@ -16,7 +16,7 @@ type faultyPackets struct {
 
 func (p faultyPackets) WriteTo(b []byte, to net.Addr) (int, error) {
 	p.host.tap(to.String(), outbound, true)(b)
-	latency := p.host.path(to.String(), outbound).latency()
+	latency := p.host.send(to.String(), outbound)
 	if latency == 0 {
 		return p.writeUnlessBlocked(b, to)
 	}
