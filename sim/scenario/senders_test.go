@@ -22,6 +22,11 @@ func TestWarningsAboutWhatMatchesNothing(t *testing.T) {
 	}
 }
 
+func TestEveryBesideRateWarns(t *testing.T) {
+	require.ErrorContains(t, parse(t, "load: {a: {burst: 2, rate: 1/s, every: 1s, for: 5s}}").Warnings(), "load.a.every is ignored")
+	require.Empty(t, parse(t, "load: {a: {burst: 2, every: 1s, for: 5s}}").Warnings())
+}
+
 func TestAliasesNeedDeclaredIndices(t *testing.T) {
 	for aliases, want := range map[string]string{"{a: [lgos]}": "unknown index", "{a: []}": "at least one index", "{logs: [logs]}": "same name"} {
 		_, err := scenario.Parse("f.yaml", []byte("cluster: {aliases: "+aliases+"}"))

@@ -9,8 +9,8 @@ import (
 
 // Warnings returns the rules and settings of a valid file that OpenSearch would reject. Those that
 // the file declares are in force nevertheless; a step that sends one gets OpenSearch's 400.
-// It also returns the rules, index patterns and limits that match nothing, and the
-// [Program.Warnings] of its expressions.
+// It also returns the rules, index patterns and limits that match nothing, a key that another
+// overrides, and the [Program.Warnings] of its expressions.
 func (f *File) Warnings() Faults {
 	var warnings Faults
 	if f.origin != nil {
@@ -23,6 +23,11 @@ func (f *File) Warnings() Faults {
 			warnings = append(warnings, f.rejectedUpstream("cluster.settings."+cluster.SettingMaxRules, "setting", err))
 		}
 		state = applyIfValid(state, &cluster.PutSettings{SettingsChange: change})
+	}
+	for _, l := range f.Load {
+		if l.Every > 0 && l.Rate.Count > 0 {
+			warnings = append(warnings, f.Fault("load."+l.Name+".every", "warning: load.%s.every is ignored, because rate sets the time between bursts: remove one", l.Name))
+		}
 	}
 	warnings = append(warnings, f.ruleWarnings(state)...)
 	warnings = append(warnings, f.remoteWarnings()...)

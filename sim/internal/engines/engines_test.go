@@ -69,7 +69,6 @@ explore:
 		{engine: Up, text: run, want: []string{"2: cluster.latency", "3: cluster.loss", "7: steps", "8: expect", "9: under"}},
 		{engine: ExploreNode, text: race, want: []string{"1: cluster.loss", "6: explore.actors.x[0].takes"}},
 		{engine: SimtestRun, text: race, want: []string{"3: explore"}},
-		{engine: Run, text: "load: {a: {burst: 2, rate: 1/s, every: 1s, for: 5s}}", want: []string{"1: load.a.every"}},
 		{engine: Run, text: run, set: []string{"expect=[1 == 2]"}},
 		{engine: Run, text: run, set: []string{"expect=[1 == 2]"}, profile: "reviewed", want: []string{"9: --set expect"}},
 	} {

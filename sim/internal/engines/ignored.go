@@ -40,11 +40,6 @@ func (e Engine) Ignored(f *scenario.File, profile string) (warnings []result.War
 	if race := f.Exploration(); race != f { // a file with version: 1 can have both steps and an exploration
 		warnings = append(warnings, result.Warning{Line: race.Line("explore"), Message: "explore is ignored by " + name + ", so the block was not explored: use wlmsim explore"})
 	}
-	for _, l := range f.Load {
-		if l.Every > 0 && l.Rate.Count > 0 {
-			warn("load."+l.Name+".every", "load.%s.every is ignored, because rate sets the time between bursts: remove one", l.Name)
-		}
-	}
 	if profile = wlm.CanonicalProfile(profile); f.Under[profile] != nil && profile != f.Filled().Profile && assignsExpect(f) {
 		warn("under."+profile, "--set expect is ignored, because under.%s replaces expect: set that instead", profile)
 	}
