@@ -31,7 +31,7 @@ func runReal(ctx context.Context, s streams, f *runFlags, seed *uint64, given *p
 	if err != nil {
 		return err
 	}
-	playable, err := selectPlayable(s, files, build)
+	playable, err := selectPlayable(s, files, build, &f.strict)
 	if err != nil {
 		return err
 	}
@@ -71,8 +71,9 @@ func runReal(ctx context.Context, s streams, f *runFlags, seed *uint64, given *p
 }
 
 // selectPlayable returns the files that a build can play, and names the others with their first
-// obstacle. It fails if none is left, or if the command line names one that cannot be played.
-func selectPlayable(s streams, files []scenarioFile, build *real.Build) (playable []scenarioFile, err error) {
+// obstacle, which counts as a warning. It fails if none is left, or if the command line names one
+// that cannot be played.
+func selectPlayable(s streams, files []scenarioFile, build *real.Build, strict *failOnWarning) (playable []scenarioFile, err error) {
 	named := slices.DeleteFunc(slices.Clone(files), func(f scenarioFile) bool { return !f.named })
 	if bad := countUnplayable(s, named, build.Playable); bad > 0 {
 		return nil, usageError{fmt.Errorf("scenario files that cannot run on OpenSearch %s: %d of %d", build.Version, bad, len(named))}
@@ -80,6 +81,7 @@ func selectPlayable(s streams, files []scenarioFile, build *real.Build) (playabl
 	for _, file := range files {
 		if obstacles, found := errors.AsType[scenario.Faults](build.Playable(file.parsed)); found {
 			fmt.Fprintln(s.err, safetext.Line(fmt.Sprintf("not run      %s:%d: %s", file.path, obstacles[0].Line, obstacles[0].Message)))
+			strict.count(file.path)
 			continue
 		}
 		playable = append(playable, file)

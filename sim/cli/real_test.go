@@ -32,12 +32,13 @@ func TestUnplayableFilesOfADirectoryAreNamedAsNotRun(t *testing.T) {
 	require.NoError(t, os.WriteFile(plain, []byte(steps+"groups: {g: {}}"), 0o666))
 	require.NoError(t, os.WriteFile(limited, []byte(steps+"groups: {g: {node_limit: 1}}"), 0o666))
 	var notes strings.Builder
+	strict := &failOnWarning{enabled: true}
 	selected := func(paths ...string) ([]scenarioFile, error) {
 		s := streams{err: &notes}
 		files, err := readFiles(s, paths, nil, &failOnWarning{})
 		require.NoError(t, err)
 		notes.Reset()
-		return selectPlayable(s, files, &real.Build{Version: "3.9.0"})
+		return selectPlayable(s, files, &real.Build{Version: "3.9.0"}, strict)
 	}
 
 	files, err := selected(dir)
@@ -45,6 +46,7 @@ func TestUnplayableFilesOfADirectoryAreNamedAsNotRun(t *testing.T) {
 	require.Len(t, files, 1)
 	require.Equal(t, plain, files[0].path)
 	require.Equal(t, "not run      "+limited+":2: OpenSearch 3.9.0 does not support search throttling\n", notes.String())
+	require.ErrorContains(t, strict.verdictOf(nil), "scenario files with warnings: 1")
 
 	_, err = selected(plain, limited)
 	require.ErrorContains(t, err, "cannot run on OpenSearch 3.9.0: 1 of 2")
