@@ -114,6 +114,8 @@ func (s *search) run(ctx context.Context) (*Response, error) {
 	if err := s.admit(ctx); err != nil {
 		if rejection, ok := errors.AsType[*wlm.Rejection](err); ok {
 			s.outcome, s.uncounted = throttled, !rejection.Counted
+		} else {
+			s.outcome, err = cancelled, errCancelled(ctx, s.name)
 		}
 		return nil, err
 	}
@@ -253,8 +255,10 @@ func (s *search) checkResources() error {
 // admit acquires a permit if the search needs one. The next page of an expired scroll is
 // admitted like any other, since only the data nodes know that the scroll is gone.
 func (s *search) admit(ctx context.Context) error {
-	ctx = context.WithoutCancel(ctx) // as in OpenSearch, a cancelled search still waits for the bucket's owner
 	t := s.coordinator.config.Throttle
+	if t.Limiter == nil { // a limiter may queue the search, so cancellation has to reach it
+		ctx = context.WithoutCancel(ctx) // as in OpenSearch, a cancelled search still waits for the bucket's owner
+	}
 	if s.request.ScrollID != "" {
 		return t.AdmitPage(ctx, s.state, s.group, s.name, &s.permit)
 	}

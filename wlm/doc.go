@@ -26,7 +26,8 @@
 // its own local bucket, with up to node_limit permits (permits.go). If the group has a
 // shared_limit, a search that gets no local permit requests one from the shared bucket,
 // which one node, the bucket's owner, keeps for the whole cluster. The coordinator's side
-// of that request is in shared.go, and the owner's side in owner.go.
+// of that request is in shared.go, and the owner's side in owner.go. A [Limiter] can
+// take over the decisions on local buckets.
 //
 // Limits on CPU and memory do not use permits; see [Throttle.CheckResources].
 //

@@ -1,11 +1,15 @@
 package wlm
 
-import "github.com/wlmsim/wlmsim/cluster"
+import (
+	"context"
+
+	"github.com/wlmsim/wlmsim/cluster"
+)
 
 // Acquire acquires a permit of a local bucket, as Admit does.
 func (t *Throttle) Acquire(group string, by cluster.Attribute, value string, limit int, p *Permit) bool {
 	key := bucketKey{group, by, value}
-	return t.acquireLocal(&attempt{key: key, hash: key.hash(t.Seed), nodeLimit: limit}, p)
+	return t.acquireLocal(context.Background(), &attempt{key: key, hash: key.hash(t.Seed), nodeLimit: limit}, p)
 }
 
 // LoseFromBucket removes a permit from its bucket although p still holds it. This

@@ -15,6 +15,7 @@ type Config struct {
 	Switches Switches
 	Node     string       // this node's name
 	Owners   Owners       // sends requests for shared permits; nil: shared limits are ignored
+	Limiter  Limiter      // grants this node's permits, whatever the switch acquire says; nil: the built-in ledger does
 	Seed     uint64       // seed of the hash that identifies a bucket in steps; any value will do
 	Probe    *probe.Probe // nil: no steps are reported
 	Log      *slog.Logger // nil: nothing is logged
@@ -59,8 +60,8 @@ func New(c Config) (*Throttle, error) {
 }
 
 // Admit decides whether a search of a group may run. It returns nil if so, and a
-// [*Rejection] if the search is throttled. If ctx ends while Admit waits for the owner
-// of a shared bucket, the error is the cause of ctx.
+// [*Rejection] if the search is throttled. If ctx ends while Admit waits for a [Limiter]
+// or the owner of a shared bucket, the error is the cause of ctx.
 //
 // The group's settings are those of state, the cluster state that the search has
 // read. search identifies it in named steps (see package probe). parent is the permit
@@ -82,9 +83,12 @@ func (t *Throttle) Admit(ctx context.Context, state *cluster.State, groupID, sea
 	}
 
 	// Try this node's bucket first, since that takes no network round trip.
-	if a.nodeLimit > 0 && t.acquireLocal(&a, p) {
+	if a.nodeLimit > 0 && t.acquireLocal(ctx, &a, p) {
 		p.exemptsNested = true
 		return nil
+	}
+	if t.Limiter != nil && ctx.Err() != nil {
+		return context.Cause(ctx) // cancelled while it waited for the limiter
 	}
 
 	// Then try the bucket that all nodes share.

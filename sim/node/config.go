@@ -8,6 +8,7 @@ import (
 	"net"
 	"time"
 
+	"github.com/wlmsim/wlmsim/applier"
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/gossip"
 	"github.com/wlmsim/wlmsim/cluster/probe"
@@ -40,6 +41,12 @@ type GossipNetwork struct {
 type HTTPNetwork struct {
 	Address  string       // host:port for members to show; "" for a node without HTTP
 	Listener net.Listener // nil: the node has no HTTP server
+}
+
+// Plugin is code that a test adds to a node.
+type Plugin struct {
+	Limiter   wlm.Limiter        // nil: the built-in ledger
+	Listeners []applier.Listener // notified after the throttle's own
 }
 
 // Config describes a node and what it runs on.
@@ -82,6 +89,9 @@ type Config struct {
 	REST       rest.Config              // of the HTTP API: Version, QueryGroupAlias, Users, AllowHolds; the node fills in the rest
 	Holds      bool                     // give the node a [probe.Holds], for tests and --allow-holds
 	CountFault func(group string) error // makes the count of a group's rejection fail; see [wlm.Config]
+
+	// Plugin, if set, is called once as the node starts. Close ends ctx after the last search has ended.
+	Plugin func(ctx context.Context) (Plugin, error)
 
 	// Observers, all optional. "Observing a node" in the package documentation says which to use.
 	Hooks   []probe.Hook

@@ -56,8 +56,9 @@ type Node struct {
 
 	ctx         context.Context // ends when the node closes
 	stop        context.CancelFunc
-	work        sync.WaitGroup // goroutines of the node itself
-	connections sync.WaitGroup // of the HTTP server
+	stopPlugin  context.CancelFunc // nil: there is no plugin
+	work        sync.WaitGroup     // goroutines of the node itself
+	connections sync.WaitGroup     // of the HTTP server
 }
 
 // Start starts a node. It returns once the parts run, which is before the node
@@ -111,6 +112,9 @@ func (n *Node) Close() error {
 	if n.coordinator != nil {
 		n.coordinator.Close()
 	}
+	if n.stopPlugin != nil {
+		n.stopPlugin()
+	}
 	if n.replica != nil {
 		errs = append(errs, n.replica.Close())
 	}
@@ -135,7 +139,11 @@ func (n *Node) startSearching() (err error) {
 		hooks = append([]probe.Hook{n.holds}, hooks...)
 	}
 	n.probe = probe.New(c.Name, hooks...)
-	if n.throttle, err = wlm.New(wlm.Config{Switches: c.Switches, Node: c.Name, Owners: owners{n}, Probe: n.probe, Log: n.log, CountFault: c.CountFault}); err != nil {
+	plugin, err := n.startPlugin()
+	if err != nil {
+		return err
+	}
+	if n.throttle, err = wlm.New(wlm.Config{Switches: c.Switches, Node: c.Name, Owners: owners{n}, Limiter: plugin.Limiter, Probe: n.probe, Log: n.log, CountFault: c.CountFault}); err != nil {
 		return err
 	}
 	publication := applier.Config{
@@ -143,6 +151,7 @@ func (n *Node) startSearching() (err error) {
 		Listeners: []applier.Listener{{Name: "wlm", Change: n.clusterChanged}},
 		Gate:      n.beforeApply, Probe: n.probe, Log: n.log,
 	}
+	publication.Listeners = append(publication.Listeners, plugin.Listeners...)
 	if c.Alone != nil {
 		publication.Queue = 100 // an exploration starts thousands of nodes a second
 	}
@@ -159,6 +168,15 @@ func (n *Node) startSearching() (err error) {
 		RoundTrip: peers{n}.roundTrip, SecretContextIDs: c.SecretContextIDs,
 	})
 	return nil
+}
+
+func (n *Node) startPlugin() (Plugin, error) {
+	if n.config.Plugin == nil {
+		return Plugin{}, nil
+	}
+	ctx, stop := context.WithCancel(context.Background())
+	n.stopPlugin = stop
+	return n.config.Plugin(ctx)
 }
 
 func (n *Node) startReplica() error {

@@ -1,0 +1,48 @@
+package wlm
+
+import (
+	"context"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/cluster/probe"
+)
+
+// Limiter decides in place of the built-in ledger whether a search gets a permit of its
+// node. The throttle still chooses the bucket and its limit, tries the shared bucket after a
+// denial, counts throttled searches, and reports the permits in use.
+type Limiter interface {
+	// Acquire reports whether a search gets a permit. limit is the node_limit in the cluster
+	// state that the search has read, and at least 1. A permit may be granted only while the
+	// bucket holds fewer than limit. The throttle calls release once, when the search ends.
+	//
+	// Acquire is called concurrently, on each search's goroutine and under no lock. It may wait,
+	// but must return when ctx ends. A search without a permit is then cancelled, not throttled.
+	Acquire(ctx context.Context, bucket Bucket, limit int) (release func(), ok bool)
+}
+
+// Bucket identifies the searches that share a limit on a node.
+type Bucket struct {
+	Group     string // id
+	By        cluster.Attribute
+	Principal string // user or role; "" for the whole group
+}
+
+// acquireFromLimiter is acquireLocal's algorithm with a [Limiter]. The ledger records a permit
+// after its grant and drops it before its release, so it never counts more than the limiter has granted.
+func (t *Throttle) acquireFromLimiter(ctx context.Context, a *attempt, p *Permit) bool {
+	release, ok := t.Limiter.Acquire(ctx, Bucket{a.key.group, a.key.by, a.key.principal}, a.nodeLimit)
+	l := &t.permits
+	l.mu.Lock()
+	b := l.bucketLocked(a.key)
+	if ok {
+		p.releaseInLimiter = release
+		l.grantLocked(b, a, p)
+	}
+	a.held = b.held
+	l.dropLocked(b)
+	l.mu.Unlock()
+	if ok {
+		t.reportStep(a, probe.Acquired)
+	}
+	return ok
+}
