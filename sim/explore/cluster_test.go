@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/exact"
 	"github.com/wlmsim/wlmsim/sim/explore"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -55,10 +56,18 @@ func TestTheKnownBugIsFoundInAWholeCluster(t *testing.T) {
 	}
 }
 
-// The tests are a normal build, in which a schedule may not lead to the same outcome again.
+// In a normal build, a schedule may not lead to the same outcome again. In the deterministic
+// build it always does, so there is nothing to count.
 func TestAFailureOfAWholeClusterSaysHowOftenItCameBack(t *testing.T) {
 	r := run(t, read(t, wholeLagFile, "expect=[{never: default == 0}]"), explore.Options{Schedules: 3})
-	require.Regexp(t, `forbidden outcome is possible: .*\nreproduced in ([0-9]|10) of 10 replays`, strings.Join(problems(r), "\n"))
+	text := strings.Join(problems(r), "\n")
+	if !exact.Enabled {
+		require.Regexp(t, `forbidden outcome is possible: .*\nreproduced in ([0-9]|10) of 10 replays`, text)
+		return
+	}
+	require.Equal(t, check.Failed, r.Verdict, text)
+	require.Contains(t, text, "forbidden outcome is possible")
+	require.NotContains(t, text, "replay", "neither a count of replays, nor one that diverged")
 }
 
 func TestAScheduleWithAnUnknownThreadListsTheThreadsOfACluster(t *testing.T) {
