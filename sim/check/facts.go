@@ -30,6 +30,7 @@ type Incarnation struct {
 	Stats         []wlm.GroupStats
 	StatsErr      error // set if the stats cannot be read
 	Outcomes      []coordinator.GroupOutcomes
+	IdleBuckets   []IdleBucket // of its [wlm.Limiter], if it has one and ran until the end
 }
 
 // NodeState is the state that a node has published.

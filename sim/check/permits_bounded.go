@@ -25,6 +25,10 @@ import (
 // counted, and the check counts the searches of all nodes.
 type permitsBounded struct {
 	findings
+	// limiter says that a [wlm.Limiter] grants the permits. The throttle counts each one a little
+	// later, possibly after those of searches with a higher limit, so its count proves nothing.
+	limiter bool
+
 	read    map[request]limitRead // of searches that the throttle has not decided on
 	permits map[permit]permitUse
 	buckets map[bucket]*occupancy
@@ -114,7 +118,10 @@ func (c *permitsBounded) Observe(e *history.Event) {
 	use, known := c.permits[p]
 	switch probe.Step(e.Kind) {
 	case probe.Acquired:
-		c.within(e, p)
+		c.exercised = true
+		if !c.limiter {
+			c.within(e, p)
+		}
 		c.admit(e, p, use)
 	case probe.SharedGrant:
 		c.within(e, p)
@@ -275,4 +282,9 @@ func (o *occupancy) limit() int {
 	return most
 }
 
-func (c *permitsBounded) Finish(*Facts) Result { return c.result(c.Name(), "no permit was acquired") }
+func (c *permitsBounded) Finish(f *Facts) Result {
+	for i := range f.Incarnations {
+		c.judgeIdle(&f.Incarnations[i])
+	}
+	return c.result(c.Name(), "no permit was acquired")
+}

@@ -59,6 +59,7 @@ func (c *permitsReturn) Finish(f *Facts) Result {
 	}
 	for i := range f.Incarnations {
 		c.judge(&f.Incarnations[i])
+		c.judgeIdle(&f.Incarnations[i])
 	}
 	return c.result(c.Name(), "no permit was acquired")
 }

@@ -3,9 +3,11 @@ package simtest
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
@@ -26,6 +28,10 @@ type Cluster struct {
 	*world.Cluster
 	t           TB
 	defaultGate bool // the test chose neither a profile nor the switch gate
+	explored    bool // it is the node of [Node]
+
+	searches  atomic.Int64 // number of those that were sent without an ID
+	searchIDs sync.Map
 
 	mu         sync.Mutex
 	transports []*http.Transport
@@ -119,11 +125,24 @@ func (c *Cluster) Ask(request string) scenario.Answer {
 	if id == "" {
 		c.check(errors.New("the step is not a request with an id: " + request))
 	}
-	ctx, cancel := context.WithTimeout(c.Context(), Patience)
-	defer cancel()
+	return common(c.await(id))
+}
+
+// await returns the response to a request. An explored node needs no timeout, which a schedule
+// could fire early: interleave reports a wait without end as a deadlock.
+func (c *Cluster) await(id string) any {
+	c.t.Helper()
+	ctx := c.Context()
+	if !c.explored {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, Patience)
+		defer cancel()
+	}
 	answer, err := c.Await(ctx, id)
-	c.check(err)
-	return common(answer)
+	if err != nil {
+		c.check(fmt.Errorf("wait for the response to %s: %w", id, err))
+	}
+	return answer
 }
 
 // common returns the fields that all responses have.

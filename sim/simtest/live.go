@@ -60,6 +60,9 @@ func Live(t LiveTB, options ...Options) *LiveCluster {
 }
 
 func (c *LiveCluster) start(o Options) error {
+	if o.Plugin != nil {
+		return errors.New("a Plugin needs the invariants of Run or Node: leave it out for Live")
+	}
 	if o.Scenario+o.File == "" {
 		o.Scenario = "cluster: {managers: 1, data: 2}"
 	}

@@ -1,6 +1,7 @@
 package simtest
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/sim/bubble"
 	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/node"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/sim/world"
@@ -69,6 +71,11 @@ type Options struct {
 	Log *slog.Logger
 	// FailOnWarning fails the test if there are warnings, which are otherwise logged.
 	FailOnWarning bool
+
+	// Plugin returns your limiter and listeners for a node; nil: none. It is called at each
+	// start of each node, restarts included, and should create them afresh. ctx ends when the
+	// node stops, after its last search; goroutines of the plugin must end with it.
+	Plugin func(ctx context.Context, node string) Plugin
 }
 
 // Run starts the cluster, calls f on its simulated clock when all nodes are ready, and
@@ -153,6 +160,9 @@ func warnOfResult(t TB, fail bool, r *result.Result) {
 // prepare reads the scenario and the seed.
 func (o *Options) prepare() (*scenario.File, world.Options, error) {
 	wo := world.Options{Profile: o.Profile, Path: o.File, Set: o.Set, Limit: o.Limit, Log: o.Log}
+	if o.Plugin != nil {
+		wo.Plugin = func(ctx context.Context, name string) node.Plugin { return node.Plugin(o.Plugin(ctx, name)) }
+	}
 	if o.Seed != 0 {
 		wo.Seed = &o.Seed
 	}

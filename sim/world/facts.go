@@ -32,5 +32,6 @@ func countersOf(l *incarnation) check.Incarnation {
 	return check.Incarnation{
 		Node: l.m.name, Number: l.number, Running: l.node.Coordinator().Running(), Entries: l.node.Throttle().Entries(),
 		Permits: l.node.Throttle().Permits(), ReleasedAgain: l.node.Throttle().ReleasedAgain(), Stats: stats, StatsErr: err, Outcomes: l.node.Coordinator().Outcomes(),
+		IdleBuckets: l.idleBuckets,
 	}
 }

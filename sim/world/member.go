@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"path/filepath"
 	"slices"
@@ -70,6 +71,18 @@ type incarnation struct {
 	once   sync.Once
 	errs   chan error  // why the node's state stopped, for joined
 	broken atomic.Bool // the node's state has stopped
+
+	panicked    atomic.Bool
+	limiter     *watchedLimiter    // of its plugin, or nil
+	idleBuckets []check.IdleBucket // what the probe of that limiter found
+}
+
+// logger returns the node's logger, which also records the panics that the node recovers from.
+func (l *incarnation) logger() *slog.Logger {
+	return check.PanicLog(l.m.w.options.Log, func(what string) {
+		l.panicked.Store(true)
+		l.m.w.event(history.Event{Kind: history.Panicked, Node: l.m.name, Incarnation: l.number, Detail: what})
+	})
 }
 
 func (l *incarnation) end() { l.once.Do(func() { close(l.gone) }) }
@@ -153,9 +166,7 @@ func (m *member) config(l *incarnation) (node.Config, error) {
 		DataNode: datanode.Config{Processors: w.file.Cluster.Processors, Workers: w.file.Cluster.Workers, Queue: w.file.Cluster.Queue, Seed: ServiceSeed(w.runSeed)},
 		Now:      m.clock.now,
 		Hooks:    w.hooks(l), Holds: w.delayed, CountFault: w.countFault(m.name),
-		REST: rest.Config{Roles: w.roles, Documents: w.documents}, Front: l.wrap, Log: check.PanicLog(w.options.Log, func(what string) {
-			w.event(history.Event{Kind: history.Panicked, Node: m.name, Incarnation: l.number, Detail: what})
-		}),
+		REST: rest.Config{Roles: w.roles, Documents: w.documents}, Front: l.wrap, Log: l.logger(),
 		OnStop: func(err error) {
 			l.broken.Store(true)
 			l.recordFault(history.FaultBegin, history.NodeStalled, "the state of "+m.name+" stops: "+err.Error())
@@ -164,6 +175,9 @@ func (m *member) config(l *incarnation) (node.Config, error) {
 			default: // one reason is enough
 			}
 		},
+	}
+	if w.options.Plugin != nil {
+		c.Plugin = l.plugIn
 	}
 	if w.record.on() {
 		c.Witness = w.record.checks.Witness(m.name, l.number)

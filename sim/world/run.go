@@ -2,6 +2,7 @@ package world
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -48,6 +49,9 @@ type Options struct {
 	Limit time.Duration
 
 	Log *slog.Logger // of the nodes, or nil
+
+	// Plugin, if set, is called at each start of a node; see [node.Config].
+	Plugin func(ctx context.Context, node string) node.Plugin
 }
 
 // Run runs a valid file in its own bubble. It returns an error if the run was not
@@ -177,6 +181,7 @@ func (w *world) execute(r *result.Result) (err error) {
 		return err
 	}
 	took, unsettled := w.finish()
+	w.probeLimiters()
 	w.judge(r, w.facts(took, unsettled))
 	r.SimulatedSeconds = w.Now().Seconds()
 	return nil

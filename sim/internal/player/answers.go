@@ -10,7 +10,7 @@ import (
 type answers struct {
 	mu      sync.Mutex
 	of      map[string]any
-	changed chan struct{} // closed at the next answer; nil if nobody waits
+	awaited map[string]chan struct{} // by id; closed at its answer
 }
 
 // set stores an answer. Without an id it does nothing.
@@ -24,24 +24,27 @@ func (a *answers) set(id string, answer any) {
 		a.of = map[string]any{}
 	}
 	a.of[id] = answer
-	if a.changed != nil {
-		close(a.changed)
-		a.changed = nil
+	if a.awaited[id] != nil {
+		close(a.awaited[id])
+		delete(a.awaited, id)
 	}
 }
 
 // get returns the answer to a request. If there is none yet, it returns a channel that
-// is closed at the next answer.
+// is closed when there is one.
 func (a *answers) get(id string) (answer any, changed <-chan struct{}) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if answer, ok := a.of[id]; ok {
 		return answer, nil
 	}
-	if a.changed == nil {
-		a.changed = make(chan struct{})
+	if a.awaited == nil {
+		a.awaited = map[string]chan struct{}{}
 	}
-	return nil, a.changed
+	if a.awaited[id] == nil {
+		a.awaited[id] = make(chan struct{})
+	}
+	return nil, a.awaited[id]
 }
 
 // Await waits for the answer to a request.

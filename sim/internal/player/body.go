@@ -94,8 +94,12 @@ func (b *bodyRun) errTooLong() error {
 	return fmt.Errorf("the test function has not returned after %v of simulated time", b.limit)
 }
 
-// InDriver runs a function in the driver's goroutine.
+// InDriver runs a function in the driver's goroutine. An explored script has no driver, and its
+// actors start their own requests.
 func (p *Player) InDriver(do func() error) error {
+	if p.script.explored {
+		return do()
+	}
 	j := job{do, make(chan error, 1)}
 	select {
 	case p.jobs <- j:
@@ -116,6 +120,9 @@ func (p *Player) Begin(text string) (id string, err error) {
 		step := &next.Filled().Steps[len(next.Steps)-1]
 		if step.Expect != nil {
 			return errors.New("a Go test checks responses itself: use Holds instead of expect")
+		}
+		if p.script.explored && step.Request() == nil && step.End == nil {
+			return errors.New("a single node takes only requests; faults need a whole cluster: " + text)
 		}
 		p.extended.Store(next)
 		id = step.ID()

@@ -51,6 +51,9 @@ func Compile(f *scenario.File, switches wlm.Switches) (*Script, error) {
 	return s, nil
 }
 
+// SetExplored marks a script without steps whose actors are goroutines of an explored test.
+func (s *Script) SetExplored() { s.explored = true }
+
 // CompileExplore prepares the actions of a file's explore block.
 func CompileExplore(f *scenario.File, switches wlm.Switches) (*Script, error) {
 	s := newScript(f, switches)

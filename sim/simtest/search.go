@@ -1,0 +1,62 @@
+package simtest
+
+import (
+	"errors"
+	"strconv"
+	"time"
+
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// Search is a search request. The zero value searches all indices without a user.
+type Search struct {
+	Group string        // name of the group in the header workloadGroupId; "": the rules assign one
+	User  string        // "": none
+	Index string        // "": all indices
+	Via   string        // node that receives it; "": c1 if there are coordinators, otherwise m1
+	Takes time.Duration // service time on each shard, during which it holds its permit; 0: the index's
+	ID    string        // a unique name, for failures and the filter of a hold; "": search-1, search-2 and so on
+}
+
+// Response is the response to a [Search].
+type Response struct {
+	Status    int           // such as 200, or 429 if it was throttled; 0: it was cancelled, or its node is down
+	ErrorType string        // such as rejected_execution_exception; "" for status 200
+	Reason    string        // the error's message
+	Permit    bool          // it was admitted with a permit
+	Took      time.Duration // simulated time from the request to the response
+}
+
+// PendingSearch is a search that has been sent.
+type PendingSearch struct {
+	c  *Cluster
+	id string
+}
+
+// Search sends a search and does not wait for the response.
+func (c *Cluster) Search(s Search) *PendingSearch {
+	c.t.Helper()
+	if s.ID == "" {
+		s.ID = "search-" + strconv.FormatInt(c.searches.Add(1), 10)
+	}
+	if _, used := c.searchIDs.LoadOrStore(s.ID, true); used {
+		c.check(errors.New("the ID " + s.ID + " is already in use"))
+	}
+	search := scenario.Search{Named: scenario.Named{ID: s.ID, Via: s.Via}, Group: s.Group, User: s.User, Index: s.Index}
+	if s.Takes != 0 {
+		search.Takes = &scenario.ServiceTime{Fixed: scenario.Duration(s.Takes)}
+	}
+	c.check(c.BeginSearch(search))
+	return &PendingSearch{c, s.ID}
+}
+
+// Wait returns the response when it has arrived. In [Run], it ends the test after [Patience].
+func (p *PendingSearch) Wait() Response {
+	p.c.t.Helper()
+	a := p.c.await(p.id).(scenario.SearchAnswer)
+	return Response{Status: a.Status, ErrorType: a.Error.Type, Reason: a.Error.Reason, Permit: a.Permit, Took: a.Took}
+}
+
+// Cancel disconnects the client, so that the node cancels the search. It does nothing if the
+// response has arrived.
+func (p *PendingSearch) Cancel() { p.c.Disconnect(p.id) }
