@@ -51,6 +51,8 @@ type Imported struct {
 	UsersAssumed bool `yaml:"users_assumed"`
 	// DurationsAssumed makes wlmsim size report a range, for service times from a tenth to ten times those of the indices.
 	DurationsAssumed bool `yaml:"durations_assumed"`
+	// Distortions lists what the log lacks or distorts. Unless an entry is corrected or merely possible, wlmsim size reports a lower bound or a range.
+	Distortions []Distortion `yaml:"distortions,block"`
 	// Warnings lists import warnings for wlmsim size to repeat.
 	Warnings []string `yaml:"warnings,block"`
 }

@@ -30,23 +30,34 @@ func (d *Draft) replayDurations(rows []scenario.Traced) {
 			untimed++
 		}
 	}
-	fractions := map[string]float64{}
-	for _, expression := range slices.Sorted(maps.Keys(sums)) {
-		fractions[expression] = d.otherShardsFraction(expression, sums[expression]/counts[expression])
+	type searched struct {
+		expression string
+		shards     uint16 // that were not skipped
 	}
+	fractions, skipping := map[searched]float64{}, 0
 	for i := range rows {
-		if t := &rows[i]; t.Duration > 0 && t.ServiceTime < 0 {
-			t.ServiceTime = time.Duration(fractions[t.Index] * float64(t.Duration)).Truncate(time.Microsecond)
+		t, key := &rows[i], searched{rows[i].Index, d.requests.searches[i].Shards}
+		if t.Duration <= 0 || t.ServiceTime >= 0 {
+			continue
+		}
+		if _, known := fractions[key]; !known {
+			fractions[key] = d.otherShardsFraction(t.Index, float64(key.shards), sums[t.Index]/counts[t.Index])
+		}
+		t.ServiceTime = time.Duration(fractions[key] * float64(t.Duration)).Truncate(time.Microsecond)
+		if key.shards > 0 && int(key.shards) < d.requests.shards[t.Index] {
+			skipping++
 		}
 	}
+	d.distortions.count(scenario.LogSkippedShards, skipping)
 	if untimed > 0 {
 		d.supplyDurations(untimed, logged)
 	}
 }
 
 // otherShardsFraction returns how long the shards besides the slowest work, as a fraction of
-// the search's duration.
-func (d *Draft) otherShardsFraction(expression string, meanDuration float64) float64 {
+// the search's duration. A trace cannot skip shards, so all share the work of those that were
+// not skipped: working, or 0 if that is unknown.
+func (d *Draft) otherShardsFraction(expression string, working, meanDuration float64) float64 {
 	f := &d.File.Cluster
 	var shards, measuredShards, measuredWork float64
 	for _, name := range f.Resolve(expression) {
@@ -60,8 +71,9 @@ func (d *Draft) otherShardsFraction(expression string, meanDuration float64) flo
 	if shards <= 1 {
 		return 1
 	}
+	working = min(cmp.Or(working, shards), shards)
 	const eulerGamma = 0.5772
-	mean := 1 / (math.Log(shards+0.5) + eulerGamma) // of exponential times whose maximum is 1
+	mean := 1 / (math.Log(working+0.5) + eulerGamma) // of exponential times whose maximum is 1
 	if measuredShards > 0 {
 		mean = measuredWork / measuredShards / meanDuration
 		addLine(&d.Fitted, "the slowest shard takes the logged duration; the others are scaled to match the cluster's mean shard time")
@@ -72,7 +84,7 @@ func (d *Draft) otherShardsFraction(expression string, meanDuration float64) flo
 	if shards > shardWindow {
 		rounds = math.Ceil(2 * shards / float64(f.Data) / (shardWindow - 1)) // a node may get twice its share
 	}
-	return min(max(0, (shards*mean-1)/(shards-1)), 1/rounds)
+	return min(max(0, (working*mean-1)/(shards-1)), 1/rounds)
 }
 
 func (d *Draft) supplyDurations(untimed int, logged []time.Duration) {
@@ -91,7 +103,10 @@ func (d *Draft) supplyDurations(untimed int, logged []time.Duration) {
 	if len(unmeasured) < len(d.File.Cluster.Indices) {
 		addLine(&d.Measured, "the cluster's shard times, for %s without a duration", searches)
 	}
-	if unmeasured != nil {
+	if unmeasured == nil {
+		d.distortions.count(scenario.LogMeanDurations, untimed)
+	} else {
+		d.distortions.count(scenario.LogDurations, untimed)
 		addLine(&d.Assumed, "%s per shard of %s, for %s without a duration", millis(fallback), examples(unmeasured), searches)
 		d.File.Imported.DurationsAssumed = untimed > len(logged)/10
 	}

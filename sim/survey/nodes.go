@@ -133,7 +133,8 @@ func (d *Draft) nodesFromLog(logged []string) map[string]string {
 	if len(logged) == 0 || len(logged) > maxNodes {
 		d.File.Cluster.Data = 3
 		d.notes["cluster.data"] = "assumed"
-		d.warn("the log does not name its nodes, so 3 are assumed; node_limit applies per node, so set cluster.data to your node count")
+		addLine(&d.Assumed, "3 nodes; set cluster.data to your node count")
+		d.distortions.add(scenario.Distortion{Kind: scenario.LogNodes})
 		return nil
 	}
 	d.File.Cluster.Data = len(logged)

@@ -20,7 +20,7 @@ import (
 // them beside it, as the trace with this name. c is nil if only the requests are known.
 func (r *Requests) Replay(c *Cluster, trace string) *Draft {
 	d := cmp.Or(c, &Cluster{}).newDraft()
-	d.requests = r
+	d.requests, d.distortions = r, slices.Clone(r.distortions)
 	d.describeLogs()
 	rows := r.arrivals()
 	d.File.Load = []scenario.Load{{Name: "requests", Trace: trace, Via: d.replayNodes(rows)}}
@@ -37,6 +37,7 @@ func (r *Requests) Replay(c *Cluster, trace string) *Draft {
 		pseudonymize(rows, d.File.Rules)
 	}
 	d.keepNeededHeaders(rows)
+	d.File.Imported.Distortions = d.distortions
 	r.replayed = rows
 	return d
 }
@@ -80,9 +81,9 @@ func (r *Requests) lacking() (fields []string) {
 
 func (r *Requests) arrivals() []scenario.Traced {
 	rows := make([]scenario.Traced, r.Len())
-	text := r.names.Text
+	text, start := r.names.Text, r.traceStart()
 	for i, s := range r.searches {
-		rows[i] = scenario.Traced{At: s.Start - r.searches[0].Start, User: text(s.User), Index: text(s.Index), Node: text(s.Node), Group: text(s.Group), ServiceTime: s.Takes}
+		rows[i] = scenario.Traced{At: s.Start - start, User: text(s.User), Index: text(s.Index), Node: text(s.Node), Group: text(s.Group), ServiceTime: s.Takes}
 		if s.Roles != 0 {
 			rows[i].Roles = strings.Split(text(s.Roles), ";")
 		}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -23,6 +22,7 @@ type Requests struct {
 	options     LogOptions
 	searches    []searchlog.Search
 	names       searchlog.Names
+	distortions distortions
 	shards      map[string]int // as logged, by index expression
 	opaqueUsers bool
 	fileNodes   bool              // whether each file was assumed to be a node
@@ -46,7 +46,8 @@ func ReadRequests(path string, keepNames bool) (*Requests, error) {
 // logFile is a log with at least one search.
 type logFile struct {
 	*searchlog.Log
-	path string
+	path     string
+	from, to time.Duration // see [logFile.period]
 }
 
 // ReadLogs reads and merges slow logs, audit logs, Query Insights, nginx access logs or CSV files.
@@ -69,7 +70,7 @@ func ReadLogs(paths []string, o LogOptions) (*Requests, error) {
 			continue
 		}
 		r.noteFormat(log)
-		files = append(files, logFile{log, path})
+		files = append(files, logFile{Log: log, path: path})
 	}
 	for _, reason := range slices.Sorted(maps.Keys(ignored)) {
 		addLine(&r.skipped, "%s: %s", counted(ignored[reason], "record"), reason)
@@ -112,7 +113,7 @@ func (r *Requests) noteInvalid(log *searchlog.Log, path string, severalFiles boo
 		invalid += v.Count
 	}
 	if invalid*100 > len(log.Searches) {
-		addLine(&r.warnings, "%d of %d records of %s could not be read, so the load may be too low", invalid, invalid+len(log.Searches), filepath.Base(path))
+		r.distortions.count(scenario.LogUnreadable, invalid)
 	}
 }
 
@@ -121,32 +122,25 @@ func (r *Requests) noteFormat(log *searchlog.Log) {
 	if log.Unused != nil {
 		addLine(&r.skipped, "unused columns %q; map them with --field", log.Unused)
 	}
-	if log.Spread > 0 {
-		addLine(&r.assumed, "times are truncated to %v, so searches are spread at random over that interval; if they arrived together, use --keep-times", scenario.Duration(log.Spread))
-		addLine(&r.warnings, "a timestamp resolution of %v makes the throttled percentages approximate and hides bursts, such as a dashboard loading its panels", scenario.Duration(log.Spread))
-	}
+	r.noteCoarseTimes(log)
 	if log.UnitAssumed {
 		addLine(&r.warnings, "the durations have no unit and are assumed to be milliseconds; specify it with --duration-unit")
 	}
-	if log.MultiSearches > 0 {
-		addLine(&r.warnings, "each _msearch counts as one search here, but each of its searches needs a permit")
-	}
 	switch log.Format {
 	case searchlog.Insights:
-		addLine(&r.warnings, "Query Insights keeps only the top N searches of each window, not the whole load, so a limit sized from it is too low")
+		r.distortions.add(scenario.Distortion{Kind: scenario.LogTopN})
 	case searchlog.SlowLog:
-		addLine(&r.assumed, "the slow log has every search, which needs a threshold of 0ms")
-		const suspicious = 100 * time.Millisecond
-		if !slices.ContainsFunc(log.Searches, func(s searchlog.Search) bool { return s.Duration < suspicious }) {
-			addLine(&r.warnings, "a slow log has no search under %v: if its threshold hides the faster ones, the load is too low", suspicious)
-		}
+		r.distortions.add(scenario.Distortion{Kind: scenario.LogUnlogged})
 	}
 }
 
 func (r *Requests) merge(files []logFile) error {
-	if err := r.compareFiles(files); err != nil {
+	r.noteTruncation(files)
+	if err := r.countOnce(files); err != nil {
 		return err
 	}
+	files = slices.DeleteFunc(files, func(f logFile) bool { return len(f.Searches) == 0 })
+	r.assumeFileNodes(files)
 	var all [][]searchlog.Search
 	for _, f := range files {
 		all = append(all, f.Searches)
@@ -155,6 +149,7 @@ func (r *Requests) merge(files []logFile) error {
 	}
 	r.searches = slices.Concat(all...)
 	searchlog.Sort(r.searches)
+	r.correct()
 	users := map[searchlog.Name]bool{0: true}
 	for i := range r.searches {
 		users[r.searches[i].User] = true
@@ -166,15 +161,29 @@ func (r *Requests) merge(files []logFile) error {
 	return nil
 }
 
-// compareFiles rejects files with the same searches, and takes simultaneous files that name no
-// node for one node each.
-func (r *Requests) compareFiles(files []logFile) error {
-	simultaneous := len(files) > 1
+// countOnce rejects files with the same searches, and removes those in which files overlap.
+func (r *Requests) countOnce(files []logFile) error {
 	for i, a := range files {
+		files[i].from, files[i].to = a.period()
 		for _, b := range files[:i] {
 			if a.duplicates(b) {
 				return fmt.Errorf("%s and %s seem to record the same searches, which would count twice: import one of them", b.path, a.path)
 			}
+		}
+	}
+	for i, a := range files {
+		for _, b := range files[:i] {
+			r.distortions.count(scenario.LogOverlap, a.removeCopies(b))
+		}
+	}
+	return nil
+}
+
+// assumeFileNodes takes simultaneous files that name no node for one node each.
+func (r *Requests) assumeFileNodes(files []logFile) {
+	simultaneous := len(files) > 1
+	for i, a := range files {
+		for _, b := range files[:i] {
 			simultaneous = simultaneous && a.overlaps(b) && a.Searches[0].Node == 0 && b.Searches[0].Node == 0
 		}
 	}
@@ -187,7 +196,6 @@ func (r *Requests) compareFiles(files []logFile) error {
 			}
 		}
 	}
-	return nil
 }
 
 // overlaps reports whether two files share at least half of the shorter one's period.

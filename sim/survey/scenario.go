@@ -21,14 +21,15 @@ type Draft struct {
 	Measured []string
 	Fitted   []string
 	Assumed  []string
-	Checked  []string // observed beside simulated; see [Draft.Verify]
+	Checked  []string // the log beside the counters of the cluster; see [Draft.Verify]
 	Skipped  []string
 
-	cluster    *Cluster
-	requests   *Requests                // nil: the loads come from counters
-	shardTimes map[string]time.Duration // means, by index
-	searches   map[string]float64       // in any unit, by group
-	notes      map[string]string        // comment on a line, by the path of its key
+	cluster     *Cluster
+	distortions distortions
+	requests    *Requests                // nil: the loads come from counters
+	shardTimes  map[string]time.Duration // means, by index
+	searches    map[string]float64       // in any unit, by group
+	notes       map[string]string        // comment on a line, by the path of its key
 }
 
 // newDraft describes all but the nodes and the loads.
@@ -56,8 +57,17 @@ func (d *Draft) warn(format string, args ...any) { addLine(&d.File.Imported.Warn
 
 // Report writes the origin of the draft's values, and its warnings.
 func (d *Draft) Report(w io.Writer) {
-	labels := []string{"read", "skipped", "measured", "fitted", "assumed", "checked", "warning"}
-	for i, lines := range [][]string{d.Read, d.Skipped, d.Measured, d.Fitted, d.Assumed, d.Checked, d.File.Imported.Warnings} {
+	var corrected, warnings []string
+	for _, distortion := range d.File.Imported.Distortions {
+		if reason, remedy := distortion.Describe(); remedy == "" {
+			corrected = append(corrected, reason)
+		} else {
+			warnings = append(warnings, reason+"; "+remedy)
+		}
+	}
+	warnings = append(warnings, d.File.Imported.Warnings...)
+	labels := []string{"read", "skipped", "corrected", "measured", "fitted", "assumed", "checked", "warning"}
+	for i, lines := range [][]string{d.Read, d.Skipped, corrected, d.Measured, d.Fitted, d.Assumed, d.Checked, warnings} {
 		const most = 30
 		if len(lines) > most {
 			lines = append(lines[:most:most], fmt.Sprintf("and %d more", len(lines)-most))
@@ -71,7 +81,7 @@ func (d *Draft) Report(w io.Writer) {
 // Text returns the scenario with a comment for the origin of each value.
 func (d *Draft) Text() []byte {
 	f := *d.File
-	if i := f.Imported; i != nil && !i.UsersAssumed && !i.DurationsAssumed && len(i.Warnings) == 0 {
+	if i := f.Imported; i != nil && !i.UsersAssumed && !i.DurationsAssumed && len(i.Warnings)+len(i.Distortions) == 0 {
 		f.Imported = nil
 	}
 	var out bytes.Buffer

@@ -20,8 +20,8 @@ const (
 )
 
 // Verify fits the shard times if the searches have no durations, validates the scenario, and
-// simulates it without limits. It adds the comparison with what was observed to Checked, and a
-// warning if they are far apart.
+// simulates it without limits. The scenario is made from what was observed, so agreement with that
+// is listed in Fitted, and a large difference is a warning. Checked compares independent sources.
 func (d *Draft) Verify() error {
 	if len(d.File.Load) == 0 {
 		return fmt.Errorf("the cluster received no searches in %v: import it while it is in use, sample for longer (--for), or pass a log (--requests)", d.cluster.Watched.Round(time.Second))
@@ -40,6 +40,7 @@ func (d *Draft) Verify() error {
 		return err
 	}
 	d.compare(f, r.Searches)
+	d.compareSources()
 	return nil
 }
 
@@ -82,7 +83,7 @@ func (d *Draft) observe(f *scenario.File) observation {
 	}
 	rows := f.Trace(f.Load[0].Name)
 	if len(rows) < d.requests.Len() {
-		addLine(&d.Checked, "only the busiest %v, with %s", load.End(f).Round(time.Second), counted(len(rows), "search"))
+		addLine(&d.Fitted, "only the busiest %v, with %s, is simulated", load.End(f).Round(time.Second), counted(len(rows), "search"))
 	}
 	o.rate = float64(len(rows)) / o.seconds
 	var durations []float64
@@ -106,11 +107,11 @@ func (d *Draft) compare(f *scenario.File, s result.Searches) {
 	var apart []string
 	check := func(metric, unit string, observed, simulated float64) {
 		if observed == 0 {
-			addLine(&d.Checked, "%s: not observed, simulated %v%s", metric, significant(simulated), unit)
+			addLine(&d.Fitted, "%s: not observed, simulated %v%s", metric, significant(simulated), unit)
 			return
 		}
 		line := fmt.Sprintf("%s: observed %v%s, simulated %v%[3]s", metric, significant(observed), unit, significant(simulated))
-		d.Checked = append(d.Checked, line)
+		d.Fitted = append(d.Fitted, line)
 		const tolerance = 1.25
 		if max(observed, simulated) > tolerance*min(observed, simulated) {
 			apart = append(apart, line)
@@ -123,4 +124,14 @@ func (d *Draft) compare(f *scenario.File, s result.Searches) {
 	if apart != nil {
 		d.warn("the simulation is far from what was observed (%s): correct the scenario before you trust a limit", strings.Join(apart, "; "))
 	}
+}
+
+func (d *Draft) compareSources() {
+	r := d.requests
+	if r == nil || d.cluster.Searches == 0 {
+		addLine(&d.Checked, "nothing, since there is only one source; import a cluster with its log to compare their rates")
+		return
+	}
+	rate := float64(r.Len()) / max(1, r.Length().Seconds())
+	addLine(&d.Checked, "rate: %v/s in the log, %v/s in the cluster's counters", significant(rate), significant(d.cluster.Searches))
 }

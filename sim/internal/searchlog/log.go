@@ -65,11 +65,12 @@ func (e Export) Truncated() bool { return e.Hits < e.Total || e.AtLeast && e.Hit
 
 // Log is the content of one file.
 type Log struct {
-	Format   string
-	Searches []Search       // by start
-	Shards   map[string]int // the most that were logged, by index expression
-	Dated    bool           // times are not offsets
-	Export   Export         // zero unless the file holds search responses
+	Format    string
+	Searches  []Search       // by start
+	Shards    map[string]int // the most that were logged, by index expression
+	Dated     bool           // times are not offsets
+	TimeIsEnd bool           // the logged time is the end of a search
+	Export    Export         // zero unless the file holds search responses
 
 	Fields        []string       // which field was taken for what
 	Unused        []string       // columns of a CSV file
@@ -194,7 +195,8 @@ func (r *reader) finish() {
 	r.Searches = slices.DeleteFunc(r.Searches, func(s Search) bool { return s.Start == dropped })
 	r.judgeOpaqueIDs()
 	r.spreadCoarseTimes()
-	if r.timeIsEnd() {
+	r.TimeIsEnd = r.timeIsEnd()
+	if r.TimeIsEnd {
 		for i := range r.Searches {
 			r.Searches[i].Start -= max(0, r.Searches[i].Duration)
 		}

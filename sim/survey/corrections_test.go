@@ -1,0 +1,168 @@
+package survey_test
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/sim/survey"
+)
+
+// access returns a line of nginx's access log, with times in milliseconds.
+func access(user, path string, status, start, took int) string {
+	return fmt.Sprintf("192.0.2.1 - %s [17/Mar/2026:09:00:00 +0000] \"POST %s HTTP/1.1\" %d 5 \"-\" \"c\" %.3f %.3f 192.0.2.9:9200\n",
+		user, path, status, float64(took)/1000, 1773738000+float64(start+took)/1000)
+}
+
+// slow returns a line of a slow log, with times in milliseconds.
+func slow(node string, start, took, skipped int) string {
+	end := time.UnixMilli(1773738000001 + int64(start+took)).UTC().Format("2006-01-02T15:04:05,000")
+	return fmt.Sprintf("[%s][TRACE][c.s.r.slowlog] [%s] took[%dms], took_millis[%[3]d], shards[{total:60, successful:60, skipped:%d, failed:0}], indices[logs], source[{}], id[ann]\n", end, node, took, skipped)
+}
+
+func lines(n int, line func(i int) string) string {
+	var text strings.Builder
+	for i := range n {
+		text.WriteString(line(i))
+	}
+	return text.String()
+}
+
+func importFiles(t *testing.T, texts ...string) *scenario.File {
+	var paths []string
+	for _, text := range texts {
+		paths = append(paths, writeFile(t, text))
+	}
+	r, err := survey.ReadLogs(paths, survey.LogOptions{KeepNames: true})
+	require.NoError(t, err)
+	return imported(t, r, nil)
+}
+
+func entry(f *scenario.File, kind scenario.DistortionKind) (found scenario.Distortion) {
+	if f.Imported != nil {
+		for _, d := range f.Imported.Distortions {
+			if d.Kind == kind {
+				found = d
+			}
+		}
+	}
+	return found
+}
+
+func TestRetriesBecomeTheirFirstAttempt(t *testing.T) {
+	attempts := func(start, backoff, throttled int) string {
+		return lines(throttled, func(i int) string { return access("ann", "/logs/_search", 429, start+i*backoff, 0) }) +
+			access("ann", "/logs/_search", 200, start+throttled*backoff, 900)
+	}
+	for name, test := range map[string]struct {
+		log    string
+		starts []time.Duration // in milliseconds
+	}{
+		"one search":      {attempts(1, 100, 20), []time.Duration{0}},
+		"without backoff": {attempts(1, 3, 20), []time.Duration{0}},
+		"a burst":         {attempts(1, 100, 5) + attempts(2, 100, 5) + attempts(4, 100, 5), []time.Duration{0, 1, 3}},
+		"given up":        {access("ann", "/logs/_search", 429, 1, 0) + attempts(60_001, 0, 0), []time.Duration{0, 60_000}},
+		"another user":    {access("bob", "/logs/_search", 429, 1, 0) + attempts(101, 0, 0), []time.Duration{0, 100}},
+	} {
+		f := importFiles(t, test.log)
+		var starts []time.Duration
+		for _, row := range f.Trace("requests") {
+			starts = append(starts, row.At/time.Millisecond)
+		}
+		require.Equal(t, test.starts, starts, name)
+		require.Equal(t, strings.Count(test.log, " 429 "), entry(f, scenario.LogRetries).Count, name)
+	}
+}
+
+func TestScrollPagesStayWithTheirScroll(t *testing.T) {
+	scroll := func(index string, start, took, pages int) string {
+		return access("ann", "/"+index+"/_search?scroll=1m", 200, start, took) +
+			lines(pages, func(i int) string { return access("ann", "/_search/scroll", 200, start+(i+1)*(took+5), took) })
+	}
+	f := importFiles(t, scroll("logs", 1, 500, 3)+scroll("orders", 40, 170, 7)+access("ann", "/web/_search", 200, 500, 5)+access("bob", "/_search/scroll", 200, 9, 9))
+	groups := simulate(t, f).Groups
+	for name, want := range map[string]int{"logs": 4, "orders": 8, "web": 1, "other": 1} {
+		require.Equal(t, want, groups[name].Searches.Sent, name)
+	}
+	require.Equal(t, 10, entry(f, scenario.LogScrollPages).Count)
+	require.Equal(t, 1, entry(f, scenario.LogUnknownScrolls).Count)
+}
+
+func TestSkippedShardsDoNoWork(t *testing.T) {
+	f := imported(t, readLog(t, lines(30, func(i int) string { return slow("n1", 101*i, 150, 58) })), nil, "cluster.workers=4")
+	require.InDelta(t, 150, simulate(t, f).Searches.Latency.P50, 2)
+	require.Equal(t, 30, entry(f, scenario.LogSkippedShards).Count)
+}
+
+func TestOverlappingFilesCountOnce(t *testing.T) {
+	twice := func(node string, from, to int) string { // equal lines within a file are two searches
+		return lines(to-from, func(i int) string { return strings.Repeat(slow(node, 1010*(from+i), 600, 0), 2) })
+	}
+	for name, test := range map[string]struct {
+		files []string
+		want  int
+	}{
+		"two copies":       {[]string{twice("n1", 0, 8), twice("n1", 2, 10)}, 20},
+		"one in the other": {[]string{twice("n1", 0, 10), twice("n1", 3, 5)}, 20},
+		"three, unordered": {[]string{twice("n1", 4, 10), twice("n1", 0, 6), twice("n1", 2, 12)}, 24},
+		"two nodes":        {[]string{twice("n1", 0, 8), twice("n2", 2, 10)}, 32},
+		"equal by chance":  {[]string{"time\n0.1\n1.5\n2.1\n3.1\n9.1\n", "time\n0.2\n1.5\n2.2\n3.2\n8.1\n"}, 10},
+	} {
+		require.Len(t, importFiles(t, test.files...).Trace("requests"), test.want, name)
+	}
+}
+
+func TestTruncatedExports(t *testing.T) {
+	page := func(second, total int, relation string) string {
+		return fmt.Sprintf(`{"hits": {"total": {"value": %d, "relation": %q}, "hits": [{"_source": {"time": "2026-03-17T09:00:0%d.5Z", "took": 9}}]}}`, total, relation, second)
+	}
+	require.Equal(t, 4, entry(importFiles(t, page(0, 5, "eq")), scenario.LogTruncated).Count)
+	require.Zero(t, entry(importFiles(t, page(0, 2, "eq"), page(1, 2, "eq")), scenario.LogTruncated), "all pages")
+	f := importFiles(t, page(0, 10000, "gte"))
+	require.Equal(t, scenario.Distortion{Kind: scenario.LogTruncated}, entry(f, scenario.LogTruncated))
+	require.Contains(t, f.Imported.Warnings, "the export has 1 of at least 10000 hits")
+}
+
+func TestThresholdShowsAsAnEdge(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 0))
+	lognormal := func(median float64) func() int {
+		return func() int { return int(median * math.Exp(random.NormFloat64())) }
+	}
+	for name, test := range map[string]struct {
+		took      func() int
+		threshold int
+	}{
+		"at the median":       {lognormal(200), 200},
+		"in the tail":         {lognormal(400), 1500},
+		"slow, but complete":  {lognormal(4000), 0},
+		"uniform":             {func() int { return 100 + random.IntN(800) }, 0},
+		"two fixed durations": {func() int { return 100 + 900*random.IntN(2) }, 0},
+	} {
+		log := lines(600, func(i int) string {
+			if took := test.took(); took >= test.threshold {
+				return slow("n1", 100*i, took, 0)
+			}
+			return ""
+		})
+		require.Equal(t, time.Duration(test.threshold)*time.Millisecond, time.Duration(entry(importFiles(t, log), scenario.LogThreshold).Time), name)
+	}
+}
+
+func TestOnlyASecondSourceIsACheck(t *testing.T) {
+	r := readLog(t, lines(50, func(i int) string { return slow("n1", 100*i, 20, 0) }))
+	for want, d := range map[string]*survey.Draft{
+		"^nothing":                  r.Replay(nil, "trace.csv"),
+		"^nothing,":                 steady().watch(t).Draft(1),
+		"^rate: 10.2/s in the log,": r.Replay(steady().watch(t), "trace.csv"),
+	} {
+		require.NoError(t, d.Verify())
+		require.Len(t, d.Checked, 1)
+		require.Regexp(t, want, d.Checked[0])
+	}
+}

@@ -1,0 +1,114 @@
+package survey
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/wlmsim/wlmsim/sim/internal/searchlog"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// distortions has at most one entry of each kind.
+type distortions []scenario.Distortion
+
+// add records an entry, in place of an earlier one of its kind.
+func (all *distortions) add(d scenario.Distortion) {
+	*all = append(slices.DeleteFunc(*all, func(other scenario.Distortion) bool { return other.Kind == d.Kind }), d)
+}
+
+// count adds to the requests that a kind affects.
+func (all *distortions) count(kind scenario.DistortionKind, n int) {
+	if n > 0 {
+		all.add(scenario.Distortion{Kind: kind, Count: all.find(kind).Count + n})
+	}
+}
+
+// find returns the entry of a kind, or the zero value.
+func (all distortions) find(kind scenario.DistortionKind) scenario.Distortion {
+	if i := slices.IndexFunc(all, func(d scenario.Distortion) bool { return d.Kind == kind }); i >= 0 {
+		return all[i]
+	}
+	return scenario.Distortion{}
+}
+
+func (r *Requests) countSearches(kind scenario.DistortionKind, affected func(*searchlog.Search) bool) {
+	n := 0
+	for i := range r.searches {
+		if affected(&r.searches[i]) {
+			n++
+		}
+	}
+	r.distortions.count(kind, n)
+}
+
+// noteTruncation takes exports with the same total for the pages of one query.
+func (r *Requests) noteTruncation(files []logFile) {
+	var sum searchlog.Export
+	totals := map[int]bool{}
+	for _, f := range files {
+		e := f.Export
+		if !totals[e.Total] {
+			sum.Total += e.Total
+		}
+		totals[e.Total] = true
+		sum.Hits += e.Hits
+		sum.AtLeast = sum.AtLeast || e.AtLeast
+	}
+	switch {
+	case !sum.Truncated():
+	case sum.AtLeast:
+		r.distortions.add(scenario.Distortion{Kind: scenario.LogTruncated})
+		addLine(&r.warnings, "the export has %d of at least %d hits", sum.Hits, sum.Total)
+	default:
+		r.distortions.count(scenario.LogTruncated, sum.Total-sum.Hits)
+	}
+}
+
+// noteThreshold looks for the edge that a slow log's threshold leaves: many different durations
+// just above a round value, and none below it. Complete logs thin out toward their fastest search.
+func (r *Requests) noteThreshold() {
+	const (
+		lowest     = 50 * time.Millisecond // faster searches add little concurrency
+		suspicious = 100 * time.Millisecond
+		fewest     = 8 // searches at the edge
+	)
+	if slices.ContainsFunc(r.searches, func(s searchlog.Search) bool { return s.Duration >= 0 && s.Duration < lowest }) {
+		return
+	}
+	durations := make([]time.Duration, r.Len())
+	for i := range r.searches {
+		durations[i] = r.searches[i].Duration
+	}
+	slices.Sort(durations)
+	step := lowest / 10
+	for step*20 <= durations[0] {
+		step *= 10
+	}
+	threshold := durations[0].Truncate(step)
+	edge, _ := slices.BinarySearch(durations, threshold+threshold/4)
+	p90 := durations[len(durations)*9/10]
+	dense := float64(edge)/float64(threshold/4) > 1.5*float64(len(durations))/float64(p90-threshold)
+	if edge >= fewest && dense && durations[0] < durations[edge/2] {
+		r.distortions.add(scenario.Distortion{Kind: scenario.LogThreshold, Time: scenario.Duration(threshold)})
+	} else if durations[0] >= suspicious {
+		addLine(&r.warnings, "a slow log has no search under %v: if its threshold hides the faster ones, the load is too low", suspicious)
+	}
+}
+
+// noteCoarseTimes keeps the coarsest resolution of all files.
+func (r *Requests) noteCoarseTimes(log *searchlog.Log) {
+	resolution := scenario.Duration(log.Spread)
+	if resolution > r.distortions.find(scenario.LogCoarseTimes).Time {
+		r.distortions.add(scenario.Distortion{Kind: scenario.LogCoarseTimes, Time: resolution, EndTimes: log.TimeIsEnd})
+		addLine(&r.assumed, "times are truncated to %v, so searches are spread at random over that interval; if they arrived together, use --keep-times", resolution)
+	}
+}
+
+// traceStart is when the trace begins. With coarse times that is a whole second or minute, so that
+// wlmsim size can tell the logged time of each search.
+func (r *Requests) traceStart() time.Duration {
+	first := r.searches[0].Start
+	resolution := cmp.Or(time.Duration(r.distortions.find(scenario.LogCoarseTimes).Time), 1)
+	return first - (first%resolution+resolution)%resolution
+}
