@@ -80,7 +80,7 @@ func (p *pool) serve(ctx context.Context, j *job, queueLen int) int {
 	done := p.submit(j, queueLen)
 	if len(done) > 0 { // the job has ended already: avoid ctx.Done, which allocates
 		if slices.ContainsFunc(j.searches, func(s shardSearch) bool { return s.state == rejected }) {
-			time.Sleep(dispatch.RejectionTime)
+			time.Sleep(dispatch.Tick)
 		}
 		return <-done
 	}

@@ -42,10 +42,8 @@ func (w *Window[T]) Next() (request T, ok bool) {
 // FailsOver reports whether a shard that failed is requested from its next copy.
 func FailsOver(copiesLeft int, timedOut bool) bool { return copiesLeft > 0 && !timedOut }
 
-// RejectionTime is how long a pool takes to reject a request. It orders the events of one instant:
-// whatever a rejection causes, such as a retry on a replica or the release of a permit, comes after
-// all of them. Without it, Go's scheduler would decide who gets a queue slot that has just become free.
-const RejectionTime = time.Nanosecond
+// Tick separates events that would be simultaneous; see the package documentation.
+const Tick = time.Nanosecond
 
 // Rejects reports whether a search pool rejects a task. behind is the queue length that the
 // submitting worker saw before it took its next task.

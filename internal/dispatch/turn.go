@@ -3,6 +3,7 @@ package dispatch
 import (
 	"context"
 	"sync"
+	"time"
 )
 
 // Turn orders the admissions of a multi-search's items. OpenSearch starts them from one thread,
@@ -28,10 +29,10 @@ func (t *Turn) Wait() {
 	}
 }
 
-// Pass lets the next item begin. It may be called more than once.
+// Pass lets the next item begin after a [Tick]. It may be called more than once.
 func (t *Turn) Pass() {
 	if t != nil {
-		t.once.Do(func() { close(t.passed) })
+		t.once.Do(func() { time.AfterFunc(Tick, func() { close(t.passed) }) })
 	}
 }
 

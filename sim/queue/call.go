@@ -91,7 +91,7 @@ func (c *call) answer() {
 	s := c.search
 	c.state, c.arrives = answered, s.now+c.early+s.latency(c.on, s.on)
 	if c.rejected {
-		c.arrives += dispatch.RejectionTime
+		c.arrives += dispatch.Tick
 	}
 	if s.waiting <= 1 || c.service <= 0 || c.rejected || s.kind.crowded || !s.on.hasRoom() {
 		s.after(c.arrives-s.now, c)

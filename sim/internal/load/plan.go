@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/dispatch"
 	"github.com/wlmsim/wlmsim/internal/splitmix"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -25,7 +26,9 @@ type Plan struct {
 	next   func() (time.Duration, bool)
 	number uint64
 
-	latency scenario.Range // between clients and nodes
+	latency  scenario.Range // between clients and nodes
+	spacing  time.Duration  // see [Plan.lateness]
+	position int            // of the load in the file
 
 	down, standby string // see [Plan.Avoid]
 }
@@ -53,6 +56,10 @@ func NewPlan(f *scenario.File, spec *scenario.Load, seed uint64) *Plan {
 	p.via = newBalancer(&spec.Via, f.NodeNames(), p.rows, p.seed.Named("via"))
 	if spec.Clients == 0 {
 		p.next = p.arrivals()
+	}
+	if p.latency.Min == p.latency.Max {
+		p.spacing = dispatch.Tick
+		p.position = slices.IndexFunc(f.Load, func(l scenario.Load) bool { return l.Name == spec.Name })
 	}
 	return p
 }
@@ -205,6 +212,15 @@ func (p *Plan) Trip(number uint64, attempt int) (wait, there, back time.Duration
 	}
 	d := seed.At(uint64(attempt - 1)).Source()
 	return backoff(p.spec.Retry, attempt-1, d), Between(d, latency), Between(d, latency)
+}
+
+// lateness returns how long after its time a request is sent, so that requests do not arrive
+// together; see package dispatch. A closed load's client keeps the lateness of its first request.
+func (p *Plan) lateness(number uint64) time.Duration {
+	if clients := uint64(p.spec.Clients); clients > 0 && number >= clients {
+		return 0
+	}
+	return time.Duration(int(number)*len(p.file.Load)+p.position) * p.spacing
 }
 
 // userName returns the name of a user of a load with users, counted from 0.

@@ -33,6 +33,7 @@ type Response struct {
 
 // Request returns the request for a search that is sent at a time.
 func (p *Plan) Request(s Planned, sent time.Duration) Request {
+	sent += p.lateness(s.Number)
 	_, there, back := p.Trip(s.Number, 1)
 	return Request{Planned: s, Arrives: sent + there, plan: p, sent: sent, back: back}
 }

@@ -44,7 +44,7 @@ type round struct {
 // searches may still be in flight when it returns.
 func (r *Runner) Run(ctx context.Context, plan *Plan, zero time.Time) {
 	if r.RealTime {
-		plan.latency = scenario.Range{}
+		plan.latency, plan.spacing = scenario.Range{}, 0
 	}
 	l := &round{r, ctx, plan, zero}
 	l.sleepUntil(l.from())
