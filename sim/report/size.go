@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"encoding/csv"
 	"fmt"
 	"io"
@@ -14,58 +15,131 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// Sizing writes a comparison of values as a table, with its answer below.
+// tableWidth is the most that a table of limits takes; further columns continue below.
+const tableWidth = 100
+
+// Sizing writes the recommendation, the table of the values, the caveats, and the requests that try the limit.
 func Sizing(w io.Writer, r *result.Result, o Options) error {
-	s := r.Sizing
-	head, second := result.Titles(s.Set), make([]string, len(s.Set))
-	if len(s.Set) == 1 && strings.HasSuffix(s.Set[0], "_limit") {
-		head[0] = "limit"
-	}
-	if len(head) == 0 {
-		head, second = []string{""}, []string{""}
-	}
-	rows := make([][]string, len(s.Lines))
-	for i, l := range s.Lines {
-		if rows[i] = slices.Clone(l.Values); l.Free && !slices.Contains(l.Values, "none") {
-			rows[i] = append([]string{"no limit"}, slices.Clone(l.Values)...)[:max(1, len(l.Values))]
+	s, p := r.Sizing, &printer{w, o}
+	sentences := func(all []string) (lines []string) {
+		for _, sentence := range all {
+			lines = append(lines, p.wrapped(sentence, 0))
 		}
-		if len(rows[i]) == 0 {
-			rows[i] = []string{"as in the file"}
+		return lines
+	}
+	summary := min(s.Summary, len(s.Answer))
+	paragraphs := slices.Concat([][]string{sentences(s.Answer[:summary])}, sizeTables(s, min(tableWidth, cmp.Or(max(o.Width, 0), tableWidth))), [][]string{sentences(s.Answer[summary:])})
+	if s.Requests != nil {
+		lines := sentences([]string{"Try it in monitor mode, with wlm.workload_group.mode enabled, and watch total_would_throttle in _wlm/stats:"})
+		for _, request := range s.Requests {
+			lines = append(lines, "# "+clean(request.When), request.Method+" "+request.Path, clean(string(request.Body)))
+		}
+		paragraphs = append(paragraphs, lines)
+	}
+	var text []string
+	for _, lines := range paragraphs {
+		if lines != nil {
+			text = append(text, strings.Join(lines, "\n"))
 		}
 	}
-	add := func(title, name string, cell func(l *result.Line) string) {
-		head, second = append(head, title), append(second, name)
-		for i := range s.Lines {
-			rows[i] = append(rows[i], cell(&s.Lines[i]))
-		}
+	_, err := fmt.Fprintln(w, safetext.NoCommands(strings.Join(text, "\n\n")))
+	return err
+}
+
+// column has two cells of heading, and one for each line.
+type column []string
+
+func columnOf(s *result.Sizing, title, name string, cell func(l *result.Line) string) column {
+	c := column{shortened(title), name}
+	for i := range s.Lines {
+		c = append(c, cell(&s.Lines[i]))
 	}
+	return c
+}
+
+// shortened makes a name fit in a table.
+func shortened(name string) string {
+	const most = 32
+	if runes := []rune(clean(name)); len(runes) > most {
+		return string(runes[:most-3]) + "..."
+	}
+	return clean(name)
+}
+
+// sizeTables lays out the columns in as many tables as the width requires, each with the values first.
+func sizeTables(s *result.Sizing, width int) (tables [][]string) {
+	var blocks [][]column
 	for _, name := range s.Names {
-		title := name
-		for _, c := range sizes {
-			if c.name == "median" && len(s.Goals) > 0 && !s.Wanted(name) { // as the table would get wide
-				continue
-			}
-			if !c.always && !slices.ContainsFunc(s.Lines, func(l result.Line) bool { t := result.Together(l.Runs(name)); return c.worth(&t) }) {
-				continue
-			}
-			add(clean(title), c.name, func(l *result.Line) string { return c.cell(l.Runs(name)) })
-			title = ""
+		blocks = append(blocks, metricColumns(s, name))
+	}
+	blocks = append(blocks, []column{columnOf(s, "threads", "busy", func(l *result.Line) string { return result.Percent(l.Busy) })})
+	if slices.ContainsFunc(s.Lines, func(l result.Line) bool { return len(l.Users) > 1 && l.Users[0].Refused > 0 }) {
+		blocks = append(blocks, []column{columnOf(s, "most throttled", "", worst)})
+	}
+	var table []column
+	for i, block := range blocks {
+		tooWide := func(line string) bool { return columns.Width(line) > width }
+		if i == 0 || slices.ContainsFunc(layOut(slices.Concat(table, block)), tooWide) {
+			table, tables = valueColumns(s), append(tables, nil)
+		}
+		table = append(table, block...)
+		tables[len(tables)-1] = layOut(table)
+	}
+	return tables
+}
+
+func layOut(table []column) []string {
+	rows := make([][]string, len(table[0]))
+	for _, c := range table {
+		for i, cell := range c {
+			rows[i] = append(rows[i], cell)
 		}
 	}
-	add("threads", "busy", func(l *result.Line) string { return result.Percent(l.Busy) })
-	if slices.ContainsFunc(s.Lines, func(l result.Line) bool { return len(l.Users) > 1 && l.Users[0].Refused > 0 }) {
-		add("most throttled", "", worst)
-	}
-	text := columns.Lines(append([][]string{head, second}, rows...), max(o.Width, 0))
+	text := columns.Lines(rows, 0)
 	for i := range text {
 		text[i] = strings.TrimPrefix(text[i], strings.Repeat(" ", columns.Gap))
 	}
-	p := &printer{w, o}
-	_, err := fmt.Fprintln(w, safetext.NoCommands(strings.Join(text, "\n"))+"\n")
-	for _, sentence := range s.Answer {
-		_, err = fmt.Fprintln(w, p.wrapped(sentence, 0))
+	return text
+}
+
+// valueColumns returns the compared values, each under the name of its group or load.
+func valueColumns(s *result.Sizing) (all []column) {
+	for i, path := range s.Set {
+		owner, key := "", path
+		if dot := strings.LastIndexByte(path, '.'); dot >= 0 {
+			owner, key = strings.TrimPrefix(strings.TrimPrefix(path[:dot], "groups."), "load."), path[dot+1:]
+		}
+		all = append(all, columnOf(s, owner, key, func(l *result.Line) string {
+			if i == 0 && l.Free && !slices.Contains(l.Values, "none") {
+				return "no limit"
+			}
+			return l.Values[i]
+		}))
 	}
-	return err
+	if all == nil {
+		return []column{columnOf(s, "", "", func(l *result.Line) string { return map[bool]string{true: "no limit", false: "as in the file"}[l.Free] })}
+	}
+	return all
+}
+
+// metricColumns returns the columns of a load, group or selection that tell something.
+func metricColumns(s *result.Sizing, name string) (all []column) {
+	for _, c := range sizes {
+		wanted := slices.ContainsFunc(s.Targets, func(t result.Target) bool { return t.Name == name && t.Metric == strings.ReplaceAll(c.name, " ", "_") })
+		usual := c.always && (c.name != "median" || len(s.Goals) == 0 || s.Wanted(name))
+		if wanted || usual || c.worth != nil && slices.ContainsFunc(s.Lines, func(l result.Line) bool { return c.worth(new(result.Together(l.Runs(name)))) }) {
+			all = append(all, columnOf(s, "", c.name, func(l *result.Line) string { return c.cell(l.Runs(name)) }))
+		}
+	}
+	if _, ok := s.Lines[0].Counted[name]; ok {
+		counted := columnOf(s, "", "throttled", func(l *result.Line) string { return sizes[0].cell([]result.Searches{l.Counted[name]}) })
+		if !slices.Equal(counted, all[0]) {
+			all[0][1] = "simulated"
+			all = slices.Insert(all, 0, counted)
+		}
+	}
+	all[0][0] = shortened(name)
+	return all
 }
 
 // sizes are the columns of a load.
@@ -77,7 +151,7 @@ var sizes = []struct {
 }{
 	{"throttled", true, nil, func(runs []result.Searches) string {
 		s, spread := result.Together(runs), result.Percent(result.Spread(runs))
-		if s.Refused == 0 || len(runs) == 1 {
+		if spread == "0%" {
 			return result.Percent(s.Share(s.Refused))
 		}
 		return result.Percent(s.Share(s.Refused)) + " ±" + strings.TrimSuffix(spread, "%")
@@ -85,8 +159,12 @@ var sizes = []struct {
 	{"gave up", false, func(s *result.Searches) bool { return s.Share(s.GaveUp) > 0.0005 }, share(func(s *result.Searches) int { return s.GaveUp })},
 	{"rejected", false, func(s *result.Searches) bool { return s.Share(s.Rejected) > 0.0005 }, share(func(s *result.Searches) int { return s.Rejected })},
 	{"failed", false, func(s *result.Searches) bool { return s.Share(s.Errors()) > 0.0005 }, share((*result.Searches).Errors)},
+	{"partial", false, func(s *result.Searches) bool { return s.Share(s.Partial) > 0.0005 }, share(func(s *result.Searches) int { return s.Partial })},
+	{"served", false, nil, share(func(s *result.Searches) int { return s.Served })},
 	{"median", true, nil, took(func(l *result.LatencyMS) float64 { return l.P50 })},
+	{"p90", false, nil, took(func(l *result.LatencyMS) float64 { return l.P90 })},
 	{"p95", true, nil, took(func(l *result.LatencyMS) float64 { return l.P95 })},
+	{"p99", false, nil, took(func(l *result.LatencyMS) float64 { return l.P99 })},
 }
 
 func share(of func(*result.Searches) int) func([]result.Searches) string {
@@ -111,7 +189,7 @@ func worst(l *result.Line) string {
 		return ""
 	}
 	u := l.Users[0]
-	return fmt.Sprintf("%s %s, median user %s", clean(u.Name), result.Percent(u.Share(u.Refused)), result.Percent(l.Median))
+	return fmt.Sprintf("%s %s, median user %s", shortened(u.Name), result.Percent(u.Share(u.Refused)), result.Percent(l.Median))
 }
 
 // SizingCSV writes a comparison of values as a table with a row for each load, group and user
@@ -119,7 +197,7 @@ func worst(l *result.Line) string {
 func SizingCSV(w io.Writer, r *result.Result) error {
 	out := csv.NewWriter(w)
 	s := r.Sizing
-	out.Write(append(csvCells(s.Set), "kind", "name", "sent", "served", "refused", "gave_up", "failed", "refused_share", "spread", "median_ms", "p95_ms", "busy"))
+	out.Write(append(csvCells(s.Set), "kind", "name", "sent", "served", "refused", "gave_up", "failed", "refused_share", "spread", "median_ms", "p95_ms", "busy", "partial"))
 	for _, l := range s.Lines {
 		row := func(kind, name string, s result.Searches, spread string) {
 			median, p95 := "", ""
@@ -130,13 +208,19 @@ func SizingCSV(w io.Writer, r *result.Result) error {
 			for _, n := range []int{s.Sent, s.Served, s.Refused, s.GaveUp, s.Failed} {
 				cells = append(cells, strconv.Itoa(n))
 			}
-			out.Write(append(cells, number(s.Share(s.Refused)), spread, median, p95, number(l.Busy)))
+			out.Write(append(cells, number(s.Share(s.Refused)), spread, median, p95, number(l.Busy), strconv.Itoa(s.Partial)))
 		}
 		for _, name := range sortedKeys(l.Loads) {
 			row("load", name, result.Together(l.Loads[name]), number(result.Spread(l.Loads[name])))
 		}
 		for _, name := range sortedKeys(l.Groups) {
 			row("group", name, result.Together(l.Groups[name]), number(result.Spread(l.Groups[name])))
+		}
+		for _, name := range sortedKeys(l.Selected) {
+			row("selected", name, result.Together(l.Selected[name]), number(result.Spread(l.Selected[name])))
+		}
+		for _, name := range sortedKeys(l.Counted) {
+			row("counted", name, l.Counted[name], "")
 		}
 		for _, u := range l.Users {
 			row("user", u.Name, u.Searches, "")

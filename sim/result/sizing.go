@@ -1,8 +1,10 @@
 package result
 
 import (
+	"encoding/json"
 	"maps"
 	"math"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,6 +22,62 @@ type Sizing struct {
 	Answer []string `json:"answer"` // in sentences, the choice first
 	// Range has the lowest and the highest values to choose, if that depends on assumed users or durations.
 	Range [][]string `json:"range,omitempty"`
+	// Kind is "single", "range", "lower_bound" or "estimate"; empty without a recommendation.
+	Kind    string   `json:"kind,omitempty"`
+	AtLeast []string `json:"at_least,omitempty"` // the lower bound: a value for each path
+
+	Summary     int           `json:"summary,omitempty"` // how many sentences of Answer precede the table
+	Targets     []Target      `json:"targets,omitempty"` // one for each goal
+	Demands     []Demand      `json:"demands,omitempty"`
+	Concurrency []Concurrency `json:"concurrency,omitempty"`
+	Requests    []Request     `json:"requests,omitempty"` // that try the chosen limits in monitor mode
+}
+
+// Target is a parsed goal.
+type Target struct {
+	Name   string  `json:"name"` // for [Line.Runs]
+	Metric string  `json:"metric"`
+	Bound  float64 `json:"bound"` // a fraction, or milliseconds
+}
+
+// Demand is what decides a throttling goal, counted over the whole trace. Its limits are node limits.
+type Demand struct {
+	Goal             string   `json:"goal"`
+	Deciders         []string `json:"deciders,omitempty"` // users without whom a lower limit meets the goal
+	OthersNeed       int      `json:"others_need"`        // the smallest limit that meets it without them
+	WorstMinute      Minute   `json:"worst_minute"`       // in which the chosen limit throttles most searches
+	EveryMinuteNeeds int      `json:"every_minute_needs"` // the smallest limit that meets it in each minute
+}
+
+// Minute has the searches of a goal in one minute of a trace.
+type Minute struct {
+	Number    int `json:"number"` // from 0
+	Sent      int `json:"sent"`
+	Throttled int `json:"throttled"`
+	Limit     int `json:"limit"` // the smallest that meets the goal in this minute
+}
+
+// Concurrency has the searches in flight in a group over time, as logged.
+type Concurrency struct {
+	Group       string   `json:"group"`
+	By          string   `json:"by"` // what a series stands for: username, role or group
+	Limit       int      `json:"limit"`
+	StepSeconds float64  `json:"step_seconds"`
+	Busiest     []Series `json:"busiest"`
+}
+
+// Series has the most searches that a user, role or group has in flight on one node in each step.
+type Series struct {
+	Name     string  `json:"name"`
+	InFlight []int32 `json:"in_flight"`
+}
+
+// Request is an HTTP request for the reader to send.
+type Request struct {
+	When   string          `json:"when"` // the condition for sending it
+	Method string          `json:"method"`
+	Path   string          `json:"path"`
+	Body   json.RawMessage `json:"body"`
 }
 
 // Line has the runs with one choice of values.
@@ -31,14 +89,22 @@ type Line struct {
 	Busy   float64               `json:"busy"`            // share of the search threads' time
 	Loads  map[string][]Searches `json:"loads"`           // by name, of each run
 	Groups map[string][]Searches `json:"groups"`          // the same
+	// Selected is the same for goals about users, by names such as "user:ann" and "logs except bob".
+	Selected map[string][]Searches `json:"selected,omitempty"`
+	// Counted has the throttled searches of whole traces, by the names of groups and of what goals
+	// are about. It assumes the logged durations, and that every admitted search is served.
+	Counted map[string]Searches `json:"counted,omitempty"`
 	// Users are those of all runs together, at most MaxUsers, most refused first. Median is the
 	// share refused of the user in the middle.
 	Users  []User  `json:"users"`
 	Median float64 `json:"median_user"`
 }
 
-// Runs returns the searches of a load, or else of a group, in each run.
+// Runs returns the searches of a selection, a load or else a group, in each run.
 func (l *Line) Runs(name string) []Searches {
+	if runs := l.Selected[name]; runs != nil {
+		return runs
+	}
 	if runs := l.Loads[name]; runs != nil {
 		return runs
 	}
@@ -46,7 +112,7 @@ func (l *Line) Runs(name string) []Searches {
 }
 
 // Shown returns the names of the loads, and before them those of other groups in question. Names
-// in a goal come first.
+// in a goal come first. A name is left out if it would repeat the searches of another.
 func (s *Sizing) Shown() []string {
 	l := &s.Lines[0]
 	names := slices.Sorted(maps.Keys(l.Loads))
@@ -56,13 +122,27 @@ func (s *Sizing) Shown() []string {
 			names = append([]string{group}, names...)
 		}
 	}
+	names = append(slices.Sorted(maps.Keys(l.Selected)), names...)
 	rank := func(name string) int { return map[bool]int{true: 0, false: 1}[s.Wanted(name)] }
 	slices.SortStableFunc(names, func(a, b string) int { return rank(a) - rank(b) })
-	return names
+	var shown []string
+	for _, name := range names {
+		repeats := func(other string) bool {
+			differ := func(l Line) bool { return !reflect.DeepEqual(l.Runs(name), l.Runs(other)) }
+			return (l.Loads[name] == nil || l.Loads[other] == nil) && !slices.ContainsFunc(s.Lines, differ)
+		}
+		if s.Wanted(name) || !slices.ContainsFunc(shown, repeats) {
+			shown = append(shown, name)
+		}
+	}
+	return shown
 }
 
 // Wanted reports whether a goal is about a load or group.
 func (s *Sizing) Wanted(name string) bool {
+	if s.Targets != nil {
+		return slices.ContainsFunc(s.Targets, func(t Target) bool { return t.Name == name })
+	}
 	return slices.ContainsFunc(s.Goals, func(g string) bool { return strings.HasPrefix(strings.TrimSpace(g), name+".") })
 }
 

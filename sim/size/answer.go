@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/queue"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
@@ -35,33 +35,80 @@ func (q *Question) Answer(ctx context.Context, parallel int, done func()) (*resu
 		parallel = min(parallel, maxLongRuns)
 	}
 	r := &runner{q, ctx, min(parallel, q.runsThatFit()), done}
-	if err := r.runLines(); err != nil {
+	if err := r.chooseQuestion(); err != nil {
 		return nil, err
 	}
-	best := q.choose(q.lines[:max(1, len(q.lines)-1)])
-	chosen := &q.lines[best]
-	chosen.traffic = q.trafficOf(chosen)
+	best, err := r.runLines()
+	if err == nil && r.sample.period != nil && len(r.goals) > 0 && !r.counted() {
+		best, err = r.confirm(best)
+	}
+	if err != nil {
+		return nil, err
+	}
+	chosen := &r.lines[best]
+	chosen.traffic = r.trafficOf(chosen)
 	var varied sensitivity
-	if len(q.goals) > 0 && len(q.axes) > 0 && chosen.Meets && !chosen.Free {
-		var err error
+	if len(r.goals) > 0 && len(r.axes) > 0 && chosen.Meets && !chosen.Free {
 		if varied, err = r.tryVariants(chosen); err != nil {
 			return nil, err
 		}
 	}
-	return q.resultOf(best, varied), nil
+	return r.resultOf(best, varied), nil
 }
 
-func (r *runner) runLines() error {
-	v := variant{sample: r.sample}
-	if !r.bisect {
-		return r.run(r.lines, v)
+// chooseQuestion switches to the subjects' own limits if nobody needs protection from others.
+func (r *runner) chooseQuestion() error {
+	if r.own == nil {
+		return nil
 	}
-	tried, err := r.bisectLimits(v)
+	own := *r
+	own.Question = r.own
+	free := own.lines[len(own.lines)-1:]
+	err := own.run(free, variant{sample: own.sample})
+	if free[0].Meets {
+		*r = own
+	}
+	return err
+}
+
+// runLines runs the table, and returns the index of the line to recommend.
+func (r *runner) runLines() (best int, err error) {
+	v, last := variant{sample: r.sample}, len(r.lines)-1
+	if err := r.run(r.lines[last:], v); err != nil {
+		return 0, err
+	}
+	r.highest = slices.ContainsFunc(r.goals, goal.protects) && !(r.lines[last].Meets && slices.ContainsFunc(r.goals, r.threatens))
+	if r.options.Down != "" && len(r.goals) > 0 && last > 0 && r.onlyNodeLimitsVary() && !r.highest {
+		up, err := r.chooseUnder(variant{sample: r.sample, allUp: true})
+		if err != nil {
+			return 0, err
+		}
+		if up.Meets {
+			v.floor, r.floor = up, up
+		}
+	}
+	tried := r.lines[:last]
+	if r.bisect {
+		tried, err = r.bisectLimits(v)
+	} else {
+		err = r.run(tried, v)
+	}
 	if err != nil {
-		return err
+		return 0, err
 	}
-	r.lines = append(tried, r.lines[len(r.lines)-1])
-	return r.run(r.lines[len(tried):], v)
+	r.lines = append(tried, r.lines[last])
+	return r.choose(r.lines[:max(1, len(tried))]), nil
+}
+
+// confirm simulates the chosen line on the whole trace, for goals that cannot be counted. If the
+// sample was misleading, it runs the table again without it.
+func (r *runner) confirm(best int) (int, error) {
+	whole, l := sample{runs: 1, long: true}, slices.Clone(r.lines[best:best+1])
+	if err := r.run(l, variant{sample: whole}); err != nil || l[0].Meets == r.lines[best].Meets {
+		return best, err
+	}
+	r.sample = whole
+	return r.runLines()
 }
 
 func (q *Question) resultOf(best int, varied sensitivity) *result.Result {
@@ -73,7 +120,13 @@ func (q *Question) resultOf(best int, varied sensitivity) *result.Result {
 	if varied.low != varied.high && q.onlyLimitsVary() {
 		s.Range = [][]string{varied.low.Values, varied.high.Values}
 	}
-	s.Answer = slices.Concat(q.headlines(chosen, varied), q.nearMiss(best), q.warnings(chosen), q.remarks, q.others(chosen), varied.sentences, q.spread(chosen), q.notes(chosen))
+	demands, decided, uncounted := q.demands(chosen)
+	summary := slices.Concat(q.headlines(chosen, varied), q.whose(chosen), decided)
+	s.Answer = slices.Concat(summary, q.warnings(chosen), q.nearMiss(best), q.remarks, q.others(chosen), varied.sentences, uncounted, q.spread(chosen), q.notes(chosen))
+	s.Summary, s.Demands, s.Concurrency, s.Requests = len(summary), demands, q.concurrency(chosen), q.requests(chosen)
+	for _, g := range q.goals {
+		s.Targets = append(s.Targets, result.Target{Name: g.name, Metric: g.figure.name, Bound: g.bound})
+	}
 	for _, l := range q.lines {
 		s.Lines = append(s.Lines, l.Line)
 	}
@@ -99,28 +152,44 @@ func (q *Question) Runs() int {
 	return runs
 }
 
-func (q *Question) simulate(ctx context.Context, l *line, v variant, seed uint64) (*result.Result, error) {
-	f := q.profiled(l.file)
-	if v.period != nil {
-		f = f.WithTrace(q.file.Load[0].Trace, v.period)
+// simulate runs a line once, and tallies the searches of the goals about users.
+func (r *runner) simulate(l *line, v variant, seed uint64) (o outcome, err error) {
+	ctx, subjects := r.ctx, map[string]*subject{}
+	tallies := map[string]*load.Tally{}
+	for i, g := range r.goals {
+		if g.aboutUsers() {
+			subjects[g.name], tallies[g.name] = &r.goals[i].subject, &load.Tally{}
+		}
 	}
-	if v.change != nil {
-		v.change(f)
+	if len(subjects) > 0 {
+		ctx = load.WithObserver(ctx, func(name, group string, request *load.Request) {
+			for _, s := range subjects {
+				if s.selects(origin{name, group, request.User}) {
+					tallies[s.name].Send()
+					load.CountEnd(tallies[s.name], request)
+				}
+			}
+		})
 	}
-	return queue.RunContext(ctx, cmp.Or(v.down, q.options.Down), f, seed)
+	o.Result, err = queue.RunContext(ctx, r.downIn(v), r.fileUnder(l, v, v.period), seed)
+	o.selected = map[string]result.Searches{}
+	for name, t := range tallies {
+		o.selected[name] = t.Searches()
+	}
+	return o, err
 }
 
 // run runs each line with several seeds and sums them up.
 func (r *runner) run(lines []line, v variant) error {
 	runs := v.runs
-	results, errs := make([]*result.Result, len(lines)*runs), make([]error, len(lines)*runs)
+	results, errs := make([]outcome, len(lines)*runs), make([]error, len(lines)*runs)
 	var mu sync.Mutex
 	var workers sync.WaitGroup
 	next := make(chan int)
 	for range max(1, r.parallel) {
 		workers.Go(func() {
 			for i := range next {
-				results[i], errs[i] = r.simulate(r.ctx, &lines[i/runs], v, r.options.Seed+uint64(i%runs))
+				results[i], errs[i] = r.simulate(&lines[i/runs], v, r.options.Seed+uint64(i%runs))
 				mu.Lock()
 				r.done()
 				mu.Unlock()
@@ -138,84 +207,15 @@ func (r *runner) run(lines []line, v variant) error {
 		return err
 	}
 	for i := range lines {
-		lines[i].sumUp(results[i*runs : (i+1)*runs])
-		r.judge(&lines[i], runs)
+		l := &lines[i]
+		l.sumUp(results[i*runs : (i+1)*runs])
+		l.sampled = v.period != nil
+		if len(r.count.searches) > 0 {
+			r.recount(l, r.countUnder(l, v), r.fileUnder(l, v, nil))
+		}
+		r.judge(l, v)
 	}
 	return nil
-}
-
-func (l *line) sumUp(runs []*result.Result) {
-	l.Line = result.Line{Values: l.Values, Free: l.Free, Loads: map[string][]result.Searches{}, Groups: map[string][]result.Searches{}}
-	users := map[string][]result.Searches{}
-	for _, r := range runs {
-		l.Busy += r.Busy / float64(len(runs))
-		for name, s := range r.Loads {
-			l.Loads[name] = append(l.Loads[name], s)
-		}
-		for _, g := range l.file.Groups { // also those without searches in this run
-			l.Groups[g.Name] = append(l.Groups[g.Name], r.Groups[g.Name].Searches)
-		}
-		for name, s := range r.Users {
-			users[name] = append(users[name], s)
-		}
-	}
-	l.Users = []result.User{}
-	for name, all := range users {
-		l.Users = append(l.Users, result.User{Name: name, Searches: result.Together(all)})
-	}
-	share := func(u *result.User) float64 { return u.Share(u.Refused) }
-	slices.SortFunc(l.Users, func(a, b result.User) int {
-		return cmp.Or(cmp.Compare(share(&b), share(&a)), cmp.Compare(a.Name, b.Name))
-	})
-	if n := len(l.Users); n > 0 {
-		l.Median = share(&l.Users[n/2])
-		l.Users = l.Users[:min(n, result.MaxUsers)]
-	}
-}
-
-// whyFailing says whose searches mostly fail: those of a goal, or of a group that is being sized.
-func (q *Question) whyFailing(l *line) (why string) {
-	for _, g := range q.goals {
-		s := result.Together(l.Runs(g.name))
-		if s.Sent == 0 {
-			return q.described(g.name) + " has no searches"
-		}
-		why = cmp.Or(why, mostlyFailing(s, q.described(g.name)))
-	}
-	for _, g := range l.file.Groups {
-		if len(q.goals) > 0 && q.limits() && q.asks(&g) {
-			why = cmp.Or(why, mostlyFailing(result.Together(l.Groups[g.Name]), fmt.Sprintf("group %q", g.Name)))
-		}
-	}
-	return why
-}
-
-func mostlyFailing(s result.Searches, subject string) string {
-	lost := s.Failed + s.GaveUp
-	if lost <= s.Served {
-		return ""
-	}
-	return fmt.Sprintf("%s of the admitted searches in %s are rejected, fail or time out", result.Percent(float64(lost)/float64(s.Sent-s.Refused)), subject)
-}
-
-// judge compares a line with the goals.
-func (q *Question) judge(l *line, runs int) {
-	l.failing = q.whyFailing(l)
-	if l.failing != "" || l.inert != nil {
-		return
-	}
-	meets := func(searches func([]result.Searches) result.Searches) bool {
-		return !slices.ContainsFunc(q.goals, func(g goal) bool {
-			s := searches(l.Runs(g.name))
-			return !g.met(&s)
-		})
-	}
-	l.Meets = meets(result.Together)
-	for i := range runs {
-		if meets(func(all []result.Searches) result.Searches { return all[i] }) {
-			l.Met++
-		}
-	}
 }
 
 // choose returns the line to recommend, or the one nearest to the goals if none meets them.
@@ -224,7 +224,7 @@ func (q *Question) choose(limited []line) int {
 	for i := range order {
 		order[i] = i
 	}
-	if q.highest() {
+	if q.highest {
 		slices.Reverse(order)
 	}
 	for _, i := range order {
@@ -237,46 +237,23 @@ func (q *Question) choose(limited []line) int {
 			return math.Inf(1)
 		}
 		for _, g := range q.goals {
-			s := result.Together(limited[i].Runs(g.name))
-			sum += g.miss(&s)
+			sum += g.miss(limited[i].total(g))
 		}
 		return sum
 	}
 	return slices.MinFunc(order, func(a, b int) int { return cmp.Compare(miss(a), miss(b)) })
 }
 
-// highest reports whether the highest limit is wanted: if all goals are about times, a lower one
-// would only throttle more.
-func (q *Question) highest() bool {
-	return !slices.ContainsFunc(q.goals, func(g goal) bool { return !g.figure.time })
-}
-
 func (q *Question) checks(chosen *line) (checks []result.Check) {
 	for _, g := range q.goals {
-		s := result.Together(chosen.Runs(g.name))
-		c := check.Result{Name: "goal " + g.text, Verdict: check.Passed, Found: g.value(g.figure.of(&s))}
+		s := chosen.total(g)
+		c := check.Result{Name: "goal " + g.text, Verdict: check.Passed, Found: g.value(g.figure.of(s))}
 		if chosen.failing != "" {
 			c.Verdict, c.Message = check.Failed, chosen.failing
-		} else if !g.met(&s) {
-			c.Verdict, c.Message = check.Failed, fmt.Sprintf("%s is %s, but the goal is %s", g.text[:strings.LastIndex(g.text, g.op)], c.Found, g.text)
+		} else if !g.met(s) {
+			c.Verdict, c.Message = check.Failed, fmt.Sprintf("%s is %s, but the goal is %s", g.name+"."+g.figure.name, c.Found, g.text)
 		}
 		checks = append(checks, result.Check{Result: c})
 	}
 	return checks
-}
-
-// incomplete says in brackets how many of a line's searches failed or were served without some shards, if any.
-func (l *line) incomplete() string {
-	var all result.Searches
-	for _, runs := range l.Loads {
-		s := result.Together(runs)
-		all = result.Together([]result.Searches{all, s})
-	}
-	if all.Failed > all.Partial && l.failing == "" {
-		return fmt.Sprintf(" (%s of the searches then fail)", result.Percent(all.Share(all.Failed)))
-	}
-	if all.Partial == 0 {
-		return ""
-	}
-	return fmt.Sprintf(" (%s of the searches then return partial results)", result.Percent(all.Share(all.Partial)))
 }

@@ -18,15 +18,15 @@ func unreached(f *scenario.File, group string) error {
 	return fmt.Errorf("no search reaches group %q, so it cannot be sized: add a rule for it, or name it as the group of a load", group)
 }
 
-// onlyLimitsVary reports whether all lines share the census.
+// onlyLimitsVary reports whether all lines share the count.
 func (q *Question) onlyLimitsVary() bool {
 	return !slices.ContainsFunc(q.axes, func(a axis) bool { return !a.limit })
 }
 
 func (q *Question) checkGoalsHaveSearches() error {
 	for _, g := range q.goals {
-		if q.onlyLimitsVary() && !q.isLoad(g.name) && q.census.inGroup(g.name, "").all == 0 {
-			return unreached(q.file, g.name)
+		if q.onlyLimitsVary() && g.group != "" && q.count.inGroup(g.group, "").all == 0 {
+			return unreached(q.file, g.group)
 		}
 	}
 	return nil
@@ -78,9 +78,9 @@ func (q *Question) whyInert(f *scenario.File) error {
 	if !q.limits() {
 		return nil
 	}
-	c := q.census
+	c := q.count
 	if !q.onlyLimitsVary() {
-		c = takeCensus(f)
+		c = countOf(f, q.options.Seed, q.options.Down)
 	}
 	// A limit can change the latency of other searches, but throttles only its own.
 	affected := len(q.goals) == 0 || slices.ContainsFunc(q.goals, func(g goal) bool { return g.figure.name != "throttled" })
@@ -93,13 +93,13 @@ func (q *Question) whyInert(f *scenario.File) error {
 			return err
 		}
 		for _, g := range q.goals {
-			s := q.subject(c, g, group.Name)
+			s := c.reachOf(&g.subject, group.Name)
 			err := whyUnlimited(f, &group, s)
 			affected = affected || err == nil
 			if s.all == 0 {
-				cause = fmt.Errorf("no search from %s reaches group %q, so its limit cannot affect the goal", q.described(g.name), group.Name)
+				cause = fmt.Errorf("no search from %s reaches group %q, so its limit cannot affect the goal", g.described, group.Name)
 			} else if err != nil {
-				cause = fmt.Errorf("%s: %w", q.described(g.name), err)
+				cause = fmt.Errorf("%s: %w", g.described, err)
 			}
 		}
 	}
@@ -109,7 +109,7 @@ func (q *Question) whyInert(f *scenario.File) error {
 	return cause
 }
 
-func whyUnlimited(f *scenario.File, g *scenario.Group, s senders) error {
+func whyUnlimited(f *scenario.File, g *scenario.Group, s reach) error {
 	switch count, needs := s.bucketed(g); {
 	case s.all == 0:
 		return unreached(f, g.Name)
@@ -141,14 +141,19 @@ func (q *Question) warnings(chosen *line) (all []string) {
 		}
 	}
 	for _, g := range chosen.file.Groups {
-		s := q.census.inGroup(g.Name, "")
+		s := q.count.inGroup(g.Name, "")
 		if count, needs := s.bucketed(&g); q.asks(&g) && count > 0 && count < s.all {
 			warn("some searches in group %q have no %s and are never throttled", g.Name, needs)
 		}
 	}
 	for _, g := range q.goals {
 		if s := result.Together(chosen.Runs(g.name)); chosen.failing == "" && s.Share(s.Failed) > 0.01 {
-			warn("%s of the searches in %s are rejected or fail", result.Percent(s.Share(s.Failed)), q.described(g.name))
+			warn("%s of the searches in %s are rejected or fail", result.Percent(s.Share(s.Failed)), g.described)
+		}
+	}
+	for _, l := range chosen.file.Load {
+		if s := result.Together(chosen.Loads[l.Name]); len(q.goals) > 0 && s.Share(s.Partial) > 0.0005 {
+			warn("%s of the searches in load %q return partial results; a goal such as '%[2]s.partial < 1%%' bounds them", result.Percent(s.Share(s.Partial)), l.Name)
 		}
 	}
 	if !q.bisect && q.oneNodeLimit() && len(q.goals) > 0 && (chosen.Meets || chosen.failing != "") {

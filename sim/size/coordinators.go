@@ -1,7 +1,6 @@
 package size
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -16,28 +15,30 @@ type traffic map[string]int
 
 // trafficOf counts the first attempts in the first run of a line.
 func (q *Question) trafficOf(l *line) traffic {
-	f := q.profiled(l.file)
-	t, tagger, asked := traffic{}, f.Tagger(), map[string]bool{}
-	c := q.census
-	if !q.onlyLimitsVary() {
-		c = takeCensus(f)
-	}
+	f, c := q.profiled(l.file), q.countUnder(l, variant{})
+	t, asked := traffic{}, map[string]bool{}
 	for _, g := range f.Groups {
 		asked[g.Name] = q.asks(&g)
 	}
-	for _, spec := range f.Load {
-		reached := func(g scenario.Group) bool { return asked[g.Name] && c.inGroup(g.Name, spec.Name).all > 0 }
-		if !slices.ContainsFunc(f.Groups, reached) {
-			continue
+	byBucket, askedSenders := make([]int, len(c.buckets)), make([]int, len(c.senders))
+	generated := map[*scenario.Load]bool{}
+	for i, s := range c.senders {
+		if asked[s.group] {
+			askedSenders[i], generated[s.spec] = 1, s.spec.Trace == ""
 		}
-		plan := load.NewPlan(f, &spec, q.options.Seed)
-		plan.Avoid(q.options.Down)
-		for i, row := range f.Trace(spec.Name) {
-			if asked[cmp.Or(row.Group, spec.Group, tagger.Group(row.User, row.Roles, row.Index))] {
-				t[plan.Node(uint64(i), 1)]++
-			}
+	}
+	for _, s := range c.searches {
+		byBucket[s.bucket] += askedSenders[s.sender]
+	}
+	for i, b := range c.buckets {
+		if byBucket[i] > 0 {
+			t[b.node] += byBucket[i]
 		}
-		if runs := l.Loads[spec.Name]; spec.Trace == "" && len(runs) > 0 {
+	}
+	for spec := range generated {
+		if runs := l.Loads[spec.Name]; generated[spec] && len(runs) > 0 {
+			plan := load.NewPlan(f, spec, q.options.Seed)
+			plan.Avoid(q.options.Down)
 			for i := range uint64(runs[0].Sent) {
 				t[plan.Node(i, 1)]++
 			}
@@ -68,6 +69,12 @@ func (q *Question) spread(l *line) []string {
 	text := fmt.Sprintf("node_limit applies per coordinator, and the searches are spread over %d coordinators.", len(nodes))
 	if len(nodes) == 1 {
 		text = fmt.Sprintf("node_limit applies per coordinator, and the searches all go to %s.", nodes[0])
+	}
+	pinned := func(l scenario.Load) bool {
+		return l.Via.Word == scenario.ViaTrace || slices.Contains(nodes, l.Via.Word)
+	}
+	if c := &l.file.Cluster; c.Data+c.Coordinators > 1 && slices.ContainsFunc(l.file.Load, pinned) {
+		text += " A pinned client retries on its node, and moves to one other node when that is down."
 	}
 	managers := slices.DeleteFunc(nodes, func(name string) bool { return scenario.RoleOf(name) != cluster.Manager })
 	if len(managers) == 0 {

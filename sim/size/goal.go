@@ -1,6 +1,7 @@
 package size
 
 import (
+	"encoding/csv"
 	"fmt"
 	"regexp"
 	"slices"
@@ -12,13 +13,46 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// goal is a bound for a figure of a load or a group.
+// goal is a bound for a metric of some searches.
 type goal struct {
+	subject
 	text   string
-	name   string
 	figure figure
 	op     string
 	bound  float64 // a share, or milliseconds
+}
+
+// throttling reports whether the goal is an upper bound on throttled searches.
+func (g goal) throttling() bool { return g.figure.name == "throttled" && g.op[0] == '<' }
+
+// protects reports whether throttling other searches can help to meet the goal.
+func (g goal) protects() bool {
+	if g.figure.name == "served" {
+		return g.op[0] == '>'
+	}
+	return g.figure.name != "throttled" && g.op[0] == '<'
+}
+
+// needsPermits reports whether throttling the goal's own searches can make it fail.
+func (g goal) needsPermits() bool {
+	return slices.Contains([]string{"throttled", "served", "gave_up"}, g.figure.name)
+}
+
+// threatens reports whether too low a limit of a group in question can make a goal fail.
+func (q *Question) threatens(g goal) bool {
+	return g.needsPermits() && slices.ContainsFunc(q.file.Groups, func(group scenario.Group) bool {
+		return q.asks(&group) && q.count.reachOf(&g.subject, group.Name).all > 0
+	})
+}
+
+// without returns the text of the goal with more users left out.
+func (g goal) without(users []string) string {
+	var list strings.Builder
+	_ = csv.NewWriter(&list).WriteAll([][]string{users}) // a Builder never fails
+	if g.except == nil {
+		return g.text + " except " + strings.TrimSpace(list.String())
+	}
+	return g.text + "," + strings.TrimSpace(list.String())
 }
 
 // figure is something that a goal can be about.
@@ -34,6 +68,7 @@ var figures = []figure{
 	{"gave_up", false, func(s *result.Searches) float64 { return s.Share(s.GaveUp) }},
 	{"failed", false, func(s *result.Searches) float64 { return s.Share(s.Failed) }},
 	{"served", false, func(s *result.Searches) float64 { return s.Share(s.Served) }},
+	{"partial", false, func(s *result.Searches) float64 { return s.Share(s.Partial) }},
 	{"median", true, latency(func(l *result.LatencyMS) float64 { return l.P50 })},
 	{"p90", true, latency(func(l *result.LatencyMS) float64 { return l.P90 })},
 	{"p95", true, latency(func(l *result.LatencyMS) float64 { return l.P95 })},
@@ -49,22 +84,22 @@ func latency(of func(*result.LatencyMS) float64) func(*result.Searches) float64 
 	}
 }
 
-var goalForm = regexp.MustCompile(`^\s*(.+)\.(\w+)\s*(<=|>=|<|>)\s*(\S.*?)\s*$`)
+var goalForm = regexp.MustCompile(`^\s*(.+?)\.(\w+)\s*(<=|>=|<|>)\s*(\S+?(?:\s*%)?)(?:\s+except\s+(\S.*?))?\s*$`)
 
-// parseGoal reads a goal such as dashboards.throttled < 2%. names are the loads and groups that
-// there are.
-func parseGoal(text string, names []string) (goal, error) {
+// parseGoal reads a goal such as dashboards.throttled < 2% except mallory.
+func parseGoal(text string, names *directory) (goal, error) {
 	wrong := func(format string, args ...any) (goal, error) {
 		return goal{}, fmt.Errorf("--goal %q: %s", text, fmt.Sprintf(format, args...))
 	}
 	parts := goalForm.FindStringSubmatch(text)
 	if parts == nil {
-		return wrong("want a load or group, a metric and a bound, such as '%s.throttled < 2%%' or '%[1]s.p95 < 500ms'", names[0])
+		return wrong("want a load, group or user, a metric and a bound, such as '%s.p95 < 500ms', 'USER.throttled < 2%%' or '%[1]s.throttled < 2%% except USER'", names.loads[0])
 	}
-	g := goal{text: strings.TrimSpace(text), name: parts[1], op: parts[3]}
-	if !slices.Contains(names, g.name) {
-		return wrong("no load or group is named %q: %s", g.name, oneOf(g.name, names))
+	about, err := names.subject(parts[1], parts[5])
+	if err != nil {
+		return wrong("%v", err)
 	}
+	g := goal{subject: about, text: strings.TrimSpace(text), op: parts[3]}
 	switch parts[2] { // as named in expectations and results
 	case "refused", "refused_share", "throttled_share":
 		parts[2] = "throttled"
@@ -101,6 +136,10 @@ func parseGoal(text string, names []string) (goal, error) {
 func oneOf(word string, allowed []string) string {
 	if near := scenario.Nearest(word, allowed); near != "" {
 		return "did you mean " + near + "?"
+	}
+	const most = 12
+	if len(allowed) > most {
+		allowed = append(allowed[:most:most], "...")
 	}
 	return "want one of " + strings.Join(allowed, ", ")
 }

@@ -37,9 +37,13 @@ type Question struct {
 	goals   []goal
 	lines   []line // the last has no limit
 
-	census    census
-	bisect    bool     // the axes are node limits without values
-	enforcing []string // assignments without which the limits would not apply
+	count     *count    // of file
+	own       *Question // about the subjects' own limits, if this one limits other groups
+	ownLimit  bool      // this is such a question
+	highest   bool      // the largest limit is wanted; known once the line without a limit has run
+	floor     *line     // the choice with all nodes up, under [Options].Down
+	bisect    bool      // the axes are node limits without values
+	enforcing []string  // assignments without which the limits would not apply
 	remarks   []string
 	sample    sample
 }
@@ -49,16 +53,6 @@ type axis struct {
 	path   string
 	values []string
 	limit  bool // it is a limit of a group
-}
-
-// line is a choice of values.
-type line struct {
-	result.Line
-	set     []string
-	file    *scenario.File
-	inert   error   // why its limits do not apply
-	failing string  // says whose searches mostly fail, if any do
-	traffic traffic // of the chosen line only
 }
 
 // maxLines bounds the combinations of values.
@@ -106,6 +100,7 @@ func Read(path string, o Options) (*Question, error) {
 			try(set)
 		}
 	}
+	q.count = countOf(q.profiled(cmp.Or(q.file, plain)), o.Seed, o.Down)
 	err = errors.Join(q.readGoals(cmp.Or(q.file, plain)), q.checkDown(cmp.Or(q.file, plain)))
 	if len(faults) > 0 {
 		return nil, errors.Join(faults, err)
@@ -113,12 +108,19 @@ func Read(path string, o Options) (*Question, error) {
 	if err != nil {
 		return nil, err
 	}
-	return q, q.prepare()
+	own := *q
+	if err := q.prepare(); err != nil {
+		return q, err
+	}
+	own.ownLimit = true
+	if q.bisect && slices.ContainsFunc(q.goals, goal.protects) && slices.ContainsFunc(q.goals, goal.needsPermits) && own.prepare() == nil {
+		q.own = &own
+	}
+	return q, nil
 }
 
 // prepare makes the lines. It fails if no limit could affect the goals.
 func (q *Question) prepare() error {
-	q.census = takeCensus(q.profiled(q.file))
 	if err := q.checkGoalsHaveSearches(); err != nil {
 		return err
 	}
@@ -171,22 +173,15 @@ func (q *Question) checkDown(f *scenario.File) error {
 	return nil
 }
 
-// readGoals reads the goals, which can be about the loads and groups of a file.
+// readGoals reads the goals, which can be about the loads, groups and users of a file.
 func (q *Question) readGoals(f *scenario.File) error {
-	var names []string
-	for _, l := range f.Load {
-		names = append(names, l.Name)
-	}
-	for _, g := range f.Groups {
-		names = append(names, g.Name)
-	}
-	slices.Sort(names)
-	if names = slices.Compact(names); len(f.Load) == 0 {
+	names := directoryOf(f, q.count)
+	if len(f.Load) == 0 {
 		return fmt.Errorf("%s has no load: add one to size a limit", q.path)
 	}
 	var faults []error
 	for _, text := range q.options.Goals {
-		g, err := parseGoal(text, names)
+		g, err := parseGoal(text, &names)
 		q.goals, faults = append(q.goals, g), append(faults, err)
 	}
 	return errors.Join(faults...)
@@ -252,7 +247,7 @@ func (q *Question) makeLines() error {
 		if err != nil {
 			return err
 		}
-		if !q.limits() || slices.ContainsFunc(l.file.Groups, func(g scenario.Group) bool { return q.asks(&g) && (g.NodeLimit > 0 || g.SharedLimit > 0) }) {
+		if !q.limits() || q.sized(&l) != nil {
 			q.lines = append(q.lines, l)
 		}
 	}

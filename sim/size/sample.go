@@ -1,7 +1,6 @@
 package size
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -13,6 +12,9 @@ import (
 
 // lineBudget bounds the runs of one line under [Options].Sample, as in [load.Cost]: a few seconds.
 const lineBudget = 8_000_000
+
+// countedBudget replaces it if the count decides all goals, so that a run only adds latencies.
+const countedBudget = lineBudget / 32
 
 // sample is how much of a file is simulated for each line.
 type sample struct {
@@ -32,21 +34,54 @@ func (q *Question) sampleFor(budget, runs int) sample {
 		return sample{runs: runs}
 	}
 	s := sample{runs: max(1, budget/cost), long: true}
+	if q.counted() {
+		s.runs, budget = 1, min(budget, countedBudget)
+	}
 	if cost > budget && len(f.Load) == 1 { // several loads have to stay aligned
-		s.period, s.offset = q.busiestPeriod(f, budget)
+		s.period, s.offset = q.busiestPeriod(max(1, int(float64(len(q.count.searches))*float64(budget)/float64(cost))))
 	}
 	return s
 }
 
-// busiestPeriod returns the part of the trace in which the groups in question search most often.
-func (q *Question) busiestPeriod(f *scenario.File, budget int) ([]scenario.Traced, time.Duration) {
-	asked, tagger := map[string]bool{}, f.Tagger()
-	for _, g := range f.Groups {
+// counted reports whether there are goals, and the count of the whole trace decides them all.
+func (q *Question) counted() bool {
+	return len(q.goals) > 0 && q.onlyLimitsVary() && !slices.ContainsFunc(q.goals, func(g goal) bool {
+		return !g.throttling() || q.count.whyInexact(&g.subject) != ""
+	})
+}
+
+// busiestPeriod returns the n consecutive arrivals with the most searches in flight per bucket, in
+// the groups in question. Few slow searches can need a higher limit than many fast ones.
+func (q *Question) busiestPeriod(n int) (period []scenario.Traced, offset time.Duration) {
+	c, asked := q.count, map[string]bool{}
+	for _, g := range q.file.Groups {
 		asked[g.Name] = q.asks(&g)
 	}
-	return load.Busiest(&f.Cluster, f.Trace(f.Load[0].Name), budget, func(t *scenario.Traced) bool {
-		return !q.limits() || asked[cmp.Or(t.Group, f.Load[0].Group, tagger.Group(t.User, t.Roles, t.Index))]
-	})
+	matters := make([]int64, len(c.senders))
+	for i, s := range c.senders {
+		about := func(g goal) bool { return !g.throttling() || g.selects(s.origin) }
+		if asked[s.group] && (len(q.goals) == 0 || slices.ContainsFunc(q.goals, about)) {
+			matters[i] = 1
+		}
+	}
+	weight := func(i int) int64 { return matters[c.searches[i].sender] * int64(c.searches[i].inFlight) }
+	var first int
+	var sum, most int64
+	for i := range c.searches {
+		sum += weight(i)
+		if i >= n {
+			sum -= weight(i - n)
+		}
+		if sum > most {
+			first, most = max(0, i+1-n), sum
+		}
+	}
+	period = slices.Clone(c.senders[0].rows[first : first+n])
+	offset = period[0].At
+	for i := range period {
+		period[i].At -= offset
+	}
+	return period, offset
 }
 
 // Long reports whether a trace is so long that memory matters more than time.

@@ -55,7 +55,7 @@ func TestChosenLimit(t *testing.T) {
 	}{
 		{goal("web.throttled < 2%", "load.web.via=d1"), "5", "The check with node d1 down is inconclusive: 100% of the admitted"},
 		{goal("web.throttled_share < 2%"), "5", "node d2 down"},
-		{goal("web.refused_share < 2%"), "5", "the searches all go to d2. Latencies"},
+		{goal("web.refused_share < 2%"), "5", "the searches all go to d2. A pinned client"},
 		{goal("web.throttled < 2%", "load.web.via=all"), "2", "over 3 coordinators. Cluster managers (m1)"},
 		{goal("web.throttled < 2%", "load.web.via=[d1, d2]"), "3", "over 2 coordinators. Latencies"},
 		{goal("other.p50 < 50ms", "cluster.workers=4"), "3", "a median of"},

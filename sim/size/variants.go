@@ -1,6 +1,7 @@
 package size
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,6 +17,46 @@ type variant struct {
 	down    string
 	change  func(*scenario.File) // of a filled copy
 	assumed string               // the assumption that it tests, if any
+	allUp   bool                 // despite [Options].Down
+	count   *count               // that its lines share, once known
+	// floor is the choice with all nodes up. A lost node can make searches shorter or spread them
+	// more luckily, but the limit has to hold before and after.
+	floor *line
+}
+
+// belowFloor reports whether the limit of an axis is lower than the goals need with all nodes up.
+func (v *variant) belowFloor(l *line, axis int) bool {
+	return v.floor != nil && limitOf(l.Values[axis], false) < limitOf(v.floor.Values[axis], false)
+}
+
+func (q *Question) downIn(v variant) string {
+	if v.allUp {
+		return ""
+	}
+	return cmp.Or(v.down, q.options.Down)
+}
+
+// fileUnder returns the filled file of a line under a variant, with a period in place of its trace.
+func (q *Question) fileUnder(l *line, v variant, period []scenario.Traced) *scenario.File {
+	f := q.profiled(l.file)
+	if period != nil {
+		f = f.WithTrace(q.file.Load[0].Trace, period)
+	}
+	if v.change != nil {
+		v.change(f)
+	}
+	return f
+}
+
+// countUnder returns the count of a line under a variant.
+func (q *Question) countUnder(l *line, v variant) *count {
+	switch {
+	case v.count != nil:
+		return v.count
+	case q.onlyLimitsVary() && v.change == nil && q.downIn(v) == q.options.Down:
+		return q.count
+	}
+	return countOf(q.fileUnder(l, v, nil), q.options.Seed, q.downIn(v))
 }
 
 // variants returns those for which the answer is tried again.
@@ -58,7 +99,7 @@ func (q *Question) withoutNode(name string) variant {
 // assumesUsers reports whether a load has made-up users that matter to a limit in question.
 func (q *Question) assumesUsers(l scenario.Load) bool {
 	return (l.Users > 1 || l.Trace != "" && q.imported().UsersAssumed) && slices.ContainsFunc(q.file.Groups, func(g scenario.Group) bool {
-		return q.asks(&g) && (g.By == cluster.ByUsername || !q.onlyLimitsVary()) && q.census.inGroup(g.Name, l.Name).all > 0
+		return q.asks(&g) && (g.By == cluster.ByUsername || !q.onlyLimitsVary()) && q.count.inGroup(g.Name, l.Name).all > 0
 	})
 }
 
@@ -113,9 +154,12 @@ func (q *Question) variantSample() sample {
 
 // chooseUnder returns the line to recommend under a variant, or the last one tried.
 func (r *runner) chooseUnder(v variant) (*line, error) {
+	if r.onlyLimitsVary() {
+		v.count = r.countUnder(&r.lines[0], v)
+	}
 	if !r.bisect {
 		lines := slices.Clone(r.lines[:len(r.lines)-1])
-		if r.highest() {
+		if r.highest {
 			slices.Reverse(lines)
 		}
 		for i := range lines {
@@ -133,6 +177,8 @@ func (r *runner) chooseUnder(v variant) (*line, error) {
 	}
 	return &lines[r.choose(lines)], nil
 }
+
+func (q *Question) onlyNodeLimitsVary() bool { return q.bisect || q.oneNodeLimit() }
 
 func (q *Question) oneNodeLimit() bool {
 	return len(q.axes) == 1 && strings.HasSuffix(q.axes[0].path, ".node_limit")
@@ -156,6 +202,8 @@ func (r *runner) tryVariants(chosen *line) (s sensitivity, err error) {
 	for _, v := range variants {
 		if v.down == "" {
 			v.sample = sample
+		} else if r.onlyNodeLimitsVary() && !r.highest {
+			v.floor = chosen
 		}
 		l, err := r.chooseUnder(v)
 		if err != nil {

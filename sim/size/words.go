@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -25,12 +26,34 @@ func (q *Question) paths() (paths []string) {
 	return paths
 }
 
-// described returns the name in a goal with its kind.
-func (q *Question) described(name string) string {
-	if q.isLoad(name) {
-		return fmt.Sprintf("load %q", name)
+// whose says whose limits the chosen line sets, and who is throttled.
+func (q *Question) whose(chosen *line) (words []string) {
+	if len(q.goals) == 0 || chosen.Free || chosen.failing != "" {
+		return nil
 	}
-	return fmt.Sprintf("group %q", name)
+	for _, g := range q.sized(chosen) {
+		bucket := map[cluster.Attribute]string{cluster.ByUsername: "each user in ", cluster.ByRole: "each role in "}[g.By]
+		s, counted := chosen.Counted[g.Name]
+		if !counted || !chosen.sampled || chosen.Loads[g.Name] != nil {
+			s = result.Together(chosen.Groups[g.Name])
+		}
+		text := fmt.Sprintf("The limit applies to %sgroup %q, and throttles %s of the group's searches", bucket, g.Name, result.Percent(s.Share(s.Refused)))
+		if s.Retried429 > 0 {
+			text += fmt.Sprintf(", after %.2f retries of a 429 per search", s.Share(s.Retried429))
+		}
+		words = append(words, text+".")
+	}
+	const most = 3
+	var hit []string
+	for _, u := range chosen.Users[:min(most, len(chosen.Users))] {
+		if u.Refused > 0 {
+			hit = append(hit, fmt.Sprintf("%s (%s)", u.Name, result.Percent(u.Share(u.Refused))))
+		}
+	}
+	if hit != nil {
+		words = append(words, fmt.Sprintf("Most throttled: %s.", strings.Join(hit, ", ")))
+	}
+	return words
 }
 
 // headlines returns the choice, and its range if it depends on assumptions. For those of
@@ -59,8 +82,8 @@ func (q *Question) headlines(chosen *line, s sensitivity) []string {
 func (q *Question) choice(l *line) string {
 	var goals, values []string
 	for _, g := range q.goals {
-		goals = append(goals, g.words(q.described(g.name)))
-		values = append(values, g.value(g.figure.of(new(result.Together(l.Runs(g.name))))))
+		goals = append(goals, g.words(g.described))
+		values = append(values, g.value(g.figure.of(l.total(g))))
 	}
 	switch {
 	case len(q.goals) == 0:
@@ -90,7 +113,7 @@ func (q *Question) borderline(l *line) string {
 // nearMiss names the line that was passed over last, if it meets the goals in some runs.
 func (q *Question) nearMiss(best int) []string {
 	at := best - 1
-	if q.highest() {
+	if q.highest {
 		at = best + 1
 	}
 	if len(q.goals) == 0 || !q.lines[best].Meets || at < 0 || at >= len(q.lines)-1 || q.lines[at].Met == 0 {
@@ -111,9 +134,9 @@ func (q *Question) superlative() string {
 	switch {
 	case !q.bisect && (len(q.axes) > 1 || !q.limits()):
 		return "first option"
-	case q.highest() && q.bisect && q.lines[len(q.lines)-1].Meets:
+	case q.highest && q.bisect && q.lines[len(q.lines)-1].Meets:
 		return "largest tried"
-	case q.highest():
+	case q.highest:
 		return "largest"
 	}
 	return "smallest"
@@ -137,7 +160,7 @@ func (q *Question) others(chosen *line) (words []string) {
 		return nil
 	}
 	free := &q.lines[len(q.lines)-1]
-	if q.highest() && free.Meets {
+	if q.highest && free.Meets {
 		words = append(words, "The goals are also met without a limit.")
 	}
 	var same []string
@@ -162,21 +185,21 @@ func (q *Question) others(chosen *line) (words []string) {
 		case after < gain*before:
 			words = append(words, fmt.Sprintf("The limit makes load %q faster: p95 is %s, compared with %s without a limit.", name, result.Milliseconds(after), result.Milliseconds(before)))
 		case !slices.ContainsFunc(q.lines[:len(q.lines)-1], func(l line) bool { return p95(&l) < gain*before }):
-			same = append(same, q.described(name))
+			same = append(same, fmt.Sprintf("load %q", name))
 		}
 	}
 	// A replay keeps its logged durations, including any queueing that a limit would prevent.
 	replayed := slices.ContainsFunc(q.file.Load, func(l scenario.Load) bool { return l.Trace != "" })
-	if same != nil && words == nil && !replayed && !free.losesSearches() {
+	if same != nil && words == nil && !replayed && free.Meets && !free.losesSearches() {
 		words = append(words, fmt.Sprintf("None of these limits makes %s faster: at this load you may not need one.", listed(same, "or")))
 	}
 	return words
 }
 
-// losesSearches reports whether over 1% of any load fails or times out.
+// losesSearches reports whether over 1% of any load fails, times out or lacks shards.
 func (l *line) losesSearches() bool {
 	for _, runs := range l.Loads {
-		if s := result.Together(runs); s.Share(s.Failed+s.GaveUp) > 0.01 {
+		if s := result.Together(runs); s.Share(s.Failed+s.GaveUp+s.Partial) > 0.01 {
 			return true
 		}
 	}
@@ -185,8 +208,17 @@ func (l *line) losesSearches() bool {
 
 // notes says what the figures are, and what is missing in them.
 func (q *Question) notes(chosen *line) (notes []string) {
+	if q.floor != nil && slices.Equal(q.floor.Values, chosen.Values) {
+		notes = append(notes, "No lower limit is considered, because this one is needed with all nodes up.")
+	}
 	if q.sample.long {
-		notes = append(notes, fmt.Sprintf("The trace is long, so each row uses %v, and the node-down check is skipped; pass --seeds to simulate all of it.", &q.sample))
+		notes = append(notes, fmt.Sprintf("The trace is long, so each row simulates %v, and the node-down check is skipped; pass --seeds to simulate all of it.", &q.sample))
+	}
+	switch {
+	case chosen.sampled && len(q.goals) > 0 && !q.counted():
+		notes = append(notes, "A simulation of the whole trace confirms the verdict for the chosen row.")
+	case chosen.sampled && len(chosen.Counted) > 0:
+		notes = append(notes, "Throttled searches are counted over the whole trace, with their logged durations.")
 	}
 	args := []string{"run", q.path}
 	for _, set := range slices.Concat(q.fixed(), q.enforcing, chosen.set) {
@@ -244,6 +276,8 @@ func (g *goal) words(subject string) string {
 		return fmt.Sprintf("serves %s with a %s of %s", subject, g.figure.name, bound)
 	case g.figure.name == "throttled":
 		return fmt.Sprintf("throttles %s of %s", bound, subject)
+	case g.figure.name == "partial":
+		return fmt.Sprintf("returns partial results for %s of %s", bound, subject)
 	case g.figure.name == "served":
 		return fmt.Sprintf("serves %s of %s", bound, subject)
 	}

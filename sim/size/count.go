@@ -1,0 +1,282 @@
+package size
+
+import (
+	"cmp"
+	"iter"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/minheap"
+	"github.com/wlmsim/wlmsim/sim/internal/load"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// count has the senders of a file, and the in-flight searches of each bucket throughout its traces.
+//
+// One pass serves all limits. Number the permits of a bucket, and let each search acquire the
+// lowest free one, its slot. What happens to the first n permits does not depend on whether there
+// are more, so node_limit n admits exactly the searches whose slot is at most n.
+type count struct {
+	senders  []sender
+	buckets  []bucket
+	searches []search // in order of time
+	accounts int      // see [sender].account
+	deepest  int      // the highest slot
+}
+
+// bucket is an account on one coordinator.
+type bucket struct {
+	account int32
+	node    string
+}
+
+// search is a row of a trace. It is small, since there can be many millions.
+type search struct {
+	sender, row, bucket int32
+	slot                int32 // the smallest node_limit that admits it; 0: no limit applies
+	inFlight            int32 // in its bucket when it starts, including itself, without a limit
+}
+
+// countOf counts a filled file while a node is down, or none for "".
+func countOf(f *scenario.File, seed uint64, down string) *count {
+	c, total := &count{}, 0
+	for _, l := range f.Load {
+		total += len(f.Trace(l.Name))
+	}
+	c.searches = make([]search, 0, total)
+	c.collect(f, seed, down)
+	if len(f.Load) > 1 {
+		slices.SortStableFunc(c.searches, func(a, b search) int { return cmp.Compare(c.start(&a), c.start(&b)) })
+	}
+	c.assignSlots()
+	return c
+}
+
+// collect finds the sender and the bucket of each search.
+func (c *count) collect(f *scenario.File, seed uint64, down string) {
+	type charged struct {
+		origin
+		principal string
+	}
+	senders, accounts, buckets := numbering[charged]{}, numbering[[2]string]{}, numbering[bucket]{}
+	tagger, principalOf, shards := f.Tagger(), principals(f), map[string]int{}
+	for i := range f.Load {
+		spec, row := &f.Load[i], int32(0)
+		plan := load.NewPlan(f, spec, seed)
+		plan.Avoid(down)
+		for t := range f.Senders(spec) {
+			group := cmp.Or(t.Group, tagger.Group(t.User, t.Roles, t.Index))
+			key := charged{origin{spec.Name, group, t.User}, principalOf(group, t.User, t.Roles)}
+			id := senders.of(key)
+			if int(id) == len(c.senders) {
+				account := accounts.of([2]string{group, key.principal})
+				c.senders = append(c.senders, sender{origin: key.origin, principal: key.principal, account: account, spec: spec, rows: f.Trace(spec.Name), inexact: whyInexact(spec)})
+			}
+			n, known := shards[t.Index]
+			if !known {
+				n = f.Cluster.Shards(t.Index)
+				shards[t.Index] = n
+			}
+			from := &c.senders[id]
+			from.include(reach{1, min(1, len(t.User)), min(1, len(t.Roles)), min(1, n)})
+			if spec.Trace == "" {
+				continue
+			}
+			if t.Duration <= 0 {
+				from.inexact = lacksDurations
+			}
+			c.searches = append(c.searches, search{sender: id, row: row, bucket: buckets.of(bucket{from.account, plan.Node(uint64(row), 1)})})
+			row++
+		}
+	}
+	c.accounts, c.buckets = len(accounts), make([]bucket, len(buckets))
+	for b, id := range buckets {
+		c.buckets[id] = b
+	}
+}
+
+// numbering gives keys the numbers from 0, in order of appearance.
+type numbering[K comparable] map[K]int32
+
+func (n numbering[K]) of(key K) int32 {
+	id, known := n[key]
+	if !known {
+		id = int32(len(n))
+		n[key] = id
+	}
+	return id
+}
+
+// principals returns a function that tells what a search in a group is charged to.
+func principals(f *scenario.File) func(group, user string, roles []string) string {
+	switches, _ := f.NodeSwitches() // checkProfile reports the error
+	by := map[string]cluster.Attribute{}
+	for _, g := range f.Groups {
+		by[g.Name] = g.By
+	}
+	return func(group, user string, roles []string) string {
+		switch by[group] {
+		case cluster.ByUsername:
+			return user
+		case cluster.ByRole:
+			return switches.RoleChoice.Charged(roles)
+		}
+		return group
+	}
+}
+
+const lacksDurations = "the trace lacks durations"
+
+func whyInexact(l *scenario.Load) string {
+	switch {
+	case l.Trace == "":
+		return "load " + l.Name + " is generated"
+	case l.Retry != nil:
+		return "clients retry"
+	case l.CancelAfter > 0:
+		return "clients give up"
+	}
+	return ""
+}
+
+func (c *count) start(s *search) time.Duration {
+	from := &c.senders[s.sender]
+	return time.Duration(from.spec.From) + from.rows[s.row].At
+}
+
+// span returns when a search starts and ends. A guessed duration only serves to choose a sample.
+func (c *count) span(s *search) (start, end time.Duration) {
+	const guess = time.Second
+	row := &c.senders[s.sender].rows[s.row]
+	start = c.start(s)
+	return start, start + cmp.Or(row.Duration, max(0, row.ServiceTime), guess)
+}
+
+func (c *count) assignSlots() {
+	type permits struct{ held, free minheap.Heap[int32] } // slots by their end; by their number
+	all := make([]permits, len(c.buckets))
+	for i := range c.searches {
+		s := &c.searches[i]
+		if c.senders[s.sender].principal == "" {
+			continue
+		}
+		p := &all[s.bucket]
+		start, end := c.span(s)
+		for len(p.held) > 0 && p.held[0].At <= start {
+			slot := p.held.Pop().Value
+			p.free.Push(0, uint64(slot), slot)
+		}
+		s.inFlight = int32(len(p.held) + 1)
+		s.slot = s.inFlight
+		if len(p.free) > 0 {
+			s.slot = p.free.Pop().Value
+		}
+		p.held.Push(end, 0, s.slot)
+		c.deepest = max(c.deepest, int(s.slot))
+	}
+}
+
+// limits has the enforced limits of groups, by name.
+type limits map[string]limit
+
+type limit struct {
+	node, shared int
+	sized        bool // the question is about it
+}
+
+// limitsOf returns the limits of a filled file.
+func (q *Question) limitsOf(f *scenario.File) limits {
+	all := limits{}
+	for _, g := range f.Groups {
+		if (g.NodeLimit > 0 || g.SharedLimit > 0) && g.ResiliencyMode != cluster.Monitor && modeOf(f) == cluster.Enabled {
+			all[g.Name] = limit{max(0, int(g.NodeLimit)), max(0, int(g.SharedLimit)), q.asks(&g)}
+		}
+	}
+	return all
+}
+
+// at returns the limits with another node_limit for the groups that are being sized.
+func (l limits) at(nodeLimit int) limits {
+	changed := limits{}
+	for group, one := range l {
+		if one.sized {
+			one.node = nodeLimit
+		}
+		changed[group] = one
+	}
+	return changed
+}
+
+// throttled yields the searches of a subject that get no permit, in order of time.
+func (c *count) throttled(of *subject, l limits) iter.Seq[*search] {
+	return func(yield func(*search) bool) {
+		node, shared, selected := make([]int32, len(c.senders)), make([]int, len(c.senders)), c.selection(of)
+		for i := range c.senders {
+			node[i] = math.MaxInt32
+			if one, limited := l[c.senders[i].group]; limited {
+				node[i], shared[i] = int32(min(one.node, math.MaxInt32)), one.shared
+			}
+		}
+		held := make([]minheap.Heap[struct{}], c.accounts) // shared permits
+		for i := range c.searches {
+			s := &c.searches[i]
+			if s.slot <= node[s.sender] || shared[s.sender] > 0 && c.acquire(&held[c.senders[s.sender].account], shared[s.sender], s) {
+				continue
+			}
+			if selected[s.sender] && !yield(s) {
+				return
+			}
+		}
+	}
+}
+
+// acquire gives a search a shared permit, if one is free.
+func (c *count) acquire(held *minheap.Heap[struct{}], limit int, s *search) bool {
+	start, end := c.span(s)
+	for len(*held) > 0 && (*held)[0].At <= start {
+		held.Pop()
+	}
+	if len(*held) == limit {
+		return false
+	}
+	held.Push(end, 0, struct{}{})
+	return true
+}
+
+// tally returns the sent and throttled searches of a subject, in total and by user.
+func (c *count) tally(of *subject, l limits) (total result.Searches, users map[string]result.Searches) {
+	throttled := make([]int, len(c.senders))
+	for s := range c.throttled(of, l) {
+		throttled[s.sender]++
+	}
+	users = map[string]result.Searches{}
+	for i := range c.senders {
+		if from := &c.senders[i]; of.selects(from.origin) {
+			one := result.Searches{Sent: from.all, Served: from.all - throttled[i], Refused: throttled[i]}
+			total = result.Together([]result.Searches{total, one})
+			users[from.user] = result.Together([]result.Searches{users[from.user], one})
+		}
+	}
+	delete(users, "")
+	return total, users
+}
+
+// whyInexact returns why the count cannot tell how much of a subject is throttled, or "". That
+// also depends on the other senders in its groups.
+func (c *count) whyInexact(of *subject) string {
+	groups := map[string]bool{}
+	for i := range c.senders {
+		if from := &c.senders[i]; from.group != "" && of.selects(from.origin) {
+			groups[from.group] = true
+		}
+	}
+	for i := range c.senders {
+		if from := &c.senders[i]; from.inexact != "" && (groups[from.group] || of.selects(from.origin)) {
+			return from.inexact
+		}
+	}
+	return ""
+}
