@@ -1,4 +1,4 @@
-about: A multi-search that runs one search at a time sends each release before its next request for a shared permit.
+about: A multi-search that runs its searches sequentially sends each release before its next request for a shared permit.
 # Only the network can reorder the two, and this one has a constant latency.
 cluster: {managers: 1, data: 1, latency: 0s, indices: {logs: {shards: 1}}}
 groups: {g: {shared_limit: 1}}
