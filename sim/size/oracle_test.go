@@ -106,14 +106,12 @@ func TestRecordedLogWithLessDetail(t *testing.T) {
 		o.Runs = 3
 		s := answer(t, importLog(t, text, nil), o).Sizing
 		requireOracle(t, s, log, "logs-*", "logs", 0.02)
-		require.Regexp(t, "(?m)^Warning: (the log does not name its nodes|a timestamp resolution of 1s)", strings.Join(s.Answer, "\n"))
+		require.Regexp(t, `^The range is node_limit [12] to \d+, because (the log does not name its nodes|a timestamp resolution of 1s)`, s.Answer[0])
 	}
 	for _, column := range []string{"user", "duration"} {
 		s := answer(t, importLog(t, strings.Replace(log, column, "x", 1), nil), goal("logs.throttled < 2%")).Sizing
-		var low, high int
-		_, err := fmt.Sscanf(s.Answer[0], "The range is node_limit %d to %d, because the "+column, &low, &high)
-		require.NoError(t, err, s.Answer[0])
-		require.True(t, low <= 3 && high >= 3, s.Answer[0])
+		require.Regexp(t, "^The (range is|log gives only a lower bound).*, because .*"+column, s.Answer[0])
+		require.True(t, number(t, s.Range[0][0]) <= 3 && number(t, s.Range[1][0]) >= 3, s.Range)
 	}
 }
 

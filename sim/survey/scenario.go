@@ -61,7 +61,7 @@ func (d *Draft) Report(w io.Writer) {
 	for _, distortion := range d.File.Imported.Distortions {
 		if reason, remedy := distortion.Describe(); remedy == "" {
 			corrected = append(corrected, reason)
-		} else if !slices.Contains(d.File.Imported.Warnings, reason+"; "+remedy) {
+		} else {
 			warnings = append(warnings, reason+"; "+remedy)
 		}
 	}

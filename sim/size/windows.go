@@ -1,0 +1,135 @@
+package size
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/minheap"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// window is a search whose start is only known to within the resolution of its log.
+type window struct {
+	earliest, duration time.Duration
+	bucket             int32 // -1: its node is unknown
+	selected           bool  // the goal is about it
+}
+
+// windows bounds how many searches a limit throttles, wherever in their windows they start.
+type windows struct {
+	pools      [][]window // searches that may share a bucket, by earliest start
+	resolution time.Duration
+	endTimes   bool
+}
+
+// windowsOf returns the searches of the group that is being sized.
+func (q *Question) windowsOf(of *subject, coarse scenario.Distortion) *windows {
+	const shortest = time.Millisecond // for a search without a duration
+	w := &windows{resolution: time.Duration(coarse.Time), endTimes: coarse.EndTimes}
+	c, group, pools := q.count, q.groupOf(q.axes[0]), numbering[bucket]{}
+	oneUser := q.imported().UsersAssumed && slices.ContainsFunc(q.file.Groups, func(g scenario.Group) bool { return g.Name == group && g.By == cluster.ByUsername })
+	selected := c.selection(of)
+	for i := range c.searches {
+		s := &c.searches[i]
+		from := &c.senders[s.sender]
+		if from.group != group || from.principal == "" {
+			continue
+		}
+		row, pool := &from.rows[s.row], c.buckets[s.bucket]
+		one := window{row.At, cmp.Or(row.Duration, max(row.ServiceTime, shortest)), s.bucket, selected[s.sender]}
+		one.earliest += w.logged(one) - w.marked(one)
+		if row.Node == "" {
+			one.bucket, pool.node = -1, ""
+		}
+		if oneUser {
+			pool.account = 0
+		}
+		id := pools.of(pool)
+		if int(id) == len(w.pools) {
+			w.pools = append(w.pools, nil)
+		}
+		w.pools[id] = append(w.pools[id], one)
+	}
+	for _, pool := range w.pools {
+		slices.SortFunc(pool, func(a, b window) int { return cmp.Compare(a.earliest, b.earliest) })
+	}
+	return w
+}
+
+// marked returns the start or the end of a search, whichever the log has.
+func (w *windows) marked(s window) time.Duration {
+	if w.endTimes {
+		return s.earliest + s.duration
+	}
+	return s.earliest
+}
+
+func (w *windows) logged(s window) time.Duration { return w.marked(s).Truncate(w.resolution) }
+
+// mostThrottled returns, by limit, how many searches may find that many others in flight. Limits
+// beyond the result throttle none.
+func (w *windows) mostThrottled() (byLimit []int) {
+	for _, pool := range w.pools {
+		var open minheap.Heap[struct{}]
+		for _, s := range pool {
+			for len(open) > 0 && open[0].At <= s.earliest {
+				open.Pop()
+			}
+			if s.selected {
+				byLimit = append(byLimit, make([]int, max(0, len(open)+1-len(byLimit)))...)
+				byLimit[len(open)]++
+			}
+			open.Push(s.earliest+w.resolution+s.duration, 0, struct{}{})
+		}
+	}
+	for n := len(byLimit) - 2; n >= 0; n-- {
+		byLimit[n] += byLimit[n+1]
+	}
+	return byLimit
+}
+
+// fewestThrottled returns a lower bound that holds even if more searches compete for the permits.
+// The count of the trace itself does not: an added search can displace a long one, which then
+// blocks no others.
+func (w *windows) fewestThrottled(limit int) int {
+	overlapping, crowded := 0, 0
+	for _, pool := range w.pools {
+		ends, durations := map[int32][]time.Duration{}, map[[2]time.Duration][]time.Duration{}
+		for _, s := range pool {
+			if !s.selected || s.bucket < 0 {
+				continue
+			}
+			if w.resolution > 0 {
+				interval := [2]time.Duration{time.Duration(s.bucket), w.logged(s)}
+				durations[interval] = append(durations[interval], s.duration)
+			}
+			if s.duration <= w.resolution {
+				continue
+			}
+			// The search is in flight from its latest start to its earliest end. Throttling
+			// the one that ends last is optimal.
+			open := slices.DeleteFunc(ends[s.bucket], func(end time.Duration) bool { return end <= s.earliest+w.resolution })
+			open = append(open, s.earliest+s.duration)
+			slices.Sort(open)
+			overlapping += max(0, len(open)-limit)
+			ends[s.bucket] = open[:min(len(open), limit)]
+		}
+		for _, all := range durations {
+			crowded += w.excess(all, limit)
+		}
+	}
+	return max(overlapping, crowded)
+}
+
+// excess returns how many searches of one logged second cannot be admitted, even back to back.
+// Each permit serves one that reaches beyond the second, and others that fit within it.
+func (w *windows) excess(durations []time.Duration, limit int) int {
+	slices.Sort(durations)
+	room := time.Duration(limit) * w.resolution
+	for len(durations) > limit && durations[0] < min(room, w.resolution) {
+		room, durations = room-durations[0], durations[1:]
+	}
+	return max(0, len(durations)-limit)
+}
