@@ -164,6 +164,8 @@ func decodeTrace(name string, in io.Reader) ([]Traced, error) {
 	switch {
 	case err != nil:
 		return nil, Faults{fault(1, err.Error())}
+	case len(log.Searches) == 0 && len(log.Ignored) > 0:
+		return nil, Faults{fault(1, "the trace has no searches, only: "+strings.Join(slices.Sorted(maps.Keys(log.Ignored)), "; "))}
 	case log.Format == "":
 		return nil, Faults{fault(1, "the trace is empty: want a header such as time,user,roles,index,takes")}
 	}

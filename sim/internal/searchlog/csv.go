@@ -19,7 +19,7 @@ func (r *reader) findHeader(head string) (offset int, found bool) {
 	most, position := 0, 0
 	lines := strings.SplitAfterN(head, "\n", maxTitleLines+1)
 	for number, line := range lines[:min(len(lines), maxTitleLines)] {
-		if strings.HasPrefix(line, "{") || strings.HasPrefix(line, "[") {
+		if _, syntax := findRecord(line); syntax != noSyntax || strings.HasPrefix(line, "[") {
 			break
 		}
 		for _, delimiter := range ",;\t|" {
@@ -35,13 +35,13 @@ func (r *reader) findHeader(head string) (offset int, found bool) {
 	return offset, most > 0
 }
 
-// countColumns counts the known columns of a header. Without a time it returns 0.
+// countColumns counts the known columns of a header. Without a time or a message it returns 0.
 func (r *reader) countColumns(names []string) (known int) {
 	timed := false
 	for _, name := range names {
 		if f := r.fieldNamed(name); f != nil {
 			known++
-			timed = timed || f.meaning == timeField || f.meaning == dateField
+			timed = timed || f.meaning == timeField || f.meaning == dateField || strings.EqualFold(strings.TrimPrefix(name, "@"), "message")
 		}
 	}
 	if !timed {
@@ -95,9 +95,10 @@ func (r *reader) chooseColumns(header []string) []*field {
 	}
 	columns := make([]*field, len(header))
 	for i, name := range header {
-		if f := r.fieldNamed(name); f != nil && best[f.meaning].field == f && f.meaning < idField {
+		if f := r.fieldNamed(name); f != nil && best[f.meaning].field == f && f.meaning != idField {
 			columns[i] = f
-		} else if name != "" {
+		}
+		if name != "" && (columns[i] == nil || columns[i].meaning > idField) {
 			r.Unused = append(r.Unused, name)
 		}
 	}
@@ -111,12 +112,15 @@ func (r *reader) addRow(columns []*field, cells []string) {
 	}
 	var rec record
 	for i, text := range cells[:min(len(cells), len(columns))] {
-		if !r.verbatim {
+		if columns[i] == nil || text == "" {
+			continue
+		}
+		if !r.verbatim && columns[i].meaning != messageField {
 			text = withoutPlaceholder(strings.TrimSpace(text))
 		}
 		rec.set(columns[i], textfile.UnescapeCell(text))
 	}
-	r.addRecord(&rec)
+	r.addEntry(&rec, "")
 }
 
 // withoutPlaceholder returns "" for what programs write in place of a missing value.

@@ -3,6 +3,7 @@ package searchlog
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -32,6 +33,11 @@ const (
 	taskField
 	idField
 	typeField
+	loggerField
+	countField   // of the searches that a duration sums up
+	messageField // of a wrapper, like the next two
+	streamField
+	partField
 	meanings
 )
 
@@ -58,7 +64,12 @@ var knownNames = [meanings]string{
 	categoryField:  "audit_category",
 	taskField:      "audit_trace_task_id",
 	idField:        "id",
-	typeField:      "type",
+	typeField:      "event_dataset origin_type type",
+	loggerField:    "component log_logger logger logger_name",
+	countField:     "measurements_latency_count",
+	messageField:   "log message event_original textpayload msg line content value",
+	streamField:    "stream",
+	partField:      "logtag",
 }
 
 // unitOf gives the unit that a name, or its last word, stands for.
@@ -98,6 +109,9 @@ func (r *reader) fieldNamed(name string) *field {
 func newField(name string, chosen map[string]string) *field {
 	name = strings.TrimSpace(name)
 	bare := strings.TrimSuffix(strings.TrimPrefix(strings.ToLower(name), "_source."), ".keyword")
+	if bare == "_p" { // Fluent Bit's other name for it
+		bare = "logtag"
+	}
 	words := strings.FieldsFunc(bare, func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) })
 	whole := strings.Join(words, "_")
 	f := &field{name: name, unit: unitOf[whole], rank: -1}
@@ -136,7 +150,18 @@ func (r *reader) checkChosenFields() error {
 	return errors.Join(errs...)
 }
 
+// maxUnusedKeys bounds the list for JSON with arbitrary keys.
+const maxUnusedKeys = 20
+
 func (r *reader) describeFields() {
+	if r.Format != CSV {
+		r.Unused = nil // the columns of a wrapper
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.fields)) {
+		if f := r.fields[name]; r.Format == JSON && len(r.Unused) < maxUnusedKeys && (f == nil || f.meaning >= idField) {
+			r.Unused = append(r.Unused, name)
+		}
+	}
 	labels := slices.Concat([]string{"start"}, choosable[1:], []string{"shard time", "shards", "date"})
 	if r.timeIsEnd() {
 		labels[timeField] = "end"

@@ -13,7 +13,10 @@ import (
 )
 
 // documentStart matches an array of objects, an indented object, or a response with a list of records.
-var documentStart = regexp.MustCompile(`^\s*(\[\s*[{\]]|\{\s*\n|\{\s*"top_queries"|\{[^\n]{0,999}"hits"\s*:\s*\[)`)
+var documentStart = regexp.MustCompile(`^\s*(\[\s*[{\]]|\{\s*\n|\{\s*"(top_queries|events)"|\{[^\n]{0,999}"hits"\s*:\s*\[)`)
+
+// recordList matches the path of the records in a response of OpenSearch, Dashboards or CloudWatch.
+var recordList = regexp.MustCompile(`^((\w+\.)?(top_queries|live_queries|hits\.hits)|events|logEvents|results)$`)
 
 func isJSONDocument(head string) bool { return documentStart.MatchString(head) }
 
@@ -21,7 +24,9 @@ func isJSONDocument(head string) bool { return documentStart.MatchString(head) }
 type jsonReader struct {
 	*reader
 	decoder jsontext.Decoder
-	path    []byte // of the current value, with dots
+	input   bytes.Buffer // of one line
+	lists   int          // of records, read so far
+	path    []byte       // of the current value, with dots
 }
 
 func (j *jsonReader) reset(in io.Reader) {
@@ -49,14 +54,16 @@ func (j *jsonReader) readRecords() error {
 		return j.eachMember(']', j.readRecords)
 	case '{':
 		var rec record
-		before := j.line
+		before := j.lists
 		j.path = j.path[:0]
-		if err := j.readObject(&rec); err != nil || j.line > before {
+		if err := j.readObject(&rec); err != nil || j.lists > before {
 			return err
 		}
-		j.Format = cmp.Or(formatOf(&rec), j.Format, JSON)
-		j.addRecord(&rec)
-		j.line++
+		j.Format = cmp.Or(j.Format, JSON)
+		j.addEntry(&rec, formatOf(&rec))
+		if j.wrapping.depth == 0 {
+			j.line++
+		}
 		return nil
 	}
 	return j.decoder.SkipValue()
@@ -87,14 +94,9 @@ func (j *jsonReader) readObject(rec *record) error {
 
 func (j *jsonReader) readValue(rec *record) error {
 	switch kind := j.decoder.PeekKind(); {
-	case kind == '[' && string(j.path) == "top_queries":
-		return j.readRecords()
-	case kind == '[' && string(j.path) == "hits.hits":
-		return j.eachMember(']', func() error {
-			j.Export.Hits++
-			return j.readRecords()
-		})
-	case kind != '{' && bytes.HasPrefix(j.path, []byte("hits.total")):
+	case kind == '[' && !rec.has(timeField) && recordList.Match(j.path):
+		return j.readList(string(j.path))
+	case kind != '{' && bytes.Contains(j.path, []byte("hits.total")):
 		value, err := j.decoder.ReadValue()
 		total, _ := strconv.Atoi(string(value)) // 0 for the relation
 		j.Export.Total = max(j.Export.Total, total)
@@ -116,14 +118,32 @@ func (j *jsonReader) readValue(rec *record) error {
 		var buffer [64]byte
 		value, _ = jsontext.AppendUnquote(buffer[:0], value) // replaces invalid UTF-8
 	}
-	rec.set(f, withoutPlaceholder(string(value)))
+	text := withoutPlaceholder(string(value))
+	if f.name == "request_time" && isNumber(text) && len(text) < 10 { // nginx's, not a Unix time
+		f.rank = -1
+	}
+	rec.set(f, text)
 	return nil
+}
+
+func (j *jsonReader) readList(path string) error {
+	j.lists++
+	return j.eachMember(']', func() error {
+		if strings.HasSuffix(path, "live_queries") {
+			j.ignore(liveQueries)
+			return j.decoder.SkipValue()
+		}
+		if strings.HasSuffix(path, "hits") {
+			j.Export.Hits++
+		}
+		return j.readRecords()
+	})
 }
 
 // formatOf recognizes a JSON record by its fields, or returns "".
 func formatOf(rec *record) string {
 	switch {
-	case strings.HasSuffix(rec[typeField].text, "slowlog"), strings.HasPrefix(rec[shardsField].text, "{total:"):
+	case strings.HasSuffix(rec[typeField].text, "request_slowlog"), strings.HasPrefix(rec[shardsField].text, "{total:"):
 		return SlowLog
 	case rec[categoryField].text != "", rec[privilegeField].text != "":
 		return AuditLog

@@ -2,7 +2,6 @@ package searchlog
 
 import (
 	"bufio"
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -19,24 +18,9 @@ const maxLineBytes = 16 << 20
 func (r *reader) readLines(in io.Reader) error {
 	lines := bufio.NewScanner(in)
 	lines.Buffer(make([]byte, 64<<10), maxLineBytes)
-	j := &jsonReader{reader: r}
 	for number := 1; lines.Scan(); number++ {
 		r.line = number
-		switch line := bytes.TrimSpace(lines.Bytes()); {
-		case len(line) == 0:
-		case line[0] == '{':
-			j.addLine(line)
-		case bytes.Contains(line, []byte(" took_millis[")):
-			r.addSlowLogLine(string(line))
-		case bytes.Contains(line, []byte(`"audit_category"`)): // after log4j's prefix
-			j.addLine(line[max(0, bytes.IndexByte(line, '{')):])
-		case bytes.Contains(line, []byte(`] "`)) && line[0] != '[':
-			r.addNginxLine(string(line))
-		case line[0] == '[': // another logger that shares the file
-			r.Ignored[notSearches]++
-		default:
-			r.invalid(number, "unknown format in", string(line))
-		}
+		r.addLine(lines.Text(), nil)
 	}
 	if errors.Is(lines.Err(), bufio.ErrTooLong) {
 		return fmt.Errorf("line %d is longer than %d MiB: want one search per line", r.line+1, maxLineBytes>>20)
@@ -47,23 +31,56 @@ func (r *reader) readLines(in io.Reader) error {
 	return nil
 }
 
-func (j *jsonReader) addLine(line []byte) {
-	j.reset(bytes.NewBuffer(line))
-	if line[0] != '{' || j.readRecords() != nil {
-		j.invalid(j.line, "invalid JSON", string(line))
+// addLine adds a line of the file, or of a wrapper's message.
+func (r *reader) addLine(line string, wrapper *record) {
+	line, syntax := findRecord(strings.TrimSpace(r.withoutCRIPrefix(line)))
+	switch {
+	case line == "":
+	case syntax == jsonSyntax:
+		r.addJSONLine(line)
+	case strings.Contains(line, " took_millis[") && syntax != nginxSyntax:
+		r.addSlowLogLine(line, wrapper)
+	case strings.Contains(line, `"audit_category"`) && strings.Contains(line, "{"): // after log4j's prefix
+		r.addJSONLine(line[strings.IndexByte(line, '{'):])
+	case syntax == log4jSyntax:
+		r.ignore(serverEntries)
+	case syntax == nginxSyntax, strings.Contains(line, `] "`) && line[0] != '[':
+		r.addNginxLine(line)
+	case otherLine.MatchString(line), r.wrapping.seen && !strings.Contains(line, "/_search"):
+		r.Ignored[notSearches]++ // which says nothing about the format
+	default:
+		r.invalid(r.line, "unknown format in", line)
 	}
 }
 
-func (r *reader) addSlowLogLine(line string) {
-	r.Format = SlowLog
-	prefix, message, _ := strings.Cut(line, " took[")
+func (r *reader) addJSONLine(line string) {
+	j := &r.lineReaders[min(r.wrapping.depth, maxWrappers)]
+	j.reader = r
+	j.input.Reset()
+	j.input.WriteString(line)
+	j.reset(&j.input)
+	if j.readRecords() != nil {
+		r.invalid(r.line, "invalid JSON", line)
+	}
+}
+
+func (r *reader) addSlowLogLine(line string, wrapper *record) {
+	prefix, message, _ := strings.Cut(line, "took[")
 	message, source, _ := strings.Cut(message, " source[") // the query can contain anything
-	if strings.Contains(message, " total_shards[") {
-		r.Ignored[shardEntries]++
+	switch {
+	case strings.Contains(message, " total_shards["):
+		r.ignore(shardEntries)
+		return
+	case strings.Contains(message, " routing["):
+		r.ignore(indexingEntries)
 		return
 	}
 	var rec record
-	rec.set(r.fieldNamed("timestamp"), bracketed(prefix, "["))
+	if stamp := bracketed(prefix, "["); strings.HasPrefix(prefix, "[") && len(stamp) >= len("2006-01-02") {
+		rec.set(r.fieldNamed("timestamp"), stamp)
+	} else if wrapper != nil { // a JSON layout, whose message has no prefix
+		rec[timeField], rec[nodeField] = wrapper[timeField], wrapper[nodeField]
+	}
 	if strings.Count(prefix, "[") > 3 { // after time, level and logger
 		rec.set(r.fieldNamed("node"), bracketed(prefix[strings.LastIndexByte(prefix, '['):], "["))
 	}
@@ -73,7 +90,7 @@ func (r *reader) addSlowLogLine(line string) {
 	if at := strings.LastIndex(source, ", id["); at >= 0 {
 		rec.set(r.fieldNamed("id"), bracketed(source[at:], "["))
 	}
-	r.addRecord(&rec)
+	r.addRecord(&rec, SlowLog)
 }
 
 // bracketed returns the text between an opening and the next closing bracket, or "".
@@ -91,8 +108,10 @@ func (r *reader) addNginxLine(line string) {
 		r.invalid(r.line, "unknown format in", line)
 		return
 	}
-	r.Format = Nginx
-	_, user, _ := strings.Cut(prefix[:bracket], " - ")
+	user := ""
+	if dash := strings.LastIndex(prefix[:bracket], " - "); dash >= 0 { // the last, since syslog's header has dashes too
+		user = prefix[dash+len(" - ") : bracket]
+	}
 	if strings.Contains(user, `\x`) {
 		unescaped, _ := strconv.Unquote(`"` + user + `"`)
 		user = cmp.Or(unescaped, user)
@@ -107,10 +126,20 @@ func (r *reader) addNginxLine(line string) {
 		var word string
 		word, rest = nextWord(rest)
 		name, value := nginxVariable(word)
+		if strings.HasSuffix(word, ",") || strings.HasPrefix(rest, ": ") {
+			next, _ := nextWord(strings.TrimPrefix(rest, ": "))
+			if nextName, _ := nginxVariable(next); nextName == name {
+				continue // an upstream that failed: see lastUpstream
+			}
+		}
 		rec.set(r.fieldNamed(name), withoutPlaceholder(value))
 	}
-	r.addRecord(&rec)
+	r.addRecord(&rec, Nginx)
 }
+
+// lastUpstream returns the value for the upstream that served a request. nginx lists each one
+// that it tried, separated by commas or colons and a space.
+func lastUpstream(list string) string { return list[strings.LastIndexByte(list, ' ')+1:] }
 
 // nextWord cuts at the first space outside quotes.
 func nextWord(text string) (word, rest string) {
@@ -139,7 +168,7 @@ func nginxVariable(word string) (name, value string) {
 	case timed, label == "rt":
 		return "$request_time", value
 	case strings.Contains(value, ":"):
-		if _, err := netip.ParseAddrPort(value); err == nil {
+		if _, err := netip.ParseAddrPort(lastUpstream(value)); err == nil {
 			return "$upstream_addr", value
 		}
 	}

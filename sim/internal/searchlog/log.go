@@ -72,13 +72,13 @@ type Log struct {
 	TimeIsEnd bool           // the logged time is the end of a search
 	Export    Export         // zero unless the file holds search responses
 
-	Fields        []string       // which field was taken for what
-	Unused        []string       // columns of a CSV file
-	OpaqueUsers   bool           // users are X-Opaque-Id values, which may not be users
-	Spread        time.Duration  // coarse times were spread over this interval; 0: they were not
-	MultiSearches int            // _msearch requests, each counted as one search
-	Ignored       map[string]int // records that are not searches, by reason
-	Invalid       []Invalid
+	Fields      []string       // which field was taken for what
+	Unused      []string       // columns of a CSV file, or keys of plain JSON
+	TimeOnly    bool           // nothing but a time marks the records as searches
+	OpaqueUsers bool           // users are X-Opaque-Id values, which may not be users
+	Spread      time.Duration  // coarse times were spread over this interval; 0: they were not
+	Ignored     map[string]int // records that are not searches, by reason
+	Invalid     []Invalid
 	// UnitAssumed is whether durations without a unit were read as milliseconds.
 	UnitAssumed bool
 }
@@ -112,20 +112,18 @@ type reader struct {
 	used      [meanings]*field
 	names     *Names
 	roles     map[Name]Name   // normalized, by cell
-	seen      map[string]bool // IDs of events
+	seen      map[uint64]bool // hashes of the IDs of events
 	line      int
 	delimiter rune // 0 outside CSV
 	verbatim  bool // a trace as wlmsim writes it: names are not cleaned up
 
-	clock      clock
-	durations  []cell // bare numbers, which wait for their column
-	restEvents []int  // searches from the REST layer of an audit log
-}
+	recognized  bool // some record has a known format
+	wrapping    wrapping
+	lineReaders [maxWrappers + 1]jsonReader // by depth
 
-// cell is a value that cannot be interpreted without the rest of its column.
-type cell struct {
-	search, line int
-	text         string
+	clock      clock
+	durations  column // bare numbers, which wait for their column
+	restEvents []int  // searches from the REST layer of an audit log
 }
 
 // dropped is the start of a search that turned out to be invalid or a duplicate.
@@ -138,10 +136,14 @@ func Read(file io.Reader, o Options, names *Names) (*Log, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &reader{options: o, fields: map[string]*field{}, names: names, roles: map[Name]Name{}, seen: map[string]bool{}}
+	r := &reader{options: o, fields: map[string]*field{}, names: names, roles: map[Name]Name{}, seen: map[uint64]bool{}}
 	r.Shards, r.Ignored = map[string]int{}, map[string]int{}
-	r.input.from = in
+	r.input.from, r.TimeOnly = in, true
 	err = r.readAny(textfile.NewReader(&r.input))
+	r.flushParts()
+	if r.Ignored[serverEntries] > 0 {
+		r.dropUnmarked()
+	}
 	if err := cmp.Or(r.input.err, err); err != nil {
 		return nil, err
 	}
@@ -178,7 +180,7 @@ func (r *reader) readAny(in *bufio.Reader) error {
 	if err := r.readLines(in); err != nil {
 		return err
 	}
-	if first, _, _ := bytes.Cut(bytes.TrimSpace([]byte(head)), []byte("\n")); r.Format == "" && len(first) > 0 {
+	if first, _, _ := bytes.Cut(bytes.TrimSpace([]byte(head)), []byte("\n")); !r.recognized && !r.wrapping.seen && len(first) > 0 {
 		return fmt.Errorf("unknown format, starting with %.80q: want a search request slow log, an audit log, Query Insights, "+
 			"an nginx access log, or CSV with a time column (import takes another name with --field time=NAME)", first)
 	}
@@ -216,9 +218,12 @@ func Sort(searches []Search) {
 		order[i] = i
 	}
 	slices.SortFunc(order, func(a, b int) int { return cmp.Or(cmp.Compare(searches[a].Start, searches[b].Start), a-b) })
-	unsorted := slices.Clone(searches)
-	for i, from := range order {
-		searches[i] = unsorted[from]
+	for first := range order { // in place, one cycle of the permutation after another
+		to, moved := first, searches[first]
+		for from := order[to]; from != first; to, from = from, order[from] {
+			searches[to], order[to] = searches[from], to
+		}
+		searches[to], order[to] = moved, to
 	}
 }
 

@@ -108,7 +108,7 @@ func TestNginxLogFormats(t *testing.T) {
 		log := read(t, sample(t, "nginx-1.22/"+name+".log"), searchlog.Options{KeepTimes: true})
 		require.Equal(t, searchlog.Nginx, log.Format, name)
 		require.Len(t, log.Searches, 3, name)
-		require.Equal(t, 1, log.MultiSearches, name)
+		require.True(t, slices.ContainsFunc(log.Searches, func(s textSearch) bool { return s.Kind == searchlog.MultiSearch }), name)
 		first := log.Searches[0]
 		require.Equal(t, []string{`jö "x" [y]`, "logs-*,a"}, []string{first.User, first.Index}, name)
 		require.Equal(t, name != "combined", slices.ContainsFunc(log.Searches, func(s textSearch) bool { return s.Duration == ms }), name)
@@ -194,20 +194,22 @@ func fuzzFormat(f *testing.F, format string) {
 			f.Add(sample(f, name))
 		}
 	}
-	f.Fuzz(func(t *testing.T, text string) {
-		log, err := parse(strings.NewReader(text), searchlog.Options{})
-		if err != nil {
-			return
-		}
-		previous := -24 * time.Hour
-		for _, s := range log.Searches {
-			require.GreaterOrEqual(t, s.Start, previous)
-			require.True(t, s.Duration >= searchlog.Unknown && s.Duration <= 24*time.Hour, s.Duration)
-			names := s.User + s.Roles + s.Index + s.Node + s.Group
-			require.Equal(t, strings.ToValidUTF8(names, ""), names)
-			previous = s.Start
-		}
-	})
+	f.Fuzz(checkAnyInput)
+}
+
+func checkAnyInput(t *testing.T, text string) {
+	log, err := parse(strings.NewReader(text), searchlog.Options{})
+	if err != nil {
+		return
+	}
+	previous := -24 * time.Hour
+	for _, s := range log.Searches {
+		require.GreaterOrEqual(t, s.Start, previous)
+		require.True(t, s.Duration >= searchlog.Unknown && s.Duration <= 24*time.Hour, s.Duration)
+		names := s.User + s.Roles + s.Index + s.Node + s.Group
+		require.Equal(t, strings.ToValidUTF8(names, ""), names)
+		previous = s.Start
+	}
 }
 
 func TestDurationsInScientificNotation(t *testing.T) {

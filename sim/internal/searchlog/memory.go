@@ -3,7 +3,6 @@ package searchlog
 import (
 	"fmt"
 	"io"
-	"reflect"
 
 	"github.com/wlmsim/wlmsim/internal/memwatch"
 )
@@ -11,10 +10,13 @@ import (
 // manySearches is the length from which growing the list of searches is a huge allocation.
 const manySearches = 500_000
 
+// bytesPerSearch is the size of a [Search] and of the row of a trace that callers make from it.
+const bytesPerSearch = 48 + 112
+
 // hasRoom reports whether another search fits in memory. If not, the input ends with an error.
 func (r *reader) hasRoom() bool {
 	if n := len(r.Searches); n >= manySearches && n == cap(r.Searches) && r.input.err == nil {
-		if err := memwatch.CheckRoom(int64(n+n/4) * int64(reflect.TypeFor[Search]().Size())); err != nil {
+		if err := memwatch.CheckRoom(int64(n) * bytesPerSearch); err != nil {
 			r.input.err = fmt.Errorf("after %d searches: %w; use a shorter period", n, err)
 		}
 	}

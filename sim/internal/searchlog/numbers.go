@@ -21,14 +21,14 @@ func isDigit(c rune) bool { return c >= '0' && c <= '9' }
 func allDigits(text string) bool { return text != "" && strings.TrimLeftFunc(text, isDigit) == "" }
 
 func isNumber(text string) bool {
-	return text != "" && strings.TrimLeftFunc(text, func(c rune) bool { return isDigit(c) || strings.ContainsRune(".,"+groupMarks, c) }) == ""
+	return text != "" && strings.TrimRightFunc(text, func(c rune) bool { return isDigit(c) || strings.ContainsRune(".,"+groupMarks, c) }) == ""
 }
 
 var scientific = regexp.MustCompile(`^\d([.,]\d+)?[eE][+-]?\d+$`)
 
 // isScientific reports whether a text is like 2.4E+03, in which either mark is a decimal mark.
 func isScientific(text string) bool {
-	return strings.ContainsAny(text, "eE") && scientific.MatchString(text)
+	return (strings.Contains(text, "e") || strings.Contains(text, "E")) && scientific.MatchString(text)
 }
 
 // parseNumber fails unless every other mark than the decimal mark precedes three digits.
@@ -52,13 +52,13 @@ func parseNumber(text string, decimalMark byte) (float64, bool) {
 func otherMark(mark byte) byte { return '.' + ',' - mark }
 
 // decimalMark settles whether 2,400 is 2400 or 2.4. unit is "" if the column does not name it.
-func (r *reader) decimalMark(column []cell, unit string) (byte, error) {
+func (r *reader) decimalMark(column *column, unit string) (byte, error) {
 	if r.options.DecimalMark != "" {
 		return map[string]byte{"point": '.', "comma": ','}[r.options.DecimalMark], nil
 	}
 	var ambiguous cell
 	var short, long, padded bool // 80, 2400 and 2,400
-	for _, c := range column {
+	for _, c := range column.all() {
 		at := strings.LastIndexAny(c.text, ".,")
 		switch {
 		case isScientific(c.text):
@@ -91,6 +91,11 @@ func (r *reader) decimalMark(column []cell, unit string) (byte, error) {
 
 // parseWithUnit reads a duration as Go or OpenSearch writes it.
 func parseWithUnit(text string) (time.Duration, bool) {
+	if at := len(text) - len("ms"); at > 0 && at <= 12 && (text[at:] == "ms" || text[at:] == "us") { // as in a trace
+		if n, err := strconv.Atoi(text[:at]); err == nil {
+			return time.Duration(n) * units[text[at:]], n >= 0
+		}
+	}
 	d, err := time.ParseDuration(text)
 	if at := strings.LastIndexFunc(text, isDigit) + 1; err != nil {
 		d, err = time.ParseDuration(text[:at] + unitOf[strings.ToLower(strings.TrimSpace(text[at:]))])
@@ -100,8 +105,7 @@ func parseWithUnit(text string) (time.Duration, bool) {
 
 func (r *reader) addDuration(c cell) {
 	if isNumber(c.text) || isScientific(c.text) {
-		c.text = strings.Clone(c.text)
-		r.durations = append(r.durations, c)
+		r.durations.add(c)
 	} else if c.text != "" {
 		r.Searches[c.search].Duration = r.boundedDuration(c, invalidDuration)
 	}
@@ -124,24 +128,24 @@ func (r *reader) boundedDuration(c cell, problem string) time.Duration {
 }
 
 func (r *reader) settleDurations() error {
-	if len(r.durations) == 0 {
+	if len(r.durations.cells) == 0 {
 		return nil
 	}
 	f := r.used[durationField]
 	unit := cmp.Or(r.options.DurationUnit, f.unit)
-	mark, err := r.decimalMark(r.durations, unit)
+	mark, err := r.decimalMark(&r.durations, unit)
 	if err != nil {
 		return err
 	}
 	f.readAs = unit
 	if unit == "" {
-		if c := r.durations[0]; !plausibleMillis(r.durations, mark) {
+		if c := r.durations.first(); !plausibleMillis(&r.durations, mark) {
 			return fmt.Errorf("line %d: column %q has no unit, and values such as %q may not be milliseconds: import with --duration-unit s, ms, us or ns", c.line, f.name, c.text)
 		}
 		unit, f.readAs = "ms", "ms assumed; see --duration-unit"
 		r.UnitAssumed = true
 	}
-	for _, c := range r.durations {
+	for _, c := range r.durations.all() {
 		v, ok := parseNumber(c.text, mark)
 		v *= float64(units[unit])
 		if !ok || v > float64(maxDuration) {
@@ -154,9 +158,9 @@ func (r *reader) settleDurations() error {
 }
 
 // plausibleMillis reports whether most values look like neither seconds nor microseconds.
-func plausibleMillis(column []cell, mark byte) bool {
+func plausibleMillis(column *column, mark byte) bool {
 	small, large, fractions := 0, 0, false
-	for _, c := range column {
+	for _, c := range column.all() {
 		v, _ := parseNumber(c.text, mark)
 		fractions = fractions || v != math.Trunc(v)
 		if v < 10 {
@@ -165,5 +169,5 @@ func plausibleMillis(column []cell, mark byte) bool {
 			large++
 		}
 	}
-	return large <= len(column)/2 && (small <= len(column)/2 || !fractions)
+	return large <= len(column.cells)/2 && (small <= len(column.cells)/2 || !fractions)
 }

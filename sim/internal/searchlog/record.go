@@ -2,8 +2,11 @@ package searchlog
 
 import (
 	"cmp"
+	"fmt"
+	"hash/fnv"
 	"math"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -23,6 +26,11 @@ func (rec *record) set(f *field, text string) {
 	}
 }
 
+// has reports whether a record has a value for any of the meanings.
+func (rec *record) has(anyOf ...meaning) bool {
+	return slices.ContainsFunc(anyOf, func(m meaning) bool { return rec[m].text != "" })
+}
+
 func (rec *record) nameEndsWith(m meaning, suffix string) bool {
 	return rec[m].field != nil && strings.HasSuffix(rec[m].name, suffix)
 }
@@ -33,18 +41,17 @@ const (
 	scrollAction = "indices:data/read/scroll"
 )
 
-// Reasons in [Log].Ignored.
-const (
-	notSearches  = "not searches"
-	shardEntries = "shard slow log entries (to log whole searches, set cluster.search.request.slowlog.threshold.trace to 0ms)"
-)
-
-// addRecord counts a record as a search, as ignored or as invalid.
-func (r *reader) addRecord(rec *record) {
+// addRecord counts a record as a search, as ignored or as invalid. format is "" unless the
+// record shows one.
+func (r *reader) addRecord(rec *record, format string) {
 	req := requestOf(rec)
-	if reason := r.whyIgnored(rec, req); reason != "" {
-		r.Ignored[reason]++
+	if reason := cmp.Or(rec.otherLog(), r.whyIgnored(rec, req, cmp.Or(format, r.Format))); reason != "" {
+		r.ignore(reason)
 		return
+	}
+	r.recognized = true
+	if format != "" {
+		r.setFormat(format)
 	}
 	if !r.hasRoom() {
 		return
@@ -66,29 +73,43 @@ func (r *reader) addRecord(rec *record) {
 	if rec[categoryField].text != "" && rec[privilegeField].text == "" {
 		r.restEvents = append(r.restEvents, len(r.Searches))
 	}
+	r.TimeOnly = r.TimeOnly && !rec.marksSearch()
 	r.Searches = append(r.Searches, s)
 	cellOf := func(m meaning) cell { return cell{len(r.Searches) - 1, r.line, strings.TrimSpace(rec[m].text)} }
 	r.addTime(cellOf(timeField))
 	r.addDuration(cellOf(durationField))
 	r.addTakes(cellOf(takesField))
 	for m := range rec {
-		r.used[m] = cmp.Or(r.used[m], rec[m].field)
+		if r.used[m] == nil {
+			r.used[m] = rec[m].field
+		}
 	}
 }
 
-func (r *reader) whyIgnored(rec *record, req request) string {
+// setFormat ends the input with an error if two logs of searches share the file.
+func (r *reader) setFormat(format string) {
+	if r.hasOwnFormat() && format != r.Format && r.input.err == nil {
+		r.input.err = fmt.Errorf("line %d: the file mixes two logs of searches (%s, %s), which would count them twice: keep the lines of one", r.line, r.Format, format)
+	}
+	r.dropUnmarked()
+	r.Format = format
+}
+
+// hasOwnFormat reports whether the file has searches in a format other than plain CSV or JSON.
+func (r *reader) hasOwnFormat() bool { return r.Format != "" && r.Format != CSV && r.Format != JSON }
+
+func (r *reader) whyIgnored(rec *record, req request, format string) string {
 	privilege, category, status := rec[privilegeField].text, rec[categoryField].text, rec[statusField].text
 	switch {
-	case rec[typeField].text == "index_search_slowlog":
-		return shardEntries
 	case privilege != "" && privilege != searchAction && privilege != scrollAction,
-		privilege == "" && !req.search && (category != "" || r.Format == Nginx || strings.Contains(rec[requestField].text, "/")),
-		r.Format == SlowLog && rec[durationField].text == "":
+		privilege == "" && !req.search && (category != "" || format == Nginx || strings.Contains(rec[requestField].text, "/")),
+		format == SlowLog && rec[durationField].text == "",
+		(r.hasOwnFormat() || r.wrapping.seen && !rec.has(timeField, dateField)) && !rec.marksSearch():
 		return notSearches
 	case category != "" && category != "GRANTED_PRIVILEGES" && category != "AUTHENTICATED" && category != "REQUEST_AUDIT",
 		len(status) == 3 && status >= "300" && status <= "405":
 		return "denied, redirected or invalid requests"
-	case r.Format == Insights && r.repeats(rec[idField].text, rec), r.repeats(rec[taskField].text, rec):
+	case format == Insights && r.repeats(rec[idField].text, rec), r.repeats(rec[taskField].text, rec):
 		return "duplicates"
 	}
 	return ""
@@ -98,10 +119,11 @@ func (r *reader) repeats(id string, rec *record) bool {
 	if id == "" {
 		return false
 	}
-	key := id + " " + rec[timeField].text // task IDs start over when a node restarts
-	seen := r.seen[key]
-	r.seen[key] = true
-	return seen
+	hash := fnv.New64a()                               // the IDs themselves would take more memory than the searches
+	hash.Write([]byte(id + " " + rec[timeField].text)) // task IDs start over when a node restarts
+	before := len(r.seen)
+	r.seen[hash.Sum64()] = true
+	return len(r.seen) == before
 }
 
 // deriveFields fills in the fields that follow from others.
@@ -109,10 +131,18 @@ func (r *reader) deriveFields(rec *record, req request) {
 	if rec[indexField].text == "" && req.index != "" {
 		rec[indexField].field, rec[indexField].text = rec[requestField].field, req.index
 	}
-	if req.kind == MultiSearch {
-		r.MultiSearches++
+	for _, m := range [...]meaning{nodeField, durationField} {
+		if rec.has(m) && strings.Contains(rec[m].name, "upstream") {
+			rec[m].text = withoutPlaceholder(lastUpstream(rec[m].text))
+		}
 	}
-	if r.Format == SlowLog && rec[userField].text == "" && rec[idField].text != "" {
+	if rec.has(countField) && rec[countField].text != "1" { // a group of similar searches in Query Insights
+		sum, _ := strconv.ParseFloat(rec[durationField].text, 64)
+		count, _ := strconv.ParseFloat(rec[countField].text, 64)
+		rec[durationField].text = fmt.Sprintf("%.3fms", sum/max(1, count))
+	}
+	const maxOpaqueIDs = 1 << 20 // more are request IDs, which judgeOpaqueIDs would discard
+	if r.Format == SlowLog && !rec.has(userField) && rec.has(idField) && len(r.names.texts) < maxOpaqueIDs {
 		rec[userField], r.OpaqueUsers = rec[idField], true
 	}
 	if rec[statusField].text == "429" { // part of the demand, but it never ran

@@ -77,3 +77,33 @@ func TestTruncatedExport(t *testing.T) {
 		require.Equal(t, []any{n, want}, []any{export.Hits, export.Truncated()}, total)
 	}
 }
+
+func TestTheLastUpstreamServedTheSearch(t *testing.T) {
+	const line = `192.0.2.1 - ann [17/Mar/2026:09:00:00 +0000] "GET /a/_search HTTP/1.1" 200 5 "-" "curl" `
+	for _, text := range []string{
+		line + `0.400 10.0.0.1:9200, 10.0.0.2:9200 0.001, 0.399`,
+		line + `10.0.0.3:9200, 10.0.0.1:9200 : 10.0.0.2:9200 0.001, 0.002 : 0.400`,
+		line + `rt=0.400, ua="10.0.0.1:9200, 10.0.0.2:9200"`,
+		`{"time":1,"request":"GET /a/_search","upstream_response_time":"0.001, 0.400","upstream_addr":"10.0.0.1:9200, 10.0.0.2:9200"}`,
+	} {
+		s := read(t, text, searchlog.Options{}).Searches[0]
+		require.Equal(t, []any{"10.0.0.2:9200", 400 * ms}, []any{s.Node, s.Duration}, text)
+	}
+}
+
+func TestIngressLogsTheEnd(t *testing.T) {
+	for _, times := range []string{`"request_time":0.4,"duration":0.4`, `"duration":0.4,"request_time":0.4`} {
+		log := read(t, `{"time":"1s","path":"/a/_search",`+times+"}", searchlog.Options{})
+		require.Equal(t, []any{searchlog.Nginx, 600 * ms}, []any{log.Format, log.Searches[0].Start})
+	}
+}
+
+func TestQueryInsightsResponses(t *testing.T) {
+	const group = `[{"timestamp":1773738000000,"measurements":{"latency":{"number":9000,"count":200,"aggregationType":"AVERAGE"}}}]`
+	log := read(t, `{"ok":true,"response":{"top_queries":`+group+"}}", searchlog.Options{})
+	require.Equal(t, []any{searchlog.Insights, 45 * ms}, []any{log.Format, log.Searches[0].Duration})
+
+	log = read(t, `{"live_queries":`+group+"}", searchlog.Options{})
+	require.Empty(t, log.Searches)
+	require.Contains(t, fmt.Sprint(log.Ignored), "live queries")
+}

@@ -15,8 +15,8 @@ import (
 // clock is what is known of the time column.
 type clock struct {
 	layout    string // that matched last
-	numbers   []cell
-	regional  []cell // dates such as 3/4/2026
+	numbers   column
+	regional  column // dates such as 3/4/2026
 	offsets   bool   // such as 1.5s
 	fractions bool   // of a second are written
 	minutes   bool   // seconds are not
@@ -39,15 +39,13 @@ func (r *reader) addTime(c cell) {
 	case c.text == "":
 		r.dropInvalid(c, "no time")
 	case isNumber(c.text):
-		c.text = strings.Clone(c.text)
-		r.clock.numbers = append(r.clock.numbers, c)
+		r.clock.numbers.add(c)
 	case !strings.Contains(c.text, ":"):
 		offset, ok := parseWithUnit(c.text)
 		r.clock.offsets = r.clock.offsets || ok
 		r.setStart(c, offset, ok)
-	case regionalDate.MatchString(c.text):
-		c.text = strings.Clone(c.text)
-		r.clock.regional = append(r.clock.regional, c)
+	case !hasShape(c.text, "0000") && regionalDate.MatchString(c.text):
+		r.clock.regional.add(c)
 	default:
 		r.setDate(c, c.text)
 	}
@@ -98,15 +96,15 @@ func (r *reader) settleTimes() error {
 }
 
 func (r *reader) settleRegionalDates() error {
-	if len(r.clock.regional) == 0 {
+	if len(r.clock.regional.cells) == 0 {
 		return nil
 	}
-	order := cmp.Or(r.options.DateOrder, dateOrder(r.clock.regional))
-	if c := r.clock.regional[0]; order == "" {
+	order := cmp.Or(r.options.DateOrder, dateOrder(&r.clock.regional))
+	if c := r.clock.regional.first(); order == "" {
 		return fmt.Errorf("line %d: %q could start with the day or the month: import with --date-order dmy or --date-order mdy", c.line, c.text)
 	}
 	r.used[timeField].readAs = order
-	for _, c := range r.clock.regional {
+	for _, c := range r.clock.regional.all() {
 		parts := regionalDate.FindStringSubmatch(c.text)
 		day, month, year := parts[1], parts[3], parts[4]
 		if order == "mdy" {
@@ -121,9 +119,9 @@ func (r *reader) settleRegionalDates() error {
 }
 
 // dateOrder returns dmy or mdy, or "" if the order matters and the column does not show it.
-func dateOrder(column []cell) string {
+func dateOrder(column *column) string {
 	dates := map[string]bool{}
-	for _, c := range column {
+	for _, c := range column.all() {
 		parts := regionalDate.FindStringSubmatch(c.text)
 		first, _ := strconv.Atoi(parts[1])
 		second, _ := strconv.Atoi(parts[3])
@@ -149,16 +147,16 @@ const (
 )
 
 func (r *reader) settleNumericTimes() error {
-	column, f := r.clock.numbers, r.used[timeField]
-	if len(column) == 0 {
+	column, f := &r.clock.numbers, r.used[timeField]
+	if len(column.cells) == 0 {
 		return nil
 	}
 	mark, err := r.decimalMark(column, cmp.Or(r.options.TimeUnit, f.unit, "s"))
 	if err != nil {
 		return err
 	}
-	values := make([]float64, len(column))
-	for i, c := range column {
+	values := make([]float64, len(column.cells))
+	for i, c := range column.all() {
 		var ok bool
 		if values[i], ok = parseNumber(c.text, mark); !ok {
 			r.dropInvalid(c, invalidTime)
@@ -167,7 +165,7 @@ func (r *reader) settleNumericTimes() error {
 	}
 	unit := cmp.Or(r.options.TimeUnit, f.unit, timeUnit(values))
 	if unit == "" {
-		return fmt.Errorf("line %d: time %q could be seconds or a spreadsheet serial date: import with --time-unit s or --time-unit days", column[0].line, column[0].text)
+		return fmt.Errorf("line %d: time %q could be seconds or a spreadsheet serial date: import with --time-unit s or --time-unit days", column.first().line, column.first().text)
 	}
 	f.readAs = unit + "; see --time-unit"
 	epoch, precision := 0.0, time.Microsecond
@@ -177,7 +175,7 @@ func (r *reader) settleNumericTimes() error {
 	const earliestDate, latestDate = 1e17, 7e18 // nanoseconds: 1973 and 2191
 	nanoseconds := func(v float64) float64 { return (v - epoch) * float64(units[unit]) }
 	r.Dated = r.Dated || nanoseconds(values[len(values)/2]) > earliestDate
-	for i, c := range column {
+	for i, c := range column.all() {
 		v := nanoseconds(values[i])
 		r.setStart(c, time.Duration(v).Round(precision), v >= 0 && v < latestDate && r.Dated == (v > earliestDate))
 	}

@@ -1,0 +1,68 @@
+package searchlog
+
+import (
+	"regexp"
+	"strings"
+)
+
+// Reasons in [Log].Ignored.
+const (
+	notSearches     = "not searches"
+	shardEntries    = "shard slow log entries (to log whole searches, set cluster.search.request.slowlog.threshold.trace to 0ms)"
+	indexingEntries = "indexing slow log entries"
+	serverEntries   = "server, deprecation or GC log entries"
+	foreignAudit    = "Elasticsearch audit events (only the audit log of OpenSearch's security plugin is supported)"
+	liveQueries     = "live queries, which are still running (export _insights/top_queries instead)"
+)
+
+var (
+	// otherLine matches what shares a container or a journal with a log: other loggers and
+	// programs, stack traces, JVM and startup messages, and nginx's error log.
+	otherLine = regexp.MustCompile(`^(\[|-- |<\d+>|[A-Z_]+=|\S+ +\| )|\w\[\d+\]: |\bat \S+\(|Exception|\.\.\. \d+ more|WARNING|Open[JS]|\[(error|warn|notice)\]`)
+	// serverType matches the type of OpenSearch's JSON layouts, and event.dataset in ECS.
+	serverType = regexp.MustCompile(`^(server|console|deprecation|gc|task_detailslog)$|(elastic|open)search\.|\.elasticsearch$`)
+)
+
+// marksSearch reports whether a record has a field that other kinds of records lack.
+func (rec *record) marksSearch() bool {
+	return rec.has(durationField, takesField, indexField, shardsField, requestField, privilegeField, categoryField, groupField)
+}
+
+// otherLog names the log that a record belongs to, if that is not a log of whole searches.
+func (rec *record) otherLog() string {
+	kind, logger := rec[typeField].text, rec[loggerField].text
+	switch {
+	case kind == "" && logger == "":
+		return ""
+	case strings.HasSuffix(kind, "indexing_slowlog"), strings.HasPrefix(logger, "i.i.s."), strings.HasPrefix(logger, "index.indexing."):
+		return indexingEntries
+	case strings.HasSuffix(kind, "index_search_slowlog"), strings.HasPrefix(logger, "i.s.s."), strings.HasPrefix(logger, "index.search."):
+		return shardEntries
+	case rec.has(durationField, privilegeField, categoryField):
+		return ""
+	case kind == "audit", kind == "elasticsearch.audit", rec.nameEndsWith(typeField, "origin.type"):
+		return foreignAudit
+	case serverType.MatchString(kind), logger != "" && !rec.marksSearch() && !rec.has(userField):
+		return serverEntries
+	}
+	return ""
+}
+
+func (r *reader) ignore(reason string) {
+	r.Ignored[reason]++
+	r.recognized = true
+}
+
+// dropUnmarked forgets the searches so far, if only a time marks each of them. It is for a file
+// that turns out to be a log of a known kind, in which such records are noise.
+func (r *reader) dropUnmarked() {
+	if !r.TimeOnly {
+		return
+	}
+	for i := range r.Searches {
+		if r.Searches[i].Start != dropped {
+			r.ignore(notSearches)
+		}
+	}
+	r.Searches, r.clock, r.used, r.Dated = nil, clock{}, [meanings]*field{}, false
+}
