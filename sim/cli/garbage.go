@@ -25,22 +25,35 @@ func collectLess() (back func()) {
 	if before != usualGarbage {
 		debug.SetGCPercent(before)
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	var running sync.WaitGroup
-	running.Go(func() { boundGarbage(ctx) })
+	stop := boundInBackground(softMemory, 50)
 	return func() {
-		cancel()
-		running.Wait()
+		stop()
 		debug.SetGCPercent(before)
 	}
 }
+
+// boundLongTrace keeps garbage from doubling the memory that the rows of a long trace need.
+func boundLongTrace() (stop func()) { return boundInBackground(traceMemory, 5) }
+
+func boundInBackground(soft, garbagePercent int64) (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	running.Go(func() { boundGarbage(ctx, soft, garbagePercent) })
+	return func() {
+		cancel()
+		running.Wait()
+	}
+}
+
+// traceMemory is like softMemory, with room for ten million searches.
+const traceMemory = 1700 << 20
 
 // softMemory is the size of the process from which garbage is collected more often.
 const softMemory = 550 << 20
 
 // boundGarbage sets a soft memory limit until ctx ends, unless GOMEMLIMIT has. The limit stays
 // above what is in use, or else a large cluster would do little but collect.
-func boundGarbage(ctx context.Context) {
+func boundGarbage(ctx context.Context, soft, garbagePercent int64) {
 	if os.Getenv("GOMEMLIMIT") != "" {
 		return
 	}
@@ -49,7 +62,7 @@ func boundGarbage(ctx context.Context) {
 	used := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"}}
 	for ctx.Err() == nil {
 		metrics.Read(used)
-		debug.SetMemoryLimit(min(ceiling, max(softMemory, int64(used[0].Value.Uint64()+used[1].Value.Uint64())*3/2)))
+		debug.SetMemoryLimit(min(ceiling, max(soft, int64(used[0].Value.Uint64()+used[1].Value.Uint64())*(100+garbagePercent)/100)))
 		select {
 		case <-time.After(time.Second / 2):
 		case <-ctx.Done():

@@ -142,9 +142,15 @@ func (f *importFlags) check() error {
 }
 
 func (f *importFlags) run(ctx context.Context, s streams) (err error) {
+	defer boundLongTrace()()
+	status := &statusLine{out: s.err, width: widthOf(s.err), printed: time.Now()}
+	defer status.clear()
+	f.logs.Progress = func(path string, fraction float64) { status.set("reading: %.0f%% of %s", 100*fraction, path) }
 	var requests *survey.Requests
 	if len(f.requests) > 0 { // first, since the cluster takes a minute
-		if requests, err = survey.ReadLogs(f.requests, f.logs); err != nil {
+		requests, err = survey.ReadLogs(f.requests, f.logs)
+		status.clear()
+		if err != nil {
 			return usageError{err}
 		}
 	}
@@ -156,6 +162,7 @@ func (f *importFlags) run(ctx context.Context, s streams) (err error) {
 	}
 	var draft *survey.Draft
 	if requests != nil {
+		status.set("building a scenario from %d searches", requests.Len())
 		draft = requests.Replay(cluster, filepath.Base(f.trace()))
 	} else {
 		draft = cluster.Draft(f.logs.Users)
@@ -171,9 +178,13 @@ func (f *importFlags) run(ctx context.Context, s streams) (err error) {
 		written += " and its trace, " + result.Quoted(f.trace())
 	}
 	fmt.Fprintf(&report, "wrote %s; next: %s\n", written, next)
+	if requests != nil {
+		status.set("writing %s and reading it back", f.trace())
+	}
 	if err := f.write(draft.Text(), requests); err != nil {
 		return err
 	}
+	status.clear()
 	fmt.Fprint(s.err, harmless(report.String()))
 	return nil
 }

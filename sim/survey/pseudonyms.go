@@ -68,10 +68,14 @@ func pseudonymize(rows []scenario.Traced, rules []scenario.Rule) {
 		users.renamePatterns(r.Users)
 		roles.renamePatterns(r.Roles)
 	}
+	renamed := map[*string]bool{} // rows share their lists of roles
 	for i := range rows {
 		rows[i].User = users.name(rows[i].User)
-		for j, role := range rows[i].Roles {
-			rows[i].Roles[j] = roles.name(role)
+		if list := rows[i].Roles; len(list) > 0 && !renamed[&list[0]] {
+			renamed[&list[0]] = true
+			for j, role := range list {
+				list[j] = roles.name(role)
+			}
 		}
 	}
 }

@@ -87,11 +87,13 @@ func (r *Requests) lacking() (fields []string) {
 func (r *Requests) arrivals() []scenario.Traced {
 	rows := make([]scenario.Traced, r.Len())
 	text, start := r.names.Text, r.traceStart()
+	roles := map[searchlog.Name][]string{}
 	for i, s := range r.searches {
 		rows[i] = scenario.Traced{At: s.Start - start, User: text(s.User), Index: text(s.Index), Node: text(s.Node), Group: text(s.Group), ServiceTime: s.Takes}
-		if s.Roles != 0 {
-			rows[i].Roles = strings.Split(text(s.Roles), ";")
+		if s.Roles != 0 && roles[s.Roles] == nil {
+			roles[s.Roles] = strings.Split(text(s.Roles), ";")
 		}
+		rows[i].Roles = roles[s.Roles]
 		if s.Duration != searchlog.Unknown {
 			rows[i].Duration = cmp.Or(s.Duration, time.Millisecond/2) // logs round down to 0 ms
 		}

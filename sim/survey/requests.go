@@ -3,6 +3,7 @@ package survey
 import (
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"os"
 	"slices"
@@ -36,6 +37,8 @@ type LogOptions struct {
 	searchlog.Options
 	KeepNames bool // users and roles do not become pseudonyms
 	Users     int  // how many to assume if the logs name none: at least 1
+	// Progress, if not nil, is called often with the fraction of a file that has been read.
+	Progress func(path string, fraction float64)
 }
 
 // ReadRequests is [ReadLogs] for one file.
@@ -87,7 +90,7 @@ func (r *Requests) readLog(path string) (*searchlog.Log, error) {
 		return nil, err
 	}
 	defer file.Close()
-	log, err := searchlog.Read(file, r.options.Options, &r.names)
+	log, err := searchlog.Read(r.withProgress(file), r.options.Options, &r.names)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
@@ -101,6 +104,26 @@ func (r *Requests) readLog(path string) (*searchlog.Log, error) {
 		return true
 	})
 	return log, nil
+}
+
+func (r *Requests) withProgress(file *os.File) io.Reader {
+	info, err := file.Stat()
+	if err != nil || r.options.Progress == nil { // reading reports the error
+		return file
+	}
+	var read int64
+	return io.TeeReader(file, writerFunc(func(n int) {
+		read += int64(n)
+		r.options.Progress(file.Name(), float64(read)/float64(max(1, read, info.Size())))
+	}))
+}
+
+// writerFunc is called with the length of each write.
+type writerFunc func(n int)
+
+func (f writerFunc) Write(p []byte) (int, error) {
+	f(len(p))
+	return len(p), nil
 }
 
 func (r *Requests) noteInvalid(log *searchlog.Log, path string, severalFiles bool) {
@@ -123,6 +146,9 @@ func (r *Requests) noteFormat(log *searchlog.Log) {
 		addLine(&r.skipped, "unused columns %q; map them with --field", log.Unused)
 	}
 	r.noteCoarseTimes(log)
+	if log.TimeOnly {
+		addLine(&r.warnings, "only a time marks the records as searches, since none has a duration, an index or a path: check that this is a log of searches")
+	}
 	if log.UnitAssumed {
 		addLine(&r.warnings, "the durations have no unit and are assumed to be milliseconds; specify it with --duration-unit")
 	}

@@ -1,0 +1,26 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestStatusLineAppearsOnlyAfterAWhile(t *testing.T) {
+	for width, want := range map[int]string{0: "after 12s\n", 9: "\r\x1b[Kafter 6s\r\x1b[Kafter 12\r\x1b[K"} {
+		synctest.Test(t, func(t *testing.T) {
+			var out strings.Builder
+			status := &statusLine{out: &out, width: width, printed: time.Now()}
+			for seconds := 0; seconds <= 12; seconds += 6 {
+				status.set("after %ds", seconds)
+				time.Sleep(6 * time.Second)
+			}
+			status.clear()
+			status.clear()
+			require.Equal(t, want, out.String())
+		})
+	}
+}
