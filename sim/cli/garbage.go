@@ -46,7 +46,7 @@ func boundInBackground(soft, garbagePercent int64) (stop func()) {
 }
 
 // traceMemory is like softMemory, with room for ten million searches.
-const traceMemory = 1700 << 20
+const traceMemory = 1550 << 20
 
 // softMemory is the size of the process from which garbage is collected more often.
 const softMemory = 550 << 20

@@ -85,6 +85,7 @@ func (r *Requests) lacking() (fields []string) {
 }
 
 func (r *Requests) arrivals() []scenario.Traced {
+	searchlog.Reclaim(r.Len())
 	rows := make([]scenario.Traced, r.Len())
 	text, start := r.names.Text, r.traceStart()
 	roles := map[searchlog.Name][]string{}

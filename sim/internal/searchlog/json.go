@@ -119,7 +119,7 @@ func (j *jsonReader) readValue(rec *record) error {
 		value, _ = jsontext.AppendUnquote(buffer[:0], value) // replaces invalid UTF-8
 	}
 	text := withoutPlaceholder(string(value))
-	if f.name == "request_time" && isNumber(text) && len(text) < 10 { // nginx's, not a Unix time
+	if f.name == "request_time" && (isNumber(text) || isScientific(text)) && len(text) < 10 { // nginx's, not a Unix time
 		f.rank = -1
 	}
 	rec.set(f, text)

@@ -42,6 +42,8 @@ func (r *reader) addLine(line string, wrapper *record) {
 		r.addSlowLogLine(line, wrapper)
 	case strings.Contains(line, `"audit_category"`) && strings.Contains(line, "{"): // after log4j's prefix
 		r.addJSONLine(line[strings.IndexByte(line, '{'):])
+	case syntax != nginxSyntax && (strings.Contains(line, "took_millis") || strings.Contains(line, ".r.slowlog")):
+		r.invalid(r.line, "incomplete slow log entry", line)
 	case syntax == log4jSyntax:
 		r.ignore(serverEntries)
 	case syntax == nginxSyntax, strings.Contains(line, `] "`) && line[0] != '[':

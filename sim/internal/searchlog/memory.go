@@ -3,6 +3,7 @@ package searchlog
 import (
 	"fmt"
 	"io"
+	"runtime/debug"
 
 	"github.com/wlmsim/wlmsim/internal/memwatch"
 )
@@ -16,11 +17,20 @@ const bytesPerSearch = 48 + 112
 // hasRoom reports whether another search fits in memory. If not, the input ends with an error.
 func (r *reader) hasRoom() bool {
 	if n := len(r.Searches); n >= manySearches && n == cap(r.Searches) && r.input.err == nil {
+		Reclaim(n)
 		if err := memwatch.CheckRoom(int64(n) * bytesPerSearch); err != nil {
 			r.input.err = fmt.Errorf("after %d searches: %w; use a shorter period", n, err)
 		}
 	}
 	return r.input.err == nil
+}
+
+// Reclaim returns garbage to the system before a slice for this many searches is allocated. The
+// runtime collects only after a huge allocation, when the peak has been reached.
+func Reclaim(searches int) {
+	if searches >= manySearches {
+		debug.FreeOSMemory()
+	}
 }
 
 // abortableReader fails once err is set.

@@ -80,8 +80,8 @@ func (r *reader) addRecord(rec *record, format string) {
 	r.addDuration(cellOf(durationField))
 	r.addTakes(cellOf(takesField))
 	for m := range rec {
-		if r.used[m] == nil {
-			r.used[m] = rec[m].field
+		if f := rec[m].field; f != nil && (r.used[m] == nil || f.rank < 0) {
+			r.used[m] = f
 		}
 	}
 }

@@ -160,6 +160,16 @@ func TestOtherRecordsAreNamed(t *testing.T) {
 	}
 }
 
+func TestDamagedSearchesAreNotOtherRecords(t *testing.T) {
+	text := sample(t, "slowlog.log")
+	cut, _, _ := strings.Cut(text, "_millis")
+	for name, w := range wrappers {
+		log, err := parse(strings.NewReader(w.wrap(text+cut)), searchlog.Options{})
+		require.NoError(t, err, name)
+		require.Len(t, log.Invalid, 1, name)
+	}
+}
+
 func TestSlowLogInTheMessageOfAJSONLayout(t *testing.T) {
 	text := `{"type":"server","timestamp":"2026-03-17T09:00:02,080Z","component":"c.s.r.slowlog","node.name":"n1","message":" took[80ms], took_millis[80], indices[a], source[{}], id[]"}`
 	want := `[2026-03-17T09:00:02,080][TRACE][c.s.r.slowlog] [n1] took[80ms], took_millis[80], indices[a], source[{}], id[]`
