@@ -33,15 +33,18 @@ func newSize(s streams) *cobra.Command {
 		Use:   "size FILE",
 		Short: "Find the limit a group needs, using many fast simulations",
 		Long: `Find the limit a group needs. Given only --goal, size searches for the smallest node_limit that
-meets it, or the largest if all goals are about latency. With --set, it compares the given
-comma-separated values. Each combination gets a row with the percentage throttled, the latency and
-the most throttled user; an extra row shows the result without a limit. The recommendation is
-rechecked with one node down. If users or durations are assumed, size also reports a range.
+meets it. A goal on latency, rejections or other harm limits the other groups instead, and finds the
+largest limit that meets it. With --set, size compares the given comma-separated values. Each
+combination gets a row with the percentage throttled, the latency and the most throttled user; an
+extra row shows the result without a limit. The recommendation is checked against the whole trace
+and with one node down. If users or durations are assumed, size also reports a range.
 
-A goal consists of a load or group name, a metric and a bound. The metrics throttled (aliases:
-throttled_share, refused, refused_share), rejected, gave_up, failed and served are percentages of
-the searches sent; rejected counts rejections by a full thread pool, which failed includes. The
-metrics median (alias: p50), p90, p95 and p99 are latencies of served searches.
+A goal consists of a load, group or user, a metric and a bound. Write user:NAME if a load or group
+has the user's name, and end the goal with "except USER,..." to leave users out. The metrics
+throttled (aliases: throttled_share, refused, refused_share), rejected, gave_up, failed, served and
+partial are percentages of the searches sent; rejected counts rejections by a full thread pool,
+which failed includes, and partial counts served searches that lack shards. The metrics median
+(alias: p50), p90, p95 and p99 are latencies of served searches.
 The exit code is 1 if no value meets the goals, and 2 if no limit could apply.
 
 Runs use the real throttle in a queueing model that is much faster than wlmsim run. The model
@@ -49,6 +52,9 @@ ignores steps, faults, races, lag, and CPU and memory limits.`,
 		Example: `  # Write the built-in examples, then find the smallest limit that meets a goal
   wlmsim examples scenarios
   wlmsim size scenarios/load/a-noisy-neighbour-stays-outside.yaml --goal 'quiet.throttled < 2%'
+
+  # Leave the noisy user out of a goal on the whole group
+  wlmsim size scenarios/load/a-noisy-neighbour-stays-outside.yaml --goal 'shared.throttled < 2% except mallory'
 
   # Compare specific limits and write an HTML report to sizes/index.html
   wlmsim size scenarios/load/a-noisy-neighbour-stays-outside.yaml \
@@ -76,7 +82,7 @@ ignores steps, faults, races, lag, and CPU and memory limits.`,
 	flags.StringArrayVar(&f.Set, "set", nil, "scenario values to compare, as `PATH=A,B,...`, such as groups.analytics.node_limit=1,2,none (repeatable)")
 	flags.StringArrayVar(&f.Goals, "goal", nil, "goal to meet, such as 'dashboards.throttled < 2%' (repeatable)")
 	flags.StringVar(&f.seeds, "seeds", "1..10", "run each row with every seed in the inclusive range `A..B`; without this flag, long traces are sampled")
-	flags.StringVar(&f.Down, "down", "", "data node or coordinator to take down, such as d1; its clients fail over to other nodes and its shards to replicas")
+	flags.StringVar(&f.Down, "down", "", "data node or coordinator to take down, such as d1; its pinned clients move to one other node, and its shards fail over to replicas")
 	flags.StringVar(&f.Profile, "profile", "", "override the file's profile")
 	flags.StringVar(&f.format, "format", sizeFormats[0], strings.Join(sizeFormats, ", "))
 	flags.StringVar(&f.out, "out", "", "output directory for the HTML report (index.html)")

@@ -3,9 +3,11 @@
 
 /**
  * @typedef {object} Timeline
- * @property {number[]} xs seconds
+ * @property {number[]} xs seconds, unless there is a unit
+ * @property {string} [unit] of xs, start and end; default s
  * @property {number} [start] of the axis; default 0
  * @property {number} end
+ * @property {number} [top] a value that the y axis includes
  * @property {{from: number, to: number}[]} faults in nanoseconds
  * @property {(seconds: number) => void} [onclick]
  */
@@ -58,13 +60,13 @@ function curve(title, timeline, given, height = 170, ticks = undefined) {
  * @param {number[]} [ticks]
  * @returns {Omit<import('uplot').Options, 'width' | 'height'>}
  */
-function plotOptions({start = 0, end, faults, onclick}, series, ticks) {
+function plotOptions({start = 0, end, unit = 's', top = 0, faults, onclick}, series, ticks) {
   const line = {stroke: css('--line'), width: 1};
   const axis = {stroke: css('--soft'), grid: line, ticks: line, font: '12px sans-serif'};
   return {
     padding: [8, 18, 0, 0],
-    scales: {x: {time: false, range: [start, end]}, y: {range: (_, least, most) => [0, Math.max(most * 1.1, 1)]}},
-    axes: [{...axis, size: 26, values: (_, all) => all.map(v => v + ' s')}, {...axis, size: 46, splits: ticks && (() => ticks)}],
+    scales: {x: {time: false, range: [start, end]}, y: {range: (_, least, most) => [0, Math.max(most * 1.1, top * 1.1, 1)]}},
+    axes: [{...axis, size: 26, values: (_, all) => all.map(v => `${v} ${unit}`)}, {...axis, size: 46, splits: ticks && (() => ticks)}],
     cursor: {y: false, sync: {key: 'time'}, drag: {x: false, y: false}},
     legend: {live: false, markers: {dash: (_, i) => series[i - 1]?.dash ? 'dashed' : 'solid'}},
     hooks: {

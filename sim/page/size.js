@@ -4,7 +4,7 @@
 const shownUsers = 12;
 const share = (s, n = s.refused) => s.sent ? n / s.sent : 0;
 const median = list => { const s = [...list].sort((a, b) => a - b), n = s.length; return n ? (s[(n - 1) >> 1] + s[n >> 1]) / 2 : undefined; };
-const runsOf = (line, name) => line.loads[name] ?? line.groups[name];
+const runsOf = (line, name) => [line.selected, line.loads, line.groups].find(all => Object.hasOwn(all ?? {}, name))[name];
 const mean = list => list.reduce((a, b) => a + b, 0) / list.length;
 const percent = v => `${100 * v >= 9.95 || !v ? (100 * v).toFixed(0) : +(100 * v).toPrecision(100 * v < .1 ? 1 : 2)}%`;
 
@@ -39,14 +39,37 @@ function scale(top, goal, words) {
     !(at && goal > .7 * top) && `<text x="100%" y="12" text-anchor="end">${words(top)}</text>`].filter(Boolean));
 }
 
+// throttledRuns prefers the count of the whole trace to runs of only a part of it.
+function throttledRuns(line, name) {
+  const runs = runsOf(line, name), counted = line.counted?.[name];
+  return counted?.sent > runs[0].sent ? [counted] : runs;
+}
+
+// concurrency draws the searches in flight over time, one chart for each of the busiest buckets, all on one scale.
+function concurrency({group, by, limit, step_seconds: step, busiest}) {
+  if (!busiest?.length) return [];
+  const steps = busiest[0].in_flight.length, peak = series => Math.max(...series.in_flight);
+  const [unit, seconds] = step * steps > 3 * 3600 ? ['h', 3600] : step * steps > 300 ? ['min', 60] : ['s', 1];
+  const xs = Array.from({length: steps + 1}, (_, i) => i * step / seconds), top = Math.max(limit, ...busiest.map(peak));
+  const ticks = [0, limit, top].filter(v => v === limit || Math.abs(v - limit) > top / 5);
+  const whose = {username: ' of the busiest users', role: ' of the busiest roles'}[by] ?? '';
+  return h('section', {class: 'concurrency'}, h('h2', {}, `Concurrent searches${whose} in group ${group}`),
+    h('p', {class: 'soft'}, `The most in flight on one node in each ${time(1000 * step)} of the trace, without a limit. The dashed line is node_limit ${limit}.`),
+    busiest.map(series => curve(`${series.name}: up to ${peak(series)}`, {xs, unit, end: xs[steps], faults: [], top}, [
+      {label: 'in flight', values: [...series.in_flight, series.in_flight[steps - 1]], stroke: '--work', fill: '--work', steps: true},
+      {label: 'limit', values: xs.map(() => limit), stroke: '--ink', dash: [4, 4]},
+    ], 110, ticks)));
+}
+
+// requests shows how to try the limit.
+const requests = all => !all ? [] : [h('h2', {}, 'Try it in monitor mode'),
+  h('p', {}, 'With ', code('wlm.workload_group.mode'), ' enabled, watch ', code('total_would_throttle'), ' in ', code('_wlm/stats'), '.'),
+  all.map(r => [h('p', {class: 'soft'}, r.when[0].toUpperCase() + r.when.slice(1) + ':'), h('pre', {}, `${r.method} ${r.path}\n${JSON.stringify(r.body)}`)])];
+
 function showSize(main, r) {
   const s = r.sizing, lines = s.lines, loads = [...s.names], limited = lines.filter(l => !l.without_limit);
-  // The goals that are drawn: the share refused of a load, and a p95.
-  const goalOf = (name, figure) => {
-    const found = (s.goals ?? []).map(g => g.match(/^\s*(.+)\.(\w+)\s*[<>]=?\s*([\d.]+)\s*(%|ms|s)\s*$/)).find(g => g && g[1] === name && g[2].replace('refused', 'throttled') === figure);
-    return found && +found[3] * {'%': .01, ms: 1, s: 1000}[found[4]];
-  };
-  const refused = (l, name) => runsOf(l, name).map(run => share(run)), worst = name => Math.max(...lines.flatMap(l => refused(l, name)));
+  const goalOf = (name, metric) => s.targets?.find(t => t.name === name && t.metric === metric)?.bound;
+  const refused = (l, name) => throttledRuns(l, name).map(run => share(run)), worst = name => Math.max(...lines.flatMap(l => refused(l, name)));
   const hit = loads.find(name => goalOf(name, 'throttled') !== undefined) ?? loads.reduce((a, b) => worst(b) > worst(a) ? b : a);
   loads.sort((a, b) => (b === hit) - (a === hit));
   const goal = goalOf(hit, 'throttled'), mostRefused = Math.max(.01, goal === undefined ? worst(hit) : within(worst(hit), 1.3 * goal, 4 * goal));
@@ -55,6 +78,10 @@ function showSize(main, r) {
   const timed = loads.map(name => goalOf(name, 'p95')).find(g => g !== undefined);
   const titles = s.set.map((path, i) => path.split('.').slice(s.set.some((other, j) => j !== i && other.split('.').pop() === path.split('.').pop()) ? -2 : -1).join('.'));
   const named = l => l.values.map((v, i) => v && `${titles[i]} ${v}`).filter(Boolean).join(', ') || (l.without_limit ? 'no limit' : 'as in the file');
+  // Percentages that are not drawn get a column if a goal is about them, as do partial results.
+  const partial = loads.filter(name => lines.some(l => runsOf(l, name).some(run => run.partial))).map(name => ({name, metric: 'partial'}));
+  const extra = [...(s.targets ?? []).filter(t => ['rejected', 'gave_up', 'failed', 'served'].includes(t.metric)), ...partial];
+  const extraCell = (l, {name, metric}) => h('td', {class: 'num'}, percent(mean(runsOf(l, name).map(run => share(run, run[metric] ?? 0)))));
   const height = Math.max(30, 22 * loads.length);
 
   const refusals = l => {
@@ -69,28 +96,30 @@ function showSize(main, r) {
     return [`<line x1="${x(Math.min(...all))}" x2="${x(Math.max(...all))}" y1="${y}" y2="${y}" class="load-${i % 2}"/>`, seriesMarker(i, x(median(all)), y)];
   })].filter(Boolean));
 
-  const table = h('table', {class: 'sizes'}), users = h('div'), failed = r.verdict !== 'passed';
-  const [answer, ...others] = s.answer;
+  const table = h('table', {class: 'sizes'}), users = h('div', {class: 'sentences'}), failed = r.verdict !== 'passed';
+  const [answer] = s.answer, summary = s.summary ?? 1, paragraphs = texts => texts.map(text => h('p', {}, text));
+  const mark = failed ? ' (closest)' : s.kind && s.kind !== 'single' ? ' (as logged)' : s.range ? ' (as assumed)' : ' ✓';
   document.title = answer;
   main.replaceChildren(
     h('p', {class: 'soft'}, results.length > 1 && [h('a', {href: '#'}, 'All results'), ' / '], code(r.file)),
     h('h1', {}, failed && h('span', {class: 'fault'}, '✕ '), answer.replace(/\.$/, '')),
-    r.about && h('p', {}, r.about), ...others.map(text => h('p', {}, text)).slice(0, -2),
-    table, users, h('p', {class: 'soft'}, others.slice(-2).join(' ')), h('h2', {}, 'Run it again'), ...command(r.repeat));
+    h('div', {class: 'sentences'}, paragraphs(s.answer.slice(1, summary)), r.about && h('p', {class: 'soft'}, r.about)),
+    wide(table), users, h('div', {class: 'sentences'}, s.concurrency?.map(concurrency), h('h2', {}, 'Caveats'), paragraphs(s.answer.slice(summary)), requests(s.requests)),
+    h('h2', {}, 'Run it again'), ...command(r.repeat));
 
   return () => {
     const now = within(+address().line || s.best || 1, 1, lines.length), line = lines[now - 1];
     table.replaceChildren(
       h('thead', {}, row(...(titles.length ? titles : ['']).map(t => h('th', {}, breakable(t))), h('th', {colspan: 2}, `Throttled in ${hit}: one dot per run`),
-        h('th', {colspan: 2}, 'p95 of served searches: ', loads.map((name, i) => [i > 0 && ', ', h('span', {class: 'key'}, plot(12, [seriesMarker(i, 6, 6)]), name)])), h('th', {class: 'num'}, 'Threads busy')),
-      row(...(titles.length ? titles : ['']).map(() => h('th')), h('th'), h('th', {class: 'drawn'}, scale(mostRefused, goal, percent)), h('th'), h('th', {class: 'drawn'}, scale(slowest, timed, time)), h('th'))),
+        h('th', {colspan: 2}, 'p95 of served searches: ', loads.map((name, i) => [i > 0 && ', ', h('span', {class: 'key'}, plot(12, [seriesMarker(i, 6, 6)]), name)])), extra.map(t => h('th', {class: 'num'}, `${t.name} ${t.metric.replace('_', ' ')}`)), h('th', {class: 'num'}, 'Threads busy')),
+      row(...(titles.length ? titles : ['']).map(() => h('th')), h('th'), h('th', {class: 'drawn'}, scale(mostRefused, goal, percent)), h('th'), h('th', {class: 'drawn'}, scale(slowest, timed, time)), extra.map(() => h('th')), h('th'))),
       h('tbody', {}, lines.map((l, i) => {
         const values = l.values.length && l.values.some(Boolean) ? l.values : [named(l), ...l.values.slice(1)];
         return h('tr', {class: [i + 1 === s.best && 'best', i + 1 === now && 'current'].filter(Boolean).join(' ')},
-          values.map((v, j) => h('td', {}, j ? v : h('a', {href: link({line: i + 1}), 'aria-current': i + 1 === now && 'true'}, v || '–', i + 1 === s.best && (failed ? ' (closest)' : s.range ? ' (as assumed)' : ' ✓')))),
+          values.map((v, j) => h('td', {}, j ? v : h('a', {href: link({line: i + 1}), 'aria-current': i + 1 === now && 'true'}, v || '–', i + 1 === s.best && mark))),
           h('td', {class: 'num'}, percent(mean(refused(l, hit)))), h('td', {class: 'drawn'}, refusals(l)),
           h('td', {class: 'num'}, loads.map((name, j) => [j > 0 && h('br'), time(+median(p95(l, name))?.toPrecision(3) || undefined)])), h('td', {class: 'drawn'}, times(l)),
-          h('td', {class: 'num'}, percent(l.busy)));
+          extra.map(t => extraCell(l, t)), h('td', {class: 'num'}, percent(l.busy)));
       })));
     const most = line.users.filter(u => u.refused).slice(0, shownUsers), top = most.length && share(most[0]);
     users.replaceChildren(h('h2', {}, most.length ? `With ${named(line)}, ${most[0].name} is throttled most: ${percent(top)} of their searches` : `With ${named(line)}, no user is throttled`),
