@@ -7,6 +7,8 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -90,11 +92,16 @@ ignores steps, faults, races, lag, and CPU and memory limits.`,
 }
 
 func (f *sizeFlags) run(ctx context.Context, s streams, path string) error {
+	unbound, finished := boundLongTrace(), whileReading(s, path)
 	q, err := f.question(s, path)
+	finished()
+	unbound()
 	if err != nil {
 		return usageError{err}
 	}
-	if !q.Long() {
+	if q.Long() {
+		defer boundLongTrace()()
+	} else {
 		defer collectLess()()
 	}
 	progress := runner.NewProgress(s.err, widthOf(s.err), "run", q.Runs())
@@ -127,6 +134,29 @@ func (f *sizeFlags) run(ctx context.Context, s streams, path string) error {
 		return verdictError{r.Verdict, "no value meets the goals"}
 	}
 	return nil
+}
+
+// whileReading shows that a long trace is being read, until finished is called.
+func whileReading(s streams, path string) (finished func()) {
+	began := time.Now()
+	status := &statusLine{out: s.err, width: widthOf(s.err), printed: began}
+	ctx, cancel := context.WithCancel(context.Background())
+	var printing sync.WaitGroup
+	printing.Go(func() {
+		defer status.clear()
+		for {
+			select {
+			case <-time.After(time.Second):
+				status.set("reading and counting the searches of %s, %v", safetext.Line(path), time.Since(began).Round(time.Second))
+			case <-ctx.Done():
+				return
+			}
+		}
+	})
+	return func() {
+		cancel()
+		printing.Wait()
+	}
 }
 
 // question checks all flags and the file, and reports all mistakes at once.

@@ -2,9 +2,13 @@ package cli
 
 import (
 	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -20,28 +24,62 @@ load:
   nightly: {index: nightly, rate: 10/s, size: 0, for: 1m}
 `
 
-// The commands of docs/sizing.md work one after the other, with a live cluster in place of
-// the reader's, which is watched for three seconds.
-func TestTheSizingPage(t *testing.T) {
-	page, err := os.ReadFile("../../docs/sizing.md")
-	require.NoError(t, err)
-	wlmsim, err := exec.LookPath("wlmsim")
-	require.NoError(t, err)
-	dir := t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "practice.yaml"), []byte(practice), 0o666))
-	up := exec.Command(wlmsim, "up", "--scenario", filepath.Join(dir, "practice.yaml"), "--http", "127.0.0.1:0", "--format", "json")
+// upForSizing starts a cluster, and returns the URL of a node.
+func upForSizing(t *testing.T, args ...string) string {
+	up := exec.Command("wlmsim", append([]string{"up", "--http", "127.0.0.1:0", "--format", "json"}, args...)...)
 	out, err := up.StdoutPipe()
 	require.NoError(t, err)
 	require.NoError(t, up.Start())
 	t.Cleanup(func() { _, _ = up.Process.Kill(), up.Wait() })
 	var cluster upCluster
 	require.NoError(t, json.NewDecoder(out).Decode(&cluster))
+	return cluster.Nodes[0].URL
+}
+
+func TestRequestsOfSizeAreAcceptedByALiveCluster(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "two.yaml")
+	require.NoError(t, os.WriteFile(path, []byte(`
+groups: {'a "b"/c': {node_limit: 1, by: username, shared_limit: 1}, whole: {}}
+load:
+  one: {user: ann, group: 'a "b"/c', via: d1, burst: 4, takes: 1s}
+  two: {group: whole, via: d1, burst: 5, takes: 1s}
+`), 0o666))
+	code, out, stderr := command("size", path, "--goal", "one.throttled < 1%", "--goal", "two.throttled < 1%", "--seeds", "1..1")
+	require.Zero(t, code, stderr)
+	requests := regexp.MustCompile(`(?m)^PUT (\S+)\n(.*)$`).FindAllStringSubmatch(out, -1)
+	require.Len(t, requests, 4)
+
+	url := upForSizing(t, "--nodes", "1")
+	for i, request := range slices.Backward(requests) { // each create before its update
+		put, err := http.NewRequest(http.MethodPut, url+"/"+request[1], strings.NewReader(request[2]))
+		require.NoError(t, err)
+		put.Header.Set("Content-Type", "application/json")
+		response, err := http.DefaultClient.Do(put)
+		require.NoError(t, err)
+		body, err := io.ReadAll(response.Body)
+		require.NoError(t, errors.Join(err, response.Body.Close()))
+		require.Equal(t, http.StatusOK, response.StatusCode, "%s\n%s", request[0], body)
+		require.Contains(t, string(body), `"resiliency_mode":"monitor"`)
+		require.Contains(t, string(body), []string{`{"by":"username","node_limit":3,"shared_limit":1}`, `{"node_limit":5}`}[i/2])
+	}
+}
+
+// The commands of docs/sizing.md work one after the other, with a live cluster in place of
+// the reader's, which is watched for three seconds.
+func TestTheSizingPage(t *testing.T) {
+	page, err := os.ReadFile("../../docs/sizing.md")
+	require.NoError(t, err)
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "practice.yaml"), []byte(practice), 0o666))
+	url := upForSizing(t, "--scenario", filepath.Join(dir, "practice.yaml"))
 
 	commands, _ := commandsOf(string(page))
-	commands = slices.DeleteFunc(commands, func(line string) bool { return !strings.HasPrefix(line, "wlmsim ") })
+	commands = slices.DeleteFunc(commands, func(line string) bool {
+		return !strings.HasPrefix(line, "wlmsim ") || !strings.Contains(line, "mine.yaml")
+	})
 	require.Len(t, commands, 3)
 	for _, line := range commands {
-		c := exec.Command("sh", "-c", strings.NewReplacer("https://localhost:9200", cluster.Nodes[0].URL, "--for 1m", "--for 3s").Replace(line))
+		c := exec.Command("sh", "-c", strings.NewReplacer("https://localhost:9200", url, "--for 1m", "--for 3s").Replace(line))
 		c.Dir = dir
 		printed, err := c.CombinedOutput()
 		require.NoError(t, err, "%s\n%s", line, printed)

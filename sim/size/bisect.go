@@ -22,7 +22,7 @@ func (q *Question) chooseBisectedGroups() {
 	}
 	for _, eligible := range []func(*scenario.Group) bool{
 		q.harmsVictims,
-		func(g *scenario.Group) bool { return len(q.goalsAbout(g.Name)) > 0 },
+		q.hasGoal,
 		func(g *scenario.Group) bool { return q.count.inGroup(g.Name, "").all > 0 },
 		func(*scenario.Group) bool { return true }, // so that the cause is named
 	} {
@@ -55,9 +55,9 @@ func (q *Question) harmsVictims(g *scenario.Group) bool {
 	return others && (!victims || g.By == cluster.ByUsername || g.By == cluster.ByRole)
 }
 
-// goalsAbout returns the goals about some searches of a group.
-func (q *Question) goalsAbout(group string) []goal {
-	return slices.DeleteFunc(slices.Clone(q.goals), func(g goal) bool { return q.count.reachOf(&g.subject, group).all == 0 })
+// hasGoal reports whether a goal is about some searches of a group.
+func (q *Question) hasGoal(group *scenario.Group) bool {
+	return slices.ContainsFunc(q.goals, func(g goal) bool { return q.count.reachOf(&g.subject, group.Name).all > 0 })
 }
 
 // bisection holds the lines that have been tried under a variant.
@@ -150,8 +150,10 @@ func (b *bisection) smallest() error {
 // highEnough reports whether raising the limit of an axis is pointless.
 func (b *bisection) highEnough(l *line, axis int) bool {
 	group := b.groupOf(b.axes[axis])
-	missed := func(g goal) bool { return !g.met(l.total(g)) }
-	return !b.variant.belowFloor(l, axis) && (!b.binds(l, group) || !slices.ContainsFunc(b.goalsAbout(group), missed))
+	missed := func(g goal) bool {
+		return (g.protects() || b.count.reachOf(&g.subject, group).all > 0) && !g.met(l.total(g))
+	}
+	return !b.variant.belowFloor(l, axis) && (!b.binds(l, group) || !slices.ContainsFunc(b.goals, missed))
 }
 
 // largest raises one limit for all groups until it no longer throttles, and then bisects the step

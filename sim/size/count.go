@@ -57,30 +57,31 @@ func countOf(f *scenario.File, seed uint64, down string) *count {
 
 // collect finds the sender and the bucket of each search.
 func (c *count) collect(f *scenario.File, seed uint64, down string) {
-	type charged struct {
-		origin
-		principal string
-	}
-	senders, accounts, buckets := numbering[charged]{}, numbering[[2]string]{}, numbering[bucket]{}
+	accounts, nodes, buckets := numbering[[2]string]{}, numbering[string]{}, numbering[[2]int32]{}
 	tagger, principalOf, shards := f.Tagger(), principals(f), map[string]int{}
 	for i := range f.Load {
 		spec, row := &f.Load[i], int32(0)
 		plan := load.NewPlan(f, spec, seed)
 		plan.Avoid(down)
+		byUser := map[string][]int32{} // scanning a user's few senders is faster than hashing four names
 		for t := range f.Senders(spec) {
 			group := cmp.Or(t.Group, tagger.Group(t.User, t.Roles, t.Index))
-			key := charged{origin{spec.Name, group, t.User}, principalOf(group, t.User, t.Roles)}
-			id := senders.of(key)
-			if int(id) == len(c.senders) {
-				account := accounts.of([2]string{group, key.principal})
-				c.senders = append(c.senders, sender{origin: key.origin, principal: key.principal, account: account, spec: spec, rows: f.Trace(spec.Name), inexact: whyInexact(spec)})
+			principal, ids := principalOf(group, t.User, t.Roles), byUser[t.User]
+			at := slices.IndexFunc(ids, func(id int32) bool { return c.senders[id].group == group && c.senders[id].principal == principal })
+			if at < 0 {
+				at, ids = len(ids), append(ids, int32(len(c.senders)))
+				byUser[t.User] = ids
+				c.senders = append(c.senders, sender{
+					origin: origin{spec.Name, group, t.User}, principal: principal, account: accounts.of([2]string{group, principal}),
+					spec: spec, rows: f.Trace(spec.Name), inexact: whyInexact(spec),
+				})
 			}
 			n, known := shards[t.Index]
 			if !known {
 				n = f.Cluster.Shards(t.Index)
 				shards[t.Index] = n
 			}
-			from := &c.senders[id]
+			from := &c.senders[ids[at]]
 			from.include(reach{1, min(1, len(t.User)), min(1, len(t.Roles)), min(1, n)})
 			if spec.Trace == "" {
 				continue
@@ -88,14 +89,16 @@ func (c *count) collect(f *scenario.File, seed uint64, down string) {
 			if t.Duration <= 0 {
 				from.inexact = lacksDurations
 			}
-			c.searches = append(c.searches, search{sender: id, row: row, bucket: buckets.of(bucket{from.account, plan.Node(uint64(row), 1)})})
+			node := plan.Node(uint64(row), 1)
+			id := buckets.of([2]int32{from.account, nodes.of(node)})
+			if int(id) == len(c.buckets) {
+				c.buckets = append(c.buckets, bucket{from.account, node})
+			}
+			c.searches = append(c.searches, search{sender: ids[at], row: row, bucket: id})
 			row++
 		}
 	}
-	c.accounts, c.buckets = len(accounts), make([]bucket, len(buckets))
-	for b, id := range buckets {
-		c.buckets[id] = b
-	}
+	c.accounts = len(accounts)
 }
 
 // numbering gives keys the numbers from 0, in order of appearance.

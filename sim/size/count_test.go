@@ -40,7 +40,7 @@ func logOf(all ...bursts) string {
 		}
 	}
 	slices.Sort(lines)
-	return "time,user,index,duration,node\n" + strings.Join(lines, "\n") + "\n"
+	return "time,user,index,duration_ms,node\n" + strings.Join(lines, "\n") + "\n"
 }
 
 // oracleNeed returns the smallest limit that throttles under 2% of a log.
@@ -117,7 +117,7 @@ func TestNoisyUserIsNamedAndCanBeLeftOut(t *testing.T) {
 
 func TestGoalsAboutUsersOfGeneratedLoads(t *testing.T) {
 	path := writeFile(t, `
-groups: {g: {by: username}, other: {node_limit: 1}}
+groups: {g: {node_limit: none, by: username}, other: {node_limit: 1}}
 load:
   a: {user: "ann, jr.", group: g, via: d1, burst: 3, takes: 1s}
   b: {user: g, group: g, via: d1, burst: 7, takes: 1s}

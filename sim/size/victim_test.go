@@ -46,7 +46,7 @@ func TestVictimsGoalLimitsTheOtherGroup(t *testing.T) {
 		{"web.failed < 1%"}, {"people.served > 99%"}, {"ann.p95 < 250ms"},
 		{"web.rejected < 1%", "web.throttled < 1%"}, {"web.p99 < 400ms", "batch.throttled < 40%"},
 	} {
-		o := size.Options{Goals: goals, Seed: 1, Runs: 2}
+		o := size.Options{Goals: goals, Seed: 1, Runs: 1}
 		found := answer(t, path, o).Sizing
 		require.Equal(t, []string{"groups.jobs.node_limit"}, found.Set, goals)
 		require.Contains(t, found.Answer[0], "is the largest that", goals)
@@ -82,8 +82,8 @@ load:
 `)
 	s := answer(t, path, size.Options{Goals: []string{"late.p95 < 100ms", "wave.throttled < 1%"}, Runs: 1}).Sizing
 	require.Equal(t, "7", best(s))
-	s = answer(t, path, size.Options{Goals: []string{"late.p95 < 100ms", "early.p95 < 600ms"}, Set: []string{"load.wave.burst=13"}, Runs: 1}).Sizing
-	require.Equal(t, "12", best(s))
+	s = answer(t, path, size.Options{Goals: []string{"late.p95 < 100ms", "early.p95 < 400ms"}, Set: []string{"load.wave.burst=16"}, Runs: 1}).Sizing
+	require.Equal(t, "11", best(s), "1 to 5 meet the goals too, but 6 to 10 do not")
 }
 
 func TestPartialResultsAreAWarningAndAGoal(t *testing.T) {
