@@ -100,11 +100,11 @@ func (r *runner) runLines() (best int, err error) {
 	return r.choose(r.lines[:max(1, len(tried))]), nil
 }
 
-// confirm simulates the chosen line on the whole trace, for goals that cannot be counted. If the
-// sample was misleading, it runs the table again without it.
+// confirm simulates the chosen line on the whole trace, for goals that cannot be counted. Unless both
+// the sample and the whole meet them, it runs the table again without the sample.
 func (r *runner) confirm(best int) (int, error) {
 	whole, l := sample{runs: 1, long: true}, slices.Clone(r.lines[best:best+1])
-	if err := r.run(l, variant{sample: whole}); err != nil || l[0].Meets == r.lines[best].Meets {
+	if err := r.run(l, variant{sample: whole}); err != nil || l[0].Meets && r.lines[best].Meets {
 		return best, err
 	}
 	r.sample = whole

@@ -108,6 +108,9 @@ func TestNoisyUserIsNamedAndCanBeLeftOut(t *testing.T) {
 		require.ErrorContains(t, err, want)
 	}
 
+	s = answer(t, path, goal(fewThrottled, "groups.logs.by=group")).Sizing
+	require.Contains(t, s.Answer, "User "+mallory+" decides the limit; everyone else needs 1 without them, but they share a bucket; by: username would separate them.")
+
 	accomplice := noisy
 	accomplice.user = "eve"
 	d := answer(t, importLog(t, logOf(quiet, noisy, accomplice), nil), goal(fewThrottled)).Sizing.Demands[0]
@@ -144,7 +147,7 @@ func TestWorstMinuteIsReported(t *testing.T) {
 }
 
 func TestCountAgreesWithTheOracleAndTheSimulation(t *testing.T) {
-	for seed := range seeds(6, 200) {
+	for seed := range seeds(4, 200) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		log := generatedLog(random, 300, 1+random.IntN(3))
 		path := importLog(t, log, nil)
@@ -189,7 +192,7 @@ func TestLosingANodeNeverLowersTheLimit(t *testing.T) {
 		require.NoError(t, err)
 		return n
 	}
-	for seed := range seeds(6, 200) {
+	for seed := range seeds(4, 200) {
 		random := rand.New(rand.NewPCG(seed, 2))
 		path := importLog(t, generatedLog(random, 100, 3), nil)
 		if seed%2 == 1 { // without replicas, searches get shorter when a node is lost

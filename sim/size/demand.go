@@ -36,12 +36,28 @@ func (c *count) deciders(g goal, l limits) (users []string, othersNeed int) {
 		_, left := c.tally(&g.subject, l.at(need-1))
 		most := slices.MaxFunc(slices.Sorted(maps.Keys(left)), func(a, b string) int { return left[a].Refused - left[b].Refused })
 		users, g.except = append(users, most), append(slices.Clip(g.except), most)
+		if c.sharesBuckets(&g.subject) {
+			c = c.without(most)
+		}
 		need = c.need(g, l)
 		needs = append(needs, need)
 	}
 	least := slices.Min(needs)
 	n := slices.IndexFunc(needs, func(need int) bool { return 4*(need-least) <= needs[0]-least })
 	return users[:n], needs[n]
+}
+
+// sharesBuckets reports whether a subject has searches in a bucket that is not their user's own.
+func (c *count) sharesBuckets(of *subject) bool {
+	return slices.ContainsFunc(c.senders, func(s sender) bool { return s.principal != "" && s.principal != s.user && of.selects(s.origin) })
+}
+
+// without returns the count of the other users' searches. Its senders are the same.
+func (c *count) without(user string) *count {
+	others := *c
+	others.searches = slices.DeleteFunc(slices.Clone(c.searches), func(s search) bool { return c.senders[s.sender].user == user })
+	others.assignSlots()
+	return &others
 }
 
 // worstMinute returns the minute in which the limits throttle most searches of a goal, or else one
@@ -116,8 +132,11 @@ func (c *count) explain(g goal, d *result.Demand) (words []string) {
 		if n > 1 {
 			who = fmt.Sprintf("Users %s decide", listed(d.Deciders, "and"))
 		}
-		command := strings.TrimPrefix(result.Command("--goal", g.without(d.Deciders)), "wlmsim ")
-		words = append(words, fmt.Sprintf("%s the limit; everyone else needs %d: %s", who, d.OthersNeed, command))
+		how := ": " + strings.TrimPrefix(result.Command("--goal", g.without(d.Deciders)), "wlmsim ")
+		if c.sharesBuckets(&g.subject) {
+			how = " without them, but they share a bucket; by: username would separate them."
+		}
+		words = append(words, fmt.Sprintf("%s the limit; everyone else needs %d%s", who, d.OthersNeed, how))
 	case d.OthersNeed > 1 && len(users) > 1:
 		words = append(words, fmt.Sprintf("No single user decides the limit of %s.", g.described))
 	}

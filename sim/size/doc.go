@@ -13,7 +13,11 @@
 //
 // Every combination of the values has a line, and there is always one without a limit, to
 // compare with. The runs are those of package queue: the n-th run of each line has the same
-// arrivals and service times. With goals and no values, the limit is found by bisection.
+// arrivals and service times. With goals and no values, the limit is searched: the smallest that
+// throttles few enough, or the largest of other groups that protects a victim (bisect.go).
+//
+// However a trace is sampled, the recommendation is checked against all of it: by counting
+// in-flight searches (count.go), or else by one whole simulation.
 //
 // A limit is chosen only if it applied to the searches in question, and most of those admitted
 // were served. Otherwise the error or the answer names the cause.

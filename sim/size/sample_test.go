@@ -1,6 +1,9 @@
 package size
 
 import (
+	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -24,4 +27,23 @@ func TestLongTraceLosesSeedsAndThenQuietPeriods(t *testing.T) {
 		require.Equal(t, want, q.sample.String())
 		require.Equal(t, budget < 9999, strings.Contains(q.notes(&line{})[0], want))
 	}
+}
+
+// Retries cannot be counted. The sample has a long plateau of 3, and misses a burst of 6.
+func TestMisleadingSampleIsReplacedByTheWholeTrace(t *testing.T) {
+	trace := "time,user,duration\n" + strings.Repeat("0s,ann,1s\n", 6)
+	for second := 10; second < 70; second++ {
+		trace += fmt.Sprintf("%ds,bob,%dms\n", second, map[bool]int{true: 10, false: 2900}[second < 40])
+	}
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "t.csv"), []byte(trace), 0o666))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "f.yaml"), []byte("groups: {g: {}}\nload: {l: {trace: t.csv, group: g, via: d1, retry: {attempts: 2}}}"), 0o666))
+	q, err := Read(filepath.Join(dir, "f.yaml"), Options{Goals: []string{"g.throttled < 1%"}, Runs: 1})
+	require.NoError(t, err)
+	q.sample.long = true
+	q.sample.period, q.sample.offset = q.busiestPeriod(20)
+	require.Greater(t, q.sample.offset, 10*time.Second)
+	r, err := q.Answer(t.Context(), 1, nil)
+	require.NoError(t, err)
+	require.Equal(t, []string{"6"}, r.Sizing.Lines[r.Sizing.Best-1].Values)
 }
