@@ -78,7 +78,7 @@ func (q *Question) qualify(s *result.Sizing, chosen *line, plain []string) (head
 		reasons, remedies = append(reasons, reason), append(remedies, remedy)
 	}
 	headlines[0] += ", because " + strings.Join(reasons, "; and ") + "."
-	headlines = append(headlines, "For a better answer, "+strings.Join(slices.Compact(remedies), "; ")+".", "As logged: "+q.choice(chosen))
+	headlines = append(headlines, "For a better answer, "+strings.Join(slices.Compact(remedies), "; ")+".", "For the trace as imported, "+q.choice(chosen))
 	return headlines, distortionWarnings(d.possible)
 }
 

@@ -149,7 +149,7 @@ func TestHeadlineOfADistortedLog(t *testing.T) {
 		lines            []string
 		goal, kind, want string
 	}{
-		{nginxLog(random, retried, true).lines, "throttled < 2%", "lower_bound", "^The log gives only a lower bound, at least node_limit 3, because 20 requests got a 429.*import a period without 429s.*As logged: node_limit 3 "},
+		{nginxLog(random, retried, true).lines, "throttled < 2%", "lower_bound", "^The log gives only a lower bound, at least node_limit 3, because 20 requests got a 429.*import a period without 429s.*as imported, node_limit 3 "},
 		{nginxLog(random, retried, true).lines, "p95 < 5s", "estimate", "^This is only an estimate, because 20 requests got a 429"},
 		{nginxLog(random, rare429, true).lines, "throttled < 2%", "single", "^node_limit 1 is the smallest.*Warning: 1 request got a 429"},
 		{nginxLog(random, rare429, true).lines, "throttled < 0.5%", "lower_bound", "at least node_limit 1"},

@@ -30,6 +30,7 @@ func (q *Question) windowsOf(of *subject, coarse scenario.Distortion) *windows {
 	w := &windows{resolution: time.Duration(coarse.Time), endTimes: coarse.EndTimes}
 	c, group, pools := q.count, q.groupOf(q.axes[0]), numbering[bucket]{}
 	oneUser := q.imported().UsersAssumed && slices.ContainsFunc(q.file.Groups, func(g scenario.Group) bool { return g.Name == group && g.By == cluster.ByUsername })
+	retried := slices.ContainsFunc(q.imported().Distortions, func(d scenario.Distortion) bool { return d.Kind == scenario.LogRetries })
 	selected := c.selection(of)
 	for i := range c.searches {
 		s := &c.searches[i]
@@ -39,6 +40,9 @@ func (q *Question) windowsOf(of *subject, coarse scenario.Distortion) *windows {
 		}
 		row, pool := &from.rows[s.row], c.buckets[s.bucket]
 		one := window{row.At, cmp.Or(row.Duration, max(row.ServiceTime, shortest)), s.bucket, selected[s.sender]}
+		if retried && row.ServiceTime < 0 { // its duration may be that of an unrelated search
+			one.duration = shortest
+		}
 		one.earliest += w.logged(one) - w.marked(one)
 		if row.Node == "" {
 			one.bucket, pool.node = -1, ""

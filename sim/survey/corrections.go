@@ -43,7 +43,7 @@ type request struct {
 }
 
 // mergeRetries takes the next such request after a 429 for its retry, and keeps only the first
-// attempt, with the duration of the one that was served.
+// attempt. That keeps its status, and borrows the duration of the one that was served.
 func mergeRetries(searches []searchlog.Search) []searchlog.Search {
 	type throttled struct {
 		first *searchlog.Search
@@ -63,7 +63,7 @@ func mergeRetries(searches []searchlog.Search) []searchlog.Search {
 		if len(queue) > 0 && s.Start-queue[0].last >= cmp.Or(backoffs[key], minBackoff) {
 			attempt.first, queue = queue[0].first, queue[1:]
 			merged := *s
-			merged.Start, merged.Node = attempt.first.Start, cmp.Or(attempt.first.Node, s.Node)
+			merged.Start, merged.Node, merged.Status429 = attempt.first.Start, cmp.Or(attempt.first.Node, s.Node), true
 			*attempt.first, s.Start = merged, removed
 		}
 		if s.Status429 {

@@ -37,7 +37,8 @@ func (d *Draft) replayDurations(rows []scenario.Traced) {
 	fractions, skipping := map[searched]float64{}, 0
 	for i := range rows {
 		t, key := &rows[i], searched{rows[i].Index, d.requests.searches[i].Shards}
-		if t.Duration <= 0 || t.ServiceTime >= 0 {
+		// A duration that is borrowed from a retry gets no shard time, by which wlmsim size knows it.
+		if t.Duration <= 0 || t.ServiceTime >= 0 || d.requests.searches[i].Status429 {
 			continue
 		}
 		if _, known := fractions[key]; !known {
