@@ -17,9 +17,13 @@ type window struct {
 	selected           bool  // the goal is about it
 }
 
+// certain reports whether the search counts toward a lower bound.
+func (s window) certain() bool { return s.selected && s.bucket >= 0 }
+
 // windows bounds how many searches a limit throttles, wherever in their windows they start.
 type windows struct {
-	pools      [][]window // searches that may share a bucket, by earliest start
+	pools      [][]window        // searches that may share a bucket, by earliest start
+	crowds     [][]time.Duration // sorted durations of the searches that share a bucket and a logged second
 	resolution time.Duration
 	endTimes   bool
 }
@@ -43,7 +47,7 @@ func (q *Question) windowsOf(of *subject, coarse scenario.Distortion) *windows {
 		if retried && row.ServiceTime < 0 { // its duration may be that of an unrelated search
 			one.duration = shortest
 		}
-		one.earliest += w.logged(one) - w.marked(one)
+		one.earliest += w.marked(one).Truncate(w.resolution) - w.marked(one)
 		if row.Node == "" {
 			one.bucket, pool.node = -1, ""
 		}
@@ -58,8 +62,28 @@ func (q *Question) windowsOf(of *subject, coarse scenario.Distortion) *windows {
 	}
 	for _, pool := range w.pools {
 		slices.SortFunc(pool, func(a, b window) int { return cmp.Compare(a.earliest, b.earliest) })
+		if w.resolution > 0 {
+			w.addCrowds(slices.Clone(pool))
+		}
 	}
 	return w
+}
+
+func (w *windows) addCrowds(pool []window) {
+	pool = slices.DeleteFunc(pool, func(s window) bool { return !s.certain() })
+	compare := func(a, b window) int {
+		return cmp.Or(cmp.Compare(a.bucket, b.bucket), cmp.Compare(w.marked(a), w.marked(b)))
+	}
+	slices.SortFunc(pool, func(a, b window) int { return cmp.Or(compare(a, b), cmp.Compare(a.duration, b.duration)) })
+	for len(pool) > 0 {
+		var crowd []time.Duration
+		for first := pool[0]; len(pool) > 0 && compare(first, pool[0]) == 0; pool = pool[1:] {
+			crowd = append(crowd, pool[0].duration)
+		}
+		if len(crowd) > 1 {
+			w.crowds = append(w.crowds, crowd)
+		}
+	}
 }
 
 // marked returns the start or the end of a search, whichever the log has.
@@ -69,8 +93,6 @@ func (w *windows) marked(s window) time.Duration {
 	}
 	return s.earliest
 }
-
-func (w *windows) logged(s window) time.Duration { return w.marked(s).Truncate(w.resolution) }
 
 // mostThrottled returns, by limit, how many searches may find that many others in flight. Limits
 // beyond the result throttle none.
@@ -100,16 +122,9 @@ func (w *windows) mostThrottled() (byLimit []int) {
 func (w *windows) fewestThrottled(limit int) int {
 	overlapping, crowded := 0, 0
 	for _, pool := range w.pools {
-		ends, durations := map[int32][]time.Duration{}, map[[2]time.Duration][]time.Duration{}
+		ends := map[int32][]time.Duration{}
 		for _, s := range pool {
-			if !s.selected || s.bucket < 0 {
-				continue
-			}
-			if w.resolution > 0 {
-				interval := [2]time.Duration{time.Duration(s.bucket), w.logged(s)}
-				durations[interval] = append(durations[interval], s.duration)
-			}
-			if s.duration <= w.resolution {
+			if !s.certain() || s.duration <= w.resolution {
 				continue
 			}
 			// The search is in flight from its latest start to its earliest end. Throttling
@@ -120,9 +135,9 @@ func (w *windows) fewestThrottled(limit int) int {
 			overlapping += max(0, len(open)-limit)
 			ends[s.bucket] = open[:min(len(open), limit)]
 		}
-		for _, all := range durations {
-			crowded += w.excess(all, limit)
-		}
+	}
+	for _, crowd := range w.crowds {
+		crowded += w.excess(crowd, limit)
 	}
 	return max(overlapping, crowded)
 }
@@ -130,7 +145,6 @@ func (w *windows) fewestThrottled(limit int) int {
 // excess returns how many searches of one logged second cannot be admitted, even back to back.
 // Each permit serves one that reaches beyond the second, and others that fit within it.
 func (w *windows) excess(durations []time.Duration, limit int) int {
-	slices.Sort(durations)
 	room := time.Duration(limit) * w.resolution
 	for len(durations) > limit && durations[0] < min(room, w.resolution) {
 		room, durations = room-durations[0], durations[1:]

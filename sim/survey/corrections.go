@@ -21,10 +21,10 @@ func withoutRemoved(searches []searchlog.Search) []searchlog.Search {
 
 // correct repairs the merged searches as far as possible, and records what remains.
 func (r *Requests) correct() {
-	r.countSearches(scenario.LogRetries, func(s *searchlog.Search) bool { return s.Status429 })
+	r.distortions.count(scenario.LogRetries, r.count(func(s *searchlog.Search) bool { return s.Status429 }))
 	r.searches = mergeRetries(r.searches)
 	r.placeScrollPages()
-	r.countSearches(scenario.LogMultiSearches, func(s *searchlog.Search) bool { return s.Kind == searchlog.MultiSearch })
+	r.distortions.count(scenario.LogMultiSearches, r.count(func(s *searchlog.Search) bool { return s.Kind == searchlog.MultiSearch }))
 	if r.distortions.find(scenario.LogUnlogged).Kind != "" {
 		r.noteThreshold()
 	}

@@ -32,14 +32,13 @@ func (all distortions) find(kind scenario.DistortionKind) scenario.Distortion {
 	return scenario.Distortion{}
 }
 
-func (r *Requests) countSearches(kind scenario.DistortionKind, affected func(*searchlog.Search) bool) {
-	n := 0
+func (r *Requests) count(affected func(*searchlog.Search) bool) (n int) {
 	for i := range r.searches {
 		if affected(&r.searches[i]) {
 			n++
 		}
 	}
-	r.distortions.count(kind, n)
+	return n
 }
 
 // noteTruncation takes exports with the same total for the pages of one query.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/datanode"
+	"github.com/wlmsim/wlmsim/sim/internal/searchlog"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -104,10 +105,11 @@ func (d *Draft) supplyDurations(untimed int, logged []time.Duration) {
 	if len(unmeasured) < len(d.File.Cluster.Indices) {
 		addLine(&d.Measured, "the cluster's shard times, for %s without a duration", searches)
 	}
+	unlogged := d.requests.count(func(s *searchlog.Search) bool { return s.Duration < 0 && s.Takes < 0 && !s.Status429 })
 	if unmeasured == nil {
-		d.distortions.count(scenario.LogMeanDurations, untimed)
+		d.distortions.count(scenario.LogMeanDurations, unlogged)
 	} else {
-		d.distortions.count(scenario.LogDurations, untimed)
+		d.distortions.count(scenario.LogDurations, unlogged)
 		addLine(&d.Assumed, "%s per shard of %s, for %s without a duration", millis(fallback), examples(unmeasured), searches)
 		d.File.Imported.DurationsAssumed = untimed > len(logged)/10
 	}

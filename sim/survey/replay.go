@@ -38,11 +38,6 @@ func (r *Requests) Replay(c *Cluster, trace string) *Draft {
 	}
 	d.keepNeededHeaders(rows)
 	d.File.Imported.Distortions = d.distortions
-	for _, distortion := range d.distortions {
-		if reason, remedy := distortion.Describe(); remedy != "" && distortion.Kind != scenario.LogUnlogged && distortion.Kind != scenario.LogMeanDurations {
-			d.warn("%s; %s", reason, remedy)
-		}
-	}
 	r.replayed = rows
 	return d
 }
