@@ -27,6 +27,15 @@ func (g Goroutine) String() string {
 	return fmt.Sprintf("goroutine %d: %s, blocked in %s (%s): %s", g.ID, g.Entry, g.At, g.Line, g.State)
 }
 
+// Goroutines returns the goroutines of the bubble with an [ID], or for 0 those of all bubbles, in
+// the order of their start. It stops the process for as long as a dump of all stacks takes.
+func Goroutines(id uint64) []Goroutine {
+	if id == 0 {
+		return inBubble(allStacks(), "")
+	}
+	return inBubble(allStacks(), strconv.FormatUint(id, 10))
+}
+
 // bubbleID returns the number of the bubble in the first line of a stack, or "".
 func bubbleID(stack string) string {
 	header, _, _ := strings.Cut(stack, "\n")
@@ -102,10 +111,10 @@ func (f frame) machinery() bool {
 		strings.HasPrefix(f.function, "testing/synctest.testingSynctestTest")
 }
 
-// waiting reports whether the call is in a waiting function of the standard library.
-// Its caller says more.
+// waiting reports whether the call is in a waiting function of the standard library,
+// or in its replacement. Its caller says more.
 func (f frame) waiting() bool {
-	for _, prefix := range []string{"runtime.", "sync.", "time.", "internal/", "testing/synctest."} {
+	for _, prefix := range []string{"runtime.", "sync.", "time.", "internal/", "testing/synctest.", "github.com/wlmsim/wlmsim/internal/preempt"} {
 		if strings.HasPrefix(f.function, prefix) {
 			return true
 		}

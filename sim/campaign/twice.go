@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/exact"
@@ -43,6 +44,9 @@ func (c *campaign) twice(ctx context.Context, b batch) (*result.Result, error) {
 		found.Verdict, found.Message = check.Inconclusive, "a run without a history cannot be compared"
 	case runs[0].TraceHash != runs[1].TraceHash:
 		found.Message = "two runs with the same seed differ\n" + difference(histories)
+		for id, name := range r.Names {
+			found.Message = strings.ReplaceAll(found.Message, id, name)
+		}
 		if exact.Enabled {
 			found.Verdict = check.Failed
 		}

@@ -92,7 +92,7 @@ func (c *admissionMatches) checkDecision(s *modelSearch, result string) {
 	s.decision.result = result
 	if possible := c.model.possibleDecisions(s); !slices.Contains(possible, s.decision) {
 		c.fail("the throttle's decision does not follow from the request and the cluster state",
-			"%v: %v, but the reference model expects it to be %v, at %v", s, s.decision, possible[0], c.model.now)
+			"%v: %v, but the reference model expects it to be %v, because %s, at %v", s, s.decision, possible[0], c.model.reason(s), c.model.now)
 	}
 }
 

@@ -82,7 +82,7 @@ func TestAllChecksPassForACorrectRun(t *testing.T) {
 		}
 		require.Equal(t, check.Passed, r.Verdict, "%s: %s", r.Name, r.Message)
 	}
-	require.Equal(t, []string{"permits_required", "contexts_end", "history_linearizable", "admission_matches", "grants_match", "stats_match"}, unexercised)
+	require.Equal(t, []string{"permits_required", "contexts_end", "history_linearizable", "admission_matches", "grants_match", "stats_match", "multi_search_once"}, unexercised)
 }
 
 func TestAMessageHasTheFirstCaseAndTheNumberOfOthers(t *testing.T) {

@@ -164,6 +164,29 @@ func (m *model) possibleDecisions(s *modelSearch) []decision {
 	return possible
 }
 
+// reason says what the first of [model.possibleDecisions] follows from.
+func (m *model) reason(s *modelSearch) string {
+	g := s.read.Group(s.group)
+	switch {
+	case !s.limited && s.bucket.by != "":
+		return fmt.Sprintf("its group is limited by %s, and the search has none", s.bucket.by)
+	case !s.limited:
+		return fmt.Sprintf("its group has no valid limit in version %d", s.read.Version())
+	case m.exempt(s) && s.page:
+		return "scroll pages are exempt"
+	case m.exempt(s):
+		return "it is nested in search " + s.parent.name + ", which the throttle has admitted"
+	case !s.read.ever(modeEnabled):
+		return fmt.Sprintf("the mode is %s in version %d", s.read.Mode(), s.read.Version())
+	}
+	text := fmt.Sprintf("in version %d the mode is %s and its group has node_limit %d, shared_limit %d and resiliency_mode %s",
+		s.read.Version(), s.read.Mode(), limitOf(g.Throttling.NodeLimit), limitOf(g.Throttling.SharedLimit), g.ResiliencyMode)
+	if s.ownerSaid != "" {
+		text += fmt.Sprintf(", and its request for a shared permit ended with %q", s.ownerSaid)
+	}
+	return text
+}
+
 // maySkipThrottle reports whether the gate or the mode can have let a search pass.
 func (m *model) maySkipThrottle(s *modelSearch) bool {
 	return m.switches.Gate == wlm.GateListener && s.notified.ever(not(hasLimits)) || s.read.ever(not(modeEnabled))

@@ -17,6 +17,8 @@ type Facts struct {
 	Operations   []Operation   // on groups, including the groups at the start of the run
 	Wire         *Wire
 	Settle       *Settle
+
+	MultiSearches []MultiSearch // nil if there was none
 }
 
 // Incarnation has the counters of one incarnation of a node.

@@ -51,3 +51,19 @@ func TestOneOutcome(t *testing.T) {
 		{name: "a search is still running", events: events(admittedRun("a")), facts: facts(running), want: check.Inconclusive, message: "searches are still running on node m1, incarnation 1"},
 	})
 }
+
+func TestMultiSearchOnce(t *testing.T) {
+	of := func(served int, runs []int) *check.Facts {
+		return &check.Facts{MultiSearches: []check.MultiSearch{{Node: "m1", Name: "multi", Items: 3, Served: served, Runs: runs}}}
+	}
+	testAll(t, scenario.MultiSearchOnce, []testCase{
+		{name: "no multi-search", facts: &check.Facts{}, want: idle},
+		{name: "its node was down", facts: of(0, []int{}), want: idle},
+		{name: "each item once", facts: of(2, []int{1, 1, 1}), want: check.Passed},
+		{name: "an item failed before its turn", facts: of(2, []int{1, 1}), want: check.Passed},
+		{name: "one twice, in place of another", facts: of(3, []int{1, 2}), want: check.Failed, message: "an item of a multi-search ran more than once: node m1, multi-search multi: 3 items"},
+		{name: "more items than were sent", facts: of(3, []int{1, 1, 1, 1}), want: check.Failed, message: "an item of a multi-search ran more than once"},
+		{name: "served without running", facts: of(3, []int{1, 1}), want: check.Failed, message: "an item of a multi-search was served without running"},
+		{name: "live", facts: of(3, nil), want: check.NotChecked, message: "the items of a multi-search cannot be told apart"},
+	})
+}

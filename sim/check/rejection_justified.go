@@ -1,7 +1,9 @@
 package check
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
@@ -24,6 +26,7 @@ type rejectionJustified struct {
 	limits  map[request]limitRead // that searches read, until they look for a permit
 	buckets map[bucketOf]*occupation
 	node    map[request]bucketOf // in which searches look for a permit of their node
+	holding map[request]bucketOf // of which searches hold a permit of their node
 	shared  map[request]bucketOf // of which searches hold a shared permit
 	// unanswered has the searches that stopped waiting for an owner. Those that were
 	// cancelled are not throttled.
@@ -53,6 +56,7 @@ type occupation struct {
 // attempt is a search between wlm.acquire_begin and the decision.
 type attempt struct {
 	search  request
+	bucket  bucketOf
 	limit   int
 	held    int // searches that may have held a permit since it started
 	failed  int // other searches that tried since then and were rejected
@@ -62,7 +66,7 @@ type attempt struct {
 func newRejectionJustified() *rejectionJustified {
 	return &rejectionJustified{
 		limits: map[request]limitRead{}, buckets: map[bucketOf]*occupation{}, node: map[request]bucketOf{}, shared: map[request]bucketOf{},
-		unanswered: map[request]denial{},
+		holding: map[request]bucketOf{}, unanswered: map[request]denial{},
 	}
 }
 
@@ -79,6 +83,7 @@ func (c *rejectionJustified) Observe(e *history.Event) {
 	case string(probe.Released), history.RequestAnswered: // no permit was needed, or the node crashed
 		delete(c.limits, r)
 		delete(c.unanswered, r)
+		delete(c.holding, r)
 		if key, held := c.shared[r]; held {
 			delete(c.shared, r)
 			c.occupationOf(key).held--
@@ -107,11 +112,12 @@ func (c *rejectionJustified) Observe(e *history.Event) {
 	b := c.occupationOf(key)
 	switch e.Kind {
 	case string(probe.AcquireBegin):
-		b.begin(e, c.limitOf(e, r).limit, 0)
+		b.begin(e, key, c.limitOf(e, r).limit, 0)
 		c.node[r] = key
 	case string(probe.Acquired):
 		b.end(r)
 		b.held++
+		c.holding[r] = key
 		delete(c.node, r)
 	case string(probe.Released):
 		b.held = max(0, b.held-1)
@@ -162,7 +168,7 @@ func (c *rejectionJustified) observeShared(e *history.Event, r request, excused 
 			b.trying[i].counted++
 		}
 	case e.Kind == string(probe.SharedAsk):
-		b.begin(e, c.limitOf(e, r).shared, c.windows.plausible(e.Bucket))
+		b.begin(e, key, c.limitOf(e, r).shared, c.windows.plausible(e.Bucket))
 	case e.Detail == wlm.SharedGranted:
 		b.end(r)
 		b.held++
@@ -204,14 +210,37 @@ func (c *rejectionJustified) judge(open []Window, e *history.Event, a attempt) {
 	if a.held >= a.limit {
 		return
 	}
-	c.failIn(open, "a search was throttled although its bucket had room", "%v, group %s, bucket %016x, search %s: at most %d of %d permits were held, at %v",
-		incarnationOf(e), e.Group, e.Bucket, e.Search, a.held, a.limit, e.At)
+	c.failIn(open, "a search was throttled although its bucket had room", "%v, group %s, bucket %016x, search %s: at most %d of %d permits were held (%v), at %v",
+		incarnationOf(e), e.Group, e.Bucket, e.Search, a.held, a.limit, holders{c, a.bucket}, e.At)
+}
+
+// holders prints the searches that hold a bucket's permits. Only the first failure is printed.
+type holders struct {
+	check  *rejectionJustified
+	bucket bucketOf
+}
+
+func (h holders) String() string {
+	const most = 10
+	var names []string
+	for _, permits := range []map[request]bucketOf{h.check.holding, h.check.shared} {
+		for r, key := range permits {
+			if key == h.bucket {
+				names = append(names, r.search+" on "+r.node)
+			}
+		}
+	}
+	slices.Sort(names)
+	if len(names) > most {
+		names = append(names[:most], "...")
+	}
+	return "holders: " + cmp.Or(strings.Join(names, ", "), "none")
 }
 
 // begin adds a search that looks for a permit. Each of the other searches that look for
 // one may get it first.
-func (b *occupation) begin(e *history.Event, limit, counted int) {
-	a := attempt{search: requestOf(e), limit: limit, held: b.held + len(b.trying), counted: counted}
+func (b *occupation) begin(e *history.Event, key bucketOf, limit, counted int) {
+	a := attempt{search: requestOf(e), bucket: key, limit: limit, held: b.held + len(b.trying), counted: counted}
 	for i := range b.trying {
 		b.trying[i].held++
 	}

@@ -81,7 +81,7 @@ func TestStatesEqual(t *testing.T) {
 		{name: "equal", facts: of(apply(t, one), apply(t, one), apply(t, one)), want: check.Passed},
 		{name: "one node", facts: of(apply(t, one)), want: check.NotChecked, message: "there is only one node"},
 		{name: "a group differs", facts: of(apply(t, one), apply(t, one), apply(t, two)), want: check.Failed,
-			message: "two nodes have different states: a has version 1, c has version 1; differences: group " + one.Group.ID + ", group " + two.Group.ID},
+			message: "two nodes have different states: a has version 1, c has version 1; differences: group " + one.Group.ID + " (only on the first), group " + two.Group.ID + " (only on the second)"},
 		{name: "the version differs", facts: of(apply(t, one), apply(t, one, two2(), &cluster.DeleteGroup{Name: "other"})), want: check.Failed,
 			message: "two nodes have different states: a has version 1, b has version 3; differences: only the version"},
 		{name: "facts are missing", facts: &check.Facts{Settle: settled}, want: check.NotChecked, message: "the nodes' states were not read"},
@@ -101,7 +101,18 @@ func TestStatesEqualListsAllDifferences(t *testing.T) {
 	)
 	r := runCheck(wlm.Switches{}, scenario.StatesEqual, nil, &check.Facts{Settle: &check.Settle{}, States: []check.NodeState{{Node: "a", State: a}, {Node: "b", State: b}}})
 	require.Equal(t, check.Failed, r.Verdict)
-	require.Contains(t, r.Message, "differences: settings, group "+create("late", "1").Group.ID+", index logs, node d1")
+	require.Contains(t, r.Message, `differences: settings (persistent: null vs {"wlm.workload_group.mode":"enabled"}), group `+create("late", "1").Group.ID+
+		` (only on the first), index logs (only on the second), node d1 (id: "x" vs "y")`)
+}
+
+func TestStatesEqualNamesANestedField(t *testing.T) {
+	limited := func(limit int64) *cluster.State {
+		c := create("late", "1")
+		c.Group.Throttling = &cluster.Throttling{NodeLimit: &limit}
+		return apply(t, c)
+	}
+	r := runCheck(wlm.Switches{}, scenario.StatesEqual, nil, &check.Facts{Settle: &check.Settle{}, States: []check.NodeState{{Node: "a", State: limited(1)}, {Node: "b", State: limited(12)}}})
+	require.Contains(t, r.Message, " (throttling.node_limit: 1 vs 12)")
 }
 
 func ptr[T any](v T) *T { return &v }

@@ -1,6 +1,11 @@
 package check
 
 import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/wlmsim/wlmsim/cluster"
@@ -36,6 +41,9 @@ func (c *statesEqual) Finish(f *Facts) Result {
 func (c *statesEqual) compare(a, b NodeState) {
 	c.exercised = true
 	changes := cluster.Diff(a.State, b.State)
+	for i, entry := range changes {
+		changes[i] += " (" + strings.Join(differences("", entryOf(a.State, entry), entryOf(b.State, entry)), ", ") + ")"
+	}
 	if changes == nil {
 		if a.State.Version() == b.State.Version() {
 			return
@@ -44,4 +52,40 @@ func (c *statesEqual) compare(a, b NodeState) {
 	}
 	c.fail("two nodes have different states", "%s has version %d, %s has version %d; differences: %s",
 		a.Node, a.State.Version(), b.Node, b.State.Version(), strings.Join(changes, ", "))
+}
+
+// entryOf returns what [cluster.Diff] has listed, as decoded JSON. It is nil if the state lacks it.
+func entryOf(s *cluster.State, entry string) (decoded any) {
+	kind, key, _ := strings.Cut(entry, " ")
+	byKind := map[string]any{"settings": s.Settings(), "group": s.Group(key), "rule": s.Rule(key), "index": s.Index(key), "node": s.Node(key)}
+	text, _ := json.Marshal(byKind[kind]) // states are stored as JSON
+	_ = json.Unmarshal(text, &decoded)
+	return decoded
+}
+
+// differences lists the fields below path in which two decoded JSON values differ.
+func differences(path string, a, b any) (found []string) {
+	first, isObject := a.(map[string]any)
+	second, alsoObject := b.(map[string]any)
+	switch {
+	case reflect.DeepEqual(a, b):
+	case isObject && alsoObject:
+		fields := maps.Clone(first)
+		maps.Copy(fields, second)
+		for _, name := range slices.Sorted(maps.Keys(fields)) {
+			found = append(found, differences(strings.TrimPrefix(path+"."+name, "."), first[name], second[name])...)
+		}
+	case path == "" && isObject:
+		return []string{"only on the first"}
+	case path == "":
+		return []string{"only on the second"}
+	default:
+		return []string{fmt.Sprintf("%s: %s vs %s", path, printed(a), printed(b))}
+	}
+	return found
+}
+
+func printed(v any) string {
+	text, _ := json.Marshal(v) // it was decoded from JSON
+	return string(text)
 }

@@ -124,3 +124,28 @@ steps: [{at: 0s, link: [d1, d2], latency: 2ms, for: 1ms}]`)
 	require.Equal(t, check.Passed, all["permits_return"])
 	require.Equal(t, idle, all["rejection_justified"])
 }
+
+func TestItemsOfOverlappingMultiSearchesRunOnce(t *testing.T) {
+	_, got := verdicts(t, `
+groups: {g: {node_limit: 2}}
+steps: [{at: 1s, search: multi, searches: 5, group: g, takes: 1s, via: m1, times: 3, every: 100ms}]`)
+	require.Equal(t, check.Passed, got["multi_search_once"])
+}
+
+func TestFailureOfARunNamesItsGroup(t *testing.T) {
+	r, _ := verdicts(t, `
+switches: {missing_counters: default_group}
+groups: {early: {node_limit: 1}}
+steps:
+  - {at: 1s, delay: applier.published, node: m1, for: 2s}
+  - {at: 1s, put_group: latecomer, node_limit: 1}
+  - {at: 2s, search: s, group: latecomer, via: m1, takes: 1s, times: 2, every: 1ms}`)
+	messages := ""
+	for _, c := range r.Checks {
+		messages += c.Message
+	}
+	require.Contains(t, messages, "group latecomer")
+	for id := range r.Names {
+		require.NotContains(t, messages, id)
+	}
+}

@@ -18,6 +18,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/report"
 	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 const (
@@ -191,7 +192,7 @@ func (p *pair) differences() (rows [][]string) {
 		}
 		// Expectations are spelled differently since e61ace6, and there are more invariants.
 		passed := string(check.Passed)
-		if unmatchedPass := a == "" && b == passed || a == passed && b == ""; p.a.Migrated == p.b.Migrated || !unmatchedPass {
+		if unmatchedPass := a == "" && b == passed || a == passed && b == ""; !unmatchedPass || p.a.Migrated == p.b.Migrated && !isInvariant(name) {
 			add(name, a, b)
 		}
 	}, values(p.a), values(p.b))
@@ -202,6 +203,10 @@ func (p *pair) differences() (rows [][]string) {
 	}
 	compare(add, outcomes(p.a), outcomes(p.b))
 	return rows
+}
+
+func isInvariant(name string) bool {
+	return slices.ContainsFunc(scenario.Invariants(), func(m scenario.Meaning) bool { return string(m.Invariant) == name })
 }
 
 func mark(v check.Verdict) string {

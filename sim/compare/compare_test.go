@@ -77,3 +77,14 @@ func TestIdleInvariantDiffersOnlyFromViolation(t *testing.T) {
 		require.Equal(t, want, equal, stored)
 	}
 }
+
+func TestNewInvariantDiffersOnlyIfItFails(t *testing.T) {
+	stored := directory(t, run("a.yaml", 1, check.Passed, 5))
+	for _, verdict := range []check.Verdict{check.Passed, check.ExpectedFailure} {
+		r := run("a.yaml", 1, check.Passed, 5)
+		r.Checks = result.Of([]check.Result{{Name: "multi_search_once", Verdict: verdict}})
+		equal, err := compare.Folders(io.Discard, stored, directory(t, r))
+		require.NoError(t, err)
+		require.Equal(t, verdict == check.Passed, equal)
+	}
+}

@@ -13,6 +13,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/bubble"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/internal/player"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	simworld "github.com/wlmsim/wlmsim/sim/world"
 )
@@ -53,6 +54,7 @@ type execution struct {
 	step      atomic.Int64
 	last      int           // thread of the current step
 	changed   chan struct{} // has room for one value: a goroutine waits for its thread, or a client ended
+	closing   *time.Timer   // reports a deadlock if the cluster does not close
 	timeSteps int           // number of steps in which time passed
 	healed    bool          // all faults were ended because nothing happened any more
 
@@ -81,7 +83,8 @@ type executed struct {
 	taken       []move
 	forks       []fork // by step
 	preemptions int
-	stuck       string // thread that waits forever, or ""
+	stuck       string // thread that waited for longer than the cluster takes to settle, or ""
+	waiters     string // where goroutines waited then
 	problem     string // why the execution is inconclusive, or ""
 	err         error  // why the execution was not possible
 	failed      []check.Result
@@ -141,6 +144,9 @@ func (p *program) newExecution(c chooser, o *Options, traced bool, w *worker) *e
 // execute executes the program in the order that the chooser chooses.
 func (x *execution) execute() executed {
 	checks, err := x.world.Execute(x, x.run, x.observeEnd)
+	if x.closing != nil {
+		x.closing.Stop()
+	}
 	x.err = err
 	for _, c := range checks {
 		switch {
@@ -153,8 +159,24 @@ func (x *execution) execute() executed {
 	return x.executed
 }
 
+// deadlocked returns the result of an execution that will never end.
+func (x *execution) deadlocked(err error) executed {
+	if x.cluster != nil {
+		x.record()
+		x.groups = x.cluster.GroupNames()
+	}
+	return executed{taken: x.taken, trace: x.trace, groups: x.groups, err: err}
+}
+
+// longestWait returns how long a client may wait for a cluster that is only slow.
+func (x *execution) longestWait() time.Duration {
+	const searchesInSequence = 10
+	return simworld.SettleBound(x.file) + searchesInSequence*player.LongestSearch(x.file)
+}
+
 // observeEnd evaluates the observe: expressions and takes the names of the groups.
 func (x *execution) observeEnd(env scenario.Env) {
+	x.closing = x.worker.watch.Within(x.longestWait(), "the nodes do not close")
 	x.groups = x.cluster.GroupNames()
 	if x.stuck != "" {
 		return
@@ -291,7 +313,7 @@ func (x *execution) settle() uint64 {
 		case x.faulty && !x.healed:
 			x.heal()
 		default:
-			x.stuck = x.unfinished()
+			x.stuck, x.waiters = x.unfinished(), x.worker.watch.Waiters()
 		}
 		x.holdBack(true)
 	}
@@ -368,8 +390,13 @@ func (x *execution) finish(complete bool) error {
 		x.open(id)
 		ended = ended && x.awaitClients()
 	}
-	if !ended && x.stuck == "" {
-		x.stuck = x.unfinished()
+	if !ended {
+		x.stuck = cmp.Or(x.stuck, x.unfinished())
+		for !x.idle() {
+			if !x.await(x.longestWait()) {
+				x.worker.watch.Report("thread " + x.unfinished() + " waits forever")
+			}
+		}
 	}
 	x.record()
 	return nil

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
-	"github.com/wlmsim/wlmsim/sim/bubble"
 	"github.com/wlmsim/wlmsim/sim/exact"
+	"github.com/wlmsim/wlmsim/sim/internal/deadlock"
 	"github.com/wlmsim/wlmsim/sim/internal/engines"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -132,7 +132,7 @@ func Run(f *scenario.File, o Options) (*result.Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &findings{program: p, options: o, outcomes: map[string]*outcome{}, failures: map[string]*failure{}}
+	t := &findings{program: p, options: o, outcomes: map[string]*outcome{}, failures: map[string]*failure{}, groups: map[string]string{}}
 	err = t.explore()
 	if err != nil && o.Context.Err() == nil {
 		return nil, err
@@ -186,7 +186,7 @@ const batch = 256
 func (t *findings) explore() error {
 	err := t.warmUp()
 	switch {
-	case err != nil:
+	case err != nil || t.deadlock != nil:
 		return err
 	case t.options.Schedule != nil:
 		return t.runSchedule()
@@ -194,6 +194,9 @@ func (t *findings) explore() error {
 		err = t.search()
 	default:
 		err = t.sample()
+	}
+	if d := t.deadlock; d != nil {
+		d.trace = t.executeAgain(d.steps, true).trace
 	}
 	switch {
 	case err == nil && t.options.Until == nil:
@@ -210,7 +213,8 @@ func (t *findings) warmUp() error {
 	if !t.alone {
 		return nil
 	}
-	if err := t.execute([]chooser{nil}, false)[0].err; !errors.Is(err, errWarmedUp) {
+	if x := t.execute([]chooser{nil}, false)[0]; !errors.Is(x.err, errWarmedUp) {
+		_, err := t.add(x)
 		return err
 	}
 	return nil
@@ -282,25 +286,37 @@ func (t *findings) runSchedule() error {
 
 // execute executes an order for each chooser. With one node, several orders run at the
 // same time, and each worker uses one bubble for all of its orders. Whole clusters run
-// one by one, each in its own bubble.
+// one by one, each in its own bubble. Results after a deadlock can be empty.
 func (t *findings) execute(choosers []chooser, traced bool) []executed {
 	all := make([]executed, len(choosers))
 	var begun atomic.Int64
-	some := func(most int) {
-		w := t.newWorker()
-		defer w.close()
-		for range most {
-			i := int(begun.Add(1)) - 1
-			if i >= len(choosers) {
-				return
+	inBubble := func(most int) error {
+		var last atomic.Pointer[execution]
+		var place atomic.Int64 // of last
+		err := deadlock.Run(func(watch *deadlock.Watch) {
+			w := t.newWorker(watch)
+			defer w.close()
+			for range most {
+				i := begun.Add(1) - 1
+				if i >= int64(len(choosers)) {
+					return
+				}
+				place.Store(i)
+				last.Store(t.newExecution(choosers[i], &t.options, traced, w))
+				all[i] = last.Load().execute()
 			}
-			all[i] = t.newExecution(choosers[i], &t.options, traced, w).execute()
+		})
+		if blocked, ok := errors.AsType[*deadlock.Error](err); ok && (!blocked.Leak || min(most, len(choosers)) == 1) {
+			begun.Store(int64(len(choosers)))
+			all[place.Load()] = last.Load().deadlocked(err)
+			return nil
 		}
+		return err
 	}
 	if !t.alone {
 		for i := range choosers {
 			exact.Begin(t.file.Seed, exact.Options{})
-			err := bubble.Run(func() { some(1) })
+			err := inBubble(1)
 			exact.End()
 			all[i].err = errors.Join(all[i].err, err)
 		}
@@ -310,11 +326,25 @@ func (t *findings) execute(choosers []chooser, traced bool) []executed {
 	errs := make([]error, workers)
 	var working sync.WaitGroup
 	for w := range workers {
-		working.Go(func() { errs[w] = bubble.Run(func() { some(len(choosers)) }) })
+		working.Go(func() { errs[w] = inBubble(len(choosers)) })
 	}
 	working.Wait()
-	if err := errors.Join(errs...); err != nil {
+	err := errors.Join(errs...)
+	if _, leaked := errors.AsType[*deadlock.Error](err); leaked { // any order of the bubble may be the cause
+		for i := range all {
+			if x := t.executeAgain(all[i].taken, traced); x.err != nil {
+				all[i] = x
+				return all
+			}
+		}
+	}
+	if err != nil {
 		all[0].err = errors.Join(all[0].err, err)
 	}
 	return all
+}
+
+// executeAgain executes a schedule that has been executed before, in a bubble of its own.
+func (t *findings) executeAgain(steps []move, traced bool) executed {
+	return t.execute([]chooser{&replay{t.program, steps, errDiverged}}, traced)[0]
 }

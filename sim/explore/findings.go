@@ -10,7 +10,9 @@ import (
 
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/exact"
+	"github.com/wlmsim/wlmsim/sim/internal/deadlock"
 	"github.com/wlmsim/wlmsim/sim/scenario"
+	simworld "github.com/wlmsim/wlmsim/sim/world"
 )
 
 // findings are the results of all executions so far.
@@ -20,6 +22,7 @@ type findings struct {
 
 	outcomes map[string]*outcome // by their values
 	failures map[string]*failure // by invariant
+	deadlock *failure            // that ended the exploration, or nil
 	idle     []check.Result      // invariants that no execution has exercised
 	groups   map[string]string   // names, by ID
 
@@ -53,13 +56,19 @@ type failure struct {
 
 // add adds the result of an execution. It returns false if the exploration has to end.
 func (t *findings) add(x executed) (goOn bool, err error) {
+	blocked, deadlocked := errors.AsType[*deadlock.Error](x.err)
 	switch {
+	case deadlocked:
+		t.deadlock = &failure{Result: blocked.Check(), shortest: shortest{steps: x.taken, trace: x.trace}}
+		maps.Copy(t.groups, x.groups)
+		return false, nil
 	case errors.Is(x.err, errDiverged), errors.Is(x.err, errTooLong):
 		t.problem = fmt.Sprintf("%v; schedule: %v", x.err, t.schedule(x.taken))
 	case x.err != nil:
 		return false, x.err
 	case x.stuck != "":
-		t.problem = fmt.Sprintf("deadlock: thread %s waits forever; schedule: %v", x.stuck, t.schedule(x.taken))
+		t.problem = fmt.Sprintf("thread %s waited for over %v, perhaps for a slow or held search; schedule: %v%s",
+			x.stuck, simworld.SettleBound(t.file), t.schedule(x.taken), x.waiters)
 	case x.problem != "":
 		t.problem = x.problem
 	}
@@ -95,11 +104,9 @@ func (t *findings) add(x executed) (goOn bool, err error) {
 			f.Result, f.outcome = c, key
 		}
 	}
-	if news {
-		t.groups = x.groups
-		if t.options.Until != nil && t.options.Until(t.result()) {
-			return false, nil
-		}
+	maps.Copy(t.groups, x.groups)
+	if news && t.options.Until != nil && t.options.Until(t.result()) {
+		return false, nil
 	}
 	err = t.options.Context.Err()
 	return err == nil, err
@@ -241,7 +248,7 @@ func (t *findings) confirm(todo []witness) error {
 		schedule, same := t.schedule(one.steps).String(), 0
 		_, failed := cameBack[schedule]
 		for n := 0; n < repeats && (failed || one.trace == nil); n++ {
-			x := t.execute([]chooser{&replay{t.program, one.steps, errDiverged}}, true)[0]
+			x := t.executeAgain(one.steps, true)
 			if x.err == nil && keyOf(x.values) == one.key {
 				one.trace = x.trace
 				same++

@@ -72,6 +72,10 @@ func (t *findings) result() *result.Result {
 		r.Checks[i].Message = named.Replace(r.Checks[i].Message)
 	}
 	t.addSteps(r, keys)
+	if d := t.deadlock; d != nil {
+		e.Schedules++
+		r.Checks = slices.Insert(r.Checks, 0, result.Check{Result: d.Result, Schedule: t.schedule(d.steps).String(), Steps: t.steps(d.trace)})
+	}
 	rank := func(o *result.Outcome) int {
 		switch {
 		case o.Forbidden:
@@ -83,7 +87,7 @@ func (t *findings) result() *result.Result {
 	}
 	slices.SortStableFunc(e.Outcomes, func(a, b result.Outcome) int { return cmp.Compare(rank(&a), rank(&b)) })
 	r.Warn(t.world.Warnings()...)
-	if o.Schedule == nil && t.problem == "" { // one schedule, or a part of them, need not show every effect
+	if o.Schedule == nil && t.problem == "" && t.deadlock == nil { // one schedule, or a part of them, need not show every effect
 		warnings, checks := t.world.Effects()
 		if !t.complete {
 			for i := range warnings {
@@ -148,7 +152,7 @@ func (t *findings) invariants() []result.Check {
 	for _, m := range scenario.Invariants() {
 		c := result.Check{Result: check.Result{Name: string(m.Invariant), Verdict: check.Passed}}
 		if t.schedules == 0 {
-			c.Verdict, c.Message = check.NotChecked, "no schedule was executed"
+			c.Verdict, c.Message = check.NotChecked, "no schedule finished"
 		}
 		if i := slices.IndexFunc(t.idle, func(r check.Result) bool { return r.Name == c.Name }); i >= 0 {
 			c.Result = t.idle[i]

@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 
 	"github.com/wlmsim/wlmsim/internal/preempt"
+	"github.com/wlmsim/wlmsim/sim/internal/deadlock"
 )
 
 // worker has what the executions of one bubble reuse. It must be closed before the bubble ends.
@@ -13,10 +14,11 @@ type worker struct {
 	idle    chan func()
 	threads []*preempt.Thread // by thread; none for a whole cluster
 	current atomic.Pointer[execution]
+	watch   *deadlock.Watch // of its bubble
 }
 
-func (p *program) newWorker() *worker {
-	w := &worker{idle: make(chan func())}
+func (p *program) newWorker(watch *deadlock.Watch) *worker {
+	w := &worker{idle: make(chan func()), watch: watch}
 	if !p.alone {
 		return w
 	}

@@ -24,6 +24,7 @@ const (
 	AdmissionMatches     Invariant = "admission_matches"
 	GrantsMatch          Invariant = "grants_match"
 	StatsMatch           Invariant = "stats_match"
+	MultiSearchOnce      Invariant = "multi_search_once"
 )
 
 // Meaning is an invariant with its description.
@@ -74,5 +75,7 @@ func Invariants() []Meaning {
 			"a shared permit is granted by the wrong node, or reclaimed at the wrong time"},
 		{StatsMatch, "each group's completions, failures and throttled searches on a node match what happened there",
 			"a group's stats are wrong"},
+		{MultiSearchOnce, "no item of a multi-search runs twice, and none is served without running",
+			"an item of a multi-search runs twice, or not at all"},
 	}
 }

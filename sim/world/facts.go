@@ -22,6 +22,7 @@ func (w *world) facts(took time.Duration, unsettled error) *check.Facts {
 			f.States = append(f.States, check.NodeState{Node: m.name, State: l.node.State()})
 		}
 	}
+	f.MultiSearches = w.MultiSearches()
 	f.Wire = w.Principals.Sightings(w.search)
 	return f
 }

@@ -77,6 +77,7 @@ func (f *front) Search(ctx context.Context, r coordinator.Request) (*coordinator
 		return f.search.Search(ctx, r)
 	}
 	w, node := f.incarnation.m.w, f.incarnation.m.name
+	player.CountItem(ctx)
 	tally := &w.Tally
 	if r.Alias != "" { // a leg of a search that its own cluster counts
 		r.ID, tally = r.ID+"@"+r.Alias, &load.Tally{}

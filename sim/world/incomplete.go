@@ -39,8 +39,8 @@ func (w *world) noCounters(node, group string) string {
 	return fmt.Sprintf("node %s has no group %s, so its counters read as 0", node, group)
 }
 
-// ifCreated makes the metrics of a group absent until it has been created. Explorations and
-// Go tests, which may poll for the group, read zeros.
+// ifCreated makes the metrics of a group absent until it has been created. Go tests,
+// which may poll for the group, read zeros.
 func ifCreated[T any](w *world, read func(node, group string) (T, error)) func(node, group string) (T, error) {
 	return func(node, group string) (T, error) {
 		value, err := read(node, group)
@@ -48,7 +48,7 @@ func ifCreated[T any](w *world, read func(node, group string) (T, error)) func(n
 			l := m.current.Load()
 			return l != nil && l.node.State().Group(w.IDs.Group(group)) != nil
 		}
-		if err == nil && group != "" && w.explorer == nil && w.body == nil && len(w.IDs.AllGroups(group)) == 0 && !slices.ContainsFunc(w.everyMember(), has) {
+		if err == nil && group != "" && w.body == nil && len(w.IDs.AllGroups(group)) == 0 && !slices.ContainsFunc(w.everyMember(), has) {
 			err = scenario.Absent{Reason: "group " + group + " has not been created"}
 		}
 		return value, err

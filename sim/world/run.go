@@ -12,7 +12,6 @@ import (
 
 	"github.com/wlmsim/wlmsim/coordinator/documents"
 	"github.com/wlmsim/wlmsim/internal/splitmix"
-	"github.com/wlmsim/wlmsim/sim/bubble"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/exact"
 	"github.com/wlmsim/wlmsim/sim/history"
@@ -86,12 +85,8 @@ func runWith(f *scenario.File, o Options, body func(*Cluster)) (*result.Result, 
 		engine = engines.SimtestRun
 	}
 	r.Warn(engine.Ignored(f, o.Profile)...)
-	var failed error
-	if err := bubble.Run(func() { failed = w.execute(r) }); err != nil {
-		return nil, errors.Join(failed, err)
-	}
-	if failed != nil {
-		return nil, failed
+	if err := w.simulate(r); err != nil {
+		return nil, err
 	}
 	r.WallSeconds = time.Since(start).Seconds()
 	return r, nil

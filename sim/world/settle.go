@@ -78,6 +78,10 @@ func (w *world) drain() (healed time.Time, unanswered error) {
 	})
 	if !answered {
 		unanswered = fmt.Errorf("requests without a response %v after the last fault ended: %s", bound, listEvents(w.record.unanswered()))
+		if w.watch != nil {
+			unanswered = fmt.Errorf("%w%s", unanswered, w.watch.Waiters())
+			defer w.watch.Within(w.settleBound(), "requests do not end, even when they are cancelled").Stop()
+		}
 		w.Cancel()
 		w.Clients.Wait()
 	}

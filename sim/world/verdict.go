@@ -3,6 +3,7 @@ package world
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -10,22 +11,32 @@ import (
 
 // judge sets the checks, verdict and counts of the result.
 func (w *world) judge(r *result.Result, facts *check.Facts) {
-	w.record.end()
+	w.endHistory(r)
 	checks := check.Complete(w.record.checks.Finish(facts), "the run recorded nothing")
 	w.judgeRemotes(checks)
+	for id, name := range w.IDs.GroupNames() {
+		for i := range checks {
+			checks[i].Message = strings.ReplaceAll(checks[i].Message, id, name)
+		}
+	}
 	if w.live != nil {
 		withholdTimed(checks)
 	}
 	checks = append(checks, w.breaks(checks)...)
 	checks = append(checks, w.Report(r)...)
-	if w.record.on() {
-		r.History, r.TraceHash, r.Names = w.record.log, w.record.log.Hash(), w.Names()
-	}
 	w.countGroups(r, facts)
 	w.reportRemotes(r)
 	w.judgeClusterDelays()
 	r.Warn(w.RunWarnings()...)
 	r.Add(result.Of(checks)...)
+}
+
+// endHistory drops later events, and adds the history to the result.
+func (w *world) endHistory(r *result.Result) {
+	w.record.end()
+	if w.record.on() {
+		r.History, r.TraceHash, r.Names = w.record.log, w.record.log.Hash(), w.Names()
+	}
 }
 
 // breaks checks that the invariants in the file's breaks were violated, and turns these

@@ -14,6 +14,7 @@ import (
 	"github.com/wlmsim/wlmsim/coordinator/documents"
 	"github.com/wlmsim/wlmsim/internal/splitmix"
 	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/internal/deadlock"
 	"github.com/wlmsim/wlmsim/sim/internal/player"
 	"github.com/wlmsim/wlmsim/sim/netsim"
 	"github.com/wlmsim/wlmsim/sim/node"
@@ -32,6 +33,7 @@ type world struct {
 	documents *documents.Store    // only for a body
 	dir       string              // for Bolt files
 	body      func(*Cluster)      // of [Drive], or nil
+	watch     *deadlock.Watch     // of a simulated run without a body, or nil
 
 	remotes []*world         // of the local cluster; see remote.go
 	local   *world           // of a remote cluster, else nil
@@ -279,6 +281,9 @@ func (w *world) populate() error {
 
 // tearDown closes everything and waits for all goroutines.
 func (w *world) tearDown() error {
+	if w.watch != nil {
+		defer w.watch.Within(drainBound(w.file, w.Player), "the nodes do not close").Stop()
+	}
 	w.Cancel()
 	var closing sync.WaitGroup
 	members := w.everyMember()

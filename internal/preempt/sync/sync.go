@@ -18,12 +18,17 @@ type (
 func NewCond(l Locker) *Cond { return sync.NewCond(l) }
 
 // Mutex is a preemptible [sync.Mutex].
-type Mutex struct{ std sync.Mutex }
+type Mutex struct {
+	std    sync.Mutex
+	holder preempt.Holder
+}
 
 // Lock locks m.
 func (m *Mutex) Lock() {
 	preempt.Before(preempt.Lock)
-	m.std.Lock()
+	if !m.holder.TrackedLock(&m.std) {
+		m.std.Lock()
+	}
 	preempt.Locked()
 }
 

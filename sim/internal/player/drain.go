@@ -1,6 +1,7 @@
 package player
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/history"
@@ -46,7 +47,10 @@ func await(done <-chan struct{}, bound time.Duration) bool {
 }
 
 // LongestSearch returns how long one search may take, generously.
-func (p *Player) LongestSearch() time.Duration {
+func (p *Player) LongestSearch() time.Duration { return LongestSearch(p.extended.Load()) }
+
+// LongestSearch returns how long one search of a file may take, generously.
+func LongestSearch(f *scenario.File) time.Duration {
 	longest := time.Duration(0)
 	look := func(s *scenario.ServiceTime) {
 		if s == nil {
@@ -55,23 +59,30 @@ func (p *Player) LongestSearch() time.Duration {
 		t := s.Cluster()
 		longest = max(longest, 20*t.Mean, 10*t.P99, 1000*t.Min)
 	}
-	for _, x := range p.script.file.Cluster.Indices {
+	for _, x := range f.Cluster.Indices {
 		look(x.Takes)
 	}
-	for _, r := range p.script.file.Remotes {
+	for _, r := range f.Remotes {
 		for _, x := range r.Cluster.Indices {
 			look(x.Takes)
 		}
 	}
-	for i := range p.script.file.Load {
-		look(p.script.file.Load[i].Takes)
-		for _, row := range p.script.file.Trace(p.script.file.Load[i].Name) {
+	for i := range f.Load {
+		look(f.Load[i].Takes)
+		for _, row := range f.Trace(f.Load[i].Name) {
 			longest = max(longest, row.ServiceTime, row.Duration)
 		}
 	}
-	for _, step := range p.extended.Load().Steps {
+	for _, step := range f.Steps {
 		if s := step.Search; s != nil {
 			look(s.Takes)
+		}
+	}
+	if f.Explore != nil {
+		for _, actor := range append([]scenario.Actor{{Actions: f.Explore.Before}}, f.Explore.Actors...) {
+			for i := range actor.Actions {
+				look(cmp.Or(actor.Actions[i].Search, &scenario.Search{}).Takes)
+			}
 		}
 	}
 	return longest

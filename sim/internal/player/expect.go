@@ -23,6 +23,8 @@ type verdicts struct {
 	failed []check.Result               // steps that could not be carried out
 	of     map[*expected][]check.Result // the worst of each expectation, as a step can be repeated
 	groups map[string]bool              // that the body has named; true if it read their metrics
+
+	multiSearches []check.MultiSearch
 }
 
 func (v *verdicts) get(e *expected) []check.Result {

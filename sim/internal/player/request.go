@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/coordinator/rest"
+	"github.com/wlmsim/wlmsim/internal/dispatch"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -160,10 +161,11 @@ func (p *Player) sendSearch(a *scenario.Action, n Node) (func() any, error) {
 // of them as a search.
 func (p *Player) sendMultiSearch(a *scenario.Action, message load.Message, n Node) func() any {
 	s, x := a.Search, p.newExchange(n)
+	counts := &itemCounts{runs: map[*dispatch.Turn]int{}}
 	return func() any {
 		full := scenario.MultiAnswer{}
 		full.Answer = x.deliver(func() scenario.Answer {
-			r := do(p.ctx, n, message)
+			r := do(context.WithValue(p.ctx, itemCountsKey{}, counts), n, message)
 			body, answer := decode(r)
 			permits := strings.Split(r.Header.Get(rest.HeaderPermit), ",")
 			for i := range body.Responses {
@@ -186,6 +188,7 @@ func (p *Player) sendMultiSearch(a *scenario.Action, message load.Message, n Nod
 			one.Node, one.Took = full.Node, full.Took
 			p.EffectOf(a).Responded(a, one.Answer)
 		}
+		p.recordMultiSearch(s, &full, counts)
 		p.answers.set(s.ID, full)
 		return full
 	}

@@ -30,7 +30,7 @@ func TestGeneratedTestsAreValidAndVaried(t *testing.T) {
 		}
 	}
 	both := []string{"by: role", "by: username", "by: group", "shared_limit", "put_group", "delete_group", "_rule", "put_settings", "get_stats", "end:", "lookups", "page_of", "pit:"}
-	for kind, own := range [][]string{{"searches:", "timeout:", "lookup_depth", "coordinators:", "crash:", "link:", "disk: lost", "join:"}, {"hold: true", "index: gone"}} {
+	for kind, own := range [][]string{{"searches:", "timeout:", "lookup_depth", "coordinators:", "crash:", "link:", "disk: lost", "join:", "group: crowd", "g19:"}, {"hold: true", "index: gone"}} {
 		for _, word := range append(own, both...) {
 			require.True(t, strings.Contains(texts[kind].String(), word), "kind %d lacks %s", kind, word)
 		}

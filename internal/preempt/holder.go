@@ -1,0 +1,51 @@
+package preempt
+
+import (
+	"fmt"
+	"runtime"
+	"sync"
+	"sync/atomic"
+)
+
+var (
+	trackers atomic.Int32
+	awaited  sync.Map // *Holder by the ID of the goroutine that waits for its mutex
+)
+
+// TrackHolders makes mutexes record where they are locked, until stop is called.
+func TrackHolders() (stop func()) {
+	trackers.Add(1)
+	return func() { trackers.Add(-1) }
+}
+
+// Holder records where a mutex was last locked.
+type Holder struct{ pc atomic.Uintptr }
+
+// TrackedLock locks m if holders are tracked, and reports whether they are. Only the replacement's
+// Lock may call it, and directly.
+func (h *Holder) TrackedLock(m *sync.Mutex) bool {
+	if trackers.Load() == 0 {
+		return false
+	}
+	if !m.TryLock() {
+		var header [32]byte
+		var id int
+		_, _ = fmt.Sscanf(string(header[:runtime.Stack(header[:], false)]), "goroutine %d", &id) // no goroutine has ID 0
+		awaited.Store(id, h)
+		m.Lock()
+		awaited.Delete(id)
+	}
+	const skip = 3 // Callers, TrackedLock and Lock
+	var pc [1]uintptr
+	runtime.Callers(skip, pc[:])
+	h.pc.Store(pc[0])
+	return true
+}
+
+// HolderFor returns the call that locked the mutex for which a goroutine waits, if it is known.
+func HolderFor(goroutine int) (call runtime.Frame, known bool) {
+	if h, waits := awaited.Load(goroutine); waits {
+		call, _ = runtime.CallersFrames([]uintptr{h.(*Holder).pc.Load()}).Next()
+	}
+	return call, call.Function != ""
+}

@@ -1,0 +1,42 @@
+package fuzz
+
+import (
+	"fmt"
+	"time"
+)
+
+// writeCrowd writes a cluster with large numbers and no faults: a limit above ten, hundreds of
+// users who hold permits at once and come back, and dozens of groups.
+func (g *generator) writeCrowd() {
+	t := &timeline{generator: g, nodes: []string{"m1", "d1", "d2"}}
+	capacity := pick(g, 11, 17, 33, 65, 101, 129, 257) + g.IntN(10)
+	users, groups := pick(g, 200, 400, 400, 800, 1600), pick(g, 20, 40, 80)
+	perUser := "node_limit: %d"
+	if g.shared && g.chance(50) {
+		perUser = "shared_limit: %d"
+	}
+	g.printf("cluster: {managers: 1, data: 2, workers: 5000, indices: {logs: {}}}")
+	g.printf("groups:\n  a: {%s}\n  crowd: {"+perUser+", by: username}", g.limitsOf(capacity), pick(g, 1, 1, 2))
+	for i := range groups {
+		limits, _ := g.limits()
+		g.printf("  g%d: {%s}", i, limits)
+	}
+
+	g.printf("steps:")
+	g.initial, t.group = g.limitsOf(capacity), "a"
+	t.step(time.Second, "search: multi%s, via: %s, searches: %d, takes: 100ms", g.aimed("a"), t.anyNode(), 11+g.IntN(30))
+	for t.now = 2 * time.Second; t.now < 4*time.Second; t.now += time.Second {
+		t.step(t.upTo(time.Second), "put_group: g%d, %s", g.IntN(groups), g.initial)
+	}
+	t.changeGroup()
+
+	const load = "  %s: {via: %s, size: 0, %s}"
+	g.printf("load:")
+	g.printf(load, "full", t.anyNode(), fmt.Sprintf("burst: %d, every: 2s, for: 5s, takes: {mean: 1s}%s", capacity+3, g.aimed("a")))
+	g.printf(load, "crowd", t.anyNode(), fmt.Sprintf("users: %d, group: crowd, rate: %d/s, for: 5s, takes: 4s", users, users*2/5))
+	via := t.anyNode()
+	for i := range groups {
+		name := fmt.Sprintf("g%d", i)
+		g.printf(load, name, via, fmt.Sprintf("from: %v, burst: 2, every: 1s, for: 3s, takes: 2500ms%s", t.upTo(time.Second), g.aimed(name)))
+	}
+}

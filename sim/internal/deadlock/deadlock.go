@@ -1,0 +1,110 @@
+package deadlock
+
+import (
+	"errors"
+	"runtime/metrics"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/wlmsim/wlmsim/internal/preempt"
+	"github.com/wlmsim/wlmsim/sim/bubble"
+	"github.com/wlmsim/wlmsim/sim/check"
+)
+
+// Error describes a deadlock.
+type Error struct {
+	Cause   string
+	Waiters string // a line for each, after a line break
+	Leak    bool   // the simulation has ended, and has left them behind
+}
+
+func (e *Error) Error() string { return "deadlock: " + e.Cause + e.Waiters }
+
+// Check returns the deadlock as a failed check.
+func (e *Error) Check() check.Result {
+	return check.Result{Name: "deadlock", Verdict: check.Failed, Message: e.Cause + e.Waiters}
+}
+
+// Watch lets a simulation report a deadlock from within its bubble.
+type Watch struct {
+	bubble atomic.Uint64
+	ended  chan error    // has room for the first cause
+	never  chan struct{} // made outside the bubble, so waiting for it stops the clock and the tickers
+}
+
+const (
+	// firstWait is the real time before the first look at a bubble.
+	firstWait = 200 * time.Millisecond
+	// busyRate is the allocation rate, in bytes per second, above which a simulation is taken to
+	// make progress. That spares most of them the stack dumps, which are slow.
+	busyRate = 4 << 20
+)
+
+// Run is [bubble.Run], but returns an [*Error] if the bubble deadlocks or leaves goroutines blocked.
+func Run(f func(*Watch)) error {
+	defer preempt.TrackHolders()()
+	w := &Watch{ended: make(chan error, 1), never: make(chan struct{})}
+	go func() {
+		w.ended <- bubble.Run(func() {
+			w.bubble.Store(bubble.ID())
+			f(w)
+		})
+	}()
+	for wait := firstWait; ; {
+		before := allocated()
+		select {
+		case err := <-w.ended:
+			if e, ok := errors.AsType[*bubble.Error](err); ok && (e.Kind == bubble.Deadlocked || e.Kind == bubble.Leaked) {
+				return &Error{"goroutines are blocked, and nothing is left to wake them", describe(e.Goroutines), e.Kind == bubble.Leaked}
+			}
+			return err
+		case <-time.After(wait):
+		}
+		if float64(allocated()-before) > busyRate*wait.Seconds() {
+			continue
+		}
+		if w.stalled() {
+			return w.describe("a mutex is never unlocked, or is held across a wait")
+		}
+		wait *= 2
+	}
+}
+
+// allocated returns how many bytes the process has allocated.
+func allocated() uint64 {
+	sample := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
+	metrics.Read(sample)
+	return sample[0].Value.Uint64()
+}
+
+// stalled reports whether a goroutine of the bubble waits for a mutex that none can unlock. The
+// holder may be in another bubble.
+func (w *Watch) stalled() bool {
+	id := w.bubble.Load()
+	return id != 0 && !slices.ContainsFunc(bubble.Goroutines(0), active) && slices.ContainsFunc(bubble.Goroutines(id), waitsForMutex)
+}
+
+func active(g bubble.Goroutine) bool {
+	return !hasPrefix(g.State, "sync.", "synctest.", "chan ", "select", "sleep")
+}
+
+func waitsForMutex(g bubble.Goroutine) bool { return hasPrefix(g.State, "sync.Mutex", "sync.RWMutex") }
+
+func hasPrefix(s string, prefixes ...string) bool {
+	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(s, prefix) })
+}
+
+func (w *Watch) describe(cause string) *Error { return &Error{Cause: cause, Waiters: w.Waiters()} }
+
+// Report makes [Run] return a deadlock. It must be called in the bubble, and never returns.
+func (w *Watch) Report(cause string) {
+	w.ended <- w.describe(cause)
+	<-w.never
+}
+
+// Within reports a deadlock after bound in simulated time, unless the timer is stopped.
+func (w *Watch) Within(bound time.Duration, cause string) *time.Timer {
+	return time.AfterFunc(bound, func() { w.Report(cause) })
+}

@@ -1,0 +1,64 @@
+package deadlock
+
+import (
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/internal/preempt"
+	"github.com/wlmsim/wlmsim/sim/bubble"
+)
+
+const module = "github.com/wlmsim/wlmsim/"
+
+// Waiters describes where the goroutines of the bubble wait, as in [Error.Waiters].
+func (w *Watch) Waiters() string { return describe(bubble.Goroutines(w.bubble.Load())) }
+
+// describe lists the waiters for mutexes, then the other suspects. Equal lines are merged.
+func describe(all []bubble.Goroutine) string {
+	shown := slices.DeleteFunc(slices.Clone(all), func(g bubble.Goroutine) bool { return !waitsForMutex(g) && !suspect(g) })
+	if len(shown) == 0 {
+		shown = all
+	}
+	counts := map[string]int{}
+	for _, g := range shown {
+		line := fmt.Sprintf("waiting in %s: %s", g.State, position(g.At, g.Line))
+		if waitsForMutex(g) {
+			line = "waiting for a mutex: " + position(g.At, g.Line)
+		}
+		if holder, known := preempt.HolderFor(g.ID); known {
+			line += fmt.Sprintf(", locked by %s at %s", path.Base(holder.Function), preempt.Position(holder))
+		}
+		counts[line]++
+	}
+	var text strings.Builder
+	for _, line := range slices.Sorted(maps.Keys(counts)) {
+		text.WriteString("\n" + line)
+		if counts[line] > 1 {
+			fmt.Fprintf(&text, " (%d goroutines)", counts[line])
+		}
+	}
+	return text.String()
+}
+
+// suspect reports whether a goroutine is blocked in the node's code, and not in the loop in which
+// it awaits work.
+func suspect(g bubble.Goroutine) bool {
+	name, own := strings.CutPrefix(g.At, module)
+	simulator := hasPrefix(name, "sim/bubble.", "sim/explore.", "sim/world.", "sim/netsim.", "sim/internal/player.", "sim/internal/load.")
+	idle := g.At == g.Entry && hasPrefix(g.State, "select", "sleep", "chan receive") ||
+		hasPrefix(name, "sim/node.(*Node).await", "cluster/replica.pacedTransport.")
+	return own && !simulator && !idle && !active(g)
+}
+
+// position returns a function with its file and line. The file of one of this module's functions
+// is relative to the module's root.
+func position(function, line string) string {
+	if name, own := strings.CutPrefix(function, module); own {
+		dir, _, _ := strings.Cut(name, ".")
+		line = dir + "/" + line
+	}
+	return path.Base(function) + " at " + line
+}
