@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -28,7 +29,9 @@ The exit code is 3 if the installed Go version is not supported.
 			if err != nil {
 				return err
 			}
-			if err := t.Patch(dir); err != nil {
+			if err := t.PatchForTests(c.Context(), dir); errors.Is(err, toolchain.ErrNoHooks) {
+				fmt.Fprintf(s.err, "warning: this overlay gives only exact seeds: %v\n", err)
+			} else if err != nil {
 				return err
 			}
 			if t.Copied {

@@ -9,8 +9,8 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/check"
-	"github.com/wlmsim/wlmsim/sim/columns"
 	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/internal/steptable"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -53,50 +53,21 @@ func (p *printer) stories(r *result.Result) {
 	}
 }
 
-// steps writes a column for each thread or, where they do not fit, their names in one.
+// steps writes the step table. The registration lag is marked at the left.
 func (p *printer) steps(steps []result.Step) {
-	threads := threadsOf(steps)
-	rows := storyRows(steps, threads)
-	if slices.ContainsFunc(p.lines(rows), func(line string) bool { return columns.Width(line) > cmp.Or(p.Width, lineWidth) }) {
-		rows = storyRows(steps, nil)
+	var rows []steptable.Row
+	lag := lag{many: nodesOf(steps) > 1, open: map[string]bool{}}
+	for _, s := range scenes(steps) {
+		text := strings.Join(s.texts(), ", ")
+		rows = append(rows, steptable.Row{First: s.first, Last: s.last, Mark: lag.mark(&s.events[0]), Thread: s.thread, Text: text})
 	}
-	p.rows(rows)
+	for _, line := range steptable.Lines(rows, threadsOf(steps), cmp.Or(p.Width, lineWidth)) {
+		fmt.Fprintln(p, line)
+	}
 }
 
 // messages is the column of all messages between nodes.
 const messages = "messages"
-
-// storyRows returns a row for each step: a dot in the column of its thread, or the name of
-// the thread if threads have no columns, and what happened. The registration lag is marked
-// at the left.
-func storyRows(steps []result.Step, threads []string) [][]string {
-	head := threads
-	if threads == nil {
-		head = []string{"thread"}
-	}
-	rows := [][]string{slices.Concat([]string{"step", ""}, head, []string{""})}
-	last := 0
-	lag := lag{many: nodesOf(steps) > 1, open: map[string]bool{}}
-	for _, s := range scenes(steps) {
-		row := make([]string, len(head)+3)
-		if s.first != last {
-			row[0] = strconv.Itoa(s.first)
-		}
-		if s.last > s.first {
-			row[0] += "–" + strconv.Itoa(s.last)
-		}
-		last = s.last
-		row[1] = lag.mark(&s.events[0])
-		if i := slices.Index(threads, s.thread); i >= 0 {
-			row[2+i] = "●"
-		} else if threads == nil {
-			row[2] = s.thread
-		}
-		row[len(row)-1] = clean(strings.Join(s.texts(), ", "))
-		rows = append(rows, row)
-	}
-	return rows
-}
 
 // threadOf returns the column of a step; "": none.
 func threadOf(s *result.Step) string {

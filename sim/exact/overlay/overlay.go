@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -20,13 +21,20 @@ var (
 	ordered string
 )
 
-// adds returns the added files by their names under GOROOT/src.
-func adds() map[string]string {
-	return map[string]string{
+// layer is a set of changes to the standard library.
+type layer struct {
+	added   map[string]string // files, by their names under GOROOT/src
+	sources []source
+}
+
+// exactSeeds returns the layer of the deterministic build.
+func exactSeeds() layer {
+	added := map[string]string{
 		"runtime/wlmsim.go":  inRuntime,
 		"context/wlmsim.go":  "package context\n\n" + ordered,
 		"net/http/wlmsim.go": "package http\n\n" + ordered,
 	}
+	return layer{added, sources()}
 }
 
 // MissingError says that a source file of the toolchain is not the one that
@@ -59,13 +67,26 @@ func Installed(command, dir string) (string, error) {
 // Every text that is not found as expected is a *MissingError of the joined
 // error, and then nothing is written.
 func Write(goroot, dir string) (string, error) {
+	return write(goroot, dir, exactSeeds())
+}
+
+// WriteForTests is like [Write], and adds the hooks that package
+// [github.com/wlmsim/wlmsim/sim/interleave] needs. They slow down every lock and atomic
+// operation by a few nanoseconds.
+func WriteForTests(goroot, dir string) (string, error) {
+	return write(goroot, dir, exactSeeds(), hooks())
+}
+
+func write(goroot, dir string, layers ...layer) (string, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return "", err
 	}
-	texts, err := edited(filepath.Join(goroot, "src"))
-	if err != nil {
-		return "", err
+	texts := map[string]string{}
+	for _, l := range layers {
+		if err := l.edit(filepath.Join(goroot, "src"), texts); err != nil {
+			return "", err
+		}
 	}
 	replace := map[string]string{}
 	for name, text := range texts {
@@ -83,22 +104,26 @@ func Write(goroot, dir string) (string, error) {
 	return path, store(path, string(list)+"\n")
 }
 
-// edited returns the edited and added texts by their names under src.
-func edited(src string) (map[string]string, error) {
-	texts := adds()
+// edit changes and adds texts, which are keyed by their names under src. It reads those that
+// no earlier layer has changed.
+func (l layer) edit(src string, texts map[string]string) error {
+	maps.Copy(texts, l.added)
 	var faults []error
-	for _, s := range sources() {
+	for _, s := range l.sources {
 		path := filepath.Join(src, filepath.FromSlash(s.name))
-		text, err := os.ReadFile(path)
-		if err != nil {
-			faults = append(faults, err)
-			continue
+		if texts[s.name] == "" {
+			text, err := os.ReadFile(path)
+			if err != nil {
+				faults = append(faults, err)
+				continue
+			}
+			texts[s.name] = string(text)
 		}
-		result, err := apply(path, string(text), s.edits)
+		result, err := apply(path, texts[s.name], s.edits)
 		faults = append(faults, err)
 		texts[s.name] = result
 	}
-	return texts, errors.Join(faults...)
+	return errors.Join(faults...)
 }
 
 // apply edits one text. All anchors are counted in the text as it was.

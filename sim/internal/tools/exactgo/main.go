@@ -19,7 +19,7 @@ func main() {
 	platform := flag.String("platform", "", "cross-compile for OS/ARCH")
 	flag.Parse()
 	if flag.NArg() == 0 {
-		log.Fatal("usage: exactgo [flags] build|install ARG...")
+		log.Fatal("usage: exactgo [flags] build|install|test ARG...")
 	}
 	c, err := exactCommand(context.Background(), *command, flag.Args())
 	if err != nil && !*fallback {
@@ -42,6 +42,10 @@ func exactCommand(ctx context.Context, command string, args []string) (*exec.Cmd
 	t, err := toolchain.Find(ctx, command, ".")
 	if err != nil {
 		return nil, err
+	}
+	if args[0] == "test" {
+		err := t.PatchForTests(ctx, "bin/_overlay")
+		return t.TestCommand(ctx, "test", args[1:]...), err
 	}
 	if err := t.Patch("bin/_overlay"); err != nil {
 		return nil, err

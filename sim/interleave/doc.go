@@ -1,0 +1,66 @@
+// Package interleave tests unmodified concurrent Go code under many schedules.
+//
+// Start with [Test]:
+//
+//	func TestNoPermitIsLost(t *testing.T) {
+//		interleave.Test(t, interleave.Options{}, func(t testing.TB) {
+//			permits := semaphore.NewWeighted(1)
+//			ctx, cancel := context.WithCancel(t.Context())
+//			use := func() {
+//				if permits.Acquire(ctx, 1) == nil {
+//					permits.Release(1)
+//				}
+//			}
+//			var wg sync.WaitGroup
+//			wg.Go(use)
+//			wg.Go(use)
+//			wg.Go(cancel)
+//			wg.Wait()
+//			require.True(t, permits.TryAcquire(1), "a permit is lost")
+//		})
+//	}
+//
+// The test needs hooks in Go's runtime, on amd64 or arm64, and fails without them:
+//
+//	go test -overlay "$(wlmsim overlay)"
+//
+// # Schedules
+//
+// The body runs in a [testing/synctest] bubble, one goroutine at a time. A goroutine can be
+// preempted when it starts or wakes, and before it uses a lock, a typed atomic, a channel, a
+// context, a timer or anything else in package sync. A select can take any ready case. The clock
+// moves when no goroutine can run, or after 2,000 steps of busy waiting; see [Options.EarlyTimers].
+//
+// The default schedule runs each goroutine until it blocks, in round-robin order. Any other choice
+// is a deviation. Half of the schedules are systematic, fewest deviations first, and half are a
+// random sample, which is the same in every run. With -v, a pass says what it covered.
+//
+// # Failures
+//
+// A failed assertion, panic, deadlock, livelock, hang or leaked goroutine fails the test, and so
+// does a data race under -race. The report has a minimized schedule, what the body logged in it,
+// and the command that replays it. In WLMSIM_SCHEDULE, "g1#3:g2" means that g2 runs instead of
+// g1's third step. If that schedule no longer fails, the test warns and explores as usual.
+// The goroutines of a failed schedule may stay blocked until the process ends.
+//
+// # Rules for the body
+//
+//   - Create everything inside it, including channels and contexts, and use its own t. It must do
+//     the same whenever its schedule is the same.
+//   - Stop the goroutines that it starts. [testing/synctest.Wait] waits until all are blocked.
+//   - Do not wait for the network or other processes.
+//
+// # What is not explored
+//
+//   - Function-style atomics such as atomic.AddInt32, which the compiler replaces with
+//     instructions. The test warns of them: use atomic.Int32 and the like.
+//   - Unsynchronized memory accesses. Add -race, which then checks every schedule.
+//   - The iteration order of maps and the values of math/rand, which are the same in every schedule.
+//
+// # Design
+//
+// The runtime only reports: before each operation, a goroutine records it and parks. A controller
+// resumes one goroutine, waits until it has parked again, and picks the next. It tracks who holds
+// each lock, and resumes no goroutine that would block on one. It never synchronizes the
+// goroutines with each other, so the race detector still sees their races.
+package interleave

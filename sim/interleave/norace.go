@@ -1,0 +1,5 @@
+//go:build !race
+
+package interleave
+
+func dataRaces() int { return 0 }

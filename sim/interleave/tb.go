@@ -1,0 +1,166 @@
+package interleave
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+)
+
+// tb is the body's t in one schedule. Name, Attr and ArtifactDir are those of the test.
+type tb struct {
+	testing.TB
+	ctx    context.Context
+	cancel context.CancelFunc
+
+	mu       sync.Mutex
+	cleanups []func()
+}
+
+func newTB(test testing.TB) *tb {
+	t := &tb{TB: test}
+	t.ctx, t.cancel = context.WithCancel(context.Background())
+	return t
+}
+
+func (t *tb) run(body func(testing.TB)) {
+	defer t.cleanUp()
+	body(t)
+}
+
+func (t *tb) cleanUp() {
+	t.cancel()
+	t.mu.Lock()
+	last := len(t.cleanups) - 1
+	if last < 0 {
+		t.mu.Unlock()
+		return
+	}
+	f := t.cleanups[last]
+	t.cleanups = t.cleanups[:last]
+	t.mu.Unlock()
+	defer t.cleanUp() // also after a FailNow in f
+	f()
+}
+
+func (t *tb) Cleanup(f func()) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.cleanups = append(t.cleanups, f)
+}
+
+func (t *tb) Context() context.Context { return t.ctx }
+
+func (t *tb) Log(args ...any)                   { t.record("", fmt.Sprintln(args...)) }
+func (t *tb) Logf(format string, args ...any)   { t.record("", fmt.Sprintf(format, args...)) }
+func (t *tb) Error(args ...any)                 { t.record(assertion, fmt.Sprintln(args...)) }
+func (t *tb) Errorf(format string, args ...any) { t.record(assertion, fmt.Sprintf(format, args...)) }
+func (t *tb) Fail()                             { t.record(assertion, "") }
+func (t *tb) Fatal(args ...any)                 { t.exit(assertion, fmt.Sprintln(args...)) }
+func (t *tb) Fatalf(format string, args ...any) { t.exit(assertion, fmt.Sprintf(format, args...)) }
+func (t *tb) FailNow()                          { t.exit(assertion, "") }
+func (t *tb) Skip(args ...any)                  { t.exit(skipped, fmt.Sprintln(args...)) }
+func (t *tb) Skipf(format string, args ...any)  { t.exit(skipped, fmt.Sprintf(format, args...)) }
+func (t *tb) SkipNow()                          { t.exit(skipped, "") }
+func (t *tb) Failed() bool                      { return t.ask(func(f *failure) bool { return f.kind != skipped }) }
+func (t *tb) Skipped() bool                     { return t.ask(func(f *failure) bool { return f.kind == skipped }) }
+func (t *tb) Output() io.Writer                 { return logWriter{t} }
+
+type logWriter struct{ t *tb }
+
+func (w logWriter) Write(p []byte) (int, error) {
+	w.t.record("", string(p))
+	return len(p), nil
+}
+
+func (t *tb) exit(kind, text string) {
+	t.record(kind, text)
+	runtime.Goexit()
+}
+
+// record fails the schedule, or logs the text if kind is empty or it has already failed.
+func (t *tb) record(kind, text string) {
+	var pcs stack
+	runtime.Callers(1, pcs[:])
+	text = strings.TrimSuffix(text, "\n")
+	isThread := tell(func(x *execution) {
+		line := x.callerLine(pcs)
+		message := fmt.Sprintf("%v at %s: %s", x.current.name, line, text)
+		if kind != "" && x.failure == nil {
+			x.fail(failure{kind: kind, line: line, text: message})
+		} else if text != "" {
+			x.log = append(x.log, fmt.Sprintf("  step %d, %s", len(x.steps), message))
+		}
+	})
+	if !isThread && kind != "" {
+		t.TB.Errorf("%s in a goroutine that the body did not start: %s", kind, text)
+	}
+}
+
+// ask reports whether the schedule has a failure that matches.
+func (t *tb) ask(matches func(*failure) bool) bool {
+	reply, _ := hooks.WlmsimCall(request(func(x *execution) {
+		if x.failure != nil && matches(x.failure) {
+			x.current.N = 1
+		}
+	}))
+	return reply == 1
+}
+
+func (t *tb) Helper() {
+	var pc [1]uintptr
+	runtime.Callers(2, pc[:])
+	tell(func(x *execution) {
+		if _, known := x.helpers[pc[0]]; !known {
+			f, _ := runtime.CallersFrames(pc[:]).Next()
+			x.helpers[pc[0]] = f.Function
+		}
+	})
+}
+
+// callerLine returns the innermost line that is not in a test helper.
+func (e *explorer) callerLine(pcs stack) (line string) {
+	helpers := slices.Collect(maps.Values(e.helpers))
+	for f := range frames(pcs[:]) {
+		if pkg := packageOf(f.Function); pkg != ownPackage && !standard.MatchString(pkg) {
+			line = lineOf(f)
+			if !slices.Contains(helpers, f.Function) {
+				break
+			}
+		}
+	}
+	return line
+}
+
+func (t *tb) TempDir() string {
+	dir, err := os.MkdirTemp("", "interleave")
+	if err != nil {
+		t.Fatalf("TempDir: %v", err)
+	}
+	t.Cleanup(func() {
+		if err := os.RemoveAll(dir); err != nil {
+			t.Errorf("TempDir: %v", err)
+		}
+	})
+	return dir
+}
+
+func (t *tb) Setenv(key, value string) {
+	before, wasSet := os.LookupEnv(key)
+	t.TB.Setenv(key, value) // which rejects a parallel test, and restores the variable in any case
+	t.Cleanup(func() {
+		if wasSet {
+			os.Setenv(key, before)
+		} else {
+			os.Unsetenv(key)
+		}
+	})
+}
+
+func (t *tb) Chdir(string) { t.Fatal("call Chdir before interleave.Test, not in its body") }

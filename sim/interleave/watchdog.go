@@ -1,0 +1,82 @@
+package interleave
+
+import (
+	"fmt"
+	"runtime"
+	"strings"
+	"sync"
+	"time"
+)
+
+// A step that takes this many seconds of real time is a hang.
+const hangSeconds = 10
+
+const maxStacksBytes = 16 << 20
+
+// progress says where the controller is.
+type progress struct {
+	schedules, steps int
+	goroutine        uint64
+	taken            schedule
+}
+
+// watchdog ends an exploration in which a thread never returns to the controller.
+type watchdog struct {
+	mu     sync.Mutex
+	last   progress
+	moved  bool    // since the watchdog last looked
+	result *result // a failure that is being minimized
+}
+
+func (w *watchdog) note(p progress) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.moved = w.moved || p.steps != w.last.steps || p.schedules != w.last.schedules
+	w.last = p
+}
+
+// keep sets the result to return after a hang.
+func (w *watchdog) keep(r result) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.result = &r
+}
+
+// watch returns the result of explore, or a hang.
+func (w *watchdog) watch(explore func() result) result {
+	done := make(chan result, 1)
+	go func() { done <- explore() }()
+	// Counting ticks, unlike a deadline, tolerates a process that was suspended.
+	ticker := time.NewTicker(time.Second)
+	defer ticker.Stop()
+	for still := 0; still < hangSeconds; still++ {
+		select {
+		case r := <-done:
+			return r
+		case <-ticker.C:
+		}
+		w.mu.Lock()
+		if w.moved {
+			still, w.moved = -1, false
+		}
+		w.mu.Unlock()
+	}
+	w.mu.Lock() // forever, which stops the controller if the thread does return
+	if w.result != nil {
+		return *w.result
+	}
+	text := fmt.Sprintf("a goroutine has not reached a preemption point for %d seconds. It loops without one (function-style atomics "+
+		"are none), or waits for something outside the body: I/O, or a channel, context or lock that was created or locked there.\n\n%s",
+		hangSeconds, stackOf(w.last.goroutine))
+	return result{schedules: w.last.schedules, failure: &failure{kind: hang, text: text, schedule: w.last.taken}}
+}
+
+func stackOf(goroutine uint64) string {
+	all := make([]byte, maxStacksBytes)
+	for one := range strings.SplitSeq(string(all[:runtime.Stack(all, true)]), "\n\n") {
+		if strings.HasPrefix(one, fmt.Sprintf("goroutine %d ", goroutine)) {
+			return strings.TrimSpace(one)
+		}
+	}
+	return "Its stack is not available."
+}

@@ -1,0 +1,44 @@
+package gotest
+
+import (
+	"regexp"
+	"runtime/debug"
+	"strings"
+)
+
+// ScheduleVariable is the environment variable with the schedule to replay.
+const ScheduleVariable = "WLMSIM_SCHEDULE"
+
+// Pattern returns the -run pattern for one test, quoted for a shell.
+func Pattern(test string) string {
+	parts := strings.Split(test, "/")
+	for i, part := range parts {
+		parts[i] = "^" + regexp.QuoteMeta(part) + "$"
+	}
+	return "'" + strings.ReplaceAll(strings.Join(parts, "/"), "'", `'\''`) + "'"
+}
+
+// Package returns the import path of the package under test.
+func Package() string {
+	if info, ok := debug.ReadBuildInfo(); ok {
+		if path, ok := strings.CutSuffix(info.Path, ".test"); ok && path != "command-line-arguments" {
+			return path
+		}
+	}
+	return "."
+}
+
+// BuildFlags returns the flags of this binary that decide which code it has.
+func BuildFlags() (flags []string) {
+	if info, ok := debug.ReadBuildInfo(); ok {
+		for _, s := range info.Settings {
+			switch s.Key {
+			case "-race":
+				flags = append(flags, s.Key)
+			case "-tags":
+				flags = append(flags, s.Key, s.Value)
+			}
+		}
+	}
+	return flags
+}

@@ -1,0 +1,2 @@
+// Package steptable lays out a schedule as a table, for both explorers. Start with [Lines].
+package steptable
