@@ -87,8 +87,8 @@ func skip(tree fs.FS, dir string) error {
 // broken returns the rules that a file breaks by importing a path.
 func broken(l layers, file, imported string) (why []string) {
 	importer, test := path.Dir(file), strings.HasSuffix(file, "_test.go")
-	if imported == "testing/synctest" && !test && importer != "sim/bubble" {
-		why = append(why, "only tests and sim/bubble enter a bubble")
+	if imported == "testing/synctest" && !test && importer != "sim/bubble" && importer != "sim/interleave" {
+		why = append(why, "only tests, sim/bubble and sim/interleave enter a bubble")
 	}
 	if dir, own := strings.CutPrefix(imported, module); own {
 		return append(why, l.broken(importer, dir, test)...)
@@ -170,7 +170,7 @@ func TestAPlantedImportIsFound(t *testing.T) {
 		{"cluster/replica/a.go", "github.com/hashicorp/memberlist", "only cluster/gossip knows it"},
 		{"sim/history/a.go", "github.com/anishathalye/porcupine", "only sim/check knows it"},
 		{"sim/bubble/a.go", "testing/synctest", ""},
-		{"sim/world/a.go", "testing/synctest", "only tests and sim/bubble enter a bubble"},
+		{"sim/world/a.go", "testing/synctest", "only tests, sim/bubble and sim/interleave enter a bubble"},
 		{"wlm/a_test.go", "testing/synctest", ""},
 		{"wlm/a.go", "sync", ""},
 		{"wlm/a.go", module + "internal/safeyaml", noThirdParty},
