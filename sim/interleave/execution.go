@@ -34,6 +34,7 @@ type step struct {
 	preempted *site // where the previous thread stopped, if it could have continued
 	cases     int   // of a select: how many were ready
 	elapsed   time.Duration
+	inSetup   bool
 }
 
 // execution runs one schedule. Only its controller touches it.
@@ -143,7 +144,7 @@ func (x *execution) step() bool {
 		at = position{first.name, first.steps + 1}
 	}
 	picked := x.choose(at, choices)
-	s := step{choice: choices[picked], by: candidates[picked]}
+	s := step{choice: choices[picked], by: candidates[picked], inSetup: x.setups > 0}
 	if picked > 0 && candidates[0] == x.current && x.current.Op != opWake {
 		s.preempted = x.sites.of(x.current.record)
 	}
@@ -265,7 +266,7 @@ func (x *execution) pickCase(t *thread) {
 	}
 	t.steps++
 	t.N = x.choose(position{t.name, t.steps}, cases)
-	x.steps = append(x.steps, step{choice: cases[t.N], by: t, op: opSelect, cases: len(cases)})
+	x.steps = append(x.steps, step{choice: cases[t.N], by: t, op: opSelect, cases: len(cases), inSetup: x.setups > 0})
 }
 
 // atPoint reports whether another thread may run before t's operation.

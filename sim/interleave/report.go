@@ -46,22 +46,16 @@ func (r result) report(test string) string {
 }
 
 func table(steps []step) []string {
-	var rows, run []steptable.Row // run: the rows of the last goroutine
-	var previous choice
-	for i, s := range steps {
-		if s.preempted != nil {
-			run = append(run, steptable.Row{First: i, Last: i, Thread: previous.String(), Text: "preempted before " + s.preempted.String()})
+	var rows []steptable.Row
+	for first := 0; first < len(steps); {
+		end := first + 1
+		for end < len(steps) && steps[end].sharesRowsWith(steps[first]) {
+			end++
 		}
-		row := steptable.Row{First: i + 1, Last: i + 1, Thread: s.owner().String(), Text: s.describe()}
-		if len(run) > 0 && run[0].Thread != row.Thread {
-			rows, run = append(rows, abridge(run, maxRunRows)...), nil
-		}
-		run = append(run, row)
-		if s.by != nil {
-			previous = s.by.name
-		}
+		rows = append(rows, abridge(rowsOf(steps, first, end), maxRunRows)...)
+		first = end
 	}
-	rows = abridge(append(rows, abridge(run, maxRunRows)...), maxRows)
+	rows = abridge(rows, maxRows)
 	var threads []string
 	for _, row := range rows {
 		if row.Thread != "" && !slices.Contains(threads, row.Thread) {
@@ -69,6 +63,25 @@ func table(steps []step) []string {
 		}
 	}
 	return steptable.Lines(rows, threads, tableWidth)
+}
+
+func (s step) sharesRowsWith(first step) bool {
+	return s.inSetup == first.inSetup && (s.inSetup || s.by == first.by)
+}
+
+// rowsOf returns the rows of steps[first:end], which belong to one goroutine or to Setup.
+func rowsOf(steps []step, first, end int) (rows []steptable.Row) {
+	if steps[first].inSetup {
+		return []steptable.Row{{First: first + 1, Last: end, Text: "Setup"}}
+	}
+	owner := steps[first].owner().String()
+	for i := first; i < end; i++ {
+		rows = append(rows, steptable.Row{First: i + 1, Last: i + 1, Thread: owner, Text: steps[i].describe()})
+	}
+	if end < len(steps) && steps[end].preempted != nil && steps[first].by != nil {
+		rows = append(rows, steptable.Row{First: end, Last: end, Thread: owner, Text: "preempted before " + steps[end].preempted.String()})
+	}
+	return rows
 }
 
 // abridge replaces the rows in the middle with one, if there are more than limit.

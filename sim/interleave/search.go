@@ -2,6 +2,7 @@ package interleave
 
 import (
 	"fmt"
+	"hash/crc32"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -88,7 +89,7 @@ type candidate struct {
 // one fails or none is left. It reports false if the body did not repeat itself.
 func (e *explorer) search() (repeatable bool) {
 	e.result.schedules = 0
-	random := rand.New(rand.NewPCG(1, 1))
+	random := rand.New(rand.NewPCG(uint64(crc32.ChecksumIEEE([]byte(e.test.Name()))), 0))
 	queue := []candidate{{}}
 	for len(queue) > 0 && e.result.schedules < e.Schedules {
 		next := queue[0]
@@ -109,8 +110,14 @@ func (e *explorer) search() (repeatable bool) {
 			}
 		}
 		e.result.covered = len(next.schedule)
-		if len(queue) > 0 && e.result.schedules < e.Schedules && e.fails(sample(random)) {
-			return true
+		samples := 1
+		if len(next.schedule) == 0 && len(queue) > e.Schedules {
+			samples = e.Schedules // single deviations would use up the budget on the first steps
+		}
+		for ; samples > 0 && len(queue) > 0 && e.result.schedules < e.Schedules; samples-- {
+			if e.fails(sample(random)) {
+				return true
+			}
 		}
 	}
 	e.result.complete = len(queue) == 0

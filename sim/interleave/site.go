@@ -153,6 +153,9 @@ func operationName(function string) string {
 	case "runtime.newproc":
 		return "go"
 	}
+	if strings.HasPrefix(function, "context.With") && strings.Contains(function, ".func") {
+		return "cancel"
+	}
 	name := strings.NewReplacer("(*", "", ")", "", "[...]", "").Replace(path.Base(function))
 	return strings.TrimPrefix(name, "sync.")
 }

@@ -12,5 +12,5 @@
 //     coordinator import only the standard library and this module.
 //  5. Only cluster/replica imports Raft and its store, only cluster/gossip memberlist,
 //     and only sim/check porcupine.
-//  6. Only tests and sim/bubble import testing/synctest.
+//  6. Only tests, sim/bubble and sim/interleave import testing/synctest.
 package imports
