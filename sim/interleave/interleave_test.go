@@ -1,0 +1,493 @@
+package interleave_test
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/interleave"
+	"github.com/wlmsim/wlmsim/sim/internal/gotest"
+)
+
+var defaults = interleave.Options{}
+
+func buggy(t testing.TB)   { lostUpdate(t, false) }
+func correct(t testing.TB) { lostUpdate(t, true) }
+
+func TestWithoutTheOverlayItFails(t *testing.T) {
+	if interleave.HasHooks() {
+		t.Skip("built with the overlay")
+	}
+	require.Contains(t, (&outcome{TB: t}).test(defaults, correct).failure, `go test -overlay "$(wlmsim overlay)"`)
+}
+
+func TestItDoesNotImportTheNode(t *testing.T) {
+	out, err := exec.Command("go", "list", "-deps", ".").Output()
+	require.NoError(t, err)
+	var own []string
+	for path := range strings.FieldsSeq(string(out)) {
+		if name, ok := strings.CutPrefix(path, "github.com/wlmsim/wlmsim/"); ok {
+			own = append(own, name)
+		}
+	}
+	require.ElementsMatch(t, []string{"internal/safetext", "sim/columns", "sim/internal/gotest", "sim/internal/steptable", "sim/interleave"}, own)
+}
+
+// Two goroutines with three atomic steps each can interleave in C(6,3) ways.
+func TestACompletePassHasRunEveryInterleaving(t *testing.T) {
+	seen := map[string]bool{}
+	o := explore(t, defaults, func(testing.TB) {
+		var next atomic.Int32
+		order := make([]byte, 6)
+		write := func(name byte) func() {
+			return func() {
+				for range 3 {
+					order[next.Add(1)-1] = name
+				}
+			}
+		}
+		together(write('a'), write('b'))
+		seen[string(order)] = true
+	})
+	require.Regexp(t, `passed \d+ schedules: complete`, o.log, o.failure)
+	require.Len(t, seen, 20)
+}
+
+func TestAnIncompletePassNamesItsBound(t *testing.T) {
+	o := explore(t, interleave.Options{Schedules: 100}, func(t testing.TB) { waitWithoutLoop(t, true) })
+	require.Contains(t, o.log, "passed 100 schedules: not complete, but all with up to 1 deviations", o.failure)
+}
+
+// The bug needs one long delay late in the body, and the sample finds it among many other deviations.
+func TestASampledFailureIsMinimized(t *testing.T) {
+	o := explore(t, interleave.Options{Schedules: 60}, func(t testing.TB) {
+		var noise atomic.Int32
+		chatter := func() {
+			for range 30 {
+				noise.Add(1)
+			}
+		}
+		together(chatter, chatter, chatter)
+		lockOrder(t, false)
+	})
+	o.requireFailure("deadlock")
+	require.LessOrEqual(t, len(strings.Fields(o.schedule())), 2, o.failure)
+}
+
+func TestEveryReadyCaseOfASelectIsTaken(t *testing.T) {
+	taken := map[string]bool{}
+	o := explore(t, defaults, func(testing.TB) {
+		closed, room, empty := make(chan int), make(chan int, 1), make(chan int)
+		close(closed)
+		select {
+		case <-closed:
+			taken["closed"] = true
+		case room <- 1:
+			taken["room"] = true
+		case <-time.After(0):
+			taken["timer"] = true
+		case <-empty:
+			taken["empty"] = true
+		case <-(chan int)(nil):
+			taken["nil"] = true
+		}
+	})
+	require.Empty(t, o.failure)
+	require.Equal(t, map[string]bool{"closed": true, "room": true, "timer": true}, taken)
+}
+
+var packageLock sync.RWMutex
+
+func TestFailuresAreExplained(t *testing.T) {
+	for name, c := range map[string]struct {
+		kind, text string
+		body       func(testing.TB)
+	}{
+		"nil channel":    {"deadlock", "body waits in receive at interleave/", func(testing.TB) { <-(chan int)(nil) }},
+		"empty select":   {"goroutine leak", "g1 waits in select at interleave/", func(testing.TB) { go func() { select {} }() }},
+		"nil pointer":    {"panic", "nil pointer dereference\n    in interleave_test.", func(testing.TB) { together(func() { (*atomic.Int32)(nil).Add(1) }) }},
+		"negative count": {"panic", "negative WaitGroup counter", func(testing.TB) { new(sync.WaitGroup).Done() }},
+		"Unlock":         {"fatal error", "unlock of unlocked mutex", func(testing.TB) { new(sync.Mutex).Unlock() }},
+		"RUnlock":        {"fatal error", "RUnlock of unlocked RWMutex", func(testing.TB) { new(sync.RWMutex).RUnlock() }},
+		"upgrade": {"deadlock", "for itself: it called RWMutex.RLock", func(testing.TB) {
+			packageLock.RLock()
+			packageLock.Lock()
+		}},
+		"missing Unlock": {"deadlock", "and ended without unlocking", func(testing.TB) { together(packageLock.Lock, packageLock.Lock) }},
+		"spin": {"livelock", "body keeps running, now before atomic.Bool.Load", func(testing.TB) {
+			for never := new(atomic.Bool); !never.Load(); {
+			}
+		}},
+		"deadlock beside a ticker": {"livelock", "body waits in Mutex.Lock", func(testing.TB) {
+			go func() {
+				for range time.Tick(time.Second) {
+				}
+			}()
+			var mu sync.Mutex
+			together(mu.Lock)
+			mu.Lock()
+		}},
+		"ticker": {"goroutine leak", "g1 waits in receive", func(testing.TB) {
+			go func() {
+				for range time.Tick(time.Second) {
+				}
+			}()
+		}},
+		"time.AfterFunc": {"failed assertion", "starts, from a timer, at interleave/", func(t testing.TB) {
+			var n atomic.Int32
+			add := func() { n.Store(n.Load() + 1) }
+			time.AfterFunc(time.Second, add)
+			time.AfterFunc(time.Second, add)
+			time.Sleep(time.Minute)
+			require.EqualValues(t, 2, n.Load())
+		}},
+		"context.AfterFunc": {"failed assertion", "too late", func(t testing.TB) {
+			ctx, cancel := context.WithCancel(t.Context())
+			var ran atomic.Bool
+			context.AfterFunc(ctx, func() { ran.Store(true) })
+			cancel()
+			require.False(t, ran.Load(), "too late")
+		}},
+		"iter.Pull": {"failed assertion", "preempted before atomic.Int32.Store", func(t testing.TB) {
+			var n atomic.Int32
+			pull := func() {
+				next, stop := iter.Pull(func(func(int) bool) { n.Store(n.Load() + 1) })
+				defer stop()
+				next()
+			}
+			together(pull, pull)
+			require.EqualValues(t, 2, n.Load())
+		}},
+		"one goroutine": {"cannot explore", "only one schedule", func(testing.TB) { new(atomic.Int32).Add(1) }},
+		"only Setup":    {"cannot explore", "no preemption point", func(t testing.TB) { interleave.Setup(func() { buggy(t) }) }},
+		"Chdir":         {"failed assertion", "call Chdir before", func(t testing.TB) { t.Chdir("..") }},
+		"Fail":          {"failed assertion", "body at interleave/interleave_test.go", func(t testing.TB) { t.Fail() }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := explore(t, defaults, c.body)
+			o.requireFailure(c.kind)
+			require.Contains(t, o.failure, c.text)
+			require.Less(t, strings.Count(o.failure, "\n"), 150)
+			require.True(t, packageLock.TryLock(), "a failed schedule keeps a lock")
+			packageLock.Unlock()
+		})
+	}
+}
+
+func TestCorrectCodeRaisesNoFalseAlarm(t *testing.T) {
+	for name, body := range map[string]func(testing.TB){
+		"spin until another goroutine runs": func(testing.TB) {
+			var ready atomic.Bool
+			spin := func() {
+				for !ready.Load() {
+					runtime.Gosched()
+				}
+			}
+			together(spin, spin, func() { ready.Store(true) })
+		},
+		"spin until a timer fires": func(testing.TB) {
+			var ready atomic.Bool
+			time.AfterFunc(time.Second, func() { ready.Store(true) })
+			spin := func() {
+				for !ready.Load() {
+				}
+			}
+			together(spin, spin)
+		},
+		"a yield or a long run does not move the clock": func(t testing.TB) {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			runtime.Gosched()
+			for range 300 {
+				require.NoError(t, ctx.Err())
+			}
+			correct(t)
+		},
+		"sleeps order goroutines": func(t testing.TB) {
+			var done atomic.Bool
+			together(func() { done.Store(true) }, func() {
+				time.Sleep(time.Millisecond)
+				require.True(t, done.Load())
+			})
+		},
+		"synctest.Wait": func(t testing.TB) {
+			done := false
+			go func() { done = true }()
+			correct(t)
+			synctest.Wait()
+			require.True(t, done)
+		},
+		"maps, math/rand, pools and collections": func(t testing.TB) {
+			var n atomic.Int32
+			m := map[string]int32{}
+			for i := range 20 {
+				m[fmt.Sprint(i)] = rand.Int32N(3)
+			}
+			add := func() {
+				for _, v := range m {
+					if v == 0 {
+						n.Add(1)
+					} else {
+						n.Load()
+					}
+				}
+			}
+			together(add, add, runtime.GC)
+		},
+		"a goroutine ends with the context": func(t testing.TB) {
+			go func() { <-t.Context().Done() }()
+			correct(t)
+		},
+		"a recovered panic": func(t testing.TB) {
+			assert.Panics(t, func() { panic("expected") })
+			correct(t)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			needHooks(t)
+			interleave.Test(t, interleave.Options{Schedules: 50}, body)
+		})
+	}
+}
+
+func TestParallelTestsShareALock(t *testing.T) {
+	var mu sync.Mutex
+	use := func() {
+		mu.Lock()
+		defer mu.Unlock()
+		new(atomic.Int32).Add(1)
+	}
+	for range 4 {
+		t.Run("", func(t *testing.T) {
+			needHooks(t)
+			t.Parallel()
+			interleave.Test(t, defaults, func(testing.TB) { together(use, use) })
+		})
+	}
+}
+
+func TestSetupIsNotExplored(t *testing.T) {
+	o := explore(t, defaults, func(t testing.TB) {
+		interleave.Setup(func() { buggy(t) })
+		lockOrder(t, false)
+	})
+	o.requireFailure("deadlock")
+	require.Regexp(t, `\n +2–\d+ +Setup\n`, o.failure)
+}
+
+func TestSetupOutsideATestCallsItsFunction(t *testing.T) {
+	called := false
+	interleave.Setup(func() { called = true })
+	require.True(t, called)
+}
+
+func TestPackagesSelectWhatIsExplored(t *testing.T) {
+	const own = "github.com/wlmsim/wlmsim/sim/interleave"
+	o := explore(t, interleave.Options{Packages: []string{own + "s"}}, buggy)
+	require.Contains(t, o.failure, "no preemption point was seen")
+	explore(t, interleave.Options{Packages: []string{own}}, buggy).requireFailure("failed assertion")
+	o = explore(t, interleave.Options{Packages: []string{own, "example.org/typo/..."}}, correct)
+	require.Contains(t, o.log, `warning: "example.org/typo/..." in Options.Packages selects no package`)
+}
+
+func TestPackagePatterns(t *testing.T) {
+	for _, c := range []struct {
+		pattern, pkg string
+		want         bool
+	}{
+		{"", "limiter", true},
+		{"", "command-line-arguments", true},
+		{"", "go.uber.org/ratelimit", true},
+		{"", "net/http", false},
+		{"", "github.com/stretchr/testify/assert", false},
+		{"a.org/b", "a.org/b_test", true},
+		{"a.org/b", "a.org/b/c", false},
+		{"a.org/b/...", "a.org/b", true},
+		{"a.org/b/...", "a.org/b/c", true},
+		{"a.org/b/...", "a.org/bc", false},
+	} {
+		assert.Equal(t, c.want, interleave.Explored(strings.Fields(c.pattern), c.pkg), "%q, %q", c.pattern, c.pkg)
+	}
+}
+
+func TestFunctionStyleAtomicsAreWarnedOf(t *testing.T) {
+	o := explore(t, defaults, func(t testing.TB) {
+		var n int32
+		add := func() { atomic.AddInt32(&n, 1) } // not a preemption point
+		together(add, add)
+	})
+	require.Empty(t, o.failure)
+	require.Contains(t, o.log, "warning: function-style atomics")
+	require.Contains(t, o.log, "atomic.AddInt32 at "+lineWith(t, "not a preemption point"))
+}
+
+func TestFunctionStyleAtomicsAreFoundUnderAnyName(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "a.go")
+	require.NoError(t, os.WriteFile(path, []byte(`package a
+import sa "sync/atomic"
+var n sa.Int32 // not sa.AddInt32(
+var swap = sa.CompareAndSwapUint64
+func f() { encoder.AddInt32("n", n.Load()) }`), 0o600))
+	uses, err := interleave.FunctionStyleAtomics(path)
+	require.NoError(t, err)
+	require.Len(t, uses, 1)
+	require.Regexp(t, `^atomic.CompareAndSwapUint64 at .*a.go:4$`, uses[0])
+}
+
+func TestStateBetweenSchedulesIsReported(t *testing.T) {
+	runs := 0
+	o := explore(t, defaults, func(t testing.TB) {
+		runs++
+		for range runs {
+			new(atomic.Int32).Add(1)
+		}
+		correct(t)
+	})
+	o.requireFailure("cannot explore")
+	require.Contains(t, o.failure, "keeps state between schedules")
+
+	var used atomic.Int32
+	o = explore(t, defaults, func(t testing.TB) {
+		correct(t)
+		require.Less(t, used.Add(1), int32(5))
+	})
+	o.requireFailure("failed assertion")
+	require.Contains(t, o.log, "keeps state between schedules")
+
+	var kept chan int
+	o = explore(t, defaults, func(t testing.TB) {
+		if kept == nil {
+			kept = make(chan int, 10)
+		}
+		kept <- 1
+	})
+	o.requireFailure("fatal error")
+	require.Contains(t, o.log, "keeps state between schedules")
+}
+
+func TestLazyInitializationIsTolerated(t *testing.T) {
+	initialize := sync.OnceFunc(func() { new(atomic.Int32).Add(1) })
+	o := explore(t, defaults, func(t testing.TB) {
+		var first atomic.Bool
+		together(func() { first.Store(true) }, func() {
+			if !first.Load() {
+				initialize()
+			}
+		})
+	})
+	require.Contains(t, o.log, ": complete", o.failure)
+}
+
+func TestAReplayThatDoesNotFailIsNoPass(t *testing.T) {
+	t.Setenv("WLMSIM_SCHEDULE", "g7#3:g9")
+	o := explore(t, defaults, buggy)
+	require.Contains(t, o.log, "warning: the schedule in WLMSIM_SCHEDULE belongs to another test")
+	o.requireFailure("failed assertion")
+
+	t.Setenv("WLMSIM_SCHEDULE", "default")
+	o = explore(t, defaults, buggy)
+	require.Contains(t, o.log, "warning: the schedule in WLMSIM_SCHEDULE passes")
+	o.requireFailure("failed assertion")
+
+	t.Setenv("WLMSIM_SCHEDULE", "first×3 second")
+	require.Contains(t, explore(t, defaults, correct).failure, `WLMSIM_SCHEDULE: "first×3" is not a deviation`)
+}
+
+func TestANegativeBudgetIsInvalid(t *testing.T) {
+	require.Contains(t, explore(t, interleave.Options{Schedules: -1}, correct).failure, "Options.Schedules is -1")
+}
+
+func TestAHangIsExplained(t *testing.T) {
+	needHooks(t)
+	if testing.Short() {
+		t.Skip("waits for the watchdog")
+	}
+	t.Parallel()
+	outside := make(chan int)
+	o := explore(t, defaults, func(testing.TB) {
+		<-outside // hangs
+	})
+	o.requireFailure("hang")
+	require.Contains(t, o.failure, "[chan receive")
+	require.Contains(t, o.failure, lineWith(t, "hangs"))
+}
+
+// childVariable has the test binary run TestChild.
+const childVariable = "INTERLEAVE_CHILD"
+
+// TestChild fails, in a process of its own.
+func TestChild(t *testing.T) {
+	switch os.Getenv(childVariable) {
+	case "replay":
+		interleave.Test(t, interleave.Options{EarlyTimers: true}, func(t testing.TB) {
+			waitWithoutLoop(t, true)
+			grantAgainstTimer(t, false)
+		})
+	case "race": // only if the flag is read first, which it is not by default
+		interleave.Test(t, defaults, func(testing.TB) {
+			var done atomic.Bool
+			n := 0
+			together(func() { n++; done.Store(true) }, func() { done.Load(); n++ })
+		})
+	default:
+		t.Skip("run by other tests")
+	}
+}
+
+// child returns the report of TestChild.
+func child(t *testing.T, name, schedule string) *outcome {
+	c := exec.Command(os.Args[0], "-test.run=^TestChild$")
+	c.Env = append(os.Environ(), childVariable+"="+name, "WLMSIM_SCHEDULE="+schedule, "GORACE=atexit_sleep_ms=0")
+	out, err := c.CombinedOutput()
+	assert.Error(t, err, "%s", out)
+	_, report, _ := strings.Cut(string(out), "s)\n") // after the line with the duration
+	return &outcome{TB: t, failure: strings.ReplaceAll(report, "\n        ", "\n")}
+}
+
+func TestAScheduleReplaysIdenticallyInOtherProcesses(t *testing.T) {
+	needHooks(t)
+	const concurrent = 4
+	each := 1
+	if soak() {
+		each = 25
+	}
+	found := child(t, "replay", "")
+	schedule := found.schedule()
+	replay := func() {
+		for range each {
+			replayed := child(t, "replay", schedule)
+			assert.Contains(t, replayed.failure, "found in schedule 2\n")
+			assert.Equal(t, withoutCount(found.failure), withoutCount(replayed.failure))
+		}
+	}
+	together(slices.Repeat([]func(){replay}, concurrent)...)
+}
+
+func TestADataRaceHasASchedule(t *testing.T) {
+	needHooks(t)
+	if !slices.Contains(gotest.BuildFlags(), "-race") {
+		t.Skip("needs -race")
+	}
+	found := child(t, "race", "")
+	require.Contains(t, found.failure, "data race: ")
+	require.Contains(t, found.failure, `overlay)" -race `)
+	require.NotEqual(t, "default", found.schedule())
+	replayed := child(t, "race", found.schedule())
+	require.Contains(t, replayed.failure, "found in schedule 2\n")
+	require.Equal(t, found.schedule(), replayed.schedule())
+}
