@@ -12,11 +12,12 @@ import (
 func newOverlay(s streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "overlay [DIR]",
-		Short: "Write the Go build overlay that makes seeds exact, and print its path",
+		Short: "Write the Go build overlay for your tests, and print its path",
 		Long: `Write patched copies of a few Go toolchain source files to DIR (default bin/_overlay) and
-print the path of the overlay file. With the overlay, a seed determines the entire schedule
-of a run. Use it for your own Go tests; ` + "`wlmsim rebuild`" + ` applies it to this binary.
-The exit code is 3 if the installed Go version is not supported.
+print the path of the overlay file. Package interleave needs it to explore your Go code. With
+-tags exact, it also makes a seed determine the entire schedule of a simtest run.
+The exit code is 3 if the installed Go version is not supported. If only interleave does not
+support it, there is a warning, and the overlay still gives exact seeds.
 
   go test -overlay "$(wlmsim overlay)" -tags exact ./...`,
 		Args: atMostOne("directory"),

@@ -82,6 +82,9 @@ func (x *execution) control() {
 	if x.failure == nil && len(x.threads) > 0 {
 		x.fail(x.stuck())
 	}
+	if x.failure == nil && !x.failedBefore && x.test.Failed() {
+		x.fail(failure{kind: unexplorable, text: "the body has failed the t of the test: use the t that the body receives"})
+	}
 	if x.failure == nil {
 		return
 	}

@@ -29,8 +29,11 @@ func soak() bool { return os.Getenv("WLMSIM_SOAK") != "" }
 type outcome struct {
 	testing.TB
 	failure, skip, log string
+	failed             bool
 }
 
+func (o *outcome) Failed() bool                      { return o.failed }
+func (o *outcome) Fail()                             { o.failed = true }
 func (o *outcome) Log(args ...any)                   { o.log += fmt.Sprintln(args...) }
 func (o *outcome) Fatal(args ...any)                 { o.failure = fmt.Sprint(args...); runtime.Goexit() }
 func (o *outcome) Fatalf(format string, args ...any) { o.Fatal(fmt.Sprintf(format, args...)) }

@@ -49,7 +49,7 @@ func Test(t testing.TB, o Options, body func(t testing.TB)) {
 	// If a body that uses the wrong t created this channel, closing it would end the process.
 	t.Context().Done()
 
-	e := &explorer{Options: o, test: t, body: body, sites: newSites(o.Packages), helpers: map[uintptr]string{}}
+	e := &explorer{Options: o, test: t, body: body, sites: newSites(o.Packages), helpers: map[uintptr]string{}, failedBefore: t.Failed()}
 	r := e.watchdog.watch(func() result { return e.explore(replay) })
 	for _, warning := range r.warnings {
 		warn(t, warning)

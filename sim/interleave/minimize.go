@@ -12,7 +12,7 @@ const (
 // many at once, and then one by one.
 func (e *explorer) minimize() {
 	best := e.result.failure
-	if best.kind == dataRace { // the race detector reports each race once
+	if best.kind == dataRace || best.kind == unexplorable { // each is reported once
 		return
 	}
 	e.watchdog.keep(e.result)

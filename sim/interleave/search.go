@@ -19,6 +19,8 @@ type explorer struct {
 	helpers  map[uintptr]string // the functions that call t.Helper, by the call
 	watchdog watchdog
 	result   result
+
+	failedBefore bool // the test had already failed
 }
 
 // result is what an exploration found.

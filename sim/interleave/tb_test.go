@@ -84,3 +84,10 @@ func TestOnlyTheFirstScheduleMaySkip(t *testing.T) {
 	})
 	o.requireFailure("skip after the first schedule")
 }
+
+func TestFailingTheOuterTestStopsTheExploration(t *testing.T) {
+	needHooks(t)
+	outer := &outcome{TB: t}
+	outer.test(defaults, func(testing.TB) { outer.Fail() })
+	require.Contains(t, outer.failure, "use the t that the body receives")
+}

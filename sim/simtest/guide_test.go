@@ -2,16 +2,17 @@ package simtest_test
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/internal/toolchain"
 )
 
-// The Go blocks of the guide pass in a module outside the checkout, and fail in the two
+// The Go blocks of the guide pass in a module outside the checkout, and fail in the
 // ways that it describes.
 func TestGuideToGoRaces(t *testing.T) {
 	root, err := filepath.Abs("../..")
@@ -21,15 +22,19 @@ func TestGuideToGoRaces(t *testing.T) {
 		require.NoError(t, err)
 		return string(text)
 	}
-	dir := t.TempDir()
+	dir := filepath.Join(t.TempDir(), "races")
+	require.NoError(t, os.Mkdir(dir, 0o700))
+	compiler, err := toolchain.Find(t.Context(), "go", root)
+	require.NoError(t, err)
+	require.NoError(t, compiler.PatchForTests(t.Context(), filepath.Join(root, "bin", "_overlay")))
 	goTest := func(source string) (string, error) {
 		files := map[string]string{"go.mod": otherModule(root, read("go.mod")), "go.sum": read("go.sum"), "races_test.go": source}
 		for name, text := range files {
 			require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 		}
-		command := exec.CommandContext(t.Context(), "go", "test", "-vet=off")
+		command := compiler.TestCommand(t.Context(), "test", "-vet=off")
 		command.Dir = dir
-		command.Env = append(os.Environ(), "GOPROXY=off", "GOWORK=off", "GOTOOLCHAIN=local")
+		command.Env = append(command.Env, "GOPROXY=off", "GOWORK=off")
 		out, err := command.CombinedOutput()
 		return string(out), err
 	}
@@ -44,11 +49,15 @@ func TestGuideToGoRaces(t *testing.T) {
 
 	out, err = goTest(strings.NewReplacer(
 		"groups: {other: {node_limit: 1}}", "groups: {other: {}}",
+		"inFlight.CompareAndSwap(0, 1) && inFlight.Load() > 1", "inFlight.Load() < 1 && inFlight.Add(1) > 1",
 		"simtest.Exploration{", `simtest.Exploration{Set: []string{"switches.acquire=rollback"}, `,
 	).Replace(source))
 	require.Error(t, err, out)
 	require.Contains(t, out, "status 200, want 429")
-	schedule := regexp.MustCompile(`WLMSIM_SCHEDULE='[^']+'`).FindString(out)
+	shown := regexp.MustCompile("(?s)```console\n(failed assertion.*?)```").FindStringSubmatch(guide)
+	require.NotNil(t, shown)
+	require.Contains(t, strings.ReplaceAll(out, "\n        ", "\n"), shown[1])
+	schedule := regexp.MustCompile(`WLMSIM_SCHEDULE='first[^']+'`).FindString(out)
 	require.NotEmpty(t, schedule, out)
 	require.Contains(t, guide, schedule)
 }

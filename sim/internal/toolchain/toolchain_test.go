@@ -1,8 +1,11 @@
 package toolchain
 
 import (
+	"bytes"
+	"encoding/json"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -30,6 +33,70 @@ func TestOnlyAToolchainInTheModuleCacheIsCopied(t *testing.T) {
 			require.ErrorContains(t, found.Patch(t.TempDir()), "try GOTOOLCHAIN=go")
 		}
 	}
+}
+
+// edited returns a toolchain with the sources that the overlay changes, in one of which a text is replaced.
+func edited(t *testing.T, file, from, to string) *Toolchain {
+	installed, err := Find(t.Context(), "go", ".")
+	require.NoError(t, err)
+	root := t.TempDir()
+	for _, dir := range []string{"runtime", "sync", "sync/atomic", "context", "net/http"} {
+		require.NoError(t, os.MkdirAll(filepath.Join(root, "src", dir), 0o777))
+		sources, err := filepath.Glob(filepath.Join(installed.Root, "src", dir, "*.go"))
+		require.NoError(t, err)
+		for _, source := range sources {
+			text, err := os.ReadFile(source)
+			require.NoError(t, err)
+			name := dir + "/" + filepath.Base(source)
+			if name == file {
+				text = bytes.ReplaceAll(text, []byte(from), []byte(to))
+			}
+			require.NoError(t, os.WriteFile(filepath.Join(root, "src", name), text, 0o666))
+		}
+	}
+	return &Toolchain{Root: root, Version: Supported}
+}
+
+// requireOnlyExactSeeds checks the files that a toolchain's overlay lists.
+func requireOnlyExactSeeds(t *testing.T, patched *Toolchain) {
+	list, err := os.ReadFile(patched.Overlay)
+	require.NoError(t, err)
+	var overlay struct{ Replace map[string]string }
+	require.NoError(t, json.Unmarshal(list, &overlay))
+	var all string
+	for _, path := range overlay.Replace {
+		text, err := os.ReadFile(path)
+		require.NoError(t, err)
+		all += string(text)
+	}
+	require.True(t, strings.Contains(all, "func wlmsimBegin("), "no exact seeds")
+	require.False(t, strings.Contains(all, "wlmsimOp"), "a hook")
+}
+
+func TestABinaryGetsNoHooksFromASharedDirectory(t *testing.T) {
+	binary, err := Find(t.Context(), "go", ".")
+	require.NoError(t, err)
+	tests, dir := *binary, t.TempDir()
+	require.NoError(t, binary.Patch(dir))
+	require.NoError(t, tests.PatchForTests(t.Context(), dir))
+	require.FileExists(t, filepath.Join(dir, "runtime", "wlmsim_hooks.go"))
+	requireOnlyExactSeeds(t, binary)
+}
+
+func TestHooksThatDoNotFitLeaveExactSeeds(t *testing.T) {
+	changed := edited(t, "runtime/chan.go", "func closechan(", "func chanclose(")
+	err := changed.PatchForTests(t.Context(), t.TempDir())
+	require.ErrorIs(t, err, ErrNoHooks)
+	require.ErrorContains(t, err, `chan.go: found "func closechan(c *hchan) {" 0 times, want 1`)
+	requireOnlyExactSeeds(t, changed)
+
+	// The anchors of a newer Go fit, but this one has no compiler.
+	newer := edited(t, "", "", "")
+	newer.Version = "go1.99.0"
+	err = newer.PatchForTests(t.Context(), t.TempDir())
+	require.ErrorIs(t, err, ErrNoHooks)
+	require.ErrorContains(t, err, "compile the hooks")
+	requireOnlyExactSeeds(t, newer)
 }
 
 func TestOwnSourceFindsItsClone(t *testing.T) {
