@@ -47,7 +47,9 @@
 //
 //   - Create everything inside it, including channels and contexts, and use its own t. It must do
 //     the same whenever its schedule is the same.
-//   - Stop the goroutines that it starts. [testing/synctest.Wait] waits until all are blocked.
+//   - Stop the goroutines that it starts. Those left after its cleanup and 100 more timers are
+//     leaks. [testing/synctest.Wait] waits until all are blocked.
+//   - Keep it under 50,000 steps, and wrap slow preparations in [Setup].
 //   - Do not wait for the network or other processes.
 //
 // # What is not explored

@@ -18,8 +18,9 @@ type Options struct {
 	// path. A call into any other package is at most one step until it blocks.
 	// nil: everything but the standard library.
 	Packages []string
-	// EarlyTimers lets the clock move although goroutines can run, so that any timeout can expire
-	// at any step. A sleep then no longer orders goroutines.
+	// EarlyTimers lets the clock move although goroutines can run, so that a deadline, an
+	// AfterFunc or a timer that a goroutine waits for can expire at any step. A sleep then no longer
+	// orders goroutines.
 	EarlyTimers bool
 }
 

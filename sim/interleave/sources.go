@@ -39,9 +39,16 @@ func checkSources(patterns []string) (warnings []string) {
 		}
 	}
 	var uses []string
-	for _, p := range slices.Backward(packages) { // the test's own packages first
-		if explored(patterns, p.ImportPath) {
+	// By default, leave out what only unexplored packages import, such as the Raft library of simtest.
+	needed := map[string]bool{}
+	for _, p := range slices.Backward(packages) { // importers first
+		isMain := strings.HasSuffix(p.ImportPath, ".test")
+		if isMain || explored(patterns, p.ImportPath) && (len(patterns) > 0 || needed[p.ImportPath]) {
 			uses = append(uses, p.atomics...)
+			for _, path := range p.Imports {
+				path, _, _ = strings.Cut(path, " ")
+				needed[path] = true
+			}
 		}
 	}
 	if len(uses) > 0 {
