@@ -94,7 +94,7 @@ func (x *execution) control() {
 		x.settle()
 		x.windDown()
 	}
-	x.locks.releaseAll()
+	withoutRaceDetector(x.locks.releaseAll)
 }
 
 func (x *execution) windDown() {

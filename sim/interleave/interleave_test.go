@@ -66,6 +66,7 @@ func TestACompletePassHasRunEveryInterleaving(t *testing.T) {
 	})
 	require.Regexp(t, `passed \d+ schedules: complete`, o.log, o.failure)
 	require.Len(t, seen, 20)
+	require.NotContains(t, o.log, "warning")
 }
 
 func TestAnIncompletePassNamesItsBound(t *testing.T) {
@@ -86,7 +87,7 @@ func TestASampledFailureIsMinimized(t *testing.T) {
 		lockOrder(t, false)
 	})
 	o.requireFailure("deadlock")
-	require.LessOrEqual(t, len(strings.Fields(o.schedule())), 2, o.failure)
+	require.Len(t, strings.Fields(o.schedule()), 1, o.failure)
 }
 
 func TestEveryReadyCaseOfASelectIsTaken(t *testing.T) {
@@ -325,17 +326,6 @@ func TestPackagePatterns(t *testing.T) {
 	}
 }
 
-func TestFunctionStyleAtomicsAreWarnedOf(t *testing.T) {
-	o := explore(t, defaults, func(t testing.TB) {
-		var n int32
-		add := func() { atomic.AddInt32(&n, 1) } // not a preemption point
-		together(add, add)
-	})
-	require.Empty(t, o.failure)
-	require.Contains(t, o.log, "warning: function-style atomics")
-	require.Contains(t, o.log, "atomic.AddInt32 at "+lineWith(t, "not a preemption point"))
-}
-
 func TestFunctionStyleAtomicsAreFoundUnderAnyName(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "a.go")
 	require.NoError(t, os.WriteFile(path, []byte(`package a
@@ -456,6 +446,7 @@ func child(t *testing.T, name, schedule string) *outcome {
 	out, err := c.CombinedOutput()
 	assert.Error(t, err, "%s", out)
 	_, report, _ := strings.Cut(string(out), "s)\n") // after the line with the duration
+	report, _, _ = strings.Cut(report, "\nFAIL\n")
 	return &outcome{TB: t, failure: strings.ReplaceAll(report, "\n        ", "\n")}
 }
 

@@ -8,33 +8,55 @@ const (
 	maxMinimizeSteps     = 1_000_000
 )
 
-// minimize removes deviations from the failing schedule while it fails in the same way: first
-// many at once, and then one by one.
+// minimizer looks for schedules that fail in the same way with fewer deviations.
+type minimizer struct {
+	*explorer
+	best             *failure
+	schedules, steps int // used so far
+}
+
+// minimize replaces the failure with the simplest that it finds.
 func (e *explorer) minimize() {
-	best := e.result.failure
-	if best.kind == dataRace || best.kind == unexplorable { // each is reported once
+	m := minimizer{explorer: e, best: e.result.failure}
+	if m.best.kind == dataRace || m.best.kind == unexplorable { // each is reported once
 		return
 	}
 	e.watchdog.keep(e.result)
-	// The default schedule has passed before.
-	if e.execute(follow(nil)).failure != nil || !best.sameAs(e.execute(follow(best.schedule)).failure) {
+	byDefault := follow(nil) // which has passed before
+	if e.execute(byDefault).failure != nil || !m.best.sameAs(e.execute(follow(m.best.schedule)).failure) {
 		e.result.warnings = append(e.result.warnings, "the failure may not replay, because "+notRepeatable)
 		return
 	}
-	schedules, steps := 0, 0
-	for size := (len(best.schedule) + 1) / 2; size > 0; {
-		before := len(best.schedule)
-		for end := before; end > 0 && schedules < maxMinimizeSchedules && steps < maxMinimizeSteps; end = min(end-size, len(best.schedule)) {
-			x := e.execute(follow(slices.Concat(best.schedule[:max(0, end-size)], best.schedule[end:])))
-			schedules++
-			steps += len(x.steps)
-			if best.sameAs(x.failure) {
-				best = x.failure
-			}
+	m.removeDeviations()
+	for _, f := range byDefault.forks { // one deviation elsewhere may do the work of those that are left
+		for _, c := range f.choices[1:] {
+			m.try(schedule{{f.at, c}})
 		}
-		if len(best.schedule) == before {
+	}
+	e.result.failure = m.best
+}
+
+// removeDeviations removes many at once, and then fewer and fewer, from the end.
+func (m *minimizer) removeDeviations() {
+	for size := (len(m.best.schedule) + 1) / 2; size > 0; {
+		before := len(m.best.schedule)
+		for end := before; end > 0; end = min(end-size, len(m.best.schedule)) {
+			m.try(slices.Concat(m.best.schedule[:max(0, end-size)], m.best.schedule[end:]))
+		}
+		if len(m.best.schedule) == before {
 			size /= 2
 		}
 	}
-	e.result.failure = best
+}
+
+func (m *minimizer) try(s schedule) {
+	if len(s) >= len(m.best.schedule) || m.schedules >= maxMinimizeSchedules || m.steps >= maxMinimizeSteps {
+		return
+	}
+	x := m.execute(follow(s))
+	m.schedules++
+	m.steps += len(x.steps)
+	if m.best.sameAs(x.failure) {
+		m.best = x.failure
+	}
 }

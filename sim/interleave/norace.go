@@ -3,3 +3,5 @@
 package interleave
 
 func dataRaces() int { return 0 }
+
+func withoutRaceDetector(f func()) { f() }

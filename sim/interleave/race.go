@@ -6,3 +6,10 @@ import "runtime"
 
 // dataRaces returns the number of races that the race detector has reported.
 func dataRaces() int { return runtime.RaceErrors() }
+
+// withoutRaceDetector hides the atomic operations of f from the race detector.
+func withoutRaceDetector(f func()) {
+	runtime.RaceDisable()
+	defer runtime.RaceEnable()
+	f()
+}
