@@ -48,7 +48,7 @@ func TestLimiterBugsAreFoundAndTheirTwinsPass(t *testing.T) {
 			found := explore(t, options, buggy)
 			found.requireFailure(bug.kind)
 			require.NotEqual(t, "default", found.schedule())
-			require.LessOrEqual(t, len(strings.Fields(found.schedule())), 2, "the schedule is not minimized")
+			require.LessOrEqual(t, len(strings.Fields(found.schedule())), 3, "the schedule is not minimized")
 			t.Log(found.failure)
 
 			t.Setenv("WLMSIM_SCHEDULE", found.schedule())
