@@ -71,7 +71,7 @@ func TestACompletePassHasRunEveryInterleaving(t *testing.T) {
 
 func TestAnIncompletePassNamesItsBound(t *testing.T) {
 	o := explore(t, interleave.Options{Schedules: 100}, func(t testing.TB) { waitWithoutLoop(t, true) })
-	require.Contains(t, o.log, "passed 100 schedules: not complete, but all with up to 1 deviations", o.failure)
+	require.Contains(t, o.log, "passed 100 schedules: not complete, but all within a deviation bound of 1,", o.failure)
 }
 
 // The bug needs one long delay late in the body, and the sample finds it among many other deviations.

@@ -21,7 +21,7 @@ func (r result) coverage() string {
 	if r.complete {
 		return fmt.Sprintf("passed %d schedules: complete, including every possible one", r.schedules)
 	}
-	return fmt.Sprintf("passed %d schedules: not complete, but all with up to %d deviations from the default schedule, and a sample of the rest", r.schedules, r.covered)
+	return fmt.Sprintf("passed %d schedules: not complete, but all within a deviation bound of %d, and a sample of the rest", r.schedules, r.covered)
 }
 
 // report describes a failure.
