@@ -3,7 +3,6 @@ package survey
 import (
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"os"
 	"slices"
@@ -37,8 +36,6 @@ type LogOptions struct {
 	searchlog.Options
 	KeepNames bool // users and roles do not become pseudonyms
 	Users     int  // how many to assume if the logs name none: at least 1
-	// Progress, if not nil, is called often with the fraction of a file that has been read.
-	Progress func(path string, fraction float64)
 }
 
 // ReadRequests is [ReadLogs] for one file.
@@ -90,7 +87,7 @@ func (r *Requests) readLog(path string) (*searchlog.Log, error) {
 		return nil, err
 	}
 	defer file.Close()
-	log, err := searchlog.Read(r.withProgress(file), r.options.Options, &r.names)
+	log, err := searchlog.Read(file, r.options.Options, &r.names)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
@@ -104,26 +101,6 @@ func (r *Requests) readLog(path string) (*searchlog.Log, error) {
 		return true
 	})
 	return log, nil
-}
-
-func (r *Requests) withProgress(file *os.File) io.Reader {
-	info, err := file.Stat()
-	if err != nil || r.options.Progress == nil { // reading reports the error
-		return file
-	}
-	var read int64
-	return io.TeeReader(file, writerFunc(func(n int) {
-		read += int64(n)
-		r.options.Progress(file.Name(), float64(read)/float64(max(1, read, info.Size())))
-	}))
-}
-
-// writerFunc is called with the length of each write.
-type writerFunc func(n int)
-
-func (f writerFunc) Write(p []byte) (int, error) {
-	f(len(p))
-	return len(p), nil
 }
 
 func (r *Requests) noteInvalid(log *searchlog.Log, path string, severalFiles bool) {

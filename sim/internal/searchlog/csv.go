@@ -67,6 +67,7 @@ func (r *reader) readCSV(in io.Reader) error {
 	}
 	header = slices.Clone(header)
 	columns := r.chooseColumns(header)
+	written := r.verbatim && len(r.options.Fields) == 0 && strings.Join(header, ",") == traceHeader
 	for {
 		cells, err := rows.Read()
 		syntax, _ := errors.AsType[*csv.ParseError](err)
@@ -79,6 +80,7 @@ func (r *reader) readCSV(in io.Reader) error {
 			r.invalid(titleLines+syntax.Line, syntax.Err.Error(), "")
 		case err != nil:
 			return err
+		case written && r.addTraceRow(columns, cells):
 		case !allBlank(cells) && !slices.Equal(cells, header): // concatenated files repeat their header
 			line, _ := rows.FieldPos(0)
 			r.line = titleLines + line

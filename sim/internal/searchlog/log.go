@@ -108,6 +108,7 @@ type reader struct {
 	Log
 	options   Options
 	input     abortableReader
+	source    *source
 	fields    map[string]*field // by name, as written
 	used      [meanings]*field
 	names     *Names
@@ -132,11 +133,12 @@ const dropped time.Duration = -1 << 63
 // Read detects the format, compression and encoding of a log and reads it. The options must
 // have passed [Options.Check]. Logs that are read with the same names can be compared and merged.
 func Read(file io.Reader, o Options, names *Names) (*Log, error) {
-	in, err := decompress(file)
+	source := newSource(file, o.Progress)
+	in, err := decompress(source)
 	if err != nil {
 		return nil, err
 	}
-	r := &reader{options: o, fields: map[string]*field{}, names: names, roles: map[Name]Name{}, seen: map[uint64]bool{}}
+	r := &reader{options: o, source: source, fields: map[string]*field{}, names: names, roles: map[Name]Name{}, seen: map[uint64]bool{}}
 	r.Shards, r.Ignored = map[string]int{}, map[string]int{}
 	r.input.from, r.TimeOnly = in, true
 	err = r.readAny(textfile.NewReader(&r.input))

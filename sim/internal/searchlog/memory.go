@@ -2,7 +2,6 @@ package searchlog
 
 import (
 	"fmt"
-	"io"
 	"runtime/debug"
 
 	"github.com/wlmsim/wlmsim/internal/memwatch"
@@ -16,13 +15,23 @@ const bytesPerSearch = 48 + 112
 
 // hasRoom reports whether another search fits in memory. If not, the input ends with an error.
 func (r *reader) hasRoom() bool {
-	if n := len(r.Searches); n >= manySearches && n == cap(r.Searches) && r.input.err == nil {
-		Reclaim(n)
-		if err := memwatch.CheckRoom(int64(n) * bytesPerSearch); err != nil {
-			r.input.err = fmt.Errorf("after %d searches: %w; use a shorter period", n, err)
-		}
+	n := len(r.Searches)
+	if n < manySearches || n < cap(r.Searches) || r.input.err != nil {
+		return r.input.err == nil
 	}
-	return r.input.err == nil
+	// Growing once, to the length that the file suggests, saves gigabytes of copying.
+	const margin, maxFactor = 1.03, 25
+	expected := max(n+n/4, int(float64(n)*min(margin/r.source.fraction(), maxFactor)))
+	if memwatch.CheckRoom(int64(expected)*bytesPerSearch) != nil {
+		expected = n + n/4 // the rest of the file may hold fewer searches
+	}
+	if err := memwatch.CheckRoom(int64(n) * bytesPerSearch); err != nil {
+		r.input.err = fmt.Errorf("after %d searches: %w; use a shorter period", n, err)
+		return false
+	}
+	Reclaim(n)
+	r.Searches = append(make([]Search, 0, expected), r.Searches...)
+	return true
 }
 
 // Reclaim returns garbage to the system before a slice for this many searches is allocated. The
@@ -31,17 +40,4 @@ func Reclaim(searches int) {
 	if searches >= manySearches {
 		debug.FreeOSMemory()
 	}
-}
-
-// abortableReader fails once err is set.
-type abortableReader struct {
-	from io.Reader
-	err  error
-}
-
-func (a *abortableReader) Read(p []byte) (int, error) {
-	if a.err != nil {
-		return 0, a.err
-	}
-	return a.from.Read(p)
 }

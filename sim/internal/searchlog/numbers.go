@@ -91,11 +91,6 @@ func (r *reader) decimalMark(column *column, unit string) (byte, error) {
 
 // parseWithUnit reads a duration as Go or OpenSearch writes it.
 func parseWithUnit(text string) (time.Duration, bool) {
-	if at := len(text) - len("ms"); at > 0 && at <= 12 && (text[at:] == "ms" || text[at:] == "us") { // as in a trace
-		if n, err := strconv.Atoi(text[:at]); err == nil {
-			return time.Duration(n) * units[text[at:]], n >= 0
-		}
-	}
 	d, err := time.ParseDuration(text)
 	if at := strings.LastIndexFunc(text, isDigit) + 1; err != nil {
 		d, err = time.ParseDuration(text[:at] + unitOf[strings.ToLower(strings.TrimSpace(text[at:]))])

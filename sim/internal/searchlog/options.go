@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Options settle what a log leaves open. Each is a flag of wlmsim import; the zero value detects.
+// Options settle what a log leaves open. They are flags of wlmsim import; the zero value detects.
 type Options struct {
 	Fields       map[string]string // the log's name for time, user, roles, index, duration, node or group
 	DateOrder    string            // dmy or mdy
@@ -17,6 +17,9 @@ type Options struct {
 	TimeUnit     string            // the same, or days
 	TimeIs       string            // start or end
 	KeepTimes    bool              // do not spread whole seconds
+
+	// Progress, if not nil, is called often with the fraction of a file that has been read.
+	Progress func(file string, fraction float64)
 }
 
 // Check reports every invalid option.

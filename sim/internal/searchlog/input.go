@@ -1,0 +1,48 @@
+package searchlog
+
+import (
+	"io"
+	"os"
+)
+
+// source counts the bytes that are read from a file, before decompression.
+type source struct {
+	from       io.Reader
+	name       string
+	read, size int64                 // size is 0 if it is unknown
+	progress   func(string, float64) // may be nil
+}
+
+func newSource(from io.Reader, progress func(string, float64)) *source {
+	s := &source{from: from, progress: progress}
+	if file, ok := from.(*os.File); ok {
+		if info, err := file.Stat(); err == nil { // reading reports an error
+			s.name, s.size = file.Name(), info.Size()
+		}
+	}
+	return s
+}
+
+func (s *source) fraction() float64 { return float64(s.read) / float64(max(1, s.read, s.size)) }
+
+func (s *source) Read(p []byte) (int, error) {
+	n, err := s.from.Read(p)
+	s.read += int64(n)
+	if s.progress != nil && s.size > 0 {
+		s.progress(s.name, s.fraction())
+	}
+	return n, err
+}
+
+// abortableReader fails once err is set.
+type abortableReader struct {
+	from io.Reader
+	err  error
+}
+
+func (a *abortableReader) Read(p []byte) (int, error) {
+	if a.err != nil {
+		return 0, a.err
+	}
+	return a.from.Read(p)
+}

@@ -1,0 +1,50 @@
+package searchlog
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/wlmsim/wlmsim/internal/textfile"
+)
+
+// traceHeader is that of the traces that wlmsim import writes.
+const traceHeader = "time,user,roles,index,takes,duration,node,group"
+
+// addTraceRow is a fast path for a row under [traceHeader], since every command that reads the
+// scenario waits for its trace. It reports false if the row needs [reader.addRow].
+func (r *reader) addTraceRow(columns []*field, cells []string) bool {
+	if len(cells) != len(columns) || !r.clock.offsets || r.TimeOnly {
+		return false
+	}
+	for i, f := range columns {
+		if cells[i] != "" && r.used[f.meaning] == nil {
+			return false
+		}
+	}
+	start, startOK := parseTraceTime(cells[0])
+	takes, takesOK := parseTraceTime(cells[4])
+	duration, durationOK := parseTraceTime(cells[5])
+	if !startOK || !takesOK || !durationOK || start == Unknown || max(takes, duration) > maxDuration || !r.hasRoom() {
+		return false
+	}
+	name := func(text string) Name { return r.names.Of(textfile.UnescapeCell(text)) }
+	r.Searches = append(r.Searches, Search{
+		Start: start, Takes: takes, Duration: duration, User: name(cells[1]), Roles: name(cells[2]),
+		Index: r.names.Of(indexList(textfile.UnescapeCell(cells[3]))), Node: name(cells[6]), Group: name(cells[7]),
+	})
+	return true
+}
+
+// parseTraceTime reads whole milliseconds or microseconds. An empty cell is [Unknown].
+func parseTraceTime(text string) (time.Duration, bool) {
+	if text == "" {
+		return Unknown, true
+	}
+	number, unit := strings.TrimSuffix(text, "ms"), time.Millisecond
+	if number == text {
+		number, unit = strings.TrimSuffix(text, "us"), time.Microsecond
+	}
+	n, err := strconv.ParseUint(number, 10, 42) // which cannot overflow a Duration
+	return time.Duration(n) * unit, err == nil && number != text
+}

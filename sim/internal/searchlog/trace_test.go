@@ -1,0 +1,43 @@
+package searchlog_test
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/internal/searchlog"
+)
+
+// FuzzTrace compares the fast path with the general one, which another name for a column selects.
+func FuzzTrace(f *testing.F) {
+	const first = "0ms,ann,a;b,logs,1ms,2ms,d1,g\n"
+	for _, row := range []string{
+		first, "15us,'=1, c ,\"a, b\",,,,", "1ms,,,,5,7,,", ",ann,,,,,,", "1.5ms,,,,-1ms,,,", "9ms,,,,,86400001ms,,", "1ms,ann", "9999999999999ms,,,,,,,",
+	} {
+		f.Add(first + row)
+		f.Add("1ms,,,logs,,,,\n" + row)
+	}
+	f.Fuzz(func(t *testing.T, rows string) {
+		if strings.Contains(rows, "time") { // a repeated header
+			t.Skip()
+		}
+		fast, fastErr := parse(strings.NewReader("time,user,roles,index,takes,duration,node,group\n"+rows), searchlog.Options{})
+		general, err := parse(strings.NewReader("time,user,roles,index,takes,duration,node,Group\n"+rows), searchlog.Options{})
+		require.Equal(t, err, fastErr)
+		if err == nil {
+			require.Equal(t, []any{general.Searches, general.Invalid, len(general.Fields)}, []any{fast.Searches, fast.Invalid, len(fast.Fields)})
+		}
+	})
+}
+
+func TestProgressReachesTheEnd(t *testing.T) {
+	file, err := os.Open("testdata/slowlog.log")
+	require.NoError(t, err)
+	defer file.Close()
+	var last []any
+	_, err = parse(file, searchlog.Options{Progress: func(name string, fraction float64) { last = []any{name, fraction} }})
+	require.NoError(t, err)
+	require.Equal(t, []any{"testdata/slowlog.log", 1.0}, last)
+}
