@@ -79,8 +79,10 @@ test: ## runs the tests with reduced iteration counts; excludes test-docs and te
 test-docs: ## runs the commands in the README and docs/, and builds the gallery
 	$(GO) test -vet=off -run '$(DOC_TESTS)' ./sim/cli ./sim/simtest ./sim/internal/tools/gallery
 
-test-exact: build ## checks that seeds replay exactly; recompiles the standard library
+test-exact: build ## checks that seeds replay exactly, and runs the tests that need the overlay; recompiles the standard library
 	$(GO) test -vet=off ./sim/exact
+	$(EXACT_GO) test -vet=off -tags exact ./sim/interleave/...
+	$(EXACT_GO) test -vet=off -tags exact -race -cover -short ./sim/interleave
 	.ci/exact-seeds
 
 NAMES ?=
