@@ -13,6 +13,8 @@ type Turn struct {
 	// Tag is the group header that the item passes on to the item that its end starts, or "".
 	// The coordinator sets it before the search returns.
 	Tag string
+	// Number is the item's position, from 0.
+	Number int
 
 	previous *Turn
 	passed   chan struct{}
@@ -20,7 +22,13 @@ type Turn struct {
 }
 
 // NewTurn returns the turn after previous, which is nil for the first item.
-func NewTurn(previous *Turn) *Turn { return &Turn{previous: previous, passed: make(chan struct{})} }
+func NewTurn(previous *Turn) *Turn {
+	t := &Turn{previous: previous, passed: make(chan struct{})}
+	if previous != nil {
+		t.Number = previous.Number + 1
+	}
+	return t
+}
 
 // Wait waits until the previous item has passed its turn.
 func (t *Turn) Wait() {

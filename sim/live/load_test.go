@@ -168,3 +168,13 @@ func TestLoadSendsItsSize(t *testing.T) {
 	drive(t, "via: d1, burst: 1, size: 0", time.Millisecond, a)
 	require.Equal(t, []string{"POST http://d1/_search?size=0 {}"}, a.seen)
 }
+
+func TestLoadResendsTheThrottledItemsOfAMultiSearch(t *testing.T) {
+	const throttled = `{"status":429,"error":{"type":"rejected_execution_exception","reason":"Request throttled: ..."}}`
+	a := &fakeCluster{answer: status(200), body: `{"responses":[{"status":200},` + throttled + `,{"status":400}]}`}
+	counts := drive(t, "via: d1, index: '*', burst: 1, searches: 3, max_concurrent: 2, size: 0, retry: {attempts: 2}", time.Millisecond, a)
+	const request, item = "POST http://d1/_msearch?max_concurrent_searches=2 ", `{"index":"*"}` + "\n" + `{"size":0}` + "\n"
+	require.Equal(t, []string{request + strings.Repeat(item, 3), request + item}, a.seen)
+	// The retry fails, because it gets three responses for one item.
+	require.Equal(t, live.LoadCounts{Name: "l", Sent: 3, Attempts: 4, Completed: 1, Failed: 2}, counts)
+}

@@ -13,7 +13,7 @@
 // from sim/internal/load and [datanode.Draws]. The throttle is package wlm, and the choice among
 // the copies of a shard package coordinator's. What a search asks for is learned from a real
 // coordinator, which carries out one of each kind beforehand. Nodes are search pools with a
-// queue, which node.go has after package datanode; search.go follows package coordinator. Their
+// queue, which node.go has after package datanode; search.go and multi.go follow package coordinator. Their
 // fan-out limits, failover and rejections are those of internal/dispatch, and engines_test.go
 // compares the results with full runs.
 //

@@ -83,12 +83,22 @@ func requireAgreement(t *testing.T, f *scenario.File) {
 	}
 }
 
+// firstMulti is the number of the first generated scenario whose load sends multi-searches.
+const firstMulti = 300
+
 // generate returns a scenario of about 200 searches. Its first load opens the connections
 // between nodes, which the fast model leaves out. Constant latencies make many events
 // simultaneous.
 func generate(seed uint64) string {
 	random := rand.New(rand.NewPCG(seed, 0))
 	oneOf := func(choices ...string) string { return choices[random.IntN(len(choices))] }
+	arrivals := []string{"rate: 40/s", "rate: 40/s", "rate: 8/s, burst: 5", "clients: 6, think: 80ms"}
+	if seed >= firstMulti {
+		arrivals = []string{
+			"rate: 8/s, searches: 5", "rate: 8/s, searches: 5, max_concurrent: 1", "rate: 2/s, burst: 2, searches: 10, max_concurrent: 3",
+			"every: 1s, searches: 40", "clients: 3, think: 200ms, searches: 6, max_concurrent: 2",
+		}
+	}
 	return fmt.Sprintf(`
 cluster: {managers: 1, data: 3, latency: %s, %s, indices: {all: {shards: 3}, logs: {shards: %s, replicas: %s, takes: %s}}}
 groups: {g: {%s%s}}
@@ -101,17 +111,16 @@ load:
 		oneOf("1", "3", "3", "6", "18"), oneOf("0", "1"), oneOf("{mean: 20ms}", "{mean: 60ms}", "{p50: 30ms, p99: 200ms}"),
 		oneOf("node_limit: 2", "node_limit: 20", "node_limit: 1, shared_limit: 2", "shared_limit: 5"), oneOf("", ", by: username"),
 		oneOf("all", "random", "[d1, d2]", "m1"), oneOf("0", "10"),
-		oneOf("rate: 40/s", "rate: 40/s", "rate: 8/s, burst: 5", "clients: 6, think: 80ms"),
+		oneOf(arrivals...),
 		oneOf("", "", ", timeout: 70ms", ", timeout: 110ms, allow_partial: false", ", cancel_after: 333ms"),
 		oneOf("", ", retry: {attempts: 3, wait: 50ms, factor: 2, jitter: full}"))
 }
 
 func TestEnginesAgreeOnGeneratedScenarios(t *testing.T) {
-	count := uint64(3)
-	if soak() {
-		count = 300
-	}
-	for seed := range count {
+	for seed := range uint64(firstMulti + 60) {
+		if !soak() && seed >= 3 && seed != firstMulti {
+			continue
+		}
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
 			t.Log(generate(seed))
 			f, err := scenario.Parse("generated.yaml", []byte(generate(seed)))

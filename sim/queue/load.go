@@ -25,7 +25,7 @@ type sender struct {
 	tallies []*load.Tally // of its load and user
 }
 
-// request is one search for its client.
+// request is one search or multi-search for its client.
 type request struct {
 	*source
 	load.Request
@@ -56,18 +56,29 @@ func (l *source) open(from time.Duration) {
 func (l *source) send(s load.Planned) {
 	r := &request{source: l, Request: l.plan.Request(s, l.now)}
 	r.sender = l.senderOf(&r.Request)
-	key := kindKey{s.Index, s.Group, l.tagger.Group(s.User, s.Roles, s.Index)}
-	if r.kind = l.kinds[key]; r.kind == nil {
-		r.kind = l.kindOf(r.sender.ctx, l.spec, &r.Request)
-		l.kinds[key] = r.kind
-	}
-	if r.kind.clients != nil {
-		r.kind.clients.Send()
-	}
-	for _, t := range r.sender.tallies {
-		t.Send()
+	r.kind = r.kindWith(s.Group)
+	for range r.Pending {
+		if r.kind.clients != nil {
+			r.kind.clients.Send()
+		}
+		for _, t := range r.sender.tallies {
+			t.Send()
+		}
 	}
 	l.after(r.Arrives-l.now, r)
+}
+
+// kindWith returns the kind of the request's searches if their header names a group, or none.
+func (r *request) kindWith(header string) *kind {
+	key := kindKey{r.Index, header, r.tagger.Group(r.User, r.Roles, r.Index)}
+	k := r.kinds[key]
+	if k == nil {
+		tagged := r.Request
+		tagged.Group = header
+		k = r.kindOf(r.sender.ctx, r.spec, &tagged)
+		r.kinds[key] = k
+	}
+	return k
 }
 
 func (l *source) senderOf(s *load.Request) *sender {
@@ -90,18 +101,22 @@ func (r *request) happen() {
 		r.end()
 		return
 	}
-	s := &search{model: r.model, request: r, on: r.nodes[r.Node()], kind: r.kind, id: r.ID()}
-	if at, ok := r.DisconnectsAt(); ok {
-		r.after(max(0, at-r.now), action(s.disconnect))
-	}
-	if s.kind.cancelAfter > 0 {
-		r.after(s.kind.cancelAfter, action(s.cancel))
-	}
-	if s.kind.shared {
-		r.coroutine(s.admit)
+	var a attempt
+	if r.IsMulti() {
+		a = &multiSearch{request: r, size: r.Pending}
 	} else {
-		s.admit()
+		a = r.newSearch(r.kind, r.ID())
 	}
+	if at, ok := r.DisconnectsAt(); ok {
+		r.after(max(0, at-r.now), action(a.disconnect))
+	}
+	a.start()
+}
+
+// attempt is a search or a multi-search on its coordinator.
+type attempt interface {
+	start()
+	disconnect()
 }
 
 // answered is the end of an attempt on its node.
@@ -115,14 +130,16 @@ func (r *request) answered(response load.Response) {
 
 func (r *request) end() {
 	r.last = r.now
-	if r.kind.clients != nil {
-		load.CountEnd(r.kind.clients, &r.Request)
-	}
-	for _, t := range r.sender.tallies {
-		load.CountEnd(t, &r.Request)
-	}
-	if r.observer != nil {
-		r.observer(r.spec.Name, r.kind.groupName, &r.Request)
+	for s := range r.Request.Searches {
+		if r.kind.clients != nil {
+			load.CountEnd(r.kind.clients, s)
+		}
+		for _, t := range r.sender.tallies {
+			load.CountEnd(t, s)
+		}
+		if r.observer != nil {
+			r.observer(r.spec.Name, r.kind.groupName, s)
+		}
 	}
 	if s, at, ok := r.Successor(r.now); ok {
 		r.after(at-r.now, action(func() { r.send(s) }))

@@ -13,10 +13,11 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// search is one attempt of a request on its coordinator.
+// search is one attempt of a request on its coordinator, or an item of one.
 type search struct {
 	*model
 	*request
+	multi   *multiSearch // of which it is an item, or nil
 	on      *node
 	kind    *kind
 	id      string
@@ -35,6 +36,21 @@ type search struct {
 	unconfirmed  int  // cancelled calls that may still be in a pool
 	disconnected bool // the client has given up
 	over         bool
+}
+
+func (r *request) newSearch(k *kind, id string) *search {
+	return &search{model: r.model, request: r, on: r.nodes[r.Node()], kind: k, id: id}
+}
+
+func (s *search) start() {
+	if s.kind.cancelAfter > 0 {
+		s.after(s.kind.cancelAfter, action(s.cancel))
+	}
+	if s.kind.shared {
+		s.coroutine(s.admit)
+	} else {
+		s.admit()
+	}
 }
 
 // admit decides about a search that has just arrived.
@@ -262,7 +278,10 @@ func (s *search) end(status int, refused bool) {
 		c := s.calls
 		s.calls, c.previous, s.spare = c.previous, s.spare, c
 	}
-	if !s.disconnected {
-		s.request.answered(load.Response{Status: status, Throttled: refused, Partial: s.failed > 0})
+	switch response := (load.Response{Status: status, Throttled: refused, Partial: s.failed > 0}); {
+	case s.multi != nil:
+		s.multi.itemEnded(s, response)
+	case !s.disconnected:
+		s.request.answered(response)
 	}
 }

@@ -24,6 +24,9 @@ func TestCheckWork(t *testing.T) {
 		{"steps: [{at: 0s, every: 1ms, times: 1000000, search: a, searches: 1000}]", "about 1000000000 "},
 		{"load: {a: {burst: 1000000}}", "1000000 concurrent searches: the maximum is 50000"},
 		{"load: {a: {clients: 100000, for: 1ms}, b: {clients: 1, for: 1ms}}", "100001 concurrent clients"},
+		{"load: {a: {rate: 100/s, searches: 1000, for: 1h}}", "about 360000000 "},
+		{limited + "load: {a: {burst: 100, searches: 1000, group: g}}", "100000 concurrent searches: the maximum is 50000"},
+		{"load: {a: {clients: 101, searches: 1000, for: 1ms}}", "101000 concurrent searches (clients times searches)"},
 		{"steps: [{at: 8760h, search: a}]", "would last 8760h: the maximum is 744h"},
 		{"steps: [{at: 500h, search: a}, {after: a, at: 500h, search: b}]", "would last 1000h"},
 		{instant + limited + "load: {a: {clients: 2, via: d1, for: 1s, group: g}}", stands},
@@ -41,6 +44,7 @@ func TestCheckWork(t *testing.T) {
 		{instant + limited + "load: {a: {clients: 1, for: 1s, group: g}}", ""},
 		{instant + limited + "load: {a: {clients: 2, for: 1s, group: g, think: 1ms}}", ""},
 		{limited + "load: {a: {burst: 1000000, group: g}}", ""},
+		{limited + "load: {a: {clients: 1, searches: 30, for: 1h, takes: 1s, group: g}}", ""},
 		{"load: {a: {clients: 500, for: 24h, takes: 1s}}", ""},
 		{"load: {a: {rate: 5000/s, for: 1h}}", ""},
 	} {

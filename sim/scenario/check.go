@@ -261,6 +261,11 @@ func (c *checker) load() {
 		if l.User != "" && l.Users > 0 {
 			c.at(path+".users", "user and users are mutually exclusive: remove one")
 		}
+		if l.Trace != "" {
+			c.without(path, "each row of a trace is a single search: remove %s", "searches", "max_concurrent")
+		} else if l.Searches == 0 {
+			c.without(path, "%s applies only to a multi-search: set searches", "max_concurrent")
+		}
 		if l.Via.Word != ViaData && (l.Via.Word != ViaTrace || l.Trace == "") {
 			c.via(path+".via", &l.Via)
 		}

@@ -210,6 +210,10 @@ type Load struct {
 	Every Duration `yaml:"every"`
 	// Burst is the number of searches that arrive together, like the panels of one user's dashboard. Set every or rate to repeat it. At most 50000 of them may be admitted.
 	Burst int `yaml:"burst" jsonschema:"minimum=1,maximum=1000000"`
+	// Searches makes each request a multi-search with this many identical items. Each needs a permit and counts as a search, whose latency is that of the whole response. A retry resends only the items whose status it lists.
+	Searches int `yaml:"searches" jsonschema:"minimum=1,maximum=1000"`
+	// MaxConcurrent limits the concurrent searches within a multi-search. Default: 10 per data node.
+	MaxConcurrent int `yaml:"max_concurrent" jsonschema:"minimum=1,maximum=1000"`
 	// Clients is the number of closed-loop clients. Each waits for a response before sending its next search.
 	Clients int `yaml:"clients" jsonschema:"minimum=1,maximum=100000"`
 	// Think is how long a client waits between a response and its next search.

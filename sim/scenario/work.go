@@ -68,12 +68,15 @@ func (f *File) countRequests() (total float64, faults Faults) {
 	return total, faults
 }
 
-// requestsOf estimates the requests of a load. It is infinite if the clock could stand still.
+// items returns how many searches each request of a load has.
+func (l *Load) items() int { return max(1, l.Searches) }
+
+// requestsOf estimates the searches of a load. It is infinite if the clock could stand still.
 func (f *File) requestsOf(l *Load) float64 {
 	if l.Clients > 0 {
 		return f.closedLoopRequests(l)
 	}
-	requests := float64(max(1, l.Burst))
+	requests := float64(max(1, l.Burst) * l.items())
 	switch {
 	case l.Rate.Count > 0:
 		requests *= l.Rate.Count * float64(l.For) / float64(l.Rate.Per)
@@ -92,14 +95,15 @@ func (f *File) closedLoopRequests(l *Load) float64 {
 	c := &f.Cluster
 	turnaround := l.Think + c.Latency.Min + c.Latency.Max
 	service := f.typicalServiceTime(l)
-	served := float64(l.For) * min(float64(l.Clients)/float64(turnaround+service), float64(c.Workers*c.Data)/float64(service))
+	served := float64(l.For) * min(float64(l.Clients*l.items())/float64(turnaround+service), float64(c.Workers*c.Data)/float64(service))
 	if r := l.Retry; r != nil && slices.Contains(r.Statuses, 429) {
 		turnaround += r.Wait
 	}
 	if turnaround == 0 && f.mayFailAtOnce(l) {
 		return math.Inf(1)
 	}
-	excess := max(0, l.Clients-f.admitted(l, c.Managers+c.Data+c.Coordinators))
+	waiting := (f.admitted(l, c.Managers+c.Data+c.Coordinators) + l.items() - 1) / l.items() // clients with an admitted search
+	excess := max(0, l.Clients-waiting) * l.items()
 	return max(served, float64(excess)*float64(l.For)/float64(max(1, turnaround)))
 }
 
@@ -143,7 +147,7 @@ func (f *File) permits(l *Load, nodes int) int {
 // mayFailAtOnce reports whether a search of a load may be throttled or rejected, or find its node down.
 func (f *File) mayFailAtOnce(l *Load) bool {
 	competing := l.Clients == 0 || len(f.Load) > 1 || slices.ContainsFunc(f.Steps, func(s Step) bool { return s.Search != nil })
-	return l.Clients > min(f.permits(l, 1), f.Cluster.Workers+f.Cluster.Queue) ||
+	return l.Clients*l.items() > min(f.permits(l, 1), f.Cluster.Workers+f.Cluster.Queue) ||
 		competing && f.permits(l, 1) < math.MaxInt ||
 		slices.ContainsFunc(f.Steps, func(s Step) bool {
 			return s.Crash != nil || s.Leave != nil || s.DeleteIndex != nil || s.PutGroup != nil && s.PutGroup.NodeLimit > 0
@@ -156,12 +160,16 @@ func (f *File) checkConcurrency() Faults {
 	for i := range f.Load {
 		l := &f.Load[i]
 		bursts[l.From] += f.concurrentBurst(l)
-		clients[l.From] += l.Clients
+		clients[l.From] += l.Clients * l.items()
 		switch {
 		case bursts[l.From] > maxBurst:
 			return Faults{f.Fault("load."+l.Name, "bursts would start %d concurrent searches: the maximum is %d", bursts[l.From], maxBurst)}
 		case clients[l.From] > maxClients:
-			return Faults{f.Fault("load."+l.Name, "loads would run %d concurrent clients: the maximum is %d", clients[l.From], maxClients)}
+			what := "clients"
+			if l.Searches > 0 {
+				what = "searches (clients times searches)"
+			}
+			return Faults{f.Fault("load."+l.Name, "loads would run %d concurrent %s: the maximum is %d", clients[l.From], what, maxClients)}
 		}
 	}
 	return nil
@@ -169,10 +177,10 @@ func (f *File) checkConcurrency() Faults {
 
 // concurrentBurst returns how many searches of a burst stay in flight.
 func (f *File) concurrentBurst(l *Load) int {
-	if l.Burst > 1 && l.Retry == nil { // a throttled search holds no memory
+	if l.Burst > 1 && l.Retry == nil && l.Searches == 0 { // a throttled search holds no memory
 		return min(l.Burst, f.permits(l, len(f.NodeNames())))
 	}
-	return l.Burst
+	return max(l.Burst*l.items(), l.Searches)
 }
 
 // checkAmplification bounds the shard searches and the retries of each load.

@@ -10,6 +10,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
+	"github.com/wlmsim/wlmsim/internal/dispatch"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/load"
@@ -73,12 +74,16 @@ func (f *front) Groups(ctx context.Context) ([]*cluster.Group, error) {
 // Search implements [rest.Searcher]. It gives the search a name that no other search in
 // progress has.
 func (f *front) Search(ctx context.Context, r coordinator.Request) (*coordinator.Response, error) {
-	if player.Recorded(ctx) {
+	item := dispatch.TurnOf(ctx)
+	if player.Recorded(ctx) && item == nil {
 		return f.search.Search(ctx, r)
 	}
 	w, node := f.incarnation.m.w, f.incarnation.m.name
 	player.CountItem(ctx)
 	tally := &w.Tally
+	if player.Recorded(ctx) { // an item of a load's multi-search, which its client counts
+		r.ID, tally = load.ItemID(r.ID, item.Number), &load.Tally{}
+	}
 	if r.Alias != "" { // a leg of a search that its own cluster counts
 		r.ID, tally = r.ID+"@"+r.Alias, &load.Tally{}
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/wlmsim/wlmsim/coordinator/rest"
 	"github.com/wlmsim/wlmsim/sim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/internal/player"
-	"github.com/wlmsim/wlmsim/wlm"
 )
 
 // socketClients carries the requests of a live run over HTTP. It has both ends of each,
@@ -144,8 +143,5 @@ func (n socketNode) Do(ctx context.Context, message load.Message) load.Reply {
 func (n socketNode) Search(ctx context.Context, r *load.Request, groupID string) load.Response {
 	n.travel()
 	defer n.travel()
-	message := r.Encode(groupID)
-	principal, _ := wlm.PrincipalFrom(ctx) // its names may be marked
-	message.ID, message.User, message.Roles = r.ID(), principal.User, principal.Roles
-	return n.w.live.clients.send(player.WithRecorded(ctx), n.member, message, n.arrive).Response()
+	return n.w.live.clients.send(player.WithRecorded(ctx), n.member, r.EncodeAs(ctx, groupID), n.arrive).Response()
 }

@@ -40,6 +40,9 @@ func (m *member) State() *cluster.State {
 
 // Search implements [player.Node].
 func (m *member) Search(ctx context.Context, r *load.Request, groupID string) load.Response {
+	if r.IsMulti() { // the HTTP handler runs its items
+		return m.Do(player.WithRecorded(ctx), r.EncodeAs(ctx, groupID)).Response()
+	}
 	l := m.current.Load()
 	if l == nil {
 		return load.Response{}

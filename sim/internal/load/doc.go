@@ -9,5 +9,5 @@
 //	runner.Wait()
 //	fmt.Println(runner.Tally.Searches().Served)
 //
-// Every search is counted once, by what its client saw.
+// Every search, including each item of a multi-search, is counted once, by what its client saw.
 package load

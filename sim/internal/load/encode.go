@@ -2,6 +2,7 @@ package load
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -15,6 +16,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/wlm"
 )
 
 type object = map[string]any
@@ -90,7 +92,17 @@ func encodeMultiSearch(s *scenario.Search) Message {
 	if s.MinimizeRoundTrips != nil {
 		header["ccs_minimize_roundtrips"] = *s.MinimizeRoundTrips
 	}
-	m.Body = strings.Repeat(JSON(header)+"\n"+JSON(searchBody(s.Takes))+"\n", s.Searches)
+	if s.AllowPartial != nil {
+		header["allow_partial_search_results"] = *s.AllowPartial
+	}
+	body := searchBody(s.Takes)
+	if *s.Size != scenario.DefaultSize {
+		body["size"] = *s.Size
+	}
+	if s.Timeout > 0 {
+		body["timeout"] = TimeValue(time.Duration(s.Timeout))
+	}
+	m.Body = strings.Repeat(JSON(header)+"\n"+JSON(body)+"\n", s.Searches)
 	return m
 }
 
@@ -101,6 +113,9 @@ func (r *Request) Encode(groupID string) Message {
 	if r.ServiceTime >= 0 {
 		s.Takes = &scenario.ServiceTime{Fixed: scenario.Duration(r.ServiceTime)}
 	}
+	if r.IsMulti() {
+		s.Searches, s.MaxConcurrent = r.Pending, spec.MaxConcurrent
+	}
 	m := EncodeSearch(s, "")
 	m.Body = cmp.Or(m.Body, "{}")
 	if r.SlowestShard > 0 {
@@ -110,7 +125,16 @@ func (r *Request) Encode(groupID string) Message {
 	return m
 }
 
-// Decoded returns the current attempt as a coordinator gets it. Simulated loads skip HTTP.
+// EncodeAs is [Request.Encode] with the attempt's ID and the principal of ctx, whose names may be marked.
+func (r *Request) EncodeAs(ctx context.Context, groupID string) Message {
+	m := r.Encode(groupID)
+	principal, _ := wlm.PrincipalFrom(ctx)
+	m.ID, m.User, m.Roles = r.ID(), principal.User, principal.Roles
+	return m
+}
+
+// Decoded returns the current attempt, or one of its items, as a coordinator gets it. Simulated
+// loads skip HTTP, except for multi-searches.
 func (r *Request) Decoded(groupID string) coordinator.Request {
 	spec := r.plan.spec
 	return coordinator.Request{

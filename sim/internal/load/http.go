@@ -54,15 +54,28 @@ type Reply struct {
 	Unreachable bool // the connection was refused
 }
 
-// Response reads the reply to a search.
+// replyBody is what a client reads of the response to a search, a multi-search or an item.
+type replyBody struct {
+	Status    int
+	Error     struct{ Type, Reason string }
+	Shards    struct{ Failed int }  `json:"_shards"`
+	Clusters  struct{ Skipped int } `json:"_clusters"`
+	Responses []replyBody
+}
+
+// Response reads the reply to a search or a multi-search.
 func (r Reply) Response() Response {
-	var body struct {
-		Error  struct{ Type, Reason string }
-		Shards struct{ Failed int } `json:"_shards"`
-	}
+	var body replyBody
 	_ = json.Unmarshal(r.Body, &body, json.MatchCaseInsensitiveNames(true)) // for any other body the status decides
-	response := ResponseOf(r.Status, body.Error.Type, body.Error.Reason)
-	response.Partial = body.Shards.Failed > 0
+	return body.response(r.Status)
+}
+
+func (b *replyBody) response(status int) Response {
+	response := ResponseOf(status, b.Error.Type, b.Error.Reason)
+	response.Partial = b.Shards.Failed+b.Clusters.Skipped > 0
+	for _, item := range b.Responses {
+		response.Items = append(response.Items, item.response(item.Status))
+	}
 	return response
 }
 

@@ -58,7 +58,7 @@ func NewPlan(f *scenario.File, spec *scenario.Load, seed uint64) *Plan {
 		p.next = p.arrivals()
 	}
 	if p.latency.Min == p.latency.Max {
-		p.spacing = dispatch.Tick
+		p.spacing = dispatch.Tick * time.Duration(max(1, spec.Searches))
 		p.position = slices.IndexFunc(f.Load, func(l scenario.Load) bool { return l.Name == spec.Name })
 	}
 	return p

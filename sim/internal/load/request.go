@@ -6,10 +6,11 @@ import (
 	"time"
 )
 
-// Request is one search as its client sees it, over all attempts. Its times count from
-// time 0 of the file.
+// Request is one search or multi-search as its client sees it, over all attempts. Its times
+// count from time 0 of the file.
 type Request struct {
 	Planned
+	Pending    int           // searches in the next attempt: 1, or the items that have not ended
 	Attempts   int           // so far
 	Retried429 int           // attempts that got a 429, after which the client backed off
 	Arrives    time.Duration // when the next attempt reaches its node
@@ -20,6 +21,8 @@ type Request struct {
 	sent time.Duration
 	back time.Duration // how long the response to the attempt travels
 	down int           // attempts that got no response
+
+	items []Request // of a multi-search, that have ended
 }
 
 // Response is how an attempt ended on its node.
@@ -29,13 +32,15 @@ type Response struct {
 	Contended    bool // rejected by a resource limit
 	Partial      bool // some shards failed
 	Disconnected bool // the client had left
+
+	Items []Response // of a multi-search with status 200
 }
 
 // Request returns the request for a search that is sent at a time.
 func (p *Plan) Request(s Planned, sent time.Duration) Request {
 	sent += p.lateness(s.Number)
 	_, there, back := p.Trip(s.Number, 1)
-	return Request{Planned: s, Arrives: sent + there, plan: p, sent: sent, back: back}
+	return Request{Planned: s, Pending: max(1, p.spec.Searches), Arrives: sent + there, plan: p, sent: sent, back: back}
 }
 
 // BeginAttempt counts an attempt that arrives now. It returns false, and ends the request,
@@ -53,21 +58,74 @@ func (r *Request) BeginAttempt(now time.Duration) bool {
 // retries, and otherwise Outcome.
 func (r *Request) EndAttempt(now time.Duration, response Response) (retry bool) {
 	response.Disconnected = response.Disconnected || r.TooLate(now)
-	if !response.Disconnected && r.plan.Again(response.Status, r.Attempts) {
-		wait, there, back := r.plan.Trip(r.Number, r.Attempts+1)
-		r.Arrives = now + r.back + wait + there
-		r.back = back
-		switch response.Status {
-		case http.StatusTooManyRequests:
-			r.Retried429++
-		case 0:
-			r.down++
+	took := now + r.back - r.sent
+	switch {
+	case !r.IsMulti() || response.Disconnected || response.Status != http.StatusOK:
+		retry = r.retries(response, r.Pending)
+	case len(response.Items) != r.Pending:
+		response.Status = http.StatusBadGateway // not the response to this request
+	default:
+		for _, item := range response.Items {
+			if !r.retries(item, 1) {
+				r.endItem(item.Outcome(), took)
+			}
 		}
-		return true
+		retry = r.Pending > 0
 	}
-	r.Outcome, r.Took = response.Outcome(), now+r.back-r.sent
-	return false
+	if !retry {
+		r.Outcome, r.Took = response.Outcome(), took
+		return false
+	}
+	wait, there, back := r.plan.Trip(r.Number, r.Attempts+1)
+	r.Arrives = now + r.back + wait + there
+	r.back = back
+	return true
 }
+
+// retries reports whether the client resends searches that got a response, and if so counts them.
+func (r *Request) retries(response Response, searches int) bool {
+	if response.Disconnected || !r.plan.Again(response.Status, r.Attempts) {
+		return false
+	}
+	switch response.Status {
+	case http.StatusTooManyRequests:
+		r.Retried429 += searches
+	case 0:
+		r.down++
+	}
+	return true
+}
+
+// endItem ends one item of a multi-search. It takes along the 429s so far, so that each counts once.
+func (r *Request) endItem(o Outcome, took time.Duration) {
+	item := *r
+	item.Outcome, item.Took = o, took
+	r.items = append(r.items, item)
+	r.Pending--
+	r.Retried429 = 0
+}
+
+// Searches yields the searches of a request that has ended: itself, or each of its items.
+func (r *Request) Searches(yield func(*Request) bool) {
+	if !r.IsMulti() {
+		yield(r)
+		return
+	}
+	for r.Pending > 0 { // they have no response of their own
+		r.endItem(r.Outcome, r.Took)
+	}
+	for i := range r.items {
+		if !yield(&r.items[i]) {
+			return
+		}
+	}
+}
+
+// IsMulti reports whether the request is a multi-search.
+func (r *Request) IsMulti() bool { return r.plan.spec.Searches > 0 }
+
+// ItemID returns the name of an item, counted from 0, of the attempt with an ID.
+func ItemID(id string, item int) string { return id + "#" + strconv.Itoa(item+1) }
 
 // Node returns the node of the current attempt. A pinned client leaves a node only if it is down.
 func (r *Request) Node() string {

@@ -101,10 +101,13 @@ func (l *round) readyAt(at time.Duration) bool {
 	return l.ctx.Err() == nil && (!l.RealTime || l.sleepUntil(at))
 }
 
-// send counts a search and returns its request.
+// send returns a new request, and counts its searches.
 func (l *round) send(s Planned, at time.Duration) Request {
-	l.Tally.Send()
-	return l.plan.Request(s, at)
+	r := l.plan.Request(s, at)
+	for range r.Pending {
+		l.Tally.Send()
+	}
+	return r
 }
 
 // runOpen hands each request to a goroutine when it arrives. It never waits for one, so no
@@ -199,7 +202,9 @@ func (l *round) complete(r *Request) {
 			break
 		}
 	}
-	CountEnd(&l.Tally, r)
+	for s := range r.Searches {
+		CountEnd(&l.Tally, s)
+	}
 }
 
 // attempt sends a request once. A client that gives up does not wait for the node, where the

@@ -94,7 +94,7 @@ func (t *Tally) Add(o Outcome, attempts int, took time.Duration) {
 	}
 }
 
-// CountEnd counts the end of a load's request. It is no method, because package world exports Tally.
+// CountEnd counts the end of a load's search. It is no method, because package world exports Tally.
 func CountEnd(t *Tally, r *Request) {
 	t.Add(r.Outcome, r.Attempts, r.Took)
 	t.mu.Lock()

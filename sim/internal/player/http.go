@@ -15,7 +15,6 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
-	"github.com/wlmsim/wlmsim/wlm"
 )
 
 // HTTP is the backend for nodes on sockets, wlmsim's or OpenSearch's. Its only fault is a hold
@@ -192,8 +191,5 @@ func (n httpNode) Do(ctx context.Context, m load.Message) load.Reply {
 }
 
 func (n httpNode) Search(ctx context.Context, r *load.Request, groupID string) load.Response {
-	m := r.Encode(groupID)
-	principal, _ := wlm.PrincipalFrom(ctx) // its names may be marked
-	m.ID, m.User, m.Roles = r.ID(), principal.User, principal.Roles
-	return n.Do(ctx, m).Response()
+	return n.Do(ctx, r.EncodeAs(ctx, groupID)).Response()
 }

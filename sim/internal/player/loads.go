@@ -47,7 +47,7 @@ func (p *Player) newSender(nodes map[string]Node, user string, roles []string) l
 	owner := p.Principals.Hash(principal)
 	attempt := func(ctx context.Context, r *load.Request) load.Response {
 		node := r.Node()
-		if p.config.Record == nil {
+		if p.config.Record == nil || r.IsMulti() { // the node's front records each item
 			return nodes[node].Search(ctx, r, p.IDs.Group(r.Group))
 		}
 		id := r.ID()
