@@ -39,7 +39,7 @@ meets it. A goal on latency, rejections or other harm limits the other groups in
 largest limit that meets it. With --set, size compares the given comma-separated values. Each
 combination gets a row with the percentage throttled, the latency and the most throttled user; an
 extra row shows the result without a limit. The recommendation is checked against the whole trace
-and with one node down. If users or durations are assumed, size also reports a range.
+and with one node down. Assumed values or a distorted log give a range or a lower bound.
 
 A goal consists of a load, group or user, a metric and a bound. Write user:NAME if a load or group
 has the user's name, and end the goal with "except USER,..." to leave users out. The metrics
