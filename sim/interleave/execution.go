@@ -115,6 +115,7 @@ func (x *execution) settle() {
 	synctest.Wait()
 	for r := hooks.WlmsimAdopt(); r != nil; r = hooks.WlmsimAdopt() {
 		t := &thread{record: r, name: choice{goroutineKind, x.born}, order: x.born}
+		t.Skip = &x.sites.skip
 		if x.born == 0 {
 			t.name = theBody
 		}
@@ -235,6 +236,7 @@ func (x *execution) run(s step) {
 	for more := true; more; more = t.Ready && x.continues(t) {
 		x.watchdog.note(progress{x.result.schedules, len(x.steps), t.ID, x.taken})
 		x.locks.apply(t, x.sites)
+		t.Skip.All = x.setups > 0
 		hooks.WlmsimResume(t.record)
 		x.settle()
 	}
@@ -281,6 +283,9 @@ func (x *execution) atPoint(t *thread) bool {
 		return slices.ContainsFunc(x.threads, func(other *thread) bool { return other.Ready && other.Lock == t.Lock && tries(other) })
 	}
 	at := x.sites.of(t.record)
+	if !at.point && t.Op == opOther {
+		t.Skip.Hashes[t.Hash>>52] = t.Hash
+	}
 	if !at.point || at.continues(t.call) {
 		return false
 	}

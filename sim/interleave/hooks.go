@@ -15,12 +15,22 @@ type record = struct {
 	N            int            // the number of ready cases of a select, and then the controller's reply
 	Value        any            // the request, panic value or fatal error
 	Stack        stack
+	Hash         uint64 // of the stack of an opOther
+	Skip         *skip
+}
+
+// skip lists the opOther operations that the runtime need not report, because they are no
+// preemption points. In a node that is two thirds of all operations.
+type skip = struct {
+	All    bool         // during Setup
+	Hashes [4096]uint64 // a cache of stacks, indexed by the top bits of their hashes
 }
 
 type stack = [24]uintptr
 
-// The values of Op. The controller need not understand any other operation.
+// The values of Op.
 const (
+	opOther    = '.' // the controller need not understand it
 	opLock     = 'L'
 	opTryLock  = 'T'
 	opUnlock   = 'U'

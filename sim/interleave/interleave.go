@@ -16,7 +16,8 @@ type Options struct {
 	Schedules int
 	// Packages are the import paths of the code to explore; "path/..." includes the packages below
 	// path. A call into any other package is at most one step until it blocks.
-	// nil: everything but the standard library.
+	// nil: everything but the standard library and, of a simtest.Node, what surrounds its throttle,
+	// applier and coordinator.
 	Packages []string
 	// EarlyTimers lets the clock move although goroutines can run, so that a deadline, an
 	// AfterFunc or a timer that a goroutine waits for can expire at any step. A sleep then no longer

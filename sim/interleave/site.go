@@ -32,6 +32,7 @@ func (s *site) continues(first *site) bool {
 type sites struct {
 	packages []string
 	known    map[stack]*site
+	skip     skip
 	sawPoint bool
 }
 
@@ -39,7 +40,10 @@ func newSites(packages []string) *sites {
 	return &sites{packages: packages, known: map[stack]*site{}}
 }
 
-const ownPackage = "github.com/wlmsim/wlmsim/sim/interleave"
+const (
+	ownPackage     = "github.com/wlmsim/wlmsim/sim/interleave"
+	simtestPackage = "github.com/wlmsim/wlmsim/sim/simtest"
+)
 
 var (
 	// standard matches the packages of the standard library. A module's path need not have a dot.
@@ -48,6 +52,11 @@ var (
 		`slices|sort|strconv|strings|sync|syscall|testing|text|time|unicode|unique|uuid|vendor|weak)(/|$)`)
 	// library matches the packages whose callers are of interest, rather than they themselves.
 	library = regexp.MustCompile(`^(github\.com/stretchr/testify|github\.com/wlmsim/wlmsim/internal/preempt)(/|$)`)
+	// harness matches what surrounds the throttle, the applier and the coordinator in a simtest.Node.
+	// Preemptions there would multiply the schedules without reordering a limiter's or listener's steps.
+	harness = regexp.MustCompile(`^github\.com/wlmsim/wlmsim/(cluster(/\w+)?|datanode|coordinator/\w+|internal/(breaker|dispatch)|` +
+		`sim/(check|history|node|node/internal/\w+|scenario|simtest|world|internal/(load|player)))$|` +
+		`^github\.com/(go-json-experiment/json|goccy/go-yaml|expr-lang/expr|anishathalye/porcupine)(/|$)`)
 	// primitive matches the functions whose operations are preemption points. Those in the rest of
 	// the standard library depend on pools and caches, and would not repeat.
 	primitive = regexp.MustCompile(`^(runtime|sync|sync/atomic|context)\.|^time\.\(\*Ti(m|ck)er\)\.|^io\.\(\*Pipe`)
@@ -61,7 +70,7 @@ func explored(patterns []string, pkg string) bool {
 		return false
 	}
 	if len(patterns) == 0 {
-		return !library.MatchString(pkg)
+		return !library.MatchString(pkg) && !harness.MatchString(pkg)
 	}
 	pkg = strings.TrimSuffix(pkg, "_test")
 	return slices.ContainsFunc(patterns, func(pattern string) bool {
@@ -94,6 +103,9 @@ func (s *sites) resolve(pcs stack) *site {
 			isPrimitive = primitive.MatchString(callee) && !commutes.MatchString(callee)
 		}
 		if explored(s.packages, pkg) {
+			if from := packageOf(callee); len(s.packages) == 0 && harness.MatchString(from) && from != simtestPackage {
+				isPrimitive = false // only the test's own calls into the harness are points
+			}
 			return &site{line: lineOf(f), callee: callee, point: isPrimitive, pc: f.PC, below: below}
 		}
 		callee = f.Function
