@@ -2,31 +2,67 @@
 // simulator's own, the network is in memory, and ten minutes of retries and back-off
 // take about a second.
 //
-// Start with [Run], or with [Explore] to test all orders of a race:
+// Start with [Run]. Its scenario has the format of `wlmsim schema`:
 //
-//	func TestBacksOff(t *testing.T) {
-//		simtest.Run(t, simtest.Options{Scenario: `
-//	cluster: {managers: 3, data: 2}
-//	groups: {analytics: {node_limit: 5, by: username}}
-//	`}, func(c *simtest.Cluster) {
-//			client := &http.Client{Transport: c.Transport()}
-//			response, err := client.Get(c.URL("d1") + "/_wlm/workload_group")
-//			...
+//	func TestSecondSearchIsThrottled(t *testing.T) {
+//		options := simtest.Options{Scenario: "groups: {reports: {node_limit: 1}}"}
+//		simtest.Run(t, options, func(c *simtest.Cluster) {
+//			first := c.Search(simtest.Search{Group: "reports", Takes: time.Minute})
+//			second := c.Search(simtest.Search{Group: "reports"})
+//			if a, b := first.Wait(), second.Wait(); a.Status != 200 || b.Status != 429 {
+//				t.Errorf("statuses %d and %d, want 200 and 429", a.Status, b.Status)
+//			}
 //		})
 //	}
 //
-// The function runs on a simulated clock (package sim/bubble): time.Sleep(time.Hour)
-// returns at once, an hour later. The program under test has to accept an
-// http.RoundTripper or a dial function, since sockets do not work there.
+// [Cluster.Ask] sends any other request, such as "put_group: late, node_limit: 1, id: put",
+// and [Cluster.Begin] starts a fault, such as "crash: d1, for: 5s". `wlmsim steps` lists them.
 //
-// For a program that needs sockets, [Live] starts a cluster on loopback, in real time.
+// The function runs on a simulated clock (package sim/bubble): time.Sleep(time.Hour)
+// returns at once, an hour later. Sockets do not work there, so give a client under test
+// c.Transport() and c.URL("d1"), or use [Live], which starts a cluster on loopback.
 //
 // Goroutines that the function starts must end with it. Use [Cluster.Context] instead
 // of the test's context, and share no channels or timers with code outside. If a
 // goroutine waits for a sync.Mutex while its holder sleeps, the simulated clock stops,
 // and only the timeout of go test ends the test.
 //
-// Invariants:
+// # Your limiter or listener
+//
+// A [Plugin] puts your code into each node. A limiter has one method, which may wait until
+// ctx ends. Its bucket is a comparable struct of Group (an ID), By and Principal. A listener
+// is a function that gets the previous and the next cluster state:
+//
+//	func (l *myLimiter) Acquire(ctx context.Context, bucket wlm.Bucket, limit int) (release func(), ok bool)
+//	func (l *myLimiter) clusterChanged(prev, next *cluster.State) error
+//
+// Run accepts a plugin. To try many schedules of its goroutines and the node's, start a
+// single [Node] in the body of interleave.Test instead:
+//
+//	func TestMyLimiter(t *testing.T) {
+//		options := simtest.Options{
+//			Scenario: "groups: {reports: {node_limit: 1}}",
+//			Plugin: func(ctx context.Context, node string) simtest.Plugin {
+//				l := newMyLimiter()
+//				return simtest.Plugin{Limiter: l, Listeners: []applier.Listener{{Name: "mine", Change: l.clusterChanged}}}
+//			},
+//		}
+//		interleave.Test(t, interleave.Options{}, func(t testing.TB) {
+//			node := simtest.Node(t, options)
+//			first := node.Search(simtest.Search{Group: "reports", Takes: time.Second})
+//			second := node.Search(simtest.Search{Group: "reports"})
+//			second.Cancel()
+//			first.Wait()
+//		})
+//	}
+//
+// Run it with go test -overlay "$(wlmsim overlay)". It fails if the limiter admits too many
+// searches, loses a permit, deadlocks or panics. The imports are wlm, applier, cluster and
+// sim/interleave of this module. The directory _examples has two complete tests.
+//
+// [Explore] needs no overlay, but its actors are those of a scenario, and it has no plugin.
+//
+// # Invariants
 //
 //  1. Run returns after the function has returned, all faults have ended and the
 //     cluster has settled. Nothing of the cluster is left.
@@ -41,4 +77,5 @@
 //     first from then on and removed when it no longer fails.
 //  7. Groups, Users, Steps, Scenarios and Explorations generate valid scenarios that
 //     pass.
+//  8. Node checks the invariants of Run at the end of each schedule.
 package simtest

@@ -15,6 +15,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/explore"
+	"github.com/wlmsim/wlmsim/sim/internal/gotest"
 	reports "github.com/wlmsim/wlmsim/sim/report"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -126,7 +127,7 @@ func (o *Exploration) explore(t TB) (r *result.Result, text string, err error) {
 	if i := slices.IndexFunc(r.Checks, func(c result.Check) bool { return c.Verdict == r.Verdict && c.Schedule != "" }); i >= 0 {
 		text += ScheduleVariable + "='" + r.Checks[i].Schedule + "' "
 	}
-	text += "go test -count=1 -run " + pattern(t.Name()) + " " + tested()
+	text += "go test -count=1 -run " + gotest.Pattern(t.Name()) + " " + gotest.Package()
 	if !alone && r.Verdict == check.Failed {
 		text += file.keep(f, r, cmp.Or(o.Shrink, DefaultShrink))
 	}

@@ -6,15 +6,14 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"regexp"
 	"runtime"
-	"runtime/debug"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/bubble"
 	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/gotest"
 	"github.com/wlmsim/wlmsim/sim/node"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -232,25 +231,6 @@ func report(r *result.Result) string {
 
 // repeat returns the seed and the commands that repeat a test with it.
 func repeat(test string, seed uint64) string {
-	again := fmt.Sprintf("%s=%d go test -count=1 -run %s", SeedVariable, seed, pattern(test))
-	return fmt.Sprintf("\tseed %d; replay: %s %s\n\texact replay: %s -tags exact -overlay \"$(wlmsim overlay)\" %s", seed, again, tested(), again, tested())
-}
-
-// pattern returns the -run pattern of go test for one test, quoted for a shell.
-func pattern(test string) string {
-	parts := strings.Split(test, "/")
-	for i, part := range parts {
-		parts[i] = "^" + regexp.QuoteMeta(part) + "$"
-	}
-	return "'" + strings.ReplaceAll(strings.Join(parts, "/"), "'", `'\''`) + "'"
-}
-
-// tested returns the import path of the package under test.
-func tested() string {
-	if info, ok := debug.ReadBuildInfo(); ok {
-		if path, ok := strings.CutSuffix(info.Path, ".test"); ok {
-			return path
-		}
-	}
-	return "."
+	again := fmt.Sprintf("%s=%d go test -count=1 -run %s", SeedVariable, seed, gotest.Pattern(test))
+	return fmt.Sprintf("\tseed %d; replay: %s %s\n\texact replay: %s -tags exact -overlay \"$(wlmsim overlay)\" %s", seed, again, gotest.Package(), again, gotest.Package())
 }

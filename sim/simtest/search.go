@@ -43,6 +43,9 @@ func (c *Cluster) Search(s Search) *PendingSearch {
 		c.check(errors.New("the ID " + s.ID + " is already in use"))
 	}
 	search := scenario.Search{Named: scenario.Named{ID: s.ID, Via: s.Via}, Group: s.Group, User: s.User, Index: s.Index}
+	if c.explored {
+		search.Size = new(int) // a Response has no hits, and encoding them slows each schedule
+	}
 	if s.Takes != 0 {
 		search.Takes = &scenario.ServiceTime{Fixed: scenario.Duration(s.Takes)}
 	}

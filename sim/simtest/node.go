@@ -1,0 +1,85 @@
+package simtest
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/interleave"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/sim/world"
+)
+
+// SingleNode is the node that [Node] has started. Any goroutine of the test may use it.
+type SingleNode struct{ c *Cluster }
+
+// Node starts node m1 in the body of interleave.Test, without raft, gossip or a network. t must
+// be the body's. Start-up is not explored. When the body has returned and all requests have a
+// response, the invariants are checked and the node stops.
+//
+// Of a scenario, the node has the settings, users, groups, rules and indices. A search takes no
+// time unless it sets Takes. Time passes when all goroutines are blocked, so such a search holds
+// its permit until the others have got as far as they can.
+func Node(t testing.TB, o Options) *SingleNode {
+	t.Helper()
+	switch t.(type) {
+	case *testing.T, *testing.B, *testing.F:
+		t.Fatal("simtest: Node needs the t of a body of interleave.Test; elsewhere, use Run")
+	}
+	var alone *world.Alone
+	var err error
+	interleave.Setup(func() { alone, err = o.startAlone(t) })
+	if err != nil {
+		t.Fatalf("simtest: %v", err)
+	}
+	t.Cleanup(func() {
+		t.Helper()
+		if !t.Failed() {
+			alone.AwaitRequests()
+		}
+		interleave.Setup(func() { o.finishAlone(t, alone) })
+	})
+	return &SingleNode{&Cluster{Cluster: alone.Cluster, t: t, explored: true}}
+}
+
+func (o *Options) startAlone(t TB) (*world.Alone, error) {
+	file, wo, err := o.prepare()
+	if err != nil {
+		return nil, err
+	}
+	if o.Limit != 0 {
+		return nil, errors.New("field Limit is for Run: leave it out for Node")
+	}
+	warnOfFile(t, o.FailOnWarning, file)
+	return world.StartAlone(file, wo)
+}
+
+func (o *Options) finishAlone(t testing.TB, alone *world.Alone) {
+	t.Helper()
+	if !t.Failed() {
+		r := alone.Judge()
+		warnOfResult(t, o.FailOnWarning, r)
+		if r.Verdict != check.Passed {
+			t.Errorf("%s", report(r))
+		}
+	}
+	if err := alone.Close(); err != nil {
+		t.Errorf("simtest: stop the node: %v", err)
+	}
+}
+
+// Search sends a search and does not wait for the response.
+func (n *SingleNode) Search(s Search) *PendingSearch { return n.c.Search(s) }
+
+// Ask sends a request, written as a step of a scenario with an id, such as
+//
+//	put_group: late, node_limit: 1, id: put
+//
+// and returns the response. `wlmsim steps` lists the requests.
+func (n *SingleNode) Ask(request string) scenario.Answer { return n.c.Ask(request) }
+
+// Stats returns the counters of the group with this name. Counters that do not exist read as 0.
+func (n *SingleNode) Stats(group string) scenario.Stats { return n.c.Stats("m1", group) }
+
+// Permits returns the permits of the group with this name.
+func (n *SingleNode) Permits(group string) scenario.Permits { return n.c.Permits("m1", group) }
