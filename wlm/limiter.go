@@ -31,11 +31,13 @@ type Bucket struct {
 // after its grant and drops it before its release, so it never counts more than the limiter has granted.
 func (t *Throttle) acquireFromLimiter(ctx context.Context, a *attempt, p *Permit) bool {
 	release, ok := t.Limiter.Acquire(ctx, Bucket{a.key.group, a.key.by, a.key.principal}, a.nodeLimit)
+	if ok && release != nil {
+		p.releaseInLimiter = &release
+	}
 	l := &t.permits
 	l.mu.Lock()
 	b := l.bucketLocked(a.key)
 	if ok {
-		p.releaseInLimiter = release
 		l.grantLocked(b, a, p)
 	}
 	a.held = b.held
