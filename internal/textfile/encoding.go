@@ -13,23 +13,26 @@ const HeadBytes = 64 << 10
 
 // NewReader converts UTF-16 to UTF-8, drops a byte order mark, and converts line endings that
 // are a lone CR to LF. Invalid UTF-8 passes through.
-func NewReader(r io.Reader) *bufio.Reader {
-	in := bufio.NewReaderSize(r, HeadBytes)
+func NewReader(r io.Reader) *bufio.Reader { return newReader(r, HeadBytes) }
+
+func newReader(r io.Reader, headBytes int) *bufio.Reader {
+	in := bufio.NewReaderSize(r, headBytes)
 	head, _ := in.Peek(4) // the next read repeats an error
 	if order, ok := utf16Order(head); ok {
-		in = bufio.NewReaderSize(unicode.UTF16(order, unicode.UseBOM).NewDecoder().Reader(in), HeadBytes)
+		in = bufio.NewReaderSize(unicode.UTF16(order, unicode.UseBOM).NewDecoder().Reader(in), headBytes)
 	} else if bytes.HasPrefix(head, []byte("\uFEFF")) {
 		_, _ = in.Discard(len("\uFEFF"))
 	}
-	if head, _ = in.Peek(HeadBytes); bytes.Contains(head, []byte("\r")) && !bytes.Contains(head, []byte("\n")) {
-		return bufio.NewReaderSize(carriageReturns{in}, HeadBytes)
+	if head, _ = in.Peek(headBytes); bytes.Contains(head, []byte("\r")) && !bytes.Contains(head, []byte("\n")) {
+		return bufio.NewReaderSize(carriageReturns{in}, headBytes)
 	}
 	return in
 }
 
 // Decode is [NewReader] for a whole file. It also converts CRLF to LF.
 func Decode(text []byte) []byte {
-	decoded, _ := io.ReadAll(NewReader(bytes.NewReader(text))) // the decoder replaces what is invalid
+	head := min(HeadBytes, 2*len(text))                              // a short text needs no more, even after UTF-16 is converted
+	decoded, _ := io.ReadAll(newReader(bytes.NewReader(text), head)) // the decoder replaces what is invalid
 	return bytes.ReplaceAll(decoded, []byte("\r\n"), []byte("\n"))
 }
 

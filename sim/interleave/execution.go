@@ -58,8 +58,9 @@ type execution struct {
 }
 
 func (e *explorer) execute(s strategy) (x *execution) {
-	x = &execution{explorer: e, strategy: s, locks: locks{}, races: dataRaces()}
+	x = &execution{explorer: e, strategy: s, locks: locks{}, races: dataRaces(), steps: make([]step, 0, e.lastSteps*5/4)}
 	defer func() {
+		e.lastSteps = len(x.steps)
 		if x.failure != nil {
 			_ = recover() // the bubble objects to the goroutines that the failure left behind
 			x.failure.log = x.log

@@ -20,6 +20,8 @@ type explorer struct {
 	watchdog watchdog
 	result   result
 
+	lastSteps int // of the last schedule, to allocate those of the next at once
+
 	failedBefore bool // the test had already failed
 }
 
