@@ -79,10 +79,11 @@ type pool struct {
 func (p *pool) serve(ctx context.Context, j *job, queueLen int) int {
 	done := p.submit(j, queueLen)
 	if len(done) > 0 { // the job has ended already: avoid ctx.Done, which allocates
+		lastQueueLen := <-done // first, since len does not synchronize with whoever ended the job
 		if slices.ContainsFunc(j.searches, func(s shardSearch) bool { return s.state == rejected }) {
 			time.Sleep(dispatch.Tick)
 		}
-		return <-done
+		return lastQueueLen
 	}
 	select {
 	case lastQueueLen := <-done:
