@@ -113,6 +113,12 @@ func (c *permitsRequired) apply(e *history.Event) {
 		return
 	case probe.ApplierNotify:
 		m.gate, m.owner = m.gate && limited, m.owner && owner
+		for r, n := range c.needs { // they may find the gate closed, even if it is open again when they run
+			if !limited && r.node == e.Node {
+				n.gate = false
+				c.needs[r] = n
+			}
+		}
 		if !owner { // searches that are being admitted may already find none
 			maps.DeleteFunc(c.needs, func(r request, n need) bool { return n.shared && r.node == e.Node })
 		}

@@ -3,6 +3,8 @@ package check_test
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/check"
@@ -29,6 +31,22 @@ func reads(search, user string, roles []string, throttledBy string) []history.Ev
 // runs returns the remaining events of a search that got no permit.
 func runs(search string) []history.Event {
 	return []history.Event{at(probe.FannedOut, search), at(probe.Merged, search), at(probe.Released, search), answered(search, 200)}
+}
+
+func TestPermitsRequiredExcusesAGateThatClosedAndOpenedAgain(t *testing.T) {
+	notified := func(limited string) []history.Event {
+		facts := detail(string(cluster.Enabled) + limited)
+		return events(at(probe.ApplierNotify, "", facts), at(probe.ApplierNotified, "", facts))
+	}
+	gated, open, closed := wlm.Switches{Gate: wlm.GateListener}, notified(probe.Limited), notified("")
+	before := events(modeComes(cluster.Enabled), open, reads("a", "bob", nil, "group"))
+	for want, between := range map[check.Verdict][]history.Event{check.Failed: open, check.ExpectedFailure: events(closed, open)} {
+		set := check.NewSet(gated, scenario.PermitsRequired)
+		for _, e := range events(before, between, runs("a")) {
+			set.Observe(e)
+		}
+		require.Equal(t, want, set.Finish(&check.Facts{})[0].Verdict)
+	}
 }
 
 func TestPermitsRequired(t *testing.T) {
