@@ -67,7 +67,7 @@ fuzz-quick: build ## runs wlmsim fuzz on fixed seeds
 	bin/wlmsim fuzz --seeds 1..150
 
 check-patch: export GOGC ?= 400
-check-patch: ## checks your change to the node with explore, the race detector and fuzz, and prints one verdict
+check-patch: ## checks your change to the node with both explorers, the race detector and fuzz, and prints one verdict
 	@$(GO) run ./sim/internal/tools/checkpatch -go $(GO)
 
 # These tests run the commands of the manual, which replay shipped scenarios.
@@ -82,6 +82,7 @@ test-docs: ## runs the commands in the README and docs/, and builds the gallery
 test-exact: build ## checks that seeds replay exactly, and runs the tests that need the overlay; recompiles the standard library
 	$(GO) test -vet=off ./sim/exact
 	$(EXACT_GO) test -vet=off -tags exact ./sim/interleave/...
+	$(EXACT_GO) test -vet=off -tags exact -short -run Interleaved ./sim/node
 	$(EXACT_GO) test -vet=off -tags exact -race -cover -short ./sim/interleave
 	.ci/exact-seeds
 

@@ -104,8 +104,11 @@ func (g *Gossip) answers(p *peer) bool {
 }
 
 // Cancel ends a call with context.Canceled, unless it has ended already, and cancels the context of the peer's handler.
-// It does not block.
+// It does not block. On a nil Call it does nothing.
 func (c *Call) Cancel() {
+	if c == nil {
+		return
+	}
 	c.g.mu.Lock()
 	open := c.to.calls[c.id] == c && !c.canceled
 	if open {

@@ -1,4 +1,4 @@
-// Command checkpatch is `make check-patch`. It checks the working tree with the explorer,
+// Command checkpatch is `make check-patch`. It checks the working tree with both explorers,
 // the race detector and the fuzzer, stops at the first stage that does not pass, and
 // prints one verdict. Run it in the root of the project.
 //

@@ -1,47 +1,55 @@
 package main
 
 import (
-	"errors"
 	"flag"
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
+	"slices"
 	"strings"
 	"time"
 )
 
-// The fuzzer gets the time that the other stages leave, within bounds. The budget leaves
-// room to shrink a failure within three minutes.
+// The fuzzer gets the time that the stages before it leave, within bounds. The budget leaves
+// room for the last stage, or to shrink a failure, within four minutes.
 const (
-	budget      = 155 * time.Second
+	budget      = 200 * time.Second
 	minFuzzTime = 20 * time.Second
 	maxFuzzTime = time.Minute
 )
 
-const (
-	exitFailed       = 1
-	exitInconclusive = 3
-)
-
-type stage struct {
-	name    string
-	command []string
-	timed   bool // it takes --for, and its output says how far it got
-}
-
 func main() {
 	goTool := flag.String("go", "go", "the go command")
 	flag.Parse()
-	os.Exit(runStages(os.Stdout, os.Stderr, []stage{
-		{name: "build", command: []string{"make", "-s", "build", "GO=" + *goTool}},
-		// Before any exploration, which a standard mutex can hang.
-		{name: "preemption points", command: []string{*goTool, "test", "-count=1", "-run", "TestLocksAndAtomicsArePreemptible", "./internal/preempt"}},
-		{name: "explore", command: []string{"bin/wlmsim", "run", "scenarios/explore", "--stop-at-first", "--limit", "1m"}},
-		{name: "race detector", command: []string{*goTool, "test", "-race", "-short", "-failfast", "-timeout", "1m", "./wlm", "./applier", "./coordinator"}},
-		{name: "fuzz", command: []string{"bin/wlmsim", "fuzz", "--shrink-limit", "15s"}, timed: true},
-	}))
+	os.Exit(runStages(os.Stdout, os.Stderr, stages(*goTool)))
 }
+
+// stages begins with those that name the waiters of a deadlock, at which others would time out.
+// Each builds only what it needs.
+func stages(goTool string) []stage {
+	goTest := []string{goTool, "run", "./sim/internal/tools/exactgo", "-go", goTool, "test", "-tags=exact", "-vet=off"} // with the overlay
+	interleave := func(name, binary string, flags ...string) stage {
+		return stage{
+			name:  name,
+			build: slices.Concat(goTest, flags, []string{"-c", "-o", binary, "./sim/node"}),
+			commands: [][]string{ // the names of the subtests end in numbers
+				{binary, "-test.failfast", "-test.timeout=3m", "-test.cpu=1", "-test.run=Interleaved/[02468]$"},
+				{binary, "-test.failfast", "-test.timeout=3m", "-test.cpu=1", "-test.run=Interleaved/[13579]$"},
+			},
+		}
+	}
+	return []stage{
+		interleave("interleave", "bin/node.test"),
+		interleave("interleave with the race detector", "bin/race/node.test", "-race"),
+		{name: "preemption points", commands: [][]string{{goTool, "test", "-vet=off", "-count=1", "-run=TestLocksAndAtomicsArePreemptible", "./internal/preempt"}}},
+		{name: "explore", build: []string{"make", "-s", "build", "GO=" + goTool}, commands: [][]string{{"bin/wlmsim", "run", "scenarios/explore", "--stop-at-first", "--limit=1m"}}},
+		{name: "fuzz", commands: [][]string{{"bin/wlmsim", "fuzz", "--shrink-limit=15s"}}, timed: true},
+		{name: "unit tests", commands: [][]string{slices.Concat(goTest, []string{"-race", "-short", "-failfast", "-timeout=1m"}, nodePackages)},
+			advice: "its schedules are not controlled, so add -count=20 if it passes"},
+	}
+}
+
+var nodePackages = []string{"./wlm", "./applier", "./coordinator", "./datanode", "./cluster/task", "./internal/dispatch"}
 
 // runStages prints the verdict, after the output that explains it, and returns the exit code.
 func runStages(out, progress io.Writer, stages []stage) int {
@@ -50,16 +58,17 @@ func runStages(out, progress io.Writer, stages []stage) int {
 	var passed []string
 	for _, s := range stages {
 		if s.timed {
-			s.command = append(s.command, "--for", min(max(budget-elapsed(), minFuzzTime), maxFuzzTime).String())
+			s.commands[0] = append(s.commands[0], "--for", min(max(budget-elapsed(), minFuzzTime), maxFuzzTime).String())
 		}
-		fmt.Fprintf(progress, "%6v  %s\n", elapsed(), strings.Join(s.command, " "))
-		output, err := exec.Command(s.command[0], s.command[1:]...).CombinedOutput()
-		if err != nil || s.timed {
-			fmt.Fprintf(out, "%s\n", output)
+		fmt.Fprintf(progress, "%6v  %s\n", elapsed(), s.name)
+		r := s.run()
+		if r.err != nil || s.timed {
+			fmt.Fprintf(out, "%s\n", withLocalOverlay.Replace(r.output))
 		}
-		if err != nil {
-			verdict, code := verdictOf(err)
-			fmt.Fprintf(out, "%s: %s (%v), after %v\n", verdict, s.name, err, elapsed())
+		if r.err != nil {
+			verdict, code := r.verdict()
+			fmt.Fprintf(out, "to repeat the stage: %s\n", strings.TrimSuffix(quoted(r.command)+" # "+s.advice, " # "))
+			fmt.Fprintf(out, "%s: %s (%v), after %v\n", verdict, s.name, r.err, elapsed())
 			return code
 		}
 		passed = append(passed, s.name)
@@ -68,10 +77,16 @@ func runStages(out, progress io.Writer, stages []stage) int {
 	return 0
 }
 
-// verdictOf judges the error of a stage. go test and wlmsim exit with 1 if a check fails.
-func verdictOf(err error) (verdict string, code int) {
-	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == exitFailed {
-		return "failed", exitFailed
+// withLocalOverlay makes replay commands work without an installed wlmsim.
+var withLocalOverlay = strings.NewReplacer(`go test -overlay "$(wlmsim overlay)"`, "go run ./sim/internal/tools/exactgo test")
+
+// quoted returns a command for a shell.
+func quoted(command []string) string {
+	words := slices.Clone(command)
+	for i, word := range words {
+		if strings.ContainsAny(word, " []$") {
+			words[i] = "'" + word + "'"
+		}
 	}
-	return "inconclusive", exitInconclusive
+	return strings.Join(words, " ")
 }

@@ -1,0 +1,44 @@
+package node_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/wlmsim/wlmsim/sim/exact"
+	"github.com/wlmsim/wlmsim/sim/interleave"
+	"github.com/wlmsim/wlmsim/sim/internal/gotest"
+)
+
+// The tests named Interleaved run the node under package interleave: all of them in make
+// check-patch, and a sample in make test-exact. check-patch divides the subtests among its processes
+// by their last digit, so the name of each ends in a number.
+
+// sampled returns how many subtests to run.
+func sampled(t *testing.T, short, all int) int {
+	if !exact.Enabled {
+		t.Skip("needs the overlay and -tags exact: make test-exact and make check-patch run it")
+	}
+	if testing.Short() {
+		return short
+	}
+	if detectsRaces() {
+		return max(short, all/5)
+	}
+	return all
+}
+
+// detectsRaces reports whether the race detector is on. Schedules then take ten times as long, and
+// fewer will do: most data races need no particular one.
+func detectsRaces() bool { return slices.Contains(gotest.BuildFlags(), "-race") }
+
+func explore(t *testing.T, schedules int, body func(testing.TB)) {
+	t.Helper()
+	if detectsRaces() {
+		schedules = max(3, schedules/10)
+	}
+	packages := of("applier", "wlm", "coordinator/...", "datanode", "cluster", "cluster/task", "internal/dispatch", "sim/node")
+	for i := range packages {
+		packages[i] = "github.com/wlmsim/wlmsim/" + packages[i]
+	}
+	interleave.Test(t, interleave.Options{Schedules: schedules, Packages: packages}, body)
+}

@@ -1,0 +1,297 @@
+package node_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/cluster/wire"
+	"github.com/wlmsim/wlmsim/coordinator"
+	"github.com/wlmsim/wlmsim/coordinator/rest"
+	"github.com/wlmsim/wlmsim/datanode"
+	"github.com/wlmsim/wlmsim/internal/dispatch"
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/interleave"
+	"github.com/wlmsim/wlmsim/sim/node"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// execution is one schedule of a race.
+type execution struct {
+	*race
+	t        testing.TB
+	began    time.Time
+	nodes    []*node.Node
+	scrollID string // of a scroll that all clients share, under theme contexts
+
+	journal journal
+	checks  *check.Set      // only the journal's entries use these two
+	events  []history.Event // so far
+}
+
+func (r *race) start(t testing.TB) *execution {
+	x := &execution{race: r, t: t, began: time.Now()}
+	interleave.Setup(func() {
+		x.checks = check.NewSet(r.switches)
+		log, mesh := node.NewLog(r.state), r.mesh
+		for _, name := range r.names {
+			x.nodes = append(x.nodes, x.startNode(name, log))
+		}
+		for _, n := range x.nodes {
+			mesh.Connect(n)
+			if r.closes && r.tick == time.Second { // otherwise they only add steps
+				n.StartLoops()
+			}
+		}
+		if r.name == "contexts" {
+			first := query{patience: never, Request: coordinator.Request{Index: "logs", Size: 2, Scroll: time.Hour}}
+			x.scrollID = (&actor{x, x.nodes[0], "common"}).send(first, "").ScrollID
+		}
+	})
+	return x
+}
+
+func (x *execution) startNode(name string, log *node.Log) *node.Node {
+	id := node.NewID(seedOf(name))
+	n, err := node.Start(node.Config{
+		Name: name, ID: id, Roles: of(cluster.Manager, cluster.Data), Switches: x.switches, Alone: log,
+		DataNode: datanode.Config{Processors: 2, Workers: x.workers, Queue: x.queue},
+		Hooks:    of[probe.Hook](probe.Observer(func(e probe.Event) { x.record(history.Of(0, 1, e)) })),
+		Witness:  witness{&x.journal, x.checks.Witness(name, 1)},
+		Log:      check.PanicLog(nil, func(what string) { x.t.Errorf("%s: %s", name, what) }),
+		Front: func(c rest.Cluster, s rest.Searcher) (rest.Cluster, rest.Searcher) {
+			return c, front{x, s.(*node.Node)}
+		},
+	})
+	require.NoError(x.t, err)
+	x.record(history.Event{Kind: history.NodeStarted, Node: name, Incarnation: 1, Detail: id})
+	return n
+}
+
+// play runs the clients, closes the nodes and checks the invariants.
+func (x *execution) play() {
+	var clients sync.WaitGroup
+	for i, actions := range x.clients {
+		clients.Go(func() {
+			for k, a := range actions {
+				time.Sleep(a.delay)
+				a.do(&actor{x, x.nodes[a.node], actionName(i, k)})
+			}
+		})
+	}
+	clients.Wait()
+	assert.Less(x.t, time.Since(x.began), forever, "a search was not interrupted: a cancellation or a timeout was lost")
+	if !x.closes {
+		time.Sleep(x.tick + 10*x.mesh.Latency) // for the last messages
+		interleave.Setup(x.checkIdle)
+	}
+	for _, n := range x.nodes {
+		x.closeNode(n)
+	}
+	if x.closes {
+		assert.Empty(x.t, nodeGoroutines(), "goroutines outlive Close")
+	}
+	time.Sleep(x.mesh.Latency)
+	interleave.Setup(x.checkHistory)
+}
+
+func (x *execution) closeNode(n *node.Node) {
+	began := time.Now()
+	assert.NoError(x.t, n.Close())
+	if x.closes { // the event turns some invariants off
+		x.record(history.Event{Kind: history.NodeStopped, Node: n.Name(), Incarnation: 1})
+	}
+	assert.LessOrEqual(x.t, time.Since(began), time.Millisecond+8*x.mesh.Latency, "Close waited for a timer")
+	assert.Zero(x.t, n.Coordinator().Running(), "searches outlive Close")
+}
+
+var (
+	bubbleID  = regexp.MustCompile(`synctest bubble \d+\b`)
+	nodeFrame = regexp.MustCompile(`(?m)^github.com/wlmsim/wlmsim/(applier\.|coordinator\.|wlm\.|sim/node\.(\(\*Node\)|owners))`)
+)
+
+// nodeGoroutines returns the stacks of this schedule's goroutines that run a node's code.
+func nodeGoroutines() []string {
+	dump := make([]byte, 1<<16)
+	for runtime.Stack(dump, true) == len(dump) {
+		dump = make([]byte, 4*len(dump))
+	}
+	stacks := strings.Split(strings.TrimRight(string(dump), "\x00"), "\n\n")
+	own := bubbleID.FindString(stacks[0])
+	return slices.DeleteFunc(stacks, func(s string) bool { return bubbleID.FindString(s) != own || !nodeFrame.MatchString(s) })
+}
+
+// checkIdle checks that the clients have left nothing behind.
+func (x *execution) checkIdle() {
+	if x.scrollID != "" {
+		_, err := x.nodes[0].Coordinator().ClearScrolls(context.Background(), of(x.scrollID))
+		assert.NoError(x.t, err)
+	}
+	for _, n := range x.nodes {
+		if x.mesh.LosesReleases {
+			n.Sweep()
+		}
+		a, pool := actor{execution: x, Node: n}, n.Data().Stats()
+		a.totals()
+		assert.Zero(x.t, pool.Active+pool.Queued, "%s: busy workers and queued tasks", n.Name())
+		assert.Empty(x.t, a.tasks(rest.TaskQuery{}), "%s: tasks", n.Name())
+		assert.Zero(x.t, n.Status().PendingTasks, "%s: pending updates", n.Name())
+		assert.Zero(x.t, n.Throttle().Entries(), "%s: buckets and shared permits", n.Name())
+		for _, s := range n.Data().Searches() {
+			assert.Zero(x.t, s.Current, "%s: running shard searches", n.Name())
+			assert.Zero(x.t, s.Contexts.Scrolls.Open+s.Contexts.Points.Open, "%s: open contexts: %+v", n.Name(), s.Contexts)
+		}
+	}
+}
+
+// checkHistory checks the invariants of package check, and that closed nodes have done nothing.
+func (x *execution) checkHistory() {
+	for _, entry := range x.journal {
+		entry()
+	}
+	closed := map[string]bool{}
+	for _, e := range x.events {
+		byClient := slices.Contains(of(history.NodeStopped, history.RequestSent, history.RequestAnswered, string(probe.ClusterProposed), string(probe.Answered), string(probe.SharedReturn)), e.Kind)
+		assert.False(x.t, closed[e.Node] && !byClient, "after Close has returned: %v", e)
+		closed[e.Node] = closed[e.Node] || e.Kind == history.NodeStopped
+	}
+	facts := &check.Facts{}
+	for _, n := range x.nodes {
+		throttle := n.Throttle()
+		stats, err := throttle.Stats(nil)
+		facts.Incarnations = append(facts.Incarnations, check.Incarnation{
+			Node: n.Name(), Number: 1, Permits: throttle.Permits(), ReleasedAgain: throttle.ReleasedAgain(), Entries: throttle.Entries(),
+			Stats: stats, StatsErr: err, Outcomes: n.Coordinator().Outcomes(),
+		})
+		for _, s := range stats {
+			assert.Equal(x.t, s.Rejections, s.CPU.Rejections+s.Memory.Rejections, "rejections by resource")
+			assert.Equal(x.t, s.Cancellations, s.CPU.Cancellations+s.Memory.Cancellations, "cancellations by resource")
+		}
+	}
+	for _, r := range x.checks.Finish(facts) {
+		if r.Verdict == check.Failed && !x.waives(scenario.Invariant(r.Name)) {
+			x.t.Errorf("%s: %s", r.Name, r.Message)
+		}
+	}
+}
+
+// waives reports whether an invariant needs events that a race does not record.
+func (r *race) waives(invariant scenario.Invariant) bool {
+	switch invariant {
+	case scenario.RejectionJustified:
+		return r.limits.SharedLimit != nil && (r.closes || r.moves || r.mesh.Latency > 0 || r.mesh.LosesReleases)
+	case scenario.OneOutcome:
+		return r.closes && r.nests // a closing node fails a nested search without any event
+	case scenario.GrantsMatch:
+		return r.moves // the listener can reclaim a permit, and report that after the owner's denial
+	}
+	return false
+}
+
+// checkItems checks that a multi-search has started its items once each, in order and within its
+// concurrency. Unless it is whole, items may be missing.
+func (x *execution) checkItems(id string, items, concurrent int, whole bool) {
+	var sent, read []string
+	running := 0
+	for _, e := range x.events {
+		switch {
+		case !strings.HasPrefix(e.Search, id+"#"):
+		case e.Kind == history.RequestSent:
+			running++
+			assert.LessOrEqual(x.t, running, concurrent, "concurrent items of %s", id)
+			assert.NotContains(x.t, sent, e.Search, "an item ran twice")
+			sent = append(sent, e.Search)
+		case e.Kind == history.RequestAnswered:
+			running--
+		case e.Kind == string(probe.CoordinatorRead), e.Kind == string(probe.Acquired), e.Kind == string(probe.SharedAsk):
+			read = append(read, e.Search)
+		}
+	}
+	assert.IsNonDecreasing(x.t, read, "the admissions of the items are out of order")
+	assert.Zero(x.t, running, "items of %s outlive its response", id)
+	assert.True(x.t, !whole || len(sent) == items, "%s has %d items, but ran %v", id, items, sent)
+}
+
+// checkError fails if a request has an error that nothing in the race explains.
+func (x *execution) checkError(err error, interrupted bool) {
+	if _, throttled := errors.AsType[*wlm.Rejection](err); err == nil || throttled {
+		return
+	}
+	impossible := slices.Contains(of(wire.BadAnswer, cluster.IllegalArgument), cluster.KindOf(err))
+	assert.True(x.t, !impossible && (interrupted || x.disturbed), "unexplained error: %v", err)
+}
+
+// front records the searches of a node's clients, and checks their responses.
+type front struct {
+	x *execution
+	n *node.Node
+}
+
+func (f front) Search(ctx context.Context, r coordinator.Request) (*coordinator.Response, error) {
+	if dispatch.TurnOf(ctx) != nil {
+		r.ID += fmt.Sprint("#", r.Size)
+	}
+	p, _ := wlm.PrincipalFrom(ctx)
+	f.x.record(history.Event{Kind: history.RequestSent, Node: f.n.Name(), Search: r.ID, Detail: history.PrincipalKey(p.User, nil)})
+	response, err := f.n.Search(ctx, r)
+	status, excused := 200, ctx.Err() != nil || r.Timeout+r.CancelAfter > 0 || r.Index == "gone"
+	if err != nil {
+		status, _, _ = rest.Explain(err)
+		f.x.checkError(err, excused)
+	} else {
+		shards := response.Shards
+		assert.Equal(f.x.t, f.x.state.Index("logs").Shards(), shards.Successful+shards.Failed, "search %s: %+v", r.ID, shards)
+		for _, failure := range shards.Failures {
+			f.x.checkError(failure.Error, excused)
+		}
+	}
+	f.x.record(history.Event{Kind: history.RequestAnswered, Node: f.n.Name(), Search: r.ID, Status: status})
+	return response, err
+}
+
+func (x *execution) record(e history.Event) {
+	e.At = time.Since(x.began)
+	x.journal.add(func() {
+		x.events = append(x.events, e)
+		x.checks.Observe(e)
+	})
+}
+
+// journal postpones the work of the checks until the race has ended. It has no lock, since only
+// one goroutine runs at a time. A lock would add preemption points, and hide data races.
+type journal []func()
+
+//go:norace
+func (j *journal) add(entry func()) { *j = append(*j, entry) }
+
+// witness is a [node.Witness] that writes to a journal.
+type witness struct {
+	*journal
+	to *check.Witness
+}
+
+func (w witness) Applying(s *cluster.State)   { w.add(func() { w.to.Applying(s) }) }
+func (w witness) Acknowledged(v uint64)       { w.add(func() { w.to.Acknowledged(v) }) }
+func (w witness) RulesRefreshed(v uint64)     { w.add(func() { w.to.RulesRefreshed(v) }) }
+func (w witness) ShardCompleted(group string) { w.add(func() { w.to.ShardCompleted(group) }) }
+func (w witness) Sending(_, _ string, _ any)  {}
+
+func (w witness) Searching(ctx context.Context, r coordinator.Request) func(*coordinator.Response, error) {
+	var done func(*coordinator.Response, error)
+	w.add(func() { done = w.to.Searching(ctx, r) })
+	return func(response *coordinator.Response, err error) { w.add(func() { done(response, err) }) }
+}
