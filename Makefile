@@ -82,6 +82,9 @@ test-docs: ## runs the commands in the README and docs/, and builds the gallery
 test-exact: build ## checks that seeds replay exactly, and runs the tests that need the overlay; recompiles the standard library
 	$(GO) test -vet=off ./sim/exact
 	$(EXACT_GO) test -vet=off -tags exact ./sim/interleave/...
+	$(EXACT_GO) test -vet=off -tags exact -skip 'GuideToGoRaces|OnlyImportsSimtest' ./sim/simtest
+	$(EXACT_GO) test -vet=off -tags exact -run SaysHowOftenItCameBack ./sim/explore
+	.ci/examples $(EXACT_GO) test -vet=off -tags exact
 	$(EXACT_GO) test -vet=off -tags exact -short -run Interleaved ./sim/node
 	$(EXACT_GO) test -vet=off -tags exact -race -cover -short ./sim/interleave
 	.ci/exact-seeds
