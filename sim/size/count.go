@@ -251,10 +251,18 @@ func (c *count) acquire(held *minheap.Heap[struct{}], limit int, s *search) bool
 
 // tally returns the sent and throttled searches of a subject, in total and by user.
 func (c *count) tally(of *subject, l limits) (total result.Searches, users map[string]result.Searches) {
+	return c.sum(of, c.throttledBySender(l))
+}
+
+func (c *count) throttledBySender(l limits) []int {
 	throttled := make([]int, len(c.senders))
-	for s := range c.throttled(of, l) {
+	for s := range c.throttled(&subject{}, l) {
 		throttled[s.sender]++
 	}
+	return throttled
+}
+
+func (c *count) sum(of *subject, throttled []int) (total result.Searches, users map[string]result.Searches) {
 	users = map[string]result.Searches{}
 	for i := range c.senders {
 		if from := &c.senders[i]; of.selects(from.origin) {

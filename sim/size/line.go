@@ -72,14 +72,14 @@ func (l *line) rank(users map[string]result.Searches) {
 
 // recount adds what a line's limits throttle in the whole trace, where the count is exact.
 func (q *Question) recount(l *line, c *count, f *scenario.File) {
-	limits := q.limitsOf(f)
+	throttled := c.throttledBySender(q.limitsOf(f))
 	l.Counted = map[string]result.Searches{}
 	record := func(s subject) (throttles bool) {
 		delete(l.Counted, s.name) // a load hides a group
 		if c.whyInexact(&s) != "" {
 			return false
 		}
-		l.Counted[s.name], _ = c.tally(&s, limits)
+		l.Counted[s.name], _ = c.sum(&s, throttled)
 		return l.Counted[s.name].Refused > 0
 	}
 	for _, g := range f.Groups {
@@ -87,11 +87,14 @@ func (q *Question) recount(l *line, c *count, f *scenario.File) {
 			l.throttles[g.Name] = true
 		}
 	}
+	for _, spec := range f.Load {
+		record(subject{origin: origin{load: spec.Name}, name: spec.Name})
+	}
 	for _, g := range q.goals {
 		record(g.subject)
 	}
 	if all := (&subject{}); l.sampled && c.whyInexact(all) == "" {
-		_, users := c.tally(all, limits)
+		_, users := c.sum(all, throttled)
 		l.rank(users)
 	}
 }
