@@ -81,7 +81,7 @@ function showSize(main, r) {
   // Percentages that are not drawn get a column if a goal is about them, as do partial results.
   const partial = loads.filter(name => lines.some(l => runsOf(l, name).some(run => run.partial))).map(name => ({name, metric: 'partial'}));
   const extra = [...(s.targets ?? []).filter(t => ['rejected', 'gave_up', 'failed', 'served'].includes(t.metric)), ...partial];
-  const extraCell = (l, {name, metric}) => h('td', {class: 'num'}, percent(mean(runsOf(l, name).map(run => share(run, run[metric] ?? 0)))));
+  const extraCell = (l, {name, metric}) => h('td', {class: 'num'}, percent(mean(runsOf(l, name).map(run => run[metric] ?? 0)) / (mean(runsOf(l, name).map(run => run.sent)) || 1)));
   const height = Math.max(30, 22 * loads.length);
 
   const refusals = l => {
@@ -121,6 +121,7 @@ function showSize(main, r) {
           h('td', {class: 'num'}, loads.map((name, j) => [j > 0 && h('br'), time(+median(p95(l, name))?.toPrecision(3) || undefined)])), h('td', {class: 'drawn'}, times(l)),
           extra.map(t => extraCell(l, t)), h('td', {class: 'num'}, percent(l.busy)));
       })));
+    users.hidden = !line.users.length;
     const most = line.users.filter(u => u.refused).slice(0, shownUsers), top = most.length && share(most[0]);
     users.replaceChildren(h('h2', {}, most.length ? `With ${named(line)}, ${most[0].name} is throttled most: ${percent(top)} of their searches` : `With ${named(line)}, no user is throttled`),
       ...most.length ? [h('table', {class: 'sizes users'}, h('thead', {}, row(h('th', {}, 'User'), h('th', {class: 'num'}, 'Sent'), h('th', {colspan: 2}, 'Throttled across all runs'))),
