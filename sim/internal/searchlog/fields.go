@@ -34,6 +34,7 @@ const (
 	idField
 	typeField
 	loggerField
+	actionField  // of an Elasticsearch audit event
 	countField   // of the searches that a duration sums up
 	messageField // of a wrapper, like the next two
 	streamField
@@ -66,6 +67,7 @@ var knownNames = [meanings]string{
 	idField:        "id",
 	typeField:      "event_dataset origin_type type",
 	loggerField:    "component log_logger logger logger_name",
+	actionField:    "event_action",
 	countField:     "measurements_latency_count",
 	messageField:   "log message event_original textpayload msg line content value",
 	streamField:    "stream",

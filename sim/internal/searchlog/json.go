@@ -18,6 +18,9 @@ var documentStart = regexp.MustCompile(`^\s*(\[\s*[{\]]|\{\s*\n|\{\s*"(top_queri
 // recordList matches the path of the records in a response of OpenSearch, Dashboards or CloudWatch.
 var recordList = regexp.MustCompile(`^((\w+\.)?(top_queries|live_queries|hits\.hits)|events|logEvents|results)$`)
 
+// totalHits matches the total of a response, but not that of a search which a hit describes.
+var totalHits = regexp.MustCompile(`^([^_.]\w*\.)?hits\.total\b`)
+
 func isJSONDocument(head string) bool { return documentStart.MatchString(head) }
 
 // jsonReader flattens JSON objects into records.
@@ -56,8 +59,12 @@ func (j *jsonReader) readRecords() error {
 		var rec record
 		before := j.lists
 		j.path = j.path[:0]
-		if err := j.readObject(&rec); err != nil || j.lists > before {
+		if err := j.readObject(&rec); err != nil {
 			return err
+		}
+		isSearch := rec.has(timeField) && rec.has(userField, indexField, durationField)
+		if j.lists > before && !isSearch { // only the envelope of a list
+			return nil
 		}
 		j.Format = cmp.Or(j.Format, JSON)
 		j.addEntry(&rec, formatOf(&rec))
@@ -94,9 +101,9 @@ func (j *jsonReader) readObject(rec *record) error {
 
 func (j *jsonReader) readValue(rec *record) error {
 	switch kind := j.decoder.PeekKind(); {
-	case kind == '[' && !rec.has(timeField) && recordList.Match(j.path):
+	case kind == '[' && j.isRecordList(rec):
 		return j.readList(string(j.path))
-	case kind != '{' && bytes.Contains(j.path, []byte("hits.total")):
+	case kind != '{' && bytes.Contains(j.path, []byte("hits.total")) && totalHits.Match(j.path):
 		value, err := j.decoder.ReadValue()
 		total, _ := strconv.Atoi(string(value)) // 0 for the relation
 		j.Export.Total = max(j.Export.Total, total)
@@ -124,6 +131,14 @@ func (j *jsonReader) readValue(rec *record) error {
 	}
 	rec.set(f, text)
 	return nil
+}
+
+// isRecordList tells a list of records from an array within a record, by the fields before it.
+func (j *jsonReader) isRecordList(rec *record) bool {
+	if string(j.path) == "top_queries" || string(j.path) == "hits.hits" {
+		return true
+	}
+	return !rec.has(timeField, userField, indexField) && recordList.Match(j.path)
 }
 
 func (j *jsonReader) readList(path string) error {

@@ -61,7 +61,11 @@ func (r *reader) addJSONLine(line string) {
 	j.input.Reset()
 	j.input.WriteString(line)
 	j.reset(&j.input)
-	if j.readRecords() != nil {
+	err := j.readRecords()
+	for err == nil && strings.HasPrefix(strings.TrimLeft(line[j.decoder.InputOffset():], " \t\r"), "{") { // as Firehose joins records
+		err = j.readRecords()
+	}
+	if err != nil {
 		r.invalid(r.line, "invalid JSON", line)
 	}
 }

@@ -190,6 +190,9 @@ func (r *reader) readAny(in *bufio.Reader) error {
 }
 
 func (r *reader) finish() {
+	if r.Export.Hits == 0 { // the totals are those of the logged searches
+		r.Export = Export{}
+	}
 	if len(r.restEvents) < len(r.Searches) {
 		for _, i := range r.restEvents {
 			r.Searches[i].Start = dropped

@@ -40,9 +40,11 @@ func (rec *record) otherLog() string {
 		return shardEntries
 	case rec.has(durationField, privilegeField, categoryField):
 		return ""
-	case kind == "audit", kind == "elasticsearch.audit", rec.nameEndsWith(typeField, "origin.type"):
+	case kind == "audit" && rec.has(actionField), kind == "elasticsearch.audit", rec.nameEndsWith(typeField, "origin.type"):
 		return foreignAudit
-	case serverType.MatchString(kind), logger != "" && !rec.marksSearch() && !rec.has(userField):
+	case rec.has(userField):
+		return ""
+	case serverType.MatchString(kind), logger != "" && !rec.marksSearch():
 		return serverEntries
 	}
 	return ""

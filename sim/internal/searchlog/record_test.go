@@ -109,3 +109,30 @@ func TestQueryInsightsResponses(t *testing.T) {
 	require.Empty(t, log.Searches)
 	require.Contains(t, fmt.Sprint(log.Ignored), "live queries")
 }
+
+func TestFieldsOfASearchAreNotTakenForAnExport(t *testing.T) {
+	const search = `{"time":1,"took":5,"hits":{"total":{"value":10000,"relation":"gte"}}}`
+	for _, text := range []string{
+		search,
+		`{"hits":{"total":1,"hits":[{"_source":` + search + `}]}}`,
+		`{"events":[],"time":1,"user":"ann"}`,
+		`{"results":["a","b"],"time":1,"took":5}`,
+		`{"index":"a","results":[{"id":7}],"time":1}`,
+		`{"timestamp":9,"top_queries":[{"timestamp":1,"took":5}]}`,
+	} {
+		log := read(t, text, searchlog.Options{})
+		require.Len(t, log.Searches, 1, text)
+		require.Equal(t, 1000*ms, log.Searches[0].Start, text)
+		require.False(t, log.Export.Truncated(), text)
+	}
+}
+
+func TestEveryObjectOfALineIsRead(t *testing.T) {
+	log := read(t, `{"time":1,"took":5}{"time":2,"took":5} {"time":3,"took":5},`, searchlog.Options{})
+	require.Len(t, log.Searches, 3)
+}
+
+func TestATypeColumnDoesNotHideAUsersSearches(t *testing.T) {
+	log := read(t, "time,user,type\n1,ann,dashboard\n2,ann,console\n3,bob,audit\n", searchlog.Options{})
+	require.Len(t, log.Searches, 3)
+}
