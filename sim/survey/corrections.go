@@ -169,7 +169,13 @@ func (f logFile) removeCopies(earlier logFile) int {
 			others++
 		}
 	}
-	if others > len(copies)/10 {
+	tolerated := len(copies) / 10
+	if f.from%time.Second == 0 && f.to%time.Second == 0 {
+		// With whole seconds, most lines of a quiet node have a twin on a busy one.
+		tolerated = len(copies) / 100
+		others += earlier.countUnmatched(matched, from, to)
+	}
+	if others > tolerated {
 		return 0
 	}
 	for _, i := range copies {
@@ -177,6 +183,16 @@ func (f logFile) removeCopies(earlier logFile) int {
 	}
 	f.Searches = withoutRemoved(f.Searches)
 	return len(copies)
+}
+
+// countUnmatched counts the searches without a twin that were logged strictly between two times.
+func (f logFile) countUnmatched(matched []bool, from, to time.Duration) (n int) {
+	for i, s := range f.Searches {
+		if at := f.logged(s).Start; !matched[i] && at > from && at < to {
+			n++
+		}
+	}
+	return n
 }
 
 // find returns the position of an unmatched search with the same line, or -1.

@@ -118,6 +118,25 @@ func TestOverlappingFilesCountOnce(t *testing.T) {
 	}
 }
 
+func TestWholeSecondsOfTwoNodesAreNoOverlap(t *testing.T) {
+	log := func(from, to int, perSecond func(second int) int) string {
+		return "time,index\n" + lines(to-from, func(i int) string {
+			return strings.Repeat(fmt.Sprintf("2026-03-17T09:00:%02dZ,logs\n", from+i), perSecond(from+i))
+		})
+	}
+	busy := func(second int) int { return 19 + second%2*2 }
+	for name, test := range map[string]struct {
+		second string
+		want   int
+	}{
+		"a quiet node":    {log(0, 10, func(int) int { return 3 }), 230},
+		"as busy a node":  {log(0, 10, func(int) int { return 20 }), 400},
+		"a later excerpt": {log(4, 12, busy), 240},
+	} {
+		require.Len(t, importFiles(t, log(0, 10, busy), test.second).Trace("requests"), test.want, name)
+	}
+}
+
 func TestTruncatedExports(t *testing.T) {
 	page := func(second, total int, relation string) string {
 		return fmt.Sprintf(`{"hits": {"total": {"value": %d, "relation": %q}, "hits": [{"_source": {"time": "2026-03-17T09:00:0%d.5Z", "took": 9}}]}}`, total, relation, second)
