@@ -121,9 +121,9 @@ func (q *Question) resultOf(best int, varied sensitivity) *result.Result {
 		s.Range = [][]string{varied.low.Values, varied.high.Values}
 	}
 	demands, decided, uncounted := q.demands(chosen)
-	headlines, distortions := q.qualify(s, chosen, q.headlines(chosen, varied))
-	summary := slices.Concat(headlines, q.whose(chosen), decided)
-	s.Answer = slices.Concat(summary, distortions, q.warnings(chosen), q.nearMiss(best), q.remarks, q.others(chosen), varied.sentences, uncounted, q.spread(chosen), q.notes(chosen))
+	headlines, caveats := q.qualify(s, chosen, varied)
+	summary := slices.Concat(headlines, q.whoIsLimited(chosen), decided)
+	s.Answer = slices.Concat(summary, caveats, q.warnings(chosen), q.nearMiss(best), q.remarks, q.others(chosen), varied.sentences, uncounted, q.spread(chosen), q.notes(chosen))
 	s.Summary, s.Demands, s.Concurrency, s.Requests = len(summary), demands, q.concurrency(chosen), q.requests(chosen)
 	for _, g := range q.goals {
 		s.Targets = append(s.Targets, result.Target{Name: g.name, Metric: g.figure.name, Bound: g.bound})

@@ -78,7 +78,7 @@ func (r *runner) bisectLimits(v variant) ([]line, error) {
 		return nil, err
 	}
 	slices.SortFunc(b.tried, func(a, b line) int { return cmp.Compare(a.totalLimit(), b.totalLimit()) })
-	return b.telling(), nil
+	return b.linesToShow(), nil
 }
 
 // try returns the line with these limits, and runs it if it is new.
@@ -204,8 +204,8 @@ func (b *bisection) binds(l *line, group string) bool {
 	return result.Together(l.Groups[group]).Retried429 > 0 && !slices.ContainsFunc(b.tried, same)
 }
 
-// telling thins out a long search: to powers of two, the best line, and where the verdict changes.
-func (b *bisection) telling() (kept []line) {
+// linesToShow thins out a long search: to powers of two, the best line, and where the verdict changes.
+func (b *bisection) linesToShow() (kept []line) {
 	const few = 16
 	best := b.choose(b.tried)
 	for i, l := range b.tried {

@@ -12,14 +12,14 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// doubt sorts the distortions of a log by what they do to an answer.
-type doubt struct {
+// distortions are those of a log, by what they do to an answer.
+type distortions struct {
 	unbounded []scenario.Distortion // the real load can be heavier than the trace by any amount
 	bounded   []scenario.Distortion // the trace has every search, but not exactly when or where
-	possible  []scenario.Distortion
+	possible  []scenario.Distortion // only caveats
 }
 
-func (q *Question) doubt(chosen *line) (d doubt) {
+func (q *Question) classifyDistortions(chosen *line) (d distortions) {
 	for _, distortion := range q.imported().Distortions {
 		switch distortion.Kind {
 		case scenario.LogScrollPages, scenario.LogSkippedShards, scenario.LogOverlap:
@@ -39,10 +39,10 @@ func (q *Question) doubt(chosen *line) (d doubt) {
 
 // negligible reports whether so few requests are affected that the goals hold even if each one
 // stands for a dashboard of throttled searches.
-func (q *Question) negligible(distortions []scenario.Distortion, chosen *line) bool {
+func (q *Question) negligible(all []scenario.Distortion, chosen *line) bool {
 	const panels = 30
 	affected := 0
-	for _, d := range distortions {
+	for _, d := range all {
 		if d.Count == 0 {
 			return false
 		}
@@ -58,8 +58,8 @@ func (q *Question) negligible(distortions []scenario.Distortion, chosen *line) b
 
 // qualify sets the kind of an answer. If the log is distorted, it replaces the headlines with a
 // lower bound or a range. The caveats are the distortions that the headlines do not name.
-func (q *Question) qualify(s *result.Sizing, chosen *line, plain []string) (headlines, caveats []string) {
-	d := q.doubt(chosen)
+func (q *Question) qualify(s *result.Sizing, chosen *line, varied sensitivity) (headlines, caveats []string) {
+	d, plain := q.classifyDistortions(chosen), q.headlines(chosen, varied)
 	decisive := slices.Concat(d.unbounded, d.bounded)
 	if len(q.goals) == 0 || !chosen.Meets {
 		return plain, distortionWarnings(slices.Concat(decisive, d.possible))
@@ -77,22 +77,25 @@ func (q *Question) qualify(s *result.Sizing, chosen *line, plain []string) (head
 		reason, remedy := distortion.Describe()
 		reasons, remedies = append(reasons, reason), append(remedies, remedy)
 	}
+	if slices.ContainsFunc(q.file.Load, q.assumesUsers) {
+		reasons, remedies = append(reasons, "the users are assumed"), append(remedies, "log user names")
+	}
 	headlines[0] += ", because " + strings.Join(reasons, "; and ") + "."
 	headlines = append(headlines, "For a better answer, "+strings.Join(slices.Compact(remedies), "; ")+".", "For the trace as imported, "+q.choice(chosen))
 	return headlines, distortionWarnings(d.possible)
 }
 
-func distortionWarnings(distortions []scenario.Distortion) (all []string) {
-	for _, d := range distortions {
+func distortionWarnings(all []scenario.Distortion) (warnings []string) {
+	for _, d := range all {
 		reason, remedy := d.Describe()
-		all = append(all, fmt.Sprintf("Warning: %s; %s.", reason, remedy))
+		warnings = append(warnings, fmt.Sprintf("Warning: %s; %s.", reason, remedy))
 	}
-	return all
+	return warnings
 }
 
 // bound returns the headlines of a distorted log, the first without its reason, or nil if the
 // chosen line stands.
-func (q *Question) bound(s *result.Sizing, chosen *line, d doubt) (headlines []string) {
+func (q *Question) bound(s *result.Sizing, chosen *line, d distortions) (headlines []string) {
 	if d.unbounded == nil && d.bounded == nil {
 		return nil
 	}
@@ -131,10 +134,10 @@ func (q *Question) boundable(chosen *line) bool {
 
 // extremes returns the limit that the goals need if the distortions hide the lightest possible
 // load, and the one that they need if the logged searches overlap as much as possible.
-func (q *Question) extremes(distortions []scenario.Distortion) (low, high int) {
+func (q *Question) extremes(all []scenario.Distortion) (low, high int) {
 	var coarse scenario.Distortion
 	missing, multiSearches := 0, 0
-	for _, d := range distortions {
+	for _, d := range all {
 		const unknown = 1 << 40
 		switch d.Kind {
 		case scenario.LogNodes, scenario.LogDurations:

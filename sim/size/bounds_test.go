@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/size"
 	"github.com/wlmsim/wlmsim/sim/survey"
 )
 
@@ -77,8 +78,13 @@ func TestAnswersHoldOnTheGroundTruth(t *testing.T) {
 			truth := newGroundTruth(random)
 			log, percent := f.render(random, truth.attempts()), pick(random, 0.01, 1, 2, 2, 5)
 			path := importFiles(t, log.files(random)...)
-			s := answer(t, path, goal(fmt.Sprintf("logs.throttled < %v%%", percent))).Sizing
-			seen.judge(t, s, log, truth.searches, percent)
+			o := goal(fmt.Sprintf("logs.throttled < %v%%", percent))
+			if !slices.ContainsFunc(log.lines, func(line string) bool { return strings.Contains(line, "logs") }) {
+				_, err := size.Read(path, o)
+				require.ErrorContains(t, err, `no load, group or user is named "logs"`)
+				return
+			}
+			seen.judge(t, answer(t, path, o).Sizing, log, truth.searches, percent)
 		})
 	}
 	t.Log(seen)
@@ -174,4 +180,22 @@ func TestLowerBoundAllowsForMissingSearches(t *testing.T) {
 		require.Equal(t, []string{want}, s.AtLeast, distortion)
 		require.Equal(t, "10", best(s), distortion)
 	}
+}
+
+// Within the logged second, bob's searches may all have started before ann's.
+func TestRangeAllowsForOtherUsersInTheBucket(t *testing.T) {
+	trace := "time,user,index,duration,node\n0s,ann,logs,500ms,d1\n" + strings.Repeat("0s,bob,logs,500ms,d1\n", 5)
+	path := writeFile(t, "imported: {distortions: [{kind: coarse_times, time: 1s}]}\ngroups: {g: {node_limit: none}}\nload: {requests: {trace: trace.csv, via: trace, group: g}}")
+	require.NoError(t, os.WriteFile(filepath.Join(filepath.Dir(path), "trace.csv"), []byte(trace), 0o666))
+	for _, text := range []string{"ann.throttled < 2%", "g.throttled < 2% except bob"} {
+		require.Equal(t, [][]string{{"1"}, {"6"}}, answer(t, path, goal(text)).Sizing.Range, text)
+	}
+}
+
+func TestMadeUpUsersAreAReasonAndAreNotBlamed(t *testing.T) {
+	log := strings.NewReplacer("user", "x", "node", "y").Replace(recorded(t))
+	s := answer(t, importLog(t, log, nil), goal("logs.throttled < 5%", "groups.logs.by=username")).Sizing
+	require.Regexp(t, "^The range is .*does not name its nodes.*; and the users are assumed", s.Answer[0])
+	require.NotRegexp(t, "assumed-|No single user", strings.Join(s.Answer, " "))
+	require.Empty(t, s.Demands[0].Deciders)
 }

@@ -116,15 +116,24 @@ func (q *Question) demands(chosen *line) (all []result.Demand, summary, caveats 
 			continue
 		}
 		d := result.Demand{Goal: g.text}
-		d.Deciders, d.OthersNeed = q.count.deciders(g, l)
+		if q.usersMadeUp() {
+			d.OthersNeed = q.count.need(g, l)
+		} else {
+			d.Deciders, d.OthersNeed = q.count.deciders(g, l)
+			summary = append(summary, q.count.explainDeciders(g, &d)...)
+		}
 		d.WorstMinute, d.EveryMinuteNeeds = q.count.worstMinute(g, l)
-		all, summary = append(all, d), append(summary, q.count.explain(g, &d)...)
+		all, summary = append(all, d), append(summary, q.count.explainWorstMinute(g, &d)...)
 	}
 	return all, summary, caveats
 }
 
-// explain puts a demand into sentences.
-func (c *count) explain(g goal, d *result.Demand) (words []string) {
+// usersMadeUp reports whether wlmsim import dealt the searches of a log without users out at random.
+func (q *Question) usersMadeUp() bool {
+	return q.imported().UsersAssumed && slices.ContainsFunc(q.count.senders, func(s sender) bool { return strings.HasPrefix(s.user, "assumed-") })
+}
+
+func (c *count) explainDeciders(g goal, d *result.Demand) (words []string) {
 	_, users := c.tally(&g.subject, nil)
 	switch n := len(d.Deciders); {
 	case n > 0:
@@ -140,8 +149,12 @@ func (c *count) explain(g goal, d *result.Demand) (words []string) {
 	case d.OthersNeed > 1 && len(users) > 1:
 		words = append(words, fmt.Sprintf("No single user decides the limit of %s.", g.described))
 	}
+	return words
+}
+
+func (c *count) explainWorstMinute(g goal, d *result.Demand) []string {
 	if c.start(&c.searches[len(c.searches)-1]) < time.Minute {
-		return words
+		return nil
 	}
 	m := d.WorstMinute
 	text := fmt.Sprintf("The worst minute of %s, %dh%02dm into the trace, needs node_limit %d: %s of its %d searches are throttled.",
@@ -149,5 +162,5 @@ func (c *count) explain(g goal, d *result.Demand) (words []string) {
 	if d.EveryMinuteNeeds > m.Limit {
 		text += fmt.Sprintf(" Meeting the goal in every minute takes %d.", d.EveryMinuteNeeds)
 	}
-	return append(words, text)
+	return []string{text}
 }

@@ -48,6 +48,10 @@ func (q *Question) windowsOf(of *subject, coarse scenario.Distortion) *windows {
 			one.duration = shortest
 		}
 		one.earliest += w.marked(one).Truncate(w.resolution) - w.marked(one)
+		if !one.selected { // it can take the permit of a selected search with an earlier window
+			lead := max(1, w.resolution-1)
+			one.earliest, one.duration = one.earliest-lead, one.duration+lead
+		}
 		if row.Node == "" {
 			one.bucket, pool.node = -1, ""
 		}

@@ -26,8 +26,8 @@ func (q *Question) paths() (paths []string) {
 	return paths
 }
 
-// whose says whose limits the chosen line sets, and who is throttled.
-func (q *Question) whose(chosen *line) (words []string) {
+// whoIsLimited says whose limits the chosen line sets, and who is throttled.
+func (q *Question) whoIsLimited(chosen *line) (words []string) {
 	if len(q.goals) == 0 || chosen.Free || chosen.failing != "" {
 		return nil
 	}
@@ -50,7 +50,7 @@ func (q *Question) whose(chosen *line) (words []string) {
 			hit = append(hit, fmt.Sprintf("%s (%s)", u.Name, result.Percent(u.Share(u.Refused))))
 		}
 	}
-	if hit != nil {
+	if hit != nil && !q.usersMadeUp() {
 		words = append(words, fmt.Sprintf("Most throttled: %s.", strings.Join(hit, ", ")))
 	}
 	return words
