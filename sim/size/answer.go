@@ -122,7 +122,7 @@ func (q *Question) resultOf(best int, varied sensitivity) *result.Result {
 	}
 	demands, decided, uncounted := q.demands(chosen)
 	headlines, caveats := q.qualify(s, chosen, varied)
-	summary := slices.Concat(headlines, q.whoIsLimited(chosen), decided)
+	summary := slices.Concat(headlines, q.failureWarnings(chosen), q.whoIsLimited(chosen), decided)
 	s.Answer = slices.Concat(summary, caveats, q.warnings(chosen), q.nearMiss(best), q.remarks, q.others(chosen), varied.sentences, uncounted, q.spread(chosen), q.notes(chosen))
 	s.Summary, s.Demands, s.Concurrency, s.Requests = len(summary), demands, q.concurrency(chosen), q.requests(chosen)
 	for _, g := range q.goals {

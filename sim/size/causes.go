@@ -125,6 +125,17 @@ func whyUnlimited(f *scenario.File, g *scenario.Group, s reach) error {
 	return nil
 }
 
+// failureWarnings belong beside the recommendation: searches that fail are neither throttled nor
+// slow, so they help to meet a goal.
+func (q *Question) failureWarnings(chosen *line) (all []string) {
+	for _, g := range q.goals {
+		if s := result.Together(chosen.Runs(g.name)); chosen.failing == "" && s.Share(s.Failed) > 0.01 {
+			all = append(all, fmt.Sprintf("Warning: %s of the searches in %s are rejected or fail.", result.Percent(s.Share(s.Failed)), g.described))
+		}
+	}
+	return slices.Compact(all)
+}
+
 // warnings returns what makes the answer less trustworthy.
 func (q *Question) warnings(chosen *line) (all []string) {
 	warn := func(format string, args ...any) {
@@ -144,11 +155,6 @@ func (q *Question) warnings(chosen *line) (all []string) {
 		s := q.count.inGroup(g.Name, "")
 		if count, needs := s.bucketed(&g); q.asks(&g) && count > 0 && count < s.all {
 			warn("some searches in group %q have no %s and are never throttled", g.Name, needs)
-		}
-	}
-	for _, g := range q.goals {
-		if s := result.Together(chosen.Runs(g.name)); chosen.failing == "" && s.Share(s.Failed) > 0.01 {
-			warn("%s of the searches in %s are rejected or fail", result.Percent(s.Share(s.Failed)), g.described)
 		}
 	}
 	for _, l := range chosen.file.Load {

@@ -110,6 +110,9 @@ func TestNoisyUserIsNamedAndCanBeLeftOut(t *testing.T) {
 
 	s = answer(t, path, goal(fewThrottled, "groups.logs.by=group")).Sizing
 	require.Contains(t, s.Answer, "User "+mallory+" decides the limit; everyone else needs 1 without them, but they share a bucket; by: username would separate them.")
+	s = answer(t, path, goal(fewThrottled+" except mallory", "groups.logs.by=group")).Sizing
+	require.Empty(t, s.Demands[0].Deciders, "mallory's victims are not blamed")
+	require.Contains(t, s.Answer, `Users outside the goal also take the permits of group "logs" without mallory; by: username would separate them.`)
 
 	accomplice := noisy
 	accomplice.user = "eve"

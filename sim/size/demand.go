@@ -116,9 +116,13 @@ func (q *Question) demands(chosen *line) (all []result.Demand, summary, caveats 
 			continue
 		}
 		d := result.Demand{Goal: g.text}
-		if q.usersMadeUp() {
+		switch {
+		case q.usersMadeUp():
 			d.OthersNeed = q.count.need(g, l)
-		} else {
+		case g.aboutUsers() && q.count.sharesBuckets(&g.subject):
+			d.OthersNeed = q.count.need(g, l)
+			summary = append(summary, fmt.Sprintf("Users outside the goal also take the permits of %s; by: username would separate them.", g.described))
+		default:
 			d.Deciders, d.OthersNeed = q.count.deciders(g, l)
 			summary = append(summary, q.count.explainDeciders(g, &d)...)
 		}

@@ -100,3 +100,10 @@ load: {web: {group: people, rate: 28/s, for: 10s, size: 0}}
 	require.Less(t, partial(s.Lines[s.Best-1]), 0.01)
 	require.GreaterOrEqual(t, partial(s.Lines[s.Best]), 0.01)
 }
+
+// The full queue rejects what it cannot hold, which keeps the latency of the rest low.
+func TestLatencyGoalDoesNotHideRejections(t *testing.T) {
+	s := answer(t, writeFile(t, victim), goal("web.p95 < 1s", "load.batch.rate=80/s")).Sizing
+	require.Contains(t, s.Answer[0], "but the cluster also meets the goal without a limit.")
+	require.Regexp(t, `^Warning: \d+% of the searches in load "web" are rejected or fail`, s.Answer[1])
+}

@@ -100,6 +100,9 @@ func (q *Question) choice(l *line) string {
 		return fmt.Sprintf("No value tried %s: %s comes closest, with %s.", listed(goals, "and"), q.name(l), listed(values, "and"))
 	}
 	text := fmt.Sprintf("%s is the %s that %s", q.name(l), q.superlative(), listed(goals, "and"))
+	if q.highest && q.lines[len(q.lines)-1].Meets {
+		text += ", but the cluster also meets " + q.theGoals() + " without a limit"
+	}
 	if l.Met < q.sample.runs {
 		return text + ". " + q.borderline(l)
 	}
@@ -160,9 +163,6 @@ func (q *Question) others(chosen *line) (words []string) {
 		return nil
 	}
 	free := &q.lines[len(q.lines)-1]
-	if q.highest && free.Meets {
-		words = append(words, "The goals are also met without a limit.")
-	}
 	var same []string
 	for i := range q.file.Load {
 		name := q.file.Load[i].Name
