@@ -50,7 +50,7 @@ func (m *multiSearch) itemEnded(s *search, response load.Response) {
 	case m.over:
 	case len(m.responses) == m.size:
 		m.over = true
-		m.answered(load.Response{Status: http.StatusOK, Items: m.responses})
+		m.answered(load.Response{Status: http.StatusOK, Items: new(m.responses)})
 	case len(m.items) == m.size:
 	case s.on.throttle.Switches.MultiSearchTag == wlm.TagInherited:
 		m.startItem(m.kindWith(cmp.Or(m.Group, s.kind.groupName)))

@@ -73,8 +73,12 @@ func (r Reply) Response() Response {
 func (b *replyBody) response(status int) Response {
 	response := ResponseOf(status, b.Error.Type, b.Error.Reason)
 	response.Partial = b.Shards.Failed+b.Clusters.Skipped > 0
-	for _, item := range b.Responses {
-		response.Items = append(response.Items, item.response(item.Status))
+	if b.Responses != nil {
+		var items []Response
+		for _, item := range b.Responses {
+			items = append(items, item.response(item.Status))
+		}
+		response.Items = &items
 	}
 	return response
 }

@@ -33,7 +33,7 @@ type Response struct {
 	Partial      bool // some shards failed
 	Disconnected bool // the client had left
 
-	Items []Response // of a multi-search with status 200
+	Items *[]Response // of a multi-search with status 200; a pointer, since package world promises a comparable type
 }
 
 // Request returns the request for a search that is sent at a time.
@@ -62,10 +62,10 @@ func (r *Request) EndAttempt(now time.Duration, response Response) (retry bool) 
 	switch {
 	case !r.IsMulti() || response.Disconnected || response.Status != http.StatusOK:
 		retry = r.retries(response, r.Pending)
-	case len(response.Items) != r.Pending:
+	case response.Items == nil || len(*response.Items) != r.Pending:
 		response.Status = http.StatusBadGateway // not the response to this request
 	default:
-		for _, item := range response.Items {
+		for _, item := range *response.Items {
 			if !r.retries(item, 1) {
 				r.endItem(item.Outcome(), took)
 			}
