@@ -199,8 +199,10 @@ func (d *drawer) fault(t *rapid.T, earlier []scenario.Step) scenario.Action {
 	case 2:
 		return scenario.Action{Delay: &scenario.Delay{Node: on, Step: probe.ApplierNotify, By: &scenario.Range{Max: lasts.For / 10}, Lasting: lasts}}
 	case 3:
-		if slices.ContainsFunc(earlier, func(s scenario.Step) bool { return s.Delay != nil && s.Delay.By == nil && s.Delay.Node == on }) {
-			break // it waits already
+		if slices.ContainsFunc(earlier, func(s scenario.Step) bool {
+			return s.Delay != nil && s.Delay.By == nil && s.Delay.Node == on || s.Crash != nil && s.Crash.Node == on
+		}) {
+			break // it waits already, or may be down
 		}
 		return scenario.Action{Delay: &scenario.Delay{Node: on, Step: probe.ApplierPublished, Count: rapid.IntRange(1, 3).Draw(t, "count")}}
 	}
