@@ -12,3 +12,8 @@ steps:
   - {at: 12s, search: single, index: logs, via: m1, expect: 429}
 expect:
   - all(batch.items, .status == 200)
+under:
+  reviewed:
+    - batch.items[1].status == 429
+  submitted:
+    - batch.items[1].status == 429

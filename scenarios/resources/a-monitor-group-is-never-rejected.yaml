@@ -12,3 +12,5 @@ expect:
 under:
   reviewed:
     - local == 429 and remote == 429
+  submitted:
+    - local == 429 and remote == 429

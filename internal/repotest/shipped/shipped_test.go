@@ -127,6 +127,7 @@ var breaking = map[string]string{
 	"remote/a-principal-stays-in-its-cluster.yaml":                  "groups.analytics={}",
 	"regression/a-lagging-owner-keeps-a-leftover-permit.yaml":       "steps.5.at=5s",
 	"regression/a-restart-misses-a-shared-limit.yaml":               "steps.3.for=1m",
+	"3.10/a-shared-permit-waits-for-the-pool.yaml":                  "load.others.clients=1",
 	"load/a-full-pool-ends-a-scroll.yaml":                           "cluster.queue=2",
 	"load/a-distant-node-is-not-silent.yaml":                        "steps.1={at: 2s, link: [m1, d1], loss: 1, for: 2s}",
 	"3.10/a-serial-multi-search-does-not-overtake-its-release.yaml": "steps.serial.max_concurrent=2",
