@@ -22,14 +22,17 @@ import (
 // corrected not to do. All other lines, and those of the files in testdata, pass as they
 // do with the binary of e61ace6.
 var corrected = map[string][]int{
-	"a-search-meets-a-newer-state":         {24},         // an error groups equal shard failures
-	"a-group-with-rules-is-not-deleted":    {25},         // the status is 500
-	"clocks-that-disagree":                 {27},         // a timeout gives 200
-	"a-rejection-reaches-the-client":       {32, 33, 34}, // a fetch counts as a completion
-	"a-request-is-lost-with-its-stream":    {15},         // the request beats the partition
-	"a-one-way-cut":                        {22},         // a silent node gets 50 ms more
-	"a-slow-data-node-holds-nobody-up":     {28, 33, 34}, // a silent node gets 50 ms more
-	"stats-fail-while-a-plain-map-changes": {16},         // a failed node gives 200
+	"a-search-meets-a-newer-state":         {24},             // an error groups equal shard failures
+	"a-group-with-rules-is-not-deleted":    {25, 26, 28, 32}, // the status is 500; no rule tags a search without an index
+	"clocks-that-disagree":                 {27},             // a timeout gives 200
+	"a-rejection-reaches-the-client":       {32, 33, 34},     // a fetch counts as a completion
+	"a-request-is-lost-with-its-stream":    {15},             // the request beats the partition
+	"a-one-way-cut":                        {22},             // a silent node gets 50 ms more
+	"a-slow-data-node-holds-nobody-up":     {28, 33, 34},     // a silent node gets 50 ms more
+	"stats-fail-while-a-plain-map-changes": {16},             // a failed node gives 200
+
+	"each-role-has-a-bucket":                    {25, 25, 28, 30, 31}, // no rule tags a search without an index
+	"the-first-refresh-of-the-rules-comes-late": {14},                 // likewise
 }
 
 // sample has the released files that run without WLMSIM_SOAK.
