@@ -19,7 +19,7 @@ func TestOutOfMemoryIsInconclusive(t *testing.T) {
 	}
 	for command, text := range map[string]string{
 		"merge": `{"results":[` + strings.Repeat("{},", 10_000_000) + `{}]}`,
-		"size":  "cluster: {indices: {a: {shards: 1024}}}\nload: {a: {rate: 1000000/s, for: 10s, takes: 1h}}",
+		"size":  "cluster: {indices: {a: {shards: 1024}}}\nload: {a: {rate: 900000/s, for: 10s, takes: 1h}}",
 	} {
 		path := filepath.Join(t.TempDir(), "input.yaml")
 		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
