@@ -137,6 +137,14 @@ func TestWholeSecondsOfTwoNodesAreNoOverlap(t *testing.T) {
 	}
 }
 
+func TestJoinedOverlappingFilesGetAWarning(t *testing.T) {
+	log := func(node string, from, to int) string {
+		return lines(to-from, func(i int) string { return slow(node, 110*(from+i), 20, 0) })
+	}
+	require.Contains(t, fmt.Sprint(importFiles(t, log("n1", 0, 60)+log("n1", 35, 90)).Imported.Warnings), "25 searches repeat")
+	require.Empty(t, importFiles(t, log("n1", 0, 60)+log("n2", 35, 90)).Imported.Warnings)
+}
+
 func TestTruncatedExports(t *testing.T) {
 	page := func(second, total int, relation string) string {
 		return fmt.Sprintf(`{"hits": {"total": {"value": %d, "relation": %q}, "hits": [{"_source": {"time": "2026-03-17T09:00:0%d.5Z", "took": 9}}]}}`, total, relation, second)

@@ -126,6 +126,9 @@ func (r *Requests) noteFormat(log *searchlog.Log) {
 	if log.TimeOnly {
 		addLine(&r.warnings, "only a time marks the records as searches, since none has a duration, an index or a path: check that this is a log of searches")
 	}
+	if log.Repeated > 0 {
+		addLine(&r.warnings, "%d searches repeat the lines before them and count twice: if you joined overlapping files, import them as separate files", log.Repeated)
+	}
 	if log.UnitAssumed {
 		addLine(&r.warnings, "the durations have no unit and are assumed to be milliseconds; specify it with --duration-unit")
 	}

@@ -124,7 +124,7 @@ func newField(name string, chosen map[string]string) *field {
 	}
 	f.end = slices.Contains([]string{"end", "end_time", "msec", "time_local", "time_iso8601"}, stem)
 	for m, what := range choosable {
-		if name != "" && strings.EqualFold(chosen[what], name) {
+		if chosen[what] != "" && (strings.EqualFold(chosen[what], name) || strings.EqualFold("$"+chosen[what], name)) { // nginx's variables
 			f.meaning = meaning(m)
 			return f
 		}

@@ -77,6 +77,7 @@ type Log struct {
 	TimeOnly    bool           // nothing but a time marks the records as searches
 	OpaqueUsers bool           // users are X-Opaque-Id values, which may not be users
 	Spread      time.Duration  // coarse times were spread over this interval; 0: they were not
+	Repeated    int            // searches that repeat the lines before them, as if overlapping files were joined
 	Ignored     map[string]int // records that are not searches, by reason
 	Invalid     []Invalid
 	// UnitAssumed is whether durations without a unit were read as milliseconds.
@@ -200,6 +201,7 @@ func (r *reader) finish() {
 		}
 	}
 	r.Searches = slices.DeleteFunc(r.Searches, func(s Search) bool { return s.Start == dropped })
+	r.Repeated = countRepeated(r.Searches)
 	r.judgeOpaqueIDs()
 	r.spreadCoarseTimes()
 	r.TimeIsEnd = r.timeIsEnd()
@@ -258,18 +260,21 @@ func (r *reader) judgeOpaqueIDs() {
 	}
 }
 
-// spreadCoarseTimes keeps the searches of one second or minute from arriving as a burst.
+// spreadCoarseTimes keeps the searches of one second or minute from arriving as a burst, if
+// most times are that coarse.
 func (r *reader) spreadCoarseTimes() {
 	if r.options.KeepTimes || r.clock.offsets {
 		return
 	}
 	interval, distinct := time.Minute, map[time.Duration]bool{}
 	var seed uint64 // differs between the files of a cluster
+	coarse := 0
 	for i := range r.Searches {
 		s := &r.Searches[i]
 		if s.Start%time.Second != 0 {
-			return
+			continue
 		}
+		coarse++
 		if s.Start%time.Minute != 0 {
 			interval = time.Second
 		}
@@ -278,7 +283,7 @@ func (r *reader) spreadCoarseTimes() {
 	}
 	const beyondChance = 20 // so many round times were truncated, whatever digits they show
 	few := len(distinct) < beyondChance
-	if len(distinct) == len(r.Searches) || few && r.clock.fractions {
+	if coarse <= len(r.Searches)/2 || len(distinct) == coarse || few && r.clock.fractions {
 		return
 	}
 	if few && !r.clock.minutes {
@@ -287,7 +292,9 @@ func (r *reader) spreadCoarseTimes() {
 	r.Spread = interval
 	random := splitmix.Root(seed).Source()
 	for i := range r.Searches {
-		r.Searches[i].Start += time.Duration(random.Float() * float64(interval)).Truncate(time.Microsecond)
+		if s := &r.Searches[i]; s.Start%time.Second == 0 {
+			s.Start += time.Duration(random.Float() * float64(interval)).Truncate(time.Microsecond)
+		}
 	}
 }
 

@@ -136,3 +136,18 @@ func TestATypeColumnDoesNotHideAUsersSearches(t *testing.T) {
 	log := read(t, "time,user,type\n1,ann,dashboard\n2,ann,console\n3,bob,audit\n", searchlog.Options{})
 	require.Len(t, log.Searches, 3)
 }
+
+func TestOnePreciseTimeDoesNotHideWholeSeconds(t *testing.T) {
+	text := "time\n2026-03-17T08:59:58.415Z\n"
+	for i := range 90 {
+		text += fmt.Sprintf("2026-03-17T09:00:%02dZ\n", i/3)
+	}
+	log := read(t, text, searchlog.Options{})
+	require.Equal(t, []any{1000 * ms, 415 * ms}, []any{log.Spread, log.Searches[0].Start % (1000 * ms)})
+}
+
+func TestNginxVariablesCanBeChosenWithoutTheDollar(t *testing.T) {
+	text := sample(t, "nginx.log")
+	chosen := read(t, text, searchlog.Options{Fields: map[string]string{"user": "remote_user"}})
+	require.Equal(t, read(t, text, searchlog.Options{}).Searches, chosen.Searches)
+}

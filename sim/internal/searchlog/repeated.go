@@ -1,0 +1,30 @@
+package searchlog
+
+import (
+	"slices"
+	"time"
+)
+
+// countRepeated finds where time jumps back and the preceding searches follow once more, and
+// returns their number. The searches are in the order of their lines.
+func countRepeated(searches []Search) (n int) {
+	const (
+		beyondChance = 20 // equal searches in a row
+		maxJumps     = 20 // each costs a scan, and an unsorted log has many
+	)
+	for i, jumps := 1, 0; i < len(searches) && jumps < maxJumps; i++ {
+		if searches[i-1].Start-searches[i].Start < time.Second {
+			continue
+		}
+		jumps++
+		first := slices.Index(searches[:i], searches[i])
+		if first < 0 {
+			continue
+		}
+		length := min(i-first, len(searches)-i)
+		if length >= beyondChance && slices.Equal(searches[first:first+length], searches[i:i+length]) {
+			n += length
+		}
+	}
+	return n
+}
