@@ -145,6 +145,32 @@ func TestJoinedOverlappingFilesGetAWarning(t *testing.T) {
 	require.Empty(t, importFiles(t, log("n1", 0, 60)+log("n2", 35, 90)).Imported.Warnings)
 }
 
+func TestWholeSecondDurationsAreMissingDurations(t *testing.T) {
+	for took, want := range map[int]int{1000: 27, 1001: 0} {
+		f := importFiles(t, lines(30, func(i int) string { return slow("n1", 101*i, i/27*took, 0) }))
+		require.Equal(t, want, entry(f, scenario.LogDurations).Count)
+	}
+}
+
+func TestUpstreamsThatNameNoNode(t *testing.T) {
+	log := func(user string) string {
+		return lines(9, func(i int) string { return access(user, "/logs/_search", 200, 1+100*i, int(user[0])) })
+	}
+	local := strings.NewReplacer("192.0.2.9", "127.0.0.1").Replace
+	f := importFiles(t, local(log("ann")), local(log("bob")))
+	require.Equal(t, 2, f.Cluster.Data)
+	require.NotContains(t, fmt.Sprint(f.Imported.Warnings), "the same upstream")
+
+	f = importFiles(t, log("ann"), log("bob"))
+	require.Equal(t, 1, f.Cluster.Data)
+	require.Contains(t, fmt.Sprint(f.Imported.Warnings), "the same upstream")
+}
+
+func TestSearchesWithoutAUserGetAWarning(t *testing.T) {
+	f := importFiles(t, access("ann", "/logs/_search", 200, 1, 50)+access("-", "/logs/_search", 200, 9, 50))
+	require.Contains(t, fmt.Sprint(f.Imported.Warnings), "50% of the searches have no user")
+}
+
 func TestTruncatedExports(t *testing.T) {
 	page := func(second, total int, relation string) string {
 		return fmt.Sprintf(`{"hits": {"total": {"value": %d, "relation": %q}, "hits": [{"_source": {"time": "2026-03-17T09:00:0%d.5Z", "took": 9}}]}}`, total, relation, second)

@@ -104,6 +104,38 @@ func (r *Requests) noteCoarseTimes(log *searchlog.Log) {
 	}
 }
 
+// noteCoarseDurations counts the searches whose duration was rounded to 0 whole seconds.
+func (r *Requests) noteCoarseDurations(log *searchlog.Log) {
+	const beyondChance = 20
+	zeros := 0
+	for _, s := range log.Searches {
+		if s.Duration > 0 && s.Duration%time.Second != 0 {
+			return
+		}
+		if s.Duration == 0 {
+			zeros++
+		}
+	}
+	if zeros >= beyondChance {
+		r.distortions.count(scenario.LogDurations, zeros)
+		addLine(&r.warnings, "the durations are whole seconds, so shorter searches seem to take no time: log milliseconds")
+	}
+}
+
+// noteSingleUpstream warns if a proxy's log makes one coordinator of the whole cluster.
+func (r *Requests) noteSingleUpstream() {
+	var only searchlog.Name
+	for _, s := range r.searches {
+		only = cmp.Or(only, s.Node)
+		if s.Node != 0 && s.Node != only {
+			return
+		}
+	}
+	if only != 0 {
+		addLine(&r.warnings, "all searches have the same upstream, which counts as the only coordinator: if it is a load balancer, node_limit comes out too high")
+	}
+}
+
 // traceStart is when the trace begins. With coarse times that is a whole second or minute, so that
 // wlmsim size can tell the logged time of each search.
 func (r *Requests) traceStart() time.Duration {

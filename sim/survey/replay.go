@@ -109,6 +109,11 @@ func (d *Draft) replayUsers(rows []scenario.Traced) {
 		for i := range rows {
 			rows[i].User = "assumed-" + strconv.FormatUint(random.UpTo(uint64(users-1))+1, 10)
 		}
+	default:
+		anonymous := r.count(func(s *searchlog.Search) bool { return s.User == 0 })
+		if percent := 100 * anonymous / r.Len(); percent >= 5 {
+			d.warn("%d%% of the searches have no user: if they belong to the logged users, a per-user limit comes out too low", percent)
+		}
 	}
 }
 

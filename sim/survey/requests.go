@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/netip"
 	"os"
 	"slices"
 	"strings"
@@ -123,6 +124,7 @@ func (r *Requests) noteFormat(log *searchlog.Log) {
 		addLine(&r.skipped, "unused columns %q; map them with --field", log.Unused)
 	}
 	r.noteCoarseTimes(log)
+	r.noteCoarseDurations(log)
 	if log.TimeOnly {
 		addLine(&r.warnings, "only a time marks the records as searches, since none has a duration, an index or a path: check that this is a log of searches")
 	}
@@ -156,6 +158,9 @@ func (r *Requests) merge(files []logFile) error {
 	r.searches = slices.Concat(all...)
 	searchlog.Sort(r.searches)
 	r.correct()
+	if files[0].Format == searchlog.Nginx {
+		r.noteSingleUpstream()
+	}
 	users := map[searchlog.Name]bool{0: true}
 	for i := range r.searches {
 		users[r.searches[i].User] = true
@@ -189,8 +194,9 @@ func (r *Requests) countOnce(files []logFile) error {
 func (r *Requests) assumeFileNodes(files []logFile) {
 	simultaneous := len(files) > 1
 	for i, a := range files {
+		simultaneous = simultaneous && r.namesNoNode(a)
 		for _, b := range files[:i] {
-			simultaneous = simultaneous && a.overlaps(b) && a.Searches[0].Node == 0 && b.Searches[0].Node == 0
+			simultaneous = simultaneous && a.overlaps(b)
 		}
 	}
 	if simultaneous {
@@ -202,6 +208,14 @@ func (r *Requests) assumeFileNodes(files []logFile) {
 			}
 		}
 	}
+}
+
+// namesNoNode also holds for the log of a proxy that runs beside its only upstream.
+func (r *Requests) namesNoNode(f logFile) bool {
+	first := f.Searches[0].Node
+	address, _ := netip.ParseAddrPort(r.names.Text(first)) // other names are no loopback address
+	elsewhere := func(s searchlog.Search) bool { return s.Node != 0 && s.Node != first }
+	return first == 0 || address.Addr().IsLoopback() && !slices.ContainsFunc(f.Searches, elsewhere)
 }
 
 // overlaps reports whether two files share at least half of the shorter one's period.

@@ -260,8 +260,8 @@ func (r *reader) judgeOpaqueIDs() {
 	}
 }
 
-// spreadCoarseTimes keeps the searches of one second or minute from arriving as a burst, if
-// most times are that coarse.
+// spreadCoarseTimes keeps the searches of one second or minute from arriving as a burst. If some
+// times are finer, over a third must be written without a fraction.
 func (r *reader) spreadCoarseTimes() {
 	if r.options.KeepTimes || r.clock.offsets {
 		return
@@ -283,7 +283,8 @@ func (r *reader) spreadCoarseTimes() {
 	}
 	const beyondChance = 20 // so many round times were truncated, whatever digits they show
 	few := len(distinct) < beyondChance
-	if coarse <= len(r.Searches)/2 || len(distinct) == coarse || few && r.clock.fractions {
+	precise := coarse < len(r.Searches) && r.clock.wholeDates <= len(r.Searches)/3
+	if precise || len(distinct) == coarse || few && r.clock.fractions {
 		return
 	}
 	if few && !r.clock.minutes {

@@ -144,6 +144,7 @@ func TestOnePreciseTimeDoesNotHideWholeSeconds(t *testing.T) {
 	}
 	log := read(t, text, searchlog.Options{})
 	require.Equal(t, []any{1000 * ms, 415 * ms}, []any{log.Spread, log.Searches[0].Start % (1000 * ms)})
+	require.Zero(t, read(t, strings.ReplaceAll(text, "0Z", "0.000Z")+strings.Repeat("2026-03-17T09:01:00.000Z\n", 200), searchlog.Options{}).Spread, "bursts")
 }
 
 func TestNginxVariablesCanBeChosenWithoutTheDollar(t *testing.T) {

@@ -14,12 +14,13 @@ import (
 
 // clock is what is known of the time column.
 type clock struct {
-	layout    string // that matched last
-	numbers   column
-	regional  column // dates such as 3/4/2026
-	offsets   bool   // such as 1.5s
-	fractions bool   // of a second are written
-	minutes   bool   // seconds are not
+	layout     string // that matched last
+	numbers    column
+	regional   column // dates such as 3/4/2026
+	offsets    bool   // such as 1.5s
+	fractions  bool   // of a second are written
+	wholeDates int    // that are written without one
+	minutes    bool   // seconds are not written
 }
 
 const invalidTime = "invalid time"
@@ -62,6 +63,9 @@ func (r *reader) setStart(c cell, start time.Duration, ok bool) {
 func (r *reader) setDate(c cell, text string) {
 	t, ok := r.clock.parse(strings.ReplaceAll(text, "\u202f", " "))
 	r.Dated = r.Dated || ok
+	if !strings.ContainsAny(text[strings.IndexByte(text, ':')+1:], ".,") {
+		r.clock.wholeDates++
+	}
 	r.setStart(c, time.Duration(t.UnixNano()), ok && t.Year() >= 1970 && t.Year() < 2200)
 }
 
