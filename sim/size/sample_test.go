@@ -38,12 +38,17 @@ func TestMisleadingSampleIsReplacedByTheWholeTrace(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "t.csv"), []byte(trace), 0o666))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "f.yaml"), []byte("groups: {g: {}}\nload: {l: {trace: t.csv, group: g, via: d1, retry: {attempts: 2}}}"), 0o666))
-	q, err := Read(filepath.Join(dir, "f.yaml"), Options{Goals: []string{"g.throttled < 1%"}, Runs: 1})
-	require.NoError(t, err)
-	q.sample.long = true
-	q.sample.period, q.sample.offset = q.busiestPeriod(20)
-	require.Greater(t, q.sample.offset, 10*time.Second)
-	r, err := q.Answer(t.Context(), 1, nil)
-	require.NoError(t, err)
-	require.Equal(t, []string{"6"}, r.Sizing.Lines[r.Sizing.Best-1].Values)
+	for goal, want := range map[string]string{
+		"g.throttled < 1%":  `node_limit 6 is the smallest that throttles under 1% of group "g".`,
+		"g.throttled < 25%": `node_limit 3 is the smallest that throttles under 25% of group "g" in the busiest period of the trace.`,
+	} {
+		q, err := Read(filepath.Join(dir, "f.yaml"), Options{Goals: []string{goal}, Runs: 1})
+		require.NoError(t, err)
+		q.sample.long = true
+		q.sample.period, q.sample.offset = q.busiestPeriod(20)
+		require.Greater(t, q.sample.offset, 10*time.Second)
+		r, err := q.Answer(t.Context(), 1, nil)
+		require.NoError(t, err)
+		require.Equal(t, want, r.Sizing.Answer[0])
+	}
 }

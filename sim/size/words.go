@@ -100,6 +100,9 @@ func (q *Question) choice(l *line) string {
 		return fmt.Sprintf("No value tried %s: %s comes closest, with %s.", listed(goals, "and"), q.name(l), listed(values, "and"))
 	}
 	text := fmt.Sprintf("%s is the %s that %s", q.name(l), q.superlative(), listed(goals, "and"))
+	if l.sampled && !q.counted() { // the whole trace confirms that it is enough, not that it is needed
+		text += " in the busiest period of the trace"
+	}
 	if q.highest && q.lines[len(q.lines)-1].Meets {
 		text += ", but the cluster also meets " + q.theGoals() + " without a limit"
 	}
