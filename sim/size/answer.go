@@ -122,9 +122,12 @@ func (q *Question) resultOf(best int, varied sensitivity) *result.Result {
 	}
 	demands, decided, uncounted := q.demands(chosen)
 	headlines, caveats := q.qualify(s, chosen, varied)
-	summary := slices.Concat(headlines, q.failureWarnings(chosen), q.whoIsLimited(chosen), decided)
+	summary := slices.Concat(headlines, q.lossWarnings(chosen), q.whoIsLimited(chosen), decided)
 	s.Answer = slices.Concat(summary, caveats, q.warnings(chosen), q.nearMiss(best), q.remarks, q.others(chosen), varied.sentences, uncounted, q.spread(chosen), q.notes(chosen))
 	s.Summary, s.Demands, s.Concurrency, s.Requests = len(summary), demands, q.concurrency(chosen), q.requests(chosen)
+	if s.Requests != nil && s.Kind != "single" {
+		s.Answer = append(s.Answer, fmt.Sprintf("The requests below use %s, which holds only for the file as it is. Adjust it in monitor mode before you enforce it.", q.name(chosen)))
+	}
 	for _, g := range q.goals {
 		s.Targets = append(s.Targets, result.Target{Name: g.name, Metric: g.figure.name, Bound: g.bound})
 	}
@@ -146,7 +149,7 @@ func (q *Question) Runs() int {
 	}
 	runs := lines * q.sample.runs
 	if len(q.goals) > 0 {
-		for _, v := range q.variants(nil) {
+		for _, v := range q.variants(&line{}) {
 			runs += (lines - 1) * cmp.Or(v.runs, (q.sample.runs+1)/2)
 		}
 	}

@@ -160,7 +160,7 @@ func TestHeadlineOfADistortedLog(t *testing.T) {
 		{nginxLog(random, rare429, true).lines, "throttled < 2%", "single", "^node_limit 1 is the smallest.*Warning: 1 request got a 429"},
 		{nginxLog(random, rare429, true).lines, "throttled < 0.5%", "lower_bound", "at least node_limit 1"},
 		{nginxLog(random, scrolls, true).lines, "throttled < 2%", "single", "^node_limit 4 is the smallest"},
-		{nginxLog(random, panels, false).lines, "throttled < 2%", "range", `^The range is node_limit 2 to 12, because a timestamp resolution of 1s.*\$msec`},
+		{nginxLog(random, panels, false).lines, "throttled < 2%", "range", `^The range is node_limit 2 to 12, because a timestamp resolution of 1s.*\$msec.*The requests below use node_limit \d+, which holds only`},
 		{[]string{batched}, "throttled < 2%", "lower_bound", "at least node_limit 1, because the log has one search per _msearch"},
 		{slowLog(random, panels, 0).lines, "throttled < 2%", "single", "^node_limit 12 is the smallest.*Warning: a slow log lacks scroll pages"},
 	} {

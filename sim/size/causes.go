@@ -125,12 +125,17 @@ func whyUnlimited(f *scenario.File, g *scenario.Group, s reach) error {
 	return nil
 }
 
-// failureWarnings belong beside the recommendation: searches that fail are neither throttled nor
-// slow, so they help to meet a goal.
-func (q *Question) failureWarnings(chosen *line) (all []string) {
+// lossWarnings belong beside the recommendation: a search that is lost in one way is neither slow
+// nor lost in another, so it helps to meet a goal.
+func (q *Question) lossWarnings(chosen *line) (all []string) {
 	for _, g := range q.goals {
-		if s := result.Together(chosen.Runs(g.name)); chosen.failing == "" && s.Share(s.Failed) > 0.01 {
+		s := result.Together(chosen.Runs(g.name))
+		if chosen.failing == "" && s.Share(s.Failed) > 0.01 {
 			all = append(all, fmt.Sprintf("Warning: %s of the searches in %s are rejected or fail.", result.Percent(s.Share(s.Failed)), g.described))
+		}
+		bounded := slices.ContainsFunc(q.goals, func(other goal) bool { return other.name == g.name && other.needsPermits() })
+		if chosen.Meets && !bounded && s.Share(s.Refused) > 0.01 {
+			all = append(all, fmt.Sprintf("Warning: %s of the searches in %s are throttled; to bound that, add a goal on throttled.", result.Percent(s.Share(s.Refused)), g.described))
 		}
 	}
 	return slices.Compact(all)
@@ -154,11 +159,16 @@ func (q *Question) warnings(chosen *line) (all []string) {
 	for _, g := range chosen.file.Groups {
 		s := q.count.inGroup(g.Name, "")
 		if count, needs := s.bucketed(&g); q.asks(&g) && count > 0 && count < s.all {
-			warn("some searches in group %q have no %s and are never throttled", g.Name, needs)
+			some := "some"
+			if len(chosen.file.Load) == 1 { // the reaches of several loads may count different things
+				some = result.Percent(1-float64(count)/float64(s.all)) + " of the"
+			}
+			warn("%s searches in group %q have no %s and are never throttled", some, g.Name, needs)
 		}
 	}
 	for _, l := range chosen.file.Load {
-		if s := result.Together(chosen.Loads[l.Name]); len(q.goals) > 0 && s.Share(s.Partial) > 0.0005 {
+		bounded := slices.ContainsFunc(q.goals, func(g goal) bool { return g.name == l.Name && g.figure.name == "partial" })
+		if s := result.Together(chosen.Loads[l.Name]); len(q.goals) > 0 && !bounded && s.Share(s.Partial) > 0.0005 {
 			warn("%s of the searches in load %q return partial results; a goal such as '%[2]s.partial < 1%%' bounds them", result.Percent(s.Share(s.Partial)), l.Name)
 		}
 	}

@@ -59,6 +59,31 @@ func (t traffic) busiest(first string) string {
 	return node
 }
 
+// worstToLose returns the node, among those with the role of first, whose loss needs the highest
+// limit in the count of the traces, or else the busiest.
+func (q *Question) worstToLose(chosen *line, first string) string {
+	worst := chosen.traffic.busiest(first)
+	if len(chosen.traffic) < 2 || len(q.count.searches) == 0 || !q.onlyNodeLimitsVary() || !slices.ContainsFunc(q.goals, goal.throttling) {
+		return worst
+	}
+	f, most := q.profiled(chosen.file), 0
+	for _, node := range append([]string{worst}, slices.Sorted(maps.Keys(chosen.traffic))...) {
+		if scenario.RoleOf(node) != scenario.RoleOf(first) {
+			continue
+		}
+		c, need := countOf(f, q.options.Seed, node), 0
+		for _, g := range q.goals {
+			if g.throttling() {
+				need += c.need(g, q.limitsOf(f))
+			}
+		}
+		if need > most {
+			worst, most = node, need
+		}
+	}
+	return worst
+}
+
 // spread says how many coordinators share the searches, since each has its own node_limit.
 func (q *Question) spread(l *line) []string {
 	limited := slices.ContainsFunc(l.file.Groups, func(g scenario.Group) bool { return q.asks(&g) && g.NodeLimit > 0 })

@@ -216,3 +216,28 @@ func TestLosingANodeNeverLowersTheLimit(t *testing.T) {
 		}
 	}
 }
+
+func TestNodeDownCheckLosesTheWorstNode(t *testing.T) {
+	log := logOf(
+		bursts{user: "bob", every: 103 * time.Millisecond, took: 50 * time.Millisecond, count: 60, size: 1, node: "1"},
+		bursts{user: "ann", took: time.Second, count: 1, size: 6, node: "2"},
+		bursts{user: "ann", took: time.Second, count: 1, size: 5, node: "3"},
+	)
+	require.Contains(t, answer(t, importLog(t, log, nil), goal("logs.throttled < 1%")).Sizing.Answer, "With node d2 down, the result is node_limit 11.")
+}
+
+func TestSlightlyBusierUserDoesNotDecideTheLimit(t *testing.T) {
+	log := logOf(bursts{user: "ann", took: time.Second, count: 1, size: 6}, bursts{user: "bob", took: time.Second, count: 1, size: 5})
+	require.Contains(t, answer(t, importLog(t, log, nil), goal(fewThrottled)).Sizing.Answer, `No single user decides the limit of group "logs".`)
+}
+
+func TestThrottlingSlowSearchesIsNoSpeedup(t *testing.T) {
+	log := logOf(
+		bursts{user: "ann", every: 103 * time.Millisecond, took: 50 * time.Millisecond, count: 60, size: 1},
+		bursts{user: "bob", took: 9 * time.Second, count: 1, size: 10},
+		bursts{every: time.Second, took: 50 * time.Millisecond, count: 30, size: 1},
+	)
+	said := strings.Join(answer(t, importLog(t, log, nil), goal("ann.throttled < 2%")).Sizing.Answer, " ")
+	require.NotContains(t, said, "faster")
+	require.Contains(t, said, `30% of the searches in group "logs" have no user`)
+}

@@ -28,7 +28,8 @@ func (c *count) need(g goal, l limits) int {
 const maxDeciders = 5
 
 // deciders leaves out the most throttled users one by one, at most half of all. It returns the
-// fewest whose absence gives three quarters of the resulting drop, and what the others need.
+// fewest whose absence gives three quarters of the resulting drop, and what the others need. It names
+// nobody if the limit drops by less than a quarter.
 func (c *count) deciders(g goal, l limits) (users []string, othersNeed int) {
 	_, all := c.tally(&g.subject, l)
 	needs := []int{c.need(g, l)}
@@ -43,6 +44,9 @@ func (c *count) deciders(g goal, l limits) (users []string, othersNeed int) {
 		needs = append(needs, need)
 	}
 	least := slices.Min(needs)
+	if 4*least > 3*needs[0] { // among equal users, chance makes one the busiest
+		return nil, needs[0]
+	}
 	n := slices.IndexFunc(needs, func(need int) bool { return 4*(need-least) <= needs[0]-least })
 	return users[:n], needs[n]
 }

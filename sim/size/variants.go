@@ -60,14 +60,14 @@ func (q *Question) countUnder(l *line, v variant) *count {
 }
 
 // variants returns those for which the answer is tried again.
-func (q *Question) variants(t traffic) (all []variant) {
+func (q *Question) variants(chosen *line) (all []variant) {
 	f := q.file.Filled()
 	if q.options.Down == "" && !q.sample.long {
 		if f.Cluster.Data > 1 {
-			all = append(all, q.withoutNode(t.busiest("d1")))
+			all = append(all, q.withoutNode(q.worstToLose(chosen, "d1")))
 		}
 		if f.Cluster.Coordinators > 1 {
-			all = append(all, q.withoutNode(t.busiest("c1"))) // its permits are lost with it
+			all = append(all, q.withoutNode(q.worstToLose(chosen, "c1"))) // its permits are lost with it
 		}
 	}
 	worst := variant{change: func(*scenario.File) {}}
@@ -193,7 +193,7 @@ type sensitivity struct {
 
 func (r *runner) tryVariants(chosen *line) (s sensitivity, err error) {
 	s.low, s.high = chosen, chosen
-	variants := r.variants(chosen.traffic)
+	variants := r.variants(chosen)
 	if len(variants) == 0 {
 		return s, nil
 	}

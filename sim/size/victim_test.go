@@ -107,3 +107,8 @@ func TestLatencyGoalDoesNotHideRejections(t *testing.T) {
 	require.Contains(t, s.Answer[0], "but the cluster also meets the goal without a limit.")
 	require.Regexp(t, `^Warning: \d+% of the searches in load "web" are rejected or fail`, s.Answer[1])
 }
+
+func TestVictimsOwnThrottlingIsAWarning(t *testing.T) {
+	s := answer(t, writeFile(t, strings.Replace(victim, "people: {node_limit: none}", "people: {node_limit: 1}", 1)), goal("web.rejected < 1%")).Sizing
+	require.Regexp(t, `Warning: \d+% of the searches in load "web" are throttled.*Most throttled, also by the limits of other groups: ann`, strings.Join(s.Answer[:s.Summary], " "))
+}

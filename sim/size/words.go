@@ -51,7 +51,11 @@ func (q *Question) whoIsLimited(chosen *line) (words []string) {
 		}
 	}
 	if hit != nil && !q.usersMadeUp() {
-		words = append(words, fmt.Sprintf("Most throttled: %s.", strings.Join(hit, ", ")))
+		title := "Most throttled"
+		if slices.ContainsFunc(chosen.file.Groups, func(g scenario.Group) bool { return !q.asks(&g) && chosen.throttles[g.Name] }) {
+			title += ", also by the limits of other groups"
+		}
+		words = append(words, fmt.Sprintf("%s: %s.", title, strings.Join(hit, ", ")))
 	}
 	return words
 }
@@ -185,6 +189,7 @@ func (q *Question) others(chosen *line) (words []string) {
 		}
 		before, after := p95(free), p95(chosen)
 		switch {
+		case q.file.Load[i].Trace != "" && result.Together(chosen.Loads[name]).Refused > 0: // its slow searches may just be throttled
 		case after < gain*before:
 			words = append(words, fmt.Sprintf("The limit makes load %q faster: p95 is %s, compared with %s without a limit.", name, result.Milliseconds(after), result.Milliseconds(before)))
 		case !slices.ContainsFunc(q.lines[:len(q.lines)-1], func(l line) bool { return p95(&l) < gain*before }):
