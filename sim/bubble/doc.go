@@ -17,7 +17,7 @@
 // that are left. Several Runs can be in progress on different goroutines, and do not affect
 // each other.
 //
-// No other package imports testing/synctest, except in tests.
+// Outside tests, only this package and sim/interleave import testing/synctest.
 //
 // Some problems cannot become an error:
 //

@@ -33,8 +33,9 @@ func importers(t *testing.T, root string) (found []string) {
 	return found
 }
 
-func TestOnlyThisPackageImportsSynctest(t *testing.T) {
-	require.Equal(t, []string{"../../sim/bubble/bubble.go"}, importers(t, "../.."))
+// Package interleave controls its own bubbles.
+func TestOnlyBubbleAndInterleaveImportSynctest(t *testing.T) {
+	require.Equal(t, []string{"../../sim/bubble/bubble.go", "../../sim/interleave/execution.go", "../../sim/interleave/interleave.go"}, importers(t, "../.."))
 }
 
 func TestTheSearchForImportsFindsAnotherFile(t *testing.T) {
