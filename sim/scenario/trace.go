@@ -44,7 +44,8 @@ type Traced struct {
 // trace is immutable, and shared between the copies of a file.
 type trace struct {
 	rows                   []Traced
-	indices, nodes, groups []string // distinct and sorted
+	indices, nodes, groups []string       // distinct and sorted
+	skipped                map[string]int // records that are not searches, by reason
 }
 
 func newTrace(rows []Traced) *trace {
@@ -119,11 +120,27 @@ func (o *origin) readTrace(path string) error {
 		return err
 	}
 	defer file.Close()
-	rows, err := decodeTrace(file.Name(), file)
+	rows, skipped, err := decodeTrace(file.Name(), file)
 	if err == nil {
 		o.setTrace(path, rows)
+		o.traces[path].skipped = skipped
 	}
 	return err
+}
+
+// traceWarnings counts the records of each trace that are not replayed.
+func (f *File) traceWarnings() (warnings Faults) {
+	for _, l := range f.Load {
+		if f.origin == nil || f.origin.traces[l.Trace] == nil {
+			continue
+		}
+		skipped := f.origin.traces[l.Trace].skipped
+		for _, reason := range slices.Sorted(maps.Keys(skipped)) {
+			warnings = append(warnings, f.Fault("load."+l.Name+".trace",
+				"warning: the replay skips %d of the records in %s: %s; wlmsim import writes a trace without them", skipped[reason], l.Trace, reason))
+		}
+	}
+	return warnings
 }
 
 // checkTrace reports the first unknown name in a trace.
@@ -154,20 +171,21 @@ func (f *File) checkTrace(l *Load) Faults {
 // ParseTrace reads arrivals in any format that wlmsim import reads, and sorts them by time.
 // Dates count from the first arrival. Errors are of type [Faults].
 func ParseTrace(name string, text []byte) ([]Traced, error) {
-	return decodeTrace(name, bytes.NewReader(text))
+	rows, _, err := decodeTrace(name, bytes.NewReader(text))
+	return rows, err
 }
 
-func decodeTrace(name string, in io.Reader) ([]Traced, error) {
+func decodeTrace(name string, in io.Reader) (rows []Traced, skipped map[string]int, err error) {
 	fault := func(line int, message string) Fault { return Fault{File: name, Line: line, Col: 1, Message: message} }
 	var names searchlog.Names
 	log, err := searchlog.Read(in, searchlog.Options{KeepTimes: true}, &names)
 	switch {
 	case err != nil:
-		return nil, Faults{fault(1, err.Error())}
+		return nil, nil, Faults{fault(1, err.Error())}
 	case len(log.Searches) == 0 && len(log.Ignored) > 0:
-		return nil, Faults{fault(1, "the trace has no searches, only: "+strings.Join(slices.Sorted(maps.Keys(log.Ignored)), "; "))}
+		return nil, nil, Faults{fault(1, "the trace has no searches, only: "+strings.Join(slices.Sorted(maps.Keys(log.Ignored)), "; "))}
 	case log.Format == "":
-		return nil, Faults{fault(1, "the trace is empty: want a header such as time,user,roles,index,takes")}
+		return nil, nil, Faults{fault(1, "the trace is empty: want a header such as time,user,roles,index,takes")}
 	}
 	var faults Faults
 	for _, v := range log.Invalid {
@@ -175,11 +193,11 @@ func decodeTrace(name string, in io.Reader) ([]Traced, error) {
 		f.Text = v.Value
 		faults = append(faults, f)
 	}
-	rows := arrivalsOf(log, &names)
+	rows = arrivalsOf(log, &names)
 	if len(rows) > 0 && rows[len(rows)-1].At > MaxTime {
 		faults = append(faults, fault(1, "the trace is longer than "+shortTime(MaxTime)))
 	}
-	return rows, faults.orNil()
+	return rows, log.Ignored, faults.orNil()
 }
 
 func arrivalsOf(log *searchlog.Log, names *searchlog.Names) []Traced {

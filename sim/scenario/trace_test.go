@@ -64,9 +64,15 @@ func TestReadFindsTracesInTheFolderOfTheFile(t *testing.T) {
 	_, err = scenario.Read(path)
 	require.ErrorContains(t, err, `unknown index "lgos"`)
 
-	write("day.csv", columns+"1s,,,,\n")
-	f, err := scenario.Read(path, "cluster.data=3")
+	write("day.csv", "time,status\n0s,200\n1s,403\n2s,404\n")
+	f, err := scenario.Read(path)
 	require.NoError(t, err)
+	require.ErrorContains(t, f.Warnings(), "s.yaml:1:24: warning: the replay skips 2 of the records in day.csv: denied")
+
+	write("day.csv", columns+"1s,,,,\n")
+	f, err = scenario.Read(path, "cluster.data=3")
+	require.NoError(t, err)
+	require.Empty(t, f.Warnings())
 	require.Equal(t, 3, f.Cluster.Data)
 	require.Equal(t, []scenario.Traced{{At: time.Second, ServiceTime: -1}}, f.Trace("replay"))
 	require.Nil(t, f.Trace("other"))

@@ -10,7 +10,7 @@ import (
 // Warnings returns the rules and settings of a valid file that OpenSearch would reject. Those that
 // the file declares are in force nevertheless; a step that sends one gets OpenSearch's 400.
 // It also returns the rules, index patterns and limits that match nothing, a key that another
-// overrides, and the [Program.Warnings] of its expressions.
+// overrides, the skipped records of traces, and the [Program.Warnings] of its expressions.
 func (f *File) Warnings() Faults {
 	var warnings Faults
 	if f.origin != nil {
@@ -31,7 +31,7 @@ func (f *File) Warnings() Faults {
 	}
 	warnings = append(warnings, f.ruleWarnings(state)...)
 	warnings = append(warnings, f.remoteWarnings()...)
-	return slices.Concat(warnings, f.stepWarnings(), f.unmatchedRules(), f.unmatchedPatterns(), f.missingPrincipals()).sorted()
+	return slices.Concat(warnings, f.stepWarnings(), f.traceWarnings(), f.unmatchedRules(), f.unmatchedPatterns(), f.missingPrincipals()).sorted()
 }
 
 func (f *File) ruleWarnings(state *cluster.State) (warnings Faults) {
