@@ -37,6 +37,19 @@ func TestGeneratedTestsAreValidAndVaried(t *testing.T) {
 	}
 }
 
+func TestCrowdsAreValid(t *testing.T) {
+	seeds := []uint64{504605018} // it deletes group b
+	for i := range uint64(50) {
+		seeds = append(seeds, 18+40*i)
+	}
+	for _, seed := range seeds {
+		test := fuzz.Generate(seed, nil)
+		require.Contains(t, string(test.Text), "group: crowd")
+		_, err := scenario.Parse(test.Name, test.Text)
+		require.NoError(t, err)
+	}
+}
+
 func TestCoverageLeavesOutVacuousAndUncheckedInvariants(t *testing.T) {
 	var recorder fuzz.Recorder
 	recorder.Reach(probe.Acquired)
