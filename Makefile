@@ -193,19 +193,19 @@ bin/opensearch: sim/real/java/pom.xml ## downloads the OpenSearch JARs from Mave
 demo: build ## sends 30 searches to three live nodes and checks that exactly 15 are throttled
 	bin/wlmsim demo
 
-BASELINE ?= bin/wlmsim-8e3dde3
-ROUNDS ?= 1
+BASELINE ?= bin/wlmsim-d47edae
+ROUNDS ?= 3
 
 .PHONY: ratios
 
-ratios: build $(BASELINE) ## prints the speedup over BASELINE; ONLY=live selects a workload
+ratios: build $(BASELINE) ## prints medians of ROUNDS rounds, and the speedup over BASELINE; ONLY=live selects a workload
 	$(GO) run ./sim/internal/tools/bench -rounds $(ROUNDS) -only '$(ONLY)' '$(abspath $(BASELINE))' bin/wlmsim
 
-bin/wlmsim-8e3dde3:
-	@git cat-file -e 8e3dde3 || { echo "the baseline needs the Git history: git fetch --unshallow, or set BASELINE to a binary" >&2; exit 1; }
+bin/wlmsim-d47edae:
+	@git cat-file -e d47edae || { echo "the baseline needs the Git history: git fetch --unshallow, or set BASELINE to a binary" >&2; exit 1; }
 	work=$$(mktemp -d) && trap 'rm -rf "$$work"' EXIT && \
-	git archive 8e3dde3 | tar -xf - -C "$$work" && \
-	$(MAKE) -C "$$work" build COMMIT=8e3dde3 && mkdir -p bin && mv "$$work/bin/wlmsim" $@
+	git archive d47edae | tar -xf - -C "$$work" && \
+	$(MAKE) -C "$$work" build COMMIT=d47edae && mkdir -p bin && mv "$$work/bin/wlmsim" $@
 
 bench: ratios ## prints the ratios, then runs every Go benchmark; see docs/performance.md
 	$(GO) test -p 1 -run '^$$' -bench . -benchmem -timeout 60m ./...

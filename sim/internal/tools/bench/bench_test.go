@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestTableHasRatiosOfMediansAndNoFailedWorkload(t *testing.T) {
-	samples := map[string][]cost{"old": {{8, 6}, {90, 90}, {7, 5}}, "new": {{1, 1}, {2, 3}, {5, 5}}}
+func TestTableHasMediansWithRangesAndNoFailedWorkload(t *testing.T) {
+	samples := map[string][]cost{"old": {{8, 6, 30}, {80, 90, 10}, {10, 5, 20}}, "new": {{1, 1, 7}, {2, 3, 7}, {5, 5, 7}}}
 	works := workload{"works", 80, func(binary string) (cost, error) {
 		next := samples[binary][0]
 		samples[binary] = samples[binary][1:]
@@ -23,7 +23,8 @@ func TestTableHasRatiosOfMediansAndNoFailedWorkload(t *testing.T) {
 	var out strings.Builder
 	require.EqualError(t, compare(&out, []workload{fails, works}, [2]string{"old", "new"}, 3), "fails, with old: exit 2")
 	_, rows, _ := strings.Cut(out.String(), "\n")
-	require.Equal(t, strings.Fields("works 8.00 s 2.00 s 4.0x 2.0x 10/s 40/s"), strings.Fields(rows))
+	require.Equal(t, strings.Fields(`works baseline 10.00 (8.00-80.00) 6.00 (5.00-90.00) 20 (10-30) 8 (1-10)
+		current 2.00 (1.00-5.00) 3.00 (1.00-5.00) 7 (7-7) 40 (16-80) 8.00 (2.00-40.00)`), strings.Fields(rows))
 }
 
 func TestClientSendsEveryRequestAndChecksResponses(t *testing.T) {

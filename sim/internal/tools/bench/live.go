@@ -1,119 +1,108 @@
 package main
 
 import (
-	"bufio"
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
-	"sync"
-	"sync/atomic"
+	"os/exec"
+	"strings"
 	"time"
 )
 
 const (
-	connections  = 64
 	liveSearches = 100_000
-	liveTimeout  = 5 * time.Minute
+	searchPath   = "/bench/_search?size=0"
 )
 
-// liveNode is a node in the output of `wlmsim up --format json`.
+var (
+	createIndex = exchange{"PUT /bench", `{"settings":{"number_of_shards":6,"number_of_replicas":0}}`, `"acknowledged":true`}
+	search      = exchange{"POST " + searchPath, `{"query":{"match_all":{}}}`, `"successful":6`}
+)
+
+// liveCluster is the output of `wlmsim up --format json`.
+type liveCluster struct{ Nodes []liveNode }
+
 type liveNode struct{ HTTP string }
 
-// measureLive starts a cluster and searches it. The wall time is that of the searches; the
-// CPU time is that of the cluster's process, without the client.
+func upCommand(binary string) *exec.Cmd {
+	return untunedCommand(binary, "up", "--http", "127.0.0.1:0", "--format", "json", "--exit-with-parent")
+}
+
 func measureLive(binary string) (cost, error) {
-	up := untunedCommand(binary, "up", "--http", "127.0.0.1:0", "--format", "json", "--exit-with-parent")
-	var log bytes.Buffer
-	up.Stderr = &log
-	description, err := up.StdoutPipe()
+	return measureServer(upCommand(binary), &createIndex, func(nodes []liveNode) error { return search.repeat(nodes, liveSearches) })
+}
+
+// measureCeiling records the binary's response to a search, and measures a server that only returns it.
+func measureCeiling(binary string) (cost, error) {
+	var body []byte
+	_, err := measureServer(upCommand(binary), &createIndex, func(nodes []liveNode) error {
+		response, err := http.Post("http://"+nodes[0].HTTP+searchPath, "application/json", strings.NewReader(search.body))
+		if err != nil {
+			return err
+		}
+		defer response.Body.Close()
+		body, err = io.ReadAll(response.Body)
+		return err
+	})
 	if err != nil {
 		return cost{}, err
 	}
-	if err := up.Start(); err != nil {
+	self, err := os.Executable()
+	if err != nil {
 		return cost{}, err
 	}
-	took, err := loadCluster(description)
-	if up.Process.Signal(os.Interrupt) != nil {
-		_ = up.Process.Kill() // it has ended already, or this is Windows
+	return measureServer(untunedCommand(self, "-bare", string(body)), nil, func(nodes []liveNode) error { return search.repeat(nodes, liveSearches) })
+}
+
+// serveBare returns body for every request, until the timeout of a live workload.
+func serveBare(body string) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		_, _ = io.Copy(io.Discard, r.Body) // the client notices failures
+		w.Header().Set("Content-Type", "application/json; charset=UTF-8")
+		_, _ = io.WriteString(w, body)
+	}))
+	_ = json.NewEncoder(os.Stdout).Encode(liveCluster{[]liveNode{{server.Listener.Addr().String()}}})
+	time.Sleep(liveTimeout)
+}
+
+// measureServer starts a server, sends it setup if that is not nil, and calls load. The wall
+// time is that of load; CPU time and memory are those of the server, without the client.
+func measureServer(server *exec.Cmd, setup *exchange, load func([]liveNode) error) (cost, error) {
+	var log bytes.Buffer
+	server.Stderr = &log
+	description, err := server.StdoutPipe()
+	if err != nil {
+		return cost{}, err
 	}
-	_ = up.Wait() // the responses show whether it worked
+	if err := server.Start(); err != nil {
+		return cost{}, err
+	}
+	took, err := timeLoad(description, setup, load)
+	if server.Process.Signal(os.Interrupt) != nil {
+		_ = server.Process.Kill() // it has ended already, or this is Windows
+	}
+	_ = server.Wait() // the responses show whether it worked
 	if err != nil {
 		return cost{}, fmt.Errorf("%w\n%s", err, &log)
 	}
-	return cost{took.Seconds(), cpuSeconds(up)}, nil
+	return costOf(server, took), nil
 }
 
-func loadCluster(description io.Reader) (time.Duration, error) {
-	var cluster struct{ Nodes []liveNode }
+func timeLoad(description io.Reader, setup *exchange, load func([]liveNode) error) (time.Duration, error) {
+	var cluster liveCluster
 	if err := json.NewDecoder(description).Decode(&cluster); err != nil {
 		return 0, fmt.Errorf("read the cluster's description: %w", err)
 	}
-	create := exchange{"PUT /bench", `{"settings":{"number_of_shards":6,"number_of_replicas":0}}`, `"acknowledged":true`}
-	if err := create.repeat(cluster.Nodes, 1); err != nil {
-		return 0, err
+	if setup != nil {
+		if err := setup.repeat(cluster.Nodes, 1); err != nil {
+			return 0, err
+		}
 	}
-	search := exchange{"POST /bench/_search?size=0", `{"query":{"match_all":{}}}`, `"successful":6`}
 	start := time.Now()
-	err := search.repeat(cluster.Nodes, liveSearches)
+	err := load(cluster.Nodes)
 	return time.Since(start), err
-}
-
-// exchange is an HTTP request, and a text that its response must contain.
-type exchange struct{ route, body, want string }
-
-// repeat sends the request a number of times, over connections to all nodes.
-func (e exchange) repeat(nodes []liveNode, times int) error {
-	var left atomic.Int64
-	left.Store(int64(times))
-	errs := make(chan error, connections)
-	var clients sync.WaitGroup
-	for i := range min(connections, times) {
-		clients.Go(func() {
-			if err := e.repeatOnConnection(nodes[i%len(nodes)].HTTP, &left); err != nil {
-				errs <- err
-			}
-		})
-	}
-	clients.Wait()
-	close(errs)
-	return <-errs
-}
-
-// repeatOnConnection avoids http.Client, which would take much of the cluster's CPU time.
-func (e exchange) repeatOnConnection(address string, left *atomic.Int64) error {
-	conn, err := net.Dial("tcp", address)
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
-	_ = conn.SetDeadline(time.Now().Add(liveTimeout)) // fails only if the write does
-	request := fmt.Appendf(nil, "%s HTTP/1.1\r\nHost: %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s",
-		e.route, address, len(e.body), e.body)
-	responses := bufio.NewReader(conn)
-	for left.Add(-1) >= 0 {
-		if _, err := conn.Write(request); err != nil {
-			return err
-		}
-		if err := e.checkResponse(responses); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (e exchange) checkResponse(r *bufio.Reader) error {
-	response, err := http.ReadResponse(r, nil)
-	if err != nil {
-		return err
-	}
-	body, err := io.ReadAll(response.Body)
-	if response.StatusCode != http.StatusOK || !bytes.Contains(body, []byte(e.want)) {
-		return errors.Join(err, fmt.Errorf("%s: %s %s, want 200 with %s", e.route, response.Status, body, e.want))
-	}
-	return err
 }

@@ -12,12 +12,17 @@ import (
 )
 
 func main() {
-	rounds := flag.Int("rounds", 1, "measurements of each workload on each binary; the median is printed")
+	rounds := flag.Int("rounds", 3, "measurements of each workload on each binary")
 	only := flag.String("only", "", "measure only the workloads whose name contains this text")
+	bare := flag.String("bare", "", "instead of measuring, serve this response body; the workload \"ceiling\" uses it")
 	flag.Parse()
+	if *bare != "" {
+		serveBare(*bare)
+		return
+	}
 	chosen := slices.DeleteFunc(workloads(), func(w workload) bool { return !strings.Contains(w.name, *only) })
 	if flag.NArg() != 2 || *rounds < 1 || len(chosen) == 0 {
-		fmt.Fprintln(os.Stderr, "usage: bench [-rounds 1 or more] [-only run|live|steps|validate] BASELINE CURRENT")
+		fmt.Fprintln(os.Stderr, "usage: bench [-rounds 1 or more] [-only idle|load|live|steps|validate] BASELINE CURRENT")
 		os.Exit(2)
 	}
 	if err := compare(os.Stdout, chosen, [2]string(flag.Args()), *rounds); err != nil {
@@ -26,13 +31,16 @@ func main() {
 	}
 }
 
-// cost is the wall time and CPU time of a workload, in seconds.
-type cost struct{ wall, cpu float64 }
+// cost is what one measurement of a workload took.
+type cost struct {
+	wall, cpu float64 // in seconds
+	memory    float64 // the peak resident memory in MB, or NaN if unknown
+}
 
-// compare prints a row for each workload. One that fails gets an error instead.
+// compare prints two rows for each workload. One that fails gets an error instead.
 func compare(out io.Writer, all []workload, binaries [2]string, rounds int) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "workload\tbaseline\tcurrent\tspeedup\tin CPU time\tbaseline rate\tcurrent rate")
+	fmt.Fprintf(table, "median (range) of %d rounds\t\tseconds\tCPU seconds\tpeak MB\tper second\tspeedup\n", rounds)
 	var errs []error
 	for _, w := range all {
 		fmt.Fprintln(os.Stderr, "measuring", w.name)
@@ -41,37 +49,45 @@ func compare(out io.Writer, all []workload, binaries [2]string, rounds int) erro
 			errs = append(errs, err)
 			continue
 		}
-		fmt.Fprintf(table, "%s\t%.2f s\t%.2f s\t%.1fx\t%.1fx\t%.0f/s\t%.0f/s\n", w.name, baseline.wall, current.wall,
-			baseline.wall/current.wall, baseline.cpu/current.cpu, float64(w.items)/baseline.wall, float64(w.items)/current.wall)
+		var speedups []float64
+		for round := range rounds {
+			speedups = append(speedups, baseline[round].wall/current[round].wall)
+		}
+		fmt.Fprintf(table, "%s\tbaseline\t%s\t\n", w.name, columns(baseline, w.items))
+		fmt.Fprintf(table, "\tcurrent\t%s\t%s\n", columns(current, w.items), summary(speedups, 2))
 	}
 	return errors.Join(append(errs, table.Flush())...)
 }
 
 // alternate measures the binaries in turn, so that a slow minute affects both.
-func alternate(w workload, binaries [2]string, rounds int) (baseline, current cost, err error) {
+func alternate(w workload, binaries [2]string, rounds int) (baseline, current []cost, err error) {
 	var samples [2][]cost
 	for range rounds {
 		for i, binary := range binaries {
 			sample, err := w.measure(binary)
 			if err != nil {
-				return cost{}, cost{}, fmt.Errorf("%s, with %s: %w", w.name, binary, err)
+				return nil, nil, fmt.Errorf("%s, with %s: %w", w.name, binary, err)
 			}
 			samples[i] = append(samples[i], sample)
 		}
 	}
-	return medianCost(samples[0]), medianCost(samples[1]), nil
+	return samples[0], samples[1], nil
 }
 
-func medianCost(samples []cost) cost {
-	var wall, cpu []float64
+func columns(samples []cost, items int) string {
+	var wall, cpu, memory, rate []float64
 	for _, s := range samples {
 		wall = append(wall, s.wall)
 		cpu = append(cpu, s.cpu)
+		memory = append(memory, s.memory)
+		rate = append(rate, float64(items)/s.wall)
 	}
-	return cost{median(wall), median(cpu)}
+	return strings.Join([]string{summary(wall, 2), summary(cpu, 2), summary(memory, 0), summary(rate, 0)}, "\t")
 }
 
-func median(values []float64) float64 {
+// summary formats the median and the range of values.
+func summary(values []float64, decimals int) string {
 	slices.Sort(values)
-	return (values[(len(values)-1)/2] + values[len(values)/2]) / 2
+	median := (values[(len(values)-1)/2] + values[len(values)/2]) / 2
+	return fmt.Sprintf("%.*f (%.*f-%.*f)", decimals, median, decimals, values[0], decimals, values[len(values)-1])
 }

@@ -13,15 +13,17 @@ import (
 // workload is a fixed amount of work for a binary.
 type workload struct {
 	name    string
-	items   int // searches, steps or users
+	items   int // nodes, searches, steps or users
 	measure func(binary string) (cost, error)
 }
 
-// workloads has steps and users at two sizes each: the rate of linear code stays the same.
+// workloads has nodes, steps and users at several sizes: the rate of linear code stays the same.
 func workloads() []workload {
 	return []workload{
-		{"run: 15 nodes, 12 shards, 100 searches/s for 1m", 6000, onScenario("run", busyCluster)},
+		idleCluster(15), idleCluster(50), idleCluster(150),
+		{"load: 15 nodes, 12 shards, 100 searches/s for 1m", 6000, onScenario("run", busyCluster)},
 		{fmt.Sprintf("live: 3 nodes, 6 shards, %d searches", liveSearches), liveSearches, measureLive},
+		{"live ceiling: bare net/http, the same bytes", liveSearches, measureCeiling},
 		manySteps(200), manySteps(2000),
 		manyUsers(5000), manyUsers(50_000),
 	}
@@ -32,6 +34,11 @@ cluster: {managers: 3, data: 12, indices: {logs: {shards: 12}}}
 load: {l: {user: u, rate: 100/s, for: 1m}}
 expect: [load.l.served > 5700]
 `
+
+func idleCluster(nodes int) workload {
+	text := fmt.Sprintf("cluster: {managers: 3, data: %d}\nsteps: [{at: 30s, search: a, expect: 200}]\n", nodes-3)
+	return workload{fmt.Sprintf("idle: %d nodes for 30s", nodes), nodes, onScenario("run", text)}
+}
 
 func manySteps(n int) workload {
 	text := []byte("steps:\n")
@@ -66,7 +73,7 @@ func onScenario(subcommand, text string) func(binary string) (cost, error) {
 		if output, err := c.CombinedOutput(); err != nil {
 			return cost{}, fmt.Errorf("%w\n%s", err, output)
 		}
-		return cost{time.Since(start).Seconds(), cpuSeconds(c)}, nil
+		return costOf(c, time.Since(start)), nil
 	}
 }
 
@@ -79,6 +86,7 @@ func untunedCommand(binary string, args ...string) *exec.Cmd {
 	return c
 }
 
-func cpuSeconds(ended *exec.Cmd) float64 {
-	return (ended.ProcessState.UserTime() + ended.ProcessState.SystemTime()).Seconds()
+func costOf(ended *exec.Cmd, wall time.Duration) cost {
+	state := ended.ProcessState
+	return cost{wall.Seconds(), (state.UserTime() + state.SystemTime()).Seconds(), peakMB(state)}
 }

@@ -1,0 +1,74 @@
+package main
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	connections = 64
+	liveTimeout = 5 * time.Minute
+)
+
+// exchange is an HTTP request, and a text that its response must contain.
+type exchange struct{ route, body, want string }
+
+// repeat sends the request a number of times, over connections to all nodes.
+func (e exchange) repeat(nodes []liveNode, times int) error {
+	var left atomic.Int64
+	left.Store(int64(times))
+	errs := make(chan error, connections)
+	var clients sync.WaitGroup
+	for i := range min(connections, times) {
+		clients.Go(func() {
+			if err := e.repeatOnConnection(nodes[i%len(nodes)].HTTP, &left); err != nil {
+				errs <- err
+			}
+		})
+	}
+	clients.Wait()
+	close(errs)
+	return <-errs
+}
+
+// repeatOnConnection avoids http.Client, which would take much of the cluster's CPU time.
+func (e exchange) repeatOnConnection(address string, left *atomic.Int64) error {
+	conn, err := net.Dial("tcp", address)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	_ = conn.SetDeadline(time.Now().Add(liveTimeout)) // fails only if the write does
+	request := fmt.Appendf(nil, "%s HTTP/1.1\r\nHost: %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s",
+		e.route, address, len(e.body), e.body)
+	responses := bufio.NewReader(conn)
+	for left.Add(-1) >= 0 {
+		if _, err := conn.Write(request); err != nil {
+			return err
+		}
+		if err := e.checkResponse(responses); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (e exchange) checkResponse(r *bufio.Reader) error {
+	response, err := http.ReadResponse(r, nil)
+	if err != nil {
+		return err
+	}
+	body, err := io.ReadAll(response.Body)
+	if response.StatusCode != http.StatusOK || !bytes.Contains(body, []byte(e.want)) {
+		return errors.Join(err, fmt.Errorf("%s: %s %s, want 200 with %s", e.route, response.Status, body, e.want))
+	}
+	return err
+}
