@@ -527,7 +527,7 @@ func TestApplyAgreesWithANaiveModel(t *testing.T) {
 	require.Greater(t, refused, 10)
 }
 
-// Case C36.
+// Guards against a partial update that overwrites other fields.
 func TestAPartialUpdateChangesOnlyTheGivenFields(t *testing.T) {
 	start := throttled("a", "a", cluster.ByUsername, 5)
 	start.ResourceLimits = map[string]float64{"cpu": 0.3}
@@ -578,7 +578,7 @@ func TestAPartialUpdateChangesOnlyTheGivenFields(t *testing.T) {
 	}
 }
 
-// Case C36.
+// Guards against a partial update that overwrites other fields.
 func TestTwoPartialUpdatesGiveTheSameResultInEitherOrder(t *testing.T) {
 	limit := &cluster.UpdateGroup{Name: "a", Throttling: cluster.ThrottlingPatch{NodeLimit: cluster.Give[int64](7)}, UpdatedAt: 2}
 	cpu := &cluster.UpdateGroup{Name: "a", ResourceLimits: map[string]float64{"cpu": 0.4}, UpdatedAt: 2}
@@ -747,7 +747,7 @@ func TestParseTime(t *testing.T) {
 	}
 }
 
-// As in case C28, with a hundred groups.
+// Each update changes one of a hundred groups.
 func BenchmarkUpdateGroup(b *testing.B) {
 	s := cluster.Empty()
 	for n := range 100 {

@@ -70,7 +70,8 @@ var badGroups = []struct {
 	{"setting no boolean", func(g *cluster.Group) { g.Settings = map[string]string{"override_request_values": "yes"} }, cluster.IllegalArgument, "Invalid value 'yes' for override_request_values: Failed to parse value [yes] as only [true] or [false] are allowed."},
 }
 
-// Invariant 2 and case C12. The group may be stored in the log or a snapshot.
+// Guards against harm from an invalid limit. Invariant 2. The group may be stored in the log or a
+// snapshot.
 func TestAnInvalidGroupIsRejectedByValidateAndAcceptedByApply(t *testing.T) {
 	for _, row := range badGroups {
 		t.Run(row.name, func(t *testing.T) {
@@ -230,7 +231,7 @@ func TestRulesAreUniqueAndLimited(t *testing.T) {
 	refused(rule("last", "z"), cluster.TooMany, "This create operation will violate the cardinality limit of 10. Please delete some stale or redundant rules first")
 }
 
-// Case C14.
+// Guards against rules that outlive their group.
 func TestAGroupWithRulesCannotBeDeleted(t *testing.T) {
 	s := apply(t, cluster.Empty(), create(group("g", "analytics")), create(group("h", "other")))
 	for n := range 11 {

@@ -27,7 +27,7 @@ func (w *world) releaseAnswers(search string) {
 	require.True(w.t, w.holds.ReleaseOne(probe.DataNodeAnswer, probe.Filter{Search: search}))
 }
 
-// Case C01.
+// Guards against a 429 that is lost because counting it fails.
 func TestARejectionReachesTheClientWhateverCountersDo(t *testing.T) {
 	for _, variant := range []struct {
 		name    string
@@ -72,7 +72,7 @@ func TestARejectionReachesTheClientWhateverCountersDo(t *testing.T) {
 	}
 }
 
-// Case C04.
+// Guards against a permit that is released to the wrong bucket.
 func TestAPermitReturnsToItsOwnBucket(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, options{})
@@ -108,7 +108,7 @@ func TestAPermitReturnsToItsOwnBucket(t *testing.T) {
 	})
 }
 
-// Case C05.
+// Guards against a check and an increment that are not atomic.
 func TestCheckAndIncrementAreOneStepForTwoHundredSearchesAtOnce(t *testing.T) {
 	for _, processors := range []int{1, 4, 16} {
 		t.Run(fmt.Sprint(processors, " processors"), func(t *testing.T) {
@@ -151,7 +151,7 @@ func TestCheckAndIncrementAreOneStepForTwoHundredSearchesAtOnce(t *testing.T) {
 	}
 }
 
-// Case C06.
+// Guards against a permit that is released twice.
 func TestAPermitIsReleasedOnceIfTheContextEndsDuringTheRelease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var ends sync.Map // cancel functions by search
@@ -185,7 +185,7 @@ func TestAPermitIsReleasedOnceIfTheContextEndsDuringTheRelease(t *testing.T) {
 	})
 }
 
-// Case C12, the search half.
+// Guards against harm from an invalid limit.
 func TestOnlyTheGroupWithInvalidSettingsIsNotThrottled(t *testing.T) {
 	number := func(n int64) *int64 { return &n }
 	for name, bad := range map[string]*cluster.Throttling{

@@ -47,7 +47,7 @@ func undecodable(answer *wire.SearchAnswer) (*wire.SearchAnswer, error) {
 	return wire.DecodeSearchAnswer(data[:len(data)-1])
 }
 
-// Case C07. Invariants 3, 4 and 5.
+// Guards against a failed search that completes twice. Invariants 3, 4 and 5.
 func TestAFanOutThatFailsEndsExactlyOnce(t *testing.T) {
 	broken := errors.New("disk on fire")
 	type fault func(node string, a *wire.SearchAnswer) (*wire.SearchAnswer, error)
@@ -225,7 +225,8 @@ func TestRejectionsOfDataNodesAreShardFailures(t *testing.T) {
 	})
 }
 
-// Case C08, while data nodes work or their answers are held. Invariant 6.
+// Guards against a permit that leaks when its client disconnects, while data nodes work or their
+// answers are held. Invariant 6.
 func TestAClientThatDisconnectsFreesItsPermitAndItsDataNodes(t *testing.T) {
 	for _, variant := range []string{"working", "answer held"} {
 		t.Run(variant, func(t *testing.T) {
@@ -268,7 +269,7 @@ func TestAClientThatDisconnectsFreesItsPermitAndItsDataNodes(t *testing.T) {
 	}
 }
 
-// Case C08, while the coordinator merges.
+// Guards against a permit that leaks when its client disconnects, while the coordinator merges.
 func TestASearchIsCancelledIfItsClientDisconnectsDuringTheMerge(t *testing.T) {
 	for _, step := range []probe.Step{probe.FannedOut, probe.Merge, probe.Merged} {
 		t.Run(string(step), func(t *testing.T) {
@@ -291,7 +292,7 @@ func TestASearchIsCancelledIfItsClientDisconnectsDuringTheMerge(t *testing.T) {
 	}
 }
 
-// Case C08, just as the last answer arrives.
+// Guards against a permit that leaks when its client disconnects, just as the last answer arrives.
 func TestAClientThatDisconnectsAsTheLastAnswerArrivesIsCountedOnce(t *testing.T) {
 	type key struct{}
 	for _, variant := range []string{"before", "while"} {
@@ -337,7 +338,7 @@ func TestAClientThatDisconnectsAsTheLastAnswerArrivesIsCountedOnce(t *testing.T)
 	}
 }
 
-// Case C09. Invariant 3.
+// Guards against a permit that leaks on a panic. Invariant 3.
 func TestAPanicOrAnErrorAfterTheAdmissionReleasesThePermit(t *testing.T) {
 	at := func(step probe.Step) options {
 		return options{hook: func(e probe.Event) {
@@ -451,7 +452,8 @@ func TestATimeoutCutsTheWorkOnShardsShort(t *testing.T) {
 	}
 }
 
-// Case C35. A node that never answers keeps no permit beyond the timeout.
+// Guards against permits that an unresponsive node ties up. A node that never answers keeps no
+// permit beyond the timeout.
 func TestASilentNodeIsMissingAfterTheTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, options{peers: func(next coordinator.Peers) coordinator.Peers {

@@ -176,9 +176,8 @@ func TestARejectionDuringAWriteOfTheMap(t *testing.T) {
 	}
 }
 
-// TestACountThatFailsKeepsTheRejection is case C01: the statistics sink returns
-// an error or panics. Under the known bug swallows_rejection the search is
-// admitted.
+// Guards against a 429 that is lost because counting it fails. The statistics sink returns an error
+// or panics. Under the known bug swallows_rejection the search is admitted.
 func TestACountThatFailsKeepsTheRejection(t *testing.T) {
 	sinks := map[string]func(string) error{
 		"error": func(string) error { return errors.New("sink is closed") },
@@ -210,8 +209,8 @@ func TestACountThatFailsKeepsTheRejection(t *testing.T) {
 	}
 }
 
-// TestCountersWhileGroupsChange is the throttle's part of case C02: groups are
-// created and deleted while searches are rejected and statistics are read.
+// Guards against a race between group changes and reads of the counters. Groups are created and
+// deleted while searches are rejected and statistics are read.
 func TestCountersWhileGroupsChange(t *testing.T) {
 	for _, profile := range wlm.Profiles() {
 		t.Run(profile, func(t *testing.T) {

@@ -91,8 +91,8 @@ func view(model map[[3]string]int) []wlm.GroupPermits {
 	return groups
 }
 
-// TestCheckAndIncrementAreOneStep is case C05 at the throttle: of 200 concurrent
-// searches exactly 3 are admitted, the limit, and under rollback at most 3.
+// Guards against a check and an increment that are not atomic. Of 200 concurrent searches exactly 3
+// are admitted, the limit, and under rollback at most 3.
 func TestCheckAndIncrementAreOneStep(t *testing.T) {
 	const searches, limit = 200, 3
 	rounds := times(500, 30)
@@ -205,7 +205,7 @@ func TestAnIncrementKeepsItsBucket(t *testing.T) {
 	require.Zero(t, th.BucketCount())
 }
 
-// TestOnePermitIsReleasedOnce is case C06 at the throttle.
+// Guards against a permit that is released twice.
 func TestOnePermitIsReleasedOnce(t *testing.T) {
 	for _, acquire := range []string{"exact", "rollback"} {
 		s := enabled(t, group("g", cluster.ByGroup, 2))
@@ -237,7 +237,7 @@ func TestOnePermitIsReleasedOnce(t *testing.T) {
 	}
 }
 
-// TestAPermitReturnsToItsOwnBucket is case C04: if a group is deleted and created
+// Guards against a permit that is released to the wrong bucket. If a group is deleted and created
 // again with the same name, it has a new id and new buckets.
 func TestAPermitReturnsToItsOwnBucket(t *testing.T) {
 	old := enabled(t, group("g", cluster.ByGroup, 2))
@@ -261,8 +261,8 @@ func TestAPermitReturnsToItsOwnBucket(t *testing.T) {
 	require.Empty(t, th.Permits())
 }
 
-// TestADrainingBucketComesBack is the variant of case C04: one bucket is deleted
-// and created again all the time.
+// Guards against a permit that is released to the wrong bucket. One bucket is deleted and created
+// again all the time.
 func TestADrainingBucketComesBack(t *testing.T) {
 	const goroutines, limit = 64, 4
 	for _, acquire := range []string{"exact", "rollback"} {
@@ -293,9 +293,8 @@ func TestADrainingBucketComesBack(t *testing.T) {
 	}
 }
 
-// TestPastUsersLeaveNothing is case C20 at the throttle: memory does not grow
-// after a million users, 64 at a time, 20,000 concurrent ones, and 64 with names
-// of a megabyte.
+// Guards against unbounded memory for per-user buckets. Memory does not grow after a million users,
+// 64 at a time, 20,000 concurrent ones, and 64 with names of a megabyte.
 func TestPastUsersLeaveNothing(t *testing.T) {
 	s := enabled(t, group("g", cluster.ByUsername, 1))
 	th := throttle(t, wlm.Config{}, s)

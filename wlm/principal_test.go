@@ -16,13 +16,13 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// separators are the names of case C16.
+// separators are names that a careless encoding splits.
 func separators() []string {
 	return []string{"a", "a,b", "a|b", `a\,b`, `a\|b`, "a:b", "username|a", `"a"`, "a ", "a\nb", "a\x00b",
 		" a", "a,", ",a", `a\`, `a\\`, "a,username|b", "b", "role|a", "CN=x,OU=y,DC=z"}
 }
 
-// lookalikes are the names of case C17.
+// lookalikes are names that case folding or Unicode normalization merges.
 func lookalikes() []string {
 	return []string{"Bob", "bob", "BOB", "caf\u00e9", "cafe\u0301", "\u00c5", "\u00e5", "I", "\u0131", "\uff42\uff4f\uff42",
 		"\u0430dmin", "admin", "bob\u200f", "\xff\xfe", "\xff", "\ufffd"}
@@ -82,7 +82,7 @@ func TestNamesCollideUnderComma(t *testing.T) {
 	}
 }
 
-// TestARoleWithCommasIsOneRole is the second half of case C16.
+// Guards against names that are split or merged at a separator.
 func TestARoleWithCommasIsOneRole(t *testing.T) {
 	s := enabled(t, group("g", cluster.ByRole, 1))
 	th := throttle(t, wlm.Config{}, s)

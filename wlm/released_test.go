@@ -79,7 +79,7 @@ func free(name string) cluster.Group {
 
 var nobody = context.Background()
 
-// TestACountedParentExemptsItsSearches is the throttle's part of case C10.
+// Guards against a nested search that is throttled by its own parent.
 func TestACountedParentExemptsItsSearches(t *testing.T) {
 	n := newNode(t, of(t, wlm.Profile310), group("g", cluster.ByGroup, 1), group("full", cluster.ByUsername, 1))
 	parent := n.expect("permit+", nobody, "g", nil)
@@ -169,8 +169,8 @@ func TestAStoredFormOfAnotherProfileIsNotThrottled(t *testing.T) {
 	}
 }
 
-// TestNestedSearchesAreChargedInTheEarlierProfiles: at the limit, a search causes
-// the rejection of its own nested search (case C10).
+// TestNestedSearchesAreChargedInTheEarlierProfiles: at the limit, a search causes the rejection of
+// its own nested search.
 func TestNestedSearchesAreChargedInTheEarlierProfiles(t *testing.T) {
 	for _, profile := range []string{wlm.ProfileReviewed, wlm.ProfileSubmitted} {
 		n := newNode(t, of(t, profile), group("g", cluster.ByGroup, 1))
@@ -351,7 +351,7 @@ func TestTheUnitSeparator(t *testing.T) {
 		require.Equal(t, row.want, wlm.Value(wlm.JoinUnitSeparator, wlm.RoleSmallest, row.as, row.by), "%q by %s", row.as, row.by)
 	}
 	refused, seconds := oneBucketEach(t, of(t, wlm.Profile310), cluster.ByUsername, user, separators())
-	require.Equal(t, []string{"a "}, refused, "of the names of case C16, one shares the bucket of another, a")
+	require.Equal(t, []string{"a "}, refused, "of the names with separators, one shares the bucket of another, a")
 	require.Equal(t, len(separators()), seconds)
 }
 
@@ -489,9 +489,8 @@ func FuzzUserInfoPrintsAsItParses(f *testing.F) {
 	})
 }
 
-// TestSearchesThatSkipTaggingAreCountedOnTheDefault is the throttle's part of
-// case C15: a search, a scroll page and a nested search, without a group and a
-// user.
+// Guards against errors on untagged requests. A search, a scroll page and a nested search, without
+// a group and a user.
 func TestSearchesThatSkipTaggingAreCountedOnTheDefault(t *testing.T) {
 	const each = 1_000
 	for _, profile := range wlm.Profiles() {

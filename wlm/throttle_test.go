@@ -173,8 +173,7 @@ func TestAStoredGroupWithTheDefaultIDIsNotThrottled(t *testing.T) {
 	require.Equal(t, []wlm.GroupStats{{ID: cluster.DefaultGroupID}}, all)
 }
 
-// TestStoredFaultsAreWarnedAboutOnceAndNotThrottled is the throttle's part of
-// case C12.
+// Guards against harm from an invalid limit.
 func TestStoredFaultsAreWarnedAboutOnceAndNotThrottled(t *testing.T) {
 	zero, negative, huge := int64(0), int64(-5), int64(1)<<40
 	faults := map[string]*cluster.Throttling{
@@ -219,7 +218,8 @@ func TestStoredFaultsAreWarnedAboutOnceAndNotThrottled(t *testing.T) {
 	require.Equal(t, 2, logged.groups()["zero"], "warned again after it was valid in between")
 }
 
-// Case C12 under every profile: a stored limit of 0 rejects no search.
+// Guards against harm from an invalid limit. Under every profile, a stored limit of 0 rejects no
+// search.
 func TestAStoredLimitOfZeroThrottlesNobody(t *testing.T) {
 	for _, profile := range wlm.Profiles() {
 		switches, err := wlm.Profile(profile)

@@ -168,7 +168,7 @@ func TestMemberIsAliveAgainWhenItSendsAfterARefusedDial(t *testing.T) {
 	})
 }
 
-// C31.
+// Guards against confusion over a changed address or a duplicate name.
 func TestMemberComesBackAtAnotherAddress(t *testing.T) {
 	second := "10.0.0.3:8000"
 	stop := map[string]func(t *testing.T, m3 *node){
@@ -217,7 +217,7 @@ func TestMemberComesBackAtAnotherAddress(t *testing.T) {
 	}
 }
 
-// C31.
+// Guards against confusion over a changed address or a duplicate name.
 func TestSecondNodeWithTheSameNameCannotJoin(t *testing.T) {
 	bubble(t, func(t *testing.T, f *fabric) {
 		m1, m2, m3 := f.trio(t, func(c *gossip.Config) {
@@ -252,8 +252,8 @@ func TestSecondNodeWithTheSameNameCannotJoin(t *testing.T) {
 	})
 }
 
-// C31, when the cluster has no other node that could detect the conflict, and the first node still tries to reach its
-// seeds.
+// Guards against confusion over a changed address or a duplicate name, when the cluster has no
+// other node that could detect the conflict, and the first node still tries to reach its seeds.
 func TestSecondNodeWithTheSameNameCannotReplaceALoneNode(t *testing.T) {
 	bubble(t, func(t *testing.T, f *fabric) {
 		m1 := f.start(t, "m1", "10.0.0.1:7946", nil)
@@ -393,7 +393,7 @@ func TestAnswerForAnEarlierIncarnationIsDropped(t *testing.T) {
 	})
 }
 
-// C29.
+// Guards against a cluster that stays split after a long partition.
 func TestSidesOfALongPartitionRejoin(t *testing.T) {
 	bubble(t, func(t *testing.T, f *fabric) {
 		m1, m2, m3 := f.trio(t, nil)
@@ -418,7 +418,7 @@ func TestSidesOfALongPartitionRejoin(t *testing.T) {
 	})
 }
 
-// C30.
+// Guards against an overloaded node that evicts healthy peers.
 func TestOverloadedNodeDoesNotMakeHealthyNodesLookDead(t *testing.T) {
 	bubble(t, func(t *testing.T, f *fabric) {
 		m1, m2, m3 := f.trio(t, blocking)

@@ -14,9 +14,9 @@ import (
 
 const groupHead = `"name":"g","resiliency_mode":"enforced","resource_limits":{"cpu":0.1}`
 
-// C33: only plain digits from 1 to the maximum are accepted, in a create and an
-// update.
-func TestC33_NodeLimitIsAPlainIntegerInBounds(t *testing.T) {
+// Guards against lenient or lossy parsing of JSON numbers and keys. Only plain digits from 1 to the
+// maximum are accepted, in a create and an update.
+func TestNodeLimitIsAPlainIntegerInBounds(t *testing.T) {
 	for _, text := range []string{
 		`"10"`, `10.0`, `10.5`, `1e1`, `1e400`, `NaN`, `-0`, `true`, `[]`, `{}`, `2147483648`, `9007199254740993`,
 		`9223372036854775808`, `-9223372036854775809`, `-1`, `-5`, `0`, `010`, `+1`, `0x10`, `1_0`, `1E2`, `Infinity`, `"NaN"`, ``,
@@ -41,7 +41,7 @@ func refused(t *testing.T, w *world, method, path, body, names string) {
 	require.Less(t, r.Body.Len(), 4096, "the error contains too much of the request")
 }
 
-func TestC33_TheSmallestAndTheGreatestLimitAreAccepted(t *testing.T) {
+func TestTheSmallestAndTheGreatestLimitAreAccepted(t *testing.T) {
 	for _, limit := range []string{"1", "2147483647"} {
 		w := newWorld(t)
 		r := w.createGroup("g", `{"attribute":"group","node_limit":`+limit+`}`)
@@ -52,8 +52,9 @@ func TestC33_TheSmallestAndTheGreatestLimitAreAccepted(t *testing.T) {
 	}
 }
 
-// C33: malformed bodies, in a create and an update.
-func TestC33_MalformedBodiesAreRejected(t *testing.T) {
+// Guards against lenient or lossy parsing of JSON numbers and keys. Malformed bodies, in a create
+// and an update.
+func TestMalformedBodiesAreRejected(t *testing.T) {
 	deep := strings.Repeat("[", 10000) + strings.Repeat("]", 10000)
 	deeper := strings.Repeat("[", 20000) + strings.Repeat("]", 20000)
 	huge := strings.Repeat("x", rest.MaxBody)
@@ -127,8 +128,8 @@ func TestStrictBodiesOnEveryRoute(t *testing.T) {
 	}
 }
 
-// C12, the API's part.
-func TestC12_InvalidGroupsAreRejected(t *testing.T) {
+// Guards against harm from an invalid limit.
+func TestInvalidGroupsAreRejected(t *testing.T) {
 	for _, c := range []struct{ body, names string }{
 		{`{` + groupHead + `,"throttling":{"attribute":"group","node_limit":0}}`, "node_limit"},
 		{`{` + groupHead + `,"throttling":{"attribute":"group","node_limit":-5}}`, "throttling.node_limit must be non-negative but was -5"},
@@ -146,8 +147,9 @@ func TestC12_InvalidGroupsAreRejected(t *testing.T) {
 	}
 }
 
-// C36: absent fields, null and {} in an update.
-func TestC36_FormsOfAPartialUpdate(t *testing.T) {
+// Guards against a partial update that overwrites other fields. Absent fields, null and {} in an
+// update.
+func TestFormsOfAPartialUpdate(t *testing.T) {
 	const user5 = `{"attribute":"username","node_limit":5}`
 	for _, c := range []struct {
 		name, before, body string
@@ -178,7 +180,7 @@ func TestC36_FormsOfAPartialUpdate(t *testing.T) {
 	}
 }
 
-func TestC36_SettingsFollowTheSameForms(t *testing.T) {
+func TestSettingsFollowTheSameForms(t *testing.T) {
 	for _, c := range []struct{ body, after string }{
 		{`{}`, `{"search.batched_reduce_size":"5","search.max_buckets":"10"}`},
 		{`{"settings":{"search.max_buckets":null}}`, `{"search.batched_reduce_size":"5"}`},
@@ -194,8 +196,8 @@ func TestC36_SettingsFollowTheSameForms(t *testing.T) {
 	}
 }
 
-// C36: both changes are stored.
-func TestC36_ConcurrentPartialUpdatesDoNotOverwriteEachOther(t *testing.T) {
+// Guards against a partial update that overwrites other fields. Both changes are stored.
+func TestConcurrentPartialUpdatesDoNotOverwriteEachOther(t *testing.T) {
 	w := newWorld(t)
 	require.Equal(t, http.StatusOK, w.createGroup("g", `{"attribute":"username","node_limit":5}`).Code)
 	for round := range 100 {

@@ -15,9 +15,9 @@ import (
 	"github.com/wlmsim/wlmsim/coordinator/rest"
 )
 
-// strict checks with another parser that an accepted body is one object in UTF-8
-// (invariant 1). encoding/json does not find duplicate names and names in the
-// wrong case; the tests of C33 cover these.
+// strict checks with another parser that an accepted body is one object in UTF-8 (invariant 1).
+// encoding/json does not find duplicate names and names in the wrong case;
+// TestMalformedBodiesAreRejected covers these.
 func strict(t *testing.T, body string) map[string]any {
 	t.Helper()
 	var object map[string]any

@@ -96,8 +96,9 @@ func (l *liveWorld) search(headers ...string) <-chan *httptest.ResponseRecorder 
 	return answer
 }
 
-// C16, C17: only equal names share a bucket.
-func TestC16_C17_EachNameHasItsOwnBucket(t *testing.T) {
+// Guards against names that are split or merged at a separator, and lookalike names that are taken
+// for one. Only equal names share a bucket.
+func TestEachNameHasItsOwnBucket(t *testing.T) {
 	for attribute, header := range map[string]string{"username": rest.HeaderUser, "role": rest.HeaderRole} {
 		t.Run(attribute, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -127,8 +128,8 @@ func TestC16_C17_EachNameHasItsOwnBucket(t *testing.T) {
 	}
 }
 
-// C33.
-func TestC33_TheGreatestLimitAdmits(t *testing.T) {
+// Guards against lenient or lossy parsing of JSON numbers and keys.
+func TestTheGreatestLimitAdmits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLiveWorld(t, `{"attribute":"group","node_limit":2147483647}`)
 		one, two := l.search(), l.search()
@@ -272,8 +273,8 @@ func TestARequestWithAnIncompleteBodyTimesOut(t *testing.T) {
 	})
 }
 
-// C20: the client gets an error message.
-func TestC20_TheServerReadsLongHeaders(t *testing.T) {
+// Guards against unbounded memory for per-user buckets. The client gets an error message.
+func TestTheServerReadsLongHeaders(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLiveWorld(t, `{"attribute":"username","node_limit":1}`)
 		conn := l.serve(t)()

@@ -28,14 +28,16 @@ func basic(name, password string) string {
 	return "Basic " + base64.StdEncoding.EncodeToString([]byte(name+":"+password))
 }
 
-// separators are the names of case C16, lookalikes those of case C17.
+// separators are names that a careless encoding splits; lookalikes are names that normalization
+// merges.
 var (
 	separators = []string{"a", "a,b", "a|b", `a\,b`, `a\|b`, "username|a", `"a"`, "a ", " a", "a\n", "a\x00", "\x1f", "a\tb", "%", "+", "a+b"}
 	lookalikes = []string{"Bob", "bob", "BOB", "caf\u00e9", "cafe\u0301", "\u00c5", "\u00e5", "I", "\u0131", "\uff42\uff4f\uff42", "\u0430dmin", "bob\u200f", "\xff\xfe", "\xc3(", "\xed\xa0\x80"}
 )
 
-// C16, C17: by every header.
-func TestC16_C17_NamesArriveByteForByte(t *testing.T) {
+// Guards against names that are split or merged at a separator, and lookalike names that are taken
+// for one. Names arrive unchanged in every header.
+func TestNamesArriveByteForByte(t *testing.T) {
 	w := newWorld(t)
 	for _, name := range append(append([]string{"a:b", "CN=x,OU=y,DC=z"}, separators...), lookalikes...) {
 		for _, c := range []struct {
@@ -103,8 +105,8 @@ func TestBadPrincipalsAreRefused(t *testing.T) {
 	}
 }
 
-// C20: the maximum is 1,024 bytes.
-func TestC20_LongNamesAreRefused(t *testing.T) {
+// Guards against unbounded memory for per-user buckets. The maximum is 1,024 bytes.
+func TestLongNamesAreRefused(t *testing.T) {
 	fits, long, huge := strings.Repeat("n", rest.MaxName), strings.Repeat("n", rest.MaxName+1), strings.Repeat("n", 1<<20)
 	w := newWorld(t)
 	for _, name := range []string{fits, percent(fits)} {

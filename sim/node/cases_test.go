@@ -26,8 +26,8 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// Case C02: groups come and go through the leader while a follower refuses
-// searches in a full group and its stats are read.
+// Guards against a race between group changes and reads of the counters. Groups come and go through
+// the leader while a follower refuses searches in a full group and its stats are read.
 func TestTheRegistryHoldsWhileGroupsComeAndGo(t *testing.T) {
 	warnings := &recorder{}
 	inLab(t, "m1 m2 m3", func(c *node.Config) { c.Log = slog.New(warnings) }, func(l *lab) {
@@ -148,9 +148,9 @@ func storedFaults() map[string]*cluster.CreateGroup {
 	return faults
 }
 
-// Case C12: values that no API takes, straight from the log or a snapshot: the
-// node comes up, warns once for each, does not throttle the group, and
-// enforces the healthy one.
+// Guards against harm from an invalid limit. Values that no API takes, straight from the log or a
+// snapshot: the node comes up, warns once for each, does not throttle the group, and enforces the
+// healthy one.
 func TestStoredGroupsThatNoWriterShouldHaveStoredDoNoHarm(t *testing.T) {
 	for _, from := range []string{"log", "snapshot"} {
 		t.Run(from, func(t *testing.T) {
@@ -233,8 +233,9 @@ func (c *client) search(ctx context.Context, name, user, group, service string) 
 	return response.StatusCode, err
 }
 
-// Case C08: a client that closes its connection gives its permit back within a
-// second, its data nodes stop, and the search counts as cancelled.
+// Guards against a permit that leaks when its client disconnects. A client that closes its
+// connection gives its permit back within a second, its data nodes stop, and the search counts as
+// cancelled.
 func TestAClientThatGoesAwayKeepsNoPermit(t *testing.T) {
 	inLab(t, "m1 m2 m3", nil, func(l *lab) {
 		l.index(3)
@@ -272,12 +273,12 @@ func TestAClientThatGoesAwayKeepsNoPermit(t *testing.T) {
 	})
 }
 
-// Cases C16 and C17: names with separators and names that look alike. Over
-// HTTP each has a bucket of its own, and the same bytes always share one.
+// Guards against names that are split or merged at a separator, and lookalike names that are taken
+// for one. Over HTTP each name has a bucket of its own, and the same bytes always share one.
 func TestEveryNameHasItsOwnBucketOverHTTP(t *testing.T) {
 	names := []string{
-		"a", "a,b", "a|b", `a\,b`, `a\|b`, "a:b", "username|a", `"a"`, "a ", "a\nb", "a\x00b", // C16
-		"Bob", "bob", "BOB", "café", "cafe\u0301", "\u212b", "\u00c5", "I", "\u0131", "ｂｏｂ", "\u0430dmin", "admin\u200f", "\xff\xfe", // C17
+		"a", "a,b", "a|b", `a\,b`, `a\|b`, "a:b", "username|a", `"a"`, "a ", "a\nb", "a\x00b", // separators
+		"Bob", "bob", "BOB", "café", "cafe\u0301", "\u212b", "\u00c5", "I", "\u0131", "ｂｏｂ", "\u0430dmin", "admin\u200f", "\xff\xfe", // lookalikes
 	}
 	inLab(t, "m1", nil, func(l *lab) {
 		l.index(1)
@@ -304,8 +305,8 @@ func TestEveryNameHasItsOwnBucketOverHTTP(t *testing.T) {
 	})
 }
 
-// Case C20: users of the past leave no bucket, whether they were served,
-// refused or gone, and a name over the maximum is refused.
+// Guards against unbounded memory for per-user buckets. Users of the past leave no bucket, whether
+// they were served, refused or gone, and a name over the maximum is refused.
 func TestPastUsersLeaveNoBucketOnANode(t *testing.T) {
 	inLab(t, "m1", nil, func(l *lab) {
 		l.index(1)
@@ -350,9 +351,9 @@ func heap() uint64 {
 	return m.HeapAlloc
 }
 
-// Case C24: a node that was cut off is sent a snapshot. Its state is the
-// leader's, deleted groups are gone from its counters, and a search that it
-// held all the while ends cleanly.
+// Guards against a snapshot that is merged into the old state. A node that was cut off is sent a
+// snapshot. Its state is the leader's, deleted groups are gone from its counters, and a search that
+// it held all the while ends cleanly.
 func TestASnapshotReplacesTheStateOfANodeThatWasCutOff(t *testing.T) {
 	var mu sync.Mutex
 	published := map[string][]uint64{}
@@ -411,8 +412,8 @@ func TestASnapshotReplacesTheStateOfANodeThatWasCutOff(t *testing.T) {
 	})
 }
 
-// Case C27: the disk of the leader, then of a follower, is full for a while.
-// Writes fail clearly or another node leads; searches stay throttled; with
+// Guards against lost writes or limits on a full disk. The disk of the leader, then of a follower,
+// is full for a while. Writes fail clearly or another node leads; searches stay throttled; with
 // space back, writes work and all nodes are equal.
 func TestAFullDiskStopsNoThrottlingAndLosesNothing(t *testing.T) {
 	for _, victim := range []string{"leader", "follower"} {
@@ -453,8 +454,8 @@ func TestAFullDiskStopsNoThrottlingAndLosesNothing(t *testing.T) {
 	}
 }
 
-// Case C33, over HTTP: the greatest limit is taken, and reads back the same on
-// every node; one more is refused, and no version moves.
+// Guards against lenient or lossy parsing of JSON numbers and keys. Over HTTP, the greatest limit
+// is taken, and reads back the same on every node; one more is refused, and no version moves.
 func TestTheGreatestLimitReadsBackTheSameOnEveryNode(t *testing.T) {
 	inLab(t, "m1 m2 m3", nil, func(l *lab) {
 		c := l.client()
@@ -493,8 +494,8 @@ func TestTheGreatestLimitReadsBackTheSameOnEveryNode(t *testing.T) {
 	})
 }
 
-// Case C36: two partial updates through two nodes at once lose nothing, on
-// every node and after a restart.
+// Guards against a partial update that overwrites other fields. Two partial updates through two
+// nodes at once lose nothing, on every node and after a restart.
 func TestTwoPartialUpdatesThroughTwoNodesLoseNothing(t *testing.T) {
 	inLab(t, "m1 m2 m3", nil, func(l *lab) {
 		l.group("m1", "analytics", cluster.ByUsername, 5)
@@ -551,8 +552,8 @@ func TestTwoPartialUpdatesThroughTwoNodesLoseNothing(t *testing.T) {
 	})
 }
 
-// Case C04: a permit goes back to the counter that it was taken from, also
-// when its group was deleted and made again meanwhile.
+// Guards against a permit that is released to the wrong bucket. A permit goes back to the counter
+// that it was taken from, also when its group was deleted and made again meanwhile.
 func TestAReleaseFindsItsOwnGroupAfterItWasMadeAgain(t *testing.T) {
 	inLab(t, "m1", nil, func(l *lab) {
 		l.index(1)
@@ -576,7 +577,8 @@ func TestAReleaseFindsItsOwnGroupAfterItWasMadeAgain(t *testing.T) {
 	})
 }
 
-// Case C05: of 200 searches at once in a bucket of three, three get in.
+// Guards against a check and an increment that are not atomic. Of 200 searches at once in a bucket
+// of three, three get in.
 func TestOfManySearchesAtOnceExactlyTheLimitGetsIn(t *testing.T) {
 	inLab(t, "m1", nil, func(l *lab) {
 		l.index(1)

@@ -11,8 +11,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/node"
 )
 
-// Case C32: a group is stamped by the node that takes the request, whatever its
-// clock says; every change is accepted, and all nodes show the same stamp.
+// Guards against updates that depend on synchronized clocks. A group is stamped by the node that
+// takes the request, whatever its clock says; every change is accepted, and all nodes show the same
+// stamp.
 func TestAGroupIsStampedByWhoTakesTheRequest(t *testing.T) {
 	off := map[string]time.Duration{"m1": 8 * time.Hour, "m2": -8 * time.Hour}
 	inLab(t, "m1 m2 m3 d1", func(c *node.Config) {

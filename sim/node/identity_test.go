@@ -68,8 +68,8 @@ func (b *lockedBuffer) String() string {
 	return b.b.String()
 }
 
-// Case C18, without remote clusters: the words of a
-// principal are nowhere but in the memory of the node that took its searches.
+// Guards against a principal that leaves its node. The words of a principal are nowhere but in the
+// memory of the node that took its searches.
 func TestAPrincipalIsNowhereButOnItsCoordinator(t *testing.T) {
 	const user, role, path = "canary-7f3a", "canary-role", "/logs/_search"
 	words := []string{user, role}

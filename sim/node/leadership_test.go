@@ -15,8 +15,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/node"
 )
 
-// Case C22: from the first moment after a restart a node shows all groups and
-// holds their limits, or says that it has not caught up.
+// Guards against a node that serves stale state after a restart. From the first moment after a
+// restart a node shows all groups and holds their limits, or says that it has not caught up.
 func TestARestartedNodeShowsAllGroupsOrNone(t *testing.T) {
 	const groups, chosen = 90, 70
 	var mu sync.Mutex
@@ -104,8 +104,8 @@ func TestARestartedNodeShowsAllGroupsOrNone(t *testing.T) {
 	})
 }
 
-// Case C23: a leadership that moves every 100 ms while who takes over needs
-// 500 ms for each entry, of which the barrier is one.
+// Guards against a leadership handler that falls behind. A leadership that moves every 100 ms while
+// who takes over needs 500 ms for each entry, of which the barrier is one.
 func TestLeadershipThatFlapsFasterThanItsHandler(t *testing.T) {
 	inLab(t, "m1 m2 m3", nil, func(l *lab) {
 		l.leader()

@@ -13,9 +13,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/netsim"
 )
 
-// Case C34, what it costs: a hundred clients that retry at once for ten seconds
-// leave no goroutine and no memory behind, neither during the storm nor after,
-// and a single client is admitted at once.
+// Guards against resources that grow during a retry storm. A hundred clients that retry at once for
+// ten seconds leave no goroutine and no memory behind, neither during the storm nor after, and a
+// single client is admitted at once.
 func TestARetryStormGrowsNothing(t *testing.T) {
 	const clients, length, roundTrip = 100, 10 * time.Second, 10 * time.Millisecond
 	near := netsim.Faults{Latency: &netsim.Range{Min: 100 * time.Microsecond, Max: 200 * time.Microsecond}}

@@ -158,7 +158,8 @@ func (p *peak) Reach(e probe.Event) {
 	p.most = max(p.most, e.Held)
 }
 
-// Case C10: a search whose query needs another one of its own group.
+// Guards against a nested search that is throttled by its own parent. A search whose query needs
+// another one of its own group.
 func TestASearchThatStartsASearch(t *testing.T) {
 	for _, profile := range []string{wlm.ProfileSubmitted, wlm.ProfileReviewed, wlm.Profile310} {
 		t.Run(profile, func(t *testing.T) {
@@ -185,8 +186,8 @@ func TestASearchThatStartsASearch(t *testing.T) {
 	}
 }
 
-// Case C10, the variant: by the time of the lookup its bucket is another one,
-// which is full.
+// Guards against a nested search that is throttled by its own parent. By the time of the lookup its
+// bucket is another one, which is full.
 func TestANestedSearchWhoseBucketIsFull(t *testing.T) {
 	for profile, want := range map[string]int{wlm.ProfileReviewed: http.StatusTooManyRequests, wlm.Profile310: http.StatusOK} {
 		t.Run(profile, func(t *testing.T) {
@@ -245,7 +246,7 @@ func TestANestedSearchThatFailsFailsTheOuterOne(t *testing.T) {
 	})
 }
 
-// Case C11: one multi-search against its own limit.
+// Guards against a multi-search that throttles itself.
 func TestAMultiSearchAgainstItsOwnLimit(t *testing.T) {
 	inSurface(t, "m1", wlm.ProfileReviewed, 2, nil, func(s *surface) {
 		body := strings.Repeat("{}\n"+costs("50ms")+"\n", 5)
@@ -332,8 +333,8 @@ func TestAMultiSearchKeepsItsOrder(t *testing.T) {
 	})
 }
 
-// Case C14: a group that a rule points to is not deleted, and the refusal names
-// the rule.
+// Guards against rules that outlive their group. A group that a rule points to is not deleted, and
+// the refusal names the rule.
 func TestAGroupThatRulesPointToIsNotDeleted(t *testing.T) {
 	inSurface(t, "m1", wlm.ProfileReviewed, 1, nil, func(s *surface) {
 		rule := s.nodes["m1"].NewID()
@@ -369,7 +370,8 @@ func TestAGroupThatRulesPointToIsNotDeleted(t *testing.T) {
 	})
 }
 
-// Case C15: every entry point without a tag and without a principal.
+// Guards against errors on untagged requests. Every entry point without a tag and without a
+// principal.
 func TestRequestsThatSkipTagging(t *testing.T) {
 	log := &lockedBuffer{}
 	inLab(t, "m1 d1", func(c *node.Config) {

@@ -10,9 +10,9 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// Case C30, what becomes of raft: gossip takes a node for dead and for alive
-// again, and no manager writes a line to its log for that. A change of raft's
-// members would be one.
+// Guards against an overloaded node that evicts healthy peers. Gossip takes a node for dead and for
+// alive again, and no manager writes a line to its log for that. A change of raft's members would
+// be one.
 func TestGossipChangesNoMemberOfRaft(t *testing.T) {
 	inLab(t, "m1 m2 m3 d1 d2", nil, func(l *lab) {
 		l.mustPropose("d2", newGroup(l.nodes["d2"].NewID(), "before", cluster.ByGroup, 1))
