@@ -130,7 +130,7 @@ func (e *ending) check() check.Result {
 	text := e.noise.String()
 	switch why, dump := panicked(text); {
 	case e.limit > 0 && busy.MatchString(text):
-		c.Message = fmt.Sprintf("timeout after %v while still computing: shorten the scenario or raise --limit; stack:\n%s", e.limit, blocked(text))
+		c.Message = fmt.Sprintf("timeout after %v while still computing: shorten the scenario or raise --timeout; stack:\n%s", e.limit, blocked(text))
 	case e.limit > 0:
 		c.Message = fmt.Sprintf("timeout after %v; blocked on:\n%s", e.limit, blocked(text))
 	case strings.Contains(why, "out of memory") || strings.Contains(why, "cannot allocate memory"):

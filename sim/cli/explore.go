@@ -50,7 +50,7 @@ not apply.
 Up to --jobs explorations run in parallel, in worker processes; a single exploration runs that
 many schedules in parallel. A panic in an explored node is a failure, reported with its
 schedule and a replay command. An exploration is inconclusive if its process dies for another
-reason, or if it exceeds --limit, in which case the outcomes found so far are reported.
+reason, or if it exceeds --timeout, in which case the outcomes found so far are reported.
 
 With several profiles, outcomes that differ are shown side by side.`,
 		Example: `  # Write the built-in examples, then explore single-node and whole-cluster races

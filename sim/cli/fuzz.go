@@ -78,7 +78,7 @@ same test only with the same build of wlmsim.`,
 	flags.BoolVar(&f.Twice, "twice", false, "run each cluster twice and compare the histories; a difference is reported, and is a failure in the deterministic build")
 	flags.BoolVar(&f.StopAtFirst, "stop-at-first", true, "stop at the first test that does not pass")
 	f.work.add(c, s, "tests", "output directory for tests that do not pass and their HTML report (index.html)")
-	for name, value := range map[string]string{"out": "fuzz-failures", "shrink": "true", "shrink-limit": "30s", "limit": fuzzLimit.String()} {
+	for name, value := range map[string]string{"out": "fuzz-failures", "shrink": "true", "shrink-limit": "30s", "timeout": fuzzLimit.String()} {
 		flags.Lookup(name).DefValue = value
 		_ = flags.Lookup(name).Value.Set(value) // it is valid
 	}
@@ -91,7 +91,7 @@ func (f *fuzzFlags) resolve(given func(flag string) bool) (campaign.Seeds, error
 	if given("seed") {
 		seed = &f.seed
 	}
-	if f.Jobs == 0 && !given("limit") {
+	if f.Jobs == 0 && !given("timeout") {
 		f.Limit = campaign.DefaultLimit
 	}
 	f.profiles, f.Reached = once(f.profiles), true

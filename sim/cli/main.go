@@ -72,20 +72,29 @@ func newRoot(s streams, version string) *cobra.Command {
 user or role can be limited to a number of concurrent searches per node; searches over the
 limit are throttled with HTTP 429.
 
-Start with "wlmsim demo". The example files used in the help pages are built in; run
-"wlmsim examples scenarios" to write them to scenarios/.
-
 Every flag can also be set with an environment variable, such as WLMSIM_DATA_DIR for --data-dir.
 Exit codes: 0 passed, 1 failed, 2 invalid usage or input, 3 inconclusive or could not run,
 130 interrupted.`,
+		Example: `  wlmsim demo                 # see a per-user limit on three live nodes
+  wlmsim init hello.yaml      # write a scenario to start from
+  wlmsim run hello.yaml       # run it on a simulated clock
+  wlmsim examples scenarios   # write the examples that the help pages use to scenarios/
+  wlmsim explore scenarios/explore/the-registration-lag.yaml   # search for a race
+  wlmsim up --allow-faults    # start a live cluster that you can break`,
 		Version:       version,
 		SilenceErrors: true, SilenceUsage: true,
 		Args:              knownCommand,
 		RunE:              func(c *cobra.Command, _ []string) error { return c.Help() },
 		PersistentPreRunE: func(c *cobra.Command, _ []string) error { return fromEnvironment(c, os.LookupEnv) },
 	}
-	root.AddCommand(newRun(s), newExplore(s), newFuzz(s), newSize(s), newMerge(s), newDiff(s), newValidate(s), newMigrate(s), newSchema(s), newSteps(s), newInit(s), newImport(s), newUp(s), newCtl(s), newNode(s),
-		newDemo(s), newExamples(s), newRebuild(s), newOverlay(s), newVersion(s), newLanguage(s))
+	addGroup(root, "Scenarios", newInit(s), newRun(s), newValidate(s), newDiff(s))
+	addGroup(root, "Races", newExplore(s), newFuzz(s))
+	addGroup(root, "Live clusters", newDemo(s), newUp(s), newCtl(s), newNode(s))
+	addGroup(root, "Sizing", newImport(s), newSize(s))
+	addGroup(root, "Reference", newExamples(s), newLanguage(s), newSteps(s), newSchema(s))
+	addGroup(root, "Other", newMerge(s), newMigrate(s), newOverlay(s), newRebuild(s), newVersion(s))
+	root.SetHelpCommandGroupID("Other")
+	root.SetCompletionCommandGroupID("Other")
 	flagUsages := fmt.Sprintf(".FlagUsagesWrapped %d", cmp.Or(widthOf(s.out), helpWidth))
 	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages", flagUsages))
 	root.SetVersionTemplate("{{.Version}}\n")
@@ -97,6 +106,15 @@ Exit codes: 0 passed, 1 failed, 2 invalid usage or input, 3 inconclusive or coul
 	completeValues(root)
 	root.SetFlagErrorFunc(flagError)
 	return root
+}
+
+// addGroup adds commands that the help lists under one heading.
+func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
+	root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
+	for _, c := range commands {
+		c.GroupID = title
+		root.AddCommand(c)
+	}
 }
 
 func noArguments(_ *cobra.Command, args []string) error {
@@ -128,7 +146,7 @@ func atMostOne(what string) cobra.PositionalArgs {
 
 // rivals are flags of which only one may be given: who gives one on the command
 // line does not mean what the environment says of the other.
-var rivals = map[string]string{"seed": "seeds", "seeds": "seed"}
+var rivals = map[string]string{"seed": "seeds", "seeds": "seed", "timeout": "limit", "limit": "timeout"}
 
 // fromEnvironment sets every flag that was not given from its twin in the
 // environment. An empty variable counts as unset if the flag's default is empty.

@@ -24,7 +24,7 @@ var (
 		"new": "init", "create": "init", "race": "explore", "races": "explore", "list": "steps",
 	}
 	otherFlags = map[string]string{
-		"port": "http", "address": "http", "listen": "http", "output": "out", "parallel": "jobs", "workers": "jobs", "timeout": "limit",
+		"port": "http", "address": "http", "listen": "http", "output": "out", "parallel": "jobs", "workers": "jobs",
 		"runs": "seeds", "repeat": "seeds", "file": "scenario",
 		"p": "http", "j": "jobs", "o": "out",
 	}

@@ -58,7 +58,7 @@ func (f *nodeFlags) register(flags *pflag.FlagSet) {
 	flags.BoolVar(&f.allowHolds, "allow-holds", false, "allow clients to pause nodes at named steps with PUT /_wlmsim/holds/{step}")
 	flags.BoolVar(&f.queryGroup, "query-group-alias", false, "also serve workload groups as query groups, their name before OpenSearch 3.0")
 	flags.BoolVar(&f.unnamed, "no-principals", false, "ignore user names, as OpenSearch does without its security plugin")
-	flags.BoolVar(&f.strict, "strict", false, "return errors instead of warnings for queries and aggregations that are not evaluated, and for throttling.attribute, which is invalid in OpenSearch 3.10")
+	flags.BoolVar(&f.strict, "strict", false, "return 400 instead of a warning for what is not simulated (queries, aggregations, parameters, index settings, _cat columns, exclusion patterns) and for what OpenSearch 3.10 rejects (throttling.attribute, dotted principal keys in rules)")
 	flags.BoolVarP(&f.verbose, "verbose", "v", false, "enable debug logging")
 }
 

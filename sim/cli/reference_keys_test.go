@@ -136,7 +136,7 @@ func (k *keyTables) allowed(n schemaNode) string {
 	return cmp.Or(map[string]string{"array": "list", "object": "mapping"}[kind], kind)
 }
 
-// catalogTable lists the node steps or the invariants.
+// catalogTable lists the named steps or the invariants.
 func catalogTable(kind scenario.Kind) string {
 	table := markdownHeader("Name", "Description")
 	for _, item := range scenario.Catalog() {

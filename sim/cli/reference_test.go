@@ -76,7 +76,7 @@ func tableOfContents(page string) string {
 func commandSections() string {
 	var w strings.Builder
 	root := newRoot(streams{in: strings.NewReader(""), out: io.Discard, err: io.Discard}, version(""))
-	fmt.Fprintf(&w, "```text\n%s\n```\n\n", root.Long)
+	fmt.Fprintf(&w, "```text\n%s\n\nExamples:\n%s\n```\n\n", root.Long, root.Example)
 	for _, c := range root.Commands() {
 		if !c.IsAvailableCommand() || c.Name() == "scenario" || c.Name() == "completion" {
 			continue

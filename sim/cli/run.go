@@ -49,7 +49,7 @@ A step or fault that had no effect gets a warning with its file and line. Warnin
 nothing, unless --fail-on-warning is set.
 
 Runs use worker processes. A panic in a node fails the run. If a worker dies for another
-reason or exceeds --limit, the run is inconclusive. Such a run is retried in isolation, and
+reason or exceeds --timeout, the run is inconclusive. Such a run is retried in isolation, and
 the result says whether the problem recurred. On interrupt, finished runs are still reported.
 
 With --live, the same nodes run on loopback sockets, Bolt files and the wall clock, one run
@@ -172,7 +172,7 @@ func (f *runFlags) seededExplorations(s streams, files []scenarioFile, seed *uin
 
 // withLive are the flags that --live allows. Runs do not overlap, since they would disturb
 // each other's timing.
-var withLive = []string{"live", "seed", "seeds", "shard", "profile", "set", "format", "out", "limit", "stop-at-first", "fail-on-warning"}
+var withLive = []string{"live", "seed", "seeds", "shard", "profile", "set", "format", "out", "timeout", "limit", "stop-at-first", "fail-on-warning"}
 
 // resolveLive checks the flags that were given with --live, and changes the defaults of the others.
 func (f *runFlags) resolveLive(given *pflag.FlagSet) (err error) {
@@ -182,7 +182,7 @@ func (f *runFlags) resolveLive(given *pflag.FlagSet) (err error) {
 		}
 	})
 	f.Jobs = 0
-	if !given.Changed("limit") { // a file takes as long as it says
+	if !given.Changed("timeout") { // a file takes as long as it says
 		f.Limit = math.MaxInt64
 	}
 	return err

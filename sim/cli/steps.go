@@ -13,7 +13,7 @@ import (
 func newSteps(s streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "steps",
-		Short: "List scenario steps, faults, node steps and invariants, with examples",
+		Short: "List scenario steps, faults, named steps and invariants, with examples",
 		RunE: func(*cobra.Command, []string) error {
 			w := bufio.NewWriter(s.out)
 			var kind scenario.Kind
@@ -24,7 +24,11 @@ func newSteps(s streams) *cobra.Command {
 					}
 					kind = item.Kind
 				}
-				fmt.Fprintf(w, "%s %s: %s\n", item.Kind, item.Name, item.Means)
+				label := string(kind)
+				if kind == scenario.NodeStep {
+					label = "named step" // the constant's value is part of the API
+				}
+				fmt.Fprintf(w, "%s %s: %s\n", label, item.Name, item.Means)
 				for line := range strings.Lines(item.Example) {
 					fmt.Fprintf(w, "    %s", line)
 				}

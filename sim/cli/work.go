@@ -23,6 +23,8 @@ import (
 type work struct {
 	runner.Runner
 	strict failOnWarning // not for fuzz, whose random steps often have no effect
+
+	limitFlag time.Duration // --limit, the other name of --timeout
 }
 
 // add adds the flags and connects the runner to the streams; what names the tasks.
@@ -33,7 +35,9 @@ func (w *work) add(c *cobra.Command, s streams, what, out string) {
 	flags.StringVar(&w.Format, "format", report.Formats()[0], "output format: "+strings.Join(report.Formats(), ", ")+"; jsonl streams results as they finish; github is text with annotations")
 	flags.StringVar(&w.Out, "out", "", out)
 	flags.IntVar(&w.Jobs, "jobs", runtime.GOMAXPROCS(0), "number of worker processes; with 0, "+what+" execute in this process, with no timeout")
-	flags.DurationVar(&w.Limit, "limit", campaign.DefaultLimit, "timeout for one run or exploration; on timeout, dump goroutines and report it as inconclusive")
+	flags.DurationVar(&w.Limit, "timeout", campaign.DefaultLimit, "real time allowed for one run or exploration; after that, dump goroutines and report it as inconclusive")
+	flags.DurationVar(&w.limitFlag, "limit", 0, "same as --timeout")
+	c.PreRunE = w.resolveTimeout
 	flags.BoolVar(&w.Worker, "exit-with-parent", false, "stop when the parent process exits")
 	flags.StringVar(&w.Journal, "journal", "", "with --jobs 0, file that records the current schedule")
 	flags.BoolVar(&w.Reached, "reached", false, "with --jobs 0, list the named steps that were reached in each result")
@@ -42,6 +46,18 @@ func (w *work) add(c *cobra.Command, s streams, what, out string) {
 	}
 	flags.BoolVar(&w.Shrink, "shrink", false, "shrink each failing file to a minimal one that still fails, and write it to the --out directory")
 	flags.DurationVar(&w.ShrinkLimit, "shrink-limit", time.Minute, "time limit for shrinking one file")
+}
+
+// resolveTimeout sets --timeout from --limit, so that nothing else needs to know both names.
+func (w *work) resolveTimeout(c *cobra.Command, _ []string) error {
+	flags := c.Flags()
+	if !flags.Changed("limit") {
+		return nil
+	}
+	if flags.Changed("timeout") && w.Limit != w.limitFlag {
+		return fmt.Errorf("--timeout %v and --limit %v differ, but name the same setting: give only --timeout", w.Limit, w.limitFlag)
+	}
+	return flags.Set("timeout", w.limitFlag.String())
 }
 
 // maxJobs is more processes than a machine has cores.
@@ -62,10 +78,10 @@ func (w *work) check() error {
 		faults = append(faults, fmt.Errorf("--jobs %d: want at most %d", w.Jobs, maxJobs))
 	}
 	if w.Limit <= 0 {
-		faults = append(faults, fmt.Errorf("--limit %v: want more than 0", w.Limit))
+		faults = append(faults, fmt.Errorf("--timeout or --limit %v: want more than 0", w.Limit))
 	}
 	if w.Jobs == 0 && (w.Twice || w.Limit != campaign.DefaultLimit) {
-		faults = append(faults, errors.New("--jobs 0 cannot be combined with --twice or --limit, which need worker processes"))
+		faults = append(faults, errors.New("--jobs 0 cannot be combined with --twice or --timeout, which need worker processes"))
 	}
 	return errors.Join(faults...)
 }

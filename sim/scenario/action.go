@@ -58,7 +58,7 @@ type Action struct {
 	End *End `yaml:"end,action"`
 	// Link adds latency or packet loss between sets of nodes. A loss of 1 partitions them.
 	Link *Link `yaml:"link,action"`
-	// Delay delays a node step, a node's disk writes, or its incoming gossip.
+	// Delay delays a named step, a node's disk writes, or its incoming gossip.
 	Delay *Delay `yaml:"delay,action"`
 	// Fail fills a node's disk, or makes updates of its throttle counters fail.
 	Fail *Fail `yaml:"fail,action"`
@@ -241,7 +241,7 @@ type Link struct {
 	Lasting
 }
 
-// What a node can be delayed at besides its node steps.
+// What a node can be delayed at besides its named steps.
 const (
 	DiskWrites     probe.Step = "disk"   // each write to its disk
 	GossipReceived probe.Step = "gossip" // each gossip message that it receives
@@ -249,7 +249,7 @@ const (
 
 // Delay makes goroutines wait that reach a place.
 type Delay struct {
-	// Step is a node step, disk or gossip.
+	// Step is a named step, disk or gossip.
 	Step probe.Step `yaml:",key"`
 	// Node is the node to delay: a name, leader or all.
 	Node string `yaml:"node" jsonschema:"required"`

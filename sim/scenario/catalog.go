@@ -46,7 +46,7 @@ type Item struct {
 	Example string
 }
 
-// Catalog lists all actions, node steps and invariants.
+// Catalog lists all actions, named steps and invariants.
 func Catalog() []Item {
 	items := actionItems()
 	for _, s := range probe.Steps() {
@@ -73,7 +73,7 @@ func actionItems() []Item {
 		{Requests, "create_index", "creates an index", "- {at: 10s, create_index: audit, shards: 3, takes: 20ms}\n"},
 		{Requests, "delete_index", "deletes an index", "- {at: 10s, delete_index: logs}\n"},
 		{FaultKind, "link", "adds latency or packet loss between sets of nodes, or partitions them", "- {at: 10s, link: [[m1, d1], rest], loss: 1, one_way: true, for: 20s}\n- {at: 40s, link: [d1, rest], latency: 50ms..80ms, loss: 0.1, duplicate: 0.05, reorder: 0.2, for: 20s}\n"},
-		{FaultKind, "delay", "delays a node step, a node's disk writes, or its incoming gossip", "- {at: 10s, delay: applier.notify, node: d2, id: lag}\n- {at: 12s, end: lag}\n- {at: 20s, delay: datanode.answer, node: all, by: 100ms..500ms, for: 20s}\n- {at: 20s, delay: disk, node: m1, by: 10ms..50ms, for: 20s}\n- {at: 20s, delay: gossip, node: d2, for: 2s, every: 3s, times: 20}\n"},
+		{FaultKind, "delay", "delays a named step, a node's disk writes, or its incoming gossip", "- {at: 10s, delay: applier.notify, node: d2, id: lag}\n- {at: 12s, end: lag}\n- {at: 20s, delay: datanode.answer, node: all, by: 100ms..500ms, for: 20s}\n- {at: 20s, delay: disk, node: m1, by: 10ms..50ms, for: 20s}\n- {at: 20s, delay: gossip, node: d2, for: 2s, every: 3s, times: 20}\n"},
 		{FaultKind, "fail", "fills a node's disk, or makes updates of its throttle counters fail", "- {at: 10s, fail: disk, node: m1, for: 20s}\n- {at: 10s, fail: counts, node: all, group: analytics, for: 20s}\n"},
 		{FaultKind, "crash", "kills a node; it restarts with or without its disk", "- {at: 10s, crash: leader, for: 5s, disk: lost}\n"},
 		{FaultKind, "leave", "removes a node from the cluster and shuts it down; it can rejoin", "- {at: 10s, leave: d2, for: 1m, new_address: true}\n"},

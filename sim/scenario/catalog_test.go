@@ -26,7 +26,7 @@ func TestEveryExampleParses(t *testing.T) {
 	}
 }
 
-// Invariant 7: the catalog has every action, node step and invariant once.
+// Invariant 7: the catalog has every action, named step and invariant once.
 func TestTheCatalogIsComplete(t *testing.T) {
 	var want, got []string
 	action := reflect.TypeFor[scenario.Action]()

@@ -306,7 +306,7 @@ func (c *checker) end(path string, e *End, p *program) {
 	}
 }
 
-// nodeSteps returns the names of all node steps and of more.
+// nodeSteps returns the names of all named steps and of more.
 func nodeSteps(more ...probe.Step) []string {
 	var names []string
 	for _, step := range append(probe.Steps(), more...) {

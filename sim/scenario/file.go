@@ -110,7 +110,7 @@ type Cluster struct {
 	Aliases map[string][]string `yaml:"aliases,block"`
 	// Placement controls shard allocation for the initial indices: aligned starts each index on d1, and balanced continues where the previous index ended. Default: aligned.
 	Placement string `yaml:"placement" jsonschema:"enum=aligned,enum=balanced"`
-	// Delays maps node steps to delays that apply on every node for the whole run. Unlike a delay step, they continue after all faults have ended.
+	// Delays maps named steps to delays that apply on every node for the whole run. Unlike a delay step, they continue after all faults have ended.
 	Delays map[string]Range `yaml:"delays"`
 }
 

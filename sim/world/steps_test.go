@@ -337,7 +337,7 @@ steps:
   - {at: 4s, end: full}
   - {at: 60s, expect: state.d2.version == state.m1.version}
 `,
-		"delays of a node step, and only the one that is named": `
+		"delays of a named step, and only the one that is named": `
 steps:
   - {at: 1s, delay: coordinator.merge, node: m1, only: first, id: one}
   - {at: 1s, delay: coordinator.merge, node: m1, only: second, id: two}

@@ -116,7 +116,7 @@ func (r *Runner) play(ctx context.Context, f *scenario.File, o world.Options) (*
 	defer cancel()
 	res, err := world.RunLive(ctx, f, o)
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return nil, fmt.Errorf("%s did not finish within --limit %v", o.Path, r.Limit)
+		return nil, fmt.Errorf("%s did not finish within --timeout %v", o.Path, r.Limit)
 	}
 	return res, err
 }

@@ -13,6 +13,9 @@ import (
 // Every patch applies to the code as it is now, and names a check that is there.
 // .ci/run compiles them and runs the checks.
 func TestMutantsApply(t *testing.T) {
+	if _, err := exec.LookPath("git"); err != nil {
+		t.Skip("needs git to apply the patches; make mutants-quick fails without it")
+	}
 	root, err := filepath.Abs("../../../..")
 	require.NoError(t, err)
 	mutants, err := readMutants(root, nil)

@@ -10,7 +10,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 )
 
-// releaseKey has the node step of a release until [translator.connect] finds its hold.
+// releaseKey has the named step of a release until [translator.connect] finds its hold.
 const releaseKey = "release"
 
 // Hold is the place of a hold, by which a release names it.
