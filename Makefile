@@ -1,4 +1,4 @@
-# The commands of the project. Each works in a fresh clone with Go and make.
+# The commands of the project. build, demo, install and test need only Go and make.
 GO ?= go
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 
@@ -12,7 +12,7 @@ LDFLAGS = -ldflags "-X main.commit=$(COMMIT)"
 # The go command with the overlay and flags of the deterministic build.
 EXACT_GO = $(GO) run ./sim/internal/tools/exactgo -go $(GO)
 
-.PHONY: all build release run faults test real mutants compat soak race vet lint check demo bench fuzz gallery picture
+.PHONY: all build release run faults test real mutants compat soak race vet lint check demo bench fuzz gallery picture screenshot
 .PHONY: test-docs test-exact mutants-quick packages lint-scripts real-responses tree-is-clean
 .PHONY: install test-install exact apidiff test-releases add-release
 
@@ -42,7 +42,7 @@ release: ## writes binaries for all PLATFORMS, shell completions, licenses and c
 	cd "$(DIST)/release" && $$(command -v sha256sum || echo shasum -a 256) wlmsim* *LICENSE* > SHA256SUMS
 
 test-install: export GOGC ?= 400
-test-install: ## installs from a Git URL and from a release, and runs the README's commands in an empty directory
+test-install: ## installs from the clone, a release and a Git URL, and runs the README's commands in an empty directory
 	.ci/install
 
 run: build ## runs every example scenario
@@ -55,13 +55,16 @@ gallery: build ## builds a static site of example reports in dist/gallery
 picture: gallery ## regenerates the README's charts
 	cp dist/gallery/light.svg dist/gallery/dark.svg docs/
 
+screenshot: build ## regenerates the README's picture of the live page; needs Node.js and Chromium
+	cd sim/compat/js && npm ci && node screenshot.mjs "$(CURDIR)/bin/wlmsim" "$$(command -v chromium)" "$(CURDIR)/docs/live.png"
+
 SEED ?= 1
 COUNT ?= 160
 
 faults: build ## fuzzes COUNT generated clusters, starting at SEED (the even seeds of wlmsim fuzz)
 	bin/wlmsim fuzz --seeds $$((2 * $(SEED)))..$$((2 * ($(SEED) + $(COUNT) - 1))) --shard 0/2
 
-.PHONY: fuzz-quick check-patch
+.PHONY: fuzz-quick fuzz-parsers check-patch
 
 fuzz-quick: build ## runs wlmsim fuzz on fixed seeds
 	bin/wlmsim fuzz --seeds 1..150
@@ -212,7 +215,9 @@ bench: ratios ## prints the ratios, then runs every Go benchmark; see docs/perfo
 
 FUZZTIME ?= 10m
 
-fuzz: ## runs each Go fuzz target for FUZZTIME
+fuzz: fuzz-parsers ## the same as fuzz-parsers; for wlmsim fuzz, see fuzz-quick
+
+fuzz-parsers: ## runs each Go fuzz target (go test -fuzz) for FUZZTIME
 	grep -rl '^func Fuzz' --include='*_test.go' --exclude-dir=bin . | xargs -n1 dirname | sort -u | while read -r dir; do \
 		for target in $$(sed -n 's/^func \(Fuzz[A-Za-z0-9]*\)(.*/\1/p' "$$dir"/*_test.go); do \
 			$(GO) test -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) "$$dir" || exit 1; \
