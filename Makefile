@@ -76,8 +76,11 @@ check-patch: ## checks your change to the node with both explorers, the race det
 # These tests run the commands of the manual, which replay shipped scenarios.
 DOC_TESTS = ^Test(ThePages|TheSizingPage|GuideToGoRaces|TheGalleryHasAPageForEachLesson)$$
 
+# Twice as many packages as processors run at once, since many tests wait for live nodes.
+BUSY = -p $$((2 * $$(getconf _NPROCESSORS_ONLN)))
+
 test: ## runs the tests with reduced iteration counts; excludes test-docs and test-exact
-	$(GO) test -vet=off -skip '$(DOC_TESTS)' $$($(GO) list ./... | grep -v '/sim/exact$$')
+	$(GO) test $(BUSY) -vet=off -skip '$(DOC_TESTS)' $$($(GO) list ./... | grep -v '/sim/exact$$')
 
 test-docs: ## runs the commands in the README and docs/, and builds the gallery
 	$(GO) test -vet=off -run '$(DOC_TESTS)' ./sim/cli ./sim/simtest ./sim/internal/tools/gallery
@@ -119,7 +122,7 @@ SEQUENTIAL = internal/(fuzz|minheap|naive|repotest/.*|safetext|scenariov1|search
 SEQUENTIAL_TESTS = Scripts|ThePages|TheSizingPage|GuideToGoRaces|ErlangB|PassingExploration|ExploredFirst|GeneratedScenarios|OnlyImportsSimtest
 
 # A program with the race detector sleeps for a second when it ends, and tests start hundreds.
-RACE = GORACE=atexit_sleep_ms=0 $(GO) test -race -vet=off -timeout 30m
+RACE = GORACE=atexit_sleep_ms=0 $(GO) test $(BUSY) -race -vet=off -timeout 30m
 
 # The timers of a simulated clock share one state of Go's race detector, which can crash if two
 # processors run them at once. These packages have the most timers, and get one processor.
