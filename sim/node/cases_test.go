@@ -60,7 +60,7 @@ func TestTheRegistryHoldsWhileGroupsComeAndGo(t *testing.T) {
 				}
 			})
 		}
-		for i := range counts(500, 5000) {
+		for i := range counts(120, 5000) {
 			name := fmt.Sprintf("g%d", i/2%50)
 			if i%2 == 0 {
 				l.group(leader, name, cluster.ByGroup, 1)

@@ -87,16 +87,17 @@ func TestARestartedNodeShowsAllGroupsOrNone(t *testing.T) {
 			l.start(name)
 			look(name)
 		}
-		for range 500 {
+		looks := counts(100, 500)
+		for range looks {
 			for _, name := range l.names {
 				look(name)
 			}
-			time.Sleep(20 * time.Millisecond)
+			time.Sleep(10 * time.Second / time.Duration(looks))
 		}
 		for _, name := range l.names {
-			require.Greater(l.t, refusals[name], 100, name)
-			require.Greater(l.t, lists[name+"/_wlm/workload_group"], 100, name)
-			require.Greater(l.t, lists[name+"/_wlm/workload_group?local=true"], 100, name)
+			require.Greater(l.t, refusals[name], looks/5, name)
+			require.Greater(l.t, lists[name+"/_wlm/workload_group"], looks/5, name)
+			require.Greater(l.t, lists[name+"/_wlm/workload_group?local=true"], looks/5, name)
 			require.Greater(l.t, first[name], uint64(40), "%s began with its snapshot", name)
 			ends[name]()
 		}

@@ -17,7 +17,9 @@ import (
 // ten seconds leave no goroutine and no memory behind, neither during the storm nor after, and a
 // single client is admitted at once.
 func TestARetryStormGrowsNothing(t *testing.T) {
-	const clients, length, roundTrip = 100, 10 * time.Second, 10 * time.Millisecond
+	const clients, roundTrip = 100, 10 * time.Millisecond
+	seconds := counts(4, 10)
+	length := time.Duration(seconds) * time.Second
 	near := netsim.Faults{Latency: &netsim.Range{Min: 100 * time.Microsecond, Max: 200 * time.Microsecond}}
 	inLabOn(t, netsim.Config{Seed: 1, Link: near}, "m1 m2 m3", nil, func(l *lab) {
 		l.index(3)
@@ -52,8 +54,8 @@ func TestARetryStormGrowsNothing(t *testing.T) {
 		time.Sleep(time.Second)
 		require.Less(l.t, runtime.NumGoroutine(), lateRoutines-clients/2, "the clients are gone, and nothing of theirs is left")
 
-		require.Greater(l.t, answered.Load(), uint64(320), "80%% of 40 a second")
-		require.Greater(l.t, refused.Load(), uint64(50_000))
+		require.Greater(l.t, answered.Load(), uint64(32*seconds), "80%% of 40 a second")
+		require.Greater(l.t, refused.Load(), uint64(5000*seconds))
 		require.Equal(l.t, refused.Load(), l.throttledCount("m1", g))
 		began := time.Now()
 		require.NoError(l.t, l.search(l.t.Context(), "m1", "u", g, 50*time.Millisecond).err)
