@@ -79,7 +79,7 @@ func (l *lab) confirm(ctx context.Context, mutants []mutant) error {
 		checks.Go(func() {
 			defer func() { <-places }()
 			found, err := l.check(ctx, m)
-			if err == nil && found == "" {
+			if err == nil && (found == "" || found == inconclusive) {
 				err = fmt.Errorf("%s is no longer caught by: %s", m.name, m.noticedBy)
 			}
 			errs[i] = err
