@@ -19,7 +19,7 @@ import (
 
 // elsewhere has the commands in the pages, and the beginnings of outputs, that
 // [TestThePages] does not try: where else it is done, as a file and a text in it, or the
-// reason why no test does it. The curl lines are run by sim/compat.
+// reason why no test does it. The curl lines are run by sim/compat, or as part of [walkthroughs].
 var elsewhere = map[string]struct{ file, text, reason string }{
 	"go run ./sim/internal/tools/mutants -quick": {file: ".ci/run", text: "make mutants-quick"},
 
@@ -152,7 +152,7 @@ func writeFilesOf(t *testing.T, dir, page string) {
 func try(t *testing.T, dir, line string) string {
 	script, want := line, 0
 	if arguments, isMake := strings.CutPrefix(line, "make "); isMake { // .ci/run runs the targets that take minutes or less
-		script, dir = "make --dry-run --assume-old bin/wlmsim-8e3dde3 --assume-old ../old/wlmsim "+arguments, "../.."
+		script, dir = "make --dry-run --assume-old bin/wlmsim-d47edae --assume-old ../old/wlmsim "+arguments, "../.."
 	}
 	if isLive.MatchString(line) {
 		script = "exec " + strings.Replace(line, "GOSSIP_ADDRESS", "127.0.0.1:9400", 1) + " --http 127.0.0.1:0"
@@ -221,6 +221,13 @@ func TestThePages(t *testing.T) {
 		for _, path := range append(paths, "../../README.md", "../../CONTRIBUTING.md", "../../scenarios/README.md") {
 			text, err := os.ReadFile(path)
 			require.NoError(t, err)
+			if slices.Contains(walkthroughs, filepath.Base(path)) {
+				t.Run(filepath.Base(path), func(t *testing.T) {
+					t.Parallel()
+					walkThrough(t, string(text))
+				})
+				continue
+			}
 			commands, outputs := commandsOf(string(text))
 			if filepath.Base(path) != "reference.md" { // its outputs are help texts: see TestTheReferenceIsUpToDate
 				shown = append(shown, outputs...)

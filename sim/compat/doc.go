@@ -24,7 +24,7 @@
 //  6. The npm client discovers all nodes, its typed calls for query groups work through
 //     the alias, a 429 is its ResponseError, and it retries on the next node while one
 //     is down.
-//  7. The curl commands of the README and docs/live.md do what the text says.
+//  7. The curl commands of the README do what the text says.
 //
 // In Chromium, the pages that --out writes:
 //

@@ -362,13 +362,21 @@ func (d *decoder) unknownKey(p pair, members []member, noAction bool) {
 	d.faultAt(p.at, "%s", unknown("key", p.key, names))
 }
 
-// synonyms maps words that wlmsim uses elsewhere, such as the commands of ctl, to scenario keys.
+// synonyms maps words that users know from elsewhere, such as the commands of ctl, to scenario keys.
 var synonyms = map[string]struct{ key, example string }{
-	"kill":      {"crash", "{at: 1s, crash: m1, for: 5s}"},
-	"stop":      {"leave", "{at: 1s, leave: m1}"},
-	"partition": {"link", "{at: 1s, link: [m1, rest], loss: 1, for: 5s}"},
-	"slow":      {"link", "{at: 1s, link: [m1, rest], latency: 200ms, for: 5s}"},
-	"median":    {"p50", "{p50: 20ms, p99: 120ms}"},
+	"kill":         {"crash", "{at: 1s, crash: m1, for: 5s}"},
+	"restart":      {"crash", "{at: 1s, crash: m1, for: 5s}"},
+	"stop":         {"leave", "{at: 1s, leave: m1}"},
+	"partition":    {"link", "{at: 1s, link: [m1, rest], loss: 1, for: 5s}"},
+	"slow":         {"link", "{at: 1s, link: [m1, rest], latency: 200ms, for: 5s}"},
+	"heal":         {"end", "{at: 9s, end: all links}"},
+	"create_group": {"put_group", "{at: 1s, put_group: g, node_limit: 2}"},
+	"update_group": {"put_group", "{at: 1s, put_group: g, node_limit: 2}"},
+	"role":         {"user", "user: alice, with users: {alice: [analyst]} at the top level"},
+	"node":         {"via", "via: d1"},
+	"retries":      {"retry", "retry: {attempts: 3, wait: 1s}"},
+	"backoff":      {"wait", "retry: {attempts: 3, wait: 1s}"},
+	"median":       {"p50", "{p50: 20ms, p99: 120ms}"},
 }
 
 // notEmpty reports an empty list or mapping in place of a struct.

@@ -223,8 +223,21 @@ func TestGroupsAreConvertedToCommands(t *testing.T) {
 	require.Equal(t, cluster.ThrottlingPatch{Attribute: cluster.Give(cluster.ByRole), NodeLimit: cluster.Give(limit)}, g.Update().Throttling)
 }
 
+func TestCommonGuessesNameTheRightKey(t *testing.T) {
+	for file, want := range map[string]string{
+		"steps: [{at: 1s, heal: all}]":                             `unknown key "heal": use end`,
+		"steps: [{at: 1s, search: a, role: r}]":                    "users: {alice: [analyst]} at the top level",
+		"steps: [{at: 1s, search: a, node: d1}]":                   `unknown key "node": use via`,
+		"load: {l: {burst: 2, retries: 3}}":                        `unknown key "retries": use retry`,
+		"load: {l: {burst: 2, retry: {attempts: 2, backoff: 1s}}}": `unknown key "backoff": use wait`,
+	} {
+		_, err := scenario.Parse("f.yaml", []byte(file))
+		require.ErrorContains(t, err, want, file)
+	}
+}
+
 func TestCtlCommandsSuggestAValidStep(t *testing.T) {
-	for _, command := range []string{"kill", "stop", "partition", "slow"} {
+	for _, command := range []string{"kill", "restart", "stop", "partition", "slow", "create_group", "update_group"} {
 		_, err := scenario.Parse("f.yaml", []byte("steps: [{at: 1s, "+command+": m1, for: 5s}]"))
 		var faults scenario.Faults
 		require.ErrorAs(t, err, &faults)

@@ -49,14 +49,10 @@ func TestGuideToGoRaces(t *testing.T) {
 
 	out, err = goTest(strings.NewReplacer(
 		"groups: {other: {node_limit: 1}}", "groups: {other: {}}",
-		"inFlight.CompareAndSwap(0, 1) && inFlight.Load() > 1", "inFlight.Load() < 1 && inFlight.Add(1) > 1",
 		"simtest.Exploration{", `simtest.Exploration{Set: []string{"switches.acquire=rollback"}, `,
 	).Replace(source))
 	require.Error(t, err, out)
 	require.Contains(t, out, "status 200, want 429")
-	shown := regexp.MustCompile("(?s)```console\n(failed assertion.*?)```").FindStringSubmatch(guide)
-	require.NotNil(t, shown)
-	require.Contains(t, strings.ReplaceAll(out, "\n        ", "\n"), shown[1])
 	schedule := regexp.MustCompile(`WLMSIM_SCHEDULE='first[^']+'`).FindString(out)
 	require.NotEmpty(t, schedule, out)
 	require.Contains(t, guide, schedule)

@@ -1,0 +1,181 @@
+package cli
+
+import (
+	"encoding/json"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// walkthroughs are the pages that [TestThePages] follows from top to bottom, as a reader would:
+//
+//   - A block after "`NAME`:" is saved as that file, or appended to it after "the end of `NAME`:".
+//     A diff block edits the file.
+//   - An sh block runs, and must exit with 0 or as its comment "# exits with N" says.
+//   - A text block is the whole output of the sh block before it; see [showsOutput].
+var walkthroughs = []string{"tutorial-live.md", "tutorial-scenario.md", "tutorial-race.md", "scenarios.md", "troubleshooting.md"}
+
+var (
+	captionedBlock = regexp.MustCompile("(?ms)(?:(the end of )?`([\\w.]+)`:\n\n)?^```(\\w+)\n(.*?)^```$")
+	exitComment    = regexp.MustCompile(`# exits with (\d+)`)
+	measuredTime   = regexp.MustCompile(`\b(\d+m)?\d+(\.\d+)? ?(µs|ms|s)\b`)
+	blanks         = regexp.MustCompile(`[ \t]+`)
+
+	// incidentalLine matches what the pages leave out: the notes of a build that is not
+	// deterministic, and the progress that a slow machine reports.
+	incidentalLine = regexp.MustCompile(`(?m)^(seeds are not exact in this normal build.*| +reproduced 10 of 10 times|\d+ of \d+ runs, .*)\n`)
+)
+
+// walkthrough is a reader's terminal.
+type walkthrough struct {
+	t       *testing.T
+	dir     string
+	cluster *controlled // nil until the page starts one
+	output  string      // of the last sh block
+}
+
+func walkThrough(t *testing.T, page string) {
+	w := &walkthrough{t: t, dir: t.TempDir()}
+	for _, b := range captionedBlock.FindAllStringSubmatch(page, -1) {
+		appends, file, language, text := b[1] != "", b[2], b[3], b[4]
+		switch {
+		case language == "sh":
+			w.run(text)
+		case language == "text":
+			assert.True(t, showsOutput(text, w.output), "the page shows:\n%s\nbut the output is:\n%s", text, w.output)
+		case file == "":
+			t.Errorf("this block names no file, so nothing checks it:\n%s", text)
+		case language == "diff":
+			w.write(file, w.patched(file, text))
+		case appends:
+			w.write(file, w.read(file)+text)
+		default:
+			w.write(file, text)
+		}
+	}
+}
+
+func (w *walkthrough) read(file string) string {
+	text, err := os.ReadFile(filepath.Join(w.dir, file))
+	require.NoError(w.t, err)
+	return string(text)
+}
+
+func (w *walkthrough) write(file, text string) {
+	require.NoError(w.t, os.WriteFile(filepath.Join(w.dir, file), []byte(text), 0o666))
+}
+
+// patched returns a file with one hunk applied.
+func (w *walkthrough) patched(file, hunk string) string {
+	var before, after string
+	for line := range strings.Lines(hunk) {
+		if line[0] != '+' {
+			before += line[1:]
+		}
+		if line[0] != '-' {
+			after += line[1:]
+		}
+	}
+	text := w.read(file)
+	require.Equal(w.t, 1, strings.Count(text, before), "%s must have these lines once:\n%s", file, before)
+	return strings.Replace(text, before, after, 1)
+}
+
+func (w *walkthrough) run(script string) {
+	if flags, isUp := strings.CutPrefix(script, "wlmsim up "); isUp {
+		w.cluster = startControlled(w.t, strings.Fields(flags)...)
+		return
+	}
+	want := 0
+	if match := exitComment.FindStringSubmatch(script); match != nil {
+		want, _ = strconv.Atoi(match[1]) // the pattern matches digits only
+	}
+	lastDir := filepath.Join(w.t.TempDir(), "pwd")
+	c := exec.Command("sh", "-ec", `trap 'pwd > "$LAST_DIR"' EXIT`+"\n"+w.localized(script))
+	c.Dir, c.Env = w.dir, append(os.Environ(), "LAST_DIR="+lastDir, "GOWORK=off")
+	if w.cluster != nil {
+		c.Env = append(c.Env, "WLMSIM_CONTROL="+w.cluster.Control, "no_proxy=*")
+	}
+	output, err := c.CombinedOutput()
+	require.Equal(w.t, want, c.ProcessState.ExitCode(), "%s%v\n%s", script, err, output)
+	dir, err := os.ReadFile(lastDir)
+	require.NoError(w.t, err)
+	w.output, w.dir = incidentalLine.ReplaceAllString(string(output), ""), strings.TrimSpace(string(dir))
+	if strings.Contains(script, "/_rules/") {
+		w.awaitRules()
+	}
+}
+
+// localized returns a script with this test's ports and checkout. It skips go vet, which
+// would analyze every dependency first.
+func (w *walkthrough) localized(script string) string {
+	root, err := filepath.Abs("../..")
+	require.NoError(w.t, err)
+	pairs := []string{"../wlmsim", root, "go test", "go test -vet=off"}
+	if w.cluster != nil {
+		for i, node := range w.cluster.Nodes {
+			pairs = append(pairs, "localhost:"+strconv.Itoa(9200+i), node.URL)
+		}
+	}
+	return strings.NewReplacer(pairs...).Replace(script)
+}
+
+// awaitRules waits until every node has loaded the latest rules, which a reader is too slow to outrun.
+func (w *walkthrough) awaitRules() {
+	for _, node := range w.cluster.Nodes {
+		require.EventuallyWithT(w.t, func(t *assert.CollectT) {
+			response, err := http.Get(node.URL + "/_wlmsim/state")
+			require.NoError(t, err)
+			defer response.Body.Close()
+			var state struct {
+				Version      int `json:"version"`
+				RulesVersion int `json:"rules_version"`
+			}
+			require.NoError(t, json.NewDecoder(response.Body).Decode(&state))
+			require.GreaterOrEqual(t, state.RulesVersion, state.Version)
+		}, time.Minute, 20*time.Millisecond)
+	}
+}
+
+// showsOutput reports whether a page's text is a command's whole output, apart from durations
+// and the width of spaces. "..." stands for the rest of a line or a part of it, and on a line
+// of its own for any lines.
+func showsOutput(shown, output string) bool {
+	normalized := func(text string) string {
+		text = blanks.ReplaceAllString(measuredTime.ReplaceAllString(text, "DURATION"), " ")
+		return strings.ReplaceAll(text, " \n", "\n")
+	}
+	var pattern strings.Builder
+	for line := range strings.Lines(normalized(shown)) {
+		if strings.TrimSpace(line) == "..." {
+			pattern.WriteString(`(?:.*\n)*`)
+		} else {
+			pattern.WriteString(strings.ReplaceAll(regexp.QuoteMeta(line), `\.\.\.`, ".*"))
+		}
+	}
+	return regexp.MustCompile("^" + pattern.String() + "$").MatchString(normalized(output))
+}
+
+func TestShowsOutput(t *testing.T) {
+	const output = "passed  a.yaml  1m2.5s in 65ms  2 searches\n  load  sent\n  busy  10\n"
+	for shown, want := range map[string]bool{
+		output: true,
+		"passed a.yaml 1s in 1.2 s 2 searches\n...\n": true,
+		"passed ... 2 searches\n...\n  busy  10\n":    true,
+		"passed a.yaml 1s in 1s 3 searches\n...\n":    false,
+		"passed ... 2 searches\n  busy  10\n":         false,
+		"passed ...\n":                                false,
+		"...\n  busy  1\n":                            false,
+	} {
+		assert.Equal(t, want, showsOutput(shown, output), shown)
+	}
+}
