@@ -58,7 +58,7 @@ type Applier struct {
 
 	mu           sync.Mutex // serializes Enqueue, so that the queue is in version order
 	lastEnqueued uint64
-	queue        chan queuedState
+	queue        chan *queuedState // of pointers, since every node allocates its full capacity
 
 	closing context.Context    // ends when Close is called
 	cancel  context.CancelFunc // ends closing
@@ -86,7 +86,7 @@ func New(c Config) *Applier {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
-	a := &Applier{config: c, queue: make(chan queuedState, c.Queue), ended: make(chan struct{})}
+	a := &Applier{config: c, queue: make(chan *queuedState, c.Queue), ended: make(chan struct{})}
 	a.closing, a.cancel = context.WithCancel(context.Background())
 	a.state.Store(cluster.Empty())
 	a.applied.Store(&appliedVersion{superseded: make(chan struct{})})
@@ -143,7 +143,7 @@ func (a *Applier) apply(next *cluster.State) {
 // searches are throttled: its mode, and whether it has owners and limits.
 func (a *Applier) reportStep(e probe.Event, next *cluster.State) {
 	e.Version, e.Detail = next.Version(), string(next.Mode())
-	if len(next.Owners()) == 0 {
+	if !next.HasOwners() {
 		e.Detail += probe.NoOwner
 	}
 	if next.Limited() {
@@ -184,7 +184,7 @@ func (a *Applier) Enqueue(next *cluster.State) error {
 		return nil
 	}
 	select {
-	case a.queue <- queuedState{next, time.Now()}:
+	case a.queue <- &queuedState{next, time.Now()}:
 		a.lastEnqueued = next.Version()
 		return nil
 	default:

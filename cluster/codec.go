@@ -18,7 +18,7 @@ func newCommand(kind string) Command {
 	for _, c := range []Command{
 		new(CreateGroup), new(UpdateGroup), new(DeleteGroup), new(PutSettings), new(CreateRule), new(UpdateRule),
 		new(DeleteRule), new(CreateIndex), new(DeleteIndex), new(PutNode), new(RemoveNode),
-		new(UpdateIndices), new(ChangeAliases), new(PutTrouble), new(CountTrouble), new(SetUUID),
+		new(UpdateIndices), new(ChangeAliases), new(PutTrouble), new(CountTrouble), new(SetUUID), new(PutNodes),
 	} {
 		if c.kind() == kind {
 			return c
@@ -41,6 +41,7 @@ func (*PutTrouble) kind() string    { return "put_trouble" }
 func (*CountTrouble) kind() string  { return "count_trouble" }
 func (*DeleteIndex) kind() string   { return "delete_index" }
 func (*PutNode) kind() string       { return "put_node" }
+func (*PutNodes) kind() string      { return "put_nodes" }
 func (*RemoveNode) kind() string    { return "remove_node" }
 func (*SetUUID) kind() string       { return "set_uuid" }
 

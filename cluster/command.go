@@ -83,6 +83,12 @@ type PutNode struct {
 	Node Node `json:"node"`
 }
 
+// PutNodes has the effect of a [PutNode] for each node, also on the version, without the
+// states in between.
+type PutNodes struct {
+	Nodes []Node `json:"nodes"`
+}
+
 // RemoveNode removes a node. The shards on it are lost.
 type RemoveNode struct {
 	Name string `json:"name"`
@@ -335,6 +341,29 @@ func (c *PutNode) apply(s *State) error {
 	n := c.Node
 	n.Roles = slices.Clone(n.Roles)
 	s.nodes = with(s.nodes, &n, nodeKey)
+	return nil
+}
+
+// Validate implements [Command].
+func (c *PutNodes) Validate() error {
+	for _, n := range c.Nodes {
+		if err := (&PutNode{Node: n}).Validate(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *PutNodes) apply(s *State) error {
+	if len(c.Nodes) == 0 {
+		return Errorf(IllegalArgument, "the list of nodes is empty")
+	}
+	s.nodes = slices.Clone(s.nodes)
+	for _, n := range c.Nodes {
+		n.Roles = slices.Clone(n.Roles)
+		s.nodes = put(s.nodes, &n, nodeKey)
+	}
+	s.version += uint64(len(c.Nodes) - 1) // Apply adds the last one
 	return nil
 }
 

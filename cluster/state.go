@@ -25,6 +25,7 @@ func Empty() *State { return empty }
 var empty = &State{}
 
 // Version returns the number of commands that have changed the state, except [SetUUID].
+// [PutNodes] counts once per node.
 func (s *State) Version() uint64 { return s.version }
 
 // Settings returns the settings without defaults; see [State.Mode] and similar
@@ -69,12 +70,17 @@ func (s *State) Shared() bool {
 func (s *State) Owners() []string {
 	var names []string
 	for _, n := range s.nodes {
-		if n.Has(Data) && !n.Left {
+		if canOwn(n) {
 			names = append(names, n.Name)
 		}
 	}
 	return names
 }
+
+// HasOwners reports whether [State.Owners] has any name, without allocating.
+func (s *State) HasOwners() bool { return slices.ContainsFunc(s.nodes, canOwn) }
+
+func canOwn(n *Node) bool { return n.Has(Data) && !n.Left }
 
 // Rules returns all rules, sorted by id. The slice is shared.
 func (s *State) Rules() []*Rule { return s.rules }
@@ -112,13 +118,17 @@ func find[T any](sorted []*T, key string, keyOf func(*T) string) *T {
 
 // with returns a copy of sorted with v, which replaces an entry with the same key.
 func with[T any](sorted []*T, v *T, keyOf func(*T) string) []*T {
+	return put(slices.Clone(sorted), v, keyOf)
+}
+
+// put is like with, but modifies sorted.
+func put[T any](sorted []*T, v *T, keyOf func(*T) string) []*T {
 	i, exists := search(sorted, keyOf(v), keyOf)
-	next := slices.Clone(sorted)
 	if exists {
-		next[i] = v
-		return next
+		sorted[i] = v
+		return sorted
 	}
-	return slices.Insert(next, i, v)
+	return slices.Insert(sorted, i, v)
 }
 
 // without returns a copy of sorted without the entry with a key.

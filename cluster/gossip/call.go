@@ -201,7 +201,7 @@ func (g *Gossip) checkCalls() {
 			return
 		}
 		g.mu.Lock()
-		for _, p := range g.peersLocked((*peer).hasCalls) {
+		for _, p := range g.calledLocked() {
 			for _, id := range slices.Sorted(maps.Keys(p.calls)) {
 				switch c := p.calls[id]; {
 				case c.canceled:

@@ -43,10 +43,9 @@ func (g *Gossip) exchange(address string) error {
 
 // NotifyMerge is called on both sides of a join with the view of the other side. memberlist holds no lock.
 func (d delegate) NotifyMerge(nodes []*memberlist.Node) error {
-	var others []Member
+	others := make([]Member, 0, len(nodes))
 	for _, n := range nodes {
-		if i, err := parseIncarnation(n.Name); err == nil && n.Name != d.g.name {
-			m := decodeMeta(i, n.Meta)
+		if m, err := d.g.decoded.member(n); err == nil && n.Name != d.g.name {
 			m.Alive = n.State == memberlist.StateAlive
 			others = append(others, m)
 		}

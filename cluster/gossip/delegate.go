@@ -41,12 +41,12 @@ func (delegate) MergeRemoteState([]byte, bool) {}
 
 // NotifyAlive rejects the nodes of other programs and clusters, which the events below need not check again.
 func (d delegate) NotifyAlive(n *memberlist.Node) error {
-	i, err := parseIncarnation(n.Name)
-	if err == nil && n.Address() != i.address.String() {
+	m, err := d.g.decoded.member(n)
+	if err == nil && n.Address() != m.Address {
 		err = fmt.Errorf("%w: incarnation %q has address %s", errMalformed, n.Name, n.Address())
 	}
 	if err == nil && d.g.cfg.Admit != nil && n.Name != d.g.name {
-		err = d.g.cfg.Admit(decodeMeta(i, n.Meta))
+		err = d.g.cfg.Admit(m)
 	}
 	return err
 }

@@ -3,6 +3,7 @@ package gossip
 import (
 	"context"
 	"fmt"
+	"net/netip"
 	"sync"
 	"time"
 
@@ -16,6 +17,7 @@ type Gossip struct {
 	name      string // self as text: this node's name in memberlist
 	list      *memberlist.Memberlist
 	transport *transport
+	decoded   memberCache
 
 	ctx     context.Context // ends with Close
 	cancel  context.CancelFunc
@@ -29,14 +31,16 @@ type Gossip struct {
 	// mu guards the fields below. A method whose name ends in Locked needs it.
 	mu          sync.Mutex
 	closed      bool
-	ended       error            // why this node is no longer part of the cluster: ErrClosed or ErrNameTaken
-	own         Member           // this node
-	peers       map[string]*peer // every incarnation of another node, by its text form
-	members     map[string]*peer // the current incarnation of every other member, by name
-	seeds       []string         // addresses given to Join and never reached
-	lastID      uint64           // of the newest call
-	handled     int              // requests being handled
-	lastOrdered chan struct{}    // closed when the last of the requests that Config.Ordered selects has been handled
+	ended       error                      // why this node is no longer part of the cluster: ErrClosed or ErrNameTaken
+	own         Member                     // this node
+	peers       map[string]*peer           // every incarnation of another node, by its text form
+	atAddress   map[netip.AddrPort][]*peer // the same by address, oldest entry first
+	members     map[string]*peer           // the current incarnation of every other member, by name
+	seeds       []string                   // addresses given to Join and never reached
+	lastID      uint64                     // of the newest call
+	endedID     uint64                     // the calls up to this one have ended
+	handled     int                        // requests being handled
+	lastOrdered chan struct{}              // closed when the last of the requests that Config.Ordered selects has been handled
 }
 
 // Start starts a node that has not joined others yet. It owns cfg.Network from then on, also when it returns an error.
@@ -50,6 +54,7 @@ func Start(cfg Config) (*Gossip, error) {
 	g := &Gossip{
 		cfg: cfg, self: incarnation{cfg.Self.Name, address, time.Now().UnixNano()}, own: cfg.Self.clone(),
 		changed: make(chan struct{}, 1), peers: make(map[string]*peer), members: make(map[string]*peer),
+		atAddress: make(map[netip.AddrPort][]*peer),
 	}
 	g.name = g.self.String()
 	g.own.Alive, g.own.Address = true, address.String()

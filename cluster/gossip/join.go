@@ -116,6 +116,7 @@ func (g *Gossip) rejoin() {
 		case <-g.ctx.Done():
 			return
 		}
+		g.decoded.clear()
 		// After a partition each side may count the other as dead. Then the first exchange informs both sides of that,
 		// and the second carries their refutations.
 		if missing := g.missing(round); len(missing) > 0 {
@@ -138,6 +139,9 @@ func (g *Gossip) missing(round int) []string {
 	all := slices.Clone(g.seeds)
 	for _, p := range g.peersLocked(func(p *peer) bool { return g.members[p.name] == p && !p.alive() }) {
 		all = append(all, p.address.String())
+	}
+	if len(all) == 0 {
+		return nil
 	}
 	alive := g.peersLocked((*peer).alive)
 	all = slices.DeleteFunc(all, func(a string) bool {

@@ -1,9 +1,11 @@
 package gossip
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/hashicorp/memberlist"
 )
@@ -32,12 +34,44 @@ func (m Member) clone() Member {
 	return m
 }
 
-// decodeMeta returns the member with memberlist's metadata. Malformed metadata counts as empty.
-func decodeMeta(i incarnation, meta []byte) Member {
-	var m Member
-	_ = json.Unmarshal(meta, &m)
+// memberCache decodes memberlist's nodes. A join shows each to three callbacks, and gossip repeats it. The cache holds
+// at most maxRemembered nodes, and is cleared every few seconds.
+type memberCache struct {
+	mu     sync.Mutex
+	byName map[string]*cachedMember
+}
+
+type cachedMember struct {
+	Member
+	meta []byte // memberlist does not modify it
+}
+
+// member returns the member that a node describes. It fails if the name is no incarnation. Malformed metadata counts as
+// empty.
+func (c *memberCache) member(n *memberlist.Node) (Member, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if m := c.byName[n.Name]; m != nil && bytes.Equal(m.meta, n.Meta) {
+		return m.clone(), nil
+	}
+	i, err := parseIncarnation(n.Name)
+	if err != nil {
+		return Member{}, err
+	}
+	m := &cachedMember{meta: n.Meta}
+	_ = json.Unmarshal(n.Meta, &m.Member)
 	m.Name, m.Address = i.name, i.address.String()
-	return m
+	if c.byName == nil || len(c.byName) >= maxRemembered {
+		c.byName = map[string]*cachedMember{}
+	}
+	c.byName[n.Name] = m
+	return m.clone(), nil
+}
+
+func (c *memberCache) clear() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.byName = nil
 }
 
 // encodeMeta returns the metadata that memberlist sends for a member.

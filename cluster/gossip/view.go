@@ -58,11 +58,32 @@ func (g *Gossip) peerLocked(text string) (*peer, error) {
 		member: Member{Name: i.name, Address: i.address.String()}, lastSeen: time.Now(),
 		calls: make(map[uint64]*Call), handlers: make(map[uint64]context.CancelCauseFunc),
 	}
-	for _, other := range g.peers {
-		other.newest = other.newest && other.address != p.address
+	for _, other := range g.atAddress[p.address] {
+		other.newest = false
 	}
 	g.peers[text] = p
+	g.atAddress[p.address] = append(g.atAddress[p.address], p)
 	return p, nil
+}
+
+func (g *Gossip) forgetLocked(p *peer) {
+	delete(g.peers, p.text)
+	g.atAddress[p.address] = slices.DeleteFunc(g.atAddress[p.address], func(q *peer) bool { return q == p })
+	if len(g.atAddress[p.address]) == 0 {
+		delete(g.atAddress, p.address)
+	}
+}
+
+// calledLocked returns the peers with pending calls, sorted. An idle node does not look at its peers.
+func (g *Gossip) calledLocked() []*peer {
+	if g.endedID == g.lastID {
+		return nil
+	}
+	called := g.peersLocked((*peer).hasCalls)
+	if len(called) == 0 {
+		g.endedID = g.lastID
+	}
+	return called
 }
 
 // peersLocked returns the peers that match a filter, sorted.
@@ -92,7 +113,7 @@ func (g *Gossip) joined(n *memberlist.Node) {
 		return
 	}
 	p.listed = true
-	p.member = decodeMeta(p.incarnation, n.Meta)
+	p.member, _ = g.decoded.member(n) // peerLocked has parsed the name
 	g.seenLocked(p)
 	current := g.members[p.name]
 	switch {
@@ -109,7 +130,7 @@ func (g *Gossip) updated(n *memberlist.Node) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if p := g.peers[n.Name]; p != nil {
-		p.member = decodeMeta(p.incarnation, n.Meta)
+		p.member, _ = g.decoded.member(n) // the name of a peer is valid
 		g.changedLocked()
 	}
 }
@@ -125,9 +146,11 @@ func (g *Gossip) seenLocked(p *peer) {
 		return
 	}
 	p.newest = true
-	for _, earlier := range g.peersLocked(func(q *peer) bool { return q.address == p.address && q.start < p.start && !q.gone }) {
-		earlier.gone = true
-		g.lostLocked(earlier)
+	for _, other := range g.atAddress[p.address] {
+		if other.start < p.start && !other.gone {
+			other.gone = true
+			g.lostLocked(other)
+		}
 	}
 }
 
@@ -178,7 +201,7 @@ func (g *Gossip) pruneLocked() {
 	for _, p := range g.peersLocked((*peer).silent) {
 		p.cancelHandlers()
 		if g.members[p.name] != p {
-			delete(g.peers, p.text)
+			g.forgetLocked(p)
 		}
 	}
 	dead := g.peersLocked(func(p *peer) bool { return g.members[p.name] == p && !p.alive() })
@@ -215,7 +238,7 @@ func (g *Gossip) resolve(current, rival *peer) {
 func (g *Gossip) Members() []Member {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	all := []Member{g.own.clone()}
+	all := append(make([]Member, 0, 1+len(g.members)), g.own.clone())
 	for _, p := range g.members {
 		all = append(all, p.view())
 	}
