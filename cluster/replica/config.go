@@ -33,6 +33,9 @@ type Config struct {
 	// It has no effect if the store is not empty. Without it, a replica with an
 	// empty store waits until a leader adds it.
 	Found bool
+	// Nonvoters, which are optional, are listed in the first configuration of a cluster that
+	// Found creates. They need not be running. An entry for this replica is ignored, and so is Voter.
+	Nonvoters []Server
 
 	// NewClusterID, which is optional, is the ID that this replica gives to a cluster that it
 	// creates, or that has none at [Replica.Identify]. If it is set, connections need

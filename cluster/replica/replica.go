@@ -82,7 +82,13 @@ func Open(c Config) (*Replica, error) {
 // timeout, since a user is waiting.
 func (r *Replica) found(transport *raft.NetworkTransport) error {
 	self := r.cfg.server()
-	err := r.raft.BootstrapCluster(raft.Configuration{Servers: []raft.Server{{ID: self.raftID(), Address: self.raftAddress()}}}).Error()
+	servers := []raft.Server{{ID: self.raftID(), Address: self.raftAddress()}}
+	for _, s := range r.cfg.Nonvoters {
+		if s.Name != self.Name {
+			servers = append(servers, raft.Server{Suffrage: raft.Nonvoter, ID: s.raftID(), Address: s.raftAddress()})
+		}
+	}
+	err := r.raft.BootstrapCluster(raft.Configuration{Servers: servers}).Error()
 	if errors.Is(err, raft.ErrCantBootstrap) {
 		return nil // the store is not empty
 	}

@@ -43,6 +43,7 @@ type membership interface {
 	Join(ctx context.Context, seeds []string) (int, error)
 	UpdateSelf(m gossip.Member) error
 	SetCluster(id string)
+	DropBroadcasts()
 	Leave(ctx context.Context) error
 	Close() error
 }

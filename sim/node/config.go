@@ -73,6 +73,10 @@ type Config struct {
 	// others join it. The store must be empty. Without it an empty store waits for
 	// the leader of a cluster to add the node.
 	Found bool
+	// Declared lists the nodes that start together as a new cluster, including this one and the
+	// founder, which must be among the Seeds of the others. The cluster then forms in a few steps
+	// instead of a few per node; see DESIGN.md. Set it only at their first start.
+	Declared []replica.Server
 	// Settings are proposed by the first leader of a new cluster.
 	Settings cluster.SettingsChange
 	// Seeds are gossip addresses to join, tried until one answers.

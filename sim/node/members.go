@@ -16,11 +16,14 @@ import (
 func (n *Node) manageMembers() {
 	for {
 		changed := n.changed.next()
-		members := n.gossip.Members()
 		if n.config.OnMembers != nil {
-			n.config.OnMembers(members)
+			n.config.OnMembers(n.gossip.Members())
 		}
-		n.adoptCluster(members)
+		var peers []gossip.Member // only a node without a cluster ID needs this copy
+		if id := n.replica.ClusterID(); id == replica.NoCluster || id == replica.UnknownCluster {
+			peers = n.gossip.Members()
+		}
+		n.adoptCluster(peers)
 		n.reclaimAfterUnrecordedRestarts()
 		retry := time.Hour
 		if err := n.manageOnce(); err != nil && n.ctx.Err() == nil {
@@ -70,6 +73,9 @@ func (n *Node) manageOnce() error {
 	}
 	servers, err := n.replica.Servers()
 	if err != nil {
+		return err
+	}
+	if err := n.putDeclared(servers); err != nil {
 		return err
 	}
 	var errs []error
@@ -157,8 +163,12 @@ func (n *Node) prepareOwners(c cluster.Command) {
 }
 
 func (n *Node) putNode(ctx context.Context, m gossip.Member) error {
-	_, err := n.replica.Propose(ctx, &cluster.PutNode{Node: cluster.Node{Name: m.Name, ID: m.ID, Roles: rolesOf(m.Roles), Started: m.Started}})
+	_, err := n.replica.Propose(ctx, &cluster.PutNode{Node: nodeOf(m)})
 	return err
+}
+
+func nodeOf(m gossip.Member) cluster.Node {
+	return cluster.Node{Name: m.Name, ID: m.ID, Roles: rolesOf(m.Roles), Started: m.Started}
 }
 
 // promote gives a member its vote once it has applied what the leader has.

@@ -46,6 +46,7 @@ type Node struct {
 
 	started  chan struct{} // closed when all parts are there
 	ready    chan struct{} // closed when the node has caught up with the cluster
+	gathered chan struct{} // closed when the founder no longer waits for the declared nodes
 	changed  *signal       // raft's leader or members, or gossip's view
 	reported sync.Map      // name of a member: the last version that it reported as applied
 	pending  atomic.Int64  // commands proposed here that have no answer yet
@@ -68,7 +69,7 @@ func Start(config Config) (*Node, error) {
 	config = config.withDefaults()
 	n := &Node{
 		config: config, log: config.Log.With("node", config.Name), ids: newIDs(config.Seed, "made by a node"),
-		started: make(chan struct{}), ready: make(chan struct{}), changed: newSignal(),
+		started: make(chan struct{}), ready: make(chan struct{}), gathered: make(chan struct{}), changed: newSignal(),
 	}
 	n.ctx, n.stop = context.WithCancel(context.Background())
 	n.remotes = remotelink.NewPool(n.ctx, config.Remote.Dial)
@@ -92,6 +93,7 @@ func Start(config Config) (*Node, error) {
 	n.work.Go(n.join)
 	n.work.Go(n.manageMembers)
 	n.work.Go(n.catchUp)
+	n.work.Go(n.meetDeclared)
 	n.work.Go(n.refreshRules)
 	n.work.Go(n.checkShared)
 	n.work.Go(n.serveGateway)
@@ -182,8 +184,8 @@ func (n *Node) startPlugin() (Plugin, error) {
 func (n *Node) startReplica() error {
 	c := n.config
 	r, err := replica.Open(replica.Config{
-		Name: c.Name, ID: c.ID, Address: c.Raft.Address, Listener: c.Raft.Listener, Dial: c.Raft.Dial, Store: c.Store,
-		Found: c.Found, Timings: c.Timings, Resolve: n.resolve, Deliver: n.deliverState, OnChange: n.changed.fire, OnStop: n.stopped,
+		Name: c.Name, ID: c.ID, Address: c.Raft.Address, Listener: c.Raft.Listener, Dial: n.dialRaft, Store: c.Store,
+		Found: c.Found, Nonvoters: c.Declared, Timings: c.Timings, Resolve: n.resolve, Deliver: n.deliverState, OnChange: n.changed.fire, OnStop: n.stopped,
 		NewClusterID: newClusterID(c), Log: n.log, Probe: n.probe,
 	})
 	if err == nil {

@@ -55,6 +55,8 @@ type member struct {
 	id           string // the node ID on its disk
 	founder      bool   // it creates the cluster at its first start
 
+	declared []replica.Server // the nodes that a simulated cluster starts with, if it is one of them
+
 	current atomic.Pointer[incarnation] // nil while it is down
 
 	mu   sync.Mutex
@@ -191,6 +193,9 @@ func (m *member) config(l *incarnation) (node.Config, error) {
 		return c, nil
 	}
 	c.Seeds = w.seedsOf(m)
+	if m.declared != nil && m.incarnations == 0 {
+		c.Declared, c.Seeds = m.declared, c.Seeds[:min(1, len(c.Seeds))] // the founder
+	}
 	if w.explorer != nil && m.roles[0] == cluster.Manager {
 		c.Timings = electionTimings(slices.Index(w.list(), m), w.file.Cluster.Managers)
 	}

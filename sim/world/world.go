@@ -97,7 +97,7 @@ func (w *world) startCluster(names []string) error {
 	if err := w.startMembers(names); err != nil {
 		return err
 	}
-	if err := w.awaitReady(); err != nil {
+	if err := w.awaitFormed(); err != nil {
 		return err
 	}
 	w.awaitRemotes()
@@ -107,6 +107,9 @@ func (w *world) startCluster(names []string) error {
 func (w *world) startMembers(names []string) error {
 	for i, name := range names {
 		w.members = append(w.members, w.newMember(name, name, i == 0))
+	}
+	if w.net != nil {
+		w.declareMembers()
 	}
 	for _, m := range w.members {
 		if err := m.start(); err != nil {
@@ -129,7 +132,8 @@ func (w *world) nodeNames() []string {
 }
 
 // seedsOf returns the gossip addresses that a member joins: at its first start those of
-// all earlier members, later those of all others, but at most maxSeeds.
+// all earlier members, later those of all others, but at most maxSeeds. A declared member
+// starts with only the first of them.
 func (w *world) seedsOf(m *member) []string {
 	var seeds []string
 	for _, other := range w.list() {
