@@ -16,6 +16,7 @@ type shardCall struct {
 	node        string
 	request     wire.SearchRequest
 	otherCopies []string // nodes to retry on if the shard fails; set only if the request has one shard
+	sent        time.Time
 	response    *wire.SearchAnswer
 	failure     *cluster.Error // fails every shard of the request; nil: response is valid
 }
@@ -31,14 +32,15 @@ func (c *shardCall) shardFailure() *cluster.Error {
 // timedOut reports whether the search gave up on the call's node.
 func (c *shardCall) timedOut() bool { return c.failure != nil && c.failure.Kind == wire.TimedOut }
 
-// dispatcher sends the calls of one phase of a search. Each call runs on a goroutine of its
-// own, but only the search's goroutine changes the dispatcher.
+// dispatcher sends the calls of one phase of a search. Calls end on other goroutines, but
+// only the search's goroutine changes the dispatcher.
 type dispatcher struct {
 	*search
 	limit    int                   // maximum number of calls in flight to one node; 0: unlimited
-	nodes    map[string]*nodeCalls // by node name
+	nodes    map[string]*nodeCalls // by node name; only for calls with a limit or a timeout
 	finished chan *shardCall       // receives each call when it has its outcome
 	deferred []deferredSend        // in the order of their tasks in this node's queue
+	async    asyncCalls            // the calls that have no goroutine
 }
 
 // nodeCalls has the calls to one node that are in flight or wait to be sent.
@@ -61,7 +63,7 @@ type deferredSend struct {
 // Even then it waits for the shards that are queued.
 func (s *search) fanOut(ctx context.Context, calls []*shardCall, limit int) (ended []*shardCall, err error) {
 	cancelledBefore := ctx.Err() != nil // then no request reaches its node
-	d := &dispatcher{search: s, nodes: make(map[string]*nodeCalls, min(len(calls), 16)), finished: make(chan *shardCall, len(calls))}
+	d := &dispatcher{search: s, nodes: map[string]*nodeCalls{}, finished: make(chan *shardCall, len(calls))}
 	d.limit = dispatch.Limit(len(calls), limit)
 	defer func() {
 		for _, peer := range d.nodes {
@@ -100,6 +102,7 @@ func (s *search) fanOut(ctx context.Context, calls []*shardCall, limit int) (end
 			d.sendNext(call.node, s.localQueueLen)
 		}
 	}
+	d.async.close() // not deferred: after a panic, the end of ctx has to cancel the calls in flight
 	if err = ctx.Err(); err != nil && !cancelledBefore {
 		s.awaitQueuedShards(ended)
 	}
@@ -124,6 +127,11 @@ func (d *dispatcher) await(ctx context.Context) *shardCall {
 
 // add sends a call, or queues it if the limit of calls in flight to its node is reached.
 func (d *dispatcher) add(ctx context.Context, call *shardCall) {
+	call.request.Behind = 0 // a retry must not inherit it; only sendNext sets it
+	if d.limit == 0 && call.request.Timeout == 0 {
+		d.send(ctx, call)
+		return
+	}
 	peer := d.nodes[call.node]
 	if peer == nil {
 		peer = &nodeCalls{ctx: ctx}
@@ -132,9 +140,8 @@ func (d *dispatcher) add(ctx context.Context, call *shardCall) {
 		}
 		d.nodes[call.node] = peer
 	}
-	call.request.Behind = 0 // a retry must not inherit it; only sendNext sets it
 	if peer.Add(call, d.limit) {
-		preempt.Go(func() { d.send(peer, call) })
+		d.send(peer.ctx, call)
 	}
 }
 
@@ -154,25 +161,47 @@ func (d *dispatcher) sendNext(node string, queueLen int) {
 		d.finished <- call
 		return
 	}
-	preempt.Go(func() { d.send(peer, call) })
+	d.send(peer.ctx, call)
 }
 
-// send runs a call on the call's own goroutine, and records it for replica selection.
-func (d *dispatcher) send(peer *nodeCalls, call *shardCall) {
-	defer func() { d.finished <- call }()
-	stopWatching := d.watch(peer, call)
-	defer stopWatching()
-	sent := time.Now()
-	d.coordinator.copies.Pending(call.node, len(call.request.Shards))
-	defer d.coordinator.copies.Pending(call.node, -len(call.request.Shards))
-	d.invoke(peer.ctx, call)
-	if call.request.Phase.Searches() && call.shardFailure() == nil {
-		d.coordinator.copies.Answered(call.node, time.Since(sent), call.response)
+// send starts a call, on a goroutine of its own if it needs one.
+func (d *dispatcher) send(ctx context.Context, call *shardCall) {
+	if peers, ok := d.asyncPeersFor(call); ok && ctx.Err() == nil {
+		d.begin(call)
+		d.async.add(ctx, peers.StartSearch(call.node, &call.request, func(response *wire.SearchAnswer, err error) {
+			call.setOutcome(ctx, response, err)
+			d.end(call)
+		}))
+		return
 	}
+	peer := d.nodes[call.node]
+	preempt.Go(func() {
+		d.begin(call)
+		defer d.end(call)
+		stopWatching := d.watch(peer, call)
+		defer stopWatching()
+		d.invoke(ctx, call)
+	})
 }
 
-// invoke sends the request of a call, waits, and sets the call's response or failure. If
-// Peers.Search panics, the shards of the request fail.
+// begin records a call for replica selection.
+func (d *dispatcher) begin(call *shardCall) {
+	call.sent = time.Now()
+	d.coordinator.copies.Pending(call.node, len(call.request.Shards))
+}
+
+// end records the outcome of a call for replica selection, and passes the call to the search's
+// goroutine. It does not block: finished has room for every call in flight.
+func (d *dispatcher) end(call *shardCall) {
+	if call.request.Phase.Searches() && call.shardFailure() == nil {
+		d.coordinator.copies.Answered(call.node, time.Since(call.sent), call.response)
+	}
+	d.coordinator.copies.Pending(call.node, -len(call.request.Shards))
+	d.finished <- call
+}
+
+// invoke sends the request of a call, waits, and sets the call's outcome. If Peers.Search
+// panics, the shards of the request fail.
 func (s *search) invoke(ctx context.Context, call *shardCall) {
 	defer func() {
 		if v := recover(); v != nil {
@@ -181,12 +210,17 @@ func (s *search) invoke(ctx context.Context, call *shardCall) {
 	}()
 	call.failure = errPanicked // stays if sendCall does not return
 	response, err := s.sendCall(ctx, call)
-	call.response, call.failure = response, nil
+	call.setOutcome(ctx, response, err)
+}
+
+// setOutcome sets the response or failure of a call that was sent with ctx.
+func (c *shardCall) setOutcome(ctx context.Context, response *wire.SearchAnswer, err error) {
+	c.response, c.failure = response, nil
 	if err != nil && ctx.Err() != nil {
-		call.failure = errUnresponsive(call.node)
+		c.failure = errUnresponsive(c.node)
 	} else if err != nil {
-		call.failure = failureOf(call.node, err)
-	} else if err := validateResponse(&call.request, response); err != nil {
-		call.failure = cluster.Errorf(wire.BadAnswer, "[%s] sent an invalid response: %v", call.node, err)
+		c.failure = failureOf(c.node, err)
+	} else if err := validateResponse(&c.request, response); err != nil {
+		c.failure = cluster.Errorf(wire.BadAnswer, "[%s] sent an invalid response: %v", c.node, err)
 	}
 }

@@ -3,6 +3,7 @@ package wire
 import (
 	"encoding/binary"
 	"fmt"
+	"iter"
 	"math"
 )
 
@@ -19,29 +20,31 @@ type codec struct {
 	err     error
 }
 
-// message is a value that nodes send to each other.
-type message interface{ fields(c *codec) }
+// encoder returns a codec that appends a message to b.
+func encoder(b []byte) codec { return codec{data: append(b, format)} }
 
-func encode(b []byte, m message) []byte {
-	c := codec{data: append(b, format)}
-	m.fields(&c)
-	return c.data
+// decoder returns a codec that decodes a message of an encoder. Any data is safe.
+func decoder(data []byte) codec {
+	if len(data) == 0 || data[0] != format {
+		return codec{reading: true, err: errFormat}
+	}
+	return codec{reading: true, data: data, texts: string(data), at: 1}
 }
 
-// decode decodes a message of encode. Any data is safe.
-func decode(data []byte, m message) error {
-	if len(data) == 0 || data[0] != format {
-		return fmt.Errorf("decode %T: unknown format, only %d is supported", m, format)
+var errFormat = fmt.Errorf("unknown format, only %d is supported", format)
+
+// end returns the error of a decoder that has read the fields of a message.
+func (c *codec) end(message any) error {
+	if c.at < len(c.data) {
+		c.fail("%d unexpected bytes after the end", len(c.data)-c.at)
 	}
-	c := codec{reading: true, data: data, texts: string(data), at: 1}
-	m.fields(&c)
-	if c.at < len(data) {
-		c.fail("%d unexpected bytes after the end", len(data)-c.at)
+	switch c.err {
+	case nil:
+		return nil
+	case errFormat:
+		return fmt.Errorf("decode %T: %w", message, c.err)
 	}
-	if c.err != nil {
-		return fmt.Errorf("decode %T: at byte %d of %d: %w", m, c.at, len(data), c.err)
-	}
-	return nil
+	return fmt.Errorf("decode %T: at byte %d of %d: %w", message, c.at, len(c.data), c.err)
 }
 
 func (c *codec) fail(format string, args ...any) {
@@ -111,16 +114,22 @@ func length(c *codec, n int) int {
 // a length may be wrong.
 const maxPrealloc = 1024
 
-func list[T any](c *codec, v *[]T, entry func(*codec, *T)) {
-	n := length(c, len(*v))
-	if c.reading && n > 0 {
-		*v = make([]T, 0, min(n, maxPrealloc))
-	}
-	for i := 0; i < n && c.err == nil; i++ {
-		if c.reading {
-			var empty T
-			*v = append(*v, empty)
+// list encodes or decodes the length of a list, and yields each entry for the caller to do the
+// same. With a callback instead, every codec would be allocated on the heap.
+func list[T any](c *codec, v *[]T) iter.Seq[*T] {
+	return func(yield func(*T) bool) {
+		n := length(c, len(*v))
+		if c.reading && n > 0 {
+			*v = make([]T, 0, min(n, maxPrealloc))
 		}
-		entry(c, &(*v)[i])
+		for i := 0; i < n && c.err == nil; i++ {
+			if c.reading {
+				var empty T
+				*v = append(*v, empty)
+			}
+			if !yield(&(*v)[i]) {
+				return
+			}
+		}
 	}
 }

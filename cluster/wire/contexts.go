@@ -37,14 +37,18 @@ func (x *Contexts) fields(c *codec) {
 	number(c, &x.Size)
 	number(c, &x.ServiceTime)
 	serviceTime(c, &x.Service)
-	list(c, &x.Shards, func(c *codec, s *PlacedShard) {
+	for s := range list(c, &x.Shards) {
 		text(c, &s.Node)
 		shardID(c, &s.ShardID)
-	})
+	}
 }
 
 // Text encodes x in letters, digits, '-' and '_'.
-func (x *Contexts) Text() string { return base64.RawURLEncoding.EncodeToString(encode(nil, x)) }
+func (x *Contexts) Text() string {
+	c := encoder(nil)
+	x.fields(&c)
+	return base64.RawURLEncoding.EncodeToString(c.data)
+}
 
 // ParseContexts decodes the result of [Contexts.Text]. Any text is safe.
 func ParseContexts(text string) (*Contexts, error) {
@@ -52,8 +56,9 @@ func ParseContexts(text string) (*Contexts, error) {
 	if err != nil {
 		return nil, fmt.Errorf("decode contexts: %w", err)
 	}
-	x := &Contexts{}
-	if err := decode(data, x); err != nil {
+	x, c := &Contexts{}, decoder(data)
+	x.fields(&c)
+	if err := c.end(x); err != nil {
 		return nil, err
 	}
 	if x.ID == "" || x.Size < 0 {

@@ -116,23 +116,28 @@ type PointContext struct {
 // AppendTo appends the encoded request to b.
 func (r *SearchRequest) AppendTo(b []byte) []byte {
 	size := 48 + 48*len(r.Headers) + len(r.Search) + len(r.Group) + 16*len(r.Shards) + len(r.Query) // an estimate
-	return encode(slices.Grow(b, size), r)
+	c := encoder(slices.Grow(b, size))
+	r.fields(&c)
+	return c.data
 }
 
 // DecodeSearchRequest decodes a request of [SearchRequest.AppendTo].
 func DecodeSearchRequest(data []byte) (*SearchRequest, error) {
-	r := &SearchRequest{}
-	return r, decode(data, r)
+	r, c := &SearchRequest{}, decoder(data)
+	r.fields(&c)
+	return r, c.end(r)
 }
 
 func (r *SearchRequest) fields(c *codec) {
-	list(c, &r.Headers, func(c *codec, h *Header) {
+	for h := range list(c, &r.Headers) {
 		text(c, &h.Name)
 		text(c, &h.Value)
-	})
+	}
 	text(c, &r.Search)
 	text(c, &r.Group)
-	list(c, &r.Shards, shardID)
+	for s := range list(c, &r.Shards) {
+		shardID(c, s)
+	}
 	text(c, &r.Query)
 	number(c, &r.From)
 	number(c, &r.Size)
@@ -145,7 +150,9 @@ func (r *SearchRequest) fields(c *codec) {
 	text(c, &r.Context)
 	flag(c, &r.Point)
 	number(c, &r.KeepAlive)
-	list(c, &r.Returned, number)
+	for n := range list(c, &r.Returned) {
+		number(c, n)
+	}
 }
 
 func shardID(c *codec, s *ShardID) {
@@ -170,25 +177,30 @@ func (a *SearchAnswer) AppendTo(b []byte) []byte {
 	for i := range a.Shards {
 		size += 40 + 29*len(a.Shards[i].Hits)
 	}
-	return encode(slices.Grow(b, size), a)
+	c := encoder(slices.Grow(b, size))
+	a.fields(&c)
+	return c.data
 }
 
 // DecodeSearchAnswer decodes an answer of [SearchAnswer.AppendTo].
 func DecodeSearchAnswer(data []byte) (*SearchAnswer, error) {
-	a := &SearchAnswer{}
-	return a, decode(data, a)
+	a, c := &SearchAnswer{}, decoder(data)
+	a.fields(&c)
+	return a, c.end(a)
 }
 
 func (a *SearchAnswer) fields(c *codec) {
-	list(c, &a.Shards, shardAnswer)
+	for s := range list(c, &a.Shards) {
+		shardAnswer(c, s)
+	}
 	number(c, &a.Freed)
 	flag(c, &a.Working)
-	list(c, &a.Points, func(c *codec, p *PointContext) {
+	for p := range list(c, &a.Points) {
 		text(c, &p.ID)
 		shardID(c, &p.Shard)
 		number(c, &p.Created)
 		number(c, &p.KeepAlive)
-	})
+	}
 	number(c, &a.Queue)
 	number(c, &a.Average)
 }
@@ -208,8 +220,8 @@ func shardAnswer(c *codec, a *ShardAnswer) {
 	number(c, &a.Searched)
 	float(c, &a.MaxScore)
 	flag(c, &a.TimedOut)
-	list(c, &a.Hits, func(c *codec, h *Hit) {
+	for h := range list(c, &a.Hits) {
 		text(c, &h.ID)
 		float(c, &h.Score)
-	})
+	}
 }

@@ -94,7 +94,7 @@ type query jsontext.Value
 
 // UnmarshalJSON implements [json.Unmarshaler].
 func (q *query) UnmarshalJSON(text []byte) error {
-	d := jsontext.NewDecoder(bytes.NewReader(text))
+	d := jsontext.NewDecoder(bytes.NewBuffer(text)) // which it reads without a copy
 	if token, err := d.ReadToken(); err != nil || token.Kind() != '{' {
 		return mustBe("an object")
 	}

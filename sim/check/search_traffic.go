@@ -21,6 +21,18 @@ type searchTraffic struct {
 	found      Wire
 }
 
+// scannedFields are the indexes of the fields of a shard request that may hide a name: all but
+// numbers and those that are known to hold other text.
+var scannedFields = func() (indexes []int) {
+	known := []string{"Headers", "Search", "Group", "Shards", "Query", "Context", "Service"}
+	for field := range reflect.TypeFor[wire.SearchRequest]().Fields() {
+		if zero := reflect.Zero(field.Type); !zero.CanInt() && !zero.CanUint() && !slices.Contains(known, field.Name) {
+			indexes = append(indexes, field.Index[0])
+		}
+	}
+	return indexes
+}()
+
 func (t *searchTraffic) inspect(s *modelSearch, to string, message any) {
 	if s.principal.User == "" && len(s.principal.Roles) == 0 {
 		return
@@ -29,10 +41,9 @@ func (t *searchTraffic) inspect(s *modelSearch, to string, message any) {
 	// Identifiers and the client's own query can contain a short name by chance.
 	switch m := message.(type) {
 	case *wire.SearchRequest:
-		rest := *m
-		rest.Headers, rest.Search, rest.Group, rest.Shards, rest.Query, rest.Context = nil, "", "", nil, nil, ""
-		rest.Service.Distribution = ""
-		t.scan(s, to, "a shard request", reflect.ValueOf(&rest), false)
+		for _, i := range scannedFields {
+			t.scan(s, to, "a shard request", reflect.ValueOf(m).Elem().Field(i), false)
+		}
 		for _, h := range m.Headers {
 			if h != (wire.Header{Name: coordinator.HeaderOpaqueID, Value: m.Search}) && h != (wire.Header{Name: coordinator.HeaderGroup, Value: m.Group}) {
 				t.scan(s, to, "header "+h.Name, reflect.ValueOf(h.Value), false)

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"runtime"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster/wire"
@@ -19,9 +20,32 @@ func (p peers) Search(ctx context.Context, name string, r *wire.SearchRequest) (
 		}
 		return p.n.data.Search(ctx, name, r)
 	}
+	sealed, err := p.n.gossip.Request(ctx, name, p.outgoing(name, r))
+	return p.incoming(name, r, sealed, err)
+}
+
+// StartSearch is the asynchronous form of Search for another node, which the coordinator prefers.
+func (p peers) StartSearch(name string, r *wire.SearchRequest, done func(*wire.SearchAnswer, error)) (cancel func()) {
+	outcome := func(sealed []byte, err error) { done(p.incoming(name, r, sealed, err)) }
+	call, err := p.n.gossip.Ask(name, p.outgoing(name, r), outcome)
+	if err != nil {
+		outcome(nil, err)
+	}
+	// Let the request leave before the next one is queued. In a simulation each then has its own
+	// latency, and an explorer can deliver them separately.
+	runtime.Gosched()
+	return call.Cancel
+}
+
+// outgoing reports a request to another node and encodes it.
+func (p peers) outgoing(name string, r *wire.SearchRequest) []byte {
 	p.n.config.Witness.Sending(r.Search, name, r)
 	p.n.report(p.n.config.Name, name, r.Search, Sent)
-	sealed, err := p.n.gossip.Request(ctx, name, r.AppendTo([]byte{byte(kindSearch)}))
+	return r.AppendTo([]byte{byte(kindSearch)})
+}
+
+// incoming reports the outcome of a request to another node and decodes its response.
+func (p peers) incoming(name string, r *wire.SearchRequest, sealed []byte, err error) (*wire.SearchAnswer, error) {
 	p.n.reportAnswer(name, r.Search, err)
 	if err != nil {
 		return nil, err

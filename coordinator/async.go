@@ -1,0 +1,61 @@
+package coordinator
+
+import (
+	"context"
+	"sync"
+
+	"github.com/wlmsim/wlmsim/cluster/wire"
+)
+
+// asyncPeers is an optional method of [Peers], which saves a goroutine for each request to
+// another node.
+type asyncPeers interface {
+	// StartSearch sends a request to another node without waiting. It calls done exactly once,
+	// possibly before it returns, with the results that [Peers.Search] would return. done does
+	// not block. cancel has the effect of an ended context, unless done was called already.
+	StartSearch(node string, r *wire.SearchRequest, done func(*wire.SearchAnswer, error)) (cancel func())
+}
+
+// asyncPeersFor returns the peers unless a call needs a goroutine: to wait for this node's pool,
+// for a remote cluster, or for its watch.
+func (d *dispatcher) asyncPeersFor(call *shardCall) (asyncPeers, bool) {
+	peers, ok := d.coordinator.config.Peers.(asyncPeers)
+	return peers, ok && call.node != d.coordinator.config.Node && call.alias() == "" && call.request.Timeout == 0
+}
+
+// asyncCalls cancels the calls of [asyncPeers] when their common context ends. The search's
+// goroutine cannot, because it may be held at a step.
+type asyncCalls struct {
+	stop func() bool // detaches it from the context; nil before the first call
+
+	mu      sync.Mutex
+	cancels []func()
+}
+
+// add registers the cancel function of a call that has started.
+func (a *asyncCalls) add(ctx context.Context, cancel func()) {
+	a.mu.Lock()
+	a.cancels = append(a.cancels, cancel)
+	a.mu.Unlock()
+	if a.stop == nil {
+		a.stop = context.AfterFunc(ctx, a.cancelAll)
+	} else if ctx.Err() != nil { // cancelAll may have run already
+		cancel()
+	}
+}
+
+func (a *asyncCalls) cancelAll() {
+	a.mu.Lock()
+	cancels := a.cancels
+	a.mu.Unlock()
+	for _, cancel := range cancels {
+		cancel()
+	}
+}
+
+// close detaches the calls, which have all ended, from their context.
+func (a *asyncCalls) close() {
+	if a.stop != nil {
+		a.stop()
+	}
+}

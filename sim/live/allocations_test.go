@@ -1,0 +1,32 @@
+//go:build !race
+
+package live_test
+
+import (
+	"net/http"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// The count covers three nodes and the client, for ten hits from six shards. It is the lowest of
+// several rounds, since heartbeats and probes add to it on a slow machine.
+func TestAllocationsPerSearchOverHTTP(t *testing.T) {
+	const limit = 640
+	c := up(t, filepath.Join(t.TempDir(), "data"))
+	defer c.Close()
+	p := newPoster(c)
+	defer p.client.CloseIdleConnections()
+	round := func() float64 {
+		return testing.AllocsPerRun(60, func() {
+			status, err := p.search("")
+			require.NoError(t, err)
+			require.Equal(t, http.StatusOK, status)
+		})
+	}
+	round() // opens the connections
+	perSearch := min(round(), round(), round())
+	t.Logf("%.0f allocations per search", perSearch)
+	require.Less(t, perSearch, float64(limit))
+}
