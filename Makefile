@@ -198,6 +198,7 @@ bin/opensearch: sim/real/java/pom.xml ## downloads the OpenSearch JARs from Mave
 
 demo: build ## sends 30 searches to three live nodes and checks that exactly 15 are throttled
 	bin/wlmsim demo
+	@echo 'In this clone, wlmsim is bin/wlmsim; the README shows how to install it.' >&2
 
 BASELINE ?= bin/wlmsim-d47edae
 ROUNDS ?= 3

@@ -3,27 +3,38 @@ package cli
 import (
 	"flag"
 	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 )
 
-var installedDir = flag.String("installed", "", "directory of the wlmsim binary for TestInstalledBinary")
+var installedGOPATH = flag.String("installed", "", "GOPATH that has bin/wlmsim, for TestInstalledBinary")
 
-// The wlmsim commands of the README work, in their order, in an empty directory.
+// After the README's PATH line, its wlmsim commands work, in their order, in an empty directory.
 func TestInstalledBinary(t *testing.T) {
-	if *installedDir == "" {
+	if *installedGOPATH == "" {
 		t.Skip("make test-install runs this")
 	}
-	require.FileExists(t, *installedDir+"/wlmsim")
-	t.Setenv("PATH", *installedDir+string(os.PathListSeparator)+os.Getenv("PATH"))
 	readme, err := os.ReadFile("../../README.md")
 	require.NoError(t, err)
 	dir := t.TempDir()
+
+	line := regexp.MustCompile(`(?m)^export PATH=.*$`).FindString(string(readme))
+	require.NotEmpty(t, line, "the README has no PATH line")
+	t.Setenv("GOPATH", *installedGOPATH)
+	t.Setenv("PATH", try(t, dir, line+"\nprintf %s \"$PATH\""))
+	found, err := exec.LookPath("wlmsim")
+	require.NoError(t, err)
+	require.Equal(t, filepath.Join(*installedGOPATH, "bin", "wlmsim"), found)
+
 	writeFilesOf(t, dir, string(readme))
 	commands, _ := commandsOf(string(readme))
-	require.Contains(t, commands, "wlmsim demo")
+	require.Contains(t, commands, "wlmsim examples scenarios")
+	commands = append(commands, "wlmsim demo") // which make demo runs
 	tried := &pages{seen: map[string]bool{}}
 	for _, line := range commands {
 		if strings.HasPrefix(line, "wlmsim ") && !strings.Contains(line, "FILE") && tried.see(line) {

@@ -19,9 +19,9 @@ func newRebuild(s streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "rebuild [CLONE]",
 		Short: "Replace this binary with the deterministic build, whose seeds replay exactly",
-		Long: `Recompile wlmsim with the runtime overlay that makes seeds exact, which go install cannot do,
-and replace this binary with the result. This requires Go and takes a few minutes. If the build
-fails, the binary is left unchanged.
+		Long: `Recompile wlmsim with the runtime overlay that makes seeds exact, and replace this binary with
+the result. Only a binary from plain "go install ./cmd/wlmsim" needs this: make install applies the
+overlay itself. It requires Go and takes a few minutes. If the build fails, the binary is unchanged.
 
 CLONE is the source directory. It defaults to the clone this binary was built from, in its
 current state, or else to the same module version, which Go downloads if necessary.`,
@@ -94,7 +94,7 @@ func installedPath() (string, error) {
 		return "", err
 	}
 	if strings.Contains(filepath.ToSlash(self), "/go-build") {
-		return "", usageError{errors.New("cannot replace a temporary binary created by go run: install wlmsim with go install first")}
+		return "", usageError{errors.New("cannot replace a temporary binary created by go run: install wlmsim with make install first")}
 	}
 	return filepath.EvalSymlinks(self)
 }
