@@ -31,10 +31,8 @@ var elsewhere = map[string]struct{ file, text, reason string }{
 	"wlmsim explore scenarios/clusters --schedules 1000":     {file: "sim/explore/cluster_test.go", text: "func TestTheInvariantsHoldInWholeClusters"},
 	`go test -overlay "$(wlmsim overlay)" -tags exact ./...`: {reason: "the tests are the reader's"},
 
-	"wlmsim import https://localhost:9200 -o mine.yaml":                                                 {reason: "the cluster is the reader's"},
 	"wlmsim import https://localhost:9200 --for 1m --user-count 40 -o mine.yaml":                        {file: "sim/cli/sizing_test.go", text: "func TestTheSizingPage"},
 	"wlmsim size mine.yaml --goal 'dashboards.throttled < 2%'":                                          {file: "sim/cli/sizing_test.go", text: "func TestTheSizingPage"},
-	"wlmsim run mine.yaml --set groups.dashboards.node_limit=2":                                         {file: "sim/cli/sizing_test.go", text: "func TestTheSizingPage"},
 	"wlmsim import https://search.example:9200 --server-user monitor --requests proxy.csv -o mine.yaml": {reason: "the cluster is the reader's"},
 
 	"wlmsim fuzz --for 1m":                                                   {file: "Makefile", text: "bin/wlmsim fuzz --for "},
@@ -45,11 +43,8 @@ var elsewhere = map[string]struct{ file, text, reason string }{
 	"wlmsim rebuild": {file: ".ci/install", text: `wlmsim" rebuild`},
 
 	// A real OpenSearch needs Java and its jars.
-	"wlmsim run scenarios/lag/the-first-completions-are-counted-elsewhere.yaml --opensearch bin/opensearch":                                      {file: "Makefile", text: "scenarios/lag/the-first-completions-are-counted-elsewhere.yaml --opensearch $<"},
-	"passed       scenarios/lag/the-first-completions-are-counted-elsewhere.yaml  simulated in 10ms  on OpenSearch 3.9.0 in 4.1s":                {file: "Makefile", text: "scenarios/lag/the-first-completions-are-counted-elsewhere.yaml --opensearch $<"},
-	"wlmsim run scenarios/lag/the-first-completions-are-counted-elsewhere.yaml --opensearch ../OpenSearch/build/distribution/local/opensearch-*": {reason: "the build is the reader's"},
-	"wlmsim run FILE --opensearch DIR":                 {reason: "it needs Java"},
-	"wlmsim run mine.yaml --opensearch bin/opensearch": {reason: "it needs Java"},
+	"wlmsim run scenarios/lag/the-first-completions-are-counted-elsewhere.yaml --opensearch bin/opensearch":                       {file: "Makefile", text: "scenarios/lag/the-first-completions-are-counted-elsewhere.yaml --opensearch $<"},
+	"passed       scenarios/lag/the-first-completions-are-counted-elsewhere.yaml  simulated in 10ms  on OpenSearch 3.9.0 in 4.1s": {file: "Makefile", text: "scenarios/lag/the-first-completions-are-counted-elsewhere.yaml --opensearch $<"},
 
 	// The example of a patch is also a mutant.
 	"git apply sim/internal/tools/mutants/limits-from-a-listener.patch": {file: ".ci/run", text: "make mutants-quick"},
@@ -69,7 +64,7 @@ var (
 	block     = regexp.MustCompile("(?ms)^ *```(\\w*)\n(.*?)^ *```$")
 	span      = regexp.MustCompile("`([^`\n]+)`")
 	isCommand = regexp.MustCompile(`^(?:wlmsim|make|go|git) .*`)
-	isName    = regexp.MustCompile(`^(wlmsim (run|explore|fuzz|size|diff|merge|migrate|node|ctl( \w+)?|validate)( --schedule)?$|go |git )`)
+	isName    = regexp.MustCompile(`^(wlmsim (run|explore|fuzz|import|size|diff|merge|migrate|node|ctl( \w+)?|validate)( --schedule)?$|go |git )`)
 	isLive    = regexp.MustCompile(`^wlmsim (up|node)\b`)
 	beginning = regexp.MustCompile(`^[^:\n]*`)
 	comment   = regexp.MustCompile(`\s+#.*`)
@@ -185,7 +180,7 @@ func try(t *testing.T, dir, line string) string {
 	} else {
 		require.Zero(t, want, "%s passes", line)
 	}
-	return first + string(rest)
+	return first + string(rest) + errs.String()
 }
 
 // pages are tried at the same time. A command that several have runs once.
@@ -245,7 +240,11 @@ func TestThePages(t *testing.T) {
 	})
 	for _, output := range shown {
 		if p.see(beginning.FindString(output)) {
-			assert.True(t, strings.Contains(p.printed.String(), output), "no command prints this:\n%s", output)
+			found := strings.Contains(p.printed.String(), output)
+			if strings.Contains(output, "...") { // an excerpt
+				found = showsOutput("...\n"+output+"...\n", p.printed.String())
+			}
+			assert.True(t, found, "no command prints this:\n%s", output)
 		}
 	}
 	for what, where := range elsewhere {

@@ -77,7 +77,7 @@ func TestTheSizingPage(t *testing.T) {
 	commands = slices.DeleteFunc(commands, func(line string) bool {
 		return !strings.HasPrefix(line, "wlmsim ") || !strings.Contains(line, "mine.yaml")
 	})
-	require.Len(t, commands, 3)
+	require.Len(t, commands, 2)
 	for _, line := range commands {
 		c := exec.Command("sh", "-c", strings.NewReplacer("https://localhost:9200", url, "--for 1m", "--for 3s").Replace(line))
 		c.Dir = dir

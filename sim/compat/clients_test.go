@@ -96,13 +96,13 @@ func python(t *testing.T) client {
 }
 
 func javascript(t *testing.T) client {
-	requireShown(t, "js/start.mjs", "js/policy.mjs")
+	requireShown(t, "js/policy.mjs")
 	installed(t)
 	return foreign(t, "js/start.mjs", "js/measure.mjs", "node")
 }
 
 func java(t *testing.T) client {
-	requireShown(t, "java/Start.java", "java/Policy.java")
+	requireShown(t, "java/Policy.java")
 	dir := t.TempDir()
 	path := dir + string(os.PathListSeparator) + filepath.Join(dir, "*")
 	output(t, "mvn", "-q", "-f", "java/pom.xml", "dependency:copy-dependencies", "-DoutputDirectory="+dir)

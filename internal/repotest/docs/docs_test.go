@@ -79,7 +79,7 @@ func TestThePagesNameTestsAndScenariosThatAreThere(t *testing.T) {
 	pages, err := filepath.Glob("../../../docs/*.md")
 	require.NoError(t, err)
 	require.NotEmpty(t, pages)
-	for _, page := range pages {
+	for _, page := range append(pages, "../../../CONTRIBUTING.md") {
 		text, err := os.ReadFile(page)
 		require.NoError(t, err)
 		require.Empty(t, missing(java.ReplaceAllString(string(text), ""), tests), page)

@@ -51,9 +51,6 @@ func (f *figure) text(v float64) string {
 // score counts the figures that miss the goal.
 type score struct {
 	figures, missed int
-	// byChance is how many miss it on average with simulated runs in place of the real ones,
-	// and so even for a perfect model.
-	byChance float64
 }
 
 // compare returns a chart point and a table cell: the median of the simulated runs, in bold
@@ -67,14 +64,9 @@ func (s *score) compare(f *figure, measured, simulated []result.Searches) (point
 		s.missed++
 		one = "**" + one + "**"
 	}
-	for runs := range slices.Chunk(simulated, len(measured)) {
-		if f.misses(p.simulated, runs) {
-			s.byChance += float64(len(runs)) / float64(len(simulated))
-		}
-	}
 	return p, one + " (" + span + ")"
 }
 
 func (s *score) String() string {
-	return fmt.Sprintf("%d of %d simulated values are within tolerance. A perfect model would miss about %.1f by chance.", s.figures-s.missed, s.figures, s.byChance)
+	return fmt.Sprintf("%d of %d simulated values are within tolerance.", s.figures-s.missed, s.figures)
 }

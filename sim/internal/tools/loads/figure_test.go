@@ -27,5 +27,5 @@ func TestAFigureThatMissesTheGoalIsBoldAndCounted(t *testing.T) {
 		_, got := total.compare(&figures[2], c.real, failed(10, 11, 12, 20, 21, 22))
 		require.Equal(t, c.want, got, name)
 	}
-	require.Equal(t, &score{figures: 3, missed: 1, byChance: 1.5}, total)
+	require.Equal(t, &score{figures: 3, missed: 1}, total)
 }
