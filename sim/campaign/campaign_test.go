@@ -94,7 +94,8 @@ func do(harm string, r *result.Result) {
 func keep(out string, r *result.Result, harm string) {
 	e := history.Event{Seq: 1, Kind: history.Healed}
 	if harm == "differ" {
-		e.Detail = out
+		e.Detail, e.Group = out, "a-group-id"
+		r.Names = map[string]string{e.Group: "reports"}
 		r.TraceHash = out
 	}
 	folder := campaign.Folder(out, r)
@@ -264,6 +265,7 @@ func TestDoneTwice(t *testing.T) {
 		c := r.Checks[len(r.Checks)-1]
 		require.Equal(t, campaign.TwiceCheck, c.Name)
 		require.Contains(t, c.Message, message)
+		require.Equal(t, message != "", strings.Contains(c.Message, "reports"), c.Message)
 		require.Equal(t, exact.Enabled && message != "", c.Verdict == check.Failed)
 		require.Equal(t, "again --twice", r.Repeat)
 		require.FileExists(t, filepath.Join(campaign.Folder(one.Out, r), campaign.SecondHistoryFile))

@@ -1,0 +1,20 @@
+package gotest_test
+
+import (
+	"os/exec"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/internal/gotest"
+)
+
+func TestPatternSurvivesAShell(t *testing.T) {
+	out, err := exec.Command("sh", "-c", "printf %s "+gotest.Pattern("TestA/it's_(1+$x)")).Output()
+	require.NoError(t, err)
+	require.Equal(t, `^TestA$/^it's_\(1\+\$x\)$`, string(out))
+}
+
+func TestPackageIsTheOneUnderTest(t *testing.T) {
+	require.Equal(t, "github.com/wlmsim/wlmsim/sim/internal/gotest", gotest.Package())
+}

@@ -1,0 +1,35 @@
+package steptable_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/internal/steptable"
+)
+
+var (
+	threads = []string{"the-first-thread", "the-second-thread"}
+	rows    = []steptable.Row{
+		{First: 1, Last: 1, Thread: threads[0], Text: "locks"},
+		{First: 1, Last: 1, Thread: threads[0], Text: "stops"},
+		{First: 2, Last: 4, Thread: threads[1], Text: "waits"},
+	}
+)
+
+func TestEachThreadHasAColumn(t *testing.T) {
+	lines := steptable.Lines(rows, threads, 80)
+	require.Len(t, lines, 4)
+	for i, want := range [][]string{{"1", "●", "locks"}, {"●", "stops"}, {"2–4", "●", "waits"}} {
+		require.Equal(t, want, strings.Fields(lines[i+1]))
+		before, _, _ := strings.Cut(lines[i+1], "●")
+		require.Len(t, []rune(before), strings.Index(lines[0], rows[i].Thread))
+	}
+}
+
+func TestNarrowTableNamesTheThreadInEachRow(t *testing.T) {
+	lines := steptable.Lines(rows, threads, 40)
+	require.Equal(t, []string{"step", "thread"}, strings.Fields(lines[0]))
+	require.Equal(t, []string{"2–4", threads[1], "waits"}, strings.Fields(lines[len(lines)-1]))
+}
