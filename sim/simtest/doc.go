@@ -25,13 +25,14 @@
 // Goroutines that the function starts must end with it. Use [Cluster.Context] instead
 // of the test's context, and share no channels or timers with code outside. If a
 // goroutine waits for a sync.Mutex while its holder sleeps, the simulated clock stops,
-// and only the timeout of go test ends the test.
+// and only the timeout of go test ends the test. With a plugin, that is reported as a deadlock.
 //
 // # Your limiter or listener
 //
 // A [Plugin] puts your code into each node. A limiter has one method, which may wait until
 // ctx ends. Its bucket is a comparable struct of Group (an ID), By and Principal. A listener
-// is a function that gets the previous and the next cluster state:
+// is a function that gets the previous and the next cluster state, whose Groups() each have an
+// ID, a Name and Throttling.Limits():
 //
 //	func (l *myLimiter) Acquire(ctx context.Context, bucket wlm.Bucket, limit int) (release func(), ok bool)
 //	func (l *myLimiter) clusterChanged(prev, next *cluster.State) error
@@ -47,18 +48,21 @@
 //				return simtest.Plugin{Limiter: l, Listeners: []applier.Listener{{Name: "mine", Change: l.clusterChanged}}}
 //			},
 //		}
-//		interleave.Test(t, interleave.Options{}, func(t testing.TB) {
+//		interleave.Test(t, interleave.Options{Schedules: 2000}, func(t testing.TB) {
 //			node := simtest.Node(t, options)
-//			first := node.Search(simtest.Search{Group: "reports", Takes: time.Second})
-//			second := node.Search(simtest.Search{Group: "reports"})
-//			second.Cancel()
-//			first.Wait()
+//			search := simtest.Search{Group: "reports", Takes: time.Second}
+//			node.Search(search)
+//			node.Search(search)
+//			impatient := node.Search(search)
+//			time.Sleep(time.Second) // only what happens at the same simulated time can race
+//			impatient.Cancel()      // meets the release of the first permit
 //		})
 //	}
 //
 // Run it with go test -overlay "$(wlmsim overlay)". It fails if the limiter admits too many
-// searches, loses a permit, deadlocks or panics. The imports are wlm, applier, cluster and
-// sim/interleave of this module. The directory _examples has two complete tests.
+// searches, loses a permit, deadlocks or panics. With -v, it says what it has covered. The
+// imports are wlm, applier, cluster and sim/interleave, below github.com/wlmsim/wlmsim. The
+// directory _examples has two complete tests.
 //
 // [Explore] needs no overlay, but its actors are those of a scenario, and it has no plugin.
 //

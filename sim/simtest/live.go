@@ -66,7 +66,7 @@ func (c *LiveCluster) start(o Options) error {
 	if o.Scenario+o.File == "" {
 		o.Scenario = "cluster: {managers: 1, data: 2}"
 	}
-	file, _, err := o.prepare()
+	file, _, err := o.prepare(parseText)
 	if err != nil {
 		return err
 	} else if len(file.Steps)+len(file.Load)+len(file.Expect) > 0 || o.Seed != 0 || o.Limit != 0 {

@@ -2,6 +2,8 @@ package simtest
 
 import (
 	"errors"
+	"slices"
+	"sync/atomic"
 	"testing"
 
 	"github.com/wlmsim/wlmsim/sim/check"
@@ -14,8 +16,8 @@ import (
 type SingleNode struct{ c *Cluster }
 
 // Node starts node m1 in the body of interleave.Test, without raft, gossip or a network. t must
-// be the body's. Start-up is not explored. When the body has returned and all requests have a
-// response, the invariants are checked and the node stops.
+// be the body's. When the body has returned and all requests have a response, the invariants are
+// checked and the node stops. Its start and its stop are not explored.
 //
 // Of a scenario, the node has the settings, users, groups, rules and indices. A search takes no
 // time unless it sets Takes. Time passes when all goroutines are blocked, so such a search holds
@@ -26,6 +28,7 @@ func Node(t testing.TB, o Options) *SingleNode {
 	case *testing.T, *testing.B, *testing.F:
 		t.Fatal("simtest: Node needs the t of a body of interleave.Test; elsewhere, use Run")
 	}
+	limiters := o.recordLimiters()
 	var alone *world.Alone
 	var err error
 	interleave.Setup(func() { alone, err = o.startAlone(t) })
@@ -37,13 +40,13 @@ func Node(t testing.TB, o Options) *SingleNode {
 		if !t.Failed() {
 			alone.AwaitRequests()
 		}
-		interleave.Setup(func() { o.finishAlone(t, alone) })
+		interleave.Setup(func() { o.finishAlone(t, alone, limiters) })
 	})
 	return &SingleNode{&Cluster{Cluster: alone.Cluster, t: t, explored: true}}
 }
 
 func (o *Options) startAlone(t TB) (*world.Alone, error) {
-	file, wo, err := o.prepare()
+	file, wo, err := o.prepare(parseOnce)
 	if err != nil {
 		return nil, err
 	}
@@ -54,11 +57,33 @@ func (o *Options) startAlone(t TB) (*world.Alone, error) {
 	return world.StartAlone(file, wo)
 }
 
-func (o *Options) finishAlone(t testing.TB, alone *world.Alone) {
+// lastParsed spares each schedule but the first the parsing of its scenario, a tenth of its time.
+var lastParsed atomic.Pointer[parsed]
+
+type parsed struct {
+	text string
+	set  []string
+	file *scenario.File // only read
+}
+
+// parseOnce is parseText with a cache of one scenario.
+func parseOnce(text string, set []string) (*scenario.File, error) {
+	if last := lastParsed.Load(); last != nil && last.text == text && slices.Equal(last.set, set) {
+		return last.file, nil
+	}
+	file, err := parseText(text, set)
+	if err == nil {
+		lastParsed.Store(&parsed{text, slices.Clone(set), file})
+	}
+	return file, err
+}
+
+func (o *Options) finishAlone(t testing.TB, alone *world.Alone, limiters *limiterUse) {
 	t.Helper()
 	if !t.Failed() {
 		r := alone.Judge()
 		warnOfResult(t, o.FailOnWarning, r)
+		limiters.report(t, false, r) // one schedule need not call the limiter
 		if r.Verdict != check.Passed {
 			t.Errorf("%s", report(r))
 		}

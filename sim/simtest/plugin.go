@@ -1,7 +1,13 @@
 package simtest
 
 import (
+	"context"
+	"strings"
+	"sync/atomic"
+
 	"github.com/wlmsim/wlmsim/applier"
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
@@ -13,11 +19,57 @@ type Plugin struct {
 	//
 	// The test fails if more searches of a bucket run than the highest of their limits. After
 	// the last search, each bucket of each running node gets further calls of Acquire, with its
-	// last limit: it must grant exactly that many permits. The invariants rejection_justified and
+	// final limit: it must grant exactly that many permits. The invariants rejection_justified and
 	// buckets_distinct assume the built-in ledger, and are not checked.
 	Limiter wlm.Limiter
 
 	// Listeners are notified of each cluster state after it is published, in order, and after
 	// the throttle's own listener. An error from one fails the test.
 	Listeners []applier.Listener
+}
+
+// limiterUse records whether a test has a limiter, and whether that was called.
+type limiterUse struct{ created, called atomic.Bool }
+
+type recordedLimiter struct {
+	limiter wlm.Limiter
+	use     *limiterUse
+}
+
+func (l recordedLimiter) Acquire(ctx context.Context, b wlm.Bucket, limit int) (release func(), ok bool) {
+	l.use.called.Store(true)
+	return l.limiter.Acquire(ctx, b, limit)
+}
+
+// recordLimiters makes the plugin's limiters record their use.
+func (o *Options) recordLimiters() *limiterUse {
+	use, plugin := new(limiterUse), o.Plugin
+	if plugin == nil {
+		return use
+	}
+	o.Plugin = func(ctx context.Context, node string) Plugin {
+		p := plugin(ctx, node)
+		if p.Limiter != nil {
+			use.created.Store(true)
+			p.Limiter = recordedLimiter{p.Limiter, use}
+		}
+		return p
+	}
+	return use
+}
+
+// report says what the test has not shown about its limiter.
+func (u *limiterUse) report(t TB, failOnWarning bool, r *result.Result) {
+	t.Helper()
+	if !u.created.Load() {
+		return
+	}
+	if !u.called.Load() {
+		warn(t, failOnWarning, "warning: the plugin's limiter was never called: it decides only on searches of a group with a node_limit")
+	}
+	for _, c := range r.Checks {
+		if c.Verdict == check.NotChecked && strings.Contains(c.Message, "limiter") {
+			logf(t, "%s not checked: %s", c.Name, c.Message)
+		}
+	}
 }

@@ -259,21 +259,67 @@ steps:
 	}
 }
 
-// The run cannot end, so the process does.
-func TestLimiterThatIgnoresItsContextIsReported(t *testing.T) {
-	const child = "WLMSIM_TEST_DEAF_LIMITER"
-	if os.Getenv(child) == "" {
-		command := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
-		command.Env = append(os.Environ(), child+"=1")
-		out, err := command.CombinedOutput()
-		require.Error(t, err)
-		require.Contains(t, string(out), "the limiter of node m1: Acquire has not returned 1m0s after its context ended")
+// Such runs leave goroutines behind, so they get a process of their own.
+func TestStuckPluginFailsTheRunWithItsLineAndSeed(t *testing.T) {
+	const child = "WLMSIM_TEST_STUCK_PLUGIN"
+	stuck := map[string]limiterFunc{
+		"Acquire has not returned 1m0s after its context ended": func(context.Context, wlm.Bucket, int) (func(), bool) { select {} },
+		"waiting for a mutex": func(context.Context, wlm.Bucket, int) (func(), bool) {
+			var mu sync.Mutex
+			for {
+				mu.Lock()
+			}
+		},
+	}
+	if limiter := stuck[os.Getenv(child)]; limiter != nil {
+		simtest.Run(t, withLimiter(small+limitOfOne, func() limiterFunc { return limiter }), func(c *simtest.Cluster) { c.Search(slow) })
 		return
 	}
-	deaf := func() limiterFunc {
-		return func(context.Context, wlm.Bucket, int) (func(), bool) { select {} }
+	for want := range stuck {
+		command := exec.CommandContext(t.Context(), os.Args[0], "-test.timeout=1m", "-test.run=^"+t.Name()+"$")
+		command.Env = append(os.Environ(), child+"="+want)
+		out, _ := command.CombinedOutput() // the output says how it ended
+		assert.Regexp(t, `(?s)deadlock failed: .*`+want+`.*plugin_test.go:\d+.*WLMSIM_SEED=`, string(out))
+		assert.NotContains(t, string(out), "panic")
 	}
-	simtest.Run(t, withLimiter(small+limitOfOne, deaf), func(c *simtest.Cluster) { c.Search(slow) })
+}
+
+// The limiter also learns the limits from its listener, so it knows of changes after the last search.
+func TestProbeUsesTheFinalLimit(t *testing.T) {
+	plugin := func(context.Context, string) simtest.Plugin {
+		var state atomic.Pointer[cluster.State]
+		acquire := newWaiting()
+		limiter := func(ctx context.Context, b wlm.Bucket, limit int) (func(), bool) {
+			group := state.Load().Group(b.Group)
+			if group == nil {
+				return nil, false
+			}
+			return acquire(ctx, b, min(limit, int(*group.Throttling.NodeLimit)))
+		}
+		listen := func(_, next *cluster.State) error {
+			state.Store(next)
+			return nil
+		}
+		return simtest.Plugin{Limiter: limiterFunc(limiter), Listeners: []applier.Listener{{Name: "limits", Change: listen}}}
+	}
+	for change, want := range map[string]check.Verdict{"put_group: g, node_limit: 1": check.Passed, "delete_group: g": check.NotChecked} {
+		r, result := recorded(simtest.Options{Scenario: small + "groups: {g: {node_limit: 2}}", Plugin: plugin}, func(c *simtest.Cluster) {
+			c.Search(slow).Wait()
+			c.Ask(change + ", id: change")
+		})
+		assert.Empty(t, r.text.String())
+		assert.Equal(t, want, checkOf(result, "permits_return").Verdict, change)
+	}
+}
+
+func TestRunWarnsOfALimiterThatWasNeverCalled(t *testing.T) {
+	r, _ := recorded(withLimiter(small+"groups: {g: {}}", newWaiting), func(c *simtest.Cluster) { c.Search(slow) })
+	require.Contains(t, r.text.String(), "warning: the plugin's limiter was never called")
+}
+
+func TestRunThatEndsEarlyHasItsSeed(t *testing.T) {
+	r, _ := recorded(simtest.Options{Scenario: small, Seed: 7}, func(c *simtest.Cluster) { c.URL("typo") })
+	require.Contains(t, r.log.String()+r.text.String(), "WLMSIM_SEED=7")
 }
 
 func TestPluginIsCreatedAtEachStartAndStopped(t *testing.T) {

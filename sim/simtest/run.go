@@ -82,7 +82,8 @@ type Options struct {
 // ended.
 func Run(t TB, o Options, f func(*Cluster)) *result.Result {
 	t.Helper()
-	file, wo, err := o.prepare()
+	limiters := o.recordLimiters()
+	file, wo, err := o.prepare(parseText)
 	if err != nil {
 		return stop(t, "%v", err)
 	}
@@ -100,12 +101,14 @@ func Run(t TB, o Options, f func(*Cluster)) *result.Result {
 		if s, ok := t.(interface{ Skipped() bool }); ok && s.Skipped() {
 			runtime.Goexit()
 		}
+		logf(t, "the test ended early\n%s", repeat(t.Name(), seedOf(file, &wo)))
 		t.FailNow()
 		return nil
 	case err != nil:
 		return stop(t, "%v\n%s", err, repeat(t.Name(), seedOf(file, &wo)))
 	}
 	warnOfResult(t, o.FailOnWarning, r)
+	limiters.report(t, o.FailOnWarning, r)
 	if r.Verdict != check.Passed {
 		t.Errorf("%s\n%s", report(r), repeat(t.Name(), r.Seed))
 	}
@@ -157,7 +160,7 @@ func warnOfResult(t TB, fail bool, r *result.Result) {
 }
 
 // prepare reads the scenario and the seed.
-func (o *Options) prepare() (*scenario.File, world.Options, error) {
+func (o *Options) prepare(parse func(text string, set []string) (*scenario.File, error)) (*scenario.File, world.Options, error) {
 	wo := world.Options{Profile: o.Profile, Path: o.File, Set: o.Set, Limit: o.Limit, Log: o.Log}
 	if o.Plugin != nil {
 		wo.Plugin = func(ctx context.Context, name string) node.Plugin { return node.Plugin(o.Plugin(ctx, name)) }
@@ -179,7 +182,7 @@ func (o *Options) prepare() (*scenario.File, world.Options, error) {
 		file, err := scenario.Read(o.File, o.Set...)
 		return file, wo, err
 	}
-	file, err := parseText(o.Scenario, o.Set)
+	file, err := parse(o.Scenario, o.Set)
 	return file, wo, err
 }
 

@@ -9,10 +9,10 @@ import (
 )
 
 // simulate executes the run in a bubble. A deadlock is a failed check, unless there is a body,
-// which may wait for a mutex that is held outside the bubble.
+// which may wait for a mutex that is held outside the bubble. With a plugin, a deadlock is likelier.
 func (w *world) simulate(r *result.Result) error {
 	var failed error
-	if w.body != nil {
+	if w.body != nil && w.options.Plugin == nil {
 		err := bubble.Run(func() { failed = w.execute(r) })
 		return errors.Join(failed, err)
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"runtime/debug"
 	"slices"
 	"sync"
@@ -30,7 +29,7 @@ func (l *incarnation) plugIn(ctx context.Context) (node.Plugin, error) {
 		p.Listeners[i] = l.failOnError(listener)
 	}
 	if p.Limiter != nil {
-		l.limiter = &watchedLimiter{limiter: p.Limiter, node: l.m.name, watchdog: w.log == nil, limits: map[wlm.Bucket]int{}}
+		l.limiter = &watchedLimiter{limiter: p.Limiter, node: l.m.name, world: cmp.Or(w.local, w), used: map[wlm.Bucket]bool{}}
 		p.Limiter = l.limiter
 		w.replaceLimiter()
 	}
@@ -70,24 +69,24 @@ const (
 
 // watchedLimiter is a test's limiter. It remembers the buckets, to probe them at the end.
 type watchedLimiter struct {
-	limiter  wlm.Limiter
-	node     string
-	watchdog bool // the timers of a cluster never stop, so a call that hangs would not show as a deadlock
+	limiter wlm.Limiter
+	node    string
+	world   *world // of the local cluster
 
 	mu      sync.Mutex
-	buckets []wlm.Bucket       // in the order of their first use
-	limits  map[wlm.Bucket]int // the last of each
+	buckets []wlm.Bucket // in the order of their first use
+	used    map[wlm.Bucket]bool
 }
 
 // Acquire implements [wlm.Limiter].
 func (x *watchedLimiter) Acquire(ctx context.Context, b wlm.Bucket, limit int) (release func(), ok bool) {
 	x.mu.Lock()
-	if x.limits[b] == 0 {
+	if !x.used[b] {
 		x.buckets = append(x.buckets, b)
 	}
-	x.limits[b] = limit
+	x.used[b] = true
 	x.mu.Unlock()
-	if x.watchdog {
+	if x.world.watch != nil { // the timers of a cluster never stop, so a call that hangs would not show as a deadlock
 		returned := make(chan struct{})
 		defer close(returned)
 		stop := context.AfterFunc(ctx, func() { x.mustReturn(returned) })
@@ -96,12 +95,12 @@ func (x *watchedLimiter) Acquire(ctx context.Context, b wlm.Bucket, limit int) (
 	return x.limiter.Acquire(ctx, b, limit)
 }
 
-// mustReturn panics if a call ignores the end of its context, since its node could never close.
+// mustReturn ends the run if a call ignores the end of its context, since its node could never close.
 func (x *watchedLimiter) mustReturn(returned <-chan struct{}) {
 	select {
 	case <-returned:
 	case <-time.After(limiterPatience):
-		panic(fmt.Sprintf("the limiter of node %s: Acquire has not returned %v after its context ended; it must wait for ctx.Done() too", x.node, limiterPatience))
+		x.world.watch.Report(fmt.Sprintf("the limiter of node %s: Acquire has not returned %v after its context ended; it must wait for ctx.Done() too", x.node, limiterPatience))
 	}
 }
 
@@ -142,11 +141,16 @@ func (l *incarnation) probeLimiter() {
 		}
 	}()
 	l.limiter.mu.Lock()
-	buckets, limits := slices.Clone(l.limiter.buckets), maps.Clone(l.limiter.limits)
+	buckets := slices.Clone(l.limiter.buckets)
 	l.limiter.mu.Unlock()
 	for _, b := range buckets {
-		idle := check.IdleBucket{Group: b.Group, Limit: limits[b]}
+		idle := check.IdleBucket{Group: b.Group}
+		if g := l.node.State().Group(b.Group); g != nil {
+			idle.Limit, _ = g.Throttling.Limits()
+		}
 		switch {
+		case idle.Limit == 0:
+			idle.NotProbed = "group " + b.Group + " has lost its node_limit, or was deleted"
 		case l.panicked.Load(): // it may have left a lock held
 			idle.NotProbed = "its node has panicked"
 		case l.node.Coordinator().Running() > 0:

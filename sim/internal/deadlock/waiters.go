@@ -43,14 +43,15 @@ func describe(all []bubble.Goroutine) string {
 	return text.String()
 }
 
-// suspect reports whether a goroutine is blocked in the node's code, and not in the loop in which
-// it awaits work.
+// suspect reports whether a goroutine is blocked in the code of a node or a test, and not in the
+// loop in which it awaits work.
 func suspect(g bubble.Goroutine) bool {
-	name, own := strings.CutPrefix(g.At, module)
+	name := strings.TrimPrefix(g.At, module)
+	library := hasPrefix(g.At, "github.com/hashicorp/", "go.etcd.io/", "net/", "net.", "io.", "context.", "testing", "internal/")
 	simulator := hasPrefix(name, "sim/bubble.", "sim/explore.", "sim/world.", "sim/netsim.", "sim/internal/player.", "sim/internal/load.")
 	idle := g.At == g.Entry && hasPrefix(g.State, "select", "sleep", "chan receive") ||
 		hasPrefix(name, "sim/node.(*Node).await", "cluster/replica.pacedTransport.")
-	return own && !simulator && !idle && !active(g)
+	return !library && !simulator && !idle && !active(g)
 }
 
 // position returns a function with its file and line. The file of one of this module's functions
