@@ -148,7 +148,11 @@ func (x *execution) step() bool {
 	if first := candidates[0]; first != nil {
 		at = position{first.name, first.steps + 1}
 	}
-	picked := x.choose(at, choices)
+	f := fork{at: at, choices: choices}
+	if t := x.current; t.Ready && t.Op != opWake && t.call != nil {
+		f.last, f.line = t.name, t.call.line
+	}
+	picked := x.choose(f)
 	s := step{choice: choices[picked], by: candidates[picked], inSetup: x.setups > 0}
 	if picked > 0 && candidates[0] == x.current && x.current.Op != opWake {
 		s.preempted = x.sites.of(x.current.record)
@@ -196,13 +200,14 @@ func (x *execution) canRun(t *thread) bool {
 }
 
 // choose returns the index of the choice to make.
-func (x *execution) choose(at position, choices []choice) int {
-	if len(choices) == 1 || x.setups > 0 || x.failure != nil {
+func (x *execution) choose(f fork) int {
+	if len(f.choices) == 1 || x.setups > 0 || x.failure != nil {
 		return 0
 	}
-	picked := x.strategy.pick(fork{at, choices, x.fingerprint})
+	f.fingerprint = x.fingerprint
+	picked := x.strategy.pick(f)
 	if picked > 0 {
-		x.taken = append(x.taken, deviation{at, choices[picked]})
+		x.taken = append(x.taken, deviation{f.at, f.choices[picked]})
 	}
 	return picked
 }
@@ -271,7 +276,7 @@ func (x *execution) pickCase(t *thread) {
 		cases[i] = choice{caseKind, i + 1}
 	}
 	t.steps++
-	t.N = x.choose(position{t.name, t.steps}, cases)
+	t.N = x.choose(fork{at: position{t.name, t.steps}, choices: cases})
 	x.steps = append(x.steps, step{choice: cases[t.N], by: t, op: opSelect, cases: len(cases), inSetup: x.setups > 0})
 }
 

@@ -94,7 +94,7 @@ type candidate struct {
 func (e *explorer) search() (repeatable bool) {
 	e.result.schedules = 0
 	random := rand.New(rand.NewPCG(uint64(crc32.ChecksumIEEE([]byte(e.test.Name()))), 0))
-	queue := []candidate{{}}
+	queue, focus := []candidate{{}}, gotest.Focus()
 	for len(queue) > 0 && e.result.schedules < e.Schedules {
 		next := queue[0]
 		queue = queue[1:]
@@ -119,7 +119,7 @@ func (e *explorer) search() (repeatable bool) {
 			samples = e.Schedules // single deviations would use up the budget on the first steps
 		}
 		for ; samples > 0 && len(queue) > 0 && e.result.schedules < e.Schedules; samples-- {
-			if e.fails(sample(random)) {
+			if e.fails(sample(random, focus)) {
 				return true
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // site is the innermost call from explored code on a stack or, if there is none, from any code
@@ -82,10 +83,28 @@ func explored(patterns []string, pkg string) bool {
 func (s *sites) of(r *record) *site {
 	at := s.known[r.Stack]
 	if at == nil {
-		at = s.resolve(r.Stack)
-		at.id = uint64(crc32.ChecksumIEEE([]byte(at.line)))
+		at = s.resolveOnce(r.Stack)
 		s.known[r.Stack] = at
 	}
+	return at
+}
+
+// resolvedSites has the sites of all tests, by [siteKey]. Resolving takes longer than a few schedules.
+var resolvedSites sync.Map
+
+type siteKey struct {
+	packages string
+	stack    stack
+}
+
+func (s *sites) resolveOnce(pcs stack) *site {
+	key := siteKey{strings.Join(s.packages, " "), pcs}
+	if at, found := resolvedSites.Load(key); found {
+		return at.(*site)
+	}
+	at := s.resolve(pcs)
+	at.id = uint64(crc32.ChecksumIEEE([]byte(at.line)))
+	resolvedSites.Store(key, at)
 	return at
 }
 

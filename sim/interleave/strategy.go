@@ -1,8 +1,10 @@
 package interleave
 
 import (
+	"math"
 	"math/rand/v2"
 	"slices"
+	"strings"
 )
 
 // strategy picks one of several choices, of which the first is the default.
@@ -15,6 +17,9 @@ type fork struct {
 	at          position // of the default
 	choices     []choice
 	fingerprint uint64 // of the steps before it
+
+	last choice // the goroutine of the previous step
+	line string // its next preemption point; "": it has blocked or ended
 }
 
 // follower follows a schedule, as far as it fits.
@@ -60,11 +65,48 @@ type sampler struct {
 	priorities map[choice]float64
 	inertia    float64 // the probability that the picked choice keeps its priority too
 	forks      int
+
+	// If set, a goroutine gets the lowest priority when it reaches a slow line.
+	slow *slowLines
 }
 
-func sample(random *rand.Rand) *sampler {
-	inertias := []float64{0, 0.5, 0.9}
-	return &sampler{random: random, priorities: map[choice]float64{}, inertia: inertias[random.IntN(len(inertias))]}
+// sample returns one of several kinds of sampler. It favors preemptions in the files of focus,
+// such as "wlm/owner.go".
+func sample(random *rand.Rand, focus []string) *sampler {
+	s := &sampler{random: random, priorities: map[choice]float64{}, inertia: 1}
+	slow := &slowLines{random: random, drawn: map[string]bool{}, once: random.IntN(2) == 0}
+	switch {
+	case len(focus) > 0 && random.IntN(2) == 0:
+		s.slow, slow.files, slow.rate = slow, focus, 0.25
+	case random.IntN(2) == 0:
+		s.slow, slow.rate = slow, oneOf(random, 0.03, 0.25, 0.5)
+	default:
+		s.inertia = oneOf(random, 0, 0.5, 0.9)
+	}
+	return s
+}
+
+func oneOf(random *rand.Rand, values ...float64) float64 { return values[random.IntN(len(values))] }
+
+// slowLines is a random set of lines. With few, one goroutine waits at a line while the others
+// finish, as in PCT, but a rare line is as likely as a frequent one. With many, goroutines that
+// run the same code meet at each, where they may lose an update.
+type slowLines struct {
+	random *rand.Rand
+	drawn  map[string]bool
+	rate   float64  // the probability that a line is slow
+	files  []string // nil: all
+	once   bool     // a line delays only the first goroutine
+}
+
+func (l *slowLines) delays(line string) bool {
+	slow, drawn := l.drawn[line]
+	if !drawn {
+		file, _, _ := strings.Cut(line, ":")
+		slow = (l.files == nil || slices.Contains(l.files, file)) && l.random.Float64() < l.rate
+	}
+	l.drawn[line] = slow && !l.once
+	return slow
 }
 
 func (s *sampler) pick(f fork) (best int) {
@@ -75,7 +117,10 @@ func (s *sampler) pick(f fork) (best int) {
 	if f.choices[0].kind == caseKind {
 		return s.random.IntN(len(f.choices))
 	}
-	highest := 0.0
+	if s.slow != nil && f.line != "" && s.slow.delays(f.line) {
+		s.priorities[f.last] = -float64(s.forks)
+	}
+	highest := math.Inf(-1)
 	for i, c := range f.choices {
 		priority, drawn := s.priorities[c]
 		if !drawn {

@@ -1,6 +1,7 @@
 package gotest
 
 import (
+	"os"
 	"regexp"
 	"runtime/debug"
 	"strings"
@@ -8,6 +9,13 @@ import (
 
 // ScheduleVariable is the environment variable with the schedule to replay.
 const ScheduleVariable = "WLMSIM_SCHEDULE"
+
+// FocusVariable is the environment variable in which make check-patch lists the changed files, each
+// with its last directory, separated by spaces.
+const FocusVariable = "WLMSIM_FOCUS"
+
+// Focus returns the files in [FocusVariable].
+func Focus() []string { return strings.Fields(os.Getenv(FocusVariable)) }
 
 // Pattern returns the -run pattern for one test, quoted for a shell.
 func Pattern(test string) string {
