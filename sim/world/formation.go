@@ -3,10 +3,13 @@ package world
 import (
 	"context"
 	"fmt"
+	"runtime"
 	"sync"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster/replica"
+	"github.com/wlmsim/wlmsim/sim/bubble"
+	"github.com/wlmsim/wlmsim/sim/exact"
 )
 
 // declareMembers tells the members of a new simulated cluster that they start together.
@@ -27,6 +30,7 @@ func (w *world) awaitFormed() error {
 	for i, m := range w.members {
 		dials.Go(func() { m.connect(ctx, w.members[:min(i, maxSeeds)]) })
 	}
+	w.collectHalfway(ctx)
 	if err := w.awaitReady(); err != nil {
 		return err
 	}
@@ -39,6 +43,20 @@ func (w *world) awaitFormed() error {
 		}
 	}
 	return nil
+}
+
+// largeCluster is the number of nodes from which a start leaves tens of megabytes of garbage.
+const largeCluster = 50
+
+// collectHalfway collects garbage before the nodes of a large cluster fetch their members. The
+// deterministic build collects by moves of the clock, and the whole start takes too few of them.
+func (w *world) collectHalfway(ctx context.Context) {
+	if !exact.Enabled || len(w.members) < largeCluster || w.explorer != nil {
+		return
+	}
+	_ = w.members[len(w.members)-1].current.Load().node.Ready(ctx) // awaitReady reports the error
+	bubble.Wait()                                                  // nothing may run meanwhile, or the run would not repeat
+	runtime.GC()
 }
 
 // connect opens the pooled connections that joins through other members would leave behind,
