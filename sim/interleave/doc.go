@@ -33,7 +33,8 @@
 //
 // The default schedule runs each goroutine until it blocks, in round-robin order. Any other choice
 // is a deviation. Half of the schedules are systematic, fewest deviations first, and half are a
-// random sample, which is the same in every run. With -v, a pass says what it covered.
+// random sample, which is the same in every run. Run with -v: go test hides what a pass has
+// covered, and its warnings too if the command names packages.
 //
 // # Failures
 //
@@ -48,7 +49,7 @@
 //   - Create everything inside it, including channels and contexts, and use its own t. It must do
 //     the same whenever its schedule is the same.
 //   - Stop the goroutines that it starts. Those left after its cleanup and 100 more timers are
-//     leaks. [testing/synctest.Wait] waits until all are blocked.
+//     leaks. Timers stop with the last goroutine. [testing/synctest.Wait] waits until all are blocked.
 //   - Keep it under 50,000 steps, and wrap slow preparations in [Setup].
 //   - Do not wait for the network or other processes.
 //
@@ -58,6 +59,11 @@
 //     instructions. The test warns of them: use atomic.Int32 and the like.
 //   - Unsynchronized memory accesses. Add -race, which then checks every schedule.
 //   - The iteration order of maps and the values of math/rand, which are the same in every schedule.
+//   - The order of timers that expire at the same instant, within one select or against a wake-up:
+//     all fire before any goroutine runs.
+//   - Files, and operations within other standard packages, such as the counters of expvar.
+//   - What a process does only once, such as filling a package-level cache. The test warns if the
+//     first schedule shows it.
 //
 // # Design
 //

@@ -23,6 +23,8 @@ type thread struct {
 	order int // of its start
 	steps int
 	call  *site // the first operation of its current call into unexplored code
+
+	selects map[*site]int // how often each select had several ready cases
 }
 
 // step is a choice that was made.
@@ -54,13 +56,15 @@ type execution struct {
 	taken       schedule
 	fingerprint uint64
 	failure     *failure
-	log         []string
+	log, logged []string // with the step and line, and without
+	hurried     bool     // the clock has moved because of maxBusySteps
 }
 
 func (e *explorer) execute(s strategy) (x *execution) {
 	x = &execution{explorer: e, strategy: s, locks: locks{}, races: dataRaces(), steps: make([]step, 0, e.lastSteps*5/4)}
 	defer func() {
 		e.lastSteps = len(x.steps)
+		e.overview.add(x)
 		if x.failure != nil {
 			_ = recover() // the bubble objects to the goroutines that the failure left behind
 			x.failure.log = x.log
@@ -89,12 +93,14 @@ func (x *execution) control() {
 	if x.failure == nil {
 		return
 	}
+	waiters := x.waiters()
 	if x.failure.kind != fatalError { // after which a lock may be corrupt
 		x.windDown()
 		go t.cleanUp() // in case the body is blocked
 		x.settle()
 		x.windDown()
 	}
+	x.failure.text += x.stillWaiting(waiters)
 	withoutRaceDetector(x.locks.releaseAll)
 }
 
@@ -106,7 +112,7 @@ func (x *execution) windDown() {
 // fail records the first failure of the schedule.
 func (x *execution) fail(f failure) {
 	if x.failure == nil {
-		f.schedule, f.steps = x.taken, x.steps
+		f.schedule, f.steps, f.hurried = x.taken, x.steps, x.hurried
 		x.failure = &f
 	}
 }
@@ -187,10 +193,15 @@ func (x *execution) candidates() (candidates []*thread) {
 	}
 	switch {
 	case hooks.WlmsimNextTimer() == 0 || len(x.threads) == 0 || x.lateTicks >= maxLateTicks:
-	case len(candidates) == 0 || x.busySteps >= maxBusySteps:
+	case len(candidates) == 0:
+		return []*thread{nil}
+	case x.busySteps >= maxBusySteps && !x.patient:
+		x.hurried = true
 		return []*thread{nil}
 	case x.EarlyTimers:
 		return append(candidates, nil)
+	case x.setups == 0:
+		x.overview.timersWaited = true
 	}
 	return candidates
 }
@@ -264,20 +275,40 @@ func (x *execution) continues(t *thread) bool {
 		t.Ready = false
 		x.fail(x.crash(t))
 		return false
-	case opWake, opYield, opIdle:
+	case opYield:
+		return inCollector(t.Stack)
+	case opWake, opIdle:
 		return false
 	}
 	return !x.atPoint(t) && x.canRun(t)
 }
 
+// inCollector reports whether a stack is in runtime.GC, which yields as often as the heap requires.
+func inCollector(pcs stack) bool {
+	for f := range frames(pcs[:]) {
+		if f.Function == "runtime.GC" {
+			return true
+		}
+	}
+	return false
+}
+
+// pickCase picks a ready case of a select. By default they take turns, since a loop may rely on
+// each being taken eventually.
 func (x *execution) pickCase(t *thread) {
+	if t.selects == nil {
+		t.selects = map[*site]int{}
+	}
+	at := x.sites.of(t.record)
 	cases := make([]choice, t.N)
 	for i := range cases {
-		cases[i] = choice{caseKind, i + 1}
+		cases[i] = choice{caseKind, (t.selects[at]+i)%t.N + 1}
 	}
+	t.selects[at]++
 	t.steps++
-	t.N = x.choose(fork{at: position{t.name, t.steps}, choices: cases})
-	x.steps = append(x.steps, step{choice: cases[t.N], by: t, op: opSelect, cases: len(cases), inSetup: x.setups > 0})
+	picked := cases[x.choose(fork{at: position{t.name, t.steps}, choices: cases})]
+	t.N = picked.number - 1
+	x.steps = append(x.steps, step{choice: picked, by: t, op: opSelect, site: at, cases: len(cases), inSetup: x.setups > 0})
 }
 
 // atPoint reports whether another thread may run before t's operation.

@@ -1,9 +1,6 @@
 package interleave
 
-import (
-	"fmt"
-	"strings"
-)
+import "fmt"
 
 // The kinds of failure.
 const (
@@ -27,6 +24,7 @@ type failure struct {
 	schedule schedule
 	steps    []step
 	log      []string
+	hurried  bool // as in execution
 }
 
 func (f *failure) sameAs(other *failure) bool {
@@ -42,18 +40,48 @@ func (x *execution) stuck() failure {
 	case len(x.steps) >= maxSteps:
 		kind, summary = livelock, fmt.Sprintf("no end after %d steps: goroutines spin, or wait forever while a timer repeats, or the test is too long", maxSteps)
 	}
-	lines := []string{summary}
 	for _, t := range x.threads {
-		verb := "waits in"
-		if x.canRun(t) {
-			verb = "keeps running, now before"
-		}
-		lines = append(lines, fmt.Sprintf("  %v %s %v", t.name, verb, x.sites.of(t.record)))
-		for _, h := range x.locks.awaitedBy(t) {
-			lines = append(lines, "    for "+h.describe(t))
+		summary += x.describe(t)
+	}
+	return failure{kind: kind, text: summary}
+}
+
+// waiters returns the number of steps of each thread that is blocked.
+func (x *execution) waiters() map[*thread]int {
+	steps := map[*thread]int{}
+	for _, t := range x.threads {
+		if !x.canRun(t) {
+			steps[t] = t.steps
 		}
 	}
-	return failure{kind: kind, text: strings.Join(lines, "\n")}
+	return steps
+}
+
+// stillWaiting describes the waiters that have taken no step since a failed assertion, which may
+// only be the timeout of a deadlock.
+func (x *execution) stillWaiting(waiters map[*thread]int) (text string) {
+	for _, t := range x.threads {
+		if steps, waited := waiters[t]; waited && steps == t.steps && t.name != theBody {
+			text += x.describe(t)
+		}
+	}
+	if text == "" || x.failure.kind != assertion {
+		return ""
+	}
+	return "\n\nperhaps a deadlock: these goroutines were blocked then, and stayed blocked" + text
+}
+
+// describe says where a thread is and whose locks it awaits, with a line break before each line.
+func (x *execution) describe(t *thread) string {
+	verb := "waits in"
+	if x.canRun(t) {
+		verb = "keeps running, now before"
+	}
+	text := fmt.Sprintf("\n  %v %s %v", t.name, verb, x.sites.of(t.record))
+	for _, h := range x.locks.awaitedBy(t) {
+		text += "\n    for " + h.describe(t)
+	}
+	return text
 }
 
 func (h hold) describe(waiter *thread) string {

@@ -34,7 +34,8 @@ If you did, see whether wlmsim overlay warns about this Go version, and whether 
 // if there is nothing to explore.
 //
 // The body's t belongs to one schedule: so do its log, context, cleanup functions, temporary
-// directories and environment variables. Any goroutine may call its Fatal and FailNow.
+// directories and environment variables. Any goroutine may call its Fatal and FailNow. A pass logs
+// what every schedule has logged. A Skip skips the test in the first schedule, and fails it later.
 func Test(t testing.TB, o Options, body func(t testing.TB)) {
 	t.Helper()
 	if hooks == nil {
@@ -51,8 +52,16 @@ func Test(t testing.TB, o Options, body func(t testing.TB)) {
 	// If a body that uses the wrong t created this channel, closing it would end the process.
 	t.Context().Done()
 
-	e := &explorer{Options: o, test: t, body: body, sites: newSites(o.Packages), helpers: map[uintptr]string{}, failedBefore: t.Failed()}
-	r := e.watchdog.watch(func() result { return e.explore(replay) })
+	explore := func(patient bool) (*overview, result) {
+		e := &explorer{Options: o, test: t, body: body, sites: newSites(o.Packages), helpers: map[uintptr]string{}, failedBefore: t.Failed(), patient: patient}
+		return &e.overview, e.watchdog.watch(func() result { return e.explore(replay) })
+	}
+	seen, r := explore(false)
+	if f := r.failure; f != nil && f.hurried && f.kind != dataRace { // long work can look like busy waiting
+		if seenAgain, again := explore(true); again.failure == nil || again.failure.kind != livelock {
+			seen, r = seenAgain, again
+		}
+	}
 	for _, warning := range r.warnings {
 		warn(t, warning)
 	}
@@ -61,6 +70,7 @@ func Test(t testing.TB, o Options, body func(t testing.TB)) {
 		for _, warning := range checkSources(o.Packages) {
 			warn(t, warning)
 		}
+		seen.report(t)
 		t.Log(r.coverage())
 	case r.failure.kind == skipped && r.schedules == 1:
 		t.Skip(r.failure.text)
@@ -69,7 +79,7 @@ func Test(t testing.TB, o Options, body func(t testing.TB)) {
 	}
 }
 
-// warn also writes to standard error, because go test hides the log of a passing test.
+// warn also writes to standard error, which go test shows of a passing test if it names no package.
 func warn(t testing.TB, warning string) {
 	t.Helper()
 	t.Log("warning: " + warning)

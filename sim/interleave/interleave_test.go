@@ -149,6 +149,13 @@ func TestFailuresAreExplained(t *testing.T) {
 				}
 			}()
 		}},
+		"deadlock behind a timeout": {"failed assertion", "g3 waits in Mutex.Lock", func(t testing.TB) {
+			var mu sync.Mutex
+			lock := func() { mu.Lock() }
+			go together(lock, lock)
+			time.Sleep(time.Minute)
+			t.Error("timed out")
+		}},
 		"time.AfterFunc": {"failed assertion", "starts, from a timer, at interleave/", func(t testing.TB) {
 			var n atomic.Int32
 			add := func() { n.Store(n.Load() + 1) }
@@ -210,6 +217,32 @@ func TestCorrectCodeRaisesNoFalseAlarm(t *testing.T) {
 			}
 			together(spin, spin)
 		},
+		"a loop selects between a case that is always ready and its end": func(t testing.TB) {
+			ctx, cancel := context.WithCancel(t.Context())
+			permits := make(chan int, 1)
+			together(cancel, func() {
+				for {
+					select {
+					case permits <- 1:
+						<-permits
+					case <-ctx.Done():
+						return
+					}
+				}
+			})
+		},
+		"long work is no busy waiting": func(t testing.TB) {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+			defer cancel()
+			var n atomic.Int32
+			work := func() {
+				for range 1100 {
+					n.Add(1)
+				}
+			}
+			together(work, work)
+			require.NoError(t, ctx.Err())
+		},
 		"a yield or a long run does not move the clock": func(t testing.TB) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
@@ -249,6 +282,10 @@ func TestCorrectCodeRaisesNoFalseAlarm(t *testing.T) {
 				}
 			}
 			together(add, add, runtime.GC)
+		},
+		"a collection before a race": func(t testing.TB) {
+			runtime.GC()
+			correct(t)
 		},
 		"a goroutine ends with the context": func(t testing.TB) {
 			go func() { <-t.Context().Done() }()
@@ -381,6 +418,29 @@ func TestLazyInitializationIsTolerated(t *testing.T) {
 		})
 	})
 	require.Contains(t, o.log, ": complete", o.failure)
+}
+
+// Only the first schedule finds the cache empty.
+func TestOneTimeInitializationGetsAWarning(t *testing.T) {
+	var cache sync.Map
+	fill := func() {
+		if _, found := cache.Load("key"); !found {
+			cache.Store("key", "value")
+		}
+	}
+	o := explore(t, defaults, func(testing.TB) { together(fill, fill) })
+	require.Contains(t, o.log, "warning: the first schedule took other steps", o.failure)
+}
+
+func TestAPassSaysIfTimersDidNotRace(t *testing.T) {
+	timed := func(t testing.TB) {
+		defer time.AfterFunc(time.Second, func() {}).Stop()
+		correct(t)
+	}
+	const note = "not explored: timers"
+	require.Contains(t, explore(t, defaults, timed).log, note)
+	require.NotContains(t, explore(t, defaults, correct).log, note)
+	require.NotContains(t, explore(t, interleave.Options{EarlyTimers: true, Schedules: 50}, timed).log, note)
 }
 
 func TestAReplayThatDoesNotFailIsNoPass(t *testing.T) {

@@ -11,9 +11,10 @@ import (
 
 // Bounds of the step table.
 const (
-	tableWidth = 120
-	maxRunRows = 8   // for consecutive steps of one goroutine
-	maxRows    = 120 // in all
+	tableWidth  = 120
+	maxRunRows  = 8   // for consecutive steps of one goroutine
+	maxNodeRows = 4   // for those within a node, which must not crowd out the steps of its plugin
+	maxRows     = 120 // in all
 )
 
 // coverage says what a pass has shown.
@@ -52,7 +53,11 @@ func table(steps []step) []string {
 		for end < len(steps) && steps[end].sharesRowsWith(steps[first]) {
 			end++
 		}
-		rows = append(rows, abridge(rowsOf(steps, first, end), maxRunRows)...)
+		limit := maxRunRows
+		if steps[first].inNode() {
+			limit = maxNodeRows
+		}
+		rows = append(rows, abridge(rowsOf(steps, first, end), limit)...)
 		first = end
 	}
 	rows = abridge(rows, maxRows)
@@ -66,8 +71,10 @@ func table(steps []step) []string {
 }
 
 func (s step) sharesRowsWith(first step) bool {
-	return s.inSetup == first.inSetup && (s.inSetup || s.by == first.by)
+	return s.inSetup == first.inSetup && (s.inSetup || s.by == first.by && s.inNode() == first.inNode())
 }
+
+func (s step) inNode() bool { return s.site != nil && s.site.inNode }
 
 // rowsOf returns the rows of steps[first:end], which belong to one goroutine or to Setup.
 func rowsOf(steps []step, first, end int) (rows []steptable.Row) {

@@ -19,10 +19,12 @@ type explorer struct {
 	helpers  map[uintptr]string // the functions that call t.Helper, by the call
 	watchdog watchdog
 	result   result
+	overview overview
 
 	lastSteps int // of the last schedule, to allocate those of the next at once
 
 	failedBefore bool // the test had already failed
+	patient      bool // the clock does not move for goroutines that seem to wait busily
 }
 
 // result is what an exploration found.

@@ -18,6 +18,7 @@ type site struct {
 	line   string // "": the whole stack is in the standard library
 	callee string
 	point  bool    // the operation is a preemption point
+	inNode bool    // it is in the throttle, applier or coordinator of a simtest.Node
 	pc     uintptr // inlined calls on one line can share it
 	below  string  // the frames between the call and the operation
 	id     uint64  // a hash of the line
@@ -53,6 +54,7 @@ var (
 		`slices|sort|strconv|strings|sync|syscall|testing|text|time|unicode|unique|uuid|vendor|weak)(/|$)`)
 	// library matches the packages whose callers are of interest, rather than they themselves.
 	library = regexp.MustCompile(`^(github\.com/stretchr/testify|github\.com/wlmsim/wlmsim/internal/preempt)(/|$)`)
+	node    = regexp.MustCompile(`^github\.com/wlmsim/wlmsim/(wlm|applier|coordinator)$`)
 	// harness matches what surrounds the throttle, the applier and the coordinator in a simtest.Node.
 	// Preemptions there would multiply the schedules without reordering a limiter's or listener's steps.
 	harness = regexp.MustCompile(`^github\.com/wlmsim/wlmsim/(cluster(/\w+)?|datanode|coordinator/\w+|internal/(breaker|dispatch)|` +
@@ -125,7 +127,8 @@ func (s *sites) resolve(pcs stack) *site {
 			if from := packageOf(callee); len(s.packages) == 0 && harness.MatchString(from) && from != simtestPackage {
 				isPrimitive = false // only the test's own calls into the harness are points
 			}
-			return &site{line: lineOf(f), callee: callee, point: isPrimitive, pc: f.PC, below: below}
+			inNode := len(s.packages) == 0 && node.MatchString(pkg)
+			return &site{line: lineOf(f), callee: callee, point: isPrimitive, inNode: inNode, pc: f.PC, below: below}
 		}
 		callee = f.Function
 		below += fmt.Sprintln(f.Function, f.Line)

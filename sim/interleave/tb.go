@@ -96,6 +96,7 @@ func (t *tb) record(kind, text string) {
 			x.fail(failure{kind: kind, line: line, text: message})
 		} else if text != "" {
 			x.log = append(x.log, fmt.Sprintf("  step %d, %s", len(x.steps), message))
+			x.logged = append(x.logged, text)
 		}
 	})
 	if !isThread && kind != "" {

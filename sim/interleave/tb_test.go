@@ -22,6 +22,17 @@ func TestOnlyTheFailingScheduleIsLogged(t *testing.T) {
 	require.NotContains(t, o.failure+o.log, "after, failed: false")
 }
 
+func TestAPassLogsWhatEveryScheduleHasLogged(t *testing.T) {
+	o := explore(t, defaults, func(t testing.TB) {
+		var ran atomic.Bool
+		go ran.Store(true)
+		t.Log("always")
+		t.Log("sometimes", ran.Load())
+	})
+	require.Equal(t, 1, strings.Count(o.log, "always"), o.failure)
+	require.NotContains(t, o.log, "sometimes")
+}
+
 func TestFatalEndsAnyGoroutineAndSkipsHelpers(t *testing.T) {
 	check := func(t testing.TB) {
 		t.Helper()

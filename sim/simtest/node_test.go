@@ -3,6 +3,9 @@ package simtest_test
 import (
 	"context"
 	"fmt"
+	"os"
+	"os/exec"
+	"regexp"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -12,6 +15,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/applier"
+	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/sim/exact"
 	"github.com/wlmsim/wlmsim/sim/interleave"
 	"github.com/wlmsim/wlmsim/sim/simtest"
@@ -28,8 +33,10 @@ func needOverlay(t testing.TB) {
 // fatal is a test that records why it ended.
 type fatal struct {
 	testing.TB
-	text string
+	text, log string
 }
+
+func (f *fatal) Log(args ...any) { f.log += fmt.Sprintln(args...) }
 
 func (f *fatal) Fatal(args ...any) {
 	f.text = fmt.Sprint(args...)
@@ -100,6 +107,7 @@ func TestNodeFindsACheckThenActRace(t *testing.T) {
 	failure := interleaved(t, few, withLimiter(limitOfOne, racy), twoSearches)
 	require.Contains(t, failure, "permits_bounded failed: a bucket had more concurrent searches than its limit allows")
 	require.Regexp(t, `preempted before atomic.Int64.Add at\s+simtest/node_test.go`, failure)
+	require.Len(t, regexp.MustCompile(`●\s+atomic.Int64.\w+ at simtest/node_test.go`).FindAllString(failure, -1), 6, "steps of the limiter:\n%s", failure)
 }
 
 func TestNodeReportsALimiterThatNeverReturns(t *testing.T) {
@@ -111,6 +119,46 @@ func TestNodeReportsALimiterThatNeverReturns(t *testing.T) {
 	}
 	failure := interleaved(t, few, withLimiter(limitOfOne, stuck), func(t testing.TB, n *simtest.SingleNode) { n.Search(slow).Wait() })
 	require.Regexp(t, `(?s)^deadlock.*receive at simtest/node_test.go`, failure)
+}
+
+// The node cannot stop, so it gets a process of its own.
+func TestNodeNamesTheLinesOfADeadlockedListener(t *testing.T) {
+	needOverlay(t)
+	const child = "WLMSIM_TEST_DEADLOCKED_LISTENER"
+	if os.Getenv(child) == "" {
+		command := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
+		command.Env = append(os.Environ(), child+"=1")
+		out, _ := command.CombinedOutput() // the output says how it ended
+		require.Regexp(t, `waits in Mutex.Lock at simtest/node_test.go:\d+\s+for itself: it called Mutex.Lock at simtest/node_test.go`, string(out))
+		return
+	}
+	var mu sync.Mutex
+	relock := applier.Listener{Name: "mine", Change: func(_, next *cluster.State) error {
+		for next.GroupNamed("late") != nil {
+			mu.Lock()
+		}
+		return nil
+	}}
+	o := simtest.Options{Plugin: func(context.Context, string) simtest.Plugin {
+		return simtest.Plugin{Listeners: []applier.Listener{relock}}
+	}}
+	interleave.Test(t, few, func(t testing.TB) { simtest.Node(t, o).Ask("put_group: late, id: put") })
+}
+
+func TestNodeSaysWhatItDidNotCheck(t *testing.T) {
+	needOverlay(t)
+	logOf := func(group string) string {
+		o, f := withLimiter(limitOfOne, newWaiting), &fatal{TB: t}
+		o.FailOnWarning = false
+		interleave.Test(f, few, func(t testing.TB) { simtest.Node(t, o).Search(simtest.Search{Group: group}).Cancel() })
+		return f.log
+	}
+	typo := logOf("typo")
+	require.Contains(t, typo, `warning: the test names group "typo"`)
+	require.Contains(t, typo, "warning: the plugin's limiter was never called")
+	right := logOf("g")
+	require.NotContains(t, right, "warning")
+	require.Contains(t, right, "rejection_justified not checked: the test's limiter")
 }
 
 func TestNodeRefusesWhatItCannotDo(t *testing.T) {
