@@ -36,7 +36,7 @@ func explore(t *testing.T, schedules int, body func(testing.TB)) {
 	if detectsRaces() {
 		schedules = max(3, schedules/10)
 	}
-	packages := of("applier", "wlm", "coordinator/...", "datanode", "cluster", "cluster/task", "internal/dispatch", "sim/node")
+	packages := of("applier", "wlm", "coordinator/...", "datanode", "cluster", "cluster/task", "internal/dispatch", "sim/node/...")
 	for i := range packages {
 		packages[i] = "github.com/wlmsim/wlmsim/" + packages[i]
 	}

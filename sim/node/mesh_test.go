@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
@@ -26,7 +27,16 @@ func (m *Mesh) Connect(n *Node) {
 	member := &meshMember{membership: n.gossip, mesh: m, n: n, self: n.gossip.Members()[0]}
 	member.ctx, member.stop = context.WithCancel(context.Background())
 	m.members = append(m.members, member)
-	n.gossip, n.replica = member, &meshReplica{consensus: n.replica, n: n, leader: m.members[0].n}
+	member.leader.Store(&m.members[0].self.Name)
+	n.gossip, n.replica = member, &meshReplica{consensus: n.replica, member: member}
+}
+
+// Elect tells the nodes, one after the other, that a node leads, or none if name is "".
+func (m *Mesh) Elect(name string) {
+	for _, member := range m.members {
+		member.leader.Store(&name)
+		member.n.changed.fire()
+	}
 }
 
 // StartLoops starts the periodic work of a node, which one that is alone does not have.
@@ -49,23 +59,24 @@ func NewSignal() (next func() <-chan struct{}, fire func()) {
 
 type meshReplica struct {
 	consensus
-	n, leader *Node
+	member *meshMember
 }
 
-func (r *meshReplica) Leader() (string, uint64) { return r.leader.Name(), 1 }
-func (r *meshReplica) IsLeader() bool           { return r.n == r.leader }
+func (r *meshReplica) Leader() (string, uint64) { return *r.member.leader.Load(), 1 }
+func (r *meshReplica) IsLeader() bool           { return *r.member.leader.Load() == r.member.self.Name }
 
 func (r *meshReplica) Propose(ctx context.Context, c cluster.Command) (*cluster.State, error) {
 	state, err := r.consensus.Propose(ctx, c)
-	_ = r.n.config.Alone.Sync() // fails only for closed nodes
+	_ = r.member.n.config.Alone.Sync() // fails only for closed nodes
 	return state, err
 }
 
 type meshMember struct {
 	membership
-	mesh *Mesh
-	n    *Node
-	self gossip.Member
+	mesh   *Mesh
+	n      *Node
+	self   gossip.Member
+	leader atomic.Pointer[string] // in this node's view
 
 	mu          sync.Mutex
 	ctx         context.Context // ends at Close

@@ -248,10 +248,10 @@ func (r *race) propose(c cluster.Command) action {
 		began := time.Now()
 		result, err := a.Propose(context.Background(), c)
 		a.LoadRules()
+		assert.LessOrEqual(a.t, time.Since(began), 8*r.mesh.Latency, "an update waited for a timer: a wakeup was lost")
 		if r.closes {
 			return
 		}
-		assert.LessOrEqual(a.t, time.Since(began), 8*r.mesh.Latency, "an update waited for a timer: a wakeup was lost")
 		if err != nil { // another client may have made the same change
 			assert.NotEqual(a.t, cluster.OutcomeUnknown, cluster.KindOf(err), err)
 			return
@@ -275,6 +275,14 @@ func (r *race) close() action {
 // inspect reads statistics three times. A torn read breaks a bound, or makes a total decrease.
 func (r *race) inspect() action {
 	return action{text: "read the statistics", do: func(a *actor) {
+		id := a.NewID()
+		a.journal.add(func() {
+			assert.NotContains(a.t, a.ids, a.Name()+id, "a node has repeated an ID")
+			a.ids = append(a.ids, a.Name()+id)
+		})
+		a.Refresh(context.Background())
+		status := a.Status()
+		assert.True(a.t, status.PendingTasks >= 0 && status.RulesVersion <= a.State().Version(), "%+v", status)
 		var before []uint64
 		for range 3 {
 			totals := a.totals()

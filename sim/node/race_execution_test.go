@@ -36,23 +36,25 @@ type execution struct {
 	t        testing.TB
 	began    time.Time
 	nodes    []*node.Node
+	network  node.Mesh
 	scrollID string // of a scroll that all clients share, under theme contexts
 
 	journal journal
-	checks  *check.Set      // only the journal's entries use these two
+	checks  *check.Set      // only the journal's entries use these three
 	events  []history.Event // so far
+	ids     []string        // that the nodes have made
 }
 
 func (r *race) start(t testing.TB) *execution {
-	x := &execution{race: r, t: t, began: time.Now()}
+	x := &execution{race: r, t: t, began: time.Now(), network: r.mesh}
 	interleave.Setup(func() {
 		x.checks = check.NewSet(r.switches)
-		log, mesh := node.NewLog(r.state), r.mesh
+		log := node.NewLog(r.state)
 		for _, name := range r.names {
 			x.nodes = append(x.nodes, x.startNode(name, log))
 		}
 		for _, n := range x.nodes {
-			mesh.Connect(n)
+			x.network.Connect(n)
 			if r.closes && r.tick == time.Second { // otherwise they only add steps
 				n.StartLoops()
 			}
@@ -99,14 +101,18 @@ func (x *execution) play() {
 		time.Sleep(x.tick + 10*x.mesh.Latency) // for the last messages
 		interleave.Setup(x.checkIdle)
 	}
-	for _, n := range x.nodes {
-		x.closeNode(n)
-	}
+	x.closeNodes()
 	if x.closes {
 		assert.Empty(x.t, nodeGoroutines(), "goroutines outlive Close")
 	}
 	time.Sleep(x.mesh.Latency)
 	interleave.Setup(x.checkHistory)
+}
+
+func (x *execution) closeNodes() {
+	for _, n := range x.nodes {
+		x.closeNode(n)
+	}
 }
 
 func (x *execution) closeNode(n *node.Node) {
@@ -196,6 +202,8 @@ func (r *race) waives(invariant scenario.Invariant) bool {
 		return r.limits.SharedLimit != nil && (r.closes || r.moves || r.mesh.Latency > 0 || r.mesh.LosesReleases)
 	case scenario.OneOutcome:
 		return r.closes && r.nests // a closing node fails a nested search without any event
+	case scenario.PermitsBounded:
+		return r.moves // the old and the new owner of a bucket each grant up to its limit
 	case scenario.GrantsMatch:
 		return r.moves // the listener can reclaim a permit, and report that after the owner's denial
 	}

@@ -3,13 +3,11 @@ package node_test
 import (
 	"context"
 	"errors"
-	"fmt"
 	"math/rand/v2"
 	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -17,11 +15,13 @@ import (
 
 	"github.com/wlmsim/wlmsim/applier"
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/cluster/task"
 	"github.com/wlmsim/wlmsim/cluster/wire"
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/datanode"
 	"github.com/wlmsim/wlmsim/internal/dispatch"
+	"github.com/wlmsim/wlmsim/sim/interleave"
 	"github.com/wlmsim/wlmsim/sim/node"
 	"github.com/wlmsim/wlmsim/wlm"
 )
@@ -30,9 +30,9 @@ import (
 // the concurrent calls that a part allows but a node seldom makes.
 
 // explorePart explores the bodies that generate returns for some seeds.
-func explorePart(t *testing.T, seeds int, generate func(*testing.T, *rand.Rand) func(testing.TB)) {
+func explorePart(t *testing.T, seeds, schedules int, generate func(*testing.T, *rand.Rand) func(testing.TB)) {
 	for seed := range sampled(t, 2, seeds) {
-		t.Run(strconv.Itoa(seed), func(t *testing.T) { explore(t, 150, generate(t, rand.New(rand.NewPCG(uint64(seed), 0)))) })
+		t.Run(strconv.Itoa(seed), func(t *testing.T) { explore(t, schedules, generate(t, rand.New(rand.NewPCG(uint64(seed), 0)))) })
 	}
 }
 
@@ -56,9 +56,13 @@ func statesAfter(t *testing.T, commands ...cluster.Command) (states []*cluster.S
 	return states
 }
 
+func stateAfter(t *testing.T, commands ...cluster.Command) *cluster.State {
+	return statesAfter(t, commands...)[len(commands)-1]
+}
+
 func TestInterleavedApplier(t *testing.T) {
 	states := statesAfter(t, putNode("m1", false), putNode("m2", false), putNode("m3", false))
-	explorePart(t, 16, func(_ *testing.T, r *rand.Rand) func(testing.TB) {
+	explorePart(t, 16, 150, func(_ *testing.T, r *rand.Rand) func(testing.TB) {
 		first, second, closesEarly, queue := r.IntN(2), r.IntN(3), r.IntN(2) == 0, 1+2*r.IntN(2)
 		return func(t testing.TB) {
 			var a *applier.Applier
@@ -109,7 +113,7 @@ func TestInterleavedApplier(t *testing.T) {
 }
 
 func TestInterleavedTasks(t *testing.T) {
-	explorePart(t, 4, func(_ *testing.T, r *rand.Rand) func(testing.TB) {
+	explorePart(t, 4, 150, func(_ *testing.T, r *rand.Rand) func(testing.TB) {
 		endsByItself := r.IntN(2) == 0
 		return func(t testing.TB) {
 			tasks := task.New("node")
@@ -132,7 +136,7 @@ func TestInterleavedTasks(t *testing.T) {
 }
 
 func TestInterleavedSignal(t *testing.T) {
-	explorePart(t, 1, func(*testing.T, *rand.Rand) func(testing.TB) {
+	explorePart(t, 1, 150, func(*testing.T, *rand.Rand) func(testing.TB) {
 		return func(testing.TB) {
 			next, fire := node.NewSignal()
 			var changes atomic.Int64
@@ -148,7 +152,7 @@ func TestInterleavedSignal(t *testing.T) {
 }
 
 func TestInterleavedTurns(t *testing.T) {
-	explorePart(t, 4, func(_ *testing.T, r *rand.Rand) func(testing.TB) {
+	explorePart(t, 4, 150, func(_ *testing.T, r *rand.Rand) func(testing.TB) {
 		limit := 2 + r.IntN(2)
 		return func(t testing.TB) {
 			first := dispatch.NewTurn(nil)
@@ -177,15 +181,16 @@ var logsShard = of(wire.ShardID{Index: "logs"})
 // TestInterleavedPool has three shard searches meet cancellations, kills and the node's end at a
 // pool with one worker.
 func TestInterleavedPool(t *testing.T) {
-	explorePart(t, 40, func(t *testing.T, r *rand.Rand) func(testing.TB) {
-		state, queue, others := oneShard(t), 1+r.IntN(2), r.Perm(6)[:3]
+	explorePart(t, 40, 150, func(t *testing.T, r *rand.Rand) func(testing.TB) {
+		state, queue, others := oneShard(t), 1+r.IntN(2), r.Perm(7)[:3]
+		holds := r.IntN(2) // a hook that may block runs on a goroutine of its own
 		delays := of(time.Duration(r.IntN(2))*time.Second, time.Duration(r.IntN(2))*time.Second, time.Duration(r.IntN(2))*time.Second)
 		return func(t testing.TB) {
 			alive, stop := context.WithCancel(context.Background())
 			ctx, cancel := context.WithCancel(alive)
 			defer stop()
 			defer cancel()
-			d := datanode.New(datanode.Config{Node: "m1", Workers: 1, Queue: queue, States: state, Stopped: alive.Done()})
+			d := datanode.New(datanode.Config{Node: "m1", Workers: 1, Queue: queue, States: state, Stopped: alive.Done(), Probe: probe.New("m1", of[probe.Hook](new(probe.Holds))[:holds]...)})
 			request := func(name string, phase wire.Phase) *wire.SearchRequest {
 				return &wire.SearchRequest{Search: name, Phase: phase, Shards: logsShard, ServiceTime: time.Second, Timeout: time.Hour}
 			}
@@ -202,12 +207,19 @@ func TestInterleavedPool(t *testing.T) {
 				}
 			}
 			drain := func() { _, _ = d.Search(alive, "m1", request("cancelled", wire.Drain)) }
+			drainBriefly := func() {
+				began := time.Now()
+				brief, cancel := context.WithTimeout(alive, time.Millisecond)
+				defer cancel()
+				_, _ = d.Search(brief, "m1", request("cancelled", wire.Drain))
+				assert.LessOrEqual(t, time.Since(began), time.Millisecond, "a drain outlives its context")
+			}
 			stopNode := func() {
 				stop()
 				time.Sleep(time.Millisecond)
 				assert.True(t, returned.Load() >= 2 && d.Stats().Queued == 0, "cancelled searches stay in the queue of a stopped node")
 			}
-			actions := of(cancel, stopNode, drain, func() { cancel(); concurrently(drain, drain) }, func() {
+			actions := of(cancel, stopNode, drain, drainBriefly, func() { cancel(); concurrently(drain, drain) }, func() {
 				for _, u := range d.Usage() {
 					u.Cancel("killed")
 				}
@@ -231,117 +243,105 @@ func TestInterleavedPool(t *testing.T) {
 	})
 }
 
-// calls are the operations on a new value. Each returns its result. The last returns the state.
-type calls []func() any
-
-// exploreAtomicity checks that three concurrent calls, after up to three others, have the results
-// that they have in some sequential order.
-func exploreAtomicity(t *testing.T, seeds int, create func() calls) {
-	explorePart(t, seeds, func(t *testing.T, r *rand.Rand) func(testing.TB) {
-		picks, before := make([]int, 6), r.IntN(4)
-		for i := range picks {
-			picks[i] = r.IntN(1 << 20)
-		}
-		picks[1] = picks[r.IntN(2)] // often two equal calls
-		outcome := func(run func(three ...func())) string {
-			c := create()
-			call := func(i int) string { return fmt.Sprintf("call %d: %+v", picks[i]%len(c), c[picks[i]%len(c)]()) }
-			results := make([]string, 3)
-			for i := range before {
-				results = append(results, call(3+i))
-			}
-			run(func() { results[0] = call(0) }, func() { results[1] = call(1) }, func() { results[2] = call(2) })
-			return fmt.Sprintf("%q, then %+v", results, c[len(c)-1]())
-		}
-		var sequential []string
-		synctest.Test(t, func(*testing.T) {
-			for _, order := range [][3]int{{0, 1, 2}, {0, 2, 1}, {1, 0, 2}, {1, 2, 0}, {2, 0, 1}, {2, 1, 0}} {
-				sequential = append(sequential, outcome(func(three ...func()) {
-					for _, i := range order {
-						three[i]()
-					}
-				}))
-			}
-		})
+// TestInterleavedPoolStats reads statistics while searches end and others leave the queue.
+func TestInterleavedPoolStats(t *testing.T) {
+	explorePart(t, 4, 100, func(t *testing.T, r *rand.Rand) func(testing.TB) {
+		state, workers := oneShard(t), 1+r.IntN(2)
 		return func(t testing.TB) {
-			assert.Contains(t, sequential, outcome(concurrently), "no sequential order has this outcome")
-		}
-	})
-}
-
-func TestInterleavedOwner(t *testing.T) {
-	state := statesAfter(t, putNode("m1", false))[0]
-	exploreAtomicity(t, 60, func() calls {
-		throttle, _ := wlm.New(wlm.Config{Node: "m1"}) // the default switches are valid
-		_ = throttle.ClusterChanged(cluster.Empty(), state)
-		now, c := time.Now(), calls{}
-		for _, id := range of("1", "2", "3") {
-			r := wlm.SharedRequest{Bucket: "a:group:", Limit: 2, Permit: id}
-			grant := func() any { return throttle.Grant(r, now) }
-			c = append(c, grant, grant, func() any { throttle.Return(r); return nil })
-		}
-		return append(c,
-			func() any { return throttle.ClaimOld("a:group:", now, now.Add(time.Hour)) },
-			func() any {
-				throttle.Keep(wlm.SharedRequest{Bucket: "a:group:", Permit: "1"}, now.Add(time.Hour))
-				return nil
-			},
-			func() any { return throttle.Buckets() },
-			func() any { return throttle.Old(now) })
-	})
-}
-
-func TestInterleavedPermits(t *testing.T) {
-	state := statesAfter(t, setting(cluster.SettingMode, string(cluster.Enabled)), newGroup(groupA, "a", cluster.ByGroup, 2))[1]
-	exploreAtomicity(t, 30, func() calls {
-		throttle, _ := wlm.New(wlm.Config{}) // the default switches are valid
-		_ = errors.Join(throttle.ApplySettings(nil, state), throttle.ClusterChanged(cluster.Empty(), state))
-		admit := func(p *wlm.Permit) any { return throttle.Admit(context.Background(), state, groupA, "", nil, p) }
-		var held wlm.Permit
-		admit(&held)
-		return calls{
-			func() any { return admit(new(wlm.Permit)) },
-			func() any { return held.Release() },
-			func() any { return held.Held() },
-			func() any { return throttle.Permits() },
-		}
-	})
-}
-
-func TestInterleavedContexts(t *testing.T) {
-	state := oneShard(t)
-	exploreAtomicity(t, 40, func() calls {
-		d := datanode.New(datanode.Config{Node: "m1", States: state})
-		send := func(phase wire.Phase, id wire.ContextID) func() any {
-			return func() any {
-				response, _ := d.Search(context.Background(), "m1", &wire.SearchRequest{Phase: phase, Context: id, Shards: logsShard, KeepAlive: time.Hour, Returned: of(1)})
-				return of[any](response.Shards[0].Failure, response.Freed)
+			d := datanode.New(datanode.Config{Node: "m1", Workers: workers, States: state})
+			search := func() {
+				_, err := d.Search(context.Background(), "m1", &wire.SearchRequest{Phase: wire.Query, Shards: logsShard, ServiceTime: time.Second})
+				assert.NoError(t, err)
+			}
+			interleave.Setup(func() {
+				for range 3 {
+					go search()
+				}
+			})
+			for range 3 {
+				time.Sleep(time.Second)
+				concurrently(func() {
+					s := d.Stats()
+					assert.Equal(t, 3, int(s.Completed)+s.Active+s.Queued, "%+v", s)
+				}, func() {
+					s := d.Searches()["logs"]
+					assert.True(t, int(s.Total)+s.Current == 3 && s.Primaries == s.Total && s.Time == time.Duration(s.Total)*time.Second, "%+v", s)
+				}, func() { assert.LessOrEqual(t, len(d.Usage()), workers) })
 			}
 		}
-		return calls{
-			send(wire.OpenScroll, "a"), send(wire.OpenScroll, "b"), send(wire.Query, "a"), send(wire.Advance, "a"), send(wire.Free, "a"), send(wire.FreeScrolls, ""),
-			func() any { return d.Searches()["logs"].Contexts },
+	})
+}
+
+// TestInterleavedMovingBucket has a bucket move, because a node joins, while its owner grants a
+// permit to a node that has left.
+func TestInterleavedMovingBucket(t *testing.T) {
+	explorePart(t, 1, 150, func(t *testing.T, _ *rand.Rand) func(testing.TB) {
+		states := statesAfter(t, putNode("m1", false), putNode("m2", false))
+		request := wlm.SharedRequest{Limit: 1, Node: "gone"}
+		for wlm.OwnerOf(request.Bucket, states[1].Owners()) != "m2" {
+			request.Bucket += "a"
+		}
+		return func(t testing.TB) {
+			p := newThrottle(t, states[0])
+			concurrently(func() { p.Grant(request, time.Now()) }, func() { assert.NoError(t, p.apply(states[1])) })
+			assert.Empty(t, p.Granted(), "neither the listener nor Grant has taken the permit back")
 		}
 	})
 }
 
-func TestInterleavedReplicaSelection(t *testing.T) {
-	exploreAtomicity(t, 20, func() calls {
-		var copies coordinator.Copies
-		answered := func(name string, queue int) func() any {
-			return func() any {
-				copies.Answered(name, time.Second, &wire.SearchAnswer{Queue: queue, Average: time.Second})
-				return nil
+// countingLimiter is a correct [wlm.Limiter] for one bucket. It checks that the throttle, which it
+// calls back, never counts more permits than it has granted.
+type countingLimiter struct {
+	t        testing.TB
+	throttle *wlm.Throttle
+	mu       sync.Mutex
+	held     int
+}
+
+func (l *countingLimiter) Acquire(_ context.Context, _ wlm.Bucket, limit int) (release func(), ok bool) {
+	return func() { l.add(-1, limit) }, l.add(1, limit)
+}
+
+func (l *countingLimiter) add(delta, limit int) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.held+delta > limit {
+		return false
+	}
+	l.held += delta
+	assert.GreaterOrEqual(l.t, l.held, 0, "a permit was released twice")
+	for _, b := range l.throttle.Buckets() {
+		assert.LessOrEqual(l.t, b.Held, l.held)
+	}
+	return true
+}
+
+// TestInterleavedAcquire has three searches acquire and release permits by each algorithm.
+func TestInterleavedAcquire(t *testing.T) {
+	explorePart(t, 12, 200, func(t *testing.T, r *rand.Rand) func(testing.TB) {
+		limit, algorithm := int64(1+r.IntN(2)), r.IntN(3)
+		state := stateAfter(t, setting(cluster.SettingMode, string(cluster.Enabled)), limitedGroup(groupA, "a", cluster.Enforced, cluster.Throttling{NodeLimit: &limit}))
+		return func(t testing.TB) {
+			config, limiter := wlm.Config{Switches: exactSwitches()}, &countingLimiter{t: t}
+			switch algorithm {
+			case 1:
+				config.Switches.Acquire = wlm.AcquireRollback
+			case 2:
+				config.Limiter = limiter
 			}
-		}
-		return calls{
-			answered("m1", 1), answered("m2", 2),
-			func() any { copies.Pending("m1", 1); return nil },
-			func() any {
-				shards := []coordinator.PlacedCopies{{Nodes: of("m1", "m2")}, {Nodes: of("m1", "m2")}}
-				copies.Order(shards)
-				return shards
-			},
+			p := startThrottle(t, state, config)
+			limiter.throttle = p.Throttle
+			var running atomic.Int64
+			search := func() {
+				var permit wlm.Permit
+				if p.Admit(context.Background(), state, groupA, "", nil, &permit) == nil {
+					assert.LessOrEqual(t, running.Add(1), limit)
+					running.Add(-1)
+					concurrently(func() { permit.Release() }, func() { permit.Release() })
+				}
+			}
+			together(of(search, search, search))
+			assert.Zero(t, p.Entries()+limiter.held, "permits or buckets are left")
 		}
 	})
 }

@@ -8,8 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
-
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/internal/dispatch"
 	"github.com/wlmsim/wlmsim/sim/node"
@@ -19,7 +17,7 @@ import (
 // TestInterleavedRaces explores generated races of a few clients on one or two nodes. A new race
 // finds more than further schedules of an old one, so there are many, with few schedules each.
 func TestInterleavedRaces(t *testing.T) {
-	for seed := range sampled(t, 2*len(themes), 700) {
+	for seed := range sampled(t, len(themes), 700) {
 		t.Run(strconv.Itoa(seed), func(t *testing.T) {
 			r := newRace(t, seed)
 			t.Log(r)
@@ -71,6 +69,8 @@ var themes = []theme{
 	{"multi-search", of((*race).multiSearch, (*race).multiSearch, (*race).multiSearch, (*race).search, (*race).cancelTasks), func(*race) {}},
 	{"contexts", of((*race).scroll, (*race).scroll, (*race).point, (*race).freeContexts, (*race).inspect), (*race).raiseLimit},
 	{"resource limits", of((*race).search, (*race).search, (*race).interruptedSearch, (*race).change, (*race).inspect), (*race).shrinkPool},
+	{"shutdown", of((*race).search, (*race).search, (*race).interruptedSearch, (*race).close), (*race).crowdTwoNodes},
+	{"shutdown during updates", of((*race).change, (*race).change, (*race).search, (*race).close), func(*race) {}},
 	{"updates", of((*race).change, (*race).change, (*race).change, (*race).search, (*race).inspect), func(*race) {}},
 }
 
@@ -95,12 +95,7 @@ func newRace(t *testing.T, seed int) *race {
 	if len(r.names) > 1 {
 		r.mesh.Latency = pick(r, 0, 0, 0, dispatch.OwnerTimeout, dispatch.OwnerTimeout, 2*dispatch.OwnerTimeout)
 	}
-	r.state = cluster.Empty()
-	for _, c := range r.founding() {
-		var err error
-		r.state, err = cluster.Apply(r.state, c)
-		require.NoError(t, err)
-	}
+	r.state = stateAfter(t, r.founding()...)
 	for range pick(r, 2, 3, 3) {
 		var actions []action
 		for range pick(r, 1, 1, 2) {
@@ -111,7 +106,7 @@ func newRace(t *testing.T, seed int) *race {
 	if r.chance(40) { // equal clients meet at every lock on their path
 		r.clients[1] = r.clients[0]
 	}
-	if r.chance(30) {
+	if r.chance(20) || strings.HasPrefix(r.name, "shutdown") {
 		r.clients = append(r.clients, of(r.newAction((*race).close)))
 	}
 	return r
@@ -136,6 +131,11 @@ func (r *race) loseReleases() {
 func (r *race) shrinkPool() {
 	r.workers, r.queue, r.disturbed = pick(r, 1, 1, 2), pick(r, 1, 2, 100), true
 	r.raiseLimit()
+}
+
+func (r *race) crowdTwoNodes() {
+	r.shrinkPool()
+	r.names = of("m1", "m2")
 }
 
 func (r *race) raiseLimit() { r.limits.NodeLimit = new(int64(maxLimit)) }

@@ -1,0 +1,496 @@
+package node_test
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/applier"
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/cluster/task"
+	"github.com/wlmsim/wlmsim/cluster/wire"
+	"github.com/wlmsim/wlmsim/coordinator"
+	"github.com/wlmsim/wlmsim/datanode"
+	"github.com/wlmsim/wlmsim/sim/interleave"
+	"github.com/wlmsim/wlmsim/sim/node"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// The tests in this file race each method of a part with each other one, and check that the outcome
+// is linearizable: that of some sequential order. They need no expected values. Lock order
+// inversions, torn reads, lost updates and data races all show between two calls.
+
+// part describes a part of a node, of type P.
+type part[P any] struct {
+	create func(t testing.TB, inUse bool) P // inUse: it already holds permits, tasks and so on
+	calls  map[string]func(P) any
+	state  func(P) any // is read when no call is running
+}
+
+// notAtomic is a result that may show a concurrent call half done.
+type notAtomic struct{ Result any }
+
+// trial is one race of calls, by their names.
+type trial struct {
+	inUse          bool
+	before, racing []string
+}
+
+// explorePairs races every pair of calls once in each round: on a part in use, on a new one, and
+// then after random other calls and with a random third one.
+func (p part[P]) explorePairs(t *testing.T, rounds int) {
+	names, r := slices.Sorted(maps.Keys(p.calls)), &race{Rand: rand.New(rand.NewPCG(0, 0))}
+	var trials []trial
+	for round := range sampled(t, 1, rounds) {
+		for i, first := range names {
+			for _, second := range names[i:] {
+				next := trial{inUse: round == 0, racing: of(first, second)}
+				if round > 1 {
+					next.inUse, next.before = r.chance(70), of(pick(r, names...), pick(r, names...))
+					next.racing = append(next.racing, pick(r, first, second, pick(r, names...)))
+				}
+				trials = append(trials, next)
+			}
+		}
+	}
+	if testing.Short() {
+		trials = trials[:2]
+	}
+	for i, next := range trials {
+		t.Run(fmt.Sprint(strings.Join(next.racing, ","), "-", i), func(t *testing.T) {
+			t.Logf("%+v", next)
+			explore(t, 50, p.body(next))
+		})
+	}
+}
+
+func (p part[P]) body(tr trial) func(testing.TB) {
+	var sequential []string
+	return func(t testing.TB) {
+		if sequential == nil { // here, so that a deadlock is reported with its waiters
+			for _, order := range permutations(len(tr.racing)) {
+				sequential = append(sequential, p.outcome(t, tr, func(calls []func()) { inOrder(order, calls) }))
+			}
+		}
+		assert.Contains(t, sequential, p.outcome(t, tr, together), "no sequential order has this outcome")
+	}
+}
+
+// outcome returns the results of a trial. The calls are repeated after the race, to show stale caches.
+func (p part[P]) outcome(t testing.TB, tr trial, run func([]func())) string {
+	var instance P
+	interleave.Setup(func() {
+		instance = p.create(t, tr.inUse)
+		for _, name := range tr.before {
+			p.calls[name](instance)
+		}
+	})
+	results := make([]any, len(tr.racing))
+	var calls []func()
+	for i, name := range tr.racing {
+		calls = append(calls, func() {
+			result := p.calls[name](instance)
+			if _, skip := result.(notAtomic); !skip {
+				results[i] = result
+			}
+		})
+	}
+	run(calls)
+	interleave.Setup(func() {
+		results = append(results, p.state(instance))
+		for _, name := range tr.racing {
+			results = append(results, p.calls[name](instance))
+		}
+	})
+	text, err := json.Marshal(results)
+	require.NoError(t, err)
+	return strings.ReplaceAll(string(text), `"`, "")
+}
+
+// together is [concurrently] without the steps that start the goroutines.
+func together(calls []func()) {
+	var all sync.WaitGroup
+	interleave.Setup(func() {
+		for _, call := range calls {
+			all.Go(func() { time.Sleep(time.Second); call() })
+		}
+	})
+	all.Wait()
+}
+
+// inOrder starts at the same time as [together].
+func inOrder(order []int, calls []func()) {
+	time.Sleep(time.Second)
+	interleave.Setup(func() {
+		for _, i := range order {
+			calls[i]()
+		}
+	})
+}
+
+func permutations(n int) (all [][]int) {
+	if n == 0 {
+		return [][]int{{}}
+	}
+	for _, shorter := range permutations(n - 1) {
+		for at := range n {
+			all = append(all, slices.Insert(slices.Clone(shorter), at, n-1))
+		}
+	}
+	return all
+}
+
+// ownThrottle is a throttle that owns its shared buckets.
+type ownThrottle struct {
+	*wlm.Throttle
+	t             testing.TB
+	local, shared wlm.Permit
+	applier       sync.Mutex // a node has one goroutine for listeners,
+	enforcer      sync.Mutex // and one that enforces resource limits
+}
+
+func newThrottle(t testing.TB, state *cluster.State) *ownThrottle {
+	return startThrottle(t, state, wlm.Config{Switches: exactSwitches()})
+}
+
+func startThrottle(t testing.TB, state *cluster.State, config wlm.Config) *ownThrottle {
+	p := &ownThrottle{t: t}
+	config.Node, config.Owners = "m1", p
+	config.Switches.Gate = wlm.GateListener // which reads more shared state than the other gate
+	var err error
+	p.Throttle, err = wlm.New(config)
+	require.NoError(t, err)
+	require.NoError(t, p.apply(state))
+	return p
+}
+
+func exactSwitches() wlm.Switches {
+	switches, _ := wlm.Profile(wlm.Profile310) // a known name
+	switches.Acquire = wlm.AcquireExact
+	return switches
+}
+
+func (p *ownThrottle) apply(state *cluster.State) error {
+	p.applier.Lock()
+	defer p.applier.Unlock()
+	return errors.Join(p.ApplySettings(nil, state), p.ClusterChanged(cluster.Empty(), state))
+}
+
+func (p *ownThrottle) Acquire(_ context.Context, _ string, r wlm.SharedRequest) (wlm.SharedAnswer, error) {
+	assert.True(p.t, p.InUse(of(r.Permit))[0], "an owner could reclaim a permit whose grant is in flight")
+	return p.Grant(r, time.Now()), nil
+}
+
+func (p *ownThrottle) Release(_ string, r wlm.SharedRequest) {
+	assert.False(p.t, p.InUse(of(r.Permit))[0], "an owner would keep a permit whose release is lost")
+	p.Return(r)
+}
+
+func (p *ownThrottle) stats() any {
+	stats, err := p.Stats(nil)
+	return of[any](stats, fmt.Sprint(err))
+}
+
+// limitedGroup creates a group that may use 1% of the CPU.
+func limitedGroup(id, name string, mode cluster.ResiliencyMode, limits cluster.Throttling) cluster.Command {
+	limits.Attribute = cmp.Or(limits.Attribute, cluster.ByGroup)
+	return exactSwitches().DimensionKey.Create(cluster.Group{ID: id, Name: name, ResiliencyMode: mode, ResourceLimits: map[string]float64{"cpu": 0.01}, Throttling: &limits})
+}
+
+var one, two = new(int64(1)), new(int64(2))
+
+func TestInterleavedPermits(t *testing.T) {
+	state := stateAfter(t, putNode("m1", false), setting(cluster.SettingMode, string(cluster.Enabled)),
+		limitedGroup(groupA, "local", cluster.Enforced, cluster.Throttling{Attribute: cluster.ByUsername, NodeLimit: two}),
+		limitedGroup(groupB, "shared", cluster.Enforced, cluster.Throttling{SharedLimit: two}))
+	admit := func(p *ownThrottle, group, user string, permit *wlm.Permit) any {
+		return fmt.Sprint(p.Admit(wlm.WithPrincipal(context.Background(), wlm.Principal{User: user}), state, group, "", nil, permit))
+	}
+	part[*ownThrottle]{
+		create: func(t testing.TB, inUse bool) *ownThrottle {
+			p := newThrottle(t, state)
+			if inUse {
+				admit(p, groupA, "alice", &p.local)
+				admit(p, groupB, "alice", &p.shared)
+			}
+			return p
+		},
+		calls: map[string]func(*ownThrottle) any{
+			"Admit":         func(p *ownThrottle) any { return admit(p, groupA, "alice", new(wlm.Permit)) },
+			"AdmitOther":    func(p *ownThrottle) any { return admit(p, groupA, "bob", new(wlm.Permit)) },
+			"AdmitShared":   func(p *ownThrottle) any { return admit(p, groupB, "alice", new(wlm.Permit)) },
+			"Release":       func(p *ownThrottle) any { return p.local.Release() },
+			"ReleaseShared": func(p *ownThrottle) any { return notAtomic{p.shared.Release()} },
+			"Held":          func(p *ownThrottle) any { return p.local.Held() },
+			"ReleasedAgain": func(p *ownThrottle) any { return notAtomic{p.ReleasedAgain()} },
+			"Buckets":       func(p *ownThrottle) any { return notAtomic{p.Buckets()} },
+			"Permits":       func(p *ownThrottle) any { return notAtomic{p.Permits()} },
+			"Entries":       func(p *ownThrottle) any { return notAtomic{p.Entries()} },
+			"Changed":       func(p *ownThrottle) any { return p.apply(state) },
+		},
+		state: func(p *ownThrottle) any {
+			for _, r := range p.Granted() {
+				assert.True(p.t, p.InUse(of(r.Permit))[0], "permit %s is granted, but not in use", r.Permit)
+			}
+			return of[any](p.Buckets(), p.Entries(), p.ReleasedAgain(), p.stats())
+		},
+	}.explorePairs(t, 3)
+}
+
+func TestInterleavedCounters(t *testing.T) {
+	monitored, soft := node.NewID(5), node.NewID(6)
+	states := statesAfter(t, setting(cluster.SettingMode, string(cluster.Enabled)),
+		limitedGroup(groupA, "a", cluster.Enforced, cluster.Throttling{NodeLimit: one}),
+		limitedGroup(groupB, "b", cluster.Enforced, cluster.Throttling{NodeLimit: one}),
+		limitedGroup(monitored, "monitored", cluster.Monitor, cluster.Throttling{NodeLimit: one}),
+		limitedGroup(soft, "soft", cluster.Soft, cluster.Throttling{NodeLimit: one}),
+		limitedGroup(groupLate, "late", cluster.Enforced, cluster.Throttling{NodeLimit: one}),
+		&cluster.DeleteGroup{Name: "b"})
+	state, next := states[4], states[6]
+	admit := func(group string) func(*ownThrottle) any {
+		return func(p *ownThrottle) any {
+			return fmt.Sprint(p.Admit(context.Background(), state, group, "", nil, new(wlm.Permit)))
+		}
+	}
+	enforce := func(p *ownThrottle) any {
+		p.enforcer.Lock()
+		defer p.enforcer.Unlock()
+		p.Enforce(state, of(task.Usage{Group: groupA, CPU: 0.5, Cancel: func(string) {}}, task.Usage{Group: soft, CPU: 0.5, Cancel: func(string) {}}))
+		return nil
+	}
+	part[*ownThrottle]{
+		create: func(t testing.TB, inUse bool) *ownThrottle {
+			p := newThrottle(t, state)
+			if inUse {
+				for _, group := range of(groupA, groupB, monitored) {
+					admit(group)(p)
+				}
+				for range state.DuressStreak() {
+					enforce(p)
+				}
+			}
+			return p
+		},
+		calls: map[string]func(*ownThrottle) any{
+			"AdmitA": admit(groupA), "AdmitB": admit(groupB), "AdmitMonitored": admit(monitored), "Enforce": enforce,
+			"CheckResources": func(p *ownThrottle) any { return fmt.Sprint(p.CheckResources(state, groupA)) },
+			"CheckSoft":      func(p *ownThrottle) any { return fmt.Sprint(p.CheckResources(state, soft)) },
+			"CompletedA":     func(p *ownThrottle) any { p.Completed(groupA); return nil },
+			"CompletedLate":  func(p *ownThrottle) any { p.Completed(groupLate); return nil },
+			"Failed":         func(p *ownThrottle) any { p.Failed(groupA); return nil },
+			"Changed":        func(p *ownThrottle) any { return p.apply(next) },
+			"Stats": func(p *ownThrottle) any {
+				_, err := p.Stats(nil)
+				return fmt.Sprint(err)
+			},
+		},
+		state: (*ownThrottle).stats,
+	}.explorePairs(t, 2)
+}
+
+func TestInterleavedOwner(t *testing.T) {
+	state, later := stateAfter(t, putNode("m1", false)), func() time.Time { return time.Now().Add(time.Hour) }
+	first := wlm.SharedRequest{Bucket: "a:group:", Limit: 2, Permit: "1", Node: "m1"}
+	second, orphan := first, first
+	second.Permit, orphan.Permit, orphan.Node = "2", "3", "gone"
+	part[*ownThrottle]{
+		create: func(t testing.TB, inUse bool) *ownThrottle {
+			p := newThrottle(t, state)
+			if inUse {
+				p.Grant(first, time.Now())
+			}
+			return p
+		},
+		calls: map[string]func(*ownThrottle) any{
+			"Grant":       func(p *ownThrottle) any { return p.Grant(second, time.Now()) },
+			"GrantOrphan": func(p *ownThrottle) any { return p.Grant(orphan, time.Now()) },
+			"Return":      func(p *ownThrottle) any { p.Return(first); return nil },
+			"Keep":        func(p *ownThrottle) any { p.Keep(first, later()); return nil },
+			"ClaimOld":    func(p *ownThrottle) any { return p.ClaimOld(first.Bucket, time.Now(), later()) },
+			"Old":         func(p *ownThrottle) any { return p.Old(time.Now()) },
+			"Buckets":     func(p *ownThrottle) any { return p.Buckets() },
+			"Changed":     func(p *ownThrottle) any { return p.apply(state) },
+			"Reclaim":     func(p *ownThrottle) any { p.ReclaimBefore(orphan.Node, 1); return nil },
+		},
+		state: func(p *ownThrottle) any { return of[any](p.Granted(), p.Old(time.Now()), p.Entries()) },
+	}.explorePairs(t, 4)
+}
+
+func TestInterleavedDataNode(t *testing.T) {
+	state := oneShard(t)
+	type data = *datanode.DataNode
+	send := func(phase wire.Phase, id wire.ContextID, keepAlive time.Duration) func(data) any {
+		return func(d data) any {
+			response, err := d.Search(context.Background(), "m1", &wire.SearchRequest{
+				Phase: phase, Context: id, Point: phase == wire.OpenPoint, Shards: logsShard, KeepAlive: keepAlive,
+				Size: 1, Returned: of(1), ServiceTime: drawn, Timeout: time.Hour,
+			})
+			return of[any](response.Shards, response.Freed, len(response.Points), response.Working, err)
+		}
+	}
+	open, progress := send(wire.OpenScroll, "a", time.Hour), send(wire.Progress, "", 0)
+	part[data]{
+		create: func(_ testing.TB, inUse bool) data {
+			d := datanode.New(datanode.Config{Node: "m1", Processors: 2, States: state})
+			if inUse {
+				open(d)
+			}
+			return d
+		},
+		calls: map[string]func(data) any{
+			"Open": open, "OpenOther": send(wire.OpenScroll, "b", time.Hour), "OpenPoint": send(wire.OpenPoint, "c", time.Hour),
+			"Page": send(wire.Query, "a", time.Hour), "InvalidPage": send(wire.Query, "a", 1000*time.Hour), "Advance": send(wire.Advance, "a", 0),
+			"Free": send(wire.Free, "a", 0), "FreeAll": send(wire.FreeScrolls, "", 0), "ListPoints": send(wire.ListPoints, "", 0),
+			"Fetch":    send(wire.Fetch, "", 0),
+			"Defer":    func(d data) any { return d.Defer(false, nil) != nil },
+			"Contexts": func(d data) any { return d.Searches()["logs"].Contexts },
+			"Inspect":  func(d data) any { return notAtomic{of[any](d.Stats(), len(d.Usage()), progress(d))} },
+		},
+		state: func(d data) any { return of[any](d.Searches(), d.Stats(), progress(d)) },
+	}.explorePairs(t, 2)
+}
+
+func TestInterleavedRegistry(t *testing.T) {
+	type registry struct {
+		*task.Registry
+		end func()
+	}
+	begin := func(r registry) *task.Task {
+		_, begun := r.Begin(context.Background(), task.Spec{Count: 2, Describe: func(int) string { return fmt.Sprint(r.Len()) }})
+		return begun
+	}
+	numbers := func(tasks []task.Info) (list []uint64) {
+		for _, info := range tasks {
+			list = append(list, info.ID.Number)
+		}
+		return list
+	}
+	list := func(r registry) any { return numbers(r.List(task.Filter{})) }
+	part[registry]{
+		create: func(_ testing.TB, inUse bool) registry {
+			r := registry{task.New("node"), func() {}}
+			if inUse {
+				r.end = sync.OnceFunc(begin(r).End)
+			}
+			return r
+		},
+		calls: map[string]func(registry) any{
+			"Begin":  func(r registry) any { return begin(r).ID() },
+			"End":    func(r registry) any { r.end(); return nil },
+			"Len":    func(r registry) any { return r.Len() },
+			"Cancel": func(r registry) any { return numbers(r.Cancel(context.Background(), task.Filter{}, "", false)) },
+			"CancelAndWait": func(r registry) any {
+				ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+				defer cancel()
+				return numbers(r.Cancel(ctx, task.Filter{}, "", true))
+			},
+			"List": list,
+		},
+		state: list,
+	}.explorePairs(t, 3)
+}
+
+// TestInterleavedApplierQueue has an applier that is stuck at its gate, with room for one version.
+func TestInterleavedApplierQueue(t *testing.T) {
+	states := statesAfter(t, putNode("m1", false), putNode("m2", false), putNode("m3", false))
+	enqueue := func(i int) func(*applier.Applier) any {
+		return func(a *applier.Applier) any { return fmt.Sprint(a.Enqueue(states[i])) }
+	}
+	part[*applier.Applier]{
+		create: func(t testing.TB, inUse bool) *applier.Applier {
+			a := applier.New(applier.Config{Queue: 1, Gate: func(ctx context.Context, _ *cluster.State, _ time.Time) { <-ctx.Done() }})
+			t.Cleanup(a.Close)
+			enqueue(0)(a)
+			time.Sleep(time.Second)
+			if inUse {
+				enqueue(1)(a)
+			}
+			return a
+		},
+		calls: map[string]func(*applier.Applier) any{
+			"Enqueue": enqueue(1), "EnqueueNext": enqueue(2),
+			"Close": func(a *applier.Applier) any { a.Close(); return nil },
+			"Wait": func(a *applier.Applier) any {
+				ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+				defer cancel()
+				return a.Wait(ctx, 1) != nil
+			},
+			"Read": func(a *applier.Applier) any { return of(a.Applied(), a.State().Version()) },
+		},
+		state: enqueue(1),
+	}.explorePairs(t, 3)
+}
+
+func TestInterleavedReplicaSelection(t *testing.T) {
+	type copies = *coordinator.Copies
+	answered := func(name string, queue int) func(copies) any {
+		return func(c copies) any {
+			c.Answered(name, time.Second, &wire.SearchAnswer{Queue: queue, Average: time.Second})
+			return nil
+		}
+	}
+	order := func(c copies) any {
+		shards := []coordinator.PlacedCopies{{Nodes: of("m1", "m2")}, {Nodes: of("m1", "m2")}, {Nodes: of("m1", "m2")}}
+		c.Order(shards)
+		return shards
+	}
+	part[copies]{
+		create: func(_ testing.TB, inUse bool) copies {
+			c := new(coordinator.Copies)
+			if inUse {
+				answered("m1", 1)(c)
+				answered("m2", 2)(c)
+			}
+			return c
+		},
+		calls: map[string]func(copies) any{
+			"Answered": answered("m1", 1), "AnsweredOther": answered("m2", 2), "Order": order,
+			"Pending": func(c copies) any { c.Pending("m1", 1); return nil },
+			"Ended":   func(c copies) any { c.Pending("m1", -1); return nil },
+		},
+		state: order,
+	}.explorePairs(t, 3)
+}
+
+// TestInterleavedOutcomes has each call end after a second, together with the others.
+func TestInterleavedOutcomes(t *testing.T) {
+	state := benchState(t, 1, 0)
+	search := func(r coordinator.Request) func(*bench) any {
+		r.ServiceTime = time.Second
+		return func(b *bench) any {
+			_, err := b.Coordinator.Search(context.Background(), r)
+			return fmt.Sprint(err)
+		}
+	}
+	later := func(call func(*bench) any) func(*bench) any {
+		return func(b *bench) any { time.Sleep(time.Second); return call(b) }
+	}
+	part[*bench]{
+		create: func(t testing.TB, _ bool) *bench { return newBench(t, state, 16) },
+		calls: map[string]func(*bench) any{
+			"Search":   search(coordinator.Request{Index: "logs", GroupHeader: groupA}),
+			"Scroll":   search(coordinator.Request{Index: "logs", Scroll: time.Hour}),
+			"Fail":     later(search(coordinator.Request{Index: "gone", GroupHeader: groupA})),
+			"Served":   later(func(b *bench) any { return b.Served() }),
+			"Outcomes": later(func(b *bench) any { return b.Outcomes() }),
+			"Running":  later(func(b *bench) any { return notAtomic{b.Running()} }),
+			"Refresh":  func(b *bench) any { b.RefreshRules(); return b.RulesVersion() },
+		},
+		state: func(b *bench) any {
+			b.checkIdle()
+			return of[any](b.Served(), b.Outcomes(), b.throttle.stats(), b.searchNames())
+		},
+	}.explorePairs(t, 2)
+}
