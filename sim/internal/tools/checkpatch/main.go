@@ -5,9 +5,13 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
+	"path"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/wlmsim/wlmsim/sim/internal/gotest"
 )
 
 // The fuzzer gets the time that the stages before it leave, within bounds. The budget leaves
@@ -21,29 +25,40 @@ const (
 func main() {
 	goTool := flag.String("go", "go", "the go command")
 	flag.Parse()
-	os.Exit(runStages(os.Stdout, os.Stderr, stages(*goTool)))
+	os.Exit(runStages(os.Stdout, os.Stderr, stages(*goTool, changedFiles())))
 }
 
-// stages begins with those that name the waiters of a deadlock, at which others would time out.
+// changedFiles returns the Go files that differ from the last commit, for [gotest.FocusVariable].
+func changedFiles() (files []string) {
+	names, _ := exec.Command("git", "diff", "--name-only", "HEAD", "--", "*.go", ":!*_test.go").Output() // without git, none is favored
+	for name := range strings.FieldsSeq(string(names)) {
+		files = append(files, path.Base(path.Dir(name))+"/"+path.Base(name))
+	}
+	return files
+}
+
+// stages begins with those that name the waiters of a deadlock, at which others would time out,
+// and ends with those whose failures have no replay.
 // Each builds only what it needs.
-func stages(goTool string) []stage {
+func stages(goTool string, changed []string) []stage {
 	goTest := []string{goTool, "run", "./sim/internal/tools/exactgo", "-go", goTool, "test", "-tags=exact", "-vet=off"} // with the overlay
 	interleave := func(name, binary string, flags ...string) stage {
+		run := []string{"env", gotest.FocusVariable + "=" + strings.Join(changed, " "), binary, "-test.failfast", "-test.timeout=3m", "-test.cpu=1"}
 		return stage{
 			name:  name,
-			build: slices.Concat(goTest, flags, []string{"-c", "-o", binary, "./sim/node"}),
+			build: slices.Concat(goTest, flags, []string{"-ldflags=-w", "-c", "-o", binary, "./sim/node"}),
 			commands: [][]string{ // the names of the subtests end in numbers
-				{binary, "-test.failfast", "-test.timeout=3m", "-test.cpu=1", "-test.run=Interleaved/[02468]$"},
-				{binary, "-test.failfast", "-test.timeout=3m", "-test.cpu=1", "-test.run=Interleaved/[13579]$"},
+				slices.Concat(run, []string{"-test.run=Interleaved/[02468]$"}),
+				slices.Concat(run, []string{"-test.run=Interleaved/[13579]$"}),
 			},
 		}
 	}
 	return []stage{
 		interleave("interleave", "bin/node.test"),
 		interleave("interleave with the race detector", "bin/race/node.test", "-race"),
-		{name: "preemption points", commands: [][]string{{goTool, "test", "-vet=off", "-count=1", "-run=TestLocksAndAtomicsArePreemptible", "./internal/preempt"}}},
 		{name: "explore", build: []string{"make", "-s", "build", "GO=" + goTool}, commands: [][]string{{"bin/wlmsim", "run", "scenarios/explore", "--stop-at-first", "--limit=1m"}}},
 		{name: "fuzz", commands: [][]string{{"bin/wlmsim", "fuzz", "--shrink-limit=15s"}}, timed: true},
+		{name: "preemption points", commands: [][]string{{goTool, "test", "-vet=off", "-count=1", "-run=TestLocksAndAtomicsArePreemptible", "./internal/preempt"}}},
 		{name: "unit tests", commands: [][]string{slices.Concat(goTest, []string{"-race", "-short", "-failfast", "-timeout=1m"}, nodePackages)},
 			advice: "its schedules are not controlled, so add -count=20 if it passes"},
 	}
