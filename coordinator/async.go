@@ -26,7 +26,8 @@ func (d *dispatcher) asyncPeersFor(call *shardCall) (asyncPeers, bool) {
 // asyncCalls cancels the calls of [asyncPeers] when their common context ends. The search's
 // goroutine cannot, because it may be held at a step.
 type asyncCalls struct {
-	stop func() bool // detaches it from the context; nil before the first call
+	stop       func() bool    // detaches it from the context; nil before the first call
+	cancelling sync.WaitGroup // counts cancelAll until it has returned or cannot start
 
 	mu      sync.Mutex
 	cancels []func()
@@ -38,6 +39,7 @@ func (a *asyncCalls) add(ctx context.Context, cancel func()) {
 	a.cancels = append(a.cancels, cancel)
 	a.mu.Unlock()
 	if a.stop == nil {
+		a.cancelling.Add(1)
 		a.stop = context.AfterFunc(ctx, a.cancelAll)
 	} else if ctx.Err() != nil { // cancelAll may have run already
 		cancel()
@@ -45,6 +47,7 @@ func (a *asyncCalls) add(ctx context.Context, cancel func()) {
 }
 
 func (a *asyncCalls) cancelAll() {
+	defer a.cancelling.Done()
 	a.mu.Lock()
 	cancels := a.cancels
 	a.mu.Unlock()
@@ -53,9 +56,11 @@ func (a *asyncCalls) cancelAll() {
 	}
 }
 
-// close detaches the calls, which have all ended, from their context.
+// close detaches the calls, which have all ended, from their context. It waits for cancelAll, which
+// would otherwise outlive the search and [Coordinator.Close].
 func (a *asyncCalls) close() {
-	if a.stop != nil {
-		a.stop()
+	if a.stop != nil && a.stop() {
+		a.cancelling.Done()
 	}
+	a.cancelling.Wait()
 }

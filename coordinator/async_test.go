@@ -122,3 +122,24 @@ func TestPanicAfterTheFanOutCancelsStartedRequests(t *testing.T) {
 		require.Zero(t, w.activeShards())
 	})
 }
+
+// slowToCancel has cancel functions that return a second after their request has ended.
+type slowToCancel struct{ coordinator.Peers }
+
+func (slowToCancel) StartSearch(_ string, _ *wire.SearchRequest, done func(*wire.SearchAnswer, error)) func() {
+	return func() {
+		done(nil, context.Canceled)
+		time.Sleep(time.Second)
+	}
+}
+
+func TestSearchOutlivesTheCancellationOfItsRequests(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, options{shards: 1, peers: func(next coordinator.Peers) coordinator.Peers { return slowToCancel{next} }})
+		ctx, stop := context.WithTimeout(t.Context(), time.Second)
+		defer stop()
+		began := time.Now()
+		require.Error(t, w.search(ctx, in("a", "g")).err)
+		require.Equal(t, 2*time.Second, time.Since(began))
+	})
+}
