@@ -32,20 +32,30 @@ type consensus interface {
 	Close() error
 }
 
-// membership is what a node needs of gossip: a [gossip.Gossip], or [aloneMember].
+// membership is what a node needs of gossip: a [gossipMember], or [aloneMember].
 type membership interface {
 	Members() []gossip.Member
 	Member(name string) (gossip.Member, bool)
 	Alive(name string) bool
 	RoundTrip(name string) time.Duration
 	Request(ctx context.Context, name string, body []byte) ([]byte, error)
-	Ask(name string, body []byte, outcome func([]byte, error)) (*gossip.Call, error)
+	Ask(name string, body []byte, outcome func([]byte, error)) (call, error)
 	Join(ctx context.Context, seeds []string) (int, error)
 	UpdateSelf(m gossip.Member) error
 	SetCluster(id string)
 	DropBroadcasts()
 	Leave(ctx context.Context) error
 	Close() error
+}
+
+// call is a request in flight; see [gossip.Call].
+type call interface{ Cancel() }
+
+// gossipMember is the membership of a node in a cluster.
+type gossipMember struct{ *gossip.Gossip }
+
+func (m gossipMember) Ask(name string, body []byte, outcome func([]byte, error)) (call, error) {
+	return m.Gossip.Ask(name, body, outcome)
 }
 
 // Log holds the cluster state of nodes that are explored alone, in memory and without

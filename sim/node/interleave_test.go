@@ -11,7 +11,7 @@ import (
 
 // The tests named Interleaved run the node under package interleave: all of them in make
 // check-patch, and a sample in make test-exact. check-patch divides the subtests among its processes
-// by their last digit, so the name of each ends in a number.
+// by their last character, so the name of each ends in a number.
 
 // sampled returns how many subtests to run.
 func sampled(t *testing.T, short, all int) int {

@@ -140,13 +140,27 @@ func (m *meshMember) Request(ctx context.Context, name string, body []byte) (res
 	}
 }
 
-func (m *meshMember) Ask(name string, body []byte, outcome func([]byte, error)) (*gossip.Call, error) {
+func (m *meshMember) Ask(name string, body []byte, outcome func([]byte, error)) (call, error) {
 	if m.mesh.LosesReleases && kind(body[0]) == kindReturn {
-		return nil, errors.New("the message was lost")
+		return meshCall(func() {}), errors.New("the message was lost")
 	}
-	_, err := m.peer(name).serve(m.self.Name, body, outcome)
-	return nil, err
+	var ended atomic.Bool
+	end := func(response []byte, err error) {
+		if !ended.Swap(true) {
+			outcome(response, err)
+		}
+	}
+	cancel, err := m.peer(name).serve(m.self.Name, body, end)
+	if err != nil {
+		return meshCall(func() {}), err
+	}
+	return meshCall(func() { cancel(nil); end(nil, context.Canceled) }), nil
 }
+
+// meshCall cancels a request and its handler.
+type meshCall func()
+
+func (c meshCall) Cancel() { c() }
 
 // handlerContext can be cancelled by its handler, like gossip's.
 type handlerContext struct {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/cluster/gossip"
 	"github.com/wlmsim/wlmsim/cluster/task"
 	"github.com/wlmsim/wlmsim/cluster/wire"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
@@ -170,7 +169,7 @@ func post[Q, A any](n *Node, name string, m method[Q, A], request Q) (await func
 		err    error
 	}
 	began, responses := time.Now(), make(chan response, 1)
-	var call *gossip.Call
+	var call call
 	body, postErr := json.Marshal(request)
 	if postErr == nil {
 		call, postErr = n.gossip.Ask(name, append([]byte{byte(m.kind)}, body...), func(sealed []byte, err error) { responses <- response{sealed, err} })

@@ -206,7 +206,7 @@ func (n *Node) startGossip() error {
 		Admit: n.admitMember, OnMerge: n.checkMerge, AwaitCluster: clusterID == replica.NoCluster && len(c.Seeds) > 0,
 	})
 	if err == nil {
-		n.gossip = g
+		n.gossip = gossipMember{g}
 	}
 	return err
 }

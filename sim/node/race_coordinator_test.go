@@ -50,13 +50,22 @@ func newBench(t testing.TB, state *cluster.State, workers int) *bench {
 		b.data[name] = datanode.New(datanode.Config{Node: name, Processors: 2, Workers: workers, States: b.State})
 	}
 	b.Coordinator = coordinator.New(coordinator.Config{
-		Node: "m1", States: b, Peers: b, Remotes: b, Pool: b.data["m1"], Throttle: b.throttle.Throttle, Tasks: b.tasks,
+		Node: "m1", States: b, Peers: asyncBench{b}, Remotes: b, Pool: b.data["m1"], Throttle: b.throttle.Throttle, Tasks: b.tasks,
 		Log: check.PanicLog(nil, func(what string) { t.Error(what) }),
 	})
 	return b
 }
 
 func (b *bench) State() *cluster.State { return b.state }
+
+// asyncBench makes the coordinator send to m2 without goroutines of its own.
+type asyncBench struct{ *bench }
+
+func (b asyncBench) StartSearch(name string, r *wire.SearchRequest, done func(*wire.SearchAnswer, error)) (cancel func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	go func() { done(b.Search(ctx, name, r)) }()
+	return cancel
+}
 
 // Search implements [coordinator.Peers].
 func (b *bench) Search(ctx context.Context, name string, r *wire.SearchRequest) (*wire.SearchAnswer, error) {

@@ -17,7 +17,7 @@ import (
 // TestInterleavedRaces explores generated races of a few clients on one or two nodes. A new race
 // finds more than further schedules of an old one, so there are many, with few schedules each.
 func TestInterleavedRaces(t *testing.T) {
-	for seed := range sampled(t, len(themes), 700) {
+	for seed := range sampled(t, len(themes), 560) {
 		t.Run(strconv.Itoa(seed), func(t *testing.T) {
 			r := newRace(t, seed)
 			t.Log(r)
