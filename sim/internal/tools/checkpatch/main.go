@@ -47,9 +47,9 @@ func stages(goTool string, changed []string) []stage {
 		return stage{
 			name:  name,
 			build: slices.Concat(goTest, flags, []string{"-ldflags=-w", "-c", "-o", binary, "./sim/node"}),
-			commands: [][]string{ // the names of the subtests end in numbers
+			commands: [][]string{ // the subtests are divided by the last character of their names
 				slices.Concat(run, []string{"-test.run=Interleaved/[02468]$"}),
-				slices.Concat(run, []string{"-test.run=Interleaved/[13579]$"}),
+				slices.Concat(run, []string{"-test.run=Interleaved/[^02468]$"}),
 			},
 		}
 	}

@@ -18,6 +18,7 @@ func TestVerdictIsThatOfTheFirstStageThatDoesNotPass(t *testing.T) {
 		{"true", "echo why; exit 3", "why\n\n.*\ninconclusive: second ", 3},
 		{"true", "echo fatal error: why; exit 2", "fatal error: why\n\n.*\nfailed: second ", 1},
 		{"true", "echo panic: test timed out; exit 1", "panic: test timed out\n\n.*\ninconclusive: second ", 3},
+		{"true", "echo no tests to run", "no tests to run\n\n.*\ninconclusive: second ", 3},
 		{"false", "exit 1", "\nto repeat the stage: false.*\ninconclusive: second ", 3},
 	} {
 		var out strings.Builder

@@ -31,6 +31,9 @@ type result struct {
 
 func execute(ctx context.Context, command []string) result {
 	output, err := exec.CommandContext(ctx, command[0], command[1:]...).CombinedOutput()
+	if err == nil && strings.Contains(string(output), "no tests to run") {
+		err = errors.New("it ran no test")
+	}
 	return result{command: command, output: string(output), err: err}
 }
 
