@@ -93,10 +93,7 @@ func (d *DataNode) query(ctx context.Context, from string, r *wire.SearchRequest
 // cannot be searched, it writes the failure to the response. It acquires the reader
 // contexts that the request names, and the caller must release them.
 func (d *DataNode) prepare(state *cluster.State, from string, r *wire.SearchRequest, response *wire.SearchAnswer) []shardSearch {
-	var draws Draws
-	if r.ServiceTime < 0 && r.Phase != wire.OpenPoint && len(r.Shards) > 0 {
-		draws = d.nextDraws(from, r)
-	}
+	var draws Draws // zero until a shard has a random service time
 	searches := make([]shardSearch, len(r.Shards))
 	for i, shard := range r.Shards {
 		s, result, index := &searches[i], &response.Shards[i], state.Index(shard.Index)
@@ -120,6 +117,9 @@ func (d *DataNode) prepare(state *cluster.State, from string, r *wire.SearchRequ
 			distribution := index.ServiceTime
 			if r.Service.Distribution != "" {
 				distribution = r.Service
+			}
+			if draws == 0 && distribution.Distribution != "" && distribution.Distribution != cluster.Constant {
+				draws = d.nextDraws(from, r)
 			}
 			s.service = draws.ServiceTime(distribution, shard)
 		}

@@ -321,7 +321,7 @@ func (w *world) hooks(l *incarnation) []probe.Hook {
 		hooks = append(hooks, probe.Observer(l.Reach))
 	}
 	if w.peaks != nil {
-		hooks = append(hooks, w.peaks)
+		hooks = append(hooks, probe.Observer(w.peaks.Reach))
 	}
 	if w.delayed {
 		hooks = append(hooks, &delayHook{w: w, incarnation: l, seed: l.m.seed.Named("delays")})
