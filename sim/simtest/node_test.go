@@ -130,6 +130,7 @@ func TestNodeNamesTheLinesOfADeadlockedListener(t *testing.T) {
 		command.Env = append(os.Environ(), child+"=1")
 		out, _ := command.CombinedOutput() // the output says how it ended
 		require.Regexp(t, `waits in Mutex.Lock at simtest/node_test.go:\d+\s+for itself: it called Mutex.Lock at simtest/node_test.go`, string(out))
+		require.Contains(t, string(out), "gave up after 2m15s")
 		return
 	}
 	var mu sync.Mutex

@@ -3,6 +3,7 @@ package world
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/sim/internal/engines"
@@ -50,9 +51,11 @@ func (a *Alone) AwaitRequests() { a.w.Clients.Wait() }
 
 // Judge checks the invariants. It must be called at most once.
 func (a *Alone) Judge() *result.Result {
+	began := time.Now()
 	unsettled := a.w.settle()
+	took := time.Since(began)
 	a.w.probeLimiters()
-	a.w.judge(a.result, a.w.facts(0, unsettled))
+	a.w.judge(a.result, a.w.facts(took, unsettled))
 	return a.result
 }
 
