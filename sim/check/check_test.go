@@ -88,7 +88,7 @@ func TestAllChecksPassForACorrectRun(t *testing.T) {
 func TestAMessageHasTheFirstCaseAndTheNumberOfOthers(t *testing.T) {
 	r := runCheck(wlm.Switches{}, scenario.PermitsBounded, events(acquired("one", 2, 1), acquired("two", 3, 1)), &check.Facts{})
 	require.Equal(t, "a bucket's permit count was zero or over the limit after an acquire: "+
-		"node m1, incarnation 1, group g, bucket 0000000000000007, search one: 2 held, limit 1 in version 0, at 0s; and 2 more", r.Message)
+		"node m1, incarnation 1, group g, bucket 0000000000000007, search one: 2 held, limit 1 in version 0, at 0s; and 2 more like it", r.Message)
 }
 
 func BenchmarkObserveThrottled(b *testing.B) {

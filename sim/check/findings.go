@@ -36,7 +36,7 @@ func (c *cases) add(sentence, values string, args []any) {
 
 func (c *cases) String() string {
 	if c.count > 1 {
-		return c.first + "; and " + strconv.Itoa(c.count-1) + " more"
+		return c.first + "; and " + strconv.Itoa(c.count-1) + " more like it"
 	}
 	return c.first
 }

@@ -75,7 +75,7 @@ func KnownBugs(s wlm.Switches) []KnownBug {
 		{s.PrincipalCarrier == wlm.CarrierHeader, KnownBug{scenario.PrincipalStays, AnyTime, "the principal is sent as a header on every shard request"}},
 		{s.Gate == wlm.GateListener, KnownBug{scenario.PermitsRequired, NoLimitYet, "searches skip the throttle until its listener has seen a limit"}},
 		{shared, KnownBug{scenario.PermitsReturn, MessagesLost, "a shared permit's release is sent only once; if it is lost, the owner reclaims the permit after five minutes"}},
-		{shared, KnownBug{scenario.RejectionJustified, OwnerUnsure, "a search is throttled if its bucket's owner does not respond within 200 ms, or is no longer the owner"}},
+		{shared, KnownBug{scenario.RejectionJustified, OwnerUnsure, "a search is throttled if its bucket's owner is down, does not respond within 200 ms, or is no longer the owner"}},
 		{shared, KnownBug{scenario.RejectionJustified, ReleaseOnItsWay, "a shared permit counts until its release has reached the owner, or its node is removed from the cluster state"}},
 		{shared, KnownBug{scenario.PermitsBounded, TwoOwners, "the new owner of a shared bucket does not know about the previous owner's permits"}},
 		{shared, KnownBug{scenario.PermitsBounded, CutOff, "the owner of a shared bucket reclaims the permits of a removed node, although its searches may still be running"}},

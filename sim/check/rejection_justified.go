@@ -32,6 +32,7 @@ type rejectionJustified struct {
 	// cancelled are not throttled.
 	unanswered map[request]denial
 	windows    sharedWindows
+	lastOwner  map[bucketOf]string // the node that last granted a permit of each shared bucket
 }
 
 // denial is a failed attempt, and the windows in which known bugs explain it.
@@ -66,7 +67,7 @@ type attempt struct {
 func newRejectionJustified() *rejectionJustified {
 	return &rejectionJustified{
 		limits: map[request]limitRead{}, buckets: map[bucketOf]*occupation{}, node: map[request]bucketOf{}, shared: map[request]bucketOf{},
-		holding: map[request]bucketOf{}, unanswered: map[request]denial{},
+		holding: map[request]bucketOf{}, unanswered: map[request]denial{}, lastOwner: map[bucketOf]string{},
 	}
 }
 
@@ -164,6 +165,7 @@ func (c *rejectionJustified) observeShared(e *history.Event, r request, excused 
 	b := c.occupationOf(key)
 	switch {
 	case e.Kind == string(probe.SharedGrant):
+		c.lastOwner[key] = e.Node
 		for i := range b.trying {
 			b.trying[i].counted++
 		}
@@ -210,11 +212,15 @@ func (c *rejectionJustified) judge(open []Window, e *history.Event, a attempt) {
 	if a.held >= a.limit {
 		return
 	}
-	c.failIn(open, "a search was throttled although its bucket had room", "%v, group %s, bucket %016x, search %s: at most %d of %d permits were held (%v), at %v",
-		incarnationOf(e), e.Group, e.Bucket, e.Search, a.held, a.limit, holders{c, a.bucket}, e.At)
+	kind := "node"
+	if a.bucket.incarnation == (incarnation{}) {
+		kind = "shared"
+	}
+	c.failIn(open, "a search was throttled although its bucket had room", "search %s on %s, group %s, at %v: others held or were requesting at most %d of %d %s permits (%v)",
+		e.Search, e.Node, e.Group, e.At.Round(time.Millisecond), a.held, a.limit, kind, holders{c, a.bucket})
 }
 
-// holders prints the searches that hold a bucket's permits. Only the first failure is printed.
+// holders prints the searches that hold a bucket's permits, and its owner. Only the first failure is printed.
 type holders struct {
 	check  *rejectionJustified
 	bucket bucketOf
@@ -234,7 +240,11 @@ func (h holders) String() string {
 	if len(names) > most {
 		names = append(names[:most], "...")
 	}
-	return "holders: " + cmp.Or(strings.Join(names, ", "), "none")
+	text := "holders now: " + cmp.Or(strings.Join(names, ", "), "none")
+	if owner := h.check.lastOwner[h.bucket]; owner != "" {
+		text += "; last known owner: " + owner
+	}
+	return text
 }
 
 // begin adds a search that looks for a permit. Each of the other searches that look for
