@@ -96,7 +96,11 @@ func writeExamples(notes io.Writer, dir string) error {
 		return err
 	}
 	first := filepath.Join(dir, "explore", "the-registration-lag.yaml")
-	safetext.Printf(notes, "wrote %d of %d examples to %s; next: %s\n", written, total, dir, result.Command("explore", first))
+	existed := ""
+	if written < total {
+		existed = fmt.Sprintf(" (%d already there)", total-written)
+	}
+	safetext.Printf(notes, "wrote %d of %d examples to %s%s; next: %s\n", written, total, dir, existed, result.Command("explore", first))
 	return nil
 }
 

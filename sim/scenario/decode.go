@@ -347,16 +347,16 @@ func (d *decoder) unknownKey(p pair, members []member, noAction bool) {
 	names := namesOf(members)
 	if noAction {
 		names = append(names, actionNames()...)
-		if hasAction(p.key) && Nearest(p.key, actionNames()) == "" {
-			return // the check of the whole step reports that there is no action
-		}
-	}
-	if slices.Contains(names, "node_limit") && (p.key == "name" || p.key == "throttling") {
-		d.faultAt(p.at, "%q belongs in OpenSearch's request body: in a scenario, write a group as NAME: {node_limit: 2, by: username}", p.key)
-		return
 	}
 	if other, known := synonyms[p.key]; known && slices.Contains(names, other.key) {
 		d.faultAt(p.at, "unknown key %q: use %s, as in %s", p.key, other.key, other.example)
+		return
+	}
+	if noAction && hasAction(p.key) && Nearest(p.key, actionNames()) == "" {
+		return // the check of the whole step reports that there is no action
+	}
+	if slices.Contains(names, "node_limit") && (p.key == "name" || p.key == "throttling") {
+		d.faultAt(p.at, "%q belongs in OpenSearch's request body: in a scenario, write a group as NAME: {node_limit: 2, by: username}", p.key)
 		return
 	}
 	d.faultAt(p.at, "%s", unknown("key", p.key, names))
@@ -369,6 +369,7 @@ var synonyms = map[string]struct{ key, example string }{
 	"stop":         {"leave", "{at: 1s, leave: m1}"},
 	"partition":    {"link", "{at: 1s, link: [m1, rest], loss: 1, for: 5s}"},
 	"slow":         {"link", "{at: 1s, link: [m1, rest], latency: 200ms, for: 5s}"},
+	"hold":         {"delay", "{at: 1s, delay: applier.published, node: d1, for: 5s}"},
 	"heal":         {"end", "{at: 9s, end: all links}"},
 	"create_group": {"put_group", "{at: 1s, put_group: g, node_limit: 2}"},
 	"update_group": {"put_group", "{at: 1s, put_group: g, node_limit: 2}"},

@@ -114,6 +114,9 @@ func (n *names) describe(kind string) string {
 }
 
 func (n *names) unknown(name string) string {
+	if name == n.ownID {
+		return fmt.Sprintf("leave out %q in its own step: write expect: 200, or a field, as in took < 1s", name)
+	}
 	if n.answer != nil && (name == "load" || results[name].form != "") {
 		return fmt.Sprintf("a request's expect can only refer to its response: check %s in a separate step", name)
 	}

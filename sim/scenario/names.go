@@ -12,6 +12,7 @@ import (
 
 	"github.com/expr-lang/expr"
 	"github.com/expr-lang/expr/ast"
+	"github.com/expr-lang/expr/builtin"
 
 	"github.com/wlmsim/wlmsim/cluster"
 )
@@ -21,6 +22,7 @@ type names struct {
 	vars          map[string]any // with values of the right types
 	nodes, groups []string       // for stats.NODE.GROUP and so on, and as texts: leader == m1
 	answer        any            // an empty one, if the expression is about a single answer
+	ownID         string         // of the request with that answer
 
 	requests map[string]*Step // by id
 	observed map[string]unit  // of each observed value, in [InOutcome]
@@ -57,7 +59,7 @@ func (f *File) names(scope Scope) *names {
 
 // beside returns the names for expectations of an action's answer.
 func (n *names) beside(a *Action) *names {
-	return &names{vars: fieldsOfAnswer(a.Unanswered()), nodes: n.nodes, groups: n.groups, answer: a.Unanswered()}
+	return &names{vars: fieldsOfAnswer(a.Unanswered()), nodes: n.nodes, groups: n.groups, answer: a.Unanswered(), ownID: a.ID()}
 }
 
 // identifier matches names that an expression can contain.
@@ -222,6 +224,8 @@ func (r *resolver) identifier(node *ast.Node, n *ast.IdentifierNode) {
 		ast.Patch(node, &ast.MemberNode{Node: &ast.IdentifierNode{Value: responseVar}, Property: &ast.StringNode{Value: n.Value}})
 	case !known && slices.Contains(slices.Concat(r.nodes, r.groups), n.Value):
 		ast.Patch(node, &ast.StringNode{Value: n.Value})
+	case !known && slices.Contains(builtin.Names, n.Value): // first or one, which Expr would take for its function
+		r.fault(n, "%s", r.unknown(n.Value))
 	}
 }
 

@@ -179,7 +179,7 @@ func TestStatusShowsAbsentVotersAndNodesThatAreCutOff(t *testing.T) {
 	withCluster(t, func(t *testing.T, f fixture) {
 		f.nodes[0].voters = map[string]bool{"m1": true, "m2": true, "m3": true, "m4": true, "m5": false}
 		s := f.do("partition", control.Request{Sides: [][]string{{"m3"}, {"m1", "m2"}}, OneWay: true})
-		require.Equal(t, "absent voters: m5; a leader needs 3 of the 5 voters, and 4 are up", s.Quorum)
+		require.Equal(t, "absent voters: m5; a leader needs 3 of the 5 voters, with 4 up", s.Quorum)
 		require.Equal(t, []string{"m1", "m2"}, s.Node("m3").PartitionedFrom)
 		f.nodes[0].voters = map[string]bool{"m1": true, "m2": true, "m3": true}
 		s = f.Status(t.Context())

@@ -66,7 +66,7 @@ func (s *Status) checkQuorum() {
 	case s.Leader == "":
 		s.Quorum = s.noLeader()
 	case len(s.AbsentVoters) > 0:
-		s.Quorum = fmt.Sprintf("absent voters: %s; a leader needs %d of the %d voters, and %d are up",
+		s.Quorum = fmt.Sprintf("absent voters: %s; a leader needs %d of the %d voters, with %d up",
 			strings.Join(s.AbsentVoters, ", "), s.majority(), len(s.Voters), len(s.Voters)-len(s.AbsentVoters))
 	}
 }
