@@ -186,8 +186,15 @@ func (f fanOut) play(t testing.TB, b *bench) {
 	began := time.Now()
 	together(of(interrupt, search, search)[:1+f.Searches])
 	b.checkIdle()
-	if f.Interruption == "disconnect" || f.Interruption == "close" || f.Request.CancelAfter+f.Request.Timeout > 0 {
-		assert.Less(t, time.Since(began), forever, "a cancellation or a timeout was lost")
+	took, cancelled := time.Since(began)-time.Second, f.Interruption == "disconnect" || f.Interruption == "close" // together waits a second
+	switch {
+	case cancelled && f.Request.Index == "logs" && f.Delay < forever: // neither a remote cluster nor a silent node delays the end
+		assert.Less(t, took, f.At+time.Second/2, "a cancellation was lost")
+	case cancelled || f.Request.CancelAfter+f.Request.Timeout > 0:
+		assert.Less(t, took, forever, "a cancellation or a timeout was lost")
+	}
+	if f.Request.Timeout > 0 {
+		assert.Empty(t, nodeGoroutines(), "the watch of a request outlives its search")
 	}
 	interleave.Setup(func() { f.checkCounts(t, b, completed.Load()) })
 }
