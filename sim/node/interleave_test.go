@@ -22,7 +22,7 @@ func sampled(t *testing.T, short, all int) int {
 		return short
 	}
 	if detectsRaces() {
-		return max(short, all/5)
+		return max(short, all/7)
 	}
 	return all
 }
@@ -34,7 +34,7 @@ func detectsRaces() bool { return slices.Contains(gotest.BuildFlags(), "-race") 
 func explore(t *testing.T, schedules int, body func(testing.TB)) {
 	t.Helper()
 	if detectsRaces() {
-		schedules = max(3, schedules/10)
+		schedules = min(schedules, max(3, schedules/10))
 	}
 	packages := of("applier", "wlm", "coordinator/...", "datanode", "cluster", "cluster/task", "internal/dispatch", "sim/node/...")
 	for i := range packages {

@@ -71,21 +71,24 @@ func (p part[P]) explorePairs(t *testing.T, rounds int) {
 	for i, next := range trials {
 		t.Run(fmt.Sprint(strings.Join(next.racing, ","), "-", i), func(t *testing.T) {
 			t.Logf("%+v", next)
-			explore(t, 50, p.body(next))
+			p.explore(t, next)
 		})
 	}
 }
 
-func (p part[P]) body(tr trial) func(testing.TB) {
+func (p part[P]) explore(t *testing.T, tr trial) {
 	var sequential []string
-	return func(t testing.TB) {
-		if sequential == nil { // here, so that a deadlock is reported with its waiters
-			for _, order := range permutations(len(tr.racing)) {
-				sequential = append(sequential, p.outcome(t, tr, func(calls []func()) { inOrder(order, calls) }))
-			}
-		}
+	race := func(t testing.TB) {
 		assert.Contains(t, sequential, p.outcome(t, tr, together), "no sequential order has this outcome")
 	}
+	explore(t, 1, func(t testing.TB) { // also under the explorer, which reports a deadlock with its waiters
+		sequential = nil
+		for _, order := range permutations(len(tr.racing)) {
+			sequential = append(sequential, p.outcome(t, tr, func(calls []func()) { inOrder(order, calls) }))
+		}
+		race(t)
+	})
+	explore(t, 50, race)
 }
 
 // outcome returns the results of a trial. The calls are repeated after the race, to show stale caches.

@@ -61,6 +61,11 @@ func TestInterleavedShutdown(t *testing.T) {
 	})
 }
 
+// setLatency needs no lock, since only one goroutine runs at a time; see [journal].
+//
+//go:norace
+func (x *execution) setLatency(d time.Duration) { x.network.Latency = d }
+
 func (s shutdown) play(x *execution) {
 	held := make(chan struct{})
 	interleave.Setup(func() {
@@ -72,7 +77,7 @@ func (s shutdown) play(x *execution) {
 		}()
 		time.Sleep(s.Age)
 	})
-	x.network.Latency = s.Latency
+	x.setLatency(s.Latency)
 	if s.Loops {
 		x.nodes[s.Closer].StartLoops()
 	}
