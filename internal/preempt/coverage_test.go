@@ -21,6 +21,7 @@ var preemptible = []string{"wlm", "applier", "coordinator"}
 
 // exempt has the uses of the standard packages that are not on the admission or release path.
 var exempt = map[string]string{
+	"coordinator/async.go":  "sync.Mutex",   // the cancel functions of requests to other nodes
 	"coordinator/copies.go": "sync.Mutex",   // statistics for replica selection
 	"coordinator/each.go":   "atomic.Int64", // the next item of a multi-search
 }
