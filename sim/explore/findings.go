@@ -7,6 +7,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/exact"
@@ -80,7 +81,7 @@ func (t *findings) add(x executed) (goOn bool, err error) {
 	}
 	t.idle = slices.DeleteFunc(t.idle, func(c check.Result) bool { return !slices.Contains(x.unexercised, c) })
 	t.schedules++
-	key, news := keyOf(x.values), false
+	key, news := t.keyOf(x.values), false
 	found := shortest{steps: x.taken, preemptions: x.preemptions, trace: x.trace}
 	o := t.outcomes[key]
 	switch {
@@ -145,16 +146,17 @@ func switches(steps []move) int {
 	return n
 }
 
-func keyOf(values []any) string {
+func (p *program) keyOf(values []any) string {
 	var key []byte
 	for _, v := range values {
-		key = fmt.Appendf(key, "%#v ", plain(v))
+		key = fmt.Appendf(key, "%#v ", p.plain(v))
 	}
 	return string(key)
 }
 
-// plain converts an observed value to a type that a [result.Value] can have.
-func plain(v any) any {
+// plain converts an observed value to a type that a [result.Value] can have. A response is its
+// status, plus any fields that an expectation reads: those must tell outcomes apart, too.
+func (p *program) plain(v any) any {
 	if _, absent := v.(scenario.Absent); absent {
 		return "absent"
 	}
@@ -168,10 +170,32 @@ func plain(v any) any {
 		return int(x.Int())
 	case reflect.Float64:
 		return x.Float()
-	case reflect.String:
-		return x.String()
+	case reflect.Slice:
+		var items []any
+		for _, item := range x.Seq2() {
+			items = append(items, p.plain(item.Interface()))
+		}
+		return fmt.Sprint(items)
+	case reflect.Map:
+		var fields []string
+		for name, value := range x.Seq2() {
+			fields = append(fields, fmt.Sprintf("%v: %v", name, p.plain(value.Interface())))
+		}
+		slices.Sort(fields)
+		return "{" + strings.Join(fields, ", ") + "}"
+	case reflect.Struct:
+		fields := scenario.AnswerVars(v)
+		status, response := fields["status"]
+		maps.DeleteFunc(fields, func(name string, _ any) bool {
+			read := slices.ContainsFunc(p.expect, func(e *scenario.Program) bool { return e.Reads(name) })
+			return name == "$response" || response && name != "status" && !read
+		})
+		if response && len(fields) == 1 {
+			return status
+		}
+		return p.plain(fields)
 	}
-	return fmt.Sprintf("%+v", v)
+	return fmt.Sprint(v)
 }
 
 // keys returns the keys of the outcomes, those with the most schedules first.
@@ -230,7 +254,7 @@ func (t *findings) confirm(todo []witness) error {
 			if x.err != nil && !errors.Is(x.err, errDiverged) {
 				return x.err
 			}
-			if x.err != nil || keyOf(x.values) != todo[i].key {
+			if x.err != nil || t.keyOf(x.values) != todo[i].key {
 				t.problem = fmt.Sprintf("replaying a schedule produced a different outcome: a goroutine is running outside the explorer's control; schedule: %v", t.schedule(todo[i].steps))
 				return nil
 			}
@@ -249,7 +273,7 @@ func (t *findings) confirm(todo []witness) error {
 		_, failed := cameBack[schedule]
 		for n := 0; n < repeats && (failed || one.trace == nil); n++ {
 			x := t.executeAgain(one.steps, true)
-			if x.err == nil && keyOf(x.values) == one.key {
+			if x.err == nil && t.keyOf(x.values) == one.key {
 				one.trace = x.trace
 				same++
 			}

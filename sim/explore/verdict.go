@@ -30,7 +30,7 @@ func (t *findings) result() *result.Result {
 		found := t.outcomes[key]
 		one := result.Outcome{Schedules: found.schedules, Preemptions: found.preemptions, Schedule: t.schedule(found.steps).String()}
 		for i, v := range found.values {
-			one.Observed = append(one.Observed, result.Value{Name: t.file.Explore.Observe[i].Name, Value: plain(v)})
+			one.Observed = append(one.Observed, result.Value{Name: t.file.Explore.Observe[i].Name, Value: t.plain(v)})
 		}
 		e.Outcomes = append(e.Outcomes, one)
 	}

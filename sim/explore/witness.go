@@ -65,5 +65,5 @@ func (t *findings) repeatsFindings(x *executed) bool {
 			return false
 		}
 	}
-	return x.err == nil && x.stuck == "" && x.problem == "" && t.outcomes[keyOf(x.values)] != nil
+	return x.err == nil && x.stuck == "" && x.problem == "" && t.outcomes[t.keyOf(x.values)] != nil
 }

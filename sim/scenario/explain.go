@@ -124,6 +124,9 @@ func (n *names) unknown(name string) string {
 	if near := Nearest(name, slices.Concat(known, n.nodes, n.groups)); near != "" {
 		known = []string{near}
 	}
+	if len(n.observed) > 0 {
+		return unknownWord("name", name, known) + " (to read another value, add it to explore.observe, which replaces the default names, those of the searches)"
+	}
 	return unknownWord("name", name, known)
 }
 

@@ -226,3 +226,12 @@ func BenchmarkParse(b *testing.B) {
 		}
 	}
 }
+
+func TestAFailedExpressionNamesTheFieldsOfAResult(t *testing.T) {
+	f := parse(t, asked)
+	p, err := f.Compile("first.error != put.error", scenario.InRun)
+	require.NoError(t, err)
+	failed := scenario.Answer{Status: 429, Error: scenario.Failure{Type: "full", Reason: "no room"}}
+	vars := f.Vars(scenario.InRun, scenario.Env{Answers: map[string]any{"first": scenario.SearchAnswer{Answer: failed}, "put": failed}})
+	require.Contains(t, p.Found(vars, true), `first.error is {type: "full", reason: "no room"}`)
+}

@@ -234,7 +234,7 @@ type Load struct {
 	AllowPartial *bool `yaml:"allow_partial"`
 	// MinimizeRoundTrips sends each remote cluster one search instead of individual shard requests. Default: true.
 	MinimizeRoundTrips *bool `yaml:"ccs_minimize_roundtrips"`
-	// CancelAfter is how long the client waits before it cancels a search. Default: no limit.
+	// CancelAfter is how long the client waits before it cancels a search, which keeps its permit until its shards stop. Default: no limit.
 	CancelAfter Duration `yaml:"cancel_after"`
 	// Retry is the client's retry policy. A retry goes to the next node of via, unless via pins the client with a node's name or trace. A pinned client moves only when it retries status 0.
 	Retry *Retry `yaml:"retry"`
@@ -278,7 +278,8 @@ type Explore struct {
 	Together []string `yaml:"together"`
 	// Preemptions is the maximum number of preemptions per schedule. Default: 2.
 	Preemptions *int `yaml:"preemptions" jsonschema:"minimum=0,maximum=100"`
-	// Observe names the expressions whose values make up an outcome. Default: the status of each search.
+	// Observe names the expressions whose values make up an outcome. The file's expect can read only
+	// these names. A request's id stands for its status. Default, unless any is set: the status of each search.
 	Observe []Observed `yaml:"observe,block"`
 }
 

@@ -134,9 +134,20 @@ func shown(v any) string {
 		return strconv.Quote(v)
 	case float64:
 		return strconv.FormatFloat(v, 'g', 4, 64)
+	case response:
+		return strconv.Itoa(v.answer().Status)
+	case fmt.Stringer:
+		return v.String()
 	}
-	if r := reflect.ValueOf(v); r.Kind() == reflect.Slice {
-		var parts []string
+	var parts []string
+	switch r := reflect.Indirect(reflect.ValueOf(v)); r.Kind() {
+	case reflect.Struct:
+		fields := fieldsOfAnswer(r.Interface())
+		for _, name := range exprFields(r.Type()) {
+			parts = append(parts, name+": "+shown(fields[name]))
+		}
+		return "{" + strings.Join(parts, ", ") + "}"
+	case reflect.Slice:
 		for i := range r.Len() {
 			parts = append(parts, shown(r.Index(i).Interface()))
 		}
