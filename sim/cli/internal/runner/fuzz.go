@@ -133,6 +133,7 @@ func (z *fuzzer) runSeed(ctx context.Context, seed uint64) fuzzed {
 		return fuzzed{err: err}
 	}
 	r.File, r.Repeat = test.Name, test.Repeat
+	r.Warnings = nil // generated steps fail or have no effect on purpose
 	if r.Verdict != check.Passed {
 		return z.save(ctx, task, test, r)
 	}
