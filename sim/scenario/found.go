@@ -43,8 +43,11 @@ func (p *Program) Values(vars map[string]any) string {
 			walk(b.Node)
 			return
 		}
+		if p.literal(n) {
+			return
+		}
 		v, known := p.valueOf(n, vars)
-		if name := plain(n.String()); known && !p.literal(n) && !slices.Contains(names, name) {
+		if name := plain(n.String()); known && !slices.Contains(names, name) {
 			names, values = append(names, name), append(values, shown(v))
 		}
 	}
