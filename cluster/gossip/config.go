@@ -49,7 +49,7 @@ const (
 	rejoinInterval   = 3 * time.Second        // between two attempts to reach dead members and seeds
 	forgetAfter      = 24 * time.Hour         // how long a dead member is remembered
 	nameProbe        = time.Second            // how long the old address of a name has to answer before a new one replaces it
-	leaveTimeout     = 5 * time.Second        // for gossip to announce that this node leaves
+	leaveRounds      = 5                      // of gossip at most, to announce that this node leaves
 )
 
 // Bounds limit memory. A zero field means its default.

@@ -153,27 +153,35 @@ func (g *Gossip) UpdateSelf(m Member) error {
 // Leave announces that this node leaves for good, and waits until gossip has sent that or ctx ends. The other members
 // forget the node. Only Close may follow.
 func (g *Gossip) Leave(ctx context.Context) error {
-	left := make(chan error, 1)
+	left := make(chan struct{})
 	g.mu.Lock()
 	err := g.ended
 	if err == nil {
 		g.ended = ErrClosed
 		for _, p := range g.peersLocked((*peer).alive) {
-			_ = g.postLocked(p, message{kind: kindLeave}) // an error is harmless: memberlist announces it too
+			_ = g.postLocked(p, message{kind: kindLeave}) // an error is harmless: announceLeave follows
 		}
-		g.leaving.Go(func() { left <- g.list.Leave(leaveTimeout) })
+		g.leaving.Go(func() {
+			defer close(left)
+			g.announceLeave()
+		})
 	}
 	g.mu.Unlock()
 	if err != nil {
 		return err
 	}
 	select {
-	case err := <-left:
-		return err
+	case <-left:
+		return nil
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 }
+
+// announceLeave has memberlist gossip that this node leaves. Its only error is the timeout, which does not mean that the
+// members were not told: memberlist's queue can give two announcements the same ID and drop one without reporting it.
+// A member that misses both the announcement and kindLeave detects the node as dead.
+func (g *Gossip) announceLeave() { _ = g.list.Leave(leaveRounds * g.cfg.Timings.GossipInterval) }
 
 // Close stops the node and waits for all its goroutines, including handlers. Without a Leave the other members detect
 // it as dead. Calling Close again does nothing.

@@ -96,8 +96,8 @@ func (g *Gossip) withdraw(other *peer) error {
 		return err
 	}
 	g.cfg.Log.Error("gossip: name is taken, leaving the cluster", "name", other.name, "address", other.address)
-	// After Leave alone memberlist would continue to gossip.
-	if err := errors.Join(g.list.Leave(leaveTimeout), g.list.Shutdown()); err != nil {
+	g.announceLeave()
+	if err := g.list.Shutdown(); err != nil { // memberlist would continue to gossip
 		g.cfg.Log.Debug("gossip: withdraw", "error", err)
 	}
 	return err

@@ -548,3 +548,30 @@ func TestClusterIDIsSetOnce(t *testing.T) {
 		}
 	})
 }
+
+// memberlist drops the announcement of a leave, and never reports it as sent, if it replaces an update in the queue and
+// another announcement of the same length arrives before the next round of gossip.
+func TestLeaveSucceedsWhenMemberlistDropsItsAnnouncement(t *testing.T) {
+	bubble(t, func(t *testing.T, f *fabric) {
+		const round = 200 * time.Millisecond
+		m1, m2 := f.start(t, "m1", "10.0.0.1:7946", nil), f.start(t, "m2", "10.0.0.2:7946", nil)
+		time.Sleep(round / 2) // m3 gossips between the rounds of m2
+		m3 := f.start(t, "m3", "10.0.0.3:7946", nil)
+		defer closeAll(t, m1, m2, m3)
+		for _, n := range []*node{m2, m3} {
+			_, err := n.Join(t.Context(), []string{m1.address})
+			require.NoError(t, err)
+		}
+		time.Sleep(time.Minute + round/4) // nothing remains to be announced
+		require.NoError(t, m3.UpdateSelf(gossip.Member{ID: "leaving"}))
+		time.Sleep(round)
+
+		began, left := time.Now(), make(chan error)
+		for _, n := range []*node{m2, m3} {
+			go func() { left <- n.Leave(t.Context()) }()
+		}
+		require.NoError(t, errors.Join(<-left, <-left))
+		require.Less(t, time.Since(began), 2*time.Second)
+		require.Len(t, m1.Members(), 1)
+	})
+}
