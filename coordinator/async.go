@@ -13,6 +13,7 @@ type asyncPeers interface {
 	// StartSearch sends a request to another node without waiting. It calls done exactly once,
 	// possibly before it returns, with the results that [Peers.Search] would return. done does
 	// not block. cancel has the effect of an ended context, unless done was called already.
+	// StartSearch must not panic: it passes an error to done instead.
 	StartSearch(node string, r *wire.SearchRequest, done func(*wire.SearchAnswer, error)) (cancel func())
 }
 

@@ -5,8 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
-	"runtime/debug"
 	"slices"
 
 	"github.com/wlmsim/wlmsim/cluster"
@@ -55,7 +53,7 @@ func (n *Node) handleRemote(ctx context.Context, body []byte) []byte {
 func (n *Node) serveRemote(ctx context.Context, r *remoteRequest) (response coordinator.RemoteResponse, err error) {
 	defer func() {
 		if v := recover(); v != nil {
-			n.log.Error("recovered from a panic", "in", "a cross-cluster request", "search", r.Name, "panic", fmt.Sprint(v), "stack", string(debug.Stack()))
+			n.logPanic("a cross-cluster request", r.Name, v)
 			err = errors.New("the request ended unexpectedly; see the remote node's log")
 		}
 	}()

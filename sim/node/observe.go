@@ -2,6 +2,8 @@ package node
 
 import (
 	"context"
+	"fmt"
+	"runtime/debug"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/coordinator"
@@ -66,4 +68,9 @@ func (n *Node) reportAnswer(from, search string, err error) {
 	} else {
 		n.report(from, n.config.Name, search, Received)
 	}
+}
+
+// logPanic logs a recovered panic as the coordinator does, so that the invariant no_panic sees it.
+func (n *Node) logPanic(what, search string, v any) {
+	n.log.Error("recovered from a panic", "in", what, "search", search, "panic", fmt.Sprint(v), "stack", string(debug.Stack()))
 }

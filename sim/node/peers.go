@@ -5,6 +5,7 @@ import (
 	"runtime"
 	"time"
 
+	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/wire"
 )
 
@@ -25,16 +26,35 @@ func (p peers) Search(ctx context.Context, name string, r *wire.SearchRequest) (
 }
 
 // StartSearch is the asynchronous form of Search for another node, which the coordinator prefers.
+// A panic, for example of an observer, fails the request alone.
 func (p peers) StartSearch(name string, r *wire.SearchRequest, done func(*wire.SearchAnswer, error)) (cancel func()) {
 	outcome := func(sealed []byte, err error) { done(p.incoming(name, r, sealed, err)) }
-	call, err := p.n.gossip.Ask(name, p.outgoing(name, r), outcome)
+	cancel, err := p.ask(name, r, outcome)
 	if err != nil {
+		cancel = func() {}
 		outcome(nil, err)
 	}
 	// Let the request leave before the next one is queued. In a simulation each then has its own
 	// latency, and an explorer can deliver them separately.
 	runtime.Gosched()
-	return call.Cancel
+	return cancel
+}
+
+func (p peers) ask(name string, r *wire.SearchRequest, outcome func([]byte, error)) (cancel func(), err error) {
+	defer p.recoverAs(&err, r)
+	call, err := p.n.gossip.Ask(name, p.outgoing(name, r), outcome)
+	if err != nil {
+		return nil, err
+	}
+	return call.Cancel, nil
+}
+
+// recoverAs, when deferred, turns a panic into the error of a request.
+func (p peers) recoverAs(err *error, r *wire.SearchRequest) {
+	if v := recover(); v != nil {
+		p.n.logPanic("a request to a data node", r.Search, v)
+		*err = cluster.Errorf(cluster.IllegalState, "the search ended unexpectedly; see the node's log")
+	}
 }
 
 // outgoing reports a request to another node and encodes it.
@@ -45,7 +65,8 @@ func (p peers) outgoing(name string, r *wire.SearchRequest) []byte {
 }
 
 // incoming reports the outcome of a request to another node and decodes its response.
-func (p peers) incoming(name string, r *wire.SearchRequest, sealed []byte, err error) (*wire.SearchAnswer, error) {
+func (p peers) incoming(name string, r *wire.SearchRequest, sealed []byte, err error) (_ *wire.SearchAnswer, failure error) {
+	defer p.recoverAs(&failure, r)
 	p.n.reportAnswer(name, r.Search, err)
 	if err != nil {
 		return nil, err
