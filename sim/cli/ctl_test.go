@@ -2,7 +2,10 @@ package cli
 
 import (
 	"encoding/json"
+	"fmt"
 	"io"
+	"math/rand/v2"
+	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -28,12 +31,24 @@ type controlled struct {
 	login   []string // flags of ctl
 }
 
+// ownLoopback returns a loopback address with port 0 that no other test uses, so that none is given the HTTP port of
+// a node that is down. Systems such as macOS have only one such address.
+func ownLoopback() string {
+	address := fmt.Sprintf("127.1.%d.%d:0", rand.IntN(256), 1+rand.IntN(254))
+	listener, err := net.Listen("tcp", address)
+	if err != nil {
+		return "127.0.0.1:0"
+	}
+	listener.Close()
+	return address
+}
+
 func startControlled(t *testing.T, flags ...string) *controlled {
 	c := &controlled{t: t, logFile: filepath.Join(t.TempDir(), "log")}
 	log, err := os.Create(c.logFile)
 	require.NoError(t, err)
 	defer log.Close()
-	c.process = exec.Command("wlmsim", append([]string{"up", "--http", "127.0.0.1:0", "--format", "json", "--data-dir", t.TempDir()}, flags...)...)
+	c.process = exec.Command("wlmsim", append([]string{"up", "--http", ownLoopback(), "--format", "json", "--data-dir", t.TempDir()}, flags...)...)
 	c.process.Stderr = log
 	output, err := c.process.StdoutPipe()
 	require.NoError(t, err)

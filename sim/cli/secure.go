@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -33,7 +34,8 @@ type secureFlags struct {
 const generatedUsers = "wlmsim-users.json"
 
 // generate writes the files, and sets the flags of the nodes that name them. file may be nil.
-func (s *secureFlags) generate(f *nodeFlags, file *scenario.File) error {
+// listen is the value of --http.
+func (s *secureFlags) generate(f *nodeFlags, file *scenario.File, listen string) error {
 	entries, _ := os.ReadDir(s.dir) // none if it is new
 	switch {
 	case s.dir == "" && (s.password != "" || s.names != nil):
@@ -56,6 +58,9 @@ func (s *secureFlags) generate(f *nodeFlags, file *scenario.File) error {
 	f.users, f.userRoles = filepath.Join(s.dir, generatedUsers), nil
 	if err := cmp.Or(os.MkdirAll(s.dir, 0o755), os.RemoveAll(s.passwordFile()), os.RemoveAll(s.passwordsFile()), os.WriteFile(f.users, users, 0o600)); err != nil {
 		return fmt.Errorf("--secure: %w", err)
+	}
+	if at, err := netip.ParseAddrPort(listen); err == nil && at.Addr().IsLoopback() { // the machine's other addresses are included
+		s.names = append(s.names, at.Addr().String())
 	}
 	made, err := live.NewSecurity(s.dir, s.names...)
 	f.gossipKey, f.cert, f.key, f.ca = hex.EncodeToString(made.GossipKey), made.Cert, made.Key, made.CA

@@ -101,7 +101,7 @@ its parent process exits, even after kill -9.`,
 				return err
 			}
 			f.allowHolds = f.allowHolds || control.allowFaults
-			if err := secure.generate(&f, file); err != nil {
+			if err := secure.generate(&f, file, o.HTTP); err != nil {
 				return usageError{err}
 			}
 			if o.Node, err = f.options(s.err); err != nil {
