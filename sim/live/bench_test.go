@@ -43,14 +43,9 @@ func upWith(t testing.TB, dir string, o live.NodeOptions) *live.Cluster {
 	return c
 }
 
-// makeIndex creates the index logs, and tries again while the outcome is unknown.
+// makeIndex creates the index logs.
 func makeIndex(t testing.TB, c *live.Cluster, shards int) {
-	ctx, index := within(t), cluster.CreateIndex{Name: "logs", UUID: "bench", Shards: shards}
-	err := c.CreateIndex(ctx, index)
-	for unknown(err) && ctx.Err() == nil {
-		err = c.CreateIndex(ctx, index)
-	}
-	require.NoError(t, err)
+	require.NoError(t, c.CreateIndex(within(t), cluster.CreateIndex{Name: "logs", UUID: "bench", Shards: shards}))
 }
 
 // poster sends searches over keep-alive connections.

@@ -62,7 +62,7 @@ func (c *Cluster) Populate(ctx context.Context, f *scenario.File) (groups map[st
 			continue
 		}
 		g.ID, g.UpdatedAt = id(), now
-		if err := c.Members[0].Propose(ctx, c.form.Create(g)); err != nil {
+		if err := c.create(ctx, c.form.Create(g)); err != nil {
 			return nil, fmt.Errorf("group %s: %w", g.Name, err)
 		}
 		groups[g.Name] = g.ID
@@ -70,7 +70,7 @@ func (c *Cluster) Populate(ctx context.Context, f *scenario.File) (groups map[st
 	for i := range f.Rules {
 		r := f.Rules[i].Cluster(groups[f.Rules[i].Group])
 		r.ID, r.UpdatedAt = r.ContentID(), now
-		err := c.Members[0].Propose(ctx, &cluster.CreateRule{Rule: r})
+		err := c.create(ctx, &cluster.CreateRule{Rule: r})
 		if exists := err != nil && strings.Contains(err.Error(), r.ID+" already exists"); err != nil && !(exists && c.Restarted) {
 			return nil, fmt.Errorf("rule %d: %w", i+1, err)
 		}

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 
 	"github.com/wlmsim/wlmsim/cluster"
@@ -260,9 +261,25 @@ func nthAddress(address string, n int) (string, error) {
 
 // CreateIndex creates an index unless one of that name exists.
 func (c *Cluster) CreateIndex(ctx context.Context, x cluster.CreateIndex) error {
-	err := c.Members[0].Propose(ctx, &x)
+	err := c.create(ctx, &x)
 	if cluster.KindOf(err) == cluster.ResourceExists {
 		return nil
+	}
+	return err
+}
+
+// createAttempts bounds the leader changes that one command outlasts.
+const createAttempts = 5
+
+// create proposes a command that creates something, and retries while the outcome is unknown:
+// on a busy machine a leader can lose its lease at any time.
+func (c *Cluster) create(ctx context.Context, command cluster.Command) error {
+	err := c.Members[0].Propose(ctx, command)
+	for attempt := 1; attempt < createAttempts && cluster.KindOf(err) == cluster.OutcomeUnknown && ctx.Err() == nil; attempt++ {
+		err = c.Members[0].Propose(ctx, command)
+		if cluster.KindOf(err) == cluster.IllegalArgument && strings.Contains(err.Error(), " already exists") { // an earlier attempt was committed
+			return nil
+		}
 	}
 	return err
 }

@@ -1,0 +1,62 @@
+package live_test
+
+import (
+	"context"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/sim/live"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// leaderLosing is a member that loses its leader during the first attempts at each command.
+type leaderLosing struct {
+	live.Member
+	losses    int
+	committed bool // whether those attempts take effect
+	attempts  map[cluster.Command]int
+}
+
+func (m leaderLosing) Propose(ctx context.Context, c cluster.Command) error {
+	if m.attempts[c]++; m.attempts[c] > m.losses {
+		return m.Member.Propose(ctx, c)
+	}
+	if m.committed {
+		_ = m.Member.Propose(ctx, c) // the response is lost
+	}
+	return cluster.Errorf(cluster.OutcomeUnknown, "outcome unknown: leadership lost")
+}
+
+func TestPopulateOutlastsALostLeader(t *testing.T) {
+	f, err := scenario.Parse("file.yaml", []byte("groups: {g: {node_limit: 1}}\nrules: {r: {group: g, indices: [logs]}}"))
+	require.NoError(t, err)
+	for _, row := range []struct {
+		name    string
+		member  leaderLosing
+		wantErr string
+	}{
+		{"before the commit", leaderLosing{losses: 2}, ""},
+		{"after the commit", leaderLosing{losses: 2, committed: true}, ""},
+		{"every time", leaderLosing{losses: 1000}, "index logs: outcome unknown"},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			c, err := live.Up(within(t), live.Options{Nodes: 1, HTTP: "127.0.0.1:0", Node: options(t)})
+			require.NoError(t, err)
+			defer c.Close()
+			node := c.Members[0].(interface{ State() *cluster.State })
+			row.member.Member, row.member.attempts = c.Members[0], map[cluster.Command]int{}
+			c.Members[0] = row.member
+			groups, err := c.Populate(within(t), f.Filled())
+			if row.wantErr != "" {
+				require.ErrorContains(t, err, row.wantErr)
+				return
+			}
+			require.NoError(t, err)
+			require.NotNil(t, node.State().Index("logs"))
+			require.Equal(t, node.State().GroupNamed("g").ID, groups["g"])
+			require.Len(t, node.State().Rules(), 1)
+		})
+	}
+}
