@@ -188,10 +188,10 @@ func TestANodeJoinsARunningClusterAndLeavesIt(t *testing.T) {
 	}
 	require.NoError(t, n.Close())
 	client := newClient(t, nil)
+	put(t, c.Members[0], "after-group-0000000000", "after") // unlike Leave, it waits until every node has applied it
 	status, text := get(t, client, "http://"+c.Members[0].Addresses().HTTP+"/_cat/nodes")
 	require.Equal(t, http.StatusOK, status)
 	require.NotContains(t, text, "m4")
-	put(t, c.Members[0], "after-group-0000000000", "after")
 }
 
 // The first node is not affected.

@@ -3,9 +3,14 @@ package live_test
 import (
 	"fmt"
 	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/cluster"
@@ -27,20 +32,37 @@ func found(r *result.Result) (all []string) {
 	return all
 }
 
+// awaitingGroup returns the URL of a proxy that holds requests for the cluster state until a node has
+// published a group. A scenario cannot wait for that, and on a busy machine it can take any time.
+func awaitingGroup(t *testing.T, m live.Member, group string) string {
+	node := m.(interface{ State() *cluster.State })
+	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: m.Addresses().HTTP})
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasPrefix(r.URL.Path, "/_cluster/state") {
+			assert.Eventually(t, func() bool { return node.State().GroupNamed(group) != nil }, time.Minute, time.Millisecond)
+		}
+		proxy.ServeHTTP(w, r)
+	}))
+	t.Cleanup(server.Close)
+	return server.URL
+}
+
 // world.Play does on nodes that are not simulated what world.Run does on simulated ones:
 // requests, delays, steps after others, loads and expectations.
 func TestAFileIsPlayedOnLiveNodes(t *testing.T) {
+	t.Parallel()
 	f, err := scenario.Parse("file.yaml", []byte(`
 cluster: {managers: 1, data: 1, latency: 0s, indices: {logs: {shards: 2, takes: 1ms}}}
 groups: {old: {node_limit: 1}}
-load: {busy: {group: old, index: logs, burst: 5, takes: 300ms}}
+load: {busy: {group: old, index: logs, burst: 5, takes: 2s}}
 steps:
   - {at: 1ms, delay: applier.notify, node: d1, id: lag}
   - {at: 2ms, put_group: new, id: create}
+  - {at: 100ms, expect: state.d1.leader == m1} # see awaitingGroup
   - {at: 100ms, search: first, via: d1, group: new, size: 0, expect: [200, shards.total == 2]}
-  - {at: 200ms, get_groups: seen, via: d1, local: true, expect: new in groups}
-  - {at: 200ms, expect: [stats.DEFAULT_WORKLOAD_GROUP.total_completions == 3, state.d1.leader == m1]}
-  - {at: 200ms, end: lag}
+  - {after: first, get_groups: seen, via: d1, local: true, expect: new in groups}
+  - {after: seen, expect: stats.DEFAULT_WORKLOAD_GROUP.total_completions == 3}
+  - {after: seen, end: lag}
   - {after: create, search: second, via: d1, group: new, size: 0, expect: 200}
   - {after: second, put_group: new, node_limit: 1, expect: 200}
   - {after: second, at: 1ms, delete_group: old, expect: 200}
@@ -75,6 +97,7 @@ expect:
 	require.Equal(t, http.StatusOK, response.StatusCode)
 	require.NoError(t, response.Body.Close())
 
+	nodes["d1"] = awaitingGroup(t, c.Members[1], "new")
 	played, err := world.Play(within(t), f, nodes, world.Options{})
 	require.NoError(t, err)
 	require.Equal(t, found(simulated), found(played))
