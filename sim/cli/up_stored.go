@@ -12,6 +12,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/sim/internal/control"
 	"github.com/wlmsim/wlmsim/sim/live"
 )
 
@@ -57,7 +58,7 @@ func describeResumed(ctx context.Context, log io.Writer, c *live.Cluster, dir st
 	if slices.ContainsFunc(stored, func(p live.Place) bool {
 		return slices.Contains(status.AbsentVoters, p.Name) && status.Node(p.Name) == nil
 	}) {
-		safetext.Printf(log, "warning: %s; omit --nodes to start every node in %s\n", status.Quorum, dir)
+		safetext.Printf(log, "warning: %s; omit --nodes to start every node in %s\n", control.DescribeAbsentVoters(status), dir)
 	}
 	return nil
 }

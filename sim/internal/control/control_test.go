@@ -185,6 +185,7 @@ func TestStatusShowsAbsentVotersAndNodesThatAreCutOff(t *testing.T) {
 		s = f.Status(t.Context())
 		require.Equal(t, []bool{false, false, true}, []bool{s.Nodes[0].CutOff, s.Nodes[1].CutOff, s.Nodes[2].CutOff})
 		require.Equal(t, "the cluster has no leader: an election needs 2 of the voters (m1, m2, m3); absent: m1, m2, m3", f.do("kill", control.Request{Node: "all"}).Quorum)
+		require.Equal(t, "absent voters: m1, m2, m3; a leader needs 2 of the 3 voters, with 0 up", control.DescribeAbsentVoters(f.Status(t.Context())))
 	})
 }
 

@@ -66,9 +66,14 @@ func (s *Status) checkQuorum() {
 	case s.Leader == "":
 		s.Quorum = s.noLeader()
 	case len(s.AbsentVoters) > 0:
-		s.Quorum = fmt.Sprintf("absent voters: %s; a leader needs %d of the %d voters, with %d up",
-			strings.Join(s.AbsentVoters, ", "), s.majority(), len(s.Voters), len(s.Voters)-len(s.AbsentVoters))
+		s.Quorum = DescribeAbsentVoters(s)
 	}
+}
+
+// DescribeAbsentVoters names the absent voters and the quorum, whether or not there is a leader at the moment.
+func DescribeAbsentVoters(s *Status) string {
+	return fmt.Sprintf("absent voters: %s; a leader needs %d of the %d voters, with %d up",
+		strings.Join(s.AbsentVoters, ", "), s.majority(), len(s.Voters), len(s.Voters)-len(s.AbsentVoters))
 }
 
 func (s *Status) noLeader() string {
