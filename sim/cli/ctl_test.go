@@ -88,6 +88,13 @@ func (c *controlled) await(holds func(*control.Status) bool) {
 	}
 }
 
+// stop stops a node once there is a leader to confirm it: a slow election outlasts the node's attempt to leave.
+func (c *controlled) stop(node string) {
+	c.t.Helper()
+	c.await(func(s *control.Status) bool { return s.Leader != "" })
+	c.ctl("stop " + node)
+}
+
 func (c *controlled) send(method, url, body string) (int, string) {
 	request, err := http.NewRequest(method, url, strings.NewReader(body))
 	require.NoError(c.t, err)
@@ -187,9 +194,9 @@ func TestCtlCountsWhatAFullPoolRejects(t *testing.T) {
 func TestStartNamesTheVoterThatIsNeeded(t *testing.T) {
 	t.Parallel()
 	c := startControlled(t, "--allow-faults")
-	for _, line := range []string{"stop m1", "stop m2", "kill m3"} {
-		c.ctl(line)
-	}
+	c.stop("m1")
+	c.stop("m2")
+	c.ctl("kill m3")
 	for _, line := range []string{"start m1", "start m2"} {
 		code, _, errs := c.try(line)
 		require.Equal(t, exitInconclusive, code)

@@ -101,7 +101,7 @@ func startProcesses(t *testing.T) *processes {
 		c.client.CloseIdleConnections()
 	})
 	for _, name := range []string{"m1", "m2", "m3"} {
-		c.start(t, name, "127.0.0.1:0")
+		c.start(t, name, ownLoopback())
 	}
 	for _, p := range c.all() {
 		c.awaitReady(t, p)

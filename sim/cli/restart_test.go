@@ -60,8 +60,8 @@ func TestDataDirectoryNamesTheVotersThatItNeeds(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	c := startControlled(t, "--allow-faults", "--data-dir", dir)
-	c.ctl("stop m1")
-	c.ctl("stop m2")
+	c.stop("m1")
+	c.stop("m2")
 	c.interrupt()
 
 	up := exec.Command("wlmsim", "up", "--data-dir", dir, "--http", "127.0.0.1:0", "--nodes", "2", "--processes")
