@@ -22,12 +22,28 @@ func anywhere() *int {
 	return new(0)
 }
 
-// explored explores a file under a profile.
-func explored(t *testing.T, path, profile string, set ...string) *result.Result {
+// explored explores a file under a profile, and returns the options that it used. Without
+// WLMSIM_SOAK, it uses the file's bounds only if lower ones miss an outcome that the file requires.
+func explored(t *testing.T, path, profile string) (*result.Result, explore.Options) {
 	t.Helper()
-	r, err := explore.Run(read(t, path, set...), explore.Options{Path: "scenarios/" + path, Profile: profile, Set: set, Anywhere: anywhere()})
+	f := read(t, path)
+	full := explore.Options{Path: "scenarios/" + path, Profile: profile, Anywhere: anywhere()}
+	if !soak() {
+		reduced := full
+		if explore.Whole(f) {
+			reduced.Schedules = 20
+		} else {
+			reduced.Preemptions = new(1)
+		}
+		r, err := explore.Run(f, reduced)
+		require.NoError(t, err)
+		if r.Verdict != check.Inconclusive {
+			return r, reduced
+		}
+	}
+	r, err := explore.Run(f, full)
 	require.NoError(t, err)
-	return r
+	return r, full
 }
 
 func requireHeldInEveryOrder(t *testing.T, r *result.Result) {
@@ -63,7 +79,8 @@ func TestEveryExplorationPassesUnderEveryProfile(t *testing.T) {
 		for _, profile := range profilesOf(f) {
 			t.Run(path+"/"+profile, func(t *testing.T) {
 				t.Parallel()
-				requireHeldInEveryOrder(t, explored(t, path, profile))
+				r, _ := explored(t, path, profile)
+				requireHeldInEveryOrder(t, r)
 			})
 		}
 	}
@@ -79,7 +96,8 @@ func TestExplorationsFailWithoutTheirProfileOutcomes(t *testing.T) {
 				t.Parallel()
 				f := read(t, path)
 				f.Under = nil
-				r, err := explore.Run(f, explore.Options{Profile: profile, Schedules: 5_000, Anywhere: anywhere()})
+				failed := func(r *result.Result) bool { return r.Verdict == check.Failed }
+				r, err := explore.Run(f, explore.Options{Profile: profile, Schedules: 5_000, Anywhere: anywhere(), Until: failed})
 				require.NoError(t, err)
 				require.NotEqual(t, check.Passed, r.Verdict, "the file passes without the outcomes for this profile")
 			})

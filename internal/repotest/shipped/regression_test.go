@@ -16,7 +16,6 @@ import (
 	"github.com/wlmsim/wlmsim/sim/explore"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
-	"github.com/wlmsim/wlmsim/sim/world"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
@@ -55,29 +54,32 @@ func TestRegressionCatalogListsEveryFile(t *testing.T) {
 	require.ElementsMatch(t, present, listed)
 }
 
-// verdicts runs or explores a file and returns the names of the checks that did not
-// pass by their verdicts, and the overall verdict. An exploration of one node
-// has to be complete.
-func verdicts(t *testing.T, file string, set ...string) (map[check.Verdict][]string, check.Verdict) {
+// played runs or explores a file. It also returns a function that does so again, within the
+// same bounds and with an assignment.
+func played(t *testing.T, path string) (r *result.Result, again func(set string) *result.Result) {
 	t.Helper()
-	path := "regression/" + file + ".yaml"
-	var verdict check.Verdict
-	var all []result.Check
 	if read(t, path).Explore == nil {
-		r, err := world.Run(read(t, path, set...), world.Options{Path: "scenarios/" + path, Set: set})
-		require.NoError(t, err)
-		all, verdict = r.Checks, r.Verdict
-	} else {
-		r, err := explore.Run(read(t, path, set...), explore.Options{Path: "scenarios/" + path, Set: set, Anywhere: anywhere()})
-		require.NoError(t, err)
-		require.True(t, r.Exploration.Complete || r.Exploration.Drawn)
-		all, verdict = r.Checks, r.Verdict
+		return run(t, path, ""), func(set string) *result.Result { return run(t, path, "", set) }
 	}
+	r, options := explored(t, path, "")
+	return r, func(set string) *result.Result {
+		options.Set = []string{set}
+		r, err := explore.Run(read(t, path, set), options)
+		require.NoError(t, err)
+		return r
+	}
+}
+
+// verdicts returns the names of the checks by their verdicts, and the overall verdict. An
+// exploration of one node has to be complete.
+func verdicts(t *testing.T, r *result.Result) (map[check.Verdict][]string, check.Verdict) {
+	t.Helper()
+	require.True(t, r.Exploration == nil || r.Exploration.Complete || r.Exploration.Drawn)
 	names := map[check.Verdict][]string{}
-	for _, c := range all {
+	for _, c := range r.Checks {
 		names[c.Verdict] = append(names[c.Verdict], c.Name)
 	}
-	return names, verdict
+	return names, r.Verdict
 }
 
 // Each file that turns on a known bug finds it: an invariant fails as expected, or the
@@ -87,7 +89,8 @@ func TestRegressionsAreFoundAndFixed(t *testing.T) {
 	for _, row := range readCatalog(t).Regressions {
 		t.Run(row.File, func(t *testing.T) {
 			t.Parallel()
-			found, verdict := verdicts(t, row.File)
+			r, again := played(t, row.path())
+			found, verdict := verdicts(t, r)
 			require.Equal(t, check.Passed, verdict, found)
 			f := read(t, row.path())
 			if row.Fix == "" {
@@ -95,7 +98,7 @@ func TestRegressionsAreFoundAndFixed(t *testing.T) {
 				require.Empty(t, found[check.ExpectedFailure])
 				return
 			}
-			fixed, verdict := verdicts(t, row.File, "switches."+row.Fix)
+			fixed, verdict := verdicts(t, again("switches."+row.Fix))
 			require.Empty(t, fixed[check.ExpectedFailure], "with %s", row.Fix)
 			for _, m := range scenario.Invariants() {
 				require.NotContains(t, fixed[check.Failed], string(m.Invariant), "with %s", row.Fix)
