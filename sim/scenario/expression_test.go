@@ -121,7 +121,15 @@ func TestAFailedExpressionShowsItsValues(t *testing.T) {
 		{`put.status in [200, 500]`, `put.status is 503, expected in [200, 500]`},
 		{`state.m1.leader == m1`, `state.m1.leader is "m2", expected "m1"`},
 		{`len(listed.groups) == 2`, `len(listed.groups) is 1, expected 2`},
-		{`all(several.items, .timed_out)`, `all(several.items, .timed_out) is false`},
+		{`all(several.items, .timed_out)`, `all(several.items, .timed_out) is false: several.items is [200, 429]`},
+		{`all(several.items, .status == 200)`, `all(several.items, .status == 200) is false: .status is [200, 429]`},
+		{`none(several.items, .status == first.status)`, `none(several.items, .status == first.status) is false: .status is [200, 429], first.status is 429`},
+		{`any(several.items, .status == 500 or .status == 503)`, `any(several.items, .status == 500 or .status == 503) is false: .status is [200, 429]`},
+		{`not one(several.items, .status == 429)`, `one(several.items, .status == 429) is true: .status is [200, 429]`},
+		{`all([first], .took < 1ms)`, `all([first], .took < 1ms) is false: .took is [3ms]`},
+		{`all(listed.groups, # != analytics)`, `all(listed.groups, # != analytics) is false: # is ["analytics"]`},
+		{`{b: [put], a: first} == {a: put}`, `{b: [put], a: first} is {a: 429, b: [503]}, expected {a: put}, which is {a: 503}`},
+		{`{a: put}.a == first`, `{a: put}.a == first is false`},
 	} {
 		p, err := f.Compile(test.expression, scenario.InRun)
 		require.NoError(t, err)

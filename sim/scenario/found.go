@@ -66,6 +66,7 @@ func (p *Program) found(n ast.Node, want bool, vars map[string]any) []string {
 	if v, known := p.valueOf(n, vars); !known || v == want {
 		return nil
 	}
+	whole := fmt.Sprintf("%s is %t", plain(n.String()), !want)
 	switch n := n.(type) {
 	case *ast.UnaryNode: // the only unary operator on booleans is not
 		return p.found(n.Node, !want, vars)
@@ -83,15 +84,54 @@ func (p *Program) found(n ast.Node, want bool, vars map[string]any) []string {
 		}
 		(&resolver{names: p.names}).status(&n.Left)
 		(&resolver{names: p.names}).status(&n.Right)
-		left, _ := p.valueOf(n.Left, vars)
-		right, _ := p.valueOf(n.Right, vars)
+		left, hasLeft := p.valueOf(n.Left, vars)
+		right, hasRight := p.valueOf(n.Right, vars)
+		if !hasLeft || !hasRight {
+			break
+		}
 		text := fmt.Sprintf("%s is %s, %s", plain(n.Left.String()), shown(left), expected)
 		if p.literal(n.Right) {
 			return []string{text + shown(right)}
 		}
 		return []string{text + fmt.Sprintf("%s, which is %s", plain(n.Right.String()), shown(right))}
+	case *ast.BuiltinNode:
+		if !slices.Contains([]string{"all", "any", "none", "one"}, n.Name) {
+			break
+		}
+		if values := p.operands(n.Arguments[0], n.Arguments[1], vars, nil); len(values) > 0 {
+			whole += ": " + strings.Join(values, ", ")
+		}
 	}
-	return []string{fmt.Sprintf("%s is %t", plain(n.String()), !want)}
+	return []string{whole}
+}
+
+// operands appends the values that a predicate reads, each once. An operand that depends on
+// the element has a value for each element of the list, as in ".status is [200, 429]".
+func (p *Program) operands(list, n ast.Node, vars map[string]any, values []string) []string {
+	switch n := n.(type) {
+	case *ast.PredicateNode:
+		return p.operands(list, n.Node, vars, values)
+	case *ast.UnaryNode:
+		return p.operands(list, n.Node, vars, values)
+	case *ast.BinaryNode:
+		return p.operands(list, n.Right, vars, p.operands(list, n.Left, vars, values))
+	}
+	if p.literal(n) {
+		return values
+	}
+	v, known := p.valueOf(n, vars)
+	if !known {
+		v, known = p.valueOf(&ast.BuiltinNode{Name: "map", Arguments: []ast.Node{list, &ast.PredicateNode{Node: n}}}, vars)
+	}
+	if !known { // some elements lack the field
+		n = list
+		v, known = p.valueOf(list, vars)
+	}
+	text := plain(n.String()) + " is " + shown(v)
+	if !known || slices.Contains(values, text) {
+		return values
+	}
+	return append(values, text)
 }
 
 // valueOf evaluates a part of an expression; false if it cannot be evaluated alone.
@@ -155,6 +195,12 @@ func shown(v any) string {
 			parts = append(parts, shown(r.Index(i).Interface()))
 		}
 		return "[" + strings.Join(parts, ", ") + "]"
+	case reflect.Map:
+		for key, value := range r.Seq2() {
+			parts = append(parts, fmt.Sprintf("%v: %s", key, shown(value.Interface())))
+		}
+		slices.Sort(parts)
+		return "{" + strings.Join(parts, ", ") + "}"
 	}
 	return fmt.Sprint(v)
 }
