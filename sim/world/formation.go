@@ -68,3 +68,25 @@ func (m *member) connect(ctx context.Context, others []*member) {
 		}
 	}
 }
+
+// The highest one-way latencies at which a cluster reliably forms, with several managers and with one.
+const (
+	maxVoterLatency = 200 * time.Millisecond // leaves a margin: a round trip must fit in raft's leader lease
+	maxJoinLatency  = time.Second
+)
+
+// explainLatency adds the likely cause to an error of a cluster's start, if its network is too slow.
+func (w *world) explainLatency(err error) error {
+	c := &w.file.Cluster
+	if err == nil || w.net == nil || w.explorer != nil || c.Network.Latency == nil {
+		return err
+	}
+	switch slowest := time.Duration(c.Network.Latency.Max); {
+	case c.Managers > 1 && slowest > maxVoterLatency:
+		return fmt.Errorf("%w\nlikely cause: with a latency of up to %v, no leader lasts: it steps down if a round trip exceeds its Raft lease of 500ms\n"+
+			"lower the cluster's latency to %v, or set managers: 1, which allows %v", err, slowest, maxVoterLatency, maxJoinLatency)
+	case slowest > maxJoinLatency:
+		return fmt.Errorf("%w\nlikely cause: with a latency of up to %v, nodes cannot join\nlower the cluster's latency to %v", err, slowest, maxJoinLatency)
+	}
+	return err
+}

@@ -98,10 +98,10 @@ func (w *world) startCluster(names []string) error {
 		return err
 	}
 	if err := w.awaitFormed(); err != nil {
-		return err
+		return w.explainLatency(err)
 	}
 	w.awaitRemotes()
-	return w.populate()
+	return w.explainLatency(w.populate())
 }
 
 func (w *world) startMembers(names []string) error {
