@@ -14,6 +14,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/columns"
 	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // lineWidth is the width at which tables are wrapped if there is no terminal.
@@ -113,7 +114,7 @@ func (p *printer) result(r *result.Result, tables bool) {
 func (p *printer) check(file string, c *result.Check) {
 	verdict := "  " + p.verdict(c.Verdict) + " "
 	over := strings.Repeat("-", columns.Width(verdict)-checkIndent) // stands for it while the text is wrapped
-	fmt.Fprintf(p, "%s%s\n", verdict, strings.TrimPrefix(p.wrapped(over+checkText(c), checkIndent), over))
+	fmt.Fprintf(p, "%s%s\n", verdict, strings.TrimPrefix(p.wrapped(over+p.checkLines(c), checkIndent), over))
 	if line := strings.TrimSpace(p.Source(file, c.Line)); line != "" {
 		place := fmt.Sprintf("%s:%d:", clean(file), c.Line)
 		if p.Width > 0 && checkIndent+columns.Width(place+" "+line) > p.Width {
@@ -125,6 +126,19 @@ func (p *printer) check(file string, c *result.Check) {
 	if c.Schedule != "" {
 		p.below("schedule: " + c.Schedule)
 	}
+}
+
+// checkLines is [checkText], but a long violation of an invariant has separate lines for what
+// happened, for its values and for the known bug. They are wrapped even without a terminal.
+func (p *printer) checkLines(c *result.Check) string {
+	invariant := slices.ContainsFunc(scenario.Invariants(), func(m scenario.Meaning) bool { return string(m.Invariant) == c.Name })
+	line, _, _ := strings.Cut(checkText(c), "\n")
+	if !invariant || checkIndent+columns.Width(line) <= lineWidth {
+		return checkText(c)
+	}
+	message := strings.Replace(c.Message, ": ", ":\n", 1)
+	message = strings.Replace(message, "; known bug: ", "\nknown bug: ", 1)
+	return columns.Indent(c.Name+": "+message, "", cmp.Or(p.Width, lineWidth)-checkIndent)
 }
 
 // fields writes a line of fields. Those for which the terminal is too narrow go below.
