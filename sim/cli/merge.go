@@ -49,7 +49,7 @@ Completeness is not checked for results written without --seeds or by an earlier
 			if err := reportMerged(s, format, merged, harmless(strings.Join(problems, "\n")), args, strict.enabled); err != nil {
 				return err
 			}
-			return strict.verdictOf(merged.Results)
+			return strict.verdictOf(merged.Results, format)
 		},
 	}
 	c.Flags().StringVar(&format, "format", report.Formats()[0], strings.Join(report.Formats(), ", "))
@@ -81,7 +81,7 @@ func reportMerged(s streams, format string, merged report.Document, problems str
 		return err
 	}
 	if problems == "" {
-		return verdictOf(merged.Results)
+		return verdictOf(merged.Results, format)
 	}
 	verdict := check.Worst(report.Verdict(merged.Results), check.Inconclusive)
 	return verdictError{verdict, fmt.Sprintf("campaign %s: %s", verdict, problems)}

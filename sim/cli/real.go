@@ -67,7 +67,7 @@ func runReal(ctx context.Context, s streams, f *runFlags, seed *uint64, given *p
 			return err
 		}
 	}
-	return cmp.Or(errors.Join(failures...), f.strict.verdictOf(all))
+	return cmp.Or(errors.Join(failures...), f.strict.verdictOf(all, ""))
 }
 
 // selectPlayable returns the files that a build can play, and names the others with their first

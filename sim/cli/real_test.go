@@ -46,7 +46,7 @@ func TestUnplayableFilesOfADirectoryAreNamedAsNotRun(t *testing.T) {
 	require.Len(t, files, 1)
 	require.Equal(t, plain, files[0].path)
 	require.Equal(t, "not run      "+limited+":2: OpenSearch 3.9.0 does not support search throttling\n", notes.String())
-	require.ErrorContains(t, strict.verdictOf(nil), "scenario files with warnings: 1")
+	require.ErrorContains(t, strict.verdictOf(nil, ""), "scenario files with warnings: 1")
 
 	_, err = selected(plain, limited)
 	require.ErrorContains(t, err, "cannot run on OpenSearch 3.9.0: 1 of 2")

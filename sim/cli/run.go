@@ -188,12 +188,17 @@ func (f *runFlags) resolveLive(given *pflag.FlagSet) (err error) {
 	return err
 }
 
-// verdictOf returns an error unless all results passed.
-func verdictOf(results []*result.Result) error {
-	if v := report.Verdict(results); v != check.Passed {
-		return verdictError{v, report.Summary(results)}
+// verdictOf returns an error unless all results passed. format is that of their report, or ""
+// if none was written. The error's text is the summary, unless the report already has it.
+func verdictOf(results []*result.Result, format string) error {
+	v := report.Verdict(results)
+	switch {
+	case v == check.Passed:
+		return nil
+	case len(results) > 1 && (format == "text" || format == "github"):
+		return verdictError{verdict: v}
 	}
-	return nil
+	return verdictError{v, report.Summary(results)}
 }
 
 // check checks all flags and returns the seeds; the zero value means each file's own.

@@ -31,7 +31,7 @@ output. Directories are searched recursively for .yaml and .yml files.`,
 					return err
 				}
 			}
-			return strict.verdictOf(nil)
+			return strict.verdictOf(nil, "")
 		},
 	}
 	c.Flags().StringArrayVar(&set, "set", nil, "override a scenario value with `PATH=VALUE` before validating (repeatable)")

@@ -35,13 +35,13 @@ func (f *failOnWarning) warn(s streams, path string, w result.Warning) {
 }
 
 // verdictOf is [verdictOf] with the flag taken into account.
-func (f *failOnWarning) verdictOf(results []*result.Result) error {
+func (f *failOnWarning) verdictOf(results []*result.Result, format string) error {
 	for _, r := range results {
 		if len(r.Warnings) > 0 {
 			f.count(r.File)
 		}
 	}
-	if err := verdictOf(results); err != nil || !f.enabled || len(f.warned) == 0 {
+	if err := verdictOf(results, format); err != nil || !f.enabled || len(f.warned) == 0 {
 		return err
 	}
 	return verdictError{check.Inconclusive, fmt.Sprintf("--fail-on-warning: scenario files with warnings: %d", len(f.warned))}

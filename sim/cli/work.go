@@ -106,7 +106,7 @@ func (w *work) do(ctx context.Context, noun string, tasks []campaign.Task, o exp
 	case err != nil:
 		return err
 	}
-	return w.strict.verdictOf(results)
+	return w.strict.verdictOf(results, w.Format)
 }
 
 // startWorker returns this command with other arguments. Its flags are all among them.
