@@ -213,14 +213,17 @@ func leaving(m gossip.Member) bool { return len(m.Roles) == 0 }
 // Leave takes the node out of the cluster: out of raft, out of the state, and
 // out of gossip. Shards that live on it are lost. The node still has to be
 // closed. Leave fails if it is called again, and if another node has this one's
-// name.
+// name. If ctx has a deadline, it retries with the next leader after a leader is
+// lost. Otherwise it does not, since a node that was removed never hears of one.
 func (n *Node) Leave(ctx context.Context) error {
+	_, hasDeadline := ctx.Deadline()
 	for {
 		if err := n.gossip.UpdateSelf(gossip.Member{ID: n.config.ID, Raft: n.config.Raft.Address, HTTP: n.config.HTTP.Address}); err != nil {
 			return err
 		}
 		removed, err := askLeader(ctx, n, methodLeave, n.config.Name)
-		if err == nil && !removed {
+		leaderLost := cluster.KindOf(err) == cluster.OutcomeUnknown && ctx.Err() == nil
+		if err == nil && !removed || leaderLost && hasDeadline {
 			err = n.await(ctx, retryInterval, nil)
 		}
 		if err != nil || removed {
