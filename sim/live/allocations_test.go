@@ -11,7 +11,7 @@ import (
 )
 
 // The count covers three nodes and the client, for ten hits from six shards. It is the lowest of
-// several rounds, since heartbeats and probes add to it on a slow machine.
+// many short rounds, since heartbeats and probes add to it on a slow machine.
 func TestAllocationsPerSearchOverHTTP(t *testing.T) {
 	const limit = 640
 	c := up(t, filepath.Join(t.TempDir(), "data"))
@@ -19,14 +19,16 @@ func TestAllocationsPerSearchOverHTTP(t *testing.T) {
 	p := newPoster(c)
 	defer p.client.CloseIdleConnections()
 	round := func() float64 {
-		return testing.AllocsPerRun(60, func() {
+		return testing.AllocsPerRun(12, func() {
 			status, err := p.search("")
 			require.NoError(t, err)
 			require.Equal(t, http.StatusOK, status)
 		})
 	}
-	round() // opens the connections
-	perSearch := min(round(), round(), round())
+	perSearch := round()
+	for range 19 {
+		perSearch = min(perSearch, round())
+	}
 	t.Logf("%.0f allocations per search", perSearch)
 	require.Less(t, perSearch, float64(limit))
 }
