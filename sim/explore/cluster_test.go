@@ -45,14 +45,17 @@ func TestTheInvariantsHoldInWholeClusters(t *testing.T) {
 
 // The cluster has three nodes that use raft and gossip.
 func TestTheKnownBugIsFoundInAWholeCluster(t *testing.T) {
-	// One schedule in a hundred shows the bug, so it is practically impossible that
-	// none of 4,000 does.
-	for seed, found := 1, false; !found; seed++ {
-		require.Less(t, seed, 100)
-		r := run(t, read(t, wholeLagFile, "switches.missing_counters=default_group", fmt.Sprint("seed=", seed)), explore.Options{Schedules: 40})
-		found = slices.ContainsFunc(r.Checks, func(c result.Check) bool {
+	shows := func(r *result.Result) bool {
+		return slices.ContainsFunc(r.Checks, func(c result.Check) bool {
 			return c.Name == string(scenario.RejectionAttribution) && c.Verdict == check.ExpectedFailure
 		})
+	}
+	// A few schedules in a thousand show the bug, so it is practically impossible that none
+	// of 4,000 does. Seed 9 usually has one, which saves time.
+	for seed, found := 9, false; !found; seed++ {
+		require.Less(t, seed, 108)
+		f := read(t, wholeLagFile, "switches.missing_counters=default_group", fmt.Sprint("seed=", seed))
+		found = shows(run(t, f, explore.Options{Schedules: 40, Until: shows}))
 	}
 }
 

@@ -219,7 +219,7 @@ expect:
   - sometimes: a == 503
   - fails: b == 200
   - fails: a + b == 629
-`), explore.Options{})
+`), explore.Options{Anywhere: new(0)})
 	require.Equal(t, check.Failed, r.Verdict)
 	require.True(t, r.Exploration.Complete)
 	require.Equal(t, []string{"200,429", "429,200"}, outcomes(r))

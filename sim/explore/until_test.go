@@ -18,9 +18,9 @@ func failed(r *result.Result) bool { return r.Verdict == check.Failed }
 // true.
 func TestUntilEndsAnExploration(t *testing.T) {
 	f := read(t, lagFile, "switches.missing_counters=default_group")
-	all := run(t, f, explore.Options{Anywhere: new(0)})
+	all := run(t, f, explore.Options{Preemptions: new(1), Anywhere: new(0)})
 	asked := 0
-	few := run(t, f, explore.Options{Anywhere: new(0), Until: func(r *result.Result) bool { asked++; return failed(r) }})
+	few := run(t, f, explore.Options{Preemptions: new(1), Anywhere: new(0), Until: func(r *result.Result) bool { asked++; return failed(r) }})
 	require.Equal(t, check.Failed, few.Verdict)
 	require.False(t, few.Exploration.Complete)
 	require.Positive(t, asked)
@@ -30,7 +30,7 @@ func TestUntilEndsAnExploration(t *testing.T) {
 	s, err := explore.ParseSchedule(few.Checks[i].Schedule)
 	require.NoError(t, err)
 	require.True(t, failed(run(t, f, explore.Options{Schedule: s})), "what was found repeats")
-	r := run(t, f, explore.Options{Anywhere: new(0), Until: func(*result.Result) bool { return false }})
+	r := run(t, f, explore.Options{Preemptions: new(1), Anywhere: new(0), Until: func(*result.Result) bool { return false }})
 	require.True(t, r.Exploration.Complete)
 	require.Equal(t, all.Exploration.Schedules, r.Exploration.Schedules)
 	require.Equal(t, outcomes(all), outcomes(r))

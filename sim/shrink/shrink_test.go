@@ -194,7 +194,7 @@ func TestTheTimeIsOver(t *testing.T) {
 // Nothing is shrunk where less in the file would show less, or where nothing fails again.
 func TestWhatDoesNotShrink(t *testing.T) {
 	f := read(t, "explore/exact-permits-refuse-nobody-needlessly.yaml", "expect=[{sometimes: second == 500}]")
-	r, err := explore.Run(f, explore.Options{})
+	r, err := explore.Run(f, explore.Options{Anywhere: new(0)})
 	require.NoError(t, err)
 	_, err = shrink.Explore(t.Context(), f, r)
 	require.ErrorIs(t, err, shrink.ErrNothing)

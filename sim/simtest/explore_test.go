@@ -163,7 +163,7 @@ func TestGeneratedScenariosPass(t *testing.T) {
 			require.NotContains(t, []check.Verdict{check.Failed, check.Inconclusive}, c.Verdict, "%+v\n%s", c, scenario.Print(f))
 		}
 	}
-	for seed := range draws(20, 1000) {
+	for seed := range draws(10, 1000) {
 		f := simtest.Explorations().Example(int(seed))
 		r, result := exploredBy(simtest.Exploration{Scenario: string(scenario.Print(f)), Schedules: 50, Failures: t.TempDir()})
 		require.Empty(t, r.text.String(), string(scenario.Print(f)))

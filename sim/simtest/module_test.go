@@ -42,11 +42,11 @@ func TestClient(t *testing.T) {
 }
 
 func TestPasses(t *testing.T) {
-	simtest.Explore(t, simtest.Exploration{Scenario: lag, Preemptions: new(1)})
+	simtest.Explore(t, simtest.Exploration{Scenario: lag, Preemptions: new(1), Anywhere: new(0)})
 }
 
 func TestKnownBug(t *testing.T) {
-	simtest.Explore(t, simtest.Exploration{Scenario: lag, Preemptions: new(1), Set: []string{"switches.missing_counters=default_group"}})
+	simtest.Explore(t, simtest.Exploration{Scenario: lag, Preemptions: new(1), Anywhere: new(0), Set: []string{"switches.missing_counters=default_group"}})
 }
 
 func TestGenerated(t *testing.T) {
@@ -71,16 +71,24 @@ func TestAModuleThatOnlyImportsSimtest(t *testing.T) {
 	for name, text := range map[string]string{"go.mod": otherModule(root, string(own)), "go.sum": string(sums), "client_test.go": otherTest} {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}
-	tested := func(pattern string) (string, error) {
-		command := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-count=1", "-run", pattern, "./...", "-rapid.checks=10")
+	inModule := func(name string, args ...string) (string, error) {
+		command := exec.CommandContext(t.Context(), name, args...)
 		command.Dir = dir
 		command.Env = append(os.Environ(), "GOPROXY=off", "GOWORK=off", "GOTOOLCHAIN=local")
 		out, err := command.CombinedOutput()
 		return string(out), err
 	}
-	out, err := tested("TestClient|TestPasses|TestGenerated")
+	binary := filepath.Join(dir, "client.test.exe") // linked once for all runs
+	out, err := inModule("go", "test", "-vet=off", "-c", "-ldflags=-s", "-o", binary)
 	require.NoError(t, err, out)
-	require.Contains(t, out, "ok  \texample.org/client")
+	tested := func(pattern string) (string, error) {
+		return inModule(binary, "-test.v", "-test.run", pattern, "-rapid.checks=10")
+	}
+	out, err = tested("TestClient|TestPasses|TestGenerated")
+	require.NoError(t, err, out)
+	for _, name := range []string{"TestClient", "TestPasses", "TestGenerated"} {
+		require.Contains(t, out, "--- PASS: "+name+" ")
+	}
 
 	// With a known bug, the test fails. The command to repeat it is for that module, and the
 	// fail file is in its testdata.

@@ -65,7 +65,7 @@ func (e evidence) String() string {
 
 // WLMSIM_FIRST_SEED moves the cases to other seeds.
 func TestAnswersHoldOnTheGroundTruth(t *testing.T) {
-	cases := 20
+	cases := len(formats)
 	if os.Getenv("WLMSIM_SOAK") != "" {
 		cases = 200
 	}

@@ -25,9 +25,11 @@ const (
 	within = 3
 )
 
+func soak() bool { return os.Getenv("WLMSIM_SOAK") != "" }
+
 // requests returns the number of requests per measurement.
 func requests() int {
-	if os.Getenv("WLMSIM_SOAK") != "" {
+	if soak() {
 		return 1_000_000
 	}
 	return 10_000
@@ -112,12 +114,15 @@ func refused(t *testing.T, r *result.Result, coordinators int) []float64 {
 
 // With n coordinators that share the load a, the rejected share on each is B(c, a/n).
 func TestTheRejectedShareFollowsErlangB(t *testing.T) {
-	for _, service := range []string{"{mean: 100ms}", "100ms"} {
-		for _, v := range []struct {
+	for i, service := range []string{"{mean: 100ms}", "100ms"} {
+		for row, v := range []struct {
 			c            int
 			a            float64
 			coordinators int
 		}{{10, 5, 1}, {10, 8, 1}, {10, 12, 1}, {50, 45, 1}, {3, 8, 4}} {
+			if row%2 != i && !soak() { // the rows alternate between the distributions
+				continue
+			}
 			t.Run(fmt.Sprintf("c=%d a=%g n=%d %s", v.c, v.a, v.coordinators, service), func(t *testing.T) {
 				f, _ := offered(t, v.c, v.a, v.coordinators, service)
 				r, err := world.Run(f, world.Options{Bare: true})
