@@ -13,7 +13,8 @@ func TestLivePage(t *testing.T) {
 	installed(t)
 	browser, err := exec.LookPath("chromium")
 	require.NoError(t, err, "the live page is tested in Chromium: apt-get install chromium")
-	c := up(t, "--allow-faults", "--processes")
+	// A write stays pending during the accessibility checks, which can take longer than the default timeout.
+	c := up(t, "--allow-faults", "--processes", "--setting", "cluster.publish.timeout=10m")
 	submitted := up(t, "--allow-faults", "--nodes", "1", "--profile", "submitted")
 	run := command(t, "node", "--test", "--test-reporter=tap", "live.test.mjs")
 	run.Dir = js
