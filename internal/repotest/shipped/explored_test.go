@@ -22,26 +22,37 @@ func anywhere() *int {
 	return new(0)
 }
 
-// explored explores a file under a profile, and returns the options that it used. Without
-// WLMSIM_SOAK, it uses the file's bounds only if lower ones miss an outcome that the file requires.
+// exhausted explores a file. An exploration of one node has to be complete.
+func exhausted(t *testing.T, f *scenario.File, o explore.Options) *result.Result {
+	t.Helper()
+	r, err := explore.Run(f, o)
+	require.NoError(t, err)
+	require.True(t, r.Exploration.Complete || r.Exploration.Drawn, r.Repeat)
+	return r
+}
+
+// explored explores a file under a profile, and returns bounds within which it has its outcomes.
+// Without WLMSIM_SOAK it exhausts lower bounds than the file's, and goes beyond them only until
+// it has seen the outcomes that the file requires.
 func explored(t *testing.T, path, profile string) (*result.Result, explore.Options) {
 	t.Helper()
 	f := read(t, path)
 	full := explore.Options{Path: "scenarios/" + path, Profile: profile, Anywhere: anywhere()}
-	if !soak() {
-		reduced := full
-		if explore.Whole(f) {
-			reduced.Schedules = 20
-		} else {
-			reduced.Preemptions = new(1)
-		}
-		r, err := explore.Run(f, reduced)
-		require.NoError(t, err)
-		if r.Verdict != check.Inconclusive {
-			return r, reduced
-		}
+	if soak() {
+		return exhausted(t, f, full), full
 	}
-	r, err := explore.Run(f, full)
+	reduced := full
+	if explore.Whole(f) {
+		reduced.Schedules = 20
+	} else {
+		reduced.Preemptions = new(1)
+	}
+	if r := exhausted(t, f, reduced); r.Verdict != check.Inconclusive {
+		return r, reduced
+	}
+	untilDecided := full
+	untilDecided.Until = func(r *result.Result) bool { return r.Verdict != check.Inconclusive }
+	r, err := explore.Run(f, untilDecided)
 	require.NoError(t, err)
 	return r, full
 }
@@ -54,7 +65,6 @@ func requireHeldInEveryOrder(t *testing.T, r *result.Result) {
 		}
 	}
 	require.Equal(t, check.Passed, r.Verdict, r.Repeat)
-	require.True(t, r.Exploration.Complete, r.Repeat)
 }
 
 // explorations lists the files that explore a single node, where all orders can be

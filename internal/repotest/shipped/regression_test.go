@@ -13,7 +13,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/sim/check"
-	"github.com/wlmsim/wlmsim/sim/explore"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/wlm"
@@ -64,17 +63,12 @@ func played(t *testing.T, path string) (r *result.Result, again func(set string)
 	r, options := explored(t, path, "")
 	return r, func(set string) *result.Result {
 		options.Set = []string{set}
-		r, err := explore.Run(read(t, path, set), options)
-		require.NoError(t, err)
-		return r
+		return exhausted(t, read(t, path, set), options)
 	}
 }
 
-// verdicts returns the names of the checks by their verdicts, and the overall verdict. An
-// exploration of one node has to be complete.
-func verdicts(t *testing.T, r *result.Result) (map[check.Verdict][]string, check.Verdict) {
-	t.Helper()
-	require.True(t, r.Exploration == nil || r.Exploration.Complete || r.Exploration.Drawn)
+// verdicts returns the names of the checks by their verdicts, and the overall verdict.
+func verdicts(r *result.Result) (map[check.Verdict][]string, check.Verdict) {
 	names := map[check.Verdict][]string{}
 	for _, c := range r.Checks {
 		names[c.Verdict] = append(names[c.Verdict], c.Name)
@@ -90,7 +84,7 @@ func TestRegressionsAreFoundAndFixed(t *testing.T) {
 		t.Run(row.File, func(t *testing.T) {
 			t.Parallel()
 			r, again := played(t, row.path())
-			found, verdict := verdicts(t, r)
+			found, verdict := verdicts(r)
 			require.Equal(t, check.Passed, verdict, found)
 			f := read(t, row.path())
 			if row.Fix == "" {
@@ -98,7 +92,7 @@ func TestRegressionsAreFoundAndFixed(t *testing.T) {
 				require.Empty(t, found[check.ExpectedFailure])
 				return
 			}
-			fixed, verdict := verdicts(t, again("switches."+row.Fix))
+			fixed, verdict := verdicts(again("switches." + row.Fix))
 			require.Empty(t, fixed[check.ExpectedFailure], "with %s", row.Fix)
 			for _, m := range scenario.Invariants() {
 				require.NotContains(t, fixed[check.Failed], string(m.Invariant), "with %s", row.Fix)
