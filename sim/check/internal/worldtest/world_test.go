@@ -1,4 +1,4 @@
-package check_test
+package worldtest
 
 import (
 	"maps"
@@ -6,12 +6,25 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"go.uber.org/goleak"
 
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/sim/world"
 )
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+// idle stands for a result that is not checked because the invariant had nothing to check.
+const idle check.Verdict = "idle"
+
+func verdictOf(r check.Result) check.Verdict {
+	if r.Idle && r.Verdict == check.NotChecked {
+		return idle
+	}
+	return r.Verdict
+}
 
 // windows is a scenario in which every known bug of a node can show. First a group is
 // enforced before it has counters. Then a rejection is counted while the map of
