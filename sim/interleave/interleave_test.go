@@ -298,7 +298,11 @@ func TestCorrectCodeRaisesNoFalseAlarm(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			needHooks(t)
-			interleave.Test(t, interleave.Options{Schedules: 50}, body)
+			options := interleave.Options{Schedules: 50}
+			if testing.Short() {
+				options.Schedules = 10
+			}
+			interleave.Test(t, options, body)
 		})
 	}
 }

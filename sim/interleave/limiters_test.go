@@ -69,6 +69,9 @@ func schedules() int {
 	if soak() {
 		return 0
 	}
+	if testing.Short() { // with the race detector and coverage, after a run without them
+		return 200
+	}
 	return 1000
 }
 

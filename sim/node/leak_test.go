@@ -93,6 +93,9 @@ func (s *surface) level(dir string) (l level) {
 // The test runs in virtual time, so a busy machine causes neither elections nor timeouts.
 func TestFailingRequestsLeaveNothingBehind(t *testing.T) {
 	dir, rounds := t.TempDir(), counts(60, 500) // the full count is over 10,000 requests
+	if testing.Short() {
+		rounds = 12 // enough for the race detector
+	}
 	shareDocuments, memory := sharingDocuments(1<<20), breaker.New(8<<20)
 	inSurface(t, "m1 d1 d2", wlm.Profile310, 1, func(c *node.Config) {
 		shareDocuments(c)
