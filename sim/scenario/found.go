@@ -29,6 +29,7 @@ func (p *Program) Values(vars map[string]any) string {
 	if err != nil {
 		return ""
 	}
+	p.parts.Store(tree.Node.String(), p) // saves compiling the whole again
 	var names, values []string
 	var walk func(ast.Node)
 	walk = func(n ast.Node) {
