@@ -1,6 +1,8 @@
 package scenario
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -126,6 +128,38 @@ func (g guards) addQuotient(node *ast.Node, divisor ast.Node) {
 	}
 }
 
+// addCompared requires that an operand of a comparison has no response that its type hides, as a
+// list does. Such a response would not stand for its status, and equal no number.
+func (g guards) addCompared(node *ast.Node) {
+	t := (*node).Type()
+	if t.Kind() == reflect.Slice || t.Kind() == reflect.Map {
+		t = cmp.Or((*node).Nature().Elem(nil).Type, reflect.TypeFor[any]())
+	}
+	if !slices.Contains([]reflect.Kind{reflect.Interface, reflect.Slice, reflect.Map}, t.Kind()) && !t.Implements(reflect.TypeFor[response]()) {
+		return
+	}
+	err := errors.New("a response in a list, map or condition does not stand for its status: write ID.status")
+	g[node] = func(value any) error {
+		if hasResponse(value) {
+			return err
+		}
+		return nil
+	}
+}
+
+// hasResponse reports whether a value is a response, or a list or map with one.
+func hasResponse(value any) bool {
+	if v := reflect.ValueOf(value); v.Kind() == reflect.Slice || v.Kind() == reflect.Map {
+		for _, item := range v.Seq2() {
+			if hasResponse(item.Interface()) {
+				return true
+			}
+		}
+	}
+	_, is := value.(response)
+	return is
+}
+
 // Visit implements [ast.Visitor]. It wraps a guarded operand in a call that has the same
 // type. The tree cannot be printed afterwards.
 func (g guards) Visit(node *ast.Node) {
@@ -143,9 +177,26 @@ func (g guards) Visit(node *ast.Node) {
 			err = absent
 		}
 		if err == nil && value != nil {
-			result.Set(reflect.ValueOf(value))
+			err = assign(result, reflect.ValueOf(value))
 		}
 		return []reflect.Value{result, reflect.ValueOf(&err).Elem()}
 	})
 	ast.Patch(node, &ast.CallNode{Callee: &ast.ConstantNode{Value: call.Interface()}, Arguments: []ast.Node{*node}})
+}
+
+// assign sets result, which has the type that Expr inferred for value. That is []any for some lists
+// of another type, and for an item of a list it is the type of any one of the items.
+func assign(result, value reflect.Value) error {
+	switch {
+	case value.Type().AssignableTo(result.Type()):
+		result.Set(value)
+	case value.Kind() == reflect.Slice && result.Type() == reflect.TypeFor[[]any]():
+		result.Set(reflect.ValueOf([]any{}))
+		for _, item := range value.Seq2() {
+			result.Set(reflect.Append(result, item))
+		}
+	default:
+		return errors.New("a list mixes different kinds of response: list their fields instead, as in [a.status, b.status]")
+	}
+	return nil
 }

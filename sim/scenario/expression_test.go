@@ -128,8 +128,8 @@ func TestAFailedExpressionShowsItsValues(t *testing.T) {
 		{`not one(several.items, .status == 429)`, `one(several.items, .status == 429) is true: .status is [200, 429]`},
 		{`all([first], .took < 1ms)`, `all([first], .took < 1ms) is false: .took is [3ms]`},
 		{`all(listed.groups, # != analytics)`, `all(listed.groups, # != analytics) is false: # is ["analytics"]`},
-		{`{b: [put], a: first} == {a: put}`, `{b: [put], a: first} is {a: 429, b: [503]}, expected {a: put}, which is {a: 503}`},
-		{`{a: put}.a == first`, `{a: put}.a == first is false`},
+		{`{b: [put.status], a: 429} == {a: put.status}`, `{b: [put.status], a: 429} is {a: 429, b: [503]}, expected {a: put.status}, which is {a: 503}`},
+		{`{a: put.status}.a == first`, `{a: put.status}.a == first is false`},
 	} {
 		p, err := f.Compile(test.expression, scenario.InRun)
 		require.NoError(t, err)

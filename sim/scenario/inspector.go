@@ -124,9 +124,18 @@ func (in *inspector) comparison(n *ast.BinaryNode) {
 		}
 		in.toStatus(&n.Left)
 		in.toStatus(right)
+		if !isEmptyList(n.Left) && !isEmptyList(*right) {
+			in.guards.addCompared(&n.Left)
+			in.guards.addCompared(right)
+		}
 		in.checkUnits(n.Left, operator, *right)
 		in.checkUnits(*right, mirrored[operator], n.Left)
 	}
+}
+
+func isEmptyList(n ast.Node) bool {
+	list, ok := n.(*ast.ArrayNode)
+	return ok && len(list.Nodes) == 0
 }
 
 // comparesWithNil reports whether other is nil, which is a mistake unless value can be nil.
