@@ -152,7 +152,7 @@ func (f *exploreFlags) alone() error {
 
 // readExplorations reads all files that have an explore: block.
 func readExplorations(s streams, paths []string, flags *exploreFlags) ([]scenarioFile, error) {
-	files, err := readFiles(s, paths, flags.set, &flags.strict)
+	files, err := readFiles(s, paths, flags.set, &flags.strict, flags.profiles...)
 	if err != nil {
 		return nil, err
 	}

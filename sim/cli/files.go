@@ -28,8 +28,8 @@ type scenarioFile struct {
 
 // readScenarios reads all files: those that are run, and those that are explored.
 // The faults of all files are written at once, and nothing is returned if there are any.
-func readScenarios(s streams, paths, set []string, strict *failOnWarning) (runnable, exploring []scenarioFile, err error) {
-	files, err := readFiles(s, paths, set, strict)
+func readScenarios(s streams, paths, set []string, strict *failOnWarning, profiles ...string) (runnable, exploring []scenarioFile, err error) {
+	files, err := readFiles(s, paths, set, strict, profiles...)
 	for _, f := range files {
 		if f.parsed.Explore != nil {
 			exploring = append(exploring, f)
@@ -41,17 +41,17 @@ func readScenarios(s streams, paths, set []string, strict *failOnWarning) (runna
 }
 
 // readFiles reads all files of the paths, and writes the faults of all. A run of each must be able to finish.
-func readFiles(s streams, paths, set []string, strict *failOnWarning) ([]scenarioFile, error) {
+func readFiles(s streams, paths, set []string, strict *failOnWarning, profiles ...string) ([]scenarioFile, error) {
 	return readFilesWith(s, paths, strict, func(path string, _ ...string) (*scenario.File, error) {
 		f, err := scenario.Read(path, set...)
 		if err != nil {
 			return nil, err
 		}
 		return f, f.CheckWork()
-	})
+	}, profiles...)
 }
 
-func readFilesWith(s streams, paths []string, strict *failOnWarning, read func(string, ...string) (*scenario.File, error)) ([]scenarioFile, error) {
+func readFilesWith(s streams, paths []string, strict *failOnWarning, read func(string, ...string) (*scenario.File, error), profiles ...string) ([]scenarioFile, error) {
 	files, err := findScenarios(paths)
 	if err != nil {
 		return nil, usageError{err}
@@ -60,7 +60,7 @@ func readFilesWith(s streams, paths []string, strict *failOnWarning, read func(s
 	for i := range files {
 		f := &files[i]
 		if f.parsed, err = read(f.path); err == nil {
-			if warnings := f.parsed.Warnings(); len(warnings) > 0 {
+			if warnings := warningsUnder(f.parsed, profiles); len(warnings) > 0 {
 				fmt.Fprintln(s.err, harmless(warnings.Error()))
 				strict.count(f.path)
 			}
@@ -87,6 +87,17 @@ func readFilesWith(s streams, paths []string, strict *failOnWarning, read func(s
 		return nil, usageError{fmt.Errorf("invalid scenario files: %d of %d", bad, len(files))}
 	}
 	return valid, nil
+}
+
+// warningsUnder returns the warnings that a file has under any of the profiles, by default under its own.
+func warningsUnder(f *scenario.File, profiles []string) (all scenario.Faults) {
+	if len(profiles) == 0 {
+		return f.Warnings()
+	}
+	for _, profile := range profiles {
+		all = append(all, slices.DeleteFunc(f.For(profile).Warnings(), func(w scenario.Fault) bool { return slices.Contains(all, w) })...)
+	}
+	return all
 }
 
 // harmless replaces what would do something to a terminal: a file that is no

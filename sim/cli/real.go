@@ -27,7 +27,7 @@ func runReal(ctx context.Context, s streams, f *runFlags, seed *uint64, given *p
 	if err != nil {
 		return usageError{err}
 	}
-	files, err := readFiles(s, paths, f.set, &f.strict)
+	files, err := readFiles(s, paths, f.set, &f.strict, f.profiles...)
 	if err != nil {
 		return err
 	}

@@ -118,7 +118,7 @@ func (f *runFlags) runScenarios(c *cobra.Command, s streams, seed *uint64, paths
 	if err != nil {
 		return usageError{err}
 	}
-	files, exploring, err := readScenarios(s, paths, f.set, &f.strict)
+	files, exploring, err := readScenarios(s, paths, f.set, &f.strict, f.profiles...)
 	if err != nil {
 		return err
 	}

@@ -121,7 +121,7 @@ func Run(f *scenario.File, o Options) (*result.Result, error) {
 	if o.Profile == "" {
 		o.Profile = f.Filled().Profile
 	}
-	static := result.StaticWarnings(f)
+	static := result.StaticWarnings(f.For(o.Profile))
 	if f.Explore == nil {
 		return nil, invalid("the file has no explore: block")
 	}

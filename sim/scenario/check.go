@@ -414,7 +414,9 @@ func (c *checker) expected(path string, all []Expectation, known *names) {
 		case word == "sometimes" && c.file.Explore == nil:
 			c.at(at, "sometimes requires an explore block, because a run executes only one schedule")
 		default:
-			c.expression(at, e, known, true)
+			if p := c.expression(at, e, known, true); p != nil && p.inspection.boundsHeld && c.file.Explore == nil {
+				c.warn(at, "this is checked only at the end of the run, when held is 0: use peak, or check held in a step")
+			}
 		}
 	}
 }
@@ -449,20 +451,26 @@ func (c *checker) outcome(e *Explore) {
 	}
 }
 
-func (c *checker) expression(path string, e Expression, known *names, truth bool) {
+// expression checks an expression. It returns nil after an error.
+func (c *checker) expression(path string, e Expression, known *names, truth bool) *Program {
 	if c.hasEnoughErrors() {
-		return
+		return nil
 	}
 	p, col, err := known.compile(e, truth)
 	if err != nil {
 		c.shifted(path, c.column(path, e, col), "%v", err)
-		return
+		return nil
 	}
 	for _, message := range p.Warnings() {
-		warning := placeOf(c.places, path)
-		warning.Message = "warning: " + message
-		c.warnings = append(c.warnings, warning)
+		c.warn(path, message)
 	}
+	return p
+}
+
+func (c *checker) warn(path, message string) {
+	warning := placeOf(c.places, path)
+	warning.Message = "warning: " + message
+	c.warnings = append(c.warnings, warning)
 }
 
 // column converts a position in the text of a value to a column after the start of the

@@ -422,6 +422,9 @@ func (f *File) For(profile string) *File {
 	if given := f.Under[profile]; given != nil {
 		c.Expect = given
 		c.origin = c.origin.moved("under."+profile, "expect")
+		if c.origin != nil {
+			c.origin.ownProfile = f.Filled().Profile
+		}
 	}
 	c.Under = nil
 	return c

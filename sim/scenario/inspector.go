@@ -25,6 +25,7 @@ type inspection struct {
 	metrics    []Metric       // unless it computes their names
 	statuses   []int          // that a status is tested for
 	noResponse bool           // a status is compared with 0
+	boundsHeld bool           // held is compared with a number, other than to test for 0
 	unit       unit           // of the whole expression
 }
 

@@ -24,6 +24,7 @@ type origin struct {
 
 	warnings    Faults // about expressions
 	exploration *File  // see [File.Exploration]
+	ownProfile  string // the file's profile, if [File.For] has replaced it with one that under: provides for
 }
 
 // Parse reads a scenario, applies the assignments (see [File.Set]) and checks everything.

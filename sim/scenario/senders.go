@@ -127,6 +127,9 @@ func (f *File) unmatchedRules() (warnings Faults) {
 	if len(all.Rules) == 0 {
 		return nil
 	}
+	if f.origin != nil { // under: may expect that a rule matches nothing in another profile
+		all.Profile = cmp.Or(f.origin.ownProfile, f.Profile)
+	}
 	t := all.Tagger()
 	for i := range f.Load {
 		for s := range f.Senders(&f.Load[i]) {
@@ -145,6 +148,9 @@ func (f *File) unmatchedRules() (warnings Faults) {
 			advice := "check its users, roles and indices"
 			if _, unnamed := t.byIndex[""]; unnamed && len(r.Indices) == 0 {
 				advice = "no rule tags a search without an index, so check its users and roles, and give the searches an index"
+			}
+			if t.switches.PrincipalMatch != wlm.PrincipalWildcard && strings.Contains(strings.Join(slices.Concat(r.Users, r.Roles), ""), "*") {
+				advice = "* is literal in users and roles under the profiles with principal_match: exact"
 			}
 			if i >= len(f.Rules) {
 				advice += "; if that is intended, set allow_no_effect: true"

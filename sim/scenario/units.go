@@ -197,6 +197,10 @@ func (in *inspector) checkUnits(value ast.Node, operator string, bound ast.Node)
 	if v.unit == statusUnit && b.constant && (operator == "==" || operator == "!=") {
 		in.statuses = append(in.statuses, int(b.value))
 	}
+	if field, ok := value.(*ast.MemberNode); ok && b.constant && fieldName(field) == "held" {
+		withZero := b.value == 0 || b.value == 1 && (operator == "<" || operator == ">=")
+		in.boundsHeld = in.boundsHeld || !withZero
+	}
 	switch {
 	case v.constant || v.unit == "":
 	case b.constant && b.value == 0:

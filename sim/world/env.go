@@ -65,13 +65,13 @@ func (w *world) outcomesOf(node, group string) (scenario.Outcomes, error) {
 	if err != nil {
 		return scenario.Outcomes{}, err
 	}
-	ids := map[string]bool{}
-	for _, id := range w.IDs.AllGroups(group) {
-		ids[id] = true
-	}
-	var total scenario.Outcomes
+	return l.outcomesOf(group), nil
+}
+
+func (l *incarnation) outcomesOf(group string) (total scenario.Outcomes) {
+	ids := l.m.w.IDs.AllGroups(group)
 	for _, o := range l.node.Coordinator().Outcomes() {
-		if group != "" && !ids[o.Group] {
+		if group != "" && !slices.Contains(ids, o.Group) {
 			continue
 		}
 		total.Completed += int(o.Completed)
@@ -80,7 +80,7 @@ func (w *world) outcomesOf(node, group string) (scenario.Outcomes, error) {
 		total.Cancelled += int(o.Cancelled)
 		total.Uncounted += int(o.Uncounted)
 	}
-	return total, nil
+	return total
 }
 
 func (w *world) permitsOf(node, group string) (scenario.Permits, error) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -19,6 +20,8 @@ func (w *world) incomplete(m scenario.Metric) string {
 			node = m.Names[0]
 		}
 		return cmp.Or(w.lostCounters(node, group, m.Field), w.noCounters(node, group))
+	case m.Word == "outcomes":
+		return w.lostOutcomes(m)
 	case m.Word == "permits" && m.Field == "peak" && w.peaks != nil:
 		for _, id := range w.IDs.AllGroups(m.Names[1]) {
 			if _, used := w.peaks.shared.Load(id); used {
@@ -73,6 +76,16 @@ func (w *world) lostCounters(node, group, field string) string {
 	return fmt.Sprintf(lost, "stats."+node+"."+group, why)
 }
 
+// lostOutcomes is like [world.lostCounters] for a node's outcomes, which only a restart resets.
+func (w *world) lostOutcomes(m scenario.Metric) string {
+	group := strings.Join(m.Names[1:], "") // "" for all groups
+	hasCounted := func(l *incarnation) bool { return counted(l.outcomesOf(group), m.Field) }
+	if l, err := w.up(m.Names[0]); err != nil || hasCounted(l) || !slices.ContainsFunc(l.m.all(), hasCounted) {
+		return ""
+	}
+	return fmt.Sprintf("outcomes.%s lost counters: the node restarted after it had counted searches", strings.Join(m.Names, "."))
+}
+
 func (w *world) whyLost(node, group, field string) string {
 	ids := w.IDs.AllGroups(group)
 	for _, m := range w.clusterOf(group).list() {
@@ -101,9 +114,10 @@ func (w *world) whyLost(node, group, field string) string {
 }
 
 // counted reports whether a counter is above 0, or for "" whether any is.
-func counted(s scenario.Stats, field string) bool {
+func counted[T scenario.Stats | scenario.Outcomes](s T, field string) bool {
 	if field == "" {
-		return s != scenario.Stats{}
+		var zero T
+		return s != zero
 	}
 	return scenario.AnswerVars(s)[field] != 0
 }

@@ -48,7 +48,7 @@ func RunLive(ctx context.Context, f *scenario.File, o Options) (*result.Result, 
 		About: f.About, File: o.Path, Seed: w.runSeed, Profile: w.file.Profile, Live: true,
 		Repeat: repeat(&o, o.Path, w.file.Profile, w.runSeed) + " --live",
 	}
-	r.Warn(result.StaticWarnings(f)...)
+	r.Warn(result.StaticWarnings(f.For(w.file.Profile))...)
 	r.Warn(engines.Live.Ignored(f, o.Profile)...)
 	longestStall := watchStalls()
 	err = w.execute(r)

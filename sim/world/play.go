@@ -52,7 +52,7 @@ func Play(ctx context.Context, f *scenario.File, nodes map[string]string, o Opti
 	if r.Groups, err = backend.Counters(); err != nil {
 		return nil, cmp.Or(ctx.Err(), err)
 	}
-	r.Warn(result.StaticWarnings(f)...)
+	r.Warn(result.StaticWarnings(f.For(s.file.Profile))...)
 	r.Warn(p.RunWarnings()...)
 	r.Add(result.Of(checks)...)
 	r.WallSeconds = time.Since(start).Seconds()

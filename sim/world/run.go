@@ -79,7 +79,7 @@ func runWith(f *scenario.File, o Options, body func(*Cluster)) (*result.Result, 
 		About: f.About, File: o.Path, Seed: uint64(w.runSeed), Profile: w.file.Profile,
 		Repeat: repeat(&o, o.Path, w.file.Profile, w.runSeed),
 	}
-	r.Warn(result.StaticWarnings(f)...)
+	r.Warn(result.StaticWarnings(f.For(w.file.Profile))...)
 	engine := engines.Run
 	if body != nil {
 		engine = engines.SimtestRun
