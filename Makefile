@@ -118,8 +118,8 @@ soak: ## runs all tests with full iteration counts
 
 # Packages and tests without anything for the race detector: they start no goroutines, run one at a
 # time, as explorations do, or start other programs.
-SEQUENTIAL = internal/(fuzz|minheap|naive|repotest/.*|safetext|scenariov1|searchlog|shards|splitmix|toolchain|tools/.*)|sim/(check|columns|compare|exact.*|explore|history|page|queue|report|result|scenario|shrink|size)
-SEQUENTIAL_TESTS = Scripts|ThePages|TheSizingPage|GuideToGoRaces|ErlangB|PassingExploration|ExploredFirst|GeneratedScenarios|OnlyImportsSimtest
+SEQUENTIAL = internal/(engines|fuzz|gotest|minheap|naive|repotest/.*|safetext|safeyaml|scenariov1|searchlog|shards|splitmix|steptable|textfile|toolchain|tools/.*)|sim/(check.*|columns|compare|exact.*|explore|history|page|queue|report|result|scenario|shrink|size)
+SEQUENTIAL_TESTS = Scripts|ThePages|TheSizingPage|GuideToGoRaces|ErlangB|PassingExploration|ExploredFirst|GeneratedScenarios|OnlyImportsSimtest|PastUsersLeaveNothing|AllocationsGrow|AllocationsPerSimulated
 
 # A program with the race detector sleeps for a second when it ends, and tests start hundreds.
 RACE = GORACE=atexit_sleep_ms=0 $(GO) test $(BUSY) -race -vet=off -timeout 30m
@@ -139,10 +139,12 @@ race: ## runs the tests of concurrent code and the scenarios in RACE_SCENARIOS u
 
 vet: ## runs go vet and checks formatting
 	$(GO) vet ./...
+	$(GO) vet -tags exact ./sim/node
 	unformatted=$$(gofmt -l $$(git ls-files '*.go')) && { test -z "$$unformatted" || { echo "$$unformatted" >&2; exit 1; }; }
 
 lint: ## runs staticcheck
 	$(GO) run $(STATICCHECK) ./...
+	$(GO) run $(STATICCHECK) -tags exact ./sim/node
 	cd sim/compat && $(GO) run $(STATICCHECK) .
 	cd sim/internal/tools/apidiff && $(GO) run $(STATICCHECK) ./...
 

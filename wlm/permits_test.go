@@ -293,20 +293,21 @@ func TestADrainingBucketComesBack(t *testing.T) {
 	}
 }
 
-// Guards against unbounded memory for per-user buckets. Memory does not grow after a million users,
+// Guards against unbounded memory for per-user buckets. Memory does not grow after many users,
 // 64 at a time, 20,000 concurrent ones, and 64 with names of a megabyte.
 func TestPastUsersLeaveNothing(t *testing.T) {
 	s := enabled(t, group("g", cluster.ByUsername, 1))
 	th := throttle(t, wlm.Config{}, s)
 	before := heap()
 	var window [64]wlm.Permit
-	for i := range 1_000_000 {
+	users := times(1_000_000, 200_000)
+	for i := range users {
 		p := &window[i%len(window)]
 		p.Release()
 		require.NoError(t, th.Admit(user(fmt.Sprint("user-", i)), s, "g", "", nil, p))
 	}
 	for i := range 10_000 {
-		require.Error(t, th.Admit(user(fmt.Sprint("user-", 1_000_000-1-i%len(window))), s, "g", "", nil, new(wlm.Permit)))
+		require.Error(t, th.Admit(user(fmt.Sprint("user-", users-1-i%len(window))), s, "g", "", nil, new(wlm.Permit)))
 	}
 	require.Equal(t, []wlm.GroupPermits{{Group: "g", Buckets: 64, Held: 64}}, th.Permits())
 	for i := range window {

@@ -1,3 +1,7 @@
+//go:build exact
+
+// The tag spares other builds from compiling sim/world again, against the test variant of package node.
+
 package node_test
 
 import (

@@ -34,6 +34,21 @@ func seeds(few, all uint64) uint64 {
 	return few
 }
 
+// countSeeds returns how many seeds it tried, and how many of them show a bug. Without
+// WLMSIM_SOAK, it stops after ten if one did and one did not.
+func countSeeds(showsBug func(seed uint64) bool) (tried, shown uint64) {
+	for tried < seeds(40, 10_000) {
+		if showsBug(tried) {
+			shown++
+		}
+		tried++
+		if !soak() && tried >= 10 && shown > 0 && shown < tried {
+			break
+		}
+	}
+	return tried, shown
+}
+
 // Every seed shows the bug under the profile submitted, and none under reviewed.
 func TestReviewBugsOccurOnlyAsSubmitted(t *testing.T) {
 	for _, r := range reviewBugs {
@@ -66,12 +81,9 @@ func TestRandomSeedsFindReviewBugsOnlyAsSubmitted(t *testing.T) {
 		})
 		t.Run(string(r.invariant)+"/submitted", func(t *testing.T) {
 			t.Parallel()
-			n, met := seeds(40, 10_000), uint64(0)
-			for seed := range n {
-				if shows(t, seeded(t, f, "internal/repotest/shipped/"+path, "submitted", seed), r.invariant) {
-					met++
-				}
-			}
+			n, met := countSeeds(func(seed uint64) bool {
+				return shows(t, seeded(t, f, "internal/repotest/shipped/"+path, "submitted", seed), r.invariant)
+			})
 			t.Logf("%s: %d of %d seeds show the bug as submitted, %.1f%%", path, met, n, 100*float64(met)/float64(n))
 			require.Positive(t, met, "no seed shows the bug")
 			require.Less(t, met, n, "every seed shows the bug")
@@ -110,13 +122,10 @@ func TestSearchesRefuseEachOtherOnlyWithRollback(t *testing.T) {
 	require.NoError(t, err)
 	exact, err := rollback.Set("switches.acquire=exact")
 	require.NoError(t, err)
-	n, refused := seeds(40, 10_000), uint64(0)
-	for seed := range n {
+	n, refused := countSeeds(func(seed uint64) bool {
 		requireHeld(t, seeded(t, exact, "internal/repotest/shipped/"+path, "", seed))
-		if seeded(t, rollback, "internal/repotest/shipped/"+path, "", seed).Verdict == check.Failed {
-			refused++
-		}
-	}
+		return seeded(t, rollback, "internal/repotest/shipped/"+path, "", seed).Verdict == check.Failed
+	})
 	t.Logf("%s: %d of %d seeds refuse both, %.1f%%", path, refused, n, 100*float64(refused)/float64(n))
 	require.Positive(t, refused, "no seed shows the bug")
 	require.Less(t, refused, n, "every seed shows the bug")
