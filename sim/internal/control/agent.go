@@ -32,8 +32,9 @@ type Agent struct {
 	Host  *livenet.Host // nil: the node allows no faults
 }
 
-// leaveTimeout bounds the attempt to leave, which cannot succeed without a leader.
-const leaveTimeout = 5 * time.Second
+// leaveTimeout bounds the attempt to leave, which cannot succeed without a leader. It allows for
+// an election with a split vote.
+const leaveTimeout = 10 * time.Second
 
 // Call executes a call and returns the node's state after it.
 func (a Agent) Call(ctx context.Context, c Call) (*Report, error) {
