@@ -157,8 +157,9 @@ func TestCountAgreesWithTheOracleAndTheSimulation(t *testing.T) {
 		s := answer(t, path, goal(fewThrottled)).Sizing
 		require.Equal(t, strconv.Itoa(oracleNeed(log)), best(s), "seed %d", seed)
 		for _, set := range []string{"groups.logs.by=group", "groups.logs.shared_limit=2", "load.requests.via=all"} {
-			for _, l := range answer(t, path, goal(fewThrottled, set, "groups.logs.node_limit=1,3")).Sizing.Lines {
-				require.InDelta(t, l.Groups["logs"][0].Refused, l.Counted["logs"].Refused, 6, "seed %d, %s, limit %v", seed, set, l.Values)
+			// The count leaves out the time that a shared permit's messages take.
+			for _, l := range answer(t, path, goal(fewThrottled, set, "cluster.latency=0s", "groups.logs.node_limit=1,3")).Sizing.Lines {
+				require.Equal(t, l.Groups["logs"][0].Refused, l.Counted["logs"].Refused, "seed %d, %s, limit %v", seed, set, l.Values)
 			}
 		}
 	}
