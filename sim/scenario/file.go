@@ -423,7 +423,7 @@ func (f *File) For(profile string) *File {
 		c.Expect = given
 		c.origin = c.origin.moved("under."+profile, "expect")
 		if c.origin != nil {
-			c.origin.ownProfile = f.Filled().Profile
+			c.origin.expectsUnder = true
 		}
 	}
 	c.Under = nil

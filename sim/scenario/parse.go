@@ -24,7 +24,8 @@ type origin struct {
 
 	warnings    Faults // about expressions
 	exploration *File  // see [File.Exploration]
-	ownProfile  string // the file's profile, if [File.For] has replaced it with one that under: provides for
+
+	expectsUnder bool // [File.For] has replaced the expectations with those of under:
 }
 
 // Parse reads a scenario, applies the assignments (see [File.Set]) and checks everything.

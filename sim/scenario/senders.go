@@ -124,11 +124,8 @@ func (f *File) unmatchedRules() (warnings Faults) {
 			all.Rules, paths = append(slices.Clip(all.Rules), s.PutRule.Rule), append(paths, fmt.Sprintf("steps[%d]", i))
 		}
 	}
-	if len(all.Rules) == 0 {
+	if len(all.Rules) == 0 || f.origin != nil && f.origin.expectsUnder { // under: may expect that a rule matches nothing
 		return nil
-	}
-	if f.origin != nil { // under: may expect that a rule matches nothing in another profile
-		all.Profile = cmp.Or(f.origin.ownProfile, f.Profile)
 	}
 	t := all.Tagger()
 	for i := range f.Load {
@@ -148,8 +145,7 @@ func (f *File) unmatchedRules() (warnings Faults) {
 			advice := "check its users, roles and indices"
 			if _, unnamed := t.byIndex[""]; unnamed && len(r.Indices) == 0 {
 				advice = "no rule tags a search without an index, so check its users and roles, and give the searches an index"
-			}
-			if t.switches.PrincipalMatch != wlm.PrincipalWildcard && strings.Contains(strings.Join(slices.Concat(r.Users, r.Roles), ""), "*") {
+			} else if t.switches.PrincipalMatch != wlm.PrincipalWildcard && strings.Contains(strings.Join(slices.Concat(r.Users, r.Roles), ""), "*") {
 				advice = "* is literal in users and roles under the profiles with principal_match: exact"
 			}
 			if i >= len(f.Rules) {

@@ -38,3 +38,15 @@ func TestMistakesOfTheTestFunctionWarn(t *testing.T) {
 	require.Zero(t, result.Warnings[0].Line, "no line of the file causes it")
 	require.Contains(t, result.Warnings[1].Message, `"analytcs"`)
 }
+
+func TestRulesAreMatchedUnderTheProfileOfTheTest(t *testing.T) {
+	const wildcard = small + `
+groups: {g: {node_limit: 1}}
+rules: {r: {group: g, users: ["bot*"]}}
+load: {a: {user: bot1, index: logs, burst: 2}}
+`
+	r, _ := recorded(simtest.Options{Scenario: wildcard, Profile: "reviewed", FailOnWarning: true}, func(*simtest.Cluster) {})
+	require.Contains(t, r.text.String(), "matches no search")
+	r, _ = recorded(simtest.Options{Scenario: wildcard + "profile: reviewed", Profile: "3.10", FailOnWarning: true}, func(*simtest.Cluster) {})
+	require.Empty(t, r.text.String())
+}

@@ -94,7 +94,7 @@ func (o *Exploration) explore(t TB) (r *result.Result, text string, err error) {
 	if err != nil {
 		return nil, "", err
 	}
-	warnOfFile(t, o.FailOnWarning, f)
+	warnOfFile(t, o.FailOnWarning, f, o.Profile)
 	f = f.Exploration()
 	options := explore.Options{Schedules: o.Schedules, Preemptions: o.Preemptions, Anywhere: o.Anywhere, Profile: o.Profile, Path: o.File, Set: o.Set}
 	given := os.Getenv(ScheduleVariable)

@@ -53,7 +53,7 @@ func (o *Options) startAlone(t TB) (*world.Alone, error) {
 	if o.Limit != 0 {
 		return nil, errors.New("field Limit is for Run: leave it out for Node")
 	}
-	warnOfFile(t, o.FailOnWarning, file)
+	warnOfFile(t, o.FailOnWarning, file, o.Profile)
 	return world.StartAlone(file, wo)
 }
 

@@ -87,7 +87,7 @@ func Run(t TB, o Options, f func(*Cluster)) *result.Result {
 	if err != nil {
 		return stop(t, "%v", err)
 	}
-	warnOfFile(t, o.FailOnWarning, file)
+	warnOfFile(t, o.FailOnWarning, file, o.Profile)
 	r, err := world.Drive(file, wo, func(inner *world.Cluster) {
 		c := &Cluster{Cluster: inner, t: t, defaultGate: o.Profile == "" && file.Profile == "" && file.Switches["gate"] == ""}
 		defer c.closeTransports()
@@ -141,9 +141,13 @@ func warn(t TB, fail bool, text string) {
 	}
 }
 
-// warnOfFile reports the warnings that wlmsim validate prints for a scenario.
-func warnOfFile(t TB, fail bool, f *scenario.File) {
+// warnOfFile reports the warnings that wlmsim validate prints for a scenario under a profile,
+// or for "" under its own.
+func warnOfFile(t TB, fail bool, f *scenario.File, profile string) {
 	t.Helper()
+	if profile != "" {
+		f = f.For(profile)
+	}
 	if warnings := f.Warnings(); len(warnings) > 0 {
 		warn(t, fail, warnings.Error())
 	}

@@ -176,7 +176,7 @@ func (q *Question) warnings(chosen *line) (all []string) {
 		all = append(all, "Only the listed limits were tried; use --goal without --set to search all limits.")
 	}
 	const most = 5 // wlmsim validate has all
-	ofFile := q.file.Warnings()
+	ofFile := q.file.For(cmp.Or(q.options.Profile, q.file.Filled().Profile)).Warnings()
 	for _, w := range ofFile[:min(len(ofFile), most)] {
 		warn("%s", strings.TrimPrefix(w.Message, "warning: "))
 	}

@@ -112,3 +112,15 @@ func TestVictimsOwnThrottlingIsAWarning(t *testing.T) {
 	s := answer(t, writeFile(t, strings.Replace(victim, "people: {node_limit: none}", "people: {node_limit: 1}", 1)), goal("web.rejected < 1%")).Sizing
 	require.Regexp(t, `Warning: \d+% of the searches in load "web" are throttled.*Most throttled, also by the limits of other groups: ann`, strings.Join(s.Answer[:s.Summary], " "))
 }
+
+func TestRulesAreMatchedUnderTheProfileOfTheQuestion(t *testing.T) {
+	path := writeFile(t, `
+groups: {g: {node_limit: none}}
+rules: {r: {group: g, users: ["bot*"]}}
+load: {a: {user: bot1, index: logs, burst: 2}, b: {group: g, burst: 2}}
+`)
+	o := goal("g.throttled < 2%")
+	require.NotContains(t, strings.Join(answer(t, path, o).Sizing.Answer, " "), "matches no search")
+	o.Profile = "reviewed"
+	require.Contains(t, strings.Join(answer(t, path, o).Sizing.Answer, " "), "matches no search")
+}
