@@ -48,4 +48,10 @@ func TestClusterThatIsTooSlowToFormSaysWhy(t *testing.T) {
 		require.Error(t, err, cluster)
 		require.Regexp(t, want, err.Error())
 	}
+
+	f, err := scenario.Parse("test.yaml", []byte("cluster: {latency: 220ms}\ngroups: {g: {shared_limit: 1}}\nsteps: [{at: 1s, search: a}]"))
+	require.NoError(t, err)
+	_, err = world.Run(f, world.Options{Profile: "reviewed"})
+	require.ErrorContains(t, err, "shared_limit")
+	require.NotContains(t, err.Error(), "likely cause", "the cluster has formed")
 }

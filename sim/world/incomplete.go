@@ -83,7 +83,7 @@ func (w *world) lostOutcomes(m scenario.Metric) string {
 	if l, err := w.up(m.Names[0]); err != nil || hasCounted(l) || !slices.ContainsFunc(l.m.all(), hasCounted) {
 		return ""
 	}
-	return fmt.Sprintf("outcomes.%s lost counters: the node restarted after it had counted searches", strings.Join(m.Names, "."))
+	return fmt.Sprintf("outcomes.%s lost counters: the node restarted after it had coordinated searches", strings.Join(m.Names, "."))
 }
 
 func (w *world) whyLost(node, group, field string) string {

@@ -101,7 +101,11 @@ func (w *world) startCluster(names []string) error {
 		return w.explainLatency(err)
 	}
 	w.awaitRemotes()
-	return w.explainLatency(w.populate())
+	err := w.populate()
+	if kind := cluster.KindOf(err); kind == cluster.OutcomeUnknown || kind == cluster.NotDiscovered {
+		return w.explainLatency(err)
+	}
+	return err
 }
 
 func (w *world) startMembers(names []string) error {
