@@ -57,7 +57,7 @@ func explored(t *testing.T, path, profile string) (*result.Result, explore.Optio
 	return r, full
 }
 
-func requireHeldInEveryOrder(t *testing.T, r *result.Result) {
+func requireExplorationPassed(t *testing.T, r *result.Result) {
 	t.Helper()
 	for _, c := range r.Checks {
 		if c.Verdict == check.Failed || c.Verdict == check.Inconclusive {
@@ -81,8 +81,8 @@ func explorations(t *testing.T) []string {
 	return found
 }
 
-// Every exploration passes in all orders under the profiles other than its own. Package
-// explore and the tests of regressions use the file's own profile.
+// Every exploration passes under the profiles other than its own, within the bounds of
+// [explored]. Package explore and the tests of regressions use the file's own profile.
 func TestEveryExplorationPassesUnderEveryProfile(t *testing.T) {
 	for _, path := range explorations(t) {
 		f := read(t, path)
@@ -90,7 +90,7 @@ func TestEveryExplorationPassesUnderEveryProfile(t *testing.T) {
 			t.Run(path+"/"+profile, func(t *testing.T) {
 				t.Parallel()
 				r, _ := explored(t, path, profile)
-				requireHeldInEveryOrder(t, r)
+				requireExplorationPassed(t, r)
 			})
 		}
 	}
