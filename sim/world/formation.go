@@ -69,11 +69,17 @@ func (m *member) connect(ctx context.Context, others []*member) {
 	}
 }
 
-// The highest one-way latencies at which a cluster reliably forms, with several managers and with one.
+// The highest one-way latencies at which a cluster reliably forms and keeps its leader, with several managers and with one.
 const (
-	maxVoterLatency = 200 * time.Millisecond // leaves a margin: a round trip must fit in raft's leader lease
+	maxVoterLatency = 150 * time.Millisecond // a round trip and the 200 ms between heartbeats must fit in raft's leader lease
 	maxJoinLatency  = time.Second
 )
+
+// tooSlowForLease reports whether the latency alone can cost a leader its lease.
+func (w *world) tooSlowForLease() bool {
+	c := &w.file.Cluster
+	return w.explorer == nil && c.Managers > 1 && c.Network.Latency != nil && time.Duration(c.Network.Latency.Max) > maxVoterLatency
+}
 
 // explainLatency adds the likely cause to an error of a cluster's start, if its network is too slow.
 func (w *world) explainLatency(err error) error {
@@ -82,8 +88,8 @@ func (w *world) explainLatency(err error) error {
 		return err
 	}
 	switch slowest := time.Duration(c.Network.Latency.Max); {
-	case c.Managers > 1 && slowest > maxVoterLatency:
-		return fmt.Errorf("%w\nlikely cause: with a latency of up to %v, no leader lasts: it steps down if a round trip exceeds its Raft lease of 500ms\n"+
+	case w.tooSlowForLease():
+		return fmt.Errorf("%w\nlikely cause: with a latency of up to %v, no leader lasts: it steps down if it gets no response within its Raft lease of 500ms\n"+
 			"lower the cluster's latency to %v, or set managers: 1, which allows %v", err, slowest, maxVoterLatency, maxJoinLatency)
 	case slowest > maxJoinLatency:
 		return fmt.Errorf("%w\nlikely cause: with a latency of up to %v, nodes cannot join\nlower the cluster's latency to %v", err, slowest, maxJoinLatency)

@@ -20,7 +20,7 @@ func TestNewClusterIsCompleteAtTheFirstStep(t *testing.T) {
 		{"managers: 3, data: 3", 6, 9},
 		{"managers: 5, data: 4, coordinators: 2", 11, 14},
 		{"managers: 3, data: 12, indices: {a: {shards: 30}, b: {shards: 2}}", 15, 19},
-		{"managers: 3, data: 3, latency: 200ms", 6, 9},
+		{"managers: 3, data: 3, latency: 150ms", 6, 9},
 		{"managers: 1, data: 1, latency: 1s", 2, 5},
 		{"managers: 3, data: 9, loss: 0.2", 12, 15},
 	} {
@@ -39,7 +39,7 @@ steps:
 // The test above shows that the latencies which these errors recommend work.
 func TestClusterThatIsTooSlowToFormSaysWhy(t *testing.T) {
 	for cluster, want := range map[string]string{
-		"managers: 3, data: 1, latency: 300ms": `likely cause: with a latency of up to 300ms, no leader lasts.*\nlower the cluster's latency to 200ms, or set managers: 1`,
+		"managers: 3, data: 1, latency: 600ms": `likely cause: with a latency of up to 600ms, no leader lasts.*\nlower the cluster's latency to 150ms, or set managers: 1`,
 		"managers: 1, data: 1, latency: 2s":    `node d1 was not ready.*\nlikely cause: with a latency of up to 2s, nodes cannot join\nlower the cluster's latency to 1s`,
 	} {
 		f, err := scenario.Parse("test.yaml", []byte("cluster: {"+cluster+"}\nsteps: [{at: 1s, search: a}]"))
@@ -49,9 +49,23 @@ func TestClusterThatIsTooSlowToFormSaysWhy(t *testing.T) {
 		require.Regexp(t, want, err.Error())
 	}
 
-	f, err := scenario.Parse("test.yaml", []byte("cluster: {latency: 220ms}\ngroups: {g: {shared_limit: 1}}\nsteps: [{at: 1s, search: a}]"))
+	f, err := scenario.Parse("test.yaml", []byte("cluster: {latency: 1ms..160ms}\ngroups: {g: {shared_limit: 1}}\nsteps: [{at: 1s, search: a}]"))
 	require.NoError(t, err)
 	_, err = world.Run(f, world.Options{Profile: "reviewed"})
 	require.ErrorContains(t, err, "shared_limit")
 	require.NotContains(t, err.Error(), "likely cause", "the cluster has formed")
+}
+
+// At this latency every leader loses its lease sooner or later, but only about one in a hundred
+// before the first step. If all nodes are declared together, half do.
+func TestSlowClusterUsuallyForms(t *testing.T) {
+	f, err := scenario.Parse("test.yaml", []byte("cluster: {managers: 3, data: 3, latency: 220ms}\ngroups: {g: {}}\nsteps: [{at: 0s, search: a}]"))
+	require.NoError(t, err)
+	var errs []error
+	for seed := range uint64(20) {
+		if _, err := world.Run(f, world.Options{Seed: &seed}); err != nil {
+			errs = append(errs, err)
+		}
+	}
+	require.LessOrEqual(t, len(errs), 5, errs)
 }

@@ -112,7 +112,8 @@ func (w *world) startMembers(names []string) error {
 	for i, name := range names {
 		w.members = append(w.members, w.newMember(name, name, i == 0))
 	}
-	if w.net != nil {
+	// Replication to declared nodes starts in phase, so a slow cluster would lose its leader at once.
+	if w.net != nil && !w.tooSlowForLease() {
 		w.declareMembers()
 	}
 	for _, m := range w.members {
