@@ -145,6 +145,7 @@ func (in *inspector) comparesWithNil(value, other ast.Node) bool {
 		return false
 	}
 	switch t, name := value.Type(), sourceText(value); {
+	case in.mayFindNothing(value):
 	case t == reflect.TypeFor[Failure]():
 		in.report(true, `%s is never nil: write %[1]s.type != ""`, name)
 	case t.Implements(reflect.TypeFor[response]()):
@@ -153,6 +154,16 @@ func (in *inspector) comparesWithNil(value, other ast.Node) bool {
 		in.report(true, "%s is never nil: compare it with a value", name)
 	}
 	return true
+}
+
+// mayFindNothing reports whether a value is the result of a function that returns nil without a
+// match, whatever its type.
+func (in *inspector) mayFindNothing(value ast.Node) bool {
+	if id, ok := value.(*ast.IdentifierNode); ok && in.declared[id.Value] != nil {
+		value = in.declared[id.Value].Value
+	}
+	call, ok := value.(*ast.BuiltinNode)
+	return ok && slices.Contains([]string{"find", "findLast", "findIndex", "findLastIndex", "first", "last", "get"}, call.Name)
 }
 
 // toStatus replaces a response with its status.

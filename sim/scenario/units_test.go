@@ -118,6 +118,8 @@ steps:
 		{"ok.error != nil", `write ok.error.type != ""`, "never nil"},
 		{"nil != pending", "write pending.status != 0", "never nil"},
 		{"load.a.latency == nil", true, ""},
+		{"find([ok, throttled], .status == 429) != nil and findIndex([ok], .status == 429) == nil", true, ""},
+		{"let found = findLast([ok, throttled], .status == 503); found != nil", false, ""},
 		{"again != 429", true, "again is sent 3 times"},
 
 		{"load.a.served > 0.99", "write load.a.served > 99% * load.a.sent", "is a count"},
