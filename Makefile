@@ -126,7 +126,7 @@ RACE = GORACE=atexit_sleep_ms=0 $(GO) test $(BUSY) -race -vet=off -timeout 30m
 
 # The timers of a simulated clock share one state of Go's race detector, which can crash if two
 # processors run them at once. These packages have the most timers, and get one processor.
-MANY_TIMERS = sim/(simtest|world)
+MANY_TIMERS = sim/(node|simtest|world)
 
 RACE_SCENARIOS ?= scenarios/throttle scenarios/lag scenarios/crash
 
