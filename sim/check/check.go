@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/wlm"
@@ -127,8 +128,12 @@ func NewSet(switches wlm.Switches, names ...scenario.Invariant) *Set {
 	return &Set{checks: checksOf(m, names), model: m}
 }
 
-// Observe passes the next event to all checks.
+// Observe passes the next event to the checks. Messages and the responses of data nodes are
+// most of a run's events, and no check reads them, so they are not passed on.
 func (s *Set) Observe(e history.Event) {
+	if e.Kind == history.Message || e.Kind == string(probe.DataNodeAnswer) {
+		return
+	}
 	s.event = e
 	s.model.observe(&s.event)
 	for _, c := range s.checks {

@@ -1,7 +1,7 @@
 // Package check checks the invariants that hold in every run, such as "a bucket never
 // holds more permits than the limit". Each check has its own file.
 //
-// Start with [Set]: it passes the events of a run to all checks, so that no history has
+// Start with [Set]: it passes the events of a run to the checks, so that no history has
 // to be kept, and at the end the [Facts] about the nodes.
 //
 //	checks := check.NewSet(switches) // all invariants, as the profile has them

@@ -21,6 +21,9 @@ type findings struct {
 	notCheckedWhy   string
 }
 
+// Observe ignores the event. It is for the checks that judge only the facts or the model.
+func (*findings) Observe(*history.Event) {}
+
 // cases counts failures and keeps the message of the first.
 type cases struct {
 	first string

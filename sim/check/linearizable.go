@@ -13,7 +13,6 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -37,7 +36,6 @@ const (
 type historyLinearizable struct{ findings }
 
 func (c *historyLinearizable) Name() scenario.Invariant { return scenario.HistoryLinearizable }
-func (c *historyLinearizable) Observe(*history.Event)   {}
 
 func (c *historyLinearizable) Finish(f *Facts) Result {
 	if f.Operations == nil {

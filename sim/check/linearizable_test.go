@@ -109,6 +109,9 @@ func TestHistoryLinearizable(t *testing.T) {
 
 // Many concurrent writes and a read that contradicts them have too many orders.
 func TestHistoryLinearizableIsInconclusiveBeyondItsBounds(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	f := operations(op(1, 2, create("late", "1")))
 	for i := range 40 {
 		f.Operations = append(f.Operations, op(3, 90, limit("late", 0.1+float64(i)/100)))

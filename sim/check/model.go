@@ -95,7 +95,7 @@ func (m *model) observe(e *history.Event) {
 			m.endSearch(s)
 			s.node.running--
 		}
-	case history.RequestSent, history.Message, string(probe.DataNodeAnswer): // frequent, and not needed
+	case history.RequestSent: // the witness has the request
 	default:
 		if s := m.searches[requestOf(e)]; s != nil && s.read != nil && !s.node.untracked {
 			m.admission.observeStep(s, e)
@@ -165,8 +165,6 @@ type modelCheck struct {
 	findings
 	model *model
 }
-
-func (*modelCheck) Observe(*history.Event) {}
 
 // finishWith calls judge for each incarnation that is still up, and returns the result.
 func (c *modelCheck) finishWith(name scenario.Invariant, idle string, f *Facts, judge func(*Witness, *Incarnation)) Result {

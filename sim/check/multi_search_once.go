@@ -3,7 +3,6 @@ package check
 import (
 	"slices"
 
-	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -22,7 +21,6 @@ type MultiSearch struct {
 type multiSearchOnce struct{ findings }
 
 func (c *multiSearchOnce) Name() scenario.Invariant { return scenario.MultiSearchOnce }
-func (c *multiSearchOnce) Observe(*history.Event)   {}
 
 func (c *multiSearchOnce) Finish(f *Facts) Result {
 	const values = "node %s, multi-search %s: %d items, %d served; runs of each item that ran: %v"

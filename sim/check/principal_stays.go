@@ -1,7 +1,6 @@
 package check
 
 import (
-	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -13,7 +12,6 @@ type principalStays struct {
 }
 
 func (c *principalStays) Name() scenario.Invariant { return scenario.PrincipalStays }
-func (c *principalStays) Observe(*history.Event)   {}
 
 func (c *principalStays) Finish(f *Facts) Result {
 	c.model.mu.Lock()

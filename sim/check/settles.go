@@ -1,7 +1,6 @@
 package check
 
 import (
-	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -10,7 +9,6 @@ import (
 type settles struct{ findings }
 
 func (c *settles) Name() scenario.Invariant { return scenario.Settles }
-func (c *settles) Observe(*history.Event)   {}
 
 func (c *settles) Finish(f *Facts) Result {
 	c.exercised = f.Settle != nil

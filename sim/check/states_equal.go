@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -17,7 +16,6 @@ import (
 type statesEqual struct{ findings }
 
 func (c *statesEqual) Name() scenario.Invariant { return scenario.StatesEqual }
-func (c *statesEqual) Observe(*history.Event)   {}
 
 func (c *statesEqual) Finish(f *Facts) Result {
 	switch {

@@ -71,6 +71,9 @@ func expectedFailures(t *testing.T, switches map[string]string) map[string]strin
 }
 
 func TestEachKnownBugOfANodeBreaksOnlyItsInvariant(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for _, c := range []struct {
 		switches  map[string]string
 		invariant scenario.Invariant
