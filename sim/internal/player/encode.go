@@ -46,22 +46,22 @@ func (p *Player) messageOf(a *scenario.Action, state *cluster.State) load.Messag
 		if a.PutSettings.Persistent != nil {
 			body["persistent"] = a.PutSettings.Persistent
 		}
-		return load.Message{Method: http.MethodPut, Path: "/_cluster/settings", Body: load.JSON(body)}
+		return load.Message{Method: http.MethodPut, Path: "/_cluster/settings", Body: p.script.once(bodyKey{of: a}, func() string { return load.JSON(body) })}
 	case a.PutRule != nil:
 		return p.putRule(&a.PutRule.Rule, state)
 	case a.DeleteRule != nil:
 		return load.Message{Method: http.MethodDelete, Path: rulesPath + "/" + url.PathEscape(p.IDs.rule(a.DeleteRule.Name))}
 	case a.CreateIndex != nil:
-		return load.Message{Method: http.MethodPut, Path: "/" + url.PathEscape(a.CreateIndex.Name), Body: load.IndexBody(&a.CreateIndex.Index)}
+		return load.Message{Method: http.MethodPut, Path: "/" + url.PathEscape(a.CreateIndex.Name), Body: p.script.once(bodyKey{of: a}, func() string { return load.IndexBody(&a.CreateIndex.Index) })}
 	case a.DeleteIndex != nil:
 		return load.Message{Method: http.MethodDelete, Path: "/" + url.PathEscape(a.DeleteIndex.Name)}
 	}
 	panic("player: " + a.Name() + " is not a request")
 }
 
-// bodyKey identifies a cached body. An exploration sends the same few thousands of times a second.
+// bodyKey identifies a body in the cache of [Script.once].
 type bodyKey struct {
-	group           *scenario.Group
+	of              any // the part of an action that it encodes
 	exists, limited bool
 }
 
@@ -72,12 +72,7 @@ func (p *Player) putGroup(g *scenario.Group, id string, old *cluster.Group) load
 		m.Path += "/" + url.PathEscape(g.Name)
 	}
 	key := bodyKey{g, old != nil, old != nil && old.Throttling != nil}
-	body, known := p.script.bodies.Load(key)
-	if !known {
-		body = p.groupBody(g, key.exists, key.limited)
-		p.script.bodies.Store(key, body)
-	}
-	m.Body = body.(string)
+	m.Body = p.script.once(key, func() string { return p.groupBody(g, key.exists, key.limited) })
 	return m
 }
 

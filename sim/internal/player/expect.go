@@ -46,7 +46,7 @@ func (p *Player) Answered(a *scenario.Action, answer any) {
 		p.answers.set(a.ID(), answer)
 	}
 	if e := p.script.byAction[a]; e != nil {
-		p.evaluate(e, scenario.AnswerVars(answer), ": "+a.String())
+		p.evaluate(e, scenario.AnswerVars(answer), ": "+p.script.once(a, a.String))
 	}
 	p.awaited.ended(a.ID())
 }

@@ -25,7 +25,18 @@ type Script struct {
 	byID     map[string]*scenario.Action
 	actions  []*scenario.Action // that are to have an effect, in file order
 	paths    map[*scenario.Action]string
-	bodies   sync.Map // of requests, by bodyKey
+	texts    sync.Map // see once
+}
+
+// once returns the text that encode made for a key, which is an action for its description or a
+// [bodyKey]. An exploration performs the same few actions thousands of times a second.
+func (s *Script) once(key any, encode func() string) string {
+	text, known := s.texts.Load(key)
+	if !known {
+		text = encode()
+		s.texts.Store(key, text)
+	}
+	return text.(string)
 }
 
 func newScript(f *scenario.File, switches wlm.Switches) *Script {
