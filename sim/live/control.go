@@ -3,6 +3,7 @@ package live
 import (
 	"errors"
 	"fmt"
+	"net"
 	"net/netip"
 
 	"github.com/wlmsim/wlmsim/sim/internal/control"
@@ -51,6 +52,26 @@ func (c *Cluster) restart(i int, links livenet.Links) (*control.Instance, error)
 		return nil, errors.Join(err, m.Close())
 	}
 	return instance, nil
+}
+
+// reservePort chooses a free port, which stays the node's while the node is down. It leaves an
+// idle connection on the port: then the system gives the port to nobody who asks for a free one,
+// but refuses new connections, and lets the node listen on it.
+func (c *Cluster) reservePort(address string) (string, error) {
+	listener, err := net.Listen("tcp", address)
+	if err != nil {
+		return "", err
+	}
+	defer listener.Close()
+	address = withPortOf(address, listener.Addr().String())
+	for _, open := range []func() (net.Conn, error){func() (net.Conn, error) { return net.Dial("tcp", address) }, listener.Accept} {
+		conn, err := open()
+		if err != nil {
+			return "", err
+		}
+		c.reserved = append(c.reserved, conn)
+	}
+	return address, nil
 }
 
 // withPortOf returns a valid address with the port of another.

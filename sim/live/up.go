@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -114,6 +115,7 @@ type Cluster struct {
 	record    record // as stored in dir
 	resumed   bool   // the cluster was populated before this start
 
+	reserved    []net.Conn // see reservePort
 	startMember func(NodeOptions) (Member, error)
 	started     []NodeOptions       // of the members
 	controller  *control.Controller // owns the nodes after Control
@@ -232,6 +234,11 @@ func (c *Cluster) startMembers(o Options, newCluster bool, nodes map[string]iden
 		if n.HTTP, err = nthAddress(o.HTTP, i); err != nil {
 			return err
 		}
+		if n.Links != nil && netip.MustParseAddrPort(n.HTTP).Port() == 0 { // a fault can stop the node for a while
+			if n.HTTP, err = c.reservePort(n.HTTP); err != nil {
+				return fmt.Errorf("node %s: reserve an HTTP port: %w", n.Name, err)
+			}
+		}
 		m, err := o.Process(n)
 		if err != nil {
 			return fmt.Errorf("node %s: %w", n.Name, err)
@@ -287,6 +294,9 @@ func (c *Cluster) create(ctx context.Context, command cluster.Command) error {
 // Close stops all nodes, in reverse order, and removes the temporary folder.
 func (c *Cluster) Close() error {
 	var errs []error
+	for _, conn := range c.reserved {
+		_ = conn.Close() // it has carried nothing
+	}
 	if c.controller != nil {
 		errs = append(errs, c.controller.Close())
 	} else {
