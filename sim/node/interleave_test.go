@@ -1,8 +1,12 @@
 package node_test
 
 import (
+	"fmt"
+	"os"
 	"slices"
+	"sync"
 	"testing"
+	"time"
 
 	"github.com/wlmsim/wlmsim/sim/exact"
 	"github.com/wlmsim/wlmsim/sim/interleave"
@@ -41,4 +45,22 @@ func explore(t *testing.T, schedules int, body func(testing.TB)) {
 		packages[i] = "github.com/wlmsim/wlmsim/" + packages[i]
 	}
 	interleave.Test(t, interleave.Options{Schedules: schedules, Packages: packages}, body)
+	reportProgress(t)
+}
+
+var progress = struct {
+	sync.Mutex
+	explored int
+	printed  time.Time
+}{printed: time.Now()}
+
+// reportProgress counts an explored test, and tells make check-patch every ten seconds.
+func reportProgress(t *testing.T) {
+	progress.Lock()
+	defer progress.Unlock()
+	progress.explored++
+	if _, inCheckPatch := os.LookupEnv(gotest.FocusVariable); inCheckPatch && time.Since(progress.printed) >= 10*time.Second {
+		fmt.Fprintf(os.Stderr, "%d tests explored by this process, up to %s\n", progress.explored, t.Name())
+		progress.printed = time.Now()
+	}
 }

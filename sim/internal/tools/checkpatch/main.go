@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path"
@@ -14,18 +15,14 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/gotest"
 )
 
-// The fuzzer gets the time that the stages before it leave, within bounds. The budget leaves
-// room for the last stage, or to shrink a failure, within four minutes.
-const (
-	budget      = 200 * time.Second
-	minFuzzTime = 20 * time.Second
-	maxFuzzTime = time.Minute
-)
+// fuzzTests is how many new tests the fuzzer generates: about a minute's work for two slow cores.
+const fuzzTests = 300
 
 func main() {
 	goTool := flag.String("go", "go", "the go command")
+	timeout := flag.Duration("timeout", 10*time.Minute, "after which a test counts as hung")
 	flag.Parse()
-	os.Exit(runStages(os.Stdout, os.Stderr, stages(*goTool, changedFiles())))
+	os.Exit(runStages(os.Stdout, os.Stderr, stages(*goTool, timeout.String(), changedFiles())))
 }
 
 // changedFiles returns the Go files that differ from the last commit, for [gotest.FocusVariable].
@@ -39,11 +36,11 @@ func changedFiles() (files []string) {
 
 // stages begins with those that name the waiters of a deadlock, at which others would time out,
 // and ends with those whose failures have no replay.
-// Each builds only what it needs.
-func stages(goTool string, changed []string) []stage {
+// Each builds only what it needs, and does the same amount of work on any machine.
+func stages(goTool, timeout string, changed []string) []stage {
 	goTest := []string{goTool, "run", "./sim/internal/tools/exactgo", "-go", goTool, "test", "-tags=exact", "-vet=off"} // with the overlay
 	interleave := func(name, binary string, flags ...string) stage {
-		run := []string{"env", gotest.FocusVariable + "=" + strings.Join(changed, " "), binary, "-test.failfast", "-test.timeout=3m", "-test.cpu=1"}
+		run := []string{"env", gotest.FocusVariable + "=" + strings.Join(changed, " "), binary, "-test.failfast", "-test.timeout=" + timeout, "-test.cpu=1"}
 		return stage{
 			name:  name,
 			build: slices.Concat(goTest, flags, []string{"-ldflags=-w", "-c", "-o", binary, "./sim/node"}),
@@ -53,13 +50,15 @@ func stages(goTool string, changed []string) []stage {
 			},
 		}
 	}
+	seed := rand.IntN(1e9)
+	seeds := fmt.Sprintf("--seeds=%d..%d", seed, seed+fuzzTests-1)
 	return []stage{
 		interleave("interleave", "bin/node.test"),
 		interleave("interleave with the race detector", "bin/race/node.test", "-race"),
-		{name: "explore", build: []string{"make", "-s", "build", "GO=" + goTool}, commands: [][]string{{"bin/wlmsim", "run", "scenarios/explore", "--stop-at-first", "--limit=1m"}}},
-		{name: "fuzz", commands: [][]string{{"bin/wlmsim", "fuzz", "--shrink-limit=15s"}}, timed: true},
-		{name: "preemption points", commands: [][]string{{goTool, "test", "-vet=off", "-count=1", "-run=TestLocksAndAtomicsArePreemptible", "./internal/preempt"}}},
-		{name: "unit tests", commands: [][]string{slices.Concat(goTest, []string{"-race", "-short", "-failfast", "-timeout=1m"}, nodePackages)},
+		{name: "explore", build: []string{"make", "-s", "build", "GO=" + goTool}, commands: [][]string{{"bin/wlmsim", "run", "scenarios/explore", "--stop-at-first", "--timeout=" + timeout}}},
+		{name: "fuzz", commands: [][]string{{"bin/wlmsim", "fuzz", seeds, "--timeout=" + timeout}}, summarizes: true},
+		{name: "preemption points", commands: [][]string{slices.Concat(goTest, []string{"-count=1", "-run=TestLocksAndAtomicsArePreemptible", "./internal/preempt"})}},
+		{name: "unit tests", commands: [][]string{slices.Concat(goTest, []string{"-race", "-short", "-failfast", "-timeout=" + timeout}, nodePackages)},
 			advice: "its schedules are not controlled, so add -count=20 if it passes"},
 	}
 }
@@ -72,15 +71,14 @@ func runStages(out, progress io.Writer, stages []stage) int {
 	elapsed := func() time.Duration { return time.Since(start).Round(time.Second) }
 	var passed []string
 	for _, s := range stages {
-		if s.timed {
-			s.commands[0] = append(s.commands[0], "--for", min(max(budget-elapsed(), minFuzzTime), maxFuzzTime).String())
-		}
-		fmt.Fprintf(progress, "%6v  %s\n", elapsed(), s.name)
-		r := s.run()
-		if r.err != nil || s.timed {
-			fmt.Fprintf(out, "%s\n", withLocalOverlay.Replace(r.output))
+		r := s.run(progress, func(activity string) { fmt.Fprintf(progress, "%6v  %s%s\n", elapsed(), s.name, activity) })
+		if r.err != nil || s.summarizes {
+			fmt.Fprintf(out, "%s\n", withLocalOverlay.Replace(r.stdout))
 		}
 		if r.err != nil {
+			if timedOut.MatchString(r.output) {
+				fmt.Fprintln(out, "if the machine is slow, raise the timeout, as in: make check-patch TIMEOUT=1h")
+			}
 			verdict, code := r.verdict()
 			fmt.Fprintf(out, "to repeat the stage: %s\n", strings.TrimSuffix(quoted(r.command)+" # "+s.advice, " # "))
 			fmt.Fprintf(out, "%s: %s (%v), after %v\n", verdict, s.name, r.err, elapsed())

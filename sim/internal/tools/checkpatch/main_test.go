@@ -1,7 +1,11 @@
 package main
 
 import (
+	"bufio"
 	"io"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,11 +17,14 @@ func TestVerdictIsThatOfTheFirstStageThatDoesNotPass(t *testing.T) {
 		build, script, want string
 		code                int
 	}{
-		{"true", "true", "--for 1m0s\n\npassed: first, second, last, in ", 0},
+		{"true", "true", "summary\n\npassed: first, second, last, in ", 0},
 		{"true", "echo why; exit 1", "why\n\nto repeat the stage: sh -c 'echo why; exit 1' # twice\nfailed: second ", 1},
 		{"true", "echo why; exit 3", "why\n\n.*\ninconclusive: second ", 3},
 		{"true", "echo fatal error: why; exit 2", "fatal error: why\n\n.*\nfailed: second ", 1},
-		{"true", "echo panic: test timed out; exit 1", "panic: test timed out\n\n.*\ninconclusive: second ", 3},
+		{"true", "echo panic: test timed out; exit 1", "panic: test timed out\n\n.* TIMEOUT=1h\n.*\ninconclusive: second ", 3},
+		{"true", "echo panic: test timed out >&2; exit 2", "\n.* TIMEOUT=1h\n.*\ninconclusive: second ", 3},
+		{"true", "echo it did not finish within; exit 3", "it did .*\n\n.* TIMEOUT=1h\n.*\ninconclusive: second ", 3},
+		{"true", "echo panic: why >&2; exit 2", "\n.*\nfailed: second ", 1},
 		{"true", "echo no tests to run", "no tests to run\n\n.*\ninconclusive: second ", 3},
 		{"false", "exit 1", "\nto repeat the stage: false.*\ninconclusive: second ", 3},
 	} {
@@ -25,7 +32,7 @@ func TestVerdictIsThatOfTheFirstStageThatDoesNotPass(t *testing.T) {
 		code := runStages(&out, io.Discard, []stage{
 			{name: "first", commands: [][]string{{"echo", "noise"}}},
 			{name: "second", build: []string{row.build}, commands: [][]string{{"true"}, {"sh", "-c", row.script}}, advice: "twice"},
-			{name: "last", commands: [][]string{{"echo"}}, timed: true},
+			{name: "last", commands: [][]string{{"echo", "summary"}}, summarizes: true},
 		})
 		require.Equal(t, row.code, code)
 		require.Regexp(t, "^"+row.want+".*\n$", out.String())
@@ -33,6 +40,32 @@ func TestVerdictIsThatOfTheFirstStageThatDoesNotPass(t *testing.T) {
 }
 
 func TestFailureEndsTheOtherCommandsOfItsStage(t *testing.T) {
-	r := stage{commands: [][]string{{"sleep", "3600"}, {"false"}}}.run()
+	r := stage{commands: [][]string{{"sleep", "3600"}, {"false"}}}.run(io.Discard, func(string) {})
 	require.Equal(t, []string{"false"}, r.command)
+}
+
+func TestProgressIsShownWhileAStageRuns(t *testing.T) {
+	seen := filepath.Join(t.TempDir(), "seen")
+	shown, progress := io.Pipe()
+	code := make(chan int)
+	go func() {
+		script := `echo 1 of 2 >&2; until test -e "$0"; do sleep 0.01; done`
+		code <- runStages(io.Discard, progress, []stage{{name: "slow", build: []string{"true"}, commands: [][]string{{"sh", "-c", script, seen}}}})
+	}()
+	lines := bufio.NewScanner(shown)
+	for _, want := range []string{"s  slow: compiling$", "s  slow$", "^1 of 2$"} {
+		require.True(t, lines.Scan())
+		require.Regexp(t, want, lines.Text())
+	}
+	require.NoError(t, os.WriteFile(seen, nil, 0o600))
+	require.Zero(t, <-code)
+}
+
+func TestEveryCommandThatRunsTheNodeHasTheUsersTimeout(t *testing.T) {
+	for _, s := range stages("go", "7h", nil) {
+		for _, command := range s.commands {
+			has := slices.ContainsFunc(command, func(word string) bool { return strings.HasSuffix(word, "timeout=7h") })
+			require.Equal(t, s.name != "preemption points", has, command)
+		}
+	}
 }
