@@ -4,10 +4,10 @@ import (
 	"context"
 	"runtime"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/synctest"
 )
 
 // benchWorld has 6 shards on 4 data nodes, without a network.

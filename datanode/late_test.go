@@ -2,10 +2,11 @@ package datanode
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/internal/synctest"
 )
 
 // Real timers fire late, simulated ones do not, so this test finishes a search

@@ -4,13 +4,13 @@ import (
 	"context"
 	"net"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
 	"github.com/wlmsim/wlmsim/cluster/gossip"
+	"github.com/wlmsim/wlmsim/internal/synctest"
 )
 
 // A memberlist probe of a closed member may run for [gossip.Timings.Linger] after Close, which is longer than goleak

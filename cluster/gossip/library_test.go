@@ -5,12 +5,12 @@ import (
 	"context"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/cluster/gossip"
+	"github.com/wlmsim/wlmsim/internal/synctest"
 )
 
 // tappedEnd shows each packet to a function, which reports whether it arrives.

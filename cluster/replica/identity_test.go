@@ -2,12 +2,12 @@ package replica_test
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/cluster/replica"
+	"github.com/wlmsim/wlmsim/internal/synctest"
 )
 
 // openChecked starts a node that checks cluster IDs, and would name a cluster after itself.

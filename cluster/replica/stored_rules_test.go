@@ -4,12 +4,12 @@ import (
 	"archive/zip"
 	"os"
 	"testing"
-	"testing/synctest"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/replica"
+	"github.com/wlmsim/wlmsim/internal/synctest"
 )
 
 // The archive is the raft directory of `wlmsim up --nodes 1` at 8e3dde3, killed before any

@@ -6,8 +6,9 @@ import (
 	"runtime/debug"
 	"strconv"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"github.com/wlmsim/wlmsim/internal/synctest"
 )
 
 // Epoch is the time at the start of every bubble.

@@ -17,7 +17,8 @@
 // that are left. Several Runs can be in progress on different goroutines, and do not affect
 // each other.
 //
-// Outside tests, only this package and sim/interleave import testing/synctest.
+// Under the race detector of Go 1.26, the process has one processor while a bubble exists:
+// with more, the bubble's timers can crash the detector.
 //
 // Some problems cannot become an error:
 //

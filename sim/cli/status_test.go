@@ -3,10 +3,11 @@ package cli
 import (
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/internal/synctest"
 )
 
 func TestStatusLineAppearsOnlyAfterAWhile(t *testing.T) {

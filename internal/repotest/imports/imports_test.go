@@ -87,8 +87,11 @@ func skip(tree fs.FS, dir string) error {
 // broken returns the rules that a file breaks by importing a path.
 func broken(l layers, file, imported string) (why []string) {
 	importer, test := path.Dir(file), strings.HasSuffix(file, "_test.go")
-	if imported == "testing/synctest" && !test && importer != "sim/bubble" && importer != "sim/interleave" {
-		why = append(why, "only tests, sim/bubble and sim/interleave enter a bubble")
+	if imported == "testing/synctest" && importer != "internal/synctest" && !below(importer, "sim/interleave") {
+		why = append(why, "import internal/synctest, which avoids a crash of the race detector")
+	}
+	if imported == module+"internal/synctest" && !test && importer != "sim/bubble" {
+		why = append(why, "only tests and sim/bubble enter a bubble")
 	}
 	if dir, own := strings.CutPrefix(imported, module); own {
 		return append(why, l.broken(importer, dir, test)...)
@@ -169,9 +172,10 @@ func TestAPlantedImportIsFound(t *testing.T) {
 		{"cluster/gossip/a.go", "github.com/hashicorp/memberlist", ""},
 		{"cluster/replica/a.go", "github.com/hashicorp/memberlist", "only cluster/gossip knows it"},
 		{"sim/history/a.go", "github.com/anishathalye/porcupine", "only sim/check knows it"},
-		{"sim/bubble/a.go", "testing/synctest", ""},
-		{"sim/world/a.go", "testing/synctest", "only tests, sim/bubble and sim/interleave enter a bubble"},
-		{"wlm/a_test.go", "testing/synctest", ""},
+		{"sim/bubble/a.go", module + "internal/synctest", ""},
+		{"sim/world/a.go", module + "internal/synctest", "only tests and sim/bubble enter a bubble"},
+		{"wlm/a_test.go", module + "internal/synctest", ""},
+		{"wlm/a_test.go", "testing/synctest", "import internal/synctest, which avoids a crash of the race detector"},
 		{"wlm/a.go", "sync", ""},
 		{"wlm/a.go", module + "internal/safeyaml", noThirdParty},
 		{"sim/compat/a.go", module + "cmd/wlmsim", ""}, // a module of its own

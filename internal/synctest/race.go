@@ -1,0 +1,41 @@
+//go:build race && !go1.27
+
+package synctest
+
+import (
+	"runtime"
+	"sync"
+	"testing"
+	"testing/synctest"
+)
+
+// The number of processors belongs to the process, so the count of its bubbles does too.
+var (
+	mu                  sync.Mutex
+	bubbles, processors int // processors is the value from before the first of these bubbles
+)
+
+func init() {
+	Test = func(t *testing.T, f func(*testing.T)) {
+		count(1)
+		defer count(-1)
+		synctest.Test(t, f)
+	}
+}
+
+// count hides its lock from the race detector, which would otherwise consider one bubble ordered
+// before the next, and miss races between them.
+//
+//go:norace
+func count(change int) {
+	runtime.RaceDisable()
+	defer runtime.RaceEnable()
+	mu.Lock()
+	defer mu.Unlock()
+	if bubbles == 0 {
+		processors = runtime.GOMAXPROCS(1)
+	}
+	if bubbles += change; bubbles == 0 {
+		runtime.GOMAXPROCS(processors)
+	}
+}
