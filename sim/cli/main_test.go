@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"sync/atomic"
@@ -103,14 +104,23 @@ func (u unleaking) Run() int {
 	return code
 }
 
+// Scripts about wording set WLMSIM_JOBS=0, mostly after a first command with workers. That saves
+// starting a worker for each run, and ten more for each failure.
 func TestScripts(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts hundreds of processes")
+	}
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/script", RequireExplicitExec: true,
 		Setup: func(env *testscript.Env) error {
-			env.Setenv("GOGC", os.Getenv("GOGC")) // make sets it to save time
+			for _, name := range []string{"GOGC", "WLMSIM_STARTUP_SEED"} { // make sets them
+				env.Setenv(name, os.Getenv(name))
+			}
 			return nil
 		},
-		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){"exits": exits, "times-out": timesOut},
+		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
+			"exits": exits, "times-out": timesOut, "quiet": quiet, "outwaits": outwaits,
+		},
 	})
 }
 
@@ -127,6 +137,31 @@ func timesOut(ts *testscript.TestScript, neg bool, args []string) {
 		}
 	}
 	ts.Fatalf("the worker never hung")
+}
+
+// progressLine matches the line that a command prints every ten seconds on a slow machine.
+var progressLine = regexp.MustCompile(`(?m)^\d+( of \d+)? \w+s, \d+ failed, \d+ inconclusive, .*\n`)
+
+// quiet is the script command "quiet": the last program wrote nothing but progress to standard error.
+func quiet(ts *testscript.TestScript, _ bool, _ []string) {
+	if text := progressLine.ReplaceAllString(ts.ReadFile("stderr"), ""); text != "" {
+		ts.Fatalf("unexpected standard error:\n%s", text)
+	}
+}
+
+// outwaits is the script command "outwaits PATTERN PROGRAM ARG...", for a live run that must
+// wait longer than something takes. The last argument ends before that duration. The program
+// must pass, but gets twice the time while its output matches PATTERN, which says that it was too short.
+func outwaits(ts *testscript.TestScript, _ bool, args []string) {
+	last := len(args) - 1
+	for wait := 250 * time.Millisecond; wait < 5*time.Minute; wait *= 2 {
+		err := ts.Exec(args[1], append(slices.Clone(args[2:last]), args[last]+wait.String())...)
+		if !regexp.MustCompile(args[0]).MatchString(ts.ReadFile("stdout")) {
+			ts.Check(err)
+			return
+		}
+	}
+	ts.Fatalf("no wait was long enough")
 }
 
 // exits is the script command "exits CODE PROGRAM ARG...": the program must exit

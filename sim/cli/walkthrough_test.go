@@ -2,6 +2,7 @@ package cli
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"os"
 	"os/exec"
@@ -40,16 +41,29 @@ type walkthrough struct {
 	t       *testing.T
 	dir     string
 	cluster *controlled // nil until the page starts one
+	leader  string      // the leadership that the page relies on; "": none
 	output  string      // of the last sh block
 }
 
+// walkThrough follows a page. A page cannot foresee what follows if a stall of the machine deposes
+// its cluster's leader, so then it starts over.
 func walkThrough(t *testing.T, page string) {
+	for attempt := 1; !followed(t, page); attempt++ {
+		require.Less(t, attempt, 10, "the leader is always deposed")
+		t.Log("the leader was deposed: starting over")
+	}
+}
+
+func followed(t *testing.T, page string) bool {
 	w := &walkthrough{t: t, dir: t.TempDir()}
 	for _, b := range captionedBlock.FindAllStringSubmatch(page, -1) {
 		appends, file, language, text := b[1] != "", b[2], b[3], b[4]
 		switch {
 		case language == "sh":
-			w.run(text)
+			if !w.run(text) {
+				w.cluster.interrupt()
+				return false
+			}
 		case language == "text":
 			assert.True(t, showsOutput(text, w.output), "the page shows:\n%s\nbut the output is:\n%s", text, w.output)
 		case file == "":
@@ -62,6 +76,16 @@ func walkThrough(t *testing.T, page string) {
 			w.write(file, text)
 		}
 	}
+	return true
+}
+
+// leadership returns the leader and its term, or "".
+func (w *walkthrough) leadership() string {
+	status := w.cluster.ctl("status")
+	if leader := status.Node(status.Leader); leader != nil && leader.Report != nil {
+		return fmt.Sprint(leader.Name, " ", leader.Term)
+	}
+	return ""
 }
 
 func (w *walkthrough) read(file string) string {
@@ -90,10 +114,12 @@ func (w *walkthrough) patched(file, hunk string) string {
 	return strings.Replace(text, before, after, 1)
 }
 
-func (w *walkthrough) run(script string) {
+// run runs an sh block. It returns false if the leader was deposed before the page killed any node.
+func (w *walkthrough) run(script string) bool {
 	if flags, isUp := strings.CutPrefix(script, "wlmsim up "); isUp {
 		w.cluster = startControlled(w.t, strings.Fields(flags)...)
-		return
+		w.leader = w.leadership()
+		return strings.HasPrefix(w.leader, "m1 ")
 	}
 	want := 0
 	if match := exitComment.FindStringSubmatch(script); match != nil {
@@ -102,10 +128,19 @@ func (w *walkthrough) run(script string) {
 	lastDir := filepath.Join(w.t.TempDir(), "pwd")
 	c := exec.Command("sh", "-ec", `trap 'pwd > "$LAST_DIR"' EXIT`+"\n"+w.localized(script))
 	c.Dir, c.Env = w.dir, append(os.Environ(), "LAST_DIR="+lastDir, "GOWORK=off")
+	if strings.Contains(script, "go test") {
+		c.Env = append(c.Env, "WLMSIM_STARTUP_SEED=") // as for a reader
+	}
 	if w.cluster != nil {
 		c.Env = append(c.Env, "WLMSIM_CONTROL="+w.cluster.Control, "no_proxy=*")
 	}
 	output, err := c.CombinedOutput()
+	if strings.Contains(script, "ctl kill") {
+		w.leader = ""
+	}
+	if w.leader != "" && w.leader != w.leadership() {
+		return false
+	}
 	require.Equal(w.t, want, c.ProcessState.ExitCode(), "%s%v\n%s", script, err, output)
 	dir, err := os.ReadFile(lastDir)
 	require.NoError(w.t, err)
@@ -113,6 +148,7 @@ func (w *walkthrough) run(script string) {
 	if strings.Contains(script, "/_rules/") {
 		w.awaitRules()
 	}
+	return true
 }
 
 // localized returns a script with this test's ports and checkout. It skips go vet, which
