@@ -1,4 +1,4 @@
-# The commands of the project. build, demo, install and test need only Go and make.
+# The commands of the project; make help lists them. build, demo, install and test need only Go and make.
 GO ?= go
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 
@@ -9,14 +9,22 @@ build test test-docs test-exact race mutants mutants-quick vet lint compat: expo
 COMMIT = $(shell git describe --always --dirty 2>/dev/null)
 LDFLAGS = -ldflags "-X main.commit=$(COMMIT)"
 
-# The go command with the overlay and flags of the deterministic build.
+# The go command with the overlay and flags of the deterministic build. Targets that use it share
+# what they compile.
 EXACT_GO = $(GO) run ./sim/internal/tools/exactgo -go $(GO)
 
-.PHONY: all build release run faults test real mutants compat soak race vet lint check demo bench fuzz gallery picture screenshot
+.PHONY: all help build release run faults test real mutants compat soak race vet lint check demo bench fuzz gallery picture screenshot
 .PHONY: test-docs test-exact mutants-quick packages lint-scripts real-responses tree-is-clean
 .PHONY: install test-install exact apidiff test-releases add-release
 
 all: build
+
+FIRST_TARGETS = build demo test check check-patch
+
+help: ## lists the targets
+	@list() { sed -n "s/^\($$1\):[^#]*## /\1 /p" Makefile | while read -r name text; do printf '  %-15s %s\n' "$$name" "$$text"; done; }; \
+	echo 'Start with:'; for target in $(FIRST_TARGETS); do list $$target; done; \
+	printf '\nOther targets:\n'; list '[a-z-]*' | grep -v $(FIRST_TARGETS:%=-e '^  % ') | sort
 
 build: ## builds bin/wlmsim and bin/demo, with exact seeds if the Go toolchain supports them
 	$(EXACT_GO) -fallback build $(LDFLAGS) -o bin/ ./cmd/...
@@ -70,29 +78,32 @@ fuzz-quick: build ## runs wlmsim fuzz on fixed seeds
 	bin/wlmsim fuzz --seeds 1..150
 
 check-patch: export GOGC ?= 400
-check-patch: ## checks your change to the node with both explorers, the race detector and fuzz, and prints one verdict
-	@$(GO) run ./sim/internal/tools/checkpatch -go $(GO)
-
-# These tests run the commands of the manual, which replay shipped scenarios.
-DOC_TESTS = ^Test(ThePages|TheSizingPage|GuideToGoRaces|TheGalleryHasAPageForEachLesson)$$
+check-patch: ## checks your change to the node and prints one verdict; TIMEOUT=1h suits a slow machine
+	@$(GO) run ./sim/internal/tools/checkpatch -go $(GO) $(TIMEOUT:%=-timeout %)
 
 # Twice as many packages as processors run at once, since many tests wait for live nodes.
 BUSY = -p $$((2 * $$(getconf _NPROCESSORS_ONLN)))
 
+# Each test decides itself whether it runs. With WLMSIM_QUICK, it skips if its skip message names
+# another target that runs it. With -short, it skips if it is slow and has nothing for the race detector.
+TEST = test $(BUSY) -vet=off
+
+# These tests reuse what make build has compiled. Without the tag exact and with a random start-up
+# seed, their map order and scheduling vary as in a normal build.
+UNSEEDED_TEST = WLMSIM_STARTUP_SEED=random $(EXACT_GO) -fallback $(TEST)
+
 test: ## runs the tests with reduced iteration counts; excludes test-docs and test-exact
-	$(GO) test $(BUSY) -vet=off -skip '$(DOC_TESTS)' $$($(GO) list ./... | grep -v '/sim/exact$$')
+	WLMSIM_QUICK=1 $(UNSEEDED_TEST) ./...
 
 test-docs: ## runs the commands in the README and docs/, and builds the gallery
-	$(GO) test -vet=off -run '$(DOC_TESTS)' ./sim/cli ./sim/simtest ./sim/internal/tools/gallery
+	$(UNSEEDED_TEST) -short $$(git grep -l --untracked 'make test-docs' '*_test.go' | sed 's,\(.*\)/.*,./\1,' | sort -u)
 
-test-exact: build ## checks that seeds replay exactly, and runs the tests that need the overlay; recompiles the standard library
-	$(GO) test -vet=off ./sim/exact
-	$(EXACT_GO) test -vet=off -tags exact ./sim/interleave/...
-	$(EXACT_GO) test -vet=off -tags exact -skip 'GuideToGoRaces|OnlyImportsSimtest' ./sim/simtest
-	$(EXACT_GO) test -vet=off -tags exact -run SaysHowOftenItCameBack ./sim/explore
-	.ci/examples $(EXACT_GO) test -vet=off -tags exact
-	$(EXACT_GO) test -vet=off -tags exact -short -run Interleaved ./sim/node
-	$(EXACT_GO) test -vet=off -tags exact -race -cover -short ./sim/interleave
+test-exact: build ## checks that seeds replay exactly, and runs the tests of package interleave
+	$(EXACT_GO) $(TEST) -tags exact ./sim/exact ./sim/interleave/...
+	WLMSIM_QUICK=1 $(EXACT_GO) $(TEST) -tags exact ./sim/simtest
+	$(EXACT_GO) $(TEST) -tags exact -short ./sim/explore ./sim/node
+	.ci/examples $(EXACT_GO) $(TEST) -tags exact
+	$(EXACT_GO) $(TEST) -tags exact -race -cover -short ./sim/interleave
 	.ci/exact-seeds
 
 NAMES ?=
@@ -116,24 +127,11 @@ soak: ## runs all tests with full iteration counts
 	WLMSIM_SOAK=1 .ci/exact-seeds
 	bin/wlmsim fuzz --for 10m
 
-# Packages and tests without anything for the race detector: they start no goroutines, run one at a
-# time, as explorations do, or start other programs.
-SEQUENTIAL = internal/(engines|fuzz|gotest|minheap|naive|repotest/.*|safetext|safeyaml|scenariov1|searchlog|shards|splitmix|steptable|textfile|toolchain|tools/.*)|sim/(check.*|columns|compare|exact.*|explore|history|page|queue|report|result|scenario|shrink|size)
-SEQUENTIAL_TESTS = Scripts|ThePages|TheSizingPage|GuideToGoRaces|ErlangB|PassingExploration|ExploredFirst|GeneratedScenarios|OnlyImportsSimtest|PastUsersLeaveNothing|AllocationsGrow|AllocationsPerSimulated
-
-# A program with the race detector sleeps for a second when it ends, and tests start hundreds.
-RACE = GORACE=atexit_sleep_ms=0 $(GO) test $(BUSY) -race -vet=off -timeout 30m
-
-# The timers of a simulated clock share one state of Go's race detector, which can crash if two
-# processors run them at once. These packages have the most timers, and get one processor.
-MANY_TIMERS = sim/(node|simtest|world)
-
 RACE_SCENARIOS ?= scenarios/throttle scenarios/lag scenarios/crash
 
-race: ## runs the tests of concurrent code and the scenarios in RACE_SCENARIOS under the race detector
-	$(RACE) -short -skip '$(SEQUENTIAL_TESTS)' $$($(GO) list ./... | grep -vE '/($(SEQUENTIAL)|$(MANY_TIMERS))$$')
-	$(RACE) -short -skip '$(SEQUENTIAL_TESTS)' -cpu 1 $$($(GO) list ./... | grep -E '/$(MANY_TIMERS)$$')
-	$(RACE) -run AnyNumberOfWorkers ./sim/explore
+# A program with the race detector sleeps for a second when it ends, and tests start hundreds.
+race: ## runs the tests and the scenarios in RACE_SCENARIOS under the race detector, in a normal build
+	WLMSIM_QUICK=1 GORACE=atexit_sleep_ms=0 $(GO) $(TEST) -race -short -timeout 30m ./...
 	$(GO) build -race -o bin/race/ ./cmd/wlmsim
 	GORACE='atexit_sleep_ms=0 halt_on_error=1' bin/race/wlmsim run $$(grep -rL --include='*.yaml' '^explore:' $(RACE_SCENARIOS))
 

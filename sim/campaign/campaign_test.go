@@ -78,6 +78,7 @@ func do(harm string, r *result.Result) {
 		panic("injected")
 	case "hang":
 		outside := make(chan struct{})
+		time.AfterFunc(time.Hour, func() {}) // or a build without cgo would report a deadlock
 		_ = bubble.Run(func() { <-outside }) // on the simulated clock, which stands still
 	case "refuse":
 		fmt.Fprintln(os.Stderr, "wlmsim: no such thread")

@@ -208,6 +208,9 @@ func (p *pages) print(text string) {
 
 // Every command in the pages runs as it is written, and prints what they show.
 func TestThePages(t *testing.T) {
+	if os.Getenv("WLMSIM_QUICK") != "" {
+		t.Skip("make test-docs runs this")
+	}
 	paths, err := filepath.Glob("../../docs/*.md")
 	require.NoError(t, err)
 	p := &pages{seen: map[string]bool{}}

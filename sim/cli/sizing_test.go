@@ -67,6 +67,9 @@ load:
 // The commands of docs/sizing.md work one after the other, with a live cluster in place of
 // the reader's, which is watched for three seconds.
 func TestTheSizingPage(t *testing.T) {
+	if os.Getenv("WLMSIM_QUICK") != "" {
+		t.Skip("make test-docs runs this")
+	}
 	page, err := os.ReadFile("../../docs/sizing.md")
 	require.NoError(t, err)
 	dir := t.TempDir()

@@ -115,7 +115,9 @@ func startWorker(args ...string) *exec.Cmd {
 	path, err := os.Executable()
 	c := exec.Command(path, args...)
 	c.Err = errors.Join(c.Err, err)
-	c.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "WLMSIM_") })
+	c.Env = slices.DeleteFunc(os.Environ(), func(v string) bool {
+		return strings.HasPrefix(v, "WLMSIM_") && !strings.HasPrefix(v, "WLMSIM_STARTUP_SEED=") // that one is no flag
+	})
 	c.SysProcAttr = ownGroup()
 	killWithParent(c.SysProcAttr)
 	return c

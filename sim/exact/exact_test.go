@@ -76,8 +76,16 @@ func build(name string, flags ...string) (string, error) {
 	return path, nil
 }
 
+// skipIfQuick skips a test that compiles.
+func skipIfQuick(t *testing.T) {
+	if os.Getenv("WLMSIM_QUICK") != "" {
+		t.Skip("make test-exact runs this")
+	}
+}
+
 func mustBuild(t *testing.T) string {
 	t.Helper()
+	skipIfQuick(t)
 	path, err := built()
 	require.NoError(t, err)
 	return path
@@ -214,6 +222,7 @@ func TestLiveNodesDrawDifferentNumbers(t *testing.T) {
 // The tests of the switch itself need the overlay; so do tests that run with
 // it, in this way.
 func TestGoTestTakesTheOverlay(t *testing.T) {
+	skipIfQuick(t)
 	patched, err := laid()
 	require.NoError(t, err)
 	out, err := patched.Command(t.Context(), "test", "-vet=off", "-run", "^TestSwitch", "-v", ".").CombinedOutput()
@@ -222,6 +231,9 @@ func TestGoTestTakesTheOverlay(t *testing.T) {
 }
 
 func TestTheTagWithoutTheOverlayDoesNotLink(t *testing.T) {
+	skipIfQuick(t)
+	t.Setenv("GOFLAGS", "") // make passes the overlay in it
+	t.Setenv("CGO_ENABLED", "")
 	out, err := exec.Command("go", "build", "-tags", "exact", "-o", os.DevNull, "./testdata/trial").CombinedOutput()
 	require.Error(t, err)
 	require.Contains(t, string(out), "sim/exact.begin")

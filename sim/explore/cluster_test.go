@@ -31,6 +31,9 @@ func requireNoFailure(t *testing.T, r *result.Result) {
 }
 
 func TestTheInvariantsHoldInWholeClusters(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	paths, err := filepath.Glob("../../scenarios/clusters/*.yaml")
 	require.NoError(t, err)
 	require.GreaterOrEqual(t, len(paths), 7)
@@ -45,6 +48,9 @@ func TestTheInvariantsHoldInWholeClusters(t *testing.T) {
 
 // The cluster has three nodes that use raft and gossip.
 func TestTheKnownBugIsFoundInAWholeCluster(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	shows := func(r *result.Result) bool {
 		return slices.ContainsFunc(r.Checks, func(c result.Check) bool {
 			return c.Name == string(scenario.RejectionAttribution) && c.Verdict == check.ExpectedFailure

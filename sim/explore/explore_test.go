@@ -67,6 +67,9 @@ func problems(r *result.Result) []string {
 }
 
 func TestTheLagRaceHasTheKnownOutcomes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	r := run(t, read(t, lagFile), explore.Options{Preemptions: new(1)})
 	require.Empty(t, problems(r))
 	require.True(t, r.Exploration.Complete)
@@ -75,6 +78,9 @@ func TestTheLagRaceHasTheKnownOutcomes(t *testing.T) {
 }
 
 func TestTheKnownBugOfTheLagRaceIsFound(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	f := read(t, lagFile, "switches.missing_counters=default_group")
 	r := run(t, f, explore.Options{Anywhere: new(0)})
 	require.Equal(t, check.Failed, r.Verdict)
@@ -95,6 +101,9 @@ func TestTheKnownBugOfTheLagRaceIsFound(t *testing.T) {
 }
 
 func TestAnOptionOverridesTheFilesBoundOnPreemptions(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	const permits = "explore/exact-permits-refuse-nobody-needlessly"
 	const small = "regression/stats-fail-while-a-plain-map-changes"
 	all, none := new(explore.AllPreemptions), []string{"explore.preemptions=0"}
@@ -165,6 +174,9 @@ var bugs = map[string]string{
 }
 
 func TestEachKnownBugIsFoundInItsFile(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for name, bug := range bugs {
 		t.Run(name, func(t *testing.T) {
 			path := "../../scenarios/explore/" + name + ".yaml"
@@ -203,6 +215,9 @@ func expectations(r *result.Result) string {
 
 // One of two searches is refused. Which one depends on the order.
 func TestExpectationsAreJudgedInEveryOrder(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	r := run(t, parse(t, `groups: {g: {node_limit: 1}}
 explore:
   node: m1

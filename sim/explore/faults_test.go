@@ -15,6 +15,9 @@ import (
 // Each row adds a bug to a file, either a mistake in the file or a known bug of the
 // node.
 func TestEachFileOfAClusterFindsItsBug(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for name, bug := range map[string]string{
 		// A write returns before every node has applied it.
 		"the-leader-crashes-during-an-update": "cluster.settings={cluster.publish.timeout: 1s}",
@@ -43,6 +46,9 @@ func TestEachFileOfAClusterFindsItsBug(t *testing.T) {
 
 // Crashed nodes return, partitions heal, and searches on crashed nodes end.
 func TestAClusterRecoversFromTheFaultsOfItsActors(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for name, text := range map[string]string{
 		"crashes": `
 cluster: {managers: 1, data: 2, indices: {logs: {shards: 2, takes: 0s}}}

@@ -15,6 +15,9 @@ import (
 // Time can pass while a request to the bucket's owner is held, before any fault has begun, and a
 // search on a crashing node finds its owner unreachable.
 func TestOwnerTimeoutInAScheduleIsNotAFailure(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	f, err := scenario.Parse("timeout.yaml", []byte(`
 cluster: {managers: 3, data: 1}
 groups: {g: {shared_limit: 1}}

@@ -17,6 +17,9 @@ func failed(r *result.Result) bool { return r.Verdict == check.Failed }
 // Until is called at each new outcome, and nothing more is executed after it returned
 // true.
 func TestUntilEndsAnExploration(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	f := read(t, lagFile, "switches.missing_counters=default_group")
 	all := run(t, f, explore.Options{Preemptions: new(1), Anywhere: new(0)})
 	asked := 0

@@ -61,6 +61,9 @@ func TestAPageHasTheJSONAndTheHistoriesOfFailuresAndFirstRuns(t *testing.T) {
 
 // What does not fit is left out, first what passed.
 func TestAPageStaysSmall(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	noise := make([]byte, 5<<20) // does not get smaller by packing
 	_, _ = rand.NewChaCha8([32]byte{}).Read(noise)
 	results := []*result.Result{run("passed", check.Passed), run("failed", check.Failed), run("small", check.Passed)}

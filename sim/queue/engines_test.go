@@ -117,6 +117,9 @@ load:
 }
 
 func TestEnginesAgreeOnGeneratedScenarios(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for seed := range uint64(firstMulti + 60) {
 		if !soak() && seed >= 3 && seed != firstMulti {
 			continue
@@ -131,6 +134,9 @@ func TestEnginesAgreeOnGeneratedScenarios(t *testing.T) {
 }
 
 func TestEnginesAgreeOnFiles(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	pattern := "testdata/a-distant-owner.yaml"
 	if soak() {
 		pattern = "testdata/*.yaml"

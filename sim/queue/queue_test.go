@@ -83,6 +83,9 @@ load:
 
 // A full run in which the node has crashed, and the clients go elsewhere, is the yardstick.
 func TestANodeThatIsDown(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	const file = `
 cluster: {managers: 1, data: 3, workers: 4, indices: {logs: {shards: 3, replicas: %d, takes: {mean: 40ms}}}}
 groups: {g: {node_limit: 3}}
@@ -104,6 +107,9 @@ steps: [{at: 0s, crash: d1}]
 // threads and 20 places in the queue each, three shards that take 50 ms. Single runs differ by
 // more than 5 %, so its figures have to be among those of some runs, or so near to them.
 func TestARealServerIsOneOfTheRuns(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for _, real := range []struct{ rate, p50, p90, refused float64 }{
 		{30, 83, 173, 0}, {60, 131, 273, 0.3}, {70, 190, 349, 0.8}, {80, 308, 468, 5.6}, {90, 360, 506, 14.5}, {120, 413, 537, 34},
 	} {
@@ -132,6 +138,9 @@ func TestARealServerIsOneOfTheRuns(t *testing.T) {
 
 // A limit alone refuses as many as Erlang's formula says.
 func TestTheRefusedShareFollowsErlangB(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	const limit, offered = 10, 8.0
 	want := 1.0
 	for i := 1.0; i <= limit; i++ {

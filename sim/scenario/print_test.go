@@ -45,6 +45,9 @@ func TestARateWithoutAUnitCannotBePrinted(t *testing.T) {
 // Invariants 3 and 7: any valid file, printed and parsed again, is the same file, and the
 // schema accepts it.
 func TestAPrintedFileParsesToAnEqualFile(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	schema := compiled(t)
 	rapid.Check(t, func(t *rapid.T) {
 		f := drawFile(t)

@@ -18,6 +18,9 @@ import (
 
 // Invariant 7: the schema accepts all files that the parser accepts.
 func TestTheSchemaAcceptsWhatParses(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	schema := compiled(t)
 	texts := append(languageExamples(t), read(t, "testdata/design.yaml"), read(t, "testdata/design.golden"), read(t, "testdata/explore.golden"), scenario.Starter())
 	texts = append(texts, strings.Split(read(t, "testdata/filled.golden"), "---\n")...)

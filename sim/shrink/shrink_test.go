@@ -77,6 +77,9 @@ steps:
 
 // Invariants 1 and 2 for runs.
 func TestARunShrinks(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	f := read(t, "regression/a-search-refuses-itself.yaml", "profile=3.10", "under={}", "expect=[alone.status == 200]")
 	r, err := world.Run(f, world.Options{})
 	require.NoError(t, err)
@@ -193,6 +196,9 @@ func TestTheTimeIsOver(t *testing.T) {
 
 // Nothing is shrunk where less in the file would show less, or where nothing fails again.
 func TestWhatDoesNotShrink(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	f := read(t, "explore/exact-permits-refuse-nobody-needlessly.yaml", "expect=[{sometimes: second == 500}]")
 	r, err := explore.Run(f, explore.Options{Anywhere: new(0)})
 	require.NoError(t, err)

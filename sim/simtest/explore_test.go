@@ -49,6 +49,9 @@ func exploredBy(o simtest.Exploration) (*recorder, *result.Result) {
 }
 
 func TestAPassingExploration(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	failures := t.TempDir()
 	r, result := exploredBy(simtest.Exploration{Scenario: lag, Preemptions: new(1), Failures: failures})
 	require.Empty(t, r.text.String())
@@ -70,6 +73,9 @@ func TestTruncatedExplorationSaysSo(t *testing.T) {
 // Invariants 5 and 6: the message has the schedule and the command that repeats it, and the
 // smallest form of the failure is explored first from then on, until it no longer fails.
 func TestAFailureIsSavedAndExploredFirst(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	o := simtest.Exploration{Scenario: lag, Set: []string{knownBug}, Preemptions: new(1), Anywhere: new(0), Failures: filepath.Join(t.TempDir(), "a", "b")}
 	r, result := exploredBy(o)
 	require.False(t, r.ended, "it goes on, as after Errorf")
@@ -155,6 +161,9 @@ func TestAnImpossibleOutcomeLeavesNoFailFile(t *testing.T) {
 
 // Invariant 7: generated scenarios are valid, and no check fails.
 func TestGeneratedScenariosPass(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for seed := range draws(3, 300) {
 		f := simtest.Scenarios().Example(int(seed))
 		r, err := world.Run(f, world.Options{})

@@ -15,6 +15,9 @@ import (
 // The Go blocks of the guide pass in a module outside the checkout, and fail in the
 // ways that it describes.
 func TestGuideToGoRaces(t *testing.T) {
+	if os.Getenv("WLMSIM_QUICK") != "" {
+		t.Skip("make test-docs runs this")
+	}
 	root, err := filepath.Abs("../..")
 	require.NoError(t, err)
 	read := func(name string) string {
@@ -32,7 +35,7 @@ func TestGuideToGoRaces(t *testing.T) {
 		for name, text := range files {
 			require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 		}
-		command := compiler.TestCommand(t.Context(), "test", "-vet=off")
+		command := compiler.SharedCommand(t.Context(), "test", "-vet=off")
 		command.Dir = dir
 		command.Env = append(command.Env, "GOPROXY=off", "GOWORK=off")
 		out, err := command.CombinedOutput()

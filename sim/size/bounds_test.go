@@ -65,6 +65,9 @@ func (e evidence) String() string {
 
 // WLMSIM_FIRST_SEED moves the cases to other seeds.
 func TestAnswersHoldOnTheGroundTruth(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	cases := len(formats)
 	if os.Getenv("WLMSIM_SOAK") != "" {
 		cases = 200

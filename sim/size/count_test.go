@@ -63,6 +63,9 @@ func generatedLog(random *rand.Rand, searches, nodes int) string {
 }
 
 func TestSlowSearchesOutsideTheBusiestHoursDecideTheLimit(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	day := bursts{user: "user%d", users: 20, from: time.Hour, every: 1003 * time.Millisecond, took: 80 * time.Millisecond, count: 9000, size: 1}
 	for _, at := range []time.Duration{0, 10 * time.Hour} {
 		log := logOf(day, bursts{user: "reports", from: at, every: 30 * time.Second, took: 9 * time.Second, count: 100, size: 10})
@@ -150,6 +153,9 @@ func TestWorstMinuteIsReported(t *testing.T) {
 }
 
 func TestCountAgreesWithTheOracleAndTheSimulation(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for seed := range seeds(4, 200) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		log := generatedLog(random, 300, 1+random.IntN(3))
@@ -191,6 +197,9 @@ func TestPinnedClientNeedsItsWholeBurst(t *testing.T) {
 }
 
 func TestLosingANodeNeverLowersTheLimit(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	limit := func(s *result.Sizing) int {
 		n, err := strconv.Atoi(best(s))
 		require.NoError(t, err)

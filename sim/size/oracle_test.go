@@ -87,6 +87,9 @@ func threeNodes(workers, days int, shardTime time.Duration) *survey.Cluster {
 }
 
 func TestRecordedLogNeedsThreeAndFour(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	log := recorded(t)
 	for seen, tolerance := range map[*survey.Cluster]float64{nil: 0, threeNodes(13, 7, 87*time.Millisecond): 0.02} {
 		path := importLog(t, log, seen)
@@ -100,6 +103,9 @@ func TestRecordedLogNeedsThreeAndFour(t *testing.T) {
 }
 
 func TestRecordedLogWithLessDetail(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	log := recorded(t)
 	for _, text := range []string{strings.Replace(log, "node", "x", 1), regexp.MustCompile(`\.\d+Z`).ReplaceAllString(log, "Z")} {
 		o := goal("logs.throttled < 2%")

@@ -38,6 +38,9 @@ func limitsUpTo(group string, most int) string {
 }
 
 func TestVictimsGoalLimitsTheOtherGroup(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	path := writeFile(t, victim)
 	s := answer(t, path, size.Options{Goals: []string{"web.rejected < 1%"}, Seed: 1, Runs: 10}).Sizing
 	require.Equal(t, "16", best(s))

@@ -114,6 +114,9 @@ func refused(t *testing.T, r *result.Result, coordinators int) []float64 {
 
 // With n coordinators that share the load a, the rejected share on each is B(c, a/n).
 func TestTheRejectedShareFollowsErlangB(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for i, service := range []string{"{mean: 100ms}", "100ms"} {
 		for row, v := range []struct {
 			c            int
@@ -142,6 +145,9 @@ func TestTheRejectedShareFollowsErlangB(t *testing.T) {
 // A permit is held while the search runs and while its messages travel, which takes 3
 // ms each way on average.
 func TestTheRejectedShareFollowsErlangBWithDataOnAnotherNode(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	const c, rate, roundTrip = 10, 96, 6 * time.Millisecond
 	f, err := scenario.Parse("remote.yaml", fmt.Appendf(nil, `
 cluster: {managers: 1, data: 1, workers: 10000, indices: {logs: {takes: %s}}}

@@ -40,6 +40,9 @@ func BenchmarkExpectSteps(b *testing.B) {
 }
 
 func TestAllocationsGrowLinearlyWithSteps(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	perStep := func(steps int) float64 {
 		return testing.AllocsPerRun(1, func() { runSteps(t, steps) }) / float64(steps)
 	}

@@ -75,6 +75,9 @@ func testsBelow(t *testing.T, root string) map[string]bool {
 }
 
 func TestThePagesNameTestsAndScenariosThatAreThere(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	tests := testsBelow(t, "../../..")
 	pages, err := filepath.Glob("../../../docs/*.md")
 	require.NoError(t, err)

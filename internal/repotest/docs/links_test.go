@@ -56,6 +56,9 @@ func brokenLinks(t *testing.T, tree fs.FS, page string) (broken []string) {
 }
 
 func TestLinksResolve(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	tree := os.DirFS("../../..")
 	for _, pattern := range []string{"*.md", "*/*.md"} {
 		pages, err := fs.Glob(tree, pattern)

@@ -2,6 +2,7 @@ package releases
 
 import (
 	"bytes"
+	"flag"
 	"log"
 	"os"
 	"os/exec"
@@ -18,6 +19,9 @@ import (
 var current Build
 
 func TestMain(m *testing.M) {
+	if flag.Parse(); testing.Short() { // these tests run another binary
+		return
+	}
 	dir, err := os.MkdirTemp("", "wlmsim-releases-")
 	if err != nil {
 		log.Fatal(err)

@@ -33,6 +33,9 @@ func TestMain(m *testing.M) {
 }
 
 func TestNothingIsLost(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for seed := *first; seed < *first+*rounds; seed++ {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			t.Parallel()

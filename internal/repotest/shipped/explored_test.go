@@ -73,7 +73,7 @@ func explorations(t *testing.T) []string {
 	t.Helper()
 	var found []string
 	for _, path := range files(t) {
-		if f := read(t, path); f.Explore != nil && f.Explore.Node != "" {
+		if f := peek(t, path); f.Explore != nil && f.Explore.Node != "" {
 			found = append(found, path)
 		}
 	}
@@ -85,7 +85,7 @@ func explorations(t *testing.T) []string {
 // [explored]. Package explore and the tests of regressions use the file's own profile.
 func TestEveryExplorationPassesUnderEveryProfile(t *testing.T) {
 	for _, path := range explorations(t) {
-		f := read(t, path)
+		f := peek(t, path)
 		for _, profile := range profilesOf(f) {
 			t.Run(path+"/"+profile, func(t *testing.T) {
 				t.Parallel()
@@ -98,7 +98,7 @@ func TestEveryExplorationPassesUnderEveryProfile(t *testing.T) {
 
 // If a file has outcomes for a profile, it fails under that profile without them.
 func TestExplorationsFailWithoutTheirProfileOutcomes(t *testing.T) {
-	differing := slices.DeleteFunc(explorations(t), func(path string) bool { return len(read(t, path).Under) == 0 })
+	differing := slices.DeleteFunc(explorations(t), func(path string) bool { return len(peek(t, path).Under) == 0 })
 	for _, path := range sampled(differing) {
 		f := read(t, path)
 		for profile := range f.Under {

@@ -28,7 +28,7 @@ func TestEveryFileIsOneLesson(t *testing.T) {
 			text, err := os.ReadFile(filepath.Join(folder, path))
 			require.NoError(t, err)
 			require.True(t, strings.HasPrefix(string(text), "about: "), "the first line is about:")
-			about := read(t, path).About
+			about := peek(t, path).About
 			require.True(t, strings.HasSuffix(about, "."), about)
 			require.Len(t, sentenceEnds.FindAllString(about, -1), 1, "one sentence: %s", about)
 			require.LessOrEqual(t, utf8.RuneCountInString(about), maxAbout, about)
@@ -82,7 +82,7 @@ func withRegressions(readme string, about map[string]string, c catalog) string {
 func TestTheReadmeListsEveryFile(t *testing.T) {
 	about := map[string]string{}
 	for _, path := range files(t) {
-		about[path] = read(t, path).About
+		about[path] = peek(t, path).About
 	}
 	page := filepath.Join(folder, "README.md")
 	text, err := os.ReadFile(page)

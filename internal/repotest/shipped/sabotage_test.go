@@ -171,7 +171,7 @@ func TestSabotageIsFlagged(t *testing.T) {
 		paths = files(t)
 	}
 	for _, s := range sabotages {
-		require.True(t, slices.ContainsFunc(paths, func(path string) bool { return len(s.edits(read(t, path))) > 0 }), "no file has a place for %s", s.name)
+		require.True(t, slices.ContainsFunc(paths, func(path string) bool { return len(s.edits(peek(t, path))) > 0 }), "no file has a place for %s", s.name)
 	}
 	for _, path := range paths {
 		t.Run(path, func(t *testing.T) {

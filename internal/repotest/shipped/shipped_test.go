@@ -4,6 +4,7 @@ package shipped_test
 
 import (
 	"crypto/sha256"
+	"flag"
 	"fmt"
 	"io/fs"
 	"os"
@@ -11,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -24,7 +26,11 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	if flag.Parse(); !testing.Short() { // make race runs the scenarios themselves
+		goleak.VerifyTestMain(m)
+	}
+}
 
 const folder = "../../../scenarios"
 
@@ -47,6 +53,18 @@ func read(t *testing.T, path string, set ...string) *scenario.File {
 	f, err := scenario.Read(filepath.Join(folder, filepath.FromSlash(path)), set...)
 	require.NoError(t, err)
 	return f
+}
+
+var peeked sync.Map
+
+// peek returns a shared copy of a file, which the caller must neither change nor run.
+func peek(t *testing.T, path string) *scenario.File {
+	f, known := peeked.Load(path)
+	if !known {
+		f = read(t, path)
+		peeked.Store(path, f)
+	}
+	return f.(*scenario.File)
 }
 
 // run runs a file with assignments under a profile; "" is the file's own.
@@ -96,10 +114,10 @@ func eighthOfCommit() int {
 
 func TestEveryFileHolds(t *testing.T) {
 	for _, path := range files(t) {
-		if read(t, path).Explore != nil { // see explored_test.go
+		if peek(t, path).Explore != nil { // see explored_test.go
 			continue
 		}
-		for _, profile := range profilesOf(read(t, path)) {
+		for _, profile := range profilesOf(peek(t, path)) {
 			t.Run(path+"/"+profile, func(t *testing.T) {
 				t.Parallel()
 				requireHeld(t, run(t, path, profile))

@@ -16,6 +16,9 @@ import (
 )
 
 func TestTableAgreesWithEnginesOnShippedFiles(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	accepts := map[engines.Engine]func(*scenario.File) error{
 		engines.Live: world.PlayableLive, engines.OpenSearch: (&real.Build{Throttles: true}).Playable, engines.Up: live.CheckLocal,
 	}

@@ -6,7 +6,8 @@
 //	err = t.Patch("bin/_overlay")
 //	err = t.Command(ctx, "build", "./cmd/wlmsim").Run()
 //
-// For tests that use package interleave, call [Toolchain.PatchForTests] and [Toolchain.TestCommand].
+// The project's own tests use [Toolchain.SharedCommand]. For users' tests, which keep their own
+// flags, call [Toolchain.PatchForTests] and [Toolchain.TestCommand].
 //
 // Go allows no overlay on files in the module cache, which is where GOTOOLCHAIN installs a
 // toolchain. Such a toolchain is copied once to wlmsim/ in the user's cache directory. The

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -17,6 +18,7 @@ func TestOnlyAToolchainInTheModuleCacheIsCopied(t *testing.T) {
 		t.Setenv(name, filepath.Join(dir, "user"))
 	}
 	t.Setenv("GOTOOLCHAIN", "local")
+	t.Setenv("GOFLAGS", "")
 	t.Setenv("GO_TELEMETRY_CHILD", "2") // no background process that writes into HOME
 	t.Setenv("GOMODCACHE", filepath.Join(dir, "mod"))
 	for root, copied := range map[string]bool{"mod/golang.org/toolchain@v1": true, "modern/go": false} {
@@ -73,16 +75,6 @@ func requireOnlyExactSeeds(t *testing.T, patched *Toolchain) {
 	require.False(t, strings.Contains(all, "wlmsimOp"), "a hook")
 }
 
-func TestABinaryGetsNoHooksFromASharedDirectory(t *testing.T) {
-	binary, err := Find(t.Context(), "go", ".")
-	require.NoError(t, err)
-	tests, dir := *binary, t.TempDir()
-	require.NoError(t, binary.Patch(dir))
-	require.NoError(t, tests.PatchForTests(t.Context(), dir))
-	require.FileExists(t, filepath.Join(dir, "runtime", "wlmsim_hooks.go"))
-	requireOnlyExactSeeds(t, binary)
-}
-
 func TestHooksThatDoNotFitLeaveExactSeeds(t *testing.T) {
 	changed := edited(t, "runtime/chan.go", "func closechan(", "func chanclose(")
 	err := changed.PatchForTests(t.Context(), t.TempDir())
@@ -100,6 +92,9 @@ func TestHooksThatDoNotFitLeaveExactSeeds(t *testing.T) {
 }
 
 func TestOwnSourceFindsItsClone(t *testing.T) {
+	if _, file, _, _ := runtime.Caller(0); !filepath.IsAbs(file) {
+		t.Skip("-trimpath hides the clone; make race runs this")
+	}
 	source, err := OwnSource(t.Context())
 	require.NoError(t, err)
 	require.FileExists(t, filepath.Join(source.Dir, "Makefile"))

@@ -14,6 +14,9 @@ import (
 )
 
 func TestGeneratedTestsAreValidAndVaried(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	var texts [2]strings.Builder
 	for seed := range uint64(200) {
 		test := fuzz.Generate(seed, nil)
@@ -38,6 +41,9 @@ func TestGeneratedTestsAreValidAndVaried(t *testing.T) {
 }
 
 func TestCrowdsAreValid(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	seeds := []uint64{504605018} // it deletes group b
 	for i := range uint64(50) {
 		seeds = append(seeds, 18+40*i)

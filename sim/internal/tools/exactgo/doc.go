@@ -1,8 +1,8 @@
-// Command exactgo runs "go build" or "go install" with the overlay of the deterministic
-// build, for the Makefile:
+// Command exactgo runs the go command with the overlay of the deterministic build, for the
+// Makefile:
 //
-//	exactgo [-go COMMAND] [-fallback] [-platform OS/ARCH] build ARG...
+//	exactgo [-go COMMAND] [-fallback] [-platform OS/ARCH] build|install|test ARG...
 //
-// "exactgo test ARG..." is go test -overlay "$(wlmsim overlay)" ARG..., with the hooks of
-// package interleave.
+// All verbs compile with the same flags, so they share the build cache. The verbs build and
+// install add the tag exact. Tests get it only from their arguments.
 package main

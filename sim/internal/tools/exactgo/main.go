@@ -7,52 +7,74 @@ import (
 	"log"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/internal/toolchain"
 )
 
+const overlayDir = "bin/_overlay"
+
+var (
+	command  = flag.String("go", "go", "the go command")
+	fallback = flag.Bool("fallback", false, "make a normal build if the overlay does not fit the toolchain")
+	platform = flag.String("platform", "", "cross-compile for OS/ARCH")
+)
+
 func main() {
 	log.SetFlags(0)
-	command := flag.String("go", "go", "the go command")
-	fallback := flag.Bool("fallback", false, "make a normal build if the overlay does not fit the toolchain")
-	platform := flag.String("platform", "", "cross-compile for OS/ARCH")
 	flag.Parse()
 	if flag.NArg() == 0 {
 		log.Fatal("usage: exactgo [flags] build|install|test ARG...")
 	}
-	c, err := exactCommand(context.Background(), *command, flag.Args())
-	if err != nil && !*fallback {
-		log.Fatal(err)
-	}
-	if err != nil {
-		log.Printf("%v\nmaking a normal build, whose seeds are not exact; for an exact one: GOTOOLCHAIN=%s make %s", err, toolchain.Supported, flag.Arg(0))
-		c = exec.Command(*command, flag.Args()...)
-	}
-	if goos, goarch, ok := strings.Cut(*platform, "/"); ok {
-		c.Env = append(c.Environ(), "GOOS="+goos, "GOARCH="+goarch)
-	}
-	c.Stdout, c.Stderr = os.Stdout, os.Stderr
-	if err := c.Run(); err != nil {
+	if err := run(context.Background(), flag.Arg(0), flag.Args()[1:]); err != nil {
 		log.Fatal(err)
 	}
 }
 
-func exactCommand(ctx context.Context, command string, args []string) (*exec.Cmd, error) {
-	t, err := toolchain.Find(ctx, command, ".")
-	if err != nil {
-		return nil, err
+// run tries the whole overlay, then one without hooks, then none. It moves on only if a
+// command has failed and the standard library does not compile with its overlay: in any
+// release of Go, an anchor can match and mean something else.
+func run(ctx context.Context, verb string, args []string) error {
+	t, err := toolchain.Find(ctx, *command, ".")
+	if err == nil {
+		err = t.Patch(overlayDir)
 	}
-	if args[0] == "test" {
-		err := t.PatchForTests(ctx, "bin/_overlay")
-		return t.TestCommand(ctx, "test", args[1:]...), err
+	for err == nil {
+		c := t.Command(ctx, verb, args...)
+		if verb == "test" {
+			if t.NoHooks != nil && !*fallback {
+				return t.NoHooks
+			}
+			c = t.SharedCommand(ctx, verb, args...)
+		}
+		announce(ctx, t, args)
+		failed := execute(c)
+		if failed == nil || t.Command(ctx, "build", "net/http").Run() == nil {
+			return failed
+		}
+		err = t.Reduce(overlayDir, fmt.Errorf("the standard library of %s does not compile with the overlay", t.Version))
 	}
-	if err := t.Patch("bin/_overlay"); err != nil {
-		return nil, err
+	if !*fallback {
+		return err
 	}
-	// An anchor can match and mean something else.
-	if out, err := t.Command(ctx, "build", "context", "net/http").CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("compile the overlay: %w\n%s", err, out)
+	log.Printf("%v\nmaking a normal build, whose seeds are not exact; for an exact one: GOTOOLCHAIN=%s make %s", err, toolchain.Supported, verb)
+	return execute(exec.Command(*command, append([]string{verb}, args...)...))
+}
+
+// announce explains the wait if the build cache lacks the patched runtime.
+func announce(ctx context.Context, t *toolchain.Toolchain, args []string) {
+	race := slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return arg != "-race" })
+	// If go list fails, so does the command, which reports it.
+	if stale, _ := t.SharedCommand(ctx, "list", append(race, "-f={{.Stale}}", "runtime")...).Output(); string(stale) == "true\n" {
+		log.Print("compiling the standard library once, with wlmsim's overlay; this takes a minute or two, and later builds reuse it")
 	}
-	return t.Command(ctx, args[0], args[1:]...), nil
+}
+
+func execute(c *exec.Cmd) error {
+	if goos, goarch, ok := strings.Cut(*platform, "/"); ok {
+		c.Env = append(c.Environ(), "GOOS="+goos, "GOARCH="+goarch)
+	}
+	c.Stdout, c.Stderr = os.Stdout, os.Stderr
+	return c.Run()
 }

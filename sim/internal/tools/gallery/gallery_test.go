@@ -14,6 +14,9 @@ import (
 )
 
 func TestTheGalleryHasAPageForEachLesson(t *testing.T) {
+	if os.Getenv("WLMSIM_QUICK") != "" {
+		t.Skip("make test-docs runs this")
+	}
 	t.Chdir("../../../..")
 	folder := t.TempDir()
 	wlmsim := filepath.Join(folder, "wlmsim.exe")

@@ -13,6 +13,9 @@ import (
 // Every patch applies to the code as it is now, and names a check that is there.
 // .ci/run compiles them and runs the checks.
 func TestMutantsApply(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	if _, err := exec.LookPath("git"); err != nil {
 		t.Skip("needs git to apply the patches; make mutants-quick fails without it")
 	}
@@ -60,6 +63,9 @@ func TestMechanicalMutantsSplitLocksAndAtomics(t *testing.T) {
 
 // One binary behaves as the original and as each mutant, with the line numbers of each.
 func TestSchemataRunOneMutant(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	const program = `package main
 import "runtime"
 const step = 1

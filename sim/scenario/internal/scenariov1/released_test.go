@@ -93,6 +93,9 @@ func read(t *testing.T, path string, set ...string) *scenario.File {
 }
 
 func TestMigratedFilesKeepTheirExpectations(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for _, path := range allFiles(t) {
 		old, f := readOriginal(t, path), read(t, path)
 		require.True(t, scenario.Equal(f, parse(t, string(scenario.Print(f)))), path)
@@ -105,6 +108,9 @@ func TestMigratedFilesKeepTheirExpectations(t *testing.T) {
 }
 
 func TestOldFilesKeepTheirVerdicts(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	forFilesToRun(t, func(t *testing.T, path string) {
 		var lines []int
 		for _, c := range execute(t, read(t, path)).Checks {
@@ -144,6 +150,9 @@ func (o original) opposites() (forbid []string) {
 }
 
 func TestEveryNegatedExpectationFails(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	forFilesToRun(t, func(t *testing.T, path string) {
 		old := readOriginal(t, path)
 		set := old.negations()
@@ -177,6 +186,9 @@ func TestBreaksRequiresAViolation(t *testing.T) {
 // The first release had no preemption bound. Here each search is preempted after its
 // increment, which takes more than the default of two preemptions.
 func TestRequiredOutcomeBeyondTheDefaultBound(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	f := read(t, "../../../../internal/repotest/releases/testdata/e61ace6/scenarios/explore/a-rollback-refuses-everybody.yaml")
 	r := execute(t, f)
