@@ -25,3 +25,8 @@ func Begin(seed uint64, o Options) {
 // End is called after Begin, when the run's bubble has been left. It gives the
 // process back what Begin took.
 func End() { switchOff() }
+
+// Randomize makes the random numbers outside of Begin and End differ between processes, as
+// they do in a normal build: those of math/rand, math/rand/v2 and new maps. Live nodes need
+// it, since equal election timeouts would split every vote.
+func Randomize() { randomize() }

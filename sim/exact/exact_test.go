@@ -207,15 +207,17 @@ func TestTheStartUpSeedComesFromTheEnvironment(t *testing.T) {
 	require.Equal(t, drawn("WLMSIM_STARTUP_SEED=7"), drawn("FILLER=x", "WLMSIM_STARTUP_SEED=7"))
 	require.NotEqual(t, drawn(), drawn("WLMSIM_STARTUP_SEED=7"))
 	require.NotEqual(t, drawn("WLMSIM_STARTUP_SEED=8"), drawn("WLMSIM_STARTUP_SEED=7"))
+	require.NotEqual(t, drawn("WLMSIM_STARTUP_SEED=random"), drawn("WLMSIM_STARTUP_SEED=random"))
 }
 
-// Live nodes draw their IDs, which must differ.
-func TestLiveNodesDrawDifferentNumbers(t *testing.T) {
-	for _, command := range []string{"up", "node"} {
-		first, err1 := exec.Command(mustBuild(t), command).Output()
-		second, err2 := exec.Command(mustBuild(t), command).Output()
-		require.NoError(t, errors.Join(err1, err2))
-		require.NotEqual(t, string(first), string(second), command)
+// Raft draws its timeouts from math/rand, and those of live nodes must differ.
+func TestRandomizeMakesProcessesDiffer(t *testing.T) {
+	first, err1 := exec.Command(mustBuild(t), "-randomize").Output()
+	second, err2 := exec.Command(mustBuild(t), "-randomize").Output()
+	require.NoError(t, errors.Join(err1, err2))
+	require.Len(t, strings.Fields(string(first)), 2)
+	for _, number := range strings.Fields(string(first)) {
+		require.NotContains(t, string(second), number)
 	}
 }
 

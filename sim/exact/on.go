@@ -13,7 +13,7 @@ import (
 // Enabled tells whether the program was built with the overlay and the tag.
 const Enabled = true
 
-// begin and end are in the overlay. A build with the tag and without the
+// These functions are in the overlay. A build with the tag and without the
 // overlay ends with the linker's word that they are not defined.
 //
 //go:linkname begin
@@ -21,6 +21,9 @@ func begin(seed, every uint64, shuffle bool)
 
 //go:linkname end
 func end()
+
+//go:linkname randomize
+func randomize()
 
 // collectEvery is how often a collection is forced: at every so many moves of
 // the bubble's clock. A cluster allocates some kilobytes a move, so this keeps

@@ -1,10 +1,11 @@
 package live
 
 import (
+	"crypto/rand"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 	"net"
 	"os"
 	"path/filepath"
@@ -19,6 +20,7 @@ import (
 	"github.com/wlmsim/wlmsim/coordinator/rest"
 	"github.com/wlmsim/wlmsim/datanode"
 	"github.com/wlmsim/wlmsim/internal/breaker"
+	"github.com/wlmsim/wlmsim/sim/exact"
 	"github.com/wlmsim/wlmsim/sim/internal/control"
 	"github.com/wlmsim/wlmsim/sim/internal/livenet"
 	"github.com/wlmsim/wlmsim/sim/node"
@@ -134,6 +136,7 @@ func (n *Node) Failed() <-chan error { return n.failed }
 // StartNode starts a node. It returns when the node listens; [node.Node.Ready]
 // waits until it is part of a cluster.
 func StartNode(o NodeOptions) (_ *Node, err error) {
+	exact.Randomize()
 	o = o.withDefaults()
 	if err := o.check(); err != nil {
 		return nil, err
@@ -173,7 +176,7 @@ func StartNode(o NodeOptions) (_ *Node, err error) {
 	if self.fresh() || len(self.Join) > 0 && len(o.Join) > 0 { // a member does not remember a mistaken --join
 		self.Join = o.Join
 	}
-	seed := rand.Uint64()
+	seed := randomSeed()
 	if self.ID == "" {
 		self.ID = node.NewID(seed)
 	}
@@ -216,6 +219,14 @@ func StartNode(o NodeOptions) (_ *Node, err error) {
 	}
 	peers.node.Store(n)
 	return &Node{Node: n, Addresses: s.addresses, failed: failed, folder: folder, store: c.Store, meter: meter, host: host}, nil
+}
+
+// randomSeed returns the seed of a series of IDs. It does not use math/rand, which the
+// deterministic build seeds.
+func randomSeed() uint64 {
+	var seed [8]byte
+	rand.Read(seed[:])
+	return binary.BigEndian.Uint64(seed[:])
 }
 
 // checkFirstStart returns an error if the node would start a second cluster, or

@@ -3,7 +3,6 @@ package live
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"strings"
 	"time"
 
@@ -46,7 +45,7 @@ func (c *Cluster) Populate(ctx context.Context, f *scenario.File) (groups map[st
 			return groups, err
 		}
 	}
-	seed := rand.Uint64()
+	seed := randomSeed()
 	id := func() string { seed++; return node.NewID(seed) }
 	now := time.Now().UnixMilli()
 	for _, create := range f.Cluster.CreateIndices() {

@@ -19,8 +19,8 @@
 //     and this package.
 //  3. A program built with the overlay behaves as usual until
 //     [github.com/wlmsim/wlmsim/sim/exact.Begin], except that the runtime's start-up
-//     seed, such as that of map hashes, is fixed, or set by WLMSIM_STARTUP_SEED. A
-//     program whose first argument is up or node, a live node, keeps a random one.
+//     seed, such as that of map hashes, is fixed, or set by WLMSIM_STARTUP_SEED. Live
+//     nodes call [github.com/wlmsim/wlmsim/sim/exact.Randomize].
 //
 // Between exact.Begin and exact.End, for goroutines in a bubble: a seeded stream gives
 // all random numbers of the runtime, the order of the cases of a select, and that of

@@ -23,6 +23,7 @@ func sources() []source {
 			// A new thread takes nothing from the thread that makes it.
 			{"func mrandinit(mp *m) {", "func mrandinit(mp *m) {\n\trand := bootstrapRand", 1},
 			{"c := &mp.chacha8", "if wlmsimDraws() {\n\t\treturn wlmsimNext()\n\t}\n\tc := &mp.chacha8", 1},
+			{"x, ok := c.Next()", "x, ok := c.Next()\n\t\tx ^= wlmsimSalt.Load()", 1},
 		}},
 		{"runtime/select.go", []edit{
 			{"cheaprandn(uint32(norder", "wlmsimCheapn(uint32(norder", 1}, // the order in which the cases are polled

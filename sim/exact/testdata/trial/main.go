@@ -8,6 +8,7 @@ package main
 import (
 	"flag"
 	"fmt"
+	oldrand "math/rand"
 	"math/rand/v2"
 	"os"
 	"runtime"
@@ -29,9 +30,15 @@ func main() {
 	shuffle := flag.Bool("shuffle", false, "toss the scheduler's coin")
 	inject := flag.String("inject", "", "a source of disorder: outside (a goroutine outside the bubble sends into it) or clock (the wall clock is looked at)")
 	first := flag.Bool("startup", false, "print the first number that the process draws, and end")
+	randomize := flag.Bool("randomize", false, "print a number of each random source after exact.Randomize, and end")
 	quiet := flag.Bool("quiet", false, "do not print wall times")
 	flag.Parse()
-	if *first || flag.NArg() > 0 { // an argument such as up is what the start looks at
+	if *randomize {
+		exact.Randomize()
+		fmt.Println(rand.Uint64(), oldrand.Int63())
+		return
+	}
+	if *first {
 		fmt.Println(drawn)
 		return
 	}
