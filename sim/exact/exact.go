@@ -29,4 +29,4 @@ func End() { switchOff() }
 // Randomize makes the random numbers outside of Begin and End differ between processes, as
 // they do in a normal build: those of math/rand, math/rand/v2 and new maps. Live nodes need
 // it, since equal election timeouts would split every vote.
-func Randomize() { randomize() }
+func Randomize() { switchRandom() }

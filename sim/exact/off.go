@@ -7,4 +7,4 @@ const Enabled = false
 
 func switchOn(uint64, Options) {}
 func switchOff()               {}
-func randomize()               {}
+func switchRandom()            {}

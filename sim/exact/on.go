@@ -53,6 +53,10 @@ func switchOn(seed uint64, o Options) {
 	begin(seed, collectEvery, o.Shuffle)
 }
 
+// switchRandom stands between Randomize and the overlay's function, whose name off.go cannot
+// define: tests use the overlay without the tag.
+func switchRandom() { randomize() }
+
 func switchOff() {
 	end()
 	debug.SetMemoryLimit(before.limit)
