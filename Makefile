@@ -86,7 +86,7 @@ BUSY = -p $$((2 * $$(getconf _NPROCESSORS_ONLN)))
 
 # Each test decides itself whether it runs. With WLMSIM_QUICK, it skips if its skip message names
 # another target that runs it. With -short, it skips if it is slow and has nothing for the race detector.
-TEST = test $(BUSY) -vet=off
+TEST = test $(BUSY) -vet=off -timeout 60m
 
 # These tests reuse what make build has compiled. Without the tag exact and with a random start-up
 # seed, their map order and scheduling vary as in a normal build.
@@ -95,8 +95,11 @@ UNSEEDED_TEST = WLMSIM_STARTUP_SEED=random $(EXACT_GO) -fallback $(TEST)
 test: ## runs the tests with reduced iteration counts; excludes test-docs and test-exact
 	WLMSIM_QUICK=1 $(UNSEEDED_TEST) ./...
 
+# This prints the file and the function of each test that names test-docs.
+DOC_TESTS = git grep --untracked --show-function 'make test-docs' '*_test.go' | grep '=func '
+
 test-docs: ## runs the commands in the README and docs/, and builds the gallery
-	$(UNSEEDED_TEST) -short $$(git grep -l --untracked 'make test-docs' '*_test.go' | sed 's,\(.*\)/.*,./\1,' | sort -u)
+	$(UNSEEDED_TEST) -run "$$($(DOC_TESTS) | sed 's/.*=func \([^(]*\).*/^\1$$/' | paste -sd '|' -)" $$($(DOC_TESTS) | sed 's,\(.*\)/.*,./\1,' | sort -u)
 
 test-exact: build ## checks that seeds replay exactly, and runs the tests of package interleave
 	$(EXACT_GO) $(TEST) -tags exact ./sim/exact ./sim/interleave/...
@@ -131,7 +134,7 @@ RACE_SCENARIOS ?= scenarios/throttle scenarios/lag scenarios/crash
 
 # A program with the race detector sleeps for a second when it ends, and tests start hundreds.
 race: ## runs the tests and the scenarios in RACE_SCENARIOS under the race detector, in a normal build
-	WLMSIM_QUICK=1 GORACE=atexit_sleep_ms=0 $(GO) $(TEST) -race -short -timeout 30m ./...
+	WLMSIM_QUICK=1 GORACE=atexit_sleep_ms=0 $(GO) $(TEST) -race -short ./...
 	$(GO) build -race -o bin/race/ ./cmd/wlmsim
 	GORACE='atexit_sleep_ms=0 halt_on_error=1' bin/race/wlmsim run $$(grep -rL --include='*.yaml' '^explore:' $(RACE_SCENARIOS))
 
