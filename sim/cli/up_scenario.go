@@ -114,9 +114,16 @@ func offer(ctx context.Context, out io.Writer, c *live.Cluster, f *scenario.File
 	defer d.Wait()
 	tick := time.NewTicker(countsEvery)
 	defer tick.Stop()
+	skipped := map[string]uint64{} // by load, as far as reported
 	for {
 		select {
 		case <-tick.C:
+			for _, l := range d.Counts() {
+				if n := l.Skipped - skipped[l.Name]; n > 0 {
+					safetext.Printf(out, "load %s: skipped %d searches that were due while wlmsim was paused or starved of CPU\n", l.Name, n)
+				}
+				skipped[l.Name] = l.Skipped
+			}
 			fmt.Fprintln(out, countsText(d))
 		case <-ctx.Done():
 			return nil

@@ -19,6 +19,9 @@ const MaxInFlight = 4096
 // minRound is the minimum time between two starts of the loads.
 const minRound = time.Second
 
+// maxLateness is how late a search may be sent before its load skips the backlog.
+const maxLateness = time.Second
+
 // DriverConfig configures the load on a live cluster.
 type DriverConfig struct {
 	File     *scenario.File    // filled
@@ -51,6 +54,7 @@ type LoadCounts struct {
 	Throttled uint64 // rejected by the limit of their group
 	Failed    uint64
 	Gone      uint64 // canceled by the client
+	Skipped   uint64 // requests that were never sent, because the process was paused
 }
 
 // Drive starts the loads. They run until ctx ends.
@@ -63,7 +67,7 @@ func Drive(ctx context.Context, c DriverConfig) *Driver {
 		sender := load.Sender{Context: ctx, Attempt: func(ctx context.Context, r *load.Request) load.Response {
 			return client.Do(ctx, r.Node(), r.Encode(c.Groups[r.Group])).Response()
 		}}
-		runner := &load.Runner{NewSender: func(string, []string) load.Sender { return sender }, RealTime: true, Slots: slots}
+		runner := &load.Runner{NewSender: func(string, []string) load.Sender { return sender }, RealTime: true, Slots: slots, MaxLateness: maxLateness}
 		runner.Tally.CountOnly = true
 		d.loads = append(d.loads, runner)
 		d.running.Go(func() {
@@ -96,6 +100,7 @@ func (d *Driver) Counts() []LoadCounts {
 		all = append(all, LoadCounts{
 			Name: d.file.Load[i].Name, Sent: uint64(m.Sent), Attempts: uint64(m.Attempts),
 			Completed: uint64(m.Served), Throttled: uint64(m.Refused), Failed: uint64(m.Failed), Gone: uint64(m.GaveUp),
+			Skipped: l.Skipped.Load(),
 		})
 	}
 	return all

@@ -146,6 +146,9 @@ func TestConcurrentSearchesAreBounded(t *testing.T) {
 	a := &fakeCluster{answer: func(*http.Request) (int, time.Duration) { return 200, time.Minute }}
 	counts := drive(t, `burst: 10000`, 900*time.Millisecond, a)
 	require.Equal(t, uint64(live.MaxInFlight), counts.Sent)
+	counts = drive(t, `burst: 10000`, 61*time.Second, a)
+	require.Equal(t, uint64(2*live.MaxInFlight), counts.Sent, "searches that wait for a slot are not skipped")
+	require.Zero(t, counts.Skipped)
 }
 
 func TestPlacesOfAScenarioFile(t *testing.T) {

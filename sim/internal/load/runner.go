@@ -4,6 +4,7 @@ import (
 	"context"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/wlmsim/wlmsim/internal/minheap"
@@ -26,10 +27,18 @@ type Runner struct {
 	Slots   chan struct{}
 	OnStart func() // called when the load begins; may be nil
 	Tally   Tally
+	// MaxLateness, unless 0, keeps a load in real time from sending a backlog at once, as after
+	// a pause of the process. A load that is later than this skips every search that is overdue.
+	MaxLateness time.Duration
+	Skipped     atomic.Uint64 // number of requests of an open load that were skipped for that
 
 	inFlight sync.WaitGroup
 	mu       sync.Mutex
 	senders  map[string]Sender // by [Planned.Sender]
+
+	// Only Run uses these.
+	lastSlot time.Time // when a slot was last acquired
+	resumed  time.Time // when the last pause ended
 }
 
 // round is one pass through a plan.
@@ -51,10 +60,10 @@ func (r *Runner) Run(ctx context.Context, plan *Plan, zero time.Time) {
 	if r.OnStart != nil {
 		r.OnStart()
 	}
-	if plan.spec.Clients > 0 {
-		l.runClosed()
-	} else {
+	if plan.spec.Clients == 0 {
 		l.runOpen()
+	} else if !l.missed(l.from() + time.Duration(plan.spec.For)) {
+		l.runClosed()
 	}
 }
 
@@ -101,6 +110,14 @@ func (l *round) readyAt(at time.Duration) bool {
 	return l.ctx.Err() == nil && (!l.RealTime || l.sleepUntil(at))
 }
 
+// missed reports whether a time of the file fell into a pause. Waiting for a slot is no pause.
+func (l *round) missed(at time.Duration) bool {
+	if l.MaxLateness > 0 && min(l.now()-at, time.Since(l.lastSlot)) > l.MaxLateness {
+		l.resumed = time.Now()
+	}
+	return l.zero.Add(at).Before(l.resumed)
+}
+
 // send returns a new request, and counts its searches.
 func (l *round) send(s Planned, at time.Duration) Request {
 	r := l.plan.Request(s, at)
@@ -139,7 +156,12 @@ func (l *round) arrivals(yield func(Request) bool) {
 			if !yield(inTransit.Pop().Value) {
 				return
 			}
-		case more && l.readyAt(at) && l.acquireSlot():
+		case !more || !l.readyAt(at):
+			return
+		case l.missed(at):
+			l.Skipped.Add(1)
+			s, more = l.plan.Next()
+		case l.acquireSlot():
 			r := l.send(s, at)
 			inTransit.Push(r.Arrives, r.Number, r)
 			s, more = l.plan.Next()
@@ -164,6 +186,7 @@ func (l *round) acquireSlot() bool {
 	if l.Slots != nil {
 		select {
 		case l.Slots <- struct{}{}:
+			l.lastSlot = time.Now()
 		case <-l.ctx.Done():
 		}
 	}

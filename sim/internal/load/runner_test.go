@@ -52,3 +52,28 @@ func throttleFirstAttempt(ctx context.Context, r *load.Request) load.Response {
 	}
 	return load.Response{Status: 200}
 }
+
+// A load whose time 0 is in the past is like one whose process was paused since then.
+func TestRunnerSkipsItsBacklogAfterAPause(t *testing.T) {
+	for _, row := range []struct {
+		name, spec    string
+		pause         time.Duration
+		sent, skipped int
+	}{
+		{"a short delay is made up", "every: 100ms, for: 30s", 950 * time.Millisecond, 300, 0},
+		{"a pause", "every: 100ms, for: 30s", 19950 * time.Millisecond, 100, 200},
+		{"a whole round", "every: 100ms, for: 30s", time.Minute, 0, 300},
+		{"a closed load resumes", "clients: 2, think: 1s, for: 25s", 20 * time.Second, 6, 0},
+		{"a whole round of a closed load", "clients: 2, think: 1s, for: 5s", 20 * time.Second, 0, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			runner := &load.Runner{RealTime: true, MaxLateness: time.Second, Slots: make(chan struct{}, 50), NewSender: func(string, []string) load.Sender {
+				return load.Sender{Context: t.Context(), Attempt: throttleFirstAttempt}
+			}}
+			runner.Run(t.Context(), plan(t, row.spec, 1), time.Now().Add(-row.pause))
+			runner.Wait()
+			require.Equal(t, row.sent, runner.Tally.Metrics().Sent, row.name)
+			require.EqualValues(t, row.skipped, runner.Skipped.Load(), row.name)
+		})
+	}
+}
