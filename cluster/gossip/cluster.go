@@ -19,11 +19,11 @@ func (g *Gossip) SetCluster(id string) {
 	}
 	g.mu.Unlock()
 	if !first {
-		<-g.announced.Done() // concurrent calls of memberlist's UpdateNode are a data race
+		<-g.announced.Done()
 		return
 	}
 	if running {
-		_ = g.list.UpdateNode(time.Nanosecond) // see UpdateSelf
+		g.announceSelf()
 	}
 	g.markAnnounced()
 }

@@ -25,6 +25,7 @@ type Gossip struct {
 	running sync.WaitGroup
 	leaving sync.WaitGroup // for Leave, which Close does not interrupt
 
+	announcing    chan struct{}   // full during announceSelf
 	announced     context.Context // ends once memberlist announces another cluster ID than that of Config.Self
 	markAnnounced context.CancelFunc
 
@@ -59,6 +60,7 @@ func Start(cfg Config) (*Gossip, error) {
 	g.name = g.self.String()
 	g.own.Alive, g.own.Address = true, address.String()
 	g.ctx, g.cancel = context.WithCancel(context.Background())
+	g.announcing = make(chan struct{}, 1)
 	g.announced, g.markAnnounced = context.WithCancel(context.Background())
 
 	g.transport = newTransport(g.ctx, cfg, address, g.dialRefused, g.mayAccept)
@@ -145,9 +147,17 @@ func (g *Gossip) UpdateSelf(m Member) error {
 	}
 	g.mu.Unlock()
 	if err == nil {
-		_ = g.list.UpdateNode(time.Nanosecond) // the only error is the timeout, which makes the call asynchronous
+		g.announceSelf()
 	}
 	return err
+}
+
+// announceSelf has memberlist read and gossip this node's metadata. Concurrent calls of UpdateNode are a data race, so
+// they take turns. A mutex would stop the clock of a simulation while the timeout is pending.
+func (g *Gossip) announceSelf() {
+	g.announcing <- struct{}{}
+	defer func() { <-g.announcing }()
+	_ = g.list.UpdateNode(time.Nanosecond) // the only error is the timeout, which makes the call asynchronous
 }
 
 // Leave announces that this node leaves for good, and waits until gossip has sent that or ctx ends. The other members

@@ -537,6 +537,7 @@ func TestClusterIDIsSetOnce(t *testing.T) {
 		var callers sync.WaitGroup
 		for range 4 {
 			callers.Go(func() { m1.SetCluster("a") })
+			callers.Go(func() { _ = m1.UpdateSelf(gossip.Member{ID: "changed"}) }) // for the race detector
 		}
 		callers.Wait()
 		m1.SetCluster("none") // from a caller that was overtaken
@@ -574,4 +575,23 @@ func TestLeaveSucceedsWhenMemberlistDropsItsAnnouncement(t *testing.T) {
 		require.Less(t, time.Since(began), 2*time.Second)
 		require.Len(t, m1.Members(), 1)
 	})
+}
+
+// DropBroadcasts depends on a private field of memberlist. This fails if a release renames it.
+func TestDropBroadcastsEmptiesTheQueue(t *testing.T) {
+	for _, drop := range []bool{false, true} {
+		bubble(t, func(t *testing.T, f *fabric) {
+			m1, m2 := f.start(t, "m1", "10.0.0.1:7946", nil), f.start(t, "m2", "10.0.0.2:7946", nil)
+			defer closeAll(t, m1, m2)
+			_, err := m2.Join(t.Context(), []string{m1.address})
+			require.NoError(t, err)
+			time.Sleep(time.Millisecond)
+			require.NoError(t, m2.UpdateSelf(gossip.Member{ID: "changed"}))
+			require.Positive(t, m2.QueuedBroadcasts())
+			if drop {
+				m2.DropBroadcasts()
+			}
+			require.Equal(t, drop, m2.QueuedBroadcasts() == 0)
+		})
+	}
 }
