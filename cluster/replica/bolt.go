@@ -2,6 +2,7 @@ package replica
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -30,7 +31,7 @@ func openBolt(dir string, self Server, log *slog.Logger) (backend, error) {
 	if err := f.migrate(self, log); err != nil {
 		return backend{}, errors.Join(err, f.log.Close())
 	}
-	return backend{f.log, f.log, f.snapshots, f.storeChecksum, f.log.Close}, nil
+	return backend{f.log, f.log, f.snapshots, f.storeSnapshot, f.checkPresent, f.log.Close}, nil
 }
 
 // openFiles checks and opens the files of a store. A damaged or missing file is a
@@ -56,10 +57,12 @@ func openFiles(dir string, log *slog.Logger) (f files, err error) {
 	if err != nil {
 		return f, errors.Join(err, db.Close())
 	}
-	f = files{dir, checkedLog{db, path}, snapshots}
-	if err := f.check(); err != nil {
+	opened, err := os.Stat(path)
+	f = files{dir, opened, checkedLog{db, path}, snapshots}
+	if err := cmp.Or(err, f.check()); err != nil {
 		return f, errors.Join(err, db.Close())
 	}
+	f.removePartialSnapshots()
 	return f, nil
 }
 
@@ -77,13 +80,18 @@ func damaged(path string, err error) error {
 func checkBoltFile(dir string, options bbolt.Options) error {
 	path := boltFile(dir)
 	info, err := os.Stat(path)
+	if _, none := os.Stat(snapshotFolder(dir)); errors.Is(none, fs.ErrNotExist) { // it is created last
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		if err == nil && creationWasCutShort(path, info.Size()) {
+			return os.Truncate(path, 0)
+		}
+	}
 	if err == nil && info.Size() == 0 {
 		err = errors.New("it is empty")
 	}
 	if err != nil {
-		if _, none := os.Stat(snapshotFolder(dir)); errors.Is(none, fs.ErrNotExist) {
-			return nil // a new store: the snapshot folder is created last
-		}
 		return damaged(path, err)
 	}
 	options.ReadOnly = true // Bolt locks the file and reads only two pages
@@ -118,9 +126,21 @@ func checkBuckets(tx *bbolt.Tx) error {
 // files are the open files of a store.
 type files struct {
 	dir       string
+	opened    fs.FileInfo // of the Bolt file
 	log       checkedLog
 	snapshots *raft.FileSnapshotStore
 }
+
+// checkPresent returns an error if the open Bolt file is no longer the one at its path.
+func (f files) checkPresent() error {
+	now, err := os.Stat(f.log.path)
+	if errors.Is(err, fs.ErrNotExist) || err == nil && !os.SameFile(now, f.opened) {
+		return fmt.Errorf("%s was removed or replaced while the node was running, so it cannot store changes; %s", f.log.path, lostFilesAdvice)
+	}
+	return nil // any other error does not show that the file is gone
+}
+
+const lostFilesAdvice = "put the directory back and restart the node, or rejoin with an empty one while a majority of the voters is healthy"
 
 var (
 	keyTerm     = []byte("CurrentTerm") // raft's key

@@ -58,7 +58,8 @@ type testNode struct {
 
 	delivered []*cluster.State // under c.mu
 	refuse    func(*cluster.State) error
-	cause     error // of the stop
+	cause     error    // of the stop
+	events    []string // under c.mu
 }
 
 type option func(*testCluster)
@@ -133,7 +134,7 @@ func (n *testNode) config(found bool) replica.Config {
 	return replica.Config{
 		Name: n.name, ID: n.id, Address: n.address, Listener: n.listener, Dial: dial, Store: n.store, Found: found,
 		Resolve: func(string) (string, bool) { return "", false },
-		Timings: n.c.timings, Deliver: n.deliver, OnChange: n.onChange, OnStop: n.onStop, Log: n.c.log.With("node", n.name),
+		Timings: n.c.timings, Deliver: n.deliver, OnChange: n.onChange, OnStop: n.onStop, OnEvent: n.onEvent, Log: n.c.log.With("node", n.name),
 	}
 }
 
@@ -154,6 +155,19 @@ func (n *testNode) onChange() {
 	n.c.mu.Lock()
 	defer n.c.mu.Unlock()
 	n.c.happenedLocked()
+}
+
+func (n *testNode) onEvent(event string) {
+	n.c.mu.Lock()
+	defer n.c.mu.Unlock()
+	n.events = append(n.events, event)
+}
+
+// reported returns the events of all the node's runs.
+func (n *testNode) reported() []string {
+	n.c.mu.Lock()
+	defer n.c.mu.Unlock()
+	return slices.Clone(n.events)
 }
 
 func (n *testNode) onStop(err error) {

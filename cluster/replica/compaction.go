@@ -1,12 +1,11 @@
 package replica
 
 import (
-	"errors"
-	"io"
-	"strings"
 	"sync/atomic"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/wlmsim/wlmsim/internal/rarepath"
 )
 
 // segmentBytes bounds the log in bytes, which raft bounds only in entries. Each time commands of
@@ -16,6 +15,7 @@ const segmentBytes = 8 << 20
 
 // compaction decides when the log is compacted.
 type compaction struct {
+	limit    int           // size of a segment
 	due      chan struct{} // of capacity 1
 	keepFrom atomic.Uint64 // first index of the last complete segment
 
@@ -30,39 +30,36 @@ func (c *compaction) count(entry *raft.Log) {
 		c.first = entry.Index
 	}
 	c.bytes += len(entry.Data)
-	if c.bytes >= segmentBytes {
+	if c.bytes >= c.limit {
 		c.bytes = 0
 		c.keepFrom.Store(c.first)
-		c.request()
+		select {
+		case c.due <- struct{}{}:
+		default: // a compaction is pending
+		}
 	}
 }
 
-func (c *compaction) request() {
-	select {
-	case c.due <- struct{}{}:
-	default:
+func (r *Replica) compactWhenDue() {
+	for {
+		select {
+		case <-r.machine.compaction.due:
+			if err := r.compact(); err != nil {
+				r.cfg.Log.Debug("the log will be compacted after its next segment", "error", err)
+			}
+		case <-r.done:
+			return
+		}
 	}
 }
 
 // compact takes a snapshot, and keeps the last complete segment for slow followers.
 func (r *Replica) compact() error {
-	usual := r.raft.ReloadableConfig()
-	short := usual
-	// A follower checks new entries against the one before them, so that one stays, too.
-	short.TrailingLogs = min(usual.TrailingLogs, r.raft.LastIndex()-r.machine.compaction.keepFrom.Load()+2)
-	if err := r.raft.ReloadConfig(short); err != nil {
+	keepFrom := r.machine.compaction.keepFrom.Load() // before the snapshot, which thus includes that entry
+	if err := r.raft.Snapshot().Error(); err != nil {
 		return err
 	}
-	return errors.Join(r.raft.Snapshot().Error(), r.raft.ReloadConfig(usual))
-}
-
-// InstallSnapshot implements [raft.Transport]. A follower may have compacted entries whose
-// acknowledgement the leader has missed. It then accepts neither entries nor a snapshot that is
-// older than its own, so the leader takes a new one.
-func (t pacedTransport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, request *raft.InstallSnapshotRequest, response *raft.InstallSnapshotResponse, data io.Reader) error {
-	err := t.NetworkTransport.InstallSnapshot(id, to, request, response, data)
-	if err != nil && strings.Contains(err.Error(), olderSnapshot) {
-		t.replica.machine.compaction.request()
-	}
-	return err
+	r.cfg.OnEvent(rarepath.Compacted)
+	// A request names the entry before those that it carries, so that one stays, too.
+	return r.disk.DeleteRange(0, max(keepFrom, 2)-2)
 }

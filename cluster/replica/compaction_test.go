@@ -91,23 +91,3 @@ func TestLogAndStartupMemoryAreBoundedInBytes(t *testing.T) {
 		require.Equal(t, text(t, last), text(t, c.nodes["m1"].version(last.Version())))
 	})
 }
-
-func TestLeaderReplacesASnapshotThatIsOlderThanTheFollowers(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newCluster(t, newMemnet(), 3, memory, withTimings(replica.Timings{TrailingLogs: 1}))
-		c.open()
-		defer c.close()
-		leader := c.leader()
-		follower := c.others(leader)[0]
-		c.network.isolate(follower.name, true)
-		c.propose(create("a"))
-		c.propose(create("b"))
-		require.NoError(t, leader.Snapshot())
-		_, snapshot := leader.store.Size(t)
-		_, last := c.propose(create("c"))
-		require.NoError(t, follower.store.InstallSnapshot(snapshot+1))
-
-		c.network.isolate(follower.name, false)
-		require.Equal(t, text(t, last), text(t, follower.version(last.Version())))
-	})
-}

@@ -53,6 +53,9 @@ type Config struct {
 	// OnStop is called if the replica has stopped because of an error. It must
 	// not call Close.
 	OnStop func(error)
+	// OnEvent, which is optional, is called when the replica starts, is elected, stores or installs
+	// a snapshot, compacts its log or diverges, so that tests can count these. It must not block.
+	OnEvent func(event string)
 
 	Log   *slog.Logger
 	Probe *probe.Probe // optional
@@ -67,6 +70,10 @@ type Timings struct {
 
 	SnapshotThreshold uint64 // number of entries between snapshots; default 8192
 	TrailingLogs      uint64 // number of entries to keep after a snapshot, for slow followers; default 10240
+
+	SnapshotInterval time.Duration // between two checks of SnapshotThreshold, at least 5 ms; default 5 s
+	SegmentBytes     int           // size of the commands between two compactions; default 8 MiB
+	BatchEntries     int           // most entries in one request to a follower, up to 1024; default 64
 }
 
 // raftConfig returns raft's default configuration with the changes of this package.
@@ -77,7 +84,8 @@ func (c Config) raftConfig() *raft.Config {
 	conf.HeartbeatTimeout, conf.ElectionTimeout, conf.LeaderLeaseTimeout = heartbeat, heartbeat, heartbeat/2
 	conf.SnapshotThreshold = cmp.Or(c.Timings.SnapshotThreshold, conf.SnapshotThreshold)
 	conf.TrailingLogs = cmp.Or(c.Timings.TrailingLogs, conf.TrailingLogs)
-	conf.SnapshotInterval = snapshotInterval
+	conf.SnapshotInterval = cmp.Or(c.Timings.SnapshotInterval, snapshotInterval)
+	conf.MaxAppendEntries = cmp.Or(c.Timings.BatchEntries, conf.MaxAppendEntries)
 	conf.CommitTimeout = commitTimeout
 	conf.Logger = raftLogger(c.Log)
 	conf.NoLegacyTelemetry = true

@@ -1,11 +1,9 @@
 package replica
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -22,13 +20,16 @@ import (
 // leader steps down, and the others elect a new one.
 type disk struct {
 	backend
-	fault func() error
-	log   *slog.Logger
-	raft  atomic.Pointer[raft.Raft] // nil until it runs
+	fault   func() error
+	log     *slog.Logger
+	onEvent func(string)
+	raft    atomic.Pointer[raft.Raft] // nil until it runs
 
 	frozen context.Context // ends with freeze
 	cancel context.CancelFunc
 	mu     sync.Mutex // held during writes
+
+	discardedThrough atomic.Uint64 // last entry that a snapshot has replaced, until the next append; see GetLog
 }
 
 // retryWrite is the time between two attempts to write.
@@ -46,12 +47,14 @@ func (d *disk) freeze() {
 func (d *disk) write(do func() error) error {
 	for warned := false; ; warned = true {
 		err := d.writeOnce(do)
-		r := d.raft.Load()
-		if err == nil || errors.Is(err, ErrClosed) || r != nil && r.State() == raft.Leader {
+		if err == nil || errors.Is(err, ErrClosed) {
 			return err
 		}
 		if !warned {
-			d.log.Warn("cannot write to disk: this node will not replicate changes until the disk is writable", "error", err)
+			d.log.Warn("cannot write to disk: this node will not lead or replicate changes until the disk is writable", "error", err)
+		}
+		if r := d.raft.Load(); r != nil && r.State() == raft.Leader {
+			return err
 		}
 		select {
 		case <-time.After(retryWrite):
@@ -65,17 +68,19 @@ func (d *disk) writeOnce(do func() error) error {
 	if err := d.fault(); err != nil {
 		return fmt.Errorf("write to disk: %w", err)
 	}
-	return d.unlessFrozen(do)
-}
-
-// unlessFrozen calls do under the lock, or returns ErrClosed if the disk is frozen.
-func (d *disk) unlessFrozen(do func() error) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.frozen.Err() != nil {
 		return ErrClosed
 	}
-	return do()
+	err := do()
+	// An open file stays writable after it is removed. Such a write must not be acknowledged,
+	// and Replica.watch stops the replica.
+	if gone := d.checkPresent(); gone != nil {
+		d.cancel()
+		return fmt.Errorf("%w: %w", ErrClosed, gone)
+	}
+	return err
 }
 
 // StoreLog implements [raft.LogStore].
@@ -87,13 +92,36 @@ func (d *disk) StoreLogs(entries []*raft.Log) error {
 		if err := d.backend.StoreLogs(entries); err != nil {
 			return fmt.Errorf("%w: store log entry %d: %w", ErrOutcomeUnknown, entries[0].Index, err) // it may have been written
 		}
+		d.discardedThrough.Store(0)
 		return nil
 	})
 }
 
-// DeleteRange implements [raft.LogStore]. It works on a full disk.
+// DeleteRange implements [raft.LogStore]. It is a write like any other, since Bolt needs free
+// pages to delete.
 func (d *disk) DeleteRange(from, to uint64) error {
-	return d.unlessFrozen(func() error { return d.backend.DeleteRange(from, to) })
+	return d.write(func() error { return d.deleteLocked(from, to) })
+}
+
+// deleteLocked deletes the stored entries within a range. raft's store in memory would take
+// the bounds of a wider range for those of its log.
+func (d *disk) deleteLocked(from, to uint64) error {
+	stored, err := d.storedRange()
+	from, to = max(from, stored.first, 1), min(to, stored.last)
+	if err != nil || from > to {
+		return err
+	}
+	return d.backend.DeleteRange(from, to)
+}
+
+// indexRange is a range of log indexes, including both ends.
+type indexRange struct{ first, last uint64 }
+
+// storedRange returns the indexes of the first and last entry, which are 0 for an empty log.
+func (d *disk) storedRange() (indexRange, error) {
+	first, firstErr := d.FirstIndex()
+	last, lastErr := d.LastIndex()
+	return indexRange{first, last}, errors.Join(firstErr, lastErr)
 }
 
 // Set implements [raft.StableStore].
@@ -113,75 +141,3 @@ func (d *disk) SetUint64(key []byte, term uint64) error {
 	}
 	return err
 }
-
-// List implements [raft.SnapshotStore].
-func (d *disk) List() ([]*raft.SnapshotMeta, error) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.backend.List()
-}
-
-// Open implements [raft.SnapshotStore].
-func (d *disk) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.backend.Open(id)
-}
-
-// Create implements [raft.SnapshotStore].
-func (d *disk) Create(v raft.SnapshotVersion, index, term uint64, c raft.Configuration, ci uint64, t raft.Transport) (raft.SnapshotSink, error) {
-	create := func() (raft.SnapshotSink, error) { return d.backend.Create(v, index, term, c, ci, t) }
-	return &sink{disk: d, index: index, create: create}, nil
-}
-
-// sink buffers a snapshot and stores it when it is complete, since raft's
-// in-memory store deletes the old snapshot when a new one is started.
-type sink struct {
-	bytes.Buffer
-	disk   *disk
-	index  uint64 // of the last entry in the snapshot
-	create func() (raft.SnapshotSink, error)
-	id     string
-	closed bool
-	err    error // of the first Close
-}
-
-// Close implements [raft.SnapshotSink]. After an error, raft retries later.
-// Raft closes a sink again after Persist has, which returns the same result.
-func (k *sink) Close() error {
-	if !k.closed {
-		k.closed, k.err = true, k.disk.writeOnce(k.store)
-	}
-	return k.err
-}
-
-// olderSnapshot is part of an error that reaches the leader as text.
-const olderSnapshot = "is older than the latest one"
-
-func (k *sink) store() error {
-	list, err := k.disk.backend.List()
-	if err != nil {
-		return err
-	}
-	// A leader may still send an old snapshot to a server that it has removed and
-	// added again. Raft would install it and then panic, since the log no longer
-	// has the entries after it.
-	if len(list) > 0 && k.index < list[0].Index {
-		return fmt.Errorf("the snapshot at log entry %d %s, at log entry %d", k.index, olderSnapshot, list[0].Index)
-	}
-	to, err := k.create()
-	if err != nil {
-		return err
-	}
-	if _, err := to.Write(k.Bytes()); err != nil {
-		return errors.Join(err, to.Cancel())
-	}
-	k.id = to.ID()
-	return errors.Join(to.Close(), k.disk.snapshotStored())
-}
-
-// ID implements [raft.SnapshotSink]. It is empty until the sink is closed.
-func (k *sink) ID() string { return k.id }
-
-// Cancel implements [raft.SnapshotSink].
-func (k *sink) Cancel() error { return nil }

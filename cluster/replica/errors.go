@@ -22,6 +22,11 @@ var ErrOutcomeUnknown = errors.New("outcome unknown")
 // migrated, which means that release e61ace6 has written to it again.
 var ErrOldStore = errors.New("release e61ace6 has written to the store after its migration: restore the directory from a backup")
 
+// errDiverged stops a replica that has applied other commands than its leader.
+var errDiverged = errors.New("the replicas have diverged")
+
+const rejoinAdvice = "move this node's data directory aside and start it again with --join, one node at a time, while a majority of the voters is healthy"
+
 // DamagedError is returned by [Open] if a file of a [Bolt] store is missing or
 // damaged, since acknowledged changes may be lost.
 type DamagedError struct {

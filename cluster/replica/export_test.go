@@ -4,10 +4,13 @@ import (
 	"bytes"
 	"io"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
+	"go.etcd.io/bbolt"
 
 	"github.com/wlmsim/wlmsim/cluster"
 )
@@ -91,3 +94,14 @@ func (m *Machine) Restore(data []byte) error { return m.m.Restore(io.NopCloser(b
 
 // State returns the machine's state.
 func (m *Machine) State() *cluster.State { return m.m.state.Load() }
+
+// NewBoltFile returns the content of a file that Bolt has just created.
+func NewBoltFile(t testing.TB) []byte {
+	path := filepath.Join(t.TempDir(), "new.db")
+	db, err := bbolt.Open(path, 0o600, nil)
+	require.NoError(t, err)
+	require.NoError(t, db.Close())
+	content, err := os.ReadFile(path)
+	require.NoError(t, err)
+	return content
+}

@@ -27,7 +27,7 @@ type machine struct {
 
 func newMachine(deliver func(*cluster.State) error, changed func(), log *slog.Logger) *machine {
 	m := &machine{deliver: deliver, changed: changed, failed: make(chan error, 1)}
-	m.compaction.due = make(chan struct{}, 1)
+	m.compaction.limit, m.compaction.due = segmentBytes, make(chan struct{}, 1)
 	m.decoder.OnUnknownField = func(group, field string) {
 		log.Warn("ignoring an unknown field of a stored workload group; the next snapshot drops it", "group", group, "field", field)
 	}
@@ -97,7 +97,8 @@ func (m *machine) StoreConfiguration(uint64, raft.Configuration) { m.changed() }
 // Snapshot implements [raft.FSM]. It needs no copy, since states are immutable.
 func (m *machine) Snapshot() (raft.FSMSnapshot, error) { return snapshot{m.state.Load()}, m.err }
 
-// Restore implements [raft.FSM].
+// Restore implements [raft.FSM]. A snapshot is installed only if it is ahead of the applied
+// entries (see transport.installSnapshot), so a lower version proves that replicas have diverged.
 func (m *machine) Restore(from io.ReadCloser) error {
 	if m.err != nil {
 		return m.err
@@ -105,6 +106,10 @@ func (m *machine) Restore(from io.ReadCloser) error {
 	state, err := m.decoder.State(from)
 	if err != nil {
 		return m.fail(fmt.Errorf("snapshot: %w", err))
+	}
+	if own := m.state.Load().Version(); state.Version() < own {
+		return m.fail(fmt.Errorf("%w: the leader's snapshot is later in the log, but has version %d, and this node has %d; %s",
+			errDiverged, state.Version(), own, rejoinAdvice))
 	}
 	return m.set(state)
 }

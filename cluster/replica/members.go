@@ -71,6 +71,7 @@ func (r *Replica) Remove(ctx context.Context, s Server) error {
 // TransferLeadership makes another voter the leader, or any one if to is "". It
 // returns when this replica has stepped down.
 func (r *Replica) TransferLeadership(ctx context.Context, to string) error {
+	r.transferTerm.Store(r.raft.CurrentTerm())
 	if to == "" {
 		return r.await(ctx, func() error { return r.raft.LeadershipTransfer().Error() })
 	}

@@ -131,10 +131,7 @@ func (f files) setConfiguration(snapshot string, c raft.Configuration) error {
 	if err != nil {
 		return err
 	}
-	var description struct {
-		raft.SnapshotMeta
-		CRC []byte
-	}
+	var description snapshotDescription
 	if err := json.Unmarshal(text, &description); err != nil {
 		return err
 	}

@@ -84,6 +84,18 @@ func checkPages(file *os.File, pageSize int) error {
 	return nil
 }
 
+// creationWasCutShort reports whether a Bolt file is a part of the four pages with which Bolt
+// creates it. Their first has transaction ID 0, which the first commit overwrites, so a file
+// that was truncated later does not qualify.
+func creationWasCutShort(path string, size int64) bool {
+	if size >= 4*int64(os.Getpagesize()) {
+		return false
+	}
+	const transactionID = pageHeader + 48
+	data, err := os.ReadFile(path)
+	return size == 0 || err == nil && len(data) >= transactionID+8 && number16(data[8:]) == metaPage && number64(data[transactionID:]) == 0
+}
+
 // read returns bytes from the start of a page.
 func (p *boltPages) read(id, length uint64) ([]byte, error) {
 	data := make([]byte, length)

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/rarepath"
 )
 
 // Replica is one node's copy of the cluster's state. Create it with [Open].
@@ -23,7 +25,8 @@ type Replica struct {
 	streams *streams
 	disk    *disk
 
-	clusterID atomic.Pointer[string]
+	clusterID    atomic.Pointer[string]
+	transferTerm atomic.Uint64 // the last term in which this replica tried to transfer its leadership
 
 	mu       sync.Mutex
 	closed   bool
@@ -36,16 +39,21 @@ type Replica struct {
 
 // Open starts a replica with the data in its store. It does not wait for a leader.
 func Open(c Config) (*Replica, error) {
-	disk, err := c.Store.openDisk(c.server(), c.Log)
+	if c.OnEvent == nil {
+		c.OnEvent = func(string) {}
+	}
+	c.OnEvent(rarepath.Started)
+	disk, err := c.Store.openDisk(c)
 	if err != nil {
 		return nil, errors.Join(err, c.Listener.Close())
 	}
 	r := &Replica{cfg: c, disk: disk, machine: newMachine(c.Deliver, c.OnChange, c.Log), done: make(chan struct{})}
 	r.streams, r.machine.checkID = newStreams(r), r.onCommittedID
+	r.machine.compaction.limit = cmp.Or(c.Timings.SegmentBytes, segmentBytes)
 	if err := r.loadClusterID(); err != nil {
 		return nil, errors.Join(err, c.Listener.Close(), disk.close())
 	}
-	transport := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
+	network := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Logger:  raftLogger(c.Log),
 		Stream:  r.streams,
 		MaxPool: 3, // recommended by raft
@@ -56,7 +64,8 @@ func Open(c Config) (*Replica, error) {
 		MaxRPCsInFlight:       1,
 		ServerAddressProvider: r,
 	})
-	r.raft, err = raft.NewRaft(c.raftConfig(), r.machine, disk, disk, disk, r.paceHeartbeats(transport))
+	transport := newTransport(r, network)
+	r.raft, err = raft.NewRaft(c.raftConfig(), r.machine, disk, disk, disk, transport)
 	if err != nil {
 		if r.machine.err != nil {
 			err = r.machine.err // more specific than raft's
@@ -67,11 +76,13 @@ func Open(c Config) (*Replica, error) {
 	disk.raft.Store(r.raft)
 	r.raft.RegisterObserver(raft.NewObserver(nil, false, r.observe))
 	r.watching.Go(r.watch)
+	r.watching.Go(r.compactWhenDue)
+	r.watching.Go(transport.receive)
 	if _, err := r.Servers(); err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
 	if c.Found {
-		if err := r.found(transport); err != nil {
+		if err := r.found(network); err != nil {
 			return nil, errors.Join(err, r.Close())
 		}
 	}
@@ -142,25 +153,33 @@ func (r *Replica) observe(o *raft.Observation) bool {
 	case raft.RaftState, raft.LeaderObservation:
 		r.cfg.OnChange()
 	}
+	if o.Data == raft.Leader {
+		r.cfg.OnEvent(rarepath.Elected)
+	}
 	return false
 }
 
-// watch compacts the log when that is due, and stops the replica if its state machine fails.
+// watch stops the replica if its state machine fails or its files are gone.
 func (r *Replica) watch() {
-	for {
+	var checkFiles <-chan time.Time
+	if r.cfg.Store.dir != "" {
+		checkFiles = time.Tick(time.Second)
+	}
+	var err error
+	for err == nil {
 		select {
-		case <-r.machine.compaction.due:
-			if err := r.compact(); err != nil {
-				r.cfg.Log.Debug("the log will be compacted after its next segment", "error", err)
-			}
-		case err := <-r.machine.failed:
-			r.shutdown()
-			r.cfg.OnStop(err)
-			return
+		case err = <-r.machine.failed:
+		case <-checkFiles:
+			err = r.disk.checkPresent()
 		case <-r.done:
 			return
 		}
 	}
+	r.shutdown()
+	if errors.Is(err, errDiverged) {
+		r.cfg.OnEvent(rarepath.Diverged)
+	}
+	r.cfg.OnStop(err)
 }
 
 // Close stops the replica. The state stays readable. Further calls return the

@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"errors"
 	"log/slog"
 	"testing"
 
@@ -12,10 +11,10 @@ import (
 )
 
 func TestPersistClosesItsSinkAndRaftMayCloseItAgain(t *testing.T) {
-	for _, fault := range []error{nil, errors.New("disk full")} {
+	for _, fault := range []error{nil, ErrClosed} {
 		store, writes := Memory(), 0
 		store.SetFault(func() error { writes++; return fault })
-		d, err := store.openDisk(Server{}, slog.New(slog.DiscardHandler))
+		d, err := store.openDisk(Config{Log: slog.New(slog.DiscardHandler), OnEvent: func(string) {}})
 		require.NoError(t, err)
 		_, transport := raft.NewInmemTransport("")
 		sink, err := d.Create(1, 1, 1, raft.Configuration{}, 0, transport)

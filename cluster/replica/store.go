@@ -28,24 +28,34 @@ type backend struct {
 	raft.LogStore
 	raft.StableStore
 	raft.SnapshotStore
-	snapshotStored func() error // called after each new snapshot
-	close          func() error
+	// storeSnapshot replaces the snapshot in one step, and returns the ID of the new one.
+	storeSnapshot func(meta raft.SnapshotMeta, state []byte) (id string, err error)
+	checkPresent  func() error // fails if what is written would not be found after a restart
+	close         func() error
 }
 
 // Memory returns an empty store in memory.
 func Memory() *Store { return &Store{memory: newMemory()} }
 
 func newMemory() backend {
-	log, nothing := raft.NewInmemStore(), func() error { return nil }
-	return backend{log, log, raft.NewInmemSnapshotStore(), nothing, nothing}
+	log, snapshots, nothing := raft.NewInmemStore(), raft.NewInmemSnapshotStore(), func() error { return nil }
+	store := func(m raft.SnapshotMeta, state []byte) (string, error) {
+		sink, err := snapshots.Create(m.Version, m.Index, m.Term, m.Configuration, m.ConfigurationIndex, &raft.InmemTransport{})
+		if err != nil {
+			return "", err
+		}
+		_, err = sink.Write(state)
+		return sink.ID(), errors.Join(err, sink.Close())
+	}
+	return backend{log, log, snapshots, store, nothing, nothing}
 }
 
 // Bolt returns a store in a folder: a Bolt file for the log and the vote, and a
 // folder for snapshots. [Open] creates the folder.
 func Bolt(dir string) *Store { return &Store{dir: dir} }
 
-// SetFault simulates a full or slow disk: f is called before each write that
-// needs space, may block, and the write fails with its error. nil removes the
+// SetFault simulates a full or slow disk: f is called before each write,
+// may block, and the write fails with its error. nil removes the
 // fault.
 func (s *Store) SetFault(f func() error) {
 	s.mu.Lock()
@@ -97,17 +107,20 @@ func isEmpty(log raft.LogStore, snapshots raft.SnapshotStore) (bool, error) {
 	return last == 0 && len(list) == 0, errors.Join(logErr, listErr)
 }
 
-func (s *Store) openDisk(self Server, log *slog.Logger) (*disk, error) {
+func (s *Store) openDisk(c Config) (*disk, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	d := &disk{backend: s.memory, fault: s.nextFault, log: log}
+	d := &disk{backend: s.memory, fault: s.nextFault, log: c.Log, onEvent: c.OnEvent}
 	d.frozen, d.cancel = context.WithCancel(context.Background())
 	if s.dir != "" {
-		files, err := openBolt(s.dir, self, log)
+		files, err := openBolt(s.dir, c.server(), c.Log)
 		if err != nil {
 			return nil, fmt.Errorf("open the store: %w", err)
 		}
 		d.backend = files
+	}
+	if err := d.repairLog(); err != nil {
+		return nil, errors.Join(fmt.Errorf("delete log entries that the snapshot has replaced: %w", err), d.close())
 	}
 	s.open = d
 	return d, nil

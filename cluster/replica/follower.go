@@ -1,0 +1,124 @@
+package replica
+
+import (
+	"io"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/wlmsim/wlmsim/internal/rarepath"
+)
+
+// This file rewrites the leader's requests, so that hashicorp/raft handles them as figures 2 and
+// 13 of the Raft paper say, however short the log is. DESIGN.md explains each rule. Raft still
+// checks the term of every request, and makes every change of its own state.
+
+// Consumer implements [raft.Transport].
+func (t *transport) Consumer() <-chan raft.RPC { return t.requests }
+
+// receive passes requests to raft, in order, until the replica shuts down.
+func (t *transport) receive() {
+	for {
+		select {
+		case rpc := <-t.NetworkTransport.Consumer():
+			switch request := rpc.Command.(type) {
+			case *raft.AppendEntriesRequest:
+				t.forward(raft.RPC{Command: reconcile(*request, t.replica.raft.AppliedIndex()), RespChan: rpc.RespChan})
+			case *raft.InstallSnapshotRequest:
+				rpc.Respond(t.installSnapshot(request, rpc.Reader))
+			default:
+				t.forward(rpc)
+			}
+		case <-t.replica.done:
+			return
+		}
+	}
+}
+
+// reconcile returns a request with the same meaning that needs no log entry up to the applied
+// index, and commits no entry that it has not compared.
+//
+// Applied entries are committed, so they match those of any current leader. Raft would look
+// them up nevertheless, and reject the request forever if a snapshot has replaced them. It also
+// commits up to the end of its own log, where entries of an earlier leader may remain.
+func reconcile(request raft.AppendEntriesRequest, applied uint64) *raft.AppendEntriesRequest {
+	entries := uint64(len(request.Entries))
+	request.LeaderCommitIndex = min(request.LeaderCommitIndex, request.PrevLogEntry+entries)
+	if request.PrevLogEntry <= applied {
+		request.Entries = request.Entries[min(applied-request.PrevLogEntry, entries):]
+		request.PrevLogEntry, request.PrevLogTerm = 0, 0 // raft compares nothing then
+	}
+	return &request
+}
+
+// installSnapshot installs a snapshot unless the log has its last entry. In that case it only
+// commits up to there, which keeps the later entries and their configurations (rule 6).
+// Otherwise the snapshot replaces the whole log (rule 7), which sink.Close sees to.
+func (t *transport) installSnapshot(request *raft.InstallSnapshotRequest, state io.Reader) (any, error) {
+	r := t.replica
+	comparison := t.call(raft.RPC{Command: reconcile(raft.AppendEntriesRequest{
+		RPCHeader: request.RPCHeader, Term: request.Term,
+		PrevLogEntry: request.LastLogIndex, PrevLogTerm: request.LastLogTerm, LeaderCommitIndex: request.LastLogIndex,
+	}, r.raft.AppliedIndex())})
+	if matched, ok := comparison.Response.(*raft.AppendEntriesResponse); ok && matched.Success {
+		_, err := io.Copy(io.Discard, state) // the leader sends all of it before it reads the response
+		return &raft.InstallSnapshotResponse{Term: matched.Term, Success: true}, err
+	}
+	event := t.installationKind(request)
+	installation := t.call(raft.RPC{Command: request, Reader: state})
+	if installed, ok := installation.Response.(*raft.InstallSnapshotResponse); ok && installed.Success {
+		r.cfg.OnEvent(event)
+	}
+	return installation.Response, installation.Error
+}
+
+// installationKind returns the event for a snapshot whose last entry the log lacks. A shorter
+// log cannot be compared with the snapshot, so only some of its conflicts are recognized.
+func (t *transport) installationKind(request *raft.InstallSnapshotRequest) string {
+	switch last := t.replica.raft.LastIndex(); {
+	case last == 0:
+		return rarepath.JoinedBySnapshot
+	case last >= request.LastLogIndex:
+		return rarepath.InstalledOverConflict
+	}
+	return rarepath.Installed
+}
+
+// SetHeartbeatHandler implements [raft.Transport]. It does not use raft's handler, which changes
+// the term and the role concurrently with raft's main loop (hashicorp/raft#695). That handler
+// exists so that a follower's slow disk does not cost the leader its lease. To keep this, a
+// heartbeat of the current term gets its response at once, and reaches the main loop later.
+func (t *transport) SetHeartbeatHandler(func(raft.RPC)) {
+	t.NetworkTransport.SetHeartbeatHandler(func(rpc raft.RPC) {
+		request := rpc.Command.(*raft.AppendEntriesRequest)
+		if r := t.replica.disk.raft.Load(); r == nil || r.CurrentTerm() != request.Term {
+			t.forward(rpc)
+			return
+		}
+		rpc.Respond(&raft.AppendEntriesResponse{Term: request.Term, Success: true}, nil)
+		select {
+		case t.requests <- raft.RPC{Command: request, RespChan: make(chan raft.RPCResponse, 1)}:
+		default: // raft is busy, and has another request waiting
+		}
+	})
+}
+
+// forward passes a request to raft, which responds to it.
+func (t *transport) forward(rpc raft.RPC) {
+	select {
+	case t.requests <- rpc:
+	case <-t.replica.done: // the connections are closed
+	}
+}
+
+// call passes a request to raft, and returns the response.
+func (t *transport) call(rpc raft.RPC) raft.RPCResponse {
+	response := make(chan raft.RPCResponse, 1)
+	rpc.RespChan = response
+	t.forward(rpc)
+	select {
+	case r := <-response:
+		return r
+	case <-t.replica.done:
+		return raft.RPCResponse{Error: ErrClosed}
+	}
+}

@@ -1,0 +1,77 @@
+package replica
+
+import (
+	"errors"
+	"fmt"
+	"hash/crc64"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/wlmsim/wlmsim/internal/atomicfile"
+)
+
+// snapshotDescription is the content of a snapshot's meta.json.
+type snapshotDescription struct {
+	raft.SnapshotMeta
+	CRC []byte // of state.bin
+}
+
+// partialSuffix marks the directory of a snapshot that is being written. Raft ignores it.
+const partialSuffix = ".tmp"
+
+// storeSnapshot writes a snapshot in the format of raft's file store, which reads it. That
+// store's own writer leaves its directory and an open file behind when the disk is full
+// (hashicorp/raft#714), so each attempt would use up the space that was freed for it.
+func (f files) storeSnapshot(meta raft.SnapshotMeta, state []byte) (id string, err error) {
+	meta.ID, meta.Size = fmt.Sprintf("%d-%d-%d", meta.Term, meta.Index, time.Now().UnixMilli()), int64(len(state))
+	sum := crc64.New(crc64.MakeTable(crc64.ECMA))
+	_, _ = sum.Write(state) // never fails
+	complete := filepath.Join(snapshotFolder(f.dir), meta.ID)
+	partial := complete + partialSuffix
+	defer f.removePartialSnapshots()
+	for _, step := range []func() error{
+		func() error { return os.Mkdir(partial, 0o700) },
+		func() error { return atomicfile.Write(filepath.Join(partial, "state.bin"), state) },
+		func() error {
+			return atomicfile.WriteJSON(filepath.Join(partial, "meta.json"), snapshotDescription{meta, sum.Sum(nil)})
+		},
+		func() error { return syncDirectory(partial) },
+		func() error { return os.Rename(partial, complete) },
+		func() error { return syncDirectory(snapshotFolder(f.dir)) },
+		f.storeChecksum,
+	} {
+		if err := step(); err != nil {
+			return "", err
+		}
+	}
+	_ = f.snapshots.ReapSnapshots() // an old one that is being sent cannot be removed on Windows; the next call does it
+	return meta.ID, nil
+}
+
+// removePartialSnapshots removes what a failed write or a crash has left. An error costs only
+// space, and the next snapshot tries again.
+func (f files) removePartialSnapshots() {
+	entries, _ := os.ReadDir(snapshotFolder(f.dir))
+	for _, e := range entries {
+		if strings.HasSuffix(e.Name(), partialSuffix) {
+			_ = os.RemoveAll(filepath.Join(snapshotFolder(f.dir), e.Name()))
+		}
+	}
+}
+
+// syncDirectory makes the renames in a directory durable. Windows has no such call.
+func syncDirectory(path string) error {
+	dir, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	if runtime.GOOS != "windows" {
+		err = dir.Sync()
+	}
+	return errors.Join(err, dir.Close())
+}

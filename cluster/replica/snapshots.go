@@ -1,0 +1,84 @@
+package replica
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/wlmsim/wlmsim/internal/rarepath"
+)
+
+// List implements [raft.SnapshotStore].
+func (d *disk) List() ([]*raft.SnapshotMeta, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.backend.List()
+}
+
+// Open implements [raft.SnapshotStore].
+func (d *disk) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.backend.Open(id)
+}
+
+// Create implements [raft.SnapshotStore].
+func (d *disk) Create(v raft.SnapshotVersion, index, term uint64, c raft.Configuration, ci uint64, _ raft.Transport) (raft.SnapshotSink, error) {
+	return &sink{disk: d, meta: raft.SnapshotMeta{Version: v, Index: index, Term: term, Configuration: c, ConfigurationIndex: ci}}, nil
+}
+
+// sink buffers a snapshot and stores it when it is complete, since raft's
+// in-memory store deletes the old snapshot when a new one is started.
+type sink struct {
+	bytes.Buffer
+	disk   *disk
+	meta   raft.SnapshotMeta
+	closed bool
+	err    error // of the first Close
+}
+
+// Close implements [raft.SnapshotSink]. It stores the snapshot, and then deletes the entries
+// that do not belong with it. After a crash in between, repairLog deletes them.
+// Raft closes a sink again after Persist has, which returns the same result.
+func (k *sink) Close() error {
+	if !k.closed {
+		k.disk.onEvent(rarepath.SnapshotBegan)
+		k.closed, k.err = true, k.store()
+		k.disk.onEvent(rarepath.SnapshotEnded)
+	}
+	return k.err
+}
+
+func (k *sink) store() error {
+	d := k.disk
+	var newest *raft.SnapshotMeta
+	if err := d.write(func() (err error) { newest, err = k.storeIfNewerLocked(); return err }); err != nil {
+		return err
+	}
+	if k.meta.Index < newest.Index { // the leader's snapshot has overtaken this node's own
+		return fmt.Errorf("the snapshot at log entry %d is older than the latest one, at log entry %d", k.meta.Index, newest.Index)
+	}
+	k.meta.ID = newest.ID
+	return d.deleteReplaced(newest)
+}
+
+// storeIfNewerLocked returns the newest snapshot afterwards.
+func (k *sink) storeIfNewerLocked() (*raft.SnapshotMeta, error) {
+	list, err := k.disk.backend.List()
+	if err != nil {
+		return nil, err
+	}
+	if len(list) > 0 && list[0].Index >= k.meta.Index {
+		return list[0], nil
+	}
+	k.meta.ID, err = k.disk.storeSnapshot(k.meta, k.Bytes())
+	return &k.meta, err
+}
+
+// ID implements [raft.SnapshotSink]. It is empty until the sink is closed.
+func (k *sink) ID() string { return k.meta.ID }
+
+// Cancel implements [raft.SnapshotSink].
+func (k *sink) Cancel() error { return nil }

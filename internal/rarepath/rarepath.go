@@ -1,0 +1,85 @@
+package rarepath
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Events of a replica. The first four are also names of paths.
+const (
+	Installed             = "snapshot installed"
+	InstalledOverConflict = "installed over a conflicting log"
+	JoinedBySnapshot      = "join by snapshot"
+	Compacted             = "compaction by bytes"
+
+	Started       = "started"
+	Elected       = "elected"
+	SnapshotBegan = "storing a snapshot"
+	SnapshotEnded = "done with the snapshot"
+	Diverged      = "diverged"
+)
+
+// Paths that take several events.
+const (
+	reelected        = "former leader elected again"
+	killedInSnapshot = "kill during a snapshot"
+)
+
+func paths() []string {
+	return []string{Installed, InstalledOverConflict, JoinedBySnapshot, Compacted, reelected, killedInSnapshot}
+}
+
+// Counts has the number of times that each path was taken.
+type Counts map[string]int
+
+// Missed returns the paths that were never taken.
+func (c Counts) Missed() []string {
+	return slices.DeleteFunc(paths(), func(path string) bool { return c[path] > 0 })
+}
+
+// String lists every path after its count.
+func (c Counts) String() string {
+	var parts []string
+	for _, path := range paths() {
+		parts = append(parts, fmt.Sprintf("%s: %d", path, c[path]))
+	}
+	return strings.Join(parts, ", ")
+}
+
+// Counter follows the nodes of one cluster through their restarts.
+type Counter struct {
+	counts  Counts
+	hasLed  map[string]bool // by node
+	storing map[string]int  // snapshots in progress, by node
+}
+
+// NewCounter returns a counter that adds to counts.
+func NewCounter(counts Counts) *Counter {
+	return &Counter{counts: counts, hasLed: map[string]bool{}, storing: map[string]int{}}
+}
+
+// Observe counts the next event of a node.
+func (c *Counter) Observe(node, event string) {
+	switch event {
+	case InstalledOverConflict, JoinedBySnapshot:
+		c.counts[Installed]++
+		c.counts[event]++
+	case Installed, Compacted:
+		c.counts[event]++
+	case Elected:
+		if c.hasLed[node] {
+			c.counts[reelected]++
+		}
+		c.hasLed[node] = true
+	case SnapshotBegan:
+		c.storing[node]++
+	case SnapshotEnded:
+		c.storing[node]--
+	case Started:
+		if c.storing[node] > 0 {
+			c.counts[killedInSnapshot]++
+		}
+		c.storing[node] = 0
+	}
+}
