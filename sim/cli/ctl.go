@@ -240,7 +240,7 @@ func statusText(s *control.Status) string {
 	for _, f := range s.Faults {
 		lines = append(lines, "fault "+f.ID+": "+f.Description)
 	}
-	return joinLines(append(lines, s.Quorum, s.Warning)...)
+	return joinLines(append(lines, s.Diverged, s.Quorum, s.Warning)...)
 }
 
 func searchesText(s control.Searches) string {

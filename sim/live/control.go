@@ -94,7 +94,7 @@ func instanceOf(m Member) (*control.Instance, error) {
 
 // Agent returns what executes a controller's calls on this node.
 func (n *Node) Agent() control.Agent {
-	return control.Agent{Node: n.Node, Meter: n.meter, Host: n.host}
+	return control.Agent{Node: n.Node, Meter: n.meter, Host: n.host, Digester: &n.digester}
 }
 
 // kill ends the node like kill -9: first its connections break and its store stops changing.

@@ -47,6 +47,7 @@ type NodeOptions struct {
 	Processors     int                    // of the node; 0 means the default of [datanode.Config], also below
 	Workers, Queue int                    // of its search pool
 	Log            *slog.Logger           // nil: no log
+	Timings        replica.Timings        // of raft
 	// Links, unless nil, allow faults, and are those in force at the start. See [Cluster.Control].
 	Links livenet.Links
 }
@@ -117,6 +118,7 @@ type Node struct {
 	folder    *flock.Flock
 	store     *replica.Store
 	meter     *control.Meter
+	digester  control.Digester
 	host      *livenet.Host // nil unless faults are allowed
 }
 
@@ -199,7 +201,7 @@ func StartNode(o NodeOptions) (_ *Node, err error) {
 		SecretContextIDs: true,
 		DataNode:         datanode.Config{Processors: o.Processors, Workers: o.Workers, Queue: o.Queue, Seed: seed},
 		REST:             o.REST, Holds: o.REST.AllowHolds || host != nil, Log: o.Log,
-		OnMembers: peers.update, Found: o.NewCluster,
+		OnMembers: peers.update, Found: o.NewCluster, Timings: o.Timings,
 	}
 	if host != nil {
 		c.Gossip.RoundTrip = host.MaxRoundTrip

@@ -30,6 +30,8 @@ type Agent struct {
 	Node  *node.Node
 	Meter *Meter        // of the node's searches
 	Host  *livenet.Host // nil: the node allows no faults
+
+	Digester *Digester
 }
 
 // leaveTimeout bounds the attempt to leave, which cannot succeed without a leader. It allows for

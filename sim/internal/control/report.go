@@ -24,6 +24,8 @@ type Report struct {
 	Holds     []probe.Step      `json:"holds"`
 	Groups    []Group           `json:"groups"`
 	Buckets   []wlm.BucketUsage `json:"buckets"` // the fullest maxBuckets
+	// Digest identifies the content of the published state.
+	Digest string `json:"state_digest"`
 	// OtherBuckets is the number of buckets in use that are not listed.
 	OtherBuckets int `json:"other_buckets"`
 	// DefaultThrottled is the total_throttled of the default group, or nil while it cannot be read.
@@ -58,6 +60,7 @@ func (a Agent) report() *Report {
 	s, latency := a.Meter.totals()
 	r.Served, r.Partial, r.Throttled, r.Rejected, r.Failed, r.Latency = s.Served, s.Partial, s.Throttled, s.Rejected, s.Failed, latency
 	r.Term, _ = n.Leading()
+	r.Digest = a.Digester.of(state)
 	alive := map[string]bool{}
 	for _, m := range n.Members() {
 		if m.Alive {

@@ -32,9 +32,10 @@ type Status struct {
 	AllowFaults  bool         `json:"allow_faults"`
 	Nodes        []NodeStatus `json:"nodes"`
 	Faults       []*Fault     `json:"faults"`
-	Voters       []string     `json:"voters"`           // of Raft, including nodes that wlmsim up did not start
-	AbsentVoters []string     `json:"absent_voters"`    // those that are down
-	Quorum       string       `json:"quorum,omitempty"` // what a leader needs, if there is none or voters are absent
+	Voters       []string     `json:"voters"`             // of Raft, including nodes that wlmsim up did not start
+	AbsentVoters []string     `json:"absent_voters"`      // those that are down
+	Quorum       string       `json:"quorum,omitempty"`   // what a leader needs, if there is none or voters are absent
+	Diverged     string       `json:"diverged,omitempty"` // says which nodes have different states under one version
 }
 
 // NodeStatus is the state of a node.
@@ -75,6 +76,7 @@ func (c *Controller) Status(ctx context.Context) *Status {
 	s.Leader = s.newestLeader()
 	s.Voters = c.newestVoters(s)
 	s.checkQuorum()
+	s.Diverged = s.describeDivergence()
 	return s
 }
 

@@ -10,6 +10,7 @@ interface ClusterStatus {
   faults: {id: string, description: string}[];
   absent_voters: string[];
   quorum?: string;
+  diverged?: string;
 }
 
 interface ClusterHistory {

@@ -40,7 +40,7 @@ const cells = (...contents) => contents.map(content => h('td', {}, content));
 function drawStatus(status) {
   const up = nodesUp(status);
   replaceIfChanged('headline', headline(status));
-  replaceIfChanged('quorum', h('div', {}, status.quorum && h('p', {class: 'notice'}, status.quorum[0].toUpperCase(), status.quorum.slice(1), '.')));
+  replaceIfChanged('quorum', h('div', {}, [status.diverged, status.quorum].map(text => text && h('p', {class: 'notice'}, text[0].toUpperCase(), text.slice(1), '.'))));
   replaceIfChanged('nodes', tableOf(['Node', 'State', 'Members', 'Published', 'Notified', ''], [
     ...status.nodes.map(n => nodeRow(n, status)),
     ...status.absent_voters.filter(name => !status.nodes.some(n => n.name === name))
