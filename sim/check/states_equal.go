@@ -9,13 +9,22 @@ import (
 	"strings"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/rarepath"
+	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// statesEqual: when the cluster has settled, all nodes have equal states.
+// statesEqual: when the cluster has settled, all nodes have equal states, and none has
+// found earlier that it had diverged.
 type statesEqual struct{ findings }
 
 func (c *statesEqual) Name() scenario.Invariant { return scenario.StatesEqual }
+
+func (c *statesEqual) Observe(e *history.Event) {
+	if e.Kind == history.ReplicaEvent && e.Detail == rarepath.Diverged { // a restart could hide it
+		c.fail("a replica stopped because it has diverged from its leader", "%v at %v", incarnationOf(e), e.At)
+	}
+}
 
 func (c *statesEqual) Finish(f *Facts) Result {
 	switch {

@@ -42,8 +42,8 @@ run as in wlmsim run.
 
 By default, fuzz starts at a random seed and stops after a minute or at the first test that
 does not pass. It saves that test as a scenario file, shrinks it and prints a replay command.
-The summary lists the named steps and invariants that no test reached. A seed generates the
-same test only with the same build of wlmsim.`,
+The summary lists the named steps and invariants that no test reached, and counts the rare
+paths of replication. A seed generates the same test only with the same build of wlmsim.`,
 		Example: `  wlmsim fuzz --for 1m                     # new seeds
   wlmsim fuzz --seeds 1..100               # the same tests every time
   wlmsim fuzz --seed 7 --print             # the scenario of a seed

@@ -183,7 +183,7 @@ func newNode(s streams) *cobra.Command {
 	var f nodeFlags
 	var o live.NodeOptions
 	var roles []string
-	var format, links string
+	var format, links, timings string
 	var followInput, leave bool
 	c := &cobra.Command{
 		Use:   "node --name NAME --data-dir DIR",
@@ -209,6 +209,9 @@ Listening on a non-loopback address requires a gossip key, TLS files and users.`
 			given.REST.PageURL = o.REST.PageURL
 			if err := json.Unmarshal([]byte(links), &given.Links); err != nil {
 				return usageError{fmt.Errorf("--links: %w", err)}
+			}
+			if err := json.Unmarshal([]byte(timings), &given.Timings); err != nil {
+				return usageError{fmt.Errorf("--raft-timings: %w", err)}
 			}
 			for _, r := range roles {
 				given.Roles = append(given.Roles, cluster.Role(r))
@@ -237,9 +240,10 @@ Listening on a non-loopback address requires a gossip key, TLS files and users.`
 	flags.BoolVar(&followInput, "follow-input", false, "read cluster commands from standard input, one per line, and stop at EOF")
 	flags.StringVar(&o.REST.PageURL, "page-url", "", "for up: the URL of its live page")
 	flags.StringVar(&links, "links", "null", "for up: the faults of the node's links, as JSON")
-	_ = errors.Join(flags.MarkHidden("page-url"), flags.MarkHidden("links")) // the flags are defined above
-	_ = c.MarkFlagRequired("name")                                           // the flag is defined above
-	_ = c.MarkFlagRequired("data-dir")                                       // the flag is defined above
+	flags.StringVar(&timings, "raft-timings", "null", "for the robustness test: replica.Timings, as JSON")
+	_ = errors.Join(flags.MarkHidden("page-url"), flags.MarkHidden("links"), flags.MarkHidden("raft-timings")) // the flags are defined above
+	_ = c.MarkFlagRequired("name")                                                                             // the flag is defined above
+	_ = c.MarkFlagRequired("data-dir")                                                                         // the flag is defined above
 	return c
 }
 

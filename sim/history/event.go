@@ -19,6 +19,9 @@ const (
 	NodeStopped = "node.stopped"
 	// Panicked: a node recovered from a panic. Detail has its message.
 	Panicked = "node.panicked"
+	// ReplicaEvent: a node's replica started, was elected, stored or installed a snapshot,
+	// compacted its log, or found that it has diverged. Detail says which.
+	ReplicaEvent = "replica"
 	// FaultBegin and FaultEnd: a fault. Fault has its kind and nodes, and Detail describes it.
 	FaultBegin = "fault.begin"
 	FaultEnd   = "fault.end"

@@ -107,6 +107,8 @@ type Config struct {
 	Front        func(rest.Cluster, rest.Searcher) (rest.Cluster, rest.Searcher)
 	Admitted     func(ctx context.Context)
 
+	OnReplicaEvent func(event string) // see [replica.Config.OnEvent]; the events are also logged
+
 	OnMembers func([]gossip.Member)
 	OnStop    func(error) // called when the node cannot follow the cluster any more; nil: it is only logged
 	Log       *slog.Logger

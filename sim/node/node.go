@@ -186,7 +186,7 @@ func (n *Node) startReplica() error {
 	r, err := replica.Open(replica.Config{
 		Name: c.Name, ID: c.ID, Address: c.Raft.Address, Listener: c.Raft.Listener, Dial: n.dialRaft, Store: c.Store,
 		Found: c.Found, Nonvoters: c.Declared, Timings: c.Timings, Resolve: n.resolve, Deliver: n.deliverState, OnChange: n.changed.fire, OnStop: n.stopped,
-		NewClusterID: newClusterID(c), Log: n.log, Probe: n.probe,
+		NewClusterID: newClusterID(c), Log: n.log, Probe: n.probe, OnEvent: n.reportReplicaEvent,
 	})
 	if err == nil {
 		n.replica = r

@@ -70,6 +70,13 @@ func (n *Node) reportAnswer(from, search string, err error) {
 	}
 }
 
+func (n *Node) reportReplicaEvent(event string) {
+	n.log.Info("replica", "event", event)
+	if n.config.OnReplicaEvent != nil {
+		n.config.OnReplicaEvent(event)
+	}
+}
+
 // logPanic logs a recovered panic as the coordinator does, so that the invariant no_panic sees it.
 func (n *Node) logPanic(what, search string, v any) {
 	n.log.Error("recovered from a panic", "in", what, "search", search, "panic", fmt.Sprint(v), "stack", string(debug.Stack()))

@@ -92,8 +92,16 @@ func (c *playable) cluster() {
 	if x.Delays != nil {
 		c.add("cluster.delays", "a real node can only be held: use a delay step")
 	}
-	if x.SnapshotThreshold > 0 {
-		c.add("cluster.snapshot_threshold", "OpenSearch has no raft log")
+	for _, threshold := range []struct {
+		key   string
+		value int
+	}{
+		{"snapshot_threshold", x.SnapshotThreshold}, {"snapshot_interval", int(x.SnapshotInterval)},
+		{"trailing_entries", x.TrailingEntries}, {"segment_bytes", x.SegmentBytes}, {"batch_entries", x.BatchEntries},
+	} {
+		if threshold.value != 0 {
+			c.add("cluster."+threshold.key, "OpenSearch has no raft log")
+		}
 	}
 }
 

@@ -27,6 +27,8 @@ type Result struct {
 	TraceHash string `json:"trace_hash,omitempty"`
 	// Reached has the named steps that a test of `wlmsim fuzz` reached.
 	Reached []string `json:"reached,omitempty"`
+	// RarePaths counts how often such a test took each rare path of replication, such as "join by snapshot".
+	RarePaths map[string]int `json:"rare_paths,omitempty"`
 
 	// Live means that the run was on sockets and the wall clock. It has no SimulatedSeconds.
 	Live bool `json:"live,omitempty"`

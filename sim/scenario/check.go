@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"github.com/wlmsim/wlmsim/cluster"
@@ -163,6 +164,9 @@ func (c *checker) switches() {
 // cluster builds the initial state of the run with the cluster's own code, which
 // checks it.
 func (c *checker) cluster() {
+	if interval := c.file.Cluster.SnapshotInterval; interval != 0 && interval < Duration(5*time.Millisecond) {
+		c.at("cluster.snapshot_interval", "%v is too short: want at least 5ms", interval)
+	}
 	s := cluster.Empty()
 	for _, name := range c.nodes {
 		if role := RoleOf(name); role != cluster.CoordinatingOnly {

@@ -95,6 +95,14 @@ type Cluster struct {
 	Storage string `yaml:"storage" jsonschema:"enum=memory,enum=bolt"`
 	// SnapshotThreshold is the number of Raft log entries that triggers a snapshot. Default: 8192.
 	SnapshotThreshold int `yaml:"snapshot_threshold" jsonschema:"minimum=1,maximum=1000000"`
+	// SnapshotInterval is the least time between two checks of snapshot_threshold, from 5ms. Default: 5s.
+	SnapshotInterval Duration `yaml:"snapshot_interval"`
+	// TrailingEntries is the number of Raft log entries that such a snapshot keeps for slow followers. Default: a quarter of snapshot_threshold if that is set, else 10240.
+	TrailingEntries int `yaml:"trailing_entries" jsonschema:"minimum=1,maximum=1000000"`
+	// SegmentBytes is the size of the commands after which a node takes a snapshot and deletes the log entries before those commands. Default: 8388608.
+	SegmentBytes int `yaml:"segment_bytes" jsonschema:"minimum=1,maximum=1073741824"`
+	// BatchEntries is the most Raft log entries that a leader sends in one request. Default: 64.
+	BatchEntries int `yaml:"batch_entries" jsonschema:"minimum=1,maximum=1024"`
 	// Processors is the number of CPUs per node. The search thread pool has 1.5 threads per CPU, plus one. Default: 16.
 	Processors int `yaml:"processors" jsonschema:"minimum=1,maximum=1024"`
 	// Workers is the size of each node's search thread pool. Default: derived from processors.

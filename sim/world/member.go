@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/gossip"
@@ -196,13 +197,25 @@ func (m *member) config(l *incarnation) (node.Config, error) {
 	if m.declared != nil && m.incarnations == 0 {
 		c.Declared, c.Seeds = m.declared, c.Seeds[:min(1, len(c.Seeds))] // the founder
 	}
+	c.Timings = thresholdsOf(&w.file.Cluster)
 	if w.explorer != nil && m.roles[0] == cluster.Manager {
-		c.Timings = electionTimings(slices.Index(w.list(), m), w.file.Cluster.Managers)
+		c.Timings.Heartbeat = electionTimings(slices.Index(w.list(), m), w.file.Cluster.Managers).Heartbeat
 	}
-	if n := uint64(w.file.Cluster.SnapshotThreshold); n > 0 {
-		c.Timings.SnapshotThreshold, c.Timings.TrailingLogs = n, max(1, n/4)
+	c.OnReplicaEvent = func(event string) {
+		if !l.isGone() { // a killed process reports nothing
+			w.event(history.Event{Kind: history.ReplicaEvent, Node: m.name, Incarnation: l.number, Detail: event})
+		}
 	}
 	return c, m.listen(&c, l)
+}
+
+// thresholdsOf returns when the replicas of a cluster take snapshots, and what they keep and send.
+func thresholdsOf(c *scenario.Cluster) replica.Timings {
+	return replica.Timings{
+		SnapshotThreshold: uint64(c.SnapshotThreshold), SnapshotInterval: time.Duration(c.SnapshotInterval),
+		TrailingLogs: uint64(cmp.Or(c.TrailingEntries, c.SnapshotThreshold/4, min(1, c.SnapshotThreshold))),
+		SegmentBytes: c.SegmentBytes, BatchEntries: c.BatchEntries,
+	}
 }
 
 // listen opens the node's listeners. After an error none is left open.

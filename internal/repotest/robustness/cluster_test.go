@@ -17,8 +17,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/internal/rarepath"
 	"github.com/wlmsim/wlmsim/sim/live"
 )
 
@@ -33,6 +35,9 @@ type member struct {
 	ready            atomic.Bool
 	ended            chan struct{} // closed at the end of the output
 	url              atomic.Value  // string; "" while it is down
+	timings          string
+	observe          func(event string) // of its replica
+	killInSnapshot   atomic.Bool
 }
 
 func (m *member) gossip() string { return fmt.Sprintf("%s:%d", m.host, m.port) }
@@ -51,11 +56,15 @@ func (m *member) startBinary(path string, flags ...string) {
 	}
 	log, err := os.OpenFile(m.dir+".log", os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	require.NoError(m.t, err)
-	defer log.Close()
+	if path == *binary { // an earlier release lacks the hidden flag
+		flags = append(flags, "--verbose", "--raft-timings", m.timings)
+	}
 	// The node stops at the end of its input, so it cannot outlive the test.
 	process := exec.Command(path, append([]string{"node", "--follow-input", "--format", "json", "--name", m.name, "--roles", m.roles, "--data-dir", m.dir,
 		"--http", m.host + ":0", "--gossip", m.gossip(), "--raft", fmt.Sprintf("%s:%d", m.host, m.port+1)}, flags...)...)
-	process.Env, process.Stderr = append(os.Environ(), asNode+"=1", "GOMAXPROCS=1"), log
+	process.Env = append(os.Environ(), asNode+"=1", "GOMAXPROCS=1", "WLMSIM_STARTUP_SEED=random")
+	messages, err := process.StderrPipe()
+	require.NoError(m.t, err)
 	m.input, err = process.StdinPipe()
 	require.NoError(m.t, err)
 	output, err := process.StdoutPipe()
@@ -63,6 +72,8 @@ func (m *member) startBinary(path string, flags ...string) {
 	require.NoError(m.t, process.Start())
 	m.process, m.ended = process, make(chan struct{})
 	m.ready.Store(false)
+	var logging sync.WaitGroup
+	logging.Go(func() { m.followLog(process, messages, log) })
 	lines := bufio.NewScanner(output)
 	var started live.Event
 	if lines.Scan() {
@@ -70,6 +81,7 @@ func (m *member) startBinary(path string, flags ...string) {
 	}
 	go func() {
 		defer close(m.ended)
+		defer logging.Wait()
 		for lines.Scan() {
 			if strings.Contains(lines.Text(), `"event":"ready"`) {
 				m.ready.Store(true)
@@ -77,8 +89,25 @@ func (m *member) startBinary(path string, flags ...string) {
 		}
 	}()
 	require.NoError(m.t, err)
+	if m.killInSnapshot.Load() && started.Event == "" {
+		return // it has been killed already
+	}
 	require.Equal(m.t, live.EventStarted, started.Event, "%s did not start", m.dir)
 	m.url.Store("http://" + started.HTTP)
+}
+
+// followLog copies the log of a process to a file, and acts on the events of its replica.
+func (m *member) followLog(process *exec.Cmd, from io.Reader, to io.WriteCloser) {
+	defer to.Close()
+	for lines := bufio.NewScanner(from); lines.Scan(); {
+		if event := replicaEvent.FindStringSubmatch(lines.Text()); event != nil {
+			if event[1] == rarepath.SnapshotBegan && m.killInSnapshot.Load() {
+				_ = process.Process.Kill() // it may have ended
+			}
+			m.observe(event[1])
+		}
+		fmt.Fprintln(to, lines.Text())
+	}
 }
 
 func (m *member) stop(kill bool) {
@@ -134,12 +163,16 @@ type liveCluster struct {
 }
 
 func (c *liveCluster) add(r *round, name, roles string, port int) *member {
-	m := &member{t: c.t, name: name, roles: roles, dir: filepath.Join(r.dir, c.name+"-"+name), host: r.host, port: port}
+	m := &member{t: c.t, name: name, roles: roles, dir: filepath.Join(r.dir, c.name+"-"+name), host: r.host, port: port, timings: r.timings}
+	m.observe = func(event string) {
+		assert.NotEqual(c.t, rarepath.Diverged, event, "%s", m.dir)
+		r.paths.observe(r.counter, m.dir, event)
+	}
 	c.members = append(c.members, m)
 	c.t.Cleanup(func() {
 		m.stop(true)
 		if log, _ := os.ReadFile(m.dir + ".log"); c.t.Failed() { // no log if it never started
-			c.t.Logf("log of %s-%s:\n%s", c.name, name, log)
+			c.t.Logf("end of the log of %s-%s:\n%s", c.name, name, log[max(0, len(log)-64<<10):])
 		}
 	})
 	return m
@@ -159,7 +192,7 @@ func (c *liveCluster) write(ctx context.Context, m *member) (index string, ok bo
 	return index, ok
 }
 
-// maxWrites keeps a round that stalls below the limits of indices and of log entries before a snapshot.
+// maxWrites keeps a round that stalls below the limit of indices.
 const maxWrites = 300
 
 // startWriting writes through random nodes until stopWriting.

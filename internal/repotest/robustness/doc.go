@@ -1,8 +1,11 @@
 // Package robustness tests that live clusters lose nothing, in the manner of etcd's robustness
 // tests. Each round runs `wlmsim node` processes on real directories, under writes, through a
-// seeded sequence of stops, kill -9, lone restarts, lost disks and foreign clusters on freed
-// addresses. Afterwards every node must be ready, every acknowledged write present, and the
-// replicas of each cluster byte-identical. The seed determines the faults, not the timing.
+// seeded sequence of stops, kill -9, lone restarts, lost disks, leaders that return with
+// uncommitted writes, and foreign clusters on freed addresses. Afterwards every node must be ready,
+// every acknowledged write present, and the replicas of each cluster byte-identical. The seed
+// determines the faults and Raft's thresholds, which are mostly tiny, but not the timing.
+//
+// A run of 60 rounds or more prints how often it took each rare path, and fails if it missed one.
 //
 //	go test ./internal/repotest/robustness
 //	go test ./internal/repotest/robustness -v -timeout 0 -parallel 20 -rounds 1000

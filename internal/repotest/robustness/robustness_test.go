@@ -7,11 +7,13 @@ import (
 	"net"
 	"os"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/internal/rarepath"
 	"github.com/wlmsim/wlmsim/sim/cli"
 )
 
@@ -32,16 +34,32 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
+// longRun is the number of rounds from which every rare path must be taken.
+const longRun = 60
+
 func TestNothingIsLost(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
+	if os.Getenv("WLMSIM_SOAK") == "1" {
+		*rounds = max(*rounds, longRun)
+	}
+	paths := &pathCounts{counts: rarepath.Counts{}}
+	var started atomic.Uint64 // rounds that were not skipped
+	t.Cleanup(func() {
+		if sum := paths.sum(); started.Load() >= longRun {
+			fmt.Printf("rare paths in %d rounds: %v\n", started.Load(), sum)
+			require.Empty(t, sum.Missed(), "no round took these paths")
+		}
+	})
 	for seed := *first; seed < *first+*rounds; seed++ {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			t.Parallel()
 			r := newRound(t, seed)
+			started.Add(1)
+			r.timings, r.paths, r.counter = drawTimings(r.random), paths, paths.newCounter()
 			t.Cleanup(func() {
-				t.Logf("failed: %t, steps: %q", t.Failed(), r.steps)
+				t.Logf("failed: %t, timings: %s, steps: %q", t.Failed(), r.timings, r.steps)
 				if t.Failed() {
 					t.Logf("repeat with: go test ./internal/repotest/robustness -first %d -rounds 1", seed)
 				}
@@ -62,6 +80,9 @@ type round struct {
 	foreign   []*liveCluster
 	moved     bool // a member has changed its address
 	steps     []string
+	timings   string
+	paths     *pathCounts
+	counter   *rarepath.Counter
 }
 
 func newRound(t *testing.T, seed uint64) *round {
@@ -106,7 +127,7 @@ const (
 func (r *round) run() {
 	r.found()
 	r.own.startWriting(r.seed)
-	faults := []func(){r.stopOne, r.stopOne, r.startOne, r.restartAlone, r.loseDisk, r.meetForeignCluster}
+	faults := []func(){r.stopOne, r.stopOne, r.startOne, r.restartAlone, r.loseDisk, r.meetForeignCluster, r.strandLeader, r.strandLeader}
 	r.random.Shuffle(len(faults), func(i, j int) { faults[i], faults[j] = faults[j], faults[i] })
 	for _, fault := range append(faults[:4], faults[r.random.IntN(len(faults))]) {
 		fault()

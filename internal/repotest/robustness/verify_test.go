@@ -3,6 +3,7 @@ package robustness
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -49,22 +50,46 @@ func (c *liveCluster) verify() (id string) {
 		assert.Empty(t, lost, "%s-%s has lost acknowledged writes", c.name, m.name)
 		assert.Equal(t, strings.Count(states[i], `"write-`), strings.Count(states[i], `"write-`+c.name+"-"), "%s-%s has writes of another cluster", c.name, m.name)
 		assert.True(t, states[0] == states[i], "%s-%s has another state than %s", c.name, m.name, c.members[0].name)
-		assert.True(t, bytes.Equal(c.members[0].logThrough(last), m.logThrough(last)), "%s-%s has another log than %s", c.name, m.name, c.members[0].name)
 	}
+	c.compareLogs(last)
 	return id
 }
 
-// logThrough returns the stored log up to the entry that creates an index.
-func (m *member) logThrough(index string) (log []byte) {
+// compareLogs requires that the stored logs agree up to the entry that creates an index, which
+// every node has applied. Each log may begin at another entry.
+func (c *liveCluster) compareLogs(index string) {
+	logs := make([][]raft.Log, len(c.members))
+	var committed uint64 // stays 0 if every node has compacted the entry
+	for i, m := range c.members {
+		logs[i] = m.storedLog()
+		if at := slices.IndexFunc(logs[i], func(e raft.Log) bool { return bytes.Contains(e.Data, []byte(`"`+index+`"`)) }); at >= 0 {
+			committed = logs[i][at].Index
+		}
+	}
+	byIndex := map[uint64]string{}
+	for i, log := range logs {
+		for _, e := range log {
+			text := fmt.Sprintf("%d %d %q", e.Term, e.Type, e.Data)
+			if other, seen := byIndex[e.Index]; seen && e.Index <= committed {
+				require.Equal(c.t, other, text, "entry %d of %s", e.Index, c.members[i].dir)
+			}
+			byIndex[e.Index] = text
+		}
+	}
+}
+
+// storedLog returns the entries of a node that is down, and requires that they have no gap.
+func (m *member) storedLog() (log []raft.Log) {
 	store, err := raftboltdb.NewBoltStore(filepath.Join(m.dir, "raft", "raft.db"))
 	require.NoError(m.t, err)
 	defer store.Close()
-	for i := uint64(1); ; i++ {
+	first, firstErr := store.FirstIndex()
+	last, lastErr := store.LastIndex()
+	require.NoError(m.t, errors.Join(firstErr, lastErr))
+	for i := max(first, 1); i <= last; i++ {
 		var entry raft.Log
-		require.NoError(m.t, store.GetLog(i, &entry), "%s has no entry for %s", m.dir, index)
-		log = fmt.Appendf(log, "%d %d %d %q\n", entry.Index, entry.Term, entry.Type, entry.Data)
-		if bytes.Contains(entry.Data, []byte(`"`+index+`"`)) {
-			return log
-		}
+		require.NoError(m.t, store.GetLog(i, &entry), "entry %d of %s", i, m.dir)
+		log = append(log, entry)
 	}
+	return log
 }

@@ -53,7 +53,7 @@ var Table = []Entry{
 	{Keys: "cluster.coordinators", Rejected: OpenSearch, Limited: ExploreNode, Note: "Only the explored node starts."},
 	{Keys: "cluster.processors", Limited: OpenSearch, Note: "On OpenSearch it only sizes thread pools."},
 	{Keys: "cluster.storage", Ignored: Live | OpenSearch | explore | Size | serving, Note: "Live nodes always use `bolt`, and explored nodes `memory`."},
-	{Keys: "cluster.snapshot_threshold", Ignored: ExploreNode | Size | serving, Rejected: OpenSearch},
+	{Keys: "cluster.snapshot_threshold cluster.snapshot_interval cluster.trailing_entries cluster.segment_bytes cluster.batch_entries", Ignored: ExploreNode | Size | serving, Rejected: OpenSearch},
 	{Keys: "cluster.latency", Ignored: explore | serving, Rejected: OpenSearch},
 	{Keys: "cluster.loss cluster.duplicate cluster.reorder", Ignored: explore | Size | serving, Rejected: Live | OpenSearch},
 	{Keys: "cluster.delays", Ignored: Size | serving, Rejected: OpenSearch | explore},

@@ -79,8 +79,7 @@ func (t *timeline) writeNodes() {
 		t.nodes = append(t.nodes, "c1")
 	}
 	t.diskLoser = pick(g, t.managers...)
-	g.printf("cluster:\n  managers: %d\n  data: %d%s", len(t.managers), len(t.data), coordinators)
-	g.printf("  snapshot_threshold: %d%s", pick(g, 4, 20, 8192), g.maybe(5, "\n  storage: bolt"))
+	g.printf("cluster:\n  managers: %d\n  data: %d%s%s%s", len(t.managers), len(t.data), coordinators, g.maybe(5, "\n  storage: bolt"), g.thresholds())
 	g.printf("  settings: {wlm.rule.sync_refresh_interval_ms: 1000}%s", g.maybe(10, "\n  workers: 2\n  queue: 2"))
 	g.printf("  indices: {logs: {shards: %d, replicas: %d, takes: {mean: 30ms}%s}, other: {}, gone: {}}",
 		1+g.IntN(2), g.IntN(min(2, len(t.data))), g.maybe(12, ", cpu: 0.5"))

@@ -8,7 +8,9 @@ import (
 	"sync"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/internal/rarepath"
 	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -46,6 +48,29 @@ func Invariants(results []*result.Result) (c Coverage) {
 		c.add(string(m.Invariant), slices.ContainsFunc(results, func(r *result.Result) bool { return exercises(r, m.Invariant) }))
 	}
 	return c
+}
+
+// RarePathsOf counts the rare paths of replication in the history of a cluster.
+func RarePathsOf(events []history.Event) rarepath.Counts {
+	counts := rarepath.Counts{}
+	counter := rarepath.NewCounter(counts)
+	for _, e := range events {
+		if e.Kind == history.ReplicaEvent {
+			counter.Observe(e.Node, e.Detail)
+		}
+	}
+	return counts
+}
+
+// RarePaths sums up the rare paths of all tests.
+func RarePaths(results []*result.Result) string {
+	sum := rarepath.Counts{}
+	for _, r := range results {
+		for path, count := range r.RarePaths {
+			sum[path] += count
+		}
+	}
+	return sum.String()
 }
 
 // ExpectedFailures lists the invariants that known bugs broke, each with its number of tests.

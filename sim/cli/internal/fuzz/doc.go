@@ -7,7 +7,8 @@
 //
 // Odd seeds give small races to explore (race.go), even seeds clusters under load and
 // faults (cluster.go). The invariants judge them, and correct code passes every one. Every tenth
-// seed adds a remote cluster (remote.go), and every fortieth is a crowd (crowd.go).
+// seed adds a remote cluster (remote.go), every twentieth cuts off leaders (replication.go), and
+// every fortieth is a crowd (crowd.go).
 //
 // Bugs of a throttle show at a full bucket, so most searches and changes of a test aim at
 // one bucket. Each test also leaves out a random part of the actions (swarm testing), which

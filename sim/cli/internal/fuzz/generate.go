@@ -35,6 +35,8 @@ func Generate(seed uint64, profiles []string) Test {
 	case seed%2 == 1:
 		test.Name = fmt.Sprintf("race-%d.yaml", seed)
 		test.Schedules = g.writeRace()
+	case seed%20 == 14:
+		g.writeReplication()
 	case seed%40 == 18:
 		g.writeCrowd()
 	case seed%40 == 38 && g.shared:

@@ -214,6 +214,7 @@ func writeFuzzSummary(w io.Writer, width int, results []*result.Result) error {
 		{"races", fmt.Sprintf("%d, in %d schedules", races, schedules)},
 		{"clusters", fmt.Sprintf("%d, with %d searches", len(results)-races, searches)},
 		{"named steps", fuzz.Steps(results).String()},
+		{"rare paths", fuzz.RarePaths(results)},
 		{"invariants", fuzz.Invariants(results).String()},
 	}
 	if known := fuzz.ExpectedFailures(results); known != nil {

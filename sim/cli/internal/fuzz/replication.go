@@ -1,0 +1,60 @@
+package fuzz
+
+import (
+	"fmt"
+	"time"
+)
+
+// thresholds returns the keys of a cluster that decide when its replicas take and send snapshots.
+// With their defaults no generated test would reach a snapshot, so each is often tiny, as in
+// FoundationDB's simulator.
+func (g *generator) thresholds() string {
+	return g.maybe(70, fmt.Sprintf("\n  snapshot_threshold: %d", 1<<g.IntN(7))) +
+		g.maybe(70, fmt.Sprintf("\n  snapshot_interval: %v", 100*ms<<g.IntN(6))) +
+		g.maybe(70, fmt.Sprintf("\n  trailing_entries: %d", 1<<g.IntN(7))) +
+		g.maybe(70, fmt.Sprintf("\n  segment_bytes: %d", 64<<g.IntN(8))) +
+		g.maybe(70, fmt.Sprintf("\n  batch_entries: %d", 1<<g.IntN(5)))
+}
+
+// writeReplication writes a cluster whose leaders are cut off with uncommitted writes. Each
+// returns to a compacted log, may lead again, and then brings an empty node up to date.
+func (g *generator) writeReplication() {
+	t := &timeline{generator: g, now: time.Second, managers: []string{"m1", "m2", "m3"}}
+	g.printf("cluster:\n  managers: 3\n  data: 1%s%s", g.maybe(10, "\n  storage: bolt"), g.thresholds())
+	g.printf("  settings: {cluster.publish.timeout: 2s}")
+	g.printf("groups:\n  a: {%s}\nsteps:", g.initial)
+	for range 3 {
+		g.Shuffle(3, func(i, j int) { t.managers[i], t.managers[j] = t.managers[j], t.managers[i] })
+		leader, other := t.managers[0], t.managers[1]
+		t.step(0, "lead: %s", leader)
+		t.now += 2 * time.Second
+		t.step(0, "link: [%s, rest], loss: 1, for: 8s", leader)
+		t.writeBurst(leader, 100*ms)
+		if t.chance(50) {
+			t.step(time.Second, "crash: %s, for: 6s", leader)
+		}
+		t.now += 4 * time.Second
+		t.writeBurst(other, 3*time.Second)
+		t.now += 4 * time.Second
+		if t.chance(60) { // a slow disk makes it likely that the crash interrupts a snapshot
+			t.step(0, "delay: disk, node: %s, by: 200ms..600ms, for: 4s", leader)
+			t.step(t.upTo(3*time.Second), "crash: %s, for: 500ms", leader)
+		}
+		t.now += 10 * time.Second
+		t.step(0, "lead: %s", pick(g, leader, leader, other))
+		t.step(time.Second, "crash: d1, disk: lost, for: 1s")
+		t.step(6*time.Second, "search: %s%s, via: d1", t.newID(), t.aimed("a"))
+		t.now += 8 * time.Second
+	}
+}
+
+// writeBurst sends writes and reads, each of which is a log entry, through one node. Nearly every
+// write has a group of its own, which keeps the check of linearizability quick.
+func (t *timeline) writeBurst(via string, within time.Duration) {
+	for range 1 + t.IntN(pick(t.generator, 4, 12)) {
+		t.step(t.upTo(within), "put_group: %s, node_limit: 1, via: %s", t.newID(), via)
+		if t.chance(30) {
+			t.step(t.upTo(within), "get_groups: %s, via: %s", t.newID(), via)
+		}
+	}
+}
