@@ -9,10 +9,10 @@ import (
 // With their defaults no generated test would reach a snapshot, so each is often tiny, as in
 // FoundationDB's simulator.
 func (g *generator) thresholds() string {
-	return g.maybe(70, fmt.Sprintf("\n  snapshot_threshold: %d", 1<<g.IntN(7))) +
+	return g.maybe(60, fmt.Sprintf("\n  snapshot_threshold: %d", 1<<g.IntN(7))) +
 		g.maybe(70, fmt.Sprintf("\n  snapshot_interval: %v", 100*ms<<g.IntN(6))) +
-		g.maybe(70, fmt.Sprintf("\n  trailing_entries: %d", 1<<g.IntN(7))) +
-		g.maybe(70, fmt.Sprintf("\n  segment_bytes: %d", 64<<g.IntN(8))) +
+		g.maybe(50, fmt.Sprintf("\n  trailing_entries: %d", 1<<g.IntN(7))) +
+		g.maybe(70, fmt.Sprintf("\n  segment_bytes: %d", 128<<g.IntN(6))) +
 		g.maybe(70, fmt.Sprintf("\n  batch_entries: %d", 1<<g.IntN(5)))
 }
 
@@ -23,7 +23,7 @@ func (g *generator) writeReplication() {
 	g.printf("cluster:\n  managers: 3\n  data: 1%s%s", g.maybe(10, "\n  storage: bolt"), g.thresholds())
 	g.printf("  settings: {cluster.publish.timeout: 2s}")
 	g.printf("groups:\n  a: {%s}\nsteps:", g.initial)
-	for range 3 {
+	for range 1 + g.IntN(2) {
 		g.Shuffle(3, func(i, j int) { t.managers[i], t.managers[j] = t.managers[j], t.managers[i] })
 		leader, other := t.managers[0], t.managers[1]
 		t.step(0, "lead: %s", leader)
@@ -40,6 +40,9 @@ func (g *generator) writeReplication() {
 			t.step(0, "delay: disk, node: %s, by: 200ms..600ms, for: 4s", leader)
 			t.step(t.upTo(3*time.Second), "crash: %s, for: 500ms", leader)
 		}
+		if t.chance(30) { // later writes would bring a newer snapshot, which can free a node that is stuck
+			return
+		}
 		t.now += 10 * time.Second
 		t.step(0, "lead: %s", pick(g, leader, leader, other))
 		t.step(time.Second, "crash: d1, disk: lost, for: 1s")
@@ -51,7 +54,7 @@ func (g *generator) writeReplication() {
 // writeBurst sends writes and reads, each of which is a log entry, through one node. Nearly every
 // write has a group of its own, which keeps the check of linearizability quick.
 func (t *timeline) writeBurst(via string, within time.Duration) {
-	for range 1 + t.IntN(pick(t.generator, 4, 12)) {
+	for range 1 + t.IntN(pick(t.generator, 4, 30, 30)) {
 		t.step(t.upTo(within), "put_group: %s, node_limit: 1, via: %s", t.newID(), via)
 		if t.chance(30) {
 			t.step(t.upTo(within), "get_groups: %s, via: %s", t.newID(), via)
