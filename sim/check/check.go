@@ -95,7 +95,7 @@ func checksOf(m *model, names []scenario.Invariant) []Check {
 	s := m.switches
 	all := []Check{
 		newPermitsBounded(), newPermitsReturn(), newPermitsRequired(s), newRejectionJustified(), newOneOutcome(), newCountersAddUp(), newRejectionAttribution(),
-		newRejectionKept(), &principalStays{model: m}, newBucketsDistinct(), newContextsEnd(), newVersionsForward(), &statesEqual{},
+		newRejectionKept(), &principalStays{model: m}, newBucketsDistinct(), newContextsEnd(), newVersionsForward(), &m.states,
 		&historyLinearizable{}, &settles{}, &noPanic{}, &m.admission, &m.grants, &m.stats, &multiSearchOnce{},
 	}
 	bugs := KnownBugs(s)

@@ -31,6 +31,7 @@ type model struct {
 	grants    grantsMatch
 	stats     statsMatch
 	traffic   searchTraffic
+	states    statesEqual
 }
 
 // modelSearch is a search from its request to its response.
@@ -72,6 +73,7 @@ func (s *modelSearch) String() string {
 func newModel(s wlm.Switches) *model {
 	m := &model{switches: s, nodes: map[incarnation]*Witness{}, searches: map[request]*modelSearch{}}
 	m.admission.model, m.grants.model, m.stats.model = m, m, m
+	m.states.recent = map[uint64]NodeState{}
 	return m
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/internal/rarepath"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -88,6 +89,26 @@ func TestStatesEqual(t *testing.T) {
 		{name: "the run did not wait", facts: waited, want: check.NotChecked, message: "the run did not wait for the cluster to settle"},
 		{name: "not settled", facts: unsettled, want: check.Inconclusive, message: "the cluster did not settle, so its states may differ: no leader"},
 	})
+}
+
+// The final states are equal in both cases.
+func TestStatesEqualSeesADivergenceThatWasRepaired(t *testing.T) {
+	committed := []cluster.Command{create("a", "1"), create("b", "2"), create("c", "3")}
+	last := apply(t, committed...)
+	facts := &check.Facts{Settle: &check.Settle{}, States: []check.NodeState{{Node: "m1", State: last}, {Node: "m2", State: last}}}
+	for first, want := range map[cluster.Command]check.Verdict{committed[0]: check.Passed, create("uncommitted", "4"): check.Failed} {
+		set := check.NewSet(wlm.Switches{}, scenario.StatesEqual)
+		m1, m2 := set.Witness("m1", 1), set.Witness("m2", 1)
+		for i := range committed {
+			m1.Applying(apply(t, committed[:i+1]...))
+		}
+		m2.Applying(apply(t, first))
+		m2.Applying(last)
+		require.Equal(t, want, set.Finish(facts)[0].Verdict)
+	}
+
+	stopped := []history.Event{{Kind: history.ReplicaEvent, Node: "m2", Incarnation: 1, Detail: rarepath.Diverged}}
+	require.Contains(t, runCheck(wlm.Switches{}, scenario.StatesEqual, stopped, facts).Message, "a replica stopped because it has diverged")
 }
 
 func two2() *cluster.CreateGroup { return create("other", "3") }

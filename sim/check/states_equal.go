@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/internal/rarepath"
@@ -14,19 +15,45 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// statesEqual: when the cluster has settled, all nodes have equal states, and none has
-// found earlier that it had diverged.
-type statesEqual struct{ findings }
+// statesEqual: nodes have equal states under one version, and all have the same version when the
+// cluster has settled.
+type statesEqual struct {
+	findings
+	mu     sync.Mutex           // witnesses call applying concurrently
+	recent map[uint64]NodeState // by version, as the first node applied it
+}
+
+// recentVersions bounds statesEqual.recent.
+const recentVersions = 256
 
 func (c *statesEqual) Name() scenario.Invariant { return scenario.StatesEqual }
 
 func (c *statesEqual) Observe(e *history.Event) {
 	if e.Kind == history.ReplicaEvent && e.Detail == rarepath.Diverged { // a restart could hide it
+		c.mu.Lock()
+		defer c.mu.Unlock()
 		c.fail("a replica stopped because it has diverged from its leader", "%v at %v", incarnationOf(e), e.At)
 	}
 }
 
+// applying is called when a node goes from one state to the next. A wrong state stays wrong under
+// later commands, so comparing every version would be wasted. Only a snapshot, which skips
+// versions, can repair it before the end, so the state before each skip is compared.
+func (c *statesEqual) applying(node string, previous, next *cluster.State) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if first, seen := c.recent[previous.Version()]; seen && first.Node != node && next.Version() > previous.Version()+1 {
+		c.compare(first, NodeState{Node: node, State: previous})
+	}
+	if _, seen := c.recent[next.Version()]; !seen {
+		c.recent[next.Version()] = NodeState{Node: node, State: next}
+		delete(c.recent, next.Version()-recentVersions)
+	}
+}
+
 func (c *statesEqual) Finish(f *Facts) Result {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	switch {
 	case len(f.States) == 0:
 		c.notChecked("the nodes' states were not read")

@@ -78,6 +78,7 @@ func (s *Set) Witness(node string, number int) *Witness {
 func (w *Witness) Applying(s *cluster.State) {
 	w.model.mu.Lock()
 	defer w.model.mu.Unlock()
+	w.model.states.applying(w.node, w.newest.State, s)
 	w.newest.next = &version{State: s}
 	w.newest = w.newest.next
 }
