@@ -12,7 +12,7 @@ func (g *generator) thresholds() string {
 	return g.maybe(60, fmt.Sprintf("\n  snapshot_threshold: %d", 1<<g.IntN(7))) +
 		g.maybe(70, fmt.Sprintf("\n  snapshot_interval: %v", 100*ms<<g.IntN(6))) +
 		g.maybe(50, fmt.Sprintf("\n  trailing_entries: %d", 1<<g.IntN(7))) +
-		g.maybe(70, fmt.Sprintf("\n  segment_bytes: %d", 128<<g.IntN(6))) +
+		g.maybe(70, fmt.Sprintf("\n  segment_bytes: %d", pick(g, 1, 256, 1024, 2048, 2048, 4096))) +
 		g.maybe(70, fmt.Sprintf("\n  batch_entries: %d", 1<<g.IntN(5)))
 }
 
@@ -20,7 +20,7 @@ func (g *generator) thresholds() string {
 // returns to a compacted log, may lead again, and then brings an empty node up to date.
 func (g *generator) writeReplication() {
 	t := &timeline{generator: g, now: time.Second, managers: []string{"m1", "m2", "m3"}}
-	g.printf("cluster:\n  managers: 3\n  data: 1%s%s", g.maybe(10, "\n  storage: bolt"), g.thresholds())
+	g.printf("cluster:\n  managers: 3\n  data: 1%s%s", g.maybe(5, "\n  storage: bolt"), g.thresholds())
 	g.printf("  settings: {cluster.publish.timeout: 2s}")
 	g.printf("groups:\n  a: {%s}\nsteps:", g.initial)
 	for range 1 + g.IntN(2) {
@@ -29,12 +29,12 @@ func (g *generator) writeReplication() {
 		t.step(0, "lead: %s", leader)
 		t.now += 2 * time.Second
 		t.step(0, "link: [%s, rest], loss: 1, for: 8s", leader)
-		t.writeBurst(leader, 100*ms)
+		t.writeBurst(leader, 1+t.IntN(pick(g, 8, 30)), 100*ms)
 		if t.chance(50) {
 			t.step(time.Second, "crash: %s, for: 6s", leader)
 		}
 		t.now += 4 * time.Second
-		t.writeBurst(other, 3*time.Second)
+		t.writeBurst(other, pick(g, 3, 12, 40, 40), 3*time.Second)
 		t.now += 4 * time.Second
 		if t.chance(60) { // a slow disk makes it likely that the crash interrupts a snapshot
 			t.step(0, "delay: disk, node: %s, by: 200ms..600ms, for: 4s", leader)
@@ -51,10 +51,10 @@ func (g *generator) writeReplication() {
 	}
 }
 
-// writeBurst sends writes and reads, each of which is a log entry, through one node. Nearly every
+// writeBurst sends writes and reads, each of which is a log entry, through one node. Each
 // write has a group of its own, which keeps the check of linearizability quick.
-func (t *timeline) writeBurst(via string, within time.Duration) {
-	for range 1 + t.IntN(pick(t.generator, 4, 30, 30)) {
+func (t *timeline) writeBurst(via string, writes int, within time.Duration) {
+	for range writes {
 		t.step(t.upTo(within), "put_group: %s, node_limit: 1, via: %s", t.newID(), via)
 		if t.chance(30) {
 			t.step(t.upTo(within), "get_groups: %s, via: %s", t.newID(), via)
