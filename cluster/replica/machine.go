@@ -111,6 +111,7 @@ func (m *machine) Restore(from io.ReadCloser) error {
 		return m.fail(fmt.Errorf("%w: the leader's snapshot is later in the log, but has version %d, and this node has %d; %s",
 			errDiverged, state.Version(), own, rejoinAdvice))
 	}
+	m.compaction.bytes = 0 // the snapshot has replaced the current segment
 	return m.set(state)
 }
 
