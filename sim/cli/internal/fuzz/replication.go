@@ -28,10 +28,14 @@ func (g *generator) writeReplication() {
 		leader, other := t.managers[0], t.managers[1]
 		t.step(0, "lead: %s", leader)
 		t.now += 2 * time.Second
-		t.step(0, "link: [%s, rest], loss: 1, for: 8s", leader)
 		t.writeBurst(leader, 1+t.IntN(pick(g, 8, 30)), 100*ms)
-		if t.chance(50) {
-			t.step(time.Second, "crash: %s, for: 6s", leader)
+		// After a mere partition, the new leader's first request still arrives, and replaces the
+		// uncommitted entries before any snapshot does.
+		if t.chance(20) {
+			t.step(0, "link: [%s, rest], loss: 1, for: 8s", leader)
+		} else {
+			t.step(0, "link: [%s, rest], loss: 1, for: 400ms", leader)
+			t.step(300*ms, "crash: %s, for: 7700ms", leader)
 		}
 		t.now += 4 * time.Second
 		t.writeBurst(other, pick(g, 3, 12, 40, 40), 3*time.Second)
