@@ -3,6 +3,7 @@
 //
 // Start reading at [Open] and [Replica.Propose]. machine.go applies committed
 // commands, disk.go handles full disks, identity.go keeps other clusters out.
+// DESIGN.md explains how the log stays consistent with snapshots.
 // A node uses the package like this:
 //
 //	r, err := replica.Open(replica.Config{
@@ -25,13 +26,15 @@
 //     error, nothing was changed, unless the error wraps [ErrOutcomeUnknown].
 //   - Acknowledged changes are never lost. [Open] returns a [DamagedError] if
 //     stored data is damaged or missing, a node that has lost its disk is a new
-//     voter, and a replica stops at an entry that it cannot decode.
+//     voter, and a replica stops at an entry that it cannot decode, if its files
+//     are removed, and if it finds that it has diverged from its leader.
 //   - If the disk of the leader is full, it steps down. Any other node with a
 //     full disk does not participate in changes until it can write again, and
 //     then catches up.
 //   - With [Config.NewClusterID], a replica accepts connections only from its own
 //     cluster; see [Replica.Admit]. The cluster ID is stored, and is part of the state.
 //   - The log is bounded in bytes as well as in entries; see compaction.go.
+//   - A follower that returns catches up within a second, however long it was away.
 //   - Raft elects a new leader one to two seconds after the old one is lost. The
 //     node that creates a cluster leads it at once.
 package replica

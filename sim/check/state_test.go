@@ -98,12 +98,12 @@ func TestStatesEqualSeesADivergenceThatWasRepaired(t *testing.T) {
 	facts := &check.Facts{Settle: &check.Settle{}, States: []check.NodeState{{Node: "m1", State: last}, {Node: "m2", State: last}}}
 	for first, want := range map[cluster.Command]check.Verdict{committed[0]: check.Passed, create("uncommitted", "4"): check.Failed} {
 		set := check.NewSet(wlm.Switches{}, scenario.StatesEqual)
-		m1, m2 := set.Witness("m1", 1), set.Witness("m2", 1)
+		before, restarted := set.Witness("m1", 1), set.Witness("m1", 2) // even if the same node applied the right state earlier
 		for i := range committed {
-			m1.Applying(apply(t, committed[:i+1]...))
+			before.Applying(apply(t, committed[:i+1]...))
 		}
-		m2.Applying(apply(t, first))
-		m2.Applying(last)
+		restarted.Applying(apply(t, first))
+		restarted.Applying(last)
 		require.Equal(t, want, set.Finish(facts)[0].Verdict)
 	}
 

@@ -42,7 +42,7 @@ func (c *statesEqual) Observe(e *history.Event) {
 func (c *statesEqual) applying(node string, previous, next *cluster.State) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if first, seen := c.recent[previous.Version()]; seen && first.Node != node && next.Version() > previous.Version()+1 {
+	if first, seen := c.recent[previous.Version()]; seen && first.State != previous && next.Version() > previous.Version()+1 {
 		c.compare(first, NodeState{Node: node, State: previous})
 	}
 	if _, seen := c.recent[next.Version()]; !seen {

@@ -69,6 +69,10 @@ regressions:
     cause: the owner heard of the restart before the update
   - file: a-restart-misses-a-shared-limit
     cause: the new leader saw the restarts before it had applied its log
+  - file: uncommitted-writes-survive-a-snapshot
+    cause: the log was kept when a snapshot was installed
+  - file: a-returning-node-stalls-writes
+    cause: Raft's backoff had grown to ten seconds
 
 # Switch values that differ from profile reviewed and are not bugs.
 variants:
