@@ -34,7 +34,7 @@ func (g *generator) writeReplication() {
 		if t.chance(20) {
 			t.step(0, "link: [%s, rest], loss: 1, for: 8s", leader)
 		} else {
-			t.step(0, "link: [%s, rest], loss: 1, for: 400ms", leader)
+			t.step(0, "link: [%s, rest], loss: 1, for: 4s", leader)
 			t.step(300*ms, "crash: %s, for: 7700ms", leader)
 		}
 		t.now += 4 * time.Second
