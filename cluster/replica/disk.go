@@ -29,6 +29,8 @@ type disk struct {
 	cancel context.CancelFunc
 	mu     sync.Mutex // held during writes
 
+	failed           failure
+	failing          atomic.Bool   // the last write has failed
 	discardedThrough atomic.Uint64 // last entry that a snapshot has replaced, until the next append; see GetLog
 }
 
@@ -45,15 +47,10 @@ func (d *disk) freeze() {
 // write repeats a write until it succeeds, or until its first error if this node
 // is the leader.
 func (d *disk) write(do func() error) error {
-	for warned := false; ; warned = true {
+	for {
 		err := d.writeOnce(do)
-		if err == nil || errors.Is(err, ErrClosed) {
-			return err
-		}
-		if !warned {
-			d.log.Warn("cannot write to disk: this node will not lead or replicate changes until the disk is writable", "error", err)
-		}
-		if r := d.raft.Load(); r != nil && r.State() == raft.Leader {
+		r := d.raft.Load()
+		if err == nil || errors.Is(err, ErrClosed) || r != nil && r.State() == raft.Leader {
 			return err
 		}
 		select {
@@ -64,10 +61,22 @@ func (d *disk) write(do func() error) error {
 	}
 }
 
+// writeOnce logs the first of a series of failed writes.
 func (d *disk) writeOnce(do func() error) error {
-	if err := d.fault(); err != nil {
-		return fmt.Errorf("write to disk: %w", err)
+	err := d.fault()
+	if err != nil {
+		err = fmt.Errorf("write to disk: %w", err)
+	} else {
+		err = d.unlessFrozen(do)
 	}
+	if wasFailing := d.failing.Swap(err != nil); err != nil && !wasFailing && !errors.Is(err, ErrClosed) {
+		d.log.Warn("cannot write to disk: this node cannot lead or replicate changes that do not fit", "error", err)
+	}
+	return err
+}
+
+// unlessFrozen calls do under the lock, or returns ErrClosed if the disk is frozen.
+func (d *disk) unlessFrozen(do func() error) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.frozen.Err() != nil {
@@ -75,10 +84,11 @@ func (d *disk) writeOnce(do func() error) error {
 	}
 	err := do()
 	// An open file stays writable after it is removed. Such a write must not be acknowledged,
-	// and Replica.watch stops the replica.
+	// although it counts if the file was only moved and comes back.
 	if gone := d.checkPresent(); gone != nil {
 		d.cancel()
-		return fmt.Errorf("%w: %w", ErrClosed, gone)
+		d.failed.report(gone)
+		return fmt.Errorf("%w: %w: %w", ErrOutcomeUnknown, ErrClosed, gone)
 	}
 	return err
 }
@@ -106,22 +116,28 @@ func (d *disk) DeleteRange(from, to uint64) error {
 // deleteLocked deletes the stored entries within a range. raft's store in memory would take
 // the bounds of a wider range for those of its log.
 func (d *disk) deleteLocked(from, to uint64) error {
-	stored, err := d.storedRange()
-	from, to = max(from, stored.first, 1), min(to, stored.last)
+	first, last, err := d.storedRange()
+	from, to = max(from, first, 1), min(to, last)
 	if err != nil || from > to {
 		return err
 	}
 	return d.backend.DeleteRange(from, to)
 }
 
-// indexRange is a range of log indexes, including both ends.
-type indexRange struct{ first, last uint64 }
-
 // storedRange returns the indexes of the first and last entry, which are 0 for an empty log.
-func (d *disk) storedRange() (indexRange, error) {
-	first, firstErr := d.FirstIndex()
-	last, lastErr := d.LastIndex()
-	return indexRange{first, last}, errors.Join(firstErr, lastErr)
+func (d *disk) storedRange() (first, last uint64, err error) {
+	first, firstErr := d.backend.FirstIndex()
+	last, lastErr := d.backend.LastIndex()
+	return first, last, errors.Join(firstErr, lastErr)
+}
+
+// LastIndex implements [raft.LogStore]. Running raft subtracts its snapshot's index from the
+// result, and would take one snapshot after another if an empty log made that overflow.
+func (d *disk) LastIndex() (uint64, error) {
+	if r := d.raft.Load(); r != nil {
+		return r.LastIndex(), nil
+	}
+	return d.backend.LastIndex()
 }
 
 // Set implements [raft.StableStore].

@@ -25,7 +25,15 @@ var ErrOldStore = errors.New("release e61ace6 has written to the store after its
 // errDiverged stops a replica that has applied other commands than its leader.
 var errDiverged = errors.New("the replicas have diverged")
 
-const rejoinAdvice = "move this node's data directory aside and start it again with --join, one node at a time, while a majority of the voters is healthy"
+// failure carries the first error that must stop a replica. Its capacity is 1.
+type failure chan error
+
+func (f failure) report(err error) {
+	select {
+	case f <- err:
+	default:
+	}
+}
 
 // DamagedError is returned by [Open] if a file of a [Bolt] store is missing or
 // damaged, since acknowledged changes may be lost.

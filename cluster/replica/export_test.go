@@ -41,9 +41,7 @@ func (s *Store) EditSnapshot(t testing.TB, edit func([]byte) []byte) {
 // Size returns the number of log entries and the index of the newest snapshot.
 // The store must be open.
 func (s *Store) Size(t testing.TB) (entries int, snapshot uint64) {
-	first, err := s.open.FirstIndex()
-	require.NoError(t, err)
-	last, err := s.open.LastIndex()
+	first, last, err := s.open.storedRange()
 	require.NoError(t, err)
 	list, err := s.open.List()
 	require.NoError(t, err)

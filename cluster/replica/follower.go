@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"bytes"
 	"io"
 
 	"github.com/hashicorp/raft"
@@ -17,20 +18,37 @@ func (t *transport) Consumer() <-chan raft.RPC { return t.requests }
 
 // receive passes requests to raft, in order, until the replica shuts down.
 func (t *transport) receive() {
+	r, downloaded := t.replica, make(chan func())
 	for {
 		select {
 		case rpc := <-t.NetworkTransport.Consumer():
 			switch request := rpc.Command.(type) {
 			case *raft.AppendEntriesRequest:
-				t.forward(raft.RPC{Command: reconcile(*request, t.replica.raft.AppliedIndex()), RespChan: rpc.RespChan})
+				t.forward(raft.RPC{Command: reconcile(*request, r.raft.AppliedIndex()), RespChan: rpc.RespChan})
 			case *raft.InstallSnapshotRequest:
-				rpc.Respond(t.installSnapshot(request, rpc.Reader))
+				r.watching.Go(func() { t.download(rpc, request, downloaded) })
 			default:
 				t.forward(rpc)
 			}
-		case <-t.replica.done:
+		case install := <-downloaded:
+			install()
+		case <-r.done:
 			return
 		}
+	}
+}
+
+// download reads a snapshot, and then queues its installation. Raft would read it in its main
+// loop, where a leader that is cut off halfway would keep the next one out.
+func (t *transport) download(rpc raft.RPC, request *raft.InstallSnapshotRequest, downloaded chan<- func()) {
+	var state bytes.Buffer
+	if _, err := io.CopyN(&state, rpc.Reader, request.Size); err != nil {
+		rpc.Respond(nil, err)
+		return
+	}
+	select {
+	case downloaded <- func() { rpc.Respond(t.installSnapshot(request, state.Bytes())) }:
+	case <-t.replica.done:
 	}
 }
 
@@ -53,22 +71,38 @@ func reconcile(request raft.AppendEntriesRequest, applied uint64) *raft.AppendEn
 // installSnapshot installs a snapshot unless the log has its last entry. In that case it only
 // commits up to there, which keeps the later entries and their configurations (rule 6).
 // Otherwise the snapshot replaces the whole log (rule 7), which sink.Close sees to.
-func (t *transport) installSnapshot(request *raft.InstallSnapshotRequest, state io.Reader) (any, error) {
+func (t *transport) installSnapshot(request *raft.InstallSnapshotRequest, state []byte) (*raft.InstallSnapshotResponse, error) {
 	r := t.replica
 	comparison := t.call(raft.RPC{Command: reconcile(raft.AppendEntriesRequest{
 		RPCHeader: request.RPCHeader, Term: request.Term,
 		PrevLogEntry: request.LastLogIndex, PrevLogTerm: request.LastLogTerm, LeaderCommitIndex: request.LastLogIndex,
 	}, r.raft.AppliedIndex())})
-	if matched, ok := comparison.Response.(*raft.AppendEntriesResponse); ok && matched.Success {
-		_, err := io.Copy(io.Discard, state) // the leader sends all of it before it reads the response
-		return &raft.InstallSnapshotResponse{Term: matched.Term, Success: true}, err
+	if comparison.Error != nil {
+		return nil, comparison.Error
 	}
+	if c := comparison.Response.(*raft.AppendEntriesResponse); c.Success || c.Term > request.Term {
+		return &raft.InstallSnapshotResponse{Term: c.Term, Success: c.Success}, nil
+	}
+
 	event := t.installationKind(request)
-	installation := t.call(raft.RPC{Command: request, Reader: state})
-	if installed, ok := installation.Response.(*raft.InstallSnapshotResponse); ok && installed.Success {
+	var installation raft.RPCResponse
+	// The check comes first, so that a replica that has to stop keeps its data.
+	if _, installation.Error = r.machine.decodeSuccessor(quietDecoder(), bytes.NewReader(state)); installation.Error == nil {
+		installation = t.call(raft.RPC{Command: request, Reader: bytes.NewReader(state)})
+	}
+	if installation.Error != nil {
+		// Raft may now rely on a log that was deleted, so it must get no further request.
+		if r.disk.frozen.Err() == nil {
+			r.machine.failed.report(installation.Error)
+		}
+		<-r.done
+		return nil, ErrClosed
+	}
+	response := installation.Response.(*raft.InstallSnapshotResponse)
+	if response.Success {
 		r.cfg.OnEvent(event)
 	}
-	return installation.Response, installation.Error
+	return response, nil
 }
 
 // installationKind returns the event for a snapshot whose last entry the log lacks. A shorter

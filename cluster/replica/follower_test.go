@@ -3,9 +3,13 @@ package replica
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
+	"os"
+	"path/filepath"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -147,7 +151,7 @@ func (s *scripted) requireState(h history, through int) {
 
 // storedTerms returns the log as a history, with a dot for each missing entry.
 func storedTerms(t *testing.T, d *disk) (terms history) {
-	last, err := d.LastIndex()
+	_, last, err := d.storedRange()
 	require.NoError(t, err)
 	for index := uint64(1); index <= last; index++ {
 		if term, found := d.termAt(index); found {
@@ -189,6 +193,7 @@ func TestSnapshotLeavesOnlyEntriesOfItsOwnHistory(t *testing.T) {
 				store.SetFault(func() error {
 					if writes.Add(1) == killAt {
 						store.Freeze()
+						go s.Close()
 					}
 					return nil
 				})
@@ -269,16 +274,76 @@ func TestStartDropsOnlyEntriesThatAreProvenStale(t *testing.T) {
 	}
 }
 
-func TestLowerVersionAtALaterIndexStopsTheReplica(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+func TestLowerVersionAtALaterIndexStopsTheReplicaWithItsData(t *testing.T) {
+	eachStore(t, "", func(t *testing.T, store *Store) {
 		const log = history("111111111")
-		s := newScripted(t, Memory())
+		s := newScripted(t, store)
 		require.True(t, s.send(log, 0, 3, 3))
 		require.True(t, s.install(log, 5, log.state(t, 3)), "barriers and rejected commands keep the version")
-		require.False(t, s.install(log, 9, log.state(t, 2)))
-		err := <-s.stopped
-		require.ErrorContains(t, err, "diverged: the leader's snapshot is later in the log, but has version 2, and this node has 3")
-		require.ErrorContains(t, err, "aside")
+		for range 2 { // a restart does not hide it
+			require.False(t, s.install(log, 9, log.state(t, 2)))
+			err := <-s.stopped
+			require.ErrorContains(t, err, "diverged: the leader's snapshot is later in the log, but has version 2, and this node has 3")
+			require.ErrorContains(t, err, "aside")
+			s = newScripted(t, store)
+			s.requireState(log, 3)
+		}
+	})
+}
+
+type unreadableSnapshots struct{ raft.SnapshotStore }
+
+func (unreadableSnapshots) Open(string) (*raft.SnapshotMeta, io.ReadCloser, error) {
+	return nil, nil, errors.New("too many open files")
+}
+
+func TestInstallationThatFailsAfterTheLogIsDeletedStopsTheReplica(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const log = history("111111")
+		store := Bolt(t.TempDir())
+		s := newScripted(t, store)
+		require.True(t, s.send(log, 0, 4, 1))
+		synctest.Wait()
+		s.disk.SnapshotStore = unreadableSnapshots{s.disk.SnapshotStore}
+		require.False(t, s.install(log, 6, log.state(t, 6)))
+		require.ErrorContains(t, <-s.stopped, "too many open files")
+		newScripted(t, store).requireState(log, 6)
+	})
+}
+
+func TestStalledSnapshotDoesNotKeepTheNextLeaderOut(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newScripted(t, Memory())
+		stalled, sender := io.Pipe()
+		defer sender.CloseWithError(io.ErrClosedPipe)
+		request := &raft.InstallSnapshotRequest{RPCHeader: leaderHeader(), SnapshotVersion: 1, Term: 1, LastLogIndex: 3, LastLogTerm: 1, Size: 1 << 20}
+		go s.leader.InstallSnapshot("", "", request, &raft.InstallSnapshotResponse{}, stalled)
+		_, err := sender.Write(make([]byte, 1<<19))
+		require.NoError(t, err)
+		require.True(t, s.send("12", 0, 2, 2))
+		s.requireState("12", 2)
+	})
+}
+
+func TestEmptyLogCausesNoFurtherSnapshots(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const log = history("1111")
+		store := Memory()
+		require.True(t, newScripted(t, store).install(log, 4, log.state(t, 4)))
+		store.SetFault(func() error { t.Error("an idle replica writes"); return nil })
+		time.Sleep(time.Minute)
+	})
+}
+
+func TestDirectoryThatIsMovedAwayAndBackStopsTheReplica(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := filepath.Join(t.TempDir(), "raft")
+		s := newScripted(t, Bolt(dir))
+		require.True(t, s.send("11", 0, 1, 1))
+		require.NoError(t, os.Rename(dir, dir+".away"))
+		require.ErrorIs(t, s.disk.StoreLogs(history("11").entries(t, 1, 2)), ErrOutcomeUnknown)
+		require.NoError(t, os.Rename(dir+".away", dir))
+		require.ErrorContains(t, <-s.stopped, "was removed or replaced")
 	})
 }
 

@@ -18,7 +18,7 @@ type machine struct {
 	deliver func(*cluster.State) error
 	changed func()                       // called when the configuration has changed
 	checkID func(clusterID string) error // called for each state with a cluster ID; may be nil
-	failed  chan error                   // receives err
+	failed  failure                      // receives err
 	err     error                        // why the machine has stopped; after it nothing is applied
 	state   atomic.Pointer[cluster.State]
 
@@ -26,7 +26,7 @@ type machine struct {
 }
 
 func newMachine(deliver func(*cluster.State) error, changed func(), log *slog.Logger) *machine {
-	m := &machine{deliver: deliver, changed: changed, failed: make(chan error, 1)}
+	m := &machine{deliver: deliver, changed: changed, failed: make(failure, 1)}
 	m.compaction.limit, m.compaction.due = segmentBytes, make(chan struct{}, 1)
 	m.decoder.OnUnknownField = func(group, field string) {
 		log.Warn("ignoring an unknown field of a stored workload group; the next snapshot drops it", "group", group, "field", field)
@@ -86,7 +86,7 @@ func (m *machine) set(next *cluster.State) error {
 
 func (m *machine) fail(err error) error {
 	m.err = err
-	m.failed <- err
+	m.failed.report(err)
 	return err
 }
 
@@ -97,22 +97,32 @@ func (m *machine) StoreConfiguration(uint64, raft.Configuration) { m.changed() }
 // Snapshot implements [raft.FSM]. It needs no copy, since states are immutable.
 func (m *machine) Snapshot() (raft.FSMSnapshot, error) { return snapshot{m.state.Load()}, m.err }
 
-// Restore implements [raft.FSM]. A snapshot is installed only if it is ahead of the applied
-// entries (see transport.installSnapshot), so a lower version proves that replicas have diverged.
+// Restore implements [raft.FSM].
 func (m *machine) Restore(from io.ReadCloser) error {
 	if m.err != nil {
 		return m.err
 	}
-	state, err := m.decoder.State(from)
+	state, err := m.decodeSuccessor(m.decoder, from)
 	if err != nil {
-		return m.fail(fmt.Errorf("snapshot: %w", err))
-	}
-	if own := m.state.Load().Version(); state.Version() < own {
-		return m.fail(fmt.Errorf("%w: the leader's snapshot is later in the log, but has version %d, and this node has %d; %s",
-			errDiverged, state.Version(), own, rejoinAdvice))
+		return m.fail(err)
 	}
 	m.compaction.bytes = 0 // the snapshot has replaced the current segment
 	return m.set(state)
+}
+
+// decodeSuccessor decodes a snapshot that is later in the log than the applied entries, so a
+// lower version proves that replicas have diverged. Any goroutine may call it.
+func (m *machine) decodeSuccessor(decoder cluster.Decoder, from io.Reader) (*cluster.State, error) {
+	state, err := decoder.State(from)
+	if err != nil {
+		return nil, fmt.Errorf("snapshot: %w", err)
+	}
+	if own := m.state.Load().Version(); state.Version() < own {
+		return nil, fmt.Errorf("%w: the leader's snapshot is later in the log, but has version %d, and this node has %d; "+
+			"move this node's data directory aside and start it again with --join, one node at a time, while a majority of the voters is healthy",
+			errDiverged, state.Version(), own)
+	}
+	return state, nil
 }
 
 type snapshot struct{ state *cluster.State }

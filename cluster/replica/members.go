@@ -71,9 +71,8 @@ func (r *Replica) Remove(ctx context.Context, s Server) error {
 // TransferLeadership makes another voter the leader, or any one if to is "". It
 // returns when this replica has stepped down.
 func (r *Replica) TransferLeadership(ctx context.Context, to string) error {
-	r.transferTerm.Store(r.raft.CurrentTerm())
 	if to == "" {
-		return r.await(ctx, func() error { return r.raft.LeadershipTransfer().Error() })
+		return r.awaitTransfer(ctx, r.raft.LeadershipTransfer)
 	}
 	servers, err := r.Servers()
 	if err != nil {
@@ -83,7 +82,14 @@ func (r *Replica) TransferLeadership(ctx context.Context, to string) error {
 	if i < 0 {
 		return fmt.Errorf("server %q is not a voter", to)
 	}
+	return r.awaitTransfer(ctx, func() raft.Future {
+		return r.raft.LeadershipTransferToServer(servers[i].raftID(), servers[i].raftAddress())
+	})
+}
+
+func (r *Replica) awaitTransfer(ctx context.Context, start func() raft.Future) error {
 	return r.await(ctx, func() error {
-		return r.raft.LeadershipTransferToServer(servers[i].raftID(), servers[i].raftAddress()).Error()
+		r.transferTerm.Store(r.raft.CurrentTerm()) // see transport.awaitReachable
+		return start().Error()
 	})
 }

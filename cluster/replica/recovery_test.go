@@ -268,7 +268,7 @@ func TestRemovedDirectoryStopsTheReplica(t *testing.T) {
 			require.NoError(t, os.RemoveAll(dir))
 			if !idle {
 				_, err := n.Propose(t.Context(), create("b"))
-				require.ErrorContains(t, err, "was removed")
+				require.ErrorIs(t, err, replica.ErrOutcomeUnknown)
 			}
 			require.ErrorContains(t, n.stopped(), "raft.db was removed or replaced")
 			require.NoDirExists(t, dir)

@@ -9,14 +9,14 @@ import (
 // This file keeps the log consistent with the newest snapshot: whatever entries remain continue
 // the snapshot's history, or lead up to it without a gap. DESIGN.md explains why.
 
-// deleteReplaced deletes the entries that a new snapshot replaces.
-func (d *disk) deleteReplaced(snapshot *raft.SnapshotMeta) error {
+// deleteReplacedLocked deletes the entries that a new snapshot replaces.
+func (d *disk) deleteReplacedLocked(snapshot *raft.SnapshotMeta) error {
 	through, err := d.replacedThrough(snapshot)
 	if err != nil || through == 0 {
 		return err
 	}
 	d.discardedThrough.Store(through)
-	return d.DeleteRange(0, through)
+	return d.deleteLocked(0, through)
 }
 
 // replacedThrough returns the last entry that a snapshot does not vouch for, or 0 if there is
@@ -24,18 +24,18 @@ func (d *disk) deleteReplaced(snapshot *raft.SnapshotMeta) error {
 // If that is missing, later entries stay unless their term is too old: a node that joined by
 // snapshot has acknowledged them.
 func (d *disk) replacedThrough(snapshot *raft.SnapshotMeta) (uint64, error) {
-	stored, err := d.storedRange()
+	first, last, err := d.storedRange()
 	term, found := d.termAt(snapshot.Index)
 	nextTerm, nextFound := d.termAt(snapshot.Index + 1)
 	switch {
 	case err != nil, found && term == snapshot.Term:
 		return 0, err
 	case found, nextFound && nextTerm < snapshot.Term:
-		return stored.last, nil
-	case stored.first > snapshot.Index:
+		return last, nil
+	case first > snapshot.Index:
 		return 0, nil
 	}
-	return min(stored.last, snapshot.Index), nil
+	return min(last, snapshot.Index), nil
 }
 
 // termAt returns the term of an entry. One that cannot be read counts as missing; files.check

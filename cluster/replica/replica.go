@@ -49,6 +49,7 @@ func Open(c Config) (*Replica, error) {
 	}
 	r := &Replica{cfg: c, disk: disk, machine: newMachine(c.Deliver, c.OnChange, c.Log), done: make(chan struct{})}
 	r.streams, r.machine.checkID = newStreams(r), r.onCommittedID
+	disk.failed = r.machine.failed
 	r.machine.compaction.limit = cmp.Or(c.Timings.SegmentBytes, segmentBytes)
 	if err := r.loadClusterID(); err != nil {
 		return nil, errors.Join(err, c.Listener.Close(), disk.close())
@@ -159,7 +160,7 @@ func (r *Replica) observe(o *raft.Observation) bool {
 	return false
 }
 
-// watch stops the replica if its state machine fails or its files are gone.
+// watch stops the replica after a failure, or if its files are gone.
 func (r *Replica) watch() {
 	var checkFiles <-chan time.Time
 	if r.cfg.Store.dir != "" {

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"errors"
 	"log/slog"
 	"testing"
 
@@ -11,7 +12,7 @@ import (
 )
 
 func TestPersistClosesItsSinkAndRaftMayCloseItAgain(t *testing.T) {
-	for _, fault := range []error{nil, ErrClosed} {
+	for _, fault := range []error{nil, errors.New("disk full")} {
 		store, writes := Memory(), 0
 		store.SetFault(func() error { writes++; return fault })
 		d, err := store.openDisk(Config{Log: slog.New(slog.DiscardHandler), OnEvent: func(string) {}})
@@ -21,8 +22,9 @@ func TestPersistClosesItsSinkAndRaftMayCloseItAgain(t *testing.T) {
 		require.NoError(t, err)
 
 		require.ErrorIs(t, snapshot{state: cluster.Empty()}.Persist(sink), fault)
-		require.Equal(t, 1, writes)
+		before := writes
+		require.Positive(t, before)
 		require.ErrorIs(t, sink.Close(), fault)
-		require.Equal(t, 1, writes)
+		require.Equal(t, before, writes)
 	}
 }

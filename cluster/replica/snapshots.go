@@ -53,15 +53,19 @@ func (k *sink) Close() error {
 
 func (k *sink) store() error {
 	d := k.disk
+	write := d.write
+	if r := d.raft.Load(); r == nil || k.meta.Index <= r.AppliedIndex() {
+		write = d.writeOnce // a node can do without a snapshot of its own, and takes one later
+	}
 	var newest *raft.SnapshotMeta
-	if err := d.write(func() (err error) { newest, err = k.storeIfNewerLocked(); return err }); err != nil {
+	if err := write(func() (err error) { newest, err = k.storeIfNewerLocked(); return err }); err != nil {
 		return err
 	}
 	if k.meta.Index < newest.Index { // the leader's snapshot has overtaken this node's own
 		return fmt.Errorf("the snapshot at log entry %d is older than the latest one, at log entry %d", k.meta.Index, newest.Index)
 	}
 	k.meta.ID = newest.ID
-	return d.deleteReplaced(newest)
+	return write(func() error { return d.deleteReplacedLocked(newest) })
 }
 
 // storeIfNewerLocked returns the newest snapshot afterwards.
