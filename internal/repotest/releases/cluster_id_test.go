@@ -49,23 +49,32 @@ func TestDataDirectoryGetsOneClusterID(t *testing.T) {
 		dir, order := unpackData(t, release), rand.Perm(len(storedNodes))
 		first, second, last := storedNodes[order[0]], storedNodes[order[1]], storedNodes[order[2]]
 		t.Log("order:", first, second, last)
-		var stored struct{ Gossip string }
+		var stored struct {
+			Gossip string
+			Format int // from 3, the directory has a cluster ID
+		}
 		text, err := os.ReadFile(filepath.Join(dir, last, "node.json"))
 		require.NoError(t, err)
 		require.NoError(t, json.Unmarshal(text, &stored))
 		foreign := startNode(t, t.TempDir(), last, "--new-cluster", "--gossip", stored.Gossip)
 		foreignID := readyClusterID(t, foreign)
 
+		var idsAlone []string
 		for _, name := range []string{first, second} {
 			alone := startNode(t, dir, name)
 			time.Sleep(rand.N(300 * time.Millisecond))
-			require.Equal(t, "_na_", clusterIDOf(t, urlOf(alone)))
+			idsAlone = append(idsAlone, clusterIDOf(t, urlOf(alone)))
 			alone.Kill()
 		}
 		a, b := startNode(t, dir, first), startNode(t, dir, second)
 		id := readyClusterID(t, a)
 		require.NotContains(t, []string{"_na_", foreignID}, id)
 		require.Equal(t, id, readyClusterID(t, b))
+		wantAlone := "_na_"
+		if stored.Format >= 3 {
+			wantAlone = id
+		}
+		require.Equal(t, []string{wantAlone, wantAlone}, idsAlone)
 		foreignNodes, err := urlOf(foreign).send("GET /_cat/nodes?h=name")
 		require.NoError(t, err)
 		require.Equal(t, []string{last}, contentLines(string(foreignNodes)))

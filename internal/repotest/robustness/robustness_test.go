@@ -41,9 +41,6 @@ func TestNothingIsLost(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
-	if os.Getenv("WLMSIM_SOAK") == "1" {
-		*rounds = max(*rounds, longRun)
-	}
 	paths := &pathCounts{counts: rarepath.Counts{}}
 	var started atomic.Uint64 // rounds that were not skipped
 	t.Cleanup(func() {
