@@ -131,16 +131,17 @@ type files struct {
 	snapshots *raft.FileSnapshotStore
 }
 
-// checkPresent returns an error if the open Bolt file is no longer the one at its path.
+// checkPresent returns an error if the snapshots are gone, or the open Bolt file is no longer
+// the one at its path. Other errors do not show that.
 func (f files) checkPresent() error {
 	now, err := os.Stat(f.log.path)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && !os.SameFile(now, f.opened) {
-		return fmt.Errorf("%s was removed or replaced while the node was running, so it cannot store changes; %s", f.log.path, lostFilesAdvice)
+	_, snapshotsErr := os.Stat(snapshotFolder(f.dir))
+	if errors.Is(errors.Join(err, snapshotsErr), fs.ErrNotExist) || err == nil && !os.SameFile(now, f.opened) {
+		return fmt.Errorf("%s or a part of it was removed or replaced while the node was running; "+
+			"put it back and restart the node, or rejoin with an empty directory while a majority of the voters is healthy", f.dir)
 	}
-	return nil // any other error does not show that the file is gone
+	return nil
 }
-
-const lostFilesAdvice = "put the directory back and restart the node, or rejoin with an empty one while a majority of the voters is healthy"
 
 var (
 	keyTerm     = []byte("CurrentTerm") // raft's key

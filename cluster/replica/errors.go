@@ -22,8 +22,10 @@ var ErrOutcomeUnknown = errors.New("outcome unknown")
 // migrated, which means that release e61ace6 has written to it again.
 var ErrOldStore = errors.New("release e61ace6 has written to the store after its migration: restore the directory from a backup")
 
-// errDiverged stops a replica that has applied other commands than its leader.
-var errDiverged = errors.New("the replicas have diverged")
+// ErrDiverged is wrapped by the error that stops a node which has applied other commands than
+// its leader.
+var ErrDiverged = errors.New("the replicas have diverged; move this node's data directory aside and start it again with --join, " +
+	"one node at a time, while a majority of the voters is healthy")
 
 // failure carries the first error that must stop a replica. Its capacity is 1.
 type failure chan error

@@ -283,7 +283,7 @@ func TestLowerVersionAtALaterIndexStopsTheReplicaWithItsData(t *testing.T) {
 		for range 2 { // a restart does not hide it
 			require.False(t, s.install(log, 9, log.state(t, 2)))
 			err := <-s.stopped
-			require.ErrorContains(t, err, "diverged: the leader's snapshot is later in the log, but has version 2, and this node has 3")
+			require.ErrorContains(t, err, "has version 2, and this node has 3: the replicas have diverged")
 			require.ErrorContains(t, err, "aside")
 			s = newScripted(t, store)
 			s.requireState(log, 3)

@@ -118,9 +118,7 @@ func (m *machine) decodeSuccessor(decoder cluster.Decoder, from io.Reader) (*clu
 		return nil, fmt.Errorf("snapshot: %w", err)
 	}
 	if own := m.state.Load().Version(); state.Version() < own {
-		return nil, fmt.Errorf("%w: the leader's snapshot is later in the log, but has version %d, and this node has %d; "+
-			"move this node's data directory aside and start it again with --join, one node at a time, while a majority of the voters is healthy",
-			errDiverged, state.Version(), own)
+		return nil, fmt.Errorf("the leader's snapshot is later in the log, but has version %d, and this node has %d: %w", state.Version(), own, ErrDiverged)
 	}
 	return state, nil
 }

@@ -257,7 +257,7 @@ func TestOnlyAStoreThatNeverCommittedIsCreatedAgain(t *testing.T) {
 }
 
 func TestRemovedDirectoryStopsTheReplica(t *testing.T) {
-	for _, idle := range []bool{false, true} {
+	for part, idle := range map[string]bool{"": false, "raft.db": true, "snapshots": false} {
 		synctest.Test(t, func(t *testing.T) {
 			dir := filepath.Join(t.TempDir(), "raft")
 			c := newCluster(t, newMemnet(), 1, func(string) *replica.Store { return replica.Bolt(dir) })
@@ -265,13 +265,14 @@ func TestRemovedDirectoryStopsTheReplica(t *testing.T) {
 			defer c.close()
 			n, _ := c.propose(create("a"))
 			synctest.Wait()
-			require.NoError(t, os.RemoveAll(dir))
+			require.NoError(t, os.RemoveAll(filepath.Join(dir, part)))
 			if !idle {
 				_, err := n.Propose(t.Context(), create("b"))
 				require.ErrorIs(t, err, replica.ErrOutcomeUnknown)
 			}
-			require.ErrorContains(t, n.stopped(), "raft.db was removed or replaced")
-			require.NoDirExists(t, dir)
+			require.ErrorContains(t, n.stopped(), "was removed or replaced")
+			_, err := os.Stat(filepath.Join(dir, part))
+			require.ErrorIs(t, err, os.ErrNotExist, "it is not created again")
 		})
 	}
 }

@@ -177,7 +177,7 @@ func (r *Replica) watch() {
 		}
 	}
 	r.shutdown()
-	if errors.Is(err, errDiverged) {
+	if errors.Is(err, ErrDiverged) {
 		r.cfg.OnEvent(rarepath.Diverged)
 	}
 	r.cfg.OnStop(err)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/replica"
+	"github.com/wlmsim/wlmsim/internal/rarepath"
 )
 
 // Groups returns the workload groups as the leader has them; see invariant 2.
@@ -60,6 +61,11 @@ func (n *Node) catchUp() {
 			n.setReady()
 			return
 		}
+		if errors.Is(err, replica.ErrDiverged) {
+			n.reportReplicaEvent(rarepath.Diverged)
+			n.stopped(err)
+			return
+		}
 		n.log.Debug("the node is not ready yet", "error", err)
 		if leader := n.Leader(); !warned && cluster.KindOf(err) == cluster.NotDiscovered && leader != "" && !n.gossip.Alive(leader) {
 			warned = true
@@ -78,9 +84,13 @@ func (n *Node) setReady() {
 }
 
 func (n *Node) catchUpOnce() error {
+	own := n.replica.State().Version() // committed before the request, so the leader must have it
 	version, err := askLeader(n.ctx, n, methodCommit, struct{}{})
 	if err != nil {
 		return err
+	}
+	if version < own {
+		return fmt.Errorf("this node has version %d, and the leader only %d: %w", own, version, replica.ErrDiverged)
 	}
 	if err := n.applier.Wait(n.ctx, version); err != nil {
 		return err

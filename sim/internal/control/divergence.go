@@ -2,9 +2,11 @@ package control
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -32,23 +34,29 @@ func (d *Digester) of(state *cluster.State) string {
 	}
 	_, records, _ := bytes.Cut(text.Bytes(), []byte("\n")) // the first line has the version, the injected failure and the ID
 	trouble, _ := json.Marshal(state.Trouble(time.Time{})) // it was just encoded
-	digest := fmt.Sprintf("%.8x", sha256.Sum256(append(records, trouble...)))
+	digest := fmt.Sprintf("%.6x", sha256.Sum256(append(records, trouble...)))
 	d.last.Store(&digested{state, digest})
 	return digest
 }
 
-// describeDivergence names two nodes that have different states under one version, if any.
+// describeDivergence returns "" unless two nodes have different states under one version. It
+// then lists the nodes of that version, each with its digest, so that the odd one shows.
 func (s *Status) describeDivergence() string {
-	byVersion := map[uint64]NodeStatus{}
+	first, nodes := map[uint64]string{}, map[uint64][]string{} // by version
+	var version uint64
 	for _, n := range s.Nodes {
 		if n.Report == nil || n.Digest == "" {
 			continue
 		}
-		if other, seen := byVersion[n.Published]; seen && other.Digest != n.Digest {
-			return fmt.Sprintf("the replicas have diverged: %s and %s have different states under version %d; "+
-				"stop the one that is wrong and move its data directory aside, one node at a time, while a majority of the voters is healthy", other.Name, n.Name, n.Published)
+		first[n.Published] = cmp.Or(first[n.Published], n.Digest)
+		nodes[n.Published] = append(nodes[n.Published], n.Name+" has "+n.Digest)
+		if n.Digest != first[n.Published] {
+			version = n.Published
 		}
-		byVersion[n.Published] = n
 	}
-	return ""
+	if version == 0 {
+		return ""
+	}
+	return fmt.Sprintf("the replicas have diverged: under version %d, the digests of the state differ (%s); "+
+		"stop a wrong node and move its data directory aside, one node at a time, while a majority of the voters is healthy", version, strings.Join(nodes[version], ", "))
 }

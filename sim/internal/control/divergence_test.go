@@ -43,7 +43,7 @@ func TestStatusNamesNodesThatDifferUnderOneVersion(t *testing.T) {
 		report := func(s *cluster.State) *Report { return &Report{Published: s.Version(), Digest: d.of(s)} }
 		s := &Status{Nodes: []NodeStatus{{Name: "m1", Report: report(row.m1)}, {Name: "m2"}, {Name: "m3", Report: report(row.m3)}}}
 		if row.diverged {
-			require.Contains(t, s.describeDivergence(), "m1 and m3 have different states under version 1", name)
+			require.Regexp(t, `under version 1, .*\(m1 has \w{12}, m3 has \w{12}\)`, s.describeDivergence(), name)
 		} else {
 			require.Empty(t, s.describeDivergence(), name)
 		}
