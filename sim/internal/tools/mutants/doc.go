@@ -12,8 +12,7 @@
 //	go run ./sim/internal/tools/mutants                    # every check on every mutant
 //	go run ./sim/internal/tools/mutants a-second-release   # every check on one mutant
 //	go run ./sim/internal/tools/mutants -quick             # fails if a check no longer catches its mutant
-//	go run ./sim/internal/tools/mutants -fuzz my.patch     # only wlmsim fuzz, on any patch
-//	go run ./sim/internal/tools/mutants -mechanical        # wlmsim fuzz on mutants derived from the code
+//	go run ./sim/internal/tools/mutants my.patch           # every check on any patch
 //
 // Afterwards, MUTANT=NAME bin/mutants/wlmsim runs a mutant that changes only function bodies.
 // Mutants are built with `go build -overlay`, so the working tree is not modified.

@@ -60,8 +60,7 @@ func (l *lab) check(ctx context.Context, m *mutant) (found string, err error) {
 		return l.test(ctx, m, strings.Fields(arguments)...)
 	}
 	if seeds, fuzzed := strings.CutPrefix(m.noticedBy, "fuzz --seeds "); fuzzed {
-		c, err := l.fuzz(ctx, m, seeds)
-		return c.check, err
+		return l.fuzz(ctx, m, seeds)
 	}
 	program, err := l.build(ctx, m)
 	if err != nil {
@@ -109,11 +108,9 @@ func (l *lab) checkAll(ctx context.Context, m *mutant) (found findings, err erro
 	if err != nil {
 		return found, err
 	}
-	c, err := l.fuzz(ctx, m, l.seeds)
-	if err != nil {
+	if found[0], err = l.fuzz(ctx, m, l.seeds); err != nil {
 		return found, err
 	}
-	found[0] = c.check
 	for i, files := range [][]string{scenarios, explorations} {
 		arguments := append([]string{"run", "--stop-at-first"}, files...)
 		if found[i+1], _, err = l.simulate(ctx, m, program, arguments...); err != nil {
@@ -160,6 +157,36 @@ func (l *lab) compile(ctx context.Context, dir string, sources map[string]string
 		return "", fmt.Errorf("build %s: %w\n%s", program, err, out)
 	}
 	return program, nil
+}
+
+// fuzz returns the check of the first generated test that does not pass, or "" if all do.
+func (l *lab) fuzz(ctx context.Context, m *mutant, seeds string) (found string, err error) {
+	program, err := l.build(ctx, m)
+	if err != nil {
+		return "", err
+	}
+	command := exec.CommandContext(ctx, program, "fuzz", "--seeds", seeds, "--shrink=false", "--format", "json")
+	var log bytes.Buffer
+	command.Dir, command.Env, command.Stderr = l.dir, append(os.Environ(), selector+"="+m.name), &log
+	out, err := command.Output()
+	if err == nil {
+		return "", nil
+	}
+	var report struct {
+		Results []struct {
+			Verdict string
+			Checks  []struct{ Name, Verdict string }
+		}
+	}
+	err = errors.Join(err, json.Unmarshal(out, &report))
+	for _, r := range report.Results {
+		for _, c := range r.Checks {
+			if r.Verdict != "passed" && c.Verdict == r.Verdict {
+				return c.Name + " " + c.Verdict, nil
+			}
+		}
+	}
+	return "", fmt.Errorf("fuzz %s: %w\n%s", m.name, err, &log)
 }
 
 // failedRun finds the file of a failed run in the output of wlmsim, failedTest the name

@@ -13,15 +13,13 @@ import (
 )
 
 type options struct {
-	quick, fuzz, mechanical bool
-	seeds                   string
+	quick bool
+	seeds string
 }
 
 func main() {
 	var o options
 	flag.BoolVar(&o.quick, "quick", false, "run only the check that each patch names, and fail if it no longer catches the mutant")
-	flag.BoolVar(&o.fuzz, "fuzz", false, "run only wlmsim fuzz, and count the mutants that it catches")
-	flag.BoolVar(&o.mechanical, "mechanical", false, "like -fuzz, with mutants derived from the code; arguments are patterns such as 'wlm.acquire.*'")
 	flag.StringVar(&o.seeds, "seeds", "1..400", "seeds for wlmsim fuzz")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
@@ -38,11 +36,7 @@ func run(ctx context.Context, o options, names []string) error {
 	if err != nil {
 		return err
 	}
-	read := readMutants
-	if o.mechanical {
-		read = mechanicalMutants
-	}
-	mutants, err := read(root, names)
+	mutants, err := readMutants(root, names)
 	if err != nil {
 		return err
 	}
@@ -56,9 +50,6 @@ func run(ctx context.Context, o options, names []string) error {
 		return err
 	}
 	l.seeds = o.seeds
-	if o.fuzz || o.mechanical {
-		return l.score(ctx, mutants)
-	}
 	if o.quick {
 		return errors.Join(l.confirm(ctx, mutants), l.confirm(ctx, withLiveChecks(mutants)))
 	}

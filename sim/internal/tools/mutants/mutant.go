@@ -16,14 +16,12 @@ import (
 
 // mutant is one mistake in the node's code: a patch with two lines above it.
 type mutant struct {
-	name    string // of the file, without .patch
-	mistake string // the first line: one sentence
+	name string // of the file, without .patch
 	// noticedBy is the quickest check that notices the mistake, as in the second
 	// line; "" where that line says "nothing yet", and the reason.
 	noticedBy string
 	files     []string // that the patch changes, relative to the root of the project
 	patch     string   // its path
-	text      string   // of the one changed file of a mechanical mutant, which has no patch
 }
 
 const (
@@ -92,7 +90,6 @@ func (m *mutant) read(file string) error {
 	if !found || !strings.HasSuffix(lines[0], ".") {
 		return fmt.Errorf("%s: a patch must begin with a sentence and a line %q", file, noticedBy+"...")
 	}
-	m.mistake = lines[0]
 	if !strings.HasPrefix(check, nothingYet) {
 		m.noticedBy = check
 	}
@@ -121,22 +118,17 @@ func (m *mutant) apply(root, dir string) (map[string]string, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", m.name, err)
 		}
-		if m.text != "" {
-			text = []byte(m.text)
-		}
 		to := filepath.Join(dir, file)
 		if err := errors.Join(os.MkdirAll(filepath.Dir(to), 0o755), os.WriteFile(to, text, 0o644)); err != nil {
 			return nil, err
 		}
 		replace[filepath.Join(root, file)] = to
 	}
-	if m.patch != "" {
-		apply := exec.Command("git", "apply", "--whitespace=nowarn", m.patch)
-		apply.Dir = dir
-		apply.Env = append(os.Environ(), "GIT_CEILING_DIRECTORIES="+filepath.Dir(dir)) // dir is in no repository
-		if out, err := apply.CombinedOutput(); err != nil {
-			return nil, fmt.Errorf("%s.patch no longer applies; redo the edit and regenerate the patch with git diff -U1:\n%s", m.name, out)
-		}
+	apply := exec.Command("git", "apply", "--whitespace=nowarn", m.patch)
+	apply.Dir = dir
+	apply.Env = append(os.Environ(), "GIT_CEILING_DIRECTORIES="+filepath.Dir(dir)) // dir is in no repository
+	if out, err := apply.CombinedOutput(); err != nil {
+		return nil, fmt.Errorf("%s.patch no longer applies; redo the edit and regenerate the patch with git diff -U1:\n%s", m.name, out)
 	}
 	return replace, nil
 }

@@ -25,9 +25,9 @@ func TestMutantsApply(t *testing.T) {
 	require.NoError(t, err)
 	paths, err := filepath.Glob("*/*.patch")
 	require.NoError(t, err)
-	blind, err := readMutants(root, paths)
+	unseen, err := readMutants(root, paths)
 	require.NoError(t, err)
-	for _, m := range append(mutants, blind...) {
+	for _, m := range append(mutants, unseen...) {
 		t.Run(m.name, func(t *testing.T) {
 			for _, word := range strings.Fields(m.noticedBy) {
 				if strings.Contains(word, "/") {
@@ -38,26 +38,6 @@ func TestMutantsApply(t *testing.T) {
 			_, err := m.apply(root, t.TempDir())
 			require.NoError(t, err)
 		})
-	}
-}
-
-func TestMechanicalMutantsSplitLocksAndAtomics(t *testing.T) {
-	root := t.TempDir()
-	require.NoError(t, os.Mkdir(filepath.Join(root, "wlm"), 0o755))
-	const head = "package wlm; type T struct{ n atomic.Uint64 }; func (t *T) add() { t.mu.Lock(); "
-	require.NoError(t, os.WriteFile(filepath.Join(root, "wlm", "t.go"), []byte(head+"if a >= b { return }; c = 1; t.mu.Unlock(); d = t.n.Add(2) }"), 0o644))
-	mutants, err := mechanicalMutants(root, nil)
-	require.NoError(t, err)
-	want := map[string]string{
-		"wlm.add.split1":  "{ return }; t.mu.Unlock(); t.mu.Lock(); c = 1",
-		"wlm.add.if1":     "if (false && a >= b) {",
-		"wlm.add.bound1":  "if a>b {",
-		"wlm.add.atomic1": "d = func() uint64 { v := t.n.Load() + 2; t.n.Store(v); return v }()",
-	}
-	require.Len(t, mutants, len(want))
-	for _, m := range mutants {
-		require.Contains(t, want, m.name)
-		require.Contains(t, m.text, want[m.name])
 	}
 }
 
