@@ -10,7 +10,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -18,6 +17,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/replica"
 	"github.com/wlmsim/wlmsim/internal/rarepath"
+	"github.com/wlmsim/wlmsim/internal/synctest"
 )
 
 // Leaders are cut off with uncommitted writes, while every threshold is tiny. No two replicas may
