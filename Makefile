@@ -124,11 +124,13 @@ compat: ## tests real clients, the pages in Chromium, the OpenAPI document and t
 	cd sim/compat/js && npm ci && npm run check
 	cd sim/compat && $(GO) vet ./... && $(GO) test ./...
 
-soak: ## runs all tests with full iteration counts
+soak: ## runs all tests with full iteration counts, and fails if they miss a rare path of replication
 	WLMSIM_SOAK=1 $(GO) test -timeout 120m ./...
 	$(MAKE) run race RACE_SCENARIOS=scenarios
 	WLMSIM_SOAK=1 .ci/exact-seeds
-	bin/wlmsim fuzz --for 10m
+	cd internal/repotest/robustness && $(GO) test -timeout 120m -parallel 10 -rounds 100
+	bin/wlmsim fuzz --for 10m > bin/soak.txt; status=$$?; cat bin/soak.txt; exit $$status
+	@tr -s ' \n' ' ' < bin/soak.txt | grep -o 'rare paths .* invariants' | grep -qv ': 0[, ]' || { echo "no test took one of the rare paths" >&2; exit 1; }
 
 RACE_SCENARIOS ?= scenarios/throttle scenarios/lag scenarios/crash
 
