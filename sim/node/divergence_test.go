@@ -16,12 +16,14 @@ import (
 // The only manager is restored from a backup, so the data node's snapshot holds a group that the
 // cluster does not have.
 func TestNodeThatIsAheadOfTheLeaderStops(t *testing.T) {
-	dir, backup, stopped := t.TempDir(), t.TempDir(), make(chan error, 1)
+	dir, backup := t.TempDir(), t.TempDir()
+	var stopped chan error // made in the bubble, so that waiting for it lets time pass
 	tune := func(c *node.Config) {
 		c.Store, c.Timings.SegmentBytes = replica.Bolt(filepath.Join(dir, c.Name)), 1
 		c.OnStop = func(err error) { stopped <- err }
 	}
 	inLab(t, "m1 d1", tune, func(l *lab) {
+		stopped = make(chan error, 1)
 		l.stop("m1")
 		require.NoError(t, os.CopyFS(backup, os.DirFS(filepath.Join(dir, "m1"))))
 		l.start("m1")
