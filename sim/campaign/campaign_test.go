@@ -175,13 +175,24 @@ func TestACrashThatDoesNotHappenAgainCountsAllTheSame(t *testing.T) {
 	require.Contains(t, results[2].Checks[0].Message, "did not recur when retried in isolation")
 }
 
+// untilReady calls try with ever longer timeouts, until the worker was ready before it expired.
+func untilReady(t *testing.T, try func(timeout time.Duration) (ready bool)) {
+	for timeout := 250 * time.Millisecond; !try(timeout); timeout *= 2 {
+		require.Less(t, timeout, time.Minute, "the worker was never ready")
+	}
+}
+
 // Invariants 2 and 3.
 func TestARunThatHangsPrintsItsGoroutines(t *testing.T) {
 	one := task(t, 2)
-	one.Out = t.TempDir()
-	results := run(t, "hang 2", campaign.Config{Jobs: 1, Limit: time.Second}, one)
+	var results []*result.Result
+	untilReady(t, func(timeout time.Duration) bool {
+		one.Out = t.TempDir()
+		results = run(t, "hang 2", campaign.Config{Jobs: 1, Limit: timeout}, one)
+		return results[0].Verdict == check.Passed && strings.Contains(results[1].Checks[0].Message, "campaign_test.do.func")
+	})
 	require.Equal(t, map[uint64]check.Verdict{2: check.Inconclusive}, verdicts(t, results))
-	require.Regexp(t, `(?s)^timeout after 1s; blocked on:\ngoroutine [^\n]*synctest bubble.*campaign_test.do.func`, results[1].Checks[0].Message)
+	require.Regexp(t, `(?s)^timeout after \w+; blocked on:\ngoroutine [^\n]*synctest bubble.*campaign_test.do.func`, results[1].Checks[0].Message)
 	noise, err := os.ReadFile(filepath.Join(campaign.Folder(one.Out, results[1]), campaign.NoiseFile))
 	require.NoError(t, err)
 	require.Contains(t, string(noise), "campaign_test.do(")
@@ -197,15 +208,26 @@ func TestAnExplorationThatDiesHasTheScheduleUnderWay(t *testing.T) {
 
 // Invariants 3 and 5.
 func TestAnExplorationIsAskedForWhatItHasSeen(t *testing.T) {
-	r := run(t, "endless 0", campaign.Config{Limit: time.Second}, task(t, 0))[0]
-	require.Equal(t, 7, r.Exploration.Schedules)
-	require.Equal(t, check.Inconclusive, r.Verdict)
-	require.Contains(t, r.Checks[0].Message, "timeout after 1s")
+	responded := func(r *result.Result) bool { return r.Exploration != nil && r.Exploration.Schedules == 7 }
+	untilReady(t, func(timeout time.Duration) bool {
+		r := run(t, "endless 0", campaign.Config{Limit: timeout}, task(t, 0))[0]
+		require.Equal(t, check.Inconclusive, r.Verdict)
+		return responded(r) && strings.Contains(r.Checks[0].Message, "timeout after "+timeout.String())
+	})
 
-	ctx, stop := context.WithCancel(t.Context())
-	results, err := campaign.Run(ctx, campaign.Config{Start: start("endless 0"), Tick: stop}, []campaign.Task{task(t, 0)})
-	require.ErrorIs(t, err, context.Canceled)
-	require.Equal(t, 7, results[0].Exploration.Schedules)
+	untilReady(t, func(timeout time.Duration) bool {
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		began := time.Now()
+		tick := func() {
+			if time.Since(began) >= timeout {
+				stop()
+			}
+		}
+		results, err := campaign.Run(ctx, campaign.Config{Start: start("endless 0"), Tick: tick}, []campaign.Task{task(t, 0)})
+		require.ErrorIs(t, err, context.Canceled)
+		return len(results) == 1 && responded(results[0])
+	})
 }
 
 // Invariant 4.
