@@ -66,6 +66,9 @@
 //
 // [Explore] needs no overlay, but its actors are those of a scenario, and it has no plugin.
 //
+// Under the race detector of Go 1.26, the process has one processor while a simulated cluster
+// runs. With more, simulated timers can crash the detector.
+//
 // # Invariants
 //
 //  1. Run returns after the function has returned, all faults have ended and the

@@ -2,7 +2,7 @@
 // source files of the installed Go toolchain with small edits, and the list of them for
 // "go build -overlay" and "go test -overlay".
 //
-// Start with [Write], which `make build` calls; `wlmsim overlay` calls [WriteForTests]:
+// Start with [Write]. `make build` and `wlmsim overlay` call [WriteForTests], which adds hooks:
 //
 //	path, err := overlay.Write(goroot, "bin/_overlay")
 //	if err != nil {
