@@ -9,8 +9,8 @@
 //	fmt.Println(log.Format, log.Fields, len(log.Searches), names.Text(log.Searches[0].User))
 //
 // Each syntax (csv.go, json.go, lines.go) only splits its input into named fields, and unwrap.go
-// removes what log collectors add. fields.go says what the names mean, others.go recognizes
-// records of other logs, and record.go turns the fields into a search.
+// removes what log collectors add. fields.go says what the names mean, others.go and metrics.go
+// recognize what is not a log of searches, and record.go turns the fields into a search.
 //
 // Callers rely on these invariants:
 //

@@ -34,9 +34,10 @@ const (
 	idField
 	typeField
 	loggerField
-	actionField  // of an Elasticsearch audit event
-	countField   // of the searches that a duration sums up
-	messageField // of a wrapper, like the next two
+	actionField   // of an Elasticsearch audit event
+	countField    // of the searches that a duration sums up
+	responseField // It marks the response of an API that does not list finished searches.
+	messageField  // of a wrapper, like the next two
 	streamField
 	partField
 	meanings
@@ -69,6 +70,7 @@ var knownNames = [meanings]string{
 	loggerField:    "component log_logger logger logger_name",
 	actionField:    "event_action",
 	countField:     "measurements_latency_count",
+	responseField:  "tasks live_queries finished_queries response_live_queries data_resulttype metricdataresults datapoints",
 	messageField:   "log message event_original textpayload msg line content value",
 	streamField:    "stream",
 	partField:      "logtag",
@@ -131,6 +133,10 @@ func newField(name string, chosen map[string]string) *field {
 	}
 	if strings.HasPrefix(bare, "_") { // _index and _id say where the log itself is stored
 		return nil
+	}
+	if strings.HasPrefix(bare, "nodes.") { // A node's ID follows, so the name cannot be listed.
+		f.meaning = responseField
+		return f
 	}
 	for m, names := range knownNames {
 		f.meaning = meaning(m)

@@ -16,7 +16,7 @@ import (
 var documentStart = regexp.MustCompile(`^\s*(\[\s*[{\]]|\{\s*\n|\{\s*"(top_queries|events)"|\{[^\n]{0,999}"hits"\s*:\s*\[)`)
 
 // recordList matches the path of the records in a response of OpenSearch, Dashboards or CloudWatch.
-var recordList = regexp.MustCompile(`^((\w+\.)?(top_queries|live_queries|hits\.hits)|events|logEvents|results)$`)
+var recordList = regexp.MustCompile(`^((\w+\.)?(top_queries|hits\.hits)|events|logEvents|results)$`)
 
 // totalHits matches the total of a response, but not that of a search which a hit describes.
 var totalHits = regexp.MustCompile(`^([^_.]\w*\.)?hits\.total\b`)
@@ -144,10 +144,6 @@ func (j *jsonReader) isRecordList(rec *record) bool {
 func (j *jsonReader) readList(path string) error {
 	j.lists++
 	return j.eachMember(']', func() error {
-		if strings.HasSuffix(path, "live_queries") {
-			j.ignore(liveQueries)
-			return j.decoder.SkipValue()
-		}
 		if strings.HasSuffix(path, "hits") {
 			j.Export.Hits++
 		}

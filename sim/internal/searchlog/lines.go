@@ -44,6 +44,8 @@ func (r *reader) addLine(line string, wrapper *record) {
 		r.addJSONLine(line[strings.IndexByte(line, '{'):])
 	case syntax != nginxSyntax && (strings.Contains(line, "took_millis") || strings.Contains(line, ".r.slowlog")):
 		r.invalid(r.line, "incomplete slow log entry", line)
+	case strings.HasPrefix(line, "# TYPE "): // This is the text format of Prometheus.
+		r.ignore(metrics)
 	case syntax == log4jSyntax:
 		r.ignore(serverEntries)
 	case syntax == nginxSyntax, strings.Contains(line, `] "`) && line[0] != '[':

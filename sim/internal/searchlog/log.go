@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/wlmsim/wlmsim/internal/splitmix"
@@ -52,6 +53,7 @@ const (
 	OpensScroll      // slow logs and transport audit events show it as Plain
 	ScrollPage       // names no index
 	MultiSearch      // a whole _msearch request
+	Missed           // A node counted the search, but it ran between two polls.
 )
 
 // Export compares the hits in the search responses that a file holds with their hits.total.
@@ -174,7 +176,11 @@ func (r *reader) readAny(in *bufio.Reader) error {
 	peeked, _ := in.Peek(textfile.HeadBytes)
 	head := string(peeked)
 	if isJSONDocument(head) {
-		return r.readJSONDocuments(in)
+		err := r.readJSONDocuments(in)
+		if err != nil && strings.Contains(head, `"""`) {
+			return fmt.Errorf("%w: the triple quotes of Dev Tools are not JSON; save the response with curl, or measure the cluster with wlmsim import URL --poll", err)
+		}
+		return err
 	}
 	if offset, found := r.findHeader(head); found {
 		_, _ = in.Discard(offset) // it was peeked
@@ -201,6 +207,10 @@ func (r *reader) finish() {
 		}
 	}
 	r.Searches = slices.DeleteFunc(r.Searches, func(s Search) bool { return s.Start == dropped })
+	if r.looksLikeMetrics() {
+		r.Ignored[metrics+" (if each record is one search, pass --keep-times)"] += len(r.Searches)
+		r.Searches = nil
+	}
 	r.Repeated = countRepeated(r.Searches)
 	r.judgeOpaqueIDs()
 	r.spreadCoarseTimes()

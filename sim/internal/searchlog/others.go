@@ -12,7 +12,14 @@ const (
 	indexingEntries = "indexing slow log entries"
 	serverEntries   = "server, deprecation or GC log entries"
 	foreignAudit    = "Elasticsearch audit events (only the audit log of OpenSearch's security plugin is supported)"
-	liveQueries     = "live queries, which are still running (export _insights/top_queries instead)"
+	deniedEvents    = "audit events of denied requests or other categories (to log searches, enable the category GRANTED_PRIVILEGES)"
+	liveQueries     = "polls of _insights/live_queries, whose live queries and finished queries are only a sample"
+	taskLists       = "responses of _tasks or _nodes, which show only one moment"
+	metrics         = "metrics, which do not show how searches overlap"
+
+	// SQLRequests and DashboardsRequests run searches that the log does not show.
+	SQLRequests        = "SQL and PPL requests"
+	DashboardsRequests = "requests to OpenSearch Dashboards, not to the cluster"
 )
 
 var (
@@ -21,6 +28,9 @@ var (
 	otherLine = regexp.MustCompile(`^(\[|-- |<\d+>|[A-Z_]+=|\S+ +\| )|\w\[\d+\]: |\bat \S+\(|Exception|\.\.\. \d+ more|WARNING|Open[JS]|\[(error|warn|notice)\]`)
 	// serverType matches the type of OpenSearch's JSON layouts, and event.dataset in ECS.
 	serverType = regexp.MustCompile(`^(server|console|deprecation|gc|task_detailslog)$|(elastic|open)search\.|\.elasticsearch$`)
+	// sqlPath and dashboardsPath match the requests that make another program send searches.
+	sqlPath        = regexp.MustCompile(`/_(plugins|opendistro)/_(sql|ppl|async_query)/?([? ]|$)`)
+	dashboardsPath = regexp.MustCompile(`/(internal/(_m?)?search|api/(console/proxy|enhancements/search|metrics/vis/data))\b`)
 )
 
 // marksSearch reports whether a record has a field that other kinds of records lack.
@@ -32,6 +42,8 @@ func (rec *record) marksSearch() bool {
 func (rec *record) otherLog() string {
 	kind, logger := rec[typeField].text, rec[loggerField].text
 	switch {
+	case rec.has(responseField) && !rec.has(timeField, dateField):
+		return otherResponse(rec[responseField].name)
 	case kind == "" && logger == "":
 		return ""
 	case strings.HasSuffix(kind, "indexing_slowlog"), strings.HasPrefix(logger, "i.i.s."), strings.HasPrefix(logger, "index.indexing."):
@@ -48,6 +60,28 @@ func (rec *record) otherLog() string {
 		return serverEntries
 	}
 	return ""
+}
+
+// otherResponse names the API whose response has a key of the meaning [responseField].
+func otherResponse(key string) string {
+	switch {
+	case strings.HasSuffix(key, "_queries"):
+		return liveQueries
+	case key == "tasks", strings.HasPrefix(key, "nodes."):
+		return taskLists
+	}
+	return metrics
+}
+
+// otherRequest names a request that is not a search.
+func otherRequest(path string) string {
+	switch {
+	case sqlPath.MatchString(path):
+		return SQLRequests
+	case dashboardsPath.MatchString(path):
+		return DashboardsRequests
+	}
+	return notSearches
 }
 
 func (r *reader) ignore(reason string) {

@@ -101,13 +101,14 @@ func (r *reader) hasOwnFormat() bool { return r.Format != "" && r.Format != CSV 
 func (r *reader) whyIgnored(rec *record, req request, format string) string {
 	privilege, category, status := rec[privilegeField].text, rec[categoryField].text, rec[statusField].text
 	switch {
+	case category != "" && category != "GRANTED_PRIVILEGES" && category != "AUTHENTICATED" && category != "REQUEST_AUDIT":
+		return deniedEvents
 	case privilege != "" && privilege != searchAction && privilege != scrollAction,
 		privilege == "" && !req.search && (category != "" || format == Nginx || strings.Contains(rec[requestField].text, "/")),
 		format == SlowLog && rec[durationField].text == "",
 		(r.hasOwnFormat() || r.wrapping.seen && !rec.has(timeField, dateField)) && !rec.marksSearch():
-		return notSearches
-	case category != "" && category != "GRANTED_PRIVILEGES" && category != "AUTHENTICATED" && category != "REQUEST_AUDIT",
-		len(status) == 3 && status >= "300" && status <= "405":
+		return otherRequest(rec[requestField].text)
+	case len(status) == 3 && status >= "300" && status <= "405":
 		return "denied, redirected or invalid requests"
 	case format == Insights && r.repeats(rec[idField].text, rec), r.repeats(rec[taskField].text, rec):
 		return "duplicates"

@@ -1,0 +1,41 @@
+package searchlog
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"time"
+)
+
+// aggregateName matches the name of a column that sums up many searches, as a word
+// of its own or in camel case.
+var aggregateName = regexp.MustCompile(`(?i:(^|[^a-z])(rate|count|sum|avg|average|mean|p\d\d|qps|rps|per)([^a-z]|$))|[a-z](Rate|Count|Sum|Avg|Average|Per)`)
+
+// looksLikeMetrics reports whether plain records are samples of a time series, which would otherwise
+// pass for a very quiet log. Samples come at even steps, equally many at each. A scheduled job can
+// look the same, so it also takes the name of an aggregate, or long steps and no user.
+func (r *reader) looksLikeMetrics() bool {
+	if r.hasOwnFormat() || !r.Dated || r.options.KeepTimes {
+		return false
+	}
+	rows := map[time.Duration]int{}
+	for _, s := range r.Searches {
+		rows[s.Start.Round(time.Second)]++
+	}
+	type step struct {
+		length time.Duration
+		rows   int
+	}
+	times, steps, usual := slices.Sorted(maps.Keys(rows)), map[step]int{}, step{}
+	for i := 1; i < len(times); i++ {
+		s := step{times[i] - times[i-1], rows[times[i]]}
+		if steps[s]++; steps[s] > steps[usual] {
+			usual = s
+		}
+	}
+	if steps[usual] < max(2, len(times)*3/4) {
+		return false
+	}
+	return slices.ContainsFunc(slices.Collect(maps.Keys(r.fields)), aggregateName.MatchString) ||
+		len(times) >= 5 && usual.length >= 10*time.Second && r.used[userField] == nil
+}
