@@ -20,7 +20,8 @@ const tableWidth = 100
 
 // Sizing writes the recommendation, the table of the values, the caveats, and the requests that try the limit.
 func Sizing(w io.Writer, r *result.Result, o Options) error {
-	s, p := r.Sizing, &printer{w, o}
+	s, p := new(*r.Sizing), &printer{w, o}
+	s.Lines = slices.DeleteFunc(slices.Clone(s.Lines), func(l result.Line) bool { return l.Minor })
 	sentences := func(all []string) (lines []string) {
 		for _, sentence := range all {
 			lines = append(lines, p.wrapped(sentence, 0))
@@ -30,7 +31,7 @@ func Sizing(w io.Writer, r *result.Result, o Options) error {
 	summary := min(s.Summary, len(s.Answer))
 	paragraphs := slices.Concat([][]string{sentences(s.Answer[:summary])}, sizeTables(s, min(tableWidth, cmp.Or(max(o.Width, 0), tableWidth))), [][]string{sentences(s.Answer[summary:])})
 	if s.Requests != nil {
-		lines := sentences([]string{"Try it in monitor mode, with wlm.workload_group.mode enabled, and watch total_would_throttle in _wlm/stats:"})
+		lines := sentences([]string{"To try it in monitor mode, with wlm.workload_group.mode enabled:"})
 		for _, request := range s.Requests {
 			lines = append(lines, "# "+clean(request.When), request.Method+" "+request.Path, clean(string(request.Body)))
 		}
@@ -68,6 +69,9 @@ func shortened(name string) string {
 
 // sizeTables lays out the columns in as many tables as the width requires, each with the values first.
 func sizeTables(s *result.Sizing, width int) (tables [][]string) {
+	if len(s.Lines) == 0 {
+		return nil
+	}
 	var blocks [][]column
 	for _, name := range s.Names {
 		blocks = append(blocks, metricColumns(s, name))
@@ -160,11 +164,14 @@ var sizes = []struct {
 	{"rejected", false, func(s *result.Searches) bool { return s.Share(s.Rejected) > 0.0005 }, share(func(s *result.Searches) int { return s.Rejected })},
 	{"failed", false, func(s *result.Searches) bool { return s.Share(s.Errors()) > 0.0005 }, share((*result.Searches).Errors)},
 	{"partial", false, func(s *result.Searches) bool { return s.Share(s.Partial) > 0.0005 }, share(func(s *result.Searches) int { return s.Partial })},
+	{"status 429", false, nil, share(func(s *result.Searches) int { return s.Refused + s.Rejected })},
 	{"served", false, nil, share(func(s *result.Searches) int { return s.Served })},
 	{"median", true, nil, took(func(l *result.LatencyMS) float64 { return l.P50 })},
 	{"p90", false, nil, took(func(l *result.LatencyMS) float64 { return l.P90 })},
 	{"p95", true, nil, took(func(l *result.LatencyMS) float64 { return l.P95 })},
 	{"p99", false, nil, took(func(l *result.LatencyMS) float64 { return l.P99 })},
+	{"mean", false, nil, took(func(l *result.LatencyMS) float64 { return l.Mean })},
+	{"max", false, nil, took(func(l *result.LatencyMS) float64 { return l.Max })},
 }
 
 func share(of func(*result.Searches) int) func([]result.Searches) string {

@@ -20,6 +20,9 @@ type Sizing struct {
 	Best   int      `json:"best,omitempty"`
 	Names  []string `json:"names"`  // of the loads and groups to show
 	Answer []string `json:"answer"` // in sentences, the choice first
+	// Recommended has the headline's values, one for each path, or none. They are on the safe side of
+	// what the file only assumes, whereas Best is the choice for the file as it is.
+	Recommended []string `json:"recommended,omitempty"`
 	// Range has the lowest and the highest values to choose, if that depends on assumed users or durations.
 	Range [][]string `json:"range,omitempty"`
 	// Kind is "single", "range", "lower_bound" or "estimate"; empty without a recommendation.
@@ -30,7 +33,7 @@ type Sizing struct {
 	Targets     []Target      `json:"targets,omitempty"` // one for each goal
 	Demands     []Demand      `json:"demands,omitempty"`
 	Concurrency []Concurrency `json:"concurrency,omitempty"`
-	Requests    []Request     `json:"requests,omitempty"` // that try the chosen limits in monitor mode
+	Requests    []Request     `json:"requests,omitempty"` // that try the recommended limits in monitor mode
 }
 
 // Target is a parsed goal.
@@ -98,6 +101,8 @@ type Line struct {
 	// share refused of the user in the middle.
 	Users  []User  `json:"users"`
 	Median float64 `json:"median_user"`
+	// Minor is true for a line that the text output leaves out.
+	Minor bool `json:"-"`
 }
 
 // Runs returns the searches of a selection, a load or else a group, in each run.

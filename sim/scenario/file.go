@@ -47,11 +47,15 @@ type File struct {
 
 // Imported says how far an imported scenario can be trusted. Remove what you have corrected.
 type Imported struct {
-	// UsersAssumed makes wlmsim size report a range, from the users in the file to a single busy user.
+	// UsersAssumed makes wlmsim size offer the limit that a single busy user would need.
 	UsersAssumed bool `yaml:"users_assumed"`
+	// UserCount is the --user-count of the import. Without it, wlmsim size reports nothing about assumed users.
+	UserCount int `yaml:"user_count" jsonschema:"minimum=1,maximum=100000"`
+	// Seen counts, for each group that polls can separate, the searches that a poll saw.
+	Seen map[string]int `yaml:"seen"`
 	// DurationsAssumed makes wlmsim size report a range, for service times from a tenth to ten times those of the indices.
 	DurationsAssumed bool `yaml:"durations_assumed"`
-	// Distortions lists what the log lacks or distorts. Unless an entry is corrected or merely possible, wlmsim size reports a lower bound or a range.
+	// Distortions lists what the log lacks or distorts. It decides how far wlmsim size trusts its limit.
 	Distortions []Distortion `yaml:"distortions,block"`
 	// Warnings lists import warnings for wlmsim size to repeat.
 	Warnings []string `yaml:"warnings,block"`
