@@ -25,6 +25,7 @@ type importFlags struct {
 	login    survey.Login
 	logs     survey.LogOptions
 	watch    time.Duration
+	poll     bool
 	requests []string
 	output   string
 }
@@ -41,17 +42,24 @@ func newImport(s streams) *cobra.Command {
 Access to the cluster is read-only: import fetches its nodes, indices, aliases, groups and rules,
 then samples its counters. HTTPS_PROXY, HTTP_PROXY and NO_PROXY are honored.
 
+To size a limit, add --poll. It lists the running searches about ten times a second, which costs the
+cluster about a quarter of a core, and keeps nothing of their queries but the indices. Ctrl-C or a
+lost connection ends it early; what was collected is written, and the exit code is 0.
+
 Logged searches are replayed, with pseudonyms for users and roles. The format is detected
 automatically: search request slow log (text or JSON), security audit log, Query Insights, nginx
 access log or CSV. Logs can be gzipped, and there can be one per node.
 
 Every value is marked as measured, fitted or assumed. The scenario is then validated and simulated,
 with a warning if the simulation is far from what was observed.`,
-		Example: `  wlmsim import https://localhost:9200 --for 1m --user-count 40 -o mine.yaml
+		Example: `  wlmsim import https://localhost:9200 --poll -o mine.yaml
   wlmsim import https://search.example:9200 --server-user monitor --requests proxy.csv -o mine.yaml
   wlmsim import proxy.csv -o mine.yaml`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(c *cobra.Command, args []string) error {
+			if f.poll && !c.Flags().Changed("for") {
+				f.watch = 10 * time.Minute // One minute often misses the peak.
+			}
 			if err := errors.Join(f.readSources(args), f.check(), f.logs.Check(), f.checkUnusedFlags(c)); err != nil {
 				return usageError{err}
 			}
@@ -60,8 +68,9 @@ with a warning if the simulation is far from what was observed.`,
 	}
 	flags := c.Flags()
 	flags.StringVarP(&f.output, "output", "o", "cluster.yaml", "output file, which must not already exist")
-	flags.DurationVar(&f.watch, "for", time.Minute, "how long to sample the cluster's counters")
-	flags.IntVar(&f.logs.Users, "user-count", 40, "number of equally active users to assume if no log names them: 1 to 100000")
+	flags.DurationVar(&f.watch, "for", time.Minute, "how long to sample the cluster; 10m with --poll")
+	flags.BoolVar(&f.poll, "poll", false, "record the cluster's running searches, in place of a log")
+	flags.IntVar(&f.logs.Users, "user-count", 1, "number of equally active users to assume if no log names them: 1 to 100000")
 	flags.StringArrayVar(&f.requests, "requests", nil, "log of searches to replay on the simulated cluster (repeatable)")
 	flags.BoolVar(&f.logs.KeepNames, "keep-names", false, "keep user and role names instead of replacing them with pseudonyms")
 	flags.BoolVar(&f.logs.KeepTimes, "keep-times", false, "keep whole-second timestamps instead of spreading the searches over that second")
@@ -114,6 +123,9 @@ func (f *importFlags) checkUnusedFlags(c *cobra.Command) error {
 	}
 	needs("a log", len(f.requests) > 0, "keep-times", "field", "date-order", "decimal-mark", "duration-unit", "time-unit", "time-is")
 	needs("a node URL", f.login.URL != "", "server-cert", "server-key")
+	if f.poll && (f.login.URL == "" || len(f.requests) > 0 || c.Flags().Changed("user-count")) {
+		errs = append(errs, errors.New("--poll needs a node URL, and takes neither a log nor --user-count"))
+	}
 	return errors.Join(errs...)
 }
 
@@ -123,7 +135,7 @@ func (f *importFlags) check() error {
 	if _, err := os.Stat(f.output); err == nil {
 		errs = append(errs, fmt.Errorf("%s already exists: remove it, or choose another file with -o", f.output))
 	}
-	if _, err := os.Stat(f.trace()); err == nil && len(f.requests) > 0 {
+	if _, err := os.Stat(f.trace()); err == nil && (len(f.requests) > 0 || f.poll) {
 		errs = append(errs, fmt.Errorf("%s already exists and would be overwritten by the trace for %s: remove it, or choose another file with -o", f.trace(), f.output))
 	}
 	if filepath.Ext(f.output) != ".yaml" {
@@ -156,7 +168,20 @@ func (f *importFlags) run(ctx context.Context, s streams) (err error) {
 	}
 	var cluster *survey.Cluster
 	if f.login.URL != "" {
-		if cluster, err = f.watchCluster(ctx, s); err != nil {
+		if err := f.readPassword(s); err != nil {
+			return usageError{err}
+		}
+		if f.poll {
+			f.announce(s, "polling %s for %v, which costs the cluster about a quarter of a core; Ctrl-C stops and keeps what was collected\n")
+			cluster, requests, err = survey.Poll(ctx, f.login, f.watch, func(passed time.Duration, searches int) {
+				status.set("%v of %v, %d searches", passed.Round(time.Second), f.watch, searches)
+			})
+			ctx = context.WithoutCancel(ctx) // An interrupt ends only the polling.
+		} else {
+			f.announce(s, "sampling %s for %v\n")
+			cluster, err = survey.Watch(ctx, f.login, f.watch, func(passed time.Duration) { status.set("%v of %v", passed.Round(time.Second), f.watch) })
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -189,24 +214,6 @@ func (f *importFlags) run(ctx context.Context, s streams) (err error) {
 	return nil
 }
 
-func (f *importFlags) watchCluster(ctx context.Context, s streams) (_ *survey.Cluster, err error) {
-	f.login.Password = os.Getenv(passwordVariable)
-	if f.login.User != "" && f.login.Password == "" {
-		if f.login.Password, err = askPassword(s, f.login.User); err != nil {
-			return nil, usageError{err}
-		}
-	}
-	if address, err := url.Parse(f.login.URL); err == nil {
-		fmt.Fprintf(s.err, "sampling %s for %v\n", address.Redacted(), f.watch)
-	}
-	tick := func(time.Duration) {}
-	if widthOf(s.err) > 0 {
-		tick = func(passed time.Duration) { fmt.Fprintf(s.err, "\r%v of %v ", passed.Round(time.Second), f.watch) }
-		defer fmt.Fprint(s.err, "\r\x1b[K")
-	}
-	return survey.Watch(ctx, f.login, f.watch, tick)
-}
-
 // write writes the scenario and its trace and reads them back. After an error neither remains.
 func (f *importFlags) write(text []byte, requests *survey.Requests) error {
 	var created []string
@@ -236,12 +243,25 @@ func (f *importFlags) write(text []byte, requests *survey.Requests) error {
 	return err
 }
 
-func askPassword(s streams, user string) (string, error) {
-	if !term.IsTerminal(int(os.Stdin.Fd())) {
-		return "", fmt.Errorf("--server-user %s: set its password in %s", user, passwordVariable)
+// announce prints a format with the cluster's URL, less any password, and the length of the sample.
+func (f *importFlags) announce(s streams, format string) {
+	if address, err := url.Parse(f.login.URL); err == nil { // Package survey reports an invalid URL.
+		fmt.Fprintf(s.err, format, address.Redacted(), f.watch)
 	}
-	fmt.Fprintf(s.err, "password for %s: ", user)
+}
+
+// readPassword takes the password from the environment, or else asks for it.
+func (f *importFlags) readPassword(s streams) error {
+	f.login.Password = os.Getenv(passwordVariable)
+	if f.login.User == "" || f.login.Password != "" {
+		return nil
+	}
+	if !term.IsTerminal(int(os.Stdin.Fd())) {
+		return fmt.Errorf("--server-user %s: set its password in %s", f.login.User, passwordVariable)
+	}
+	fmt.Fprintf(s.err, "password for %s: ", f.login.User)
 	password, err := term.ReadPassword(int(os.Stdin.Fd()))
 	fmt.Fprintln(s.err)
-	return string(password), err
+	f.login.Password = string(password)
+	return err
 }

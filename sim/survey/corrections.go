@@ -25,9 +25,6 @@ func (r *Requests) correct() {
 	r.searches = mergeRetries(r.searches)
 	r.placeScrollPages()
 	r.distortions.count(scenario.LogMultiSearches, r.count(func(s *searchlog.Search) bool { return s.Kind == searchlog.MultiSearch }))
-	if r.distortions.find(scenario.LogUnlogged).Kind != "" {
-		r.noteThreshold()
-	}
 }
 
 // The bounds of a client's backoff. 429s that are closer together are those of a burst.

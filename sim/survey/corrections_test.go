@@ -2,8 +2,6 @@ package survey_test
 
 import (
 	"fmt"
-	"math"
-	"math/rand/v2"
 	"strings"
 	"testing"
 	"time"
@@ -180,31 +178,6 @@ func TestTruncatedExports(t *testing.T) {
 	f := importFiles(t, page(0, 10000, "gte"))
 	require.Equal(t, scenario.Distortion{Kind: scenario.LogTruncated}, entry(f, scenario.LogTruncated))
 	require.Contains(t, f.Imported.Warnings, "the export has 1 of at least 10000 hits")
-}
-
-func TestThresholdShowsAsAnEdge(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 0))
-	lognormal := func(median float64) func() int {
-		return func() int { return int(median * math.Exp(random.NormFloat64())) }
-	}
-	for name, test := range map[string]struct {
-		took      func() int
-		threshold int
-	}{
-		"at the median":       {lognormal(200), 200},
-		"in the tail":         {lognormal(400), 1500},
-		"slow, but complete":  {lognormal(4000), 0},
-		"uniform":             {func() int { return 100 + random.IntN(800) }, 0},
-		"two fixed durations": {func() int { return 100 + 900*random.IntN(2) }, 0},
-	} {
-		log := lines(600, func(i int) string {
-			if took := test.took(); took >= test.threshold {
-				return slow("n1", 100*i, took, 0)
-			}
-			return ""
-		})
-		require.Equal(t, time.Duration(test.threshold)*time.Millisecond, time.Duration(entry(importFiles(t, log), scenario.LogThreshold).Time), name)
-	}
 }
 
 func TestOnlyASecondSourceIsACheck(t *testing.T) {

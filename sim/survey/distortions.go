@@ -64,37 +64,6 @@ func (r *Requests) noteTruncation(files []logFile) {
 	}
 }
 
-// noteThreshold looks for the edge that a slow log's threshold leaves: many different durations
-// just above a round value, and none below it. Complete logs thin out toward their fastest search.
-func (r *Requests) noteThreshold() {
-	const (
-		lowest     = 50 * time.Millisecond // faster searches add little concurrency
-		suspicious = 100 * time.Millisecond
-		fewest     = 8 // searches at the edge
-	)
-	if slices.ContainsFunc(r.searches, func(s searchlog.Search) bool { return s.Duration >= 0 && s.Duration < lowest }) {
-		return
-	}
-	durations := make([]time.Duration, r.Len())
-	for i := range r.searches {
-		durations[i] = r.searches[i].Duration
-	}
-	slices.Sort(durations)
-	step := lowest / 10
-	for step*20 <= durations[0] {
-		step *= 10
-	}
-	threshold := durations[0].Truncate(step)
-	edge, _ := slices.BinarySearch(durations, threshold+threshold/4)
-	p90 := durations[len(durations)*9/10]
-	dense := float64(edge)/float64(threshold/4) > 1.5*float64(len(durations))/float64(p90-threshold)
-	if edge >= fewest && dense && durations[0] < durations[edge/2] {
-		r.distortions.add(scenario.Distortion{Kind: scenario.LogThreshold, Time: scenario.Duration(threshold)})
-	} else if durations[0] >= suspicious {
-		addLine(&r.warnings, "a slow log has no search under %v: if its threshold hides the faster ones, the load is too low", suspicious)
-	}
-}
-
 // noteCoarseTimes keeps the coarsest resolution of all files.
 func (r *Requests) noteCoarseTimes(log *searchlog.Log) {
 	resolution := scenario.Duration(log.Spread)

@@ -133,5 +133,5 @@ func (d *Draft) assumeSearchPool(rows []scenario.Traced) {
 	}
 	f.Workers = min(max(peak*shardWindow, datanode.Workers(datanode.DefaultProcessors)), maxWorkers)
 	d.notes["cluster.workers"] = "assumed: enough that no search queues"
-	addLine(&d.Assumed, "search pools that never fill; to see how a limit affects latency, import the cluster with --requests")
+	addLine(&d.Assumed, "search pools that never fill; to see how a limit affects latency, import the cluster together with a log")
 }

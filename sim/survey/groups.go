@@ -176,7 +176,7 @@ func (d *Draft) replayGroups(rows []scenario.Traced) {
 		addLine(&d.Measured, "%s in no group", counted(n, "search"))
 	}
 	for _, g := range d.cluster.Groups {
-		if d.searches[g.Name] == 0 && d.cluster.groupTasks[g.ID] > 0 {
+		if d.searches[g.Name] == 0 && d.cluster.groupTasks[g.ID] > 0 && !d.requests.polled {
 			d.warn("group %q is in use, but no logged search reaches it: the log may lack users, roles or the workloadGroupId header (see --field)", g.Name)
 		}
 	}

@@ -169,6 +169,7 @@ func (w *watcher) measureGroups() {
 			}
 		}
 		if throttled > 0 {
+			w.throttled += int(throttled)
 			w.warnings = append(w.warnings, fmt.Sprintf("group %q throttled %s during sampling: counters and slow logs omit them, so actual demand is higher", g.Name, counted(int(throttled), "search")))
 		}
 	}

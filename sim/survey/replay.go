@@ -28,11 +28,14 @@ func (r *Requests) Replay(c *Cluster, trace string) *Draft {
 	d.notes["cluster.latency"] = "assumed: the durations already include the network"
 	d.replayIndices(rows)
 	d.replayDurations(rows)
-	if c == nil {
+	if c == nil || r.polled {
 		d.assumeSearchPool(rows)
 	}
 	d.replayUsers(rows)
 	d.replayGroups(rows)
+	if r.polled {
+		d.describePolls(rows)
+	}
 	if !r.options.KeepNames {
 		pseudonymize(rows, d.File.Rules)
 	}
@@ -51,7 +54,7 @@ func (d *Draft) describeLogs() {
 	summary += fmt.Sprintf(" in %v", r.Length().Round(time.Millisecond))
 	d.File.About = "A replay of " + summary + "."
 	d.Read = slices.Clone(r.read)
-	if lacking := r.lacking(); lacking != nil {
+	if lacking := r.lacking(); lacking != nil && !r.polled {
 		addLine(&d.Read, "the log lacks %s", strings.Join(lacking, ", "))
 	}
 	d.Measured = append(d.Measured, summary)
@@ -101,7 +104,7 @@ func (d *Draft) replayUsers(rows []scenario.Traced) {
 	switch r := d.requests; {
 	case r.opaqueUsers:
 		d.File.Imported.UsersAssumed = true
-		addLine(&d.Assumed, "each X-Opaque-Id is a user (--field user=id confirms it); size gives a range only for groups with by: username")
+		addLine(&d.Assumed, "each X-Opaque-Id is a user (--field user=id confirms it); until then, size offers the limit that a single busy user needs")
 	case r.Users == 0:
 		users := max(1, r.options.Users)
 		d.assumeUsers(users)
@@ -119,7 +122,12 @@ func (d *Draft) replayUsers(rows []scenario.Traced) {
 
 func (d *Draft) assumeUsers(users int) {
 	d.File.Imported.UsersAssumed = true
-	addLine(&d.Assumed, "%s, equally active (--user-count); size gives a range only for groups with by: username, and a log with user names narrows it", counted(users, "user"))
+	if users == 1 {
+		addLine(&d.Assumed, "the users are unknown, so a per-user limit is sized as if one user sent all searches")
+		return
+	}
+	d.File.Imported.UserCount = users
+	addLine(&d.Assumed, "%d users, equally active (--user-count); size still offers the limit that a single busy user needs", users)
 }
 
 func countBy(rows []scenario.Traced, column func(*scenario.Traced) string) map[string]float64 {

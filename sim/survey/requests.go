@@ -1,7 +1,6 @@
 package survey
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -14,7 +13,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// Requests are the searches of one or more logs, in order of time.
+// Requests are the searches of one or more logs, or of [Poll], in order of time.
 type Requests struct {
 	// Malformed are the lines that were left out: the first of each kind, with a count.
 	Malformed []string
@@ -26,6 +25,7 @@ type Requests struct {
 	distortions distortions
 	shards      map[string]int // as logged, by index expression
 	opaqueUsers bool
+	polled      bool              // The searches come from [Poll], not from a log.
 	fileNodes   bool              // whether each file was assumed to be a node
 	replayed    []scenario.Traced // by the last call to Replay
 
@@ -36,7 +36,7 @@ type Requests struct {
 type LogOptions struct {
 	searchlog.Options
 	KeepNames bool // users and roles do not become pseudonyms
-	Users     int  // how many to assume if the logs name none: at least 1
+	Users     int  // how many to assume if the logs name none; 0 or 1: all searches count as one user's
 }
 
 // ReadRequests is [ReadLogs] for one file.
@@ -77,8 +77,9 @@ func ReadLogs(paths []string, o LogOptions) (*Requests, error) {
 		addLine(&r.skipped, "%s: %s", counted(ignored[reason], "record"), reason)
 	}
 	if len(files) == 0 {
-		return nil, errors.New(strings.Join(slices.Concat(r.skipped, r.Malformed), "; "))
+		return nil, fmt.Errorf("%s\nto measure the cluster without a log: wlmsim import URL --poll", strings.Join(slices.Concat(r.skipped, r.Malformed), "; "))
 	}
+	r.distortions.count(scenario.LogIndirect, ignored[searchlog.SQLRequests]+ignored[searchlog.DashboardsRequests])
 	return r, r.merge(files)
 }
 
@@ -93,15 +94,22 @@ func (r *Requests) readLog(path string) (*searchlog.Log, error) {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	log.Searches = slices.DeleteFunc(log.Searches, func(s searchlog.Search) bool {
-		for part := range strings.SplitSeq(r.names.Text(s.Index), ",") {
-			if !isSystemIndex(part) {
-				return false
-			}
+		system := r.searchesSystemIndices(s)
+		if system {
+			log.Ignored["searches of system indices"]++
 		}
-		log.Ignored["searches of system indices"]++
-		return true
+		return system
 	})
 	return log, nil
+}
+
+func (r *Requests) searchesSystemIndices(s searchlog.Search) bool {
+	for part := range strings.SplitSeq(r.names.Text(s.Index), ",") {
+		if !isSystemIndex(part) {
+			return false
+		}
+	}
+	return true
 }
 
 func (r *Requests) noteInvalid(log *searchlog.Log, path string, severalFiles bool) {

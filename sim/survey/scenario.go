@@ -57,17 +57,20 @@ func (d *Draft) warn(format string, args ...any) { addLine(&d.File.Imported.Warn
 
 // Report writes the origin of the draft's values, and its warnings.
 func (d *Draft) Report(w io.Writer) {
-	var corrected, warnings []string
+	var corrected, warnings, advice []string
+	if d.requests == nil {
+		advice = []string{"counters hide bursts, so measure the cluster with wlmsim import URL --poll"}
+	}
 	for _, distortion := range d.File.Imported.Distortions {
 		if reason, remedy := distortion.Describe(); remedy == "" {
 			corrected = append(corrected, reason)
 		} else {
-			warnings = append(warnings, reason+"; "+remedy)
+			warnings, advice = append(warnings, reason), []string{remedy}
 		}
 	}
 	warnings = append(warnings, d.File.Imported.Warnings...)
-	labels := []string{"read", "skipped", "corrected", "measured", "fitted", "assumed", "checked", "warning"}
-	for i, lines := range [][]string{d.Read, d.Skipped, corrected, d.Measured, d.Fitted, d.Assumed, d.Checked, warnings} {
+	labels := []string{"read", "skipped", "corrected", "measured", "fitted", "assumed", "checked", "warning", "advice"}
+	for i, lines := range [][]string{d.Read, d.Skipped, corrected, d.Measured, d.Fitted, d.Assumed, d.Checked, warnings, advice} {
 		const most = 30
 		if len(lines) > most {
 			lines = append(lines[:most:most], fmt.Sprintf("and %d more", len(lines)-most))

@@ -24,7 +24,7 @@ const (
 // is listed in Fitted, and a large difference is a warning. Checked compares independent sources.
 func (d *Draft) Verify() error {
 	if len(d.File.Load) == 0 {
-		return fmt.Errorf("the cluster received no searches in %v: import it while it is in use, sample for longer (--for), or pass a log (--requests)", d.cluster.Watched.Round(time.Second))
+		return fmt.Errorf("the cluster received no searches in %v: import it while it is in use, or sample for longer (--for)", d.cluster.Watched.Round(time.Second))
 	}
 	if _, err := scenario.Parse("imported scenario", d.Text()); err != nil {
 		return fmt.Errorf("this cluster cannot be expressed as a scenario: %w", err)
@@ -128,7 +128,7 @@ func (d *Draft) compare(f *scenario.File, s result.Searches) {
 
 func (d *Draft) compareSources() {
 	r := d.requests
-	if r == nil || d.cluster.Searches == 0 {
+	if r == nil || r.polled || d.cluster.Searches == 0 {
 		addLine(&d.Checked, "nothing, since there is only one source; import a cluster with its log to compare their rates")
 		return
 	}

@@ -27,6 +27,7 @@ type Cluster struct {
 	aliases    map[string][]string // and data streams, with their indices
 	settings   map[string]scenario.Setting
 	groupTasks map[string]float64 // completed per second, by group ID
+	throttled  int                // Limits throttled this many searches while the cluster was watched.
 	warnings   []string
 }
 
@@ -77,16 +78,12 @@ const maxReadings = 300
 // Watch reads how a cluster is set up, and then its counters for a while, at most once a
 // second. It changes nothing. tick is called after each reading. An idle cluster is no error.
 func Watch(ctx context.Context, l Login, length time.Duration, tick func(passed time.Duration)) (*Cluster, error) {
-	api, err := newClient(l)
+	w, err := newWatcher(ctx, l)
 	if err != nil {
 		return nil, err
 	}
-	defer api.CloseIdleConnections()
-	w := &watcher{ctx: ctx, api: api, Cluster: &Cluster{Skipped: map[string]string{}}}
-	if err := w.readSetup(); err != nil {
-		return nil, err
-	}
-	if err := w.poll(length, tick); err != nil {
+	defer w.api.CloseIdleConnections()
+	if err := w.sampleCounters(length, tick); err != nil {
 		return nil, err
 	}
 	if w.after, err = w.readIndices(); err != nil {
@@ -97,7 +94,7 @@ func Watch(ctx context.Context, l Login, length time.Duration, tick func(passed 
 	return w.Cluster, ctx.Err()
 }
 
-// watcher holds the state of one call to [Watch].
+// watcher holds the state of one call to [Watch] or [Poll].
 type watcher struct {
 	*Cluster
 	ctx           context.Context
@@ -107,7 +104,21 @@ type watcher struct {
 	indexStats, nodeStats, groupStats readings
 }
 
-func (w *watcher) poll(length time.Duration, tick func(time.Duration)) error {
+// newWatcher connects to a cluster and reads how it is set up.
+func newWatcher(ctx context.Context, l Login) (*watcher, error) {
+	api, err := newClient(l)
+	if err != nil {
+		return nil, err
+	}
+	w := &watcher{ctx: ctx, api: api, Cluster: &Cluster{Skipped: map[string]string{}}}
+	if err := w.readSetup(); err != nil {
+		api.CloseIdleConnections()
+		return nil, err
+	}
+	return w, nil
+}
+
+func (w *watcher) sampleCounters(length time.Duration, tick func(time.Duration)) error {
 	if err := w.readCounters(); err != nil {
 		return err
 	}
