@@ -31,7 +31,7 @@ var elsewhere = map[string]struct{ file, text, reason string }{
 	"wlmsim explore scenarios/clusters --schedules 1000":     {file: "sim/explore/cluster_test.go", text: "func TestTheInvariantsHoldInWholeClusters"},
 	`go test -overlay "$(wlmsim overlay)" -tags exact ./...`: {reason: "the tests are the reader's"},
 
-	"wlmsim import https://localhost:9200 --for 1m --user-count 40 -o mine.yaml":                        {file: "sim/cli/sizing_test.go", text: "func TestTheSizingPage"},
+	"wlmsim import https://localhost:9200 --poll -o mine.yaml":                                          {file: "sim/cli/sizing_test.go", text: "func TestTheSizingPage"},
 	"wlmsim size mine.yaml --goal 'dashboards.throttled < 2%'":                                          {file: "sim/cli/sizing_test.go", text: "func TestTheSizingPage"},
 	"wlmsim import https://search.example:9200 --server-user monitor --requests proxy.csv -o mine.yaml": {reason: "the cluster is the reader's"},
 

@@ -39,14 +39,16 @@ meets it. A goal on latency, rejections or other harm limits the other groups in
 largest limit that meets it. With --set, size compares the given comma-separated values. Each
 combination gets a row with the percentage throttled, the latency and the most throttled user; an
 extra row shows the result without a limit. The recommendation is checked against the whole trace
-and with one node down. Assumed values or a distorted log give a range or a lower bound.
+and with one node down. The headline is one limit to start from. If the file has assumed values or
+a distorted log, it is the safe end of what they allow, or it says that searches are missing.
 
 A goal consists of a load, group or user, a metric and a bound. Write user:NAME if a load or group
 has the user's name, and end the goal with "except USER,..." to leave users out. The metrics
-throttled (aliases: throttled_share, refused, refused_share), rejected, gave_up, failed, served and
-partial are percentages of the searches sent; rejected counts rejections by a full thread pool,
-which failed includes, and partial counts served searches that lack shards. The metrics median
-(alias: p50), p90, p95 and p99 are latencies of served searches.
+throttled (alias: refused), rejected, status_429, gave_up, failed, served and partial are percentages
+of the searches sent; rejected counts rejections by a full thread pool, which failed includes, and
+partial counts served searches that lack shards. The metrics median (alias: p50), p90, p95, p99, mean
+and max are latencies of served searches. The spelling of expect works too, as in
+'load.web.latency.p95 < 500ms' or 'load.web.throttled_share < 2%'.
 The exit code is 1 if no value meets the goals, and 2 if no limit could apply.
 
 Runs use the real throttle in a queueing model that is much faster than wlmsim run. The model

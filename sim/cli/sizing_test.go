@@ -18,7 +18,7 @@ import (
 
 // practice stands for the cluster of a reader of docs/sizing.md.
 const practice = `
-cluster: {managers: 1, data: 3, workers: 9, indices: {dashboards: {shards: 3, takes: {mean: 50ms}}, nightly: {shards: 3, takes: {mean: 50ms}}}}
+cluster: {managers: 1, data: 3, workers: 30, indices: {dashboards: {shards: 1, takes: 400ms}, nightly: {shards: 3, takes: {mean: 50ms}}}}
 load:
   dashboards: {index: dashboards, rate: 40/s, size: 0, for: 1m}
   nightly: {index: nightly, rate: 10/s, size: 0, for: 1m}
@@ -40,18 +40,23 @@ func TestRequestsOfSizeAreAcceptedByALiveCluster(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "two.yaml")
 	require.NoError(t, os.WriteFile(path, []byte(`
 groups: {'a "b"/c': {node_limit: 1, by: username, shared_limit: 1}, whole: {}}
+rules: {r: {group: whole, indices: [logs*], users: [bob], roles: [staff]}}
 load:
   one: {user: ann, group: 'a "b"/c', via: d1, burst: 4, takes: 1s}
-  two: {group: whole, via: d1, burst: 5, takes: 1s}
+  two: {user: bob, index: logs, via: d1, burst: 5, takes: 1s}
 `), 0o666))
 	code, out, stderr := command("size", path, "--goal", "one.throttled < 1%", "--goal", "two.throttled < 1%", "--seeds", "1..1")
 	require.Zero(t, code, stderr)
 	requests := regexp.MustCompile(`(?m)^PUT (\S+)\n(.*)$`).FindAllStringSubmatch(out, -1)
-	require.Len(t, requests, 4)
+	require.Len(t, requests, 5)
 
 	url := upForSizing(t, "--nodes", "1")
-	for i, request := range slices.Backward(requests) { // each create before its update
-		put, err := http.NewRequest(http.MethodPut, url+"/"+request[1], strings.NewReader(request[2]))
+	var group struct {
+		ID string `json:"_id"`
+	}
+	for _, i := range []int{1, 0, 3, 2, 4} { // Each group is created before it is updated.
+		request := requests[i]
+		put, err := http.NewRequest(http.MethodPut, url+"/"+request[1], strings.NewReader(strings.Replace(request[2], "GROUP_ID", group.ID, 1)))
 		require.NoError(t, err)
 		put.Header.Set("Content-Type", "application/json")
 		response, err := http.DefaultClient.Do(put)
@@ -59,13 +64,14 @@ load:
 		body, err := io.ReadAll(response.Body)
 		require.NoError(t, errors.Join(err, response.Body.Close()))
 		require.Equal(t, http.StatusOK, response.StatusCode, "%s\n%s", request[0], body)
-		require.Contains(t, string(body), `"resiliency_mode":"monitor"`)
-		require.Contains(t, string(body), []string{`{"by":"username","node_limit":3,"shared_limit":1}`, `{"node_limit":5}`}[i/2])
+		require.NoError(t, json.Unmarshal(body, &group))
+		require.Equal(t, i < 4, strings.Contains(string(body), `"resiliency_mode":"monitor"`))
+		require.Contains(t, string(body), []string{`{"by":"username","node_limit":3,"shared_limit":1}`, `{"node_limit":5}`, `"role":["staff"]`}[i/2])
 	}
 }
 
 // The commands of docs/sizing.md work one after the other, with a live cluster in place of
-// the reader's, which is watched for three seconds.
+// the reader's, which is polled for three seconds.
 func TestTheSizingPage(t *testing.T) {
 	if os.Getenv("WLMSIM_QUICK") != "" {
 		t.Skip("make test-docs runs this")
@@ -81,18 +87,11 @@ func TestTheSizingPage(t *testing.T) {
 		return !strings.HasPrefix(line, "wlmsim ") || !strings.Contains(line, "mine.yaml")
 	})
 	require.Len(t, commands, 2)
-	for _, line := range commands {
-		c := exec.Command("sh", "-c", strings.NewReplacer("https://localhost:9200", url, "--for 1m", "--for 3s").Replace(line))
+	for i, want := range []string{`(?s)quarter of a core.*the polls saw \d+% of the searches`, `^Start with node_limit \d+ for each user in group "dashboards"`} {
+		c := exec.Command("sh", "-c", strings.NewReplacer("https://localhost:9200", url, "--poll", "--poll --for 3s").Replace(commands[i]))
 		c.Dir = dir
 		printed, err := c.CombinedOutput()
-		require.NoError(t, err, "%s\n%s", line, printed)
-		switch {
-		case strings.HasPrefix(line, "wlmsim import"):
-			for _, mark := range []string{"measured  dashboards ", "fitted    spread", "assumed   40 users", "checked "} {
-				require.Contains(t, string(printed), mark)
-			}
-		case strings.HasPrefix(line, "wlmsim size"):
-			require.Contains(t, string(printed), `that throttles under 2% of load "dashboards"`)
-		}
+		require.NoError(t, err, "%s\n%s", commands[i], printed)
+		require.Regexp(t, want, string(printed))
 	}
 }

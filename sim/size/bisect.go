@@ -6,128 +6,83 @@ import (
 	"reflect"
 	"slices"
 	"strconv"
-	"strings"
 
-	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// chooseBisectedGroups gives a question with goals but no values to compare an axis for the node
-// limit of each group that it is about.
-func (q *Question) chooseBisectedGroups() {
-	compared := func(a axis) bool { return len(a.values) > 1 || !strings.HasSuffix(a.path, ".shared_limit") }
-	if len(q.goals) == 0 || slices.ContainsFunc(q.axes, compared) {
-		return
-	}
-	for _, eligible := range []func(*scenario.Group) bool{
-		q.harmsVictims,
-		q.hasGoal,
-		func(g *scenario.Group) bool { return q.count.inGroup(g.Name, "").all > 0 },
-		func(*scenario.Group) bool { return true }, // so that the cause is named
-	} {
-		var axes []axis
-		for _, g := range q.file.Groups {
-			if eligible(&g) {
-				axes = append(axes, axis{path: "groups." + g.Name + ".node_limit", values: []string{"1"}, limit: true})
-			}
-		}
-		if axes != nil {
-			q.axes, q.bisect = axes, true
-			return
-		}
-	}
-}
-
-// harmsVictims reports whether a goal asks for protection, and a group's limit can restrain others
-// without sharing a bucket with the victims.
-func (q *Question) harmsVictims(g *scenario.Group) bool {
-	if q.ownLimit || !slices.ContainsFunc(q.goals, goal.protects) {
-		return false
-	}
-	var victims, others bool
-	for _, s := range q.count.senders {
-		if s.group == g.Name {
-			victim := slices.ContainsFunc(q.goals, func(g goal) bool { return g.protects() && g.selects(s.origin) })
-			victims, others = victims || victim, others || !victim
-		}
-	}
-	return others && (!victims || g.By == cluster.ByUsername || g.By == cluster.ByRole)
-}
-
-// hasGoal reports whether a goal is about some searches of a group.
-func (q *Question) hasGoal(group *scenario.Group) bool {
-	return slices.ContainsFunc(q.goals, func(g goal) bool { return q.count.reachOf(&g.subject, group.Name).all > 0 })
-}
-
-// bisection holds the lines that have been tried under a variant.
+// bisection searches for node limits under one variant, and remembers the candidates that it ran.
 type bisection struct {
-	*runner
+	*limitSearch
 	variant variant
-	tried   []line
+	tried   []candidate
 }
 
-// bisectLimits searches all node limits at once, and returns the lines that it tried, lowest first.
-func (r *runner) bisectLimits(v variant) ([]line, error) {
-	b := &bisection{runner: r, variant: v}
-	search := b.smallest
-	if r.highest {
-		search = b.largest
+// bisect searches for the node limits of all axes at once. It returns the candidates that are
+// worth a row in the table, the lowest first.
+func (s *limitSearch) bisect(v variant) ([]candidate, error) {
+	b := &bisection{limitSearch: s, variant: v}
+	search := b.findSmallest
+	if s.wantsLargest {
+		search = b.findLargest
 	}
 	if err := search(); err != nil {
 		return nil, err
 	}
-	slices.SortFunc(b.tried, func(a, b line) int { return cmp.Compare(a.totalLimit(), b.totalLimit()) })
-	return b.linesToShow(), nil
+	slices.SortFunc(b.tried, func(a, b candidate) int { return cmp.Compare(a.totalLimit(), b.totalLimit()) })
+	return b.thinOut(), nil
 }
 
-// try returns the line with these limits, and runs it if it is new.
-func (b *bisection) try(limitOf func(axis int) int) (*line, error) {
+// try returns the candidate with the given limit on each axis. It runs each candidate only once.
+func (b *bisection) try(limitOf func(axis int) int) (*candidate, error) {
 	var values []string
-	for i := range b.axes {
+	for i := range b.q.axes {
 		values = append(values, strconv.Itoa(limitOf(i)))
 	}
-	if at := slices.IndexFunc(b.tried, func(l line) bool { return slices.Equal(l.Values, values) }); at >= 0 {
+	if at := slices.IndexFunc(b.tried, func(c candidate) bool { return slices.Equal(c.Values, values) }); at >= 0 {
 		return &b.tried[at], nil
 	}
-	l, err := b.newLine(values)
+	c, err := b.q.newCandidate(values)
 	if err != nil {
 		return nil, err
 	}
 	at := len(b.tried)
-	b.tried = append(b.tried, l)
+	b.tried = append(b.tried, c)
 	return &b.tried[at], b.run(b.tried[at:], b.variant)
 }
 
-// above returns the limit to try after one. It doubles if the goals are monotonic. They are not
-// if clients retry, nor if too low and too high a limit both lose searches: then it tries every
-// limit up to 32, and steps of 6% from there.
-func (q *Question) above(limit int) int {
-	retries := slices.ContainsFunc(q.file.Load, func(l scenario.Load) bool { return l.Retry != nil })
-	twoSided := q.highest && slices.ContainsFunc(q.goals, func(g goal) bool { return g.protects() && q.threatens(g) })
+// stepUp returns the next higher limit to try, which is normally twice as high. Doubling could skip
+// the answer if a limit can fail between two that pass, or pass between two that fail. That happens
+// if clients retry, or if both too low and too high a limit lose searches. Then stepUp visits every
+// limit up to 32, and takes steps of 6% from there.
+func (b *bisection) stepUp(limit int) int {
+	retries := slices.ContainsFunc(b.q.file.Load, func(l scenario.Load) bool { return l.Retry != nil })
+	twoSided := b.wantsLargest && b.q.goals.any(func(g goal) bool { return g.protects() && b.endangeredByLowLimit(g) })
 	if retries || twoSided {
 		return limit + max(1, limit/16)
 	}
 	return max(1, 2*limit)
 }
 
-// bracket encloses the limit that is being searched. high is 0 until an upper end is known.
+// bracket holds the two nearest limits that were tried on either side of the point where the
+// verdict changes. high is 0 until a limit above that point has been found.
 type bracket struct{ low, high int }
 
 func (b bracket) closed() bool { return b.high == b.low+1 }
 
-func (q *Question) probe(b bracket) int {
-	if b.high == 0 {
-		return q.above(b.low)
+// next returns the limit that narrows a bracket, or that may give it an upper end.
+func (b *bisection) next(around bracket) int {
+	if around.high == 0 {
+		return b.stepUp(around.low)
 	}
-	return (b.low + b.high + 1) / 2
+	return (around.low + around.high + 1) / 2
 }
 
-// smallest raises each limit until it is high enough, and then bisects the last step.
-func (b *bisection) smallest() error {
-	brackets := make([]bracket, len(b.axes))
+// findSmallest raises each group's limit until it is high enough, and then bisects the last step.
+func (b *bisection) findSmallest() error {
+	brackets := make([]bracket, len(b.q.axes))
 	for open := true; open; {
-		l, err := b.try(func(i int) int { return b.probe(brackets[i]) })
+		c, err := b.try(func(i int) int { return b.next(brackets[i]) })
 		if err != nil {
 			return err
 		}
@@ -136,10 +91,10 @@ func (b *bisection) smallest() error {
 			switch {
 			case around.closed():
 				continue
-			case b.highEnough(l, i):
-				brackets[i].high = b.probe(around)
+			case b.highEnough(c, i):
+				brackets[i].high = b.next(around)
 			default:
-				brackets[i].low = b.probe(around)
+				brackets[i].low = b.next(around)
 			}
 			open = true
 		}
@@ -147,39 +102,40 @@ func (b *bisection) smallest() error {
 	return nil
 }
 
-// highEnough reports whether raising the limit of an axis is pointless.
-func (b *bisection) highEnough(l *line, axis int) bool {
-	group := b.groupOf(b.axes[axis])
+// highEnough reports whether raising the limit of an axis is pointless, because the limit throttles
+// nothing or the goals that it can affect are met.
+func (b *bisection) highEnough(c *candidate, axis int) bool {
+	group := b.q.axes[axis].group(b.q.file)
 	missed := func(g goal) bool {
-		return (g.protects() || b.count.reachOf(&g.subject, group).all > 0) && !g.met(l.total(g))
+		return (g.protects() || b.q.count.reachOf(&g.subject, group).all > 0) && c.misses(g)
 	}
-	return !b.variant.belowFloor(l, axis) && (!b.binds(l, group) || !slices.ContainsFunc(b.goals, missed))
+	return !b.variant.belowFloor(c, axis) && (!b.throttlesAny(c, group) || !b.q.goals.any(missed))
 }
 
-// largest raises one limit for all groups until it no longer throttles, and then bisects the step
-// after the last one that protects the victims.
-func (b *bisection) largest() error {
+// findLargest gives all groups the same limit, and raises it until it no longer throttles. It then
+// bisects the step after the last limit that protected the victims.
+func (b *bisection) findLargest() error {
 	var around bracket
-	for limit, binds := 1, true; binds; limit = b.above(limit) {
-		l, err := b.try(func(int) int { return limit })
+	for limit, throttles := 1, true; throttles; limit = b.stepUp(limit) {
+		c, err := b.try(func(int) int { return limit })
 		if err != nil {
 			return err
 		}
-		binds = slices.ContainsFunc(b.axes, func(a axis) bool { return b.binds(l, b.groupOf(a)) })
+		throttles = slices.ContainsFunc(b.q.axes, func(a axis) bool { return b.throttlesAny(c, a.group(b.q.file)) })
 		switch {
-		case b.protected(l):
+		case b.protectsVictims(c):
 			around = bracket{low: limit}
 		case around.high == 0:
 			around.high = limit
 		}
 	}
 	for around.high > 0 && !around.closed() {
-		limit := b.probe(around)
-		l, err := b.try(func(int) int { return limit })
+		limit := b.next(around)
+		c, err := b.try(func(int) int { return limit })
 		if err != nil {
 			return err
 		}
-		if b.protected(l) {
+		if b.protectsVictims(c) {
 			around.low = limit
 		} else {
 			around.high = limit
@@ -188,38 +144,34 @@ func (b *bisection) largest() error {
 	return nil
 }
 
-func (q *Question) protected(l *line) bool {
-	return l.failing == "" && !slices.ContainsFunc(q.goals, func(g goal) bool { return g.protects() && !g.met(l.total(g)) })
+func (b *bisection) protectsVictims(c *candidate) bool {
+	return c.failing == "" && !b.q.goals.any(func(g goal) bool { return g.protects() && c.misses(g) })
 }
 
-// binds reports whether a group's limit throttles any attempt. A retried 429 can also come from a
-// full pool, but then another limit gives the same results.
-func (b *bisection) binds(l *line, group string) bool {
-	if l.throttles[group] {
+// throttlesAny reports whether a group's limit throttled any attempt, even one whose retry succeeded.
+// The results do not say whether a retried 429 came from the limit or from a full pool. If another
+// limit gave exactly the same results, it came from the pool.
+func (b *bisection) throttlesAny(c *candidate, group string) bool {
+	if c.throttles[group] {
 		return true
 	}
-	same := func(other line) bool {
-		return !slices.Equal(other.Values, l.Values) && reflect.DeepEqual(other.Groups[group], l.Groups[group])
+	same := func(other candidate) bool {
+		return !slices.Equal(other.Values, c.Values) && reflect.DeepEqual(other.Groups[group], c.Groups[group])
 	}
-	return result.Together(l.Groups[group]).Retried429 > 0 && !slices.ContainsFunc(b.tried, same)
+	return result.Together(c.Groups[group]).Retried429 > 0 && !slices.ContainsFunc(b.tried, same)
 }
 
-// linesToShow thins out a long search: to powers of two, the best line, and where the verdict changes.
-func (b *bisection) linesToShow() (kept []line) {
+// thinOut shortens a long list of candidates. It keeps the powers of two, the best candidate, and
+// those next to a change of the verdict.
+func (b *bisection) thinOut() (kept []candidate) {
 	const few = 16
 	best := b.choose(b.tried)
-	for i, l := range b.tried {
+	for i, c := range b.tried {
 		before, after := &b.tried[max(0, i-1)], &b.tried[min(i+1, len(b.tried)-1)]
-		if len(b.tried) <= few || i == best || before.Meets != l.Meets || after.Meets != l.Meets || bits.OnesCount(uint(l.totalLimit()/len(b.axes))) == 1 {
-			kept = append(kept, l)
+		powerOfTwo := bits.OnesCount(uint(c.totalLimit()/len(b.q.axes))) == 1
+		if len(b.tried) <= few || i == best || before.Meets != c.Meets || after.Meets != c.Meets || powerOfTwo {
+			kept = append(kept, c)
 		}
 	}
 	return kept
-}
-
-func (l *line) totalLimit() (sum int) {
-	for _, value := range l.Values {
-		sum += int(limitOf(value, true))
-	}
-	return sum
 }

@@ -1,16 +1,14 @@
 package size
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
+// unreached returns the error for a group without searches.
 func unreached(f *scenario.File, group string) error {
 	if slices.ContainsFunc(f.Rules, func(r scenario.Rule) bool { return r.Group == group }) {
 		return fmt.Errorf("no search reaches group %q, so it cannot be sized: compare the users, roles and indices of its rules with those of the loads", group)
@@ -18,20 +16,48 @@ func unreached(f *scenario.File, group string) error {
 	return fmt.Errorf("no search reaches group %q, so it cannot be sized: add a rule for it, or name it as the group of a load", group)
 }
 
-// onlyLimitsVary reports whether all lines share the count.
-func (q *Question) onlyLimitsVary() bool {
-	return !slices.ContainsFunc(q.axes, func(a axis) bool { return !a.limit })
-}
-
 func (q *Question) checkGoalsHaveSearches() error {
 	for _, g := range q.goals {
-		if q.onlyLimitsVary() && g.group != "" && q.count.inGroup(g.group, "").all == 0 {
+		if q.axes.onlyLimits() && g.group != "" && q.count.inGroup(g.group, "").all == 0 {
 			return unreached(q.file, g.group)
 		}
 	}
 	return nil
 }
 
+// minSeen is how many of a group's searches the polls must have seen. With fewer, brief bursts
+// beside a busier group got too low a limit.
+const minSeen = 30
+
+// polled reports whether the file's trace was written by wlmsim import --poll.
+func (q *Question) polled() bool {
+	return slices.ContainsFunc(q.imported().Distortions, func(d scenario.Distortion) bool { return d.Kind == scenario.LogPolled })
+}
+
+// checkPolls returns an error if the trace comes from polls, and these cannot answer a goal.
+func (q *Question) checkPolls() error {
+	if !q.polled() {
+		return nil
+	}
+	for _, g := range q.goals {
+		if !g.throttling() {
+			return fmt.Errorf("--goal %q needs a log: polls overstate durations, so they only give a limit for a goal such as '%s.throttled < 2%%'", g.text, g.name)
+		}
+	}
+	const monitor = "try a limit in monitor mode and watch total_would_throttle"
+	for _, g := range q.file.Groups {
+		switch seen, separable := q.imported().Seen[g.Name]; {
+		case !q.count.hasGoal(g.Name, q.goals):
+		case !separable:
+			return fmt.Errorf("no limit for group %q: polls show only indices, and those do not tell its searches from others; %s", g.Name, monitor)
+		case seen < minSeen:
+			return fmt.Errorf("no limit for group %q: the polls saw %d of its searches, and %d are needed; poll for longer (--for), or %s", g.Name, seen, minSeen, monitor)
+		}
+	}
+	return nil
+}
+
+// checkProfile returns an error if the profile of a filled file does not support its groups.
 func checkProfile(f *scenario.File) error {
 	switches, err := f.NodeSwitches()
 	if err != nil {
@@ -47,24 +73,31 @@ func checkProfile(f *scenario.File) error {
 	return nil
 }
 
-// enforce sizes limits that are only monitored as if they were enforced, unless modes are compared.
-func (q *Question) enforce() (err error) {
-	override := func(path, value, remark string) {
-		if q.limits() && !slices.Contains(q.paths(), path) {
-			q.enforcing = append(q.enforcing, path+"="+value)
-			q.remarks = append(q.remarks, remark)
+// override is a change to the file without which its limits would not apply.
+type override struct {
+	assignment string
+	note       string // It tells the user about the change.
+}
+
+// enforceLimits sizes limits that are only monitored as if they were enforced. It leaves a mode
+// alone if the user is comparing modes.
+func (q *Question) enforceLimits() (err error) {
+	var assignments []string
+	set := func(path, value, note string) {
+		if q.axes.anyLimit() && !slices.Contains(q.axes.paths(), path) {
+			assignments, q.overrides = append(assignments, path+"="+value), append(q.overrides, override{path + "=" + value, note})
 		}
 	}
 	if mode := modeOf(q.file.Filled()); mode != cluster.Enabled {
-		override("cluster.settings."+cluster.SettingMode, string(cluster.Enabled), fmt.Sprintf("Workload management is %s in the file; it is sized as if enabled.", mode))
+		set("cluster.settings."+cluster.SettingMode, string(cluster.Enabled), fmt.Sprintf("Workload management is %s in the file; it is sized as if enabled.", mode))
 	}
 	for _, g := range q.file.Groups {
-		if g.ResiliencyMode == cluster.Monitor && q.asks(&g) {
-			override("groups."+g.Name+".resiliency_mode", string(cluster.Enforced), fmt.Sprintf("Group %q is in monitor mode; it is sized as if enforced.", g.Name))
+		if g.ResiliencyMode == cluster.Monitor && q.sizesGroup(g.Name) {
+			set("groups."+g.Name+".resiliency_mode", string(cluster.Enforced), fmt.Sprintf("Group %q is in monitor mode; it is sized as if enforced.", g.Name))
 		}
 	}
-	if q.enforcing != nil {
-		q.file, err = q.file.Set(q.enforcing...)
+	if assignments != nil {
+		q.file, err = q.file.Set(assignments...)
 	}
 	return err
 }
@@ -73,20 +106,20 @@ func modeOf(f *scenario.File) cluster.Mode {
 	return cluster.Mode(f.Cluster.Settings[cluster.SettingMode])
 }
 
-// whyInert returns why the compared limits cannot affect the goals in a filled file, or nil.
-func (q *Question) whyInert(f *scenario.File) error {
-	if !q.limits() {
+// whyIneffective returns why the sized limits of a filled file cannot affect the goals, or nil.
+func (q *Question) whyIneffective(f *scenario.File) error {
+	if !q.axes.anyLimit() {
 		return nil
 	}
 	c := q.count
-	if !q.onlyLimitsVary() {
+	if !q.axes.onlyLimits() {
 		c = countOf(f, q.options.Seed, q.options.Down)
 	}
 	// A limit can change the latency of other searches, but throttles only its own.
-	affected := len(q.goals) == 0 || slices.ContainsFunc(q.goals, func(g goal) bool { return g.figure.name != "throttled" })
+	affected := len(q.goals) == 0 || q.goals.any(func(g goal) bool { return g.metric.name != "throttled" })
 	var cause error
 	for _, group := range f.Groups {
-		if !q.asks(&group) {
+		if !q.sizesGroup(group.Name) {
 			continue
 		}
 		if err := whyUnlimited(f, &group, c.inGroup(group.Name, "")); err != nil {
@@ -109,6 +142,7 @@ func (q *Question) whyInert(f *scenario.File) error {
 	return cause
 }
 
+// whyUnlimited returns why a group's limit cannot throttle some of its searches, or nil.
 func whyUnlimited(f *scenario.File, g *scenario.Group, s reach) error {
 	switch count, needs := s.bucketed(g); {
 	case s.all == 0:
@@ -123,66 +157,4 @@ func whyUnlimited(f *scenario.File, g *scenario.Group, s reach) error {
 		return fmt.Errorf("no limit applies while workload management is %s", modeOf(f))
 	}
 	return nil
-}
-
-// lossWarnings belong beside the recommendation: a search that is lost in one way is neither slow
-// nor lost in another, so it helps to meet a goal.
-func (q *Question) lossWarnings(chosen *line) (all []string) {
-	for _, g := range q.goals {
-		s := result.Together(chosen.Runs(g.name))
-		if chosen.failing == "" && s.Share(s.Failed) > 0.01 {
-			all = append(all, fmt.Sprintf("Warning: %s of the searches in %s are rejected or fail.", result.Percent(s.Share(s.Failed)), g.described))
-		}
-		bounded := slices.ContainsFunc(q.goals, func(other goal) bool { return other.name == g.name && other.needsPermits() })
-		if chosen.Meets && !bounded && s.Share(s.Refused) > 0.01 {
-			all = append(all, fmt.Sprintf("Warning: %s of the searches in %s are throttled; to bound that, add a goal on throttled.", result.Percent(s.Share(s.Refused)), g.described))
-		}
-	}
-	return slices.Compact(all)
-}
-
-// warnings returns what makes the answer less trustworthy.
-func (q *Question) warnings(chosen *line) (all []string) {
-	warn := func(format string, args ...any) {
-		if text := "Warning: " + fmt.Sprintf(format, args...) + "."; !slices.Contains(all, text) {
-			all = append(all, text)
-		}
-	}
-	for _, text := range q.imported().Warnings {
-		warn("%s", text)
-	}
-	for _, l := range q.lines {
-		if l.inert != nil {
-			warn("%v", l.inert)
-		}
-	}
-	for _, g := range chosen.file.Groups {
-		s := q.count.inGroup(g.Name, "")
-		if count, needs := s.bucketed(&g); q.asks(&g) && count > 0 && count < s.all {
-			some := "some"
-			if len(chosen.file.Load) == 1 { // the reaches of several loads may count different things
-				some = result.Percent(1-float64(count)/float64(s.all)) + " of the"
-			}
-			warn("%s searches in group %q have no %s and are never throttled", some, g.Name, needs)
-		}
-	}
-	for _, l := range chosen.file.Load {
-		bounded := slices.ContainsFunc(q.goals, func(g goal) bool { return g.name == l.Name && g.figure.name == "partial" })
-		if s := result.Together(chosen.Loads[l.Name]); len(q.goals) > 0 && !bounded && s.Share(s.Partial) > 0.0005 {
-			warn("%s of the searches in load %q return partial results; a goal such as '%[2]s.partial < 1%%' bounds them", result.Percent(s.Share(s.Partial)), l.Name)
-		}
-	}
-	if !q.bisect && q.oneNodeLimit() && len(q.goals) > 0 && (chosen.Meets || chosen.failing != "") {
-		all = append(all, "Only the listed limits were tried; use --goal without --set to search all limits.")
-	}
-	const most = 5 // wlmsim validate has all
-	ofFile := q.file.For(cmp.Or(q.options.Profile, q.file.Filled().Profile)).Warnings()
-	for _, w := range ofFile[:min(len(ofFile), most)] {
-		warn("%s", strings.TrimPrefix(w.Message, "warning: "))
-	}
-	return all
-}
-
-func (q *Question) imported() *scenario.Imported {
-	return cmp.Or(q.file.Imported, &scenario.Imported{})
 }

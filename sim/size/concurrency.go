@@ -5,30 +5,36 @@ import (
 	"slices"
 	"time"
 
+	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// The size of a chart of concurrency over time.
+// A chart of concurrency over time has at most this many lines, and this many points on each.
 const (
 	chartSeries = 5
 	chartSteps  = 240
 )
 
 // concurrency returns a chart for each limited group whose searches are all logged with durations.
-func (q *Question) concurrency(chosen *line) (charts []result.Concurrency) {
+func (e *explanation) concurrency() (charts []result.Concurrency) {
+	q, chosen := e.q, e.chosen()
 	for _, g := range chosen.file.Groups {
 		guessed := func(s sender) bool {
 			return s.group == g.Name && (s.spec.Trace == "" || s.inexact == lacksDurations)
 		}
-		if q.onlyLimitsVary() && q.asks(&g) && g.NodeLimit > 0 && q.count.inGroup(g.Name, "").all > 0 && !slices.ContainsFunc(q.count.senders, guessed) {
-			charts = append(charts, q.count.chart(&g))
+		if q.axes.onlyLimits() && !e.aboutInventedUsers() && q.sizesGroup(g.Name) && g.NodeLimit > 0 && q.count.inGroup(g.Name, "").all > 0 && !slices.ContainsFunc(q.count.senders, guessed) {
+			chart := q.count.chart(&g)
+			if e.perUnknownUser() && g.By == cluster.ByUsername && len(chart.Busiest) > 0 { // The one merged user stands for the group.
+				chart.By, chart.Busiest[0].Name = "group", g.Name
+			}
+			charts = append(charts, chart)
 		}
 	}
 	return charts
 }
 
-// busiest returns a sender of each account with the most searches in flight in a group.
+// busiest finds the accounts of a group with the highest peaks, and returns one sender of each.
 func (c *count) busiest(group string) (top []sender) {
 	peak := make([]int32, c.accounts)
 	for _, s := range c.searches {
@@ -43,8 +49,8 @@ func (c *count) busiest(group string) (top []sender) {
 	return top[:min(len(top), chartSeries)]
 }
 
-// chart finds the most searches in flight on one node in each step: when one starts, or at the
-// start of the step.
+// chart finds, for each step of time, the most searches that an account has in flight on one node.
+// That peak occurs either when a search starts, or at the start of the step.
 func (c *count) chart(g *scenario.Group) result.Concurrency {
 	_, last := c.span(&c.searches[len(c.searches)-1])
 	step := last/chartSteps + 1
@@ -54,7 +60,7 @@ func (c *count) chart(g *scenario.Group) result.Concurrency {
 		series[from.account] = make([]int32, chartSteps)
 		chart.Busiest = append(chart.Busiest, result.Series{Name: from.principal, InFlight: series[from.account]})
 	}
-	carried := map[[2]int32]int32{} // searches in flight at the start of a step, by bucket and step
+	carried := map[[2]int32]int32{} // For a bucket and a step, it counts the searches in flight when the step begins.
 	for i := range c.searches {
 		s := &c.searches[i]
 		values := series[c.senders[s.sender].account]

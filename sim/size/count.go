@@ -14,7 +14,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// count has the senders of a file, and the in-flight searches of each bucket throughout its traces.
+// count tells which searches of a file's traces a limit throttles, without simulating them. It takes
+// each logged duration as fixed. It also lists the senders of all loads, generated ones included.
 //
 // One pass serves all limits. Number the permits of a bucket, and let each search acquire the
 // lowest free one, its slot. What happens to the first n permits does not depend on whether there
@@ -22,34 +23,34 @@ import (
 type count struct {
 	senders  []sender
 	buckets  []bucket
-	searches []search // in order of time
-	accounts int      // see [sender].account
-	deepest  int      // the highest slot
+	searches []tracedSearch // They are sorted by start.
+	accounts int            // This is the number of different [sender].account values.
+	maxSlot  int            // A node_limit of this size throttles nothing.
 }
 
-// bucket is an account on one coordinator.
+// bucket holds the permits of one account on one coordinator.
 type bucket struct {
 	account int32
 	node    string
 }
 
-// search is a row of a trace. It is small, since there can be many millions.
-type search struct {
+// tracedSearch is one row of a trace. It holds indices instead of values, since there can be many millions.
+type tracedSearch struct {
 	sender, row, bucket int32
-	slot                int32 // the smallest node_limit that admits it; 0: no limit applies
-	inFlight            int32 // in its bucket when it starts, including itself, without a limit
+	slot                int32 // This is the smallest node_limit that admits the search, or 0 if no limit applies.
+	inFlight            int32 // Without a limit, its bucket has this many searches once it has started.
 }
 
-// countOf counts a filled file while a node is down, or none for "".
+// countOf counts the traces of a filled file. down names a node whose clients go elsewhere, or is "".
 func countOf(f *scenario.File, seed uint64, down string) *count {
 	c, total := &count{}, 0
 	for _, l := range f.Load {
 		total += len(f.Trace(l.Name))
 	}
-	c.searches = make([]search, 0, total)
+	c.searches = make([]tracedSearch, 0, total)
 	c.collect(f, seed, down)
 	if len(f.Load) > 1 {
-		slices.SortStableFunc(c.searches, func(a, b search) int { return cmp.Compare(c.start(&a), c.start(&b)) })
+		slices.SortStableFunc(c.searches, func(a, b tracedSearch) int { return cmp.Compare(c.start(&a), c.start(&b)) })
 	}
 	c.assignSlots()
 	return c
@@ -63,7 +64,7 @@ func (c *count) collect(f *scenario.File, seed uint64, down string) {
 		spec, row := &f.Load[i], int32(0)
 		plan := load.NewPlan(f, spec, seed)
 		plan.Avoid(down)
-		byUser := map[string][]int32{} // scanning a user's few senders is faster than hashing four names
+		byUser := map[string][]int32{} // Scanning a user's few senders is faster than hashing four names.
 		for t := range f.Senders(spec) {
 			group := cmp.Or(t.Group, tagger.Group(t.User, t.Roles, t.Index))
 			principal, ids := principalOf(group, t.User, t.Roles), byUser[t.User]
@@ -94,7 +95,7 @@ func (c *count) collect(f *scenario.File, seed uint64, down string) {
 			if int(id) == len(c.buckets) {
 				c.buckets = append(c.buckets, bucket{from.account, node})
 			}
-			c.searches = append(c.searches, search{sender: ids[at], row: row, bucket: id})
+			c.searches = append(c.searches, tracedSearch{sender: ids[at], row: row, bucket: id})
 			row++
 		}
 	}
@@ -115,7 +116,7 @@ func (n numbering[K]) of(key K) int32 {
 
 // principals returns a function that tells what a search in a group is charged to.
 func principals(f *scenario.File) func(group, user string, roles []string) string {
-	switches, _ := f.NodeSwitches() // checkProfile reports the error
+	switches, _ := f.NodeSwitches() // checkProfile reports the error.
 	by := map[string]cluster.Attribute{}
 	for _, g := range f.Groups {
 		by[g.Name] = g.By
@@ -133,6 +134,7 @@ func principals(f *scenario.File) func(group, user string, roles []string) strin
 
 const lacksDurations = "the trace lacks durations"
 
+// whyInexact returns why counting cannot tell which searches of a load are throttled, or "".
 func whyInexact(l *scenario.Load) string {
 	switch {
 	case l.Trace == "":
@@ -145,21 +147,23 @@ func whyInexact(l *scenario.Load) string {
 	return ""
 }
 
-func (c *count) start(s *search) time.Duration {
+func (c *count) start(s *tracedSearch) time.Duration {
 	from := &c.senders[s.sender]
 	return time.Duration(from.spec.From) + from.rows[s.row].At
 }
 
-// span returns when a search starts and ends. A guessed duration only serves to choose a sample.
-func (c *count) span(s *search) (start, end time.Duration) {
+// span returns when a search starts and ends. If the duration has to be guessed, the count is marked
+// as inexact, and then it only serves to find the busiest period.
+func (c *count) span(s *tracedSearch) (start, end time.Duration) {
 	const guess = time.Second
 	row := &c.senders[s.sender].rows[s.row]
 	start = c.start(s)
 	return start, start + cmp.Or(row.Duration, max(0, row.ServiceTime), guess)
 }
 
+// assignSlots replays the searches without a limit, and gives each the lowest free permit of its bucket.
 func (c *count) assignSlots() {
-	type permits struct{ held, free minheap.Heap[int32] } // slots by their end; by their number
+	type permits struct{ held, free minheap.Heap[int32] } // held is ordered by release time, and free by number.
 	all := make([]permits, len(c.buckets))
 	for i := range c.searches {
 		s := &c.searches[i]
@@ -178,16 +182,16 @@ func (c *count) assignSlots() {
 			s.slot = p.free.Pop().Value
 		}
 		p.held.Push(end, 0, s.slot)
-		c.deepest = max(c.deepest, int(s.slot))
+		c.maxSlot = max(c.maxSlot, int(s.slot))
 	}
 }
 
-// limits has the enforced limits of groups, by name.
+// limits maps the name of each group with an enforced limit to that limit.
 type limits map[string]limit
 
 type limit struct {
 	node, shared int
-	sized        bool // the question is about it
+	sized        bool // The question varies this limit.
 }
 
 // limitsOf returns the limits of a filled file.
@@ -195,7 +199,7 @@ func (q *Question) limitsOf(f *scenario.File) limits {
 	all := limits{}
 	for _, g := range f.Groups {
 		if (g.NodeLimit > 0 || g.SharedLimit > 0) && g.ResiliencyMode != cluster.Monitor && modeOf(f) == cluster.Enabled {
-			all[g.Name] = limit{max(0, int(g.NodeLimit)), max(0, int(g.SharedLimit)), q.asks(&g)}
+			all[g.Name] = limit{max(0, int(g.NodeLimit)), max(0, int(g.SharedLimit)), q.sizesGroup(g.Name)}
 		}
 	}
 	return all
@@ -214,8 +218,8 @@ func (l limits) at(nodeLimit int) limits {
 }
 
 // throttled yields the searches of a subject that get no permit, in order of time.
-func (c *count) throttled(of *subject, l limits) iter.Seq[*search] {
-	return func(yield func(*search) bool) {
+func (c *count) throttled(of *subject, l limits) iter.Seq[*tracedSearch] {
+	return func(yield func(*tracedSearch) bool) {
 		node, shared, selected := make([]int32, len(c.senders)), make([]int, len(c.senders)), c.selection(of)
 		for i := range c.senders {
 			node[i] = math.MaxInt32
@@ -223,7 +227,7 @@ func (c *count) throttled(of *subject, l limits) iter.Seq[*search] {
 				node[i], shared[i] = int32(min(one.node, math.MaxInt32)), one.shared
 			}
 		}
-		held := make([]minheap.Heap[struct{}], c.accounts) // shared permits
+		held := make([]minheap.Heap[struct{}], c.accounts) // These are the shared permits of each account.
 		for i := range c.searches {
 			s := &c.searches[i]
 			if s.slot <= node[s.sender] || shared[s.sender] > 0 && c.acquire(&held[c.senders[s.sender].account], shared[s.sender], s) {
@@ -237,7 +241,7 @@ func (c *count) throttled(of *subject, l limits) iter.Seq[*search] {
 }
 
 // acquire gives a search a shared permit, if one is free.
-func (c *count) acquire(held *minheap.Heap[struct{}], limit int, s *search) bool {
+func (c *count) acquire(held *minheap.Heap[struct{}], limit int, s *tracedSearch) bool {
 	start, end := c.span(s)
 	for len(*held) > 0 && (*held)[0].At <= start {
 		held.Pop()
@@ -254,6 +258,7 @@ func (c *count) tally(of *subject, l limits) (total result.Searches, users map[s
 	return c.sum(of, c.throttledBySender(l))
 }
 
+// throttledBySender returns how many searches of each sender get no permit.
 func (c *count) throttledBySender(l limits) []int {
 	throttled := make([]int, len(c.senders))
 	for s := range c.throttled(&subject{}, l) {
@@ -262,6 +267,7 @@ func (c *count) throttledBySender(l limits) []int {
 	return throttled
 }
 
+// sum adds up the result of [count.throttledBySender] for a subject, in total and by user.
 func (c *count) sum(of *subject, throttled []int) (total result.Searches, users map[string]result.Searches) {
 	users = map[string]result.Searches{}
 	for i := range c.senders {
@@ -275,8 +281,8 @@ func (c *count) sum(of *subject, throttled []int) (total result.Searches, users 
 	return total, users
 }
 
-// whyInexact returns why the count cannot tell how much of a subject is throttled, or "". That
-// also depends on the other senders in its groups.
+// whyInexact returns why the count cannot tell how much of a subject is throttled, or "". Other
+// senders in the same groups matter too, because they can hold the permits.
 func (c *count) whyInexact(of *subject) string {
 	groups := map[string]bool{}
 	for i := range c.senders {

@@ -90,7 +90,7 @@ func TestNoisyUserIsNamedAndCanBeLeftOut(t *testing.T) {
 	require.Equal(t, "29", best(s))
 	mallory := s.Lines[0].Users[0].Name
 	require.Equal(t, []string{mallory}, s.Demands[0].Deciders)
-	require.Contains(t, s.Answer[:s.Summary], "User "+mallory+" decides the limit; everyone else needs 1: --goal '"+fewThrottled+" except "+mallory+"'")
+	require.Contains(t, s.Answer, "User "+mallory+" decides the limit; everyone else needs 1: --goal '"+fewThrottled+" except "+mallory+"'")
 	for text, want := range map[string]string{
 		fewThrottled + " except " + mallory:              "1",
 		"requests.throttled<2% except user1, mallory":    "1",
@@ -149,7 +149,7 @@ func TestWorstMinuteIsReported(t *testing.T) {
 	s := answer(t, importLog(t, logOf(day, peak, stray), nil), goal(fewThrottled)).Sizing
 	require.Equal(t, "1", best(s))
 	require.Equal(t, result.Minute{Number: 540, Sent: 195, Throttled: 150, Limit: 6}, s.Demands[0].WorstMinute)
-	require.Contains(t, s.Answer[:s.Summary], `The worst minute of group "logs", 9h00m into the trace, needs node_limit 6: 77% of its 195 searches are throttled. Meeting the goal in every minute takes 8.`)
+	require.Contains(t, s.Answer, `In the worst minute of group "logs", 9h00m into the trace, 77% of 195 searches are throttled; meeting the goal in every minute takes 8.`)
 }
 
 func TestCountAgreesWithTheOracleAndTheSimulation(t *testing.T) {
@@ -192,7 +192,8 @@ func TestPinnedClientNeedsItsWholeBurst(t *testing.T) {
 	), nil)
 	s := answer(t, path, goal(fewThrottled, "load.requests.retry={attempts: 3, wait: 50ms}")).Sizing
 	require.Equal(t, "6", best(s))
-	require.Regexp(t, "still node_limit 6 with node d1 down.*cannot be counted, because clients retry", strings.Join(s.Answer, " "))
+	require.Contains(t, s.Answer, "With node d1 down, the result is node_limit 6.")
+	require.Empty(t, s.Demands, "retries cannot be counted")
 	require.Equal(t, "2", best(answer(t, path, goal(fewThrottled, "groups.logs.shared_limit=4")).Sizing))
 }
 
@@ -218,7 +219,7 @@ func TestLosingANodeNeverLowersTheLimit(t *testing.T) {
 		for _, sentence := range up.Answer {
 			if _, after, ok := strings.Cut(sentence, ", the result is node_limit "); ok {
 				n, _ := strconv.Atoi(strings.TrimSuffix(after, "."))
-				require.Greater(t, n, limit(up), "seed %d: %s", seed, sentence)
+				require.GreaterOrEqual(t, n, limit(up), "seed %d: %s", seed, sentence)
 			}
 		}
 		for _, o.Down = range []string{"d1", "d2", "d3"} {
@@ -238,7 +239,7 @@ func TestNodeDownCheckLosesTheWorstNode(t *testing.T) {
 
 func TestSlightlyBusierUserDoesNotDecideTheLimit(t *testing.T) {
 	log := logOf(bursts{user: "ann", took: time.Second, count: 1, size: 6}, bursts{user: "bob", took: time.Second, count: 1, size: 5})
-	require.Contains(t, answer(t, importLog(t, log, nil), goal(fewThrottled)).Sizing.Answer, `No single user decides the limit of group "logs".`)
+	require.Empty(t, answer(t, importLog(t, log, nil), goal(fewThrottled)).Sizing.Demands[0].Deciders)
 }
 
 func TestThrottlingSlowSearchesIsNoSpeedup(t *testing.T) {

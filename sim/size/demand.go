@@ -1,7 +1,6 @@
 package size
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"sort"
@@ -11,9 +10,10 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// smallest returns the smallest node_limit that is enough. Limits are nested, so it can bisect.
+// smallest returns the smallest node_limit that is enough. It can bisect, because a higher limit
+// admits every search that a lower one admits.
 func (c *count) smallest(enough func(nodeLimit int) bool) int {
-	return 1 + sort.Search(c.deepest-1, func(i int) bool { return enough(i + 1) })
+	return 1 + sort.Search(c.maxSlot-1, func(i int) bool { return enough(i + 1) })
 }
 
 // need returns the smallest node_limit that meets a throttling goal over the whole trace.
@@ -27,9 +27,12 @@ func (c *count) need(g goal, l limits) int {
 // maxDeciders bounds the users who are named as deciding a limit.
 const maxDeciders = 5
 
-// deciders leaves out the most throttled users one by one, at most half of all. It returns the
-// fewest whose absence gives three quarters of the resulting drop, and what the others need. It names
-// nobody if the limit drops by less than a quarter.
+// deciders returns the users who force the limit up, and the limit that everyone else needs.
+//
+// It leaves out the most throttled user, finds the limit again, and repeats that for up to five
+// users, but never for more than half of all. If the limit falls from 30 to 12, 11 and 10, only the
+// first user is named: the list ends once it explains three quarters of the whole fall. Nobody is
+// named if the limit falls by less than a quarter.
 func (c *count) deciders(g goal, l limits) (users []string, othersNeed int) {
 	_, all := c.tally(&g.subject, l)
 	needs := []int{c.need(g, l)}
@@ -44,7 +47,7 @@ func (c *count) deciders(g goal, l limits) (users []string, othersNeed int) {
 		needs = append(needs, need)
 	}
 	least := slices.Min(needs)
-	if 4*least > 3*needs[0] { // among equal users, chance makes one the busiest
+	if 4*least > 3*needs[0] { // Even among equal users, chance makes one the busiest.
 		return nil, needs[0]
 	}
 	n := slices.IndexFunc(needs, func(need int) bool { return 4*(need-least) <= needs[0]-least })
@@ -59,15 +62,16 @@ func (c *count) sharesBuckets(of *subject) bool {
 // without returns the count of the other users' searches. Its senders are the same.
 func (c *count) without(user string) *count {
 	others := *c
-	others.searches = slices.DeleteFunc(slices.Clone(c.searches), func(s search) bool { return c.senders[s.sender].user == user })
+	others.searches = slices.DeleteFunc(slices.Clone(c.searches), func(s tracedSearch) bool { return c.senders[s.sender].user == user })
 	others.assignSlots()
 	return &others
 }
 
-// worstMinute returns the minute in which the limits throttle most searches of a goal, or else one
-// that needs the highest limit, and the limit at which every minute meets the goal.
+// worstMinute returns the minute in which the limits throttle the most searches of a goal. If they
+// throttle none, it returns a minute that needs the highest limit. everyMinute is the smallest
+// limit that meets the goal in each minute by itself.
 func (c *count) worstMinute(g goal, l limits) (worst result.Minute, everyMinute int) {
-	minuteOf := func(s *search) int { return int(c.start(s) / time.Minute) }
+	minuteOf := func(s *tracedSearch) int { return int(c.start(s) / time.Minute) }
 	sent := make([]int, 1+minuteOf(&c.searches[len(c.searches)-1]))
 	selected := c.selection(&g.subject)
 	for i := range c.searches {
@@ -105,70 +109,50 @@ func (c *count) worstMinute(g goal, l limits) (worst result.Minute, everyMinute 
 	return result.Minute{Number: m, Sent: sent[m], Throttled: now[m], Limit: c.smallest(meet(m, m+1))}, everyMinute
 }
 
-// demands reports who and what decides each throttling goal, as far as a trace can tell.
-func (q *Question) demands(chosen *line) (all []result.Demand, summary, caveats []string) {
-	if !chosen.Meets || !q.onlyNodeLimitsVary() || len(q.count.searches) == 0 {
-		return nil, nil, nil
+// demands returns who and what decides each throttling goal whose searches can be counted.
+func (e *explanation) demands() (all []result.Demand) {
+	q, c := e.q, e.q.count
+	if !e.chosen().Meets || !q.onlyNodeLimitsVary() || len(c.searches) == 0 {
+		return nil
 	}
-	l := q.limitsOf(q.profiled(chosen.file))
+	l := q.limitsOf(q.options.filled(e.chosen().file))
 	for _, g := range q.goals {
-		if !g.throttling() {
-			continue
-		}
-		if why := q.count.whyInexact(&g.subject); why != "" {
-			caveats = append(caveats, fmt.Sprintf("The worst minute of %s and who decides its limit cannot be counted, because %s.", g.described, why))
+		if !g.throttling() || c.whyInexact(&g.subject) != "" {
 			continue
 		}
 		d := result.Demand{Goal: g.text}
+		if q.usersMadeUp || g.aboutUsers() && c.sharesBuckets(&g.subject) { // Nobody within the goal is to blame.
+			d.OthersNeed = c.need(g, l)
+		} else {
+			d.Deciders, d.OthersNeed = c.deciders(g, l)
+		}
+		d.WorstMinute, d.EveryMinuteNeeds = c.worstMinute(g, l)
+		all = append(all, d)
+	}
+	return all
+}
+
+// describeDemands names the users who decide a limit, and a minute in which the goal is missed.
+func (e *explanation) describeDemands(demands []result.Demand) (all sentences) {
+	for _, d := range demands {
+		g := e.q.goals[slices.IndexFunc(e.q.goals, func(g goal) bool { return g.text == d.Goal })]
+		who, shared := "User "+listed(d.Deciders, "and")+" decides", e.q.count.sharesBuckets(&g.subject)
+		if len(d.Deciders) > 1 {
+			who = "Users " + listed(d.Deciders, "and") + " decide"
+		}
 		switch {
-		case q.usersMadeUp():
-			d.OthersNeed = q.count.need(g, l)
-		case g.aboutUsers() && q.count.sharesBuckets(&g.subject):
-			d.OthersNeed = q.count.need(g, l)
-			summary = append(summary, fmt.Sprintf("Users outside the goal also take the permits of %s; by: username would separate them.", g.described))
+		case shared && g.aboutUsers():
+			all.add("Users outside the goal also take the permits of %s; by: username would separate them.", g.described)
+		case len(d.Deciders) == 0:
+		case shared:
+			all.add("%s the limit; everyone else needs %d without them, but they share a bucket; by: username would separate them.", who, d.OthersNeed)
 		default:
-			d.Deciders, d.OthersNeed = q.count.deciders(g, l)
-			summary = append(summary, q.count.explainDeciders(g, &d)...)
+			all.add("%s the limit; everyone else needs %d: %s", who, d.OthersNeed, strings.TrimPrefix(result.Command("--goal", g.without(d.Deciders)), "wlmsim "))
 		}
-		d.WorstMinute, d.EveryMinuteNeeds = q.count.worstMinute(g, l)
-		all, summary = append(all, d), append(summary, q.count.explainWorstMinute(g, &d)...)
-	}
-	return all, summary, caveats
-}
-
-// usersMadeUp reports whether wlmsim import dealt the searches of a log without users out at random.
-func (q *Question) usersMadeUp() bool {
-	return q.imported().UsersAssumed && slices.ContainsFunc(q.count.senders, func(s sender) bool { return strings.HasPrefix(s.user, "assumed-") })
-}
-
-func (c *count) explainDeciders(g goal, d *result.Demand) (words []string) {
-	_, users := c.tally(&g.subject, nil)
-	switch n := len(d.Deciders); {
-	case n > 0:
-		who := fmt.Sprintf("User %s decides", d.Deciders[0])
-		if n > 1 {
-			who = fmt.Sprintf("Users %s decide", listed(d.Deciders, "and"))
+		if m := d.WorstMinute; !g.met(&result.Searches{Sent: m.Sent, Refused: m.Throttled}) {
+			all.add("In the worst minute of %s, %dh%02dm into the trace, %s of %d searches are throttled; meeting the goal in every minute takes %d.",
+				g.described, m.Number/60, m.Number%60, result.Percent(float64(m.Throttled)/float64(m.Sent)), m.Sent, d.EveryMinuteNeeds)
 		}
-		how := ": " + strings.TrimPrefix(result.Command("--goal", g.without(d.Deciders)), "wlmsim ")
-		if c.sharesBuckets(&g.subject) {
-			how = " without them, but they share a bucket; by: username would separate them."
-		}
-		words = append(words, fmt.Sprintf("%s the limit; everyone else needs %d%s", who, d.OthersNeed, how))
-	case d.OthersNeed > 1 && len(users) > 1:
-		words = append(words, fmt.Sprintf("No single user decides the limit of %s.", g.described))
 	}
-	return words
-}
-
-func (c *count) explainWorstMinute(g goal, d *result.Demand) []string {
-	if c.start(&c.searches[len(c.searches)-1]) < time.Minute {
-		return nil
-	}
-	m := d.WorstMinute
-	text := fmt.Sprintf("The worst minute of %s, %dh%02dm into the trace, needs node_limit %d: %s of its %d searches are throttled.",
-		g.described, m.Number/60, m.Number%60, m.Limit, result.Percent(float64(m.Throttled)/float64(max(1, m.Sent))), m.Sent)
-	if d.EveryMinuteNeeds > m.Limit {
-		text += fmt.Sprintf(" Meeting the goal in every minute takes %d.", d.EveryMinuteNeeds)
-	}
-	return []string{text}
+	return all
 }

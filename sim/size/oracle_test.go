@@ -112,11 +112,12 @@ func TestRecordedLogWithLessDetail(t *testing.T) {
 		o.Runs = 3
 		s := answer(t, importLog(t, text, nil), o).Sizing
 		requireOracle(t, s, log, "logs-*", "logs", 0.02)
-		require.Regexp(t, `^The range is node_limit [12] to \d+, because (the log does not name its nodes|a timestamp resolution of 1s)`, s.Answer[0])
+		require.Regexp(t, `assuming (one coordinator for all searches|the most overlap that times rounded to 1s allow)`, s.Answer[1])
+		require.Equal(t, s.Range[1], s.Recommended)
 	}
 	for _, column := range []string{"user", "duration"} {
 		s := answer(t, importLog(t, strings.Replace(log, column, "x", 1), nil), goal("logs.throttled < 2%")).Sizing
-		require.Regexp(t, "^The (range is|log gives only a lower bound).*, because .*"+column, s.Answer[0])
+		require.Regexp(t, "assuming a single busy user|lacks the duration", s.Answer[1])
 		require.True(t, number(t, s.Range[0][0]) <= 3 && number(t, s.Range[1][0]) >= 3, s.Range)
 	}
 }

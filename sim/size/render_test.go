@@ -16,8 +16,6 @@ type rendering struct {
 	whole  bool     // the lines form one document
 	// complete is whether the log has every search with its exact time, duration, user and node.
 	complete bool
-	// shown are the searches of a slow log if it has lost some without a sign of it.
-	shown []realSearch
 }
 
 type format struct {
@@ -123,11 +121,7 @@ func slowLog(random *rand.Rand, all []attempt, threshold int) (log rendering) {
 		log.lines = append(log.lines, fmt.Sprintf("[%s][TRACE][c.s.r.slowlog] [n%s] took[%dms], took_millis[%[3]d], shards[{total:12, successful:12, skipped:%d, failed:0}], indices[%s], source[{}], id[%s]",
 			stamp(a.end(), "2006-01-02T15:04:05,000"), a.node, a.took, skipped, a.index, a.user))
 	}
-	if log.complete = len(logged) == len(all); !log.complete {
-		for _, a := range logged {
-			log.shown = append(log.shown, a.realSearch)
-		}
-	}
+	log.complete = len(logged) == len(all)
 	return log
 }
 

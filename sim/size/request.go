@@ -3,8 +3,11 @@ package size
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math"
 	"net/url"
+	"slices"
+	"strings"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -20,28 +23,72 @@ type groupBody struct {
 	Throttling     *cluster.Throttling    `json:"throttling"`
 }
 
-// requests returns the requests that try the chosen limits in monitor mode. A file does not tell
-// whether its groups exist, so each has an update and a create.
-func (q *Question) requests(chosen *line) (all []result.Request) {
-	f := q.profiled(chosen.file)
-	switches, _ := f.NodeSwitches() // newLine has reported the error
-	if !chosen.Meets || chosen.Free || len(q.goals) == 0 || switches.Monitor != wlm.MonitorObserves {
+// ruleBody is the body of a request that creates a rule.
+type ruleBody struct {
+	Description string   `json:"description"`
+	Indices     []string `json:"index_pattern,omitempty"`
+	Principal   struct {
+		Users []string `json:"username,omitempty"`
+		Roles []string `json:"role,omitempty"`
+	} `json:"principal,omitzero"`
+	Group string `json:"workload_group"`
+}
+
+// requests returns the requests that try the offered limits in monitor mode. A file does not tell
+// whether its groups exist in the cluster, so each gets an update, and a create with its rules.
+func (e *explanation) requests() (all []result.Request) {
+	f := e.q.options.filled(e.offered.file)
+	switches, _ := f.NodeSwitches() // newCandidate has reported the error.
+	if e.offer.values == nil || switches.Monitor != wlm.MonitorObserves {
 		return nil
 	}
-	add := func(when, path string, body groupBody) {
-		text, _ := json.Marshal(body) // it has only strings and finite numbers
+	add := func(when, path string, body any) {
+		text, _ := json.Marshal(body) // A body has only strings and finite numbers.
 		all = append(all, result.Request{When: when, Method: "PUT", Path: path, Body: text})
 	}
-	for _, g := range q.sized(chosen) {
+	for _, g := range e.q.limitedGroups(e.offered.file) {
 		body := groupBody{ResiliencyMode: cluster.Monitor, Throttling: switches.DimensionKey.Write(g.Create().Throttling)}
 		add(fmt.Sprintf("if group %q exists; monitor mode also suspends its resource_limits", g.Name), "_wlm/workload_group/"+url.PathEscape(g.Name), body)
 		body.Name, body.ResourceLimits = g.Name, g.ResourceLimits
-		if g.ResourceLimits == nil {
-			body.ResourceLimits = map[string]float64{"memory": spareMemory(chosen.file)}
+		if g.ResourceLimits == nil { // OpenSearch requires them for a new group.
+			body.ResourceLimits = map[string]float64{"memory": spareMemory(e.offered.file)}
 		}
-		add("otherwise, with a rule that sends it searches; a new group must have resource_limits", "_wlm/workload_group", body)
+		when, rules := "otherwise, create it", rulesOf(e.offered.file, g.Name)
+		if rules == nil {
+			when += ", and have its clients send the _id of the response as the header workloadGroupId"
+		}
+		add(when, "_wlm/workload_group", body)
+		for _, rule := range rules {
+			add("and give it this rule, with the new group's _id for GROUP_ID", "_rules/workload_group", rule)
+		}
 	}
 	return all
+}
+
+// rulesOf returns the rules that send searches to a group. An import of counters writes none, and
+// sends each load to its group by header. The indices of those loads then make the rule.
+func rulesOf(f *scenario.File, group string) (rules []ruleBody) {
+	for _, r := range f.Rules {
+		if r.Group == group {
+			rule := ruleBody{Description: r.Name, Indices: r.Indices, Group: "GROUP_ID"}
+			rule.Principal.Users, rule.Principal.Roles = r.Users, r.Roles
+			rules = append(rules, rule)
+		}
+	}
+	if rules != nil || f.Imported == nil {
+		return rules
+	}
+	var indices []string
+	for _, l := range f.Load {
+		if l.Group == group && l.Index != "" {
+			indices = append(indices, strings.Split(l.Index, ",")...)
+		}
+	}
+	slices.Sort(indices)
+	for some := range slices.Chunk(slices.Compact(indices), cluster.MaxAttributeValues) {
+		rules = append(rules, ruleBody{Description: group, Indices: some, Group: "GROUP_ID"})
+	}
+	return rules
 }
 
 // spareMemory shares the unassigned memory among the groups. The default of a scenario, 1% of the
@@ -54,12 +101,14 @@ func spareMemory(f *scenario.File) float64 {
 	return max(0.01, math.Floor(100*spare/float64(len(f.Groups)+1))/100)
 }
 
-// sized returns the groups in question that have a limit in a line.
-func (q *Question) sized(l *line) (groups []scenario.Group) {
-	for _, g := range l.file.Groups {
-		if q.asks(&g) && (g.NodeLimit > 0 || g.SharedLimit > 0) {
-			groups = append(groups, g)
-		}
+// howToMonitor says how to turn total_would_throttle into a percentage. OpenSearch counts searches
+// only for whole nodes, so the group's part of them has to come from the file.
+func (e *explanation) howToMonitor() string {
+	c, shares := e.chosen(), []string{}
+	all := result.Together(slices.Concat(slices.Collect(maps.Values(c.Loads))...))
+	for _, g := range e.q.limitedGroups(e.offered.file) {
+		shares = append(shares, result.Percent(all.Share(result.Together(c.Groups[g.Name]).Sent)))
 	}
-	return groups
+	return fmt.Sprintf("In monitor mode, divide the growth of total_would_throttle (_wlm/stats) by the group's searches, here %s of "+
+		"the growth of search.request.took.total (_nodes/stats); total_completions includes shard tasks.", listed(shares, "and"))
 }

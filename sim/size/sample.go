@@ -10,21 +10,24 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// lineBudget bounds the runs of one line under [Options].Sample, as in [load.Cost]: a few seconds.
-const lineBudget = 8_000_000
+// candidateBudget bounds the work for one candidate under [Options].Sample. Its unit is that of
+// [load.Cost], and it amounts to a few seconds.
+const candidateBudget = 8_000_000
 
-// countedBudget replaces it if the count decides all goals, so that a run only adds latencies.
-const countedBudget = lineBudget / 32
+// countedBudget is the bound if the count decides all goals. The simulation then only supplies the
+// latencies in the table.
+const countedBudget = candidateBudget / 32
 
-// sample is how much of a file is simulated for each line.
+// sample is how much of a file is simulated for each candidate.
 type sample struct {
 	runs   int
-	period []scenario.Traced // of the only load's trace; nil: all
-	offset time.Duration     // of the period
-	long   bool              // the trace exceeds the budget
+	period []scenario.Traced // If it is not nil, it replaces the trace of the file's only load.
+	offset time.Duration     // The period starts at this time in the trace.
+	long   bool              // The trace exceeds the budget, so runs or searches were left out.
 }
 
-// sampleFor first gives up seeds, which matter little to a trace, and then its quieter periods.
+// sampleFor returns a sample that fits a budget. It first gives up seeds, which matter little to a
+// trace, and then the trace's quieter periods.
 func (q *Question) sampleFor(budget, runs int) sample {
 	f, cost := q.file.Filled(), 0
 	for _, l := range f.Load {
@@ -34,33 +37,30 @@ func (q *Question) sampleFor(budget, runs int) sample {
 		return sample{runs: runs}
 	}
 	s := sample{runs: max(1, budget/cost), long: true}
-	if q.counted() {
+	if q.countDecides() {
 		s.runs, budget = 1, min(budget, countedBudget)
 	}
-	if cost > budget && len(f.Load) == 1 { // several loads have to stay aligned
+	if cost > budget && len(f.Load) == 1 { // Cutting one of several loads would change how they overlap.
 		s.period, s.offset = q.busiestPeriod(max(1, int(float64(len(q.count.searches))*float64(budget)/float64(cost))))
 	}
 	return s
 }
 
-// counted reports whether there are goals, and the count of the whole trace decides them all.
-func (q *Question) counted() bool {
-	return len(q.goals) > 0 && q.onlyLimitsVary() && !slices.ContainsFunc(q.goals, func(g goal) bool {
+// countDecides reports whether there are goals, and the count of the whole trace decides them all.
+func (q *Question) countDecides() bool {
+	return len(q.goals) > 0 && q.axes.onlyLimits() && !q.goals.any(func(g goal) bool {
 		return !g.throttling() || q.count.whyInexact(&g.subject) != ""
 	})
 }
 
 // busiestPeriod returns the n consecutive arrivals with the most searches in flight per bucket, in
-// the groups in question. Few slow searches can need a higher limit than many fast ones.
+// the sized groups. Few slow searches can need a higher limit than many fast ones.
 func (q *Question) busiestPeriod(n int) (period []scenario.Traced, offset time.Duration) {
-	c, asked := q.count, map[string]bool{}
-	for _, g := range q.file.Groups {
-		asked[g.Name] = q.asks(&g)
-	}
+	c, sized := q.count, q.sizedGroups()
 	matters := make([]int64, len(c.senders))
 	for i, s := range c.senders {
 		about := func(g goal) bool { return !g.throttling() || g.selects(s.origin) }
-		if asked[s.group] && (len(q.goals) == 0 || slices.ContainsFunc(q.goals, about)) {
+		if sized[s.group] && (len(q.goals) == 0 || q.goals.any(about)) {
 			matters[i] = 1
 		}
 	}
@@ -82,12 +82,6 @@ func (q *Question) busiestPeriod(n int) (period []scenario.Traced, offset time.D
 		period[i].At -= offset
 	}
 	return period, offset
-}
-
-// Long reports whether a trace is so long that memory matters more than time.
-func (q *Question) Long() bool {
-	const arrivals = 200_000
-	return slices.ContainsFunc(q.file.Load, func(l scenario.Load) bool { return len(q.file.Trace(l.Name)) > arrivals })
 }
 
 func (s *sample) String() string {

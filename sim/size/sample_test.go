@@ -21,11 +21,12 @@ func TestLongTraceLosesSeedsAndThenQuietPeriods(t *testing.T) {
 		rows = append(rows, scenario.Traced{At: second * time.Second, Group: "g", Duration: 5 * time.Second})
 	}
 	f = f.WithTrace("t.csv", rows)
-	q := &Question{file: f, count: countOf(f.Filled(), 1, ""), axes: []axis{axisOf("groups.g.node_limit=1")}, options: Options{Sample: true}}
+	q := &Question{file: f, count: countOf(f.Filled(), 1, ""), axes: axes{parseAxis("groups.g.node_limit=1")}, options: Options{Sample: true}}
 	for budget, want := range map[int]string{9999: "10 seeds", 600: "2 seeds", 15: "1 seed and only the busiest 2s (3 searches, starting at 3m20s)"} {
 		q.sample = q.sampleFor(budget, 10)
 		require.Equal(t, want, q.sample.String())
-		require.Equal(t, budget < 9999, strings.Contains(q.notes(&line{})[0], want))
+		e := explanation{finding: &finding{q: q, sample: q.sample, candidates: []candidate{{}}}}
+		require.Equal(t, budget < 9999, strings.Contains(e.notes()[0], want))
 	}
 }
 
@@ -39,8 +40,8 @@ func TestMisleadingSampleIsReplacedByTheWholeTrace(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "t.csv"), []byte(trace), 0o666))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "f.yaml"), []byte("groups: {g: {}}\nload: {l: {trace: t.csv, group: g, via: d1, retry: {attempts: 2}}}"), 0o666))
 	for goal, want := range map[string]string{
-		"g.throttled < 1%":  `node_limit 6 is the smallest that throttles under 1% of group "g".`,
-		"g.throttled < 25%": `node_limit 3 is the smallest that throttles under 25% of group "g" in the busiest period of the trace.`,
+		"g.throttled < 1%":  `Start with node_limit 6 for group "g". It is the smallest that throttles under 1% of group "g".`,
+		"g.throttled < 25%": `Start with node_limit 3 for group "g". It is the smallest that throttles under 25% of group "g" in the busiest period of the trace.`,
 	} {
 		q, err := Read(filepath.Join(dir, "f.yaml"), Options{Goals: []string{goal}, Runs: 1})
 		require.NoError(t, err)
@@ -49,6 +50,6 @@ func TestMisleadingSampleIsReplacedByTheWholeTrace(t *testing.T) {
 		require.Greater(t, q.sample.offset, 10*time.Second)
 		r, err := q.Answer(t.Context(), 1, nil)
 		require.NoError(t, err)
-		require.Equal(t, want, r.Sizing.Answer[0])
+		require.Equal(t, want, strings.Join(r.Sizing.Answer[:2], " "))
 	}
 }

@@ -55,9 +55,9 @@ func TestChosenLimit(t *testing.T) {
 	}{
 		{goal("web.throttled < 2%", "load.web.via=d1"), "5", "The check with node d1 down is inconclusive: 100% of the admitted"},
 		{goal("web.throttled_share < 2%"), "5", "node d2 down"},
-		{goal("web.refused_share < 2%"), "5", "the searches all go to d2. A pinned client"},
+		{goal("web.refused_share < 2%"), "5", "the searches all go to d2."},
 		{goal("web.throttled < 2%", "load.web.via=all"), "2", "over 3 coordinators. Cluster managers (m1)"},
-		{goal("web.throttled < 2%", "load.web.via=[d1, d2]"), "3", "over 2 coordinators. Latencies"},
+		{goal("web.throttled < 2%", "load.web.via=[d1, d2]"), "3", "over 2 coordinators. Runs"},
 		{goal("other.p50 < 50ms", "cluster.workers=4"), "3", "a median of"},
 		{goal("web.rejected >= 20%", oneOrNine, "cluster.workers=3", "cluster.queue=1"), "9", `"rejected"`},
 		{goal("g.refused <= 0%", "load.web.burst=37"), "37", "smallest"},
@@ -68,7 +68,7 @@ func TestChosenLimit(t *testing.T) {
 		{goal("web.throttled < 2%", oneOrNine, "cluster.settings={wlm.workload_group.mode: monitor_only}"), "9", "as if enabled"},
 		{goal("g.throttled < 2%", oneOrNine, "load.web.user=alcie,alice"), "9 alice", "no search reaches"},
 		{goal("web.throttled < 2%", "imported.warnings=[far off]"), "5", "Warning: far off."},
-		{goal("web.throttled < 2%", "load.web={users: 6, group: g, via: [d1, d2], burst: 6, takes: 1s}", "groups.g.node_limit=1,2"), "1", "node_limit 1 to 6"},
+		{goal("web.throttled < 2%", "load.web={users: 6, group: g, via: [d1, d2], burst: 6, takes: 1s}", "groups.g.node_limit=1,2"), "1", "Start with node_limit 6 "},
 		{goal("web.throttled < 2%", "load.web={user: a, group: g, via: d1, clients: 2, think: 1ms, for: 100ms}", "cluster.latency=0s"), "2", "smallest"},
 	} {
 		s := answer(t, writeFile(t, burst), test.options).Sizing
@@ -128,9 +128,44 @@ load: {web: {group: g, via: {d1: 1, d2: 4}, rate: 6/s, takes: 200ms, for: 20s}}
 		text := strings.Join(answer(t, path, o).Sizing.Answer, " ")
 		o.Down = "d2"
 		down := answer(t, path, o).Sizing
-		require.Regexp(t, "With node d2 down, the result is node_limit "+best(down)+"|still node_limit "+best(down)+" with node d2 down", text)
+		require.Regexp(t, "With node d2 down, the result is node_limit "+best(down), text)
 		all += text + strings.Join(down.Answer, " ")
 	}
-	require.Regexp(t, `the result is node_limit \d\. It is borderline: it meets the goal on average, but in only [1-3] of 4 runs`, all)
-	require.Regexp(t, `node_limit \d is borderline: it meets the goal in [1-3] of 4 runs, but not on average`, all)
+	require.Regexp(t, `the result is node_limit \d, which passes in [1-3] of 4 runs`, all)
+	require.Regexp(t, `node_limit \d is borderline: it passes in [1-3] of 4 runs, but not on average`, all)
+}
+
+func TestGoalsAcceptTheSpellingOfExpect(t *testing.T) {
+	path := writeFile(t, burst)
+	for text, want := range map[string]result.Target{
+		"load.web.throttled_share < 2%":   {Name: "web", Metric: "throttled", Bound: 0.02},
+		"load.web.refused_share <= 0.02":  {Name: "web", Metric: "throttled", Bound: 0.02},
+		"load.web.status_429_share < 1%":  {Name: "web", Metric: "status_429", Bound: 0.01},
+		"load.other.latency.p50 < 50ms":   {Name: "other", Metric: "median", Bound: 50},
+		`load["other"].latency.mean < 1s`: {Name: "other", Metric: "mean", Bound: 1000},
+		"other.latency.max < 1s":          {Name: "other", Metric: "max", Bound: 1000},
+	} {
+		require.Equal(t, []result.Target{want}, answer(t, path, goal(text)).Sizing.Targets, text)
+	}
+	for text, want := range map[string]string{
+		"load.web.throttled < 1":     "not a percentage", // In expect, this is a count.
+		"web.throttled_share < 2":    "not a percentage",
+		"web.p95_share < 1s":         "unknown metric",
+		"load.wep.latency.p95 < 1ms": "did you mean web?",
+	} {
+		_, err := size.Read(path, goal(text))
+		require.ErrorContains(t, err, want, text)
+	}
+	dotted := answer(t, writeFile(t, strings.ReplaceAll(burst, "alice", "load.web")), goal("load.web.throttled < 2%"))
+	require.Equal(t, "user:load.web", dotted.Sizing.Targets[0].Name)
+}
+
+func TestQuestionCanBeAnsweredTwice(t *testing.T) {
+	q, err := size.Read(writeFile(t, burst), goal("web.throttled < 2%"))
+	require.NoError(t, err)
+	first, err := q.Answer(t.Context(), 1, nil)
+	require.NoError(t, err)
+	second, err := q.Answer(t.Context(), 2, nil)
+	require.NoError(t, err)
+	require.Equal(t, first, second)
 }

@@ -12,12 +12,12 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// subject is the searches that a goal is about. The zero value stands for all.
+// subject selects the searches that a goal is about. The zero value selects all.
 type subject struct {
-	origin             // an empty field matches anything
-	except    []string // users
-	name      string   // for [result.Line.Runs]
-	described string   // for a sentence
+	origin             // An empty field matches anything.
+	except    []string // The searches of these users are left out.
+	name      string   // It is the key for [result.Line.Runs].
+	described string   // It names the subject in a sentence, as in: group "logs".
 }
 
 func groupSubject(name string) subject {
@@ -28,7 +28,7 @@ func (s *subject) selects(o origin) bool {
 	return cmp.Or(s.load, o.load) == o.load && cmp.Or(s.group, o.group) == o.group && cmp.Or(s.user, o.user) == o.user && !slices.Contains(s.except, o.user)
 }
 
-// aboutUsers reports whether the subject is no whole load or group.
+// aboutUsers reports whether the subject selects or leaves out single users.
 func (s *subject) aboutUsers() bool { return s.user != "" || s.except != nil }
 
 // selection tells for each sender whether it is part of a subject.
@@ -40,10 +40,23 @@ func (c *count) selection(s *subject) []bool {
 	return selected
 }
 
+// userSource says where the users of a file come from.
+type userSource int
+
+const (
+	// usersGiven are named in a log or in the file, or their number was given with --user-count.
+	usersGiven userSource = iota
+	// usersMerged are unknown, so the import wrote all searches under one made-up name.
+	usersMerged
+	// usersInvented are unknown too, but an earlier release spread the searches over 40 made-up names.
+	usersInvented
+)
+
 // directory has the names that a goal can use.
 type directory struct {
 	loads, groups, users []string
-	traced               bool
+	traced, madeUp       bool
+	source               userSource
 }
 
 func directoryOf(f *scenario.File, c *count) directory {
@@ -59,10 +72,25 @@ func directoryOf(f *scenario.File, c *count) directory {
 	}
 	delete(users, "")
 	d.users = slices.Sorted(maps.Keys(users))
+	if f.Imported == nil || !f.Imported.UsersAssumed {
+		return d
+	}
+	// UsersAssumed also marks X-Opaque-Id values, which are real names. Only the names tell them apart.
+	several := len(d.users) > 1
+	for n := 1; n <= 40 && !d.madeUp; n++ {
+		d.madeUp = d.lookUp(fmt.Sprint("assumed-", n)) != ""
+	}
+	if !d.traced {
+		d.madeUp, several = true, slices.ContainsFunc(f.Load, func(l scenario.Load) bool { return l.Users > 1 })
+	}
+	if d.madeUp && f.Imported.UserCount == 0 {
+		d.source = map[bool]userSource{false: usersMerged, true: usersInvented}[several]
+	}
 	return d
 }
 
-// subject reads the name of a load, which hides a group, which hides a user, and the users to leave out.
+// subject resolves a name and the list of users to leave out. If the name is ambiguous, a load wins
+// over a group, and a group over a user.
 func (d *directory) subject(name, except string) (s subject, err error) {
 	user, explicit := strings.CutPrefix(name, "user:")
 	switch {
@@ -76,7 +104,7 @@ func (d *directory) subject(name, except string) (s subject, err error) {
 		s.user, err = d.user(user)
 	default:
 		if s.user, err = d.user(user); err != nil {
-			err = fmt.Errorf("no load, group or user is named %q: %s%s", name, oneOf(name, slices.Concat(d.loads, d.groups, d.users)), d.pseudonymHint())
+			err = fmt.Errorf("no load, group or user is named %q: %s%s", name, oneOf(name, slices.Concat(d.loads, d.groups, d.suggestedUsers())), d.pseudonymHint())
 		}
 	}
 	if s.user != "" {
@@ -103,23 +131,39 @@ func (d *directory) subject(name, except string) (s subject, err error) {
 	return s, nil
 }
 
-// user returns the name under which a user sends searches, which may be a pseudonym.
-func (d *directory) user(name string) (string, error) {
+// lookUp returns the name under which a user sends searches, which may be a pseudonym, or "".
+func (d *directory) lookUp(name string) string {
 	if slices.Contains(d.users, name) {
-		return name, nil
+		return name
 	}
 	token := "-" + searchlog.UserToken(name)
 	if i := slices.IndexFunc(d.users, func(u string) bool { return strings.HasSuffix(u, token) }); i >= 0 {
-		return d.users[i], nil
+		return d.users[i]
 	}
-	if len(d.users) == 0 {
+	return ""
+}
+
+// user is [directory.lookUp] with an error for an unknown name.
+func (d *directory) user(name string) (string, error) {
+	if found := d.lookUp(name); found != "" {
+		return found, nil
+	}
+	if len(d.suggestedUsers()) == 0 {
 		return "", fmt.Errorf("no user is named %q: the searches have no users", name)
 	}
 	return "", fmt.Errorf("no user named %q sends searches: %s%s", name, oneOf(name, d.users), d.pseudonymHint())
 }
 
+// suggestedUsers returns the users that an error may name.
+func (d *directory) suggestedUsers() []string {
+	if d.source != usersGiven {
+		return nil
+	}
+	return d.users
+}
+
 func (d *directory) pseudonymHint() string {
-	if !d.traced || len(d.users) == 0 || !strings.HasPrefix(d.users[0], "user-") {
+	if !d.traced || len(d.suggestedUsers()) == 0 || !strings.HasPrefix(d.users[0], "user-") {
 		return ""
 	}
 	return " (an imported user can be given by pseudonym, or by the exact name in the log)"

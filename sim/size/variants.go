@@ -2,137 +2,145 @@ package size
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// variant is the file under other circumstances. Without change and down it is the file itself.
+// variant is the file under other circumstances, such as with a node down or with slower searches.
+// A variant that has only a sample stands for the file as it is.
 type variant struct {
 	sample
-	words   string
-	down    string
-	change  func(*scenario.File) // of a filled copy
-	assumed string               // the assumption that it tests, if any
-	allUp   bool                 // despite [Options].Down
-	count   *count               // that its lines share, once known
-	// floor is the choice with all nodes up. A lost node can make searches shorter or spread them
-	// more luckily, but the limit has to hold before and after.
-	floor *line
+	down    string                 // This node is down, unless the name is "".
+	allUp   bool                   // All nodes are up, despite [Options].Down.
+	assumes []string               // These phrases describe the changes, as in "a single busy user".
+	changes []func(*scenario.File) // They replace what the file only assumes.
+	count   *count                 // All candidates share this count, if it is not nil.
+	// floor is the choice with all nodes up, and no lower limit passes. A lost node can make searches
+	// shorter or spread them more evenly, but the limit has to hold both before and after the loss.
+	floor *candidate
+}
+
+// The phrases for the assumptions that both variants and the offer make.
+const (
+	oneUser = "a single busy user"
+	oneNode = "one coordinator for all searches"
+)
+
+// with returns the variant with one more change.
+func (v variant) with(phrase string, change func(*scenario.File)) variant {
+	v.assumes, v.changes = append(slices.Clip(v.assumes), phrase), append(slices.Clip(v.changes), change)
+	return v
 }
 
 // belowFloor reports whether the limit of an axis is lower than the goals need with all nodes up.
-func (v *variant) belowFloor(l *line, axis int) bool {
-	return v.floor != nil && limitOf(l.Values[axis], false) < limitOf(v.floor.Values[axis], false)
+func (v *variant) belowFloor(c *candidate, axis int) bool {
+	return v.floor != nil && limitRank(c.Values[axis], false) < limitRank(v.floor.Values[axis], false)
 }
 
-func (q *Question) downIn(v variant) string {
+func (v *variant) nodeDown(q *Question) string {
 	if v.allUp {
 		return ""
 	}
 	return cmp.Or(v.down, q.options.Down)
 }
 
-// fileUnder returns the filled file of a line under a variant, with a period in place of its trace.
-func (q *Question) fileUnder(l *line, v variant, period []scenario.Traced) *scenario.File {
-	f := q.profiled(l.file)
+// fileOf returns the filled file of a candidate under the variant. A period replaces its trace.
+func (v *variant) fileOf(q *Question, c *candidate, period []scenario.Traced) *scenario.File {
+	f := q.options.filled(c.file)
 	if period != nil {
 		f = f.WithTrace(q.file.Load[0].Trace, period)
 	}
-	if v.change != nil {
-		v.change(f)
+	for _, change := range v.changes {
+		change(f)
 	}
 	return f
 }
 
-// countUnder returns the count of a line under a variant.
-func (q *Question) countUnder(l *line, v variant) *count {
+// countOf returns the count of a candidate under the variant. It counts again only if it must.
+func (v *variant) countOf(q *Question, c *candidate) *count {
 	switch {
 	case v.count != nil:
 		return v.count
-	case q.onlyLimitsVary() && v.change == nil && q.downIn(v) == q.options.Down:
+	case q.axes.onlyLimits() && v.changes == nil && v.nodeDown(q) == q.options.Down:
 		return q.count
 	}
-	return countOf(q.fileUnder(l, v, nil), q.options.Seed, q.downIn(v))
+	return countOf(v.fileOf(q, c, nil), q.options.Seed, v.nodeDown(q))
 }
 
-// variants returns those for which the answer is tried again.
-func (q *Question) variants(chosen *line) (all []variant) {
+// variants returns the circumstances under which the choice is repeated: the loss of a node, and
+// the extremes of what the file only assumes. toLose picks the node among those with the role of
+// the one that it is given.
+func variants(q *Question, toLose func(first string) string) (all []variant) {
 	f := q.file.Filled()
 	if q.options.Down == "" && !q.sample.long {
+		// These use the seeds of the table, so that they agree with a question under [Options].Down.
 		if f.Cluster.Data > 1 {
-			all = append(all, q.withoutNode(q.worstToLose(chosen, "d1")))
+			all = append(all, variant{sample: q.sample, down: toLose("d1")})
 		}
 		if f.Cluster.Coordinators > 1 {
-			all = append(all, q.withoutNode(q.worstToLose(chosen, "c1"))) // its permits are lost with it
+			all = append(all, variant{sample: q.sample, down: toLose("c1")})
 		}
 	}
-	worst := variant{change: func(*scenario.File) {}}
-	if slices.ContainsFunc(f.Load, q.assumesUsers) {
-		worst = variant{words: "a single busy user", assumed: "users", change: q.mergeUsers}
+	var worst variant
+	if slices.ContainsFunc(f.Load, func(l scenario.Load) bool { return assumesUsers(q, l) }) {
+		worst = worst.with(oneUser, func(f *scenario.File) { mergeUsers(q, f) })
 		all = append(all, worst)
-		if slices.ContainsFunc(f.Load, q.assumesNodes) {
-			worst = variant{words: "a single busy user on one node", assumed: "users", change: q.pinUsers}
-			all = append(all, worst)
-		}
+	}
+	if slices.ContainsFunc(f.Load, func(l scenario.Load) bool { return assumesNodes(q, l) }) {
+		worst = worst.with(oneNode, func(f *scenario.File) { pinToOneNode(q, f) })
+		all = append(all, worst)
 	}
 	if q.imported().DurationsAssumed {
-		shorter := variant{words: "searches a tenth as long", assumed: "durations", change: func(f *scenario.File) { scaleDurations(f, 0.1) }}
-		longer := variant{words: strings.TrimPrefix(worst.words+" and searches ten times as long", " and "), assumed: "durations"}
-		longer.change = func(f *scenario.File) {
-			worst.change(f)
-			scaleDurations(f, 10)
-		}
-		all = append(all, shorter, longer)
+		all = append(all,
+			variant{}.with("searches a tenth as long as in the file", func(f *scenario.File) { scaleDurations(f, 0.1) }),
+			worst.with("searches ten times as long as in the file", func(f *scenario.File) { scaleDurations(f, 10) }))
 	}
 	return all
 }
 
-// withoutNode uses the table's seeds, so that its result is that of [Options].Down.
-func (q *Question) withoutNode(name string) variant {
-	return variant{sample: q.sample, words: "node " + name + " down", down: name}
-}
-
-// assumesUsers reports whether a load has made-up users that matter to a limit in question.
-func (q *Question) assumesUsers(l scenario.Load) bool {
-	return (l.Users > 1 || l.Trace != "" && q.imported().UsersAssumed) && slices.ContainsFunc(q.file.Groups, func(g scenario.Group) bool {
-		return q.asks(&g) && (g.By == cluster.ByUsername || !q.onlyLimitsVary()) && q.count.inGroup(g.Name, l.Name).all > 0
+// assumesUsers reports whether a load spreads its searches over several assumed users, and a sized
+// limit depends on that.
+func assumesUsers(q *Question, l scenario.Load) bool {
+	several := l.Users > 1 || l.Trace != "" && q.imported().UsersAssumed && q.users != usersMerged
+	return several && slices.ContainsFunc(q.file.Groups, func(g scenario.Group) bool {
+		return q.sizesGroup(g.Name) && (g.By == cluster.ByUsername || !q.axes.onlyLimits()) && q.count.inGroup(g.Name, l.Name).all > 0
 	})
 }
 
-func (q *Question) assumesNodes(l scenario.Load) bool {
-	return q.assumesUsers(l) && slices.Contains([]string{"", "random", scenario.All, scenario.ViaData}, l.Via.Word)
+// assumesNodes reports whether a load also spreads the searches of its assumed users over the nodes.
+func assumesNodes(q *Question, l scenario.Load) bool {
+	return assumesUsers(q, l) && slices.Contains([]string{"", "random", scenario.All, scenario.ViaData}, l.Via.Word)
 }
 
-func (q *Question) mergeUsers(f *scenario.File) {
+// mergeUsers makes all assumed users share one bucket.
+func mergeUsers(q *Question, f *scenario.File) {
 	for i, l := range f.Load {
-		if !q.assumesUsers(l) {
+		if !assumesUsers(q, l) {
 			continue
 		}
 		f.Load[i].Users = min(l.Users, 1)
 		for j, g := range f.Groups {
-			if l.Trace != "" && g.By == cluster.ByUsername && q.asks(&g) {
-				f.Groups[j].By = cluster.ByGroup // the same as one user, and the rules still match
+			if l.Trace != "" && g.By == cluster.ByUsername && q.sizesGroup(g.Name) {
+				f.Groups[j].By = cluster.ByGroup // Renaming the users instead could change which rules match.
 			}
 		}
 	}
 }
 
-// pinUsers is mergeUsers for a client that keeps its connections to one node.
-func (q *Question) pinUsers(f *scenario.File) {
+// pinToOneNode models a client that keeps all its connections to one node. It looks at the
+// question's loads, because [mergeUsers] has already changed those of f.
+func pinToOneNode(q *Question, f *scenario.File) {
 	nodes := slices.DeleteFunc(f.NodeNames(), func(name string) bool { return name == q.options.Down })
-	for i, l := range f.Load {
-		if q.assumesNodes(l) {
+	for i, l := range q.file.Load {
+		if assumesNodes(q, l) {
 			f.Load[i].Via = scenario.Via{Word: nodes[len(nodes)-1]}
 		}
 	}
-	q.mergeUsers(f)
 }
 
-// scaleDurations also enlarges the search pools, since the cluster did serve these searches.
+// scaleDurations also enlarges the search pools, since the real cluster did serve these searches.
 func scaleDurations(f *scenario.File, factor float64) {
 	f.Cluster.Workers *= int(max(1, factor))
 	for _, x := range f.Cluster.Indices {
@@ -142,108 +150,59 @@ func scaleDurations(f *scenario.File, factor float64) {
 	}
 }
 
-// variantSample has half of the runs, or as many as give enough searches for a few percent.
-func (q *Question) variantSample() sample {
-	const enough = 20_000
-	sent := 0
-	for _, runs := range q.lines[0].Loads {
-		sent += runs[0].Sent
-	}
-	return q.sampleFor(lineBudget/16, min((q.sample.runs+1)/2, 1+enough/max(1, sent)))
+// retest is the choice under a variant.
+type retest struct {
+	variant
+	choice *candidate
 }
 
-// chooseUnder returns the line to recommend under a variant, or the last one tried.
-func (r *runner) chooseUnder(v variant) (*line, error) {
-	if r.onlyLimitsVary() {
-		v.count = r.countUnder(&r.lines[0], v)
+// retestVariants repeats the choice under each variant. Those that change an assumption get a
+// smaller sample: half of the runs, or fewer if these have enough searches to tell a few percent.
+func (s *limitSearch) retestVariants() error {
+	const enoughSearches = 20_000
+	sent := 0
+	for _, runs := range s.candidates[0].Loads {
+		sent += runs[0].Sent
 	}
-	if !r.bisect {
-		lines := slices.Clone(r.lines[:len(r.lines)-1])
-		if r.highest {
-			slices.Reverse(lines)
+	for _, v := range variants(s.q, s.worstToLose) {
+		if v.down == "" {
+			v.sample = s.q.sampleFor(candidateBudget/16, min((s.sample.runs+1)/2, 1+enoughSearches/max(1, sent)))
+		} else if s.q.onlyNodeLimitsVary() && !s.wantsLargest {
+			v.floor = s.chosen()
 		}
-		for i := range lines {
-			if err := r.run(lines[i:i+1], v); err != nil || lines[i].Meets {
-				return &lines[i], err
+		choice, err := s.chooseUnder(v)
+		if err != nil {
+			return err
+		}
+		s.retests = append(s.retests, retest{v, choice})
+	}
+	return nil
+}
+
+// chooseUnder returns the best candidate under a variant. It may miss the goals.
+func (s *limitSearch) chooseUnder(v variant) (*candidate, error) {
+	q := s.q
+	if q.axes.onlyLimits() {
+		v.count = v.countOf(q, &q.candidates[0])
+	}
+	if !q.bisect {
+		listed := slices.Clone(q.candidates[:len(q.candidates)-1])
+		if s.wantsLargest {
+			slices.Reverse(listed)
+		}
+		for i := range listed {
+			if err := s.run(listed[i:i+1], v); err != nil || listed[i].Meets {
+				return &listed[i], err
 			}
 		}
-		if v.assumed == "" || !r.oneNodeLimit() { // a range needs both ends, also beyond the list
-			return &lines[len(lines)-1], nil
+		// The safe end of a range has to be found, even if it lies beyond the listed values.
+		if v.assumes == nil || !q.axes.oneNodeLimit() {
+			return &listed[len(listed)-1], nil
 		}
 	}
-	lines, err := r.bisectLimits(v)
+	tried, err := s.bisect(v)
 	if err != nil {
 		return nil, err
 	}
-	return &lines[r.choose(lines)], nil
-}
-
-func (q *Question) onlyNodeLimitsVary() bool { return q.bisect || q.oneNodeLimit() }
-
-func (q *Question) oneNodeLimit() bool {
-	return len(q.axes) == 1 && strings.HasSuffix(q.axes[0].path, ".node_limit")
-}
-
-// sensitivity is how the choice changes under the variants.
-type sensitivity struct {
-	sentences []string
-	assumed   []string // that change it
-	low, high *line
-}
-
-func (r *runner) tryVariants(chosen *line) (s sensitivity, err error) {
-	s.low, s.high = chosen, chosen
-	variants := r.variants(chosen)
-	if len(variants) == 0 {
-		return s, nil
-	}
-	var same []string
-	sample := r.variantSample()
-	for _, v := range variants {
-		if v.down == "" {
-			v.sample = sample
-		} else if r.onlyNodeLimitsVary() && !r.highest {
-			v.floor = chosen
-		}
-		l, err := r.chooseUnder(v)
-		if err != nil {
-			return s, err
-		}
-		if v.down != "" {
-			v.words += l.incomplete()
-		}
-		switch {
-		case l.failing != "":
-			s.sentences = append(s.sentences, fmt.Sprintf("The check with %s is inconclusive: %s.", v.words, l.failing))
-		case !l.Meets:
-			s.sentences = append(s.sentences, fmt.Sprintf("With %s, none of these values meets the goals.", v.words))
-		case v.down != "" && l.Met < v.runs:
-			s.sentences = append(s.sentences, fmt.Sprintf("With %s, the result is %s. %s", v.words, r.name(l), r.borderline(l)))
-		case slices.Equal(l.Values, chosen.Values):
-			same = append(same, v.words)
-		default:
-			s.sentences = append(s.sentences, fmt.Sprintf("With %s, the result is %s.", v.words, r.name(l)))
-			s.widen(v.assumed, l)
-		}
-	}
-	if same != nil {
-		s.sentences = append(s.sentences, fmt.Sprintf("The result is still %s with %s.", r.name(chosen), listed(same, "or")))
-	}
-	if sample.period != nil && slices.ContainsFunc(variants, func(v variant) bool { return v.assumed != "" }) {
-		s.sentences = append(s.sentences, fmt.Sprintf("The checks of assumed values use %v.", &sample))
-	}
-	return s, nil
-}
-
-func (s *sensitivity) widen(assumed string, l *line) {
-	if assumed == "" {
-		return
-	}
-	s.assumed = slices.Compact(append(s.assumed, assumed))
-	if l.totalLimit() < s.low.totalLimit() {
-		s.low = l
-	}
-	if l.totalLimit() > s.high.totalLimit() {
-		s.high = l
-	}
+	return &tried[s.choose(tried)], nil
 }

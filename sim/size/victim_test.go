@@ -44,7 +44,7 @@ func TestVictimsGoalLimitsTheOtherGroup(t *testing.T) {
 	path := writeFile(t, victim)
 	s := answer(t, path, size.Options{Goals: []string{"web.rejected < 1%"}, Seed: 1, Runs: 10}).Sizing
 	require.Equal(t, "16", best(s))
-	require.Contains(t, s.Answer[1], `The limit applies to group "jobs"`)
+	require.Contains(t, s.Answer[0], `for group "jobs"`)
 	for _, goals := range [][]string{
 		{"web.failed < 1%"}, {"people.served > 99%"}, {"ann.p95 < 250ms"},
 		{"web.rejected < 1%", "web.throttled < 1%"}, {"web.p99 < 400ms", "batch.throttled < 40%"},
@@ -52,7 +52,7 @@ func TestVictimsGoalLimitsTheOtherGroup(t *testing.T) {
 		o := size.Options{Goals: goals, Seed: 1, Runs: 1}
 		found := answer(t, path, o).Sizing
 		require.Equal(t, []string{"groups.jobs.node_limit"}, found.Set, goals)
-		require.Contains(t, found.Answer[0], "is the largest that", goals)
+		require.Contains(t, found.Answer[1], "is the largest that", goals)
 		o.Set = []string{limitsUpTo("jobs", 24)}
 		require.Equal(t, best(answer(t, path, o).Sizing), best(found), goals)
 	}
@@ -62,7 +62,7 @@ func TestUnharmedGroupGetsItsOwnSmallestLimit(t *testing.T) {
 	for _, goals := range [][]string{{"web.served > 99%"}, {"web.throttled < 1%", "web.p95 < 1s"}} {
 		s := answer(t, writeFile(t, victim), size.Options{Goals: goals, Set: []string{"load.batch.rate=1/s"}, Seed: 1, Runs: 2}).Sizing
 		require.Equal(t, []string{"groups.people.node_limit"}, s.Set, goals)
-		require.Contains(t, s.Answer[0], "is the smallest that", goals)
+		require.Contains(t, s.Answer[1], "is the smallest that", goals)
 	}
 }
 
@@ -99,7 +99,7 @@ load: {web: {group: people, rate: 28/s, for: 10s, size: 0}}
 	require.Regexp(t, `Warning: [4-6]\d% of the searches in load "web" return partial results`, strings.Join(s.Answer, " "))
 	s = answer(t, path, goal("web.partial < 1%")).Sizing
 	partial := func(l result.Line) float64 { return l.Loads["web"][0].Share(l.Loads["web"][0].Partial) }
-	require.Contains(t, s.Answer[0], "is the largest that returns partial results for under 1%")
+	require.Contains(t, s.Answer[1], "is the largest that returns partial results for under 1%")
 	require.Less(t, partial(s.Lines[s.Best-1]), 0.01)
 	require.GreaterOrEqual(t, partial(s.Lines[s.Best]), 0.01)
 }
@@ -107,13 +107,13 @@ load: {web: {group: people, rate: 28/s, for: 10s, size: 0}}
 // The full queue rejects what it cannot hold, which keeps the latency of the rest low.
 func TestLatencyGoalDoesNotHideRejections(t *testing.T) {
 	s := answer(t, writeFile(t, victim), goal("web.p95 < 1s", "load.batch.rate=80/s")).Sizing
-	require.Contains(t, s.Answer[0], "but the cluster also meets the goal without a limit.")
-	require.Regexp(t, `^Warning: \d+% of the searches in load "web" are rejected or fail`, s.Answer[1])
+	require.Contains(t, s.Answer[1], "but the cluster needs no limit for that.")
+	require.Regexp(t, `^Warning: \d+% of the searches in load "web" are rejected or fail`, s.Answer[3])
 }
 
 func TestVictimsOwnThrottlingIsAWarning(t *testing.T) {
 	s := answer(t, writeFile(t, strings.Replace(victim, "people: {node_limit: none}", "people: {node_limit: 1}", 1)), goal("web.rejected < 1%")).Sizing
-	require.Regexp(t, `Warning: \d+% of the searches in load "web" are throttled.*Most throttled, also by the limits of other groups: ann`, strings.Join(s.Answer[:s.Summary], " "))
+	require.Regexp(t, `Warning: \d+% of the searches in load "web" are throttled`, strings.Join(s.Answer[:s.Summary], " "))
 }
 
 func TestRulesAreMatchedUnderTheProfileOfTheQuestion(t *testing.T) {

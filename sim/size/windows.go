@@ -13,27 +13,30 @@ import (
 // window is a search whose start is only known to within the resolution of its log.
 type window struct {
 	earliest, duration time.Duration
-	bucket             int32 // -1: its node is unknown
-	selected           bool  // the goal is about it
+	bucket             int32 // It is -1 if the log does not name the node.
+	selected           bool  // The goal is about this search. Others only compete for its permits.
 }
 
-// certain reports whether the search counts toward a lower bound.
+// certain reports whether the search counts toward a lower bound, which needs its bucket to be known.
 func (s window) certain() bool { return s.selected && s.bucket >= 0 }
 
 // windows bounds how many searches a limit throttles, wherever in their windows they start.
 type windows struct {
-	pools      [][]window        // searches that may share a bucket, by earliest start
-	crowds     [][]time.Duration // sorted durations of the searches that share a bucket and a logged second
-	resolution time.Duration
-	endTimes   bool
+	// Each pool has the searches that may share a bucket, sorted by earliest start. If the nodes are
+	// unknown, one pool covers all nodes. If the users are assumed, it covers all users.
+	pools [][]window
+	// Each crowd has the sorted durations of the searches that share a bucket and a logged time.
+	crowds     [][]time.Duration
+	resolution time.Duration // It is 0 if the logged times are exact.
+	endTimes   bool          // The logged time is the end of a search.
 }
 
-// windowsOf returns the searches of the group that is being sized.
-func (q *Question) windowsOf(of *subject, coarse scenario.Distortion) *windows {
-	const shortest = time.Millisecond // for a search without a duration
+// windowsOf returns a window for each search of the one group that is being sized.
+func windowsOf(q *Question, of *subject, coarse scenario.Distortion) *windows {
+	const shortest = time.Millisecond // A search of unknown duration takes at least this long.
 	w := &windows{resolution: time.Duration(coarse.Time), endTimes: coarse.EndTimes}
-	c, group, pools := q.count, q.groupOf(q.axes[0]), numbering[bucket]{}
-	oneUser := q.imported().UsersAssumed && slices.ContainsFunc(q.file.Groups, func(g scenario.Group) bool { return g.Name == group && g.By == cluster.ByUsername })
+	c, group, pools := q.count, q.axes[0].group(q.file), numbering[bucket]{}
+	mergedUsers := q.imported().UsersAssumed && slices.ContainsFunc(q.file.Groups, func(g scenario.Group) bool { return g.Name == group && g.By == cluster.ByUsername })
 	retried := slices.ContainsFunc(q.imported().Distortions, func(d scenario.Distortion) bool { return d.Kind == scenario.LogRetries })
 	selected := c.selection(of)
 	for i := range c.searches {
@@ -44,18 +47,19 @@ func (q *Question) windowsOf(of *subject, coarse scenario.Distortion) *windows {
 		}
 		row, pool := &from.rows[s.row], c.buckets[s.bucket]
 		one := window{row.At, cmp.Or(row.Duration, max(row.ServiceTime, shortest)), s.bucket, selected[s.sender]}
-		if retried && row.ServiceTime < 0 { // its duration may be that of an unrelated search
+		if retried && row.ServiceTime < 0 { // The import took its duration from a retry, which may be another search.
 			one.duration = shortest
 		}
+		// The import moved the search to a random time within its logged second. This moves it back.
 		one.earliest += w.marked(one).Truncate(w.resolution) - w.marked(one)
-		if !one.selected { // it can take the permit of a selected search with an earlier window
+		if !one.selected { // Sorted earlier, it competes with every selected search that it could precede.
 			lead := max(1, w.resolution-1)
 			one.earliest, one.duration = one.earliest-lead, one.duration+lead
 		}
 		if row.Node == "" {
 			one.bucket, pool.node = -1, ""
 		}
-		if oneUser {
+		if mergedUsers {
 			pool.account = 0
 		}
 		id := pools.of(pool)
@@ -73,6 +77,7 @@ func (q *Question) windowsOf(of *subject, coarse scenario.Distortion) *windows {
 	return w
 }
 
+// addCrowds groups the searches of a pool by bucket and logged time. It reorders the pool.
 func (w *windows) addCrowds(pool []window) {
 	pool = slices.DeleteFunc(pool, func(s window) bool { return !s.certain() })
 	compare := func(a, b window) int {
@@ -98,8 +103,8 @@ func (w *windows) marked(s window) time.Duration {
 	return s.earliest
 }
 
-// mostThrottled returns, by limit, how many searches may find that many others in flight. Limits
-// beyond the result throttle none.
+// mostThrottled returns an upper bound for each limit: element n counts the searches that could find
+// n or more others in flight. A limit beyond the end of the slice throttles nothing.
 func (w *windows) mostThrottled() (byLimit []int) {
 	for _, pool := range w.pools {
 		var open minheap.Heap[struct{}]
@@ -120,9 +125,9 @@ func (w *windows) mostThrottled() (byLimit []int) {
 	return byLimit
 }
 
-// fewestThrottled returns a lower bound that holds even if more searches compete for the permits.
-// The count of the trace itself does not: an added search can displace a long one, which then
-// blocks no others.
+// fewestThrottled returns how many searches a limit throttles at least, even if the log lacks some.
+// A plain count of the trace would not be such a bound: a missing search could take the permit of a
+// long one, which is then throttled and no longer blocks several others.
 func (w *windows) fewestThrottled(limit int) int {
 	overlapping, crowded := 0, 0
 	for _, pool := range w.pools {
@@ -146,8 +151,9 @@ func (w *windows) fewestThrottled(limit int) int {
 	return max(overlapping, crowded)
 }
 
-// excess returns how many searches of one logged second cannot be admitted, even back to back.
-// Each permit serves one that reaches beyond the second, and others that fit within it.
+// excess returns how many searches of a crowd cannot be admitted, even if they run back to back.
+// Each permit can serve short searches that together fit into the logged second, and then one more
+// of any length.
 func (w *windows) excess(durations []time.Duration, limit int) int {
 	room := time.Duration(limit) * w.resolution
 	for len(durations) > limit && durations[0] < min(room, w.resolution) {

@@ -1,0 +1,104 @@
+package size
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// axis is a key of the scenario with the values to compare, as in --set groups.g.node_limit=1,2.
+// A limit is an axis even if it has only one value, since it is also compared with no limit.
+type axis struct {
+	path    string
+	values  []string
+	isLimit bool // The key is a group's node_limit or shared_limit.
+}
+
+// parseAxis splits the values of an assignment at the commas outside of brackets and quotes. It
+// sorts limits from the strictest to the most generous.
+func parseAxis(set string) axis {
+	path, text, _ := strings.Cut(set, "=")
+	shared := strings.HasSuffix(path, ".shared_limit")
+	a := axis{path: path, isLimit: shared || strings.HasSuffix(path, ".node_limit")}
+	depth, from, quote := 0, 0, rune(0)
+	for i, c := range text {
+		switch {
+		case quote != 0:
+			if c == quote {
+				quote = 0
+			}
+		case c == '"' || c == '\'':
+			quote = c
+		case c == '[' || c == '{':
+			depth++
+		case c == ']' || c == '}':
+			depth--
+		case c == ',' && depth == 0:
+			a.values = append(a.values, strings.TrimSpace(text[from:i]))
+			from = i + 1
+		}
+	}
+	a.values = append(a.values, strings.TrimSpace(text[from:]))
+	if a.isLimit {
+		slices.SortStableFunc(a.values, func(x, y string) int { return cmp.Compare(limitRank(x, shared), limitRank(y, shared)) })
+	}
+	a.values = slices.Compact(a.values)
+	return a
+}
+
+// limitRank orders the values of a limit by how many searches they admit. As a node_limit, "none"
+// admits the most. As a shared_limit it admits the fewest, because that limit adds to the other.
+func limitRank(value string, shared bool) uint64 {
+	n, err := strconv.ParseUint(value, 10, 32)
+	if err != nil && !shared {
+		return 1 << 32
+	}
+	return n
+}
+
+func (a axis) isNodeLimit() bool { return strings.HasSuffix(a.path, ".node_limit") }
+
+// group returns the name of the group whose limit the axis varies. A path can give the group by
+// name or by position.
+func (a axis) group(f *scenario.File) string {
+	name := strings.TrimPrefix(a.path[:strings.LastIndexByte(a.path, '.')], "groups.")
+	named := slices.ContainsFunc(f.Groups, func(g scenario.Group) bool { return g.Name == name })
+	if n, _ := strconv.Atoi(name); !named && n >= 1 && n <= len(f.Groups) {
+		return f.Groups[n-1].Name
+	}
+	return name
+}
+
+// axes are all that varies between the candidates of a question.
+type axes []axis
+
+func (all axes) anyLimit() bool {
+	return slices.ContainsFunc(all, func(a axis) bool { return a.isLimit })
+}
+
+// onlyLimits reports whether all candidates have the same searches, and so can share one [count].
+func (all axes) onlyLimits() bool {
+	return !slices.ContainsFunc(all, func(a axis) bool { return !a.isLimit })
+}
+
+func (all axes) oneNodeLimit() bool { return len(all) == 1 && all[0].isNodeLimit() }
+
+func (all axes) paths() (paths []string) {
+	for _, a := range all {
+		paths = append(paths, a.path)
+	}
+	return paths
+}
+
+// describe writes one value for each axis as in a sentence: node_limit 2, shared_limit 4.
+func (all axes) describe(values []string) string {
+	var words []string
+	for i, title := range result.Titles(all.paths()) {
+		words = append(words, title+" "+values[i])
+	}
+	return strings.Join(words, ", ")
+}

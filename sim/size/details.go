@@ -1,0 +1,223 @@
+package size
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// sentences is a list without repetitions.
+type sentences []string
+
+func (s *sentences) add(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); !slices.Contains(*s, text) {
+		*s = append(*s, text)
+	}
+}
+
+// details returns the sentences that follow the table.
+func (e *explanation) details(demands []result.Demand) []string {
+	q, chosen := e.q, e.chosen()
+	var aboutTable sentences
+	switch {
+	case e.aboutInventedUsers():
+		aboutTable.add("The import spread the searches over users that it made up, so the results for each limit say little; import again to get those of the whole group.")
+		return slices.Concat(aboutTable, e.warnings(), e.notes())
+	case !slices.Equal(e.offered.Values, chosen.Values):
+		aboutTable.add("The table and the details are for the file as it is, which needs %s.", q.axes.describe(chosen.Values))
+	}
+	return slices.Concat(aboutTable, e.warnings(), e.borderline(), e.describeDemands(demands), e.effectOnLoads(), e.describeRetests(), e.coordinators(), e.notes())
+}
+
+// lossWarnings stand right below the headline. A search that is lost in one way is neither slow
+// nor lost in another way, so losing it helps to meet a goal.
+func (e *explanation) lossWarnings() (all sentences) {
+	chosen := e.chosen()
+	for _, g := range e.q.goals {
+		s := result.Together(chosen.Runs(g.name))
+		if chosen.failing == "" && s.Share(s.Failed) > 0.01 {
+			all.add("Warning: %s of the searches in %s are rejected or fail.", result.Percent(s.Share(s.Failed)), g.described)
+		}
+		bounded := e.q.goals.any(func(other goal) bool { return other.name == g.name && other.needsPermits() })
+		if chosen.Meets && !bounded && s.Share(s.Refused) > 0.01 {
+			all.add("Warning: %s of the searches in %s are throttled; to bound that, add a goal on throttled.", result.Percent(s.Share(s.Refused)), g.described)
+		}
+	}
+	return all
+}
+
+// warnings returns what makes the answer less trustworthy, apart from what the summary has said.
+func (e *explanation) warnings() (all sentences) {
+	q, chosen, missing := e.q, e.chosen(), e.offer.missing
+	if e.offer.values != nil && !q.polled() {
+		missing = missing[min(1, len(missing)):]
+	}
+	for _, d := range slices.Concat(missing, e.offer.doubts) {
+		if reason, _ := d.Describe(); d.Kind != scenario.LogPolled || e.offer.values == nil {
+			all.add("Warning: %s.", reason)
+		}
+	}
+	if e.offer.values == nil && (q.imported().DurationsAssumed || q.imported().UsersAssumed) {
+		all.add("Warning: wlmsim import assumed the users or the durations.")
+	}
+	for _, text := range q.imported().Warnings {
+		all.add("Warning: %s.", text)
+	}
+	for _, c := range e.candidates {
+		if c.ineffective != nil {
+			all.add("Warning: %v.", c.ineffective)
+		}
+	}
+	for _, g := range chosen.file.Groups {
+		r := q.count.inGroup(g.Name, "")
+		if count, needs := r.bucketed(&g); q.sizesGroup(g.Name) && count > 0 && count < r.all {
+			some := "some"
+			if len(chosen.file.Load) == 1 { // Several loads have no common percentage; see [reach].
+				some = result.Percent(1-float64(count)/float64(r.all)) + " of the"
+			}
+			all.add("Warning: %s searches in group %q have no %s and are never throttled.", some, g.Name, needs)
+		}
+	}
+	for _, l := range chosen.file.Load {
+		bounded := q.goals.any(func(g goal) bool { return g.name == l.Name && g.metric.name == "partial" })
+		if s := result.Together(chosen.Loads[l.Name]); len(q.goals) > 0 && !bounded && s.Share(s.Partial) > 0.0005 {
+			all.add("Warning: %s of the searches in load %q return partial results; a goal such as '%[2]s.partial < 1%%' bounds them.", result.Percent(s.Share(s.Partial)), l.Name)
+		}
+	}
+	const most = 5 // wlmsim validate prints them all.
+	ofFile := q.file.For(cmp.Or(q.options.Profile, q.file.Filled().Profile)).Warnings()
+	for _, w := range ofFile[:min(len(ofFile), most)] {
+		all.add("Warning: %s.", strings.TrimPrefix(w.Message, "warning: "))
+	}
+	return all
+}
+
+// borderline names the candidates next to the choice whose verdict depends on the seed.
+func (e *explanation) borderline() (all sentences) {
+	for _, c := range e.candidates[max(0, e.best-1):min(e.best+2, len(e.candidates)-1)] {
+		if e.chosen().Meets && c.Met > 0 && c.Met < e.sample.runs {
+			average := map[bool]string{true: "and on average", false: "but not on average"}[c.Meets]
+			all.add("%s is borderline: it passes in %d of %d runs, %s.", e.q.axes.describe(c.Values), c.Met, e.sample.runs, average)
+		}
+	}
+	return all
+}
+
+// describeRetests gives the result with a node down. Of the other variants it mentions only those
+// without a result, since the offer allows for the rest.
+func (e *explanation) describeRetests() (all sentences) {
+	for _, r := range e.retests {
+		with, c := listed(r.assumes, "and"), r.choice
+		if r.down != "" {
+			with = "node " + r.down + " down" + describeLosses(c)
+		}
+		switch {
+		case c.failing != "":
+			all.add("The check with %s is inconclusive: %s.", with, c.failing)
+		case !c.Meets:
+			all.add("With %s, none of these values meets the goals.", with)
+		case r.down == "":
+		case c.Met < r.runs:
+			all.add("With %s, the result is %s, which passes in %d of %d runs.", with, e.q.axes.describe(c.Values), c.Met, r.runs)
+		default:
+			all.add("With %s, the result is %s.", with, e.q.axes.describe(c.Values))
+		}
+	}
+	return all
+}
+
+// describeLosses says in parentheses how many searches failed or lacked shards, or returns "".
+func describeLosses(c *candidate) string {
+	all := result.Together(slices.Concat(slices.Collect(maps.Values(c.Loads))...))
+	switch {
+	case all.Failed > all.Partial && c.failing == "":
+		return fmt.Sprintf(" (%s of the searches then fail)", result.Percent(all.Share(all.Failed)))
+	case all.Partial > 0:
+		return fmt.Sprintf(" (%s of the searches then return partial results)", result.Percent(all.Share(all.Partial)))
+	}
+	return ""
+}
+
+// effectOnLoads compares each load under the chosen limit with the same load without a limit.
+func (e *explanation) effectOnLoads() (all sentences) {
+	const faster = 0.9 // A smaller gain in latency is not worth a sentence.
+	q, chosen, unlimited := e.q, e.chosen(), e.unlimited()
+	if len(q.goals) == 0 || !chosen.Meets || !q.axes.anyLimit() {
+		return nil
+	}
+	var unchanged []string
+	mayNeedLimit := !unlimited.Meets
+	for _, l := range q.file.Load {
+		with, without := result.Together(chosen.Loads[l.Name]), result.Together(unlimited.Loads[l.Name])
+		if without.Share(without.Failed) > with.Share(with.Failed)+0.01 {
+			all.add("Without a limit, %s of the searches in load %q are rejected or fail.", result.Percent(without.Share(without.Failed)), l.Name)
+		}
+		// A replay keeps its logged durations, including any queueing that a limit would prevent.
+		mayNeedLimit = mayNeedLimit || l.Trace != "" || without.Share(without.Failed+without.GaveUp+without.Partial) > 0.01
+		isFaster := func(c candidate) bool { return p95(new(result.Together(c.Loads[l.Name]))) < faster*p95(&without) }
+		switch {
+		case len(q.file.Load) > 1 && q.goals.any(func(g goal) bool { return g.name == l.Name }):
+		case l.Trace != "" && with.Refused > 0: // It would seem faster if its slow searches were throttled.
+		case isFaster(*chosen):
+			all.add("The limit makes load %q faster: p95 is %s, compared with %s without a limit.", l.Name, result.Milliseconds(p95(&with)), result.Milliseconds(p95(&without)))
+		case !slices.ContainsFunc(e.candidates, isFaster):
+			unchanged = append(unchanged, fmt.Sprintf("load %q", l.Name))
+		}
+	}
+	if unchanged != nil && all == nil && !mayNeedLimit {
+		all.add("None of these limits makes %s faster: at this load you may not need one.", listed(unchanged, "or"))
+	}
+	return all
+}
+
+// coordinators says how many nodes share the searches, since each has a node_limit of its own.
+func (e *explanation) coordinators() (all sentences) {
+	nodes := slices.Sorted(maps.Keys(e.traffic))
+	switch {
+	case len(nodes) == 0 || !slices.ContainsFunc(e.q.limitedGroups(e.chosen().file), func(g scenario.Group) bool { return g.NodeLimit > 0 }):
+		return nil
+	case len(nodes) == 1:
+		all.add("node_limit applies per coordinator, and the searches all go to %s.", nodes[0])
+	default:
+		all.add("node_limit applies per coordinator, and the searches are spread over %d coordinators.", len(nodes))
+	}
+	if managers := slices.DeleteFunc(nodes, func(name string) bool { return scenario.RoleOf(name) != cluster.Manager }); len(managers) > 0 {
+		all.add(`Cluster managers (%s) coordinate searches here; if your clients connect only to data nodes, set "via: data" on each load.`, listed(managers, "and"))
+	}
+	return all
+}
+
+// notes says how the results were obtained, and what they leave out.
+func (e *explanation) notes() (all sentences) {
+	q, chosen := e.q, e.chosen()
+	for _, o := range q.overrides {
+		all.add("%s", o.note)
+	}
+	if !q.bisect && q.axes.oneNodeLimit() && len(q.goals) > 0 && (chosen.Meets || chosen.failing != "") {
+		all.add("Only the listed limits were tried; use --goal without --set to search all limits.")
+	}
+	if e.allUp != nil && slices.Equal(e.allUp.Values, chosen.Values) {
+		all.add("No lower limit is considered, because this one is needed with all nodes up.")
+	}
+	if e.sample.long {
+		all.add("The trace is long, so each row simulates %v, and the node-down check is skipped; pass --seeds to simulate all of it.", &e.sample)
+	}
+	switch {
+	case chosen.sampled && len(q.goals) > 0 && !q.countDecides():
+		all.add("A simulation of the whole trace confirms the verdict for the chosen row.")
+	case chosen.sampled && len(chosen.Counted) > 0:
+		all.add("Throttled searches are counted over the whole trace, with their logged durations.")
+	}
+	down := ""
+	if q.options.Down != "" {
+		down = ", with node " + q.options.Down + " down" + describeLosses(chosen)
+	}
+	all.add("Runs per row: %d%s. To add faults, races and lag: %s", e.sample.runs, down, e.runCommand())
+	return all
+}

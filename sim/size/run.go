@@ -1,0 +1,205 @@
+package size
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/wlmsim/wlmsim/sim/internal/load"
+	"github.com/wlmsim/wlmsim/sim/queue"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// run simulates each candidate with each seed of a variant, and judges it by the goals.
+func (s *limitSearch) run(candidates []candidate, v variant) error {
+	outcomes, errs := make([]outcome, len(candidates)*v.runs), make([]error, len(candidates)*v.runs)
+	var mu sync.Mutex
+	var workers sync.WaitGroup
+	next := make(chan int)
+	for range max(1, s.parallel) {
+		workers.Go(func() {
+			for i := range next {
+				outcomes[i], errs[i] = s.simulate(&candidates[i/v.runs], v, s.q.options.Seed+uint64(i%v.runs))
+				mu.Lock()
+				s.afterRun()
+				mu.Unlock()
+			}
+		})
+	}
+	for i := range outcomes {
+		if s.ctx.Err() == nil {
+			next <- i
+		}
+	}
+	close(next)
+	workers.Wait()
+	if err := cmp.Or(append(errs, s.ctx.Err())...); err != nil {
+		return err
+	}
+	for i := range candidates {
+		c := &candidates[i]
+		c.sumUp(outcomes[i*v.runs : (i+1)*v.runs])
+		c.sampled = v.period != nil
+		if len(s.q.count.searches) > 0 {
+			s.addCounts(c, v)
+		}
+		if s.q.users != usersGiven {
+			c.rankUsers(nil) // Nobody asked for these users, so they are not reported.
+		}
+		s.judge(c, v)
+	}
+	return nil
+}
+
+// outcome is the result of one run.
+type outcome struct {
+	*result.Result
+	// selected has the searches of each goal that is about users, by the name of its subject. The
+	// result itself only has totals for whole loads, groups and users.
+	selected map[string]result.Searches
+}
+
+// simulate runs a candidate once.
+func (s *limitSearch) simulate(c *candidate, v variant, seed uint64) (o outcome, err error) {
+	ctx, subjects, tallies := s.ctx, map[string]*subject{}, map[string]*load.Tally{}
+	for _, g := range s.q.goals {
+		if g.aboutUsers() {
+			subjects[g.name], tallies[g.name] = &g.subject, &load.Tally{}
+		}
+	}
+	if len(subjects) > 0 {
+		ctx = load.WithObserver(ctx, func(loadName, group string, request *load.Request) {
+			for name, about := range subjects {
+				if about.selects(origin{loadName, group, request.User}) {
+					tallies[name].Send()
+					load.CountEnd(tallies[name], request)
+				}
+			}
+		})
+	}
+	o.Result, err = queue.RunContext(ctx, v.nodeDown(s.q), v.fileOf(s.q, c, v.period), seed)
+	o.selected = map[string]result.Searches{}
+	for name, t := range tallies {
+		o.selected[name] = t.Searches()
+	}
+	return o, err
+}
+
+// sumUp replaces the candidate's results with those of the runs.
+func (c *candidate) sumUp(runs []outcome) {
+	c.Line = result.Line{Values: c.Values, Free: c.Free, Loads: map[string][]result.Searches{}, Groups: map[string][]result.Searches{}, Selected: map[string][]result.Searches{}}
+	c.throttles = map[string]bool{}
+	users, runsByUser := map[string]result.Searches{}, map[string][]result.Searches{}
+	for _, r := range runs {
+		c.Busy += r.Busy / float64(len(runs))
+		for name, s := range r.Loads {
+			c.Loads[name] = append(c.Loads[name], s)
+		}
+		for _, g := range c.file.Groups { // The result omits a group that got no searches in this run.
+			c.Groups[g.Name] = append(c.Groups[g.Name], r.Groups[g.Name].Searches)
+			c.throttles[g.Name] = c.throttles[g.Name] || r.Groups[g.Name].Searches.Refused > 0
+		}
+		for name, s := range r.selected {
+			c.Selected[name] = append(c.Selected[name], s)
+		}
+		for name, s := range r.Users {
+			runsByUser[name] = append(runsByUser[name], s)
+		}
+	}
+	for name, all := range runsByUser {
+		users[name] = result.Together(all)
+	}
+	c.rankUsers(users)
+}
+
+// rankUsers keeps the most throttled users, and the throttled share of the median user.
+func (c *candidate) rankUsers(users map[string]result.Searches) {
+	c.Users, c.Median = []result.User{}, 0
+	for name, s := range users {
+		c.Users = append(c.Users, result.User{Name: name, Searches: s})
+	}
+	share := func(u *result.User) float64 { return u.Share(u.Refused) }
+	slices.SortFunc(c.Users, func(a, b result.User) int {
+		return cmp.Or(cmp.Compare(share(&b), share(&a)), cmp.Compare(a.Name, b.Name))
+	})
+	if n := len(c.Users); n > 0 {
+		c.Median = share(&c.Users[n/2])
+		c.Users = slices.Clone(c.Users[:min(n, result.MaxUsers)])
+	}
+}
+
+// addCounts records what a candidate's limits throttle in the whole trace, for each group, load and
+// goal whose searches can be counted exactly.
+func (s *limitSearch) addCounts(c *candidate, v variant) {
+	counted, f := v.countOf(s.q, c), v.fileOf(s.q, c, nil)
+	throttled := counted.throttledBySender(s.q.limitsOf(f))
+	c.Counted = map[string]result.Searches{}
+	record := func(about subject) (throttles bool) {
+		delete(c.Counted, about.name) // If a load has the name of a group, the name stands for the load.
+		if counted.whyInexact(&about) != "" {
+			return false
+		}
+		c.Counted[about.name], _ = counted.sum(&about, throttled)
+		return c.Counted[about.name].Refused > 0
+	}
+	for _, g := range f.Groups {
+		if s.q.sizesGroup(g.Name) && record(groupSubject(g.Name)) {
+			c.throttles[g.Name] = true
+		}
+	}
+	for _, spec := range f.Load {
+		record(subject{origin: origin{load: spec.Name}, name: spec.Name})
+	}
+	for _, g := range s.q.goals {
+		record(g.subject)
+	}
+	if all := (&subject{}); c.sampled && counted.whyInexact(all) == "" {
+		_, users := counted.sum(all, throttled)
+		c.rankUsers(users)
+	}
+}
+
+// judge records whether a candidate meets the goals on average, and in how many runs it does.
+func (s *limitSearch) judge(c *candidate, v variant) {
+	c.failing = s.whyFailing(c)
+	if c.failing != "" || c.ineffective != nil {
+		return
+	}
+	for i := range c.Values {
+		if v.belowFloor(c, i) {
+			return
+		}
+	}
+	c.Meets = !s.q.goals.any(c.misses)
+	for i := range v.runs {
+		if !s.q.goals.any(func(g goal) bool { return !g.met(&c.runsFor(g)[i]) }) {
+			c.Met++
+		}
+	}
+}
+
+// whyFailing names a goal or a sized group whose admitted searches mostly fail, or returns "".
+// Such searches release their permits at once, so any limit would seem high enough for them.
+func (s *limitSearch) whyFailing(c *candidate) (why string) {
+	for _, g := range s.q.goals {
+		if c.total(g).Sent == 0 {
+			return "there are no searches in " + g.described
+		}
+		why = cmp.Or(why, mostlyFailing(result.Together(c.Runs(g.name)), g.described))
+	}
+	for _, g := range c.file.Groups {
+		if len(s.q.goals) > 0 && s.q.axes.anyLimit() && s.q.sizesGroup(g.Name) {
+			why = cmp.Or(why, mostlyFailing(result.Together(c.Groups[g.Name]), fmt.Sprintf("group %q", g.Name)))
+		}
+	}
+	return why
+}
+
+func mostlyFailing(s result.Searches, subject string) string {
+	lost := s.Failed + s.GaveUp
+	if lost <= s.Served {
+		return ""
+	}
+	return fmt.Sprintf("%s of the admitted searches in %s are rejected, fail or time out", result.Percent(float64(lost)/float64(s.Sent-s.Refused)), subject)
+}

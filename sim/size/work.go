@@ -1,0 +1,79 @@
+package size
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// These constants bound all runs of a question together.
+const (
+	maxRuns     = 100_000
+	maxSearches = 5_000_000_000
+	// maxTallies bounds the results of single loads and users, which are kept until all runs end.
+	maxTallies = 5_000_000
+)
+
+// Runs estimates how many runs the answer takes. A bisection can take more.
+func (q *Question) Runs() int {
+	candidates := len(q.candidates)
+	if q.bisect {
+		candidates = 9 // That is enough to find a limit of up to 16.
+	}
+	runs := candidates * q.sample.runs
+	if len(q.goals) > 0 {
+		for _, v := range variants(q, func(first string) string { return first }) {
+			runs += (candidates - 1) * cmp.Or(v.runs, (q.sample.runs+1)/2)
+		}
+	}
+	return runs
+}
+
+// Long reports whether a trace is so long that memory matters more than time.
+func (q *Question) Long() bool {
+	const arrivals = 200_000
+	return slices.ContainsFunc(q.file.Load, func(l scenario.Load) bool { return len(q.file.Trace(l.Name)) > arrivals })
+}
+
+// checkWork returns an error if the answer would take too much time or memory.
+func (q *Question) checkWork() error {
+	requests, tallies := 0.0, 0
+	for _, c := range q.candidates {
+		if err := c.file.CheckWork(); err != nil {
+			return err
+		}
+		requests = max(requests, c.file.EstimatedRequests())
+		users := 0
+		for _, spec := range c.file.Load {
+			users = max(users, spec.Users)
+		}
+		tallies += q.sample.runs * (len(c.file.Load) + users)
+	}
+	const advice = "use fewer --seeds or fewer values in --set"
+	switch runs := q.Runs(); {
+	case runs > maxRuns:
+		return fmt.Errorf("%d seeds per row would need %d runs: at most %d are allowed; %s", q.sample.runs, runs, maxRuns, advice)
+	case requests*float64(runs) > maxSearches:
+		return fmt.Errorf("%d runs would send about %.0f searches: at most %d are allowed; %s", runs, requests*float64(runs), int64(maxSearches), advice)
+	case tallies > maxTallies:
+		return fmt.Errorf("%d runs would produce %d per-user and per-load results: at most %d are allowed; %s", runs, tallies, maxTallies, advice)
+	}
+	return nil
+}
+
+// maxConcurrentRuns keeps more cores from needing more memory. Each run holds the latency of every
+// search until it ends.
+func (q *Question) maxConcurrentRuns() int {
+	const maxKeptSearches, maxLongRuns = 20_000_000, 3
+	requests := 1.0
+	for _, c := range q.candidates {
+		requests = max(requests, c.file.EstimatedRequests())
+	}
+	runs := max(1, int(maxKeptSearches/requests))
+	if q.Long() {
+		return min(runs, maxLongRuns)
+	}
+	return runs
+}
