@@ -104,7 +104,7 @@ function showSize(main, r) {
     h('p', {class: 'soft'}, results.length > 1 && [h('a', {href: '#'}, 'All results'), ' / '], code(r.file)),
     h('h1', {}, failed && h('span', {class: 'fault'}, '✕ '), answer.replace(/\.$/, '')),
     h('div', {class: 'sentences'}, paragraphs(s.answer.slice(1, summary)), r.about && h('p', {class: 'soft'}, r.about)),
-    wide(table), users, h('div', {class: 'sentences'}, s.concurrency?.map(concurrency), h('h2', {}, 'Caveats'), paragraphs(s.answer.slice(summary)), requests(s.requests)),
+    ...lines.every(l => l.minor) ? [] : [wide(table)], users, h('div', {class: 'sentences'}, s.concurrency?.map(concurrency), h('h2', {}, 'Caveats'), paragraphs(s.answer.slice(summary)), requests(s.requests)),
     h('h2', {}, 'Run it again'), ...command(r.repeat));
 
   return () => {

@@ -101,8 +101,9 @@ type Line struct {
 	// share refused of the user in the middle.
 	Users  []User  `json:"users"`
 	Median float64 `json:"median_user"`
-	// Minor is true for a line that the text output leaves out.
-	Minor bool `json:"-"`
+	// Minor is true for a line that the text output leaves out. If all lines are minor, they
+	// rest on invented users, and the page leaves them out too.
+	Minor bool `json:"minor,omitempty"`
 }
 
 // Runs returns the searches of a selection, a load or else a group, in each run.
