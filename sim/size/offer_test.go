@@ -123,7 +123,7 @@ func (e evidence) judge(t *testing.T, s *result.Sizing, source string, log rende
 	if log.complete {
 		require.LessOrEqual(t, offered, want+1, said)
 	}
-	if log.complete || s.Kind != "lower_bound" {
+	if log.complete || !strings.Contains(s.Answer[0], "probably higher") && source != "audit log" {
 		require.Less(t, throttledPercent(truth, offered), percent, said)
 	}
 	switch s.Kind {

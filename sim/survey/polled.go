@@ -9,6 +9,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/sim/internal/searchlog"
+	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -182,7 +183,7 @@ func (d *Draft) describePolls(rows []scenario.Traced) {
 			all++
 		}
 	}
-	addLine(&d.Measured, "the polls saw %d%% of the searches, and the nodes' counters gave the rest", 100*all/len(rows))
+	addLine(&d.Measured, "the polls saw %s of the searches, and the nodes' counters gave the rest", result.Percent(float64(all)/float64(len(rows))))
 	d.distortions.count(scenario.LogRetries, d.cluster.throttled)
 	d.distortions.add(scenario.Distortion{Kind: scenario.LogPolled}) // The last entry decides the advice.
 	d.File.Imported.Seen = map[string]int{}
