@@ -176,7 +176,9 @@ func (f *importFlags) run(ctx context.Context, s streams) (err error) {
 			cluster, requests, err = survey.Poll(ctx, f.login, f.watch, func(passed time.Duration, searches int) {
 				status.set("%v of %v, %d searches", passed.Round(time.Second), f.watch, searches)
 			})
-			ctx = context.WithoutCancel(ctx) // An interrupt ends only the polling.
+			if ctx.Err() != nil { // The interrupt was meant to end only the polling.
+				ctx = context.WithoutCancel(ctx)
+			}
 		} else {
 			f.announce(s, "sampling %s for %v\n")
 			cluster, err = survey.Watch(ctx, f.login, f.watch, func(passed time.Duration) { status.set("%v of %v", passed.Round(time.Second), f.watch) })

@@ -11,7 +11,7 @@ type Distortion struct {
 	Kind DistortionKind `yaml:"kind" jsonschema:"required,enum=retries,enum=multi_searches,enum=unknown_scrolls,enum=truncated,enum=top_n,enum=threshold,enum=unreadable,enum=durations,enum=coarse_times,enum=nodes,enum=unlogged,enum=mean_durations,enum=scroll_pages,enum=skipped_shards,enum=overlap,enum=indirect,enum=polled,enum=poll_gaps"`
 	// Count is how many requests are affected or missing. Default: unknown.
 	Count int `yaml:"count" jsonschema:"minimum=1,maximum=1000000000000"`
-	// Time is the slow log's threshold, or the resolution of coarse times.
+	// Time is the slow log's threshold, the resolution of coarse times, or how long the polls lasted.
 	Time Duration `yaml:"time"`
 	// EndTimes is true if coarse times mark the end of a search instead of its start.
 	EndTimes bool `yaml:"end_times"`
@@ -53,7 +53,7 @@ const (
 var distortionReasons = map[DistortionKind]string{
 	LogRetries:        "{requests} got a 429, and retries cannot be told from new searches",
 	LogMultiSearches:  "the log has one search per _msearch ({requests}), although each item needs a permit",
-	LogUnknownScrolls: "the group of some scroll pages is unknown ({requests})",
+	LogUnknownScrolls: "scroll pages may be missing from their group ({requests})",
 	LogTruncated:      "the export has only some of its hits, and lacks {requests}",
 	LogTopN:           "Query Insights keeps only the top N searches of each window",
 	LogThreshold:      "the slow log seems to have a threshold of {time}, which hides faster searches",
@@ -62,9 +62,9 @@ var distortionReasons = map[DistortionKind]string{
 	LogCoarseTimes:    "a timestamp resolution of {time} hides which searches arrived together",
 	LogNodes:          "the log does not name its nodes, and node_limit applies per node",
 	LogUnlogged:       "a slow log omits scroll pages, throttled searches and any under its threshold",
-	LogIndirect:       "the log lacks the searches behind {requests} to SQL, PPL or Dashboards",
-	LogPolled:         "each polled search runs for as long as it can have run, so latencies are too high",
-	LogPollGaps:       "the polls lack {requests} that the nodes did not report",
+	LogIndirect:       "the log lacks the searches behind {requests} to SQL, PPL, asynchronous search or Dashboards",
+	LogPolled:         "latencies from polls are upper bounds",
+	LogPollGaps:       "the polls lack {requests}, because nodes returned errors or did not count them",
 	LogMeanDurations:  "the cluster's mean times stand in for the duration of {requests}, which hides slow users",
 	LogScrollPages:    "scroll pages belong to the index and group of their scroll ({requests})",
 	LogSkippedShards:  "skipped shards do no work ({requests})",
@@ -86,7 +86,7 @@ func (d Distortion) Describe() (reason, remedy string) {
 	case LogPolled, LogPollGaps:
 		remedy = "try the limit in monitor mode"
 	default:
-		remedy = "measure the cluster with wlmsim import URL --poll"
+		remedy = "for a throttling goal, measure the cluster with wlmsim import URL --poll"
 	}
 	return strings.NewReplacer("{requests}", requests, "{time}", d.Time.String()).Replace(distortionReasons[d.Kind]), remedy
 }

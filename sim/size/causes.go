@@ -29,14 +29,9 @@ func (q *Question) checkGoalsHaveSearches() error {
 // beside a busier group got too low a limit.
 const minSeen = 30
 
-// polled reports whether the file's trace was written by wlmsim import --poll.
-func (q *Question) polled() bool {
-	return slices.ContainsFunc(q.imported().Distortions, func(d scenario.Distortion) bool { return d.Kind == scenario.LogPolled })
-}
-
 // checkPolls returns an error if the trace comes from polls, and these cannot answer a goal.
 func (q *Question) checkPolls() error {
-	if !q.polled() {
+	if !q.has(scenario.LogPolled) {
 		return nil
 	}
 	for _, g := range q.goals {
@@ -51,7 +46,7 @@ func (q *Question) checkPolls() error {
 		case !separable:
 			return fmt.Errorf("no limit for group %q: polls show only indices, and those do not tell its searches from others; %s", g.Name, monitor)
 		case seen < minSeen:
-			return fmt.Errorf("no limit for group %q: the polls saw %d of its searches, and %d are needed; poll for longer (--for), or %s", g.Name, seen, minSeen, monitor)
+			return fmt.Errorf("no limit for group %q: the polls saw %d of its searches, and %d are needed; check its rules, poll for longer (--for), or %s", g.Name, seen, minSeen, monitor)
 		}
 	}
 	return nil

@@ -24,7 +24,7 @@ func (c *count) need(g goal, l limits) int {
 	})
 }
 
-// maxDeciders bounds the users who are named as deciding a limit.
+// maxDeciders is the most users that the answer blames for a high limit.
 const maxDeciders = 5
 
 // deciders returns the users who force the limit up, and the limit that everyone else needs.

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -27,12 +26,12 @@ func (e *explanation) details(demands []result.Demand) []string {
 	var aboutTable sentences
 	switch {
 	case e.aboutInventedUsers():
-		aboutTable.add("The import spread the searches over users that it made up, so the results for each limit say little; import again to get those of the whole group.")
+		aboutTable.add("There is no table, because the import made up the users. For that of the whole group, import again or set by: group.")
 		return slices.Concat(aboutTable, e.warnings(), e.notes())
 	case !slices.Equal(e.offered.Values, chosen.Values):
 		aboutTable.add("The table and the details are for the file as it is, which needs %s.", q.axes.describe(chosen.Values))
 	}
-	return slices.Concat(aboutTable, e.warnings(), e.borderline(), e.describeDemands(demands), e.effectOnLoads(), e.describeRetests(), e.coordinators(), e.notes())
+	return slices.Concat(aboutTable, e.warnings(), e.borderline(), e.describeDemands(demands), e.describeRetests(), e.notes())
 }
 
 // lossWarnings stand right below the headline. A search that is lost in one way is neither slow
@@ -54,14 +53,15 @@ func (e *explanation) lossWarnings() (all sentences) {
 
 // warnings returns what makes the answer less trustworthy, apart from what the summary has said.
 func (e *explanation) warnings() (all sentences) {
-	q, chosen, missing := e.q, e.chosen(), e.offer.missing
-	if e.offer.values != nil && !q.polled() {
-		missing = missing[min(1, len(missing)):]
-	}
-	for _, d := range slices.Concat(missing, e.offer.doubts) {
-		if reason, _ := d.Describe(); d.Kind != scenario.LogPolled || e.offer.values == nil {
-			all.add("Warning: %s.", reason)
+	q, chosen, reasons := e.q, e.chosen(), slices.Concat(e.offer.risks, e.offer.caveats)
+	if e.offer.values != nil && e.offer.risks != nil {
+		reasons = reasons[1:] // The summary has the first risk.
+		if q.has(scenario.LogPolled) && !q.has(scenario.LogPollGaps) {
+			all.add("Apart from that, %s.", e.shareSeen())
 		}
+	}
+	for _, reason := range reasons {
+		all.add("Warning: %s.", reason)
 	}
 	if e.offer.values == nil && (q.imported().DurationsAssumed || q.imported().UsersAssumed) {
 		all.add("Warning: wlmsim import assumed the users or the durations.")
@@ -78,7 +78,7 @@ func (e *explanation) warnings() (all sentences) {
 		r := q.count.inGroup(g.Name, "")
 		if count, needs := r.bucketed(&g); q.sizesGroup(g.Name) && count > 0 && count < r.all {
 			some := "some"
-			if len(chosen.file.Load) == 1 { // Several loads have no common percentage; see [reach].
+			if len(chosen.file.Load) == 1 { // A trace counts searches and a generated load users, so their sum means nothing.
 				some = result.Percent(1-float64(count)/float64(r.all)) + " of the"
 			}
 			all.add("Warning: %s searches in group %q have no %s and are never throttled.", some, g.Name, needs)
@@ -109,20 +109,16 @@ func (e *explanation) borderline() (all sentences) {
 	return all
 }
 
-// describeRetests gives the result with a node down. Of the other variants it mentions only those
-// without a result, since the offer allows for the rest.
+// describeRetests gives the result with a node down, unless the offer is already above it.
 func (e *explanation) describeRetests() (all sentences) {
 	for _, r := range e.retests {
-		with, c := listed(r.assumes, "and"), r.choice
-		if r.down != "" {
-			with = "node " + r.down + " down" + describeLosses(c)
-		}
+		c, with := r.choice, "node "+r.down+" down"+describeLosses(r.choice)
 		switch {
+		case r.down == "" || c.Meets && !e.wantsLargest && c.totalLimit() < e.offered.totalLimit():
 		case c.failing != "":
 			all.add("The check with %s is inconclusive: %s.", with, c.failing)
 		case !c.Meets:
 			all.add("With %s, none of these values meets the goals.", with)
-		case r.down == "":
 		case c.Met < r.runs:
 			all.add("With %s, the result is %s, which passes in %d of %d runs.", with, e.q.axes.describe(c.Values), c.Met, r.runs)
 		default:
@@ -142,55 +138,6 @@ func describeLosses(c *candidate) string {
 		return fmt.Sprintf(" (%s of the searches then return partial results)", result.Percent(all.Share(all.Partial)))
 	}
 	return ""
-}
-
-// effectOnLoads compares each load under the chosen limit with the same load without a limit.
-func (e *explanation) effectOnLoads() (all sentences) {
-	const faster = 0.9 // A smaller gain in latency is not worth a sentence.
-	q, chosen, unlimited := e.q, e.chosen(), e.unlimited()
-	if len(q.goals) == 0 || !chosen.Meets || !q.axes.anyLimit() {
-		return nil
-	}
-	var unchanged []string
-	mayNeedLimit := !unlimited.Meets
-	for _, l := range q.file.Load {
-		with, without := result.Together(chosen.Loads[l.Name]), result.Together(unlimited.Loads[l.Name])
-		if without.Share(without.Failed) > with.Share(with.Failed)+0.01 {
-			all.add("Without a limit, %s of the searches in load %q are rejected or fail.", result.Percent(without.Share(without.Failed)), l.Name)
-		}
-		// A replay keeps its logged durations, including any queueing that a limit would prevent.
-		mayNeedLimit = mayNeedLimit || l.Trace != "" || without.Share(without.Failed+without.GaveUp+without.Partial) > 0.01
-		isFaster := func(c candidate) bool { return p95(new(result.Together(c.Loads[l.Name]))) < faster*p95(&without) }
-		switch {
-		case len(q.file.Load) > 1 && q.goals.any(func(g goal) bool { return g.name == l.Name }):
-		case l.Trace != "" && with.Refused > 0: // It would seem faster if its slow searches were throttled.
-		case isFaster(*chosen):
-			all.add("The limit makes load %q faster: p95 is %s, compared with %s without a limit.", l.Name, result.Milliseconds(p95(&with)), result.Milliseconds(p95(&without)))
-		case !slices.ContainsFunc(e.candidates, isFaster):
-			unchanged = append(unchanged, fmt.Sprintf("load %q", l.Name))
-		}
-	}
-	if unchanged != nil && all == nil && !mayNeedLimit {
-		all.add("None of these limits makes %s faster: at this load you may not need one.", listed(unchanged, "or"))
-	}
-	return all
-}
-
-// coordinators says how many nodes share the searches, since each has a node_limit of its own.
-func (e *explanation) coordinators() (all sentences) {
-	nodes := slices.Sorted(maps.Keys(e.traffic))
-	switch {
-	case len(nodes) == 0 || !slices.ContainsFunc(e.q.limitedGroups(e.chosen().file), func(g scenario.Group) bool { return g.NodeLimit > 0 }):
-		return nil
-	case len(nodes) == 1:
-		all.add("node_limit applies per coordinator, and the searches all go to %s.", nodes[0])
-	default:
-		all.add("node_limit applies per coordinator, and the searches are spread over %d coordinators.", len(nodes))
-	}
-	if managers := slices.DeleteFunc(nodes, func(name string) bool { return scenario.RoleOf(name) != cluster.Manager }); len(managers) > 0 {
-		all.add(`Cluster managers (%s) coordinate searches here; if your clients connect only to data nodes, set "via: data" on each load.`, listed(managers, "and"))
-	}
-	return all
 }
 
 // notes says how the results were obtained, and what they leave out.
@@ -218,6 +165,6 @@ func (e *explanation) notes() (all sentences) {
 	if q.options.Down != "" {
 		down = ", with node " + q.options.Down + " down" + describeLosses(chosen)
 	}
-	all.add("Runs per row: %d%s. To add faults, races and lag: %s", e.sample.runs, down, e.runCommand())
+	all.add("node_limit applies per coordinator. Runs per row: %d%s. To add faults, races and lag: %s", e.sample.runs, down, e.runCommand())
 	return all
 }

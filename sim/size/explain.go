@@ -29,7 +29,7 @@ func explain(f *finding, o offer) (_ *result.Result, err error) {
 		}
 	}
 	s := &result.Sizing{
-		Set: q.axes.paths(), Goals: q.options.Goals, Recommended: o.values, Kind: o.kind, Range: o.span, AtLeast: o.atLeast,
+		Set: q.axes.paths(), Goals: q.options.Goals, Recommended: o.values, Kind: o.kind, Range: o.ends, AtLeast: o.atLeast,
 		Demands: e.demands(), Concurrency: e.concurrency(), Requests: e.requests(),
 	}
 	if len(q.goals) > 0 && f.chosen().failing == "" {
@@ -45,7 +45,7 @@ func explain(f *finding, o offer) (_ *result.Result, err error) {
 	}
 	for i, c := range f.candidates {
 		// The steps of a bisection are of little interest, apart from those next to the choice.
-		c.Minor = q.bisect && (e.aboutInventedUsers() || !c.Free && (i < f.best-1 || i > f.best+1))
+		c.Minor = e.aboutInventedUsers() || q.bisect && !c.Free && (i < f.best-1 || i > f.best+1)
 		s.Lines = append(s.Lines, c.Line)
 	}
 	s.Names = s.Shown()
@@ -74,12 +74,8 @@ func (e *explanation) summary(hasRequests bool) []string {
 	if e.q.axes.anyLimit() {
 		headline += " for " + listed(buckets, "and")
 	}
-	switch searchesMissing := func(d scenario.Distortion) bool { return d.Kind != scenario.LogDurations }; {
-	case !slices.ContainsFunc(e.offer.missing, searchesMissing):
-	case e.wantsLargest:
-		headline += "; the true limit is probably lower"
-	default:
-		headline += "; the true limit is probably higher"
+	if e.offer.risks != nil {
+		headline += "; the true limit is probably " + map[bool]string{false: "higher", true: "lower"}[e.wantsLargest]
 	}
 	return []string{headline + ".", e.trust(), e.nextStep(hasRequests)}
 }
@@ -99,7 +95,7 @@ func (e *explanation) whyNoOffer() string {
 		return fmt.Sprintf("No limit can be recommended: %s.", c.failing)
 	case c.failing != "":
 		return fmt.Sprintf("No limit can be recommended: with %s, %s.", q.axes.describe(c.Values), c.failing)
-	case unlimited && c.Meets:
+	case c.Meets:
 		return fmt.Sprintf("Without a limit, the cluster %s.", q.goals.describe())
 	case unlimited:
 		return fmt.Sprintf("Without a limit, the cluster misses the goals, with %s.", listed(values, "and"))
@@ -109,45 +105,36 @@ func (e *explanation) whyNoOffer() string {
 
 // trust says what the offered limit achieves, under which assumptions, and what speaks against it.
 func (e *explanation) trust() string {
-	q, assumes := e.q, e.offer.assumes
+	q := e.q
 	text := fmt.Sprintf("It is the %s that %s", e.superlative(), q.goals.describe())
 	if e.chosen().sampled && !q.countDecides() { // The whole trace confirms that it is enough, not that it is needed.
 		text += " in the busiest period of the trace"
 	}
-	if q.polled() {
-		assumes = append(slices.Clip(assumes), "the longest durations that the polls allow")
-	}
-	if assumes != nil {
-		text += ", assuming " + listed(assumes, "and")
+	if e.offer.assumes != nil {
+		text += ", assuming " + listed(e.offer.assumes, "and")
 	}
 	switch {
-	case q.polled():
+	case e.offer.risks != nil:
+		return text + ", but " + e.offer.risks[0] + "."
+	case q.has(scenario.LogPolled):
 		return text + "; " + e.shareSeen() + "."
-	case e.offer.missing != nil:
-		reason, _ := e.offer.missing[0].Describe()
-		return text + ", but " + reason + "."
 	case e.fromCounters():
 		return text + ", but the load is fitted to counters, which hide bursts."
-	case e.wantsLargest && e.unlimited().Meets:
-		return text + ", but the cluster needs no limit for that."
-	case assumes != nil && !e.wantsLargest:
+	case e.offer.assumes != nil && !e.wantsLargest:
 		return text + ", so it may be much too high."
 	}
 	return text + "."
 }
 
-// shareSeen says how many searches the polls saw. If that is under half, the limit is over 1.5
-// times the truth in many of the generated workloads.
+// shareSeen says how many of the trace's searches the polls saw. If that is under half, the limit is
+// over 1.5 times the truth in many of the generated workloads.
 func (e *explanation) shareSeen() string {
-	seen, all := 0, 0
-	for _, g := range e.q.limitedGroups(e.offered.file) {
-		seen, all = seen+e.q.imported().Seen[g.Name], all+e.q.count.inGroup(g.Name, "").all
+	polls := e.q.distortion(scenario.LogPolled) // Its count is that of the missed searches.
+	seen := 1 - float64(polls.Count)/float64(max(1, polls.Count, len(e.q.count.searches)))
+	if seen < 0.5 {
+		return fmt.Sprintf("%v of polls saw only %s of the searches, so it may be much too high", polls.Time, result.Percent(seen))
 	}
-	share := result.Percent(min(1, float64(seen)/float64(max(1, all))))
-	if 2*seen < all {
-		return fmt.Sprintf("they saw only %s of the %d searches, so it may be much too high", share, all)
-	}
-	return fmt.Sprintf("they saw %s of the %d searches", share, all)
+	return fmt.Sprintf("%v of polls saw %s of the searches", polls.Time, result.Percent(seen))
 }
 
 // fromCounters reports whether wlmsim import made the file from a cluster's counters alone.
@@ -159,8 +146,6 @@ func (e *explanation) superlative() string {
 	switch {
 	case !e.q.bisect && (len(e.q.axes) > 1 || !e.q.axes.anyLimit()):
 		return "first option"
-	case e.wantsLargest && e.q.bisect && e.unlimited().Meets:
-		return "largest tried"
 	case e.wantsLargest:
 		return "largest"
 	}
@@ -171,11 +156,11 @@ func (e *explanation) superlative() string {
 // lead to monitor mode, so the advice always ends.
 func (e *explanation) nextStep(hasRequests bool) string {
 	q := e.q
-	uncertain := e.offer.missing != nil || e.fromCounters() || slices.ContainsFunc(e.offer.assumes, func(a string) bool { return a != oneUser })
+	uncertain := e.offer.risks != nil || e.fromCounters() || slices.ContainsFunc(e.offer.assumes, func(a string) bool { return a != oneUser })
 	byPrincipal := slices.ContainsFunc(q.file.Rules, func(r scenario.Rule) bool { return q.sizesGroup(r.Group) && len(r.Users)+len(r.Roles) > 0 })
 	pollable := !byPrincipal && !q.goals.any(func(g goal) bool { return !g.throttling() || g.aboutUsers() })
 	switch {
-	case q.file.Imported != nil && !q.polled() && uncertain && pollable:
+	case q.file.Imported != nil && !q.has(scenario.LogPolled) && uncertain && pollable:
 		return "Next, measure the cluster: wlmsim import URL --poll"
 	case hasRequests:
 		return "Next, try it in monitor mode with the requests below."

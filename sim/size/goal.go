@@ -28,6 +28,9 @@ type goals []goal
 
 func (all goals) any(test func(goal) bool) bool { return slices.ContainsFunc(all, test) }
 
+// onlyThrottling reports whether every goal is an upper bound on throttled searches.
+func (all goals) onlyThrottling() bool { return !all.any(func(g goal) bool { return !g.throttling() }) }
+
 // describe says what a limit does that meets the goals, as in: throttles under 2% of group "logs".
 func (all goals) describe() string {
 	var phrases []string
@@ -70,7 +73,7 @@ func (g goal) needsPermits() bool {
 	return slices.Contains([]string{"throttled", "served", "gave_up", "status_429"}, g.metric.name)
 }
 
-// without returns the text of the goal with more users left out.
+// without returns the text of the goal with these users added to its except clause.
 func (g goal) without(users []string) string {
 	var list strings.Builder
 	_ = csv.NewWriter(&list).WriteAll([][]string{users}) // A Builder never fails.
@@ -87,8 +90,6 @@ type metric struct {
 	of        func(s *result.Searches) float64
 }
 
-var p95 = latency(func(l *result.LatencyMS) float64 { return l.P95 })
-
 var metrics = []metric{
 	{"throttled", false, func(s *result.Searches) float64 { return s.Share(s.Refused) }},
 	{"rejected", false, func(s *result.Searches) float64 { return s.Share(s.Rejected) }},
@@ -99,7 +100,7 @@ var metrics = []metric{
 	{"partial", false, func(s *result.Searches) float64 { return s.Share(s.Partial) }},
 	{"median", true, latency(func(l *result.LatencyMS) float64 { return l.P50 })},
 	{"p90", true, latency(func(l *result.LatencyMS) float64 { return l.P90 })},
-	{"p95", true, p95},
+	{"p95", true, latency(func(l *result.LatencyMS) float64 { return l.P95 })},
 	{"p99", true, latency(func(l *result.LatencyMS) float64 { return l.P99 })},
 	{"mean", true, latency(func(l *result.LatencyMS) float64 { return l.Mean })},
 	{"max", true, latency(func(l *result.LatencyMS) float64 { return l.Max })},
@@ -168,7 +169,7 @@ func parseGoal(text string, names *directory) (goal, error) {
 	return g, nil
 }
 
-// oneOf says what is allowed in place of a word.
+// oneOf returns the hint for an error about an unknown name: the nearest allowed name, or a list of them.
 func oneOf(word string, allowed []string) string {
 	if near := scenario.Nearest(word, allowed); near != "" {
 		return "did you mean " + near + "?"

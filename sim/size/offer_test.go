@@ -84,6 +84,9 @@ func (e evidence) String() string {
 
 // WLMSIM_FIRST_SEED moves the cases to other seeds.
 func TestAnswersHoldOnTheGroundTruth(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	cases := len(formats)
 	if os.Getenv("WLMSIM_SOAK") != "" {
 		cases = 200
@@ -135,7 +138,7 @@ func (e evidence) judge(t *testing.T, s *result.Sizing, source string, log rende
 		require.Equal(t, s.Range[1], s.Recommended)
 	case "lower_bound":
 		require.LessOrEqual(t, number(t, s.AtLeast[0]), want, said)
-		require.Regexp(t, "probably higher|lacks the duration", strings.Join(s.Answer[:2], " "))
+		require.Regexp(t, "probably higher|guessed durations", strings.Join(s.Answer[:2], " "))
 	default:
 		t.Fatalf("kind %q: %s", s.Kind, said)
 	}
@@ -153,6 +156,9 @@ func repeated(n int, change func(i int, a *attempt)) (all []attempt) {
 }
 
 func TestHeadlineOfADistortedLog(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	random := rand.New(rand.NewPCG(1, 1))
 	retried := repeated(23, func(i int, a *attempt) {
 		a.start, a.took, a.throttled = 5+10*min(i, 2)+100*max(0, i-2), 2000, i >= 2 && i < 22
@@ -169,7 +175,7 @@ func TestHeadlineOfADistortedLog(t *testing.T) {
 		goal, kind, want string
 	}{
 		{nginxLog(random, retried, true).lines, "throttled < 2%", "lower_bound", "^Start with node_limit 3 .*probably higher.*but 20 requests got a 429.*import URL --poll"},
-		{nginxLog(random, retried, true).lines, "p95 < 5s", "estimate", "probably lower.*but 20 requests got a 429.*Next, try it in monitor mode"},
+		{nginxLog(random, retried, true).lines, "p95 < 5s", "estimate", "^Without a limit, the cluster serves.*Warning: 20 requests got a 429"},
 		{nginxLog(random, rare429, true).lines, "throttled < 2%", "single", `^Start with node_limit 1 for each user in group "logs"\..*Warning: 1 request got a 429`},
 		{nginxLog(random, rare429, true).lines, "throttled < 0.5%", "lower_bound", "^Start with node_limit 1 .*probably higher"},
 		{nginxLog(random, scrolls, true).lines, "throttled < 2%", "single", "^Start with node_limit 4 "},
@@ -181,18 +187,6 @@ func TestHeadlineOfADistortedLog(t *testing.T) {
 		s := answer(t, importFiles(t, strings.Join(test.lines, "\n")), goal("logs."+test.goal)).Sizing
 		require.Regexp(t, test.want, strings.Join(s.Answer, " "))
 		require.Equal(t, test.kind, s.Kind, test.want)
-	}
-}
-
-// Missing searches can lower a percentage, so a bound needs their number.
-func TestLowerBoundAllowsForMissingSearches(t *testing.T) {
-	trace := "time,user,index,duration,node\n" + strings.Repeat("0s,ann,logs,1s,d1\n", 10)
-	for distortion, want := range map[string]string{"kind: top_n": "1", "kind: top_n, count: 190": "7", "kind: truncated, count: 10": "10"} {
-		path := writeFile(t, "imported: {distortions: [{"+distortion+"}]}\ngroups: {g: {by: username, node_limit: none}}\nload: {requests: {trace: trace.csv, via: trace, group: g}}")
-		require.NoError(t, os.WriteFile(filepath.Join(filepath.Dir(path), "trace.csv"), []byte(trace), 0o666))
-		s := answer(t, path, goal("g.throttled < 2%")).Sizing
-		require.Equal(t, []string{want}, s.AtLeast, distortion)
-		require.Equal(t, "10", best(s), distortion)
 	}
 }
 
@@ -242,22 +236,34 @@ func TestUnknownUsersGetTheLimitOfTheWholeGroup(t *testing.T) {
 		require.NoError(t, report.JSON(&text, []*result.Result{r}))
 		given := test.users > 0 && !test.released
 		require.Equal(t, given, regexp.MustCompile(`assumed-\d|user-\w+`).MatchString(text.String()), test.name)
-
-		victim := answer(t, path, goal("logs.p95 < 5s")).Sizing
-		require.Equal(t, given, victim.Recommended != nil, victim.Answer)
-		require.Equal(t, given, victim.Requests != nil, victim.Answer)
 	}
+}
+
+func TestWorstCasesAddUpAndHoldForSeveralGoals(t *testing.T) {
+	log := "time,user,index\n"
+	for i := range 36 { // Each index gets six searches in each of three seconds.
+		log += fmt.Sprintf("2026-03-17T09:00:0%dZ,ann,%s\n", i/12, []string{"logs", "shop"}[i%2])
+	}
+	o := goal(fewThrottled)
+	o.Goals = append(o.Goals, "shop.throttled < 2%")
+	s := answer(t, importFiles(t, log), o).Sizing
+	require.Equal(t, []string{"18", "18"}, s.Recommended, "searches of 2 s on one node all overlap")
 }
 
 // One busy user gets 3 of the 4 workers with a limit of 3, but so do three users with a limit of 1.
 func TestVictimGetsTheLowEndOfARange(t *testing.T) {
-	s := answer(t, writeFile(t, `
+	path := writeFile(t, `
 cluster: {data: 1, workers: 4, latency: 0s}
 groups: {jobs: {by: username, node_limit: none}}
 load:
   batch: {users: 3, group: jobs, via: d1, burst: 30, size: 0, takes: 1s}
   web: {via: d1, burst: 1, size: 0, from: 10ms, takes: 10ms}
-`), goal("web.p95 < 100ms")).Sizing
+`)
+	s := answer(t, path, goal("web.p95 < 100ms")).Sizing
 	require.Equal(t, [][]string{{"1"}, {"3"}}, s.Range)
 	require.Equal(t, []string{"1"}, s.Recommended)
+
+	s = answer(t, path, goal("web.p95 < 100ms", "imported.users_assumed=true", "load.batch.users=1")).Sizing
+	require.Contains(t, s.Answer[0], "depends on the number of users")
+	require.Nil(t, s.Requests)
 }

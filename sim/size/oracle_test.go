@@ -117,7 +117,7 @@ func TestRecordedLogWithLessDetail(t *testing.T) {
 	}
 	for _, column := range []string{"user", "duration"} {
 		s := answer(t, importLog(t, strings.Replace(log, column, "x", 1), nil), goal("logs.throttled < 2%")).Sizing
-		require.Regexp(t, "assuming a single busy user|lacks the duration", s.Answer[1])
+		require.Regexp(t, "assuming a single busy user|guessed durations", s.Answer[1])
 		require.True(t, number(t, s.Range[0][0]) <= 3 && number(t, s.Range[1][0]) >= 3, s.Range)
 	}
 }

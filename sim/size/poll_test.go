@@ -11,11 +11,11 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/internal/synctest"
 	"github.com/wlmsim/wlmsim/sim/size"
 	"github.com/wlmsim/wlmsim/sim/survey"
 )
@@ -94,6 +94,9 @@ func importPolls(t *testing.T, c *polledCluster) string {
 // The truth is that of the whole group, since polls show no users. The same limit is offered for
 // each user, so it is also compared with the true per-user limit.
 func TestPollsAgainstTheGroundTruth(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	first, _ := strconv.Atoi(os.Getenv("WLMSIM_FIRST_SEED")) // It is 0 if unset.
 	seen, cases := evidence{}, int(seeds(2, 100))
 	for seed := first; seed < first+cases; seed++ {
@@ -110,14 +113,14 @@ func TestPollsAgainstTheGroundTruth(t *testing.T) {
 		}
 		want := smallestLimit(truth.searches, 2)
 		seen.add("polls, whole group", offered, want)
-		seen.add(fmt.Sprint("polls, whole group, said to be much too high: ", strings.Contains(s.Answer[1], "much too high")), offered, want)
+		seen.add(fmt.Sprint("polls, whole group, said to be much too high: ", strings.Contains(strings.Join(s.Answer, " "), "much too high")), offered, want)
 		if offered < want {
 			t.Logf("seed %d: %d for %d throttles %.1f%%", seed, offered, want, throttledPercent(truth.searches, offered))
 		}
 	}
 	t.Log(seen)
 	safe, near := seen.count("polls, whole group")
-	require.GreaterOrEqual(t, safe, cases*98/100)
+	require.GreaterOrEqual(t, 100*safe, 98*cases)
 	require.GreaterOrEqual(t, near, cases*75/100)
 }
 
@@ -131,8 +134,8 @@ func steadySearches(n, took int, index string) (all []realSearch) {
 
 func TestPollsSayHowMuchTheySaw(t *testing.T) {
 	for took, want := range map[int]string{
-		420: `^Start with node_limit 1[0-2] for each user in group "logs"\. It is .* they saw 100% of the 20\d searches\. Next, try it in monitor mode`,
-		30:  `they saw only [23]\d% of the 20\d searches, so it may be much too high\. Next, try it in monitor mode`,
+		420: `^Start with node_limit 1[0-2] for each user in group "logs"\. It is .* 12s of polls saw 100% of the searches\. Next, try it in monitor mode`,
+		30:  `polls saw only [23]\d% of the searches, so it may be much too high\. Next, try it in monitor mode`,
 	} {
 		path := importPolls(t, &polledCluster{random: rand.New(rand.NewPCG(1, 1)), searches: steadySearches(200, took, "logs"), nodes: 1})
 		s := answer(t, path, goal(fewThrottled)).Sizing
@@ -140,6 +143,15 @@ func TestPollsSayHowMuchTheySaw(t *testing.T) {
 		require.Equal(t, "estimate", s.Kind)
 		require.Empty(t, s.Lines[0].Users)
 	}
+}
+
+func TestPolledScrollPagesLeaveTheLimitOpen(t *testing.T) {
+	searches := steadySearches(200, 300, "logs")
+	for i := range searches {
+		searches[i].page = i%2 == 1
+	}
+	s := answer(t, importPolls(t, &polledCluster{random: rand.New(rand.NewPCG(1, 1)), searches: searches, nodes: 1}), goal(fewThrottled)).Sizing
+	require.Regexp(t, "probably higher.*scroll pages.*polls saw", strings.Join(s.Answer, " "))
 }
 
 func TestPollsGiveNoLimitForWhatTheyCannotShow(t *testing.T) {

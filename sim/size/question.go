@@ -197,15 +197,6 @@ func (q *Question) sizesGroup(name string) bool {
 	return !q.axes.anyLimit() || slices.ContainsFunc(q.axes, func(a axis) bool { return a.isLimit && a.group(q.file) == name })
 }
 
-// sizedGroups returns the result of [Question.sizesGroup] for each group, for use in long loops.
-func (q *Question) sizedGroups() map[string]bool {
-	sized := map[string]bool{}
-	for _, g := range q.file.Groups {
-		sized[g.Name] = q.sizesGroup(g.Name)
-	}
-	return sized
-}
-
 // limitedGroups returns the sized groups that have a limit in a candidate's file.
 func (q *Question) limitedGroups(f *scenario.File) []scenario.Group {
 	return slices.DeleteFunc(slices.Clone(f.Groups), func(g scenario.Group) bool {
@@ -220,6 +211,19 @@ func (q *Question) onlyNodeLimitsVary() bool { return q.bisect || q.axes.oneNode
 func (q *Question) imported() *scenario.Imported {
 	return cmp.Or(q.file.Imported, &scenario.Imported{})
 }
+
+// distortion returns the import's entry of a kind, or the zero value.
+func (q *Question) distortion(kind scenario.DistortionKind) scenario.Distortion {
+	for _, d := range q.imported().Distortions {
+		if d.Kind == kind {
+			return d
+		}
+	}
+	return scenario.Distortion{}
+}
+
+// has reports whether the import recorded a distortion of a kind.
+func (q *Question) has(kind scenario.DistortionKind) bool { return q.distortion(kind).Kind != "" }
 
 // filled returns a copy of a file with its defaults filled in, under the profile of the options.
 func (o *Options) filled(f *scenario.File) *scenario.File {

@@ -57,6 +57,9 @@ func (e *explanation) requests() (all []result.Request) {
 		if rules == nil {
 			when += ", and have its clients send the _id of the response as the header workloadGroupId"
 		}
+		if g.By == cluster.ByUsername {
+			when += "; by username limits only users who log in"
+		}
 		add(when, "_wlm/workload_group", body)
 		for _, rule := range rules {
 			add("and give it this rule, with the new group's _id for GROUP_ID", "_rules/workload_group", rule)
@@ -107,8 +110,8 @@ func (e *explanation) howToMonitor() string {
 	c, shares := e.chosen(), []string{}
 	all := result.Together(slices.Concat(slices.Collect(maps.Values(c.Loads))...))
 	for _, g := range e.q.limitedGroups(e.offered.file) {
-		shares = append(shares, result.Percent(all.Share(result.Together(c.Groups[g.Name]).Sent)))
+		shares = append(shares, result.Percent(all.Share(result.Together(c.Groups[g.Name]).Sent))+" for "+g.Name)
 	}
-	return fmt.Sprintf("In monitor mode, divide the growth of total_would_throttle (_wlm/stats) by the group's searches, here %s of "+
-		"the growth of search.request.took.total (_nodes/stats); total_completions includes shard tasks.", listed(shares, "and"))
+	return fmt.Sprintf("Divide total_would_throttle by the group's searches in the same period: its share (%s) of "+
+		"search.request.took.total in _nodes/stats. total_completions includes shard tasks.", listed(shares, "and"))
 }

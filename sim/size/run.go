@@ -132,7 +132,7 @@ func (c *candidate) rankUsers(users map[string]result.Searches) {
 // addCounts records what a candidate's limits throttle in the whole trace, for each group, load and
 // goal whose searches can be counted exactly.
 func (s *limitSearch) addCounts(c *candidate, v variant) {
-	counted, f := v.countOf(s.q, c), v.fileOf(s.q, c, nil)
+	counted, f := v.countOf(s.q, c), s.q.options.filled(c.file)
 	throttled := counted.throttledBySender(s.q.limitsOf(f))
 	c.Counted = map[string]result.Searches{}
 	record := func(about subject) (throttles bool) {

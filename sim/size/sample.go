@@ -56,11 +56,11 @@ func (q *Question) countDecides() bool {
 // busiestPeriod returns the n consecutive arrivals with the most searches in flight per bucket, in
 // the sized groups. Few slow searches can need a higher limit than many fast ones.
 func (q *Question) busiestPeriod(n int) (period []scenario.Traced, offset time.Duration) {
-	c, sized := q.count, q.sizedGroups()
+	c := q.count
 	matters := make([]int64, len(c.senders))
 	for i, s := range c.senders {
 		about := func(g goal) bool { return !g.throttling() || g.selects(s.origin) }
-		if sized[s.group] && (len(q.goals) == 0 || q.goals.any(about)) {
+		if q.sizesGroup(s.group) && (len(q.goals) == 0 || q.goals.any(about)) {
 			matters[i] = 1
 		}
 	}

@@ -34,7 +34,6 @@ type finding struct {
 	wantsLargest bool
 	// allUp is the choice with all nodes up. It is only set under [Options].Down.
 	allUp   *candidate
-	traffic traffic
 	retests []retest
 }
 
@@ -64,7 +63,6 @@ func (s *limitSearch) find(q *Question) error {
 			return err
 		}
 	}
-	s.traffic = s.countTraffic()
 	if len(q.goals) == 0 || len(q.axes) == 0 || !s.chosen().Meets || s.chosen().Free {
 		return nil
 	}

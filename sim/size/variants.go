@@ -3,6 +3,7 @@ package size
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -22,11 +23,8 @@ type variant struct {
 	floor *candidate
 }
 
-// The phrases for the assumptions that both variants and the offer make.
-const (
-	oneUser = "a single busy user"
-	oneNode = "one coordinator for all searches"
-)
+// oneUser is the assumption under which a per-user limit equals that of the whole group.
+const oneUser = "a single busy user"
 
 // with returns the variant with one more change.
 func (v variant) with(phrase string, change func(*scenario.File)) variant {
@@ -84,34 +82,41 @@ func variants(q *Question, toLose func(first string) string) (all []variant) {
 		}
 	}
 	var worst variant
-	if slices.ContainsFunc(f.Load, func(l scenario.Load) bool { return assumesUsers(q, l) }) {
+	if q.users != usersMerged && slices.ContainsFunc(f.Load, func(l scenario.Load) bool { return assumesUsers(q, l) }) {
 		worst = worst.with(oneUser, func(f *scenario.File) { mergeUsers(q, f) })
-		all = append(all, worst)
 	}
 	if slices.ContainsFunc(f.Load, func(l scenario.Load) bool { return assumesNodes(q, l) }) {
-		worst = worst.with(oneNode, func(f *scenario.File) { pinToOneNode(q, f) })
-		all = append(all, worst)
+		worst = worst.with("one coordinator for all searches", func(f *scenario.File) { pinToOneNode(q, f) })
 	}
 	if q.imported().DurationsAssumed {
-		all = append(all,
-			variant{}.with("searches a tenth as long as in the file", func(f *scenario.File) { scaleDurations(f, 0.1) }),
-			worst.with("searches ten times as long as in the file", func(f *scenario.File) { scaleDurations(f, 10) }))
+		all = append(all, variant{}.with("a tenth of the file's guessed durations", func(f *scenario.File) { scaleDurations(f, 0.1) }))
+		if q.goals.any(goal.protects) && worst.assumes != nil { // A victim suffers most from many users on many nodes.
+			all, worst = append(all, worst), variant{}
+		}
+		worst = worst.with("ten times the file's guessed durations", func(f *scenario.File) { scaleDurations(f, 10) })
+	}
+	if d := q.distortion(scenario.LogCoarseTimes); d.Time > 0 && q.goals.onlyThrottling() {
+		worst = worst.with("the most overlap that times rounded to "+d.Time.String()+" allow", func(f *scenario.File) { widenSearches(q, f, d) })
+	}
+	if worst.assumes != nil {
+		all = append(all, worst)
 	}
 	return all
 }
 
-// assumesUsers reports whether a load spreads its searches over several assumed users, and a sized
-// limit depends on that.
+// assumesUsers reports whether a load's users are assumed, and a sized limit depends on them.
 func assumesUsers(q *Question, l scenario.Load) bool {
-	several := l.Users > 1 || l.Trace != "" && q.imported().UsersAssumed && q.users != usersMerged
-	return several && slices.ContainsFunc(q.file.Groups, func(g scenario.Group) bool {
+	assumed := l.Users > 1 || q.imported().UsersAssumed && (l.Trace != "" || l.Users > 0)
+	return assumed && slices.ContainsFunc(q.file.Groups, func(g scenario.Group) bool {
 		return q.sizesGroup(g.Name) && (g.By == cluster.ByUsername || !q.axes.onlyLimits()) && q.count.inGroup(g.Name, l.Name).all > 0
 	})
 }
 
-// assumesNodes reports whether a load also spreads the searches of its assumed users over the nodes.
+// assumesNodes reports whether a load spreads its searches over the nodes without knowing where
+// they, or their users, really went.
 func assumesNodes(q *Question, l scenario.Load) bool {
-	return assumesUsers(q, l) && slices.Contains([]string{"", "random", scenario.All, scenario.ViaData}, l.Via.Word)
+	spread := slices.Contains([]string{"", "random", scenario.All, scenario.ViaData}, l.Via.Word)
+	return spread && (assumesUsers(q, l) || l.Trace != "" && q.has(scenario.LogNodes))
 }
 
 // mergeUsers makes all assumed users share one bucket.
@@ -146,6 +151,36 @@ func scaleDurations(f *scenario.File, factor float64) {
 	for _, x := range f.Cluster.Indices {
 		for _, d := range []*scenario.Duration{&x.Takes.Fixed, &x.Takes.Mean, &x.Takes.P50, &x.Takes.P99, &x.Takes.Min} {
 			*d = scenario.Duration(float64(*d) * factor)
+		}
+	}
+}
+
+// widenSearches makes each search of a log with coarse times last from its earliest possible start
+// to its latest possible end. If the log has whole seconds, a search of 200 ms lasts 1.2 s.
+func widenSearches(q *Question, f *scenario.File, coarse scenario.Distortion) {
+	resolution, guess := time.Duration(coarse.Time), time.Duration(0)
+	for _, x := range f.Cluster.Indices {
+		guess = max(guess, time.Duration(max(x.Takes.Fixed, x.Takes.Mean, x.Takes.P50)))
+	}
+	f.Cluster.Workers = max(f.Cluster.Workers, 100_000) // The added time is not work, so it must not fill the pools.
+	for _, l := range f.Load {
+		rows := slices.Clone(f.Trace(l.Name))
+		for i := range rows {
+			row := &rows[i]
+			duration, logged := cmp.Or(row.Duration, max(row.ServiceTime, guess)), row.At
+			if coarse.EndTimes {
+				logged += row.Duration
+			}
+			// The import moved the search to a random time within its logged second. This moves it
+			// back, and delays all searches alike so that none starts before the trace does.
+			row.At, row.Duration = row.At-logged%resolution+resolution, duration+resolution
+			if q.goals.any(func(g goal) bool { return g.aboutUsers() && g.selects(origin{g.load, g.group, row.User}) }) {
+				row.At += time.Millisecond // The other users in its bucket may have come first.
+			}
+		}
+		if rows != nil {
+			slices.SortStableFunc(rows, func(a, b scenario.Traced) int { return cmp.Compare(a.At, b.At) })
+			*f = *f.WithTrace(l.Trace, rows)
 		}
 	}
 }

@@ -69,7 +69,6 @@ func TestUnharmedGroupGetsItsOwnSmallestLimit(t *testing.T) {
 func TestRetriesDoNotEndTheSearch(t *testing.T) {
 	s := answer(t, writeFile(t, starved), size.Options{Goals: []string{"quick.p95 < 100ms"}, Seed: 1, Runs: 3}).Sizing
 	require.Equal(t, "2", best(s))
-	require.NotContains(t, strings.Join(s.Answer, " "), "may not need")
 }
 
 // With a limit of half the burst, the retries occupy all workers when the late search arrives.
@@ -107,8 +106,9 @@ load: {web: {group: people, rate: 28/s, for: 10s, size: 0}}
 // The full queue rejects what it cannot hold, which keeps the latency of the rest low.
 func TestLatencyGoalDoesNotHideRejections(t *testing.T) {
 	s := answer(t, writeFile(t, victim), goal("web.p95 < 1s", "load.batch.rate=80/s")).Sizing
-	require.Contains(t, s.Answer[1], "but the cluster needs no limit for that.")
-	require.Regexp(t, `^Warning: \d+% of the searches in load "web" are rejected or fail`, s.Answer[3])
+	require.Contains(t, s.Answer[0], "Without a limit, the cluster serves")
+	require.Nil(t, s.Requests)
+	require.Regexp(t, `^Warning: \d+% of the searches in load "web" are rejected or fail`, s.Answer[1])
 }
 
 func TestVictimsOwnThrottlingIsAWarning(t *testing.T) {

@@ -46,7 +46,7 @@ func Poll(ctx context.Context, l Login, length time.Duration, tick func(passed t
 	}
 	trace := newPolledTrace()
 	stopped := w.pollTasks(trace, length, tick)
-	requests := trace.finish()
+	requests := trace.finish(w.Cluster)
 	if requests.Len() == 0 {
 		return nil, nil, cmp.Or(stopped, fmt.Errorf("the cluster received no searches in %v: poll it while it is in use", length))
 	}
@@ -71,7 +71,7 @@ func Poll(ctx context.Context, l Login, length time.Duration, tick func(passed t
 func (w *watcher) pollTasks(trace *polledTrace, length time.Duration, tick func(time.Duration, int)) error {
 	start, lastResponse, interval := time.Now(), time.Now(), pollInterval
 	random := rand.New(rand.NewPCG(uint64(start.UnixNano()), 0))
-	for time.Since(start) < length {
+	for {
 		began := time.Now()
 		p, err := w.pollOnce()
 		status, _ := errors.AsType[*statusError](err)
@@ -89,6 +89,9 @@ func (w *watcher) pollTasks(trace *polledTrace, length time.Duration, tick func(
 		if len(trace.searches) > maxPolledSearches {
 			return fmt.Errorf("a trace from polls is limited to %d searches", maxPolledSearches)
 		}
+		if time.Since(start) >= length {
+			return err
+		}
 		tick(time.Since(start), len(trace.searches))
 		// Evenly spaced polls could fall between the bursts of a periodic client every time. A slow
 		// cluster also rests for at least as long as the poll took.
@@ -99,7 +102,6 @@ func (w *watcher) pollTasks(trace *polledTrace, length time.Duration, tick func(
 			return context.Cause(w.ctx)
 		}
 	}
-	return nil
 }
 
 // pollOnce lists the tasks before it reads the totals, so that a search which has left the list is

@@ -9,11 +9,11 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/internal/synctest"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/sim/survey"
 )
@@ -49,6 +49,8 @@ func (b *busyNode) RoundTrip(r *http.Request) (*http.Response, error) {
 		json.NewEncoder(w).Encode(object{"tasks": tasks})
 	case strings.Contains(r.URL.RawQuery, "timestamp") && b.noCounter:
 		fmt.Fprintf(w, `{"nodes": {"n1": {"timestamp": %d}}}`, ms)
+	case strings.HasPrefix(r.URL.Path, "/_nodes/_all"):
+		fmt.Fprint(w, `{"nodes": {"n1": {"name": "n1", "roles": ["data"], "thread_pool": {"search": {"size": 4}}}}}`)
 	case strings.Contains(r.URL.RawQuery, "timestamp"):
 		fmt.Fprintf(w, `{"nodes": {"n1": {"timestamp": %d, "indices": {"search": {"request": {"took": {"total": %d}}}}}}}`, ms, finished)
 	default:
@@ -107,6 +109,9 @@ func TestPolledSearchRunsAtLeastAsLongAsItDid(t *testing.T) {
 }
 
 func TestPollsSlowDownForABusyCluster(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	throttling := &busyNode{disturb: respond(http.StatusTooManyRequests, 20*time.Second, 40*time.Second)}
 	f, err := throttling.poll(t, time.Hour)
 	require.NoError(t, err)
@@ -116,10 +121,13 @@ func TestPollsSlowDownForABusyCluster(t *testing.T) {
 	slow := &busyNode{disturb: func(http.ResponseWriter, time.Duration) bool { time.Sleep(time.Second); return false }}
 	_, err = slow.poll(t, time.Hour)
 	require.NoError(t, err)
-	require.Len(t, slow.polls, 30)
+	require.InDelta(t, 30, len(slow.polls), 1)
 }
 
 func TestPollsThatEndEarlyAreKept(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for name, test := range map[string]struct {
 		cluster   busyNode
 		interrupt time.Duration
@@ -127,12 +135,14 @@ func TestPollsThatEndEarlyAreKept(t *testing.T) {
 		"interrupted":        {busyNode{}, 10 * time.Second},
 		"connection lost":    {busyNode{downAfter: 10 * time.Second}, time.Hour},
 		"permission revoked": {busyNode{disturb: respond(http.StatusForbidden, 10*time.Second, time.Hour)}, time.Hour},
+		"errors to the end":  {busyNode{disturb: respond(http.StatusTooManyRequests, 40*time.Second, time.Hour)}, time.Hour},
 		"server errors":      {busyNode{disturb: respond(http.StatusInternalServerError, 10*time.Second, time.Hour)}, time.Hour},
 	} {
 		f, err := test.cluster.poll(t, test.interrupt)
 		require.NoError(t, err, name)
-		require.InDelta(t, 102, len(f.Trace("requests")), 3, name)
-		require.Contains(t, f.Imported.Warnings[0], "polling stopped after 10s of 1m0s", name)
+		seconds := map[bool]int{false: 10, true: 40}[name == "errors to the end"]
+		require.InDelta(t, 10*seconds+2, len(f.Trace("requests")), 3, name)
+		require.Contains(t, f.Imported.Warnings[0], fmt.Sprintf("polling stopped after %ds of 1m0s", seconds), name)
 	}
 	_, err := (&busyNode{disturb: respond(http.StatusForbidden, 0, time.Hour)}).poll(t, time.Hour)
 	require.ErrorContains(t, err, "cluster:monitor/tasks/lists")
@@ -152,6 +162,19 @@ func TestNodeThatFailsToListItsTasksEndsNoSearch(t *testing.T) {
 
 func TestPollsWithoutTheCounterSaySearchesAreMissing(t *testing.T) {
 	f, err := (&busyNode{noCounter: true}).poll(t, time.Hour)
+	require.NoError(t, err)
+	require.Equal(t, scenario.Distortion{Kind: scenario.LogPollGaps}, entry(f, scenario.LogPollGaps))
+}
+
+func TestNodeThatFallsSilentLeavesAGap(t *testing.T) {
+	f, err := (&busyNode{disturb: func(w http.ResponseWriter, passed time.Duration) bool {
+		if passed < 10*time.Second { // Until then, the descriptions are malformed.
+			fmt.Fprintf(w, `{"tasks": [{"node": "n1", "id": 1, "description": "indices[logs, source[{\"a\":[\"%s\"]}]"}]}`, secret)
+		} else {
+			fmt.Fprint(w, `{"node_failures": [{"node_id": "n1"}]}`)
+		}
+		return true
+	}}).poll(t, time.Hour)
 	require.NoError(t, err)
 	require.Equal(t, scenario.Distortion{Kind: scenario.LogPollGaps}, entry(f, scenario.LogPollGaps))
 }

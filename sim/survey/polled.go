@@ -37,10 +37,11 @@ type nodeFailure struct {
 	ID string `json:"node_id"`
 }
 
-// indicesOf returns the index expression with which a search task's description begins, or "".
+// indicesOf returns the index expression with which a search task's description begins. It
+// returns "" for anything else, which might be part of a query.
 func indicesOf(description string) string {
 	rest, isSearch := strings.CutPrefix(description, "indices[")
-	if indices, _, closed := strings.Cut(rest, "]"); isSearch && closed {
+	if indices, _, closed := strings.Cut(rest, "]"); isSearch && closed && !strings.ContainsAny(indices, ` "[`) {
 		return indices
 	}
 	return ""
@@ -136,24 +137,31 @@ func (t *polledTrace) addEnded(node searchlog.Name, last, now *polledNode) {
 
 // addSearch ends a search just before a poll. Otherwise the simulated network would make it
 // overlap the missed searches that start at that poll.
-func (t *polledTrace) addSearch(s searchlog.Search, poll time.Duration) {
+func (t *polledTrace) addSearch(s searchlog.Search, until time.Duration) {
 	const margin = time.Millisecond / 2
-	s.Duration, s.Takes = max(margin, poll-s.Start-margin), searchlog.Unknown
+	s.Duration, s.Takes = max(margin, until-s.Start-margin), searchlog.Unknown
 	t.searches = append(t.searches, s)
 }
 
 // finish ends the searches that are still running, and gives an index to those without one.
-func (t *polledTrace) finish() *Requests {
+func (t *polledTrace) finish(c *Cluster) *Requests {
+	// A total that does not grow means that search.request_stats_enabled is off.
+	uncounted := t.counted < t.vanished/2 || slices.ContainsFunc(c.Nodes, func(n Node) bool {
+		return t.nodes[n.id] == nil || c.Watched-t.nodes[n.id].at > maxPollGap
+	})
 	for _, id := range slices.Sorted(maps.Keys(t.nodes)) {
 		last := t.nodes[id]
 		t.addEnded(t.names.Of(id), last, &polledNode{at: last.at + pollInterval, total: last.total + len(last.running)})
 	}
 	searchlog.Sort(t.searches)
+	t.searches = slices.DeleteFunc(t.searches, t.searchesSystemIndices) // They must not take missed searches with them.
 	t.placeMissedSearches()
 	t.placeScrollPages()
-	t.searches = slices.DeleteFunc(t.searches, t.searchesSystemIndices)
+	// Without users, the index of a page is only a guess, and no counter has the pages that were missed.
+	t.distortions = nil
+	t.distortions.count(scenario.LogUnknownScrolls, t.count(func(s *searchlog.Search) bool { return s.Kind == searchlog.ScrollPage }))
 	t.distortions.count(scenario.LogPollGaps, t.uncovered)
-	if t.counted < t.vanished/2 { // The cluster lacks the counter, or search.request_stats_enabled is off.
+	if uncounted {
 		t.distortions.add(scenario.Distortion{Kind: scenario.LogPollGaps})
 	}
 	return t.Requests
@@ -183,9 +191,9 @@ func (d *Draft) describePolls(rows []scenario.Traced) {
 			all++
 		}
 	}
-	addLine(&d.Measured, "the polls saw %s of the searches, and the nodes' counters gave the rest", result.Percent(float64(all)/float64(len(rows))))
+	addLine(&d.Measured, "the polls saw %s of these searches", result.Percent(float64(all)/float64(len(rows))))
 	d.distortions.count(scenario.LogRetries, d.cluster.throttled)
-	d.distortions.add(scenario.Distortion{Kind: scenario.LogPolled}) // The last entry decides the advice.
+	d.distortions.add(scenario.Distortion{Kind: scenario.LogPolled, Count: len(rows) - all, Time: scenario.Duration(d.cluster.Watched.Round(time.Second))})
 	d.File.Imported.Seen = map[string]int{}
 	for _, g := range d.File.Groups {
 		if assignedByIndex(d.File.Rules, g.Name) {

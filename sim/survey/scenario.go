@@ -59,13 +59,13 @@ func (d *Draft) warn(format string, args ...any) { addLine(&d.File.Imported.Warn
 func (d *Draft) Report(w io.Writer) {
 	var corrected, warnings, advice []string
 	if d.requests == nil {
-		advice = []string{"counters hide bursts, so measure the cluster with wlmsim import URL --poll"}
+		advice = []string{"counters hide bursts, so for a throttling goal, measure the cluster with wlmsim import URL --poll"}
 	}
 	for _, distortion := range d.File.Imported.Distortions {
 		if reason, remedy := distortion.Describe(); remedy == "" {
 			corrected = append(corrected, reason)
 		} else {
-			warnings, advice = append(warnings, reason), []string{remedy}
+			warnings, advice = append(warnings, reason), []string{remedy} // For polls the last entry is theirs, so they are not advised again.
 		}
 	}
 	warnings = append(warnings, d.File.Imported.Warnings...)

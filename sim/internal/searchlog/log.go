@@ -191,7 +191,7 @@ func (r *reader) readAny(in *bufio.Reader) error {
 	}
 	if first, _, _ := bytes.Cut(bytes.TrimSpace([]byte(head)), []byte("\n")); !r.recognized && !r.wrapping.seen && len(first) > 0 {
 		return fmt.Errorf("unknown format, starting with %.80q: want a search request slow log, an audit log, Query Insights, "+
-			"an nginx access log, or CSV with a time column (import takes another name with --field time=NAME)", first)
+			"an nginx access log, or CSV with a time column (import takes another name with --field time=NAME, and needs no log with URL --poll)", first)
 	}
 	return nil
 }

@@ -13,7 +13,7 @@ var aggregateName = regexp.MustCompile(`(?i:(^|[^a-z])(rate|count|sum|avg|averag
 
 // looksLikeMetrics reports whether plain records are samples of a time series, which would otherwise
 // pass for a very quiet log. Samples come at even steps, equally many at each. A scheduled job can
-// look the same, so it also takes the name of an aggregate, or long steps and no user.
+// look the same, so it also takes whole seconds and the name of an aggregate, or long steps and no user.
 func (r *reader) looksLikeMetrics() bool {
 	if r.hasOwnFormat() || !r.Dated || r.options.KeepTimes {
 		return false
@@ -36,6 +36,6 @@ func (r *reader) looksLikeMetrics() bool {
 	if steps[usual] < max(2, len(times)*3/4) {
 		return false
 	}
-	return slices.ContainsFunc(slices.Collect(maps.Keys(r.fields)), aggregateName.MatchString) ||
+	return !r.clock.fractions && slices.ContainsFunc(slices.Collect(maps.Keys(r.fields)), aggregateName.MatchString) ||
 		len(times) >= 5 && usual.length >= 10*time.Second && r.used[userField] == nil
 }

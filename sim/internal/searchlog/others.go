@@ -18,7 +18,7 @@ const (
 	metrics         = "metrics, which do not show how searches overlap"
 
 	// SQLRequests and DashboardsRequests run searches that the log does not show.
-	SQLRequests        = "SQL and PPL requests"
+	SQLRequests        = "SQL and PPL requests, or asynchronous searches"
 	DashboardsRequests = "requests to OpenSearch Dashboards, not to the cluster"
 )
 
@@ -29,7 +29,7 @@ var (
 	// serverType matches the type of OpenSearch's JSON layouts, and event.dataset in ECS.
 	serverType = regexp.MustCompile(`^(server|console|deprecation|gc|task_detailslog)$|(elastic|open)search\.|\.elasticsearch$`)
 	// sqlPath and dashboardsPath match the requests that make another program send searches.
-	sqlPath        = regexp.MustCompile(`/_(plugins|opendistro)/_(sql|ppl|async_query)/?([? ]|$)`)
+	sqlPath        = regexp.MustCompile(`/_(plugins|opendistro)/_(sql|ppl|async_query|asynchronous_search)/?([? ]|$)`)
 	dashboardsPath = regexp.MustCompile(`/(internal/(_m?)?search|api/(console/proxy|enhancements/search|metrics/vis/data))\b`)
 )
 

@@ -42,10 +42,11 @@ func TestFilesThatAreNoLogsAreNamed(t *testing.T) {
 		`{"@timestamp": "2026-09-14T08:00:00Z", "audit_category": "FAILED_LOGIN"}`:       "enable the category GRANTED_PRIVILEGES",
 		`{"@timestamp": "2026-09-14T08:00:00Z", "audit_category": "MISSING_PRIVILEGES"}`: "enable the category GRANTED_PRIVILEGES",
 
-		fmt.Sprintf(nginx, "/_plugins/_ppl"):                   "SQL and PPL",
-		fmt.Sprintf(nginx, "/os/_opendistro/_sql?format=csv"):  "SQL and PPL",
-		fmt.Sprintf(nginx, "/_plugins/_sql/_explain"):          "not searches",
-		fmt.Sprintf(nginx, "/dash/internal/search/opensearch"): "Dashboards",
+		fmt.Sprintf(nginx, "/_plugins/_ppl"):                         "SQL and PPL",
+		fmt.Sprintf(nginx, "/os/_opendistro/_sql?format=csv"):        "SQL and PPL",
+		fmt.Sprintf(nginx, "/_plugins/_asynchronous_search?index=a"): "asynchronous",
+		fmt.Sprintf(nginx, "/_plugins/_sql/_explain"):                "not searches",
+		fmt.Sprintf(nginx, "/dash/internal/search/opensearch"):       "Dashboards",
 	} {
 		log := read(t, text, searchlog.Options{})
 		require.Empty(t, log.Searches, text)
@@ -59,6 +60,7 @@ func TestRegularSearchesAreNotMetrics(t *testing.T) {
 	for _, text := range []string{
 		series("time,user,duration", time.Minute, "%s,cron,80ms"),
 		series("time,user,account,total_shards,duration", time.Minute, "%s,cron,a,3,80ms"),
+		strings.ReplaceAll(series("time,user,hit_count,duration", time.Second, "%s,load,3,80ms"), "Z,", ".250Z,"),
 		series("time,duration", time.Second, "%s,80ms"),
 		series("", time.Minute, `{"tasks": [1], "time": "%s", "user": "cron"}`),
 	} {
