@@ -50,17 +50,15 @@ func explore(t *testing.T, schedules int, body func(testing.TB)) {
 
 var progress = struct {
 	sync.Mutex
-	explored int
-	printed  time.Time
+	printed time.Time
 }{printed: time.Now()}
 
-// reportProgress counts an explored test, and tells make check-patch every ten seconds.
+// reportProgress tells make check-patch how far the tests are, every ten seconds.
 func reportProgress(t *testing.T) {
 	progress.Lock()
 	defer progress.Unlock()
-	progress.explored++
 	if _, inCheckPatch := os.LookupEnv(gotest.FocusVariable); inCheckPatch && time.Since(progress.printed) >= 10*time.Second {
-		fmt.Fprintf(os.Stderr, "%d tests explored by this process, up to %s\n", progress.explored, t.Name())
+		fmt.Fprintf(os.Stderr, "explored up to %s\n", t.Name())
 		progress.printed = time.Now()
 	}
 }

@@ -1,7 +1,7 @@
 // Command checkpatch is `make check-patch`. It checks the working tree with both explorers,
 // the race detector and the fuzzer, stops at the first stage that does not pass, and
-// prints one verdict. Run it in the root of the project. Stages are bounded by work; the timeout
-// only ends a hang. What they write to standard error is shown at once, as progress.
+// prints one verdict. Run it in the root of the project. Each stage does a fixed amount of
+// work, and shows its progress.
 //
 // The exit code is that of wlmsim: 0 passed, 1 failed, 3 inconclusive.
 package main

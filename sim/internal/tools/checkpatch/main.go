@@ -20,9 +20,13 @@ const fuzzTests = 300
 
 func main() {
 	goTool := flag.String("go", "go", "the go command")
-	timeout := flag.Duration("timeout", 10*time.Minute, "after which a test counts as hung")
+	timeout := flag.String("timeout", "10m", "for each test binary, exploration and generated test")
 	flag.Parse()
-	os.Exit(runStages(os.Stdout, os.Stderr, stages(*goTool, timeout.String(), changedFiles())))
+	if d, err := time.ParseDuration(*timeout); err != nil || d <= 0 {
+		fmt.Fprintf(os.Stderr, "TIMEOUT=%s: want a positive duration, such as 30m or 1h\n", *timeout)
+		os.Exit(2)
+	}
+	os.Exit(runStages(os.Stdout, os.Stderr, stages(*goTool, *timeout, changedFiles())))
 }
 
 // changedFiles returns the Go files that differ from the last commit, for [gotest.FocusVariable].
@@ -50,15 +54,17 @@ func stages(goTool, timeout string, changed []string) []stage {
 			},
 		}
 	}
+	unitFlags := []string{"-short", "-failfast", "-timeout=" + timeout}
 	seed := rand.IntN(1e9)
 	seeds := fmt.Sprintf("--seeds=%d..%d", seed, seed+fuzzTests-1)
 	return []stage{
 		interleave("interleave", "bin/node.test"),
 		interleave("interleave with the race detector", "bin/race/node.test", "-race"),
 		{name: "explore", build: []string{"make", "-s", "build", "GO=" + goTool}, commands: [][]string{{"bin/wlmsim", "run", "scenarios/explore", "--stop-at-first", "--timeout=" + timeout}}},
-		{name: "fuzz", commands: [][]string{{"bin/wlmsim", "fuzz", seeds, "--timeout=" + timeout}}, summarizes: true},
+		{name: "fuzz", commands: [][]string{{"bin/wlmsim", "fuzz", seeds, "--shrink-limit=15s", "--timeout=" + timeout}}, summarizes: true},
 		{name: "preemption points", commands: [][]string{slices.Concat(goTest, []string{"-count=1", "-run=TestLocksAndAtomicsArePreemptible", "./internal/preempt"})}},
-		{name: "unit tests", commands: [][]string{slices.Concat(goTest, []string{"-race", "-short", "-failfast", "-timeout=" + timeout}, nodePackages)},
+		// Under the race detector, a bubble has one processor, so only the first command runs in parallel.
+		{name: "unit tests", commands: [][]string{slices.Concat(goTest, unitFlags, nodePackages), slices.Concat(goTest, unitFlags, []string{"-race"}, nodePackages)},
 			advice: "its schedules are not controlled, so add -count=20 if it passes"},
 	}
 }
@@ -71,17 +77,14 @@ func runStages(out, progress io.Writer, stages []stage) int {
 	elapsed := func() time.Duration { return time.Since(start).Round(time.Second) }
 	var passed []string
 	for _, s := range stages {
-		r := s.run(progress, func(activity string) { fmt.Fprintf(progress, "%6v  %s%s\n", elapsed(), s.name, activity) })
+		r := s.run(func(line string) { fmt.Fprintf(progress, "%6v  %s: %s\n", elapsed(), s.name, line) })
 		if r.err != nil || s.summarizes {
-			fmt.Fprintf(out, "%s\n", withLocalOverlay.Replace(r.stdout))
+			fmt.Fprintf(out, "%s\n", withLocalOverlay.Replace(r.output))
 		}
 		if r.err != nil {
-			if timedOut.MatchString(r.output) {
-				fmt.Fprintln(out, "if the machine is slow, raise the timeout, as in: make check-patch TIMEOUT=1h")
-			}
-			verdict, code := r.verdict()
+			verdict, reason, code := r.verdict()
 			fmt.Fprintf(out, "to repeat the stage: %s\n", strings.TrimSuffix(quoted(r.command)+" # "+s.advice, " # "))
-			fmt.Fprintf(out, "%s: %s (%v), after %v\n", verdict, s.name, r.err, elapsed())
+			fmt.Fprintf(out, "%s: %s (%v), after %v\n", verdict, s.name, reason, elapsed())
 			return code
 		}
 		passed = append(passed, s.name)

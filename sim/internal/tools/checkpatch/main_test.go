@@ -21,12 +21,12 @@ func TestVerdictIsThatOfTheFirstStageThatDoesNotPass(t *testing.T) {
 		{"true", "echo why; exit 1", "why\n\nto repeat the stage: sh -c 'echo why; exit 1' # twice\nfailed: second ", 1},
 		{"true", "echo why; exit 3", "why\n\n.*\ninconclusive: second ", 3},
 		{"true", "echo fatal error: why; exit 2", "fatal error: why\n\n.*\nfailed: second ", 1},
-		{"true", "echo panic: test timed out; exit 1", "panic: test timed out\n\n.* TIMEOUT=1h\n.*\ninconclusive: second ", 3},
-		{"true", "echo panic: test timed out >&2; exit 2", "\n.* TIMEOUT=1h\n.*\ninconclusive: second ", 3},
-		{"true", "echo it did not finish within; exit 3", "it did .*\n\n.* TIMEOUT=1h\n.*\ninconclusive: second ", 3},
-		{"true", "echo panic: why >&2; exit 2", "\n.*\nfailed: second ", 1},
+		{"true", "echo panic: test timed out >&2; exit 2", "panic: test timed out\n\n.*\ninconclusive: second .timed out.* TIMEOUT=1h", 3},
+		{"true", "echo '  inconclusive process: timeout after 300ms: 7 schedules'; exit 3", ".*\n\n.*\ninconclusive: second .timed out.* TIMEOUT=1h", 3},
+		{"true", "echo process: timeout after 1s; exit 1", ".*\n\n.*\nfailed: second ", 1},
+		{"true", "echo panic: why >&2; exit 2", "panic: why\n\n.*\nfailed: second ", 1},
 		{"true", "echo no tests to run", "no tests to run\n\n.*\ninconclusive: second ", 3},
-		{"false", "exit 1", "\nto repeat the stage: false.*\ninconclusive: second ", 3},
+		{"false", "exit 1", "\nto repeat the stage: false.*\ninconclusive: second .the build failed", 3},
 	} {
 		var out strings.Builder
 		code := runStages(&out, io.Discard, []stage{
@@ -40,7 +40,7 @@ func TestVerdictIsThatOfTheFirstStageThatDoesNotPass(t *testing.T) {
 }
 
 func TestFailureEndsTheOtherCommandsOfItsStage(t *testing.T) {
-	r := stage{commands: [][]string{{"sleep", "3600"}, {"false"}}}.run(io.Discard, func(string) {})
+	r := stage{commands: [][]string{{"sleep", "3600"}, {"false"}}}.run(func(string) {})
 	require.Equal(t, []string{"false"}, r.command)
 }
 
@@ -49,11 +49,11 @@ func TestProgressIsShownWhileAStageRuns(t *testing.T) {
 	shown, progress := io.Pipe()
 	code := make(chan int)
 	go func() {
-		script := `echo 1 of 2 >&2; until test -e "$0"; do sleep 0.01; done`
+		script := `echo a warning >&2; echo 1 of 2 tests, 0 failed >&2; until test -e "$0"; do sleep 0.01; done`
 		code <- runStages(io.Discard, progress, []stage{{name: "slow", build: []string{"true"}, commands: [][]string{{"sh", "-c", script, seen}}}})
 	}()
 	lines := bufio.NewScanner(shown)
-	for _, want := range []string{"s  slow: compiling$", "s  slow$", "^1 of 2$"} {
+	for _, want := range []string{"s  slow: compiling$", "s  slow: running$", "s  slow: 1 of 2 tests, 0 failed$"} {
 		require.True(t, lines.Scan())
 		require.Regexp(t, want, lines.Text())
 	}

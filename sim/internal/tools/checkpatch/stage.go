@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"io"
@@ -25,37 +26,50 @@ type stage struct {
 // result is how a command ended.
 type result struct {
 	command []string
-	stdout  string
-	output  string // both streams
+	output  string
 	err     error
 	isBuild bool
 }
 
-// execute runs a command, and copies its standard error to progress as it comes.
-func execute(ctx context.Context, command []string, progress io.Writer) result {
-	var stdout, stderr strings.Builder
+// progressLine matches the progress of exactgo, of the Interleaved tests and of wlmsim.
+var progressLine = regexp.MustCompile(`^(compiling the standard library|explored up to |\d+ of \d+ \w+, \d+ failed)`)
+
+// execute runs a command. It passes lines of progress on at once, and keeps the other output.
+func execute(ctx context.Context, command []string, progress func(line string)) result {
+	var output strings.Builder
 	c := exec.CommandContext(ctx, command[0], command[1:]...)
-	c.Stdout, c.Stderr = &stdout, io.MultiWriter(&stderr, progress)
-	err := c.Run()
-	output := stdout.String() + stderr.String()
-	if err == nil && strings.Contains(output, "no tests to run") {
-		err = errors.New("it ran no test")
+	reader, writer := io.Pipe()
+	c.Stdout, c.Stderr = writer, writer
+	go func() { writer.CloseWithError(c.Run()) }()
+	var err error
+	for lines := bufio.NewReader(reader); err == nil; {
+		var line string
+		if line, err = lines.ReadString('\n'); progressLine.MatchString(line) {
+			progress(strings.TrimSpace(line))
+		} else {
+			output.WriteString(line)
+		}
 	}
-	return result{command: command, stdout: stdout.String(), output: output, err: err}
+	if err == io.EOF && strings.Contains(output.String(), "no tests to run") {
+		err = errors.New("it ran no test")
+	} else if err == io.EOF {
+		err = nil
+	}
+	return result{command: command, output: output.String(), err: err}
 }
 
 // run returns the result of the first command that does not pass, and ends the others.
-func (s stage) run(progress io.Writer, announce func(activity string)) (r result) {
+func (s stage) run(progress func(line string)) (r result) {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	if s.build != nil {
-		announce(": compiling")
+		progress("compiling")
 		if r = execute(ctx, s.build, progress); r.err != nil {
 			r.isBuild = true
 			return r
 		}
 	}
-	announce("")
+	progress("running")
 	results := make(chan result)
 	for _, command := range s.commands {
 		go func() { results <- execute(ctx, command, progress) }()
@@ -74,16 +88,17 @@ func (s stage) run(progress io.Writer, announce func(activity string)) (r result
 // crash matches the output of a Go program that has crashed.
 var crash = regexp.MustCompile(`(?m)^(panic|fatal error): `)
 
-const testTimedOut = "panic: test timed out"
-
-// timedOut matches the output of a test, or of wlmsim, whose timeout has expired.
-var timedOut = regexp.MustCompile(testTimedOut + "|did not finish within")
-
 // verdict judges a result with an error. Tests and wlmsim exit with 1 if a check fails.
-func (r result) verdict() (verdict string, code int) {
+func (r result) verdict() (verdict, reason string, code int) {
 	exit, exited := errors.AsType[*exec.ExitError](r.err)
-	if exited && !r.isBuild && !strings.Contains(r.output, testTimedOut) && (exit.ExitCode() == exitFailed || crash.MatchString(r.output)) {
-		return "failed", exitFailed
+	switch {
+	case r.isBuild:
+		return "inconclusive", "the build failed", exitInconclusive
+	case strings.Contains(r.output, "panic: test timed out"),
+		exited && exit.ExitCode() == exitInconclusive && strings.Contains(r.output, "process: timeout after"):
+		return "inconclusive", "timed out; on a slow machine, try make check-patch TIMEOUT=1h", exitInconclusive
+	case exited && (exit.ExitCode() == exitFailed || crash.MatchString(r.output)):
+		return "failed", r.err.Error(), exitFailed
 	}
-	return "inconclusive", exitInconclusive
+	return "inconclusive", r.err.Error(), exitInconclusive
 }
