@@ -14,6 +14,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -110,12 +111,17 @@ func TestScripts(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts hundreds of processes")
 	}
+	goCache, err := exec.Command("go", "env", "GOCACHE").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/script", RequireExplicitExec: true,
 		Setup: func(env *testscript.Env) error {
 			for _, name := range []string{"GOGC", "WLMSIM_STARTUP_SEED"} { // make sets them
 				env.Setenv(name, os.Getenv(name))
 			}
+			env.Setenv("GOCACHE", strings.TrimSpace(string(goCache))) // wlmsim overlay tries an untested release of Go
 			return nil
 		},
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
@@ -150,8 +156,8 @@ func quiet(ts *testscript.TestScript, _ bool, _ []string) {
 }
 
 // outwaits is the script command "outwaits PATTERN PROGRAM ARG...", for a live run that must
-// wait longer than something takes. The last argument ends before that duration. The program
-// must pass, but gets twice the time while its output matches PATTERN, which says that it was too short.
+// wait longer than something takes. The wait is appended to the last argument. The program must
+// pass, but if its output matches PATTERN, the wait was too short, and is doubled.
 func outwaits(ts *testscript.TestScript, _ bool, args []string) {
 	last := len(args) - 1
 	for wait := 250 * time.Millisecond; wait < 5*time.Minute; wait *= 2 {

@@ -74,11 +74,15 @@ func rebuild(ctx context.Context, s streams, source toolchain.Source) error {
 		return err
 	}
 	fmt.Fprintf(s.err, "compiling %s; this can take a few minutes\n", source.Dir)
-	install := t.Command(ctx, "install", source.Package)
-	install.Dir, install.Stderr = source.Dir, s.err
-	install.Env = append(install.Env, "GOBIN="+staging)
-	if err := install.Run(); err != nil {
-		return fmt.Errorf("go install %s: %w", source.Package, err)
+	for {
+		install := t.Command(ctx, "install", source.Package)
+		install.Dir, install.Stderr = source.Dir, s.err
+		install.Env = append(install.Env, "GOBIN="+staging)
+		if err = install.Run(); err == nil {
+			break
+		} else if retry, unfit := t.Diagnose(ctx, filepath.Join(staging, "overlay")); !retry {
+			return errors.Join(fmt.Errorf("go install %s: %w", source.Package, err), unfit)
+		}
 	}
 	if err := replaceBinary(self, filepath.Join(staging, "wlmsim")); err != nil {
 		return err

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"go/version"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,6 +17,9 @@ import (
 
 // Supported is a value of GOTOOLCHAIN that the overlay is known to fit.
 const Supported = "go1.27.5"
+
+// alsoTested is the other release that it is known to fit.
+const alsoTested = "go1.26.8"
 
 // Toolchain is a Go installation outside the module cache.
 type Toolchain struct {
@@ -101,14 +103,14 @@ var ErrNoHooks = errors.New("package interleave does not support this Go toolcha
 // would make Go compile every package a second time for the tests.
 func (t *Toolchain) Patch(dir string) (err error) {
 	if t.Overlay, err = overlay.WriteForTests(t.Root, dir); err != nil {
-		return t.Reduce(dir, err)
+		return t.dropHooks(dir, err)
 	}
 	return nil
 }
 
-// Reduce replaces an overlay that does not fit the toolchain, for a reason, by one without hooks.
+// dropHooks replaces an overlay that does not fit the toolchain, for a reason, by one without hooks.
 // It fails if the overlay already has none, or if the rest does not fit either.
-func (t *Toolchain) Reduce(dir string, reason error) error {
+func (t *Toolchain) dropHooks(dir string, reason error) error {
 	if t.NoHooks == nil {
 		t.NoHooks = fmt.Errorf("%w: %w", ErrNoHooks, reason)
 		t.Overlay, reason = overlay.Write(t.Root, filepath.Join(dir, "exact"))
@@ -119,14 +121,25 @@ func (t *Toolchain) Reduce(dir string, reason error) error {
 	return nil
 }
 
+// Diagnose is for a command that has failed. In any release of Go, an anchor can match and mean
+// something else, so it compiles the patched packages. If they fail, it drops the hooks, and reports
+// that the command is worth a retry. The error means that no overlay fits.
+func (t *Toolchain) Diagnose(ctx context.Context, dir string) (retry bool, err error) {
+	if out, failed := t.Command(ctx, "build", "net/http").CombinedOutput(); failed != nil {
+		err = t.dropHooks(dir, fmt.Errorf("compile the overlay for %s: %w\n%s", t.Version, failed, out))
+		return err == nil, err
+	}
+	return false, nil
+}
+
 // PatchForTests is [Toolchain.Patch] for callers that do not run the build themselves, and so
-// cannot diagnose its failure. After [ErrNoHooks], exact seeds still work.
+// cannot diagnose its failure: it compiles the hooks of an untested release first. After
+// [ErrNoHooks], exact seeds still work.
 func (t *Toolchain) PatchForTests(ctx context.Context, dir string) error {
 	err := t.Patch(dir)
-	if err == nil && t.NoHooks == nil && version.Compare(t.Version, Supported) > 0 {
-		// In a newer Go, an anchor can match although the code around it has changed.
+	if err == nil && t.NoHooks == nil && t.Version != Supported && t.Version != alsoTested {
 		if out, failed := t.TestCommand(ctx, "build", "sync").CombinedOutput(); failed != nil {
-			err = t.Reduce(dir, fmt.Errorf("compile the hooks: %w\n%s", failed, out))
+			err = t.dropHooks(dir, fmt.Errorf("compile the hooks: %w\n%s", failed, out))
 		}
 	}
 	return cmp.Or(err, t.NoHooks)
@@ -147,10 +160,13 @@ func (t *Toolchain) Go() string { return filepath.Join(t.Root, "bin", "go") }
 // environment, where the go commands that tests start find them too.
 func (t *Toolchain) SharedCommand(ctx context.Context, verb string, args ...string) *exec.Cmd {
 	c := t.TestCommand(ctx, verb, args...)
-	c.Env = append(c.Env, `GOFLAGS=`+t.flags+` -trimpath "-overlay=`+t.Overlay+`"`)
-	if !slices.Contains(append(strings.Fields(t.flags), args...), "-race") { // the race detector needs cgo
+	flags := t.flags + ` "-overlay=` + t.Overlay + `"`
+	// The race detector needs cgo and its own build anyway, which therefore has users' full paths.
+	if !slices.Contains(append(strings.Fields(t.flags), args...), "-race") {
+		flags += " -trimpath"
 		c.Env = append(c.Env, "CGO_ENABLED=0")
 	}
+	c.Env = append(c.Env, "GOFLAGS="+flags)
 	return c
 }
 

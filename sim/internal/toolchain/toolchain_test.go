@@ -84,7 +84,7 @@ func TestHooksThatDoNotFitLeaveExactSeeds(t *testing.T) {
 
 	// The anchors of a newer Go fit, but this one has no compiler.
 	newer := edited(t, "", "", "")
-	newer.Version = "go1.99.0"
+	newer.Version = "go1.26.99"
 	err = newer.PatchForTests(t.Context(), t.TempDir())
 	require.ErrorIs(t, err, ErrNoHooks)
 	require.ErrorContains(t, err, "compile the hooks")

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"flag"
-	"fmt"
 	"log"
 	"os"
 	"os/exec"
@@ -33,8 +32,7 @@ func main() {
 }
 
 // run tries the whole overlay, then one without hooks, then none. It moves on only if a
-// command has failed and the standard library does not compile with its overlay: in any
-// release of Go, an anchor can match and mean something else.
+// command has failed and the standard library does not compile with its overlay.
 func run(ctx context.Context, verb string, args []string) error {
 	t, err := toolchain.Find(ctx, *command, ".")
 	if err == nil {
@@ -50,10 +48,15 @@ func run(ctx context.Context, verb string, args []string) error {
 		}
 		announce(ctx, t, args)
 		failed := execute(c)
-		if failed == nil || t.Command(ctx, "build", "net/http").Run() == nil {
+		if failed == nil {
+			return nil
+		}
+		var retry bool
+		if retry, err = t.Diagnose(ctx, overlayDir); retry {
+			log.Printf("%v\ntrying again without its hooks", t.NoHooks)
+		} else if err == nil {
 			return failed
 		}
-		err = t.Reduce(overlayDir, fmt.Errorf("the standard library of %s does not compile with the overlay", t.Version))
 	}
 	if !*fallback {
 		return err
@@ -64,9 +67,12 @@ func run(ctx context.Context, verb string, args []string) error {
 
 // announce explains the wait if the build cache lacks the patched runtime.
 func announce(ctx context.Context, t *toolchain.Toolchain, args []string) {
-	race := slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return arg != "-race" })
+	list := []string{"-f={{.Stale}}", "runtime"}
+	if slices.Contains(args, "-race") {
+		list = slices.Insert(list, 0, "-race")
+	}
 	// If go list fails, so does the command, which reports it.
-	if stale, _ := t.SharedCommand(ctx, "list", append(race, "-f={{.Stale}}", "runtime")...).Output(); string(stale) == "true\n" {
+	if stale, _ := t.SharedCommand(ctx, "list", list...).Output(); string(stale) == "true\n" {
 		log.Print("compiling the standard library once, with wlmsim's overlay; this takes a minute or two, and later builds reuse it")
 	}
 }

@@ -65,7 +65,7 @@ func TestOverlayIsDiagnosedOnlyAfterAFailure(t *testing.T) {
 		{"the hooks do not compile", "build", "hooks", false, "hooks:./x hooks:net/http seeds:./x", ""},
 		{"a test needs the hooks", "test", "hooks", false, "hooks:./x hooks:net/http", "package interleave does not support"},
 		{"no overlay compiles", "test", "hooks|seeds", true, "hooks:./x hooks:net/http seeds:./x seeds:net/http plain:./x", ""},
-		{"a release needs one", "build", "hooks|seeds", false, "hooks:./x hooks:net/http seeds:./x seeds:net/http", "go1.26.99 does not compile"},
+		{"a release needs one", "build", "hooks|seeds", false, "hooks:./x hooks:net/http seeds:./x seeds:net/http", "compile the overlay for go1.26.99"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			logged := useFakeGo(t, row.broken, row.fallback)
@@ -74,6 +74,7 @@ func TestOverlayIsDiagnosedOnlyAfterAFailure(t *testing.T) {
 			} else {
 				require.ErrorContains(t, err, row.err)
 			}
+			require.Equal(t, strings.HasPrefix(row.broken, "hooks"), strings.Contains(logged.String(), "without its hooks"))
 			require.Equal(t, row.builds, read(t, "builds"))
 			require.Equal(t, strings.Contains(row.builds, "plain"), strings.Contains(logged.String(), "seeds are not exact"))
 		})
@@ -87,9 +88,9 @@ func TestBuildsAndTestsDifferOnlyInTheTag(t *testing.T) {
 		return strings.TrimPrefix(read(t, "command"), verb)
 	}
 	build := commandOf("build", "./x")
-	require.Regexp(t, ` -tags exact ./x CGO_ENABLED=0 GOFLAGS=-mine -trimpath "-overlay=.*/a clone/bin/_overlay/overlay.json"$`, build)
+	require.Regexp(t, ` -tags exact ./x CGO_ENABLED=0 GOFLAGS=-mine "-overlay=.*/a clone/bin/_overlay/overlay.json" -trimpath$`, build)
 	require.Equal(t, strings.Replace(build, " -tags exact", "", 1), commandOf("test", "./x"))
-	require.NotContains(t, commandOf("test", "-race"), "CGO_ENABLED=0")
+	require.NotRegexp(t, "CGO_ENABLED=0|-trimpath", commandOf("test", "-race"))
 }
 
 func TestOnlyTheFirstBuildAnnouncesTheStandardLibrary(t *testing.T) {
