@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -234,7 +235,8 @@ func (c *Cluster) startMembers(o Options, newCluster bool, nodes map[string]iden
 		if n.HTTP, err = nthAddress(o.HTTP, i); err != nil {
 			return err
 		}
-		if n.Links != nil && netip.MustParseAddrPort(n.HTTP).Port() == 0 { // a fault can stop the node for a while
+		// A fault can stop the node for a while. The reservation has only been tried on Linux.
+		if n.Links != nil && runtime.GOOS == "linux" && netip.MustParseAddrPort(n.HTTP).Port() == 0 {
 			if n.HTTP, err = c.reservePort(n.HTTP); err != nil {
 				return fmt.Errorf("node %s: reserve an HTTP port: %w", n.Name, err)
 			}

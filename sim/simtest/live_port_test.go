@@ -3,6 +3,7 @@ package simtest_test
 import (
 	"net"
 	"net/http"
+	"runtime"
 	"strings"
 	"syscall"
 	"testing"
@@ -14,6 +15,9 @@ import (
 
 // Linux has about 7,000 ports for these listeners, so without a reservation one of them gets the node's.
 func TestStoppedNodeKeepsItsPort(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("ports are reserved only on Linux")
+	}
 	t.Parallel()
 	c := simtest.Live(t, simtest.Options{Scenario: "cluster: {managers: 1, data: 1}"})
 	c.Kill("d1")
