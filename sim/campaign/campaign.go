@@ -30,8 +30,8 @@ type Config struct {
 	// a difference is a failure, elsewhere a note.
 	Twice       bool
 	StopAtFirst bool // end the campaign at the first failure
-	// Once leaves out the ten repeats by which the normal build measures how reliably a run fails.
-	Once bool
+	// NoRepeats leaves out the ten repeats by which the normal build measures how reliably a run fails.
+	NoRepeats bool
 	// Done is called for each result when it is there, in order of time, and Tick each
 	// second, both from the goroutine that called Run. Nil: nobody asks.
 	Done func(*result.Result)

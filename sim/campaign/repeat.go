@@ -17,7 +17,7 @@ const repeats = 10
 // often it failed again. Of each task one failure is repeated, since there may be
 // thousands.
 func (c *campaign) repeat(ctx context.Context, b batch, r *result.Result) error {
-	if exact.Enabled || c.Once || b.explores() || r.Verdict != check.Failed {
+	if exact.Enabled || c.NoRepeats || b.explores() || r.Verdict != check.Failed {
 		return nil
 	}
 	if _, done := c.repeated.LoadOrStore(b.Task, true); done {

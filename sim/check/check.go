@@ -78,7 +78,7 @@ func Complete(results []Result, why string) []Result {
 type Check interface {
 	// Name returns the invariant.
 	Name() scenario.Invariant
-	// Observe receives all events in order. It must not keep e.
+	// Observe receives the events in order, from a [Set] without shard traffic. It must not keep e.
 	Observe(e *history.Event)
 	// Finish returns the result. It is called once, after the last event.
 	Finish(f *Facts) Result

@@ -129,7 +129,7 @@ func (r *Runner) runCandidate(ctx context.Context, dir string, f *scenario.File,
 		return nil, err
 	}
 	t := campaign.Task{Path: path, File: f, Profile: f.Filled().Profile, Seeds: campaign.Seeds{From: seed, Count: 1, Every: 1}}
-	results, err := campaign.Run(ctx, campaign.Config{Start: r.Start, Jobs: 1, Limit: hangLimit, Once: true}, []campaign.Task{t})
+	results, err := campaign.Run(ctx, campaign.Config{Start: r.Start, Jobs: 1, Limit: hangLimit, NoRepeats: true}, []campaign.Task{t})
 	if err != nil {
 		return nil, err
 	}
