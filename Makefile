@@ -1,9 +1,10 @@
 # The commands of the project; make help lists them. build, demo, install and test need only Go and make.
+# GO is one word, and selects a toolchain: builds with the overlay run the go command of its GOROOT.
 GO ?= go
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 
 # Tests and the compiler make much garbage on small heaps. Collecting it less often saves a third of the time.
-build test test-docs test-exact race mutants mutants-quick vet lint compat: export GOGC ?= 400
+build test test-plain test-docs test-exact race mutants mutants-quick vet lint compat: export GOGC ?= 400
 
 # The commit that wlmsim --version prints; empty outside a checkout.
 COMMIT = $(shell git describe --always --dirty 2>/dev/null)
@@ -14,7 +15,7 @@ LDFLAGS = -ldflags "-X main.commit=$(COMMIT)"
 EXACT_GO = $(GO) run ./sim/internal/tools/exactgo -go $(GO)
 
 .PHONY: all help build release run faults test real mutants compat soak race vet lint check demo bench fuzz gallery picture screenshot
-.PHONY: test-docs test-exact mutants-quick packages lint-scripts real-responses tree-is-clean
+.PHONY: test-plain test-docs test-exact mutants-quick packages lint-scripts real-responses tree-is-clean
 .PHONY: install test-install exact apidiff test-releases add-release
 
 all: build
@@ -77,9 +78,11 @@ faults: build ## fuzzes COUNT generated clusters, starting at SEED (the even see
 fuzz-quick: build ## runs wlmsim fuzz on fixed seeds
 	bin/wlmsim fuzz --seeds 1..150
 
+TIMEOUT = 10m
+
 check-patch: export GOGC ?= 400
 check-patch: ## checks your change to the node and prints one verdict; TIMEOUT=1h suits a slow machine
-	@$(GO) run ./sim/internal/tools/checkpatch -go $(GO) $(TIMEOUT:%=-timeout %)
+	@$(GO) run ./sim/internal/tools/checkpatch -go $(GO) -timeout '$(TIMEOUT)'
 
 # Twice as many packages as processors run at once, since many tests wait for live nodes.
 BUSY = -p $$((2 * $$(getconf _NPROCESSORS_ONLN)))
@@ -92,17 +95,21 @@ TEST = test $(BUSY) -vet=off -timeout 60m
 # seed, their map order and scheduling vary as in a normal build.
 UNSEEDED_TEST = WLMSIM_STARTUP_SEED=random $(EXACT_GO) -fallback $(TEST)
 
-test: ## runs the tests with reduced iteration counts; excludes test-docs and test-exact
+test: ## runs the tests with reduced iteration counts, without those of the manual and of exact seeds
 	WLMSIM_QUICK=1 $(UNSEEDED_TEST) ./...
+
+test-plain: ## tests what users' Go code imports, in a normal build
+	WLMSIM_QUICK=1 $(GO) $(TEST) ./sim/simtest ./sim/campaign
 
 # This prints the file and the function of each test that names test-docs.
 DOC_TESTS = git grep --untracked --show-function 'make test-docs' '*_test.go' | grep '=func '
 
 test-docs: ## runs the commands in the README and docs/, and builds the gallery
-	$(UNSEEDED_TEST) -run "$$($(DOC_TESTS) | sed 's/.*=func \([^(]*\).*/^\1$$/' | paste -sd '|' -)" $$($(DOC_TESTS) | sed 's,\(.*\)/.*,./\1,' | sort -u)
+	@test -n "$$($(DOC_TESTS))" || { echo "make test-docs needs a Git checkout, to find its tests" >&2; exit 1; }
+	WLMSIM_QUICK= $(UNSEEDED_TEST) -run "$$($(DOC_TESTS) | sed 's/.*=func \([^(]*\).*/^\1$$/' | paste -sd '|' -)" $$($(DOC_TESTS) | sed 's,\(.*\)/.*,./\1,' | sort -u)
 
 test-exact: build ## checks that seeds replay exactly, and runs the tests of package interleave
-	$(EXACT_GO) $(TEST) -tags exact ./sim/exact ./sim/interleave/...
+	WLMSIM_QUICK= $(EXACT_GO) $(TEST) -tags exact ./sim/exact ./sim/interleave/...
 	WLMSIM_QUICK=1 $(EXACT_GO) $(TEST) -tags exact ./sim/simtest
 	$(EXACT_GO) $(TEST) -tags exact -short ./sim/explore ./sim/node
 	.ci/examples $(EXACT_GO) $(TEST) -tags exact
@@ -184,7 +191,7 @@ exact: build
 tree-is-clean: ## fails if the working tree has uncommitted changes
 	test -z "$$(git status --porcelain)" || { git status --short; exit 1; }
 
-check: vet lint test run test-docs race demo ## runs the checks to pass before submitting a change
+check: vet lint test run test-docs race demo ## runs vet, lint, test, run, test-docs, race and demo, before you submit a change
 
 real: bin/opensearch ## compares responses, a race and loads with real OpenSearch; takes 30 minutes and needs Maven and JDK 21
 	$(GO) run ./sim/internal/tools/compare $<

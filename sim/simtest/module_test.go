@@ -22,8 +22,8 @@ func otherModule(root, own string) string {
 // Another module that imports only this package can build and run its tests, with no
 // modules other than those that this one requires.
 //
-// The binary is compiled within this module: under -trimpath, Go would compile all of our packages
-// again for another one. TestGuideToGoRaces does that.
+// Under -trimpath, Go would compile all of our packages again for another module. So make test
+// only resolves the imports there, and compiles within this one; make test-plain does it all.
 func TestAModuleThatOnlyImportsSimtest(t *testing.T) {
 	if testing.Short() || exact.Enabled {
 		t.Skip("it tests another binary")
@@ -50,7 +50,11 @@ func TestAModuleThatOnlyImportsSimtest(t *testing.T) {
 	out, err := inModule("go", "list", "-deps", "-test")
 	require.NoError(t, err, out)
 	binary := filepath.Join(dir, "client.test.exe") // linked once for all runs
-	out, err = inModule("go", "-C", root, "test", "-vet=off", "-c", "-ldflags=-s", "-o", binary, "./sim/simtest/testdata/client")
+	module, client := dir, "example.org/client"
+	if strings.Contains(os.Getenv("GOFLAGS"), "-trimpath") {
+		module, client = root, "github.com/wlmsim/wlmsim/sim/simtest/testdata/client"
+	}
+	out, err = inModule("go", "-C", module, "test", "-vet=off", "-c", "-ldflags=-s", "-o", binary, client)
 	require.NoError(t, err, out)
 	tested := func(pattern string) (string, error) {
 		return inModule(binary, "-test.v", "-test.run", pattern, "-rapid.checks=10")
@@ -66,7 +70,7 @@ func TestAModuleThatOnlyImportsSimtest(t *testing.T) {
 	out, err = tested("TestKnownBug")
 	require.Error(t, err, out)
 	require.Contains(t, out, "never default > 0 failed: forbidden outcome is possible")
-	require.Contains(t, out, "go test -count=1 -run '^TestKnownBug$' github.com/wlmsim/wlmsim/sim/simtest/testdata/client")
+	require.Contains(t, out, "go test -count=1 -run '^TestKnownBug$' "+client)
 	require.Regexp(t, `preempted at applier/applier.go:\d+`, out)
 	require.FileExists(t, filepath.Join(dir, "testdata", "wlmsim", "TestKnownBug.yaml"))
 	out, err = tested("TestKnownBug")
