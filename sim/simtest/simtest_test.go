@@ -31,7 +31,10 @@ var (
 	_ simtest.TB = (*rapid.T)(nil)
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+// After a live node has stopped, memberlist's last probe of it runs until its timeout.
+func TestMain(m *testing.M) {
+	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"))
+}
 
 const small = "cluster: {managers: 1, data: 1}\n"
 
