@@ -3,6 +3,7 @@ package size
 import (
 	"math"
 	"slices"
+	"strconv"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -117,7 +118,7 @@ func (o *offer) takeSafeEnd(f *finding) (lowest, highest []string) {
 }
 
 // classify says for programs what kind of answer the offer is. If a log hides how its searches
-// overlap, or lacks some, then 1 is the only lower bound that it gives.
+// overlap, then 1 is the only lower bound that it gives.
 func (o *offer) classify(f *finding, low, high []string) {
 	q, ones := f.q, slices.Repeat([]string{"1"}, len(low))
 	incomplete := o.risks != nil || q.has(scenario.LogDurations) && q.imported().DurationsAssumed
@@ -135,5 +136,11 @@ func (o *offer) classify(f *finding, low, high []string) {
 		o.kind, o.ends = "estimate", nil
 	case incomplete:
 		o.kind, o.atLeast = "lower_bound", ones
+		exact := !blurred && !f.perUnknownUser() && !slices.ContainsFunc(q.file.Load, func(l scenario.Load) bool { return whyInexact(&l) != "" })
+		for i, a := range q.axes {
+			if group := a.group(q.file); exact && q.limitsOf(q.options.filled(f.chosen().file))[group].shared == 0 {
+				o.atLeast[i] = strconv.Itoa(q.lowerBound(group))
+			}
+		}
 	}
 }

@@ -138,6 +138,7 @@ func (e evidence) judge(t *testing.T, s *result.Sizing, source string, log rende
 		require.Equal(t, s.Range[1], s.Recommended)
 	case "lower_bound":
 		require.LessOrEqual(t, number(t, s.AtLeast[0]), want, said)
+		e.add("at_least", number(t, s.AtLeast[0]), want)
 		require.Regexp(t, "probably higher|guessed durations", strings.Join(s.Answer[:2], " "))
 	default:
 		t.Fatalf("kind %q: %s", s.Kind, said)
@@ -266,4 +267,27 @@ load:
 	s = answer(t, path, goal("web.p95 < 100ms", "imported.users_assumed=true", "load.batch.users=1")).Sizing
 	require.Contains(t, s.Answer[0], "depends on the number of users")
 	require.Nil(t, s.Requests)
+}
+
+func TestLowerBoundAllowsForMissingSearches(t *testing.T) {
+	const header = "time,user,index,duration,node\n"
+	burst := header + strings.Repeat("0s,ann,logs,1s,d1\n", 10)
+	// A limit of 1 throttles three searches, but only the first if a missing search has the permit then.
+	displaced := header + "0s,ann,logs,9s,d1\n1s,ann,logs,1s,d1\n3s,ann,logs,1s,d1\n5s,ann,logs,1s,d1\n"
+	for _, test := range []struct{ trace, distortions, goal, set, want string }{
+		{burst, "{kind: truncated, count: 10}", "< 21%", "", "6"},     // 4 of 20 are throttled.
+		{burst, "{kind: multi_searches, count: 2}", "< 21%", "", "6"}, // 4 of 10 + 2*5 are.
+		{burst, "{kind: top_n}", "< 21%", "", "1"},
+		{burst, "{kind: indirect, count: 1}", "< 21%", "", "1"},
+		{burst, "{kind: top_n}", "<= 0%", "", "10"},
+		{burst, "{kind: top_n}", "<= 0%", "groups.g.shared_limit=4", "1"},
+		{burst, "{kind: top_n}, {kind: nodes}", "<= 0%", "", "1"},
+		{burst, "{kind: top_n}, {kind: coarse_times, time: 1s}", "<= 0%", "", "1"},
+		{strings.ReplaceAll(burst, "ann", "assumed-1"), "{kind: top_n}", "<= 0%", "imported.users_assumed=true", "1"},
+		{displaced, "{kind: truncated, count: 1}", "< 21%", "", "1"},
+	} {
+		path := writeFile(t, "imported: {distortions: ["+test.distortions+"]}\ncluster: {workers: 99}\ngroups: {g: {by: username, node_limit: none}}\nload: {requests: {trace: trace.csv, via: trace, group: g}}")
+		require.NoError(t, os.WriteFile(filepath.Join(filepath.Dir(path), "trace.csv"), []byte(test.trace), 0o666))
+		require.Equal(t, []string{test.want}, answer(t, path, goal("g.throttled "+test.goal, strings.Fields(test.set)...)).Sizing.AtLeast, test)
+	}
 }
