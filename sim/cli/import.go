@@ -60,7 +60,7 @@ with a warning if the simulation is far from what was observed.`,
 			if f.poll && !c.Flags().Changed("for") {
 				f.watch = 10 * time.Minute // One minute often misses the peak.
 			}
-			if err := errors.Join(f.readSources(args), f.check(), f.logs.Check(), f.checkUnusedFlags(c)); err != nil {
+			if err := errors.Join(f.readSources(args), f.check(c), f.logs.Check(), f.checkUnusedFlags(c)); err != nil {
 				return usageError{err}
 			}
 			return f.run(c.Context(), s)
@@ -70,7 +70,7 @@ with a warning if the simulation is far from what was observed.`,
 	flags.StringVarP(&f.output, "output", "o", "cluster.yaml", "output file, which must not already exist")
 	flags.DurationVar(&f.watch, "for", time.Minute, "how long to sample the cluster; 10m with --poll")
 	flags.BoolVar(&f.poll, "poll", false, "record the cluster's running searches, in place of a log")
-	flags.IntVar(&f.logs.Users, "user-count", 1, "number of equally active users to assume if no log names them: 1 to 100000")
+	flags.IntVar(&f.logs.Users, "user-count", 0, "number of equally active users to assume if no log names them: 1 to 100000")
 	flags.StringArrayVar(&f.requests, "requests", nil, "log of searches to replay on the simulated cluster (repeatable)")
 	flags.BoolVar(&f.logs.KeepNames, "keep-names", false, "keep user and role names instead of replacing them with pseudonyms")
 	flags.BoolVar(&f.logs.KeepTimes, "keep-times", false, "keep whole-second timestamps instead of spreading the searches over that second")
@@ -130,7 +130,7 @@ func (f *importFlags) checkUnusedFlags(c *cobra.Command) error {
 }
 
 // check reports all that is wrong with the flags, before the cluster is watched.
-func (f *importFlags) check() error {
+func (f *importFlags) check(c *cobra.Command) error {
 	var errs []error
 	if _, err := os.Stat(f.output); err == nil {
 		errs = append(errs, fmt.Errorf("%s already exists: remove it, or choose another file with -o", f.output))
@@ -144,7 +144,7 @@ func (f *importFlags) check() error {
 	if f.watch < time.Second || f.watch > 24*time.Hour {
 		errs = append(errs, fmt.Errorf("--for %v: want 1s to 24h", f.watch))
 	}
-	if f.logs.Users < 1 || f.logs.Users > 100000 {
+	if c.Flags().Changed("user-count") && (f.logs.Users < 1 || f.logs.Users > 100000) {
 		errs = append(errs, fmt.Errorf("--user-count %d: want 1 to 100000", f.logs.Users))
 	}
 	if _, err := os.Stat(filepath.Dir(f.output)); err != nil {
@@ -192,7 +192,8 @@ func (f *importFlags) run(ctx context.Context, s streams) (err error) {
 		status.set("building a scenario from %d searches", requests.Len())
 		draft = requests.Replay(cluster, filepath.Base(f.trace()))
 	} else {
-		draft = cluster.Draft(f.logs.Users)
+		draft = cluster.Draft(max(1, f.logs.Users))
+		draft.File.Imported.UserCount = f.logs.Users // Without the flag, the one user stands for an unknown number.
 	}
 	if err := cmp.Or(draft.Verify(), ctx.Err()); err != nil {
 		return err

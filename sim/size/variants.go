@@ -82,7 +82,7 @@ func variants(q *Question, toLose func(first string) string) (all []variant) {
 		}
 	}
 	var worst variant
-	if q.users != usersMerged && slices.ContainsFunc(f.Load, func(l scenario.Load) bool { return assumesUsers(q, l) }) {
+	if q.users != usersMerged && q.imported().UserCount != 1 && slices.ContainsFunc(f.Load, func(l scenario.Load) bool { return assumesUsers(q, l) }) {
 		worst = worst.with(oneUser, func(f *scenario.File) { mergeUsers(q, f) })
 	}
 	if slices.ContainsFunc(f.Load, func(l scenario.Load) bool { return assumesNodes(q, l) }) {

@@ -106,11 +106,10 @@ func (d *Draft) replayUsers(rows []scenario.Traced) {
 		d.File.Imported.UsersAssumed = true
 		addLine(&d.Assumed, "each X-Opaque-Id is a user (--field user=id confirms it); until then, size offers the limit that a single busy user needs")
 	case r.Users == 0:
-		users := max(1, r.options.Users)
-		d.assumeUsers(users)
+		d.assumeUsers(r.options.Users)
 		random := splitmix.Root(0).Source()
 		for i := range rows {
-			rows[i].User = "assumed-" + strconv.FormatUint(random.UpTo(uint64(users-1))+1, 10)
+			rows[i].User = "assumed-" + strconv.FormatUint(random.UpTo(uint64(max(0, r.options.Users-1)))+1, 10)
 		}
 	default:
 		anonymous := r.count(func(s *searchlog.Search) bool { return s.User == 0 })
@@ -120,13 +119,13 @@ func (d *Draft) replayUsers(rows []scenario.Traced) {
 	}
 }
 
+// assumeUsers records the number of users, which is 0 if nobody gave it.
 func (d *Draft) assumeUsers(users int) {
-	d.File.Imported.UsersAssumed = true
-	if users == 1 {
-		addLine(&d.Assumed, "the users are unknown, so a per-user limit is sized as if one user sent all searches")
+	d.File.Imported.UsersAssumed, d.File.Imported.UserCount = true, users
+	if users <= 1 {
+		addLine(&d.Assumed, "no user is named, so a per-user limit is sized as if one user sent all searches")
 		return
 	}
-	d.File.Imported.UserCount = users
 	addLine(&d.Assumed, "%d users, equally active (--user-count); size still offers the limit that a single busy user needs", users)
 }
 

@@ -36,7 +36,7 @@ type Requests struct {
 type LogOptions struct {
 	searchlog.Options
 	KeepNames bool // users and roles do not become pseudonyms
-	Users     int  // how many to assume if the logs name none; 0 or 1: all searches count as one user's
+	Users     int  // how many to assume if the logs name none; 0: unknown, so all searches count as one user's
 }
 
 // ReadRequests is [ReadLogs] for one file.
