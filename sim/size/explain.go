@@ -74,7 +74,9 @@ func (e *explanation) summary(hasRequests bool) []string {
 	if e.q.axes.anyLimit() {
 		headline += " for " + listed(buckets, "and")
 	}
-	if e.offer.risks != nil {
+	if e.offer.risks != nil && e.q.has(scenario.LogPolled) { // The trouble that hides some searches stretches the others.
+		headline += "; the true limit may be higher or much lower"
+	} else if e.offer.risks != nil {
 		headline += "; the true limit is probably " + map[bool]string{false: "higher", true: "lower"}[e.wantsLargest]
 	}
 	return []string{headline + ".", e.trust(), e.nextStep(hasRequests)}
@@ -115,7 +117,7 @@ func (e *explanation) trust() string {
 	}
 	switch {
 	case e.offer.risks != nil:
-		return text + ", but " + e.offer.risks[0] + "."
+		return text + ", but " + e.offer.risks[0] + map[bool]string{true: "; slow or failed polls also stretch searches"}[q.has(scenario.LogPolled)] + "."
 	case q.has(scenario.LogPolled):
 		return text + "; " + e.shareSeen() + "."
 	case e.fromCounters():

@@ -28,7 +28,8 @@ type polledCluster struct {
 	random    *rand.Rand
 	searches  []realSearch // They are sorted by start.
 	nodes     int
-	responses object // These are further responses, by path.
+	responses object            // These are further responses, by path.
+	busy      func(ms int) bool // If it is set, it tells when a request for tasks gets a 429.
 
 	began   time.Time
 	started int            // This many searches have started.
@@ -67,6 +68,8 @@ func (c *polledCluster) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	w := httptest.NewRecorder()
 	switch path := r.URL.Path; {
+	case path == "/_tasks" && c.busy != nil && c.busy(now):
+		w.WriteHeader(http.StatusTooManyRequests)
 	case path == "/_tasks":
 		json.NewEncoder(w).Encode(object{"tasks": tasks})
 	case strings.HasPrefix(path, "/_nodes"):
@@ -145,13 +148,23 @@ func TestPollsSayHowMuchTheySaw(t *testing.T) {
 	}
 }
 
+// The long outage loses searches, and the short one turns its searches into a burst.
+func TestPollsAfterBackoffMayErrEitherWay(t *testing.T) {
+	searches := steadySearches(400, 300, "logs")
+	busy := func(ms int) bool { return ms > 2000 && ms < 3500 || ms > 8000 && ms < 15000 }
+	s := answer(t, importPolls(t, &polledCluster{random: rand.New(rand.NewPCG(1, 1)), searches: searches, nodes: 1, busy: busy}), goal(fewThrottled)).Sizing
+	require.Greater(t, number(t, s.Recommended[0]), 2*smallestLimit(searches, 2))
+	require.Contains(t, s.Answer[0], "may be higher or much lower")
+	require.Regexp(t, "the polls lack .* stretch searches", s.Answer[1])
+}
+
 func TestPolledScrollPagesLeaveTheLimitOpen(t *testing.T) {
 	searches := steadySearches(200, 300, "logs")
 	for i := range searches {
 		searches[i].page = i%2 == 1
 	}
 	s := answer(t, importPolls(t, &polledCluster{random: rand.New(rand.NewPCG(1, 1)), searches: searches, nodes: 1}), goal(fewThrottled)).Sizing
-	require.Regexp(t, "probably higher.*scroll pages.*polls saw", strings.Join(s.Answer, " "))
+	require.Regexp(t, "may be higher or much lower.*scroll pages.*polls saw", strings.Join(s.Answer, " "))
 }
 
 func TestPollsGiveNoLimitForWhatTheyCannotShow(t *testing.T) {
