@@ -3,8 +3,8 @@ package survey_test
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -35,8 +35,8 @@ func (b *busyNode) RoundTrip(r *http.Request) (*http.Response, error) {
 	ms := int(passed.Milliseconds())
 	finished := (ms + 750) / 100 // The first search started 900 ms before the test.
 	switch {
-	case b.downAfter > 0 && passed > b.downAfter:
-		return nil, errors.New("connection refused")
+	case b.downAfter != 0 && passed > b.downAfter:
+		return nil, io.EOF
 	case r.URL.Path == "/_tasks":
 		if b.polls = append(b.polls, passed); b.disturb != nil && b.disturb(w, passed) {
 			break
@@ -146,6 +146,15 @@ func TestPollsThatEndEarlyAreKept(t *testing.T) {
 	}
 	_, err := (&busyNode{disturb: respond(http.StatusForbidden, 0, time.Hour)}).poll(t, time.Hour)
 	require.ErrorContains(t, err, "cluster:monitor/tasks/lists")
+}
+
+func TestOnlyANodeThatNeverRespondedMayNeedTLS(t *testing.T) {
+	f, err := (&busyNode{downAfter: time.Second}).poll(t, time.Hour)
+	require.NoError(t, err)
+	require.Contains(t, f.Imported.Warnings[0], "http://fake.invalid is not responding")
+
+	_, err = (&busyNode{downAfter: -1}).poll(t, time.Hour)
+	require.ErrorContains(t, err, "try https://")
 }
 
 func TestNodeThatFailsToListItsTasksEndsNoSearch(t *testing.T) {
