@@ -41,6 +41,7 @@ combination gets a row with the percentage throttled, the latency and the most t
 extra row shows the result without a limit. The recommendation is checked against the whole trace
 and with one node down. The headline is one limit to start from. If the file has assumed values or
 a distorted log, it is the safe end of what they allow, or it says that searches are missing.
+For a single throttling goal without --set, the table and the details are only in --out and JSON.
 
 A goal consists of a load, group or user, a metric and a bound. Write user:NAME if a load or group
 has the user's name, and end the goal with "except USER,..." to leave users out. The metrics

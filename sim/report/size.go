@@ -19,6 +19,7 @@ import (
 const tableWidth = 100
 
 // Sizing writes the recommendation, the table of the values, the caveats, and the requests that try the limit.
+// If the result has a brief form, that replaces all but the requests.
 func Sizing(w io.Writer, r *result.Result, o Options) error {
 	s, p := new(*r.Sizing), &printer{w, o}
 	s.Lines = slices.DeleteFunc(slices.Clone(s.Lines), func(l result.Line) bool { return l.Minor })
@@ -30,15 +31,14 @@ func Sizing(w io.Writer, r *result.Result, o Options) error {
 	}
 	summary := min(s.Summary, len(s.Answer))
 	paragraphs := slices.Concat([][]string{sentences(s.Answer[:summary])}, sizeTables(s, min(tableWidth, cmp.Or(max(o.Width, 0), tableWidth))), [][]string{sentences(s.Answer[summary:])})
-	if s.Requests != nil {
-		lines := sentences([]string{"To try it in monitor mode, with wlm.workload_group.mode enabled:"})
-		for _, request := range s.Requests {
-			lines = append(lines, "# "+clean(request.When), request.Method+" "+request.Path, clean(string(request.Body)))
-		}
-		paragraphs = append(paragraphs, lines)
+	if s.Brief != nil {
+		paragraphs = [][]string{sentences(s.Brief)}
 	}
-	var text []string
-	for _, lines := range paragraphs {
+	var requests, text []string
+	for _, request := range s.Requests {
+		requests = append(requests, "# "+clean(request.When), request.Method+" "+request.Path, clean(string(request.Body)))
+	}
+	for _, lines := range append(paragraphs, requests) {
 		if lines != nil {
 			text = append(text, strings.Join(lines, "\n"))
 		}

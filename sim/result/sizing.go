@@ -34,6 +34,9 @@ type Sizing struct {
 	Demands     []Demand      `json:"demands,omitempty"`
 	Concurrency []Concurrency `json:"concurrency,omitempty"`
 	Requests    []Request     `json:"requests,omitempty"` // that try the recommended limits in monitor mode
+
+	// Brief, if set, has the sentences that the text output shows in place of Answer and the table.
+	Brief []string `json:"-"`
 }
 
 // Target is a parsed goal.

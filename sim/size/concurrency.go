@@ -21,7 +21,7 @@ func (e *explanation) concurrency() (charts []result.Concurrency) {
 	q, chosen := e.q, e.chosen()
 	for _, g := range chosen.file.Groups {
 		guessed := func(s sender) bool {
-			return s.group == g.Name && (s.spec.Trace == "" || s.inexact == lacksDurations)
+			return s.group == g.Name && (s.spec.Trace == "" || s.untimed)
 		}
 		if q.axes.onlyLimits() && !e.aboutInventedUsers() && q.sizesGroup(g.Name) && g.NodeLimit > 0 && q.count.inGroup(g.Name, "").all > 0 && !slices.ContainsFunc(q.count.senders, guessed) {
 			chart := q.count.chart(&g)

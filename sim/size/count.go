@@ -74,7 +74,7 @@ func (c *count) collect(f *scenario.File, seed uint64, down string) {
 				byUser[t.User] = ids
 				c.senders = append(c.senders, sender{
 					origin: origin{spec.Name, group, t.User}, principal: principal, account: accounts.of([2]string{group, principal}),
-					spec: spec, rows: f.Trace(spec.Name), inexact: whyInexact(spec),
+					spec: spec, rows: f.Trace(spec.Name),
 				})
 			}
 			n, known := shards[t.Index]
@@ -88,7 +88,7 @@ func (c *count) collect(f *scenario.File, seed uint64, down string) {
 				continue
 			}
 			if t.Duration <= 0 {
-				from.inexact = lacksDurations
+				from.untimed = true
 			}
 			node := plan.Node(uint64(row), 1)
 			id := buckets.of([2]int32{from.account, nodes.of(node)})
@@ -132,20 +132,8 @@ func principals(f *scenario.File) func(group, user string, roles []string) strin
 	}
 }
 
-const lacksDurations = "the trace lacks durations"
-
-// whyInexact returns why counting cannot tell which searches of a load are throttled, or "".
-func whyInexact(l *scenario.Load) string {
-	switch {
-	case l.Trace == "":
-		return "load " + l.Name + " is generated"
-	case l.Retry != nil:
-		return "clients retry"
-	case l.CancelAfter > 0:
-		return "clients give up"
-	}
-	return ""
-}
+// uncountable reports whether a load is generated, or its clients react to what a limit does.
+func uncountable(l scenario.Load) bool { return l.Trace == "" || l.Retry != nil || l.CancelAfter > 0 }
 
 func (c *count) start(s *tracedSearch) time.Duration {
 	from := &c.senders[s.sender]
@@ -281,19 +269,16 @@ func (c *count) sum(of *subject, throttled []int) (total result.Searches, users 
 	return total, users
 }
 
-// whyInexact returns why the count cannot tell how much of a subject is throttled, or "". Other
+// inexact reports whether the count cannot tell how much of a subject is throttled. Other
 // senders in the same groups matter too, because they can hold the permits.
-func (c *count) whyInexact(of *subject) string {
+func (c *count) inexact(of *subject) bool {
 	groups := map[string]bool{}
 	for i := range c.senders {
 		if from := &c.senders[i]; from.group != "" && of.selects(from.origin) {
 			groups[from.group] = true
 		}
 	}
-	for i := range c.senders {
-		if from := &c.senders[i]; from.inexact != "" && (groups[from.group] || of.selects(from.origin)) {
-			return from.inexact
-		}
-	}
-	return ""
+	return slices.ContainsFunc(c.senders, func(from sender) bool {
+		return (from.untimed || uncountable(*from.spec)) && (groups[from.group] || of.selects(from.origin))
+	})
 }

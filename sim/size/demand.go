@@ -1,6 +1,7 @@
 package size
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"sort"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // smallest returns the smallest node_limit that is enough. It can bisect, because a higher limit
@@ -22,6 +24,52 @@ func (c *count) need(g goal, l limits) int {
 		total, _ := c.tally(&g.subject, l.at(n))
 		return g.met(&total)
 	})
+}
+
+// lowerBound returns the node_limit that a group needs even if the searches that the log lacks are
+// as harmless as can be. They lower a percentage if all are admitted, but of the items of a
+// multi-search no more than the limit are. The log's times, nodes and users must be exact.
+func (q *Question) lowerBound(group string) int {
+	const unknown = 1 << 40 // This is enough to meet any goal but that of no throttling.
+	missing, multiSearches := 0, 0
+	for _, d := range q.imported().Distortions {
+		switch d.Kind {
+		case scenario.LogDurations, scenario.LogMeanDurations, scenario.LogScrollPages, scenario.LogSkippedShards, scenario.LogOverlap:
+		case scenario.LogMultiSearches:
+			multiSearches += cmp.Or(d.Count, unknown)
+		case scenario.LogIndirect: // One such request can run any number of searches.
+			missing += unknown
+		default:
+			missing += cmp.Or(d.Count, unknown)
+		}
+	}
+	return q.count.smallest(func(n int) bool {
+		return !q.goals.any(func(g goal) bool {
+			logged, _ := q.count.tally(&g.subject, nil)
+			return !g.met(&result.Searches{Sent: logged.Sent + missing + (n-1)*multiSearches, Refused: q.fewestThrottled(&g.subject, group, n)})
+		})
+	})
+}
+
+// fewestThrottled returns how many logged searches a limit throttles, whatever else competes for the
+// permits. The count itself can be higher: a missing search can displace a long one, which then
+// blocks no others. So a full bucket here throttles the search that ends last, which is optimal.
+func (q *Question) fewestThrottled(of *subject, group string, nodeLimit int) (throttled int) {
+	c, ends, retried := q.count, map[int32][]time.Duration{}, q.has(scenario.LogRetries)
+	for s := range c.throttled(of, limits{group: {}}) { // Without permits, these are all that the limit applies to.
+		row, start := &c.senders[s.sender].rows[s.row], c.start(s)
+		if row.Node == "" { // Its bucket is only a guess.
+			continue
+		}
+		end := start + cmp.Or(row.Duration, time.Millisecond)
+		if retried && row.ServiceTime < 0 { // It got a 429, and its duration may be that of an unrelated search.
+			end = start + time.Millisecond
+		}
+		open := append(slices.DeleteFunc(ends[s.bucket], func(end time.Duration) bool { return end <= start }), end)
+		slices.Sort(open)
+		throttled, ends[s.bucket] = throttled+max(0, len(open)-nodeLimit), open[:min(len(open), nodeLimit)]
+	}
+	return throttled
 }
 
 // maxDeciders is the most users that the answer blames for a high limit.
@@ -117,7 +165,7 @@ func (e *explanation) demands() (all []result.Demand) {
 	}
 	l := q.limitsOf(q.options.filled(e.chosen().file))
 	for _, g := range q.goals {
-		if !g.throttling() || c.whyInexact(&g.subject) != "" {
+		if !g.throttling() || c.inexact(&g.subject) {
 			continue
 		}
 		d := result.Demand{Goal: g.text}
@@ -132,8 +180,8 @@ func (e *explanation) demands() (all []result.Demand) {
 	return all
 }
 
-// describeDemands names the users who decide a limit, and a minute in which the goal is missed.
-func (e *explanation) describeDemands(demands []result.Demand) (all sentences) {
+// describeDemands names the users who decide a limit, and on request a minute in which the goal is missed.
+func (e *explanation) describeDemands(demands []result.Demand, withMinute bool) (all sentences) {
 	for _, d := range demands {
 		g := e.q.goals[slices.IndexFunc(e.q.goals, func(g goal) bool { return g.text == d.Goal })]
 		who, shared := "User "+listed(d.Deciders, "and")+" decides", e.q.count.sharesBuckets(&g.subject)
@@ -149,7 +197,7 @@ func (e *explanation) describeDemands(demands []result.Demand) (all sentences) {
 		default:
 			all.add("%s the limit; everyone else needs %d: %s", who, d.OthersNeed, strings.TrimPrefix(result.Command("--goal", g.without(d.Deciders)), "wlmsim "))
 		}
-		if m := d.WorstMinute; !g.met(&result.Searches{Sent: m.Sent, Refused: m.Throttled}) {
+		if m := d.WorstMinute; withMinute && !g.met(&result.Searches{Sent: m.Sent, Refused: m.Throttled}) {
 			all.add("In the worst minute of %s, %dh%02dm into the trace, %s of %d searches are throttled; meeting the goal in every minute takes %d.",
 				g.described, m.Number/60, m.Number%60, result.Percent(float64(m.Throttled)/float64(m.Sent)), m.Sent, d.EveryMinuteNeeds)
 		}

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/result"
-	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // sentences is a list without repetitions.
@@ -31,7 +30,7 @@ func (e *explanation) details(demands []result.Demand) []string {
 	case !slices.Equal(e.offered.Values, chosen.Values):
 		aboutTable.add("The table and the details are for the file as it is, which needs %s.", q.axes.describe(chosen.Values))
 	}
-	return slices.Concat(aboutTable, e.warnings(), e.borderline(), e.describeDemands(demands), e.describeRetests(), e.notes())
+	return slices.Concat(aboutTable, e.warnings(), e.describeDemands(demands, true), e.describeRetests(), e.notes())
 }
 
 // lossWarnings stand right below the headline. A search that is lost in one way is neither slow
@@ -56,9 +55,6 @@ func (e *explanation) warnings() (all sentences) {
 	q, chosen, reasons := e.q, e.chosen(), slices.Concat(e.offer.risks, e.offer.caveats)
 	if e.offer.values != nil && e.offer.risks != nil {
 		reasons = reasons[1:] // The summary has the first risk.
-		if q.has(scenario.LogPolled) && !q.has(scenario.LogPollGaps) {
-			all.add("Apart from that, %s.", e.shareSeen())
-		}
 	}
 	for _, reason := range reasons {
 		all.add("Warning: %s.", reason)
@@ -94,17 +90,6 @@ func (e *explanation) warnings() (all sentences) {
 	ofFile := q.file.For(cmp.Or(q.options.Profile, q.file.Filled().Profile)).Warnings()
 	for _, w := range ofFile[:min(len(ofFile), most)] {
 		all.add("Warning: %s.", strings.TrimPrefix(w.Message, "warning: "))
-	}
-	return all
-}
-
-// borderline names the candidates next to the choice whose verdict depends on the seed.
-func (e *explanation) borderline() (all sentences) {
-	for _, c := range e.candidates[max(0, e.best-1):min(e.best+2, len(e.candidates)-1)] {
-		if e.chosen().Meets && c.Met > 0 && c.Met < e.sample.runs {
-			average := map[bool]string{true: "and on average", false: "but not on average"}[c.Meets]
-			all.add("%s is borderline: it passes in %d of %d runs, %s.", e.q.axes.describe(c.Values), c.Met, e.sample.runs, average)
-		}
 	}
 	return all
 }

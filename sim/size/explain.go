@@ -40,6 +40,11 @@ func explain(f *finding, o offer) (_ *result.Result, err error) {
 	if s.Requests != nil {
 		s.Answer = append(s.Answer, e.howToMonitor())
 	}
+	// The ordinary question gets half a screen. Whoever lists values or protects a victim needs the table.
+	if s.Requests != nil && q.bisect && len(q.axes) == 1 && len(q.goals) == 1 && q.goals.onlyThrottling() && q.options.Down == "" {
+		ofTable := func(warning string) bool { return strings.Contains(warning, "latencies from polls") }
+		s.Brief = slices.Concat(summary, slices.DeleteFunc(e.warnings(), ofTable), e.describeDemands(s.Demands, false), []string{e.howToMonitor()})
+	}
 	for _, g := range q.goals {
 		s.Targets = append(s.Targets, result.Target{Name: g.name, Metric: g.metric.name, Bound: g.bound})
 	}

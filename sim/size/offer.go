@@ -136,7 +136,7 @@ func (o *offer) classify(f *finding, low, high []string) {
 		o.kind, o.ends = "estimate", nil
 	case incomplete:
 		o.kind, o.atLeast = "lower_bound", ones
-		exact := !blurred && !f.perUnknownUser() && !slices.ContainsFunc(q.file.Load, func(l scenario.Load) bool { return whyInexact(&l) != "" })
+		exact := !blurred && !f.perUnknownUser() && !slices.ContainsFunc(q.file.Load, uncountable)
 		for i, a := range q.axes {
 			if group := a.group(q.file); exact && q.limitsOf(q.options.filled(f.chosen().file))[group].shared == 0 {
 				o.atLeast[i] = strconv.Itoa(q.lowerBound(group))

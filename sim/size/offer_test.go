@@ -106,7 +106,13 @@ func TestAnswersHoldOnTheGroundTruth(t *testing.T) {
 				require.ErrorContains(t, err, `no load, group or user is named "logs"`)
 				return
 			}
-			seen.judge(t, answer(t, path, o).Sizing, f.name, log, truth.searches, percent)
+			s := answer(t, path, o).Sizing
+			seen.judge(t, s, f.name, log, truth.searches, percent)
+			if s.AtLeast != nil && cases > len(formats) { // No number of missing searches lowers the bound for this goal.
+				least, want := number(t, answer(t, path, goal("logs.throttled <= 0%")).Sizing.AtLeast[0]), smallestLimit(truth.searches, 1e-9)
+				seen.add("at_least, for no throttling", least, want)
+				require.LessOrEqual(t, least, want)
+			}
 		})
 	}
 	t.Log(seen)
@@ -232,8 +238,8 @@ func TestUnknownUsersGetTheLimitOfTheWholeGroup(t *testing.T) {
 
 		var text strings.Builder
 		require.NoError(t, report.Sizing(&text, r, report.Options{}))
-		require.LessOrEqual(t, strings.Count(text.String(), "\n"), 26, text.String())
-		require.Equal(t, test.released, !strings.Contains(text.String(), "median"), "only figures of invented users are left out:\n%s", &text)
+		require.Regexp(t, `^Start with .*\nIt is .*\nNext, .*\n.*Divide total_would_throttle .*\n\n(# .*\nPUT .*\n\{.*\n){3}$`, text.String())
+		require.Equal(t, test.released, s.Lines[s.Best-1].Minor, "only figures of invented users are left out")
 		require.NoError(t, report.JSON(&text, []*result.Result{r}))
 		given := test.users > 0 && !test.released
 		require.Equal(t, given, regexp.MustCompile(`assumed-\d|user-\w+`).MatchString(text.String()), test.name)
@@ -278,6 +284,8 @@ func TestLowerBoundAllowsForMissingSearches(t *testing.T) {
 		{burst, "{kind: truncated, count: 10}", "< 21%", "", "6"},     // 4 of 20 are throttled.
 		{burst, "{kind: multi_searches, count: 2}", "< 21%", "", "6"}, // 4 of 10 + 2*5 are.
 		{burst, "{kind: top_n}", "< 21%", "", "1"},
+		{strings.Replace(burst, ",d1", ",", 3), "{kind: top_n}", "<= 0%", "", "7"},
+		{displaced, "{kind: retries, count: 1}", "<= 0%", "", "1"}, // Without service times, these all got a 429.
 		{burst, "{kind: indirect, count: 1}", "< 21%", "", "1"},
 		{burst, "{kind: top_n}", "<= 0%", "", "10"},
 		{burst, "{kind: top_n}", "<= 0%", "groups.g.shared_limit=4", "1"},

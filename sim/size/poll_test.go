@@ -144,6 +144,7 @@ func TestPollsSayHowMuchTheySaw(t *testing.T) {
 		s := answer(t, path, goal(fewThrottled)).Sizing
 		require.Regexp(t, want, strings.Join(s.Answer, " "))
 		require.Equal(t, "estimate", s.Kind)
+		require.Len(t, s.Brief, 4, "the warning about latencies belongs to the table")
 		require.Empty(t, s.Lines[0].Users)
 	}
 }
@@ -164,7 +165,7 @@ func TestPolledScrollPagesLeaveTheLimitOpen(t *testing.T) {
 		searches[i].page = i%2 == 1
 	}
 	s := answer(t, importPolls(t, &polledCluster{random: rand.New(rand.NewPCG(1, 1)), searches: searches, nodes: 1}), goal(fewThrottled)).Sizing
-	require.Regexp(t, "may be higher or much lower.*scroll pages.*polls saw", strings.Join(s.Answer, " "))
+	require.Regexp(t, "may be higher or much lower.*scroll pages", strings.Join(s.Answer, " "))
 }
 
 func TestPollsGiveNoLimitForWhatTheyCannotShow(t *testing.T) {

@@ -112,6 +112,6 @@ func (e *explanation) howToMonitor() string {
 	for _, g := range e.q.limitedGroups(e.offered.file) {
 		shares = append(shares, result.Percent(all.Share(result.Together(c.Groups[g.Name]).Sent))+" for "+g.Name)
 	}
-	return fmt.Sprintf("Divide total_would_throttle by the group's searches in the same period: its share (%s) of "+
-		"search.request.took.total in _nodes/stats. total_completions includes shard tasks.", listed(shares, "and"))
+	return fmt.Sprintf("To monitor, set wlm.workload_group.mode to enabled. Divide total_would_throttle by the group's share (%s) of "+
+		"search.request.took.total; total_completions includes shard tasks.", listed(shares, "and"))
 }

@@ -137,7 +137,7 @@ func (s *limitSearch) addCounts(c *candidate, v variant) {
 	c.Counted = map[string]result.Searches{}
 	record := func(about subject) (throttles bool) {
 		delete(c.Counted, about.name) // If a load has the name of a group, the name stands for the load.
-		if counted.whyInexact(&about) != "" {
+		if counted.inexact(&about) {
 			return false
 		}
 		c.Counted[about.name], _ = counted.sum(&about, throttled)
@@ -154,7 +154,7 @@ func (s *limitSearch) addCounts(c *candidate, v variant) {
 	for _, g := range s.q.goals {
 		record(g.subject)
 	}
-	if all := (&subject{}); c.sampled && counted.whyInexact(all) == "" {
+	if all := (&subject{}); c.sampled && !counted.inexact(all) {
 		_, users := counted.sum(all, throttled)
 		c.rankUsers(users)
 	}

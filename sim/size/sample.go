@@ -49,7 +49,7 @@ func (q *Question) sampleFor(budget, runs int) sample {
 // countDecides reports whether there are goals, and the count of the whole trace decides them all.
 func (q *Question) countDecides() bool {
 	return len(q.goals) > 0 && q.axes.onlyLimits() && !q.goals.any(func(g goal) bool {
-		return !g.throttling() || q.count.whyInexact(&g.subject) != ""
+		return !g.throttling() || q.count.inexact(&g.subject)
 	})
 }
 

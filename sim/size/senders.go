@@ -19,7 +19,7 @@ type sender struct {
 
 	spec    *scenario.Load
 	rows    []scenario.Traced // This is the whole trace of the load, not only this sender's part.
-	inexact string            // It says why the count cannot tell which searches are throttled, or is "".
+	untimed bool              // Some of its traced searches lack a duration.
 }
 
 // reach counts the searches that arrive in a group, and how many of them have a user, a role and a

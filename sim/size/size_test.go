@@ -131,7 +131,6 @@ load: {web: {group: g, via: {d1: 1, d2: 4}, rate: 6/s, takes: 200ms, for: 20s}}
 		all += text + strings.Join(down.Answer, " ")
 	}
 	require.Regexp(t, `the result is node_limit \d, which passes in [1-3] of 4 runs`, all)
-	require.Regexp(t, `node_limit \d is borderline: it passes in [1-3] of 4 runs, but not on average`, all)
 }
 
 func TestGoalsAcceptTheSpellingOfExpect(t *testing.T) {

@@ -15,7 +15,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 )
 
@@ -34,7 +33,7 @@ type Login struct {
 type client struct {
 	http.Client
 	Login
-	responded atomic.Bool // Once it is set, the scheme of the URL is known to be right.
+	responded bool // Once it is set, the scheme of the URL is known to be right.
 }
 
 // A busy cluster gets several attempts, with exponential backoff.
@@ -155,7 +154,7 @@ func (c *client) getOnce(ctx context.Context, r route, decoded any) error {
 		return c.explain(err)
 	}
 	defer response.Body.Close()
-	c.responded.Store(true)
+	c.responded = true
 	body, err := io.ReadAll(http.MaxBytesReader(nil, response.Body, maxResponseBytes))
 	if _, large := errors.AsType[*http.MaxBytesError](err); large {
 		return fmt.Errorf("GET %s: the response is larger than %d MiB", r.path, maxResponseBytes>>20)
@@ -183,7 +182,7 @@ func (c *client) explain(err error) error {
 		return fmt.Errorf("%s requires a trusted client certificate: use --server-cert and --server-key: %w", c.URL, errors.Unwrap(err))
 	case errors.As(err, &plain), errors.Is(err, http.ErrSchemeMismatch):
 		return fmt.Errorf("%s does not speak TLS: use http://", c.URL)
-	case strings.HasPrefix(c.URL, "http://") && errors.Is(err, io.EOF) && !c.responded.Load():
+	case strings.HasPrefix(c.URL, "http://") && errors.Is(err, io.EOF) && !c.responded:
 		return fmt.Errorf("%s closed the connection: try https://", c.URL)
 	}
 	return fmt.Errorf("%s is not responding: %w", c.URL, errors.Unwrap(err))
