@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/expr-lang/expr/ast"
 )
@@ -67,6 +68,7 @@ func (f Failure) lacks(field string) string {
 func (l LoadAnswer) lacks(field string) string {
 	switch {
 	case field == "sent", field == "latency": // nil without a sample
+	case periodMethods[strings.ToLower(field)] != "":
 	case l.Sent == 0:
 		return "has sent no searches"
 	case l.Served+l.Refused+l.GaveUp+l.Failed == 0 && (field == "latency_all" || isShare(field)):

@@ -298,7 +298,10 @@ func (c *checker) arrival(path string, l *Load) {
 	for _, kind := range []struct {
 		key string
 		set bool
-	}{{"rate", l.Rate.Count > 0}, {"every", l.Every > 0 && l.Burst == 0}, {"burst", l.Burst > 0 && l.Rate.Count == 0}, {"clients", l.Clients > 0}, {"trace", l.Trace != ""}} {
+	}{
+		{"rate", l.Rate.Count > 0 && len(l.Ramp) == 0}, {"ramp", len(l.Ramp) > 0}, {"every", l.Every > 0 && (l.Burst == 0 || len(l.Ramp) > 0)},
+		{"burst", l.Burst > 0 && !l.isRandom()}, {"clients", l.Clients > 0}, {"trace", l.Trace != ""},
+	} {
 		if kind.set {
 			kinds = append(kinds, kind.key)
 		}
@@ -307,10 +310,12 @@ func (c *checker) arrival(path string, l *Load) {
 	case len(kinds) > 1:
 		c.at(path+"."+kinds[1], "%s and %s are mutually exclusive: remove one", kinds[0], kinds[1])
 	case len(kinds) == 0:
-		c.at(path, "load %s has no arrival pattern: set rate (such as 20/s), every, burst, clients or trace", l.Name)
+		c.at(path, "load %s has no arrival pattern: set rate (such as 20/s), ramp, every, burst, clients or trace", l.Name)
+	case l.rampLength() > Duration(MaxTime):
+		c.at(path+".ramp", "the stages of the ramp are too long: the maximum is %v in all", Duration(MaxTime))
 	case l.Think > 0 && l.Clients == 0:
 		c.at(path+".think", "think requires clients: other loads do not wait for responses")
-	case l.Burst > 0 && l.For > 0 && l.Every == 0 && l.Rate.Count == 0:
+	case l.Burst > 0 && l.For > 0 && l.Every == 0 && !l.isRandom():
 		c.at(path+".for", "a single burst has no duration: remove for, or add every to repeat it")
 	case l.Trace != "" && !filepath.IsLocal(filepath.FromSlash(l.Trace)):
 		c.at(path+".trace", "trace %q must be in the scenario's directory or a subdirectory", l.Trace)
@@ -318,7 +323,7 @@ func (c *checker) arrival(path string, l *Load) {
 		c.at(path+".for", "a trace determines its own duration: remove for")
 	case l.Trace != "" && (l.User != "" || l.Users > 0 || l.Index != "" || l.Takes != nil):
 		c.at(path, "a trace supplies its own users, indices and service times: remove them from the load")
-	case l.Trace == "" && l.For == 0 && (l.Burst == 0 || l.Every > 0 || l.Rate.Count > 0):
+	case l.Trace == "" && l.For == 0 && (l.Burst == 0 || l.Every > 0 || l.isRandom()):
 		c.at(path, "load %s is missing %q", l.Name, "for")
 	}
 }

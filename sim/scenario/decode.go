@@ -308,6 +308,13 @@ func (d *decoder) structure(n ast.Node, v reflect.Value, path string) {
 	}
 	members := membersOf(v)
 	for _, p := range pairs {
+		if key := spelled(p.key, members); key != p.key {
+			if slices.ContainsFunc(pairs, func(other pair) bool { return other.key == key }) {
+				d.faultAt(p.at, "%s is another name for %s: remove one", p.key, key)
+				continue
+			}
+			p.key = key
+		}
 		i := slices.IndexFunc(members, func(m member) bool { return m.name == p.key })
 		if i < 0 {
 			d.unknownKey(p, members, len(possible) > 0 && len(named) == 0)
@@ -322,6 +329,14 @@ func (d *decoder) structure(n ast.Node, v reflect.Value, path string) {
 			d.broken[inner] = true
 		}
 	}
+}
+
+// spelled returns the key that a word stands for: a group's by can be written attribute, as in the API.
+func spelled(word string, members []member) string {
+	if word == "attribute" && slices.Contains(namesOf(members), "node_limit") {
+		return "by"
+	}
+	return word
 }
 
 // setActions sets the actions that a mapping names, and returns their keys.
@@ -377,6 +392,9 @@ var synonyms = map[string]struct{ key, example string }{
 	"node":         {"via", "via: d1"},
 	"retries":      {"retry", "retry: {attempts: 3, wait: 1s}"},
 	"backoff":      {"wait", "retry: {attempts: 3, wait: 1s}"},
+	"stages":       {"ramp", "ramp: [{to: 60/s, for: 1m}]"},
+	"target":       {"to", "ramp: [{to: 60/s, for: 1m}]"},
+	"duration":     {"for", "for: 1m"},
 	"median":       {"p50", "{p50: 20ms, p99: 120ms}"},
 }
 

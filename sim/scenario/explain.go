@@ -147,6 +147,9 @@ func (n *names) unknownField(kind, name string) string {
 	if load, ok := n.vars["load"]; ok && reflect.TypeOf(load) == found {
 		return unknown("load", name, exprFields(found))
 	}
+	if found == reflect.TypeFor[LoadAnswer]() && periodMethods[name] != "" {
+		return "a period of a load is written " + periodForms
+	}
 	return unknownWord("field", name, exprFields(found))
 }
 
@@ -180,7 +183,7 @@ func exprFields(t reflect.Type) []string {
 	for i := range t.NumField() {
 		if f := t.Field(i); f.Anonymous {
 			names = append(names, exprFields(f.Type)...)
-		} else {
+		} else if f.Tag.Get("expr") != "-" {
 			names = append(names, f.Tag.Get("expr"))
 		}
 	}

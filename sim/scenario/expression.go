@@ -155,6 +155,9 @@ type LoadAnswer struct {
 	StatusOther    int     `expr:"status_other"`     // neither 200 nor 429, and the client did not give up
 	// LatencyAll covers all searches that ended, served or not; zero if there were none.
 	LatencyAll Latency `expr:"latency_all"`
+
+	// Periods selects some of these searches. It can be nil.
+	Periods Periods `expr:"-"`
 }
 
 // Latency has percentiles of the time from the request to the last response.
@@ -287,7 +290,7 @@ func fieldsOfAnswer(answer any) map[string]any {
 		for i := range v.NumField() {
 			if f := v.Type().Field(i); f.Anonymous {
 				add(v.Field(i))
-			} else {
+			} else if f.Tag.Get("expr") != "-" {
 				vars[f.Tag.Get("expr")] = v.Field(i).Interface()
 			}
 		}

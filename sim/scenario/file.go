@@ -177,7 +177,7 @@ type Group struct {
 	NodeLimit Limit `yaml:"node_limit"`
 	// SharedLimit is the number of concurrent searches per bucket allowed cluster-wide on top of node_limit. It requires a profile with shared limits. Default: none.
 	SharedLimit Limit `yaml:"shared_limit"`
-	// By gives each user or role its own bucket. Default: one bucket for the whole group.
+	// By gives each user or role its own bucket. It can also be written attribute, as in the first pull request. Default: one bucket for the whole group.
 	By cluster.Attribute `yaml:"by" jsonschema:"enum=username,enum=role,enum=group"`
 	// ResiliencyMode is the group's resiliency mode, as in OpenSearch. Default: enforced.
 	ResiliencyMode cluster.ResiliencyMode `yaml:"resiliency_mode" jsonschema:"enum=soft,enum=enforced,enum=monitor"`
@@ -201,8 +201,8 @@ type Rule struct {
 	Roles []string `yaml:"roles"`
 }
 
-// Load is a stream of searches. They arrive in exactly one way: at a rate, every so
-// often, from a number of clients, or as a trace says.
+// Load is a stream of searches. They arrive in exactly one way: at a rate, which may ramp,
+// every so often, from a number of clients, or as a trace says.
 type Load struct {
 	// Name for expressions, as load.NAME.
 	Name string `yaml:",key"`
@@ -218,6 +218,8 @@ type Load struct {
 	Via Via `yaml:"via"`
 	// Rate is the mean rate of random (Poisson) arrivals, such as 20/s. With burst, it is the rate of bursts.
 	Rate Rate `yaml:"rate"`
+	// Ramp moves the rate through stages, as in [{to: 60/s, for: 1m}, {to: 0/s, for: 10s}]. It starts at rate, or at 0.
+	Ramp []Stage `yaml:"ramp"`
 	// Every is the fixed interval between searches or bursts.
 	Every Duration `yaml:"every"`
 	// Burst is the number of searches that arrive together, like the panels of one user's dashboard. Set every or rate to repeat it. At most 50000 of them may be admitted.
@@ -234,7 +236,7 @@ type Load struct {
 	Trace string `yaml:"trace"`
 	// From is the start time of the load.
 	From Duration `yaml:"from"`
-	// For is the duration of the load. Omit it for a single burst or a trace.
+	// For is the duration of the load. Omit it for a single burst or a trace. With a ramp, it defaults to the sum of the stages, after which the last rate holds.
 	For Duration `yaml:"for"`
 	// Takes is the service time on each shard. Default: the index's service time.
 	Takes *ServiceTime `yaml:"takes"`
@@ -378,6 +380,7 @@ func (l *Load) fill(coordinators []string) {
 		fill(&l.Via.Word, All)
 	}
 	fillSize(&l.Size)
+	fill(&l.For, l.rampLength())
 	if r := l.Retry; r != nil {
 		fill(&r.Factor, 1)
 		fill(&r.Jitter, "none")

@@ -70,7 +70,7 @@ func (g *generator) value(t reflect.Type, r rules) object {
 		return text("^-?"+times+"$", "a signed duration, such as 8h or -8h")
 	case reflect.TypeFor[Range]():
 		return anyOf(text(`^[0-9a-zµ.]+(\.\.[0-9a-zµ.]+)?$`, "a duration or range, such as 1ms..5ms"), zero)
-	case reflect.TypeFor[Rate]():
+	case reflect.TypeFor[Rate](), reflect.TypeFor[TargetRate]():
 		return text(`^[0-9.eE+-]+/[smh]$`, "a rate, such as 200/s or 10/m")
 	case reflect.TypeFor[Limit]():
 		return anyOf(object{"type": "integer", "minimum": 1}, object{"type": "string", "enum": []any{"none"}})
@@ -172,6 +172,9 @@ func (g *generator) structure(t reflect.Type, action string) object {
 				required = append(required, f.name)
 			}
 		}
+	}
+	if properties["node_limit"] != nil {
+		properties["attribute"] = properties["by"]
 	}
 	return object{"type": "object", "properties": properties, "required": required, "additionalProperties": false}
 }

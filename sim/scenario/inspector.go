@@ -185,7 +185,7 @@ func sourceText(n ast.Node) string {
 	if _, item := n.(*ast.PointerNode); item {
 		return "an item of the list"
 	}
-	return strings.NewReplacer(responseVar+".", "", responseVar, "the request").Replace(n.String())
+	return strings.NewReplacer(responseVar+".", "", responseVar, "the request").Replace(writtenPeriods(n.String()))
 }
 
 // fieldName returns the last name of a path, or "" for other nodes.

@@ -24,6 +24,7 @@ type names struct {
 	answer        any            // an empty one, if the expression is about a single answer
 	ownID         string         // of the request with that answer
 
+	faults   []string         // the ids of the steps that last
 	requests map[string]*Step // by id
 	observed map[string]unit  // of each observed value, in [InOutcome]
 }
@@ -40,6 +41,8 @@ func (f *File) names(scope Scope) *names {
 		for i := range f.Steps {
 			if s := &f.Steps[i]; scope == InRun && s.Answered() {
 				n.requests[s.ID()] = s
+			} else if s.Lasting() != nil && s.ID() != "" {
+				n.faults = append(n.faults, s.ID())
 			}
 		}
 		return n
@@ -182,6 +185,7 @@ func (r *resolver) Visit(node *ast.Node) {
 	case *ast.VariableDeclaratorNode:
 		r.declared[n.Name] = n
 	case *ast.CallNode:
+		r.period(n)
 		if word := wordOf(n.Callee); word != "" && !r.made[n] {
 			r.fault(n, "%s is not a function: write %s", word, results[word].form)
 		}
@@ -224,7 +228,7 @@ func (r *resolver) identifier(node *ast.Node, n *ast.IdentifierNode) {
 		ast.Patch(node, &ast.MemberNode{Node: &ast.IdentifierNode{Value: responseVar}, Property: &ast.StringNode{Value: n.Value}})
 	case !known && slices.Contains(slices.Concat(r.nodes, r.groups), n.Value):
 		ast.Patch(node, &ast.StringNode{Value: n.Value})
-	case !known && slices.Contains(builtin.Names, n.Value): // first or one, which Expr would take for its function
+	case !known && slices.Contains(builtin.Names, n.Value) && !slices.Contains(r.faults, n.Value): // first or one, which Expr would take for its function
 		r.fault(n, "%s", r.unknown(n.Value))
 	}
 }

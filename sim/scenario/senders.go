@@ -140,8 +140,14 @@ func (f *File) unmatchedRules() (warnings Faults) {
 			}
 		}
 	}
+	lastMatched := map[string]int{} // by name: a rule may be written for searches that only a later edit matches
 	for i, r := range all.Rules {
-		if !t.matched[i] && len(t.byIndex) > 0 {
+		if t.matched[i] {
+			lastMatched[r.Name] = i + 1
+		}
+	}
+	for i, r := range all.Rules {
+		if lastMatched[r.Name] <= i && len(t.byIndex) > 0 {
 			advice := "check its users, roles and indices"
 			if _, unnamed := t.byIndex[""]; unnamed && len(r.Indices) == 0 {
 				advice = "no rule tags a search without an index, so check its users and roles, and give the searches an index"

@@ -235,7 +235,7 @@ func isStatusBound(operator string, bound float64) bool {
 // countWithShare says what to write instead of comparing a count with a percentage.
 func (in *inspector) countWithShare(count ast.Node, operator, percentage string) {
 	if field, ok := count.(*ast.MemberNode); ok && field.Node.Type() == reflect.TypeFor[LoadAnswer]() && fieldName(field) != "sent" {
-		in.report(true, "%s is a count, not a share: write %[1]s %s %s * %s.sent", field, operator, percentage, field.Node)
+		in.report(true, "%s is a count, not a share: write %[1]s %s %s * %s.sent", sourceText(field), operator, percentage, sourceText(field.Node))
 		return
 	}
 	in.report(true, "a count is compared with %s: multiply the percentage by a total, as in %[1]s * TOTAL", percentage)

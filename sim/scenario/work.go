@@ -78,6 +78,12 @@ func (f *File) requestsOf(l *Load) float64 {
 	}
 	requests := float64(max(1, l.Burst) * l.items())
 	switch {
+	case len(l.Ramp) > 0:
+		arrivals := 0.0
+		for _, s := range l.Slopes() {
+			arrivals += s.Arrivals()
+		}
+		requests *= arrivals
 	case l.Rate.Count > 0:
 		requests *= l.Rate.Count * float64(l.For) / float64(l.Rate.Per)
 	case l.Every > 0:

@@ -65,7 +65,7 @@ var Table = []Entry{
 	{Keys: "group.node_limit group.shared_limit group.by", Limited: OpenSearch, Note: "The build must support it."},
 	{Keys: "remotes remote.skip_unavailable remote.latency remote.cluster remote.groups remote.rules", Rejected: ^(Run | SimtestRun)},
 	{
-		Keys: "load load.user load.users load.group load.index load.via load.rate load.every load.burst load.clients load.think load.from load.for " +
+		Keys: "load load.user load.users load.group load.index load.via load.rate load.ramp stage.to stage.for load.every load.burst load.clients load.think load.from load.for " +
 			"load.searches load.max_concurrent load.takes load.size load.timeout load.allow_partial load.ccs_minimize_roundtrips load.cancel_after load.retry load.allow_no_effect " +
 			"retry.attempts retry.statuses retry.wait retry.factor retry.max retry.jitter",
 		Rejected: explore | SimtestLive,

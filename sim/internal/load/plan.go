@@ -104,12 +104,16 @@ func ServiceSeed(seed uint64) uint64 { return splitmix.Root(seed).Named("service
 func (p *Plan) arrivals() func() (at time.Duration, ok bool) {
 	length, number := time.Duration(p.spec.For), uint64(0)
 	switch spec := p.spec; {
-	case spec.Rate.Count > 0:
-		at, mean, seed, size := time.Duration(0), spec.Rate.Mean(), p.seed.Named("arrivals"), uint64(max(spec.Burst, 1))
+	case p.isRandom():
+		at, seed, size, course := time.Duration(0), p.seed.Named("arrivals"), uint64(max(spec.Burst, 1)), ramp{slopes: spec.Slopes()}
 		return func() (time.Duration, bool) {
 			if number%size == 0 {
 				d := seed.At(number / size).Source()
-				at += time.Duration(-math.Log1p(-d.Float()) * float64(mean)) // a Poisson process
+				if gap := -math.Log1p(-d.Float()); len(spec.Ramp) > 0 {
+					at = course.next(gap)
+				} else {
+					at += time.Duration(gap * float64(spec.Rate.Mean()))
+				}
 			}
 			number++
 			return at, at < length
@@ -131,6 +135,9 @@ func (p *Plan) arrivals() func() (at time.Duration, ok bool) {
 		return rows[number-1].At, true
 	}
 }
+
+// isRandom reports whether the searches arrive as a Poisson process.
+func (p *Plan) isRandom() bool { return p.spec.Rate.Count > 0 || len(p.spec.Ramp) > 0 }
 
 // Next returns the next search of an open load, or false at the end. It is not safe for
 // concurrent use.
@@ -166,7 +173,7 @@ func (p *Plan) search(number uint64) Planned {
 // userOf returns which user of a load sends a search. Searches at random times are of
 // random users, all of a burst of the same one; others come from all of them in turn.
 func (p *Plan) userOf(number uint64) int {
-	if p.spec.Rate.Count == 0 {
+	if !p.isRandom() {
 		return int(number % uint64(p.spec.Users))
 	}
 	d := p.seed.Named("users").At(number / uint64(max(p.spec.Burst, 1))).Source()

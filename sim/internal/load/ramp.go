@@ -1,0 +1,32 @@
+package load
+
+import (
+	"math"
+	"time"
+
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// ramp places the arrivals of a Poisson process whose rate changes. The gaps are those of a
+// process with rate 1, measured in expected arrivals instead of time.
+type ramp struct {
+	slopes   []scenario.Slope // that have not ended
+	expected float64          // arrivals from the start of the first of them to the latest arrival
+}
+
+// next returns the time of the arrival after a gap, or the largest duration after the last slope.
+func (r *ramp) next(gap float64) time.Duration {
+	r.expected += gap
+	for ; len(r.slopes) > 0; r.slopes = r.slopes[1:] {
+		s := r.slopes[0]
+		if r.expected < s.Arrivals() {
+			// This solves Start*t + growth*t*t/2 = expected, in the form that allows a growth of 0.
+			growth := (s.End - s.Start) / s.Length.Seconds()
+			rate := math.Sqrt(max(0, s.Start*s.Start+2*growth*r.expected))
+			seconds := 2 * r.expected / max(s.Start+rate, math.SmallestNonzeroFloat64)
+			return s.From + time.Duration(seconds*float64(time.Second))
+		}
+		r.expected -= s.Arrivals()
+	}
+	return math.MaxInt64
+}

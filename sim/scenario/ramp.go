@@ -1,0 +1,77 @@
+package scenario
+
+import (
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Stage is one part of a load's ramp.
+type Stage struct {
+	// To is the rate at the end of the stage, such as 60/s or 0/s. The rate changes linearly until then.
+	To TargetRate `yaml:"to" jsonschema:"required"`
+	// For is the duration of the stage. With 0s, the rate jumps.
+	For Duration `yaml:"for" jsonschema:"required"`
+}
+
+// TargetRate is a [Rate] that may be 0.
+type TargetRate Rate
+
+// UnmarshalText reads a rate from 0 to [MaxRate] per second.
+func (r *TargetRate) UnmarshalText(text []byte) error {
+	count, unit, _ := strings.Cut(string(text), "/")
+	if n, err := strconv.ParseFloat(count, 64); err == nil && n == 0 && (*Rate)(r).UnmarshalText([]byte("1/"+unit)) == nil {
+		r.Count = 0
+		return nil
+	}
+	return (*Rate)(r).UnmarshalText(text)
+}
+
+// MarshalText writes the rate. The zero value is 0/s.
+func (r TargetRate) MarshalText() ([]byte, error) {
+	fill(&r.Per, time.Second)
+	return Rate(r).MarshalText()
+}
+
+func (r Rate) perSecond() float64 { return r.Count / max(r.Per, time.Second).Seconds() }
+
+// Slope is an interval in which the rate of a load changes linearly.
+type Slope struct {
+	From, Length time.Duration // From counts from the start of the load
+	Start, End   float64       // arrivals per second
+}
+
+// Arrivals returns the mean number of arrivals.
+func (s Slope) Arrivals() float64 { return (s.Start + s.End) / 2 * s.Length.Seconds() }
+
+// Slopes returns the course of a filled load's ramp, or nil if it has none. The load's
+// duration cuts the ramp short, or extends it at its last rate.
+func (l *Load) Slopes() (slopes []Slope) {
+	if len(l.Ramp) == 0 {
+		return nil
+	}
+	at, rate := time.Duration(0), l.Rate.perSecond()
+	add := func(length time.Duration, end float64) {
+		if kept := min(length, time.Duration(l.For)-at); kept > 0 {
+			slopes = append(slopes, Slope{at, kept, rate, rate + (end-rate)*(float64(kept)/float64(length))})
+			at += kept
+		}
+		rate = end
+	}
+	for _, s := range l.Ramp {
+		add(time.Duration(s.For), Rate(s.To).perSecond())
+	}
+	add(time.Duration(l.For), rate)
+	return slopes
+}
+
+// rampLength returns the sum of the stages. It stops above [MaxTime], so that it cannot overflow.
+func (l *Load) rampLength() (sum Duration) {
+	for _, s := range l.Ramp {
+		sum = min(sum+s.For, Duration(MaxTime)+1)
+	}
+	return sum
+}
+
+// isRandom reports whether the searches arrive as a Poisson process.
+func (l *Load) isRandom() bool { return l.Rate.Count > 0 || len(l.Ramp) > 0 }
