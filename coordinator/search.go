@@ -65,6 +65,7 @@ func (c *Coordinator) Search(ctx context.Context, r Request) (*Response, error) 
 	turn.Wait()
 	s := c.newSearch(r)
 	response, err := s.serve(ctx)
+	dispatch.NoteGroup(ctx, s.group)
 	if turn != nil && c.config.Throttle.Switches.MultiSearchTag == wlm.TagInherited {
 		turn.Tag = s.groupHeader
 	}
