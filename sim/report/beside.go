@@ -31,14 +31,14 @@ func Beside(w io.Writer, simulated, real *result.Result, o Options) error {
 	if len(rows) > 1 {
 		p.rows(rows)
 	}
-	for _, name := range sortedKeys(real.Loads) {
+	for _, name := range real.LoadNames() {
 		fmt.Fprintln(p)
 		p.rows(besideRows("load "+clean(name), head, simulated.Loads[name], real.Loads[name]))
 	}
 	for _, r := range []*result.Result{simulated, real} {
 		if r.Verdict != check.Passed {
 			fmt.Fprintln(p)
-			p.result(r, false)
+			p.result(r, false, false)
 		}
 	}
 	p.warnings(simulated, real)

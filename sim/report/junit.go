@@ -54,7 +54,7 @@ func writeJUnit(w io.Writer, results []*result.Result, o Options) error {
 
 func complaint(r *result.Result, source Source) *junit.Result {
 	var b strings.Builder
-	(&printer{&b, Options{Source: source}}).result(r, true)
+	(&printer{&b, Options{Source: source}}).result(r, true, true)
 	c := &junit.Result{Type: string(r.Verdict), Data: xmlText(b.String())}
 	for _, found := range telling(r) {
 		if found.Verdict == r.Verdict {

@@ -21,6 +21,8 @@ type Options struct {
 	Source Source // of the lines of scenario files; nil: none are shown
 	Width  int    // of the terminal; 0: only tables are wrapped, at 120
 	Colour bool   // marks what did not pass
+	// Verbose adds the value behind each passed expectation to text.
+	Verbose bool
 	// OmitStatic leaves static warnings out of text, for callers that have printed them already.
 	OmitStatic bool
 	// FailOnWarning makes a passed result with warnings an error in JUnit, like an inconclusive one.

@@ -48,8 +48,9 @@ func writeText(w io.Writer, results []*result.Result, o Options) error {
 			p.compared(part)
 		}
 		for _, r := range part.results {
-			if !compared || r.Verdict != check.Passed || len(telling(r)) > 0 {
-				p.result(r, r.Verdict != check.Passed || !compared && len(results) <= maxTables)
+			if !compared || p.Verbose || r.Verdict != check.Passed || len(telling(r)) > 0 {
+				full := r.Verdict != check.Passed || len(results) == 1 || p.Verbose
+				p.result(r, full || !compared && len(results) <= maxTables, full)
 			}
 		}
 		p.warnings(part.results...)
@@ -59,7 +60,7 @@ func writeText(w io.Writer, results []*result.Result, o Options) error {
 				verdicts[string(r.Verdict)]++
 			}
 			fmt.Fprintf(p, "\n%s  %s\n", part.title(), p.coloured(shares(verdicts, len(part.results))))
-			p.rows(loadRows(part.results...))
+			p.loads(false, part.results...)
 		}
 	}
 	if len(results) > 1 {
@@ -94,20 +95,35 @@ const (
 	checkIndent  = 15
 )
 
-func (p *printer) result(r *result.Result, tables bool) {
+// result writes one result. Unless it is full, its tables are brief and it has no timeline.
+func (p *printer) result(r *result.Result, tables, full bool) {
 	p.fields(p.verdict(r.Verdict)+" "+clean(r.File), about(r))
 	if tables && len(r.Loads) > 0 {
-		p.rows(loadRows(r))
+		p.loads(!full, r)
+	}
+	if full && len(r.Loads) > 0 {
+		p.timeline(r)
+		fmt.Fprintf(p, "  %s\n", p.wrapped("(searches as their clients saw them: each counts once, by its last attempt)", 2))
 	}
 	if tables && r.Exploration != nil && len(r.Exploration.Outcomes) > 0 {
 		p.rows(p.outcomeRows(r.Exploration.Outcomes))
 	}
+	p.values(r)
 	for _, c := range telling(r) {
 		p.check(r.File, &c)
 	}
 	p.stories(r)
 	if r.Verdict != check.Passed {
 		fmt.Fprintf(p, "  %-12s %s\n", "repeat", clean(r.Repeat)) // in one line, to be copied
+	}
+}
+
+// values writes what each passed expectation found, if the options ask for that.
+func (p *printer) values(r *result.Result) {
+	for _, c := range r.Checks {
+		if p.Verbose && c.Verdict == check.Passed && c.Found != "" {
+			fmt.Fprintf(p, "  %s %s\n", p.verdict(c.Verdict), p.wrapped(c.Name+": found "+c.Found, checkIndent))
+		}
 	}
 }
 
@@ -317,39 +333,6 @@ func (p percentile) spread(runs ...result.Searches) string {
 		return low
 	}
 	return low + " to " + high
-}
-
-// loadRows returns a row for each load of the runs: the sums of their counts, and the
-// ranges of their percentiles.
-func loadRows(runs ...*result.Result) [][]string {
-	shown := countsFor(runs)
-	head := []string{"load"}
-	for _, n := range shown {
-		head = append(head, n.name)
-	}
-	for _, p := range percentiles {
-		head = append(head, p.name)
-	}
-	rows := [][]string{head}
-	for _, name := range sortedKeys(runs[0].Loads) {
-		var all []result.Searches
-		for _, r := range runs {
-			all = append(all, r.Loads[name])
-		}
-		row := []string{clean(name)}
-		for _, n := range shown {
-			sum := 0
-			for _, s := range all {
-				sum += n.of(s)
-			}
-			row = append(row, strconv.Itoa(sum))
-		}
-		for _, p := range percentiles {
-			row = append(row, p.spread(all...))
-		}
-		rows = append(rows, row)
-	}
-	return rows
 }
 
 func (p *printer) rows(rows [][]string) {

@@ -59,6 +59,9 @@ func (f *front) Propose(ctx context.Context, c cluster.Command) (*rest.Result, e
 			w.IDs.SetRule(c.Rule.Description, c.Rule.ID)
 		}
 	}
+	if result != nil {
+		w.SawGroup(result.Group)
+	}
 	w.record.proposed(f.incarnation.m.name, call, c, result, err)
 	return result, err
 }

@@ -104,7 +104,7 @@ func (w *world) whyLost(node, group, field string) string {
 					TotalCompletions: int(o.Completed), TotalRejections: int(o.Failed + o.Throttled),
 					TotalCancellations: int(o.Cancelled), TotalThrottled: int(o.Throttled), TotalWouldThrottle: int(o.Completed),
 				}
-				if slices.Contains(ids, o.Group) && l.node.State().Group(o.Group) == nil && counted(had, field) {
+				if o.Group != cluster.DefaultGroupID && slices.Contains(ids, o.Group) && l.node.State().Group(o.Group) == nil && counted(had, field) {
 					return "the group was deleted after it had searches"
 				}
 			}

@@ -102,7 +102,10 @@ func (r *recorder) unanswered() []history.Event {
 }
 
 // Reach implements [probe.Hook] for the node of an incarnation.
-func (l *incarnation) Reach(e probe.Event) { l.m.w.record.event(history.Of(0, l.number, e)) }
+func (l *incarnation) Reach(e probe.Event) {
+	l.m.w.record.event(history.Of(0, l.number, e))
+	l.m.w.SawStep(e)
+}
 
 // message records a message between two nodes when it arrives, or is lost.
 func (r *recorder) message(m node.Message, p node.Passage) {

@@ -49,6 +49,10 @@ type Options struct {
 
 	Log *slog.Logger // of the nodes, or nil
 
+	// Progress, if set, is told the simulated time and what the run waits for, several times per
+	// simulated second. It is called on the run's clock, and must not block.
+	Progress func(string)
+
 	// Plugin, if set, is called at each start of a node; see [node.Config].
 	Plugin func(ctx context.Context, node string) node.Plugin
 }
@@ -148,6 +152,7 @@ func (w *world) startClock() {
 	w.record.start = time.Now()
 	// With HTTP servers, clients choose the names, so none can be marked.
 	c := player.Config{Seed: w.runSeed, MarkNames: !w.options.HTTP, RealTime: w.live != nil, Ledger: w.ledger}
+	c.Series, c.Progress = w.options.Keep > 0, w.options.Progress
 	if w.record.on() {
 		c.Record = w.record.event
 	}
@@ -165,6 +170,7 @@ func (w *world) execute(r *result.Result) (err error) {
 	if err := w.Start(); err != nil {
 		return err
 	}
+	origin := w.record.now()
 	if w.live != nil {
 		w.live.clients.lastStep.Clear() // Start has looked up the nodes of the loads, which take no turns
 	}
@@ -178,6 +184,9 @@ func (w *world) execute(r *result.Result) (err error) {
 	took, unsettled := w.finish()
 	w.probeLimiters()
 	w.judge(r, w.facts(took, unsettled))
+	if r.Timeline != nil {
+		r.Timeline.Origin = origin.Seconds()
+	}
 	r.SimulatedSeconds = w.Now().Seconds()
 	return nil
 }

@@ -131,6 +131,8 @@ func (w *world) leave(l *scenario.Leave, effect *player.Effect) error {
 			m.away.Store(false)
 			w.restart(m, false, l.NewAddress)
 		}}, &l.Lasting)
+	} else {
+		w.MarkFault(m.name + " away")
 	}
 	return nil
 }

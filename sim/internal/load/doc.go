@@ -10,4 +10,5 @@
 //	fmt.Println(runner.Tally.Searches().Served)
 //
 // Every search, including each item of a multi-search, is counted once, by what its client saw.
+// A [Log] keeps the same searches with their times, for timelines, charts and periods.
 package load

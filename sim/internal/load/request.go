@@ -22,6 +22,8 @@ type Request struct {
 	back time.Duration // how long the response to the attempt travels
 	down int           // attempts that got no response
 
+	logIndex int // of its first search in the runner's [Log]
+
 	items []Request // of a multi-search, that have ended
 }
 

@@ -31,6 +31,7 @@ type Runner struct {
 	// a pause of the process. A load that is later than this skips every search that is overdue.
 	MaxLateness time.Duration
 	Skipped     atomic.Uint64 // number of requests of an open load that were skipped for that
+	Log         *Log          // may be nil
 
 	inFlight sync.WaitGroup
 	mu       sync.Mutex
@@ -124,6 +125,7 @@ func (l *round) send(s Planned, at time.Duration) Request {
 	for range r.Pending {
 		l.Tally.Send()
 	}
+	l.Log.send(&r)
 	return r
 }
 
@@ -225,8 +227,11 @@ func (l *round) complete(r *Request) {
 			break
 		}
 	}
+	index := r.logIndex
 	for s := range r.Searches {
 		CountEnd(&l.Tally, s)
+		l.Log.end(index, s)
+		index++
 	}
 }
 

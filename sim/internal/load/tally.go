@@ -64,7 +64,7 @@ func OutcomeOf(a scenario.Answer, shardsFailed int, gaveUp bool) Outcome {
 
 // Tally counts requests by outcome, and keeps how long those served took.
 type Tally struct {
-	CountOnly bool // keep no latencies, for a load without end
+	CountOnly bool // keep only a histogram of the latencies, for a load without end
 	TimeAll   bool // also keep those of searches that were not served
 
 	mu         sync.Mutex
@@ -74,6 +74,7 @@ type Tally struct {
 	ends       [Rejected + 1]int
 	took       []time.Duration
 	tookAll    []time.Duration
+	rounded    Histogram
 }
 
 // Send counts a new request.
@@ -89,8 +90,15 @@ func (t *Tally) Add(o Outcome, attempts int, took time.Duration) {
 	defer t.mu.Unlock()
 	t.ends[o]++
 	t.attempts += attempts
-	if !t.CountOnly && (o == Served || o == Partial) {
+	switch {
+	case o != Served && o != Partial:
+	case !t.CountOnly:
 		t.took = append(t.took, took)
+	case t.rounded == nil:
+		t.rounded = Histogram{}
+		fallthrough
+	default:
+		t.rounded.add(took)
 	}
 }
 

@@ -13,6 +13,9 @@
 //	answered := p.Drain(bound, nil)
 //	checks := p.Report(&result)
 //
+// [Player.Report] also says which group each load met (admissions.go), and splits the loads'
+// searches at the faults and configuration changes (timeline.go).
+//
 // Steps at the same time start in file order and do not wait for one another. Each fault
 // ends once: at its time, with the step that ends it, or in [Player.Drain].
 package player

@@ -61,7 +61,9 @@ func (p *Player) Env() scenario.Env {
 func (p *Player) loadMetrics(read func(*load.Tally) scenario.LoadAnswer) map[string]scenario.LoadAnswer {
 	all := map[string]scenario.LoadAnswer{}
 	for i, l := range p.loads {
-		all[p.script.file.Load[i].Name] = read(&l.Tally)
+		answer := read(&l.Tally)
+		answer.Periods = &selection{log: l.Log, changes: &p.changes}
+		all[p.script.file.Load[i].Name] = answer
 	}
 	return all
 }
@@ -251,6 +253,7 @@ func (p *Player) Report(r *result.Result) []check.Result {
 		}
 	}
 	r.Searches = load.Sum(tallies).Searches()
+	p.reportTimeline(r)
 
 	checks, vars := append(p.StepChecks(), p.unknownGroups()...), f.Vars(scenario.InRun, env)
 	for i, program := range p.script.expect {

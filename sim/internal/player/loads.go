@@ -24,9 +24,9 @@ func (p *Player) prepareLoads() (err error) {
 			return err
 		}
 	}
-	for range f.Load {
-		newSender := func(user string, roles []string) load.Sender { return p.newSender(nodes, user, roles) }
-		p.loads = append(p.loads, &load.Runner{NewSender: newSender, RealTime: p.config.RealTime})
+	for _, spec := range f.Load {
+		newSender := func(user string, roles []string) load.Sender { return p.newSender(spec.Name, nodes, user, roles) }
+		p.loads = append(p.loads, &load.Runner{NewSender: newSender, RealTime: p.config.RealTime, Log: &load.Log{}})
 	}
 	return nil
 }
@@ -42,15 +42,16 @@ func (p *Player) runLoad(runner *load.Runner, spec *scenario.Load) {
 	p.record(history.Event{Kind: history.LoadEnd, Detail: spec.Name})
 }
 
-func (p *Player) newSender(nodes map[string]Node, user string, roles []string) load.Sender {
+func (p *Player) newSender(name string, nodes map[string]Node, user string, roles []string) load.Sender {
 	principal := p.Principals.of(user, roles)
 	owner := p.Principals.Hash(principal)
 	attempt := func(ctx context.Context, r *load.Request) load.Response {
-		node := r.Node()
+		node, id := r.Node(), r.ID()
+		p.admissions.begin(id)
+		defer p.admissions.end(name, id)
 		if p.config.Record == nil || r.IsMulti() { // the node's front records each item
 			return nodes[node].Search(ctx, r, p.IDs.Group(r.Group))
 		}
-		id := r.ID()
 		p.record(history.Event{Kind: history.RequestSent, Node: node, Search: id, Detail: owner})
 		response := nodes[node].Search(ctx, r, p.IDs.Group(r.Group))
 		seen := response.Status

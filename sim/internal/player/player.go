@@ -42,6 +42,8 @@ type Config struct {
 	Record    func(history.Event) // gets the events of clients and faults
 	MarkNames bool                // see [Mark]
 	RealTime  bool                // see [load.Runner]
+	Series    bool                // the result gets the series for charts
+	Progress  func(string)        // is told now and then what the run waits for; may be nil
 	Ledger    *Ledger             // shared with other players of the script; nil: a new one
 }
 
@@ -74,6 +76,11 @@ type Player struct {
 	early     sync.Map // the loads that sent all their searches while their group did not exist
 	verdicts  verdicts
 	extended  atomic.Pointer[scenario.File] // the file, plus the steps that the body started
+
+	changes    changes
+	admissions *admissions   // nil without loads
+	plannedEnd atomic.Int64  // of the last step or load, as far as that is known
+	drained    time.Duration // when [Player.Drain] returned
 }
 
 // New returns a player whose clients stop when ctx ends.
@@ -85,6 +92,9 @@ func New(ctx context.Context, s *Script, c Config) *Player {
 	}
 	if !c.RealTime {
 		p.links.latency = *s.file.Cluster.Latency
+	}
+	if len(s.file.Load) > 0 && !s.explored {
+		p.admissions = newAdmissions()
 	}
 	p.ctx, p.cancel = context.WithCancel(ctx)
 	p.extended.Store(s.file)

@@ -19,6 +19,10 @@ func (p *Player) Play(body Body) error {
 		l.Tally.TimeAll = timeAll
 		p.Clients.Go(func() { p.runLoad(l, &p.script.file.Load[i]) })
 	}
+	if body.Run == nil {
+		p.Background.Go(p.reportProgress)
+	}
+	p.plannedEnd.Store(int64(a.end))
 	stalled := patience + p.LongestSearch()
 	for len(a.timed)+len(a.after) > 0 {
 		next := max(a.end, p.Now()) + stalled
@@ -34,6 +38,7 @@ func (p *Player) Play(body Body) error {
 				a.add(number, &p.script.file.Steps[number], p.Now())
 			}
 			delete(a.after, ended)
+			p.plannedEnd.Store(int64(a.end))
 		case len(a.timed) > 0:
 			number := a.timed.Pop().Value
 			if err := p.startStep(next, &p.script.file.Steps[number].Action); err != nil {
@@ -73,7 +78,11 @@ func (p *Player) startStep(at time.Duration, a *scenario.Action) error {
 	case a.Name() == "expect":
 		p.expectNow(at, p.script.byAction[a])
 	case a.End == nil:
-		return p.Backend.Inject(a)
+		err := p.Backend.Inject(a)
+		if err == nil && a.Lasting() == nil { // StartFault marks the others
+			p.mark(a)
+		}
+		return err
 	case a.End.Of != scenario.AllLinks && a.End.Of != scenario.AllCrashes && p.Step(a.End.Of).OpenPit != nil:
 		return p.startRequest(a, a.End.Via)
 	default:

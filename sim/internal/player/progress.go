@@ -1,0 +1,60 @@
+package player
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/wlmsim/wlmsim/sim/internal/load"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// progressEvery is short enough for a heavy load, under which the simulated clock is slow.
+const progressEvery = 250 * time.Millisecond
+
+// reportProgress calls [Config.Progress] until the run ends. It also ticks if that is nil,
+// so that a seed has the same schedule whether or not somebody watches.
+func (p *Player) reportProgress() {
+	tick := time.NewTicker(progressEvery)
+	defer tick.Stop()
+	for {
+		select {
+		case <-p.ctx.Done():
+			return
+		case <-tick.C:
+		}
+		if p.config.Progress != nil {
+			p.config.Progress(fmt.Sprintf("at %v, waiting for %s", scenario.Duration(p.Now().Truncate(time.Second)), p.awaiting()))
+		}
+	}
+}
+
+// awaiting says what keeps the run from ending.
+func (p *Player) awaiting() string {
+	f := p.script.file
+	if end := time.Duration(p.plannedEnd.Load()); p.Now() < end {
+		return fmt.Sprintf("the last step or load to end at %v", scenario.Duration(end))
+	}
+	for i, l := range p.loads {
+		if n := unfinished(&l.Tally); n > 0 {
+			text, takes := fmt.Sprintf("%d searches of load %s", n, f.Load[i].Name), scenario.Duration(0)
+			for _, index := range f.Cluster.Resolve(f.Load[i].Index) {
+				t := cmp.Or(f.Load[i].Takes, f.Cluster.Indices[index].Takes)
+				takes = max(takes, t.Fixed, t.Mean, t.P50, t.Min)
+			}
+			if takes > 0 && f.Load[i].Trace == "" {
+				text += fmt.Sprintf(" that take %v", takes)
+			}
+			return text
+		}
+	}
+	if n := unfinished(&p.Tally); n > 0 {
+		return fmt.Sprintf("%d searches of steps", n)
+	}
+	return "the steps to finish and the cluster to settle"
+}
+
+func unfinished(t *load.Tally) int {
+	c := t.Counts()
+	return c.Sent - c.Served - c.Refused - c.GaveUp - c.Failed
+}

@@ -1,0 +1,182 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/wlmsim/wlmsim/sim/columns"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+const (
+	maxMet          = 6   // groups and limits that are shown for one load
+	maxTimelineRows = 24  // above it, a period has one row for all loads
+	describedWidth  = 150 // of a table with descriptions, if there is no terminal
+	noSearches      = "no searches"
+)
+
+// searchColumns returns the headings of the outcomes and latencies that some runs have, and a
+// function that returns the cells for them: the sums of counts, and the ranges of percentiles.
+func searchColumns(runs ...*result.Result) (head []string, cells func(...result.Searches) []string) {
+	shown := countsFor(runs)
+	for _, n := range shown {
+		head = append(head, n.name)
+	}
+	for _, p := range percentiles {
+		head = append(head, p.name)
+	}
+	return head, func(all ...result.Searches) (row []string) {
+		for _, n := range shown {
+			sum := 0
+			for _, s := range all {
+				sum += n.of(s)
+			}
+			row = append(row, strconv.Itoa(sum))
+		}
+		for _, p := range percentiles {
+			row = append(row, p.spread(all...))
+		}
+		return row
+	}
+}
+
+// loads writes a row for each load of some runs, and for each limited group that no search
+// joined in any of them. A brief table has only one row for each load.
+func (p *printer) loads(brief bool, runs ...*result.Result) {
+	head, cells := searchColumns(runs...)
+	rows := [][]string{slices.Concat([]string{"load"}, head, []string{"group and limit"})}
+	addMet := func(load, text string) {
+		if !brief {
+			rows = append(rows, slices.Concat([]string{load}, make([]string, len(head)), []string{clean(text)}))
+		}
+	}
+	for _, name := range runs[0].LoadNames() {
+		var all []result.Searches
+		for _, r := range runs {
+			all = append(all, r.Loads[name])
+		}
+		met := metTexts(name, runs)
+		if brief && len(met) > 1 {
+			met[0] += ", ..."
+		}
+		rows = append(rows, slices.Concat([]string{clean(name)}, cells(all...), []string{clean(met[0])}))
+		for _, text := range met[1:] {
+			addMet("", text)
+		}
+	}
+	for _, g := range runs[0].IdleGroups {
+		if !slices.ContainsFunc(runs, func(r *result.Result) bool { return !slices.Contains(r.IdleGroups, g) }) {
+			addMet(absent, g.Description+", "+noSearches)
+		}
+	}
+	if runs[0].LoadDetails == nil || brief && !p.fits(rows) { // earlier releases have no details
+		for i := range rows {
+			rows[i] = rows[i][:1+len(head)]
+		}
+	}
+	p.described(rows, 1+len(head), false)
+}
+
+// described writes a table that has descriptions in one column. If that makes it too wide, each
+// description gets a line of its own, before or after its row.
+func (p *printer) described(rows [][]string, column int, before bool) {
+	if column == len(rows[0]) {
+		p.rows(rows)
+		return
+	} else if p.fits(rows) {
+		fmt.Fprintln(p, strings.Join(columns.Lines(rows, 0), "\n"))
+		return
+	}
+	var rest [][]string
+	for _, row := range rows {
+		rest = append(rest, slices.Delete(slices.Clone(row), column, column+1))
+	}
+	for i, line := range columns.Lines(rest, 0) {
+		lines := []string{line}
+		if text := rows[i][column]; i > 0 && text != "" && before {
+			lines = []string{"  " + p.wrapped(text+":", 2), line}
+		} else if i > 0 && text != "" {
+			lines = []string{line, "    " + p.wrapped(text, 4)}
+		}
+		fmt.Fprintln(p, strings.TrimLeft(strings.Join(lines, "\n"), "\n"))
+	}
+}
+
+func (p *printer) fits(rows [][]string) bool {
+	return !slices.ContainsFunc(columns.Lines(rows, 0), func(line string) bool { return columns.Width(line) > cmp.Or(p.Width, describedWidth) })
+}
+
+// metTexts describes the groups and limits that a load met in some runs.
+func metTexts(load string, runs []*result.Result) (texts []string) {
+	var sums []result.Met
+	for _, r := range runs {
+		for _, l := range r.LoadDetails {
+			for _, m := range l.Met {
+				switch i := slices.IndexFunc(sums, func(sum result.Met) bool { return sum.Description == m.Description }); {
+				case l.Name != load:
+				case i < 0:
+					sums = append(sums, m)
+				default:
+					sums[i].Attempts += m.Attempts
+					sums[i].WouldThrottle += m.WouldThrottle
+				}
+			}
+		}
+	}
+	for _, m := range sums {
+		if m.Monitored && !m.NotApplied {
+			m.Description += fmt.Sprintf(", would throttle %d", m.WouldThrottle)
+		}
+		if len(sums) > 1 {
+			m.Description += " (" + many(m.Attempts, "attempt") + ")"
+		}
+		texts = append(texts, m.Description)
+	}
+	if texts == nil { // no node reported an attempt
+		return []string{absent}
+	} else if len(texts) > maxMet {
+		texts = append(texts[:maxMet-1], fmt.Sprintf("and %d more", len(texts)-maxMet+1))
+	}
+	return texts
+}
+
+// moment formats a time of a run as a file would have it.
+func moment(seconds float64) string {
+	return scenario.Duration(time.Duration(seconds * 1e9).Round(time.Millisecond)).String()
+}
+
+// timeline writes the searches of each period, unless a single period would repeat the loads.
+func (p *printer) timeline(r *result.Result) {
+	t := r.Timeline
+	if t == nil || len(t.Periods) == 0 || len(t.Periods) == 1 && len(t.Changes) == 0 {
+		return
+	}
+	head, cells := searchColumns(r)
+	rows, needed := [][]string{slices.Concat([]string{"period", "faults and changes", "load"}, head)}, 0
+	for _, period := range t.Periods {
+		needed += max(1, len(period.Loads))
+	}
+	for _, period := range t.Periods {
+		lead := []string{moment(period.From) + ".." + moment(period.To), clean(period.Description)}
+		switch {
+		case period.Searches.Sent == 0 && period.InFlight > 0:
+			rows = append(rows, append(lead, fmt.Sprintf("%d in flight", period.InFlight)))
+		case period.Searches.Sent == 0:
+			rows = append(rows, append(lead, noSearches))
+		case needed > maxTimelineRows && len(period.Loads) > 1:
+			rows = append(rows, slices.Concat(lead, []string{many(len(period.Loads), "load")}, cells(period.Searches)))
+		default:
+			for _, name := range r.LoadNames() {
+				if s, sent := period.Loads[name]; sent {
+					rows, lead = append(rows, slices.Concat(lead, []string{clean(name)}, cells(s))), []string{"", ""}
+				}
+			}
+		}
+	}
+	p.described(rows, 1, true)
+}

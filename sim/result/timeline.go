@@ -1,0 +1,97 @@
+package result
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/wlmsim/wlmsim/cluster"
+)
+
+// Timeline says what happened when in a run. Its times are seconds from time 0 of the file.
+type Timeline struct {
+	Origin      float64  `json:"origin"`                 // time 0 on the clock of the history, which includes the cluster's start
+	Changes     []Change `json:"changes,omitempty"`      // the earliest ones
+	MoreChanges int      `json:"more_changes,omitempty"` // how many are left out
+	Periods     []Period `json:"periods,omitempty"`      // only of a run with loads
+}
+
+// Change is a fault or a configuration change. For one without a duration, To is From.
+type Change struct {
+	From        float64 `json:"from"`
+	To          float64 `json:"to"`
+	Description string  `json:"description"`
+}
+
+// Period is the time between two changes, or between more if they are many. It has the searches
+// that were first sent in it, however late they ended, as their clients saw them.
+type Period struct {
+	From        float64             `json:"from"`
+	To          float64             `json:"to"`
+	Description string              `json:"description"` // the faults in force, and what was changed
+	Searches    Searches            `json:"searches"`    // of all loads
+	Loads       map[string]Searches `json:"loads,omitempty"`
+	InFlight    int                 `json:"in_flight,omitempty"` // earlier searches that had not ended at From
+}
+
+// LoadDetail is what a run knows of a load besides its totals.
+type LoadDetail struct {
+	Name   string      `json:"name"`
+	Met    []Met       `json:"met,omitempty"`    // in order of time; none if no node reported an attempt
+	Series *LoadSeries `json:"series,omitempty"` // only if the history is kept
+}
+
+// Met counts the attempts of a load that met one group with one limit, as the nodes saw them.
+type Met struct {
+	GroupLimit
+	Description   string `json:"description"`
+	NotApplied    bool   `json:"not_applied,omitempty"` // the group has a limit, but they needed no permit
+	Monitored     bool   `json:"monitored,omitempty"`   // they ran even without a permit
+	Attempts      int    `json:"attempts"`
+	WouldThrottle int    `json:"would_throttle,omitempty"`
+}
+
+// GroupLimit is a group's name and its limits. A limit of 0 is none.
+type GroupLimit struct {
+	Group       string            `json:"group"` // "": the default group
+	NodeLimit   int               `json:"node_limit,omitempty"`
+	SharedLimit int               `json:"shared_limit,omitempty"`
+	By          cluster.Attribute `json:"by,omitempty"`
+}
+
+// String returns a text such as "analytics: 10 per node, by username", or "no group".
+func (g GroupLimit) String() string {
+	limit := fmt.Sprintf("%d per node + %d shared", g.NodeLimit, g.SharedLimit)
+	switch {
+	case g.Group == "":
+		return "no group"
+	case g.NodeLimit+g.SharedLimit == 0:
+		return g.Group + ": no limit"
+	case g.SharedLimit == 0:
+		limit = fmt.Sprintf("%d per node", g.NodeLimit)
+	case g.NodeLimit == 0:
+		limit = fmt.Sprintf("%d shared", g.SharedLimit)
+	}
+	if g.By != "" && g.By != cluster.ByGroup {
+		limit += ", by " + string(g.By)
+	}
+	return g.Group + ": " + limit
+}
+
+// LoadSeries has the searches of a load in equal intervals from time 0, counted as in a [Period].
+type LoadSeries struct {
+	Interval float64    `json:"interval"` // in seconds
+	Points   []Searches `json:"points"`
+}
+
+// LoadNames returns the names of the loads in the order of the file. Those of a result
+// without LoadDetails are sorted.
+func (r *Result) LoadNames() (names []string) {
+	if len(r.LoadDetails) == 0 {
+		return slices.Sorted(maps.Keys(r.Loads))
+	}
+	for _, l := range r.LoadDetails {
+		names = append(names, l.Name)
+	}
+	return names
+}

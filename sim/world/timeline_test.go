@@ -1,0 +1,143 @@
+package world_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/queue"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/sim/world"
+)
+
+// groupsMet has an entry for each group and limit that a load met, and for each idle group.
+func groupsMet(r *result.Result) (all []string) {
+	for _, l := range r.LoadDetails {
+		for _, m := range l.Met {
+			all = append(all, fmt.Sprintf("%s %d/%d %s", l.Name, m.WouldThrottle, m.Attempts, m.Description))
+		}
+	}
+	for _, g := range r.IdleGroups {
+		all = append(all, "idle "+g.Description)
+	}
+	return all
+}
+
+func TestLoadsShowTheGroupAndLimitThatTheyMet(t *testing.T) {
+	for name, row := range map[string]struct {
+		file string
+		want []string
+	}{
+		"file order, and a load that misses the rule": {`groups: {g: {node_limit: 1}}
+rules: {r: {group: g, users: [alice]}}
+load: {z: {user: alice, index: logs, burst: 5}, a: {user: bob, index: logs, burst: 2}}`, []string{"z 0/5 g: 1 per node", "a 0/2 no group"}},
+		"rules that tie": {`users: {alice: [x, y]}
+groups: {g: {node_limit: 1}, h: {shared_limit: 2}, open: {}}
+rules: {a: {group: g, roles: [x]}, b: {group: h, roles: [y]}}
+load: {a: {user: alice, index: logs, burst: 5}}`, []string{"a 0/5 no group", "idle g: 1 per node", "idle h: 2 shared"}},
+		"a typo, a new limit, and a group that only a step joins": {`groups: {g: {node_limit: 5}, other: {node_limit: 1}}
+load: {a: {group: g, every: 1s, for: 3s}}
+steps: [{at: 500ms, put_group: gg, node_limit: 1}, {at: 1500ms, put_group: g, node_limit: none}, {at: 1s, search: s, group: other}]`,
+			[]string{"a 0/2 g: 5 per node", "a 0/1 g: no limit", "idle gg: 1 per node"}},
+		"monitored items of a multi-search": {`groups: {g: {node_limit: 1, resiliency_mode: monitor}}
+load: {a: {group: g, via: d1, burst: 1, searches: 8}}`, []string{"a 7/8 g: 1 per node, monitored"}},
+		"a profile in which monitor throttles": {`profile: submitted
+groups: {g: {node_limit: 1, resiliency_mode: monitor}}
+load: {a: {group: g, via: d1, burst: 2}}`, []string{"a 0/2 g: 1 per node"}},
+		"no user": {`groups: {g: {node_limit: 1, shared_limit: 2, by: username}}
+load: {a: {group: g, burst: 2}}`, []string{"a 0/2 g: 1 per node + 2 shared, by username, not applied"}},
+		"retries": {`groups: {g: {node_limit: 1}}
+load: {a: {group: g, via: d1, burst: 2, retry: {attempts: 2, wait: 1s}}}`, []string{"a 0/3 g: 1 per node"}},
+		"a remote cluster": {`cluster: {managers: 1, data: 1}
+remotes: {far: {groups: {g: {node_limit: 1}}, rules: {r: {group: g, indices: [logs]}}}}
+load: {a: {index: "far:logs", burst: 2}}`, []string{"a 0/2 no group"}},
+	} {
+		require.Equal(t, row.want, groupsMet(run(t, row.file)), name)
+	}
+}
+
+func periodsOf(r *result.Result) (all []string) {
+	for _, p := range r.Timeline.Periods {
+		all = append(all, fmt.Sprintf("%.0f %s: %d+%d", p.From, p.Description, p.Searches.Sent, p.InFlight))
+	}
+	return all
+}
+
+func TestTimelineHasAPeriodBetweenChanges(t *testing.T) {
+	const steady = "load: {a: {via: d1, every: 1s, for: 8s}}\n"
+	for file, want := range map[string][]string{
+		steady + "steps: [{at: 20s, crash: d2, for: 2s}]":                                                                      {"0 start: 8+0", "20 crash of d2: 0+0"},
+		steady + "steps: [{at: 2s, leave: d2, for: 3s}]":                                                                       {"0 start: 2+0", "2 d2 away: 3+0", "5 after d2 away: 3+0"},
+		steady + "steps: [{at: 2s, leave: d2}, {at: 4s, join: d4}]":                                                            {"0 start: 2+0", "2 d2 away: 2+0", "4 d2 away; join d4: 4+0"},
+		steady + "steps: [{at: 0s, put_group: g, resource_limits: {cpu: 1}}, {at: 3s, put_group: h}, {at: 1s, get_groups: x}]": {"0 put_group g: 3+0", "3 put_group h (status 400): 5+0"},
+		"load: {a: {burst: 3, via: d1, takes: 5s}}\nsteps: [{at: 1s, crash: d2}]":                                              {"0 start: 3+0", "1 crash of d2: 0+3"},
+		"load: {a: {ramp: [{to: 0/s, for: 1s}, {to: 1/h, for: 2s}]}}":                                                          {"0 a 0/s: 0+0", "1 a 0/s to 0.000278/s: 0+0"},
+	} {
+		require.Equal(t, want, periodsOf(run(t, file)), file)
+	}
+}
+
+func TestOneLeaveIsOneFault(t *testing.T) {
+	r := run(t, "steps: [{at: 2s, leave: d2, for: 3s}, {at: 9s, search: s}]")
+	require.Equal(t, []result.Change{{From: 2, To: 5, Description: "d2 away"}}, r.Timeline.Changes)
+}
+
+func TestTimelineMergesRepeatedChangesFirst(t *testing.T) {
+	r := run(t, `load: {a: {via: d1, every: 100ms, for: 12s}}
+steps: [{at: 1s, put_group: g, node_limit: 1, every: 100ms, times: 110}, {at: 5030ms, crash: d3, for: 20ms}]`)
+	require.LessOrEqual(t, len(r.Timeline.Periods), 12)
+	require.Contains(t, periodsOf(r), "5 crash of d3: 0+0")
+	require.Contains(t, r.Timeline.Periods[1].Description, "merged: put_group g node_limit=1 ×")
+	require.Equal(t, 111, len(r.Timeline.Changes)+r.Timeline.MoreChanges)
+}
+
+// A search is sent every 100 ms, and its node is down from 1.99 s to 3.99 s.
+func TestExpectationsOnAPeriod(t *testing.T) {
+	r := run(t, `load: {a: {via: d2, every: 100ms, for: 10s, searches: 2}}
+steps:
+  - {at: 1990ms, crash: d2, for: 2s, id: first}
+  - {at: 1050ms, expect: load.a.from(500ms).sent >= 12 and load.a.from(5s).sent == 0}
+expect:
+  - load.a.until(1s).sent == 20 and load.a.until(1s).served == 20
+  - load.a.from(1s).until(1500ms).sent == 10
+  - load.a.during(first).sent == 40 and load.a.during(first).failed == 40
+  - load.a.during(first).from(3s).sent == 20
+  - load.a.from(0s).latency.p95 == load.a.latency.p95 and load.a.from(0s).attempts == load.a.attempts
+  - load.a.from(9s).latency_all.median < 100ms
+`)
+	holds(t, r)
+	require.Empty(t, r.Warnings)
+
+	r = run(t, "load: {a: {burst: 1}}\nexpect: [load.a.from(1m30s).failed == 0]")
+	require.Equal(t, check.Inconclusive, r.Verdict)
+	require.Contains(t, r.Summary, "load.a.from(1m30s) has sent no searches")
+}
+
+func TestRampIsTheSameInTheFastModel(t *testing.T) {
+	const file = `cluster: {latency: 1ms, indices: {logs: {takes: 200ms}}}
+groups: {g: {node_limit: 4}}
+load: {a: {group: g, via: d1, ramp: [{to: 40/s, for: 8s}]}}
+expect: [load.a.until(1s).throttled == 0, load.a.from(6s).throttled_share > 20%]`
+	full := run(t, file)
+	holds(t, full)
+	f, err := scenario.Parse("ramp.yaml", []byte(file))
+	require.NoError(t, err)
+	fast, err := queue.Run(f, 0)
+	require.NoError(t, err)
+	require.Equal(t, []int{full.Searches.Sent, full.Searches.Refused}, []int{fast.Searches.Sent, fast.Searches.Refused})
+}
+
+func TestProgressSaysWhatTheRunWaitsFor(t *testing.T) {
+	var lines []string
+	run(t, "load: {a: {every: 1s, for: 2s, takes: 5s}}", func(o *world.Options) { o.Progress = func(line string) { lines = append(lines, line) } })
+	require.Contains(t, lines, "at 1s, waiting for the last step or load to end at 2s")
+	require.Contains(t, lines, "at 3s, waiting for 2 searches of load a that take 5s", strings.Join(lines, "\n"))
+}
+
+func TestDefaultGroupLosesNoCounters(t *testing.T) {
+	require.Empty(t, run(t, "steps: [{at: 1s, search: a}]\nexpect: [stats.DEFAULT_WORKLOAD_GROUP.total_completions > 0]").Warnings)
+}
