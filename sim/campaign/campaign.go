@@ -36,6 +36,8 @@ type Config struct {
 	// second, both from the goroutine that called Run. Nil: nobody asks.
 	Done func(*result.Result)
 	Tick func()
+	// Progress is told by the same goroutine what a run that takes long is waiting for.
+	Progress func(string)
 }
 
 // Names of the checks that a campaign adds.
@@ -124,6 +126,8 @@ type finished struct {
 	place  int
 	result *result.Result
 	err    error
+
+	progress string // instead of the others
 }
 
 // Run does the tasks and returns their results in order. The error is that of the
@@ -162,6 +166,9 @@ func (c *campaign) collect(total int) ([]*result.Result, error) {
 		select {
 		case f, more = <-c.finished:
 			refused = errors.Join(refused, f.err)
+			if f.progress != "" && c.Progress != nil {
+				c.Progress(f.progress)
+			}
 			if f.result == nil {
 				continue
 			}
@@ -189,17 +196,17 @@ func (c *campaign) do(ctx context.Context, b batch) {
 	for !c.over(ctx, b) {
 		if c.Twice && !b.explores() {
 			r, err := c.twice(ctx, b)
-			c.finished <- finished{b.place, r, err}
+			c.finished <- finished{place: b.place, result: r, err: err}
 			return
 		}
 		end := c.process(ctx, b, b.Out, "", func(r *result.Result) bool {
-			c.finished <- finished{b.place, r, c.repeat(ctx, b, r)}
+			c.finished <- finished{place: b.place, result: r, err: c.repeat(ctx, b, r)}
 			b = b.rest()
 			return !c.over(ctx, b)
 		})
 		if !c.over(ctx, b) {
 			r, err := c.again(ctx, b, b.Out, end)
-			c.finished <- finished{b.place, r, err}
+			c.finished <- finished{place: b.place, result: r, err: err}
 			b = b.rest()
 		}
 	}

@@ -56,14 +56,21 @@ func (c *campaign) process(ctx context.Context, b batch, out, journal string, ta
 	go func() {
 		defer close(results)
 		for d := json.NewDecoder(lines); ; {
-			r := &result.Result{}
-			if err := d.Decode(r); err != nil {
+			var line struct {
+				result.Result
+				Progress string // a worker writes it between its results
+			}
+			if err := d.Decode(&line); err != nil {
 				if !errors.Is(err, io.EOF) {
 					_ = p.Process.Kill() // it writes something else
 				}
 				return
 			}
-			results <- r
+			if line.Progress != "" {
+				c.finished <- finished{progress: line.Progress}
+			} else {
+				results <- &line.Result
+			}
 		}
 	}()
 

@@ -26,6 +26,7 @@ type runFlags struct {
 	shard    string
 	profiles []string
 	set      []string
+	verbose  bool
 
 	openSearch string // folder of its jars
 	work
@@ -41,9 +42,11 @@ applies its steps, load and faults, and checks the invariants and the file's exp
 Directories are searched recursively for .yaml and .yml files. A file with an explore: block is
 explored once, as in wlmsim explore, regardless of --seeds.
 
-Results go to standard output, one line per run. A run that does not pass also shows the
-failed checks, their lines in the file and a replay command. Searches over a concurrency limit
-are reported as throttled; other 429s (full thread pool, resource limit) as rejected.
+Results go to standard output, one line per run. Up to ten runs also show their loads, with the
+group and limit that each met, and a timeline of the periods between faults and changes. These
+count each search once, as its client saw it, in the period in which it was sent. Searches over
+a concurrency limit are throttled; other 429s (full thread pool, resource limit) are rejected.
+A run that does not pass shows the failed checks, their lines in the file and a replay command.
 
 A step or fault that had no effect gets a warning with its file and line. Warnings fail
 nothing, unless --fail-on-warning is set.
@@ -103,6 +106,7 @@ A dash means that the profile has no such value.`,
 	flags.StringVar(&f.openSearch, "opensearch", "", "also run the files on real nodes, using the OpenSearch distribution in `DIR`")
 	f.work.add(c, s, "runs", "output directory for the HTML report (index.html) and each run's history, result and scenario")
 	f.strict.add(c)
+	flags.BoolVar(&f.verbose, "verbose", false, "print the value behind each passed expectation")
 	flags.BoolVar(&f.Twice, "twice", false, "run each seed twice and compare the histories; a difference is reported, and is a failure in the deterministic build")
 	flags.BoolVar(&f.StopAtFirst, "stop-at-first", false, "stop at the first failed run")
 	return c
@@ -110,7 +114,7 @@ A dash means that the profile has no such value.`,
 
 // runScenarios runs the files, simulated or live.
 func (f *runFlags) runScenarios(c *cobra.Command, s streams, seed *uint64, paths []string) error {
-	f.profiles = once(f.profiles)
+	f.profiles, f.Style.Verbose = once(f.profiles), f.verbose
 	seeds, err := f.check(seed)
 	if f.Live {
 		err = errors.Join(err, f.resolveLive(c.Flags()))
@@ -172,7 +176,7 @@ func (f *runFlags) seededExplorations(s streams, files []scenarioFile, seed *uin
 
 // withLive are the flags that --live allows. Runs do not overlap, since they would disturb
 // each other's timing.
-var withLive = []string{"live", "seed", "seeds", "shard", "profile", "set", "format", "out", "timeout", "limit", "stop-at-first", "fail-on-warning"}
+var withLive = []string{"live", "seed", "seeds", "shard", "profile", "set", "format", "out", "timeout", "limit", "stop-at-first", "fail-on-warning", "verbose"}
 
 // resolveLive checks the flags that were given with --live, and changes the defaults of the others.
 func (f *runFlags) resolveLive(given *pflag.FlagSet) (err error) {

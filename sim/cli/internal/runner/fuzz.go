@@ -137,7 +137,7 @@ func (z *fuzzer) runSeed(ctx context.Context, seed uint64) fuzzed {
 	if r.Verdict != check.Passed {
 		return z.save(ctx, task, test, r)
 	}
-	r.Names, r.Loads, r.Groups = nil, nil, nil // an hour has tens of thousands of results
+	r.Names, r.Loads, r.Groups, r.LoadDetails, r.Timeline = nil, nil, nil, nil, nil // an hour has tens of thousands of results
 	if r.Exploration != nil {
 		for i := range r.Exploration.Outcomes {
 			r.Exploration.Outcomes[i].Steps = nil

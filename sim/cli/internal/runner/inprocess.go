@@ -2,9 +2,12 @@ package runner
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
+	"sync/atomic"
+	"time"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/bubble"
@@ -22,7 +25,7 @@ import (
 const maxEvents = 1_000_000
 
 // inProcess runs the tasks sequentially in this process.
-func (r *Runner) inProcess(ctx context.Context, tasks []campaign.Task, o explore.Options, done func(*result.Result)) (results []*result.Result, err error) {
+func (r *Runner) inProcess(ctx context.Context, tasks []campaign.Task, o explore.Options, c campaign.Config) (results []*result.Result, err error) {
 	for i := range tasks {
 		t := &tasks[i]
 		for n := range t.Results() {
@@ -31,7 +34,7 @@ func (r *Runner) inProcess(ctx context.Context, tasks []campaign.Task, o explore
 			}
 			var res *result.Result
 			if t.Seeds.Count > 0 {
-				res, err = r.runOne(ctx, t, t.Seeds.At(uint64(n)))
+				res, err = r.runOne(ctx, t, t.Seeds.At(uint64(n)), c.Progress)
 			} else {
 				res, err = r.exploreOne(ctx, t, o)
 			}
@@ -39,7 +42,7 @@ func (r *Runner) inProcess(ctx context.Context, tasks []campaign.Task, o explore
 				return results, err
 			}
 			results = append(results, res)
-			done(res)
+			c.Done(res)
 			if err != nil || r.StopAtFirst && res.Verdict == check.Failed {
 				return results, err
 			}
@@ -48,12 +51,16 @@ func (r *Runner) inProcess(ctx context.Context, tasks []campaign.Task, o explore
 	return results, nil
 }
 
-func (r *Runner) runOne(ctx context.Context, t *campaign.Task, seed uint64) (*result.Result, error) {
+func (r *Runner) runOne(ctx context.Context, t *campaign.Task, seed uint64, progress func(string)) (*result.Result, error) {
 	o := world.Options{Seed: &seed, Profile: t.Profile, Path: t.Path, Set: t.Set}
 	if t.Out != "" || r.Reached {
 		o.Keep = maxEvents
 	}
+	var latest atomic.Value
+	o.Progress = func(text string) { latest.Store(text) }
+	stop := r.relay(&latest, progress)
 	res, err := r.play(ctx, t.File, o)
+	stop()
 	if e, ok := errors.AsType[*bubble.Error](err); ok && e.Kind == bubble.Panicked {
 		panic(fmt.Sprintf("%v\n%s", e.Value, e.Stack)) // ends the process, as a panic of any other goroutine does
 	}
@@ -72,6 +79,28 @@ func (r *Runner) runOne(ctx context.Context, t *campaign.Task, seed uint64) (*re
 	}
 	res.Answers, res.History = nil, nil // too large to keep for every run of a campaign
 	return res, nil
+}
+
+// relay passes on the latest progress of a run each second, from outside its bubble, until stop
+// is called. A worker writes it as a line of JSON for its parent.
+func (r *Runner) relay(latest *atomic.Value, progress func(string)) (stop func()) {
+	ended := make(chan struct{})
+	go func() {
+		for tick := time.Tick(time.Second); ; {
+			select {
+			case <-ended:
+				return
+			case <-tick:
+			}
+			switch text, known := latest.Load().(string); {
+			case known && r.Worker && r.Format == "jsonl":
+				_ = json.NewEncoder(r.Stdout).Encode(map[string]string{"progress": text}) // writing the result reports an error
+			case known && progress != nil:
+				progress(text)
+			}
+		}
+	}()
+	return func() { ended <- struct{}{} }
 }
 
 // exploreOne returns what it has seen so far if ctx ends.

@@ -28,6 +28,7 @@ type Progress struct {
 	duration                    time.Duration // after which no more are started; 0: no limit
 	ended, failed, inconclusive int
 	began, printed              time.Time
+	status                      string // what a long run is waiting for, or ""
 }
 
 // NewProgress returns the progress of total tasks, which noun names. width is 0 unless out is a terminal.
@@ -38,6 +39,7 @@ func NewProgress(out io.Writer, width int, noun string, total int) *Progress {
 // Done counts a finished task, also one beyond the total, and prints it if it did not pass.
 func (p *Progress) Done(r *result.Result) {
 	p.ended++
+	p.status = ""
 	p.total = max(p.total, p.ended)
 	switch r.Verdict {
 	case check.Failed:
@@ -53,6 +55,12 @@ func (p *Progress) Done(r *result.Result) {
 		}
 		safetext.Printf(p.out, "%s: %s%s profile %s\n", r.Verdict, r.File, seed, r.Profile)
 	}
+	p.printIfDue()
+}
+
+// waiting takes what a run is waiting for.
+func (p *Progress) waiting(status string) {
+	p.status = safetext.Line(status)
 	p.printIfDue()
 }
 
@@ -84,12 +92,17 @@ func (p *Progress) print() {
 	if left := p.left(); left > 0 {
 		text += fmt.Sprintf(", about %v left", left)
 	}
+	if p.status != "" && p.total == 1 { // the counts would push it off a terminal
+		text = fmt.Sprintf("running for %v: %s", time.Since(p.began).Round(time.Second), p.status)
+	} else if p.status != "" {
+		text += "; one is " + p.status
+	}
 	if p.width == 0 {
 		fmt.Fprintln(p.out, text)
 		return
 	}
 	line := fmt.Sprintf("[%s%s] %s", strings.Repeat("#", full), strings.Repeat(".", barWidth-full), text)
-	if p.width < barWidth+utf8.RuneCountInString(text) {
+	if p.width <= utf8.RuneCountInString(line) {
 		line = text
 	}
 	if runes := []rune(line); len(runes) >= p.width {

@@ -70,7 +70,7 @@ func (r *Runner) Run(ctx context.Context, noun string, tasks []campaign.Task, o 
 		p.seeded = p.seeded || t.Seeds.Count > 0 || t.File.Explore.Node == ""
 	}
 	p.execute = func(ctx context.Context, done func(*result.Result)) (outcome, error) {
-		results, err := r.execute(ctx, tasks, o, campaign.Config{Jobs: r.Jobs, Done: done, Tick: p.progress.printIfDue})
+		results, err := r.execute(ctx, tasks, o, campaign.Config{Jobs: r.Jobs, Done: done, Tick: p.progress.printIfDue, Progress: p.progress.waiting})
 		return outcome{page: true, results: results, kept: results, tasks: tasks}, err
 	}
 	p.write = func(finished outcome) error { return r.write(finished.results, p.progress.total) }
@@ -116,7 +116,7 @@ func (r *Runner) runCampaign(ctx context.Context, p plan) ([]*result.Result, err
 // execute runs the tasks in this process or in workers. It completes c with the runner's settings.
 func (r *Runner) execute(ctx context.Context, tasks []campaign.Task, o explore.Options, c campaign.Config) ([]*result.Result, error) {
 	if r.Jobs == 0 {
-		return r.inProcess(ctx, tasks, o, c.Done)
+		return r.inProcess(ctx, tasks, o, c)
 	}
 	c.Limit, c.Twice, c.StopAtFirst = r.Limit, r.Twice, r.StopAtFirst
 	c.Start = func(args ...string) *exec.Cmd {
