@@ -44,36 +44,17 @@ func newCtl(s streams) *cobra.Command {
 		Use:   "ctl COMMAND [ARGUMENT...]",
 		Short: "Show the nodes of a live cluster, inject a fault, set a limit or send a burst",
 		Long: `Show the status of a cluster started by wlmsim up, change its workload, or inject a fault into it.
+All commands but status, limit and burst are faults, and require up --allow-faults.
 
-  status             show the nodes, their searches by outcome and the active faults
-  limit GROUP N      set a group's node_limit, creating the group if necessary; 0 removes its limits
-  burst [NAME]       send concurrent searches to a node, by default the leader, and count the outcomes
-
-Faults require up --allow-faults. The equivalent scenario step is in parentheses.
-
-  stop NODE          leave the cluster and the quorum, then shut down (leave)
-  kill NODE          terminate immediately, like kill -9 (crash)
-  start NODE         restart with the same data and URL, and wait until it is ready
-  partition SIDE...  block raft, gossip and open connections (link with loss: 1)
-  slow SIDE...       delay that traffic by --latency in each direction (link with latency)
-  hold NODE [STEP]   pause at a named step, by default applier.published (delay)
-  heal [ID]          end one or all partitions, slow links and holds; does not restart nodes
-
-NODE is a node name, "leader" or "all". SIDE is a comma-separated list of nodes, or "rest";
-a single side is separated from all other nodes. Clients can still reach every running node.
 Each fault command prints the status once it has taken effect. The exit code is 3 if a command
 did not achieve its purpose, such as a start after which the node is not ready, or a burst
 with a failed search.`,
 		Example: `  wlmsim ctl status
   wlmsim ctl limit analytics 2 --by role
-  wlmsim ctl burst --group analytics --as alice --role analyst
   wlmsim ctl kill leader --for 10s
-  wlmsim ctl partition m1 m2,m3
-  wlmsim ctl slow m3 --latency 100ms..300ms
   wlmsim ctl hold m2 applier.published    # the registration lag
   wlmsim ctl heal`,
-		ValidArgs: append([]string{"status", "limit", "burst"}, control.Commands()...),
-		Args:      atLeastOne("command, such as status"),
+		Args: atLeastOne("command, such as status"),
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := checkCtlFlags(args[0], c.Flags()); err != nil {
 				return usageError{err}
@@ -81,18 +62,19 @@ with a failed search.`,
 			return f.run(c.Context(), s, args[0], args[1:])
 		},
 	}
-	flags := c.Flags()
+	flags := c.PersistentFlags()
 	flags.StringVar(&f.address, "control", fmt.Sprintf("127.0.0.1:%d", defaultControlPort), "address or URL of the control API (printed by wlmsim up) or of a running node")
 	flags.StringVar(&f.duration, "for", "", "end the fault after this duration, such as 10s")
-	flags.StringVar(&f.latency, "latency", "", "with slow, a duration such as 200ms or a range such as 100ms..300ms")
-	flags.BoolVar(&f.request.OneWay, "one-way", false, "with partition or slow, affect only traffic from an earlier side to a later one")
-	flags.StringVar(&f.request.Group, "group", "", "with hold, pause only operations on this group; with burst, the group of the searches instead of the rules' choice")
+	flags.StringVar(&f.latency, "latency", "", "delay in each direction: a duration such as 200ms or a range such as 100ms..300ms")
+	flags.BoolVar(&f.request.OneWay, "one-way", false, "affect only traffic from an earlier side to a later one")
+	flags.StringVar(&f.request.Group, "group", "", "name of the one group to hold, or of a burst's group instead of the rules' choice")
 	f.workload.register(flags)
 	flags.StringVar(&f.secure, "secure", "", "directory passed to up --secure, from which to read the CA certificate and password")
 	flags.StringVar(&f.ca, "tls-ca", "", "CA certificate to trust (PEM file)")
 	flags.StringVar(&f.user, "user", live.Admin, "user to log in as")
 	flags.StringVar(&f.password, "password", "", "password for --user")
 	flags.StringVar(&f.format, "format", "text", "output format: text or json")
+	addCtlVerbs(c)
 	return c
 }
 
@@ -232,19 +214,18 @@ func statusText(s *control.Status) string {
 		cells := []string{"-", "-", "-"}
 		if n.Report != nil {
 			cells = []string{fmt.Sprint(n.Members), fmt.Sprint(n.Published), fmt.Sprint(n.Notified)}
-			searches = append(searches, fmt.Sprintf("searches on %s: %s", n.Name, searchesText(control.SearchesOf(n.Report))))
+			searches = append(searches, fmt.Sprintf("attempts that %s saw: %v", n.Name, control.SearchesOf(n.Report)))
 		}
 		rows = append(rows, slices.Concat([]string{n.Name, n.URL, string(n.State)}, cells, []string{nodeNotes(n, s.Leader)}))
+	}
+	for _, t := range s.Loads {
+		searches = append(searches, fmt.Sprintf("searches of load %s, as its clients saw them: %v", t.Name, t.Searches))
 	}
 	lines := slices.Concat(columns.Lines(rows, 0), searches)
 	for _, f := range s.Faults {
 		lines = append(lines, "fault "+f.ID+": "+f.Description)
 	}
 	return joinLines(append(lines, s.Diverged, s.Quorum, s.Warning)...)
-}
-
-func searchesText(s control.Searches) string {
-	return fmt.Sprintf("%d served, %d partial, %d throttled, %d rejected, %d failed", s.Served, s.Partial, s.Throttled, s.Rejected, s.Failed)
 }
 
 // joinLines ends each line with a newline, and omits empty ones.

@@ -24,11 +24,11 @@ type workloadFlags struct {
 }
 
 func (w *workloadFlags) register(flags *pflag.FlagSet) {
-	flags.StringVar(&w.by, "by", "", "with limit, what has a bucket of its own: username, role or group; default: unchanged, or group")
-	flags.Int64Var(&w.burst.Searches, "searches", 10, "with burst, the number of concurrent searches")
-	flags.StringVar(&w.takes, "takes", time.Second.String(), "with burst, the service time of each shard; 0s: that of the index")
-	flags.StringVar(&w.burst.User, "as", "", "with burst, the user who searches; default: the login, if there is one")
-	flags.StringVar(&w.burst.Role, "role", "", "with burst, a role of that user")
+	flags.StringVar(&w.by, "by", "", "what has a bucket of its own: username, role or group; default: unchanged, or group")
+	flags.Int64Var(&w.burst.Searches, "searches", 10, "the number of concurrent searches")
+	flags.StringVar(&w.takes, "takes", time.Second.String(), "the service time of each shard; 0s: that of the index")
+	flags.StringVar(&w.burst.User, "as", "", "the user who searches; default: the login, if there is one")
+	flags.StringVar(&w.burst.Role, "role", "", "a role of that user")
 }
 
 // checkCtlFlags returns an error for a flag that a command would ignore. [control.Check] does the
@@ -54,9 +54,12 @@ func (f *ctlFlags) setLimit(ctx context.Context, s streams, client *console.Clie
 		return usageError{errors.New("limit needs GROUP and N, as in: wlmsim ctl limit analytics 2")}
 	}
 	name, by := args[0], cluster.Attribute(f.workload.by)
+	if args[1] == "none" {
+		args[1] = "0"
+	}
 	limit, err := strconv.ParseInt(args[1], 10, 64)
 	if err != nil {
-		return usageError{fmt.Errorf("limit %.40q: want a number of concurrent searches, or 0 for no limit", args[1])}
+		return usageError{fmt.Errorf("limit %.40q: want a number of concurrent searches, or none (or 0) for no limit", args[1])}
 	} else if limit == 0 && by != "" {
 		return usageError{errors.New("limit 0 removes the group's limits: omit --by")}
 	}
@@ -126,7 +129,7 @@ func (f *ctlFlags) sendBurst(ctx context.Context, s streams, client *console.Cli
 	if err := client.Call(ctx, "burst", b, &r); err != nil {
 		return explainCtl(err)
 	}
-	if err := f.print(s, r, joinLines(searchesText(r.Searches), r.Failure, r.Warning)); err != nil || r.Failed == 0 {
+	if err := f.print(s, r, joinLines(r.Searches.String(), r.Failure, r.Warning, r.Note)); err != nil || r.Failed == 0 {
 		return err
 	}
 	return fmt.Errorf("%d of %d searches failed: %s", r.Failed, b.Searches, r.Failure)

@@ -20,9 +20,6 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// countsEvery is how often the counts of the load are printed.
-const countsEvery = time.Second
-
 // readUpScenario reads the file whose cluster `up` shall be, and puts into the
 // flags and options what it says and no flag does.
 func readUpScenario(s streams, path string, given *pflag.FlagSet, f *nodeFlags, o *live.Options) (*scenario.File, error) {
@@ -93,12 +90,16 @@ func assignments[V ~string](prefix string, m map[string]V) []string {
 	return all
 }
 
-// offer offers the file's load to the cluster until the context ends, and tells
-// the counts.
+// offer offers the file's load to the cluster until the context ends, and has the
+// controller report it.
 func offer(ctx context.Context, out io.Writer, c *live.Cluster, f *scenario.File, groups map[string]string, security live.Security, secure *secureFlags) error {
 	if f == nil || len(f.Load) == 0 {
 		<-ctx.Done()
 		return nil
+	}
+	controller, err := c.Control()
+	if err != nil {
+		return err
 	}
 	config, err := security.Client()
 	if err != nil {
@@ -112,7 +113,8 @@ func offer(ctx context.Context, out io.Writer, c *live.Cluster, f *scenario.File
 	}
 	d := live.Drive(ctx, live.DriverConfig{File: f, URLs: urls, Groups: groups, Seed: f.Seed, User: secure.loadUser(), Password: secure.passwords[secure.loadUser()], Client: &http.Client{Transport: transport}})
 	defer d.Wait()
-	tick := time.NewTicker(countsEvery)
+	d.ShowOn(controller)
+	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	skipped := map[string]uint64{} // by load, as far as reported
 	for {
@@ -124,7 +126,6 @@ func offer(ctx context.Context, out io.Writer, c *live.Cluster, f *scenario.File
 				}
 				skipped[l.Name] = l.Skipped
 			}
-			fmt.Fprintln(out, countsText(d))
 		case <-ctx.Done():
 			return nil
 		}
@@ -136,16 +137,4 @@ func scheme(secure bool) string {
 		return "https"
 	}
 	return "http"
-}
-
-func countsText(d *live.Driver) string {
-	var texts []string
-	searches := d.Searches()
-	for i, l := range d.Counts() {
-		s := searches[i]
-		inFlight := s.Sent - s.Served - s.Refused - s.GaveUp - s.Failed
-		texts = append(texts, fmt.Sprintf("%s: %d sent, %d in flight, %d served, %d throttled, %d rejected, %d gave up, %d failed (completed attempts: %d)",
-			l.Name, s.Sent, inFlight, s.Served, s.Throttled(), s.Rejected, s.GaveUp, s.Errors(), l.Attempts))
-	}
-	return strings.Join(texts, "; ")
 }

@@ -35,6 +35,15 @@ func (c *Cluster) Control() (*control.Controller, error) {
 	return c.controller, nil
 }
 
+// ShowOn makes a controller report what the clients of the loads see.
+func (d *Driver) ShowOn(c *control.Controller) {
+	var loads []control.Load
+	for i, l := range d.loads {
+		loads = append(loads, control.Load{Name: d.file.Load[i].Name, Tally: &l.Tally})
+	}
+	c.ShowLoads(loads)
+}
+
 // restart starts a member again on its data directory and its HTTP port.
 func (c *Cluster) restart(i int, links livenet.Links) (*control.Instance, error) {
 	o := c.started[i]

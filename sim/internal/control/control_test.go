@@ -16,6 +16,7 @@ import (
 	"github.com/wlmsim/wlmsim/internal/synctest"
 	"github.com/wlmsim/wlmsim/sim/internal/control"
 	"github.com/wlmsim/wlmsim/sim/internal/livenet"
+	"github.com/wlmsim/wlmsim/sim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -261,5 +262,32 @@ func TestWatchLogsEachDeathOnce(t *testing.T) {
 			require.Equal(t, want, <-lines)
 		}
 		require.Empty(t, lines)
+	})
+}
+
+func TestWatchLogsALoadOnlyWhenItsOutcomesChange(t *testing.T) {
+	withCluster(t, func(t *testing.T, f fixture) {
+		tally, lines := &load.Tally{CountOnly: true}, make(chan string, 100)
+		f.ShowLoads([]control.Load{{Name: "l", Tally: tally}})
+		go f.Watch(t.Context(), func(line string) { lines <- line })()
+		time.Sleep(100 * time.Millisecond) // between two polls
+		for second := range 40 {
+			if second == 5 || second == 9 {
+				tally.Add(load.Failed, 1, 0)
+			}
+			tally.Add(load.Served, 1, 7*time.Millisecond)
+			time.Sleep(time.Second)
+		}
+		for _, want := range []string{"served; .* 1 served", `served \+ failing; .* 6 served, .* 1 failed`, "served; .* 2 failed"} {
+			require.Regexp(t, "^load l is now "+want, <-lines)
+		}
+		require.Empty(t, lines)
+
+		var sum control.Searches
+		for _, s := range f.History().Samples {
+			sum.Served, sum.Failed = sum.Served+s.Loads["l"].Served, sum.Failed+s.Loads["l"].Failed
+			require.EqualValues(t, 7, *s.Loads["l"].P99)
+		}
+		require.Equal(t, control.Searches{Served: 40, Failed: 2}, sum)
 	})
 }

@@ -12,6 +12,6 @@
 // never waits for a command. A node that restarts during a partition starts behind it.
 // A command that did not achieve its purpose returns an error, see [IncompleteError].
 //
-// A [Meter] in each node counts its searches. [Controller.Watch] samples those counts into the
-// [History] that the live page draws.
+// A [Meter] in each node counts its searches. [Controller.Watch] samples those counts, and
+// those of a scenario's clients, into the [History] that the live page draws, and logs what changes.
 package control

@@ -11,15 +11,45 @@ type History struct {
 	Now     int64    `json:"now"`
 	Samples []Sample `json:"samples"`
 	Faults  []Span   `json:"faults"`
+	Changes []Span   `json:"changes"` // of limits; they have no duration
 }
 
 // Sample has the searches that ended on any node in an interval of about a second.
 type Sample struct {
 	From int64 `json:"from"`
 	To   int64 `json:"to"`
+	Interval
+	Groups map[string]Interval `json:"groups,omitempty"` // the same by group name, with "" for the default group
+	Loads  map[string]Interval `json:"loads,omitempty"`  // as their clients saw them
+}
+
+// Interval has some of the searches of a [Sample].
+type Interval struct {
 	Searches
 	P50 *int64 `json:"p50_ms"` // of served and partial searches; nil: there were none
 	P99 *int64 `json:"p99_ms"`
+}
+
+func intervalOf(t Totals) Interval {
+	return Interval{t.Searches, t.Latency.Percentile(50), t.Latency.Percentile(99)}
+}
+
+// increases sums up by name what was counted since earlier totals.
+type increases map[string]Totals
+
+func (all increases) add(from, to Totals) {
+	if sum := all[to.Name]; from.Searches != to.Searches {
+		sum.addIncrease(from, to)
+		all[to.Name] = sum
+	}
+}
+
+func (all increases) intervals() map[string]Interval {
+	intervals := map[string]Interval{}
+	for name, t := range all {
+		intervals[name] = intervalOf(t)
+	}
+	return intervals
 }
 
 // Span is the time in which a fault was active or a node was down.
@@ -41,8 +71,10 @@ type recorder struct {
 	mu        sync.Mutex
 	samples   []Sample
 	spans     []Span
+	changes   []Span
 	sampledAt time.Time
 	last      map[string]NodeStatus // the last report of each node
+	lastLoads map[string]Totals
 }
 
 // History returns the last two minutes. It has samples only while [Controller.Watch] runs.
@@ -50,7 +82,7 @@ func (c *Controller) History() History {
 	r := &c.history
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return History{time.Now().UnixMilli(), append([]Sample{}, r.samples...), append([]Span{}, r.spans...)}
+	return History{time.Now().UnixMilli(), append([]Sample{}, r.samples...), append([]Span{}, r.spans...), append([]Span{}, r.changes...)}
 }
 
 func (r *recorder) beginSpan(of any, description string) {
@@ -58,6 +90,13 @@ func (r *recorder) beginSpan(of any, description string) {
 	defer r.mu.Unlock()
 	r.dropOldLocked()
 	r.spans = append(r.spans, Span{Description: description, From: time.Now().UnixMilli(), of: of})
+}
+
+func (r *recorder) mark(description string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	now := time.Now().UnixMilli()
+	r.changes = append(r.changes, Span{Description: description, From: now, To: now})
 }
 
 func (r *recorder) endSpan(of any) {
@@ -76,7 +115,7 @@ func (r *recorder) sample(s *Status) {
 	if now.Sub(r.sampledAt) < sampleInterval {
 		return
 	}
-	sample, latency := Sample{From: r.sampledAt.UnixMilli(), To: now.UnixMilli()}, Histogram{}
+	all, groups, loads := Totals{}, increases{}, increases{}
 	for _, n := range s.Nodes {
 		if n.Report == nil {
 			continue
@@ -85,15 +124,18 @@ func (r *recorder) sample(s *Status) {
 		if last := r.last[n.Name]; last.instance == n.instance {
 			before = last.Report
 		}
-		sample.addIncrease(SearchesOf(before), SearchesOf(n.Report))
-		for ms, count := range n.Latency {
-			latency[ms] += count - before.Latency[ms]
+		all.addIncrease(Totals{"", SearchesOf(before), before.Latency}, Totals{"", SearchesOf(n.Report), n.Latency})
+		for id, t := range n.ByGroup {
+			groups.add(before.ByGroup[id], t)
 		}
 		r.last[n.Name] = n
 	}
+	for _, t := range s.Loads {
+		loads.add(r.lastLoads[t.Name], t)
+		r.lastLoads[t.Name] = t
+	}
 	if !r.sampledAt.IsZero() {
-		sample.P50, sample.P99 = latency.percentile(50), latency.percentile(99)
-		r.samples = append(r.samples, sample)
+		r.samples = append(r.samples, Sample{r.sampledAt.UnixMilli(), now.UnixMilli(), intervalOf(all), groups.intervals(), loads.intervals()})
 	}
 	r.sampledAt = now
 	r.dropOldLocked()
@@ -102,5 +144,6 @@ func (r *recorder) sample(s *Status) {
 func (r *recorder) dropOldLocked() {
 	oldest := time.Now().Add(-historyLength).UnixMilli()
 	r.samples = slices.DeleteFunc(r.samples, func(s Sample) bool { return s.To < oldest })
+	r.changes = slices.DeleteFunc(r.changes, func(s Span) bool { return s.To < oldest })
 	r.spans = slices.DeleteFunc(r.spans, func(s Span) bool { return s.To != 0 && s.To < oldest })
 }

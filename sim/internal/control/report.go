@@ -21,6 +21,7 @@ type Report struct {
 	Rejected  uint64            `json:"rejected"`
 	Failed    uint64            `json:"failed"`
 	Latency   Histogram         `json:"latency_ms"` // of those that were served or partial
+	ByGroup   map[string]Totals `json:"by_group"`   // the same searches, by group ID
 	Holds     []probe.Step      `json:"holds"`
 	Groups    []Group           `json:"groups"`
 	Buckets   []wlm.BucketUsage `json:"buckets"` // the fullest maxBuckets
@@ -46,6 +47,11 @@ type Group struct {
 	NodeLimit   int               `json:"node_limit"` // 0: none
 	SharedLimit int               `json:"shared_limit"`
 	Throttled   *uint64           `json:"total_throttled"` // nil: the node has no counters for it, or cannot read them
+	Rules       int               `json:"rules"`           // that assign searches to it
+	// NameInHeader means that a search has had the group's name, instead of its ID, in workloadGroupId.
+	NameInHeader bool `json:"name_in_header,omitzero"`
+	// LastBurst is the X-Opaque-Id of the latest burst whose searches joined the group.
+	LastBurst string `json:"last_burst,omitzero"`
 }
 
 // maxBuckets keeps a report small when thousands of users are searching.
@@ -57,8 +63,7 @@ func (a Agent) report() *Report {
 	state := n.State() // after Applied, so that it is not older
 	throttled := throttledByGroup(n.Throttle())
 	r.Published, r.Groups, r.DefaultThrottled = state.Version(), groupsOf(state, throttled), throttled[cluster.DefaultGroupID]
-	s, latency := a.Meter.totals()
-	r.Served, r.Partial, r.Throttled, r.Rejected, r.Failed, r.Latency = s.Served, s.Partial, s.Throttled, s.Rejected, s.Failed, latency
+	a.Meter.addTo(r)
 	r.Term, _ = n.Leading()
 	r.Digest = a.Digester.of(state)
 	alive := map[string]bool{}
@@ -90,9 +95,12 @@ func throttledByGroup(throttle *wlm.Throttle) map[string]*uint64 {
 }
 
 func groupsOf(state *cluster.State, throttled map[string]*uint64) []Group {
-	groups := []Group{}
+	groups, rules := []Group{}, map[string]int{}
+	for _, r := range state.Rules() {
+		rules[r.WorkloadGroup]++
+	}
 	for _, g := range state.Groups() {
-		one := Group{ID: g.ID, Name: g.Name, By: cluster.ByGroup, Throttled: throttled[g.ID]}
+		one := Group{ID: g.ID, Name: g.Name, By: cluster.ByGroup, Throttled: throttled[g.ID], Rules: rules[g.ID]}
 		if g.Throttling != nil {
 			one.By = g.Throttling.Dimension()
 			one.NodeLimit, one.SharedLimit = g.Throttling.Limits()

@@ -36,6 +36,8 @@ type Status struct {
 	AbsentVoters []string     `json:"absent_voters"`      // those that are down
 	Quorum       string       `json:"quorum,omitempty"`   // what a leader needs, if there is none or voters are absent
 	Diverged     string       `json:"diverged,omitempty"` // says which nodes have different states under one version
+	Loads        []Totals     `json:"loads,omitempty"`    // of the scenario, as their clients saw them
+	Notes        []string     `json:"notes,omitempty"`    // why searches may miss a limit
 }
 
 // NodeStatus is the state of a node.
@@ -77,6 +79,10 @@ func (c *Controller) Status(ctx context.Context) *Status {
 	s.Voters = c.newestVoters(s)
 	s.checkQuorum()
 	s.Diverged = s.describeDivergence()
+	s.Notes = s.notes()
+	for _, l := range *c.loads.Load() {
+		s.Loads = append(s.Loads, totalsOf(l.Name, l.Tally))
+	}
 	return s
 }
 
@@ -122,14 +128,20 @@ func (s *Status) Node(name string) *NodeStatus {
 	return nil
 }
 
-// Group returns a group of the newest state that a node has published.
-func (s *Status) Group(name string) (Group, error) {
+// newest returns the report of the node that has published the newest state, or an empty one.
+func (s *Status) newest() *Report {
 	newest := &Report{}
 	for _, n := range s.Nodes {
 		if n.Report != nil && n.Published > newest.Published {
 			newest = n.Report
 		}
 	}
+	return newest
+}
+
+// Group returns a group of the newest state that a node has published.
+func (s *Status) Group(name string) (Group, error) {
+	newest := s.newest()
 	if i := slices.IndexFunc(newest.Groups, func(g Group) bool { return g.Name == name }); i >= 0 {
 		return newest.Groups[i], nil
 	}
@@ -137,20 +149,23 @@ func (s *Status) Group(name string) (Group, error) {
 }
 
 // Watch records the [History], and logs a line when a fault starts or ends, a node goes down or
-// returns, and the leader changes, until ctx ends. Nothing after its return is missed. The caller
-// must run poll, which returns an error when every node has died without a command.
+// returns, and the leader, a limit or the outcomes of a load change, until ctx ends. Nothing after
+// its return is missed. The caller must run poll, which returns an error when every node has died without a command.
 func (c *Controller) Watch(ctx context.Context, log func(string)) (poll func() error) {
 	c.log.Store(&log)
 	s := c.Status(ctx)
 	c.history.sample(s)
-	return func() error { return c.pollNodes(ctx, s.Leader, log) }
+	n := &narrator{Controller: c, said: map[string]bool{}, counts: map[[2]string]lastCount{}, mixes: map[string]string{}}
+	n.tell(s)
+	return func() error { return c.pollNodes(ctx, s.Leader, n, log) }
 }
 
-func (c *Controller) pollNodes(ctx context.Context, leader string, log func(string)) error {
+func (c *Controller) pollNodes(ctx context.Context, leader string, n *narrator, log func(string)) error {
 	defer c.log.Store(nil)
 	for c.pause(ctx, pollInterval) {
 		s := c.Status(ctx)
 		c.history.sample(s)
+		n.tell(s)
 		switch {
 		case ctx.Err() != nil:
 		case !slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool { return n.State != Died }):

@@ -15,6 +15,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/cli/internal/console"
 	"github.com/wlmsim/wlmsim/sim/internal/control"
 	"github.com/wlmsim/wlmsim/sim/internal/livenet"
+	"github.com/wlmsim/wlmsim/sim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/live"
 	"github.com/wlmsim/wlmsim/wlm"
 )
@@ -132,7 +133,7 @@ func TestBurstSaysWhyNoLimitApplies(t *testing.T) {
 		`"group": "roles", "user": "alice"`: "the burst has no role",
 		`"group": "users", "role": "x"`:     "the burst has no user",
 		`"user": "alice"`:                   "no rule assigns them",
-		`"group": "roles", "role": "x"`:     `"failed":0}`,
+		`"group": "roles", "role": "x"`:     `"note":"a burst of 1 is within the limit of group roles: 2 per node, by role; send more than 2`,
 	} {
 		require.Contains(t, f.post("burst", `{"searches": 1, `+fields+`}`).Body.String(), want, fields)
 	}
@@ -168,4 +169,25 @@ func put(t *testing.T, url, body string) *http.Request {
 	require.NoError(t, err)
 	r.Header.Set("Content-Type", "application/json")
 	return r
+}
+
+func TestStatusSaysWhySearchesMissALimit(t *testing.T) {
+	f := start(t, wlm.ProfileSubmitted)
+	f.post("limit", `{"group": "g", "node_limit": 2}`)
+	status := f.Status(t.Context())
+	id, client := status.Nodes[0].Groups[0].ID, load.Client{HTTP: &http.Client{}, URLs: map[string]string{"m1": status.Nodes[0].URL}}
+	defer client.HTTP.CloseIdleConnections()
+	send := func(m load.Message) []string {
+		require.Equal(t, 200, client.Do(t.Context(), "m1", m).Status)
+		return f.Status(t.Context()).Notes
+	}
+	noRule := `group "g" has a limit but no rule: only searches with the header workloadGroupId: ` + id + " join it"
+	misnamed := `a search had the name "g" in its workloadGroupId header, so it joined no group: send the ID ` + id + " instead"
+	require.Equal(t, []string{noRule}, send(load.Message{Method: "GET", Path: "/logs/_search", Group: id}))
+	require.Equal(t, []string{noRule, misnamed}, send(load.Message{Method: "GET", Path: "/logs/_search", Group: "g"}))
+	rule := `{"description": "r", "index_pattern": ["logs"], "workload_group": "` + id + `"}`
+	require.Equal(t, []string{misnamed}, send(load.Message{Method: "PUT", Path: "/_rules/workload_group", Body: rule}))
+
+	byGroup := f.Status(t.Context()).Nodes[0].ByGroup
+	require.Equal(t, []uint64{1, 1}, []uint64{byGroup[id].Served, byGroup[cluster.DefaultGroupID].Served})
 }

@@ -35,6 +35,7 @@ type Config struct {
 type server struct {
 	Config
 	searches atomic.Int64 // of bursts, in flight
+	bursts   atomic.Int64 // so far
 }
 
 // New returns the server of a console.

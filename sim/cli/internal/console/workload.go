@@ -160,6 +160,7 @@ type BurstResult struct {
 	control.Searches
 	Failure string `json:"failure,omitempty"` // the reason of one failed search, or else of a rejected or partial one
 	Warning string `json:"warning,omitempty"` // why no limit was enforced
+	Note    string `json:"note,omitempty"`    // how a burst that was not throttled compares with its limit
 }
 
 func (s *server) sendBurst(r *http.Request, b Burst) (any, error) {
@@ -184,7 +185,7 @@ func (s *server) sendBurst(r *http.Request, b Burst) (any, error) {
 		search.Takes = &scenario.ServiceTime{Fixed: b.Takes}
 	}
 	m := load.EncodeSearch(search, "")
-	m.User, m.Group = b.User, group.ID
+	m.ID, m.User, m.Group = fmt.Sprint(control.BurstPrefix, s.bursts.Add(1)), b.User, group.ID
 	if b.Role != "" {
 		m.Roles = []string{b.Role}
 	}
@@ -198,13 +199,32 @@ func (s *server) sendBurst(r *http.Request, b Burst) (any, error) {
 	heldPermit := slices.ContainsFunc(replies, func(r load.Reply) bool { return r.Header.Get(rest.HeaderPermit) == "true" })
 	ranWithout := slices.ContainsFunc(replies, func(r load.Reply) bool { return r.Status == http.StatusOK && r.Header.Get(rest.HeaderPermit) != "true" })
 	switch {
-	case !ranWithout || result.Throttled > 0:
+	case result.Throttled > 0:
+	case !ranWithout && heldPermit:
+		result.Note = b.compared(s.Controller.Status(r.Context()), m.ID)
+	case !ranWithout:
 	case heldPermit:
 		result.Warning = "the limit is not enforced: some searches ran without a permit, as they do in a group with resiliency_mode monitor"
 	default:
 		result.Warning = b.whyUnlimited(group)
 	}
 	return result, nil
+}
+
+// compared explains a burst whose searches got permits. Only the nodes know which group the rules chose.
+func (b Burst) compared(status *control.Status, id string) string {
+	for _, n := range status.Nodes {
+		for _, g := range cmp.Or(n.Report, &control.Report{}).Groups {
+			switch limit := int64(g.NodeLimit + g.SharedLimit); {
+			case g.LastBurst != id:
+			case b.Searches <= limit:
+				return fmt.Sprintf("a burst of %d is within the limit of group %v; send more than %d to see a 429", b.Searches, g.Limit(), limit)
+			default:
+				return fmt.Sprintf("a burst of %d is over the limit of group %v, but too few of its searches overlapped; let them take longer", b.Searches, g.Limit())
+			}
+		}
+	}
+	return ""
 }
 
 func countReplies(replies []load.Reply) (r BurstResult) {

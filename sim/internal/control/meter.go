@@ -1,0 +1,91 @@
+package control
+
+import (
+	"context"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/coordinator"
+	"github.com/wlmsim/wlmsim/coordinator/rest"
+	"github.com/wlmsim/wlmsim/internal/dispatch"
+	"github.com/wlmsim/wlmsim/sim/internal/load"
+)
+
+// BurstPrefix begins the X-Opaque-Id of the searches of a burst; see [Group.LastBurst].
+const BurstPrefix = "wlmsim-burst-"
+
+// Meter counts the searches that a node coordinates, in all and by group. It is safe for concurrent use.
+type Meter struct {
+	cluster rest.Cluster
+	next    rest.Searcher
+	all     load.Tally
+
+	mu     sync.Mutex
+	groups map[string]*groupMeter // by ID
+}
+
+type groupMeter struct {
+	tally        load.Tally
+	nameInHeader bool
+	lastBurst    string
+}
+
+// Front is a node.Config.Front that puts the meter before the node.
+func (m *Meter) Front(c rest.Cluster, next rest.Searcher) (rest.Cluster, rest.Searcher) {
+	m.cluster, m.next, m.all.CountOnly, m.groups = c, next, true, map[string]*groupMeter{}
+	return c, m
+}
+
+// Search runs a search and counts it.
+func (m *Meter) Search(ctx context.Context, r coordinator.Request) (*coordinator.Response, error) {
+	began, group := time.Now(), cluster.DefaultGroupID
+	response, err := m.next.Search(dispatch.WithGroupNote(ctx, &group), r)
+	took, seen := time.Since(began), load.Response{Status: http.StatusOK}
+	if err != nil {
+		seen = load.ResponseOf(rest.Explain(err))
+	} else {
+		seen.Partial = response.Shards.Failed > 0
+	}
+	state := m.cluster.State()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.all.Add(seen.Outcome(), 1, took)
+	m.groupLocked(group).tally.Add(seen.Outcome(), 1, took)
+	if strings.HasPrefix(r.OpaqueID, BurstPrefix) {
+		m.groupLocked(group).lastBurst = r.OpaqueID
+	}
+	if r.GroupHeader != "" && state.Group(r.GroupHeader) == nil {
+		if named := state.GroupNamed(r.GroupHeader); named != nil {
+			m.groupLocked(named.ID).nameInHeader = true
+		}
+	}
+	return response, err
+}
+
+func (m *Meter) groupLocked(id string) *groupMeter {
+	if m.groups[id] == nil {
+		m.groups[id] = &groupMeter{tally: load.Tally{CountOnly: true}}
+	}
+	return m.groups[id]
+}
+
+// addTo completes a report that has its groups. It forgets the groups that have been deleted.
+func (m *Meter) addTo(r *Report) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	t := totalsOf("", &m.all)
+	r.Served, r.Partial, r.Throttled, r.Rejected, r.Failed, r.Latency = t.Served, t.Partial, t.Throttled, t.Rejected, t.Failed, t.Latency
+	r.ByGroup = map[string]Totals{cluster.DefaultGroupID: totalsOf("", &m.groupLocked(cluster.DefaultGroupID).tally)}
+	for i, g := range r.Groups {
+		one := m.groupLocked(g.ID)
+		r.ByGroup[g.ID], r.Groups[i].NameInHeader, r.Groups[i].LastBurst = totalsOf(g.Name, &one.tally), one.nameInHeader, one.lastBurst
+	}
+	for id := range m.groups {
+		if _, reported := r.ByGroup[id]; !reported && m.cluster.State().Group(id) == nil {
+			delete(m.groups, id)
+		}
+	}
+}

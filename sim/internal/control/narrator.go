@@ -1,0 +1,112 @@
+package control
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/wlmsim/wlmsim/sim/internal/load"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// Load is a load of a scenario whose clients run in this process.
+type Load struct {
+	Name  string
+	Tally *load.Tally
+}
+
+// ShowLoads adds what the clients of some loads see to the status, the history and the log.
+func (c *Controller) ShowLoads(loads []Load) { c.loads.Store(&loads) }
+
+// Limit returns the group's name and limits.
+func (g Group) Limit() result.GroupLimit {
+	return result.GroupLimit{Group: g.Name, NodeLimit: g.NodeLimit, SharedLimit: g.SharedLimit, By: g.By}
+}
+
+// notes says why searches may miss a limit.
+func (s *Status) notes() (notes []string) {
+	for _, g := range s.newest().Groups {
+		if g.NodeLimit+g.SharedLimit > 0 && g.Rules == 0 {
+			notes = append(notes, fmt.Sprintf("group %q has a limit but no rule: only searches with the header workloadGroupId: %s join it", g.Name, g.ID))
+		}
+		misnamed := func(other Group) bool { return other.ID == g.ID && other.NameInHeader }
+		if slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool { return n.Report != nil && slices.ContainsFunc(n.Groups, misnamed) }) {
+			notes = append(notes, fmt.Sprintf("a search had the name %q in its workloadGroupId header, so it joined no group: send the ID %s instead", g.Name, g.ID))
+		}
+	}
+	return notes
+}
+
+// quietAfter is how long an outcome has to stay away before that is logged, so that a load
+// that is throttled now and then does not fill the log.
+const quietAfter = 10 * time.Second
+
+// narrator logs what has changed between one status and the next. It belongs to one goroutine.
+type narrator struct {
+	*Controller
+	version uint64                       // of the state that limits is from
+	limits  map[string]result.GroupLimit // by group ID
+	said    map[string]bool              // notes
+	counts  map[[2]string]lastCount      // by load and outcome
+	mixes   map[string]string            // the outcomes that each load was last said to have
+}
+
+type lastCount struct {
+	n  uint64
+	at time.Time // when it last rose
+}
+
+func (n *narrator) tell(s *Status) {
+	if newest := s.newest(); newest.Published > n.version {
+		n.version = newest.Published
+		n.tellLimits(newest.Groups)
+	}
+	for _, note := range s.Notes {
+		if !n.said[note] {
+			n.said[note] = true
+			n.logf("%s", note)
+		}
+	}
+	for _, l := range s.Loads {
+		n.tellOutcomes(l)
+	}
+}
+
+// tellLimits also marks the changes in the history. The first limits that it sees are no change.
+func (n *narrator) tellLimits(groups []Group) {
+	before := n.limits
+	n.limits = map[string]result.GroupLimit{}
+	changed := func(text string) {
+		n.history.mark(text)
+		n.logf("%s", text)
+	}
+	for _, g := range groups {
+		if n.limits[g.ID] = g.Limit(); before != nil && before[g.ID] != g.Limit() {
+			changed("group " + g.Limit().String())
+		}
+		delete(before, g.ID)
+	}
+	for _, g := range before {
+		changed("group " + g.Group + ": deleted")
+	}
+}
+
+func (n *narrator) tellOutcomes(l Totals) {
+	var recent []string
+	names := []string{"served", "partial", "throttled", "rejected", "failing", "giving up"}
+	for i, count := range []uint64{l.Served, l.Partial, l.Throttled, l.Rejected, l.Failed, l.GaveUp} {
+		key := [2]string{l.Name, names[i]}
+		if count > n.counts[key].n {
+			n.counts[key] = lastCount{count, time.Now()}
+		}
+		if time.Since(n.counts[key].at) < quietAfter {
+			recent = append(recent, names[i])
+		}
+	}
+	if mix := strings.Join(recent, " + "); mix != n.mixes[l.Name] {
+		n.mixes[l.Name] = mix
+		n.logf("load %s is now %s; searches so far, as its clients saw them: %v", l.Name, cmp.Or(mix, "idle"), l.Searches)
+	}
+}
