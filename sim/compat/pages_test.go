@@ -1,9 +1,11 @@
 package compat_test
 
 import (
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -14,6 +16,20 @@ const large = `groups: {g: {node_limit: 2, by: username}}
 load:
   busy: {users: 5, group: g, rate: 8000/s, from: 1s, for: 2s, takes: 100ms}
 `
+
+// shippedWithLoads returns the paths of the scenarios that have a load, from the root.
+func shippedWithLoads(t *testing.T) (paths []string) {
+	all, err := fs.Glob(os.DirFS(root), "scenarios/*/*.yaml")
+	require.NoError(t, err)
+	for _, path := range all {
+		text, err := os.ReadFile(filepath.Join(root, path))
+		require.NoError(t, err)
+		if strings.Contains(string(text), "\nload:") {
+			paths = append(paths, path)
+		}
+	}
+	return paths
+}
 
 // TestThePages writes pages of each kind and runs js/pages.test.mjs on them, in Chromium.
 func TestThePages(t *testing.T) {
@@ -29,6 +45,8 @@ func TestThePages(t *testing.T) {
 		"load":    {"run", "scenarios/load/a-noisy-neighbour-stays-outside.yaml", "--set", "groups.shared.node_limit=30"},
 		"folder":  {"run", "scenarios/partition"},
 		"raised":  {"run", file, "--set", "load={}", "--set", "steps=[{at: 1s, search: a, group: g, user: al}, {at: 5s, put_group: g, node_limit: 3}, {at: 9s, search: b, group: g, user: al}]"},
+		"loads":   append([]string{"run"}, shippedWithLoads(t)...),
+		"retried": {"run", file, "--set", "load={a: {via: [d1, d2], every: 200ms, for: 6s, retry: {attempts: 3, wait: 10ms, statuses: [0, 503]}}}", "--set", "steps=[{at: 1100ms, leave: d2, for: 3s}, {at: 5s, put_group: g, node_limit: 1}]"},
 		"large":   {"run", file},
 		"size":    {"size", "scenarios/load/a-noisy-neighbour-stays-outside.yaml", "--set", "groups.shared.node_limit=1,3,30", "--goal", "quiet.refused < 2%"},
 	} {

@@ -8,7 +8,7 @@
  * @property {number} [start] of the axis; default 0
  * @property {number} end
  * @property {number} [top] a value that the y axis includes
- * @property {{from: number, to: number}[]} faults in nanoseconds
+ * @property {{from: number, to: number}[]} faults in nanoseconds; one without a duration is drawn as a line
  * @property {(seconds: number) => void} [onclick]
  */
 
@@ -23,7 +23,34 @@
  * @property {boolean} [steps]
  * @property {boolean} [dots]
  * @property {boolean} [gaps] null interrupts the line
+ * @property {boolean} [stacked] it is drawn on top of the series before it
  */
+
+/** How searches end, from the bottom of a stack to its top. */
+const outcomes = /** @type {const} */ ([
+  {key: 'served', label: 'served', color: '--work'},
+  {key: 'partial', label: 'partial', color: '--partial'},
+  {key: 'throttled', label: 'throttled', color: '--throttled'},
+  {key: 'rejected', label: 'rejected', color: '--rejected'},
+  {key: 'gave_up', label: 'gave up', color: '--soft'},
+  {key: 'failed', label: 'failed', color: '--fault'},
+]);
+
+/** @type {(outcome: {label: string, color: string}, values: number[]) => Series} */
+const outcomeSeries = ({label, color}, values) => ({label, values, stroke: color, fill: color, width: 0, steps: true, stacked: true});
+
+/**
+ * Adds to each stacked series what lies below it.
+ * @param {Series[]} series
+ * @param {import('uplot').AlignedData} data
+ * @returns {import('uplot').AlignedData}
+ */
+function stack(series, [xs, ...columns]) {
+  for (let i = 1; i < series.length; i++) {
+    if (series[i].stacked) columns[i] = Array.from(columns[i], (value, x) => (value ?? 0) + (columns[i - 1][x] ?? 0));
+  }
+  return [xs, ...columns];
+}
 
 /**
  * Draws series over time, with faults as bands. The figure's setData replaces the values.
@@ -37,7 +64,7 @@ function curve(title, timeline, given, height = 170, ticks = undefined) {
   const series = given.filter(s => !!s);
   const box = h('figure', {style: 'margin: 0 0 12px'}, h('figcaption', {}, h('h3', {}, title)));
   /** @type {import('uplot').AlignedData} */
-  let data = [timeline.xs, ...series.map(s => s.values)];
+  let data = stack(series, [timeline.xs, ...series.map(s => s.values)]);
   /** @type {import('uplot') | undefined} */
   let plot;
   new ResizeObserver(() => {
@@ -48,7 +75,7 @@ function curve(title, timeline, given, height = 170, ticks = undefined) {
   }).observe(box);
   /** @param {import('uplot').AlignedData} next */
   const setData = next => {
-    data = next;
+    data = stack(series, next);
     plot?.setData(data);
   };
   return Object.assign(box, {setData});
@@ -65,16 +92,18 @@ function plotOptions({start = 0, end, unit = 's', top = 0, faults, onclick}, ser
   const axis = {stroke: css('--soft'), grid: line, ticks: line, font: '12px sans-serif'};
   return {
     padding: [8, 18, 0, 0],
-    scales: {x: {time: false, range: [start, end]}, y: {range: (_, least, most) => [0, Math.max(most * 1.1, top * 1.1, 1)]}},
+    scales: {x: {time: false, range: [start, end]}, y: {range: (_, least, most) => [0, Math.max(most * (faults.length ? 1.25 : 1.1), top * 1.1, 1)]}},
     axes: [{...axis, size: 26, values: (_, all) => all.map(v => `${v} ${unit}`)}, {...axis, size: 46, splits: ticks && (() => ticks)}],
     cursor: {y: false, sync: {key: 'time'}, drag: {x: false, y: false}},
     legend: {live: false, markers: {dash: (_, i) => series[i - 1]?.dash ? 'dashed' : 'solid'}},
     hooks: {
       drawClear: [u => drawBands(u, faults)],
+      draw: [u => drawMarks(u, faults)],
       ready: [u => u.over.addEventListener('click', () => onclick?.(+u.posToVal(u.cursor.left ?? 0, 'x').toFixed(4)))],
     },
+    bands: series.flatMap((s, i) => s.stacked && i > 0 ? [{series: [i + 1, i]}] : []),
     series: [{}, ...series.map(s => ({
-      label: s.label, stroke: css(s.stroke), width: s.width ?? 1, dash: s.dash, fill: s.fill && css(s.fill) + '99', spanGaps: !s.gaps,
+      label: s.label, stroke: css(s.stroke), width: s.width ?? 1, dash: s.dash, fill: s.fill && css(s.fill) + (s.stacked ? '' : '99'), spanGaps: !s.gaps,
       paths: s.steps ? uPlot.paths.stepped?.({align: 1}) : undefined, points: {show: !!s.dots && s.values.filter(v => v !== null).length < 20, size: 4},
     }))],
   };
@@ -85,15 +114,28 @@ function plotOptions({start = 0, end, unit = 's', top = 0, faults, onclick}, ser
  * @param {Timeline['faults']} faults
  */
 function drawBands(u, faults) {
-  const {ctx, bbox} = u, ratio = devicePixelRatio;
+  const {ctx, bbox} = u;
   ctx.save();
-  ctx.font = `${12 * ratio}px sans-serif`;
-  const bands = faults.slice(0, 26).map(f => [f.from, f.to].map(ns => u.valToPos(ns / 1e9, 'x', true)));
   ctx.fillStyle = css('--window');
-  for (const [from, to] of bands) ctx.fillRect(from, bbox.top, Math.max(to - from, 2 * ratio), bbox.height);
-  ctx.fillStyle = css('--soft');
-  bands.forEach(([from], i) => {
-    const above = bands.slice(0, i).filter(([other]) => Math.abs(other - from) < 12 * ratio).length;
+  for (const [from, to] of positionsOf(u, faults)) ctx.fillRect(from, bbox.top, to - from, bbox.height);
+  ctx.restore();
+}
+
+/** @type {(u: import('uplot'), faults: Timeline['faults']) => number[][]} */
+const positionsOf = (u, faults) => faults.map(f => [f.from, f.to].map(ns => u.valToPos(ns / 1e9, 'x', true)));
+
+/**
+ * Draws a line and a letter where each fault or change begins, over the series, which may hide its band.
+ * @param {import('uplot')} u
+ * @param {Timeline['faults']} faults
+ */
+function drawMarks(u, faults) {
+  const {ctx, bbox} = u, ratio = devicePixelRatio, starts = positionsOf(u, faults.slice(0, 26)).map(([from]) => from);
+  ctx.save();
+  Object.assign(ctx, {font: `${12 * ratio}px sans-serif`, textAlign: 'left', textBaseline: 'alphabetic', fillStyle: css('--ink')});
+  starts.forEach((from, i) => {
+    const above = starts.slice(0, i).filter(other => Math.abs(other - from) < 12 * ratio).length;
+    ctx.fillRect(from, bbox.top, ratio, bbox.height);
     ctx.fillText(String.fromCharCode(65 + i), from + 3 * ratio, bbox.top + 12 * ratio * (1 + above));
   });
   ctx.restore();

@@ -44,11 +44,6 @@ function phrase(event) {
 
 // ---- Elements -------------------------------------------------------------------------------
 
-function time(ms) {
-  if (ms === undefined) return '–';
-  return ms < 1000 ? `${+ms.toPrecision(3)} ms` : `${+(ms / 1000).toPrecision(3)} s`;
-}
-
 const marks = {failed: '✕', inconclusive: '?', passed: '✓', 'expected failure': '!', 'not checked': '–'};
 const verdict = v => h('span', {class: 'verdict' + (v === 'failed' ? ' fault' : '')}, `${marks[v]} ${v}`);
 

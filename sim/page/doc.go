@@ -9,7 +9,7 @@
 // history writes them, without the steps that no view shows. All that it shows it makes of
 // these two, by the scripts beside this file: page.js opens the view that the address names,
 // which is in list.js, race.js or run.js; lanes.js draws the space-time picture that the last
-// two share.
+// two share, and loads.js the tables and charts of a run's loads.
 //
 // [Live] serves the page of a running cluster, from the directory live. It shares elements.js,
 // curve.js and style.css with the result pages; make compat lints and type-checks its scripts.

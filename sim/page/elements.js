@@ -47,5 +47,11 @@ const number = n => n.toLocaleString('en-GB');
 /** @type {(n: number, noun: string) => string} */
 const many = (n, noun) => `${number(n)} ${noun}${n === 1 ? '' : 's'}`;
 
+/** @param {number} [ms] */
+function time(ms) {
+  if (ms === undefined) return '–';
+  return ms < 1000 ? `${+ms.toPrecision(3)} ms` : `${+(ms / 1000).toPrecision(3)} s`;
+}
+
 /** @param {string} name of a custom property */
 const css = name => getComputedStyle(document.documentElement).getPropertyValue(name).trim();

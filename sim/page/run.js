@@ -1,19 +1,20 @@
 'use strict';
 // One run: how its loads fared, the permits in flight, and what happened from a chosen time on.
 
-const curvePoints = 120, shownRows = 25, shownLanes = 18, shownBegun = 12, shownMessages = 40, shownLoads = 8, shownBuckets = 6, shownFaults = 8, fewSearches = 20;
+const curvePoints = 120, shownRows = 25, shownLanes = 18, shownBegun = 12, shownMessages = 40, shownLoads = 12, shownBuckets = 6, shownFaults = 8, fewSearches = 20;
 const seconds = ns => ns / 1e9;
 
 async function showRun(main, r, number) {
   const history = await historyOf(number), searches = history && searchesOf(history.events, r);
   const curves = h('div'), story = h('div'), filters = h('div', {class: 'filters'});
-  main.replaceChildren(...heading(r), h('div', {class: 'tables'}, h('section', {}, checks(r)), h('section', {}, loadTable(r), remoteTable(r))), curves, h('h2', {}, 'Step by step'), filters, story, h('h2', {}, 'Replay this run'), ...command(r.repeat));
+  main.replaceChildren(...heading(r), h('div', {class: 'tables'}, h('section', {}, checks(r)), h('section', {}, loadTable(r), remoteTable(r))), ...timelineTable(r), curves, h('h2', {}, 'Step by step'), filters, story, h('h2', {}, 'Replay this run'), ...command(r.repeat));
   if (!history) {
     story.append(h('p', {}, 'This run’s events were omitted to keep the page small; they are in the output directory. To get a page for this run alone, add --out to the command below.'));
     filters.remove();
+    drawCurves(curves, r, {events: []}, [], false);
     return () => {};
   }
-  const faults = faultsOf(history.events), messages = messagesOf(history.events), choices = {
+  const messages = messagesOf(history.events), choices = {
     node: [...new Set(history.events.map(e => e.node))], user: [...new Set(searches.map(s => s.user))], group: [...new Set(searches.map(s => s.group))],
   };
   const selects = Object.entries(choices).map(([name, values]) => {
@@ -31,27 +32,10 @@ async function showRun(main, r, number) {
     const key = selects.map(([name]) => at[name]).join('\n');
     if (key !== drawn) {
       drawn = key;
-      drawCurves(curves, r, history, searches.filter(chosen), faults);
+      drawCurves(curves, r, history, searches.filter(chosen), selects.some(([name]) => at[name]));
     }
     from.value = +(+drawStory(story, history.events, searches, messages, chosen, at)).toFixed(4);
   };
-}
-
-// countsOf separates rejected searches from throttled and failed ones, as result.Searches does.
-function countsOf({sent, served, refused, gave_up, failed, rejected = 0, contended = 0, partial = 0, retried_429 = 0}) {
-  return {Sent: sent, Served: served, Throttled: refused - contended, Rejected: rejected, 'Gave up': gave_up, Failed: failed - (rejected - contended),
-    Partial: partial, '429s retried': retried_429};
-}
-
-function loadTable(r) {
-  const loads = Object.entries(r.loads ?? {});
-  if (!loads.length) return [];
-  const columns = ['Sent', 'Served', 'Throttled', r.searches?.rejected && 'Rejected', 'Gave up', 'Failed',
-    r.searches?.partial && 'Partial', r.searches?.retried_429 && '429s retried'].filter(Boolean);
-  const cells = s => columns.map(name => h('td', {class: 'num'}, number(countsOf(s)[name])));
-  return [h('h2', {}, 'Searches by load'), wide(h('table', {},
-    h('thead', {}, row(h('th', {}, 'Load'), [...columns, 'Median', 'p95'].map(t => h('th', {class: 'num'}, t)))),
-    h('tbody', {}, loads.map(([name, s]) => row(h('td', {}, code(name)), cells(s), [s.latency_ms?.p50, s.latency_ms?.p95].map(ms => h('td', {class: 'num'}, time(ms))))))))];
 }
 
 // remoteTable lists the remote clusters, with what their own groups throttled.
@@ -64,7 +48,7 @@ function remoteTable(r) {
   h('p', {class: 'soft'}, 'Below, ', code('NAME@' + r.remotes[0].alias), ' is the part of a search that runs there.')];
 }
 
-// ---- From events to searches and faults -----------------------------------------------------------------
+// ---- From events to searches ----------------------------------------------------------------------------
 
 function searchesOf(events, r) {
   const open = new Map(), all = [], names = r.names ?? {};
@@ -96,21 +80,6 @@ function searchesOf(events, r) {
   return all;
 }
 
-function faultsOf(events) {
-  const all = [], open = new Map();
-  const end = events.at(-1)?.at ?? 0;
-  const begin = (key, text, at) => { if (!open.has(key)) { const f = {text, from: at, to: end}; open.set(key, f); all.push(f); } };
-  const finish = (key, at) => { if (open.has(key)) open.get(key).to = at; open.delete(key); };
-  for (const e of events) {
-    const key = (e.node ?? '') + e.detail;
-    if (e.kind === 'fault.begin' && !e.detail.startsWith('crash of ')) begin(key, (e.node && !e.detail.includes(e.node) ? e.node + ': ' : '') + e.detail, e.at);
-    if (e.kind === 'fault.end') finish(key, e.at);
-    if (e.kind === 'node.crashed' || e.kind === 'node.stopped') begin('down ' + e.node, `${e.node} is down`, e.at);
-    if (e.kind === 'node.started') finish('down ' + e.node, e.at);
-  }
-  return all;
-}
-
 // messagesOf returns the messages between nodes: those of searches, and the way of each state from
 // the node that committed it first, which led, to the others. Of several at once, the last counts.
 function messagesOf(events) {
@@ -127,47 +96,45 @@ function messagesOf(events) {
 
 // ---- Curves ---------------------------------------------------------------------------------------------
 
-function drawCurves(box, r, history, searches, faults) {
+// drawCurves draws on the clock of the file. The loads come from the result; the permits, and whatever
+// a filter selects, come from the events, which know only attempts.
+function drawCurves(box, r, history, attempts, filtered) {
   box.replaceChildren();
-  const end = Math.max(seconds(history.events.at(-1)?.at ?? 0), .001);
+  const {origin = 0, changes = [], more_changes = 0, periods} = r.timeline ?? {};
+  const end = Math.max(periods?.at(-1).to ?? seconds(history.events.at(-1)?.at ?? 0) - origin, changes.at(-1)?.to ?? 0, .001);
   const nice = [1, 2, 5].flatMap(n => [.001, .01, .1, 1, 10, 100].map(m => n * m)).sort((a, b) => a - b);
   const width = nice.find(w => end / w <= curvePoints) ?? end / curvePoints, bins = Math.ceil(end / width) + 1;
-  const xs = Array.from({length: bins}, (_, i) => i * width), bin = ns => Math.min(bins - 1, Math.floor(seconds(ns) / width));
-  const draw = {xs, faults, end, onclick: showFrom};
+  const xs = Array.from({length: bins}, (_, i) => i * width), bin = ns => within(Math.floor((seconds(ns) - origin) / width), 0, bins - 1);
+  const draw = {xs, faults: changes.map(c => ({from: c.from * 1e9, to: c.to * 1e9})), end, onclick: at => history.all && showFrom(+(at + origin).toFixed(4))};
 
-  if (faults.length) {
-    box.append(h('h2', {}, 'Faults'), h('ol', {type: 'A'}, faults.slice(0, shownFaults).map(f => h('li', {}, f.text, h('span', {class: 'soft'}, `, from ${+seconds(f.from).toFixed(2)} s to ${+seconds(f.to).toFixed(2)} s`)))));
-    if (faults.length > shownFaults) box.append(h('p', {class: 'soft'}, `and ${faults.length - shownFaults} more, until ${+seconds(faults.at(-1).to).toFixed(2)} s`));
+  if (changes.length) {
+    const when = c => c.to > c.from ? `from ${+c.from.toFixed(2)} s to ${+c.to.toFixed(2)} s` : `at ${+c.from.toFixed(2)} s`;
+    box.append(h('h2', {}, 'Faults and changes'), h('ol', {type: 'A', id: 'changes'}, changes.slice(0, shownFaults).map(c => h('li', {}, c.description, h('span', {class: 'soft'}, `, ${when(c)}`)))));
+    if (changes.length > shownFaults) box.append(h('p', {class: 'soft'}, `and ${number(changes.length + more_changes - shownFaults)} more`));
   }
-  if (!searches.length) return;
+  const tallied = filtered ? [] : loadsOf(r).filter(l => l.series), others = Map.groupBy(attempts, s => s.load);
+  for (const l of tallied) others.delete(l.name);
+  if ((others.get('steps')?.length ?? 0) < fewSearches) others.delete('steps');
+  const charts = [...tallied.map(l => [l.name, 'searches', l.series]), ...[...others].map(([name, all]) => [name, 'attempts', {interval: width, points: pointsOf(all, bin, bins)}])];
+  if (charts.length) {
+    box.append(h('h2', {}, 'Searches'), h('p', {class: 'soft'}, 'By the time at which they were sent, as the clients saw them.',
+      others.size > 0 && ' A chart of attempts counts each retry, and takes an attempt whose client gave up for a failed one.'),
+    h('div', {id: 'series'}, charts.slice(0, shownLoads).map(chart => seriesCharts(...chart, draw))));
+  }
+  if (charts.length > shownLoads) box.append(h('p', {class: 'soft'}, `${many(charts.length - shownLoads, 'more load')} not shown.`));
+  drawPermits(box, draw, attempts, bin, history.events);
+  if (attempts.length) box.append(h('p', {class: 'soft'}, `Permits and attempts are based on ${number(history.all)} events${history.dropped ? `; ${number(history.dropped)} later ones were not kept` : ''}. Click a chart to jump to the steps at that time.`));
+}
 
-  drawPermits(box, draw, searches, bin, history.events);
-  const loads = Map.groupBy(searches, s => s.load);
-  if ((loads.get('steps')?.length ?? 0) < fewSearches) loads.delete('steps');
-  if (!loads.size) return;
-  box.append(h('h2', {}, 'Searches'));
-  for (const [name, all] of [...loads].slice(0, shownLoads)) {
-    const served = new Array(bins).fill(0), refused = new Array(bins).fill(0), other = new Array(bins).fill(0), took = Array.from({length: bins}, () => []);
-    const rejected = new Array(bins).fill(0);
-    for (const s of all) {
-      const i = bin(s.to ?? s.from), how = s.status === 200 ? served : s.refused ? refused : s.status === 429 ? rejected : other;
-      how[i] += 1 / width;
-      if (s.status === 200) took[i].push((s.to - s.from) / 1e6);
-    }
-    took.forEach(t => t.sort((a, b) => a - b));
-    const count = how => number(Math.round(how.reduce((sum, n) => sum + n, 0) * width));
-    box.append(h('div', {class: 'load'},
-      curve(`${name}: searches per second`, draw, [
-        {label: `served (${count(served)})`, fill: '--work', stroke: '--work', values: served, steps: true},
-        refused.some(Boolean) && {label: `throttled (${count(refused)})`, stroke: '--ink', width: 2, values: refused, steps: true},
-        rejected.some(Boolean) && {label: `${r.remotes ? 'other 429' : 'rejected'} (${count(rejected)})`, stroke: '--fault', width: 2, values: rejected, steps: true},
-        other.some(Boolean) && {label: `failed or gave up (${count(other)})`, stroke: '--fault', dash: [3, 3], width: 2, values: other, steps: true}]),
-      curve(`${name}: latency of served searches (ms)`, draw, [
-        {label: 'median', stroke: '--work', width: 2, values: took.map(t => t[t.length >> 1] ?? null), dots: true},
-        {label: 'max', stroke: '--ink', dash: [4, 3], values: took.map(t => t.at(-1) ?? null), dots: true}])));
-  }
-  if (loads.size > shownLoads) box.append(h('p', {class: 'soft'}, `${many(loads.size - shownLoads, 'more load')} not shown.`));
-  box.append(h('p', {class: 'soft'}, `Each point covers ${time(width * 1000)}. The charts are based on ${number(history.all)} events${history.dropped ? `; ${number(history.dropped)} later ones were not kept` : ''}. Click a chart to jump to the steps at that time.`));
+// pointsOf counts attempts in bins, in the form of a result's tally.
+function pointsOf(attempts, bin, bins) {
+  const byBin = Map.groupBy(attempts, s => bin(s.from));
+  return Array.from({length: bins}, (_, i) => {
+    const all = byBin.get(i) ?? [], took = all.filter(s => s.status === 200).map(s => (s.to - s.from) / 1e6).sort((a, b) => a - b);
+    const refused = all.filter(s => s.refused && s.status !== 200).length, rank = q => took[Math.ceil(q * took.length) - 1];
+    return {sent: all.length, served: took.length, refused, gave_up: 0, failed: all.length - took.length - refused,
+      rejected: all.filter(s => s.status === 429 && !s.refused).length, latency_ms: {p50: rank(.5), p95: rank(.95)}};
+  });
 }
 
 // limitsOf returns the limit of the searches' bucket in each bin. Any search of the group, on any
@@ -192,7 +159,7 @@ function drawPermits(box, draw, searches, bin, events) {
     const values = new Array(draw.xs.length).fill(0);
     let held = 0, i = 0;
     for (const [at, by] of changes) {
-      const to = bin(Math.min(at, draw.end * 1e9));
+      const to = bin(at);
       for (i++; i <= to; i++) values[i] = held;              // since the change before
       i = to;
       held += by;
@@ -205,7 +172,7 @@ function drawPermits(box, draw, searches, bin, events) {
   if (!buckets.length) return;
   box.append(h('h2', {}, 'Permits in flight'), h('p', {class: 'soft'}, buckets.length > shownBuckets ? `The ${shownBuckets} of ${number(buckets.length)} buckets with the most throttling. ` : '', 'Searches are throttled while the blue area is at the dashed limit.'));
   const limited = buckets.slice(0, shownBuckets).map(b => ({...b, limits: limitsOf(b.all, events, bin, draw.xs.length)}));
-  const shown = limited.map(b => curve(`${b.title}: ${many(b.refused, 'search').replace('searchs', 'searches')} throttled`, draw, [
+  const shown = limited.map(b => curve(`${b.title}: ${many(b.refused, 'attempt')} throttled`, draw, [
     {label: 'permits held', fill: '--work', stroke: '--work', values: b.values, steps: true},
     {label: 'limit', stroke: '--ink', dash: [5, 4], width: 1.5, values: b.limits, steps: true}], 110, [0, Math.max(...b.limits)]));
   box.append(h('div', {class: 'load'}, shown));

@@ -1,5 +1,6 @@
 // The live page in a real Chromium. WLMSIM_URL is a node of a new cluster with --allow-faults;
 // the tests change it in turn. WLMSIM_SUBMITTED_URL is a single node with --profile submitted.
+// WLMSIM_SCENARIO_URL is a node of a cluster with a load.
 // With WLMSIM_SCREENSHOTS, pictures go into that directory.
 import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
@@ -71,7 +72,12 @@ test('the controls work while that write is pending', async () => {
   await shows('#buckets tr', /whole group.*first.*m1.*1 of 1/);
   await shows('#commands li', /limit: pending.*"later"/);
   await shows('#searches tr', /^m1\d+09/);
-  await shows('#recent', /, [1-9]\d* throttled/);
+  await shows('#recent', /as the nodes saw them: .*, [1-9]\d* throttled/);
+  await shows('#rates h3', 'first: attempts per second');
+  await shows('#spans li', /group first: 1 per node, at/);
+  await shows('#groups', 'Group "first" has a limit but no rule');
+  const permits = await page.locator('#buckets').boundingBox();
+  assert.ok(permits && permits.y + permits.height < 800, 'groups and permits are below the fold');
 });
 
 for (const colorScheme of /** @type {const} */ (['light', 'dark'])) {
@@ -176,6 +182,16 @@ test('the page survives the loss of any node', async () => {
   await click('Heal');
   await shows('#spans li', /partition m3 \| m1,m2, [\d:]+ to/);
   await page.locator('#faults p').waitFor({ state: 'detached' });
+});
+
+test('the page shows the failures that only the clients of a load see', async () => {
+  const other = await browser.newPage();
+  await other.goto(`${process.env.WLMSIM_SCENARIO_URL}/_wlmsim/ui`);
+  await other.locator('#rates h3', { hasText: 'victim: searches per second' }).waitFor();
+  await other.selectOption('#fault-node', 'd2');
+  await other.getByRole('button', { name: 'Run', exact: true }).click();
+  await other.locator('#recent .notice', { hasText: /clients saw them: .* [1-9]\d* failed/ }).waitFor();
+  await other.close();
 });
 
 test('there were no errors and no outside requests', () => {

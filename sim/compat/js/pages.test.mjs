@@ -115,3 +115,54 @@ test('a run with more than 100,000 events is drawn', async (t) => {
   assert.match(await page.locator('main').innerText(), /based on 1\d\d,\d\d\d events/);
   t.diagnostic(`drawn in ${took} s of CPU time`);
 });
+
+// The legends are sums over the points of the charts. served includes partial in the tables.
+test('charts, timeline and table agree for every shipped scenario with a load', async (t) => {
+  const page = await open(t, 'loads'), runs = await page.evaluate('results.length');
+  assert.ok(runs >= 40, `${runs} runs`);
+  for (let run = 1; run <= runs; run++) {
+    await page.evaluate((hash) => { location.hash = hash; }, `#run=${run}`);
+    await drawn(page, `#run=${run}`);
+    await page.waitForFunction(() => [...document.querySelectorAll('#series figure')].every((f) => f.querySelector('.u-legend')));
+    const { file, table, timeline, charts } = await page.evaluate(countsOnThePage);
+    assert.ok(Object.keys(table).length > 0, file);
+    assert.deepEqual(charts, table, file);
+    assert.deepEqual(timeline ?? table, table, file);
+  }
+});
+
+/** Returns the counts other than 0, by load and outcome, as each part of a run's page shows them. */
+function countsOnThePage() {
+  const add = (counts, load, outcome, text) => {
+    const n = Number(text.replaceAll(',', ''));
+    if (n > 0 && !['sent', '429s retried'].includes(outcome)) counts[`${load} ${outcome}`] = (counts[`${load} ${outcome}`] ?? 0) + n;
+  };
+  const ofTable = (table) => {
+    const counts = {}, heads = [...table.querySelectorAll('th')].map((th) => th.textContent.toLowerCase()).reverse();
+    for (const row of table.querySelectorAll('tbody tr:has(code)')) {
+      [...row.cells].reverse().forEach((cell, i) => cell.matches('.num') && add(counts, row.querySelector('code').textContent, heads[i], cell.textContent));
+    }
+    return counts;
+  };
+  const charts = {};
+  for (const figure of document.querySelectorAll('#series figure')) {
+    const [, load] = figure.querySelector('h3').textContent.match(/^(.*): searches per second$/) ?? [];
+    for (const label of load ? figure.querySelectorAll('.u-label') : []) {
+      const [, outcome, n] = label.textContent.match(/^(.*?)(?: in full)? \((.*)\)$/);
+      add(charts, load, outcome, n);
+      if (outcome === 'partial') add(charts, load, 'served', n);
+    }
+  }
+  const timeline = document.querySelector('#timeline');
+  return { file: document.querySelector('main code').textContent, table: ofTable(document.querySelector('#loads')), timeline: timeline && ofTable(timeline), charts };
+}
+
+test('a retried search counts once, a leave is one fault, and a filter shows attempts', async (t) => {
+  const page = await open(t, 'retried');
+  assert.deepEqual(await page.locator('#changes li').allInnerTexts(), ['d2 away, from 1.1 s to 4.1 s', 'put_group g node_limit=1, at 5 s']);
+  await page.getByText('served (30)').waitFor();
+  assert.doesNotMatch(await page.locator('#series').innerText(), /failed/);
+  await page.getByLabel('Node').selectOption('d2');
+  await page.getByText('a: attempts per second').waitFor();
+  await page.getByText(/^failed \(\d+\)$/).waitFor();
+});

@@ -45,7 +45,8 @@ const fetchHistory = () => request('history', {signal: AbortSignal.timeout(statu
  * @param {BurstResult} response only a burst has more than a warning
  */
 const outcomeOf = (name, response) => h('span', {}, name === 'burst' ? h('b', {}, searchesText(response)) : '✓ done',
-  response.warning && h('span', {class: 'detail notice'}, response.warning), response.failure && h('span', {class: 'detail soft'}, response.failure));
+  response.warning && h('span', {class: 'detail notice'}, response.warning), response.note && h('span', {class: 'detail'}, response.note),
+  response.failure && h('span', {class: 'detail soft'}, response.failure));
 
 /**
  * Sends a command and lists it with its outcome. Returns the response, or undefined if it failed.

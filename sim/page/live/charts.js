@@ -1,22 +1,25 @@
 'use strict';
-// Searches per second and their latency, with the faults as bands. wlmsim up keeps the history.
+// Searches per second and their latency for each load or group, with the faults as bands and the
+// limit changes as lines. wlmsim up keeps the history.
 
 const shownSeconds = 60;
 const summedSeconds = 10;
 const shownSpans = 26;                                        // one for each letter
+const shownParts = 6;
 
-/** @type {(Omit<Series, 'values'> & {label: keyof Searches})[]} */
-const outcomes = [
-  {label: 'served', stroke: '--work', fill: '--work'},
-  {label: 'partial', stroke: '--fault', width: 2, dash: [2, 3]},
-  {label: 'throttled', stroke: '--ink', width: 2},
-  {label: 'rejected', stroke: '--ink', width: 2, dash: [6, 4]},
-  {label: 'failed', stroke: '--fault', width: 2},
-];
+/** @type {Interval} */
+const nothing = {served: 0, partial: 0, throttled: 0, rejected: 0, failed: 0, p50_ms: null, p99_ms: null};
+
+/** The ways to split a sample. @type {Record<string, {counted: string, parts: (s: Sample) => Record<string, Interval>}>} */
+const splits = {
+  load: {counted: 'searches', parts: s => s.loads ?? {}},
+  group: {counted: 'attempts', parts: s => s.groups ?? {}},
+  nothing: {counted: 'attempts', parts: s => ({all: s})},
+};
 
 /** @param {Searches} searches */
-const searchesText = searches => outcomes.filter(({label}) => searches[label] || ['served', 'throttled'].includes(label))
-  .map(({label}) => `${number(searches[label])} ${label}`).join(', ');
+const searchesText = searches => outcomes.filter(({key}) => searches[key] || ['served', 'throttled'].includes(key))
+  .map(({key, label}) => `${number(searches[key] ?? 0)} ${label}`).join(', ');
 
 /** @param {number} ms since 1970 */
 const clockTime = ms => new Date(ms).toLocaleTimeString('en-GB');
@@ -24,51 +27,81 @@ const clockTime = ms => new Date(ms).toLocaleTimeString('en-GB');
 class Charts {
   /** @type {Timeline} */
   timeline = {xs: [], faults: [], start: -shownSeconds, end: 0};
-  rates = curve('Searches per second', this.timeline, outcomes.map(o => ({...o, values: [], steps: true, gaps: true})), 150);
-  latency = curve('Latency of served and partial searches, in ms', this.timeline, [
-    {label: 'p50', stroke: '--work', width: 2, values: [], dots: true, gaps: true},
-    {label: 'p99', stroke: '--ink', dash: [4, 3], values: [], dots: true, gaps: true}], 120);
-
-  /** Replaces the charts with empty ones in the current color scheme. */
-  constructor() {
-    $('rates').replaceChildren(this.rates, this.latency);
-  }
+  /** @type {Map<string, ReturnType<typeof curve>[]>} by title */
+  figures = new Map();
 
   /** @param {ClusterHistory} history */
-  draw({now, samples, faults}) {
+  draw({now, samples, faults, changes}) {
     /** @param {number} ms */
     const secondsAt = ms => Math.max(-shownSeconds, (ms - now) / 1000);
     /** @param {{to?: number}} interval */
     const shown = ({to = now}) => secondsAt(to) > -shownSeconds;
-    const spans = faults.filter(shown).slice(-shownSpans);
+    const spans = [...faults, ...changes].filter(shown).sort((a, b) => a.from - b.from).slice(-shownSpans);
     this.timeline.faults.splice(0, Infinity, ...spans.map(f => ({from: secondsAt(f.from) * 1e9, to: secondsAt(f.to ?? now) * 1e9})));
-    replaceIfChanged('spans', h('ol', {type: 'A'}, spans.map(f =>
-      h('li', {}, code(f.description), f.to ? `, ${clockTime(f.from)} to ${clockTime(f.to)}` : `, since ${clockTime(f.from)}`))));
+    replaceIfChanged('spans', h('ol', {type: 'A'}, spans.map(f => h('li', {}, code(f.description),
+      f.to === f.from ? `, at ${clockTime(f.from)}` : f.to ? `, ${clockTime(f.from)} to ${clockTime(f.to)}` : `, since ${clockTime(f.from)}`))));
 
-    replaceIfChanged('recent', summary(samples.filter(s => secondsAt(s.to) > -summedSeconds)));
-    const recent = samples.filter(shown);
-    const steps = [...recent, ...recent.slice(-1)];           // the last step needs an end
-    const xs = steps.map((s, i) => secondsAt(i < recent.length ? s.from : s.to));
-    const rates = outcomes.map(({label}) => withoutZeros(steps.map(s => s[label] * 1000 / (s.to - s.from))));
-    this.rates.setData([xs, ...rates]);
-    this.latency.setData([recent.map(s => secondsAt(s.to)), recent.map(s => s.p50_ms), recent.map(s => s.p99_ms)]);
+    const hasLoads = samples.some(s => s.loads), latest = samples.filter(s => secondsAt(s.to) > -summedSeconds);
+    replaceIfChanged('recent', hasLoads
+      ? summary('searches as the scenario’s clients saw them', latest.flatMap(s => Object.values(s.loads ?? {})))
+      : summary('attempts as the nodes saw them', latest));
+
+    const select = /** @type {HTMLSelectElement} */ ($('split'));
+    if (select.options[0].hidden && hasLoads) select.selectedIndex = 0;
+    select.options[0].hidden &&= !hasLoads;
+    this.drawParts(splits[select.value], samples.filter(shown), secondsAt);
   }
+
+  /**
+   * Draws the busiest loads or groups.
+   * @param {typeof splits[string]} split
+   * @param {Sample[]} samples
+   * @param {(ms: number) => number} secondsAt
+   */
+  drawParts({counted, parts}, samples, secondsAt) {
+    const byName = Map.groupBy(samples.flatMap(s => Object.entries(parts(s))), ([name]) => name);
+    const sizes = [...byName].map(([name, all]) => ({name, size: Object.values(sumOf(all.map(([, part]) => part))).reduce((a, b) => a + b)}));
+    const names = sizes.sort((a, b) => b.size - a.size).slice(0, shownParts).map(({name}) => name).sort();
+    const steps = [...samples, ...samples.slice(-1)];         // the last step needs an end
+    const xs = steps.map((s, i) => secondsAt(i < samples.length ? s.from : s.to));
+    const before = this.figures;
+    this.figures = new Map(names.map(name => {
+      const title = `${name || 'no group'}: ${counted} per second`, [rates, latency] = before.get(title) ?? this.newFigures(title);
+      /** @param {Sample} s */
+      const part = s => Object.hasOwn(parts(s), name) ? parts(s)[name] : nothing;
+      rates.setData([xs, ...outcomes.map(({key}) => steps.map(s => (part(s)[key] ?? 0) * 1000 / (s.to - s.from)))]);
+      latency.setData([samples.map(s => secondsAt(s.to)), samples.map(s => part(s).p50_ms), samples.map(s => part(s).p99_ms)]);
+      return [title, [rates, latency]];
+    }));
+    const figures = [...this.figures.values()].flat(), drawn = [...$('rates').children];
+    if (figures.length !== drawn.length || figures.some((f, i) => f !== drawn[i])) $('rates').replaceChildren(...figures);
+    replaceIfChanged('more-rates', h('p', {class: 'soft'}, !names.length && `No searches in the last ${shownSeconds} s.`,
+      byName.size > names.length && `The ${names.length} busiest of ${byName.size} are shown.`));
+  }
+
+  /** @param {string} title */
+  newFigures(title) {
+    return [
+      curve(title, this.timeline, outcomes.map(o => outcomeSeries(o, [])), 130),
+      curve('Latency if served, in ms', this.timeline, [
+        {label: 'p50', stroke: '--work', width: 2, values: [], dots: true, gaps: true},
+        {label: 'p99', stroke: '--ink', dash: [4, 3], values: [], dots: true, gaps: true}], 130)];
+  }
+}
+
+/** @param {Searches[]} parts */
+function sumOf(parts) {
+  const sum = {served: 0, partial: 0, throttled: 0, rejected: 0, gave_up: 0, failed: 0};
+  for (const {key} of outcomes) sum[key] = parts.reduce((total, s) => total + (s[key] ?? 0), 0);
+  return sum;
 }
 
 /**
  * Sums up the latest samples, and stands out unless the throttle explains every search that was not served.
- * @param {Searches[]} samples
+ * @param {string} what
+ * @param {Searches[]} parts
  */
-function summary(samples) {
-  const sum = {served: 0, partial: 0, throttled: 0, rejected: 0, failed: 0};
-  for (const {label} of outcomes) sum[label] = samples.reduce((total, s) => total + s[label], 0);
-  return h('p', {class: sum.partial + sum.rejected + sum.failed > 0 ? 'notice' : 'soft'}, `Searches in the last ${summedSeconds} s: ${searchesText(sum)}.`);
-}
-
-/**
- * Leaves gaps where a series stays at 0, so that an outcome that does not occur draws no line.
- * @param {number[]} values
- */
-function withoutZeros(values) {
-  return values.map((value, i) => value || values[i - 1] || values[i + 1] ? value : null);
+function summary(what, parts) {
+  const sum = sumOf(parts);
+  return h('p', {class: sum.partial + sum.rejected + sum.gave_up + sum.failed > 0 ? 'notice' : 'soft'}, `Last ${summedSeconds} s, ${what}: ${searchesText(sum)}.`);
 }

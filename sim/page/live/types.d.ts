@@ -11,12 +11,32 @@ interface ClusterStatus {
   absent_voters: string[];
   quorum?: string;
   diverged?: string;
+  notes?: string[];
 }
 
 interface ClusterHistory {
   now: number;
-  samples: (Searches & {from: number, to: number, p50_ms: number | null, p99_ms: number | null})[];
-  faults: {description: string, from: number, to?: number}[];
+  samples: Sample[];
+  faults: Span[];
+  changes: Span[];
+}
+
+interface Span {
+  description: string;
+  from: number;
+  to?: number;
+}
+
+interface Interval extends Searches {
+  p50_ms: number | null;
+  p99_ms: number | null;
+}
+
+interface Sample extends Interval {
+  from: number;
+  to: number;
+  groups?: Record<string, Interval>;
+  loads?: Record<string, Interval>;
 }
 
 interface Searches {
@@ -25,6 +45,7 @@ interface Searches {
   throttled: number;
   rejected: number;
   failed: number;
+  gave_up?: number;
 }
 
 interface NodeDown {
@@ -70,6 +91,7 @@ interface Bucket {
 
 interface BurstResult extends Searches {
   warning?: string;
+  note?: string;
   failure?: string;
 }
 

@@ -45,11 +45,12 @@ function drawStatus(status) {
     ...status.nodes.map(n => nodeRow(n, status)),
     ...status.absent_voters.filter(name => !status.nodes.some(n => n.name === name))
       .map(name => downRow(h('b', {}, name), 'absent', 'a voter that this wlmsim up did not start'))]));
-  replaceIfChanged('searches', tableOf(['Node', ...outcomes.map(o => o.label[0].toUpperCase() + o.label.slice(1))],
-    up.map(n => row(cells(h('b', {}, n.name), ...outcomes.map(o => number(n[o.label])))))));
+  const seen = outcomes.filter(o => o.key !== 'gave_up');     // a node counts those as failed
+  replaceIfChanged('searches', tableOf(['Node', ...seen.map(o => o.label[0].toUpperCase() + o.label.slice(1))],
+    up.map(n => row(cells(h('b', {}, n.name), ...seen.map(o => number(n[o.key])))))));
   replaceIfChanged('faults', h('div', {}, status.faults.map(f => h('p', {}, `Fault ${f.id}: `, code(f.description), ' ',
     h('button', {onclick: () => send(['heal', {id: f.id}])}, 'Heal')))));
-  replaceIfChanged('groups', groupTable(groupsOf(status), up));
+  replaceIfChanged('groups', groupTable(groupsOf(status), up, status.notes));
   replaceIfChanged('buckets', bucketTable(up));
 }
 
@@ -108,14 +109,16 @@ function limitText(group) {
 /**
  * @param {Group[]} groups
  * @param {NodeUp[]} nodes
+ * @param {string[]} notes
  */
-function groupTable(groups, nodes) {
+function groupTable(groups, nodes, notes = []) {
   if (!nodes.length) return h('p', {class: 'soft'}, 'Unknown while no node is up.');
   const misplaced = misplacedText(nodes);
-  return h('div', {}, tableOf(['Group', 'Limit', ...nodes.map(n => `Throttled on ${n.name}`)], [
+  return h('div', {}, tableOf(['Group', 'Limit', ...nodes.map((n, i) => i ? n.name : `Throttled on ${n.name}`)], [
     ...groups.map(g => row(cells(code(g.name), limitText(g)), nodes.map(n => counterCell(g, n)))),
     row(cells(code(defaultGroup), 'no limit', ...nodes.map(({default_group_throttled: n}) => n === null ? 'unreadable' : h('span', {class: n > 0 && 'fault'}, number(n)))))]),
   misplaced && h('p', {class: 'notice'}, misplaced),
+  notes.map(note => h('p', {class: 'notice'}, note[0].toUpperCase(), note.slice(1))),
   !groups.length && h('p', {class: 'soft'}, 'Set a limit to create a group.'));
 }
 
