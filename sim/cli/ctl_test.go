@@ -173,7 +173,7 @@ func TestCtlCountsEveryOutcome(t *testing.T) {
 
 	c.ctl("kill d1")
 	expect("burst --searches 1", exitInconclusive, "1 of 1 searches failed: all shards failed: .+")
-	expect("status", 0, "searches on m1: 1 served, 2 partial, 2 throttled, 0 rejected, 1 failed")
+	expect("status", 0, "attempts that m1 saw: 1 served, 2 partial, 2 throttled, 0 rejected, 1 failed")
 }
 
 func TestCtlCountsWhatAFullPoolRejects(t *testing.T) {
@@ -301,4 +301,22 @@ func TestControlOffLoopbackIsRejectedBeforeListening(t *testing.T) {
 		require.Equal(t, exitUsage, code, flags)
 		require.Contains(t, errs, want)
 	}
+}
+
+// The nodes never see a search that is sent to a dead one, but its client does.
+func TestUpReportsWhatTheClientsOfItsLoadSaw(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "live.yaml")
+	require.NoError(t, os.WriteFile(file, []byte("cluster: {managers: 1, data: 2}\nload: {l: {via: d2, every: 50ms, for: 1h}}"), 0o600))
+	c := startControlled(t, "--allow-faults", "--scenario", file)
+	c.ctl("crash d2")
+	c.await(func(s *control.Status) bool { return strings.Contains(c.log(), "failing; searches so far") })
+	_, out, _ := c.try("status")
+	require.Regexp(t, `attempts that m1 saw: .* 0 failed\n(.*\n)*searches of load l, as its clients saw them: .* [1-9]\d* failed`, out)
+
+	c.ctl("limit g 2")
+	c.await(func(s *control.Status) bool { return strings.Contains(c.log(), `group "g" has a limit but no rule`) })
+	require.Contains(t, c.log(), "group g: 2 per node")
+	_, out, _ = c.try("limit g none")
+	require.Equal(t, "group \"g\" has no limit\n", out)
 }

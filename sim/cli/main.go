@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -39,7 +40,11 @@ func execute(s streams, version string, args []string) int {
 	context.AfterFunc(ctx, stop) // from here on the next signal has its default effect
 	ran := false
 	root := newRoot(s, version)
+	commands := root.Commands()
 	for _, c := range root.Commands() {
+		commands = slices.Concat(commands, c.Commands())
+	}
+	for _, c := range commands {
 		do := c.RunE
 		c.RunE = func(c *cobra.Command, args []string) error {
 			ran = true

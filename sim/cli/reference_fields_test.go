@@ -87,7 +87,7 @@ func (f *fieldTables) fieldKinds(tag, structName string) map[string]string {
 
 var plainKinds = map[string]string{
 	"bool": "boolean", "string": "string", "int": "integer", "int32": "integer", "int64": "integer", "uint64": "integer", "float64": "number",
-	"time.Duration": "duration", "Observed": "object", "result.Observed": "object", "json.RawMessage": "object",
+	"cluster.Attribute": "string", "time.Duration": "duration", "Observed": "object", "result.Observed": "object", "json.RawMessage": "object",
 }
 
 // kindOf names a type as JSON does, and records the structs that it refers to.

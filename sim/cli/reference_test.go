@@ -88,6 +88,9 @@ func commandSections() string {
 		if flags := flagsOf(c); flags != "" {
 			fmt.Fprintf(&w, "\nFlags:\n%s", flags)
 		}
+		for _, verb := range c.Commands() {
+			fmt.Fprintf(&w, "\n%s\n%s\n%s", verb.UseLine(), verb.Long, flagsOf(verb))
+		}
 		w.WriteString("```\n\n")
 	}
 	return w.String()

@@ -1,0 +1,49 @@
+package cli
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+)
+
+const (
+	nodeHelp  = `NODE is a node name, "leader" or "all".`
+	sidesHelp = `SIDE is a comma-separated list of nodes, or "rest". A single side is separated from all other
+nodes. Clients can still reach every running node.`
+)
+
+// ctlVerbs are the commands of `ctl`. An alias is the name of the scenario step that does the same.
+var ctlVerbs = []struct{ use, alias, flags, short, long, example string }{
+	{"status", "", "", "Show the nodes, their searches by outcome and the active faults",
+		"Nodes count each attempt that reaches them. The clients of a scenario's load count each search once.", "--format json"},
+	{"limit GROUP N", "", "by", "Set a group's node_limit, creating the group if necessary",
+		"N is a number of concurrent searches. 0 or none removes the group's limits.", "analytics 2 --by role"},
+	{"burst [NAME]", "", "group searches takes as role", "Send concurrent searches to a node, and count the outcomes",
+		"NAME is a node, by default the leader.", "--group analytics --as alice --role analyst"},
+	{"stop NODE", "leave", "for", "Leave the cluster and the quorum, then shut down (also: leave)", nodeHelp, "m2"},
+	{"kill NODE", "crash", "for", "Terminate a node immediately, like kill -9 (also: crash)", nodeHelp, "leader --for 10s"},
+	{"start NODE", "", "", "Restart a node with the same data and URL, and wait until it is ready", nodeHelp, "all"},
+	{"partition SIDE...", "", "for one-way", "Block raft, gossip and open connections, like a link step with loss: 1", sidesHelp, "m1 m2,m3"},
+	{"slow SIDE...", "", "latency for one-way", "Delay the traffic between nodes, like a link step with latency", sidesHelp, "m3 --latency 100ms..300ms"},
+	{"hold NODE [STEP]", "", "group for", "Pause a node at a named step, like a delay step",
+		nodeHelp + " The default STEP, applier.published, is the registration lag.", "m2 applier.published"},
+	{"heal [ID]", "", "", "End one or all partitions, slow links and holds", "It does not restart nodes.", "f1"},
+}
+
+// addCtlVerbs adds the commands. Each inherits all flags, so that they can also precede it, but
+// its help shows only its own.
+func addCtlVerbs(ctl *cobra.Command) {
+	for _, v := range ctlVerbs {
+		c := &cobra.Command{Use: v.use, Aliases: strings.Fields(v.alias), Short: v.short, Long: v.short + ".\n" + v.long}
+		c.Example = "  wlmsim ctl " + c.Name() + " " + v.example
+		run := ctl.RunE
+		c.RunE = func(c *cobra.Command, args []string) error { return run(c, append([]string{c.Name()}, args...)) }
+		for name := range strings.FieldsSeq(v.flags) {
+			inherited := ctl.PersistentFlags().Lookup(name)
+			own := *inherited
+			inherited.Hidden, own.Hidden = true, false
+			c.Flags().AddFlag(&own)
+		}
+		ctl.AddCommand(c)
+	}
+}
