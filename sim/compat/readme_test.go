@@ -41,20 +41,13 @@ func TestTheReadmesDemo(t *testing.T) {
 	require.Contains(t, string(readme), "```text\n"+string(out)+"```")
 }
 
-// The README's three searches at once: two of alice's are served and one is
-// refused, as its scenario limits each user.
+// The README's example from the pull request: 5 of alice's 15 searches are throttled, and counted.
 func TestTheReadmesSearchesAtOnce(t *testing.T) {
-	readme, err := os.ReadFile(filepath.Join(root, "README.md"))
-	require.NoError(t, err)
-	written := regexp.MustCompile(`(?s)echo '([^']*)' > live.yaml\n`).FindSubmatch(readme)
-	require.NotNil(t, written)
-	scenario := filepath.Join(t.TempDir(), "live.yaml")
-	require.NoError(t, os.WriteFile(scenario, written[1], 0o666))
-	c := up(t, "--scenario", scenario)
-	script := strings.NewReplacer("localhost:9200", c.urls[0], `"2s"`, `"10s"`).Replace(curls(t, "README.md"))
-	run := command(t, "bash", "-c", awaitRules+"\n"+script)
+	c := up(t, "--profile", "submitted")
+	script := strings.NewReplacer("localhost:9200", c.urls[0], `"2s"`, `"10s"`, "sleep 2 ", awaitRules+" ").Replace(curls(t, "README.md"))
+	run := command(t, "bash", "-c", script)
 	run.Env = append(os.Environ(), "NODES="+strings.Join(c.urls, " "), "no_proxy=*")
 	out, err := run.Output()
 	require.NoError(t, err, "%s\n%s", script, out)
-	require.ElementsMatch(t, []string{"200", "200", "429"}, strings.Fields(string(out)))
+	require.Equal(t, []string{"10", "200", "5", "429", `"total_throttled":5`}, strings.Fields(string(out)))
 }
