@@ -10,7 +10,7 @@ const up = spawn(wlmsim, flags, { stdio: ['ignore', 'pipe', 'inherit'] });
 const [cluster] = await once(up.stdout, 'data');
 const browser = await chromium.launch({ executablePath, args: ['--no-sandbox'] });
 try {
-  const page = await browser.newPage({ viewport: { width: 1200, height: 470 } });
+  const page = await browser.newPage({ viewport: { width: 1200, height: 406 } });
   await page.goto(`${JSON.parse(String(cluster)).nodes[0].url}/_wlmsim/ui`);
   await page.getByText('3 of 3 nodes up').waitFor();
   await page.click('#tour-first');

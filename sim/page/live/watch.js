@@ -118,7 +118,7 @@ function groupTable(groups, nodes, notes = []) {
     ...groups.map(g => row(cells(code(g.name), limitText(g)), nodes.map(n => counterCell(g, n)))),
     row(cells(code(defaultGroup), 'no limit', ...nodes.map(({default_group_throttled: n}) => n === null ? 'unreadable' : h('span', {class: n > 0 && 'fault'}, number(n)))))]),
   misplaced && h('p', {class: 'notice'}, misplaced),
-  notes.map(note => h('p', {class: 'notice'}, note[0].toUpperCase(), note.slice(1))),
+  notes.length > 0 && h('div', {class: 'notes notice', tabindex: 0}, notes.map(note => h('div', {}, note[0].toUpperCase(), note.slice(1)))),
   !groups.length && h('p', {class: 'soft'}, 'Set a limit to create a group.'));
 }
 
