@@ -127,7 +127,7 @@ type finished struct {
 	result *result.Result
 	err    error
 
-	progress string // instead of the others
+	progress string // if set, the run has not finished, and the other fields are zero
 }
 
 // Run does the tasks and returns their results in order. The error is that of the

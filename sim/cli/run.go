@@ -43,10 +43,11 @@ Directories are searched recursively for .yaml and .yml files. A file with an ex
 explored once, as in wlmsim explore, regardless of --seeds.
 
 Results go to standard output, one line per run. Up to ten runs also show their loads, with the
-group and limit that each met, and a timeline of the periods between faults and changes. These
-count each search once, as its client saw it, in the period in which it was sent. Searches over
-a concurrency limit are throttled; other 429s (full thread pool, resource limit) are rejected.
-A run that does not pass shows the failed checks, their lines in the file and a replay command.
+group and limit that each met. A single run, or one that does not pass, adds a timeline of the
+periods between faults and changes. Both count each search once, as its client saw it, in the
+period in which it was sent. Searches over a concurrency limit are throttled; other 429s (full
+thread pool, resource limit) are rejected.
+A run that does not pass also shows the failed checks, their lines in the file and a replay command.
 
 A step or fault that had no effect gets a warning with its file and line. Warnings fail
 nothing, unless --fail-on-warning is set.
@@ -106,7 +107,7 @@ A dash means that the profile has no such value.`,
 	flags.StringVar(&f.openSearch, "opensearch", "", "also run the files on real nodes, using the OpenSearch distribution in `DIR`")
 	f.work.add(c, s, "runs", "output directory for the HTML report (index.html) and each run's history, result and scenario")
 	f.strict.add(c)
-	flags.BoolVar(&f.verbose, "verbose", false, "print the value behind each passed expectation")
+	flags.BoolVar(&f.verbose, "verbose", false, "print the value behind each passed expectation, and every run's tables")
 	flags.BoolVar(&f.Twice, "twice", false, "run each seed twice and compare the histories; a difference is reported, and is a failure in the deterministic build")
 	flags.BoolVar(&f.StopAtFirst, "stop-at-first", false, "stop at the first failed run")
 	return c

@@ -62,7 +62,7 @@ function loadTable(r) {
   if (!loadsOf(r).length) return [];
   const {heads, cells} = tallyColumns(r);
   /** @type {(m: Met, i: number, all: Met[]) => HTMLElement} */
-  const metLine = (m, _, all) => h('div', {}, m.description, m.monitored && !m.not_applied && `, would throttle ${number(m.would_throttle ?? 0)}`,
+  const metLine = (m, _, all) => h('div', {}, m.description, m.monitored && !m.not_applied && `, would throttle ${many(m.would_throttle ?? 0, 'attempt')}`,
     all.length > 1 && h('span', {class: 'soft'}, ` (${many(m.attempts, 'attempt')})`));
   return [h('h2', {}, 'Searches by load'), h('p', {class: 'soft'}, 'As the clients saw them: each search counts once, by its last attempt.'), wide(h('table', {id: 'loads'},
     h('thead', {}, row(h('th', {}, 'Load'), h('th', {}, 'Group and limit'), heads)),

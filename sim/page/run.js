@@ -80,6 +80,15 @@ function searchesOf(events, r) {
   return all;
 }
 
+// faultsOf returns the faults in a history, for the result of an earlier release, which has no timeline.
+function faultsOf(events) {
+  const ends = Map.groupBy(events.filter(e => e.kind === 'fault.end'), e => e.node + e.detail);
+  return events.filter(e => e.kind === 'fault.begin').map(e => {
+    const end = e.detail.endsWith(' leaves') ? e : ends.get(e.node + e.detail)?.shift() ?? events.at(-1);
+    return {description: (e.node && !e.detail.includes(e.node) ? e.node + ': ' : '') + e.detail, from: seconds(e.at), to: seconds(end.at)};
+  });
+}
+
 // messagesOf returns the messages between nodes: those of searches, and the way of each state from
 // the node that committed it first, which led, to the others. Of several at once, the last counts.
 function messagesOf(events) {
@@ -100,7 +109,7 @@ function messagesOf(events) {
 // a filter selects, come from the events, which know only attempts.
 function drawCurves(box, r, history, attempts, filtered) {
   box.replaceChildren();
-  const {origin = 0, changes = [], more_changes = 0, periods} = r.timeline ?? {};
+  const {origin = 0, changes = [], more_changes = 0, periods} = r.timeline ?? {changes: faultsOf(history.events)};
   const end = Math.max(periods?.at(-1).to ?? seconds(history.events.at(-1)?.at ?? 0) - origin, changes.at(-1)?.to ?? 0, .001);
   const nice = [1, 2, 5].flatMap(n => [.001, .01, .1, 1, 10, 100].map(m => n * m)).sort((a, b) => a - b);
   const width = nice.find(w => end / w <= curvePoints) ?? end / curvePoints, bins = Math.ceil(end / width) + 1;

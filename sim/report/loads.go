@@ -79,12 +79,12 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 			rows[i] = rows[i][:1+len(head)]
 		}
 	}
-	p.described(rows, 1+len(head), false)
+	p.describedTable(rows, 1+len(head), false)
 }
 
-// described writes a table that has descriptions in one column. If that makes it too wide, each
+// describedTable writes a table that has descriptions in one column. If that makes it too wide, each
 // description gets a line of its own, before or after its row.
-func (p *printer) described(rows [][]string, column int, before bool) {
+func (p *printer) describedTable(rows [][]string, column int, before bool) {
 	if column == len(rows[0]) {
 		p.rows(rows)
 		return
@@ -116,12 +116,13 @@ func metTexts(load string, runs []*result.Result) (texts []string) {
 	var sums []result.Met
 	for _, r := range runs {
 		for _, l := range r.LoadDetails {
+			if l.Name != load {
+				continue
+			}
 			for _, m := range l.Met {
-				switch i := slices.IndexFunc(sums, func(sum result.Met) bool { return sum.Description == m.Description }); {
-				case l.Name != load:
-				case i < 0:
+				if i := slices.IndexFunc(sums, func(sum result.Met) bool { return sum.Description == m.Description }); i < 0 {
 					sums = append(sums, m)
-				default:
+				} else {
 					sums[i].Attempts += m.Attempts
 					sums[i].WouldThrottle += m.WouldThrottle
 				}
@@ -130,7 +131,7 @@ func metTexts(load string, runs []*result.Result) (texts []string) {
 	}
 	for _, m := range sums {
 		if m.Monitored && !m.NotApplied {
-			m.Description += fmt.Sprintf(", would throttle %d", m.WouldThrottle)
+			m.Description += ", would throttle " + many(m.WouldThrottle, "attempt")
 		}
 		if len(sums) > 1 {
 			m.Description += " (" + many(m.Attempts, "attempt") + ")"
@@ -145,8 +146,8 @@ func metTexts(load string, runs []*result.Result) (texts []string) {
 	return texts
 }
 
-// moment formats a time of a run as a file would have it.
-func moment(seconds float64) string {
+// formatOffset formats a time of a run as a file would have it.
+func formatOffset(seconds float64) string {
 	return scenario.Duration(time.Duration(seconds * 1e9).Round(time.Millisecond)).String()
 }
 
@@ -162,7 +163,7 @@ func (p *printer) timeline(r *result.Result) {
 		needed += max(1, len(period.Loads))
 	}
 	for _, period := range t.Periods {
-		lead := []string{moment(period.From) + ".." + moment(period.To), clean(period.Description)}
+		lead := []string{formatOffset(period.From) + ".." + formatOffset(period.To), clean(period.Description)}
 		switch {
 		case period.Searches.Sent == 0 && period.InFlight > 0:
 			rows = append(rows, append(lead, fmt.Sprintf("%d in flight", period.InFlight)))
@@ -178,5 +179,5 @@ func (p *printer) timeline(r *result.Result) {
 			}
 		}
 	}
-	p.described(rows, 1, true)
+	p.describedTable(rows, 1, true)
 }

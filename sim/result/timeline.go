@@ -47,7 +47,7 @@ type Met struct {
 	Description   string `json:"description"`
 	NotApplied    bool   `json:"not_applied,omitempty"` // the group has a limit, but they needed no permit
 	Monitored     bool   `json:"monitored,omitempty"`   // they ran even without a permit
-	Attempts      int    `json:"attempts"`
+	Attempts      int    `json:"attempts,omitempty"`
 	WouldThrottle int    `json:"would_throttle,omitempty"`
 }
 

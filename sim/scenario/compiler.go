@@ -49,7 +49,7 @@ func (f *File) CompileBeside(a *Action, e Expression) (*Program, error) {
 // VarsFor is [File.Vars] with only what some programs mention, so that its cost does not
 // grow with the number of steps.
 func (f *File) VarsFor(programs []*Program, env Env) map[string]any {
-	vars := map[string]any{"load": f.loads(env.Loads)}
+	vars := map[string]any{"load": f.loads(env)}
 	for _, p := range programs {
 		for id, unanswered := range p.names.mentioned(string(p.text)) {
 			if vars[id] == nil {

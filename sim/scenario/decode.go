@@ -308,7 +308,7 @@ func (d *decoder) structure(n ast.Node, v reflect.Value, path string) {
 	}
 	members := membersOf(v)
 	for _, p := range pairs {
-		if key := spelled(p.key, members); key != p.key {
+		if key := canonicalKey(p.key, members); key != p.key {
 			if slices.ContainsFunc(pairs, func(other pair) bool { return other.key == key }) {
 				d.faultAt(p.at, "%s is another name for %s: remove one", p.key, key)
 				continue
@@ -331,8 +331,8 @@ func (d *decoder) structure(n ast.Node, v reflect.Value, path string) {
 	}
 }
 
-// spelled returns the key that a word stands for: a group's by can be written attribute, as in the API.
-func spelled(word string, members []member) string {
+// canonicalKey returns the key that a word stands for: a group's by can be written attribute, as in the API.
+func canonicalKey(word string, members []member) string {
 	if word == "attribute" && slices.Contains(namesOf(members), "node_limit") {
 		return "by"
 	}

@@ -57,6 +57,7 @@ var (
 	notWithin  = regexp.MustCompile(`^cannot use (.+) as type .+ in array`)
 	tooShort   = regexp.MustCompile(`^unexpected token EOF`)
 	unexpected = regexp.MustCompile(`^unexpected token \w+\("(.*)"\)`)
+	badPeriod  = regexp.MustCompile(`(to call|has no method) (From|Until|During)\b`)
 	notBool    = regexp.MustCompile(`^expected bool, but got (.+)`)
 )
 
@@ -79,6 +80,8 @@ func (n *names) reworded(message string) string {
 		return fmt.Sprintf("cannot use %s with %s", m[1], n.describe(m[2]))
 	case is(notWithin):
 		return "the list cannot contain " + n.describe(m[1])
+	case is(badPeriod):
+		return "a period of a load is written " + periodForms
 	case is(tooShort):
 		return "unexpected end of expression"
 	case is(unexpected):
@@ -173,7 +176,9 @@ func addTypes(t reflect.Type, found map[string]reflect.Type) {
 	case reflect.Struct:
 		found[t.String()] = t
 		for i := range t.NumField() {
-			addTypes(t.Field(i).Type, found)
+			if t.Field(i).IsExported() {
+				addTypes(t.Field(i).Type, found)
+			}
 		}
 	}
 }

@@ -3,6 +3,7 @@ package scenario
 import (
 	"errors"
 	"fmt"
+	"math"
 	"reflect"
 	"slices"
 	"strings"
@@ -156,8 +157,7 @@ type LoadAnswer struct {
 	// LatencyAll covers all searches that ended, served or not; zero if there were none.
 	LatencyAll Latency `expr:"latency_all"`
 
-	// Periods selects some of these searches. It can be nil.
-	Periods Periods `expr:"-"`
+	selection *selection `expr:"-"` // set only within an expression
 }
 
 // Latency has percentiles of the time from the request to the last response.
@@ -172,7 +172,7 @@ type Latency struct {
 
 // Env has the results that expressions can use. Groups are given by name. A function
 // returns an error for a node that is down or a group that does not exist. Counters that
-// do not exist read as 0. All functions but Incomplete must be set.
+// do not exist read as 0. All functions but Period and Incomplete must be set.
 type Env struct {
 	Answers  map[string]any // by id: Answer, SearchAnswer, MultiAnswer, GroupsAnswer, StatsAnswer or PointAnswer; a missing one reads as no response
 	Loads    map[string]LoadAnswer
@@ -181,6 +181,8 @@ type Env struct {
 	Permits  func(node, group string) (Permits, error)
 	State    func(node string) (NodeState, error)
 
+	// Period returns the result of some of a load's searches. If it is nil, periods are empty.
+	Period func(load string, p Period) LoadAnswer
 	// Incomplete says what the current value of a metric leaves out, or returns "". It can be nil.
 	Incomplete func(Metric) string
 }
@@ -253,7 +255,7 @@ func (f *File) Vars(scope Scope, env Env) map[string]any {
 		}
 	}
 	if scope == InRun {
-		vars["load"] = f.loads(env.Loads)
+		vars["load"] = f.loads(env)
 	}
 	env.functions(vars)
 	return vars
@@ -350,7 +352,7 @@ func (f *File) actions(scope Scope) []*Action {
 
 // loads returns a struct with a field for each load. Unlike the keys of a map, the fields
 // of a struct are checked when an expression is compiled.
-func (f *File) loads(answers map[string]LoadAnswer) any {
+func (f *File) loads(env Env) any {
 	names := f.loadNames()
 	fields := make([]reflect.StructField, len(names))
 	for i, name := range names {
@@ -359,7 +361,11 @@ func (f *File) loads(answers map[string]LoadAnswer) any {
 	}
 	v := reflect.New(reflect.StructOf(fields)).Elem()
 	for i, name := range names {
-		v.Field(i).Set(reflect.ValueOf(answers[name]))
+		answer := env.Loads[name]
+		if env.Period != nil {
+			answer.selection = &selection{Period{Until: math.MaxInt64}, name, env.Period}
+		}
+		v.Field(i).Set(reflect.ValueOf(answer))
 	}
 	return v.Interface()
 }

@@ -9,33 +9,43 @@ import (
 	"github.com/expr-lang/expr/ast"
 )
 
-// Periods selects the searches of a load by when their clients first sent them.
-type Periods interface {
-	// Between returns those sent from one time on, and before another.
-	Between(from, until time.Duration) LoadAnswer
-	// During returns those sent while the fault with an id was in force.
-	During(id string) LoadAnswer
+// Period selects the searches of a load by when their clients first sent them.
+type Period struct {
+	From, Until time.Duration // Until is excluded
+	During      []string      // ids of faults, all of which were in force
 }
 
-// From is load.NAME.from(36s). Like the other selections, it is empty without [LoadAnswer.Periods].
-func (l LoadAnswer) From(t time.Duration) LoadAnswer { return l.between(t, 1<<63-1) }
+// selection is where a [LoadAnswer] in an expression comes from.
+type selection struct {
+	Period
+	load  string
+	tally func(load string, p Period) LoadAnswer
+}
+
+// From is load.NAME.from(36s). Like Until and During, it returns the zero value outside an expression.
+func (l LoadAnswer) From(t time.Duration) LoadAnswer {
+	return l.narrowed(func(p *Period) { p.From = max(p.From, t) })
+}
 
 // Until is load.NAME.until(10s).
-func (l LoadAnswer) Until(t time.Duration) LoadAnswer { return l.between(0, t) }
-
-func (l LoadAnswer) between(from, until time.Duration) LoadAnswer {
-	if l.Periods == nil {
-		return LoadAnswer{}
-	}
-	return l.Periods.Between(from, until)
+func (l LoadAnswer) Until(t time.Duration) LoadAnswer {
+	return l.narrowed(func(p *Period) { p.Until = min(p.Until, t) })
 }
 
 // During is load.NAME.during(ID).
 func (l LoadAnswer) During(id string) LoadAnswer {
-	if l.Periods == nil {
+	return l.narrowed(func(p *Period) { p.During = append(slices.Clip(p.During), id) })
+}
+
+func (l LoadAnswer) narrowed(narrow func(*Period)) LoadAnswer {
+	if l.selection == nil {
 		return LoadAnswer{}
 	}
-	return l.Periods.During(id)
+	s := *l.selection
+	narrow(&s.Period)
+	l = s.tally(s.load, s.Period)
+	l.selection = &s
+	return l
 }
 
 // periodMethods has the method of [LoadAnswer] for each word that selects a period.
@@ -47,7 +57,7 @@ const periodForms = "load.NAME.from(15s), load.NAME.from(15s).until(30s) or load
 func (r *resolver) period(call *ast.CallNode) {
 	callee, isMember := call.Callee.(*ast.MemberNode)
 	word := fieldName(call.Callee)
-	if !isMember || r.made[call] || !strings.HasPrefix(callee.String(), "load") {
+	if !isMember || r.made[call] || periodMethods[word] == "" && !strings.HasPrefix(callee.String(), "load") {
 		return
 	}
 	if periodMethods[word] == "" || len(call.Arguments) != 1 {
@@ -58,11 +68,7 @@ func (r *resolver) period(call *ast.CallNode) {
 	ast.Patch(&callee.Property, &ast.StringNode{Value: periodMethods[word]})
 	argument := call.Arguments[0]
 	switch id := strings.Trim(argument.String(), `"`); {
-	case word != "during":
-		switch argument.(type) {
-		case *ast.IntegerNode, *ast.FloatNode, *ast.StringNode:
-			r.fault(argument, "%s needs a time with a unit, such as 36s", word)
-		}
+	case word != "during": // the compiler checks the time
 	case len(r.faults) == 0:
 		r.fault(argument, "during needs the id of a fault, but no fault has one: add id to its step")
 	case !slices.Contains(r.faults, id):

@@ -11,7 +11,7 @@ import (
 func TestInvalidRampsAndPeriodsSayWhatToWrite(t *testing.T) {
 	const file = "load: {a: {rate: 1/s, for: 9s}}\nsteps: [{at: 1s, crash: d1, id: down}]\n"
 	for text, want := range map[string]string{
-		file + "expect: [load.a.from(3).sent > 0]":                             "from needs a time with a unit",
+		file + "expect: [load.a.from(3).sent > 0]":                             "load.NAME.from(15s).until(30s)",
 		file + "expect: [load.a.during(dwn).sent > 0]":                         `did you mean "down"`,
 		file + "expect: [load.a.from.sent > 0]":                                "load.NAME.from(15s).until(30s)",
 		file + "expect: ['load.a.between(1s, 2s).sent > 0']":                   "load.NAME.from(15s).until(30s)",
@@ -48,6 +48,9 @@ func TestAttributeIsAnotherNameForBy(t *testing.T) {
 }
 
 func TestRuleThatMatchesAfterAnEditGetsNoWarning(t *testing.T) {
+	tooLate := parse(t, "groups: {g: {}}\nrules: {r: {group: g, indices: [lgos]}}\nload: {a: {index: logs, every: 1s, for: 5s}}\n"+
+		"steps: [{at: 30s, put_rule: r, group: g, indices: [logs]}]")
+	require.Len(t, tooLate.Warnings(), 1, "no search follows the edit")
 	for users, warnings := range map[[2]string]int{{"alice", "bob"}: 0, {"bob", "alice"}: 1, {"alice", "carol"}: 2} {
 		f := parse(t, "groups: {g: {}}\nrules: {r: {group: g, users: ["+users[0]+"]}}\n"+
 			"steps: [{at: 1s, put_rule: r, group: g, users: ["+users[1]+"]}, {at: 9s, search: s, user: bob, index: logs}]")

@@ -43,11 +43,14 @@ type Tagger struct {
 	byPrincipal map[string][]bool // for each rule, whether its users and roles match
 	byIndex     map[string][]int  // the rules whose indices match
 	matched     []bool            // by some search so far
+
+	now          Duration   // by when the next search is sent, if the caller needs matchedUntil
+	matchedUntil []Duration // for each rule, the latest such time
 }
 
 // Tagger returns the tagger of a valid file.
 func (f *File) Tagger() *Tagger {
-	t := &Tagger{byPrincipal: map[string][]bool{}, byIndex: map[string][]int{}, matched: make([]bool, len(f.Rules))}
+	t := &Tagger{byPrincipal: map[string][]bool{}, byIndex: map[string][]int{}, matched: make([]bool, len(f.Rules)), matchedUntil: make([]Duration, len(f.Rules))}
 	t.switches, _ = f.Filled().NodeSwitches() // Parse reports the error
 	for _, r := range f.Rules {
 		t.rules = append(t.rules, new(r.Cluster(r.Group)))
@@ -69,7 +72,7 @@ func (t *Tagger) Group(user string, roles []string, index string) string {
 			principals = t.rulesForPrincipal(principal)
 		}
 		if principals == nil || principals[i] {
-			t.matched[i] = true
+			t.matched[i], t.matchedUntil[i] = true, max(t.matchedUntil[i], t.now)
 			matching = append(matching, t.rules[i])
 		}
 	}
@@ -115,39 +118,44 @@ func (t *Tagger) matches(r cluster.Rule, p wlm.Principal, index string) bool {
 // unmatchedRules warns about rules that match none of the file's searches. A file without
 // searches is for clients that it does not know.
 func (f *File) unmatchedRules() (warnings Faults) {
-	all, paths := *f, []string(nil)
+	all, paths, editedAt := *f, []string(nil), map[int]Duration{}
 	for _, r := range f.Rules {
 		paths = append(paths, "rules."+r.Name)
 	}
 	for i, s := range f.Steps {
 		if s.PutRule != nil && !s.AllowNoEffect && !slices.ContainsFunc(s.Expect, func(e Expression) bool { return e != "200" }) { // otherwise it is meant to fail
+			editedAt[len(all.Rules)] = s.At
 			all.Rules, paths = append(slices.Clip(all.Rules), s.PutRule.Rule), append(paths, fmt.Sprintf("steps[%d]", i))
 		}
 	}
 	if len(all.Rules) == 0 || f.origin != nil && f.origin.expectsUnder { // under: may expect that a rule matches nothing
 		return nil
 	}
-	t := all.Tagger()
-	for i := range f.Load {
-		for s := range f.Senders(&f.Load[i]) {
+	// A rule that matches nothing is excused by a later edit that matches a search sent after it.
+	t, versions := all.Tagger(), map[string][]int{}
+	for i, r := range all.Rules {
+		versions[r.Name] = append(versions[r.Name], i)
+	}
+	for _, l := range f.Filled().Load {
+		for s := range f.Senders(&l) {
+			t.now = l.From + l.For + Duration(s.At)
 			t.Group(s.User, s.Roles, s.Index)
 		}
 	}
-	for _, a := range slices.Concat(f.actions(InRun), f.actions(InExplore)) {
+	for i, a := range slices.Concat(f.actions(InRun), f.actions(InExplore)) {
+		t.now = Duration(MaxTime) // unless the file has its time
+		if i < len(f.Steps) && f.Steps[i].After == "" && f.Steps[i].Times == 0 {
+			t.now = f.Steps[i].At
+		}
 		if s := a.Search; s != nil {
 			for _, index := range append([]string{s.Index}, s.Lookups...) {
 				t.Group(s.User, f.Users[s.User], index)
 			}
 		}
 	}
-	lastMatched := map[string]int{} // by name: a rule may be written for searches that only a later edit matches
 	for i, r := range all.Rules {
-		if t.matched[i] {
-			lastMatched[r.Name] = i + 1
-		}
-	}
-	for i, r := range all.Rules {
-		if lastMatched[r.Name] <= i && len(t.byIndex) > 0 {
+		excuses := func(edit int) bool { return edit > i && t.matched[edit] && t.matchedUntil[edit] >= editedAt[edit] }
+		if !t.matched[i] && len(t.byIndex) > 0 && !slices.ContainsFunc(versions[r.Name], excuses) {
 			advice := "check its users, roles and indices"
 			if _, unnamed := t.byIndex[""]; unnamed && len(r.Indices) == 0 {
 				advice = "no rule tags a search without an index, so check its users and roles, and give the searches an index"

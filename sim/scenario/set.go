@@ -147,7 +147,7 @@ func head(rest string) string {
 func (a *assigner) key(v reflect.Value, rest, path string) {
 	members := membersOf(v)
 	names := namesOf(members)
-	i, after := match(spelled(rest, members), names)
+	i, after := match(canonicalKey(rest, members), names)
 	if i < 0 {
 		a.refuse("%s", unknown("key", head(rest), names))
 		return

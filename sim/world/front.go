@@ -59,8 +59,10 @@ func (f *front) Propose(ctx context.Context, c cluster.Command) (*rest.Result, e
 			w.IDs.SetRule(c.Rule.Description, c.Rule.ID)
 		}
 	}
-	if result != nil {
-		w.SawGroup(result.Group)
+	if deleted, ok := c.(*cluster.DeleteGroup); ok && err == nil {
+		w.SawGroup(deleted.Name, nil)
+	} else if result != nil && result.Group != nil {
+		w.SawGroup(result.Group.Name, result.Group)
 	}
 	w.record.proposed(f.incarnation.m.name, call, c, result, err)
 	return result, err

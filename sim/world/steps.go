@@ -119,9 +119,11 @@ func (w *world) leave(l *scenario.Leave, effect *player.Effect) error {
 		defer close(gone)
 		err := incarnation.node.Leave(w.Context())
 		effect.Done(err)
+		text := m.name + " leaves"
 		if err != nil {
-			incarnation.recordFault(history.FaultEnd, history.NodeStalled, m.name+" leaves: "+err.Error())
+			text += ": " + err.Error()
 		}
+		incarnation.recordFault(history.FaultEnd, history.NodeStalled, text)
 		_ = m.close()
 		w.event(history.Event{Kind: history.NodeStopped, Node: m.name, Incarnation: incarnation.number})
 	})
@@ -132,7 +134,7 @@ func (w *world) leave(l *scenario.Leave, effect *player.Effect) error {
 			w.restart(m, false, l.NewAddress)
 		}}, &l.Lasting)
 	} else {
-		w.MarkFault(m.name + " away")
+		w.RecordEndlessFault(m.name + " away")
 	}
 	return nil
 }

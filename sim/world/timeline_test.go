@@ -28,6 +28,9 @@ func groupsMet(r *result.Result) (all []string) {
 }
 
 func TestLoadsShowTheGroupAndLimitThatTheyMet(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for name, row := range map[string]struct {
 		file string
 		want []string
@@ -54,7 +57,10 @@ load: {a: {group: g, burst: 2}}`, []string{"a 0/2 g: 1 per node + 2 shared, by u
 load: {a: {group: g, via: d1, burst: 2, retry: {attempts: 2, wait: 1s}}}`, []string{"a 0/3 g: 1 per node"}},
 		"a remote cluster": {`cluster: {managers: 1, data: 1}
 remotes: {far: {groups: {g: {node_limit: 1}}, rules: {r: {group: g, indices: [logs]}}}}
-load: {a: {index: "far:logs", burst: 2}}`, []string{"a 0/2 no group"}},
+load: {a: {index: "far:logs", burst: 2}}`, []string{"a 0/2 no group", "a 0/2 far-g: 1 per node"}},
+		"limits that are gone": {`groups: {g: {node_limit: 1}, h: {node_limit: 2}}
+load: {a: {from: 2s, burst: 1}}
+steps: [{at: 1s, put_group: g, node_limit: none}, {at: 1s, delete_group: h}]`, []string{"a 0/1 no group"}},
 	} {
 		require.Equal(t, row.want, groupsMet(run(t, row.file)), name)
 	}
@@ -68,6 +74,9 @@ func periodsOf(r *result.Result) (all []string) {
 }
 
 func TestTimelineHasAPeriodBetweenChanges(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	const steady = "load: {a: {via: d1, every: 1s, for: 8s}}\n"
 	for file, want := range map[string][]string{
 		steady + "steps: [{at: 20s, crash: d2, for: 2s}]":                                                                      {"0 start: 8+0", "20 crash of d2: 0+0"},
@@ -87,6 +96,9 @@ func TestOneLeaveIsOneFault(t *testing.T) {
 }
 
 func TestTimelineMergesRepeatedChangesFirst(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	r := run(t, `load: {a: {via: d1, every: 100ms, for: 12s}}
 steps: [{at: 1s, put_group: g, node_limit: 1, every: 100ms, times: 110}, {at: 5030ms, crash: d3, for: 20ms}]`)
 	require.LessOrEqual(t, len(r.Timeline.Periods), 12)
@@ -97,6 +109,9 @@ steps: [{at: 1s, put_group: g, node_limit: 1, every: 100ms, times: 110}, {at: 50
 
 // A search is sent every 100 ms, and its node is down from 1.99 s to 3.99 s.
 func TestExpectationsOnAPeriod(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	r := run(t, `load: {a: {via: d2, every: 100ms, for: 10s, searches: 2}}
 steps:
   - {at: 1990ms, crash: d2, for: 2s, id: first}
@@ -107,6 +122,7 @@ expect:
   - load.a.during(first).sent == 40 and load.a.during(first).failed == 40
   - load.a.during(first).from(3s).sent == 20
   - load.a.from(0s).latency.p95 == load.a.latency.p95 and load.a.from(0s).attempts == load.a.attempts
+  - all([load.a], .from(9s).sent == 20)
   - load.a.from(9s).latency_all.median < 100ms
 `)
 	holds(t, r)
@@ -118,6 +134,9 @@ expect:
 }
 
 func TestRampIsTheSameInTheFastModel(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	const file = `cluster: {latency: 1ms, indices: {logs: {takes: 200ms}}}
 groups: {g: {node_limit: 4}}
 load: {a: {group: g, via: d1, ramp: [{to: 40/s, for: 8s}]}}

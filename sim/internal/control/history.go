@@ -23,7 +23,7 @@ type Sample struct {
 	Loads  map[string]Interval `json:"loads,omitempty"`  // as their clients saw them
 }
 
-// Interval has some of the searches of a [Sample].
+// Interval has the outcomes and latency of the searches of a [Sample], or of one of its loads or groups.
 type Interval struct {
 	Searches
 	P50 *int64 `json:"p50_ms"` // of served and partial searches; nil: there were none

@@ -57,7 +57,9 @@ func (m *Meter) Search(ctx context.Context, r coordinator.Request) (*coordinator
 	if strings.HasPrefix(r.OpaqueID, BurstPrefix) {
 		m.groupLocked(group).lastBurst = r.OpaqueID
 	}
-	if r.GroupHeader != "" && state.Group(r.GroupHeader) == nil {
+	if r.GroupHeader == group { // the client has learned the ID
+		m.groupLocked(group).nameInHeader = false
+	} else if r.GroupHeader != "" && group == cluster.DefaultGroupID && state.Group(r.GroupHeader) == nil {
 		if named := state.GroupNamed(r.GroupHeader); named != nil {
 			m.groupLocked(named.ID).nameInHeader = true
 		}

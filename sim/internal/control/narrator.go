@@ -3,6 +3,7 @@ package control
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -46,11 +47,11 @@ const quietAfter = 10 * time.Second
 // narrator logs what has changed between one status and the next. It belongs to one goroutine.
 type narrator struct {
 	*Controller
-	version uint64                       // of the state that limits is from
-	limits  map[string]result.GroupLimit // by group ID
-	said    map[string]bool              // notes
-	counts  map[[2]string]lastCount      // by load and outcome
-	mixes   map[string]string            // the outcomes that each load was last said to have
+	version      uint64                       // of the state that limits is from
+	limits       map[string]result.GroupLimit // by group ID
+	loggedNotes  map[string]bool              // each is logged once, since clients can make one come and go
+	counts       map[[2]string]lastCount      // by load and outcome
+	lastOutcomes map[string]string            // the outcomes that each load was last said to have
 }
 
 type lastCount struct {
@@ -58,24 +59,24 @@ type lastCount struct {
 	at time.Time // when it last rose
 }
 
-func (n *narrator) tell(s *Status) {
+func (n *narrator) logChanges(s *Status) {
 	if newest := s.newest(); newest.Published > n.version {
 		n.version = newest.Published
-		n.tellLimits(newest.Groups)
+		n.logLimits(newest.Groups)
 	}
 	for _, note := range s.Notes {
-		if !n.said[note] {
-			n.said[note] = true
+		if !n.loggedNotes[note] {
+			n.loggedNotes[note] = true
 			n.logf("%s", note)
 		}
 	}
 	for _, l := range s.Loads {
-		n.tellOutcomes(l)
+		n.logOutcomes(l)
 	}
 }
 
-// tellLimits also marks the changes in the history. The first limits that it sees are no change.
-func (n *narrator) tellLimits(groups []Group) {
+// logLimits also marks the changes in the history. The first limits that it sees are no change.
+func (n *narrator) logLimits(groups []Group) {
 	before := n.limits
 	n.limits = map[string]result.GroupLimit{}
 	changed := func(text string) {
@@ -88,12 +89,12 @@ func (n *narrator) tellLimits(groups []Group) {
 		}
 		delete(before, g.ID)
 	}
-	for _, g := range before {
-		changed("group " + g.Group + ": deleted")
+	for _, id := range slices.Sorted(maps.Keys(before)) {
+		changed("group " + before[id].Group + ": deleted")
 	}
 }
 
-func (n *narrator) tellOutcomes(l Totals) {
+func (n *narrator) logOutcomes(l Totals) {
 	var recent []string
 	names := []string{"served", "partial", "throttled", "rejected", "failing", "giving up"}
 	for i, count := range []uint64{l.Served, l.Partial, l.Throttled, l.Rejected, l.Failed, l.GaveUp} {
@@ -105,8 +106,8 @@ func (n *narrator) tellOutcomes(l Totals) {
 			recent = append(recent, names[i])
 		}
 	}
-	if mix := strings.Join(recent, " + "); mix != n.mixes[l.Name] {
-		n.mixes[l.Name] = mix
+	if mix := strings.Join(recent, " + "); mix != n.lastOutcomes[l.Name] {
+		n.lastOutcomes[l.Name] = mix
 		n.logf("load %s is now %s; searches so far, as its clients saw them: %v", l.Name, cmp.Or(mix, "idle"), l.Searches)
 	}
 }

@@ -49,6 +49,7 @@ type Group struct {
 	Throttled   *uint64           `json:"total_throttled"` // nil: the node has no counters for it, or cannot read them
 	Rules       int               `json:"rules"`           // that assign searches to it
 	// NameInHeader means that a search has had the group's name, instead of its ID, in workloadGroupId.
+	// A search with the ID clears it.
 	NameInHeader bool `json:"name_in_header,omitzero"`
 	// LastBurst is the X-Opaque-Id of the latest burst whose searches joined the group.
 	LastBurst string `json:"last_burst,omitzero"`

@@ -155,8 +155,8 @@ func (c *Controller) Watch(ctx context.Context, log func(string)) (poll func() e
 	c.log.Store(&log)
 	s := c.Status(ctx)
 	c.history.sample(s)
-	n := &narrator{Controller: c, said: map[string]bool{}, counts: map[[2]string]lastCount{}, mixes: map[string]string{}}
-	n.tell(s)
+	n := &narrator{Controller: c, loggedNotes: map[string]bool{}, counts: map[[2]string]lastCount{}, lastOutcomes: map[string]string{}}
+	n.logChanges(s)
 	return func() error { return c.pollNodes(ctx, s.Leader, n, log) }
 }
 
@@ -165,7 +165,7 @@ func (c *Controller) pollNodes(ctx context.Context, leader string, n *narrator, 
 	for c.pause(ctx, pollInterval) {
 		s := c.Status(ctx)
 		c.history.sample(s)
-		n.tell(s)
+		n.logChanges(s)
 		switch {
 		case ctx.Err() != nil:
 		case !slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool { return n.State != Died }):

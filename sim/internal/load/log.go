@@ -6,18 +6,23 @@ import (
 )
 
 // Log keeps each search of a load with the time at which it was first sent, so that any period
-// can be tallied afterwards. It is safe for concurrent use, and a nil Log keeps nothing.
+// can be tallied afterwards. That takes 24 bytes per search. It is safe for concurrent use, and a
+// nil Log keeps nothing.
 type Log struct {
-	mu       sync.Mutex
-	searches []logged
+	mu     sync.Mutex
+	chunks []*[chunkSize]logged // which are never copied as the log grows
+	length int
 }
 
+const chunkSize = 256
+
 type logged struct {
-	sent, took           time.Duration
-	attempts, retried429 int32
-	outcome              Outcome
-	ended                bool
+	sent, took time.Duration
+	retried429 uint32
+	ending     uint32 // 0 while it is in flight; then its attempts, at least 1, above a byte with its outcome
 }
+
+func (l *Log) atLocked(index int) *logged { return &l.chunks[index/chunkSize][index%chunkSize] }
 
 // send adds the searches of a new request.
 func (l *Log) send(r *Request) {
@@ -26,9 +31,11 @@ func (l *Log) send(r *Request) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	r.logIndex = len(l.searches)
-	for range r.Pending {
-		l.searches = append(l.searches, logged{sent: r.sent})
+	for r.logIndex = l.length; l.length < r.logIndex+r.Pending; l.length++ {
+		if l.length%chunkSize == 0 {
+			l.chunks = append(l.chunks, new([chunkSize]logged))
+		}
+		l.atLocked(l.length).sent = r.sent
 	}
 }
 
@@ -39,43 +46,33 @@ func (l *Log) end(index int, s *Request) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.searches[index] = logged{s.sent, s.Took, int32(s.Attempts), int32(s.Retried429), s.Outcome, true}
+	*l.atLocked(index) = logged{s.sent, s.Took, uint32(s.Retried429), uint32(s.Attempts)<<8 | uint32(s.Outcome)}
 }
 
-func (l *Log) all(yield func(logged) bool) {
+// Count counts each search in the tally that place returns for the time at which it was sent,
+// unless that is nil. place must not use the log.
+func (l *Log) Count(place func(sent time.Duration) *Tally) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, s := range l.searches {
-		if !yield(s) {
-			return
-		}
-	}
-}
-
-// Split counts the searches in n tallies. place returns the index of the tally for the time at
-// which a search was sent, or -1 for none. It must not use the log.
-func (l *Log) Split(n int, place func(sent time.Duration) int) []*Tally {
-	tallies := make([]*Tally, n)
-	for i := range tallies {
-		tallies[i] = &Tally{TimeAll: true}
-	}
-	for s := range l.all {
-		i := place(s.sent)
-		if i < 0 {
+	for i := range l.length {
+		s := l.atLocked(i)
+		t := place(s.sent)
+		if t == nil {
 			continue
 		}
-		tallies[i].Send()
-		if s.ended {
-			CountEnd(tallies[i], &Request{Outcome: s.outcome, Attempts: int(s.attempts), Retried429: int(s.retried429), Took: s.took})
+		t.Send()
+		if s.ending != 0 {
+			CountEnd(t, &Request{Outcome: Outcome(s.ending), Attempts: int(s.ending >> 8), Retried429: int(s.retried429), Took: s.took})
 		}
 	}
-	return tallies
 }
 
 // InFlight counts the searches that were sent before a time, and had not ended by then.
 func (l *Log) InFlight(at time.Duration) (n int) {
-	for s := range l.all {
-		if s.sent < at && (!s.ended || s.sent+s.took > at) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for i := range l.length {
+		if s := l.atLocked(i); s.sent < at && (s.ending == 0 || s.sent+s.took > at) {
 			n++
 		}
 	}

@@ -90,16 +90,17 @@ func (t *Tally) Add(o Outcome, attempts int, took time.Duration) {
 	defer t.mu.Unlock()
 	t.ends[o]++
 	t.attempts += attempts
-	switch {
-	case o != Served && o != Partial:
-	case !t.CountOnly:
-		t.took = append(t.took, took)
-	case t.rounded == nil:
-		t.rounded = Histogram{}
-		fallthrough
-	default:
-		t.rounded.add(took)
+	if o != Served && o != Partial {
+		return
 	}
+	if !t.CountOnly {
+		t.took = append(t.took, took)
+		return
+	}
+	if t.rounded == nil {
+		t.rounded = Histogram{}
+	}
+	t.rounded.add(took)
 }
 
 // CountEnd counts the end of a load's search. It is no method, because package world exports Tally.

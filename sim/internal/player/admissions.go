@@ -1,6 +1,7 @@
 package player
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -16,11 +17,11 @@ import (
 // admissions learns from the steps of the nodes which group and limit each attempt of a load met.
 // No response says that. Until the report, it knows groups by their IDs.
 type admissions struct {
-	mu      sync.Mutex
-	open    map[string][]admission  // by the ID of an attempt in flight; one for each of its items
-	met     map[string][]result.Met // by load
-	joined  map[string]bool         // the groups of all searches, also those of steps
-	limited map[string]*cluster.Group
+	mu     sync.Mutex
+	open   map[string][]admission    // by the ID of an attempt in flight; one for each of its items
+	met    map[string][]result.Met   // by load
+	joined map[string]bool           // the groups of all searches, also those of steps
+	groups map[string]*cluster.Group // by name
 }
 
 type admission struct {
@@ -29,10 +30,10 @@ type admission struct {
 }
 
 func newAdmissions() *admissions {
-	return &admissions{open: map[string][]admission{}, met: map[string][]result.Met{}, joined: map[string]bool{}, limited: map[string]*cluster.Group{}}
+	return &admissions{open: map[string][]admission{}, met: map[string][]result.Met{}, joined: map[string]bool{}, groups: map[string]*cluster.Group{}}
 }
 
-// SawStep takes a step that a node has reached.
+// SawStep must be called for each named step that a node reaches. It ignores those that do not concern admission.
 func (p *Player) SawStep(e probe.Event) {
 	a := p.admissions
 	if a == nil || e.Step != probe.CoordinatorRead && e.Step != probe.AcquireBegin && e.Step != probe.SharedAsk && e.Step != probe.Observed {
@@ -41,9 +42,10 @@ func (p *Player) SawStep(e probe.Event) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.joined[e.Group] = true
-	id, _, _ := strings.Cut(e.Search, "#") // see [load.ItemID]
+	id, _, remote := strings.Cut(e.Search, "@") // the alias of the cluster follows
+	id, _, _ = strings.Cut(id, "#")             // see [load.ItemID]
 	items, open := a.open[id]
-	if !open || strings.Contains(e.Search, "@") { // a remote cluster has its own groups
+	if !open || remote && e.Group == cluster.DefaultGroupID {
 		return
 	}
 	if e.Step == probe.CoordinatorRead {
@@ -60,12 +62,12 @@ func (p *Player) SawStep(e probe.Event) {
 	}
 }
 
-// SawGroup takes a group that has been created or updated.
-func (p *Player) SawGroup(g *cluster.Group) {
-	if a := p.admissions; a != nil && g != nil && g.Throttling != nil {
+// SawGroup must be called when a group has been created, updated or deleted, in which case g is nil.
+func (p *Player) SawGroup(name string, g *cluster.Group) {
+	if a := p.admissions; a != nil {
 		a.mu.Lock()
 		defer a.mu.Unlock()
-		a.limited[g.ID] = g
+		a.groups[name] = g
 	}
 }
 
@@ -97,7 +99,7 @@ func (a *admissions) end(load, id string) {
 
 // reportGroups adds what each load met, and the limited groups that no search joined.
 func (p *Player) reportGroups(r *result.Result) {
-	a, names := p.admissions, p.IDs.GroupNames() // they lack the default group
+	a, names := p.admissions, p.IDs.GroupNames() // the default group gets the name ""
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for i, l := range r.LoadDetails {
@@ -112,11 +114,11 @@ func (p *Player) reportGroups(r *result.Result) {
 			r.LoadDetails[i].Met = append(r.LoadDetails[i].Met, m)
 		}
 	}
-	for _, id := range slices.SortedFunc(maps.Keys(a.limited), func(x, y string) int { return strings.Compare(names[x], names[y]) }) {
-		t := a.limited[id].Throttling
-		if node, shared := t.Limits(); node+shared > 0 && !a.joined[id] && p.config.Record != nil { // without events, no step was seen
-			g := result.GroupLimit{Group: names[id], NodeLimit: node, SharedLimit: shared, By: t.Dimension()}
-			r.IdleGroups = append(r.IdleGroups, result.Met{GroupLimit: g, Description: g.String()})
+	for _, name := range slices.Sorted(maps.Keys(a.groups)) {
+		g := cmp.Or(a.groups[name], &cluster.Group{})
+		if node, shared := g.Throttling.Limits(); node+shared > 0 && !a.joined[g.ID] && p.config.Record != nil { // without events, no step was seen
+			limit := result.GroupLimit{Group: names[g.ID], NodeLimit: node, SharedLimit: shared, By: g.Throttling.Dimension()}
+			r.IdleGroups = append(r.IdleGroups, result.Met{GroupLimit: limit, Description: limit.String()})
 		}
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"math"
 	"net/http"
 	"slices"
-	"sort"
 	"strings"
 	"sync"
 	"time"
@@ -27,7 +26,7 @@ const maxText = 80
 // forever is the end of a fault that is in force.
 const forever = time.Duration(math.MaxInt64)
 
-// changes has those of a run, in order of their start.
+// changes lists the changes of a run in order of their start. It is safe for concurrent use.
 type changes struct {
 	mu  sync.Mutex
 	all []change
@@ -57,14 +56,14 @@ func (c *changes) list() []change {
 	return slices.Clone(c.all)
 }
 
-// MarkFault puts a fault that never ends on the timeline. [Player.StartFault] does so for all others.
-func (p *Player) MarkFault(text string) {
+// RecordEndlessFault puts a fault that never ends on the timeline. [Player.StartFault] does so for all others.
+func (p *Player) RecordEndlessFault(text string) {
 	p.changes.add(change{text: text, from: p.Now(), to: forever})
 }
 
-// mark puts a step on the timeline, unless it only reads. The returned function takes the status
+// recordChange puts a step on the timeline, unless it only reads. The returned function takes the status
 // of its response.
-func (p *Player) mark(a *scenario.Action) (responded func(status int)) {
+func (p *Player) recordChange(a *scenario.Action) (responded func(status int)) {
 	if a.GetGroups != nil || a.GetStats != nil || a.OpenPit != nil || a.End != nil || p.script.explored {
 		return func(int) {}
 	}
@@ -98,36 +97,21 @@ func (f *Fault) title() string {
 	return f.Text
 }
 
-// selection is some of a load's searches. It implements [scenario.Periods].
-type selection struct {
-	log     *load.Log
-	changes *changes
-	has     func(sent time.Duration) bool // nil: all
-}
-
-func (s *selection) Between(from, until time.Duration) scenario.LoadAnswer {
-	return s.narrowed(func(sent time.Duration) bool { return from <= sent && sent < until })
-}
-
-func (s *selection) During(id string) scenario.LoadAnswer {
-	spans := slices.DeleteFunc(s.changes.list(), func(c change) bool { return c.id != id })
-	for i := 1; i < len(spans); i++ { // so that the last one to begin before a time decides
-		spans[i].to = max(spans[i].to, spans[i-1].to)
+// periodOf implements [scenario.Env.Period].
+func (p *Player) periodOf(name string, period scenario.Period) scenario.LoadAnswer {
+	all, tally := p.changes.list(), &load.Tally{TimeAll: true}
+	var faults [][]change // the spans of each; a step on several nodes has one for each
+	for _, id := range period.During {
+		faults = append(faults, slices.DeleteFunc(slices.Clone(all), func(c change) bool { return c.id != id }))
 	}
-	return s.narrowed(func(sent time.Duration) bool {
-		begun := sort.Search(len(spans), func(i int) bool { return spans[i].from > sent })
-		return begun > 0 && sent < spans[begun-1].to
-	})
-}
-
-func (s *selection) narrowed(has func(time.Duration) bool) scenario.LoadAnswer {
-	both := func(sent time.Duration) bool { return has(sent) && (s.has == nil || s.has(sent)) }
-	answer := s.log.Split(1, func(sent time.Duration) int {
-		if both(sent) {
-			return 0
+	index := slices.IndexFunc(p.script.file.Load, func(l scenario.Load) bool { return l.Name == name })
+	p.loads[index].Log.Count(func(sent time.Duration) *load.Tally {
+		inForce := func(c change) bool { return c.from <= sent && sent < c.to }
+		missed := func(spans []change) bool { return !slices.ContainsFunc(spans, inForce) }
+		if sent < period.From || sent >= period.Until || slices.ContainsFunc(faults, missed) {
+			return nil
 		}
-		return -1
-	})[0].Metrics()
-	answer.Periods = &selection{s.log, s.changes, both}
-	return answer
+		return tally
+	})
+	return tally.Metrics()
 }

@@ -54,16 +54,14 @@ func (p *Player) Answered(a *scenario.Action, answer any) {
 // Env returns the current values of everything that expressions can use.
 func (p *Player) Env() scenario.Env {
 	env := p.Backend.Observe()
-	env.Answers, env.Loads = p.answers.all(), p.loadMetrics((*load.Tally).Metrics)
+	env.Answers, env.Loads, env.Period = p.answers.all(), p.loadMetrics((*load.Tally).Metrics), p.periodOf
 	return env
 }
 
 func (p *Player) loadMetrics(read func(*load.Tally) scenario.LoadAnswer) map[string]scenario.LoadAnswer {
 	all := map[string]scenario.LoadAnswer{}
 	for i, l := range p.loads {
-		answer := read(&l.Tally)
-		answer.Periods = &selection{log: l.Log, changes: &p.changes}
-		all[p.script.file.Load[i].Name] = answer
+		all[p.script.file.Load[i].Name] = read(&l.Tally)
 	}
 	return all
 }
@@ -75,7 +73,7 @@ func (p *Player) expectNow(at time.Duration, e *expected) {
 	if reads(e.programs, "latency") || reads(e.programs, "latency_all") {
 		read = (*load.Tally).Metrics
 	}
-	env.Loads = p.loadMetrics(read)
+	env.Loads, env.Period = p.loadMetrics(read), p.periodOf
 	p.answers.mu.Lock()
 	env.Answers = p.answers.of
 	vars := p.script.file.VarsFor(e.programs, env)

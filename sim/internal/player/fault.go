@@ -43,12 +43,12 @@ func (f *InForce[T]) List() []*T {
 
 // Fault is what a step does to one node, or to the network.
 type Fault struct {
-	id   string // of its step, or ""
-	mark int    // its index in the changes
-	Node string // "" for faults of the network or of all nodes
-	Text string // for the history
-	Type history.Fault
-	End  func()
+	id          string // of its step, or ""
+	changeIndex int    // in [Player.changes]
+	Node        string // "" for faults of the network or of all nodes
+	Text        string // for the history
+	Type        history.Fault
+	End         func()
 
 	Link    bool   // of the network
 	Crashed string // the node that it keeps down, or ""
@@ -57,7 +57,7 @@ type Fault struct {
 // StartFault records a fault that has started. It ends after its duration, with the step
 // that ends it, or at the end of the run.
 func (p *Player) StartFault(one *Fault, l *scenario.Lasting) {
-	one.id, one.mark = l.ID, p.changes.add(change{id: l.ID, text: one.title(), from: p.Now(), to: forever})
+	one.id, one.changeIndex = l.ID, p.changes.add(change{id: l.ID, text: one.title(), from: p.Now(), to: forever})
 	p.awaited.faultBegan(one.id)
 	p.faults.Add(one)
 	p.record(history.Event{Kind: history.FaultBegin, Node: one.Node, Detail: one.Text, Fault: one.Type})
@@ -79,7 +79,7 @@ func (p *Player) expire(one *Fault) {
 func (p *Player) endFault(one *Fault) {
 	if p.faults.Remove(one) {
 		one.End()
-		p.changes.update(one.mark, p.Now(), "")
+		p.changes.update(one.changeIndex, p.Now(), "")
 		p.record(history.Event{Kind: history.FaultEnd, Node: one.Node, Detail: one.Text, Fault: one.Type})
 		p.awaited.ended(one.id)
 	}

@@ -39,7 +39,7 @@ func (p *Player) Send(a *scenario.Action, via string) (wait func() any, err erro
 // sendPlain sends a request other than a search.
 func (p *Player) sendPlain(a *scenario.Action, message load.Message, n Node) (wait func() any) {
 	message.ID = a.ID()
-	x, detail, responded := p.newExchange(n), p.script.once(a, a.String), p.mark(a)
+	x, detail, responded := p.newExchange(n), p.script.once(a, a.String), p.recordChange(a)
 	p.record(history.Event{Kind: history.WriteBegin, Node: x.node, Search: a.ID(), Detail: detail})
 	return func() any {
 		var r load.Reply

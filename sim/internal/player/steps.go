@@ -79,8 +79,8 @@ func (p *Player) startStep(at time.Duration, a *scenario.Action) error {
 		p.expectNow(at, p.script.byAction[a])
 	case a.End == nil:
 		err := p.Backend.Inject(a)
-		if err == nil && a.Lasting() == nil { // StartFault marks the others
-			p.mark(a)
+		if err == nil && a.Lasting() == nil { // StartFault records the others
+			p.recordChange(a)
 		}
 		return err
 	case a.End.Of != scenario.AllLinks && a.End.Of != scenario.AllCrashes && p.Step(a.End.Of).OpenPit != nil:

@@ -58,12 +58,12 @@ func perSecond(rate float64) string {
 // periods tallies the searches between the changes.
 func (p *Player) periods(all []change, end time.Duration) []result.Period {
 	starts := periodStarts(all, load.End(p.script.file), min(max(minPeriods, timelineRows/len(p.loads)), maxPeriods))
-	place := func(sent time.Duration) int {
-		return sort.Search(len(starts), func(i int) bool { return starts[i] > sent }) - 1
-	}
-	var byLoad [][]*load.Tally
-	for _, l := range p.loads {
-		byLoad = append(byLoad, l.Log.Split(len(starts), place))
+	byLoad := make([][]load.Tally, len(p.loads))
+	for i, l := range p.loads {
+		byLoad[i] = make([]load.Tally, len(starts))
+		l.Log.Count(func(sent time.Duration) *load.Tally {
+			return &byLoad[i][sort.Search(len(starts), func(j int) bool { return starts[j] > sent })-1]
+		})
 	}
 	var periods []result.Period
 	for i, until := range append(slices.Clone(starts[1:]), forever) {
@@ -73,7 +73,7 @@ func (p *Player) periods(all []change, end time.Duration) []result.Period {
 			if s := byLoad[j][i].Searches(); s.Sent > 0 {
 				one.Loads[p.script.file.Load[j].Name] = s
 			}
-			tallies = append(tallies, byLoad[j][i])
+			tallies = append(tallies, &byLoad[j][i])
 			one.InFlight += l.Log.InFlight(starts[i])
 		}
 		one.Searches = load.Sum(tallies).Searches()
@@ -155,9 +155,10 @@ func seriesOf(log *load.Log, end time.Duration) *result.LoadSeries {
 	for i := 0; end/interval >= seriesPoints; i++ {
 		interval = interval * []time.Duration{4, 5, 4}[i%3] / 2
 	}
-	series, last := &result.LoadSeries{Interval: interval.Seconds()}, int(end/interval)
-	for _, t := range log.Split(last+1, func(sent time.Duration) int { return min(int(sent/interval), last) }) {
-		series.Points = append(series.Points, t.Searches())
+	series, tallies := &result.LoadSeries{Interval: interval.Seconds()}, make([]load.Tally, end/interval+1)
+	log.Count(func(sent time.Duration) *load.Tally { return &tallies[min(sent, end)/interval] })
+	for i := range tallies {
+		series.Points = append(series.Points, tallies[i].Searches())
 	}
 	return series
 }

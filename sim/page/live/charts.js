@@ -42,9 +42,8 @@ class Charts {
       f.to === f.from ? `, at ${clockTime(f.from)}` : f.to ? `, ${clockTime(f.from)} to ${clockTime(f.to)}` : `, since ${clockTime(f.from)}`))));
 
     const hasLoads = samples.some(s => s.loads), latest = samples.filter(s => secondsAt(s.to) > -summedSeconds);
-    replaceIfChanged('recent', hasLoads
-      ? summary('searches as the scenario’s clients saw them', latest.flatMap(s => Object.values(s.loads ?? {})))
-      : summary('attempts as the nodes saw them', latest));
+    replaceIfChanged('recent', h('div', {}, hasLoads && summary('searches as the scenario’s clients saw them', latest.flatMap(s => Object.values(s.loads ?? {}))),
+      summary('attempts as the nodes saw them', latest)));
 
     const select = /** @type {HTMLSelectElement} */ ($('split'));
     if (select.options[0].hidden && hasLoads) select.selectedIndex = 0;

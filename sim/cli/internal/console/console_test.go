@@ -190,4 +190,5 @@ func TestStatusSaysWhySearchesMissALimit(t *testing.T) {
 
 	byGroup := f.Status(t.Context()).Nodes[0].ByGroup
 	require.Equal(t, []uint64{1, 1}, []uint64{byGroup[id].Served, byGroup[cluster.DefaultGroupID].Served})
+	require.Empty(t, send(load.Message{Method: "GET", Path: "/_search", Group: id}))
 }

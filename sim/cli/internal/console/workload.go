@@ -201,7 +201,7 @@ func (s *server) sendBurst(r *http.Request, b Burst) (any, error) {
 	switch {
 	case result.Throttled > 0:
 	case !ranWithout && heldPermit:
-		result.Note = b.compared(s.Controller.Status(r.Context()), m.ID)
+		result.Note = b.compareWithLimit(s.Controller.Status(r.Context()), m.ID)
 	case !ranWithout:
 	case heldPermit:
 		result.Warning = "the limit is not enforced: some searches ran without a permit, as they do in a group with resiliency_mode monitor"
@@ -211,8 +211,8 @@ func (s *server) sendBurst(r *http.Request, b Burst) (any, error) {
 	return result, nil
 }
 
-// compared explains a burst whose searches got permits. Only the nodes know which group the rules chose.
-func (b Burst) compared(status *control.Status, id string) string {
+// compareWithLimit explains a burst whose searches got permits. Only the nodes know which group the rules chose.
+func (b Burst) compareWithLimit(status *control.Status, id string) string {
 	for _, n := range status.Nodes {
 		for _, g := range cmp.Or(n.Report, &control.Report{}).Groups {
 			switch limit := int64(g.NodeLimit + g.SharedLimit); {
