@@ -37,11 +37,12 @@ func (c *Cluster) Control() (*control.Controller, error) {
 
 // ShowOn makes a controller report what the clients of the loads see.
 func (d *Driver) ShowOn(c *control.Controller) {
-	var loads []control.Load
-	for i, l := range d.loads {
-		loads = append(loads, control.Load{Name: d.file.Load[i].Name, Tally: &l.Tally})
-	}
-	c.ShowLoads(loads)
+	c.ShowLoads(func() (all []control.Totals) {
+		for i, l := range d.loads {
+			all = append(all, control.TotalsOf(d.file.Load[i].Name, &l.Tally))
+		}
+		return all
+	})
 }
 
 // restart starts a member again on its data directory and its HTTP port.

@@ -46,7 +46,6 @@ func Write(w io.Writer, results []*result.Result, history func(*result.Result) (
 		room -= len(text) + 100
 	}
 
-	results = slices.Clone(results)
 	important, others := byImportance(results)
 	listed, text, err := fitting(results, append(important, others...), room/2)
 	if err != nil {
@@ -104,11 +103,10 @@ func invariants() map[string]string {
 
 // byImportance returns the results that have details, those that did not pass first, and the
 // others. Of the first runs, those with few searches come first, so that more of them fit.
-// The others lose their series, also in results.
 func byImportance(results []*result.Result) (important, others []*result.Result) {
 	var first []*result.Result
 	seen := map[string]bool{}
-	for i, r := range results {
+	for _, r := range results {
 		key := fmt.Sprint(r.File, " ", len(r.Warnings)) // a seed with more warnings is a first run too
 		switch {
 		case r.Verdict != check.Passed:
@@ -116,22 +114,12 @@ func byImportance(results []*result.Result) (important, others []*result.Result)
 		case !seen[key]:
 			first = append(first, r)
 		default:
-			results[i] = withoutSeries(r)
-			others = append(others, results[i])
+			others = append(others, r)
 		}
 		seen[key] = true
 	}
 	slices.SortStableFunc(first, func(a, b *result.Result) int { return cmp.Compare(a.Searches.Sent, b.Searches.Sent) })
 	return append(important, first...), others
-}
-
-func withoutSeries(r *result.Result) *result.Result {
-	slim := *r
-	slim.LoadDetails = slices.Clone(r.LoadDetails)
-	for i := range slim.LoadDetails {
-		slim.LoadDetails[i].Series = nil
-	}
-	return &slim
 }
 
 // fitting returns as many results as fit into a page, in their order, and their JSON. The

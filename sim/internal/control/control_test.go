@@ -268,7 +268,7 @@ func TestWatchLogsEachDeathOnce(t *testing.T) {
 func TestWatchLogsALoadOnlyWhenItsOutcomesChange(t *testing.T) {
 	withCluster(t, func(t *testing.T, f fixture) {
 		tally, lines := &load.Tally{CountOnly: true}, make(chan string, 100)
-		f.ShowLoads([]control.Load{{Name: "l", Tally: tally}})
+		f.ShowLoads(func() []control.Totals { return []control.Totals{control.TotalsOf("l", tally)} })
 		go f.Watch(t.Context(), func(line string) { lines <- line })()
 		time.Sleep(100 * time.Millisecond) // between two polls
 		for second := range 40 {

@@ -57,7 +57,7 @@ type Controller struct {
 	jobs        chan func() // executed one at a time; only they change members and faults
 	faults      atomic.Pointer[[]*Fault]
 	voters      atomic.Pointer[voters]
-	loads       atomic.Pointer[[]Load]
+	loads       atomic.Pointer[func() []Totals]
 	history     recorder
 	lastID      int
 	log         atomic.Pointer[func(string)] // set while Watch runs
@@ -68,7 +68,7 @@ func New(nodes []Node, allowFaults bool) *Controller {
 	c := &Controller{allowFaults: allowFaults, jobs: make(chan func())}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.faults.Store(&[]*Fault{})
-	c.ShowLoads(nil)
+	c.ShowLoads(func() []Totals { return nil })
 	c.voters.Store(&voters{})
 	c.history.last, c.history.lastLoads = map[string]NodeStatus{}, map[string]Totals{}
 	for _, n := range nodes {

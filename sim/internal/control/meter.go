@@ -78,12 +78,12 @@ func (m *Meter) groupLocked(id string) *groupMeter {
 func (m *Meter) addTo(r *Report) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	t := totalsOf("", &m.all)
+	t := TotalsOf("", &m.all)
 	r.Served, r.Partial, r.Throttled, r.Rejected, r.Failed, r.Latency = t.Served, t.Partial, t.Throttled, t.Rejected, t.Failed, t.Latency
-	r.ByGroup = map[string]Totals{cluster.DefaultGroupID: totalsOf("", &m.groupLocked(cluster.DefaultGroupID).tally)}
+	r.ByGroup = map[string]Totals{cluster.DefaultGroupID: TotalsOf("", &m.groupLocked(cluster.DefaultGroupID).tally)}
 	for i, g := range r.Groups {
 		one := m.groupLocked(g.ID)
-		r.ByGroup[g.ID], r.Groups[i].NameInHeader, r.Groups[i].LastBurst = totalsOf(g.Name, &one.tally), one.nameInHeader, one.lastBurst
+		r.ByGroup[g.ID], r.Groups[i].NameInHeader, r.Groups[i].LastBurst = TotalsOf(g.Name, &one.tally), one.nameInHeader, one.lastBurst
 	}
 	for id := range m.groups {
 		if _, reported := r.ByGroup[id]; !reported && m.cluster.State().Group(id) == nil {

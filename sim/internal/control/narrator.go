@@ -8,18 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/wlmsim/wlmsim/sim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// Load is a load of a scenario whose clients run in this process.
-type Load struct {
-	Name  string
-	Tally *load.Tally
-}
-
-// ShowLoads adds what the clients of some loads see to the status, the history and the log.
-func (c *Controller) ShowLoads(loads []Load) { c.loads.Store(&loads) }
+// ShowLoads adds what the clients of a scenario's loads see to the status, the history and the log.
+func (c *Controller) ShowLoads(totals func() []Totals) { c.loads.Store(&totals) }
 
 // Limit returns the group's name and limits.
 func (g Group) Limit() result.GroupLimit {

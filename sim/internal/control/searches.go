@@ -46,7 +46,8 @@ type Totals struct {
 	Latency Histogram `json:"latency_ms"` // of served and partial searches
 }
 
-func totalsOf(name string, t *load.Tally) Totals {
+// TotalsOf returns the counts of a tally that is CountOnly.
+func TotalsOf(name string, t *load.Tally) Totals {
 	ends, latency := load.Ended(t)
 	totals := Totals{Name: name, Latency: latency}
 	for outcome, field := range totals.fields() {

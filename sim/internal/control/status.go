@@ -79,10 +79,7 @@ func (c *Controller) Status(ctx context.Context) *Status {
 	s.Voters = c.newestVoters(s)
 	s.checkQuorum()
 	s.Diverged = s.describeDivergence()
-	s.Notes = s.notes()
-	for _, l := range *c.loads.Load() {
-		s.Loads = append(s.Loads, totalsOf(l.Name, l.Tally))
-	}
+	s.Notes, s.Loads = s.notes(), (*c.loads.Load())()
 	return s
 }
 
