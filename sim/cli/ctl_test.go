@@ -310,7 +310,7 @@ func TestUpReportsWhatTheClientsOfItsLoadSaw(t *testing.T) {
 	require.NoError(t, os.WriteFile(file, []byte("cluster: {managers: 1, data: 2}\nload: {l: {via: d2, every: 50ms, for: 1h}}"), 0o600))
 	c := startControlled(t, "--allow-faults", "--scenario", file)
 	c.ctl("crash d2")
-	c.await(func(s *control.Status) bool { return strings.Contains(c.log(), "failing; searches so far") })
+	c.await(func(s *control.Status) bool { return strings.Contains(c.log(), "failed; searches so far") })
 	_, out, _ := c.try("status")
 	require.Regexp(t, `attempts that m1 saw: .* 0 failed\n(.*\n)*searches of load l, as its clients saw them: .* [1-9]\d* failed`, out)
 

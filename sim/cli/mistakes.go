@@ -25,7 +25,7 @@ var (
 	}
 	otherFlags = map[string]string{
 		"port": "http", "address": "http", "listen": "http", "output": "out", "parallel": "jobs", "workers": "jobs",
-		"runs": "seeds", "repeat": "seeds", "file": "scenario",
+		"runs": "seeds", "repeat": "seeds", "file": "scenario", "attribute": "by",
 		"p": "http", "j": "jobs", "o": "out",
 	}
 )

@@ -15,7 +15,7 @@
  * @property {number} [retried_429]
  * @property {{p50: number, p95: number}} [latency_ms]
  *
- * @typedef {{description: string, attempts: number, monitored?: boolean, not_applied?: boolean, would_throttle?: number}} Met
+ * @typedef {{description: string, attempts: number, monitored?: boolean, not_applied?: boolean, would_throttle?: number, peak?: number, node_limit?: number}} Met
  * @typedef {{interval: number, points: Tally[]}} LoadSeries
  * @typedef {{from: number, to: number, description: string, in_flight?: number, loads?: Record<string, Tally>}} Period
  *
@@ -62,7 +62,8 @@ function loadTable(r) {
   if (!loadsOf(r).length) return [];
   const {heads, cells} = tallyColumns(r);
   /** @type {(m: Met, i: number, all: Met[]) => HTMLElement} */
-  const metLine = (m, _, all) => h('div', {}, m.description, m.monitored && !m.not_applied && `, would throttle ${many(m.would_throttle ?? 0, 'attempt')}`,
+  const metLine = (m, _, all) => h('div', {}, m.description, !!m.peak && m.peak < (m.node_limit ?? 0) && `, peak ${number(m.peak)}`,
+    m.monitored && !m.not_applied && `, would throttle ${many(m.would_throttle ?? 0, 'attempt')}`,
     all.length > 1 && h('span', {class: 'soft'}, ` (${many(m.attempts, 'attempt')})`));
   return [h('h2', {}, 'Searches by load'), h('p', {class: 'soft'}, 'As the clients saw them: each search counts once, by its last attempt.'), wide(h('table', {id: 'loads'},
     h('thead', {}, row(h('th', {}, 'Load'), h('th', {}, 'Group and limit'), heads)),

@@ -123,13 +123,16 @@ func metTexts(load string, runs []*result.Result) (texts []string) {
 				if i := slices.IndexFunc(sums, func(sum result.Met) bool { return sum.Description == m.Description }); i < 0 {
 					sums = append(sums, m)
 				} else {
-					sums[i].Attempts += m.Attempts
+					sums[i].Attempts, sums[i].Peak = sums[i].Attempts+m.Attempts, max(sums[i].Peak, m.Peak)
 					sums[i].WouldThrottle += m.WouldThrottle
 				}
 			}
 		}
 	}
 	for _, m := range sums {
+		if m.Peak > 0 && m.Peak < m.NodeLimit {
+			m.Description += fmt.Sprintf(", peak %d", m.Peak)
+		}
 		if m.Monitored && !m.NotApplied {
 			m.Description += ", would throttle " + many(m.WouldThrottle, "attempt")
 		}

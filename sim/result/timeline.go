@@ -48,6 +48,7 @@ type Met struct {
 	NotApplied    bool   `json:"not_applied,omitempty"` // the group has a limit, but they needed no permit
 	Monitored     bool   `json:"monitored,omitempty"`   // they ran even without a permit
 	Attempts      int    `json:"attempts,omitempty"`
+	Peak          int    `json:"peak,omitempty"` // the most permits of node_limit that they found held in a bucket, their own included
 	WouldThrottle int    `json:"would_throttle,omitempty"`
 }
 

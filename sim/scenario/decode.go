@@ -127,6 +127,9 @@ func (d *decoder) text(n ast.Node, reader encoding.TextUnmarshaler, path string)
 		return false
 	}
 	err := reader.UnmarshalText([]byte(text))
+	if rate, isRate := reader.(*Rate); isRate && rate.Per > 0 && strings.HasPrefix(text, "0/") {
+		err = fmt.Errorf("%w; for a ramp that starts at 0, omit rate", err)
+	}
 	if err != nil {
 		d.faultAt(n, "%s: %v", last(path), err)
 	}

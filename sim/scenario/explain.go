@@ -57,7 +57,7 @@ var (
 	notWithin  = regexp.MustCompile(`^cannot use (.+) as type .+ in array`)
 	tooShort   = regexp.MustCompile(`^unexpected token EOF`)
 	unexpected = regexp.MustCompile(`^unexpected token \w+\("(.*)"\)`)
-	badPeriod  = regexp.MustCompile(`(to call|has no method) (From|Until|During)\b`)
+	badPeriod  = regexp.MustCompile(`has no method (From|Until|During)\b`)
 	notBool    = regexp.MustCompile(`^expected bool, but got (.+)`)
 )
 

@@ -68,7 +68,10 @@ func (r *resolver) period(call *ast.CallNode) {
 	ast.Patch(&callee.Property, &ast.StringNode{Value: periodMethods[word]})
 	argument := call.Arguments[0]
 	switch id := strings.Trim(argument.String(), `"`); {
-	case word != "during": // the compiler checks the time
+	case word != "during":
+		if _, isTime := argument.(*ast.ConstantNode); !isTime {
+			r.fault(argument, "%s needs a time, such as 36s: a period of a load is written %s", word, periodForms)
+		}
 	case len(r.faults) == 0:
 		r.fault(argument, "during needs the id of a fault, but no fault has one: add id to its step")
 	case !slices.Contains(r.faults, id):

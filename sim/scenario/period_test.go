@@ -13,6 +13,10 @@ func TestInvalidRampsAndPeriodsSayWhatToWrite(t *testing.T) {
 	for text, want := range map[string]string{
 		file + "expect: [load.a.from(3).sent > 0]":                             "load.NAME.from(15s).until(30s)",
 		file + "expect: [load.a.during(dwn).sent > 0]":                         `did you mean "down"`,
+		file + "expect: [load.a.from(down).sent > 0]":                          "from needs a time",
+		file + "expect: [load.a.until(-1s).sent > 0]":                          "until needs a time",
+		file + "expect: [load.a.latency.from(1s).p50 > 0s]":                    "a period of a load is written",
+		"load: {a: {rate: 0/s, ramp: [{to: 1/s, for: 1s}]}}":                   "omit rate",
 		file + "expect: [load.a.from.sent > 0]":                                "load.NAME.from(15s).until(30s)",
 		file + "expect: ['load.a.between(1s, 2s).sent > 0']":                   "load.NAME.from(15s).until(30s)",
 		file + "expect: [load.a.from(1s).snt > 0]":                             `did you mean "sent"`,

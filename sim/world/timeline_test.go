@@ -84,10 +84,15 @@ func TestTimelineHasAPeriodBetweenChanges(t *testing.T) {
 		steady + "steps: [{at: 2s, leave: d2}, {at: 4s, join: d4}]":                                                            {"0 start: 2+0", "2 d2 away: 2+0", "4 d2 away; join d4: 4+0"},
 		steady + "steps: [{at: 0s, put_group: g, resource_limits: {cpu: 1}}, {at: 3s, put_group: h}, {at: 1s, get_groups: x}]": {"0 put_group g: 3+0", "3 put_group h (status 400): 5+0"},
 		"load: {a: {burst: 3, via: d1, takes: 5s}}\nsteps: [{at: 1s, crash: d2}]":                                              {"0 start: 3+0", "1 crash of d2: 0+3"},
-		"load: {a: {ramp: [{to: 0/s, for: 1s}, {to: 1/h, for: 2s}]}}":                                                          {"0 a 0/s: 0+0", "1 a 0/s to 0.000278/s: 0+0"},
+		"load: {a: {ramp: [{to: 0/s, for: 1s}, {to: 0.003/s, for: 3s}]}}\nsteps: [{at: 3s, crash: d1}]":                        {"0 a 0/s: 0+0", "1 a 0/s to 0.002/s: 0+0", "3 crash of d1; a 0.002/s to 0.003/s: 0+0"},
 	} {
 		require.Equal(t, want, periodsOf(run(t, file)), file)
 	}
+}
+
+func TestBurstThatStaysBelowItsLimitShowsItsPeak(t *testing.T) {
+	r := run(t, "groups: {g: {node_limit: 5}}\nload: {a: {group: g, burst: 15, takes: 1s}}") // over six nodes
+	require.Equal(t, 3, r.LoadDetails[0].Met[0].Peak)
 }
 
 func TestOneLeaveIsOneFault(t *testing.T) {
@@ -142,6 +147,7 @@ groups: {g: {node_limit: 4}}
 load: {a: {group: g, via: d1, ramp: [{to: 40/s, for: 8s}]}}
 expect: [load.a.until(1s).throttled == 0, load.a.from(6s).throttled_share > 20%]`
 	full := run(t, file)
+	require.Len(t, full.Timeline.Periods, 6)
 	holds(t, full)
 	f, err := scenario.Parse("ramp.yaml", []byte(file))
 	require.NoError(t, err)

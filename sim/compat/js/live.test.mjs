@@ -191,6 +191,7 @@ test('the page shows the failures that only the clients of a load see', async ()
   await other.selectOption('#fault-node', 'd2');
   await other.getByRole('button', { name: 'Run', exact: true }).click();
   await other.locator('#recent .notice', { hasText: /clients saw them: .* [1-9]\d* failed/ }).waitFor();
+  await other.locator('#loads td:last-child', { hasText: /^[1-9]/ }).waitFor();
   await other.close();
 });
 

@@ -278,8 +278,8 @@ func TestWatchLogsALoadOnlyWhenItsOutcomesChange(t *testing.T) {
 			tally.Add(load.Served, 1, 7*time.Millisecond)
 			time.Sleep(time.Second)
 		}
-		for _, want := range []string{"served; .* 1 served", `served \+ failing; .* 6 served, .* 1 failed`, "served; .* 2 failed"} {
-			require.Regexp(t, "^load l is now "+want, <-lines)
+		for _, want := range []string{"served; .* 1 served", `served, failed; .* 6 served, .* 1 failed`, "served; .* 2 failed"} {
+			require.Regexp(t, "^load l in the last 10s: "+want, <-lines)
 		}
 		require.Empty(t, lines)
 

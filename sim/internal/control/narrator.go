@@ -89,7 +89,7 @@ func (n *narrator) logLimits(groups []Group) {
 
 func (n *narrator) logOutcomes(l Totals) {
 	var recent []string
-	names := []string{"served", "partial", "throttled", "rejected", "failing", "giving up"}
+	names := []string{"served", "partial", "throttled", "rejected", "failed", "gave up"}
 	for i, count := range []uint64{l.Served, l.Partial, l.Throttled, l.Rejected, l.Failed, l.GaveUp} {
 		key := [2]string{l.Name, names[i]}
 		if count > n.counts[key].n {
@@ -99,8 +99,8 @@ func (n *narrator) logOutcomes(l Totals) {
 			recent = append(recent, names[i])
 		}
 	}
-	if mix := strings.Join(recent, " + "); mix != n.lastOutcomes[l.Name] {
+	if mix := strings.Join(recent, ", "); mix != n.lastOutcomes[l.Name] {
 		n.lastOutcomes[l.Name] = mix
-		n.logf("load %s is now %s; searches so far, as its clients saw them: %v", l.Name, cmp.Or(mix, "idle"), l.Searches)
+		n.logf("load %s in the last %v: %s; searches so far, as its clients saw them: %v", l.Name, quietAfter, cmp.Or(mix, "no searches"), l.Searches)
 	}
 }

@@ -36,7 +36,7 @@ func newAdmissions() *admissions {
 // SawStep must be called for each named step that a node reaches. It ignores those that do not concern admission.
 func (p *Player) SawStep(e probe.Event) {
 	a := p.admissions
-	if a == nil || e.Step != probe.CoordinatorRead && e.Step != probe.AcquireBegin && e.Step != probe.SharedAsk && e.Step != probe.Observed {
+	if a == nil || !slices.Contains([]probe.Step{probe.CoordinatorRead, probe.AcquireBegin, probe.Acquired, probe.Rejected, probe.SharedAsk, probe.Observed}, e.Step) {
 		return
 	}
 	a.mu.Lock()
@@ -55,7 +55,7 @@ func (p *Player) SawStep(e probe.Event) {
 			NotApplied: e.Limit+t.Shared > 0, Monitored: t.Monitor && p.script.switches.Monitor == wlm.MonitorObserves,
 		}})
 	} else if i := slices.IndexFunc(items, func(item admission) bool { return item.search == e.Search }); i >= 0 {
-		items[i].NotApplied = false
+		items[i].NotApplied, items[i].Peak = false, max(items[i].Peak, e.Held)
 		if e.Step == probe.Observed {
 			items[i].WouldThrottle = 1
 		}
@@ -91,7 +91,7 @@ func (a *admissions) end(load, id string) {
 			a.met[load] = append(all, item.Met)
 			continue
 		}
-		all[i].Attempts++
+		all[i].Attempts, all[i].Peak = all[i].Attempts+1, max(all[i].Peak, item.Peak)
 		all[i].WouldThrottle += item.WouldThrottle
 	}
 	delete(a.open, id)

@@ -13,7 +13,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// change is a fault, a configuration change or a stage of a ramp.
+// change is a fault, a configuration change or, without a text, a point of a ramp at which a period begins.
 type change struct {
 	id       string // of its step, or ""
 	text     string

@@ -10,6 +10,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/sim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 const (
@@ -17,6 +18,7 @@ const (
 	minPeriods, maxPeriods = 8, 12 // however many loads there are
 	maxChanges             = 100   // in a result, since a step can be repeated a million times
 	namedChanges           = 3     // in the description of a period
+	rampPeriods            = 6     // of a ramp with few stages
 	seriesPoints           = 100
 )
 
@@ -34,9 +36,16 @@ func (p *Player) reportTimeline(r *result.Result) {
 		return
 	}
 	for i, spec := range p.script.file.Load {
-		for _, s := range spec.Slopes() {
-			from, rates := time.Duration(spec.From)+s.From, []string{perSecond(s.Start), perSecond(s.End)}
-			all = append(all, change{text: spec.Name + " " + strings.Join(slices.Compact(rates), " to "), from: from, to: from + s.Length})
+		slopes := spec.Slopes()
+		for _, s := range slopes {
+			parts := time.Duration(1)
+			if s.Start != s.End && r.Timeline.Changes == nil { // there is room to show at which rate throttling begins
+				parts = time.Duration(max(1, rampPeriods/len(slopes)))
+			}
+			for part := range parts {
+				from := time.Duration(spec.From) + s.From + s.Length/parts*part
+				all = append(all, change{from: from, to: from})
+			}
 		}
 		r.LoadDetails = append(r.LoadDetails, result.LoadDetail{Name: spec.Name})
 		if p.config.Series {
@@ -46,6 +55,20 @@ func (p *Player) reportTimeline(r *result.Result) {
 	slices.SortStableFunc(all, func(a, b change) int { return cmp.Compare(a.from, b.from) })
 	r.Timeline.Periods = p.periods(all, end)
 	p.reportGroups(r)
+}
+
+// ratesOf returns the first and the last rate of a ramp within a period, or "" if it is outside.
+func ratesOf(slopes []scenario.Slope, from, until time.Duration) string {
+	var first, last string
+	for _, s := range slopes {
+		at := func(t time.Duration) string {
+			return perSecond(s.Start + (s.End-s.Start)*float64(min(max(t, s.From), s.From+s.Length)-s.From)/float64(s.Length))
+		}
+		if s.From < until && s.From+s.Length > from {
+			first, last = cmp.Or(first, at(from)), at(until)
+		}
+	}
+	return strings.Join(slices.Compact([]string{first, last}), " to ")
 }
 
 func perSecond(rate float64) string {
@@ -67,7 +90,7 @@ func (p *Player) periods(all []change, end time.Duration) []result.Period {
 	}
 	var periods []result.Period
 	for i, until := range append(slices.Clone(starts[1:]), forever) {
-		one := result.Period{From: starts[i].Seconds(), To: min(until, end).Seconds(), Description: describe(all, starts[i], until), Loads: map[string]result.Searches{}}
+		one := result.Period{From: starts[i].Seconds(), To: min(until, end).Seconds(), Description: p.describe(all, starts[i], until), Loads: map[string]result.Searches{}}
 		var tallies []*load.Tally
 		for j, l := range p.loads {
 			if s := byLoad[j][i].Searches(); s.Sent > 0 {
@@ -119,10 +142,12 @@ func thinned[T any](all []T, n int) (kept []T) {
 	return kept
 }
 
-// describe names the changes that begin in a period or last into it, or else what ended before it.
-func describe(all []change, from, until time.Duration) string {
+// describe names the changes that begin in a period or last into it, or else what ended before it,
+// and then the rates of ramps.
+func (p *Player) describe(all []change, from, until time.Duration) string {
 	var texts []string
-	counts, otherwise := map[string]int{}, "start"
+	counts, otherwise := map[string]int{}, ""
+	all = slices.DeleteFunc(slices.Clone(all), func(c change) bool { return c.text == "" })
 	for _, c := range all {
 		begins := c.from >= from && c.from < until
 		if c.to > c.from && simultaneous(c.to, from) {
@@ -142,7 +167,15 @@ func describe(all []change, from, until time.Duration) string {
 	if len(texts) > namedChanges {
 		texts = append(texts[:namedChanges], fmt.Sprintf("%d more", len(texts)-namedChanges))
 	}
-	text := cmp.Or(strings.Join(texts, "; "), otherwise)
+	if texts == nil && otherwise != "" {
+		texts = []string{otherwise}
+	}
+	for _, l := range p.script.file.Load {
+		if rates := ratesOf(l.Slopes(), from-time.Duration(l.From), until-time.Duration(l.From)); rates != "" {
+			texts = append(texts, l.Name+" "+rates)
+		}
+	}
+	text := cmp.Or(strings.Join(texts, "; "), "start")
 	if slices.ContainsFunc(all, func(c change) bool { return c.from-from >= time.Millisecond && c.from < until }) {
 		return "merged: " + text
 	}

@@ -12,6 +12,7 @@ interface ClusterStatus {
   quorum?: string;
   diverged?: string;
   notes?: string[];
+  loads?: (Searches & {name: string})[];
 }
 
 interface ClusterHistory {

@@ -45,6 +45,9 @@ function drawStatus(status) {
     ...status.nodes.map(n => nodeRow(n, status)),
     ...status.absent_voters.filter(name => !status.nodes.some(n => n.name === name))
       .map(name => downRow(h('b', {}, name), 'absent', 'a voter that this wlmsim up did not start'))]));
+  replaceIfChanged('loads', h('div', {}, status.loads && [h('h2', {}, 'Searches that the scenario’s clients saw'),
+    tableOf(['Load', ...outcomes.map(o => o.label[0].toUpperCase() + o.label.slice(1))],
+      status.loads.map(l => row(cells(code(l.name), ...outcomes.map(o => number(l[o.key] ?? 0))))))]));
   const seen = outcomes.filter(o => o.key !== 'gave_up');     // a node counts those as failed
   replaceIfChanged('searches', tableOf(['Node', ...seen.map(o => o.label[0].toUpperCase() + o.label.slice(1))],
     up.map(n => row(cells(h('b', {}, n.name), ...seen.map(o => number(n[o.key])))))));

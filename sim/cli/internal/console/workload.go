@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -198,10 +199,17 @@ func (s *server) sendBurst(r *http.Request, b Burst) (any, error) {
 	result := countReplies(replies)
 	heldPermit := slices.ContainsFunc(replies, func(r load.Reply) bool { return r.Header.Get(rest.HeaderPermit) == "true" })
 	ranWithout := slices.ContainsFunc(replies, func(r load.Reply) bool { return r.Status == http.StatusOK && r.Header.Get(rest.HeaderPermit) != "true" })
-	switch {
+	if joined, known := groupOfBurst(s.Controller.Status(r.Context()), m.ID); known {
+		group, b.Group = joined, joined.Name
+	}
+	switch limit := int64(group.NodeLimit + group.SharedLimit); {
 	case result.Throttled > 0:
-	case !ranWithout && heldPermit:
-		result.Note = b.compareWithLimit(s.Controller.Status(r.Context()), m.ID)
+	case strings.Contains(result.Failure, "["+rest.HeaderGroup+"] already present"):
+		result.Warning = "under this profile a search fails if it names a group and also matches a rule: leave the group to the rules"
+	case !ranWithout && heldPermit && b.Searches <= limit:
+		result.Note = fmt.Sprintf("a burst of %d is within the limit of group %v; send more than %d to see a 429", b.Searches, group.Limit(), limit)
+	case !ranWithout && heldPermit && limit > 0:
+		result.Note = fmt.Sprintf("a burst of %d is over the limit of group %v, but too few of its searches overlapped; let them take longer", b.Searches, group.Limit())
 	case !ranWithout:
 	case heldPermit:
 		result.Warning = "the limit is not enforced: some searches ran without a permit, as they do in a group with resiliency_mode monitor"
@@ -211,20 +219,16 @@ func (s *server) sendBurst(r *http.Request, b Burst) (any, error) {
 	return result, nil
 }
 
-// compareWithLimit explains a burst whose searches got permits. Only the nodes know which group the rules chose.
-func (b Burst) compareWithLimit(status *control.Status, id string) string {
+// groupOfBurst returns the group that a burst joined. Only the nodes know which one the rules chose.
+func groupOfBurst(status *control.Status, id string) (control.Group, bool) {
 	for _, n := range status.Nodes {
 		for _, g := range cmp.Or(n.Report, &control.Report{}).Groups {
-			switch limit := int64(g.NodeLimit + g.SharedLimit); {
-			case g.LastBurst != id:
-			case b.Searches <= limit:
-				return fmt.Sprintf("a burst of %d is within the limit of group %v; send more than %d to see a 429", b.Searches, g.Limit(), limit)
-			default:
-				return fmt.Sprintf("a burst of %d is over the limit of group %v, but too few of its searches overlapped; let them take longer", b.Searches, g.Limit())
+			if g.LastBurst == id {
+				return g, true
 			}
 		}
 	}
-	return ""
+	return control.Group{}, false
 }
 
 func countReplies(replies []load.Reply) (r BurstResult) {
