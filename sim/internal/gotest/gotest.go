@@ -38,15 +38,11 @@ func Package() string {
 
 // BuildFlags returns the flags of this binary that decide which code it has.
 func BuildFlags() (flags []string) {
-	if info, ok := debug.ReadBuildInfo(); ok {
-		for _, s := range info.Settings {
-			switch s.Key {
-			case "-race":
-				flags = append(flags, s.Key)
-			case "-tags":
-				flags = append(flags, s.Key, s.Value)
-			}
-		}
+	if Setting("-race") != "" {
+		flags = append(flags, "-race")
+	}
+	if tags := Setting("-tags"); tags != "" {
+		flags = append(flags, "-tags", tags)
 	}
 	return flags
 }

@@ -1,0 +1,55 @@
+package gotest
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"runtime/debug"
+	"strings"
+	"testing"
+)
+
+// Setting returns the value of a build flag of this binary, such as "-tags", or "".
+func Setting(flag string) string {
+	if info, ok := debug.ReadBuildInfo(); ok {
+		for _, s := range info.Settings {
+			if s.Key == flag {
+				return s.Value
+			}
+		}
+	}
+	return ""
+}
+
+// RebuildFlags returns the flags with which go test -c builds this binary again, given its arguments.
+func RebuildFlags(args []string) (flags []string) {
+	for _, flag := range []string{"-race", "-msan", "-asan", "-tags", "-trimpath", "-gcflags", "-ldflags", "-asmflags"} {
+		if value := Setting(flag); value != "" {
+			flags = append(flags, flag+"="+value)
+		}
+	}
+	for _, arg := range args {
+		if target, fuzzes := strings.CutPrefix(arg, "-test.fuzz="); fuzzes { // which instruments the code
+			flags = append(flags, "-fuzz="+target)
+		}
+	}
+	if mode := testing.CoverMode(); mode != "" {
+		flags = append(flags, "-covermode="+mode)
+	}
+	if packages := coveredPackages(); packages != "" {
+		flags = append(flags, "-coverpkg="+packages)
+	}
+	return flags
+}
+
+var selectedPackages = regexp.MustCompile(`(?s)Covered = " in .*CoverSelectedPackages = \[\]string\{(.*?)\}`)
+
+// coveredPackages returns the packages that -coverpkg has selected. The binary does not tell, but go
+// test leaves the source of its main function beside it.
+func coveredPackages() string {
+	source, _ := os.ReadFile(filepath.Join(filepath.Dir(os.Args[0]), "_testmain.go")) // go test -c leaves none
+	if m := selectedPackages.FindSubmatch(source); m != nil {
+		return strings.NewReplacer(`"`, "", " ", "").Replace(string(m[1]))
+	}
+	return ""
+}
