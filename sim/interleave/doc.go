@@ -2,6 +2,8 @@
 //
 // Start with [Test]:
 //
+//	func TestMain(m *testing.M) { interleave.Main(m) }
+//
 //	func TestNoPermitIsLost(t *testing.T) {
 //		interleave.Test(t, interleave.Options{}, func(t testing.TB) {
 //			permits := semaphore.NewWeighted(1)
@@ -20,47 +22,57 @@
 //		})
 //	}
 //
-// The test needs hooks in Go's runtime, on amd64 or arm64, and fails without them:
+// The test needs hooks in Go's runtime, on amd64 or arm64. With [Main], plain go test adds them.
+// Without it, or for a debugger:
 //
 //	go test -overlay "$(wlmsim overlay)"
 //
 // # Schedules
 //
 // The body runs in a [testing/synctest] bubble, one goroutine at a time. A goroutine can be
-// preempted when it starts or wakes, and before it uses a lock, a typed atomic, a channel, a
-// context, a timer or anything else in package sync. A select can take any ready case. The clock
-// moves when no goroutine can run, or after 2,000 steps of busy waiting; see [Options.EarlyTimers].
+// preempted when it starts or wakes, and before it uses a lock, an atomic, a channel, a context, a
+// timer or anything else in package sync; also between the contexts of one cancellation, and within
+// sync.Map.Range. A select can take any ready case. The clock moves when no goroutine can run, or
+// when they seem to work until a timer fires; see [Options.EarlyTimers].
 //
 // The default schedule runs each goroutine until it blocks, in round-robin order. Any other choice
-// is a deviation. Half of the schedules are systematic, fewest deviations first, and half are a
-// random sample, which is the same in every run. Run with -v: go test hides what a pass has
-// covered, and its warnings too if the command names packages.
+// is a deviation. Three searches take turns: one runs the schedules with the fewest deviations first,
+// one samples schedules and the values of math/rand, and one uses dynamic partial-order reduction
+// to run one schedule of each class that differs only in the order of independent steps. All are the
+// same in every run.
+//
+// A pass is complete when the first or the third has finished, and says in one line what that leaves
+// out. The reduction assumes that there are no data races, so it ends the test only under -race. Run
+// with -v: go test hides that line, and warnings too if the command names packages.
 //
 // # Failures
 //
 // A failed assertion, panic, deadlock, livelock, hang or leaked goroutine fails the test, and so
 // does a data race under -race. The report has a minimized schedule, what the body logged in it,
 // and the command that replays it. In WLMSIM_SCHEDULE, "g1#3:g2" means that g2 runs instead of
-// g1's third step. If that schedule no longer fails, the test warns and explores as usual.
-// The goroutines of a failed schedule may stay blocked until the process ends.
+// g1's third step, and "seed7" selects other random numbers. If that schedule no longer fails, the
+// test warns and explores as usual. The goroutines of a failed schedule may stay blocked until the
+// process ends.
 //
 // # Rules for the body
 //
-//   - Create everything inside it, including channels and contexts, and use its own t. It must do
-//     the same whenever its schedule is the same.
-//   - Stop the goroutines that it starts. Those left after its cleanup and 100 more timers are
-//     leaks. Timers stop with the last goroutine. [testing/synctest.Wait] waits until all are blocked.
-//   - Keep it under 50,000 steps, and wrap slow preparations in [Setup].
+//   - Create everything inside it, including channels, contexts and workers, and use its own t. It
+//     must do the same whenever its schedule is the same. A sync.Pool is empty in each schedule.
+//   - Stop the goroutines that it starts, or list them in [Options.IgnoreLeaks]. Those left after
+//     its cleanup and 100 more timers are leaks. Timers stop with the last goroutine.
+//     [testing/synctest.Wait] waits until all are blocked.
+//   - Keep it under [Options.MaxSteps], and wrap slow preparations in [Setup].
 //   - Do not wait for the network or other processes.
 //
 // # What is not explored
 //
-//   - Function-style atomics such as atomic.AddInt32, which the compiler replaces with
-//     instructions. The test warns of them: use atomic.Int32 and the like.
 //   - Unsynchronized memory accesses. Add -race, which then checks every schedule.
-//   - The iteration order of maps and the values of math/rand, which are the same in every schedule.
+//   - With -overlay and without -race, function-style atomics such as atomic.AddInt32, which the
+//     compiler replaces with instructions. The test warns of those in functions that it sees on a stack.
+//   - The iteration order of maps.
 //   - The order of timers that expire at the same instant, within one select or against a wake-up:
 //     all fire before any goroutine runs.
+//   - Finalizers and cleanups that the body sets with package runtime. They never run.
 //   - Files, and operations within other standard packages, such as the counters of expvar.
 //   - What a process does only once, such as filling a package-level cache. The test warns if the
 //     first schedule shows it.
@@ -70,5 +82,6 @@
 // The runtime only reports: before each operation, a goroutine records it and parks. A controller
 // resumes one goroutine, waits until it has parked again, and picks the next. It tracks who holds
 // each lock, and resumes no goroutine that would block on one. It never synchronizes the
-// goroutines with each other, so the race detector still sees their races.
+// goroutines with each other and leaves no history in the race detector, so that still sees their
+// races. For the reduction, the runtime also lists the objects that each step reads and writes.
 package interleave

@@ -1,7 +1,7 @@
 package interleave
 
 import (
-	"fmt"
+	"runtime"
 	"slices"
 	"testing/synctest"
 	"time"
@@ -9,11 +9,8 @@ import (
 
 // Bounds of one schedule.
 const (
-	maxSteps      = 50_000 // more are a livelock
-	maxStreak     = 100    // steps in a row, after which a goroutine yields
-	maxBusySteps  = 2_000  // steps in which no goroutine starts or wakes, after which the clock moves
-	maxLateTicks  = 100    // moves of the clock after the body has returned
-	windDownSteps = 2_000  // after a failure, for deferred calls and cleanup functions
+	maxStreak     = 100   // steps in a row, after which a goroutine yields
+	windDownSteps = 2_000 // after a failure, for deferred calls and cleanup functions
 )
 
 // thread is a goroutine of the body.
@@ -22,9 +19,11 @@ type thread struct {
 	name  choice
 	order int // of its start
 	steps int
+	last  int   // the index of its last step in the schedule
 	call  *site // the first operation of its current call into unexplored code
 
 	selects map[*site]int // how often each select had several ready cases
+	causes  causes
 }
 
 // step is a choice that was made.
@@ -36,37 +35,49 @@ type step struct {
 	preempted *site // where the previous thread stopped, if it could have continued
 	cases     int   // of a select: how many were ready
 	elapsed   time.Duration
-	inSetup   bool
+	folded    string // if set, the step table has one such row for consecutive steps
 }
 
 // execution runs one schedule. Only its controller touches it.
 type execution struct {
 	*explorer
 	strategy strategy
+	trace    *trace    // nil: the strategy needs none
 	threads  []*thread // that have not ended, in the order of their starts
 	current  *thread   // the last to run
 	locks    locks
-	began    time.Time
+	clock    clock
 	setups   int // running calls of Setup
 	races    int // reported before this schedule
 
-	born, streak, busySteps, ticks, lateTicks int
+	born, streak int
 
 	steps       []step
 	taken       schedule
 	fingerprint uint64
 	failure     *failure
 	log, logged []string // with the step and line, and without
-	hurried     bool     // the clock has moved because of maxBusySteps
+	tried       bool     // a thread has called TryLock or TryRLock
 }
 
 func (e *explorer) execute(s strategy) (x *execution) {
 	x = &execution{explorer: e, strategy: s, locks: locks{}, races: dataRaces(), steps: make([]step, 0, e.lastSteps*5/4)}
+	if r, reduces := s.(*reducer); reduces {
+		x.trace = r.trace
+	}
+	if s.seed() != 0 {
+		x.taken = schedule{{instead: choice{seedKind, s.seed()}}}
+	}
+	e.shared.Seed, e.shared.Tracing, e.shared.Accessed = uint64(s.seed()), x.trace != nil, 0
+	e.shared.Polled, e.shared.SentOut, e.shared.Woken = 0, false, outsider{}
 	defer func() {
+		// The bubble objects to goroutines that are left. The controller knows all but iterators.
+		if recover() != nil && len(x.threads) == 0 {
+			x.fail(failure{kind: leak, text: "the body has returned, but has not stopped an iterator of iter.Pull"})
+		}
 		e.lastSteps = len(x.steps)
 		e.overview.add(x)
 		if x.failure != nil {
-			_ = recover() // the bubble objects to the goroutines that the failure left behind
 			x.failure.log = x.log
 		}
 	}()
@@ -76,32 +87,49 @@ func (e *explorer) execute(s strategy) (x *execution) {
 
 // control is the controller: it runs the body step by step.
 func (x *execution) control() {
-	hooks.WlmsimControl()
-	x.began = time.Now()
+	hooks.WlmsimControl(&x.shared)
+	x.clock = clock{began: time.Now(), idleAt: time.Now()}
 	t := newTB(x.test)
 	go t.run(x.body)
 	x.settle()
 	x.current = x.threads[0]
-	for x.failure == nil && len(x.steps) < maxSteps && x.step() {
-	}
-	if x.failure == nil && len(x.threads) > 0 {
+	x.current.causes.enabled = true
+	x.runUntil(x.MaxSteps / 2)
+	x.clock.lastTimerHalfway = time.Unix(0, hooks.WlmsimLastTimer())
+	x.runUntil(x.MaxSteps)
+	if x.failure == nil && !x.ended() {
 		x.fail(x.stuck())
 	}
 	if x.failure == nil && !x.failedBefore && x.test.Failed() {
 		x.fail(failure{kind: unexplorable, text: "the body has failed the t of the test: use the t that the body receives"})
 	}
-	if x.failure == nil {
-		return
+	if x.failure != nil {
+		x.trace = nil
+		waiters := x.waiters()
+		if x.failure.kind != fatalError { // after which a lock may be corrupt
+			x.windDown()
+			x.publish()
+			go t.cleanUp() // in case the body is blocked
+			x.settle()
+			x.windDown()
+		}
+		x.failure.text += x.stillWaiting(waiters)
 	}
-	waiters := x.waiters()
-	if x.failure.kind != fatalError { // after which a lock may be corrupt
-		x.windDown()
-		go t.cleanUp() // in case the body is blocked
-		x.settle()
-		x.windDown()
+	if x.failure != nil || len(x.threads) > 0 {
+		x.publish()
+		withoutRaceDetector(x.locks.releaseAll)
 	}
-	x.failure.text += x.stillWaiting(waiters)
-	withoutRaceDetector(x.locks.releaseAll)
+}
+
+func (x *execution) runUntil(steps int) {
+	for x.failure == nil && len(x.steps) < steps && x.step() {
+	}
+}
+
+func (x *execution) publish() {
+	for _, t := range x.threads {
+		hooks.WlmsimPublish(t.record)
+	}
 }
 
 func (x *execution) windDown() {
@@ -112,7 +140,10 @@ func (x *execution) windDown() {
 // fail records the first failure of the schedule.
 func (x *execution) fail(f failure) {
 	if x.failure == nil {
-		f.schedule, f.steps, f.hurried = x.taken, x.steps, x.hurried
+		if f.steps == nil {
+			f.steps = x.steps
+		}
+		f.schedule, f.hurried, f.hints = x.taken, x.clock.hurried, append(f.hints, x.hints(f.kind)...)
 		x.failure = &f
 	}
 }
@@ -122,7 +153,6 @@ func (x *execution) settle() {
 	synctest.Wait()
 	for r := hooks.WlmsimAdopt(); r != nil; r = hooks.WlmsimAdopt() {
 		t := &thread{record: r, name: choice{goroutineKind, x.born}, order: x.born}
-		t.Skip = &x.sites.skip
 		if x.born == 0 {
 			t.name = theBody
 		}
@@ -134,6 +164,16 @@ func (x *execution) settle() {
 
 func (x *execution) bodyReturned() bool {
 	return len(x.threads) == 0 || x.threads[0].name != theBody
+}
+
+// ended reports whether the body has returned, and has left only goroutines that may leak.
+func (x *execution) ended() bool {
+	return x.bodyReturned() && !slices.ContainsFunc(x.threads, x.mustEnd)
+}
+
+func (x *execution) mustEnd(t *thread) bool {
+	ignored := func(f runtime.Frame) bool { return slices.Contains(x.IgnoreLeaks, f.Function) }
+	return len(x.IgnoreLeaks) == 0 || !slices.ContainsFunc(x.sites.of(t.record).frames, ignored)
 }
 
 // step runs one thread to its next preemption point, or moves the clock. It reports false if
@@ -150,7 +190,7 @@ func (x *execution) step() bool {
 			choices[i] = t.name
 		}
 	}
-	at := position{theClock, x.ticks + 1}
+	at := position{theClock, x.clock.moves + 1}
 	if first := candidates[0]; first != nil {
 		at = position{first.name, first.steps + 1}
 	}
@@ -159,19 +199,29 @@ func (x *execution) step() bool {
 		f.last, f.line = t.name, t.call.line
 	}
 	picked := x.choose(f)
-	s := step{choice: choices[picked], by: candidates[picked], inSetup: x.setups > 0}
+	s := step{choice: choices[picked], by: candidates[picked], folded: x.label()}
 	if picked > 0 && candidates[0] == x.current && x.current.Op != opWake {
 		s.preempted = x.sites.of(x.current.record)
 	}
+	x.trace.begin(x, s)
 	if s.by == nil {
-		x.moveClock(s, picked == 0)
+		x.moveClock(s, picked > 0)
 	} else {
 		x.run(s)
 	}
+	x.trace.end(x)
 	if dataRaces() > x.races {
 		x.fail(failure{kind: dataRace, text: "see the race detector's report above"})
 	}
 	return true
+}
+
+// label returns the row of the step table that stands for the current step, if it has none of its own.
+func (x *execution) label() string {
+	if x.setups > 0 {
+		return "Setup"
+	}
+	return ""
 }
 
 // candidates returns who can take the next step, the default first. nil is the clock.
@@ -191,19 +241,7 @@ func (x *execution) candidates() (candidates []*thread) {
 			return []*thread{x.threads[i]}
 		}
 	}
-	switch {
-	case hooks.WlmsimNextTimer() == 0 || len(x.threads) == 0 || x.lateTicks >= maxLateTicks:
-	case len(candidates) == 0:
-		return []*thread{nil}
-	case x.busySteps >= maxBusySteps && !x.patient:
-		x.hurried = true
-		return []*thread{nil}
-	case x.EarlyTimers:
-		return append(candidates, nil)
-	case x.setups == 0:
-		x.overview.timersWaited = true
-	}
-	return candidates
+	return x.withClock(candidates)
 }
 
 func (x *execution) canRun(t *thread) bool {
@@ -215,7 +253,7 @@ func (x *execution) choose(f fork) int {
 	if len(f.choices) == 1 || x.setups > 0 || x.failure != nil {
 		return 0
 	}
-	f.fingerprint = x.fingerprint
+	f.fingerprint, x.overview.forked = x.fingerprint, true
 	picked := x.strategy.pick(f)
 	if picked > 0 {
 		x.taken = append(x.taken, deviation{f.at, f.choices[picked]})
@@ -223,41 +261,44 @@ func (x *execution) choose(f fork) int {
 	return picked
 }
 
-func (x *execution) moveClock(s step, byDefault bool) {
-	time.Sleep(time.Until(time.Unix(0, hooks.WlmsimNextTimer())))
-	s.elapsed = time.Since(x.began)
-	x.steps = append(x.steps, s)
-	x.ticks++
-	x.busySteps = 0
-	if byDefault && (x.bodyReturned() || x.failure != nil) {
-		x.lateTicks++
-	}
-	x.settle()
-}
-
 // run resumes a thread until it reaches a preemption point, blocks or ends.
 func (x *execution) run(s step) {
 	t := s.by
 	s.op, s.site = t.Op, x.sites.of(t.record)
+	t.last = len(x.steps)
 	x.steps = append(x.steps, s)
-	x.fingerprint = (x.fingerprint+uint64(t.order))*fingerprintPrime + s.site.id
 	t.steps++
-	x.streak++
-	x.busySteps++
+	if !t.unlocks() { // the default schedule is the same whether or not those are steps
+		x.fingerprint = (x.fingerprint+uint64(t.order))*fingerprintPrime + s.site.id
+		x.streak++
+		x.clock.busySteps++
+	}
 	if t != x.current {
 		x.current, x.streak = t, 0
 	}
-	if t.Op == opStart || t.Op == opTimer || t.Op == opWake {
-		x.busySteps = 0
+	if t.isWaking() && x.pace != eager {
+		x.clock.busySteps = 0
+	}
+	if t.Op == opIdle {
+		x.publish()
 	}
 	for more := true; more; more = t.Ready && x.continues(t) {
-		x.watchdog.note(progress{x.result.schedules, len(x.steps), t.ID, x.taken})
+		withoutRaceDetector(func() { x.watchdog.note(progress{x.result.schedules, len(x.steps), t.ID, x.taken}) })
+		x.tried = x.tried || t.tries() && x.setups == 0
+		if t.Op == opPool && x.sites.of(t.record).point {
+			t.N = 1
+		}
+		x.trace.lock(x, t)
 		x.locks.apply(t, x.sites)
-		t.Skip.All = x.setups > 0
+		x.shared.SkipAll = x.setups > 0
 		hooks.WlmsimResume(t.record)
 		x.settle()
+		x.trace.collect(x, t)
 	}
 }
+
+// isWaking reports whether t's next step begins at its start or after it was blocked.
+func (t *thread) isWaking() bool { return t.Op == opStart || t.Op == opTimer || t.Op == opWake }
 
 const fingerprintPrime = 1099511628211 // of FNV
 
@@ -276,21 +317,39 @@ func (x *execution) continues(t *thread) bool {
 		x.fail(x.crash(t))
 		return false
 	case opYield:
-		return inCollector(t.Stack)
+		return inCollector(x.sites.of(t.record))
+	case opFinalize:
+		x.dropFinalizer(t)
+		return true
 	case opWake, opIdle:
 		return false
 	}
-	return !x.atPoint(t) && x.canRun(t)
+	if x.atPoint(t) {
+		return false
+	}
+	if !x.canRun(t) {
+		x.trace.stopAt(t.Object)
+		return false
+	}
+	return true
 }
 
 // inCollector reports whether a stack is in runtime.GC, which yields as often as the heap requires.
-func inCollector(pcs stack) bool {
-	for f := range frames(pcs[:]) {
-		if f.Function == "runtime.GC" {
-			return true
+func inCollector(at *site) bool {
+	return slices.ContainsFunc(at.frames, func(f runtime.Frame) bool { return f.Function == "runtime.GC" })
+}
+
+// dropFinalizer keeps a finalizer from ever running, as Go permits. It would run outside the bubble,
+// at a time that no schedule controls. Those of the standard library, which close files, stay.
+func (x *execution) dropFinalizer(t *thread) {
+	for _, f := range x.sites.of(t.record).frames {
+		if pkg := packageOf(f.Function); pkg != "runtime" {
+			if !standard.MatchString(pkg) {
+				t.N, x.overview.droppedFinalizer = 0, true
+			}
+			return
 		}
 	}
-	return false
 }
 
 // pickCase picks a ready case of a select. By default they take turns, since a loop may rely on
@@ -308,20 +367,21 @@ func (x *execution) pickCase(t *thread) {
 	t.steps++
 	picked := cases[x.choose(fork{at: position{t.name, t.steps}, choices: cases})]
 	t.N = picked.number - 1
-	x.steps = append(x.steps, step{choice: picked, by: t, op: opSelect, site: at, cases: len(cases), inSetup: x.setups > 0})
+	x.steps = append(x.steps, step{choice: picked, by: t, op: opSelect, site: at, cases: len(cases), folded: x.label()})
 }
 
 // atPoint reports whether another thread may run before t's operation.
 func (x *execution) atPoint(t *thread) bool {
-	if x.setups > 0 {
+	if x.setups > 0 || t.unlocks() && !x.preemptsUnlocks {
 		return false
 	}
-	if t.Op == opUnlock || t.Op == opRUnlock { // only a TryLock can tell that the lock was still held
-		return slices.ContainsFunc(x.threads, func(other *thread) bool { return other.Ready && other.Lock == t.Lock && tries(other) })
-	}
 	at := x.sites.of(t.record)
-	if !at.point && t.Op == opOther {
-		t.Skip.Hashes[t.Hash>>52] = t.Hash
+	if !at.point && (t.Op == opOther || t.Op == opPool) {
+		x.shared.Skip[t.Hash>>52] = t.Hash
+	}
+	if at.point && at.part != "" {
+		x.shared.Drew = x.shared.Drew || at.part == rangePart // the order of a sync.Map is random
+		return true
 	}
 	if !at.point || at.continues(t.call) {
 		return false
@@ -329,13 +389,4 @@ func (x *execution) atPoint(t *thread) bool {
 	t.call = at
 	x.sites.sawPoint = true
 	return true
-}
-
-func (x *execution) crash(t *thread) failure {
-	f := failure{kind: panicked, line: x.sites.of(t.record).line}
-	if t.Op == opFatal {
-		f.kind = fatalError
-	}
-	f.text = fmt.Sprintf("%v at %s: %v%s", t.name, f.line, t.Value, callers(t.Stack))
-	return f
 }

@@ -1,10 +1,48 @@
 package interleave
 
+import "testing"
+
 // HasHooks reports whether the test was built with the overlay.
 func HasHooks() bool { return hooks != nil }
+
+// DetectsRaces reports whether it was built with -race.
+const DetectsRaces = detectsRaces
+
+// ReportsAtomics reports whether function-style atomics are preemption points.
+var ReportsAtomics = reportsAtomics
 
 // Explored reports whether the patterns of Options.Packages select a package.
 var Explored = explored
 
-// FunctionStyleAtomics lists the uses in a file.
-var FunctionStyleAtomics = functionStyleAtomics
+// FunctionStyleAtomics lists the uses in a source file.
+func FunctionStyleAtomics(name, source string) (texts []string) {
+	for _, use := range functionStyleAtomics(name, []byte(source)) {
+		texts = append(texts, use.text)
+	}
+	return texts
+}
+
+// Exhaust runs either the reduced or the unreduced search alone, on a body that must pass. It returns
+// the number of schedules, and whether those were all.
+func Exhaust(t testing.TB, o Options, reduce bool, body func(testing.TB)) (schedules int, complete bool) {
+	e := newExplorer(t, o, body)
+	for {
+		bounded, reduced, preemptedUnlocks := &boundedSearch{queue: []candidate{{}}}, &reducer{}, e.preemptsUnlocks
+		next := bounded.next
+		if reduce {
+			next = reduced.next
+		}
+		for e.result.schedules = 0; e.preemptsUnlocks == preemptedUnlocks; {
+			complete = len(bounded.queue) == 0 || reduced.finished
+			if complete || bounded.stopped || reduced.gaveUp || e.result.schedules >= e.Schedules {
+				return e.result.schedules, complete
+			}
+			if changed := next(e); changed != nil {
+				t.Fatal(notRepeatable, changed)
+			}
+			if e.result.failure != nil {
+				t.Fatal(e.result.report(t.Name()))
+			}
+		}
+	}
+}

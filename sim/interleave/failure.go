@@ -1,6 +1,11 @@
 package interleave
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
 
 // The kinds of failure.
 const (
@@ -24,72 +29,143 @@ type failure struct {
 	schedule schedule
 	steps    []step
 	log      []string
-	hurried  bool // as in execution
+	hints    []string // what else it could be, and what to do then
+	hurried  bool     // the clock has moved because goroutines were busy
+	timed    bool     // a timer was pending at the end of a livelock
 }
 
 func (f *failure) sameAs(other *failure) bool {
 	return other != nil && f.kind == other.kind && f.line == other.line
 }
 
+const keptFromAnotherSchedule = "A channel, timer or WaitGroup has outlived the schedule that created it, perhaps for a worker that starts on " +
+	"first use. Create it, and start and stop the worker, inside the body."
+
+func (x *execution) crash(t *thread) failure {
+	f := failure{kind: panicked, line: x.sites.of(t.record).line}
+	if t.Op == opFatal {
+		f.kind = fatalError
+	}
+	f.text = fmt.Sprintf("%v at %s: %v%s", t.name, f.line, t.Value, callers(t.Stack))
+	if f.kind == fatalError && strings.Contains(fmt.Sprint(t.Value), "synctest") {
+		f.hints = []string{keptFromAnotherSchedule}
+	}
+	return f
+}
+
+// hints names the options and limits that may have caused a failure of correct code.
+func (x *execution) hints(kind string) (hints []string) {
+	if kind == dataRace || kind == skipped {
+		return nil
+	}
+	if x.clock.earlyBy > 0 {
+		hints = append(hints, fmt.Sprintf("A timer fired %v early. If it only guards the test, set a shorter Options.TimerHorizon.", x.clock.earlyBy))
+	}
+	if x.clock.hurried && kind != livelock {
+		hints = append(hints, fmt.Sprintf("The clock moved because goroutines kept running. If their work is only long, raise Options.MaxSteps (now %d).", x.MaxSteps))
+	}
+	if woken := x.shared.Woken; woken.ID != 0 {
+		hints = append(hints, fmt.Sprintf("The body has woken %s, and no schedule waits for it. %s", describeOutsider(woken), startItInside))
+	}
+	if x.overview.droppedFinalizer && kind == deadlock {
+		hints = append(hints, "The finalizers that the body sets never run.")
+	}
+	return hints
+}
+
+const startItInside = "Only goroutines that the body starts are explored: start and stop this one inside the body."
+
+func describeOutsider(o outsider) string {
+	for f := range frames([]uintptr{o.Created}) {
+		return fmt.Sprintf("goroutine %d, which %s started at %s", o.ID, f.Function, lineOf(f))
+	}
+	return fmt.Sprintf("goroutine %d", o.ID)
+}
+
+// intruderWait is how long a goroutine that a failed schedule has woken gets to answer.
+const intruderWait = 500 * time.Millisecond
+
+// intrusion returns a refusal if a goroutine outside the bubble has used an object of the body. The
+// controller does not wait for such an answer, so the schedule may have failed for lack of it.
+func (x *execution) intrusion() *failure {
+	awaited := x.failure != nil && (x.shared.SentOut || x.shared.Woken.ID != 0)
+	for start := time.Now(); awaited && x.shared.Intruder.ID == 0 && time.Since(start) < intruderWait; {
+		time.Sleep(time.Millisecond)
+	}
+	if x.shared.Intruder.ID == 0 {
+		return nil
+	}
+	text := describeOutsider(x.shared.Intruder) + ", has used a channel, WaitGroup or Cond of the body. " + startItInside
+	return &failure{kind: unexplorable, text: text}
+}
+
 // stuck describes the threads that are left at the end of a schedule.
 func (x *execution) stuck() failure {
-	kind, summary := deadlock, "no goroutine can run"
+	f := failure{kind: deadlock, text: "no goroutine can run" + x.describe(x.threads)}
 	switch {
 	case x.bodyReturned():
-		kind, summary = leak, "the body has returned, but these goroutines do not end"
-	case len(x.steps) >= maxSteps:
-		kind, summary = livelock, fmt.Sprintf("no end after %d steps: goroutines spin, or wait forever while a timer repeats, or the test is too long", maxSteps)
+		f = x.leak()
+	case len(x.steps) < x.MaxSteps:
+	case x.onlyTicks():
+		f = x.deadlockBesideTicks()
+	default:
+		f = failure{kind: livelock, timed: x.nextTimer(true) != 0}
+		f.text = fmt.Sprintf("no end after %d steps: goroutines spin or poll", x.MaxSteps) + x.describe(x.threads)
 	}
-	for _, t := range x.threads {
-		summary += x.describe(t)
+	if len(x.steps) >= x.MaxSteps {
+		f.hints = append(f.hints, fmt.Sprintf("If the test is only long, raise Options.MaxSteps (now %d).", x.MaxSteps))
 	}
-	return failure{kind: kind, text: summary}
+	return f
 }
 
-// waiters returns the number of steps of each thread that is blocked.
-func (x *execution) waiters() map[*thread]int {
-	steps := map[*thread]int{}
+func (x *execution) leak() failure {
+	var leaked []*thread
+	var functions []string
 	for _, t := range x.threads {
-		if !x.canRun(t) {
-			steps[t] = t.steps
+		if x.mustEnd(t) {
+			leaked = append(leaked, t)
+			functions = append(functions, fmt.Sprintf("%q", x.sites.of(t.record).function()))
 		}
 	}
-	return steps
+	slices.Sort(functions)
+	steps := x.steps
+	if x.clock.lateMoves >= maxLateMoves { // the rest are ticks
+		steps = steps[:x.clock.firstLateStep]
+	}
+	return failure{
+		steps: steps,
+		kind:  leak,
+		text:  "the body has returned, but these goroutines do not end" + x.describe(leaked),
+		hints: []string{"If they need not end, list their functions in Options.IgnoreLeaks: " + strings.Join(slices.Compact(functions), ", ")},
+	}
 }
 
-// stillWaiting describes the waiters that have taken no step since a failed assertion, which may
-// only be the timeout of a deadlock.
-func (x *execution) stillWaiting(waiters map[*thread]int) (text string) {
-	for _, t := range x.threads {
-		if steps, waited := waiters[t]; waited && steps == t.steps && t.name != theBody {
-			text += x.describe(t)
+// ticks reports whether a thread has run in the second half of a schedule that has reached MaxSteps.
+func (x *execution) ticks(t *thread) bool { return t.last >= x.MaxSteps/2 }
+
+// onlyTicks reports whether, in that half, the body was blocked while repeating timers woke others.
+// It may not be blocked forever if one timer has been pending for all that time.
+func (x *execution) onlyTicks() bool {
+	return !x.ticks(x.threads[0]) && x.clock.idleStep >= x.MaxSteps/2 && !x.clock.lastTimerHalfway.After(time.Now())
+}
+
+// deadlockBesideTicks ends the steps with the last one of a blocked thread, and folds earlier ticks.
+func (x *execution) deadlockBesideTicks() failure {
+	blocked := slices.DeleteFunc(slices.Clone(x.threads), x.ticks)
+	last := slices.MaxFunc(blocked, func(a, b *thread) int { return a.last - b.last }).last
+	steps := slices.Clone(x.steps[:last+1])
+	first, moves := 0, 0
+	for i, s := range steps {
+		switch {
+		case s.by == nil:
+			moves++
+		case !x.ticks(s.by):
+			for j := first; j < i && moves > 1; j++ {
+				steps[j].folded = fmt.Sprintf("the clock moves %d times", moves)
+			}
+			first, moves = i+1, 0
 		}
 	}
-	if text == "" || x.failure.kind != assertion {
-		return ""
-	}
-	return "\n\nperhaps a deadlock: these goroutines were blocked then, and stayed blocked" + text
-}
-
-// describe says where a thread is and whose locks it awaits, with a line break before each line.
-func (x *execution) describe(t *thread) string {
-	verb := "waits in"
-	if x.canRun(t) {
-		verb = "keeps running, now before"
-	}
-	text := fmt.Sprintf("\n  %v %s %v", t.name, verb, x.sites.of(t.record))
-	for _, h := range x.locks.awaitedBy(t) {
-		text += "\n    for " + h.describe(t)
-	}
-	return text
-}
-
-func (h hold) describe(waiter *thread) string {
-	switch {
-	case h.by == waiter:
-		return fmt.Sprintf("itself: it called %v", h.at)
-	case h.by.Ended:
-		return fmt.Sprintf("%v, which called %v and ended without unlocking", h.by.name, h.at)
-	}
-	return fmt.Sprintf("%v, which called %v", h.by.name, h.at)
+	text := fmt.Sprintf("these goroutines stayed blocked for %v, while a repeating timer woke only others", time.Since(x.clock.began))
+	return failure{kind: deadlock, text: text + x.describe(blocked), steps: steps}
 }

@@ -8,23 +8,61 @@ import (
 // record is what the runtime reports about a goroutine. It is identical to wlmsimThread in
 // sim/exact/overlay/hooks.go.txt.
 type record = struct {
-	G, Lock      unsafe.Pointer // the goroutine; the sync.Mutex or sync.RWMutex of its operation
+	G, Object    unsafe.Pointer // the goroutine; the lock or pool of its operation
 	ID           uint64         // in stack traces
 	Op           byte           // what it does next
 	Ready, Ended bool           // Ready: it waits for the controller
+	Syscall      bool           // it has made a system call
 	N            int            // the number of ready cases of a select, and then the controller's reply
 	Value        any            // the request, panic value or fatal error
 	Stack        stack
-	Hash         uint64 // of the stack of an opOther
-	Skip         *skip
+
+	// Hash is that of the stack of an opOther or opPool.
+	Hash uint64
+
+	// Only the runtime uses these: the goroutine's random numbers, and what it has put into pools.
+	Key    uint64
+	Draws  [3]uint64
+	Pooled unsafe.Pointer
 }
 
-// skip lists the opOther operations that the runtime need not report, because they are no
-// preemption points. In a node that is two thirds of all operations.
-type skip = struct {
-	All    bool         // during Setup
-	Hashes [4096]uint64 // a cache of stacks, indexed by the top bits of their hashes
+// shared is what the controller and the runtime tell each other about all threads. It is identical
+// to wlmsimShared.
+type shared = struct {
+	// The runtime need not report an opOther or opPool that is no preemption point. In a node, that
+	// is two thirds of all operations. Skip has the hashes of such stacks, indexed by their top bits.
+	SkipAll bool
+	Skip    [4096]uint64
+
+	Seed   uint64 // of the random numbers
+	Drew   bool   // a thread has used math/rand
+	Polled int64  // the time of the next timer whose channel a thread has looked at without waiting
+
+	// A thread has woken Woken or has sent on a channel from outside the bubble, so an answer may be
+	// on its way. Intruder has used an object of the bubble.
+	SentOut         bool
+	Woken, Intruder outsider
+
+	// While Tracing is set, Accesses lists the first of the Accessed objects, other than locks.
+	Tracing  bool
+	Accessed int
+	Accesses [1024]struct {
+		Object unsafe.Pointer
+		Kind   byte
+	}
 }
+
+// outsider is a goroutine that the body has not started.
+type outsider = struct {
+	ID      uint64  // 0: there is none
+	Created uintptr // its go statement
+}
+
+// The kinds of access, other than a plain write.
+const (
+	accessRead   = 'r'
+	accessSelect = 's' // a write by a select that waits
+)
 
 type stack = [24]uintptr
 
@@ -44,6 +82,8 @@ const (
 	opYield    = 'y' // runtime.Gosched
 	opIdle     = 'i' // synctest.Wait
 	opSelect   = '?' // a select with several ready cases
+	opPool     = 'P' // the reply 1 shares the pool's items between threads
+	opFinalize = 'F' // the reply 0 drops the finalizer or cleanup
 	opRequest  = 'c'
 	opPanic    = 'p'
 	opFatal    = 'f'
@@ -54,12 +94,17 @@ var hooks, _ = any(new(runtime.Frames)).(interface {
 	// WlmsimBubble calls f in a new bubble. It panics if goroutines are left.
 	WlmsimBubble(f func())
 	// WlmsimControl makes the calling goroutine the controller of its bubble.
-	WlmsimControl()
+	WlmsimControl(*shared)
 	// WlmsimAdopt returns the next new goroutine, or nil.
 	WlmsimAdopt() *record
 	WlmsimResume(*record)
 	// WlmsimNextTimer returns the time of the next timer in Unix nanoseconds, or 0.
 	WlmsimNextTimer() int64
+	// WlmsimLastTimer does the same for the last timer that is not a ticker.
+	WlmsimLastTimer() int64
+	// WlmsimPublish tells the race detector that what a thread has done happens before the next
+	// return from synctest.Wait, and before what the controller starts.
+	WlmsimPublish(*record)
 	// WlmsimCall parks the calling thread with opRequest.
 	WlmsimCall(request any) (reply int, isThread bool)
 })

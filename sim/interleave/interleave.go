@@ -2,10 +2,12 @@ package interleave
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/wlmsim/wlmsim/sim/internal/gotest"
 )
@@ -23,12 +25,47 @@ type Options struct {
 	// AfterFunc or a timer that a goroutine waits for can expire at any step. A sleep then no longer
 	// orders goroutines.
 	EarlyTimers bool
+	// TimerHorizon implies EarlyTimers, but only for timers that are due within this time of the last
+	// moment at which all goroutines were blocked. Set it below a timeout that only guards the test
+	// against hanging. 0: no horizon.
+	TimerHorizon time.Duration
+	// IgnoreLeaks lists functions by their full names, as goleak does: "example.org/cache.(*Cache).sweep".
+	// A goroutine with one of them on its stack may outlive the body. It stays blocked until the
+	// process ends.
+	IgnoreLeaks []string
+	// MaxSteps is the number of steps after which a schedule fails, as a livelock. 0: 50,000.
+	MaxSteps int
+	// Timeout ends the search after this much real time, between two schedules. The test then passes,
+	// and says what it has covered. 0: no timeout.
+	Timeout time.Duration
 }
 
-const defaultSchedules = 10_000
+const (
+	defaultSchedules = 10_000
+	defaultMaxSteps  = 50_000
+)
 
-const noOverlay = `interleave needs its hooks in the Go runtime: run go test -overlay "$(wlmsim overlay)"
-If you did, see whether wlmsim overlay warns about this Go version, and whether it is the same version of wlmsim as this package.`
+func (o Options) validate() error {
+	return errors.Join(
+		notNegative("Schedules", o.Schedules, defaultSchedules),
+		notNegative("MaxSteps", o.MaxSteps, defaultMaxSteps),
+		notNegative("TimerHorizon", o.TimerHorizon, "none"),
+		notNegative("Timeout", o.Timeout, "none"))
+}
+
+func notNegative[T int | time.Duration](name string, value T, byDefault any) error {
+	if value < 0 {
+		return fmt.Errorf("the value of Options.%s is %v: want a positive one, or 0 for %v", name, value, byDefault)
+	}
+	return nil
+}
+
+func (o Options) withDefaults() Options {
+	o.Schedules = cmp.Or(o.Schedules, defaultSchedules)
+	o.MaxSteps = cmp.Or(o.MaxSteps, defaultMaxSteps)
+	o.EarlyTimers = o.EarlyTimers || o.TimerHorizon > 0
+	return o
+}
 
 // Test runs body under many schedules, and ends the test at the first one that fails. It also fails
 // if there is nothing to explore.
@@ -39,12 +76,11 @@ If you did, see whether wlmsim overlay warns about this Go version, and whether 
 func Test(t testing.TB, o Options, body func(t testing.TB)) {
 	t.Helper()
 	if hooks == nil {
-		t.Fatal(noOverlay)
+		t.Fatal(whyNoHooks())
 	}
-	if o.Schedules < 0 {
-		t.Fatalf("Options.Schedules is %d: want a positive number, or 0 for %d", o.Schedules, defaultSchedules)
+	if err := o.validate(); err != nil {
+		t.Fatal(err)
 	}
-	o.Schedules = cmp.Or(o.Schedules, defaultSchedules)
 	replay, err := parseSchedule(os.Getenv(gotest.ScheduleVariable))
 	if err != nil {
 		t.Fatalf("%s: %v", gotest.ScheduleVariable, err)
@@ -52,14 +88,15 @@ func Test(t testing.TB, o Options, body func(t testing.TB)) {
 	// If a body that uses the wrong t created this channel, closing it would end the process.
 	t.Context().Done()
 
-	explore := func(patient bool) (*overview, result) {
-		e := &explorer{Options: o, test: t, body: body, sites: newSites(o.Packages), helpers: map[uintptr]string{}, failedBefore: t.Failed(), patient: patient}
-		return &e.overview, e.watchdog.watch(func() result { return e.explore(replay) })
+	explore := func(p pace) (*explorer, result) {
+		e := newExplorer(t, o, body)
+		e.pace = p
+		return e, e.watchdog.watch(func() result { return e.explore(replay) })
 	}
-	seen, r := explore(false)
-	if f := r.failure; f != nil && f.hurried && f.kind != dataRace { // long work can look like busy waiting
-		if seenAgain, again := explore(true); again.failure == nil || again.failure.kind != livelock {
-			seen, r = seenAgain, again
+	e, r := explore(usual)
+	if p := r.failure.betterPace(); p != usual {
+		if other, again := explore(p); again.failure == nil || again.failure.kind != livelock {
+			e, r = other, again
 		}
 	}
 	for _, warning := range r.warnings {
@@ -67,11 +104,11 @@ func Test(t testing.TB, o Options, body func(t testing.TB)) {
 	}
 	switch {
 	case r.failure == nil:
-		for _, warning := range checkSources(o.Packages) {
+		for _, warning := range e.sites.checkSources() {
 			warn(t, warning)
 		}
-		seen.report(t)
-		t.Log(r.coverage())
+		e.overview.report(t)
+		t.Log(e.coverage())
 	case r.failure.kind == skipped && r.schedules == 1:
 		t.Skip(r.failure.text)
 	default:

@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -33,7 +32,9 @@ func TestWithoutTheOverlayItFails(t *testing.T) {
 	if interleave.HasHooks() {
 		t.Skip("built with the overlay")
 	}
-	require.Contains(t, (&outcome{TB: t}).test(defaults, correct).failure, `go test -overlay "$(wlmsim overlay)"`)
+	failure := (&outcome{TB: t}).test(defaults, correct).failure
+	require.Contains(t, failure, "interleave.Main(m)")
+	require.Contains(t, failure, `go test -overlay "$(wlmsim overlay)"`)
 }
 
 func TestItDoesNotImportTheNode(t *testing.T) {
@@ -45,7 +46,8 @@ func TestItDoesNotImportTheNode(t *testing.T) {
 			own = append(own, name)
 		}
 	}
-	require.ElementsMatch(t, []string{"internal/safetext", "sim/columns", "sim/internal/gotest", "sim/internal/steptable", "sim/interleave"}, own)
+	require.ElementsMatch(t, []string{"internal/safetext", "sim/columns", "sim/internal/gotest", "sim/internal/steptable",
+		"sim/internal/toolchain", "sim/exact/overlay", "sim/interleave"}, own)
 }
 
 // Two goroutines with three atomic steps each can interleave in C(6,3) ways.
@@ -129,12 +131,20 @@ func TestFailuresAreExplained(t *testing.T) {
 			packageLock.RLock()
 			packageLock.Lock()
 		}},
+		"TryLock": {"failed assertion", "holds it", func(t testing.TB) {
+			packageLock.TryLock()
+			t.Fatal("holds it")
+		}},
+		"an iterator that is not stopped": {"goroutine leak", "iter.Pull", func(testing.TB) {
+			next, _ := iter.Pull(slices.Values([]int{1, 2}))
+			next()
+		}},
 		"missing Unlock": {"deadlock", "and ended without unlocking", func(testing.TB) { together(packageLock.Lock, packageLock.Lock) }},
 		"spin": {"livelock", "body keeps running, now before atomic.Bool.Load", func(testing.TB) {
 			for never := new(atomic.Bool); !never.Load(); {
 			}
 		}},
-		"deadlock beside a ticker": {"livelock", "body waits in Mutex.Lock", func(testing.TB) {
+		"deadlock beside a ticker": {"deadlock", "body waits in Mutex.Lock", func(testing.TB) {
 			go func() {
 				for range time.Tick(time.Second) {
 				}
@@ -368,16 +378,12 @@ func TestPackagePatterns(t *testing.T) {
 }
 
 func TestFunctionStyleAtomicsAreFoundUnderAnyName(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "a.go")
-	require.NoError(t, os.WriteFile(path, []byte(`package a
+	uses := interleave.FunctionStyleAtomics("dir/a.go", `package a
 import sa "sync/atomic"
 var n sa.Int32 // not sa.AddInt32(
 var swap = sa.CompareAndSwapUint64
-func f() { encoder.AddInt32("n", n.Load()) }`), 0o600))
-	uses, err := interleave.FunctionStyleAtomics(path)
-	require.NoError(t, err)
-	require.Len(t, uses, 1)
-	require.Regexp(t, `^atomic.CompareAndSwapUint64 at .*a.go:4$`, uses[0])
+func f() { encoder.AddInt32("n", n.Load()) }`)
+	require.Equal(t, []string{"atomic.CompareAndSwapUint64 at dir/a.go:4"}, uses)
 }
 
 func TestStateBetweenSchedulesIsReported(t *testing.T) {
@@ -391,6 +397,15 @@ func TestStateBetweenSchedulesIsReported(t *testing.T) {
 	})
 	o.requireFailure("cannot explore")
 	require.Contains(t, o.failure, "keeps state between schedules")
+
+	var calls atomic.Int32
+	count := func() {
+		if calls.Add(1)%7 == 0 { // the counter
+			new(atomic.Bool).Load()
+		}
+	}
+	o = explore(t, defaults, func(testing.TB) { together(count, count) })
+	require.Contains(t, o.failure, "after atomic.Int32.Add at "+lineWith(t, "the counter"))
 
 	var used atomic.Int32
 	o = explore(t, defaults, func(t testing.TB) {
@@ -408,6 +423,7 @@ func TestStateBetweenSchedulesIsReported(t *testing.T) {
 		kept <- 1
 	})
 	o.requireFailure("fatal error")
+	require.Contains(t, o.failure, "has outlived the schedule that created it")
 	require.Contains(t, o.log, "keeps state between schedules")
 }
 
@@ -462,8 +478,11 @@ func TestAReplayThatDoesNotFailIsNoPass(t *testing.T) {
 	require.Contains(t, explore(t, defaults, correct).failure, `WLMSIM_SCHEDULE: "first×3" is not a deviation`)
 }
 
-func TestANegativeBudgetIsInvalid(t *testing.T) {
-	require.Contains(t, explore(t, interleave.Options{Schedules: -1}, correct).failure, "Options.Schedules is -1")
+func TestNegativeOptionsAreInvalid(t *testing.T) {
+	failure := explore(t, interleave.Options{Schedules: -1, MaxSteps: -2, TimerHorizon: -time.Second, Timeout: -time.Hour}, correct).failure
+	for _, text := range []string{"Options.Schedules is -1", "Options.MaxSteps is -2", "Options.TimerHorizon is -1s", "Options.Timeout is -1h"} {
+		require.Contains(t, failure, text)
+	}
 }
 
 func TestAHangIsExplained(t *testing.T) {
@@ -498,6 +517,32 @@ func TestChild(t *testing.T) {
 			n := 0
 			together(func() { n++; done.Store(true) }, func() { done.Load(); n++ })
 		})
+	case "ended":
+		interleave.Test(t, interleave.Options{Schedules: 1}, func(t testing.TB) {
+			n := 0
+			together(func() { n = 1 }, func() {
+				time.Sleep(time.Second)
+				var own sync.Mutex
+				for range 5000 { // which plain go test -race does not forget the other goroutine for
+					own.Lock()
+					own.Unlock()
+				}
+				t.Log(n)
+			})
+		})
+	case "fmt": // whose pool must not order the goroutines
+		interleave.Test(t, defaults, func(t testing.TB) {
+			n := 0
+			add := func() { t.Log("before"); n++; t.Log("after") }
+			together(add, add)
+		})
+	case "timer":
+		resets := make(chan *time.Timer)
+		go func() { (<-resets).Reset(time.Second) }()
+		interleave.Test(t, defaults, func(testing.TB) {
+			resets <- time.NewTimer(time.Hour)
+			<-resets
+		})
 	default:
 		t.Skip("run by other tests")
 	}
@@ -511,7 +556,7 @@ func child(t *testing.T, name, schedule string) *outcome {
 	assert.Error(t, err, "%s", out)
 	_, report, _ := strings.Cut(string(out), "s)\n") // after the line with the duration
 	report, _, _ = strings.Cut(report, "\nFAIL\n")
-	return &outcome{TB: t, failure: strings.ReplaceAll(report, "\n        ", "\n")}
+	return &outcome{TB: t, log: string(out), failure: strings.ReplaceAll(report, "\n        ", "\n")}
 }
 
 func TestAScheduleReplaysIdenticallyInOtherProcesses(t *testing.T) {
@@ -545,4 +590,18 @@ func TestADataRaceHasASchedule(t *testing.T) {
 	replayed := child(t, "race", found.schedule())
 	require.Contains(t, replayed.failure, "found in schedule 2\n")
 	require.Equal(t, found.schedule(), replayed.schedule())
+}
+
+func TestNoDataRaceIsLostOnOurAccount(t *testing.T) {
+	needHooks(t)
+	if !interleave.DetectsRaces {
+		t.Skip("needs -race")
+	}
+	require.Contains(t, child(t, "ended", "").failure, "data race: ")
+	require.Contains(t, child(t, "fmt", "").failure, "data race: ")
+}
+
+func TestAFatalErrorOutsideTheBodyIsExplained(t *testing.T) {
+	needHooks(t)
+	require.Regexp(t, `interleave: goroutine \d+, whose stack follows, .*\n.* start and stop this one inside the body`, child(t, "timer", "").log)
 }

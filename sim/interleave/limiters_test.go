@@ -64,6 +64,73 @@ func TestLimiterBugsAreFoundAndTheirTwinsPass(t *testing.T) {
 	}
 }
 
+// bucket admits up to limit clients under one mutex.
+func bucket(t testing.TB, limit int) (client func()) {
+	var mu sync.Mutex
+	inFlight := 0
+	return func() {
+		mu.Lock()
+		admitted := inFlight < limit
+		if admitted {
+			inFlight++
+		}
+		assert.LessOrEqual(t, inFlight, limit)
+		mu.Unlock()
+		if admitted {
+			mu.Lock()
+			inFlight--
+			mu.Unlock()
+		}
+	}
+}
+
+func independent(testing.TB) {
+	count := func() {
+		own := new(atomic.Int32)
+		for range 3 {
+			own.Add(1)
+		}
+	}
+	together(count, count, count)
+}
+
+func TestSmallTestsAreCompleteWithDefaultOptions(t *testing.T) {
+	needHooks(t)
+	requireComplete := func(name string, options interleave.Options, body func(testing.TB)) {
+		t.Run(name, func(t *testing.T) {
+			if soak() {
+				require.Regexp(t, `passed \d+ schedules: complete`, explore(t, options, body).log)
+			}
+			// Without -race the other searches use up the budget, of which the reduction has a third.
+			options.Schedules = 10_000 / 3
+			schedules, complete := interleave.Exhaust(t, options, true, body)
+			require.True(t, complete)
+			t.Log(schedules, "schedules")
+		})
+	}
+	for _, bug := range limiterBugs {
+		requireComplete(bug.name, interleave.Options{EarlyTimers: bug.earlyTimers}, func(t testing.TB) { bug.body(t, true) })
+	}
+	requireComplete("independent goroutines", defaults, independent)
+	requireComplete("one bucket", defaults, func(t testing.TB) {
+		client := bucket(t, 2)
+		together(client, client, client)
+	})
+	requireComplete("two buckets", defaults, func(t testing.TB) {
+		first, second := bucket(t, 1), bucket(t, 1)
+		together(first, first, second, second)
+	})
+}
+
+func TestTheSearchEndsEarlyOnlyUnderTheRaceDetector(t *testing.T) {
+	log := explore(t, interleave.Options{Schedules: 500}, independent).log
+	if interleave.DetectsRaces {
+		require.Regexp(t, `passed 1\d\d schedules: complete, and no data race was detected\n`, log)
+	} else {
+		require.Contains(t, log, "passed 500 schedules: complete, if there are no data races")
+	}
+}
+
 // schedules is the budget of a test that passes.
 func schedules() int {
 	if soak() {

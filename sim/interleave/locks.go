@@ -17,7 +17,9 @@ type hold struct {
 	writes bool // the lock is an RWMutex, whose readers have left
 }
 
-func tries(t *thread) bool { return t.Op == opTryLock || t.Op == opTryRLock }
+func (t *thread) tries() bool   { return t.Op == opTryLock || t.Op == opTryRLock }
+func (t *thread) unlocks() bool { return t.Op == opUnlock || t.Op == opRUnlock }
+func (t *thread) reads() bool   { return t.Op == opRLock || t.Op == opTryRLock || t.Op == opRUnlock }
 
 // awaitedBy returns the holds that t must wait for. As in sync.RWMutex, a waiting writer blocks
 // new readers.
@@ -29,7 +31,7 @@ func (l locks) awaitedBy(t *thread) []hold {
 }
 
 func (l locks) conflicts(t *thread) (holds []hold) {
-	for _, h := range l[t.Lock] {
+	for _, h := range l[t.Object] {
 		if h.shared == (t.Op == opDrain) {
 			holds = append(holds, h)
 		}
@@ -45,22 +47,22 @@ func (l locks) apply(t *thread, sites *sites) {
 			t.N = 0 // the attempt fails
 			return
 		}
-		l[t.Lock] = append(l[t.Lock], hold{by: t, at: sites.of(t.record), shared: t.Op == opRLock || t.Op == opTryRLock})
+		l[t.Object] = append(l[t.Object], hold{by: t, at: sites.of(t.record), shared: t.reads()})
 	case opDrain:
-		l[t.Lock][0].writes = true
+		l[t.Object][0].writes = true
 	case opUnlock, opRUnlock:
-		holds, shared := l[t.Lock], t.Op == opRUnlock
+		holds, shared := l[t.Object], t.reads()
 		i := slices.IndexFunc(holds, func(h hold) bool { return h.shared == shared && h.by == t })
 		if i < 0 { // a goroutine may unlock what another has locked
 			i = slices.IndexFunc(holds, func(h hold) bool { return h.shared == shared })
 		}
 		if i >= 0 {
-			l[t.Lock] = slices.Delete(holds, i, i+1)
+			l[t.Object] = slices.Delete(holds, i, i+1)
 		}
 	}
 }
 
-// releaseAll unlocks what the threads of a failed schedule still hold. Otherwise a package-level
+// releaseAll unlocks what the threads that a schedule leaves behind still hold. Otherwise a package-level
 // lock would block all later schedules and tests.
 func (l locks) releaseAll() {
 	for lock, holds := range l {

@@ -1,18 +1,28 @@
 package interleave
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
-// Bounds of a minimization. Each failing schedule may leave goroutines behind.
+// Bounds of each of the two phases of a minimization. Each failing schedule may leave goroutines behind.
 const (
 	maxMinimizeSchedules = 1_000
 	maxMinimizeSteps     = 1_000_000
+	maxMinimizeTime      = 2 * time.Second
 )
 
-// minimizer looks for schedules that fail in the same way with fewer deviations.
+// fewDeviations are easy to follow. Until there are so few, another kind of failure will do.
+const fewDeviations = 3
+
+// minimizer looks for schedules that fail with fewer deviations.
 type minimizer struct {
 	*explorer
-	best             *failure
-	schedules, steps int // used so far
+	best *failure
+
+	// What the current phase has used.
+	schedules, steps int
+	began            time.Time
 }
 
 // minimize replaces the failure with the simplest that it finds.
@@ -27,7 +37,9 @@ func (e *explorer) minimize() {
 		e.result.warnings = append(e.result.warnings, "the failure may not replay, because "+notRepeatable)
 		return
 	}
+	m.beginPhase()
 	m.removeDeviations()
+	m.beginPhase()
 	for _, f := range byDefault.forks { // one deviation elsewhere may do the work of those that are left
 		for _, c := range f.choices[1:] {
 			m.try(schedule{{f.at, c}})
@@ -36,8 +48,14 @@ func (e *explorer) minimize() {
 	e.result.failure = m.best
 }
 
-// removeDeviations removes many at once, and then fewer and fewer, from the end.
+func (m *minimizer) beginPhase() { m.schedules, m.steps, m.began = 0, 0, time.Now() }
+
+// removeDeviations tries short prefixes, since a sample goes on deviating long after the damage is
+// done. It then removes many deviations at once, and then fewer and fewer, from the end.
 func (m *minimizer) removeDeviations() {
+	for n := 1; n < len(m.best.schedule); n *= 2 {
+		m.try(m.best.schedule[:n])
+	}
 	for size := (len(m.best.schedule) + 1) / 2; size > 0; {
 		before := len(m.best.schedule)
 		for end := before; end > 0; end = min(end-size, len(m.best.schedule)) {
@@ -50,13 +68,24 @@ func (m *minimizer) removeDeviations() {
 }
 
 func (m *minimizer) try(s schedule) {
-	if len(s) >= len(m.best.schedule) || m.schedules >= maxMinimizeSchedules || m.steps >= maxMinimizeSteps {
+	if len(s) >= len(m.best.schedule) || m.best.kind == dataRace ||
+		m.schedules >= maxMinimizeSchedules || m.steps >= maxMinimizeSteps || time.Since(m.began) >= maxMinimizeTime {
 		return
 	}
 	x := m.execute(follow(s))
 	m.schedules++
 	m.steps += len(x.steps)
-	if m.best.sameAs(x.failure) {
+	if x.failure != nil && m.accepts(x.failure) {
 		m.best = x.failure
+		m.watchdog.keep(result{failure: m.best, schedules: m.result.schedules})
 	}
+}
+
+// accepts reports whether a failure with fewer deviations can replace the best one. A data race
+// must, since it is reported only once. One that may be a false alarm must not.
+func (m *minimizer) accepts(f *failure) bool {
+	if f.betterPace() != usual && m.best.betterPace() == usual {
+		return false
+	}
+	return f.kind == dataRace || m.best.sameAs(f) || len(m.best.schedule) > fewDeviations && f.kind != unexplorable
 }

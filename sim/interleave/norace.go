@@ -2,6 +2,8 @@
 
 package interleave
 
+const detectsRaces = false
+
 func dataRaces() int { return 0 }
 
 func withoutRaceDetector(f func()) { f() }

@@ -1,17 +1,20 @@
 package interleave
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
 )
 
-// overview has what a pass says beyond its coverage.
+// overview has what the schedules have shown of the body.
 type overview struct {
-	first        *execution
-	firstDiffers bool     // from a later run of the default schedule
-	timersWaited bool     // a timer was pending while goroutines could run, without EarlyTimers
-	log          []string // what every schedule has logged
+	first            *execution
+	firstDiffers     bool // from a later run of the default schedule
+	forked           bool // there was a choice between two steps
+	timersWaited     bool // a timer was pending while goroutines could run, and could not fire early
+	droppedFinalizer bool
+	log              []string // what every schedule has logged
 }
 
 const firstDiffers = "the first schedule took other steps than its repetition, so races in what runs only once are missed: " +
@@ -41,7 +44,37 @@ func (o *overview) report(t testing.TB) {
 	if o.firstDiffers {
 		warn(t, firstDiffers)
 	}
-	if o.timersWaited {
-		t.Log("not explored: timers that expire while a goroutine can run; see Options.EarlyTimers")
+}
+
+// coverage says in one line what a pass has shown, and what it has not.
+func (e *explorer) coverage() string {
+	r := e.result
+	line := fmt.Sprintf("passed %d schedules", r.schedules)
+	if r.timedOut {
+		line += fmt.Sprintf(" until Options.Timeout (%v)", e.Timeout)
 	}
+	switch {
+	case !r.complete:
+		line += fmt.Sprintf(": not complete, but all within a deviation bound of %d, and a sample of the rest", r.covered)
+	case detectsRaces:
+		line += ": complete, and no data race was detected"
+	default:
+		line += ": complete, if there are no data races (check with -race)"
+	}
+	var gaps []string
+	gap := func(applies bool, text string) {
+		if applies {
+			gaps = append(gaps, text)
+		}
+	}
+	gap(e.overview.timersWaited && !e.EarlyTimers, "timers that expire while a goroutine can run (see Options.EarlyTimers)")
+	gap(e.overview.timersWaited && e.EarlyTimers, "early expiry of timers that no goroutine waits for, or beyond Options.TimerHorizon")
+	gap(e.shared.Drew, "random values beyond a sample")
+	gap(!reportsAtomics(), "function-style atomics ("+howToReportAtomics+")")
+	gap(e.overview.droppedFinalizer, "finalizers")
+	gap(len(e.Packages) > 0, "preemptions outside Options.Packages")
+	if len(gaps) > 0 {
+		line += "; not explored: " + strings.Join(gaps, "; ")
+	}
+	return line
 }

@@ -4,6 +4,8 @@ package interleave
 
 import "runtime"
 
+const detectsRaces = true
+
 // dataRaces returns the number of races that the race detector has reported.
 func dataRaces() int { return runtime.RaceErrors() }
 

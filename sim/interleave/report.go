@@ -17,20 +17,15 @@ const (
 	maxRows     = 120 // in all
 )
 
-// coverage says what a pass has shown.
-func (r result) coverage() string {
-	if r.complete {
-		return fmt.Sprintf("passed %d schedules: complete, including every possible one", r.schedules)
-	}
-	return fmt.Sprintf("passed %d schedules: not complete, but all within a deviation bound of %d, and a sample of the rest", r.schedules, r.covered)
-}
-
 // report describes a failure.
 func (r result) report(test string) string {
 	f := r.failure
 	lines := []string{f.kind + ": " + f.text}
 	if f.kind == unexplorable {
 		return lines[0]
+	}
+	for _, hint := range f.hints {
+		lines = append(lines, "", hint)
 	}
 	if len(f.steps) > 0 {
 		lines = append(lines, "", "step by step:")
@@ -40,7 +35,7 @@ func (r result) report(test string) string {
 		lines = append(lines, "", "log of this schedule:")
 		lines = append(lines, f.log...)
 	}
-	command := slices.Concat([]string{`go test -overlay "$(wlmsim overlay)"`}, gotest.BuildFlags(), []string{"-count=1 -run", gotest.Pattern(test), gotest.Package()})
+	command := slices.Concat([]string{testCommand()}, gotest.BuildFlags(), []string{"-count=1 -run", gotest.Pattern(test), gotest.Package()})
 	lines = append(lines, "", fmt.Sprintf("found in schedule %d", r.schedules),
 		fmt.Sprintf("replay: %s='%v' %s", gotest.ScheduleVariable, f.schedule, strings.Join(command, " ")))
 	return strings.Join(lines, "\n")
@@ -71,15 +66,15 @@ func table(steps []step) []string {
 }
 
 func (s step) sharesRowsWith(first step) bool {
-	return s.inSetup == first.inSetup && (s.inSetup || s.by == first.by && s.inNode() == first.inNode())
+	return s.folded == first.folded && (s.folded != "" || s.by == first.by && s.inNode() == first.inNode())
 }
 
 func (s step) inNode() bool { return s.site != nil && s.site.inNode }
 
-// rowsOf returns the rows of steps[first:end], which belong to one goroutine or to Setup.
+// rowsOf returns the rows of steps[first:end], which belong to one goroutine or are folded.
 func rowsOf(steps []step, first, end int) (rows []steptable.Row) {
-	if steps[first].inSetup {
-		return []steptable.Row{{First: first + 1, Last: end, Text: "Setup"}}
+	if steps[first].folded != "" {
+		return []steptable.Row{{First: first + 1, Last: end, Text: steps[first].folded}}
 	}
 	owner := steps[first].owner().String()
 	for i := first; i < end; i++ {

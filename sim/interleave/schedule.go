@@ -16,6 +16,7 @@ type choice struct {
 const (
 	goroutineKind = "g"
 	caseKind      = "case"
+	seedKind      = "seed"
 )
 
 var (
@@ -37,7 +38,8 @@ type position struct {
 	nth int
 }
 
-// deviation makes another choice than the default.
+// deviation makes another choice than the default. That of a seed, for other random numbers than
+// the default ones, has no position.
 type deviation struct {
 	at      position
 	instead choice
@@ -55,11 +57,14 @@ func (s schedule) String() string {
 	words := make([]string, len(s))
 	for i, d := range s {
 		words[i] = fmt.Sprintf("%v#%d:%v", d.at.of, d.at.nth, d.instead)
+		if d.instead.kind == seedKind {
+			words[i] = d.instead.String()
+		}
 	}
 	return strings.Join(words, " ")
 }
 
-var deviationSyntax = regexp.MustCompile(`^(body|clock|g)(\d{0,9})#(\d{1,9}):(body|clock|g|case)(\d{0,9})$`)
+var deviationSyntax = regexp.MustCompile(`^(body|clock|g)(\d{0,9})#(\d{1,9}):(body|clock|g|case)(\d{0,9})$|^seed(\d{1,9})$`)
 
 // parseSchedule accepts what [schedule.String] returns. An empty text gives nil.
 func parseSchedule(text string) (s schedule, err error) {
@@ -75,7 +80,11 @@ func parseSchedule(text string) (s schedule, err error) {
 		if m == nil {
 			return nil, fmt.Errorf("%q is not a deviation such as g1#3:g2; if the schedule belongs to another test, select that test with -run", word)
 		}
-		s = append(s, deviation{position{choice{m[1], number(m[2])}, number(m[3])}, choice{m[4], number(m[5])}})
+		d := deviation{position{choice{m[1], number(m[2])}, number(m[3])}, choice{m[4], number(m[5])}}
+		if m[6] != "" {
+			d.instead = choice{seedKind, number(m[6])}
+		}
+		s = append(s, d)
 	}
 	return s, nil
 }

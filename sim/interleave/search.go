@@ -1,11 +1,13 @@
 package interleave
 
 import (
+	"cmp"
 	"fmt"
 	"hash/crc32"
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/wlmsim/wlmsim/sim/internal/gotest"
 )
@@ -15,16 +17,28 @@ type explorer struct {
 	Options
 	test     testing.TB
 	body     func(testing.TB)
+	pace     pace
+	began    time.Time
 	sites    *sites
 	helpers  map[uintptr]string // the functions that call t.Helper, by the call
 	watchdog watchdog
 	result   result
 	overview overview
+	shared   shared
 
-	lastSteps int // of the last schedule, to allocate those of the next at once
-
+	lastSteps    int  // of the last schedule, to allocate those of the next at once
 	failedBefore bool // the test had already failed
-	patient      bool // the clock does not move for goroutines that seem to wait busily
+
+	// Only a TryLock can tell whether a goroutine has been preempted before an Unlock, so those
+	// become preemption points once a schedule has passed in which one was called.
+	preemptsUnlocks bool
+}
+
+func newExplorer(t testing.TB, o Options, body func(testing.TB)) *explorer {
+	return &explorer{
+		Options: o.withDefaults(), test: t, body: body, began: time.Now(),
+		sites: newSites(o.Packages), helpers: map[uintptr]string{}, failedBefore: t == nil || t.Failed(),
+	}
 }
 
 // result is what an exploration found.
@@ -33,6 +47,7 @@ type result struct {
 	schedules int
 	covered   int // every schedule with up to this many deviations has run
 	complete  bool
+	timedOut  bool
 	warnings  []string
 }
 
@@ -46,23 +61,20 @@ const notRepeatable = "the body does not repeat itself under the same schedule: 
 // explore tries the default schedule, then the one to replay, if any, and then searches.
 func (e *explorer) explore(replay schedule) result {
 	// The first run also does what a process does only once, so a replay needs it too.
-	if e.fails(follow(nil)) {
+	if e.run(follow(nil)) == nil || replay != nil && e.replayFails(replay) {
 		return e.result
 	}
-	if replay != nil {
-		p := follow(replay)
-		if e.fails(p) {
-			return e.result
+	for restarts := 0; ; {
+		preemptedUnlocks := e.preemptsUnlocks
+		changed := e.search()
+		if e.result.failure != nil || changed == nil && e.preemptsUnlocks == preemptedUnlocks {
+			break
 		}
-		outcome := "passes"
-		if p.left > 0 {
-			outcome = "belongs to another test, or the code has changed"
+		if changed == nil {
+			continue
 		}
-		e.result.warnings = append(e.result.warnings, fmt.Sprintf("the schedule in %s %s; exploring as usual", gotest.ScheduleVariable, outcome))
-	}
-	for restarts := 0; !e.search(); restarts++ {
-		if restarts == maxRestarts {
-			e.result.failure = &failure{kind: unexplorable, text: notRepeatable}
+		if restarts++; restarts > maxRestarts {
+			e.result.failure = &failure{kind: unexplorable, text: notRepeatable + changed.String()}
 			return e.result
 		}
 	}
@@ -70,65 +82,143 @@ func (e *explorer) explore(replay schedule) result {
 	case e.result.failure != nil:
 		e.minimize()
 	case !e.sites.sawPoint:
-		e.result.failure = &failure{kind: unexplorable, text: "no preemption point was seen: the explored packages used no lock, channel " +
-			"or typed atomic outside Setup. Check Options.Packages; function-style atomics such as atomic.AddInt32 do not count"}
-	case e.result.complete && e.result.covered == 0:
+		text := "no preemption point was seen: the explored packages used no lock, channel or atomic outside Setup. Check Options.Packages"
+		if !reportsAtomics() {
+			text += "; function-style atomics such as atomic.AddInt32 do not count in this build: " + howToReportAtomics
+		}
+		e.result.failure = &failure{kind: unexplorable, text: text}
+	case !e.overview.forked:
 		e.result.failure = &failure{kind: unexplorable, text: "there is only one schedule: no two goroutines could ever run at the same time"}
 	}
 	return e.result
 }
 
-// fails runs one schedule, and records its failure.
-func (e *explorer) fails(s strategy) bool {
-	e.result.schedules++
-	e.result.failure = e.execute(s).failure
-	return e.result.failure != nil
+func (e *explorer) replayFails(replay schedule) bool {
+	p, preemptedUnlocks := follow(replay), e.preemptsUnlocks
+	if e.run(p) == nil {
+		return true
+	}
+	if e.preemptsUnlocks != preemptedUnlocks { // which numbers the steps differently
+		return e.replayFails(replay)
+	}
+	outcome := "passes"
+	if p.left > 0 {
+		outcome = "belongs to another test, or the code has changed"
+	}
+	e.result.warnings = append(e.result.warnings, fmt.Sprintf("the schedule in %s %s; exploring as usual", gotest.ScheduleVariable, outcome))
+	return false
 }
 
-// candidate is a schedule that the systematic search has yet to run.
+// run runs one schedule. If that fails, it records the failure and returns nil.
+func (e *explorer) run(s strategy) *execution {
+	e.result.schedules++
+	x := e.execute(s)
+	if e.result.failure = cmp.Or(x.intrusion(), x.failure); e.result.failure != nil {
+		return nil
+	}
+	e.preemptsUnlocks = e.preemptsUnlocks || x.tried
+	return x
+}
+
+// search lets three searches take turns: by the number of deviations, by sampling, and by
+// partial-order reduction. The last completes far larger tests, but alone it finds bugs later,
+// since it varies the end of a schedule first. The result is nil unless the body did not repeat itself.
+func (e *explorer) search() (changed *divergence) {
+	r, preemptedUnlocks := &e.result, e.preemptsUnlocks
+	r.schedules = 0
+	random, focus := rand.New(rand.NewPCG(uint64(crc32.ChecksumIEEE([]byte(e.test.Name()))), 0)), gotest.Focus()
+	bounded, reduced := &boundedSearch{queue: []candidate{{}}}, &reducer{}
+	turns := []func(){
+		func() { changed = bounded.next(e) },
+		func() { e.run(sample(random, focus, r.schedules)) },
+		func() { changed = reduced.next(e) },
+	}
+	for turn := 0; ; turn++ {
+		turns[turn%len(turns)]()
+		r.covered, r.complete = bounded.covered(), len(bounded.queue) == 0 || reduced.finished
+		// The reduction is blind to unsynchronized memory, where the other searches may yet find a
+		// bug, and only samples have other random numbers.
+		proven := !e.shared.Drew && (len(bounded.queue) == 0 || reduced.finished && detectsRaces)
+		if proven || r.failure != nil || changed != nil || e.preemptsUnlocks != preemptedUnlocks || r.schedules >= e.Schedules {
+			return changed
+		}
+		if r.timedOut = e.Timeout > 0 && time.Since(e.began) >= e.Timeout; r.timedOut {
+			return nil
+		}
+	}
+}
+
+// boundedSearch runs every schedule, those with the fewest deviations first.
+type boundedSearch struct {
+	queue   []candidate
+	stopped bool
+}
+
+// candidate is a schedule that the bounded search has yet to run.
 type candidate struct {
 	schedule    schedule
 	fingerprint uint64 // expected at its last deviation
+	parent      trail  // of the schedule without that deviation
 }
 
-// search alternates between the next schedule with the fewest deviations and a sampled one, until
-// one fails or none is left. It reports false if the body did not repeat itself.
-func (e *explorer) search() (repeatable bool) {
-	e.result.schedules = 0
-	random := rand.New(rand.NewPCG(uint64(crc32.ChecksumIEEE([]byte(e.test.Name()))), 0))
-	queue, focus := []candidate{{}}, gotest.Focus()
-	for len(queue) > 0 && e.result.schedules < e.Schedules {
-		next := queue[0]
-		queue = queue[1:]
-		p := follow(next.schedule)
-		if e.fails(p) {
-			return true
+func (b *boundedSearch) next(e *explorer) *divergence {
+	if b.stopped || len(b.queue) == 0 {
+		return nil
+	}
+	next := b.queue[0]
+	b.queue = b.queue[1:]
+	p := follow(next.schedule)
+	x := e.run(p)
+	if x == nil {
+		return nil
+	}
+	steps := x.trail()
+	if p.left > 0 || p.fingerprint != next.fingerprint {
+		return &divergence{next.parent, steps}
+	}
+	for _, f := range p.forks {
+		if len(b.queue) > e.Schedules { // the rest would never run
+			break
 		}
-		if p.left > 0 || p.fingerprint != next.fingerprint {
-			return false
-		}
-		for _, f := range p.forks {
-			if len(queue) > e.Schedules { // the rest would never run
-				break
-			}
-			for _, c := range f.choices[1:] {
-				queue = append(queue, candidate{append(slices.Clip(next.schedule), deviation{f.at, c}), f.fingerprint})
-			}
-		}
-		e.result.covered = len(next.schedule)
-		samples := 1
-		if len(next.schedule) == 0 && len(queue) > e.Schedules {
-			samples = e.Schedules // single deviations would use up the budget on the first steps
-		}
-		for ; samples > 0 && len(queue) > 0 && e.result.schedules < e.Schedules; samples-- {
-			if e.fails(sample(random, focus)) {
-				return true
-			}
+		for _, c := range f.choices[1:] {
+			b.queue = append(b.queue, candidate{append(slices.Clip(next.schedule), deviation{f.at, c}), f.fingerprint, steps})
 		}
 	}
-	e.result.complete = len(queue) == 0
-	if !e.result.complete {
-		e.result.covered = len(queue[0].schedule) - 1
+	// So many single deviations would use up the budget on the first steps.
+	b.stopped = len(next.schedule) == 0 && len(b.queue) > e.Schedules
+	return nil
+}
+
+// covered returns the number of deviations up to which every schedule has run.
+func (b *boundedSearch) covered() int {
+	if len(b.queue) == 0 {
+		return 0
 	}
-	return true
+	return len(b.queue[0].schedule) - 1
+}
+
+// trail has the site of each step of a goroutine in a schedule.
+type trail []*site
+
+func (x *execution) trail() trail {
+	sites := make(trail, 0, len(x.steps))
+	for _, s := range x.steps {
+		if s.site != nil {
+			sites = append(sites, s.site)
+		}
+	}
+	return sites
+}
+
+// divergence is two runs that should have begun with the same steps.
+type divergence struct{ first, second trail }
+
+// String names the last step that they have in common, with a line break before it.
+func (d *divergence) String() string {
+	for i := 1; i < min(len(d.first), len(d.second)); i++ {
+		if d.first[i].id != d.second[i].id {
+			return fmt.Sprintf("\n  after %v,\n  one run went on to %v,\n  and another to %v", d.first[i-1], d.first[i], d.second[i])
+		}
+	}
+	return ""
 }

@@ -1,6 +1,7 @@
 package interleave
 
 import (
+	"cmp"
 	"fmt"
 	"hash/crc32"
 	"iter"
@@ -21,7 +22,9 @@ type site struct {
 	inNode bool    // it is in the throttle, applier or coordinator of a simtest.Node
 	pc     uintptr // inlined calls on one line can share it
 	below  string  // the frames between the call and the operation
+	part   string  // the operation begins a later part of the call, which is a step of its own
 	id     uint64  // a hash of the line
+	frames []runtime.Frame
 }
 
 // continues reports whether s is a later operation of the call that began with first. One call is
@@ -34,7 +37,6 @@ func (s *site) continues(first *site) bool {
 type sites struct {
 	packages []string
 	known    map[stack]*site
-	skip     skip
 	sawPoint bool
 }
 
@@ -64,8 +66,33 @@ var (
 	// the standard library depend on pools and caches, and would not repeat.
 	primitive = regexp.MustCompile(`^(runtime|sync|sync/atomic|context)\.|^time\.\(\*Ti(m|ck)er\)\.|^io\.\(\*Pipe`)
 	// commutes matches the primitives before which a preemption would change nothing.
-	commutes = regexp.MustCompile(`^context\..*\.(Done|Value)$|^sync\..*Unlock$|^sync\.\(\*Pool\)`)
+	commutes = regexp.MustCompile(`^context\..*\.(Done|Value)$`)
+	// atomicFunction matches the function-style atomics, from which the other primitives are built.
+	atomicFunction = regexp.MustCompile(`^sync/atomic\.(Add|And|Or|Load|Store|Swap|CompareAndSwap)(Int|Uint|Pointer)`)
 )
+
+// Two primitives do not take effect at once. Other goroutines can see that a context is cancelled
+// and its child is not, and can change a sync.Map between any two of the slots that Range reads.
+const (
+	cancelPart = "cancel of a child context"
+	rangePart  = "next slot of Map.Range"
+)
+
+var (
+	childCancel = regexp.MustCompile(`(?s)\nsync\.\(\*Mutex\)\.Lock \d+\ncontext\.\(\*cancelCtx\)\.cancel .*\(\*cancelCtx\)\.cancel `)
+	rangeSlot   = regexp.MustCompile(`(?s)HashTrieMap\S*\.iter .*\nsync\.\(\*Map\)\.Range \d+\n$`)
+)
+
+// partOf returns the part of a primitive that an operation begins, given the frames in the primitive.
+func partOf(below string) string {
+	switch {
+	case childCancel.MatchString(below):
+		return cancelPart
+	case rangeSlot.MatchString(below):
+		return rangePart
+	}
+	return ""
+}
 
 // explored reports whether the patterns of [Options.Packages] select a package.
 func explored(patterns []string, pkg string) bool {
@@ -104,39 +131,49 @@ func (s *sites) resolveOnce(pcs stack) *site {
 	if at, found := resolvedSites.Load(key); found {
 		return at.(*site)
 	}
-	at := s.resolve(pcs)
-	at.id = uint64(crc32.ChecksumIEEE([]byte(at.line)))
+	all := slices.Collect(frames(pcs[:]))
+	at := s.resolve(all)
+	at.id, at.frames = uint64(crc32.ChecksumIEEE([]byte(at.line))), all
 	resolvedSites.Store(key, at)
 	return at
 }
 
-func (s *sites) resolve(pcs stack) *site {
+func (s *sites) resolve(all []runtime.Frame) *site {
 	var fallback *site
-	var callee, below string
-	var isPrimitive bool
-	for f := range frames(pcs[:]) {
+	var callee, below, part string
+	var isPrimitive, isInternal bool
+	for _, f := range all {
 		pkg := packageOf(f.Function)
 		if pkg == ownPackage {
 			break
 		}
-		if fallback == nil && !standard.MatchString(pkg) {
+		if fallback == nil && standard.MatchString(pkg) {
+			// Some builds report the atomics within a primitive, which has reported itself.
+			isInternal = isInternal || atomicFunction.MatchString(callee)
+		} else if fallback == nil {
 			fallback = &site{line: lineOf(f), callee: callee}
-			isPrimitive = primitive.MatchString(callee) && !commutes.MatchString(callee)
+			isPrimitive = primitive.MatchString(callee) && !commutes.MatchString(callee) && !isInternal
+			if explored(s.packages, pkg) {
+				part = partOf(below)
+			}
 		}
 		if explored(s.packages, pkg) {
 			if from := packageOf(callee); len(s.packages) == 0 && harness.MatchString(from) && from != simtestPackage {
 				isPrimitive = false // only the test's own calls into the harness are points
 			}
 			inNode := len(s.packages) == 0 && node.MatchString(pkg)
-			return &site{line: lineOf(f), callee: callee, point: isPrimitive, inNode: inNode, pc: f.PC, below: below}
+			return &site{line: lineOf(f), callee: callee, point: isPrimitive, inNode: inNode, pc: f.PC, below: below, part: part}
 		}
 		callee = f.Function
 		below += fmt.Sprintln(f.Function, f.Line)
 	}
-	if fallback == nil {
-		return &site{callee: callee}
+	switch {
+	case fallback != nil:
+		return fallback
+	case partOf(below) == cancelPart && !isInternal: // by a deadline, or as the function of a goroutine
+		return &site{callee: callee, point: true, part: cancelPart}
 	}
-	return fallback
+	return &site{callee: callee}
 }
 
 // frames returns the frames of a stack, from the innermost, without generated wrappers.
@@ -165,10 +202,21 @@ func lineOf(f runtime.Frame) string {
 
 // String returns the operation and its line, such as "Mutex.Lock at limiter/queue.go:31".
 func (s *site) String() string {
+	name := cmp.Or(s.part, operationName(s.callee))
 	if s.line == "" {
-		return operationName(s.callee)
+		return name
 	}
-	return operationName(s.callee) + " at " + s.line
+	return name + " at " + s.line
+}
+
+// function returns the innermost function outside the standard library, or else the outermost one.
+func (s *site) function() (name string) {
+	for _, f := range s.frames {
+		if name = f.Function; !standard.MatchString(packageOf(name)) {
+			break
+		}
+	}
+	return name
 }
 
 // operationName shortens a function's name, or returns the statement that the compiler turned into it.

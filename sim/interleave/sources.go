@@ -3,119 +3,132 @@ package interleave
 import (
 	"bytes"
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"maps"
+	"os"
 	"os/exec"
-	"path/filepath"
-	"regexp"
+	"path"
 	"runtime"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
+	"testing"
 
 	"github.com/wlmsim/wlmsim/sim/internal/gotest"
 )
 
-// sourcePackage is a package of the test binary.
-type sourcePackage struct {
-	ImportPath, Dir  string
-	GoFiles, Imports []string
-	atomics          []string // its uses of function-style atomics
-}
+const howToReportAtomics = "use interleave.Main without -overlay, or add -race"
 
-// checkSources warns of what the runtime cannot report: function-style atomics in explored
-// packages, and patterns that select no package.
-func checkSources(patterns []string) (warnings []string) {
-	packages, err := sourcePackages()
-	if err != nil {
-		return []string{fmt.Sprintf("not checked for function-style atomics, which are not explored: %v", err)}
-	}
-	for _, pattern := range patterns {
-		if !slices.ContainsFunc(packages, func(p sourcePackage) bool { return explored([]string{pattern}, p.ImportPath) }) {
+// reportsAtomics reports whether function-style atomics are preemption points in this build. The
+// compiler replaces them with instructions, unless it has -race or [atomicsFlags].
+var reportsAtomics = sync.OnceValue(func() bool {
+	e := newExplorer(nil, Options{}, func(testing.TB) { atomic.AddInt32(new(int32), 1) })
+	e.execute(follow(nil))
+	return slices.ContainsFunc(slices.Collect(maps.Values(e.sites.known)), func(at *site) bool { return atomicFunction.MatchString(at.callee) })
+})
+
+const maxListedUses = 3
+
+// checkSources warns of what the runtime cannot report: patterns that select no package, and
+// invisible atomics in the functions that the test has been seen to execute.
+func (s *sites) checkSources() (warnings []string) {
+	for _, pattern := range s.packages {
+		all := linkedPackages()
+		if all != nil && !slices.ContainsFunc(all, func(pkg string) bool { return explored([]string{pattern}, pkg) }) {
 			warnings = append(warnings, fmt.Sprintf("%q in Options.Packages selects no package of this test outside the standard library", pattern))
 		}
 	}
-	var uses []string
-	// By default, leave out what only unexplored packages import, such as the Raft library of simtest.
-	needed := map[string]bool{}
-	for _, p := range slices.Backward(packages) { // importers first
-		isMain := strings.HasSuffix(p.ImportPath, ".test")
-		if isMain || explored(patterns, p.ImportPath) && (len(patterns) > 0 || needed[p.ImportPath]) {
-			uses = append(uses, p.atomics...)
-			for _, path := range p.Imports {
-				path, _, _ = strings.Cut(path, " ")
-				needed[path] = true
-			}
-		}
+	if reportsAtomics() {
+		return warnings
 	}
-	if len(uses) > 0 {
-		warnings = append(warnings, fmt.Sprintf("function-style atomics are no preemption points, so races between them are missed: %s (%d in all); "+
-			"use typed atomics such as atomic.Int32, or leave the package out of Options.Packages", strings.Join(uses[:min(len(uses), maxListedUses)], ", "), len(uses)))
+	if uses := s.executedAtomics(); len(uses) > 0 {
+		warnings = append(warnings, fmt.Sprintf("function-style atomics are no preemption points in this build, so races between them are missed: %s (%d in all); %s",
+			strings.Join(uses[:min(len(uses), maxListedUses)], ", "), len(uses), howToReportAtomics))
 	}
 	return warnings
 }
 
-const maxListedUses = 3
-
-// sourcePackages asks the go command, once: a package that uses nothing but function-style
-// atomics appears on no stack.
-var sourcePackages = sync.OnceValues(func() (packages []sourcePackage, err error) {
-	args := slices.Concat([]string{"list", "-e", "-test", "-deps", "-json=ImportPath,Dir,GoFiles,Imports"}, gotest.BuildFlags(), []string{gotest.Package()})
+// linkedPackages returns the import paths in the test binary, or nil if the go command cannot tell.
+var linkedPackages = sync.OnceValue(func() []string {
+	args := slices.Concat([]string{"list", "-test", "-deps"}, gotest.BuildFlags(), []string{gotest.Package()})
 	out, err := exec.Command("go", args...).Output()
 	if err != nil {
-		return nil, fmt.Errorf("go list: %w", err)
+		return nil
 	}
-	seen := map[string]bool{} // a package under test is listed twice
-	for decoder := json.NewDecoder(bytes.NewReader(out)); decoder.More(); {
-		var p sourcePackage
-		if err := decoder.Decode(&p); err != nil {
-			return nil, err
-		}
-		if p.Dir == "" {
-			return nil, fmt.Errorf("go list does not find the source of %s", p.ImportPath)
-		}
-		p.ImportPath, _, _ = strings.Cut(p.ImportPath, " ")
-		for _, name := range p.GoFiles {
-			file := filepath.Join(p.Dir, name)
-			if seen[file] || standard.MatchString(p.ImportPath) || !slices.Contains(p.Imports, "sync/atomic") {
-				continue
-			}
-			seen[file] = true
-			uses, err := functionStyleAtomics(file)
-			if err != nil {
-				return nil, err
-			}
-			p.atomics = append(p.atomics, uses...)
-		}
-		packages = append(packages, p)
-	}
-	return packages, nil
+	return strings.Fields(string(out))
 })
 
-var atomicFunction = regexp.MustCompile(`^(Add|And|Or|Load|Store|Swap|CompareAndSwap)(Int|Uint|Pointer)`)
-
-func functionStyleAtomics(path string) (uses []string, err error) {
-	positions := token.NewFileSet()
-	file, err := parser.ParseFile(positions, path, nil, parser.SkipObjectResolution)
-	if err != nil {
-		return nil, err
-	}
-	imported := "" // the file's name for sync/atomic
-	for node := range ast.Preorder(file) {
-		switch n := node.(type) {
-		case *ast.ImportSpec:
-			if n.Path.Value == `"sync/atomic"` {
-				imported = cmp.Or(n.Name, ast.NewIdent("atomic")).Name
+// executedAtomics lists the function-style atomics in the explored functions on the stacks.
+func (s *sites) executedAtomics() (uses []string) {
+	seen := map[uintptr]bool{}
+	for _, at := range s.known {
+		frames := slices.DeleteFunc(slices.Clone(at.frames), func(f runtime.Frame) bool { return seen[f.PC] })
+		for _, f := range frames {
+			seen[f.PC] = true
+			if !explored(s.packages, packageOf(f.Function)) {
+				continue
 			}
-		case *ast.SelectorExpr:
-			if pkg, ok := n.X.(*ast.Ident); ok && pkg.Name == imported && atomicFunction.MatchString(n.Sel.Name) {
-				line := lineOf(runtime.Frame{File: filepath.ToSlash(path), Line: positions.Position(n.Pos()).Line})
-				uses = append(uses, "atomic."+n.Sel.Name+" at "+line)
+			for _, use := range atomicsOf(f) {
+				if use.from <= f.Line && f.Line <= use.to {
+					uses = append(uses, use.text)
+				}
 			}
 		}
 	}
-	return uses, nil
+	slices.Sort(uses)
+	return slices.Compact(uses)
+}
+
+// atomicUse is a function-style atomic in the source, with the lines of the declaration around it.
+type atomicUse struct {
+	text     string
+	from, to int
+}
+
+// parsedFiles has the []atomicUse of each file.
+var parsedFiles sync.Map
+
+// atomicsOf returns the uses in the file of a frame, if it can be read.
+func atomicsOf(f runtime.Frame) []atomicUse {
+	if uses, found := parsedFiles.Load(f.File); found {
+		return uses.([]atomicUse)
+	}
+	source, err := os.ReadFile(f.File)
+	if err != nil && path.Dir(f.File) == gotest.Package() { // built with -trimpath
+		source, _ = os.ReadFile(path.Base(f.File))
+	}
+	uses := functionStyleAtomics(f.File, source)
+	parsedFiles.Store(f.File, uses)
+	return uses
+}
+
+func functionStyleAtomics(name string, source []byte) (uses []atomicUse) {
+	const importPath = `"sync/atomic"`
+	if !bytes.Contains(source, []byte(importPath)) {
+		return nil
+	}
+	positions := token.NewFileSet()
+	file, _ := parser.ParseFile(positions, name, source, parser.SkipObjectResolution) // it has compiled
+	line := func(p token.Pos) int { return positions.Position(p).Line }
+	imported := "" // the file's name for sync/atomic
+	for _, declaration := range file.Decls {
+		for node := range ast.Preorder(declaration) {
+			switch n := node.(type) {
+			case *ast.ImportSpec:
+				if n.Path.Value == importPath {
+					imported = cmp.Or(n.Name, ast.NewIdent("atomic")).Name
+				}
+			case *ast.SelectorExpr:
+				if pkg, ok := n.X.(*ast.Ident); ok && pkg.Name == imported && atomicFunction.MatchString("sync/atomic."+n.Sel.Name) {
+					text := "atomic." + n.Sel.Name + " at " + lineOf(runtime.Frame{File: name, Line: line(n.Pos())})
+					uses = append(uses, atomicUse{text, line(declaration.Pos()), line(declaration.End())})
+				}
+			}
+		}
+	}
+	return uses
 }

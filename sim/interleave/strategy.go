@@ -7,9 +7,12 @@ import (
 	"strings"
 )
 
-// strategy picks one of several choices, of which the first is the default.
+// strategy decides a schedule.
 type strategy interface {
+	// pick returns the index of one of several choices, of which the first is the default.
 	pick(f fork) int
+	// seed selects the random numbers of the body. The default is 0.
+	seed() int
 }
 
 // fork is a step with several choices.
@@ -28,15 +31,23 @@ type follower struct {
 	left        int    // deviations that were not made
 	fingerprint uint64 // at the last deviation
 	forks       []fork // after the last deviation
+	seeded      int
 }
 
 func follow(s schedule) *follower {
-	p := &follower{pending: map[position][]choice{}, left: len(s)}
+	p := &follower{pending: map[position][]choice{}}
 	for _, d := range s {
+		if d.instead.kind == seedKind {
+			p.seeded = d.instead.number
+			continue
+		}
+		p.left++
 		p.pending[d.at] = append(p.pending[d.at], d.instead)
 	}
 	return p
 }
+
+func (p *follower) seed() int { return p.seeded }
 
 func (p *follower) pick(f fork) int {
 	if p.left == 0 {
@@ -65,6 +76,7 @@ type sampler struct {
 	priorities map[choice]float64
 	inertia    float64 // the probability that the picked choice keeps its priority too
 	forks      int
+	seeded     int
 
 	// If set, a goroutine gets the lowest priority when it reaches a slow line.
 	slow *slowLines
@@ -72,8 +84,8 @@ type sampler struct {
 
 // sample returns one of several kinds of sampler. It favors preemptions in the files of focus,
 // such as "wlm/owner.go".
-func sample(random *rand.Rand, focus []string) *sampler {
-	s := &sampler{random: random, priorities: map[choice]float64{}, inertia: 1}
+func sample(random *rand.Rand, focus []string, seed int) *sampler {
+	s := &sampler{random: random, priorities: map[choice]float64{}, inertia: 1, seeded: seed}
 	slow := &slowLines{random: random, drawn: map[string]bool{}, once: random.IntN(2) == 0}
 	switch {
 	case len(focus) > 0 && random.IntN(2) == 0:
@@ -85,6 +97,8 @@ func sample(random *rand.Rand, focus []string) *sampler {
 	}
 	return s
 }
+
+func (s *sampler) seed() int { return s.seeded }
 
 func oneOf(random *rand.Rand, values ...float64) float64 { return values[random.IntN(len(values))] }
 

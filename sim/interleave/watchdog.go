@@ -65,9 +65,12 @@ func (w *watchdog) watch(explore func() result) result {
 	if w.result != nil {
 		return *w.result
 	}
-	text := fmt.Sprintf("a goroutine has not reached a preemption point for %d seconds. It loops without one (function-style atomics "+
-		"are none), or waits for something outside the body: I/O, or a channel, context or lock that was created or locked there.\n\n%s",
-		hangSeconds, stackOf(w.last.goroutine))
+	text := fmt.Sprintf("a goroutine has not reached a preemption point for %d seconds. It loops without one, or waits for something "+
+		"outside the body: I/O, or a channel, context or lock that was created or locked there.", hangSeconds)
+	if !reportsAtomics() {
+		text += " In this build, function-style atomics are no preemption points: " + howToReportAtomics + "."
+	}
+	text += "\n\n" + stackOf(w.last.goroutine)
 	return result{schedules: w.last.schedules, failure: &failure{kind: hang, text: text, schedule: w.last.taken}}
 }
 

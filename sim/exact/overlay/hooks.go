@@ -2,27 +2,13 @@ package overlay
 
 import _ "embed"
 
-//go:embed hooks.go.txt
-var hooksInRuntime string
-
-const (
-	hooksInSync = `package sync
-
-import "unsafe"
-
-func wlmsimOp(op byte, lock unsafe.Pointer) int
-
-func wlmsimLock(op byte, m *Mutex) bool { return wlmsimOp(op, unsafe.Pointer(m)) != 0 }
-`
-	hooksInAtomic = `package atomic
-
-func wlmsimOp()
-
-func wlmsimAt[T any](p *T) *T {
-	wlmsimOp()
-	return p
-}
-`
+var (
+	//go:embed hooks.go.txt
+	hooksInRuntime string
+	//go:embed accesses.go.txt
+	accessesInRuntime string
+	//go:embed sync.go.txt
+	hooksInSync string
 )
 
 // before and after insert text on the line of an anchor that occurs once.
@@ -32,14 +18,13 @@ func after(anchor, text string) edit  { return edit{anchor, anchor + " " + text,
 // hooks returns the layer that reports to package interleave. It edits the result of [exactSeeds].
 // WaitGroup, Once, sync.Map and context need no hooks: they consist of locks, channels and atomics.
 func hooks() layer {
-	const operation = "wlmsimOp('.', nil);"
 	added := map[string]string{
-		"runtime/wlmsim_hooks.go": hooksInRuntime,
-		"sync/wlmsim.go":          hooksInSync,
-		"sync/atomic/wlmsim.go":   hooksInAtomic,
+		"runtime/wlmsim_hooks.go":    hooksInRuntime,
+		"runtime/wlmsim_accesses.go": accessesInRuntime,
+		"sync/wlmsim.go":             hooksInSync,
 	}
 	return layer{added, []source{
-		{"runtime/runtime2.go", []edit{{"*synctestBubble\n", "*synctestBubble; wlmsim *wlmsimThread\n", 1}}},
+		{"runtime/runtime2.go", []edit{{"*synctestBubble\n", "*synctestBubble; wlmsim *wlmsimThread; wlmsimQuiet bool\n", 1}}},
 		{"runtime/synctest.go", []edit{
 			after("type synctestBubble struct {", "wlmsim wlmsimBubble;"),
 			after("func synctestWait() {", "if getg().wlmsim != nil { wlmsimIdle(); return };"),
@@ -52,6 +37,9 @@ func hooks() layer {
 			after("func newproc(fn *funcval) {", "if wlmsimExplored(getg()) { wlmsimGo(fn, sys.GetCallerPC()); return };"),
 			after("func goexit1() {", "wlmsimExit();"),
 			after("func Gosched() {", "wlmsimOp('y', nil);"),
+			after("func reentersyscall(pc, sp, bp uintptr) {", "if t := getg().wlmsim; t != nil { t.Syscall = true };"),
+			before("cpuinit(godebug)", "savedRand, fixedRand := wlmsimFixHashes();"),
+			before("mcommoninit(gp.m, -1)", "if fixedRand { globalRand.state = savedRand };"),
 		}},
 		{"runtime/coro.go", []edit{
 			after("func coroswitch_m(gp *g) {", "thread := wlmsimLeave(gp);"),
@@ -62,23 +50,19 @@ func hooks() layer {
 			after("func fatal(s string) {", "if getg().wlmsim != nil { wlmsimFatal(s) };"),
 		}},
 		{"runtime/chan.go", []edit{
-			after("block bool, callerpc uintptr) bool {", operation),
-			after("block bool) (selected, received bool) {", operation),
-			after("func closechan(c *hchan) {", operation),
-			after("func chanlen(c *hchan) int {", operation),
+			after("block bool, callerpc uintptr) bool {", "if getg().wlmsim != nil { wlmsimChanOp(c, true, block) };"),
+			after("block bool) (selected, received bool) {", "if getg().wlmsim != nil { wlmsimChanOp(c, false, block) };"),
+			after("func closechan(c *hchan) {", "wlmsimOpOn(unsafe.Pointer(c), 'w');"),
+			after("func chanlen(c *hchan) int {", "wlmsimOpOn(unsafe.Pointer(c), 'r');"),
 		}},
 		{"runtime/select.go", []edit{
-			before("ncases := nsends + nrecvs", operation),
-			after("pollorder = pollorder[:norder]", "; wlmsimSelect(scases, pollorder, nsends)"),
+			before("ncases := nsends + nrecvs", "wlmsimOp('.', nil);"),
+			after("pollorder = pollorder[:norder]", "; wlmsimSelect(scases, pollorder, nsends, block)"),
 		}},
 		{"runtime/time.go", []edit{
-			after("func stopTimer(t *timeTimer) bool {", operation),
-			after("func resetTimer(t *timeTimer, when, period int64) bool {", operation),
+			after("func stopTimer(t *timeTimer) bool {", "wlmsimTimerOp(t);"),
+			after("func resetTimer(t *timeTimer, when, period int64) bool {", "wlmsimTimerOp(t);"),
 			after("t.rand = wlmsimCheap()", "; if wlmsimExplored(getg()) { t.rand = 0 }"), // the order of simultaneous timers
-		}},
-		{"runtime/rand.go", []edit{ // the order of maps, and math/rand
-			after("func maps_rand() uint64 {", "if getg().wlmsim != nil { return 0 };"),
-			after("func rand() uint64 {", "if gp := getg(); gp.wlmsim != nil && gp.bubble != nil { return wlmsimRandom(&gp.bubble.wlmsim) };"),
 		}},
 		{"sync/mutex.go", []edit{
 			before("m.mu.Lock()", "wlmsimLock('L', m);"),
@@ -90,10 +74,33 @@ func hooks() layer {
 			after("*RWMutex) RLock() {", "wlmsimLock('l', &rw.w);"),
 			after("*RWMutex) TryRLock() bool {", "if !wlmsimLock('t', &rw.w) { return false };"),
 			after("*RWMutex) RUnlock() {", "wlmsimLock('u', &rw.w);"),
+			after("CompareAndSwap(0, -rwmutexMaxReaders)", "|| !wlmsimLock('D', &rw.w)"),
+			{"atomic.Int32", "wlmsimCounter", 2},
+			{`"sync/atomic"`, "", 1},
 		}},
-		{"sync/pool.go", []edit{{"allPoolsMu.", "allPoolsMu.mu.", 2}}}, // unreported: it is unlocked while pinned
-		{"sync/cond.go", []edit{{"c.checker.check()", operation + " c.checker.check()", 3}}},
-		{"sync/atomic/type.go", []edit{{"(&x.v", "(wlmsimAt(&x.v)", 43}}},
-		{"sync/atomic/value.go", []edit{{"vp := (*efaceWords)", "wlmsimOp(); vp := (*efaceWords)", 4}}},
+		{"sync/cond.go", []edit{{"c.checker.check()", "wlmsimOpOn(unsafe.Pointer(c), 'w'); c.checker.check()", 3}}},
+	}}
+}
+
+// quietController returns the layer that keeps the controller out of the race detector's history:
+// its calls and memory accesses, also those in the standard library, and the pauses of the threads.
+// The detector forgets old history, and does not report a race of which it has forgotten one side.
+func quietController() layer {
+	const (
+		amd64 = "\n\tCMPB g_wlmsimQuiet(R14), $0; JEQ 2(PC); RET"
+		arm64 = "\n\tMOVBU g_wlmsimQuiet(g), R10; CBZ R10, loud; RET\nloud:"
+	)
+	return layer{nil, []source{
+		{"runtime/synctest.go", []edit{after("raceenabled && newval != _Gdead", "&& !wlmsimSilent(gp)")}},
+		{"runtime/race_amd64.s", []edit{
+			after("racecalladdr<>(SB), NOSPLIT, $0-0", amd64),
+			after("racefuncenter<>(SB), NOSPLIT|NOFRAME, $0-0", amd64),
+			after("racefuncexit(SB), NOSPLIT, $0-0", amd64),
+		}},
+		{"runtime/race_arm64.s", []edit{
+			after("racecalladdr<>(SB), NOSPLIT, $0-0", arm64),
+			after("racefuncenter<>(SB), NOSPLIT, $0-0", arm64),
+			after("racefuncexit<ABIInternal>(SB), NOSPLIT, $0-0", arm64),
+		}},
 	}}
 }

@@ -1,0 +1,32 @@
+package overlay
+
+import _ "embed"
+
+//go:embed isolation.go.txt
+var isolationInRuntime string
+
+// isolation returns the layer that separates a schedule from the rest of the process. It edits the
+// result of [hooks].
+func isolation() layer {
+	userRand := []edit{{"runtime_rand runtime.rand", "runtime_rand runtime.wlmsimUserRand", 1}}
+	return layer{map[string]string{"runtime/wlmsim_isolation.go": isolationInRuntime}, []source{
+		{"runtime/rand.go", []edit{
+			after("func maps_rand() uint64 {", "if getg().wlmsim != nil { return 0 };"),
+			after("func rand() uint64 {", "if gp := getg(); gp.wlmsim != nil && gp.bubble != nil { return wlmsimDraw(gp, wlmsimOtherStream) };"),
+		}},
+		{"math/rand/rand.go", userRand},
+		{"math/rand/v2/rand.go", userRand},
+		{"sync/pool.go", []edit{
+			after("Put(x any) {", "if wlmsimPoolPut(unsafe.Pointer(p), x) { return };"),
+			after("Get() any {", "if x, ok := wlmsimPoolGet(unsafe.Pointer(p)); ok { if x == nil && p.New != nil { x = p.New() }; return x };"),
+		}},
+		{"runtime/mfinal.go", []edit{after("func SetFinalizer(obj any, finalizer any) {", "if finalizer != nil && wlmsimDropsFinalizer() { return };")}},
+		{"runtime/mcleanup.go", []edit{after("arg S) Cleanup {", "if wlmsimDropsFinalizer() { return Cleanup{} };")}},
+		{"runtime/chan.go", []edit{{"getg().bubble != c.bubble", "wlmsimForeign(c.bubble)", 5}}},
+		{"runtime/select.go", []edit{{"getg().bubble != cas.c.bubble", "wlmsimForeign(cas.c.bubble)", 1}}},
+		{"runtime/sema.go", []edit{{"getg().bubble != s.g.bubble", "wlmsimForeign(s.g.bubble)", 2}}},
+		{"runtime/time.go", []edit{{`fatal("stop of synctest timer from outside bubble")`, `if !wlmsimMayIntrude() { fatal("stop of synctest timer from outside bubble") }`, 1}}},
+		{"sync/waitgroup.go", []edit{after("&& !bubbled", "&& !wlmsimMayIntrude()")}},
+		{"runtime/panic.go", []edit{after("wlmsimFatal(s) };", "systemstack(func() { wlmsimExplain(s) });")}},
+	}}
+}

@@ -1,0 +1,89 @@
+package interleave_test
+
+import (
+	"runtime"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/interleave"
+)
+
+func TestPoolsKeepNothingBetweenSchedulesAndTests(t *testing.T) {
+	needHooks(t)
+	replies := &sync.Pool{New: func() any { return make(chan int, 1) }}
+	timers := &sync.Pool{New: func() any { return time.NewTimer(time.Hour) }}
+	call := func() {
+		reply, timer := replies.Get().(chan int), timers.Get().(*time.Timer)
+		go func() { reply <- 1 }()
+		timer.Reset(time.Microsecond)
+		<-timer.C
+		<-reply
+		replies.Put(reply)
+		timers.Put(timer)
+	}
+	explored := func(t *testing.T) {
+		t.Parallel()
+		interleave.Test(t, interleave.Options{Schedules: 100}, func(testing.TB) { together(call, call) })
+	}
+	t.Run("explored", explored)
+	t.Run("explored", explored)
+	t.Run("plain", func(t *testing.T) {
+		t.Parallel()
+		for range 100 {
+			call()
+		}
+	})
+}
+
+func TestFinalizersOfTheBodyNeverRun(t *testing.T) {
+	type handle struct{ stop chan int }
+	ran := make(chan bool, 100)
+	o := explore(t, interleave.Options{Schedules: 10}, func(t testing.TB) {
+		h := &handle{make(chan int)}
+		runtime.SetFinalizer(h, func(h *handle) { close(h.stop); ran <- true })
+		runtime.AddCleanup(new(handle), func(bool) { ran <- true }, true)
+		correct(t)
+	})
+	require.Regexp(t, `not explored: .*finalizers`, o.log, o.failure)
+
+	runtime.SetFinalizer(new(handle), func(*handle) { ran <- false })
+	runtime.GC()
+	require.False(t, <-ran)
+	require.Empty(t, ran)
+}
+
+func TestAWorkerOutsideTheBodyIsNamedAndSurvives(t *testing.T) {
+	for name, call := range map[string]func(jobs chan func()){
+		"channel": func(jobs chan func()) {
+			done := make(chan int)
+			jobs <- func() { done <- 1 }
+			<-done
+		},
+		"WaitGroup": func(jobs chan func()) {
+			var done sync.WaitGroup
+			done.Add(1)
+			jobs <- func() { time.Sleep(time.Millisecond); done.Done() }
+			done.Wait()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			jobs := make(chan func())
+			defer close(jobs)
+			go func() { // the worker
+				for job := range jobs {
+					job()
+				}
+			}()
+			o := explore(t, defaults, func(t testing.TB) {
+				call(jobs)
+				correct(t)
+			})
+			require.Contains(t, o.failure, "started at "+lineWith(t, "the worker"))
+			require.Contains(t, o.failure, "start and stop this one inside the body")
+			call(jobs)
+		})
+	}
+}

@@ -1,0 +1,140 @@
+package interleave_test
+
+import (
+	"context"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/interleave"
+)
+
+func isDone(ctx context.Context) bool {
+	select {
+	case <-ctx.Done():
+		return true
+	default:
+		return false
+	}
+}
+
+func functionStyleLostUpdate(t testing.TB) {
+	var n int32
+	add := func() { atomic.StoreInt32(&n, atomic.LoadInt32(&n)+1) } // function-style
+	together(add, add)
+	assert.EqualValues(t, 2, n, "the bug")
+}
+
+// Each of these bodies can fail on Go's own scheduler.
+func TestHiddenWindowsAreExploredAndReplayed(t *testing.T) {
+	needHooks(t)
+	bodies := map[string]func(testing.TB){
+		"a parent is cancelled before its child": func(t testing.TB) {
+			parent, cancel := context.WithCancel(t.Context())
+			child, stop := context.WithCancel(parent)
+			defer stop()
+			together(cancel, func() { assert.False(t, isDone(parent) && !isDone(child), "the bug") })
+		},
+		"a deadline cancels one child before another": func(t testing.TB) {
+			parent, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			first, stopFirst := context.WithCancel(parent)
+			defer stopFirst()
+			second, stopSecond := context.WithCancel(parent)
+			defer stopSecond()
+			<-first.Done()
+			assert.Error(t, second.Err(), "the bug")
+		},
+		"Range misses a value that moves to another key": func(t testing.TB) {
+			var m sync.Map
+			m.Store("old", true)
+			together(func() { m.Store("new", true); m.Delete("old") }, func() {
+				n := 0
+				for range m.Range {
+					n++
+				}
+				assert.NotZero(t, n, "the bug")
+			})
+		},
+		"two rare random values": func(t testing.TB) {
+			var sampled atomic.Int32
+			request := func() {
+				if rand.IntN(8) == 0 {
+					sampled.Add(1)
+				}
+			}
+			together(request, request)
+			assert.NotEqualValues(t, 2, sampled.Load(), "the bug")
+		},
+		"TryLock after the holder's last operation": func(t testing.TB) {
+			var mu sync.Mutex
+			var done atomic.Bool
+			together(func() { mu.Lock(); done.Store(true); mu.Unlock() }, func() {
+				if done.Load() {
+					assert.True(t, mu.TryLock(), "the bug")
+				}
+			})
+		},
+		"a pooled channel keeps a reply": func(t testing.TB) {
+			pool := sync.Pool{New: func() any { return make(chan int, 1) }}
+			together(func() { assert.Zero(t, len(pool.Get().(chan int)), "the bug") }, func() {
+				reply := pool.Get().(chan int)
+				reply <- 1
+				pool.Put(reply)
+			})
+		},
+	}
+	if interleave.ReportsAtomics() {
+		bodies["function-style atomics"] = functionStyleLostUpdate
+	}
+	for name, body := range bodies {
+		t.Run(name, func(t *testing.T) {
+			found := explore(t, defaults, body)
+			require.Contains(t, found.failure, "the bug", found.log)
+			t.Setenv("WLMSIM_SCHEDULE", found.schedule())
+			replayed := explore(t, defaults, body)
+			require.NotContains(t, replayed.log, "warning")
+			require.Equal(t, withoutCount(found.failure), withoutCount(replayed.failure))
+		})
+	}
+}
+
+func TestStepsThatUseFilesDoNotCommute(t *testing.T) {
+	needHooks(t)
+	path, last := filepath.Join(t.TempDir(), "last"), map[string]bool{}
+	_, complete := interleave.Exhaust(t, defaults, true, func(t testing.TB) {
+		write := func(text string) { assert.NoError(t, os.WriteFile(path, []byte(text), 0o600)) }
+		go write("a")
+		go write("b")
+		time.Sleep(time.Second)
+		text, _ := os.ReadFile(path)
+		last[string(text)] = true
+	})
+	require.True(t, complete)
+	require.Len(t, last, 2)
+}
+
+func TestAPassSaysWhatItIsRelativeTo(t *testing.T) {
+	few := interleave.Options{Schedules: 200}
+	plain := explore(t, few, correct).log
+	require.Regexp(t, `^passed \d+ schedules: complete, .*data race.*\n$`, plain)
+	require.NotContains(t, plain, "random")
+
+	random := explore(t, few, func(t testing.TB) { rand.Int(); correct(t) }).log
+	require.Regexp(t, `passed 200 schedules: complete, .* not explored: random values beyond a sample`, random)
+
+	if interleave.ReportsAtomics() {
+		require.NotContains(t, plain, "atomics")
+		return
+	}
+	require.Contains(t, plain, "not explored: function-style atomics")
+	// Only the test that executes them gets a warning.
+	require.Regexp(t, "warning: function-style atomics .* atomic.LoadInt32 at "+lineWith(t, "function-style"), explore(t, few, functionStyleLostUpdate).log)
+}
