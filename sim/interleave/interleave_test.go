@@ -3,6 +3,7 @@ package interleave_test
 import (
 	"context"
 	"fmt"
+	"io"
 	"iter"
 	"math/rand/v2"
 	"os"
@@ -531,9 +532,9 @@ func TestChild(t *testing.T) {
 			})
 		})
 	case "fmt": // whose pool must not order the goroutines
-		interleave.Test(t, defaults, func(t testing.TB) {
+		interleave.Test(t, defaults, func(testing.TB) {
 			n := 0
-			add := func() { t.Log("before"); n++; t.Log("after") }
+			add := func() { fmt.Fprint(io.Discard, 1); n++; fmt.Fprint(io.Discard, 2) }
 			together(add, add)
 		})
 	case "timer":

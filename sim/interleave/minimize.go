@@ -9,7 +9,7 @@ import (
 const (
 	maxMinimizeSchedules = 1_000
 	maxMinimizeSteps     = 1_000_000
-	maxMinimizeTime      = 2 * time.Second
+	maxMinimizeTime      = 4 * time.Second
 )
 
 // fewDeviations are easy to follow. Until there are so few, another kind of failure will do.

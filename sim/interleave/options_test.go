@@ -187,6 +187,9 @@ func TestADeadlockBeginsWithItsCycleAndGroupsWaiters(t *testing.T) {
 
 // A sample goes on deviating for thousands of steps, each of whose schedules is long.
 func TestALongFailureIsMinimizedToOneDeviation(t *testing.T) {
+	if interleave.DetectsRaces {
+		t.Skip("could reach the time limit of a minimization")
+	}
 	o := explore(t, interleave.Options{MaxSteps: 6000}, func(t testing.TB) {
 		var n atomic.Int32
 		chatter := func() {
