@@ -121,20 +121,28 @@ func (x *execution) control() {
 	}
 }
 
+// runUntil hides the controller's own locks and coverage counters from the race detector. The
+// runtime hides the rest of what it does.
 func (x *execution) runUntil(steps int) {
-	for x.failure == nil && len(x.steps) < steps && x.step() {
-	}
+	withoutRaceDetector(func() {
+		for x.failure == nil && len(x.steps) < steps && x.step() {
+		}
+	})
 }
 
+// publish orders what the threads have done, also the ended ones, before what follows.
 func (x *execution) publish() {
+	synctest.Wait()
 	for _, t := range x.threads {
 		hooks.WlmsimPublish(t.record)
 	}
 }
 
 func (x *execution) windDown() {
-	for n := 0; n < windDownSteps && x.step(); n++ {
-	}
+	withoutRaceDetector(func() {
+		for n := 0; n < windDownSteps && x.step(); n++ {
+		}
+	})
 }
 
 // fail records the first failure of the schedule.
@@ -280,10 +288,10 @@ func (x *execution) run(s step) {
 		x.clock.busySteps = 0
 	}
 	if t.Op == opIdle {
-		x.publish()
+		withRaceDetector(x.publish)
 	}
 	for more := true; more; more = t.Ready && x.continues(t) {
-		withoutRaceDetector(func() { x.watchdog.note(progress{x.result.schedules, len(x.steps), t.ID, x.taken}) })
+		x.watchdog.note(progress{x.result.schedules, len(x.steps), t.ID, x.taken})
 		x.tried = x.tried || t.tries() && x.setups == 0
 		if t.Op == opPool && x.sites.of(t.record).point {
 			t.N = 1

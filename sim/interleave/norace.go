@@ -7,3 +7,5 @@ const detectsRaces = false
 func dataRaces() int { return 0 }
 
 func withoutRaceDetector(f func()) { f() }
+
+func withRaceDetector(f func()) { f() }

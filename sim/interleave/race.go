@@ -15,3 +15,10 @@ func withoutRaceDetector(f func()) {
 	defer runtime.RaceEnable()
 	f()
 }
+
+// withRaceDetector undoes [withoutRaceDetector] for a call of f.
+func withRaceDetector(f func()) {
+	runtime.RaceEnable()
+	defer runtime.RaceDisable()
+	f()
+}
