@@ -3,6 +3,7 @@ package interleave
 import (
 	"runtime"
 	"slices"
+	"strings"
 	"testing/synctest"
 	"time"
 )
@@ -57,7 +58,7 @@ type execution struct {
 	fingerprint uint64
 	failure     *failure
 	log, logged []string // with the step and line, and without
-	tried       bool     // a thread has called TryLock or TryRLock
+	tried       bool     // explored code has called TryLock or TryRLock
 }
 
 func (e *explorer) execute(s strategy) (x *execution) {
@@ -292,7 +293,7 @@ func (x *execution) run(s step) {
 	}
 	for more := true; more; more = t.Ready && x.continues(t) {
 		x.watchdog.note(progress{x.result.schedules, len(x.steps), t.ID, x.taken})
-		x.tried = x.tried || t.tries() && x.setups == 0
+		x.tried = x.tried || t.tries() && x.setups == 0 && strings.Contains(x.sites.of(t.record).callee, ").Try")
 		if t.Op == opPool && x.sites.of(t.record).point {
 			t.N = 1
 		}

@@ -209,6 +209,7 @@ func TestFailuresAreExplained(t *testing.T) {
 }
 
 func TestCorrectCodeRaisesNoFalseAlarm(t *testing.T) {
+	turn := 0
 	for name, body := range map[string]func(testing.TB){
 		"spin until another goroutine runs": func(testing.TB) {
 			var ready atomic.Bool
@@ -301,6 +302,21 @@ func TestCorrectCodeRaisesNoFalseAlarm(t *testing.T) {
 		"a goroutine ends with the context": func(t testing.TB) {
 			go func() { <-t.Context().Done() }()
 			correct(t)
+		},
+		"a select waits for the same channel twice": func(t testing.TB) {
+			others := []chan int{make(chan int), make(chan int), make(chan int)}
+			slices.SortFunc(others, func(a, b chan int) int { return strings.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
+			turn++ // as if the channels had other addresses
+			done, a, b := others[turn%3], others[(turn+1)%3], others[(turn+2)%3]
+			together(func() { close(done) }, func() {
+				select {
+				case <-done:
+					new(atomic.Bool).Load()
+				case <-a:
+				case <-done:
+				case <-b:
+				}
+			})
 		},
 		"a recovered panic": func(t testing.TB) {
 			assert.Panics(t, func() { panic("expected") })

@@ -58,6 +58,7 @@ func hooks() layer {
 		{"runtime/select.go", []edit{
 			before("ncases := nsends + nrecvs", "wlmsimOp('.', nil);"),
 			after("pollorder = pollorder[:norder]", "; wlmsimSelect(scases, pollorder, nsends, block)"),
+			before("// lock all the channels involved", "if getg().wlmsim != nil { wlmsimBreakTies(scases, lockorder) }"),
 		}},
 		{"runtime/time.go", []edit{
 			after("func stopTimer(t *timeTimer) bool {", "wlmsimTimerOp(t);"),
