@@ -115,6 +115,28 @@ func TestEveryReadyCaseOfASelectIsTaken(t *testing.T) {
 	require.Equal(t, map[string]bool{"closed": true, "room": true, "timer": true}, taken)
 }
 
+func TestASelectWithOneChannelTwiceDoesNotDependOnAddresses(t *testing.T) {
+	woken := map[string]bool{}
+	for first := range 4 {
+		explore(t, interleave.Options{Schedules: 1}, func(testing.TB) {
+			c := []chan int{make(chan int), make(chan int), make(chan int), make(chan int)}
+			slices.SortFunc(c, func(a, b chan int) int { return strings.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
+			c = slices.Concat(c[first:], c[:first])
+			go close(c[0])
+			select {
+			case <-c[1]:
+			case <-c[0]:
+				woken["first"] = true
+			case <-c[2]:
+			case <-c[0]:
+				woken["second"] = true
+			case <-c[3]:
+			}
+		})
+	}
+	require.Len(t, woken, 1)
+}
+
 var packageLock sync.RWMutex
 
 func TestFailuresAreExplained(t *testing.T) {
@@ -209,7 +231,6 @@ func TestFailuresAreExplained(t *testing.T) {
 }
 
 func TestCorrectCodeRaisesNoFalseAlarm(t *testing.T) {
-	turn := 0
 	for name, body := range map[string]func(testing.TB){
 		"spin until another goroutine runs": func(testing.TB) {
 			var ready atomic.Bool
@@ -302,21 +323,6 @@ func TestCorrectCodeRaisesNoFalseAlarm(t *testing.T) {
 		"a goroutine ends with the context": func(t testing.TB) {
 			go func() { <-t.Context().Done() }()
 			correct(t)
-		},
-		"a select waits for the same channel twice": func(t testing.TB) {
-			others := []chan int{make(chan int), make(chan int), make(chan int)}
-			slices.SortFunc(others, func(a, b chan int) int { return strings.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
-			turn++ // as if the channels had other addresses
-			done, a, b := others[turn%3], others[(turn+1)%3], others[(turn+2)%3]
-			together(func() { close(done) }, func() {
-				select {
-				case <-done:
-					new(atomic.Bool).Load()
-				case <-a:
-				case <-done:
-				case <-b:
-				}
-			})
 		},
 		"a recovered panic": func(t testing.TB) {
 			assert.Panics(t, func() { panic("expected") })
