@@ -57,7 +57,8 @@
 // # Rules for the body
 //
 //   - Create everything inside it, including channels, contexts and workers, and use its own t. It
-//     must do the same whenever its schedule is the same. A sync.Pool is empty in each schedule.
+//     must do the same whenever its schedule is the same. A sync.Pool is empty in each schedule, and
+//     drops nothing.
 //   - Stop the goroutines that it starts, or list them in [Options.IgnoreLeaks]. Those left after
 //     its cleanup and 100 more timers are leaks. Timers stop with the last goroutine.
 //     [testing/synctest.Wait] waits until all are blocked.
@@ -69,7 +70,8 @@
 //   - Unsynchronized memory accesses. Add -race, which then checks every schedule.
 //   - With -overlay and without -race, function-style atomics such as atomic.AddInt32, which the
 //     compiler replaces with instructions. The test warns of those in functions that it sees on a stack.
-//   - The iteration order of maps.
+//   - The iteration order of maps, and crypto/rand.
+//   - Time that passes without a timer. Between two timers, time.Now is constant.
 //   - The order of timers that expire at the same instant, within one select or against a wake-up:
 //     all fire before any goroutine runs.
 //   - Finalizers and cleanups that the body sets with package runtime. They never run.

@@ -11,6 +11,7 @@ import (
 // Bounds of one schedule.
 const (
 	maxStreak     = 100   // steps in a row, after which a goroutine yields
+	maxRangeSlots = 500   // preemption points of a goroutine in sync.Map.Range, which must not use up MaxSteps
 	windDownSteps = 2_000 // after a failure, for deferred calls and cleanup functions
 )
 
@@ -20,6 +21,7 @@ type thread struct {
 	name  choice
 	order int // of its start
 	steps int
+	slots int   // that it has read in sync.Map.Range
 	last  int   // the index of its last step in the schedule
 	call  *site // the first operation of its current call into unexplored code
 
@@ -53,12 +55,12 @@ type execution struct {
 
 	born, streak int
 
-	steps       []step
-	taken       schedule
-	fingerprint uint64
-	failure     *failure
-	log, logged []string // with the step and line, and without
-	tried       bool     // explored code has called TryLock or TryRLock
+	steps         []step
+	taken         schedule
+	fingerprint   uint64
+	failure       *failure
+	log, logged   []string // with the step and line, and without
+	calledTryLock bool     // or TryRLock, in explored code
 }
 
 func (e *explorer) execute(s strategy) (x *execution) {
@@ -203,7 +205,7 @@ func (x *execution) step() bool {
 	if first := candidates[0]; first != nil {
 		at = position{first.name, first.steps + 1}
 	}
-	f := fork{at: at, choices: choices}
+	f := fork{at: at, choices: choices, busy: x.clock.busySteps > maxBusySteps/2 && x.nextTimer(true) != 0}
 	if t := x.current; t.Ready && t.Op != opWake && t.call != nil {
 		f.last, f.line = t.name, t.call.line
 	}
@@ -293,7 +295,7 @@ func (x *execution) run(s step) {
 	}
 	for more := true; more; more = t.Ready && x.continues(t) {
 		x.watchdog.note(progress{x.result.schedules, len(x.steps), t.ID, x.taken})
-		x.tried = x.tried || t.tries() && x.setups == 0 && strings.Contains(x.sites.of(t.record).callee, ").Try")
+		x.calledTryLock = x.calledTryLock || t.tries() && x.setups == 0 && strings.Contains(x.sites.of(t.record).callee, ").Try")
 		if t.Op == opPool && x.sites.of(t.record).point {
 			t.N = 1
 		}
@@ -388,8 +390,12 @@ func (x *execution) atPoint(t *thread) bool {
 	if !at.point && (t.Op == opOther || t.Op == opPool) {
 		x.shared.Skip[t.Hash>>52] = t.Hash
 	}
-	if at.point && at.part != "" {
-		x.shared.Drew = x.shared.Drew || at.part == rangePart // the order of a sync.Map is random
+	if at.point && at.part == rangePart {
+		x.overview.ranged = true
+		t.slots++
+		return t.slots <= maxRangeSlots
+	}
+	if at.point && at.part == cancelPart {
 		return true
 	}
 	if !at.point || at.continues(t.call) {

@@ -64,6 +64,9 @@ func (x *execution) hints(kind string) (hints []string) {
 	if x.clock.hurried && kind != livelock {
 		hints = append(hints, fmt.Sprintf("The clock moved because goroutines kept running. If their work is only long, raise Options.MaxSteps (now %d).", x.MaxSteps))
 	}
+	if x.strategy.seed() != 0 && x.shared.Drew {
+		hints = append(hints, "This schedule has other random numbers than the default one.")
+	}
 	if woken := x.shared.Woken; woken.ID != 0 {
 		hints = append(hints, fmt.Sprintf("The body has woken %s, and no schedule waits for it. %s", describeOutsider(woken), startItInside))
 	}
@@ -110,9 +113,13 @@ func (x *execution) stuck() failure {
 		f = x.deadlockBesideTicks()
 	default:
 		f = failure{kind: livelock, timed: x.nextTimer(true) != 0}
-		f.text = fmt.Sprintf("no end after %d steps: goroutines spin or poll", x.MaxSteps) + x.describe(x.threads)
+		f.text = fmt.Sprintf("no end after %d steps: goroutines spin, poll or tick", x.MaxSteps) + x.describe(x.threads)
+		if !f.timed && x.shared.ReadClock {
+			f.hints = []string{"The clock stands still while no timer is pending."}
+		}
 	}
-	if len(x.steps) >= x.MaxSteps {
+	inCycle := func(t *thread) bool { return x.waitsFor(t, t, map[*thread]bool{}) }
+	if len(x.steps) >= x.MaxSteps && !slices.ContainsFunc(x.threads, inCycle) {
 		f.hints = append(f.hints, fmt.Sprintf("If the test is only long, raise Options.MaxSteps (now %d).", x.MaxSteps))
 	}
 	return f
@@ -136,22 +143,23 @@ func (x *execution) leak() failure {
 		steps: steps,
 		kind:  leak,
 		text:  "the body has returned, but these goroutines do not end" + x.describe(leaked),
-		hints: []string{"If they need not end, list their functions in Options.IgnoreLeaks: " + strings.Join(slices.Compact(functions), ", ")},
+		hints: []string{"If they need not end, list their functions in Options.IgnoreLeaks: " + strings.Join(slices.Compact(functions), ", ") +
+			"\nThey stay blocked, so a worker that starts only once per process cannot serve later schedules or tests."},
 	}
 }
 
-// ticks reports whether a thread has run in the second half of a schedule that has reached MaxSteps.
-func (x *execution) ticks(t *thread) bool { return t.last >= x.MaxSteps/2 }
+// ranLately reports whether a thread has run in the second half of a schedule that has reached MaxSteps.
+func (x *execution) ranLately(t *thread) bool { return t.last >= x.MaxSteps/2 }
 
 // onlyTicks reports whether, in that half, the body was blocked while repeating timers woke others.
 // It may not be blocked forever if one timer has been pending for all that time.
 func (x *execution) onlyTicks() bool {
-	return !x.ticks(x.threads[0]) && x.clock.idleStep >= x.MaxSteps/2 && !x.clock.lastTimerHalfway.After(time.Now())
+	return !x.ranLately(x.threads[0]) && x.clock.idleStep >= x.MaxSteps/2 && !x.clock.lastTimerHalfway.After(time.Now())
 }
 
 // deadlockBesideTicks ends the steps with the last one of a blocked thread, and folds earlier ticks.
 func (x *execution) deadlockBesideTicks() failure {
-	blocked := slices.DeleteFunc(slices.Clone(x.threads), x.ticks)
+	blocked := slices.DeleteFunc(slices.Clone(x.threads), x.ranLately)
 	last := slices.MaxFunc(blocked, func(a, b *thread) int { return a.last - b.last }).last
 	steps := slices.Clone(x.steps[:last+1])
 	first, moves := 0, 0
@@ -159,7 +167,7 @@ func (x *execution) deadlockBesideTicks() failure {
 		switch {
 		case s.by == nil:
 			moves++
-		case !x.ticks(s.by):
+		case !x.ranLately(s.by):
 			for j := first; j < i && moves > 1; j++ {
 				steps[j].folded = fmt.Sprintf("the clock moves %d times", moves)
 			}

@@ -73,9 +73,9 @@ func TestGoKer(t *testing.T) {
 		require.NoError(t, err, "%s", out)
 	}
 
-	var explored, once, often atomic.Int32
+	var explored, byDefault, once, often atomic.Int32
 	var group errgroup.Group
-	group.SetLimit(4)
+	group.SetLimit(8) // the plain runs mostly wait
 	for _, name := range names {
 		run := func(binary, test, runs string) (out []byte, failed bool) {
 			c := exec.Command(filepath.Join(dir, binary), "-test.run="+test)
@@ -84,10 +84,15 @@ func TestGoKer(t *testing.T) {
 			return out, err != nil
 		}
 		group.Go(func() error {
-			out, _ := run("hooked", "Explored", "")
+			out, _ := run("hooked", "Default", "")
+			if blockedBug.Match(out) {
+				byDefault.Add(1)
+			} else {
+				out, _ = run("hooked", "Options", "")
+			}
 			if assert.Regexp(t, blockedBug, string(out), name) {
 				explored.Add(1)
-				t.Logf("%s: %s", name, regexp.MustCompile(`found in schedule \d+`).Find(out))
+				t.Logf("%s%s%s", name, blockedBug.Find(out), regexp.MustCompile(`found in schedule \d+`).Find(out))
 			}
 			for runs, count := range map[string]*atomic.Int32{"1": &once, "1000": &often} {
 				if _, failed := run("plain", "Plain", runs); failed {
@@ -98,5 +103,5 @@ func TestGoKer(t *testing.T) {
 		})
 	}
 	require.NoError(t, group.Wait())
-	t.Logf("of %d kernels, interleave finds %d, one plain run %d, and 1,000 plain runs %d", len(names), explored.Load(), once.Load(), often.Load())
+	t.Logf("of %d kernels, interleave finds %d (%d without options), one plain run %d, and 1,000 plain runs %d", len(names), explored.Load(), byDefault.Load(), once.Load(), often.Load())
 }

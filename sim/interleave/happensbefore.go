@@ -7,9 +7,9 @@ import (
 
 // happensBefore is the partial order of the events of a schedule.
 type happensBefore struct {
-	events   []event
-	columns  int
-	relevant int // the events from this index on are redundant
+	events         []event
+	columns        int
+	firstRedundant int // the events from this index on are redundant
 
 	// clocks has a vector clock for each event so far. Each column holds one more than the index of
 	// that thread's last event that happens before.
@@ -26,8 +26,8 @@ func (h *happensBefore) races() iter.Seq2[int, int] {
 	return func(yield func(first, second int) bool) {
 		for second, e := range h.events {
 			firsts := h.add(second)
-			waited := e.awaited != side{} && slices.Max(e.enablers) < h.relevant
-			if e.forced || second >= h.relevant && !waited {
+			waited := e.awaited != lockSide{} && slices.Max(e.enablers) < h.firstRedundant
+			if e.forced || second >= h.firstRedundant && !waited {
 				continue
 			}
 			for _, first := range firsts {
@@ -70,7 +70,7 @@ func (h *happensBefore) add(index int) (races []int) {
 // change when it moves, so it is an initial only if there are no such events.
 func (h *happensBefore) initials(first, second int) (names []choice) {
 	var heads []int // the first of those events in each thread
-	for i := first + 1; i < min(second, h.relevant); i++ {
+	for i := first + 1; i < min(second, h.firstRedundant); i++ {
 		sameThread := func(head int) bool { return h.events[head].column == h.events[i].column }
 		if h.ordered(first, i) || slices.ContainsFunc(heads, sameThread) {
 			continue

@@ -34,14 +34,14 @@ type shared = struct {
 	SkipAll bool
 	Skip    [4096]uint64
 
-	Seed   uint64 // of the random numbers
-	Drew   bool   // a thread has used math/rand
-	Polled int64  // the time of the next timer whose channel a thread has looked at without waiting
+	Seed      uint64 // of the random numbers
+	Drew      bool   // a thread has used math/rand or hash/maphash
+	ReadClock bool   // a thread has called time.Now
+	Polled    int64  // the time of the next timer whose channel a thread has looked at without waiting
 
-	// A thread has woken Woken or has sent on a channel from outside the bubble, so an answer may be
-	// on its way. Intruder has used an object of the bubble.
-	SentOut         bool
-	Woken, Intruder outsider
+	SentOut  bool     // a thread has sent on a channel that was created outside the bubble
+	Woken    outsider // a goroutine that a thread has woken
+	Intruder outsider // a goroutine that has used an object of the bubble
 
 	// While Tracing is set, Accesses lists the first of the Accessed objects, other than locks.
 	Tracing  bool

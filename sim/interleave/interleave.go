@@ -14,7 +14,8 @@ import (
 
 // Options bound an exploration. The zero value suits most tests.
 type Options struct {
-	// Schedules is the maximum number of schedules. 0: 10,000.
+	// Schedules is the maximum number of schedules. 0: 10,000, and up to 5,000 more for the
+	// partial-order reduction.
 	Schedules int
 	// Packages are the import paths of the code to explore; "path/..." includes the packages below
 	// path. A call into any other package is at most one step until it blocks.
@@ -88,14 +89,15 @@ func Test(t testing.TB, o Options, body func(t testing.TB)) {
 	// If a body that uses the wrong t created this channel, closing it would end the process.
 	t.Context().Done()
 
-	explore := func(p pace) (*explorer, result) {
+	began := time.Now()
+	exploreAt := func(p pace) (*explorer, result) {
 		e := newExplorer(t, o, body)
-		e.pace = p
+		e.pace, e.began = p, began
 		return e, e.watchdog.watch(func() result { return e.explore(replay) })
 	}
-	e, r := explore(usual)
+	e, r := exploreAt(usual)
 	if p := r.failure.betterPace(); p != usual {
-		if other, again := explore(p); again.failure == nil || again.failure.kind != livelock {
+		if other, again := exploreAt(p); again.failure == nil || again.failure.kind != livelock {
 			e, r = other, again
 		}
 	}

@@ -324,6 +324,16 @@ func TestCorrectCodeRaisesNoFalseAlarm(t *testing.T) {
 			go func() { <-t.Context().Done() }()
 			correct(t)
 		},
+		"a guard does not overtake a goroutine that has not started": func(t testing.TB) {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			var ready atomic.Bool
+			together(func() {
+				for !ready.Load() {
+					require.NoError(t, ctx.Err())
+				}
+			}, func() { time.Sleep(time.Millisecond); ready.Store(true) })
+		},
 		"a recovered panic": func(t testing.TB) {
 			assert.Panics(t, func() { panic("expected") })
 			correct(t)

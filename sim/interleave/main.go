@@ -1,9 +1,8 @@
 package interleave
 
 import (
-	"cmp"
 	"context"
-	"crypto/sha256"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -22,53 +21,63 @@ import (
 // rebuiltVariable tells a test binary that [Main] has built it.
 const rebuiltVariable = "WLMSIM_REBUILT"
 
-// process is how this test binary was started, before the package under test could change that.
-var process = func() (p struct {
-	dir       string
-	env, args []string
-	rebuilt   bool
-	noFlag    bool  // plain go test builds the same binary
-	buildErr  error // why Main runs the tests without the hooks
-}) {
-	p.rebuilt = os.Getenv(rebuiltVariable) != ""
+// launch is how this test binary was started, before the package under test could change that.
+type launch struct {
+	dir         string
+	env, args   []string
+	rebuilt     bool
+	plainReplay bool  // go test builds the same binary without -overlay
+	buildErr    error // why Main runs the tests without the hooks
+}
+
+var process = func() launch {
+	rebuilt := os.Getenv(rebuiltVariable) != ""
 	os.Unsetenv(rebuiltVariable) // the tests may run go test themselves
-	p.dir, _ = os.Getwd()        // if it is unknown, so is the package, and the build says so
-	p.env, p.args = os.Environ(), slices.Clone(os.Args[1:])
-	return p
+	dir, _ := os.Getwd()         // if it is unknown, so is the package, and the build says so
+	return launch{dir: dir, env: os.Environ(), args: slices.Clone(os.Args[1:]), rebuilt: rebuilt}
 }()
 
 // Main runs the tests of a package so that plain go test can run [Test]:
 //
 //	func TestMain(m *testing.M) { interleave.Main(m) }
 //
-// It builds the test binary again, with the hooks, runs that with the same arguments, and exits with
-// its exit code. That needs the go command and the package's source. Whatever precedes Main,
-// including the initialization of packages, therefore runs in both processes; Main returns only in
-// the one that has run the tests.
+// It builds the test binary again from the current source, with the hooks, and runs that with the same
+// arguments. If a test fails, Main exits. The initialization of packages and the rest of TestMain run
+// in both processes.
 //
-// If the binary has the hooks already, from -overlay, Main only runs the tests. It does the same if
-// the build fails, and each call of Test then fails with the reason.
+// The build keeps -race, -tags, -trimpath, -ldflags, -mod, the coverage flags, GOFLAGS and the last
+// -gcflags. It fails for -modfile, -toolexec or another -overlay. Except on Linux, it cannot see these
+// three, -mod, or -ldflags beside -trimpath, and builds without them.
+//
+// If the build fails, Main runs the tests without the hooks, and each call of Test fails with the
+// reason. Benchmarks with -run '^$' also run without them. With the overlay, Main builds nothing.
 func Main(m *testing.M) {
 	if hooks == nil && !process.rebuilt {
 		code, err := runWithHooks()
-		if err == nil {
+		if code != 0 {
 			os.Exit(code)
+		} else if err == nil {
+			return
 		}
 		process.buildErr = err
 	}
-	process.noFlag = process.rebuilt || strings.Contains(os.Getenv("GOFLAGS"), "-overlay")
+	process.plainReplay = process.rebuilt || strings.Contains(os.Getenv("GOFLAGS"), "-overlay")
 	m.Run()
 }
 
 // runWithHooks keeps the overlay and the binary in a directory of its own. The only thing that
 // concurrent tests share is then Go's build cache, which is made for that.
 func runWithHooks() (exitCode int, err error) {
-	dir, err := os.MkdirTemp("", "interleave")
+	if args := strings.Join(process.args, " ") + " "; strings.Contains(args, "-test.run=^$ ") && strings.Contains(args, "-test.bench=") {
+		return 0, errors.New("they would distort the times of -bench; run it without -run '^$'")
+	}
+	dir, err := os.MkdirTemp(os.Getenv("GOTMPDIR"), "interleave")
 	if err != nil {
 		return 0, err
 	}
 	defer os.RemoveAll(dir)
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	stopSignals := []os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGQUIT}
+	ctx, stop := signal.NotifyContext(context.Background(), stopSignals...)
 	defer stop()
 	binary := filepath.Join(dir, filepath.Base(os.Args[0]))
 	if err := build(ctx, dir, binary); ctx.Err() != nil {
@@ -82,7 +91,7 @@ func runWithHooks() (exitCode int, err error) {
 	// With its default seed, the overlay would give every run the same random numbers and order of maps.
 	c.Env = slices.Concat([]string{"WLMSIM_STARTUP_SEED=random"}, process.env, []string{rebuiltVariable + "=1"})
 	signals := make(chan os.Signal, 1)
-	signal.Notify(signals, os.Interrupt, syscall.SIGTERM, syscall.SIGQUIT)
+	signal.Notify(signals, stopSignals...)
 	defer signal.Stop(signals)
 	if err := c.Start(); err != nil {
 		return 0, err
@@ -107,11 +116,14 @@ func build(ctx context.Context, dir, binary string) error {
 	if err := tools.PatchForTests(ctx, filepath.Join(dir, "overlay")); err != nil {
 		return err
 	}
-	flags := gotest.RebuildFlags(process.args)
+	flags, err := gotest.RebuildFlags(process.args)
+	if err != nil {
+		return err
+	}
 	if !detectsRaces {
 		flags = append(flags, atomicsFlags(gotest.Setting("-gcflags"))...)
 	}
-	defer announce(fmt.Sprint(process.dir, tools.Version, flags))()
+	defer announce(fmt.Sprintf("announced-%s-race-%t", tools.Version, detectsRaces))()
 	c := tools.TestCommand(ctx, "test", slices.Concat([]string{"-c", "-vet=off", "-o", binary}, flags, []string{gotest.Package()})...)
 	c.Dir = process.dir
 	if out, err := c.CombinedOutput(); err != nil {
@@ -135,15 +147,15 @@ func atomicsFlags(gcflags string) []string {
 // slowBuild is longer than a build takes whose standard library is in the cache.
 const slowBuild = 15 * time.Second
 
-// announce explains the wait for a build: at once if it is the first of its kind, and otherwise if
+// announce explains the wait for a build: at once if the marker file is missing, and otherwise if
 // it is slow. Call the result when the build has ended.
-func announce(kind string) (stop func() bool) {
+func announce(marker string) (stop func() bool) {
 	say := func() {
 		fmt.Fprintln(os.Stderr, "interleave: building this test with hooks in Go's runtime; the first time, that can take a minute")
 	}
 	cache, err := os.UserCacheDir()
-	marker := filepath.Join(cache, "wlmsim", "built", fmt.Sprintf("%x", sha256.Sum224([]byte(kind))))
-	if _, missing := os.Stat(marker); cmp.Or(err, missing) == nil {
+	marker = filepath.Join(cache, "wlmsim", marker)
+	if _, missing := os.Stat(marker); missing == nil {
 		return time.AfterFunc(slowBuild, say).Stop
 	}
 	say()
@@ -156,7 +168,7 @@ func announce(kind string) (stop func() bool) {
 // whyNoHooks says what to do about a binary without the hooks.
 func whyNoHooks() string {
 	if process.buildErr != nil {
-		return "interleave.Main could not build this test with its hooks in the Go runtime: " + process.buildErr.Error()
+		return "interleave.Main has not built this test with its hooks in the Go runtime: " + process.buildErr.Error()
 	}
 	return `interleave needs its hooks in the Go runtime. Add this to a test file of the package:
 
@@ -167,7 +179,7 @@ Or run go test -overlay "$(wlmsim overlay)". If you did, see whether wlmsim over
 
 // testCommand returns the go command whose test binary has the same preemption points as this one.
 func testCommand() string {
-	if process.noFlag {
+	if process.plainReplay {
 		return "go test"
 	}
 	command := `go test -overlay "$(wlmsim overlay)"`

@@ -3,6 +3,7 @@ package interleave_test
 import (
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"runtime"
 	"strings"
@@ -63,9 +64,16 @@ func TestMainMakesPlainGoTestWork(t *testing.T) {
 	assert.NotEqual(t, find("order", first), find("order", second))
 	assert.NotEqual(t, find("number", first), find("number", second))
 
+	if runtime.GOOS == "linux" { // the tests must not pass on other code than the user has built
+		overlay := filepath.Join(cache, "overlay.json")
+		require.NoError(t, os.WriteFile(overlay, []byte("{}"), 0o600))
+		out, _ := shell("go test -overlay " + overlay + " ./testdata/plain")
+		assert.Contains(t, out, "cannot keep the flag -overlay")
+	}
+
 	// Without the go command, the other tests still run.
 	third, err := shell("go test -v -exec 'env PATH=' ./testdata/plain")
 	require.Error(t, err, third)
 	assert.Contains(t, third, "--- PASS: TestOrdinary")
-	assert.Contains(t, third, "interleave.Main could not build this test")
+	assert.Contains(t, third, "interleave.Main has not built this test")
 }

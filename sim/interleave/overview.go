@@ -13,6 +13,8 @@ type overview struct {
 	firstDiffers     bool // from a later run of the default schedule
 	forked           bool // there was a choice between two steps
 	timersWaited     bool // a timer was pending while goroutines could run, and could not fire early
+	clockMoved       bool
+	ranged           bool // over a sync.Map, whose order depends on the seed
 	droppedFinalizer bool
 	log              []string // what every schedule has logged
 }
@@ -24,6 +26,7 @@ func (o *overview) add(x *execution) {
 	if o.first == nil {
 		o.first, o.log = x, x.logged
 	}
+	o.clockMoved = o.clockMoved || x.clock.moves > 0
 	if len(x.taken) == 0 && x.fingerprint != o.first.fingerprint {
 		o.firstDiffers = true
 	}
@@ -69,6 +72,10 @@ func (e *explorer) coverage() string {
 	}
 	gap(e.overview.timersWaited && !e.EarlyTimers, "timers that expire while a goroutine can run (see Options.EarlyTimers)")
 	gap(e.overview.timersWaited && e.EarlyTimers, "early expiry of timers that no goroutine waits for, or beyond Options.TimerHorizon")
+	gap(e.overview.clockMoved, "the order of simultaneous timers")
+	gap(e.shared.ReadClock, "time that passes without a timer")
+	gap(e.sites.calls("crypto/rand."), "crypto/rand")
+	gap(e.overview.ranged, "the order of sync.Map.Range beyond a sample")
 	gap(e.shared.Drew, "random values beyond a sample")
 	gap(!reportsAtomics(), "function-style atomics ("+howToReportAtomics+")")
 	gap(e.overview.droppedFinalizer, "finalizers")

@@ -8,7 +8,7 @@ const maxReducedForks = 1_500
 
 // It also gives up, and leaves the budget to the other searches, if its estimate of the number of
 // schedules exceeds the budget by this factor. The estimate ignores sleep sets, and is too high.
-const hopeless = 10_000
+const maxEstimateFactor = 10_000
 
 // reducer is dynamic partial-order reduction with source sets and sleep sets, after Abdulla, Aronis,
 // Jonsson and Sagonas, "Optimal Dynamic Partial Order Reduction" (2014). It is a depth-first search
@@ -17,6 +17,7 @@ const hopeless = 10_000
 type reducer struct {
 	path             []*branch
 	finished, gaveUp bool
+	schedules        int
 	previous         trail
 
 	// These belong to the running schedule.
@@ -59,7 +60,7 @@ func (r *reducer) pick(f fork) int {
 	}
 	if b.shape != r.trace.shape { // a cache in unexplored code has changed, so object numbers mean nothing
 		for i := range b.tried {
-			b.tried[i].accesses = []access{{everything, true}}
+			b.tried[i].accesses = []access{{globalObject, true}}
 		}
 	}
 	last := len(b.tried) - 1
@@ -108,6 +109,7 @@ func (r *reducer) next(e *explorer) *divergence {
 		firstNew = r.path[len(r.path)-1].event
 	}
 	r.trace, r.depth, r.sleepSet = newTrace(), 0, sleepSet{wokenBy: map[choice]int{}}
+	r.schedules++
 	x := e.run(r)
 	if x == nil {
 		return nil
@@ -116,13 +118,15 @@ func (r *reducer) next(e *explorer) *divergence {
 		return &divergence{r.previous, x.trail()}
 	}
 	// When a busy goroutine moves the clock depends on the number of steps, not only on their order.
-	if r.gaveUp = r.gaveUp || x.clock.hurried || len(x.steps) >= e.MaxSteps; r.gaveUp {
+	// A leaked goroutine that still runs or waits for a lock has no event from which to find its race.
+	unfinished := slices.ContainsFunc(x.threads, func(t *thread) bool { return t.Ready })
+	if r.gaveUp = r.gaveUp || x.clock.hurried || unfinished; r.gaveUp {
 		return nil
 	}
 	r.previous = x.trail()
 	events := r.trace.events
 	r.sleepSet.advance(events)
-	order := &happensBefore{events: events, columns: x.born + 1, relevant: r.sleepSet.seen}
+	order := &happensBefore{events: events, columns: x.born + 1, firstRedundant: r.sleepSet.seen}
 	branches := make([]*branch, len(events))
 	for _, b := range r.path {
 		if !b.isSelect() {
@@ -135,7 +139,7 @@ func (r *reducer) next(e *explorer) *divergence {
 			branches[first].wantOneOf(order.initials(first, second))
 		}
 	}
-	r.gaveUp = r.estimate() > hopeless*float64(e.Schedules)
+	r.gaveUp = r.estimate() > maxEstimateFactor*float64(e.Schedules)
 	for len(r.path) > 0 && !r.path[len(r.path)-1].tryNext() {
 		r.path = r.path[:len(r.path)-1]
 	}

@@ -38,8 +38,8 @@ type position struct {
 	nth int
 }
 
-// deviation makes another choice than the default. That of a seed, for other random numbers than
-// the default ones, has no position.
+// deviation makes another choice than the default. One whose choice is a seed has no position: it
+// changes the random numbers of the whole schedule.
 type deviation struct {
 	at      position
 	instead choice

@@ -26,8 +26,9 @@ type explorer struct {
 	overview overview
 	shared   shared
 
-	lastSteps    int  // of the last schedule, to allocate those of the next at once
-	failedBefore bool // the test had already failed
+	defaultBudget bool // Options.Schedules was 0
+	lastSteps     int  // of the last schedule, to allocate those of the next at once
+	failedBefore  bool // the test had already failed
 
 	// Only a TryLock can tell whether a goroutine has been preempted before an Unlock, so those
 	// become preemption points once a schedule has passed in which one was called.
@@ -36,7 +37,7 @@ type explorer struct {
 
 func newExplorer(t testing.TB, o Options, body func(testing.TB)) *explorer {
 	return &explorer{
-		Options: o.withDefaults(), test: t, body: body, began: time.Now(),
+		Options: o.withDefaults(), test: t, body: body, defaultBudget: o.Schedules == 0,
 		sites: newSites(o.Packages), helpers: map[uintptr]string{}, failedBefore: t == nil || t.Failed(),
 	}
 }
@@ -116,7 +117,7 @@ func (e *explorer) run(s strategy) *execution {
 	if e.result.failure = cmp.Or(x.intrusion(), x.failure); e.result.failure != nil {
 		return nil
 	}
-	e.preemptsUnlocks = e.preemptsUnlocks || x.tried
+	e.preemptsUnlocks = e.preemptsUnlocks || x.calledTryLock
 	return x
 }
 
@@ -138,8 +139,12 @@ func (e *explorer) search() (changed *divergence) {
 		r.covered, r.complete = bounded.covered(), len(bounded.queue) == 0 || reduced.finished
 		// The reduction is blind to unsynchronized memory, where the other searches may yet find a
 		// bug, and only samples have other random numbers.
-		proven := !e.shared.Drew && (len(bounded.queue) == 0 || reduced.finished && detectsRaces)
-		if proven || r.failure != nil || changed != nil || e.preemptsUnlocks != preemptedUnlocks || r.schedules >= e.Schedules {
+		proven := !e.shared.Drew && !e.overview.ranged && (len(bounded.queue) == 0 || reduced.finished && detectsRaces)
+		spent := r.schedules
+		if e.defaultBudget && !reduced.finished { // an attempt that proves nothing must not cost the others a bug
+			spent -= reduced.schedules
+		}
+		if proven || r.failure != nil || changed != nil || e.preemptsUnlocks != preemptedUnlocks || spent >= e.Schedules {
 			return changed
 		}
 		if r.timedOut = e.Timeout > 0 && time.Since(e.began) >= e.Timeout; r.timedOut {

@@ -118,6 +118,16 @@ func (s *sites) of(r *record) *site {
 	return at
 }
 
+// calls reports whether a function whose name has a prefix has been on a stack.
+func (s *sites) calls(prefix string) bool {
+	for _, at := range s.known {
+		if slices.ContainsFunc(at.frames, func(f runtime.Frame) bool { return strings.HasPrefix(f.Function, prefix) }) {
+			return true
+		}
+	}
+	return false
+}
+
 // resolvedSites has the sites of all tests, by [siteKey]. Resolving takes longer than a few schedules.
 var resolvedSites sync.Map
 

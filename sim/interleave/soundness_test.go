@@ -2,6 +2,8 @@ package interleave_test
 
 import (
 	"context"
+	cryptorand "crypto/rand"
+	"hash/maphash"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -73,6 +75,10 @@ func TestHiddenWindowsAreExploredAndReplayed(t *testing.T) {
 			together(request, request)
 			assert.NotEqualValues(t, 2, sampled.Load(), "the bug")
 		},
+		"a rare hash seed": func(t testing.TB) {
+			assert.NotZero(t, maphash.String(maphash.MakeSeed(), "key")%64, "the bug")
+			together(func() {})
+		},
 		"TryLock after the holder's last operation": func(t testing.TB) {
 			var mu sync.Mutex
 			var done atomic.Bool
@@ -121,6 +127,22 @@ func TestStepsThatUseFilesDoNotCommute(t *testing.T) {
 	require.Len(t, last, 2)
 }
 
+func lockForever(mu *sync.Mutex) {
+	mu.Lock()
+	select {}
+}
+
+func TestALeakedGoroutineThatAwaitsALockDoesNotHideItsRace(t *testing.T) {
+	needHooks(t)
+	options := interleave.Options{IgnoreLeaks: []string{"github.com/wlmsim/wlmsim/sim/interleave_test.lockForever"}}
+	_, complete := interleave.Exhaust(t, options, true, func(testing.TB) {
+		mu := new(sync.Mutex)
+		go lockForever(mu)
+		go lockForever(mu)
+	})
+	require.False(t, complete)
+}
+
 func TestAPassSaysWhatItIsRelativeTo(t *testing.T) {
 	few := interleave.Options{Schedules: 200}
 	plain := explore(t, few, correct).log
@@ -129,6 +151,26 @@ func TestAPassSaysWhatItIsRelativeTo(t *testing.T) {
 
 	random := explore(t, few, func(t testing.TB) { rand.Int(); correct(t) }).log
 	require.Regexp(t, `passed 200 schedules: complete, .* not explored: random values beyond a sample`, random)
+
+	stopped := explore(t, interleave.Options{EarlyTimers: true, Schedules: 200}, func(t testing.TB) {
+		defer time.NewTimer(time.Second).Stop()
+		correct(t)
+	}).log
+	require.Contains(t, stopped, "not explored: early expiry of timers that no goroutine waits for")
+	require.Contains(t, explore(t, few, func(t testing.TB) { time.Sleep(time.Second); correct(t) }).log, "the order of simultaneous timers")
+
+	require.Contains(t, explore(t, few, func(t testing.TB) { _ = time.Now(); correct(t) }).log, "time that passes without a timer")
+	require.Contains(t, explore(t, few, func(t testing.TB) { cryptorand.Text(); correct(t) }).log, "crypto/rand")
+
+	var large sync.Map
+	for i := range 2000 {
+		large.Store(i, true)
+	}
+	ranged := explore(t, interleave.Options{MaxSteps: 1000, Schedules: 2}, func(t testing.TB) {
+		large.Range(func(_, _ any) bool { return true })
+		correct(t)
+	})
+	require.Contains(t, ranged.log, "the order of sync.Map.Range", ranged.failure)
 
 	if interleave.ReportsAtomics() {
 		require.NotContains(t, plain, "atomics")

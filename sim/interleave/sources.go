@@ -7,7 +7,6 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"maps"
 	"os"
 	"os/exec"
 	"path"
@@ -28,7 +27,7 @@ const howToReportAtomics = "use interleave.Main without -overlay, or add -race"
 var reportsAtomics = sync.OnceValue(func() bool {
 	e := newExplorer(nil, Options{}, func(testing.TB) { atomic.AddInt32(new(int32), 1) })
 	e.execute(follow(nil))
-	return slices.ContainsFunc(slices.Collect(maps.Values(e.sites.known)), func(at *site) bool { return atomicFunction.MatchString(at.callee) })
+	return e.sites.calls("sync/atomic.AddInt32")
 })
 
 const maxListedUses = 3

@@ -20,6 +20,7 @@ type fork struct {
 	at          position // of the default
 	choices     []choice
 	fingerprint uint64 // of the steps before it
+	busy        bool   // the clock will soon move for goroutines that keep running
 
 	last choice // the goroutine of the previous step
 	line string // its next preemption point; "": it has blocked or ended
@@ -125,7 +126,7 @@ func (l *slowLines) delays(line string) bool {
 
 func (s *sampler) pick(f fork) (best int) {
 	s.forks++
-	if s.forks > maxSampledForks {
+	if s.forks > maxSampledForks || f.busy { // a timer must not overtake a goroutine that it starves
 		return 0
 	}
 	if f.choices[0].kind == caseKind {

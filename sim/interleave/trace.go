@@ -7,8 +7,8 @@ import (
 
 // Objects are numbered in the order of their first access in a schedule, after these two.
 const (
-	everything = iota // a global event writes it, and every other event reads it
-	outside           // files and whatever else a system call can reach
+	globalObject  = iota // a global event writes it, and every other event reads it
+	syscallObject        // files and whatever else a system call can reach
 	firstObject
 )
 
@@ -18,8 +18,8 @@ type access struct {
 	write  bool
 }
 
-// side is the readers' or the writer's side of a lock. A Mutex has only the latter.
-type side struct {
+// lockSide is the readers' or the writer's side of a lock. A Mutex has only the latter.
+type lockSide struct {
 	lock    int
 	readers bool
 }
@@ -28,7 +28,7 @@ type side struct {
 // unless one writes an object that the other accesses.
 type event struct {
 	name     choice
-	column   int // in vector clocks; 0 is that of the bubble's clock
+	column   int // the thread's place in a vector clock; 0 is for the steps of virtual time
 	accesses []access
 	forced   bool // it can happen only when nothing else can, so no race with it can be reversed
 
@@ -38,9 +38,9 @@ type event struct {
 
 	// An event that begins by waiting for a lock cannot move before the one that released it, but it
 	// can move before its rival, the last one that acquired the lock as a writer.
-	awaited            side
+	awaited            lockSide
 	rival              int // -1: none
-	acquired, released []side
+	acquired, released []lockSide
 }
 
 func (e *event) add(object int, write bool) {
@@ -95,16 +95,16 @@ func (tr *trace) begin(x *execution, s step) {
 	}
 	t := s.by
 	e := event{name: s.choice, rival: -1, forced: t == nil && !x.EarlyTimers || t != nil && t.Op == opIdle}
-	e.add(everything, t == nil || t.Op == opIdle || x.setups > 0)
+	e.add(globalObject, t == nil || t.Op == opIdle || x.setups > 0)
 	if t != nil {
 		e.column, e.enablers = t.order+1, t.causes.enablers
 		t.causes = causes{enablers: []int{len(tr.events)}}
 		switch t.Op {
 		case opLock, opRLock:
-			e.awaited = side{lock: tr.number(t.Object)}
+			e.awaited = lockSide{lock: tr.number(t.Object)}
 			e.rival = tr.objects[e.awaited.lock].acquired
 		case opDrain:
-			e.awaited = side{lock: tr.number(t.Object), readers: true}
+			e.awaited = lockSide{lock: tr.number(t.Object), readers: true}
 		}
 	}
 	tr.events = append(tr.events, e)
@@ -115,7 +115,7 @@ func (tr *trace) lock(x *execution, t *thread) {
 	if tr == nil || t.Object == nil || t.Op == opWake || t.Op == opPool {
 		return
 	}
-	e, s := tr.current(), side{tr.number(t.Object), t.reads()}
+	e, s := tr.current(), lockSide{tr.number(t.Object), t.reads()}
 	e.add(s.lock, !s.readers)
 	switch {
 	case t.unlocks():
@@ -143,7 +143,7 @@ func (tr *trace) collect(x *execution, t *thread) {
 		return
 	}
 	e, listed := tr.current(), min(x.shared.Accessed, len(x.shared.Accesses))
-	e.add(everything, listed < x.shared.Accessed || x.setups > 0)
+	e.add(globalObject, listed < x.shared.Accessed || x.setups > 0)
 	for _, a := range x.shared.Accesses[:listed] {
 		n := tr.number(a.Object)
 		e.add(n, a.Kind != accessRead)
@@ -152,7 +152,7 @@ func (tr *trace) collect(x *execution, t *thread) {
 		}
 	}
 	if t.Syscall {
-		e.add(outside, true)
+		e.add(syscallObject, true)
 	}
 	x.shared.Accessed, t.Syscall = 0, false
 }

@@ -23,6 +23,8 @@ func atomics() layer {
 		{"runtime/race_arm64.s", raceAssembly},
 		{"runtime/race.go", []edit{{" sync/atomic.", " sync/atomic.Wlmsim", 33}}},
 		{"runtime/atomic_pointer.go", []edit{{" sync/atomic.", " sync/atomic.Wlmsim", 6}}},
+		// Without intrinsics, a package would inline this panic through crypto/subtle.
+		{"crypto/internal/constanttime/constant_time.go", []edit{{`panic("unreachable; must be intrinsicified")`, "if b { return 1 }; return 0", 1}}},
 		{"sync/atomic/type.go", []edit{
 			{"(&x.v)", "(wlmsimRead(&x.v))", 7},
 			{"(&x.v,", "(wlmsimWrite(&x.v),", 36},

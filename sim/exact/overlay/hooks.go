@@ -63,6 +63,7 @@ func hooks() layer {
 		{"runtime/time.go", []edit{
 			after("func stopTimer(t *timeTimer) bool {", "wlmsimTimerOp(t);"),
 			after("func resetTimer(t *timeTimer, when, period int64) bool {", "wlmsimTimerOp(t);"),
+			before("sec = bubble.now /", "if getg().wlmsim != nil { bubble.wlmsim.shared.ReadClock = true };"),
 			after("t.rand = wlmsimCheap()", "; if wlmsimExplored(getg()) { t.rand = 0 }"), // the order of simultaneous timers
 		}},
 		{"sync/mutex.go", []edit{

@@ -1,6 +1,7 @@
 package gotest
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -22,10 +23,29 @@ func Setting(flag string) string {
 }
 
 // RebuildFlags returns the flags with which go test -c builds this binary again, given its arguments.
-func RebuildFlags(args []string) (flags []string) {
+func RebuildFlags(args []string) (flags []string, err error) {
 	for _, flag := range []string{"-race", "-msan", "-asan", "-tags", "-trimpath", "-gcflags", "-ldflags", "-asmflags"} {
 		if value := Setting(flag); value != "" {
 			flags = append(flags, flag+"="+value)
+		}
+	}
+	// The binary does not record the other flags. Linux shows those of the go command that runs it.
+	parent, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", os.Getppid()))
+	var words []string
+	if all := strings.Split(string(parent), "\x00"); filepath.Base(all[0]) == "go" {
+		words = all
+	}
+	if strings.Contains(os.Getenv("GOFLAGS"), "-overlay") {
+		words = append(words, "-overlay")
+	}
+	for i, word := range words {
+		switch flag, _, hasValue := strings.Cut(strings.Replace(word, "--", "-", 1), "="); flag {
+		case "-overlay", "-modfile", "-toolexec":
+			return nil, fmt.Errorf("it cannot keep the flag %s", flag)
+		case "-ldflags", "-mod":
+			if flags = append(flags, word); !hasValue {
+				flags = append(flags, words[i+1]) // the command line ends with a separator, so there is one
+			}
 		}
 	}
 	for _, arg := range args {
@@ -39,7 +59,7 @@ func RebuildFlags(args []string) (flags []string) {
 	if packages := coveredPackages(); packages != "" {
 		flags = append(flags, "-coverpkg="+packages)
 	}
-	return flags
+	return flags, nil
 }
 
 var selectedPackages = regexp.MustCompile(`(?s)Covered = " in .*CoverSelectedPackages = \[\]string\{(.*?)\}`)

@@ -26,9 +26,13 @@ func (noProfile) WriteTo(io.Writer, int) {}
 // settle replaces the sleep before the profile is written.
 var settle = time.Sleep
 
-func TestExplored(t *testing.T) {
-	interleave.Test(t, interleave.Options{}, func(testing.TB) { kernels[os.Getenv("KERNEL")]() })
+func explore(t *testing.T, o interleave.Options) {
+	o.Schedules, o.Timeout = 1000, 20*time.Second
+	interleave.Test(t, o, func(testing.TB) { kernels[os.Getenv("KERNEL")]() })
 }
+
+func TestDefault(t *testing.T) { explore(t, interleave.Options{}) }
+func TestOptions(t *testing.T) { explore(t, interleave.Options{EarlyTimers: true, MaxSteps: 200_000}) }
 
 func TestPlain(t *testing.T) {
 	settle = func(time.Duration) { time.Sleep(100 * time.Microsecond) }

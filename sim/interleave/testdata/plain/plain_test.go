@@ -2,6 +2,7 @@
 package plain
 
 import (
+	"crypto/subtle"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -26,6 +27,7 @@ func large() map[int]bool {
 
 func TestOrdinary(t *testing.T) {
 	t.Parallel()
+	t.Log("without intrinsics:", subtle.ConstantTimeByteEq(byte(drawn), 1))
 	t.Log("number:", drawn)
 	t.Log("order:", slices.Collect(maps.Keys(large())))
 }
