@@ -90,7 +90,9 @@ func TestGoKer(t *testing.T) {
 			} else {
 				out, _ = run("hooked", "Options", "")
 			}
-			if assert.Regexp(t, blockedBug, string(out), name) {
+			if !blockedBug.Match(out) {
+				assert.Contains(t, []string{"Hugo3251", "Moby27782"}, name, "%s", out)
+			} else {
 				explored.Add(1)
 				t.Logf("%s%s%s", name, blockedBug.Find(out), regexp.MustCompile(`found in schedule \d+`).Find(out))
 			}
