@@ -555,12 +555,13 @@ func TestChild(t *testing.T) {
 			n := 0
 			together(func() { n = 1 }, func() {
 				time.Sleep(time.Second)
-				var own sync.Mutex
+				own, locked := new(sync.Mutex), 0
 				for range 5000 { // which plain go test -race does not forget the other goroutine for
 					own.Lock()
+					locked++
 					own.Unlock()
 				}
-				t.Log(n)
+				t.Log(n, locked)
 			})
 		})
 	case "fmt": // whose pool must not order the goroutines

@@ -8,6 +8,9 @@ type edit struct {
 	times   int // how often the anchor stands in the file
 }
 
+// anyNumber is the times of an edit whose anchor only some versions of Go have.
+const anyNumber = -1
+
 // source is a file of the toolchain, under GOROOT/src, with its edits.
 type source struct {
 	name  string

@@ -131,7 +131,7 @@ func apply(path, text string, edits []edit) (string, error) {
 	var faults []error
 	result := text
 	for _, e := range edits {
-		if got := strings.Count(text, e.anchor); got != e.times {
+		if got := strings.Count(text, e.anchor); got != e.times && e.times != anyNumber {
 			faults = append(faults, &MissingError{File: path, Text: e.anchor, Want: e.times, Got: got})
 			continue
 		}
