@@ -18,12 +18,20 @@ type History struct {
 type Sample struct {
 	From int64 `json:"from"`
 	To   int64 `json:"to"`
-	Interval
-	Groups map[string]Interval `json:"groups,omitempty"` // the same by group name, with "" for the default group
+	Searches
+	P50 *int64 `json:"p50_ms"` // of served and partial searches; nil: there were none
+	P99 *int64 `json:"p99_ms"`
+
+	*Parts // a pointer, since programs may compare samples
+}
+
+// Parts splits the searches of a [Sample].
+type Parts struct {
+	Groups map[string]Interval `json:"groups,omitempty"` // by group name, with "" for the default group
 	Loads  map[string]Interval `json:"loads,omitempty"`  // as their clients saw them
 }
 
-// Interval has the outcomes and latency of the searches of a [Sample], or of one of its loads or groups.
+// Interval has the outcomes and latency of the searches of one load or group in a [Sample].
 type Interval struct {
 	Searches
 	P50 *int64 `json:"p50_ms"` // of served and partial searches; nil: there were none
@@ -135,7 +143,8 @@ func (r *recorder) sample(s *Status) {
 		r.lastLoads[t.Name] = t
 	}
 	if !r.sampledAt.IsZero() {
-		r.samples = append(r.samples, Sample{r.sampledAt.UnixMilli(), now.UnixMilli(), intervalOf(all), groups.intervals(), loads.intervals()})
+		total, parts := intervalOf(all), &Parts{groups.intervals(), loads.intervals()}
+		r.samples = append(r.samples, Sample{r.sampledAt.UnixMilli(), now.UnixMilli(), total.Searches, total.P50, total.P99, parts})
 	}
 	r.sampledAt = now
 	r.dropOldLocked()
