@@ -370,7 +370,9 @@ func TestHeartbeatOvertakesAWriteOnlyWithinTheTerm(t *testing.T) {
 		synctest.Wait()
 		require.EqualValues(t, 1, s.raft.CurrentTerm(), "the main loop is still writing")
 		close(release)
-		require.True(t, <-accepted && <-accepted)
+		for range 2 {
+			require.True(t, <-accepted)
+		}
 		require.EqualValues(t, 2, s.raft.CurrentTerm())
 	})
 }
