@@ -34,7 +34,8 @@
 //   - With [Config.NewClusterID], a replica accepts connections only from its own
 //     cluster; see [Replica.Admit]. The cluster ID is stored, and is part of the state.
 //   - The log is bounded in bytes as well as in entries; see compaction.go.
-//   - A follower that returns catches up within a second, however long it was away.
+//   - A follower catches up as soon after a long absence as after a short one, unless
+//     a leadership transfer has failed in the leader's term; see transport.go.
 //   - Raft elects a new leader one to two seconds after the old one is lost. The
 //     node that creates a cluster leads it at once.
 package replica
