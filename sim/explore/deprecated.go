@@ -2,42 +2,42 @@ package explore
 
 import "github.com/wlmsim/wlmsim/sim/result"
 
-// Result is a name of release e61ace6.
+// Result is an alias that keeps programs written for release e61ace6 compiling.
 //
 // Deprecated: Use [result.Result].
 type Result = result.Result
 
-// Check is a name of release e61ace6.
+// Check is an alias that keeps programs written for release e61ace6 compiling.
 //
 // Deprecated: Use [result.Check].
 type Check = result.Check
 
-// Outcome is a name of release e61ace6.
+// Outcome is an alias that keeps programs written for release e61ace6 compiling.
 //
 // Deprecated: Use [result.Outcome].
 type Outcome = result.Outcome
 
-// Observed is a name of release e61ace6.
+// Observed is an alias that keeps programs written for release e61ace6 compiling.
 //
 // Deprecated: Use [result.Observed].
 type Observed = result.Observed
 
-// Value is a name of release e61ace6.
+// Value is an alias that keeps programs written for release e61ace6 compiling.
 //
 // Deprecated: Use [result.Value].
 type Value = result.Value
 
-// DefaultTurns is a name of release e61ace6.
+// DefaultTurns is the name that DefaultSteps had in release e61ace6.
 //
 // Deprecated: Use [DefaultSteps].
 const DefaultTurns = DefaultSteps
 
-// MaxTurns is a name of release e61ace6.
+// MaxTurns is the name that MaxSteps had in release e61ace6.
 //
 // Deprecated: Use [MaxSteps].
 const MaxTurns = MaxSteps
 
-// DefaultClusterDraws is a name of release e61ace6.
+// DefaultClusterDraws is the name that DefaultDrawn had in release e61ace6.
 //
 // Deprecated: Use [DefaultDrawn].
 const DefaultClusterDraws = DefaultDrawn

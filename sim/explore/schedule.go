@@ -7,22 +7,23 @@ import (
 	"strings"
 )
 
-// MaxSteps bounds the length of a schedule.
+// MaxSteps is the maximum number of steps in any schedule.
 const MaxSteps = 100_000
 
-// Schedule lists the names of the threads in the order of their steps. A step that ends before
-// a lock or atomic has its position as a suffix, as in "first@wlm/permits.go:94". The package
-// comment has the syntax.
+// Schedule lists, for each step, the name of the thread that takes it. A step that is cut
+// short before a lock or atomic operation has that operation's position as a suffix, as in
+// "first@wlm/permits.go:94". The package comment has the syntax.
 type Schedule []string
 
-// entry is a parsed word of a schedule.
+// entry is one word of a schedule's text, split into its parts. The examples below are for
+// the word "applier×6@update:applier/applier.go:196#2".
 type entry struct {
-	thread string
-	count  string // of steps; "": one
-	suffix string // from @ on; the fields below are its parts
-	woken  string // the thread that stops, if it is another one
-	site   string
-	nth    int
+	thread string // thread takes the steps: "applier".
+	count  string // count is the number of steps: "6". It is empty for a single step.
+	suffix string // suffix is the text from @ on, which the remaining fields split up.
+	woken  string // woken is the thread that stops, if the step woke another one: "update".
+	site   string // site is the file and line of the stop: "applier/applier.go:196".
+	nth    int    // nth says which of the step's operations at that site is meant: 2.
 }
 
 var entrySyntax = regexp.MustCompile(`^([A-Za-z_]\w*(?:>[a-z]\d+)?(?:\.[a-z]+)?(?:\.[2-9])?)` +
@@ -34,11 +35,13 @@ func parseEntry(word string) (e entry, ok bool) {
 	if m == nil {
 		return entry{}, false
 	}
-	nth, _ := strconv.Atoi(m[6]) // 0 if it is left out
+	// Atoi fails only if #N is absent, which means the first operation.
+	nth, _ := strconv.Atoi(m[6])
 	return entry{thread: m[1], count: m[2], suffix: m[3], woken: m[4], site: m[5], nth: max(1, nth)}, true
 }
 
-// ParseSchedule parses a schedule. It accepts what [Schedule.String] returns.
+// ParseSchedule parses the text of a schedule, such as [Schedule.String] returns. It fails
+// if an entry is malformed or there are more than [MaxSteps] steps.
 func ParseSchedule(text string) (Schedule, error) {
 	var s Schedule
 	for i, word := range strings.Fields(text) {
@@ -65,7 +68,8 @@ func ParseSchedule(text string) (Schedule, error) {
 	return s, nil
 }
 
-// String formats the schedule. Steps of one thread in a row are one entry.
+// String formats the schedule. It joins consecutive steps of one thread into one entry,
+// such as "first×3".
 func (s Schedule) String() string {
 	var entries []string
 	steps := 0

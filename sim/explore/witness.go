@@ -8,34 +8,40 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// maxWitnessSamples bounds the random schedules of [findings.sampleWitnesses].
-const maxWitnessSamples = 8 * batch
+// maxWitnessSamples is the maximum number of random schedules that
+// [explorer.sampleWitnesses] executes.
+const maxWitnessSamples = 8 * batchSize
 
-// sampleWitnesses looks beyond the default preemption bound for a required outcome that did
-// not occur within it. One schedule proves that an outcome is possible, and sampling finds
-// it far sooner than the next bounds would. A bound that the user chose is respected.
-func (t *findings) sampleWitnesses() error {
-	o := &t.options
-	if !t.beyond[atSteps] || o.Preemptions != nil || t.file.Explore.Preemptions != nil || o.Schedules > 0 || o.Until != nil {
+// sampleWitnesses executes random schedules, with any number of preemptions, to look for a
+// required outcome that did not occur within the default preemption bound.
+//
+// One schedule is enough to prove that an outcome is possible, and sampling usually finds
+// it far sooner than a complete search with the next higher bound would. Nothing is sampled
+// if the user has limited the exploration in any way.
+func (ex *explorer) sampleWitnesses() error {
+	o := &ex.options
+	if !ex.beyondBound[atSteps] || o.Preemptions != nil || ex.file.Explore.Preemptions != nil || o.Schedules > 0 || o.Until != nil {
 		return nil
 	}
-	within := t.schedules
-	defer func() { t.schedules = within }() // the result counts the schedules within the bound
-	for t.sampled < maxWitnessSamples && o.Context.Err() == nil && t.lacksWitness() {
-		choosers := make([]chooser, batch)
+	within := ex.schedules
+	// The report's count of schedules covers only those within the bound, so the sampled
+	// ones are taken out again.
+	defer func() { ex.schedules = within }()
+	for ex.sampled < maxWitnessSamples && o.Context.Err() == nil && ex.lacksWitness() {
+		choosers := make([]chooser, batchSize)
 		for i := range choosers {
-			s := &sampler{draw: rand.New(rand.NewPCG(t.file.Seed, uint64(t.sampled+i)))}
+			s := &sampler{random: rand.New(rand.NewPCG(ex.file.Seed, uint64(ex.sampled+i)))}
 			choosers[i] = s
 			if i%2 == 0 {
 				choosers[i] = randomWalk{s}
 			}
 		}
-		t.sampled += batch
-		for _, x := range t.execute(choosers, false) {
-			if t.repeatsFindings(&x) {
+		ex.sampled += batchSize
+		for _, x := range ex.execute(choosers, false) {
+			if ex.repeatsFindings(&x) {
 				continue
 			}
-			if goOn, err := t.add(x); !goOn {
+			if proceed, err := ex.add(x); !proceed {
 				return err
 			}
 		}
@@ -43,27 +49,30 @@ func (t *findings) sampleWitnesses() error {
 	return o.Context.Err()
 }
 
-// randomWalk chooses evenly among the ready threads, which keeps them close together.
-// A [sampler] tends to leave one far behind.
+// randomWalk is a chooser that picks uniformly among the ready threads at every step, which
+// keeps the threads close together. It complements [sampler], which tends to leave one
+// thread far behind.
 type randomWalk struct{ *sampler }
 
-// choose implements [chooser].
+// choose implements [chooser]. It discards all priorities first, so no thread stays behind.
 func (w randomWalk) choose(step int, ready uint64, last int) (move, error) {
 	clear(w.priority[:])
 	return w.sampler.choose(step, ready, last)
 }
 
-// lacksWitness reports whether an expectation of the file is still inconclusive.
-func (t *findings) lacksWitness() bool {
-	return slices.ContainsFunc(t.result().Checks, func(c result.Check) bool { return c.Verdict == check.Inconclusive && c.FromScenario() })
+// lacksWitness reports whether one of the file's expectations is still inconclusive, as it
+// is while a required outcome has not occurred.
+func (ex *explorer) lacksWitness() bool {
+	return slices.ContainsFunc(ex.result().Checks, func(c result.Check) bool { return c.Verdict == check.Inconclusive && c.FromScenario() })
 }
 
-// repeatsFindings reports whether an execution shows nothing new.
-func (t *findings) repeatsFindings(x *executed) bool {
+// repeatsFindings reports whether an execution ended normally, with an outcome and failures
+// that are all known already.
+func (ex *explorer) repeatsFindings(x *executionResult) bool {
 	for _, c := range x.failed {
-		if known := t.failures[c.Name]; known == nil || check.Worse(c.Verdict, known.Verdict) {
+		if known := ex.failures[c.Name]; known == nil || check.Worse(c.Verdict, known.Verdict) {
 			return false
 		}
 	}
-	return x.err == nil && x.stuck == "" && x.problem == "" && t.outcomes[t.keyOf(x.values)] != nil
+	return x.err == nil && x.stuckThread == "" && x.inconclusiveReason == "" && ex.outcomes[ex.keyOf(x.values)] != nil
 }
