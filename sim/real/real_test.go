@@ -47,7 +47,7 @@ func TestMissingJarsAreReported(t *testing.T) {
 }
 
 // Everything that real nodes cannot do is named at once, with its place.
-func TestWhatCannotBePlayedIsNamed(t *testing.T) {
+func TestPlayableNamesEveryObstacle(t *testing.T) {
 	old, err := real.Open(distribution(t, "resource_limits"))
 	require.NoError(t, err)
 	file, err := scenario.Parse("file.yaml", []byte(`cluster: {loss: 0.1, indices: {logs: {cpu: 1}}}
@@ -65,13 +65,13 @@ expect:
 `))
 	require.NoError(t, err)
 	require.Equal(t, []string{
-		"1 real nodes use this machine's network, which cannot be altered",
-		"1 searches on real nodes only sleep for the duration in takes",
+		"1 run --opensearch does not support cluster.loss: it requires the simulated network; remove the key, or use plain wlmsim run",
+		"1 run --opensearch does not support cluster.indices.logs.cpu: searches on real nodes only sleep for the duration in takes, so remove the key",
 		"2 OpenSearch 3.9.0 does not support search throttling",
-		"3 rules need the workload-management plugin, which these nodes do not have: name the group in each search",
+		"3 run --opensearch does not support rules: rules need the workload-management plugin, which these nodes do not have, so name the group in each search",
 		"6 real nodes can be held only between publishing a state and notifying its listeners: applier.published or applier.notify",
-		"7 a real node is held until the delay ends: use for, or an end step",
-		"8 crash: real nodes stay up and connected",
+		"7 run --opensearch does not support steps[2].by: a real node is held until the delay ends, so use for, or an end step",
+		"8 run --opensearch does not support steps[3].crash: real nodes stay up and connected; remove the step, or use plain wlmsim run",
 		"9 real nodes do not expose permit",
 		"12 real nodes do not expose permits",
 	}, named(t, old.Playable(file)))

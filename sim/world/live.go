@@ -62,31 +62,12 @@ func RunLive(ctx context.Context, f *scenario.File, o Options) (*result.Result, 
 
 // PlayableLive returns [scenario.Faults] with everything in a file that [RunLive] cannot play, or nil.
 func PlayableLive(f *scenario.File) error {
-	var found scenario.Faults
-	checkNetwork := func(path, what string, n scenario.Network) {
-		for key, rate := range map[string]float64{"loss": n.Loss, "duplicate": n.Duplicate, "reorder": n.Reorder} {
-			if rate > 0 {
-				found = append(found, f.Fault(path+"."+key, "%s with %s: %v requires the simulated network: a live run supports only latency and partitions (a link with loss: 1)", what, key, rate))
-			}
+	return engines.Live.Check(f, func(k engines.Key) string {
+		if k.Name != "link.loss" || k.Value.Float() == 1 {
+			return ""
 		}
-	}
-	checkNetwork("cluster", "a cluster", f.Cluster.Network)
-	for i, s := range f.Steps {
-		if s.Link != nil && s.Link.Loss != 1 {
-			checkNetwork(fmt.Sprintf("steps[%d]", i), "a link step", s.Link.Network)
-		}
-	}
-	if f.Explore != nil {
-		found = append(found, f.Fault("explore", "explore requires the simulated scheduler: a live run supports only steps and load"))
-	}
-	if len(f.Remotes) > 0 {
-		found = append(found, f.Fault("remotes", "remotes require the simulated network: a live run has only one cluster"))
-	}
-	if found == nil {
-		return nil
-	}
-	slices.SortFunc(found, func(a, b scenario.Fault) int { return cmp.Or(a.Line-b.Line, a.Col-b.Col) })
-	return found
+		return fmt.Sprintf("a link step with loss: %v requires the simulated network: a live run supports only latency and partitions (a link with loss: 1)", k.Value)
+	})
 }
 
 // buildLive is build for a live run. The history's clock stands at 0 until the initial nodes

@@ -37,6 +37,7 @@ func TestEveryKeyHasOneEntry(t *testing.T) {
 		listed = append(listed, strings.Fields(e.Keys)...)
 		require.Zero(t, e.Ignored&e.Rejected|e.Limited&(e.Ignored|e.Rejected), e.Keys)
 		require.False(t, e.Limited != 0 && e.Note == "", e.Keys)
+		require.Equal(t, e.Rejected&(Live|OpenSearch|Up) != 0, e.Advice != "", "the error of Check needs advice: %s", e.Keys)
 	}
 	slices.Sort(listed)
 	require.Equal(t, slices.Sorted(maps.Keys(keys)), listed, "say in table.go what each engine does with a new key")

@@ -9,17 +9,18 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// key is a key that a file sets.
-type key struct {
-	name  string // in [Table], such as index.cpu
-	path  string // in the file, such as cluster.indices.logs.cpu
-	value reflect.Value
+// Key is a key that a file sets.
+type Key struct {
+	Name  string // Name is the key's name in [Table], such as index.cpu.
+	Path  string // Path is its place in the file, such as cluster.indices.logs.cpu.
+	Value reflect.Value
 }
 
-// walk visits each key with a value other than zero, and the keys within it if visit returns true.
-func walk(f *scenario.File, visit func(key) bool) { walkValue(reflect.ValueOf(f), "", visit) }
+// walk visits each key that a file sets, and the keys within it if visit returns true. A key
+// that is set to zero is visited only if its field is a pointer.
+func walk(f *scenario.File, visit func(Key) bool) { walkValue(reflect.ValueOf(f), "", visit) }
 
-func walkValue(v reflect.Value, path string, visit func(key) bool) {
+func walkValue(v reflect.Value, path string, visit func(Key) bool) {
 	switch v = reflect.Indirect(v); v.Kind() {
 	case reflect.Map:
 		for name, item := range v.Seq2() {
@@ -34,21 +35,21 @@ func walkValue(v reflect.Value, path string, visit func(key) bool) {
 	}
 }
 
-func walkStruct(v reflect.Value, path string, visit func(key) bool) {
+func walkStruct(v reflect.Value, path string, visit func(Key) bool) {
 	for _, field := range reflect.VisibleFields(v.Type()) {
 		tag, form, _ := strings.Cut(field.Tag.Get("yaml"), ",")
-		value := reflect.Indirect(v.FieldByIndex(field.Index))
-		if !value.IsValid() || value.IsZero() || tag == "" && form != "list" {
+		value := v.FieldByIndex(field.Index)
+		if value.IsZero() || tag == "" && form != "list" {
 			continue
 		}
-		switch k := (key{nameOf(v.Type(), field), strings.TrimPrefix(path+"."+tag, "."), value}); {
+		switch k := (Key{nameOf(v.Type(), field), strings.TrimPrefix(path+"."+tag, "."), reflect.Indirect(value)}); {
 		case tag == "":
 			walkValue(value, path, visit)
 		case !visit(k):
 		case form == "action": // its keys stand beside it
 			walkValue(value, path, visit)
 		default:
-			walkValue(value, k.path, visit)
+			walkValue(value, k.Path, visit)
 		}
 	}
 }

@@ -1,0 +1,56 @@
+package engines
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// Check returns [scenario.Faults] with everything in a file that the engine cannot run, or nil.
+// It reports each key that [Table] rejects, but not the keys within such a key.
+//
+// The table cannot decide about the keys that it lists as limited, because their value or the
+// OpenSearch build matters. Check passes each of them to obstacle, a list item by item. obstacle
+// returns why the value cannot run, or "". It can be nil if the engine has no limited keys.
+func (e Engine) Check(f *scenario.File, obstacle func(Key) string) error {
+	var errs scenario.Faults
+	walk(f, func(k Key) bool {
+		entry, before := entryOf(k.Name), len(errs)
+		if entry.Rejected&e != 0 && !requestsNothing(k) {
+			errs = append(errs, f.Fault(k.Path, "%s does not support %s: %s", e, k.Path, entry.Advice))
+		}
+		if entry.Limited&e != 0 {
+			for _, item := range k.items() {
+				if why := obstacle(item); why != "" {
+					errs = append(errs, f.Fault(item.Path, "%s", why))
+				}
+			}
+		}
+		return len(errs) == before
+	})
+	if errs == nil {
+		return nil
+	}
+	slices.SortFunc(errs, func(a, b scenario.Fault) int { return cmp.Or(a.Line-b.Line, a.Col-b.Col) })
+	return errs
+}
+
+// requestsNothing reports whether a key is an empty list or mapping, or a latency of 0s. An
+// engine that lacks the feature behaves as such a key says.
+func requestsNothing(k Key) bool {
+	isCollection := k.Value.Kind() == reflect.Slice || k.Value.Kind() == reflect.Map
+	return isCollection && k.Value.Len() == 0 || k.Name == "cluster.latency" && k.Value.IsZero()
+}
+
+// items returns a key for each item of a list, or else k itself.
+func (k Key) items() (items []Key) {
+	if k.Value.Kind() != reflect.Slice {
+		return []Key{k}
+	}
+	for i := range k.Value.Len() {
+		items = append(items, Key{k.Name, k.Path + itemPath(k.Value.Index(i), i), k.Value.Index(i)})
+	}
+	return items
+}
