@@ -2,20 +2,20 @@ package memwatch
 
 import (
 	"fmt"
-	"io/fs"
 	"math"
 	"os"
 	"runtime/debug"
-	"sync"
 	"time"
+
+	"github.com/wlmsim/wlmsim/internal/periodic"
 )
 
 // interval is short enough that a process seldom allocates the last eighth of its memory in it.
 const interval = 20 * time.Millisecond
 
-// Watch calls exhausted, once and on another goroutine, if seven eighths of the available memory
-// are used. From five eighths on, garbage is collected more often. stop undoes both.
-func Watch(exhausted func(error)) (stop func()) {
+// Watch calls exit, on another goroutine, when seven eighths of the available memory are used.
+// From five eighths on, garbage is collected more often. stop undoes both.
+func Watch(exit func(error)) (stop func()) {
 	root := os.DirFS("/")
 	limits := readLimits(root)
 	if len(limits) == 0 {
@@ -26,32 +26,14 @@ func Watch(exhausted func(error)) (stop func()) {
 		room = min(room, l.room())
 	}
 	before := debug.SetMemoryLimit(min(debug.SetMemoryLimit(-1), room/8*5))
-	stopped := make(chan struct{})
-	var polling sync.WaitGroup
-	polling.Go(func() {
-		if err := poll(root, limits, stopped); err != nil {
-			exhausted(err)
+	stopPolling := periodic.Every(interval, func() {
+		if err := check(readText(root, statusFile), limits); err != nil {
+			exit(err)
 		}
 	})
 	return func() {
-		close(stopped)
-		polling.Wait()
+		stopPolling()
 		debug.SetMemoryLimit(before)
-	}
-}
-
-func poll(root fs.FS, limits []limit, stopped <-chan struct{}) error {
-	tick := time.NewTicker(interval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-stopped:
-			return nil
-		case <-tick.C:
-			if err := check(readText(root, statusFile), limits); err != nil {
-				return err
-			}
-		}
 	}
 }
 

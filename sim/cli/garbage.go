@@ -1,12 +1,12 @@
 package cli
 
 import (
-	"context"
 	"os"
 	"runtime/debug"
 	"runtime/metrics"
-	"sync"
 	"time"
+
+	"github.com/wlmsim/wlmsim/internal/periodic"
 )
 
 const (
@@ -25,7 +25,7 @@ func collectLess() (back func()) {
 	if before != usualGarbage {
 		debug.SetGCPercent(before)
 	}
-	stop := boundInBackground(softMemory, 50)
+	stop := boundGarbage(softMemory, 50)
 	return func() {
 		stop()
 		debug.SetGCPercent(before)
@@ -33,17 +33,7 @@ func collectLess() (back func()) {
 }
 
 // boundLongTrace keeps garbage from doubling the memory that the rows of a long trace need.
-func boundLongTrace() (stop func()) { return boundInBackground(traceMemory, 5) }
-
-func boundInBackground(soft, garbagePercent int64) (stop func()) {
-	ctx, cancel := context.WithCancel(context.Background())
-	var running sync.WaitGroup
-	running.Go(func() { boundGarbage(ctx, soft, garbagePercent) })
-	return func() {
-		cancel()
-		running.Wait()
-	}
-}
+func boundLongTrace() (stop func()) { return boundGarbage(traceMemory, 5) }
 
 // traceMemory is like softMemory, with room for ten million searches.
 const traceMemory = 1550 << 20
@@ -51,21 +41,22 @@ const traceMemory = 1550 << 20
 // softMemory is the size of the process from which garbage is collected more often.
 const softMemory = 550 << 20
 
-// boundGarbage sets a soft memory limit until ctx ends, unless GOMEMLIMIT has. The limit stays
+// boundGarbage sets a soft memory limit until stop is called, unless GOMEMLIMIT has. The limit stays
 // above what is in use, or else a large cluster would do little but collect.
-func boundGarbage(ctx context.Context, soft, garbagePercent int64) {
+func boundGarbage(soft, garbagePercent int64) (stop func()) {
 	if os.Getenv("GOMEMLIMIT") != "" {
-		return
+		return func() {}
 	}
 	ceiling := debug.SetMemoryLimit(-1) // see exitBeforeOutOfMemory
-	defer debug.SetMemoryLimit(ceiling)
 	used := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"}}
-	for ctx.Err() == nil {
+	adjust := func() {
 		metrics.Read(used)
 		debug.SetMemoryLimit(min(ceiling, max(soft, int64(used[0].Value.Uint64()+used[1].Value.Uint64())*(100+garbagePercent)/100)))
-		select {
-		case <-time.After(time.Second / 2):
-		case <-ctx.Done():
-		}
+	}
+	adjust()
+	stopAdjusting := periodic.Every(time.Second/2, adjust)
+	return func() {
+		stopAdjusting()
+		debug.SetMemoryLimit(ceiling)
 	}
 }

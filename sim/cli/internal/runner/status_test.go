@@ -1,4 +1,4 @@
-package cli
+package runner
 
 import (
 	"strings"
@@ -14,13 +14,13 @@ func TestStatusLineAppearsOnlyAfterAWhile(t *testing.T) {
 	for width, want := range map[int]string{0: "after 12s\n", 9: "\r\x1b[Kafter 6s\r\x1b[Kafter 12\r\x1b[K"} {
 		synctest.Test(t, func(t *testing.T) {
 			var out strings.Builder
-			status := &statusLine{out: &out, width: width, printed: time.Now()}
+			status := NewStatusLine(&out, width)
 			for seconds := 0; seconds <= 12; seconds += 6 {
-				status.set("after %ds", seconds)
+				status.Set("after %ds", seconds)
 				time.Sleep(6 * time.Second)
 			}
-			status.clear()
-			status.clear()
+			status.Clear()
+			status.Clear()
 			require.Equal(t, want, out.String())
 		})
 	}

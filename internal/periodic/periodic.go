@@ -1,0 +1,20 @@
+package periodic
+
+import "time"
+
+// Every calls f on another goroutine after each interval. stop must be called once, and not by f.
+// It waits for a call that is in progress, and no further one follows.
+func Every(interval time.Duration, f func()) (stop func()) {
+	stopped := make(chan struct{})
+	go func() {
+		for tick := time.Tick(interval); ; {
+			select {
+			case <-tick:
+				f()
+			case <-stopped:
+				return
+			}
+		}
+	}()
+	return func() { stopped <- struct{}{} }
+}
