@@ -90,9 +90,14 @@ type Client struct {
 	User, Password string            // for basic authentication, if there is a password
 }
 
-// Do sends a message and reads the whole response.
+// Do sends a message to a node of URLs, and reads the whole response.
 func (c *Client) Do(ctx context.Context, node string, m Message) Reply {
-	request, err := m.HTTP(ctx, strings.TrimSuffix(c.URLs[node], "/"))
+	return c.DoAt(ctx, c.URLs[node], m)
+}
+
+// DoAt is like [Client.Do] for the node at a URL.
+func (c *Client) DoAt(ctx context.Context, nodeURL string, m Message) Reply {
+	request, err := m.HTTP(ctx, strings.TrimSuffix(nodeURL, "/"))
 	if err != nil {
 		return Reply{Unreachable: true}
 	}

@@ -1,7 +1,6 @@
 package demo
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -12,6 +11,8 @@ import (
 	"time"
 
 	"github.com/jedib0t/go-pretty/v6/table"
+
+	"github.com/wlmsim/wlmsim/sim/internal/load"
 )
 
 // The example of the pull request: each user may have ten searches in flight
@@ -32,197 +33,123 @@ func Run(ctx context.Context, url string, out, notes io.Writer) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	defer http.DefaultClient.CloseIdleConnections() // an unused one would delay the node's shutdown
-	return (&client{base: url}).show(ctx, out, notes)
-}
-
-// client talks to one node.
-type client struct{ base string }
-
-// call sends a request and decodes the answer into v, which may be nil.
-func (c *client) call(ctx context.Context, method, path, user, body string, v any) (int, error) {
-	request, err := http.NewRequestWithContext(ctx, method, c.base+path, bytes.NewBufferString(body))
-	if err != nil {
-		return 0, err
-	}
-	request.Header.Set("Content-Type", "application/json")
-	if user != "" {
-		request.SetBasicAuth(user, "any")
-	}
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return 0, err
-	}
-	defer response.Body.Close()
-	text, err := io.ReadAll(response.Body)
-	if err != nil {
-		return 0, err
-	}
-	if v != nil {
-		if err := json.Unmarshal(text, v); err != nil {
-			return response.StatusCode, fmt.Errorf("%s %s: %w in %s", method, path, err, text)
-		}
-	}
-	return response.StatusCode, nil
-}
-
-// must is call for what has to succeed.
-func (c *client) must(ctx context.Context, method, path, body string, v any) error {
-	status, err := c.call(ctx, method, path, "", body, v)
-	if err == nil && status != http.StatusOK {
-		err = fmt.Errorf("%s %s: status %d", method, path, status)
-	}
-	return err
-}
-
-// show prepares the group, fires the searches, and judges what came back.
-func (c *client) show(ctx context.Context, out, notes io.Writer) error {
-	group, err := c.prepare(ctx)
+	n := node(url)
+	group, err := n.prepare(ctx)
 	if err != nil {
 		return err
 	}
-	alice, bob := &tally{user: "alice", sent: aliceSearches}, &tally{user: "bob", sent: bobSearches}
-	fmt.Fprintf(notes, "sending %d searches as alice and %d as bob to %s, with a per-user limit of %d\n", aliceSearches, bobSearches, c.base, nodeLimit)
-	c.fire(ctx, alice, bob)
-	throttled, err := c.throttled(ctx, group)
+	fmt.Fprintf(notes, "sending %d searches as alice and %d as bob to %s, with a per-user limit of %d\n", aliceSearches, bobSearches, url, nodeLimit)
+	alice, bob := &burst{user: "alice", sent: aliceSearches}, &burst{user: "bob", sent: bobSearches}
+	n.search(ctx, alice, bob)
+	throttled, err := n.throttled(ctx, group)
 	if err != nil {
 		return err
 	}
+
 	t := table.NewWriter()
 	t.SetOutputMirror(out)
 	t.SetStyle(table.StyleLight)
 	t.AppendHeader(table.Row{"user", "sent", "200", "429"})
-	for _, u := range []*tally{alice, bob} {
-		t.AppendRow(table.Row{u.user, u.sent, u.statuses[200], u.statuses[429]})
+	var errs []error
+	for _, b := range []*burst{alice, bob} {
+		t.AppendRow(table.Row{b.user, b.sent, b.statuses[200], b.statuses[429]})
+		if admitted := min(b.sent, nodeLimit); b.statuses[200] != admitted || b.statuses[429] != b.sent-admitted {
+			errs = append(errs, fmt.Errorf("%s: sent %d searches, want %d admitted and %d throttled, got statuses %v", b.user, b.sent, admitted, b.sent-admitted, b.statuses))
+		}
 	}
 	t.Render()
-	if err := errors.Join(alice.judge(nodeLimit), bob.judge(bobSearches), wantThrottled(throttled)); err != nil {
-		return err
+	if want := aliceSearches - nodeLimit; throttled != want {
+		errs = append(errs, fmt.Errorf("total_throttled is %d, want %d", throttled, want))
 	}
-	fmt.Fprintf(out, "alice is limited to %d concurrent searches per node, so %d of her %d were throttled; bob has his own bucket.\n", nodeLimit, throttled, aliceSearches)
-	return nil
+	if errs == nil {
+		fmt.Fprintf(out, "alice is limited to %d concurrent searches per node, so %d of her %d were throttled; bob has his own bucket.\n", nodeLimit, throttled, aliceSearches)
+	}
+	return errors.Join(errs...)
 }
 
-func wantThrottled(got int) error {
-	if want := aliceSearches - nodeLimit; got != want {
-		return fmt.Errorf("total_throttled is %d, want %d", got, want)
+// node is the URL of the node that gets all requests.
+type node string
+
+// call sends a request that has to succeed, and decodes the response.
+func (n node) call(ctx context.Context, method, path, body string, response any) error {
+	client := load.Client{HTTP: http.DefaultClient}
+	reply := client.DoAt(ctx, string(n), load.Message{Method: method, Path: path, Body: body})
+	if reply.Status != http.StatusOK {
+		return errors.Join(fmt.Errorf("%s %s: status %d", method, path, reply.Status), ctx.Err())
 	}
-	return nil
+	return json.Unmarshal(reply.Body, response)
 }
 
-// prepare creates an index, the group and a rule for both users, waits until
-// the node tags by the rule, and returns the group's id.
-func (c *client) prepare(ctx context.Context) (string, error) {
-	if err := c.must(ctx, http.MethodPut, "/events", `{"settings":{"number_of_shards":6,"number_of_replicas":0}}`, nil); err != nil {
+// prepare creates an index, the group and a rule for both users, and returns the group's ID.
+func (n node) prepare(ctx context.Context) (string, error) {
+	if err := n.call(ctx, http.MethodPut, "/events", `{"settings":{"number_of_shards":6,"number_of_replicas":0}}`, new(any)); err != nil {
 		return "", err
 	}
 	var group struct {
 		ID string `json:"_id"`
 	}
 	body := fmt.Sprintf(`{"name":"analytics","resiliency_mode":"enforced","resource_limits":{"cpu":0.3,"memory":0.4},"throttling":{"by":"username","node_limit":%d}}`, nodeLimit)
-	if err := c.must(ctx, http.MethodPut, "/_wlm/workload_group", body, &group); err != nil {
+	if err := n.call(ctx, http.MethodPut, "/_wlm/workload_group", body, &group); err != nil {
 		return "", err
 	}
 	rule := fmt.Sprintf(`{"description":"the demo's users","workload_group":%q,"principal":{"username":["alice","bob"]}}`, group.ID)
-	if err := c.must(ctx, http.MethodPut, "/_rules/workload_group", rule, nil); err != nil {
+	if err := n.call(ctx, http.MethodPut, "/_rules/workload_group", rule, new(any)); err != nil {
 		return "", err
 	}
-	var after struct {
-		Version uint64 `json:"version"`
-	}
-	if err := c.must(ctx, http.MethodGet, "/_wlmsim/state", "", &after); err != nil {
-		return "", err
-	}
-	return group.ID, c.awaitRules(ctx, after.Version)
+	return group.ID, n.awaitRules(ctx)
 }
 
-// awaitRules waits until the node tags by the rules of a version.
-func (c *client) awaitRules(ctx context.Context, version uint64) error {
-	for {
-		var now struct {
+// awaitRules waits until the node tags by the rules of its latest state.
+func (n node) awaitRules(ctx context.Context) error {
+	for ; ; time.Sleep(20 * time.Millisecond) {
+		var state struct {
+			Version      uint64 `json:"version"`
 			RulesVersion uint64 `json:"rules_version"`
 		}
-		if err := c.must(ctx, http.MethodGet, "/_wlmsim/state", "", &now); err != nil {
+		if err := n.call(ctx, http.MethodGet, "/_wlmsim/state", "", &state); err != nil || state.RulesVersion >= state.Version {
 			return err
 		}
-		if now.RulesVersion >= version {
-			return nil
-		}
-		select {
-		case <-time.After(20 * time.Millisecond):
-		case <-ctx.Done():
-			return ctx.Err()
-		}
 	}
 }
 
-// tally counts one user's answers.
-type tally struct {
-	user string
-	sent int
-
-	mu       sync.Mutex
-	statuses map[int]int
-	errs     []error
+// burst is the searches of one user.
+type burst struct {
+	user     string
+	sent     int
+	statuses map[int]int // how many responses had each; 0 is for none
 }
 
-func (t *tally) add(status int, err error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.statuses == nil {
-		t.statuses = map[int]int{}
-	}
-	t.statuses[status]++
-	if err != nil {
-		t.errs = append(t.errs, err)
-	}
-}
-
-// judge says what is wrong if not exactly admitted searches were admitted and
-// all others refused.
-func (t *tally) judge(admitted int) error {
-	if t.statuses[200] == admitted && t.statuses[429] == t.sent-admitted {
-		return nil
-	}
-	return errors.Join(fmt.Errorf("%s: sent %d searches, want %d admitted and %d throttled, got statuses %v", t.user, t.sent, admitted, t.sent-admitted, t.statuses), errors.Join(t.errs...))
-}
-
-// fire sends all searches of all users at once and waits for the answers.
-func (c *client) fire(ctx context.Context, users ...*tally) {
-	body := fmt.Sprintf(`{"query":{"match_all":{}},"ext":{"wlmsim":{"service_time":%q}}}`, serviceTime)
+// search sends the searches of all bursts at once, and counts their responses.
+func (n node) search(ctx context.Context, bursts ...*burst) {
+	m := load.Message{Method: http.MethodPost, Path: "/events/_search"}
+	m.Body = fmt.Sprintf(`{"query":{"match_all":{}},"ext":{"wlmsim":{"service_time":%q}}}`, serviceTime)
+	var counting sync.Mutex
 	var running sync.WaitGroup
-	for _, u := range users {
-		for range u.sent {
-			running.Go(func() { u.add(c.call(ctx, http.MethodPost, "/events/_search", u.user, body, nil)) })
+	for _, b := range bursts {
+		client := load.Client{HTTP: http.DefaultClient, User: b.user, Password: "any"}
+		b.statuses = map[int]int{}
+		for range b.sent {
+			running.Go(func() {
+				reply := client.DoAt(ctx, string(n), m)
+				counting.Lock()
+				defer counting.Unlock()
+				b.statuses[reply.Status]++
+			})
 		}
 	}
 	running.Wait()
 }
 
 // throttled returns the group's total_throttled on the node.
-func (c *client) throttled(ctx context.Context, group string) (int, error) {
-	var state struct {
-		Node string `json:"node"`
+func (n node) throttled(ctx context.Context, group string) (total int, err error) {
+	var nodes map[string]struct {
+		Groups map[string]struct {
+			Throttled int `json:"total_throttled"`
+		} `json:"workload_groups"`
 	}
-	if err := c.must(ctx, http.MethodGet, "/_wlmsim/state", "", &state); err != nil {
-		return 0, err
+	err = n.call(ctx, http.MethodGet, "/_wlm/_local/stats?filter_path=*.workload_groups", "", &nodes)
+	for _, stats := range nodes {
+		total += stats.Groups[group].Throttled
 	}
-	var stats map[string]json.RawMessage
-	if err := c.must(ctx, http.MethodGet, "/_wlm/"+state.Node+"/stats", "", &stats); err != nil {
-		return 0, err
-	}
-	for id, text := range stats {
-		var node struct {
-			Groups map[string]struct {
-				Throttled int `json:"total_throttled"`
-			} `json:"workload_groups"`
-		}
-		if id == "_nodes" || id == "cluster_name" {
-			continue
-		}
-		if err := json.Unmarshal(text, &node); err != nil {
-			return 0, err
-		}
-		return node.Groups[group].Throttled, nil
-	}
-	return 0, errors.New("no node responded to the stats request")
+	return total, err
 }
