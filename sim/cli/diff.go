@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"fmt"
-
 	"github.com/spf13/cobra"
 
 	"github.com/wlmsim/wlmsim/sim/check"
@@ -24,12 +22,7 @@ they cannot be compared.`,
   wlmsim explore scenarios/explore/the-registration-lag.yaml --out before
   wlmsim explore scenarios/explore/the-registration-lag.yaml --out after --profile submitted
   wlmsim diff before after`,
-		Args: func(c *cobra.Command, args []string) error {
-			if len(args) != 2 {
-				return fmt.Errorf("want two directories: %s", c.UseLine())
-			}
-			return nil
-		},
+		Args: exactly(2, "two directories"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			equal, err := compare.Folders(s.out, args[0], args[1])
 			switch {

@@ -96,16 +96,11 @@ func selectPlayable(s streams, files []scenarioFile, build *real.Build, strict *
 func checkReal(f *runFlags, given *pflag.FlagSet) (*real.Build, error) {
 	faults := []error{report.CheckFormat(f.Format), checkProfiles(f.profiles)}
 	given.Visit(func(flag *pflag.Flag) {
-		if !slices.Contains(withReal, flag.Name) {
-			faults = append(faults, fmt.Errorf("--opensearch cannot be combined with --%s", flag.Name))
-		}
+		faults = append(faults, errorIf(!slices.Contains(withReal, flag.Name), "--opensearch cannot be combined with --%s", flag.Name))
 	})
 	build, err := real.Open(f.openSearch)
-	if err != nil {
-		err = fmt.Errorf("--opensearch: %w", err)
-	}
 	_, noJDK := real.FindJDK()
-	return build, errors.Join(append(faults, err, noJDK)...)
+	return build, errors.Join(append(faults, errorIf(err != nil, "--opensearch: %w", err), noJDK)...)
 }
 
 // countUnplayable prints why files cannot be played, and returns their number.

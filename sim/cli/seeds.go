@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -12,10 +11,7 @@ import (
 // parseSeeds reads --seeds and --shard. The zero value means that neither was given.
 func parseSeeds(seeds, shard string) (campaign.Seeds, error) {
 	if seeds == "" {
-		if shard != "" {
-			return campaign.Seeds{}, errors.New("--shard requires --seeds A..B")
-		}
-		return campaign.Seeds{}, nil
+		return campaign.Seeds{}, errorIf(shard != "", "--shard requires --seeds A..B")
 	}
 	first, last, ok := strings.Cut(seeds, "..")
 	a, errA := strconv.ParseUint(first, 10, 64)

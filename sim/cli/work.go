@@ -64,26 +64,15 @@ func (w *work) resolveTimeout(c *cobra.Command, _ []string) error {
 const maxJobs = 1024
 
 func (w *work) check() error {
-	faults := []error{report.CheckFormat(w.Format)}
-	if w.Shrink && w.Out == "" {
-		faults = append(faults, errors.New("--shrink needs --out, the directory for the shrunk files"))
-	}
-	if w.ShrinkLimit <= 0 {
-		faults = append(faults, fmt.Errorf("--shrink-limit %v: want more than 0", w.ShrinkLimit))
-	}
-	if w.Jobs < 0 {
-		faults = append(faults, fmt.Errorf("--jobs %d: want 0 or more", w.Jobs))
-	}
-	if w.Jobs > maxJobs {
-		faults = append(faults, fmt.Errorf("--jobs %d: want at most %d", w.Jobs, maxJobs))
-	}
-	if w.Limit <= 0 {
-		faults = append(faults, fmt.Errorf("--timeout or --limit %v: want more than 0", w.Limit))
-	}
-	if w.Jobs == 0 && (w.Twice || w.Limit != campaign.DefaultLimit) {
-		faults = append(faults, errors.New("--jobs 0 cannot be combined with --twice or --timeout, which need worker processes"))
-	}
-	return errors.Join(faults...)
+	return errors.Join(
+		report.CheckFormat(w.Format),
+		errorIf(w.Shrink && w.Out == "", "--shrink needs --out, the directory for the shrunk files"),
+		errorIf(w.ShrinkLimit <= 0, "--shrink-limit %v: want more than 0", w.ShrinkLimit),
+		errorIf(w.Jobs < 0, "--jobs %d: want 0 or more", w.Jobs),
+		errorIf(w.Jobs > maxJobs, "--jobs %d: want at most %d", w.Jobs, maxJobs),
+		errorIf(w.Limit <= 0, "--timeout or --limit %v: want more than 0", w.Limit),
+		errorIf(w.Jobs == 0 && (w.Twice || w.Limit != campaign.DefaultLimit), "--jobs 0 cannot be combined with --twice or --timeout, which need worker processes"),
+	)
 }
 
 // do runs the tasks, and returns the error that decides the exit code.
