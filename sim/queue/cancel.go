@@ -6,50 +6,54 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/load"
 )
 
-// disconnect is the client giving up. The search goes on until its calls have ended.
+// disconnect handles a client that gives up. The client's attempt ends now, but the search keeps
+// its permit until its tasks have been cancelled.
 func (s *search) disconnect() {
-	if !s.over {
+	if !s.done {
 		s.disconnected = true
-		s.request.answered(load.Response{Disconnected: true})
+		s.request.endAttempt(load.Response{Disconnected: true})
 		s.cancel()
 	}
 }
 
-// cancel cancels a search. One that waits for the owner of its bucket notices that afterwards.
+// cancel cancels a search, unless it has ended. A search that is still waiting for a shared permit
+// has no tasks yet, so [search.admit] completes its cancellation when that wait is over.
 func (s *search) cancel() {
-	if s.over || s.cancelled {
+	if s.done || s.cancelled {
 		return
 	}
 	s.cancelled = true
-	if s.calls != nil {
-		s.cancelCalls()
+	if s.lastTask != nil {
+		s.cancelTasks()
 	}
 }
 
-// cancelCalls cancels the calls whose responses have not arrived. The search keeps its permit
-// until their nodes have confirmed that.
-func (s *search) cancelCalls() {
-	for c := s.calls; c != nil; c = c.previous {
-		if c.state == planned || c.state == ended && c.arrives <= s.now {
+// cancelTasks sends a cancellation for each task that was sent and whose response has not arrived.
+// The search keeps its permit until the tasks' nodes have confirmed all cancellations.
+func (s *search) cancelTasks() {
+	for t := s.lastTask; t != nil; t = t.previous {
+		if t.state == unsent || t.state == ended && t.responseAt <= s.now {
 			continue
 		}
-		if c.state != ended {
-			c.pending(-1)
+		if t.state != ended {
+			t.addInFlight(-1)
 		}
-		s.unconfirmed++
-		s.after(s.latency(s.on, c.on), action(func() { c.on.cancel(c) }))
+		s.unconfirmedCancels++
+		s.after(s.latency(s.coordinator, t.target), eventFunc(func() { t.target.cancel(t) }))
 	}
-	if s.unconfirmed == 0 { // all remaining calls wait behind deferred sends
+	if s.unconfirmedCancels == 0 { // The remaining queries were never sent, so there is nothing to wait for.
 		s.end(http.StatusInternalServerError, false)
 	}
 }
 
-// confirmCancel tells the coordinator that a cancelled call has left the pool.
-func (c *call) confirmCancel() {
-	c.state = ended
-	s := c.search
-	s.after(s.latency(c.on, s.on), action(func() {
-		if s.unconfirmed--; s.unconfirmed == 0 {
+// confirmCancel tells the coordinator that a cancelled task has left its node's search pool. The
+// last confirmation ends the search.
+func (t *task) confirmCancel() {
+	t.state = ended
+	s := t.search
+	s.after(s.latency(t.target, s.coordinator), eventFunc(func() {
+		s.unconfirmedCancels--
+		if s.unconfirmedCancels == 0 {
 			s.end(http.StatusInternalServerError, false)
 		}
 	}))

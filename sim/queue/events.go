@@ -6,34 +6,37 @@ import (
 	"github.com/wlmsim/wlmsim/internal/minheap"
 )
 
-// happening is what an event does.
-type happening interface{ happen() }
+// event is something that happens at one instant of simulated time. The timeline calls fire then.
+type event interface{ fire() }
 
-// action is a rare event.
-type action func()
+// eventFunc makes a function an [event]. That allocates a closure, so the most frequent events,
+// tasks and requests, implement the interface themselves.
+type eventFunc func()
 
-func (a action) happen() { a() }
+func (f eventFunc) fire() { f() }
 
-// timeline has the events to come.
+// timeline holds the simulated clock and the events that have not fired yet.
 type timeline struct {
-	now    time.Duration
-	count  uint64
-	events minheap.Heap[happening]
+	now time.Duration
+	// scheduled counts the events that were ever added. It breaks ties, so that simultaneous events
+	// fire in the order in which they were scheduled.
+	scheduled uint64
+	events    minheap.Heap[event]
 }
 
-// after adds an event some time from now.
-func (t *timeline) after(d time.Duration, what happening) {
-	t.count++
-	t.events.Push(t.now+d, t.count, what)
+// after schedules e to fire when d of simulated time has passed.
+func (t *timeline) after(d time.Duration, e event) {
+	t.scheduled++
+	t.events.Push(t.now+d, t.scheduled, e)
 }
 
-// next moves the time to the next event and carries it out. It returns false if there is none.
-func (t *timeline) next() bool {
+// fireNext advances the clock to the earliest event and fires it. It returns false if no event is left.
+func (t *timeline) fireNext() bool {
 	if len(t.events) == 0 {
 		return false
 	}
 	first := t.events.Pop()
 	t.now = first.At
-	first.Value.happen()
+	first.Value.fire()
 	return true
 }

@@ -9,57 +9,62 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// source sends the searches of a load and counts how they end.
+// source sends the requests of one of the scenario's loads, and counts how their searches end.
 type source struct {
 	*model
 	spec    *scenario.Load
 	plan    *load.Plan
-	senders map[string]*sender // by user and roles
-	kinds   map[kindKey]*kind
+	senders map[string]*sender // The key is [load.Planned.Sender], which combines a user and its roles.
+	classes map[classKey]*searchClass
 	load.Tally
 }
 
-// sender is a principal.
+// sender is a user with its roles, on whose behalf a load sends requests.
 type sender struct {
-	ctx     context.Context
-	tallies []*load.Tally // of its load and user
+	ctx     context.Context // ctx carries the user and the roles to the throttle.
+	tallies []*load.Tally   // The sender's searches are counted in these: its load's and its user's.
 }
 
-// request is one search or multi-search for its client.
+// request is a search or multi-search as its client sees it, from the first attempt to the last retry.
 type request struct {
 	*source
 	load.Request
 	sender *sender
-	kind   *kind
+	class  *searchClass
 }
 
-// begin sends the next search of an open load, or starts the clients of a closed one.
-func (l *source) begin() {
+// start schedules the load's first requests. A closed load has a fixed number of clients, each of
+// which sends its next request after the previous one has ended. An open load has no such clients:
+// its requests arrive at planned times, whatever happens to the earlier ones.
+func (l *source) start() {
 	from := time.Duration(l.spec.From)
 	for client := range uint64(l.spec.Clients) {
-		l.after(from, action(func() { l.send(l.plan.OfClient(client, 0)) }))
+		l.after(from, eventFunc(func() { l.send(l.plan.OfClient(client, 0)) }))
 	}
 	if l.spec.Clients == 0 {
-		l.open(from)
+		l.scheduleNextArrival(from)
 	}
 }
 
-func (l *source) open(from time.Duration) {
+// scheduleNextArrival schedules the next request of an open load that started at from. Each arrival
+// schedules the one after it, which keeps the heap of events small.
+func (l *source) scheduleNextArrival(from time.Duration) {
 	if s, more := l.plan.Next(); more {
-		l.after(from+s.At-l.now, action(func() {
+		l.after(from+s.At-l.now, eventFunc(func() {
 			l.send(s)
-			l.open(from)
+			l.scheduleNextArrival(from)
 		}))
 	}
 }
 
+// send counts a new request as sent, and schedules its arrival at a coordinator.
 func (l *source) send(s load.Planned) {
 	r := &request{source: l, Request: l.plan.Request(s, l.now)}
 	r.sender = l.senderOf(&r.Request)
-	r.kind = r.kindWith(s.Group)
+	r.class = r.classWithHeader(s.Group)
 	for range r.Pending {
-		if r.kind.clients != nil {
-			r.kind.clients.Send()
+		if r.class.groupTally != nil {
+			r.class.groupTally.Send()
 		}
 		for _, t := range r.sender.tallies {
 			t.Send()
@@ -68,19 +73,21 @@ func (l *source) send(s load.Planned) {
 	l.after(r.Arrives-l.now, r)
 }
 
-// kindWith returns the kind of the request's searches if their header names a group, or none.
-func (r *request) kindWith(header string) *kind {
-	key := kindKey{r.Index, header, r.tagger.Group(r.User, r.Roles, r.Index)}
-	k := r.kinds[key]
-	if k == nil {
+// classWithHeader returns the class of the request's searches when their workloadGroupId header
+// names the given group, or is absent (""). The class is learned on first use, and then cached.
+func (r *request) classWithHeader(header string) *searchClass {
+	key := classKey{r.Index, header, r.tagger.Group(r.User, r.Roles, r.Index)}
+	class := r.classes[key]
+	if class == nil {
 		tagged := r.Request
 		tagged.Group = header
-		k = r.kindOf(r.sender.ctx, r.spec, &tagged)
-		r.kinds[key] = k
+		class = r.learnClass(r.sender.ctx, r.spec, &tagged)
+		r.classes[key] = class
 	}
-	return k
+	return class
 }
 
+// senderOf returns the sender for a request's user and roles, and creates it on first use.
 func (l *source) senderOf(s *load.Request) *sender {
 	key := s.Sender()
 	from := l.senders[key]
@@ -95,32 +102,33 @@ func (l *source) senderOf(s *load.Request) *sender {
 	return from
 }
 
-// happen is the arrival of an attempt at its node.
-func (r *request) happen() {
+// fire starts the request's next attempt, which has just reached its coordinator. If the client gave
+// up during the backoff, it ends the request instead.
+func (r *request) fire() {
 	if !r.BeginAttempt(r.now) {
 		r.end()
 		return
 	}
 	var a attempt
 	if r.IsMulti() {
-		a = &multiSearch{request: r, size: r.Pending}
+		a = &multiSearch{request: r, itemCount: r.Pending}
 	} else {
-		a = r.newSearch(r.kind, r.ID())
+		a = r.newSearch(r.class, r.ID())
 	}
 	if at, ok := r.DisconnectsAt(); ok {
-		r.after(max(0, at-r.now), action(a.disconnect))
+		r.after(max(0, at-r.now), eventFunc(a.disconnect))
 	}
 	a.start()
 }
 
-// attempt is a search or a multi-search on its coordinator.
+// attempt is one try of a client's request on a coordinator: a [search] or a [multiSearch].
 type attempt interface {
 	start()
 	disconnect()
 }
 
-// answered is the end of an attempt on its node.
-func (r *request) answered(response load.Response) {
+// endAttempt passes an attempt's response to the client, which either retries or ends the request.
+func (r *request) endAttempt(response load.Response) {
 	if r.EndAttempt(r.now, response) {
 		r.after(r.Arrives-r.now, r)
 	} else {
@@ -128,20 +136,22 @@ func (r *request) answered(response load.Response) {
 	}
 }
 
+// end counts the final outcome of each of the request's searches. In a closed load, it also
+// schedules the client's next request.
 func (r *request) end() {
-	r.last = r.now
+	r.lastEnd = r.now
 	for s := range r.Request.Searches {
-		if r.kind.clients != nil {
-			load.CountEnd(r.kind.clients, s)
+		if r.class.groupTally != nil {
+			load.CountEnd(r.class.groupTally, s)
 		}
 		for _, t := range r.sender.tallies {
 			load.CountEnd(t, s)
 		}
 		if r.observer != nil {
-			r.observer(r.spec.Name, r.kind.groupName, s)
+			r.observer(r.spec.Name, r.class.groupName, s)
 		}
 	}
 	if s, at, ok := r.Successor(r.now); ok {
-		r.after(at-r.now, action(func() { r.send(s) }))
+		r.after(at-r.now, eventFunc(func() { r.send(s) }))
 	}
 }
