@@ -10,16 +10,17 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// axis is a key of the scenario with the values to compare, as in --set groups.g.node_limit=1,2.
-// A limit is an axis even if it has only one value, since it is also compared with no limit.
+// axis is a scenario key together with the values to compare for it, as given by
+// --set groups.g.node_limit=1,2. A limit is an axis even if only one value is listed, because that
+// value is also compared with having no limit.
 type axis struct {
 	path    string
 	values  []string
-	isLimit bool // The key is a group's node_limit or shared_limit.
+	isLimit bool // The scenario key is a workload group's node_limit or shared_limit.
 }
 
-// parseAxis splits the values of an assignment at the commas outside of brackets and quotes. It
-// sorts limits from the strictest to the most generous.
+// parseAxis parses an assignment such as groups.g.node_limit=1,2. Commas separate the values, except
+// inside brackets and quotes. The values of a limit are sorted from the strictest to the most generous.
 func parseAxis(set string) axis {
 	path, text, _ := strings.Cut(set, "=")
 	shared := strings.HasSuffix(path, ".shared_limit")
@@ -50,8 +51,9 @@ func parseAxis(set string) axis {
 	return a
 }
 
-// limitRank orders the values of a limit by how many searches they admit. As a node_limit, "none"
-// admits the most. As a shared_limit it admits the fewest, because that limit adds to the other.
+// limitRank returns a sort key for the value of a limit, which is higher if it admits more searches.
+// The value "none" ranks highest as a node_limit. As a shared_limit it ranks lowest, because shared
+// permits come on top of those of the node_limit.
 func limitRank(value string, shared bool) uint64 {
 	n, err := strconv.ParseUint(value, 10, 32)
 	if err != nil && !shared {
@@ -62,8 +64,8 @@ func limitRank(value string, shared bool) uint64 {
 
 func (a axis) isNodeLimit() bool { return strings.HasSuffix(a.path, ".node_limit") }
 
-// group returns the name of the group whose limit the axis varies. A path can give the group by
-// name or by position.
+// group returns the name of the workload group whose limit the axis varies. The axis's path may
+// give the group by name, or by its position in the file as in groups.1.node_limit.
 func (a axis) group(f *scenario.File) string {
 	name := strings.TrimPrefix(a.path[:strings.LastIndexByte(a.path, '.')], "groups.")
 	named := slices.ContainsFunc(f.Groups, func(g scenario.Group) bool { return g.Name == name })
@@ -73,14 +75,15 @@ func (a axis) group(f *scenario.File) string {
 	return name
 }
 
-// axes are all that varies between the candidates of a question.
+// axes lists all scenario keys whose values are being compared.
 type axes []axis
 
 func (all axes) anyLimit() bool {
 	return slices.ContainsFunc(all, func(a axis) bool { return a.isLimit })
 }
 
-// onlyLimits reports whether all candidates have the same searches, and so can share one [count].
+// onlyLimits reports whether nothing but limits is varied. The same searches then arrive under every
+// combination of values, so their overlaps have to be counted only once.
 func (all axes) onlyLimits() bool {
 	return !slices.ContainsFunc(all, func(a axis) bool { return !a.isLimit })
 }
@@ -94,7 +97,7 @@ func (all axes) paths() (paths []string) {
 	return paths
 }
 
-// describe writes one value for each axis as in a sentence: node_limit 2, shared_limit 4.
+// describe formats one value for each axis for use in a sentence, as in "node_limit 2, shared_limit 4".
 func (all axes) describe(values []string) string {
 	var words []string
 	for i, title := range result.Titles(all.paths()) {

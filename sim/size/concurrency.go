@@ -10,22 +10,25 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// A chart of concurrency over time has at most this many lines, and this many points on each.
+// A chart of in-flight searches over time shows at most chartSeries users or roles, each as a line of
+// chartSteps points.
 const (
 	chartSeries = 5
 	chartSteps  = 240
 )
 
-// concurrency returns a chart for each limited group whose searches are all logged with durations.
+// concurrency returns a chart of in-flight searches over time for each group whose node_limit was
+// sized. A group gets no chart unless all its searches come from a trace and have logged durations.
 func (e *explanation) concurrency() (charts []result.Concurrency) {
 	q, chosen := e.q, e.chosen()
 	for _, g := range chosen.file.Groups {
 		guessed := func(s sender) bool {
-			return s.group == g.Name && (s.spec.Trace == "" || s.untimed)
+			return s.group == g.Name && (s.spec.Trace == "" || s.lacksDurations)
 		}
-		if q.axes.onlyLimits() && !e.aboutInventedUsers() && q.sizesGroup(g.Name) && g.NodeLimit > 0 && q.count.inGroup(g.Name, "").all > 0 && !slices.ContainsFunc(q.count.senders, guessed) {
+		if q.axes.onlyLimits() && !e.dependsOnInventedUsers() && q.sizesGroup(g.Name) && g.NodeLimit > 0 && q.count.trafficTo(g.Name, "").all > 0 && !slices.ContainsFunc(q.count.senders, guessed) {
 			chart := q.count.chart(&g)
-			if e.perUnknownUser() && g.By == cluster.ByUsername && len(chart.Busiest) > 0 { // The one merged user stands for the group.
+			// The log names no users, so its one made-up user is labelled as the whole group.
+			if e.limitsUnknownUsers() && g.By == cluster.ByUsername && len(chart.Busiest) > 0 {
 				chart.By, chart.Busiest[0].Name = "group", g.Name
 			}
 			charts = append(charts, chart)
@@ -34,8 +37,9 @@ func (e *explanation) concurrency() (charts []result.Concurrency) {
 	return charts
 }
 
-// busiest finds the accounts of a group with the highest peaks, and returns one sender of each.
-func (c *count) busiest(group string) (top []sender) {
+// busiestAccounts finds the users or roles of a group that reach the most in-flight searches on one
+// node. It returns one sender for each of them, the busiest first, and at most chartSeries.
+func (c *inFlightCount) busiestAccounts(group string) (top []sender) {
 	peak := make([]int32, c.accounts)
 	for _, s := range c.searches {
 		account := c.senders[s.sender].account
@@ -49,18 +53,20 @@ func (c *count) busiest(group string) (top []sender) {
 	return top[:min(len(top), chartSeries)]
 }
 
-// chart finds, for each step of time, the most searches that an account has in flight on one node.
-// That peak occurs either when a search starts, or at the start of the step.
-func (c *count) chart(g *scenario.Group) result.Concurrency {
+// chart divides the trace into equal time steps. For each step and each of a group's busiest users or
+// roles, it finds the most searches in flight on one node. That number only rises when a search
+// starts, so its peak is either at such a start or at the beginning of the step.
+func (c *inFlightCount) chart(g *scenario.Group) result.Concurrency {
 	_, last := c.span(&c.searches[len(c.searches)-1])
 	step := last/chartSteps + 1
 	chart := result.Concurrency{Group: g.Name, By: string(cmp.Or(g.By, "group")), Limit: int(g.NodeLimit), StepSeconds: step.Seconds()}
 	series := make([][]int32, c.accounts)
-	for _, from := range c.busiest(g.Name) {
+	for _, from := range c.busiestAccounts(g.Name) {
 		series[from.account] = make([]int32, chartSteps)
 		chart.Busiest = append(chart.Busiest, result.Series{Name: from.principal, InFlight: series[from.account]})
 	}
-	carried := map[[2]int32]int32{} // For a bucket and a step, it counts the searches in flight when the step begins.
+	// The key is a bucket and a step, and the value counts the searches in flight when that step begins.
+	inFlightAtStep := map[[2]int32]int32{}
 	for i := range c.searches {
 		s := &c.searches[i]
 		values := series[c.senders[s.sender].account]
@@ -70,8 +76,8 @@ func (c *count) chart(g *scenario.Group) result.Concurrency {
 		start, end := c.span(s)
 		values[start/step] = max(values[start/step], s.inFlight)
 		for at := int32(start/step) + 1; at < chartSteps && time.Duration(at)*step < end; at++ {
-			carried[[2]int32{s.bucket, at}]++
-			values[at] = max(values[at], carried[[2]int32{s.bucket, at}])
+			inFlightAtStep[[2]int32{s.bucket, at}]++
+			values[at] = max(values[at], inFlightAtStep[[2]int32{s.bucket, at}])
 		}
 	}
 	return chart

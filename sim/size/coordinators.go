@@ -7,34 +7,38 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// worstToLose returns the node whose loss needs the highest limit, among those with the same role as
-// first. For a trace and a throttling goal, it counts the trace again without each coordinator.
-// Otherwise it takes the node that the loads' via favors.
-func (s *limitSearch) worstToLose(first string) string {
-	q, f, harm := s.q, s.q.options.filled(s.chosen().file), map[string]float64{}
+// worstNodeToLose estimates which node's failure would call for the highest limit, among the nodes
+// with the same role as first. It returns first if no other is worse.
+//
+// Simulating the loss of every node would take too long, so each node gets a score. With a trace and
+// a goal on throttled searches, the score includes the limit that the trace needs when the node's
+// clients move elsewhere. A node also scores for each load that names it in via, since the loss of
+// such a node moves the most searches.
+func (s *limitSearch) worstNodeToLose(first string) string {
+	q, f, impact := s.q, s.q.options.filled(s.chosen().file), map[string]float64{}
 	for _, b := range q.count.buckets {
-		if _, known := harm[b.node]; known || scenario.RoleOf(b.node) != scenario.RoleOf(first) {
+		if _, known := impact[b.node]; known || scenario.RoleOf(b.node) != scenario.RoleOf(first) {
 			continue
 		}
-		harm[b.node] = 0
+		impact[b.node] = 0
 		without := countOf(f, q.options.Seed, b.node)
 		for _, g := range q.goals {
-			if g.throttling() && q.onlyNodeLimitsVary() {
-				harm[b.node] += float64(without.need(g, q.limitsOf(f)))
+			if g.boundsThrottling() && q.onlyNodeLimitsVary() {
+				impact[b.node] += float64(without.neededLimit(g, q.limitsOf(f)))
 			}
 		}
 	}
 	for _, l := range f.Load {
 		for _, node := range append([]string{l.Via.Word}, l.Via.Nodes...) {
-			harm[node]++
+			impact[node]++
 		}
 		for node, weight := range l.Via.Weights {
-			harm[node] += weight
+			impact[node] += weight
 		}
 	}
 	worst := first
-	for _, node := range slices.Sorted(maps.Keys(harm)) {
-		if slices.Contains(f.NodeNames(), node) && scenario.RoleOf(node) == scenario.RoleOf(first) && harm[node] > harm[worst] {
+	for _, node := range slices.Sorted(maps.Keys(impact)) {
+		if slices.Contains(f.NodeNames(), node) && scenario.RoleOf(node) == scenario.RoleOf(first) && impact[node] > impact[worst] {
 			worst = node
 		}
 	}

@@ -8,19 +8,21 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// These constants bound all runs of a question together.
+// These constants bound the total work for one answer, so that an excessive request fails at once instead
+// of running for hours or exhausting memory.
 const (
 	maxRuns     = 100_000
 	maxSearches = 5_000_000_000
-	// maxTallies bounds the results of single loads and users, which are kept until all runs end.
+	// maxTallies bounds the number of per-load and per-user results, which stay in memory until all runs end.
 	maxTallies = 5_000_000
 )
 
-// Runs estimates how many runs the answer takes. A bisection can take more.
+// Runs estimates how many simulations [Question.Answer] will run, for a progress display. The search for a
+// high limit can take more.
 func (q *Question) Runs() int {
 	candidates := len(q.candidates)
 	if q.bisect {
-		candidates = 9 // That is enough to find a limit of up to 16.
+		candidates = 9 // A binary search needs about this many candidates to find a limit of up to 16.
 	}
 	runs := candidates * q.sample.runs
 	if len(q.goals) > 0 {
@@ -31,13 +33,13 @@ func (q *Question) Runs() int {
 	return runs
 }
 
-// Long reports whether a trace is so long that memory matters more than time.
+// Long reports whether a trace has more than 200,000 searches. Callers should then save memory rather than time.
 func (q *Question) Long() bool {
 	const arrivals = 200_000
 	return slices.ContainsFunc(q.file.Load, func(l scenario.Load) bool { return len(q.file.Trace(l.Name)) > arrivals })
 }
 
-// checkWork returns an error if the answer would take too much time or memory.
+// checkWork returns an error if answering the question would take too much time or memory.
 func (q *Question) checkWork() error {
 	requests, tallies := 0.0, 0
 	for _, c := range q.candidates {
@@ -63,8 +65,8 @@ func (q *Question) checkWork() error {
 	return nil
 }
 
-// maxConcurrentRuns keeps more cores from needing more memory. Each run holds the latency of every
-// search until it ends.
+// maxConcurrentRuns returns how many simulations may run at once, however many cores there are. The bound
+// is for memory: each simulation keeps the latency of every search until it ends.
 func (q *Question) maxConcurrentRuns() int {
 	const maxKeptSearches, maxLongRuns = 20_000_000, 3
 	requests := 1.0
