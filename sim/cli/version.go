@@ -14,7 +14,7 @@ import (
 )
 
 // release is the version number that wlmsim prints before its commit.
-const release = "0.2.0"
+const release = "0.3.0"
 
 // version names the release, the commit and the kind of build.
 func version(commit string) string {
