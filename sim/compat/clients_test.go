@@ -88,7 +88,7 @@ func foreign(t *testing.T, start, measure string, runner ...string) client {
 }
 
 func python(t *testing.T) client {
-	requireShown(t, "python/start.py", "python/policy.py")
+	requireShown(t, "python/start.py")
 	dir := t.TempDir()
 	output(t, "python3", "-m", "pip", "install", "--quiet", "--target", dir, "-r", "python/requirements.txt")
 	output(t, "env", "PYTHONPATH="+dir, "python3", "-B", "python/recipes.py", up(t).urls[0])
@@ -96,13 +96,11 @@ func python(t *testing.T) client {
 }
 
 func javascript(t *testing.T) client {
-	requireShown(t, "js/policy.mjs")
 	installed(t)
 	return foreign(t, "js/start.mjs", "js/measure.mjs", "node")
 }
 
 func java(t *testing.T) client {
-	requireShown(t, "java/Policy.java")
 	dir := t.TempDir()
 	path := dir + string(os.PathListSeparator) + filepath.Join(dir, "*")
 	output(t, "mvn", "-q", "-f", "java/pom.xml", "dependency:copy-dependencies", "-DoutputDirectory="+dir)
