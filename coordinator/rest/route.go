@@ -86,6 +86,9 @@ func segments(path string) []string { return strings.Split(strings.Trim(path, "/
 func on(pattern string, handlers methods, params ...string) *route {
 	api := apiOf(pattern)
 	others := otherParamsByAPI[api]
+	if strings.HasPrefix(api, "/_cat/") {
+		others.skipped += " limit" // Every _cat API has this parameter since OpenSearch 3.10.
+	}
 	params = slices.Concat(params, others.names())
 	slices.Sort(params)
 	return &route{

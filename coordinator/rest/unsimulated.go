@@ -148,7 +148,7 @@ var missingAPIs = strings.Fields(`_analyze _block _cache _clone _close _dangling
 	_aliases _bulk/stream _component_template _index_template _ingest _template ingestion _mapping/field _msearch/template _search/pipeline _search/template
 	_cat/allocation _cat/fielddata _cat/nodeattrs _cat/pending_tasks _cat/pit_segments _cat/plugins _cat/recovery _cat/repositories
 	_cat/segment_replication _cat/segments _cat/snapshots _cat/templates _list/indices _list/shards hot_threads hotthreads reload_secure_settings usage
-	_cluster/allocation _cluster/decommission _cluster/pending_tasks _cluster/reroute _cluster/routing _cluster/stats _cluster/voting_config_exclusions`)
+	_cluster/allocation _cluster/decommission _cluster/pending_tasks _cluster/reroute _cluster/routing _cluster/settings/_describe _cluster/stats _cluster/voting_config_exclusions`)
 
 // isMissingAPI reports whether a request is for an API that wlmsim does not have, although a
 // route with a variable segment matches its path.
