@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"go/token"
 	"go/types"
@@ -35,36 +36,41 @@ func loadAPI(dir string) (api, error) {
 	return found, nil
 }
 
-func incompatibleChanges(dir, baseline string) ([]string, error) {
+// compare returns how the API of the module in dir differs from a baseline: the changes that can
+// break a program, and the compatible ones, which are nearly always additions.
+func compare(dir, baseline string) (incompatible, added []string, err error) {
 	old, err := readBaseline(baseline)
 	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", baseline, err)
+		return nil, nil, fmt.Errorf("read %s: %w", baseline, err)
 	}
 	current, err := loadAPI(dir)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	var changes []string
 	for path, p := range old {
 		if current[path] == nil {
-			changes = append(changes, path+": removed")
+			incompatible = append(incompatible, path+": removed")
 			delete(old, path)
 			continue
 		}
 		undoMoves(p, current[path])
 	}
 	currentInternal := internalTypes(slices.Collect(maps.Values(current)))
-	for path, p := range old {
+	for path := range current {
+		p := cmp.Or(old[path], types.NewPackage(path, "")) // Every name of a new package is an addition.
 		adopt(p, internalTypes([]*types.Package{p}))
 		adopt(current[path], currentInternal)
 		for _, c := range apidiff.Changes(p, current[path]).Changes {
-			if !c.Compatible {
-				changes = append(changes, path+": "+c.Message)
+			if c.Compatible {
+				added = append(added, path+": "+strings.ReplaceAll(c.Message, path+".", ""))
+			} else {
+				incompatible = append(incompatible, path+": "+c.Message)
 			}
 		}
 	}
-	slices.Sort(changes)
-	return changes, nil
+	slices.Sort(incompatible)
+	slices.Sort(added)
+	return incompatible, added, nil
 }
 
 // undoMoves gives each type that is now behind an alias its old package and name. Package

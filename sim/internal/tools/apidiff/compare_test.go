@@ -1,6 +1,7 @@
 package main
 
 import (
+	"io"
 	"maps"
 	"os"
 	"path/filepath"
@@ -36,7 +37,7 @@ func writeModule(t *testing.T, changed sources) string {
 
 func TestOnlyIncompatibleChangesFail(t *testing.T) {
 	baseline := filepath.Join(t.TempDir(), "api.zip")
-	if err := run(true, []string{writeModule(t, nil), baseline}); err != nil {
+	if err := run(io.Discard, true, "", []string{writeModule(t, nil), baseline}); err != nil {
 		t.Fatal(err)
 	}
 	const moved = `package c; import "m/c/internal/k"; func G() k.V { return k.V{} }`
@@ -56,10 +57,41 @@ func TestOnlyIncompatibleChangesFail(t *testing.T) {
 		"signature changed":      {sources{"b": `package b; const C = 1; func F() {}`}, "F: changed"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			err := run(false, []string{writeModule(t, row.changed), baseline})
+			err := run(io.Discard, false, "", []string{writeModule(t, row.changed), baseline})
 			if (err == nil) != (row.want == "") || err != nil && !strings.Contains(err.Error(), row.want) {
 				t.Errorf("got error %v, want %q", err, row.want)
 			}
 		})
+	}
+}
+
+func TestAdditionsAreListedSinceTheLatestBaseline(t *testing.T) {
+	older, latest := filepath.Join(t.TempDir(), "older.zip"), filepath.Join(t.TempDir(), "latest.zip")
+	for baseline, changed := range map[string]sources{older: {"b": ""}, latest: nil} {
+		if err := run(io.Discard, true, "", []string{writeModule(t, changed), baseline}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	current := writeModule(t, sources{
+		"a":          "package a; type T struct{ N, Field int }; func (T) M() {}; func (T) Method() {}; func private() {}",
+		"d":          "package d; func InNewPackage() {}",
+		"internal/k": "package k; type V struct{ N, Exposed int }; func Hidden() {}",
+	})
+	var out strings.Builder
+	if err := run(&out, false, latest, []string{current, latest, older}); err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for line := range strings.Lines(out.String()) {
+		if addition, listed := strings.CutPrefix(line, "  "); listed {
+			got = append(got, addition)
+		}
+	}
+	const want = "m/a: T.Field: added\nm/a: T.Method: added\nm/c: _V.Exposed: added\nm/d: InNewPackage: added\n"
+	if strings.Join(got, "") != want {
+		t.Errorf("got:\n%swant these additions:\n%s", &out, want)
+	}
+	if err := run(io.Discard, false, latest, []string{current, older}); err == nil {
+		t.Error("got no error for a -latest that is not among the baselines")
 	}
 }
