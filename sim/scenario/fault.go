@@ -72,10 +72,12 @@ func indent(text []rune, col int) string {
 	}, string(text[:max(0, min(col-1, len(text)))]))
 }
 
+func comparePlaces(a, b Fault) int {
+	return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line), cmp.Compare(a.Col, b.Col))
+}
+
 func (fs Faults) sorted() Faults {
-	slices.SortStableFunc(fs, func(a, b Fault) int {
-		return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line), cmp.Compare(a.Col, b.Col))
-	})
+	slices.SortStableFunc(fs, comparePlaces)
 	return fs
 }
 

@@ -68,6 +68,7 @@ func TestReadFindsTracesInTheFolderOfTheFile(t *testing.T) {
 	f, err := scenario.Read(path)
 	require.NoError(t, err)
 	require.ErrorContains(t, f.Warnings(), "s.yaml:1:24: warning: the replay skips 2 of the records in day.csv: denied")
+	require.Regexp(t, "^the replay skips 2 ", f.StaticWarnings()[0].Message)
 
 	write("day.csv", columns+"1s,,,,\n")
 	f, err = scenario.Read(path, "cluster.data=3")

@@ -7,12 +7,31 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// Warnings returns the rules and settings of a valid file that OpenSearch would reject. Those that
-// the file declares are in force nevertheless; a step that sends one gets OpenSearch's 400.
+// Warning is a place in a valid file that may not do what its author meant.
+type Warning Fault
+
+func (f *File) warning(path, format string, args ...any) Warning {
+	return Warning(f.Fault(path, format, args...))
+}
+
+// Warnings returns the [File.StaticWarnings] in the form of errors, for printing: each message
+// begins with "warning: ".
+func (f *File) Warnings() (all Faults) {
+	for _, w := range f.StaticWarnings() {
+		w.Message = "warning: " + w.Message
+		all = append(all, Fault(w))
+	}
+	return all
+}
+
+// StaticWarnings returns the warnings that a valid file gets without being run, sorted by place.
+//
+// It returns the rules and settings that OpenSearch would reject. Those that the file declares
+// are in force nevertheless; a step that sends one gets OpenSearch's 400.
 // It also returns the rules, index patterns and limits that match nothing, a key that another
 // overrides, the skipped records of traces, and the [Program.Warnings] of its expressions.
-func (f *File) Warnings() Faults {
-	var warnings Faults
+func (f *File) StaticWarnings() []Warning {
+	var warnings []Warning
 	if f.origin != nil {
 		warnings = slices.Clone(f.origin.warnings)
 	}
@@ -26,15 +45,16 @@ func (f *File) Warnings() Faults {
 	}
 	for _, l := range f.Load {
 		if l.Every > 0 && l.Rate.Count > 0 {
-			warnings = append(warnings, f.Fault("load."+l.Name+".every", "warning: load.%s.every is ignored, because rate sets the time between bursts: remove one", l.Name))
+			warnings = append(warnings, f.warning("load."+l.Name+".every", "load.%s.every is ignored, because rate sets the time between bursts: remove one", l.Name))
 		}
 	}
-	warnings = append(warnings, f.ruleWarnings(state)...)
-	warnings = append(warnings, f.remoteWarnings()...)
-	return slices.Concat(warnings, f.stepWarnings(), f.traceWarnings(), f.unmatchedRules(), f.unmatchedPatterns(), f.missingPrincipals()).sorted()
+	warnings = slices.Concat(warnings, f.ruleWarnings(state), f.remoteWarnings(), f.stepWarnings(), f.traceWarnings(),
+		f.unmatchedRules(), f.unmatchedPatterns(), f.missingPrincipals())
+	slices.SortStableFunc(warnings, func(a, b Warning) int { return comparePlaces(Fault(a), Fault(b)) })
+	return warnings
 }
 
-func (f *File) ruleWarnings(state *cluster.State) (warnings Faults) {
+func (f *File) ruleWarnings(state *cluster.State) (warnings []Warning) {
 	const group = "any" // no check of a rule depends on its group
 	state = applyIfValid(state, &cluster.CreateGroup{Group: cluster.Group{ID: group}})
 	full := false
@@ -55,7 +75,7 @@ func (f *File) ruleWarnings(state *cluster.State) (warnings Faults) {
 	return warnings
 }
 
-func (f *File) stepWarnings() (warnings Faults) {
+func (f *File) stepWarnings() (warnings []Warning) {
 	for i, step := range f.Steps {
 		var err error
 		switch {
@@ -65,14 +85,14 @@ func (f *File) stepWarnings() (warnings Faults) {
 			err = step.PutSettings.Change().CheckMaxRules()
 		}
 		if err != nil && !step.AllowNoEffect && len(step.Expect) == 0 { // otherwise the run judges the response
-			warnings = append(warnings, f.Fault(fmt.Sprintf("steps[%d]", i), "warning: this request gets a 400, as it would from OpenSearch: %v", err))
+			warnings = append(warnings, f.warning(fmt.Sprintf("steps[%d]", i), "this request gets a 400, as it would from OpenSearch: %v", err))
 		}
 	}
 	return warnings
 }
 
-func (f *File) rejectedUpstream(path, what string, err error) Fault {
-	return f.Fault(path, "warning: wlmsim accepts this %s, but OpenSearch would reject it: %v", what, err)
+func (f *File) rejectedUpstream(path, what string, err error) Warning {
+	return f.warning(path, "wlmsim accepts this %s, but OpenSearch would reject it: %v", what, err)
 }
 
 // applyIfValid ignores errors, which [Parse] reports.
