@@ -31,7 +31,7 @@ func Beside(w io.Writer, simulated, real *result.Result, o Options) error {
 	if len(rows) > 1 {
 		p.rows(rows)
 	}
-	for _, name := range real.LoadNames() {
+	for _, name := range loadNames(real) {
 		fmt.Fprintln(p)
 		p.rows(besideRows("load "+clean(name), head, simulated.Loads[name], real.Loads[name]))
 	}

@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -55,7 +56,7 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 			rows = append(rows, slices.Concat([]string{load}, make([]string, len(head)), []string{clean(text)}))
 		}
 	}
-	for _, name := range runs[0].LoadNames() {
+	for _, name := range loadNames(runs[0]) {
 		var all []result.Searches
 		for _, r := range runs {
 			all = append(all, r.Loads[name])
@@ -175,7 +176,7 @@ func (p *printer) timeline(r *result.Result) {
 		case needed > maxTimelineRows && len(period.Loads) > 1:
 			rows = append(rows, slices.Concat(lead, []string{many(len(period.Loads), "load")}, cells(period.Searches)))
 		default:
-			for _, name := range r.LoadNames() {
+			for _, name := range loadNames(r) {
 				if s, sent := period.Loads[name]; sent {
 					rows, lead = append(rows, slices.Concat(lead, []string{clean(name)}, cells(s))), []string{"", ""}
 				}
@@ -183,4 +184,16 @@ func (p *printer) timeline(r *result.Result) {
 		}
 	}
 	p.describedTable(rows, 1, true)
+}
+
+// loadNames returns the names of a result's loads in the order of the file. Those of a result
+// without LoadDetails are sorted.
+func loadNames(r *result.Result) (names []string) {
+	if len(r.LoadDetails) == 0 {
+		return slices.Sorted(maps.Keys(r.Loads))
+	}
+	for _, l := range r.LoadDetails {
+		names = append(names, l.Name)
+	}
+	return names
 }
