@@ -102,3 +102,11 @@ func TestFailingTheOuterTestStopsTheExploration(t *testing.T) {
 	outer.test(defaults, func(testing.TB) { outer.Fail() })
 	require.Contains(t, outer.failure, "use the t that the body receives")
 }
+
+func TestLogThatMentionsAWarningStaysWhole(t *testing.T) {
+	o := explore(t, defaults, func(t testing.TB) {
+		t.Logf("the server sent %s", "warning: slow")
+		correct(t)
+	})
+	require.Contains(t, o.log, "the server sent warning: slow", o.failure)
+}
