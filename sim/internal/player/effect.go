@@ -53,11 +53,12 @@ func (e *Effect) Done(err error) {
 }
 
 // Responded records the response to a request. A search has had its effect if a node has taken
-// it up, however it ended: results count those outcomes.
+// it up, however it ended: results count those outcomes. A request whose client was disconnected
+// on purpose has not failed either.
 func (e *Effect) Responded(a *scenario.Action, r scenario.Answer) {
 	invalid := r.Status/100 == 4 && r.Status != http.StatusTooManyRequests
 	switch {
-	case r.Status == http.StatusOK, a.Search != nil && !invalid && r.Error.Reason != refused:
+	case r.Status == http.StatusOK, r.Error.Reason == gaveUp, a.Search != nil && !invalid && r.Error.Reason != refused:
 		e.Hit()
 	case r.Status == 0:
 		e.note(&e.failure, "no response, "+r.Error.Reason)
