@@ -15,7 +15,7 @@ func (g *generator) writeCrowd() {
 	if g.shared && g.chance(50) {
 		perUser = "shared_limit: %d"
 	}
-	g.printf("cluster: {managers: 1, data: 2, workers: 5000, indices: {logs: {}}}")
+	g.printf("cluster: {managers: 1, data: 2, workers: 5000, indices: {logs: {}, %s}}", otherIndices)
 	g.printf("groups:\n  a: {%s}\n  b: {}\n  crowd: {"+perUser+", by: username}", g.limitsOf(capacity), pick(g, 1, 1, 2))
 	for i := range groups {
 		limits, _ := g.limits()
@@ -28,9 +28,9 @@ func (g *generator) writeCrowd() {
 	for t.now = 2 * time.Second; t.now < 4*time.Second; t.now += time.Second {
 		t.step(t.upTo(time.Second), "put_group: g%d, %s", g.IntN(groups), g.initial)
 	}
-	t.changeGroup()
+	t.change()
 
-	const load = "  %s: {via: %s, size: 0, %s}"
+	const load = "  %s: {via: %s, index: logs, size: 0, %s}"
 	g.printf("load:")
 	g.printf(load, "full", t.anyNode(), fmt.Sprintf("burst: %d, every: 2s, for: 5s, takes: {mean: 1s}%s", capacity+3, g.aimed("a")))
 	g.printf(load, "crowd", t.anyNode(), fmt.Sprintf("users: %d, group: crowd, rate: %d/s, for: 5s, takes: 4s", users, users*2/5))

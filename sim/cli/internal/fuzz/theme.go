@@ -48,7 +48,7 @@ func (r *race) leadActors() [][]string {
 		return [][]string{r.thenSearch(r.setMode("enabled")), r.searcher()}
 	case lateRelease:
 		holder := r.search() + ", hold: true"
-		change := pick(r.generator, "delete_group: a", r.change("a"))
+		change := pick(r.generator, "delete_group: a", r.changeThrottle("a"))
 		return [][]string{{holder}, append([]string{change}, r.canceller()...)}
 	}
 	r.same = r.maybe(35, r.fields())
