@@ -71,12 +71,12 @@ func (p part[P]) explorePairs(t *testing.T, rounds int) {
 	for i, next := range trials {
 		t.Run(fmt.Sprint(strings.Join(next.racing, ","), "-", i), func(t *testing.T) {
 			t.Logf("%+v", next)
-			p.explore(t, next)
+			p.explore(t, next, 50)
 		})
 	}
 }
 
-func (p part[P]) explore(t *testing.T, tr trial) {
+func (p part[P]) explore(t *testing.T, tr trial, schedules int) {
 	var sequential []string
 	race := func(t testing.TB) {
 		assert.Contains(t, sequential, p.outcome(t, tr, together), "no sequential order has this outcome")
@@ -88,7 +88,7 @@ func (p part[P]) explore(t *testing.T, tr trial) {
 		}
 		race(t)
 	})
-	explore(t, 50, race)
+	explore(t, schedules, race)
 }
 
 // outcome returns the results of a trial. The calls are repeated after the race, to show stale caches.
