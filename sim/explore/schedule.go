@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"strconv"
@@ -49,16 +50,9 @@ func ParseSchedule(text string) (Schedule, error) {
 		if !ok {
 			return nil, fmt.Errorf("schedule: entry %d is %q: want THREAD or THREAD×STEPS, optionally followed by @FILE:LINE", i+1, word)
 		}
-		steps := 1
-		if e.count != "" {
-			n, err := strconv.Atoi(e.count)
-			if err != nil || n > MaxSteps {
-				return nil, fmt.Errorf("schedule: entry %d, %q, has %s steps: at most %d", i+1, word, e.count, MaxSteps)
-			}
-			steps = n
-		}
-		if len(s)+steps > MaxSteps {
-			return nil, fmt.Errorf("schedule: more than %d steps", MaxSteps)
+		steps, err := strconv.Atoi(cmp.Or(e.count, "1"))
+		if err != nil || steps > MaxSteps-len(s) {
+			return nil, fmt.Errorf("schedule: with entry %d, %q, it has more than %d steps", i+1, word, MaxSteps)
 		}
 		for range steps {
 			s = append(s, e.thread)

@@ -29,12 +29,8 @@ func (ex *explorer) sampleWitnesses() error {
 	defer func() { ex.schedules = within }()
 	for ex.sampled < maxWitnessSamples && o.Context.Err() == nil && ex.lacksWitness() {
 		choosers := make([]chooser, batchSize)
-		for i := range choosers {
-			s := &sampler{random: rand.New(rand.NewPCG(ex.file.Seed, uint64(ex.sampled+i)))}
-			choosers[i] = s
-			if i%2 == 0 {
-				choosers[i] = randomWalk{s}
-			}
+		for i := range choosers { // The two kinds of sampler find different outcomes, so they alternate.
+			choosers[i] = &sampler{random: rand.New(rand.NewPCG(ex.file.Seed, uint64(ex.sampled+i))), uniform: i%2 == 0}
 		}
 		ex.sampled += batchSize
 		for _, x := range ex.execute(choosers, false) {
@@ -47,17 +43,6 @@ func (ex *explorer) sampleWitnesses() error {
 		}
 	}
 	return o.Context.Err()
-}
-
-// randomWalk is a chooser that picks uniformly among the ready threads at every step, which
-// keeps the threads close together. It complements [sampler], which tends to leave one
-// thread far behind.
-type randomWalk struct{ *sampler }
-
-// choose implements [chooser]. It discards all priorities first, so no thread stays behind.
-func (w randomWalk) choose(step int, ready uint64, last int) (move, error) {
-	clear(w.priority[:])
-	return w.sampler.choose(step, ready, last)
 }
 
 // lacksWitness reports whether one of the file's expectations is still inconclusive, as it
