@@ -28,31 +28,12 @@ func (g Goroutine) String() string {
 }
 
 // Goroutines returns the goroutines of the bubble with an [ID], or for 0 those of all bubbles, in
-// the order of their start. It stops the process for as long as a dump of all stacks takes.
+// the order of their start. It leaves out those that this package and package testing started,
+// and stops the process for as long as a dump of all stacks takes.
 func Goroutines(id uint64) []Goroutine {
-	if id == 0 {
-		return inBubble(allStacks(), "")
-	}
-	return inBubble(allStacks(), strconv.FormatUint(id, 10))
-}
-
-// bubbleID returns the number of the bubble in the first line of a stack, or "".
-func bubbleID(stack string) string {
-	header, _, _ := strings.Cut(stack, "\n")
-	_, rest, found := strings.Cut(header, "synctest bubble ")
-	if !found {
-		return ""
-	}
-	return strings.TrimRight(rest, "]:")
-}
-
-// inBubble returns the goroutines of a bubble in the order of their start, or those of
-// all bubbles if id is "". It leaves out those that this package and package testing
-// started.
-func inBubble(dump, id string) []Goroutine {
 	var found []Goroutine
-	for _, stack := range strings.Split(dump, "\n\n") {
-		if own := bubbleID(stack); own == "" || id != "" && own != id {
+	for stack := range strings.SplitSeq(allStacks(), "\n\n") {
+		if own := bubbleID(stack); own == 0 || id != 0 && own != id {
 			continue
 		}
 		if g, ok := parse(stack); ok {
@@ -61,6 +42,14 @@ func inBubble(dump, id string) []Goroutine {
 	}
 	slices.SortFunc(found, func(a, b Goroutine) int { return cmp.Compare(a.ID, b.ID) })
 	return found
+}
+
+// bubbleID returns the number of the bubble in the first line of a stack, or 0.
+func bubbleID(stack string) uint64 {
+	header, _, _ := strings.Cut(stack, "\n")
+	_, rest, _ := strings.Cut(header, "synctest bubble ")
+	id, _ := strconv.ParseUint(strings.TrimRight(rest, "]:"), 10, 64) // 0 outside of a bubble
+	return id
 }
 
 // parse parses the stack of a goroutine. It returns false if the text is not a stack,
