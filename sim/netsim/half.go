@@ -91,12 +91,7 @@ func (h *half) tail() *sending { return h.items.at(h.items.len - 1) }
 
 func (h *half) delayLocked() int64 {
 	h.count++
-	h.link.traffic++
-	delay, lost := h.link.faultsLocked().streamDelay(message(h.seed, h.count), h.net.cfg.Retransmit)
-	if lost {
-		h.net.stats.Retransmissions++
-	}
-	return delay
+	return h.link.streamDelayLocked(message(h.seed, h.count))
 }
 
 // awaitLocked schedules the arrival of the first message, unless it is held.
@@ -106,7 +101,7 @@ func (h *half) awaitLocked() {
 		h.net.held = append(h.net.held, h)
 		return
 	}
-	h.seq = h.net.scheduleLocked(event{at: h.items.at(0).at, half: h})
+	h.seq = h.net.scheduleLocked(h.items.at(0).at, h)
 }
 
 // stallLocked delays the messages until the cut heals.

@@ -70,7 +70,7 @@ func (n *Network) Due() (time.Duration, bool) {
 	if len(n.events) == 0 {
 		return 0, false
 	}
-	return max(0, time.Duration(n.events[0].Value.at-n.nowLocked())), true
+	return max(0, n.events[0].At-time.Duration(n.nowLocked())), true
 }
 
 // holdsLocked reports whether the first message of a half has to be held.

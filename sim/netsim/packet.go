@@ -166,7 +166,7 @@ func (p *PacketConn) putLocked(f *flow, port int, b []byte, at int64) {
 	d := n.newDatagramLocked()
 	d.data = append(d.data[:0], b...)
 	d.flow, d.port, d.from, d.fromPort = f, port, p.addr, p.from
-	n.scheduleLocked(event{at: at, gram: d})
+	n.scheduleLocked(at, d)
 }
 
 func (n *Network) newDatagramLocked() *datagram {
@@ -186,7 +186,7 @@ func (n *Network) recycleLocked(d *datagram) {
 }
 
 // arriveLocked adds the datagram to its socket's queue or drops it.
-func (d *datagram) arriveLocked() Delivery {
+func (d *datagram) arriveLocked(uint64) (Delivery, bool) {
 	l := d.flow.link
 	n := l.from.net
 	l.inFlight--
@@ -208,10 +208,10 @@ func (d *datagram) arriveLocked() Delivery {
 		report.Kind = Datagram
 		p.queue.push(d)
 		p.readers.wake()
-		return report
+		return report, true
 	}
 	n.recycleLocked(d)
-	return report
+	return report, true
 }
 
 // ReadFrom implements net.PacketConn. The address is a *net.UDPAddr that all datagrams
