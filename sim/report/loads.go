@@ -24,7 +24,12 @@ const (
 // searchColumns returns the headings of the outcomes and latencies that some runs have, and a
 // function that returns the cells for them: the sums of counts, and the ranges of percentiles.
 func searchColumns(runs ...*result.Result) (head []string, cells func(...result.Searches) []string) {
-	shown := countsFor(runs)
+	var totals []result.Searches
+	for _, r := range runs {
+		totals = append(totals, r.Searches)
+	}
+	noneRejected := result.Together(totals).Rejected == 0
+	shown := slices.DeleteFunc(slices.Concat(counts, detailsOf(totals...)), func(c counter) bool { return c.name == "rejected" && noneRejected })
 	for _, n := range shown {
 		head = append(head, n.name)
 	}
@@ -32,12 +37,9 @@ func searchColumns(runs ...*result.Result) (head []string, cells func(...result.
 		head = append(head, p.name)
 	}
 	return head, func(all ...result.Searches) (row []string) {
+		sum := result.Together(all)
 		for _, n := range shown {
-			sum := 0
-			for _, s := range all {
-				sum += n.of(s)
-			}
-			row = append(row, strconv.Itoa(sum))
+			row = append(row, strconv.Itoa(n.of(sum)))
 		}
 		for _, p := range percentiles {
 			row = append(row, p.spread(all...))

@@ -217,15 +217,14 @@ func SizingCSV(w io.Writer, r *result.Result) error {
 			}
 			out.Write(append(cells, number(s.Share(s.Refused)), spread, median, p95, number(l.Busy), strconv.Itoa(s.Partial)))
 		}
-		for _, name := range sortedKeys(l.Loads) {
-			row("load", name, result.Together(l.Loads[name]), number(result.Spread(l.Loads[name])))
+		rows := func(kind string, runs map[string][]result.Searches) {
+			for _, name := range sortedKeys(runs) {
+				row(kind, name, result.Together(runs[name]), number(result.Spread(runs[name])))
+			}
 		}
-		for _, name := range sortedKeys(l.Groups) {
-			row("group", name, result.Together(l.Groups[name]), number(result.Spread(l.Groups[name])))
-		}
-		for _, name := range sortedKeys(l.Selected) {
-			row("selected", name, result.Together(l.Selected[name]), number(result.Spread(l.Selected[name])))
-		}
+		rows("load", l.Loads)
+		rows("group", l.Groups)
+		rows("selected", l.Selected)
 		for _, name := range sortedKeys(l.Counted) {
 			row("counted", name, l.Counted[name], "")
 		}
