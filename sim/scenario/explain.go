@@ -183,13 +183,10 @@ func addTypes(t reflect.Type, found map[string]reflect.Type) {
 	}
 }
 
-func exprFields(t reflect.Type) []string {
-	var names []string
-	for i := range t.NumField() {
-		if f := t.Field(i); f.Anonymous {
-			names = append(names, exprFields(f.Type)...)
-		} else if f.Tag.Get("expr") != "-" {
-			names = append(names, f.Tag.Get("expr"))
+func exprFields(t reflect.Type) (names []string) {
+	for _, f := range reflect.VisibleFields(t) {
+		if name := f.Tag.Get("expr"); !f.Anonymous && name != "-" {
+			names = append(names, name)
 		}
 	}
 	return names
