@@ -20,9 +20,6 @@ func (a *answers) set(id string, answer any) {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.of == nil {
-		a.of = map[string]any{}
-	}
 	a.of[id] = answer
 	if a.awaited[id] != nil {
 		close(a.awaited[id])
@@ -37,9 +34,6 @@ func (a *answers) get(id string) (answer any, changed <-chan struct{}) {
 	defer a.mu.Unlock()
 	if answer, ok := a.of[id]; ok {
 		return answer, nil
-	}
-	if a.awaited == nil {
-		a.awaited = map[string]chan struct{}{}
 	}
 	if a.awaited[id] == nil {
 		a.awaited[id] = make(chan struct{})
@@ -66,9 +60,7 @@ func (p *Player) Await(ctx context.Context, id string) (any, error) {
 func (a *answers) all() map[string]any {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	all := make(map[string]any, len(a.of))
-	maps.Copy(all, a.of)
-	return all
+	return maps.Clone(a.of)
 }
 
 // Resume takes over the IDs and responses that another player has now. It is called before Start.

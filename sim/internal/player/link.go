@@ -33,9 +33,6 @@ func (l *links) send(node string) (arrival time.Time, back time.Duration) {
 	if !arrival.After(before.last) {
 		arrival = before.last.Add(1)
 	}
-	if l.to == nil {
-		l.to = map[string]link{}
-	}
 	l.to[node] = link{before.sent + 1, arrival}
 	return arrival, load.Between(source, l.latency)
 }
