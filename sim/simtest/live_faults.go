@@ -77,9 +77,7 @@ func (c *LiveCluster) command(name string, r control.Request) (id string) {
 	c.t.Helper()
 	status, err := c.control.Do(context.Background(), name, r)
 	if errors.As(err, new(control.IncompleteError)) {
-		if t, ok := c.t.(interface{ Logf(string, ...any) }); ok {
-			t.Logf("simtest: %s: %v", name, err)
-		}
+		logf(c.t, "%s: %v", name, err)
 		return ""
 	} else if err != nil {
 		stop(c.t, "%s: %v", name, err)
