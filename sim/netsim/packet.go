@@ -163,20 +163,10 @@ func (p *PacketConn) putLocked(f *flow, port int, b []byte, at int64) {
 		return
 	}
 	f.link.inFlight++
-	d := n.newDatagramLocked()
+	d := reused(&n.spare)
 	d.data = append(d.data[:0], b...)
 	d.flow, d.port, d.from, d.fromPort = f, port, p.addr, p.from
 	n.scheduleLocked(at, d)
-}
-
-func (n *Network) newDatagramLocked() *datagram {
-	last := len(n.spare) - 1
-	if last < 0 {
-		return &datagram{}
-	}
-	d := n.spare[last]
-	n.spare = n.spare[:last]
-	return d
 }
 
 func (n *Network) recycleLocked(d *datagram) {

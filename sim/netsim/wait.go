@@ -33,7 +33,10 @@ func (l *waiters) wake() {
 // is closed, and then locks again. The caller has to check what has changed. A zero
 // deadline and a nil done mean no limit.
 func (n *Network) waitLocked(l *waiters, deadline time.Time, done <-chan struct{}) {
-	w := n.newWaiterLocked()
+	w := reused(&n.idle)
+	if w.ch == nil {
+		w.ch = make(chan struct{}, 1)
+	}
 	*l = append(*l, w)
 	n.mu.Unlock()
 	w.wait(deadline, done)
@@ -50,14 +53,15 @@ func (n *Network) waitLocked(l *waiters, deadline time.Time, done <-chan struct{
 	}
 }
 
-func (n *Network) newWaiterLocked() *waiter {
-	last := len(n.idle) - 1
+// reused removes the last value of a free list and returns it, or a zero value if the list is empty.
+func reused[T any](free *[]*T) *T {
+	last := len(*free) - 1
 	if last < 0 {
-		return &waiter{ch: make(chan struct{}, 1)}
+		return new(T)
 	}
-	w := n.idle[last]
-	n.idle = n.idle[:last]
-	return w
+	value := (*free)[last]
+	*free = (*free)[:last]
+	return value
 }
 
 func (w *waiter) wait(deadline time.Time, done <-chan struct{}) {
