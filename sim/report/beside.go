@@ -7,7 +7,6 @@ import (
 	"io"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/check"
@@ -17,13 +16,11 @@ import (
 // Beside writes the results of one file, of a simulated run and of one on real nodes, side
 // by side: the values of each expectation, and how the searches of each load ended.
 func Beside(w io.Writer, simulated, real *result.Result, o Options) error {
-	o.fill()
 	b := bufio.NewWriter(w)
 	p := &printer{b, o}
 	p.fields(p.verdict(check.Worst(simulated.Verdict, real.Verdict))+" "+clean(real.File),
 		[]string{"simulated in " + seconds(simulated.WallSeconds), "on " + real.Profile + " in " + seconds(real.WallSeconds)})
-	head := []string{"simulated", "real"}
-	rows := [][]string{append([]string{"expectation"}, head...)}
+	rows := [][]string{{"expectation", "simulated", "real"}}
 	for _, c := range real.Checks {
 		name := clean(strings.TrimPrefix(c.Name, "expect "))
 		rows = append(rows, []string{name, p.found(simulated, &c), p.found(real, &c)})
@@ -33,7 +30,7 @@ func Beside(w io.Writer, simulated, real *result.Result, o Options) error {
 	}
 	for _, name := range loadNames(real) {
 		fmt.Fprintln(p)
-		p.rows(besideRows("load "+clean(name), head, simulated.Loads[name], real.Loads[name]))
+		p.rows(besideRows("load "+clean(name), simulated.Loads[name], real.Loads[name]))
 	}
 	for _, r := range []*result.Result{simulated, real} {
 		if r.Verdict != check.Passed {
@@ -64,21 +61,11 @@ func (p *printer) found(r *result.Result, like *result.Check) string {
 	return strings.TrimSpace(value + " " + p.coloured(string(c.Verdict)))
 }
 
-func besideRows(title string, head []string, runs ...result.Searches) [][]string {
-	rows := [][]string{append([]string{title}, head...)}
-	for _, n := range slices.Concat(counts, detailsOf(runs...)) {
-		row := []string{n.name}
-		for _, s := range runs {
-			row = append(row, strconv.Itoa(n.of(s)))
-		}
-		rows = append(rows, row)
-	}
-	for _, p := range percentiles {
-		row := []string{p.name}
-		for _, s := range runs {
-			row = append(row, p.spread(s))
-		}
-		rows = append(rows, row)
+func besideRows(title string, simulated, real result.Searches) [][]string {
+	names, cells := searchColumns(slices.Concat(counts, detailsOf(simulated, real)))
+	rows, left, right := [][]string{{title, "simulated", "real"}}, cells(simulated), cells(real)
+	for i, name := range names {
+		rows = append(rows, []string{name, left[i], right[i]})
 	}
 	return rows
 }

@@ -21,15 +21,19 @@ const (
 	noSearches      = "no searches"
 )
 
-// searchColumns returns the headings of the outcomes and latencies that some runs have, and a
-// function that returns the cells for them: the sums of counts, and the ranges of percentiles.
-func searchColumns(runs ...*result.Result) (head []string, cells func(...result.Searches) []string) {
+// countsFor returns the outcomes that the tables of some runs show: rejected searches only if there are any.
+func countsFor(runs ...*result.Result) []counter {
 	var totals []result.Searches
 	for _, r := range runs {
 		totals = append(totals, r.Searches)
 	}
 	noneRejected := result.Together(totals).Rejected == 0
-	shown := slices.DeleteFunc(slices.Concat(counts, detailsOf(totals...)), func(c counter) bool { return c.name == "rejected" && noneRejected })
+	return slices.DeleteFunc(slices.Concat(counts, detailsOf(totals...)), func(c counter) bool { return c.name == "rejected" && noneRejected })
+}
+
+// searchColumns returns the headings of some outcomes and of the latencies, and a function that
+// returns the cells for them: the sums of counts, and the ranges of percentiles.
+func searchColumns(shown []counter) (head []string, cells func(...result.Searches) []string) {
 	for _, n := range shown {
 		head = append(head, n.name)
 	}
@@ -51,7 +55,7 @@ func searchColumns(runs ...*result.Result) (head []string, cells func(...result.
 // loads writes a row for each load of some runs, and for each limited group that no search
 // joined in any of them. A brief table has only one row for each load.
 func (p *printer) loads(brief bool, runs ...*result.Result) {
-	head, cells := searchColumns(runs...)
+	head, cells := searchColumns(countsFor(runs...))
 	rows := [][]string{slices.Concat([]string{"load"}, head, []string{"group and limit"})}
 	addMet := func(load, text string) {
 		if !brief {
@@ -163,7 +167,7 @@ func (p *printer) timeline(r *result.Result) {
 	if t == nil || len(t.Periods) == 0 || len(t.Periods) == 1 && len(t.Changes) == 0 {
 		return
 	}
-	head, cells := searchColumns(r)
+	head, cells := searchColumns(countsFor(r))
 	rows, needed := [][]string{slices.Concat([]string{"period", "faults and changes", "load"}, head)}, 0
 	for _, period := range t.Periods {
 		needed += max(1, len(period.Loads))
