@@ -8,9 +8,10 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"sync"
 	"sync/atomic"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 )
 
 const (
@@ -25,18 +26,11 @@ type exchange struct{ route, body, want string }
 func (e exchange) repeat(nodes []liveNode, times int) error {
 	var left atomic.Int64
 	left.Store(int64(times))
-	errs := make(chan error, connections)
-	var clients sync.WaitGroup
+	var clients errgroup.Group
 	for i := range min(connections, times) {
-		clients.Go(func() {
-			if err := e.repeatOnConnection(nodes[i%len(nodes)].HTTP, &left); err != nil {
-				errs <- err
-			}
-		})
+		clients.Go(func() error { return e.repeatOnConnection(nodes[i%len(nodes)].HTTP, &left) })
 	}
-	clients.Wait()
-	close(errs)
-	return <-errs
+	return clients.Wait()
 }
 
 // repeatOnConnection avoids http.Client, which would take much of the cluster's CPU time.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"flag"
@@ -82,12 +83,9 @@ func run(ctx context.Context, dir string, record bool) error {
 }
 
 func write(list []answers.Exchange) error {
-	file, err := os.Create(recorded)
-	if err != nil {
+	var text bytes.Buffer
+	if err := answers.Write(&text, list); err != nil {
 		return err
 	}
-	if err := answers.Write(file, list); err != nil {
-		return err
-	}
-	return file.Close()
+	return os.WriteFile(recorded, text.Bytes(), 0o666)
 }

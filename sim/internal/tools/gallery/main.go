@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	_ "embed"
 	"encoding/json"
 	"errors"
@@ -52,10 +53,7 @@ func write(wlmsim, folder string) error {
 			return fmt.Errorf("%s: %w", l.command, err)
 		}
 		name := h.result.Name() + ".html"
-		if page, err = l.head(page); err != nil {
-			return err
-		}
-		if err := os.WriteFile(filepath.Join(folder, name), page, 0o666); err != nil {
+		if err := os.WriteFile(filepath.Join(folder, name), l.head(page), 0o666); err != nil {
 			return err
 		}
 		cards = append(cards, card{l.title, l.text, name, template.HTML(h.picture())})
@@ -72,9 +70,9 @@ func write(wlmsim, folder string) error {
 }
 
 // head gives a page the title and the text of the lesson, and with them a link to the index.
-func (l lesson) head(page []byte) ([]byte, error) {
-	text, err := json.Marshal(map[string]string{"title": l.title, "text": l.text})
-	return bytes.Replace(page, []byte("<main"), fmt.Appendf(nil, `<script type="application/json" id="lesson">%s</script>%s<main`, text, "\n"), 1), err
+func (l lesson) head(page []byte) []byte {
+	text, _ := json.Marshal(map[string]string{"title": l.title, "text": l.text}) // strings always encode
+	return bytes.Replace(page, []byte("<main"), fmt.Appendf(nil, `<script type="application/json" id="lesson">%s</script>%s<main`, text, "\n"), 1)
 }
 
 // happened is a result, and of a run its events.
@@ -99,24 +97,15 @@ func do(wlmsim string, l lesson) (h happened, page []byte, err error) {
 	if err != nil || len(paths) != 1 {
 		return h, nil, fmt.Errorf("want one result, got %d", len(paths))
 	}
-	f, err := os.Open(paths[0])
-	if err != nil {
+	text, err = os.ReadFile(paths[0])
+	results, invalid := report.Read(bytes.NewReader(text))
+	if err := cmp.Or(err, invalid); err != nil {
 		return h, nil, err
 	}
-	defer f.Close()
-	results, err := report.Read(f)
-	if err != nil {
-		return h, nil, err
-	}
-	h.result = results[0]
-	if h.result.Exploration != nil {
+	if h.result = results[0]; h.result.Exploration != nil {
 		return h, page, nil
 	}
-	events, err := os.Open(filepath.Join(filepath.Dir(paths[0]), campaign.HistoryFile))
-	if err != nil {
-		return h, nil, err
-	}
-	defer events.Close()
-	_, h.events, err = history.Read(events)
-	return h, page, err
+	text, err = os.ReadFile(filepath.Join(filepath.Dir(paths[0]), campaign.HistoryFile))
+	_, h.events, invalid = history.Read(bytes.NewReader(text))
+	return h, page, cmp.Or(err, invalid)
 }

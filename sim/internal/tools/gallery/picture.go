@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"html"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -98,11 +99,7 @@ func (d *drawing) loads(h happened) {
 	const left, strip = 70, 74
 	all, faults := h.searches(), h.faults()
 	from, to := extent(append(faults, all...))
-	names := make([]string, 0, len(h.result.Loads))
-	for name := range h.result.Loads {
-		names = append(names, name)
-	}
-	slices.Sort(names)
+	names := slices.Sorted(maps.Keys(h.result.Loads))
 	slices.Reverse(names)
 	for _, f := range faults {
 		d.window(f, from, to, left, width-left, float64(len(names)*strip))
