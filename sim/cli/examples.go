@@ -85,7 +85,10 @@ func writeExamples(notes io.Writer, dir string) error {
 		existing, err := os.ReadFile(target)
 		if errors.Is(err, fs.ErrNotExist) {
 			written++
-			return createExample(target, text)
+			if err := os.MkdirAll(filepath.Dir(target), 0o777); err != nil {
+				return err
+			}
+			return createText(target, text)
 		}
 		if err == nil && !bytes.Equal(existing, text) {
 			safetext.Printf(notes, "kept %s, which differs from the built-in example\n", target)
@@ -101,22 +104,6 @@ func writeExamples(notes io.Writer, dir string) error {
 		existed = fmt.Sprintf(" (%d already there)", total-written)
 	}
 	safetext.Printf(notes, "wrote %d of %d examples to %s%s; next: %s\n", written, total, dir, existed, result.Command("explore", first))
-	return nil
-}
-
-// createExample removes a truncated file, which the next attempt would take for an edited one.
-func createExample(target string, text []byte) error {
-	if err := os.MkdirAll(filepath.Dir(target), 0o777); err != nil {
-		return err
-	}
-	f, err := os.OpenFile(target, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(text)
-	if err = errors.Join(err, f.Close()); err != nil {
-		return errors.Join(err, os.Remove(target))
-	}
 	return nil
 }
 

@@ -23,15 +23,11 @@ func newInit(s streams) *cobra.Command {
 			if len(args) == 1 {
 				path = args[0]
 			}
-			f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
+			err := createText(path, []byte(scenario.Starter()))
 			if errors.Is(err, os.ErrExist) {
 				return usageError{fmt.Errorf("%s already exists: choose another name with wlmsim init FILE", path)}
 			}
 			if err != nil {
-				return err
-			}
-			_, err = f.WriteString(scenario.Starter())
-			if err := errors.Join(err, f.Close()); err != nil {
 				return err
 			}
 			safetext.Printf(s.err, "wrote %s; next: wlmsim run %s, or wlmsim help scenario for the file format\n", path, result.Quoted(path))
