@@ -9,8 +9,6 @@ import (
 	"net"
 	"sync"
 	"time"
-
-	"github.com/wlmsim/wlmsim/sim/node"
 )
 
 // Other clusters connect to a node's gossip port, which _nodes shows as its transport address.
@@ -38,10 +36,6 @@ func newRemoteLinks(s Security, config *tls.Config, address net.Addr, dial dialF
 	l.slots = make(chan struct{}, maxPortConnections)
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	return l
-}
-
-func (l *remoteLinks) network() node.RemoteNetwork {
-	return node.RemoteNetwork{Listener: l, Dial: l.dialRemote, Check: l.security.checkRemote}
 }
 
 func (l *remoteLinks) hello() string {

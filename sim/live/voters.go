@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/wlmsim/wlmsim/sim/internal/control"
 )
 
 // longStart is well above the time that an election takes.
@@ -23,8 +21,12 @@ func (c *Cluster) checkVoters(ctx context.Context, unavailable map[string]string
 	var needs []string
 	electable := false
 	for _, m := range c.Members {
-		voters, err := votersOf(ctx, m)
-		electable = electable || err != nil // unknown; Ready reports a node that has failed
+		report, err := reportOf(ctx, m)
+		if err != nil { // Its voters are unknown. Ready reports a node that has failed.
+			electable = true
+			continue
+		}
+		voters := slices.Sorted(maps.Keys(report.Voters))
 		if len(voters) == 0 {
 			continue
 		}
@@ -49,17 +51,4 @@ func (c *Cluster) checkVoters(ctx context.Context, unavailable map[string]string
 		}
 	}
 	return nil
-}
-
-// votersOf returns the voters of a member's Raft configuration, which are none if it is empty.
-func votersOf(ctx context.Context, m Member) ([]string, error) {
-	instance, err := instanceOf(m)
-	if err != nil {
-		return nil, err
-	}
-	report, err := instance.Call(ctx, control.Call{})
-	if err != nil {
-		return nil, err
-	}
-	return slices.Sorted(maps.Keys(report.Voters)), nil
 }

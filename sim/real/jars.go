@@ -4,7 +4,7 @@ import (
 	"archive/zip"
 	"bytes"
 	"fmt"
-	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -39,9 +39,8 @@ func Open(dir string) (*Build, error) {
 	if _, err := os.Stat(dir); err != nil {
 		return nil, fmt.Errorf("OpenSearch directory: %w: %s", err, fetch)
 	}
-	folders := []string{dir, filepath.Join(dir, "lib")}
 	modules, _ := filepath.Glob(filepath.Join(dir, "modules", "*")) // fails only for a malformed pattern
-	folders = append(folders, modules...)
+	folders := append([]string{dir, filepath.Join(dir, "lib")}, modules...)
 	found := map[string]string{}
 	var missing, path []string
 	for _, jar := range needed {
@@ -82,15 +81,10 @@ func hasClassWith(jar, prefix, text string) (bool, error) {
 	}
 	defer r.Close()
 	for _, f := range r.File {
-		if !strings.HasPrefix(f.Name, prefix) {
+		if !strings.HasPrefix(f.Name, prefix) || f.Mode().IsDir() {
 			continue
 		}
-		class, err := f.Open()
-		if err != nil {
-			return false, err
-		}
-		code, err := io.ReadAll(class)
-		_ = class.Close()
+		code, err := fs.ReadFile(r, f.Name)
 		if err != nil {
 			return false, err
 		}

@@ -40,8 +40,12 @@ func (o *output) Write(text []byte) (int, error) {
 }
 
 func (o *output) add(line string) {
-	if found, ready := urls(line); ready {
-		o.ready <- found
+	if addresses, ready := strings.CutPrefix(line, "ready "); ready {
+		var urls []string
+		for address := range strings.FieldsSeq(addresses) {
+			urls = append(urls, "http://"+address)
+		}
+		o.ready <- urls
 		return
 	}
 	if strings.HasPrefix(line, "\t") { // a stack trace would push out the message above it

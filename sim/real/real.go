@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 )
 
@@ -137,17 +136,4 @@ func (c *Cluster) Stop() error {
 		}
 	}
 	return os.RemoveAll(c.folder)
-}
-
-// urls returns the nodes' URLs from the line that the process prints when they are ready.
-func urls(line string) ([]string, bool) {
-	addresses, ready := strings.CutPrefix(line, "ready ")
-	if !ready {
-		return nil, false
-	}
-	var found []string
-	for address := range strings.FieldsSeq(addresses) {
-		found = append(found, "http://"+address)
-	}
-	return found, true
 }
