@@ -1,12 +1,15 @@
 package world
 
 import (
+	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
 type (
+	// Check is the result of one check.
+	Check = check.Result
 	// Plan says when the searches of a load are sent, to which nodes, and how they are retried.
 	Plan = load.Plan
 	// Planned is a search of a plan.

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/sim/internal/engines"
 	"github.com/wlmsim/wlmsim/sim/node"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -27,22 +26,19 @@ func StartAlone(f *scenario.File, o Options) (*Alone, error) {
 		return nil, errors.New("a single node with Go actors has no steps, load, explore, expect, breaks, remotes, delays or coordinators: remove them from the scenario")
 	}
 	o.HTTP = true // as in Drive, the caller chooses the names of users, so they are not marked
-	w, err := prepare(f, o, nil)
+	w, err := prepare(f, o, standaloneMode())
 	if err != nil {
 		return nil, err
 	}
-	for name, index := range w.file.Cluster.Indices {
-		index.Takes = &scenario.ServiceTime{}
-		w.file.Cluster.Indices[name] = index
-	}
+	removeServiceTimes(&w.file.Cluster)
 	w.script.SetExplored()
 	w.log, w.peaks = node.NewLog(cluster.Empty()), &peaks{}
-	w.startClock()
-	if err := w.startCluster([]string{"m1"}); err != nil {
+	w.startPlayer()
+	if err := w.mode.network.build(w); err != nil {
 		return nil, errors.Join(fmt.Errorf("start the node: %w", err), w.tearDown())
 	}
 	r := &result.Result{File: o.Path, Seed: w.runSeed, Profile: w.file.Profile}
-	r.Warn(engines.ExploreNode.Ignored(f, o.Profile)...)
+	r.Warn(w.mode.engine.Ignored(f, o.Profile)...)
 	return &Alone{&Cluster{w}, r}, w.Start()
 }
 

@@ -4,18 +4,25 @@ import (
 	"errors"
 
 	"github.com/wlmsim/wlmsim/sim/bubble"
+	"github.com/wlmsim/wlmsim/sim/exact"
 	"github.com/wlmsim/wlmsim/sim/internal/deadlock"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// simulate executes the run in a bubble. A deadlock is a failed check, unless there is a body,
-// which may wait for a mutex that is held outside the bubble. With a plugin, a deadlock is likelier.
-func (w *world) simulate(r *result.Result) error {
+// executeUnwatched executes the run in a bubble, without looking for deadlocks.
+func (w *world) executeUnwatched(r *result.Result) error {
+	exact.Begin(w.seed.Named("jitter").Seed(), exact.Options{})
+	defer exact.End()
 	var failed error
-	if w.body != nil && w.options.Plugin == nil {
-		err := bubble.Run(func() { failed = w.execute(r) })
-		return errors.Join(failed, err)
-	}
+	err := bubble.Run(func() { failed = w.execute(r) })
+	return errors.Join(failed, err)
+}
+
+// executeWatched executes the run in a bubble, and reports a deadlock as a failed check.
+func (w *world) executeWatched(r *result.Result) error {
+	exact.Begin(w.seed.Named("jitter").Seed(), exact.Options{})
+	defer exact.End()
+	var failed error
 	err := deadlock.Run(func(watch *deadlock.Watch) {
 		w.watch = watch
 		failed = w.execute(r)

@@ -36,24 +36,16 @@ func (w *world) statsOf(node, group string) (scenario.Stats, error) {
 		}
 		return l.statsOf(group)
 	}
-	return player.SumStats(w.clusterOf(group).list(), func(m *member) (scenario.Stats, error) {
-		if l := m.current.Load(); l != nil {
-			return l.statsOf(group)
-		}
-		return scenario.Stats{}, nil
-	})
+	return player.SumStats(running(w.clusterOf(group).members.List()), func(l *incarnation) (scenario.Stats, error) { return l.statsOf(group) })
 }
 
 // statsOf returns a node's counters of a group, or zeros if it has none.
 func (l *incarnation) statsOf(group string) (scenario.Stats, error) {
 	all, err := l.node.Throttle().Stats(nil)
-	if err != nil {
-		return scenario.Stats{}, err
-	}
 	id := l.m.w.IDs.Group(group)
 	i := slices.IndexFunc(all, func(s wlm.GroupStats) bool { return s.ID == id })
-	if i < 0 {
-		return scenario.Stats{}, nil
+	if err != nil || i < 0 {
+		return scenario.Stats{}, err
 	}
 	return scenario.StatsOf(&all[i]), nil
 }

@@ -48,23 +48,29 @@ func (f *front) Propose(ctx context.Context, c cluster.Command) (*rest.Result, e
 		c.UUID = w.IDs.Next("index", c.Name)
 	}
 	result, err := f.Cluster.Propose(ctx, c)
-	happened := err == nil || unknown(err) // certainly or possibly
-	switch c := c.(type) {
-	case *cluster.CreateGroup:
-		if !happened {
-			w.IDs.ForgetGroup(c.Group.Name, c.Group.ID)
-		}
-	case *cluster.CreateRule:
-		if happened {
-			w.IDs.SetRule(c.Rule.Description, c.Rule.ID)
-		}
+	operation := check.Operation{Node: f.incarnation.m.name, Command: c, Err: err}
+	if result != nil {
+		operation.Group = result.Group
 	}
 	if deleted, ok := c.(*cluster.DeleteGroup); ok && err == nil {
 		w.SawGroup(deleted.Name, nil)
-	} else if result != nil && result.Group != nil {
-		w.SawGroup(result.Group.Name, result.Group)
+	} else if operation.Group != nil {
+		w.SawGroup(operation.Group.Name, operation.Group)
 	}
-	w.record.proposed(f.incarnation.m.name, call, c, result, err)
+	mayHaveHappened := err == nil || unknown(err)
+	switch c := c.(type) {
+	case *cluster.CreateGroup:
+		if !mayHaveHappened {
+			w.IDs.ForgetGroup(c.Group.Name, c.Group.ID)
+		}
+		w.record.operation(call, operation)
+	case *cluster.UpdateGroup, *cluster.DeleteGroup:
+		w.record.operation(call, operation)
+	case *cluster.CreateRule:
+		if mayHaveHappened {
+			w.IDs.SetRule(c.Rule.Description, c.Rule.ID)
+		}
+	}
 	return result, err
 }
 

@@ -1,8 +1,11 @@
 package world
 
 import (
+	"context"
 	"net"
 	"sync"
+
+	"github.com/wlmsim/wlmsim/cluster/gossip"
 )
 
 // gate can stop a node from receiving gossip, as if its process were not scheduled.
@@ -45,6 +48,27 @@ func (g *gate) pass(done <-chan struct{}) {
 	select {
 	case <-open:
 	case <-done:
+	}
+}
+
+// gated returns a gossip network whose incoming messages wait at the member's gate. If the run
+// never starves gossip, it returns n. A gated network has no kept connections, which would bypass
+// the gate.
+func (m *member) gated(n gossip.Network) gossip.Network {
+	if !m.w.mayStarveGossip {
+		return n
+	}
+	g := &m.gate
+	return gossip.Network{
+		Listener: &gatedListener{Listener: n.Listener, gate: g, done: make(chan struct{})},
+		Packets:  &gatedPackets{PacketConn: n.Packets, gate: g, done: make(chan struct{})},
+		Dial: func(ctx context.Context, address string) (net.Conn, error) {
+			c, err := n.Dial(ctx, address)
+			if err != nil {
+				return nil, err
+			}
+			return g.conn(c), nil
+		},
 	}
 }
 

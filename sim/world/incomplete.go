@@ -36,7 +36,7 @@ func (w *world) incomplete(m scenario.Metric) string {
 // that is a matter of the schedule.
 func (w *world) noCounters(node, group string) string {
 	l, err := w.up(node)
-	if err != nil || w.explorer != nil || group == cluster.DefaultGroupID || l.node.State().Group(w.IDs.Group(group)) != nil {
+	if err != nil || w.mode.scheduled || group == cluster.DefaultGroupID || l.node.State().Group(w.IDs.Group(group)) != nil {
 		return ""
 	}
 	return fmt.Sprintf("node %s has no group %s, so its counters read as 0", node, group)
@@ -47,11 +47,8 @@ func (w *world) noCounters(node, group string) string {
 func ifCreated[T any](w *world, read func(node, group string) (T, error)) func(node, group string) (T, error) {
 	return func(node, group string) (T, error) {
 		value, err := read(node, group)
-		has := func(m *member) bool { // a creation that timed out may still commit
-			l := m.current.Load()
-			return l != nil && l.node.State().Group(w.IDs.Group(group)) != nil
-		}
-		if err == nil && group != "" && w.body == nil && len(w.IDs.AllGroups(group)) == 0 && !slices.ContainsFunc(w.everyMember(), has) {
+		hasGroup := func(l *incarnation) bool { return l.node.State().Group(w.IDs.Group(group)) != nil }
+		if err == nil && group != "" && !w.mode.unscripted && len(w.IDs.AllGroups(group)) == 0 && !slices.ContainsFunc(running(w.everyMember()), hasGroup) {
 			err = scenario.Absent{Reason: "group " + group + " has not been created"}
 		}
 		return value, err
@@ -88,7 +85,7 @@ func (w *world) lostOutcomes(m scenario.Metric) string {
 
 func (w *world) whyLost(node, group, field string) string {
 	ids := w.IDs.AllGroups(group)
-	for _, m := range w.clusterOf(group).list() {
+	for _, m := range w.clusterOf(group).members.List() {
 		if node != "" && m.name != node {
 			continue
 		}

@@ -25,19 +25,19 @@ func (w *world) link(l *scenario.Link, effect *player.Effect) error {
 	} else {
 		effect.Miss("no message crossed these links between running nodes while it was in force, or other faults overrode it")
 	}
-	if w.live != nil {
-		w.live.network.link(l, sides, effect)
-		return nil
-	}
+	return w.mode.network.link(w, l, sides, one)
+}
+
+func (simulatedNetwork) link(w *world, l *scenario.Link, sides [][]string, one *linkFault) (err error) {
 	text, heal := "link "+one.faults.String(), func() {}
 	if l.Loss == 1 {
 		if text, heal, err = w.cut(l, sides); err != nil {
 			return err
 		}
 	}
-	w.linkStack.add(w.net, one)
+	w.linkStack.toggle(w.net, one)
 	w.StartFault(&player.Fault{Text: text, Type: linkType(&l.Network, sides...), Link: true, End: func() {
-		w.linkStack.remove(w.net, one)
+		w.linkStack.toggle(w.net, one)
 		heal()
 	}}, &l.Lasting)
 	return nil
@@ -147,13 +147,13 @@ func (w *world) sides(sides []scenario.Side) ([][]string, error) {
 
 // linkFaults returns the faults of the cluster's network, with those that n sets replaced.
 func (w *world) linkFaults(n *scenario.Network) netsim.Faults {
-	return overlay(overlay(netsim.Faults{}, &w.file.Cluster.Network), n)
+	return overlay(overlay(netsim.Faults{}, w.baseLinks()), n)
 }
 
 // overlay returns f with the values that n sets.
 func overlay(f netsim.Faults, n *scenario.Network) netsim.Faults {
 	if n.Latency != nil {
-		f.Latency = netRange(*n.Latency)
+		f.Latency = &netsim.Range{Min: time.Duration(n.Latency.Min), Max: time.Duration(n.Latency.Max)}
 	}
 	f.Loss, f.Duplicate, f.Reorder = cmp.Or(n.Loss, f.Loss), cmp.Or(n.Duplicate, f.Duplicate), cmp.Or(n.Reorder, f.Reorder)
 	return f
@@ -171,21 +171,13 @@ type linkFault struct {
 // linkStack has the link faults in force, oldest first. They combine key by key, and the newest wins.
 type linkStack struct {
 	mu      sync.Mutex
-	active  []*linkFault
+	active  player.InForce[linkFault]
 	traffic map[[2]string]uint64 // of each link at its last change
 	outages map[[2]string][2]int // of each link's ends at that time
 }
 
-func (s *linkStack) add(n *netsim.Network, one *linkFault) {
-	s.change(n, one, func() { s.active = append(s.active, one) })
-}
-
-func (s *linkStack) remove(n *netsim.Network, one *linkFault) {
-	s.change(n, one, func() { s.active = slices.DeleteFunc(s.active, func(o *linkFault) bool { return o == one }) })
-}
-
-// change records the hits on a fault's links so far, edits the stack and sets those links anew.
-func (s *linkStack) change(n *netsim.Network, one *linkFault, edit func()) {
+// toggle adds a fault to the stack, or removes it if it is there.
+func (s *linkStack) toggle(n *netsim.Network, one *linkFault) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.traffic == nil {
@@ -202,7 +194,9 @@ func (s *linkStack) change(n *netsim.Network, one *linkFault, edit func()) {
 		}
 		s.traffic[l], s.outages[l] = traffic, outage
 	}
-	edit()
+	if !s.active.Remove(one) {
+		s.active.Add(one)
+	}
 	for l := range one.links {
 		if err := s.applyLocked(n, l); err != nil { // the names and shares are valid: the file was checked
 			panic(err)
@@ -213,7 +207,7 @@ func (s *linkStack) change(n *netsim.Network, one *linkFault, edit func()) {
 // hitLocked records a hit of each fault that sets a value of a link which no newer one replaces.
 func (s *linkStack) hitLocked(l [2]string) {
 	var newer netsim.Faults
-	for _, o := range slices.Backward(s.active) {
+	for _, o := range slices.Backward(s.active.List()) {
 		if !o.links[l] {
 			continue
 		}
@@ -229,7 +223,7 @@ func (s *linkStack) hitLocked(l [2]string) {
 // applyLocked sets a link to the combination of its faults. The network keeps partitions itself.
 func (s *linkStack) applyLocked(n *netsim.Network, l [2]string) error {
 	var combined *netsim.Faults
-	for _, o := range s.active {
+	for _, o := range s.active.List() {
 		if o.links[l] && o.own.Loss != 1 {
 			combined = new(overlay(*cmp.Or(combined, &o.faults), &o.own))
 		}
@@ -238,8 +232,4 @@ func (s *linkStack) applyLocked(n *netsim.Network, l [2]string) error {
 		return n.ClearLink(l[0], l[1])
 	}
 	return n.SetLink(l[0], l[1], *combined)
-}
-
-func netRange(r scenario.Range) *netsim.Range {
-	return &netsim.Range{Min: time.Duration(r.Min), Max: time.Duration(r.Max)}
 }

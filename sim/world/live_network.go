@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/livenet"
 	"github.com/wlmsim/wlmsim/sim/internal/player"
 	"github.com/wlmsim/wlmsim/sim/live"
@@ -19,7 +20,8 @@ import (
 
 // socketNetwork connects the nodes of a live run.
 type socketNetwork struct {
-	w       *world
+	w       *world // build sets this.
+	clients socketClients
 	streams atomic.Uint64 // tapped so far
 
 	mu        sync.Mutex
@@ -35,10 +37,37 @@ type socketFault struct {
 // endpoint has the sockets of an incarnation.
 type endpoint struct {
 	live.Addresses
-	member *member
-	moves  int32 // of the member by then
-	host   *livenet.Host
+	member         *member
+	addressChanges int32 // of the member by then
+	host           *livenet.Host
 }
+
+// build keeps the history's clock at 0 until the initial nodes have started. The checks would
+// take a later start for a disruption, which excuses violations.
+func (n *socketNetwork) build(w *world) (err error) {
+	n.w, n.clients.transport = w, newTransport()
+	if w.wiretap, err = netsim.NewSearch([]byte(player.Mark), nil); err != nil {
+		return err
+	}
+	w.record.checks.Observe(history.Event{Kind: history.Configured}) // A busy machine can delay any message.
+	var origin atomic.Pointer[time.Time]
+	w.record.now = func() time.Duration {
+		if at := origin.Load(); at != nil {
+			return time.Since(*at)
+		}
+		return 0
+	}
+	w.addMembers(w.file.NodeNames())
+	if err := w.startMembers(); err != nil {
+		return err
+	}
+	origin.Store(new(time.Now()))
+	return w.populateWhenReady()
+}
+
+func (n *socketNetwork) addHost(*member, string)        {}
+func (n *socketNetwork) gossipAddress(m *member) string { return n.endpointOf(m).Gossip }
+func (n *socketNetwork) crash(m *member)                { n.endpointOf(m).host.Close() }
 
 // newest returns the last endpoint that matches, or the zero value.
 func (n *socketNetwork) newest(matches func(endpoint) bool) endpoint {
@@ -61,22 +90,21 @@ func (n *socketNetwork) endpointAt(address string) endpoint {
 }
 
 // listen opens the sockets of an incarnation.
-func (n *socketNetwork) listen(c *node.Config, l *incarnation) (err error) {
-	e := endpoint{member: l.m, moves: l.m.moves.Load(), host: livenet.NewHost(nil)}
+func (n *socketNetwork) connect(c *node.Config, l *incarnation) (err error) {
+	l.configureReplica(c)
+	e := endpoint{member: l.m, addressChanges: l.m.addressChanges.Load(), host: livenet.NewHost(nil)}
 	e.host.Tap = func(peer string, incoming, datagram bool) func([]byte) {
 		return n.tap(l.m.name, peer, incoming, datagram)
 	}
 	e.host.Sent = func(peer string, incoming bool) { n.hitFaults(l.m, peer, incoming) }
-	if previous := n.endpointOf(l.m); previous.moves == e.moves {
+	if previous := n.endpointOf(l.m); previous.addressChanges == e.addressChanges {
 		e.Addresses = previous.Addresses
 	}
 	if e.Addresses, err = live.Attach(c, e.host, e.Addresses); err != nil {
 		return fmt.Errorf("sockets of %s: %w", l.m.name, err)
 	}
-	if n.w.starves {
-		c.Gossip.Network = l.m.gate.network(c.Gossip.Network)
-	}
-	n.w.live.clients.serve(l, c.HTTP.Listener)
+	c.Gossip.Network = l.m.gated(c.Gossip.Network)
+	n.clients.serve(l, c.HTTP.Listener)
 	c.HTTP.Listener = nil
 	n.change(func() { n.endpoints = append(n.endpoints, e) })
 	return nil
@@ -95,7 +123,7 @@ func (n *socketNetwork) tap(self, peer string, incoming, datagram bool) func([]b
 	if !datagram {
 		flow.Stream = n.streams.Add(1)
 	}
-	return n.w.search.Stream(flow)
+	return n.w.wiretap.Stream(flow)
 }
 
 // hitFaults records a message between running nodes in the faults that decide its path.
@@ -119,12 +147,13 @@ func (n *socketNetwork) hitFaults(self *member, peer string, incoming bool) {
 }
 
 // link plays the step link.
-func (n *socketNetwork) link(l *scenario.Link, sides [][]string, effect *player.Effect) {
+func (n *socketNetwork) link(w *world, l *scenario.Link, sides [][]string, one *linkFault) error {
 	fault := &livenet.Fault{Sides: sides, OneWay: l.OneWay, Path: pathWith(cmp.Or(l.Latency, n.w.file.Cluster.Latency))}
 	fault.Blocked = l.Loss == 1
-	n.change(func() { n.faults = append(n.faults, socketFault{fault, effect}) })
+	n.change(func() { n.faults = append(n.faults, socketFault{fault, one.effect}) })
 	remove := func() { n.faults = slices.DeleteFunc(n.faults, func(f socketFault) bool { return f.Fault == fault }) }
-	n.w.StartFault(&player.Fault{Text: fault.String(), Type: linkType(&l.Network, sides...), Link: true, End: func() { n.change(remove) }}, &l.Lasting)
+	w.StartFault(&player.Fault{Text: fault.String(), Type: linkType(&l.Network, sides...), Link: true, End: func() { n.change(remove) }}, &l.Lasting)
+	return nil
 }
 
 func pathWith(latency *scenario.Range) livenet.Path {
@@ -152,8 +181,10 @@ func (n *socketNetwork) change(edit func()) {
 }
 
 // close ends what is still in flight, after the nodes have stopped.
-func (n *socketNetwork) close() {
+func (n *socketNetwork) close(*world) error {
 	for _, e := range n.endpoints {
 		e.host.Close()
 	}
+	n.clients.transport.CloseIdleConnections()
+	return nil
 }
