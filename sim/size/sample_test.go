@@ -46,7 +46,8 @@ func TestMisleadingSampleIsReplacedByTheWholeTrace(t *testing.T) {
 		q, err := Read(filepath.Join(dir, "f.yaml"), Options{Goals: []string{goal}, Runs: 1})
 		require.NoError(t, err)
 		q.sample.long = true
-		q.sample.period, q.sample.offset = q.busiestPeriod(20)
+		q.sample.period, q.sample.offset = q.busiestPeriod(100) // Each search costs 5.
+		require.Len(t, q.sample.period, 20)
 		require.Greater(t, q.sample.offset, 10*time.Second)
 		r, err := q.Answer(t.Context(), 1, nil)
 		require.NoError(t, err)

@@ -40,25 +40,18 @@ func Cost(c *scenario.Cluster, rows []scenario.Traced) (cost int) {
 	return cost
 }
 
-// Busiest returns a run of arrivals whose [Cost] is about the budget, or all of them: the one with
-// the highest rate of those that matter. Its times count from the returned offset.
-func Busiest(c *scenario.Cluster, rows []scenario.Traced, budget int, matters func(*scenario.Traced) bool) (period []scenario.Traced, offset time.Duration) {
+// Busiest returns consecutive arrivals whose [Cost] is about the budget, or all if they fit. Among
+// such periods it takes the earliest with the highest score, which rates the n arrivals that begin
+// at rows[first]. The period's times count from the returned offset.
+func Busiest(c *scenario.Cluster, rows []scenario.Traced, budget int, score func(first, n int) float64) (period []scenario.Traced, offset time.Duration) {
 	cost := Cost(c, rows)
 	if cost <= budget {
 		return rows, 0
 	}
-	before := make([]int, len(rows)+1) // how many matter before each arrival
-	for i := range rows {
-		before[i+1] = before[i]
-		if matters(&rows[i]) {
-			before[i+1]++
-		}
-	}
 	n := max(1, int(float64(len(rows))*float64(budget)/float64(cost)))
-	rate := func(i int) float64 { return float64(before[i+n]-before[i]) / float64(1+rows[i+n-1].At-rows[i].At) }
 	first := 0
 	for i := range len(rows) - n + 1 {
-		if rate(i) > rate(first) {
+		if score(i, n) > score(first, n) {
 			first = i
 		}
 	}
