@@ -30,13 +30,9 @@ func (t *timeline) after(d time.Duration, e event) {
 	t.events.Push(t.now+d, t.scheduled, e)
 }
 
-// fireNext advances the clock to the earliest event and fires it. It returns false if no event is left.
-func (t *timeline) fireNext() bool {
-	if len(t.events) == 0 {
-		return false
-	}
+// fireNext advances the clock to the earliest event, which must exist, and fires it.
+func (t *timeline) fireNext() {
 	first := t.events.Pop()
 	t.now = first.At
 	first.Value.fire()
-	return true
 }

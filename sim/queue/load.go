@@ -63,14 +63,20 @@ func (l *source) send(s load.Planned) {
 	r.sender = l.senderOf(&r.Request)
 	r.class = r.classWithHeader(s.Group)
 	for range r.Pending {
-		if r.class.groupTally != nil {
-			r.class.groupTally.Send()
-		}
-		for _, t := range r.sender.tallies {
-			t.Send()
-		}
+		r.eachTally((*load.Tally).Send)
 	}
 	l.after(r.Arrives-l.now, r)
+}
+
+// eachTally calls count for each tally that the request's searches belong to: their group's, their
+// load's and their user's.
+func (r *request) eachTally(count func(*load.Tally)) {
+	if r.class.groupTally != nil {
+		count(r.class.groupTally)
+	}
+	for _, t := range r.sender.tallies {
+		count(t)
+	}
 }
 
 // classWithHeader returns the class of the request's searches when their workloadGroupId header
@@ -141,12 +147,7 @@ func (r *request) endAttempt(response load.Response) {
 func (r *request) end() {
 	r.lastEnd = r.now
 	for s := range r.Request.Searches {
-		if r.class.groupTally != nil {
-			load.CountEnd(r.class.groupTally, s)
-		}
-		for _, t := range r.sender.tallies {
-			load.CountEnd(t, s)
-		}
+		r.eachTally(func(t *load.Tally) { load.CountEnd(t, s) })
 		if r.observer != nil {
 			r.observer(r.spec.Name, r.class.groupName, s)
 		}
