@@ -16,15 +16,14 @@ import (
 // such a node moves the most searches.
 func (s *limitSearch) worstNodeToLose(first string) string {
 	q, f, impact := s.q, s.q.options.filled(s.chosen().file), map[string]float64{}
-	for _, b := range q.count.buckets {
-		if _, known := impact[b.node]; known || scenario.RoleOf(b.node) != scenario.RoleOf(first) {
+	for node := range q.count.nodes {
+		if scenario.RoleOf(node) != scenario.RoleOf(first) {
 			continue
 		}
-		impact[b.node] = 0
-		without := countOf(f, q.options.Seed, b.node)
+		without := countOf(f, q.options.Seed, node)
 		for _, g := range q.goals {
 			if g.boundsThrottling() && q.onlyNodeLimitsVary() {
-				impact[b.node] += float64(without.neededLimit(g, q.limitsOf(f)))
+				impact[node] += float64(without.neededLimit(g, q.limitsOf(f)))
 			}
 		}
 	}

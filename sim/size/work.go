@@ -39,14 +39,14 @@ func (q *Question) Long() bool {
 	return slices.ContainsFunc(q.file.Load, func(l scenario.Load) bool { return len(q.file.Trace(l.Name)) > arrivals })
 }
 
-// checkWork returns an error if answering the question would take too much time or memory.
+// checkWork sets q.requestsPerRun, and returns an error if answering the question would take too much time or memory.
 func (q *Question) checkWork() error {
-	requests, tallies := 0.0, 0
+	tallies := 0
 	for _, c := range q.candidates {
 		if err := c.file.CheckWork(); err != nil {
 			return err
 		}
-		requests = max(requests, c.file.EstimatedRequests())
+		q.requestsPerRun = max(q.requestsPerRun, c.file.EstimatedRequests())
 		users := 0
 		for _, spec := range c.file.Load {
 			users = max(users, spec.Users)
@@ -57,8 +57,8 @@ func (q *Question) checkWork() error {
 	switch runs := q.Runs(); {
 	case runs > maxRuns:
 		return fmt.Errorf("%d seeds per row would need %d runs: at most %d are allowed; %s", q.sample.runs, runs, maxRuns, advice)
-	case requests*float64(runs) > maxSearches:
-		return fmt.Errorf("%d runs would send about %.0f searches: at most %d are allowed; %s", runs, requests*float64(runs), int64(maxSearches), advice)
+	case q.requestsPerRun*float64(runs) > maxSearches:
+		return fmt.Errorf("%d runs would send about %.0f searches: at most %d are allowed; %s", runs, q.requestsPerRun*float64(runs), int64(maxSearches), advice)
 	case tallies > maxTallies:
 		return fmt.Errorf("%d runs would produce %d per-user and per-load results: at most %d are allowed; %s", runs, tallies, maxTallies, advice)
 	}
@@ -69,11 +69,7 @@ func (q *Question) checkWork() error {
 // is for memory: each simulation keeps the latency of every search until it ends.
 func (q *Question) maxConcurrentRuns() int {
 	const maxKeptSearches, maxLongRuns = 20_000_000, 3
-	requests := 1.0
-	for _, c := range q.candidates {
-		requests = max(requests, c.file.EstimatedRequests())
-	}
-	runs := max(1, int(maxKeptSearches/requests))
+	runs := max(1, int(maxKeptSearches/max(1, q.requestsPerRun)))
 	if q.Long() {
 		return min(runs, maxLongRuns)
 	}
