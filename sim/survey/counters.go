@@ -52,21 +52,24 @@ func (w *watcher) readIndexStats() error {
 	return nil
 }
 
-func (w *watcher) readNodeStats() error {
-	var stats struct {
-		Nodes map[string]struct {
-			Indices struct {
-				Search struct {
-					Request struct {
-						Took *struct {
-							Total  int64
-							Millis int64 `json:"time_in_millis"`
-						}
-					}
-				}
-			}
+// nodeSearchStats is one node's entry in the response of _nodes/stats/indices/search.
+type nodeSearchStats struct {
+	Timestamp int64
+	Indices   struct {
+		Search struct {
+			Request struct{ Took *searchTotals } // Took is nil if the node does not count whole searches.
 		}
 	}
+}
+
+// searchTotals counts the searches that a node has coordinated since it started.
+type searchTotals struct {
+	Total  int64
+	Millis int64 `json:"time_in_millis"`
+}
+
+func (w *watcher) readNodeStats() error {
+	var stats struct{ Nodes map[string]nodeSearchStats }
 	if err := w.api.get(w.ctx, route{"/_nodes/stats/indices/search", "cluster:monitor/nodes/stats"}, &stats); err != nil {
 		return err
 	}

@@ -22,14 +22,7 @@ type poll struct {
 		Description  string // It contains the whole query, so only [indicesOf] may read it.
 	}
 	Failures []nodeFailure `json:"node_failures"`
-	Nodes    map[string]struct {
-		Timestamp int64
-		Indices   struct {
-			Search struct {
-				Request struct{ Took struct{ Total int } }
-			}
-		}
-	}
+	Nodes    map[string]nodeSearchStats
 }
 
 // nodeFailure names a node whose tasks are missing from a poll.
@@ -77,17 +70,13 @@ type polledNode struct {
 // all count as concurrent, so an outage of a minute would decide the limit.
 const maxPollGap = 5 * time.Second
 
-func newPolledTrace() *polledTrace {
-	return &polledTrace{Requests: &Requests{polled: true, shards: map[string]int{}}, nodes: map[string]*polledNode{}}
-}
-
 // add compares each node's part of a poll with the last one in which that node responded.
 func (t *polledTrace) add(p *poll, passed time.Duration) {
 	for _, id := range slices.Sorted(maps.Keys(p.Nodes)) {
 		if slices.Contains(p.Failures, nodeFailure{id}) {
 			continue
 		}
-		clock, total := time.Duration(p.Nodes[id].Timestamp)*time.Millisecond, p.Nodes[id].Indices.Search.Request.Took.Total
+		clock, total := time.Duration(p.Nodes[id].Timestamp)*time.Millisecond, int(cmp.Or(p.Nodes[id].Indices.Search.Request.Took, &searchTotals{}).Total)
 		if t.nodes[id] == nil {
 			t.nodes[id] = &polledNode{offset: passed - clock, at: passed, total: total}
 		}
@@ -159,7 +148,7 @@ func (t *polledTrace) finish(c *Cluster) *Requests {
 	t.placeScrollPages()
 	// Without users, the index of a page is only a guess, and no counter has the pages that were missed.
 	t.distortions = nil
-	t.distortions.count(scenario.LogUnknownScrolls, t.count(func(s *searchlog.Search) bool { return s.Kind == searchlog.ScrollPage }))
+	t.distortions.count(scenario.LogUnknownScrolls, countIf(t.searches, func(s *searchlog.Search) bool { return s.Kind == searchlog.ScrollPage }))
 	t.distortions.count(scenario.LogPollGaps, t.uncovered)
 	if uncounted {
 		t.distortions.add(scenario.Distortion{Kind: scenario.LogPollGaps})

@@ -11,47 +11,39 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// pseudonyms renames users or roles, and the patterns of rules, so that each pattern matches the
-// same names as before.
-type pseudonyms struct {
-	kind     string
-	token    func(name string) string // all of one length
-	prefixes []string                 // of wildcard patterns, sorted
-	renamed  map[string]string
-}
-
-func newPseudonyms(kind string, patterns []string, token func(string) string) *pseudonyms {
-	p := &pseudonyms{kind: kind, token: token, renamed: map[string]string{"": ""}}
+// pseudonymizer returns a function that gives a user or a role its pseudonym. kind is "user" or "role",
+// and token hides one name; all tokens must have the same length.
+//
+// The rules' wildcard patterns must match the same names as before. So a pseudonym begins with a token
+// for each wildcard prefix that the name has, the shortest first, and ends with the name's own token.
+func pseudonymizer(kind string, patterns []string, token func(string) string) func(name string) string {
+	var prefixes []string
 	for _, pattern := range patterns {
 		if prefix, wildcard := strings.CutSuffix(pattern, "*"); wildcard && prefix != "" {
-			p.prefixes = append(p.prefixes, prefix)
+			prefixes = append(prefixes, prefix)
 		}
 	}
-	slices.Sort(p.prefixes)
-	p.prefixes = slices.Compact(p.prefixes)
-	return p
-}
-
-// name joins the tokens of a name's prefixes and its own.
-func (p *pseudonyms) name(name string) string {
-	renamed, known := p.renamed[name]
-	if !known {
-		renamed = p.kind
-		for _, prefix := range p.prefixes {
-			if prefix != name && strings.HasPrefix(name, prefix) {
-				renamed += "-" + p.token(prefix)
+	slices.Sort(prefixes)
+	prefixes = slices.Compact(prefixes)
+	cache := map[string]string{}
+	return func(name string) string {
+		if name != "" && cache[name] == "" {
+			pseudonym := kind
+			for _, prefix := range prefixes {
+				if prefix != name && strings.HasPrefix(name, prefix) {
+					pseudonym += "-" + token(prefix)
+				}
 			}
+			cache[name] = pseudonym + "-" + token(name)
 		}
-		renamed += "-" + p.token(name)
-		p.renamed[name] = renamed
+		return cache[name]
 	}
-	return renamed
 }
 
-func (p *pseudonyms) renamePatterns(patterns []string) {
+func renamePatterns(patterns []string, pseudonymOf func(string) string) {
 	for i, pattern := range patterns {
 		prefix := strings.TrimSuffix(pattern, "*")
-		patterns[i] = p.name(prefix) + pattern[len(prefix):]
+		patterns[i] = pseudonymOf(prefix) + pattern[len(prefix):]
 	}
 }
 
@@ -62,19 +54,19 @@ func pseudonymize(rows []scenario.Traced, rules []scenario.Rule) {
 		userPatterns = append(userPatterns, r.Users...)
 		rolePatterns = append(rolePatterns, r.Roles...)
 	}
-	users := newPseudonyms("user", userPatterns, searchlog.UserToken)
-	roles := newPseudonyms("role", rolePatterns, rankTokens(rows, rolePatterns))
+	renameUser := pseudonymizer("user", userPatterns, searchlog.UserToken)
+	renameRole := pseudonymizer("role", rolePatterns, rankTokens(rows, rolePatterns))
 	for _, r := range rules {
-		users.renamePatterns(r.Users)
-		roles.renamePatterns(r.Roles)
+		renamePatterns(r.Users, renameUser)
+		renamePatterns(r.Roles, renameRole)
 	}
 	renamed := map[*string]bool{} // rows share their lists of roles
 	for i := range rows {
-		rows[i].User = users.name(rows[i].User)
+		rows[i].User = renameUser(rows[i].User)
 		if list := rows[i].Roles; len(list) > 0 && !renamed[&list[0]] {
 			renamed[&list[0]] = true
 			for j, role := range list {
-				list[j] = roles.name(role)
+				list[j] = renameRole(role)
 			}
 		}
 	}

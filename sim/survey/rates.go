@@ -70,11 +70,13 @@ func (w *watcher) measure() {
 	maps.Copy(all, w.after)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		switch x := w.measureIndex(all[name], peak); {
-		case isSystemIndex(name):
-			w.excludeSystemIndex(x)
+		case x.Rate > 0 && isSystemIndex(name):
+			w.Searches = max(0, w.Searches-x.Rate)
+			w.InFlight = max(0, w.InFlight-x.Rate*x.Shard.Seconds())
+			w.Skipped["system indices"] = "their searches are excluded"
 		case x.Rate > 0:
 			w.Indices = append(w.Indices, x)
-		default:
+		case !isSystemIndex(name):
 			w.idle = append(w.idle, x)
 		}
 	}
@@ -147,14 +149,6 @@ func withoutJumps(intervals []increase, possible float64) []increase {
 func median[T cmp.Ordered](values []T) T {
 	slices.Sort(values)
 	return values[(len(values)-1)/2]
-}
-
-func (w *watcher) excludeSystemIndex(x Index) {
-	if x.Rate > 0 {
-		w.Searches = max(0, w.Searches-x.Rate)
-		w.InFlight = max(0, w.InFlight-x.Rate*x.Shard.Seconds())
-		w.Skipped["system indices"] = "their searches are excluded"
-	}
 }
 
 func (w *watcher) measureGroups() {

@@ -1,7 +1,7 @@
 package searchlog
 
 import (
-	"iter"
+	"cmp"
 	"strings"
 )
 
@@ -16,28 +16,24 @@ type cell struct {
 type column struct {
 	texts strings.Builder
 	cells []packedCell
+	first cell // Errors quote the first value as an example.
 }
 
 type packedCell struct{ search, line, length uint32 }
 
 func (c *column) add(v cell) {
+	c.first = cmp.Or(c.first, v)
 	c.texts.WriteString(v.text)
 	c.cells = append(c.cells, packedCell{uint32(v.search), uint32(v.line), uint32(len(v.text))})
 }
 
-func (c *column) first() cell {
-	p := c.cells[0]
-	return cell{int(p.search), int(p.line), c.texts.String()[:p.length]}
-}
-
-func (c *column) all() iter.Seq2[int, cell] {
-	return func(yield func(int, cell) bool) {
-		texts := c.texts.String()
-		for i, p := range c.cells {
-			if !yield(i, cell{int(p.search), int(p.line), texts[:p.length]}) {
-				return
-			}
-			texts = texts[p.length:]
+// all yields the cells with their positions in the column.
+func (c *column) all(yield func(int, cell) bool) {
+	texts := c.texts.String()
+	for i, p := range c.cells {
+		if !yield(i, cell{int(p.search), int(p.line), texts[:p.length]}) {
+			return
 		}
+		texts = texts[p.length:]
 	}
 }

@@ -11,6 +11,7 @@ type source struct {
 	name       string
 	read, size int64                 // size is 0 if it is unknown
 	progress   func(string, float64) // may be nil
+	err        error                 // Setting err aborts the import: all further reads fail with it.
 }
 
 func newSource(from io.Reader, progress func(string, float64)) *source {
@@ -26,23 +27,13 @@ func newSource(from io.Reader, progress func(string, float64)) *source {
 func (s *source) fraction() float64 { return float64(s.read) / float64(max(1, s.read, s.size)) }
 
 func (s *source) Read(p []byte) (int, error) {
+	if s.err != nil {
+		return 0, s.err
+	}
 	n, err := s.from.Read(p)
 	s.read += int64(n)
 	if s.progress != nil && s.size > 0 {
 		s.progress(s.name, s.fraction())
 	}
 	return n, err
-}
-
-// abortableReader fails once err is set.
-type abortableReader struct {
-	from io.Reader
-	err  error
-}
-
-func (a *abortableReader) Read(p []byte) (int, error) {
-	if a.err != nil {
-		return 0, a.err
-	}
-	return a.from.Read(p)
 }

@@ -16,8 +16,8 @@ const bytesPerSearch = 48 + 112
 // hasRoom reports whether another search fits in memory. If not, the input ends with an error.
 func (r *reader) hasRoom() bool {
 	n := len(r.Searches)
-	if n < manySearches || n < cap(r.Searches) || r.input.err != nil {
-		return r.input.err == nil
+	if n < manySearches || n < cap(r.Searches) || r.source.err != nil {
+		return r.source.err == nil
 	}
 	// Growing once, to the length that the file suggests, saves gigabytes of copying.
 	const margin, maxFactor = 1.03, 25
@@ -26,7 +26,7 @@ func (r *reader) hasRoom() bool {
 		expected = n + n/4 // the rest of the file may hold fewer searches
 	}
 	if err := memwatch.CheckRoom(int64(n) * bytesPerSearch); err != nil {
-		r.input.err = fmt.Errorf("after %d searches: %w; use a shorter period", n, err)
+		r.source.err = fmt.Errorf("after %d searches: %w; use a shorter period", n, err)
 		return false
 	}
 	Reclaim(n)
