@@ -108,12 +108,13 @@ func ExampleCluster_Hold() {
 	// Output: 429 rejected_execution_exception
 }
 
-// All orders of an update and two searches are executed. The limit of a new group is
-// enforced before its counters exist, and no rejection is counted on the default group.
+// All orders of an update and two searches with up to one preemption are executed. The limit of a
+// new group is enforced before its counters exist, and no rejection is counted on the default group.
 func ExampleExplore() {
 	result := simtest.Explore(simtest.Example("ExampleExplore"), simtest.Exploration{Scenario: `
 explore:
   node: m1
+  preemptions: 1
   actors:
     update: [{put_group: late, node_limit: 1}]
     first:  [{search: first, group: late, hold: true}]

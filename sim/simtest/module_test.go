@@ -21,12 +21,12 @@ func otherModule(root, own string) string {
 
 // Another module that imports only this package can build and run its tests, with no
 // modules other than those that this one requires.
-//
-// Under -trimpath, Go would compile all of our packages again for another module. So make test
-// only resolves the imports there, and compiles within this one; make test-plain does it all.
 func TestAModuleThatOnlyImportsSimtest(t *testing.T) {
 	if testing.Short() || exact.Enabled {
 		t.Skip("it tests another binary")
+	}
+	if strings.Contains(os.Getenv("GOFLAGS"), "-overlay") {
+		t.Skip("needs a normal build: make test-plain")
 	}
 	otherTest, err := os.ReadFile("testdata/client/client_test.go")
 	require.NoError(t, err)
@@ -47,14 +47,8 @@ func TestAModuleThatOnlyImportsSimtest(t *testing.T) {
 		out, err := command.CombinedOutput()
 		return string(out), err
 	}
-	out, err := inModule("go", "list", "-deps", "-test")
-	require.NoError(t, err, out)
 	binary := filepath.Join(dir, "client.test.exe") // linked once for all runs
-	module, client := dir, "example.org/client"
-	if strings.Contains(os.Getenv("GOFLAGS"), "-trimpath") {
-		module, client = root, "github.com/wlmsim/wlmsim/sim/simtest/testdata/client"
-	}
-	out, err = inModule("go", "-C", module, "test", "-vet=off", "-c", "-ldflags=-s", "-o", binary, client)
+	out, err := inModule("go", "test", "-vet=off", "-c", "-ldflags=-s", "-o", binary)
 	require.NoError(t, err, out)
 	tested := func(pattern string) (string, error) {
 		return inModule(binary, "-test.v", "-test.run", pattern, "-rapid.checks=10")
@@ -70,7 +64,7 @@ func TestAModuleThatOnlyImportsSimtest(t *testing.T) {
 	out, err = tested("TestKnownBug")
 	require.Error(t, err, out)
 	require.Contains(t, out, "never default > 0 failed: forbidden outcome is possible")
-	require.Contains(t, out, "go test -count=1 -run '^TestKnownBug$' "+client)
+	require.Contains(t, out, "go test -count=1 -run '^TestKnownBug$' example.org/client")
 	require.Regexp(t, `preempted at applier/applier.go:\d+`, out)
 	require.FileExists(t, filepath.Join(dir, "testdata", "wlmsim", "TestKnownBug.yaml"))
 	out, err = tested("TestKnownBug")
