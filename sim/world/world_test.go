@@ -1,6 +1,7 @@
 package world_test
 
 import (
+	"runtime"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -13,6 +14,9 @@ import (
 
 // After a live run, a memberlist probe can wait for its timeout, which is longer than goleak waits.
 func TestMain(m *testing.M) {
+	if !soak() {
+		runtime.GOMAXPROCS(1) // as in commands; waking other processors adds to a simulation's CPU time
+	}
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"))
 }
 

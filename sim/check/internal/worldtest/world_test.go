@@ -2,6 +2,8 @@ package worldtest
 
 import (
 	"maps"
+	"os"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -14,7 +16,14 @@ import (
 	"github.com/wlmsim/wlmsim/sim/world"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+// Simulations get one processor, as in commands. With more, waking the others adds a quarter to
+// their CPU time.
+func TestMain(m *testing.M) {
+	if os.Getenv("WLMSIM_SOAK") == "" {
+		runtime.GOMAXPROCS(1)
+	}
+	goleak.VerifyTestMain(m)
+}
 
 // idle stands for a result that is not checked because the invariant had nothing to check.
 const idle check.Verdict = "idle"
