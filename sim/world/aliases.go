@@ -7,20 +7,22 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
+// These types are defined in other packages. They remain here because releases exported them.
 type (
 	// Check is the result of one check.
 	Check = check.Result
-	// Plan says when the searches of a load are sent, to which nodes, and how they are retried.
+	// A Plan says when the searches of a load are sent, to which nodes, and how they are retried.
 	Plan = load.Plan
-	// Planned is a search of a plan.
+	// Planned is one search of a [Plan].
 	Planned = load.Planned
-	// Tally counts requests by outcome, and keeps the latencies of those served.
+	// A Tally counts requests by outcome, and keeps the latencies of those that were served.
 	Tally = load.Tally
-	// Outcome is how a request ended for its client.
+	// An Outcome says how a request ended for its client.
 	Outcome = load.Outcome
 )
 
-// The outcomes.
+// These are the values of [Outcome]. Refused means that a workload group's limit throttled the
+// search.
 const (
 	Served    = load.Served
 	Partial   = load.Partial
@@ -29,34 +31,38 @@ const (
 	Failed    = load.Failed
 )
 
-// OutcomeOf returns the outcome of the last attempt of a request.
+// OutcomeOf returns the outcome of a request, given the HTTP status of its last attempt, whether
+// that was throttled, and whether its results were partial.
 func OutcomeOf(status int, refused, partial bool) Outcome {
 	o := load.Response{Status: status, Throttled: refused, Partial: partial}.Outcome()
-	if o == load.Rejected { // not among this package's outcomes
+	if o == load.Rejected { // This package has no outcome for a full thread pool.
 		return Failed
 	}
 	return o
 }
 
-// NewPlan returns the plan of a load of a filled file, as in a run with the seed.
+// NewPlan returns the searches that a load sends in a run with the given seed. The file's defaults
+// must be filled in.
 func NewPlan(f *scenario.File, spec *scenario.Load, seed uint64) *Plan {
 	return load.NewPlan(f, spec, seed)
 }
 
-// Sum returns the sum of tallies.
+// Sum adds up several tallies.
 func Sum(tallies []*Tally) *Tally { return load.Sum(tallies) }
 
-// NodeNames is [scenario.File.NodeNames].
+// NodeNames returns the names of the nodes with which a file's cluster starts; see
+// [scenario.File.NodeNames].
 func NodeNames(f *scenario.File) []string { return f.NodeNames() }
 
-// Switches is [scenario.File.NodeSwitches].
+// Switches returns the throttle's switches that a file selects; see [scenario.File.NodeSwitches].
 func Switches(f *scenario.File) (wlm.Switches, error) { return f.NodeSwitches() }
 
-// UserNames returns the users of a file and of its loads, sorted.
+// UserNames returns the sorted names of the users that a file lists or that its loads search as.
 func UserNames(f *scenario.File) []string { return load.UserNames(f) }
 
-// ServiceSeed returns the seed of the data nodes in a run with a seed.
+// ServiceSeed returns the seed from which data nodes generate service times, given the seed of a
+// run.
 func ServiceSeed(seed uint64) uint64 { return load.ServiceSeed(seed) }
 
-// IndexBody returns the body of the request that creates an index.
+// IndexBody returns the body of the HTTP request that creates an index.
 func IndexBody(x *scenario.Index) string { return load.IndexBody(x) }

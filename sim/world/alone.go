@@ -11,21 +11,25 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// Alone is node m1 without raft, gossip or a network, for actors that are goroutines of the
-// caller. Of the cluster's methods, it supports those that send requests or read metrics.
+// Alone is a single node, m1, that runs without raft, gossip or a network. It serves tests whose
+// own goroutines act as the clients. Of the methods of [Cluster], it supports those that send
+// requests or read metrics.
 type Alone struct {
 	*Cluster
 	result *result.Result
 }
 
-// StartAlone starts a node with the settings, users, groups, rules and indices of a file.
-// Messages take no time, and neither do searches without a service time of their own. It must be
-// called in a bubble, and be followed by [Alone.Close].
+// StartAlone starts a node with the settings, users, groups, rules and indices of a file. Messages
+// take no time, and neither does a search unless it sets its own service time. StartAlone fails if
+// the file has anything that needs a clock or more nodes, such as steps. It must be called in a
+// bubble, and be followed by [Alone.Close].
 func StartAlone(f *scenario.File, o Options) (*Alone, error) {
 	if len(f.Steps)+len(f.Load)+len(f.Expect)+len(f.Breaks)+len(f.Remotes)+len(f.Cluster.Delays)+f.Cluster.Coordinators > 0 || f.Explore != nil {
 		return nil, errors.New("a single node with Go actors has no steps, load, explore, expect, breaks, remotes, delays or coordinators: remove them from the scenario")
 	}
-	o.HTTP = true // as in Drive, the caller chooses the names of users, so they are not marked
+	// As in Drive, the caller chooses the names of users. Setting HTTP keeps the player from adding
+	// its marker prefix to them.
+	o.HTTP = true
 	w, err := prepare(f, o, standaloneMode())
 	if err != nil {
 		return nil, err
@@ -42,10 +46,11 @@ func StartAlone(f *scenario.File, o Options) (*Alone, error) {
 	return &Alone{&Cluster{w}, r}, w.Start()
 }
 
-// AwaitRequests waits until all requests have a response.
+// AwaitRequests waits until every request that was sent to the node has its response.
 func (a *Alone) AwaitRequests() { a.w.Clients.Wait() }
 
-// Judge checks the invariants. It must be called at most once.
+// Judge waits until the node is idle, and returns a result with the verdict of each invariant. It
+// must be called at most once.
 func (a *Alone) Judge() *result.Result {
 	began := time.Now()
 	unsettled := a.w.settle()

@@ -8,9 +8,11 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// wallClock is the source of a node's timestamps. The zero value has no skew.
+// wallClock is the clock with which a node stamps groups, rules and indices. A clock step can set
+// it wrong; timers are not affected. The zero value shows the right time.
 type wallClock struct{ skew atomic.Pointer[clockSkew] }
 
+// clockSkew is the offset that a clock step gave a node's clock.
 type clockSkew struct {
 	by     time.Duration
 	effect *player.Effect
@@ -25,7 +27,8 @@ func (c *wallClock) now() time.Time {
 	return time.Now().Add(skew.by)
 }
 
-// setClock plays the step clock.
+// setClock plays a clock step, which sets the offset of a node's timestamps. A new offset only
+// counts as effective once the node reads its clock.
 func (w *world) setClock(c *scenario.Clock, effect *player.Effect) error {
 	members, err := w.resolve(c.Node)
 	if err != nil {
@@ -38,7 +41,7 @@ func (w *world) setClock(c *scenario.Clock, effect *player.Effect) error {
 	switch by := time.Duration(c.By); by {
 	case before:
 		effect.Miss("the clock already had that offset")
-	case 0: // like the end of any fault, it needs no reader
+	case 0: // This ends the fault, which is effective even if the node never reads its clock again.
 		effect.Hit()
 		clock.skew.Store(nil)
 	default:

@@ -9,27 +9,27 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// executeUnwatched executes the run in a bubble, without looking for deadlocks.
+// executeUnwatched executes the run on a simulated clock, without looking for deadlocks.
 func (w *world) executeUnwatched(r *result.Result) error {
 	exact.Begin(w.seed.Named("jitter").Seed(), exact.Options{})
 	defer exact.End()
-	var failed error
-	err := bubble.Run(func() { failed = w.execute(r) })
-	return errors.Join(failed, err)
+	var runErr error
+	err := bubble.Run(func() { runErr = w.execute(r) })
+	return errors.Join(runErr, err)
 }
 
-// executeWatched executes the run in a bubble, and reports a deadlock as a failed check.
+// executeWatched executes the run on a simulated clock, and reports a deadlock as a failed check.
 func (w *world) executeWatched(r *result.Result) error {
 	exact.Begin(w.seed.Named("jitter").Seed(), exact.Options{})
 	defer exact.End()
-	var failed error
+	var runErr error
 	err := deadlock.Run(func(watch *deadlock.Watch) {
 		w.watch = watch
-		failed = w.execute(r)
+		runErr = w.execute(r)
 	})
 	blocked, deadlocked := errors.AsType[*deadlock.Error](err)
-	if failed != nil || !deadlocked {
-		return errors.Join(failed, err)
+	if runErr != nil || !deadlocked {
+		return errors.Join(runErr, err)
 	}
 	w.endHistory(r)
 	r.Add(result.Check{Result: blocked.Check()})

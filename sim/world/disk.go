@@ -14,33 +14,35 @@ import (
 // errNoSpace is the error of writes to a full disk.
 var errNoSpace = errors.New("no space left on device")
 
-// diskFault delays writes to a member's store or makes them fail.
+// diskFault holds the faults of one node's disk, which delay writes or make them fail.
 type diskFault struct {
 	seed   splitmix.Stream
 	full   player.InForce[player.Effect]
-	slow   player.InForce[slowDisk] // the newest applies
-	writes atomic.Uint64            // while the disk was slow
+	slow   player.InForce[slowDisk] // If several steps slow the disk down, the newest one applies.
+	writes atomic.Uint64            // The slowed writes are counted, so that each gets its own random delay.
 }
 
+// slowDisk is a step that delays each disk write by a random duration within a range.
 type slowDisk struct {
 	by     scenario.Range
 	effect *player.Effect
 }
 
-// noWrite is why a disk fault had no effect.
+// noWrite is the reason that the user is given when a disk fault had no effect.
 const noWrite = "nothing was written to the disk while it was in force"
 
-// write is called by the store before each write.
+// write applies the faults to one write: it sleeps if the disk is slow, and fails if the disk is
+// full. The node's Raft store calls it before each write.
 func (d *diskFault) write() error {
 	full := d.full.List()
 	for _, effect := range full {
 		effect.Hit()
 	}
 	if slow := d.slow.List(); len(slow) > 0 {
-		from := d.seed.At(d.writes.Add(1)).Source()
+		random := d.seed.At(d.writes.Add(1)).Source()
 		newest := slow[len(slow)-1]
 		newest.effect.Hit()
-		time.Sleep(load.Between(from, newest.by))
+		time.Sleep(load.Between(random, newest.by))
 	}
 	if len(full) > 0 {
 		return errNoSpace

@@ -9,40 +9,42 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// Observe implements [player.Backend].
+// Observe returns the functions through which a scenario's expressions read the nodes' metrics. It
+// implements [player.Backend].
 func (w *world) Observe() scenario.Env {
 	return scenario.Env{Stats: ifCreated(w, w.statsOf), Outcomes: ifCreated(w, w.outcomesOf), Permits: ifCreated(w, w.permitsOf), State: w.stateOf, Incomplete: w.incomplete}
 }
 
-// up returns the running incarnation of a node, or an error.
-func (w *world) up(name string) (*incarnation, error) {
+// runningNode returns the current incarnation of a node, or an error if the node is unknown or
+// down.
+func (w *world) runningNode(name string) (*incarnation, error) {
 	m := w.member(name)
 	if m == nil {
 		return nil, fmt.Errorf("unknown node %s", name)
 	}
-	if l := m.current.Load(); l != nil {
-		return l, nil
+	if inc := m.current.Load(); inc != nil {
+		return inc, nil
 	}
 	return nil, fmt.Errorf("node %s is down", name)
 }
 
-// statsOf returns the counters of a group on a node. Without a node, it sums up those
-// of all running nodes.
+// statsOf returns the counters of a group on a node. If node is "", it returns their sum over the
+// running nodes of the group's cluster.
 func (w *world) statsOf(node, group string) (scenario.Stats, error) {
 	if node != "" {
-		l, err := w.up(node)
+		inc, err := w.runningNode(node)
 		if err != nil {
 			return scenario.Stats{}, err
 		}
-		return l.statsOf(group)
+		return inc.statsOf(group)
 	}
-	return player.SumStats(running(w.clusterOf(group).members.List()), func(l *incarnation) (scenario.Stats, error) { return l.statsOf(group) })
+	return player.SumStats(running(w.clusterOf(group).members.List()), func(inc *incarnation) (scenario.Stats, error) { return inc.statsOf(group) })
 }
 
 // statsOf returns a node's counters of a group, or zeros if it has none.
-func (l *incarnation) statsOf(group string) (scenario.Stats, error) {
-	all, err := l.node.Throttle().Stats(nil)
-	id := l.m.w.IDs.Group(group)
+func (inc *incarnation) statsOf(group string) (scenario.Stats, error) {
+	all, err := inc.node.Throttle().Stats(nil)
+	id := inc.m.w.IDs.Group(group)
 	i := slices.IndexFunc(all, func(s wlm.GroupStats) bool { return s.ID == id })
 	if err != nil || i < 0 {
 		return scenario.Stats{}, err
@@ -50,19 +52,19 @@ func (l *incarnation) statsOf(group string) (scenario.Stats, error) {
 	return scenario.StatsOf(&all[i]), nil
 }
 
-// outcomesOf counts the searches that a node coordinated, by outcome: those of all
-// groups that had this name, or without a name all searches.
+// outcomesOf counts the searches that a node has coordinated, by outcome. It includes every group
+// that has had the given name, even a deleted one. If group is "", it includes all searches.
 func (w *world) outcomesOf(node, group string) (scenario.Outcomes, error) {
-	l, err := w.up(node)
+	inc, err := w.runningNode(node)
 	if err != nil {
 		return scenario.Outcomes{}, err
 	}
-	return l.outcomesOf(group), nil
+	return inc.outcomesOf(group), nil
 }
 
-func (l *incarnation) outcomesOf(group string) (total scenario.Outcomes) {
-	ids := l.m.w.IDs.AllGroups(group)
-	for _, o := range l.node.Coordinator().Outcomes() {
+func (inc *incarnation) outcomesOf(group string) (total scenario.Outcomes) {
+	ids := inc.m.w.IDs.AllGroups(group)
+	for _, o := range inc.node.Coordinator().Outcomes() {
 		if group != "" && !slices.Contains(ids, o.Group) {
 			continue
 		}
@@ -75,8 +77,10 @@ func (l *incarnation) outcomesOf(group string) (total scenario.Outcomes) {
 	return total
 }
 
+// permitsOf returns the permits of a group that are in use on a node, and their peak if the run
+// tracks it.
 func (w *world) permitsOf(node, group string) (scenario.Permits, error) {
-	l, err := w.up(node)
+	inc, err := w.runningNode(node)
 	if err != nil {
 		return scenario.Permits{}, err
 	}
@@ -87,7 +91,7 @@ func (w *world) permitsOf(node, group string) (scenario.Permits, error) {
 		}
 	}
 	id := w.IDs.Group(group)
-	for _, p := range l.node.Throttle().Permits() {
+	for _, p := range inc.node.Throttle().Permits() {
 		if p.Group == id {
 			permits.Held, permits.Buckets, permits.Shared = p.Held, p.Buckets, p.Shared
 		}
@@ -95,14 +99,15 @@ func (w *world) permitsOf(node, group string) (scenario.Permits, error) {
 	return permits, nil
 }
 
+// stateOf returns what a node currently knows about its cluster.
 func (w *world) stateOf(node string) (scenario.NodeState, error) {
-	l, err := w.up(node)
+	inc, err := w.runningNode(node)
 	if err != nil {
 		return scenario.NodeState{}, err
 	}
-	n := l.node
+	n := inc.node
 	return scenario.NodeState{
 		Version: int(n.State().Version()), Leader: n.Leader(),
-		RulesVersion: int(n.Coordinator().RulesVersion()), Members: len(alive(n.Members())),
+		RulesVersion: int(n.Coordinator().RulesVersion()), Members: len(aliveNames(n.Members())),
 	}, nil
 }

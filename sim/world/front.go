@@ -19,26 +19,29 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// front is between a node's HTTP handler and the node. It records the changes of groups
-// for the checks, and the searches that no step or load records.
+// front sits between a node's HTTP handler and the node, and records what passes for the checks:
+// all reads and writes of groups, and the searches that the player does not record itself, such as
+// those of a test's own HTTP client.
 type front struct {
 	rest.Cluster
 	search      rest.Searcher
 	incarnation *incarnation
 
-	mu      sync.Mutex
-	running map[string]bool // names of the searches in progress
+	mu       sync.Mutex
+	inFlight map[string]bool // inFlight has the names of the searches in flight.
 }
 
-// wrap puts a front between the HTTP handler and the node.
-func (l *incarnation) wrap(c rest.Cluster, s rest.Searcher) (rest.Cluster, rest.Searcher) {
-	l.front = &front{Cluster: c, search: s, incarnation: l, running: map[string]bool{}}
-	return l.front, l.front
+// wrap puts a [front] between the node's HTTP handler and the two interfaces that it calls.
+func (inc *incarnation) wrap(c rest.Cluster, s rest.Searcher) (rest.Cluster, rest.Searcher) {
+	inc.front = &front{Cluster: c, search: s, incarnation: inc, inFlight: map[string]bool{}}
+	return inc.front, inc.front
 }
 
-// Propose implements [rest.Cluster]. It derives the IDs of new groups and
-// indices from their names, so that a search can name a group that is still being
-// created.
+// Propose submits a change of the cluster state, and records it if it concerns a group. It
+// implements [rest.Cluster].
+//
+// A real node gives new groups and indices random IDs. Here they derive from the names, so that a
+// search can already carry the ID of a group that is still being created.
 func (f *front) Propose(ctx context.Context, c cluster.Command) (*rest.Result, error) {
 	w, call := f.incarnation.m.w, f.incarnation.m.w.record.now()
 	switch c := c.(type) {
@@ -57,7 +60,7 @@ func (f *front) Propose(ctx context.Context, c cluster.Command) (*rest.Result, e
 	} else if operation.Group != nil {
 		w.SawGroup(operation.Group.Name, operation.Group)
 	}
-	mayHaveHappened := err == nil || unknown(err)
+	mayHaveHappened := err == nil || outcomeUnknown(err)
 	switch c := c.(type) {
 	case *cluster.CreateGroup:
 		if !mayHaveHappened {
@@ -74,7 +77,8 @@ func (f *front) Propose(ctx context.Context, c cluster.Command) (*rest.Result, e
 	return result, err
 }
 
-// Groups implements [rest.Cluster].
+// Groups reads all groups, and records the read for the linearizability check. It implements
+// [rest.Cluster].
 func (f *front) Groups(ctx context.Context) ([]*cluster.Group, error) {
 	call := f.incarnation.m.w.record.now()
 	groups, err := f.Cluster.Groups(ctx)
@@ -82,8 +86,9 @@ func (f *front) Groups(ctx context.Context) ([]*cluster.Group, error) {
 	return groups, err
 }
 
-// Search implements [rest.Searcher]. It gives the search a name that no other search in
-// progress has.
+// Search runs a search, and records its request and response unless the player does. It implements
+// [rest.Searcher]. The checks identify searches by name, so it gives the search a name that no
+// other search in flight on this node has.
 func (f *front) Search(ctx context.Context, r coordinator.Request) (*coordinator.Response, error) {
 	item := dispatch.TurnOf(ctx)
 	if player.Recorded(ctx) && item == nil {
@@ -92,10 +97,10 @@ func (f *front) Search(ctx context.Context, r coordinator.Request) (*coordinator
 	w, node := f.incarnation.m.w, f.incarnation.m.name
 	player.CountItem(ctx)
 	tally := &w.Tally
-	if player.Recorded(ctx) { // an item of a load's multi-search, which its client counts
+	if player.Recorded(ctx) { // The search is one item of a load's multi-search, which the load counts itself.
 		r.ID, tally = load.ItemID(r.ID, item.Number), &load.Tally{}
 	}
-	if r.Alias != "" { // a leg of a search that its own cluster counts
+	if r.Alias != "" { // The search is the remote part of a cross-cluster search, which is counted where it began.
 		r.ID, tally = r.ID+"@"+r.Alias, &load.Tally{}
 	}
 	r.ID = f.uniqueName(r.ID)
@@ -105,22 +110,22 @@ func (f *front) Search(ctx context.Context, r coordinator.Request) (*coordinator
 	tally.Send()
 	w.event(history.Event{Kind: history.RequestSent, Node: node, Search: r.ID, Detail: w.Principals.Hash(p)})
 	response, err := f.search.Search(ctx, r)
-	answer := explain(err)
-	left := ctx.Err() != nil
-	if left || f.incarnation.isGone() {
-		answer = scenario.Answer{}
+	seen := responseFor(err)
+	clientLeft := ctx.Err() != nil
+	if clientLeft || f.incarnation.hasEnded() {
+		seen = scenario.Answer{}
 	}
 	missing := 0
 	if response != nil {
 		missing = response.Shards.Failed + len(response.SkippedClusters)
 	}
-	tally.Add(load.OutcomeOf(answer, missing, left), 1, time.Since(sent))
-	w.event(history.Event{Kind: history.RequestAnswered, Node: node, Search: r.ID, Status: answer.Status, Detail: answer.Error.Type})
+	tally.Add(load.OutcomeOf(seen, missing, clientLeft), 1, time.Since(sent))
+	w.event(history.Event{Kind: history.RequestAnswered, Node: node, Search: r.ID, Status: seen.Status, Detail: seen.Error.Type})
 	return response, err
 }
 
-// uniqueName returns a name for a search: the ID from its client, with a number if that
-// is in use.
+// uniqueName reserves a name for a search. That is the ID which its client sent, with a number
+// appended if the ID is in use. A search without an ID gets a generated name.
 func (f *front) uniqueName(id string) string {
 	if id == "" {
 		return f.incarnation.m.w.IDs.Next("search", f.incarnation.m.name)
@@ -128,20 +133,20 @@ func (f *front) uniqueName(id string) string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	name := id
-	for n := 2; f.running[name]; n++ {
+	for n := 2; f.inFlight[name]; n++ {
 		name = id + "#" + strconv.Itoa(n)
 	}
-	f.running[name] = true
+	f.inFlight[name] = true
 	return name
 }
 
 func (f *front) forget(name string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	delete(f.running, name)
+	delete(f.inFlight, name)
 }
 
-// unknown reports whether a write may have happened despite its error.
-func unknown(err error) bool {
+// outcomeUnknown reports whether a write may have been committed despite its error.
+func outcomeUnknown(err error) bool {
 	return cluster.KindOf(err) == cluster.OutcomeUnknown || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)
 }

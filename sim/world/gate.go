@@ -8,52 +8,54 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/gossip"
 )
 
-// gate can stop a node from receiving gossip, as if its process were not scheduled.
-// Messages that the node sends still leave.
+// A gate can stop a node from receiving gossip, as if its process got no CPU time. Incoming
+// messages wait while the gate is closed. Messages that the node sends still leave.
 type gate struct {
-	mu   sync.Mutex
-	shut int           // number of faults that keep it shut
-	open chan struct{} // closed when the gate opens; nil if it is open
-	held bool          // a message has waited since the gate was shut
+	mu             sync.Mutex
+	closedBy       int           // This many faults keep the gate closed.
+	opened         chan struct{} // Waiting messages block on this channel, which is closed when the gate opens. It is nil while the gate is open.
+	delayedMessage bool          // At least one message has had to wait since the gate was last closed.
 }
 
+// close starts one fault. The gate stays closed until each call has been matched by one of reopen.
 func (g *gate) close() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.shut++; g.shut == 1 {
-		g.open, g.held = make(chan struct{}), false
+	if g.closedBy++; g.closedBy == 1 {
+		g.opened, g.delayedMessage = make(chan struct{}), false
 	}
 }
 
-// reopen ends one fault, and reports whether a message has had to wait.
-func (g *gate) reopen() (held bool) {
+// reopen ends one fault, and opens the gate if that was the last. It reports whether a message has
+// had to wait.
+func (g *gate) reopen() (delayedMessage bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.shut--; g.shut == 0 {
-		close(g.open)
-		g.open = nil
+	if g.closedBy--; g.closedBy == 0 {
+		close(g.opened)
+		g.opened = nil
 	}
-	return g.held
+	return g.delayedMessage
 }
 
 // pass waits until the gate is open or done is closed.
 func (g *gate) pass(done <-chan struct{}) {
 	g.mu.Lock()
-	open := g.open
-	g.held = g.held || open != nil
+	opened := g.opened
+	g.delayedMessage = g.delayedMessage || opened != nil
 	g.mu.Unlock()
-	if open == nil {
+	if opened == nil {
 		return
 	}
 	select {
-	case <-open:
+	case <-opened:
 	case <-done:
 	}
 }
 
 // gated returns a gossip network whose incoming messages wait at the member's gate. If the run
-// never starves gossip, it returns n. A gated network has no kept connections, which would bypass
-// the gate.
+// never blocks gossip, it returns n. The result has no persistent connections (Kept), because
+// their messages would bypass the gate.
 func (m *member) gated(n gossip.Network) gossip.Network {
 	if !m.w.mayStarveGossip {
 		return n
@@ -72,7 +74,7 @@ func (m *member) gated(n gossip.Network) gossip.Network {
 	}
 }
 
-// gatedPackets receives datagrams through a gate.
+// gatedPackets is a UDP socket that delivers datagrams only while a gate is open.
 type gatedPackets struct {
 	net.PacketConn
 	gate *gate
@@ -91,7 +93,7 @@ func (p *gatedPackets) Close() error {
 	return p.PacketConn.Close()
 }
 
-// gatedListener accepts streams through a gate.
+// gatedListener is a listener that accepts connections only while a gate is open.
 type gatedListener struct {
 	net.Listener
 	gate *gate
@@ -113,8 +115,8 @@ func (l *gatedListener) Close() error {
 	return l.Listener.Close()
 }
 
-// gatedConn reads a stream through a gate. If a deadline passes while the gate is shut,
-// Read returns when it opens.
+// gatedConn is a connection whose reads return only while a gate is open. That includes a read
+// whose deadline has passed.
 type gatedConn struct {
 	net.Conn
 	gate *gate

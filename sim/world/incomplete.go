@@ -11,7 +11,9 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// incomplete implements [scenario.Env.Incomplete]. A metric without a field stands for all.
+// incomplete returns a warning if the current value of a metric could mislead, for example because
+// a crash has reset a counter. Otherwise it returns "". If m names no field, all its fields are
+// considered. It implements [scenario.Env.Incomplete].
 func (w *world) incomplete(m scenario.Metric) string {
 	switch {
 	case m.Word == "stats":
@@ -19,7 +21,7 @@ func (w *world) incomplete(m scenario.Metric) string {
 		if len(m.Names) == 2 {
 			node = m.Names[0]
 		}
-		return cmp.Or(w.lostCounters(node, group, m.Field), w.noCounters(node, group))
+		return cmp.Or(w.lostCounters(node, group, m.Field), w.missingGroup(node, group))
 	case m.Word == "outcomes":
 		return w.lostOutcomes(m)
 	case m.Word == "permits" && m.Field == "peak" && w.peaks != nil:
@@ -32,22 +34,27 @@ func (w *world) incomplete(m scenario.Metric) string {
 	return ""
 }
 
-// noCounters says that a running node does not have a group, or returns "". In an exploration
-// that is a matter of the schedule.
-func (w *world) noCounters(node, group string) string {
-	l, err := w.up(node)
-	if err != nil || w.mode.scheduled || group == cluster.DefaultGroupID || l.node.State().Group(w.IDs.Group(group)) != nil {
+// missingGroup returns a warning if a running node does not know a group, so that the group's
+// counters read as 0 there. Otherwise it returns "". An exploration gets no warning, because it
+// reaches such states on purpose.
+func (w *world) missingGroup(node, group string) string {
+	inc, err := w.runningNode(node)
+	if err != nil || w.mode.scheduled || group == cluster.DefaultGroupID || inc.node.State().Group(w.IDs.Group(group)) != nil {
 		return ""
 	}
 	return fmt.Sprintf("node %s has no group %s, so its counters read as 0", node, group)
 }
 
-// ifCreated makes the metrics of a group absent until it has been created. Go tests,
-// which may poll for the group, read zeros.
+// ifCreated wraps a function that reads a group's metrics, so that they are absent instead of zero
+// until the group has been created. A Go test still reads zeros, because it may be polling for the
+// group.
+//
+// The nodes' states are consulted too, because a creation that timed out for its client may still
+// have been committed.
 func ifCreated[T any](w *world, read func(node, group string) (T, error)) func(node, group string) (T, error) {
 	return func(node, group string) (T, error) {
 		value, err := read(node, group)
-		hasGroup := func(l *incarnation) bool { return l.node.State().Group(w.IDs.Group(group)) != nil }
+		hasGroup := func(inc *incarnation) bool { return inc.node.State().Group(w.IDs.Group(group)) != nil }
 		if err == nil && group != "" && !w.mode.unscripted && len(w.IDs.AllGroups(group)) == 0 && !slices.ContainsFunc(running(w.everyMember()), hasGroup) {
 			err = scenario.Absent{Reason: "group " + group + " has not been created"}
 		}
@@ -55,9 +62,12 @@ func ifCreated[T any](w *world, read func(node, group string) (T, error)) func(n
 	}
 }
 
-// lostCounters says why a group's counter on a node, or for "" its sum over the running nodes,
-// lacks searches that were counted, or returns "". A node's counter that has begun anew is what
-// a file about restarts reads on purpose, so only its 0 is reported.
+// lostCounters returns a warning if a group's counter has forgotten searches, through a crash or
+// the group's deletion. Otherwise it returns "". If node is "", the counter is the sum over all
+// running nodes.
+//
+// Scenarios about restarts deliberately read a counter that has started again from zero. So a
+// single node's counter only gets the warning while it is still 0.
 func (w *world) lostCounters(node, group, field string) string {
 	const lost = "%s lost counters, as in OpenSearch: %s"
 	why := w.whyLost(node, group, field)
@@ -67,41 +77,48 @@ func (w *world) lostCounters(node, group, field string) string {
 	if node == "" {
 		return fmt.Sprintf(lost, "the sum stats."+group, why)
 	}
-	if now, err := w.statsOf(node, group); err != nil || counted(now, field) {
+	if now, err := w.statsOf(node, group); err != nil || hasCount(now, field) {
 		return ""
 	}
 	return fmt.Sprintf(lost, "stats."+node+"."+group, why)
 }
 
-// lostOutcomes is like [world.lostCounters] for a node's outcomes, which only a restart resets.
+// lostOutcomes returns a warning if a node's count of search outcomes is 0 only because the node
+// has restarted. Otherwise it returns "".
 func (w *world) lostOutcomes(m scenario.Metric) string {
-	group := strings.Join(m.Names[1:], "") // "" for all groups
-	hasCounted := func(l *incarnation) bool { return counted(l.outcomesOf(group), m.Field) }
-	if l, err := w.up(m.Names[0]); err != nil || hasCounted(l) || !slices.ContainsFunc(l.m.all(), hasCounted) {
+	group := strings.Join(m.Names[1:], "") // The name is "" if the metric covers all groups.
+	hasCounted := func(inc *incarnation) bool { return hasCount(inc.outcomesOf(group), m.Field) }
+	if inc, err := w.runningNode(m.Names[0]); err != nil || hasCounted(inc) || !slices.ContainsFunc(inc.m.all(), hasCounted) {
 		return ""
 	}
 	return fmt.Sprintf("outcomes.%s lost counters: the node restarted after it had coordinated searches", strings.Join(m.Names, "."))
 }
 
+// whyLost returns the event that made a node forget counts of a group, or "" if there was none. If
+// node is "", it looks at every node of the group's cluster.
 func (w *world) whyLost(node, group, field string) string {
 	ids := w.IDs.AllGroups(group)
 	for _, m := range w.clusterOf(group).members.List() {
 		if node != "" && m.name != node {
 			continue
 		}
-		for _, l := range m.all() {
-			if l != m.current.Load() {
-				stats, _ := l.node.Throttle().Stats(nil) // the expression itself reports this error
-				if slices.ContainsFunc(stats, func(s wlm.GroupStats) bool { return slices.Contains(ids, s.ID) && counted(scenario.StatsOf(&s), field) }) {
+		for _, inc := range m.all() {
+			if inc != m.current.Load() {
+				stats, _ := inc.node.Throttle().Stats(nil) // The expression that reads the counters reports this error.
+				if slices.ContainsFunc(stats, func(s wlm.GroupStats) bool {
+					return slices.Contains(ids, s.ID) && hasCount(scenario.StatsOf(&s), field)
+				}) {
 					return "a node that had counted searches crashed"
 				}
 			}
-			for _, o := range l.node.Coordinator().Outcomes() { // unlike the counters, they outlive their group
+			// A group's counters are deleted with it, but the coordinator's outcomes remain. They
+			// show which counters can have been above 0.
+			for _, o := range inc.node.Coordinator().Outcomes() {
 				had := scenario.Stats{
 					TotalCompletions: int(o.Completed), TotalRejections: int(o.Failed + o.Throttled),
 					TotalCancellations: int(o.Cancelled), TotalThrottled: int(o.Throttled), TotalWouldThrottle: int(o.Completed),
 				}
-				if o.Group != cluster.DefaultGroupID && slices.Contains(ids, o.Group) && l.node.State().Group(o.Group) == nil && counted(had, field) {
+				if o.Group != cluster.DefaultGroupID && slices.Contains(ids, o.Group) && inc.node.State().Group(o.Group) == nil && hasCount(had, field) {
 					return "the group was deleted after it had searches"
 				}
 			}
@@ -110,8 +127,9 @@ func (w *world) whyLost(node, group, field string) string {
 	return ""
 }
 
-// counted reports whether a counter is above 0, or for "" whether any is.
-func counted[T scenario.Stats | scenario.Outcomes](s T, field string) bool {
+// hasCount reports whether the named field of s is above 0. If field is "", it reports whether any
+// is.
+func hasCount[T scenario.Stats | scenario.Outcomes](s T, field string) bool {
 	if field == "" {
 		var zero T
 		return s != zero

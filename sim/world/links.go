@@ -13,38 +13,41 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// link changes the links between the sides, or cuts them.
+// link plays a link step, which partitions groups of nodes from each other or degrades the network
+// between them.
 func (w *world) link(l *scenario.Link, effect *player.Effect) error {
 	sides, err := w.sides(l.Sides)
 	if err != nil {
 		return err
 	}
-	one := &linkFault{links: linksBetween(sides, l.OneWay), faults: w.linkFaults(&l.Network), own: l.Network, effect: effect, outage: w.outage}
-	if len(one.links) == 0 {
+	fault := &linkFault{links: linksBetween(sides, l.OneWay), values: w.linkFaults(&l.Network), stepValues: l.Network, effect: effect, outage: w.outage}
+	if len(fault.links) == 0 {
 		effect.Miss("rest is empty, since every node is on another side")
 	} else {
 		effect.Miss("no message crossed these links between running nodes while it was in force, or other faults overrode it")
 	}
-	return w.mode.network.link(w, l, sides, one)
+	return w.mode.network.link(w, l, sides, fault)
 }
 
-func (simulatedNetwork) link(w *world, l *scenario.Link, sides [][]string, one *linkFault) (err error) {
-	text, heal := "link "+one.faults.String(), func() {}
+// link treats a loss of 1 as a partition, which the simulated network implements apart from the
+// other link faults.
+func (simulatedNetwork) link(w *world, l *scenario.Link, sides [][]string, fault *linkFault) (err error) {
+	text, heal := "link "+fault.values.String(), func() {}
 	if l.Loss == 1 {
-		if text, heal, err = w.cut(l, sides); err != nil {
+		if text, heal, err = w.partition(l, sides); err != nil {
 			return err
 		}
 	}
-	w.linkStack.toggle(w.net, one)
-	w.StartFault(&player.Fault{Text: text, Type: linkType(&l.Network, sides...), Link: true, End: func() {
-		w.linkStack.toggle(w.net, one)
+	w.linkStack.toggle(w.net, fault)
+	w.StartFault(&player.Fault{Text: text, Type: linkFaultType(&l.Network, sides...), Link: true, End: func() {
+		w.linkStack.toggle(w.net, fault)
 		heal()
 	}}, &l.Lasting)
 	return nil
 }
 
-// outage identifies the time for which a node has been down, by the number of its starts. It
-// returns 0 for a running node.
+// outage returns 0 if a node is running, and otherwise the number of its ended incarnations. If two
+// calls return the same number above 0, the node was down for the whole time between them.
 func (w *world) outage(node string) int {
 	if m := w.member(node); m != nil && m.current.Load() == nil {
 		return len(m.all())
@@ -52,7 +55,8 @@ func (w *world) outage(node string) int {
 	return 0
 }
 
-// linksBetween returns the pairs of sender and receiver on different sides.
+// linksBetween returns every pair of a sender and a receiver that are on different sides. If oneWay
+// is true, the sender's side must come before the receiver's.
 func linksBetween(sides [][]string, oneWay bool) map[[2]string]bool {
 	links := map[[2]string]bool{}
 	for i, a := range sides {
@@ -70,8 +74,9 @@ func linksBetween(sides [][]string, oneWay bool) map[[2]string]bool {
 	return links
 }
 
-// linkType returns the fault that a network is between sides, or without them between all nodes.
-func linkType(n *scenario.Network, sides ...[]string) history.Fault {
+// linkFaultType describes a network's loss and latency in the form that the checks read. The
+// description applies between the given sides, or between all nodes if there are none.
+func linkFaultType(n *scenario.Network, sides ...[]string) history.Fault {
 	f := history.Fault{Kind: history.LinkChange, Nodes: history.SidesOf(sides...)}
 	if n.Loss > 0 {
 		f.Kind = history.LinkLoss
@@ -82,34 +87,36 @@ func linkType(n *scenario.Network, sides ...[]string) history.Fault {
 	return f
 }
 
-// cut cuts the links between the sides, and describes that for the history.
-func (w *world) cut(l *scenario.Link, sides [][]string) (text string, heal func(), err error) {
-	var cuts []*netsim.Cut
+// partition blocks all messages between the sides. It returns a description for the history, and
+// the function that ends the partition.
+func (w *world) partition(l *scenario.Link, sides [][]string) (text string, heal func(), err error) {
+	var partitions []*netsim.Cut
 	heal = func() {
-		for _, c := range cuts {
+		for _, c := range partitions {
 			c.Heal()
 		}
 	}
 	text = "partition"
 	for i, a := range sides {
 		for _, b := range sides[i+1:] {
-			cut := w.net.Partition
+			partition := w.net.Partition
 			if l.OneWay {
-				cut = w.net.PartitionOneWay
+				partition = w.net.PartitionOneWay
 			}
-			c, err := cut(a, b)
+			c, err := partition(a, b)
 			if err != nil {
 				heal()
 				return "", nil, err
 			}
-			cuts = append(cuts, c)
+			partitions = append(partitions, c)
 			text += " " + c.String()
 		}
 	}
 	return text, heal, nil
 }
 
-// sides returns the nodes of each side.
+// sides returns the names of the nodes on each side of a link step. It resolves words such as
+// leader as of now, and rest last, since that stands for all nodes on no other side.
 func (w *world) sides(sides []scenario.Side) ([][]string, error) {
 	var named []string
 	lists := make([][]string, len(sides))
@@ -126,9 +133,9 @@ func (w *world) sides(sides []scenario.Side) ([][]string, error) {
 			if slices.Contains(named, m[0].name) {
 				return nil, errors.New(m[0].name + " is currently the leader, so it is on two sides")
 			}
-			for _, one := range m {
-				named = append(named, one.name)
-				lists[i] = append(lists[i], one.name)
+			for _, member := range m {
+				named = append(named, member.name)
+				lists[i] = append(lists[i], member.name)
 			}
 		}
 	}
@@ -145,12 +152,12 @@ func (w *world) sides(sides []scenario.Side) ([][]string, error) {
 	return lists, nil
 }
 
-// linkFaults returns the faults of the cluster's network, with those that n sets replaced.
+// linkFaults returns the cluster's usual latency and fault rates, overridden by those that n sets.
 func (w *world) linkFaults(n *scenario.Network) netsim.Faults {
 	return overlay(overlay(netsim.Faults{}, w.baseLinks()), n)
 }
 
-// overlay returns f with the values that n sets.
+// overlay returns f with its latency and fault rates replaced by those that n sets.
 func overlay(f netsim.Faults, n *scenario.Network) netsim.Faults {
 	if n.Latency != nil {
 		f.Latency = &netsim.Range{Min: time.Duration(n.Latency.Min), Max: time.Duration(n.Latency.Max)}
@@ -159,73 +166,83 @@ func overlay(f netsim.Faults, n *scenario.Network) netsim.Faults {
 	return f
 }
 
-// linkFault is a step's fault, or the usual state of the links to and within a remote cluster.
+// linkFault sets the latency and the fault rates of some links. It normally comes from a link step.
+// The permanent latency to and within a remote cluster is a linkFault too.
 type linkFault struct {
-	links  map[[2]string]bool
-	faults netsim.Faults    // of its links if it is the only one
-	own    scenario.Network // what its step sets
-	effect *player.Effect
-	outage func(node string) int // see [world.outage]; nil unless it is a step's
+	links      map[[2]string]bool // Each key is a pair of a sender and a receiver.
+	values     netsim.Faults      // The links have these values if no other fault applies to them.
+	stepValues scenario.Network   // The step itself sets only these values.
+	effect     *player.Effect
+	outage     func(node string) int // outage is [world.outage] for a step's fault, and otherwise nil.
 }
 
-// linkStack has the link faults in force, oldest first. They combine key by key, and the newest wins.
+// linkStack holds the link faults that are in force, oldest first. Where several apply to a link,
+// each value, such as latency or loss, comes from the newest fault that sets it.
 type linkStack struct {
 	mu      sync.Mutex
 	active  player.InForce[linkFault]
-	traffic map[[2]string]uint64 // of each link at its last change
-	outages map[[2]string][2]int // of each link's ends at that time
+	traffic map[[2]string]uint64 // Each link had carried this much traffic when its faults last changed.
+	outages map[[2]string][2]int // outages is what [world.outage] returned for both ends of each link at that time.
 }
 
-// toggle adds a fault to the stack, or removes it if it is there.
-func (s *linkStack) toggle(n *netsim.Network, one *linkFault) {
+// toggle adds a fault to the stack, or removes it if it is already there, and updates its links.
+//
+// Before that, it notes which faults have had an effect, so that the run can warn about those that
+// had none. The faults on a link were effective if it has carried traffic since its last change.
+// Traffic does not count if one end was down for all that time, since it would have been lost
+// anyway.
+func (s *linkStack) toggle(n *netsim.Network, fault *linkFault) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.traffic == nil {
 		s.traffic, s.outages = map[[2]string]uint64{}, map[[2]string][2]int{}
 	}
-	for l := range one.links {
+	for l := range fault.links {
 		traffic, outage := n.Traffic(l[0], l[1]), [2]int{}
-		if one.outage != nil {
-			outage = [2]int{one.outage(l[0]), one.outage(l[1])}
+		if fault.outage != nil {
+			outage = [2]int{fault.outage(l[0]), fault.outage(l[1])}
 		}
 		stayedDown := func(end int) bool { return outage[end] > 0 && outage[end] == s.outages[l][end] }
 		if traffic != s.traffic[l] && !stayedDown(0) && !stayedDown(1) {
-			s.hitLocked(l)
+			s.markEffectiveLocked(l)
 		}
 		s.traffic[l], s.outages[l] = traffic, outage
 	}
-	if !s.active.Remove(one) {
-		s.active.Add(one)
+	if !s.active.Remove(fault) {
+		s.active.Add(fault)
 	}
-	for l := range one.links {
-		if err := s.applyLocked(n, l); err != nil { // the names and shares are valid: the file was checked
+	for l := range fault.links {
+		if err := s.applyLocked(n, l); err != nil { // This cannot fail, because the file's names and rates were validated.
 			panic(err)
 		}
 	}
 }
 
-// hitLocked records a hit of each fault that sets a value of a link which no newer one replaces.
-func (s *linkStack) hitLocked(l [2]string) {
+// markEffectiveLocked marks the faults that currently shape a link as effective. A partition always
+// does. Another fault does if it sets a value that no newer fault overrides, and no newer partition
+// hides it.
+func (s *linkStack) markEffectiveLocked(l [2]string) {
 	var newer netsim.Faults
-	for _, o := range slices.Backward(s.active.List()) {
-		if !o.links[l] {
+	for _, fault := range slices.Backward(s.active.List()) {
+		if !fault.links[l] {
 			continue
 		}
-		decides := o.own.Latency != nil && newer.Latency == nil || o.own.Loss > 0 && newer.Loss == 0 ||
-			o.own.Duplicate > 0 && newer.Duplicate == 0 || o.own.Reorder > 0 && newer.Reorder == 0
-		if o.own.Loss == 1 || decides && newer.Loss != 1 {
-			o.effect.Hit()
+		decides := fault.stepValues.Latency != nil && newer.Latency == nil || fault.stepValues.Loss > 0 && newer.Loss == 0 ||
+			fault.stepValues.Duplicate > 0 && newer.Duplicate == 0 || fault.stepValues.Reorder > 0 && newer.Reorder == 0
+		if fault.stepValues.Loss == 1 || decides && newer.Loss != 1 {
+			fault.effect.Hit()
 		}
-		newer = overlay(newer, &o.own)
+		newer = overlay(newer, &fault.stepValues)
 	}
 }
 
-// applyLocked sets a link to the combination of its faults. The network keeps partitions itself.
+// applyLocked gives a link the combined values of its faults. It skips partitions, which the
+// network tracks itself.
 func (s *linkStack) applyLocked(n *netsim.Network, l [2]string) error {
 	var combined *netsim.Faults
-	for _, o := range s.active.List() {
-		if o.links[l] && o.own.Loss != 1 {
-			combined = new(overlay(*cmp.Or(combined, &o.faults), &o.own))
+	for _, fault := range s.active.List() {
+		if fault.links[l] && fault.stepValues.Loss != 1 {
+			combined = new(overlay(*cmp.Or(combined, &fault.values), &fault.stepValues))
 		}
 	}
 	if combined == nil {

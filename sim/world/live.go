@@ -12,9 +12,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// RunLive is like [Run], but on loopback sockets, Bolt files and the wall clock. The nodes run
-// in this process. The seed decides the load, but not the timing. It returns an error if
-// [PlayableLive] does, or if ctx ends.
+// RunLive is like [Run], but uses loopback sockets, Bolt files and the wall clock. The nodes run in
+// this process. The seed decides which searches the loads send, but not the timing. RunLive returns
+// an error if [PlayableLive] does, or if ctx ends.
 func RunLive(ctx context.Context, f *scenario.File, o Options) (*result.Result, error) {
 	if err := PlayableLive(f); err != nil {
 		return nil, err
@@ -22,7 +22,8 @@ func RunLive(ctx context.Context, f *scenario.File, o Options) (*result.Result, 
 	return run(f, o, liveMode(ctx))
 }
 
-// executeLive executes the run outside any bubble.
+// executeLive executes the run on the wall clock, and watches for signs that the machine is too
+// busy for it.
 func (w *world) executeLive(r *result.Result) error {
 	r.Live, r.Repeat = true, r.Repeat+" --live"
 	longestStall := watchStalls()
@@ -42,8 +43,9 @@ func PlayableLive(f *scenario.File) error {
 	})
 }
 
-// withholdTimed takes back the verdict of an invariant that the wall clock cannot decide.
-func withholdTimed(checks []Check) {
+// skipTimedInvariant marks the invariant contexts_end as not checked. It compares exact times, so
+// it would fail at random on the wall clock.
+func skipTimedInvariant(checks []Check) {
 	i := slices.IndexFunc(checks, func(c Check) bool { return c.Name == string(scenario.ContextsEnd) })
 	checks[i] = Check{Name: checks[i].Name, Verdict: check.NotChecked, Message: "it compares exact times, which requires the simulated clock"}
 }

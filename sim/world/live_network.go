@@ -18,32 +18,38 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// socketNetwork connects the nodes of a live run.
+// socketNetwork implements [network] with loopback sockets, for a live run. Package livenet adds
+// latency and partitions to them.
 type socketNetwork struct {
-	w       *world // build sets this.
+	w       *world // w is nil until build is called.
 	clients socketClients
-	streams atomic.Uint64 // tapped so far
+	streams atomic.Uint64 // The wiretap numbers its streams with this counter.
 
 	mu        sync.Mutex
-	endpoints []endpoint // of all incarnations, oldest first
+	endpoints []endpoint // Every incarnation so far has one, oldest first.
 	faults    []socketFault
 }
 
+// socketFault is a link step that is in force in a live run.
 type socketFault struct {
 	*livenet.Fault
 	effect *player.Effect
 }
 
-// endpoint has the sockets of an incarnation.
+// An endpoint holds the sockets of one incarnation of a node.
 type endpoint struct {
 	live.Addresses
-	member         *member
-	addressChanges int32 // of the member by then
+	member *member
+	// addressChanges is the member's count when the sockets were opened. A restart reuses the ports only
+	// if it is unchanged.
+	addressChanges int32
 	host           *livenet.Host
 }
 
-// build keeps the history's clock at 0 until the initial nodes have started. The checks would
-// take a later start for a disruption, which excuses violations.
+// build starts the nodes and populates the cluster.
+//
+// It keeps the history's clock at 0 until all initial nodes have started. The checks treat a node
+// that starts after time 0 as a disruption, and would excuse real violations because of it.
 func (n *socketNetwork) build(w *world) (err error) {
 	n.w, n.clients.transport = w, newTransport()
 	if w.wiretap, err = netsim.NewSearch([]byte(player.Mark), nil); err != nil {
@@ -69,7 +75,7 @@ func (n *socketNetwork) addHost(*member, string)        {}
 func (n *socketNetwork) gossipAddress(m *member) string { return n.endpointOf(m).Gossip }
 func (n *socketNetwork) crash(m *member)                { n.endpointOf(m).host.Close() }
 
-// newest returns the last endpoint that matches, or the zero value.
+// newest returns the most recently opened endpoint that matches, or the zero value.
 func (n *socketNetwork) newest(matches func(endpoint) bool) endpoint {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -89,30 +95,31 @@ func (n *socketNetwork) endpointAt(address string) endpoint {
 	return n.newest(func(e endpoint) bool { return e.Raft == address || e.Gossip == address })
 }
 
-// listen opens the sockets of an incarnation.
-func (n *socketNetwork) connect(c *node.Config, l *incarnation) (err error) {
-	l.configureReplica(c)
-	e := endpoint{member: l.m, addressChanges: l.m.addressChanges.Load(), host: livenet.NewHost(nil)}
+// connect opens the sockets of an incarnation, and starts its HTTP server.
+func (n *socketNetwork) connect(c *node.Config, inc *incarnation) (err error) {
+	inc.configureReplica(c)
+	e := endpoint{member: inc.m, addressChanges: inc.m.addressChanges.Load(), host: livenet.NewHost(nil)}
 	e.host.Tap = func(peer string, incoming, datagram bool) func([]byte) {
-		return n.tap(l.m.name, peer, incoming, datagram)
+		return n.tap(inc.m.name, peer, incoming, datagram)
 	}
-	e.host.Sent = func(peer string, incoming bool) { n.hitFaults(l.m, peer, incoming) }
-	if previous := n.endpointOf(l.m); previous.addressChanges == e.addressChanges {
+	e.host.Sent = func(peer string, incoming bool) { n.markEffective(inc.m, peer, incoming) }
+	if previous := n.endpointOf(inc.m); previous.addressChanges == e.addressChanges {
 		e.Addresses = previous.Addresses
 	}
 	if e.Addresses, err = live.Attach(c, e.host, e.Addresses); err != nil {
-		return fmt.Errorf("sockets of %s: %w", l.m.name, err)
+		return fmt.Errorf("sockets of %s: %w", inc.m.name, err)
 	}
-	c.Gossip.Network = l.m.gated(c.Gossip.Network)
-	n.clients.serve(l, c.HTTP.Listener)
+	c.Gossip.Network = inc.m.gated(c.Gossip.Network)
+	n.clients.serve(inc, c.HTTP.Listener)
 	c.HTTP.Listener = nil
 	n.change(func() { n.endpoints = append(n.endpoints, e) })
 	return nil
 }
 
-// tap searches the traffic between two nodes for the names of principals.
+// tap returns a function that searches the bytes between a node and a peer for the names of users
+// and roles, which should never leave their node.
 func (n *socketNetwork) tap(self, peer string, incoming, datagram bool) func([]byte) {
-	address, _ := netip.ParseAddrPort(peer) // only for a message
+	address, _ := netip.ParseAddrPort(peer) // The port only appears in messages, so an error does not matter.
 	flow := netsim.Flow{From: self, To: peer, ToPort: int(address.Port())}
 	if e := n.endpointAt(peer); e.member != nil {
 		flow.To = e.member.name
@@ -126,8 +133,10 @@ func (n *socketNetwork) tap(self, peer string, incoming, datagram bool) func([]b
 	return n.w.wiretap.Stream(flow)
 }
 
-// hitFaults records a message between running nodes in the faults that decide its path.
-func (n *socketNetwork) hitFaults(self *member, peer string, incoming bool) {
+// markEffective is called for each message between nodes. It marks the faults that affect the
+// message as effective: every partition, and the newest fault if that is a latency. Messages from
+// or to a node that is down do not count.
+func (n *socketNetwork) markEffective(self *member, peer string, incoming bool) {
 	from, to := self, n.endpointAt(peer).member
 	if to == nil || to.current.Load() == nil || from.current.Load() == nil {
 		return
@@ -146,13 +155,13 @@ func (n *socketNetwork) hitFaults(self *member, peer string, incoming bool) {
 	}
 }
 
-// link plays the step link.
-func (n *socketNetwork) link(w *world, l *scenario.Link, sides [][]string, one *linkFault) error {
+// link starts a partition or a latency, the only link faults that a live run supports.
+func (n *socketNetwork) link(w *world, l *scenario.Link, sides [][]string, step *linkFault) error {
 	fault := &livenet.Fault{Sides: sides, OneWay: l.OneWay, Path: pathWith(cmp.Or(l.Latency, n.w.file.Cluster.Latency))}
 	fault.Blocked = l.Loss == 1
-	n.change(func() { n.faults = append(n.faults, socketFault{fault, one.effect}) })
+	n.change(func() { n.faults = append(n.faults, socketFault{fault, step.effect}) })
 	remove := func() { n.faults = slices.DeleteFunc(n.faults, func(f socketFault) bool { return f.Fault == fault }) }
-	w.StartFault(&player.Fault{Text: fault.String(), Type: linkType(&l.Network, sides...), Link: true, End: func() { n.change(remove) }}, &l.Lasting)
+	w.StartFault(&player.Fault{Text: fault.String(), Type: linkFaultType(&l.Network, sides...), Link: true, End: func() { n.change(remove) }}, &l.Lasting)
 	return nil
 }
 
@@ -160,7 +169,8 @@ func pathWith(latency *scenario.Range) livenet.Path {
 	return livenet.Path{MinLatency: time.Duration(latency.Min), MaxLatency: time.Duration(latency.Max)}
 }
 
-// change edits the endpoints or faults, and gives every host the links that result.
+// change calls edit, which may modify the endpoints or the faults. It then recomputes the latency
+// and the partitions of every node's links.
 func (n *socketNetwork) change(edit func()) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -180,7 +190,7 @@ func (n *socketNetwork) change(edit func()) {
 	}
 }
 
-// close ends what is still in flight, after the nodes have stopped.
+// close drops the messages that are still in flight, and the clients' idle connections.
 func (n *socketNetwork) close(*world) error {
 	for _, e := range n.endpoints {
 		e.host.Close()

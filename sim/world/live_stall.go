@@ -8,10 +8,13 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// notableStall is a quarter of a node's shortest timeout, that for a bucket's owner.
+// notableStall is how late timers must fire before a busy machine may explain a failure. It is a
+// quarter of a node's shortest timeout, which is that for a request to the owner of a shared
+// bucket.
 const notableStall = 50 * time.Millisecond
 
-// watchStalls measures how late timers fire. The returned function stops it and returns the worst delay.
+// watchStalls starts to measure how late timers fire. The returned function stops the measurement
+// and returns the longest delay.
 func watchStalls() (stop func() time.Duration) {
 	const interval = notableStall / 2
 	worst := make(chan time.Duration)
@@ -30,7 +33,8 @@ func watchStalls() (stop func() time.Duration) {
 	return func() time.Duration { return <-worst }
 }
 
-// noteStall adds to each failed expectation that a busy machine may be its cause.
+// noteStall adds a hint to each failed expectation if timers fired notably late, since the busy
+// machine may have caused the failure.
 func noteStall(r *result.Result, stall time.Duration) {
 	for i, c := range r.Checks {
 		if stall >= notableStall && c.Verdict == check.Failed && c.FromScenario() {

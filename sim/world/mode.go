@@ -24,10 +24,10 @@ type mode struct {
 	// starts the steps itself.
 	execute func(*world, *result.Result) error
 
-	body    func(*Cluster)    // This is the test function of [Drive], or nil.
-	storage string            // If set, this replaces the file's cluster.storage.
-	links   *scenario.Network // If set, these replace the latency and the fault rates of the file's cluster.
-	hooks   []probe.Hook      // Every node calls these at its named steps, after the world's own hooks.
+	body    func(*Cluster)    // body is the test function of [Drive], or nil.
+	storage string            // If set, storage replaces the file's cluster.storage.
+	links   *scenario.Network // If set, links replaces the latency and the fault rates of the file's cluster.
+	hooks   []probe.Hook      // Every node calls these hooks at its named steps, after the world's own hooks.
 
 	realTime   bool // The run uses the wall clock instead of a simulated clock.
 	unscripted bool // A Go test takes part, so any step may start and any metric may be read.
@@ -35,15 +35,17 @@ type mode struct {
 	standalone bool // The nodes share a log in memory, and start neither raft nor gossip.
 }
 
-// simulatedMode is the mode of [Run].
+// simulatedMode returns the mode of [Run], which plays a file on a simulated clock and network.
 func simulatedMode() mode {
 	return mode{engine: engines.Run, network: simulatedNetwork{}, caller: context.Background(), execute: (*world).executeWatched}
 }
 
-// drivenMode is the mode of [Drive].
+// drivenMode returns the mode of [Drive], in which a Go test function takes part in a simulated
+// run.
 //
-// It normally does not watch for deadlocks, because the test may wait for a mutex that is held
-// outside the bubble, which would look like one. With a plugin, a real deadlock is likelier.
+// Such a run normally does not watch for deadlocks. The test may wait for a mutex that is held
+// outside the bubble, which would look like one. With a plugin, a real deadlock is likelier, so the
+// run watches anyway.
 func drivenMode(o Options, body func(*Cluster)) mode {
 	m := simulatedMode()
 	m.engine, m.body, m.unscripted = engines.SimtestRun, body, true
@@ -53,18 +55,19 @@ func drivenMode(o Options, body func(*Cluster)) mode {
 	return m
 }
 
-// liveMode is the mode of [RunLive].
+// liveMode returns the mode of [RunLive], which uses real sockets, real files and the wall clock.
 func liveMode(ctx context.Context) mode {
 	return mode{engine: engines.Live, network: &socketNetwork{}, caller: ctx, execute: (*world).executeLive, storage: "bolt", realTime: true}
 }
 
-// standaloneMode is the mode of [StartAlone].
+// standaloneMode returns the mode of [StartAlone], which runs one node without a network.
 func standaloneMode() mode {
 	return mode{engine: engines.ExploreNode, network: noNetwork{}, caller: context.Background(), storage: "memory", standalone: true}
 }
 
-// exploredMode is the mode of [Exploration.Execute]. Links lose nothing and take one nanosecond,
-// so that the explorer decides the schedule, and not the network's random choices.
+// exploredMode returns the mode of [Exploration.Execute], for one node or a whole cluster as the
+// file says. Links lose nothing and take one nanosecond, so that the explorer decides the schedule,
+// and not the network's random choices.
 func exploredMode(f *scenario.File, e Explorer) mode {
 	m := standaloneMode()
 	if f.Explore.Node == "" {
@@ -75,7 +78,8 @@ func exploredMode(f *scenario.File, e Explorer) mode {
 	return m
 }
 
-// network is what a mode puts around the nodes: [simulatedNetwork], [socketNetwork] or [noNetwork].
+// A network connects the nodes of a run with each other and with their clients. The implementations
+// are [simulatedNetwork], [socketNetwork] and [noNetwork].
 type network interface {
 	// build starts the nodes, and creates the file's indices, groups and rules.
 	build(w *world) error
@@ -87,8 +91,8 @@ type network interface {
 	gossipAddress(m *member) string
 	// client returns the node to which the player sends a member's requests.
 	client(m *member) player.Node
-	// beginSteps is called after the player has looked up the clients of the loads, and before
-	// it looks up those of the steps.
+	// beginSteps is called just before the first step. The calls of client up to then were for
+	// the loads, and later ones are for steps.
 	beginSteps()
 	// link starts the fault of a link step between groups of nodes.
 	link(w *world, step *scenario.Link, sides [][]string, fault *linkFault) error
@@ -98,7 +102,8 @@ type network interface {
 	close(w *world) error
 }
 
-// storesOnDisk reports whether the cluster's nodes keep their Raft logs in Bolt files.
+// storesOnDisk reports whether a cluster's nodes keep their Raft logs in Bolt files instead of in
+// memory.
 func (w *world) storesOnDisk(c *scenario.Cluster) bool {
 	return cmp.Or(w.mode.storage, c.Storage) == "bolt"
 }

@@ -6,18 +6,18 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/probe"
 )
 
-// peaks is a hook that keeps the highest number of permits in one bucket, by node and
-// group, and which groups have used shared permits.
+// peaks is a hook that tracks the highest number of local permits that any one bucket has held, for
+// each node and group. It also notes which groups have used shared permits.
 type peaks struct {
-	mu sync.Mutex
-	of map[peakKey]int
+	mu      sync.Mutex
+	highest map[peakKey]int
 
-	shared sync.Map // IDs of groups
+	shared sync.Map // The keys are the IDs of the groups that were granted a shared permit.
 }
 
 type peakKey struct{ node, group string }
 
-// Reach implements [probe.Hook].
+// Reach updates the peaks when a search acquires a permit. It implements [probe.Hook].
 func (p *peaks) Reach(e probe.Event) {
 	if e.Step == probe.SharedGrant {
 		p.shared.Store(e.Group, true)
@@ -27,15 +27,15 @@ func (p *peaks) Reach(e probe.Event) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.of == nil {
-		p.of = map[peakKey]int{}
+	if p.highest == nil {
+		p.highest = map[peakKey]int{}
 	}
 	key := peakKey{e.Node, e.Group}
-	p.of[key] = max(p.of[key], e.Held)
+	p.highest[key] = max(p.highest[key], e.Held)
 }
 
 func (p *peaks) peak(node, group string) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.of[peakKey{node, group}]
+	return p.highest[peakKey{node, group}]
 }
