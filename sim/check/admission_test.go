@@ -23,9 +23,9 @@ func TestAdmissionMatchesGivesTheReasonOfTheModel(t *testing.T) {
 		by       cluster.Attribute
 		decision probe.Step
 	}{
-		"its group is limited by username, and the search has none":                                                    {"enabled", cluster.ByUsername, probe.Rejected},
-		"the mode is monitor_only in version 2":                                                                        {"monitor_only", cluster.ByGroup, probe.Rejected},
-		"in version 2 the mode is enabled and its group has node_limit 3, shared_limit 0 and resiliency_mode enforced": {"enabled", cluster.ByGroup, probe.FannedOut},
+		"its group is limited by username, and the search has none":                                      {"enabled", cluster.ByUsername, probe.Rejected},
+		"the mode is monitor_only in version 2":                                                          {"monitor_only", cluster.ByGroup, probe.Rejected},
+		"in version 2 the mode is enabled and its group has resiliency_mode enforced, with node_limit 3": {"enabled", cluster.ByGroup, probe.FannedOut},
 	} {
 		state, err := cluster.Apply(cluster.Empty(), &cluster.PutSettings{SettingsChange: cluster.SettingsChange{Persistent: map[string]*string{cluster.SettingMode: &row.mode}}})
 		require.NoError(t, err)

@@ -1,6 +1,7 @@
 package check_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -84,7 +85,7 @@ func TestAllChecksPassForACorrectRun(t *testing.T) {
 		}
 		require.Equal(t, check.Passed, r.Verdict, "%s: %s", r.Name, r.Message)
 	}
-	require.Equal(t, []string{"permits_required", "contexts_end", "history_linearizable", "admission_matches", "grants_match", "stats_match", "multi_search_once"}, unexercised)
+	require.Equal(t, []string{"permits_required", "contexts_end", "history_linearizable", "admission_matches", "grants_match", "stats_match", "multi_search_once", "states_immutable", "clients_isolated"}, unexercised)
 }
 
 // A Set withholds these kinds, so a check that begins to read one must fail here.
@@ -124,4 +125,10 @@ func BenchmarkObserveAdmitted(b *testing.B) {
 			set.Observe(run[i])
 		}
 	}
+}
+
+func TestMessagesHaveNoLongLine(t *testing.T) {
+	panicked := history.Event{Kind: history.Panicked, Node: "m1", Detail: strings.Repeat("é", 5000)}
+	r := runCheck(wlm.Switches{}, scenario.NoPanic, events(panicked), &check.Facts{})
+	require.Regexp(t, `^a node panicked: node m1, incarnation 0: é{300,350} \.\.\. é{90,100} at 0s$`, r.Message)
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/history"
-	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // contextsEnd: no search finds the context of a scroll or a point in time after its
@@ -30,8 +29,6 @@ type readerContext struct {
 }
 
 func newContextsEnd() *contextsEnd { return &contextsEnd{contexts: map[contextOn]readerContext{}} }
-
-func (c *contextsEnd) Name() scenario.Invariant { return scenario.ContextsEnd }
 
 func (c *contextsEnd) Observe(e *history.Event) {
 	used := e.Kind == string(probe.ContextUsed)
@@ -64,5 +61,5 @@ func (c *contextsEnd) Observe(e *history.Event) {
 }
 
 func (c *contextsEnd) Finish(*Facts) Result {
-	return c.result(c.Name(), "no scroll or point in time was used after it was opened")
+	return c.result("no scroll or point in time was used after it was opened")
 }

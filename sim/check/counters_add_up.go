@@ -3,7 +3,6 @@ package check
 import (
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/history"
-	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // countersAddUp: on each incarnation of a node, total_throttled of all groups plus the
@@ -21,8 +20,6 @@ type countersAddUp struct {
 func newCountersAddUp() *countersAddUp {
 	return &countersAddUp{refused: map[request]bool{}, given: map[incarnation]int{}, counted: map[incarnation]map[string]uint64{}}
 }
-
-func (c *countersAddUp) Name() scenario.Invariant { return scenario.CountersAddUp }
 
 func (c *countersAddUp) Observe(e *history.Event) {
 	switch r := requestOf(e); e.Kind {
@@ -59,7 +56,7 @@ func (c *countersAddUp) Finish(f *Facts) Result {
 	for i := range f.Incarnations {
 		c.judge(&f.Incarnations[i])
 	}
-	return c.result(c.Name(), "no search was throttled")
+	return c.result("no search was throttled")
 }
 
 func (c *countersAddUp) judge(l *Incarnation) {

@@ -2,8 +2,6 @@ package check
 
 import (
 	"slices"
-
-	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // MultiSearch is a multi-search that has ended.
@@ -20,8 +18,6 @@ type MultiSearch struct {
 // item that fails need not have run: it can be invalid or cancelled.
 type multiSearchOnce struct{ findings }
 
-func (c *multiSearchOnce) Name() scenario.Invariant { return scenario.MultiSearchOnce }
-
 func (c *multiSearchOnce) Finish(f *Facts) Result {
 	const values = "node %s, multi-search %s: %d items, %d served; runs of each item that ran: %v"
 	for _, m := range f.MultiSearches {
@@ -35,5 +31,5 @@ func (c *multiSearchOnce) Finish(f *Facts) Result {
 			c.fail("an item of a multi-search was served without running", values, m.Node, m.Name, m.Items, m.Served, m.Runs)
 		}
 	}
-	return c.result(c.Name(), "no item of a step's multi-search ran")
+	return c.result("no item of a step's multi-search ran")
 }

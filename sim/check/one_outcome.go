@@ -7,7 +7,6 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/history"
-	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // oneOutcome: each search has exactly one outcome on its coordinator, and its client
@@ -51,8 +50,6 @@ type tally struct {
 func newOneOutcome() *oneOutcome {
 	return &oneOutcome{open: map[request]sent{}, incarnations: map[incarnation]*tally{}, unbegun: map[string]uint64{}}
 }
-
-func (c *oneOutcome) Name() scenario.Invariant { return scenario.OneOutcome }
 
 func (c *oneOutcome) Observe(e *history.Event) {
 	switch r := requestOf(e); e.Kind {
@@ -141,7 +138,7 @@ func (c *oneOutcome) Finish(f *Facts) Result {
 	for i := range f.Incarnations {
 		c.judge(&f.Incarnations[i])
 	}
-	return c.result(c.Name(), "no search was sent")
+	return c.result("no search was sent")
 }
 
 func (c *oneOutcome) unanswered() []request {

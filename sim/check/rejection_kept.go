@@ -2,20 +2,21 @@ package check
 
 import (
 	"net/http"
+	"slices"
 
+	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/history"
-	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // rejectionKept: a search that found its bucket full is rejected. After step
 // wlm.rejected it reaches no step of a running search, and its client gets status 429
 // or no answer.
 type rejectionKept struct {
-	findings
+	modelCheck
 	refused map[request]refusal
 	maps    map[incarnation]mapOfCounters
-	faults  map[history.Sides]int // number of faults that make counts fail
+	faults  countFaults
 }
 
 // refusal is a search that found its bucket full.
@@ -35,22 +36,20 @@ type mapOfCounters struct {
 // throttleListener is the name of the throttle among the applier's listeners.
 const throttleListener = "wlm"
 
-func newRejectionKept() *rejectionKept {
-	return &rejectionKept{refused: map[request]refusal{}, maps: map[incarnation]mapOfCounters{}, faults: map[history.Sides]int{}}
+func newRejectionKept(m *model) *rejectionKept {
+	return &rejectionKept{modelCheck: modelCheck{model: m}, refused: map[request]refusal{}, maps: map[incarnation]mapOfCounters{}, faults: countFaults{}}
 }
-
-func (c *rejectionKept) Name() scenario.Invariant { return scenario.RejectionKept }
 
 func (c *rejectionKept) Observe(e *history.Event) {
 	switch r := requestOf(e); e.Kind {
 	case string(probe.ApplierNotify), string(probe.ApplierNotified):
 		m := c.maps[incarnationOf(e)]
-		if m.changing = e.Listener == throttleListener; m.changing {
+		if m.changing = e.Listener == throttleListener && c.changesGroups(e); m.changing {
 			m.changes++
 		}
 		c.maps[incarnationOf(e)] = m
 	case history.FaultBegin, history.FaultEnd:
-		c.fault(e)
+		c.faults.observe(e)
 	case string(probe.CoordinatorRead): // an earlier nested search with this name had no response event
 		delete(c.refused, r)
 	case string(probe.Rejected):
@@ -77,24 +76,24 @@ func (c *rejectionKept) Observe(e *history.Event) {
 	}
 }
 
-func (c *rejectionKept) fault(e *history.Event) {
-	switch {
-	case !failsCounts(e.Fault):
-	case e.Kind == history.FaultBegin:
-		c.faults[e.Fault.Nodes]++
-	default:
-		c.faults[e.Fault.Nodes]--
+// changesGroups reports whether the version that a node is applying may create or delete a
+// group. No other version changes the map of counters.
+func (c *rejectionKept) changesGroups(e *history.Event) bool {
+	c.model.mu.Lock()
+	defer c.model.mu.Unlock()
+	w := c.model.nodes[incarnationOf(e)]
+	if w == nil || w.notified.Version() >= e.Version { // the previous version is unknown
+		return true
 	}
+	return !slices.EqualFunc(w.notified.Groups(), w.notified.advance(e.Version).Groups(), func(a, b *cluster.Group) bool { return a.ID == b.ID })
 }
-
-func failsCounts(f history.Fault) bool { return f.Kind == history.CountsFault || f.Kind == "" }
 
 // windows returns the windows that apply to a count.
 func (c *rejectionKept) windows(e *history.Event, changing bool) (open []Window) {
 	if changing {
 		open = append(open, MapChanges)
 	}
-	if c.faults[history.Sides(e.Node)] > 0 || c.faults[""] > 0 {
+	if c.faults.on(e.Node).active > 0 {
 		open = append(open, CountsFail)
 	}
 	return open
@@ -115,4 +114,4 @@ func (c *rejectionKept) run(e *history.Event, r request) {
 	}
 }
 
-func (c *rejectionKept) Finish(*Facts) Result { return c.result(c.Name(), "no search was throttled") }
+func (c *rejectionKept) Finish(*Facts) Result { return c.result("no search was throttled") }

@@ -19,7 +19,13 @@ type searchTraffic struct {
 	principals bool // some search had one
 	inspected  bool // a request of a search with a principal
 	found      Wire
+	// unexcused describes the first name that was found outside the principal's header and the
+	// keys of shared buckets, which are the only places where OpenSearch sends one.
+	unexcused string
 }
+
+// OpenSearch sends names in these two places.
+const inBucketKey, inPrincipalHeader = "the key of a shared bucket", "header " + wlm.PrincipalHeader
 
 // scannedFields are the indexes of the fields of a shard request that may hide a name: all but
 // numbers and those that are known to hold other text.
@@ -42,20 +48,20 @@ func (t *searchTraffic) inspect(s *modelSearch, to string, message any) {
 	switch m := message.(type) {
 	case *wire.SearchRequest:
 		for _, i := range scannedFields {
-			t.scan(s, to, "a shard request", reflect.ValueOf(m).Elem().Field(i), false)
+			t.scan(s, to, "a shard request", reflect.ValueOf(m).Elem().Field(i))
 		}
 		for _, h := range m.Headers {
 			if h != (wire.Header{Name: coordinator.HeaderOpaqueID, Value: m.Search}) && h != (wire.Header{Name: coordinator.HeaderGroup, Value: m.Group}) {
-				t.scan(s, to, "header "+h.Name, reflect.ValueOf(h.Value), false)
+				t.scan(s, to, "header "+h.Name, reflect.ValueOf(h.Value))
 			}
 		}
 	case *coordinator.RemoteRequest:
 		t.inspectRemote(s, to, *m)
 	case wlm.SharedRequest:
 		parts := strings.SplitN(m.Bucket, ":", 3)
-		t.scan(s, to, "the key of a shared bucket", reflect.ValueOf(parts[len(parts)-1]), true)
+		t.scan(s, to, inBucketKey, reflect.ValueOf(parts[len(parts)-1]))
 		m.Bucket, m.Permit, m.Node, m.Search = "", "", "", ""
-		t.scan(s, to, "a request for a shared permit", reflect.ValueOf(m), false)
+		t.scan(s, to, "a request for a shared permit", reflect.ValueOf(m))
 	}
 }
 
@@ -70,11 +76,14 @@ func (t *searchTraffic) inspectRemote(s *modelSearch, to string, m coordinator.R
 		rest.Query, rest.Preference, rest.Routing, rest.Service.Distribution = nil, "", "", ""
 		m.Search = &rest
 	}
-	m.Name, m.Node, m.Shards, m.Locate = "", "", nil, nil
-	t.scan(s, to, "a request to a remote cluster", reflect.ValueOf(m), false)
+	for _, h := range m.Headers {
+		t.scan(s, to, "header "+h.Name, reflect.ValueOf(h.Value))
+	}
+	m.Name, m.Node, m.Shards, m.Locate, m.Headers = "", "", nil, nil, nil
+	t.scan(s, to, "a request to a remote cluster", reflect.ValueOf(m))
 }
 
-func (t *searchTraffic) scan(s *modelSearch, to, where string, v reflect.Value, isKey bool) {
+func (t *searchTraffic) scan(s *modelSearch, to, where string, v reflect.Value) {
 	texts := appendTexts(nil, v)
 	if len(texts) == 0 {
 		return
@@ -85,9 +94,14 @@ func (t *searchTraffic) scan(s *modelSearch, to, where string, v reflect.Value, 
 		if len(words) == 0 || !slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(text, words[0]) }) {
 			continue
 		}
-		if t.found.Sightings == 0 || t.found.OnlyKeys && !isKey {
-			t.found.First = fmt.Sprintf("%s in %s, from %s to %s, search %s", name, where, s.node.node, to, s.name)
-			t.found.OnlyKeys = isKey
+		sighting := func() string {
+			return fmt.Sprintf("%s in %s, from %s to %s, search %s", name, where, s.node.node, to, s.name)
+		}
+		if t.found.Sightings == 0 || t.found.OnlyKeys && where != inBucketKey {
+			t.found.First, t.found.OnlyKeys = sighting(), where == inBucketKey
+		}
+		if t.unexcused == "" && where != inBucketKey && where != inPrincipalHeader {
+			t.unexcused = sighting()
 		}
 		t.found.Sightings++
 	}

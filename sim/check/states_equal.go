@@ -12,7 +12,6 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/internal/rarepath"
 	"github.com/wlmsim/wlmsim/sim/history"
-	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // statesEqual: nodes have equal states under one version, and all have the same version when the
@@ -25,8 +24,6 @@ type statesEqual struct {
 
 // recentVersions bounds statesEqual.recent.
 const recentVersions = 256
-
-func (c *statesEqual) Name() scenario.Invariant { return scenario.StatesEqual }
 
 func (c *statesEqual) Observe(e *history.Event) {
 	if e.Kind == history.ReplicaEvent && e.Detail == rarepath.Diverged { // a restart could hide it
@@ -69,7 +66,7 @@ func (c *statesEqual) Finish(f *Facts) Result {
 			c.compare(first, other)
 		}
 	}
-	return c.result(c.Name(), "there is only one node")
+	return c.result("there is only one node")
 }
 
 func (c *statesEqual) compare(a, b NodeState) {

@@ -3,7 +3,6 @@ package check
 import (
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/history"
-	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // versionsForward: a node's published version only increases, and every listener is
@@ -27,8 +26,6 @@ type publication struct {
 func newVersionsForward() *versionsForward {
 	return &versionsForward{incarnations: map[incarnation]*publication{}}
 }
-
-func (c *versionsForward) Name() scenario.Invariant { return scenario.VersionsForward }
 
 func (c *versionsForward) Observe(e *history.Event) {
 	switch probe.Step(e.Kind) {
@@ -82,5 +79,5 @@ func (c *versionsForward) end(e *history.Event, p *publication) {
 }
 
 func (c *versionsForward) Finish(*Facts) Result {
-	return c.result(c.Name(), "no cluster state was published")
+	return c.result("no cluster state was published")
 }

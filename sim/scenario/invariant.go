@@ -25,6 +25,8 @@ const (
 	GrantsMatch          Invariant = "grants_match"
 	StatsMatch           Invariant = "stats_match"
 	MultiSearchOnce      Invariant = "multi_search_once"
+	StatesImmutable      Invariant = "states_immutable"
+	ClientsIsolated      Invariant = "clients_isolated"
 )
 
 // Meaning is an invariant with its description.
@@ -77,5 +79,9 @@ func Invariants() []Meaning {
 			"a group's stats are wrong"},
 		{MultiSearchOnce, "no item of a multi-search runs twice, and none is served without running",
 			"an item of a multi-search runs twice, or not at all"},
+		{StatesImmutable, "a cluster state never changes after a node has published it",
+			"a published cluster state is modified"},
+		{ClientsIsolated, "a request is interrupted only by its own client, its own limits or a fault, and its response has only what it asked for",
+			"a request is cancelled along with another, or gets another's response"},
 	}
 }

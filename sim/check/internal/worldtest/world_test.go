@@ -4,6 +4,7 @@ import (
 	"maps"
 	"os"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -132,15 +133,15 @@ func TestInvariantsWithNothingToCheckAreIdle(t *testing.T) {
 	require.Equal(t, check.Passed, r.Verdict)
 	maps.DeleteFunc(all, func(_ string, v check.Verdict) bool { return v == idle })
 	require.Equal(t, map[string]check.Verdict{
-		"versions_forward": check.Passed, "states_equal": check.Passed, "settles": check.Passed, "no_panic": check.Passed,
+		"versions_forward": check.Passed, "states_equal": check.Passed, "settles": check.Passed, "no_panic": check.Passed, "states_immutable": check.Passed,
 	}, all)
 
 	r, _ = verdicts(t, "cluster: {managers: 1, data: 1}\nbreaks: {'3.10': [rejection_kept]}")
 	require.Equal(t, check.Failed, r.Verdict)
 }
 
-// Two mutants rely on this test: a release that is never sent, and a coordinator that ignores
-// the owner's response. The fault excuses neither.
+// A mutant relies on this test: a coordinator that ignores the owner's response. The fault does
+// not excuse it.
 func TestSharedLimitInvariantsHoldDespiteHarmlessFault(t *testing.T) {
 	_, all := verdicts(t, `cluster: {managers: 1, data: 2}
 groups: {g: {shared_limit: 5}}
@@ -173,4 +174,38 @@ steps:
 	for id := range r.Names {
 		require.NotContains(t, messages, id)
 	}
+}
+
+// Mutants rely on each of these runs, and only on its invariant: no run has an expectation.
+func TestInvariantHolds(t *testing.T) {
+	for _, c := range []struct{ name, invariant, text string }{
+		{"after a partition", "permits_return", `cluster: {managers: 1, data: 2}
+groups: {g: {shared_limit: 50}}
+load: {a: {group: g, from: 10s, every: 500ms, for: 5s}}
+steps: [{at: 1s, link: [[d1], rest], loss: 1, for: 100ms}]`},
+		{"after a late grant", "permits_return", `cluster: {managers: 1, data: 1}
+groups: {g: {shared_limit: 5}}
+steps: [{at: 1s, delay: wlm.shared_grant, node: d1, for: 1s}, {at: 1100ms, search: a, group: g, via: m1}]`},
+		{"when the last index is replaced", "states_immutable", `cluster: {managers: 1, data: 1, indices: {logs: {}}}
+steps: [{at: 1s, delete_index: logs}, {at: 2s, create_index: metrics}]`},
+		{"when another client leaves", "clients_isolated", `cluster: {managers: 1, data: 1}
+steps: [{at: 1s, search: stays, via: m1, takes: 3s}, {at: 1s, search: leaves, via: m1, takes: 3s}, {at: 2s, end: leaves}]`},
+		{"when two indices are searched", "clients_isolated", `cluster: {managers: 1, data: 1, indices: {logs: {}, metrics: {}}}
+steps: [{at: 1s, search: a, index: logs, via: m1, takes: 1s}, {at: 1s, search: b, index: metrics, via: m1, takes: 2s}]`},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			r, all := verdicts(t, c.text)
+			require.Equal(t, check.Passed, all[c.invariant], "%v", slices.DeleteFunc(r.Checks, func(x result.Check) bool { return x.Name != c.invariant }))
+		})
+	}
+}
+
+func TestLostReleaseIsAnExpectedFailure(t *testing.T) {
+	_, all := verdicts(t, `cluster: {managers: 1, data: 2}
+groups: {g: {shared_limit: 5}}
+steps:
+  - {at: 1s, search: a, group: g, via: d1, takes: 2s}
+  - {at: 1s, search: b, group: g, via: d2, takes: 2s}
+  - {at: 2s, link: [d1, d2], loss: 1, for: 60s}`)
+	require.Equal(t, check.ExpectedFailure, all["permits_return"])
 }
