@@ -189,7 +189,7 @@ func (c *conn) leaveLocked(cause error) {
 	if c.place != nil {
 		c.host.conns.Remove(c.place)
 	}
-	c.in.bytes.drop(c.in.arrived)
+	c.in.bytes.Next(c.in.arrived)
 	if c.in.uncredited > 0 { // the writers would wait forever; now they get a reset
 		c.in.writers.wake()
 	}

@@ -1,6 +1,7 @@
 package netsim
 
 import (
+	"bytes"
 	"slices"
 	"time"
 )
@@ -15,7 +16,7 @@ type half struct {
 	count    uint64 // number of messages so far
 	sinks    []func([]byte)
 
-	bytes      ring[byte]    // unread bytes, then those in flight
+	bytes      bytes.Buffer  // unread bytes, then those in flight
 	arrived    int           // number of unread bytes
 	uncredited int           // bytes that were read, but a cut delays the window update
 	items      ring[sending] // messages in flight, in order
@@ -41,11 +42,11 @@ type sending struct {
 }
 
 // room returns how many bytes fit into the window.
-func (h *half) room() int { return h.net.cfg.Window - h.bytes.len - h.uncredited }
+func (h *half) room() int { return h.net.cfg.Window - h.bytes.Len() - h.uncredited }
 
 // writeLocked sends bytes. They must fit into the window.
 func (h *half) writeLocked(p []byte) {
-	h.bytes.append(p)
+	h.bytes.Write(p)
 	h.net.stats.StreamBytes += uint64(len(p))
 	h.sendLocked(Data, len(p))
 }
@@ -125,7 +126,7 @@ func (h *half) resumeLocked() {
 
 // forgetLocked drops all messages in flight and unread bytes.
 func (h *half) forgetLocked() {
-	h.items, h.bytes, h.arrived, h.uncredited, h.seq = ring[sending]{}, ring[byte]{}, 0, 0, 0
+	h.items, h.bytes, h.arrived, h.uncredited, h.seq = ring[sending]{}, bytes.Buffer{}, 0, 0, 0
 	if h.stalled {
 		h.stalled = false
 		h.link.stalled = slices.DeleteFunc(h.link.stalled, func(o *half) bool { return o == h })
@@ -203,16 +204,17 @@ func (h *half) applyDataLocked(bytes int) {
 		h.arrived += bytes
 		return
 	}
-	h.bytes.drop(bytes)
+	h.bytes.Next(bytes)
 	h.to.out.sendLocked(Reset, 0)
 }
 
 // readLocked reads bytes that have arrived, and updates the writer's window. A cut in
 // the other direction delays the update.
 func (h *half) readLocked(p []byte) int {
-	k := min(len(p), h.arrived)
-	h.bytes.copyTo(p[:k])
-	h.bytes.drop(k)
+	k := copy(p, h.bytes.Next(min(len(p), h.arrived)))
+	if h.bytes.Len() == 0 && h.bytes.Cap() > maxIdleQueue {
+		h.bytes = bytes.Buffer{}
+	}
 	h.arrived -= k
 	if h.back.cuts > 0 {
 		h.uncredited += k
