@@ -3,6 +3,7 @@ package scenario
 import (
 	"fmt"
 	"math"
+	"reflect"
 	"strings"
 
 	"github.com/expr-lang/expr/ast"
@@ -87,33 +88,23 @@ func (c *costEstimator) estimate(node ast.Node) extent {
 	return c.sum(operandsOf(node))
 }
 
-func operandsOf(node ast.Node) []ast.Node {
-	switch n := node.(type) {
-	case *ast.BinaryNode:
-		return []ast.Node{n.Left, n.Right}
-	case *ast.UnaryNode:
+// operandsOf returns the children of a node, whatever its kind. The name of a field is none.
+func operandsOf(node ast.Node) (operands []ast.Node) {
+	if n, ok := node.(*ast.MemberNode); ok && fieldName(n) != "" {
 		return []ast.Node{n.Node}
-	case *ast.ChainNode:
-		return []ast.Node{n.Node}
-	case *ast.PredicateNode:
-		return []ast.Node{n.Node}
-	case *ast.MemberNode:
-		if _, field := n.Property.(*ast.StringNode); field {
-			return []ast.Node{n.Node}
-		}
-		return []ast.Node{n.Node, n.Property}
-	case *ast.SliceNode:
-		return []ast.Node{n.Node, n.From, n.To}
-	case *ast.PairNode:
-		return []ast.Node{n.Key, n.Value}
-	case *ast.CallNode:
-		return append([]ast.Node{n.Callee}, n.Arguments...)
-	case *ast.MapNode:
-		return n.Pairs
-	case *ast.SequenceNode:
-		return n.Nodes
 	}
-	return nil
+	for field, value := range reflect.ValueOf(node).Elem().Fields() {
+		if !field.IsExported() {
+			continue
+		}
+		switch child := value.Interface().(type) {
+		case ast.Node:
+			operands = append(operands, child)
+		case []ast.Node:
+			operands = append(operands, child...)
+		}
+	}
+	return operands
 }
 
 // sum returns the extent of the concatenation of some values.

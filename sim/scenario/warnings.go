@@ -31,10 +31,7 @@ func (f *File) Warnings() (all Faults) {
 // It also returns the rules, index patterns and limits that match nothing, a key that another
 // overrides, the skipped records of traces, and the [Program.Warnings] of its expressions.
 func (f *File) StaticWarnings() []Warning {
-	var warnings []Warning
-	if f.origin != nil {
-		warnings = slices.Clone(f.origin.warnings)
-	}
+	warnings := slices.Clone(f.parsedFrom().warnings)
 	state := cluster.Empty()
 	if value, set := f.Cluster.Settings[cluster.SettingMaxRules]; set {
 		change := cluster.SettingsChange{Persistent: map[string]*string{cluster.SettingMaxRules: new(string(value))}}
