@@ -11,9 +11,9 @@ import (
 // MaxSteps is the maximum number of steps in any schedule.
 const MaxSteps = 100_000
 
-// Schedule lists, for each step, the name of the thread that takes it. A step that is cut
-// short before a lock or atomic operation has that operation's position as a suffix, as in
-// "first@wlm/permits.go:94". The package comment has the syntax.
+// Schedule lists, for each step, the name of the thread that takes it. If the step stops
+// early, just before a lock or atomic operation, that operation's position follows the name,
+// as in "first@wlm/permits.go:94". The package comment has the syntax.
 type Schedule []string
 
 // entry is one word of a schedule's text, split into its parts. The examples below are for
@@ -22,9 +22,9 @@ type entry struct {
 	thread string // thread takes the steps: "applier".
 	count  string // count is the number of steps: "6". It is empty for a single step.
 	suffix string // suffix is the text from @ on, which the remaining fields split up.
-	woken  string // woken is the thread that stops, if the step woke another one: "update".
-	site   string // site is the file and line of the stop: "applier/applier.go:196".
-	nth    int    // nth says which of the step's operations at that site is meant: 2.
+	woken  string // woken names the thread to stop, if that is not the one above: "update".
+	site   string // site is the lock or atomic operation to stop before: "applier/applier.go:196".
+	nth    int    // nth selects the nth time that the step reaches site: 2.
 }
 
 var entrySyntax = regexp.MustCompile(`^([A-Za-z_]\w*(?:>[a-z]\d+)?(?:\.[a-z]+)?(?:\.[2-9])?)` +

@@ -12,12 +12,13 @@ import (
 // [explorer.sampleWitnesses] executes.
 const maxWitnessSamples = 8 * batchSize
 
-// sampleWitnesses executes random schedules, with any number of preemptions, to look for a
-// required outcome that did not occur within the default preemption bound.
+// sampleWitnesses looks for an outcome that the file requires, as a "sometimes" expectation
+// does, but that did not occur within the default preemption bound. It executes random
+// schedules with any number of preemptions.
 //
-// One schedule is enough to prove that an outcome is possible, and sampling usually finds
-// it far sooner than a complete search with the next higher bound would. Nothing is sampled
-// if the user has limited the exploration in any way.
+// One schedule is enough to prove that an outcome is possible, and sampling usually finds it
+// far sooner than a complete search with the next higher bound would. Nothing is sampled if
+// the file sets a preemption bound, or if the options set Preemptions, Schedules or Until.
 func (ex *explorer) sampleWitnesses() error {
 	o := &ex.options
 	if !ex.beyondBound[atSteps] || o.Preemptions != nil || ex.file.Explore.Preemptions != nil || o.Schedules > 0 || o.Until != nil {
@@ -29,7 +30,9 @@ func (ex *explorer) sampleWitnesses() error {
 	defer func() { ex.schedules = within }()
 	for ex.sampled < maxWitnessSamples && o.Context.Err() == nil && ex.lacksWitness() {
 		choosers := make([]chooser, batchSize)
-		for i := range choosers { // The two kinds of sampler find different outcomes, so they alternate.
+		// Half of the samplers pick among the ready threads uniformly, and half by lasting
+		// random priorities, because the two methods find different outcomes.
+		for i := range choosers {
 			choosers[i] = &sampler{random: rand.New(rand.NewPCG(ex.file.Seed, uint64(ex.sampled+i))), uniform: i%2 == 0}
 		}
 		ex.sampled += batchSize
@@ -45,8 +48,8 @@ func (ex *explorer) sampleWitnesses() error {
 	return o.Context.Err()
 }
 
-// lacksWitness reports whether one of the file's expectations is still inconclusive, as it
-// is while a required outcome has not occurred.
+// lacksWitness reports whether one of the file's expectations is still inconclusive. That is
+// the case while an outcome that the file requires has not occurred in any schedule.
 func (ex *explorer) lacksWitness() bool {
 	return slices.ContainsFunc(ex.result().Checks, func(c result.Check) bool { return c.Verdict == check.Inconclusive && c.FromScenario() })
 }
