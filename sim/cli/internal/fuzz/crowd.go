@@ -29,6 +29,8 @@ func (g *generator) writeCrowd() {
 		t.step(t.upTo(time.Second), "put_group: g%d, %s", g.IntN(groups), g.initial)
 	}
 	t.change()
+	t.now += 10 * time.Second // The loads end meanwhile.
+	t.writeProbes(false)
 
 	const load = "  %s: {via: %s, index: logs, size: 0, %s}"
 	g.printf("load:")

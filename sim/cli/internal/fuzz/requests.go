@@ -100,7 +100,7 @@ func (g *generator) undo(step, group string) string {
 	switch {
 	case strings.Contains(step, cluster.SettingMode):
 		return g.setMode("enabled")
-	case strings.HasPrefix(step, "delete_group"), strings.Contains(step, "_limit: none"):
+	case strings.HasPrefix(step, "delete_group: "+group), strings.Contains(step, "_limit: none"):
 		return "put_group: " + group + ", " + g.initial
 	case strings.HasPrefix(step, "delete_index: logs"):
 		return "create_index: logs"
