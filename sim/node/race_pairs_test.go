@@ -79,7 +79,9 @@ func (p part[P]) explorePairs(t *testing.T, rounds int) {
 func (p part[P]) explore(t *testing.T, tr trial, schedules int) {
 	var sequential []string
 	race := func(t testing.TB) {
-		assert.Contains(t, sequential, p.outcome(t, tr, together), "no sequential order has this outcome")
+		if got := p.outcome(t, tr, together); !slices.Contains(sequential, got) {
+			t.Errorf("no sequential order of %s has this outcome:\n%s", strings.Join(tr.racing, " and "), firstDifferences(got, sequential))
+		}
 	}
 	explore(t, 1, func(t testing.TB) { // also under the explorer, which reports a deadlock with its waiters
 		sequential = nil
@@ -89,6 +91,19 @@ func (p part[P]) explore(t *testing.T, tr trial, schedules int) {
 		race(t)
 	})
 	explore(t, schedules, race)
+}
+
+// firstDifferences shows where an outcome first differs from each sequential one.
+func firstDifferences(got string, sequential []string) (text string) {
+	for _, want := range slices.Compact(slices.Sorted(slices.Values(sequential))) {
+		at := 0
+		for at < min(len(got), len(want)) && got[at] == want[at] {
+			at++
+		}
+		around := func(s string) string { return s[max(0, at-120):min(len(s), at+120)] }
+		text += fmt.Sprintf("from byte %d,\n  concurrent: %s\n  sequential: %s\n", max(0, at-120), around(got), around(want))
+	}
+	return text
 }
 
 // outcome returns the results of a trial. The calls are repeated after the race, to show stale caches.
@@ -119,7 +134,7 @@ func (p part[P]) outcome(t testing.TB, tr trial, run func([]func())) string {
 	})
 	text, err := json.Marshal(results)
 	require.NoError(t, err)
-	return strings.ReplaceAll(string(text), `"`, "")
+	return strings.NewReplacer(`\"`, "", `"`, "").Replace(string(text))
 }
 
 // together is [concurrently] without the steps that start the goroutines.
