@@ -9,9 +9,10 @@ import (
 
 // These types are defined in other packages. They remain here because releases exported them.
 type (
-	// Check is the result of one check.
+	// Check is the verdict on one invariant or one expectation of a scenario.
 	Check = check.Result
-	// A Plan says when the searches of a load are sent, to which nodes, and how they are retried.
+	// A Plan describes one load (a stream of searches in a scenario): when each search is sent, to
+	// which node, and how it is retried.
 	Plan = load.Plan
 	// Planned is one search of a [Plan].
 	Planned = load.Planned
@@ -41,27 +42,29 @@ func OutcomeOf(status int, refused, partial bool) Outcome {
 	return o
 }
 
-// NewPlan returns the searches that a load sends in a run with the given seed. The file's defaults
-// must be filled in.
+// NewPlan returns the searches that one load of a scenario file sends in a run with the given seed.
+// The file must have its defaults filled in; see [scenario.File.Filled].
 func NewPlan(f *scenario.File, spec *scenario.Load, seed uint64) *Plan {
 	return load.NewPlan(f, spec, seed)
 }
 
-// Sum adds up several tallies.
+// Sum returns a tally with the combined request counts and latencies of several tallies.
 func Sum(tallies []*Tally) *Tally { return load.Sum(tallies) }
 
 // NodeNames returns the names of the nodes with which a file's cluster starts; see
 // [scenario.File.NodeNames].
 func NodeNames(f *scenario.File) []string { return f.NodeNames() }
 
-// Switches returns the throttle's switches that a file selects; see [scenario.File.NodeSwitches].
+// Switches returns the variants of the throttle's behavior that a scenario file selects; see
+// [scenario.File.NodeSwitches].
 func Switches(f *scenario.File) (wlm.Switches, error) { return f.NodeSwitches() }
 
-// UserNames returns the sorted names of the users that a file lists or that its loads search as.
+// UserNames returns the sorted names of the users that a scenario file declares, and of those who
+// send the searches of its loads.
 func UserNames(f *scenario.File) []string { return load.UserNames(f) }
 
-// ServiceSeed returns the seed from which data nodes generate service times, given the seed of a
-// run.
+// ServiceSeed derives, from the seed of a run, the seed with which data nodes choose how long each
+// search takes on a shard.
 func ServiceSeed(seed uint64) uint64 { return load.ServiceSeed(seed) }
 
 // IndexBody returns the body of the HTTP request that creates an index.

@@ -19,16 +19,18 @@ type Alone struct {
 	result *result.Result
 }
 
-// StartAlone starts a node with the settings, users, groups, rules and indices of a file. Messages
-// take no time, and neither does a search unless it sets its own service time. StartAlone fails if
-// the file has anything that needs a clock or more nodes, such as steps. It must be called in a
-// bubble, and be followed by [Alone.Close].
+// StartAlone starts a node with the settings, users, groups, rules and indices of a scenario file.
+// Messages take no time, and neither does a search unless it sets its own duration. StartAlone
+// fails if the file has anything that needs a clock or more nodes, such as steps.
+//
+// It must be called inside a bubble, which is a group of goroutines with a simulated clock; see
+// package bubble. The caller must call [Alone.Close] afterwards.
 func StartAlone(f *scenario.File, o Options) (*Alone, error) {
 	if len(f.Steps)+len(f.Load)+len(f.Expect)+len(f.Breaks)+len(f.Remotes)+len(f.Cluster.Delays)+f.Cluster.Coordinators > 0 || f.Explore != nil {
 		return nil, errors.New("a single node with Go actors has no steps, load, explore, expect, breaks, remotes, delays or coordinators: remove them from the scenario")
 	}
-	// As in Drive, the caller chooses the names of users. Setting HTTP keeps the player from adding
-	// its marker prefix to them.
+	// Normally a marker is prefixed to users' names, so that they can be found in network traffic.
+	// The caller needs the names unchanged, and setting HTTP turns the marker off.
 	o.HTTP = true
 	w, err := prepare(f, o, standaloneMode())
 	if err != nil {

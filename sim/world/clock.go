@@ -8,11 +8,13 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// wallClock is the clock with which a node stamps groups, rules and indices. A clock step can set
-// it wrong; timers are not affected. The zero value shows the right time.
+// wallClock is the clock from which a node takes the timestamps of groups, rules and indices. A
+// scenario's "clock" step can shift it by an offset; timers are not affected. The zero value has no
+// offset.
 type wallClock struct{ skew atomic.Pointer[clockSkew] }
 
-// clockSkew is the offset that a clock step gave a node's clock.
+// clockSkew is the offset that a scenario's "clock" step gave a node's clock. effect records
+// whether the node has read the shifted clock.
 type clockSkew struct {
 	by     time.Duration
 	effect *player.Effect
@@ -27,8 +29,9 @@ func (c *wallClock) now() time.Time {
 	return time.Now().Add(skew.by)
 }
 
-// setClock plays a clock step, which sets the offset of a node's timestamps. A new offset only
-// counts as effective once the node reads its clock.
+// setClock performs a scenario's "clock" step, which shifts a node's timestamps by an offset. It
+// records in effect whether the step did anything, so that the run can warn if not. A new offset
+// other than 0 only counts once the node reads its clock.
 func (w *world) setClock(c *scenario.Clock, effect *player.Effect) error {
 	members, err := w.resolve(c.Node)
 	if err != nil {
@@ -41,7 +44,7 @@ func (w *world) setClock(c *scenario.Clock, effect *player.Effect) error {
 	switch by := time.Duration(c.By); by {
 	case before:
 		effect.Miss("the clock already had that offset")
-	case 0: // This ends the fault, which is effective even if the node never reads its clock again.
+	case 0: // An offset of 0 resets the clock. That counts as an effect even if the node never reads it again.
 		effect.Hit()
 		clock.skew.Store(nil)
 	default:

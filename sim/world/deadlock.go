@@ -18,7 +18,8 @@ func (w *world) executeUnwatched(r *result.Result) error {
 	return errors.Join(runErr, err)
 }
 
-// executeWatched executes the run on a simulated clock, and reports a deadlock as a failed check.
+// executeWatched executes the run on a simulated clock. If its goroutines deadlock, it adds a
+// failed check to the result instead of returning an error.
 func (w *world) executeWatched(r *result.Result) error {
 	exact.Begin(w.seed.Named("jitter").Seed(), exact.Options{})
 	defer exact.End()

@@ -18,11 +18,12 @@ var errNoSpace = errors.New("no space left on device")
 type diskFault struct {
 	seed   splitmix.Stream
 	full   player.InForce[player.Effect]
-	slow   player.InForce[slowDisk] // If several steps slow the disk down, the newest one applies.
-	writes atomic.Uint64            // The slowed writes are counted, so that each gets its own random delay.
+	slow   player.InForce[slowDisk] // If several of these faults are in force, the newest one applies.
+	writes atomic.Uint64            // writes counts the delayed writes. The count seeds each write's random delay.
 }
 
-// slowDisk is a step that delays each disk write by a random duration within a range.
+// slowDisk is a fault that delays each disk write by a random duration in the range by. effect
+// records whether any write was delayed.
 type slowDisk struct {
 	by     scenario.Range
 	effect *player.Effect

@@ -15,8 +15,8 @@ func (w *world) Observe() scenario.Env {
 	return scenario.Env{Stats: ifCreated(w, w.statsOf), Outcomes: ifCreated(w, w.outcomesOf), Permits: ifCreated(w, w.permitsOf), State: w.stateOf, Incomplete: w.incomplete}
 }
 
-// runningNode returns the current incarnation of a node, or an error if the node is unknown or
-// down.
+// runningNode returns the running instance of the node with the given name, or an error if the node
+// is unknown or down.
 func (w *world) runningNode(name string) (*incarnation, error) {
 	m := w.member(name)
 	if m == nil {
@@ -77,8 +77,8 @@ func (inc *incarnation) outcomesOf(group string) (total scenario.Outcomes) {
 	return total
 }
 
-// permitsOf returns the permits of a group that are in use on a node, and their peak if the run
-// tracks it.
+// permitsOf returns how many permits of a group are in use on a node. If the run tracks [peaks], it
+// also returns the most that any one bucket of the group has had in use there.
 func (w *world) permitsOf(node, group string) (scenario.Permits, error) {
 	inc, err := w.runningNode(node)
 	if err != nil {

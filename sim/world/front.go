@@ -19,16 +19,16 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// front sits between a node's HTTP handler and the node, and records what passes for the checks:
-// all reads and writes of groups, and the searches that the player does not record itself, such as
-// those of a test's own HTTP client.
+// front sits between a node's HTTP handler and the rest of the node, and records requests for the
+// invariant checks. It records all reads and writes of groups. It also records the searches that
+// their sender does not record, such as those of a test's own HTTP client.
 type front struct {
 	rest.Cluster
 	search      rest.Searcher
 	incarnation *incarnation
 
 	mu       sync.Mutex
-	inFlight map[string]bool // inFlight has the names of the searches in flight.
+	inFlight map[string]bool // inFlight has the names that [front.uniqueName] has reserved for running searches.
 }
 
 // wrap puts a [front] between the node's HTTP handler and the two interfaces that it calls.
@@ -86,9 +86,10 @@ func (f *front) Groups(ctx context.Context) ([]*cluster.Group, error) {
 	return groups, err
 }
 
-// Search runs a search, and records its request and response unless the player does. It implements
-// [rest.Searcher]. The checks identify searches by name, so it gives the search a name that no
-// other search in flight on this node has.
+// Search runs a search, and records its request and response for the invariant checks. It records
+// nothing if the sender has already done so, which [player.Recorded] tells; the items of a
+// multi-search are always recorded here. The checks identify searches by name, so a recorded search
+// gets a name that no other search in flight on this node has. It implements [rest.Searcher].
 func (f *front) Search(ctx context.Context, r coordinator.Request) (*coordinator.Response, error) {
 	item := dispatch.TurnOf(ctx)
 	if player.Recorded(ctx) && item == nil {
@@ -97,10 +98,10 @@ func (f *front) Search(ctx context.Context, r coordinator.Request) (*coordinator
 	w, node := f.incarnation.m.w, f.incarnation.m.name
 	player.CountItem(ctx)
 	tally := &w.Tally
-	if player.Recorded(ctx) { // The search is one item of a load's multi-search, which the load counts itself.
+	if player.Recorded(ctx) { // The search is an item of a multi-search whose sender counts it, so it gets a throwaway tally here.
 		r.ID, tally = load.ItemID(r.ID, item.Number), &load.Tally{}
 	}
-	if r.Alias != "" { // The search is the remote part of a cross-cluster search, which is counted where it began.
+	if r.Alias != "" { // The search came from another cluster, which counts it, so it gets a throwaway tally here.
 		r.ID, tally = r.ID+"@"+r.Alias, &load.Tally{}
 	}
 	r.ID = f.uniqueName(r.ID)
@@ -124,8 +125,9 @@ func (f *front) Search(ctx context.Context, r coordinator.Request) (*coordinator
 	return response, err
 }
 
-// uniqueName reserves a name for a search. That is the ID which its client sent, with a number
-// appended if the ID is in use. A search without an ID gets a generated name.
+// uniqueName returns a name that no other search in flight on this node has, and reserves it until
+// forget is called. The name is the ID that the client sent, with a number appended if that ID is
+// in use. A search without an ID gets a generated name.
 func (f *front) uniqueName(id string) string {
 	if id == "" {
 		return f.incarnation.m.w.IDs.Next("search", f.incarnation.m.name)

@@ -12,12 +12,13 @@ import (
 // messages wait while the gate is closed. Messages that the node sends still leave.
 type gate struct {
 	mu             sync.Mutex
-	closedBy       int           // This many faults keep the gate closed.
-	opened         chan struct{} // Waiting messages block on this channel, which is closed when the gate opens. It is nil while the gate is open.
+	closedBy       int           // closedBy is the number of injected faults that currently keep the gate closed.
+	opened         chan struct{} // Messages wait on this channel. It is nil while the gate is open, and reopen closes it to let them pass.
 	delayedMessage bool          // At least one message has had to wait since the gate was last closed.
 }
 
-// close starts one fault. The gate stays closed until each call has been matched by one of reopen.
+// close makes incoming messages wait. Calls can nest: the gate stays closed until reopen has been
+// called as often as close.
 func (g *gate) close() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -26,8 +27,8 @@ func (g *gate) close() {
 	}
 }
 
-// reopen ends one fault, and opens the gate if that was the last. It reports whether a message has
-// had to wait.
+// reopen undoes one call of close, and opens the gate if no other call remains. It reports whether
+// any message has had to wait since the gate was closed.
 func (g *gate) reopen() (delayedMessage bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -53,9 +54,9 @@ func (g *gate) pass(done <-chan struct{}) {
 	}
 }
 
-// gated returns a gossip network whose incoming messages wait at the member's gate. If the run
-// never blocks gossip, it returns n. The result has no persistent connections (Kept), because
-// their messages would bypass the gate.
+// gated wraps a node's gossip network, so that a fault can hold back incoming messages by closing
+// the node's [gate]. If the run can have no such fault, it returns n unchanged. The wrapper leaves
+// out n.Kept, the persistent connections, because their messages would bypass the gate.
 func (m *member) gated(n gossip.Network) gossip.Network {
 	if !m.w.mayStarveGossip {
 		return n
@@ -74,7 +75,8 @@ func (m *member) gated(n gossip.Network) gossip.Network {
 	}
 }
 
-// gatedPackets is a UDP socket that delivers datagrams only while a gate is open.
+// gatedPackets is a UDP socket whose reads block while its [gate] is closed, that is, while a fault
+// holds back the node's incoming gossip.
 type gatedPackets struct {
 	net.PacketConn
 	gate *gate
@@ -93,7 +95,8 @@ func (p *gatedPackets) Close() error {
 	return p.PacketConn.Close()
 }
 
-// gatedListener is a listener that accepts connections only while a gate is open.
+// gatedListener is a listener whose Accept blocks while its [gate] is closed, that is, while a
+// fault holds back the node's incoming gossip.
 type gatedListener struct {
 	net.Listener
 	gate *gate
@@ -115,8 +118,8 @@ func (l *gatedListener) Close() error {
 	return l.Listener.Close()
 }
 
-// gatedConn is a connection whose reads return only while a gate is open. That includes a read
-// whose deadline has passed.
+// gatedConn is a connection whose reads block while its [gate] is closed, that is, while a fault
+// holds back the node's incoming gossip. Even a read whose deadline has passed keeps blocking.
 type gatedConn struct {
 	net.Conn
 	gate *gate

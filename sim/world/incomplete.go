@@ -12,8 +12,7 @@ import (
 )
 
 // incomplete returns a warning if the current value of a metric could mislead, for example because
-// a crash has reset a counter. Otherwise it returns "". If m names no field, all its fields are
-// considered. It implements [scenario.Env.Incomplete].
+// a crash has reset a counter. Otherwise it returns "". It implements [scenario.Env.Incomplete].
 func (w *world) incomplete(m scenario.Metric) string {
 	switch {
 	case m.Word == "stats":
@@ -35,8 +34,8 @@ func (w *world) incomplete(m scenario.Metric) string {
 }
 
 // missingGroup returns a warning if a running node does not know a group, so that the group's
-// counters read as 0 there. Otherwise it returns "". An exploration gets no warning, because it
-// reaches such states on purpose.
+// counters read as 0 there. Otherwise it returns "". A run that explores interleavings gets no
+// warning, because it reaches such states on purpose.
 func (w *world) missingGroup(node, group string) string {
 	inc, err := w.runningNode(node)
 	if err != nil || w.mode.scheduled || group == cluster.DefaultGroupID || inc.node.State().Group(w.IDs.Group(group)) != nil {
@@ -45,12 +44,12 @@ func (w *world) missingGroup(node, group string) string {
 	return fmt.Sprintf("node %s has no group %s, so its counters read as 0", node, group)
 }
 
-// ifCreated wraps a function that reads a group's metrics, so that they are absent instead of zero
-// until the group has been created. A Go test still reads zeros, because it may be polling for the
-// group.
+// ifCreated wraps a function that reads a group's metrics. Until the group has been created, the
+// wrapper returns the error [scenario.Absent] instead of zeros. If a Go test drives the run, it
+// still returns zeros, because the test may be polling for the group.
 //
-// The nodes' states are consulted too, because a creation that timed out for its client may still
-// have been committed.
+// A group also counts as created if a running node has it in its cluster state, because a creation
+// that timed out for its client may still have been committed.
 func ifCreated[T any](w *world, read func(node, group string) (T, error)) func(node, group string) (T, error) {
 	return func(node, group string) (T, error) {
 		value, err := read(node, group)
@@ -62,9 +61,9 @@ func ifCreated[T any](w *world, read func(node, group string) (T, error)) func(n
 	}
 }
 
-// lostCounters returns a warning if a group's counter has forgotten searches, through a crash or
-// the group's deletion. Otherwise it returns "". If node is "", the counter is the sum over all
-// running nodes.
+// lostCounters returns a warning if a group's counter has lost counts, because a node crashed or
+// the group was deleted. Otherwise it returns "". field names the counter, or is "" for all of the
+// group's counters. If node is "", the counter is the sum over all running nodes.
 //
 // Scenarios about restarts deliberately read a counter that has started again from zero. So a
 // single node's counter only gets the warning while it is still 0.
@@ -94,8 +93,9 @@ func (w *world) lostOutcomes(m scenario.Metric) string {
 	return fmt.Sprintf("outcomes.%s lost counters: the node restarted after it had coordinated searches", strings.Join(m.Names, "."))
 }
 
-// whyLost returns the event that made a node forget counts of a group, or "" if there was none. If
-// node is "", it looks at every node of the group's cluster.
+// whyLost explains in words why a node has lost counts of a group's searches: it crashed, or the
+// group was deleted. It returns "" if nothing was lost. field names the counter, or is "" for all
+// counters. If node is "", it looks at every node of the group's cluster.
 func (w *world) whyLost(node, group, field string) string {
 	ids := w.IDs.AllGroups(group)
 	for _, m := range w.clusterOf(group).members.List() {
@@ -111,8 +111,9 @@ func (w *world) whyLost(node, group, field string) string {
 					return "a node that had counted searches crashed"
 				}
 			}
-			// A group's counters are deleted with it, but the coordinator's outcomes remain. They
-			// show which counters can have been above 0.
+			// Deleting a group deletes its counters, so they cannot show what was lost. The
+			// coordinator keeps its own counts of how searches ended, and these show which of the
+			// counters may have been above 0.
 			for _, o := range inc.node.Coordinator().Outcomes() {
 				had := scenario.Stats{
 					TotalCompletions: int(o.Completed), TotalRejections: int(o.Failed + o.Throttled),

@@ -13,8 +13,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// link plays a link step, which partitions groups of nodes from each other or degrades the network
-// between them.
+// link performs a scenario's "link" step, which partitions sets of nodes from each other or
+// degrades the network between them.
 func (w *world) link(l *scenario.Link, effect *player.Effect) error {
 	sides, err := w.sides(l.Sides)
 	if err != nil {
@@ -29,8 +29,8 @@ func (w *world) link(l *scenario.Link, effect *player.Effect) error {
 	return w.mode.network.link(w, l, sides, fault)
 }
 
-// link treats a loss of 1 as a partition, which the simulated network implements apart from the
-// other link faults.
+// link starts the fault of a scenario's "link" step on the simulated network. A loss rate of 1 is a
+// partition, for which the network has a mechanism of its own.
 func (simulatedNetwork) link(w *world, l *scenario.Link, sides [][]string, fault *linkFault) (err error) {
 	text, heal := "link "+fault.values.String(), func() {}
 	if l.Loss == 1 {
@@ -46,8 +46,9 @@ func (simulatedNetwork) link(w *world, l *scenario.Link, sides [][]string, fault
 	return nil
 }
 
-// outage returns 0 if a node is running, and otherwise the number of its ended incarnations. If two
-// calls return the same number above 0, the node was down for the whole time between them.
+// outage identifies a node's current downtime. It returns 0 if the node is running, and otherwise
+// the number of times that it has stopped. If two calls return the same number above 0, the node
+// was down for the whole time between them.
 func (w *world) outage(node string) int {
 	if m := w.member(node); m != nil && m.current.Load() == nil {
 		return len(m.all())
@@ -55,8 +56,9 @@ func (w *world) outage(node string) int {
 	return 0
 }
 
-// linksBetween returns every pair of a sender and a receiver that are on different sides. If oneWay
-// is true, the sender's side must come before the receiver's.
+// linksBetween returns every (sender, receiver) pair of nodes that are on different sides. Each
+// side is a list of node names. If oneWay is true, the sender's side must come before the
+// receiver's in sides.
 func linksBetween(sides [][]string, oneWay bool) map[[2]string]bool {
 	links := map[[2]string]bool{}
 	for i, a := range sides {
@@ -74,8 +76,9 @@ func linksBetween(sides [][]string, oneWay bool) map[[2]string]bool {
 	return links
 }
 
-// linkFaultType describes a network's loss and latency in the form that the checks read. The
-// description applies between the given sides, or between all nodes if there are none.
+// linkFaultType describes the loss and latency in n for the invariant checks, which then tolerate
+// late or lost messages. The description applies between the given sides (lists of node names), or
+// between all nodes if there are none.
 func linkFaultType(n *scenario.Network, sides ...[]string) history.Fault {
 	f := history.Fault{Kind: history.LinkChange, Nodes: history.SidesOf(sides...)}
 	if n.Loss > 0 {
@@ -87,8 +90,9 @@ func linkFaultType(n *scenario.Network, sides ...[]string) history.Fault {
 	return f
 }
 
-// partition blocks all messages between the sides. It returns a description for the history, and
-// the function that ends the partition.
+// partition blocks messages between the sides, each of which is a list of node names. If l.OneWay
+// is set, it only blocks those from earlier sides to later ones. It returns a description for the
+// event history, and the function that ends the partition.
 func (w *world) partition(l *scenario.Link, sides [][]string) (text string, heal func(), err error) {
 	var partitions []*netsim.Cut
 	heal = func() {
@@ -115,8 +119,8 @@ func (w *world) partition(l *scenario.Link, sides [][]string) (text string, heal
 	return text, heal, nil
 }
 
-// sides returns the names of the nodes on each side of a link step. It resolves words such as
-// leader as of now, and rest last, since that stands for all nodes on no other side.
+// sides returns the node names on each side of a network fault. A scenario may write "leader",
+// which means the current leader, and "rest", which means all nodes that are on no other side.
 func (w *world) sides(sides []scenario.Side) ([][]string, error) {
 	var named []string
 	lists := make([][]string, len(sides))
@@ -152,12 +156,14 @@ func (w *world) sides(sides []scenario.Side) ([][]string, error) {
 	return lists, nil
 }
 
-// linkFaults returns the cluster's usual latency and fault rates, overridden by those that n sets.
+// linkFaults returns the cluster's normal latency and its rates of lost, duplicated and reordered
+// messages. Values that n sets replace the normal ones.
 func (w *world) linkFaults(n *scenario.Network) netsim.Faults {
 	return overlay(overlay(netsim.Faults{}, w.baseLinks()), n)
 }
 
-// overlay returns f with its latency and fault rates replaced by those that n sets.
+// overlay returns a copy of f in which every value that n sets (latency, loss, duplication or
+// reordering) is replaced by that of n.
 func overlay(f netsim.Faults, n *scenario.Network) netsim.Faults {
 	if n.Latency != nil {
 		f.Latency = &netsim.Range{Min: time.Duration(n.Latency.Min), Max: time.Duration(n.Latency.Max)}
@@ -166,31 +172,36 @@ func overlay(f netsim.Faults, n *scenario.Network) netsim.Faults {
 	return f
 }
 
-// linkFault sets the latency and the fault rates of some links. It normally comes from a link step.
-// The permanent latency to and within a remote cluster is a linkFault too.
+// linkFault sets the latency, loss, duplication or reordering of messages between some pairs of
+// nodes. It normally comes from a scenario's "link" step. The permanent latency to and within a
+// remote cluster is a linkFault too.
 type linkFault struct {
 	links      map[[2]string]bool // Each key is a pair of a sender and a receiver.
-	values     netsim.Faults      // The links have these values if no other fault applies to them.
-	stepValues scenario.Network   // The step itself sets only these values.
+	values     netsim.Faults      // values is the cluster's normal link behavior, overridden by stepValues.
+	stepValues scenario.Network   // stepValues has only the values that the scenario's step sets explicitly.
 	effect     *player.Effect
-	outage     func(node string) int // outage is [world.outage] for a step's fault, and otherwise nil.
+	outage     func(node string) int // outage tells whether a node is down; see [world.outage]. It is nil if the fault is permanent.
 }
 
-// linkStack holds the link faults that are in force, oldest first. Where several apply to a link,
-// each value, such as latency or loss, comes from the newest fault that sets it.
+// linkStack holds the network faults that are in force, oldest first. A link is the one-way path
+// from one node to another. Where several faults apply to a link, each value, such as latency or
+// loss, comes from the newest fault that sets it.
 type linkStack struct {
 	mu      sync.Mutex
 	active  player.InForce[linkFault]
-	traffic map[[2]string]uint64 // Each link had carried this much traffic when its faults last changed.
-	outages map[[2]string][2]int // outages is what [world.outage] returned for both ends of each link at that time.
+	traffic map[[2]string]uint64 // traffic has each link's traffic counter as of the last time that a fault on it began or ended.
+	// outages tells whether each link's sender and receiver were down when a fault on it last began
+	// or ended; see [world.outage].
+	outages map[[2]string][2]int
 }
 
-// toggle adds a fault to the stack, or removes it if it is already there, and updates its links.
+// toggle starts a network fault, or ends it if it is already in force. It then updates the affected
+// links of the simulated network.
 //
-// Before that, it notes which faults have had an effect, so that the run can warn about those that
-// had none. The faults on a link were effective if it has carried traffic since its last change.
-// Traffic does not count if one end was down for all that time, since it would have been lost
-// anyway.
+// Before that, it records which faults have had an effect, so that the run can warn about those
+// that had none. The faults on a link had an effect if it has carried traffic since a fault on it
+// last began or ended. Traffic does not count if the sender or the receiver was down for all that
+// time, since it would have been lost anyway.
 func (s *linkStack) toggle(n *netsim.Network, fault *linkFault) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -218,9 +229,9 @@ func (s *linkStack) toggle(n *netsim.Network, fault *linkFault) {
 	}
 }
 
-// markEffectiveLocked marks the faults that currently shape a link as effective. A partition always
-// does. Another fault does if it sets a value that no newer fault overrides, and no newer partition
-// hides it.
+// markEffectiveLocked is called when link l has carried traffic. It records which faults affected
+// that traffic, so that the run does not warn that they did nothing. Every partition did. Any other
+// fault did if it sets a value that no newer fault overrides, and no newer fault is a partition.
 func (s *linkStack) markEffectiveLocked(l [2]string) {
 	var newer netsim.Faults
 	for _, fault := range slices.Backward(s.active.List()) {
@@ -236,8 +247,8 @@ func (s *linkStack) markEffectiveLocked(l [2]string) {
 	}
 }
 
-// applyLocked gives a link the combined values of its faults. It skips partitions, which the
-// network tracks itself.
+// applyLocked sets the latency, loss, duplication and reordering of link l in the network, by
+// combining the faults in force on it. It skips partitions, which the network tracks itself.
 func (s *linkStack) applyLocked(n *netsim.Network, l [2]string) error {
 	var combined *netsim.Faults
 	for _, fault := range s.active.List() {

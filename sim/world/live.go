@@ -12,9 +12,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// RunLive is like [Run], but uses loopback sockets, Bolt files and the wall clock. The nodes run in
-// this process. The seed decides which searches the loads send, but not the timing. RunLive returns
-// an error if [PlayableLive] does, or if ctx ends.
+// RunLive is like [Run], but uses loopback sockets, Raft logs on disk and the wall clock. The nodes
+// run in this process. The seed decides which searches are sent, but not their exact timing.
+// RunLive returns an error if [PlayableLive] does, or if ctx ends.
 func RunLive(ctx context.Context, f *scenario.File, o Options) (*result.Result, error) {
 	if err := PlayableLive(f); err != nil {
 		return nil, err
@@ -22,8 +22,8 @@ func RunLive(ctx context.Context, f *scenario.File, o Options) (*result.Result, 
 	return run(f, o, liveMode(ctx))
 }
 
-// executeLive executes the run on the wall clock, and watches for signs that the machine is too
-// busy for it.
+// executeLive executes the run on the wall clock. Meanwhile it measures how late timers fire, so
+// that a failed expectation can mention that the machine was overloaded.
 func (w *world) executeLive(r *result.Result) error {
 	r.Live, r.Repeat = true, r.Repeat+" --live"
 	longestStall := watchStalls()
@@ -33,7 +33,8 @@ func (w *world) executeLive(r *result.Result) error {
 	return cmp.Or(w.mode.caller.Err(), err)
 }
 
-// PlayableLive returns [scenario.Faults] with everything in a file that [RunLive] cannot play, or nil.
+// PlayableLive returns nil if [RunLive] supports everything in a scenario file. Otherwise it
+// returns a [scenario.Faults] error that lists what is unsupported.
 func PlayableLive(f *scenario.File) error {
 	return engines.Live.Check(f, func(k engines.Key) string {
 		if k.Name != "link.loss" || k.Value.Float() == 1 {

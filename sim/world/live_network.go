@@ -23,39 +23,42 @@ import (
 type socketNetwork struct {
 	w       *world // w is nil until build is called.
 	clients socketClients
-	streams atomic.Uint64 // The wiretap numbers its streams with this counter.
+	streams atomic.Uint64 // streams gives each TCP stream a number, which identifies it in the search for leaked user names.
 
 	mu        sync.Mutex
-	endpoints []endpoint // Every incarnation so far has one, oldest first.
+	endpoints []endpoint // endpoints has an entry for every start of a node so far, oldest first.
 	faults    []socketFault
 }
 
-// socketFault is a link step that is in force in a live run.
+// socketFault is a partition or an added latency that is in force in a live run. effect records
+// whether any message was affected.
 type socketFault struct {
 	*livenet.Fault
 	effect *player.Effect
 }
 
-// An endpoint holds the sockets of one incarnation of a node.
+// An endpoint holds the sockets of a node, from one start until it crashes or stops.
 type endpoint struct {
 	live.Addresses
 	member *member
-	// addressChanges is the member's count when the sockets were opened. A restart reuses the ports only
-	// if it is unchanged.
+	// addressChanges is how often the node had been moved to a new address when these sockets were
+	// opened. A restart reuses their ports only if the node has not been moved since.
 	addressChanges int32
 	host           *livenet.Host
 }
 
-// build starts the nodes and populates the cluster.
+// build starts the nodes, and creates the scenario's indices, groups and rules.
 //
-// It keeps the history's clock at 0 until all initial nodes have started. The checks treat a node
-// that starts after time 0 as a disruption, and would excuse real violations because of it.
+// Events are recorded with time 0 until all initial nodes have started. The invariant checks treat
+// a node that starts after time 0 as a disruption, and would excuse real violations because of it.
 func (n *socketNetwork) build(w *world) (err error) {
 	n.w, n.clients.transport = w, newTransport()
 	if w.wiretap, err = netsim.NewSearch([]byte(player.Mark), nil); err != nil {
 		return err
 	}
-	w.record.checks.Observe(history.Event{Kind: history.Configured}) // A busy machine can delay any message.
+	// This event tells the invariant checks that any message may be slow, as it can be on a busy
+	// machine.
+	w.record.checks.Observe(history.Event{Kind: history.Configured})
 	var origin atomic.Pointer[time.Time]
 	w.record.now = func() time.Duration {
 		if at := origin.Load(); at != nil {
@@ -95,7 +98,8 @@ func (n *socketNetwork) endpointAt(address string) endpoint {
 	return n.newest(func(e endpoint) bool { return e.Raft == address || e.Gossip == address })
 }
 
-// connect opens the sockets of an incarnation, and starts its HTTP server.
+// connect opens the sockets of a starting node, puts them into its configuration, and starts its
+// HTTP server.
 func (n *socketNetwork) connect(c *node.Config, inc *incarnation) (err error) {
 	inc.configureReplica(c)
 	e := endpoint{member: inc.m, addressChanges: inc.m.addressChanges.Load(), host: livenet.NewHost(nil)}
@@ -133,9 +137,10 @@ func (n *socketNetwork) tap(self, peer string, incoming, datagram bool) func([]b
 	return n.w.wiretap.Stream(flow)
 }
 
-// markEffective is called for each message between nodes. It marks the faults that affect the
-// message as effective: every partition, and the newest fault if that is a latency. Messages from
-// or to a node that is down do not count.
+// markEffective is called for each message between nodes. It records which network faults affected
+// the message, so that the run does not warn that they did nothing. Among the faults between the
+// two nodes, those are every partition and the newest fault. Messages from or to a node that is
+// down do not count.
 func (n *socketNetwork) markEffective(self *member, peer string, incoming bool) {
 	from, to := self, n.endpointAt(peer).member
 	if to == nil || to.current.Load() == nil || from.current.Load() == nil {
@@ -169,8 +174,8 @@ func pathWith(latency *scenario.Range) livenet.Path {
 	return livenet.Path{MinLatency: time.Duration(latency.Min), MaxLatency: time.Duration(latency.Max)}
 }
 
-// change calls edit, which may modify the endpoints or the faults. It then recomputes the latency
-// and the partitions of every node's links.
+// change calls edit with the mutex held, so that edit can modify n.endpoints or n.faults. It then
+// recomputes the latency and the partitions between all nodes.
 func (n *socketNetwork) change(edit func()) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

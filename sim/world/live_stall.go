@@ -8,9 +8,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// notableStall is how late timers must fire before a busy machine may explain a failure. It is a
-// quarter of a node's shortest timeout, which is that for a request to the owner of a shared
-// bucket.
+// notableStall is how late a timer must fire for an overloaded machine to be a plausible cause of a
+// failure. It is a quarter of the shortest timeout in a node, which applies when the node requests
+// a shared permit from another node.
 const notableStall = 50 * time.Millisecond
 
 // watchStalls starts to measure how late timers fire. The returned function stops the measurement

@@ -12,26 +12,26 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// mode holds everything in which the kinds of run differ. Each entry point of the package
-// chooses one of the modes below, and the remaining code uses its values without asking which one
-// it is. A remote cluster has the mode of the local cluster.
+// mode holds everything that differs between the kinds of run, such as simulated, live and
+// explored. Each entry point of the package chooses one of the modes below, and the remaining code
+// reads its fields without asking which mode it is. All clusters of a run have the same mode.
 type mode struct {
-	engine  engines.Engine  // The engine table says which keys of the file this engine ignores.
+	engine  engines.Engine  // engine names this kind of run in [engines.Table], which lists the scenario keys that it ignores.
 	network network         // The network connects the nodes with each other and with the clients.
 	caller  context.Context // The run is interrupted when this context ends.
 
-	// execute plays the file and fills in the result. It is nil if the caller of this package
-	// starts the steps itself.
+	// execute runs the whole scenario and fills in the result. It is nil for [StartAlone] and
+	// [Exploration], whose callers send the requests themselves.
 	execute func(*world, *result.Result) error
 
 	body    func(*Cluster)    // body is the test function of [Drive], or nil.
-	storage string            // If set, storage replaces the file's cluster.storage.
-	links   *scenario.Network // If set, links replaces the latency and the fault rates of the file's cluster.
-	hooks   []probe.Hook      // Every node calls these hooks at its named steps, after the world's own hooks.
+	storage string            // If set, storage ("bolt" or "memory") overrides the scenario's "cluster.storage".
+	links   *scenario.Network // If set, links overrides the latency, loss, duplication and reordering of the scenario's network.
+	hooks   []probe.Hook      // Every node calls these extra hooks at each named point in its code; see package probe.
 
 	realTime   bool // The run uses the wall clock instead of a simulated clock.
-	unscripted bool // A Go test takes part, so any step may start and any metric may be read.
-	scheduled  bool // An explorer decides which goroutine runs next.
+	unscripted bool // A Go test drives the run, so it may inject faults and read metrics that the file does not mention.
+	scheduled  bool // An [Explorer] decides which goroutine runs next.
 	standalone bool // The nodes share a log in memory, and start neither raft nor gossip.
 }
 
@@ -43,9 +43,9 @@ func simulatedMode() mode {
 // drivenMode returns the mode of [Drive], in which a Go test function takes part in a simulated
 // run.
 //
-// Such a run normally does not watch for deadlocks. The test may wait for a mutex that is held
-// outside the bubble, which would look like one. With a plugin, a real deadlock is likelier, so the
-// run watches anyway.
+// Such a run normally does not watch for deadlocks. The test may wait for a mutex that a goroutine
+// outside the simulation holds, which would look like a deadlock. If the test adds its own code to
+// the nodes with [Options.Plugin], a real deadlock is likelier, so the run watches anyway.
 func drivenMode(o Options, body func(*Cluster)) mode {
 	m := simulatedMode()
 	m.engine, m.body, m.unscripted = engines.SimtestRun, body, true
@@ -66,8 +66,8 @@ func standaloneMode() mode {
 }
 
 // exploredMode returns the mode of [Exploration.Execute], for one node or a whole cluster as the
-// file says. Links lose nothing and take one nanosecond, so that the explorer decides the schedule,
-// and not the network's random choices.
+// file says. Messages are never lost and take one nanosecond, so that the order of events depends
+// on the [Explorer] alone, and not on random latencies.
 func exploredMode(f *scenario.File, e Explorer) mode {
 	m := standaloneMode()
 	if f.Explore.Node == "" {
@@ -83,20 +83,24 @@ func exploredMode(f *scenario.File, e Explorer) mode {
 type network interface {
 	// build starts the nodes, and creates the file's indices, groups and rules.
 	build(w *world) error
-	// addHost prepares a new member before its first start.
+	// addHost is called once for each node, before its first start. The simulated network creates
+	// the node's machine here, and names it host.
 	addHost(m *member, host string)
-	// connect completes the configuration of a starting node with its ways to reach other nodes.
+	// connect adds the listeners and dialers, through which a starting node reaches other nodes, to
+	// its configuration.
 	connect(c *node.Config, inc *incarnation) error
-	// gossipAddress returns the address at which other nodes can join a member.
+	// gossipAddress returns the address at which other nodes contact m to join the cluster.
 	gossipAddress(m *member) string
-	// client returns the node to which the player sends a member's requests.
+	// client returns the handle through which the scenario's requests are sent to node m.
 	client(m *member) player.Node
-	// beginSteps is called just before the first step. The calls of client up to then were for
-	// the loads, and later ones are for steps.
+	// beginSteps is called just before the scenario's first step. Earlier calls of the method
+	// client were for background loads. Later ones are for steps, whose requests must arrive in
+	// order.
 	beginSteps()
-	// link starts the fault of a link step between groups of nodes.
+	// link starts a scenario's "link" step: a partition or a degraded network between the sides,
+	// each of which is a list of node names.
 	link(w *world, step *scenario.Link, sides [][]string, fault *linkFault) error
-	// crash breaks all connections of a member, as the death of its process would.
+	// crash breaks all connections of a node, as the death of its process would.
 	crash(m *member)
 	// close frees the network after the nodes have stopped.
 	close(w *world) error
@@ -108,5 +112,6 @@ func (w *world) storesOnDisk(c *scenario.Cluster) bool {
 	return cmp.Or(w.mode.storage, c.Storage) == "bolt"
 }
 
-// baseLinks returns the latency and the fault rates of the cluster's links while no step changes them.
+// baseLinks returns the latency, loss, duplication and reordering of the cluster's network while no
+// fault is injected.
 func (w *world) baseLinks() *scenario.Network { return cmp.Or(w.mode.links, &w.file.Cluster.Network) }

@@ -6,8 +6,9 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/probe"
 )
 
-// peaks is a hook that tracks the highest number of local permits that any one bucket has held, for
-// each node and group. It also notes which groups have used shared permits.
+// peaks tracks, for each node and group, the most permits of node_limit that any one bucket has had
+// in use at once. It also notes which groups have used permits of shared_limit, since those are not
+// counted.
 type peaks struct {
 	mu      sync.Mutex
 	highest map[peakKey]int
