@@ -165,3 +165,21 @@ func TestCanceledContextEndsARun(t *testing.T) {
 	_, err = queue.RunContext(ctx, "", f, 1)
 	require.ErrorIs(t, err, context.Canceled)
 }
+
+// The searches never overlap, so utilization is the sum of their times on a worker, divided by the
+// number of workers and by the length of the run. A cancelled search counts until it is cancelled.
+func TestUtilizationIncludesCancelledSearches(t *testing.T) {
+	for _, workers := range []int{1, 8} { // With eight, the model starts a task before its request arrives.
+		f, err := scenario.Parse("impatient.yaml", fmt.Appendf(nil, `
+cluster: {managers: 1, coordinators: 1, data: 1, workers: %d, latency: 50ms, indices: {logs: {shards: 1}}}
+load:
+  impatient: {index: logs, via: c1, every: 1s, for: 10s, takes: 5s, cancel_after: 600ms}
+  patient: {index: logs, via: c1, burst: 1, from: 18s, takes: 2s}
+`, workers))
+		require.NoError(t, err)
+		r, err := queue.Run(f, 1)
+		require.NoError(t, err)
+		require.Equal(t, 10, r.Loads["impatient"].GaveUp)
+		require.InEpsilon(t, (10*0.6+2)/20.1/float64(workers), r.Busy, 0.02, "%d workers", workers)
+	}
+}

@@ -23,6 +23,7 @@ type task struct {
 	rejected    bool          // The target rejected the task because its queue was full.
 
 	sentAt     time.Duration // The coordinator sent the request at this time.
+	startedAt  time.Duration // A worker began the task at this time, or would have if its request's latency had not been skipped.
 	responseAt time.Duration // The response reaches the coordinator at this time.
 	// skippedLatency is the request's network latency if the task started without waiting for it.
 	// The response is then delayed by that much instead; see [task.sendWithLatency].
