@@ -6,8 +6,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/load"
 )
 
-// disconnect handles a client that gives up. The client's attempt ends now, but the search keeps
-// its permit until its tasks have been cancelled.
+// disconnect handles a client that gives up waiting for its search. The client's attempt ends now, but
+// the search keeps its permit until the nodes have stopped working on it.
 func (s *search) disconnect() {
 	if !s.done {
 		s.disconnected = true
@@ -16,8 +16,9 @@ func (s *search) disconnect() {
 	}
 }
 
-// cancel cancels a search, unless it has ended. A search that is still waiting for a shared permit
-// has no tasks yet, so [search.admit] completes its cancellation when that wait is over.
+// cancel cancels a search, unless it has ended or is already cancelled. A search that is still waiting
+// for another node to grant it a shared permit has sent no work to any node yet. [search.admit]
+// completes the cancellation of such a search when that wait is over.
 func (s *search) cancel() {
 	if s.done || s.cancelled {
 		return
@@ -41,7 +42,7 @@ func (s *search) cancelTasks() {
 		s.unconfirmedCancels++
 		s.after(s.latency(s.coordinator, t.target), eventFunc(func() { t.target.cancel(t) }))
 	}
-	if s.unconfirmedCancels == 0 { // The remaining queries were never sent, so there is nothing to wait for.
+	if s.unconfirmedCancels == 0 { // No request is in flight, so there is no confirmation to wait for.
 		s.end(http.StatusInternalServerError, false)
 	}
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// source sends the requests of one of the scenario's loads, and counts how their searches end.
+// source sends the requests of one load (an entry in the scenario's "load" section), and counts how
+// their searches end.
 type source struct {
 	*model
 	spec    *scenario.Load
@@ -21,8 +22,10 @@ type source struct {
 
 // sender is a user with its roles, on whose behalf a load sends requests.
 type sender struct {
-	ctx     context.Context // ctx carries the user and the roles to the throttle.
-	tallies []*load.Tally   // The sender's searches are counted in these: its load's and its user's.
+	ctx context.Context // ctx carries the user and the roles to the throttle.
+	// tallies are the outcome counters that the sender's searches add to: that of the load, and that of
+	// the user unless the sender is anonymous.
+	tallies []*load.Tally
 }
 
 // request is a search or multi-search as its client sees it, from the first attempt to the last retry.
@@ -46,8 +49,9 @@ func (l *source) start() {
 	}
 }
 
-// scheduleNextArrival schedules the next request of an open load that started at from. Each arrival
-// schedules the one after it, which keeps the heap of events small.
+// scheduleNextArrival schedules the next request of a load whose requests arrive at planned times (an
+// open load). from is the time at which the load started. Each arrival schedules the one after it, which
+// keeps the heap of events small.
 func (l *source) scheduleNextArrival(from time.Duration) {
 	if s, more := l.plan.Next(); more {
 		l.after(from+s.At-l.now, eventFunc(func() {
@@ -57,7 +61,7 @@ func (l *source) scheduleNextArrival(from time.Duration) {
 	}
 }
 
-// send counts a new request as sent, and schedules its arrival at a coordinator.
+// send counts the searches of a new request as sent, and schedules its arrival at a coordinator.
 func (l *source) send(s load.Planned) {
 	r := &request{source: l, Request: l.plan.Request(s, l.now)}
 	r.sender = l.senderOf(&r.Request)
@@ -68,8 +72,9 @@ func (l *source) send(s load.Planned) {
 	l.after(r.Arrives-l.now, r)
 }
 
-// eachTally calls count for each tally that the request's searches belong to: their group's, their
-// load's and their user's.
+// eachTally calls count for each set of outcome counters that the request's searches add to. There is
+// one for their load, one for their workload group unless that is the default group, and one for their
+// user unless they are anonymous.
 func (r *request) eachTally(count func(*load.Tally)) {
 	if r.class.groupTally != nil {
 		count(r.class.groupTally)
@@ -79,8 +84,9 @@ func (r *request) eachTally(count func(*load.Tally)) {
 	}
 }
 
-// classWithHeader returns the class of the request's searches when their workloadGroupId header
-// names the given group, or is absent (""). The class is learned on first use, and then cached.
+// classWithHeader returns the group, shards and timeouts ([searchClass]) that the request's searches
+// have if their workloadGroupId header names the given group. "" means that they have no such header.
+// The result is computed on first use, and then cached.
 func (r *request) classWithHeader(header string) *searchClass {
 	key := classKey{r.Index, header, r.tagger.Group(r.User, r.Roles, r.Index)}
 	class := r.classes[key]
@@ -108,8 +114,8 @@ func (l *source) senderOf(s *load.Request) *sender {
 	return from
 }
 
-// fire starts the request's next attempt, which has just reached its coordinator. If the client gave
-// up during the backoff, it ends the request instead.
+// fire starts the request's next attempt, which has just reached its coordinator. If the client has
+// given up while it waited to retry, fire ends the request instead.
 func (r *request) fire() {
 	if !r.BeginAttempt(r.now) {
 		r.end()
@@ -142,8 +148,8 @@ func (r *request) endAttempt(response load.Response) {
 	}
 }
 
-// end counts the final outcome of each of the request's searches. In a closed load, it also
-// schedules the client's next request.
+// end counts the final outcome of each of the request's searches. If the load has a fixed number of
+// clients that each send one request after another, it also schedules this client's next request.
 func (r *request) end() {
 	r.lastEnd = r.now
 	for s := range r.Request.Searches {

@@ -15,22 +15,29 @@ type task struct {
 	target   *node // The task runs in this node's search pool.
 	previous *task // previous links the list of a search's tasks, or the list of free tasks.
 
-	shard       *shard        // The task queries or fetches from this shard. It is nil in other phases.
-	otherCopies []string      // If the target rejects a query, these nodes with a copy of the shard are tried next.
-	sendNextTo  *node         // After a task of [phaseDeferredSend], the next query is sent to this node.
-	service     time.Duration // The task occupies a worker for this long. Only queries take any time.
-	timedOut    bool          // The search's timeout cut the service time short.
-	rejected    bool          // The target rejected the task because its queue was full.
+	// shard is the shard that the task queries or fetches from. It is nil for all other tasks, and for
+	// the one task that stands for the fetches from several nodes; see [search.fetch].
+	shard       *shard
+	otherCopies []string // If the target rejects a query, these nodes with a copy of the shard are tried next.
+	// sendNextTo is only set in a task whose job is to send the search's next query
+	// ([phaseDeferredSend]). It is the node that gets that query.
+	sendNextTo *node
+	service    time.Duration // The task occupies a worker for this long. Only queries take any time.
+	timedOut   bool          // The search's timeout cut the service time short.
+	rejected   bool          // The target rejected the task because its queue was full.
 
 	sentAt     time.Duration // The coordinator sent the request at this time.
-	startedAt  time.Duration // A worker began the task at this time, or would have if its request's latency had not been skipped.
+	startedAt  time.Duration // On a real node, a worker would have begun the task at this time.
 	responseAt time.Duration // The response reaches the coordinator at this time.
-	// skippedLatency is the request's network latency if the task started without waiting for it.
-	// The response is then delayed by that much instead; see [task.sendWithLatency].
+	// To save an event, a task for a node with many idle workers starts as soon as it is sent.
+	// skippedLatency is then the time that its request should have spent on the network, and the
+	// response is delayed by that much instead. It is 0 for other tasks. See [task.sendWithLatency].
 	skippedLatency time.Duration
 
-	// queueLenAtSend is set if a worker of the target node itself submits the task. It is the queue
-	// length that this worker saw before it took its next task, and can make the pool reject this one.
+	// queueLenAtSend is only set if a worker of the target node submits this task to its own pool. That
+	// worker does so before it takes its next task from the queue, whereas the model may have shortened
+	// the queue already. So this is the queue length that the worker saw, and the pool rejects the task
+	// if the queue was full then.
 	queueLenAtSend int
 	// The response reports the target's queue length and average service time as they were when the
 	// task finished. The coordinator uses them for adaptive replica selection.
@@ -45,11 +52,12 @@ const (
 	phaseQuery phase = iota // The task searches one shard.
 	phaseFetch              // The task loads the documents of a shard's hits.
 	phaseMerge              // The task merges the shards' results on the coordinator.
-	// phaseResume continues a search on its coordinator after it has requested a shared permit from
-	// another node; see [wlm.Permit.Handoff].
+	// A task of phaseResume continues a search in its coordinator's pool, after the search has requested
+	// a shared permit from another node; see [wlm.Permit.Handoff].
 	phaseResume
-	// phaseDeferredSend sends the search's next query from the coordinator's pool, instead of from
-	// the network thread that received a response; see [datanode.Threads].
+	// A task of phaseDeferredSend sends a search's next shard query. OpenSearch normally does that on
+	// the network thread that received the previous response, but sometimes passes it to the
+	// coordinator's search pool; see [datanode.Threads].
 	phaseDeferredSend
 )
 
@@ -85,13 +93,13 @@ func (t *task) send() { t.sendWithLatency(t.latency(t.coordinator, t.target)) }
 
 // sendWithLatency sends a task in a request that takes the given time to reach the target node.
 //
-// If the target has many idle workers, the task is not expected to queue, so its arrival needs no
-// event. It starts now, and the latency is added to that of its response. The coordinator then gets
-// the response at the same time as it would have otherwise.
+// If the target has at least five idle workers, the task is not expected to queue, so the model saves
+// the event for its arrival. The task starts now, and the latency is added to that of its response. The
+// coordinator then gets the response at the same time as it would have otherwise.
 func (t *task) sendWithLatency(latency time.Duration) {
 	t.state, t.sentAt = sent, t.now
 	t.addInFlight(1)
-	if t.target.hasSpareWorkers() {
+	if t.target.hasManyIdleWorkers() {
 		t.skippedLatency = latency
 		t.target.submit(t)
 	} else {
@@ -99,8 +107,9 @@ func (t *task) sendWithLatency(latency time.Duration) {
 	}
 }
 
-// addInFlight changes the coordinator's count of shard requests in flight to the target node.
-// Adaptive replica selection avoids nodes that have many.
+// addInFlight adds delta to the coordinator's count of shard requests in flight to the target node. When
+// a shard has several copies, the coordinator avoids the nodes with a high count. The count is not kept
+// if no index has replicas.
 func (t *task) addInFlight(delta int) {
 	if t.hasReplicas && t.shard != nil {
 		t.coordinator.copies.Pending(t.target.name, delta)
@@ -110,25 +119,27 @@ func (t *task) addInFlight(delta int) {
 // respond sends the response of a finished or rejected task to the coordinator.
 //
 // Most shard responses trigger nothing, because the search is still waiting for others. To save an
-// event, such a response is folded: it is handled now, and only its arrival time is kept. A response
-// gets an event of its own if the time of its arrival matters:
+// event, such a response is handled now, ahead of its arrival, and the search only notes when it would
+// arrive. A response gets an event of its own in these cases, where the time of its arrival matters:
 //
 //   - It is the last one that the search waits for.
 //   - The task took no time, so the search may still be sending its other tasks.
 //   - The task was rejected, so another copy of the shard may be tried.
-//   - It may let the coordinator send a query that was held back.
-//   - The coordinator's pool is busy, and the response may add a task to its queue.
+//   - It may let the coordinator send a query that max_concurrent_shard_requests held back.
+//   - The coordinator has fewer than five idle workers, and the response may add a task to its pool.
 func (t *task) respond() {
 	s := t.search
 	t.state, t.responseAt = responding, s.now+t.skippedLatency+s.latency(t.target, s.coordinator)
 	if t.rejected {
-		t.responseAt += dispatch.Tick // A rejection comes after all else that happens at its instant.
+		// The tiny delay orders a rejection after all other events of the same instant, as on a real
+		// node.
+		t.responseAt += dispatch.Tick
 	}
-	if s.outstanding <= 1 || t.service <= 0 || t.rejected || s.class.holdsBackQueries || !s.coordinator.hasSpareWorkers() {
+	if s.outstanding <= 1 || t.service <= 0 || t.rejected || s.class.holdsBackQueries || !s.coordinator.hasManyIdleWorkers() {
 		s.after(t.responseAt-s.now, t)
 		return
 	}
-	s.lastFoldedArrival = max(s.lastFoldedArrival, t.responseAt)
+	s.lastCountedArrival = max(s.lastCountedArrival, t.responseAt)
 	t.handleResponse()
 }
 
@@ -141,10 +152,11 @@ func (t *task) fire() {
 		t.target.submit(t)
 	case t.state == running:
 		t.target.finish(t)
-	case t.outstanding == 1 && t.now < t.lastFoldedArrival && !t.cancelled:
-		// This response would let the search continue, but one that was handled ahead of its
-		// arrival is still on its way. The search has to wait for that one too.
-		t.after(t.lastFoldedArrival-t.now, t)
+	case t.outstanding == 1 && t.now < t.lastCountedArrival && !t.cancelled:
+		// This is the last outstanding response, so it would start the search's next stage. But another
+		// response was counted ahead of its arrival, and is really still on its way. The search has to
+		// wait for that one too.
+		t.after(t.lastCountedArrival-t.now, t)
 	default:
 		t.handleResponse()
 	}
@@ -157,7 +169,7 @@ func (t *task) handleResponse() {
 	if s.done || s.cancelled {
 		return
 	}
-	if t.phase == phaseDeferredSend { // The search does not count such a task as outstanding.
+	if t.phase == phaseDeferredSend { // This task only sends the next query. The search does not wait for its response.
 		s.sendHeldQuery(t.sendNextTo, t.queueLenAtFinish)
 		return
 	}

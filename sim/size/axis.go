@@ -10,9 +10,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// axis is a scenario key together with the values to compare for it, as given by
-// --set groups.g.node_limit=1,2. A limit is an axis even if only one value is listed, because that
-// value is also compared with having no limit.
+// axis is a scenario key together with the values to compare for it, as given by --set
+// groups.g.node_limit=1,2. A --set option with a single value only becomes an axis if it sets a limit,
+// because that limit is then compared with having none.
 type axis struct {
 	path    string
 	values  []string
@@ -51,9 +51,10 @@ func parseAxis(set string) axis {
 	return a
 }
 
-// limitRank returns a sort key for the value of a limit, which is higher if it admits more searches.
-// The value "none" ranks highest as a node_limit. As a shared_limit it ranks lowest, because shared
-// permits come on top of those of the node_limit.
+// limitRank returns a sort key for the value of a limit. The key is higher if the value admits more
+// searches. shared says whether it is a shared_limit or a node_limit. The value "none" ranks highest as
+// a node_limit. As a shared_limit it ranks lowest, because shared permits come on top of those of the
+// node_limit.
 func limitRank(value string, shared bool) uint64 {
 	n, err := strconv.ParseUint(value, 10, 32)
 	if err != nil && !shared {
@@ -82,8 +83,8 @@ func (all axes) anyLimit() bool {
 	return slices.ContainsFunc(all, func(a axis) bool { return a.isLimit })
 }
 
-// onlyLimits reports whether nothing but limits is varied. The same searches then arrive under every
-// combination of values, so their overlaps have to be counted only once.
+// onlyLimits reports whether every varied scenario key is a node_limit or a shared_limit. The same
+// searches then arrive under every combination of values, so one [inFlightCount] serves them all.
 func (all axes) onlyLimits() bool {
 	return !slices.ContainsFunc(all, func(a axis) bool { return !a.isLimit })
 }
@@ -97,7 +98,8 @@ func (all axes) paths() (paths []string) {
 	return paths
 }
 
-// describe formats one value for each axis for use in a sentence, as in "node_limit 2, shared_limit 4".
+// describe formats a value for each of the varied scenario keys, for use in a sentence, as in
+// "node_limit 2, shared_limit 4".
 func (all axes) describe(values []string) string {
 	var words []string
 	for i, title := range result.Titles(all.paths()) {

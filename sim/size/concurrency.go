@@ -17,8 +17,10 @@ const (
 	chartSteps  = 240
 )
 
-// concurrency returns a chart of in-flight searches over time for each group whose node_limit was
-// sized. A group gets no chart unless all its searches come from a trace and have logged durations.
+// concurrency returns a chart of in-flight searches over time for each group whose node_limit was sized.
+// The charts are drawn from logged start times and durations, so a group gets none unless all its
+// searches have those. There are also no charts if anything but limits is varied, or if they would show
+// several users that wlmsim import made up.
 func (e *explanation) concurrency() (charts []result.Concurrency) {
 	q, chosen := e.q, e.chosen()
 	for _, g := range chosen.file.Groups {
@@ -27,7 +29,8 @@ func (e *explanation) concurrency() (charts []result.Concurrency) {
 		}
 		if q.axes.onlyLimits() && !e.dependsOnInventedUsers() && q.sizesGroup(g.Name) && g.NodeLimit > 0 && q.count.trafficTo(g.Name, "").all > 0 && !slices.ContainsFunc(q.count.senders, guessed) {
 			chart := q.count.chart(&g)
-			// The log names no users, so its one made-up user is labelled as the whole group.
+			// The log names no users, so wlmsim import has put all searches under one made-up user. That
+			// user's line is labelled with the name of the group instead.
 			if e.limitsUnknownUsers() && g.By == cluster.ByUsername && len(chart.Busiest) > 0 {
 				chart.By, chart.Busiest[0].Name = "group", g.Name
 			}
@@ -38,7 +41,8 @@ func (e *explanation) concurrency() (charts []result.Concurrency) {
 }
 
 // busiestAccounts finds the users or roles of a group that reach the most in-flight searches on one
-// node. It returns one sender for each of them, the busiest first, and at most chartSeries.
+// node, the busiest first and at most [chartSeries]. Each is represented by one of the entries of
+// c.senders that use its permits. A group that is limited as a whole has a single such entry.
 func (c *inFlightCount) busiestAccounts(group string) (top []sender) {
 	peak := make([]int32, c.accounts)
 	for _, s := range c.searches {
@@ -53,8 +57,8 @@ func (c *inFlightCount) busiestAccounts(group string) (top []sender) {
 	return top[:min(len(top), chartSeries)]
 }
 
-// chart divides the trace into equal time steps. For each step and each of a group's busiest users or
-// roles, it finds the most searches in flight on one node. That number only rises when a search
+// chart divides the logged period into equal time steps. For each step and each of a group's busiest
+// users or roles, it finds the most searches in flight on one node. That number only rises when a search
 // starts, so its peak is either at such a start or at the beginning of the step.
 func (c *inFlightCount) chart(g *scenario.Group) result.Concurrency {
 	_, last := c.span(&c.searches[len(c.searches)-1])
@@ -65,7 +69,8 @@ func (c *inFlightCount) chart(g *scenario.Group) result.Concurrency {
 		series[from.account] = make([]int32, chartSteps)
 		chart.Busiest = append(chart.Busiest, result.Series{Name: from.principal, InFlight: series[from.account]})
 	}
-	// The key is a bucket and a step, and the value counts the searches in flight when that step begins.
+	// The key is the number of a bucket (a user or role on one node) and that of a time step. The value
+	// counts the bucket's searches that are in flight when the step begins.
 	inFlightAtStep := map[[2]int32]int32{}
 	for i := range c.searches {
 		s := &c.searches[i]

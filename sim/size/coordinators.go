@@ -10,10 +10,10 @@ import (
 // worstNodeToLose estimates which node's failure would call for the highest limit, among the nodes
 // with the same role as first. It returns first if no other is worse.
 //
-// Simulating the loss of every node would take too long, so each node gets a score. With a trace and
-// a goal on throttled searches, the score includes the limit that the trace needs when the node's
-// clients move elsewhere. A node also scores for each load that names it in via, since the loss of
-// such a node moves the most searches.
+// Simulating the loss of every node would take too long, so each node gets a score, and the highest
+// wins. If the scenario replays a log, each goal on throttled searches adds the node_limit that it needs
+// when the node's clients move elsewhere. Each load that names the node in its "via" key adds 1, or the
+// weight that it gives the node, since the loss of such a node moves the most searches.
 func (s *limitSearch) worstNodeToLose(first string) string {
 	q, f, impact := s.q, s.q.options.filled(s.chosen().file), map[string]float64{}
 	for node := range q.count.nodes {

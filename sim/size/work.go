@@ -33,13 +33,15 @@ func (q *Question) Runs() int {
 	return runs
 }
 
-// Long reports whether a trace has more than 200,000 searches. Callers should then save memory rather than time.
+// Long reports whether one of the scenario's loads replays more than 200,000 logged searches. Callers
+// should then save memory rather than time.
 func (q *Question) Long() bool {
 	const arrivals = 200_000
 	return slices.ContainsFunc(q.file.Load, func(l scenario.Load) bool { return len(q.file.Trace(l.Name)) > arrivals })
 }
 
-// checkWork sets q.requestsPerRun, and returns an error if answering the question would take too much time or memory.
+// checkWork returns an error if answering the question would take too much time or memory. It also
+// stores the estimated number of requests of the largest simulation in q.requestsPerRun.
 func (q *Question) checkWork() error {
 	tallies := 0
 	for _, c := range q.candidates {
