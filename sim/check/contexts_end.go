@@ -1,63 +1,63 @@
 package check
 
 import (
-	"strings"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/history"
 )
 
-// contextsEnd: no search finds the context of a scroll or a point in time after its
-// keep-alive. The keep-alive starts again when a search that uses the context ends.
+// contextsEnd checks that a scroll or a point in time expires. No search may still find its context
+// on a data node after the context has been unused for its whole keep-alive. The keep-alive starts
+// again whenever a search that uses the context ends.
 type contextsEnd struct {
 	findings
-	contexts map[contextOn]readerContext
+	contexts map[contextKey]readerContext
 }
 
-// contextOn identifies the context of a scroll or a point in time on one data node.
-type contextOn struct {
+// contextKey identifies the context of a scroll or a point in time on one data node.
+type contextKey struct {
 	incarnation
 	id string
 }
 
 type readerContext struct {
-	keepAlive time.Duration
-	opener    string        // the first search
-	users     int           // number of searches that use it
-	released  time.Duration // when the last search ended
+	keepAlive  time.Duration
+	opener     string        // This is the name of the search that opened the context.
+	users      int           // This many searches use the context now.
+	releasedAt time.Duration // The last search stopped using the context at this time.
 }
 
-func newContextsEnd() *contextsEnd { return &contextsEnd{contexts: map[contextOn]readerContext{}} }
+func newContextsEnd() *contextsEnd { return &contextsEnd{contexts: map[contextKey]readerContext{}} }
 
 func (c *contextsEnd) Observe(e *history.Event) {
 	used := e.Kind == string(probe.ContextUsed)
 	if !used && e.Kind != string(probe.ContextReleased) {
 		return
 	}
-	id, keepAlive, _ := strings.Cut(e.Detail, " ")
-	key := contextOn{incarnationOf(e), id}
-	x, known := c.contexts[key]
+	step := e.StepValues()
+	key := contextKey{incarnationOf(e), step.Context}
+	reader, known := c.contexts[key]
 	if !used {
-		x.users--
-		x.released = e.At
-		c.contexts[key] = x
+		reader.users--
+		reader.releasedAt = e.At
+		c.contexts[key] = reader
 		return
 	}
 	if !known {
-		x.opener = e.Search
+		reader.opener = e.Search
 	}
-	opens := !known || e.Search == x.opener && keepAlive != "" // its other shards can arrive much later
+	// The opening search sends a request for each shard, and some can arrive much later than the
+	// first. Each of them opens the context again, so none counts as a use after expiry.
+	opens := !known || e.Search == reader.opener && step.KeepAlive > 0
 	c.exercised = c.exercised || !opens
-	if idle := e.At - x.released; !opens && x.users == 0 && idle >= x.keepAlive {
+	if idle := e.At - reader.releasedAt; !opens && reader.users == 0 && idle >= reader.keepAlive {
 		c.fail("a scroll or point in time outlived its keep-alive", "%v, context %s, search %s: unused for %v, keep-alive %v, at %v",
-			key.incarnation, id, e.Search, idle, x.keepAlive, e.At)
+			key.incarnation, step.Context, e.Search, idle, reader.keepAlive, e.At)
 	}
-	if d, err := time.ParseDuration(keepAlive); err == nil {
-		x.keepAlive = max(x.keepAlive, d) // a search never shortens it
-	}
-	x.users++
-	c.contexts[key] = x
+	reader.keepAlive = max(reader.keepAlive, step.KeepAlive) // A search can extend the keep-alive, but never shortens it.
+	reader.users++
+	c.contexts[key] = reader
 }
 
 func (c *contextsEnd) Finish(*Facts) Result {

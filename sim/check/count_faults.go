@@ -2,16 +2,19 @@ package check
 
 import "github.com/wlmsim/wlmsim/sim/history"
 
-// countFaults follows the injected faults that make the counting of throttled searches fail. The
+// countFaults tracks the injected faults that make a node fail to count its throttled searches. The
 // key is the name of a node, or "" for the faults that apply to all nodes.
 type countFaults map[history.Sides]faultCount
 
-// faultCount has the number of faults in force, and how often one has begun or ended. If the
-// second number is the same at two moments, nothing has changed in between.
+// faultCount counts the injected faults that make a node fail to count throttled searches. active
+// is the number in force now. changes is how often one has begun or ended, so if it is the same at
+// two moments, the same faults were in force all the time in between.
 type faultCount struct{ active, changes int }
 
 func (c countFaults) observe(e *history.Event) {
-	if e.Fault.Kind != history.CountsFault && e.Fault.Kind != "" { // An old history does not record the kind.
+	// Histories of old releases do not record the kind of a fault, so a fault without a kind may be
+	// one that makes counting fail.
+	if e.Fault.Kind != history.CountsFault && e.Fault.Kind != "" {
 		return
 	}
 	switch old := c[e.Fault.Nodes]; e.Kind {
@@ -22,7 +25,7 @@ func (c countFaults) observe(e *history.Event) {
 	}
 }
 
-// on returns the faults that apply to a node.
+// on returns the sum of the faults on the named node and of those that apply to all nodes.
 func (c countFaults) on(node string) faultCount {
 	own, all := c[history.Sides(node)], c[""]
 	return faultCount{own.active + all.active, own.changes + all.changes}

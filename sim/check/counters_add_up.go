@@ -5,84 +5,77 @@ import (
 	"github.com/wlmsim/wlmsim/sim/history"
 )
 
-// countersAddUp: on each incarnation of a node, total_throttled of all groups plus the
-// uncounted rejections equals the number of throttled searches.
+// countersAddUp checks that each throttled search is counted exactly once. On each process of a
+// node, total_throttled of all groups, plus the searches that the node reports it could not count,
+// must equal the number of throttled searches in the events.
 //
-// Every search that reached step wlm.rejected got a 429 unless it ran nevertheless. A
-// deleted group no longer has counters, so its counts come from the events.
+// A search that the throttle rejected but that ran anyway is not throttled for this purpose;
+// [rejectionKept] reports it. A deleted group has no counters left to read, so its share of the sum
+// is taken from the events.
 type countersAddUp struct {
 	findings
-	refused map[request]bool
-	given   map[incarnation]int
-	counted map[incarnation]map[string]uint64 // by group
+	// throttledNow has the searches that the throttle has rejected and that have not ended.
+	throttledNow   map[request]bool
+	throttledTotal map[incarnation]int
+	// counted says how many throttled searches the events show as counted against each group.
+	counted map[groupKey]uint64
 }
 
 func newCountersAddUp() *countersAddUp {
-	return &countersAddUp{refused: map[request]bool{}, given: map[incarnation]int{}, counted: map[incarnation]map[string]uint64{}}
+	return &countersAddUp{throttledNow: map[request]bool{}, throttledTotal: map[incarnation]int{}, counted: map[groupKey]uint64{}}
 }
 
 func (c *countersAddUp) Observe(e *history.Event) {
 	switch r := requestOf(e); e.Kind {
 	case string(probe.Rejected):
 		c.exercised = true
-		c.refused[r] = true
-		c.given[incarnationOf(e)]++
+		c.throttledNow[r] = true
+		c.throttledTotal[incarnationOf(e)]++
 	case string(probe.Counted):
-		c.count(incarnationOf(e), e.Detail)
+		c.counted[groupKey{incarnationOf(e), e.Detail}]++
 	case string(probe.Released):
-		if c.refused[r] { // it ran nevertheless
-			c.given[incarnationOf(e)]--
-			delete(c.refused, r)
+		// Only a search that has run reports the step Released. So this one ran although the
+		// throttle had rejected it, and it does not count as throttled.
+		if c.throttledNow[r] {
+			c.throttledTotal[incarnationOf(e)]--
+			delete(c.throttledNow, r)
 		}
-	case history.RequestAnswered, string(probe.CoordinatorRead): // a nested search has no response event
-		delete(c.refused, r)
+	// A nested search has no response event. Its entry is dropped when the next search with the
+	// same name reads the cluster state.
+	case history.RequestAnswered, string(probe.CoordinatorRead):
+		delete(c.throttledNow, r)
 	}
-}
-
-func (c *countersAddUp) count(l incarnation, on string) {
-	if on == "" {
-		return
-	}
-	if c.counted[l] == nil {
-		c.counted[l] = map[string]uint64{}
-	}
-	c.counted[l][on]++
 }
 
 func (c *countersAddUp) Finish(f *Facts) Result {
-	if f.Incarnations == nil {
-		c.notChecked("the nodes' counters were not read")
-	}
-	for i := range f.Incarnations {
-		c.judge(&f.Incarnations[i])
-	}
+	c.judgeEach(f, "counters", c.judge)
 	return c.result("no search was throttled")
 }
 
-func (c *countersAddUp) judge(l *Incarnation) {
-	name := incarnation{l.Node, l.Number}
-	if l.StatsErr != nil {
-		c.inconclusive("the counters of %v cannot be read: %v", name, l.StatsErr)
+func (c *countersAddUp) judge(name incarnation, final *Incarnation) {
+	if final.StatsErr != nil {
+		c.inconclusive("the counters of %v cannot be read: %v", name, final.StatsErr)
 		return
 	}
 	inStats, throttled, uncounted := uint64(0), uint64(0), uint64(0)
-	counted := c.counted[name]
-	ofGone := uint64(0)
-	for _, n := range counted {
-		ofGone += n
+	inDeletedGroups := uint64(0)
+	for g, n := range c.counted {
+		if g.incarnation == name && g.group != "" {
+			inDeletedGroups += n
+		}
 	}
-	for _, s := range l.Stats {
+	for _, s := range final.Stats {
 		inStats += s.Throttled
-		ofGone -= counted[s.ID]
+		inDeletedGroups -= c.counted[groupKey{name, s.ID}]
 	}
-	for _, o := range l.Outcomes {
+	for _, o := range final.Outcomes {
 		throttled += o.Throttled
 		uncounted += o.Uncounted
 	}
-	given := uint64(c.given[name])
-	if inStats+ofGone+uncounted != given || throttled != given {
+	throttledTotal := uint64(c.throttledTotal[name])
+	if inStats+inDeletedGroups+uncounted != throttledTotal || throttled != throttledTotal {
 		c.fail("the throttled counters do not add up to the number of throttled searches",
 			"%v throttled %d: %d counted, %d counted against deleted groups, %d not counted; the coordinator recorded %d as throttled",
-			name, given, inStats, ofGone, uncounted, throttled)
+			name, throttledTotal, inStats, inDeletedGroups, uncounted, throttled)
 	}
 }

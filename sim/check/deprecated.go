@@ -1,21 +1,21 @@
 package check
 
-// Held is a name of release e61ace6.
+// Held is the name that release e61ace6 had for [Passed].
 //
 // Deprecated: Use [Passed].
 const Held = Passed
 
-// Broken is a name of release e61ace6.
+// Broken is the name that release e61ace6 had for [Failed].
 //
 // Deprecated: Use [Failed].
 const Broken = Failed
 
-// Undecided is a name of release e61ace6.
+// Undecided is the name that release e61ace6 had for [Inconclusive].
 //
 // Deprecated: Use [Inconclusive].
 const Undecided = Inconclusive
 
-// Life is a name of release e61ace6.
+// Life is the name that release e61ace6 had for [Incarnation].
 //
 // Deprecated: Use [Incarnation].
 type Life = Incarnation

@@ -4,18 +4,19 @@ import (
 	"slices"
 )
 
-// MultiSearch is a multi-search that has ended.
+// MultiSearch describes a multi-search request that has ended.
 type MultiSearch struct {
 	Node, Name string
-	Items      int // in the request
-	Served     int // items with status 200 in the response
-	// Runs says, for each item that reached the coordinator, how often it did. It is nil if that
-	// was not recorded.
+	Items      int // Items is the number of searches in the request.
+	Served     int // Served is the number of items with status 200 in the response.
+	// Runs has one element for each item that reached the coordinator, which says how often it did.
+	// It is nil if the run could not record that.
 	Runs []int
 }
 
-// multiSearchOnce: no item of a multi-search runs twice, and none is served without running. An
-// item that fails need not have run: it can be invalid or cancelled.
+// multiSearchOnce checks that no item of a multi-search runs twice, and that none is reported as
+// successful without having run. A failed item need not have run, because it may have been invalid
+// or cancelled.
 type multiSearchOnce struct{ findings }
 
 func (c *multiSearchOnce) Finish(f *Facts) Result {

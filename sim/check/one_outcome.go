@@ -1,7 +1,7 @@
 package check
 
 import (
-	"cmp"
+	"maps"
 	"net/http"
 	"slices"
 
@@ -9,46 +9,50 @@ import (
 	"github.com/wlmsim/wlmsim/sim/history"
 )
 
-// oneOutcome: each search has exactly one outcome on its coordinator, and its client
-// saw the same.
+// oneOutcome checks that a coordinator counts exactly one outcome for each search that it starts,
+// and that the search's client sees the same outcome.
 //
-// A coordinator started the searches that reached step coordinator.state_read. It must
-// have as many outcomes as searches, and as many of each kind as its clients saw,
-// except for searches whose clients saw no answer.
+// A search counts as started once it has read the cluster state. Coordinators report only totals,
+// so the check compares the number of completed, throttled and failed searches with the numbers
+// that clients saw. A search whose client got no response may have had any outcome.
 type oneOutcome struct {
 	findings
-	open         map[request]sent
-	incarnations map[incarnation]*tally
-	unbegun      map[string]uint64 // by node: searches that no coordinator started
+	open         map[request]pendingSearch
+	incarnations map[incarnation]*searchTally
+	// neverStarted counts, for each node, the searches that ended before its coordinator had
+	// started them.
+	neverStarted map[string]uint64
 }
 
-// sent is a search in progress.
-type sent struct {
-	begun    incarnation // the zero value if no coordinator started it
-	rejected bool
+// pendingSearch is a search whose client is waiting for the response.
+type pendingSearch struct {
+	// started is the process whose coordinator started the search. It is zero until one has.
+	started      incarnation
+	reachedLimit bool
 }
 
-// kind is how a search ended for its client.
-type kind uint8
+// clientOutcome is how a search ended from its client's point of view.
+type clientOutcome uint8
 
 const (
-	unseen kind = iota
+	noResponse clientOutcome = iota
 	completed
 	throttled
-	failed // or cancelled, which looks the same to a client that gave up
-	kinds
+	failed // This includes searches that were cancelled.
+	numOutcomes
 )
 
-var kindNames = [kinds]string{"unseen", "completed", "throttled", "failed or cancelled"}
+var outcomeNames = [numOutcomes]string{"unseen", "completed", "throttled", "failed or cancelled"}
 
-// tally counts the searches of one incarnation.
-type tally struct {
-	begun uint64
-	seen  [kinds]uint64
+// searchTally counts the searches that one process of a node has started, and how they ended for
+// their clients.
+type searchTally struct {
+	started uint64
+	seen    [numOutcomes]uint64
 }
 
 func newOneOutcome() *oneOutcome {
-	return &oneOutcome{open: map[request]sent{}, incarnations: map[incarnation]*tally{}, unbegun: map[string]uint64{}}
+	return &oneOutcome{open: map[request]pendingSearch{}, incarnations: map[incarnation]*searchTally{}, neverStarted: map[string]uint64{}}
 }
 
 func (c *oneOutcome) Observe(e *history.Event) {
@@ -58,12 +62,14 @@ func (c *oneOutcome) Observe(e *history.Event) {
 		if _, known := c.open[r]; known {
 			c.inconclusive("search %s was sent to node %s again before its response arrived", r.search, r.node)
 		}
-		c.open[r] = sent{}
+		c.open[r] = pendingSearch{}
 	case string(probe.CoordinatorRead):
 		c.begin(e, r)
-	case string(probe.Rejected), string(probe.Released): // if it runs nevertheless, a 429 has another cause
+	// Only a search that ran reaches the step Released. If a rejected search runs anyway, a later
+	// 429 did not come from the throttle, so the flag is cleared again.
+	case string(probe.Rejected), string(probe.Released):
 		if s, known := c.open[r]; known {
-			s.rejected = e.Kind == string(probe.Rejected)
+			s.reachedLimit = e.Kind == string(probe.Rejected)
 			c.open[r] = s
 		}
 	case history.RequestAnswered:
@@ -73,17 +79,19 @@ func (c *oneOutcome) Observe(e *history.Event) {
 }
 
 func (c *oneOutcome) begin(e *history.Event, r request) {
-	l := incarnationOf(e)
-	c.of(l).begun++
+	coordinator := incarnationOf(e)
+	entry(c.incarnations, coordinator).started++
 	c.exercised = true
 	switch s, known := c.open[r]; {
 	case !known:
-		c.of(l).seen[unseen]++ // no client of the run sent it
-	case s.begun != incarnation{}:
-		c.of(l).seen[unseen]++
+		// No client sent this search, so nobody sees its outcome. A nested search is the usual
+		// case.
+		entry(c.incarnations, coordinator).seen[noResponse]++
+	case s.started != incarnation{}:
+		entry(c.incarnations, coordinator).seen[noResponse]++
 		c.fail("a search was started twice", "node %s, search %s, at %v", e.Node, e.Search, e.At)
 	default:
-		s.begun = l
+		s.started = coordinator
 		c.open[r] = s
 	}
 }
@@ -94,91 +102,69 @@ func (c *oneOutcome) answer(e *history.Event, r request) {
 		c.fail("a client received a response to a search that was not in progress", "node %s, search %s, status %d, at %v", e.Node, e.Search, e.Status, e.At)
 		return
 	}
-	k := kindOf(e.Status, s.rejected)
-	if s.begun != (incarnation{}) {
-		c.of(s.begun).seen[k]++
+	k := outcomeOfStatus(e.Status, s.reachedLimit)
+	if s.started != (incarnation{}) {
+		entry(c.incarnations, s.started).seen[k]++
 		return
 	}
-	c.unbegun[e.Node]++
+	c.neverStarted[e.Node]++
 	if k == completed {
 		c.fail("a client received a response to a search that no coordinator started", "node %s, search %s, status %d, at %v", e.Node, e.Search, e.Status, e.At)
 	}
 }
 
-// kindOf returns the outcome for a status. If all data nodes reject the shards of a
-// search, its status is also 429, but it failed.
-func kindOf(status int, rejected bool) kind {
+// outcomeOfStatus returns the outcome that an HTTP status stands for. A 429 means throttled only if
+// the throttle rejected the search, which reachedLimit says. A search also gets a 429 if full
+// thread pools reject all its shards, and that counts as failed.
+func outcomeOfStatus(status int, reachedLimit bool) clientOutcome {
 	switch {
 	case status == 0:
-		return unseen
+		return noResponse
 	case status == http.StatusOK:
 		return completed
-	case status == http.StatusTooManyRequests && rejected:
+	case status == http.StatusTooManyRequests && reachedLimit:
 		return throttled
 	}
 	return failed
 }
 
-func (c *oneOutcome) of(l incarnation) *tally {
-	t := c.incarnations[l]
-	if t == nil {
-		t = &tally{}
-		c.incarnations[l] = t
-	}
-	return t
-}
-
 func (c *oneOutcome) Finish(f *Facts) Result {
-	for _, r := range c.unanswered() {
+	for _, r := range slices.SortedFunc(maps.Keys(c.open), compareRequests) {
 		c.fail("a client received no response to its search", "node %s, search %s", r.node, r.search)
 	}
-	if f.Incarnations == nil {
-		c.notChecked("the nodes' outcomes were not read")
-	}
-	for i := range f.Incarnations {
-		c.judge(&f.Incarnations[i])
-	}
+	c.judgeEach(f, "outcomes", c.judge)
 	return c.result("no search was sent")
 }
 
-func (c *oneOutcome) unanswered() []request {
-	var left []request
-	for r := range c.open {
-		left = append(left, r)
-	}
-	slices.SortFunc(left, func(a, b request) int { return cmp.Or(cmp.Compare(a.node, b.node), cmp.Compare(a.search, b.search)) })
-	return left
-}
-
-// judge compares the outcomes that an incarnation counted with those that its clients
+// judge compares the outcomes that one coordinator process has counted with those that its clients
 // saw.
-func (c *oneOutcome) judge(l *Incarnation) {
-	name := incarnation{l.Node, l.Number}
-	if l.Running > 0 {
-		c.inconclusive("searches are still running on %v: %d", name, l.Running)
+func (c *oneOutcome) judge(name incarnation, final *Incarnation) {
+	if final.Running > 0 {
+		c.inconclusive("searches are still running on %v: %d", name, final.Running)
 		return
 	}
-	t := c.of(name)
-	var outcomes [kinds]uint64
-	for _, o := range l.Outcomes {
+	t := entry(c.incarnations, name)
+	var outcomes [numOutcomes]uint64
+	for _, o := range final.Outcomes {
 		outcomes[completed] += o.Completed
 		outcomes[throttled] += o.Throttled
 		outcomes[failed] += o.Failed + o.Cancelled
 	}
-	// A coordinator that is closing fails searches without starting them.
-	total, spare := outcomes[completed]+outcomes[throttled]+outcomes[failed], c.unbegun[l.Node]
-	if total < t.begun || total > t.begun+spare {
-		c.fail("a coordinator does not have exactly one outcome for each search", "%v: %d ended, %d started, %d sent but not started", name, total, t.begun, spare)
+	// A coordinator that is shutting down counts a search as failed without starting it, so it may
+	// have more outcomes than started searches.
+	total, notStarted := outcomes[completed]+outcomes[throttled]+outcomes[failed], c.neverStarted[final.Node]
+	if total < t.started || total > t.started+notStarted {
+		c.fail("a coordinator does not have exactly one outcome for each search", "%v: %d ended, %d started, %d sent but not started", name, total, t.started, notStarted)
 		return
 	}
-	for k := completed; k < kinds; k++ {
-		most := t.seen[k] + t.seen[unseen]
+	for k := completed; k < numOutcomes; k++ {
+		most := t.seen[k] + t.seen[noResponse]
 		if k == failed {
-			most += spare
+			most += notStarted
 		}
 		if outcomes[k] < t.seen[k] || outcomes[k] > most {
 			c.fail("a coordinator's outcomes differ from those that its clients saw",
-				"%v: %s %d, but clients saw %d, and %d got no response", name, kindNames[k], outcomes[k], t.seen[k], t.seen[unseen])
+				"%v: %s %d, but clients saw %d, and %d got no response", name, outcomeNames[k], outcomes[k], t.seen[k], t.seen[noResponse])
 		}
 	}
 }

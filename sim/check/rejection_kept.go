@@ -9,35 +9,43 @@ import (
 	"github.com/wlmsim/wlmsim/sim/history"
 )
 
-// rejectionKept: a search that found its bucket full is rejected. After step
-// wlm.rejected it reaches no step of a running search, and its client gets status 429
-// or no answer.
+// rejectionKept checks that a search which the throttle has rejected stays rejected. It must not go
+// on to query data nodes, and its client must get status 429 or no response at all.
+//
+// In some versions of OpenSearch, an error while counting the rejection swallows the 429, and the
+// search runs. That is an expected failure if the count failed because of an injected fault, or
+// because the map of counters was being written.
 type rejectionKept struct {
 	modelCheck
-	refused map[request]refusal
-	maps    map[incarnation]mapOfCounters
-	faults  countFaults
+	throttled map[request]throttledSearch
+	maps      map[incarnation]counterMap
+	faults    countFaults
 }
 
-// refusal is a search that found its bucket full.
-type refusal struct {
-	open    []Window
-	changes int // mapOfCounters.changes when the search looked for its counters
+// throttledSearch is a search that the throttle has rejected and that has not ended. open lists the
+// situations ([Window]) in which a known bug of OpenSearch could let it run.
+type throttledSearch struct {
+	open []Window
+	// changes is how often the node may have begun to write to its map of counters by the time this
+	// search looked up its group's counters. A higher number later means that a write overlapped.
+	changes int
 }
 
-// mapOfCounters says whether a node's map of counters may be changing. It can change
-// while the throttle's listener runs. The steps of the change are less useful: if they
-// are held, their events come late.
-type mapOfCounters struct {
+// counterMap says whether a node may be writing to its map of per-group counters. It may be doing
+// so whenever the throttle's listener handles a cluster state that creates or deletes a group. The
+// write has events of its own, but they are not used: if a test pauses the node there, they are
+// recorded too late.
+type counterMap struct {
 	changing bool
-	changes  int // number of changes that have started
+	// changes counts the runs of the throttle's listener that may have written to the map.
+	changes int
 }
 
-// throttleListener is the name of the throttle among the applier's listeners.
+// throttleListener is the name under which the throttle listens for new cluster states.
 const throttleListener = "wlm"
 
 func newRejectionKept(m *model) *rejectionKept {
-	return &rejectionKept{modelCheck: modelCheck{model: m}, refused: map[request]refusal{}, maps: map[incarnation]mapOfCounters{}, faults: countFaults{}}
+	return &rejectionKept{modelCheck: modelCheck{model: m}, throttled: map[request]throttledSearch{}, maps: map[incarnation]counterMap{}, faults: countFaults{}}
 }
 
 func (c *rejectionKept) Observe(e *history.Event) {
@@ -50,45 +58,46 @@ func (c *rejectionKept) Observe(e *history.Event) {
 		c.maps[incarnationOf(e)] = m
 	case history.FaultBegin, history.FaultEnd:
 		c.faults.observe(e)
-	case string(probe.CoordinatorRead): // an earlier nested search with this name had no response event
-		delete(c.refused, r)
+	case string(probe.CoordinatorRead): // An earlier nested search with this name may have left an entry.
+		delete(c.throttled, r)
 	case string(probe.Rejected):
 		c.exercised = true
-		c.refused[r] = refusal{}
+		c.throttled[r] = throttledSearch{}
 	case string(probe.MapRead):
-		if _, refused := c.refused[r]; refused {
+		if _, known := c.throttled[r]; known {
 			m := c.maps[incarnationOf(e)]
-			c.refused[r] = refusal{c.windows(e, m.changing), m.changes}
+			c.throttled[r] = throttledSearch{c.windows(e, m.changing), m.changes}
 		}
 	case string(probe.Counted):
-		x, refused := c.refused[r]
+		search, known := c.throttled[r]
 		switch {
-		case !refused:
+		case !known:
 			return
-		case e.Detail != "": // the count succeeded
-			x.open = nil
+		case e.Detail != "": // The detail names the group that was counted, so counting did not fail.
+			search.open = nil
 		default:
-			x.open = append(x.open, c.windows(e, c.maps[incarnationOf(e)].changes != x.changes)...)
+			search.open = append(search.open, c.windows(e, c.maps[incarnationOf(e)].changes != search.changes)...)
 		}
-		c.refused[r] = x
+		c.throttled[r] = search
 	case string(probe.FannedOut), string(probe.Merged), string(probe.Released), history.RequestAnswered:
-		c.run(e, r)
+		c.checkOutcome(e, r)
 	}
 }
 
-// changesGroups reports whether the version that a node is applying may create or delete a
-// group. No other version changes the map of counters.
+// changesGroups reports whether the cluster state that a node is applying may create or delete a
+// group. Only such a state makes the node write to its map of per-group counters.
 func (c *rejectionKept) changesGroups(e *history.Event) bool {
 	c.model.mu.Lock()
 	defer c.model.mu.Unlock()
 	w := c.model.nodes[incarnationOf(e)]
-	if w == nil || w.notified.Version() >= e.Version { // the previous version is unknown
+	if w == nil || w.notified.Version() >= e.Version { // The previous state is unknown, so anything may have changed.
 		return true
 	}
 	return !slices.EqualFunc(w.notified.Groups(), w.notified.advance(e.Version).Groups(), func(a, b *cluster.Group) bool { return a.ID == b.ID })
 }
 
-// windows returns the windows that apply to a count.
+// windows returns the situations ([Window]) in which counting a throttled search can fail on the
+// event's node right now. changing says that the node may be writing to its map of counters.
 func (c *rejectionKept) windows(e *history.Event, changing bool) (open []Window) {
 	if changing {
 		open = append(open, MapChanges)
@@ -99,16 +108,17 @@ func (c *rejectionKept) windows(e *history.Event, changing bool) (open []Window)
 	return open
 }
 
-// run checks a rejected search that continues.
-func (c *rejectionKept) run(e *history.Event, r request) {
-	x, refused := c.refused[r]
-	if !refused {
+// checkOutcome handles an event that shows that a search runs or has ended. If the throttle has
+// rejected the search, the only correct event is a response with status 429, or no response.
+func (c *rejectionKept) checkOutcome(e *history.Event, r request) {
+	search, known := c.throttled[r]
+	if !known {
 		return
 	}
-	delete(c.refused, r) // report it once
+	delete(c.throttled, r) // The search's later events must not report it again.
 	switch {
 	case e.Kind != history.RequestAnswered:
-		c.failIn(x.open, "a search ran although its bucket was full", "%v, group %s, search %s reached %s at %v", incarnationOf(e), e.Group, e.Search, e.Kind, e.At)
+		c.failIn(search.open, "a search ran although its bucket was full", "%v, group %s, search %s reached %s at %v", incarnationOf(e), e.Group, e.Search, e.Kind, e.At)
 	case e.Status != 0 && e.Status != http.StatusTooManyRequests:
 		c.fail("a search did not get a 429 although its bucket was full", "node %s, search %s got status %d at %v", e.Node, e.Search, e.Status, e.At)
 	}

@@ -12,23 +12,27 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// searchTraffic looks for the principal of each search in the requests that it sends to
-// other nodes. Unlike a scan of the network, it is not confused by rules, which carry names
-// to every node, and it works for names that clients choose.
+// searchTraffic looks for the user name and roles of each search in the requests that this search
+// sends to other nodes.
+//
+// A run can also scan all network traffic for names, but only if it chose names that occur nowhere
+// else. This check works for any name, and is not confused by auto-tagging rules, which
+// legitimately carry names to every node.
 type searchTraffic struct {
-	principals bool // some search had one
-	inspected  bool // a request of a search with a principal
+	principals bool // Some search had a user or a role.
+	inspected  bool // Such a search has sent a request to another node.
 	found      Wire
-	// unexcused describes the first name that was found outside the principal's header and the
-	// keys of shared buckets, which are the only places where OpenSearch sends one.
+	// unexcused describes the first name that was found somewhere OpenSearch never puts one.
+	// OpenSearch sends names only in the principal header and in the keys of shared buckets.
 	unexcused string
 }
 
-// OpenSearch sends names in these two places.
+// These are the two parts of a request in which OpenSearch itself sends a user's or role's name.
 const inBucketKey, inPrincipalHeader = "the key of a shared bucket", "header " + wlm.PrincipalHeader
 
-// scannedFields are the indexes of the fields of a shard request that may hide a name: all but
-// numbers and those that are known to hold other text.
+// scannedFields has the indexes of the fields of [wire.SearchRequest] that are searched for names.
+// It leaves out integers, and the fields that are known to hold other text or are checked
+// separately. A field that is added later is therefore searched.
 var scannedFields = func() (indexes []int) {
 	known := []string{"Headers", "Search", "Group", "Shards", "Query", "Context", "Service"}
 	for field := range reflect.TypeFor[wire.SearchRequest]().Fields() {
@@ -44,7 +48,8 @@ func (t *searchTraffic) inspect(s *modelSearch, to string, message any) {
 		return
 	}
 	t.inspected = true
-	// Identifiers and the client's own query can contain a short name by chance.
+	// Identifiers and the client's own query are not searched, because they can contain a short
+	// name by chance.
 	switch m := message.(type) {
 	case *wire.SearchRequest:
 		for _, i := range scannedFields {
@@ -65,7 +70,8 @@ func (t *searchTraffic) inspect(s *modelSearch, to string, message any) {
 	}
 }
 
-// inspectRemote covers a request to another cluster.
+// inspectRemote looks for a search's user name and roles in a request to a remote cluster. It first
+// clears the fields that could contain a short name by chance.
 func (t *searchTraffic) inspectRemote(s *modelSearch, to string, m coordinator.RemoteRequest) {
 	if m.Shards != nil {
 		t.inspect(s, to, m.Shards)
@@ -89,7 +95,8 @@ func (t *searchTraffic) scan(s *modelSearch, to, where string, v reflect.Value) 
 		return
 	}
 	for _, name := range append([]string{s.principal.User}, s.principal.Roles...) {
-		// The other parts of a name may be escaped or cut off.
+		// Only the first word of the name is searched for. A message may have escaped the blanks,
+		// commas and backslashes in a name, or have cut the name off there.
 		words := strings.FieldsFunc(name, func(r rune) bool { return r <= ' ' || r == ',' || r == '\\' })
 		if len(words) == 0 || !slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(text, words[0]) }) {
 			continue
@@ -107,7 +114,8 @@ func (t *searchTraffic) scan(s *modelSearch, to, where string, v reflect.Value) 
 	}
 }
 
-// appendTexts appends all text in a value, so that fields added later are covered too.
+// appendTexts appends every string and byte slice that can be reached from v, except the keys of
+// maps. It uses reflection, so that fields which are added to a message later are covered too.
 func appendTexts(texts []string, v reflect.Value) []string {
 	switch v.Kind() {
 	case reflect.String:

@@ -14,28 +14,33 @@ import (
 	"github.com/wlmsim/wlmsim/sim/history"
 )
 
-// statesEqual: nodes have equal states under one version, and all have the same version when the
-// cluster has settled.
+// statesEqual checks that all nodes have the same cluster state under the same version number, and
+// that they all have the same version once the cluster has recovered from its faults.
 type statesEqual struct {
 	findings
-	mu     sync.Mutex           // witnesses call applying concurrently
-	recent map[uint64]NodeState // by version, as the first node applied it
+	mu sync.Mutex // Nodes call the method applying concurrently.
+	// recent has each of the latest versions, as applied by the first node that reached it.
+	recent map[uint64]NodeState
 }
 
-// recentVersions bounds statesEqual.recent.
+// recentVersions is how many cluster state versions are kept for comparing nodes with each other.
 const recentVersions = 256
 
 func (c *statesEqual) Observe(e *history.Event) {
-	if e.Kind == history.ReplicaEvent && e.Detail == rarepath.Diverged { // a restart could hide it
+	// A replica that finds that it has diverged stops. This is reported at once, because a restart
+	// could repair its state before the final comparison.
+	if e.Kind == history.ReplicaEvent && e.Detail == rarepath.Diverged {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		c.fail("a replica stopped because it has diverged from its leader", "%v at %v", incarnationOf(e), e.At)
 	}
 }
 
-// applying is called when a node goes from one state to the next. A wrong state stays wrong under
-// later commands, so comparing every version would be wasted. Only a snapshot, which skips
-// versions, can repair it before the end, so the state before each skip is compared.
+// applying is called when a node goes from one cluster state to the next.
+//
+// It does not compare every version, because a wrong state normally stays wrong and is found at the
+// end of the run. Only a snapshot from the leader can repair it earlier. A node that installs a
+// snapshot skips versions, so the state just before each skip is compared.
 func (c *statesEqual) applying(node string, previous, next *cluster.State) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -72,8 +77,8 @@ func (c *statesEqual) Finish(f *Facts) Result {
 func (c *statesEqual) compare(a, b NodeState) {
 	c.exercised = true
 	changes := cluster.Diff(a.State, b.State)
-	for i, entry := range changes {
-		changes[i] += " (" + strings.Join(differences("", entryOf(a.State, entry), entryOf(b.State, entry)), ", ") + ")"
+	for i, listed := range changes {
+		changes[i] += " (" + strings.Join(differences("", decodedEntry(a.State, listed), decodedEntry(b.State, listed)), ", ") + ")"
 	}
 	if changes == nil {
 		if a.State.Version() == b.State.Version() {
@@ -85,16 +90,18 @@ func (c *statesEqual) compare(a, b NodeState) {
 		a.Node, a.State.Version(), b.Node, b.State.Version(), strings.Join(changes, ", "))
 }
 
-// entryOf returns what [cluster.Diff] has listed, as decoded JSON. It is nil if the state lacks it.
-func entryOf(s *cluster.State, entry string) (decoded any) {
-	kind, key, _ := strings.Cut(entry, " ")
+// decodedEntry returns one entry of a cluster state as decoded JSON, or nil if the state does not
+// have it. listed names the entry as [cluster.Diff] does, for example "group ID" or "settings".
+func decodedEntry(s *cluster.State, listed string) (decoded any) {
+	kind, key, _ := strings.Cut(listed, " ")
 	byKind := map[string]any{"settings": s.Settings(), "group": s.Group(key), "rule": s.Rule(key), "index": s.Index(key), "node": s.Node(key)}
-	text, _ := json.Marshal(byKind[kind]) // states are stored as JSON
+	text, _ := json.Marshal(byKind[kind]) // This cannot fail, since states are stored as JSON.
 	_ = json.Unmarshal(text, &decoded)
 	return decoded
 }
 
-// differences lists the fields below path in which two decoded JSON values differ.
+// differences describes each field in which two decoded JSON values differ. path is the dotted name
+// of the values within their entry, and is "" at the top.
 func differences(path string, a, b any) (found []string) {
 	first, isObject := a.(map[string]any)
 	second, alsoObject := b.(map[string]any)
@@ -111,12 +118,12 @@ func differences(path string, a, b any) (found []string) {
 	case path == "":
 		return []string{"only on the second"}
 	default:
-		return []string{fmt.Sprintf("%s: %s vs %s", path, printed(a), printed(b))}
+		return []string{fmt.Sprintf("%s: %s vs %s", path, jsonText(a), jsonText(b))}
 	}
 	return found
 }
 
-func printed(v any) string {
-	text, _ := json.Marshal(v) // it was decoded from JSON
+func jsonText(v any) string {
+	text, _ := json.Marshal(v) // This cannot fail for a string or for decoded JSON.
 	return string(text)
 }

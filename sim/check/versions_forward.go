@@ -5,22 +5,22 @@ import (
 	"github.com/wlmsim/wlmsim/sim/history"
 )
 
-// versionsForward: a node's published version only increases, and every listener is
-// notified of every version before the next one is published. The order of the
-// listeners is always the same. A snapshot can skip versions.
+// versionsForward checks how each node publishes cluster states. Version numbers must increase,
+// although they may skip. Every listener must be notified of a version before the next one is
+// published, and the listeners must always be notified in the same order.
 type versionsForward struct {
 	findings
 	incarnations map[incarnation]*publication
 }
 
-// publication is the progress of an incarnation.
+// publication records how far one process of a node has got with its latest cluster state version.
 type publication struct {
-	version       uint64
-	published     bool     // there is a version
-	notified      bool     // all listeners have been notified of it
-	notifiedCount int      // number of listeners that have been notified of it
-	listeners     []string // in their order
-	complete      bool     // listeners is complete, after the first version
+	version        uint64
+	published      bool     // The node has published at least one version.
+	notified       bool     // All listeners have been notified of the latest version.
+	notifiedCount  int      // This many listeners have been notified of the latest version.
+	listeners      []string // These are the listeners' names, in the order of their calls.
+	listenersKnown bool     // The first version has been applied, so listeners is complete.
 }
 
 func newVersionsForward() *versionsForward {
@@ -30,21 +30,12 @@ func newVersionsForward() *versionsForward {
 func (c *versionsForward) Observe(e *history.Event) {
 	switch probe.Step(e.Kind) {
 	case probe.ApplierPublished:
-		c.publish(e, c.publicationOf(e))
+		c.publish(e, entry(c.incarnations, incarnationOf(e)))
 	case probe.ApplierNotify:
-		c.notify(e, c.publicationOf(e))
+		c.notify(e, entry(c.incarnations, incarnationOf(e)))
 	case probe.ApplierNotified:
-		c.end(e, c.publicationOf(e))
+		c.end(e, entry(c.incarnations, incarnationOf(e)))
 	}
-}
-
-func (c *versionsForward) publicationOf(e *history.Event) *publication {
-	p := c.incarnations[incarnationOf(e)]
-	if p == nil {
-		p = &publication{}
-		c.incarnations[incarnationOf(e)] = p
-	}
-	return p
 }
 
 func (c *versionsForward) publish(e *history.Event, p *publication) {
@@ -63,7 +54,7 @@ func (c *versionsForward) notify(e *history.Event, p *publication) {
 	case !p.published || e.Version != p.version || p.notified:
 		c.fail("a listener was notified of a version that is not the published one", "%v, listener %s: version %d, published %d, at %v", incarnationOf(e), e.Listener, e.Version, p.version, e.At)
 		return
-	case !p.complete:
+	case !p.listenersKnown:
 		p.listeners = append(p.listeners, e.Listener)
 	case p.notifiedCount == len(p.listeners) || p.listeners[p.notifiedCount] != e.Listener:
 		c.fail("the order of listener notifications changed", "%v, listener %s: version %d, listener number %d of %q, at %v", incarnationOf(e), e.Listener, e.Version, p.notifiedCount+1, p.listeners, e.At)
@@ -75,7 +66,7 @@ func (c *versionsForward) end(e *history.Event, p *publication) {
 	if !p.published || e.Version != p.version || p.notified || p.notifiedCount < len(p.listeners) {
 		c.fail("a listener skipped a version", "%v: version %d was reported as applied, published %d, %d of %d listeners were notified, at %v", incarnationOf(e), e.Version, p.version, p.notifiedCount, len(p.listeners), e.At)
 	}
-	p.notified, p.complete = true, true
+	p.notified, p.listenersKnown = true, true
 }
 
 func (c *versionsForward) Finish(*Facts) Result {

@@ -41,6 +41,7 @@ func same(a, b Event) bool {
 	if a.Fault.Kind == "" || b.Fault.Kind == "" {
 		a.Fault = b.Fault
 	}
+	a.Values = b.Values // Detail has the same facts.
 	return a == b
 }
 

@@ -7,10 +7,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
+	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -208,4 +210,25 @@ steps:
   - {at: 1s, search: b, group: g, via: d2, takes: 2s}
   - {at: 2s, link: [d1, d2], loss: 1, for: 60s}`)
 	require.Equal(t, check.ExpectedFailure, all["permits_return"])
+}
+
+// A stored history has only the text of each step, and must give the checks the same facts.
+func TestValuesOfStepsEqualThoseInTheirText(t *testing.T) {
+	f, err := scenario.Parse("test.yaml", []byte(`cluster: {managers: 1, data: 1}
+groups: {g: {node_limit: 1, shared_limit: 2, by: username, resiliency_mode: monitor}}
+steps: [{at: 1s, search: a, user: alice, group: g, scroll: 1m}, {at: 2s, search: b, user: alice, group: g, page_of: a}]`))
+	require.NoError(t, err)
+	r, err := world.Run(f, world.Options{Keep: 1000})
+	require.NoError(t, err)
+	var seen []probe.Values
+	for _, e := range r.History.Events() {
+		reported := e.Values
+		e.Values = probe.Values{}
+		require.Equal(t, reported, e.StepValues(), "%v", e)
+		reported.Context = ""
+		seen = append(seen, reported)
+	}
+	require.Subset(t, seen, []probe.Values{
+		{Enabled: true, Limited: true}, {Enabled: true, NoOwner: true}, {By: "username", SharedLimit: 2, Monitor: true, Page: true}, {KeepAlive: time.Minute},
+	})
 }

@@ -1,0 +1,62 @@
+package check
+
+import (
+	"cmp"
+	"strconv"
+
+	"github.com/wlmsim/wlmsim/coordinator"
+	"github.com/wlmsim/wlmsim/sim/history"
+)
+
+// incarnation identifies one process of a node. The number counts the node's starts, from 1.
+type incarnation struct {
+	node   string
+	number int
+}
+
+func incarnationOf(e *history.Event) incarnation { return incarnation{e.Node, e.Incarnation} }
+
+func (i incarnation) String() string {
+	return "node " + i.node + ", incarnation " + strconv.Itoa(i.number)
+}
+
+// request identifies a search by its coordinating node and its name.
+type request struct{ node, search string }
+
+func requestOf(e *history.Event) request { return request{e.Node, e.Search} }
+
+// lookUpWithOuter returns the value that a map has for a search. If it has none and the search is
+// nested in another one, as a terms lookup is, the function tries the outer search, and so on.
+// Callers use it to find a search's user and roles, which nested searches inherit.
+func lookUpWithOuter[V any](known map[request]V, r request) (v V, ok bool) {
+	for {
+		if v, ok = known[r]; ok {
+			return v, true
+		}
+		outer, nested := coordinator.OuterName(r.search)
+		if !nested {
+			return v, false
+		}
+		r.search = outer
+	}
+}
+
+// groupKey identifies a workload group, by its ID, on one process of a node.
+type groupKey struct {
+	incarnation
+	group string
+}
+
+func compareRequests(a, b request) int {
+	return cmp.Or(cmp.Compare(a.node, b.node), cmp.Compare(a.search, b.search))
+}
+
+// entry returns the value of a key in a map, after adding a zero value if there is none.
+func entry[K comparable, V any](m map[K]*V, key K) *V {
+	v := m[key]
+	if v == nil {
+		v = new(V)
+		m[key] = v
+	}
+	return v
+}
