@@ -9,21 +9,30 @@ import { chromium } from 'playwright-core';
 
 const folder = process.env.WLMSIM_PAGES;
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
-let browser;
-before(async () => { browser = await chromium.launch({ executablePath: process.env.WLMSIM_CHROMIUM, args: ['--no-sandbox'] }); });
+// Contexts and tabs are slow to create. The pages store nothing, so the tests can share them.
+const idleTabs = [];
+let browser, context;
+before(async () => {
+  browser = await chromium.launch({ executablePath: process.env.WLMSIM_CHROMIUM, args: ['--no-sandbox'] });
+  context = await browser.newContext();
+});
 after(() => browser.close());
 
 // open opens a page, and fails the test on any error and any request but for the file itself.
-const open = async (t, kind, hash = '', options = {}) => {
-  const context = await browser.newContext({ viewport: { width: 1400, height: 1000 }, ...options });
-  const page = await context.newPage();
+const open = async (t, kind, hash = '', { colorScheme = 'light', viewport = { width: 1400, height: 1000 } } = {}) => {
+  const page = idleTabs.pop() ?? await context.newPage();
+  await page.emulateMedia({ colorScheme });
+  await page.setViewportSize(viewport);
   const wrong = [], url = pathToFileURL(`${folder}/${kind.endsWith('.html') ? kind : kind + '/index.html'}`).href;
   page.on('console', (m) => wrong.push(m.text()));
   page.on('pageerror', (e) => wrong.push(e.stack));
   page.on('request', (r) => { if (r.url() !== url && !r.url().startsWith('data:')) wrong.push(`request to ${r.url()}`); });
   await page.goto(url + hash);
   await drawn(page, hash);
-  t.after(() => context.close());
+  t.after(async () => {
+    await page.removeAllListeners().goto('about:blank');
+    idleTabs.push(page);
+  });
   t.after(() => assert.deepEqual(wrong, []));
   return page;
 };
@@ -49,7 +58,8 @@ for (const [kind, hash, text] of [
         assert.match(await page.locator('h1').innerText(), new RegExp(`^${text}`));
         assert.equal(await page.evaluate(() => document.documentElement.scrollWidth - innerWidth), 0, 'it scrolls sideways');
         await page.evaluate(axe);
-        const { violations } = await page.evaluate(() => window.axe.run());
+        // Describing and returning every element that passes would take longer than the checks.
+        const violations = await page.evaluate(async () => (await window.axe.run({ resultTypes: ['violations'] })).violations);
         const serious = violations.filter((v) => ['serious', 'critical'].includes(v.impact));
         assert.deepEqual(serious.map((v) => `${v.id}: ${v.nodes[0].html} ${v.nodes[0].failureSummary}`), []);
       });
