@@ -21,6 +21,9 @@ func sized(bytes int) string {
 
 // The requests for its shards are small: five of its size would not fit into the queue to a node.
 func TestTheLargestQueryIsSearchedOnEveryNode(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	smallMessages := func(c *node.Config) { c.Gossip.Bounds = gossip.Bounds{MessageBytes: 10_000} }
 	inSurface(t, "m1 d1 d2", wlm.Profile310, 9, smallMessages, func(s *surface) {
 		require.Zero(t, s.page(t, s.do("m1", http.MethodPost, "/logs/_search", sized(rest.MaxBody))).Shards.Failed)

@@ -312,6 +312,9 @@ func TestPastUsersLeaveNoBucketOnANode(t *testing.T) {
 		l.index(1)
 		g := l.group("m1", "analytics", cluster.ByUsername, 1)
 		users := counts(20_000, 200_000)
+		if testing.Short() {
+			users = 2_000 // enough for the race detector
+		}
 		before := heap()
 		var clients sync.WaitGroup
 		for client := range 64 {
