@@ -42,7 +42,7 @@ func program(t *testing.T) string {
 			return
 		}
 		built.path = filepath.Join(built.dir, "wlmsim")
-		build := exec.Command("go", "build", "-o", built.path, "./cmd/wlmsim")
+		build := exec.Command("go", "build", "-ldflags=-s", "-o", built.path, "./cmd/wlmsim")
 		build.Dir = root
 		built.output, built.err = build.CombinedOutput()
 	})
