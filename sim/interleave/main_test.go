@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// plainCommand returns a command in which go has no overlay, and only flags that the project's other
-// builds have too, so that those with the hooks share its cache.
+// plainCommand returns a command in which go has no overlay, and the flags of the normal
+// builds in .ci/run, whose cache it then shares.
 func plainCommand(name string, args ...string) *exec.Cmd {
 	c := exec.Command(name, args...)
 	for _, variable := range os.Environ() {
@@ -22,7 +22,7 @@ func plainCommand(name string, args ...string) *exec.Cmd {
 			c.Env = append(c.Env, variable)
 		}
 	}
-	c.Env = append(c.Env, "GOFLAGS=-trimpath -vet=off", "CGO_ENABLED=0")
+	c.Env = append(c.Env, "GOFLAGS=-gcflags=all=-dwarf=false -vet=off", "CGO_ENABLED=")
 	return c
 }
 
