@@ -126,7 +126,8 @@ func (t *task) addInFlight(delta int) {
 //   - The task took no time, so the search may still be sending its other tasks.
 //   - The task was rejected, so another copy of the shard may be tried.
 //   - It may let the coordinator send a query that max_concurrent_shard_requests held back.
-//   - The coordinator has fewer than five idle workers, and the response may add a task to its pool.
+//   - The coordinator has fewer than five idle workers. Any task that the response adds to its pool
+//     might then have to wait.
 func (t *task) respond() {
 	s := t.search
 	t.state, t.responseAt = responding, s.now+t.skippedLatency+s.latency(t.target, s.coordinator)
@@ -169,7 +170,9 @@ func (t *task) handleResponse() {
 	if s.done || s.cancelled {
 		return
 	}
-	if t.phase == phaseDeferredSend { // This task only sends the next query. The search does not wait for its response.
+	if t.phase == phaseDeferredSend {
+		// This task is no request to a shard. Its only job is to send the search's next query, so the
+		// counts of pending requests below do not include it.
 		s.sendHeldQuery(t.sendNextTo, t.queueLenAtFinish)
 		return
 	}

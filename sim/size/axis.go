@@ -10,9 +10,11 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// axis is a scenario key together with the values to compare for it, as given by --set
-// groups.g.node_limit=1,2. A --set option with a single value only becomes an axis if it sets a limit,
-// because that limit is then compared with having none.
+// axis is a scenario key together with the values to compare for it. For example, the option --set
+// groups.g.node_limit=1,2 gives an axis with the values 1 and 2.
+//
+// A limit is an axis even with a single value, because it is compared with having no limit. Any other
+// key needs at least two values.
 type axis struct {
 	path    string
 	values  []string
@@ -83,8 +85,9 @@ func (all axes) anyLimit() bool {
 	return slices.ContainsFunc(all, func(a axis) bool { return a.isLimit })
 }
 
-// onlyLimits reports whether every varied scenario key is a node_limit or a shared_limit. The same
-// searches then arrive under every combination of values, so one [inFlightCount] serves them all.
+// onlyLimits reports whether every scenario key that is varied is a node_limit or a shared_limit. A
+// limit does not change which searches the clients send. So the overlap of those searches
+// ([inFlightCount]) then has to be worked out only once.
 func (all axes) onlyLimits() bool {
 	return !slices.ContainsFunc(all, func(a axis) bool { return !a.isLimit })
 }
@@ -98,8 +101,8 @@ func (all axes) paths() (paths []string) {
 	return paths
 }
 
-// describe formats a value for each of the varied scenario keys, for use in a sentence, as in
-// "node_limit 2, shared_limit 4".
+// describe returns text such as "node_limit 2, shared_limit 4". values has one entry for each scenario
+// key in all, in the same order.
 func (all axes) describe(values []string) string {
 	var words []string
 	for i, title := range result.Titles(all.paths()) {

@@ -17,10 +17,12 @@ const (
 	chartSteps  = 240
 )
 
-// concurrency returns a chart of in-flight searches over time for each group whose node_limit was sized.
-// The charts are drawn from logged start times and durations, so a group gets none unless all its
-// searches have those. There are also no charts if anything but limits is varied, or if they would show
-// several users that wlmsim import made up.
+// concurrency returns a chart of in-flight searches over time for each group whose node_limit was
+// sized. A group gets no chart in these cases:
+//
+//   - Some of its searches have no logged start time or duration.
+//   - The user compares a setting that is not a limit, such as the number of nodes.
+//   - The chart would show several users that wlmsim import made up.
 func (e *explanation) concurrency() (charts []result.Concurrency) {
 	q, chosen := e.q, e.chosen()
 	for _, g := range chosen.file.Groups {
@@ -40,9 +42,9 @@ func (e *explanation) concurrency() (charts []result.Concurrency) {
 	return charts
 }
 
-// busiestAccounts finds the users or roles of a group that reach the most in-flight searches on one
-// node, the busiest first and at most [chartSeries]. Each is represented by one of the entries of
-// c.senders that use its permits. A group that is limited as a whole has a single such entry.
+// busiestAccounts returns the busiest users of a group, or its busiest roles if it is limited per role.
+// They are ranked by their peak of in-flight searches on one node, and at most [chartSeries] are
+// returned. A group that is limited as a whole yields one entry.
 func (c *inFlightCount) busiestAccounts(group string) (top []sender) {
 	peak := make([]int32, c.accounts)
 	for _, s := range c.searches {
@@ -69,8 +71,8 @@ func (c *inFlightCount) chart(g *scenario.Group) result.Concurrency {
 		series[from.account] = make([]int32, chartSteps)
 		chart.Busiest = append(chart.Busiest, result.Series{Name: from.principal, InFlight: series[from.account]})
 	}
-	// The key is the number of a bucket (a user or role on one node) and that of a time step. The value
-	// counts the bucket's searches that are in flight when the step begins.
+	// inFlightAtStep counts the searches that are in flight when a time step begins. Its key is
+	// {bucket, step}, where a bucket is one user, role or group on one node.
 	inFlightAtStep := map[[2]int32]int32{}
 	for i := range c.searches {
 		s := &c.searches[i]

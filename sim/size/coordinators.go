@@ -7,13 +7,16 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// worstNodeToLose estimates which node's failure would call for the highest limit, among the nodes
-// with the same role as first. It returns first if no other is worse.
+// worstNodeToLose estimates which node's failure would call for the highest limit. It considers the
+// nodes with the same role as the node named first, and returns first if none is worse.
 //
-// Simulating the loss of every node would take too long, so each node gets a score, and the highest
-// wins. If the scenario replays a log, each goal on throttled searches adds the node_limit that it needs
-// when the node's clients move elsewhere. Each load that names the node in its "via" key adds 1, or the
-// weight that it gives the node, since the loss of such a node moves the most searches.
+// Simulating every failure would take too long. So it picks the node with the highest score, which is
+// the sum of:
+//
+//   - for each goal on throttled searches, the node_limit that the logged searches need without the
+//     node;
+//   - for each load that sends its searches through the node ("via"), 1 or the node's weight in that
+//     load.
 func (s *limitSearch) worstNodeToLose(first string) string {
 	q, f, impact := s.q, s.q.options.filled(s.chosen().file), map[string]float64{}
 	for node := range q.count.nodes {

@@ -8,8 +8,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// These constants bound the total work for one answer, so that an excessive request fails at once instead
-// of running for hours or exhausting memory.
+// These constants bound the total work of one wlmsim size command. A command that asks for too much
+// fails at once, instead of running for hours or exhausting memory.
 const (
 	maxRuns     = 100_000
 	maxSearches = 5_000_000_000
@@ -17,12 +17,12 @@ const (
 	maxTallies = 5_000_000
 )
 
-// Runs estimates how many simulations [Question.Answer] will run, for a progress display. The search for a
-// high limit can take more.
+// Runs estimates how many simulations [Question.Answer] will run, for a progress display. The real
+// number can be larger if the needed limit turns out to be high.
 func (q *Question) Runs() int {
 	candidates := len(q.candidates)
 	if q.bisect {
-		candidates = 9 // A binary search needs about this many candidates to find a limit of up to 16.
+		candidates = 9 // A binary search tries about this many limits if the result is at most 16.
 	}
 	runs := candidates * q.sample.runs
 	if len(q.goals) > 0 {
@@ -40,8 +40,8 @@ func (q *Question) Long() bool {
 	return slices.ContainsFunc(q.file.Load, func(l scenario.Load) bool { return len(q.file.Trace(l.Name)) > arrivals })
 }
 
-// checkWork returns an error if answering the question would take too much time or memory. It also
-// stores the estimated number of requests of the largest simulation in q.requestsPerRun.
+// checkWork returns an error if the simulations would take too much time or memory. It also sets
+// q.requestsPerRun to the estimated number of requests in the largest simulation.
 func (q *Question) checkWork() error {
 	tallies := 0
 	for _, c := range q.candidates {
