@@ -11,20 +11,34 @@ import (
 // MaxSteps is the maximum number of steps in any schedule.
 const MaxSteps = 100_000
 
-// Schedule lists, for each step, the name of the thread that takes it. If the step stops
-// early, just before a lock or atomic operation, that operation's position follows the name,
-// as in "first@wlm/permits.go:94". The package comment has the syntax.
+// Schedule is one interleaving of threads. Each element is a step, that is, one thread's turn
+// to run, and holds the name of that thread. An element such as "first@wlm/permits.go:94" also
+// interrupts the thread, just before the lock or atomic operation at that line. The package
+// comment has the full syntax.
 type Schedule []string
 
-// entry is one word of a schedule's text, split into its parts. The examples below are for
-// the word "applier×6@update:applier/applier.go:196#2".
+// entry is one word of a schedule's text, split into its parts. For example,
+// "first×3@wlm/permits.go:94" gives the thread named first three turns (steps), and interrupts
+// the last of them before the lock or atomic operation at that line.
 type entry struct {
-	thread string // thread takes the steps: "applier".
-	count  string // count is the number of steps: "6". It is empty for a single step.
-	suffix string // suffix is the text from @ on, which the remaining fields split up.
-	woken  string // woken names the thread to stop, if that is not the one above: "update".
-	site   string // site is the lock or atomic operation to stop before: "applier/applier.go:196".
-	nth    int    // nth selects the nth time that the step reaches site: 2.
+	// thread is the name of the thread that runs, such as "first" in "first×3".
+	thread string
+	// count is how many turns in a row the thread gets, such as "3" in "first×3". It is empty
+	// if the word gives no number, which means one turn.
+	count string
+	// suffix is the part of the word that asks for an interruption, such as
+	// "@wlm/permits.go:94" in "first×3@wlm/permits.go:94". It is empty if there is none.
+	suffix string
+	// woken is set if the thread to interrupt is not the running thread, but one that it wakes
+	// up. In "applier@update:applier/applier.go:196", the thread applier runs and wakes the
+	// thread update, which is then interrupted. There, woken is "update".
+	woken string
+	// site is the source position of the lock or atomic operation before which a thread is
+	// interrupted, such as "wlm/permits.go:94".
+	site string
+	// nth says when to interrupt a thread that passes the same source line several times in one
+	// turn. It is 2, the second time, for "first@wlm/permits.go:94#2". Without "#" it is 1.
+	nth int
 }
 
 var entrySyntax = regexp.MustCompile(`^([A-Za-z_]\w*(?:>[a-z]\d+)?(?:\.[a-z]+)?(?:\.[2-9])?)` +
@@ -36,7 +50,7 @@ func parseEntry(word string) (e entry, ok bool) {
 	if m == nil {
 		return entry{}, false
 	}
-	// Atoi fails only if #N is absent, which means the first operation.
+	// Atoi fails only if the word has no "#N". nth is then 0, and becomes 1 below.
 	nth, _ := strconv.Atoi(m[6])
 	return entry{thread: m[1], count: m[2], suffix: m[3], woken: m[4], site: m[5], nth: max(1, nth)}, true
 }

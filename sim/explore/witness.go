@@ -12,26 +12,27 @@ import (
 // [explorer.sampleWitnesses] executes.
 const maxWitnessSamples = 8 * batchSize
 
-// sampleWitnesses looks for an outcome that the file requires, as a "sometimes" expectation
-// does, but that did not occur within the default preemption bound. It executes random
-// schedules with any number of preemptions.
+// sampleWitnesses runs after the systematic search. It looks for results that the scenario says
+// must be possible, as with "sometimes", but that the search did not find. It executes random
+// schedules with any number of preemptions. That usually finds such a result far sooner than a
+// systematic search with one more preemption would.
 //
-// One schedule is enough to prove that an outcome is possible, and sampling usually finds it
-// far sooner than a complete search with the next higher bound would. Nothing is sampled if
-// the file sets a preemption bound, or if the options set Preemptions, Schedules or Until.
+// It does nothing if the user has limited the search: by a maximum number of preemptions or
+// schedules, or by [Options.Until].
 func (ex *explorer) sampleWitnesses() error {
 	o := &ex.options
 	if !ex.beyondBound[atSteps] || o.Preemptions != nil || ex.file.Explore.Preemptions != nil || o.Schedules > 0 || o.Until != nil {
 		return nil
 	}
 	within := ex.schedules
-	// The report's count of schedules covers only those within the bound, so the sampled
-	// ones are taken out again.
+	// The report counts the random schedules separately from those of the systematic search.
+	// ex.add counts them in ex.schedules, so that count is restored afterwards.
 	defer func() { ex.schedules = within }()
 	for ex.sampled < maxWitnessSamples && o.Context.Err() == nil && ex.lacksWitness() {
 		choosers := make([]chooser, batchSize)
-		// Half of the samplers pick among the ready threads uniformly, and half by lasting
-		// random priorities, because the two methods find different outcomes.
+		// Half of the samplers choose among the ready threads afresh each time. The other half
+		// use random priorities, which can delay one thread for long. The two methods find
+		// different races.
 		for i := range choosers {
 			choosers[i] = &sampler{random: rand.New(rand.NewPCG(ex.file.Seed, uint64(ex.sampled+i))), uniform: i%2 == 0}
 		}
