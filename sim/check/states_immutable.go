@@ -11,7 +11,10 @@ func (c *statesImmutable) Finish(f *Facts) Result {
 	for _, final := range f.Incarnations {
 		if w := c.model.nodes[incarnation{final.Node, final.Number}]; w != nil {
 			c.exercised = true
-			if change := w.states.Change(); change != "" {
+			w.statesMu.Lock()
+			change := w.states.Change()
+			w.statesMu.Unlock()
+			if change != "" {
 				c.fail("a published cluster state was modified instead of copied", "%v, %s", w.incarnation, change)
 			}
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
 	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/wlm"
 )
@@ -41,7 +42,7 @@ func (s witnessedSearch) failWith(err error, status int) {
 
 func (s witnessedSearch) askOwner(responds bool, reply string) {
 	s.Observe(at(probe.SharedAsk, "s"))
-	if responded := s.node.Posting("d1", wlm.SharedRequest{Search: "s"}, false); responds {
+	if responded := s.node.SendingPermitMessage("d1", wlm.SharedRequest{Search: "s"}, false); responds {
 		responded()
 	}
 	s.Observe(at(probe.SharedAnswered, "s", detail(reply)))
@@ -74,6 +75,17 @@ func TestOnlyARequestsOwnCauseExcusesIt(t *testing.T) {
 		{"another task was cancelled", scenario.ClientsIsolated, true, cancelTask("other")},
 		{"a connection broke without a fault", scenario.ClientsIsolated, true, func(s witnessedSearch) { s.failWith(gone, 500) }},
 		{"a partition broke a connection", scenario.ClientsIsolated, false, func(s witnessedSearch) { s.Observe(cut); s.failWith(gone, 500) }},
+		{"a partition ended long ago", scenario.ClientsIsolated, true, func(s witnessedSearch) {
+			s.Observe(cut)
+			s.Observe(history.Event{Kind: history.FaultEnd, Fault: cut.Fault})
+			s.done(nil, gone)
+			s.Observe(atSecond(600, answered("s", 500))[0])
+		}},
+		{"a shard got another's response", scenario.ClientsIsolated, true, func(s witnessedSearch) { s.Observe(cut); s.failWith(cluster.Errorf(wire.BadAnswer, "x"), 500) }},
+		{"a live node stalled after the response", scenario.GrantsMatch, false, func(s witnessedSearch) {
+			s.Observe(history.Event{Kind: history.Configured})
+			s.askOwner(true, wlm.SharedSilent)
+		}},
 		{"a partition cancels nothing", scenario.ClientsIsolated, true, func(s witnessedSearch) { s.Observe(cut); s.failWith(cancelled, 500) }},
 		{"a write was abandoned", scenario.ClientsIsolated, true, func(s witnessedSearch) { s.node.Proposed(write, nil, context.Canceled) }},
 		{"a write got another's result", scenario.ClientsIsolated, true, func(s witnessedSearch) {

@@ -232,3 +232,17 @@ steps: [{at: 1s, search: a, user: alice, group: g, scroll: 1m}, {at: 2s, search:
 		{Enabled: true, Limited: true}, {Enabled: true, NoOwner: true}, {By: "username", SharedLimit: 2, Monitor: true, Page: true}, {KeepAlive: time.Minute},
 	})
 }
+
+// The request for a permit then goes to no node, which is different from sending none.
+func TestLastOwnerMayLeaveWhileASearchIsAdmitted(t *testing.T) {
+	_, all := verdicts(t, `cluster: {data: 1, coordinators: 1}
+groups: {g: {node_limit: 1, shared_limit: 1}}
+steps:
+  - {at: 500ms, search: warm, group: g, takes: 50ms, every: 1ms, times: 2}
+  - {at: 1s, search: a, group: g}
+  - {at: 1s, delay: coordinator.merged, node: c1, only: a, for: 20s}
+  - {at: 1s, delay: wlm.acquire_begin, node: c1, only: b, for: 10s}
+  - {at: 1100ms, search: b, group: g}
+  - {at: 3s, leave: d1, for: 30s}`)
+	require.NotEqual(t, check.Failed, all["grants_match"])
+}
