@@ -51,7 +51,8 @@ type Reply struct {
 	Status      int
 	Header      http.Header
 	Body        []byte
-	Unreachable bool // the connection was refused
+	Unreachable bool  // the connection was refused
+	Err         error // why a [Client] got no response
 }
 
 // replyBody is what a client reads of the response to a search, a multi-search or an item.
@@ -99,7 +100,7 @@ func (c *Client) Do(ctx context.Context, node string, m Message) Reply {
 func (c *Client) DoAt(ctx context.Context, nodeURL string, m Message) Reply {
 	request, err := m.HTTP(ctx, strings.TrimSuffix(nodeURL, "/"))
 	if err != nil {
-		return Reply{Unreachable: true}
+		return Reply{Unreachable: true, Err: err}
 	}
 	if c.Password != "" {
 		request.SetBasicAuth(c.User, c.Password)
@@ -107,12 +108,12 @@ func (c *Client) DoAt(ctx context.Context, nodeURL string, m Message) Reply {
 	response, err := c.HTTP.Do(request)
 	if err != nil {
 		op, ok := errors.AsType[*net.OpError](err)
-		return Reply{Unreachable: ok && op.Op == "dial"}
+		return Reply{Unreachable: ok && op.Op == "dial", Err: err}
 	}
 	defer response.Body.Close()
 	body, err := io.ReadAll(response.Body)
 	if err != nil {
-		return Reply{}
+		return Reply{Err: err}
 	}
 	return Reply{Status: response.StatusCode, Header: response.Header, Body: body}
 }

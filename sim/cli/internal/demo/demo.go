@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -54,7 +55,7 @@ func Run(ctx context.Context, url string, out, notes io.Writer) error {
 	for _, b := range []*burst{alice, bob} {
 		t.AppendRow(table.Row{b.user, b.sent, b.statuses[200], b.statuses[429]})
 		if admitted := min(b.sent, nodeLimit); b.statuses[200] != admitted || b.statuses[429] != b.sent-admitted {
-			errs = append(errs, fmt.Errorf("%s: sent %d searches, want %d admitted and %d throttled, got statuses %v", b.user, b.sent, admitted, b.sent-admitted, b.statuses))
+			errs = append(errs, fmt.Errorf("%s: sent %d searches, want %d admitted and %d throttled, got statuses %v", b.user, b.sent, admitted, b.sent-admitted, b.statuses), b.broken)
 		}
 	}
 	t.Render()
@@ -75,9 +76,12 @@ func (n node) call(ctx context.Context, method, path, body string, response any)
 	client := load.Client{HTTP: http.DefaultClient}
 	reply := client.DoAt(ctx, string(n), load.Message{Method: method, Path: path, Body: body})
 	if reply.Status != http.StatusOK {
-		return errors.Join(fmt.Errorf("%s %s: status %d", method, path, reply.Status), ctx.Err())
+		return cmp.Or(reply.Err, fmt.Errorf("%s %s: status %d", method, path, reply.Status))
 	}
-	return json.Unmarshal(reply.Body, response)
+	if err := json.Unmarshal(reply.Body, response); err != nil {
+		return fmt.Errorf("%s %s: %w in %s", method, path, err, reply.Body)
+	}
+	return nil
 }
 
 // prepare creates an index, the group and a rule for both users, and returns the group's ID.
@@ -117,6 +121,7 @@ type burst struct {
 	user     string
 	sent     int
 	statuses map[int]int // how many responses had each; 0 is for none
+	broken   error       // why the first search without a response had none
 }
 
 // search sends the searches of all bursts at once, and counts their responses.
@@ -134,6 +139,7 @@ func (n node) search(ctx context.Context, bursts ...*burst) {
 				counting.Lock()
 				defer counting.Unlock()
 				b.statuses[reply.Status]++
+				b.broken = cmp.Or(b.broken, reply.Err)
 			})
 		}
 	}
