@@ -1,7 +1,6 @@
 package answers
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"encoding/json"
@@ -11,6 +10,8 @@ import (
 	"net/http"
 	"strings"
 	"time"
+
+	"github.com/wlmsim/wlmsim/sim/internal/load"
 )
 
 // Exchange is a request and its answer.
@@ -52,15 +53,14 @@ func Read(from io.Reader) ([]Exchange, error) {
 
 // Write writes exchanges, one a line.
 func Write(to io.Writer, list []Exchange) error {
-	buffered := bufio.NewWriter(to)
-	encoder := json.NewEncoder(buffered)
+	encoder := json.NewEncoder(to)
 	encoder.SetEscapeHTML(false)
 	for _, x := range list {
 		if err := encoder.Encode(x); err != nil {
 			return err
 		}
 	}
-	return buffered.Flush()
+	return nil
 }
 
 // LateCounts is long enough for a real node to count what it has answered.
@@ -131,36 +131,20 @@ func increase(before, after map[string]int) map[string]int {
 	return by
 }
 
-func send(ctx context.Context, url, method, path, body string) (x Exchange, err error) {
-	x = Exchange{Method: method, Path: path, Body: body}
-	defer func() {
-		if err != nil {
-			err = fmt.Errorf("%v: %w", &x, err)
-		}
-	}()
-	request, err := http.NewRequestWithContext(ctx, method, url+path, strings.NewReader(body))
-	if err != nil {
-		return x, err
-	}
-	if body != "" {
-		request.Header.Set("Content-Type", "application/json")
-	}
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return x, err
-	}
-	defer response.Body.Close()
-	text, err := io.ReadAll(response.Body)
-	if err != nil {
-		return x, err
-	}
-	x.Status, x.Type, x.Answer = response.StatusCode, response.Header.Get("Content-Type"), string(text)
-	if strings.HasPrefix(x.Type, "application/json") && len(text) > 0 {
-		decoder := json.NewDecoder(bytes.NewReader(text))
+func send(ctx context.Context, url, method, path, body string) (Exchange, error) {
+	client := load.Client{HTTP: http.DefaultClient}
+	reply := client.DoAt(ctx, url, load.Message{Method: method, Path: path, Body: body})
+	x := Exchange{Method: method, Path: path, Body: body, Status: reply.Status, Type: reply.Header.Get("Content-Type"), Answer: string(reply.Body)}
+	err := reply.Err
+	if strings.HasPrefix(x.Type, "application/json") && len(reply.Body) > 0 {
+		decoder := json.NewDecoder(bytes.NewReader(reply.Body))
 		decoder.UseNumber()
 		err = decoder.Decode(&x.Answer)
 	}
-	return x, err
+	if err != nil {
+		return x, fmt.Errorf("%v: %w", &x, err)
+	}
+	return x, nil
 }
 
 // counters returns the totals of workload management over all groups and nodes, once no

@@ -42,7 +42,7 @@ func Compare(real, simulated []Exchange) []Difference {
 			continue
 		}
 		compare("answer", normal("", r.Answer), normal("", s.Answer), add)
-		for _, name := range slices.Sorted(maps.Keys(union(r.Counted, s.Counted))) {
+		for _, name := range keysOfBoth(r.Counted, s.Counted) {
 			if r.Counted[name] != s.Counted[name] {
 				add("counted."+name, r.Counted[name], s.Counted[name])
 			}
@@ -74,47 +74,41 @@ func typeOf(err any) string {
 	return strings.Replace(fmt.Sprint(fields["type"]), "x_content_parse", "parsing", 1)
 }
 
-func union[V any](a, b map[string]V) map[string]V {
-	all := maps.Clone(a)
-	if all == nil {
-		return b
-	}
-	maps.Copy(all, b)
-	return all
+// keysOfBoth returns the keys that are in either map, sorted.
+func keysOfBoth[V any](a, b map[string]V) []string {
+	keys := slices.AppendSeq(slices.Collect(maps.Keys(a)), maps.Keys(b))
+	slices.Sort(keys)
+	return slices.Compact(keys)
 }
 
-// absent stands for a field that one of two answers does not have.
-const absent = "absent"
+// absent stands for a field that one of two answers does not have. Its type makes it unequal to
+// every decoded value.
+var absent = json.RawMessage(`"absent"`)
 
 func compare(path string, real, simulated any, add func(string, any, any)) {
-	if r, ok := real.(map[string]any); ok {
-		if s, ok := simulated.(map[string]any); ok {
-			for _, key := range slices.Sorted(maps.Keys(union(r, s))) {
-				a, inReal := r[key]
-				b, inSimulated := s[key]
-				switch {
-				case !inReal:
-					add(path+"."+key, absent, b)
-				case !inSimulated:
-					add(path+"."+key, a, absent)
-				default:
-					compare(path+"."+key, a, b, add)
-				}
-			}
-			return
+	realFields, _ := real.(map[string]any)
+	simulatedFields, _ := simulated.(map[string]any)
+	realItems, _ := real.([]any)
+	simulatedItems, _ := simulated.([]any)
+	switch {
+	case realFields != nil && simulatedFields != nil:
+		for _, key := range keysOfBoth(realFields, simulatedFields) {
+			compare(path+"."+key, fieldOf(realFields, key), fieldOf(simulatedFields, key), add)
 		}
-	}
-	if r, ok := real.([]any); ok {
-		if s, ok := simulated.([]any); ok && len(r) == len(s) {
-			for i := range r {
-				compare(path, r[i], s[i], add)
-			}
-			return
+	case len(realItems) > 0 && len(realItems) == len(simulatedItems):
+		for i := range realItems {
+			compare(path, realItems[i], simulatedItems[i], add)
 		}
-	}
-	if !reflect.DeepEqual(real, simulated) {
+	case !reflect.DeepEqual(real, simulated):
 		add(path, real, simulated)
 	}
+}
+
+func fieldOf(fields map[string]any, key string) any {
+	if value, present := fields[key]; present {
+		return value
+	}
+	return absent
 }
 
 // What differs between any two runs of one server.
