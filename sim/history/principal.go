@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"strings"
@@ -13,14 +14,7 @@ import (
 // versions of the throttle treat specially. Hashing takes time, so keep the key if a
 // principal sends many searches.
 func PrincipalKey(user string, roles []string) string {
-	charged := ""
-	for _, role := range roles {
-		if role != "" {
-			charged = role
-			break
-		}
-	}
-	return nameKey(user) + "/" + nameKey(charged)
+	return nameKey(user) + "/" + nameKey(cmp.Or(roles...))
 }
 
 // SplitPrincipal returns the two parts of a principal's key, with "" for "-". It
