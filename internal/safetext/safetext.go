@@ -24,6 +24,14 @@ func Line(text string) string {
 	}, text)
 }
 
+// List joins names with commas. After the first most, it only says how many more there are.
+func List(names []string, most int) string {
+	if more := len(names) - most; more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), more)
+	}
+	return strings.Join(names, ", ")
+}
+
 // Printf writes one line, formatted as by [fmt.Sprintf]. Nothing in it can start another line or a
 // workflow command. A final newline in the format is optional.
 func Printf(w io.Writer, format string, args ...any) {

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -23,8 +24,7 @@ func (n *names) explain(text string, err error) (col int, why string) {
 		}
 	}
 	message, _, _ := strings.Cut(err.Error(), "\n")
-	var at *file.Error
-	if errors.As(err, &at) {
+	if at, ok := errors.AsType[*file.Error](err); ok {
 		col, message = at.Column, at.Message
 	}
 	return col, n.reworded(plain(message))
@@ -94,16 +94,6 @@ func (n *names) reworded(message string) string {
 
 // describe returns what a type of Go is for the people who write expressions.
 func (n *names) describe(kind string) string {
-	switch kind {
-	case "bool":
-		return "true or false"
-	case "int", "float64":
-		return "a number"
-	case "string":
-		return "a string"
-	case "time.Duration":
-		return "a duration (such as 250ms)"
-	}
 	if t := typesOf(n.vars)[kind]; t != nil {
 		return "a result (with " + strings.Join(exprFields(t), ", ") + ")"
 	}
@@ -113,7 +103,16 @@ func (n *names) describe(kind string) string {
 	case strings.HasPrefix(kind, "[]"):
 		return "a list"
 	}
-	return kind
+	return cmp.Or(basicTypes[kind], kind)
+}
+
+// basicTypes has the words for the other types of values.
+var basicTypes = map[string]string{
+	"bool":          "true or false",
+	"int":           "a number",
+	"float64":       "a number",
+	"string":        "a string",
+	"time.Duration": "a duration (such as 250ms)",
 }
 
 func (n *names) unknown(name string) string {

@@ -103,15 +103,7 @@ func suggestion(word string, allowed []string) string {
 	if len(allowed) == 0 {
 		return "none is defined"
 	}
-	return "want one of " + listed(allowed)
-}
-
-// listed joins the first words.
-func listed(words []string) string {
-	if more := len(words) - shownWords; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(words[:shownWords], ", "), more)
-	}
-	return strings.Join(words, ", ")
+	return "want one of " + safetext.List(allowed, shownWords)
 }
 
 // Nearest returns the allowed word that differs from word by a typing mistake, or "".

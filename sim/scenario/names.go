@@ -69,11 +69,9 @@ func (n *names) beside(a *Action) *names {
 var identifier = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*(-[A-Za-z0-9_]+)*$`)
 
 // reserved words cannot be ids.
-func reserved() []string {
-	return []string{
-		"load", "stats", "outcomes", "permits", "state",
-		"true", "false", "nil", "not", "in", "and", "or", "let", "if", "else", "matches", "contains", "startsWith", "endsWith",
-	}
+var reserved = []string{
+	"load", "stats", "outcomes", "permits", "state",
+	"true", "false", "nil", "not", "in", "and", "or", "let", "if", "else", "matches", "contains", "startsWith", "endsWith",
 }
 
 // The expression language knows neither times nor percentages, nor names with a hyphen.
