@@ -32,6 +32,17 @@ func List(names []string, most int) string {
 	return strings.Join(names, ", ")
 }
 
+// Count returns a number and its noun, such as "1 run" or "2 searches".
+func Count(n int, noun string) string {
+	switch {
+	case n == 1:
+		return "1 " + noun
+	case strings.HasSuffix(noun, "ch"):
+		return fmt.Sprintf("%d %ses", n, noun)
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
+
 // Printf writes one line, formatted as by [fmt.Sprintf]. Nothing in it can start another line or a
 // workflow command. A final newline in the format is optional.
 func Printf(w io.Writer, format string, args ...any) {

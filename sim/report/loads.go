@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/columns"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -141,10 +142,10 @@ func metTexts(load string, runs []*result.Result) (texts []string) {
 			m.Description += fmt.Sprintf(", peak %d", m.Peak)
 		}
 		if m.Monitored && !m.NotApplied {
-			m.Description += ", would throttle " + many(m.WouldThrottle, "attempt")
+			m.Description += ", would throttle " + safetext.Count(m.WouldThrottle, "attempt")
 		}
 		if len(sums) > 1 {
-			m.Description += " (" + many(m.Attempts, "attempt") + ")"
+			m.Description += " (" + safetext.Count(m.Attempts, "attempt") + ")"
 		}
 		texts = append(texts, m.Description)
 	}
@@ -180,7 +181,7 @@ func (p *printer) timeline(r *result.Result) {
 		case period.Searches.Sent == 0:
 			rows = append(rows, append(lead, noSearches))
 		case needed > maxTimelineRows && len(period.Loads) > 1:
-			rows = append(rows, slices.Concat(lead, []string{many(len(period.Loads), "load")}, cells(period.Searches)))
+			rows = append(rows, slices.Concat(lead, []string{safetext.Count(len(period.Loads), "load")}, cells(period.Searches)))
 		default:
 			for _, name := range loadNames(r) {
 				if s, sent := period.Loads[name]; sent {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/safetext"
 )
 
 // increase is how counters grew over an interval.
@@ -164,7 +165,7 @@ func (w *watcher) measureGroups() {
 		}
 		if throttled > 0 {
 			w.throttled += int(throttled)
-			w.warnings = append(w.warnings, fmt.Sprintf("group %q throttled %s during sampling: counters and slow logs omit them, so actual demand is higher", g.Name, counted(int(throttled), "search")))
+			w.warnings = append(w.warnings, fmt.Sprintf("group %q throttled %s during sampling: counters and slow logs omit them, so actual demand is higher", g.Name, safetext.Count(int(throttled), "search")))
 		}
 	}
 }

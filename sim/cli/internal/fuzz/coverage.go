@@ -9,6 +9,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/internal/rarepath"
+	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -84,11 +85,7 @@ func ExpectedFailures(results []*result.Result) (counts []string) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(tests)) {
-		noun := "tests"
-		if tests[name] == 1 {
-			noun = "test"
-		}
-		counts = append(counts, fmt.Sprintf("%s in %d %s", name, tests[name], noun))
+		counts = append(counts, name+" in "+safetext.Count(tests[name], "test"))
 	}
 	return counts
 }
