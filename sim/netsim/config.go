@@ -1,6 +1,7 @@
 package netsim
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -42,22 +43,15 @@ type Config struct {
 
 // filled returns the config with defaults for its zero fields.
 func (c Config) filled() Config {
-	fill(&c.Link.Latency, &Range{Min: time.Millisecond, Max: 5 * time.Millisecond})
-	fill(&c.Loopback.Latency, &Range{Min: 10 * time.Microsecond, Max: 30 * time.Microsecond})
-	fill(&c.Window, 1<<16)
-	fill(&c.Queue, 1024)
-	fill(&c.InFlight, 16384)
-	fill(&c.Backlog, 1024)
-	fill(&c.DialTimeout, 127*time.Second)
-	fill(&c.Retransmit, 200*time.Millisecond)
+	c.Link.Latency = cmp.Or(c.Link.Latency, &Range{Min: time.Millisecond, Max: 5 * time.Millisecond})
+	c.Loopback.Latency = cmp.Or(c.Loopback.Latency, &Range{Min: 10 * time.Microsecond, Max: 30 * time.Microsecond})
+	c.Window = cmp.Or(c.Window, 1<<16)
+	c.Queue = cmp.Or(c.Queue, 1024)
+	c.InFlight = cmp.Or(c.InFlight, 16384)
+	c.Backlog = cmp.Or(c.Backlog, 1024)
+	c.DialTimeout = cmp.Or(c.DialTimeout, 127*time.Second)
+	c.Retransmit = cmp.Or(c.Retransmit, 200*time.Millisecond)
 	return c
-}
-
-func fill[T comparable](field *T, value T) {
-	var zero T
-	if *field == zero {
-		*field = value
-	}
 }
 
 // check returns all errors of a config.
