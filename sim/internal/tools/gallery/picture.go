@@ -55,6 +55,11 @@ func (h happened) faults() []search {
 	return slices.DeleteFunc(all, func(f search) bool { return f.to == f.from })
 }
 
+// ofLoad returns the searches of one load.
+func ofLoad(all []search, load string) []search {
+	return slices.DeleteFunc(slices.Clone(all), func(s search) bool { return !strings.HasPrefix(s.name, load+"-") })
+}
+
 func extent(all []search) (from, to time.Duration) {
 	from = all[0].from
 	for _, s := range all {
@@ -105,10 +110,9 @@ func (d *drawing) loads(h happened) {
 		d.window(f, from, to, left, width-left, float64(len(names)*strip))
 	}
 	for i, name := range names {
-		mine := slices.DeleteFunc(slices.Clone(all), func(s search) bool { return !strings.HasPrefix(s.name, name+"-") })
 		y := float64(i * strip)
 		d.text(0, y+46, 13, "start", "ink", name)
-		d.curve(mine, from, to, left, y+4, width-left, 46, 14)
+		d.curve(ofLoad(all, name), from, to, left, y+4, width-left, 46, 14)
 	}
 	d.height = len(names)*strip + 16
 	d.text(left, float64(d.height-3), 12, "start", "soft", seconds(from))
@@ -127,13 +131,14 @@ func seconds(t time.Duration) string { return fmt.Sprintf("%.3g s", t.Seconds())
 // those without an answer of 200, as bars that are deeper for more of them.
 func (d *drawing) curve(all []search, from, to time.Duration, x, y, w, h, below float64) {
 	const bin = 3.0 // pixels
-	bad := map[int]int{}
+	bad, most := map[int]int{}, 1
 	seen := map[[2]int]bool{}
 	d.rect(x, y+h, w, 1, "soft")
 	for _, s := range all {
 		at := w * float64(s.from-from) / float64(to-from+1)
 		if s.status != 200 {
 			bad[int(at/bin)]++
+			most = max(most, bad[int(at/bin)])
 			continue
 		}
 		high := math.Log10(max(1, (s.to-s.from).Seconds()*100)) / 3 * h
@@ -141,10 +146,6 @@ func (d *drawing) curve(all []search, from, to time.Duration, x, y, w, h, below 
 			seen[dot] = true
 			fmt.Fprintf(d, `<circle cx="%.4g" cy="%.4g" r="2" fill="var(--work)"/>`, x+at, y+h-2-min(high, h))
 		}
-	}
-	most := 1
-	for _, n := range bad {
-		most = max(most, n)
 	}
 	for i := range int(w/bin) + 1 {
 		if n := bad[i]; n > 0 {
@@ -245,14 +246,7 @@ func neighbours(without, with happened, colours *strings.Replacer) string {
 		}
 		d.text(x, 42, 14, "start", "soft", lost)
 		const height = 150.0
-		var busy, alice []search
-		for _, s := range run.searches() {
-			if strings.HasPrefix(s.name, "noisy-") {
-				busy = append(busy, s)
-			} else {
-				alice = append(alice, s)
-			}
-		}
+		busy, alice := ofLoad(run.searches(), "noisy"), ofLoad(run.searches(), "quiet")
 		const length = 10 * time.Second
 		at := func(t time.Duration) float64 { return x + panel*float64(t)/float64(length) }
 		first, last := at(busy[0].from), at(busy[len(busy)-1].from)

@@ -35,12 +35,6 @@ func (f *figure) sorted(runs []result.Searches) (values []float64) {
 	return values
 }
 
-// misses reports whether a value is neither in the range of some runs nor near their median.
-func (f *figure) misses(value float64, runs []result.Searches) bool {
-	was := f.sorted(runs)
-	return (value < was[0] || value > was[len(was)-1]) && !f.within(value, was[len(was)/2])
-}
-
 func (f *figure) text(v float64) string {
 	if f.unit == "%" && v < 10 {
 		return fmt.Sprintf("%.1f", v)
@@ -54,13 +48,13 @@ type score struct {
 }
 
 // compare returns a chart point and a table cell: the median of the simulated runs, in bold
-// if it misses the goal, and the range of the real ones.
+// if it is neither in the range of the real ones nor near their median, and that range.
 func (s *score) compare(f *figure, measured, simulated []result.Searches) (point, string) {
 	was := f.sorted(measured)
 	p := point{least: was[0], most: was[len(was)-1], simulated: f.sorted(simulated)[len(simulated)/2]}
 	span, one := strings.Join(slices.Compact([]string{f.text(p.least), f.text(p.most)}), "–"), f.text(p.simulated)
 	s.figures++
-	if f.misses(p.simulated, measured) {
+	if outside := p.simulated < p.least || p.simulated > p.most; outside && !f.within(p.simulated, was[len(was)/2]) {
 		s.missed++
 		one = "**" + one + "**"
 	}

@@ -12,26 +12,20 @@ import (
 	"sync"
 )
 
-type options struct {
-	quick bool
-	seeds string
-}
-
 func main() {
-	var o options
-	flag.BoolVar(&o.quick, "quick", false, "run only the check that each patch names, and fail if it no longer catches the mutant")
-	flag.StringVar(&o.seeds, "seeds", "1..400", "seeds for wlmsim fuzz")
+	quick := flag.Bool("quick", false, "run only the check that each patch names, and fail if it no longer catches the mutant")
+	seeds := flag.String("seeds", "1..400", "seeds for wlmsim fuzz")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	if err := run(ctx, o, flag.Args()); err != nil {
+	if err := run(ctx, *quick, *seeds, flag.Args()); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		stop()
 		os.Exit(1)
 	}
 }
 
-func run(ctx context.Context, o options, names []string) error {
+func run(ctx context.Context, quick bool, seeds string, names []string) error {
 	root, err := os.Getwd()
 	if err != nil {
 		return err
@@ -49,8 +43,8 @@ func run(ctx context.Context, o options, names []string) error {
 	if err != nil {
 		return err
 	}
-	l.seeds = o.seeds
-	if o.quick {
+	l.seeds = seeds
+	if quick {
 		return errors.Join(l.confirm(ctx, mutants), l.confirm(ctx, withLiveChecks(mutants)))
 	}
 	return l.compare(ctx, mutants, len(names) == 0)
