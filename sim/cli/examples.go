@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -31,8 +32,7 @@ directory instead. Existing files are never overwritten; any that differ are lis
 The help pages and the manual assume that DIR is "scenarios".`,
 		Example: `  wlmsim examples | grep lag
   wlmsim examples scenarios`,
-		Args:              atMostOne("directory"),
-		ValidArgsFunction: folders,
+		Args: atMostOne("directory"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return listExamples(s.out)
@@ -85,10 +85,7 @@ func writeExamples(notes io.Writer, dir string) error {
 		existing, err := os.ReadFile(target)
 		if errors.Is(err, fs.ErrNotExist) {
 			written++
-			if err := os.MkdirAll(filepath.Dir(target), 0o777); err != nil {
-				return err
-			}
-			return createText(target, text)
+			return cmp.Or(os.MkdirAll(filepath.Dir(target), 0o777), createText(target, text))
 		}
 		if err == nil && !bytes.Equal(existing, text) {
 			safetext.Printf(notes, "kept %s, which differs from the built-in example\n", target)

@@ -10,15 +10,11 @@ import (
 
 // newLanguage returns the help topic for scenario files.
 func newLanguage(s streams) *cobra.Command {
-	show := func() { fmt.Fprint(s.out, scenario.Language()) }
 	c := &cobra.Command{
 		Use:   "scenario",
 		Short: "Show a quick reference for scenario files",
-		RunE: func(*cobra.Command, []string) error {
-			show()
-			return nil
-		},
+		RunE:  func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
-	c.SetHelpFunc(func(*cobra.Command, []string) { show() })
+	c.SetHelpFunc(func(*cobra.Command, []string) { fmt.Fprint(s.out, scenario.Language()) })
 	return c
 }

@@ -25,8 +25,7 @@ overlay itself. It requires Go and takes a few minutes. If the build fails, the 
 
 CLONE is the source directory. It defaults to the clone this binary was built from, in its
 current state, or else to the same module version, which Go downloads if necessary.`,
-		Args:              atMostOne("directory"),
-		ValidArgsFunction: folders,
+		Args: atMostOne("directory"),
 		RunE: func(c *cobra.Command, args []string) error {
 			source, err := sourceToRebuild(c.Context(), args)
 			if err == nil {

@@ -16,16 +16,13 @@ func newSteps(s streams) *cobra.Command {
 		Short: "List scenario steps, faults, named steps and invariants, with examples",
 		RunE: func(*cobra.Command, []string) error {
 			w := bufio.NewWriter(s.out)
-			var kind scenario.Kind
-			for i, item := range scenario.Catalog() {
-				if item.Kind != kind {
-					if i > 0 {
-						fmt.Fprintln(w)
-					}
-					kind = item.Kind
+			catalog := scenario.Catalog()
+			for i, item := range catalog {
+				if i > 0 && item.Kind != catalog[i-1].Kind {
+					fmt.Fprintln(w)
 				}
-				label := string(kind)
-				if kind == scenario.NodeStep {
+				label := string(item.Kind)
+				if item.Kind == scenario.NodeStep {
 					label = "named step" // the constant's value is part of the API
 				}
 				fmt.Fprintf(w, "%s %s: %s\n", label, item.Name, item.Means)

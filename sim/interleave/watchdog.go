@@ -47,13 +47,12 @@ func (w *watchdog) watch(explore func() result) result {
 	done := make(chan result, 1)
 	go func() { done <- explore() }()
 	// Counting ticks, unlike a deadline, tolerates a process that was suspended.
-	ticker := time.NewTicker(time.Second)
-	defer ticker.Stop()
+	ticks := time.Tick(time.Second)
 	for still := 0; still < hangSeconds; still++ {
 		select {
 		case r := <-done:
 			return r
-		case <-ticker.C:
+		case <-ticks:
 		}
 		w.mu.Lock()
 		if w.moved {

@@ -62,8 +62,7 @@ type fuzzed struct {
 // runSeeds runs tests until the seeds or the time are used up, or one ends the campaign.
 // It keeps the first result for each check that did not pass.
 func (z *fuzzer) runSeeds(ctx context.Context, done func(*result.Result)) (finished outcome, err error) {
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
+	ticks := time.Tick(time.Second)
 	started, running, ended := uint64(0), 0, make(chan fuzzed)
 	more := func() bool {
 		inTime := started == 0 || z.progress.duration == 0 || time.Since(z.progress.began) < z.progress.duration
@@ -88,7 +87,7 @@ func (z *fuzzer) runSeeds(ctx context.Context, done func(*result.Result)) (finis
 				finished.add(test)
 				done(test.result)
 			}
-		case <-tick.C:
+		case <-ticks:
 			z.progress.printIfDue()
 		}
 	}
@@ -151,10 +150,7 @@ func (z *fuzzer) save(ctx context.Context, task campaign.Task, test Test, r *res
 	task.Out = z.Out
 	task.Path = filepath.Join(task.Out, test.Name)
 	r.File = task.Path
-	err := os.MkdirAll(task.Out, 0o777)
-	if err == nil {
-		err = os.WriteFile(task.Path, test.Text, 0o666)
-	}
+	err := cmp.Or(os.MkdirAll(task.Out, 0o777), os.WriteFile(task.Path, test.Text, 0o666))
 	if err != nil {
 		return fuzzed{task, r, fmt.Errorf("--out %s: want a writable directory: %w", task.Out, err)}
 	}
