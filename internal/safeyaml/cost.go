@@ -1,6 +1,10 @@
 package safeyaml
 
-import "github.com/goccy/go-yaml/token"
+import (
+	"cmp"
+
+	"github.com/goccy/go-yaml/token"
+)
 
 // Bounds on the parser's work.
 const (
@@ -70,10 +74,7 @@ func (c *parseCost) add(t *token.Token) {
 	if t.Type == token.CommentType {
 		return
 	}
-	previous := c.previous
-	if previous == nil {
-		previous = t
-	}
+	previous := cmp.Or(c.previous, t)
 	c.previous = t
 	c.pathBytes += c.path()
 	if len(c.brackets) == 0 && c.lacksBlockValue(previous, t) {

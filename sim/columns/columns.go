@@ -104,19 +104,14 @@ func Wrap(text string, most int) []string {
 		return []string{text}
 	}
 	var lines []string
-	line := ""
-	for i, word := range strings.Split(text, " ") {
-		switch {
-		case i == 0:
-			line = word
-		case Width(line)+1+Width(word) > most:
-			lines = append(lines, line)
-			line = word
-		default:
-			line += " " + word
+	for word := range strings.SplitSeq(text, " ") {
+		if last := len(lines) - 1; last >= 0 && Width(lines[last])+1+Width(word) <= most {
+			lines[last] += " " + word
+		} else {
+			lines = append(lines, word)
 		}
 	}
-	return append(lines, line)
+	return lines
 }
 
 // Indent wraps each line of a text, so that with what comes before it takes up

@@ -75,13 +75,8 @@ func (e *Effect) note(reason *string, text string) {
 	}
 }
 
-type effectSnapshot struct {
-	hit, expected bool
-	reasons
-}
-
-func (e *Effect) snapshot() effectSnapshot {
+func (e *Effect) reasonsSoFar() reasons {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return effectSnapshot{e.hit.Load(), e.expected.Load(), e.reasons}
+	return e.reasons
 }
