@@ -43,13 +43,11 @@ func (e verdictError) Error() string { return e.text }
 // exitCode returns the exit code for the error of a command. An error before the
 // command ran is bad usage.
 func exitCode(err error, ran bool) int {
-	var usage usageError
-	var options live.OptionsError
 	var verdict verdictError
 	switch {
 	case err == nil:
 		return exitPassed
-	case !ran, errors.As(err, &usage), errors.As(err, &options):
+	case !ran, errors.As(err, new(usageError)), errors.As(err, new(live.OptionsError)):
 		return exitUsage
 	case errors.Is(err, context.Canceled):
 		return exitInterrupted

@@ -53,15 +53,3 @@ func (p *printer) warnings(results ...*result.Result) {
 		}
 	}
 }
-
-// warned counts the results with warnings, for [Summary].
-func warned(results []*result.Result) string {
-	n := 0
-	for _, r := range results {
-		n += min(1, len(r.Warnings))
-	}
-	if n == 0 {
-		return ""
-	}
-	return fmt.Sprintf("; %d with warnings", n)
-}

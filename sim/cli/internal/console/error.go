@@ -31,11 +31,10 @@ func errorOf(status int, body []byte) *Error {
 
 func statusOf(err error) int {
 	var response *Error
-	var invalid control.InvalidError
 	switch {
 	case errors.As(err, &response):
 		return response.Status
-	case errors.As(err, &invalid):
+	case errors.As(err, new(control.InvalidError)):
 		return http.StatusBadRequest
 	case errors.Is(err, control.ErrFaultsDisabled):
 		return http.StatusForbidden
