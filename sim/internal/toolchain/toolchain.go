@@ -160,7 +160,8 @@ func (t *Toolchain) Go() string { return filepath.Join(t.Root, "bin", "go") }
 // environment, where the go commands that tests start find them too.
 func (t *Toolchain) SharedCommand(ctx context.Context, verb string, args ...string) *exec.Cmd {
 	c := t.TestCommand(ctx, verb, args...)
-	flags := t.flags + ` "-overlay=` + t.Overlay + `"`
+	// DWARF takes a tenth of the compiler's time. The user's -gcflags come later, and so override this.
+	flags := "-gcflags=all=-dwarf=false " + t.flags + ` "-overlay=` + t.Overlay + `"`
 	// The race detector needs cgo and its own build anyway, which therefore has users' full paths.
 	if !slices.Contains(append(strings.Fields(t.flags), args...), "-race") {
 		flags += " -trimpath"
