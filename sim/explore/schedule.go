@@ -29,15 +29,15 @@ type entry struct {
 	// suffix is the part of the word that asks for an interruption, such as
 	// "@wlm/permits.go:94" in "first×3@wlm/permits.go:94". It is empty if there is none.
 	suffix string
-	// woken is set if the thread to interrupt is not the running thread, but one that it wakes
-	// up. In "applier@update:applier/applier.go:196", the thread applier runs and wakes the
-	// thread update, which is then interrupted. There, woken is "update".
+	// woken names the thread to interrupt, if that is not the running thread. For example, it
+	// is "update" in "applier@update:applier/applier.go:196". There, the thread "applier" runs
+	// and wakes the thread "update", which is then interrupted.
 	woken string
-	// site is the source position of the lock or atomic operation before which a thread is
-	// interrupted, such as "wlm/permits.go:94".
+	// site is the source position at which a thread is to be interrupted, such as
+	// "wlm/permits.go:94". That line has a lock or atomic operation.
 	site string
-	// nth says when to interrupt a thread that passes the same source line several times in one
-	// turn. It is 2, the second time, for "first@wlm/permits.go:94#2". Without "#" it is 1.
+	// nth is the number after "#", as in "first@wlm/permits.go:94#2". That example interrupts
+	// the thread the second time that it reaches line 94 in one turn. Without "#", nth is 1.
 	nth int
 }
 

@@ -12,21 +12,20 @@ import (
 // [explorer.sampleWitnesses] executes.
 const maxWitnessSamples = 8 * batchSize
 
-// sampleWitnesses runs after the systematic search. It looks for results that the scenario says
-// must be possible, as with "sometimes", but that the search did not find. It executes random
-// schedules with any number of preemptions. That usually finds such a result far sooner than a
-// systematic search with one more preemption would.
+// sampleWitnesses looks for outcomes that the scenario requires, but that the systematic
+// exploration did not find within its limit on preemptions. It executes random schedules with
+// any number of preemptions. That is usually much faster than raising the limit.
 //
-// It does nothing if the user has limited the search: by a maximum number of preemptions or
-// schedules, or by [Options.Until].
+// It does nothing if the user has set a limit on preemptions or schedules, or has set
+// [Options.Until].
 func (ex *explorer) sampleWitnesses() error {
 	o := &ex.options
 	if !ex.beyondBound[atSteps] || o.Preemptions != nil || ex.file.Explore.Preemptions != nil || o.Schedules > 0 || o.Until != nil {
 		return nil
 	}
 	within := ex.schedules
-	// The report counts the random schedules separately from those of the systematic search.
-	// ex.add counts them in ex.schedules, so that count is restored afterwards.
+	// ex.add increments ex.schedules for the random schedules below. The report counts those
+	// separately, in ex.sampled, so restore ex.schedules on return.
 	defer func() { ex.schedules = within }()
 	for ex.sampled < maxWitnessSamples && o.Context.Err() == nil && ex.lacksWitness() {
 		choosers := make([]chooser, batchSize)
@@ -55,8 +54,8 @@ func (ex *explorer) lacksWitness() bool {
 	return slices.ContainsFunc(ex.result().Checks, func(c result.Check) bool { return c.Verdict == check.Inconclusive && c.FromScenario() })
 }
 
-// repeatsFindings reports whether an execution ended normally, with an outcome and failures
-// that are all known already.
+// repeatsFindings reports whether an execution found nothing new. That is so if it ended
+// normally, and earlier executions already had the same outcome and failed the same checks.
 func (ex *explorer) repeatsFindings(x *executionResult) bool {
 	for _, c := range x.failed {
 		if known := ex.failures[c.Name]; known == nil || check.Worse(c.Verdict, known.Verdict) {
