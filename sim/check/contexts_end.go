@@ -7,9 +7,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/history"
 )
 
-// contextsEnd checks that a scroll or a point in time expires. No search may still find its context
-// on a data node after the context has been unused for its whole keep-alive. The keep-alive starts
-// again whenever a search that uses the context ends.
+// contextsEnd checks that scrolls and points in time expire. Each of them keeps a search context
+// open on data nodes. Once a context has been unused for its whole keep-alive time, no search may
+// be able to use it. That time starts again whenever a search stops using the context.
 type contextsEnd struct {
 	findings
 	contexts map[contextKey]readerContext
@@ -47,8 +47,9 @@ func (c *contextsEnd) Observe(e *history.Event) {
 	if !known {
 		reader.opener = e.Search
 	}
-	// The opening search sends a request for each shard, and some can arrive much later than the
-	// first. Each of them opens the context again, so none counts as a use after expiry.
+	// The search that opens a context sends one request per shard, and some can arrive much later
+	// than the first. Each of these requests opens the context anew, so it is not an error if the
+	// context had expired by then.
 	opens := !known || e.Search == reader.opener && step.KeepAlive > 0
 	c.exercised = c.exercised || !opens
 	if idle := e.At - reader.releasedAt; !opens && reader.users == 0 && idle >= reader.keepAlive {

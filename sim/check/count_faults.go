@@ -6,9 +6,9 @@ import "github.com/wlmsim/wlmsim/sim/history"
 // key is the name of a node, or "" for the faults that apply to all nodes.
 type countFaults map[history.Sides]faultCount
 
-// faultCount counts the injected faults that make a node fail to count throttled searches. active
-// is the number in force now. changes is how often one has begun or ended, so if it is the same at
-// two moments, the same faults were in force all the time in between.
+// faultCount counts the injected faults that make a node fail to update its counters of throttled
+// searches. active is the number of such faults in force now. changes increases whenever one begins
+// or ends, so comparing two values of it shows whether that happened in between.
 type faultCount struct{ active, changes int }
 
 func (c countFaults) observe(e *history.Event) {

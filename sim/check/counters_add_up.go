@@ -5,13 +5,15 @@ import (
 	"github.com/wlmsim/wlmsim/sim/history"
 )
 
-// countersAddUp checks that each throttled search is counted exactly once. On each process of a
-// node, total_throttled of all groups, plus the searches that the node reports it could not count,
-// must equal the number of throttled searches in the events.
+// countersAddUp checks that a node's statistics count each throttled search exactly once. For each
+// node process, the number of throttled searches in the events must equal the sum of:
 //
-// A search that the throttle rejected but that ran anyway is not throttled for this purpose;
-// [rejectionKept] reports it. A deleted group has no counters left to read, so its share of the sum
-// is taken from the events.
+//   - total_throttled of all existing groups,
+//   - the searches that were counted for groups that have since been deleted,
+//   - the searches that the node says it failed to count.
+//
+// A bug can let a search run although the throttle rejected it. Such a search is left out here,
+// because [rejectionKept] reports it.
 type countersAddUp struct {
 	findings
 	// throttledNow has the searches that the throttle has rejected and that have not ended.
@@ -34,14 +36,14 @@ func (c *countersAddUp) Observe(e *history.Event) {
 	case string(probe.Counted):
 		c.counted[groupKey{incarnationOf(e), e.Detail}]++
 	case string(probe.Released):
-		// Only a search that has run reports the step Released. So this one ran although the
-		// throttle had rejected it, and it does not count as throttled.
+		// Only a search that has run reports the event Released. If the throttle had rejected this
+		// search, it ran anyway, so it is taken out of the total of throttled searches.
 		if c.throttledNow[r] {
 			c.throttledTotal[incarnationOf(e)]--
 			delete(c.throttledNow, r)
 		}
-	// A nested search has no response event. Its entry is dropped when the next search with the
-	// same name reads the cluster state.
+	// A search that another search started, such as a terms lookup, has no response event. Its
+	// entry is therefore deleted only when a later search with the same name starts.
 	case history.RequestAnswered, string(probe.CoordinatorRead):
 		delete(c.throttledNow, r)
 	}

@@ -9,14 +9,14 @@ type MultiSearch struct {
 	Node, Name string
 	Items      int // Items is the number of searches in the request.
 	Served     int // Served is the number of items with status 200 in the response.
-	// Runs has one element for each item that reached the coordinator, which says how often it did.
-	// It is nil if the run could not record that.
+	// Runs says how many times each item was run by the coordinator. Items that never ran have no
+	// element. Runs is nil if this could not be recorded.
 	Runs []int
 }
 
 // multiSearchOnce checks that no item of a multi-search runs twice, and that none is reported as
-// successful without having run. A failed item need not have run, because it may have been invalid
-// or cancelled.
+// successful without having run. It is correct for an item to fail without running, because it may
+// have been invalid or cancelled.
 type multiSearchOnce struct{ findings }
 
 func (c *multiSearchOnce) Finish(f *Facts) Result {

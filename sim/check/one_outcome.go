@@ -65,8 +65,9 @@ func (c *oneOutcome) Observe(e *history.Event) {
 		c.open[r] = pendingSearch{}
 	case string(probe.CoordinatorRead):
 		c.begin(e, r)
-	// Only a search that ran reaches the step Released. If a rejected search runs anyway, a later
-	// 429 did not come from the throttle, so the flag is cleared again.
+	// reachedLimit is set when the throttle rejects a search. It is cleared at the event Released,
+	// which shows that the search ran despite the rejection. A 429 that it gets after that does not
+	// come from the throttle.
 	case string(probe.Rejected), string(probe.Released):
 		if s, known := c.open[r]; known {
 			s.reachedLimit = e.Kind == string(probe.Rejected)
@@ -84,8 +85,8 @@ func (c *oneOutcome) begin(e *history.Event, r request) {
 	c.exercised = true
 	switch s, known := c.open[r]; {
 	case !known:
-		// No client sent this search, so nobody sees its outcome. A nested search is the usual
-		// case.
+		// No client sent this search, so nobody sees its outcome. Usually another search has
+		// started it, as a terms lookup.
 		entry(c.incarnations, coordinator).seen[noResponse]++
 	case s.started != incarnation{}:
 		entry(c.incarnations, coordinator).seen[noResponse]++
@@ -150,8 +151,8 @@ func (c *oneOutcome) judge(name incarnation, final *Incarnation) {
 		outcomes[throttled] += o.Throttled
 		outcomes[failed] += o.Failed + o.Cancelled
 	}
-	// A coordinator that is shutting down counts a search as failed without starting it, so it may
-	// have more outcomes than started searches.
+	// The coordinator may report more outcomes than the number of searches that it started. While
+	// it shuts down, it counts new searches as failed without starting them.
 	total, notStarted := outcomes[completed]+outcomes[throttled]+outcomes[failed], c.neverStarted[final.Node]
 	if total < t.started || total > t.started+notStarted {
 		c.fail("a coordinator does not have exactly one outcome for each search", "%v: %d ended, %d started, %d sent but not started", name, total, t.started, notStarted)

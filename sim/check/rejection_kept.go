@@ -22,19 +22,23 @@ type rejectionKept struct {
 	faults    countFaults
 }
 
-// throttledSearch is a search that the throttle has rejected and that has not ended. open lists the
-// situations ([Window]) in which a known bug of OpenSearch could let it run.
+// throttledSearch is a search that the throttle has rejected and that has not ended. In certain
+// situations, a known bug of OpenSearch lets such a search run anyway. open lists those that held
+// for this search.
 type throttledSearch struct {
 	open []Window
-	// changes is how often the node may have begun to write to its map of counters by the time this
-	// search looked up its group's counters. A higher number later means that a write overlapped.
+	// changes is the value of [counterMap.changes] when the node looked up the statistics counters
+	// of this search's group. If that value is higher later, the node may have modified its map of
+	// counters while it counted this search.
 	changes int
 }
 
-// counterMap says whether a node may be writing to its map of per-group counters. It may be doing
-// so whenever the throttle's listener handles a cluster state that creates or deletes a group. The
-// write has events of its own, but they are not used: if a test pauses the node there, they are
-// recorded too late.
+// counterMap tracks whether a node may be modifying the map that holds each group's statistics
+// counters. That is assumed for as long as the throttle handles a cluster state that creates or
+// deletes a group.
+//
+// The node also reports the start and the end of the modification itself. Those events are not
+// used, because they are recorded too late if a test pauses the node at that point.
 type counterMap struct {
 	changing bool
 	// changes counts the runs of the throttle's listener that may have written to the map.
@@ -58,7 +62,9 @@ func (c *rejectionKept) Observe(e *history.Event) {
 		c.maps[incarnationOf(e)] = m
 	case history.FaultBegin, history.FaultEnd:
 		c.faults.observe(e)
-	case string(probe.CoordinatorRead): // An earlier nested search with this name may have left an entry.
+	// A terms lookup has no response event, so an earlier one with the same name may still have an
+	// entry.
+	case string(probe.CoordinatorRead):
 		delete(c.throttled, r)
 	case string(probe.Rejected):
 		c.exercised = true
@@ -73,7 +79,9 @@ func (c *rejectionKept) Observe(e *history.Event) {
 		switch {
 		case !known:
 			return
-		case e.Detail != "": // The detail names the group that was counted, so counting did not fail.
+		// e.Detail names the group whose counter was increased. So counting worked, and the known
+		// bugs that need a failed count do not apply.
+		case e.Detail != "":
 			search.open = nil
 		default:
 			search.open = append(search.open, c.windows(e, c.maps[incarnationOf(e)].changes != search.changes)...)
@@ -96,8 +104,9 @@ func (c *rejectionKept) changesGroups(e *history.Event) bool {
 	return !slices.EqualFunc(w.notified.Groups(), w.notified.advance(e.Version).Groups(), func(a, b *cluster.Group) bool { return a.ID == b.ID })
 }
 
-// windows returns the situations ([Window]) in which counting a throttled search can fail on the
-// event's node right now. changing says that the node may be writing to its map of counters.
+// windows lists the reasons why the event's node may now fail to count a throttled search in its
+// statistics. One is an injected fault. The other is a concurrent write to the node's map of
+// counters, and the caller passes changing as true if there may be one.
 func (c *rejectionKept) windows(e *history.Event, changing bool) (open []Window) {
 	if changing {
 		open = append(open, MapChanges)

@@ -22,17 +22,18 @@ type searchTraffic struct {
 	principals bool // Some search had a user or a role.
 	inspected  bool // Such a search has sent a request to another node.
 	found      Wire
-	// unexcused describes the first name that was found somewhere OpenSearch never puts one.
-	// OpenSearch sends names only in the principal header and in the keys of shared buckets.
+	// unexcused describes the first user or role name that was found in an unexpected part of a
+	// request. Two parts are expected, because OpenSearch itself sends names there: the principal
+	// header, and the key of a shared bucket.
 	unexcused string
 }
 
 // These are the two parts of a request in which OpenSearch itself sends a user's or role's name.
 const inBucketKey, inPrincipalHeader = "the key of a shared bucket", "header " + wlm.PrincipalHeader
 
-// scannedFields has the indexes of the fields of [wire.SearchRequest] that are searched for names.
-// It leaves out integers, and the fields that are known to hold other text or are checked
-// separately. A field that is added later is therefore searched.
+// scannedFields has the indexes of the fields of [wire.SearchRequest] in which the check looks for
+// user and role names. These are all fields except integers and those listed below, which hold
+// other text or are checked separately. A field that is added later is thus covered automatically.
 var scannedFields = func() (indexes []int) {
 	known := []string{"Headers", "Search", "Group", "Shards", "Query", "Context", "Service"}
 	for field := range reflect.TypeFor[wire.SearchRequest]().Fields() {

@@ -36,11 +36,12 @@ func (c *statesEqual) Observe(e *history.Event) {
 	}
 }
 
-// applying is called when a node goes from one cluster state to the next.
+// applying is called when a node goes from one cluster state to the next. If the node skips
+// versions, applying compares its previous state with another node's state of the same version.
 //
-// It does not compare every version, because a wrong state normally stays wrong and is found at the
-// end of the run. Only a snapshot from the leader can repair it earlier. A node that installs a
-// snapshot skips versions, so the state just before each skip is compared.
+// Other states are not compared here, because a wrong state normally stays wrong, and is found at
+// the end of the run. But a node that skips versions may be installing a snapshot from the leader,
+// which would overwrite the wrong state and hide the error.
 func (c *statesEqual) applying(node string, previous, next *cluster.State) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
