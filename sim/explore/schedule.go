@@ -11,33 +11,35 @@ import (
 // MaxSteps is the maximum number of steps in any schedule.
 const MaxSteps = 100_000
 
-// Schedule is one interleaving of threads. Each element is a step, that is, one thread's turn
-// to run, and holds the name of that thread. An element such as "first@wlm/permits.go:94" also
-// interrupts the thread, just before the lock or atomic operation at that line. The package
-// comment has the full syntax.
+// Schedule is one interleaving of threads. A step is one thread's turn to run. Each element
+// stands for one step, and holds the name of the thread. An element such as
+// "first@wlm/permits.go:94" also interrupts the thread, just before the lock or atomic
+// operation at that line. The package comment has the full syntax.
 type Schedule []string
 
 // entry is one word of a schedule's text, split into its parts. For example,
-// "first×3@wlm/permits.go:94" gives the thread named first three turns (steps), and interrupts
-// the last of them before the lock or atomic operation at that line.
+// "first×3@wlm/permits.go:94" gives three turns (steps) to the thread "first". The third turn
+// is interrupted before the lock or atomic operation at that line.
 type entry struct {
 	// thread is the name of the thread that runs, such as "first" in "first×3".
 	thread string
-	// count is how many turns in a row the thread gets, such as "3" in "first×3". It is empty
-	// if the word gives no number, which means one turn.
+	// count is how many turns in a row the thread gets, such as "3" in "first×3". The field is
+	// empty if the word gives no number, which means one turn.
 	count string
 	// suffix is the part of the word that asks for an interruption, such as
-	// "@wlm/permits.go:94" in "first×3@wlm/permits.go:94". It is empty if there is none.
+	// "@wlm/permits.go:94" in "first×3@wlm/permits.go:94". The field is empty if the word asks
+	// for no interruption.
 	suffix string
-	// woken names the thread to interrupt, if that is not the running thread. For example, it
-	// is "update" in "applier@update:applier/applier.go:196". There, the thread "applier" runs
-	// and wakes the thread "update", which is then interrupted.
+	// The field woken names the thread to interrupt, if that is not the running thread. For
+	// example, the field is "update" in "applier@update:applier/applier.go:196". There, the
+	// thread "applier" runs and wakes the thread "update", which is then interrupted.
 	woken string
 	// site is the source position at which a thread is to be interrupted, such as
 	// "wlm/permits.go:94". That line has a lock or atomic operation.
 	site string
 	// nth is the number after "#", as in "first@wlm/permits.go:94#2". That example interrupts
-	// the thread the second time that it reaches line 94 in one turn. Without "#", nth is 1.
+	// the thread the second time that the thread reaches line 94 in one turn. Without "#", nth
+	// is 1.
 	nth int
 }
 

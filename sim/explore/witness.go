@@ -13,19 +13,19 @@ import (
 const maxWitnessSamples = 8 * batchSize
 
 // sampleWitnesses looks for outcomes that the scenario requires, but that the systematic
-// exploration did not find within its limit on preemptions. It executes random schedules with
-// any number of preemptions. That is usually much faster than raising the limit.
+// exploration did not find within its limit on preemptions. The method executes random
+// schedules with any number of preemptions. That is usually much faster than raising the limit.
 //
-// It does nothing if the user has set a limit on preemptions or schedules, or has set
-// [Options.Until].
+// It does nothing if the user has set a limit on preemptions or schedules, because the random
+// schedules could exceed that limit. It also does nothing if [Options.Until] is set.
 func (ex *explorer) sampleWitnesses() error {
 	o := &ex.options
 	if !ex.beyondBound[atSteps] || o.Preemptions != nil || ex.file.Explore.Preemptions != nil || o.Schedules > 0 || o.Until != nil {
 		return nil
 	}
 	within := ex.schedules
-	// ex.add increments ex.schedules for the random schedules below. The report counts those
-	// separately, in ex.sampled, so restore ex.schedules on return.
+	// ex.add increments ex.schedules for the random schedules below. The report counts random
+	// schedules separately (ex.sampled), so restore ex.schedules on return.
 	defer func() { ex.schedules = within }()
 	for ex.sampled < maxWitnessSamples && o.Context.Err() == nil && ex.lacksWitness() {
 		choosers := make([]chooser, batchSize)
@@ -54,8 +54,9 @@ func (ex *explorer) lacksWitness() bool {
 	return slices.ContainsFunc(ex.result().Checks, func(c result.Check) bool { return c.Verdict == check.Inconclusive && c.FromScenario() })
 }
 
-// repeatsFindings reports whether an execution found nothing new. That is so if it ended
-// normally, and earlier executions already had the same outcome and failed the same checks.
+// repeatsFindings reports whether an execution found nothing new. That is so if the execution
+// ended normally, and earlier executions already had the same outcome and failed the same
+// checks.
 func (ex *explorer) repeatsFindings(x *executionResult) bool {
 	for _, c := range x.failed {
 		if known := ex.failures[c.Name]; known == nil || check.Worse(c.Verdict, known.Verdict) {
