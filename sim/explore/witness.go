@@ -55,8 +55,8 @@ func (ex *explorer) lacksWitness() bool {
 }
 
 // repeatsFindings reports whether an execution found nothing new. That is so if the execution
-// ended normally, and earlier executions already had the same outcome and failed the same
-// checks.
+// ended normally, its outcome has been seen before, and no check has a worse verdict than in
+// earlier executions.
 func (ex *explorer) repeatsFindings(x *executionResult) bool {
 	for _, c := range x.failed {
 		if known := ex.failures[c.Name]; known == nil || check.Worse(c.Verdict, known.Verdict) {
