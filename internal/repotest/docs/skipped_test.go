@@ -17,6 +17,9 @@ func TestEveryTestThatMakeTestSkipsHasATarget(t *testing.T) {
 	exact := regexp.MustCompile(`^sim/(exact/[^/]+$|interleave/)`)
 	reads, names := `Getenv("WLMSIM_`+`QUICK")`, "make test-"+"docs" // split, so that this file does neither
 	require.NoError(t, fs.WalkDir(tree, ".", func(path string, _ fs.DirEntry, err error) error {
+		if path == "bin" { // Other targets may be writing there.
+			return fs.SkipDir
+		}
 		if err != nil || !strings.HasSuffix(path, "_test.go") || exact.MatchString(path) {
 			return err
 		}
