@@ -56,7 +56,7 @@ func (c *versionsForward) notify(e *history.Event, p *publication) {
 		return
 	case !p.listenersKnown:
 		p.listeners = append(p.listeners, e.Listener)
-	case p.notifiedCount == len(p.listeners) || p.listeners[p.notifiedCount] != e.Listener:
+	case p.notifiedCount >= len(p.listeners) || p.listeners[p.notifiedCount] != e.Listener:
 		c.fail("the order of listener notifications changed", "%v, listener %s: version %d, listener number %d of %q, at %v", incarnationOf(e), e.Listener, e.Version, p.notifiedCount+1, p.listeners, e.At)
 	}
 	p.notifiedCount++
