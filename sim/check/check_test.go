@@ -7,7 +7,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -86,21 +85,6 @@ func TestAllChecksPassForACorrectRun(t *testing.T) {
 		require.Equal(t, check.Passed, r.Verdict, "%s: %s", r.Name, r.Message)
 	}
 	require.Equal(t, []string{"permits_required", "contexts_end", "history_linearizable", "admission_matches", "grants_match", "stats_match", "multi_search_once", "states_immutable", "clients_isolated"}, unexercised)
-}
-
-// A Set withholds these kinds, so a check that begins to read one must fail here.
-func TestNoCheckReadsShardTraffic(t *testing.T) {
-	with, without, one := check.All(wlm.Switches{}), check.All(wlm.Switches{}), admittedRun("one")
-	for _, e := range events(cleanVersions(), one[:5], refusedRun("two"), one[5:]) {
-		for i := range with {
-			with[i].Observe(&e)
-			without[i].Observe(&e)
-			for _, kind := range []string{history.Message, string(probe.DataNodeAnswer)} {
-				with[i].Observe(&history.Event{At: e.At, Kind: kind, Node: e.Node, Incarnation: e.Incarnation, Search: e.Search, Group: e.Group, Detail: "m2"})
-			}
-			require.Equal(t, without[i], with[i], "%s, after %v", with[i].Name(), e)
-		}
-	}
 }
 
 func TestAMessageHasTheFirstCaseAndTheNumberOfOthers(t *testing.T) {

@@ -30,6 +30,10 @@ type readerContext struct {
 
 func newContextsEnd() *contextsEnd { return &contextsEnd{contexts: map[contextKey]readerContext{}} }
 
+func (*contextsEnd) reads() []probe.Step {
+	return []probe.Step{probe.ContextUsed, probe.ContextReleased}
+}
+
 func (c *contextsEnd) Observe(e *history.Event) {
 	used := e.Kind == string(probe.ContextUsed)
 	if !used && e.Kind != string(probe.ContextReleased) {

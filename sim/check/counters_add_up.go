@@ -27,6 +27,10 @@ func newCountersAddUp() *countersAddUp {
 	return &countersAddUp{throttledNow: map[request]bool{}, throttledTotal: map[incarnation]int{}, counted: map[groupKey]uint64{}}
 }
 
+func (*countersAddUp) reads() []probe.Step {
+	return []probe.Step{probe.CoordinatorRead, probe.Rejected, probe.Counted, probe.Released, history.RequestAnswered}
+}
+
 func (c *countersAddUp) Observe(e *history.Event) {
 	switch r := requestOf(e); e.Kind {
 	case string(probe.Rejected):

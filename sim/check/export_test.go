@@ -1,6 +1,12 @@
 package check
 
-import "github.com/wlmsim/wlmsim/sim/scenario"
+import (
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// Reads returns the kinds of events that a Set passes to a check.
+func Reads(c Check) []probe.Step { return c.(ownCheck).reads() }
 
 // NewBucketsDistinct returns the check with another maximum than MaxPrincipals.
 func NewBucketsDistinct(most int) Check {

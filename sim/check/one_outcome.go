@@ -55,6 +55,10 @@ func newOneOutcome() *oneOutcome {
 	return &oneOutcome{open: map[request]pendingSearch{}, incarnations: map[incarnation]*searchTally{}, neverStarted: map[string]uint64{}}
 }
 
+func (*oneOutcome) reads() []probe.Step {
+	return []probe.Step{history.RequestSent, probe.CoordinatorRead, probe.Rejected, probe.Released, history.RequestAnswered}
+}
+
 func (c *oneOutcome) Observe(e *history.Event) {
 	switch r := requestOf(e); e.Kind {
 	case history.RequestSent:

@@ -52,6 +52,13 @@ func newRejectionKept(m *model) *rejectionKept {
 	return &rejectionKept{modelCheck: modelCheck{model: m}, throttled: map[request]throttledSearch{}, maps: map[incarnation]counterMap{}, faults: countFaults{}}
 }
 
+func (*rejectionKept) reads() []probe.Step {
+	return []probe.Step{
+		probe.ApplierNotify, probe.ApplierNotified, history.FaultBegin, history.FaultEnd, probe.CoordinatorRead,
+		probe.Rejected, probe.MapRead, probe.Counted, probe.FannedOut, probe.Merged, probe.Released, history.RequestAnswered,
+	}
+}
+
 func (c *rejectionKept) Observe(e *history.Event) {
 	switch r := requestOf(e); e.Kind {
 	case string(probe.ApplierNotify), string(probe.ApplierNotified):

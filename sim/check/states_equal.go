@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/internal/rarepath"
 	"github.com/wlmsim/wlmsim/sim/history"
 )
@@ -25,6 +26,8 @@ type statesEqual struct {
 
 // recentVersions is how many cluster state versions are kept for comparing nodes with each other.
 const recentVersions = 256
+
+func (*statesEqual) reads() []probe.Step { return []probe.Step{history.ReplicaEvent} }
 
 func (c *statesEqual) Observe(e *history.Event) {
 	// A replica that finds that it has diverged stops. This is reported at once, because a restart

@@ -27,6 +27,10 @@ func newVersionsForward() *versionsForward {
 	return &versionsForward{incarnations: map[incarnation]*publication{}}
 }
 
+func (*versionsForward) reads() []probe.Step {
+	return []probe.Step{probe.ApplierPublished, probe.ApplierNotify, probe.ApplierNotified}
+}
+
 func (c *versionsForward) Observe(e *history.Event) {
 	switch probe.Step(e.Kind) {
 	case probe.ApplierPublished:
