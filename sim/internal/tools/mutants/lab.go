@@ -17,8 +17,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/toolchain"
 )
 
-// lab builds mutants and runs checks on them. All of it is the deterministic build, so
-// that a mutant is noticed each time or never.
+// lab builds mutants and runs checks on them. Commands are the deterministic build, so that a mutant
+// is noticed each time or never. Tests are built as by make test, and reuse the same packages.
 type lab struct {
 	root, dir   string
 	seeds       string            // for wlmsim fuzz
@@ -143,14 +143,19 @@ func (l *lab) build(ctx context.Context, m *mutant) (program string, err error) 
 	return l.compile(ctx, filepath.Join(l.dir, m.name), sources)
 }
 
+// compilerWith returns a toolchain whose overlay, which it writes to dir, also has the sources.
+func (l *lab) compilerWith(dir string, sources map[string]string) (_ *toolchain.Toolchain, err error) {
+	compiler := *l.compiler
+	compiler.Overlay, err = writeOverlay(dir, l.toolchain, sources)
+	return &compiler, err
+}
+
 func (l *lab) compile(ctx context.Context, dir string, sources map[string]string) (program string, err error) {
-	list, err := writeOverlay(dir, l.toolchain, sources)
+	compiler, err := l.compilerWith(dir, sources)
 	if err != nil {
 		return "", err
 	}
 	program = filepath.Join(dir, "wlmsim")
-	compiler := *l.compiler
-	compiler.Overlay = list
 	build := compiler.Command(ctx, "build", "-ldflags", "-s -w", "-o", program, "./cmd/wlmsim")
 	build.Dir, build.Env = l.root, append(build.Env, "GOGC=400")
 	if out, err := build.CombinedOutput(); err != nil {
@@ -198,7 +203,7 @@ var (
 
 // simulate runs wlmsim, and returns the first file that failed, and what it printed.
 func (l *lab) simulate(ctx context.Context, m *mutant, program string, arguments ...string) (failed string, out []byte, err error) {
-	out, err = l.run(ctx, selector+"="+m.name, program, append(arguments, "--limit", "3m")...)
+	out, err = l.run(m, exec.CommandContext(ctx, program, append(arguments, "--limit", "3m")...))
 	exit, ended := errors.AsType[*exec.ExitError](err)
 	switch {
 	case err == nil:
@@ -219,26 +224,26 @@ func (l *lab) test(ctx context.Context, m *mutant, arguments ...string) (failed 
 	if err != nil {
 		return "", err
 	}
-	list, err := writeOverlay(filepath.Join(l.dir, m.name), sources)
+	compiler, err := l.compilerWith(filepath.Join(l.dir, m.name), sources)
 	if err != nil {
 		return "", err
 	}
-	out, err := l.run(ctx, selector+"="+m.name, "go", append([]string{"test", "-count=1", "-failfast", "-vet=off", "-timeout", "3m", "-overlay", list}, arguments...)...)
+	command := compiler.SharedCommand(ctx, "test", append([]string{"-count=1", "-failfast", "-vet=off", "-timeout", "3m"}, arguments...)...)
+	command.Env = append(command.Env, "WLMSIM_STARTUP_SEED=random") // as in make test
+	out, err := l.run(m, command)
 	if f := failedTest.FindSubmatch(out); err != nil && f != nil {
 		return string(bytes.Join(f[1:], nil)), nil
 	}
 	return "", err
 }
 
-// run runs a command in the project's root, with one more environment variable.
+// run runs a command in the project's root, with a mutant turned on.
 // Its error has the end of what it wrote.
-func (l *lab) run(ctx context.Context, variable, name string, arguments ...string) ([]byte, error) {
-	command := exec.CommandContext(ctx, name, arguments...)
-	command.Dir = l.root
-	command.Env = append(os.Environ(), variable)
+func (l *lab) run(m *mutant, command *exec.Cmd) ([]byte, error) {
+	command.Dir, command.Env = l.root, append(command.Environ(), selector+"="+m.name)
 	out, err := command.CombinedOutput()
 	if err != nil {
-		err = fmt.Errorf("%s %s: %w\n%s", name, strings.Join(arguments, " "), err, out[max(0, len(out)-2000):])
+		err = fmt.Errorf("%v: %w\n%s", command, err, out[max(0, len(out)-2000):])
 	}
 	return out, err
 }
