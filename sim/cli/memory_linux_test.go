@@ -1,5 +1,3 @@
-//go:build !race
-
 package cli
 
 import (
@@ -10,10 +8,14 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/internal/testenv"
 )
 
-// The race detector does not start under ulimit.
 func TestOutOfMemoryIsInconclusive(t *testing.T) {
+	if testenv.Race() {
+		t.Skip("the race detector does not start under ulimit")
+	}
 	if os.Getenv("WLMSIM_SOAK") == "" {
 		t.Skip("fills 2 GB; set WLMSIM_SOAK=1")
 	}

@@ -1,13 +1,12 @@
 package queue_test
 
 import (
-	"runtime"
 	"testing"
+
+	"github.com/wlmsim/wlmsim/internal/testenv"
 )
 
-// The simulations that the model is compared with get one processor, as in commands. With more,
-// waking them takes as much CPU time as simulating.
 func TestMain(m *testing.M) {
-	runtime.GOMAXPROCS(1)
+	testenv.UseOneProcessor()
 	m.Run()
 }

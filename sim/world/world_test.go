@@ -1,22 +1,19 @@
 package world_test
 
 import (
-	"runtime"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/sim/world"
 )
 
-// After a live run, a memberlist probe can wait for its timeout, which is longer than goleak waits.
 func TestMain(m *testing.M) {
-	if !soak() {
-		runtime.GOMAXPROCS(1) // as in commands; waking other processors adds to a simulation's CPU time
-	}
+	testenv.UseOneProcessor()
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"))
 }
 

@@ -2,8 +2,6 @@ package worldtest
 
 import (
 	"maps"
-	"os"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -13,18 +11,15 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/sim/world"
 )
 
-// Simulations get one processor, as in commands. With more, waking the others adds a quarter to
-// their CPU time.
 func TestMain(m *testing.M) {
-	if os.Getenv("WLMSIM_SOAK") == "" {
-		runtime.GOMAXPROCS(1)
-	}
+	testenv.UseOneProcessor()
 	goleak.VerifyTestMain(m)
 }
 
