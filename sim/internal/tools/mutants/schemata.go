@@ -122,16 +122,26 @@ func (s *source) branchesTo(mutated *source, name string) (branches []branch) {
 		}
 		before, _ := decl.(*ast.FuncDecl)
 		after, _ := mutated.syntax.Decls[i].(*ast.FuncDecl)
-		if before == nil || after == nil || s.of(before.Type) != mutated.of(after.Type) {
-			return nil
-		}
-		if strings.Contains(mutated.of(after), "recover()") { // which works only at its own call depth
+		if before == nil || after == nil || s.of(before.Type) != mutated.of(after.Type) || callsRecover(after) {
 			return nil
 		}
 		code := fmt.Sprintf("if activeMutant == %q { %s };", name, mutated.inlineCall(after))
 		branches = append(branches, branch{s.positions.Position(before.Body.Lbrace + 1), code})
 	}
 	return branches
+}
+
+// callsRecover reports whether f calls recover outside its function literals. Such a call works only
+// directly in a deferred function, so it would not work in the literal of [source.inlineCall].
+func callsRecover(f *ast.FuncDecl) (found bool) {
+	ast.Inspect(f.Body, func(n ast.Node) bool {
+		if name, ok := n.(*ast.Ident); ok && name.Name == "recover" {
+			found = true
+		}
+		_, literal := n.(*ast.FuncLit)
+		return !literal
+	})
+	return found
 }
 
 // inlineCall returns statements that run the body of f as a function literal and return.
