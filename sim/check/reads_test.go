@@ -41,6 +41,9 @@ func randomHistory(seed uint64) []history.Event {
 
 // A check that reads a kind of event without listing it would silently miss it in a Set.
 func TestChecksNeedOnlyTheEventsThatTheyList(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for seed := range uint64(300) {
 		events := randomHistory(seed)
 		givenAll, givenListed := check.All(wlm.Switches{}), check.All(wlm.Switches{})
