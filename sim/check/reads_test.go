@@ -26,10 +26,10 @@ func randomHistory(seed uint64) []history.Event {
 		history.NodeStarted, history.NodeCrashed, history.NodeStopped, history.Panicked, history.ReplicaEvent, history.FaultBegin, history.FaultEnd,
 		history.Configured, history.RequestSent, history.RequestAnswered, history.Message, history.MessageLost, history.WriteBegin, history.WriteEnd,
 		history.LoadBegin, history.LoadEnd, history.TimePassed, history.Healed, history.Settled)
-	all := []history.Event{{Kind: history.ReplicaEvent, Node: "m1"}, {Kind: history.NodeStarted, Node: "m1"}}
+	all := []history.Event{{Kind: history.ReplicaEvent, Node: "m1"}, {At: 1, Kind: history.NodeStarted, Node: "m1"}}
 	for i := range 150 {
 		all = append(all, history.Event{
-			At: time.Duration(i) * time.Second, Kind: string(oneOf(random, kinds...)), Node: "m1", Incarnation: 1, Search: "one", Group: "g",
+			At: time.Duration(i+1) * time.Second, Kind: string(oneOf(random, kinds...)), Node: "m1", Incarnation: 1, Search: "one", Group: "g",
 			Listener: "wlm", Version: oneOf[uint64](random, 1, 2), Bucket: oneOf[uint64](random, 0, 7, 7), Held: 1, Limit: 1,
 			Detail: oneOf(random, "", "m1", "group", "username", wlm.SharedGranted, wlm.SharedGranted, wlm.SharedFull, rarepath.Diverged, history.PrincipalKey("bob", nil)),
 			Fault:  history.Fault{Kind: oneOf(random, history.CountsFault, history.DiskFault)},
@@ -44,6 +44,7 @@ func TestChecksNeedOnlyTheEventsThatTheyList(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
+	require.LessOrEqual(t, len(check.All(wlm.Switches{})), 64, "a Set has one bit for each check")
 	for seed := range uint64(300) {
 		events := randomHistory(seed)
 		givenAll, givenListed := check.All(wlm.Switches{}), check.All(wlm.Switches{})
