@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,7 +19,7 @@ import (
 )
 
 // lab builds mutants and runs checks on them. Commands are the deterministic build, so that a mutant
-// is noticed each time or never. Tests are built as by make test, and reuse the same packages.
+// is caught each time or never. Tests are built as by make test, and reuse the same packages.
 type lab struct {
 	root, dir   string
 	seeds       string            // for wlmsim fuzz
@@ -144,10 +145,13 @@ func (l *lab) build(ctx context.Context, m *mutant) (program string, err error) 
 }
 
 // compilerWith returns a toolchain whose overlay, which it writes to dir, also has the sources.
-func (l *lab) compilerWith(dir string, sources map[string]string) (_ *toolchain.Toolchain, err error) {
+func (l *lab) compilerWith(dir string, sources map[string]string) (*toolchain.Toolchain, error) {
+	replace := maps.Clone(l.toolchain)
+	maps.Copy(replace, sources)
+	list, err := json.Marshal(map[string]any{"Replace": replace})
 	compiler := *l.compiler
-	compiler.Overlay, err = writeOverlay(dir, l.toolchain, sources)
-	return &compiler, err
+	compiler.Overlay = filepath.Join(dir, "overlay.json")
+	return &compiler, errors.Join(err, os.MkdirAll(dir, 0o755), os.WriteFile(compiler.Overlay, list, 0o644))
 }
 
 func (l *lab) compile(ctx context.Context, dir string, sources map[string]string) (program string, err error) {

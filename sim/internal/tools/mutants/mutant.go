@@ -1,10 +1,8 @@
 package main
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"os/exec"
 	"path"
@@ -131,18 +129,4 @@ func (m *mutant) apply(root, dir string) (map[string]string, error) {
 		return nil, fmt.Errorf("%s.patch no longer applies; redo the edit and regenerate the patch with git diff -U1:\n%s", m.name, out)
 	}
 	return replace, nil
-}
-
-// writeOverlay writes a file for "go build -overlay" into dir, and returns its path.
-func writeOverlay(dir string, replacements ...map[string]string) (string, error) {
-	replace := map[string]string{}
-	for _, r := range replacements {
-		maps.Copy(replace, r)
-	}
-	list, err := json.Marshal(map[string]any{"Replace": replace})
-	if err != nil {
-		return "", err
-	}
-	overlay := filepath.Join(dir, "overlay.json")
-	return overlay, errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(overlay, list, 0o644))
 }
