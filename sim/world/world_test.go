@@ -12,6 +12,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/world"
 )
 
+// After a live run, a memberlist probe can wait for its timeout, which is longer than goleak waits.
 func TestMain(m *testing.M) {
 	testenv.UseOneProcessor()
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"))
