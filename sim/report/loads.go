@@ -3,7 +3,6 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -197,7 +196,7 @@ func (p *printer) timeline(r *result.Result) {
 // without LoadDetails are sorted.
 func loadNames(r *result.Result) (names []string) {
 	if len(r.LoadDetails) == 0 {
-		return slices.Sorted(maps.Keys(r.Loads))
+		return sortedKeys(r.Loads)
 	}
 	for _, l := range r.LoadDetails {
 		names = append(names, l.Name)
