@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/result"
 )
 
 // search is an attempt of a client, from its request to the answer.
@@ -106,9 +107,7 @@ func (d *drawing) loads(h happened) {
 	from, to := extent(append(faults, all...))
 	names := slices.Sorted(maps.Keys(h.result.Loads))
 	slices.Reverse(names)
-	for _, f := range faults {
-		d.window(f, from, to, left, width-left, float64(len(names)*strip))
-	}
+	d.windows(faults, scale(from, to, left, width-left), float64(len(names)*strip))
 	for i, name := range names {
 		y := float64(i * strip)
 		d.text(0, y+46, 13, "start", "ink", name)
@@ -119,10 +118,16 @@ func (d *drawing) loads(h happened) {
 	d.text(width, float64(d.height-3), 12, "end", "soft", seconds(to))
 }
 
-// window shades the time of a fault.
-func (d *drawing) window(f search, from, to time.Duration, x, w, height float64) {
-	at := func(t time.Duration) float64 { return x + w*float64(t-from)/float64(to-from) }
-	d.rect(at(f.from), 0, at(f.to)-at(f.from), height, "window")
+// scale returns the horizontal position of each time, on an axis that begins at x and has the width w.
+func scale(from, to time.Duration, x, w float64) func(time.Duration) float64 {
+	return func(t time.Duration) float64 { return x + w*float64(t-from)/float64(to-from) }
+}
+
+// windows shades the time of each fault.
+func (d *drawing) windows(faults []search, at func(time.Duration) float64, height float64) {
+	for _, f := range faults {
+		d.rect(at(f.from), 0, at(f.to)-at(f.from), height, "window")
+	}
 }
 
 func seconds(t time.Duration) string { return fmt.Sprintf("%.3g s", t.Seconds()) }
@@ -158,12 +163,8 @@ func (d *drawing) curve(all []search, from, to time.Duration, x, y, w, h, below 
 func (d *drawing) bars(all, faults []search) {
 	const left, right, row = 70, 40, 24
 	from, to := extent(append(faults, all...))
-	for _, f := range faults {
-		d.window(f, from, to, left, width-left-right, float64(len(all)*row))
-	}
-	place := func(t time.Duration) float64 {
-		return left + (width-left-right)*float64(t-from)/float64(to-from)
-	}
+	place := scale(from, to, left, width-left-right)
+	d.windows(faults, place, float64(len(all)*row))
 	for i, s := range all {
 		y := float64(i * row)
 		d.text(0, y+16, 13, "start", "ink", s.name)
@@ -190,35 +191,27 @@ func (d *drawing) race(h happened) {
 	steps := h.result.Exploration.Outcomes[0].Steps
 	last := steps[len(steps)-1].Number
 	place := func(n int) float64 { return left + 6 + (width-left-right-6)*float64(n-1)/float64(last) }
-	type thread struct {
-		name        string
-		first, last int
-		status      int
-	}
-	var threads []*thread
+	var threads []string
+	stepsOf, status := map[string][]result.Step{}, map[string]int{}
 	for _, s := range steps {
-		i := slices.IndexFunc(threads, func(t *thread) bool { return t.name == s.Thread })
-		if i < 0 {
-			i = len(threads)
-			threads = append(threads, &thread{name: s.Thread, first: s.Number})
+		if stepsOf[s.Thread] == nil {
+			threads = append(threads, s.Thread)
 		}
-		t := threads[i]
-		t.last = s.Number
-		t.status = cmp.Or(s.Status, t.status)
+		stepsOf[s.Thread] = append(stepsOf[s.Thread], s)
+		status[s.Thread] = cmp.Or(s.Status, status[s.Thread])
 	}
-	for i, t := range threads {
-		y := float64(i * row)
-		d.text(0, y+16, 13, "start", "ink", t.name)
+	for i, thread := range threads {
+		y, own := float64(i*row), stepsOf[thread]
+		from, to := place(own[0].Number), place(own[len(own)-1].Number)
+		d.text(0, y+16, 13, "start", "ink", thread)
 		d.rect(left, y+row-1, width-left, 1, "line")
-		if t.status != 0 {
-			d.bar(place(t.first), place(t.last), y, t.status)
+		if status[thread] != 0 {
+			d.bar(from, to, y, status[thread])
 		} else {
-			d.rect(place(t.first), y+11, place(t.last)-place(t.first), 1, "ink")
+			d.rect(from, y+11, to-from, 1, "ink")
 		}
-		for _, s := range steps {
-			if s.Thread == t.name {
-				fmt.Fprintf(d, `<circle cx="%.4g" cy="%.4g" r="2.5" fill="var(--ink)"/>`, place(s.Number), y+11.5)
-			}
+		for _, s := range own {
+			fmt.Fprintf(d, `<circle cx="%.4g" cy="%.4g" r="2.5" fill="var(--ink)"/>`, place(s.Number), y+11.5)
 		}
 	}
 	d.height = len(threads)*row + 18
@@ -248,7 +241,7 @@ func neighbours(without, with happened, colours *strings.Replacer) string {
 		const height = 150.0
 		busy, alice := ofLoad(run.searches(), "noisy"), ofLoad(run.searches(), "quiet")
 		const length = 10 * time.Second
-		at := func(t time.Duration) float64 { return x + panel*float64(t)/float64(length) }
+		at := scale(0, length, x, panel)
 		first, last := at(busy[0].from), at(busy[len(busy)-1].from)
 		d.rect(first, top-16, last-first, height+38, "window")
 		d.text((first+last)/2, top, 13, "middle", "ink", "mallory: 400 searches/s")
