@@ -60,7 +60,3 @@ func (s *score) compare(f *figure, measured, simulated []result.Searches) (point
 	}
 	return p, one + " (" + span + ")"
 }
-
-func (s *score) String() string {
-	return fmt.Sprintf("%d of %d simulated values are within tolerance.", s.figures-s.missed, s.figures)
-}

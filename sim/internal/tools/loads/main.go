@@ -4,7 +4,6 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"io"
 	"os"
 	"os/signal"
 	"slices"
@@ -25,8 +24,6 @@ type setup struct {
 	shortRates          []int // the subset for -short
 }
 
-const three = `managers: 1, data: 3, latency: 100us..300us`
-
 var setups = []setup{
 	{"baseline", `workers: 4, queue: 20, indices: {logs: {shards: 3, takes: {mean: 50ms}}}`, "size: 0", []int{30, 60, 70, 80, 90, 120}, []int{30, 60, 80, 120}},
 	{"10 hits", `workers: 4, queue: 20, indices: {logs: {shards: 3, takes: {mean: 50ms}}}`, "size: 10", []int{30, 60, 70, 80, 100, 120}, []int{80}},
@@ -39,7 +36,7 @@ var setups = []setup{
 }
 
 func (s *setup) file(rate int, length time.Duration) (*scenario.File, error) {
-	text := fmt.Sprintf("cluster: {%s, %s}\nload: {all: {rate: %d/s, for: %v, via: [d1, d2, d3], %s}}\n", three, s.cluster, rate, length, s.load)
+	text := fmt.Sprintf("cluster: {managers: 1, data: 3, latency: 100us..300us, %s}\nload: {all: {rate: %d/s, for: %v, via: [d1, d2, d3], %s}}\n", s.cluster, rate, length, s.load)
 	return scenario.Parse(s.name, []byte(text))
 }
 
@@ -58,19 +55,19 @@ func main() {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	err := measure(ctx, os.Stdout, setups, flag.Arg(0), *runs, *length, *picture)
+	err := measure(ctx, setups, flag.Arg(0), *runs, *length, *picture)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
 }
 
-func measure(ctx context.Context, out io.Writer, setups []setup, dir string, runs int, length time.Duration, picture string) error {
-	fmt.Fprintln(out, "| Setup | Searches/s | Median (ms) | p90 (ms) | Failed (%) | Partial (%) |")
-	fmt.Fprintln(out, "|---|--:|--:|--:|--:|--:|")
+func measure(ctx context.Context, setups []setup, dir string, runs int, length time.Duration, picture string) error {
+	fmt.Println("| Setup | Searches/s | Median (ms) | p90 (ms) | Failed (%) | Partial (%) |")
+	fmt.Println("|---|--:|--:|--:|--:|--:|")
 	total := &score{}
 	for i, s := range setups {
-		panels, err := s.measure(ctx, out, total, dir, runs, length)
+		panels, err := s.measure(ctx, total, dir, runs, length)
 		if err == nil && i == 0 && picture != "" {
 			err = writePicture(picture, panels)
 		}
@@ -78,11 +75,11 @@ func measure(ctx context.Context, out io.Writer, setups []setup, dir string, run
 			return fmt.Errorf("%s: %w", s.name, err)
 		}
 	}
-	fmt.Fprintf(out, "\n%v\n", total)
+	fmt.Printf("\n%d of %d simulated values are within tolerance.\n", total.figures-total.missed, total.figures)
 	return nil
 }
 
-func (s *setup) measure(ctx context.Context, out io.Writer, total *score, dir string, runs int, length time.Duration) ([]panel, error) {
+func (s *setup) measure(ctx context.Context, total *score, dir string, runs int, length time.Duration) ([]panel, error) {
 	panels := []panel{{title: "Median latency", unit: " ms"}, {title: "Rejected searches", unit: "%"}}
 	first, err := s.file(slices.Max(s.rates), length)
 	if err != nil {
@@ -130,7 +127,7 @@ func (s *setup) measure(ctx context.Context, out io.Writer, total *score, dir st
 				panels[i/2].points = append(panels[i/2].points, at)
 			}
 		}
-		fmt.Fprintln(out, "| "+strings.Join(cells, " | ")+" |")
+		fmt.Println("| " + strings.Join(cells, " | ") + " |")
 	}
 	return panels, nil
 }
