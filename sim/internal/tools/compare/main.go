@@ -26,11 +26,9 @@ func main() {
 	stop()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
-	}
-	switch {
-	case errors.Is(err, real.ErrNoJDK):
-		os.Exit(3)
-	case err != nil:
+		if errors.Is(err, real.ErrNoJDK) {
+			os.Exit(3)
+		}
 		os.Exit(1)
 	}
 }
