@@ -32,6 +32,7 @@ type disk struct {
 	failed           failure
 	failing          atomic.Bool   // the last write has failed
 	discardedThrough atomic.Uint64 // last entry that a snapshot has replaced, until the next append; see GetLog
+	lastAcknowledged atomic.Uint64 // see storeAcknowledged
 }
 
 // retryWrite is the time between two attempts to write.
@@ -138,6 +139,15 @@ func (d *disk) LastIndex() (uint64, error) {
 		return r.LastIndex(), nil
 	}
 	return d.backend.LastIndex()
+}
+
+// getOptional returns the value of a key in the stable store, or nil if it has none.
+func (d *disk) getOptional(key []byte) ([]byte, error) {
+	value, err := d.Get(key)
+	if err != nil && err.Error() == "not found" { // raft recognizes a missing key in the same way
+		return nil, nil
+	}
+	return value, err
 }
 
 // Set implements [raft.StableStore].

@@ -23,9 +23,8 @@ var ErrOutcomeUnknown = errors.New("outcome unknown")
 var ErrOldStore = errors.New("release e61ace6 has written to the store after its migration: restore the directory from a backup")
 
 // ErrDiverged is wrapped by the error that stops a node which has applied other commands than
-// its leader.
-var ErrDiverged = errors.New("the replicas have diverged; move this node's data directory aside and start it again with --join, " +
-	"one node at a time, while a majority of the voters is healthy")
+// its leader, and by that of [Open] for the node's store afterwards.
+var ErrDiverged = errors.New("the replicas have diverged")
 
 // failure carries the first error that must stop a replica. Its capacity is 1.
 type failure chan error

@@ -33,8 +33,8 @@ func isID(clusterID string) bool {
 func (r *Replica) ClusterID() string { return *r.clusterID.Load() }
 
 func (r *Replica) loadClusterID() error {
-	stored, err := r.disk.Get(keyClusterID)
-	if err != nil && err.Error() != "not found" { // raft recognizes a missing key in the same way
+	stored, err := r.disk.getOptional(keyClusterID)
+	if err != nil {
 		return fmt.Errorf("read the cluster ID: %w", err)
 	}
 	empty, err := isEmpty(r.disk, r.disk)

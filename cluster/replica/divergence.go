@@ -1,0 +1,130 @@
+package replica
+
+import (
+	"bytes"
+	"fmt"
+
+	"github.com/hashicorp/raft"
+)
+
+// This file finds contradictions between a leader's log and this replica's. Raft itself never
+// causes one, so it does not look for them. A restore from a backup does: the restored nodes
+// have forgotten their entries, and use the same indexes and perhaps the same terms again.
+
+// position identifies a log entry.
+type position struct{ index, term uint64 }
+
+// rulesOut reports whether no log can have both entries, since its terms never decrease.
+func (p position) rulesOut(other position) bool {
+	return other.index <= p.index && other.term > p.term || other.index >= p.index && other.term < p.term
+}
+
+// checkHistory returns an error that wraps [ErrDiverged] if the sender of a request is a current
+// leader, and has another history than this replica.
+func (r *Replica) checkHistory(request *raft.AppendEntriesRequest) error {
+	err := r.disk.compareRequest(request, r.raft.AppliedIndex(), r.raft.LastIndex())
+	// A deposed leader may lack committed entries, and raft rejects it. The term is read after the
+	// comparison, because raft may have committed entries of a later leader meanwhile.
+	if err == nil || request.Term < r.raft.CurrentTerm() {
+		return nil
+	}
+	leader, _ := splitID(string(request.ID))
+	return fmt.Errorf("leader %s of term %d contradicts this node: %w: %w", leader, request.Term, err, ErrDiverged)
+}
+
+// compareRequest returns the first contradiction between a request and the stored data, whose
+// last entry is at lastIndex.
+func (d *disk) compareRequest(request *raft.AppendEntriesRequest, applied, lastIndex uint64) error {
+	committed := max(applied, d.lastAcknowledged.Load())
+	if err := d.compareTerm(position{request.PrevLogEntry, request.PrevLogTerm}, committed); err != nil {
+		return err
+	}
+	for _, entry := range request.Entries {
+		if entry.Index > lastIndex {
+			break
+		}
+		if err := d.compareTerm(position{entry.Index, entry.Term}, committed); err != nil {
+			return err
+		}
+		if err := d.compareContent(entry); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// compareTerm compares the term of a leader's entry with the committed entry that is closest to
+// it. If the log no longer has that one, the last entry of the snapshot takes its place.
+func (d *disk) compareTerm(leaders position, committed uint64) error {
+	index := min(leaders.index, committed)
+	if index == 0 {
+		return nil
+	}
+	term, found := d.termAt(index)
+	own := position{index, term}
+	if !found {
+		own = d.snapshotPosition()
+	}
+	if own.rulesOut(leaders) {
+		return fmt.Errorf("its log entry %d has term %d, but this node's committed entry %d has term %d", leaders.index, leaders.term, own.index, own.term)
+	}
+	return nil
+}
+
+// snapshotPosition returns the last entry of the snapshot. Without a snapshot that it can read,
+// it returns the zero position, which precedes every entry and so rules out none.
+func (d *disk) snapshotPosition() position {
+	snapshots, err := d.List()
+	if err != nil || len(snapshots) == 0 {
+		return position{}
+	}
+	return position{snapshots[0].Index, snapshots[0].Term}
+}
+
+// compareContent compares a leader's entry with the stored one of the same index and term, which
+// raft takes for a duplicate. Only commands are compared by their data, since each node has
+// migrated its old configurations alone.
+func (d *disk) compareContent(leaders *raft.Log) error {
+	var own raft.Log
+	if d.backend.GetLog(leaders.Index, &own) != nil || own.Term != leaders.Term {
+		return nil
+	}
+	if own.Type != leaders.Type || own.Type == raft.LogCommand && !bytes.Equal(own.Data, leaders.Data) {
+		return fmt.Errorf("its log entry %d has the same term as this node's, but another content", own.Index)
+	}
+	return nil
+}
+
+// keyAcknowledged is the key, in raft's stable store, of the last entry that this replica has
+// acknowledged to a client as the leader.
+var keyAcknowledged = []byte("Acknowledged")
+
+// storeAcknowledged records that an entry is committed. Raft forgets that at a restart, and would
+// then let a leader with another history replace the entry.
+func (d *disk) storeAcknowledged(index uint64) error {
+	return d.unlessFrozen(func() error {
+		term, found := d.termAt(index)
+		if !found || index <= d.lastAcknowledged.Load() { // a snapshot or a later record covers it
+			return nil
+		}
+		d.lastAcknowledged.Store(index)
+		return d.backend.Set(keyAcknowledged, fmt.Appendf(nil, "%d %d", index, term))
+	})
+}
+
+// loadAcknowledged reads the record of storeAcknowledged. It counts only while the log has that
+// entry, because Bolt does not notice damage, and a wrong index would stop a healthy replica.
+func (d *disk) loadAcknowledged() error {
+	record, err := d.getOptional(keyAcknowledged)
+	if err != nil {
+		return err
+	}
+	var acknowledged position
+	if _, err := fmt.Sscan(string(record), &acknowledged.index, &acknowledged.term); err != nil {
+		return nil // this replica has acknowledged nothing, or the record is damaged
+	}
+	if term, found := d.termAt(acknowledged.index); found && term == acknowledged.term {
+		d.lastAcknowledged.Store(acknowledged.index)
+	}
+	return nil
+}
