@@ -1,16 +1,13 @@
 package control
 
 import (
-	"bytes"
 	"cmp"
-	"crypto/sha256"
-	"encoding/json"
 	"fmt"
 	"strings"
 	"sync/atomic"
-	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/sim/internal/digest"
 )
 
 // Digester computes the digests of a node's states. It remembers the last one, since the status
@@ -22,21 +19,14 @@ type digested struct {
 	digest string
 }
 
-// of returns a digest that is equal for equal states, or "" if a state cannot be encoded. It
-// leaves out the cluster ID, which is set without a new version.
+// of returns [digest.Of] a state.
 func (d *Digester) of(state *cluster.State) string {
-	if last := d.last.Load(); last != nil && last.state == state {
-		return last.digest
+	last := d.last.Load()
+	if last == nil || last.state != state {
+		last = &digested{state, digest.Of(state)}
+		d.last.Store(last)
 	}
-	var text bytes.Buffer
-	if cluster.EncodeState(&text, state) != nil {
-		return "" // the replica reports this when it takes a snapshot
-	}
-	_, records, _ := bytes.Cut(text.Bytes(), []byte("\n")) // the first line has the version, the injected failure and the ID
-	trouble, _ := json.Marshal(state.Trouble(time.Time{})) // it was just encoded
-	digest := fmt.Sprintf("%.6x", sha256.Sum256(append(records, trouble...)))
-	d.last.Store(&digested{state, digest})
-	return digest
+	return last.digest
 }
 
 // describeDivergence returns "" unless two nodes have different states under one version. It

@@ -1,0 +1,23 @@
+package digest
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster"
+)
+
+// Of returns a digest that is equal for equal states, or "" if a state cannot be encoded. It
+// leaves out the cluster ID, which is set without a new version.
+func Of(state *cluster.State) string {
+	var text bytes.Buffer
+	if cluster.EncodeState(&text, state) != nil {
+		return "" // the replica reports this when it takes a snapshot
+	}
+	_, records, _ := bytes.Cut(text.Bytes(), []byte("\n")) // the first line has the version, the injected failure and the ID
+	trouble, _ := json.Marshal(state.Trouble(time.Time{})) // it was just encoded
+	return fmt.Sprintf("%.6x", sha256.Sum256(append(records, trouble...)))
+}
