@@ -38,6 +38,22 @@ type member struct {
 	timings          string
 	observe          func(event string) // of its replica
 	killInSnapshot   atomic.Bool
+	mayDiverge       atomic.Bool // a restore has kept directories that are ahead of the backup
+	events           sync.Map    // the events that its replica has reported, as keys
+}
+
+func (m *member) reported(event string) bool {
+	_, found := m.events.Load(event)
+	return found
+}
+
+func (m *member) hasEnded() bool {
+	select {
+	case <-m.ended:
+		return true
+	default:
+		return false
+	}
 }
 
 func (m *member) gossip() string { return fmt.Sprintf("%s:%d", m.host, m.port) }
@@ -89,8 +105,8 @@ func (m *member) startBinary(path string, flags ...string) {
 		}
 	}()
 	require.NoError(m.t, err)
-	if m.killInSnapshot.Load() && started.Event == "" {
-		return // it has been killed already
+	if started.Event == "" && (m.killInSnapshot.Load() || m.mayDiverge.Load()) {
+		return // it has been killed already, or remembers its divergence
 	}
 	require.Equal(m.t, live.EventStarted, started.Event, "%s did not start", m.dir)
 	m.url.Store("http://" + started.HTTP)
@@ -165,7 +181,8 @@ type liveCluster struct {
 func (c *liveCluster) add(r *round, name, roles string, port int) *member {
 	m := &member{t: c.t, name: name, roles: roles, dir: filepath.Join(r.dir, c.name+"-"+name), host: r.host, port: port, timings: r.timings}
 	m.observe = func(event string) {
-		assert.NotEqual(c.t, rarepath.Diverged, event, "%s", m.dir)
+		assert.True(c.t, event != rarepath.Diverged || m.mayDiverge.Load(), "%s has diverged", m.dir)
+		m.events.Store(event, true)
 		r.paths.observe(r.counter, m.dir, event)
 	}
 	c.members = append(c.members, m)
