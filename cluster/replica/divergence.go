@@ -55,8 +55,8 @@ func (d *disk) compareRequest(request *raft.AppendEntriesRequest, applied, lastI
 
 // compareTerm compares the term of a leader's entry with the committed entry that is closest to
 // it. If the log no longer has that one, the last entry of the snapshot takes its place.
-func (d *disk) compareTerm(leaders position, committed uint64) error {
-	index := min(leaders.index, committed)
+func (d *disk) compareTerm(leaderEntry position, committed uint64) error {
+	index := min(leaderEntry.index, committed)
 	if index == 0 {
 		return nil
 	}
@@ -65,8 +65,8 @@ func (d *disk) compareTerm(leaders position, committed uint64) error {
 	if !found {
 		own = d.snapshotPosition()
 	}
-	if own.rulesOut(leaders) {
-		return fmt.Errorf("its log entry %d has term %d, but this node's committed entry %d has term %d", leaders.index, leaders.term, own.index, own.term)
+	if own.rulesOut(leaderEntry) {
+		return fmt.Errorf("its log entry %d has term %d, but this node's committed entry %d has term %d", leaderEntry.index, leaderEntry.term, own.index, own.term)
 	}
 	return nil
 }
@@ -84,12 +84,12 @@ func (d *disk) snapshotPosition() position {
 // compareContent compares a leader's entry with the stored one of the same index and term, which
 // raft takes for a duplicate. Only commands are compared by their data, since each node has
 // migrated its old configurations alone.
-func (d *disk) compareContent(leaders *raft.Log) error {
+func (d *disk) compareContent(leaderEntry *raft.Log) error {
 	var own raft.Log
-	if d.backend.GetLog(leaders.Index, &own) != nil || own.Term != leaders.Term {
+	if d.backend.GetLog(leaderEntry.Index, &own) != nil || own.Term != leaderEntry.Term {
 		return nil
 	}
-	if own.Type != leaders.Type || own.Type == raft.LogCommand && !bytes.Equal(own.Data, leaders.Data) {
+	if own.Type != leaderEntry.Type || own.Type == raft.LogCommand && !bytes.Equal(own.Data, leaderEntry.Data) {
 		return fmt.Errorf("its log entry %d has the same term as this node's, but another content", own.Index)
 	}
 	return nil

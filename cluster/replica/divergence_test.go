@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/internal/synctest"
 )
 
@@ -128,5 +129,36 @@ func TestDeletingTheMarkKeepsTheData(t *testing.T) {
 		s = newScripted(t, Bolt(dir))
 		require.True(t, s.send("11224", 4, 5, 5))
 		s.requireState("11224", 5)
+	})
+}
+
+// A node stops if it has applied the leader's log without reaching its version, so this must not
+// be true early.
+func TestHasAppliedWaitsForTheStateMachine(t *testing.T) {
+	eachStore(t, "", func(t *testing.T, store *Store) {
+		const log = history("111111")
+		s := newScripted(t, store)
+		proceed := make(chan struct{})
+		s.machine.deliver = func(*cluster.State) error { <-proceed; return nil }
+
+		require.True(t, s.send(log, 0, 2, 2))
+		synctest.Wait()
+		require.False(t, s.HasApplied(2), "both commands are queued")
+		proceed <- struct{}{}
+		synctest.Wait()
+		require.True(t, s.HasApplied(1))
+		require.False(t, s.HasApplied(2))
+
+		installed := make(chan bool)
+		go func() { installed <- s.install(log, 5, log.state(t, 5)) }()
+		synctest.Wait()
+		require.False(t, s.HasApplied(2), "the snapshot is stored, but the command is still queued")
+		close(proceed)
+		require.True(t, <-installed)
+		require.True(t, s.HasApplied(5))
+
+		require.True(t, s.accepts(1, position{5, 1}, []*raft.Log{{Index: 6, Term: 1, Type: raft.LogBarrier}}))
+		require.True(t, s.HasApplied(6), "the state machine never sees a barrier")
+		require.False(t, s.HasApplied(7))
 	})
 }

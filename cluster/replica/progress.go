@@ -5,7 +5,8 @@ import (
 )
 
 // CommitIndex returns the last log entry that this replica knows to be committed. No state that
-// [Replica.State] has returned so far depends on a later one.
+// [Replica.State] has returned so far depends on a later one, except on a follower that is
+// installing a snapshot.
 func (r *Replica) CommitIndex() uint64 { return max(r.raft.CommitIndex(), r.raft.AppliedIndex()) }
 
 // HasApplied reports whether [Replica.State] has the effect of all log entries up to an index.
