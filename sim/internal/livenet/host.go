@@ -7,6 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/wlmsim/wlmsim/internal/gate"
 )
 
 // Host applies faults to the sockets of one run of a node.
@@ -21,6 +23,7 @@ type Host struct {
 	cancel context.CancelFunc
 	table  atomic.Pointer[linkTable]
 	open   sync.Map // its keys are the sockets that Close closes
+	paused gate.Gate
 }
 
 type linkTable struct {
@@ -49,6 +52,16 @@ func (h *Host) Close() {
 		_ = socket.(io.Closer).Close() // it may be closed already
 	}
 }
+
+// Pause makes every use of the host's sockets wait until resume is called, as in a stopped process.
+// The connections stay open, and the system buffers what arrives. Pauses can overlap.
+func (h *Host) Pause() (resume func()) {
+	h.paused.Close()
+	return sync.OnceFunc(func() { h.paused.Reopen() })
+}
+
+// AwaitResumed waits while the host is paused and not closed.
+func (h *Host) AwaitResumed() { h.paused.Pass(h.ctx.Done()) }
 
 func (h *Host) path(peer string, d direction) Path { return h.table.Load().links[peer][d] }
 
@@ -111,6 +124,16 @@ func (h *Host) own(conn net.Conn) net.Conn {
 	return owned
 }
 
+func (c *ownedConn) Read(b []byte) (int, error) {
+	defer c.host.AwaitResumed()
+	return c.Conn.Read(b)
+}
+
+func (c *ownedConn) Write(b []byte) (int, error) {
+	c.host.AwaitResumed()
+	return c.Conn.Write(b)
+}
+
 func (c *ownedConn) Close() error {
 	c.host.open.Delete(c)
 	return c.Conn.Close()
@@ -126,6 +149,7 @@ type ownedListener struct {
 
 func (l ownedListener) Accept() (net.Conn, error) {
 	conn, err := l.Listener.Accept()
+	l.host.AwaitResumed()
 	if err != nil {
 		return nil, err
 	}

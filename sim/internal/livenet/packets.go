@@ -14,7 +14,13 @@ type faultyPackets struct {
 	host *Host
 }
 
+func (p faultyPackets) ReadFrom(b []byte) (int, net.Addr, error) {
+	defer p.host.AwaitResumed()
+	return p.PacketConn.ReadFrom(b)
+}
+
 func (p faultyPackets) WriteTo(b []byte, to net.Addr) (int, error) {
+	p.host.AwaitResumed()
 	p.host.tap(to.String(), outbound, true)(b)
 	latency := p.host.send(to.String(), outbound)
 	if latency == 0 {

@@ -21,6 +21,7 @@ type segment struct {
 
 // Dial opens a TCP connection. It takes one round trip, and waits during a partition.
 func (h *Host) Dial(ctx context.Context, address string) (net.Conn, error) {
+	h.AwaitResumed()
 	for _, d := range []direction{outbound, inbound} {
 		if err := h.awaitArrival(ctx, address, d, h.arrival(address, d)); err != nil {
 			return nil, &net.OpError{Op: "dial", Net: "tcp", Err: err}
