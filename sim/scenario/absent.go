@@ -67,7 +67,8 @@ func (f Failure) lacks(field string) string {
 
 func (l LoadAnswer) lacks(field string) string {
 	switch {
-	case field == "sent", field == "latency": // nil without a sample
+	case field == "sent", field == "in_flight":
+	case field == "latency": // nil without a sample, and [guards.addLatency] says why
 	case periodMethods[strings.ToLower(field)] != "":
 	case l.Sent == 0:
 		return "has sent no searches"
@@ -107,6 +108,9 @@ type guards map[*ast.Node]func(value any) error
 
 // addField requires that a field of a result exists.
 func (g guards) addField(n *ast.MemberNode) {
+	if of, ok := n.Node.(*ast.MemberNode); ok && !n.Optional && of.Type() == reflect.TypeFor[*Latency]() {
+		g.addLatency(of)
+	}
 	if t := n.Node.Type(); t.Kind() != reflect.Interface && !t.Implements(reflect.TypeFor[partial]()) {
 		return
 	}
@@ -116,6 +120,21 @@ func (g guards) addField(n *ast.MemberNode) {
 			return Absent{subject + " " + result.lacks(field)}
 		}
 		return nil
+	}
+}
+
+// addLatency requires that the load whose percentile is read has served a search. The latency itself
+// need not exist, since an expression may compare it with nil.
+func (g guards) addLatency(latency *ast.MemberNode) {
+	subject := sourceText(latency.Node)
+	g[&latency.Node] = func(value any) error {
+		switch l, isLoad := value.(LoadAnswer); {
+		case !isLoad || l.Latency != nil:
+			return nil
+		case l.lacks("latency_all") != "":
+			return Absent{subject + " " + l.lacks("latency_all")}
+		}
+		return Absent{subject + " has no latency because none of its searches was served"}
 	}
 }
 

@@ -29,7 +29,9 @@ func (p *Player) agenda() *agenda {
 	for i := range p.script.file.Steps {
 		if s := &p.script.file.Steps[i]; a.after[s.ID()] != nil {
 			p.awaited.left[s.ID()] = 0
-			if s.Answered() {
+			// Between two occurrences of a repeated fault none is in force. So each also counts until
+			// it has started, or else the steps after it would begin in the first gap.
+			if s.Answered() || s.Times > 1 {
 				p.awaited.left[s.ID()] = max(s.Times, 1)
 			}
 		}
@@ -55,7 +57,7 @@ type awaited struct {
 	over chan string // ids of steps that have ended, with room for all
 
 	mu   sync.Mutex
-	left map[string]int // requests without an answer and faults in force, by id
+	left map[string]int // by id: requests without an answer, faults in force, and repetitions of faults to come
 }
 
 // faultBegan records that a step affects a node, or one more.
