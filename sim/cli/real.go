@@ -11,6 +11,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/campaign"
+	"github.com/wlmsim/wlmsim/sim/cli/internal/runner"
 	"github.com/wlmsim/wlmsim/sim/real"
 	"github.com/wlmsim/wlmsim/sim/report"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -27,7 +28,7 @@ func runReal(ctx context.Context, s streams, f *runFlags, seed *uint64, given *p
 	if err != nil {
 		return usageError{err}
 	}
-	files, err := readFiles(s, paths, f.set, &f.strict, f.profiles...)
+	files, err := f.readCompared(s, paths)
 	if err != nil {
 		return err
 	}
@@ -40,7 +41,9 @@ func runReal(ctx context.Context, s streams, f *runFlags, seed *uint64, given *p
 	}
 	var all []*result.Result
 	var failures []error
-	for _, t := range tasksOf(playable, f.profiles, campaign.Task{Set: f.set}) {
+	tasks := tasksOf(playable, f.profiles, campaign.Task{})
+	compared := runner.Compared(tasks)
+	for i, t := range tasks {
 		o := world.Options{Seed: seed, Profile: t.Profile, Path: t.Path, Set: t.Set}
 		simulated, err := world.Run(t.File, o)
 		if err != nil {
@@ -54,6 +57,7 @@ func runReal(ctx context.Context, s streams, f *runFlags, seed *uint64, given *p
 			failures = append(failures, fmt.Errorf("run %s on OpenSearch: %w", t.Path, err))
 			continue
 		}
+		simulated.Compared, played.Compared = compared[i], compared[i]
 		all = append(all, simulated, played)
 		if f.Format == "text" {
 			if err := report.Beside(s.out, simulated, played, f.Style); err != nil {

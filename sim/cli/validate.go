@@ -27,6 +27,9 @@ output. Directories are searched recursively for .yaml and .yml files.`,
 				return err
 			}
 			for _, f := range files {
+				for _, note := range f.parsed.Notes() {
+					safetext.Printf(s.err, "%s:%d: note: %s", note.File, note.Line, note.Message)
+				}
 				if _, err := fmt.Fprintf(s.out, "%s: ok\n", safetext.NoCommands(safetext.Line(f.path))); err != nil {
 					return err
 				}

@@ -43,7 +43,7 @@ func (s *search) cancelTasks() {
 		s.after(s.latency(s.coordinator, t.target), eventFunc(func() { t.target.cancel(t) }))
 	}
 	if s.unconfirmedCancels == 0 { // No request is in flight, so there is no confirmation to wait for.
-		s.end(http.StatusInternalServerError, false)
+		s.end(http.StatusInternalServerError)
 	}
 }
 
@@ -55,7 +55,7 @@ func (t *task) confirmCancel() {
 	s.after(s.latency(t.target, s.coordinator), eventFunc(func() {
 		s.unconfirmedCancels--
 		if s.unconfirmedCancels == 0 {
-			s.end(http.StatusInternalServerError, false)
+			s.end(http.StatusInternalServerError)
 		}
 	}))
 }

@@ -42,7 +42,9 @@ type request struct {
 func (l *source) start() {
 	from := time.Duration(l.spec.From)
 	for client := range uint64(l.spec.Clients) {
-		l.after(from, eventFunc(func() { l.send(l.plan.OfClient(client, 0)) }))
+		if delay, sends := load.FirstDelay(l.plan, client); sends {
+			l.after(from+delay, eventFunc(func() { l.send(l.plan.OfClient(client, 0)) }))
+		}
 	}
 	if l.spec.Clients == 0 {
 		l.scheduleNextArrival(from)

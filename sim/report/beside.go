@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -18,7 +19,7 @@ import (
 func Beside(w io.Writer, simulated, real *result.Result, o Options) error {
 	b := bufio.NewWriter(w)
 	p := &printer{b, o}
-	p.fields(p.verdict(check.Worst(simulated.Verdict, real.Verdict))+" "+clean(real.File),
+	p.fields(p.verdict(check.Worst(simulated.Verdict, real.Verdict))+" "+strings.TrimSpace(clean(real.File)+"  "+clean(valuesLabel(real))),
 		[]string{"simulated in " + seconds(simulated.WallSeconds), "on " + real.Profile + " in " + seconds(real.WallSeconds)})
 	rows := [][]string{{"expectation", "simulated", "real"}}
 	for _, c := range real.Checks {
@@ -39,6 +40,7 @@ func Beside(w io.Writer, simulated, real *result.Result, o Options) error {
 		}
 	}
 	p.warnings(simulated, real)
+	p.notes(&part{results: []*result.Result{simulated}})
 	return b.Flush()
 }
 
@@ -62,10 +64,12 @@ func (p *printer) found(r *result.Result, like *result.Check) string {
 }
 
 func besideRows(title string, simulated, real result.Searches) [][]string {
-	names, cells := searchColumns(slices.Concat(counts, detailsOf(simulated, real)))
-	rows, left, right := [][]string{{title, "simulated", "real"}}, cells(simulated), cells(real)
-	for i, name := range names {
-		rows = append(rows, []string{name, left[i], right[i]})
+	rows := [][]string{{title, "simulated", "real"}}
+	for _, c := range columnsFor(outcome.Of(simulated, real)) {
+		if c.heading == "%" {
+			c.heading = throttledPercentRow
+		}
+		rows = append(rows, []string{c.heading, c.cell(simulated), c.cell(real)})
 	}
 	return rows
 }

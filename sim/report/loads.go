@@ -10,53 +10,30 @@ import (
 
 	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/columns"
+	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 const (
 	maxMet          = 6   // groups and limits that are shown for one load
+	maxNodeParts    = 6   // nodes or ranges of nodes that are named for one load
 	maxTimelineRows = 24  // above it, a period has one row for all loads
 	describedWidth  = 150 // of a table with descriptions, if there is no terminal
 	noSearches      = "no searches"
 )
 
-// countsFor returns the outcomes that the tables of some runs show: rejected searches only if there are any.
-func countsFor(runs ...*result.Result) []counter {
-	var totals []result.Searches
-	for _, r := range runs {
-		totals = append(totals, r.Searches)
-	}
-	noneRejected := result.Together(totals).Rejected == 0
-	return slices.DeleteFunc(slices.Concat(counts, detailsOf(totals...)), func(c counter) bool { return c.name == "rejected" && noneRejected })
-}
-
-// searchColumns returns the headings of some outcomes and of the latencies, and a function that
-// returns the cells for them: the sums of counts, and the ranges of percentiles.
-func searchColumns(shown []counter) (head []string, cells func(...result.Searches) []string) {
-	for _, n := range shown {
-		head = append(head, n.name)
-	}
-	for _, p := range percentiles {
-		head = append(head, p.name)
-	}
-	return head, func(all ...result.Searches) (row []string) {
-		sum := result.Together(all)
-		for _, n := range shown {
-			row = append(row, strconv.Itoa(n.of(sum)))
-		}
-		for _, p := range percentiles {
-			row = append(row, p.spread(all...))
-		}
-		return row
-	}
-}
-
 // loads writes a row for each load of some runs, and for each limited group that no search
 // joined in any of them. A brief table has only one row for each load.
 func (p *printer) loads(brief bool, runs ...*result.Result) {
-	head, cells := searchColumns(countsFor(runs...))
-	rows := [][]string{slices.Concat([]string{"load"}, head, []string{"group and limit"})}
+	shown := columnsFor(totalOf(runs...))
+	head := shown.headings()
+	// Results of earlier releases and of real nodes do not name the coordinators.
+	withNodes := slices.ContainsFunc(runs[0].LoadDetails, func(l result.LoadDetail) bool { return l.Coordinators != nil })
+	if withNodes {
+		head = append(head, "via")
+	}
+	rows, causes := [][]string{slices.Concat([]string{"load"}, head, []string{"group and limit"})}, []string(nil)
 	addMet := func(load, text string) {
 		if !brief {
 			rows = append(rows, slices.Concat([]string{load}, make([]string, len(head)), []string{clean(text)}))
@@ -71,7 +48,14 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 		if brief && len(met) > 1 {
 			met[0] += ", ..."
 		}
-		rows = append(rows, slices.Concat([]string{clean(name)}, cells(all...), []string{clean(met[0])}))
+		cells := shown.cells(all...)
+		if withNodes {
+			cells = append(cells, coordinatorsText(name, runs))
+		}
+		if text := outcome.Of(all...).ListCauses(); text != "" && !brief {
+			causes = append(causes, "429s of "+name+": "+text)
+		}
+		rows = append(rows, slices.Concat([]string{clean(name)}, cells, []string{clean(met[0])}))
 		for _, text := range met[1:] {
 			addMet("", text)
 		}
@@ -87,6 +71,44 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 		}
 	}
 	p.describedTable(rows, 1+len(head), false)
+	for _, text := range causes {
+		fmt.Fprintf(p, "  %s\n", p.wrapped(text, 4))
+	}
+}
+
+// coordinatorsText names the nodes that coordinated a load in some runs, as in "m1,d1..d3".
+func coordinatorsText(load string, runs []*result.Result) string {
+	var nodes []string
+	for _, r := range runs {
+		for _, l := range r.LoadDetails {
+			if l.Name == load {
+				nodes = append(nodes, slices.DeleteFunc(slices.Clone(l.Coordinators), func(n string) bool { return slices.Contains(nodes, n) })...)
+			}
+		}
+	}
+	var parts []string
+	for from, i := 0, 1; i <= len(nodes); i++ {
+		if i < len(nodes) && nodes[i] == nextNode(nodes[i-1]) {
+			continue
+		}
+		if i-from > 2 {
+			parts = append(parts, nodes[from]+".."+nodes[i-1])
+		} else {
+			parts = append(parts, nodes[from:i]...)
+		}
+		from = i
+	}
+	if len(parts) > maxNodeParts {
+		return safetext.Count(len(nodes), "node")
+	}
+	return cmp.Or(clean(strings.Join(parts, ",")), absent)
+}
+
+// nextNode returns d3 for d2.
+func nextNode(name string) string {
+	prefix := strings.TrimRight(name, "0123456789")
+	number, _ := strconv.Atoi(name[len(prefix):]) // A name without a number has no successor.
+	return prefix + strconv.Itoa(number+1)
 }
 
 // describedTable writes a table that has descriptions in one column. If that makes it too wide, each
@@ -167,8 +189,12 @@ func (p *printer) timeline(r *result.Result) {
 	if t == nil || len(t.Periods) == 0 || len(t.Periods) == 1 && len(t.Changes) == 0 {
 		return
 	}
-	head, cells := searchColumns(countsFor(r))
-	rows, needed := [][]string{slices.Concat([]string{"period", "faults and changes", "load"}, head)}, 0
+	total := totalOf(r)
+	shown := columnsFor(total)
+	if len(total.NonZero(outcome.Causes())) > 1 { // The table of loads names a single cause.
+		shown = append(shown, searchColumn{"429s", func(runs ...result.Searches) string { return outcome.Of(runs...).ListCauses() }})
+	}
+	rows, needed := [][]string{slices.Concat([]string{"period", "faults and changes", "load"}, shown.headings())}, 0
 	for _, period := range t.Periods {
 		needed += max(1, len(period.Loads))
 	}
@@ -180,11 +206,11 @@ func (p *printer) timeline(r *result.Result) {
 		case period.Searches.Sent == 0:
 			rows = append(rows, append(lead, noSearches))
 		case needed > maxTimelineRows && len(period.Loads) > 1:
-			rows = append(rows, slices.Concat(lead, []string{safetext.Count(len(period.Loads), "load")}, cells(period.Searches)))
+			rows = append(rows, slices.Concat(lead, []string{safetext.Count(len(period.Loads), "load")}, shown.cells(period.Searches)))
 		default:
 			for _, name := range loadNames(r) {
 				if s, sent := period.Loads[name]; sent {
-					rows, lead = append(rows, slices.Concat(lead, []string{clean(name)}, cells(s))), []string{"", ""}
+					rows, lead = append(rows, slices.Concat(lead, []string{clean(name)}, shown.cells(s))), []string{"", ""}
 				}
 			}
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/internal/textfile"
 	"github.com/wlmsim/wlmsim/sim/columns"
+	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -127,16 +128,26 @@ func valueColumns(s *result.Sizing) (all []column) {
 }
 
 // metricColumns returns the columns of a load, group or selection that tell something.
-func metricColumns(s *result.Sizing, name string) (all []column) {
-	for _, c := range sizes {
-		wanted := slices.ContainsFunc(s.Targets, func(t result.Target) bool { return t.Name == name && t.Metric == strings.ReplaceAll(c.name, " ", "_") })
-		usual := c.always && (c.name != "median" || len(s.Goals) == 0 || s.Wanted(name))
-		if wanted || usual || c.worth != nil && slices.ContainsFunc(s.Lines, func(l result.Line) bool { return c.worth(new(result.Together(l.Runs(name)))) }) {
-			all = append(all, columnOf(s, "", c.name, func(l *result.Line) string { return c.cell(l.Runs(name)) }))
+func metricColumns(s *result.Sizing, name string) []column {
+	m := &outcome.Metrics
+	wanted := func(metric string) bool {
+		return slices.ContainsFunc(s.Targets, func(t result.Target) bool { return t.Name == name && t.Metric == metric })
+	}
+	all := []column{columnOf(s, "", m.Throttled.Label, func(l *result.Line) string { return throttledCell(l.Runs(name)) })}
+	losses := []outcome.Metric{m.GaveUp, m.Rejected, m.Errors, m.Partial} // These are shown even without a goal.
+	for _, metric := range append(losses, m.Failed, m.Status429, m.Served) {
+		share := func(l *result.Line) float64 { return metric.Share(outcome.Of(l.Runs(name)...)) }
+		if wanted(metric.Name) || metric.In(losses) && slices.ContainsFunc(s.Lines, func(l result.Line) bool { return share(&l) > 0.0005 }) {
+			all = append(all, columnOf(s, "", metric.Label, func(l *result.Line) string { return result.Percent(share(l)) }))
+		}
+	}
+	for _, latency := range outcome.Latencies() {
+		if wanted(latency.Name) || latency.IsUsual() && (latency.Name != "median" || len(s.Goals) == 0 || s.Wanted(name)) {
+			all = append(all, columnOf(s, "", latency.Name, func(l *result.Line) string { return latencyCell(latency, l.Runs(name)) }))
 		}
 	}
 	if _, ok := s.Lines[0].Counted[name]; ok {
-		counted := columnOf(s, "", "throttled", func(l *result.Line) string { return sizes[0].cell([]result.Searches{l.Counted[name]}) })
+		counted := columnOf(s, "", m.Throttled.Label, func(l *result.Line) string { return throttledCell([]result.Searches{l.Counted[name]}) })
 		if !slices.Equal(counted, all[0]) {
 			all[0][1] = "simulated"
 			all = slices.Insert(all, 0, counted)
@@ -146,48 +157,20 @@ func metricColumns(s *result.Sizing, name string) (all []column) {
 	return all
 }
 
-// sizes are the columns of a load.
-var sizes = []struct {
-	name   string
-	always bool
-	worth  func(s *result.Searches) bool // else in some line
-	cell   func(runs []result.Searches) string
-}{
-	{"throttled", true, nil, func(runs []result.Searches) string {
-		s, spread := result.Together(runs), result.Percent(result.Spread(runs))
-		if spread == "0%" {
-			return result.Percent(s.Share(s.Refused))
-		}
-		return result.Percent(s.Share(s.Refused)) + " ±" + strings.TrimSuffix(spread, "%")
-	}},
-	{"gave up", false, func(s *result.Searches) bool { return s.Share(s.GaveUp) > 0.0005 }, share(func(s *result.Searches) int { return s.GaveUp })},
-	{"rejected", false, func(s *result.Searches) bool { return s.Share(s.Rejected) > 0.0005 }, share(func(s *result.Searches) int { return s.Rejected })},
-	{"failed", false, func(s *result.Searches) bool { return s.Share(s.Errors()) > 0.0005 }, share((*result.Searches).Errors)},
-	{"partial", false, func(s *result.Searches) bool { return s.Share(s.Partial) > 0.0005 }, share(func(s *result.Searches) int { return s.Partial })},
-	{"status 429", false, nil, share(func(s *result.Searches) int { return s.Refused + s.Rejected })},
-	{"served", false, nil, share(func(s *result.Searches) int { return s.Served })},
-	{"median", true, nil, took(func(l *result.LatencyMS) float64 { return l.P50 })},
-	{"p90", false, nil, took(func(l *result.LatencyMS) float64 { return l.P90 })},
-	{"p95", true, nil, took(func(l *result.LatencyMS) float64 { return l.P95 })},
-	{"p99", false, nil, took(func(l *result.LatencyMS) float64 { return l.P99 })},
-	{"mean", false, nil, took(func(l *result.LatencyMS) float64 { return l.Mean })},
-	{"max", false, nil, took(func(l *result.LatencyMS) float64 { return l.Max })},
+// throttledCell returns the percentage of some runs, with its standard deviation.
+func throttledCell(runs []result.Searches) string {
+	text := result.Percent(outcome.Metrics.Throttled.Share(outcome.Of(runs...)))
+	if spread := result.Percent(result.Spread(runs)); spread != "0%" {
+		text += " ±" + strings.TrimSuffix(spread, "%")
+	}
+	return text
 }
 
-func share(of func(*result.Searches) int) func([]result.Searches) string {
-	return func(runs []result.Searches) string {
-		s := result.Together(runs)
-		return result.Percent(s.Share(of(&s)))
+func latencyCell(latency outcome.Latency, runs []result.Searches) string {
+	if s := result.Together(runs); s.Latency != nil {
+		return result.Milliseconds(latency.Of(s.Latency))
 	}
-}
-
-func took(of func(*result.LatencyMS) float64) func([]result.Searches) string {
-	return func(runs []result.Searches) string {
-		if s := result.Together(runs); s.Latency != nil {
-			return result.Milliseconds(of(s.Latency))
-		}
-		return absent
-	}
+	return absent
 }
 
 // worst names the user who is refused most, beside the user in the middle.

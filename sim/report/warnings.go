@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -40,7 +41,7 @@ func (w *recurring) where(results int) string {
 	if results == 1 || w.Static {
 		return ""
 	}
-	return fmt.Sprintf(" (in %d of %d runs, first with seed %d under %s)", w.runs, results, w.first.Seed, w.first.Profile)
+	return fmt.Sprintf(" (in %d of %d runs, first with seed %d under %s)", w.runs, results, w.first.Seed, strings.TrimSpace(w.first.Profile+" "+valuesLabel(w.first)))
 }
 
 // warnings writes the warnings of results. Each begins its line, where editors look for a place.
@@ -51,5 +52,28 @@ func (p *printer) warnings(results ...*result.Result) {
 				fmt.Fprintln(p, clean(w.In(w.first.File)+w.where(len(part.results))))
 			}
 		}
+	}
+}
+
+// notes writes the notes of a file's results, each once, in the form of warnings.
+func (p *printer) notes(of *part) {
+	var all []result.Warning
+	runs := map[result.Warning]int{}
+	for _, r := range of.results {
+		for _, note := range r.Notes {
+			if runs[note]++; runs[note] == 1 {
+				all = append(all, note)
+			}
+		}
+	}
+	for _, note := range all {
+		place, where := cmp.Or(of.results[0].File, "scenario"), ""
+		if note.Line > 0 {
+			place = fmt.Sprintf("%s:%d", place, note.Line)
+		}
+		if runs[note] < len(of.results) {
+			where = fmt.Sprintf(" (in %d of %d runs)", runs[note], len(of.results))
+		}
+		fmt.Fprintln(p, clean(place+": note: "+note.Message+where))
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/wlmsim/wlmsim/sim/internal/values"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -21,31 +22,13 @@ type axis struct {
 	isLimit bool // The scenario key is a workload group's node_limit or shared_limit.
 }
 
-// parseAxis parses an assignment such as groups.g.node_limit=1,2. Commas separate the values, except
-// inside brackets and quotes. The values of a limit are sorted from the strictest to the most generous.
+// parseAxis parses an assignment such as groups.g.node_limit=1,2. The values of a limit are sorted
+// from the strictest to the most generous.
 func parseAxis(set string) axis {
 	path, text, _ := strings.Cut(set, "=")
 	shared := strings.HasSuffix(path, ".shared_limit")
 	a := axis{path: path, isLimit: shared || strings.HasSuffix(path, ".node_limit")}
-	depth, from, quote := 0, 0, rune(0)
-	for i, c := range text {
-		switch {
-		case quote != 0:
-			if c == quote {
-				quote = 0
-			}
-		case c == '"' || c == '\'':
-			quote = c
-		case c == '[' || c == '{':
-			depth++
-		case c == ']' || c == '}':
-			depth--
-		case c == ',' && depth == 0:
-			a.values = append(a.values, strings.TrimSpace(text[from:i]))
-			from = i + 1
-		}
-	}
-	a.values = append(a.values, strings.TrimSpace(text[from:]))
+	a.values = values.Split(text)
 	if a.isLimit {
 		slices.SortStableFunc(a.values, func(x, y string) int { return cmp.Compare(limitRank(x, shared), limitRank(y, shared)) })
 	}
@@ -101,12 +84,12 @@ func (all axes) paths() (paths []string) {
 	return paths
 }
 
-// describe returns text such as "node_limit 2, shared_limit 4". values has one entry for each scenario
+// describe returns text such as "node_limit 2, shared_limit 4". chosen has one value for each scenario
 // key in all, in the same order.
-func (all axes) describe(values []string) string {
+func (all axes) describe(chosen []string) string {
 	var words []string
 	for i, title := range result.Titles(all.paths()) {
-		words = append(words, title+" "+values[i])
+		words = append(words, title+" "+chosen[i])
 	}
 	return strings.Join(words, ", ")
 }

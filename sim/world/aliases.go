@@ -3,6 +3,7 @@ package world
 import (
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/internal/load"
+	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/wlm"
 )
@@ -19,24 +20,24 @@ type (
 	// A Tally counts requests by outcome, and keeps the latencies of those that were served.
 	Tally = load.Tally
 	// An Outcome says how a request ended for its client.
-	Outcome = load.Outcome
+	Outcome = outcome.Outcome
 )
 
 // These are the values of [Outcome]. Refused means that a workload group's limit throttled the
 // search.
 const (
-	Served    = load.Served
-	Partial   = load.Partial
-	Refused   = load.Throttled
-	Cancelled = load.Cancelled
-	Failed    = load.Failed
+	Served    = outcome.Served
+	Partial   = outcome.Partial
+	Refused   = outcome.Throttled
+	Cancelled = outcome.Cancelled
+	Failed    = outcome.Failed
 )
 
 // OutcomeOf returns the outcome of a request, given the HTTP status of its last attempt, whether
 // that was throttled, and whether its results were partial.
 func OutcomeOf(status int, refused, partial bool) Outcome {
 	o := load.Response{Status: status, Throttled: refused, Partial: partial}.Outcome()
-	if o == load.Rejected { // This package has no outcome for a full thread pool.
+	if o == outcome.Rejected { // This package has no outcome for a full thread pool.
 		return Failed
 	}
 	return o

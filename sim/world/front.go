@@ -116,11 +116,14 @@ func (f *front) Search(ctx context.Context, r coordinator.Request) (*coordinator
 	if clientLeft || f.incarnation.hasEnded() {
 		seen = scenario.Answer{}
 	}
-	missing := 0
-	if response != nil {
-		missing = response.Shards.Failed + len(response.SkippedClusters)
+	counted := load.Response{Status: seen.Status}
+	if seen.Status != 0 && err != nil {
+		counted = load.ResponseTo(err)
+	} else if response != nil {
+		counted.Partial = response.Shards.Failed+len(response.SkippedClusters) > 0
 	}
-	tally.Add(load.OutcomeOf(seen, missing, clientLeft), 1, time.Since(sent))
+	counted.Disconnected = clientLeft
+	tally.Add(counted.Outcome(), 1, time.Since(sent))
 	w.event(history.Event{Kind: history.RequestAnswered, Node: node, Search: r.ID, Status: seen.Status, Detail: seen.Error.Type})
 	return response, err
 }

@@ -1,39 +1,60 @@
 package control
 
 import (
-	"fmt"
-
 	"github.com/wlmsim/wlmsim/sim/internal/load"
+	"github.com/wlmsim/wlmsim/sim/internal/outcome"
+	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// Searches counts searches by the response that their client got. Each is in one field.
+// Searches counts searches by the response that their client got. Each is in one field, besides Causes.
+// It is a view of [outcome.Counts], whose fields the control API has fixed.
 type Searches struct {
-	Served    uint64 `json:"served"`           // by all shards
-	Partial   uint64 `json:"partial"`          // status 200, but some shards failed
-	Throttled uint64 `json:"throttled"`        // by a concurrency limit
-	Rejected  uint64 `json:"rejected"`         // any other 429: a full pool or a resource limit
-	Failed    uint64 `json:"failed"`           // any other error; on a node also those that were cancelled
-	GaveUp    uint64 `json:"gave_up,omitzero"` // only the clients of a load know that
+	Served    uint64 `json:"served"`             // by all shards
+	Partial   uint64 `json:"partial"`            // status 200, but some shards failed
+	Throttled uint64 `json:"throttled"`          // by a concurrency limit
+	Rejected  uint64 `json:"rejected"`           // any other 429: a full pool or a resource limit
+	Failed    uint64 `json:"failed"`             // any other error; on a node also those that were cancelled
+	GaveUp    uint64 `json:"gave_up,omitzero"`   // only the clients of a load know that
+	InFlight  uint64 `json:"in_flight,omitzero"` // sent and not ended; in a sample, at its end
+
+	Causes result.Causes `json:"causes,omitzero"` // of the throttled and rejected searches
+}
+
+func searchesOf(c outcome.Counts) Searches {
+	of, m := func(m outcome.Metric) uint64 { return uint64(m.Of(c)) }, &outcome.Metrics
+	return Searches{
+		Served: of(m.ServedInFull), Partial: of(m.Partial), Throttled: of(m.Throttled), Rejected: of(m.Rejected),
+		Failed: of(m.Errors), GaveUp: of(m.GaveUp), InFlight: of(m.InFlight), Causes: c.Causes(),
+	}
+}
+
+// CountsOf returns the counts behind a view. It is no method, because package simtest exports Searches.
+func CountsOf(s Searches) outcome.Counts {
+	c := outcome.With429s(int(s.Throttled), int(s.Rejected), s.Causes)
+	c.By[outcome.Served], c.By[outcome.Partial], c.By[outcome.Failed] = int(s.Served), int(s.Partial), int(s.Failed)
+	c.By[outcome.Cancelled], c.By[outcome.InFlight] = int(s.GaveUp), int(s.InFlight)
+	return c
 }
 
 // String returns the counts in one line.
 func (s Searches) String() string {
-	text := fmt.Sprintf("%d served, %d partial, %d throttled, %d rejected, %d failed", s.Served, s.Partial, s.Throttled, s.Rejected, s.Failed)
-	if s.GaveUp > 0 {
-		text += fmt.Sprintf(", %d gave up", s.GaveUp)
+	c, m := CountsOf(s), &outcome.Metrics
+	shown := []outcome.Metric{m.Served, m.Partial, m.Throttled, m.Rejected, m.Errors}
+	if s.Partial > 0 {
+		shown[0] = m.ServedInFull
+	}
+	text := c.List(append(shown, c.NonZero([]outcome.Metric{m.GaveUp, m.InFlight})...))
+	if causes := c.ListCauses(); causes != "" {
+		text += " (429s: " + causes + ")"
 	}
 	return text
 }
 
 // Count counts a response.
-func (s *Searches) Count(r load.Response) { *s.fields()[r.Outcome()]++ }
-
-// fields returns the field for each [load.Outcome].
-func (s *Searches) fields() []*uint64 {
-	return []*uint64{
-		load.Served: &s.Served, load.Partial: &s.Partial, load.Throttled: &s.Throttled, load.Cancelled: &s.GaveUp,
-		load.Failed: &s.Failed, load.Contended: &s.Rejected, load.Rejected: &s.Rejected,
-	}
+func (s *Searches) Count(r load.Response) {
+	c := CountsOf(*s)
+	c.By[r.Outcome()]++
+	*s = searchesOf(c)
 }
 
 // Histogram counts latencies in milliseconds.
@@ -48,22 +69,19 @@ type Totals struct {
 
 // TotalsOf returns the counts of a tally that is CountOnly.
 func TotalsOf(name string, t *load.Tally) Totals {
-	ends, latency := load.Ended(t)
-	totals := Totals{Name: name, Latency: latency}
-	for outcome, field := range totals.fields() {
-		*field += uint64(ends[outcome])
-	}
-	return totals
+	counts, latency := load.Snapshot(t)
+	return Totals{name, searchesOf(counts), latency}
 }
 
-// addIncrease adds what was counted between two totals.
+// addIncrease adds the searches that ended between two totals, and those in flight at the second.
 func (t *Totals) addIncrease(from, to Totals) {
-	t.Served += to.Served - from.Served
-	t.Partial += to.Partial - from.Partial
-	t.Throttled += to.Throttled - from.Throttled
-	t.Rejected += to.Rejected - from.Rejected
-	t.Failed += to.Failed - from.Failed
-	t.GaveUp += to.GaveUp - from.GaveUp
+	sum, before := CountsOf(t.Searches), CountsOf(from.Searches)
+	before.By[outcome.InFlight] = 0
+	sum.Add(CountsOf(to.Searches))
+	for o, n := range before.By {
+		sum.By[o] -= n
+	}
+	t.Searches = searchesOf(sum)
 	if t.Latency == nil {
 		t.Latency = Histogram{}
 	}

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 )
 
 // Histogram counts latencies by milliseconds, rounded up to two significant digits.
@@ -31,11 +33,11 @@ func (h Histogram) Percentile(percent uint64) *int64 {
 	return nil
 }
 
-// Ended returns the number of searches by [Outcome], and the latencies of a tally that is CountOnly.
-func Ended(t *Tally) ([Rejected + 1]int, Histogram) {
+// Snapshot returns the counts and the latencies of a tally that is CountOnly.
+func Snapshot(t *Tally) (outcome.Counts, Histogram) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	rounded := Histogram{}
 	maps.Copy(rounded, t.rounded)
-	return t.ends, rounded
+	return t.counts, rounded
 }

@@ -58,10 +58,17 @@ type Reply struct {
 // replyBody is what a client reads of the response to a search, a multi-search or an item.
 type replyBody struct {
 	Status    int
-	Error     struct{ Type, Reason string }
+	Error     replyError
 	Shards    struct{ Failed int }  `json:"_shards"`
 	Clusters  struct{ Skipped int } `json:"_clusters"`
 	Responses []replyBody
+}
+
+// replyError is the error in a response. One of the fetch phase has CausedBy instead of root causes.
+type replyError struct {
+	Type, Reason string
+	RootCause    []failure `json:"root_cause"`
+	CausedBy     failure   `json:"caused_by"`
 }
 
 // Response reads the reply to a search or a multi-search.
@@ -72,7 +79,11 @@ func (r Reply) Response() Response {
 }
 
 func (b *replyBody) response(status int) Response {
-	response := ResponseOf(status, b.Error.Type, b.Error.Reason)
+	root := b.Error.CausedBy
+	if len(b.Error.RootCause) > 0 {
+		root = b.Error.RootCause[0]
+	}
+	response := responseOf(status, failure{b.Error.Type, b.Error.Reason}, root)
 	response.Partial = b.Shards.Failed+b.Clusters.Skipped > 0
 	if b.Responses != nil {
 		var items []Response

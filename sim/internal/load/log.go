@@ -3,6 +3,8 @@ package load
 import (
 	"sync"
 	"time"
+
+	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 )
 
 // Log keeps each search of a load with the time at which it was first sent, so that any period
@@ -50,19 +52,20 @@ func (l *Log) end(index int, s *Request) {
 }
 
 // Count counts each search in the tally that place returns for the time at which it was sent,
-// unless that is nil. place must not use the log.
-func (l *Log) Count(place func(sent time.Duration) *Tally) {
+// unless that is nil. It leaves out those that are yet to be sent at time now; see [Runner.CountSent].
+// place must not use the log.
+func (l *Log) Count(now time.Duration, place func(sent time.Duration) *Tally) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for i := range l.length {
 		s := l.atLocked(i)
 		t := place(s.sent)
-		if t == nil {
+		if t == nil || s.ending == 0 && s.sent >= now {
 			continue
 		}
 		t.Send()
 		if s.ending != 0 {
-			CountEnd(t, &Request{Outcome: Outcome(s.ending), Attempts: int(s.ending >> 8), Retried429: int(s.retried429), Took: s.took})
+			CountEnd(t, &Request{Outcome: outcome.Outcome(s.ending), Attempts: int(s.ending >> 8), Retried429: int(s.retried429), Took: s.took})
 		}
 	}
 }

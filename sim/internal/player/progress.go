@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/wlmsim/wlmsim/sim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -36,7 +35,7 @@ func (p *Player) awaiting() string {
 		return fmt.Sprintf("the last step or load to end at %v", scenario.Duration(end))
 	}
 	for i, l := range p.loads {
-		if n := unfinished(&l.Tally); n > 0 {
+		if n := l.Tally.Counts().InFlight; n > 0 {
 			text, takes := fmt.Sprintf("%d searches of load %s", n, f.Load[i].Name), scenario.Duration(0)
 			for _, index := range f.Cluster.Resolve(f.Load[i].Index) {
 				t := cmp.Or(f.Load[i].Takes, f.Cluster.Indices[index].Takes)
@@ -48,13 +47,8 @@ func (p *Player) awaiting() string {
 			return text
 		}
 	}
-	if n := unfinished(&p.Tally); n > 0 {
+	if n := p.Tally.Counts().InFlight; n > 0 {
 		return fmt.Sprintf("%d searches of steps", n)
 	}
 	return "the steps to finish and the cluster to settle"
-}
-
-func unfinished(t *load.Tally) int {
-	c := t.Counts()
-	return c.Sent - c.Served - c.Refused - c.GaveUp - c.Failed
 }

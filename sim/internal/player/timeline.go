@@ -10,7 +10,6 @@ import (
 
 	"github.com/wlmsim/wlmsim/sim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/result"
-	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 const (
@@ -18,7 +17,6 @@ const (
 	minPeriods, maxPeriods = 8, 12 // however many loads there are
 	maxChanges             = 100   // in a result, since a step can be repeated a million times
 	namedChanges           = 3     // in the description of a period
-	rampPeriods            = 6     // of a ramp with few stages
 	seriesPoints           = 100
 )
 
@@ -35,18 +33,8 @@ func (p *Player) reportTimeline(r *result.Result) {
 	if len(p.loads) == 0 {
 		return
 	}
+	all = append(all, p.loadChanges(all)...)
 	for i, spec := range p.script.file.Load {
-		slopes := spec.Slopes()
-		for _, s := range slopes {
-			parts := time.Duration(1)
-			if s.Start != s.End && r.Timeline.Changes == nil { // there is room to show at which rate throttling begins
-				parts = time.Duration(max(1, rampPeriods/len(slopes)))
-			}
-			for part := range parts {
-				from := time.Duration(spec.From) + s.From + s.Length/parts*part
-				all = append(all, change{from: from, to: from})
-			}
-		}
 		r.LoadDetails = append(r.LoadDetails, result.LoadDetail{Name: spec.Name})
 		if p.config.Series {
 			r.LoadDetails[i].Series = seriesOf(p.loads[i].Log, end)
@@ -57,40 +45,23 @@ func (p *Player) reportTimeline(r *result.Result) {
 	p.reportGroups(r)
 }
 
-// ratesOf returns the first and the last rate of a ramp within a period, or "" if it is outside.
-func ratesOf(slopes []scenario.Slope, from, until time.Duration) string {
-	var first, last string
-	for _, s := range slopes {
-		at := func(t time.Duration) string {
-			return perSecond(s.Start + (s.End-s.Start)*float64(min(max(t, s.From), s.From+s.Length)-s.From)/float64(s.Length))
-		}
-		if s.From < until && s.From+s.Length > from {
-			first, last = cmp.Or(first, at(from)), at(until)
-		}
-	}
-	return strings.Join(slices.Compact([]string{first, last}), " to ")
-}
-
-func perSecond(rate float64) string {
-	if rate >= 100 {
-		return fmt.Sprintf("%.0f/s", rate)
-	}
-	return fmt.Sprintf("%.3g/s", rate)
-}
-
 // periods tallies the searches between the changes.
 func (p *Player) periods(all []change, end time.Duration) []result.Period {
 	starts := periodStarts(all, load.End(p.script.file), min(max(minPeriods, timelineRows/len(p.loads)), maxPeriods))
+	needed := neededStarts(all, load.End(p.script.file))
 	byLoad := make([][]load.Tally, len(p.loads))
 	for i, l := range p.loads {
 		byLoad[i] = make([]load.Tally, len(starts))
-		l.Log.Count(func(sent time.Duration) *load.Tally {
+		l.Log.Count(forever, func(sent time.Duration) *load.Tally {
 			return &byLoad[i][sort.Search(len(starts), func(j int) bool { return starts[j] > sent })-1]
 		})
 	}
 	var periods []result.Period
 	for i, until := range append(slices.Clone(starts[1:]), forever) {
-		one := result.Period{From: starts[i].Seconds(), To: min(until, end).Seconds(), Description: p.describe(all, starts[i], until), Loads: map[string]result.Searches{}}
+		merged := slices.ContainsFunc(needed, func(at time.Duration) bool {
+			return at > starts[i] && at < until && !simultaneous(at, starts[i])
+		})
+		one := result.Period{From: starts[i].Seconds(), To: min(until, end).Seconds(), Description: p.describe(all, starts[i], until, merged), Loads: map[string]result.Searches{}}
 		var tallies []*load.Tally
 		for j, l := range p.loads {
 			if s := byLoad[j][i].Searches(); s.Sent > 0 {
@@ -105,29 +76,54 @@ func (p *Player) periods(all []change, end time.Duration) []result.Period {
 	return periods
 }
 
+// startsOf returns the times at which some of all changes begin or end. An end starts no period if
+// neither a load nor another change comes after it.
+func startsOf(some, all []change, loadsEnd time.Duration) (starts []time.Duration) {
+	for _, c := range some {
+		starts = append(starts, c.from)
+		if c.to < max(loadsEnd, all[len(all)-1].from) {
+			starts = append(starts, c.to)
+		}
+	}
+	return starts
+}
+
+// neededStarts returns the times at which something changes. A period that has one inside is merged.
+func neededStarts(all []change, loadsEnd time.Duration) []time.Duration {
+	return startsOf(slices.DeleteFunc(slices.Clone(all), func(c change) bool { return c.kind == withinStage }), all, loadsEnd)
+}
+
 // periodStarts returns 0 and the times at which changes begin or end, but no more than most.
 // It thins out the changes that repeat first, so that one crash among a thousand updates keeps
-// its period. An end starts no period if neither a load nor another change comes after it.
+// its period. The starts and ends of all loads count as repetitions of one change.
 func periodStarts(all []change, loadsEnd time.Duration, most int) []time.Duration {
-	byText := map[string][]change{}
+	alike := map[change][]change{}
 	for _, c := range all {
-		byText[c.text] = append(byText[c.text], c)
+		key := change{kind: c.kind}
+		if c.kind == ofCluster {
+			key.text = c.text
+		}
+		alike[key] = append(alike[key], c)
 	}
-	for repeats := most; ; repeats-- {
+	// startsWith keeps up to repeats changes of each sort. Slopes are split only while there is room.
+	startsWith := func(repeats int, split bool) []time.Duration {
 		starts := []time.Duration{0}
-		for _, same := range byText {
-			for _, c := range thinned(same, repeats) {
-				starts = append(starts, c.from)
-				if c.to < max(loadsEnd, all[len(all)-1].from) {
-					starts = append(starts, c.to)
-				}
+		for key, same := range alike {
+			if split || key.kind != withinStage {
+				starts = append(starts, startsOf(thinned(same, repeats), all, loadsEnd)...)
 			}
 		}
 		slices.Sort(starts)
-		if starts = slices.CompactFunc(starts, simultaneous); len(starts) <= most || repeats == 1 {
-			return thinned(starts, most)
-		}
+		return slices.CompactFunc(starts, simultaneous)
 	}
+	starts := startsWith(len(all), true)
+	if len(starts) > most {
+		starts = startsWith(len(all), false)
+	}
+	for repeats := most; len(starts) > most && repeats > 0; repeats-- {
+		starts = startsWith(repeats, false)
+	}
+	return thinned(starts, most)
 }
 
 // simultaneous allows for a live run, in which the faults of one step start one after the other.
@@ -142,14 +138,19 @@ func thinned[T any](all []T, n int) (kept []T) {
 	return kept
 }
 
-// describe names the changes that begin in a period or last into it, or else what ended before it,
-// and then the rates of ramps.
-func (p *Player) describe(all []change, from, until time.Duration) string {
-	var texts []string
+// describe names the changes that begin in a period or last into it, or else what ended before it.
+// The starts and ends of loads follow, and then the rates of ramps.
+func (p *Player) describe(all []change, from, until time.Duration, merged bool) string {
+	var texts, ofLoads []string
 	counts, otherwise := map[string]int{}, ""
-	all = slices.DeleteFunc(slices.Clone(all), func(c change) bool { return c.text == "" })
 	for _, c := range all {
 		begins := c.from >= from && c.from < until
+		if c.kind == ofLoad && begins {
+			ofLoads = append(ofLoads, c.text)
+		}
+		if c.kind != ofCluster {
+			continue
+		}
 		if c.to > c.from && simultaneous(c.to, from) {
 			otherwise = "after " + c.text
 		}
@@ -164,19 +165,20 @@ func (p *Player) describe(all []change, from, until time.Duration) string {
 			texts[i] = fmt.Sprintf("%s ×%d", text, counts[text])
 		}
 	}
-	if len(texts) > namedChanges {
-		texts = append(texts[:namedChanges], fmt.Sprintf("%d more", len(texts)-namedChanges))
-	}
 	if texts == nil && otherwise != "" {
 		texts = []string{otherwise}
 	}
-	for _, l := range p.script.file.Load {
-		if rates := ratesOf(l.Slopes(), from-time.Duration(l.From), until-time.Duration(l.From)); rates != "" {
+	if texts = append(texts, ofLoads...); len(texts) > namedChanges {
+		texts = append(texts[:namedChanges], fmt.Sprintf("%d more", len(texts)-namedChanges))
+	}
+	for i := range p.script.file.Load {
+		l := &p.script.file.Load[i]
+		if rates := ratesOf(l, from, until, merged); rates != "" {
 			texts = append(texts, l.Name+" "+rates)
 		}
 	}
 	text := cmp.Or(strings.Join(texts, "; "), "start")
-	if slices.ContainsFunc(all, func(c change) bool { return c.from-from >= time.Millisecond && c.from < until }) {
+	if merged {
 		return "merged: " + text
 	}
 	return text
@@ -189,7 +191,7 @@ func seriesOf(log *load.Log, end time.Duration) *result.LoadSeries {
 		interval = interval * []time.Duration{4, 5, 4}[i%3] / 2
 	}
 	series, tallies := &result.LoadSeries{Interval: interval.Seconds()}, make([]load.Tally, end/interval+1)
-	log.Count(func(sent time.Duration) *load.Tally { return &tallies[min(sent, end)/interval] })
+	log.Count(forever, func(sent time.Duration) *load.Tally { return &tallies[min(sent, end)/interval] })
 	for i := range tallies {
 		series.Points = append(series.Points, tallies[i].Searches())
 	}

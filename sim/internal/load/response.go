@@ -1,0 +1,107 @@
+package load
+
+import (
+	"errors"
+	"net/http"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/coordinator/rest"
+	"github.com/wlmsim/wlmsim/sim/internal/outcome"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// Response is how an attempt ended on its node.
+type Response struct {
+	Status       int             // 0 if the connection was refused or broke
+	Throttled    bool            // by a concurrency limit; a full pool also has status 429
+	Contended    bool            // rejected by the coordinator for a resource limit
+	Cause        outcome.Outcome // of a 429, as the code that decided it has stated it; 0 if it has not
+	Partial      bool            // some shards failed
+	Disconnected bool            // the client had left
+
+	Items *[]Response // of a multi-search with status 200; a pointer, since package world promises a comparable type
+}
+
+// Outcome returns the outcome of a request whose last attempt has this response.
+func (r Response) Outcome() outcome.Outcome {
+	switch {
+	case r.Disconnected:
+		return outcome.Cancelled
+	case r.Status == http.StatusOK && r.Partial:
+		return outcome.Partial
+	case r.Status == http.StatusOK:
+		return outcome.Served
+	case r.Status != http.StatusTooManyRequests:
+		return outcome.Failed
+	case r.Cause != 0:
+		return r.Cause
+	case r.Throttled:
+		return outcome.Throttled
+	case r.Contended:
+		return outcome.Contended
+	}
+	return outcome.Rejected
+}
+
+// ResponseTo returns the response to a search that a node in this process has ended with an error.
+func ResponseTo(err error) Response {
+	// A throttled search skips building the error's text, which would dominate the time of an overloaded run.
+	if rejection, throttled := errors.AsType[*wlm.Rejection](err); throttled {
+		r := Response{Status: http.StatusTooManyRequests, Throttled: true, Cause: outcome.OwnerUnavailable}
+		switch rejection.OwnerReply() {
+		case "":
+			r.Cause = outcome.NodeLimit
+		case wlm.SharedFull:
+			r.Cause = outcome.SharedLimit
+		}
+		return r
+	}
+	status, kind, reason := rest.Explain(err) // A remote cluster may still have throttled the search.
+	root := failure{}
+	if first, ok := errors.AsType[*cluster.Error](err); ok {
+		root = failure{string(first.Kind), first.Reason}
+	}
+	return responseOf(status, failure{kind, reason}, root)
+}
+
+// failure is an error in a response.
+type failure struct{ Type, Reason string }
+
+// begins reports whether the error is a 429 with a certain reason. Concurrency limits, resource
+// limits and full pools have the same error type, so only the reason distinguishes them.
+func (f failure) begins(prefix string) bool {
+	return f.Type == string(cluster.TooMany) && strings.HasPrefix(f.Reason, prefix)
+}
+
+// responseOf classifies a response by its error. If shards failed, root is the error of the first.
+func responseOf(status int, top, root failure) Response {
+	r := Response{Status: status}
+	switch {
+	case top.begins("Request throttled"):
+		r.Throttled, r.Cause = true, limitIn(top.Reason)
+	case top.begins("Node-level workload group throttle"):
+		r.Throttled, r.Cause = true, outcome.NodeLimit
+	case top.begins("WorkloadGroup "):
+		r.Contended = true
+	case root.begins("WorkloadGroup "):
+		r.Cause = outcome.ShardContended
+	case top.begins("rejected execution of "), root.begins("rejected execution of "):
+		r.Cause = outcome.FullPool
+	}
+	return r
+}
+
+// limitIn returns the limit that the message of a throttled search names. It reads only what follows
+// the last bracket, because the name of a group or user can be any text.
+func limitIn(reason string) outcome.Outcome {
+	switch limits := reason[strings.LastIndexByte(reason, ']')+1:]; {
+	case strings.Contains(limits, "could not check its shared limit"):
+		return outcome.OwnerUnavailable
+	case strings.Contains(limits, "shared limit"):
+		return outcome.SharedLimit
+	case strings.Contains(limits, "per-node limit"):
+		return outcome.NodeLimit
+	}
+	return outcome.Throttled
+}
