@@ -10,15 +10,16 @@ import (
 	"strings"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/sim/internal/control"
 )
 
-var liveScripts = []string{"uplot/uPlot.iife.min.js", "elements.js", "curve.js", "live/api.js", "live/watch.js", "live/charts.js", "live/controls.js", "live/tour.js", "live/main.js"}
+var liveScripts = []string{"uplot/uPlot.iife.min.js", "elements.js", "metrics.js", "curve.js", "live/api.js", "live/watch.js", "live/charts.js", "live/controls.js", "live/tour.js", "live/main.js"}
 
 // Live serves the page of a running cluster, whose control API must have the same origin.
 // curl is how the commands that it shows begin, such as "curl -u admin".
 func Live(curl string) http.Handler {
 	var page bytes.Buffer
-	about, _ := json.Marshal(map[string]any{"curl": curl, "steps": probe.Steps()}) // strings always encode
+	about, _ := json.Marshal(map[string]any{"curl": curl, "steps": probe.Steps(), "metrics": metricsFor(control.CountsOf)}) // strings and integers always encode
 	page.Write(embedded("live/page.html"))
 	fmt.Fprintf(&page, "<style>%s%s%s</style>\n", embedded("uplot/uPlot.min.css"), embedded("style.css"), embedded("live/style.css"))
 	fmt.Fprintf(&page, "<script type=\"application/json\" id=\"about\">%s</script>\n<!-- uPlot:\n%s-->\n", about, embedded("uplot/LICENSE"))
