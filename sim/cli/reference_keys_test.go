@@ -121,6 +121,9 @@ func (k *keyTables) allowed(n schemaNode) string {
 		return fmt.Sprintf("at least %.0f", *n.Minimum)
 	case len(n.AnyOf) > 0 && n.AnyOf[0].Description != "":
 		short, _, _ := strings.Cut(n.AnyOf[0].Description, ", such as")
+		if n.AnyOf[len(n.AnyOf)-1].Ref != "" { // think
+			short += " or mapping"
+		}
 		return strings.TrimPrefix(short, "a ")
 	case len(n.AnyOf) > 0:
 		var forms []string

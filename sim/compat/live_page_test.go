@@ -18,7 +18,7 @@ func TestLivePage(t *testing.T) {
 	c := up(t, "--allow-faults", "--processes", "--setting", "cluster.publish.timeout=10m")
 	submitted := up(t, "--allow-faults", "--nodes", "1", "--profile", "submitted")
 	file := filepath.Join(t.TempDir(), "load.yaml")
-	require.NoError(t, os.WriteFile(file, []byte("cluster: {managers: 1, data: 2}\nload: {victim: {via: d2, every: 200ms, for: 1h}}"), 0o666))
+	require.NoError(t, os.WriteFile(file, []byte("cluster: {managers: 1, data: 6}\nload: {victim: {via: d2, every: 200ms, for: 1h}}"), 0o666))
 	loaded := up(t, "--allow-faults", "--scenario", file)
 	run := command(t, "node", "--test", "--test-reporter=tap", "live.test.mjs")
 	run.Dir = js

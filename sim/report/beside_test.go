@@ -27,14 +27,14 @@ func TestARealRunStandsBesideTheSimulatedOne(t *testing.T) {
   expectation        simulated  real
   a == 1 and b == 2  1, 2       1, 3 failed
 
-  load busy  simulated  real
-  sent       10         10
-  served     10         8
-  throttled  0          2
-  rejected   0          0
-  gave up    0          0
-  failed     0          0
-  median     20 ms      20 ms
-  p95        30 ms      30 ms`, before)
+  load busy    simulated  real
+  sent         10         10
+  served       10         8
+  throttled    0          2
+  throttled %  0%         20%
+  gave up      0          0
+  errors       0          0
+  median       20 ms      20 ms
+  p95          30 ms      30 ms`, before)
 	require.Contains(t, after, "OpenSearch 3.9.0")
 }

@@ -52,8 +52,8 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 		if withNodes {
 			cells = append(cells, coordinatorsText(name, runs))
 		}
-		if text := outcome.Of(all...).ListCauses(); text != "" && !brief {
-			causes = append(causes, "429s of "+name+": "+text)
+		if counts := outcome.Of(all...); counts.Causes() != (result.Causes{}) && !brief { // Earlier releases recorded none.
+			causes = append(causes, "429s of "+name+": "+counts.ListCauses())
 		}
 		rows = append(rows, slices.Concat([]string{clean(name)}, cells, []string{clean(met[0])}))
 		for _, text := range met[1:] {

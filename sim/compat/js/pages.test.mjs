@@ -88,10 +88,42 @@ test('a limit shows who is refused under it', async (t) => {
   assert.match(await page.locator('h2').first().innerText(), /^With node_limit 1, mallory is throttled most/);
 });
 
-test('a chart raises the limit when it changes, not at the next search', async (t) => {
+test('a chart raises or removes the limit when it changes, not at the next search', async (t) => {
   const page = await open(t, 'raised');
-  const bySecond = 'historyOf(1).then(({events}) => limitsOf(searchesOf(events, {}).slice(0, 1), events, ns => Math.floor(ns / 1e9), 10))';
-  assert.deepEqual(await page.evaluate(bySecond), [2, 2, 2, 2, 2, 3, 3, 3, 3, 3]);
+  const bySecond = `historyOf(1).then(({events}) => {
+    const bin = ns => Math.max(0, Math.floor(ns / 1e9 - results[0].timeline.origin));
+    return limitsOf(bucketsOf(searchesOf(events, {}))[0], results[0].timeline.limits, events, bin, 13);
+  })`;
+  assert.deepEqual(await page.evaluate(bySecond), [2, 2, 2, 2, 2, 3, 3, 3, 3, 3, 3, null, null]);
+});
+
+test('429s of an unavailable owner are not blamed on the node limit', async (t) => {
+  const page = await open(t, 'owner');
+  assert.equal(await page.locator('.causes').innerText(), '429s by cause: 4 owner unavailable.');
+  await page.locator('#overview').getByText('throttled: owner unavailable (4)').waitFor();
+  assert.deepEqual(await page.locator('#permits h3').allInnerTexts(), ['g on all nodes (shared limit): 4 attempts throttled (4 owner unavailable)', 'g on c1: 0 attempts throttled']);
+  assert.match(await page.locator('#steps').innerText(), /is throttled: the shared bucket’s owner did not respond/);
+  assert.doesNotMatch(await page.locator('#steps').innerText(), /permits held/);
+});
+
+test('the first screen has the headline numbers and the chart of outcomes', async (t) => {
+  for (const kind of ['owner', 'load']) {
+    const page = await open(t, kind, '', { viewport: { width: 1440, height: 900 } });
+    for (const part of ['.numbers', '#overview .u-legend']) {
+      await page.locator(part).waitFor();
+      const { y, height } = await page.locator(part).boundingBox();
+      assert.ok(y + height < 900, `${kind}: ${part} ends at ${y + height}`);
+    }
+  }
+});
+
+test('no column is out of sight on a phone', async (t) => {
+  for (const kind of ['owner', 'load', 'race', 'size']) {
+    const page = await open(t, kind, '', { viewport: { width: 390, height: 844 } });
+    const lost = await page.locator('main td:not(:empty, details td)').evaluateAll((cells) =>
+      cells.filter((td) => !td.checkVisibility() || td.getBoundingClientRect().right > innerWidth).map((td) => td.textContent));
+    assert.deepEqual(lost, [], kind);
+  }
 });
 
 test('keys step through a run, and filters choose a user', async (t) => {
@@ -145,7 +177,7 @@ test('charts, timeline and table agree for every shipped scenario with a load', 
 function countsOnThePage() {
   const add = (counts, load, outcome, text) => {
     const n = Number(text.replaceAll(',', ''));
-    if (n > 0 && !['sent', '429s retried'].includes(outcome)) counts[`${load} ${outcome}`] = (counts[`${load} ${outcome}`] ?? 0) + n;
+    if (n > 0 && !['sent', '429s retried', 'throttled %', 'in flight'].includes(outcome)) counts[`${load} ${outcome}`] = (counts[`${load} ${outcome}`] ?? 0) + n;
   };
   const ofTable = (table) => {
     const counts = {}, heads = [...table.querySelectorAll('th')].map((th) => th.textContent.toLowerCase()).reverse();
@@ -158,7 +190,7 @@ function countsOnThePage() {
   for (const figure of document.querySelectorAll('#series figure')) {
     const [, load] = figure.querySelector('h3').textContent.match(/^(.*): searches per second$/) ?? [];
     for (const label of load ? figure.querySelectorAll('.u-label') : []) {
-      const [, outcome, n] = label.textContent.match(/^(.*?)(?: in full)? \((.*)\)$/);
+      const [, outcome, n] = label.textContent.match(/^(.*?)(?: in full|: .*)? \((.*)\)$/);
       add(charts, load, outcome, n);
       if (outcome === 'partial') add(charts, load, 'served', n);
     }
@@ -170,9 +202,9 @@ function countsOnThePage() {
 test('a retried search counts once, a leave is one fault, and a filter shows attempts', async (t) => {
   const page = await open(t, 'retried');
   assert.deepEqual(await page.locator('#changes li').allInnerTexts(), ['d2 away, from 1.1 s to 4.1 s', 'put_group g node_limit=1, at 5 s']);
-  await page.getByText('served (30)').waitFor();
-  assert.doesNotMatch(await page.locator('#series').innerText(), /failed/);
+  await page.locator('#series').getByText('served (30)').waitFor();
+  assert.doesNotMatch(await page.locator('#series').innerText(), /errors/);
   await page.getByLabel('Node').selectOption('d2');
   await page.getByText('a: attempts per second').waitFor();
-  await page.getByText(/^failed \(\d+\)$/).waitFor();
+  await page.getByText(/^errors \(\d+\)$/).waitFor();
 });

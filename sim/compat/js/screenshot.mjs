@@ -10,16 +10,17 @@ const up = spawn(wlmsim, flags, { stdio: ['ignore', 'pipe', 'inherit'] });
 const [cluster] = await once(up.stdout, 'data');
 const browser = await chromium.launch({ executablePath, args: ['--no-sandbox'] });
 try {
-  const page = await browser.newPage({ viewport: { width: 1200, height: 406 } });
+  const page = await browser.newPage({ viewport: { width: 1200, height: 900 } });
   await page.goto(`${JSON.parse(String(cluster)).nodes[0].url}/_wlmsim/ui`);
   await page.getByText('3 of 3 nodes up').waitFor();
   await page.click('#tour-first');
   await page.getByText('The limit is not enforced').waitFor();
   await page.click('#tour-later');
   await page.getByText('Throttled before its counters exist').waitFor();
-  await page.getByText('4 served, 2 throttled').waitFor();
+  await page.getByText('2 node limit').waitFor();
   await page.evaluate(() => scrollTo(0, 0));
-  await page.screenshot({ path });
+  const nodes = await page.locator('#nodes').boundingBox();
+  await page.screenshot({ path, fullPage: true, clip: { x: 0, y: 0, width: 1200, height: (nodes?.y ?? 0) + (nodes?.height ?? 0) } });
 } finally {
   await browser.close();
   up.kill();

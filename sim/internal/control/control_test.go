@@ -17,6 +17,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/control"
 	"github.com/wlmsim/wlmsim/sim/internal/livenet"
 	"github.com/wlmsim/wlmsim/sim/internal/load"
+	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -273,12 +274,14 @@ func TestWatchLogsALoadOnlyWhenItsOutcomesChange(t *testing.T) {
 		time.Sleep(100 * time.Millisecond) // between two polls
 		for second := range 40 {
 			if second == 5 || second == 9 {
-				tally.Add(load.Failed, 1, 0)
+				tally.Send()
+				tally.Add(outcome.Failed, 1, 0)
 			}
-			tally.Add(load.Served, 1, 7*time.Millisecond)
+			tally.Send()
+			tally.Add(outcome.Served, 1, 7*time.Millisecond)
 			time.Sleep(time.Second)
 		}
-		for _, want := range []string{"served; .* 1 served", `served, failed; .* 6 served, .* 1 failed`, "served; .* 2 failed"} {
+		for _, want := range []string{"served; .* 1 served", `served, errors; .* 6 served, .* 1 error$`, "served; .* 2 errors"} {
 			require.Regexp(t, "^load l in the last 10s: "+want, <-lines)
 		}
 		require.Empty(t, lines)

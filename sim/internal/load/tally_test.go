@@ -1,22 +1,44 @@
 package load_test
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/sim/internal/load"
+	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-func TestOnlyAConcurrencyLimitThrottles(t *testing.T) {
-	for want, reasons := range map[load.Outcome][]string{
-		load.Throttled: {new(wlm.Rejection).Error(), "Request throttled: workload group [g] reached its shared limit of 1 concurrent requests."},
-		load.Contended: {"WorkloadGroup x is already contended."},
-		load.Rejected:  {"rejected execution of TimedRunnable on a full pool", "Trying to create too many scroll contexts.", ""},
+func TestA429HasTheCauseThatItsBodyStates(t *testing.T) {
+	const (
+		own       = `{"type": "rejected_execution_exception", "reason": %q}`
+		ofShards  = `{"type": "search_phase_execution_exception", "reason": "all shards failed", "root_cause": [` + own + `]}`
+		ofFetch   = `{"type": "search_phase_execution_exception", "reason": "", "root_cause": [], "caused_by": ` + own + `}`
+		throttled = "Request throttled: workload group [g] "
+		fullPool  = "rejected execution of TimedRunnable on a full pool"
+		contended = "WorkloadGroup x is already contended."
+	)
+	for _, c := range []struct {
+		form, reason string
+		want         outcome.Outcome
+	}{
+		{own, new(wlm.Rejection).Error(), outcome.NodeLimit},
+		{own, throttled + "for username [shared limit] reached its per-node limit of 1 concurrent requests.", outcome.NodeLimit},
+		{own, throttled + "reached its shared limit of 1 concurrent requests.", outcome.SharedLimit},
+		{own, throttled + "reached its per-node limit of 1 and shared limit of 2 concurrent requests.", outcome.SharedLimit},
+		{own, throttled + "could not check its shared limit of 2 concurrent requests (cluster-wide throttle unavailable).", outcome.OwnerUnavailable},
+		{own, throttled + "is busy.", outcome.Throttled},
+		{own, contended, outcome.Contended},
+		{ofShards, contended, outcome.ShardContended},
+		{own, fullPool, outcome.FullPool},
+		{ofShards, fullPool, outcome.FullPool},
+		{ofFetch, fullPool, outcome.FullPool},
+		{ofShards, "Trying to create too many scroll contexts.", outcome.Rejected},
+		{own, "", outcome.Rejected},
 	} {
-		for _, reason := range reasons {
-			require.Equal(t, want, load.ResponseOf(429, "rejected_execution_exception", reason).Outcome(), reason)
-		}
+		body := fmt.Sprintf(`{"error": `+c.form+`, "status": 429}`, c.reason)
+		require.Equal(t, c.want, load.Reply{Status: 429, Body: []byte(body)}.Response().Outcome(), body)
 	}
 }
