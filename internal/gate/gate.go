@@ -32,6 +32,13 @@ func (g *Gate) Reopen() (delayed bool) {
 	return g.delayed
 }
 
+// IsClosed reports whether Pass would wait.
+func (g *Gate) IsClosed() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.closedBy > 0
+}
+
 // Pass waits until the gate is open or done is closed.
 func (g *Gate) Pass(done <-chan struct{}) {
 	g.mu.Lock()

@@ -42,6 +42,12 @@ func (c *LiveCluster) Start(node string) {
 	c.command("start", control.Request{Node: node})
 }
 
+// Pause suspends a node, like the step pause. It returns an ID for [LiveCluster.Heal].
+func (c *LiveCluster) Pause(node string) string {
+	c.t.Helper()
+	return c.command("pause", control.Request{Node: node})
+}
+
 // Partition blocks all traffic between the sides; a single side is separated from the rest.
 // Clients still reach every node. It returns an ID for [LiveCluster.Heal].
 func (c *LiveCluster) Partition(sides ...[]string) string {
@@ -62,7 +68,7 @@ func (c *LiveCluster) Hold(node string, step probe.Step) string {
 	return c.command("hold", control.Request{Node: node, Step: step})
 }
 
-// Heal ends some partitions, slow links and holds, or without IDs all. It restarts no node.
+// Heal ends some partitions, slow links, pauses and holds, or without IDs all. It restarts no node.
 func (c *LiveCluster) Heal(ids ...string) {
 	c.t.Helper()
 	if len(ids) == 0 {

@@ -77,6 +77,7 @@ func (n *socketNetwork) build(w *world) (err error) {
 func (n *socketNetwork) addHost(*member, string)        {}
 func (n *socketNetwork) gossipAddress(m *member) string { return n.endpointOf(m).Gossip }
 func (n *socketNetwork) crash(m *member)                { n.endpointOf(m).host.Close() }
+func (n *socketNetwork) pause(m *member) func()         { return n.endpointOf(m).host.Pause() }
 
 // newest returns the most recently opened endpoint that matches, or the zero value.
 func (n *socketNetwork) newest(matches func(endpoint) bool) endpoint {

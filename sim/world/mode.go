@@ -102,6 +102,8 @@ type network interface {
 	link(w *world, step *scenario.Link, sides [][]string, fault *linkFault) error
 	// crash breaks all connections of a node, as the death of its process would.
 	crash(m *member)
+	// pause holds back everything that a node sends or receives, until release is called.
+	pause(m *member) (release func())
 	// close frees the network after the nodes have stopped.
 	close(w *world) error
 }

@@ -1,0 +1,72 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+)
+
+// pause is what the controller keeps of a paused member, which cannot respond.
+type pause struct {
+	resume func()
+	report *Report // the last one before the pause
+	calls  []Call  // to be made when it ends; only jobs use them
+}
+
+// pauseNodes is the step pause.
+func (c *Controller) pauseNodes(r Request) (string, error) {
+	members, err := c.resolve(r.Node)
+	if err != nil {
+		return "", err
+	}
+	targets := slices.DeleteFunc(running(members), func(m *member) bool { return m.paused.Load() != nil })
+	if len(targets) == 0 {
+		return "", fmt.Errorf("cannot pause %s: down, or paused already", r.Node)
+	}
+	var faults []*Fault
+	for _, m := range targets {
+		faults = append(faults, &Fault{Description: "pause " + m.Name, on: m})
+	}
+	id, err := c.beginFaults(faults, r.For, func() (err error) {
+		for _, m := range targets {
+			err = errors.Join(err, c.pauseMember(m))
+		}
+		return err
+	})
+	if err == nil && len(targets) < len(members) {
+		err = warning("some nodes were down, or paused already")
+	}
+	return id, err
+}
+
+func (c *Controller) pauseMember(m *member) error {
+	ctx, cancel := context.WithTimeout(c.ctx, callTimeout)
+	defer cancel()
+	instance := m.life.Load().Instance
+	report, err := instance.Call(ctx, Call{})
+	if err != nil {
+		return fmt.Errorf("pause node %s: %w", m.Name, err)
+	}
+	resume, err := instance.Pause()
+	if err != nil {
+		return fmt.Errorf("pause node %s: %w", m.Name, err)
+	}
+	m.paused.Store(&pause{resume: resume, report: report})
+	return nil
+}
+
+// resumeMember ends the pause of a member, if it has one, and makes the calls that it has missed.
+// A member that is being killed must not run again.
+func (c *Controller) resumeMember(m *member) {
+	p := m.paused.Swap(nil)
+	if p == nil || m.life.Load().state != Running {
+		return
+	}
+	p.resume()
+	for _, call := range p.calls {
+		if err := c.callAll([]*member{m}, func(*member) Call { return call }); err != nil {
+			c.logf("node %s has missed a change of faults during its pause: %v", m.Name, err)
+		}
+	}
+}

@@ -1,0 +1,76 @@
+package control
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/wlmsim/wlmsim/sim/node"
+)
+
+// Verdict says that fast failure detection has taken a node for dead, or deposed it as the leader.
+type Verdict struct {
+	Node    string `json:"node"`
+	Deposed bool   `json:"deposed,omitzero"`
+	At      int64  `json:"at"` // in Unix milliseconds
+}
+
+// Verdicts keeps the latest verdict of each kind that one node has reached on each node. The zero
+// value is ready to use, and it is safe for concurrent use.
+type Verdicts struct {
+	mu     sync.Mutex
+	latest []Verdict // oldest first
+}
+
+// Add is for [node.Config.OnVerdict].
+func (v *Verdicts) Add(verdict node.Verdict) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.latest = slices.DeleteFunc(v.latest, func(old Verdict) bool { return old.Node == verdict.Node && old.Deposed == verdict.Deposed })
+	v.latest = append(v.latest, Verdict{verdict.Node, verdict.Deposed, time.Now().UnixMilli()})
+}
+
+func (v *Verdicts) list() []Verdict {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return slices.Clone(v.latest)
+}
+
+// describeVerdicts returns "" unless fast failure detection has decided against running nodes
+// within the time that the history covers. It then lists the latest verdict on each.
+func (c *Controller) describeVerdicts(s *Status) string {
+	var texts []string
+	for _, m := range running(c.members) {
+		since := max(m.life.Load().startedAt.UnixMilli(), time.Now().Add(-historyLength).UnixMilli())
+		if by, at := s.latestVerdict(m.Name, true); by != "" && at > since {
+			texts = append(texts, fmt.Sprintf("%s was deposed as the leader at %s", m.Name, clockTime(at)))
+		}
+		if by, at := s.latestVerdict(m.Name, false); by != "" && at > since {
+			texts = append(texts, fmt.Sprintf("%s took %s for dead at %s", by, m.Name, clockTime(at)))
+		}
+	}
+	if texts == nil {
+		return ""
+	}
+	return "fast failure detection has given up running nodes: " + strings.Join(texts, ", ") +
+		"; OpenSearch waits about 33 s, as does wlmsim up --failure-detection opensearch"
+}
+
+// latestVerdict returns which node has last reached a kind of verdict on another, and when.
+func (s *Status) latestVerdict(on string, deposed bool) (by string, at int64) {
+	for _, n := range s.Nodes {
+		if n.Report == nil {
+			continue
+		}
+		for _, v := range n.Verdicts {
+			if v.Node == on && v.Deposed == deposed && v.At > at {
+				by, at = n.Name, v.At
+			}
+		}
+	}
+	return by, at
+}
+
+func clockTime(unixMilli int64) string { return time.UnixMilli(unixMilli).Format(time.TimeOnly) }
