@@ -82,17 +82,39 @@ func (d *disk) snapshotPosition() position {
 }
 
 // compareContent compares a leader's entry with the stored one of the same index and term, which
-// raft takes for a duplicate. Only commands are compared by their data, since each node has
-// migrated its old configurations alone.
+// raft takes for a duplicate. The time at which a leader appended an entry tells even two barriers
+// apart. Only commands are compared by their data, since each node has migrated its old
+// configurations alone.
 func (d *disk) compareContent(leaderEntry *raft.Log) error {
 	var own raft.Log
 	if d.backend.GetLog(leaderEntry.Index, &own) != nil || own.Term != leaderEntry.Term {
 		return nil
 	}
-	if own.Type != leaderEntry.Type || own.Type == raft.LogCommand && !bytes.Equal(own.Data, leaderEntry.Data) {
+	otherCommand := own.Type == raft.LogCommand && !bytes.Equal(own.Data, leaderEntry.Data)
+	if own.Type != leaderEntry.Type || !own.AppendedAt.Equal(leaderEntry.AppendedAt) || otherCommand {
 		return fmt.Errorf("its log entry %d has the same term as this node's, but another content", own.Index)
 	}
 	return nil
+}
+
+// withPreviousEntry returns a request with the same meaning that begins one entry earlier, while
+// the follower has no entry of this leader's term yet. By its term alone, the previous entry may
+// seem to match, and the follower would append one history to another before it could notice.
+func (d *disk) withPreviousEntry(request *raft.AppendEntriesRequest) *raft.AppendEntriesRequest {
+	if request.PrevLogEntry == 0 || request.PrevLogTerm == request.Term {
+		return request
+	}
+	var previous raft.Log
+	err := d.backend.GetLog(request.PrevLogEntry, &previous)
+	termBefore, found := d.termAt(request.PrevLogEntry - 1)
+	// A later leader may have replaced both entries, but only after this replica's term has risen.
+	if r := d.raft.Load(); err != nil || !found || r == nil || r.CurrentTerm() != request.Term {
+		return request
+	}
+	earlier := *request
+	earlier.PrevLogEntry, earlier.PrevLogTerm = previous.Index-1, termBefore
+	earlier.Entries = append([]*raft.Log{&previous}, request.Entries...)
+	return &earlier
 }
 
 // keyAcknowledged is the key, in raft's stable store, of the last entry that this replica has
