@@ -2,6 +2,7 @@ package netsim_test
 
 import (
 	"context"
+	"syscall"
 	"testing"
 	"time"
 
@@ -66,4 +67,19 @@ func TestKeptPacketsArriveOnceAndIndependently(t *testing.T) {
 	})
 	_, sightings := search.Found()
 	assert.EqualValues(t, 500, sightings)
+}
+
+func TestIsolatedHostKeepsItsConnections(t *testing.T) {
+	inBubble(t, netsim.Config{Link: exactly(time.Second)}, func(n *netsim.Network) {
+		send, arrivals := keptPair(n)
+		isolation := n.Host("b").Isolate()
+		time.AfterFunc(5*time.Second, isolation.Heal)
+		assert.True(t, send("x"), "it needs no new stream")
+
+		began := time.Now()
+		_, err := n.Host("added later").Dial(context.Background(), "b:81")
+		assert.ErrorIs(t, err, syscall.ECONNREFUSED)
+		assert.Equal(t, 7*time.Second, time.Since(began), "the dial waits for the healing")
+		assert.Equal(t, 6*time.Second, <-arrivals)
+	})
 }

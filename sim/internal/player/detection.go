@@ -28,8 +28,8 @@ func (p *Player) SawVerdict(v node.Verdict, detection node.FailureDetection) {
 		text += " (fast detection)"
 		p.detectionNotes.Store(note, true)
 	}
-	if now := p.Now(); v.OfLeader {
-		p.changes.add(change{text: text, from: now, to: now})
+	if v.OfLeader {
+		p.changes.addVerdict(text, p.Now())
 	}
 }
 
