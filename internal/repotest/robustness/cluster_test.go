@@ -33,9 +33,9 @@ type member struct {
 	process          *exec.Cmd
 	input            io.Closer
 	ready            atomic.Bool
-	ended            chan struct{} // closed at the end of the output
-	url              atomic.Value  // string; "" while it is down
-	timings          string
+	ended            chan struct{}      // closed at the end of the output
+	url              atomic.Value       // string; "" while it is down
+	flags            []string           // of every start of the binary under test
 	observe          func(event string) // of its replica
 	killInSnapshot   atomic.Bool
 	mayDiverge       atomic.Bool // a restore has kept directories that are ahead of the backup
@@ -72,8 +72,8 @@ func (m *member) startBinary(path string, flags ...string) {
 	}
 	log, err := os.OpenFile(m.dir+".log", os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	require.NoError(m.t, err)
-	if path == *binary { // an earlier release lacks the hidden flag
-		flags = append(flags, "--verbose", "--raft-timings", m.timings)
+	if path == *binary { // an earlier release lacks some of them
+		flags = append(flags, m.flags...)
 	}
 	// The node stops at the end of its input, so it cannot outlive the test.
 	process := exec.Command(path, append([]string{"node", "--follow-input", "--format", "json", "--name", m.name, "--roles", m.roles, "--data-dir", m.dir,
@@ -134,6 +134,7 @@ func (m *member) stop(kill bool) {
 	if kill {
 		_ = m.process.Process.Kill() // it may have ended
 	}
+	m.resume()
 	_ = m.input.Close() // the same
 	<-m.ended
 	err := m.process.Wait()
@@ -179,7 +180,7 @@ type liveCluster struct {
 }
 
 func (c *liveCluster) add(r *round, name, roles string, port int) *member {
-	m := &member{t: c.t, name: name, roles: roles, dir: filepath.Join(r.dir, c.name+"-"+name), host: r.host, port: port, timings: r.timings}
+	m := &member{t: c.t, name: name, roles: roles, dir: filepath.Join(r.dir, c.name+"-"+name), host: r.host, port: port, flags: r.flags}
 	m.observe = func(event string) {
 		assert.True(c.t, event != rarepath.Diverged || m.mayDiverge.Load(), "%s has diverged", m.dir)
 		m.events.Store(event, true)
