@@ -1,7 +1,7 @@
 about: A node that has not yet learned that it owns a shared bucket throttles that bucket's searches, even on an idle cluster.
 # d3 crashes and d1 receives the new cluster state late. Until it does, users whose buckets
 # moved to d1 are throttled.
-cluster: {settings: {cluster.publish.timeout: 2s}}
+cluster: {failure_detection: opensearch, settings: {cluster.publish.timeout: 2s}}
 groups:
   g: {shared_limit: 1, by: username}
 load:
