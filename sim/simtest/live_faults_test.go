@@ -42,3 +42,12 @@ func TestLiveFaultsReachClients(t *testing.T) {
 		require.Eventually(t, func() bool { return served(time.Minute) }, time.Minute, 20*time.Millisecond, "after "+name)
 	}
 }
+
+// With fast detection, a leader steps down half a second after it has lost its voters.
+func TestLiveHonorsFailureDetection(t *testing.T) {
+	c := simtest.Live(t, simtest.Options{Scenario: "cluster: {managers: 2, data: 1, failure_detection: opensearch}"})
+	pause := c.Pause("m2")
+	time.Sleep(1500 * time.Millisecond)
+	require.Equal(t, "m1", c.Status().Leader)
+	c.Heal(pause)
+}
