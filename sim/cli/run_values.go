@@ -41,51 +41,61 @@ func (f *runFlags) readCompared(s streams, paths []string) ([]scenarioFile, erro
 }
 
 // readVariants reads a file with each combination of the values that the assignments list.
-//
-// A comma can also be part of a value, as in index=logs,metrics or in the name of a group. So an
-// assignment is a list only if the file rejects it as a single value.
 func readVariants(path string, set []string) (variants []scenarioFile, err error) {
-	lists := make([][]string, len(set))
-	for i, assignment := range set {
-		lists[i] = []string{assignment}
+	lists, first, err := listsOf(path, set)
+	if err != nil {
+		return nil, err
 	}
-	combinations := [][]string{set}
-	for len(variants) < len(combinations) {
-		chosen := combinations[len(variants)]
-		parsed, err := scenario.Read(path, chosen...)
+	combinations, err := values.Combinations(lists)
+	if err != nil {
+		return nil, err
+	}
+	for i, chosen := range combinations {
+		parsed := first
+		if i > 0 {
+			parsed, err = scenario.Read(path, chosen...)
+		}
 		if err == nil {
 			err = parsed.CheckWork()
 		}
-		switch {
-		case err == nil:
-			variants = append(variants, scenarioFile{parsed: parsed, set: chosen})
-		case len(variants) > 0 || !splitRejected(lists, err):
+		if err != nil {
 			return nil, err
-		default:
-			if combinations, err = values.Combinations(lists); err != nil {
-				return nil, err
-			}
 		}
+		variants = append(variants, scenarioFile{parsed: parsed, set: chosen})
 	}
 	return variants, nil
 }
 
-// splitRejected replaces each single assignment that an error points at with one for each of its
-// values. It reports whether any had several.
-func splitRejected(lists [][]string, err error) (split bool) {
-	faults, _ := errors.AsType[scenario.Faults](err)
-	for i, list := range lists {
-		path, text, _ := strings.Cut(list[0], "=")
+// listsOf returns for each assignment those of its values, and the file with the first value of each.
+//
+// A comma can also be part of a value, as in index=logs,metrics or in the name of a group. So an
+// assignment is a list only if the file is invalid with it as a single value. Usually an error then
+// points at the assignment. Some point at what contains it instead, such as its group; these go away
+// with its first value.
+func listsOf(path string, set []string) (lists [][]string, f *scenario.File, err error) {
+	firsts := slices.Clone(set)
+	f, err = scenario.Read(path, firsts...)
+	for i, assignment := range set {
+		lists = append(lists, []string{assignment})
+		faults, _ := errors.AsType[scenario.Faults](err)
+		key, text, _ := strings.Cut(assignment, "=")
 		listed := values.Split(text)
-		if len(listed) == 1 || !slices.ContainsFunc(faults, func(f scenario.Fault) bool { return f.File == "--set" && f.Text == list[0] }) {
+		if len(faults) == 0 || len(listed) == 1 {
 			continue
 		}
-		lists[i], split = nil, true
+		firsts[i] = key + "=" + listed[0]
+		tried, triedErr := scenario.Read(path, firsts...)
+		left, _ := errors.AsType[scenario.Faults](triedErr)
+		if len(left) >= len(faults) && !slices.ContainsFunc(faults, func(f scenario.Fault) bool { return f.Text == assignment }) {
+			firsts[i] = assignment
+			continue
+		}
+		f, err, lists[i] = tried, triedErr, nil
 		for _, value := range listed {
-			if assignment := path + "=" + value; !slices.Contains(lists[i], assignment) {
-				lists[i] = append(lists[i], assignment)
+			if one := key + "=" + value; !slices.Contains(lists[i], one) {
+				lists[i] = append(lists[i], one)
 			}
 		}
 	}
-	return split
+	return lists, f, err
 }

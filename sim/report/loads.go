@@ -65,14 +65,30 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 			addMet(absent, g.Description+", "+noSearches)
 		}
 	}
+	description := 1 + len(head)
+	if withNodes && !p.fits(rows) {
+		description--
+		foldNodes(rows, description)
+	}
 	if runs[0].LoadDetails == nil || brief && !p.fits(rows) { // earlier releases have no details
 		for i := range rows {
-			rows[i] = rows[i][:1+len(head)]
+			rows[i] = rows[i][:description]
 		}
 	}
-	p.describedTable(rows, 1+len(head), false)
+	p.describedTable(rows, description, false)
 	for _, text := range causes {
 		fmt.Fprintf(p, "  %s\n", p.wrapped(text, 4))
+	}
+}
+
+// foldNodes moves a column of nodes to the end of the descriptions that follow it, so that a table that
+// is too wide can put both on a line of their own.
+func foldNodes(rows [][]string, column int) {
+	for i, row := range rows {
+		if nodes := row[column]; i > 0 && nodes != "" && nodes != absent {
+			row[column+1] += "; via " + nodes
+		}
+		rows[i] = slices.Delete(row, column, column+1)
 	}
 }
 
@@ -191,15 +207,31 @@ func (p *printer) timeline(r *result.Result) {
 	}
 	total := totalOf(r)
 	shown := columnsFor(total)
-	if len(total.NonZero(outcome.Causes())) > 1 { // The table of loads names a single cause.
-		shown = append(shown, searchColumn{"429s", func(runs ...result.Searches) string { return outcome.Of(runs...).ListCauses() }})
+	if len(total.NonZero(outcome.Causes())) < 2 { // The table of loads names a single cause.
+		p.describedTable(timelineRows(r, shown, false), 1, true)
+		return
 	}
+	causes := searchColumn{"429s", func(runs ...result.Searches) string { return outcome.Of(runs...).ListCauses() }}
+	rows := timelineRows(r, append(shown, causes), false)
+	if !p.fits(rows) {
+		rows = timelineRows(r, shown, true)
+	}
+	p.describedTable(rows, 1, true)
+}
+
+// timelineRows returns the table of a timeline. describeCauses adds the causes of each period's 429s to
+// its description.
+func timelineRows(r *result.Result, shown searchColumns, describeCauses bool) [][]string {
+	t := r.Timeline
 	rows, needed := [][]string{slices.Concat([]string{"period", "faults and changes", "load"}, shown.headings())}, 0
 	for _, period := range t.Periods {
 		needed += max(1, len(period.Loads))
 	}
 	for _, period := range t.Periods {
 		lead := []string{formatOffset(period.From) + ".." + formatOffset(period.To), clean(period.Description)}
+		if causes := outcome.Of(period.Searches).ListCauses(); describeCauses && causes != "" {
+			lead[1] += " (429s: " + causes + ")"
+		}
 		switch {
 		case period.Searches.Sent == 0 && period.InFlight > 0:
 			rows = append(rows, append(lead, fmt.Sprintf("%d in flight", period.InFlight)))
@@ -215,7 +247,7 @@ func (p *printer) timeline(r *result.Result) {
 			}
 		}
 	}
-	p.describedTable(rows, 1, true)
+	return rows
 }
 
 // loadNames returns the names of a result's loads in the order of the file. Those of a result
