@@ -57,18 +57,18 @@ function time(ms) {
 const css = name => getComputedStyle(document.documentElement).getPropertyValue(name).trim();
 
 /**
- * Gives each cell of a table the heading of its column. On a phone, the style sheet then shows a row as
- * a block of labelled values, so that no column is out of sight.
+ * Gives each cell of a table the heading of its column, unless it has a label. On a phone, the style sheet
+ * then shows a row as a block of labelled values, so that no column is out of sight.
  * @param {HTMLTableElement} table
  */
 function labelled(table) {
-  const headings = [...table.tHead?.rows[0].cells ?? []].map(cell => cell.textContent ?? '');
+  const headings = [...table.tHead?.rows[0].cells ?? []].flatMap(cell => new Array(cell.colSpan).fill(cell.textContent));
   const coveredUntil = headings.map(() => 0);                // by column: the first row below a cell that spans rows
   [...table.tBodies[0].rows].forEach((tr, y) => {
     let x = 0;
     for (const cell of tr.cells) {
       while (coveredUntil[x] > y) x++;
-      if (cell.colSpan === 1 && headings[x]) cell.dataset.label = headings[x];
+      if (cell.colSpan === 1 && headings[x]) cell.dataset.label ??= headings[x];
       coveredUntil[x] = y + cell.rowSpan;
       x += cell.colSpan;
     }

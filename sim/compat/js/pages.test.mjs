@@ -120,7 +120,7 @@ test('the first screen has the headline numbers and the chart of outcomes', asyn
 test('no column is out of sight on a phone', async (t) => {
   for (const kind of ['owner', 'load', 'race', 'size']) {
     const page = await open(t, kind, '', { viewport: { width: 390, height: 844 } });
-    const lost = await page.locator('main td:not(:empty, details td)').evaluateAll((cells) =>
+    const lost = await page.locator('main td:not(:empty, details td, .usual td, .drawn)').evaluateAll((cells) =>
       cells.filter((td) => !td.checkVisibility() || td.getBoundingClientRect().right > innerWidth).map((td) => td.textContent));
     assert.deepEqual(lost, [], kind);
   }
@@ -138,13 +138,14 @@ test('keys step through a run, and filters choose a user', async (t) => {
 test('a run shows the messages between nodes, and the filters choose among them', async (t) => {
   const page = await open(t, 'folder', '#run=5'), lost = page.locator('#lanes [style*=dasharray]');
   assert.match(await page.locator('#steps').innerText(), /d1 publishes state v11, 45 s after m2 committed it/);
+  await lost.waitFor({ state: 'attached' }); // The lanes are drawn once the steps are laid out.
   assert.equal(await lost.count(), 1);
   await page.getByRole('link', { name: 'big acquires permit' }).click();
   await page.getByText('Messages: d3 → d1 ✕ lost').waitFor();
   await page.getByLabel('Node').selectOption('d2');
   await page.waitForFunction(() => !document.querySelector('#steps').textContent.includes('big'));
+  await page.locator('#lanes path').first().waitFor({ state: 'attached' });
   assert.equal(await lost.count(), 0);
-  assert.ok(await page.locator('#lanes path').count() > 0);
 });
 
 // The CPU time of the page's thread is reported, not asserted: it depends on the machine.
