@@ -1,6 +1,7 @@
 package survey
 
 import (
+	"context"
 	"encoding/json"
 	"time"
 )
@@ -12,7 +13,7 @@ type counts struct{ total, millis, fetches, throttled int64 }
 type reading struct {
 	at      time.Time
 	counts  map[string]counts
-	missing int // shards that did not report
+	missing int // shards that did not report, or nodes without the counter
 }
 
 type readings []reading
@@ -28,6 +29,15 @@ func (w *watcher) readCounters() error {
 }
 
 func (w *watcher) readIndexStats() error {
+	r, err := w.fetchIndexStats(w.api.get)
+	if err == nil {
+		w.indexStats = append(w.indexStats, r)
+	}
+	return err
+}
+
+// fetchIndexStats reads the per-index counters with get, which is [client.get] or [client.getOnce].
+func (w *watcher) fetchIndexStats(get func(context.Context, route, any) error) (reading, error) {
 	var stats struct {
 		Shards  struct{ Failed int } `json:"_shards"`
 		Indices map[string]struct {
@@ -41,15 +51,14 @@ func (w *watcher) readIndexStats() error {
 		}
 	}
 	const path = "/_stats/search?expand_wildcards=open,hidden&filter_path=_shards.failed,indices.*.total.search"
-	if err := w.api.get(w.ctx, route{path, "indices:monitor/stats"}, &stats); err != nil {
-		return err
+	if err := get(w.ctx, route{path, "indices:monitor/stats"}, &stats); err != nil {
+		return reading{}, err
 	}
 	r := reading{time.Now(), map[string]counts{}, stats.Shards.Failed}
 	for name, x := range stats.Indices {
 		r.counts[name] = counts{total: x.Total.Search.Queries, millis: x.Total.Search.Millis, fetches: x.Total.Search.Fetches}
 	}
-	w.indexStats = append(w.indexStats, r)
-	return nil
+	return r, nil
 }
 
 // nodeSearchStats is one node's entry in the response of _nodes/stats/indices/search.
@@ -77,6 +86,8 @@ func (w *watcher) readNodeStats() error {
 	for id, n := range stats.Nodes {
 		if took := n.Indices.Search.Request.Took; took != nil {
 			r.counts[id] = counts{total: took.Total, millis: took.Millis}
+		} else {
+			r.missing++
 		}
 	}
 	w.nodeStats = append(w.nodeStats, r)

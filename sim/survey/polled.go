@@ -2,12 +2,14 @@ package survey
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/internal/searchlog"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -21,19 +23,27 @@ type poll struct {
 		StartMillis  int64  `json:"start_time_in_millis"`
 		Description  string // It contains the whole query, so only [indicesOf] may read it.
 	}
-	Failures []nodeFailure `json:"node_failures"`
-	Nodes    map[string]nodeSearchStats
+	NodeFailures []nodeFailure `json:"node_failures"`
+	TaskFailures []nodeFailure `json:"task_failures"`
+	Nodes        map[string]nodeSearchStats
 }
 
-// nodeFailure names a node whose tasks are missing from a poll.
+// nodeFailure names a node of which some or all tasks are missing from a poll.
 type nodeFailure struct {
 	ID string `json:"node_id"`
+}
+
+// lacksTasksOf reports whether a node's list of tasks may be incomplete. A failure that names no
+// node can be that of any.
+func (p *poll) lacksTasksOf(node string) bool {
+	concerns := func(f nodeFailure) bool { return f.ID == node || f.ID == "" }
+	return slices.ContainsFunc(p.NodeFailures, concerns) || slices.ContainsFunc(p.TaskFailures, concerns)
 }
 
 // indicesOf returns the index expression with which a search task's description begins. It
 // returns "" for anything else, which might be part of a query.
 func indicesOf(description string) string {
-	rest, isSearch := strings.CutPrefix(description, "indices[")
+	rest, isSearch := strings.CutPrefix(strings.TrimPrefix(description, "[asynchronous search] :"), "indices[")
 	if indices, _, closed := strings.Cut(rest, "]"); isSearch && closed && !strings.ContainsAny(indices, ` "[`) {
 		return indices
 	}
@@ -45,51 +55,94 @@ func indicesOf(description string) string {
 //  1. A search that a poll saw runs from its start to the first poll without it.
 //  2. If a node's total grew by more than the searches that left its list, the polls missed the
 //     rest. Each of those runs from one poll to the next.
-//  3. A missed search gets the index of the seen search that started nearest in time.
+//  3. A missed search gets its index from [polledTrace.placeMissedSearches].
+//  4. A stall is left out, because all searches that ended in it would count as concurrent.
 type polledTrace struct {
 	*Requests
-	nodes map[string]*polledNode // The key is the node's ID.
+	nodes   map[string]*polledNode // The key is the node's ID.
+	initial Cluster                // It has the nodes that were there before the first poll.
 
-	counted   int // This is the growth of all totals.
-	vanished  int // These seen searches have ended, so the totals should include them.
-	uncovered int // These searches ended during a gap between polls.
+	seen      []sighting
+	intervals []interval      // Only those with missed searches, and those that may be stalls, are kept.
+	spacings  []time.Duration // These are the times between successive polls.
+	lastPoll  time.Duration
+
+	windows    []window
+	indexStats reading                    // This is the latest reading of the per-index counters.
+	tenants    map[searchlog.Name]*tenant // The key is the index expression.
+
+	uncounted bool // Some node does not count its searches.
+	counted   int  // This is the growth of all totals.
+	vanished  int  // These seen searches have ended, so the totals should include them.
+	missed    int  // This is the sum over all intervals.
+}
+
+// sighting is a search that at least one poll saw.
+type sighting struct {
+	start       time.Duration
+	lastSeen    time.Duration // It certainly ran until then.
+	gone        time.Duration // This is the time of the first poll without it.
+	node, index searchlog.Name
+	kind        searchlog.Kind
+	once        bool // Only one poll saw it.
+}
+
+// interval is the time between two successive responses of a node.
+type interval struct {
+	from, to  time.Duration
+	node      searchlog.Name
+	missed    int  // This many searches began and ended in it.
+	restarted bool // The node's total was reset, so it was down instead of unobserved.
 }
 
 // polledNode is what the last poll showed of a node.
 type polledNode struct {
 	offset  time.Duration // Adding it to a time on the node's clock gives the time since polling began.
+	first   time.Duration // This is the time of its first response.
 	at      time.Duration
 	total   int
-	running map[int64]searchlog.Search // The key is the task's ID.
-	// missed searches ended between the previous poll, at since, and this one. The next poll adds them.
-	missed int
-	since  time.Duration
+	running map[int64]sighting // The key is the task's ID.
+	latest  interval           // It ends at this poll. The next poll corrects its missed searches.
 }
 
-// maxPollGap is the longest time between polls whose missed searches enter the trace. They would
-// all count as concurrent, so an outage of a minute would decide the limit.
-const maxPollGap = 5 * time.Second
+const (
+	// An interval is a stall if it is more than stallFactor times the median time between polls. Random
+	// spacing alone reaches 1.5 times. The factor leaves a margin beyond that, since a cluster responds
+	// more slowly at its peak, which must stay in the trace.
+	stallFactor = 3
+	// maxPollGap makes an interval a stall even if all others are as long.
+	maxPollGap = 5 * time.Second
+)
 
-// add compares each node's part of a poll with the last one in which that node responded.
-func (t *polledTrace) add(p *poll, passed time.Duration) {
+// size returns the number of searches that have ended so far.
+func (t *polledTrace) size() int { return len(t.seen) + t.missed }
+
+// add compares each node's part of a poll with the last one in which that node responded. The poll
+// ended at passed, and its list of tasks may be as old as the time that it took.
+func (t *polledTrace) add(p *poll, passed, took time.Duration) {
+	t.spacings, t.lastPoll = append(t.spacings, passed-t.lastPoll), passed
 	for _, id := range slices.Sorted(maps.Keys(p.Nodes)) {
-		if slices.Contains(p.Failures, nodeFailure{id}) {
+		if p.lacksTasksOf(id) {
 			continue
 		}
 		clock, total := time.Duration(p.Nodes[id].Timestamp)*time.Millisecond, int(cmp.Or(p.Nodes[id].Indices.Search.Request.Took, &searchTotals{}).Total)
 		if t.nodes[id] == nil {
-			t.nodes[id] = &polledNode{offset: passed - clock, at: passed, total: total}
+			t.nodes[id] = &polledNode{offset: passed - clock, at: passed, total: total, first: passed}
 		}
 		last := t.nodes[id]
-		now := &polledNode{offset: last.offset, at: clock + last.offset, total: total, running: map[int64]searchlog.Search{}}
+		now := &polledNode{offset: last.offset, first: last.first, at: clock + last.offset, total: total, running: map[int64]sighting{}}
 		for _, task := range p.Tasks {
 			if task.Node != id {
 				continue
 			}
+			_, seenBefore := last.running[task.ID]
 			start := max(0, time.Duration(task.StartMillis)*time.Millisecond+now.offset)
-			s := searchlog.Search{Start: start, Node: t.names.Of(id), Index: t.names.Of(indicesOf(task.Description))}
+			s := sighting{
+				start: start, lastSeen: max(start, now.at-took), once: !seenBefore,
+				node: t.names.Of(id), index: t.names.Of(indicesOf(task.Description)),
+			}
 			if task.Action == scrollAction {
-				s.Kind = searchlog.ScrollPage
+				s.kind = searchlog.ScrollPage
 			}
 			now.running[task.ID] = s
 		}
@@ -106,8 +159,10 @@ func (t *polledTrace) addEnded(node searchlog.Name, last, now *polledNode) {
 		if _, still := now.running[id]; still {
 			continue
 		}
-		t.addSearch(last.running[id], now.at)
-		if last.running[id].Kind != searchlog.ScrollPage { // The total does not count scroll pages.
+		s := last.running[id]
+		s.gone = now.at
+		t.seen = append(t.seen, s)
+		if s.kind != searchlog.ScrollPage { // The total does not count scroll pages.
 			missed--
 			t.vanished++
 		}
@@ -115,13 +170,106 @@ func (t *polledTrace) addEnded(node searchlog.Name, last, now *polledNode) {
 	// A search that ends between the two requests of a poll is both listed and in the total. It looks
 	// missed then, and leaves the next poll one short. Counting it twice would dilute the percentage
 	// of throttled searches, so a shortfall is taken from the previous poll's missed searches.
-	for range last.missed + min(0, missed) {
-		t.addSearch(searchlog.Search{Start: last.since, Node: node, Kind: searchlog.Missed}, last.at)
+	previous := last.latest
+	previous.missed = max(0, previous.missed+min(0, missed))
+	if previous.missed > 0 || previous.to-previous.from > stallFactor*pollInterval {
+		t.intervals = append(t.intervals, previous)
+		t.missed += previous.missed
 	}
-	now.missed, now.since = max(0, missed), last.at
-	if now.at-last.at > maxPollGap {
-		t.uncovered, now.missed = t.uncovered+now.missed, 0
+	now.latest = interval{from: last.at, to: now.at, node: node, missed: max(0, missed), restarted: now.total < last.total}
+}
+
+// finish builds the trace. It fails if the polls saw no search that can be sized.
+func (t *polledTrace) finish(w *watcher) (*Requests, error) {
+	// The setting may be unreadable, but a total that does not grow shows that it is off.
+	t.uncounted = t.uncounted || t.counted < t.vanished/2
+	if t.uncounted {
+		addLine(&w.warnings, noCounterWarning)
 	}
+	for _, id := range slices.Sorted(maps.Keys(t.nodes)) {
+		last := t.nodes[id]
+		t.addEnded(t.names.Of(id), last, &polledNode{at: last.at + pollInterval, total: last.total + len(last.running)})
+	}
+	slices.SortStableFunc(t.seen, func(a, b sighting) int { return cmp.Compare(a.start, b.start) })
+	gaps := t.leaveOutStalls(w)
+	if !slices.ContainsFunc(t.seen, func(s sighting) bool { return !t.searchesSystemIndices(searchlog.Search{Index: s.index}) }) {
+		return nil, t.whyEmpty(w.Watched.Round(time.Second))
+	}
+	polled := scenario.Distortion{Kind: scenario.LogPolled, Time: scenario.Duration(w.Watched.Round(time.Second))}
+	t.findTenants(w.after, w.aliases)
+	t.countUnseen(w.after)
+	polled.Guessed = t.placeMissedSearches()
+	t.placeSeenPages()
+	for _, s := range t.seen {
+		t.addSearch(searchlog.Search{Start: s.start, Node: s.node, Index: s.index, Kind: s.kind}, s.gone)
+	}
+	if !t.uncounted {
+		polled.Total = countIf(t.searches, func(s *searchlog.Search) bool { return s.Kind != searchlog.ScrollPage })
+	}
+	searchlog.Sort(t.searches)
+	t.searches = slices.DeleteFunc(t.searches, t.searchesSystemIndices)
+	polled.Count = countIf(t.searches, func(s *searchlog.Search) bool { return s.Kind == searchlog.Missed })
+	t.placeScrollPages() // This is the last resort for a page that still has no index.
+	// The index of a page is never certain, and no counter has the pages that were missed.
+	t.distortions = distortions{polled}
+	t.distortions.count(scenario.LogUnknownScrolls, countIf(t.searches, func(s *searchlog.Search) bool { return s.Kind == searchlog.ScrollPage }))
+	if gaps.Time > 0 || t.uncounted {
+		t.distortions.add(gaps)
+	}
+	return t.Requests, nil
+}
+
+func (t *polledTrace) whyEmpty(watched time.Duration) error {
+	if t.counted == 0 {
+		return fmt.Errorf("the cluster received no searches in %v: poll it while it is in use", watched)
+	}
+	return fmt.Errorf("nothing can be sized: the nodes counted %s in %v, but the polls saw none outside system indices; poll for longer (--for), at a busy time",
+		safetext.Count(t.counted, "search"), watched)
+}
+
+// leaveOutStalls removes the missed searches of each stall, and ends a search that vanished in one as
+// if the next poll had been on time. It returns what was left out, with the time of the node that lost most.
+func (t *polledTrace) leaveOutStalls(w *watcher) scenario.Distortion {
+	usual := max(pollInterval, median(t.spacings))
+	longest := min(stallFactor*usual, maxPollGap)
+	for i, s := range t.seen {
+		if s.gone-s.lastSeen > longest {
+			t.seen[i].gone = s.lastSeen + usual
+		}
+	}
+	stalled, leftOut := map[searchlog.Name]time.Duration{}, 0
+	t.intervals = slices.DeleteFunc(t.intervals, func(i interval) bool {
+		isStall := i.to-i.from > longest
+		if isStall && !i.restarted {
+			stalled[i.node] += i.to - i.from
+			leftOut += i.missed
+		}
+		return isStall
+	})
+	// No total tells how many searches a node had before its first response, or after its last.
+	unknown, most := t.uncounted, time.Duration(0)
+	for _, n := range w.Nodes {
+		var silent time.Duration
+		switch polled, joined := t.nodes[n.id], !t.initial.hasNode(n.id); {
+		case polled != nil && joined:
+			silent = w.Watched - polled.at
+		case polled != nil:
+			silent = w.Watched - polled.at + polled.first
+		case !joined:
+			silent = w.Watched
+		}
+		lost := stalled[t.names.Of(n.id)]
+		if silent > longest {
+			unknown, lost = true, lost+silent
+		}
+		most = max(most, lost)
+	}
+	if unknown {
+		leftOut = 0
+	} else if leftOut == 0 {
+		most = 0 // The totals show that the stalls hid no search.
+	}
+	return scenario.Distortion{Kind: scenario.LogPollGaps, Count: leftOut, Time: scenario.Duration(most.Round(pollInterval))}
 }
 
 // addSearch ends a search just before a poll. Otherwise the simulated network would make it
@@ -132,64 +280,31 @@ func (t *polledTrace) addSearch(s searchlog.Search, until time.Duration) {
 	t.searches = append(t.searches, s)
 }
 
-// finish ends the searches that are still running, and gives an index to those without one.
-func (t *polledTrace) finish(c *Cluster) *Requests {
-	// A total that does not grow means that search.request_stats_enabled is off.
-	uncounted := t.counted < t.vanished/2 || slices.ContainsFunc(c.Nodes, func(n Node) bool {
-		return t.nodes[n.id] == nil || c.Watched-t.nodes[n.id].at > maxPollGap
-	})
-	for _, id := range slices.Sorted(maps.Keys(t.nodes)) {
-		last := t.nodes[id]
-		t.addEnded(t.names.Of(id), last, &polledNode{at: last.at + pollInterval, total: last.total + len(last.running)})
-	}
-	searchlog.Sort(t.searches)
-	t.searches = slices.DeleteFunc(t.searches, t.searchesSystemIndices) // They must not take missed searches with them.
-	t.placeMissedSearches()
-	t.placeScrollPages()
-	// Without users, the index of a page is only a guess, and no counter has the pages that were missed.
-	t.distortions = nil
-	t.distortions.count(scenario.LogUnknownScrolls, countIf(t.searches, func(s *searchlog.Search) bool { return s.Kind == searchlog.ScrollPage }))
-	t.distortions.count(scenario.LogPollGaps, t.uncovered)
-	if uncounted {
-		t.distortions.add(scenario.Distortion{Kind: scenario.LogPollGaps})
-	}
-	return t.Requests
-}
-
-func (t *polledTrace) placeMissedSearches() {
-	seen := slices.DeleteFunc(slices.Clone(t.searches), func(s searchlog.Search) bool { return s.Kind != searchlog.Plain })
-	for i, s := range t.searches {
-		if s.Kind != searchlog.Missed || len(seen) == 0 {
-			continue
-		}
-		middle := s.Start + s.Duration/2
-		next, _ := slices.BinarySearchFunc(seen, middle, func(s searchlog.Search, at time.Duration) int { return cmp.Compare(s.Start, at) })
-		if next == len(seen) || next > 0 && middle-seen[next-1].Start < seen[next].Start-middle {
-			next--
-		}
-		t.searches[i].Index = seen[next].Index
-	}
-}
-
 // describePolls records how many searches the polls saw in each group that they can separate.
 func (d *Draft) describePolls(rows []scenario.Traced) {
 	seen, all := map[string]int{}, 0
-	for i, s := range d.requests.searches {
-		if s.Kind != searchlog.Missed {
-			seen[rows[i].Group]++
+	for _, t := range rows {
+		if !t.Missed {
+			seen[t.Group]++
 			all++
 		}
 	}
-	addLine(&d.Measured, "the polls saw %s of these searches", result.Percent(float64(all)/float64(len(rows))))
+	if d.distortions.find(scenario.LogPolled).Total > 0 {
+		d.show(&d.Measured, "the polls saw %s of these searches", result.Percent(float64(all)/float64(len(rows))))
+	}
 	d.distortions.count(scenario.LogRetries, d.cluster.throttled)
-	d.distortions.add(scenario.Distortion{Kind: scenario.LogPolled, Count: len(rows) - all, Time: scenario.Duration(d.cluster.Watched.Round(time.Second))})
 	d.File.Imported.Seen = map[string]int{}
+	clear(d.searches)
 	for _, g := range d.File.Groups {
-		if assignedByIndex(d.File.Rules, g.Name) {
+		assumed := len(d.cluster.Groups) == 0
+		switch {
+		case assumed && g.Name == otherGroup:
+			addLine(&d.Skipped, "group %q, which no rule can match: its searches name no index, or indices of several groups", g.Name)
+		case assumed || assignedByIndex(d.File.Rules, g.Name):
 			d.File.Imported.Seen[g.Name] = seen[g.Name]
-		} else {
+			d.searches[g.Name] = float64(seen[g.Name]) // If the group that was seen most cannot be sized, none can.
+		default:
 			addLine(&d.Skipped, "group %q, which polls cannot separate: they show indices, but no users, roles or headers", g.Name)
-			delete(d.searches, g.Name)
 		}
 	}
 }
