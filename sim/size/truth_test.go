@@ -36,6 +36,13 @@ func newGroundTruth(random *rand.Rand) *groundTruth {
 		median: 5 * math.Pow(160, random.Float64()), sigma: 0.4 + 0.8*random.Float64(),
 		multiSearch: random.IntN(4) == 0, pinnedClient: random.IntN(2) == 0,
 	}
+	g.fill()
+	return g
+}
+
+// fill generates the searches.
+func (g *groundTruth) fill() {
+	random := g.Rand
 	users := rand.NewZipf(random, 1.1, 1, uint64(2+random.IntN(30)))
 	for range 300 + random.IntN(600) {
 		g.add(g.newSearch(int(users.Uint64()), g.daytime(), g.median))
@@ -50,8 +57,57 @@ func newGroundTruth(random *rand.Rand) *groundTruth {
 	for range random.IntN(3) {
 		g.addHeavyUser(int(users.Uint64()), true)
 	}
-	slices.SortStableFunc(g.searches, func(a, b realSearch) int { return cmp.Compare(a.start, b.start) })
-	return g
+	sortByStart(g.searches)
+}
+
+func sortByStart(searches []realSearch) {
+	slices.SortStableFunc(searches, func(a, b realSearch) int { return cmp.Compare(a.start, b.start) })
+}
+
+// newTenants generates two to four tenants that share a cluster for two or ten minutes, and returns
+// their indices and searches. The range of median durations, 3 to 800 ms, is split evenly among them on a
+// log scale, so they differ in speed. Each has a workload as in [newGroundTruth], and half of them also
+// have steady traffic of up to 50 searches a second.
+func newTenants(random *rand.Rand, nodes int) (indices []string, searches []realSearch) {
+	indices = []string{"alpha", "beta", "gamma", "delta"}[:2+random.IntN(3)]
+	day := pick(random, 120, 600) * 1000
+	for i, index := range indices {
+		g := &groundTruth{
+			Rand: random, day: day, nodes: nodes,
+			median: 3 * math.Pow(800.0/3, (float64(i)+random.Float64())/float64(len(indices))), sigma: 0.4 + 0.8*random.Float64(),
+			multiSearch: random.IntN(4) == 0, pinnedClient: random.IntN(2) == 0,
+		}
+		if random.IntN(2) == 0 {
+			gap := max(20*math.Pow(25, random.Float64()), g.median/5) // A slow tenant has about five in flight at most.
+			for at := 0.0; at < float64(day); at += gap * random.ExpFloat64() {
+				g.add(g.newSearch(random.IntN(30), int(at), g.median))
+			}
+		}
+		g.fill()
+		for _, s := range g.searches {
+			if s.index = index; s.start < day {
+				searches = append(searches, s)
+			}
+		}
+	}
+	sortByStart(searches)
+	return indices, searches
+}
+
+// tenant returns the searches of one index as those of index logs, which the naive count looks at.
+// Unless byUser is set, they all share a bucket.
+func tenant(searches []realSearch, index string, byUser bool) (own []realSearch) {
+	for _, s := range searches {
+		if s.index != index {
+			continue
+		}
+		s.index = "logs"
+		if !byUser {
+			s.user = ""
+		}
+		own = append(own, s)
+	}
+	return own
 }
 
 func (g *groundTruth) add(s realSearch) { g.searches = append(g.searches, s) }
