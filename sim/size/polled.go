@@ -13,11 +13,11 @@ import (
 const (
 	// If the polls saw less than minSeenFraction of a group's searches, and the missed ones raise its limit
 	// more than maxSpread times, then the limit mostly reflects the time between polls. None is offered.
-	minSeenFraction = 0.3
+	minSeenFraction = 1.0 / 3
 	maxSpread       = 1.5
 	// If the polls lack searches, a limit of at least spareFrom gets one more permit. Such limits were
-	// mostly too low by exactly one, if at all. A smaller limit gains more than that from the way in which
-	// polls lengthen searches.
+	// mostly too low by exactly one, if at all. A smaller limit has enough room from the way in which polls
+	// lengthen searches, and so has one that the missed searches raise by two or more.
 	spareFrom = 7
 )
 
@@ -48,15 +48,17 @@ func (o *offer) allowForPolls(f *finding) {
 	}
 	o.values = slices.Clone(o.values)
 	for i, a := range q.axes {
-		limit := int(limitRank(o.values[i], false))
+		limit, ofSeen := int(limitRank(o.values[i], false)), 0
 		for _, g := range q.goals {
-			needed := seen.neededLimit(g, q.limitsOf(file))
-			if seen.trafficOf(&g.subject, a.group(q.file)).all > 0 && needed > limit {
-				limit = needed
-				o.assume(onlySeen)
+			if seen.trafficOf(&g.subject, a.group(q.file)).all > 0 {
+				ofSeen = max(ofSeen, seen.neededLimit(g, q.limitsOf(file)))
 			}
 		}
-		if o.risks != nil && limit >= spareFrom {
+		if ofSeen > limit {
+			limit = ofSeen
+			o.assume(onlySeen)
+		}
+		if o.risks != nil && limit >= spareFrom && limit < ofSeen+2 {
 			limit++
 			o.assume(sparePermit)
 		}
