@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/internal/searchlog"
@@ -115,11 +116,17 @@ func (t *polledTrace) queriesPerSearch(indices map[string]Index) map[string]floa
 //
 // A search of several indices is in the counter of each. So an expression claims the highest balance
 // among its indices, after the narrower expressions have claimed theirs. What remains belongs to
-// indices that no poll saw.
+// indices that no poll saw, unless they may be behind an expression that could not be resolved, such as
+// date math or an alias that the user may not read.
 func (t *polledTrace) countUnseen(indices map[string]Index) {
 	narrowestFirst := slices.SortedFunc(maps.Keys(t.tenants), func(a, b searchlog.Name) int {
-		return cmp.Or(len(t.tenants[a].indices)-len(t.tenants[b].indices), cmp.Compare(a, b))
+		x, y := t.tenants[a], t.tenants[b]
+		return cmp.Or(len(x.indices)-len(y.indices), cmp.Compare(y.speed(), x.speed()), cmp.Compare(a, b))
 	})
+	unresolved := slices.ContainsFunc(narrowestFirst, func(expression searchlog.Name) bool {
+		return len(t.tenants[expression].indices) == 0 && !isSystemIndex(t.names.Text(expression))
+	})
+	ambiguous := t.ambiguousTenants()
 	perSearch, balance, seen := t.queriesPerSearch(indices), balances{}, t.seen
 	for _, w := range t.windows {
 		for name, queries := range w.queries {
@@ -139,16 +146,33 @@ func (t *polledTrace) countUnseen(indices map[string]Index) {
 			}
 		}
 		for _, expression := range narrowestFirst {
-			if n := balance.claim(t.tenants[expression].indices...); n > 0 {
+			if n := balance.claim(t.tenants[expression].indices...); n > 0 && !ambiguous[expression] {
 				w.unseen[expression] = n
 			}
 		}
 		for _, name := range slices.Sorted(maps.Keys(w.queries)) {
-			if n := balance.claim(name); n > 0 {
+			if n := balance.claim(name); n > 0 && (!unresolved || isSystemIndex(name)) {
 				w.unseen[t.names.Of(name)] += n
 			}
 		}
 	}
+}
+
+// ambiguousTenants returns the expressions that the counters cannot tell apart: those that select the same
+// indices, as filtered aliases do, and that all have searches brief enough to be missed.
+func (t *polledTrace) ambiguousTenants() map[searchlog.Name]bool {
+	first, ambiguous := map[string]searchlog.Name{}, map[searchlog.Name]bool{}
+	for expression, e := range t.tenants {
+		if e.once == 0 {
+			continue
+		}
+		indices := strings.Join(e.indices, ",")
+		if other, taken := first[indices]; taken {
+			ambiguous[expression], ambiguous[other] = true, true
+		}
+		first[indices] = expression
+	}
+	return ambiguous
 }
 
 // balances has, by index, the searches that are not accounted for.
