@@ -18,7 +18,7 @@ const (
 	// If the polls lack searches, a limit of at least spareFrom gets one more permit. Such limits were
 	// mostly too low by exactly one, if at all. A smaller limit has enough room from the way in which polls
 	// lengthen searches, and so has one that the missed searches raise by two or more.
-	spareFrom = 7
+	spareFrom = 5
 )
 
 // These are the assumptions under which [offer.allowForPolls] raises a limit.
