@@ -1,11 +1,12 @@
-about: While a shared bucket's owner is paused, its searches are throttled, until the cluster manager removes it after 33 s.
+about: A paused owner's buckets are throttled until it is removed after 33 s, and again once it has resumed and granted permits that nobody waits for.
 cluster: {failure_detection: opensearch}   # the only shard is on d1
-groups: {g: {shared_limit: 10, by: username}}
+groups: {g: {shared_limit: 2, by: username}}
 load:
-  users: {users: 30, every: 250ms, group: g, via: m1, for: 50s}
+  users: {users: 20, every: 200ms, group: g, via: m1, for: 60s}
 steps:
   - {at: 5s, pause: d3, for: 45s}
 expect:
   - load.users.until(4s).throttled == 0
   - load.users.from(30s).until(35s).throttled > 0
-  - load.users.from(40s).throttled == 0
+  - load.users.from(40s).until(49s).throttled == 0   # d3 is removed
+  - load.users.from(55s).throttled > 0               # the leaked permits last five minutes
