@@ -138,7 +138,7 @@ func (t *Toolchain) Diagnose(ctx context.Context, dir string) (retry bool, err e
 func (t *Toolchain) PatchForTests(ctx context.Context, dir string) error {
 	err := t.Patch(dir)
 	if err == nil && t.NoHooks == nil && t.Version != Supported && t.Version != alsoTested {
-		if out, failed := t.TestCommand(ctx, "build", "sync").CombinedOutput(); failed != nil {
+		if out, failed := t.TestCommand(ctx, "build", "sync", "context", "os").CombinedOutput(); failed != nil {
 			err = t.dropHooks(dir, fmt.Errorf("compile the hooks: %w\n%s", failed, out))
 		}
 	}
