@@ -26,7 +26,9 @@ func plainCommand(name string, args ...string) *exec.Cmd {
 	return c
 }
 
-func TestMainMakesPlainGoTestWork(t *testing.T) {
+// plainShell starts a parallel test that builds test binaries. It returns a function that runs a
+// script, and the user cache directory of the scripts.
+func plainShell(t *testing.T) (shell func(script string) (string, error), cache string) {
 	needHooks(t)
 	if testing.Short() {
 		t.Skip("builds test binaries")
@@ -34,13 +36,17 @@ func TestMainMakesPlainGoTestWork(t *testing.T) {
 	t.Parallel()
 	goCache, err := exec.Command("go", "env", "GOCACHE").Output()
 	require.NoError(t, err)
-	cache := t.TempDir()
-	shell := func(script string) (string, error) {
+	cache = t.TempDir()
+	return func(script string) (string, error) {
 		c := plainCommand("sh", "-c", script)
 		c.Env = append(c.Env, "XDG_CACHE_HOME="+cache, "GOCACHE="+strings.TrimSpace(string(goCache)))
 		out, err := c.CombinedOutput()
 		return string(out), err
-	}
+	}, cache
+}
+
+func TestMainMakesPlainGoTestWork(t *testing.T) {
+	shell, cache := plainShell(t)
 	find := func(label, out string) string {
 		m := regexp.MustCompile(label + `: (.*)`).FindStringSubmatch(out)
 		require.NotNil(t, m, "no %s in:\n%s", label, out)
@@ -75,5 +81,51 @@ func TestMainMakesPlainGoTestWork(t *testing.T) {
 	third, err := shell("go test -v -exec 'env PATH=' ./testdata/plain")
 	require.Error(t, err, third)
 	assert.Contains(t, third, "--- PASS: TestOrdinary")
-	assert.Contains(t, third, "interleave.Main has not built this test")
+	assert.Contains(t, third, "interleave has not built this test")
+}
+
+func TestEnableKeepsTestMainCoverageAndCaching(t *testing.T) {
+	shell, dir := plainShell(t)
+	profile := filepath.Join(dir, "cover.out")
+	goTest := func(input string) (string, error) {
+		return shell("SUITE_INPUT=" + input + " go test -v -coverprofile " + profile + " ./testdata/suite")
+	}
+
+	first, err := goTest(dir) // No earlier run has had this input.
+	require.NoError(t, err, first)
+	assert.Regexp(t, `(?s)setup\n.*no failure found.*teardown\n`, first)
+	assert.Equal(t, 1, strings.Count(first, "setup\n"), first)
+	assert.Equal(t, 1, strings.Count(first, "teardown\n"), first)
+	assert.NotRegexp(t, `warning|\(cached\)`, first)
+	assert.Contains(t, first, "coverage: 50.0% of statements")
+	covered, err := os.ReadFile(profile)
+	require.NoError(t, err)
+	assert.Regexp(t, `suite.go:7\.\S+ 1 1\n.*suite.go:10\.\S+ 1 0\n`, string(covered))
+
+	second, err := goTest(dir)
+	require.NoError(t, err, second)
+	assert.Contains(t, second, "(cached)")
+
+	// Only the second process reads the input, and the cache must still depend on it.
+	for input, want := range map[string]string{"fail": "an ordinary failure", "leak": "found unexpected goroutines"} {
+		out, err := goTest(input)
+		require.Error(t, err, out)
+		assert.Contains(t, out, want)
+		assert.Equal(t, 1, strings.Count(out, "teardown\n"), out)
+	}
+}
+
+func TestMainExitsOnFailureAndLeavesNoGoroutine(t *testing.T) {
+	shell, dir := plainShell(t)
+	binary := filepath.Join(dir, "suite.test")
+	out, err := shell("go test -c -o " + binary + " ./testdata/suite")
+	require.NoError(t, err, out)
+
+	out, err = shell("SUITE_USES_MAIN=1 " + binary)
+	require.NoError(t, err, out)
+	assert.Contains(t, out, "warning: testing the current source of github.com/wlmsim/wlmsim/sim/interleave/testdata/suite")
+
+	out, err = shell("SUITE_USES_MAIN=1 SUITE_INPUT=fail " + binary)
+	require.Error(t, err, out)
+	assert.Contains(t, out, "an ordinary failure")
 }
