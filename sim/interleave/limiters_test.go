@@ -94,12 +94,12 @@ func independent(testing.TB) {
 	together(count, count, count)
 }
 
-func TestSmallTestsAreCompleteWithDefaultOptions(t *testing.T) {
+func TestSmallTestsAreExhaustedWithDefaultOptions(t *testing.T) {
 	needHooks(t)
 	requireComplete := func(name string, options interleave.Options, body func(testing.TB)) {
 		t.Run(name, func(t *testing.T) {
 			if soak() {
-				require.Regexp(t, `passed \d+ schedules: complete`, explore(t, options, body).log)
+				require.Regexp(t, "was exhausted", explore(t, options, body).log)
 			}
 			// Without -race the other searches use up the budget, of which the reduction has a third.
 			options.Schedules = 10_000 / 3
@@ -125,9 +125,9 @@ func TestSmallTestsAreCompleteWithDefaultOptions(t *testing.T) {
 func TestTheSearchEndsEarlyOnlyUnderTheRaceDetector(t *testing.T) {
 	log := explore(t, interleave.Options{Schedules: 500}, independent).log
 	if interleave.DetectsRaces {
-		require.Regexp(t, `passed 1\d\d schedules: complete, and no data race was detected\n`, log)
+		require.Regexp(t, `in 500 schedules \(3\d\d fine\): .* was exhausted\n`, log)
 	} else {
-		require.Contains(t, log, "passed 500 schedules: complete, if there are no data races")
+		require.Contains(t, log, "in 500 schedules (250 fine): the search at its preemption points was exhausted; not explored: data races (add -race)")
 	}
 }
 
@@ -506,7 +506,7 @@ func BenchmarkSmallLimiter(b *testing.B) {
 	}
 	explore(b, interleave.Options{Schedules: 10}, body) // reads the sources, once per process
 	for b.Loop() {
-		require.Contains(b, explore(b, interleave.Options{Schedules: schedules}, body).log, "passed 5000 schedules")
+		require.Contains(b, explore(b, interleave.Options{Schedules: schedules}, body).log, "no failure found in 5000 schedules")
 	}
 	b.ReportMetric(float64(b.N*schedules)/b.Elapsed().Seconds(), "schedules/s")
 }

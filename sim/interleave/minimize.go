@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Bounds of each of the two phases of a minimization. Each failing schedule may leave goroutines behind.
+// Bounds of each phase of a minimization. Each failing schedule may leave goroutines behind.
 const (
 	maxMinimizeSchedules = 1_000
 	maxMinimizeSteps     = 1_000_000
@@ -34,18 +34,36 @@ func (e *explorer) minimize() {
 	e.watchdog.keep(e.result)
 	byDefault := follow(nil) // which has passed before
 	if e.execute(byDefault).failure != nil || !m.best.sameAs(e.execute(follow(m.best.schedule)).failure) {
-		e.result.warnings = append(e.result.warnings, "the failure may not replay, because "+notRepeatable)
+		reason := notRepeatable
+		if e.overview.byAddress != nil {
+			reason = e.overview.addressOrder()
+		}
+		e.result.warnings = append(e.result.warnings, "the failure may not replay, because "+reason)
 		return
 	}
 	m.beginPhase()
 	m.removeDeviations()
 	m.beginPhase()
-	for _, f := range byDefault.forks { // one deviation elsewhere may do the work of those that are left
-		for _, c := range f.choices[1:] {
-			m.try(schedule{{f.at, c}})
+	m.trySingleDeviations(nil, byDefault.forks)
+	if s := m.best.schedule; len(s) > 2 && s[0].instead.kind == fineKind {
+		seeded := follow(s[:1])
+		if x := e.execute(seeded); x.failure != nil && m.accepts(x.failure) {
+			m.best = x.failure
 		}
+		m.beginPhase()
+		m.trySingleDeviations(s[:1], seeded.forks)
 	}
 	e.result.failure = m.best
+}
+
+// trySingleDeviations tries each choice at the forks of a schedule that has at most a seed. One
+// deviation elsewhere may do the work of those that are left.
+func (m *minimizer) trySingleDeviations(seed schedule, forks []fork) {
+	for _, f := range forks {
+		for _, c := range f.choices[1:] {
+			m.try(append(slices.Clip(seed), deviation{f.at, c}))
+		}
+	}
 }
 
 func (m *minimizer) beginPhase() { m.schedules, m.steps, m.began = 0, 0, time.Now() }

@@ -78,15 +78,15 @@ func TestTimerHorizonSparesAGuardTimeout(t *testing.T) {
 	}
 	require.Contains(t, explore(t, interleave.Options{EarlyTimers: true}, guarded).failure, "Options.TimerHorizon")
 	o := explore(t, interleave.Options{TimerHorizon: 2 * time.Second, Schedules: 500}, guarded)
-	require.Regexp(t, `: complete, .*not explored: .*Options.TimerHorizon`, o.log, o.failure)
+	require.Regexp(t, `was exhausted; not explored: .*Options.TimerHorizon`, o.log, o.failure)
 
 	explore(t, interleave.Options{TimerHorizon: time.Minute}, func(t testing.TB) { grantAgainstTimer(t, false) }).requireFailure("failed assertion")
 }
 
 func TestTimeoutEndsTheSearchWithAPass(t *testing.T) {
 	o := explore(t, interleave.Options{Timeout: time.Nanosecond}, correct)
-	require.Contains(t, o.log, "passed 1 schedules until Options.Timeout (1ns): not complete, but all within a deviation bound of 0", o.failure)
-	require.Contains(t, explore(t, interleave.Options{Timeout: time.Hour}, correct).log, "schedules: complete")
+	require.Contains(t, o.log, "no failure found in 1 schedules (0 fine) until Options.Timeout (1ns): the search at its preemption points was not exhausted, but ran all within a deviation bound of 0", o.failure)
+	require.Contains(t, explore(t, interleave.Options{Timeout: time.Hour}, correct).log, "(1000 fine): the search at its preemption points was exhausted")
 }
 
 func TestWorkUntilATimerFiresIsNoLivelock(t *testing.T) {
@@ -180,6 +180,7 @@ func TestADeadlockBeginsWithItsCycleAndGroupsWaiters(t *testing.T) {
   g22 waits in Mutex.Lock .*
     for g21, .*
   body waits in WaitGroup.Wait .*
+    called by .*
   g1, g2, g3, g4 and 16 more wait in receive .*
 
 `, o.failure)

@@ -1,6 +1,7 @@
 package interleave_test
 
 import (
+	"context"
 	"runtime"
 	"sync"
 	"testing"
@@ -85,5 +86,52 @@ func TestAWorkerOutsideTheBodyIsNamedAndSurvives(t *testing.T) {
 			require.Contains(t, o.failure, "start and stop this one inside the body")
 			call(jobs)
 		})
+	}
+}
+
+// A library may keep these in variables that its users cannot reach.
+var (
+	packageGroup  sync.WaitGroup
+	packageGroups = []*sync.WaitGroup{&packageGroup, new(sync.WaitGroup)}
+)
+
+func TestAPackageLevelWaitGroupServesEverySchedule(t *testing.T) {
+	needHooks(t)
+	for _, background := range packageGroups {
+		start := func() {
+			done := make(chan int)
+			background.Go(func() { close(done) })
+			<-done
+		}
+		options := interleave.Options{Schedules: 200}
+		interleave.Test(t, options, func(testing.TB) { start() })
+		interleave.Test(t, options, func(testing.TB) { start(); background.Wait() })
+
+		// It still works outside a schedule, as in the teardown of a TestMain.
+		background.Wait()
+		start()
+		background.Wait()
+	}
+}
+
+func TestAPackageLevelContextServesEverySchedule(t *testing.T) {
+	needHooks(t)
+	for _, usedBefore := range []bool{false, true} {
+		root, shutDown := context.WithCancel(context.Background())
+		if usedBefore {
+			root.Done()
+		}
+		interleave.Test(t, interleave.Options{Schedules: 200}, func(t testing.TB) {
+			ctx, cancel := context.WithCancel(root)
+			together(cancel, func() {
+				select {
+				case <-root.Done():
+					t.Error("the root is cancelled")
+				case <-ctx.Done():
+				}
+			})
+		})
+		shutDown()
+		<-root.Done()
 	}
 }

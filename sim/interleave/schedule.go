@@ -17,12 +17,15 @@ const (
 	goroutineKind = "g"
 	caseKind      = "case"
 	seedKind      = "seed"
+	fineKind      = "fine" // the seed of a fine schedule
 )
 
 var (
 	theBody  = choice{kind: "body"}
 	theClock = choice{kind: "clock"}
 )
+
+func (c choice) isSeed() bool { return c.kind == seedKind || c.kind == fineKind }
 
 func (c choice) String() string {
 	if c.number == 0 {
@@ -39,7 +42,7 @@ type position struct {
 }
 
 // deviation makes another choice than the default. One whose choice is a seed has no position: it
-// changes the random numbers of the whole schedule.
+// changes the random numbers of the whole schedule, and may make it fine.
 type deviation struct {
 	at      position
 	instead choice
@@ -57,14 +60,14 @@ func (s schedule) String() string {
 	words := make([]string, len(s))
 	for i, d := range s {
 		words[i] = fmt.Sprintf("%v#%d:%v", d.at.of, d.at.nth, d.instead)
-		if d.instead.kind == seedKind {
+		if d.instead.isSeed() {
 			words[i] = d.instead.String()
 		}
 	}
 	return strings.Join(words, " ")
 }
 
-var deviationSyntax = regexp.MustCompile(`^(body|clock|g)(\d{0,9})#(\d{1,9}):(body|clock|g|case)(\d{0,9})$|^seed(\d{1,9})$`)
+var deviationSyntax = regexp.MustCompile(`^(body|clock|g)(\d{0,9})#(\d{1,9}):(body|clock|g|case)(\d{0,9})$|^(seed|fine)(\d{1,9})$`)
 
 // parseSchedule accepts what [schedule.String] returns. An empty text gives nil.
 func parseSchedule(text string) (s schedule, err error) {
@@ -82,7 +85,7 @@ func parseSchedule(text string) (s schedule, err error) {
 		}
 		d := deviation{position{choice{m[1], number(m[2])}, number(m[3])}, choice{m[4], number(m[5])}}
 		if m[6] != "" {
-			d.instead = choice{seedKind, number(m[6])}
+			d.instead = choice{m[6], number(m[7])}
 		}
 		s = append(s, d)
 	}

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -146,17 +147,18 @@ func TestALeakedGoroutineThatAwaitsALockDoesNotHideItsRace(t *testing.T) {
 func TestAPassSaysWhatItIsRelativeTo(t *testing.T) {
 	few := interleave.Options{Schedules: 200}
 	plain := explore(t, few, correct).log
-	require.Regexp(t, `^passed \d+ schedules: complete, .*data race.*\n$`, plain)
+	require.Regexp(t, `^no failure found in 200 schedules \(\d+ fine\): the search at its preemption points was exhausted.*\n$`, plain)
+	require.Equal(t, !interleave.DetectsRaces, strings.Contains(plain, "data race"), plain)
 	require.NotContains(t, plain, "random")
 
 	random := explore(t, few, func(t testing.TB) { rand.Int(); correct(t) }).log
-	require.Regexp(t, `passed 200 schedules: complete, .* not explored: random values beyond a sample`, random)
+	require.Regexp(t, `in 200 schedules .* was exhausted; not explored: .*random values beyond a sample`, random)
 
 	stopped := explore(t, interleave.Options{EarlyTimers: true, Schedules: 200}, func(t testing.TB) {
 		defer time.NewTimer(time.Second).Stop()
 		correct(t)
 	}).log
-	require.Contains(t, stopped, "not explored: early expiry of timers that no goroutine waits for")
+	require.Contains(t, stopped, "early expiry of timers that no goroutine waits for")
 	require.Contains(t, explore(t, few, func(t testing.TB) { time.Sleep(time.Second); correct(t) }).log, "the order of simultaneous timers")
 
 	require.Contains(t, explore(t, few, func(t testing.TB) { _ = time.Now(); correct(t) }).log, "time that passes without a timer")
@@ -176,7 +178,7 @@ func TestAPassSaysWhatItIsRelativeTo(t *testing.T) {
 		require.NotContains(t, plain, "atomics")
 		return
 	}
-	require.Contains(t, plain, "not explored: function-style atomics")
+	require.Contains(t, plain, "; function-style atomics")
 	// Only the test that executes them gets a warning.
 	require.Regexp(t, "warning: function-style atomics .* atomic.LoadInt32 at "+lineWith(t, "function-style"), explore(t, few, functionStyleLostUpdate).log)
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/gotest"
 )
 
-const howToReportAtomics = "use interleave.Main without -overlay, or add -race"
+const howToReportAtomics = "use interleave.Main or Enable without -overlay, or add -race"
 
 // reportsAtomics reports whether function-style atomics are preemption points in this build. The
 // compiler replaces them with instructions, unless it has -race or [atomicsFlags].
@@ -96,13 +96,18 @@ func atomicsOf(f runtime.Frame) []atomicUse {
 	if uses, found := parsedFiles.Load(f.File); found {
 		return uses.([]atomicUse)
 	}
+	uses := functionStyleAtomics(f.File, sourceOf(f))
+	parsedFiles.Store(f.File, uses)
+	return uses
+}
+
+// sourceOf returns the file of a frame, or nil if it cannot be read.
+func sourceOf(f runtime.Frame) []byte {
 	source, err := os.ReadFile(f.File)
 	if err != nil && path.Dir(f.File) == gotest.Package() { // built with -trimpath
 		source, _ = os.ReadFile(path.Base(f.File))
 	}
-	uses := functionStyleAtomics(f.File, source)
-	parsedFiles.Store(f.File, uses)
-	return uses
+	return source
 }
 
 func functionStyleAtomics(name string, source []byte) (uses []atomicUse) {

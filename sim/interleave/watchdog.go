@@ -42,6 +42,13 @@ func (w *watchdog) keep(r result) {
 	w.result = &r
 }
 
+// forget undoes [watchdog.keep].
+func (w *watchdog) forget() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.result = nil
+}
+
 // watch returns the result of explore, or a hang.
 func (w *watchdog) watch(explore func() result) result {
 	done := make(chan result, 1)
@@ -65,7 +72,7 @@ func (w *watchdog) watch(explore func() result) result {
 		return *w.result
 	}
 	text := fmt.Sprintf("a goroutine has not reached a preemption point for %d seconds. It loops without one, or waits for something "+
-		"outside the body: I/O, or a channel, context or lock that was created or locked there.", hangSeconds)
+		"outside the body, which cannot be explored: I/O, or a channel, WaitGroup or lock that was created or is held there.", hangSeconds)
 	if !reportsAtomics() {
 		text += " In this build, function-style atomics are no preemption points: " + howToReportAtomics + "."
 	}
