@@ -41,7 +41,7 @@ func TestKeysThatAreAddressesFallBackToSampling(t *testing.T) {
 		"channels":   {"the map", broadcast(func(ch chan int) chan int { return ch })},
 		"pointers":   {"the map", broadcast(func(ch chan int) *chan int { return &ch })},
 		"interfaces": {"the map", broadcast(func(ch chan int) any { return ch })},
-		"structs":    {"the map", broadcast(func(ch chan int) subscription { return subscription{ch: [1]chan int{ch}} })},
+		"structs":    {"the map", broadcast(func(ch chan int) subscription { return subscription{"topic", [1]chan int{ch}} })},
 		"sync.Map": {"the sync.Map", func(t testing.TB) {
 			var conns sync.Map
 			first, second := new(atomic.Int32), new(atomic.Int32)
@@ -72,11 +72,13 @@ func TestSamplingStillFindsFailures(t *testing.T) {
 func TestOtherMapsDoNotFallBackToSampling(t *testing.T) {
 	o := explore(t, interleave.Options{Schedules: 100}, func(t testing.TB) {
 		named, few := map[string]*int{}, map[*int]bool{new(int): true, new(int): true}
+		parent, cancel := context.WithCancel(t.Context())
 		for _, name := range "abcdefghijk" {
 			named[string(name)] = nil
-			_, cancel := context.WithCancel(t.Context()) // which keeps its children in a map
-			_ = cancel
+			_, stop := context.WithCancel(parent)
+			defer stop()
 		}
+		cancel() // It ranges over a map of its children, but sorts them.
 		for range named {
 		}
 		for range few {

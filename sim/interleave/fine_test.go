@@ -213,15 +213,18 @@ func TestFineSchedulesRaiseNoFalseAlarm(t *testing.T) {
 	require.NoError(t, err)
 	twice := func(f func()) { together(f, f) }
 	for name, body := range map[string]func(testing.TB){
-		"the atomics of locks": func(testing.TB) {
+		"the atomics of locks": func(t testing.TB) {
 			var mu sync.Mutex
 			var rw sync.RWMutex
+			n := 0
 			twice(func() {
 				mu.Lock()
 				rw.Lock()
+				n++
 				rw.Unlock()
 				mu.Unlock()
 				rw.RLock()
+				assert.Positive(t, n)
 				rw.RUnlock()
 			})
 		},
