@@ -3,7 +3,9 @@ package world
 import (
 	"context"
 	"errors"
+	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -49,6 +51,9 @@ func (f *front) Propose(ctx context.Context, c cluster.Command) (*rest.Result, e
 		c.Group.ID = w.IDs.NewGroup(c.Group.Name)
 	case *cluster.CreateIndex:
 		c.UUID = w.IDs.Next("index", c.Name)
+		if w.isGenerated() {
+			c.Aliases = w.declaredAliases(c.Name)
+		}
 	}
 	result, err := f.Cluster.Propose(ctx, c)
 	operation := check.Operation{Node: f.incarnation.m.name, Command: c, Err: err}
@@ -77,6 +82,16 @@ func (f *front) Propose(ctx context.Context, c cluster.Command) (*rest.Result, e
 	return result, err
 }
 
+// declaredAliases returns the aliases with which the file declares an index. No step changes an alias,
+// so a generated test makes an index join one by deleting the index and creating it again.
+func (w *world) declaredAliases(index string) map[string]cluster.Alias {
+	declared := w.file.Cluster.CreateIndices()
+	if i := slices.IndexFunc(declared, func(c cluster.CreateIndex) bool { return c.Name == index }); i >= 0 {
+		return declared[i].Aliases
+	}
+	return nil
+}
+
 // Groups reads all groups, and records the read for the linearizability check. It implements
 // [rest.Cluster].
 func (f *front) Groups(ctx context.Context) ([]*cluster.Group, error) {
@@ -93,7 +108,7 @@ func (f *front) Groups(ctx context.Context) ([]*cluster.Group, error) {
 func (f *front) Search(ctx context.Context, r coordinator.Request) (*coordinator.Response, error) {
 	item := dispatch.TurnOf(ctx)
 	if player.Recorded(ctx) && item == nil {
-		return f.search.Search(ctx, r)
+		return f.pass(ctx, r)
 	}
 	w, node := f.incarnation.m.w, f.incarnation.m.name
 	player.CountItem(ctx)
@@ -110,7 +125,7 @@ func (f *front) Search(ctx context.Context, r coordinator.Request) (*coordinator
 	sent := time.Now()
 	tally.Send()
 	w.event(history.Event{Kind: history.RequestSent, Node: node, Search: r.ID, Detail: w.Principals.Hash(p)})
-	response, err := f.search.Search(ctx, r)
+	response, err := f.pass(ctx, r)
 	seen := responseFor(err)
 	clientLeft := ctx.Err() != nil
 	if clientLeft || f.incarnation.hasEnded() {
@@ -126,6 +141,17 @@ func (f *front) Search(ctx context.Context, r coordinator.Request) (*coordinator
 	tally.Add(counted.Outcome(), 1, time.Since(sent))
 	w.event(history.Event{Kind: history.RequestAnswered, Node: node, Search: r.ID, Status: seen.Status, Detail: seen.Error.Type})
 	return response, err
+}
+
+// pass hands a search with a unique name to the node. If a generated test marks it as one of many
+// with the same X-Opaque-Id, the node gets that as its name; see [namesakes].
+func (f *front) pass(ctx context.Context, r coordinator.Request) (*coordinator.Response, error) {
+	m := f.incarnation.m
+	if namesakes := m.w.record.checks.namesakes; namesakes != nil && strings.HasPrefix(r.ID, player.CommonOpaqueID+"-") {
+		defer namesakes.begin(m.name, r.ID)()
+		r.ID, r.OpaqueID = player.CommonOpaqueID, player.CommonOpaqueID
+	}
+	return f.search.Search(ctx, r)
 }
 
 // uniqueName returns a name that no other search in flight on this node has, and reserves it until

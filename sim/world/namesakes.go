@@ -1,0 +1,146 @@
+package world
+
+import (
+	"context"
+	"fmt"
+	"runtime"
+	"sync"
+
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/coordinator"
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/player"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// namesakes tells apart the searches that have the same X-Opaque-Id, [player.CommonOpaqueID]. A node
+// names a search after that header, but the checks need unique names. To give the node unique ones
+// would hide every bug in which it takes the name for an identity. So the node gets the common name,
+// and namesakes restores the unique one in whatever the node reports.
+//
+// A coordinator reports the steps of a search on the goroutine that called it, which identifies the
+// search. The owner of a shared bucket reports on another, so its grant or release is attributed to
+// the search that last sent such a message. That is right only if these messages do not overlap,
+// which the generator ensures. A namesake must have no nested or cross-cluster search.
+//
+// The zero value is ready to use, and is safe for concurrent use.
+type namesakes struct {
+	mu         sync.Mutex
+	running    map[uint64]namesake // The key is the ID of the search's goroutine.
+	lastSender map[permitMessage]string
+}
+
+// namesake is a running search, with its coordinator and its unique name.
+type namesake struct{ node, name string }
+
+// permitMessage stands for a coordinator's requests for shared permits, or for its releases.
+type permitMessage struct {
+	coordinator string
+	release     bool
+}
+
+// begin records that the calling goroutine runs a search, until it calls end.
+func (n *namesakes) begin(node, name string) (end func()) {
+	id := goroutineID()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.running == nil {
+		n.running, n.lastSender = map[uint64]namesake{}, map[permitMessage]string{}
+	}
+	n.running[id] = namesake{node, name}
+	return func() {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		delete(n.running, id)
+	}
+}
+
+// own returns the unique name of the search that the calling goroutine runs, given the name that
+// the node has for it. If the goroutine runs no namesake, own returns the given name and false.
+func (n *namesakes) own(name string) (string, bool) {
+	if name != player.CommonOpaqueID {
+		return name, false
+	}
+	id := goroutineID()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if s, known := n.running[id]; known {
+		return s.name, true
+	}
+	return name, false
+}
+
+// nameIn returns the unique name of the search of a step that the calling goroutine has reached.
+func (n *namesakes) nameIn(e *probe.Event) string {
+	name, _ := n.own(e.Search)
+	if name != player.CommonOpaqueID || e.Step != probe.SharedGrant && e.Step != probe.SharedReturn {
+		return name
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if sender, known := n.lastSender[permitMessage{e.Detail, e.Step == probe.SharedReturn}]; known {
+		return sender
+	}
+	return name
+}
+
+// candidates returns the unique names of the searches for which the calling goroutine may work.
+func (n *namesakes) candidates(node, name string) (names []string) {
+	if name, _ = n.own(name); name != player.CommonOpaqueID {
+		return []string{name}
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, s := range n.running {
+		if s.node == node {
+			names = append(names, s.name)
+		}
+	}
+	return names
+}
+
+// sending records that a search sends a message about its shared permit.
+func (n *namesakes) sending(m permitMessage, name string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.lastSender[m] = name
+}
+
+// goroutineID returns the ID of the calling goroutine, which Go shows only in a stack trace.
+func goroutineID() (id uint64) {
+	var header [32]byte
+	if _, err := fmt.Sscanf(string(header[:runtime.Stack(header[:], false)]), "goroutine %d", &id); err != nil {
+		panic(fmt.Sprintf("world: a stack trace begins with %q: %v", header, err))
+	}
+	return id
+}
+
+// namesakeWitness shows a node's requests to the checks under their unique names.
+type namesakeWitness struct {
+	*check.Witness
+	node      string
+	namesakes *namesakes
+}
+
+// Searching implements [node.Witness].
+func (w namesakeWitness) Searching(ctx context.Context, r coordinator.Request) func(*coordinator.Response, error) {
+	r.ID, _ = w.namesakes.own(r.ID)
+	return w.Witness.Searching(ctx, r)
+}
+
+// Sending implements [node.Witness]. A shard request with a timeout has a goroutine of its own. It
+// counts for every namesake on the node, so that none is blamed for a request that it did not send.
+func (w namesakeWitness) Sending(search, to string, message any) {
+	for _, name := range w.namesakes.candidates(w.node, search) {
+		w.Witness.Sending(name, to, message)
+	}
+}
+
+// SendingPermitMessage is [check.Witness.SendingPermitMessage] with the search's unique name.
+func (w namesakeWitness) SendingPermitMessage(owner string, r wlm.SharedRequest, release bool) (responded func()) {
+	if name, known := w.namesakes.own(r.Search); known {
+		r.Search = name
+		w.namesakes.sending(permitMessage{w.node, release}, name)
+	}
+	return w.Witness.SendingPermitMessage(owner, r, release)
+}
