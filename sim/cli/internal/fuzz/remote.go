@@ -17,11 +17,12 @@ func (t *timeline) writeRemote() {
 func (t *timeline) remoteSearch(at time.Duration) {
 	g := t.generator
 	fields := fmt.Sprintf("index: %q, takes: %v%s", pick(g, "far:logs", "logs,far:logs", "*:l*"), t.upTo(400*ms),
-		pick(g, "", "", ", ccs_minimize_roundtrips: false", ", scroll: 1s", ", timeout: 50ms"))
+		g.maybe(25, ", ccs_minimize_roundtrips: false")+g.maybe(20, ", scroll: 1s")+g.options())
 	if g.chance(30) {
 		t.step(at, `search: %s, via: %s, index: "far:logs", searches: 3`, t.newID(), t.anyNode())
 	}
-	id := t.search(at, fields)
+	id := t.newID()
+	t.searchAs(id, at, fields)
 	if g.chance(20) {
 		t.step(at+t.upTo(100*ms), "end: %s", id)
 	}

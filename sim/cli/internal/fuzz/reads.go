@@ -1,0 +1,53 @@
+package fuzz
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+// ruleDelay is how long after its response a change of a rule is in force; see [timeline.writeNodes].
+const ruleDelay = 1100 * ms
+
+// write sends a request whose step has the given id. One node gets the same searches just before
+// the request and after its response. The first ones fill whatever that node caches, and the
+// reference model judges the second ones by the new state.
+func (t *timeline) write(at time.Duration, step, id, via string) {
+	reader := t.anyNode()
+	reads, delay := t.readsOf(step)
+	read := func(fields string) string {
+		return fmt.Sprintf("search: %s, via: %s%s, size: 0, takes: 1ns", t.newID(), reader, fields)
+	}
+	for _, fields := range reads {
+		t.step(max(0, at-20*ms), "%s", read(fields))
+	}
+	t.step(at, "%s, via: %s", step, via)
+	for _, fields := range reads {
+		t.printf("  - {after: %s, at: %v, %s}", id, delay, read(fields))
+	}
+}
+
+// writeStep is [timeline.write] through any node, for a step that has no id yet.
+func (t *timeline) writeStep(at time.Duration, format string, args ...any) {
+	id := t.newID()
+	t.write(at, fmt.Sprintf(format, args...)+", id: "+id, id, t.anyNode())
+}
+
+// readsOf returns the fields of a search for each name through which a step's change shows, and
+// how long after its response it must show.
+func (t *timeline) readsOf(step string) (reads []string, delay time.Duration) {
+	action, rest, _ := strings.Cut(step, ": ")
+	name, _, _ := strings.Cut(rest, ",")
+	byRule := func(index string) string { return fmt.Sprintf(", user: %+q, index: %s", t.users[0], index) }
+	switch action {
+	case "create_index", "delete_index":
+		return []string{", index: " + name, ", index: " + alias, `, index: "` + name[:1] + `*"`, `, index: "*"`}, 0
+	case "put_group", "delete_group":
+		return []string{t.aimed(name) + ", index: other", byRule("logs")}, 0
+	case "put_rule", "delete_rule":
+		return []string{byRule("logs"), byRule("other"), byRule("zones"), byRule(alias)}, ruleDelay
+	case "put_settings":
+		return []string{t.aimed(t.group) + ", index: logs"}, 0
+	}
+	return nil, 0 // The step changes nothing.
+}
