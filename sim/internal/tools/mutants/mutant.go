@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path"
@@ -110,17 +111,23 @@ func (m *mutant) packages() []string {
 // apply writes patched copies of the changed files into dir, and returns their paths by
 // those of the originals. The tree stays as it is.
 func (m *mutant) apply(root, dir string) (map[string]string, error) {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return nil, err
+	}
 	replace := map[string]string{}
 	for _, file := range m.files {
+		to := filepath.Join(dir, file)
+		replace[filepath.Join(root, file)] = to
 		text, err := os.ReadFile(filepath.Join(root, file))
+		if errors.Is(err, fs.ErrNotExist) { // Either the patch adds the file, or git reports that it is missing.
+			continue
+		}
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", m.name, err)
 		}
-		to := filepath.Join(dir, file)
 		if err := errors.Join(os.MkdirAll(filepath.Dir(to), 0o755), os.WriteFile(to, text, 0o644)); err != nil {
 			return nil, err
 		}
-		replace[filepath.Join(root, file)] = to
 	}
 	apply := exec.Command("git", "apply", "--whitespace=nowarn", m.patch)
 	apply.Dir = dir

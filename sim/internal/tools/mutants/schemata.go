@@ -1,10 +1,12 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -76,6 +78,9 @@ func (m *mutant) branches(root, dir string) (map[string][]branch, error) {
 	all := map[string][]branch{}
 	for file, patchedFile := range patched {
 		before, err := parseSource(file)
+		if errors.Is(err, fs.ErrNotExist) { // The mutant adds this file.
+			return nil, nil
+		}
 		if err != nil {
 			return nil, err
 		}
