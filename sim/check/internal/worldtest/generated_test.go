@@ -1,0 +1,47 @@
+package worldtest
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/player"
+)
+
+const generated = "about: " + player.GeneratedAbout + "\ncluster: {managers: 1, data: 1, indices: {logs: {}, zones: {}}, aliases: {latest: [logs, zones]}}\n"
+
+// The searches end in another order than they began, and both a remote and a local owner count them.
+func TestConcurrentSearchesWithOneOpaqueIDAreToldApart(t *testing.T) {
+	for _, via := range []string{"m1", "d1"} {
+		r, byName := verdicts(t, generated+`groups: {g: {node_limit: 1, shared_limit: 2}}
+steps:
+  - {at: 0ms, search: dashboard-1, group: g, via: `+via+`, takes: 3s, expect: 200}
+  - {at: 100ms, search: dashboard-2, group: g, via: `+via+`, takes: 2s, expect: 200}
+  - {at: 200ms, search: dashboard-3, group: g, via: `+via+`, takes: 1s, timeout: 5s, expect: 200}
+  - {at: 300ms, search: dashboard-4, group: g, via: `+via+`, expect: 429}`)
+		require.Equal(t, check.Passed, r.Verdict, "%v", r.Checks)
+		for _, name := range []string{"admission_matches", "grants_match", "one_outcome", "permits_bounded", "permits_return", "rejection_justified"} {
+			require.Equal(t, check.Passed, byName[name], name)
+		}
+	}
+}
+
+func TestOnlyGeneratedTestsWaitForAbandonedContexts(t *testing.T) {
+	const steps = "steps: [{at: 0s, search: s, scroll: 20s}, {at: 0s, open_pit: p, keep_alive: 30s}]"
+	r, byName := verdicts(t, generated+steps)
+	require.Equal(t, check.Passed, byName["idle gauges"])
+	require.GreaterOrEqual(t, r.SimulatedSeconds, 30.0)
+
+	r, byName = verdicts(t, steps)
+	require.NotContains(t, byName, "idle gauges")
+	require.Less(t, r.SimulatedSeconds, 20.0)
+}
+
+func TestIndexOfAGeneratedTestReturnsToItsAlias(t *testing.T) {
+	r, _ := verdicts(t, generated+`steps:
+  - {at: 0s, delete_index: zones}
+  - {at: 1s, create_index: zones, shards: 3}
+  - {at: 2s, search: s, index: latest, expect: shards.total == 4}`)
+	require.Equal(t, check.Passed, r.Verdict, "%v", r.Checks)
+}
