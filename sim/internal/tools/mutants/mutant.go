@@ -120,6 +120,9 @@ func (m *mutant) apply(root, dir string) (map[string]string, error) {
 		replace[filepath.Join(root, file)] = to
 		text, err := os.ReadFile(filepath.Join(root, file))
 		if errors.Is(err, fs.ErrNotExist) { // Either the patch adds the file, or git reports that it is missing.
+			if err := os.RemoveAll(to); err != nil { // An earlier call may have added it.
+				return nil, err
+			}
 			continue
 		}
 		if err != nil {
