@@ -39,5 +39,5 @@ func Snapshot(t *Tally) (outcome.Counts, Histogram) {
 	defer t.mu.Unlock()
 	rounded := Histogram{}
 	maps.Copy(rounded, t.rounded)
-	return t.counts, rounded
+	return t.countsLocked(), rounded
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
+	"github.com/wlmsim/wlmsim/internal/dispatch"
 	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 	"github.com/wlmsim/wlmsim/wlm"
 )
@@ -49,7 +50,7 @@ func ResponseTo(err error) Response {
 	// A throttled search skips building the error's text, which would dominate the time of an overloaded run.
 	if rejection, throttled := errors.AsType[*wlm.Rejection](err); throttled {
 		r := Response{Status: http.StatusTooManyRequests, Throttled: true, Cause: outcome.OwnerUnavailable}
-		switch rejection.OwnerReply() {
+		switch dispatch.OwnerReply(rejection) {
 		case "":
 			r.Cause = outcome.NodeLimit
 		case wlm.SharedFull:
@@ -63,6 +64,22 @@ func ResponseTo(err error) Response {
 		root = failure{string(first.Kind), first.Reason}
 	}
 	return responseOf(status, failure{kind, reason}, root)
+}
+
+// WithoutSharedLimits returns the response of a node that has no shared limits. Whatever its message says,
+// only a node limit can have throttled the search. It is no method, because package world exports Response.
+func WithoutSharedLimits(r Response) Response {
+	if r.Throttled && r.Cause == 0 {
+		r.Cause = outcome.NodeLimit
+	}
+	if r.Items != nil {
+		items := make([]Response, len(*r.Items))
+		for i, item := range *r.Items {
+			items[i] = WithoutSharedLimits(item)
+		}
+		r.Items = &items
+	}
+	return r
 }
 
 // failure is an error in a response.
@@ -81,7 +98,7 @@ func responseOf(status int, top, root failure) Response {
 	case top.begins("Request throttled"):
 		r.Throttled, r.Cause = true, limitIn(top.Reason)
 	case top.begins("Node-level workload group throttle"):
-		r.Throttled, r.Cause = true, outcome.NodeLimit
+		r.Throttled = true // Under rejection_text: node_level, a shared limit has this message too.
 	case top.begins("WorkloadGroup "):
 		r.Contended = true
 	case root.begins("WorkloadGroup "):

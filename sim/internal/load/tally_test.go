@@ -8,6 +8,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/sim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/internal/outcome"
+	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
@@ -24,7 +25,7 @@ func TestA429HasTheCauseThatItsBodyStates(t *testing.T) {
 		form, reason string
 		want         outcome.Outcome
 	}{
-		{own, new(wlm.Rejection).Error(), outcome.NodeLimit},
+		{own, new(wlm.Rejection).Error(), outcome.Throttled},
 		{own, throttled + "for username [shared limit] reached its per-node limit of 1 concurrent requests.", outcome.NodeLimit},
 		{own, throttled + "reached its shared limit of 1 concurrent requests.", outcome.SharedLimit},
 		{own, throttled + "reached its per-node limit of 1 and shared limit of 2 concurrent requests.", outcome.SharedLimit},
@@ -41,4 +42,14 @@ func TestA429HasTheCauseThatItsBodyStates(t *testing.T) {
 		body := fmt.Sprintf(`{"error": `+c.form+`, "status": 429}`, c.reason)
 		require.Equal(t, c.want, load.Reply{Status: 429, Body: []byte(body)}.Response().Outcome(), body)
 	}
+}
+
+func TestTallyCountsAnEndWithoutSend(t *testing.T) {
+	var ended, pending load.Tally
+	ended.Add(outcome.Served, 1, 0)
+	require.Equal(t, scenario.LoadAnswer{Sent: 1, Served: 1, Attempts: 1}, ended.Counts())
+	require.Zero(t, ended.Searches().InFlight)
+
+	pending.Send()
+	require.Equal(t, 1, load.Sum([]*load.Tally{&ended, &pending}).Counts().InFlight)
 }
