@@ -20,6 +20,7 @@ type mistake struct {
 type inspection struct {
 	mistakes   []mistake
 	fields     map[string]bool
+	loadFields []loadField
 	outcomes   map[string]int // by variable: how often it is read, other than for took or node
 	responses  []string       // the ids of the requests that it reads
 	metrics    []Metric       // unless it computes their names
@@ -28,6 +29,9 @@ type inspection struct {
 	boundsHeld bool           // held is compared with a number, other than to test for 0
 	unit       unit           // of the whole expression
 }
+
+// loadField is a field that an expression reads from a load. The load is "" if it is computed.
+type loadField struct{ load, field string }
 
 // Metric is a field that an expression reads from the nodes, such as stats.g.total_throttled.
 type Metric struct {
@@ -93,6 +97,9 @@ func (in *inspector) field(n *ast.MemberNode) {
 		return
 	}
 	in.fields[field] = true
+	if n.Node.Type() == reflect.TypeFor[LoadAnswer]() || n.Node.Type().Kind() == reflect.Interface && in.outcomes["load"] > 0 {
+		in.loadFields = append(in.loadFields, loadField{loadName(n.Node), field})
+	}
 	if id, ok := n.Node.(*ast.IdentifierNode); ok && (field == "took" || field == "node") {
 		in.outcomes[id.Value]--
 	}
@@ -198,8 +205,31 @@ func fieldName(n ast.Node) string {
 	return ""
 }
 
-// Reads reports whether the expression has a field with this name.
-func (p *Program) Reads(field string) bool { return p.inspection.fields[field] }
+// loadName returns NAME for load.NAME and for its periods, or "" for other nodes.
+func loadName(n ast.Node) string {
+	switch n := n.(type) {
+	case *ast.CallNode:
+		if period, ok := n.Callee.(*ast.MemberNode); ok {
+			return loadName(period.Node)
+		}
+	case *ast.MemberNode:
+		if id, ok := n.Node.(*ast.IdentifierNode); ok && id.Value == "load" {
+			return fieldName(n)
+		}
+	}
+	return ""
+}
+
+// Reads reports whether the expression has a field with this name. For a name of the form
+// load.NAME.FIELD, it reports whether the expression may read that field of that load, in any period.
+func (p *Program) Reads(field string) bool {
+	return p.inspection.fields[field] || slices.ContainsFunc(p.inspection.loadFields, func(read loadField) bool {
+		if read.load == "" {
+			return strings.HasPrefix(field, "load.") && strings.HasSuffix(field, "."+read.field)
+		}
+		return field == "load."+read.load+"."+read.field
+	})
+}
 
 // AllowsNoResponse reports whether the expression compares a status with 0, and thus
 // provides for a request without a response.

@@ -13,11 +13,10 @@ import (
 )
 
 const (
-	timelineRows           = 24    // fit on a screen; each period has one for each load
-	minPeriods, maxPeriods = 8, 12 // however many loads there are
-	maxChanges             = 100   // in a result, since a step can be repeated a million times
-	namedChanges           = 3     // in the description of a period
-	seriesPoints           = 100
+	maxPeriods   = 12  // of a timeline, so that it fits on a screen
+	maxChanges   = 100 // in a result, since a step can be repeated a million times
+	namedChanges = 3   // in the description of a period
+	seriesPoints = 100
 )
 
 // reportTimeline adds the changes of a run, and splits the searches of its loads by time.
@@ -47,7 +46,7 @@ func (p *Player) reportTimeline(r *result.Result) {
 
 // periods tallies the searches between the changes.
 func (p *Player) periods(all []change, end time.Duration) []result.Period {
-	starts := periodStarts(all, load.End(p.script.file), min(max(minPeriods, timelineRows/len(p.loads)), maxPeriods))
+	starts := periodStarts(all, load.End(p.script.file), maxPeriods)
 	needed := neededStarts(all, load.End(p.script.file))
 	byLoad := make([][]load.Tally, len(p.loads))
 	for i, l := range p.loads {
@@ -173,7 +172,7 @@ func (p *Player) describe(all []change, from, until time.Duration, merged bool) 
 	}
 	for i := range p.script.file.Load {
 		l := &p.script.file.Load[i]
-		if rates := ratesOf(l, from, until, merged); rates != "" {
+		if rates := ratesOf(p.script.file, l, from, until, merged); rates != "" {
 			texts = append(texts, l.Name+" "+rates)
 		}
 	}
