@@ -40,7 +40,7 @@ func Beside(w io.Writer, simulated, real *result.Result, o Options) error {
 		}
 	}
 	p.warnings(simulated, real)
-	p.notes(&part{results: []*result.Result{simulated}})
+	p.notes(simulated)
 	return b.Flush()
 }
 

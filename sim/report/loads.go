@@ -18,7 +18,7 @@ import (
 const (
 	maxMet          = 6   // groups and limits that are shown for one load
 	maxNodeParts    = 6   // nodes or ranges of nodes that are named for one load
-	maxTimelineRows = 24  // above it, a period has one row for all loads
+	maxTimelineRows = 72  // above it, a period has one row for all loads, unless the report is verbose
 	describedWidth  = 150 // of a table with descriptions, if there is no terminal
 	noSearches      = "no searches"
 )
@@ -208,20 +208,20 @@ func (p *printer) timeline(r *result.Result) {
 	total := totalOf(r)
 	shown := columnsFor(total)
 	if len(total.NonZero(outcome.Causes())) < 2 { // The table of loads names a single cause.
-		p.describedTable(timelineRows(r, shown, false), 1, true)
+		p.describedTable(p.timelineRows(r, shown, false), 1, true)
 		return
 	}
 	causes := searchColumn{"429s", func(runs ...result.Searches) string { return outcome.Of(runs...).ListCauses() }}
-	rows := timelineRows(r, append(shown, causes), false)
+	rows := p.timelineRows(r, append(shown, causes), false)
 	if !p.fits(rows) {
-		rows = timelineRows(r, shown, true)
+		rows = p.timelineRows(r, shown, true)
 	}
 	p.describedTable(rows, 1, true)
 }
 
 // timelineRows returns the table of a timeline. describeCauses adds the causes of each period's 429s to
 // its description.
-func timelineRows(r *result.Result, shown searchColumns, describeCauses bool) [][]string {
+func (p *printer) timelineRows(r *result.Result, shown searchColumns, describeCauses bool) [][]string {
 	t := r.Timeline
 	rows, needed := [][]string{slices.Concat([]string{"period", "faults and changes", "load"}, shown.headings())}, 0
 	for _, period := range t.Periods {
@@ -237,7 +237,7 @@ func timelineRows(r *result.Result, shown searchColumns, describeCauses bool) []
 			rows = append(rows, append(lead, fmt.Sprintf("%d in flight", period.InFlight)))
 		case period.Searches.Sent == 0:
 			rows = append(rows, append(lead, noSearches))
-		case needed > maxTimelineRows && len(period.Loads) > 1:
+		case needed > maxTimelineRows && len(period.Loads) > 1 && !p.Verbose:
 			rows = append(rows, slices.Concat(lead, []string{safetext.Count(len(period.Loads), "load")}, shown.cells(period.Searches)))
 		default:
 			for _, name := range loadNames(r) {

@@ -56,10 +56,10 @@ func (p *printer) warnings(results ...*result.Result) {
 }
 
 // notes writes the notes of a file's results, each once, in the form of warnings.
-func (p *printer) notes(of *part) {
+func (p *printer) notes(results ...*result.Result) {
 	var all []result.Warning
 	runs := map[result.Warning]int{}
-	for _, r := range of.results {
+	for _, r := range results {
 		for _, note := range r.Notes {
 			if runs[note]++; runs[note] == 1 {
 				all = append(all, note)
@@ -67,12 +67,12 @@ func (p *printer) notes(of *part) {
 		}
 	}
 	for _, note := range all {
-		place, where := cmp.Or(of.results[0].File, "scenario"), ""
+		place, where := cmp.Or(results[0].File, "scenario"), ""
 		if note.Line > 0 {
 			place = fmt.Sprintf("%s:%d", place, note.Line)
 		}
-		if runs[note] < len(of.results) {
-			where = fmt.Sprintf(" (in %d of %d runs)", runs[note], len(of.results))
+		if runs[note] < len(results) {
+			where = fmt.Sprintf(" (in %d of %d runs)", runs[note], len(results))
 		}
 		fmt.Fprintln(p, clean(place+": note: "+note.Message+where))
 	}
