@@ -14,7 +14,8 @@ func newDiff(s streams) *cobra.Command {
 		Long: `Compare two directories written by "run --out" or "explore --out", for example before and
 after a change. The report covers verdicts, expectation values, per-load metrics, responses
 to named searches and race outcomes. For two runs with the same seed, it also shows the
-first event at which they diverge. The last line is a summary.
+first event at which they diverge. The last line is a summary. If --set listed several
+values, runs with the same values are compared.
 
 As with diff(1), the exit code is 0 if the results are the same, 1 if they differ, and 2 if
 they cannot be compared.`,

@@ -11,14 +11,15 @@ import (
 )
 
 // readCompared is [readFiles] for `run`, whose --set can list values. It returns each file once for
-// every combination of them.
-func (f *runFlags) readCompared(s streams, paths []string) ([]scenarioFile, error) {
+// every combination of them. seeded says whether --seed or --seeds is given.
+func (f *runFlags) readCompared(s streams, paths []string, seeded bool) ([]scenarioFile, error) {
+	overridden := map[string]bool{"seed": seeded, "profile": len(f.profiles) > 0}
 	variants := map[string][]scenarioFile{} // by path
 	files, err := readFilesWith(s, paths, &f.strict, func(path string, _ ...string) (_ *scenario.File, err error) {
 		if variants[path], err = readVariants(path, f.set); err != nil {
 			return nil, err
 		}
-		return variants[path][0].parsed, nil
+		return variants[path][0].parsed, checkNotOverridden(variants[path], overridden)
 	}, f.profiles...)
 	var all []scenarioFile
 	for _, file := range files {
@@ -38,6 +39,18 @@ func (f *runFlags) readCompared(s streams, paths []string) ([]scenarioFile, erro
 		}
 	}
 	return all, err
+}
+
+// checkNotOverridden fails if the variants of a file differ in a key that a flag overrides.
+func checkNotOverridden(variants []scenarioFile, overridden map[string]bool) error {
+	first, last := variants[0].set, variants[len(variants)-1].set
+	for i, assignment := range first {
+		key, _, _ := strings.Cut(assignment, "=")
+		if overridden[key] && assignment != last[i] {
+			return fmt.Errorf("--set %s lists values, but a flag overrides the %[1]s: use only one of them", key)
+		}
+	}
+	return nil
 }
 
 // readVariants reads a file with each combination of the values that the assignments list.
@@ -63,7 +76,24 @@ func readVariants(path string, set []string) (variants []scenarioFile, err error
 		}
 		variants = append(variants, scenarioFile{parsed: parsed, set: chosen})
 	}
-	return variants, nil
+	return variants, checkValuesDiffer(path, lists, variants)
+}
+
+// checkValuesDiffer fails if the values of a list all give the same scenario, as they do if a later
+// assignment overrides them. The results would be labelled with values that never ran.
+func checkValuesDiffer(path string, lists [][]string, variants []scenarioFile) error {
+	for i, list := range lists {
+		changes := func(v scenarioFile) bool {
+			first := variants[0]
+			othersEqual := slices.Equal(v.set[:i], first.set[:i]) && slices.Equal(v.set[i+1:], first.set[i+1:])
+			return othersEqual && !scenario.Equal(v.parsed, first.parsed)
+		}
+		if len(list) > 1 && !slices.ContainsFunc(variants[1:], changes) {
+			key, _, _ := strings.Cut(list[0], "=")
+			return fmt.Errorf("--set %s: all its values give the same scenario for %s: does a later --set override them?", key, path)
+		}
+	}
+	return nil
 }
 
 // listsOf returns for each assignment those of its values, and the file with the first value of each.

@@ -5,11 +5,9 @@ import (
 	"fmt"
 	"net/url"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/campaign"
-	"github.com/wlmsim/wlmsim/sim/result"
 )
 
 // Compared returns for each task the assignments that tell it from the others of its file. They are
@@ -33,21 +31,6 @@ func Compared(tasks []campaign.Task) [][]string {
 		}
 	}
 	return all
-}
-
-// taskOf returns the index of a task with the file and the assignments of a result. A worker knows
-// nothing of the other values, so only the command that repeats its result tells which it ran.
-func taskOf(tasks []campaign.Task, r *result.Result) int {
-	return slices.IndexFunc(tasks, func(t campaign.Task) bool {
-		if t.Path != r.File {
-			return false
-		}
-		flags := ""
-		for _, assignment := range t.Set {
-			flags += " --set " + result.Quoted(assignment)
-		}
-		return strings.Contains(r.Repeat+" ", flags+" ")
-	})
 }
 
 // folderFor returns the directory for the runs with some compared values, within that of --out. They have
