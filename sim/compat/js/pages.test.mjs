@@ -97,6 +97,22 @@ test('a chart raises or removes the limit when it changes, not at the next searc
   assert.deepEqual(await page.evaluate(bySecond), [2, 2, 2, 2, 2, 3, 3, 3, 3, 3, 3, null, null]);
 });
 
+test('without limits in the result, as from release 0.3.0, a chart follows those that searches read', async (t) => {
+  const page = await open(t, 'raised');
+  const bySecond = `historyOf(1).then(({events}) => {
+    const bin = ns => Math.max(0, Math.floor(ns / 1e9 - results[0].timeline.origin));
+    return limitsOf(bucketsOf(searchesOf(events, {}))[0], undefined, events, bin, 11).slice(1);
+  })`;
+  assert.deepEqual(await page.evaluate(bySecond), [2, 2, 2, 2, 3, 3, 3, 3, 3, 3]);
+});
+
+test('a 429 has no cause if the history lacks the reply of its bucket’s owner', async (t) => {
+  const page = await open(t, 'owner');
+  const causes = `historyOf(1).then(({events}) =>
+    causeCounts(searchesOf(events.filter(e => e.kind !== 'wlm.shared_answered'), {}).filter(s => s.cause)))`;
+  assert.deepEqual(await page.evaluate(causes), { other_cause: 4 });
+});
+
 test('429s of an unavailable owner are not blamed on the node limit', async (t) => {
   const page = await open(t, 'owner');
   assert.equal(await page.locator('.causes').innerText(), '429s by cause: 4 owner unavailable.');
