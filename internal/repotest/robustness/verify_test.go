@@ -29,7 +29,10 @@ func (c *liveCluster) verify() (id string) {
 	await(t, "the nodes of "+c.name+" have one version", func() bool {
 		var versions []string
 		for i, m := range c.members {
-			states[i], _ = m.get("/_cluster/state/version,metadata")
+			var whole bool
+			if states[i], whole = m.get("/_cluster/state/version,metadata"); !whole {
+				return false
+			}
 			version, _, _ := strings.Cut(states[i], `"metadata"`)
 			_, version, _ = strings.Cut(version, `"version"`)
 			versions = append(versions, version)
