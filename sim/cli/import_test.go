@@ -56,7 +56,7 @@ func TestClosedTerminalKeepsThePolls(t *testing.T) {
 
 	_, err := os.Stat(output)
 	require.NoError(t, err)
-	require.Regexp(t, `^polling .*\nwarning   the nodes do not count their searches`, printed.String())
+	require.Regexp(t, `^polling .*\nwarning   not all nodes count their searches`, printed.String())
 	require.Equal(t, 1, strings.Count(printed.String(), "search.request_stats_enabled"), "a warning is not repeated")
 	require.Contains(t, printed.String(), "it cannot be sized as it is: ")
 	require.NotContains(t, printed.String(), "wlmsim size")

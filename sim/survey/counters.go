@@ -11,9 +11,11 @@ type counts struct{ total, millis, fetches, throttled int64 }
 
 // reading is the response of one stats API.
 type reading struct {
-	at      time.Time
-	counts  map[string]counts
-	missing int // shards that did not report, or nodes without the counter
+	at     time.Time
+	counts map[string]counts
+
+	failedShards   int // This many shards did not report.
+	uncountedNodes int // This many nodes do not count their searches.
 }
 
 type readings []reading
@@ -22,14 +24,13 @@ func (w *watcher) readCounters() error {
 	if err := w.readIndexStats(); err != nil {
 		return err
 	}
-	if len(w.Groups) > 0 && w.Skipped["group stats"] == "" {
-		w.readGroupStats()
-	}
+	w.readGroupStats()
 	return w.readNodeStats()
 }
 
 func (w *watcher) readIndexStats() error {
-	r, err := w.fetchIndexStats(w.api.get)
+	const path = "/_stats/search?expand_wildcards=open,hidden&filter_path=_shards.failed,indices.*.total.search"
+	r, err := fetchIndexStats(w.ctx, w.api.get, path)
 	if err == nil {
 		w.indexStats = append(w.indexStats, r)
 	}
@@ -37,7 +38,7 @@ func (w *watcher) readIndexStats() error {
 }
 
 // fetchIndexStats reads the per-index counters with get, which is [client.get] or [client.getOnce].
-func (w *watcher) fetchIndexStats(get func(context.Context, route, any) error) (reading, error) {
+func fetchIndexStats(ctx context.Context, get func(context.Context, route, any) error, path string) (reading, error) {
 	var stats struct {
 		Shards  struct{ Failed int } `json:"_shards"`
 		Indices map[string]struct {
@@ -50,11 +51,10 @@ func (w *watcher) fetchIndexStats(get func(context.Context, route, any) error) (
 			}
 		}
 	}
-	const path = "/_stats/search?expand_wildcards=open,hidden&filter_path=_shards.failed,indices.*.total.search"
-	if err := get(w.ctx, route{path, "indices:monitor/stats"}, &stats); err != nil {
+	if err := get(ctx, route{path, "indices:monitor/stats"}, &stats); err != nil {
 		return reading{}, err
 	}
-	r := reading{time.Now(), map[string]counts{}, stats.Shards.Failed}
+	r := reading{at: time.Now(), counts: map[string]counts{}, failedShards: stats.Shards.Failed}
 	for name, x := range stats.Indices {
 		r.counts[name] = counts{total: x.Total.Search.Queries, millis: x.Total.Search.Millis, fetches: x.Total.Search.Fetches}
 	}
@@ -87,14 +87,18 @@ func (w *watcher) readNodeStats() error {
 		if took := n.Indices.Search.Request.Took; took != nil {
 			r.counts[id] = counts{total: took.Total, millis: took.Millis}
 		} else {
-			r.missing++
+			r.uncountedNodes++
 		}
 	}
 	w.nodeStats = append(w.nodeStats, r)
 	return nil
 }
 
+// readGroupStats does nothing if there are no groups, or if it has failed before.
 func (w *watcher) readGroupStats() {
+	if len(w.Groups) == 0 || w.Skipped["group stats"] != "" {
+		return
+	}
 	var stats map[string]json.RawMessage
 	if !w.getOptional("group stats", route{"/_wlm/stats", "cluster:monitor/wlm/stats"}, &stats) {
 		return

@@ -12,7 +12,7 @@ import (
 )
 
 // placeMissedSearches adds the missed searches of all intervals to the trace. Their indices come from
-// the per-index counters. It returns how many the counters do not explain, whose index is a guess.
+// the per-index counters. It returns how many have a group that the counters do not confirm.
 //
 // The seen searches are no fair sample: they are the slow ones. Dividing the missed searches like them
 // would move a fast tenant's searches into a slow group, whose bursts then fit under any goal.
@@ -23,13 +23,13 @@ func (t *polledTrace) placeMissedSearches() (guessed int) {
 	for k, w := range t.windows {
 		// The clocks of the nodes are only known to within a request's latency.
 		n, _ := slices.BinarySearchFunc(rest, w.to+pollInterval/4, func(i interval, at time.Duration) int { return cmp.Compare(i.to, at) })
-		t.placeInWindow(w, rest[:n], usual[k], random)
+		guessed += t.placeInWindow(w, rest[:n], usual[k], random)
 		rest = rest[n:]
 	}
-	return t.guessIndices()
+	return guessed + t.guessIndices()
 }
 
-// usualCounts returns, for each window, the steady part of each tenant's unseen searches: their median
+// usualCounts returns, for each window, the steady part of each expression's unseen searches: their median
 // over the nearby windows. It is 0 in a window that is too long for a burst to stand out.
 func (t *polledTrace) usualCounts() []map[searchlog.Name]int {
 	const nearby = 3
@@ -50,68 +50,115 @@ func (t *polledTrace) usualCounts() []map[searchlog.Name]int {
 	return usual
 }
 
-// placeInWindow divides the missed searches of a window's intervals among the tenants, and takes them
-// out of both the intervals and the window.
+// placeInWindow divides the missed searches of a window's intervals among the expressions, and takes them
+// out of both the intervals and the window. It returns how many it added that may not be the group's.
 //
-// The counters may show more than the nodes missed, since they include scroll pages. The fastest tenants
-// come first then, as theirs are the searches that polls miss. A tenant's steady searches go to random
-// intervals. Any excess beyond two standard deviations is a burst, which must not be split up.
-func (t *polledTrace) placeInWindow(w window, intervals []interval, usual map[searchlog.Name]int, random *rand.Rand) {
-	left := 0
+// An expression's steady searches go to random intervals. Any excess beyond two standard deviations is a
+// burst, which must not be split up. A burst decides a limit, so each group that may have sent it gets it.
+func (t *polledTrace) placeInWindow(w window, intervals []interval, usual map[searchlog.Name]int, random *rand.Rand) (guessed int) {
+	unexplained, growth := 0, 0
 	for _, i := range intervals {
-		left += i.missed
+		unexplained += i.missed
 	}
 	var steady []searchlog.Name
-	whole := slices.Clone(intervals)
-	for _, expression := range t.fastestFirst(w) {
-		n := min(left, w.unseen[expression])
-		left -= n
+	untouched := slices.Clone(intervals)
+	for _, expression := range t.placementOrder(w) {
+		n := min(unexplained, w.unseen[expression])
+		unexplained -= n
 		w.unseen[expression] -= n
-		if burst := n - usual[expression]; float64(burst) > 2*math.Sqrt(float64(usual[expression])) {
-			t.placeBurst(expression, burst, intervals, whole)
-			n -= burst
+		burst := n - usual[expression]
+		if float64(burst) > 2*math.Sqrt(float64(usual[expression])) {
+			growth += t.placeBurst(expression, burst, w.to, intervals, untouched)
+		} else {
+			burst = 0
 		}
-		steady = append(steady, slices.Repeat([]searchlog.Name{expression}, n)...)
+		if e := t.expressions[expression]; e.contested() {
+			guessed += n + t.copyBurstToRivals(e, burst, untouched)
+		}
+		steady = append(steady, slices.Repeat([]searchlog.Name{expression}, n-burst)...)
 	}
+	unexplained = max(0, unexplained-growth)
 	var slots []*interval // There is one for each search that is still missed.
 	for j := range intervals {
 		slots = append(slots, slices.Repeat([]*interval{&intervals[j]}, intervals[j].missed)...)
 	}
 	random.Shuffle(len(slots), func(a, b int) { slots[a], slots[b] = slots[b], slots[a] })
-	for j, i := range slots[left:] {
-		if j < len(steady) { // There are more slots if bursts shared an interval.
+	for j, i := range slots[unexplained:] {
+		if j < len(steady) { // There are more slots if bursts grew, or shared an interval.
 			t.addMissed(i, steady[j], 1)
 		}
 		i.missed--
 	}
+	return guessed + growth
 }
 
-func (t *polledTrace) fastestFirst(w window) []searchlog.Name {
-	return slices.SortedFunc(maps.Keys(w.unseen), func(a, b searchlog.Name) int {
-		return cmp.Or(cmp.Compare(t.tenants[b].speed(), t.tenants[a].speed()), cmp.Compare(a, b))
-	})
+// placementOrder returns the expressions that have unseen searches in a window.
+//
+// The counters may show more than the nodes missed, and the last expressions then go short. Overlapping
+// expressions come last, since two of them can claim the same search. Otherwise the excess is scroll
+// pages, and the briefest come first, as theirs are the searches that polls miss.
+func (t *polledTrace) placementOrder(w window) []searchlog.Name {
+	var separate, overlapping []searchlog.Name
+	for _, expression := range slices.SortedFunc(maps.Keys(w.unseen), t.briefestFirst) {
+		if e := t.expressions[expression]; e != nil && e.overlaps {
+			overlapping = append(overlapping, expression)
+		} else {
+			separate = append(separate, expression)
+		}
+	}
+	return append(separate, overlapping...)
 }
 
-// placeBurst puts n searches where they add most to a tenant's concurrency: in the intervals with the most
-// missed searches and seen searches of its own. whole has the intervals before any was taken from. If two
-// tenants burst in one window, it is unknown whose burst was the larger, so each gets the worst case.
-func (t *polledTrace) placeBurst(expression searchlog.Name, n int, intervals, whole []interval) {
-	order, crowd := make([]int, len(whole)), make([]int, len(whole))
-	for j, i := range whole {
-		order[j], crowd[j] = j, i.missed
+// placeBurst adds a burst of n searches, and takes it out of intervals. untouched has the intervals before
+// any was taken from: if two expressions burst in one window, it is unknown whose burst was the larger, so
+// each gets the worst case.
+//
+// The counters understate a burst by the expression's seen searches that are still running at the end of
+// the window (see [polledTrace.countUnseen]). So the burst grows by those, as far as its last interval has
+// room, and by at most half, lest a stray search become a burst. placeBurst returns that growth.
+func (t *polledTrace) placeBurst(expression searchlog.Name, n int, windowEnd time.Duration, intervals, untouched []interval) (growth int) {
+	understated := min(t.expressions[expression].runningAt(windowEnd), n/2)
+	for _, j := range t.mostConcurrentFirst(expression, untouched) {
+		placed := min(n, untouched[j].missed)
+		growth = min(understated, untouched[j].missed-placed)
+		t.addMissed(&untouched[j], expression, placed+growth)
+		intervals[j].missed = max(0, intervals[j].missed-placed)
+		n -= placed
+		if n == 0 {
+			break
+		}
+	}
+	return growth
+}
+
+// copyBurstToRivals adds a burst of n searches for each other group that may have sent it, and returns the
+// number of added searches.
+func (t *polledTrace) copyBurstToRivals(e *seenExpression, n int, intervals []interval) (copied int) {
+	for _, rival := range e.rivals {
+		rest := n
+		for _, j := range t.mostConcurrentFirst(rival, intervals) {
+			placed := min(rest, intervals[j].missed)
+			t.addMissed(&intervals[j], rival, placed)
+			rest -= placed
+		}
+	}
+	return n * len(e.rivals)
+}
+
+// mostConcurrentFirst returns the positions of intervals, starting where a burst adds most to an
+// expression's concurrency: in the one with the most missed searches, and seen searches of its own.
+func (t *polledTrace) mostConcurrentFirst(expression searchlog.Name, intervals []interval) []int {
+	order, concurrent := make([]int, len(intervals)), make([]int, len(intervals))
+	for j, i := range intervals {
+		order[j], concurrent[j] = j, i.missed
 		for _, s := range t.seen[firstFrom(t.seen, i.from-pollInterval):firstFrom(t.seen, i.to)] {
 			if s.index == expression && s.node == i.node && s.gone > i.from {
-				crowd[j]++
+				concurrent[j]++
 			}
 		}
 	}
-	slices.SortStableFunc(order, func(a, b int) int { return crowd[b] - crowd[a] })
-	for _, j := range order {
-		placed := min(n, whole[j].missed)
-		t.addMissed(&whole[j], expression, placed)
-		intervals[j].missed = max(0, intervals[j].missed-placed)
-		n -= placed
-	}
+	slices.SortStableFunc(order, func(a, b int) int { return concurrent[b] - concurrent[a] })
+	return order
 }
 
 // guessIndices gives the remaining missed searches the index of the nearest search that only one poll

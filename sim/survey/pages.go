@@ -2,6 +2,7 @@ package survey
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -35,14 +36,14 @@ func (t *polledTrace) placeSeenPages() {
 	}
 }
 
-// claimUnseen takes an unseen search from the slowest tenant that has one while a page runs, and returns
-// its index expression, or 0.
+// claimUnseen takes an unseen search from the slowest expression that has one while a page runs, and
+// returns that expression, or 0.
 func (t *polledTrace) claimUnseen(page *sighting) (slowest searchlog.Name) {
 	var from map[searchlog.Name]int
 	for _, w := range t.windowsAround(page.start, page.gone) {
-		for _, expression := range t.fastestFirst(w) {
-			e := t.tenants[expression]
-			if e != nil && w.unseen[expression] > 0 && (from == nil || e.speed() < t.tenants[slowest].speed()) {
+		for _, expression := range slices.SortedFunc(maps.Keys(w.unseen), t.briefestFirst) {
+			e := t.expressions[expression]
+			if e != nil && w.unseen[expression] > 0 && (from == nil || e.briefFraction() < t.expressions[slowest].briefFraction()) {
 				slowest, from = expression, w.unseen
 			}
 		}

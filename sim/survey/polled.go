@@ -59,21 +59,19 @@ func indicesOf(description string) string {
 //  4. A stall is left out, because all searches that ended in it would count as concurrent.
 type polledTrace struct {
 	*Requests
-	nodes   map[string]*polledNode // The key is the node's ID.
-	initial Cluster                // It has the nodes that were there before the first poll.
+	nodes      map[string]*polledNode // The key is the node's ID.
+	initialIDs map[string]bool        // These nodes were there before the first poll.
 
 	seen      []sighting
 	intervals []interval      // Only those with missed searches, and those that may be stalls, are kept.
 	spacings  []time.Duration // These are the times between successive polls.
 	lastPoll  time.Duration
 
-	windows    []window
-	indexStats reading                    // This is the latest reading of the per-index counters.
-	tenants    map[searchlog.Name]*tenant // The key is the index expression.
+	windowSeries // While polls run, it belongs to the [windowReader].
+	expressions  map[searchlog.Name]*seenExpression
 
 	uncounted bool // Some node does not count its searches.
 	counted   int  // This is the growth of all totals.
-	vanished  int  // These seen searches have ended, so the totals should include them.
 	missed    int  // This is the sum over all intervals.
 }
 
@@ -103,6 +101,16 @@ type polledNode struct {
 	total   int
 	running map[int64]sighting // The key is the task's ID.
 	latest  interval           // It ends at this poll. The next poll corrects its missed searches.
+
+	counted  int // This is the growth of its total since the first poll.
+	vanished int // These seen searches have ended, so its total should include them.
+}
+
+// hasStuckTotal reports whether the node's total grew far less than the searches that were seen to end.
+// A few prove nothing, since the total omits searches that fail, or that a restart ends.
+func (n *polledNode) hasStuckTotal() bool {
+	const few = 5
+	return n.vanished > few && n.counted < n.vanished/2
 }
 
 const (
@@ -155,6 +163,7 @@ func (t *polledTrace) add(p *poll, passed, took time.Duration) {
 func (t *polledTrace) addEnded(node searchlog.Name, last, now *polledNode) {
 	missed := max(0, now.total-last.total) // A restart resets the total.
 	t.counted += missed
+	now.counted, now.vanished = last.counted+missed, last.vanished
 	for _, id := range slices.Sorted(maps.Keys(last.running)) {
 		if _, still := now.running[id]; still {
 			continue
@@ -164,7 +173,7 @@ func (t *polledTrace) addEnded(node searchlog.Name, last, now *polledNode) {
 		t.seen = append(t.seen, s)
 		if s.kind != searchlog.ScrollPage { // The total does not count scroll pages.
 			missed--
-			t.vanished++
+			now.vanished++
 		}
 	}
 	// A search that ends between the two requests of a poll is both listed and in the total. It looks
@@ -182,7 +191,7 @@ func (t *polledTrace) addEnded(node searchlog.Name, last, now *polledNode) {
 // finish builds the trace. It fails if the polls saw no search that can be sized.
 func (t *polledTrace) finish(w *watcher) (*Requests, error) {
 	// The setting may be unreadable, but a total that does not grow shows that it is off.
-	t.uncounted = t.uncounted || t.counted < t.vanished/2
+	t.uncounted = t.uncounted || slices.ContainsFunc(slices.Collect(maps.Values(t.nodes)), (*polledNode).hasStuckTotal)
 	if t.uncounted {
 		addLine(&w.warnings, noCounterWarning)
 	}
@@ -196,15 +205,15 @@ func (t *polledTrace) finish(w *watcher) (*Requests, error) {
 		return nil, t.whyEmpty(w.Watched.Round(time.Second))
 	}
 	polled := scenario.Distortion{Kind: scenario.LogPolled, Time: scenario.Duration(w.Watched.Round(time.Second))}
-	t.findTenants(w.after, w.aliases)
+	if !t.uncounted {
+		polled.Total = t.countedOutsideStalls()
+	}
+	t.findExpressions(w)
 	t.countUnseen(w.after)
 	polled.Guessed = t.placeMissedSearches()
 	t.placeSeenPages()
 	for _, s := range t.seen {
 		t.addSearch(searchlog.Search{Start: s.start, Node: s.node, Index: s.index, Kind: s.kind}, s.gone)
-	}
-	if !t.uncounted {
-		polled.Total = countIf(t.searches, func(s *searchlog.Search) bool { return s.Kind != searchlog.ScrollPage })
 	}
 	searchlog.Sort(t.searches)
 	t.searches = slices.DeleteFunc(t.searches, t.searchesSystemIndices)
@@ -217,6 +226,20 @@ func (t *polledTrace) finish(w *watcher) (*Requests, error) {
 		t.distortions.add(gaps)
 	}
 	return t.Requests, nil
+}
+
+// countedOutsideStalls returns the searches that the nodes' totals include. It must run before the missed
+// searches are placed, which empties the intervals.
+func (t *polledTrace) countedOutsideStalls() (total int) {
+	for _, s := range t.seen {
+		if s.kind != searchlog.ScrollPage {
+			total++
+		}
+	}
+	for _, i := range t.intervals {
+		total += i.missed
+	}
+	return total
 }
 
 func (t *polledTrace) whyEmpty(watched time.Duration) error {
@@ -250,7 +273,7 @@ func (t *polledTrace) leaveOutStalls(w *watcher) scenario.Distortion {
 	unknown, most := t.uncounted, time.Duration(0)
 	for _, n := range w.Nodes {
 		var silent time.Duration
-		switch polled, joined := t.nodes[n.id], !t.initial.hasNode(n.id); {
+		switch polled, joined := t.nodes[n.id], !t.initialIDs[n.id]; {
 		case polled != nil && joined:
 			silent = w.Watched - polled.at
 		case polled != nil:

@@ -49,7 +49,7 @@ func (all readings) increases(key string) (trusted []increase) {
 				lost += max(0, -grown.total)
 			case lost > 0 && grown.total > lost/4:
 				lost = max(0, lost-grown.total)
-			case r.missing == previous.missing:
+			case r.failedShards == previous.failedShards:
 				trusted = append(trusted, increase{grown, r.at.Sub(previous.at).Seconds()})
 			}
 		}
@@ -61,7 +61,7 @@ func (all readings) increases(key string) (trusted []increase) {
 // measure computes rates and times from the counters.
 func (w *watcher) measure() {
 	peak := w.measureNodes()
-	complete := slices.DeleteFunc(slices.Clone(w.indexStats), func(r reading) bool { return r.missing > 0 })
+	complete := slices.DeleteFunc(slices.Clone(w.indexStats), func(r reading) bool { return r.failedShards > 0 })
 	if len(complete) >= 2 {
 		w.indexStats = complete
 	} else {

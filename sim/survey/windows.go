@@ -5,35 +5,44 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/internal/searchlog"
-	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // window is the time between two readings of the per-index counters, which is about a second. The
 // nodes' totals tell when and where the polls missed a search, and the windows tell of which index.
 type window struct {
-	from, to time.Duration
-	queries  map[string]int64 // The shards of each index finished this many queries.
+	from, to  time.Duration
+	queries   map[string]int64 // The shards of each index finished this many queries.
+	restarted []string         // The counters of these indices fell or jumped, so their queries are unknown.
 	// unseen has, by index expression, the searches that the counters show and nothing accounts for yet.
 	unseen map[searchlog.Name]int
 }
 
+// windowSeries has the windows so far.
+type windowSeries struct {
+	windows     []window
+	lastReading reading // The next window starts at this reading.
+}
+
 // addWindow records how the per-index counters have grown since their last reading.
-func (t *polledTrace) addWindow(now reading, passed time.Duration) {
+func (s *windowSeries) addWindow(now reading, passed time.Duration) {
 	w := window{to: passed, queries: map[string]int64{}, unseen: map[searchlog.Name]int{}}
-	if n := len(t.windows); n > 0 {
-		w.from = t.windows[n-1].to
+	if n := len(s.windows); n > 0 {
+		w.from = s.windows[n-1].to
+		w.to = max(w.to, w.from)
 	}
 	for name, c := range now.counts {
-		// A shard that reports again after a failure brings its whole history along.
-		if grown := c.total - t.indexStats.counts[name].total; grown > 0 && now.missing == t.indexStats.missing {
+		// A shard that moves loses its history, and one that reports again after a failure brings it along.
+		switch grown := c.total - s.lastReading.counts[name].total; {
+		case grown < 0 || now.failedShards != s.lastReading.failedShards:
+			w.restarted = append(w.restarted, name)
+		case grown > 0:
 			w.queries[name] = grown
 		}
 	}
-	t.windows, t.indexStats = append(t.windows, w), now
+	s.windows, s.lastReading = append(s.windows, w), now
 }
 
 // windowsAround returns the windows that overlap a period, and one more on each side.
@@ -42,46 +51,6 @@ func (t *polledTrace) windowsAround(from, to time.Duration) []window {
 	first, _ := slices.BinarySearchFunc(t.windows, from, endsAt)
 	last, _ := slices.BinarySearchFunc(t.windows, to, endsAt)
 	return t.windows[max(0, first-1):min(len(t.windows), last+2)]
-}
-
-// tenant stands for the searches of one index expression that the polls saw.
-type tenant struct {
-	indices    []string
-	seen, once int // Of the seen searches, once were in a single poll.
-}
-
-// speed is higher for a tenant with shorter searches. It is -1 for nil, which is an index that no poll saw.
-func (e *tenant) speed() float64 {
-	if e == nil {
-		return -1
-	}
-	return float64(e.once) / float64(e.seen)
-}
-
-// findTenants fills in t.tenants.
-func (t *polledTrace) findTenants(indices map[string]Index, aliases map[string][]string) {
-	c := scenario.Cluster{Indices: map[string]scenario.Index{}, Aliases: aliases}
-	for name := range indices {
-		c.Indices[name] = scenario.Index{}
-	}
-	t.tenants = map[searchlog.Name]*tenant{}
-	for _, s := range t.seen {
-		if s.kind == searchlog.ScrollPage {
-			continue
-		}
-		if t.tenants[s.index] == nil {
-			expression := t.names.Text(s.index)
-			selected := c.Resolve(expression)
-			if !isSystemIndex(expression) { // A wildcard leaves out hidden indices.
-				selected = slices.DeleteFunc(selected, isSystemIndex)
-			}
-			t.tenants[s.index] = &tenant{indices: selected}
-		}
-		t.tenants[s.index].seen++
-		if s.once {
-			t.tenants[s.index].once++
-		}
-	}
 }
 
 // queriesPerSearch returns how many shard queries a search of each index causes. That is the number of
@@ -93,7 +62,7 @@ func (t *polledTrace) queriesPerSearch(indices map[string]Index) map[string]floa
 			queries[name] += float64(n)
 		}
 	}
-	for _, e := range t.tenants {
+	for _, e := range t.expressions {
 		for _, name := range e.indices {
 			seen[name] += float64(e.seen)
 		}
@@ -115,18 +84,17 @@ func (t *polledTrace) queriesPerSearch(indices map[string]Index) map[string]floa
 // until then, so a slow search never looks like a missed one.
 //
 // A search of several indices is in the counter of each. So an expression claims the highest balance
-// among its indices, after the narrower expressions have claimed theirs. What remains belongs to
-// indices that no poll saw, unless they may be behind an expression that could not be resolved, such as
-// date math or an alias that the user may not read.
+// among its indices. Those with the briefest searches claim first, however wide they are, because
+// theirs are the searches that polls miss. What remains belongs to indices that no poll saw, unless they
+// may be behind an expression that could not be resolved, such as date math or an unreadable alias.
 func (t *polledTrace) countUnseen(indices map[string]Index) {
-	narrowestFirst := slices.SortedFunc(maps.Keys(t.tenants), func(a, b searchlog.Name) int {
-		x, y := t.tenants[a], t.tenants[b]
-		return cmp.Or(len(x.indices)-len(y.indices), cmp.Compare(y.speed(), x.speed()), cmp.Compare(a, b))
+	claimOrder := slices.SortedFunc(maps.Keys(t.expressions), func(a, b searchlog.Name) int {
+		x, y := t.expressions[a], t.expressions[b]
+		return cmp.Or(cmp.Compare(y.briefFraction(), x.briefFraction()), len(x.indices)-len(y.indices), cmp.Compare(a, b))
 	})
-	unresolved := slices.ContainsFunc(narrowestFirst, func(expression searchlog.Name) bool {
-		return len(t.tenants[expression].indices) == 0 && !isSystemIndex(t.names.Text(expression))
+	unresolved := slices.ContainsFunc(claimOrder, func(expression searchlog.Name) bool {
+		return len(t.expressions[expression].indices) == 0 && !isSystemIndex(t.names.Text(expression))
 	})
-	ambiguous := t.ambiguousTenants()
 	perSearch, balance, seen := t.queriesPerSearch(indices), balances{}, t.seen
 	for _, w := range t.windows {
 		for name, queries := range w.queries {
@@ -141,12 +109,15 @@ func (t *polledTrace) countUnseen(indices map[string]Index) {
 			}
 		}
 		for _, expression := range slices.Sorted(maps.Keys(started)) {
-			for _, name := range t.tenants[expression].indices {
+			for _, name := range t.expressions[expression].indices {
 				balance[name] -= started[expression]
 			}
 		}
-		for _, expression := range narrowestFirst {
-			if n := balance.claim(t.tenants[expression].indices...); n > 0 && !ambiguous[expression] {
+		for _, name := range w.restarted { // Otherwise the searches that its counter lost would hide later ones.
+			delete(balance, name)
+		}
+		for _, expression := range claimOrder {
+			if n := balance.claim(t.expressions[expression].indices...); n > 0 {
 				w.unseen[expression] = n
 			}
 		}
@@ -156,23 +127,6 @@ func (t *polledTrace) countUnseen(indices map[string]Index) {
 			}
 		}
 	}
-}
-
-// ambiguousTenants returns the expressions that the counters cannot tell apart: those that select the same
-// indices, as filtered aliases do, and that all have searches brief enough to be missed.
-func (t *polledTrace) ambiguousTenants() map[searchlog.Name]bool {
-	first, ambiguous := map[string]searchlog.Name{}, map[searchlog.Name]bool{}
-	for expression, e := range t.tenants {
-		if e.once == 0 {
-			continue
-		}
-		indices := strings.Join(e.indices, ",")
-		if other, taken := first[indices]; taken {
-			ambiguous[expression], ambiguous[other] = true, true
-		}
-		first[indices] = expression
-	}
-	return ambiguous
 }
 
 // balances has, by index, the searches that are not accounted for.
