@@ -2,6 +2,7 @@ package size
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 
@@ -17,7 +18,8 @@ const (
 	maxSpread       = 1.5
 	// If the polls lack searches, a limit of at least spareFrom gets one more permit. Such limits were
 	// mostly too low by exactly one, if at all. A smaller limit has enough room from the way in which polls
-	// lengthen searches, and so has one that the missed searches raise by two or more.
+	// lengthen searches, and so has one that the missed searches raise by two or more, unless their
+	// group is a guess.
 	spareFrom = 5
 )
 
@@ -28,7 +30,8 @@ const (
 )
 
 // allowForPolls adjusts an offer that rests on wlmsim import --poll. It withdraws the offer if the polls
-// leave the limit wide open. Otherwise it raises it to what the seen searches alone need.
+// leave the limit wide open. Otherwise it raises it to what the seen searches alone need. A value that
+// the user listed cannot be raised, and is withdrawn instead.
 //
 // The index of a missed search is inferred. If a fast tenant's searches end up in a slow group, they
 // swell its total until its bursts fit under the goal. The seen searches are free of that error.
@@ -39,11 +42,15 @@ func (o *offer) allowForPolls(f *finding) {
 	}
 	file := q.options.filled(f.chosen().file)
 	seen := countOf(withoutMissed(file), q.options.Seed, q.options.Down)
-	if o.tooFewSeen = q.whyTooFewSeen(seen, q.limitsOf(file)); o.tooFewSeen != "" {
+	if o.whyWithdrawn = q.whyTooFewSeen(seen, q.limitsOf(file)); o.whyWithdrawn != "" {
 		return
 	}
+	confirmed := q.polledSearchesOf(q.sizesGroup).confirmed()
+	if !confirmed { // One of the group's bursts may have gone to another.
+		o.risks = append(o.risks, "some searches that the polls missed may be in the wrong group")
+	}
 	if !q.bisect {
-		o.chooseListedForSeen(f)
+		o.whyWithdrawn = o.whyListedValueIsTooLow(f)
 		return
 	}
 	o.values = slices.Clone(o.values)
@@ -58,7 +65,7 @@ func (o *offer) allowForPolls(f *finding) {
 			limit = ofSeen
 			o.assume(onlySeen)
 		}
-		if o.risks != nil && limit >= spareFrom && limit < ofSeen+2 {
+		if o.risks != nil && limit >= spareFrom && (limit < ofSeen+2 || !confirmed) {
 			limit++
 			o.assume(sparePermit)
 		}
@@ -72,29 +79,21 @@ func (o *offer) assume(phrase string) {
 	}
 }
 
-// chooseListedForSeen moves on to the first of the user's values that is also enough for the seen
-// searches alone. If there is none, that is a risk.
-func (o *offer) chooseListedForSeen(f *finding) {
+// whyListedValueIsTooLow says which limit the seen searches alone need, or returns "" if the offered
+// choice among the user's values is enough for them.
+func (o *offer) whyListedValueIsTooLow(f *finding) string {
 	q := f.q
 	offered := max(0, slices.IndexFunc(f.candidates, func(c candidate) bool { return slices.Equal(c.Values, o.values) }))
-	further := slices.IndexFunc(f.candidates[offered:], func(c candidate) bool {
-		if !c.Meets || c.Free {
-			return false
+	file := q.options.filled(f.candidates[offered].file)
+	seen, limits := countOf(withoutMissed(file), q.options.Seed, q.options.Down), q.limitsOf(file)
+	for _, g := range q.goals {
+		if total, _ := seen.tally(&g.subject, limits); !g.met(&total) {
+			return fmt.Sprintf("%s meets the goals only if the searches that the polls missed are counted. "+
+				"Those that they saw need node_limit %d, so list no lower value",
+				q.axes.describe(o.values), seen.neededLimit(g, limits))
 		}
-		file := q.options.filled(c.file)
-		seen := countOf(withoutMissed(file), q.options.Seed, q.options.Down)
-		return !q.goals.any(func(g goal) bool {
-			total, _ := seen.tally(&g.subject, q.limitsOf(file))
-			return !g.met(&total)
-		})
-	})
-	switch {
-	case further < 0:
-		o.risks = append(o.risks, "no value tried is enough for the searches that the polls saw")
-	case further > 0:
-		o.values = f.candidates[offered+further].Values
-		o.assume(onlySeen)
 	}
+	return ""
 }
 
 // withoutMissed returns a copy of a scenario whose traces have only the searches that a poll saw.
@@ -117,13 +116,14 @@ func (q *Question) whyTooFewSeen(seen *inFlightCount, l limits) string {
 			continue
 		}
 		if low, high := seen.neededLimit(g, l), q.count.neededLimit(g, l); float64(high) > maxSpread*float64(low) {
-			return fmt.Sprintf("most searches of %s are too fast for polls. Those that were seen need node_limit %d, and with the missed ones it may be up to %d", g.description, low, high)
+			return fmt.Sprintf("most searches of %s are too fast for polls. Those that were seen need node_limit %d, and with the missed ones it may be up to %d. "+
+				"To narrow that down, import a log with durations", g.description, low, high)
 		}
 	}
 	return ""
 }
 
-// polledSearches counts the searches of some groups in a trace from polls.
+// polledSearches counts the searches of some groups in a trace from polls. Both numbers include scroll pages.
 type polledSearches struct {
 	seen, all int
 	polls     scenario.Distortion
@@ -144,18 +144,31 @@ func (q *Question) polledSearchesOf(selected func(group string) bool) polledSear
 // guess may be wrongly in these groups, or wrongly in another.
 func (s polledSearches) confirmed() bool { return 10*s.polls.Guessed <= s.all }
 
-// describeShare returns the groups' percentage of the searches that the nodes counted. If the polls leave
-// it open, it returns a lower bound, with which the check in monitor mode overstates the throttled
-// percentage instead of hiding it.
-func (s polledSearches) describeShare() (text string, known bool) {
-	if s.polls.Total == 0 {
+// describePolledShare returns a group's percentage of the searches that the nodes counted. Three kinds of
+// search leave that open: the guessed ones, those of stalls, and scroll pages, which the nodes do not
+// count. If together they exceed a tenth of the group's, it returns a lower bound, with which the check
+// in monitor mode overstates the throttled percentage instead of hiding it.
+func (q *Question) describePolledShare(group string) (text string, known bool) {
+	s := q.polledSearchesOf(func(name string) bool { return name == group })
+	stalled, pages := q.distortion(scenario.LogPollGaps).Count, q.distortion(scenario.LogUnknownScrolls).Count
+	certain := max(s.seen, s.all-s.polls.Guessed) - pages
+	switch {
+	case s.polls.Total == 0, certain <= 0, stalled == 0 && q.hasDistortion(scenario.LogPollGaps):
 		return "", false
+	case 10*(s.polls.Guessed+stalled+pages) <= s.all:
+		return result.Percent(min(1, float64(s.all)/float64(s.polls.Total))), true
 	}
-	percent := func(searches int) string { return result.Percent(min(1, float64(searches)/float64(s.polls.Total))) }
-	if s.confirmed() {
-		return percent(s.all), true
+	return "at least " + percentRoundedDown(min(1, float64(certain)/float64(s.polls.Total+stalled))), true
+}
+
+// percentRoundedDown is [result.Percent] for a lower bound. The fraction must be positive.
+func percentRoundedDown(fraction float64) string {
+	step := 0.01
+	if fraction < 0.1 {
+		step = min(0.001, math.Pow(10, math.Floor(math.Log10(fraction))))
 	}
-	return "at least " + percent(max(s.seen, s.all-s.polls.Guessed)), true
+	const epsilon = 1e-9 // It keeps 0.29/0.01 from becoming 28.
+	return result.Percent(step * math.Floor(fraction/step+epsilon))
 }
 
 // describeStall returns the start of a clause on how long the polls stalled, or "" if that hardly matters.
@@ -164,7 +177,7 @@ func (e *explanation) describeStall() string {
 	if gaps.Time == 0 || e.negligible(gaps) {
 		return ""
 	}
-	return fmt.Sprintf("polls stalled for %v, so ", gaps.Time)
+	return fmt.Sprintf("polls of at least one node stalled for %v, so ", gaps.Time)
 }
 
 // describePollCoverage returns a clause on how many of the sized groups' searches the polls saw, or "" if
@@ -173,18 +186,23 @@ func (e *explanation) describeStall() string {
 func (e *explanation) describePollCoverage() string {
 	s := e.q.polledSearchesOf(e.q.sizesGroup)
 	fraction := float64(s.seen) / float64(max(1, s.all))
-	amount, doubt := result.Percent(fraction)+" of its searches", "much too high"
+	polls, amount, doubt := s.polls.Time.String()+" of polls", result.Percent(fraction)+" of its searches", "much too high"
+	if e.q.hasDistortion(scenario.LogPollGaps) {
+		polls = "the remaining polls"
+	}
 	switch {
 	case s.polls.Total == 0 && (s.polls.Count == 0 || e.q.hasDistortion(scenario.LogPollGaps)):
 		return ""
 	case s.polls.Total == 0: // An older release wrote the file, and guessed the index of every missed search.
 		fraction = 1 - float64(s.polls.Count)/float64(max(s.polls.Count, len(e.q.count.searches)))
 		amount, doubt = result.Percent(fraction)+" of all searches", "too low or much too high"
+	case !s.confirmed() && fraction < 0.5:
+		return fmt.Sprintf("; %s saw %d of its searches and cannot tell how many they missed, so it may also be much too high", polls, s.seen)
 	case !s.confirmed():
-		amount = strconv.Itoa(s.seen) + " of its searches"
+		return fmt.Sprintf("; %s saw %d of its searches and cannot tell how many they missed", polls, s.seen)
 	}
 	if fraction < 0.5 {
-		return fmt.Sprintf("; %v of polls saw only %s, so it may be %s", s.polls.Time, amount, doubt)
+		return fmt.Sprintf("; %s saw only %s, so it may be %s", polls, amount, doubt)
 	}
-	return fmt.Sprintf("; %v of polls saw %s", s.polls.Time, amount)
+	return fmt.Sprintf("; %s saw %s", polls, amount)
 }
