@@ -29,7 +29,8 @@ func broadcast[K comparable](keyOf func(chan int) K) func(testing.TB) {
 	}
 }
 
-func TestKeysThatAreAddressesFallBackToSampling(t *testing.T) {
+// Whether the search falls back to sampling depends on the addresses that these bodies get.
+func TestKeysThatAreAddressesPassAndAreNamed(t *testing.T) {
 	type subscription struct {
 		topic string
 		ch    [1]chan int
@@ -56,17 +57,81 @@ func TestKeysThatAreAddressesFallBackToSampling(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := explore(t, interleave.Options{Schedules: 200}, c.body)
-			require.Regexp(t, `^no failure found .* not exhausted, and fell back to sampling, .* at `+lineWith(t, c.line), o.log, o.failure)
+			require.Regexp(t, `^no failure found .* a map with pointer, channel or interface keys at `+lineWith(t, c.line), o.log, o.failure)
 		})
 	}
 }
 
-func TestSamplingStillFindsFailures(t *testing.T) {
-	o := explore(t, defaults, func(t testing.TB) {
-		broadcast(func(ch chan int) chan int { return ch })(t)
-		buggy(t)
+func manyPointers() map[*int]bool {
+	pointers := map[*int]bool{}
+	for range 10 {
+		pointers[new(int)] = true
+	}
+	return pointers
+}
+
+func rangeOverPointers() {
+	for range manyPointers() {
+	}
+}
+
+// unrepeatable stands in for the order of addresses, which a test cannot choose. Its first steps differ
+// from those of each of the six runs before.
+func unrepeatable(runs int) {
+	var n atomic.Int32
+	for range runs % 7 {
+		n.Add(1)
+	}
+}
+
+func TestABodyThatDoesNotRepeatFallsBackToSampling(t *testing.T) {
+	for name, rangeOver := range map[string]func(testing.TB){
+		"in explored code": func(testing.TB) { rangeOverPointers() },
+		"in a library":     func(t testing.TB) { assert.NotContains(t, manyPointers(), 1) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			const lateRun = 100
+			runs, late := 0, correct
+			body := func(t testing.TB) {
+				runs++
+				rangeOver(t)
+				unrepeatable(runs)
+				if runs < lateRun {
+					correct(t)
+				} else {
+					late(t)
+				}
+			}
+			o := explore(t, interleave.Options{Schedules: 200}, body)
+			require.Contains(t, o.log, "not exhausted, and fell back to sampling", o.failure)
+
+			// The same body now has a bug, which appears only after the search has fallen back.
+			runs, late = 0, buggy
+			o = explore(t, defaults, body)
+			o.requireFailure("failed assertion")
+			require.NotContains(t, o.schedule(), "fine")
+		})
+	}
+}
+
+// These repetitions all fail, but another process may get other addresses.
+func TestAFailureBesideAMapOfPointersMayNotReplay(t *testing.T) {
+	for name, fail := range map[string]func(testing.TB){"in the search": buggy, "in the first schedule": testing.TB.Fail} {
+		o := explore(t, defaults, func(t testing.TB) {
+			rangeOverPointers()
+			fail(t)
+		})
+		o.requireFailure("failed assertion")
+		require.Contains(t, o.log, "the failure may not replay, because the body ranges over a map", name)
+	}
+}
+
+func TestABodyThatRepeatsDoesNotFallBackToSampling(t *testing.T) {
+	o := explore(t, defaults, func(testing.TB) {
+		rangeOverPointers()
+		together(func() {})
 	})
-	o.requireFailure("failed assertion")
+	require.Regexp(t, `was exhausted; not explored: .*other orders of a map with pointer`, o.log, o.failure)
 }
 
 func TestOtherMapsDoNotFallBackToSampling(t *testing.T) {

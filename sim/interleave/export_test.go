@@ -14,6 +14,24 @@ var ReportsAtomics = reportsAtomics
 // Explored reports whether the patterns of Options.Packages select a package.
 var Explored = explored
 
+// CauseOfHang explains the stack of a goroutine that hangs.
+var CauseOfHang = causeOfHang
+
+// ReservedTime returns the part of a timeout that is left to the fine schedules.
+var ReservedTime = reservedTime
+
+// ExploreWithFreeYields replaces maxFreeYields, which takes millions of calls to reach. It returns the
+// kind of the failure, if there is one, and the warnings.
+func ExploreWithFreeYields(t testing.TB, o Options, yields int, body func(testing.TB)) (kind string, warnings []string) {
+	e := newExplorer(t, o, body)
+	e.freeYields = yields
+	r := e.explore(nil)
+	if r.failure == nil {
+		return "", r.warnings
+	}
+	return r.failure.kind, r.warnings
+}
+
 // FunctionStyleAtomics lists the uses in a source file.
 func FunctionStyleAtomics(name, source string) (texts []string) {
 	for _, use := range functionStyleAtomics(name, []byte(source)) {

@@ -8,6 +8,7 @@ import (
 	"io"
 	"log"
 	"log/slog"
+	"math/rand/v2"
 	"net"
 	"os"
 	"path/filepath"
@@ -329,6 +330,8 @@ func TestFineSchedulesDoNotPreemptTheHolderOfAnOutsideLock(t *testing.T) {
 	})
 	require.Contains(t, o.log, "(1000 fine)", o.failure)
 	require.False(t, observed.Load())
+	require.Regexp(t, `not explored: .*under a lock from outside the body`, o.log)
+	require.NotContains(t, explore(t, interleave.Options{Schedules: 100}, correct).log, "outside the body")
 }
 
 func TestFineSchedulesCountWithinTheBudget(t *testing.T) {
@@ -343,21 +346,111 @@ func TestFineSchedulesCountWithinTheBudget(t *testing.T) {
 	}
 }
 
+// inAnotherMapOrder reports true only in fine schedules, and in some of those.
+func inAnotherMapOrder() bool {
+	for key := range map[int]bool{1: true, 2: true} {
+		return key == 2
+	}
+	return false
+}
+
 func TestAFineFailureThatDoesNotRepeatIsDroppedAndNamed(t *testing.T) {
-	failed := false
+	for name, unrelated := range map[string]func(){"alone": func() {}, "beside a map of pointers": rangeOverPointers} {
+		t.Run(name, func(t *testing.T) {
+			failed := false
+			o := explore(t, defaults, func(t testing.TB) {
+				unrelated()
+				if inAnotherMapOrder() && !failed {
+					failed = true
+					t.Error("only once")
+				}
+				together(func() {})
+			})
+			require.Empty(t, o.failure)
+			require.Regexp(t, `warning: a fine schedule was dropped, .*\n.*only once\n  WLMSIM_SCHEDULE='fine\d+`, o.log)
+			require.Regexp(t, `\(999 fine\).*not explored: .*fine schedules that failed and were dropped \(1\)`, o.log)
+		})
+	}
+}
+
+func TestAFineFailureThatRecursCounts(t *testing.T) {
+	for name, period := range map[string]int{"in a repetition": 4, "in another schedule": 50} {
+		t.Run(name, func(t *testing.T) {
+			requests := 0
+			o := explore(t, defaults, func(t testing.TB) {
+				if inAnotherMapOrder() {
+					requests++
+					assert.NotZero(t, requests%period)
+				}
+				together(func() {})
+			})
+			o.requireFailure("failed assertion")
+			require.Contains(t, o.log, "the failure may not replay")
+		})
+	}
+}
+
+func TestThreeDroppedFailuresEndTheSample(t *testing.T) {
+	runs := 0
 	o := explore(t, defaults, func(t testing.TB) {
-		for key := range map[int]bool{1: true, 2: true} {
-			if key == 2 && !failed {
-				failed = true
-				t.Error("only once")
-			}
-			break
+		if inAnotherMapOrder() {
+			runs++
+			assert.NotEqual(t, 30, runs)
+			assert.NotEqual(t, 60, runs)
+			assert.NotEqual(t, 90, runs)
+			assert.NotEqual(t, 120, runs)
 		}
 		together(func() {})
 	})
-	require.Empty(t, o.failure)
-	require.Regexp(t, `warning: a fine schedule was dropped, .*only once`, o.log)
-	require.Regexp(t, `\(999 fine\).*not explored: .*fine schedules whose failure did not repeat \(1\)`, o.log)
+	require.Contains(t, o.log, "failed and were dropped (3)", o.failure)
+	require.Equal(t, 3, strings.Count(o.log, "WLMSIM_SCHEDULE='fine"))
+	require.Less(t, runs, 120)
+}
+
+// manyCalls makes calls that only a fine schedule preempts, in two goroutines and under a deadline.
+func manyCalls(t testing.TB) {
+	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+	defer cancel()
+	var n expvar.Int
+	count := func() {
+		for range 15_000 {
+			n.Add(1)
+		}
+	}
+	together(count, count)
+	assert.NoError(t, ctx.Err())
+}
+
+func TestManyLibraryCallsAreNoLivelock(t *testing.T) {
+	options := interleave.Options{Schedules: 20, MaxSteps: 200}
+	o := explore(t, options, manyCalls)
+	require.Regexp(t, `^no failure found in 20 schedules \([1-9]\d* fine\)`, o.log, o.failure)
+
+	kind, warnings := interleave.ExploreWithFreeYields(t, options, 10, manyCalls)
+	require.Empty(t, kind)
+	require.Len(t, warnings, 1)
+	require.Contains(t, warnings[0], "too many calls into the standard library")
+}
+
+func TestALoopOfLibraryCallsThatNeverEndsIsALivelock(t *testing.T) {
+	needHooks(t)
+	kind, _ := interleave.ExploreWithFreeYields(t, interleave.Options{MaxSteps: 20}, 10, func(testing.TB) {
+		var n expvar.Int
+		increment := func() { n.Set(n.Value() + 1) }
+		together(increment, increment)
+		for n.Value() < 2 {
+		}
+	})
+	require.Equal(t, "livelock", kind)
+}
+
+// The search runs a hundred short schedules, whose share would be more than ten fine ones.
+func TestLongFineSchedulesEndTheSampleEarly(t *testing.T) {
+	o := explore(t, interleave.Options{Schedules: 200}, func(t testing.TB) {
+		rand.Int() // Random values keep the search going.
+		manyCalls(t)
+	})
+	require.Regexp(t, `^no failure found in \d+ schedules \([1-9] fine\)`, o.log, o.failure)
 }
 
 func TestAPassNamesDueTimers(t *testing.T) {

@@ -125,6 +125,10 @@ func TestMainExitsOnFailureAndLeavesNoGoroutine(t *testing.T) {
 	require.NoError(t, err, out)
 	assert.Contains(t, out, "warning: testing the current source of github.com/wlmsim/wlmsim/sim/interleave/testdata/suite")
 
+	out, err = shell("cd " + dir + " && SUITE_USES_MAIN=1 " + binary)
+	require.Error(t, err, out)
+	assert.Contains(t, out, "must run inside its module. For a binary that builds nothing, use go test -c -overlay")
+
 	out, err = shell("SUITE_USES_MAIN=1 SUITE_INPUT=fail " + binary)
 	require.Error(t, err, out)
 	assert.Contains(t, out, "an ordinary failure")

@@ -15,6 +15,8 @@ const (
 // fewDeviations are easy to follow. Until there are so few, another kind of failure will do.
 const fewDeviations = 3
 
+const mayNotReplay = "the failure may not replay, because "
+
 // minimizer looks for schedules that fail with fewer deviations.
 type minimizer struct {
 	*explorer
@@ -33,12 +35,10 @@ func (e *explorer) minimize() {
 	}
 	e.watchdog.keep(e.result)
 	byDefault := follow(nil) // which has passed before
-	if e.execute(byDefault).failure != nil || !m.best.sameAs(e.execute(follow(m.best.schedule)).failure) {
-		reason := notRepeatable
-		if e.overview.byAddress != nil {
-			reason = e.overview.addressOrder()
+	if m.best.intermittent || e.execute(byDefault).failure != nil || !m.best.sameAs(e.execute(follow(m.best.schedule)).failure) {
+		if e.overview.byAddress == nil { // Otherwise warnOfAddresses has given the reason.
+			e.result.warnings = append(e.result.warnings, mayNotReplay+notRepeatable)
 		}
-		e.result.warnings = append(e.result.warnings, "the failure may not replay, because "+reason)
 		return
 	}
 	m.beginPhase()
@@ -54,6 +54,31 @@ func (e *explorer) minimize() {
 		m.trySingleDeviations(s[:1], seeded.forks)
 	}
 	e.result.failure = m.best
+	e.traceFailure()
+}
+
+// warnOfAddresses warns if the failure may depend on addresses. A repetition in this process may get
+// the same ones, and so says nothing about a replay.
+func (e *explorer) warnOfAddresses() {
+	if kind := e.result.failure.kind; e.overview.byAddress != nil && kind != unexplorable && kind != skipped {
+		e.result.warnings = append(e.result.warnings, mayNotReplay+e.overview.addressOrder())
+	}
+}
+
+// traceFailure runs the failing schedule once more, to learn which steps race with the preempted ones.
+func (e *explorer) traceFailure() {
+	f := e.result.failure
+	if f.kind == dataRace || !slices.ContainsFunc(f.steps, func(s step) bool { return s.resumes }) {
+		return
+	}
+	e.watchdog.keep(e.result)
+	traced := follow(f.schedule)
+	traced.trace = newTrace()
+	again := e.execute(traced).failure
+	if again != nil && (f.sameAs(again) || again.kind == dataRace) {
+		traced.trace.markRaces(again.steps)
+		e.result.failure = again
+	}
 }
 
 // trySingleDeviations tries each choice at the forks of a schedule that has at most a seed. One
@@ -95,7 +120,7 @@ func (m *minimizer) try(s schedule) {
 	m.steps += len(x.steps)
 	if x.failure != nil && m.accepts(x.failure) {
 		m.best = x.failure
-		m.watchdog.keep(result{failure: m.best, schedules: m.result.schedules})
+		m.watchdog.keep(result{failure: m.best, schedules: m.result.schedules, warnings: m.result.warnings})
 	}
 }
 

@@ -85,8 +85,23 @@ func TestTimerHorizonSparesAGuardTimeout(t *testing.T) {
 
 func TestTimeoutEndsTheSearchWithAPass(t *testing.T) {
 	o := explore(t, interleave.Options{Timeout: time.Nanosecond}, correct)
-	require.Contains(t, o.log, "no failure found in 1 schedules (0 fine) until Options.Timeout (1ns): the search at its preemption points was not exhausted, but ran all within a deviation bound of 0", o.failure)
+	require.Contains(t, o.log, "no failure found in 1 schedules (0 fine), limited by Options.Timeout (1ns): the search at its preemption points was not exhausted, but ran all within a deviation bound of 0", o.failure)
 	require.Contains(t, explore(t, interleave.Options{Timeout: time.Hour}, correct).log, "(1000 fine): the search at its preemption points was exhausted")
+}
+
+func TestFineSchedulesReserveOnlyTheTimeThatTheyNeed(t *testing.T) {
+	for name, c := range map[string]struct {
+		timeout, perSchedule time.Duration
+		exhausted            bool
+		want                 time.Duration
+	}{
+		"a long timeout":                    {time.Hour, time.Millisecond, false, 3 * time.Second},
+		"a long timeout, exhausted search":  {time.Hour, time.Millisecond, true, 3 * time.Second},
+		"a short timeout":                   {time.Second, time.Millisecond, false, 100 * time.Millisecond},
+		"a short timeout, exhausted search": {time.Second, time.Millisecond, true, 500 * time.Millisecond},
+	} {
+		assert.Equal(t, c.want, interleave.ReservedTime(c.timeout, c.perSchedule, c.exhausted), name)
+	}
 }
 
 func TestWorkUntilATimerFiresIsNoLivelock(t *testing.T) {

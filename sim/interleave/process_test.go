@@ -3,8 +3,11 @@ package interleave_test
 import (
 	"context"
 	"runtime"
+	"runtime/pprof"
+	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -134,4 +137,72 @@ func TestAPackageLevelContextServesEverySchedule(t *testing.T) {
 		shutDown()
 		<-root.Done()
 	}
+}
+
+func TestADeadlockOnAWaitGroupThatOthersUseSaysSo(t *testing.T) {
+	var shared sync.WaitGroup
+	shared.Add(1) // This is what a parallel test would do.
+	o := explore(t, defaults, func(testing.TB) {
+		shared.Go(func() {})
+		shared.Wait() // the shared group
+	})
+	o.requireFailure("deadlock")
+	require.Regexp(t, `If the WaitGroup .*`+lineWith(t, "the shared group")+`.* cannot be explored`, o.failure)
+
+	o = explore(t, defaults, func(testing.TB) { together(func() { select {} }) })
+	o.requireFailure("deadlock")
+	require.NotContains(t, o.failure, "cannot be explored")
+}
+
+func allStacks() string {
+	var stacks strings.Builder
+	_ = pprof.Lookup("goroutine").WriteTo(&stacks, 2) // A Builder returns no error.
+	return stacks.String()
+}
+
+func TestAnExploredContextStillServesOrdinaryBubbles(t *testing.T) {
+	needHooks(t)
+	exploreWith := func(root context.Context) {
+		interleave.Test(t, interleave.Options{Schedules: 5}, func(testing.TB) { together(func() { root.Done() }) })
+	}
+	for name, wait := range map[string]func(done <-chan struct{}){
+		"chan receive": func(done <-chan struct{}) { <-done },
+		"select": func(done <-chan struct{}) {
+			select {
+			case <-done:
+			case <-make(chan int):
+			}
+		},
+	} {
+		for _, usedBefore := range []bool{false, true} {
+			root, shutDown := context.WithCancel(context.Background())
+			if usedBefore {
+				root.Done()
+			}
+			exploreWith(root)
+			if !usedBefore {
+				root.Done()
+			}
+			// A bubble that took this wait for a durable one would panic with a deadlock.
+			go func() {
+				defer shutDown()
+				for !strings.Contains(allStacks(), "["+name+", synctest bubble") {
+					runtime.Gosched()
+				}
+			}()
+			synctest.Test(t, func(*testing.T) { wait(root.Done()) })
+		}
+	}
+
+	// A bubble that would have created the channel itself still moves its clock.
+	root, shutDown := context.WithCancel(context.Background())
+	defer shutDown()
+	exploreWith(root)
+	synctest.Test(t, func(t *testing.T) {
+		select {
+		case <-root.Done():
+			t.Error("the root is cancelled")
+		case <-time.After(time.Hour):
+		}
+	})
 }

@@ -2,6 +2,7 @@ package interleave
 
 import (
 	"fmt"
+	"regexp"
 	"runtime"
 	"strings"
 	"sync"
@@ -71,13 +72,31 @@ func (w *watchdog) watch(explore func() result) result {
 	if w.result != nil {
 		return *w.result
 	}
-	text := fmt.Sprintf("a goroutine has not reached a preemption point for %d seconds. It loops without one, or waits for something "+
-		"outside the body, which cannot be explored: I/O, or a channel, WaitGroup or lock that was created or is held there.", hangSeconds)
-	if !reportsAtomics() {
-		text += " In this build, function-style atomics are no preemption points: " + howToReportAtomics + "."
-	}
-	text += "\n\n" + stackOf(w.last.goroutine)
+	stack := stackOf(w.last.goroutine)
+	text := fmt.Sprintf("a goroutine has not reached a preemption point for %d seconds. %s\n\n%s", hangSeconds, causeOfHang(stack), stack)
 	return result{schedules: w.last.schedules, failure: &failure{kind: hang, text: text, schedule: w.last.taken}}
+}
+
+// These match the first line of a stack. A wait for an object of the body is "(durable)" there.
+var (
+	waitsForChannel   = regexp.MustCompile(`^goroutine .*?\[(chan send|chan receive|select)[],]`)
+	waitsForWaitGroup = regexp.MustCompile(`^goroutine .*?\[sync\.WaitGroup\.Wait[],]`)
+)
+
+// causeOfHang explains the stack of a goroutine that hangs.
+func causeOfHang(stack string) string {
+	switch {
+	case waitsForChannel.MatchString(stack):
+		return "It waits for a channel that was created outside the body, perhaps in a package-level variable. " +
+			"That cannot be explored: create the channel inside the body."
+	case waitsForWaitGroup.MatchString(stack):
+		return "It waits for a WaitGroup that counts goroutines outside the body. That cannot be explored: start them inside the body."
+	}
+	cause := "It loops without one, or waits for something outside the body, which cannot be explored: I/O, or a lock that is held there."
+	if !reportsAtomics() {
+		cause += " In this build, function-style atomics are no preemption points: " + howToReportAtomics + "."
+	}
+	return cause
 }
 
 func stackOf(goroutine uint64) string {
