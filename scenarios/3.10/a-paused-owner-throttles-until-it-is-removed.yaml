@@ -1,4 +1,4 @@
-about: A paused owner's buckets are throttled until it is removed after 33 s, and again once it has resumed and granted permits that nobody waits for.
+about: A paused owner's buckets are throttled until its removal after 33 s, and again when it resumes and grants permits that nobody waits for.
 cluster: {failure_detection: opensearch}   # the only shard is on d1
 groups: {g: {shared_limit: 2, by: username}}
 load:
