@@ -150,3 +150,11 @@ func (d *disk) loadAcknowledged() error {
 	}
 	return nil
 }
+
+// endsWithAcknowledged reports whether the log ends in a term in which this replica acknowledged
+// writes, so that no later leader has been compared with them.
+func (d *disk) endsWithAcknowledged() bool {
+	term, found := d.termAt(d.lastAcknowledged.Load())
+	lastTerm, _ := d.termAt(d.raft.Load().LastIndex())
+	return found && term == lastTerm
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/hashicorp/raft"
@@ -161,4 +162,19 @@ func TestHasAppliedWaitsForTheStateMachine(t *testing.T) {
 		require.True(t, s.HasApplied(6), "the state machine never sees a barrier")
 		require.False(t, s.HasApplied(7))
 	})
+}
+
+func TestSnapshotThatReplacesAcknowledgedWritesIsLogged(t *testing.T) {
+	for own, warns := range map[history]bool{"1122": true, "11223": false} {
+		eachStore(t, string(own), func(t *testing.T, store *Store) {
+			var log strings.Builder
+			s := newScripted(t, store)
+			s.cfg.Log = slog.New(slog.NewTextHandler(&log, nil))
+			require.True(t, s.send(own, 0, len(own), 0))
+			require.NoError(t, s.disk.storeAcknowledged(3))
+			const leader = history("11223444")
+			require.True(t, s.install(leader, 8, leader.state(t, 8)))
+			require.Equal(t, warns, strings.Contains(log.String(), "those writes may be lost"))
+		})
+	}
 }
