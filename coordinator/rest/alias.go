@@ -15,16 +15,6 @@ const (
 	oldDefaultGroupID = "DEFAULT_QUERY_GROUP"
 )
 
-// oldRoutes returns the routes of workload groups with their old name.
-func oldRoutes() []*route {
-	return []*route{
-		on("/_wlm/query_group", methods{"GET": {anyUser, withOldKey((*call).listGroups)}, "PUT": {adminOnly, (*call).createGroup}, "POST": {adminOnly, (*call).createGroup}}, groupParams...),
-		on("/_wlm/query_group/{name}", methods{
-			"GET": {anyUser, withOldKey((*call).getGroup)}, "PUT": {adminOnly, (*call).updateGroup}, "POST": {adminOnly, (*call).updateGroup}, "DELETE": {adminOnly, (*call).deleteGroup},
-		}, groupParams...),
-	}
-}
-
 // withOldKey wraps a handler: its response uses the old name for the list of groups.
 func withOldKey(handler func(*call) error) func(*call) error {
 	return func(c *call) error {

@@ -10,8 +10,8 @@ import (
 var realColumns string
 
 // realColumnsOf returns the columns that a _cat API has in OpenSearch, or nil if wlmsim has all.
-func realColumnsOf(api string) (columns []column) {
-	prefix := strings.TrimPrefix(api, "/_cat/") + " "
+func realColumnsOf(table string) (columns []column) {
+	prefix := table + " "
 	for line := range strings.Lines(realColumns) {
 		if entry, found := strings.CutPrefix(line, prefix); found {
 			entry, byDefault := strings.CutPrefix(strings.TrimSpace(entry), "*")
@@ -57,7 +57,7 @@ func (t *table) pickColumns(names []string) []column {
 // completeColumns adds the columns that wlmsim has no data for, so that asking for one neither
 // fails nor shifts the others, and reports those that the request uses.
 func (c *call) completeColumns(t *table) (*table, error) {
-	real, placeholder := realColumnsOf(c.api), "-"
+	real, placeholder := realColumnsOf(c.api.catTable), "-"
 	if c.structured() {
 		placeholder = ""
 	}

@@ -20,16 +20,12 @@ type methods = map[string]struct {
 	handle func(*call) error // sets the response of the call or returns an error
 }
 
-// route is a Route with its handlers.
+// route is one path of an [api].
 type route struct {
 	Route
-	segments []string // of the pattern
-	api      string   // see apiOf
-	others   otherParams
-	handlers methods
-	number   int // in the table
-
-	listsIndices bool
+	*api
+	segments []string // This is Pattern, split at its slashes.
+	number   int      // This is the route's position in the table.
 }
 
 // commonParams are accepted by every route. error_trace has no effect, since
@@ -50,7 +46,7 @@ func (h *Handler) find(u *url.URL) (*route, vars) {
 		}
 	}
 	for _, r := range h.routes {
-		if v, ok := r.match(path); ok && !isMissingAPI(r, v) {
+		if v, ok := r.match(path); ok {
 			return r, v
 		}
 	}
@@ -69,6 +65,8 @@ func (r *route) match(path []string) (vars, bool) {
 		switch {
 		case !variable && path[i] != segment, variable && i == 0 && path[0] != "_all" && strings.HasPrefix(path[0], "_"):
 			return nil, false
+		case variable && slices.Contains(r.reserved, path[i]):
+			return nil, false
 		case variable:
 			if v == nil {
 				v = vars{}
@@ -82,19 +80,30 @@ func (r *route) match(path []string) (vars, bool) {
 // segments splits a path at its slashes and ignores a trailing one.
 func segments(path string) []string { return strings.Split(strings.Trim(path, "/"), "/") }
 
-// on returns a route with a handler for each method.
-func on(pattern string, handlers methods, params ...string) *route {
-	api := apiOf(pattern)
-	others := otherParamsByAPI[api]
-	if strings.HasPrefix(api, "/_cat/") {
-		others.skipped += " limit" // Every _cat API has this parameter since OpenSearch 3.10.
+// newRoutes returns a route for each pattern of each API, in the same order.
+func newRoutes(apis []api) []*route {
+	var routes []*route
+	for _, a := range apis {
+		for _, pattern := range a.patterns {
+			routes = append(routes, &route{
+				Route:    Route{Pattern: pattern, Methods: slices.Sorted(maps.Keys(a.handlers)), Params: a.paramNames()},
+				api:      &a,
+				segments: segments(pattern),
+				number:   len(routes),
+			})
+		}
 	}
-	params = slices.Concat(params, others.names())
-	slices.Sort(params)
-	return &route{
-		Route:    Route{Pattern: pattern, Methods: slices.Sorted(maps.Keys(handlers)), Params: slices.Compact(params)},
-		segments: segments(pattern), api: api, others: others, handlers: handlers, listsIndices: listingRoutes.MatchString(pattern),
+	return routes
+}
+
+// paramNames returns the sorted names of the API's query parameters, without the common ones.
+func (a *api) paramNames() []string {
+	names := slices.Concat(a.params, a.inert)
+	for _, param := range slices.Concat(a.skipped, a.rejected) {
+		names = append(names, param.name)
 	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // accepts reports whether a route has a parameter. As in OpenSearch, that includes the variable
