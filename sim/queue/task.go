@@ -130,7 +130,8 @@ func (t *task) addInFlight(delta int) {
 //     might then have to wait.
 func (t *task) respond() {
 	s := t.search
-	t.state, t.responseAt = responding, s.now+t.skippedLatency+s.latency(t.target, s.coordinator)
+	t.state = responding
+	t.responseAt = s.now + t.skippedLatency + s.latency(t.target, s.coordinator)
 	if t.rejected {
 		// The tiny delay orders a rejection after all other events of the same instant, as on a real
 		// node.

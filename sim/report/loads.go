@@ -33,7 +33,8 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 	if withNodes {
 		head = append(head, "via")
 	}
-	rows, causes := [][]string{slices.Concat([]string{"load"}, head, []string{"group and limit"})}, []string(nil)
+	rows := [][]string{slices.Concat([]string{"load"}, head, []string{"group and limit"})}
+	var causes []string
 	addMet := func(load, text string) {
 		if !brief {
 			rows = append(rows, slices.Concat([]string{load}, make([]string, len(head)), []string{clean(text)}))
@@ -168,7 +169,8 @@ func metTexts(load string, runs []*result.Result) (texts []string) {
 				if i := slices.IndexFunc(sums, func(sum result.Met) bool { return sum.Description == m.Description }); i < 0 {
 					sums = append(sums, m)
 				} else {
-					sums[i].Attempts, sums[i].Peak = sums[i].Attempts+m.Attempts, max(sums[i].Peak, m.Peak)
+					sums[i].Attempts = sums[i].Attempts + m.Attempts
+					sums[i].Peak = max(sums[i].Peak, m.Peak)
 					sums[i].WouldThrottle += m.WouldThrottle
 				}
 			}
@@ -223,7 +225,8 @@ func (p *printer) timeline(r *result.Result) {
 // its description.
 func (p *printer) timelineRows(r *result.Result, shown searchColumns, describeCauses bool) [][]string {
 	t := r.Timeline
-	rows, needed := [][]string{slices.Concat([]string{"period", "faults and changes", "load"}, shown.headings())}, 0
+	rows := [][]string{slices.Concat([]string{"period", "faults and changes", "load"}, shown.headings())}
+	needed := 0
 	for _, period := range t.Periods {
 		needed += max(1, len(period.Loads))
 	}
@@ -242,7 +245,8 @@ func (p *printer) timelineRows(r *result.Result, shown searchColumns, describeCa
 		default:
 			for _, name := range loadNames(r) {
 				if s, sent := period.Loads[name]; sent {
-					rows, lead = append(rows, slices.Concat(lead, []string{clean(name)}, shown.cells(s))), []string{"", ""}
+					rows = append(rows, slices.Concat(lead, []string{clean(name)}, shown.cells(s)))
+					lead = []string{"", ""} // Only the first row of a period shows the period's time and description.
 				}
 			}
 		}

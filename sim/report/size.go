@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"encoding/csv"
 	"fmt"
 	"io"
@@ -22,7 +21,8 @@ const tableWidth = 100
 // Sizing writes the recommendation, the table of the values, the caveats, and the requests that try the limit.
 // If the result has a brief form, that replaces all but the requests.
 func Sizing(w io.Writer, r *result.Result, o Options) error {
-	s, p := new(*r.Sizing), &printer{w, o}
+	s := new(*r.Sizing)
+	p := &printer{w, o}
 	s.Lines = slices.DeleteFunc(slices.Clone(s.Lines), func(l result.Line) bool { return l.Minor })
 	sentences := func(all []string) (lines []string) {
 		for _, sentence := range all {
@@ -31,7 +31,13 @@ func Sizing(w io.Writer, r *result.Result, o Options) error {
 		return lines
 	}
 	summary := min(s.Summary, len(s.Answer))
-	paragraphs := slices.Concat([][]string{sentences(s.Answer[:summary])}, sizeTables(s, min(tableWidth, cmp.Or(max(o.Width, 0), tableWidth))), [][]string{sentences(s.Answer[summary:])})
+	width := tableWidth
+	if o.Width > 0 {
+		width = min(width, o.Width)
+	}
+	paragraphs := [][]string{sentences(s.Answer[:summary])}
+	paragraphs = append(paragraphs, sizeTables(s, width)...)
+	paragraphs = append(paragraphs, sentences(s.Answer[summary:]))
 	if s.Brief != nil {
 		paragraphs = [][]string{sentences(s.Brief)}
 	}
@@ -85,7 +91,8 @@ func sizeTables(s *result.Sizing, width int) (tables [][]string) {
 	for i, block := range blocks {
 		tooWide := func(line string) bool { return columns.Width(line) > width }
 		if i == 0 || slices.ContainsFunc(layOut(slices.Concat(table, block)), tooWide) {
-			table, tables = valueColumns(s), append(tables, nil)
+			table = valueColumns(s)
+			tables = append(tables, nil)
 		}
 		table = append(table, block...)
 		tables[len(tables)-1] = layOut(table)
@@ -122,7 +129,12 @@ func valueColumns(s *result.Sizing) (all []column) {
 		}))
 	}
 	if all == nil {
-		return []column{columnOf(s, "", "", func(l *result.Line) string { return map[bool]string{true: "no limit", false: "as in the file"}[l.Free] })}
+		return []column{columnOf(s, "", "", func(l *result.Line) string {
+			if l.Free {
+				return "no limit"
+			}
+			return "as in the file"
+		})}
 	}
 	return all
 }

@@ -61,13 +61,15 @@ func (p *printer) notes(results ...*result.Result) {
 	runs := map[result.Warning]int{}
 	for _, r := range results {
 		for _, note := range r.Notes {
-			if runs[note]++; runs[note] == 1 {
+			runs[note]++
+			if runs[note] == 1 {
 				all = append(all, note)
 			}
 		}
 	}
 	for _, note := range all {
-		place, where := cmp.Or(results[0].File, "scenario"), ""
+		place := cmp.Or(results[0].File, "scenario")
+		where := ""
 		if note.Line > 0 {
 			place = fmt.Sprintf("%s:%d", place, note.Line)
 		}

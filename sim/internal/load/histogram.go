@@ -26,7 +26,8 @@ func (h Histogram) Percentile(percent uint64) *int64 {
 		total += n
 	}
 	for _, ms := range slices.Sorted(maps.Keys(h)) {
-		if seen += h[ms]; seen > 0 && 100*seen >= percent*total {
+		seen += h[ms]
+		if seen > 0 && 100*seen >= percent*total {
 			return &ms
 		}
 	}

@@ -10,7 +10,10 @@ import (
 
 // replay fills in a search from its arrival in a trace.
 func (p *Plan) replay(s *Planned, row *scenario.Traced) {
-	s.User, s.Roles, s.Index, s.Group = row.User, row.Roles, row.Index, cmp.Or(row.Group, s.Group)
+	s.User = row.User
+	s.Roles = row.Roles
+	s.Index = row.Index
+	s.Group = cmp.Or(row.Group, s.Group)
 	s.ServiceTime = row.ServiceTime
 	if row.Duration <= 0 {
 		return
@@ -55,7 +58,8 @@ func Busiest(c *scenario.Cluster, rows []scenario.Traced, budget int, score func
 			first = i
 		}
 	}
-	period, offset = slices.Clone(rows[first:first+n]), rows[first].At
+	period = slices.Clone(rows[first : first+n])
+	offset = rows[first].At
 	for i := range period {
 		period[i].At -= offset
 	}

@@ -25,7 +25,8 @@ func (p *Player) agenda() *agenda {
 			a.add(i, &p.script.file.Steps[i], 0)
 		}
 	}
-	p.awaited.over, p.awaited.left = make(chan string, len(a.after)), map[string]int{}
+	p.awaited.over = make(chan string, len(a.after))
+	p.awaited.left = map[string]int{}
 	for i := range p.script.file.Steps {
 		if s := &p.script.file.Steps[i]; a.after[s.ID()] != nil {
 			p.awaited.left[s.ID()] = 0

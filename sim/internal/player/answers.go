@@ -64,4 +64,7 @@ func (a *answers) all() map[string]any {
 }
 
 // Resume takes over the IDs and responses that another player has now. It is called before Start.
-func (p *Player) Resume(from *Player) { p.IDs, p.answers.of = from.IDs.copied(), from.answers.all() }
+func (p *Player) Resume(from *Player) {
+	p.IDs = from.IDs.copied()
+	p.answers.of = from.answers.all()
+}

@@ -57,7 +57,8 @@ const gaveUp = "the client gave up"
 // receive calls serve when the request arrives, and returns the response as the client sees it. A
 // client that has disconnected sees none.
 func (c *connection) receive(serve func() scenario.Answer) (answer scenario.Answer, disconnected bool) {
-	if answer = c.deliver(serve); c.client.Err() == nil {
+	answer = c.deliver(serve)
+	if c.client.Err() == nil {
 		return answer, false
 	}
 	none := noAnswer(gaveUp)

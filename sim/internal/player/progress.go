@@ -36,7 +36,8 @@ func (p *Player) awaiting() string {
 	}
 	for i, l := range p.loads {
 		if n := l.Tally.Counts().InFlight; n > 0 {
-			text, takes := fmt.Sprintf("%d searches of load %s", n, f.Load[i].Name), scenario.Duration(0)
+			text := fmt.Sprintf("%d searches of load %s", n, f.Load[i].Name)
+			takes := scenario.Duration(0)
 			for _, index := range f.Cluster.Resolve(f.Load[i].Index) {
 				t := cmp.Or(f.Load[i].Takes, f.Cluster.Indices[index].Takes)
 				takes = max(takes, t.Fixed, t.Mean, t.P50, t.Min)

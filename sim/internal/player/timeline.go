@@ -21,7 +21,8 @@ const (
 
 // reportTimeline adds the changes of a run, and splits the searches of its loads by time.
 func (p *Player) reportTimeline(r *result.Result) {
-	all, end := p.changes.list(), p.drained
+	all := p.changes.list()
+	end := p.drained
 	if len(all)+len(p.loads) == 0 {
 		return
 	}
@@ -141,7 +142,8 @@ func thinned[T any](all []T, n int) (kept []T) {
 // The starts and ends of loads follow, and then the rates of ramps.
 func (p *Player) describe(all []change, from, until time.Duration, merged bool) string {
 	var texts, ofLoads []string
-	counts, otherwise := map[string]int{}, ""
+	counts := map[string]int{}
+	otherwise := ""
 	for _, c := range all {
 		begins := c.from >= from && c.from < until
 		if c.kind == ofLoad && begins {
@@ -154,7 +156,8 @@ func (p *Player) describe(all []change, from, until time.Duration, merged bool) 
 			otherwise = "after " + c.text
 		}
 		if begins || c.from < from && c.to > from && !simultaneous(c.to, from) {
-			if counts[c.text]++; counts[c.text] == 1 {
+			counts[c.text]++
+			if counts[c.text] == 1 {
 				texts = append(texts, c.text)
 			}
 		}
@@ -167,7 +170,8 @@ func (p *Player) describe(all []change, from, until time.Duration, merged bool) 
 	if texts == nil && otherwise != "" {
 		texts = []string{otherwise}
 	}
-	if texts = append(texts, ofLoads...); len(texts) > namedChanges {
+	texts = append(texts, ofLoads...)
+	if len(texts) > namedChanges {
 		texts = append(texts[:namedChanges], fmt.Sprintf("%d more", len(texts)-namedChanges))
 	}
 	for i := range p.script.file.Load {
@@ -185,14 +189,24 @@ func (p *Player) describe(all []change, from, until time.Duration, merged bool) 
 
 // seriesOf tallies a load in intervals of 1, 2 or 5 times a power of ten.
 func seriesOf(log *load.Log, end time.Duration) *result.LoadSeries {
-	interval := time.Millisecond
-	for i := 0; end/interval >= seriesPoints; i++ {
-		interval = interval * []time.Duration{4, 5, 4}[i%3] / 2
-	}
-	series, tallies := &result.LoadSeries{Interval: interval.Seconds()}, make([]load.Tally, end/interval+1)
+	interval := seriesInterval(end)
+	series := &result.LoadSeries{Interval: interval.Seconds()}
+	tallies := make([]load.Tally, end/interval+1)
 	log.Count(forever, func(sent time.Duration) *load.Tally { return &tallies[min(sent, end)/interval] })
 	for i := range tallies {
 		series.Points = append(series.Points, tallies[i].Searches())
 	}
 	return series
+}
+
+// seriesInterval returns the shortest of 1 ms, 2 ms, 5 ms, 10 ms, 20 ms and so on that divides a run of
+// the given length into at most seriesPoints intervals.
+func seriesInterval(length time.Duration) time.Duration {
+	for power := time.Millisecond; ; power *= 10 {
+		for _, interval := range []time.Duration{power, 2 * power, 5 * power} {
+			if length/interval < seriesPoints {
+				return interval
+			}
+		}
+	}
 }
