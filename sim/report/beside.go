@@ -14,8 +14,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// Beside writes the results of one file, of a simulated run and of one on real nodes, side
-// by side: the values of each expectation, and how the searches of each load ended.
+// Beside compares two runs of one scenario, a simulated run and a run on real OpenSearch nodes. It
+// writes side by side the values that each expectation found, and the outcomes of each load's
+// searches.
 func Beside(w io.Writer, simulated, real *result.Result, o Options) error {
 	b := bufio.NewWriter(w)
 	p := &printer{b, o}
@@ -44,12 +45,12 @@ func Beside(w io.Writer, simulated, real *result.Result, o Options) error {
 	return b.Flush()
 }
 
-// subject matches the names before the values that an expectation compares, such as
-// "a is 1, b is 2": the first column has the expectation.
+// subject matches the "NAME is " parts of a text such as "a is 1, b is 2". Removing them leaves "1,
+// 2", which is enough in a table row that already shows the expectation.
 var subject = regexp.MustCompile(`(^|, )[^,"]*? is `)
 
-// found returns what a check found in a run of the same file, and the verdict unless it
-// passed.
+// found returns a table cell for the check in r that has the same name and line as like. The cell
+// shows the values that the check found, followed by its verdict if it did not pass.
 func (p *printer) found(r *result.Result, like *result.Check) string {
 	i := slices.IndexFunc(r.Checks, func(c result.Check) bool { return c.Name == like.Name && c.Line == like.Line })
 	if i < 0 {

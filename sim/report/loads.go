@@ -16,19 +16,28 @@ import (
 )
 
 const (
-	maxMet          = 6   // groups and limits that are shown for one load
-	maxNodeParts    = 6   // nodes or ranges of nodes that are named for one load
-	maxTimelineRows = 72  // above it, a period has one row for all loads, unless the report is verbose
-	describedWidth  = 150 // of a table with descriptions, if there is no terminal
-	noSearches      = "no searches"
+	// maxMet is the maximum number of lines in a load's "group and limit" column.
+	maxMet = 6
+	// maxNodeParts is the maximum number of nodes or ranges, such as d1..d3, that are listed as a
+	// load's coordinators. Beyond that, only the number of nodes is shown.
+	maxNodeParts = 6
+	// maxTimelineRows is the longest timeline that has a row for each load in each period. A longer
+	// timeline sums the loads of a period in one row, unless the report is verbose.
+	maxTimelineRows = 72
+	// describedWidth is the maximum width of the load table and of the timeline if the output is not a
+	// terminal.
+	describedWidth = 150
+	noSearches     = "no searches"
 )
 
-// loads writes a row for each load of some runs, and for each limited group that no search
-// joined in any of them. A brief table has only one row for each load.
+// loads writes the table of loads, with their searches summed over the given runs. It also lists the
+// groups that have a limit but received no search, and the causes of 429s. If brief is set, it writes
+// only one row for each load.
 func (p *printer) loads(brief bool, runs ...*result.Result) {
 	shown := columnsFor(totalOf(runs...))
 	head := shown.headings()
-	// Results of earlier releases and of real nodes do not name the coordinators.
+	// The "via" column names the nodes that coordinated a load. It is left out if the result does not
+	// record them, as with results from real OpenSearch nodes or from wlmsim 0.3.0 and earlier.
 	withNodes := slices.ContainsFunc(runs[0].LoadDetails, func(l result.LoadDetail) bool { return l.Coordinators != nil })
 	if withNodes {
 		head = append(head, "via")
@@ -53,7 +62,9 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 		if withNodes {
 			cells = append(cells, coordinatorsText(name, runs))
 		}
-		if counts := outcome.Of(all...); counts.Causes() != (result.Causes{}) && !brief { // Earlier releases recorded none.
+		// The line is left out if no 429 has a known cause, as in results from wlmsim 0.3.0 and
+		// earlier.
+		if counts := outcome.Of(all...); counts.Causes() != (result.Causes{}) && !brief {
 			causes = append(causes, "429s of "+name+": "+counts.ListCauses())
 		}
 		rows = append(rows, slices.Concat([]string{clean(name)}, cells, []string{clean(met[0])}))
@@ -71,7 +82,9 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 		description--
 		foldNodes(rows, description)
 	}
-	if runs[0].LoadDetails == nil || brief && !p.fits(rows) { // earlier releases have no details
+	// The "group and limit" column is dropped if the result is from a release that did not record it,
+	// or if a brief table would be too wide with it.
+	if runs[0].LoadDetails == nil || brief && !p.fits(rows) {
 		for i := range rows {
 			rows[i] = rows[i][:description]
 		}
@@ -82,8 +95,9 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 	}
 }
 
-// foldNodes moves a column of nodes to the end of the descriptions that follow it, so that a table that
-// is too wide can put both on a line of their own.
+// foldNodes narrows the table of loads by removing its "via" column, whose index is given. It appends
+// each row's nodes to the next cell instead, as in "no group; via c1". That cell can then move to a
+// line of its own.
 func foldNodes(rows [][]string, column int) {
 	for i, row := range rows {
 		if nodes := row[column]; i > 0 && nodes != "" && nodes != absent {
@@ -121,15 +135,16 @@ func coordinatorsText(load string, runs []*result.Result) string {
 	return cmp.Or(clean(strings.Join(parts, ",")), absent)
 }
 
-// nextNode returns d3 for d2.
+// nextNode returns the node name with the next higher number, such as d3 for d2.
 func nextNode(name string) string {
 	prefix := strings.TrimRight(name, "0123456789")
-	number, _ := strconv.Atoi(name[len(prefix):]) // A name without a number has no successor.
+	number, _ := strconv.Atoi(name[len(prefix):]) // If the name ends in no digits, its number counts as 0.
 	return prefix + strconv.Itoa(number+1)
 }
 
-// describedTable writes a table that has descriptions in one column. If that makes it too wide, each
-// description gets a line of its own, before or after its row.
+// describedTable writes a table in which the given column holds long descriptions. If the table is too
+// wide, each description moves to a line of its own: above its row if before is set, and otherwise
+// below.
 func (p *printer) describedTable(rows [][]string, column int, before bool) {
 	if column == len(rows[0]) {
 		p.rows(rows)
@@ -157,7 +172,8 @@ func (p *printer) fits(rows [][]string) bool {
 	return !slices.ContainsFunc(columns.Lines(rows, 0), func(line string) bool { return columns.Width(line) > cmp.Or(p.Width, describedWidth) })
 }
 
-// metTexts describes the groups and limits that a load met in some runs.
+// metTexts returns the lines of a load's "group and limit" column. There is one line for each workload
+// group and limit that applied to the load's searches in the given runs.
 func metTexts(load string, runs []*result.Result) (texts []string) {
 	var sums []result.Met
 	for _, r := range runs {
@@ -188,7 +204,7 @@ func metTexts(load string, runs []*result.Result) (texts []string) {
 		}
 		texts = append(texts, m.Description)
 	}
-	if texts == nil { // no node reported an attempt
+	if texts == nil { // No node reported a search of this load, so its group is unknown.
 		return []string{absent}
 	} else if len(texts) > maxMet {
 		texts = append(texts[:maxMet-1], fmt.Sprintf("and %d more", len(texts)-maxMet+1))
@@ -196,12 +212,14 @@ func metTexts(load string, runs []*result.Result) (texts []string) {
 	return texts
 }
 
-// formatOffset formats a time of a run as a file would have it.
+// formatOffset formats the seconds since the start of a run like a duration in a scenario file, such
+// as "10s".
 func formatOffset(seconds float64) string {
 	return scenario.Duration(time.Duration(seconds * 1e9).Round(time.Millisecond)).String()
 }
 
-// timeline writes the searches of each period, unless a single period would repeat the loads.
+// timeline writes a table of how searches ended in each period of a run. It writes nothing if nothing
+// changed during the run, because the only period would repeat the table of loads.
 func (p *printer) timeline(r *result.Result) {
 	t := r.Timeline
 	if t == nil || len(t.Periods) == 0 || len(t.Periods) == 1 && len(t.Changes) == 0 {
@@ -209,7 +227,9 @@ func (p *printer) timeline(r *result.Result) {
 	}
 	total := totalOf(r)
 	shown := columnsFor(total)
-	if len(total.NonZero(outcome.Causes())) < 2 { // The table of loads names a single cause.
+	// If all 429s have the same cause, the timeline needs no column for causes: the line below the
+	// table of loads already names that cause.
+	if len(total.NonZero(outcome.Causes())) < 2 {
 		p.describedTable(p.timelineRows(r, shown, false), 1, true)
 		return
 	}
@@ -221,8 +241,8 @@ func (p *printer) timeline(r *result.Result) {
 	p.describedTable(rows, 1, true)
 }
 
-// timelineRows returns the table of a timeline. describeCauses adds the causes of each period's 429s to
-// its description.
+// timelineRows returns the rows of the timeline table, beginning with its headings. If describeCauses
+// is set, the causes of each period's 429s are appended to the period's description.
 func (p *printer) timelineRows(r *result.Result, shown searchColumns, describeCauses bool) [][]string {
 	t := r.Timeline
 	rows := [][]string{slices.Concat([]string{"period", "faults and changes", "load"}, shown.headings())}
@@ -254,8 +274,8 @@ func (p *printer) timelineRows(r *result.Result, shown searchColumns, describeCa
 	return rows
 }
 
-// loadNames returns the names of a result's loads in the order of the file. Those of a result
-// without LoadDetails are sorted.
+// loadNames returns the names of a result's loads in the order of the scenario file. An old result
+// without LoadDetails does not record that order, so its names are sorted alphabetically.
 func loadNames(r *result.Result) (names []string) {
 	if len(r.LoadDetails) == 0 {
 		return sortedKeys(r.Loads)

@@ -15,11 +15,13 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// tableWidth is the most that a table of limits takes; further columns continue below.
+// tableWidth is the maximum width, in characters, of the table that wlmsim size prints. Columns that
+// do not fit continue in another table below.
 const tableWidth = 100
 
-// Sizing writes the recommendation, the table of the values, the caveats, and the requests that try the limit.
-// If the result has a brief form, that replaces all but the requests.
+// Sizing writes the report of wlmsim size: the recommended limit, a table of the limits that were
+// tried, caveats, and the HTTP requests with which an operator can try the limit. If r.Sizing.Brief is
+// set, that text replaces everything but the requests.
 func Sizing(w io.Writer, r *result.Result, o Options) error {
 	s := new(*r.Sizing)
 	p := &printer{w, o}
@@ -54,7 +56,8 @@ func Sizing(w io.Writer, r *result.Result, o Options) error {
 	return err
 }
 
-// column has two cells of heading, and one for each line.
+// column holds the cells of one column in the table of wlmsim size, from top to bottom: two heading
+// cells, and then one cell for each configuration that was tried.
 type column []string
 
 func columnOf(s *result.Sizing, title, name string, cell func(l *result.Line) string) column {
@@ -65,7 +68,7 @@ func columnOf(s *result.Sizing, title, name string, cell func(l *result.Line) st
 	return c
 }
 
-// shortened makes a name fit in a table.
+// shortened truncates a name to 32 characters, including a final "...", so that it fits in a table.
 func shortened(name string) string {
 	const most = 32
 	if runes := []rune(clean(name)); len(runes) > most {
@@ -74,7 +77,9 @@ func shortened(name string) string {
 	return clean(name)
 }
 
-// sizeTables lays out the columns in as many tables as the width requires, each with the values first.
+// sizeTables returns the text lines of the table of wlmsim size. If its columns do not fit the given
+// width, it is split into several tables. Each of them repeats the leading columns, which show the
+// limits that were tried.
 func sizeTables(s *result.Sizing, width int) (tables [][]string) {
 	if len(s.Lines) == 0 {
 		return nil
@@ -85,7 +90,7 @@ func sizeTables(s *result.Sizing, width int) (tables [][]string) {
 	}
 	blocks = append(blocks, []column{columnOf(s, "threads", "busy", func(l *result.Line) string { return result.Percent(l.Busy) })})
 	if slices.ContainsFunc(s.Lines, func(l result.Line) bool { return len(l.Users) > 1 && l.Users[0].Refused > 0 }) {
-		blocks = append(blocks, []column{columnOf(s, "most throttled", "", worst)})
+		blocks = append(blocks, []column{columnOf(s, "most throttled", "", mostThrottledUser)})
 	}
 	var table []column
 	for i, block := range blocks {
@@ -114,7 +119,9 @@ func layOut(table []column) []string {
 	return text
 }
 
-// valueColumns returns the compared values, each under the name of its group or load.
+// valueColumns returns the leading columns of the table of wlmsim size, one for each setting that is
+// varied. For groups.g.node_limit, the column is headed "g" and "node_limit", and lists the limits
+// that were tried.
 func valueColumns(s *result.Sizing) (all []column) {
 	for i, path := range s.Set {
 		owner, key := "", path
@@ -139,14 +146,18 @@ func valueColumns(s *result.Sizing) (all []column) {
 	return all
 }
 
-// metricColumns returns the columns of a load, group or selection that tell something.
+// metricColumns returns the columns that the table of wlmsim size shows for the named load, group or
+// user. The throttled percentage and p95 are always shown. Most other metrics appear only if a goal
+// refers to them, or if they reveal lost searches.
 func metricColumns(s *result.Sizing, name string) []column {
 	m := &outcome.Metrics
 	wanted := func(metric string) bool {
 		return slices.ContainsFunc(s.Targets, func(t result.Target) bool { return t.Name == name && t.Metric == metric })
 	}
 	all := []column{columnOf(s, "", m.Throttled.Label, func(l *result.Line) string { return throttledCell(l.Runs(name)) })}
-	losses := []outcome.Metric{m.GaveUp, m.Rejected, m.Errors, m.Partial} // These are shown even without a goal.
+	// These outcomes get a column even if no goal refers to them, provided that they affect more than
+	// 0.05% of the searches in some row.
+	losses := []outcome.Metric{m.GaveUp, m.Rejected, m.Errors, m.Partial}
 	for _, metric := range append(losses, m.Failed, m.Status429, m.Served) {
 		share := func(l *result.Line) float64 { return metric.Share(outcome.Of(l.Runs(name)...)) }
 		if wanted(metric.Name) || metric.In(losses) && slices.ContainsFunc(s.Lines, func(l result.Line) bool { return share(&l) > 0.0005 }) {
@@ -169,7 +180,8 @@ func metricColumns(s *result.Sizing, name string) []column {
 	return all
 }
 
-// throttledCell returns the percentage of some runs, with its standard deviation.
+// throttledCell formats the percentage of searches that were throttled, with its standard deviation
+// between the runs, as in "12% ±1".
 func throttledCell(runs []result.Searches) string {
 	text := result.Percent(outcome.Metrics.Throttled.Share(outcome.Of(runs...)))
 	if spread := result.Percent(result.Spread(runs)); spread != "0%" {
@@ -185,8 +197,9 @@ func latencyCell(latency outcome.Latency, runs []result.Searches) string {
 	return absent
 }
 
-// worst names the user who is refused most, beside the user in the middle.
-func worst(l *result.Line) string {
+// mostThrottledUser describes the most throttled user and, for comparison, the median user, as in "alice 40%,
+// median user 2%". It returns "" if no user was throttled.
+func mostThrottledUser(l *result.Line) string {
 	if len(l.Users) == 0 || l.Users[0].Refused == 0 {
 		return ""
 	}
@@ -194,8 +207,8 @@ func worst(l *result.Line) string {
 	return fmt.Sprintf("%s %s, median user %s", shortened(u.Name), result.Percent(u.Share(u.Refused)), result.Percent(l.Median))
 }
 
-// SizingCSV writes a comparison of values as a table with a row for each load, group and user
-// of each line.
+// SizingCSV writes the result of wlmsim size as CSV. For each configuration that was tried, there is
+// one row per load, group and user.
 func SizingCSV(w io.Writer, r *result.Result) error {
 	out := csv.NewWriter(w)
 	s := r.Sizing

@@ -8,15 +8,17 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// recurring is a warning with the results of one file that have it.
+// recurring is a warning that may occur in several runs of one scenario file. It holds the first run
+// that had the warning, and the number of such runs.
 type recurring struct {
 	result.Warning
 	first *result.Result
 	runs  int
 }
 
-// warningsOf returns each warning about a file once. Warnings of different results that differ
-// only in their reason, which follows a colon, count as the same.
+// warningsOf returns the warnings of all runs of a file, with duplicates between runs merged. A
+// message has the form "WHAT: REASON", and the reason can vary with the seed, so it is ignored when
+// warnings of different runs are compared.
 func (p *part) warningsOf() []*recurring {
 	var all []*recurring
 	seen := map[result.Warning][]*recurring{}
@@ -36,7 +38,9 @@ func (p *part) warningsOf() []*recurring {
 	return all
 }
 
-// where says which of several results have the warning.
+// where returns a suffix for a warning, such as " (in 2 of 5 runs, first with seed 3 under 3.10)". It
+// returns "" if there was only one run, or if the warning was found by reading the file and so applies
+// to all runs.
 func (w *recurring) where(results int) string {
 	if results == 1 || w.Static {
 		return ""
@@ -44,7 +48,8 @@ func (w *recurring) where(results int) string {
 	return fmt.Sprintf(" (in %d of %d runs, first with seed %d under %s)", w.runs, results, w.first.Seed, strings.TrimSpace(w.first.Profile+" "+valuesLabel(w.first)))
 }
 
-// warnings writes the warnings of results. Each begins its line, where editors look for a place.
+// warnings writes the warnings of the results. They are not indented, because editors recognize
+// FILE:LINE only at the start of a line.
 func (p *printer) warnings(results ...*result.Result) {
 	for _, part := range parts(results) {
 		for _, w := range part.warningsOf() {
@@ -55,7 +60,8 @@ func (p *printer) warnings(results ...*result.Result) {
 	}
 }
 
-// notes writes the notes of a file's results, each once, in the form of warnings.
+// notes writes each distinct note of one file's results as "FILE:LINE: note: MESSAGE". If only some of
+// the runs have a note, the line says how many.
 func (p *printer) notes(results ...*result.Result) {
 	var all []result.Warning
 	runs := map[result.Warning]int{}

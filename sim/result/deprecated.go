@@ -2,7 +2,7 @@ package result
 
 import "cmp"
 
-// Legacy has the fields that a result had in release e61ace6. [Result.Add] derives them
+// Legacy has the fields that a result had in format 1. [Result.Add] derives them
 // from the current ones, which new code should read instead.
 type Legacy struct {
 	Scenario       string    // About, or else the name of the file

@@ -9,11 +9,17 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// agenda has the steps that have not started yet.
+// agenda holds the scenario's steps that have not started yet. It identifies a step by its index in
+// the file's list of steps.
 type agenda struct {
-	timed minheap.Heap[int] // numbers of steps, once per execution
-	after map[string][]int  // numbers of the steps after another one, by its id
-	end   time.Duration     // of the last step or load, as far as that is known
+	// The heap timed holds the indices of the steps whose start time is known, earliest first. A
+	// repeated step has one entry for each repetition.
+	timed minheap.Heap[int]
+	// The map after holds the indices of the steps that are written with "after: ID", by that ID. They
+	// move to the heap when the step with that ID ends.
+	after map[string][]int
+	// The field end is the time at which the last load or the last step scheduled so far will end.
+	end time.Duration
 }
 
 func (p *Player) agenda() *agenda {
@@ -30,8 +36,10 @@ func (p *Player) agenda() *agenda {
 	for i := range p.script.file.Steps {
 		if s := &p.script.file.Steps[i]; a.after[s.ID()] != nil {
 			p.awaited.left[s.ID()] = 0
-			// Between two occurrences of a repeated fault none is in force. So each also counts until
-			// it has started, or else the steps after it would begin in the first gap.
+			// A step has ended when its count in awaited.left drops to 0. A request counts until its
+			// response arrives. A repeated fault counts each repetition that has yet to start;
+			// otherwise the count would drop to 0 between the first two repetitions, and the steps
+			// that wait for the fault would start too early.
 			if s.Answered() || s.Times > 1 {
 				p.awaited.left[s.ID()] = max(s.Times, 1)
 			}
@@ -40,7 +48,8 @@ func (p *Player) agenda() *agenda {
 	return a
 }
 
-// add adds all executions of a step. Its times count from begin.
+// add schedules a step, once for each of its repetitions. The step's "at" time is relative to begin,
+// which is 0 or, for a step with "after: ID", the time at which step ID ended.
 func (a *agenda) add(number int, s *scenario.Step, begin time.Duration) {
 	length := time.Duration(0)
 	if l := s.Lasting(); l != nil {
@@ -53,15 +62,21 @@ func (a *agenda) add(number int, s *scenario.Step, begin time.Duration) {
 	}
 }
 
-// awaited has the steps that others come after. The zero value has none.
+// awaited detects the end of each step that another step waits for with "after: ID". The zero value
+// tracks no steps.
 type awaited struct {
-	over chan string // ids of steps that have ended, with room for all
+	// The channel over receives the id of each awaited step when that step ends. Its buffer holds all
+	// the ids, so a send never blocks.
+	over chan string
 
-	mu   sync.Mutex
-	left map[string]int // by id: requests without an answer, faults in force, and repetitions of faults to come
+	mu sync.Mutex
+	// The map left counts, by step id, what must still finish before the step has ended: requests
+	// without a response, active faults, and repetitions of a fault that have yet to start.
+	left map[string]int
 }
 
-// faultBegan records that a step affects a node, or one more.
+// faultBegan counts one more active fault of the step with the given id. A step can inject a fault on
+// several nodes, and the steps that wait for it start only when all those faults have ended.
 func (a *awaited) faultBegan(id string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -70,8 +85,8 @@ func (a *awaited) faultBegan(id string) {
 	}
 }
 
-// ended records that a request was answered or a fault ended. If that was the last one of
-// a step, the driver starts the steps after it.
+// ended records that one request or fault of the step with the given id has finished. If nothing else
+// of that step is unfinished, it tells [Player.Play] to start the steps that wait for it.
 func (a *awaited) ended(id string) {
 	a.mu.Lock()
 	left := a.left[id]

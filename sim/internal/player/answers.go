@@ -6,14 +6,18 @@ import (
 	"sync"
 )
 
-// answers holds the answers to the requests of steps, by the steps' ids.
+// answers stores the response to each scenario step that has an id, so that expectations such as
+// "first.status == 200" can read it.
 type answers struct {
-	mu      sync.Mutex
-	of      map[string]any
-	awaited map[string]chan struct{} // by id; closed at its answer
+	mu sync.Mutex
+	of map[string]any
+	// The map awaited has a channel for each step id whose response a goroutine is waiting for. The
+	// channel is closed when the response is stored.
+	awaited map[string]chan struct{}
 }
 
-// set stores an answer. Without an id it does nothing.
+// set stores the response to the step with the given id, and wakes the goroutines that wait for it. If
+// the id is empty, nothing can refer to the response, so set does nothing.
 func (a *answers) set(id string, answer any) {
 	if id == "" {
 		return
@@ -27,8 +31,8 @@ func (a *answers) set(id string, answer any) {
 	}
 }
 
-// get returns the answer to a request. If there is none yet, it returns a channel that
-// is closed when there is one.
+// get returns the response to the step with the given id. If the response has not arrived, get instead
+// returns a channel that is closed on its arrival.
 func (a *answers) get(id string) (answer any, changed <-chan struct{}) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -41,7 +45,8 @@ func (a *answers) get(id string) (answer any, changed <-chan struct{}) {
 	return nil, a.awaited[id]
 }
 
-// Await waits for the answer to a request.
+// Await waits for the response to the step with the given id, or until ctx ends. The caller is assumed
+// to check the response, so a failure of that request causes no warning.
 func (p *Player) Await(ctx context.Context, id string) (any, error) {
 	p.markHandled(id)
 	for {
@@ -63,7 +68,8 @@ func (a *answers) all() map[string]any {
 	return maps.Clone(a.of)
 }
 
-// Resume takes over the IDs and responses that another player has now. It is called before Start.
+// Resume copies the group and rule IDs and the stored responses from another player, so that p can
+// continue where that player stopped. It must be called before [Player.Start].
 func (p *Player) Resume(from *Player) {
 	p.IDs = from.IDs.copied()
 	p.answers.of = from.answers.all()

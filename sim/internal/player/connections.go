@@ -11,24 +11,28 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// connections holds the requests of steps that are in progress, by their names.
+// connections holds the in-flight requests of the scenario's steps, so that an "end" step can
+// disconnect their clients. The map's key is the connection's name.
 type connections struct {
 	mu sync.Mutex
 	of map[string]*connection
 }
 
-// connection is a request whose client can disconnect.
+// connection represents one in-flight request of a scenario step. Cancelling its contexts simulates a
+// client that disconnects.
 type connection struct {
 	exchange
-	id   string // The id of its step, or "".
-	name string // The id, with a number while an earlier execution of the step is in progress.
+	id   string // This is the id of the step that sent the request, or "".
+	name string // The name is the id, made unique with a suffix such as "#2" if requests overlap.
 
-	// The client's context ends when it disconnects, and the node's when the node notices that.
+	// The client context is cancelled as soon as the client disconnects. The server context is
+	// cancelled one network latency later, when the node notices the disconnection.
 	client, server             context.Context
 	cancelClient, cancelServer context.CancelFunc
 }
 
-// connect starts the request of a step. The caller must call [Player.hangUp] after the response.
+// connect registers a new request from the step with the given id to node n. The caller must call
+// [Player.hangUp] after the response.
 func (p *Player) connect(id string, n Node) *connection {
 	c := &connection{exchange: p.newExchange(n), id: id, name: id}
 	c.client, c.cancelClient = context.WithCancel(p.ctx)
@@ -51,11 +55,12 @@ func (p *Player) hangUp(c *connection) {
 	delete(p.connections.of, c.name)
 }
 
-// gaveUp is the reason for which a client that has disconnected gets no response.
+// gaveUp is the error reason that a request gets if its client disconnected before the response.
 const gaveUp = "the client gave up"
 
-// receive calls serve when the request arrives, and returns the response as the client sees it. A
-// client that has disconnected sees none.
+// receive waits until the request has reached its node, calls serve, and waits until the response has
+// travelled back. If the client has disconnected by then, receive discards the response, and returns
+// status 0 with the reason "the client gave up".
 func (c *connection) receive(serve func() scenario.Answer) (answer scenario.Answer, disconnected bool) {
 	answer = c.deliver(serve)
 	if c.client.Err() == nil {
@@ -66,7 +71,7 @@ func (c *connection) receive(serve func() scenario.Answer) (answer scenario.Answ
 	return none, true
 }
 
-// ofStep returns the requests of a step that are in progress.
+// ofStep returns the in-flight requests of the step with the given id, sorted by name.
 func (s *connections) ofStep(id string) []*connection {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -79,8 +84,8 @@ func (s *connections) ofStep(id string) []*connection {
 	return all
 }
 
-// Disconnect breaks the connections of a step's requests. The node notices after the
-// network's latency.
+// Disconnect makes the client of the step with the given id abandon its in-flight requests. The node
+// notices after the network latency, or at once when schedules are explored.
 func (p *Player) Disconnect(id string) {
 	for _, c := range p.connections.ofStep(id) {
 		c.cancelClient()

@@ -5,8 +5,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// The notes of a run in which fast failure detection has decided something. They name neither
-// node nor time, so that a campaign shows each once.
+// These notes tell the user that wlmsim's default failure detection, which is faster than
+// OpenSearch's, gave up on a node that was still running. They name neither the node nor the time, so
+// that a report on many seeds can show each note only once.
 const (
 	takenForDeadNote = "a running node was taken for dead" + fastDetectionAdvice
 	deposedNote      = "a running leader was deposed" + fastDetectionAdvice
@@ -14,8 +15,9 @@ const (
 	fastDetectionAdvice = " by fast failure detection; OpenSearch waits about 33 s, as does cluster: {failure_detection: opensearch}"
 )
 
-// SawVerdict must be called when failure detection decides against a node that is running. The
-// timeline gets only the leader's verdicts, since a node that is cut off takes all others for dead.
+// SawVerdict records that failure detection has declared a running node dead, or has deposed a running
+// leader. The backend must call it for each such decision. Only the leader's decisions appear in the
+// timeline, because a partitioned node considers all other nodes dead.
 func (p *Player) SawVerdict(v node.Verdict, detection node.FailureDetection) {
 	if !p.playing.Load() {
 		return

@@ -10,21 +10,23 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// Effect records what a step did. It begins as "nothing", and one hit in any repetition, on any
-// node or in any schedule is enough. Hit does nothing on a nil Effect.
+// Effect records whether a scenario step achieved anything, so that the run can warn about a useless
+// step, such as a delay that no search ever reached. It is enough for the step to take effect once, in
+// any repetition, on any node or in any explored schedule.
 type Effect struct {
 	hit      atomic.Bool
-	expected atomic.Bool // an expectation beside the request checks for its failure
+	expected atomic.Bool // This is set if the request failed and the step's own "expect" checks for that.
 
 	mu sync.Mutex
 	reasons
 }
 
-// reasons say why a step fell short. Each is the first in sort order of those that were given,
-// so that it does not depend on which goroutine came first.
+// reasons holds the explanations for a warning about a step: why it had no effect, why its request
+// failed, why it could not start, or why it worked only partly. If a field is given several texts, it
+// keeps the alphabetically first, so that the output does not depend on goroutine scheduling.
 type reasons struct{ missed, failure, impossible, partly string }
 
-// Hit records that the step took effect.
+// Hit records that the step took effect. It does nothing if e is nil.
 func (e *Effect) Hit() {
 	if e != nil && !e.hit.Load() {
 		e.hit.Store(true)
@@ -34,16 +36,19 @@ func (e *Effect) Hit() {
 // WasHit reports whether the step took effect.
 func (e *Effect) WasHit() bool { return e.hit.Load() }
 
-// Miss records why the step had no effect, in case it gets no hit.
+// Miss records why the step had no effect this time. The reason is reported only if the step never
+// takes effect, that is, if [Effect.Hit] is never called.
 func (e *Effect) Miss(format string, args ...any) { e.note(&e.missed, fmt.Sprintf(format, args...)) }
 
-// Partly records that a part of the step had no effect, whatever its hits.
+// Partly records why a part of the step had no effect. This causes a warning even if the rest of the
+// step took effect.
 func (e *Effect) Partly(format string, args ...any) { e.note(&e.partly, fmt.Sprintf(format, args...)) }
 
 // Impossible records that the step could not start. A run reports that as an inconclusive check.
 func (e *Effect) Impossible(err error) { e.note(&e.impossible, err.Error()) }
 
-// Done records a hit, or the error as a miss.
+// Done records that the step took effect if err is nil. Otherwise it records err as the reason why the
+// step had no effect.
 func (e *Effect) Done(err error) {
 	if err == nil {
 		e.Hit()
@@ -52,9 +57,11 @@ func (e *Effect) Done(err error) {
 	}
 }
 
-// Responded records the response to a request. A search has had its effect if a node has taken
-// it up, however it ended: results count those outcomes. A request whose client was disconnected
-// on purpose has not failed either.
+// Responded records, from the response to a step's request, whether the step took effect. Status 200
+// always counts, and so does a client that the scenario disconnected on purpose.
+//
+// A search also counts if it was throttled or failed on the node, because the report shows those
+// outcomes anyway. It does not count if it was invalid or the connection was refused.
 func (e *Effect) Responded(a *scenario.Action, r scenario.Answer) {
 	invalid := r.Status/100 == 4 && r.Status != http.StatusTooManyRequests
 	switch {

@@ -9,7 +9,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// links carry the requests of steps. Those to one node arrive in order, at different times.
+// links simulates the network latency between the clients of scenario steps and the nodes. Requests to
+// the same node arrive in the order in which they were sent, and never at the same instant.
 type links struct {
 	seed    splitmix.Stream
 	latency scenario.Range
@@ -20,10 +21,11 @@ type links struct {
 
 type link struct {
 	sent uint64
-	last time.Time // arrival of the last message
+	last time.Time // The latest request to this node arrives at this time.
 }
 
-// send returns when a message that is sent now arrives, and how long its response travels.
+// send generates the latencies of a request that is sent to a node now. It returns when the request
+// arrives, and how long the response will take to travel back.
 func (l *links) send(node string) (arrival time.Time, back time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -37,7 +39,8 @@ func (l *links) send(node string) (arrival time.Time, back time.Duration) {
 	return arrival, load.Between(source, l.latency)
 }
 
-// exchange is the timing of a request and its response.
+// exchange holds the network timing of one request: when it was sent, when it arrives at its node, and
+// how long the response takes to travel back.
 type exchange struct {
 	sent, arrival time.Time
 	back          time.Duration

@@ -8,11 +8,13 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// progressEvery is short enough for a heavy load, under which the simulated clock is slow.
+// progressEvery is the simulated time between two progress reports. It is short because, under a heavy
+// load, one simulated second can take several real seconds.
 const progressEvery = 250 * time.Millisecond
 
-// reportProgress calls [Config.Progress] until the run ends. It also ticks if that is nil,
-// so that a seed has the same schedule whether or not somebody watches.
+// reportProgress calls [Config.Progress] periodically until the run ends. Its ticker runs even if
+// there is no callback. The ticker affects goroutine scheduling, and a seed must give the same run
+// with and without progress reports.
 func (p *Player) reportProgress() {
 	tick := time.NewTicker(progressEvery)
 	defer tick.Stop()
@@ -28,7 +30,8 @@ func (p *Player) reportProgress() {
 	}
 }
 
-// awaiting says what keeps the run from ending.
+// awaiting describes what the run is still waiting for, such as "12 searches of load web", for a
+// progress report.
 func (p *Player) awaiting() string {
 	f := p.script.file
 	if end := time.Duration(p.plannedEnd.Load()); p.Now() < end {

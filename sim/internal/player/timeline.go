@@ -13,13 +13,19 @@ import (
 )
 
 const (
-	maxPeriods   = 12  // of a timeline, so that it fits on a screen
-	maxChanges   = 100 // in a result, since a step can be repeated a million times
-	namedChanges = 3   // in the description of a period
+	// maxPeriods is the maximum number of periods in a timeline, so that the timeline fits on a
+	// screen.
+	maxPeriods = 12
+	// maxChanges is the maximum number of faults and configuration changes that a result lists. A
+	// bound is needed because a step can be repeated a million times.
+	maxChanges = 100
+	// namedChanges is how many changes the description of a period names before it says "N more".
+	namedChanges = 3
 	seriesPoints = 100
 )
 
-// reportTimeline adds the changes of a run, and splits the searches of its loads by time.
+// reportTimeline adds the timeline to a result: the run's faults and configuration changes, and the
+// outcomes of the loads' searches in each period between those changes.
 func (p *Player) reportTimeline(r *result.Result) {
 	all := p.changes.list()
 	end := p.drained
@@ -45,7 +51,8 @@ func (p *Player) reportTimeline(r *result.Result) {
 	p.reportGroups(r)
 }
 
-// periods tallies the searches between the changes.
+// periods divides the run into periods at the given changes, and counts each load's searches in the
+// period in which they were sent. The changes must be sorted by start time.
 func (p *Player) periods(all []change, end time.Duration) []result.Period {
 	starts := periodStarts(all, load.End(p.script.file), maxPeriods)
 	needed := neededStarts(all, load.End(p.script.file))
@@ -76,8 +83,9 @@ func (p *Player) periods(all []change, end time.Duration) []result.Period {
 	return periods
 }
 
-// startsOf returns the times at which some of all changes begin or end. An end starts no period if
-// neither a load nor another change comes after it.
+// startsOf returns the start and end times of the changes in some, which is a subset of the sorted
+// list all. Each of these times can start a period of the timeline. An end time is left out if the
+// loads have ended by then and no other change follows, because its period would be empty.
 func startsOf(some, all []change, loadsEnd time.Duration) (starts []time.Duration) {
 	for _, c := range some {
 		starts = append(starts, c.from)
@@ -88,14 +96,18 @@ func startsOf(some, all []change, loadsEnd time.Duration) (starts []time.Duratio
 	return starts
 }
 
-// neededStarts returns the times at which something changes. A period that has one inside is merged.
+// neededStarts returns every time at which the cluster or a load really changes. If the timeline has
+// too few rows to start a period at each of these times, a period that spans one is labelled "merged".
 func neededStarts(all []change, loadsEnd time.Duration) []time.Duration {
 	return startsOf(slices.DeleteFunc(slices.Clone(all), func(c change) bool { return c.kind == withinStage }), all, loadsEnd)
 }
 
-// periodStarts returns 0 and the times at which changes begin or end, but no more than most.
-// It thins out the changes that repeat first, so that one crash among a thousand updates keeps
-// its period. The starts and ends of all loads count as repetitions of one change.
+// periodStarts returns the start times of the timeline's periods: 0, and the times at which changes
+// begin or end. It returns no more than most times.
+//
+// If there are too many, it first drops repetitions of the same change, so that one crash among a
+// thousand identical updates keeps its own period. For this purpose, the starts and ends of all loads
+// count as repetitions of one change.
 func periodStarts(all []change, loadsEnd time.Duration, most int) []time.Duration {
 	alike := map[change][]change{}
 	for _, c := range all {
@@ -105,7 +117,9 @@ func periodStarts(all []change, loadsEnd time.Duration, most int) []time.Duratio
 		}
 		alike[key] = append(alike[key], c)
 	}
-	// startsWith keeps up to repeats changes of each sort. Slopes are split only while there is room.
+	// startsWith returns the periods' start times if at most repeats occurrences of each change are
+	// kept. If split is set, it includes the optional times that divide a long stage of a ramp into
+	// several rows.
 	startsWith := func(repeats int, split bool) []time.Duration {
 		starts := []time.Duration{0}
 		for key, same := range alike {
@@ -126,7 +140,8 @@ func periodStarts(all []change, loadsEnd time.Duration, most int) []time.Duratio
 	return thinned(starts, most)
 }
 
-// simultaneous allows for a live run, in which the faults of one step start one after the other.
+// simultaneous reports whether two times are less than a millisecond apart. The tolerance is for runs
+// on the wall clock, where one step injects its faults into several nodes one after the other.
 func simultaneous(a, b time.Duration) bool { return (a - b).Abs() < time.Millisecond }
 
 // thinned returns at most n evenly spaced items, beginning with the first.
@@ -138,8 +153,9 @@ func thinned[T any](all []T, n int) (kept []T) {
 	return kept
 }
 
-// describe names the changes that begin in a period or last into it, or else what ended before it.
-// The starts and ends of loads follow, and then the rates of ramps.
+// describe returns the label of the timeline period from..until, such as "crash of d1; web starts".
+// The label first names the faults and configuration changes of the period or, if there are none, the
+// fault that has just ended. It then names the loads that start or end, and the rates of ramps.
 func (p *Player) describe(all []change, from, until time.Duration, merged bool) string {
 	var texts, ofLoads []string
 	counts := map[string]int{}
@@ -187,7 +203,8 @@ func (p *Player) describe(all []change, from, until time.Duration, merged bool) 
 	return text
 }
 
-// seriesOf tallies a load in intervals of 1, 2 or 5 times a power of ten.
+// seriesOf returns the data for a load's chart. It divides the run into equal intervals, and counts
+// each search in the interval in which it was sent.
 func seriesOf(log *load.Log, end time.Duration) *result.LoadSeries {
 	interval := seriesInterval(end)
 	series := &result.LoadSeries{Interval: interval.Seconds()}
