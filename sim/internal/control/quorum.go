@@ -84,5 +84,17 @@ func (s *Status) noLeader() string {
 	if len(s.AbsentVoters) > 0 {
 		text += "; absent: " + strings.Join(s.AbsentVoters, ", ")
 	}
+	if paused := s.pausedVoters(); len(paused) > 0 {
+		text += "; paused: " + strings.Join(paused, ", ")
+	}
 	return text
+}
+
+func (s *Status) pausedVoters() (names []string) {
+	for _, n := range s.Nodes {
+		if n.State == Paused && slices.Contains(s.Voters, n.Name) {
+			names = append(names, n.Name)
+		}
+	}
+	return names
 }
