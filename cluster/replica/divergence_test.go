@@ -109,6 +109,23 @@ func TestRestartedNodeDefendsTheWritesThatItHasAcknowledged(t *testing.T) {
 	}
 }
 
+func TestDivergedReplicaNeitherVotesNorAcknowledges(t *testing.T) {
+	eachStore(t, "", func(t *testing.T, store *Store) {
+		s := newScripted(t, store)
+		requestVote := func(term uint64) error {
+			request := &raft.RequestVoteRequest{RPCHeader: leaderHeader(), Term: term, LastLogIndex: 9, LastLogTerm: term}
+			return s.leader.RequestVote("", "", request, &raft.RequestVoteResponse{})
+		}
+		require.True(t, s.send("1122", 0, 4, 4))
+		require.NoError(t, requestVote(3))
+
+		require.False(t, s.acceptsHistory("1133", 2, 4))
+		require.Error(t, requestVote(4))
+		require.False(t, s.acceptsHistory("11224", 4, 5), "not even its own history")
+		require.ErrorIs(t, <-s.stopped, ErrDiverged)
+	})
+}
+
 func TestDeletingTheMarkKeepsTheData(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
