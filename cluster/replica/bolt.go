@@ -2,7 +2,6 @@ package replica
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -58,8 +57,11 @@ func openFiles(dir string, log *slog.Logger) (f files, err error) {
 		return f, errors.Join(err, db.Close())
 	}
 	opened, err := os.Stat(path)
+	if err != nil {
+		return f, errors.Join(err, db.Close())
+	}
 	f = files{dir, opened, checkedLog{db, path}, snapshots}
-	if err := cmp.Or(err, f.check()); err != nil {
+	if err := f.check(); err != nil {
 		return f, errors.Join(err, db.Close())
 	}
 	f.removePartialSnapshots()
@@ -136,7 +138,9 @@ type files struct {
 func (f files) checkPresent() error {
 	now, err := os.Stat(f.log.path)
 	_, snapshotsErr := os.Stat(snapshotFolder(f.dir))
-	if errors.Is(errors.Join(err, snapshotsErr), fs.ErrNotExist) || err == nil && !os.SameFile(now, f.opened) {
+	removed := errors.Is(err, fs.ErrNotExist) || errors.Is(snapshotsErr, fs.ErrNotExist)
+	replaced := err == nil && !os.SameFile(now, f.opened)
+	if removed || replaced {
 		return fmt.Errorf("%s or a part of it was removed or replaced while the node was running; "+
 			"put it back and restart the node, or rejoin with an empty directory while a majority of the voters is healthy", f.dir)
 	}

@@ -118,18 +118,24 @@ func (d *disk) DeleteRange(from, to uint64) error {
 // the bounds of a wider range for those of its log.
 func (d *disk) deleteLocked(from, to uint64) error {
 	first, last, err := d.storedRange()
-	from, to = max(from, first, 1), min(to, last)
-	if err != nil || from > to {
+	if err != nil {
 		return err
+	}
+	from, to = max(from, first, 1), min(to, last)
+	if from > to {
+		return nil
 	}
 	return d.backend.DeleteRange(from, to)
 }
 
 // storedRange returns the indexes of the first and last entry, which are 0 for an empty log.
 func (d *disk) storedRange() (first, last uint64, err error) {
-	first, firstErr := d.backend.FirstIndex()
-	last, lastErr := d.backend.LastIndex()
-	return first, last, errors.Join(firstErr, lastErr)
+	first, err = d.backend.FirstIndex()
+	if err != nil {
+		return 0, 0, err
+	}
+	last, err = d.backend.LastIndex()
+	return first, last, err
 }
 
 // LastIndex implements [raft.LogStore]. Running raft subtracts its snapshot's index from the

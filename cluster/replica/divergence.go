@@ -105,10 +105,15 @@ func (d *disk) withPreviousEntry(request *raft.AppendEntriesRequest) *raft.Appen
 		return request
 	}
 	var previous raft.Log
-	err := d.backend.GetLog(request.PrevLogEntry, &previous)
+	if err := d.backend.GetLog(request.PrevLogEntry, &previous); err != nil {
+		return request // the entry was compacted
+	}
 	termBefore, found := d.termAt(request.PrevLogEntry - 1)
+	if !found {
+		return request
+	}
 	// A later leader may have replaced both entries, but only after this replica's term has risen.
-	if r := d.raft.Load(); err != nil || !found || r == nil || r.CurrentTerm() != request.Term {
+	if r := d.raft.Load(); r == nil || r.CurrentTerm() != request.Term {
 		return request
 	}
 	earlier := *request

@@ -19,7 +19,7 @@ var ErrNotLeader = errors.New("not the leader")
 var ErrOutcomeUnknown = errors.New("outcome unknown")
 
 // ErrOldStore is returned by [Open] for a store whose servers have no ids although it was
-// migrated, which means that release e61ace6 has written to it again.
+// migrated, which means that a binary for data format 1 has written to it again.
 var ErrOldStore = errors.New("release e61ace6 has written to the store after its migration: restore the directory from a backup")
 
 // ErrDiverged is wrapped by the error that stops a node which has applied other commands than

@@ -78,7 +78,10 @@ func (r *Replica) Identify(ctx context.Context) error {
 		command.UUID = r.cfg.NewClusterID
 	}
 	data, err := cluster.EncodeCommand(command)
-	if err := cmp.Or(err, command.Validate()); err != nil {
+	if err != nil {
+		return err
+	}
+	if err := command.Validate(); err != nil {
 		return err
 	}
 	return r.await(ctx, func() error {

@@ -15,7 +15,7 @@ import (
 	"github.com/wlmsim/wlmsim/internal/atomicfile"
 )
 
-// In a store of release e61ace6, raft's configurations name each server without the id of
+// In a store of data format 1, raft's configurations name each server without the id of
 // its store. The migration adds the ids and changes no command, index or term. It takes them
 // from the replicated state, so that nodes agree on them although each migrates alone.
 //
@@ -105,9 +105,12 @@ func decodeConfiguration(entry *raft.Log) (c raft.Configuration, err error) {
 
 // entries returns the whole log.
 func (f files) entries() ([]*raft.Log, error) {
-	first, firstErr := f.log.FirstIndex()
-	last, lastErr := f.log.LastIndex()
-	if err := errors.Join(firstErr, lastErr); err != nil {
+	first, err := f.log.FirstIndex()
+	if err != nil {
+		return nil, err
+	}
+	last, err := f.log.LastIndex()
+	if err != nil {
 		return nil, err
 	}
 	var entries []*raft.Log

@@ -14,7 +14,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// writeOldStore writes a store as release e61ace6 did. In it, m2 has replaced its disk and m3
+// writeOldStore writes a store in data format 1. In it, m2 has replaced its disk and m3
 // is still joining. Package internal/repotest/releases tests the files of the release itself.
 func writeOldStore(t *testing.T, withSnapshot bool) files {
 	f, err := openFiles(t.TempDir(), slog.New(slog.DiscardHandler))

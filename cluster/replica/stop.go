@@ -17,16 +17,16 @@ func (r *Replica) Stop(reason error) {
 	<-r.done
 }
 
-// recordDivergence keeps a diverged replica from starting again, and adds the ways on to the
-// reason. It closes the connections first, so that the replica neither votes nor acknowledges
+// recordDivergence keeps a diverged replica from starting again, and adds the recovery steps to
+// the reason. It closes the connections first, so that the replica neither votes nor acknowledges
 // while it waits for the disk.
 func (r *Replica) recordDivergence(reason error) error {
 	r.streams.closeAll()
 	store := r.cfg.Store
 	if err := store.markDiverged(reason); err != nil {
-		return errors.Join(store.withWaysOn(reason), fmt.Errorf("a restart would not remember this: %w", err))
+		return errors.Join(store.withRecoverySteps(reason), fmt.Errorf("a restart would not remember this: %w", err))
 	}
-	return store.withWaysOn(reason)
+	return store.withRecoverySteps(reason)
 }
 
 // divergedFile is the mark of a store whose replica has diverged. It has the reason, as text.
@@ -63,11 +63,11 @@ func (s *Store) checkNotDivergedLocked() error {
 	if err != nil {
 		return err
 	}
-	return s.withWaysOn(fmt.Errorf("an earlier run stopped with %q: %w", strings.TrimSpace(string(reason)), ErrDiverged))
+	return s.withRecoverySteps(fmt.Errorf("an earlier run stopped with %q: %w", strings.TrimSpace(string(reason)), ErrDiverged))
 }
 
-// withWaysOn adds to a divergence what a user can do. No replica can know which side is right.
-func (s *Store) withWaysOn(divergence error) error {
+// withRecoverySteps adds to a divergence what a user can do. No replica can know which side is right.
+func (s *Store) withRecoverySteps(divergence error) error {
 	if s.dir == "" {
 		return divergence
 	}

@@ -59,8 +59,13 @@ func (n *Node) serveRemote(ctx context.Context, r *remoteRequest) (response coor
 	}()
 	release, err := n.handler.ReserveRemote(cmp.Or(r.Search, r.Locate))
 	defer release()
-	switch err = cmp.Or(n.notReady(), err); {
-	case err != nil:
+	if notReady := n.notReady(); notReady != nil { // this takes precedence over a lack of memory
+		return response, notReady
+	}
+	if err != nil {
+		return response, err
+	}
+	switch {
 	case r.Search != nil:
 		r.Search.Stored = n.handler.StoredIndices(r.Search)
 		response.Search, err = n.searcher.Search(ctx, *r.Search)
