@@ -2,7 +2,6 @@ package cli
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -85,7 +84,10 @@ func writeExamples(notes io.Writer, dir string) error {
 		existing, err := os.ReadFile(target)
 		if errors.Is(err, fs.ErrNotExist) {
 			written++
-			return cmp.Or(os.MkdirAll(filepath.Dir(target), 0o777), createText(target, text))
+			if err := os.MkdirAll(filepath.Dir(target), 0o777); err != nil {
+				return err
+			}
+			return createText(target, text)
 		}
 		if err == nil && !bytes.Equal(existing, text) {
 			safetext.Printf(notes, "kept %s, which differs from the built-in example\n", target)

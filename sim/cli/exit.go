@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/live"
@@ -22,15 +21,6 @@ const (
 type usageError struct{ error }
 
 func (e usageError) Unwrap() error { return e.error }
-
-// errorIf returns an error if a condition is true. With [errors.Join], it reports all that is wrong
-// with the flags at once.
-func errorIf(condition bool, format string, args ...any) error {
-	if condition {
-		return fmt.Errorf(format, args...)
-	}
-	return nil
-}
 
 // verdictError reports that a command finished, but that not everything passed.
 type verdictError struct {

@@ -51,7 +51,9 @@ func boundGarbage(soft, garbagePercent int64) (stop func()) {
 	used := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"}}
 	adjust := func() {
 		metrics.Read(used)
-		debug.SetMemoryLimit(min(ceiling, max(soft, int64(used[0].Value.Uint64()+used[1].Value.Uint64())*(100+garbagePercent)/100)))
+		inUse := int64(used[0].Value.Uint64() + used[1].Value.Uint64())
+		withGarbage := inUse * (100 + garbagePercent) / 100
+		debug.SetMemoryLimit(min(ceiling, max(soft, withGarbage)))
 	}
 	adjust()
 	stopAdjusting := periodic.Every(time.Second/2, adjust)

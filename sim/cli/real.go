@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -71,7 +70,10 @@ func runReal(ctx context.Context, s streams, f *runFlags, seed *uint64, given *p
 			return err
 		}
 	}
-	return cmp.Or(errors.Join(failures...), f.strict.verdictOf(all, ""))
+	if len(failures) > 0 {
+		return errors.Join(failures...)
+	}
+	return f.strict.verdictOf(all, "")
 }
 
 // selectPlayable returns the files that a build can play, and names the others with their first
@@ -98,13 +100,20 @@ func selectPlayable(s streams, files []scenarioFile, build *real.Build, strict *
 
 // checkReal checks the flags and returns the build of --opensearch.
 func checkReal(f *runFlags, given *pflag.FlagSet) (*real.Build, error) {
-	faults := []error{report.CheckFormat(f.Format), checkProfiles(f.profiles)}
+	errs := []error{report.CheckFormat(f.Format), checkProfiles(f.profiles)}
 	given.Visit(func(flag *pflag.Flag) {
-		faults = append(faults, errorIf(!slices.Contains(withReal, flag.Name), "--opensearch cannot be combined with --%s", flag.Name))
+		if !slices.Contains(withReal, flag.Name) {
+			errs = append(errs, fmt.Errorf("--opensearch cannot be combined with --%s", flag.Name))
+		}
 	})
 	build, err := real.Open(f.openSearch)
-	_, noJDK := real.FindJDK()
-	return build, errors.Join(append(faults, errorIf(err != nil, "--opensearch: %w", err), noJDK)...)
+	if err != nil {
+		errs = append(errs, fmt.Errorf("--opensearch: %w", err))
+	}
+	if _, err := real.FindJDK(); err != nil {
+		errs = append(errs, err)
+	}
+	return build, errors.Join(errs...)
 }
 
 // countUnplayable prints why files cannot be played, and returns their number.

@@ -75,11 +75,15 @@ func rebuild(ctx context.Context, s streams, source toolchain.Source) error {
 	fmt.Fprintf(s.err, "compiling %s; this can take a few minutes\n", source.Dir)
 	for {
 		install := t.Command(ctx, "install", source.Package)
-		install.Dir, install.Stderr = source.Dir, s.err
+		install.Dir = source.Dir
+		install.Stderr = s.err
 		install.Env = append(install.Env, "GOBIN="+staging)
-		if err = install.Run(); err == nil {
+		err := install.Run()
+		if err == nil {
 			break
-		} else if retry, unfit := t.Diagnose(ctx, filepath.Join(staging, "overlay")); !retry {
+		}
+		retry, unfit := t.Diagnose(ctx, filepath.Join(staging, "overlay"))
+		if !retry {
 			return errors.Join(fmt.Errorf("go install %s: %w", source.Package, err), unfit)
 		}
 	}

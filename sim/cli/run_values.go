@@ -21,6 +21,9 @@ func (f *runFlags) readCompared(s streams, paths []string, seeded bool) ([]scena
 		}
 		return variants[path][0].parsed, checkNotOverridden(variants[path], overridden)
 	}, f.profiles...)
+	if err != nil {
+		return nil, err
+	}
 	var all []scenarioFile
 	for _, file := range files {
 		shown := warningsUnder(file.parsed, f.profiles) // readFilesWith has printed those of the first
@@ -38,7 +41,7 @@ func (f *runFlags) readCompared(s streams, paths []string, seeded bool) ([]scena
 			shown = append(shown, warnings...)
 		}
 	}
-	return all, err
+	return all, nil
 }
 
 // checkNotOverridden fails if the variants of a file differ in a key that a flag overrides.
@@ -67,11 +70,11 @@ func readVariants(path string, set []string) (variants []scenarioFile, err error
 		parsed := first
 		if i > 0 {
 			parsed, err = scenario.Read(path, chosen...)
+			if err != nil {
+				return nil, err
+			}
 		}
-		if err == nil {
-			err = parsed.CheckWork()
-		}
-		if err != nil {
+		if err := parsed.CheckWork(); err != nil {
 			return nil, err
 		}
 		variants = append(variants, scenarioFile{parsed: parsed, set: chosen})
@@ -120,7 +123,8 @@ func listsOf(path string, set []string) (lists [][]string, f *scenario.File, err
 			firsts[i] = assignment
 			continue
 		}
-		f, err, lists[i] = tried, triedErr, nil
+		f, err = tried, triedErr
+		lists[i] = nil
 		for _, value := range listed {
 			if one := key + "=" + value; !slices.Contains(lists[i], one) {
 				lists[i] = append(lists[i], one)

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -11,7 +12,10 @@ import (
 // parseSeeds reads --seeds and --shard. The zero value means that neither was given.
 func parseSeeds(seeds, shard string) (campaign.Seeds, error) {
 	if seeds == "" {
-		return campaign.Seeds{}, errorIf(shard != "", "--shard requires --seeds A..B")
+		if shard != "" {
+			return campaign.Seeds{}, errors.New("--shard requires --seeds A..B")
+		}
+		return campaign.Seeds{}, nil
 	}
 	first, last, ok := strings.Cut(seeds, "..")
 	a, errA := strconv.ParseUint(first, 10, 64)

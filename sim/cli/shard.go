@@ -73,6 +73,8 @@ func fileDigest(path string) (string, error) {
 	}
 	defer f.Close()
 	hash := sha256.New()
-	_, err = io.Copy(hash, f)
-	return fmt.Sprintf("%.6x", hash.Sum(nil)), err
+	if _, err := io.Copy(hash, f); err != nil {
+		return "", err
+	}
+	return fmt.Sprintf("%.6x", hash.Sum(nil)), nil
 }

@@ -29,7 +29,11 @@ type work struct {
 
 // add adds the flags and connects the runner to the streams; what names the tasks.
 func (w *work) add(c *cobra.Command, s streams, what, out string) {
-	w.Stdout, w.Stderr, w.Style, w.StderrWidth, w.Start = s.out, s.err, styleOf(s.out), widthOf(s.err), startWorker
+	w.Stdout = s.out
+	w.Stderr = s.err
+	w.Style = styleOf(s.out)
+	w.StderrWidth = widthOf(s.err)
+	w.Start = startWorker
 	w.Style.OmitStatic = true // readFiles prints them
 	flags := c.Flags()
 	flags.StringVar(&w.Format, "format", report.Formats()[0], "output format: "+strings.Join(report.Formats(), ", ")+"; jsonl streams results as they finish; github is text with annotations")
@@ -64,15 +68,26 @@ func (w *work) resolveTimeout(c *cobra.Command, _ []string) error {
 const maxJobs = 1024
 
 func (w *work) check() error {
-	return errors.Join(
-		report.CheckFormat(w.Format),
-		errorIf(w.Shrink && w.Out == "", "--shrink needs --out, the directory for the shrunk files"),
-		errorIf(w.ShrinkLimit <= 0, "--shrink-limit %v: want more than 0", w.ShrinkLimit),
-		errorIf(w.Jobs < 0, "--jobs %d: want 0 or more", w.Jobs),
-		errorIf(w.Jobs > maxJobs, "--jobs %d: want at most %d", w.Jobs, maxJobs),
-		errorIf(w.Limit <= 0, "--timeout or --limit %v: want more than 0", w.Limit),
-		errorIf(w.Jobs == 0 && (w.Twice || w.Limit != campaign.DefaultLimit), "--jobs 0 cannot be combined with --twice or --timeout, which need worker processes"),
-	)
+	errs := []error{report.CheckFormat(w.Format)}
+	if w.Shrink && w.Out == "" {
+		errs = append(errs, errors.New("--shrink needs --out, the directory for the shrunk files"))
+	}
+	if w.ShrinkLimit <= 0 {
+		errs = append(errs, fmt.Errorf("--shrink-limit %v: want more than 0", w.ShrinkLimit))
+	}
+	if w.Jobs < 0 {
+		errs = append(errs, fmt.Errorf("--jobs %d: want 0 or more", w.Jobs))
+	}
+	if w.Jobs > maxJobs {
+		errs = append(errs, fmt.Errorf("--jobs %d: want at most %d", w.Jobs, maxJobs))
+	}
+	if w.Limit <= 0 {
+		errs = append(errs, fmt.Errorf("--timeout or --limit %v: want more than 0", w.Limit))
+	}
+	if w.Jobs == 0 && (w.Twice || w.Limit != campaign.DefaultLimit) {
+		errs = append(errs, errors.New("--jobs 0 cannot be combined with --twice or --timeout, which need worker processes"))
+	}
+	return errors.Join(errs...)
 }
 
 // do runs the tasks, and returns the error that decides the exit code.

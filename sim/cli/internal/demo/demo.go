@@ -54,8 +54,8 @@ func Run(ctx context.Context, url string, out, notes io.Writer) error {
 	var errs []error
 	for _, b := range []*burst{alice, bob} {
 		t.AppendRow(table.Row{b.user, b.sent, b.statuses[200], b.statuses[429]})
-		if admitted := min(b.sent, nodeLimit); b.statuses[200] != admitted || b.statuses[429] != b.sent-admitted {
-			errs = append(errs, fmt.Errorf("%s: sent %d searches, want %d admitted and %d throttled, got statuses %v", b.user, b.sent, admitted, b.sent-admitted, b.statuses), b.broken)
+		if err := b.checkStatuses(); err != nil {
+			errs = append(errs, err)
 		}
 	}
 	t.Render()
@@ -75,8 +75,11 @@ type node string
 func (n node) call(ctx context.Context, method, path, body string, response any) error {
 	client := load.Client{HTTP: http.DefaultClient}
 	reply := client.DoAt(ctx, string(n), load.Message{Method: method, Path: path, Body: body})
+	if reply.Err != nil {
+		return reply.Err
+	}
 	if reply.Status != http.StatusOK {
-		return cmp.Or(reply.Err, fmt.Errorf("%s %s: status %d", method, path, reply.Status))
+		return fmt.Errorf("%s %s: status %d", method, path, reply.Status)
 	}
 	if err := json.Unmarshal(reply.Body, response); err != nil {
 		return fmt.Errorf("%s %s: %w in %s", method, path, err, reply.Body)
@@ -105,14 +108,18 @@ func (n node) prepare(ctx context.Context) (string, error) {
 
 // awaitRules waits until the node tags by the rules of its latest state.
 func (n node) awaitRules(ctx context.Context) error {
-	for ; ; time.Sleep(20 * time.Millisecond) {
+	for {
 		var state struct {
 			Version      uint64 `json:"version"`
 			RulesVersion uint64 `json:"rules_version"`
 		}
-		if err := n.call(ctx, http.MethodGet, "/_wlmsim/state", "", &state); err != nil || state.RulesVersion >= state.Version {
+		if err := n.call(ctx, http.MethodGet, "/_wlmsim/state", "", &state); err != nil {
 			return err
 		}
+		if state.RulesVersion >= state.Version {
+			return nil
+		}
+		time.Sleep(20 * time.Millisecond)
 	}
 }
 
@@ -122,6 +129,18 @@ type burst struct {
 	sent     int
 	statuses map[int]int // how many responses had each; 0 is for none
 	broken   error       // why the first search without a response had none
+}
+
+// checkStatuses returns an error unless the user's searches were admitted up to nodeLimit, and the
+// rest were throttled.
+func (b *burst) checkStatuses() error {
+	admitted := min(b.sent, nodeLimit)
+	throttled := b.sent - admitted
+	if b.statuses[200] == admitted && b.statuses[429] == throttled {
+		return nil
+	}
+	err := fmt.Errorf("%s: sent %d searches, want %d admitted and %d throttled, got statuses %v", b.user, b.sent, admitted, throttled, b.statuses)
+	return errors.Join(err, b.broken)
 }
 
 // search sends the searches of all bursts at once, and counts their responses.
@@ -154,8 +173,11 @@ func (n node) throttled(ctx context.Context, group string) (total int, err error
 		} `json:"workload_groups"`
 	}
 	err = n.call(ctx, http.MethodGet, "/_wlm/_local/stats?filter_path=*.workload_groups", "", &nodes)
+	if err != nil {
+		return 0, err
+	}
 	for _, stats := range nodes {
 		total += stats.Groups[group].Throttled
 	}
-	return total, err
+	return total, nil
 }

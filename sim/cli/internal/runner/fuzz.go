@@ -63,7 +63,9 @@ type fuzzed struct {
 // It keeps the first result for each check that did not pass.
 func (z *fuzzer) runSeeds(ctx context.Context, done func(*result.Result)) (finished outcome, err error) {
 	ticks := time.Tick(time.Second)
-	started, running, ended := uint64(0), 0, make(chan fuzzed)
+	started := uint64(0)
+	running := 0
+	ended := make(chan fuzzed)
 	more := func() bool {
 		inTime := started == 0 || z.progress.duration == 0 || time.Since(z.progress.began) < z.progress.duration
 		found := z.StopAtFirst && len(finished.kept) > 0
@@ -98,7 +100,9 @@ func (o *outcome) add(test fuzzed) {
 	o.results = append(o.results, r)
 	alike := func(other *result.Result) bool { return firstProblem(other) == firstProblem(r) }
 	if r.Verdict != check.Passed && !slices.ContainsFunc(o.kept, alike) {
-		o.page, o.kept, o.tasks = true, append(o.kept, r), append(o.tasks, test.task)
+		o.page = true
+		o.kept = append(o.kept, r)
+		o.tasks = append(o.tasks, test.task)
 	}
 }
 
@@ -150,7 +154,7 @@ func (z *fuzzer) save(ctx context.Context, task campaign.Task, test Test, r *res
 	task.Out = z.Out
 	task.Path = filepath.Join(task.Out, test.Name)
 	r.File = task.Path
-	err := cmp.Or(os.MkdirAll(task.Out, 0o777), os.WriteFile(task.Path, test.Text, 0o666))
+	err := writeFileWithDirs(task.Path, test.Text)
 	if err != nil {
 		return fuzzed{task, r, fmt.Errorf("--out %s: want a writable directory: %w", task.Out, err)}
 	}
@@ -175,7 +179,9 @@ func (z *fuzzer) runTask(ctx context.Context, task campaign.Task, test Test) (*r
 // report writes the results and their summary. As text, it shows one test for each way of failing.
 func (z *fuzzer) report(finished outcome) error {
 	if z.Format != "text" && z.Format != "github" {
-		return errors.Join(z.write(finished.results, z.progress.total), writeFuzzSummary(z.Stderr, z.StderrWidth, finished.results))
+		resultsErr := z.write(finished.results, z.progress.total)
+		summaryErr := writeFuzzSummary(z.Stderr, z.StderrWidth, finished.results)
+		return errors.Join(resultsErr, summaryErr)
 	}
 	for _, r := range finished.kept {
 		if err := report.Write(z.Stdout, z.Format, []*result.Result{r}, z.Style); err != nil {

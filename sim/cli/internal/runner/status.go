@@ -9,6 +9,13 @@ import (
 	"github.com/wlmsim/wlmsim/internal/safetext"
 )
 
+// These are the shortest intervals between two updates of a status line. Outside a terminal each
+// update adds a line to a log, so updates are rare there.
+const (
+	terminalInterval = 100 * time.Millisecond
+	logInterval      = 10 * time.Second
+)
+
 // StatusLine shows what a slow command is doing: in place on a terminal, and elsewhere as a line
 // now and then. A quick command prints nothing. It is not safe for concurrent use.
 type StatusLine struct {
@@ -25,15 +32,16 @@ func NewStatusLine(out io.Writer, width int) *StatusLine {
 
 // Set shows a text, unless the previous one is recent.
 func (l *StatusLine) Set(format string, args ...any) {
-	every := 10 * time.Second
+	every := logInterval
 	if l.width > 0 {
-		every = 100 * time.Millisecond
+		every = terminalInterval
 	}
 	if time.Since(l.printed) < every {
 		return
 	}
 	text := []rune(strings.ReplaceAll(safetext.Message(fmt.Sprintf(format, args...)), "\n", " "))
-	l.printed, l.shown = time.Now(), l.width > 0
+	l.printed = time.Now()
+	l.shown = l.width > 0
 	if l.shown {
 		fmt.Fprintf(l.out, "\r\x1b[K%s", string(text[:min(len(text), l.width-1)])) // a wrapped line could not be erased
 	} else {

@@ -35,7 +35,8 @@ func (id shardID) String() string { return fmt.Sprintf("%d/%d", id.index, id.cou
 
 // campaignGaps names gaps by the smallest shard count, or by their parts if a shard was split for a retry.
 func campaignGaps(campaign []report.Shard) (gaps []string) {
-	finished, stopped := coverage{}, map[shardID]report.Shard{}
+	finished := coverage{}
+	stopped := map[shardID]report.Shard{}
 	for _, s := range campaign {
 		if s.Finished >= s.Planned {
 			finished.add(s)
@@ -43,7 +44,8 @@ func campaignGaps(campaign []report.Shard) (gaps []string) {
 			stopped[shardID{s.Index, s.Count}] = s
 		}
 	}
-	splits, missing := splitsOf(campaign), map[uint64][]uint64{}
+	splits := splitsOf(campaign)
+	missing := map[uint64][]uint64{}
 	var visit func(whole shardID, count uint64)
 	visit = func(whole shardID, count uint64) {
 		for index := whole.index; index < count; index += whole.count {
@@ -69,7 +71,8 @@ func campaignGaps(campaign []report.Shard) (gaps []string) {
 
 // splitsOf returns the smallest shard count among the parts of each split shard of a sorted campaign.
 func splitsOf(campaign []report.Shard) map[shardID]uint64 {
-	splits, counts := map[shardID]uint64{}, map[uint64]bool{}
+	splits := map[shardID]uint64{}
+	counts := map[uint64]bool{}
 	for _, s := range campaign {
 		counts[s.Count] = true
 		for count := range counts {
