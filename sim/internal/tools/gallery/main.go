@@ -2,10 +2,8 @@ package main
 
 import (
 	"bytes"
-	"cmp"
 	_ "embed"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"html/template"
 	"os"
@@ -63,10 +61,13 @@ func write(wlmsim, folder string) error {
 	if err := template.Must(template.New("index").Parse(index)).Execute(&page, cards); err != nil {
 		return err
 	}
-	return errors.Join(
-		os.WriteFile(filepath.Join(folder, "index.html"), page.Bytes(), 0o666),
-		os.WriteFile(filepath.Join(folder, "light.svg"), []byte(neighbours(done[0], done[1], light)), 0o666),
-		os.WriteFile(filepath.Join(folder, "dark.svg"), []byte(neighbours(done[0], done[1], dark)), 0o666))
+	if err := os.WriteFile(filepath.Join(folder, "index.html"), page.Bytes(), 0o666); err != nil {
+		return err
+	}
+	if err := os.WriteFile(filepath.Join(folder, "light.svg"), []byte(neighbours(done[0], done[1], light)), 0o666); err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(folder, "dark.svg"), []byte(neighbours(done[0], done[1], dark)), 0o666)
 }
 
 // head gives a page the title and the text of the lesson, and with them a link to the index.
@@ -88,24 +89,32 @@ func do(wlmsim string, l lesson) (h happened, page []byte, err error) {
 		return h, nil, err
 	}
 	defer os.RemoveAll(out)
-	text, err := exec.Command(wlmsim, append(strings.Fields(l.command), "--out", out)...).CombinedOutput()
-	page, missing := os.ReadFile(filepath.Join(out, "index.html"))
-	if missing != nil { // a lesson may fail: some show a bug
-		return h, nil, fmt.Errorf("no page was written: %w\n%s", err, text)
+	// Some examples show a bug and exit with code 1, so runErr matters only if there is no page.
+	output, runErr := exec.Command(wlmsim, append(strings.Fields(l.command), "--out", out)...).CombinedOutput()
+	page, err = os.ReadFile(filepath.Join(out, "index.html"))
+	if err != nil {
+		return h, nil, fmt.Errorf("no page was written: %w\n%s", runErr, output)
 	}
 	paths, err := filepath.Glob(filepath.Join(out, "*", campaign.ResultFile))
 	if err != nil || len(paths) != 1 {
 		return h, nil, fmt.Errorf("want one result, got %d", len(paths))
 	}
-	text, err = os.ReadFile(paths[0])
-	results, invalid := report.Read(bytes.NewReader(text))
-	if err := cmp.Or(err, invalid); err != nil {
+	text, err := os.ReadFile(paths[0])
+	if err != nil {
 		return h, nil, err
 	}
-	if h.result = results[0]; h.result.Exploration != nil {
+	results, err := report.Read(bytes.NewReader(text))
+	if err != nil {
+		return h, nil, err
+	}
+	h.result = results[0]
+	if h.result.Exploration != nil {
 		return h, page, nil
 	}
 	text, err = os.ReadFile(filepath.Join(filepath.Dir(paths[0]), campaign.HistoryFile))
-	_, h.events, invalid = history.Read(bytes.NewReader(text))
-	return h, page, cmp.Or(err, invalid)
+	if err != nil {
+		return h, nil, err
+	}
+	_, h.events, err = history.Read(bytes.NewReader(text))
+	return h, page, err
 }

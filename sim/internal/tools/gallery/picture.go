@@ -136,7 +136,8 @@ func seconds(t time.Duration) string { return fmt.Sprintf("%.3g s", t.Seconds())
 // those without an answer of 200, as bars that are deeper for more of them.
 func (d *drawing) curve(all []search, from, to time.Duration, x, y, w, h, below float64) {
 	const bin = 3.0 // pixels
-	bad, most := map[int]int{}, 1
+	bad := map[int]int{}
+	most := 1
 	seen := map[[2]int]bool{}
 	d.rect(x, y+h, w, 1, "soft")
 	for _, s := range all {
@@ -192,7 +193,8 @@ func (d *drawing) race(h happened) {
 	last := steps[len(steps)-1].Number
 	place := func(n int) float64 { return left + 6 + (width-left-right-6)*float64(n-1)/float64(last) }
 	var threads []string
-	stepsOf, status := map[string][]result.Step{}, map[string]int{}
+	stepsOf := map[string][]result.Step{}
+	status := map[string]int{}
 	for _, s := range steps {
 		if stepsOf[s.Thread] == nil {
 			threads = append(threads, s.Thread)
@@ -201,7 +203,8 @@ func (d *drawing) race(h happened) {
 		status[s.Thread] = cmp.Or(s.Status, status[s.Thread])
 	}
 	for i, thread := range threads {
-		y, own := float64(i*row), stepsOf[thread]
+		y := float64(i * row)
+		own := stepsOf[thread]
 		from, to := place(own[0].Number), place(own[len(own)-1].Number)
 		d.text(0, y+16, 13, "start", "ink", thread)
 		d.rect(left, y+row-1, width-left, 1, "line")
@@ -230,7 +233,10 @@ func neighbours(without, with happened, colours *strings.Replacer) string {
 	d := &drawing{}
 	for i, run := range []happened{without, with} {
 		x := left + float64(i)*(panel+gap)
-		title := []string{"Without a limit", "With a per-user limit of 3"}[i]
+		title := "Without a limit"
+		if i == 1 {
+			title = "With a per-user limit of 3"
+		}
 		quiet, noisy := run.result.Loads["quiet"], run.result.Loads["noisy"]
 		d.text(x, 20, 18, "start", "ink", title)
 		lost := fmt.Sprintf("alice: %d of %d searches failed", quiet.Sent-quiet.Served, quiet.Sent)
@@ -254,7 +260,13 @@ func neighbours(without, with happened, colours *strings.Replacer) string {
 		}
 		d.curve(alice, 0, length, x, top+8, panel, height, 14)
 		for s := range 6 {
-			anchor := []string{"start", "middle", "middle", "middle", "middle", "end"}[s]
+			anchor := "middle"
+			switch s {
+			case 0:
+				anchor = "start"
+			case 5:
+				anchor = "end"
+			}
 			d.text(at(time.Duration(2*s)*time.Second), top+height+42, 12, anchor, "soft", fmt.Sprintf("%d s", 2*s))
 		}
 	}

@@ -35,6 +35,13 @@ func (f *figure) sorted(runs []result.Searches) (values []float64) {
 	return values
 }
 
+// misses reports whether a simulated value is neither in the range of the real runs nor near their median.
+func (f *figure) misses(value float64, runs []result.Searches) bool {
+	measured := f.sorted(runs)
+	outside := value < measured[0] || value > measured[len(measured)-1]
+	return outside && !f.within(value, measured[len(measured)/2])
+}
+
 func (f *figure) text(v float64) string {
 	if f.unit == "%" && v < 10 {
 		return fmt.Sprintf("%.1f", v)
@@ -52,9 +59,10 @@ type score struct {
 func (s *score) compare(f *figure, measured, simulated []result.Searches) (point, string) {
 	was := f.sorted(measured)
 	p := point{least: was[0], most: was[len(was)-1], simulated: f.sorted(simulated)[len(simulated)/2]}
-	span, one := strings.Join(slices.Compact([]string{f.text(p.least), f.text(p.most)}), "–"), f.text(p.simulated)
+	span := strings.Join(slices.Compact([]string{f.text(p.least), f.text(p.most)}), "–")
+	one := f.text(p.simulated)
 	s.figures++
-	if outside := p.simulated < p.least || p.simulated > p.most; outside && !f.within(p.simulated, was[len(was)/2]) {
+	if f.misses(p.simulated, measured) {
 		s.missed++
 		one = "**" + one + "**"
 	}

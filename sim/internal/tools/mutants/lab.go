@@ -149,9 +149,18 @@ func (l *lab) compilerWith(dir string, sources map[string]string) (*toolchain.To
 	replace := maps.Clone(l.toolchain)
 	maps.Copy(replace, sources)
 	list, err := json.Marshal(map[string]any{"Replace": replace})
+	if err != nil {
+		return nil, err
+	}
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return nil, err
+	}
 	compiler := *l.compiler
 	compiler.Overlay = filepath.Join(dir, "overlay.json")
-	return &compiler, errors.Join(err, os.MkdirAll(dir, 0o755), os.WriteFile(compiler.Overlay, list, 0o644))
+	if err := os.WriteFile(compiler.Overlay, list, 0o644); err != nil {
+		return nil, err
+	}
+	return &compiler, nil
 }
 
 func (l *lab) compile(ctx context.Context, dir string, sources map[string]string) (program string, err error) {
@@ -161,7 +170,8 @@ func (l *lab) compile(ctx context.Context, dir string, sources map[string]string
 	}
 	program = filepath.Join(dir, "wlmsim")
 	build := compiler.Command(ctx, "build", "-ldflags", "-s -w", "-o", program, "./cmd/wlmsim")
-	build.Dir, build.Env = l.root, append(build.Env, "GOGC=400")
+	build.Dir = l.root
+	build.Env = append(build.Env, "GOGC=400")
 	if out, err := build.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build %s: %w\n%s", program, err, out)
 	}
@@ -176,7 +186,9 @@ func (l *lab) fuzz(ctx context.Context, m *mutant, seeds string) (found string, 
 	}
 	command := exec.CommandContext(ctx, program, "fuzz", "--seeds", seeds, "--shrink=false", "--format", "json")
 	var log bytes.Buffer
-	command.Dir, command.Env, command.Stderr = l.dir, append(os.Environ(), selector+"="+m.name), &log
+	command.Dir = l.dir
+	command.Env = append(os.Environ(), selector+"="+m.name)
+	command.Stderr = &log
 	out, err := command.Output()
 	if err == nil {
 		return "", nil
@@ -187,7 +199,9 @@ func (l *lab) fuzz(ctx context.Context, m *mutant, seeds string) (found string, 
 			Checks  []struct{ Name, Verdict string }
 		}
 	}
-	err = errors.Join(err, json.Unmarshal(out, &report))
+	if decodeErr := json.Unmarshal(out, &report); decodeErr != nil {
+		return "", fmt.Errorf("fuzz %s: %w\n%s", m.name, errors.Join(err, decodeErr), &log)
+	}
 	for _, r := range report.Results {
 		for _, c := range r.Checks {
 			if r.Verdict != "passed" && c.Verdict == r.Verdict {
@@ -244,7 +258,8 @@ func (l *lab) test(ctx context.Context, m *mutant, arguments ...string) (failed 
 // run runs a command in the project's root, with a mutant turned on.
 // Its error has the end of what it wrote.
 func (l *lab) run(m *mutant, command *exec.Cmd) ([]byte, error) {
-	command.Dir, command.Env = l.root, append(command.Environ(), selector+"="+m.name)
+	command.Dir = l.root
+	command.Env = append(command.Environ(), selector+"="+m.name)
 	out, err := command.CombinedOutput()
 	if err != nil {
 		err = fmt.Errorf("%v: %w\n%s", command, err, out[max(0, len(out)-2000):])
@@ -259,12 +274,15 @@ func (l *lab) files() (scenarios, explorations []string, err error) {
 			return err
 		}
 		text, err := os.ReadFile(filepath.Join(l.root, path))
+		if err != nil {
+			return err
+		}
 		if bytes.Contains(text, []byte("\nexplore:")) {
 			explorations = append(explorations, path)
 		} else {
 			scenarios = append(scenarios, path)
 		}
-		return err
+		return nil
 	})
 	return scenarios, explorations, err
 }

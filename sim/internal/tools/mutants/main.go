@@ -45,7 +45,9 @@ func run(ctx context.Context, quick bool, seeds string, names []string) error {
 	}
 	l.seeds = seeds
 	if quick {
-		return errors.Join(l.confirm(ctx, mutants), l.confirm(ctx, withLiveChecks(mutants)))
+		namedErr := l.confirm(ctx, mutants)
+		liveErr := l.confirm(ctx, withLiveChecks(mutants))
+		return errors.Join(namedErr, liveErr)
 	}
 	return l.compare(ctx, mutants, len(names) == 0)
 }

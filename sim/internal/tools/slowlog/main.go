@@ -53,8 +53,13 @@ func run(ctx context.Context, jars string, length time.Duration) error {
 	}
 	defer os.RemoveAll(dir)
 	config, log := filepath.Join(dir, "log4j2.properties"), filepath.Join(dir, "slow.log")
-	err = errors.Join(os.WriteFile(config, loggingConfig, 0o666), os.Setenv("LOG4J_CONFIGURATION_FILE", config), os.Setenv("WLMSIM_SLOW_LOG", log))
-	if err != nil {
+	if err := os.WriteFile(config, loggingConfig, 0o666); err != nil {
+		return err
+	}
+	if err := os.Setenv("LOG4J_CONFIGURATION_FILE", config); err != nil {
+		return err
+	}
+	if err := os.Setenv("WLMSIM_SLOW_LOG", log); err != nil {
 		return err
 	}
 	seen, played, err := watchUnderLoad(ctx, jars, length)
@@ -69,7 +74,9 @@ func run(ctx context.Context, jars string, length time.Duration) error {
 		return fmt.Errorf("%d searches were served, but the slow log has %d", played.Searches.Served, requests.Len())
 	}
 	fmt.Printf("clients saw %d searches with a median latency of %.0f ms\n", played.Searches.Served, played.Searches.Latency.P50)
-	return errors.Join(verify("counters", seen.Draft(40)), verify("slow log", requests.Replay(seen, "requests.csv")))
+	countersErr := verify("counters", seen.Draft(40))
+	slowLogErr := verify("slow log", requests.Replay(seen, "requests.csv"))
+	return errors.Join(countersErr, slowLogErr)
 }
 
 func watchUnderLoad(ctx context.Context, jars string, length time.Duration) (seen *survey.Cluster, played *result.Result, err error) {
