@@ -43,8 +43,13 @@ func cgroupLimitFiles(cgroups string) (files []string) {
 	for line := range strings.Lines(cgroups) {
 		_, entry, _ := strings.Cut(strings.TrimSpace(line), ":")
 		controller, group, _ := strings.Cut(entry, ":")
-		name, ok := map[string]string{"": "memory.max", "memory": "memory.limit_in_bytes"}[controller]
-		if !ok {
+		var name string
+		switch controller {
+		case "": // An entry of cgroup v2 names no controller.
+			name = "memory.max"
+		case "memory":
+			name = "memory.limit_in_bytes"
+		default:
 			continue
 		}
 		dir := path.Join("sys/fs/cgroup", controller)

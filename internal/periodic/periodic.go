@@ -7,7 +7,8 @@ import "time"
 func Every(interval time.Duration, f func()) (stop func()) {
 	stopped := make(chan struct{})
 	go func() {
-		for tick := time.Tick(interval); ; {
+		tick := time.Tick(interval)
+		for {
 			select {
 			case <-tick:
 				f()

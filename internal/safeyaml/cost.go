@@ -146,7 +146,8 @@ func (c *parseCost) endFlowEntry(t, previous *token.Token) {
 	if previous.Type == token.MappingValueType || b.mapping && hasKey && !b.hasPair {
 		c.emptyValues++
 	}
-	c.keys, b.hasPair = c.keys[:b.keys], false
+	c.keys = c.keys[:b.keys]
+	b.hasPair = false
 	if t.Type != token.CollectEntryType {
 		c.brackets = c.brackets[:len(c.brackets)-1]
 	}

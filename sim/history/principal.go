@@ -14,7 +14,8 @@ import (
 // versions of the throttle treat specially. Hashing takes time, so keep the key if a
 // principal sends many searches.
 func PrincipalKey(user string, roles []string) string {
-	return nameKey(user) + "/" + nameKey(cmp.Or(roles...))
+	firstNonEmptyRole := cmp.Or(roles...)
+	return nameKey(user) + "/" + nameKey(firstNonEmptyRole)
 }
 
 // SplitPrincipal returns the two parts of a principal's key, with "" for "-". It

@@ -76,8 +76,11 @@ func StartCommand(name string, command *exec.Cmd) (*Process, error) {
 	if err := p.command.Start(); err != nil {
 		return nil, err
 	}
-	p.events, p.ended, p.failed = make(chan Event, maxUnreadEvents), make(chan struct{}), make(chan error, 1)
-	p.input, p.pipe = input, control.NewPipe(input, p.ended)
+	p.events = make(chan Event, maxUnreadEvents)
+	p.ended = make(chan struct{})
+	p.failed = make(chan error, 1)
+	p.input = input
+	p.pipe = control.NewPipe(input, p.ended)
 	go p.readOutput(output)
 	started, err := p.await(context.Background(), EventStarted)
 	if err != nil {

@@ -61,8 +61,11 @@ func (l *remoteLinks) tlsConfig() (*tls.Config, error) {
 		return config, nil
 	}
 	authority, err := Security{CA: l.security.RemoteCA}.authority()
+	if err != nil {
+		return nil, err
+	}
 	config.RootCAs, config.ClientCAs = authority, authority
-	return config, err
+	return config, nil
 }
 
 func (l *remoteLinks) dialRemote(ctx context.Context, address string) (net.Conn, error) {

@@ -90,7 +90,8 @@ func Play(ctx context.Context, url string, list []Exchange, limit time.Duration)
 			}
 			x.Counted = increase(before, after)
 			if maps.Equal(x.Counted, recorded.Counted) || !time.Now().Before(end) {
-				played[i], before = x, after
+				played[i] = x
+				before = after
 				break
 			}
 		}
@@ -135,14 +136,15 @@ func send(ctx context.Context, url, method, path, body string) (Exchange, error)
 	client := load.Client{HTTP: http.DefaultClient}
 	reply := client.DoAt(ctx, url, load.Message{Method: method, Path: path, Body: body})
 	x := Exchange{Method: method, Path: path, Body: body, Status: reply.Status, Type: reply.Header.Get("Content-Type"), Answer: string(reply.Body)}
-	err := reply.Err
+	if reply.Err != nil {
+		return x, fmt.Errorf("%v: %w", &x, reply.Err)
+	}
 	if strings.HasPrefix(x.Type, "application/json") && len(reply.Body) > 0 {
 		decoder := json.NewDecoder(bytes.NewReader(reply.Body))
 		decoder.UseNumber()
-		err = decoder.Decode(&x.Answer)
-	}
-	if err != nil {
-		return x, fmt.Errorf("%v: %w", &x, err)
+		if err := decoder.Decode(&x.Answer); err != nil {
+			return x, fmt.Errorf("%v: %w", &x, err)
+		}
 	}
 	return x, nil
 }
