@@ -1,6 +1,6 @@
 package campaign
 
-// RunCheck is a name of release e61ace6.
+// RunCheck is the name that ProcessCheck had before version 0.1.0.
 //
 // Deprecated: Use [ProcessCheck].
 const RunCheck = ProcessCheck

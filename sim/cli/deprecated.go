@@ -8,7 +8,8 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// addObsoleteExploreFlags adds the hidden flags that explore had in release e61ace6.
+// addObsoleteExploreFlags adds --strategy and --no-reduction as hidden flags. They have had no effect
+// since version 0.1.0, but `explore` accepts them so that old scripts keep working.
 func addObsoleteExploreFlags(flags *pflag.FlagSet) {
 	flags.String("strategy", "", "one node is explored systematically, and a whole cluster at random; --schedules and --preemptions set the bounds")
 	flags.Bool("no-reduction", false, "no interleaving of named steps is skipped as equivalent to another")

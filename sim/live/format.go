@@ -6,10 +6,9 @@ import (
 	"os"
 )
 
-// dataFormat is the format of data directories, which node.json and cluster.json record.
-// Releases e61ace6 (format 1) and 8e3dde3 (format 2) recorded none; package replica tells
-// them apart. Format 3 adds the cluster ID to the log and to snapshots. Raise it when an
-// earlier release would misread a directory.
+// dataFormat is the format of data directories, which node.json and cluster.json record. Formats 1 and
+// 2 recorded no number; package replica tells them apart. Format 3 adds the cluster ID to the log and
+// to snapshots. Raise the number when an earlier release would misread a directory.
 const dataFormat = 3
 
 // checkFormat returns an error if one of those files is in a newer format. Any other problem
