@@ -20,7 +20,8 @@ func (f *nodeFlags) checkAdmins(users map[string]rest.User) error {
 	return nil
 }
 
-// warnWithoutAdmins warns if users on other machines have all permissions.
+// warnWithoutAdmins prints a warning if the cluster is reachable from other machines and --admin is
+// not set. Every user who can log in is then an administrator.
 func (f *nodeFlags) warnWithoutAdmins(log io.Writer, addresses ...string) {
 	if f.users != "" && len(f.admins) == 0 && slices.ContainsFunc(addresses, offLoopback) {
 		fmt.Fprintln(log, "warning: listening on a non-loopback address without --admin: any user can change groups, rules and settings, and impersonate other users and roles; restrict this with --admin USER")

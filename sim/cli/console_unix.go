@@ -4,6 +4,6 @@ package cli
 
 import "os"
 
-// takesEscapes reports whether a terminal understands the escape sequences for colours and
+// supportsEscapes reports whether a terminal understands the escape sequences for colours and
 // for erasing a line.
-func takesEscapes(*os.File) bool { return os.Getenv("TERM") != "dumb" }
+func supportsEscapes(*os.File) bool { return os.Getenv("TERM") != "dumb" }

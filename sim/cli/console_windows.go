@@ -6,9 +6,9 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// takesEscapes has a console understand the escape sequences for colours and for erasing a
-// line, and reports whether it does.
-func takesEscapes(f *os.File) bool {
+// supportsEscapes turns on ANSI escape sequences (colours, erasing a line) in a Windows console, and
+// reports whether that succeeded.
+func supportsEscapes(f *os.File) bool {
 	console := windows.Handle(f.Fd())
 	var mode uint32
 	return windows.GetConsoleMode(console, &mode) == nil &&

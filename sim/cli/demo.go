@@ -42,7 +42,8 @@ throttled. It takes a few seconds and leaves no files.`,
 	}
 }
 
-// withDemoCluster runs `wlmsim up` in this process while use works with its first node.
+// withDemoCluster starts `wlmsim up` in this process, calls use with the URL of the first node, and
+// then stops the cluster.
 func withDemoCluster(ctx context.Context, use func(url string) error) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
@@ -61,6 +62,7 @@ func withDemoCluster(ctx context.Context, use func(url string) error) error {
 		err = use(started.Nodes[0].URL)
 	}
 	stop()
-	_, _ = io.Copy(io.Discard, description) // up must not block on its output
+	// The pipe is drained so that `up` cannot block on a write while it shuts down.
+	_, _ = io.Copy(io.Discard, description)
 	return errors.Join(<-stopped, err)
 }

@@ -17,7 +17,8 @@ func addObsoleteExploreFlags(flags *pflag.FlagSet) {
 	flags.Lookup("no-reduction").Hidden = true
 }
 
-// noteObsoleteExploreFlags says why each of those flags has no effect, if it was given.
+// noteObsoleteExploreFlags tells a user who passed --strategy or --no-reduction that the flag no
+// longer has any effect. An unknown strategy is still an error.
 func noteObsoleteExploreFlags(w io.Writer, flags *pflag.FlagSet) error {
 	strategy := flags.Lookup("strategy")
 	if !slices.Contains([]string{"", "dfs", "pct", "random"}, strategy.Value.String()) {

@@ -30,7 +30,8 @@ they cannot be compared.`,
 			case err != nil:
 				return usageError{err}
 			case !equal:
-				return verdictError{verdict: check.Failed} // the output says the rest
+				// The error needs no message, because the differences have already been printed.
+				return verdictError{verdict: check.Failed}
 			}
 			return nil
 		},

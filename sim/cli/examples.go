@@ -19,7 +19,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// examplesDir is where help texts and the manual expect the examples.
+// examplesDir is the directory to which the help texts and the manual assume that `wlmsim examples`
+// has written the example scenarios.
 const examplesDir = "scenarios"
 
 func newExamples(s streams) *cobra.Command {
@@ -59,8 +60,9 @@ func eachExample(visit func(name string, text []byte) error) error {
 }
 
 func listExamples(w io.Writer) error {
-	separator := "\t" // one line each, for grep
-	if widthOf(w) > 0 {
+	// Unless the output is a terminal, each example takes one line, so that grep can filter the list.
+	separator := "\t"
+	if terminalWidth(w) > 0 {
 		separator = "\n    "
 	}
 	return eachExample(func(name string, text []byte) error {
@@ -106,7 +108,8 @@ func writeExamples(notes io.Writer, dir string) error {
 	return nil
 }
 
-// exampleHint says how to get a missing path, or returns "" if it names no example.
+// exampleHint takes a path that does not exist. If the path looks like a built-in example or a
+// directory of examples, it returns a hint to run `wlmsim examples`. Otherwise it returns "".
 func exampleHint(missing string) string {
 	missing = filepath.Clean(missing)
 	base, parent := filepath.Base(missing), filepath.Dir(missing)
@@ -114,7 +117,8 @@ func exampleHint(missing string) string {
 	if base == examplesDir {
 		return hint(missing)
 	}
-	names, _ := fs.Glob(scenarios.FS(), "*/*") // the pattern is valid
+	// Glob fails only for a malformed pattern.
+	names, _ := fs.Glob(scenarios.FS(), "*/*")
 	for _, name := range names {
 		topic, file := path.Dir(name), path.Base(name)
 		switch {

@@ -8,16 +8,22 @@ import (
 	"github.com/wlmsim/wlmsim/sim/live"
 )
 
-// Exit codes. Scripts depend on them.
+// These are the exit codes of wlmsim. Users' scripts depend on them, so they must not change.
 const (
-	exitPassed       = 0   // everything passed
-	exitFailed       = 1   // an invariant or an expectation failed, or a forbidden outcome is possible; of diff: something differs
-	exitUsage        = 2   // bad usage or a bad file
-	exitInconclusive = 3   // inconclusive, or it could not run
-	exitInterrupted  = 130 // interrupted
+	// exitPassed means that the command succeeded and every check passed.
+	exitPassed = 0
+	// exitFailed means that an invariant or expectation failed, or that `explore` found an outcome
+	// that the scenario forbids. For `diff`, it means that the results differ.
+	exitFailed = 1
+	// exitUsage means that the command line or an input file is invalid.
+	exitUsage = 2
+	// exitInconclusive means that the command could not run, or could not reach a verdict.
+	exitInconclusive = 3
+	// exitInterrupted means that Ctrl-C or SIGTERM stopped the command.
+	exitInterrupted = 130
 )
 
-// usageError is a mistake in the arguments of a command.
+// usageError marks an error as caused by invalid arguments or input files. It gives exit code 2.
 type usageError struct{ error }
 
 func (e usageError) Unwrap() error { return e.error }
@@ -30,8 +36,8 @@ type verdictError struct {
 
 func (e verdictError) Error() string { return e.text }
 
-// exitCode returns the exit code for the error of a command. An error before the
-// command ran is bad usage.
+// exitCode maps a command's error to an exit code. ran is false if the command line was found invalid
+// before the command started; any error is then a usage error.
 func exitCode(err error, ran bool) int {
 	var verdict verdictError
 	switch {

@@ -10,44 +10,52 @@ import (
 )
 
 const (
-	// usualGarbage is Go's own, unless GOGC says otherwise.
-	usualGarbage = 100
-	// liveGarbage is how much of it a live node makes before it is collected,
-	// in percent of what is in use: a few megabytes, which Go would go through
-	// hundreds of times a second under load, for a fifth of the time.
-	liveGarbage = 400
+	// defaultGCPercent is Go's default value of GOGC.
+	defaultGCPercent = 100
+	// liveGCPercent is the GOGC value for live nodes. Their heap is only a few megabytes, so at the
+	// default of 100, a busy node would collect garbage hundreds of times a second and spend a fifth
+	// of its time on that.
+	liveGCPercent = 400
 )
 
-// collectLess makes this process collect its garbage less often, unless it was
-// told how often, and returns what takes that back.
-func collectLess() (back func()) {
-	before := debug.SetGCPercent(liveGarbage)
-	if before != usualGarbage {
+// reduceGCFrequency saves CPU time by raising GOGC from its default to 400, and sets a soft memory limit. It
+// keeps any other GOGC that the user has chosen. The returned function restores both settings.
+func reduceGCFrequency() (restore func()) {
+	before := debug.SetGCPercent(liveGCPercent)
+	if before != defaultGCPercent {
 		debug.SetGCPercent(before)
 	}
-	stop := boundGarbage(softMemory, 50)
+	stop := setSoftMemoryLimit(softMemory, 50)
 	return func() {
 		stop()
 		debug.SetGCPercent(before)
 	}
 }
 
-// boundLongTrace keeps garbage from doubling the memory that the rows of a long trace need.
-func boundLongTrace() (stop func()) { return boundGarbage(traceMemory, 5) }
+// limitMemoryForTrace sets a soft memory limit while a long trace (a log of searches to replay) is in
+// memory. Without the limit, Go would let the heap grow to twice the trace's size between collections.
+func limitMemoryForTrace() (stop func()) { return setSoftMemoryLimit(traceMemory, 5) }
 
-// traceMemory is like softMemory, with room for ten million searches.
+// traceMemory is the soft memory limit, in bytes, for processing a log of searches. It has room for
+// ten million searches.
 const traceMemory = 1550 << 20
 
-// softMemory is the size of the process from which garbage is collected more often.
+// softMemory is the soft memory limit, in bytes, that applies while GOGC is raised. As the process
+// nears this size, Go collects garbage more often again.
 const softMemory = 550 << 20
 
-// boundGarbage sets a soft memory limit until stop is called, unless GOMEMLIMIT has. The limit stays
-// above what is in use, or else a large cluster would do little but collect.
-func boundGarbage(soft, garbagePercent int64) (stop func()) {
+// setSoftMemoryLimit sets Go's soft memory limit to soft bytes until stop is called. It does nothing if the
+// user has set GOMEMLIMIT.
+//
+// A process that needs more than the limit would spend most of its time collecting garbage. So the
+// limit is adjusted twice a second, to stay at least garbagePercent above the memory in use.
+func setSoftMemoryLimit(soft, garbagePercent int64) (stop func()) {
 	if os.Getenv("GOMEMLIMIT") != "" {
 		return func() {}
 	}
-	ceiling := debug.SetMemoryLimit(-1) // see exitBeforeOutOfMemory
+	// A negative argument only reads the current limit. exitBeforeOutOfMemory may have derived that
+	// limit from the available memory, so it is never exceeded here.
+	ceiling := debug.SetMemoryLimit(-1)
 	used := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"}}
 	adjust := func() {
 		metrics.Read(used)

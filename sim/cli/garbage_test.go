@@ -14,13 +14,13 @@ func TestALiveNodeCollectsLessUnlessItWasToldHowOften(t *testing.T) {
 		return percent
 	}
 	defer debug.SetGCPercent(debug.SetGCPercent(100))
-	back := collectLess()
+	back := reduceGCFrequency()
 	require.Equal(t, 400, current())
 	back()
 	require.Equal(t, 100, current())
 	for _, told := range []int{-1, 50, 1000} {
 		debug.SetGCPercent(told)
-		back := collectLess()
+		back := reduceGCFrequency()
 		require.Equal(t, told, current())
 		back()
 		require.Equal(t, told, current())

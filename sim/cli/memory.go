@@ -11,18 +11,25 @@ import (
 	"github.com/wlmsim/wlmsim/sim/exact"
 )
 
-// exitBeforeOutOfMemory makes a command end as inconclusive instead of crashing. Live nodes have
-// the circuit breaker instead, and the parent of a worker reports how it ended.
+// exitBeforeOutOfMemory watches memory use until stop is called. If memory is about to run out, it
+// prints an explanation and exits with code 3 (inconclusive), which is clearer than a crash.
+//
+// Live nodes are not watched, because their circuit breaker rejects requests instead. Nor are worker
+// processes, whose crashes the parent process reports.
 func exitBeforeOutOfMemory(c *cobra.Command) (stop func()) {
 	if slices.Contains([]string{"up", "node"}, c.Name()) || c.Flags().Changed("exit-with-parent") {
 		return func() {}
 	}
 	if exact.Enabled && simulatesInProcess(c) {
-		return func() {} // system calls on another goroutine could change the schedule of a seed
+		// The memory watcher stays off. Its system calls could change how the simulation's goroutines
+		// are scheduled, and the same seed would no longer give the same run.
+		return func() {}
 	}
 	return memwatch.Watch(func(err error) {
 		fmt.Fprintf(c.ErrOrStderr(), "wlmsim: %v; use smaller files, or fewer searches, shards or nodes\n", err)
-		os.Exit(exitInconclusive) // neither a simulation nor a decoder can be cancelled in time
+		// The process exits at once, because a simulation or file decoder could not be cancelled
+		// before memory runs out.
+		os.Exit(exitInconclusive)
 	})
 }
 

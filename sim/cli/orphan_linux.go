@@ -2,10 +2,11 @@ package cli
 
 import "syscall"
 
-// killWithParent has the kernel kill a child when this process ends. Unlike [withParent], that
-// works even if the child has not started up yet, or gets no turn to look.
+// killWithParent makes the kernel kill a child process when this process exits. The child also watches
+// its parent (see [withParent]), but cannot do so while it is starting up or hung.
 func killWithParent(child *syscall.SysProcAttr) { child.Pdeathsig = syscall.SIGKILL }
 
-// resumeWithoutParent has the kernel resume a paused node when this process ends. The node then
-// reads the end of its input, and stops.
+// resumeWithoutParent makes the kernel send SIGCONT to a node's process when this process exits. A
+// node that `ctl pause` has suspended then wakes up, finds its standard input closed and shuts down,
+// instead of staying suspended forever.
 func resumeWithoutParent(child *syscall.SysProcAttr) { child.Pdeathsig = syscall.SIGCONT }

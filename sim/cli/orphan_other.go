@@ -4,8 +4,10 @@ package cli
 
 import "syscall"
 
-// killWithParent does nothing on this system, where a child relies on [withParent].
+// killWithParent does nothing outside Linux. The child process must notice by itself that its parent
+// has exited; see [withParent].
 func killWithParent(*syscall.SysProcAttr) {}
 
-// resumeWithoutParent does nothing on this system, where a paused node outlives a killed parent.
+// resumeWithoutParent does nothing outside Linux. If `wlmsim up` is killed while `ctl pause` has
+// suspended a node's process, that process is left behind.
 func resumeWithoutParent(*syscall.SysProcAttr) {}

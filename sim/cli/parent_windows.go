@@ -6,23 +6,26 @@ import (
 	"syscall"
 )
 
-// withParent returns a context that also ends when the process that started this one has
-// ended. stop ends it, too.
+// withParent returns a copy of ctx that is also cancelled when the parent process exits.
 func withParent(ctx context.Context) (_ context.Context, stop context.CancelFunc) {
 	ctx, stop = context.WithCancel(ctx)
 	parent, err := os.FindProcess(os.Getppid())
-	if err != nil { // it has ended already
+	// If the parent process cannot be found, it has already exited.
+	if err != nil {
 		stop()
 		return ctx, stop
 	}
-	go func() { // ends with this process: Windows waits for any process, not only for children
+	// Windows lets a process wait for any other process, including its parent. The wait cannot be
+	// cancelled, so this goroutine may last until the process exits.
+	go func() {
 		_, _ = parent.Wait()
 		stop()
 	}()
 	return ctx, stop
 }
 
-// ownGroup are the attributes of a process that an interrupt of the terminal does not reach.
-func ownGroup() *syscall.SysProcAttr {
+// newProcessGroup returns attributes that start a child in its own process group, where the terminal's Ctrl-C
+// does not reach it.
+func newProcessGroup() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{CreationFlags: syscall.CREATE_NEW_PROCESS_GROUP}
 }

@@ -18,10 +18,11 @@ import (
 	"github.com/wlmsim/wlmsim/sim/world"
 )
 
-// withReal are the flags of `run` that --opensearch allows.
-var withReal = []string{"opensearch", "seed", "profile", "set", "format", "fail-on-warning"}
+// allowedWithOpenSearch lists the flags of `run` that can be combined with --opensearch.
+var allowedWithOpenSearch = []string{"opensearch", "seed", "profile", "set", "format", "fail-on-warning"}
 
-// runReal runs each file in the simulator and on real nodes, and shows both results.
+// runReal implements `run --opensearch`. It runs each scenario both in the simulator and on real
+// OpenSearch nodes, and prints both results.
 func runReal(ctx context.Context, s streams, f *runFlags, seed *uint64, given *pflag.FlagSet, paths []string) error {
 	build, err := checkReal(f, given)
 	if err != nil {
@@ -76,9 +77,9 @@ func runReal(ctx context.Context, s streams, f *runFlags, seed *uint64, given *p
 	return f.strict.verdictOf(all, "")
 }
 
-// selectPlayable returns the files that a build can play, and names the others with their first
-// obstacle, which counts as a warning. It fails if none is left, or if the command line names one
-// that cannot be played.
+// selectPlayable returns the scenario files that can run on this OpenSearch distribution. It skips
+// each other file with a warning that names the first unsupported feature. It fails if no file is
+// left, or if the user named an unsupported file directly rather than through its directory.
 func selectPlayable(s streams, files []scenarioFile, build *real.Build, strict *failOnWarning) (playable []scenarioFile, err error) {
 	named := slices.DeleteFunc(slices.Clone(files), func(f scenarioFile) bool { return !f.named })
 	if bad := countUnplayable(s, named, build.Playable); bad > 0 {
@@ -98,11 +99,12 @@ func selectPlayable(s streams, files []scenarioFile, build *real.Build, strict *
 	return playable, nil
 }
 
-// checkReal checks the flags and returns the build of --opensearch.
+// checkReal validates the flags of `run --opensearch`, checks that a JDK is installed, and opens the
+// OpenSearch distribution that the flag names.
 func checkReal(f *runFlags, given *pflag.FlagSet) (*real.Build, error) {
 	errs := []error{report.CheckFormat(f.Format), checkProfiles(f.profiles)}
 	given.Visit(func(flag *pflag.Flag) {
-		if !slices.Contains(withReal, flag.Name) {
+		if !slices.Contains(allowedWithOpenSearch, flag.Name) {
 			errs = append(errs, fmt.Errorf("--opensearch cannot be combined with --%s", flag.Name))
 		}
 	})
@@ -116,7 +118,8 @@ func checkReal(f *runFlags, given *pflag.FlagSet) (*real.Build, error) {
 	return build, errors.Join(errs...)
 }
 
-// countUnplayable prints why files cannot be played, and returns their number.
+// countUnplayable calls playable on each scenario file to check for unsupported features. It prints
+// each error, and returns the number of files that had one.
 func countUnplayable(s streams, files []scenarioFile, playable func(*scenario.File) error) (bad int) {
 	for _, file := range files {
 		if err := playable(file.parsed); err != nil {

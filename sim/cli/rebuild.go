@@ -59,7 +59,7 @@ func rebuild(ctx context.Context, s streams, source toolchain.Source) error {
 	if err != nil {
 		return err
 	}
-	// Beside the binary, so that a rename replaces it.
+	// The new binary is built next to the old one, because a rename works only within one file system.
 	staging, err := os.MkdirTemp(filepath.Dir(self), ".wlmsim-rebuild-")
 	if err != nil {
 		return fmt.Errorf("replace %s: %w", self, err)
@@ -94,7 +94,8 @@ func rebuild(ctx context.Context, s streams, source toolchain.Source) error {
 	return nil
 }
 
-// installedPath returns the file of the running binary, unless it belongs to the go command.
+// installedPath returns the path of the running binary, with symbolic links resolved. It fails for a
+// temporary binary of `go run`, which there is no point in replacing.
 func installedPath() (string, error) {
 	self, err := os.Executable()
 	if err != nil {

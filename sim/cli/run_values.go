@@ -10,11 +10,13 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// readCompared is [readFiles] for `run`, whose --set can list values. It returns each file once for
-// every combination of them. seeded says whether --seed or --seeds is given.
+// readCompared reads the scenario files for `run`, where --set can list values to compare, as in --set
+// groups.a.node_limit=2,4. It returns each file once for every combination of the listed values.
+// seeded is true if --seed or --seeds was given.
 func (f *runFlags) readCompared(s streams, paths []string, seeded bool) ([]scenarioFile, error) {
 	overridden := map[string]bool{"seed": seeded, "profile": len(f.profiles) > 0}
-	variants := map[string][]scenarioFile{} // by path
+	// variants maps a file's path to its parsed scenarios, one per combination of --set values.
+	variants := map[string][]scenarioFile{}
 	files, err := readFilesWith(s, paths, &f.strict, func(path string, _ ...string) (_ *scenario.File, err error) {
 		if variants[path], err = readVariants(path, f.set); err != nil {
 			return nil, err
@@ -26,7 +28,9 @@ func (f *runFlags) readCompared(s streams, paths []string, seeded bool) ([]scena
 	}
 	var all []scenarioFile
 	for _, file := range files {
-		shown := warningsUnder(file.parsed, f.profiles) // readFilesWith has printed those of the first
+		// readFilesWith has already printed the warnings for the first combination of --set values.
+		// The other combinations print only the warnings that are new.
+		shown := warningsUnder(file.parsed, f.profiles)
 		for _, v := range variants[file.path] {
 			file.parsed, file.set = v.parsed, v.set
 			all = append(all, file)
@@ -44,7 +48,8 @@ func (f *runFlags) readCompared(s streams, paths []string, seeded bool) ([]scena
 	return all, nil
 }
 
-// checkNotOverridden fails if the variants of a file differ in a key that a flag overrides.
+// checkNotOverridden fails if --set lists several values for a key that another flag overrides. For
+// example, --set seed=1,2 --seed 7 would compare two identical runs.
 func checkNotOverridden(variants []scenarioFile, overridden map[string]bool) error {
 	first, last := variants[0].set, variants[len(variants)-1].set
 	for i, assignment := range first {
@@ -56,9 +61,10 @@ func checkNotOverridden(variants []scenarioFile, overridden map[string]bool) err
 	return nil
 }
 
-// readVariants reads a file with each combination of the values that the assignments list.
+// readVariants parses a scenario file once for each combination of the values that the --set
+// assignments list. For example, a=1,2 and b=3,4 give four variants.
 func readVariants(path string, set []string) (variants []scenarioFile, err error) {
-	lists, first, err := listsOf(path, set)
+	lists, first, err := expandAssignments(path, set)
 	if err != nil {
 		return nil, err
 	}
@@ -82,8 +88,8 @@ func readVariants(path string, set []string) (variants []scenarioFile, err error
 	return variants, checkValuesDiffer(path, lists, variants)
 }
 
-// checkValuesDiffer fails if the values of a list all give the same scenario, as they do if a later
-// assignment overrides them. The results would be labelled with values that never ran.
+// checkValuesDiffer fails if all the values that one --set lists give the same scenario, as in --set
+// a=1,2 --set a=3. The results would otherwise be labelled with values that never ran.
 func checkValuesDiffer(path string, lists [][]string, variants []scenarioFile) error {
 	for i, list := range lists {
 		changes := func(v scenarioFile) bool {
@@ -99,13 +105,14 @@ func checkValuesDiffer(path string, lists [][]string, variants []scenarioFile) e
 	return nil
 }
 
-// listsOf returns for each assignment those of its values, and the file with the first value of each.
+// expandAssignments expands each --set assignment to a list of single-valued assignments: "a=1,2" becomes "a=1"
+// and "a=2". It also returns the scenario as parsed with the first assignment of each list.
 //
-// A comma can also be part of a value, as in index=logs,metrics or in the name of a group. So an
-// assignment is a list only if the file is invalid with it as a single value. Usually an error then
-// points at the assignment. Some point at what contains it instead, such as its group; these go away
-// with its first value.
-func listsOf(path string, set []string) (lists [][]string, f *scenario.File, err error) {
+// A comma can also be part of one value, as in index=logs,metrics. So an assignment is split only if
+// it makes the scenario invalid when taken as one value. The assignment is held responsible if a
+// validation error quotes it, or if using only its first value leaves fewer errors. The second test is
+// needed because some errors point at the enclosing object, such as a group.
+func expandAssignments(path string, set []string) (lists [][]string, f *scenario.File, err error) {
 	firsts := slices.Clone(set)
 	f, err = scenario.Read(path, firsts...)
 	for i, assignment := range set {

@@ -9,7 +9,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/campaign"
 )
 
-// parseSeeds reads --seeds and --shard. The zero value means that neither was given.
+// parseSeeds returns the seeds that --seeds A..B and --shard I/N select. It returns the zero value if
+// neither flag is set.
 func parseSeeds(seeds, shard string) (campaign.Seeds, error) {
 	if seeds == "" {
 		if shard != "" {
@@ -35,7 +36,7 @@ func parseSeeds(seeds, shard string) (campaign.Seeds, error) {
 	return shardOf(r, shard)
 }
 
-// maxShards bounds over how many machines a campaign spreads.
+// maxShards is the largest N in --shard I/N, the flag that splits a range of seeds across N machines.
 const maxShards = 100_000
 
 func shardOf(r campaign.Seeds, text string) (campaign.Seeds, error) {
@@ -46,7 +47,8 @@ func shardOf(r campaign.Seeds, text string) (campaign.Seeds, error) {
 		return campaign.Seeds{}, fmt.Errorf("--shard %q: want I/N with N from 1 to %d, and I from 0 to N-1", text, maxShards)
 	}
 	if i >= r.Count {
-		return campaign.Seeds{Every: n}, nil // more shards than seeds
+		// There are more shards than seeds, so this shard gets no seed.
+		return campaign.Seeds{Every: n}, nil
 	}
 	return campaign.Seeds{From: r.From + i, Count: (r.Count - i + n - 1) / n, Every: n}, nil
 }

@@ -15,7 +15,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// describeShard prepares the record by which merge checks a campaign. The flags are valid.
+// describeShard sets f.Shard, the part of the JSON output that says which seeds, inputs and binary
+// this command used. `wlmsim merge` reads it to detect missing or mismatched shards. The caller must
+// have validated --seeds and --shard.
 func (f *runFlags) describeShard(c *cobra.Command, paths []string, files []scenarioFile) error {
 	if f.seeds == "" || f.Format != "json" {
 		return nil
@@ -24,7 +26,9 @@ func (f *runFlags) describeShard(c *cobra.Command, paths []string, files []scena
 	if err != nil {
 		return err
 	}
-	binary, err := fileDigest(self) // a commit does not identify a patched build
+	// The binary is identified by its hash, since two builds of one commit may have different local
+	// changes.
+	binary, err := fileDigest(self)
 	if err != nil {
 		return err
 	}
@@ -48,7 +52,9 @@ func (f *runFlags) describeShard(c *cobra.Command, paths []string, files []scena
 	return nil
 }
 
-// inputsDigest covers what decides a campaign's results, but no paths: they differ between machines.
+// inputsDigest hashes the contents of the scenario files and the flags that affect results, so that
+// `wlmsim merge` can tell which shards belong together. File paths are left out, because they differ
+// between machines.
 func (f *runFlags) inputsDigest(files []scenarioFile) (string, error) {
 	var contents []string
 	for _, file := range files {

@@ -23,7 +23,9 @@ func newSteps(s streams) *cobra.Command {
 				}
 				label := string(item.Kind)
 				if item.Kind == scenario.NodeStep {
-					label = "named step" // the constant's value is part of the API
+					// The manual calls this kind a "named step". The value of scenario.NodeStep is
+					// public API and cannot be changed to match.
+					label = "named step"
 				}
 				fmt.Fprintf(w, "%s %s: %s\n", label, item.Name, item.Means)
 				for line := range strings.Lines(item.Example) {

@@ -16,8 +16,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/live"
 )
 
-// resumeStored reconciles the nodes to start with the cluster that --data-dir holds, if any.
-// o.Places are those of --scenario, or nil.
+// resumeStored decides which nodes to start when --data-dir already holds a cluster. By default, all
+// stored nodes start. If --scenario has already put its nodes in o.Places, they must match the stored
+// nodes.
 func resumeStored(given *pflag.FlagSet, o *live.Options) error {
 	stored, err := live.StoredPlaces(o.DataDir)
 	switch {
@@ -28,10 +29,13 @@ func resumeStored(given *pflag.FlagSet, o *live.Options) error {
 			return usageError{fmt.Errorf("--data-dir %s holds a cluster of %s, but the scenario has %s: use another directory, or omit --scenario",
 				o.DataDir, describePlaces(stored), describePlaces(o.Places))}
 		}
-	case given.Changed("nodes"): // see describeResumed
+	case given.Changed("nodes"):
+	// An explicit --nodes overrides the stored nodes. describeResumed warns later if that leaves out a
+	// Raft voter.
 	case given.Changed("coordinators"):
 		o.Places = slices.DeleteFunc(stored, func(p live.Place) bool { return slices.Contains(p.Roles, cluster.CoordinatingOnly) })
-		if o.Coordinators >= 0 && o.Coordinators <= live.MaxNodes-len(o.Places) { // otherwise live.Up reports it
+		// An out-of-range --coordinators is left as it is, so that live.Up reports the error.
+		if o.Coordinators >= 0 && o.Coordinators <= live.MaxNodes-len(o.Places) {
 			for i := range o.Coordinators {
 				o.Places = append(o.Places, live.Place{Name: "c" + strconv.Itoa(i+1), Roles: []cluster.Role{cluster.CoordinatingOnly}})
 			}
@@ -43,7 +47,9 @@ func resumeStored(given *pflag.FlagSet, o *live.Options) error {
 	return nil
 }
 
-// describeResumed says what a cluster that has restarted without --scenario may lack.
+// describeResumed prints notes for a cluster that restarted from --data-dir without --scenario. It
+// points out that thread pool sizes, users and load are not restored, and warns if --nodes left out a
+// stored Raft voter.
 func describeResumed(ctx context.Context, log io.Writer, c *live.Cluster, dir string) error {
 	controller, err := c.Control()
 	if err != nil {
@@ -63,7 +69,8 @@ func describeResumed(ctx context.Context, log io.Writer, c *live.Cluster, dir st
 	return nil
 }
 
-// describePlaces lists nodes with their roles, in a canonical order.
+// describePlaces formats the nodes' names and roles in sorted order, so that two sets of nodes can be
+// compared as strings.
 func describePlaces(places []live.Place) string {
 	var texts []string
 	for _, p := range places {

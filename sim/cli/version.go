@@ -16,7 +16,8 @@ import (
 // release is the version number that wlmsim prints before its commit.
 const release = "0.3.0"
 
-// version names the release, the commit and the kind of build.
+// version returns the line that `wlmsim version` prints: the release, the commit, the Go version, and
+// whether this is the deterministic build.
 func version(commit string) string {
 	if info, ok := debug.ReadBuildInfo(); ok && commit == "" {
 		commit = commitOf(info)
@@ -28,8 +29,9 @@ func version(commit string) string {
 	return fmt.Sprintf("wlmsim %s, commit %s, %s %s/%s, %s", release, cmp.Or(commit, "unknown"), runtime.Version(), runtime.GOOS, runtime.GOARCH, build)
 }
 
-// commitOf returns the commit of a build from a clone or from a downloaded module, the tag
-// if the module has one, or "".
+// commitOf returns the short hash of the commit from which the binary was built. It reads the hash
+// from the VCS stamp or from the module's pseudo-version. For a tagged module version it returns the
+// tag, and otherwise "".
 func commitOf(info *debug.BuildInfo) string {
 	var revision, dirty string
 	for _, s := range info.Settings {

@@ -19,22 +19,29 @@ import (
 	"github.com/wlmsim/wlmsim/sim/report"
 )
 
-// work has the flags that run, explore and fuzz share: the settings of their runner.
+// work holds the flags that the commands `run`, `explore` and `fuzz` share, such as --jobs and --out.
+// Most are stored directly in the embedded Runner.
 type work struct {
 	runner.Runner
-	strict failOnWarning // not for fuzz, whose random steps often have no effect
+	// strict is --fail-on-warning. `fuzz` does not offer that flag, because its random scenarios often
+	// cause warnings.
+	strict failOnWarning
 
-	limitFlag time.Duration // --limit, the other name of --timeout
+	// limitFlag is the value of --limit, an alias of --timeout.
+	limitFlag time.Duration
 }
 
-// add adds the flags and connects the runner to the streams; what names the tasks.
+// add registers the shared flags on c and connects the runner to the output streams. what is the
+// plural noun for the help of --jobs, such as "runs". out is the help text of --out.
 func (w *work) add(c *cobra.Command, s streams, what, out string) {
 	w.Stdout = s.out
 	w.Stderr = s.err
 	w.Style = styleOf(s.out)
-	w.StderrWidth = widthOf(s.err)
+	w.StderrWidth = terminalWidth(s.err)
 	w.Start = startWorker
-	w.Style.OmitStatic = true // readFiles prints them
+	// Reports omit the warnings that validation finds, because these are printed when the files are
+	// read.
+	w.Style.OmitStatic = true
 	flags := c.Flags()
 	flags.StringVar(&w.Format, "format", report.Formats()[0], "output format: "+strings.Join(report.Formats(), ", ")+"; jsonl streams results as they finish; github is text with annotations")
 	flags.StringVar(&w.Out, "out", "", out)
@@ -46,13 +53,15 @@ func (w *work) add(c *cobra.Command, s streams, what, out string) {
 	flags.StringVar(&w.Journal, "journal", "", "with --jobs 0, file that records the current schedule")
 	flags.BoolVar(&w.Reached, "reached", false, "with --jobs 0, list the named steps that were reached in each result")
 	for _, hidden := range []string{"exit-with-parent", "journal", "reached"} {
-		_ = flags.MarkHidden(hidden) // it is there
+		// MarkHidden fails only for an undefined flag, and these flags are defined above.
+		_ = flags.MarkHidden(hidden)
 	}
 	flags.BoolVar(&w.Shrink, "shrink", false, "shrink each failing file to a minimal one that still fails, and write it to the --out directory")
 	flags.DurationVar(&w.ShrinkLimit, "shrink-limit", time.Minute, "time limit for shrinking one file")
 }
 
-// resolveTimeout sets --timeout from --limit, so that nothing else needs to know both names.
+// resolveTimeout copies --limit, an alias, to --timeout, so that other code needs to check only one
+// flag. It fails if both are given with different values.
 func (w *work) resolveTimeout(c *cobra.Command, _ []string) error {
 	flags := c.Flags()
 	if !flags.Changed("limit") {
@@ -64,7 +73,7 @@ func (w *work) resolveTimeout(c *cobra.Command, _ []string) error {
 	return flags.Set("timeout", w.limitFlag.String())
 }
 
-// maxJobs is more processes than a machine has cores.
+// maxJobs is the largest value of --jobs. It exceeds the number of cores of any likely machine.
 const maxJobs = 1024
 
 func (w *work) check() error {
@@ -93,12 +102,13 @@ func (w *work) check() error {
 // do runs the tasks, and returns the error that decides the exit code.
 func (w *work) do(ctx context.Context, noun string, tasks []campaign.Task, o explore.Options) error {
 	if w.Worker {
-		// Nobody is left to read a result, and a hung simulation would not notice a cancellation.
+		// A worker process exits at once when its parent dies, since nobody is left to read its
+		// results. Cancelling ctx would not be enough, because a hung simulation never checks it.
 		parent, stop := withParent(context.Background())
 		defer stop()
 		defer context.AfterFunc(parent, func() { os.Exit(exitInterrupted) })()
 	}
-	if err := makeFolder(w.Out); err != nil {
+	if err := makeOutputDir(w.Out); err != nil {
 		return usageError{err}
 	}
 	w.Style.FailOnWarning = w.strict.enabled
@@ -113,16 +123,21 @@ func (w *work) do(ctx context.Context, noun string, tasks []campaign.Task, o exp
 	return w.strict.verdictOf(results, w.Format)
 }
 
-// startWorker returns this command with other arguments. Its flags are all among them.
-// An interrupt of the terminal is left to this process.
+// startWorker returns an unstarted command that runs this binary as a worker process.
+//
+// The worker gets its flags from args only, so the WLMSIM_ variables that set flags are removed from
+// its environment. It runs in its own process group, so that Ctrl-C reaches only the parent, which
+// then stops the workers.
 func startWorker(args ...string) *exec.Cmd {
 	path, err := os.Executable()
 	c := exec.Command(path, args...)
 	c.Err = errors.Join(c.Err, err)
 	c.Env = slices.DeleteFunc(os.Environ(), func(v string) bool {
-		return strings.HasPrefix(v, "WLMSIM_") && !strings.HasPrefix(v, "WLMSIM_STARTUP_SEED=") // that one is no flag
+		// WLMSIM_STARTUP_SEED is kept, because it configures the Go runtime's randomness rather than a
+		// flag.
+		return strings.HasPrefix(v, "WLMSIM_") && !strings.HasPrefix(v, "WLMSIM_STARTUP_SEED=")
 	})
-	c.SysProcAttr = ownGroup()
+	c.SysProcAttr = newProcessGroup()
 	killWithParent(c.SysProcAttr)
 	return c
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/control"
 )
 
-// Error is a response with another status than 200, in the shape of OpenSearch's errors.
+// Error is an error response of the control API. Its JSON has the same shape as OpenSearch's errors.
 type Error struct {
 	Cause  cause `json:"error"`
 	Status int   `json:"status"`
@@ -22,10 +22,11 @@ type cause struct {
 
 func (e *Error) Error() string { return e.Cause.Reason }
 
-// errorOf reads the response of a console or a node.
+// errorOf converts an HTTP error response, from the control API or from a node, to an Error.
 func errorOf(status int, body []byte) *Error {
 	var e Error
-	_ = json.Unmarshal(body, &e) // for any other body the status has to do
+	// If the body is not a JSON error, the message falls back to the HTTP status.
+	_ = json.Unmarshal(body, &e)
 	return &Error{cause{cmp.Or(e.Cause.Reason, fmt.Sprintf("status %d %s", status, http.StatusText(status)))}, status}
 }
 

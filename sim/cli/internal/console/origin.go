@@ -7,13 +7,15 @@ import (
 	"strings"
 )
 
-// sameOriginOnly rejects what a browser sends for a page of another origin. Programs send
-// neither Origin nor Sec-Fetch-Site, and pass.
+// sameOriginOnly responds with 403 to cross-origin requests from browsers. Clients such as curl send
+// neither an Origin nor a Sec-Fetch-Site header, and are let through.
 func sameOriginOnly(next http.Handler) http.HandlerFunc {
 	protection := http.NewCrossOriginProtection()
 	return func(w http.ResponseWriter, r *http.Request) {
 		asWrite := *r
-		asWrite.Method = http.MethodPost // Check exempts reads
+		// Check always allows GET requests. It is given a copy marked as POST, so that reads are
+		// protected too.
+		asWrite.Method = http.MethodPost
 		if protection.Check(&asWrite) != nil {
 			writeError(w, &Error{cause{"cross-origin requests to the control API are not allowed"}, http.StatusForbidden})
 			return
@@ -22,8 +24,10 @@ func sameOriginOnly(next http.Handler) http.HandlerFunc {
 	}
 }
 
-// knownHostOnly prevents DNS rebinding, by which a foreign page becomes same-origin. Without
-// TLS the listener is on loopback; with it, the browser checks the name.
+// knownHostOnly requires the Host header of a plain HTTP request to be localhost or a loopback
+// address. This prevents DNS rebinding, in which an attacker's domain resolves to 127.0.0.1 and so
+// passes the same-origin check. TLS requests are exempt, because the browser checks the name against
+// the certificate.
 func knownHostOnly(next http.Handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		host := (&url.URL{Host: r.Host}).Hostname()

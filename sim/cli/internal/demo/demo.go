@@ -16,24 +16,25 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/load"
 )
 
-// The example of the pull request: each user may have ten searches in flight
-// on each node.
+// The demo limits each user to ten concurrent searches per node. Alice sends more than that, and Bob
+// fewer.
 const (
 	nodeLimit     = 10
 	aliceSearches = 25
 	bobSearches   = 5
-	// serviceTime keeps the admitted searches in flight until all have been
-	// sent.
+	// serviceTime is how long each shard takes. It is long enough that no search finishes before the
+	// last is sent, so the number of throttled searches is exact.
 	serviceTime = "2s"
-	// patience bounds the whole demo.
-	patience = time.Minute
+	// timeout is the time limit for the whole demo.
+	timeout = time.Minute
 )
 
 // Run runs the demo on the node at url. It writes a table to out and progress to notes.
 func Run(ctx context.Context, url string, out, notes io.Writer) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	defer http.DefaultClient.CloseIdleConnections() // an unused one would delay the node's shutdown
+	// A connection that was opened but never used would delay the node's shutdown.
+	defer http.DefaultClient.CloseIdleConnections()
 	n := node(url)
 	group, err := n.prepare(ctx)
 	if err != nil {
@@ -106,7 +107,8 @@ func (n node) prepare(ctx context.Context) (string, error) {
 	return group.ID, n.awaitRules(ctx)
 }
 
-// awaitRules waits until the node tags by the rules of its latest state.
+// awaitRules waits until the node uses the latest rules to assign searches to groups. A node reloads
+// its rules periodically, so a new rule does not apply at once.
 func (n node) awaitRules(ctx context.Context) error {
 	for {
 		var state struct {
@@ -123,12 +125,14 @@ func (n node) awaitRules(ctx context.Context) error {
 	}
 }
 
-// burst is the searches of one user.
+// burst describes the concurrent searches that one user sends, and their outcomes.
 type burst struct {
-	user     string
-	sent     int
-	statuses map[int]int // how many responses had each; 0 is for none
-	broken   error       // why the first search without a response had none
+	user string
+	sent int
+	// statuses counts the searches by HTTP status. Status 0 counts those that got no response.
+	statuses map[int]int
+	// firstErr is the error of the first search that got no response, or nil.
+	firstErr error
 }
 
 // checkStatuses returns an error unless the user's searches were admitted up to nodeLimit, and the
@@ -140,7 +144,7 @@ func (b *burst) checkStatuses() error {
 		return nil
 	}
 	err := fmt.Errorf("%s: sent %d searches, want %d admitted and %d throttled, got statuses %v", b.user, b.sent, admitted, throttled, b.statuses)
-	return errors.Join(err, b.broken)
+	return errors.Join(err, b.firstErr)
 }
 
 // search sends the searches of all bursts at once, and counts their responses.
@@ -158,7 +162,7 @@ func (n node) search(ctx context.Context, bursts ...*burst) {
 				counting.Lock()
 				defer counting.Unlock()
 				b.statuses[reply.Status]++
-				b.broken = cmp.Or(b.broken, reply.Err)
+				b.firstErr = cmp.Or(b.firstErr, reply.Err)
 			})
 		}
 	}

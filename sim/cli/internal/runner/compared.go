@@ -10,10 +10,13 @@ import (
 	"github.com/wlmsim/wlmsim/sim/campaign"
 )
 
-// Compared returns for each task the assignments that tell it from the others of its file. They are
-// nil unless a --set has listed several values.
+// Compared returns, for each task, the --set assignments whose values differ among the tasks of the
+// same scenario file. With --set a=1,2 --set b=3, one task gets ["a=1"] and the other ["a=2"]. The
+// entries are nil if no --set lists several values.
 func Compared(tasks []campaign.Task) [][]string {
-	first, varies := map[string][]string{}, map[string]map[int]bool{} // by path
+	// For each scenario path, first holds the --set assignments of its first task, and varies marks
+	// the positions at which another task's assignments differ.
+	first, varies := map[string][]string{}, map[string]map[int]bool{}
 	for _, t := range tasks {
 		if varies[t.Path] == nil {
 			first[t.Path], varies[t.Path] = t.Set, map[int]bool{}
@@ -33,13 +36,16 @@ func Compared(tasks []campaign.Task) [][]string {
 	return all
 }
 
-// folderFor returns the directory for the runs with some compared values, within that of --out. They have
-// the same files, profiles and seeds as those with other values, so they would overwrite each other.
+// folderFor returns the subdirectory of --out for one combination of --set values, such as out/a=1 for
+// the first value of --set a=1,2. Without it, runs that differ only in these values would overwrite
+// each other's files. If no values are compared, it returns out itself.
 func folderFor(out string, compared []string) string {
 	if out == "" || compared == nil {
 		return out
 	}
-	const longest = 120 // File systems allow 255 bytes.
+	// A longer directory name is truncated and gets a hash, to stay well below the 255 bytes that file
+	// systems allow.
+	const longest = 120
 	name := strings.NewReplacer("%3D", "=", "%2C", ",").Replace(url.QueryEscape(strings.Join(compared, ",")))
 	if len(name) > longest {
 		name = fmt.Sprintf("%s-%.6x", name[:longest], sha256.Sum256([]byte(name)))

@@ -23,15 +23,18 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// Test is a generated test. It is an ordinary scenario file, so a saved one fails in the same way.
+// Test is a test that the fuzzer has generated. It is an ordinary scenario, so a failing test can be
+// saved to a file and run again.
 type Test struct {
 	fuzz.Test
-	File   *scenario.File
-	Repeat string // the command that replays it
+	File *scenario.File
+	// Repeat is the command line that generates and runs this test again.
+	Repeat string
 }
 
-// Fuzz runs the test of each seed, and returns the results sorted by seed. A positive duration
-// bounds how long it starts new tests. Tests that do not pass are saved in Out.
+// Fuzz generates and runs one test per seed, and returns the results sorted by seed. If duration is
+// positive, no new test starts after that time. Tests that do not pass are saved in the directory
+// r.Out.
 func (r *Runner) Fuzz(ctx context.Context, seeds campaign.Seeds, duration time.Duration, generate func(seed uint64) (Test, error)) ([]*result.Result, error) {
 	dir, err := os.MkdirTemp("", "wlmsim-fuzz-")
 	if err != nil {
@@ -43,24 +46,27 @@ func (r *Runner) Fuzz(ctx context.Context, seeds campaign.Seeds, duration time.D
 	return r.runCampaign(ctx, plan{progress: z.progress, seeded: true, execute: z.runSeeds, write: z.report})
 }
 
-// fuzzer is one call of [Runner.Fuzz].
+// fuzzer holds the state of one call of [Runner.Fuzz].
 type fuzzer struct {
 	*Runner
-	seeds    campaign.Seeds
-	dir      string // holds the files of running tests
+	seeds campaign.Seeds
+	// dir is a temporary directory for the scenario files of the running tests.
+	dir      string
 	generate func(seed uint64) (Test, error)
 	progress *Progress
 }
 
-// fuzzed is a test that has ended. After an interrupt it has neither result nor error.
+// fuzzed is the outcome of one generated test. If the test was interrupted, both result and err are
+// nil.
 type fuzzed struct {
 	task   campaign.Task
 	result *result.Result
 	err    error
 }
 
-// runSeeds runs tests until the seeds or the time are used up, or one ends the campaign.
-// It keeps the first result for each check that did not pass.
+// runSeeds runs up to z.Jobs tests concurrently, and calls done with each result. It starts no more
+// tests when the seeds or the time run out, after an error, or, with StopAtFirst, once a test has not
+// passed. If several tests fail the same check, only the first is kept for reporting and shrinking.
 func (z *fuzzer) runSeeds(ctx context.Context, done func(*result.Result)) (finished outcome, err error) {
 	ticks := time.Tick(time.Second)
 	started := uint64(0)
@@ -106,7 +112,8 @@ func (o *outcome) add(test fuzzed) {
 	}
 }
 
-// firstProblem returns the name of the first check that explains a result's verdict.
+// firstProblem returns the name of the first failed check of a failed result, or of the first
+// inconclusive check of an inconclusive result.
 func firstProblem(r *result.Result) string {
 	for i := range r.Checks {
 		if r.Checks[i].Verdict == r.Verdict {
@@ -136,11 +143,15 @@ func (z *fuzzer) runSeed(ctx context.Context, seed uint64) fuzzed {
 		return fuzzed{err: err}
 	}
 	r.File, r.Repeat = test.Name, test.Repeat
-	r.Warnings = nil // generated steps fail or have no effect on purpose
+	// Warnings are dropped, because random scenarios deliberately contain steps that fail or have no
+	// effect.
+	r.Warnings = nil
 	if r.Verdict != check.Passed {
 		return z.save(ctx, task, test, r)
 	}
-	r.Names, r.Loads, r.Groups, r.LoadDetails, r.Timeline = nil, nil, nil, nil, nil // an hour has tens of thousands of results
+	// The details of a passed test are dropped to save memory. An hour of fuzzing gives tens of
+	// thousands of results.
+	r.Names, r.Loads, r.Groups, r.LoadDetails, r.Timeline = nil, nil, nil, nil, nil
 	if r.Exploration != nil {
 		for i := range r.Exploration.Outcomes {
 			r.Exploration.Outcomes[i].Steps = nil
@@ -149,7 +160,7 @@ func (z *fuzzer) runSeed(ctx context.Context, seed uint64) fuzzed {
 	return fuzzed{result: r}
 }
 
-// save writes a test that did not pass to Out.
+// save writes the scenario file of a test that did not pass to the --out directory.
 func (z *fuzzer) save(ctx context.Context, task campaign.Task, test Test, r *result.Result) fuzzed {
 	task.Out = z.Out
 	task.Path = filepath.Join(task.Out, test.Name)
@@ -159,12 +170,14 @@ func (z *fuzzer) save(ctx context.Context, task campaign.Task, test Test, r *res
 		return fuzzed{task, r, fmt.Errorf("--out %s: want a writable directory: %w", task.Out, err)}
 	}
 	if r.Exploration == nil && r.Verdict == check.Failed {
-		_, err = z.runTask(ctx, task, test) // again, to record the history for the page
+		// The test runs a second time, now with an output directory, to record its events for the HTML
+		// report.
+		_, err = z.runTask(ctx, task, test)
 	}
 	return fuzzed{task, r, err}
 }
 
-// runTask returns neither a result nor an error if it is interrupted.
+// runTask runs one generated test. If ctx is cancelled, it returns a nil result and a nil error.
 func (z *fuzzer) runTask(ctx context.Context, task campaign.Task, test Test) (*result.Result, error) {
 	results, err := z.execute(ctx, []campaign.Task{task}, explore.Options{Schedules: test.Schedules}, campaign.Config{Jobs: 1, Done: func(*result.Result) {}})
 	switch {
@@ -176,7 +189,8 @@ func (z *fuzzer) runTask(ctx context.Context, task campaign.Task, test Test) (*r
 	return results[0], nil
 }
 
-// report writes the results and their summary. As text, it shows one test for each way of failing.
+// report prints the results and a summary. The text and github formats show only one test for each
+// check that did not pass; the other formats contain every result.
 func (z *fuzzer) report(finished outcome) error {
 	if z.Format != "text" && z.Format != "github" {
 		resultsErr := z.write(finished.results, z.progress.total)
@@ -194,7 +208,8 @@ func (z *fuzzer) report(finished outcome) error {
 // summaryWidth is the width of the summary if there is no terminal.
 const summaryWidth = 100
 
-// writeFuzzSummary says what was tested and what was not. The results are sorted by seed.
+// writeFuzzSummary prints how many tests passed, what they covered, and what they never reached.
+// results must be sorted by seed.
 func writeFuzzSummary(w io.Writer, width int, results []*result.Result) error {
 	if len(results) == 0 {
 		_, err := fmt.Fprintln(w, "no test was run")

@@ -16,21 +16,25 @@ const (
 	logInterval      = 10 * time.Second
 )
 
-// StatusLine shows what a slow command is doing: in place on a terminal, and elsewhere as a line
-// now and then. A quick command prints nothing. It is not safe for concurrent use.
+// StatusLine shows what a slow command is doing. On a terminal it rewrites one line in place;
+// otherwise it prints a new line at most every ten seconds. A quick command prints nothing. It is not
+// safe for concurrent use.
 type StatusLine struct {
-	out     io.Writer
-	width   int // of the terminal; 0: not a terminal
+	out io.Writer
+	// width is the terminal's width in columns, or 0 if out is not a terminal.
+	width   int
 	printed time.Time
 	shown   bool
 }
 
-// NewStatusLine returns a line that is not shown yet. width is 0 unless out is a terminal.
+// NewStatusLine returns an empty status line. width is the terminal's width, or 0 if out is not a
+// terminal.
 func NewStatusLine(out io.Writer, width int) *StatusLine {
 	return &StatusLine{out: out, width: width, printed: time.Now()}
 }
 
-// Set shows a text, unless the previous one is recent.
+// Set formats and shows a new status. Updates are rate-limited: a call too soon after the last update
+// does nothing.
 func (l *StatusLine) Set(format string, args ...any) {
 	every := logInterval
 	if l.width > 0 {
@@ -43,7 +47,9 @@ func (l *StatusLine) Set(format string, args ...any) {
 	l.printed = time.Now()
 	l.shown = l.width > 0
 	if l.shown {
-		fmt.Fprintf(l.out, "\r\x1b[K%s", string(text[:min(len(text), l.width-1)])) // a wrapped line could not be erased
+		// The text is truncated to the terminal's width, because the next update can erase only one
+		// line.
+		fmt.Fprintf(l.out, "\r\x1b[K%s", string(text[:min(len(text), l.width-1)]))
 	} else {
 		fmt.Fprintln(l.out, string(text))
 	}

@@ -9,7 +9,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/report"
 )
 
-// Gaps names the shards that are missing or stopped early, for each campaign.
+// Gaps returns messages about the shards that are missing or stopped early. Shards with the same
+// scenario contents and flags form a campaign, and each campaign is checked separately.
 func Gaps(all []report.Shard) (gaps []string) {
 	campaigns := groupBy(all, func(s report.Shard) string { return s.Inputs })
 	namesakes := map[string]int{}
@@ -28,12 +29,16 @@ func Gaps(all []report.Shard) (gaps []string) {
 	return gaps
 }
 
-// shardID is the value of --shard.
+// shardID identifies a shard by the two numbers in --shard INDEX/COUNT.
 type shardID struct{ index, count uint64 }
 
 func (id shardID) String() string { return fmt.Sprintf("%d/%d", id.index, id.count) }
 
-// campaignGaps names gaps by the smallest shard count, or by their parts if a shard was split for a retry.
+// campaignGaps returns messages about the missing and unfinished shards of one campaign, whose shards
+// must be sorted by count.
+//
+// A user may rerun a shard in parts, for example shard 1/2 as 1/4 and 3/4. The messages then name the
+// missing part, such as 3/4. Otherwise they use the smallest shard count in the campaign.
 func campaignGaps(campaign []report.Shard) (gaps []string) {
 	finished := coverage{}
 	stopped := map[shardID]report.Shard{}
@@ -69,7 +74,9 @@ func campaignGaps(campaign []report.Shard) (gaps []string) {
 	return gaps
 }
 
-// splitsOf returns the smallest shard count among the parts of each split shard of a sorted campaign.
+// splitsOf finds the shards that were rerun in smaller parts, and maps each to the smallest shard
+// count among its parts. For example, if shard 1/2 was rerun as 1/4 and 3/4, it maps 1/2 to 4.
+// campaign must be sorted by shard count.
 func splitsOf(campaign []report.Shard) map[shardID]uint64 {
 	splits := map[shardID]uint64{}
 	counts := map[uint64]bool{}
@@ -85,7 +92,7 @@ func splitsOf(campaign []report.Shard) map[shardID]uint64 {
 	return splits
 }
 
-// coverage holds the indices of finished shards, by shard count.
+// coverage is the set of finished shards: c[n][i] is true if --shard i/n has finished.
 type coverage map[uint64]map[uint64]bool
 
 func (c coverage) add(s report.Shard) {
@@ -116,7 +123,8 @@ func (c coverage) hasSeed(offset uint64) bool {
 	return false
 }
 
-// MixedBuilds returns a message with the shards of each build, or none if there is one build.
+// MixedBuilds returns nil if the same wlmsim binary ran all shards. Otherwise it returns one message
+// that lists which binary ran which shards.
 func MixedBuilds(all []report.Shard) []string {
 	builds := groupBy(all, func(s report.Shard) string { return s.Build })
 	if len(builds) < 2 {
@@ -135,7 +143,8 @@ func MixedBuilds(all []report.Shard) []string {
 	return []string{strings.Join(lines, "\n")}
 }
 
-// groupBy returns sorted groups, in the order of their keys.
+// groupBy groups the shards that have the same key. The groups are sorted by key, and the shards
+// within each group by compareShards.
 func groupBy(all []report.Shard, key func(report.Shard) string) (groups [][]report.Shard) {
 	byKey := map[string][]report.Shard{}
 	for _, s := range slices.SortedFunc(slices.Values(all), compareShards) {
