@@ -125,38 +125,67 @@ const (
 // size returns the number of searches that have ended so far.
 func (t *polledTrace) size() int { return len(t.seen) + t.missed }
 
-// add compares each node's part of a poll with the last one in which that node responded. The poll
-// ended at passed, and its list of tasks may be as old as the time that it took.
+// add records a poll. For each node, it compares the poll with the previous one in which that node
+// responded. passed is the time from the start of polling to the end of this poll, and took is how long
+// the poll's requests took.
 func (t *polledTrace) add(p *poll, passed, took time.Duration) {
-	t.spacings, t.lastPoll = append(t.spacings, passed-t.lastPoll), passed
+	t.spacings = append(t.spacings, passed-t.lastPoll)
+	t.lastPoll = passed
 	for _, id := range slices.Sorted(maps.Keys(p.Nodes)) {
-		if p.lacksTasksOf(id) {
+		if !p.lacksTasksOf(id) {
+			t.addNode(p, id, passed, took)
+		}
+	}
+}
+
+// addNode records which searches a poll lists for one node, and which have ended there since the previous poll.
+func (t *polledTrace) addNode(p *poll, id string, passed, took time.Duration) {
+	clock := time.Duration(p.Nodes[id].Timestamp) * time.Millisecond
+	total := 0
+	if counter := p.Nodes[id].Indices.Search.Request.Took; counter != nil {
+		total = int(counter.Total)
+	}
+	if t.nodes[id] == nil {
+		t.nodes[id] = &polledNode{offset: passed - clock, at: passed, total: total, first: passed}
+	}
+	last := t.nodes[id]
+	now := &polledNode{offset: last.offset, first: last.first, total: total, running: map[int64]sighting{}}
+
+	// The node read its clock during this poll. If the timestamp says otherwise, the clock has been
+	// stepped, as by NTP, and its offset is measured again. With the old offset, a step back would make
+	// two periods overlap, and a step forward would look like a stall.
+	const tolerance = pollInterval
+	earliestStart := time.Duration(0)
+	if at := clock + last.offset; at < passed-took-tolerance || at > passed+tolerance {
+		now.offset = passed - clock
+		earliestStart = last.at // A newly listed search may have a start time from before the clock was stepped.
+	}
+	now.at = max(last.at, clock+now.offset)
+
+	for _, task := range p.Tasks {
+		if task.Node != id {
 			continue
 		}
-		clock, total := time.Duration(p.Nodes[id].Timestamp)*time.Millisecond, int(cmp.Or(p.Nodes[id].Indices.Search.Request.Took, &searchTotals{}).Total)
-		if t.nodes[id] == nil {
-			t.nodes[id] = &polledNode{offset: passed - clock, at: passed, total: total, first: passed}
+		start := time.Duration(task.StartMillis)*time.Millisecond + now.offset
+		earlier, seenBefore := last.running[task.ID]
+		if seenBefore {
+			start = earlier.start
+		} else if start < earliestStart {
+			start = earliestStart
+		} else if start > now.at+tolerance {
+			start = last.at
 		}
-		last := t.nodes[id]
-		now := &polledNode{offset: last.offset, first: last.first, at: clock + last.offset, total: total, running: map[int64]sighting{}}
-		for _, task := range p.Tasks {
-			if task.Node != id {
-				continue
-			}
-			_, seenBefore := last.running[task.ID]
-			start := max(0, time.Duration(task.StartMillis)*time.Millisecond+now.offset)
-			s := sighting{
-				start: start, lastSeen: max(start, now.at-took), once: !seenBefore,
-				node: t.names.Of(id), index: t.names.Of(indicesOf(task.Description)),
-			}
-			if task.Action == scrollAction {
-				s.kind = searchlog.ScrollPage
-			}
-			now.running[task.ID] = s
+		s := sighting{
+			start: start, lastSeen: max(start, now.at-took), once: !seenBefore,
+			node: t.names.Of(id), index: t.names.Of(indicesOf(task.Description)),
 		}
-		t.addEnded(t.names.Of(id), last, now)
-		t.nodes[id] = now
+		if task.Action == scrollAction {
+			s.kind = searchlog.ScrollPage
+		}
+		now.running[task.ID] = s
 	}
+	t.addEnded(t.names.Of(id), last, now)
+	t.nodes[id] = now
 }
 
 // addEnded adds the searches that ended on a node between two polls.
@@ -202,7 +231,7 @@ func (t *polledTrace) finish(w *watcher) (*Requests, error) {
 	slices.SortStableFunc(t.seen, func(a, b sighting) int { return cmp.Compare(a.start, b.start) })
 	gaps := t.leaveOutStalls(w)
 	if !slices.ContainsFunc(t.seen, func(s sighting) bool { return !t.searchesSystemIndices(searchlog.Search{Index: s.index}) }) {
-		return nil, t.whyEmpty(w.Watched.Round(time.Second))
+		return nil, t.whyEmpty(w.Watched.Round(time.Second), time.Duration(gaps.Time))
 	}
 	polled := scenario.Distortion{Kind: scenario.LogPolled, Time: scenario.Duration(w.Watched.Round(time.Second))}
 	if !t.uncounted {
@@ -242,8 +271,16 @@ func (t *polledTrace) countedOutsideStalls() (total int) {
 	return total
 }
 
-func (t *polledTrace) whyEmpty(watched time.Duration) error {
-	if t.counted == 0 {
+// whyEmpty returns the error for polls that saw no search. It calls the cluster idle only if every node
+// responded and counts its searches. stalled is the longest total time for which any node did not respond.
+func (t *polledTrace) whyEmpty(watched, stalled time.Duration) error {
+	const sawNone = "nothing can be sized: the polls saw no search outside system indices"
+	switch {
+	case stalled > 0:
+		return fmt.Errorf("%s in %v, but at least one node did not list its searches for %v; poll again when all nodes respond", sawNone, watched, stalled)
+	case t.uncounted:
+		return fmt.Errorf("%s in %v, and not all nodes count the searches that are too fast to see; poll for longer (--for), at a busy time", sawNone, watched)
+	case t.counted == 0:
 		return fmt.Errorf("the cluster received no searches in %v: poll it while it is in use", watched)
 	}
 	return fmt.Errorf("nothing can be sized: the nodes counted %s in %v, but the polls saw none outside system indices; poll for longer (--for), at a busy time",
