@@ -18,7 +18,9 @@ import (
 //   - for each load that sends its searches through the node ("via"), 1 or the node's weight in that
 //     load.
 func (s *limitSearch) worstNodeToLose(first string) string {
-	q, f, impact := s.q, s.q.options.filled(s.chosen().file), map[string]float64{}
+	q := s.q
+	f := s.q.options.filled(s.chosen().file)
+	impact := map[string]float64{}
 	for node := range q.count.nodes {
 		if scenario.RoleOf(node) != scenario.RoleOf(first) {
 			continue

@@ -66,10 +66,12 @@ func (s subject) within(p period) subject {
 	s.period = p
 	written := ""
 	if p.from > 0 {
-		written, s.description = fmt.Sprintf(".from(%v)", p.from), fmt.Sprintf("%s from %v", s.description, p.from)
+		written = fmt.Sprintf(".from(%v)", p.from)
+		s.description = fmt.Sprintf("%s from %v", s.description, p.from)
 	}
 	if p.until > 0 {
-		written, s.description = fmt.Sprintf("%s.until(%v)", written, p.until), fmt.Sprintf("%s until %v", s.description, p.until)
+		written = fmt.Sprintf("%s.until(%v)", written, p.until)
+		s.description = fmt.Sprintf("%s until %v", s.description, p.until)
 	}
 	at := len(s.name)
 	if s.except != nil {

@@ -42,7 +42,8 @@ func (o *offer) allowForPolls(f *finding) {
 	}
 	file := q.options.filled(f.chosen().file)
 	seen := countOf(withoutMissed(file), q.options.Seed, q.options.Down)
-	if o.whyWithdrawn = q.whyTooFewSeen(seen, q.limitsOf(file)); o.whyWithdrawn != "" {
+	o.whyWithdrawn = q.whyTooFewSeen(seen, q.limitsOf(file))
+	if o.whyWithdrawn != "" {
 		return
 	}
 	confirmed := q.polledSearchesOf(q.sizesGroup).confirmed()
@@ -55,7 +56,8 @@ func (o *offer) allowForPolls(f *finding) {
 	}
 	o.values = slices.Clone(o.values)
 	for i, a := range q.axes {
-		limit, ofSeen := int(limitRank(o.values[i], false)), 0
+		limit := int(limitRank(o.values[i], false))
+		ofSeen := 0
 		for _, g := range q.goals {
 			if seen.trafficOf(&g.subject, a.group(q.file)).all > 0 {
 				ofSeen = max(ofSeen, seen.neededLimit(g, q.limitsOf(file)))
@@ -85,7 +87,8 @@ func (o *offer) whyListedValueIsTooLow(f *finding) string {
 	q := f.q
 	offered := max(0, slices.IndexFunc(f.candidates, func(c candidate) bool { return slices.Equal(c.Values, o.values) }))
 	file := q.options.filled(f.candidates[offered].file)
-	seen, limits := countOf(withoutMissed(file), q.options.Seed, q.options.Down), q.limitsOf(file)
+	seen := countOf(withoutMissed(file), q.options.Seed, q.options.Down)
+	limits := q.limitsOf(file)
 	for _, g := range q.goals {
 		if total, _ := seen.tally(&g.subject, limits); !g.met(&total) {
 			return fmt.Sprintf("%s meets the goals only if the searches that the polls missed are counted. "+
@@ -150,7 +153,8 @@ func (s polledSearches) confirmed() bool { return 10*s.polls.Guessed <= s.all }
 // in monitor mode overstates the throttled percentage instead of hiding it.
 func (q *Question) describePolledShare(group string) (text string, known bool) {
 	s := q.polledSearchesOf(func(name string) bool { return name == group })
-	stalled, pages := q.distortion(scenario.LogPollGaps).Count, q.distortion(scenario.LogUnknownScrolls).Count
+	stalled := q.distortion(scenario.LogPollGaps).Count
+	pages := q.distortion(scenario.LogUnknownScrolls).Count
 	certain := max(s.seen, s.all-s.polls.Guessed) - pages
 	switch {
 	case s.polls.Total == 0, certain <= 0, stalled == 0 && q.hasDistortion(scenario.LogPollGaps):
@@ -186,7 +190,9 @@ func (e *explanation) describeStall() string {
 func (e *explanation) describePollCoverage() string {
 	s := e.q.polledSearchesOf(e.q.sizesGroup)
 	fraction := float64(s.seen) / float64(max(1, s.all))
-	polls, amount, doubt := s.polls.Time.String()+" of polls", result.Percent(fraction)+" of its searches", "much too high"
+	polls := s.polls.Time.String() + " of polls"
+	amount := result.Percent(fraction) + " of its searches"
+	doubt := "much too high"
 	if e.q.hasDistortion(scenario.LogPollGaps) {
 		polls = "the remaining polls"
 	}
@@ -195,7 +201,8 @@ func (e *explanation) describePollCoverage() string {
 		return ""
 	case s.polls.Total == 0: // An older release wrote the file, and guessed the index of every missed search.
 		fraction = 1 - float64(s.polls.Count)/float64(max(s.polls.Count, len(e.q.count.searches)))
-		amount, doubt = result.Percent(fraction)+" of all searches", "too low or much too high"
+		amount = result.Percent(fraction) + " of all searches"
+		doubt = "too low or much too high"
 	case !s.confirmed() && fraction < 0.5:
 		return fmt.Sprintf("; %s saw %d of its searches and cannot tell how many they missed, so it may also be much too high", polls, s.seen)
 	case !s.confirmed():

@@ -40,15 +40,21 @@ func (q *Question) Long() bool {
 	return slices.ContainsFunc(q.file.Load, func(l scenario.Load) bool { return len(q.file.Trace(l.Name)) > arrivals })
 }
 
-// checkWork returns an error if the simulations would take too much time or memory. It also sets
-// q.requestsPerRun to the estimated number of requests in the largest simulation.
+// requestsPerRun estimates the number of requests in the largest simulation.
+func (q *Question) requestsPerRun() (most float64) {
+	for _, c := range q.candidates {
+		most = max(most, c.file.EstimatedRequests())
+	}
+	return most
+}
+
+// checkWork returns an error if the simulations would take too much time or memory.
 func (q *Question) checkWork() error {
 	tallies := 0
 	for _, c := range q.candidates {
 		if err := c.file.CheckWork(); err != nil {
 			return err
 		}
-		q.requestsPerRun = max(q.requestsPerRun, c.file.EstimatedRequests())
 		users := 0
 		for _, spec := range c.file.Load {
 			users = max(users, spec.Users)
@@ -56,11 +62,13 @@ func (q *Question) checkWork() error {
 		tallies += q.sample.runs * (len(c.file.Load) + users)
 	}
 	const advice = "use fewer --seeds or fewer values in --set"
-	switch runs := q.Runs(); {
+	runs := q.Runs()
+	searches := q.requestsPerRun() * float64(runs)
+	switch {
 	case runs > maxRuns:
 		return fmt.Errorf("%d seeds per row would need %d runs: at most %d are allowed; %s", q.sample.runs, runs, maxRuns, advice)
-	case q.requestsPerRun*float64(runs) > maxSearches:
-		return fmt.Errorf("%d runs would send about %.0f searches: at most %d are allowed; %s", runs, q.requestsPerRun*float64(runs), int64(maxSearches), advice)
+	case searches > maxSearches:
+		return fmt.Errorf("%d runs would send about %.0f searches: at most %d are allowed; %s", runs, searches, int64(maxSearches), advice)
 	case tallies > maxTallies:
 		return fmt.Errorf("%d runs would produce %d per-user and per-load results: at most %d are allowed; %s", runs, tallies, maxTallies, advice)
 	}
@@ -71,7 +79,7 @@ func (q *Question) checkWork() error {
 // is for memory: each simulation keeps the latency of every search until it ends.
 func (q *Question) maxConcurrentRuns() int {
 	const maxKeptSearches, maxLongRuns = 20_000_000, 3
-	runs := max(1, int(maxKeptSearches/max(1, q.requestsPerRun)))
+	runs := max(1, int(maxKeptSearches/max(1, q.requestsPerRun())))
 	if q.Long() {
 		return min(runs, maxLongRuns)
 	}

@@ -31,10 +31,11 @@ func (w *watcher) readCounters() error {
 func (w *watcher) readIndexStats() error {
 	const path = "/_stats/search?expand_wildcards=open,hidden&filter_path=_shards.failed,indices.*.total.search"
 	r, err := fetchIndexStats(w.ctx, w.api.get, path)
-	if err == nil {
-		w.indexStats = append(w.indexStats, r)
+	if err != nil {
+		return err
 	}
-	return err
+	w.indexStats = append(w.indexStats, r)
+	return nil
 }
 
 // fetchIndexStats reads the per-index counters with get, which is [client.get] or [client.getOnce].

@@ -70,7 +70,8 @@ func (t *polledTrace) findExpressions(w *watcher) {
 			t.expressions[s.index] = &seenExpression{indices: selected, group: groupFor(text)}
 		}
 		e := t.expressions[s.index]
-		e.starts, e.ends = append(e.starts, s.start), append(e.ends, s.gone)
+		e.starts = append(e.starts, s.start)
+		e.ends = append(e.ends, s.gone)
 		e.seen++
 		if s.once {
 			e.seenOnce++

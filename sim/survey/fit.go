@@ -28,34 +28,45 @@ func (d *Draft) setShardTimes(spread, factor float64) {
 // Fit chooses the spread of the shard times, which no counter shows, so that the mean
 // search takes as long as in the cluster. simulate returns the mean time of a file's
 // searches.
-func (d *Draft) Fit(simulate func(*scenario.File) (time.Duration, error)) (err error) {
+func (d *Draft) Fit(simulate func(*scenario.File) (time.Duration, error)) error {
 	want := d.cluster.Took
 	if want == 0 {
 		d.setShardTimes(usualSpread, 1)
 		d.warn("the nodes do not count whole searches (search.request_stats_enabled), so their rate and duration are estimated from shard counters and not checked")
 		return nil
 	}
-	bisect := func(high float64, set func(float64)) (value float64, took time.Duration) {
+	bisect := func(high float64, set func(float64)) (value float64, took time.Duration, err error) {
 		low := 1.0
-		for i := 0; i < 8 && err == nil; i++ {
+		for range 8 {
 			value = math.Sqrt(low * high)
 			set(value)
-			if took, err = simulate(d.File); took < want {
+			took, err = simulate(d.File)
+			if err != nil {
+				return 0, 0, err
+			}
+			if took < want {
 				low = value
 			} else {
 				high = value
 			}
 		}
-		return value, took
+		return value, took, nil
 	}
-	if _, took := bisect(maxSpread, func(spread float64) { d.setShardTimes(spread, 1) }); took >= want*9/10 {
-		addLine(&d.Fitted, "spread of shard times, from %s per search", millis(want))
+	_, took, err := bisect(maxSpread, func(spread float64) { d.setShardTimes(spread, 1) })
+	if err != nil {
 		return err
+	}
+	if took >= want*9/10 {
+		addLine(&d.Fitted, "spread of shard times, from %s per search", millis(want))
+		return nil
 	}
 	// Fetching and reducing take time, too, during which a search holds its permit.
 	const maxFactor = 4
-	factor, _ := bisect(maxFactor, func(factor float64) { d.setShardTimes(usualSpread, factor) })
+	factor, _, err := bisect(maxFactor, func(factor float64) { d.setShardTimes(usualSpread, factor) })
+	if err != nil {
+		return err
+	}
 	addLine(&d.Fitted, "spread and scale of shard times (%.2g times the measured query phase), from %s per search", factor, millis(want))
 	d.notes["cluster.indices"] = "shards are measured; times are fitted"
-	return err
+	return nil
 }

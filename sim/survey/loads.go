@@ -20,13 +20,15 @@ func (c *Cluster) Draft(users int) *Draft {
 	d := c.newDraft()
 	d.File.About = fmt.Sprintf("The searches that a cluster served in %v.", c.Watched.Round(time.Second))
 	d.File.Cluster.Latency = &scenario.Range{Min: scenario.Duration(100 * time.Microsecond), Max: scenario.Duration(500 * time.Microsecond)}
-	d.notes["cluster.latency"], d.notes["load"] = "assumed", "the rates are measured; the users are assumed"
+	d.notes["cluster.latency"] = "assumed"
+	d.notes["load"] = "the rates are measured; the users are assumed"
 	d.notes["cluster.indices"] = "shards and mean times are measured; the spread is fitted"
 	via := d.via(d.copyNodes())
 	d.keepSearched(maps.Keys(d.shardTimes))
 	d.setShardTimes(1, 1)
 
-	tagger, streams := d.File.Tagger(), c.streams()
+	tagger := d.File.Tagger()
+	streams := c.streams()
 	rates, samples := map[string]float64{}, map[string]Index{} // by expression
 	for _, s := range streams {
 		expression := d.expressionOf(s, tagger)
@@ -34,7 +36,8 @@ func (c *Cluster) Draft(users int) *Draft {
 		samples[expression] = s.indices[len(s.indices)-1]
 	}
 	for _, f := range d.flows(rates, tagger) {
-		f.Via, f.For = via, loadLength(streams)
+		f.Via = via
+		f.For = loadLength(streams)
 		if f.User == "" {
 			f.Users = users
 		}

@@ -19,7 +19,8 @@ import (
 func (t *polledTrace) placeMissedSearches() (guessed int) {
 	slices.SortStableFunc(t.intervals, func(a, b interval) int { return cmp.Compare(a.to, b.to) })
 	usual := t.usualCounts()
-	random, rest := rand.New(rand.NewPCG(1, 1)), t.intervals
+	random := rand.New(rand.NewPCG(1, 1))
+	rest := t.intervals
 	for k, w := range t.windows {
 		// The clocks of the nodes are only known to within a request's latency.
 		n, _ := slices.BinarySearchFunc(rest, w.to+pollInterval/4, func(i interval, at time.Duration) int { return cmp.Compare(i.to, at) })
@@ -150,7 +151,8 @@ func (t *polledTrace) copyBurstToRivals(e *seenExpression, n int, intervals []in
 func (t *polledTrace) mostConcurrentFirst(expression searchlog.Name, intervals []interval) []int {
 	order, concurrent := make([]int, len(intervals)), make([]int, len(intervals))
 	for j, i := range intervals {
-		order[j], concurrent[j] = j, i.missed
+		order[j] = j
+		concurrent[j] = i.missed
 		for _, s := range t.seen[firstFrom(t.seen, i.from-pollInterval):firstFrom(t.seen, i.to)] {
 			if s.index == expression && s.node == i.node && s.gone > i.from {
 				concurrent[j]++

@@ -75,6 +75,21 @@ type polledTrace struct {
 	missed    int  // This is the sum over all intervals.
 }
 
+// newPolledTrace returns an empty trace. w must already have read the cluster's nodes and counters once.
+func newPolledTrace(w *watcher) *polledTrace {
+	t := &polledTrace{
+		Requests:     &Requests{polled: true},
+		nodes:        map[string]*polledNode{},
+		initialIDs:   map[string]bool{},
+		windowSeries: windowSeries{lastReading: w.indexStats[0]},
+		uncounted:    w.lacksCounter(),
+	}
+	for _, n := range w.Nodes {
+		t.initialIDs[n.id] = true
+	}
+	return t
+}
+
 // sighting is a search that at least one poll saw.
 type sighting struct {
 	start       time.Duration
@@ -192,7 +207,8 @@ func (t *polledTrace) addNode(p *poll, id string, passed, took time.Duration) {
 func (t *polledTrace) addEnded(node searchlog.Name, last, now *polledNode) {
 	missed := max(0, now.total-last.total) // A restart resets the total.
 	t.counted += missed
-	now.counted, now.vanished = last.counted+missed, last.vanished
+	now.counted = last.counted + missed
+	now.vanished = last.vanished
 	for _, id := range slices.Sorted(maps.Keys(last.running)) {
 		if _, still := now.running[id]; still {
 			continue
@@ -297,7 +313,8 @@ func (t *polledTrace) leaveOutStalls(w *watcher) scenario.Distortion {
 			t.seen[i].gone = s.lastSeen + usual
 		}
 	}
-	stalled, leftOut := map[searchlog.Name]time.Duration{}, 0
+	stalled := map[searchlog.Name]time.Duration{}
+	leftOut := 0
 	t.intervals = slices.DeleteFunc(t.intervals, func(i interval) bool {
 		isStall := i.to-i.from > longest
 		if isStall && !i.restarted {
@@ -307,7 +324,8 @@ func (t *polledTrace) leaveOutStalls(w *watcher) scenario.Distortion {
 		return isStall
 	})
 	// No total tells how many searches a node had before its first response, or after its last.
-	unknown, most := t.uncounted, time.Duration(0)
+	unknown := t.uncounted
+	most := time.Duration(0)
 	for _, n := range w.Nodes {
 		var silent time.Duration
 		switch polled, joined := t.nodes[n.id], !t.initialIDs[n.id]; {
@@ -320,7 +338,8 @@ func (t *polledTrace) leaveOutStalls(w *watcher) scenario.Distortion {
 		}
 		lost := stalled[t.names.Of(n.id)]
 		if silent > longest {
-			unknown, lost = true, lost+silent
+			unknown = true
+			lost += silent
 		}
 		most = max(most, lost)
 	}
@@ -342,7 +361,8 @@ func (t *polledTrace) addSearch(s searchlog.Search, until time.Duration) {
 
 // describePolls records how many searches the polls saw in each group that they can separate.
 func (d *Draft) describePolls(rows []scenario.Traced) {
-	seen, all := map[string]int{}, 0
+	seen := map[string]int{}
+	all := 0
 	for _, t := range rows {
 		if !t.Missed {
 			seen[t.Group]++

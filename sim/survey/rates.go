@@ -71,13 +71,11 @@ func (w *watcher) measure() {
 	maps.Copy(all, w.after)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		switch x := w.measureIndex(all[name], peak); {
-		case x.Rate > 0 && isSystemIndex(name):
-			w.Searches = max(0, w.Searches-x.Rate)
-			w.InFlight = max(0, w.InFlight-x.Rate*x.Shard.Seconds())
-			w.Skipped["system indices"] = "their searches are excluded"
+		case isSystemIndex(name):
+			w.excludeSystemIndex(x)
 		case x.Rate > 0:
 			w.Indices = append(w.Indices, x)
-		case !isSystemIndex(name):
+		default:
 			w.idle = append(w.idle, x)
 		}
 	}
@@ -85,6 +83,15 @@ func (w *watcher) measure() {
 		w.Took = time.Duration(w.InFlight / w.Searches * float64(time.Second))
 	}
 	w.measureGroups()
+}
+
+// excludeSystemIndex subtracts the searches of a system index, such as .kibana, from the cluster's totals.
+func (w *watcher) excludeSystemIndex(x Index) {
+	if x.Rate > 0 {
+		w.Searches = max(0, w.Searches-x.Rate)
+		w.InFlight = max(0, w.InFlight-x.Rate*x.Shard.Seconds())
+		w.Skipped["system indices"] = "their searches are excluded"
+	}
 }
 
 // measureNodes returns an upper bound for the rate of searches in any interval, or 0.
@@ -176,7 +183,8 @@ func burstSize(intervals []increase, shards int) float64 {
 	if len(intervals) < 10 {
 		return 1
 	}
-	rate, dispersion := sumOf(intervals).rate(), 0.0
+	rate := sumOf(intervals).rate()
+	dispersion := 0.0
 	for _, i := range intervals {
 		expected := rate * i.seconds
 		dispersion += math.Pow(float64(i.total)-expected, 2) / expected / float64(shards*(len(intervals)-1))

@@ -24,7 +24,8 @@ const sameRate = 0.92
 func (c *Cluster) streams() []stream {
 	alone := nestedStreams(c.Indices, func(name string) string { return name })
 	bySeries := nestedStreams(c.Indices, seriesOf)
-	base, other := totalRate(bySeries), alone
+	base := totalRate(bySeries)
+	other := alone
 	if c.Searches < base {
 		other = nestedStreams(c.Indices, func(string) string { return "" })
 	}
@@ -88,7 +89,8 @@ func (d *Draft) expressionOf(s stream, tagger *scenario.Tagger) string {
 	if stream := dataStreamOf(names[0]); stream != "" {
 		candidates = append(candidates, stream)
 	}
-	if series := seriesOf(names[0]); len(names) > 1 {
+	if len(names) > 1 {
+		series := seriesOf(names[0])
 		candidates = append(candidates, series+"-*", series+"*")
 	}
 	candidates = slices.DeleteFunc(candidates, func(e string) bool { return !slices.Equal(f.Resolve(e), names) })

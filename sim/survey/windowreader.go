@@ -28,7 +28,8 @@ type windowReader struct {
 // series. Polling began at start.
 func (w *watcher) startWindowReader(series *windowSeries, start time.Time) *windowReader {
 	ctx, cancel := context.WithCancel(w.ctx)
-	r, api := &windowReader{polled: make(chan struct{}), cancel: cancel}, w.api.clone()
+	r := &windowReader{polled: make(chan struct{}), cancel: cancel}
+	api := w.api.clone()
 	r.running.Go(func() {
 		for rest := minWindow; r.awaitTurn(ctx, rest); {
 			began := time.Now()

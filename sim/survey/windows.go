@@ -42,7 +42,8 @@ func (s *windowSeries) addWindow(now reading, passed time.Duration) {
 			w.queries[name] = grown
 		}
 	}
-	s.windows, s.lastReading = append(s.windows, w), now
+	s.windows = append(s.windows, w)
+	s.lastReading = now
 }
 
 // windowsAround returns the windows that overlap a period, and one more on each side.
@@ -95,7 +96,9 @@ func (t *polledTrace) countUnseen(indices map[string]Index) {
 	unresolved := slices.ContainsFunc(claimOrder, func(expression searchlog.Name) bool {
 		return len(t.expressions[expression].indices) == 0 && !isSystemIndex(t.names.Text(expression))
 	})
-	perSearch, balance, seen := t.queriesPerSearch(indices), balances{}, t.seen
+	perSearch := t.queriesPerSearch(indices)
+	balance := balances{}
+	seen := t.seen
 	for _, w := range t.windows {
 		for name, queries := range w.queries {
 			if perSearch[name] > 0 {

@@ -1,7 +1,6 @@
 package searchlog
 
 import (
-	"cmp"
 	"strings"
 )
 
@@ -22,7 +21,9 @@ type column struct {
 type packedCell struct{ search, line, length uint32 }
 
 func (c *column) add(v cell) {
-	c.first = cmp.Or(c.first, v)
+	if len(c.cells) == 0 {
+		c.first = v
+	}
 	c.texts.WriteString(v.text)
 	c.cells = append(c.cells, packedCell{uint32(v.search), uint32(v.line), uint32(len(v.text))})
 }

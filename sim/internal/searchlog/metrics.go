@@ -26,7 +26,9 @@ func (r *reader) looksLikeMetrics() bool {
 		length time.Duration
 		rows   int
 	}
-	times, steps, usual := slices.Sorted(maps.Keys(rows)), map[step]int{}, step{}
+	times := slices.Sorted(maps.Keys(rows))
+	steps := map[step]int{}
+	usual := step{}
 	for i := 1; i < len(times); i++ {
 		s := step{times[i] - times[i-1], rows[times[i]]}
 		if steps[s]++; steps[s] > steps[usual] {

@@ -88,7 +88,8 @@ func (r *reader) addEntry(rec *record, format string) {
 	}
 	message, stream := rec[messageField].text, rec[streamField].text
 	ended := strings.HasSuffix(message, "\n")
-	w.seen, w.newlines = true, w.newlines || ended
+	w.seen = true
+	w.newlines = w.newlines || ended
 	// JSON replaces the bytes of a character that was cut in two, which makes a part longer.
 	full := len(message) >= dockerPartBytes && len(message) <= dockerPartBytes+12
 	partial := rec[partField].text == "P" || stream != "" && !rec.has(partField) && !ended && (w.newlines || full)
@@ -127,7 +128,8 @@ func (r *reader) joinParts(text, stream string, partial bool) string {
 	if partial && len(*parts) < maxLineBytes {
 		return ""
 	}
-	text, *parts = string(*parts), nil
+	text = string(*parts)
+	*parts = nil
 	return text
 }
 
