@@ -6,16 +6,18 @@ import (
 	"time"
 )
 
-// counts are the cumulative counters of an index, of a coordinator, or of a group on a node.
+// counts holds the cumulative search statistics of one index, one node, or one workload group on a node.
 type counts struct{ total, millis, fetches, throttled int64 }
 
-// reading is the response of one stats API.
+// reading is a snapshot of the counters from one statistics API, such as _stats/search.
 type reading struct {
 	at     time.Time
 	counts map[string]counts
 
-	failedShards   int // This many shards did not report.
-	uncountedNodes int // This many nodes do not count their searches.
+	// failedShards is the number of shards whose statistics are missing from the response.
+	failedShards int
+	// uncountedNodes is the number of nodes whose statistics have no count of completed searches.
+	uncountedNodes int
 }
 
 type readings []reading
@@ -67,7 +69,8 @@ type nodeSearchStats struct {
 	Timestamp int64
 	Indices   struct {
 		Search struct {
-			Request struct{ Took *searchTotals } // Took is nil if the node does not count whole searches.
+			// Took is nil if the node has no request-level search statistics, as before OpenSearch 2.17.
+			Request struct{ Took *searchTotals }
 		}
 	}
 }
@@ -95,7 +98,8 @@ func (w *watcher) readNodeStats() error {
 	return nil
 }
 
-// readGroupStats does nothing if there are no groups, or if it has failed before.
+// readGroupStats reads how many tasks each workload group has completed and throttled on each node. It
+// does nothing if there are no groups, or if the request has failed before.
 func (w *watcher) readGroupStats() {
 	if len(w.Groups) == 0 || w.Skipped["group stats"] != "" {
 		return
@@ -112,7 +116,9 @@ func (w *watcher) readGroupStats() {
 				Throttled   int64 `json:"total_throttled"`
 			} `json:"workload_groups"`
 		}
-		_ = json.Unmarshal(text, &n) // cluster_name stands among the nodes
+		// The error is ignored, because the response also has entries that are not nodes, such as
+		// cluster_name.
+		_ = json.Unmarshal(text, &n)
 		for id, g := range n.Groups {
 			r.counts[node+" "+id] = counts{total: g.Completions, throttled: g.Throttled}
 		}

@@ -10,25 +10,32 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// seenExpression sums up the seen searches of one index expression.
+// seenExpression summarizes the searches that polls saw for one index expression, such as logs-*.
 type seenExpression struct {
-	indices        []string
-	group          string
-	seen, seenOnce int // Of the seen searches, seenOnce were in a single poll.
-	// starts and ends are the times of the seen searches. Each is sorted by itself.
+	indices []string
+	group   string
+	// seen is how many searches the polls saw, and seenOnce is how many of those appeared in only one
+	// poll.
+	seen, seenOnce int
+	// starts and ends have the start and end times of the searches that polls saw. The two lists are
+	// sorted separately, so equal positions need not belong to the same search.
 	starts, ends []time.Duration
 
-	// overlaps is true if this expression and another share an index, and both have brief searches. The
-	// counter of that index then has the missed searches of both.
+	// overlaps is true if another index expression covers one of the same indices, and both have searches
+	// short enough for polls to miss. That index's counter cannot tell which of the two a missed search
+	// used.
 	overlaps bool
-	// rivals has one such expression for each other group.
+	// rivals lists index expressions of other workload groups that also send short searches to these
+	// indices, one expression per group. A search that polls missed could belong to any of them.
 	rivals []searchlog.Name
-	// hasUnseenRival is true if another group can search these indices under a name that no poll saw.
+	// hasUnseenRival is true if another workload group could be searching the same indices unnoticed: its
+	// rule matches an alias or index name that never appeared in a poll.
 	hasUnseenRival bool
 }
 
-// briefFraction returns the fraction of the seen searches that only one poll saw. The higher it is, the
-// more searches the polls miss. It is -1 for nil, which is an index that no poll saw.
+// briefFraction estimates how short an index expression's searches are. It returns the fraction of its
+// observed searches that appeared in only one poll. The higher that is, the more searches the polls miss
+// entirely. For a nil e, which stands for an expression that no poll saw, it returns -1.
 func (e *seenExpression) briefFraction() float64 {
 	if e == nil {
 		return -1
@@ -36,7 +43,8 @@ func (e *seenExpression) briefFraction() float64 {
 	return float64(e.seenOnce) / float64(e.seen)
 }
 
-// runningAt returns how many seen searches may have been running at a time.
+// runningAt returns how many of the searches that polls saw for this index expression may have been
+// running at the given time.
 func (e *seenExpression) runningAt(at time.Duration) int {
 	if e == nil {
 		return 0
@@ -46,13 +54,15 @@ func (e *seenExpression) runningAt(at time.Duration) int {
 	return max(0, started-ended)
 }
 
-// contested reports whether the missed searches that are credited to e may be those of another group.
+// contested reports whether another workload group may search the same indices as e. If so, the per-index
+// counters cannot tell which group sent the searches that polls missed.
 func (e *seenExpression) contested() bool { return e != nil && (e.rivals != nil || e.hasUnseenRival) }
 
-// findExpressions fills in t.expressions. t.seen must be sorted by start.
+// findExpressions summarizes the searches that polls saw by index expression, and stores the result in
+// t.expressions. t.seen must be sorted by start time.
 func (t *polledTrace) findExpressions(w *watcher) {
 	c := scenario.Cluster{Indices: map[string]scenario.Index{}, Aliases: w.aliases}
-	for name := range w.after {
+	for name := range w.indicesAtEnd {
 		c.Indices[name] = scenario.Index{}
 	}
 	groupFor := w.groupsByIndex()
@@ -64,7 +74,9 @@ func (t *polledTrace) findExpressions(w *watcher) {
 		if t.expressions[s.index] == nil {
 			text := t.names.Text(s.index)
 			selected := c.Resolve(text)
-			if !isSystemIndex(text) { // A wildcard leaves out hidden indices.
+			// In OpenSearch a wildcard does not match hidden indices, so system indices count only if the
+			// expression names them.
+			if !isSystemIndex(text) {
 				selected = slices.DeleteFunc(selected, isSystemIndex)
 			}
 			t.expressions[s.index] = &seenExpression{indices: selected, group: groupFor(text)}
@@ -81,13 +93,16 @@ func (t *polledTrace) findExpressions(w *watcher) {
 		slices.Sort(e.ends)
 	}
 	t.findRivals()
-	if len(w.Groups) > 0 { // Groups are assumed only for expressions that are in the trace.
+	// If the cluster has no workload groups, the import invents groups for the searches that it found.
+	// There is then no existing group that polls could have overlooked.
+	if len(w.Groups) > 0 {
 		t.findUnseenRivals(w, groupFor)
 	}
 }
 
-// groupsByIndex returns a function that tells the group of an index expression, or "". That is the group
-// of the cluster's rules or, if the cluster has no groups, the one that will be assumed.
+// groupsByIndex returns a function that maps an index expression to its workload group, or to "" if it has
+// none. The cluster's rules decide. If the cluster has no groups, the function returns the name of the
+// group that the import will invent, such as logs for logs-*.
 func (c *Cluster) groupsByIndex() func(expression string) string {
 	d := c.newDraft()
 	if len(c.Groups) == 0 {
@@ -97,13 +112,16 @@ func (c *Cluster) groupsByIndex() func(expression string) string {
 	return func(expression string) string { return tagger.Group("", nil, expression) }
 }
 
-// briefestFirst sorts expressions by falling [seenExpression.briefFraction].
+// briefestFirst is a comparison function that puts the index expressions with the shortest searches first;
+// see [seenExpression.briefFraction].
 func (t *polledTrace) briefestFirst(a, b searchlog.Name) int {
 	return cmp.Or(cmp.Compare(t.expressions[b].briefFraction(), t.expressions[a].briefFraction()), cmp.Compare(a, b))
 }
 
-// findRivals marks the expressions that the counters cannot tell apart, such as two filtered aliases, or
-// logs-* and one of its indices. An expression without brief searches is taken to have no missed ones.
+// findRivals finds index expressions that cover the same index, such as logs-* and logs-1, and records
+// that in their fields overlaps and rivals. The index's counter cannot tell which of them a missed search
+// used. An expression is ignored if each of its searches lasted for several polls, because polls then
+// probably missed none.
 func (t *polledTrace) findRivals() {
 	briefByIndex := map[string][]searchlog.Name{}
 	for _, name := range slices.SortedFunc(maps.Keys(t.expressions), t.briefestFirst) {
@@ -130,11 +148,14 @@ func (t *polledTrace) findRivals() {
 	}
 }
 
-// findUnseenRivals marks the expressions whose indices a rule gives to another group, under the name of an
-// alias or index that no poll saw. All searches of that name may have been too fast.
+// findUnseenRivals sets hasUnseenRival on each index expression whose indices another workload group may
+// be searching unnoticed. For example, the aliases logs and shop point to one index and belong to
+// different groups, and polls saw only logs. Searches of shop may still exist, and be too fast for any
+// poll to see.
 func (t *polledTrace) findUnseenRivals(w *watcher, groupFor func(string) string) {
-	unseen := map[string][]string{} // This has the indices behind each name.
-	for index := range w.after {
+	// unseen maps each index or alias name that no poll saw to the indices that the name stands for.
+	unseen := map[string][]string{}
+	for index := range w.indicesAtEnd {
 		unseen[index] = []string{index}
 	}
 	maps.Copy(unseen, w.aliases)

@@ -8,14 +8,19 @@ import (
 )
 
 const (
-	normalP99 = 2.3263478740408408 // 99th percentile of the standard normal distribution
-	maxSpread = 30                 // beyond it, the mean of a short run is mostly chance
-	// usualSpread is about that of an exponential distribution.
+	// normalP99 is the 99th percentile of the standard normal distribution.
+	normalP99 = 2.3263478740408408
+	// maxSpread is the highest ratio of p99 to median that is tried for shard times. With a heavier tail,
+	// the mean latency of a short simulation would be mostly noise.
+	maxSpread = 30
+	// usualSpread is the default ratio of p99 to median for shard times. An exponential distribution has
+	// about this ratio.
 	usualSpread = 7
 )
 
-// setShardTimes gives each index a lognormal distribution with a multiple of its mean time.
-// spread is the ratio of the 99th percentile to the median.
+// setShardTimes sets how long a shard of each index works on a search in the scenario. The times are
+// lognormal. Their mean is factor times the mean in d.shardTimes, and their p99 is spread times their
+// median.
 func (d *Draft) setShardTimes(spread, factor float64) {
 	sigma := math.Log(spread) / normalP99
 	for name, x := range d.File.Cluster.Indices {
@@ -25,9 +30,10 @@ func (d *Draft) setShardTimes(spread, factor float64) {
 	}
 }
 
-// Fit chooses the spread of the shard times, which no counter shows, so that the mean
-// search takes as long as in the cluster. simulate returns the mean time of a file's
-// searches.
+// Fit adjusts the scenario until its mean search latency matches the cluster's. The cluster reports the
+// mean time per shard, but not how much that time varies. A search waits for its slowest shard, so more
+// variation means more latency, and Fit finds the right amount by bisection. simulate must return the mean
+// latency of a scenario's searches.
 func (d *Draft) Fit(simulate func(*scenario.File) (time.Duration, error)) error {
 	want := d.cluster.Took
 	if want == 0 {
@@ -60,7 +66,8 @@ func (d *Draft) Fit(simulate func(*scenario.File) (time.Duration, error)) error 
 		addLine(&d.Fitted, "spread of shard times, from %s per search", millis(want))
 		return nil
 	}
-	// Fetching and reducing take time, too, during which a search holds its permit.
+	// Even with the most variation, the simulated searches are too fast. The measured shard times cover
+	// only the query phase, so they are scaled up to include fetching and merging results.
 	const maxFactor = 4
 	factor, _, err := bisect(maxFactor, func(factor float64) { d.setShardTimes(usualSpread, factor) })
 	if err != nil {

@@ -14,8 +14,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// Draft describes the cluster as a scenario: the same nodes, indices, groups and rules, and loads
-// like those that were seen. The searches are those of users, who are equally active.
+// Draft returns a scenario with the cluster's nodes, indices, groups and rules, and with generated loads
+// at the measured search rates. The searches are spread evenly over the given number of made-up users.
 func (c *Cluster) Draft(users int) *Draft {
 	d := c.newDraft()
 	d.File.About = fmt.Sprintf("The searches that a cluster served in %v.", c.Watched.Round(time.Second))
@@ -29,7 +29,8 @@ func (c *Cluster) Draft(users int) *Draft {
 
 	tagger := d.File.Tagger()
 	streams := c.streams()
-	rates, samples := map[string]float64{}, map[string]Index{} // by expression
+	// For each index expression, rates has its searches per second, and samples has one of its indices.
+	rates, samples := map[string]float64{}, map[string]Index{}
 	for _, s := range streams {
 		expression := d.expressionOf(s, tagger)
 		rates[expression] += s.rate
@@ -49,7 +50,9 @@ func (c *Cluster) Draft(users int) *Draft {
 	return d
 }
 
-// loadLength returns enough minutes for rates within a few percent.
+// loadLength returns how long the generated loads run: long enough for about 600 random arrivals, so that
+// the simulated rate is within a few percent of the measured one. The result is in whole minutes, and at
+// most an hour.
 func loadLength(streams []stream) scenario.Duration {
 	const arrivals, maxMinutes = 600, 60
 	perMinute := 0.0
@@ -59,7 +62,8 @@ func loadLength(streams []stream) scenario.Duration {
 	return scenario.Duration(min(math.Ceil(arrivals/perMinute), maxMinutes) * float64(time.Minute))
 }
 
-// addLoad adds a flow whose searches are like those of index x.
+// addLoad adds a load for the traffic f to the scenario. The burst size, and whether searches fetch
+// documents, are taken from the measurements of index x.
 func (d *Draft) addLoad(f flow, x Index) {
 	f.Name = d.loadName(f)
 	f.Rate = scenario.Rate{Count: significant(f.rate), Per: time.Second}
@@ -80,16 +84,19 @@ func (d *Draft) addLoad(f flow, x Index) {
 	}
 	d.File.Load = append(d.File.Load, f.Load)
 	d.Measured = append(d.Measured, text)
-	d.searches[f.target] += f.rate
+	d.trafficByGroup[f.target] += f.rate
 }
 
 var notIdentifier = regexp.MustCompile(`[^a-z0-9_]+`)
 
-// loadName returns an unused name. In a goal a load hides the group of the same name, so only
-// a group's sole load may have it.
+// loadName returns an unused name for a load, based on its indices. If a load and a group are both named
+// logs, the goal "logs.throttled < 2%" refers to the load. So a load gets the name of a group only if it
+// is that group's only load.
 func (d *Draft) loadName(f flow) string {
 	base := strings.Trim(notIdentifier.ReplaceAllString(cmp.Or(d.commonSeries(f.Index), "mixed"), "-"), "-")
-	if _, err := scenario.Parse("", fmt.Appendf(nil, "load: {%q: {burst: 1}}", base)); err != nil { // a reserved word, or a leading digit
+	// Parsing a tiny scenario tests whether base is a valid load name. It is not if it is a reserved word
+	// or starts with a digit.
+	if _, err := scenario.Parse("", fmt.Appendf(nil, "load: {%q: {burst: 1}}", base)); err != nil {
 		base = "index-" + base
 	}
 	for name, n := base, 1; ; name, n = base+"-"+strconv.Itoa(n), n+1 {

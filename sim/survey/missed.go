@@ -11,18 +11,21 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/searchlog"
 )
 
-// placeMissedSearches adds the missed searches of all intervals to the trace. Their indices come from
-// the per-index counters. It returns how many have a group that the counters do not confirm.
+// placeMissedSearches adds the searches that started and ended between two polls, so that no poll saw
+// them. The nodes' counters tell how many there were, and the per-index counters tell which indices they
+// searched. It returns the number of added searches whose index is only a guess.
 //
-// The seen searches are no fair sample: they are the slow ones. Dividing the missed searches like them
-// would move a fast tenant's searches into a slow group, whose bursts then fit under any goal.
+// Copying the indices of the searches that polls did see would be wrong, because those are mostly the slow
+// ones. A fast tenant's searches would end up in a slow tenant's group. That group would seem larger, its
+// throttled percentage smaller, and its limit would come out too low.
 func (t *polledTrace) placeMissedSearches() (guessed int) {
 	slices.SortStableFunc(t.intervals, func(a, b interval) int { return cmp.Compare(a.to, b.to) })
 	usual := t.usualCounts()
 	random := rand.New(rand.NewPCG(1, 1))
 	rest := t.intervals
 	for k, w := range t.windows {
-		// The clocks of the nodes are only known to within a request's latency.
+		// This finds the poll intervals that end within the time window w. A small margin is added,
+		// because the nodes' clocks are only known to within the latency of a request.
 		n, _ := slices.BinarySearchFunc(rest, w.to+pollInterval/4, func(i interval, at time.Duration) int { return cmp.Compare(i.to, at) })
 		guessed += t.placeInWindow(w, rest[:n], usual[k], random)
 		rest = rest[n:]
@@ -30,8 +33,9 @@ func (t *polledTrace) placeMissedSearches() (guessed int) {
 	return guessed + t.guessIndices()
 }
 
-// usualCounts returns, for each window, the steady part of each expression's unseen searches: their median
-// over the nearby windows. It is 0 in a window that is too long for a burst to stand out.
+// usualCounts returns the baseline against which bursts are detected. For each time window (about a
+// second) and index expression, that is the median number of searches that polls missed in the surrounding
+// windows. A window longer than maxPollGap could hide a burst in its total, so its baseline is 0.
 func (t *polledTrace) usualCounts() []map[searchlog.Name]int {
 	const nearby = 3
 	usual := make([]map[searchlog.Name]int, len(t.windows))
@@ -51,11 +55,14 @@ func (t *polledTrace) usualCounts() []map[searchlog.Name]int {
 	return usual
 }
 
-// placeInWindow divides the missed searches of a window's intervals among the expressions, and takes them
-// out of both the intervals and the window. It returns how many it added that may not be the group's.
+// placeInWindow gives an index expression to the searches that polls missed in one time window, and adds
+// them to the trace. It combines two sets of counts, and subtracts from both what it adds: w.unseen has
+// the missed searches of each expression, and intervals has those of each node between two polls. It
+// returns how many of the added searches may be in the wrong workload group.
 //
-// An expression's steady searches go to random intervals. Any excess beyond two standard deviations is a
-// burst, which must not be split up. A burst decides a limit, so each group that may have sent it gets it.
+// An expression's usual number of searches is spread at random over the intervals. An excess of more than
+// two standard deviations is treated as a burst and kept together, because spreading it out would make the
+// limit too low.
 func (t *polledTrace) placeInWindow(w window, intervals []interval, usual map[searchlog.Name]int, random *rand.Rand) (guessed int) {
 	unexplained, growth := 0, 0
 	for _, i := range intervals {
@@ -79,13 +86,17 @@ func (t *polledTrace) placeInWindow(w window, intervals []interval, usual map[se
 		steady = append(steady, slices.Repeat([]searchlog.Name{expression}, n-burst)...)
 	}
 	unexplained = max(0, unexplained-growth)
-	var slots []*interval // There is one for each search that is still missed.
+	// slots lists each poll interval once for every missed search in it that has no index yet. Shuffling
+	// the list spreads the remaining searches at random.
+	var slots []*interval
 	for j := range intervals {
 		slots = append(slots, slices.Repeat([]*interval{&intervals[j]}, intervals[j].missed)...)
 	}
 	random.Shuffle(len(slots), func(a, b int) { slots[a], slots[b] = slots[b], slots[a] })
 	for j, i := range slots[unexplained:] {
-		if j < len(steady) { // There are more slots if bursts grew, or shared an interval.
+		// There can be more slots than searches left to add. The surplus belongs to bursts, which were
+		// added above.
+		if j < len(steady) {
 			t.addMissed(i, steady[j], 1)
 		}
 		i.missed--
@@ -93,11 +104,13 @@ func (t *polledTrace) placeInWindow(w window, intervals []interval, usual map[se
 	return guessed + growth
 }
 
-// placementOrder returns the expressions that have unseen searches in a window.
+// placementOrder returns the index expressions that have missed searches in a time window, the most
+// credible first. The order matters if the per-index counters show more searches than the nodes counted,
+// because the last expressions then get too few.
 //
-// The counters may show more than the nodes missed, and the last expressions then go short. Overlapping
-// expressions come last, since two of them can claim the same search. Otherwise the excess is scroll
-// pages, and the briefest come first, as theirs are the searches that polls miss.
+// Expressions that share an index with another come last, since one search may have been attributed to
+// both. Apart from that, the expressions with the shortest searches come first, since polls mostly miss
+// short searches.
 func (t *polledTrace) placementOrder(w window) []searchlog.Name {
 	var separate, overlapping []searchlog.Name
 	for _, expression := range slices.SortedFunc(maps.Keys(w.unseen), t.briefestFirst) {
@@ -110,13 +123,14 @@ func (t *polledTrace) placementOrder(w window) []searchlog.Name {
 	return append(separate, overlapping...)
 }
 
-// placeBurst adds a burst of n searches, and takes it out of intervals. untouched has the intervals before
-// any was taken from: if two expressions burst in one window, it is unknown whose burst was the larger, so
-// each gets the worst case.
+// placeBurst adds a burst of n missed searches of an index expression to the trace. It puts them into the
+// poll intervals where they cause the highest concurrency, and subtracts them from the counts in
+// intervals. untouched is a copy of intervals from before any burst was subtracted. The place is chosen
+// from that copy, so that each of two simultaneous bursts gets its worst case.
 //
-// The counters understate a burst by the expression's seen searches that are still running at the end of
-// the window (see [polledTrace.countUnseen]). So the burst grows by those, as far as its last interval has
-// room, and by at most half, lest a stray search become a burst. placeBurst returns that growth.
+// n can be too low by the number of searches still running at windowEnd (see [polledTrace.countUnseen]).
+// So the burst is enlarged by that number, but by at most half, and only as far as the node counted enough
+// searches. The result is the number of searches added beyond n.
 func (t *polledTrace) placeBurst(expression searchlog.Name, n int, windowEnd time.Duration, intervals, untouched []interval) (growth int) {
 	understated := min(t.expressions[expression].runningAt(windowEnd), n/2)
 	for _, j := range t.mostConcurrentFirst(expression, untouched) {
@@ -132,8 +146,9 @@ func (t *polledTrace) placeBurst(expression searchlog.Name, n int, windowEnd tim
 	return growth
 }
 
-// copyBurstToRivals adds a burst of n searches for each other group that may have sent it, and returns the
-// number of added searches.
+// copyBurstToRivals handles a burst of n missed searches on an index that several workload groups search.
+// The sender is unknown, so to be safe, each of the other groups gets a copy of the burst. It returns the
+// number of searches added.
 func (t *polledTrace) copyBurstToRivals(e *seenExpression, n int, intervals []interval) (copied int) {
 	for _, rival := range e.rivals {
 		rest := n
@@ -146,8 +161,10 @@ func (t *polledTrace) copyBurstToRivals(e *seenExpression, n int, intervals []in
 	return n * len(e.rivals)
 }
 
-// mostConcurrentFirst returns the positions of intervals, starting where a burst adds most to an
-// expression's concurrency: in the one with the most missed searches, and seen searches of its own.
+// mostConcurrentFirst ranks the intervals between polls by how many searches of an index expression could
+// have run concurrently in each. That is the number of missed searches, plus the expression's searches
+// that polls saw start on that node around then. It returns positions in intervals, the highest count
+// first.
 func (t *polledTrace) mostConcurrentFirst(expression searchlog.Name, intervals []interval) []int {
 	order, concurrent := make([]int, len(intervals)), make([]int, len(intervals))
 	for j, i := range intervals {
@@ -163,8 +180,9 @@ func (t *polledTrace) mostConcurrentFirst(expression searchlog.Name, intervals [
 	return order
 }
 
-// guessIndices gives the remaining missed searches the index of the nearest search that only one poll
-// saw, and returns their number. A search that several polls saw says little about those that none did.
+// guessIndices adds the missed searches for which the per-index counters gave no index, and returns their
+// number. Each gets the index of the observed search that is nearest in time. Missed searches are short,
+// so if possible only short searches are copied from: those that appeared in a single poll.
 func (t *polledTrace) guessIndices() (guessed int) {
 	models := slices.DeleteFunc(slices.Clone(t.seen), func(s sighting) bool { return s.kind == searchlog.ScrollPage })
 	if slices.ContainsFunc(models, func(s sighting) bool { return s.once }) {
@@ -195,7 +213,8 @@ func firstFrom(seen []sighting, at time.Duration) int {
 	return i
 }
 
-// addMissed adds n searches that run for all of an interval.
+// addMissed adds n searches that no poll saw. Their true times are unknown, so each is assumed to last for
+// the whole interval between two polls.
 func (t *polledTrace) addMissed(i *interval, index searchlog.Name, n int) {
 	for range n {
 		t.addSearch(searchlog.Search{Start: i.from, Node: i.node, Index: index, Kind: searchlog.Missed}, i.to)

@@ -10,9 +10,10 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/searchlog"
 )
 
-// placeSeenPages gives each scroll page an index, which its task does not name. It runs after
-// [polledTrace.placeMissedSearches]: the per-index counters include pages and the nodes' totals do not,
-// so what the windows still have is mostly pages.
+// placeSeenPages infers the index of each scroll request (page) that polls saw, because _tasks does not
+// show it. The per-index counters include pages. So once [polledTrace.placeMissedSearches] has accounted
+// for ordinary searches, an index with counts left over was probably being scrolled. Failing that, a page
+// gets the index of the search that it seems to continue.
 func (t *polledTrace) placeSeenPages() {
 	var all, pages []*sighting
 	for i := range t.seen {
@@ -36,8 +37,10 @@ func (t *polledTrace) placeSeenPages() {
 	}
 }
 
-// claimUnseen takes an unseen search from the slowest expression that has one while a page runs, and
-// returns that expression, or 0.
+// claimUnseen guesses the index expression of a scroll page. It looks for expressions whose per-index
+// counters show unexplained searches around the time of the page. It picks the one with the slowest
+// searches, since polls are least likely to have missed those, and marks one search as explained. It
+// returns 0 if there is no such expression.
 func (t *polledTrace) claimUnseen(page *sighting) (slowest searchlog.Name) {
 	var from map[searchlog.Name]int
 	for _, w := range t.windowsAround(page.start, page.gone) {
@@ -54,13 +57,14 @@ func (t *polledTrace) claimUnseen(page *sighting) (slowest searchlog.Name) {
 	return slowest
 }
 
-// predecessorIndex returns the index of the search that a page most likely continues, or 0. That search
-// ended about when the page started, took about as long, and is probably a page too. byEnd is sorted by
-// the first poll without each search.
+// predecessorIndex returns the index of the request that most likely preceded a page in the same scroll,
+// or 0 if there is none. The best match ended about when the page started, took about as long, and is
+// itself a scroll page. byEnd has all searches that polls saw, sorted by end time.
 func predecessorIndex(page *sighting, byEnd []*sighting) (index searchlog.Name) {
 	const (
-		near     = 2 * pollInterval
-		shortest = pollInterval / 10 // Shorter durations cannot be told apart.
+		near = 2 * pollInterval
+		// shortest is about the precision with which polls measure a duration.
+		shortest = pollInterval / 10
 	)
 	observed := func(s *sighting) float64 { return float64(s.lastSeen - s.start + shortest) }
 	first, _ := slices.BinarySearchFunc(byEnd, page.start-near, func(s *sighting, at time.Duration) int { return cmp.Compare(s.gone, at) })
@@ -76,7 +80,8 @@ func predecessorIndex(page *sighting, byEnd []*sighting) (index searchlog.Name) 
 		if s.kind != searchlog.ScrollPage {
 			mismatch += 2
 		}
-		if s.gone < page.start { // The client would have waited before it requested the page.
+		// Clients usually request the next page at once, so a search that ended earlier is a worse match.
+		if s.gone < page.start {
 			mismatch++
 		}
 		if mismatch < least {

@@ -15,13 +15,15 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// poll holds the two responses of one poll.
+// poll holds the two responses of one poll: the running searches from _tasks, and each node's count of
+// completed searches from _nodes/stats.
 type poll struct {
 	Tasks []struct {
 		Node, Action string
 		ID           int64
-		StartMillis  int64  `json:"start_time_in_millis"`
-		Description  string // It contains the whole query, so only [indicesOf] may read it.
+		StartMillis  int64 `json:"start_time_in_millis"`
+		// Description contains the user's query, which may be confidential. Only [indicesOf] may read it.
+		Description string
 	}
 	NodeFailures []nodeFailure `json:"node_failures"`
 	TaskFailures []nodeFailure `json:"task_failures"`
@@ -33,15 +35,16 @@ type nodeFailure struct {
 	ID string `json:"node_id"`
 }
 
-// lacksTasksOf reports whether a node's list of tasks may be incomplete. A failure that names no
-// node can be that of any.
+// lacksTasksOf reports whether the poll may be missing some running searches of a node, because the
+// response lists a failure for that node. A failure without a node ID counts for every node.
 func (p *poll) lacksTasksOf(node string) bool {
 	concerns := func(f nodeFailure) bool { return f.ID == node || f.ID == "" }
 	return slices.ContainsFunc(p.NodeFailures, concerns) || slices.ContainsFunc(p.TaskFailures, concerns)
 }
 
-// indicesOf returns the index expression with which a search task's description begins. It
-// returns "" for anything else, which might be part of a query.
+// indicesOf extracts the index expression from a search task's description, such as logs-* from
+// "indices[logs-*], search_type[...". It returns "" if the description has another form, so that no part
+// of a query is ever kept.
 func indicesOf(description string) string {
 	rest, isSearch := strings.CutPrefix(strings.TrimPrefix(description, "[asynchronous search] :"), "indices[")
 	if indices, _, closed := strings.Cut(rest, "]"); isSearch && closed && !strings.ContainsAny(indices, ` "[`) {
@@ -50,29 +53,42 @@ func indicesOf(description string) string {
 	return ""
 }
 
-// polledTrace turns polls into searches, each of which runs for as long as it can have run:
+// polledTrace builds a list of searches from repeated polls of a cluster's running searches. Each search
+// gets the longest duration that is consistent with the polls.
 //
-//  1. A search that a poll saw runs from its start to the first poll without it.
-//  2. If a node's total grew by more than the searches that left its list, the polls missed the
-//     rest. Each of those runs from one poll to the next.
-//  3. A missed search gets its index from [polledTrace.placeMissedSearches].
-//  4. A stall is left out, because all searches that ended in it would count as concurrent.
+// A search that a poll listed is called seen. It lasts until the first poll that no longer lists it.
+//
+// If a node's count of completed searches grew by more than the seen searches explain, the rest are called
+// missed. Each lasts from one poll to the next, and gets its index from [polledTrace.placeMissedSearches].
+//
+// An unusually long time between two polls is called a stall. Its missed searches are left out, because
+// they would all count as concurrent.
 type polledTrace struct {
 	*Requests
-	nodes      map[string]*polledNode // The key is the node's ID.
-	initialIDs map[string]bool        // These nodes were there before the first poll.
+	// nodes has the latest poll result of each node, by node ID.
+	nodes map[string]*polledNode
+	// initialIDs has the IDs of the nodes that were in the cluster before polling began.
+	initialIDs map[string]bool
 
-	seen      []sighting
-	intervals []interval      // Only those with missed searches, and those that may be stalls, are kept.
-	spacings  []time.Duration // These are the times between successive polls.
-	lastPoll  time.Duration
+	seen []sighting
+	// intervals has the periods between two polls of a node. To save memory, a period is kept only if
+	// polls missed searches in it, or if it is unusually long.
+	intervals []interval
+	// spacings has the time between each successful poll and the one before it.
+	spacings []time.Duration
+	lastPoll time.Duration
 
-	windowSeries // While polls run, it belongs to the [windowReader].
-	expressions  map[searchlog.Name]*seenExpression
+	// windowSeries has the readings of the per-index counters. The goroutine of [windowReader] writes it,
+	// so nothing else may use it until polling has ended.
+	windowSeries
+	expressions map[searchlog.Name]*seenExpression
 
-	uncounted bool // Some node does not count its searches.
-	counted   int  // This is the growth of all totals.
-	missed    int  // This is the sum over all intervals.
+	// uncounted is true if any node does not count its completed searches.
+	uncounted bool
+	// counted is how many searches all nodes completed during polling, according to their counters.
+	counted int
+	// missed is how many searches the nodes have counted so far that no poll saw.
+	missed int
 }
 
 // newPolledTrace returns an empty trace. w must already have read the cluster's nodes and counters once.
@@ -92,48 +108,65 @@ func newPolledTrace(w *watcher) *polledTrace {
 
 // sighting is a search that at least one poll saw.
 type sighting struct {
-	start       time.Duration
-	lastSeen    time.Duration // It certainly ran until then.
-	gone        time.Duration // This is the time of the first poll without it.
+	start time.Duration
+	// lastSeen is the latest time at which the search is known to have been running.
+	lastSeen time.Duration
+	// gone is the time of the first poll that no longer listed the search.
+	gone        time.Duration
 	node, index searchlog.Name
 	kind        searchlog.Kind
-	once        bool // Only one poll saw it.
+	// once is true if the search appeared in only one poll, which suggests that it was short.
+	once bool
 }
 
-// interval is the time between two successive responses of a node.
+// interval is the period between two successive polls to which a node responded.
 type interval struct {
-	from, to  time.Duration
-	node      searchlog.Name
-	missed    int  // This many searches began and ended in it.
-	restarted bool // The node's total was reset, so it was down instead of unobserved.
+	from, to time.Duration
+	node     searchlog.Name
+	// missed is how many searches both started and ended between the two polls, so that neither poll saw
+	// them.
+	missed int
+	// restarted is true if the node's search counter fell, which means that the node restarted between the
+	// two polls.
+	restarted bool
 }
 
-// polledNode is what the last poll showed of a node.
+// polledNode is the state of one node at its latest poll: its running searches, and its count of completed
+// searches (total).
 type polledNode struct {
-	offset  time.Duration // Adding it to a time on the node's clock gives the time since polling began.
-	first   time.Duration // This is the time of its first response.
-	at      time.Duration
-	total   int
-	running map[int64]sighting // The key is the task's ID.
-	latest  interval           // It ends at this poll. The next poll corrects its missed searches.
+	// offset is added to a timestamp from the node's clock to get the time since polling began.
+	offset time.Duration
+	// first is when the node first responded to a poll.
+	first time.Duration
+	at    time.Duration
+	total int
+	// running has the searches that the poll listed on this node, by task ID.
+	running map[int64]sighting
+	// latest is the period between the previous poll and this one. It is not yet in the trace, because the
+	// next poll may lower its count of missed searches.
+	latest interval
 
-	counted  int // This is the growth of its total since the first poll.
-	vanished int // These seen searches have ended, so its total should include them.
+	// counted is how many searches the node has completed since its first poll, according to its counter.
+	counted int
+	// vanished is how many searches polls have seen running on this node, and later found gone.
+	vanished int
 }
 
-// hasStuckTotal reports whether the node's total grew far less than the searches that were seen to end.
-// A few prove nothing, since the total omits searches that fail, or that a restart ends.
+// hasStuckTotal reports whether the node's counter of completed searches seems to be turned off: it grew
+// by less than half the number of searches that polls saw end. A handful of searches is not enough
+// evidence, because the counter omits searches that fail.
 func (n *polledNode) hasStuckTotal() bool {
 	const few = 5
 	return n.vanished > few && n.counted < n.vanished/2
 }
 
 const (
-	// An interval is a stall if it is more than stallFactor times the median time between polls. Random
-	// spacing alone reaches 1.5 times. The factor leaves a margin beyond that, since a cluster responds
-	// more slowly at its peak, which must stay in the trace.
+	// Polling counts as stalled if the time between two polls is more than stallFactor times the median.
+	// The random spacing of polls alone reaches 1.5 times. The factor is well above that because stalls
+	// are left out of the trace, and the peak load, which also slows polls down, must stay in.
 	stallFactor = 3
-	// maxPollGap makes an interval a stall even if all others are as long.
+	// If two polls are more than maxPollGap apart, polling always counts as stalled, even if all polls are
+	// that slow.
 	maxPollGap = 5 * time.Second
 )
 
@@ -205,7 +238,8 @@ func (t *polledTrace) addNode(p *poll, id string, passed, took time.Duration) {
 
 // addEnded adds the searches that ended on a node between two polls.
 func (t *polledTrace) addEnded(node searchlog.Name, last, now *polledNode) {
-	missed := max(0, now.total-last.total) // A restart resets the total.
+	// The difference is negative if the node has restarted, which resets its counter.
+	missed := max(0, now.total-last.total)
 	t.counted += missed
 	now.counted = last.counted + missed
 	now.vanished = last.vanished
@@ -216,14 +250,16 @@ func (t *polledTrace) addEnded(node searchlog.Name, last, now *polledNode) {
 		s := last.running[id]
 		s.gone = now.at
 		t.seen = append(t.seen, s)
-		if s.kind != searchlog.ScrollPage { // The total does not count scroll pages.
+		// The node's counter of completed searches does not include scroll requests.
+		if s.kind != searchlog.ScrollPage {
 			missed--
 			now.vanished++
 		}
 	}
-	// A search that ends between the two requests of a poll is both listed and in the total. It looks
-	// missed then, and leaves the next poll one short. Counting it twice would dilute the percentage
-	// of throttled searches, so a shortfall is taken from the previous poll's missed searches.
+	// A poll first lists the running searches and then reads the counter of completed ones. A search that
+	// ends between those two requests appears in both, so it is wrongly counted as an extra, missed
+	// search. At the next poll, missed then comes out one too low. If it is negative, the previous
+	// interval is corrected here.
 	previous := last.latest
 	previous.missed = max(0, previous.missed+min(0, missed))
 	if previous.missed > 0 || previous.to-previous.from > stallFactor*pollInterval {
@@ -233,9 +269,11 @@ func (t *polledTrace) addEnded(node searchlog.Name, last, now *polledNode) {
 	now.latest = interval{from: last.at, to: now.at, node: node, missed: max(0, missed), restarted: now.total < last.total}
 }
 
-// finish builds the trace. It fails if the polls saw no search that can be sized.
+// finish turns the collected polls into the final list of searches. It fails if the polls saw no search
+// outside system indices.
 func (t *polledTrace) finish(w *watcher) (*Requests, error) {
-	// The setting may be unreadable, but a total that does not grow shows that it is off.
+	// The cluster setting that turns off search counters may have been unreadable. A counter that does not
+	// grow reveals the same problem.
 	t.uncounted = t.uncounted || slices.ContainsFunc(slices.Collect(maps.Values(t.nodes)), (*polledNode).hasStuckTotal)
 	if t.uncounted {
 		addLine(&w.warnings, noCounterWarning)
@@ -254,7 +292,7 @@ func (t *polledTrace) finish(w *watcher) (*Requests, error) {
 		polled.Total = t.countedOutsideStalls()
 	}
 	t.findExpressions(w)
-	t.countUnseen(w.after)
+	t.countUnseen(w.indicesAtEnd)
 	polled.Guessed = t.placeMissedSearches()
 	t.placeSeenPages()
 	for _, s := range t.seen {
@@ -263,8 +301,10 @@ func (t *polledTrace) finish(w *watcher) (*Requests, error) {
 	searchlog.Sort(t.searches)
 	t.searches = slices.DeleteFunc(t.searches, t.searchesSystemIndices)
 	polled.Count = countIf(t.searches, func(s *searchlog.Search) bool { return s.Kind == searchlog.Missed })
-	t.placeScrollPages() // This is the last resort for a page that still has no index.
-	// The index of a page is never certain, and no counter has the pages that were missed.
+	// A scroll request that still has no index gets that of the nearest earlier search.
+	t.placeScrollPages()
+	// The recorded defects are reset, so that every scroll request is reported as uncertain. Polls never
+	// show its index, and the nodes do not count the scroll requests that polls miss.
 	t.distortions = distortions{polled}
 	t.distortions.count(scenario.LogUnknownScrolls, countIf(t.searches, func(s *searchlog.Search) bool { return s.Kind == searchlog.ScrollPage }))
 	if gaps.Time > 0 || t.uncounted {
@@ -273,8 +313,9 @@ func (t *polledTrace) finish(w *watcher) (*Requests, error) {
 	return t.Requests, nil
 }
 
-// countedOutsideStalls returns the searches that the nodes' totals include. It must run before the missed
-// searches are placed, which empties the intervals.
+// countedOutsideStalls returns how many searches the nodes completed, whether polls saw them or not. It
+// excludes scroll requests, and searches that were missed while polling was stalled. It must be called
+// before [polledTrace.placeMissedSearches], which lowers the counts in t.intervals.
 func (t *polledTrace) countedOutsideStalls() (total int) {
 	for _, s := range t.seen {
 		if s.kind != searchlog.ScrollPage {
@@ -303,8 +344,12 @@ func (t *polledTrace) whyEmpty(watched, stalled time.Duration) error {
 		safetext.Count(t.counted, "search"), watched)
 }
 
-// leaveOutStalls removes the missed searches of each stall, and ends a search that vanished in one as
-// if the next poll had been on time. It returns what was left out, with the time of the node that lost most.
+// leaveOutStalls corrects for stalls, which are unusually long times between two polls. It drops the
+// searches that were missed during a stall, since they would all seem concurrent. A search that was last
+// seen before a stall is assumed to end one usual poll interval later.
+//
+// The result has the number of dropped searches (0 if unknown), and the total stalled time of the worst
+// node.
 func (t *polledTrace) leaveOutStalls(w *watcher) scenario.Distortion {
 	usual := max(pollInterval, median(t.spacings))
 	longest := min(stallFactor*usual, maxPollGap)
@@ -323,7 +368,9 @@ func (t *polledTrace) leaveOutStalls(w *watcher) scenario.Distortion {
 		}
 		return isStall
 	})
-	// No total tells how many searches a node had before its first response, or after its last.
+	// A node may also have been silent at the start or the end of polling. That time counts as stalled
+	// too, but the number of searches in it is unknown, because there are no two counter readings to
+	// compare.
 	unknown := t.uncounted
 	most := time.Duration(0)
 	for _, n := range w.Nodes {
@@ -346,20 +393,24 @@ func (t *polledTrace) leaveOutStalls(w *watcher) scenario.Distortion {
 	if unknown {
 		leftOut = 0
 	} else if leftOut == 0 {
-		most = 0 // The totals show that the stalls hid no search.
+		// The nodes' counters show that no search was missed while polling was stalled, so there is
+		// nothing to report.
+		most = 0
 	}
 	return scenario.Distortion{Kind: scenario.LogPollGaps, Count: leftOut, Time: scenario.Duration(most.Round(pollInterval))}
 }
 
-// addSearch ends a search just before a poll. Otherwise the simulated network would make it
-// overlap the missed searches that start at that poll.
+// addSearch adds a search to the trace, and makes it end half a millisecond before the poll at time until.
+// Without that margin, simulated network latency would make it overlap the searches that start at that
+// poll.
 func (t *polledTrace) addSearch(s searchlog.Search, until time.Duration) {
 	const margin = time.Millisecond / 2
 	s.Duration, s.Takes = max(margin, until-s.Start-margin), searchlog.Unknown
 	t.searches = append(t.searches, s)
 }
 
-// describePolls records how many searches the polls saw in each group that they can separate.
+// describePolls records in the scenario how many searches the polls saw in each workload group. Polls show
+// only indices, so a group whose searches cannot be recognized by their index is listed as skipped.
 func (d *Draft) describePolls(rows []scenario.Traced) {
 	seen := map[string]int{}
 	all := 0
@@ -374,7 +425,7 @@ func (d *Draft) describePolls(rows []scenario.Traced) {
 	}
 	d.distortions.count(scenario.LogRetries, d.cluster.throttled)
 	d.File.Imported.Seen = map[string]int{}
-	clear(d.searches)
+	clear(d.trafficByGroup)
 	for _, g := range d.File.Groups {
 		assumed := len(d.cluster.Groups) == 0
 		switch {
@@ -382,7 +433,9 @@ func (d *Draft) describePolls(rows []scenario.Traced) {
 			addLine(&d.Skipped, "group %q, which no rule can match: its searches name no index, or indices of several groups", g.Name)
 		case assumed || assignedByIndex(d.File.Rules, g.Name):
 			d.File.Imported.Seen[g.Name] = seen[g.Name]
-			d.searches[g.Name] = float64(seen[g.Name]) // If the group that was seen most cannot be sized, none can.
+			// [Draft.FirstGroup] suggests the group with the highest count here. Only searches that polls
+			// saw are counted, because wlmsim size needs a minimum number of those.
+			d.trafficByGroup[g.Name] = float64(seen[g.Name])
 		default:
 			addLine(&d.Skipped, "group %q, which polls cannot separate: they show indices, but no users, roles or headers", g.Name)
 		}

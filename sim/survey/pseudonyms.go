@@ -11,11 +11,12 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// pseudonymizer returns a function that gives a user or a role its pseudonym. kind is "user" or "role",
-// and token hides one name; all tokens must have the same length.
+// pseudonymizer returns a function that gives a user or a role its pseudonym. kind is "user" or "role".
+// token turns a string into an opaque code, which must always have the same length.
 //
-// The rules' wildcard patterns must match the same names as before. So a pseudonym begins with a token
-// for each wildcard prefix that the name has, the shortest first, and ends with the name's own token.
+// The rules' wildcard patterns must still match the same people. So a pseudonym starts with the code of
+// each wildcard prefix that the name matches. For example, if the pattern team* becomes user-AA*, then
+// team-ann becomes user-AA-BB.
 func pseudonymizer(kind string, patterns []string, token func(string) string) func(name string) string {
 	var prefixes []string
 	for _, pattern := range patterns {
@@ -60,7 +61,8 @@ func pseudonymize(rows []scenario.Traced, rules []scenario.Rule) {
 		renamePatterns(r.Users, renameUser)
 		renamePatterns(r.Roles, renameRole)
 	}
-	renamed := map[*string]bool{} // rows share their lists of roles
+	// Several rows can share one slice of roles. This set ensures that each slice is renamed only once.
+	renamed := map[*string]bool{}
 	for i := range rows {
 		rows[i].User = renameUser(rows[i].User)
 		if list := rows[i].Roles; len(list) > 0 && !renamed[&list[0]] {
@@ -72,7 +74,9 @@ func pseudonymize(rows []scenario.Traced, rules []scenario.Rule) {
 	}
 }
 
-// rankTokens numbers roles in sort order, since a search is charged to its first role.
+// rankTokens returns a function that replaces a role by its position in alphabetical order, such as "03".
+// Pseudonyms must sort like the real names, because a per-role limit charges a search to the user's
+// alphabetically first role.
 func rankTokens(rows []scenario.Traced, patterns []string) func(string) string {
 	roles := map[string]bool{}
 	for _, pattern := range patterns {

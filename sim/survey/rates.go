@@ -12,7 +12,7 @@ import (
 	"github.com/wlmsim/wlmsim/internal/safetext"
 )
 
-// increase is how counters grew over an interval.
+// increase is how much a set of counters grew between two readings, and the time between those readings.
 type increase struct {
 	counts
 	seconds float64
@@ -31,11 +31,13 @@ func sumOf(all []increase) (sum increase) {
 	return sum
 }
 
-// increases returns the intervals over which a counter can be trusted. It drops when a node
-// restarts or a shard moves or does not report, and jumps back when the shard reports again.
+// increases returns how much the counters of key, such as an index name, grew from each reading to the
+// next. It leaves out changes that are not caused by searches: a counter drops when a node restarts, or
+// when a shard moves or fails to report, and it jumps back when that shard reports again.
 func (all readings) increases(key string) (trusted []increase) {
 	var previous *reading
-	var lost int64 // by drops that have not been reversed
+	// lost is how far the counter has dropped without jumping back yet.
+	var lost int64
 	for i, r := range all {
 		now, present := r.counts[key]
 		if !present {
@@ -58,7 +60,8 @@ func (all readings) increases(key string) (trusted []increase) {
 	return trusted
 }
 
-// measure computes rates and times from the counters.
+// measure computes the search rates and mean latencies of the nodes, indices and groups from the
+// statistics that were read.
 func (w *watcher) measure() {
 	peak := w.measureNodes()
 	complete := slices.DeleteFunc(slices.Clone(w.indexStats), func(r reading) bool { return r.failedShards > 0 })
@@ -67,8 +70,8 @@ func (w *watcher) measure() {
 	} else {
 		w.warnings = append(w.warnings, "some shards did not report their counters, so rates may be too low")
 	}
-	all := maps.Clone(w.before)
-	maps.Copy(all, w.after)
+	all := maps.Clone(w.indicesAtStart)
+	maps.Copy(all, w.indicesAtEnd)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		switch x := w.measureIndex(all[name], peak); {
 		case isSystemIndex(name):
@@ -94,7 +97,9 @@ func (w *watcher) excludeSystemIndex(x Index) {
 	}
 }
 
-// measureNodes returns an upper bound for the rate of searches in any interval, or 0.
+// measureNodes computes the cluster's search rate, its mean number of searches in flight, and each node's
+// fraction of the searches. It returns the sum of the nodes' peak rates, or 0 if the nodes do not count
+// searches.
 func (w *watcher) measureNodes() (peak float64) {
 	for i, n := range w.Nodes {
 		intervals := w.nodeStats.increases(n.id)
@@ -104,7 +109,9 @@ func (w *watcher) measureNodes() (peak float64) {
 		sum := sumOf(intervals)
 		w.Nodes[i].Share = sum.rate()
 		w.Searches += sum.rate()
-		w.InFlight += float64(sum.millis) / 1000 / sum.seconds // Little's law
+		// By Little's law, the total time spent in searches, divided by the elapsed time, is the mean
+		// number in flight.
+		w.InFlight += float64(sum.millis) / 1000 / sum.seconds
 		peak += slices.MaxFunc(intervals, func(a, b increase) int { return cmp.Compare(a.rate(), b.rate()) }).rate()
 	}
 	for i := range w.Nodes {
@@ -115,7 +122,7 @@ func (w *watcher) measureNodes() (peak float64) {
 
 func (w *watcher) measureIndex(x Index, peak float64) Index {
 	first, last := w.indexStats[0], w.indexStats[len(w.indexStats)-1]
-	_, existed := w.before[x.Name]
+	_, existed := w.indicesAtStart[x.Name]
 	if _, counted := first.counts[x.Name]; !existed && !counted {
 		first.counts[x.Name] = counts{}
 	}
@@ -124,7 +131,7 @@ func (w *watcher) measureIndex(x Index, peak float64) Index {
 	if len(intervals) == 0 && last.counts[x.Name].total > 0 && !isSystemIndex(x.Name) {
 		w.warnings = append(w.warnings, fmt.Sprintf("index %s has fewer than two consistent readings, so its searches were not measured: increase --for", x.Name))
 	}
-	if _, remains := w.after[x.Name]; !remains {
+	if _, remains := w.indicesAtEnd[x.Name]; !remains {
 		sum.seconds = last.at.Sub(first.at).Seconds()
 	}
 	if sum.total > 0 {
@@ -136,8 +143,9 @@ func (w *watcher) measureIndex(x Index, peak float64) Index {
 	return x
 }
 
-// withoutJumps drops intervals with far more shard queries than usual, and than the coordinators
-// can have sent: a shard that was missing from the start has reported its whole history.
+// withoutJumps drops the intervals in which an index's query counter grew implausibly fast. That happens
+// when a shard that was missing from earlier statistics reports its lifetime total. possible is the
+// highest rate of shard queries that the nodes' searches can explain, or 0 if that is unknown.
 func withoutJumps(intervals []increase, possible float64) []increase {
 	if len(intervals) == 0 {
 		return nil
@@ -147,13 +155,16 @@ func withoutJumps(intervals []increase, possible float64) []increase {
 		rates = append(rates, i.rate())
 	}
 	usual := median(rates)
-	if possible == 0 { // the nodes do not count their searches
+	// If the nodes do not count their searches, a generous multiple of the median rate serves as the
+	// bound.
+	if possible == 0 {
 		possible = 10*usual + 100
 	}
 	return slices.DeleteFunc(intervals, func(i increase) bool { return i.rate() > 3*max(usual, possible) })
 }
 
-// median sorts values, of which there must be one, and returns their lower median.
+// median sorts values in place and returns the middle one, or the lower of the two middle ones. values
+// must not be empty.
 func median[T cmp.Ordered](values []T) T {
 	slices.Sort(values)
 	return values[(len(values)-1)/2]
@@ -177,8 +188,8 @@ func (w *watcher) measureGroups() {
 	}
 }
 
-// burstSize returns how many searches arrive together: the index of dispersion of their
-// counts, which is 1 for independent arrivals.
+// burstSize estimates how many searches of an index arrive together. It uses the ratio of variance to mean
+// of the searches per interval, which is 1 for independent arrivals and about n for bursts of n.
 func burstSize(intervals []increase, shards int) float64 {
 	if len(intervals) < 10 {
 		return 1
@@ -189,7 +200,8 @@ func burstSize(intervals []increase, shards int) float64 {
 		expected := rate * i.seconds
 		dispersion += math.Pow(float64(i.total)-expected, 2) / expected / float64(shards*(len(intervals)-1))
 	}
-	// A minute of readings cannot tell less than a third from chance.
+	// A ratio slightly above 1 can be sampling noise. So bursts are assumed only if it exceeds 1 by a
+	// third, plus a margin that shrinks with more readings.
 	const chance = 1 + 1.0/3
 	if dispersion > chance+4/math.Sqrt(float64(len(intervals))) {
 		return dispersion

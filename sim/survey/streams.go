@@ -9,18 +9,22 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// stream is searches of one set of indices. Counters only say how often each index is searched,
-// so several sets of streams can explain them; the coordinators' total decides.
+// stream is a steady rate of searches that each cover the same set of indices.
 type stream struct {
-	indices []Index // busiest first
+	// indices has the indices that each search covers, sorted from the highest search rate to the lowest.
+	indices []Index
 	rate    float64
 }
 
-// sameRate is the ratio above which two rates count as equal.
+// Two search rates count as equal if the lower is at least sameRate times the higher.
 const sameRate = 0.92
 
-// streams interpolates between three explanations, from the most searches to the fewest: each
-// index is searched alone, with the others of its series, or with all others.
+// streams guesses which indices are searched together. Per-index statistics do not tell: 10 searches/s on
+// each of two indices could be 20 separate searches, or 10 that cover both.
+//
+// It considers three cases: each index is searched alone, together with related indices (as with logs-*),
+// or together with all others. It picks the case, or the mix of two, that best matches the total search
+// rate which the nodes report.
 func (c *Cluster) streams() []stream {
 	alone := nestedStreams(c.Indices, func(name string) string { return name })
 	bySeries := nestedStreams(c.Indices, seriesOf)
@@ -40,8 +44,9 @@ func (c *Cluster) streams() []stream {
 	return slices.Concat(scaled(bySeries, 1-weight), scaled(other, weight))
 }
 
-// nestedStreams assumes that a search of an index also covers the busier ones of its family,
-// as a search of last week covers today.
+// nestedStreams splits per-index search rates into searches of several indices. Among indices for which
+// familyOf returns the same name, it assumes that a search of one index also covers all busier ones. For
+// example, 10/s on today's index and 3/s on yesterday's become 7/s on today's alone and 3/s on both.
 func nestedStreams(indices []Index, familyOf func(name string) string) (streams []stream) {
 	families := map[string][]Index{}
 	for _, x := range indices {
@@ -76,8 +81,8 @@ func scaled(streams []stream, factor float64) []stream {
 	return streams
 }
 
-// expressionOf returns how clients most likely name a stream's indices: in a way that a rule
-// matches, if there is one.
+// expressionOf guesses the index expression with which clients search the indices of s: a data stream, a
+// wildcard, a list of names or an alias. It prefers an expression that a workload group's rule matches.
 func (d *Draft) expressionOf(s stream, tagger *scenario.Tagger) string {
 	f := &d.File.Cluster
 	var names []string

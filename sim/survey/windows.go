@@ -10,20 +10,26 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/searchlog"
 )
 
-// window is the time between two readings of the per-index counters, which is about a second. The
-// nodes' totals tell when and where the polls missed a search, and the windows tell of which index.
+// window is the period between two readings of the per-index search counters, usually about a second. The
+// growth of those counters tells which indices were searched by the searches that polls missed.
 type window struct {
-	from, to  time.Duration
-	queries   map[string]int64 // The shards of each index finished this many queries.
-	restarted []string         // The counters of these indices fell or jumped, so their queries are unknown.
-	// unseen has, by index expression, the searches that the counters show and nothing accounts for yet.
+	from, to time.Duration
+	// queries maps each index to the number of shard queries that it completed in this period.
+	queries map[string]int64
+	// restarted lists the indices whose number of queries in this period is unknown, because a counter was
+	// reset or a shard failed to report.
+	restarted []string
+	// unseen maps an index expression to the number of its searches that the per-index counters show, but
+	// no poll saw. The number goes down as those searches are added to the trace.
 	unseen map[searchlog.Name]int
 }
 
-// windowSeries has the windows so far.
+// windowSeries records how the per-index search counters grew during polling, with one window for each
+// pair of successive readings.
 type windowSeries struct {
-	windows     []window
-	lastReading reading // The next window starts at this reading.
+	windows []window
+	// lastReading has the latest values of the counters, with which the next reading is compared.
+	lastReading reading
 }
 
 // addWindow records how the per-index counters have grown since their last reading.
@@ -34,7 +40,8 @@ func (s *windowSeries) addWindow(now reading, passed time.Duration) {
 		w.to = max(w.to, w.from)
 	}
 	for name, c := range now.counts {
-		// A shard that moves loses its history, and one that reports again after a failure brings it along.
+		// An index's counter falls when a shard moves to another node, and jumps when a shard reports
+		// again after a failure. In both cases the difference is not a number of new queries.
 		switch grown := c.total - s.lastReading.counts[name].total; {
 		case grown < 0 || now.failedShards != s.lastReading.failedShards:
 			w.restarted = append(w.restarted, name)
@@ -46,7 +53,8 @@ func (s *windowSeries) addWindow(now reading, passed time.Duration) {
 	s.lastReading = now
 }
 
-// windowsAround returns the windows that overlap a period, and one more on each side.
+// windowsAround returns the entries of t.windows that overlap the given period, plus the entry before them
+// and the entry after them.
 func (t *polledTrace) windowsAround(from, to time.Duration) []window {
 	endsAt := func(w window, at time.Duration) int { return cmp.Compare(w.to, at) }
 	first, _ := slices.BinarySearchFunc(t.windows, from, endsAt)
@@ -54,8 +62,10 @@ func (t *polledTrace) windowsAround(from, to time.Duration) []window {
 	return t.windows[max(0, first-1):min(len(t.windows), last+2)]
 }
 
-// queriesPerSearch returns how many shard queries a search of each index causes. That is the number of
-// shards, unless the counters are too low even for the seen searches, as with routing or skipped shards.
+// queriesPerSearch estimates, for each index, by how much one search raises the index's counter of shard
+// queries. Normally that is the number of shards. If the counter grew too little even for the searches
+// that polls saw, the searches must be using only some shards, as with routing, and the estimate is
+// lowered.
 func (t *polledTrace) queriesPerSearch(indices map[string]Index) map[string]float64 {
 	queries, seen := map[string]float64{}, map[string]float64{}
 	for _, w := range t.windows {
@@ -68,7 +78,9 @@ func (t *polledTrace) queriesPerSearch(indices map[string]Index) map[string]floa
 			seen[name] += float64(e.seen)
 		}
 	}
-	const slack = 0.2 // Some seen searches fail, or outlast the last reading.
+	// The ratio of queries to searches comes out slightly low, because some searches fail or are still
+	// running at the end. Adding slack keeps a ratio of 2.9 from being rounded down to 2.
+	const slack = 0.2
 	perSearch := map[string]float64{}
 	for name, n := range queries {
 		if shards := indices[name].Shards; shards > 0 {
@@ -78,16 +90,17 @@ func (t *polledTrace) queriesPerSearch(indices map[string]Index) map[string]floa
 	return perSearch
 }
 
-// countUnseen fills in the unseen searches of each window.
+// countUnseen works out how many searches of each index expression the polls missed in each time window,
+// and stores that in the window's field unseen.
 //
-// Each index has a balance: the searches that its counter shows, less those that are accounted for. A
-// seen search is subtracted when it starts, although its shards count it later. The balance is negative
-// until then, so a slow search never looks like a missed one.
+// It keeps a running balance for each index: the searches that the index's counter shows, minus those that
+// polls saw. A search is subtracted when it starts, although the counter includes it only later. So a slow
+// search never looks like a missed one.
 //
-// A search of several indices is in the counter of each. So an expression claims the highest balance
-// among its indices. Those with the briefest searches claim first, however wide they are, because
-// theirs are the searches that polls miss. What remains belongs to indices that no poll saw, unless they
-// may be behind an expression that could not be resolved, such as date math or an unreadable alias.
+// A positive balance is attributed to an expression that covers the index. Expressions with short searches
+// go first, because polls mostly miss short searches. Any balance left over counts as direct searches of
+// that index. That last step is skipped if the indices of some expression are unknown, as with date math,
+// since the searches could be that expression's.
 func (t *polledTrace) countUnseen(indices map[string]Index) {
 	claimOrder := slices.SortedFunc(maps.Keys(t.expressions), func(a, b searchlog.Name) int {
 		x, y := t.expressions[a], t.expressions[b]
@@ -116,7 +129,9 @@ func (t *polledTrace) countUnseen(indices map[string]Index) {
 				balance[name] -= started[expression]
 			}
 		}
-		for _, name := range w.restarted { // Otherwise the searches that its counter lost would hide later ones.
+		// If an index's counter was reset, its balance starts again at 0. Otherwise it would stay negative
+		// by the searches that the counter lost, and hide searches that polls miss later.
+		for _, name := range w.restarted {
 			delete(balance, name)
 		}
 		for _, expression := range claimOrder {
@@ -132,10 +147,13 @@ func (t *polledTrace) countUnseen(indices map[string]Index) {
 	}
 }
 
-// balances has, by index, the searches that are not accounted for.
+// balances maps each index to the number of searches that its counter shows, minus those that have been
+// explained so far.
 type balances map[string]float64
 
-// claim takes the whole searches from the balances of some indices, and returns the most that any had.
+// claim marks the unexplained searches of the given indices as explained, and returns their number. One
+// search of several indices is counted by each of them, so the result is the largest count and not the
+// sum. Fractions of a search stay in b.
 func (b balances) claim(indices ...string) (most int) {
 	for _, name := range indices {
 		if n := math.Round(b[name]); n > 0 {
