@@ -14,18 +14,20 @@ import (
 	"github.com/expr-lang/expr/ast"
 )
 
-// Absent is the error of an expression that reads data that does not exist, such as the
-// latency of a pending request. An observed value can be one, too: reading it returns it
-// as the error.
+// Absent is the error returned when an expression reads data that does not exist, such as the
+// latency of a pending request. An Absent can also be stored in place of a value of
+// explore.observe; an expression that reads the value then fails with that Absent.
 type Absent struct{ Reason string }
 
 // Error returns the reason.
 func (a Absent) Error() string { return a.Reason }
 
-// partial is a result of which some fields may not exist.
+// partial is implemented by results whose fields are not always meaningful. For example, a search
+// that got a 429 has no shard counts.
 type partial interface {
-	// lacks says why a field does not exist, as the predicate of a sentence, or returns "".
-	lacks(field string) string
+	// whyAbsent returns "" if the field has a value. Otherwise it returns a reason, such as "has no
+	// response", which the caller appends to the result's name.
+	whyAbsent(field string) string
 }
 
 // response is implemented by all types that embed [Answer].
@@ -33,13 +35,14 @@ type response interface{ answer() Answer }
 
 func (a Answer) answer() Answer { return a }
 
-func (a Answer) lacks(field string) string {
+func (a Answer) whyAbsent(field string) string {
 	switch {
 	case field == "status":
 		return ""
 	case a == Answer{}:
 		return "has no response"
-	case slices.Contains([]string{"error", "node", "took", "items", "successful"}, field): // the client knows them once the request has ended
+	// These fields have a value once the request has ended, even if it failed.
+	case slices.Contains([]string{"error", "node", "took", "items", "successful"}, field):
 		return ""
 	case a.Status == 0:
 		return fmt.Sprintf("has no response (%s)", a.Error.Reason)
@@ -49,26 +52,29 @@ func (a Answer) lacks(field string) string {
 	return fmt.Sprintf("got an error with status %d, which has no %s", a.Status, field)
 }
 
-func (a SearchAnswer) lacks(field string) string {
-	if field == "shards" && a.Shards.Total > 0 { // an error can list the failed shards
+func (a SearchAnswer) whyAbsent(field string) string {
+	// Even an error response has shard counts if it lists the failed shards.
+	if field == "shards" && a.Shards.Total > 0 {
 		return ""
 	}
-	return a.Answer.lacks(field)
+	return a.Answer.whyAbsent(field)
 }
 
-func (a ItemAnswer) lacks(field string) string { return SearchAnswer(a).lacks(field) }
+func (a ItemAnswer) whyAbsent(field string) string { return SearchAnswer(a).whyAbsent(field) }
 
-func (f Failure) lacks(field string) string {
+func (f Failure) whyAbsent(field string) string {
 	if field == "type" && f.Type == "" && f.Reason != "" {
 		return fmt.Sprintf("has no type (%s)", f.Reason)
 	}
 	return ""
 }
 
-func (l LoadAnswer) lacks(field string) string {
+func (l LoadAnswer) whyAbsent(field string) string {
 	switch {
 	case field == "sent", field == "in_flight":
-	case field == "latency": // nil without a sample, and [guards.addLatency] says why
+	// An expression may compare latency with nil, so the field always counts as present.
+	// [guards.addLatency] reports reading a percentile of a nil latency.
+	case field == "latency":
 	case periodMethods[strings.ToLower(field)] != "":
 	case l.Sent == 0:
 		return "has sent no searches"
@@ -78,8 +84,12 @@ func (l LoadAnswer) lacks(field string) string {
 	return ""
 }
 
-// holdsOnlyWhilePending reports whether the expression is true while a request has no response,
-// but false for some status that it may still get. Comparing a status with 0 allows for that.
+// holdsOnlyWhilePending reports whether the expression is true only because request id has no
+// response yet. For example, "a != 429" holds while a's status is still 0, but may turn false. The
+// function finds out by trying every known HTTP status from 200 up.
+//
+// An expression that compares a status with 0 is exempt, because its author has considered pending
+// requests.
 func (p *Program) holdsOnlyWhilePending(id string, vars map[string]any) bool {
 	answer := reflect.ValueOf(vars[id])
 	if p.inspection.noResponse || !answer.IsValid() || !answer.IsZero() {
@@ -102,11 +112,13 @@ func (p *Program) holdsOnlyWhilePending(id string, vars map[string]any) bool {
 	return false
 }
 
-// guards check the values of some operands during evaluation, so that what a short circuit
-// skips need not exist.
+// guards maps operands of an expression to checks that run on their values during evaluation.
+// Checking at that moment respects short circuits: "a == 200 and a.shards.failed == 0" is false,
+// rather than an error, if search a got a 429 and so has no shard counts.
 type guards map[*ast.Node]func(value any) error
 
-// addField requires that a field of a result exists.
+// addField adds a run-time check to a field access such as a.took. The check returns an [Absent]
+// error if the field has no value, for example because request a is still pending.
 func (g guards) addField(n *ast.MemberNode) {
 	if of, ok := n.Node.(*ast.MemberNode); ok && !n.Optional && of.Type() == reflect.TypeFor[*Latency]() {
 		g.addLatency(of)
@@ -116,29 +128,30 @@ func (g guards) addField(n *ast.MemberNode) {
 	}
 	subject, field := sourceText(n.Node), fieldName(n)
 	g[&n.Node] = func(value any) error {
-		if result, ok := value.(partial); ok && result.lacks(field) != "" {
-			return Absent{subject + " " + result.lacks(field)}
+		if result, ok := value.(partial); ok && result.whyAbsent(field) != "" {
+			return Absent{subject + " " + result.whyAbsent(field)}
 		}
 		return nil
 	}
 }
 
-// addLatency requires that the load whose percentile is read has served a search. The latency itself
-// need not exist, since an expression may compare it with nil.
+// addLatency adds a run-time check to an access such as load.a.latency.p99. The check returns an
+// [Absent] error if the load has served no search, so that its latency is nil.
 func (g guards) addLatency(latency *ast.MemberNode) {
 	subject := sourceText(latency.Node)
 	g[&latency.Node] = func(value any) error {
 		switch l, isLoad := value.(LoadAnswer); {
 		case !isLoad || l.Latency != nil:
 			return nil
-		case l.lacks("latency_all") != "":
-			return Absent{subject + " " + l.lacks("latency_all")}
+		case l.whyAbsent("latency_all") != "":
+			return Absent{subject + " " + l.whyAbsent("latency_all")}
 		}
 		return Absent{subject + " has no latency because none of its searches was served"}
 	}
 }
 
-// addQuotient requires a divisor other than 0.
+// addQuotient adds a run-time check to a division, so that dividing by 0 gives an [Absent] error
+// instead of NaN or infinity.
 func (g guards) addQuotient(node *ast.Node, divisor ast.Node) {
 	absent := Absent{fmt.Sprintf("the divisor %s is 0", sourceText(divisor))}
 	g[node] = func(value any) error {
@@ -149,8 +162,10 @@ func (g guards) addQuotient(node *ast.Node, divisor ast.Node) {
 	}
 }
 
-// addCompared requires that an operand of a comparison has no response that its type hides, as a
-// list does. Such a response would not stand for its status, and equal no number.
+// addCompared adds a run-time check that an operand of a comparison contains no response object.
+//
+// The compiler rewrites "a == 200" to "a.status == 200", but it does not rewrite responses nested
+// in a list or map. Without the check, "[a, b] == [200, 200]" would silently be false.
 func (g guards) addCompared(node *ast.Node) {
 	t := (*node).Type()
 	if t.Kind() == reflect.Slice || t.Kind() == reflect.Map {
@@ -181,14 +196,16 @@ func hasResponse(value any) bool {
 	return is
 }
 
-// Visit implements [ast.Visitor]. It wraps a guarded operand in a call that has the same
-// type. The tree cannot be printed afterwards.
+// Visit implements [ast.Visitor]. It wraps each guarded operand in a call that runs the guard and
+// then returns the operand's value with its type unchanged. The rewritten syntax tree contains Go
+// functions, so it can no longer be printed.
 func (g guards) Visit(node *ast.Node) {
 	guard, guarded := g[node]
 	if !guarded {
 		return
 	}
-	delete(g, node) // 1 < x < 3 visits x twice
+	// Wrap each operand only once: in a chained comparison such as 1 < x < 3, x is visited twice.
+	delete(g, node)
 	t := (*node).Type()
 	signature := reflect.FuncOf([]reflect.Type{reflect.TypeFor[any]()}, []reflect.Type{t, reflect.TypeFor[error]()}, false)
 	call := reflect.MakeFunc(signature, func(args []reflect.Value) []reflect.Value {
@@ -205,8 +222,9 @@ func (g guards) Visit(node *ast.Node) {
 	ast.Patch(node, &ast.CallNode{Callee: &ast.ConstantNode{Value: call.Interface()}, Arguments: []ast.Node{*node}})
 }
 
-// assign sets result, which has the type that Expr inferred for value. That is []any for some lists
-// of another type, and for an item of a list it is the type of any one of the items.
+// assign stores value in result, whose type is the static type that the Expr library inferred. The
+// two types can differ in two ways. Expr infers []any for some typed slices, which assign converts.
+// Expr also gives all items of a mixed list the same type, which assign reports as an error.
 func assign(result, value reflect.Value) error {
 	switch {
 	case value.Type().AssignableTo(result.Type()):

@@ -6,18 +6,21 @@ import (
 	"os"
 )
 
-// Bounds that keep the time and memory of reading a file small.
+// These limits bound the time and memory needed to read a scenario file.
 const (
 	maxTextBytes = 4 << 20
-	maxMarks     = 600_000 // see safeyaml.Parse
-	// maxNamed bounds the indices, the groups and the rules. Each copies the list of all.
+	// maxMarks limits the characters that can end a YAML token, and thus the number of tokens. Each
+	// token costs the parser hundreds of bytes.
+	maxMarks = 600_000
+	// maxNamed is the maximum number of indices, of groups and of rules. Adding one to the
+	// immutable cluster state copies all the others, so the cost is quadratic.
 	maxNamed       = 10_000
 	maxShardCopies = 200_000
 	// maxChecked is the number of errors after which names and expressions are no longer checked.
 	maxChecked = 2 * MaxFaults
 )
 
-// readText reads a file, but no more of it than the limit.
+// readText returns the contents of a file, or an error if the file is longer than maxTextBytes.
 func readText(path string) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -38,7 +41,8 @@ func readText(path string) ([]byte, error) {
 	return nil, Faults{{File: path, Line: 1, Col: 1, Message: fmt.Sprintf("the file is %s bytes long: the maximum is %d", size, maxTextBytes)}}
 }
 
-// withinBounds reports an error, and false, if the clusters of a file are too large to be built.
+// withinBounds reports whether the file's clusters are small enough to be built. If not, it also
+// records a validation error.
 func (c *checker) withinBounds() bool {
 	f := c.file
 	indices, groups, rules, copies := 0, 0, 0, 0
@@ -52,7 +56,7 @@ func (c *checker) withinBounds() bool {
 	}
 	within := func(path, what string, n, limit int) bool {
 		if n > limit {
-			c.at(path, "the file has %d %s: the maximum is %d", n, what, limit)
+			c.errorAt(path, "the file has %d %s: the maximum is %d", n, what, limit)
 		}
 		return n <= limit
 	}
@@ -61,5 +65,6 @@ func (c *checker) withinBounds() bool {
 		within("rules", "rules", rules, maxNamed) && within("cluster.indices", "shards, including replicas", copies, maxShardCopies)
 }
 
-// hasEnoughErrors ends the checks whose errors are costly to word.
+// hasEnoughErrors reports whether so many errors have been found that expensive checks, such as
+// looking for spelling suggestions, should be skipped.
 func (d *decoder) hasEnoughErrors() bool { return len(d.faults) >= maxChecked }

@@ -7,7 +7,8 @@ import (
 	"unicode"
 )
 
-// Compiler compiles many expressions of a file, whose names it collects once.
+// Compiler compiles expressions for one file. It collects the file's ids, nodes and groups only
+// once, which makes it faster than repeated calls of [File.Compile].
 type Compiler struct {
 	known *names
 	scope Scope
@@ -16,9 +17,9 @@ type Compiler struct {
 // Compiler returns the compiler for a scope. The file must not change while it is used.
 func (f *File) Compiler(scope Scope) *Compiler { return &Compiler{f.names(scope), scope} }
 
-// Compile checks and compiles an expression for a scope. It must be a boolean, except
-// in [InExplore], where it can have any type. An expression that is not valid in the
-// current language can be one of version 1.
+// Compile validates and compiles an expression. The expression must be boolean, except in the scope
+// [InExplore]. If it is invalid in the current syntax, Compile also tries the syntax of format
+// version 1.
 func (c *Compiler) Compile(e Expression) (*Program, error) {
 	p, _, err := c.known.compile(e, c.scope != InExplore)
 	if err != nil {
@@ -29,10 +30,10 @@ func (c *Compiler) Compile(e Expression) (*Program, error) {
 	return p, err
 }
 
-// CompileBeside checks and compiles an expectation of an action's answer. Its values are
-// those of [AnswerVars].
+// CompileBeside compiles an expectation that is written in the same step as request a, as in
+// {search: s, expect: took < 1s}. Evaluate the program with the variables from [AnswerVars].
 func (c *Compiler) CompileBeside(a *Action, e Expression) (*Program, error) {
-	p, _, err := c.known.beside(a).compile(e, true)
+	p, _, err := c.known.forResponse(a).compile(e, true)
 	return p, err
 }
 
@@ -46,8 +47,9 @@ func (f *File) CompileBeside(a *Action, e Expression) (*Program, error) {
 	return f.Compiler(InRun).CompileBeside(a, e)
 }
 
-// VarsFor is [File.Vars] with only what some programs mention, so that its cost does not
-// grow with the number of steps.
+// VarsFor returns the variables needed to evaluate the given programs. Unlike [File.Vars], it
+// leaves out the responses that they do not mention, so its cost does not grow with the number of
+// steps.
 func (f *File) VarsFor(programs []*Program, env Env) map[string]any {
 	vars := map[string]any{"load": f.loads(env)}
 	for _, p := range programs {
@@ -61,16 +63,17 @@ func (f *File) VarsFor(programs []*Program, env Env) map[string]any {
 	return vars
 }
 
-// mentioned returns the variables whose names are words of an expression.
+// mentioned returns the subset of n.vars whose names appear in the text of an expression.
 func (n *names) mentioned(text string) map[string]any {
-	if strings.Contains(text, "$env") { // the expression language's name for all variables
+	// In the Expr language, $env gives access to every variable.
+	if strings.Contains(text, "$env") {
 		return maps.Clone(n.vars)
 	}
 	vars := map[string]any{}
 	separates := func(r rune) bool { return r != '_' && !unicode.IsLetter(r) && !unicode.IsDigit(r) }
 	for word := range strings.FieldsFuncSeq(disguised(text), separates) {
-		if value, known := n.vars[plain(word)]; known {
-			vars[plain(word)] = value
+		if value, known := n.vars[undisguised(word)]; known {
+			vars[undisguised(word)] = value
 		}
 	}
 	return vars

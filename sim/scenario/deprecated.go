@@ -1,21 +1,21 @@
 package scenario
 
-// Promise is a name of release e61ace6.
+// Promise is the former name of [Invariant].
 //
 // Deprecated: Use [Invariant].
 type Promise = Invariant
 
-// Promised is a name of release e61ace6.
+// Promised is the former name of [InvariantKind].
 //
 // Deprecated: Use [InvariantKind].
 const Promised = InvariantKind
 
-// ApplierLane is a name of release e61ace6.
+// ApplierLane is the former name of [ApplierThread].
 //
 // Deprecated: Use [ApplierThread].
 const ApplierLane = ApplierThread
 
-// Promises is a name of release e61ace6.
+// Promises is the former name of [Invariants].
 //
 // Deprecated: Use [Invariants].
 func Promises() []Meaning { return Invariants() }

@@ -15,11 +15,11 @@ import (
 	"github.com/expr-lang/expr/parser"
 )
 
-// explain returns the position and the text of an error of the expression language, in
-// the words of scenario files.
+// explain converts a compile error of the Expr library into a message for the scenario's author. It
+// also returns the error's column within text.
 func (n *names) explain(text string, err error) (col int, why string) {
 	if _, bad := parser.Parse(disguised(text)); bad != nil {
-		if col, why := habit(text); why != "" {
+		if col, why := commonSyntaxError(text); why != "" {
 			return col, why
 		}
 	}
@@ -27,7 +27,7 @@ func (n *names) explain(text string, err error) (col int, why string) {
 	if at, ok := errors.AsType[*file.Error](err); ok {
 		col, message = at.Column, at.Message
 	}
-	return col, n.reworded(plain(message))
+	return col, n.reworded(undisguised(message))
 }
 
 var (
@@ -36,8 +36,9 @@ var (
 	spaced   = regexp.MustCompile(`[0-9.]+ +(%|(?:ns|us|µs|ms|s|m|h)\b)`)
 )
 
-// habit finds the syntax of other languages in an expression.
-func habit(text string) (col int, why string) {
+// commonSyntaxError looks for two frequent errors in an expression: = instead of ==, and a space
+// before a unit, as in "5 ms". It returns the column and a message, or "" if it finds neither.
+func commonSyntaxError(text string) (col int, why string) {
 	bare := inQuotes.ReplaceAllStringFunc(text, func(s string) string { return strings.Repeat(" ", len(s)) })
 	if at := single.FindStringSubmatchIndex(bare); at != nil {
 		return utf8.RuneCountInString(text[:at[2]]), "= is not a comparison: use =="
@@ -73,7 +74,7 @@ func (n *names) reworded(message string) string {
 	case is(noField):
 		return n.unknownField(m[1], m[2])
 	case is(unfinished):
-		return fmt.Sprintf("%s is missing a name: write %s", m[1], results[m[1]].form)
+		return fmt.Sprintf("%s is missing a name: write %s", m[1], metricRoots[m[1]].form)
 	case is(mismatched):
 		return fmt.Sprintf("cannot use %s with %s and %s", m[1], n.describe(m[2]), n.describe(m[3]))
 	case is(notFor):
@@ -92,7 +93,8 @@ func (n *names) reworded(message string) string {
 	return message
 }
 
-// describe returns what a type of Go is for the people who write expressions.
+// describe translates the name of a Go type into words for an error message, such as "a number" for
+// float64.
 func (n *names) describe(kind string) string {
 	if t := typesOf(n.vars)[kind]; t != nil {
 		return "a result (with " + strings.Join(exprFields(t), ", ") + ")"
@@ -106,7 +108,7 @@ func (n *names) describe(kind string) string {
 	return cmp.Or(basicTypes[kind], kind)
 }
 
-// basicTypes has the words for the other types of values.
+// basicTypes maps the names of scalar Go types to the words that error messages use for them.
 var basicTypes = map[string]string{
 	"bool":          "true or false",
 	"int":           "a number",
@@ -119,7 +121,7 @@ func (n *names) unknown(name string) string {
 	if name == n.ownID {
 		return fmt.Sprintf("leave out %q in its own step: write expect: 200, or a field, as in took < 1s", name)
 	}
-	if n.answer != nil && (name == "load" || results[name].form != "") {
+	if n.answer != nil && (name == "load" || metricRoots[name].form != "") {
 		return fmt.Sprintf("a request's expect can only refer to its response: check %s in a separate step", name)
 	}
 	known := slices.Sorted(maps.Keys(n.vars))
@@ -132,7 +134,9 @@ func (n *names) unknown(name string) string {
 	return unknownWord("name", name, known)
 }
 
-// unknownWord is like [unknown], but explains a minus without spaces.
+// unknownWord returns the error message for an unknown name in an expression. Names may contain
+// hyphens, so "sent-served" parses as one name. If the part before the hyphen is known, the message
+// suggests spaces around the minus sign.
 func unknownWord(what, word string, allowed []string) string {
 	if first, _, minus := strings.Cut(word, "-"); minus && slices.Contains(allowed, first) {
 		return fmt.Sprintf("unknown %s %q: put spaces around a minus sign", what, word)
@@ -140,7 +144,8 @@ func unknownWord(what, word string, allowed []string) string {
 	return unknown(what, word, allowed)
 }
 
-// unknownField finds the type in which a field is missing.
+// unknownField returns the error message for reading a field that does not exist. kind is the name
+// of the Go type that was accessed, whose fields are offered as suggestions.
 func (n *names) unknownField(kind, name string) string {
 	found := typesOf(n.vars)[kind]
 	if found == nil {

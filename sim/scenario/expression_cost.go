@@ -10,29 +10,36 @@ import (
 	"github.com/expr-lang/expr/parser"
 )
 
-// maxExpressionCost bounds the bytes and steps of an expression. The library's own budget
-// covers ranges, but neither text nor values that are used several times.
+// maxExpressionCost limits the estimated bytes and operations needed to evaluate an expression. The
+// Expr library has its own memory budget, which counts ranges such as 1..1000, but misses long
+// strings and values that are used repeatedly.
 const maxExpressionCost = 50_000_000
 
-// maxVisits ends the estimate of chained comparisons, which share their operands.
+// maxVisits limits how many syntax nodes the cost estimate itself visits. In a < b < c, both
+// comparisons share the node b, so nesting such chains would take exponential time.
 const maxVisits = 100_000
 
-// extent estimates a value: how many items it has, and the cost of each.
+// extent is the estimated size of a value in an expression: its number of items, and the cost of
+// each item in bytes or operations.
 type extent struct{ items, each float64 }
 
 func (e extent) total() float64 { return e.items * e.each }
 
-// resultExtent stands for a value of the run, such as the items of a multi-search.
+// resultExtent is the size assumed for a variable whose value is known only at run time, such as
+// the response to a multi-search.
 var resultExtent = extent{8, 2}
 
 // checkCost returns an error if an expression could take too much memory or time.
 func checkCost(text string) error {
-	if !strings.ContainsAny(text, "([{;") { // nothing is repeated
+	// Without brackets or semicolons there are no loops, calls or let variables, so nothing can
+	// multiply the cost.
+	if !strings.ContainsAny(text, "([{;") {
 		return nil
 	}
 	tree, err := parser.Parse(disguised(text))
 	if err != nil {
-		return nil // the compiler explains it
+		// The caller compiles the expression next, and reports the syntax error then.
+		return nil
 	}
 	c := &costEstimator{bound: map[string]extent{}}
 	if c.of(tree.Node); c.exceeded {
@@ -42,7 +49,9 @@ func checkCost(text string) error {
 }
 
 type costEstimator struct {
-	bound    map[string]extent // variables of let, # and #acc
+	// bound holds the estimated size of each local variable: names declared with let, a loop's
+	// current item (#), and the accumulator of reduce (#acc).
+	bound    map[string]extent
 	visits   int
 	exceeded bool
 }
@@ -88,7 +97,8 @@ func (c *costEstimator) estimate(node ast.Node) extent {
 	return c.sum(operandsOf(node))
 }
 
-// operandsOf returns the children of a node, whatever its kind. The name of a field is none.
+// operandsOf returns the subexpressions of a syntax node. In a field access such as a.status, only
+// a counts as a subexpression.
 func operandsOf(node ast.Node) (operands []ast.Node) {
 	if n, ok := node.(*ast.MemberNode); ok && fieldName(n) != "" {
 		return []ast.Node{n.Node}
@@ -107,7 +117,7 @@ func operandsOf(node ast.Node) (operands []ast.Node) {
 	return operands
 }
 
-// sum returns the extent of the concatenation of some values.
+// sum estimates the combined size of the nodes' values, as if they were concatenated.
 func (c *costEstimator) sum(nodes []ast.Node) extent {
 	var items, total float64
 	for _, n := range nodes {
@@ -131,7 +141,9 @@ func (c *costEstimator) bind(name string, e extent) (restore func()) {
 	return func() { c.bound[name] = outer }
 }
 
-// count returns a number of repetitions. The library stops at a million.
+// count estimates the value of n, which is a repeat count or the end of a range. A literal is
+// capped at a million, where the Expr library's own budget stops evaluation. A computed count is
+// assumed to be at least 100.
 func (c *costEstimator) count(n ast.Node) float64 {
 	if literal, ok := n.(*ast.IntegerNode); ok {
 		return float64(min(max(1, literal.Value), 1e6))
@@ -159,14 +171,17 @@ func (c *costEstimator) builtin(n *ast.BuiltinNode) extent {
 	return c.sum(n.Arguments)
 }
 
-// loop estimates a function that evaluates a predicate for each item of a list.
+// loop estimates the cost of a built-in such as map or reduce, which evaluates a predicate for each
+// item of a list.
 func (c *costEstimator) loop(name string, list extent, predicate ast.Node, initial []ast.Node) extent {
 	defer c.bind("#", extent{1, list.each})()
 	start := c.sum(initial).total()
 	if name != "reduce" {
 		return extent{list.items, max(list.each, c.of(predicate).total())}
 	}
-	accumulator := 100 * (list.each + start) // large, so that it dominates the result
+	// A reduce can grow exponentially, as #acc + #acc does. To find the growth factor, estimate one
+	// iteration with an accumulator so large that the other terms are negligible.
+	accumulator := 100 * (list.each + start)
 	defer c.bind("#acc", extent{1, accumulator})()
 	step := c.of(predicate).total()
 	growth := max(1, math.Floor(step/accumulator))

@@ -9,10 +9,12 @@ import (
 	"strings"
 )
 
-// ExpectedFailures returns the ids of the failed requests in vars whose failure the expression
-// checks for: it names their status, reads their error, or would have another value had they
-// succeeded. Beside a request, the id is "". For the expectation of an exploration, observed has
-// the programs that derive its values from vars.
+// ExpectedFailures returns the ids of the failed requests in vars that the expression deliberately
+// tests. A failure counts as tested if the expression mentions its status (as in "a == 429"), reads
+// its error, or would have another value had the request succeeded.
+//
+// For an expectation in the request's own step, the returned id is "". In an exploration, observed
+// holds the compiled expressions of explore.observe; otherwise it is nil.
 func (p *Program) ExpectedFailures(vars map[string]any, observed map[string]*Program) (ids []string) {
 	sources := []*Program{p}
 	if observed != nil {
@@ -45,7 +47,8 @@ func (p *Program) dependsOnFailure(id string, vars map[string]any, observed map[
 	return holds != wouldHold || (err == nil) != (wouldErr == nil)
 }
 
-// observe returns the observed values, or vars outside an exploration.
+// observe evaluates the expressions of explore.observe with vars, and returns their values by name.
+// If observed is nil, the run is not an exploration, and vars is returned unchanged.
 func observe(vars map[string]any, observed map[string]*Program) map[string]any {
 	if observed == nil {
 		return vars
@@ -61,7 +64,8 @@ func observe(vars map[string]any, observed map[string]*Program) map[string]any {
 	return values
 }
 
-// failedStatuses returns the statuses other than 200 of a request that has ended, and of its items.
+// failedStatuses returns every status other than 200 in a response, including those of a
+// multi-search's items. It returns nil for a pending request.
 func failedStatuses(value any) (statuses []int) {
 	if r, ok := value.(response); ok && r.answer() != (Answer{}) && r.answer().Status != http.StatusOK {
 		statuses = append(statuses, r.answer().Status)
@@ -73,7 +77,7 @@ func failedStatuses(value any) (statuses []int) {
 	return statuses
 }
 
-// asSuccess returns a copy of a response that says 200.
+// asSuccess returns a copy of a response in which every status is 200.
 func asSuccess(value any) any {
 	v := reflect.New(reflect.TypeOf(value))
 	v.Elem().Set(reflect.ValueOf(value))

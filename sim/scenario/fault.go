@@ -15,17 +15,18 @@ const MaxFaults = 100
 // shownRunes is the maximum length of a line that an error shows.
 const shownRunes = 160
 
-// shownWords is the maximum number of allowed words that an error lists. All keys and
-// steps fit.
+// shownWords is the maximum number of alternatives that a "want one of ..." error lists. It is
+// chosen so that lists of the format's own keywords are shown in full.
 const shownWords = 30
 
-// Fault is one error in a file, with its place.
+// Fault is a validation error with its position in a file. It is unrelated to the faults that steps
+// inject.
 type Fault struct {
 	File    string
-	Line    int // from 1
-	Col     int // in characters, from 1
+	Line    int // Line is the line number, starting at 1.
+	Col     int // Col is the column in characters, starting at 1.
 	Message string
-	Text    string // the line, or the whole assignment of a --set
+	Text    string // Text is the offending source line, or the whole --set argument.
 }
 
 // Faults are all errors of a file, sorted by place. [Parse], [Read] and [ParseTrace]
@@ -81,7 +82,7 @@ func (fs Faults) sorted() Faults {
 	return fs
 }
 
-// orNil returns f as an error, or nil if it is empty.
+// orNil returns the errors sorted by position, or a nil error if there are none.
 func (fs Faults) orNil() error {
 	if len(fs) == 0 {
 		return nil
@@ -121,13 +122,14 @@ func Nearest(word string, allowed []string) string {
 // neighbours that turn a into b.
 func distance(a, b []rune) int {
 	if len(a) > 64 || len(b) > 64 {
-		return 64 // names are short; a long text is no misspelling
+		// Skip the quadratic computation: a text this long is unlikely to be a misspelt name.
+		return 64
 	}
 	rows := make([][]int, len(a)+1)
 	for i := range rows {
 		rows[i] = make([]int, len(b)+1)
 		for j := range rows[i] {
-			d := i + j // enough to delete all of a[:i] and insert all of b[:j]
+			d := i + j
 			if i > 0 && j > 0 {
 				d = 1 + min(rows[i-1][j], rows[i][j-1], rows[i-1][j-1])
 			}

@@ -12,8 +12,8 @@ import (
 	"github.com/expr-lang/expr/parser"
 )
 
-// Found returns the values because of which an expression is not what was wanted, such as
-// "load.a.sent is 5, expected > 9", or "" if it cannot find any.
+// Found explains why a boolean expression did not evaluate to wanted, as in "load.a.sent is 5,
+// expected > 9". It returns "" if it finds no explanation.
 func (p *Program) Found(vars map[string]any, wanted bool) string {
 	tree, err := parser.Parse(disguised(string(p.text)))
 	if err != nil {
@@ -22,14 +22,15 @@ func (p *Program) Found(vars map[string]any, wanted bool) string {
 	return strings.Join(p.found(tree.Node, wanted, vars), "; ")
 }
 
-// Values returns the value that an expression compares, or "a is 1, b is 2" if there are
-// several.
+// Values formats the current values of the expression's non-literal operands for a report. For "a >
+// 0" it returns just the value, such as "1". For "a < b" it returns "a is 1, b is 2".
 func (p *Program) Values(vars map[string]any) string {
 	tree, err := parser.Parse(disguised(string(p.text)))
 	if err != nil {
 		return ""
 	}
-	p.parts.Store(tree.Node.String(), p) // saves compiling the whole again
+	// Seed the cache of subexpressions with p itself, so that valueOf does not compile it again.
+	p.parts.Store(tree.Node.String(), p)
 	var names, values []string
 	var walk func(ast.Node)
 	walk = func(n ast.Node) {
@@ -48,8 +49,8 @@ func (p *Program) Values(vars map[string]any) string {
 			return
 		}
 		v, known := p.valueOf(n, vars)
-		if name := plain(n.String()); known && !slices.Contains(names, name) {
-			names, values = append(names, name), append(values, shown(v))
+		if name := undisguised(n.String()); known && !slices.Contains(names, name) {
+			names, values = append(names, name), append(values, formatValue(v))
 		}
 	}
 	walk(tree.Node)
@@ -62,14 +63,16 @@ func (p *Program) Values(vars map[string]any) string {
 	return strings.Join(values, ", ")
 }
 
-// found lists the parts of a node that prevent it from having the value want.
+// found returns a message for each subexpression that keeps the boolean expression n from
+// evaluating to want.
 func (p *Program) found(n ast.Node, want bool, vars map[string]any) []string {
 	if v, known := p.valueOf(n, vars); !known || v == want {
 		return nil
 	}
-	whole := fmt.Sprintf("%s is %t", plain(n.String()), !want)
+	whole := fmt.Sprintf("%s is %t", undisguised(n.String()), !want)
 	switch n := n.(type) {
-	case *ast.UnaryNode: // the only unary operator on booleans is not
+	// The only unary operator on booleans is negation, so the operand needs the opposite value.
+	case *ast.UnaryNode:
 		return p.found(n.Node, !want, vars)
 	case *ast.BinaryNode:
 		switch n.Operator {
@@ -90,11 +93,11 @@ func (p *Program) found(n ast.Node, want bool, vars map[string]any) []string {
 		if !hasLeft || !hasRight {
 			break
 		}
-		text := fmt.Sprintf("%s is %s, %s", plain(n.Left.String()), shown(left), expected)
+		text := fmt.Sprintf("%s is %s, %s", undisguised(n.Left.String()), formatValue(left), expected)
 		if p.literal(n.Right) {
-			return []string{text + shown(right)}
+			return []string{text + formatValue(right)}
 		}
-		return []string{text + fmt.Sprintf("%s, which is %s", plain(n.Right.String()), shown(right))}
+		return []string{text + fmt.Sprintf("%s, which is %s", undisguised(n.Right.String()), formatValue(right))}
 	case *ast.BuiltinNode:
 		if !slices.Contains([]string{"all", "any", "none", "one"}, n.Name) {
 			break
@@ -106,8 +109,9 @@ func (p *Program) found(n ast.Node, want bool, vars map[string]any) []string {
 	return []string{whole}
 }
 
-// operands appends the values that a predicate reads, each once. An operand that depends on
-// the element has a value for each element of the list, as in ".status is [200, 429]".
+// operands explains a call such as all(items, .status == 200). For each distinct operand in the
+// predicate n, it appends a description to values. An operand that depends on the current item is
+// shown for the whole list, as in ".status is [200, 429]".
 func (p *Program) operands(list, n ast.Node, vars map[string]any, values []string) []string {
 	switch n := n.(type) {
 	case *ast.PredicateNode:
@@ -124,23 +128,25 @@ func (p *Program) operands(list, n ast.Node, vars map[string]any, values []strin
 	if !known {
 		v, known = p.valueOf(&ast.BuiltinNode{Name: "map", Arguments: []ast.Node{list, &ast.PredicateNode{Node: n}}}, vars)
 	}
-	if !known { // some elements lack the field
+	// If the operand cannot be evaluated for every item, show the list itself instead.
+	if !known {
 		n = list
 		v, known = p.valueOf(list, vars)
 	}
-	text := plain(n.String()) + " is " + shown(v)
+	text := undisguised(n.String()) + " is " + formatValue(v)
 	if !known || slices.Contains(values, text) {
 		return values
 	}
 	return append(values, text)
 }
 
-// valueOf evaluates a part of an expression; false if it cannot be evaluated alone.
+// valueOf evaluates the subexpression n on its own. It returns false if that fails, for example
+// because n uses a loop variable.
 func (p *Program) valueOf(n ast.Node, vars map[string]any) (any, bool) {
 	text := n.String()
 	part, known := p.parts.Load(text)
 	if !known {
-		compiled, _, err := p.names.compile(Expression(plain(text)), false)
+		compiled, _, err := p.names.compile(Expression(undisguised(text)), false)
 		if err != nil {
 			return nil, false
 		}
@@ -165,8 +171,9 @@ func (p *Program) literal(n ast.Node) bool {
 	return false
 }
 
-// shown formats a value for a message: text in quotes, numbers with four digits.
-func shown(v any) string {
+// formatValue formats a value for a message. Strings are quoted, floats and durations are rounded
+// to four significant digits, and a response is shown as its status.
+func formatValue(v any) string {
 	switch v := v.(type) {
 	case time.Duration:
 		unit := time.Nanosecond
@@ -188,17 +195,17 @@ func shown(v any) string {
 	case reflect.Struct:
 		fields := fieldsOfAnswer(r.Interface())
 		for _, name := range exprFields(r.Type()) {
-			parts = append(parts, name+": "+shown(fields[name]))
+			parts = append(parts, name+": "+formatValue(fields[name]))
 		}
 		return "{" + strings.Join(parts, ", ") + "}"
 	case reflect.Slice:
 		for i := range r.Len() {
-			parts = append(parts, shown(r.Index(i).Interface()))
+			parts = append(parts, formatValue(r.Index(i).Interface()))
 		}
 		return "[" + strings.Join(parts, ", ") + "]"
 	case reflect.Map:
 		for key, value := range r.Seq2() {
-			parts = append(parts, fmt.Sprintf("%v: %s", key, shown(value.Interface())))
+			parts = append(parts, fmt.Sprintf("%v: %s", key, formatValue(value.Interface())))
 		}
 		slices.Sort(parts)
 		return "{" + strings.Join(parts, ", ") + "}"

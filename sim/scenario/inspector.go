@@ -9,38 +9,54 @@ import (
 	"github.com/expr-lang/expr/ast"
 )
 
-// mistake is a part of an expression that does not check what it says. It is not a
-// compile error, because files that have one must still open.
+// mistake describes a part of an expression that cannot test what its author meant, such as
+// comparing a count with a percentage. It is a warning rather than a compile error, so that files
+// accepted by earlier releases still parse.
 type mistake struct {
 	message string
-	fatal   bool // the expression cannot be evaluated
+	fatal   bool // fatal makes [Program.Eval] return the message as an error.
 }
 
-// inspection is what the syntax tree of an expression shows.
+// inspection holds the results of statically analyzing an expression: what it reads, and its likely
+// mistakes.
 type inspection struct {
 	mistakes   []mistake
 	fields     map[string]bool
 	loadFields []loadField
-	outcomes   map[string]int // by variable: how often it is read, other than for took or node
-	responses  []string       // the ids of the requests that it reads
-	metrics    []Metric       // unless it computes their names
-	statuses   []int          // that a status is tested for
-	noResponse bool           // a status is compared with 0
-	boundsHeld bool           // held is compared with a number, other than to test for 0
-	unit       unit           // of the whole expression
+	// outcomes counts how often the expression reads each variable. Reads of the fields took and
+	// node are excluded, because they say nothing about whether a request succeeded.
+	outcomes map[string]int
+	// responses lists the ids of the requests whose responses the expression reads.
+	responses []string
+	// metrics lists the node metrics that the expression reads, such as stats.g.total_throttled. A
+	// metric is left out if its node or group name is computed at run time.
+	metrics []Metric
+	// statuses lists the HTTP statuses that the expression tests for, such as 429 in "a == 429".
+	statuses []int
+	// noResponse is true if the expression compares a status with 0, which means "no response".
+	noResponse bool
+	// boundsHeld is true if the expression compares the number of held permits with a constant, as
+	// in "permits.d1.g.held <= 5". Testing for zero does not count.
+	boundsHeld bool
+	// unit is what the whole expression measures, such as a count or a duration.
+	unit unit
 }
 
-// loadField is a field that an expression reads from a load. The load is "" if it is computed.
+// loadField records that an expression reads load.NAME.FIELD. The load's name is "" if it is known
+// only at run time.
 type loadField struct{ load, field string }
 
 // Metric is a field that an expression reads from the nodes, such as stats.g.total_throttled.
 type Metric struct {
-	Word  string   // stats, outcomes, permits or state
-	Names []string // the node and group after it, as written
+	// Word is the first part of the metric's path: "stats", "outcomes", "permits" or "state".
+	Word string
+	// Names holds the node and group names in the path, such as d1 and g in permits.d1.g.held.
+	Names []string
 	Field string
 }
 
-// inspector visits an expression after the [resolver], when all its parts have types.
+// inspector is the compiler pass that records what an expression reads and looks for mistakes. It
+// runs after the [resolver] pass, when every subexpression has a type.
 type inspector struct {
 	*resolver
 	inspection
@@ -54,7 +70,7 @@ func (in *inspector) report(fatal bool, format string, args ...any) {
 	}
 }
 
-// Visit implements [ast.Visitor]. It sees the parts of a node before the node itself.
+// Visit implements [ast.Visitor]. A node's children are visited before the node itself.
 func (in *inspector) Visit(node *ast.Node) {
 	switch n := (*node).(type) {
 	case *ast.IdentifierNode:
@@ -63,7 +79,9 @@ func (in *inspector) Visit(node *ast.Node) {
 			in.request(request)
 		}
 		if _, observed := in.observed[n.Value]; observed {
-			in.guards[node] = func(any) error { return nil } // every guard rejects an Absent
+			// A value of explore.observe may hold an [Absent] error. An empty guard is enough to
+			// report it, because [guards.Visit] checks every guarded value for that.
+			in.guards[node] = func(any) error { return nil }
 		}
 	case *ast.MemberNode:
 		in.field(n)
@@ -78,7 +96,8 @@ func (in *inspector) Visit(node *ast.Node) {
 		}
 	}
 	in.operands[*node] = in.operandOf(*node)
-	in.unit = in.operands[*node].unit // the root comes last
+	// The root is visited last, so this ends up as the unit of the whole expression.
+	in.unit = in.operands[*node].unit
 }
 
 // request records that the expression reads the response to a step.
@@ -104,8 +123,8 @@ func (in *inspector) field(n *ast.MemberNode) {
 		in.outcomes[id.Value]--
 	}
 	in.guards.addField(n)
-	if call, ok := n.Node.(*ast.CallNode); ok && in.made[call] {
-		metric := Metric{Word: wordOf(call.Callee), Field: field}
+	if call, ok := n.Node.(*ast.CallNode); ok && in.rewritten[call] {
+		metric := Metric{Word: metricRootOf(call.Callee), Field: field}
 		for _, argument := range call.Arguments {
 			name, literal := argument.(*ast.StringNode)
 			if !literal {
@@ -117,7 +136,8 @@ func (in *inspector) field(n *ast.MemberNode) {
 	}
 }
 
-// comparison checks the operands of a comparison, or of "in" with each item of its list.
+// comparison checks that the two sides of a comparison are compatible. It treats "x in [a, b]" as
+// the comparisons x == a and x == b.
 func (in *inspector) comparison(n *ast.BinaryNode) {
 	operator, others := n.Operator, []*ast.Node{&n.Right}
 	if list, ok := n.Right.(*ast.ArrayNode); ok && operator == "in" {
@@ -146,7 +166,8 @@ func isEmptyList(n ast.Node) bool {
 	return ok && len(list.Nodes) == 0
 }
 
-// comparesWithNil reports whether other is nil, which is a mistake unless value can be nil.
+// comparesWithNil reports whether other is the literal nil. If so, and value can never be nil, it
+// also records the comparison as a mistake.
 func (in *inspector) comparesWithNil(value, other ast.Node) bool {
 	if _, isNil := other.(*ast.NilNode); !isNil {
 		return false
@@ -163,8 +184,8 @@ func (in *inspector) comparesWithNil(value, other ast.Node) bool {
 	return true
 }
 
-// mayFindNothing reports whether a value is the result of a function that returns nil without a
-// match, whatever its type.
+// mayFindNothing reports whether value comes from a built-in such as find or first. These return
+// nil when there is no match, even if their static type cannot be nil.
 func (in *inspector) mayFindNothing(value ast.Node) bool {
 	if id, ok := value.(*ast.IdentifierNode); ok && in.declared[id.Value] != nil {
 		value = in.declared[id.Value].Value
@@ -173,7 +194,8 @@ func (in *inspector) mayFindNothing(value ast.Node) bool {
 	return ok && slices.Contains([]string{"find", "findLast", "findIndex", "findLastIndex", "first", "last", "get"}, call.Name)
 }
 
-// toStatus replaces a response with its status.
+// toStatus rewrites an operand that is a response to its status field, so that "a == b" means
+// "a.status == b.status". Other operands are left alone.
 func (in *inspector) toStatus(node *ast.Node) {
 	if !(*node).Type().Implements(reflect.TypeFor[response]()) {
 		return
@@ -187,7 +209,8 @@ func (in *inspector) toStatus(node *ast.Node) {
 	in.operands[member] = operand{unit: statusUnit}
 }
 
-// sourceText returns a part of an expression for a message.
+// sourceText formats a subexpression for an error message, hiding the internal names that the
+// compiler inserted.
 func sourceText(n ast.Node) string {
 	if _, item := n.(*ast.PointerNode); item {
 		return "an item of the list"
@@ -195,7 +218,8 @@ func sourceText(n ast.Node) string {
 	return strings.NewReplacer(responseVar+".", "", responseVar, "the request").Replace(writtenPeriods(n.String()))
 }
 
-// fieldName returns the last name of a path, or "" for other nodes.
+// fieldName returns the field that n accesses, such as "status" for a.status, or "" if n is not a
+// field access.
 func fieldName(n ast.Node) string {
 	if member, ok := n.(*ast.MemberNode); ok {
 		if name, literal := member.Property.(*ast.StringNode); literal {
@@ -205,7 +229,8 @@ func fieldName(n ast.Node) string {
 	return ""
 }
 
-// loadName returns NAME for load.NAME and for its periods, or "" for other nodes.
+// loadName returns NAME if n is load.NAME, optionally followed by calls such as .from(10s).
+// Otherwise it returns "".
 func loadName(n ast.Node) string {
 	switch n := n.(type) {
 	case *ast.CallNode:
@@ -220,8 +245,9 @@ func loadName(n ast.Node) string {
 	return ""
 }
 
-// Reads reports whether the expression has a field with this name. For a name of the form
-// load.NAME.FIELD, it reports whether the expression may read that field of that load, in any period.
+// Reads reports whether the expression reads the named field. A bare name, such as "error", matches
+// that field of any value. A name of the form load.NAME.FIELD matches only reads that may refer to
+// that load, including load.NAME.from(10s).FIELD.
 func (p *Program) Reads(field string) bool {
 	return p.inspection.fields[field] || slices.ContainsFunc(p.inspection.loadFields, func(read loadField) bool {
 		if read.load == "" {
@@ -231,12 +257,12 @@ func (p *Program) Reads(field string) bool {
 	})
 }
 
-// AllowsNoResponse reports whether the expression compares a status with 0, and thus
-// provides for a request without a response.
+// AllowsNoResponse reports whether the expression compares a status with 0. Status 0 means "no
+// response", so the author expects that a response may be missing.
 func (p *Program) AllowsNoResponse() bool { return p.inspection.noResponse }
 
-// Warnings describes the parts of the expression that do not check what they say.
-// [File.Warnings] has those of the file's expressions.
+// Warnings returns a message for each likely mistake in the expression, such as comparing a status
+// with 999. [File.Warnings] includes these messages for every expression in a file.
 func (p *Program) Warnings() (messages []string) {
 	for _, m := range p.inspection.mistakes {
 		messages = append(messages, m.message)
@@ -244,8 +270,9 @@ func (p *Program) Warnings() (messages []string) {
 	return messages
 }
 
-// WarningsFor describes why the value that the expression has with vars may mislead: it reads a
-// metric of env that is incomplete, or it is true only because a response is still pending.
+// WarningsFor returns reasons why the result of evaluating the expression with vars may mislead.
+// Either the expression reads a metric that env reports as incomplete, or it is true only because a
+// response is still pending.
 func (p *Program) WarningsFor(env Env, vars map[string]any) (messages []string) {
 	if env.Incomplete != nil {
 		for _, m := range p.inspection.metrics {

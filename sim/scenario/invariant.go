@@ -1,9 +1,9 @@
 package scenario
 
-// Invariant is the name of a check that every run makes, without being asked to.
+// Invariant names a correctness property that is checked automatically in every run.
 type Invariant string
 
-// The invariants. [Invariants] describes them.
+// These are the names of all invariants. [Invariants] describes each of them.
 const (
 	PermitsBounded       Invariant = "permits_bounded"
 	PermitsReturn        Invariant = "permits_return"
@@ -33,7 +33,7 @@ const (
 type Meaning struct {
 	Invariant Invariant
 	Means     string
-	Broken    string // what happens if it does not hold, as the heading of a result
+	Broken    string // Broken is the heading that a report shows when the invariant is violated.
 }
 
 // Invariants returns all invariants, in the order in which results list them.

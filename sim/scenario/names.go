@@ -17,19 +17,30 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// names are those that an expression can use.
+// names is the symbol table against which an expression is compiled.
 type names struct {
-	vars          map[string]any // with values of the right types
-	nodes, groups []string       // for stats.NODE.GROUP and so on, and as texts: leader == m1
-	answer        any            // an empty one, if the expression is about a single answer
-	ownID         string         // of the request with that answer
+	// vars maps each variable to a placeholder value, from which the compiler takes its type.
+	vars map[string]any
+	// nodes and groups list the names that can appear in a path such as stats.NODE.GROUP, or as
+	// unquoted strings, such as m1 in "state.d1.leader == m1".
+	nodes, groups []string
+	// answer is set only for an expectation in the same step as a request. It is the zero value of
+	// that request's response type.
+	answer any
+	// ownID is the id of the request in whose step the expression is written, if any.
+	ownID string
 
-	faults   []string         // the ids of the steps that last
-	requests map[string]*Step // by id
-	observed map[string]unit  // of each observed value, in [InOutcome]
+	// faults lists the ids of the injected faults, which load.NAME.during(ID) accepts.
+	faults []string
+	// requests maps the id of each request to its step.
+	requests map[string]*Step
+	// observed maps each name in explore.observe to the unit of its value, such as a count. It is
+	// filled only in the scope [InOutcome].
+	observed map[string]unit
 }
 
-// responseVar has the whole response for the expectations beside a request.
+// responseVar is the hidden variable that holds the response for an expectation in a request's own
+// step. The compiler rewrites "took < 1s" to "$response.took < 1s".
 const responseVar = "$response"
 
 func (f *File) names(scope Scope) *names {
@@ -60,23 +71,26 @@ func (f *File) names(scope Scope) *names {
 	return n
 }
 
-// beside returns the names for expectations of an action's answer.
-func (n *names) beside(a *Action) *names {
+// forResponse returns the symbol table for expectations in the same step as request a. Its
+// variables are the fields of the response, such as status and took.
+func (n *names) forResponse(a *Action) *names {
 	return &names{vars: fieldsOfAnswer(a.Unanswered()), nodes: n.nodes, groups: n.groups, answer: a.Unanswered(), ownID: a.ID()}
 }
 
 // identifier matches names that an expression can contain.
 var identifier = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*(-[A-Za-z0-9_]+)*$`)
 
-// reserved words cannot be ids.
+// reserved lists the built-in names and keywords of expressions, which a file cannot use as ids.
 var reserved = []string{
 	"load", "stats", "outcomes", "permits", "state",
 	"true", "false", "nil", "not", "in", "and", "or", "let", "if", "else", "matches", "contains", "startsWith", "endsWith",
 }
 
-// The expression language knows neither times nor percentages, nor names with a hyphen.
-// While it parses a text, other letters stand for the characters that it would not accept,
-// one for one, so that positions in the text stay right.
+// disguise is the offset that turns an ASCII character into a Unicode letter (a CJK ideograph).
+//
+// The Expr library cannot parse 250ms, 5% or far-d1 as one token. Before parsing, the digits and
+// punctuation in such tokens are shifted by this offset, so that Expr reads each token as an
+// identifier. The number of characters is unchanged, so error columns stay correct.
 const disguise = 0x20000
 
 var (
@@ -85,6 +99,8 @@ var (
 	quantity = `\b[0-9][0-9.]*(?:%|(?:ns|us|µs|ms|s|m|h)(?:[0-9.]+(?:ns|us|µs|ms|s|m|h))*\b)`
 )
 
+// disguised rewrites durations, percentages and hyphenated names so that the Expr library parses
+// each as one identifier; see [disguise]. String literals are left alone.
 func disguised(text string) string {
 	return special.ReplaceAllStringFunc(text, func(found string) string {
 		if strings.ContainsRune("\"'`", rune(found[0])) {
@@ -99,7 +115,8 @@ func disguised(text string) string {
 	})
 }
 
-func plain(text string) string {
+// undisguised restores the digits and punctuation that [disguised] replaced with letters.
+func undisguised(text string) string {
 	return strings.Map(func(r rune) rune {
 		if r >= disguise && r < disguise+128 {
 			return r - disguise
@@ -108,27 +125,27 @@ func plain(text string) string {
 	}, text)
 }
 
-// compile returns the program, or the error and its position in the text, in characters
-// from 0.
-func (n *names) compile(e Expression, truth bool) (*Program, int, error) {
+// compile compiles e, which must be boolean if wantBool is set. On failure, the int result is the
+// error's offset in e, in characters from 0.
+func (n *names) compile(e Expression, wantBool bool) (*Program, int, error) {
 	text := string(e)
 	if len(text) > maxExpression {
 		return nil, 0, fmt.Errorf("the expression is %d bytes long: the maximum is %d", len(text), maxExpression)
 	}
-	if status, err := strconv.Atoi(text); err == nil && n.answer != nil && truth {
+	if status, err := strconv.Atoi(text); err == nil && n.answer != nil && wantBool {
 		text = fmt.Sprintf("status == %d", status)
 	}
 	if err := checkCost(text); err != nil {
 		return nil, 0, err
 	}
-	r := &resolver{names: n, made: map[ast.Node]bool{}, percentages: map[ast.Node]string{}, declared: map[string]*ast.VariableDeclaratorNode{}}
+	r := &resolver{names: n, rewritten: map[ast.Node]bool{}, percentages: map[ast.Node]string{}, declared: map[string]*ast.VariableDeclaratorNode{}}
 	in := &inspector{resolver: r, inspection: inspection{fields: map[string]bool{}, outcomes: map[string]int{}}, guards: guards{}, operands: map[ast.Node]operand{}}
 	vars := n.mentioned(text)
 	if n.answer != nil {
 		vars[responseVar] = n.answer
 	}
 	options := []expr.Option{expr.Env(vars), expr.Patch(r), expr.Patch(in), expr.Patch(in.guards), expr.DisableBuiltin("duration")}
-	if truth {
+	if wantBool {
 		options = append(options, expr.AsBool())
 	}
 	program, err := expr.Compile(disguised(text), options...)
@@ -146,15 +163,20 @@ func (n *names) compile(e Expression, truth bool) (*Program, int, error) {
 	return &Program{text: Expression(text), vm: program, kind: kind, names: n, parts: &sync.Map{}, inspection: new(in.inspection)}, 0, nil
 }
 
-// resolver gives the parts of a parsed expression their meaning.
+// resolver is the compiler pass that rewrites scenario syntax into plain Expr syntax. For example,
+// 5% becomes 0.05, and stats.d1.g becomes stats("d1", "g").
 type resolver struct {
 	*names
-	made map[ast.Node]bool // calls that stand for paths; 1 < x < 3 visits x twice
-	err  error
-	col  int
+	// rewritten marks the calls that the resolver has produced, so that a second visit does not
+	// mistake them for calls that the user wrote. In 1 < x < 3, x is visited twice.
+	rewritten map[ast.Node]bool
+	err       error
+	col       int
 
-	percentages map[ast.Node]string                    // as they were written
-	declared    map[string]*ast.VariableDeclaratorNode // by let
+	// percentages keeps the original text of each percentage, such as "5%", for error messages.
+	percentages map[ast.Node]string
+	// declared maps the name of each variable declared with "let" to its declaration.
+	declared map[string]*ast.VariableDeclaratorNode
 }
 
 func (r *resolver) fault(at ast.Node, format string, args ...any) {
@@ -163,13 +185,13 @@ func (r *resolver) fault(at ast.Node, format string, args ...any) {
 	}
 }
 
-// Visit implements [ast.Visitor]. It sees the parts of a node before the node itself.
+// Visit implements [ast.Visitor]. A node's children are visited before the node itself.
 func (r *resolver) Visit(node *ast.Node) {
 	switch n := (*node).(type) {
 	case *ast.StringNode:
-		n.Value = plain(n.Value)
+		n.Value = undisguised(n.Value)
 	case *ast.IdentifierNode:
-		n.Value = plain(n.Value)
+		n.Value = undisguised(n.Value)
 		r.identifier(node, n)
 	case *ast.MemberNode:
 		if of := fieldName(n.Node); fieldName(n) == "median" && (of == "latency" || of == "latency_all") {
@@ -184,25 +206,27 @@ func (r *resolver) Visit(node *ast.Node) {
 		r.declared[n.Name] = n
 	case *ast.CallNode:
 		r.period(n)
-		if word := wordOf(n.Callee); word != "" && !r.made[n] {
-			r.fault(n, "%s is not a function: write %s", word, results[word].form)
+		if word := metricRootOf(n.Callee); word != "" && !r.rewritten[n] {
+			r.fault(n, "%s is not a function: write %s", word, metricRoots[word].form)
 		}
 	}
 }
 
-// status turns the id of a request that is compared with a number into its status.
+// status rewrites a request's id to its status field, so that "a == 200" means "a.status == 200".
+// Other nodes are left alone.
 func (r *resolver) status(node *ast.Node) {
 	id, ok := (*node).(*ast.IdentifierNode)
 	if !ok {
 		return
 	}
-	if _, answer := r.vars[plain(id.Value)].(response); answer {
+	if _, answer := r.vars[undisguised(id.Value)].(response); answer {
 		ast.Patch(node, &ast.MemberNode{Node: id, Property: &ast.StringNode{Value: "status"}})
 	}
 }
 
-// identifier turns a time, a percentage, or the name of a node or group into a value. Beside
-// a request, it turns the name of a field into that field of the response.
+// identifier rewrites tokens that were parsed as identifiers but are really literals: percentages,
+// durations, and names of nodes or groups. In a request's own step, it also rewrites a bare field
+// name, such as took, to that field of the response.
 func (r *resolver) identifier(node *ast.Node, n *ast.IdentifierNode) {
 	if share, ok := strings.CutSuffix(n.Value, "%"); ok {
 		value, err := strconv.ParseFloat(share, 64)
@@ -226,14 +250,17 @@ func (r *resolver) identifier(node *ast.Node, n *ast.IdentifierNode) {
 		ast.Patch(node, &ast.MemberNode{Node: &ast.IdentifierNode{Value: responseVar}, Property: &ast.StringNode{Value: n.Value}})
 	case !known && slices.Contains(slices.Concat(r.nodes, r.groups), n.Value):
 		ast.Patch(node, &ast.StringNode{Value: n.Value})
-	case !known && slices.Contains(builtin.Names, n.Value) && !slices.Contains(r.faults, n.Value): // first or one, which Expr would take for its function
+	// An undeclared id such as "first" is also the name of an Expr built-in function. Report it as
+	// unknown here, or Expr would treat it as that function.
+	case !known && slices.Contains(builtin.Names, n.Value) && !slices.Contains(r.faults, n.Value):
 		r.fault(n, "%s", r.unknown(n.Value))
 	}
 }
 
-// results are the words for what nodes count and see, with the fields of each and the way
-// to write them.
-var results = map[string]struct {
+// metricRoots describes the four names with which a node metric can begin, such as "stats" in
+// stats.g.total_throttled. Each entry has the fields that can end the path, and a usage example for
+// error messages.
+var metricRoots = map[string]struct {
 	fields []string
 	form   string
 }{
@@ -243,47 +270,53 @@ var results = map[string]struct {
 	"state":    {exprFields(reflect.TypeFor[NodeState]()), "state.NODE.leader"},
 }
 
-// wordOf returns a word of results, or "" for other nodes.
-func wordOf(n ast.Node) string {
-	if id, ok := n.(*ast.IdentifierNode); ok && results[id.Value].form != "" {
+// metricRootOf returns the name of n if n is the identifier stats, outcomes, permits or state.
+// Otherwise it returns "".
+func metricRootOf(n ast.Node) string {
+	if id, ok := n.(*ast.IdentifierNode); ok && metricRoots[id.Value].form != "" {
 		return id.Value
 	}
 	return ""
 }
 
-// path turns stats.d1.g into a call of the function stats, and so on.
+// path rewrites a metric path into a function call, one name per visit: stats.d1 becomes
+// stats("d1"), and then stats("d1").g becomes stats("d1", "g"). It reports unknown nodes and
+// groups.
 func (r *resolver) path(node *ast.Node, n *ast.MemberNode) {
-	word, args := wordOf(n.Node), []ast.Node(nil)
+	word, args := metricRootOf(n.Node), []ast.Node(nil)
 	if call, ok := n.Node.(*ast.CallNode); ok {
-		word, args = wordOf(call.Callee), call.Arguments
+		word, args = metricRootOf(call.Callee), call.Arguments
 	}
 	if _, known := r.vars[word]; word == "" || !known {
 		return
 	}
 	what, known := r.next(word, args)
 	name, literal := n.Property.(*ast.StringNode)
-	isField := literal && slices.Contains(results[word].fields, name.Value) && !slices.Contains(known, name.Value)
+	isField := literal && slices.Contains(metricRoots[word].fields, name.Value) && !slices.Contains(known, name.Value)
 	switch {
 	case what == "" || isField && len(args) == 1 && (word == "outcomes" || word == "stats" && r.mayBeGroup(args[0])):
-		return // a field of the result
+		// The path needs no further node or group, so this is an ordinary field access.
+		return
 	case isField:
-		r.fault(n.Property, "%s is missing the %s: write %s", word, what, results[word].form)
+		r.fault(n.Property, "%s is missing the %s: write %s", word, what, metricRoots[word].form)
 	case literal && !slices.Contains(known, name.Value):
 		r.fault(n.Property, "%s", unknown(what, name.Value, known))
 	}
 	call := &ast.CallNode{Callee: &ast.IdentifierNode{Value: word}, Arguments: append(slices.Clone(args), n.Property)}
-	r.made[call] = true
+	r.rewritten[call] = true
 	ast.Patch(node, call)
 }
 
-// mayBeGroup reports whether a name is computed or that of a group.
+// mayBeGroup reports whether name could refer to a group: either it is a known group's name, or its
+// value is not known until run time.
 func (r *resolver) mayBeGroup(name ast.Node) bool {
 	text, literal := name.(*ast.StringNode)
 	return !literal || slices.Contains(r.groups, text.Value)
 }
 
-// next returns which names can follow a word of results and the names after it: none
-// before a field.
+// next returns what may come next in a metric path that so far consists of word and args. For
+// example, after permits.d1 it returns "group" and the names of all groups. It returns "" if only a
+// field can follow.
 func (r *resolver) next(word string, args []ast.Node) (what string, names []string) {
 	switch {
 	case len(args) == 0 && word == "stats":
@@ -294,7 +327,8 @@ func (r *resolver) next(word string, args []ast.Node) (what string, names []stri
 		return "", nil
 	}
 	if first, literal := args[0].(*ast.StringNode); literal && !slices.Contains(r.nodes, first.Value) {
-		return "", nil // stats.GROUP
+		// The first name is not a node, so the path is stats.GROUP, which only a field can follow.
+		return "", nil
 	}
 	return "group", r.groups
 }

@@ -11,28 +11,35 @@ import (
 
 // Period selects the searches of a load by when their clients first sent them.
 type Period struct {
-	From, Until time.Duration // Until is excluded
-	During      []string      // ids of faults, all of which were in force
+	// From (inclusive) and Until (exclusive) are measured from the start of the run.
+	From, Until time.Duration
+	// During lists ids of faults. A search is selected only if all these faults were active when it
+	// was sent.
+	During []string
 }
 
-// selection is where a [LoadAnswer] in an expression comes from.
+// selection records which load and period a [LoadAnswer] covers, together with the function that
+// counts the load's results for another period.
 type selection struct {
 	Period
 	load  string
 	tally func(load string, p Period) LoadAnswer
 }
 
-// From is load.NAME.from(36s). Like Until and During, it returns the zero value outside an expression.
+// From implements load.NAME.from(t) in expressions: it restricts the results to searches first sent
+// at or after t. Like Until and During, it returns the zero value outside an expression.
 func (l LoadAnswer) From(t time.Duration) LoadAnswer {
 	return l.narrowed(func(p *Period) { p.From = max(p.From, t) })
 }
 
-// Until is load.NAME.until(10s).
+// Until implements load.NAME.until(t) in expressions: it restricts the results to searches first
+// sent before t.
 func (l LoadAnswer) Until(t time.Duration) LoadAnswer {
 	return l.narrowed(func(p *Period) { p.Until = min(p.Until, t) })
 }
 
-// During is load.NAME.during(ID).
+// During implements load.NAME.during(ID) in expressions: it restricts the results to searches first
+// sent while the fault with that id was active.
 func (l LoadAnswer) During(id string) LoadAnswer {
 	return l.narrowed(func(p *Period) { p.During = append(slices.Clip(p.During), id) })
 }
@@ -48,23 +55,25 @@ func (l LoadAnswer) narrowed(narrow func(*Period)) LoadAnswer {
 	return l
 }
 
-// periodMethods has the method of [LoadAnswer] for each word that selects a period.
+// periodMethods maps the lowercase names that users write, as in load.a.from(36s), to the Go
+// methods of [LoadAnswer].
 var periodMethods = map[string]string{"from": "From", "until": "Until", "during": "During"}
 
 const periodForms = "load.NAME.from(15s), load.NAME.from(15s).until(30s) or load.NAME.during(ID)"
 
-// period turns a call such as load.a.from(36s) into that of its method.
+// period validates a call such as load.a.from(36s), and rewrites it to call the Go method, here
+// [LoadAnswer.From].
 func (r *resolver) period(call *ast.CallNode) {
 	callee, isMember := call.Callee.(*ast.MemberNode)
 	word := fieldName(call.Callee)
-	if !isMember || r.made[call] || periodMethods[word] == "" && !strings.HasPrefix(callee.String(), "load") {
+	if !isMember || r.rewritten[call] || periodMethods[word] == "" && !strings.HasPrefix(callee.String(), "load") {
 		return
 	}
 	if periodMethods[word] == "" || len(call.Arguments) != 1 {
 		r.fault(callee.Property, "a period of a load is written %s", periodForms)
 		return
 	}
-	r.made[call] = true
+	r.rewritten[call] = true
 	ast.Patch(&callee.Property, &ast.StringNode{Value: periodMethods[word]})
 	argument := call.Arguments[0]
 	switch id := strings.Trim(argument.String(), `"`); {
@@ -83,7 +92,8 @@ func (r *resolver) period(call *ast.CallNode) {
 
 var periodCall = regexp.MustCompile(`\.(?:From|Until|During)\("?([^()"]*)"?\)`)
 
-// writtenPeriods undoes [resolver.period] in the text of a node, which has times in nanoseconds.
+// writtenPeriods restores the user's spelling of period calls in a printed expression, for error
+// messages. For example, .From(36000000000) becomes .from(36s).
 func writtenPeriods(text string) string {
 	return periodCall.ReplaceAllStringFunc(text, func(call string) string {
 		argument := periodCall.FindStringSubmatch(call)[1]

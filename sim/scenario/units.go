@@ -12,8 +12,8 @@ import (
 	"github.com/expr-lang/expr/ast"
 )
 
-// unit is what an operand, or each item of a list, measures. The zero value is unknown, and
-// fits any other.
+// unit is what a value in an expression measures, such as a count or a duration. A list has the
+// unit of its items. The empty unit means unknown, and is compatible with every unit.
 type unit string
 
 const (
@@ -25,18 +25,25 @@ const (
 	groupUnit    unit = "a group"
 )
 
-// operand is what is known of a value before it is evaluated.
+// operand is what static analysis knows about a subexpression. It is used to detect meaningless
+// comparisons, such as a count with a percentage.
 type operand struct {
-	unit     unit
-	constant bool // a number, or with shareUnit a percentage
+	unit unit
+	// constant is true if the operand is a number or percentage known at compile time. The field
+	// value then holds it.
+	constant bool
 	value    float64
 
-	excess     float64 // how far a share can exceed 1, as a sum of shares can
-	fractional bool    // a count need not be whole, as a mean need not
+	// excess is how far the operand can exceed 100% if it is a ratio. For example, it is 0 for
+	// throttled_share, and 1 for the sum of two such ratios.
+	excess float64
+	// fractional is true if the operand need not be an integer, like the mean of several counts.
+	fractional bool
 }
 
-// most returns the largest value of a share.
-func (o operand) most() float64 {
+// upperBound returns the largest value that o can have, assuming that o is a constant or a ratio
+// such as throttled_share.
+func (o operand) upperBound() float64 {
 	if o.constant {
 		return o.value
 	}
@@ -48,7 +55,8 @@ var mirrored = map[string]string{"<": ">", "<=": ">=", ">": "<", ">=": "<=", "==
 
 func isShare(field string) bool { return strings.HasSuffix(field, "_share") }
 
-// operandOf derives the unit of a node from those of its parts.
+// operandOf infers the unit of a syntax node, and its value if it is constant, from the node's
+// children.
 func (in *inspector) operandOf(node ast.Node) operand {
 	if node.Type() == reflect.TypeFor[time.Duration]() {
 		return operand{unit: durationUnit}
@@ -106,7 +114,8 @@ func (in *inspector) operandOf(node ast.Node) operand {
 
 func (in *inspector) unitOfField(n *ast.MemberNode) unit {
 	switch field := fieldName(n); {
-	case field == "": // an item of a list
+	// An index expression such as list[0] has the same unit as the list.
+	case field == "":
 		return in.operands[n.Node].unit
 	case field == "status":
 		return statusUnit
@@ -122,7 +131,8 @@ func (in *inspector) unitOfField(n *ast.MemberNode) unit {
 	return ""
 }
 
-// either describes a value that is one of several.
+// either describes a value that may come from any of the nodes, such as the two branches of a
+// conditional. If their units conflict, the result's unit is unknown.
 func (in *inspector) either(nodes ...ast.Node) (o operand) {
 	for _, n := range nodes {
 		u := in.operands[n].unit
@@ -144,25 +154,28 @@ func (in *inspector) arithmetic(n *ast.BinaryNode) operand {
 			in.report(true, "cannot use %s with %s and %s", n.Operator, l.unit, r.unit)
 		}
 		o.unit, o.value = in.either(n.Left, n.Right).unit, l.value+r.value
-		o.excess = max(0, l.most()+r.most()-1)
+		o.excess = max(0, l.upperBound()+r.upperBound()-1)
 		if n.Operator == "-" {
-			o.value, o.excess = l.value-r.value, max(0, l.most()-1)
+			o.value, o.excess = l.value-r.value, max(0, l.upperBound()-1)
 		}
-		if o.unit == statusUnit { // a sum or difference of statuses is none
+		// The sum or difference of HTTP statuses is not itself a status.
+		if o.unit == statusUnit {
 			o.unit = ""
 		}
 	case "*":
 		o.value = l.value * r.value
-		if l.unit == countUnit || r.unit == countUnit { // any other factor may be a total, as in 5% * 200
+		// A count times anything is a count, and a ratio times a ratio is a ratio. Other products
+		// have no known unit: in 5% * 200, the number could be a count or a mere factor.
+		if l.unit == countUnit || r.unit == countUnit {
 			o.unit = countUnit
 			o.fractional = o.fractional || l.unit != r.unit && !l.constant && !r.constant
 		} else if l.unit == shareUnit && r.unit == shareUnit {
-			o.unit, o.excess = shareUnit, max(0, l.most()*r.most()-1)
+			o.unit, o.excess = shareUnit, max(0, l.upperBound()*r.upperBound()-1)
 		}
 	case "/":
 		o.value, o.fractional = l.value/r.value, true
 		if r.constant {
-			o.excess = max(0, l.most()/r.value-1)
+			o.excess = max(0, l.upperBound()/r.value-1)
 		}
 		if l.unit == shareUnit && r.unit == "" || r.unit == countUnit && isPartOf(n.Left, n.Right) {
 			o.unit = shareUnit
@@ -173,8 +186,8 @@ func (in *inspector) arithmetic(n *ast.BinaryNode) operand {
 	return o
 }
 
-// isPartOf reports whether a sum of counts is included in another, which makes their
-// quotient a share. That of attempts and searches, for example, is none.
+// isPartOf reports whether part counts a subset of what whole counts, so that part / whole is at
+// most 1. For example, load.a.served is part of load.a.sent, but load.a.attempts is not.
 func isPartOf(part, whole ast.Node) bool {
 	if sum, ok := part.(*ast.BinaryNode); ok && sum.Operator == "+" {
 		return isPartOf(sum.Left, whole) && isPartOf(sum.Right, whole)
@@ -190,7 +203,9 @@ func isPartOf(part, whole ast.Node) bool {
 	return slices.Contains([]string{fieldName(p), "sent", "attempts", "total"}, fieldName(w))
 }
 
-// checkUnits checks one direction of a comparison: whether bound suits value.
+// checkUnits records a mistake if comparing value with bound is meaningless, as in "a.status ==
+// 999". It also notes which statuses and permit counts the expression tests. It is called twice per
+// comparison, with the sides swapped.
 func (in *inspector) checkUnits(value ast.Node, operator string, bound ast.Node) {
 	v, b := in.operands[value], in.operands[bound]
 	name, isText := bound.(*ast.StringNode)
@@ -206,7 +221,7 @@ func (in *inspector) checkUnits(value ast.Node, operator string, bound ast.Node)
 	case b.constant && b.value == 0:
 		in.noResponse = in.noResponse || v.unit == statusUnit
 	case v.unit == countUnit && b.constant && (b.unit == shareUnit || !v.fractional && b.value > 0 && b.value < 1):
-		in.countWithShare(value, operator, cmp.Or(in.percentages[bound], shown(100*b.value)+"%"))
+		in.countWithShare(value, operator, cmp.Or(in.percentages[bound], formatValue(100*b.value)+"%"))
 	case b.unit != "" && b.unit != v.unit:
 		in.report(true, "%s is compared with %s", min(v.unit, b.unit), max(v.unit, b.unit))
 	case v.unit == nodeUnit && isText && name.Value != "" && !slices.Contains(in.nodes, name.Value):
@@ -216,11 +231,11 @@ func (in *inspector) checkUnits(value ast.Node, operator string, bound ast.Node)
 	case !b.constant:
 	case v.unit == statusUnit && !isStatusBound(operator, b.value):
 		in.report(false, "%v is not an HTTP status, so this comparison checks nothing", b.value)
-	case v.unit == shareUnit && (b.value > v.most() || b.value == v.most() && (operator == "<=" || operator == ">")):
+	case v.unit == shareUnit && (b.value > v.upperBound() || b.value == v.upperBound() && (operator == "<=" || operator == ">")):
 		if b.unit == shareUnit {
-			in.report(false, "%s is at most %s%%, so this comparison checks nothing", sourceText(value), shown(100*v.most()))
+			in.report(false, "%s is at most %s%%, so this comparison checks nothing", sourceText(value), formatValue(100*v.upperBound()))
 		} else {
-			in.report(false, "%s is between 0 and %v, so comparing it with %v checks nothing: write %[3]v%%", sourceText(value), v.most(), b.value)
+			in.report(false, "%s is between 0 and %v, so comparing it with %v checks nothing: write %[3]v%%", sourceText(value), v.upperBound(), b.value)
 		}
 	}
 }
@@ -232,7 +247,8 @@ func isStatusBound(operator string, bound float64) bool {
 	return bound >= 1 && bound <= 600
 }
 
-// countWithShare says what to write instead of comparing a count with a percentage.
+// countWithShare records the mistake of comparing a count with a percentage, and suggests
+// multiplying the percentage by a total.
 func (in *inspector) countWithShare(count ast.Node, operator, percentage string) {
 	if field, ok := count.(*ast.MemberNode); ok && field.Node.Type() == reflect.TypeFor[LoadAnswer]() && fieldName(field) != "sent" {
 		in.report(true, "%s is a count, not a share: write %[1]s %s %s * %s.sent", sourceText(field), operator, percentage, sourceText(field.Node))

@@ -24,12 +24,12 @@ func (f *File) Warnings() (all Faults) {
 	return all
 }
 
-// StaticWarnings returns the warnings that a valid file gets without being run, sorted by place.
+// StaticWarnings returns the warnings that can be found without running a valid file, sorted by
+// position. They cover rules, index patterns and limits that match nothing, keys that another key
+// overrides, skipped trace records, and likely mistakes in expressions.
 //
-// It returns the rules and settings that OpenSearch would reject. Those that the file declares
-// are in force nevertheless; a step that sends one gets OpenSearch's 400.
-// It also returns the rules, index patterns and limits that match nothing, a key that another
-// overrides, the skipped records of traces, and the [Program.Warnings] of its expressions.
+// They also cover rules and settings that OpenSearch would reject. These still take effect if they
+// are part of the initial state, but a step that sends one gets a 400.
 func (f *File) StaticWarnings() []Warning {
 	warnings := slices.Clone(f.parsedFrom().warnings)
 	state := cluster.Empty()
@@ -52,7 +52,8 @@ func (f *File) StaticWarnings() []Warning {
 }
 
 func (f *File) ruleWarnings(state *cluster.State) (warnings []Warning) {
-	const group = "any" // no check of a rule depends on its group
+	// A rule's validity does not depend on its group, so one placeholder group serves all rules.
+	const group = "any"
 	state = applyIfValid(state, &cluster.CreateGroup{Group: cluster.Group{ID: group}})
 	full := false
 	for _, r := range f.Rules {
@@ -60,7 +61,9 @@ func (f *File) ruleWarnings(state *cluster.State) (warnings []Warning) {
 		rule.ID = r.Name
 		strict := &cluster.CreateRule{Rule: rule, Strict: true}
 		err := strict.Validate()
-		if err == nil && !full { // one warning covers all rules beyond the limit
+		// Once the maximum number of rules is exceeded, skip this check, so that the warning is not
+		// repeated for every further rule.
+		if err == nil && !full {
 			_, err = cluster.Apply(state, strict)
 			full = cluster.KindOf(err) == cluster.TooMany
 		}
@@ -81,7 +84,9 @@ func (f *File) stepWarnings() (warnings []Warning) {
 		case step.PutSettings != nil:
 			err = step.PutSettings.Change().CheckMaxRules()
 		}
-		if err != nil && !step.AllowNoEffect && len(step.Expect) == 0 { // otherwise the run judges the response
+		// A step with expect or allow_no_effect may provoke the 400 on purpose, so it gets no
+		// warning.
+		if err != nil && !step.AllowNoEffect && len(step.Expect) == 0 {
 			warnings = append(warnings, f.warning(fmt.Sprintf("steps[%d]", i), "this request gets a 400, as it would from OpenSearch: %v", err))
 		}
 	}
@@ -92,7 +97,8 @@ func (f *File) rejectedUpstream(path, what string, err error) Warning {
 	return f.warning(path, "wlmsim accepts this %s, but OpenSearch would reject it: %v", what, err)
 }
 
-// applyIfValid ignores errors, which [Parse] reports.
+// applyIfValid returns the state after command c, or s unchanged if c fails. The error is dropped
+// because [Parse] reports it.
 func applyIfValid(s *cluster.State, c cluster.Command) *cluster.State {
 	if next, err := cluster.Apply(s, c); err == nil {
 		return next

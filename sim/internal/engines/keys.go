@@ -46,7 +46,8 @@ func walkStruct(v reflect.Value, path string, visit func(Key) bool) {
 		case tag == "":
 			walkValue(value, path, visit)
 		case !visit(k):
-		case form == "action": // its keys stand beside it
+		// An action's options are keys of the step itself, so the path does not grow.
+		case form == "action":
 			walkValue(value, path, visit)
 		default:
 			walkValue(value, k.Path, visit)
@@ -78,7 +79,8 @@ func nameOf(t reflect.Type, field reflect.StructField) string {
 		owner = "Step"
 	case "Named":
 		owner = "Request"
-	case "Network": // engines treat the cluster's and a link's differently
+	// Cluster and Link both embed Network, but engines treat their keys differently.
+	case "Network":
 		owner = t.Name()
 	}
 	return strings.ToLower(wordStart.ReplaceAllString(owner, "_$0")) + "." + tag

@@ -6,7 +6,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 )
 
-// The keys of steps in version 1.
+// These tables list the keys of a version 1 step, and how each key is translated.
 var (
 	stepKeys = actionKeys.with(keys{
 		"at":     required,
@@ -55,7 +55,8 @@ var (
 	nodeStepKeys     = subject("step", "delay").with(keys{"node": required})
 )
 
-// action returns the form of an action, whose keys now stand beside its time.
+// action describes a version 1 action with the keys k. Version 1 nested these keys under the
+// action's name; the translation moves them up into the step.
 func action(k keys, rewrite func(*translator, *node)) form {
 	return form{action: true, inline: true, keys: k, rewrite: rewrite}
 }
@@ -64,14 +65,15 @@ func request(k keys, rewrite func(*translator, *node)) form {
 	return action(same("id", "via").with(k), rewrite)
 }
 
-// subject returns the key that has become the value of an action, and unchanged keys:
-// crash: {node: d1} is now crash: d1.
+// subject describes the keys of an action whose main argument has become the action's value. For
+// example, subject("node", "crash") turns "crash: {node: d1}" into "crash: d1". The keys listed in
+// unchanged keep their names.
 func subject(old, current string, unchanged ...string) keys {
 	return same(unchanged...).with(keys{old: {as: current, required: true}})
 }
 
-// adding returns a rewrite that adds a key if it is missing. An id of "" is filled in by
-// [translator.connect].
+// adding returns a rewrite that adds "key: text" to a mapping unless the key is set. An empty text
+// is a placeholder for an id, which [translator.connect] generates later.
 func adding(key, text string) func(*translator, *node) {
 	return func(_ *translator, n *node) { n.setDefault(key, text) }
 }
@@ -91,8 +93,9 @@ func rewriteSettings(t *translator, n *node) {
 	}
 }
 
-// keepStreams keeps a link with loss 1 from becoming a partition: in version 1 it lost
-// every datagram, but only delayed streams.
+// keepStreams replaces "loss: 1" with a value just below 1, to preserve its version 1 meaning:
+// datagrams are dropped, but streams are only delayed. In the current format, a loss of exactly 1
+// is a full partition.
 func keepStreams(_ *translator, link *node) {
 	loss := link.get("loss")
 	if value, err := strconv.ParseFloat(loss.text(), 64); err == nil && value == 1 {

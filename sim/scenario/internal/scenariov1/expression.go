@@ -13,13 +13,15 @@ import (
 	"github.com/expr-lang/expr/parser/lexer"
 )
 
-// maxExpression is the length in bytes that both languages allow.
+// maxExpression is the maximum length of an expression in bytes, in version 1 as in the current
+// format.
 const maxExpression = 2000
 
-// functions has the functions of version 1, which are paths now.
+// functions describes how each function of version 1 becomes a dotted path. For example,
+// bucket_peak("d1", "g") becomes permits.d1.g.peak.
 var functions = map[string]struct {
-	head, tail string // around the arguments
-	min, max   int    // number of arguments
+	head, tail string // The translated path is head, then the arguments, then tail.
+	min, max   int    // min and max bound the number of arguments.
 	usage      string
 }{
 	"stats":       {"stats", "", 1, 2, "(group) or (node, group)"},
@@ -29,8 +31,9 @@ var functions = map[string]struct {
 	"bucket_peak": {"permits", ".peak", 2, 2, "(node, group)"},
 }
 
-// loadFields has the current names of a load's fields. Version 1 counted every 429 as
-// throttled, and the latency of every search.
+// loadFields maps the version 1 names of a load's result fields to the current fields with the same
+// meaning. For example, "throttled" used to count every 429, and "latency" used to include failed
+// searches.
 var loadFields = map[string]string{
 	"completed":       "served",
 	"cancelled":       "gave_up",
@@ -40,9 +43,9 @@ var loadFields = map[string]string{
 	"latency":         "latency_all",
 }
 
-// Expression translates an expression. It replaces tokens and keeps the text between
-// them, so that users recognize the result. A text with a syntax error is returned as it
-// is, for package scenario to explain.
+// Expression translates a version 1 expression to the current syntax. It replaces individual tokens
+// instead of reformatting, so that users recognize the result. An expression with a syntax error is
+// returned unchanged; package scenario reports the error.
 func Expression(text string) (string, error) {
 	if len(text) > maxExpression || !parses(text) {
 		return text, nil
@@ -51,7 +54,8 @@ func Expression(text string) (string, error) {
 	if err != nil {
 		return text, err
 	}
-	e := &expression{source: []rune(text), tokens: tokens[:len(tokens)-1]} // without EOF
+	// Drop the last token, which marks the end of the input.
+	e := &expression{source: []rune(text), tokens: tokens[:len(tokens)-1]}
 	translated := e.span(0, len(e.tokens))
 	return translated, e.err
 }
@@ -61,19 +65,19 @@ func parses(text string) bool {
 	return err == nil
 }
 
-// expression is a valid expression during its translation.
+// expression holds the source and tokens of a version 1 expression while it is being translated.
 type expression struct {
 	source []rune
 	tokens []lexer.Token
 	err    error
 }
 
-// is reports whether there is a token i that is one of some names, operators or brackets.
+// is reports whether token i exists, is not a string literal, and equals one of values.
 func (e *expression) is(i int, values ...string) bool {
 	return i >= 0 && i < len(e.tokens) && e.tokens[i].Kind != lexer.String && slices.Contains(values, e.tokens[i].Value)
 }
 
-// span translates the tokens from from up to to.
+// span returns the translation of e.tokens[from:to].
 func (e *expression) span(from, to int) string {
 	var b strings.Builder
 	for i := from; i < to; {
@@ -87,7 +91,9 @@ func (e *expression) span(from, to int) string {
 	return b.String()
 }
 
-// gapBefore returns the space before a token. a-b would now be a name and 5% a percentage.
+// gapBefore returns the whitespace to write before token i. It keeps existing gaps, and adds spaces
+// around the binary operators - and %, because the current syntax reads a-b as one name and 5% as a
+// percentage.
 func (e *expression) gapBefore(i int) string {
 	if e.tokens[i-1].To < e.tokens[i].From || e.needsSpaces(i-1) || e.needsSpaces(i) {
 		return " "
@@ -117,7 +123,8 @@ func (e *expression) term(i int) (text string, next int) {
 	return string(e.source[t.From:t.To]), i + 1
 }
 
-// endsLoad reports whether the operand that ends at token i is the result of a load.
+// endsLoad reports whether the operand that ends at token i may be a load's result, such as load.a.
+// The field that follows it may then need renaming.
 func (e *expression) endsLoad(i int) bool {
 	if e.namesLoad(i) {
 		return true
@@ -125,7 +132,9 @@ func (e *expression) endsLoad(i int) bool {
 	if e.is(i, "load", "shards") {
 		return false
 	}
-	// A load that is stored in a variable or a list can be any operand but outcomes(...).
+	// The expression may use a load indirectly, as in "let l = load.a; l.failed". If it does,
+	// assume that this operand is a load, unless it is a call of outcomes(...), whose fields have
+	// the same names but must not be renamed.
 	stored := false
 	for k := range e.tokens {
 		if e.is(k, "outcomes") && e.is(k+1, "(") {
@@ -143,7 +152,7 @@ func (e *expression) namesLoad(i int) bool {
 	return e.is(i-2, "load") && e.is(i-1, ".", "?.") || e.is(i-3, "load") && e.is(i-2, "[") && e.is(i, "]")
 }
 
-// argument is the tokens from from up to to.
+// argument locates one argument of a call: it consists of tokens[from:to].
 type argument struct{ from, to int }
 
 // arguments returns the arguments of the call at i, and the index after the call.
@@ -182,7 +191,9 @@ func (e *expression) call(i int) (text string, next int) {
 	}
 	text = f.head
 	for _, a := range args {
-		if name := e.literal(a); plainName.MatchString(name) && parses(name) { // a keyword does not parse
+		// Use dot notation for an identifier, and brackets otherwise. The call of parses rules out
+		// keywords such as "in".
+		if name := e.literal(a); plainName.MatchString(name) && parses(name) {
 			text += "." + name
 		} else {
 			text += "[" + e.span(a.from, a.to) + "]"

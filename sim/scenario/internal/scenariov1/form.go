@@ -10,35 +10,41 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// form describes a value of version 1 and what becomes of it. The zero value stands for
-// a value that is the same in both languages.
+// form describes the structure of a YAML value in version 1, and how to translate the value to the
+// current format. The zero form leaves the value unchanged.
 type form struct {
-	as       string // the current key, if it differs
-	inline   bool   // the keys or items of this value move into its parent
-	action   bool   // a step has one such key
+	// as is the key's name in the current format, or "" if it was not renamed.
+	as string
+	// inline removes one level of nesting: the value's keys or items move into its parent.
+	inline bool
+	// action marks a key such as "crash", of which a step may have only one.
+	action   bool
 	required bool
-	orScalar bool // a single value can stand in place of the mapping
+	// orScalar allows a scalar in place of the mapping, as in "service_time: 50ms".
+	orScalar bool
 
-	// At most one of these is set.
-	keys    keys  // of a mapping with fixed keys
-	entries *form // of a mapping by name
-	items   *form // of a list
+	// keys describes a mapping with fixed keys. At most one of keys, entries and items is set.
+	keys keys
+	// entries describes each value of a mapping whose keys the user chooses, such as index names.
+	entries *form
+	// items describes each item of a list.
+	items *form
 
-	// rewrite does what renaming cannot. It gets a value without errors, whose parts are
-	// already translated.
+	// rewrite, if set, makes changes that go beyond renaming keys. It runs after the value's
+	// children have been translated, and only if they had no errors.
 	rewrite func(*translator, *node)
 }
 
 type keys map[string]form
 
-// with returns the keys of k and of more.
+// with returns a new table that contains the entries of both tables.
 func (k keys) with(more keys) keys {
 	all := maps.Clone(k)
 	maps.Copy(all, more)
 	return all
 }
 
-// same returns keys that have not changed.
+// same returns a table of keys that are identical in version 1 and the current format.
 func same(names ...string) keys {
 	k := keys{}
 	for _, name := range names {
@@ -47,7 +53,8 @@ func same(names ...string) keys {
 	return k
 }
 
-// shape returns what a value must be, or "" if package scenario checks that.
+// shape returns whether the value must be a list, a mapping or a scalar. It returns "" for a value
+// that is passed through unchanged, which package scenario validates later.
 func (f form) shape() shape {
 	switch {
 	case f.items != nil:
@@ -60,18 +67,23 @@ func (f form) shape() shape {
 	return ""
 }
 
-// Error is something that version 1 does not allow.
+// Error is a validation error in a version 1 file.
 type Error struct {
-	At      *token.Position
-	Message string // "" for an unknown key
-	Key     string // that is unknown
+	At *token.Position
+	// Message describes the error. It is empty for an unknown key; the caller then builds a message
+	// from Key and Allowed.
+	Message string
+	// Key is the unknown key, if any, and Allowed lists the keys that are valid in its place.
+	Key     string
 	Allowed []string
 }
 
-// translator collects what one translation finds.
+// translator collects the errors and the renamed keys while one file or step is translated.
 type translator struct {
-	Errors  []Error
-	renamed map[[2]int]rename // by line and column of the value
+	Errors []Error
+	// renamed records the old and new name of each renamed key, indexed by the line and column of
+	// the key's value.
+	renamed map[[2]int]rename
 }
 
 type rename struct{ old, current string }
@@ -82,7 +94,9 @@ func (t *translator) errorf(at *token.Position, format string, args ...any) {
 	t.Errors = append(t.Errors, Error{At: at, Message: fmt.Sprintf(format, args...)})
 }
 
-// Reword puts the key that the user wrote into a message about the value at a position.
+// Reword makes an error message use the key that the user wrote. For example, if the key of the
+// value at line and column was renamed from service_time to takes, "takes: ..." becomes
+// "service_time: ...".
 func (t *translator) Reword(line, column int, message string) string {
 	r, renamed := t.renamed[[2]int{line, column}]
 	if rest, found := strings.CutPrefix(message, r.current); renamed && found && strings.IndexAny(rest, ": ") == 0 {
@@ -91,7 +105,7 @@ func (t *translator) Reword(line, column int, message string) string {
 	return message
 }
 
-// convert translates a value in place. Errors call it name.
+// convert translates n in place, as f describes. name identifies the value in error messages.
 func (t *translator) convert(n *node, f form, name string) {
 	if f.shape() == "" || f.orScalar && n.shape == scalar {
 		return
@@ -117,7 +131,7 @@ func (t *translator) convert(n *node, f form, name string) {
 func (t *translator) checkKeys(n *node, known keys, name string) {
 	allowed := slices.Sorted(maps.Keys(known))
 	seen := map[string]bool{}
-	var given []string // actions
+	var given []string // given collects the action keys, of which a step may have only one.
 	for _, c := range n.children {
 		switch _, ok := known[c.key]; {
 		case !ok:

@@ -1,6 +1,7 @@
 package scenariov1
 
-// The keys of version 1. Those of steps are in actions.go.
+// These tables list the keys of a version 1 file, and how each key is translated. The keys of steps
+// are in actions.go.
 var (
 	fileForm = form{keys: same("seed").with(keys{
 		"version":  {required: true, rewrite: checkVersion},

@@ -21,9 +21,9 @@ const (
 type node struct {
 	shape    shape
 	at       *token.Position
-	key      string // in the parent mapping
+	key      string // key is this node's key if its parent is a mapping.
 	keyAt    *token.Position
-	value    ast.Node // of a scalar
+	value    ast.Node // value is set only if this node is a scalar.
 	children []*node
 }
 
@@ -41,7 +41,9 @@ func fromAST(from ast.Node) *node {
 		for _, pair := range from.Values {
 			n.add(fromAST(pair.Value).keyedBy(fromAST(pair.Key)))
 		}
-		if !from.IsFlowStyle && len(n.children) > 0 { // its token is the first colon
+		// The parser positions a block mapping at its first colon. Use the first key's position
+		// instead.
+		if !from.IsFlowStyle && len(n.children) > 0 {
 			n.at = n.children[0].keyAt
 		}
 	default:
@@ -137,7 +139,8 @@ func (n *node) remove(key string) *node {
 
 func (n *node) add(children ...*node) { n.children = append(n.children, children...) }
 
-// setDefault gives a mapping a key unless it has that with a value other than "".
+// setDefault sets key to text in the mapping n if the key is missing or its value is the empty
+// string.
 func (n *node) setDefault(key, text string) {
 	found := n.get(key)
 	if found == nil {
