@@ -98,7 +98,8 @@ func (p *Program) holdsOnlyWhilePending(id string, vars map[string]any) bool {
 	if holds, err := p.Holds(vars); err != nil || !holds {
 		return false
 	}
-	later, answered := maps.Clone(vars), reflect.New(answer.Type()).Elem()
+	later := maps.Clone(vars)
+	answered := reflect.New(answer.Type()).Elem()
 	for status := http.StatusOK; status < 600; status++ {
 		if http.StatusText(status) == "" {
 			continue
@@ -126,7 +127,8 @@ func (g guards) addField(n *ast.MemberNode) {
 	if t := n.Node.Type(); t.Kind() != reflect.Interface && !t.Implements(reflect.TypeFor[partial]()) {
 		return
 	}
-	subject, field := sourceText(n.Node), fieldName(n)
+	subject := sourceText(n.Node)
+	field := fieldName(n)
 	g[&n.Node] = func(value any) error {
 		if result, ok := value.(partial); ok && result.whyAbsent(field) != "" {
 			return Absent{subject + " " + result.whyAbsent(field)}
@@ -209,7 +211,8 @@ func (g guards) Visit(node *ast.Node) {
 	t := (*node).Type()
 	signature := reflect.FuncOf([]reflect.Type{reflect.TypeFor[any]()}, []reflect.Type{t, reflect.TypeFor[error]()}, false)
 	call := reflect.MakeFunc(signature, func(args []reflect.Value) []reflect.Value {
-		value, result := args[0].Interface(), reflect.New(t).Elem()
+		value := args[0].Interface()
+		result := reflect.New(t).Elem()
 		err := guard(value)
 		if absent, ok := value.(Absent); ok {
 			err = absent

@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -96,6 +95,16 @@ func (n *names) reworded(message string) string {
 // describe translates the name of a Go type into words for an error message, such as "a number" for
 // float64.
 func (n *names) describe(kind string) string {
+	switch kind {
+	case "bool":
+		return "true or false"
+	case "int", "float64":
+		return "a number"
+	case "string":
+		return "a string"
+	case "time.Duration":
+		return "a duration (such as 250ms)"
+	}
 	if t := typesOf(n.vars)[kind]; t != nil {
 		return "a result (with " + strings.Join(exprFields(t), ", ") + ")"
 	}
@@ -105,16 +114,7 @@ func (n *names) describe(kind string) string {
 	case strings.HasPrefix(kind, "[]"):
 		return "a list"
 	}
-	return cmp.Or(basicTypes[kind], kind)
-}
-
-// basicTypes maps the names of scalar Go types to the words that error messages use for them.
-var basicTypes = map[string]string{
-	"bool":          "true or false",
-	"int":           "a number",
-	"float64":       "a number",
-	"string":        "a string",
-	"time.Duration": "a duration (such as 250ms)",
+	return kind
 }
 
 func (n *names) unknown(name string) string {

@@ -3,7 +3,6 @@ package scenario
 import (
 	"fmt"
 	"math"
-	"reflect"
 	"strings"
 
 	"github.com/expr-lang/expr/ast"
@@ -42,7 +41,8 @@ func checkCost(text string) error {
 		return nil
 	}
 	c := &costEstimator{bound: map[string]extent{}}
-	if c.of(tree.Node); c.exceeded {
+	c.of(tree.Node)
+	if c.exceeded {
 		return fmt.Errorf("memory budget exceeded: the expression could need more than %d bytes or steps", maxExpressionCost)
 	}
 	return nil
@@ -75,7 +75,8 @@ func (c *costEstimator) estimate(node ast.Node) extent {
 	case *ast.PointerNode:
 		return c.variable("#" + n.Name)
 	case *ast.VariableDeclaratorNode:
-		defer c.bind(n.Name, c.of(n.Value))()
+		restore := c.bind(n.Name, c.of(n.Value))
+		defer restore()
 		return c.of(n.Expr)
 	case *ast.BuiltinNode:
 		return c.builtin(n)
@@ -99,22 +100,41 @@ func (c *costEstimator) estimate(node ast.Node) extent {
 
 // operandsOf returns the subexpressions of a syntax node. In a field access such as a.status, only
 // a counts as a subexpression.
-func operandsOf(node ast.Node) (operands []ast.Node) {
-	if n, ok := node.(*ast.MemberNode); ok && fieldName(n) != "" {
+// The node kinds that [costEstimator.estimate] handles itself are not covered.
+func operandsOf(node ast.Node) []ast.Node {
+	switch n := node.(type) {
+	case *ast.BinaryNode:
+		return []ast.Node{n.Left, n.Right}
+	case *ast.UnaryNode:
 		return []ast.Node{n.Node}
-	}
-	for field, value := range reflect.ValueOf(node).Elem().Fields() {
-		if !field.IsExported() {
-			continue
+	case *ast.ChainNode:
+		return []ast.Node{n.Node}
+	case *ast.PredicateNode:
+		return []ast.Node{n.Node}
+	case *ast.MemberNode:
+		if fieldName(n) != "" {
+			return []ast.Node{n.Node}
 		}
-		switch child := value.Interface().(type) {
-		case ast.Node:
-			operands = append(operands, child)
-		case []ast.Node:
-			operands = append(operands, child...)
+		return []ast.Node{n.Node, n.Property}
+	case *ast.SliceNode:
+		operands := []ast.Node{n.Node}
+		if n.From != nil {
+			operands = append(operands, n.From)
 		}
+		if n.To != nil {
+			operands = append(operands, n.To)
+		}
+		return operands
+	case *ast.PairNode:
+		return []ast.Node{n.Key, n.Value}
+	case *ast.CallNode:
+		return append([]ast.Node{n.Callee}, n.Arguments...)
+	case *ast.MapNode:
+		return n.Pairs
+	case *ast.SequenceNode:
+		return n.Nodes
 	}
-	return operands
+	return nil
 }
 
 // sum estimates the combined size of the nodes' values, as if they were concatenated.

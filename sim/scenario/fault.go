@@ -129,18 +129,29 @@ func distance(a, b []rune) int {
 	for i := range rows {
 		rows[i] = make([]int, len(b)+1)
 		for j := range rows[i] {
-			d := i + j
-			if i > 0 && j > 0 {
-				d = 1 + min(rows[i-1][j], rows[i][j-1], rows[i-1][j-1])
+			switch {
+			case i == 0:
+				rows[i][j] = j
+			case j == 0:
+				rows[i][j] = i
+			default:
+				rows[i][j] = prefixDistance(rows, a, b, i, j)
 			}
-			if i > 0 && j > 0 && a[i-1] == b[j-1] {
-				d = min(d, rows[i-1][j-1])
-			}
-			if i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1] {
-				d = min(d, rows[i-2][j-2]+1)
-			}
-			rows[i][j] = d
 		}
 	}
 	return rows[len(a)][len(b)]
+}
+
+// prefixDistance returns the edit distance between a[:i] and b[:j]. rows must already hold the
+// distances between all shorter prefixes.
+func prefixDistance(rows [][]int, a, b []rune, i, j int) int {
+	change := 1
+	if a[i-1] == b[j-1] {
+		change = 0
+	}
+	d := min(rows[i-1][j]+1, rows[i][j-1]+1, rows[i-1][j-1]+change)
+	if i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1] {
+		d = min(d, rows[i-2][j-2]+1)
+	}
+	return d
 }

@@ -50,7 +50,8 @@ func (p *Program) Values(vars map[string]any) string {
 		}
 		v, known := p.valueOf(n, vars)
 		if name := undisguised(n.String()); known && !slices.Contains(names, name) {
-			names, values = append(names, name), append(values, formatValue(v))
+			names = append(names, name)
+			values = append(values, formatValue(v))
 		}
 	}
 	walk(tree.Node)
@@ -119,7 +120,8 @@ func (p *Program) operands(list, n ast.Node, vars map[string]any, values []strin
 	case *ast.UnaryNode:
 		return p.operands(list, n.Node, vars, values)
 	case *ast.BinaryNode:
-		return p.operands(list, n.Right, vars, p.operands(list, n.Left, vars, values))
+		values = p.operands(list, n.Left, vars, values)
+		return p.operands(list, n.Right, vars, values)
 	}
 	if p.literal(n) {
 		return values
@@ -133,8 +135,11 @@ func (p *Program) operands(list, n ast.Node, vars map[string]any, values []strin
 		n = list
 		v, known = p.valueOf(list, vars)
 	}
+	if !known {
+		return values
+	}
 	text := undisguised(n.String()) + " is " + formatValue(v)
-	if !known || slices.Contains(values, text) {
+	if slices.Contains(values, text) {
 		return values
 	}
 	return append(values, text)

@@ -172,7 +172,9 @@ func (in *inspector) comparesWithNil(value, other ast.Node) bool {
 	if _, isNil := other.(*ast.NilNode); !isNil {
 		return false
 	}
-	switch t, name := value.Type(), sourceText(value); {
+	t := value.Type()
+	name := sourceText(value)
+	switch {
 	case in.mayFindNothing(value):
 	case t == reflect.TypeFor[Failure]():
 		in.report(true, `%s is never nil: write %[1]s.type != ""`, name)

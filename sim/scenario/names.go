@@ -48,9 +48,12 @@ func (f *File) names(scope Scope) *names {
 	if scope != InOutcome {
 		c := &checker{file: f.Filled()}
 		c.collect()
-		n.vars, n.nodes, n.groups = f.Vars(scope, Env{}), c.nodes, append(c.groups, cluster.DefaultGroupID)
+		n.vars = f.Vars(scope, Env{})
+		n.nodes = c.nodes
+		n.groups = append(c.groups, cluster.DefaultGroupID)
 		for i := range f.Steps {
-			if s := &f.Steps[i]; scope == InRun && s.Answered() {
+			s := &f.Steps[i]
+			if scope == InRun && s.Answered() {
 				n.requests[s.ID()] = s
 			} else if s.Lasting() != nil && s.ID() != "" {
 				n.faults = append(n.faults, s.ID())
@@ -65,7 +68,8 @@ func (f *File) names(scope Scope) *names {
 	n.nodes, n.groups = known.nodes, known.groups
 	for _, o := range f.Filled().Explore.Observe {
 		if p, _, err := known.compile(o.Value, false); err == nil {
-			n.vars[o.Name], n.observed[o.Name] = reflect.Zero(p.kind).Interface(), p.inspection.unit
+			n.vars[o.Name] = reflect.Zero(p.kind).Interface()
+			n.observed[o.Name] = p.inspection.unit
 		}
 	}
 	return n
@@ -283,9 +287,11 @@ func metricRootOf(n ast.Node) string {
 // stats("d1"), and then stats("d1").g becomes stats("d1", "g"). It reports unknown nodes and
 // groups.
 func (r *resolver) path(node *ast.Node, n *ast.MemberNode) {
-	word, args := metricRootOf(n.Node), []ast.Node(nil)
+	word := metricRootOf(n.Node)
+	var args []ast.Node
 	if call, ok := n.Node.(*ast.CallNode); ok {
-		word, args = metricRootOf(call.Callee), call.Arguments
+		word = metricRootOf(call.Callee)
+		args = call.Arguments
 	}
 	if _, known := r.vars[word]; word == "" || !known {
 		return

@@ -76,7 +76,8 @@ func (r *resolver) period(call *ast.CallNode) {
 	r.rewritten[call] = true
 	ast.Patch(&callee.Property, &ast.StringNode{Value: periodMethods[word]})
 	argument := call.Arguments[0]
-	switch id := strings.Trim(argument.String(), `"`); {
+	id := strings.Trim(argument.String(), `"`)
+	switch {
 	case word != "during":
 		if _, isTime := argument.(*ast.ConstantNode); !isTime {
 			r.fault(argument, "%s needs a time, such as 36s: a period of a load is written %s", word, periodForms)

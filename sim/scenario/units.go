@@ -85,7 +85,8 @@ func (in *inspector) operandOf(node ast.Node) operand {
 	case *ast.ConditionalNode:
 		return in.either(n.Exp1, n.Exp2)
 	case *ast.UnaryNode:
-		if o := in.operands[n.Node]; n.Operator == "-" {
+		if n.Operator == "-" {
+			o := in.operands[n.Node]
 			o.value = -o.value
 			return o
 		}
@@ -139,7 +140,8 @@ func (in *inspector) either(nodes ...ast.Node) (o operand) {
 		if o.unit != "" && u != "" && u != o.unit {
 			return operand{}
 		}
-		o.unit, o.excess = cmp.Or(o.unit, u), max(o.excess, in.operands[n].excess)
+		o.unit = cmp.Or(o.unit, u)
+		o.excess = max(o.excess, in.operands[n].excess)
 		o.fractional = o.fractional || in.operands[n].fractional
 	}
 	return o
@@ -153,10 +155,12 @@ func (in *inspector) arithmetic(n *ast.BinaryNode) operand {
 		if l.unit != "" && r.unit != "" && l.unit != r.unit {
 			in.report(true, "cannot use %s with %s and %s", n.Operator, l.unit, r.unit)
 		}
-		o.unit, o.value = in.either(n.Left, n.Right).unit, l.value+r.value
+		o.unit = in.either(n.Left, n.Right).unit
+		o.value = l.value + r.value
 		o.excess = max(0, l.upperBound()+r.upperBound()-1)
 		if n.Operator == "-" {
-			o.value, o.excess = l.value-r.value, max(0, l.upperBound()-1)
+			o.value = l.value - r.value
+			o.excess = max(0, l.upperBound()-1)
 		}
 		// The sum or difference of HTTP statuses is not itself a status.
 		if o.unit == statusUnit {
@@ -170,10 +174,12 @@ func (in *inspector) arithmetic(n *ast.BinaryNode) operand {
 			o.unit = countUnit
 			o.fractional = o.fractional || l.unit != r.unit && !l.constant && !r.constant
 		} else if l.unit == shareUnit && r.unit == shareUnit {
-			o.unit, o.excess = shareUnit, max(0, l.upperBound()*r.upperBound()-1)
+			o.unit = shareUnit
+			o.excess = max(0, l.upperBound()*r.upperBound()-1)
 		}
 	case "/":
-		o.value, o.fractional = l.value/r.value, true
+		o.value = l.value / r.value
+		o.fractional = true
 		if r.constant {
 			o.excess = max(0, l.upperBound()/r.value-1)
 		}

@@ -42,7 +42,12 @@ func walkStruct(v reflect.Value, path string, visit func(Key) bool) {
 		if value.IsZero() || tag == "" && form != "list" {
 			continue
 		}
-		switch k := (Key{nameOf(v.Type(), field), strings.TrimPrefix(path+"."+tag, "."), reflect.Indirect(value)}); {
+		k := Key{
+			Name:  nameOf(v.Type(), field),
+			Path:  strings.TrimPrefix(path+"."+tag, "."),
+			Value: reflect.Indirect(value),
+		}
+		switch {
 		case tag == "":
 			walkValue(value, path, visit)
 		case !visit(k):

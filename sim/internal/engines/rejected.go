@@ -17,7 +17,8 @@ import (
 func (e Engine) Check(f *scenario.File, obstacle func(Key) string) error {
 	var errs scenario.Faults
 	walk(f, func(k Key) bool {
-		entry, before := entryOf(k.Name), len(errs)
+		entry := entryOf(k.Name)
+		before := len(errs)
 		if entry.Rejected&e != 0 && !requestsNothing(k) {
 			errs = append(errs, f.Fault(k.Path, "%s does not support %s: %s", e, k.Path, entry.Advice))
 		}
