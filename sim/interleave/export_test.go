@@ -32,6 +32,11 @@ func ExploreWithFreeYields(t testing.TB, o Options, yields int, body func(testin
 	return r.failure.kind, r.warnings
 }
 
+// UseUpTimeout has the effect of a body that takes all of Options.Timeout. Call it from a body.
+func UseUpTimeout() {
+	tell(func(x *execution) { x.began = x.began.Add(-x.Timeout) })
+}
+
 // FunctionStyleAtomics lists the uses in a source file.
 func FunctionStyleAtomics(name, source string) (texts []string) {
 	for _, use := range functionStyleAtomics(name, []byte(source)) {

@@ -432,6 +432,19 @@ func TestManyLibraryCallsAreNoLivelock(t *testing.T) {
 	require.Contains(t, warnings[0], "too many calls into the standard library")
 }
 
+func TestManyLibraryCallsHideNoFailedAssertion(t *testing.T) {
+	needHooks(t)
+	kind, warnings := interleave.ExploreWithFreeYields(t, defaults, 1, func(t testing.TB) {
+		together(func() {})
+		var n expvar.Int
+		for range 3000 {
+			n.Add(1)
+		}
+		assert.False(t, inAnotherMapOrder())
+	})
+	require.Equal(t, "failed assertion", kind, warnings)
+}
+
 func TestALoopOfLibraryCallsThatNeverEndsIsALivelock(t *testing.T) {
 	needHooks(t)
 	kind, _ := interleave.ExploreWithFreeYields(t, interleave.Options{MaxSteps: 20}, 10, func(testing.TB) {

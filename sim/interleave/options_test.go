@@ -89,6 +89,24 @@ func TestTimeoutEndsTheSearchWithAPass(t *testing.T) {
 	require.Contains(t, explore(t, interleave.Options{Timeout: time.Hour}, correct).log, "(1000 fine): the search at its preemption points was exhausted")
 }
 
+// The long loop makes the clock advance, so the failure is checked by a second exploration.
+func TestTimeoutHidesNoFailureThatWasFound(t *testing.T) {
+	explore(t, interleave.Options{Timeout: time.Hour}, func(t testing.TB) {
+		timer := time.AfterFunc(time.Minute, func() {})
+		var work, n atomic.Int32
+		for range 2100 {
+			work.Add(1)
+		}
+		timer.Stop()
+		increment := func() { n.Store(n.Load() + 1) }
+		together(increment, increment)
+		if n.Load() != 2 {
+			interleave.UseUpTimeout()
+			t.Error("an update is lost")
+		}
+	}).requireFailure("failed assertion")
+}
+
 func TestFineSchedulesReserveOnlyTheTimeThatTheyNeed(t *testing.T) {
 	for name, c := range map[string]struct {
 		timeout, perSchedule time.Duration
