@@ -18,7 +18,7 @@ var Explored = explored
 var CauseOfHang = causeOfHang
 
 // ReservedTime returns the part of a timeout that is left to the fine schedules.
-var ReservedTime = reservedTime
+var ReservedTime = fineTimeBudget
 
 // ExploreWithFreeYields replaces maxFreeYields, which takes millions of calls to reach. It returns the
 // kind of the failure, if there is one, and the warnings.
@@ -34,7 +34,7 @@ func ExploreWithFreeYields(t testing.TB, o Options, yields int, body func(testin
 
 // UseUpTimeout has the effect of a body that takes all of Options.Timeout. Call it from a body.
 func UseUpTimeout() {
-	tell(func(x *execution) { x.began = x.began.Add(-x.Timeout) })
+	callController(func(x *execution) { x.began = x.began.Add(-x.Timeout) })
 }
 
 // FunctionStyleAtomics lists the uses in a source file.

@@ -41,7 +41,8 @@ func (h *happensBefore) races() iter.Seq2[int, int] {
 
 // add computes the vector clock of the next event, and returns the earlier events that race with it.
 func (h *happensBefore) add(index int) (races []int) {
-	e, clock := &h.events[index], make([]int32, h.columns)
+	e := &h.events[index]
+	clock := make([]int32, h.columns)
 	h.clocks = append(h.clocks, clock)
 	join := func(earlier int) {
 		for column, n := range h.clocks[earlier] {
@@ -51,8 +52,8 @@ func (h *happensBefore) add(index int) (races []int) {
 	for _, earlier := range e.enablers {
 		join(earlier)
 	}
-	if e.rival >= 0 && !h.ordered(e.rival, index) {
-		races = append(races, e.rival)
+	if e.lastAcquirer >= 0 && !h.ordered(e.lastAcquirer, index) {
+		races = append(races, e.lastAcquirer)
 	}
 	slices.Sort(e.conflicts)
 	for _, earlier := range slices.Backward(e.conflicts) {

@@ -51,7 +51,8 @@ func (l locks) apply(t *thread, sites *sites) {
 	case opDrain:
 		l[t.Object][0].writes = true
 	case opUnlock, opRUnlock:
-		holds, shared := l[t.Object], t.reads()
+		holds := l[t.Object]
+		shared := t.reads()
 		i := slices.IndexFunc(holds, func(h hold) bool { return h.shared == shared && h.by == t })
 		if i < 0 { // a goroutine may unlock what another has locked
 			i = slices.IndexFunc(holds, func(h hold) bool { return h.shared == shared })

@@ -36,7 +36,7 @@ func (e *explorer) minimize() {
 	e.watchdog.keep(e.result)
 	byDefault := follow(nil) // which has passed before
 	if m.best.intermittent || e.execute(byDefault).failure != nil || !m.best.sameAs(e.execute(follow(m.best.schedule)).failure) {
-		if e.overview.byAddress == nil { // Otherwise warnOfAddresses has given the reason.
+		if e.overview.addressRange == nil { // Otherwise warnOfAddresses has given the reason.
 			e.result.warnings = append(e.result.warnings, mayNotReplay+notRepeatable)
 		}
 		return
@@ -44,14 +44,14 @@ func (e *explorer) minimize() {
 	m.beginPhase()
 	m.removeDeviations()
 	m.beginPhase()
-	m.trySingleDeviations(nil, byDefault.forks)
+	m.trySingleDeviations(nil, byDefault.choicePoints)
 	if s := m.best.schedule; len(s) > 2 && s[0].instead.kind == fineKind {
 		seeded := follow(s[:1])
 		if x := e.execute(seeded); x.failure != nil && m.accepts(x.failure) {
 			m.best = x.failure
 		}
 		m.beginPhase()
-		m.trySingleDeviations(s[:1], seeded.forks)
+		m.trySingleDeviations(s[:1], seeded.choicePoints)
 	}
 	e.result.failure = m.best
 	e.traceFailure()
@@ -60,7 +60,7 @@ func (e *explorer) minimize() {
 // warnOfAddresses warns if the failure may depend on addresses. A repetition in this process may get
 // the same ones, and so says nothing about a replay.
 func (e *explorer) warnOfAddresses() {
-	if kind := e.result.failure.kind; e.overview.byAddress != nil && kind != unexplorable && kind != skipped {
+	if kind := e.result.failure.kind; e.overview.addressRange != nil && kind != unexplorable && kind != skipped {
 		e.result.warnings = append(e.result.warnings, mayNotReplay+e.overview.addressOrder())
 	}
 }
@@ -83,15 +83,19 @@ func (e *explorer) traceFailure() {
 
 // trySingleDeviations tries each choice at the forks of a schedule that has at most a seed. One
 // deviation elsewhere may do the work of those that are left.
-func (m *minimizer) trySingleDeviations(seed schedule, forks []fork) {
-	for _, f := range forks {
+func (m *minimizer) trySingleDeviations(seed schedule, choicePoints []choicePoint) {
+	for _, f := range choicePoints {
 		for _, c := range f.choices[1:] {
 			m.try(append(slices.Clip(seed), deviation{f.at, c}))
 		}
 	}
 }
 
-func (m *minimizer) beginPhase() { m.schedules, m.steps, m.began = 0, 0, time.Now() }
+func (m *minimizer) beginPhase() {
+	m.schedules = 0
+	m.steps = 0
+	m.began = time.Now()
+}
 
 // removeDeviations tries short prefixes, since a sample goes on deviating long after the damage is
 // done. It then removes many deviations at once, and then fewer and fewer, from the end.

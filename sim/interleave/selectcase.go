@@ -7,21 +7,20 @@ import (
 	"go/token"
 	"runtime"
 	"strings"
-	"sync"
 )
 
 // maxCaseWidth is how many characters of a case's source the step table shows.
 const maxCaseWidth = 48
 
 // takenCase names the case that a step took if it began in a select, with a separator before it.
-func (s step) takenCase() string {
+func (s step) takenCase(selects selectCache) string {
 	if name := operationName(s.site.callee); s.took.Kind == 0 || name != "select" && name != "reflect.Select" {
 		return ""
 	}
 	if s.took.Kind == defaultCase {
 		return ": default"
 	}
-	if text := caseInSource(s.site.caller, s.took); text != "" {
+	if text := selects.caseInSource(s.site.caller, s.took); text != "" {
 		return ": case " + text
 	}
 	if s.took.Kind == sendCase {
@@ -32,9 +31,12 @@ func (s step) takenCase() string {
 
 // caseInSource returns the source of a case of the select at a frame. It returns "" if the source
 // cannot be read, or does not have exactly one select there.
-func caseInSource(f runtime.Frame, took selectCase) string {
+func (c selectCache) caseInSource(f runtime.Frame, took selectCase) string {
+	if _, parsed := c[f.File]; !parsed {
+		c[f.File] = parseSelects(sourceOf(f))
+	}
 	var found []selectStatement
-	for _, s := range selectsOf(f) {
+	for _, s := range c[f.File] {
 		if s.lines[f.Line] {
 			found = append(found, s)
 		}
@@ -55,15 +57,13 @@ type selectStatement struct {
 	cases map[byte][]string // by their kind, in the order of the source
 }
 
-// parsedSelects has the []selectStatement of each file.
-var parsedSelects sync.Map
+// selectCache maps the path of a source file to its select statements, so that a failure report
+// parses each file only once.
+type selectCache map[string][]selectStatement
 
-// selectsOf returns the selects in the file of a frame.
-func selectsOf(f runtime.Frame) (selects []selectStatement) {
-	if known, found := parsedSelects.Load(f.File); found {
-		return known.([]selectStatement)
-	}
-	source, positions := sourceOf(f), token.NewFileSet()
+// parseSelects returns the select statements in a Go source file.
+func parseSelects(source []byte) (selects []selectStatement) {
+	positions := token.NewFileSet()
 	file, err := parser.ParseFile(positions, "", string(source), parser.SkipObjectResolution)
 	if err != nil { // The report then gives the number of the case.
 		return nil
@@ -73,7 +73,6 @@ func selectsOf(f runtime.Frame) (selects []selectStatement) {
 			selects = append(selects, readSelect(statement, positions, source))
 		}
 	}
-	parsedSelects.Store(f.File, selects)
 	return selects
 }
 

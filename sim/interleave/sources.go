@@ -2,7 +2,6 @@ package interleave
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -124,7 +123,10 @@ func functionStyleAtomics(name string, source []byte) (uses []atomicUse) {
 			switch n := node.(type) {
 			case *ast.ImportSpec:
 				if n.Path.Value == importPath {
-					imported = cmp.Or(n.Name, ast.NewIdent("atomic")).Name
+					imported = "atomic"
+					if n.Name != nil {
+						imported = n.Name.Name
+					}
 				}
 			case *ast.SelectorExpr:
 				if pkg, ok := n.X.(*ast.Ident); ok && pkg.Name == imported && atomicFunction.MatchString("sync/atomic."+n.Sel.Name) {

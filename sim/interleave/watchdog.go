@@ -56,15 +56,17 @@ func (w *watchdog) watch(explore func() result) result {
 	go func() { done <- explore() }()
 	// Counting ticks, unlike a deadline, tolerates a process that was suspended.
 	ticks := time.Tick(time.Second)
-	for still := 0; still < hangSeconds; still++ {
+	for stalledSeconds := 0; stalledSeconds < hangSeconds; {
 		select {
 		case r := <-done:
 			return r
 		case <-ticks:
 		}
+		stalledSeconds++
 		w.mu.Lock()
 		if w.moved {
-			still, w.moved = -1, false
+			stalledSeconds = 0
+			w.moved = false
 		}
 		w.mu.Unlock()
 	}

@@ -41,5 +41,8 @@ func OwnSource(ctx context.Context) (Source, error) {
 	}
 	var module struct{ Dir string }
 	err := query(ctx, &module, "go", "-C", os.TempDir(), "mod", "download", "-json", info.Main.Path+"@"+version)
-	return Source{Dir: module.Dir, Package: info.Path + "@" + version}, err
+	if err != nil {
+		return Source{}, err
+	}
+	return Source{Dir: module.Dir, Package: info.Path + "@" + version}, nil
 }

@@ -1,7 +1,6 @@
 package toolchain
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -111,14 +110,20 @@ func (t *Toolchain) Patch(dir string) (err error) {
 // dropHooks replaces an overlay that does not fit the toolchain, for a reason, by one without hooks.
 // It fails if the overlay already has none, or if the rest does not fit either.
 func (t *Toolchain) dropHooks(dir string, reason error) error {
-	if t.NoHooks == nil {
-		t.NoHooks = fmt.Errorf("%w: %w", ErrNoHooks, reason)
-		t.Overlay, reason = overlay.Write(t.Root, filepath.Join(dir, "exact"))
+	if t.NoHooks != nil {
+		return unsupported(reason)
 	}
-	if reason != nil {
-		return fmt.Errorf("the deterministic build does not support this Go toolchain; try GOTOOLCHAIN=%s: %w", Supported, reason)
+	t.NoHooks = fmt.Errorf("%w: %w", ErrNoHooks, reason)
+	var err error
+	t.Overlay, err = overlay.Write(t.Root, filepath.Join(dir, "exact"))
+	if err != nil {
+		return unsupported(err)
 	}
 	return nil
+}
+
+func unsupported(reason error) error {
+	return fmt.Errorf("the deterministic build does not support this Go toolchain; try GOTOOLCHAIN=%s: %w", Supported, reason)
 }
 
 // Diagnose is for a command that has failed. In any release of Go, an anchor can match and mean
@@ -136,13 +141,20 @@ func (t *Toolchain) Diagnose(ctx context.Context, dir string) (retry bool, err e
 // cannot diagnose its failure: it compiles the hooks of an untested release first. After
 // [ErrNoHooks], exact seeds still work.
 func (t *Toolchain) PatchForTests(ctx context.Context, dir string) error {
-	err := t.Patch(dir)
-	if err == nil && t.NoHooks == nil && t.Version != Supported && t.Version != alsoTested {
-		if out, failed := t.TestCommand(ctx, "build", "sync", "context", "os").CombinedOutput(); failed != nil {
-			err = t.dropHooks(dir, fmt.Errorf("compile the hooks: %w\n%s", failed, out))
-		}
+	if err := t.Patch(dir); err != nil {
+		return err
 	}
-	return cmp.Or(err, t.NoHooks)
+	if t.NoHooks != nil || t.Version == Supported || t.Version == alsoTested {
+		return t.NoHooks
+	}
+	out, buildErr := t.TestCommand(ctx, "build", "sync", "context", "os").CombinedOutput()
+	if buildErr == nil {
+		return nil
+	}
+	if err := t.dropHooks(dir, fmt.Errorf("compile the hooks: %w\n%s", buildErr, out)); err != nil {
+		return err
+	}
+	return t.NoHooks
 }
 
 // TestCommand returns a go command with the overlay and no other flag, as users run their tests.
