@@ -5,14 +5,16 @@ import (
 	"slices"
 )
 
-// happensBefore is the partial order of the events of a schedule.
+// happensBefore computes the happens-before order of one schedule's events, using vector clocks.
 type happensBefore struct {
-	events         []event
-	columns        int
-	firstRedundant int // the events from this index on are redundant
+	events  []event
+	columns int
+	// firstRedundant is the index of the event from which this schedule only repeats an ordering that
+	// earlier schedules have covered.
+	firstRedundant int
 
-	// clocks has a vector clock for each event so far. Each column holds one more than the index of
-	// that thread's last event that happens before.
+	// clocks has a vector clock for each event so far, with one column per goroutine. clocks[e][g] is
+	// one more than the index of goroutine g's last event that happens before e, or 0 if there is none.
 	clocks [][]int32
 }
 
@@ -20,8 +22,10 @@ func (h *happensBefore) ordered(first, second int) bool {
 	return int(h.clocks[second][h.events[first].column]) > first
 }
 
-// races yields the pairs of conflicting events that nothing else orders, and that could happen in the
-// reverse order. Of the redundant events, only those matter that were already waiting for a lock.
+// races yields the index pairs of conflicting events that nothing else orders, and that another
+// schedule could therefore run in reverse order. It skips the events from h.firstRedundant on, which
+// earlier schedules have covered, unless their goroutine was already waiting for a lock before that
+// index.
 func (h *happensBefore) races() iter.Seq2[int, int] {
 	return func(yield func(first, second int) bool) {
 		for second, e := range h.events {
@@ -66,11 +70,14 @@ func (h *happensBefore) add(index int) (races []int) {
 	return races
 }
 
-// initials returns who can take the first step of a schedule that reverses a race. That schedule has
-// the events between the two that do not depend on first, and then second. The accesses of second may
-// change when it moves, so it is an initial only if there are no such events.
+// initials returns the goroutines that could run in place of the event first, in a schedule that puts
+// the event second before it. Such a schedule runs the events between the two that do not depend on
+// first, and then second. Any of those events that depends on none of the others can begin it.
+//
+// The goroutine of second is returned only if there are no such events, because second may access other
+// objects once it has moved.
 func (h *happensBefore) initials(first, second int) (names []choice) {
-	var heads []int // the first of those events in each thread
+	var heads []int // heads has each goroutine's earliest event that does not depend on the event first.
 	for i := first + 1; i < min(second, h.firstRedundant); i++ {
 		sameThread := func(head int) bool { return h.events[head].column == h.events[i].column }
 		if h.ordered(first, i) || slices.ContainsFunc(heads, sameThread) {

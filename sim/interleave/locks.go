@@ -6,23 +6,23 @@ import (
 	"unsafe"
 )
 
-// locks has the holders of each lock. A thread is resumed only when its lock is free, so the real
-// lock is never contended.
+// locks maps the address of each mutex to its current holders. The scheduler resumes a goroutine only
+// when the mutex that it wants is free, so the real mutex is never contended.
 type locks map[unsafe.Pointer][]hold
 
 type hold struct {
 	by     *thread
 	at     *site
 	shared bool
-	writes bool // the lock is an RWMutex, whose readers have left
+	writes bool // writes is true once the holder has an RWMutex's write lock and all readers have left.
 }
 
 func (t *thread) tries() bool   { return t.Op == opTryLock || t.Op == opTryRLock }
 func (t *thread) unlocks() bool { return t.Op == opUnlock || t.Op == opRUnlock }
 func (t *thread) reads() bool   { return t.Op == opRLock || t.Op == opTryRLock || t.Op == opRUnlock }
 
-// awaitedBy returns the holds that t must wait for. As in sync.RWMutex, a waiting writer blocks
-// new readers.
+// awaitedBy returns the holders that must unlock before the goroutine t can acquire the lock that it
+// wants. As in sync.RWMutex, a waiting writer blocks new readers.
 func (l locks) awaitedBy(t *thread) []hold {
 	if !t.Ready || t.Op != opLock && t.Op != opRLock && t.Op != opDrain {
 		return nil
@@ -39,12 +39,13 @@ func (l locks) conflicts(t *thread) (holds []hold) {
 	return holds
 }
 
-// apply records the operation that t is about to do, if it is one on a lock.
+// apply updates the holders for the lock or unlock that the goroutine t is about to do. It ignores
+// other operations.
 func (l locks) apply(t *thread, sites *sites) {
 	switch t.Op {
 	case opLock, opRLock, opTryLock, opTryRLock:
 		if len(l.conflicts(t)) > 0 {
-			t.N = 0 // the attempt fails
+			t.N = 0 // This reply makes the goroutine's TryLock or TryRLock return false.
 			return
 		}
 		l[t.Object] = append(l[t.Object], hold{by: t, at: sites.of(t.record), shared: t.reads()})
@@ -54,7 +55,7 @@ func (l locks) apply(t *thread, sites *sites) {
 		holds := l[t.Object]
 		shared := t.reads()
 		i := slices.IndexFunc(holds, func(h hold) bool { return h.shared == shared && h.by == t })
-		if i < 0 { // a goroutine may unlock what another has locked
+		if i < 0 { // A goroutine may unlock a mutex that another goroutine has locked.
 			i = slices.IndexFunc(holds, func(h hold) bool { return h.shared == shared })
 		}
 		if i >= 0 {
@@ -63,8 +64,8 @@ func (l locks) apply(t *thread, sites *sites) {
 	}
 }
 
-// releaseAll unlocks what the threads that a schedule leaves behind still hold. Otherwise a package-level
-// lock would block all later schedules and tests.
+// releaseAll unlocks every mutex that is still held at the end of a schedule. Otherwise a package-level
+// mutex would block all later schedules and tests.
 func (l locks) releaseAll() {
 	for lock, holds := range l {
 		for _, h := range holds {
@@ -74,7 +75,9 @@ func (l locks) releaseAll() {
 			case h.writes:
 				(*sync.RWMutex)(lock).Unlock()
 			default:
-				(*sync.Mutex)(lock).TryLock() // in case the body has overwritten it
+				// The test may have reset the mutex to its zero value, and unlocking an unlocked mutex
+				// is fatal.
+				(*sync.Mutex)(lock).TryLock()
 				(*sync.Mutex)(lock).Unlock()
 			}
 		}

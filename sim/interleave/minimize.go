@@ -5,38 +5,50 @@ import (
 	"time"
 )
 
-// Bounds of each phase of a minimization. Each failing schedule may leave goroutines behind.
+// These constants limit each phase of the search for a simpler failing schedule. Besides taking time,
+// every failing attempt may leave blocked goroutines behind.
 const (
 	maxMinimizeSchedules = 1_000
 	maxMinimizeSteps     = 1_000_000
 	maxMinimizeTime      = 4 * time.Second
 )
 
-// fewDeviations are easy to follow. Until there are so few, another kind of failure will do.
+// fewDeviations is how many deviations from the default order a reader can easily follow. While the
+// failing schedule has more, minimization accepts a simpler schedule even if it fails in a different
+// way.
 const fewDeviations = 3
 
 const mayNotReplay = "the failure may not replay, because "
 
-// minimizer looks for schedules that fail with fewer deviations.
+// minimizer simplifies a failing schedule: it looks for one that fails with fewer deviations from the
+// default order.
 type minimizer struct {
 	*explorer
 	best *failure
 
-	// What the current phase has used.
+	// These fields measure the schedules, steps and time that the current phase of minimization has
+	// used.
 	schedules, steps int
 	began            time.Time
 }
 
-// minimize replaces the failure with the simplest that it finds.
+// minimize replaces the exploration's failure with that of the simplest failing schedule it can find.
+// If the failure does not repeat, minimize keeps it, and the user is warned.
 func (e *explorer) minimize() {
 	m := minimizer{explorer: e, best: e.result.failure}
-	if m.best.kind == dataRace || m.best.kind == unexplorable { // each is reported once
+	// A rerun cannot reproduce these failures. For example, the race detector reports each race only
+	// once.
+	if m.best.kind == dataRace || m.best.kind == unexplorable {
 		return
 	}
 	e.watchdog.keep(e.result)
-	byDefault := follow(nil) // which has passed before
+	// Minimization needs repeatable results: the default schedule must still pass, and the failed
+	// schedule must fail in the same way again.
+	byDefault := follow(nil)
 	if m.best.intermittent || e.execute(byDefault).failure != nil || !m.best.sameAs(e.execute(follow(m.best.schedule)).failure) {
-		if e.overview.addressRange == nil { // Otherwise warnOfAddresses has given the reason.
+		// If the test ranges over a map with pointer keys, warnOfAddresses has already given a more
+		// specific warning.
+		if e.overview.addressRange == nil {
 			e.result.warnings = append(e.result.warnings, mayNotReplay+notRepeatable)
 		}
 		return
@@ -57,15 +69,18 @@ func (e *explorer) minimize() {
 	e.traceFailure()
 }
 
-// warnOfAddresses warns if the failure may depend on addresses. A repetition in this process may get
-// the same ones, and so says nothing about a replay.
+// warnOfAddresses warns that the failure may not replay if the test ranges over a map whose order
+// depends on memory addresses. It warns even if reruns fail too, because a new process may get other
+// addresses than this one.
 func (e *explorer) warnOfAddresses() {
 	if kind := e.result.failure.kind; e.overview.addressRange != nil && kind != unexplorable && kind != skipped {
 		e.result.warnings = append(e.result.warnings, mayNotReplay+e.overview.addressOrder())
 	}
 }
 
-// traceFailure runs the failing schedule once more, to learn which steps race with the preempted ones.
+// traceFailure reruns the failing schedule and records which objects each step accesses. That
+// identifies the steps that conflict with a preempted goroutine, which a shortened report must still
+// show.
 func (e *explorer) traceFailure() {
 	f := e.result.failure
 	if f.kind == dataRace || !slices.ContainsFunc(f.steps, func(s step) bool { return s.resumes }) {
@@ -81,8 +96,9 @@ func (e *explorer) traceFailure() {
 	}
 }
 
-// trySingleDeviations tries each choice at the forks of a schedule that has at most a seed. One
-// deviation elsewhere may do the work of those that are left.
+// trySingleDeviations tries every schedule that deviates from the default order at exactly one of the
+// given choice points. One well-placed preemption can often replace several. The argument seed is
+// empty, or holds the random seed with which each schedule begins.
 func (m *minimizer) trySingleDeviations(seed schedule, choicePoints []choicePoint) {
 	for _, f := range choicePoints {
 		for _, c := range f.choices[1:] {
@@ -97,8 +113,10 @@ func (m *minimizer) beginPhase() {
 	m.began = time.Now()
 }
 
-// removeDeviations tries short prefixes, since a sample goes on deviating long after the damage is
-// done. It then removes many deviations at once, and then fewer and fewer, from the end.
+// removeDeviations shortens the failing schedule, which is a list of deviations from the default order.
+// It first tries short prefixes, because a random schedule keeps deviating long after it has triggered
+// the bug. It then deletes chunks from the end backwards, and halves the chunk size whenever none can
+// go.
 func (m *minimizer) removeDeviations() {
 	for n := 1; n < len(m.best.schedule); n *= 2 {
 		m.try(m.best.schedule[:n])
@@ -128,8 +146,9 @@ func (m *minimizer) try(s schedule) {
 	}
 }
 
-// accepts reports whether a failure with fewer deviations can replace the best one. A data race
-// must, since it is reported only once. One that may be a false alarm must not.
+// accepts reports whether f, the failure of a simpler schedule, can replace the best failure so far. A
+// data race always can, because the race detector will not report it again. A failure that may only be
+// due to when the virtual clock advanced never replaces one that is free of that doubt.
 func (m *minimizer) accepts(f *failure) bool {
 	if f.betterPace() != usual && m.best.betterPace() == usual {
 		return false

@@ -7,7 +7,9 @@ import (
 	"strings"
 )
 
-// choice is what can come next: a goroutine, the clock, or a ready case of a select.
+// choice is one option of a scheduling decision: run a goroutine ("g2"), advance the virtual clock
+// ("clock"), or take a ready case of a select ("case1"). A schedule's random seed ("seed7") is a choice
+// too.
 type choice struct {
 	kind   string
 	number int
@@ -17,7 +19,9 @@ const (
 	goroutineKind = "g"
 	caseKind      = "case"
 	seedKind      = "seed"
-	fineKind      = "fine" // the seed of a fine schedule
+	// fineKind marks a random seed that also makes the schedule fine, which adds preemption points at
+	// standard library calls.
+	fineKind = "fine"
 )
 
 var (
@@ -34,21 +38,22 @@ func (c choice) String() string {
 	return c.kind + strconv.Itoa(c.number)
 }
 
-// position is the nth step of a goroutine or the clock. Unlike a step's number in the whole
-// schedule, it keeps its meaning when minimization removes an earlier deviation.
+// position identifies the nth step of one goroutine or of the clock, such as "g1#3". Unlike an index
+// into the whole schedule, a position stays valid when minimization reorders other goroutines' steps.
 type position struct {
 	of  choice
 	nth int
 }
 
-// deviation makes another choice than the default. One whose choice is a seed has no position: it
-// changes the random numbers of the whole schedule, and may make it fine.
+// deviation is a departure from the default round-robin order. For example, "g1#3:g2" runs goroutine g2
+// where g1 would have taken its third step. A random seed such as "seed7" is stored as a deviation
+// without a position, because it applies to the whole schedule.
 type deviation struct {
 	at      position
 	instead choice
 }
 
-// schedule lists the deviations from the default schedule.
+// schedule identifies an interleaving by listing where it deviates from the default round-robin order.
 type schedule []deviation
 
 const defaultSchedule = "default"
@@ -75,7 +80,7 @@ func parseSchedule(text string) (s schedule, err error) {
 		return schedule{}, nil
 	}
 	number := func(digits string) int {
-		n, _ := strconv.Atoi(digits) // 0 if there are none
+		n, _ := strconv.Atoi(digits) // A name without digits, such as "body", gets the number 0.
 		return n
 	}
 	for word := range strings.FieldsSeq(text) {

@@ -9,10 +9,11 @@ import (
 	"strings"
 )
 
-// maxCaseWidth is how many characters of a case's source the step table shows.
+// maxCaseWidth is how many characters of a select case's source code a failure report shows.
 const maxCaseWidth = 48
 
-// takenCase names the case that a step took if it began in a select, with a separator before it.
+// takenCase returns a suffix such as ": case <-done", which says which case a step's select took. It
+// returns "" if the step did not begin at a select, or blocked there.
 func (s step) takenCase(selects selectCache) string {
 	if name := operationName(s.site.callee); s.took.Kind == 0 || name != "select" && name != "reflect.Select" {
 		return ""
@@ -29,8 +30,8 @@ func (s step) takenCase(selects selectCache) string {
 	return fmt.Sprintf(": its receive number %d", s.took.Nth)
 }
 
-// caseInSource returns the source of a case of the select at a frame. It returns "" if the source
-// cannot be read, or does not have exactly one select there.
+// caseInSource returns the source code of the case that was taken by the select statement at the frame
+// f. It returns "" if the file cannot be read, or does not have exactly one select at that line.
 func (c selectCache) caseInSource(f runtime.Frame, took selectCase) string {
 	if _, parsed := c[f.File]; !parsed {
 		c[f.File] = parseSelects(sourceOf(f))
@@ -51,10 +52,13 @@ func (c selectCache) caseInSource(f runtime.Frame, took selectCase) string {
 	return string(text)
 }
 
-// selectStatement is a select in the source.
+// selectStatement is a select statement parsed from a source file.
 type selectStatement struct {
-	lines map[int]bool      // A stack has the line of the statement or, if it has only one, of its case.
-	cases map[byte][]string // by their kind, in the order of the source
+	// lines holds the line numbers of the select keyword and of each case. A stack frame normally
+	// points to the keyword, but points to the case if the select has only one.
+	lines map[int]bool
+	// cases holds the source code of the send cases and of the receive cases, each in source order.
+	cases map[byte][]string
 }
 
 // selectCache maps the path of a source file to its select statements, so that a failure report
@@ -65,7 +69,7 @@ type selectCache map[string][]selectStatement
 func parseSelects(source []byte) (selects []selectStatement) {
 	positions := token.NewFileSet()
 	file, err := parser.ParseFile(positions, "", string(source), parser.SkipObjectResolution)
-	if err != nil { // The report then gives the number of the case.
+	if err != nil { // Without the source, the failure report identifies a select case by its number.
 		return nil
 	}
 	for node := range ast.Preorder(file) {

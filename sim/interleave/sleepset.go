@@ -2,18 +2,21 @@ package interleave
 
 import "slices"
 
-// sleeper is a step that has been tried at an earlier fork. Until an event conflicts with it, taking
-// it would only lead to schedules that are equivalent to earlier ones.
+// sleeper is an entry of a sleep set: a goroutine's next step, which an earlier schedule has already
+// tried at an earlier decision. Until a conflicting step runs, taking this step would only lead to
+// schedules that are equivalent to earlier ones.
 type sleeper struct {
 	name     choice
 	accesses []access
 
-	// Objects with numbers from known on were new at the fork. They may have other numbers in
-	// other schedules, and therefore all count as one.
+	// known is how many objects, such as locks and channels, had been numbered when the step was tried.
+	// Objects that are first used later may get other numbers in other schedules, so to be safe all
+	// numbers from known on are treated as the same object.
 	known int
 }
 
-// learn adds the accesses of one run of the step. A step with a select has several.
+// learn adds the objects that the step accessed in one run to s.accesses. Runs can differ if the step
+// contains a select, since each case may access other objects.
 func (s *sleeper) learn(e event) {
 	for _, a := range e.accesses {
 		if !slices.Contains(s.accesses, a) {
@@ -30,23 +33,31 @@ func (s *sleeper) conflicts(e *event) bool {
 	})
 }
 
-// sleepSet has the sleepers of the running schedule.
+// sleepSet holds the steps that the running schedule need not take next, because earlier schedules have
+// covered those orderings. A step leaves the set ("wakes") when a conflicting step runs.
 type sleepSet struct {
-	sleepers  []sleeper
-	seen      int            // the number of events that have been compared with them
-	wokenBy   map[choice]int // the event that has woken a sleeper that has not run since
-	redundant bool           // only sleepers could run, so the events from seen on show nothing new
+	sleepers []sleeper
+	// seen is how many of the schedule's events have been checked for conflicts with the steps in the
+	// set.
+	seen int
+	// wokenBy maps a goroutine that has left the sleep set to the index of the conflicting event that
+	// removed it. The entry is deleted when the goroutine runs.
+	wokenBy map[choice]int
+	// redundant is true once the schedule has had to take a step from the sleep set. The rest of the
+	// schedule is then equivalent to one that has already run.
+	redundant bool
 }
 
 func (s *sleepSet) has(c choice) bool {
 	return slices.ContainsFunc(s.sleepers, func(other sleeper) bool { return other.name == c })
 }
 
-// advance wakes the sleepers that conflict with new events.
+// advance removes from the sleep set every step that conflicts with one of the new events.
 //
-// Since new objects count as one, a sleeper may be woken needlessly. Its next event must then count
-// as conflicting with the one that woke it. Otherwise it could pass for the initial of a race that
-// has been reversed already, and schedules would be lost.
+// The test for conflicts is conservative, so it can remove a step that is really independent. The
+// conflict is then recorded in that step's event too, so that the analysis of races agrees with the
+// sleep set. If the two disagreed, the search could take a race for already reversed, and miss
+// schedules.
 func (s *sleepSet) advance(events []event) {
 	for ; s.seen < len(events) && !s.redundant; s.seen++ {
 		e := &events[s.seen]

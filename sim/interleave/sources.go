@@ -21,8 +21,9 @@ import (
 
 const howToReportAtomics = "use interleave.Main or Enable without -overlay, or add -race"
 
-// reportsAtomics reports whether function-style atomics are preemption points in this build. The
-// compiler replaces them with instructions, unless it has -race or [atomicsFlags].
+// reportsAtomics reports whether functions such as atomic.AddInt32 are preemption points in this build,
+// which it finds out by calling one. The compiler replaces those calls with machine instructions,
+// unless it is given -race or the flags from [atomicsFlags].
 var reportsAtomics = sync.OnceValue(func() bool {
 	e := newExplorer(nil, Options{}, func(testing.TB) { atomic.AddInt32(new(int32), 1) })
 	e.execute(follow(nil))
@@ -31,8 +32,9 @@ var reportsAtomics = sync.OnceValue(func() bool {
 
 const maxListedUses = 3
 
-// checkSources warns of what the runtime cannot report: patterns that select no package, and
-// invisible atomics in the functions that the test has been seen to execute.
+// checkSources returns warnings about two ways in which a passing test may have explored less than
+// intended: a pattern in Options.Packages matches no package, or the code calls functions such as
+// atomic.AddInt32 in a build that cannot preempt at them.
 func (s *sites) checkSources() (warnings []string) {
 	for _, pattern := range s.packages {
 		all := linkedPackages()
@@ -60,7 +62,8 @@ var linkedPackages = sync.OnceValue(func() []string {
 	return strings.Fields(string(out))
 })
 
-// executedAtomics lists the function-style atomics in the explored functions on the stacks.
+// executedAtomics lists calls such as atomic.AddInt32 that the test has probably executed. It finds
+// them in the source code of the explored functions that have appeared on a stack.
 func (s *sites) executedAtomics() (uses []string) {
 	seen := map[uintptr]bool{}
 	for _, at := range s.known {
@@ -81,16 +84,18 @@ func (s *sites) executedAtomics() (uses []string) {
 	return slices.Compact(uses)
 }
 
-// atomicUse is a function-style atomic in the source, with the lines of the declaration around it.
+// atomicUse is a use of a function such as atomic.AddInt32 in a source file. The fields from and to are
+// the first and last line of the enclosing declaration.
 type atomicUse struct {
 	text     string
 	from, to int
 }
 
-// parsedFiles has the []atomicUse of each file.
+// parsedFiles maps the path of a source file to its []atomicUse, so that each file is parsed only once.
 var parsedFiles sync.Map
 
-// atomicsOf returns the uses in the file of a frame, if it can be read.
+// atomicsOf returns the uses of functions such as atomic.AddInt32 in the source file of a stack frame,
+// or nil if the file cannot be read.
 func atomicsOf(f runtime.Frame) []atomicUse {
 	if uses, found := parsedFiles.Load(f.File); found {
 		return uses.([]atomicUse)
@@ -100,10 +105,12 @@ func atomicsOf(f runtime.Frame) []atomicUse {
 	return uses
 }
 
-// sourceOf returns the file of a frame, or nil if it cannot be read.
+// sourceOf returns the contents of a stack frame's source file, or nil if the file cannot be read.
 func sourceOf(f runtime.Frame) []byte {
 	source, err := os.ReadFile(f.File)
-	if err != nil && path.Dir(f.File) == gotest.Package() { // built with -trimpath
+	// With -trimpath, a frame has an import path instead of a directory. The files of the package under
+	// test can still be read, because go test runs in their directory.
+	if err != nil && path.Dir(f.File) == gotest.Package() {
 		source, _ = os.ReadFile(path.Base(f.File))
 	}
 	return source
@@ -115,9 +122,10 @@ func functionStyleAtomics(name string, source []byte) (uses []atomicUse) {
 		return nil
 	}
 	positions := token.NewFileSet()
-	file, _ := parser.ParseFile(positions, name, source, parser.SkipObjectResolution) // it has compiled
+	// The error is ignored: the file has been compiled into this binary, so it parses.
+	file, _ := parser.ParseFile(positions, name, source, parser.SkipObjectResolution)
 	line := func(p token.Pos) int { return positions.Position(p).Line }
-	imported := "" // the file's name for sync/atomic
+	imported := "" // imported is the name under which the file imports sync/atomic.
 	for _, declaration := range file.Decls {
 		for node := range ast.Preorder(declaration) {
 			switch n := node.(type) {

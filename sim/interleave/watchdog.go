@@ -9,24 +9,30 @@ import (
 	"time"
 )
 
-// A step that takes this many seconds of real time is a hang.
+// hangSeconds is how long a goroutine may run, in real time, without reaching a preemption point before
+// the test fails as a hang.
 const hangSeconds = 10
 
 const maxStacksBytes = 16 << 20
 
-// progress says where the controller is.
+// progress identifies the schedule, step and goroutine that are running, for detecting and reporting a
+// hang.
 type progress struct {
 	schedules, steps int
 	goroutine        uint64
 	taken            schedule
 }
 
-// watchdog ends an exploration in which a thread never returns to the controller.
+// watchdog fails the test if a goroutine never reaches its next preemption point, for example because
+// it loops forever or waits for I/O.
 type watchdog struct {
-	mu     sync.Mutex
-	last   progress
-	moved  bool    // since the watchdog last looked
-	result *result // a failure that is being minimized
+	mu   sync.Mutex
+	last progress
+	// moved is true if a new step has begun since the watchdog's last check.
+	moved bool
+	// result, unless it is nil, is a failure that has already been found, and is reported instead of a
+	// later hang.
+	result *result
 }
 
 func (w *watchdog) note(p progress) {
@@ -36,25 +42,28 @@ func (w *watchdog) note(p progress) {
 	w.last = p
 }
 
-// keep sets the result to return after a hang.
+// keep saves a failure that has been found, so that the failure is still reported if a rerun hangs.
 func (w *watchdog) keep(r result) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.result = &r
 }
 
-// forget undoes [watchdog.keep].
+// forget discards the failure that [watchdog.keep] has saved, so that a later hang is reported as a
+// hang.
 func (w *watchdog) forget() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.result = nil
 }
 
-// watch returns the result of explore, or a hang.
+// watch calls explore in another goroutine and returns its result. If no new step begins for
+// hangSeconds, watch abandons that goroutine and returns a failure.
 func (w *watchdog) watch(explore func() result) result {
 	done := make(chan result, 1)
 	go func() { done <- explore() }()
-	// Counting ticks, unlike a deadline, tolerates a process that was suspended.
+	// Count ticks instead of setting a deadline, so that time in which the process is suspended is not
+	// taken for a hang.
 	ticks := time.Tick(time.Second)
 	for stalledSeconds := 0; stalledSeconds < hangSeconds; {
 		select {
@@ -70,7 +79,9 @@ func (w *watchdog) watch(explore func() result) result {
 		}
 		w.mu.Unlock()
 	}
-	w.mu.Lock() // forever, which stops the controller if the thread does return
+	// The mutex is never unlocked. If the hung goroutine recovers, the abandoned exploration then
+	// blocks at its next progress report, instead of running on after the test has ended.
+	w.mu.Lock()
 	if w.result != nil {
 		return *w.result
 	}
@@ -79,13 +90,16 @@ func (w *watchdog) watch(explore func() result) result {
 	return result{schedules: w.last.schedules, failure: &failure{kind: hang, text: text, schedule: w.last.taken}}
 }
 
-// These match the first line of a stack. A wait for an object of the body is "(durable)" there.
+// These patterns match the header of a stack trace whose goroutine waits for a channel or WaitGroup
+// from outside the test body. For an object created inside the body, the runtime adds "(durable)" to
+// the header, which does not match.
 var (
 	waitsForChannel   = regexp.MustCompile(`^goroutine .*?\[(chan send|chan receive|select)[],]`)
 	waitsForWaitGroup = regexp.MustCompile(`^goroutine .*?\[sync\.WaitGroup\.Wait[],]`)
 )
 
-// causeOfHang explains the stack of a goroutine that hangs.
+// causeOfHang returns the likely cause of a hang and advice for the user, given the hung goroutine's
+// stack trace.
 func causeOfHang(stack string) string {
 	switch {
 	case waitsForChannel.MatchString(stack):
