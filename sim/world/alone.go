@@ -38,18 +38,19 @@ func StartAlone(f *scenario.File, o Options) (*Alone, error) {
 	}
 	removeServiceTimes(&w.file.Cluster)
 	w.script.SetExplored()
-	w.log, w.peaks = node.NewLog(cluster.Empty()), &peaks{}
+	w.log = node.NewLog(cluster.Empty())
+	w.peaks = &peaks{}
 	w.startPlayer()
 	if err := w.mode.network.build(w); err != nil {
 		return nil, errors.Join(fmt.Errorf("start the node: %w", err), w.tearDown())
 	}
 	r := &result.Result{File: o.Path, Seed: w.runSeed, Profile: w.file.Profile}
 	r.Warn(w.mode.engine.Ignored(f, o.Profile)...)
-	return &Alone{&Cluster{w}, r}, w.Start()
+	return &Alone{&Cluster{w}, r}, w.player.Start()
 }
 
 // AwaitRequests waits until every request that was sent to the node has its response.
-func (a *Alone) AwaitRequests() { a.w.Clients.Wait() }
+func (a *Alone) AwaitRequests() { a.w.player.Clients.Wait() }
 
 // Judge waits until the node is idle, and returns a result with the verdict of each invariant. It
 // must be called at most once.
@@ -58,7 +59,7 @@ func (a *Alone) Judge() *result.Result {
 	unsettled := a.w.settle()
 	took := time.Since(began)
 	a.w.probeLimiters()
-	a.w.judge(a.result, a.w.facts(took, unsettled))
+	a.w.judge(a.result, a.w.local.facts(took, unsettled))
 	return a.result
 }
 

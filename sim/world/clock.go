@@ -37,7 +37,8 @@ func (w *world) setClock(c *scenario.Clock, effect *player.Effect) error {
 	if err != nil {
 		return err
 	}
-	clock, before := &members[0].clock, time.Duration(0)
+	clock := &members[0].clock
+	before := time.Duration(0)
 	if skew := clock.skew.Load(); skew != nil {
 		before = skew.by
 	}

@@ -44,7 +44,7 @@ func (w *world) statsOf(node, group string) (scenario.Stats, error) {
 // statsOf returns a node's counters of a group, or zeros if it has none.
 func (inc *incarnation) statsOf(group string) (scenario.Stats, error) {
 	all, err := inc.node.Throttle().Stats(nil)
-	id := inc.m.w.IDs.Group(group)
+	id := inc.m.w.player.IDs.Group(group)
 	i := slices.IndexFunc(all, func(s wlm.GroupStats) bool { return s.ID == id })
 	if err != nil || i < 0 {
 		return scenario.Stats{}, err
@@ -63,7 +63,7 @@ func (w *world) outcomesOf(node, group string) (scenario.Outcomes, error) {
 }
 
 func (inc *incarnation) outcomesOf(group string) (total scenario.Outcomes) {
-	ids := inc.m.w.IDs.AllGroups(group)
+	ids := inc.m.w.player.IDs.AllGroups(group)
 	for _, o := range inc.node.Coordinator().Outcomes() {
 		if group != "" && !slices.Contains(ids, o.Group) {
 			continue
@@ -86,11 +86,11 @@ func (w *world) permitsOf(node, group string) (scenario.Permits, error) {
 	}
 	var permits scenario.Permits
 	if w.peaks != nil {
-		for _, id := range w.IDs.AllGroups(group) {
+		for _, id := range w.player.IDs.AllGroups(group) {
 			permits.Peak = max(permits.Peak, w.peaks.peak(node, id))
 		}
 	}
-	id := w.IDs.Group(group)
+	id := w.player.IDs.Group(group)
 	for _, p := range inc.node.Throttle().Permits() {
 		if p.Group == id {
 			permits.Held, permits.Buckets, permits.Shared = p.Held, p.Buckets, p.Shared

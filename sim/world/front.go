@@ -45,14 +45,16 @@ func (inc *incarnation) wrap(c rest.Cluster, s rest.Searcher) (rest.Cluster, res
 // A real node gives new groups and indices random IDs. Here they derive from the names, so that a
 // search can already carry the ID of a group that is still being created.
 func (f *front) Propose(ctx context.Context, c cluster.Command) (*rest.Result, error) {
-	w, call := f.incarnation.m.w, f.incarnation.m.w.record.now()
+	sc := f.incarnation.m.cluster
+	w := sc.w
+	call := w.record.now()
 	switch c := c.(type) {
 	case *cluster.CreateGroup:
-		c.Group.ID = w.IDs.NewGroup(c.Group.Name)
+		c.Group.ID = w.player.IDs.NewGroup(c.Group.Name)
 	case *cluster.CreateIndex:
-		c.UUID = w.IDs.Next("index", c.Name)
-		if w.isGenerated() {
-			c.Aliases = w.declaredAliases(c.Name)
+		c.UUID = w.player.IDs.Next("index", c.Name)
+		if isGenerated(sc.file) {
+			c.Aliases = sc.declaredAliases(c.Name)
 		}
 	}
 	result, err := f.Cluster.Propose(ctx, c)
@@ -61,22 +63,22 @@ func (f *front) Propose(ctx context.Context, c cluster.Command) (*rest.Result, e
 		operation.Group = result.Group
 	}
 	if deleted, ok := c.(*cluster.DeleteGroup); ok && err == nil {
-		w.SawGroup(deleted.Name, nil)
+		w.player.SawGroup(deleted.Name, nil)
 	} else if operation.Group != nil {
-		w.SawGroup(operation.Group.Name, operation.Group)
+		w.player.SawGroup(operation.Group.Name, operation.Group)
 	}
 	mayHaveHappened := err == nil || outcomeUnknown(err)
 	switch c := c.(type) {
 	case *cluster.CreateGroup:
 		if !mayHaveHappened {
-			w.IDs.ForgetGroup(c.Group.Name, c.Group.ID)
+			w.player.IDs.ForgetGroup(c.Group.Name, c.Group.ID)
 		}
-		w.record.operation(call, operation)
+		sc.recordOperation(call, operation)
 	case *cluster.UpdateGroup, *cluster.DeleteGroup:
-		w.record.operation(call, operation)
+		sc.recordOperation(call, operation)
 	case *cluster.CreateRule:
 		if mayHaveHappened {
-			w.IDs.SetRule(c.Rule.Description, c.Rule.ID)
+			w.player.IDs.SetRule(c.Rule.Description, c.Rule.ID)
 		}
 	}
 	return result, err
@@ -84,8 +86,8 @@ func (f *front) Propose(ctx context.Context, c cluster.Command) (*rest.Result, e
 
 // declaredAliases returns the aliases with which the file declares an index. No step changes an alias,
 // so a generated test makes an index join one by deleting the index and creating it again.
-func (w *world) declaredAliases(index string) map[string]cluster.Alias {
-	declared := w.file.Cluster.CreateIndices()
+func (sc *scenarioCluster) declaredAliases(index string) map[string]cluster.Alias {
+	declared := sc.file.Cluster.CreateIndices()
 	if i := slices.IndexFunc(declared, func(c cluster.CreateIndex) bool { return c.Name == index }); i >= 0 {
 		return declared[i].Aliases
 	}
@@ -97,7 +99,7 @@ func (w *world) declaredAliases(index string) map[string]cluster.Alias {
 func (f *front) Groups(ctx context.Context) ([]*cluster.Group, error) {
 	call := f.incarnation.m.w.record.now()
 	groups, err := f.Cluster.Groups(ctx)
-	f.incarnation.m.w.record.operation(call, check.Operation{Node: f.incarnation.m.name, Groups: groups, Err: err})
+	f.incarnation.m.cluster.recordOperation(call, check.Operation{Node: f.incarnation.m.name, Groups: groups, Err: err})
 	return groups, err
 }
 
@@ -110,21 +112,24 @@ func (f *front) Search(ctx context.Context, r coordinator.Request) (*coordinator
 	if player.Recorded(ctx) && item == nil {
 		return f.pass(ctx, r)
 	}
-	w, node := f.incarnation.m.w, f.incarnation.m.name
+	w := f.incarnation.m.w
+	node := f.incarnation.m.name
 	player.CountItem(ctx)
-	tally := &w.Tally
+	tally := &w.player.Tally
 	if player.Recorded(ctx) { // The search is an item of a multi-search whose sender counts it, so it gets a throwaway tally here.
-		r.ID, tally = load.ItemID(r.ID, item.Number), &load.Tally{}
+		r.ID = load.ItemID(r.ID, item.Number)
+		tally = &load.Tally{}
 	}
 	if r.Alias != "" { // The search came from another cluster, which counts it, so it gets a throwaway tally here.
-		r.ID, tally = r.ID+"@"+r.Alias, &load.Tally{}
+		r.ID = r.ID + "@" + r.Alias
+		tally = &load.Tally{}
 	}
 	r.ID = f.uniqueName(r.ID)
 	defer f.forget(r.ID)
 	p, _ := wlm.PrincipalFrom(ctx)
 	sent := time.Now()
 	tally.Send()
-	w.event(history.Event{Kind: history.RequestSent, Node: node, Search: r.ID, Detail: w.Principals.Hash(p)})
+	w.event(history.Event{Kind: history.RequestSent, Node: node, Search: r.ID, Detail: w.player.Principals.Hash(p)})
 	response, err := f.pass(ctx, r)
 	seen := responseFor(err)
 	clientLeft := ctx.Err() != nil
@@ -147,7 +152,7 @@ func (f *front) Search(ctx context.Context, r coordinator.Request) (*coordinator
 // with the same X-Opaque-Id, the node gets that as its name; see [namesakes].
 func (f *front) pass(ctx context.Context, r coordinator.Request) (*coordinator.Response, error) {
 	m := f.incarnation.m
-	if namesakes := m.w.record.checks.namesakes; namesakes != nil && strings.HasPrefix(r.ID, player.CommonOpaqueID+"-") {
+	if namesakes := m.cluster.namesakes; namesakes != nil && strings.HasPrefix(r.ID, player.CommonOpaqueID+"-") {
 		defer namesakes.begin(m.name, r.ID)()
 		r.ID, r.OpaqueID = player.CommonOpaqueID, player.CommonOpaqueID
 	}
@@ -159,7 +164,7 @@ func (f *front) pass(ctx context.Context, r coordinator.Request) (*coordinator.R
 // in use. A search without an ID gets a generated name.
 func (f *front) uniqueName(id string) string {
 	if id == "" {
-		return f.incarnation.m.w.IDs.Next("search", f.incarnation.m.name)
+		return f.incarnation.m.w.player.IDs.Next("search", f.incarnation.m.name)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -1,7 +1,6 @@
 package world
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,11 +19,14 @@ func (w *world) incomplete(m scenario.Metric) string {
 		if len(m.Names) == 2 {
 			node = m.Names[0]
 		}
-		return cmp.Or(w.lostCounters(node, group, m.Field), w.missingGroup(node, group))
+		if warning := w.lostCounters(node, group, m.Field); warning != "" {
+			return warning
+		}
+		return w.missingGroup(node, group)
 	case m.Word == "outcomes":
 		return w.lostOutcomes(m)
 	case m.Word == "permits" && m.Field == "peak" && w.peaks != nil:
-		for _, id := range w.IDs.AllGroups(m.Names[1]) {
+		for _, id := range w.player.IDs.AllGroups(m.Names[1]) {
 			if _, used := w.peaks.shared.Load(id); used {
 				return fmt.Sprintf("peak counts only the permits of node_limit, but group %s also used shared permits: see permits.NODE.%[1]s.shared", m.Names[1])
 			}
@@ -38,7 +40,7 @@ func (w *world) incomplete(m scenario.Metric) string {
 // warning, because it reaches such states on purpose.
 func (w *world) missingGroup(node, group string) string {
 	inc, err := w.runningNode(node)
-	if err != nil || w.mode.scheduled || group == cluster.DefaultGroupID || inc.node.State().Group(w.IDs.Group(group)) != nil {
+	if err != nil || w.mode.scheduled || group == cluster.DefaultGroupID || inc.node.State().Group(w.player.IDs.Group(group)) != nil {
 		return ""
 	}
 	return fmt.Sprintf("node %s has no group %s, so its counters read as 0", node, group)
@@ -53,8 +55,8 @@ func (w *world) missingGroup(node, group string) string {
 func ifCreated[T any](w *world, read func(node, group string) (T, error)) func(node, group string) (T, error) {
 	return func(node, group string) (T, error) {
 		value, err := read(node, group)
-		hasGroup := func(inc *incarnation) bool { return inc.node.State().Group(w.IDs.Group(group)) != nil }
-		if err == nil && group != "" && !w.mode.unscripted && len(w.IDs.AllGroups(group)) == 0 && !slices.ContainsFunc(running(w.everyMember()), hasGroup) {
+		hasGroup := func(inc *incarnation) bool { return inc.node.State().Group(w.player.IDs.Group(group)) != nil }
+		if err == nil && group != "" && !w.mode.unscripted && len(w.player.IDs.AllGroups(group)) == 0 && !slices.ContainsFunc(running(w.everyMember()), hasGroup) {
 			err = scenario.Absent{Reason: "group " + group + " has not been created"}
 		}
 		return value, err
@@ -97,7 +99,7 @@ func (w *world) lostOutcomes(m scenario.Metric) string {
 // group was deleted. It returns "" if nothing was lost. field names the counter, or is "" for all
 // counters. If node is "", it looks at every node of the group's cluster.
 func (w *world) whyLost(node, group, field string) string {
-	ids := w.IDs.AllGroups(group)
+	ids := w.player.IDs.AllGroups(group)
 	for _, m := range w.clusterOf(group).members.List() {
 		if node != "" && m.name != node {
 			continue

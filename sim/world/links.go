@@ -20,7 +20,7 @@ func (w *world) link(l *scenario.Link, effect *player.Effect) error {
 	if err != nil {
 		return err
 	}
-	fault := &linkFault{links: linksBetween(sides, l.OneWay), values: w.linkFaults(&l.Network), stepValues: l.Network, effect: effect, outage: w.outage}
+	fault := &linkFault{links: linksBetween(sides, l.OneWay), values: w.local.linkFaults(&l.Network), stepValues: l.Network, effect: effect, outage: w.outage}
 	if len(fault.links) == 0 {
 		effect.Miss("rest is empty, since every node is on another side")
 	} else {
@@ -32,14 +32,15 @@ func (w *world) link(l *scenario.Link, effect *player.Effect) error {
 // link starts the fault of a scenario's "link" step on the simulated network. A loss rate of 1 is a
 // partition, for which the network has a mechanism of its own.
 func (simulatedNetwork) link(w *world, l *scenario.Link, sides [][]string, fault *linkFault) (err error) {
-	text, heal := "link "+fault.values.String(), func() {}
+	text := "link " + fault.values.String()
+	heal := func() {}
 	if l.Loss == 1 {
 		if text, heal, err = w.partition(l, sides); err != nil {
 			return err
 		}
 	}
 	w.linkStack.toggle(w.net, fault)
-	w.StartFault(&player.Fault{Text: text, Type: linkFaultType(&l.Network, sides...), Link: true, End: func() {
+	w.player.StartFault(&player.Fault{Text: text, Type: linkFaultType(&l.Network, sides...), Link: true, End: func() {
 		w.linkStack.toggle(w.net, fault)
 		heal()
 	}}, &l.Lasting)
@@ -158,8 +159,8 @@ func (w *world) sides(sides []scenario.Side) ([][]string, error) {
 
 // linkFaults returns the cluster's normal latency and its rates of lost, duplicated and reordered
 // messages. Values that n sets replace the normal ones.
-func (w *world) linkFaults(n *scenario.Network) netsim.Faults {
-	return overlay(overlay(netsim.Faults{}, w.baseLinks()), n)
+func (sc *scenarioCluster) linkFaults(n *scenario.Network) netsim.Faults {
+	return overlay(overlay(netsim.Faults{}, sc.baseLinks()), n)
 }
 
 // overlay returns a copy of f in which every value that n sets (latency, loss, duplication or
@@ -168,7 +169,9 @@ func overlay(f netsim.Faults, n *scenario.Network) netsim.Faults {
 	if n.Latency != nil {
 		f.Latency = &netsim.Range{Min: time.Duration(n.Latency.Min), Max: time.Duration(n.Latency.Max)}
 	}
-	f.Loss, f.Duplicate, f.Reorder = cmp.Or(n.Loss, f.Loss), cmp.Or(n.Duplicate, f.Duplicate), cmp.Or(n.Reorder, f.Reorder)
+	f.Loss = cmp.Or(n.Loss, f.Loss)
+	f.Duplicate = cmp.Or(n.Duplicate, f.Duplicate)
+	f.Reorder = cmp.Or(n.Reorder, f.Reorder)
 	return f
 }
 
@@ -209,7 +212,8 @@ func (s *linkStack) toggle(n *netsim.Network, fault *linkFault) {
 		s.traffic, s.outages = map[[2]string]uint64{}, map[[2]string][2]int{}
 	}
 	for l := range fault.links {
-		traffic, outage := n.Traffic(l[0], l[1]), [2]int{}
+		traffic := n.Traffic(l[0], l[1])
+		outage := [2]int{}
 		if fault.outage != nil {
 			outage = [2]int{fault.outage(l[0]), fault.outage(l[1])}
 		}
@@ -253,7 +257,10 @@ func (s *linkStack) applyLocked(n *netsim.Network, l [2]string) error {
 	var combined *netsim.Faults
 	for _, fault := range s.active.List() {
 		if fault.links[l] && fault.stepValues.Loss != 1 {
-			combined = new(overlay(*cmp.Or(combined, &fault.values), &fault.stepValues))
+			if combined == nil {
+				combined = &fault.values
+			}
+			combined = new(overlay(*combined, &fault.stepValues))
 		}
 	}
 	if combined == nil {

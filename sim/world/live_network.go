@@ -52,13 +52,14 @@ type endpoint struct {
 // Events are recorded with time 0 until all initial nodes have started. The invariant checks treat
 // a node that starts after time 0 as a disruption, and would excuse real violations because of it.
 func (n *socketNetwork) build(w *world) (err error) {
-	n.w, n.clients.transport = w, newTransport()
+	n.w = w
+	n.clients.transport = newTransport()
 	if w.wiretap, err = netsim.NewSearch([]byte(player.Mark), nil); err != nil {
 		return err
 	}
 	// This event tells the invariant checks that any message may be slow, as it can be on a busy
 	// machine.
-	w.record.checks.Observe(history.Event{Kind: history.Configured})
+	w.local.checks.Observe(history.Event{Kind: history.Configured})
 	var origin atomic.Pointer[time.Time]
 	w.record.now = func() time.Duration {
 		if at := origin.Load(); at != nil {
@@ -66,12 +67,12 @@ func (n *socketNetwork) build(w *world) (err error) {
 		}
 		return 0
 	}
-	w.addMembers(w.file.NodeNames())
-	if err := w.startMembers(); err != nil {
+	w.local.addMembers(w.file.NodeNames())
+	if err := w.local.startMembers(); err != nil {
 		return err
 	}
 	origin.Store(new(time.Now()))
-	return w.populateWhenReady()
+	return w.local.populateWhenReady()
 }
 
 func (n *socketNetwork) addHost(*member, string)        {}
@@ -167,7 +168,7 @@ func (n *socketNetwork) link(w *world, l *scenario.Link, sides [][]string, step 
 	fault.Blocked = l.Loss == 1
 	n.change(func() { n.faults = append(n.faults, socketFault{fault, step.effect}) })
 	remove := func() { n.faults = slices.DeleteFunc(n.faults, func(f socketFault) bool { return f.Fault == fault }) }
-	w.StartFault(&player.Fault{Text: fault.String(), Type: linkFaultType(&l.Network, sides...), Link: true, End: func() { n.change(remove) }}, &l.Lasting)
+	w.player.StartFault(&player.Fault{Text: fault.String(), Type: linkFaultType(&l.Network, sides...), Link: true, End: func() { n.change(remove) }}, &l.Lasting)
 	return nil
 }
 

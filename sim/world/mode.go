@@ -48,7 +48,9 @@ func simulatedMode() mode {
 // the nodes with [Options.Plugin], a real deadlock is likelier, so the run watches anyway.
 func drivenMode(o Options, body func(*Cluster)) mode {
 	m := simulatedMode()
-	m.engine, m.body, m.unscripted = engines.SimtestRun, body, true
+	m.engine = engines.SimtestRun
+	m.body = body
+	m.unscripted = true
 	if o.Plugin == nil {
 		m.execute = (*world).executeUnwatched
 	}
@@ -71,9 +73,12 @@ func standaloneMode() mode {
 func exploredMode(f *scenario.File, e Explorer) mode {
 	m := standaloneMode()
 	if f.Explore.Node == "" {
-		m.engine, m.network, m.standalone = engines.ExploreCluster, simulatedNetwork{}, false
+		m.engine = engines.ExploreCluster
+		m.network = simulatedNetwork{}
+		m.standalone = false
 	}
-	m.scheduled, m.hooks = true, []probe.Hook{e}
+	m.scheduled = true
+	m.hooks = []probe.Hook{e}
 	m.links = &scenario.Network{Latency: &scenario.Range{Min: 1, Max: 1}}
 	return m
 }
@@ -116,4 +121,6 @@ func (w *world) storesOnDisk(c *scenario.Cluster) bool {
 
 // baseLinks returns the latency, loss, duplication and reordering of the cluster's network while no
 // fault is injected.
-func (w *world) baseLinks() *scenario.Network { return cmp.Or(w.mode.links, &w.file.Cluster.Network) }
+func (sc *scenarioCluster) baseLinks() *scenario.Network {
+	return cmp.Or(sc.w.mode.links, &sc.file.Cluster.Network)
+}
