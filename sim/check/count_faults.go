@@ -12,9 +12,7 @@ type countFaults map[history.Sides]faultCount
 type faultCount struct{ active, changes int }
 
 func (c countFaults) observe(e *history.Event) {
-	// Histories of old releases do not record the kind of a fault, so a fault without a kind may be
-	// one that makes counting fail.
-	if e.Fault.Kind != history.CountsFault && e.Fault.Kind != "" {
+	if !faultKinds[e.Fault.Kind].failsCounts {
 		return
 	}
 	switch old := c[e.Fault.Nodes]; e.Kind {
