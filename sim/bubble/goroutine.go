@@ -56,10 +56,12 @@ func bubbleID(stack string) uint64 {
 // or if the goroutine only waits for the function of Run.
 func parse(stack string) (Goroutine, bool) {
 	lines := strings.Split(strings.TrimSpace(stack), "\n")
-	number, status, ok := strings.Cut(strings.TrimPrefix(lines[0], "goroutine "), " [")
-	id, err := strconv.Atoi(number)
+	g, ok := parseHeader(lines[0])
+	if !ok {
+		return Goroutine{}, false
+	}
 	frames := parseFrames(lines[1:])
-	if !ok || err != nil || len(frames) == 0 || frames[0].machinery() {
+	if len(frames) == 0 || frames[0].machinery() {
 		return Goroutine{}, false
 	}
 	// Below the function of Run there are two frames of this package.
@@ -71,8 +73,19 @@ func parse(stack string) (Goroutine, bool) {
 		frames = rest
 	}
 	at, entry := frames[0], frames[len(frames)-1]
-	state, _, _ := strings.Cut(status, ",")
-	return Goroutine{ID: id, State: strings.TrimSuffix(state, " (durable)"), Entry: entry.function, At: at.function, Line: at.line}, true
+	g.Entry, g.At, g.Line = entry.function, at.function, at.line
+	return g, true
+}
+
+// parseHeader parses "goroutine 12 [chan receive (durable), synctest bubble 3]:".
+func parseHeader(line string) (Goroutine, bool) {
+	number, rest, ok := strings.Cut(strings.TrimPrefix(line, "goroutine "), " [")
+	id, err := strconv.Atoi(number)
+	if !ok || err != nil {
+		return Goroutine{}, false
+	}
+	state, _, _ := strings.Cut(rest, ",")
+	return Goroutine{ID: id, State: strings.TrimSuffix(state, " (durable)")}, true
 }
 
 // frame is a call in a stack.

@@ -1,21 +1,21 @@
 package check
 
-// Held is the name that release e61ace6 had for [Passed].
+// Held is the name that versions before 0.1.0 had for [Passed].
 //
 // Deprecated: Use [Passed].
 const Held = Passed
 
-// Broken is the name that release e61ace6 had for [Failed].
+// Broken is the name that versions before 0.1.0 had for [Failed].
 //
 // Deprecated: Use [Failed].
 const Broken = Failed
 
-// Undecided is the name that release e61ace6 had for [Inconclusive].
+// Undecided is the name that versions before 0.1.0 had for [Inconclusive].
 //
 // Deprecated: Use [Inconclusive].
 const Undecided = Inconclusive
 
-// Life is the name that release e61ace6 had for [Incarnation].
+// Life is the name that versions before 0.1.0 had for [Incarnation].
 //
 // Deprecated: Use [Incarnation].
 type Life = Incarnation

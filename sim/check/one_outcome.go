@@ -157,7 +157,8 @@ func (c *oneOutcome) judge(name incarnation, final *Incarnation) {
 	}
 	// The coordinator may report more outcomes than the number of searches that it started. While
 	// it shuts down, it counts new searches as failed without starting them.
-	total, notStarted := outcomes[completed]+outcomes[throttled]+outcomes[failed], c.neverStarted[final.Node]
+	total := outcomes[completed] + outcomes[throttled] + outcomes[failed]
+	notStarted := c.neverStarted[final.Node]
 	if total < t.started || total > t.started+notStarted {
 		c.fail("a coordinator does not have exactly one outcome for each search", "%v: %d ended, %d started, %d sent but not started", name, total, t.started, notStarted)
 		return

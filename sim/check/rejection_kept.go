@@ -63,7 +63,8 @@ func (c *rejectionKept) Observe(e *history.Event) {
 	switch r := requestOf(e); e.Kind {
 	case string(probe.ApplierNotify), string(probe.ApplierNotified):
 		m := c.maps[incarnationOf(e)]
-		if m.changing = e.Listener == throttleListener && c.changesGroups(e); m.changing {
+		m.changing = e.Listener == throttleListener && c.changesGroups(e)
+		if m.changing {
 			m.changes++
 		}
 		c.maps[incarnationOf(e)] = m

@@ -106,7 +106,8 @@ func (t *searchTraffic) scan(s *modelSearch, to, where string, v reflect.Value) 
 			return fmt.Sprintf("%s in %s, from %s to %s, search %s", name, where, s.node.node, to, s.name)
 		}
 		if t.found.Sightings == 0 || t.found.OnlyKeys && where != inBucketKey {
-			t.found.First, t.found.OnlyKeys = sighting(), where == inBucketKey
+			t.found.First = sighting()
+			t.found.OnlyKeys = where == inBucketKey
 		}
 		if t.unexcused == "" && where != inBucketKey && where != inPrincipalHeader {
 			t.unexcused = sighting()

@@ -50,7 +50,10 @@ func (c *versionsForward) publish(e *history.Event, p *publication) {
 	if p.published && !p.notified {
 		c.fail("a listener skipped a version", "%v: version %d was published before all listeners had %d, at %v", incarnationOf(e), e.Version, p.version, e.At)
 	}
-	p.version, p.published, p.notified, p.notifiedCount = e.Version, true, false, 0
+	p.version = e.Version
+	p.published = true
+	p.notified = false
+	p.notifiedCount = 0
 }
 
 func (c *versionsForward) notify(e *history.Event, p *publication) {

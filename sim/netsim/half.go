@@ -107,7 +107,8 @@ func (h *half) awaitLocked() {
 
 // stallLocked delays the messages until the cut heals.
 func (h *half) stallLocked() {
-	h.stalled, h.seq = true, 0
+	h.stalled = true
+	h.seq = 0
 	h.link.stalled = append(h.link.stalled, h)
 }
 
@@ -126,7 +127,11 @@ func (h *half) resumeLocked() {
 
 // forgetLocked drops all messages in flight and unread bytes.
 func (h *half) forgetLocked() {
-	h.items, h.bytes, h.arrived, h.uncredited, h.seq = ring[sending]{}, bytes.Buffer{}, 0, 0, 0
+	h.items = ring[sending]{}
+	h.bytes = bytes.Buffer{}
+	h.arrived = 0
+	h.uncredited = 0
+	h.seq = 0
 	if h.stalled {
 		h.stalled = false
 		h.link.stalled = slices.DeleteFunc(h.link.stalled, func(o *half) bool { return o == h })
@@ -211,7 +216,8 @@ func (h *half) applyDataLocked(bytes int) {
 // readLocked reads bytes that have arrived, and updates the writer's window. A cut in
 // the other direction delays the update.
 func (h *half) readLocked(p []byte) int {
-	k := copy(p, h.bytes.Next(min(len(p), h.arrived)))
+	k := min(len(p), h.arrived)
+	copy(p, h.bytes.Next(k))
 	if h.bytes.Len() == 0 && h.bytes.Cap() > maxIdleQueue {
 		h.bytes = bytes.Buffer{}
 	}

@@ -165,7 +165,10 @@ func (p *PacketConn) putLocked(f *flow, port int, b []byte, at int64) {
 	f.link.inFlight++
 	d := reused(&n.spare)
 	d.data = append(d.data[:0], b...)
-	d.flow, d.port, d.from, d.fromPort = f, port, p.addr, p.from
+	d.flow = f
+	d.port = port
+	d.from = p.addr
+	d.fromPort = p.from
 	n.scheduleLocked(at, d)
 }
 

@@ -17,20 +17,29 @@ func (r *ring[T]) at(i int) *T { return &r.array[(r.first+i)&(len(r.array)-1)] }
 
 func (r *ring[T]) push(v T) {
 	if r.len == len(r.array) {
-		grown := make([]T, max(minRing, 2*r.len))
-		for i := range r.len {
-			grown[i] = *r.at(i)
-		}
-		r.array, r.first = grown, 0
+		r.grow()
 	}
 	r.len++
 	*r.at(r.len - 1) = v
 }
 
-func (r *ring[T]) pop() (v T) {
-	v, *r.at(0) = *r.at(0), v
+// grow doubles the array of a full ring, and moves the elements to its start.
+func (r *ring[T]) grow() {
+	grown := make([]T, max(minRing, 2*r.len))
+	for i := range r.len {
+		grown[i] = *r.at(i)
+	}
+	r.array = grown
+	r.first = 0
+}
+
+func (r *ring[T]) pop() T {
+	v := *r.at(0)
+	var zero T
+	*r.at(0) = zero // The array must not keep the element from being collected.
 	r.first = (r.first + 1) & (len(r.array) - 1)
-	if r.len--; r.len == 0 && len(r.array) > maxIdleQueue {
+	r.len--
+	if r.len == 0 && len(r.array) > maxIdleQueue {
 		*r = ring[T]{}
 	}
 	return v

@@ -71,12 +71,7 @@ func (w *waiter) wait(deadline time.Time, done <-chan struct{}) {
 	}
 	var expired <-chan time.Time
 	if !deadline.IsZero() {
-		if w.timer == nil {
-			w.timer = time.NewTimer(time.Until(deadline))
-		} else {
-			w.timer.Reset(time.Until(deadline))
-		}
-		expired = w.timer.C
+		expired = w.arm(time.Until(deadline))
 		defer w.timer.Stop() // since Go 1.23 no old value stays in the channel
 	}
 	select {
@@ -84,6 +79,15 @@ func (w *waiter) wait(deadline time.Time, done <-chan struct{}) {
 	case <-expired:
 	case <-done:
 	}
+}
+
+func (w *waiter) arm(d time.Duration) <-chan time.Time {
+	if w.timer == nil {
+		w.timer = time.NewTimer(d)
+	} else {
+		w.timer.Reset(d)
+	}
+	return w.timer.C
 }
 
 // noDeadline is a deadline that never passes.

@@ -94,7 +94,8 @@ func (c *LiveCluster) command(name string, r control.Request) (id string) {
 
 // runningURL returns the URL of the leader, or else of a running node if there is one.
 func (c *LiveCluster) runningURL() string {
-	status, url := c.Status(), c.URLs[0]
+	status := c.Status()
+	url := c.URLs[0]
 	for _, n := range status.Nodes {
 		if n.Name == status.Leader {
 			return n.URL

@@ -5,27 +5,27 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// Result is the name that release e61ace6 used for the result of a run.
+// Result is the name that versions before 0.1.0 used for the result of a run.
 //
 // Deprecated: Use [result.Result].
 type Result = result.Result
 
-// Searches is the name that release e61ace6 used for the counts of searches.
+// Searches is the name that versions before 0.1.0 used for the counts of searches.
 //
 // Deprecated: Use [result.Searches].
 type Searches = result.Searches
 
-// Counters is the name that release e61ace6 used for a group's counters.
+// Counters is the name that versions before 0.1.0 used for a group's counters.
 //
 // Deprecated: Use [result.Counters].
 type Counters = result.Counters
 
-// LatencyMS is the name that release e61ace6 used for latencies in milliseconds.
+// LatencyMS is the name that versions before 0.1.0 used for latencies in milliseconds.
 //
 // Deprecated: Use [result.LatencyMS].
 type LatencyMS = result.LatencyMS
 
-// Verdict is the name that release e61ace6 used for the verdict of a check.
+// Verdict is the name that versions before 0.1.0 used for the verdict of a check.
 //
 // Deprecated: Use [check.Verdict].
 type Verdict = check.Verdict

@@ -46,7 +46,8 @@ func (t *timeline) overfillWithNamesakes() {
 	limits, capacity := t.limits()
 	t.step(time.Second, "put_group: busy, %s", limits)
 	t.now += 2 * time.Second
-	via, takes := t.anyNode(), time.Duration(capacity+1)*spacing+spacing/2
+	via := t.anyNode()
+	takes := time.Duration(capacity+1)*spacing + spacing/2
 	for i := range capacity + 1 {
 		t.step(time.Duration(i)*spacing, "search: %s%s, via: %s, index: other, takes: %v", t.newNamesake(), t.aimed("busy"), via, takes)
 	}
@@ -58,7 +59,8 @@ func (t *timeline) overfillWithNamesakes() {
 // This comes late in a test, so that no later request cleans up by chance.
 func (t *timeline) abandonContexts() {
 	for range 1 + t.IntN(2) {
-		id, takes := t.newID(), pick(t.generator, 10*ms, 2*time.Second, 3*time.Second)
+		id := t.newID()
+		takes := pick(t.generator, 10*ms, 2*time.Second, 3*time.Second)
 		t.step(t.upTo(200*ms), "search: %s, via: %s, index: logs, scroll: 1s, takes: %v%s", id, t.anyNode(), takes, t.options())
 		if t.chance(30) {
 			t.step(200*ms+t.upTo(takes), "end: %s", id)

@@ -23,7 +23,8 @@ func (g *generator) writeCrowd() {
 	}
 
 	g.printf("steps:")
-	g.initial, t.group = g.limitsOf(capacity), "a"
+	g.initial = g.limitsOf(capacity)
+	t.group = "a"
 	t.step(time.Second, "search: multi%s, via: %s, searches: %d, takes: 100ms", g.aimed("a"), t.anyNode(), 11+g.IntN(30))
 	for t.now = 2 * time.Second; t.now < 4*time.Second; t.now += time.Second {
 		t.step(t.upTo(time.Second), "put_group: g%d, %s", g.IntN(groups), g.initial)

@@ -47,7 +47,8 @@ func execute(ctx context.Context, command []string, progress func(line string)) 
 	var err error
 	for lines := bufio.NewReader(reader); err == nil; {
 		var line string
-		if line, err = lines.ReadString('\n'); progressLine.MatchString(line) {
+		line, err = lines.ReadString('\n')
+		if progressLine.MatchString(line) {
 			progress(strings.TrimSpace(line))
 		} else {
 			output.WriteString(line)
