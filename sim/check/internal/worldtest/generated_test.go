@@ -7,6 +7,8 @@ import (
 
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/internal/player"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/sim/world"
 )
 
 const generated = "about: " + player.GeneratedAbout + "\ncluster: {managers: 1, data: 1, indices: {logs: {}, zones: {}}, aliases: {latest: [logs, zones]}}\n"
@@ -36,6 +38,20 @@ func TestOnlyGeneratedTestsWaitForAbandonedContexts(t *testing.T) {
 	r, byName = verdicts(t, steps)
 	require.NotContains(t, byName, "idle gauges")
 	require.Less(t, r.SimulatedSeconds, 20.0)
+}
+
+// The run waits only for the keep-alives in its file, so a scroll that the test opens looks like a leak.
+func TestIdleGaugesFailOnAContextThatStaysOpen(t *testing.T) {
+	f, err := scenario.Parse("test.yaml", []byte(generated))
+	require.NoError(t, err)
+	var beginErr error
+	r, err := world.Drive(f, world.Options{}, func(c *world.Cluster) {
+		_, beginErr = c.Begin("{search: s, index: logs, scroll: 1h}")
+	})
+	require.NoError(t, err)
+	require.NoError(t, beginErr)
+	require.Equal(t, check.Failed, r.Verdict)
+	require.Contains(t, r.Summary, "node d1, open scroll contexts: 1")
 }
 
 func TestIndexOfAGeneratedTestReturnsToItsAlias(t *testing.T) {
