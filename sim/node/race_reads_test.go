@@ -40,11 +40,13 @@ func TestInterleavedReadsAroundWrites(t *testing.T) {
 	r := idleNode(t)
 	reads := slices.DeleteFunc(slices.Clone(httpRequests()), func(q httpRequest) bool { return q.writes() || q.countsActivity() })
 	writes := slices.DeleteFunc(slices.Clone(httpRequests()), func(q httpRequest) bool { return !q.writes() })
-	reads, writes = throughNames(reads, "zones", "made", "latest", "*"), throughNames(writes, "logs")
+	reads = throughNames(reads, "zones", "made", "latest", "*")
+	writes = throughNames(writes, "logs")
 	for i, write := range writes[:sampled(t, 1, len(writes))] {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				warm, cold := r.responsesAfter(t, reads, write, reads), r.responsesAfter(t, nil, write, reads)
+				warm := r.responsesAfter(t, reads, write, reads)
+				cold := r.responsesAfter(t, nil, write, reads)
 				for k, read := range reads {
 					if !assert.Equal(t, cold[k], warm[k], "after %v %s, the response to %v depends on earlier reads", write, write.body, read) {
 						return
@@ -63,7 +65,8 @@ func (r *race) responsesAfter(t testing.TB, before []httpRequest, write httpRequ
 	for _, q := range append(slices.Clip(before), write) {
 		x.responseTo(t.Context(), q)
 	}
-	time.Sleep(time.Minute) // Indices refresh meanwhile.
+	// Indices refresh every second. A longer wait would hide a stale cache whose entries expire.
+	time.Sleep(1100 * time.Millisecond)
 	x.nodes[0].Coordinator().RefreshRules()
 	for _, q := range after {
 		responses = append(responses, x.responseTo(t.Context(), q))
