@@ -18,7 +18,9 @@ func (g *generator) options() string {
 // newNamesake returns the id of a search that has the same X-Opaque-Id as all others of its kind.
 func (t *timeline) newNamesake() string { return player.CommonOpaqueID + "-" + t.newID() }
 
-// newSearchID returns the id of a search without nested or remote ones.
+// newSearchID returns the id of a search, which shares its X-Opaque-Id if the test's clients repeat
+// theirs. A search with lookups or remote indices must use newID instead, because the checks could
+// not tell its parts from those of other searches.
 func (t *timeline) newSearchID() string {
 	if t.repeatsID {
 		return t.newNamesake()
