@@ -110,7 +110,7 @@ func (f *front) Groups(ctx context.Context) ([]*cluster.Group, error) {
 func (f *front) Search(ctx context.Context, r coordinator.Request) (*coordinator.Response, error) {
 	item := dispatch.TurnOf(ctx)
 	if player.Recorded(ctx) && item == nil {
-		return f.pass(ctx, r)
+		return f.forward(ctx, r)
 	}
 	w := f.incarnation.m.w
 	node := f.incarnation.m.name
@@ -130,7 +130,7 @@ func (f *front) Search(ctx context.Context, r coordinator.Request) (*coordinator
 	sent := time.Now()
 	tally.Send()
 	w.event(history.Event{Kind: history.RequestSent, Node: node, Search: r.ID, Detail: w.player.Principals.Hash(p)})
-	response, err := f.pass(ctx, r)
+	response, err := f.forward(ctx, r)
 	seen := responseFor(err)
 	clientLeft := ctx.Err() != nil
 	if clientLeft || f.incarnation.hasEnded() {
@@ -148,9 +148,9 @@ func (f *front) Search(ctx context.Context, r coordinator.Request) (*coordinator
 	return response, err
 }
 
-// pass hands a search with a unique name to the node. If a generated test marks it as one of many
+// forward hands a search with a unique name to the node. If a generated test marks it as one of many
 // with the same X-Opaque-Id, the node gets that as its name; see [namesakes].
-func (f *front) pass(ctx context.Context, r coordinator.Request) (*coordinator.Response, error) {
+func (f *front) forward(ctx context.Context, r coordinator.Request) (*coordinator.Response, error) {
 	m := f.incarnation.m
 	if namesakes := m.cluster.namesakes; namesakes != nil && strings.HasPrefix(r.ID, player.CommonOpaqueID+"-") {
 		defer namesakes.begin(m.name, r.ID)()

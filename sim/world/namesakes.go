@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"runtime"
+	"slices"
 	"sync"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
@@ -26,8 +27,8 @@ import (
 // The zero value is ready to use, and is safe for concurrent use.
 type namesakes struct {
 	mu         sync.Mutex
-	running    map[uint64]namesake // The key is the ID of the search's goroutine.
-	lastSender map[permitMessage]string
+	running    map[uint64]namesake      // The key is the ID of the search's goroutine.
+	lastSender map[permitMessage]string // The value is the unique name of the search that last sent such a message.
 }
 
 // namesake is a running search, with its coordinator and its unique name.
@@ -45,7 +46,8 @@ func (n *namesakes) begin(node, name string) (end func()) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.running == nil {
-		n.running, n.lastSender = map[uint64]namesake{}, map[permitMessage]string{}
+		n.running = map[uint64]namesake{}
+		n.lastSender = map[permitMessage]string{}
 	}
 	n.running[id] = namesake{node, name}
 	return func() {
@@ -55,9 +57,9 @@ func (n *namesakes) begin(node, name string) (end func()) {
 	}
 }
 
-// own returns the unique name of the search that the calling goroutine runs, given the name that
-// the node has for it. If the goroutine runs no namesake, own returns the given name and false.
-func (n *namesakes) own(name string) (string, bool) {
+// uniqueName returns the unique name of the search that the calling goroutine runs, given the name
+// that the node has for it. If the goroutine runs no namesake, it returns the given name and false.
+func (n *namesakes) uniqueName(name string) (string, bool) {
 	if name != player.CommonOpaqueID {
 		return name, false
 	}
@@ -70,9 +72,10 @@ func (n *namesakes) own(name string) (string, bool) {
 	return name, false
 }
 
-// nameIn returns the unique name of the search of a step that the calling goroutine has reached.
-func (n *namesakes) nameIn(e *probe.Event) string {
-	name, _ := n.own(e.Search)
+// uniqueNameAt returns the unique name of the search for which the calling goroutine has reached
+// the named step e.
+func (n *namesakes) uniqueNameAt(e *probe.Event) string {
+	name, _ := n.uniqueName(e.Search)
 	if name != player.CommonOpaqueID || e.Step != probe.SharedGrant && e.Step != probe.SharedReturn {
 		return name
 	}
@@ -86,7 +89,8 @@ func (n *namesakes) nameIn(e *probe.Event) string {
 
 // candidates returns the unique names of the searches for which the calling goroutine may work.
 func (n *namesakes) candidates(node, name string) (names []string) {
-	if name, _ = n.own(name); name != player.CommonOpaqueID {
+	name, _ = n.uniqueName(name)
+	if name != player.CommonOpaqueID {
 		return []string{name}
 	}
 	n.mu.Lock()
@@ -96,11 +100,12 @@ func (n *namesakes) candidates(node, name string) (names []string) {
 			names = append(names, s.name)
 		}
 	}
+	slices.Sort(names)
 	return names
 }
 
-// sending records that a search sends a message about its shared permit.
-func (n *namesakes) sending(m permitMessage, name string) {
+// recordSender records that a search sends a message about its shared permit.
+func (n *namesakes) recordSender(m permitMessage, name string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.lastSender[m] = name
@@ -124,7 +129,7 @@ type namesakeWitness struct {
 
 // Searching implements [node.Witness].
 func (w namesakeWitness) Searching(ctx context.Context, r coordinator.Request) func(*coordinator.Response, error) {
-	r.ID, _ = w.namesakes.own(r.ID)
+	r.ID, _ = w.namesakes.uniqueName(r.ID)
 	return w.Witness.Searching(ctx, r)
 }
 
@@ -138,9 +143,9 @@ func (w namesakeWitness) Sending(search, to string, message any) {
 
 // SendingPermitMessage is [check.Witness.SendingPermitMessage] with the search's unique name.
 func (w namesakeWitness) SendingPermitMessage(owner string, r wlm.SharedRequest, release bool) (responded func()) {
-	if name, known := w.namesakes.own(r.Search); known {
+	if name, known := w.namesakes.uniqueName(r.Search); known {
 		r.Search = name
-		w.namesakes.sending(permitMessage{w.node, release}, name)
+		w.namesakes.recordSender(permitMessage{w.node, release}, name)
 	}
 	return w.Witness.SendingPermitMessage(owner, r, release)
 }
