@@ -1,6 +1,6 @@
 package cluster
 
-// Kept is a name of release e61ace6.
+// Kept keeps programs written before version 0.1.0 compiling.
 //
 // Deprecated: Use [ContextLimits].
 type Kept = ContextLimits

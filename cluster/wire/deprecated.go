@@ -1,26 +1,26 @@
 package wire
 
-// Kept is a name of release e61ace6.
+// Kept keeps programs written before version 0.1.0 compiling.
 //
 // Deprecated: Use [Contexts].
 type Kept = Contexts
 
-// KeptShard is a name of release e61ace6.
+// KeptShard keeps programs written before version 0.1.0 compiling.
 //
 // Deprecated: Use [PlacedShard].
 type KeptShard = PlacedShard
 
-// Point is a name of release e61ace6.
+// Point keeps programs written before version 0.1.0 compiling.
 //
 // Deprecated: Use [PointContext].
 type Point = PointContext
 
-// Fetched is a name of release e61ace6.
+// Fetched keeps programs written before version 0.1.0 compiling.
 //
 // Deprecated: Use [Fetch].
 const Fetched = Fetch
 
-// ParseKept is a name of release e61ace6.
+// ParseKept keeps programs written before version 0.1.0 compiling.
 //
 // Deprecated: Use [ParseContexts].
 func ParseKept(text string) (*Contexts, error) { return ParseContexts(text) }
