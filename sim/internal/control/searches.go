@@ -21,7 +21,8 @@ type Searches struct {
 }
 
 func searchesOf(c outcome.Counts) Searches {
-	of, m := func(m outcome.Metric) uint64 { return uint64(m.Of(c)) }, &outcome.Metrics
+	of := func(m outcome.Metric) uint64 { return uint64(m.Of(c)) }
+	m := &outcome.Metrics
 	return Searches{
 		Served: of(m.ServedInFull), Partial: of(m.Partial), Throttled: of(m.Throttled), Rejected: of(m.Rejected),
 		Failed: of(m.Errors), GaveUp: of(m.GaveUp), InFlight: of(m.InFlight), Causes: c.Causes(),
