@@ -155,11 +155,10 @@ func thinned[T any](all []T, n int) (kept []T) {
 
 // describe returns the label of the timeline period from..until, such as "crash of d1; web starts".
 // The label first names the faults and configuration changes of the period or, if there are none, the
-// fault that has just ended. It then names the loads that start or end, and the rates of ramps.
+// faults that have just ended. It then names the loads that start or end, and the rates of ramps.
 func (p *Player) describe(all []change, from, until time.Duration, merged bool) string {
-	var texts, ofLoads []string
+	var texts, ended, ofLoads []string
 	counts := map[string]int{}
-	otherwise := ""
 	for _, c := range all {
 		begins := c.from >= from && c.from < until
 		if c.kind == ofLoad && begins {
@@ -168,8 +167,8 @@ func (p *Player) describe(all []change, from, until time.Duration, merged bool) 
 		if c.kind != ofCluster {
 			continue
 		}
-		if c.to > c.from && simultaneous(c.to, from) {
-			otherwise = "after " + c.text
+		if c.to > c.from && simultaneous(c.to, from) && !slices.Contains(ended, "after "+c.text) {
+			ended = append(ended, "after "+c.text)
 		}
 		if begins || c.from < from && c.to > from && !simultaneous(c.to, from) {
 			counts[c.text]++
@@ -183,8 +182,8 @@ func (p *Player) describe(all []change, from, until time.Duration, merged bool) 
 			texts[i] = fmt.Sprintf("%s ×%d", text, counts[text])
 		}
 	}
-	if texts == nil && otherwise != "" {
-		texts = []string{otherwise}
+	if texts == nil {
+		texts = ended
 	}
 	texts = append(texts, ofLoads...)
 	if len(texts) > namedChanges {
