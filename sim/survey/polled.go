@@ -373,6 +373,7 @@ func (t *polledTrace) leaveOutStalls(w *watcher) scenario.Distortion {
 	// compare.
 	unknown := t.uncounted
 	most := time.Duration(0)
+	lostByNode := map[string]time.Duration{}
 	for _, n := range w.Nodes {
 		var silent time.Duration
 		switch polled, joined := t.nodes[n.id], !t.initialIDs[n.id]; {
@@ -388,6 +389,7 @@ func (t *polledTrace) leaveOutStalls(w *watcher) scenario.Distortion {
 			unknown = true
 			lost += silent
 		}
+		lostByNode[n.id] = lost
 		most = max(most, lost)
 	}
 	if unknown {
@@ -397,7 +399,25 @@ func (t *polledTrace) leaveOutStalls(w *watcher) scenario.Distortion {
 		// nothing to report.
 		most = 0
 	}
+	w.nameStalledNodes(lostByNode, most)
+	// The length of polling is reported in whole seconds, and a stall must not seem longer than that.
+	most = min(most, max(time.Second, w.Watched.Round(time.Second)))
 	return scenario.Distortion{Kind: scenario.LogPollGaps, Count: leftOut, Time: scenario.Duration(most.Round(pollInterval))}
+}
+
+// nameStalledNodes adds a warning that names the nodes whose polls stalled for at least half of worst,
+// which is the stalled time that the import reports. If that is true of every node, there is no warning.
+// stalled has each node's stalled time, by node ID.
+func (w *watcher) nameStalledNodes(stalled map[string]time.Duration, worst time.Duration) {
+	var names []string
+	for _, n := range w.Nodes {
+		if stalled[n.id] >= worst/2 {
+			names = append(names, n.Name)
+		}
+	}
+	if len(names) < len(w.Nodes) {
+		addLine(&w.warnings, "the slow or failed polls mainly affect %d of %d nodes: %s", len(names), len(w.Nodes), examples(names))
+	}
 }
 
 // addSearch adds a search to the trace, and makes it end half a millisecond before the poll at time until.
