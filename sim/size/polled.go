@@ -92,7 +92,7 @@ func (o *offer) whyListedValueIsTooLow(f *finding) string {
 	for _, g := range q.goals {
 		if total, _ := seen.tally(&g.subject, limits); !g.met(&total) {
 			return fmt.Sprintf("%s meets the goals only if the searches that the polls missed are counted. "+
-				"Those that they saw need node_limit %d, so list no lower value",
+				"Those that they saw may need node_limit %d, so list no lower value",
 				q.axes.describe(o.values), seen.neededLimit(g, limits))
 		}
 	}
@@ -109,8 +109,9 @@ func withoutMissed(f *scenario.File) *scenario.File {
 	return f
 }
 
-// whyTooFewSeen says between which limits the polls cannot decide, or returns "" if they narrow down the
-// limit for every goal. seen counts only the searches that a poll saw.
+// whyTooFewSeen says that a goal's searches are too fast for polls, or returns "" if the polls narrow down
+// the limit for every goal. seen counts only the searches that a poll saw. The limit for those alone is
+// not printed: polls lengthen them too, so it is no lower bound.
 func (q *Question) whyTooFewSeen(seen *inFlightCount, l limits) string {
 	for _, g := range q.goals {
 		some, _ := seen.tally(&g.subject, nil)
@@ -119,8 +120,8 @@ func (q *Question) whyTooFewSeen(seen *inFlightCount, l limits) string {
 			continue
 		}
 		if low, high := seen.neededLimit(g, l), q.count.neededLimit(g, l); float64(high) > maxSpread*float64(low) {
-			return fmt.Sprintf("most searches of %s are too fast for polls. Those that were seen need node_limit %d, and with the missed ones it may be up to %d. "+
-				"To narrow that down, import a log with durations", g.description, low, high)
+			return fmt.Sprintf("most searches of %s are too fast for polls. If each ran from poll to poll, they would need node_limit %d, but the true limit may be far lower. "+
+				"To find it, import a log with durations", g.description, high)
 		}
 	}
 	return ""
