@@ -176,19 +176,32 @@ func percentRoundedDown(fraction float64) string {
 	return result.Percent(step * math.Floor(fraction/step+epsilon))
 }
 
-// describeStall returns the start of a clause on how long the polls stalled, or "" if that hardly matters.
-func (e *explanation) describeStall() string {
-	gaps := e.q.distortion(scenario.LogPollGaps)
-	if gaps.Time == 0 || e.negligible(gaps) {
-		return ""
+// describePollDoubt returns the headline's clause for a limit from polls that may lack some searches. It
+// says "may be higher" instead of "probably", because polls overstate concurrency, which may well make up
+// for the searches that they lack.
+func (e *explanation) describePollDoubt() string {
+	var causes []string
+	doubt := "the true limit may be higher"
+	if gaps := e.q.distortion(scenario.LogPollGaps); gaps.Time > 0 && !e.negligible(gaps) {
+		causes = append(causes, fmt.Sprintf("polls of at least one node stalled for %v", gaps.Time))
 	}
-	return fmt.Sprintf("polls of at least one node stalled for %v, so ", gaps.Time)
+	if _, sawFew := e.describePollCoverage(); sawFew {
+		doubt += " or much lower"
+		if causes != nil {
+			causes = append(causes, "many searches were too fast to see")
+		}
+	}
+	if causes == nil {
+		return doubt
+	}
+	return joinWords(causes, "and") + ", so " + doubt
 }
 
 // describePollCoverage returns a clause on how many of the sized groups' searches the polls saw, or "" if
-// nothing is known. Under 50% it adds a warning, because in tests on generated workloads, the limit was
-// then often more than 1.5 times the true one.
-func (e *explanation) describePollCoverage() string {
+// nothing is known. sawFew is true under 50%. In tests on generated workloads, the limit was then often
+// more than 1.5 times the true one. The clause warns of that, unless the limit may also be too low, in
+// which case [explanation.describePollDoubt] states both doubts together.
+func (e *explanation) describePollCoverage() (clause string, sawFew bool) {
 	s := e.q.polledSearchesOf(e.q.sizesGroup)
 	fraction := float64(s.seen) / float64(max(1, s.all))
 	polls := s.polls.Time.String() + " of polls"
@@ -199,18 +212,19 @@ func (e *explanation) describePollCoverage() string {
 	}
 	switch {
 	case s.polls.Total == 0 && (s.polls.Count == 0 || e.q.hasDistortion(scenario.LogPollGaps)):
-		return ""
+		return "", false
 	case s.polls.Total == 0: // An older release wrote the file, and guessed the index of every missed search.
 		fraction = 1 - float64(s.polls.Count)/float64(max(s.polls.Count, len(e.q.count.searches)))
 		amount = result.Percent(fraction) + " of all searches"
 		doubt = "too low or much too high"
-	case !s.confirmed() && fraction < 0.5:
-		return fmt.Sprintf("; %s saw %d of its searches and cannot tell how many they missed, so it may also be much too high", polls, s.seen)
 	case !s.confirmed():
-		return fmt.Sprintf("; %s saw %d of its searches and cannot tell how many they missed", polls, s.seen)
+		return fmt.Sprintf("; %s saw %d of its searches and cannot tell how many they missed", polls, s.seen), fraction < 0.5
 	}
-	if fraction < 0.5 {
-		return fmt.Sprintf("; %s saw only %s, so it may be %s", polls, amount, doubt)
+	switch {
+	case fraction >= 0.5:
+		return fmt.Sprintf("; %s saw %s", polls, amount), false
+	case e.offer.risks != nil:
+		return fmt.Sprintf("; %s saw only %s, and overstate how long the rest ran", polls, amount), true
 	}
-	return fmt.Sprintf("; %s saw %s", polls, amount)
+	return fmt.Sprintf("; %s saw only %s, so it may be %s", polls, amount, doubt), true
 }
