@@ -35,15 +35,18 @@ func cutPeriod(name string, end time.Duration) (rest string, p period, err error
 		return name, p, nil
 	}
 	for _, call := range periodCall.FindAllStringSubmatch(parts[2], -1) {
-		var at scenario.Duration
-		err := at.UnmarshalText([]byte(strings.TrimSpace(call[2])))
-		switch word := call[1]; {
-		case word == "during":
+		word := call[1]
+		if word == "during" {
 			return "", p, errors.New("size ignores faults, so during selects nothing: use from and until, or compare limits with wlmsim run --set")
-		case word != "from" && word != "until":
+		}
+		if word != "from" && word != "until" {
 			return "", p, errors.New("a period is written NAME.from(10m), NAME.until(11m) or NAME.from(10m).until(11m)")
-		case err != nil:
+		}
+		var at scenario.Duration
+		if err := at.UnmarshalText([]byte(strings.TrimSpace(call[2]))); err != nil {
 			return "", p, fmt.Errorf("%s: %w", word, err)
+		}
+		switch {
 		case word == "from":
 			p.from = max(p.from, at)
 		case at == 0:

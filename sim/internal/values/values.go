@@ -38,7 +38,8 @@ const maxCombinations = 1000
 func Combinations(lists [][]string) (all [][]string, err error) {
 	count := 1
 	for _, list := range lists {
-		if count *= len(list); count > maxCombinations {
+		count *= len(list)
+		if count > maxCombinations {
 			return nil, fmt.Errorf("--set: more than %d combinations of values", maxCombinations)
 		}
 	}
