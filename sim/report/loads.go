@@ -185,7 +185,7 @@ func metTexts(load string, runs []*result.Result) (texts []string) {
 				if i := slices.IndexFunc(sums, func(sum result.Met) bool { return sum.Description == m.Description }); i < 0 {
 					sums = append(sums, m)
 				} else {
-					sums[i].Attempts = sums[i].Attempts + m.Attempts
+					sums[i].Attempts += m.Attempts
 					sums[i].Peak = max(sums[i].Peak, m.Peak)
 					sums[i].WouldThrottle += m.WouldThrottle
 				}

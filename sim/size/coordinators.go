@@ -19,7 +19,7 @@ import (
 //     load.
 func (s *limitSearch) worstNodeToLose(first string) string {
 	q := s.q
-	f := s.q.options.filled(s.chosen().file)
+	f := q.options.filled(s.chosen().file)
 	impact := map[string]float64{}
 	for node := range q.count.nodes {
 		if scenario.RoleOf(node) != scenario.RoleOf(first) {

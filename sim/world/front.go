@@ -121,7 +121,7 @@ func (f *front) Search(ctx context.Context, r coordinator.Request) (*coordinator
 		tally = &load.Tally{}
 	}
 	if r.Alias != "" { // The search came from another cluster, which counts it, so it gets a throwaway tally here.
-		r.ID = r.ID + "@" + r.Alias
+		r.ID += "@" + r.Alias
 		tally = &load.Tally{}
 	}
 	r.ID = f.uniqueName(r.ID)

@@ -26,7 +26,7 @@ func RunLive(ctx context.Context, f *scenario.File, o Options) (*result.Result, 
 // that a failed expectation can mention that the machine was overloaded.
 func (w *world) executeLive(r *result.Result) error {
 	r.Live = true
-	r.Repeat = r.Repeat + " --live"
+	r.Repeat += " --live"
 	longestStall := watchStalls()
 	err := w.execute(r)
 	noteStall(r, longestStall())
