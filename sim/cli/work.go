@@ -31,8 +31,8 @@ type work struct {
 	limitFlag time.Duration
 }
 
-// add registers the shared flags on c and connects the runner to the output streams. what is the
-// plural noun for the help of --jobs, such as "runs". out is the help text of --out.
+// add registers the shared flags on c and connects the runner to the output streams. The last two
+// arguments are for help texts: the plural noun that --jobs counts, such as "runs", and the text of --out.
 func (w *work) add(c *cobra.Command, s streams, what, out string) {
 	w.Stdout = s.out
 	w.Stderr = s.err

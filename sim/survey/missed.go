@@ -94,8 +94,8 @@ func (t *polledTrace) placeInWindow(w window, intervals []interval, usual map[se
 	}
 	random.Shuffle(len(slots), func(a, b int) { slots[a], slots[b] = slots[b], slots[a] })
 	for j, i := range slots[unexplained:] {
-		// There can be more slots than searches left to add. The surplus belongs to bursts, which were
-		// added above.
+		// The intervals can have more missed searches than are left to add. The surplus has already
+		// been added above, as bursts.
 		if j < len(steady) {
 			t.addMissed(i, steady[j], 1)
 		}
