@@ -26,8 +26,8 @@ type api struct {
 	listsIndices bool
 	// anyContentType accepts a body that is not declared as JSON, as curl -d sends it.
 	anyContentType bool
-	// checksRoundTrips makes ccs_minimize_roundtrips=true invalid for a search in a point in time.
-	checksRoundTrips bool
+	// rejectsMinimizedPIT makes ccs_minimize_roundtrips=true invalid for a search in a point in time.
+	rejectsMinimizedPIT bool
 	// catTable is the name under which cat_columns.txt lists OpenSearch's columns. It is empty
 	// if wlmsim has all of them.
 	catTable string
@@ -57,12 +57,12 @@ func currentAPIs() []api {
 // under their old name.
 func routesOf(alias bool) []*route {
 	if alias {
-		return aliasRoutes()
+		return routesWithQueryGroups()
 	}
 	return plainRoutes()
 }
 
 var (
-	plainRoutes = sync.OnceValue(func() []*route { return newRoutes(currentAPIs()) })
-	aliasRoutes = sync.OnceValue(func() []*route { return newRoutes(slices.Concat(queryGroupAPIs(), currentAPIs())) })
+	plainRoutes           = sync.OnceValue(func() []*route { return newRoutes(currentAPIs()) })
+	routesWithQueryGroups = sync.OnceValue(func() []*route { return newRoutes(slices.Concat(queryGroupAPIs(), currentAPIs())) })
 )

@@ -21,6 +21,7 @@ func searchAPIs() []api {
 				"GET":  {anyUser, (*call).runSearch},
 				"POST": {anyUser, (*call).runSearch},
 			},
+			// The handler warns of skippedParams itself, together with their equivalents in the body.
 			params: slices.Concat(selectParams, sourceParams, skippedParams, []string{
 				"ccs_minimize_roundtrips", "q", "from", "size", "timeout", "allow_partial_search_results",
 				"track_total_hits", "rest_total_hits_as_int", "typed_keys", "scroll", "preference",
@@ -31,8 +32,8 @@ func searchAPIs() []api {
 				{name: "request_cache", unless: []string{"false"}},
 				{name: "pre_filter_shard_size"},
 			},
-			onlyReads:        true,
-			checksRoundTrips: true,
+			onlyReads:           true,
+			rejectsMinimizedPIT: true,
 		},
 		{
 			patterns: []string{"/_count", "/{index}/_count"},
