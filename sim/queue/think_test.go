@@ -39,6 +39,9 @@ load: {a: {group: g, clients: 40, takes: 300ms, size: 0, think: %s, for: %s}}`, 
 
 // Engset's formula depends only on the mean think time, which is 5s in each row.
 func TestIndependentClientsFollowEngset(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow and sequential")
+	}
 	for _, think := range []string{"{mean: 5s}", "{p50: 4412ms, p99: 14121ms}", "{min: 3s, alpha: 2.5}"} {
 		s := overSeeds(t, 4, think, "20m")
 		require.InDelta(t, engset(40, 4, 0.3/5), s.Share(s.Refused), 0.008, think)

@@ -39,6 +39,9 @@ func TestAGoalOnAPeriodCountsOnlyItsSearches(t *testing.T) {
 
 // Erlang B with 10 erlangs loses 2.2% with 16 permits and 1.3% with 17.
 func TestAGoalOnAPeakFollowsErlangB(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow and sequential")
+	}
 	path := writeFile(t, `cluster: {coordinators: 1, latency: 0s}
 groups: {g: {node_limit: 1}}
 load: {a: {group: g, takes: 100ms, size: 0, rate: 2/s, ramp: [{to: 2/s, for: 5m}, {to: 100/s, for: 0s}], for: 8m}}`)

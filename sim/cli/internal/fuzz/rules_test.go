@@ -15,6 +15,9 @@ import (
 
 // Each cluster uses only some kinds of steps, so one of the first hundred must follow each rule.
 func TestClustersFollowTheirRules(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow and sequential")
+	}
 	missing := map[string]func(steps []scenario.Step, i int) bool{
 		"a scroll is abandoned in mid-use":               abandonsScroll,
 		"one of two equal searches is disconnected":      disconnectsTwin,
