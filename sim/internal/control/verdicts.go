@@ -44,7 +44,7 @@ func (c *Controller) describeVerdicts(s *Status) string {
 	var texts []string
 	for _, m := range running(c.members) {
 		since := max(m.life.Load().startedAt.UnixMilli(), time.Now().Add(-historyLength).UnixMilli())
-		if by, at := s.latestVerdict(m.Name, true); by != "" && at > since {
+		if by, at := s.latestVerdict(m.Name, true); by != "" && at > since && c.majorityRunsSince(s, at) {
 			texts = append(texts, fmt.Sprintf("%s was deposed as the leader at %s", m.Name, clockTime(at)))
 		}
 		if by, at := s.latestVerdict(m.Name, false); by != "" && at > since {
@@ -56,6 +56,18 @@ func (c *Controller) describeVerdicts(s *Status) string {
 	}
 	return "fast failure detection has given up running nodes: " + strings.Join(texts, ", ") +
 		"; OpenSearch waits about 33 s, as does wlmsim up --failure-detection opensearch"
+}
+
+// majorityRunsSince reports whether a majority of the voters has been running since a time in Unix
+// milliseconds. A leader whose voters were killed steps down at once with any failure detection.
+func (c *Controller) majorityRunsSince(s *Status, since int64) bool {
+	voters := slices.DeleteFunc(slices.Clone(s.Voters), s.absent)
+	for _, m := range c.members {
+		if m.life.Load().startedAt.UnixMilli() > since {
+			voters = slices.DeleteFunc(voters, func(name string) bool { return name == m.Name })
+		}
+	}
+	return len(voters) >= s.majority()
 }
 
 // latestVerdict returns which node has last reached a kind of verdict on another, and when.
