@@ -32,7 +32,7 @@ func TestInstalledBinary(t *testing.T) {
 	require.Equal(t, filepath.Join(*installedGOPATH, "bin", "wlmsim"), found)
 
 	writeFilesOf(t, dir, string(readme))
-	commands, _ := commandsOf(string(readme))
+	commands, _ := testedPartsOf(t, string(readme))
 	require.Contains(t, commands, "wlmsim examples scenarios")
 	commands = append(commands, "wlmsim demo") // which make demo runs
 	tried := &pages{seen: map[string]bool{}}
