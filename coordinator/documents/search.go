@@ -76,7 +76,8 @@ func (s *Search) Check() error {
 	c := compiler{Search: s}
 	c.optional(s.Query)
 	c.optional(s.PostFilter)
-	return cmp.Or(c.err, s.readSort())
+	sortErr := s.readSort()
+	return cmp.Or(c.err, sortErr)
 }
 
 func (c *compiler) optional(query any) matcher {

@@ -1,7 +1,6 @@
 package rest
 
 import (
-	"cmp"
 	"net"
 	"net/http"
 	"net/url"
@@ -16,7 +15,10 @@ func RequireLogin(config Config, next http.Handler) http.Handler {
 	h := &Handler{config: config, guard: guard{ignoreNames: config.NoPrincipals, users: config.Users, admins: config.Admins, verified: map[string][32]byte{}}}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, err := h.guard.principal(r)
-		if err = cmp.Or(err, h.guard.requireAdmin(r, r.Method+" "+r.URL.Path)); err != nil {
+		if err == nil {
+			err = h.guard.requireAdmin(r, r.Method+" "+r.URL.Path)
+		}
+		if err != nil {
 			c := h.newCall(w, r)
 			defer c.memory.ReleaseAll()
 			c.fail(err)

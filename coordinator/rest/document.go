@@ -86,11 +86,15 @@ type documentAnswer struct {
 }
 
 func (c *call) lookUp(a address) (*documentAnswer, error) {
-	indices, err := c.config.Cluster.State().MatchIndicesBy(a.Index, cluster.IndexOptions{Wildcards: cluster.ExpandNone, RequireMatch: true})
-	filter, wrong := c.sourceFilter(a.Source)
-	if err = cmp.Or(c.checkIndexExpression(a.Index, true), err, wrong, c.skipParams("stored_fields", "version")); err != nil {
+	indices, indexErr := c.config.Cluster.State().MatchIndicesBy(a.Index, cluster.IndexOptions{Wildcards: cluster.ExpandNone, RequireMatch: true})
+	filter, filterErr := c.sourceFilter(a.Source)
+	expressionErr := c.checkIndexExpression(a.Index, true)
+	paramsErr := c.skipParams("stored_fields", "version")
+	err := cmp.Or(expressionErr, indexErr, filterErr, paramsErr)
+	if err != nil {
 		return nil, err
-	} else if len(indices) > 1 {
+	}
+	if len(indices) > 1 {
 		return nil, cluster.Errorf(cluster.IllegalArgument, "alias [%s] has more than one index associated with it, can't execute a single index op", a.Index)
 	}
 	c.refreshIfAsked(indices[0])

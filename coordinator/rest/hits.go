@@ -74,9 +74,12 @@ func (c *call) readWanted(s *search) (err error) {
 	if err == nil && slices.ContainsFunc(sourceParams, c.query.Has) { // in a search, the parameters replace the body's filter
 		w.Show.Source, err = c.sourceFilter(nil)
 	}
-	err = cmp.Or(err, w.Check())
-	_, wrong := c.aggregate(s, nil)
-	return cmp.Or(err, wrong, c.skip(w.Skipped...), c.skipParams(skippedParams...))
+	// Every check runs even after an error, so that the warning names all that is not evaluated.
+	queryErr := w.Check()
+	_, aggregationErr := c.aggregate(s, nil)
+	skippedErr := c.skip(w.Skipped...)
+	paramsErr := c.skipParams(skippedParams...)
+	return cmp.Or(err, queryErr, aggregationErr, skippedErr, paramsErr)
 }
 
 func (c *call) aggregate(s *search, views []documents.View) (jsontext.Value, error) {
@@ -300,7 +303,10 @@ func (c *call) storedHits(found *documents.Result, size int) (hitsAnswer, error)
 	}
 	for _, h := range found.Hits {
 		source, err := c.filteredSource(found.Show.Source, h.Source)
-		if err = cmp.Or(err, c.memory.Reserve(forResponse, hitBytes+cellBytes*len(h.Sort))); err != nil {
+		if err != nil {
+			return a, err
+		}
+		if err := c.memory.Reserve(forResponse, hitBytes+cellBytes*len(h.Sort)); err != nil {
 			return a, err
 		}
 		hit := hitAnswer{Index: h.Index, ID: h.ID, Routing: h.Routing, Source: source, Sort: h.Sort}

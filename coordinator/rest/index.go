@@ -74,7 +74,8 @@ func (c *call) readSettings(given map[string]any) (u cluster.UpdateIndices, shar
 			if u.Settings[key] = text; key == "refresh_interval" {
 				_, wrong = parseTime(text)
 			} else if slices.Contains(skippedSettings, first) || slices.Contains(skippedSettings, key) {
-				err = cmp.Or(err, c.skip("setting [index."+shorten(key)+"]"))
+				skippedErr := c.skip("setting [index." + shorten(key) + "]")
+				err = cmp.Or(err, skippedErr)
 			} else if strings.HasPrefix(key, "max_") && key != "max_result_window" { // limits that are not enforced
 				c.note("setting [index." + shorten(key) + "]")
 			}
@@ -168,17 +169,20 @@ func (c *call) createIndex() error {
 	if _, err := c.decodeOptional(&body); err != nil {
 		return err
 	}
-	u, shards, err := c.readSettings(body.Settings)
-	if err = cmp.Or(err, c.checkMapping(body.Mappings)); err != nil {
+	u, shards, settingsErr := c.readSettings(body.Settings)
+	mappingErr := c.checkMapping(body.Mappings)
+	if err := cmp.Or(settingsErr, mappingErr); err != nil {
 		return err
 	}
 	x := c.newIndex(c.vars.get("index"))
 	x.Shards, x.Replicas, x.ServiceTime = *cmp.Or(shards, &x.Shards), *cmp.Or(u.Replicas, &x.Replicas), *cmp.Or(u.ServiceTime, &x.ServiceTime)
 	x.Settings, x.Mapping, x.Aliases = u.Settings, string(encode(body.Mappings)), map[string]cluster.Alias{}
 	for _, name := range slices.Sorted(maps.Keys(body.Aliases)) {
-		if x.Aliases[name], err = c.newAlias(body.Aliases[name]); err != nil {
+		alias, err := c.newAlias(body.Aliases[name])
+		if err != nil {
 			return err
 		}
+		x.Aliases[name] = alias
 	}
 	result, err := c.propose(x)
 	if err != nil {
@@ -189,7 +193,8 @@ func (c *call) createIndex() error {
 
 func (c *call) checkMapping(body map[string]jsontext.Value) error {
 	skipped, err := documents.CheckMapping(documents.Decode(encode(body)))
-	return cmp.Or(err, c.skip(skipped...))
+	skippedErr := c.skip(skipped...)
+	return cmp.Or(err, skippedErr)
 }
 
 func (c *call) putMapping() error {
@@ -197,8 +202,9 @@ func (c *call) putMapping() error {
 	if err := c.decode(&body); err != nil {
 		return err
 	}
-	indices, err := c.indices()
-	if err = cmp.Or(err, c.checkMapping(body)); err != nil {
+	indices, indexErr := c.indices()
+	mappingErr := c.checkMapping(body)
+	if err := cmp.Or(indexErr, mappingErr); err != nil {
 		return err
 	}
 	c.answer = acknowledged{true}

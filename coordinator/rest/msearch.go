@@ -56,7 +56,9 @@ func (c *call) runMultiSearch() error {
 	began := time.Now()
 	var turn *dispatch.Turn
 	for _, s := range searches { // in order, so that it is the first ones
-		if s.err = cmp.Or(s.err, c.trouble(&s.request)); s.err == errDisconnect {
+		injectedErr := c.trouble(&s.request)
+		s.err = cmp.Or(s.err, injectedErr)
+		if s.err == errDisconnect {
 			return s.err
 		}
 		turn = dispatch.NewTurn(turn)

@@ -169,7 +169,10 @@ func (c *call) openPoint() error {
 	if !c.query.Has("keep_alive") {
 		return invalid("keep alive not specified")
 	}
-	if err := cmp.Or(c.checkKeepAlive("keep_alive"), c.ready()); err != nil {
+	if err := c.checkKeepAlive("keep_alive"); err != nil {
+		return err
+	}
+	if err := c.ready(); err != nil {
 		return err
 	}
 	h := c.searchHeader()
