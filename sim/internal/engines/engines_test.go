@@ -1,4 +1,4 @@
-package engines
+package engines_test
 
 import (
 	"maps"
@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/sim/internal/engines"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -21,7 +22,7 @@ func collectKeys(t reflect.Type, names map[string]bool) {
 		for _, field := range reflect.VisibleFields(t) {
 			if tag, tagged := field.Tag.Lookup("yaml"); tagged {
 				if tag[0] != ',' {
-					names[nameOf(t, field)] = true
+					names[engines.NameOf(t, field)] = true
 				}
 				collectKeys(field.Type, names)
 			}
@@ -33,11 +34,11 @@ func TestEveryKeyHasOneEntry(t *testing.T) {
 	keys := map[string]bool{}
 	collectKeys(reflect.TypeFor[scenario.File](), keys)
 	var listed []string
-	for _, e := range Table {
+	for _, e := range engines.Table {
 		listed = append(listed, strings.Fields(e.Keys)...)
 		require.Zero(t, e.Ignored&e.Rejected|e.Limited&(e.Ignored|e.Rejected), e.Keys)
 		require.False(t, e.Limited != 0 && e.Note == "", e.Keys)
-		require.Equal(t, e.Rejected&(Live|OpenSearch|Up) != 0, e.Advice != "", "the error of Check needs advice: %s", e.Keys)
+		require.Equal(t, e.Rejected&(engines.Live|engines.OpenSearch|engines.Up) != 0, e.Advice != "", "the error of Check needs advice: %s", e.Keys)
 	}
 	slices.Sort(listed)
 	require.Equal(t, slices.Sorted(maps.Keys(keys)), listed, "say in table.go what each engine does with a new key")
@@ -60,18 +61,18 @@ explore:
     x:
       - {search: a, takes: 1s}`
 	for _, row := range []struct {
-		engine        Engine
+		engine        engines.Engine
 		text, profile string
 		set, want     []string
 	}{
-		{engine: Run, text: run, profile: "reviewed"},
-		{engine: SimtestRun, text: run},
-		{engine: Size, text: run, want: []string{"3: cluster.loss", "4: cluster.storage", "5: cluster.indices.logs.cpu", "7: steps", "8: expect", "9: under"}},
-		{engine: Up, text: run, want: []string{"2: cluster.latency", "3: cluster.loss", "7: steps", "8: expect", "9: under"}},
-		{engine: ExploreNode, text: race, want: []string{"1: cluster.loss", "6: explore.actors.x[0].takes"}},
-		{engine: SimtestRun, text: race, want: []string{"3: explore"}},
-		{engine: Run, text: run, set: []string{"expect=[1 == 2]"}},
-		{engine: Run, text: run, set: []string{"expect=[1 == 2]"}, profile: "reviewed", want: []string{"9: --set expect"}},
+		{engine: engines.Run, text: run, profile: "reviewed"},
+		{engine: engines.SimtestRun, text: run},
+		{engine: engines.Size, text: run, want: []string{"3: cluster.loss", "4: cluster.storage", "5: cluster.indices.logs.cpu", "7: steps", "8: expect", "9: under"}},
+		{engine: engines.Up, text: run, want: []string{"2: cluster.latency", "3: cluster.loss", "7: steps", "8: expect", "9: under"}},
+		{engine: engines.ExploreNode, text: race, want: []string{"1: cluster.loss", "6: explore.actors.x[0].takes"}},
+		{engine: engines.SimtestRun, text: race, want: []string{"3: explore"}},
+		{engine: engines.Run, text: run, set: []string{"expect=[1 == 2]"}},
+		{engine: engines.Run, text: run, set: []string{"expect=[1 == 2]"}, profile: "reviewed", want: []string{"9: --set expect"}},
 	} {
 		f, err := scenario.Parse("f", []byte(row.text), row.set...)
 		require.NoError(t, err)

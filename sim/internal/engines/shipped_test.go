@@ -33,13 +33,13 @@ func TestTableAgreesWithEnginesOnShippedFiles(t *testing.T) {
 			own = engines.Exploring(f)
 		}
 		require.Empty(t, own.Ignored(f, ""), path)
-		require.Empty(t, own.KeysOf(f, func(e engines.Entry) engines.Engine { return e.Rejected }), path)
+		require.Empty(t, keysInColumn(own, f, func(e engines.Entry) engines.Engine { return e.Rejected }), path)
 		for engine, accept := range accepts {
 			faults, _ := errors.AsType[scenario.Faults](accept(f))
-			if rejected := engine.KeysOf(f, func(e engines.Entry) engines.Engine { return e.Rejected }); len(faults) == 0 {
+			if rejected := keysInColumn(engine, f, func(e engines.Entry) engines.Engine { return e.Rejected }); len(faults) == 0 {
 				require.Empty(t, rejected, "%s: engine %d accepts it", path, engine)
 			}
-			lines := engine.KeysOf(f, func(e engines.Entry) engines.Engine { return e.Rejected | e.Limited })
+			lines := keysInColumn(engine, f, func(e engines.Entry) engines.Engine { return e.Rejected | e.Limited })
 			for _, fault := range faults {
 				require.Contains(t, lines, fault.Line, "%s: the table lacks: %s", path, fault.Message)
 			}
