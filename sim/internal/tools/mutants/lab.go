@@ -27,6 +27,10 @@ type lab struct {
 	compiler    *toolchain.Toolchain
 	schemata    *schemata
 	sharedBuild func() (program string, err error) // of the schemata
+
+	mu sync.Mutex
+	// testBuilds has, by the path of each test binary, a function that builds the binary once.
+	testBuilds map[string]func() error
 }
 
 func newLab(ctx context.Context, root, dir string, mutants []mutant) (*lab, error) {
@@ -45,7 +49,7 @@ func newLab(ctx context.Context, root, dir string, mutants []mutant) (*lab, erro
 	if err := json.Unmarshal(text, &file); err != nil {
 		return nil, err
 	}
-	l := &lab{root: root, dir: dir, toolchain: file.Replace, compiler: compiler}
+	l := &lab{root: root, dir: dir, toolchain: file.Replace, compiler: compiler, testBuilds: map[string]func() error{}}
 	l.sharedBuild = sync.OnceValues(func() (string, error) {
 		return l.compile(ctx, filepath.Join(root, "bin", "mutants"), l.schemata.replace)
 	})
@@ -58,7 +62,8 @@ func newLab(ctx context.Context, root, dir string, mutants []mutant) (*lab, erro
 func (l *lab) check(ctx context.Context, m *mutant) (found string, err error) {
 	what, arguments, _ := strings.Cut(m.noticedBy, " ")
 	if what == "test" {
-		return l.test(ctx, m, strings.Fields(arguments)...)
+		pkg, flags, _ := strings.Cut(arguments, " ")
+		return l.test(ctx, m, pkg, strings.Fields(flags)...)
 	}
 	if seeds, fuzzed := strings.CutPrefix(m.noticedBy, "fuzz --seeds "); fuzzed {
 		return l.fuzz(ctx, m, seeds)
@@ -118,8 +123,11 @@ func (l *lab) checkAll(ctx context.Context, m *mutant) (found findings, err erro
 			return found, err
 		}
 	}
-	if len(m.files) > 0 {
-		found[3], err = l.test(ctx, m, m.packages()...)
+	for _, pkg := range m.packages() {
+		found[3], err = l.test(ctx, m, pkg)
+		if err != nil || found[3] != "" {
+			break
+		}
 	}
 	return found, err
 }
@@ -212,16 +220,12 @@ func (l *lab) fuzz(ctx context.Context, m *mutant, seeds string) (found string, 
 	return "", fmt.Errorf("fuzz %s: %w\n%s", m.name, err, &log)
 }
 
-// failedRun finds the file of a failed run in the output of wlmsim, failedTest the name
-// of a failed test in that of go test.
-var (
-	failedRun  = regexp.MustCompile(`(?m)^failed +(\S+)`)
-	failedTest = regexp.MustCompile(`(?m)^\s*--- FAIL: (\S+)|^(panic: .*|WARNING: DATA RACE)`)
-)
+// failedRun finds the file of a failed run in the output of wlmsim.
+var failedRun = regexp.MustCompile(`(?m)^failed +(\S+)`)
 
 // simulate runs wlmsim, and returns the first file that failed, and what it printed.
 func (l *lab) simulate(ctx context.Context, m *mutant, program string, arguments ...string) (failed string, out []byte, err error) {
-	out, err = l.run(m, exec.CommandContext(ctx, program, append(arguments, "--limit", "3m")...))
+	out, err = l.run(m, ".", exec.CommandContext(ctx, program, append(arguments, "--limit", "3m")...))
 	exit, ended := errors.AsType[*exec.ExitError](err)
 	switch {
 	case err == nil:
@@ -236,29 +240,10 @@ func (l *lab) simulate(ctx context.Context, m *mutant, program string, arguments
 	return "", out, err
 }
 
-// test runs go test with a mutant, and returns the first test that failed.
-func (l *lab) test(ctx context.Context, m *mutant, arguments ...string) (failed string, err error) {
-	sources, err := l.sources(m)
-	if err != nil {
-		return "", err
-	}
-	compiler, err := l.compilerWith(filepath.Join(l.dir, m.name), sources)
-	if err != nil {
-		return "", err
-	}
-	command := compiler.SharedCommand(ctx, "test", append([]string{"-count=1", "-failfast", "-vet=off", "-timeout", "3m"}, arguments...)...)
-	command.Env = append(command.Env, "WLMSIM_STARTUP_SEED=random") // as in make test
-	out, err := l.run(m, command)
-	if f := failedTest.FindSubmatch(out); err != nil && f != nil {
-		return string(bytes.Join(f[1:], nil)), nil
-	}
-	return "", err
-}
-
-// run runs a command in the project's root, with a mutant turned on.
+// run runs a command with a mutant turned on, in a directory that is relative to the project's root.
 // Its error has the end of what it wrote.
-func (l *lab) run(m *mutant, command *exec.Cmd) ([]byte, error) {
-	command.Dir = l.root
+func (l *lab) run(m *mutant, dir string, command *exec.Cmd) ([]byte, error) {
+	command.Dir = filepath.Join(l.root, dir)
 	command.Env = append(command.Environ(), selector+"="+m.name)
 	out, err := command.CombinedOutput()
 	if err != nil {

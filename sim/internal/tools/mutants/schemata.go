@@ -18,9 +18,14 @@ import (
 // Worker processes would not inherit a name that begins with WLMSIM_.
 const selector = "MUTANT"
 
+// helperSuffix ends the name of a file that a mutant can add and still share the build. The file has
+// the types, functions and state that the mutated bodies use. It is compiled into every mutant of
+// the schemata, so it must have no effect until it is called.
+const helperSuffix = "_mutant.go"
+
 // schemata are many mutants in one build, since compiling a mutant takes longer than
 // catching it. Each mutated function begins with a branch to its mutated bodies. A mutant
-// that changes more than function bodies needs a build of its own.
+// that changes more than function bodies and its helper files needs a build of its own.
 type schemata struct {
 	included map[string]bool   // by the mutant's name
 	replace  map[string]string // for go build -overlay
@@ -31,11 +36,27 @@ func writeSchemata(root, dir string, mutants []mutant) (*schemata, error) {
 	s := &schemata{included: map[string]bool{}, replace: map[string]string{}}
 	branches := map[string][]branch{}
 	for _, m := range mutants {
-		own, err := m.branches(root, filepath.Join(dir, m.name))
+		patched, err := m.apply(root, filepath.Join(dir, m.name))
 		if err != nil {
 			return nil, err
 		}
-		s.included[m.name] = len(own) > 0
+		own, err := m.branches(patched)
+		if err != nil {
+			return nil, err
+		}
+		if len(own) == 0 {
+			continue
+		}
+		s.included[m.name] = true
+		for file, patchedFile := range patched {
+			if !strings.HasSuffix(file, helperSuffix) {
+				continue
+			}
+			if s.replace[file] != "" {
+				return nil, fmt.Errorf("%s adds %s, as another mutant does: rename the file", m.name, file)
+			}
+			s.replace[file] = patchedFile
+		}
 		for file, list := range own {
 			branches[file] = append(branches[file], list...)
 		}
@@ -49,7 +70,7 @@ func writeSchemata(root, dir string, mutants []mutant) (*schemata, error) {
 			return nil, err
 		}
 		variable := fmt.Sprintf("package %s\nimport \"os\"\nvar activeMutant = os.Getenv(%q)\n", original.syntax.Name, selector)
-		if err := s.add(dir, filepath.Join(filepath.Dir(file), "active_mutant.go"), variable); err != nil {
+		if err := s.add(dir, filepath.Join(filepath.Dir(file), "mutant_selector.go"), variable); err != nil {
 			return nil, err
 		}
 	}
@@ -69,14 +90,14 @@ type branch struct {
 	code string
 }
 
-// branches returns the mutant's branches by file, or nil if it needs a build of its own.
-func (m *mutant) branches(root, dir string) (map[string][]branch, error) {
-	patched, err := m.apply(root, dir)
-	if err != nil {
-		return nil, err
-	}
+// branches returns the mutant's branches by file, or nil if it needs a build of its own. patched is
+// the result of [mutant.apply].
+func (m *mutant) branches(patched map[string]string) (map[string][]branch, error) {
 	all := map[string][]branch{}
 	for file, patchedFile := range patched {
+		if strings.HasSuffix(file, helperSuffix) {
+			continue
+		}
 		before, err := parseSource(file)
 		if errors.Is(err, fs.ErrNotExist) { // The mutant adds this file.
 			return nil, nil
