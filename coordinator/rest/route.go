@@ -80,10 +80,16 @@ func (r *route) match(path []string) (vars, bool) {
 // segments splits a path at its slashes and ignores a trailing one.
 func segments(path string) []string { return strings.Split(strings.Trim(path, "/"), "/") }
 
-// newRoutes returns a route for each pattern of each API, in the same order.
+// newRoutes returns a route for each pattern of each API, in the same order. It panics if the table
+// does not say who may use a method.
 func newRoutes(apis []api) []*route {
 	var routes []*route
 	for _, a := range apis {
+		for method, endpoint := range a.handlers {
+			if endpoint.access == 0 {
+				panic("rest: " + method + " " + a.patterns[0] + " declares no access: add anyUser or adminOnly")
+			}
+		}
 		for _, pattern := range a.patterns {
 			routes = append(routes, &route{
 				Route:    Route{Pattern: pattern, Methods: slices.Sorted(maps.Keys(a.handlers)), Params: a.paramNames()},
