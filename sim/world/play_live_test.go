@@ -1,6 +1,7 @@
-package live_test
+package world_test
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -22,8 +23,8 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// found returns the verdicts and values of all expectations.
-func found(r *result.Result) (all []string) {
+// expectationsOf returns the verdicts and values of all expectations.
+func expectationsOf(r *result.Result) (all []string) {
 	for _, c := range r.Checks {
 		if c.Line > 0 {
 			all = append(all, fmt.Sprintf("%s: %s, %s", c.Name, c.Verdict, c.Found))
@@ -50,7 +51,8 @@ func awaitingGroup(t *testing.T, m live.Member, group string) string {
 // world.Play does on nodes that are not simulated what world.Run does on simulated ones:
 // requests, delays, steps after others, loads and expectations.
 func TestAFileIsPlayedOnLiveNodes(t *testing.T) {
-	t.Parallel()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
 	f, err := scenario.Parse("file.yaml", []byte(`
 cluster: {managers: 1, data: 1, latency: 0s, indices: {logs: {shards: 2, takes: 1ms}}}
 groups: {old: {node_limit: 1}}
@@ -78,7 +80,7 @@ expect:
 	switches, err := wlm.Profile(wlm.Profile310)
 	require.NoError(t, err)
 	enabled := string(cluster.Enabled)
-	c, err := live.Up(within(t), live.Options{Places: live.PlacesOf(f.Filled()), HTTP: "127.0.0.1:0", Node: live.NodeOptions{
+	c, err := live.Up(ctx, live.Options{Places: live.PlacesOf(f.Filled()), HTTP: "127.0.0.1:0", Node: live.NodeOptions{
 		Switches: switches, REST: rest.Config{AllowHolds: true},
 		Settings: cluster.SettingsChange{Persistent: map[string]*string{cluster.SettingMode: &enabled}},
 	}})
@@ -89,7 +91,7 @@ expect:
 		nodes[m.Name()] = "http://" + m.Addresses().HTTP
 	}
 	logs := f.Filled().Cluster.Indices["logs"]
-	request, err := http.NewRequestWithContext(within(t), http.MethodPut, nodes["m1"]+"/logs", strings.NewReader(world.IndexBody(&logs)))
+	request, err := http.NewRequestWithContext(ctx, http.MethodPut, nodes["m1"]+"/logs", strings.NewReader(world.IndexBody(&logs)))
 	require.NoError(t, err)
 	request.Header.Set("Content-Type", "application/json")
 	response, err := http.DefaultClient.Do(request)
@@ -98,9 +100,9 @@ expect:
 	require.NoError(t, response.Body.Close())
 
 	nodes["d1"] = awaitingGroup(t, c.Members[1], "new")
-	played, err := world.Play(within(t), f, nodes, world.Options{})
+	played, err := world.Play(ctx, f, nodes, world.Options{})
 	require.NoError(t, err)
-	require.Equal(t, found(simulated), found(played))
+	require.Equal(t, expectationsOf(simulated), expectationsOf(played))
 	require.Equal(t, simulated.Groups["new"], played.Groups["new"])
-	require.Contains(t, found(played), `expect second.node == m1: failed, "d1"`, "a failure is noticed")
+	require.Contains(t, expectationsOf(played), `expect second.node == m1: failed, "d1"`, "a failure is noticed")
 }
