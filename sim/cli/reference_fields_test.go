@@ -5,7 +5,6 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"go/types"
 	"maps"
 	"path/filepath"
 	"reflect"
@@ -92,7 +91,12 @@ var plainKinds = map[string]string{
 
 // kindOf names a type as JSON does, and records the structs that it refers to.
 func (f *fieldTables) kindOf(pkg string, typ ast.Expr) string {
+	name := fmt.Sprintf("%T", typ) // An unnamed type is then reported as undocumented.
 	switch typ := typ.(type) {
+	case *ast.Ident:
+		name = typ.Name
+	case *ast.SelectorExpr:
+		name = fmt.Sprintf("%s.%s", typ.X, typ.Sel)
 	case *ast.StarExpr:
 		return f.kindOf(pkg, typ.X)
 	case *ast.ArrayType:
@@ -100,7 +104,6 @@ func (f *fieldTables) kindOf(pkg string, typ ast.Expr) string {
 	case *ast.MapType:
 		return "map of " + f.kindOf(pkg, typ.Value)
 	}
-	name := types.ExprString(typ)
 	if kind, ok := plainKinds[name]; ok {
 		return kind
 	}
