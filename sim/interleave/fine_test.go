@@ -446,6 +446,9 @@ func TestManyLibraryCallsHideNoFailedAssertion(t *testing.T) {
 }
 
 func TestALoopOfLibraryCallsThatNeverEndsIsALivelock(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs until the limit on steps, which is slow with the race detector")
+	}
 	needHooks(t)
 	kind, _ := interleave.ExploreWithFreeYields(t, interleave.Options{MaxSteps: 20}, 10, func(testing.TB) {
 		var n expvar.Int

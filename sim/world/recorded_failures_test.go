@@ -125,6 +125,9 @@ func areReady(c *world.Cluster, names []string) bool {
 }
 
 func TestFailuresAsRecorded(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow, and TestOpenSearchDetection has the same kinds of faults")
+	}
 	runs := readRecordedRuns(t)
 	require.Len(t, runs, 36)
 	seeds := uint64(1)
