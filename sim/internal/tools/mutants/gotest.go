@@ -10,9 +10,21 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
+	"time"
 )
+
+// testTimeout limits the tests of one package.
+const testTimeout = 3 * time.Minute
+
+// testBinary is the compiled tests of a package.
+type testBinary struct {
+	path string
+	// env is the environment of the build. In it, a go command that a test starts also compiles the mutant.
+	env []string
+}
 
 // failedTest finds the name of a failed test, or else the panic, in the output of a test binary.
 var failedTest = regexp.MustCompile(`(?m)^\s*--- FAIL: (\S+)|^(panic: .*)`)
@@ -20,22 +32,25 @@ var failedTest = regexp.MustCompile(`(?m)^\s*--- FAIL: (\S+)|^(panic: .*)`)
 // test runs the tests of a package with a mutant, and returns the first test that failed. The flags
 // are written as for go test, and select or repeat tests, as -run and -count do.
 func (l *lab) test(ctx context.Context, m *mutant, pkg string, flags ...string) (failed string, err error) {
-	binary, err := l.testBinary(ctx, m, pkg)
+	binary, err := l.buildTests(ctx, m, pkg)
 	if err != nil {
 		return "", err
 	}
-	if _, err := os.Stat(binary); errors.Is(err, fs.ErrNotExist) { // The package has no tests.
+	if _, err := os.Stat(binary.path); errors.Is(err, fs.ErrNotExist) { // The package has no tests.
 		return "", nil
 	}
-	command := exec.CommandContext(ctx, binary, "-test.failfast", "-test.timeout=3m")
+	// The binary's own timeout does not cover a hang before the first test.
+	ctx, cancel := context.WithTimeout(ctx, testTimeout+time.Minute)
+	defer cancel()
+	command := exec.CommandContext(ctx, binary.path, "-test.failfast", "-test.paniconexit0", "-test.timeout="+testTimeout.String())
 	for _, word := range flags {
 		if name, isFlag := strings.CutPrefix(word, "-"); isFlag {
 			word = "-test." + name
 		}
 		command.Args = append(command.Args, word)
 	}
-	// The tests get the environment that they have in make test.
-	command.Env = append(l.compiler.SharedCommand(ctx, "test").Env, "WLMSIM_STARTUP_SEED=random")
+	// As in make test, map order and scheduling vary from run to run.
+	command.Env = append(slices.Clone(binary.env), "WLMSIM_STARTUP_SEED=random")
 	out, err := l.run(m, pkg, command)
 	if f := failedTest.FindSubmatch(out); err != nil && f != nil {
 		return string(bytes.Join(f[1:], nil)), nil
@@ -43,37 +58,37 @@ func (l *lab) test(ctx context.Context, m *mutant, pkg string, flags ...string) 
 	return "", err
 }
 
-// testBinary builds the tests of a package with a mutant, and returns the path of the binary. The
-// mutants of the schemata share one binary per package, because linking takes longer than most tests.
-func (l *lab) testBinary(ctx context.Context, m *mutant, pkg string) (string, error) {
-	dir := filepath.Join(l.dir, m.name)
+// buildTests builds the tests of a package with a mutant. The mutants of the schemata share one
+// binary per package, because linking takes longer than most tests.
+func (l *lab) buildTests(ctx context.Context, m *mutant, pkg string) (*testBinary, error) {
+	dir := filepath.Join(l.dir, m.name, pkg)
 	if l.schemata.included[m.name] {
-		dir = filepath.Join(l.dir, "_schemata")
+		dir = filepath.Join(l.dir, "_schemata", pkg)
 	}
-	binary := filepath.Join(dir, pkg, "test.exe")
 	l.mu.Lock()
-	build := l.testBuilds[binary]
+	build := l.testBuilds[dir]
 	if build == nil {
-		build = sync.OnceValue(func() error { return l.compileTests(ctx, m, pkg, binary) })
-		l.testBuilds[binary] = build
+		build = sync.OnceValues(func() (*testBinary, error) { return l.compileTests(ctx, m, pkg, dir) })
+		l.testBuilds[dir] = build
 	}
 	l.mu.Unlock()
-	return binary, build()
+	return build()
 }
 
-func (l *lab) compileTests(ctx context.Context, m *mutant, pkg, binary string) error {
+func (l *lab) compileTests(ctx context.Context, m *mutant, pkg, dir string) (*testBinary, error) {
 	sources, err := l.sources(m)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	compiler, err := l.compilerWith(filepath.Dir(binary), sources)
+	compiler, err := l.compilerWith(dir, sources)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	build := compiler.SharedCommand(ctx, "test", "-c", "-vet=off", "-ldflags", "-s -w", "-o", binary, pkg)
+	path := filepath.Join(dir, "test.exe")
+	build := compiler.SharedCommand(ctx, "test", "-c", "-vet=off", "-ldflags", "-s -w", "-o", path, pkg)
 	build.Dir = l.root
 	if out, err := build.CombinedOutput(); err != nil {
-		return fmt.Errorf("build the tests of %s: %w\n%s", pkg, err, out)
+		return nil, fmt.Errorf("build the tests of %s: %w\n%s", pkg, err, out)
 	}
-	return nil
+	return &testBinary{path: path, env: build.Env}, nil
 }

@@ -29,8 +29,8 @@ type lab struct {
 	sharedBuild func() (program string, err error) // of the schemata
 
 	mu sync.Mutex
-	// testBuilds has, by the path of each test binary, a function that builds the binary once.
-	testBuilds map[string]func() error
+	// testBuilds has, by the directory of each test binary, a function that builds the binary once.
+	testBuilds map[string]func() (*testBinary, error)
 }
 
 func newLab(ctx context.Context, root, dir string, mutants []mutant) (*lab, error) {
@@ -49,7 +49,7 @@ func newLab(ctx context.Context, root, dir string, mutants []mutant) (*lab, erro
 	if err := json.Unmarshal(text, &file); err != nil {
 		return nil, err
 	}
-	l := &lab{root: root, dir: dir, toolchain: file.Replace, compiler: compiler, testBuilds: map[string]func() error{}}
+	l := &lab{root: root, dir: dir, toolchain: file.Replace, compiler: compiler, testBuilds: map[string]func() (*testBinary, error){}}
 	l.sharedBuild = sync.OnceValues(func() (string, error) {
 		return l.compile(ctx, filepath.Join(root, "bin", "mutants"), l.schemata.replace)
 	})

@@ -95,17 +95,17 @@ type branch struct {
 func (m *mutant) branches(patched map[string]string) (map[string][]branch, error) {
 	all := map[string][]branch{}
 	for file, patchedFile := range patched {
-		if strings.HasSuffix(file, helperSuffix) {
+		after, err := parseSource(patchedFile)
+		if err != nil {
+			return nil, err
+		}
+		if strings.HasSuffix(file, helperSuffix) && !after.hasInit() {
 			continue
 		}
 		before, err := parseSource(file)
 		if errors.Is(err, fs.ErrNotExist) { // The mutant adds this file.
 			return nil, nil
 		}
-		if err != nil {
-			return nil, err
-		}
-		after, err := parseSource(patchedFile)
 		if err != nil {
 			return nil, err
 		}
@@ -135,6 +135,14 @@ func parseSource(file string) (*source, error) {
 
 func (s *source) of(n ast.Node) string {
 	return s.text[s.positions.Position(n.Pos()).Offset:s.positions.Position(n.End()).Offset]
+}
+
+// hasInit reports whether the file has an init function, which would run under every mutant of a build.
+func (s *source) hasInit() bool {
+	return slices.ContainsFunc(s.syntax.Decls, func(decl ast.Decl) bool {
+		f, ok := decl.(*ast.FuncDecl)
+		return ok && f.Recv == nil && f.Name.Name == "init"
+	})
 }
 
 // branchesTo returns nil unless the files differ in function bodies only.
