@@ -9,8 +9,8 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// access says who may use an endpoint if the node has admins. The zero value is undeclared,
-// which admits only admins.
+// access says who may use an endpoint when the node has admins. The zero value is invalid, so that
+// [newRoutes] notices an endpoint that declares none.
 type access int
 
 const (
