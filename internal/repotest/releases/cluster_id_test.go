@@ -44,7 +44,10 @@ func readyClusterID(t *testing.T, p *live.Process) string {
 
 // The nodes restart in a random order, and first alone, while another cluster has the name and
 // the gossip address of the last.
-func TestDataDirectoryGetsOneClusterID(t *testing.T) {
+func TestReleasedDataDirectoryGetsOneClusterID(t *testing.T) {
+	if os.Getenv("WLMSIM_QUICK") != "" {
+		t.Skip("restarts the nodes of every release: make test-releases runs it")
+	}
 	forEachRelease(t, func(t *testing.T, release string) {
 		dir, order := unpackData(t, release), rand.Perm(len(storedNodes))
 		first, second, last := storedNodes[order[0]], storedNodes[order[1]], storedNodes[order[2]]
