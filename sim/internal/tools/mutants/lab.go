@@ -72,7 +72,8 @@ func (l *lab) check(ctx context.Context, m *mutant) (found string, err error) {
 	if err != nil {
 		return "", err
 	}
-	found, out, err := l.simulate(ctx, m, program, strings.Fields(m.noticedBy)...)
+	// The check is known to end, so its timeout can leave room for a busy machine.
+	found, out, err := l.simulate(ctx, m, program, append(strings.Fields(m.noticedBy), "--timeout", "10m")...)
 	if err == nil && m.name == example {
 		err = l.compareWithPage(out)
 	}
@@ -118,7 +119,7 @@ func (l *lab) checkAll(ctx context.Context, m *mutant) (found findings, err erro
 		return found, err
 	}
 	for i, files := range [][]string{scenarios, explorations} {
-		arguments := append([]string{"run", "--stop-at-first"}, files...)
+		arguments := append([]string{"run", "--stop-at-first", "--timeout", "3m"}, files...)
 		if found[i+1], _, err = l.simulate(ctx, m, program, arguments...); err != nil {
 			return found, err
 		}
@@ -225,7 +226,7 @@ var failedRun = regexp.MustCompile(`(?m)^failed +(\S+)`)
 
 // simulate runs wlmsim, and returns the first file that failed, and what it printed.
 func (l *lab) simulate(ctx context.Context, m *mutant, program string, arguments ...string) (failed string, out []byte, err error) {
-	out, err = l.run(m, ".", exec.CommandContext(ctx, program, append(arguments, "--limit", "3m")...))
+	out, err = l.run(m, ".", exec.CommandContext(ctx, program, arguments...))
 	exit, ended := errors.AsType[*exec.ExitError](err)
 	switch {
 	case err == nil:
