@@ -95,6 +95,9 @@ type branch struct {
 func (m *mutant) branches(patched map[string]string) (map[string][]branch, error) {
 	all := map[string][]branch{}
 	for file, patchedFile := range patched {
+		if filepath.Ext(file) != ".go" {
+			return nil, nil
+		}
 		after, err := parseSource(patchedFile)
 		if err != nil {
 			return nil, err
