@@ -3,12 +3,19 @@
 package exact_test
 
 import (
+	"fmt"
+	"hash/maphash"
+	"math"
+	"math/rand/v2"
+	"os"
 	"runtime"
 	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/sim/bubble"
@@ -49,6 +56,98 @@ func TestSwitchDecidesOrders(t *testing.T) {
 	first := orders(t, 1)
 	require.Equal(t, first, orders(t, 1))
 	require.NotEqual(t, first, orders(t, 2))
+}
+
+// inRun calls f in a bubble, between Begin and End.
+func inRun(t *testing.T, seed uint64, f func()) {
+	t.Helper()
+	exact.Begin(seed, exact.Options{})
+	defer exact.End()
+	require.NoError(t, bubble.Run(f))
+}
+
+// mapOrder returns the order of a new map with the keys 0 to size-1. The map does not escape, so
+// compiled code seeds it.
+func mapOrder(size int) (order []int) {
+	numbers := map[int]bool{}
+	for i := range size {
+		numbers[i] = true
+	}
+	for n := range numbers {
+		order = append(order, n)
+	}
+	return order
+}
+
+func TestSwitchIgnoresBookkeeping(t *testing.T) {
+	dir := t.TempDir()
+	observe := func(bookkeeping func()) (seen []int) {
+		inRun(t, 1, func() {
+			closed := make(chan struct{})
+			close(closed)
+			for range 20 {
+				bookkeeping()
+				select {
+				case <-closed:
+					seen = append(seen, 1)
+				case <-closed:
+					seen = append(seen, 2)
+				}
+				seen = append(seen, rand.Int())
+				seen = append(seen, mapOrder(5)...)
+				seen = append(seen, mapOrder(50)...)
+				time.Sleep(time.Millisecond)
+			}
+		})
+		return seen
+	}
+	want := observe(func() {})
+	for name, bookkeeping := range map[string]func(){
+		"a small map": func() { mapOrder(3) },
+		"a large map": func() { mapOrder(2000) },
+		"a sync.Map":  func() { new(sync.Map).Store(1, 1) },
+		"a temporary name": func() {
+			_, err := os.MkdirTemp(dir, "")
+			assert.NoError(t, err)
+		},
+	} {
+		require.Equal(t, want, observe(bookkeeping), name)
+	}
+}
+
+func TestSwitchVariesMapOrderWithSeedAndTime(t *testing.T) {
+	for _, size := range []int{8, 50} {
+		bySeed, byTime := map[string]bool{}, map[string]bool{}
+		for seed := range uint64(20) {
+			inRun(t, seed, func() { bySeed[fmt.Sprint(mapOrder(size))] = true })
+		}
+		inRun(t, 1, func() {
+			for range 20 {
+				byTime[fmt.Sprint(mapOrder(size))] = true
+				time.Sleep(time.Nanosecond)
+			}
+		})
+		require.Greater(t, len(bySeed), 4, size)
+		require.Greater(t, len(byTime), 4, size)
+	}
+}
+
+// All maps of one instant share a random number. The other users of the runtime's source must not.
+func TestSwitchGivesFreshNumbersWithinAnInstant(t *testing.T) {
+	dir := t.TempDir()
+	hashSeed := maphash.MakeSeed()
+	for name, draw := range map[string]func() any{
+		"math/rand/v2":  func() any { return rand.Uint64() },
+		"maphash":       func() any { return maphash.MakeSeed() },
+		"hash of a NaN": func() any { return maphash.Comparable(hashSeed, math.NaN()) },
+		"temporary name": func() any {
+			path, err := os.MkdirTemp(dir, "")
+			assert.NoError(t, err)
+			return path
+		},
+	} {
+		inRun(t, 1, func() { assert.NotEqual(t, draw(), draw(), name) })
+	}
 }
 
 func TestSwitchGivesBackWhatItTook(t *testing.T) {
