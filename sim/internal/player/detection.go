@@ -1,9 +1,6 @@
 package player
 
-import (
-	"github.com/wlmsim/wlmsim/sim/node"
-	"github.com/wlmsim/wlmsim/sim/result"
-)
+import "github.com/wlmsim/wlmsim/sim/node"
 
 // These notes tell the user that wlmsim's default failure detection, which is faster than
 // OpenSearch's, gave up on a node that was still running. They name neither the node nor the time, so
@@ -28,18 +25,9 @@ func (p *Player) SawVerdict(v node.Verdict, detection node.FailureDetection) {
 	}
 	if detection != node.DetectOpenSearch {
 		text += " (fast detection)"
-		p.detectionNotes.Store(note, true)
+		p.NoteDifference(note)
 	}
 	if v.OfLeader {
 		p.changes.addVerdict(text, p.Now())
 	}
-}
-
-func (p *Player) notesOfDetection() (notes []result.Warning) {
-	for _, note := range []string{deposedNote, takenForDeadNote} {
-		if _, found := p.detectionNotes.Load(note); found {
-			notes = append(notes, result.Warning{Message: note})
-		}
-	}
-	return notes
 }

@@ -1,0 +1,41 @@
+package player
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// differences collects the notes about the differences from OpenSearch that a run has met.
+type differences struct {
+	mu       sync.Mutex
+	messages []string // They are sorted and distinct.
+}
+
+// NoteDifference adds a note to the result, which says that the run has met a known difference from
+// OpenSearch. It does nothing before the first step or after the last client has finished. It never
+// waits, so any goroutine of a node may call it without changing the run.
+//
+// The result has each message once. A message should name no time, and nothing else that depends on
+// the seed, so that a report on many seeds can show it once too.
+func (p *Player) NoteDifference(message string) {
+	if !p.playing.Load() {
+		return
+	}
+	d := &p.differences
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if i, found := slices.BinarySearch(d.messages, message); !found {
+		d.messages = slices.Insert(d.messages, i, message)
+	}
+}
+
+func (d *differences) notes() (notes []result.Warning) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, message := range d.messages {
+		notes = append(notes, result.Warning{Message: message})
+	}
+	return notes
+}
