@@ -15,38 +15,43 @@ import (
 type Digester struct{ last atomic.Pointer[digested] }
 
 type digested struct {
-	state  *cluster.State
-	digest string
+	state            *cluster.State
+	digest, encoding string
 }
 
-// of returns [digest.Of] a state.
-func (d *Digester) of(state *cluster.State) string {
+// of returns [digest.Of] a state, and [digest.Encoding].
+func (d *Digester) of(state *cluster.State) (stateDigest, encoding string) {
 	last := d.last.Load()
 	if last == nil || last.state != state {
-		last = &digested{state, digest.Of(state)}
+		last = &digested{state, digest.Of(state), digest.Encoding()}
 		d.last.Store(last)
 	}
-	return last.digest
+	return last.digest, last.encoding
 }
 
-// describeDivergence returns "" unless two nodes have different states under one version. It
-// then lists the nodes of that version, each with its digest, so that the odd one shows.
+// describeDivergence returns "" unless two nodes with the same encoding have different states under
+// one version. It then lists all such nodes, each with its digest, so that the odd one shows.
 func (s *Status) describeDivergence() string {
-	first, nodes := map[uint64]string{}, map[uint64][]string{} // by version
-	var version uint64
+	type cohort struct {
+		version  uint64
+		encoding string
+	}
+	first, nodes := map[cohort]string{}, map[cohort][]string{}
+	var diverged cohort
 	for _, n := range s.Nodes {
 		if n.Report == nil || n.Digest == "" {
 			continue
 		}
-		first[n.Published] = cmp.Or(first[n.Published], n.Digest)
-		nodes[n.Published] = append(nodes[n.Published], n.Name+" has "+n.Digest)
-		if n.Digest != first[n.Published] {
-			version = n.Published
+		c := cohort{n.Published, n.Encoding}
+		first[c] = cmp.Or(first[c], n.Digest)
+		nodes[c] = append(nodes[c], n.Name+" has "+n.Digest)
+		if n.Digest != first[c] {
+			diverged = c
 		}
 	}
-	if version == 0 {
+	if diverged.version == 0 {
 		return ""
 	}
 	return fmt.Sprintf("the replicas have diverged: under version %d, the digests of the state differ (%s); "+
-		"stop a wrong node and move its data directory aside, one node at a time, while a majority of the voters is healthy", version, strings.Join(nodes[version], ", "))
+		"stop a wrong node and move its data directory aside, one node at a time, while a majority of the voters is healthy", diverged.version, strings.Join(nodes[diverged], ", "))
 }

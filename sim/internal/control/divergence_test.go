@@ -40,10 +40,16 @@ func TestStatusNamesNodesThatDifferUnderOneVersion(t *testing.T) {
 		"another injected failure": {after(trouble(1)), after(trouble(0.5)), true},
 	} {
 		var d Digester
-		report := func(s *cluster.State) *Report { return &Report{Published: s.Version(), Digest: d.of(s)} }
+		report := func(s *cluster.State) *Report {
+			r := &Report{Published: s.Version()}
+			r.Digest, r.Encoding = d.of(s)
+			return r
+		}
 		s := &Status{Nodes: []NodeStatus{{Name: "m1", Report: report(row.m1)}, {Name: "m2"}, {Name: "m3", Report: report(row.m3)}}}
 		if row.diverged {
 			require.Regexp(t, `under version 1, .*\(m1 has \w{12}, m3 has \w{12}\)`, s.describeDivergence(), name)
+			s.Nodes[2].Encoding = "of another build"
+			require.Empty(t, s.describeDivergence(), name)
 		} else {
 			require.Empty(t, s.describeDivergence(), name)
 		}

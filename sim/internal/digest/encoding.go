@@ -1,0 +1,78 @@
+package digest
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/cluster"
+)
+
+// Encoding identifies how this build encodes states. Only digests of the same encoding can be
+// compared: a build whose groups have one more field has other digests for the same history.
+//
+// It is derived from the code, so a patch changes it without anyone raising a number. The types
+// reveal a changed field, even one that is usually omitted, and the digest of a sample reveals a
+// changed encoder. [cluster.Apply] has no part in it, since other results are a real divergence.
+func Encoding() string { return encodingOf(reflect.TypeFor[cluster.State](), sampleDigest()) }
+
+// encodingOf takes the type of a state, whose fields are encoded although they are unexported.
+func encodingOf(state reflect.Type, sampleDigest string) string {
+	hash := sha256.New()
+	for field := range state.Fields() {
+		describeType(hash, field.Type, nil)
+	}
+	fmt.Fprint(hash, sampleDigest)
+	return fmt.Sprintf("%.6x", hash.Sum(nil))
+}
+
+// describeType writes what the JSON of a type depends on. enclosing has the types that are being
+// described, so that a recursive type ends.
+func describeType(w io.Writer, t reflect.Type, enclosing []reflect.Type) {
+	if depth := slices.Index(enclosing, t); depth >= 0 {
+		fmt.Fprintf(w, "enclosing %d;", depth)
+		return
+	}
+	enclosing = append(enclosing, t)
+	fmt.Fprintf(w, "%s(", t.Kind())
+	switch t.Kind() {
+	case reflect.Map:
+		describeType(w, t.Key(), enclosing)
+		describeType(w, t.Elem(), enclosing)
+	case reflect.Pointer, reflect.Slice, reflect.Array:
+		describeType(w, t.Elem(), enclosing)
+	case reflect.Struct:
+		for field := range t.Fields() {
+			if tag := field.Tag.Get("json"); tag != "-" && (field.IsExported() || field.Anonymous) {
+				fmt.Fprintf(w, "%s %q ", field.Name, tag)
+				describeType(w, field.Type, enclosing)
+			}
+		}
+	}
+	fmt.Fprint(w, ");")
+}
+
+// sample is a snapshot with a value of each stored type. It need not follow later changes to them.
+const sample = `
+{"format":1,"kind":"state","body":{"version":1,"trouble":{"id":"t","kind":"slow","share":0.5,"takes":1000000}}}
+{"format":1,"kind":"settings","body":{"persistent":{"a":"1"},"transient":{"b":"<é>"}}}
+{"format":1,"kind":"group","body":{"_id":"g","name":"n","resiliency_mode":"soft","resource_limits":{"cpu":1e-7},
+  "settings":{"a":"1"},"throttling":{"by":"role","node_limit":1},"updated_at":1}}
+{"format":1,"kind":"rule","body":{"id":"r","workload_group":"g","index_pattern":["i*"]}}
+{"format":1,"kind":"index","body":{"name":"i","service_time":{"distribution":"lognormal","p50":1000000},
+  "shard_nodes":["m1"],"aliases":{"a":{"write":true}}}}
+{"format":1,"kind":"node","body":{"name":"m1","id":"x","roles":["data"]}}
+{"format":1,"kind":"end","body":{"records":6}}
+`
+
+// sampleDigest returns the digest of the sample, or why this build cannot decode it.
+func sampleDigest() string {
+	state, err := cluster.DecodeState(strings.NewReader(sample))
+	if err != nil {
+		return err.Error()
+	}
+	return Of(state)
+}
