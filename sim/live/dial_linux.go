@@ -1,0 +1,14 @@
+package live
+
+import "syscall"
+
+// tcpUserTimeout is the option TCP_USER_TIMEOUT, which package syscall lacks on some architectures.
+const tcpUserTimeout = 0x12
+
+// limitRetransmission makes the kernel close a socket after [unacknowledgedTimeout].
+func limitRetransmission(_, _ string, socket syscall.RawConn) error {
+	return socket.Control(func(fd uintptr) {
+		// An emulated kernel may lack the option. The connection works without it.
+		_ = syscall.SetsockoptInt(int(fd), syscall.IPPROTO_TCP, tcpUserTimeout, int(unacknowledgedTimeout.Milliseconds()))
+	})
+}
