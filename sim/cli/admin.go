@@ -28,7 +28,9 @@ func (f *nodeFlags) warnWithoutAdmins(log io.Writer, addresses ...string) {
 	}
 }
 
+// offLoopback reports whether other machines may reach an address. An empty one is not in use.
+// Anything but an IP address could stand for any, so call [resolveFlag] first.
 func offLoopback(address string) bool {
 	at, err := netip.ParseAddrPort(address)
-	return err == nil && !at.Addr().IsLoopback()
+	return address != "" && (err != nil || !at.Addr().IsLoopback())
 }

@@ -7,8 +7,12 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/netip"
+	"slices"
 	"sync"
 	"time"
+
+	"github.com/wlmsim/wlmsim/sim/internal/livenet"
 )
 
 // Other clusters connect to a node's gossip port, which _nodes shows as its transport address.
@@ -22,6 +26,7 @@ const (
 // remoteLinks dials other clusters, and is the listener for their connections.
 type remoteLinks struct {
 	security Security
+	resolver livenet.Resolver
 	tls      *tls.Config // nil: plain text
 	address  net.Addr
 	dial     dialFunc
@@ -31,8 +36,8 @@ type remoteLinks struct {
 	cancel   context.CancelFunc
 }
 
-func newRemoteLinks(s Security, config *tls.Config, address net.Addr, dial dialFunc) *remoteLinks {
-	l := &remoteLinks{security: s, tls: config, address: address, dial: dial, accepted: make(chan net.Conn)}
+func newRemoteLinks(s Security, r livenet.Resolver, config *tls.Config, address net.Addr, dial dialFunc) *remoteLinks {
+	l := &remoteLinks{security: s, resolver: r, tls: config, address: address, dial: dial, accepted: make(chan net.Conn)}
 	l.slots = make(chan struct{}, maxPortConnections)
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	return l
@@ -45,13 +50,44 @@ func (l *remoteLinks) hello() string {
 	return secureRemoteHello
 }
 
-// checkRemote returns an error for a remote cluster off loopback, unless there is TLS.
-func (s Security) checkRemote(address string) error {
-	host, _, _ := net.SplitHostPort(address)
-	if s.Cert == "" && host != "localhost" && !net.ParseIP(host).IsLoopback() {
-		return fmt.Errorf("remote cluster address %q is not a loopback address, so it requires TLS: start the nodes of both clusters with --tls-cert, --tls-key and --tls-ca", address)
+// check returns an error for a remote cluster off loopback, unless there is TLS. With TLS, its
+// name need not be known yet.
+func (l *remoteLinks) check(address string) error {
+	if l.tls != nil {
+		return nil
 	}
-	return nil
+	_, err := l.resolve(l.ctx, address)
+	return err
+}
+
+// resolve returns the present addresses of a remote cluster's node, if this node may contact them all.
+func (l *remoteLinks) resolve(ctx context.Context, address string) ([]netip.AddrPort, error) {
+	all, err := l.resolver.Resolve(ctx, address)
+	if err != nil {
+		return nil, fmt.Errorf("remote cluster %w", err)
+	}
+	if l.tls == nil && slices.ContainsFunc(all, func(at netip.AddrPort) bool { return !at.Addr().IsLoopback() }) {
+		return nil, fmt.Errorf("remote cluster address %q is not a loopback address, so it requires TLS: start the nodes of both clusters with --tls-cert, --tls-key and --tls-ca", address)
+	}
+	return all, nil
+}
+
+// dialAny returns a connection to the first address that accepts one. Each gets an equal part of the time.
+func (l *remoteLinks) dialAny(ctx context.Context, addresses []netip.AddrPort) (net.Conn, error) {
+	var errs []error
+	for i, at := range addresses {
+		attempt, cancel := ctx, func() {}
+		if deadline, limited := ctx.Deadline(); limited {
+			attempt, cancel = context.WithTimeout(ctx, time.Until(deadline)/time.Duration(len(addresses)-i))
+		}
+		conn, err := l.dial(attempt, at.String())
+		cancel()
+		if err == nil {
+			return conn, nil
+		}
+		errs = append(errs, err)
+	}
+	return nil, errs[0]
 }
 
 // tlsConfig reads the other cluster's authority anew, since up --secure replaces it at each start.
@@ -69,10 +105,11 @@ func (l *remoteLinks) tlsConfig() (*tls.Config, error) {
 }
 
 func (l *remoteLinks) dialRemote(ctx context.Context, address string) (net.Conn, error) {
-	if err := l.security.checkRemote(address); err != nil {
+	addresses, err := l.resolve(ctx, address)
+	if err != nil {
 		return nil, err
 	}
-	conn, err := l.dial(ctx, address)
+	conn, err := l.dialAny(ctx, addresses)
 	if err != nil {
 		return nil, err
 	}
