@@ -24,7 +24,8 @@ they cannot be compared.`,
   wlmsim explore scenarios/explore/the-registration-lag.yaml --out after --profile submitted
   wlmsim diff before after`,
 		Args: exactly(2, "two directories"),
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(c *cobra.Command, args []string) error {
+			defer exitOnInterrupt(c.Context(), s)()
 			equal, err := compare.Folders(s.out, args[0], args[1])
 			switch {
 			case err != nil:

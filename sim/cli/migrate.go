@@ -18,7 +18,10 @@ func newMigrate(s streams) *cobra.Command {
 not modified. Files with version: 1 still run as they are; migrate one only to use newer keys.`,
 		Example: `  wlmsim migrate old.yaml > new.yaml`,
 		Args:    atLeastOne("scenario file"),
-		RunE:    func(_ *cobra.Command, args []string) error { return migrate(s, args, exploration) },
+		RunE: func(c *cobra.Command, args []string) error {
+			defer exitOnInterrupt(c.Context(), s)()
+			return migrate(s, args, exploration)
+		},
 	}
 	c.Flags().BoolVar(&exploration, "explore", false, "print the explore: block of a file that also has steps or load")
 	return c

@@ -28,7 +28,7 @@ func runReal(ctx context.Context, s streams, f *runFlags, seed *uint64, given *p
 	if err != nil {
 		return usageError{err}
 	}
-	files, err := f.readCompared(s, paths, seed != nil)
+	files, err := f.readCompared(ctx, s, paths, seed != nil)
 	if err != nil {
 		return err
 	}

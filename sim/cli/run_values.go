@@ -1,11 +1,13 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/wlmsim/wlmsim/sim/internal/faultset"
 	"github.com/wlmsim/wlmsim/sim/internal/values"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -13,7 +15,8 @@ import (
 // readCompared reads the scenario files for `run`, where --set can list values to compare, as in --set
 // groups.a.node_limit=2,4. It returns each file once for every combination of the listed values.
 // seeded is true if --seed or --seeds was given.
-func (f *runFlags) readCompared(s streams, paths []string, seeded bool) ([]scenarioFile, error) {
+func (f *runFlags) readCompared(ctx context.Context, s streams, paths []string, seeded bool) ([]scenarioFile, error) {
+	defer exitOnInterrupt(ctx, s)()
 	overridden := map[string]bool{"seed": seeded, "profile": len(f.profiles) > 0}
 	// variants maps a file's path to its parsed scenarios, one per combination of --set values.
 	variants := map[string][]scenarioFile{}
@@ -30,19 +33,19 @@ func (f *runFlags) readCompared(s streams, paths []string, seeded bool) ([]scena
 	for _, file := range files {
 		// readFilesWith has already printed the warnings for the first combination of --set values.
 		// The other combinations print only the warnings that are new.
-		shown := warningsUnder(file.parsed, f.profiles)
+		shown := faultset.Set{}
+		shown.Add(warningsUnder(file.parsed, f.profiles))
 		for _, v := range variants[file.path] {
 			file.parsed, file.set = v.parsed, v.set
 			all = append(all, file)
 			if len(variants[file.path]) == 1 {
 				break
 			}
-			warnings := slices.DeleteFunc(warningsUnder(v.parsed, f.profiles), func(w scenario.Fault) bool { return slices.Contains(shown, w) })
+			warnings := shown.Add(warningsUnder(v.parsed, f.profiles))
 			if len(warnings) > 0 {
 				fmt.Fprintln(s.err, harmless(warnings.Error()))
 				f.strict.count(file.path)
 			}
-			shown = append(shown, warnings...)
 		}
 	}
 	return all, nil

@@ -21,7 +21,8 @@ output. Directories are searched recursively for .yaml and .yml files.`,
   wlmsim validate scenarios
   wlmsim validate scenarios/throttle/each-user-has-a-bucket.yaml --set seed=8`,
 		Args: atLeastOne("scenario file or directory"),
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(c *cobra.Command, args []string) error {
+			defer exitOnInterrupt(c.Context(), s)()
 			files, err := readFiles(s, args, set, &strict)
 			if err != nil {
 				return err

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/wlmsim/wlmsim/internal/safetext"
 )
@@ -49,18 +50,29 @@ func (fs Faults) Error() string {
 
 // String returns the error as [Faults.Error] shows it, with a final newline.
 func (f Fault) String() string {
-	text, col := window([]rune(f.Text), f.Col)
+	text, col := window(f.Text, f.Col)
 	return fmt.Sprintf("%s:%d:%d: %s\n    %s\n    %s^\n", safetext.Line(f.File), f.Line, f.Col,
 		safetext.Message(safetext.Line(f.Message)), safetext.Line(string(text)), indent(text, col))
 }
 
 // window returns the part of a long line around col, and the position of col in it.
-func window(text []rune, col int) ([]rune, int) {
-	if len(text) <= shownRunes {
-		return text, col
+func window(line string, col int) ([]rune, int) {
+	from := max(0, min(col-shownRunes/2, utf8.RuneCountInString(line)-shownRunes))
+	rest := skipRunes(line, from)
+	beyond := skipRunes(rest, shownRunes)
+	return []rune(rest[:len(rest)-len(beyond)]), col - from
+}
+
+// skipRunes returns text without its first n characters. It copies nothing, since a line can be
+// megabytes long.
+func skipRunes(text string, n int) string {
+	for i := range text {
+		if n <= 0 {
+			return text[i:]
+		}
+		n--
 	}
-	from := max(0, min(col-shownRunes/2, len(text)-shownRunes))
-	return text[from : from+shownRunes], col - from
+	return ""
 }
 
 // indent returns the space before the caret. Tabs stay tabs, so that it lines up.
@@ -109,33 +121,43 @@ func suggestion(word string, allowed []string) string {
 
 // Nearest returns the allowed word that differs from word by a typing mistake, or "".
 func Nearest(word string, allowed []string) string {
-	best, least := "", 1+min(2, len([]rune(word))/3)
+	typed := []rune(strings.ToLower(word))
+	best, least := "", 1+min(2, len(typed)/3)
+	var table distanceTable
 	for _, a := range allowed {
-		if d := distance([]rune(strings.ToLower(word)), []rune(strings.ToLower(a))); d < least {
+		// The distance is at least the difference in length.
+		if gap := utf8.RuneCountInString(a) - len(typed); gap >= least || -gap >= least {
+			continue
+		}
+		if d := table.distance(typed, []rune(strings.ToLower(a))); d < least {
 			best, least = a, d
 		}
 	}
 	return best
 }
 
+// maxMisspelt is the length of the longest word that gets a suggestion. Comparing two words takes
+// quadratic time, and a longer text is unlikely to be a misspelt name.
+const maxMisspelt = 64
+
+// distanceTable holds the edit distances between the prefixes of two words. It can be reused.
+type distanceTable [maxMisspelt + 1][maxMisspelt + 1]int
+
 // distance counts the insertions, deletions, replacements and swaps of
 // neighbours that turn a into b.
-func distance(a, b []rune) int {
-	if len(a) > 64 || len(b) > 64 {
-		// Skip the quadratic computation: a text this long is unlikely to be a misspelt name.
-		return 64
+func (rows *distanceTable) distance(a, b []rune) int {
+	if len(a) > maxMisspelt || len(b) > maxMisspelt {
+		return maxMisspelt
 	}
-	rows := make([][]int, len(a)+1)
-	for i := range rows {
-		rows[i] = make([]int, len(b)+1)
-		for j := range rows[i] {
+	for i := range len(a) + 1 {
+		for j := range len(b) + 1 {
 			switch {
 			case i == 0:
 				rows[i][j] = j
 			case j == 0:
 				rows[i][j] = i
 			default:
-				rows[i][j] = prefixDistance(rows, a, b, i, j)
+				rows[i][j] = rows.prefixDistance(a, b, i, j)
 			}
 		}
 	}
@@ -144,7 +166,7 @@ func distance(a, b []rune) int {
 
 // prefixDistance returns the edit distance between a[:i] and b[:j]. rows must already hold the
 // distances between all shorter prefixes.
-func prefixDistance(rows [][]int, a, b []rune, i, j int) int {
+func (rows *distanceTable) prefixDistance(a, b []rune, i, j int) int {
 	change := 1
 	if a[i-1] == b[j-1] {
 		change = 0
