@@ -21,7 +21,7 @@ type asyncPeers interface {
 // for a remote cluster, or for its watch.
 func (d *dispatcher) asyncPeersFor(call *shardCall) (asyncPeers, bool) {
 	peers, ok := d.coordinator.config.Peers.(asyncPeers)
-	return peers, ok && call.node != d.coordinator.config.Node && call.alias() == "" && call.request.Timeout == 0
+	return peers, ok && call.node != d.coordinator.config.Node && call.alias() == "" && !d.mayGiveUp(call)
 }
 
 // asyncCalls cancels the calls of [asyncPeers] when their common context ends. The search's

@@ -156,7 +156,7 @@ func (f *front) forward(ctx context.Context, r coordinator.Request) (*coordinato
 		defer namesakes.begin(m.name, r.ID)()
 		r.ID, r.OpaqueID = player.CommonOpaqueID, player.CommonOpaqueID
 	}
-	return f.search.Search(ctx, r)
+	return f.incarnation.searchWithNotes(ctx, f.search, r)
 }
 
 // uniqueName returns a name that no other search in flight on this node has, and reserves it until
