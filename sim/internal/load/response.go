@@ -66,22 +66,6 @@ func ResponseTo(err error) Response {
 	return responseOf(status, failure{kind, reason}, root)
 }
 
-// WithoutSharedLimits returns the response of a node that has no shared limits. Whatever its message says,
-// only a node limit can have throttled the search. It is no method, because package world exports Response.
-func WithoutSharedLimits(r Response) Response {
-	if r.Throttled && r.Cause == 0 {
-		r.Cause = outcome.NodeLimit
-	}
-	if r.Items != nil {
-		items := make([]Response, len(*r.Items))
-		for i, item := range *r.Items {
-			items[i] = WithoutSharedLimits(item)
-		}
-		r.Items = &items
-	}
-	return r
-}
-
 // failure is an error in a response.
 type failure struct{ Type, Reason string }
 
@@ -91,14 +75,16 @@ func (f failure) begins(prefix string) bool {
 	return f.Type == string(cluster.TooMany) && strings.HasPrefix(f.Reason, prefix)
 }
 
+// nodeLevelText begins the message of a throttled search under the pull request's profiles.
+const nodeLevelText = "Node-level workload group throttle"
+
 // responseOf classifies a response by its error. If shards failed, root is the error of the first.
+// Every view that counts HTTP responses gets the cause of a 429 from here, whatever the profile.
 func responseOf(status int, top, root failure) Response {
 	r := Response{Status: status}
 	switch {
-	case top.begins("Request throttled"):
+	case top.begins("Request throttled"), top.begins(nodeLevelText):
 		r.Throttled, r.Cause = true, limitIn(top.Reason)
-	case top.begins("Node-level workload group throttle"):
-		r.Throttled = true // Under rejection_text: node_level, a shared limit has this message too.
 	case top.begins("WorkloadGroup "):
 		r.Contended = true
 	case root.begins("WorkloadGroup "):
@@ -117,7 +103,7 @@ func limitIn(reason string) outcome.Outcome {
 		return outcome.OwnerUnavailable
 	case strings.Contains(limits, "shared limit"):
 		return outcome.SharedLimit
-	case strings.Contains(limits, "per-node limit"):
+	case strings.Contains(limits, "per-node limit"), strings.HasPrefix(limits, nodeLevelText):
 		return outcome.NodeLimit
 	}
 	return outcome.Throttled

@@ -25,11 +25,13 @@ func TestA429HasTheCauseThatItsBodyStates(t *testing.T) {
 		form, reason string
 		want         outcome.Outcome
 	}{
-		{own, new(wlm.Rejection).Error(), outcome.Throttled},
+		{own, new(wlm.Rejection).Error(), outcome.NodeLimit},
 		{own, throttled + "for username [shared limit] reached its per-node limit of 1 concurrent requests.", outcome.NodeLimit},
 		{own, throttled + "reached its shared limit of 1 concurrent requests.", outcome.SharedLimit},
 		{own, throttled + "reached its per-node limit of 1 and shared limit of 2 concurrent requests.", outcome.SharedLimit},
 		{own, throttled + "could not check its shared limit of 2 concurrent requests (cluster-wide throttle unavailable).", outcome.OwnerUnavailable},
+		{own, new(wlm.Rejection).Error() + "; reached its shared limit of 2", outcome.SharedLimit},
+		{own, new(wlm.Rejection).Error() + "; could not check its shared limit of 2", outcome.OwnerUnavailable},
 		{own, throttled + "is busy.", outcome.Throttled},
 		{own, contended, outcome.Contended},
 		{ofShards, contended, outcome.ShardContended},
