@@ -31,6 +31,10 @@ func TestTheSummarySaysWhatHappened(t *testing.T) {
 		{"a user name leaves its node", result.Result{}, []result.Check{one(check.Failed, "principal_stays", "…", "")}},
 		{"a throttled search is counted against the wrong group, in 2 of 4,000 schedules", result.Result{Exploration: race()}, []result.Check{bug, forbidden}},
 		{"known bug reproduced: a throttled search is counted against the wrong group", result.Result{}, []result.Check{bug}},
+		{
+			"known bugs reproduced: a throttled search is counted against the wrong group; two users share a limit, or one has two",
+			result.Result{}, []result.Check{bug, one(check.ExpectedFailure, "buckets_distinct", "…", ""), bug},
+		},
 		{"15 of 20 searches from noisy were throttled, all 1,200 searches from quiet were served", result.Result{Loads: loads}, nil},
 		{"1 of 3 searches failed", result.Result{Searches: result.Searches{Sent: 3, Failed: 1}}, nil},
 		{"1 of 3 searches was throttled", result.Result{Searches: result.Searches{Sent: 3, Refused: 1}}, nil},

@@ -33,3 +33,18 @@ func TestPrincipalIsCheckedDespiteRulesAndOwnClients(t *testing.T) {
 		}
 	}
 }
+
+func TestMergedUsersAreNamed(t *testing.T) {
+	r := run(t, `profile: submitted
+cluster: {coordinators: 1}
+groups: {g: {node_limit: 3, attribute: username}}
+load:
+  ann: {user: "Lee, Ann", group: g, burst: 3, takes: 1s, via: c1}
+  bo: {user: "Lee, Bo", group: g, burst: 3, takes: 1s, via: c1, from: 200ms}`)
+	require.Equal(t, "known bugs reproduced: a user name leaves its node; two users share a limit, or one has two", r.Summary)
+	var messages string
+	for _, c := range r.Checks {
+		messages += c.Message
+	}
+	require.Contains(t, messages, `principals "Lee, Ann" and "Lee, Bo"`)
+}
