@@ -16,3 +16,14 @@ func NoteGroup(ctx context.Context, id string) {
 		*note = id
 	}
 }
+
+type withoutRulesKey struct{}
+
+// WithoutRules returns a context under which no rule assigns a group to a search, so that its header
+// alone decides. Under the pull request's profiles, a search with a header fails if a rule matches too.
+func WithoutRules(ctx context.Context) context.Context {
+	return context.WithValue(ctx, withoutRulesKey{}, true)
+}
+
+// IgnoresRules reports whether ctx comes from [WithoutRules].
+func IgnoresRules(ctx context.Context) bool { return ctx.Value(withoutRulesKey{}) != nil }

@@ -11,7 +11,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/cluster"
-	"github.com/wlmsim/wlmsim/coordinator/rest"
 	"github.com/wlmsim/wlmsim/sim/cli/internal/console"
 	"github.com/wlmsim/wlmsim/sim/internal/control"
 	"github.com/wlmsim/wlmsim/sim/internal/livenet"
@@ -35,7 +34,7 @@ func start(t *testing.T, profile string) fixture {
 	require.NoError(t, c.CreateIndex(t.Context(), cluster.CreateIndex{Name: "logs", UUID: strings.Repeat("x", 22), Shards: 1}))
 	controller, err := c.Control()
 	require.NoError(t, err)
-	config := console.Config{Controller: controller, REST: rest.Config{Dimension: switches.DimensionKey}, Nodes: &http.Client{}, Index: "logs"}
+	config := console.Config{Controller: controller, Switches: switches, Nodes: &http.Client{}, Index: "logs"}
 	return fixture{controller, console.New(config).Handler}
 }
 
@@ -191,4 +190,33 @@ func TestStatusSaysWhySearchesMissALimit(t *testing.T) {
 	byGroup := f.Status(t.Context()).Nodes[0].ByGroup
 	require.Equal(t, []uint64{1, 1}, []uint64{byGroup[id].Served, byGroup[cluster.DefaultGroupID].Served})
 	require.Empty(t, send(load.Message{Method: "GET", Path: "/_search", Group: id}))
+}
+
+func TestBurstUsesItsGroupInsteadOfTheRules(t *testing.T) {
+	for _, profile := range []string{wlm.ProfileSubmitted, wlm.ProfileReviewed} {
+		f := start(t, profile)
+		f.post("limit", `{"group": "ruled", "node_limit": 5}`)
+		f.post("limit", `{"group": "named", "node_limit": 7}`)
+		status := f.Status(t.Context())
+		ruled, err := status.Group("ruled")
+		require.NoError(t, err)
+		client := load.Client{HTTP: &http.Client{}, URLs: map[string]string{"m1": status.Nodes[0].URL}}
+		t.Cleanup(client.HTTP.CloseIdleConnections)
+		rule := `{"description": "r", "index_pattern": ["logs"], "workload_group": "` + ruled.ID + `"}`
+		require.Equal(t, 200, client.Do(t.Context(), "m1", load.Message{Method: "PUT", Path: "/_rules/workload_group", Body: rule}).Status)
+
+		// Once the node has loaded the rule, a client's own search meets the pull request's bug.
+		require.Eventually(t, func() bool {
+			reply := client.Do(t.Context(), "m1", load.Message{Method: "GET", Path: "/logs/_search", Group: ruled.ID})
+			return strings.Contains(string(reply.Body), "[workloadGroupId] already present")
+		}, time.Minute, 50*time.Millisecond)
+		require.Contains(t, f.post("burst", `{"searches": 1, "group": "named"}`).Body.String(), "within the limit of group named")
+		require.Contains(t, f.post("burst", `{"searches": 1}`).Body.String(), "within the limit of group ruled")
+	}
+}
+
+func TestBurstAsksTheProfileWhetherItHasAName(t *testing.T) {
+	f := start(t, wlm.ProfileSubmitted)
+	f.post("limit", `{"group": "g", "node_limit": 2, "by": "username"}`)
+	require.Contains(t, f.post("burst", `{"searches": 1, "group": "g", "user": ",x"}`).Body.String(), "the burst has no user")
 }

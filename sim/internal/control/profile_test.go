@@ -1,0 +1,26 @@
+package control
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+func TestStatusNamesTheProfileAndChangedSwitches(t *testing.T) {
+	textFor := func(switches wlm.Switches) string {
+		c := New(nil, false)
+		defer c.Close()
+		c.ShowProfile(switches)
+		return ProfileText(c.Status(t.Context()))
+	}
+	require.Equal(t, "profile reviewed", textFor(wlm.Switches{}))
+	for _, name := range wlm.Profiles() {
+		switches, err := wlm.Profile(name)
+		require.NoError(t, err)
+		require.Equal(t, "profile "+name, textFor(switches))
+		switches.DimensionKey = "by"
+		require.Equal(t, "profile "+name+", with dimension_key=by", textFor(switches))
+	}
+}
