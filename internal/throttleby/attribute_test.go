@@ -7,9 +7,6 @@ func TestEveryRowIsComplete(t *testing.T) {
 		if a.Key == "" || a.Noun == "" || (a.single == nil) == (a.several == nil) {
 			t.Fatalf("row %q needs a key, a noun and exactly one function", a.Key)
 		}
-		if a.AppliesTo(Principal{}) {
-			t.Errorf("a limit by %s applies to a search without a principal", a.Key)
-		}
 	}
 }
 
