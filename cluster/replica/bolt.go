@@ -184,8 +184,14 @@ func (f files) check() (err error) {
 			return err
 		}
 	}
-	if term, err := f.log.GetUint64(keyTerm); term < entry.Term {
+	// Raft stores a term before any entry or snapshot of that term.
+	term, err := f.log.GetUint64(keyTerm)
+	if term < entry.Term {
 		return damaged(boltFile(f.dir), errors.Join(fmt.Errorf("its term is %d, but its last entry has term %d", term, entry.Term), err))
+	}
+	if len(list) > 0 && term < list[0].Term {
+		return damaged(f.dir, errors.Join(fmt.Errorf("snapshot %s is newer than raft.db (term %d against %d), "+
+			"as when a backup is copied over a directory instead of into an empty one", list[0].ID, list[0].Term, term), err))
 	}
 	return nil
 }
