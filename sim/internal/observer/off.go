@@ -1,0 +1,9 @@
+//go:build !exact
+
+package observer
+
+// Enter makes the calling goroutine the observer.
+func Enter() {}
+
+// Leave makes the observer an ordinary goroutine again.
+func Leave() {}
