@@ -6,12 +6,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/sim/check"
-	"github.com/wlmsim/wlmsim/sim/internal/player"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/sim/world"
 )
 
-const generated = "about: " + player.GeneratedAbout + "\ncluster: {managers: 1, data: 1, indices: {logs: {}, zones: {}}, aliases: {latest: [logs, zones]}}\n"
+const generated = "generated: true\ncluster: {managers: 1, data: 1, indices: {logs: {}, zones: {}}, aliases: {latest: [logs, zones]}}\n"
 
 // The searches end in another order than they began, and both a remote and a local owner count them.
 func TestConcurrentSearchesWithOneOpaqueIDAreToldApart(t *testing.T) {
@@ -38,6 +37,19 @@ func TestOnlyGeneratedTestsWaitForAbandonedContexts(t *testing.T) {
 	r, byName = verdicts(t, steps)
 	require.NotContains(t, byName, "idle gauges")
 	require.Less(t, r.SimulatedSeconds, 20.0)
+}
+
+func TestOnlyTheKeyOrTheReleasedSentenceMakesARunStrict(t *testing.T) {
+	const released = "about: A generated test, which is checked more strictly as long as it has this sentence.\n"
+	for head, strict := range map[string]bool{
+		"generated: true\nabout: An abandoned scroll expires.\n": true,
+		released:                     true,
+		"about: A generated test.\n": false,
+	} {
+		_, byName := verdicts(t, head+"cluster: {managers: 1, data: 1}\nsteps: [{at: 0s, search: s}]")
+		_, checked := byName["idle gauges"]
+		require.Equal(t, strict, checked, head)
+	}
 }
 
 // The run waits only for the keep-alives in its file, so a scroll that the test opens looks like a leak.

@@ -31,7 +31,7 @@ func TestClustersFollowTheirRules(t *testing.T) {
 		test := fuzz.Generate(seed, nil)
 		f, err := scenario.Parse(test.Name, test.Text)
 		require.NoError(t, err)
-		require.Equal(t, player.GeneratedAbout, f.About)
+		require.True(t, f.Generated)
 		for i := range len(f.Steps) - 1 {
 			for rule, beginsAt := range missing {
 				if beginsAt(f.Steps, i) {
