@@ -41,6 +41,9 @@ const (
 	// OutcomeUnknown: the leader was lost during a command, which may have been
 	// committed (503).
 	OutcomeUnknown Kind = "process_cluster_event_timeout_exception"
+	// QueueTimeout: the command waited too long behind earlier ones, and is never
+	// committed (503). A response shows it with the type of OutcomeUnknown, as OpenSearch does.
+	QueueTimeout Kind = "queue_timeout"
 	// ConnectFailed: no node of a remote cluster is reachable (500).
 	ConnectFailed Kind = "connect_transport_exception"
 	// NoSuchRemote: the remote cluster of a scroll or a point in time was removed (404).

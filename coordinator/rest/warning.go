@@ -68,10 +68,13 @@ func (c *call) skipMetrics(requested []string, simulated ...string) error {
 	return c.skip(skipped...)
 }
 
-// noteTimeouts warns of the timeouts that a change of the cluster state has outlasted.
-func (c *call) noteTimeouts(began time.Time) {
+// noteTimeouts warns of the timeouts that a change of the cluster state has outlasted, and of those
+// with which it would have stayed in OpenSearch's queue for longer.
+func (c *call) noteTimeouts(took time.Duration, err error) {
 	for _, name := range changeParams {
-		if limit := c.duration(name, -1); limit >= 0 && time.Since(began) > limit {
+		limit := c.duration(name, -1)
+		expiredEarly := cluster.KindOf(err) == cluster.QueueTimeout && name != "timeout" && took < limit
+		if limit >= 0 && took > limit || expiredEarly {
 			c.note("[" + name + "]")
 		}
 	}

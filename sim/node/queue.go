@@ -1,0 +1,88 @@
+package node
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/wlmsim/wlmsim/cluster"
+)
+
+// maxQueued bounds the leader's queue, in which each change has two goroutines. The longest
+// recorded queue of OpenSearch had 75 changes.
+const maxQueued = 1000
+
+var errQueueFull = cluster.Errorf(cluster.TooMany,
+	"%d changes are queued on the cluster manager: nothing was changed; find the node that lags, or try again later", maxQueued)
+
+// taskQueue lets the leader's tasks take turns. The zero value is an empty queue.
+type taskQueue struct {
+	mu      sync.Mutex
+	turns   []turn // The first one has come.
+	closed  bool
+	running sync.WaitGroup
+}
+
+// turn is closed when all earlier tasks have ended.
+type turn chan struct{}
+
+// submit adds a task at the end, and starts it in a goroutine. The task must wait for its turn, or
+// else return without an effect. It keeps its place until it returns.
+func (q *taskQueue) submit(task func(turn)) error {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.closed {
+		return errClosed
+	}
+	if len(q.turns) >= maxQueued {
+		return errQueueFull
+	}
+	t := q.insertLocked(len(q.turns))
+	q.running.Go(func() {
+		defer q.remove(t)
+		task(t)
+	})
+	return nil
+}
+
+// runNext is like submit, but its task goes ahead of all that wait, even if the queue is full. The
+// task runs in the caller's goroutine.
+func (q *taskQueue) runNext(task func(turn)) {
+	q.mu.Lock()
+	t := q.insertLocked(min(1, len(q.turns)))
+	q.mu.Unlock()
+	defer q.remove(t)
+	task(t)
+}
+
+func (q *taskQueue) insertLocked(position int) turn {
+	t := make(turn)
+	q.turns = slices.Insert(q.turns, position, t)
+	if position == 0 {
+		close(t)
+	}
+	return t
+}
+
+func (q *taskQueue) remove(t turn) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	position := slices.Index(q.turns, t)
+	q.turns = slices.Delete(q.turns, position, position+1)
+	if position == 0 && len(q.turns) > 0 {
+		close(q.turns[0])
+	}
+}
+
+func (q *taskQueue) length() int {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return len(q.turns)
+}
+
+// close makes submit fail from now on, and waits for the submitted tasks.
+func (q *taskQueue) close() {
+	q.mu.Lock()
+	q.closed = true
+	q.mu.Unlock()
+	q.running.Wait()
+}
