@@ -57,7 +57,9 @@ func (f *front) Propose(ctx context.Context, c cluster.Command) (*rest.Result, e
 			c.Aliases = sc.declaredAliases(c.Name)
 		}
 	}
+	done := sc.watchOverlap(c)
 	result, err := f.Cluster.Propose(ctx, c)
+	done(err)
 	operation := check.Operation{Node: f.incarnation.m.name, Command: c, Err: err}
 	if result != nil {
 		operation.Group = result.Group
