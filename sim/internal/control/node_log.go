@@ -16,7 +16,8 @@ import (
 const slowStart = 10 * time.Second
 
 // Narrate logs what a node without a [Controller] sees, until ctx ends: what it waits for if its
-// start is slow, and then elections, joins and removals. join has the addresses that it was told to join.
+// start is slow, and then the members, elections, joins and removals. join has the addresses that
+// it was told to join.
 func Narrate(ctx context.Context, n *node.Node, join []string, log func(string)) {
 	started := time.Now()
 	var awaited, leader string
@@ -48,6 +49,9 @@ func Narrate(ctx context.Context, n *node.Node, join []string, log func(string))
 		leader = now
 		// A node that is cut off gives up all others, but the cluster has not removed them.
 		if membership := membershipOf(n); membership[leader] {
+			if last == nil { // others may have joined before the first poll
+				log("the members are " + membership.String())
+			}
 			for _, change := range membership.changesSince(last) {
 				log(change)
 			}

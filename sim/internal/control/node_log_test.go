@@ -35,4 +35,5 @@ func TestEveryChangeOfMembershipIsDescribed(t *testing.T) {
 		"m4 has left the cluster", "m5 has joined the cluster",
 	}, after.changesSince(before))
 	require.Empty(t, after.changesSince(nil))
+	require.Equal(t, "m1, m2 (removed), m3, m5, m6 (removed)", after.String())
 }
