@@ -1,6 +1,10 @@
 package player
 
-import "github.com/wlmsim/wlmsim/sim/node"
+import (
+	"time"
+
+	"github.com/wlmsim/wlmsim/sim/node"
+)
 
 // These notes tell the user that wlmsim's default failure detection, which is faster than
 // OpenSearch's, gave up on a node that was still running. They name neither the node nor the time, so
@@ -30,4 +34,14 @@ func (p *Player) SawVerdict(v node.Verdict, detection node.FailureDetection) {
 	if v.OfLeader {
 		p.changes.addVerdict(text, p.Now())
 	}
+}
+
+// longestRemoval returns how much longer than usual a search may wait for a silent node to be removed.
+// With OpenSearch's failure detection, the cluster may first have to replace a silent leader, then
+// finish a publication, and then check the node three times, and each takes about half a minute.
+func (p *Player) longestRemoval() time.Duration {
+	if node.FailureDetection(p.script.file.Cluster.FailureDetection) != node.DetectOpenSearch {
+		return 0
+	}
+	return 2 * time.Minute
 }
