@@ -76,6 +76,10 @@ expect:
 		"12 real nodes do not expose permits",
 	}, named(t, old.Playable(file)))
 
+	file, err = scenario.Parse("file.yaml", []byte("steps: [{at: 1s, delay: shards, node: d1, by: 1s}]"))
+	require.NoError(t, err)
+	require.ErrorContains(t, old.Playable(file), "real nodes can be held only")
+
 	patched, err := real.Open(distribution(t, "node_limit"))
 	require.NoError(t, err)
 	file, err = scenario.Parse("file.yaml", []byte("groups:\n  one: {node_limit: 1}\n  two: {node_limit: 1, by: username}\n"))

@@ -73,6 +73,7 @@ func TestInvalidRequestsSayWhy(t *testing.T) {
 		{"kill", `{"node": "m1", "for": "-1s"}`, "negative"},
 		{"kill", strings.Repeat(" ", 1<<20), "too large"},
 		{"hold", `{"node": "m1", "step": "x"}`, "unknown step"},
+		{"hold", `{"node": "m1", "step": "shards"}`, "use wlmsim run --live"},
 		{"hold", `{"node": "m1", "step": "wlm.acquired", "group": "g"}`, "group named"},
 		{"slow", `{"sides": [["m1"]], "latency": "2h"}`, "at most 1m"},
 		{"heal", `{"id": "f1"}`, "no active fault"},

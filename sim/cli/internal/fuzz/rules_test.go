@@ -23,6 +23,7 @@ func TestClustersFollowTheirRules(t *testing.T) {
 		"one of two equal searches is disconnected":      disconnectsTwin,
 		"a leader with overlapping faults gets a search": overlapsFaultsOnLeader,
 		"concurrent searches have one X-Opaque-Id":       repeatsOpaqueID,
+		"a data node is hot":                             slowsShards,
 	}
 	for seed := uint64(2); seed <= 200 && len(missing) > 0; seed += 2 {
 		if seed%20 == 14 { // These test replication, with overlapping faults of their own.
@@ -75,6 +76,10 @@ func repeatsOpaqueID(steps []scenario.Step, i int) bool {
 	const prefix = player.CommonOpaqueID + "-"
 	a, b := &steps[i], &steps[i+1]
 	return a.At == b.At && strings.HasPrefix(a.ID(), prefix) && strings.HasPrefix(b.ID(), prefix)
+}
+
+func slowsShards(steps []scenario.Step, i int) bool {
+	return steps[i].Delay != nil && steps[i].Delay.Step == scenario.ShardSearches
 }
 
 // overlapsFaultsOnLeader reports whether step i makes a node the leader, which then gets a search

@@ -1,0 +1,47 @@
+package datanode
+
+import (
+	"slices"
+	"sync"
+	"time"
+)
+
+// Slowdown makes a data node hot: each shard search that gets a worker while a delay is in force keeps
+// that worker longer. Fetches and merges are not affected. The zero value has no delay. A Slowdown is
+// safe for concurrent use, and may outlive the node.
+type Slowdown struct {
+	mu     sync.Mutex
+	delays []*shardDelay
+}
+
+type shardDelay struct {
+	shortest, longest time.Duration
+	used              bool
+}
+
+// Add starts a delay, which is uniformly distributed between two durations. Several delays add up.
+// The returned function ends it, and reports whether it has lengthened a search. Searches that are
+// running by then keep their service time.
+func (s *Slowdown) Add(shortest, longest time.Duration) (end func() (used bool)) {
+	delay := &shardDelay{shortest: shortest, longest: longest}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.delays = append(s.delays, delay)
+	return func() bool {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.delays = slices.DeleteFunc(s.delays, func(d *shardDelay) bool { return d == delay })
+		return delay.used
+	}
+}
+
+// draw returns the sum of the delays for one shard search.
+func (s *Slowdown) draw(random stream) (sum time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, d := range s.delays {
+		d.used = true
+		sum += d.shortest + time.Duration(unit(&random)*float64(d.longest-d.shortest))
+	}
+	return sum
+}
