@@ -34,9 +34,12 @@ func TestMain(m *testing.M) {
 }
 
 // program returns the path of wlmsim, built from the tree that the tests are
-// in.
+// in. WLMSIM_BINARY, an absolute path, selects another build.
 func program(t *testing.T) string {
 	t.Helper()
+	if other := os.Getenv("WLMSIM_BINARY"); other != "" {
+		return other
+	}
 	built.Do(func() {
 		if built.dir, built.err = os.MkdirTemp("", "wlmsim-compat"); built.err != nil {
 			return
