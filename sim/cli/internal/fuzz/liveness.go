@@ -1,0 +1,63 @@
+package fuzz
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+const (
+	// livenessDeadline is how long a healed majority may take to have a leader and its members.
+	livenessDeadline = 10 * time.Second
+	// leaderChecks is how long OpenSearch's failure detection keeps a leader that is silent.
+	leaderChecks = 33 * time.Second
+)
+
+// healMajority ends the faults of a cluster with three managers as TigerBeetle's liveness mode does:
+// one manager, the outsider, stays away, and the other nodes, the core, must recover within seconds.
+// If everything healed, the outsider could hide a node that is stuck, by winning the election itself.
+//
+// The core has a last fault meanwhile. One of its managers misses a write, so only the other can win.
+func (t *timeline) healMajority(outsider string) {
+	isOutsider := func(node string) bool { return node == outsider }
+	core := slices.DeleteFunc(slices.Clone(t.nodes), isOutsider)
+	voters := slices.DeleteFunc(slices.Sorted(slices.Values(t.managers)), isOutsider)
+
+	t.now = max(t.now, t.faultsEnd) + 5*time.Second
+	t.step(0, "lead: %s", pick(t.generator, outsider, outsider, outsider, voters[0], voters[1]))
+	t.now += 2 * time.Second
+	healed := 4*time.Second + t.upTo(pick(t.generator, 12*time.Second, 12*time.Second, 45*time.Second))
+	behind := pick(t.generator, voters...)
+	t.step(0, "%s, for: %v", t.outage(behind), healed)
+	if other := pick(t.generator, core...); other != behind && t.chance(50) {
+		t.step(2*time.Second, "%s, for: %v", t.outage(other), healed-2*time.Second)
+	}
+	t.step(time.Second, "put_settings: {search.max_keep_alive: 1h}, via: %s", outsider)
+
+	loss, deadline := "crash: "+outsider, healed+livenessDeadline
+	if t.chance(40) {
+		loss = pick(t.generator, "pause: "+outsider, "link: ["+outsider+", rest], loss: 1")
+		if t.patient { // A paused follower begins its checks only when it resumes.
+			deadline += leaderChecks
+		}
+	}
+	lost := 2*time.Second + t.upTo(time.Second)
+	t.step(lost, "%s, for: %v", loss, deadline+2*time.Second-lost)
+
+	// The number of members is a lower bound: a node that missed the news may still count the outsider.
+	// The request is a read, since a write may wait in the leader's queue for a silent outsider.
+	t.printf("  # Only %s is still away. All other faults ended %v earlier.", outsider, deadline-healed)
+	for _, node := range core {
+		hasLeader := fmt.Sprintf("state.%s.leader in [%q, %q]", node, voters[0], voters[1])
+		t.step(deadline, "expect: ['%s', state.%s.members >= %d]", hasLeader, node, len(core))
+		t.step(deadline, "get_groups: %s, via: %s, expect: [200, took < 2s]", t.newID(), node)
+	}
+	t.now += deadline + 2*time.Second
+}
+
+// outage returns a fault that keeps a node from taking part in an election in time.
+func (t *timeline) outage(node string) string {
+	link := "link: [" + node + ", rest], "
+	pause, partition := "pause: "+node, link+"loss: 1"
+	return pick(t.generator, pause, pause, partition, partition, link+"latency: 1s", "crash: "+node)
+}
