@@ -1,0 +1,38 @@
+package cli
+
+import (
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/internal/synctest"
+	"github.com/wlmsim/wlmsim/sim/cli/internal/console"
+)
+
+// stuckControlAPI responds to reads with an empty status, and never responds to a command.
+type stuckControlAPI struct{}
+
+func (stuckControlAPI) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.Method != http.MethodGet {
+		<-r.Context().Done()
+		return nil, r.Context().Err()
+	}
+	body := io.NopCloser(strings.NewReader(`{"nodes": []}`))
+	return &http.Response{StatusCode: http.StatusOK, Body: body, Request: r}, nil
+}
+
+// A queued update can outlast ctl's timeout, and its client's leaving does not withdraw it.
+func TestCtlLimitSaysThatATimedOutUpdateCanTakeEffect(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		client := &console.Client{
+			HTTP: &http.Client{Transport: stuckControlAPI{}, Timeout: ctlTimeout},
+			URL:  &url.URL{Scheme: "http", Host: "127.0.0.1:1"},
+		}
+		err := new(ctlFlags).setLimit(t.Context(), streams{}, client, []string{"g", "1"})
+		require.ErrorContains(t, err, "no response within 2m0s, but the limit can still take effect")
+	})
+}
