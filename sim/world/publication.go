@@ -3,16 +3,18 @@ package world
 import (
 	"errors"
 	"slices"
+
+	"github.com/wlmsim/wlmsim/sim/internal/player"
 )
 
-// watchQueues returns a function that reports whether a leader has been working off its queue of
-// changes since the previous call. No fixed bound suits a queue, which takes one publication per
-// change, so the end of a run waits for as long as it advances.
-func (w *world) watchQueues() (advanced func() bool) {
+var _ player.QueueWatcher = (*world)(nil)
+
+// WatchQueues implements [player.QueueWatcher].
+func (w *world) WatchQueues() (advanced func() bool) {
 	wasQueued, before := w.hasQueuedChanges(), w.sumOfAppliedVersions()
 	return func() bool {
 		queued, now := w.hasQueuedChanges(), w.sumOfAppliedVersions()
-		moved := (wasQueued || queued) && now > before
+		moved := (wasQueued || queued) && now != before // The sum can fall, since a node that is down is left out.
 		wasQueued, before = queued, now
 		return moved
 	}
@@ -41,7 +43,7 @@ func (w *world) awaitQueues() {
 		}
 		return nil
 	}
-	advanced := w.watchQueues()
+	advanced := w.WatchQueues()
 	for {
 		if w.pollUntilSettled(checkEmpty) == nil || !advanced() {
 			return

@@ -62,7 +62,7 @@ steps:
 `)
 		defer p.Close()
 		require.NoError(t, p.Play(player.Body{}))
-		require.True(t, p.Drain(time.Second, nil, nil))
+		require.True(t, p.Drain(time.Second, nil))
 		require.Equal(t, []string{
 			"1s PUT https://m1/_wlmsim/holds/applier.notify", "2s POST https://d1/_search?size=3 alice ops",
 			"3s DELETE https://m1/_wlmsim/holds/applier.notify", "4s POST https://m1/_search bob dev ops",

@@ -18,7 +18,7 @@ func periodsOf(t *testing.T, text string) (periods []string) {
 		p, _ := start(t.Context(), t, text)
 		defer p.Close()
 		require.NoError(t, p.Play(player.Body{}))
-		require.True(t, p.Drain(time.Second, nil, nil))
+		require.True(t, p.Drain(time.Second, nil))
 		var r result.Result
 		p.Report(&r)
 		for _, period := range r.Timeline.Periods {
