@@ -1,0 +1,274 @@
+package coordinator_test
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/cluster/task"
+	"github.com/wlmsim/wlmsim/cluster/wire"
+	"github.com/wlmsim/wlmsim/coordinator"
+	"github.com/wlmsim/wlmsim/datanode"
+	"github.com/wlmsim/wlmsim/internal/dispatch"
+	"github.com/wlmsim/wlmsim/internal/synctest"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// groupWith creates a group without throttling, whose ID is "id-" and its name.
+func (w *world) groupWith(name string, settings map[string]string) {
+	w.apply(&cluster.CreateGroup{Group: cluster.Group{ID: "id-" + name, Name: name, ResiliencyMode: cluster.Soft, Settings: settings}})
+}
+
+// sharedGroup creates group g, whose users each have a shared limit of 2.
+func (w *world) sharedGroup(mode cluster.ResiliencyMode) {
+	w.apply(&cluster.CreateGroup{Group: cluster.Group{
+		ID: "id-g", Name: "g", ResiliencyMode: mode, ResourceLimits: map[string]float64{"cpu": 0.1},
+		Throttling: &cluster.Throttling{Attribute: cluster.ByUsername, SharedLimit: new(int64(2))},
+	}})
+}
+
+// Policy 2.
+func TestSettingsComeFromTheRequestThenTheGroupThenTheCluster(t *testing.T) {
+	w := newWorld(t, options{})
+	w.set(cluster.SettingSearchTimeout, "1s")
+	w.set(cluster.SettingCancelAfter, "2s")
+	for _, override := range []string{"false", "true"} {
+		w.groupWith(override, map[string]string{
+			"search.default_search_timeout": "3s", "search.cancel_after_time_interval": "4s",
+			"search.max_concurrent_shard_requests": "1", "override_request_values": override,
+		})
+	}
+	own := coordinator.Request{Timeout: 5 * time.Second, CancelAfter: 6 * time.Second, MaxConcurrentShards: 7}
+	for _, row := range []struct {
+		request     coordinator.Request
+		group, want string
+	}{
+		{coordinator.Request{}, "none", "1s 2s 5"},
+		{coordinator.Request{Timeout: -1, CancelAfter: -1}, "none", "0s 0s 5"},
+		{coordinator.Request{}, "id-false", "3s 4s 1"},
+		{own, "id-false", "5s 6s 7"},
+		{own, "id-true", "3s 4s 1"},
+	} {
+		require.Equal(t, row.want, fmt.Sprint(coordinator.LimitsOf(&row.request, w.State().Group(row.group), w.State())), row.group)
+	}
+}
+
+// Guards against settings that are cached by group.
+func TestNewClusterDefaultReachesAGroupThatHasSearched(t *testing.T) {
+	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
+		w.group("g", cluster.ByGroup, 5)
+		slow := in("slow", "g")
+		slow.ServiceTime = 5 * time.Second
+		scroll := completed(t, w.search(t.Context(), scrollOf(slow))).ScrollID
+		w.set(cluster.SettingCancelAfter, "1s")
+		began := time.Now()
+		require.ErrorContains(t, w.search(t.Context(), slow).err, "Cancellation timeout of 1s is expired")
+		require.Equal(t, time.Second, time.Since(began))
+		page := completed(t, w.search(t.Context(), coordinator.Request{ScrollID: scroll}))
+		require.Equal(t, slow.ServiceTime, page.Took, "the next page of a scroll is not cancelled")
+	})
+}
+
+func TestGroupOverAResourceLimitIsRejectedExceptForLaterPages(t *testing.T) {
+	for name, rejects := range map[string]bool{wlm.Profile310: true, wlm.ProfileReviewed: false, wlm.ProfileSubmitted: false} {
+		inBubble(t, options{wlm: profile(t, name)}, func(t *testing.T, w *tracedWorld) {
+			w.group("g", cluster.ByGroup, 1)
+			page := coordinator.Request{ScrollID: w.openScroll(), GroupHeader: "id-g"}
+			w.throttle.Enforce(w.State(), []task.Usage{{Group: "id-g", CPU: 1, Cancel: func(string) {}}})
+			err := w.search(t.Context(), in("one", "g")).err
+			require.Equal(t, rejects, cluster.KindOf(err) == cluster.TooMany, name)
+			require.Equal(t, rejects, w.stats("id-g").Completions == 0, name)
+			completed(t, w.search(t.Context(), page))
+			require.EqualValues(t, 1, w.stats("id-g").Rejections, name)
+			require.Zero(t, w.stats("id-g").Failures, name)
+		})
+	}
+}
+
+// generous is an owner that grants every permit.
+type generous struct{ silent }
+
+func (generous) Acquire(context.Context, string, wlm.SharedRequest) (wlm.SharedAnswer, error) {
+	return wlm.SharedAnswer{Granted: true}, nil
+}
+
+func TestSearchResumesOnThePoolAfterARemoteOwnerHasResponded(t *testing.T) {
+	for mode, wantRequests := range map[cluster.ResiliencyMode]bool{cluster.Enforced: false, cluster.Monitor: true} {
+		full := fullPool{datanode.New(datanode.Config{}), cluster.Errorf(cluster.TooMany, "rejected execution")}
+		o := options{wlm: profile(t, wlm.Profile310), config: coordinator.Config{Pool: full}}
+		o.wlm.Node, o.wlm.Owners = "n1", generous{}
+		inBubble(t, o, func(t *testing.T, w *tracedWorld) {
+			w.sharedGroup(mode)
+			require.ErrorContains(t, w.search(as(t.Context(), "alice"), in("one", "g")).err, "rejected execution")
+			require.Equal(t, wantRequests, w.asked.Load() > 0, mode)
+			require.Equal(t, wantRequests, w.stats("id-g").Completions > 0, mode)
+		})
+	}
+}
+
+// endless is a limiter whose queue never moves.
+type endless struct{}
+
+func (endless) Acquire(ctx context.Context, _ wlm.Bucket, _ int) (func(), bool) {
+	<-ctx.Done()
+	return nil, false
+}
+
+func TestSearchThatWaitsForALimiterCanBeCancelled(t *testing.T) {
+	inBubble(t, options{wlm: wlm.Config{Limiter: endless{}}}, func(t *testing.T, w *tracedWorld) {
+		w.group("g", cluster.ByGroup, 1)
+		require.EqualError(t, w.search(within(t, time.Second), in("one", "g")).err, "search [one] was cancelled: context deadline exceeded")
+		require.Equal(t, coordinator.GroupOutcomes{Group: "id-g", Cancelled: 1}, w.outcomes("g"))
+	})
+}
+
+func TestAdmittedSearchesAreReportedAndCounted(t *testing.T) {
+	admitted := 0
+	inBubble(t, options{config: coordinator.Config{Admitted: func(context.Context) { admitted++ }}}, func(t *testing.T, w *tracedWorld) {
+		groups := []string{"d", "b", "a", "c"}
+		for _, name := range groups {
+			w.group(name, cluster.ByGroup, 1)
+			r := in("slow", name)
+			r.ServiceTime, r.Size = time.Second, 0
+			done := w.start(t.Context(), r)
+			synctest.Wait()
+			var noted string
+			throttled(t, w.search(dispatch.WithGroupNote(t.Context(), &noted), r))
+			require.Equal(t, "id-"+name, noted)
+			completed(t, <-done)
+			require.EqualValues(t, 1+6, w.stats("id-"+name).Completions, "the search and its shards")
+		}
+		require.Error(t, w.search(t.Context(), coordinator.Request{Index: "missing"}).err)
+		require.Equal(t, 5, admitted)
+		require.Equal(t, coordinator.Served{Total: 4, Took: 4 * time.Second}, w.c.Served())
+		want := []coordinator.GroupOutcomes{{Group: cluster.DefaultGroupID, Failed: 1}}
+		for _, name := range slices.Sorted(slices.Values(groups)) {
+			want = append(want, coordinator.GroupOutcomes{Group: "id-" + name, Completed: 1, Throttled: 1})
+		}
+		require.Equal(t, want, w.c.Outcomes())
+	})
+}
+
+func TestStepsOfASearchComeInOrderAndDescribeItsThrottling(t *testing.T) {
+	var events []probe.Event
+	o := options{wlm: profile(t, wlm.Profile310), hook: func(e probe.Event) {
+		if strings.HasPrefix(string(e.Step), "coordinator.") && e.Search == "page" {
+			events = append(events, e)
+		}
+	}}
+	inBubble(t, o, func(t *testing.T, w *tracedWorld) {
+		w.apply(&cluster.CreateGroup{Group: cluster.Group{
+			ID: "id-g", Name: "g", ResiliencyMode: cluster.Monitor, ResourceLimits: map[string]float64{"cpu": 0.1},
+			Throttling: &cluster.Throttling{Attribute: cluster.ByUsername, NodeLimit: new(int64(3)), SharedLimit: new(int64(2))},
+		}})
+		page := coordinator.Request{ID: "page", ScrollID: w.openScroll(), GroupHeader: "id-g"}
+		completed(t, w.search(as(t.Context(), "alice"), page))
+		var steps []probe.Step
+		for _, e := range events {
+			steps = append(steps, e.Step)
+			require.Equal(t, e.Step == probe.CoordinatorRead, e.Detail != "", e.Step)
+		}
+		require.Equal(t, []probe.Step{probe.CoordinatorRead, probe.FannedOut, probe.Merge, probe.Merged, probe.Released}, steps)
+		require.Equal(t, probe.Event{
+			Step: probe.CoordinatorRead, Node: "n1", Group: "id-g", Search: "page", Version: w.State().Version(), Limit: 3,
+			Detail: "username shared=2 monitor page", Values: probe.Values{By: "username", SharedLimit: 2, Monitor: true, Page: true},
+		}, events[0])
+		require.NotZero(t, events[1].Bucket)
+	})
+}
+
+func TestThrottledPrintsAsItParses(t *testing.T) {
+	for text, want := range map[string]coordinator.Throttled{
+		"":                           {},
+		"group":                      {By: cluster.ByGroup},
+		"group shared=1":             {By: cluster.ByGroup, Shared: 1},
+		"username monitor":           {By: cluster.ByUsername, Monitor: true},
+		"username page":              {By: cluster.ByUsername, Page: true},
+		"role shared=9 monitor page": {By: cluster.ByRole, Shared: 9, Monitor: true, Page: true},
+	} {
+		require.Equal(t, text, want.String())
+		require.Equal(t, want, coordinator.ThrottledBy(text))
+	}
+}
+
+func TestHeaderAloneDecidesWhereRulesAreIgnored(t *testing.T) {
+	w := tagWorld(t)
+	w.rule("1", "a", "index=logs")
+	require.Equal(t, "b", w.tagged(dispatch.WithoutRules(t.Context()), in("one", "b")))
+}
+
+func TestShardsOfAnUntaggedSearchCountForTheGroupOfItsNestedSearch(t *testing.T) {
+	inBubble(t, options{shards: 1}, func(t *testing.T, w *tracedWorld) {
+		w.apply(&cluster.CreateIndex{Name: "terms", Shards: 1})
+		w.group("g", cluster.ByGroup, 1)
+		w.rule("1", "g", "index=terms")
+		r := logs()
+		r.Lookups = []coordinator.Lookup{{Index: "terms"}}
+		require.Equal(t, cluster.DefaultGroupID, completed(t, w.search(t.Context(), r)).Group)
+		outer := w.sent(wire.Query)[1]
+		require.Equal(t, []string{"logs", "id-g"}, []string{outer.Shards[0].Index, outer.Group})
+	})
+}
+
+func TestItemOfAMultiSearchStartsWhenThePreviousOneFirstWaits(t *testing.T) {
+	for name, inherited := range map[string]string{wlm.Profile310: "id-g", wlm.ProfileReviewed: ""} {
+		for _, lookups := range [][]coordinator.Lookup{nil, {{Index: "logs", ServiceTime: time.Second}}} {
+			inBubble(t, options{wlm: profile(t, name)}, func(t *testing.T, w *tracedWorld) {
+				w.group("g", cluster.ByGroup, 9)
+				first := dispatch.NewTurn(nil)
+				second := w.start(dispatch.WithTurn(t.Context(), dispatch.NewTurn(first)), logs())
+				time.Sleep(time.Second)
+				require.Zero(t, w.asked.Load())
+				r := in("first", "g")
+				r.ServiceTime, r.Lookups = time.Second, lookups
+				done := w.start(dispatch.WithTurn(t.Context(), first), r)
+				require.Equal(t, dispatch.Tick, elapsed(func() { completed(t, <-second) }))
+				completed(t, <-done)
+				require.Equal(t, inherited, first.Tag, name)
+			})
+		}
+	}
+}
+
+func TestMultiSearchRunsTenSearchesPerDataNode(t *testing.T) {
+	w := newWorld(t, options{})
+	w.apply(&cluster.PutNode{Node: cluster.Node{Name: "m1", ID: "m1", Roles: []cluster.Role{cluster.Manager}}})
+	require.Equal(t, 30, coordinator.ConcurrentSearches(w.State()))
+	require.Equal(t, 12, coordinator.ConcurrentSearchesFor(w.State(), 4))
+	require.Equal(t, 1, coordinator.ConcurrentSearches(cluster.Empty()))
+}
+
+func TestRunEachKeepsItsLimitOfConcurrentCalls(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var mu sync.Mutex
+		began, starts := time.Now(), map[time.Duration]int{}
+		coordinator.RunEach(7, 3, func(int) {
+			mu.Lock()
+			starts[time.Since(began)]++
+			mu.Unlock()
+			time.Sleep(time.Second)
+		})
+		require.Equal(t, map[time.Duration]int{0: 3, time.Second: 3, 2 * time.Second: 1}, starts)
+		require.Equal(t, 3*time.Second, time.Since(began))
+	})
+}
+
+func TestPanicIsLoggedWithItsSearch(t *testing.T) {
+	inBubble(t, options{config: coordinator.Config{Admitted: func(context.Context) { panic("a secret") }}}, func(t *testing.T, w *tracedWorld) {
+		require.Error(t, w.search(t.Context(), in("one", "g")).err)
+		require.Contains(t, w.log.String(), `in="the search" search=one panic="a secret"`)
+	})
+	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
+		w.inject(func(context.Context, *message) error { panic("a secret") })
+		require.Error(t, w.search(t.Context(), in("one", "g")).err)
+		require.Contains(t, w.log.String(), `in="a request to a data node" search=one panic="a secret"`)
+	})
+}
