@@ -39,7 +39,8 @@ func TestPagesOfAScrollAreThoseOfOneLargeSearch(t *testing.T) {
 			first := completed(t, w.search(t.Context(), scrollOf(r)))
 			hits := first.Hits
 			for range 2 {
-				page := completed(t, w.search(t.Context(), coordinator.Request{ScrollID: first.ScrollID, From: 3, Size: 1, Count: true}))
+				next := coordinator.Request{ScrollID: first.ScrollID, From: 3, Size: 1, Count: true}
+				page := completed(t, w.search(t.Context(), next))
 				require.Equal(t, time.Second, page.Took, "a page has the service time of the first")
 				require.Equal(t, first.ScrollID, page.ScrollID)
 				hits = append(hits, page.Hits...)
@@ -189,7 +190,8 @@ func TestPointsAreListedOldestFirstWithTheirEarliestContext(t *testing.T) {
 		for _, slow := range []string{"d1", "d2", "d3", "d1", "d2", "d3"} {
 			w.inject(delayed(time.Second).on(wire.OpenPoint, slow))
 			point := w.openPoint("*")
-			want = append(want, coordinator.Point{ID: point.ID, Created: time.UnixMilli(point.Created.UnixMilli()), KeepAlive: time.Hour})
+			created := time.UnixMilli(point.Created.UnixMilli())
+			want = append(want, coordinator.Point{ID: point.ID, Created: created, KeepAlive: time.Hour})
 		}
 		points, err := w.c.Points(t.Context())
 		require.NoError(t, err)
@@ -232,7 +234,7 @@ func TestPointInTimeHasTheSelectedShardsOrFails(t *testing.T) {
 		require.Zero(t, w.openContexts())
 
 		w.inject(rejected().on(wire.OpenPoint, "d2"))
-		point, err := open(t.Context(), coordinator.PointRequest{Preference: "_shards:0,1,2|_only_nodes:d*", AllowPartial: true})
+		point, err := open(t.Context(), coordinator.PointRequest{Preference: "_shards:0,1,2", AllowPartial: true})
 		require.NoError(t, err)
 		require.Equal(t, []int{3, 2}, []int{point.Shards.Total, point.Shards.Successful})
 

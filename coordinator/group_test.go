@@ -24,7 +24,9 @@ import (
 
 // groupWith creates a group without throttling, whose ID is "id-" and its name.
 func (w *world) groupWith(name string, settings map[string]string) {
-	w.apply(&cluster.CreateGroup{Group: cluster.Group{ID: "id-" + name, Name: name, ResiliencyMode: cluster.Soft, Settings: settings}})
+	w.apply(&cluster.CreateGroup{Group: cluster.Group{
+		ID: "id-" + name, Name: name, ResiliencyMode: cluster.Soft, Settings: settings,
+	}})
 }
 
 // sharedGroup creates group g, whose users each have a shared limit of 2.
@@ -57,7 +59,8 @@ func TestSettingsComeFromTheRequestThenTheGroupThenTheCluster(t *testing.T) {
 		{own, "id-false", "5s 6s 7"},
 		{own, "id-true", "3s 4s 1"},
 	} {
-		require.Equal(t, row.want, fmt.Sprint(coordinator.LimitsOf(&row.request, w.State().Group(row.group), w.State())), row.group)
+		got := fmt.Sprint(coordinator.LimitsOf(&row.request, w.State().Group(row.group), w.State()))
+		require.Equal(t, row.want, got, row.group)
 	}
 }
 
@@ -78,7 +81,8 @@ func TestNewClusterDefaultReachesAGroupThatHasSearched(t *testing.T) {
 }
 
 func TestGroupOverAResourceLimitIsRejectedExceptForLaterPages(t *testing.T) {
-	for name, rejects := range map[string]bool{wlm.Profile310: true, wlm.ProfileReviewed: false, wlm.ProfileSubmitted: false} {
+	for _, name := range wlm.Profiles() {
+		rejects := name == wlm.Profile310
 		inBubble(t, options{wlm: profile(t, name)}, func(t *testing.T, w *tracedWorld) {
 			w.group("g", cluster.ByGroup, 1)
 			page := coordinator.Request{ScrollID: w.openScroll(), GroupHeader: "id-g"}
@@ -125,14 +129,16 @@ func (endless) Acquire(ctx context.Context, _ wlm.Bucket, _ int) (func(), bool) 
 func TestSearchThatWaitsForALimiterCanBeCancelled(t *testing.T) {
 	inBubble(t, options{wlm: wlm.Config{Limiter: endless{}}}, func(t *testing.T, w *tracedWorld) {
 		w.group("g", cluster.ByGroup, 1)
-		require.EqualError(t, w.search(within(t, time.Second), in("one", "g")).err, "search [one] was cancelled: context deadline exceeded")
+		err := w.search(within(t, time.Second), in("one", "g")).err
+		require.EqualError(t, err, "search [one] was cancelled: context deadline exceeded")
 		require.Equal(t, coordinator.GroupOutcomes{Group: "id-g", Cancelled: 1}, w.outcomes("g"))
 	})
 }
 
 func TestAdmittedSearchesAreReportedAndCounted(t *testing.T) {
 	admitted := 0
-	inBubble(t, options{config: coordinator.Config{Admitted: func(context.Context) { admitted++ }}}, func(t *testing.T, w *tracedWorld) {
+	config := coordinator.Config{Admitted: func(context.Context) { admitted++ }}
+	inBubble(t, options{config: config}, func(t *testing.T, w *tracedWorld) {
 		groups := []string{"d", "b", "a", "c"}
 		for _, name := range groups {
 			w.group(name, cluster.ByGroup, 1)
@@ -176,10 +182,12 @@ func TestStepsOfASearchComeInOrderAndDescribeItsThrottling(t *testing.T) {
 			steps = append(steps, e.Step)
 			require.Equal(t, e.Step == probe.CoordinatorRead, e.Detail != "", e.Step)
 		}
-		require.Equal(t, []probe.Step{probe.CoordinatorRead, probe.FannedOut, probe.Merge, probe.Merged, probe.Released}, steps)
+		want := []probe.Step{probe.CoordinatorRead, probe.FannedOut, probe.Merge, probe.Merged, probe.Released}
+		require.Equal(t, want, steps)
 		require.Equal(t, probe.Event{
 			Step: probe.CoordinatorRead, Node: "n1", Group: "id-g", Search: "page", Version: w.State().Version(), Limit: 3,
-			Detail: "username shared=2 monitor page", Values: probe.Values{By: "username", SharedLimit: 2, Monitor: true, Page: true},
+			Detail: "username shared=2 monitor page",
+			Values: probe.Values{By: "username", SharedLimit: 2, Monitor: true, Page: true},
 		}, events[0])
 		require.NotZero(t, events[1].Bucket)
 	})
@@ -262,7 +270,8 @@ func TestRunEachKeepsItsLimitOfConcurrentCalls(t *testing.T) {
 }
 
 func TestPanicIsLoggedWithItsSearch(t *testing.T) {
-	inBubble(t, options{config: coordinator.Config{Admitted: func(context.Context) { panic("a secret") }}}, func(t *testing.T, w *tracedWorld) {
+	config := coordinator.Config{Admitted: func(context.Context) { panic("a secret") }}
+	inBubble(t, options{config: config}, func(t *testing.T, w *tracedWorld) {
 		require.Error(t, w.search(t.Context(), in("one", "g")).err)
 		require.Contains(t, w.log.String(), `in="the search" search=one panic="a secret"`)
 	})

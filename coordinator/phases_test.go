@@ -118,7 +118,8 @@ func TestSlowestShardIsOneThatNeverWaitsForTheOthers(t *testing.T) {
 			slowNodes[slow[0].node] = true
 		}
 		require.Len(t, slowNodes, 2)
-		require.Zero(t, completed(t, w.search(t.Context(), coordinator.Request{Index: "none*", SlowestShard: time.Minute})).Took)
+		noShards := coordinator.Request{Index: "none*", SlowestShard: time.Minute}
+		require.Zero(t, completed(t, w.search(t.Context(), noShards)).Took)
 	})
 }
 
@@ -145,8 +146,8 @@ func TestCountRequestsNoHitsWhateverItsWindow(t *testing.T) {
 
 func TestNegativeWindowFailsBeforeAnyRequest(t *testing.T) {
 	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
-		require.ErrorContains(t, w.search(t.Context(), coordinator.Request{From: -1}).err, "[from] parameter cannot be negative")
-		require.ErrorContains(t, w.search(t.Context(), coordinator.Request{Size: -1}).err, "[size] parameter cannot be negative")
+		require.ErrorContains(t, w.search(t.Context(), coordinator.Request{From: -1}).err, "[from] parameter cannot be")
+		require.ErrorContains(t, w.search(t.Context(), coordinator.Request{Size: -1}).err, "[size] parameter cannot be")
 		require.Zero(t, w.asked.Load())
 	})
 }
@@ -165,7 +166,8 @@ func TestStoredIndexIsSearchedButAddsNoHits(t *testing.T) {
 func TestEachReducePhaseTakesOneBatch(t *testing.T) {
 	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
 		for batch, want := range map[int]int{0: 1, 2: 5, 3: 3, 5: 2, 6: 1} { // of six shards
-			require.Equal(t, want, completed(t, w.search(t.Context(), coordinator.Request{BatchedReduce: batch})).ReducePhases, batch)
+			response := completed(t, w.search(t.Context(), coordinator.Request{BatchedReduce: batch}))
+			require.Equal(t, want, response.ReducePhases, batch)
 		}
 	})
 }

@@ -57,7 +57,9 @@ func (f *federation) Connect(ctx context.Context, alias string) error {
 	return ctx.Err()
 }
 
-func (f *federation) Send(ctx context.Context, alias string, r *coordinator.RemoteRequest) (*coordinator.RemoteResponse, error) {
+func (f *federation) Send(
+	ctx context.Context, alias string, r *coordinator.RemoteRequest,
+) (*coordinator.RemoteResponse, error) {
 	f.requestsMu.Lock()
 	f.requests = append(f.requests, *r)
 	f.requestsMu.Unlock()
@@ -142,7 +144,8 @@ func TestIndexExpressionSelectsTheClusters(t *testing.T) {
 		} {
 			require.Equal(t, cluster.IndexNotFound, cluster.KindOf(f.search(t.Context(), r).err), r.Index)
 		}
-		require.EqualError(t, f.search(t.Context(), coordinator.Request{Index: "east:logs", PointID: "?"}).err, "invalid id: [?]")
+		invalid := coordinator.Request{Index: "east:logs", PointID: "?"}
+		require.EqualError(t, f.search(t.Context(), invalid).err, "invalid id: [?]")
 	})
 }
 
@@ -244,7 +247,8 @@ func TestRemoteDocumentsAreKeptByQualifiedIndex(t *testing.T) {
 		if r.FullRoundTrips { // Otherwise the remote cluster leaves out the made-up hits.
 			require.Empty(t, response.Hits)
 		}
-		point, err := f.c.OpenPoint(t.Context(), coordinator.PointRequest{Index: r.Index, KeepAlive: time.Hour, WantDocuments: true})
+		opening := coordinator.PointRequest{Index: r.Index, KeepAlive: time.Hour, WantDocuments: true}
+		point, err := f.c.OpenPoint(t.Context(), opening)
 		require.NoError(t, err)
 		require.Equal(t, want, point.Documents)
 	})
@@ -321,7 +325,8 @@ func TestScrollNeedsAllItsClustersButAPointInTimeMaySkipOne(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, 12, freed)
 		f.east.inject(delayed(time.Hour).on(wire.Free))
-		require.Equal(t, time.Second, elapsed(func() { _, err = f.c.FreePoints(within(t, time.Second), []string{point.PointID}) }))
+		took := elapsed(func() { _, err = f.c.FreePoints(within(t, time.Second), []string{point.PointID}) })
+		require.Equal(t, time.Second, took)
 		require.ErrorIs(t, err, context.DeadlineExceeded, "a request that frees contexts can be cancelled")
 	})
 }

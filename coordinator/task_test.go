@@ -81,6 +81,7 @@ func TestCloseInterruptsSearchesAndRejectsOperationsOnContexts(t *testing.T) {
 		_, err := w.c.Points(t.Context())
 		require.EqualError(t, err, "node [n1] is closing")
 		require.Error(t, w.search(t.Context(), logs()).err)
-		require.Equal(t, []coordinator.GroupOutcomes{{Group: cluster.DefaultGroupID, Failed: 1, Cancelled: 1}}, w.c.Outcomes())
+		want := []coordinator.GroupOutcomes{{Group: cluster.DefaultGroupID, Failed: 1, Cancelled: 1}}
+		require.Equal(t, want, w.c.Outcomes())
 	})
 }

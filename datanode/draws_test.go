@@ -36,8 +36,9 @@ func TestEveryPartOfASearchsIdentityChangesItsServiceTime(t *testing.T) {
 		node, from, search, index string
 		shard                     int
 	}{
-		{1, "d1", "m1", "s", "a", 0}, {2, "d1", "m1", "s", "a", 0}, {1, "d2", "m1", "s", "a", 0}, {1, "d1", "m2", "s", "a", 0},
-		{1, "d1", "m1", "t", "a", 0}, {1, "d1", "m1", "s", "b", 0}, {1, "d1", "m1", "s", "a", 1}, {1, "d1m", "1", "s", "a", 0},
+		{1, "d1", "m1", "s", "a", 0}, {2, "d1", "m1", "s", "a", 0}, {1, "d2", "m1", "s", "a", 0},
+		{1, "d1", "m2", "s", "a", 0}, {1, "d1", "m1", "t", "a", 0}, {1, "d1", "m1", "s", "b", 0},
+		{1, "d1", "m1", "s", "a", 1}, {1, "d1m", "1", "s", "a", 0},
 	} {
 		draws := datanode.NewDraws(row.seed, row.node, row.from).Search(row.search)
 		service := draws.ServiceTime(exponential(), wire.ShardID{Index: row.index, Shard: row.shard})

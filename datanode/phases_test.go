@@ -197,7 +197,8 @@ func TestIndexSetsItsOwnResultWindow(t *testing.T) {
 		}
 		for _, from := range []int{0, 15, 20} {
 			require.Nil(t, failure(request("one", 0, 0), from, 20-from))
-			require.Regexp(t, `^Result window is too large.* \[20\] but was \[21\]`, failure(request("one", 0, 0), from, 21-from))
+			tooLarge := failure(request("one", 0, 0), from, 21-from)
+			require.Regexp(t, `^Result window is too large.* \[20\] but was \[21\]`, tooLarge)
 		}
 		require.Regexp(t, `^Batch size is too large.* \[20\] but was \[21\]`, failure(opening(wire.OpenScroll, 1, 0), 0, 21))
 	})
@@ -249,6 +250,7 @@ func TestSearchThatIsHeldAtItsResponseCanBeCancelled(t *testing.T) {
 		require.NoError(t, holds.Hold(probe.DataNodeAnswer, probe.Filter{}))
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		require.EqualError(t, (<-f.start(ctx, request("one", 0, 0))).err, "search one on data node d1: context deadline exceeded")
+		o := <-f.start(ctx, request("one", 0, 0))
+		require.EqualError(t, o.err, "search one on data node d1: context deadline exceeded")
 	})
 }

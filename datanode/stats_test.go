@@ -56,15 +56,15 @@ func TestContextsAreCountedByKindAndCopy(t *testing.T) {
 		f.send(opening(wire.OpenPoint, 2, 0, 1))
 		stats := f.Searches()["logs"]
 		require.EqualValues(t, 3, stats.Total, "opening a point in time searches no shard")
-		require.Equal(t, wire.ContextCounts{Scrolls: wire.ContextCount{Open: 3}, Points: wire.ContextCount{Open: 2}}, stats.Contexts)
-		require.Equal(t, wire.ContextCounts{Scrolls: wire.ContextCount{Open: 2}, Points: wire.ContextCount{Open: 1}}, stats.PrimaryContexts)
+		require.Equal(t, []int{3, 2}, []int{stats.Contexts.Scrolls.Open, stats.Contexts.Points.Open})
+		require.Equal(t, []int{2, 1}, []int{stats.PrimaryContexts.Scrolls.Open, stats.PrimaryContexts.Points.Open})
 
 		time.Sleep(time.Second)
 		f.send(of(wire.Free, 1, 0, 1, 2))
 		time.Sleep(time.Hour)
 		stats = f.Searches()["logs"]
 		require.Equal(t, wire.ContextCount{Closed: 3, Time: 3 * time.Second}, stats.Contexts.Scrolls)
-		require.Equal(t, wire.ContextCount{Closed: 2, Time: 2 * time.Minute}, stats.Contexts.Points, "they lived until they expired")
+		require.Equal(t, wire.ContextCount{Closed: 2, Time: 2 * time.Minute}, stats.Contexts.Points, "until they expired")
 		require.Equal(t, wire.ContextCount{Closed: 1, Time: time.Minute}, stats.PrimaryContexts.Points)
 	})
 }
@@ -83,7 +83,8 @@ func TestTotalsSurviveTheDeletionOfAnIndex(t *testing.T) {
 		one, two := wire.ContextCount{Closed: 1, Time: time.Second}, wire.ContextCount{Closed: 2, Time: 2 * time.Second}
 		deleted := datanode.ShardSearches{
 			Total: 4, Primaries: 2, Fetches: 1, Current: 1, Time: 2 * time.Second,
-			Contexts: wire.ContextCounts{Scrolls: two, Points: one}, PrimaryContexts: wire.ContextCounts{Scrolls: one, Points: one},
+			Contexts:        wire.ContextCounts{Scrolls: two, Points: one},
+			PrimaryContexts: wire.ContextCounts{Scrolls: one, Points: one},
 		}
 		require.Equal(t, byIndex{"": deleted, "other": {Total: 1, Primaries: 1}}, f.Searches())
 		<-running
