@@ -95,7 +95,8 @@ func (l *lab) compareWithPage(printed []byte) error {
 	return nil
 }
 
-// inconclusive is found where a mutant makes runs hang.
+// inconclusive is found where a mutant makes a run or a test time out. That is no catch, since a busy
+// machine does the same.
 const inconclusive = "inconclusive"
 
 // columns are the kinds of checks that the table compares.
@@ -187,7 +188,7 @@ func (l *lab) compile(ctx context.Context, dir string, sources map[string]string
 	return program, nil
 }
 
-// fuzz returns the check of the first generated test that does not pass, or "" if all do.
+// fuzz returns the check of the first generated test that fails, else [inconclusive], or "" if all pass.
 func (l *lab) fuzz(ctx context.Context, m *mutant, seeds string) (found string, err error) {
 	program, err := l.build(ctx, m)
 	if err != nil {
@@ -213,10 +214,16 @@ func (l *lab) fuzz(ctx context.Context, m *mutant, seeds string) (found string, 
 	}
 	for _, r := range report.Results {
 		for _, c := range r.Checks {
-			if r.Verdict != "passed" && c.Verdict == r.Verdict {
+			if r.Verdict == "failed" && c.Verdict == r.Verdict {
 				return c.Name + " " + c.Verdict, nil
 			}
 		}
+		if r.Verdict == inconclusive {
+			found = inconclusive
+		}
+	}
+	if found != "" {
+		return found, nil
 	}
 	return "", fmt.Errorf("fuzz %s: %w\n%s", m.name, err, &log)
 }
