@@ -21,9 +21,6 @@ type stage struct {
 	commands   [][]string // run concurrently
 	summarizes bool       // its output is worth showing even if it passes
 	advice     string     // on repeating a failure that has neither a schedule nor a seed
-
-	// hangsInDeadlock lets the later stages run after a timeout, since they may turn it into a failure.
-	hangsInDeadlock bool
 }
 
 // result is how a command ended.
@@ -92,6 +89,9 @@ func (s stage) run(progress func(line string)) (r result) {
 // crash matches the output of a Go program that has crashed.
 var crash = regexp.MustCompile(`(?m)^(panic|fatal error): `)
 
+// hangingTest matches a test that the watchdog has ended. It lists a subtest after its parent.
+var hangingTest = regexp.MustCompile(`(?m)^--- FAIL: (\S+) \(hangs\)$`)
+
 // timedOut reports whether a test binary or wlmsim has given up on a test.
 func (r result) timedOut() bool {
 	exit, exited := errors.AsType[*exec.ExitError](r.err)
@@ -99,14 +99,19 @@ func (r result) timedOut() bool {
 		exited && exit.ExitCode() == exitInconclusive && strings.Contains(r.output, "process: timeout after")
 }
 
+const slowMachineAdvice = "on a slow machine, try make check-patch TIMEOUT=1h"
+
 // verdict judges a result with an error. Tests and wlmsim exit with 1 if a check fails.
 func (r result) verdict() (verdict, reason string, code int) {
 	exit, exited := errors.AsType[*exec.ExitError](r.err)
+	hanging := hangingTest.FindAllStringSubmatch(r.output, -1)
 	switch {
 	case r.isBuild:
 		return "inconclusive", "the build failed", exitInconclusive
+	case hanging != nil:
+		return "failed", hanging[len(hanging)-1][1] + " hangs; " + slowMachineAdvice, exitFailed
 	case r.timedOut():
-		return "inconclusive", "timed out; on a slow machine, try make check-patch TIMEOUT=1h", exitInconclusive
+		return "inconclusive", "timed out; " + slowMachineAdvice, exitInconclusive
 	case exited && (exit.ExitCode() == exitFailed || crash.MatchString(r.output)):
 		return "failed", r.err.Error(), exitFailed
 	}
