@@ -8,15 +8,20 @@ import (
 
 func TestNeverThrottledFollowsTheChargedName(t *testing.T) {
 	for _, row := range []struct {
-		profile, attribute, user string
-		warns                    bool
+		head, attribute, user string
+		warns                 bool
 	}{
-		{"submitted", "role", "x,role|admin", false}, // The comma lends the role admin.
-		{"reviewed", "role", "x,role|admin", true},
-		{"submitted", "username", ",x", true}, // The comma leaves an empty name.
-		{"reviewed", "username", ",x", false},
+		{"profile: submitted", "role", "x,role|admin", false}, // The comma lends the role admin.
+		{"profile: reviewed", "role", "x,role|admin", true},
+		{"profile: submitted", "username", ",x", true}, // The comma leaves an empty name.
+		{"profile: reviewed", "username", ",x", false},
+		// These files have the default profile.
+		{"", "role", "x,role|admin", true},
+		{"", "username", ",x", false},
+		{"", "username", " ", true}, // Unlike reviewed, it trims names.
+		{"switches: {principal_join: comma}", "role", "x,role|admin", false},
 	} {
-		warnings := parse(t, `profile: `+row.profile+`
+		warnings := parse(t, row.head+`
 users: {root: [admin]}
 groups: {g: {node_limit: 2, attribute: `+row.attribute+`}}
 load:
