@@ -122,6 +122,14 @@ test('429s of an unavailable owner are not blamed on the node limit', async (t) 
   assert.doesNotMatch(await page.locator('#steps').innerText(), /permits held/);
 });
 
+test('under submitted, a report names the charged user, the cause and every known bug', async (t) => {
+  const page = await open(t, 'comma');
+  assert.match(await page.locator('h1 + p').innerText(), /a user name leaves its node; two users share a limit/);
+  assert.equal(await page.locator('.causes').innerText(), '429s by cause: 3 node limit.');
+  await page.locator('#permits h3').waitFor();
+  assert.deepEqual(await page.locator('#permits h3').allInnerTexts(), ['Lee on c1: 3 attempts throttled']);
+});
+
 test('the first screen has the headline numbers and the chart of outcomes', async (t) => {
   for (const kind of ['owner', 'load']) {
     const page = await open(t, kind, '', { viewport: { width: 1440, height: 900 } });
