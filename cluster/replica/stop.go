@@ -75,5 +75,5 @@ func (s *Store) withRecoverySteps(divergence error) error {
 		"  If the leader is right: move this node's data directory aside and start it again with --join, "+
 		"one node at a time, while a majority of the voters is healthy.\n"+
 		"  If this node is right: stop all nodes, delete the file %s, and move the other side's directories aside.\n"+
-		"  \"Diverged replicas\" in docs/live.md has the steps, also for a cluster without a majority", divergence, divergedFile(s.dir))
+		"  \"Diverged replicas\" in docs/backups.md has the steps, also for a cluster without a majority", divergence, divergedFile(s.dir))
 }
