@@ -51,8 +51,14 @@ func Narrate(ctx context.Context, n *node.Node, join []string, log func(string))
 		if membership := membershipOf(n); membership[leader] {
 			if last == nil { // others may have joined before the first poll
 				log("the members are " + membership.String())
+			} else {
+				membership.dropUnmet(last)
 			}
-			for _, change := range membership.changesSince(last) {
+			view := "the cluster"
+			if leader != n.Name() { // A follower can give up a member that the leader keeps.
+				view = n.Name() + "'s view of the cluster"
+			}
+			for _, change := range membership.changesOfView(view, last) {
 				log(change)
 			}
 			last = membership

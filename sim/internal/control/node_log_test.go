@@ -35,5 +35,11 @@ func TestEveryChangeOfMembershipIsDescribed(t *testing.T) {
 		"m4 has left the cluster", "m5 has joined the cluster",
 	}, after.changesSince(before))
 	require.Empty(t, after.changesSince(nil))
-	require.Equal(t, "m1, m2 (removed), m3, m5, m6 (removed)", after.String())
+	require.Equal(t, "m1, m2 (unreachable), m3, m5, m6 (unreachable)", after.String())
+}
+
+func TestNodeThatGossipHasNotMetYetIsNoChange(t *testing.T) {
+	before, after := Membership{"m1": true, "m2": false}, Membership{"m1": true, "m2": false, "m3": false}
+	after.dropUnmet(before)
+	require.Equal(t, before, after)
 }
