@@ -16,14 +16,19 @@ const anyLoopbackPort = "127.0.0.1:0"
 // resolved returns the options with an IP address in each address to listen on. An empty one stays empty.
 func (o NodeOptions) resolved() (NodeOptions, error) {
 	var errs []error
-	for _, address := range []*string{&o.HTTP, &o.Raft, &o.Gossip} {
+	resolve := func(purpose string, address *string) {
 		if *address == "" {
-			continue
+			return
 		}
 		at, err := o.resolver.ResolveOne(context.Background(), *address)
+		if err != nil {
+			errs = append(errs, fmt.Errorf("%s %w", purpose, err))
+		}
 		*address = at
-		errs = append(errs, err)
 	}
+	resolve("HTTP", &o.HTTP)
+	resolve("raft", &o.Raft)
+	resolve("gossip", &o.Gossip)
 	return o, optionsError(errors.Join(errs...))
 }
 
@@ -44,12 +49,15 @@ func defaultRaft(gossip string, remembered identity) string {
 // resolveSeed returns the present addresses of a member to join, if the node may contact them all.
 func (o NodeOptions) resolveSeed(ctx context.Context, seed string) ([]netip.AddrPort, error) {
 	all, err := o.resolver.Resolve(ctx, seed)
-	if err != nil {
+	if _, unresolved := errors.AsType[livenet.LookupError](err); unresolved {
 		return nil, err
+	}
+	if err != nil || all[0].Port() == 0 {
+		return nil, fmt.Errorf("--join %q: want host:port of a member's gossip, such as m1:9400; a node prints it at its start", seed)
 	}
 	for _, at := range all {
 		if err := o.Security.checkAddress(at, len(o.REST.Users) > 0, false); err != nil {
-			return nil, fmt.Errorf("join %s: %w", seed, err)
+			return nil, fmt.Errorf("--join %s: %w", seed, err)
 		}
 	}
 	return all, nil

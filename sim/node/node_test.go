@@ -116,7 +116,7 @@ func TestANodeThatDoesNotStartClosesItsListeners(t *testing.T) {
 func TestANodeThatFindsNoMemberSaysSo(t *testing.T) {
 	warnings := &recorder{}
 	inLab(t, "m1", func(c *node.Config) {
-		c.Seeds, c.Log = []string{"192.0.2.1:9400"}, slog.New(warnings)
+		c.Seeds, c.Log = []string{"192.0.2.1:9400", "192.0.2.1:9400"}, slog.New(warnings)
 	}, func(l *lab) {
 		time.Sleep(time.Minute)
 		require.Len(l.t, warnings.matching("no response from the join addresses yet; retrying addresses=[192.0.2.1:9400]"), 1)
