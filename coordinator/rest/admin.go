@@ -14,7 +14,7 @@ import (
 type access int
 
 const (
-	anyUser access = iota + 1 // the handler may still call requireAdmin for some requests
+	anyUser access = iota + 1 // Anyone may call it, but the handler may still use requireAdmin for some requests.
 	// adminOnly is for configuration, /_wlmsim, and whatever can end the work of other users: tasks
 	// and indices have no owner, recreating an index changes its settings, and the list of
 	// points in time has their IDs.
@@ -54,5 +54,6 @@ func (g *guard) requireAdmin(r *http.Request, action string) error {
 	if len(g.admins) == 0 || slices.Contains(g.admins, name) {
 		return nil
 	}
-	return cluster.Errorf(security, "no permissions for [%s] and User [name=%s]: requires a user listed in --admin", shorten(action), shorten(name))
+	return cluster.Errorf(security, "no permissions for [%s] and User [name=%s]: requires a user listed in --admin",
+		shorten(action), shorten(name))
 }

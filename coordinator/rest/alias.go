@@ -7,7 +7,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// Names of OpenSearch before 3.0, see [Config.QueryGroupAlias].
+// OpenSearch used these names before version 3.0; see [Config.QueryGroupAlias].
 const (
 	// HeaderQueryGroup is the old name of [HeaderGroup].
 	HeaderQueryGroup = "queryGroupId"

@@ -16,7 +16,7 @@ func realColumnsOf(table string) (columns []column) {
 		if entry, found := strings.CutPrefix(line, prefix); found {
 			entry, byDefault := strings.CutPrefix(strings.TrimSpace(entry), "*")
 			name, aliases, _ := strings.Cut(entry, " ")
-			columns = append(columns, column{name: name, aliases: aliases, extra: !byDefault})
+			columns = append(columns, column{name: name, aliases: aliases, hidden: !byDefault})
 		}
 	}
 	return columns
@@ -32,15 +32,15 @@ func (t *table) withColumns(real []column, placeholder string) *table {
 			continue
 		}
 		i := slices.IndexFunc(t.columns, sameName)
-		wanted.missing = i < 0
-		wanted.extra = wanted.missing || t.columns[i].extra
-		if !wanted.missing {
+		wanted.noData = i < 0
+		wanted.hidden = wanted.noData || t.columns[i].hidden
+		if !wanted.noData {
 			wanted.aliases += "," + t.columns[i].aliases
 		}
 		full.columns = append(full.columns, wanted)
 		for n, row := range t.rows {
 			cell := placeholder
-			if !wanted.missing {
+			if !wanted.noData {
 				cell = row[i]
 			}
 			full.rows[n] = append(full.rows[n], cell)
@@ -49,7 +49,7 @@ func (t *table) withColumns(real []column, placeholder string) *table {
 	return full
 }
 
-// pickColumns returns the columns that pick would, without copying any row.
+// pickColumns returns the columns that [table.pick] would select, without copying any row.
 func (t *table) pickColumns(names []string) []column {
 	return (&table{columns: t.columns}).pick(names).columns
 }
@@ -62,20 +62,21 @@ func (c *call) completeColumns(t *table) (*table, error) {
 		placeholder = ""
 	}
 	used := list(c.query.Get("h"))
-	if used == nil && slices.ContainsFunc(real, func(r column) bool { return !r.extra && t.find(r.name) < 0 }) {
+	if used == nil && slices.ContainsFunc(real, func(r column) bool { return !r.hidden && t.find(r.name) < 0 }) {
 		c.note("some default columns and left them out: select columns with [h]")
 	}
 	for _, key := range list(c.query.Get("s")) {
 		name, _, _ := strings.Cut(key, ":")
 		used = append(used, name)
 	}
-	if err := c.memory.Reserve(forResponse, len(t.rows)*len(real)*cellBytes/2); err != nil { // the cells share their text
+	// The cells of the copy share their text with t, so each is charged half.
+	if err := c.memory.Reserve(forResponse, len(t.rows)*len(real)*cellBytes/2); err != nil {
 		return nil, err
 	}
 	full := t.withColumns(real, placeholder)
 	var missing []string
 	for _, picked := range full.pickColumns(used) {
-		if picked.missing {
+		if picked.noData {
 			missing = append(missing, "column ["+picked.name+"]")
 		}
 	}

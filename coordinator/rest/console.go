@@ -12,7 +12,15 @@ import (
 // admins, only they pass.
 func RequireLogin(config Config, next http.Handler) http.Handler {
 	config.fillDefaults()
-	h := &Handler{config: config, guard: guard{ignoreNames: config.NoPrincipals, users: config.Users, admins: config.Admins, verified: map[string][32]byte{}}}
+	h := &Handler{
+		config: config,
+		guard: guard{
+			ignoreNames: config.NoPrincipals,
+			users:       config.Users,
+			admins:      config.Admins,
+			verified:    map[string][32]byte{},
+		},
+	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, err := h.guard.principal(r)
 		if err == nil {
@@ -33,9 +41,11 @@ func RequireLogin(config Config, next http.Handler) http.Handler {
 func (c *call) redirectToPage() error {
 	page, err := url.Parse(c.config.PageURL)
 	if err != nil || page.Host == "" {
-		return cluster.Errorf(cluster.ResourceNotFound, "the live page is only available on clusters started with wlmsim up")
+		return cluster.Errorf(cluster.ResourceNotFound,
+			"the live page is only available on clusters started with wlmsim up")
 	}
-	if net.ParseIP(page.Hostname()).IsUnspecified() { // the client knows a name of this machine
+	// A wildcard address is of no use to the client, so keep the host name by which it reached this node.
+	if net.ParseIP(page.Hostname()).IsUnspecified() {
 		page.Host = net.JoinHostPort((&url.URL{Host: c.r.Host}).Hostname(), page.Port())
 	}
 	c.header("Location", page.String())

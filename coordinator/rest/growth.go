@@ -7,10 +7,11 @@ import (
 	"github.com/wlmsim/wlmsim/internal/breaker"
 )
 
-// Bounds on what requests add to the cluster state. They are checked against the state of the
-// node that takes the request, so that stored logs replay and concurrent requests can overshoot.
+// These constants bound what requests can add to the cluster state. The node that receives a request
+// checks them against its own state, before it proposes the command. That keeps stored logs replayable,
+// but lets concurrent requests overshoot.
 const (
-	maxShardCopies   = 200_000 // OpenSearch's default for 200 data nodes
+	maxShardCopies   = 200_000 // This is OpenSearch's default limit for 200 data nodes.
 	maxMetadataBytes = 64 << 20
 	maxSettingName   = 1024
 )
@@ -36,11 +37,12 @@ func aliasBytes(a *cluster.Alias) int {
 	return entryBytes + breaker.MeasureJSON([]byte(a.Filter)).Decoded
 }
 
-// growthOf returns at most how many shard copies and bytes of metadata a command adds.
+// growthOf returns upper bounds on the shard copies and the bytes of metadata that a command adds.
 func growthOf(command cluster.Command, state *cluster.State) (copies, bytes int) {
 	switch c := command.(type) {
 	case *cluster.CreateIndex:
-		return c.Shards * (1 + c.Replicas), metadataBytes(&cluster.Index{Mapping: c.Mapping, Settings: c.Settings, Aliases: c.Aliases})
+		index := &cluster.Index{Mapping: c.Mapping, Settings: c.Settings, Aliases: c.Aliases}
+		return c.Shards * (1 + c.Replicas), metadataBytes(index)
 	case *cluster.UpdateIndices:
 		each := metadataBytes(&cluster.Index{Settings: c.Settings}) - entryBytes
 		for _, x := range existingIndices(state, c.Index) {
@@ -73,7 +75,9 @@ func (c *call) checkGrowth(command cluster.Command) error {
 	}
 	switch {
 	case addedCopies > 0 && copies+addedCopies > maxShardCopies:
-		return cluster.Errorf(cluster.Validation, "this action would add [%d] total shards, but this cluster currently has [%d]/[%d] maximum shards open", addedCopies, copies, maxShardCopies)
+		return cluster.Errorf(cluster.Validation,
+			"this action would add [%d] total shards, but this cluster currently has [%d]/[%d] maximum shards open",
+			addedCopies, copies, maxShardCopies)
 	case bytes > maxMetadataBytes:
 		return &breaker.Error{Label: "index metadata", Wanted: int64(bytes), Limit: maxMetadataBytes, Permanent: true}
 	}

@@ -22,7 +22,8 @@ func (c *call) step() (probe.Step, error) {
 		return "", err
 	}
 	if !slices.Contains(probe.Steps(), step) {
-		return "", cluster.Errorf(cluster.ResourceNotFound, "unknown step [%s]: must be one of %v", shorten(string(step)), probe.Steps())
+		return "", cluster.Errorf(cluster.ResourceNotFound, "unknown step [%s]: must be one of %v",
+			shorten(string(step)), probe.Steps())
 	}
 	return step, nil
 }

@@ -7,7 +7,9 @@ import (
 )
 
 // indexMetrics are the metrics of _stats. Simulated indices have data for search only.
-var indexMetrics = strings.Fields("_all completion docs fielddata flush get indexing merge query_cache recovery refresh request_cache search segments store translog warmer")
+var indexMetrics = strings.Fields(`
+	_all completion docs fielddata flush get indexing merge query_cache recovery refresh request_cache
+	search segments store translog warmer`)
 
 // checkMetrics returns an error for requested metrics that OpenSearch does not know, and reports
 // those that are not simulated.
@@ -84,7 +86,9 @@ func newIndicesStats(n *NodeStats) *indicesStats {
 		s.Search.add(shards)
 	}
 	took := &s.Search.Request.Took
-	took.Millis, took.Current, took.Total = n.Served.Took.Milliseconds(), n.Running, n.Served.Total
+	took.Millis = n.Served.Took.Milliseconds()
+	took.Current = n.Running
+	took.Total = n.Served.Total
 	s.StatusCounter.Search = n.Searches
 	return s
 }
@@ -116,9 +120,9 @@ func newIndexStats(uuid string, withSearch bool) indexStats {
 	return indexStats{uuid, indexSearches{&searchStats{}}, indexSearches{&searchStats{}}}
 }
 
-// searchesOf handles _stats: how often the shards of each index were searched, and how
+// showIndexStats handles _stats. It reports how often the shards of each index were searched, and how
 // long that took.
-func (c *call) searchesOf() error {
+func (c *call) showIndexStats() error {
 	metrics := list(c.vars.get("metric"))
 	if err := c.checkMetrics("metric", metrics, indexMetrics, "search"); err != nil {
 		return err
@@ -132,14 +136,17 @@ func (c *call) searchesOf() error {
 	if withSearch {
 		nodes, _ = c.askStats()
 	}
-	v, answer := c.clusterView(), indexStatsAnswer{All: newIndexStats("", withSearch), Indices: map[string]indexStats{}}
+	v := c.clusterView()
+	answer := indexStatsAnswer{All: newIndexStats("", withSearch), Indices: map[string]indexStats{}}
 	for _, x := range indices {
 		one := newIndexStats(x.UUID, withSearch)
 		for _, n := range nodes {
 			s := n.Shards[x.Name]
 			one.Total.Search.add(s)
 			answer.All.Total.Search.add(s)
-			if s.Total > 0 { // of the rest, nodes do not tell primaries and replicas apart
+			// Nodes do not record time and fetches separately for primaries, so estimate them in
+			// proportion to the number of searches.
+			if s.Total > 0 {
 				s.Time = s.Time * time.Duration(s.Primaries) / time.Duration(s.Total)
 				s.Fetches = s.Fetches * s.Primaries / s.Total
 			}

@@ -16,7 +16,7 @@ import (
 // routeCounts counts the responses of a route by the first digit of their status.
 type routeCounts struct {
 	byClass   [6]atomic.Uint64
-	throttled atomic.Uint64 // 429; included in the 4xx
+	throttled atomic.Uint64 // This counts the 429s, which are also in the class 4xx.
 }
 
 func (n *routeCounts) add(status int) {
@@ -88,29 +88,43 @@ func (m collector) Collect(ch chan<- prometheus.Metric) {
 		counts := &m.h.counts[i]
 		for class := range counts.byClass {
 			if n := counts.byClass[class].Load(); n > 0 {
-				send(prometheus.CounterValue, "http_answers_total", "Responses by route and status class.", float64(n), labels{"route": r.Pattern, "class": strconv.Itoa(class) + "xx"})
+				send(prometheus.CounterValue, "http_answers_total", "Responses by route and status class.",
+					float64(n), labels{"route": r.Pattern, "class": strconv.Itoa(class) + "xx"})
 			}
 		}
 		if n := counts.throttled.Load(); n > 0 {
-			send(prometheus.CounterValue, "http_throttled_total", "Responses with status 429 by route.", float64(n), labels{"route": r.Pattern})
+			send(prometheus.CounterValue, "http_throttled_total", "Responses with status 429 by route.",
+				float64(n), labels{"route": r.Pattern})
 		}
 	}
-	status, alive := m.h.config.Cluster.Status(), 0
+	status := m.h.config.Cluster.Status()
+	alive := 0
 	for _, member := range status.Members {
 		if member.Alive {
 			alive++
 		}
 	}
-	send(prometheus.GaugeValue, "state_version", "Cluster state version published on this node.", float64(status.Version), nil)
-	send(prometheus.GaugeValue, "rules_version", "Version of the cluster state whose rules this node uses.", float64(status.RulesVersion), nil)
+	send(prometheus.GaugeValue, "state_version", "Cluster state version published on this node.",
+		float64(status.Version), nil)
+	send(prometheus.GaugeValue, "rules_version", "Version of the cluster state whose rules this node uses.",
+		float64(status.RulesVersion), nil)
 	send(prometheus.GaugeValue, "members_alive", "Members that are alive in this node's view.", float64(alive), nil)
 	for _, p := range m.h.config.Permits() {
-		send(prometheus.GaugeValue, "permits_held", "Permits held, by workload group.", float64(p.Held), labels{"group": p.Group})
-		send(prometheus.GaugeValue, "permit_buckets", "Buckets that hold permits, by workload group.", float64(p.Buckets), labels{"group": p.Group})
+		send(prometheus.GaugeValue, "permits_held", "Permits held, by workload group.",
+			float64(p.Held), labels{"group": p.Group})
+		send(prometheus.GaugeValue, "permit_buckets", "Buckets that hold permits, by workload group.",
+			float64(p.Buckets), labels{"group": p.Group})
 	}
 	for _, o := range m.h.config.Outcomes() {
-		for outcome, n := range map[string]uint64{"completed": o.Completed, "failed": o.Failed, "throttled": o.Throttled, "cancelled": o.Cancelled} {
-			send(prometheus.CounterValue, "searches_total", "Searches by workload group and outcome.", float64(n), labels{"group": o.Group, "outcome": outcome})
+		byOutcome := map[string]uint64{
+			"completed": o.Completed,
+			"failed":    o.Failed,
+			"throttled": o.Throttled,
+			"cancelled": o.Cancelled,
+		}
+		for outcome, n := range byOutcome {
+			send(prometheus.CounterValue, "searches_total", "Searches by workload group and outcome.",
+				float64(n), labels{"group": o.Group, "outcome": outcome})
 		}
 	}
 }

@@ -17,13 +17,14 @@ func (c *call) requestOf(s *search) coordinator.Request {
 		return r
 	}
 	stored, madeUp := c.splitIndices(&r)
-	r.WantDocuments = mayCrossClusters(r.Index) // then either kind may be among its indices
+	// A remote index may be of either kind, which is known only once its cluster has responded.
+	r.WantDocuments = mayCrossClusters(r.Index)
 	if !r.WantDocuments && (stored == nil || madeUp == nil) {
 		return r
 	}
 	if w := &s.wanted; w.Query != nil || w.Sort != nil || w.PostFilter != nil || r.Scroll > 0 || r.PointID != "" {
 		if r.WantDocuments {
-			return r // see addRemoteViews
+			return r // addRemoteViews warns if synthetic hits are left out.
 		}
 		for _, name := range madeUp {
 			c.note("index [" + name + "]: it has no documents, and its synthetic hits are omitted")
@@ -38,14 +39,16 @@ func (c *call) requestOf(s *search) coordinator.Request {
 
 // splitIndices returns the names of the indices of a search, by where their hits come from.
 func (c *call) splitIndices(r *coordinator.Request) (stored, madeUp []string) {
-	state, expression := c.config.Cluster.State(), r.Index
+	state := c.config.Cluster.State()
+	expression := r.Index
 	if state.Index(expression) != nil {
 		return nil, nil // one index cannot be both
 	}
 	if point, err := wire.ParseContexts(r.PointID); err == nil {
 		expression = point.Indices
 	}
-	indices, _ := state.MatchIndicesBy(expression, cluster.IndexOptions{IgnoreUnavailable: true, Wildcards: r.Options.Wildcards})
+	options := cluster.IndexOptions{IgnoreUnavailable: true, Wildcards: r.Options.Wildcards}
+	indices, _ := state.MatchIndicesBy(expression, options)
 	for _, x := range indices {
 		if c.config.Documents.Has(x) {
 			stored = append(stored, x.Name)
@@ -62,7 +65,8 @@ func (a *hitsAnswer) appendMadeUp(madeUp hitsAnswer, from, size int) {
 	last := min(first+size-len(a.Hits), len(madeUp.Hits))
 	for _, hit := range madeUp.Hits[first:last] {
 		hit.Score = new(float32(1))
-		a.Hits, a.MaxScore = append(a.Hits, hit), hit.Score
+		a.Hits = append(a.Hits, hit)
+		a.MaxScore = hit.Score
 	}
 	a.count += madeUp.count
 }

@@ -9,8 +9,8 @@ import (
 
 // Pool is a node's pool of workers that search its shards.
 type Pool struct {
-	Workers, Queue      int // sizes
-	Active, Queued      int // current numbers
+	Workers, Queue      int // These are the configured number of workers and the queue's capacity.
+	Active, Queued      int // These count the busy workers and the queued tasks.
 	Rejected, Completed uint64
 }
 
@@ -22,13 +22,16 @@ func (p *Pool) processors() int { return max(1, (p.Workers-1)*2/3) }
 // Simulated nodes have data for few of them.
 var (
 	infoMetrics = []string{
-		"settings", "os", "process", "jvm", "thread_pool", "transport", "http", "plugins", "ingest", "aggregations", "indices", "search_pipelines",
+		"settings", "os", "process", "jvm", "thread_pool", "transport", "http", "plugins",
+		"ingest", "aggregations", "indices", "search_pipelines",
 	}
 	statMetrics = []string{
-		"_all", "adaptive_selection", "admission_control", "breaker", "cluster_manager_throttling", "discovery", "file_cache", "fs", "http",
-		"indexing_pressure", "indices", "ingest", "jvm", "os", "process", "repositories", "resource_usage_stats", "script", "script_cache",
-		"search_backpressure", "search_pipeline", "segment_replication_backpressure", "shard_indexing_pressure", "task_cancellation",
-		"thread_pool", "transport", "weighted_routing", "caches", "concurrency_limiter", "native_allocator", "native_memory", "remote_store",
+		"_all", "adaptive_selection", "admission_control", "breaker", "cluster_manager_throttling", "discovery",
+		"file_cache", "fs", "http", "indexing_pressure", "indices", "ingest", "jvm", "os", "process",
+		"repositories", "resource_usage_stats", "script", "script_cache", "search_backpressure", "search_pipeline",
+		"segment_replication_backpressure", "shard_indexing_pressure", "task_cancellation", "thread_pool",
+		"transport", "weighted_routing", "caches", "concurrency_limiter", "native_allocator", "native_memory",
+		"remote_store",
 	}
 )
 
@@ -55,7 +58,7 @@ func (c *call) nodes() error {
 	stats, _ := c.config.Cluster.NodeStats(ctx, names, nil)
 	nodes := map[string]*nodeAnswer{}
 	for i := range live {
-		var pool *Pool // nil: the node did not answer
+		var pool *Pool // It stays nil if the node did not respond.
 		if at := slices.IndexFunc(stats, func(n NodeStats) bool { return n.ID == live[i].ID }); at >= 0 {
 			pool = &stats[at].Pool
 		}
@@ -97,8 +100,8 @@ type nodeAnswer struct {
 	Indices          *indicesStats         `json:"indices,omitzero"`
 }
 
-// SearchStatus counts the searches of a coordinator by the status of their responses:
-// those of a multi-search one by one, and no next pages of scrolls.
+// SearchStatus counts the searches of a coordinator by the status of their responses. Each search of a
+// multi-search counts separately; the later pages of a scroll do not count.
 type SearchStatus struct {
 	Success       uint64 `json:"success"`
 	UserError     uint64 `json:"user_error"`
@@ -184,7 +187,14 @@ func (c *call) nodeStats() error {
 			}
 		}
 		if pool := answers[i].Pool; wantsMetric(metrics, "thread_pool") {
-			n.ThreadPool = map[string]any{"search": poolStats{pool.Workers, pool.Queued, pool.Active, pool.Rejected, pool.Workers, pool.Completed}}
+			n.ThreadPool = map[string]any{"search": poolStats{
+				Threads:   pool.Workers,
+				Queue:     pool.Queued,
+				Active:    pool.Active,
+				Rejected:  pool.Rejected,
+				Largest:   pool.Workers,
+				Completed: pool.Completed,
+			}}
 		}
 		nodes[m.ID] = n
 	}

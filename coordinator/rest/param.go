@@ -12,9 +12,9 @@ import (
 	"github.com/wlmsim/wlmsim/coordinator"
 )
 
-// parseQuery parses and checks the query string: each parameter must be known and
-// have a valid value. Of several values, the last counts. After it, c.flag, c.number
-// and c.duration cannot fail.
+// parseQuery parses and checks the query string: each parameter must be known and have a valid value. If
+// a parameter is repeated, its last value counts. Once parseQuery has succeeded, c.flag, c.number and
+// c.duration cannot fail.
 func (c *call) parseQuery(route *route) error {
 	if c.r.URL.RawQuery == "" {
 		return nil
@@ -29,11 +29,17 @@ func (c *call) parseQuery(route *route) error {
 	}
 	for _, name := range names {
 		query[name] = query[name][len(query[name])-1:]
-		if name == "sort" && route.accepts("q") || name == "order" && !route.accepts("sort") || name == "size" && route.accepts("h") {
-			continue // the sort of a search, the order of a template and the unit of a table are not those of a list
+		// checkParam knows sort, order and size as paging parameters, but some routes use those names
+		// for something else.
+		searchSort := name == "sort" && route.accepts("q")
+		templateOrder := name == "order" && !route.accepts("sort")
+		tableUnit := name == "size" && route.accepts("h")
+		if searchSort || templateOrder || tableUnit {
+			continue
 		}
+		// Only a document read has its preference checked here. A search must be admitted first.
 		if name == "preference" && !route.accepts("realtime") {
-			continue // only that of a document is checked here; a search is admitted first
+			continue
 		}
 		if err := checkParam(name, query.Get(name)); err != nil {
 			return err
@@ -55,25 +61,31 @@ func (c *call) parseQuery(route *route) error {
 // every route; those not listed here are strings.
 func checkParam(name, value string) (err error) {
 	switch name {
-	case "allow_no_indices", "allow_partial_pit_creation", "allow_partial_search_results", "ccs_minimize_roundtrips", "detailed", "error_trace", "flat_settings",
-		"full_id", "help", "human", "ignore_unavailable", "include_defaults", "local", "pretty", "request_cache", "rest_total_hits_as_int", "ts", "typed_keys",
-		"v", "wait_for_completion", "require_alias", "seq_no_primary_term", "track_scores", "ignore_throttled", "phase_took", "realtime":
+	case "allow_no_indices", "allow_partial_pit_creation", "allow_partial_search_results", "ccs_minimize_roundtrips",
+		"detailed", "error_trace", "flat_settings", "full_id", "help", "human", "ignore_unavailable",
+		"include_defaults", "local", "pretty", "request_cache", "rest_total_hits_as_int", "ts", "typed_keys",
+		"v", "wait_for_completion", "require_alias", "seq_no_primary_term", "track_scores", "ignore_throttled",
+		"phase_took", "realtime":
 		if value != "" && value != "true" && value != "false" {
-			return cluster.Errorf(cluster.IllegalArgument, "Failed to parse value [%s] as only [true] or [false] are allowed.", shorten(value))
+			return cluster.Errorf(cluster.IllegalArgument,
+				"Failed to parse value [%s] as only [true] or [false] are allowed.", shorten(value))
 		}
-	case "batched_reduce_size", "from", "max_concurrent_searches", "max_concurrent_shard_requests", "pre_filter_shard_size", "size":
+	case "batched_reduce_size", "from", "max_concurrent_searches", "max_concurrent_shard_requests",
+		"pre_filter_shard_size", "size":
 		return checkNumber(name, value)
 	case "cancel_after_time_interval", "cluster_manager_timeout", "master_timeout", "timeout", "keep_alive", "scroll":
 		_, err = parseTime(value)
 	case "expand_wildcards":
 		_, err = cluster.ParseWildcards(shorten(value))
 	case "format":
-		if value == "cbor" || value == "smile" { // as in OpenSearch, an unknown one is ignored
-			return cluster.Errorf(cluster.IllegalArgument, "format [%s] is not simulated: use one of [text, json, yaml]", value)
+		if value == "cbor" || value == "smile" { // Any unknown format is ignored, as in OpenSearch.
+			return cluster.Errorf(cluster.IllegalArgument,
+				"format [%s] is not simulated: use one of [text, json, yaml]", value)
 		}
 	case "order":
 		if !strings.EqualFold(value, "asc") && !strings.EqualFold(value, "desc") {
-			return invalidPage("order", "'asc', 'desc'", "Invalid sort order: "+shorten(value)+". Allowed values: asc, desc")
+			return invalidPage("order", "'asc', 'desc'",
+				"Invalid sort order: "+shorten(value)+". Allowed values: asc, desc")
 		}
 	case "refresh":
 		if !slices.Contains([]string{"", "true", "false", "wait_for"}, value) {
@@ -83,7 +95,8 @@ func checkParam(name, value string) (err error) {
 		_, err = coordinator.ParsePreference(value)
 	case "sort":
 		if !strings.EqualFold(value, "node_id") && !strings.EqualFold(value, "workload_group") {
-			return invalidPage("sort", "'node_id', 'workload_group'", "Invalid sort field: "+shorten(value)+". Allowed values: workload_group, node_id")
+			return invalidPage("sort", "'node_id', 'workload_group'",
+				"Invalid sort field: "+shorten(value)+". Allowed values: workload_group, node_id")
 		}
 	case "track_total_hits":
 		if value != "" {
@@ -103,8 +116,8 @@ func checkParam(name, value string) (err error) {
 
 // invalidPage returns the error for a parameter of a list of statistics.
 func invalidPage(name, allowed, cause string) error {
-	return &detailed{
-		err:      cluster.Errorf(parseFault, "Invalid value for '%s'. Allowed: %s", name, allowed),
+	return &detailedError{
+		err:      cluster.Errorf(parseException, "Invalid value for '%s'. Allowed: %s", name, allowed),
 		causedBy: cluster.Errorf(cluster.IllegalArgument, "%s", cause),
 	}
 }
@@ -113,7 +126,8 @@ func checkNumber(name, value string) error {
 	n, ok := plainInteger(value)
 	switch {
 	case !ok:
-		return notInteger(value, cluster.Errorf(cluster.IllegalArgument, "Failed to parse int parameter [%s] with value [%s]", name, shorten(value)))
+		return notInteger(value, cluster.Errorf(cluster.IllegalArgument,
+			"Failed to parse int parameter [%s] with value [%s]", name, shorten(value)))
 	case name == "batched_reduce_size" && n < 2:
 		return cluster.Errorf(cluster.IllegalArgument, "batchedReduceSize must be >= 2")
 	case name == "pre_filter_shard_size" && n < 1:

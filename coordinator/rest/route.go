@@ -9,9 +9,9 @@ import (
 
 // Route describes one path of the API.
 type Route struct {
-	Pattern string   // segments in braces are variable
-	Methods []string // sorted
-	Params  []string // query parameters in addition to the common ones, sorted
+	Pattern string   // In Pattern, a segment in braces is a variable.
+	Methods []string // Methods is sorted.
+	Params  []string // Params lists the query parameters besides the common ones, sorted.
 }
 
 // methods are the endpoints of a route, by HTTP method.
@@ -63,7 +63,8 @@ func (r *route) match(path []string) (vars, bool) {
 	for i, segment := range r.segments {
 		name, variable := strings.CutPrefix(segment, "{")
 		switch {
-		case !variable && path[i] != segment, variable && i == 0 && path[0] != "_all" && strings.HasPrefix(path[0], "_"):
+		case !variable && path[i] != segment,
+			variable && i == 0 && path[0] != "_all" && strings.HasPrefix(path[0], "_"):
 			return nil, false
 		case variable && slices.Contains(r.reserved, path[i]):
 			return nil, false
@@ -92,7 +93,11 @@ func newRoutes(apis []api) []*route {
 		}
 		for _, pattern := range a.patterns {
 			routes = append(routes, &route{
-				Route:    Route{Pattern: pattern, Methods: slices.Sorted(maps.Keys(a.handlers)), Params: a.paramNames()},
+				Route: Route{
+					Pattern: pattern,
+					Methods: slices.Sorted(maps.Keys(a.handlers)),
+					Params:  a.paramNames(),
+				},
 				api:      &a,
 				segments: segments(pattern),
 				number:   len(routes),
@@ -115,7 +120,9 @@ func (a *api) paramNames() []string {
 // accepts reports whether a route has a parameter. As in OpenSearch, that includes the variable
 // segments of the path, which take precedence.
 func (r *route) accepts(param string) bool {
-	return slices.Contains(r.Params, param) || slices.Contains(commonParams, param) || slices.Contains(r.segments, "{"+param+"}")
+	return slices.Contains(r.Params, param) ||
+		slices.Contains(commonParams, param) ||
+		slices.Contains(r.segments, "{"+param+"}")
 }
 
 // known returns the names to suggest for a misspelt parameter. As in OpenSearch,

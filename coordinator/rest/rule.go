@@ -39,8 +39,8 @@ type principalBody struct {
 	Roles     []string `json:"role"`
 }
 
-// replacement returns p with an empty list for a missing one. Users and roles are one
-// attribute, which an update replaces whole, whereas nil would mean no change.
+// replacement returns p with empty lists in place of missing ones. Users and roles form one attribute,
+// which an update replaces as a whole, and a nil list would mean "no change".
 func (p *principalBody) replacement() principalBody {
 	return principalBody{append([]string{}, p.Usernames...), append([]string{}, p.Roles...)}
 }
@@ -86,16 +86,19 @@ func (c *call) rulePrincipal(body *ruleBody) (none principalBody, err error) {
 		return *body.Principal, nil
 	}
 	if c.config.Strict {
-		return none, cluster.Errorf(cluster.Validation, "%s is not a valid attribute within the workload_group feature.", dotted)
+		return none, cluster.Errorf(cluster.Validation,
+			"%s is not a valid attribute within the workload_group feature.", dotted)
 	}
 	if body.Principal != nil {
-		return none, cluster.Errorf(cluster.Parsing, "[principal] is given both as an object and as [%s] or [%s]", attributeUsername, attributeRole)
+		return none, cluster.Errorf(cluster.Parsing, "[principal] is given both as an object and as [%s] or [%s]",
+			attributeUsername, attributeRole)
 	}
-	c.warn("OpenSearch 3.10 rejects the key [" + dotted + "]: write [principal] as an object with the lists [username] and [role]")
+	c.warn("OpenSearch 3.10 rejects the key [" + dotted +
+		"]: write [principal] as an object with the lists [username] and [role]")
 	return principalBody{body.Usernames, body.Roles}, nil
 }
 
-// withoutRepeats keeps the first of equal values, in place: an attribute is a set.
+// withoutRepeats removes duplicates in place and keeps the order, because an attribute is a set.
 func withoutRepeats(values []string) []string {
 	seen := map[string]bool{}
 	return slices.DeleteFunc(values, func(v string) bool {
@@ -110,7 +113,8 @@ func (c *call) createRule() error {
 	if err != nil {
 		return err
 	}
-	rule.ID, rule.UpdatedAt = rule.ContentID(), c.config.Cluster.Now().UnixMilli()
+	rule.ID = rule.ContentID()
+	rule.UpdatedAt = c.config.Cluster.Now().UnixMilli()
 	return c.answerRule(&cluster.CreateRule{Rule: *rule, Strict: true})
 }
 
@@ -179,11 +183,14 @@ func (c *call) matchesQuery(r *cluster.Rule) bool {
 		name   string
 		values []string
 	}{
-		{"workload_group", []string{r.WorkloadGroup}}, {attributeIndex, r.IndexPatterns},
-		{attributeUsername, r.Usernames}, {attributeRole, r.Roles},
+		{"workload_group", []string{r.WorkloadGroup}},
+		{attributeIndex, r.IndexPatterns},
+		{attributeUsername, r.Usernames},
+		{attributeRole, r.Roles},
 	} {
 		asked := list(c.query.Get(filter.name))
-		if asked != nil && !slices.ContainsFunc(asked, func(v string) bool { return slices.Contains(filter.values, v) }) {
+		ruleHas := func(value string) bool { return slices.Contains(filter.values, value) }
+		if asked != nil && !slices.ContainsFunc(asked, ruleHas) {
 			return false
 		}
 	}
@@ -193,7 +200,7 @@ func (c *call) matchesQuery(r *cluster.Rule) bool {
 // rulesAnswer is a page of rules.
 type rulesAnswer struct {
 	Rules       []ruleAnswer `json:"rules"`
-	SearchAfter []string     `json:"search_after,omitzero"` // the last id, if there are more rules
+	SearchAfter []string     `json:"search_after,omitzero"` // If more rules follow, this has the page's last ID.
 }
 
 type ruleAnswer struct {
@@ -214,11 +221,17 @@ type principalPattern struct {
 func (p principalPattern) IsZero() bool { return p.Usernames == nil && p.Roles == nil }
 
 func newRuleAnswer(r *cluster.Rule) ruleAnswer {
-	return ruleAnswer{r.ID, r.Description, r.IndexPatterns, principalPattern{r.Usernames, r.Roles}, r.WorkloadGroup, instant(r.UpdatedAt)}
+	return ruleAnswer{
+		ID:            r.ID,
+		Description:   r.Description,
+		IndexPatterns: r.IndexPatterns,
+		Principal:     principalPattern{r.Usernames, r.Roles},
+		WorkloadGroup: r.WorkloadGroup,
+		UpdatedAt:     instant(r.UpdatedAt),
+	}
 }
 
-// instant formats epoch milliseconds like Java's Instant, without a fraction of
-// zero.
+// instant formats epoch milliseconds like Java's Instant, which omits the fraction if it is zero.
 func instant(millis int64) string {
 	return strings.Replace(time.UnixMilli(millis).UTC().Format("2006-01-02T15:04:05.000Z"), ".000Z", "Z", 1)
 }

@@ -21,21 +21,20 @@ func itoa(n int) string { return strconv.Itoa(n) }
 
 func joined(names []string) string { return strings.Join(names, ",") }
 
-// faults collects all that is wrong with a request, for [invalid].
-type faults []string
+// violations collects the validation errors of a request, for [invalid].
+type violations []string
 
-func (f *faults) add(bad bool, format string, args ...any) {
+func (f *violations) add(bad bool, format string, args ...any) {
 	if bad && len(*f) < maxShown {
 		*f = append(*f, fmt.Sprintf(format, args...))
 	}
 }
 
-// invalid returns OpenSearch's error for a request with invalid contents, which
-// numbers the faults.
-func invalid(faults ...string) error {
+// invalid returns OpenSearch's error for a request that fails validation. It numbers the messages.
+func invalid(messages ...string) error {
 	text := "Validation Failed: "
-	for i, fault := range faults {
-		text += itoa(i+1) + ": " + fault + ";"
+	for i, message := range messages {
+		text += itoa(i+1) + ": " + message + ";"
 	}
 	return cluster.Errorf(actionValidation, "%s", text)
 }
@@ -72,12 +71,12 @@ func (k *keepAlive) UnmarshalJSON(text []byte) error {
 	return err
 }
 
-// renewal returns a keep-alive that a request has set, which is positive. One of 0 or -1 changes
-// nothing, like any that is shorter than the current one.
+// renewal converts the keep-alive of a request to a positive one, because zero means "not set". A value
+// of 0 or -1 thus extends nothing, like any value shorter than the current keep-alive.
 func renewal(d time.Duration) keepAlive { return keepAlive(max(d, time.Nanosecond)) }
 
-// checkKeepAlive checks the parameter that opens a context. With 0, OpenSearch keeps the context
-// until its next periodic cleanup, where here it would expire at once.
+// checkKeepAlive rejects a keep-alive that is not positive in a request that opens a context. With 0,
+// OpenSearch keeps the context until its next periodic cleanup, but here it would expire at once.
 func (c *call) checkKeepAlive(name string) error {
 	if c.query.Has(name) && c.duration(name, 0) <= 0 {
 		return errNotSimulated("["+name+"] of "+shorten(c.query.Get(name)), "use a time value greater than 0")
@@ -97,7 +96,7 @@ func (c *call) nextPage() error {
 	if page.ScrollID == "" {
 		return invalid("scrollId is missing")
 	}
-	c.search = true
+	c.isSearch = true
 	s, err := c.newSearch(newSearchBody(), c.searchHeader())
 	if err != nil {
 		return err
@@ -125,7 +124,8 @@ func (c *call) endScroll(page *searchAnswer) {
 
 // freeScroll closes a scroll, also if the client has disconnected.
 func (c *call) freeScroll(id string) {
-	_, _ = c.config.Contexts.ClearScrolls(context.WithoutCancel(c.r.Context()), []string{id}) // or else it expires
+	// If this fails, the scroll expires by itself.
+	_, _ = c.config.Contexts.ClearScrolls(context.WithoutCancel(c.r.Context()), []string{id})
 	c.closeReaders([]string{id}, true)
 }
 
@@ -181,18 +181,23 @@ func (c *call) openPoint() error {
 		return err
 	}
 	p, err := c.config.Contexts.OpenPoint(c.r.Context(), coordinator.PointRequest{
-		Index: c.vars.get("index"), Options: options, KeepAlive: c.duration("keep_alive", 0),
-		Preference: h.Preference, Routing: h.Routing, AllowPartial: c.flag("allow_partial_pit_creation", true),
+		Index:         c.vars.get("index"),
+		Options:       options,
+		KeepAlive:     c.duration("keep_alive", 0),
+		Preference:    h.Preference,
+		Routing:       h.Routing,
+		AllowPartial:  c.flag("allow_partial_pit_creation", true),
 		WantDocuments: c.config.Documents != nil,
 	})
 	if err != nil {
 		return err
 	}
 	if err := c.openReader(p, options); err != nil {
-		_, _ = c.config.Contexts.FreePoints(context.WithoutCancel(c.r.Context()), []string{p.ID}) // or else it expires
+		// If this fails, the point in time expires by itself.
+		_, _ = c.config.Contexts.FreePoints(context.WithoutCancel(c.r.Context()), []string{p.ID})
 		return err
 	}
-	c.wrote = true // a 429 for the response would lose the ID
+	c.mayHaveWritten = true // A 429 in place of this response would lose the ID.
 	return c.reply(pointAnswer{p.ID, p.Shards, p.Created.UnixMilli()})
 }
 
@@ -218,9 +223,11 @@ func (c *call) checkReader(r *coordinator.Request, reader documents.Reader) erro
 	}
 	state := c.stateForEstimates()
 	for _, shard := range contexts.Shards {
-		if x := state.Index(shard.Index); x != nil && x.Mapping != "" { // any other index may have been synthetic when the context was opened
-			missing := cluster.Errorf(wire.ContextMissing, "No search context found for id [%s]", shorten(string(contexts.ID)))
-			return &coordinator.SearchError{Phase: "query", Reason: coordinator.AllShardsFailed, Failures: failuresOf(x, missing)}
+		// Only an index created with a mapping has always had stored documents. Any other may still
+		// have been synthetic when the context was opened.
+		if x := state.Index(shard.Index); x != nil && x.Mapping != "" {
+			id := shorten(string(contexts.ID))
+			return allShardsFailed(x, cluster.Errorf(wire.ContextMissing, "No search context found for id [%s]", id))
 		}
 	}
 	return nil

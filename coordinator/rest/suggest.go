@@ -26,7 +26,8 @@ func unrecognized(path, what string, unknown, known []string) error {
 			parts[i] += " -> did you mean any of [" + strings.Join(similar, ", ") + "]?"
 		}
 	}
-	return cluster.Errorf(cluster.IllegalArgument, "request [%s] contains unrecognized %s: %s", shorten(path), what, strings.Join(parts, ", "))
+	return cluster.Errorf(cluster.IllegalArgument, "request [%s] contains unrecognized %s: %s",
+		shorten(path), what, strings.Join(parts, ", "))
 }
 
 // similarNames returns the known names with a similarity of more than one half,
@@ -44,7 +45,9 @@ func similarNames(name string, known []string) []string {
 			similar = append(similar, k)
 		}
 	}
-	slices.SortFunc(similar, func(a, b string) int { return cmp.Or(cmp.Compare(scores[b], scores[a]), cmp.Compare(a, b)) })
+	slices.SortFunc(similar, func(a, b string) int {
+		return cmp.Or(cmp.Compare(scores[b], scores[a]), cmp.Compare(a, b))
+	})
 	return similar
 }
 

@@ -64,5 +64,7 @@ func routesOf(alias bool) []*route {
 
 var (
 	plainRoutes           = sync.OnceValue(func() []*route { return newRoutes(currentAPIs()) })
-	routesWithQueryGroups = sync.OnceValue(func() []*route { return newRoutes(slices.Concat(queryGroupAPIs(), currentAPIs())) })
+	routesWithQueryGroups = sync.OnceValue(func() []*route {
+		return newRoutes(slices.Concat(queryGroupAPIs(), currentAPIs()))
+	})
 )

@@ -24,7 +24,9 @@ func clusterAPIs() []api {
 		{
 			patterns: []string{"/_cluster/health", "/_cluster/health/{index}"},
 			handlers: methods{"GET": {anyUser, (*call).health}},
-			params:   slices.Concat(changeParams, []string{"level", "wait_for_status", "wait_for_nodes", "wait_for_active_shards", "index", "local"}),
+			params: slices.Concat(changeParams, []string{
+				"level", "wait_for_status", "wait_for_nodes", "wait_for_active_shards", "index", "local",
+			}),
 			// Shards never move, so there is nothing to wait for.
 			inert: []string{
 				"ignore_throttled", "wait_for_events", "wait_for_no_initializing_shards",
@@ -40,9 +42,11 @@ func clusterAPIs() []api {
 			},
 		},
 		{
-			patterns:     []string{"/_cluster/state", "/_cluster/state/{metric}", "/_cluster/state/{metric}/{index}"},
-			handlers:     methods{"GET": {anyUser, (*call).clusterState}},
-			params:       slices.Concat(indexParams, []string{"local", "flat_settings", "cluster_manager_timeout", "master_timeout"}),
+			patterns: []string{"/_cluster/state", "/_cluster/state/{metric}", "/_cluster/state/{metric}/{index}"},
+			handlers: methods{"GET": {anyUser, (*call).clusterState}},
+			params: slices.Concat(indexParams, []string{
+				"local", "flat_settings", "cluster_manager_timeout", "master_timeout",
+			}),
 			skipped:      []unsimulatedParam{{name: "wait_for_metadata_version"}, {name: "wait_for_timeout"}},
 			listsIndices: true,
 		},
@@ -80,11 +84,13 @@ func clusterAPIs() []api {
 			reserved: missingAPIs,
 		},
 		{
-			patterns:     []string{"/_stats", "/_stats/{metric}", "/{index}/_stats", "/{index}/_stats/{metric}"},
-			handlers:     methods{"GET": {anyUser, (*call).searchesOf}},
-			params:       slices.Concat(indexParams, []string{"index", "timeout"}),
-			inert:        []string{"forbid_closed_indices"},
-			skipped:      slices.Concat(statsDetailParams, []unsimulatedParam{{name: "level", unless: []string{"cluster", "indices"}}}),
+			patterns: []string{"/_stats", "/_stats/{metric}", "/{index}/_stats", "/{index}/_stats/{metric}"},
+			handlers: methods{"GET": {anyUser, (*call).showIndexStats}},
+			params:   slices.Concat(indexParams, []string{"index", "timeout"}),
+			inert:    []string{"forbid_closed_indices"},
+			skipped: slices.Concat(statsDetailParams, []unsimulatedParam{
+				{name: "level", unless: []string{"cluster", "indices"}},
+			}),
 			listsIndices: true,
 		},
 	}

@@ -3,8 +3,10 @@ package rest
 import "slices"
 
 var (
-	readParams    = slices.Concat(sourceParams, []string{"routing", "refresh", "preference", "realtime", "stored_fields"})
-	bulkParams    = slices.Concat(sourceParams, []string{"routing", "refresh", "timeout", "wait_for_active_shards", "pipeline", "require_alias"})
+	readParams = slices.Concat(sourceParams, []string{"routing", "refresh", "preference", "realtime", "stored_fields"})
+	bulkParams = slices.Concat(sourceParams, []string{
+		"routing", "refresh", "timeout", "wait_for_active_shards", "pipeline", "require_alias",
+	})
 	writeParams   = slices.Concat(bulkParams, []string{"if_seq_no", "if_primary_term", "version", "version_type"})
 	byQueryParams = slices.Concat(indexParams, []string{"refresh", "conflicts", "timeout", "wait_for_completion"})
 
@@ -51,8 +53,8 @@ func documentAPIs() []api {
 		{
 			patterns: []string{"/_bulk", "/{index}/_bulk"},
 			handlers: methods{
-				"POST": {anyUser, stored((*call).bulk)},
-				"PUT":  {anyUser, stored((*call).bulk)},
+				"POST": {anyUser, withStore((*call).bulk)},
+				"PUT":  {anyUser, withStore((*call).bulk)},
 			},
 			params:  slices.Concat(bulkParams, []string{"index"}),
 			skipped: []unsimulatedParam{activeShardsParam, {name: "type"}},
@@ -60,26 +62,26 @@ func documentAPIs() []api {
 		{
 			patterns: []string{"/_mget", "/{index}/_mget"},
 			handlers: methods{
-				"GET":  {anyUser, stored((*call).getDocuments)},
-				"POST": {anyUser, stored((*call).getDocuments)},
+				"GET":  {anyUser, withStore((*call).getDocuments)},
+				"POST": {anyUser, withStore((*call).getDocuments)},
 			},
 			params:  slices.Concat(readParams, []string{"index", "source", "source_content_type"}),
 			skipped: []unsimulatedParam{realtimeParam},
 		},
 		{
 			patterns: []string{"/{index}/_doc"},
-			handlers: methods{"POST": {anyUser, writing("index")}},
+			handlers: methods{"POST": {anyUser, writeHandler("index")}},
 			params:   slices.Concat(writeParams, []string{"op_type"}),
 			skipped:  []unsimulatedParam{activeShardsParam, realtimeParam},
 		},
 		{
 			patterns: []string{"/{index}/_doc/{id}"},
 			handlers: methods{
-				"GET":    {anyUser, stored((*call).getDocument)},
-				"HEAD":   {anyUser, stored((*call).getDocument)},
-				"PUT":    {anyUser, writing("index")},
-				"POST":   {anyUser, writing("index")},
-				"DELETE": {anyUser, writing("delete")},
+				"GET":    {anyUser, withStore((*call).getDocument)},
+				"HEAD":   {anyUser, withStore((*call).getDocument)},
+				"PUT":    {anyUser, writeHandler("index")},
+				"POST":   {anyUser, writeHandler("index")},
+				"DELETE": {anyUser, writeHandler("delete")},
 			},
 			params:  slices.Concat(writeParams, []string{"op_type", "preference", "realtime", "stored_fields"}),
 			skipped: []unsimulatedParam{activeShardsParam, realtimeParam},
@@ -87,8 +89,8 @@ func documentAPIs() []api {
 		{
 			patterns: []string{"/{index}/_create/{id}"},
 			handlers: methods{
-				"PUT":  {anyUser, writing("create")},
-				"POST": {anyUser, writing("create")},
+				"PUT":  {anyUser, writeHandler("create")},
+				"POST": {anyUser, writeHandler("create")},
 			},
 			params:   writeParams,
 			skipped:  []unsimulatedParam{activeShardsParam},
@@ -96,7 +98,7 @@ func documentAPIs() []api {
 		},
 		{
 			patterns: []string{"/{index}/_update/{id}"},
-			handlers: methods{"POST": {anyUser, writing("update")}},
+			handlers: methods{"POST": {anyUser, writeHandler("update")}},
 			params:   slices.Concat(writeParams, []string{"retry_on_conflict"}),
 			skipped:  []unsimulatedParam{activeShardsParam, {name: "lang"}},
 			rejected: []unsimulatedParam{{name: "doc_as_upsert", unless: []string{"false"}}},
@@ -104,22 +106,22 @@ func documentAPIs() []api {
 		{
 			patterns: []string{"/{index}/_source/{id}"},
 			handlers: methods{
-				"GET":  {anyUser, stored((*call).getSource)},
-				"HEAD": {anyUser, stored((*call).getSource)},
+				"GET":  {anyUser, withStore((*call).getSource)},
+				"HEAD": {anyUser, withStore((*call).getSource)},
 			},
 			params:  readParams,
 			skipped: []unsimulatedParam{realtimeParam, {name: "version"}, {name: "version_type"}},
 		},
 		{
 			patterns: []string{"/{index}/_delete_by_query"},
-			handlers: methods{"POST": {anyUser, stored((*call).deleteByQuery)}},
+			handlers: methods{"POST": {anyUser, withStore((*call).deleteByQuery)}},
 			params:   byQueryParams,
 			skipped:  skippedByQueryParams,
 			rejected: narrowingParams,
 		},
 		{
 			patterns: []string{"/{index}/_update_by_query"},
-			handlers: methods{"POST": {anyUser, stored((*call).updateByQuery)}},
+			handlers: methods{"POST": {anyUser, withStore((*call).updateByQuery)}},
 			params:   byQueryParams,
 			skipped:  slices.Concat(skippedByQueryParams, narrowingParams, []unsimulatedParam{{name: "pipeline"}}),
 		},

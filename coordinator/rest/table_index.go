@@ -3,7 +3,9 @@ package rest
 import "slices"
 
 var (
-	metadataParams = slices.Concat(indexParams, changeParams, []string{"index", "local", "flat_settings", "include_defaults", "wait_for_active_shards"})
+	metadataParams = slices.Concat(indexParams, changeParams, []string{
+		"index", "local", "flat_settings", "include_defaults", "wait_for_active_shards",
+	})
 	// templateParams need no warning of their own, since the template itself gets one.
 	templateParams = []string{"cause", "flat_settings", "local", "order"}
 )
@@ -16,7 +18,7 @@ func indexAPIs() []api {
 		{
 			patterns: []string{"/{index}"},
 			handlers: methods{
-				"GET":    {anyUser, describing("aliases", "mappings", "settings")},
+				"GET":    {anyUser, describeIndex("aliases", "mappings", "settings")},
 				"HEAD":   {anyUser, (*call).headIndex},
 				"PUT":    {anyUser, (*call).createIndex},
 				"DELETE": {adminOnly, (*call).deleteIndex},
@@ -28,7 +30,7 @@ func indexAPIs() []api {
 		{
 			patterns: []string{"/_settings", "/{index}/_settings"},
 			handlers: methods{
-				"GET": {anyUser, describing("settings")},
+				"GET": {anyUser, describeIndex("settings")},
 				"PUT": {adminOnly, (*call).putIndexSettings},
 			},
 			params:       metadataParams,
@@ -37,14 +39,14 @@ func indexAPIs() []api {
 		},
 		{
 			patterns:     []string{"/_settings/{name}", "/{index}/_settings/{name}"},
-			handlers:     methods{"GET": {anyUser, describing("settings")}},
+			handlers:     methods{"GET": {anyUser, describeIndex("settings")}},
 			params:       metadataParams,
 			rejected:     []unsimulatedParam{{name: "preserve_existing", unless: []string{"false"}}},
 			listsIndices: true,
 		},
 		{
 			patterns:     []string{"/_mapping"},
-			handlers:     methods{"GET": {anyUser, describing("mappings")}},
+			handlers:     methods{"GET": {anyUser, describeIndex("mappings")}},
 			params:       metadataParams,
 			rejected:     []unsimulatedParam{{name: "write_index_only", unless: []string{"false"}}},
 			listsIndices: true,
@@ -52,9 +54,9 @@ func indexAPIs() []api {
 		{
 			patterns: []string{"/{index}/_mapping"},
 			handlers: methods{
-				"GET":  {anyUser, describing("mappings")},
-				"PUT":  {anyUser, stored((*call).putMapping)},
-				"POST": {anyUser, stored((*call).putMapping)},
+				"GET":  {anyUser, describeIndex("mappings")},
+				"PUT":  {anyUser, withStore((*call).putMapping)},
+				"POST": {anyUser, withStore((*call).putMapping)},
 			},
 			params:       metadataParams,
 			rejected:     []unsimulatedParam{{name: "write_index_only", unless: []string{"false"}}},
@@ -63,22 +65,22 @@ func indexAPIs() []api {
 		{
 			patterns: []string{"/_refresh", "/{index}/_refresh"},
 			handlers: methods{
-				"GET":  {anyUser, stored((*call).refresh)},
-				"POST": {anyUser, stored((*call).refresh)},
+				"GET":  {anyUser, withStore((*call).refresh)},
+				"POST": {anyUser, withStore((*call).refresh)},
 			},
 			params: slices.Concat(indexParams, []string{"index"}),
 		},
 		{
 			patterns: []string{"/_flush", "/{index}/_flush"},
 			handlers: methods{
-				"GET":  {anyUser, stored((*call).refresh)},
-				"POST": {anyUser, stored((*call).refresh)},
+				"GET":  {anyUser, withStore((*call).refresh)},
+				"POST": {anyUser, withStore((*call).refresh)},
 			},
 			params: slices.Concat(indexParams, []string{"index", "force", "wait_if_ongoing"}),
 		},
 		{
 			patterns: []string{"/_forcemerge", "/{index}/_forcemerge"},
-			handlers: methods{"POST": {anyUser, stored((*call).refresh)}},
+			handlers: methods{"POST": {anyUser, withStore((*call).refresh)}},
 			params:   slices.Concat(indexParams, []string{"index", "flush", "max_num_segments", "only_expunge_deletes"}),
 			skipped: []unsimulatedParam{
 				{name: "primary_only", unless: []string{"false"}},
@@ -146,26 +148,26 @@ func templateAPIs() []api {
 	return []api{
 		{
 			patterns: []string{"/_index_template/{name}"},
-			handlers: ignored("index template"),
+			handlers: acceptWithoutStoring("index template"),
 			params:   slices.Concat(changeParams, []string{"create"}),
 			inert:    templateParams,
 			reserved: []string{"_simulate"},
 		},
 		{
 			patterns: []string{"/_component_template/{name}"},
-			handlers: ignored("component template"),
+			handlers: acceptWithoutStoring("component template"),
 			params:   slices.Concat(changeParams, []string{"create"}),
 			inert:    templateParams,
 		},
 		{
 			patterns: []string{"/_template/{name}"},
-			handlers: ignored("template"),
+			handlers: acceptWithoutStoring("template"),
 			params:   slices.Concat(changeParams, []string{"create"}),
 			inert:    templateParams,
 		},
 		{
 			patterns: []string{"/_ingest/pipeline/{name}"},
-			handlers: ignored("pipeline"),
+			handlers: acceptWithoutStoring("pipeline"),
 			params:   changeParams,
 			reserved: []string{"_simulate"},
 		},

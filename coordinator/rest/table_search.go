@@ -68,9 +68,11 @@ func searchAPIs() []api {
 			params: []string{"scroll", "scroll_id", "rest_total_hits_as_int", "source", "source_content_type"},
 		},
 		{
-			patterns:  []string{"/{index}/_search/point_in_time"},
-			handlers:  methods{"POST": {anyUser, (*call).openPoint}},
-			params:    slices.Concat(indexParams, []string{"keep_alive", "allow_partial_pit_creation", "preference", "routing"}),
+			patterns: []string{"/{index}/_search/point_in_time"},
+			handlers: methods{"POST": {anyUser, (*call).openPoint}},
+			params: slices.Concat(indexParams, []string{
+				"keep_alive", "allow_partial_pit_creation", "preference", "routing",
+			}),
 			onlyReads: true,
 		},
 		{

@@ -31,7 +31,7 @@ func (c *call) taskQuery() (q TaskQuery, nodes []string, found bool, err error) 
 // Default timeouts of requests to other nodes.
 const (
 	nodeTimeout       = 10 * time.Second
-	completionTimeout = 30 * time.Second // for requests that wait for tasks to end, as in OpenSearch
+	completionTimeout = 30 * time.Second // OpenSearch waits this long for tasks to end.
 )
 
 // withTimeout returns a context for requests to other nodes, with the client's
@@ -93,7 +93,8 @@ func (c *call) cancelTasks() error {
 	if len(q.Actions) == 0 && len(nodes) == 0 && q.Parent.IsZero() {
 		return invalid("task(s) to cancel are not specified: use actions, nodes or parent_task_id")
 	}
-	q.Cancel, q.Reason, q.Wait = true, cancelReason, c.flag("wait_for_completion", false)
+	q.Cancel, q.Reason = true, cancelReason
+	q.Wait = c.flag("wait_for_completion", false)
 	return c.answerTasks(q, nodes, found, true)
 }
 
@@ -104,16 +105,21 @@ func (c *call) cancelTask() error {
 	}
 	id, node, err := c.taskNode()
 	if id.Node != "" && err != nil {
-		return c.replyTasks(nil, []NodeFailure{{ID: id.Node, Err: cluster.Errorf(noSuchNode, "No such node [%s]", shorten(id.Node))}}, "nodes", true)
+		unknown := NodeFailure{ID: id.Node, Err: cluster.Errorf(noSuchNode, "No such node [%s]", shorten(id.Node))}
+		return c.replyTasks(nil, []NodeFailure{unknown}, "nodes", true)
 	}
 	if err != nil {
 		return err
 	}
 	answers, failures := c.askTasks([]string{node}, TaskQuery{
-		Filter: task.Filter{Number: id.Number}, Cancel: true, Reason: cancelReason, Wait: c.flag("wait_for_completion", false),
+		Filter: task.Filter{Number: id.Number},
+		Cancel: true,
+		Reason: cancelReason,
+		Wait:   c.flag("wait_for_completion", false),
 	})
 	if len(failures) == 0 && countTasks(answers) == 0 {
-		failures = []NodeFailure{{Node: node, ID: id.Node, Err: cluster.Errorf(cluster.ResourceNotFound, "task [%s] is not found", id)}}
+		notFound := cluster.Errorf(cluster.ResourceNotFound, "task [%s] is not found", id)
+		failures = []NodeFailure{{Node: node, ID: id.Node, Err: notFound}}
 		answers = nil
 	}
 	return c.replyTasks(answers, failures, "nodes", true)
@@ -137,7 +143,8 @@ func (c *call) taskNode() (id task.ID, node string, err error) {
 		}
 	}
 	return id, "", cluster.Errorf(cluster.ResourceNotFound,
-		"task [%s] belongs to the node [%s] which isn't part of the cluster and there is no record of the task", id, shorten(id.Node))
+		"task [%s] belongs to the node [%s] which isn't part of the cluster and there is no record of the task",
+		id, shorten(id.Node))
 }
 
 // getTask handles _tasks/{task}. With wait_for_completion it waits until the task
@@ -191,7 +198,8 @@ func (c *call) answerTasks(q TaskQuery, nodes []string, found, detailed bool) er
 		by = "nodes"
 	case "nodes", "parents", "none":
 	default:
-		return cluster.Errorf(cluster.IllegalArgument, "[group_by] must be one of [nodes], [parents] or [none] but was [%s]", shorten(by))
+		return cluster.Errorf(cluster.IllegalArgument,
+			"[group_by] must be one of [nodes], [parents] or [none] but was [%s]", shorten(by))
 	}
 	var answers []NodeTasks
 	var failures []NodeFailure
@@ -204,7 +212,7 @@ func (c *call) answerTasks(q TaskQuery, nodes []string, found, detailed bool) er
 type tasksAnswer struct {
 	Failures []failedNode           `json:"node_failures,omitempty"`
 	Nodes    map[string]*nodeAnswer `json:"nodes,omitzero"`
-	Tasks    any                    `json:"tasks,omitzero"` // a list, or trees of tasks by the id of their root
+	Tasks    any                    `json:"tasks,omitzero"` // Tasks is a list, or a map from root IDs to trees.
 }
 
 type taskAnswer struct {
@@ -226,8 +234,14 @@ func (a *taskAnswer) id() string { return task.ID{Node: a.Node, Number: a.Number
 
 func newTaskAnswer(t *task.Info, detailed bool) taskAnswer {
 	a := taskAnswer{
-		Node: t.ID.Node, Number: t.ID.Number, Type: "transport", Action: t.Action, Started: t.Started, Running: t.Running.Nanoseconds(),
-		Cancellable: true, Cancelled: t.Cancelled,
+		Node:        t.ID.Node,
+		Number:      t.ID.Number,
+		Type:        "transport",
+		Action:      t.Action,
+		Started:     t.Started,
+		Running:     t.Running.Nanoseconds(),
+		Cancellable: true,
+		Cancelled:   t.Cancelled,
 	}
 	if detailed {
 		a.Description = &t.Description
@@ -262,14 +276,17 @@ func (c *call) replyTasks(answers []NodeTasks, failures []NodeFailure, by string
 }
 
 func (c *call) tasksByNode(answers []NodeTasks, detailed bool) map[string]*nodeAnswer {
-	nodes, v := map[string]*nodeAnswer{}, c.clusterView()
+	v := c.clusterView()
+	nodes := map[string]*nodeAnswer{}
 	for _, a := range answers {
 		if len(a.Tasks) == 0 {
 			continue
 		}
 		n := &nodeAnswer{Name: a.Node, Tasks: map[string]taskAnswer{}}
 		if m := v.member(a.Node); m != nil {
-			n.TransportAddress, n.Host, n.IP, n.Roles = m.Address, host(m.Address), m.Address, m.Roles
+			n.TransportAddress = m.Address
+			n.Host, n.IP = host(m.Address), m.Address
+			n.Roles = m.Roles
 		}
 		for i := range a.Tasks {
 			n.Tasks[a.Tasks[i].ID.String()] = newTaskAnswer(&a.Tasks[i], detailed)
@@ -285,7 +302,8 @@ func tasksByParent(answers []NodeTasks, detailed bool) map[string]taskAnswer {
 	for _, a := range answers {
 		for i := range a.Tasks {
 			t := &a.Tasks[i]
-			known[t.ID], children[t.Parent] = true, append(children[t.Parent], t)
+			known[t.ID] = true
+			children[t.Parent] = append(children[t.Parent], t)
 		}
 	}
 	var tree func(t *task.Info) taskAnswer

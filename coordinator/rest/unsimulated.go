@@ -45,8 +45,9 @@ func (c *call) checkSimulated(r *route) error {
 	return c.checkIndexExpression(c.vars.get("index"), reads)
 }
 
-// checkIndexExpression reports date math, and exclusions that would make a difference. Only a
-// request that reads may go on without an exclusion.
+// checkIndexExpression reports what wlmsim does not simulate in an index expression: date math, and
+// exclusions that would change the result. A request that only reads may continue with an exclusion
+// pattern ignored, and gets a warning.
 func (c *call) checkIndexExpression(expression string, reads bool) error {
 	afterWildcard := false
 	for part := range strings.SplitSeq(expression, ",") {
@@ -67,7 +68,8 @@ func (c *call) checkIndexExpression(expression string, reads bool) error {
 }
 
 func (c *call) checkExclusion(excluded string, reads bool) error {
-	what, pattern := "the exclusion [-"+shorten(excluded)+"]", strings.Contains(excluded, "*")
+	what := "the exclusion [-" + shorten(excluded) + "]"
+	pattern := strings.Contains(excluded, "*")
 	matches, _ := c.config.Cluster.State().MatchIndices(excluded) // a pattern cannot fail
 	switch {
 	case pattern && len(matches) == 0:
@@ -83,19 +85,28 @@ func errNotSimulated(what, advice string) error {
 }
 
 // missingAPIs are consecutive path segments that identify the APIs which wlmsim does not have.
-var missingAPIs = strings.Fields(`_analyze _block _cache _clone _close _dangling _data_stream _explain _field_caps _insights _ltr _mtermvectors
-	_open _opendistro _plugins _rank_eval _recovery _reindex _remotestore _render _resolve _rethrottle _rollover _script_context
-	_script_language _scripts _search_shards _segments _shard_stores _shrink _simulate _simulate_index _snapshot _split _termvectors _upgrade _validate
-	_aliases _bulk/stream _component_template _index_template _ingest _template ingestion _mapping/field _msearch/template _search/pipeline _search/template
-	_cat/allocation _cat/fielddata _cat/nodeattrs _cat/pending_tasks _cat/pit_segments _cat/plugins _cat/recovery _cat/repositories
-	_cat/segment_replication _cat/segments _cat/snapshots _cat/templates _list/indices _list/shards hot_threads hotthreads reload_secure_settings usage
-	_cluster/allocation _cluster/decommission _cluster/pending_tasks _cluster/reroute _cluster/routing _cluster/settings/_describe _cluster/stats _cluster/voting_config_exclusions`)
+var missingAPIs = strings.Fields(`
+	_analyze _block _cache _clone _close _dangling _data_stream _explain _field_caps _insights _ltr
+	_mtermvectors _open _opendistro _plugins _rank_eval _recovery _reindex _remotestore _render _resolve
+	_rethrottle _rollover _script_context _script_language _scripts _search_shards _segments
+	_shard_stores _shrink _simulate _simulate_index _snapshot _split _termvectors _upgrade _validate
+	_aliases _bulk/stream _component_template _index_template _ingest _template ingestion _mapping/field
+	_msearch/template _search/pipeline _search/template _cat/allocation _cat/fielddata _cat/nodeattrs
+	_cat/pending_tasks _cat/pit_segments _cat/plugins _cat/recovery _cat/repositories
+	_cat/segment_replication _cat/segments _cat/snapshots _cat/templates _list/indices _list/shards
+	hot_threads hotthreads reload_secure_settings usage _cluster/allocation _cluster/decommission
+	_cluster/pending_tasks _cluster/reroute _cluster/routing _cluster/settings/_describe _cluster/stats
+	_cluster/voting_config_exclusions`)
 
-// errNoRoute returns the error for an unknown path, which says if OpenSearch has it.
+// errNoRoute returns the error for an unknown path. If the path is an API of OpenSearch, the message
+// says that wlmsim lacks it.
 func (c *call) errNoRoute() error {
-	path, hint := strings.Trim(c.r.URL.Path, "/"), ""
-	if path == "_cat" || path == "_list" || slices.ContainsFunc(missingAPIs, func(api string) bool { return strings.Contains("/"+path+"/", "/"+api+"/") }) {
+	path := strings.Trim(c.r.URL.Path, "/")
+	inPath := func(api string) bool { return strings.Contains("/"+path+"/", "/"+api+"/") }
+	hint := ""
+	if path == "_cat" || path == "_list" || slices.ContainsFunc(missingAPIs, inPath) {
 		hint = ": wlmsim does not implement this OpenSearch API"
 	}
-	return cluster.Errorf(noHandler, "no handler found for uri [%s] and method [%s]%s", shorten(c.r.URL.RequestURI()), shorten(c.r.Method), hint)
+	return cluster.Errorf(noHandler, "no handler found for uri [%s] and method [%s]%s",
+		shorten(c.r.URL.RequestURI()), shorten(c.r.Method), hint)
 }

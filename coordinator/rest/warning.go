@@ -14,27 +14,30 @@ func (c *call) warn(text string) {
 	c.header("Warning", fmt.Sprintf("299 OpenSearch-%s-%s %+q", c.config.Version, buildHash, cut(text, maxReason/2)))
 }
 
-// skip names parts of the request that OpenSearch would evaluate and the simulator does not: in
-// a warning, or with [Config.Strict] in an error.
+// skip reports parts of the request that OpenSearch would evaluate and wlmsim does not. It adds them to
+// the Warning header, or returns an error if [Config.Strict] is set.
 func (c *call) skip(parts ...string) error {
 	if len(parts) > 0 && c.config.Strict {
-		return cluster.Errorf(cluster.IllegalArgument, "wlmsim does not evaluate %s; without --strict this is a warning", strings.Join(parts, ", "))
+		return cluster.Errorf(cluster.IllegalArgument,
+			"wlmsim does not evaluate %s; without --strict this is a warning", strings.Join(parts, ", "))
 	}
 	c.note(parts...)
 	return nil
 }
 
-// note is skip for what the client has not asked for explicitly: it is never an error.
+// note adds parts to the Warning header like [call.skip], but never fails, even with [Config.Strict]. It
+// is for omissions that should not stop a request, such as a default column.
 func (c *call) note(parts ...string) {
 	for _, part := range parts {
-		if len(c.skipped) < maxShown && !slices.Contains(c.skipped, part) {
-			c.skipped = append(c.skipped, part)
-			c.warn("wlmsim did not evaluate " + strings.Join(c.skipped, " and ")) // some clients split at commas
+		if len(c.unevaluated) < maxShown && !slices.Contains(c.unevaluated, part) {
+			c.unevaluated = append(c.unevaluated, part)
+			// The parts are joined with "and" because some clients split the header at commas.
+			c.warn("wlmsim did not evaluate " + strings.Join(c.unevaluated, " and "))
 		}
 	}
 }
 
-// skipParams is skip for those of some parameters that the request has.
+// skipParams calls [call.skip] for each named query parameter that is present and not "false".
 func (c *call) skipParams(names ...string) error {
 	var given []string
 	for _, name := range names {
@@ -45,19 +48,27 @@ func (c *call) skipParams(names ...string) error {
 	return c.skip(given...)
 }
 
-// ignored returns the methods of a template or a pipeline, which applications put when they start.
-func ignored(what string) methods {
+// acceptWithoutStoring returns the endpoints of a template or pipeline API. Applications create these at
+// start-up, so writes succeed with a warning. Nothing is stored, so reads get a 404.
+func acceptWithoutStoring(what string) methods {
 	accept := func(c *call) error {
 		c.answer = acknowledged{true}
 		return c.skip(what + " [" + c.vars.get("name") + "]")
 	}
 	missing := func(c *call) error {
-		return cluster.Errorf(cluster.ResourceNotFound, "%s matching [%s] not found: wlmsim does not store them", what, c.vars.get("name"))
+		return cluster.Errorf(cluster.ResourceNotFound, "%s matching [%s] not found: wlmsim does not store them",
+			what, c.vars.get("name"))
 	}
-	return methods{"PUT": {anyUser, accept}, "POST": {anyUser, accept}, "DELETE": {anyUser, accept}, "GET": {anyUser, missing}, "HEAD": {anyUser, missing}}
+	return methods{
+		"PUT":    {anyUser, accept},
+		"POST":   {anyUser, accept},
+		"DELETE": {anyUser, accept},
+		"GET":    {anyUser, missing},
+		"HEAD":   {anyUser, missing},
+	}
 }
 
-// skipMetrics is skip for the requested metrics that are not among the simulated ones.
+// skipMetrics calls [call.skip] for each requested metric that is not among the simulated ones.
 func (c *call) skipMetrics(requested []string, simulated ...string) error {
 	var skipped []string
 	for _, metric := range requested {
@@ -68,8 +79,9 @@ func (c *call) skipMetrics(requested []string, simulated ...string) error {
 	return c.skip(skipped...)
 }
 
-// noteTimeouts warns of the timeouts that a change of the cluster state has outlasted, and of those
-// with which it would have stayed in OpenSearch's queue for longer.
+// noteTimeouts warns of timeout parameters that would have mattered in OpenSearch: those that a cluster
+// state update took longer than, and those that would have let it wait longer in the queue before it
+// timed out.
 func (c *call) noteTimeouts(took time.Duration, err error) {
 	for _, name := range changeParams {
 		limit := c.duration(name, -1)
