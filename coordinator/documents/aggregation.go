@@ -9,31 +9,38 @@ import (
 
 const noStats = `"count":0,"min":null,"max":null,"avg":null,"sum":0.0`
 
-// shapes have the answers of aggregations that found nothing. After a colon is the name of an
-// aggregation under typed_keys, by which typed clients decode it, if that is another.
-var shapes = []struct{ members, aggregations string }{
+// emptyResults has the JSON members of each aggregation's result when it finds nothing. An entry
+// such as terms:sterms gives, after the colon, the type that typed_keys reports if that differs from
+// the aggregation's name. Typed clients decode a result by this type.
+var emptyResults = []struct{ members, aggregations string }{
 	{`"doc_count_error_upper_bound":0,"sum_other_doc_count":0,"buckets":[]`, "terms:sterms multi_terms"},
 	{`"doc_count":0,"bg_count":0,"buckets":[]`, "significant_terms:sigsterms significant_text:sigsterms"},
 	{`"buckets":[],"interval":"1s"`, "auto_date_histogram"},
-	{`"buckets":[]`, `adjacency_matrix composite date_histogram date_range filters geo_distance geohash_grid geohex_grid geotile_grid
-		histogram ip_range range rare_terms:srareterms variable_width_histogram`},
-	{`"doc_count":0`, "children diversified_sampler:sampler filter global missing nested parent reverse_nested sampler"},
+	{`"buckets":[]`, `adjacency_matrix composite date_histogram date_range filters geo_distance geohash_grid
+		geohex_grid geotile_grid histogram ip_range range rare_terms:srareterms variable_width_histogram`},
+	{`"doc_count":0`, `children diversified_sampler:sampler filter global missing nested parent reverse_nested
+		sampler`},
 	{`"doc_count":0,"fields":[]`, "matrix_stats"},
-	{`"value":null`, `avg max min sum median_absolute_deviation scripted_metric weighted_avg avg_bucket:simple_value sum_bucket:simple_value
+	{`"value":null`, `avg max min sum median_absolute_deviation scripted_metric weighted_avg
+		avg_bucket:simple_value sum_bucket:simple_value
 		bucket_script bucket_selector bucket_sort cumulative_sum derivative moving_avg moving_fn serial_diff`},
 	{`"value":null,"keys":[]`, "max_bucket:bucket_metric_value min_bucket:bucket_metric_value"},
 	{`"value":0`, "cardinality value_count"}, // clients decode these as integers
 	{`"values":{}`, "percentiles:tdigest_percentiles percentile_ranks:tdigest_percentile_ranks percentiles_bucket"},
 	{noStats, "stats stats_bucket"},
-	{noStats + `,"sum_of_squares":null,"variance":null,"variance_population":null,"variance_sampling":null,"std_deviation":null,` +
-		`"std_deviation_population":null,"std_deviation_sampling":null`, "extended_stats extended_stats_bucket"},
+	{
+		noStats + `,"sum_of_squares":null,"variance":null,"variance_population":null,"variance_sampling":null,` +
+			`"std_deviation":null,"std_deviation_population":null,"std_deviation_sampling":null`,
+		"extended_stats extended_stats_bucket",
+	},
 	{`"hits":{"total":{"value":0,"relation":"eq"},"max_score":null,"hits":[]}`, "top_hits"},
 	{`"count":0`, "geo_centroid"},
 	{``, "geo_bounds"},
 }
 
-// Aggregate returns the answer to aggregations as JSON. None is evaluated: each has empty
-// buckets or no value. With typed, names have their type in front, which can depend on the views.
+// Aggregate returns the results of aggregations as JSON. None is evaluated: each has empty buckets or no
+// value. If typed is set (typed_keys), each name is prefixed with its type, which can depend on the
+// mapping of the first view.
 func (s *Search) Aggregate(aggregations any, typed bool, views []View) ([]byte, error) {
 	c := compiler{Search: s}
 	if len(views) > 0 {
@@ -47,7 +54,8 @@ func (c *compiler) aggregate(aggregations any, typed bool) object {
 	answers := object{}
 	for name, v := range members(aggregations) {
 		definition, _ := v.(object)
-		types := slices.DeleteFunc(slices.Sorted(maps.Keys(definition)), func(key string) bool { return key == "aggs" || key == "aggregations" || key == "meta" })
+		notAType := func(key string) bool { return key == "aggs" || key == "aggregations" || key == "meta" }
+		types := slices.DeleteFunc(slices.Sorted(maps.Keys(definition)), notAType)
 		if len(types) != 1 {
 			c.fail(malformed("Expected one definition for aggregation [%s] but found %v", name, types))
 			continue
@@ -73,10 +81,11 @@ func (c *compiler) aggregate(aggregations any, typed bool) object {
 // emptyAnswer returns the answer to one aggregation, and its type under typed_keys.
 func (c *compiler) emptyAnswer(aggregation string, v any) (prefix string, answer object) {
 	answer = object{}
-	for _, shape := range shapes {
+	for _, shape := range emptyResults {
 		for entry := range strings.FieldsSeq(shape.aggregations) {
 			if name, other, _ := strings.Cut(entry, ":"); name == aggregation {
-				prefix, answer = cmp.Or(other, name), Decode([]byte("{"+shape.members+"}")).(object)
+				prefix = cmp.Or(other, name)
+				answer = Decode([]byte("{" + shape.members + "}")).(object)
 			}
 		}
 	}
@@ -88,8 +97,8 @@ func (c *compiler) emptyAnswer(aggregation string, v any) (prefix string, answer
 	case !ok:
 		c.fail(malformed("Expected [START_OBJECT] under [%s]", aggregation))
 	case aggregation == "filter":
-		c.compile(body) // for its errors
-	case f != nil && f.onlyWords() && aggregation != "significant_text":
+		c.compile(body) // The filter is compiled only to validate it.
+	case f != nil && f.lacksFieldData() && aggregation != "significant_text":
 		c.fail(errText(f))
 	case answer["buckets"] != nil && (body["keyed"] == true || named && aggregation == "filters"):
 		answer["buckets"] = object{}

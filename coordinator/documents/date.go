@@ -11,19 +11,26 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// dates reads dates.
-type dates struct {
-	formats string // separated by ||; "": ISO 8601 or milliseconds
+// dateParser parses the dates of documents and queries.
+type dateParser struct {
+	formats string // The formats are separated by ||. The default is ISO 8601 or epoch milliseconds.
 	zone    *time.Location
-	up      bool // what a date leaves open is as late as possible
+	roundUp bool // A date without a time, or with part of one, means the last millisecond that it covers.
 }
 
 var (
-	isoFormat  = regexp.MustCompile(`^(strict_)?date(_optional_time(_nanos)?|_time(_no_millis)?|_hour_minute_second(_millis)?)?$`)
+	isoFormat = regexp.MustCompile(
+		`^(strict_)?date(_optional_time(_nanos)?|_time(_no_millis)?|_hour_minute_second(_millis)?)?$`)
 	javaFormat = regexp.MustCompile(`^(yyyy|uuuu|dd|HH|mm|ss|\.SSS|XXX|'T'|MM(dd|[-/. ]|$)|[-/.: ])*$`)
-	isoDate    = regexp.MustCompile(`^(\d{4}(?:-\d\d(?:-\d\d(?:T\d\d(?::\d\d(?::\d\d)?)?)?)?)?)([.,]\d{1,9})?(Z|[+-]\d\d(?::?\d\d)?)?$`)
-	dateStep   = regexp.MustCompile(`^([-+]\d{0,9}|/)([yMwdhHms])`)
-	goLayout   = strings.NewReplacer("yyyy", "2006", "uuuu", "2006", "MM", "01", "dd", "02", "HH", "15", "mm", "04", "ss", "05", "SSS", "000", "XXX", "Z07:00", "'T'", "T")
+	// isoDate captures the date with its time, the fraction of a second, and the zone.
+	isoDate = regexp.MustCompile(
+		`^(\d{4}(?:-\d\d(?:-\d\d(?:T\d\d(?::\d\d(?::\d\d)?)?)?)?)?)([.,]\d{1,9})?(Z|[+-]\d\d(?::?\d\d)?)?$`)
+	dateStep = regexp.MustCompile(`^([-+]\d{0,9}|/)([yMwdhHms])`)
+	goLayout = strings.NewReplacer(
+		"yyyy", "2006", "uuuu", "2006", "MM", "01", "dd", "02",
+		"HH", "15", "mm", "04", "ss", "05", "SSS", "000",
+		"XXX", "Z07:00", "'T'", "T",
+	)
 	epochUnits = map[string]float64{"epoch_millis": 1, "epoch_second": 1000}
 )
 
@@ -34,7 +41,7 @@ func knownFormats(formats string) bool {
 }
 
 func isDate(formats, text string) bool {
-	_, err := dates{formats: formats, zone: time.UTC}.parse(text)
+	_, err := dateParser{formats: formats, zone: time.UTC}.parse(text)
 	return err == nil
 }
 
@@ -42,7 +49,7 @@ func errDate(format string, args ...any) error {
 	return cluster.Errorf("parse_exception", format, args...)
 }
 
-func (d dates) parse(text string) (time.Time, error) {
+func (d dateParser) parse(text string) (time.Time, error) {
 	formats := cmp.Or(d.formats, "strict_date_optional_time||epoch_millis")
 	for format := range strings.SplitSeq(formats, "||") {
 		if t, ok := d.parseAs(format, text); ok {
@@ -52,10 +59,10 @@ func (d dates) parse(text string) (time.Time, error) {
 	return time.Time{}, errDate("failed to parse date field [%s] with format [%s]", text, formats)
 }
 
-func (d dates) parseAs(format, text string) (time.Time, bool) {
+func (d dateParser) parseAs(format, text string) (time.Time, bool) {
 	if unit := epochUnits[format]; unit > 0 {
 		n, err := strconv.ParseFloat(text, 64)
-		if n *= unit; d.up && !strings.Contains(text, ".") {
+		if n *= unit; d.roundUp && !strings.Contains(text, ".") {
 			n += unit - 1
 		}
 		return time.UnixMilli(int64(n)), err == nil && strings.Trim(text, "-.0123456789") == ""
@@ -65,7 +72,7 @@ func (d dates) parseAs(format, text string) (time.Time, bool) {
 		layout = "2006-01-02T15:04:05"[:len(parts[1])] + ".000000000"[:len(parts[2])] + zoneLayouts[len(parts[3])]
 	}
 	t, err := time.ParseInLocation(layout, text, d.zone)
-	if d.up { // a missing month or day is the first, as in OpenSearch
+	if d.roundUp { // As in OpenSearch, only the time is rounded up: a missing month or day is still 1.
 		unit := "dhms."[len(timeParts.FindAllString(layout, 4))]
 		t = shift(t, unit, 1).Add(-time.Millisecond)
 	}
@@ -73,16 +80,16 @@ func (d dates) parseAs(format, text string) (time.Time, bool) {
 }
 
 var (
-	zoneLayouts = []string{1: "Z07", 3: "Z07", 5: "Z0700", 6: "Z07:00"} // by the length of a zone
+	zoneLayouts = []string{1: "Z07", 3: "Z07", 5: "Z0700", 6: "Z07:00"} // The index is the length of the zone's text.
 	timeParts   = regexp.MustCompile(`15|04|05|\.00`)
 )
 
-// calculate reads a date of a query, such as now-1d/d or 2011-09-23||+1M.
-func (d dates) calculate(text string, now time.Time) (t time.Time, err error) {
+// calculate parses a date of a query, which may use date math, such as now-1d/d or 2011-09-23||+1M.
+func (d dateParser) calculate(text string, now time.Time) (t time.Time, err error) {
 	steps, relative := strings.CutPrefix(text, "now")
 	if t = now.In(d.zone); !relative {
 		text, steps, relative = strings.Cut(text, "||")
-		t, err = dates{d.formats, d.zone, d.up && !relative}.parse(text)
+		t, err = dateParser{d.formats, d.zone, d.roundUp && !relative}.parse(text)
 	}
 	for steps != "" && err == nil {
 		step := dateStep.FindStringSubmatch(steps)
@@ -92,13 +99,13 @@ func (d dates) calculate(text string, now time.Time) (t time.Time, err error) {
 		steps = steps[len(step[0]):]
 		switch unit := step[2][0]; step[1] {
 		case "/":
-			if t = truncate(t, unit); d.up {
+			if t = truncate(t, unit); d.roundUp {
 				t = shift(t, unit, 1).Add(-time.Millisecond)
 			}
 		case "+", "-":
 			steps = step[1] + "1" + step[2] + steps
 		default:
-			n, _ := strconv.Atoi(step[1]) // at most nine digits
+			n, _ := strconv.Atoi(step[1]) // It cannot fail, because dateStep allows at most nine digits.
 			t = shift(t, unit, n)
 		}
 	}
@@ -112,7 +119,7 @@ func shift(t time.Time, unit byte, n int) time.Time {
 		return shift(t, 'M', 12*n)
 	case 'M':
 		later := t.AddDate(0, n, 0)
-		if later.Day() != t.Day() { // the month is shorter
+		if later.Day() != t.Day() { // The target month is too short, so use its last day.
 			return later.AddDate(0, 0, -later.Day())
 		}
 		return later
@@ -121,7 +128,10 @@ func shift(t time.Time, unit byte, n int) time.Time {
 	case 'd':
 		return t.AddDate(0, 0, n)
 	}
-	return t.Add(time.Duration(n) * map[byte]time.Duration{'h': time.Hour, 'H': time.Hour, 'm': time.Minute, 's': time.Second, '.': time.Millisecond}[unit])
+	lengths := map[byte]time.Duration{
+		'h': time.Hour, 'H': time.Hour, 'm': time.Minute, 's': time.Second, '.': time.Millisecond,
+	}
+	return t.Add(time.Duration(n) * lengths[unit])
 }
 
 func truncate(t time.Time, unit byte) time.Time {

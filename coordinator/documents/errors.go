@@ -2,14 +2,14 @@ package documents
 
 import "github.com/wlmsim/wlmsim/cluster"
 
-// Kinds of errors, named as in OpenSearch.
+// These error kinds are named as in OpenSearch.
 const (
-	BadDocument  cluster.Kind = "mapper_parsing_exception"          // or a bad mapping
-	UnknownField cluster.Kind = "strict_dynamic_mapping_exception"  // in a document
-	Conflict     cluster.Kind = "version_conflict_engine_exception" // the condition of a write is not met
-	Missing      cluster.Kind = "document_missing_exception"        // for an update
-	Full         cluster.Kind = "circuit_breaking_exception"        // the store is at its capacity
-	BadQuery     cluster.Kind = "query_shard_exception"             // it does not fit the mapping
+	BadDocument  cluster.Kind = "mapper_parsing_exception"          // A document or a mapping is invalid.
+	UnknownField cluster.Kind = "strict_dynamic_mapping_exception"  // A strict mapping lacks a field of the document.
+	Conflict     cluster.Kind = "version_conflict_engine_exception" // The condition of a write is not met.
+	Missing      cluster.Kind = "document_missing_exception"        // An update found no document.
+	Full         cluster.Kind = "circuit_breaking_exception"        // The store is at its capacity.
+	BadQuery     cluster.Kind = "query_shard_exception"             // A query does not fit the mapping.
 )
 
 func malformed(format string, args ...any) error {

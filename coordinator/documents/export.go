@@ -13,20 +13,25 @@ import (
 type exportedView struct {
 	Index           cluster.Index
 	Filter, Mapping []byte
-	Guessed         map[string]bool // by path
+	Guessed         map[string]bool // This has field.guessed for each path.
 	Documents       []Document
 }
 
 // Export encodes a view for [Import].
 func (v View) Export() []byte {
-	x := exportedView{Index: *v.Index, Filter: encode(v.Filter), Mapping: encode(v.mapping.definition("")), Guessed: map[string]bool{}}
+	x := exportedView{
+		Index:   *v.Index,
+		Filter:  encode(v.Filter),
+		Mapping: encode(v.mapping.definition("")),
+		Guessed: map[string]bool{},
+	}
 	for path, f := range v.mapping {
 		x.Guessed[path] = f.guessed
 	}
 	for _, d := range v.documents {
 		x.Documents = append(x.Documents, *d)
 	}
-	data, _ := json.Marshal(x) // an index has been encoded before, for the cluster state
+	data, _ := json.Marshal(x) // It cannot fail: the index has already been encoded for the cluster state.
 	return data
 }
 

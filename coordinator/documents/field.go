@@ -12,12 +12,12 @@ import (
 // field is a field of a mapping.
 type field struct {
 	path, typ string
-	params    object   // as they were given
+	params    object   // These are the mapping parameters, as the client sent them.
 	children  []string // names of its properties or subfields
-	guessed   bool     // a dynamic template might have given it another type
+	guessed   bool     // It was mapped dynamically, and a dynamic template might have given it another type.
 }
 
-// integerBits are the sizes of the types of integers.
+// integerBits has the width of each integer type.
 var integerBits = map[string]int{"long": 64, "integer": 32, "short": 16, "byte": 8}
 
 func (f *field) param(name string) string { return textOf(f.params[name]) }
@@ -32,8 +32,9 @@ func (f *field) childrenKey() string {
 	return "fields"
 }
 
-// onlyWords reports whether a field can be neither sorted by nor aggregated.
-func (f *field) onlyWords() bool {
+// lacksFieldData reports whether f is a text field without fielddata, which cannot be used for sorting
+// or aggregations.
+func (f *field) lacksFieldData() bool {
 	return f.typ == "text" && !f.guessed && f.param("fielddata") != "true"
 }
 
@@ -67,14 +68,15 @@ func (f *field) term(v any) (any, error) {
 	return term, err
 }
 
-// bound converts a value of a query. Unlike a term, it can have a fraction in a field of integers.
+// bound converts a value of a query to the type of the field. Unlike [field.term], it keeps a fraction
+// for an integer field, so that a range such as "greater than 1.5" is exact.
 func (f *field) bound(v any) (any, error) {
 	text := textOf(v)
 	switch _, isObject := v.(object); {
 	case isObject:
 		return nil, illegal("an object is not a valid value of type [%s]", f.typ)
 	case f.typ == "date":
-		t, err := dates{formats: f.param("format"), zone: time.UTC}.parse(text)
+		t, err := dateParser{formats: f.param("format"), zone: time.UTC}.parse(text)
 		return t.UnixMilli(), err
 	case f.typ == "boolean" && text == "true":
 		return int64(1), nil
@@ -105,7 +107,8 @@ var word = regexp.MustCompile(`[\p{Han}\p{Hiragana}\p{So}]|(?:[^\PL\p{Han}\p{Hir
 
 func appendWords(terms []any, text string) []any {
 	for part := range strings.FieldsSeq(strings.ToLower(text)) {
-		if strings.TrimLeft(part, "abcdefghijklmnopqrstuvwxyz0123456789") == "" { // most are, and the expression is slow
+		// Most parts are plain ASCII words, which can skip the slow regular expression.
+		if strings.TrimLeft(part, "abcdefghijklmnopqrstuvwxyz0123456789") == "" {
 			terms = append(terms, part)
 			continue
 		}
@@ -116,7 +119,7 @@ func appendWords(terms []any, text string) []any {
 	return terms
 }
 
-// terms returns what a document has in a field: for a text, its words.
+// terms returns a document's values for the field. A text field has one term per word.
 func (f *field) terms(d *Document) (terms []any) {
 	for _, v := range d.values {
 		switch {

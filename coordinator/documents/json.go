@@ -12,8 +12,8 @@ import (
 // object is a decoded JSON object.
 type object = map[string]any
 
-// Decode decodes JSON as this package takes it: numbers keep their digits. It returns nil for
-// a text that is empty or invalid.
+// Decode decodes JSON into the form that this package expects, in which numbers are json.Number values
+// and so keep their digits. It returns nil if the text is empty or invalid.
 func Decode(text []byte) (v any) {
 	if len(text) == 0 {
 		return nil
@@ -30,11 +30,11 @@ func encode(v any) []byte {
 	var out bytes.Buffer
 	e := json.NewEncoder(&out)
 	e.SetEscapeHTML(false)
-	_ = e.Encode(v) // it was decoded from JSON
+	_ = e.Encode(v) // It cannot fail, because v was decoded from JSON.
 	return bytes.TrimSpace(out.Bytes())
 }
 
-// members iterates over an object in the order of its names. Other values have none.
+// members iterates over the members of an object, sorted by name. It yields nothing for any other value.
 func members(v any) iter.Seq2[string, any] {
 	o, _ := v.(object)
 	return func(yield func(string, any) bool) {
@@ -46,7 +46,8 @@ func members(v any) iter.Seq2[string, any] {
 	}
 }
 
-// listOf returns the elements of an array, none for null, and any other value alone.
+// listOf returns the elements of an array. It returns nil for null, and wraps any other value in a list
+// of one.
 func listOf(v any) []any {
 	if list, ok := v.([]any); ok || v == nil {
 		return list
@@ -54,7 +55,7 @@ func listOf(v any) []any {
 	return []any{v}
 }
 
-// textOf returns a value without quotes, and "" for null: OpenSearch takes "5" for 5.
+// textOf returns a value as unquoted text, and "" for null. OpenSearch treats "5" and 5 alike.
 func textOf(v any) string {
 	if text, ok := v.(string); ok || v == nil {
 		return text

@@ -9,26 +9,30 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// mapping has the fields of an index by their dotted paths; that of the document is "". Views
-// share it, so it is cloned before a change.
+// mapping has the fields of an index, keyed by their dotted paths. The root object has the path "".
+// Views share a mapping, so it must be cloned before a change.
 type mapping map[string]*field
 
-// Bounds of a mapping. The depth is OpenSearch's default, and its 1,000 fields can be raised.
+// maxFields and maxDepth bound a mapping. The depth is OpenSearch's default. OpenSearch allows 1,000
+// fields by default, but a setting can raise that, so more are allowed here.
 const maxFields, maxDepth = 10000, 20
 
 var fieldTypes = strings.Fields(`
-	alias binary boolean byte completion constant_keyword date date_nanos date_range double double_range flat_object float float_range
-	geo_point geo_shape half_float integer integer_range ip ip_range join keyword knn_vector long long_range match_only_text nested object
-	percolator rank_feature rank_features scaled_float search_as_you_type semantic short text token_count unsigned_long version wildcard xy_point xy_shape`)
+	alias binary boolean byte completion constant_keyword date date_nanos date_range double double_range
+	flat_object float float_range geo_point geo_shape half_float integer integer_range ip ip_range join
+	keyword knn_vector long long_range match_only_text nested object percolator rank_feature
+	rank_features scaled_float search_as_you_type semantic short text token_count unsigned_long version
+	wildcard xy_point xy_shape`)
 
 func newMapping() mapping { return mapping{"": {typ: "object"}} }
 
-// CheckMapping returns what a mapping has that is not evaluated, or an error if it is invalid.
+// CheckMapping validates a mapping, and returns the names of its parts that are not evaluated.
 func CheckMapping(definition any) (skipped []string, err error) {
 	for name := range members(definition) {
 		switch name {
 		case "properties", "dynamic", "date_detection", "_meta", "enabled":
-		case "dynamic_templates", "dynamic_date_formats", "numeric_detection", "derived", "_source", "_routing", "_field_names":
+		case "dynamic_templates", "dynamic_date_formats", "numeric_detection", "derived",
+			"_source", "_routing", "_field_names":
 			skipped = append(skipped, "mapping ["+name+"]")
 		default:
 			return nil, cluster.Errorf(BadDocument, "Root mapping definition has unsupported parameters:  [%s]", name)
@@ -37,11 +41,12 @@ func CheckMapping(definition any) (skipped []string, err error) {
 	return skipped, newMapping().merge("", definition)
 }
 
-// PutMapping adds to the mappings of indices, of all or of none.
+// PutMapping merges a definition into the mappings of indices. After an error, none has changed.
 func (s *Store) PutMapping(indices []*cluster.Index, definition any) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	merged, growth := make([]mapping, len(indices)), 0
+	merged := make([]mapping, len(indices))
+	growth := 0
 	for i, x := range indices {
 		merged[i] = maps.Clone(s.indexLocked(x).mapping)
 		if err := merged[i].merge("", definition); err != nil {
@@ -58,7 +63,8 @@ func (s *Store) PutMapping(indices []*cluster.Index, definition any) error {
 	return nil
 }
 
-// Mapping returns the mapping of an index as JSON. For a nil store it is that of its creation.
+// Mapping returns the mapping of an index as JSON. A nil store returns the mapping with which the index
+// was created.
 func (s *Store) Mapping(x *cluster.Index) []byte {
 	if s == nil {
 		return []byte(cmp.Or(x.Mapping, "{}"))
@@ -69,7 +75,8 @@ func (s *Store) Mapping(x *cluster.Index) []byte {
 }
 
 func (m mapping) definition(path string) object {
-	f, all, inner := m[path], object{}, object{}
+	f := m[path]
+	all, inner := object{}, object{}
 	maps.Copy(all, f.params)
 	for _, name := range f.children {
 		inner[name] = m.definition(join(path, name))
@@ -83,14 +90,16 @@ func (m mapping) definition(path string) object {
 	return all
 }
 
-// merge adds a field with all below it. A type never changes.
+// merge adds the definition of a field, with all its properties and subfields. It fails if that would
+// change the type of an existing field.
 func (m mapping) merge(path string, definition any) error {
 	given, ok := definition.(object)
 	f := &field{path: path, typ: cmp.Or(textOf(given["type"]), "object"), params: object{}}
 	old := cmp.Or(m[path], f)
 	switch {
 	case !ok:
-		return cluster.Errorf(BadDocument, "Expected map for property [fields] on field [%s] but got [%v]", path, definition)
+		return cluster.Errorf(BadDocument, "Expected map for property [fields] on field [%s] but got [%v]",
+			path, definition)
 	case !slices.Contains(fieldTypes, f.typ):
 		return cluster.Errorf(BadDocument, "No handler for type [%s] declared on field [%s]", f.typ, path)
 	case old.typ != f.typ && (given["type"] != nil || !old.isObject()):

@@ -5,24 +5,25 @@ import (
 	"github.com/wlmsim/wlmsim/internal/breaker"
 )
 
-// Bounds on what a store holds besides its current documents, in estimated bytes.
+// These constants bound what a store holds besides its current documents, in estimated bytes.
 const (
 	maxMappingBytes = 64 << 20
-	maxReaderBytes  = 3 * Capacity // with the documents that readers keep alive
+	maxReaderBytes  = 3 * Capacity // This includes the documents that readers keep alive.
 )
 
-// Estimated bytes of memory.
+// These constants estimate the memory of one element, in bytes.
 const (
 	valueBytes   = 32
 	hitBytes     = 80
 	sortKeyBytes = 64
 )
 
-// maxSkipped is more than a warning shows.
+// maxSkipped bounds [Search.Skipped]. A Warning header has room for fewer entries than this.
 const maxSkipped = 200
 
 func errFull(what string, wanted, limit int, advice string) error {
-	return cluster.Errorf(Full, "%v: %s", &breaker.Error{Label: what, Wanted: int64(wanted), Limit: int64(limit)}, advice)
+	tripped := &breaker.Error{Label: what, Wanted: int64(wanted), Limit: int64(limit)}
+	return cluster.Errorf(Full, "%v: %s", tripped, advice)
 }
 
 // Memory estimates the bytes that [Search.Run] needs if every document matches.
@@ -101,8 +102,8 @@ func (s *Store) setMappingLocked(in *index, m mapping) {
 	in.mapping, in.mappingBytes = m, size
 }
 
-// pinLocked counts a reader's memory: by is 1 when it opens and -1 when it closes. A document
-// counts once, however many readers have it.
+// pinLocked adds a reader's memory to the total if by is 1, and removes it if by is -1. A document
+// counts once, however many readers hold it.
 func (s *Store) pinLocked(r Reader, by int) {
 	pin := func(d *Document, bytes int) {
 		before := s.pins[d]

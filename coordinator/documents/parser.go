@@ -40,7 +40,8 @@ func (p *parser) parse() error {
 	return p.add(p.mapping[""], source, "true")
 }
 
-// add adds what a field has. dynamic says what happens to new fields below it.
+// add records the value v of a field, and recurses into arrays and objects. dynamic is the inherited
+// mapping parameter (true, false or strict) that decides what happens to unmapped fields.
 func (p *parser) add(f *field, v any, dynamic string) error {
 	switch list, many := v.([]any); {
 	case f.param("enabled") == "false":
@@ -56,7 +57,8 @@ func (p *parser) add(f *field, v any, dynamic string) error {
 		return p.addLeaf(f, v, true)
 	}
 	if _, ok := v.(object); !ok && v != nil {
-		return cluster.Errorf(BadDocument, "object mapping for [%s] tried to parse field [%[1]s] as object, but found a concrete value", f.path)
+		return cluster.Errorf(BadDocument,
+			"object mapping for [%s] tried to parse field [%[1]s] as object, but found a concrete value", f.path)
 	}
 	before := len(p.document.values)
 	for name, inner := range members(v) {
@@ -64,7 +66,7 @@ func (p *parser) add(f *field, v any, dynamic string) error {
 			return err
 		}
 	}
-	if f.typ == "nested" { // only a nested query finds them
+	if f.typ == "nested" { // Only a nested query could find these values.
 		p.document.values = p.document.values[:before]
 	}
 	return nil
@@ -74,18 +76,23 @@ func (p *parser) addMember(of *field, name string, v any, dynamic string) error 
 	if first, rest, dotted := strings.Cut(name, "."); dotted {
 		name, v = first, object{rest: v}
 	}
-	path, root := join(of.path, name), p.mapping[""]
+	path := join(of.path, name)
+	root := p.mapping[""]
 	switch {
 	case name == "":
 		return cluster.Errorf(BadDocument, "failed to parse: field name cannot be an empty string")
 	case slices.Contains(metadata, path):
-		return cluster.Errorf(BadDocument, "Field [%s] is a metadata field and cannot be added inside a document. Use the index API request parameters.", name)
+		return cluster.Errorf(BadDocument,
+			"Field [%s] is a metadata field and cannot be added inside a document. Use the index API request parameters.",
+			name)
 	case p.mapping[path] != nil:
 		return p.add(p.mapping[path], v, dynamic)
 	case dynamic == "strict":
-		return cluster.Errorf(UnknownField, "mapping set to strict, dynamic introduction of [%s] within [%s] is not allowed", name, cmp.Or(of.path, "_doc"))
+		return cluster.Errorf(UnknownField,
+			"mapping set to strict, dynamic introduction of [%s] within [%s] is not allowed",
+			name, cmp.Or(of.path, "_doc"))
 	}
-	definition := guess(v, root.param("date_detection") != "false")
+	definition := dynamicMapping(v, root.param("date_detection") != "false")
 	if definition == nil || dynamic == "false" {
 		return nil
 	}
@@ -99,12 +106,13 @@ func (p *parser) addMember(of *field, name string, v any, dynamic string) error 
 	return p.add(p.mapping[path], v, dynamic)
 }
 
-// guess returns the definition of a new field by its first value, or nil if it has none.
-func guess(v any, dates bool) object {
+// dynamicMapping infers the definition of a new field from its first value. It returns nil if the field
+// has no value.
+func dynamicMapping(v any, dates bool) object {
 	switch v := v.(type) {
 	case []any:
 		for _, one := range v {
-			if definition := guess(one, dates); definition != nil {
+			if definition := dynamicMapping(one, dates); definition != nil {
 				return definition
 			}
 		}
@@ -124,12 +132,14 @@ func guess(v any, dates bool) object {
 		} else if dates && isDate(slashes, v) {
 			return object{"type": "date", "format": slashes + "||epoch_millis", "print_format": "yyyy/MM/dd HH:mm:ss"}
 		}
-		return object{"type": "text", "fields": object{"keyword": object{"type": "keyword", "ignore_above": json.Number("256")}}}
+		keyword := object{"type": "keyword", "ignore_above": json.Number("256")}
+		return object{"type": "text", "fields": object{"keyword": keyword}}
 	}
 	return nil
 }
 
-// addLeaf adds a value to a field, to its subfields, and with copies to those of copy_to.
+// addLeaf adds a value to a field and its subfields. If copies is set, it also adds it to the fields in
+// copy_to.
 func (p *parser) addLeaf(f *field, v any, copies bool) error {
 	if v == nil {
 		v = f.params["null_value"]
@@ -142,9 +152,13 @@ func (p *parser) addLeaf(f *field, v any, copies bool) error {
 	}
 	term, err := f.term(v)
 	if err != nil && f.param("ignore_malformed") != "true" {
-		return cluster.Errorf(BadDocument, "failed to parse field [%s] of type [%s] in document with id '%s'. Preview of field's value: '%v'", f.path, f.typ, p.document.ID, v)
+		return cluster.Errorf(BadDocument,
+			"failed to parse field [%s] of type [%s] in document with id '%s'. Preview of field's value: '%v'",
+			f.path, f.typ, p.document.ID, v)
 	}
-	if longest, none := strconv.Atoi(f.param("ignore_above")); err == nil && (none != nil || utf8.RuneCountInString(textOf(v)) <= longest) {
+	longest, limitErr := strconv.Atoi(f.param("ignore_above")) // It fails if the field has no such limit.
+	tooLong := limitErr == nil && utf8.RuneCountInString(textOf(v)) > longest
+	if err == nil && !tooLong {
 		p.document.values = append(p.document.values, value{f.path, term})
 	}
 	var others []*field

@@ -4,15 +4,16 @@ import (
 	"time"
 )
 
-// Reader is what a point in time or a scroll keeps. Whether it is still open is up to the data nodes.
+// Reader holds the documents that a point in time or a scroll sees. The data nodes, not the store,
+// decide whether that context is still open.
 type Reader struct {
-	Views  []View  // of a point in time
-	Result *Result // of a scroll, with the hits that are left
+	Views  []View  // A point in time keeps a view of each index.
+	Result *Result // A scroll keeps the hits that it has not returned yet.
 }
 
 type reader struct {
 	Reader
-	pinned    Reader // as it was opened
+	pinned    Reader // This is the reader as it was opened, whose memory must be released on close.
 	keepAlive time.Duration
 	used      time.Time
 }
@@ -56,8 +57,8 @@ func (s *Store) expireLocked(grace time.Duration) {
 	}
 }
 
-// Read returns a reader, which is empty if there is none, and moves a scroll on by a page of
-// hits. The keep-alive restarts, and never shrinks.
+// Read returns the reader with an ID, or an empty one if there is none. For a scroll it returns the next
+// page of hits and advances. The keep-alive restarts, and never gets shorter.
 func (s *Store) Read(id string, page int, keepAlive time.Duration) Reader {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -65,7 +66,8 @@ func (s *Store) Read(id string, page int, keepAlive time.Duration) Reader {
 	if r == nil {
 		return Reader{}
 	}
-	r.keepAlive, r.used = max(keepAlive, r.keepAlive), time.Now()
+	r.keepAlive = max(keepAlive, r.keepAlive)
+	r.used = time.Now()
 	read := r.Reader
 	if r.Result != nil {
 		read.Result, r.Result = r.Result.Page(0, page), r.Result.Page(page, r.Result.Total)
@@ -84,7 +86,8 @@ func (s *Store) Close(id string) {
 	s.closeLocked(id)
 }
 
-// CloseAll forgets the readers of all scrolls, or else of all points in time.
+// CloseAll forgets the readers of all scrolls if scrolls is set, and otherwise those of all points in
+// time.
 func (s *Store) CloseAll(scrolls bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -14,14 +14,15 @@ type criterion struct {
 	descending bool
 	options    object
 
-	// For one view:
+	// These fields depend on the view; [compiler.sorting] sets them.
 	field   *field
 	missing any // the key of a document without a value
 }
 
 func (c *criterion) option(name string) string { return textOf(c.options[name]) }
 
-// missingIsGreatest reports where the documents without a value belong.
+// missingIsGreatest reports whether a document without a value compares greater than all others, before
+// a descending order reverses them.
 func (c *criterion) missingIsGreatest() bool {
 	return c.descending == (c.option("missing") == "_first")
 }
@@ -66,14 +67,16 @@ func (s *Search) readCriterion(path string, v any) error {
 	}
 	for name, v := range members(options) {
 		switch {
-		case name == "order" || name == "missing" || name == "unmapped_type" || name == "mode" && (v == "min" || v == "max"):
+		case name == "order" || name == "missing" || name == "unmapped_type":
+		case name == "mode" && (v == "min" || v == "max"):
 		case name == "mode" || name == "numeric_type" || strings.HasPrefix(name, "nested"):
 			s.skip("[%s] of sort [%s]", name, path)
 		default:
 			return malformed("[field_sort] unknown field [%s]", name)
 		}
 	}
-	s.order = append(s.order, criterion{path: path, options: options, descending: order == "DESC" || order == "" && path == "_score"})
+	descending := order == "DESC" || order == "" && path == "_score"
+	s.order = append(s.order, criterion{path: path, options: options, descending: descending})
 	return nil
 }
 
@@ -91,7 +94,8 @@ func (c *compiler) sorting() (order []criterion, after []any) {
 		switch v := c.After[i]; {
 		case v == nil || textOf(v) == textOf(by.show(by.missing)):
 			after = append(after, by.missing)
-		case v != textOf(v) && !by.field.isFloat() && by.field.typ != "keyword": // dates and booleans are shown as numbers
+		case v != textOf(v) && !by.field.isFloat() && by.field.typ != "keyword":
+			// Responses show dates and booleans as numbers, and clients send those back.
 			after = append(after, c.bound(&field{typ: "long"}, v, nil, false))
 		default:
 			after = append(after, c.bound(by.field, v, nil, false))
@@ -110,7 +114,7 @@ func (c *compiler) sortField(by *criterion) *field {
 		return &field{path: by.path, typ: by.option("unmapped_type")}
 	case f == nil:
 		c.fail(cluster.Errorf(BadQuery, "No mapping found for [%s] in order to sort on", by.path))
-	case f.onlyWords():
+	case f.lacksFieldData():
 		c.fail(errText(f))
 	case !f.evaluated():
 		c.skip("sort by field [%s] of type [%s]", by.path, f.typ)
@@ -157,7 +161,7 @@ func (c *criterion) key(h *Hit) any {
 	}
 }
 
-// show returns a key as an answer has it.
+// show converts a sort key to the form that a response shows.
 func (c *criterion) show(key any) any {
 	switch {
 	case key == math.Inf(1):

@@ -27,7 +27,8 @@ func ParseSourceFilter(v any) (f SourceFilter, err error) {
 			case ok && (name == "excludes" || name == "exclude"):
 				f.Excludes = append(f.Excludes, text)
 			default:
-				return f, malformed("[_source] must be true, false, field names, or an object with includes and excludes")
+				return f, malformed(
+					"[_source] must be true, false, field names, or an object with includes and excludes")
 			}
 		}
 	}
@@ -73,7 +74,7 @@ func (f SourceFilter) part(path string, v any) (part any, kept bool) {
 	return v, kept
 }
 
-// covers reports whether a pattern matches a field, or an object that has it.
+// covers reports whether a pattern matches a field, or an object that contains the field.
 func covers(pattern, path string) bool {
 	return cluster.MatchPattern(pattern, path) || cluster.MatchPattern(pattern+".*", path)
 }

@@ -12,7 +12,8 @@ import (
 	"github.com/wlmsim/wlmsim/coordinator"
 )
 
-// Capacity is the usual size of a store in bytes: enough for tests, and no danger to their machine.
+// Capacity is the usual size of a store, in bytes. It is enough for tests, and small enough not to
+// exhaust the memory of the machine that runs them.
 const Capacity = 64 << 20
 
 // Store has the documents and mappings of all indices. It is safe for concurrent use.
@@ -21,7 +22,7 @@ type Store struct {
 
 	mu      sync.Mutex
 	used    int
-	indices map[string]*index // by UUID
+	indices map[string]*index // The key is the index's UUID.
 	readers map[string]*reader
 
 	mappingBytes, readerBytes int
@@ -30,10 +31,10 @@ type Store struct {
 
 type index struct {
 	mapping   mapping
-	documents map[key]*Document // a deleted one stays without a source, for its version
-	writes    map[int]int64     // by shard
-	visible   []*Document       // to searches
-	stale     bool              // documents has changed since
+	documents map[key]*Document // A deleted document stays without a source, so that its version survives.
+	writes    map[int]int64     // This counts each shard's writes, and so is its next sequence number.
+	visible   []*Document       // Searches see these documents, as of the last refresh.
+	stale     bool              // documents has changed since the last refresh.
 
 	mappingBytes int
 }
@@ -48,11 +49,11 @@ type Document struct {
 	Index, ID, Routing string
 	Shard              int
 	Version, SeqNo     int64
-	Source             []byte // as it was written
+	Source             []byte // Source is the JSON exactly as it was written.
 	values             []value
 }
 
-// size returns how much of the capacity a document takes: about its memory.
+// size estimates a document's memory, which counts against the store's capacity.
 func (d *Document) size() int {
 	if d == nil {
 		return 0
@@ -60,9 +61,14 @@ func (d *Document) size() int {
 	return len(d.Source) + len(d.ID) + len(d.Routing) + valueBytes*len(d.values) + 128
 }
 
-// NewStore returns an empty store for so many bytes.
+// NewStore returns an empty store with a capacity in bytes.
 func NewStore(capacity int) *Store {
-	return &Store{capacity: capacity, indices: map[string]*index{}, readers: map[string]*reader{}, pins: map[*Document]int{}}
+	return &Store{
+		capacity: capacity,
+		indices:  map[string]*index{},
+		readers:  map[string]*reader{},
+		pins:     map[*Document]int{},
+	}
 }
 
 // Has reports whether the hits of an index come from the store: a client has created it, or has
@@ -79,7 +85,7 @@ func (s *Store) Has(x *cluster.Index) bool {
 func (s *Store) indexLocked(x *cluster.Index) *index {
 	if s.indices[x.UUID] == nil {
 		m := newMapping()
-		_ = m.merge("", Decode([]byte(x.Mapping))) // see CheckMapping
+		_ = m.merge("", Decode([]byte(x.Mapping))) // CheckMapping has validated it when the index was created.
 		s.indices[x.UUID] = &index{mapping: m, documents: map[key]*Document{}, writes: map[int]int64{}}
 	}
 	return s.indices[x.UUID]
@@ -116,14 +122,14 @@ func (s *Store) Get(x *cluster.Index, id, routing string) *Document {
 
 // Write is a change of one document.
 type Write struct {
-	Action      string // index, create, update or delete
+	Action      string // Action is index, create, update or delete.
 	ID, Routing string
-	Source      []byte // of an update: the fields to change
-	Upsert      []byte // what an update writes if there is no document; nil: it fails
-	Always      bool   // an update that changes nothing is a write, too
+	Source      []byte // Source is the document or, for an update, the fields to change.
+	Upsert      []byte // An update writes Upsert if there is no document, and fails if that is nil too.
+	Always      bool   // Always makes an update write a new version even if it changes nothing.
 
-	IfSeqNo, IfTerm *int64 // both or none
-	VersionType     string // external or external_gte, with Version; else the store counts
+	IfSeqNo, IfTerm *int64 // These must be set together, or not at all.
+	VersionType     string // If this is external or external_gte, Version replaces the store's own count.
 	Version         int64
 }
 
@@ -143,7 +149,15 @@ func (s *Store) Write(x *cluster.Index, w Write) (Written, error) {
 	if err != nil || result == "noop" {
 		return Written{old, result}, err
 	}
-	d := &Document{Index: x.Name, ID: w.ID, Routing: w.Routing, Shard: k.shard, Version: old.Version + 1, SeqNo: in.writes[k.shard], Source: bytes.Clone(source)}
+	d := &Document{
+		Index:   x.Name,
+		ID:      w.ID,
+		Routing: w.Routing,
+		Shard:   k.shard,
+		Version: old.Version + 1,
+		SeqNo:   in.writes[k.shard],
+		Source:  bytes.Clone(source),
+	}
 	if w.VersionType != "" {
 		d.Version = w.Version
 	}
@@ -155,7 +169,8 @@ func (s *Store) Write(x *cluster.Index, w Write) (Written, error) {
 	}
 	used := s.used + d.size() - in.documents[k].size()
 	if used > s.capacity {
-		return Written{}, errFull("documents", used, s.capacity, "wlmsim keeps documents in memory, so delete some documents or indices")
+		return Written{}, errFull("documents", used, s.capacity,
+			"wlmsim keeps documents in memory, so delete some documents or indices")
 	}
 	if p.cloned {
 		if err := s.checkMappingsLocked(p.mapping.size() - in.mappingBytes); err != nil {
@@ -163,7 +178,9 @@ func (s *Store) Write(x *cluster.Index, w Write) (Written, error) {
 		}
 		s.setMappingLocked(in, p.mapping)
 	}
-	s.used, in.documents[k], in.stale = used, d, true
+	s.used = used
+	in.documents[k] = d
+	in.stale = true
 	in.writes[k.shard]++
 	return Written{d, result}, nil
 }
@@ -202,7 +219,9 @@ func (w *Write) conflict(old *Document) string {
 	case w.IfSeqNo != nil && old.Source == nil:
 		return fmt.Sprintf("required seqNo [%d], primary term [%d]. but no document was found", *w.IfSeqNo, *w.IfTerm)
 	case w.IfSeqNo != nil && (*w.IfSeqNo != old.SeqNo || *w.IfTerm != 1):
-		return fmt.Sprintf("required seqNo [%d], primary term [%d]. current document has seqNo [%d] and primary term [1]", *w.IfSeqNo, *w.IfTerm, old.SeqNo)
+		return fmt.Sprintf(
+			"required seqNo [%d], primary term [%d]. current document has seqNo [%d] and primary term [1]",
+			*w.IfSeqNo, *w.IfTerm, old.SeqNo)
 	case w.VersionType == "external" && old.ID != "" && w.Version <= old.Version:
 		return fmt.Sprintf("current version [%d] is higher or equal to the one provided [%d]", old.Version, w.Version)
 	case w.VersionType == "external_gte" && w.Version < old.Version:
@@ -227,9 +246,9 @@ func overlay(old, change any) any {
 // View is an index as searches see it at one time.
 type View struct {
 	Index     *cluster.Index
-	Filter    any // a query that hits must also match, such as that of an alias; nil: none
+	Filter    any // Filter, unless nil, is a query that hits must also match, such as an alias's.
 	mapping   mapping
-	documents []*Document // by shard, then in the order of their writes
+	documents []*Document // These are sorted by shard, then in the order of their writes.
 }
 
 // Len returns the number of documents.
@@ -263,5 +282,7 @@ func (s *Store) Refresh(x *cluster.Index) {
 			in.visible = append(in.visible, d)
 		}
 	}
-	slices.SortFunc(in.visible, func(a, b *Document) int { return cmp.Or(a.Shard-b.Shard, cmp.Compare(a.SeqNo, b.SeqNo)) })
+	slices.SortFunc(in.visible, func(a, b *Document) int {
+		return cmp.Or(a.Shard-b.Shard, cmp.Compare(a.SeqNo, b.SeqNo))
+	})
 }
