@@ -27,8 +27,8 @@ func (d *dispatcher) asyncPeersFor(call *shardCall) (asyncPeers, bool) {
 // asyncCalls cancels the calls of [asyncPeers] when their common context ends. The search's
 // goroutine cannot, because it may be held at a step.
 type asyncCalls struct {
-	stop       func() bool    // detaches it from the context; nil before the first call
-	cancelling sync.WaitGroup // counts cancelAll until it has returned or cannot start
+	stop       func() bool    // stop detaches cancelAll from the context. It is nil before the first call.
+	cancelling sync.WaitGroup // This waits until cancelAll has returned, or can no longer start.
 
 	mu      sync.Mutex
 	cancels []func()

@@ -9,7 +9,14 @@ import (
 // runDFS runs the first phase of dfs_query_then_fetch, which costs a round trip and a task in
 // the search pool for each shard. It returns the plan of the query phase: the copies that responded.
 func (s *search) runDFS(ctx context.Context, p *plan) (*plan, error) {
-	request := wire.SearchRequest{Headers: s.headers(ctx), Search: s.name, Group: s.taggedGroup(), Phase: wire.DFS, Task: s.task.ID().Number, Timeout: s.limits.timeout}
+	request := wire.SearchRequest{
+		Headers: s.headers(ctx),
+		Search:  s.name,
+		Group:   s.taggedGroup(),
+		Phase:   wire.DFS,
+		Task:    s.task.ID().Number,
+		Timeout: s.limits.timeout,
+	}
 	calls, err := s.fanOut(ctx, p.calls(request, s.limits.concurrency), s.limits.concurrency)
 	if err != nil {
 		return nil, err

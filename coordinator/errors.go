@@ -18,7 +18,7 @@ const SearchFailed cluster.Kind = "search_phase_execution_exception"
 // Reasons of a [SearchError].
 const (
 	AllShardsFailed = "all shards failed"
-	PartialFailure  = "Partial shards failure" // partial results were not allowed
+	PartialFailure  = "Partial shards failure" // Some shards failed, and partial results were not allowed.
 )
 
 // OpenSearch's names of the phases, for [SearchError.Phase].
@@ -27,10 +27,10 @@ const phaseDFS, phaseQuery, phaseFetch = "dfs", "query", "fetch"
 // SearchError is the error of a search if all shards failed, if some did and
 // partial results were not allowed, or if the coordinator could not merge their results.
 type SearchError struct {
-	Phase    string // dfs, query or fetch
-	Reason   string // AllShardsFailed or PartialFailure, or "" with Cause
+	Phase    string // Phase is dfs, query, fetch or create_pit.
+	Reason   string // Reason is AllShardsFailed or PartialFailure. It is empty if Cause is set.
 	Failures []ShardFailure
-	Cause    *cluster.Error // why the results were not merged
+	Cause    *cluster.Error // Cause says why the results could not be merged.
 }
 
 // Error returns the reason and the first cause.

@@ -23,15 +23,22 @@ func (s *search) runLookups(ctx context.Context) error {
 		return nil
 	}
 	dispatch.TurnOf(ctx).Pass()
-	failures, headers := make([]error, len(lookups)), make(chan string, len(lookups))
+	failures := make([]error, len(lookups))
+	headers := make(chan string, len(lookups))
 	RunEach(len(lookups), len(lookups), func(i int) {
 		l := &lookups[i]
 		if failures[i] = s.checkLookupIndex(l.Index); failures[i] != nil {
 			return
 		}
 		nested := s.coordinator.newSearch(Request{
-			ID: NestedName(s.name, i), OpaqueID: s.request.OpaqueID, Index: l.Index, GroupHeader: s.groupHeader,
-			Query: l.Query, Routing: l.Routing, Lookups: l.Lookups, ServiceTime: l.ServiceTime,
+			ID:          NestedName(s.name, i),
+			OpaqueID:    s.request.OpaqueID,
+			Index:       l.Index,
+			GroupHeader: s.groupHeader,
+			Query:       l.Query,
+			Routing:     l.Routing,
+			Lookups:     l.Lookups,
+			ServiceTime: l.ServiceTime,
 		})
 		nested.parent = s
 		_, failures[i] = nested.serve(ctx)

@@ -14,23 +14,25 @@ import (
 // phaseOpenPoint is the [SearchError.Phase] of a point in time that cannot be opened.
 const phaseOpenPoint = "create_pit"
 
-// PointRequest is a request to open a point in time.
+// PointRequest is a request to open a point in time. Index, Options, Preference, Routing and
+// WantDocuments mean the same as in a [Request].
 type PointRequest struct {
-	Index               string               // as in [Request]
-	Options             cluster.IndexOptions // as in [Request]
-	KeepAlive           time.Duration        // after its last use; must be positive
+	Index               string
+	Options             cluster.IndexOptions
+	KeepAlive           time.Duration // KeepAlive runs from the point's last use, and must be positive.
 	Preference, Routing string
-	AllowPartial        bool // whether shards may be missing
-	WantDocuments       bool // as in [Request]
+	AllowPartial        bool // AllowPartial opens the point even if some shards fail.
+	WantDocuments       bool
 }
 
-// Point is a point in time.
+// Point is a point in time. Only [Coordinator.OpenPoint] sets Shards and Documents, which mean the same
+// as in a [Response].
 type Point struct {
 	ID        string
 	Created   time.Time
 	KeepAlive time.Duration
-	Shards    ShardSummary      // set by [Coordinator.OpenPoint] only
-	Documents map[string][]byte // set by [Coordinator.OpenPoint] only; as in [Response]
+	Shards    ShardSummary
+	Documents map[string][]byte
 }
 
 // OpenPoint opens a point in time. It needs no permit and has no outcome.
@@ -43,14 +45,21 @@ func (c *Coordinator) OpenPoint(ctx context.Context, r PointRequest) (point *Poi
 }
 
 func (s *search) openPoint(ctx context.Context, r *PointRequest) (*Point, error) {
-	s.request = Request{Index: r.Index, Options: r.Options, Preference: r.Preference, Routing: r.Routing, WantDocuments: r.WantDocuments}
+	s.request = Request{
+		Index:         r.Index,
+		Options:       r.Options,
+		Preference:    r.Preference,
+		Routing:       r.Routing,
+		WantDocuments: r.WantDocuments,
+	}
 	s.cross = s.remoteLegs()
 	p, documents, err := s.planPoint(ctx)
 	if err != nil {
 		return nil, err
 	}
 	opening := s.contextRequest(wire.OpenPoint, s.coordinator.newContextID())
-	opening.KeepAlive, opening.Point, opening.Task = r.KeepAlive, true, s.task.ID().Number
+	opening.KeepAlive, opening.Point = r.KeepAlive, true
+	opening.Task = s.task.ID().Number
 	calls, err := s.fanOut(ctx, p.calls(opening, 0), 0)
 	if err != nil {
 		s.freeAbandoned(ctx, requestedShards(calls), opening.Context)
@@ -64,9 +73,16 @@ func (s *search) openPoint(ctx context.Context, r *PointRequest) (*Point, error)
 		return nil, failure
 	}
 	return &Point{
-		ID:      pointID(opening.Context, placedShards(results)),
-		Created: s.started, KeepAlive: r.KeepAlive, Documents: documents,
-		Shards: ShardSummary{Total: p.totalShards, Successful: len(results), Failed: len(failures), Failures: failures},
+		ID:        pointID(opening.Context, placedShards(results)),
+		Created:   s.started,
+		KeepAlive: r.KeepAlive,
+		Documents: documents,
+		Shards: ShardSummary{
+			Total:      p.totalShards,
+			Successful: len(results),
+			Failed:     len(failures),
+			Failures:   failures,
+		},
 	}, nil
 }
 
@@ -86,7 +102,8 @@ func pointID(id wire.ContextID, shards []wire.PlacedShard) string {
 	slices.SortFunc(shards, byNode)
 	names := indicesOf(shards)
 	slices.Sort(names)
-	return (&wire.Contexts{Point: true, ID: id, Indices: strings.Join(slices.Compact(names), ","), Shards: shards}).Text()
+	contexts := &wire.Contexts{Point: true, ID: id, Indices: strings.Join(slices.Compact(names), ","), Shards: shards}
+	return contexts.Text()
 }
 
 // FreedPoint is the result of closing a point in time. It is successful if all
@@ -151,7 +168,8 @@ func (s *search) listPoints(ctx context.Context) ([]Point, error) {
 			continue
 		}
 		for _, x := range call.response.Points {
-			if created := time.UnixMilli(x.Created); points[x.ID].Created.IsZero() || created.Before(points[x.ID].Created) {
+			created := time.UnixMilli(x.Created)
+			if earliest := points[x.ID].Created; earliest.IsZero() || created.Before(earliest) {
 				points[x.ID] = Point{Created: created, KeepAlive: x.KeepAlive}
 			}
 			shards[x.ID] = append(shards[x.ID], wire.PlacedShard{Node: call.node, ShardID: x.Shard})

@@ -50,7 +50,8 @@ func ParsePreference(text string) (Preference, error) {
 		for number := range strings.SplitSeq(numbers, ",") {
 			n, err := strconv.Atoi(number)
 			if err != nil || n < 0 {
-				return p, cluster.Errorf(cluster.IllegalArgument, "For input string: %q in preference [%s]", number, text)
+				return p, cluster.Errorf(cluster.IllegalArgument, "For input string: %q in preference [%s]",
+					number, text)
 			}
 			p.shards = append(p.shards, n)
 		}
@@ -96,9 +97,11 @@ func (p *Preference) pick(s *cluster.State, self string, index *cluster.Index, s
 	case preferred != nil:
 		return preferred, nil
 	case p.kind == onlyNodes:
-		return nil, cluster.Errorf(cluster.IllegalArgument, "no data nodes with criteria [%s] found for shard: [%s][%d]", p.nodes, index.Name, shard)
+		return nil, cluster.Errorf(cluster.IllegalArgument,
+			"no data nodes with criteria [%s] found for shard: [%s][%d]", p.nodes, index.Name, shard)
 	}
-	return nil, cluster.Errorf(NoShardAvailable, "no shard available for [%s][%d] that matches the preference", index.Name, shard)
+	return nil, cluster.Errorf(NoShardAvailable, "no shard available for [%s][%d] that matches the preference",
+		index.Name, shard)
 }
 
 // matches reports whether the preference names a copy. n is nil if its node is not in

@@ -18,10 +18,16 @@ const maxSentQuery = 4096
 // queryRequest returns the request of the query phase, without shards.
 func (s *search) queryRequest(ctx context.Context) wire.SearchRequest {
 	r := wire.SearchRequest{
-		Headers: s.headers(ctx), Search: s.name, Group: s.taggedGroup(),
-		Query: s.request.Query, From: s.request.From, Size: s.request.Size,
-		ServiceTime: s.request.ServiceTime, Service: s.request.Service,
-		Timeout: s.limits.timeout, Task: s.task.ID().Number,
+		Headers:     s.headers(ctx),
+		Search:      s.name,
+		Group:       s.taggedGroup(),
+		Query:       s.request.Query,
+		From:        s.request.From,
+		Size:        s.request.Size,
+		ServiceTime: s.request.ServiceTime,
+		Service:     s.request.Service,
+		Timeout:     s.limits.timeout,
+		Task:        s.task.ID().Number,
 	}
 	if len(r.Query) > maxSentQuery {
 		digest := sha256.Sum256(r.Query)

@@ -37,10 +37,13 @@ func (s *search) searchMinimized(ctx context.Context) (*Response, error) {
 		responses = append(responses, r)
 	}
 	r := mergeResponses(responses, from, size)
-	if len(responses) > 0 && len(s.cross.local)+len(s.cross.legs) > 1 { // a single cluster's response needs no reduce phase
+	// A single cluster's response needs no further reduce phase.
+	if len(responses) > 0 && len(s.cross.local)+len(s.cross.legs) > 1 {
 		r.ReducePhases++
 	}
-	r.Took, r.Group, r.Permit = time.Since(s.started), s.group, s.permit.Held()
+	r.Took = time.Since(s.started)
+	r.Group = s.group
+	r.Permit = s.permit.Held()
 	return r, nil
 }
 
@@ -78,7 +81,9 @@ func mergeResponses(responses []*Response, from, size int) *Response {
 	}
 	sum.Total, sum.Relation = trackedTotal(sum.Count)
 	sortFailures(sum.Shards.Failures)
-	slices.SortStableFunc(sum.Hits, func(a, b Hit) int { return cmp.Or(cmp.Compare(b.Score, a.Score), cmp.Compare(a.Index, b.Index)) })
+	slices.SortStableFunc(sum.Hits, func(a, b Hit) int {
+		return cmp.Or(cmp.Compare(b.Score, a.Score), cmp.Compare(a.Index, b.Index))
+	})
 	sum.Hits = sum.Hits[min(from, len(sum.Hits)):min(from+size, len(sum.Hits))]
 	return sum
 }

@@ -108,12 +108,14 @@ func (s *search) sendCall(ctx context.Context, call *shardCall) (*wire.SearchAns
 	if call.request.Phase != wire.Free {
 		ctx = context.WithoutCancel(ctx) // as in OpenSearch, a cancellation does not reach remote tasks
 	}
-	prefix, r := alias+":", call.request
+	prefix := alias + ":"
+	r := call.request
 	r.Shards = slices.Clone(r.Shards)
 	for i := range r.Shards {
 		r.Shards[i].Index = strings.TrimPrefix(r.Shards[i].Index, prefix)
 	}
-	response, err := s.coordinator.config.Remotes.Send(ctx, alias, &RemoteRequest{Name: s.name, Shards: &r, Node: strings.TrimPrefix(call.node, prefix)})
+	request := &RemoteRequest{Name: s.name, Shards: &r, Node: strings.TrimPrefix(call.node, prefix)}
+	response, err := s.coordinator.config.Remotes.Send(ctx, alias, request)
 	if err != nil {
 		return nil, err
 	}

@@ -13,34 +13,47 @@ const MaxTrackedHits = 10000
 // Request is a search, a count, or the next page of a scroll. The principal is in
 // the context.
 type Request struct {
-	ID          string               // name of the search in steps and messages; "": the coordinator assigns a number
-	OpaqueID    string               // X-Opaque-Id, shown in task lists
-	Index       string               // comma-separated names and patterns; "": all
-	Options     cluster.IndexOptions // how Index is resolved
-	GroupHeader string               // workloadGroupId
-	Query       []byte               // in canonical form; must not be changed until the search returns
-	From, Size  int                  // range of hits to return; ignored for a count
-	ServiceTime time.Duration        // service time of each shard; negative: random, see Service
-	// Service is the distribution of random service times; the zero value: that
-	// of the index.
-	Service      cluster.ServiceTime
-	SlowestShard time.Duration // if positive, one shard takes this long instead
-	AllowPartial *bool         // whether shards may fail; nil: the cluster's default
-	Count        bool          // return the number of hits only
-	DFS          bool          // search_type is dfs_query_then_fetch
+	// ID names the search in steps and messages. If it is empty, the coordinator assigns a number.
+	ID string
+	// OpaqueID is the X-Opaque-Id header, which task lists show.
+	OpaqueID string
+	// Index has comma-separated names and patterns. If it is empty, all indices are searched.
+	Index string
+	// Options says how Index is resolved.
+	Options cluster.IndexOptions
+	// GroupHeader is the workloadGroupId header.
+	GroupHeader string
+	// Query is in canonical form, and must not be changed until the search returns.
+	Query []byte
+	// From and Size select the range of hits to return. A count ignores them.
+	From, Size int
+	// ServiceTime is the service time of each shard. If it is negative, each shard draws its time
+	// from Service, or from its index's distribution if Service is the zero value.
+	ServiceTime time.Duration
+	Service     cluster.ServiceTime
+	// SlowestShard, if positive, is the service time of one shard instead.
+	SlowestShard time.Duration
+	// AllowPartial lets the search succeed although some shards fail. If it is nil, the cluster's
+	// setting decides.
+	AllowPartial *bool
+	// Count returns only the number of hits.
+	Count bool
+	// DFS selects the search type dfs_query_then_fetch.
+	DFS bool
 
 	// Stored names indices that are searched, but whose made-up hits are left out of the response.
 	Stored []string
 
-	// Preference and Routing select shards, see [ParsePreference]; "": all.
+	// Preference and Routing select shards; see [ParsePreference]. If both are empty, all shards are
+	// searched.
 	Preference, Routing string
 
-	// The group of the search may have these settings, too; see policy 2 of the
-	// package. 0: not set.
-	Timeout             time.Duration // limits the work on each shard; negative: none
-	CancelAfter         time.Duration // negative: never
-	MaxConcurrentShards int           // per data node
-	BatchedReduce       int           // batch size of the reduce phase
+	// The search's group may have these four settings too; see policy 2 in the package documentation.
+	// Zero means that the request does not set one.
+	Timeout             time.Duration // Timeout limits the work on each shard; a negative one means none.
+	CancelAfter         time.Duration // CancelAfter limits the whole search; a negative one means never.
+	MaxConcurrentShards int           // This bounds the shard requests in flight to each data node.
+	BatchedReduce       int           // BatchedReduce is the batch size of the reduce phase.
 
 	// FullRoundTrips is ccs_minimize_roundtrips=false: this node searches remote shards itself.
 	FullRoundTrips bool
@@ -80,7 +93,7 @@ type Lookup struct {
 	Index       string
 	Query       []byte
 	Routing     string
-	ServiceTime time.Duration // service time of each shard; negative: random, by the index's distribution
+	ServiceTime time.Duration // This applies to each shard. If it is negative, the index's distribution does.
 	Lookups     []Lookup      // nested searches of this query
 }
 
@@ -97,13 +110,13 @@ type Response struct {
 	Hits     []Hit
 	Count    int64 // number of all matching documents
 
-	ScrollID     string // for the next page; "": not a scroll
+	ScrollID     string // ScrollID requests the next page. It is empty unless the search is a scroll.
 	PointID      string // the point in time that was searched, if any
 	ReducePhases int
 
 	Clusters        *ClusterSummary   // nil unless the search names a remote cluster
 	SkippedClusters []string          // aliases of the clusters that skip_unavailable has left out
-	Documents       map[string][]byte // by remote index; see [Request.WantDocuments]
+	Documents       map[string][]byte // The key is the remote index; see [Request.WantDocuments].
 }
 
 // Hit is one matching document.
@@ -120,7 +133,7 @@ type ShardSummary struct {
 	Successful int            `json:"successful"`
 	Skipped    int            `json:"skipped"`
 	Failed     int            `json:"failed"`
-	Failures   []ShardFailure `json:"failures,omitempty"` // by index, then shard
+	Failures   []ShardFailure `json:"failures,omitempty"` // These are sorted by index, then by shard.
 }
 
 // ShardFailure is a failed shard and its error.

@@ -14,7 +14,13 @@ import (
 // and changes the query request so that the data nodes open reader contexts under that ID.
 func (s *search) openScroll(query *wire.SearchRequest) {
 	r := &s.request
-	s.contexts = &wire.Contexts{ID: s.coordinator.newContextID(), Indices: r.Index, Size: r.Size, ServiceTime: r.ServiceTime, Service: r.Service}
+	s.contexts = &wire.Contexts{
+		ID:          s.coordinator.newContextID(),
+		Indices:     r.Index,
+		Size:        r.Size,
+		ServiceTime: r.ServiceTime,
+		Service:     r.Service,
+	}
 	query.Phase, query.Context, query.KeepAlive = wire.OpenScroll, s.contexts.ID, r.Scroll
 }
 
@@ -126,7 +132,9 @@ const contextsTimeout = 10 * time.Second
 
 // manageContexts runs an operation on reader contexts, which needs no permit and
 // has no outcome.
-func (c *Coordinator) manageContexts(ctx context.Context, action string, do func(ctx context.Context, s *search) error) error {
+func (c *Coordinator) manageContexts(
+	ctx context.Context, action string, do func(ctx context.Context, s *search) error,
+) error {
 	s := c.newSearch(Request{})
 	ctx, err := c.register(ctx, s)
 	if err != nil {

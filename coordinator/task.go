@@ -36,7 +36,8 @@ func (s *search) describe(int) string {
 	if s.request.ScrollID != "" {
 		return "scrollId[" + shorten(s.request.ScrollID) + "]"
 	}
-	return "indices[" + s.request.Index + "], search_type[QUERY_THEN_FETCH], source[{\"query\":" + shorten(string(s.request.Query)) + "}]"
+	query := shorten(string(s.request.Query))
+	return "indices[" + s.request.Index + "], search_type[QUERY_THEN_FETCH], source[{\"query\":" + query + "}]"
 }
 
 func shorten(text string) string {
