@@ -1,10 +1,11 @@
 package coordinator_test
 
 import (
-	"os"
 	"testing"
 
 	"go.uber.org/goleak"
+
+	"github.com/wlmsim/wlmsim/internal/testenv"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -12,7 +13,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // rounds returns how often to try a race: full if WLMSIM_SOAK=1, and reduced
 // otherwise.
 func rounds(reduced, full int) int {
-	if os.Getenv("WLMSIM_SOAK") == "1" {
+	if testenv.Soak() {
 		return full
 	}
 	return reduced

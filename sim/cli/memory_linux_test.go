@@ -16,7 +16,7 @@ func TestOutOfMemoryIsInconclusive(t *testing.T) {
 	if testenv.Race() {
 		t.Skip("the race detector does not start under ulimit")
 	}
-	if os.Getenv("WLMSIM_SOAK") == "" {
+	if !testenv.Soak() {
 		t.Skip("fills 2 GB; set WLMSIM_SOAK=1")
 	}
 	for command, text := range map[string]string{

@@ -2,19 +2,19 @@ package netsim_test
 
 import (
 	"flag"
-	"os"
 	"testing"
 	"time"
 
 	"go.uber.org/goleak"
 
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/bubble"
 	"github.com/wlmsim/wlmsim/sim/netsim"
 )
 
 func TestMain(m *testing.M) {
 	flag.Parse()
-	if os.Getenv("WLMSIM_SOAK") == "1" {
+	if testenv.Soak() {
 		check(flag.Set("rapid.checks", "20000"))
 	}
 	goleak.VerifyTestMain(m)

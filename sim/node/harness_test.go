@@ -6,7 +6,6 @@ import (
 	"hash/fnv"
 	"io"
 	"log/slog"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -21,17 +20,15 @@ import (
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
 	"github.com/wlmsim/wlmsim/internal/synctest"
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/netsim"
 	"github.com/wlmsim/wlmsim/sim/node"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// soak says whether full counts are asked for.
-func soak() bool { return os.Getenv("WLMSIM_SOAK") != "" }
-
 // counts returns the count for an ordinary or for a soak run.
 func counts(ordinary, full int) int {
-	if soak() {
+	if testenv.Soak() {
 		return full
 	}
 	return ordinary

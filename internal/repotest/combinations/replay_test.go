@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/scenarios"
 	"github.com/wlmsim/wlmsim/sim/campaign"
 	"github.com/wlmsim/wlmsim/sim/check"
@@ -59,7 +60,7 @@ func subjects(t *testing.T) (all []subject) {
 	addFiles(os.DirFS("testdata"), "a-failing-run.yaml", "simultaneous-events.yaml")
 
 	examples, generated := sampledExamples(), uint64(2)
-	if soak() {
+	if testenv.Soak() {
 		var err error
 		examples, err = fs.Glob(scenarios.FS(), "*/*.yaml")
 		require.NoError(t, err)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/scenarios"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/wlm"
@@ -39,7 +40,7 @@ func allVariants() (all []variant) {
 func liveVariants(sample int) (some []variant) {
 	for i, v := range allVariants() {
 		profile, detection := i/2, i%2
-		if soak() || (profile+detection)%2 == sample {
+		if testenv.Soak() || (profile+detection)%2 == sample {
 			some = append(some, v)
 		}
 	}
@@ -129,7 +130,7 @@ func throttlingExamples() []string {
 // sample, each example has the next variant.
 func TestViewsOfAnExampleAgree(t *testing.T) {
 	examples := throttlingExamples()
-	if soak() {
+	if testenv.Soak() {
 		var err error
 		examples, err = fs.Glob(scenarios.FS(), "*/*.yaml")
 		require.NoError(t, err)
@@ -137,7 +138,7 @@ func TestViewsOfAnExampleAgree(t *testing.T) {
 	variants := allVariants()
 	for i, name := range examples {
 		for j, v := range variants {
-			if soak() || j == i%len(variants) {
+			if testenv.Soak() || j == i%len(variants) {
 				t.Run(name+","+v.String(), func(t *testing.T) { checkViewsOfExample(t, v, name) })
 			}
 		}
@@ -159,11 +160,11 @@ func checkViewsOfExample(t *testing.T, v variant, name string) {
 	text := string(printed)
 	const invalid = 2
 	if run.ProcessState.ExitCode() == invalid {
-		require.True(t, soak(), "the sample must be valid: %s", text)
+		require.True(t, testenv.Soak(), "the sample must be valid: %s", text)
 		t.Skip(text)
 	}
 	r := onlyResult(t, filepath.Join(dir, "out"))
-	if !soak() {
+	if !testenv.Soak() {
 		require.NotZero(t, r.Searches.Causes, "the example no longer has a 429")
 	}
 
