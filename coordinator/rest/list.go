@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/groupstats"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
@@ -114,25 +115,34 @@ func barred(cells []any) (row []any) {
 	return row
 }
 
-// listOf returns the table of some rows. Its column TOTAL_WOULD_THROTTLE is there if the
-// nodes count that.
+// listOf returns the table of some rows. A counter that only some profiles have, such as
+// TOTAL_WOULD_THROTTLE, gets a column if one of the rows has it.
 func listOf(rows []listRow) *table {
-	t := &table{}
-	would := slices.ContainsFunc(rows, func(r listRow) bool { return r.group.WouldThrottle != nil })
-	names := []any{"NODE_ID", "WORKLOAD_GROUP_ID", "TOTAL_COMPLETIONS", "TOTAL_REJECTIONS", "TOTAL_CANCELLATIONS", "TOTAL_THROTTLED"}
-	if would {
-		names = append(names, "TOTAL_WOULD_THROTTLE")
+	counters := groupstats.Of(wlm.GroupStats{})
+	for _, r := range rows {
+		for i, counter := range groupstats.Of(r.group) {
+			counters[i].Absent = counters[i].Absent && counter.Absent
+		}
 	}
+	names := []any{"NODE_ID", "WORKLOAD_GROUP_ID"}
+	for _, counter := range counters {
+		if !counter.Absent {
+			names = append(names, strings.ToUpper(counter.Name))
+		}
+	}
+	t := &table{}
 	for _, name := range barred(append(names, "CPU_USAGE", "MEMORY_USAGE")) {
 		t.columns = append(t.columns, column{name: name.(string)})
 	}
 	for _, r := range rows {
 		g := r.group
-		cells := []any{r.node, g.ID, g.Completions, g.Rejections, g.Cancellations, g.Throttled}
-		if g.WouldThrottle != nil {
-			cells = append(cells, *g.WouldThrottle)
-		} else if would {
-			cells = append(cells, "NA") // a node of another profile
+		cells := []any{r.node, g.ID}
+		for i, counter := range groupstats.Of(g) {
+			if !counter.Absent {
+				cells = append(cells, counter.Value)
+			} else if !counters[i].Absent {
+				cells = append(cells, "NA") // Another node's profile has this counter.
+			}
 		}
 		t.add(barred(append(cells, wlm.JavaDouble(g.CPU.Current), wlm.JavaDouble(g.Memory.Current)))...)
 	}

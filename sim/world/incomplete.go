@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/wlm"
 )
@@ -117,17 +118,31 @@ func (w *world) whyLost(node, group, field string) string {
 			// coordinator keeps its own counts of how searches ended, and these show which of the
 			// counters may have been above 0.
 			for _, o := range inc.node.Coordinator().Outcomes() {
-				had := scenario.Stats{
-					TotalCompletions: int(o.Completed), TotalRejections: int(o.Failed + o.Throttled),
-					TotalCancellations: int(o.Cancelled), TotalThrottled: int(o.Throttled), TotalWouldThrottle: int(o.Completed),
-				}
-				if o.Group != cluster.DefaultGroupID && slices.Contains(ids, o.Group) && inc.node.State().Group(o.Group) == nil && hasCount(had, field) {
+				deleted := o.Group != cluster.DefaultGroupID && slices.Contains(ids, o.Group) &&
+					inc.node.State().Group(o.Group) == nil
+				if deleted && mayHaveCounted(o, field) {
 					return "the group was deleted after it had searches"
 				}
 			}
 		}
 	}
 	return ""
+}
+
+// mayHaveCounted reports whether searches with these outcomes may have raised the named counter of
+// _wlm/stats. If counter is "", it reports whether they may have raised any.
+func mayHaveCounted(o coordinator.GroupOutcomes, counter string) bool {
+	switch counter {
+	case "total_completions", "total_would_throttle":
+		return o.Completed > 0
+	case "total_rejections":
+		return o.Failed+o.Throttled > 0
+	case "total_cancellations":
+		return o.Cancelled > 0
+	case "total_throttled":
+		return o.Throttled > 0
+	}
+	return o.Completed+o.Failed+o.Throttled+o.Cancelled > 0
 }
 
 // hasCount reports whether the named field of s is above 0. If field is "", it reports whether any

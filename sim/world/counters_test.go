@@ -1,0 +1,48 @@
+package world_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/internal/groupstats"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// A counter that is declared but never incremented is 0 everywhere. If a new one needs other
+// traffic than this, add a step.
+func TestEachCounterRisesInARun(t *testing.T) {
+	r := requirePassed(t, `
+cluster:
+  processors: 4
+  data: 1
+  indices: {logs: {takes: 2s}, costly: {takes: 30s, cpu: 1}}
+groups:
+  limited: {node_limit: 1, shared_limit: 1}
+  watched: {node_limit: 1, resiliency_mode: monitor}
+  near: {resource_limits: {cpu: 0.6}}
+  over: {resource_limits: {cpu: 0.2}}
+steps:
+  - {at: 1s, search: local, group: limited, index: logs, via: d1, expect: 200}
+  - {at: 1100ms, search: shared, group: limited, index: logs, via: d1, expect: 200}
+  - {at: 1200ms, search: throttled, group: limited, index: logs, via: d1, expect: 429}
+  - {at: 1300ms, search: within, group: watched, index: logs, via: d1, expect: 200}
+  - {at: 1400ms, search: beyond, group: watched, index: logs, via: d1, expect: 200}
+  - {at: 5s, search: cancelled, group: over, index: costly, via: d1, expect: 500}
+  - {at: 10s, search: first, group: near, index: costly, via: d1, takes: 4s, expect: 200}
+  - {at: 10s, search: second, group: near, index: costly, via: d1, takes: 4s, expect: 200}
+  - {at: 13s, search: rejected, group: near, index: logs, via: d1, expect: 429}
+`)
+	var sum result.Counters
+	for _, counters := range r.Groups {
+		groupstats.Add(&sum, counters)
+	}
+	values := map[string]uint64{}
+	for _, counter := range groupstats.Of(sum) {
+		values[counter.Name] = counter.Value
+	}
+	for _, counter := range groupstats.Of(wlm.GroupStats{}) {
+		require.NotZero(t, values[counter.Name], "nothing raised %s", counter.Name)
+	}
+}
