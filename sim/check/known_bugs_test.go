@@ -138,6 +138,19 @@ func TestAKnownBugDoesNotHideAnotherFailure(t *testing.T) {
 	require.NotContains(t, r.Message, "more")
 }
 
+func TestEachKnownBugHasItsOwnExampleAndCount(t *testing.T) {
+	s := wlm.Switches{PrincipalJoin: wlm.JoinComma}
+	all := events(
+		look("plain", "bob", nil, "username", 1), look("comma1", "bob,x", nil, "username", 1),
+		look("plain2", "eve", nil, "username", 2), look("blank", "eve ", nil, "username", 2),
+		look("comma2", "bob,y", nil, "username", 1),
+	)
+	r := runCheck(s, scenario.BucketsDistinct, all, &check.Facts{})
+	require.Equal(t, check.ExpectedFailure, r.Verdict)
+	require.Regexp(t, `^.*comma1.*; and 1 more like it; known bug: names are joined and split on commas\n`+
+		`[^;]*blank[^;]*; known bug: names are trimmed when they are split$`, r.Message)
+}
+
 func TestTheReviewedProfileHasNoKnownBugs(t *testing.T) {
 	s, err := wlm.Profile(wlm.ProfileReviewed)
 	require.NoError(t, err)
