@@ -31,6 +31,8 @@ func metrics(r *result.Result) map[string]float64 {
 		for name, n := range map[string]int{"served": s.Served, "partial": s.Partial, "throttled": s.Refused, "gave up": s.GaveUp, "failed": s.Failed} {
 			all[load+" "+name+" %"] = 100 * float64(n) / float64(s.Sent)
 		}
+		all[load+" timed out %"] = 100 * s.Share(s.TimedOut)
+		all[load+" status 503 %"] = 100 * s.Share(s.ErrorCauses.Status503)
 		all[load+" sent"] = float64(s.Sent)
 		if s.Served >= 20 {
 			all[load+" p50"], all[load+" p95"] = s.Latency.P50, s.Latency.P95

@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/check"
-	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -49,6 +48,9 @@ func Beside(w io.Writer, simulated, real *result.Result, o Options) error {
 // 2", which is enough in a table row that already shows the expectation.
 var subject = regexp.MustCompile(`(^|, )[^,"]*? is `)
 
+// foundValue returns the values that an expectation found, without their names.
+func foundValue(c *result.Check) string { return subject.ReplaceAllString(clean(c.Found), "$1") }
+
 // found returns a table cell for the check in r that has the same name and line as like. The cell
 // shows the values that the check found, followed by its verdict if it did not pass.
 func (p *printer) found(r *result.Result, like *result.Check) string {
@@ -57,7 +59,7 @@ func (p *printer) found(r *result.Result, like *result.Check) string {
 		return absent
 	}
 	c := &r.Checks[i]
-	value := subject.ReplaceAllString(clean(c.Found), "$1")
+	value := foundValue(c)
 	if c.Verdict == check.Passed {
 		return cmp.Or(value, string(c.Verdict))
 	}
@@ -66,7 +68,7 @@ func (p *printer) found(r *result.Result, like *result.Check) string {
 
 func besideRows(title string, simulated, real result.Searches) [][]string {
 	rows := [][]string{{title, "simulated", "real"}}
-	for _, c := range columnsFor(outcome.Of(simulated, real)) {
+	for _, c := range columnsFor([]result.Searches{simulated, real}) {
 		if c.heading == "%" {
 			c.heading = throttledPercentRow
 		}

@@ -32,8 +32,6 @@ func TestARealRunStandsBesideTheSimulatedOne(t *testing.T) {
   served       10         8
   throttled    0          2
   throttled %  0%         20%
-  gave up      0          0
-  errors       0          0
   median       20 ms      20 ms
   p95          30 ms      30 ms`, before)
 	require.Contains(t, after, "OpenSearch 3.9.0")

@@ -6,13 +6,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/wlmsim/wlmsim/internal/safetext"
-	"github.com/wlmsim/wlmsim/sim/columns"
 	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 	"github.com/wlmsim/wlmsim/sim/result"
-	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 const (
@@ -21,20 +18,14 @@ const (
 	// maxNodeParts is the maximum number of nodes or ranges, such as d1..d3, that are listed as a
 	// load's coordinators. Beyond that, only the number of nodes is shown.
 	maxNodeParts = 6
-	// maxTimelineRows is the longest timeline that has a row for each load in each period. A longer
-	// timeline sums the loads of a period in one row, unless the report is verbose.
-	maxTimelineRows = 72
-	// describedWidth is the maximum width of the load table and of the timeline if the output is not a
-	// terminal.
-	describedWidth = 150
-	noSearches     = "no searches"
+	noSearches   = "no searches"
 )
 
 // loads writes the table of loads, with their searches summed over the given runs. It also lists the
-// groups that have a limit but received no search, and the causes of 429s. If brief is set, it writes
-// only one row for each load.
+// groups that have a limit but received no search, and the causes of 429s and errors. If brief is set, it
+// writes only one row for each load.
 func (p *printer) loads(brief bool, runs ...*result.Result) {
-	shown := columnsFor(totalOf(runs...))
+	shown := p.columnsThatFit(loadNames(runs[0]), searchesByLoad(runs))
 	head := shown.headings()
 	// The "via" column names the nodes that coordinated a load. It is left out if the result does not
 	// record them, as with results from real OpenSearch nodes or from wlmsim 0.3.0 and earlier.
@@ -50,10 +41,7 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 		}
 	}
 	for _, name := range loadNames(runs[0]) {
-		var all []result.Searches
-		for _, r := range runs {
-			all = append(all, r.Loads[name])
-		}
+		all := searchesOf(name, runs)
 		met := metTexts(name, runs)
 		if brief && len(met) > 1 {
 			met[0] += ", ..."
@@ -62,10 +50,8 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 		if withNodes {
 			cells = append(cells, coordinatorsText(name, runs))
 		}
-		// The line is left out if no 429 has a known cause, as in results from wlmsim 0.3.0 and
-		// earlier.
-		if counts := outcome.Of(all...); counts.Causes() != (result.Causes{}) && !brief {
-			causes = append(causes, "429s of "+name+": "+counts.ListCauses())
+		if !brief {
+			causes = append(causes, causeLines(name, outcome.Of(all...))...)
 		}
 		rows = append(rows, slices.Concat([]string{clean(name)}, cells, []string{clean(met[0])}))
 		for _, text := range met[1:] {
@@ -89,10 +75,38 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 			rows[i] = rows[i][:description]
 		}
 	}
-	p.describedTable(rows, description, false)
+	p.describedTable(rows, description)
 	for _, text := range causes {
 		fmt.Fprintf(p, "  %s\n", p.wrapped(text, 4))
 	}
+}
+
+// searchesOf returns the searches of a load in each of some runs.
+func searchesOf(load string, runs []*result.Result) (all []result.Searches) {
+	for _, r := range runs {
+		all = append(all, r.Loads[load])
+	}
+	return all
+}
+
+// searchesByLoad returns the searches behind each row of the table of loads.
+func searchesByLoad(runs []*result.Result) (rows [][]result.Searches) {
+	for _, name := range loadNames(runs[0]) {
+		rows = append(rows, searchesOf(name, runs))
+	}
+	return rows
+}
+
+// causeLines splits a load's 429s and its errors by cause. A line is left out if no cause is known, as
+// in results from wlmsim 0.3.0 and earlier.
+func causeLines(load string, counts outcome.Counts) (lines []string) {
+	if counts.Causes() != (result.Causes{}) {
+		lines = append(lines, "429s of "+load+": "+counts.ListCauses())
+	}
+	if causes := counts.ListErrors(); causes != "" {
+		lines = append(lines, "errors of "+load+": "+causes)
+	}
+	return lines
 }
 
 // foldNodes narrows the table of loads by removing its "via" column, whose index is given. It appends
@@ -142,36 +156,6 @@ func nextNode(name string) string {
 	return prefix + strconv.Itoa(number+1)
 }
 
-// describedTable writes a table in which the given column holds long descriptions. If the table is too
-// wide, each description moves to a line of its own: above its row if before is set, and otherwise
-// below.
-func (p *printer) describedTable(rows [][]string, column int, before bool) {
-	if column == len(rows[0]) {
-		p.rows(rows)
-		return
-	} else if p.fits(rows) {
-		fmt.Fprintln(p, strings.Join(columns.Lines(rows, 0), "\n"))
-		return
-	}
-	var rest [][]string
-	for _, row := range rows {
-		rest = append(rest, slices.Delete(slices.Clone(row), column, column+1))
-	}
-	for i, line := range columns.Lines(rest, 0) {
-		lines := []string{line}
-		if text := rows[i][column]; i > 0 && text != "" && before {
-			lines = []string{"  " + p.wrapped(text+":", 2), line}
-		} else if i > 0 && text != "" {
-			lines = []string{line, "    " + p.wrapped(text, 4)}
-		}
-		fmt.Fprintln(p, strings.TrimLeft(strings.Join(lines, "\n"), "\n"))
-	}
-}
-
-func (p *printer) fits(rows [][]string) bool {
-	return !slices.ContainsFunc(columns.Lines(rows, 0), func(line string) bool { return columns.Width(line) > cmp.Or(p.Width, describedWidth) })
-}
-
 // metTexts returns the lines of a load's "group and limit" column. There is one line for each workload
 // group and limit that applied to the load's searches in the given runs.
 func metTexts(load string, runs []*result.Result) (texts []string) {
@@ -210,68 +194,6 @@ func metTexts(load string, runs []*result.Result) (texts []string) {
 		texts = append(texts[:maxMet-1], fmt.Sprintf("and %d more", len(texts)-maxMet+1))
 	}
 	return texts
-}
-
-// formatOffset formats the seconds since the start of a run like a duration in a scenario file, such
-// as "10s".
-func formatOffset(seconds float64) string {
-	return scenario.Duration(time.Duration(seconds * 1e9).Round(time.Millisecond)).String()
-}
-
-// timeline writes a table of how searches ended in each period of a run. It writes nothing if nothing
-// changed during the run, because the only period would repeat the table of loads.
-func (p *printer) timeline(r *result.Result) {
-	t := r.Timeline
-	if t == nil || len(t.Periods) == 0 || len(t.Periods) == 1 && len(t.Changes) == 0 {
-		return
-	}
-	total := totalOf(r)
-	shown := columnsFor(total)
-	// If all 429s have the same cause, the timeline needs no column for causes: the line below the
-	// table of loads already names that cause.
-	if len(total.NonZero(outcome.Causes())) < 2 {
-		p.describedTable(p.timelineRows(r, shown, false), 1, true)
-		return
-	}
-	causes := searchColumn{"429s", func(runs ...result.Searches) string { return outcome.Of(runs...).ListCauses() }}
-	rows := p.timelineRows(r, append(shown, causes), false)
-	if !p.fits(rows) {
-		rows = p.timelineRows(r, shown, true)
-	}
-	p.describedTable(rows, 1, true)
-}
-
-// timelineRows returns the rows of the timeline table, beginning with its headings. If describeCauses
-// is set, the causes of each period's 429s are appended to the period's description.
-func (p *printer) timelineRows(r *result.Result, shown searchColumns, describeCauses bool) [][]string {
-	t := r.Timeline
-	rows := [][]string{slices.Concat([]string{"period", "faults and changes", "load"}, shown.headings())}
-	needed := 0
-	for _, period := range t.Periods {
-		needed += max(1, len(period.Loads))
-	}
-	for _, period := range t.Periods {
-		lead := []string{formatOffset(period.From) + ".." + formatOffset(period.To), clean(period.Description)}
-		if causes := outcome.Of(period.Searches).ListCauses(); describeCauses && causes != "" {
-			lead[1] += " (429s: " + causes + ")"
-		}
-		switch {
-		case period.Searches.Sent == 0 && period.InFlight > 0:
-			rows = append(rows, append(lead, fmt.Sprintf("%d in flight", period.InFlight)))
-		case period.Searches.Sent == 0:
-			rows = append(rows, append(lead, noSearches))
-		case needed > maxTimelineRows && len(period.Loads) > 1 && !p.Verbose:
-			rows = append(rows, slices.Concat(lead, []string{safetext.Count(len(period.Loads), "load")}, shown.cells(period.Searches)))
-		default:
-			for _, name := range loadNames(r) {
-				if s, sent := period.Loads[name]; sent {
-					rows = append(rows, slices.Concat(lead, []string{clean(name)}, shown.cells(s)))
-					lead = []string{"", ""} // Only the first row of a period shows the period's time and description.
-				}
-			}
-		}
-	}
-	return rows
 }
 
 // loadNames returns the names of a result's loads in the order of the scenario file. An old result

@@ -157,7 +157,7 @@ func metricColumns(s *result.Sizing, name string) []column {
 	all := []column{columnOf(s, "", m.Throttled.Label, func(l *result.Line) string { return throttledCell(l.Runs(name)) })}
 	// These outcomes get a column even if no goal refers to them, provided that they affect more than
 	// 0.05% of the searches in some row.
-	losses := []outcome.Metric{m.GaveUp, m.Rejected, m.Errors, m.Partial}
+	losses := []outcome.Metric{m.GaveUp, m.Rejected, m.Errors, m.Partial, m.TimedOut}
 	for _, metric := range append(losses, m.Failed, m.Status429, m.Served) {
 		share := func(l *result.Line) float64 { return metric.Share(outcome.Of(l.Runs(name)...)) }
 		if wanted(metric.Name) || metric.In(losses) && slices.ContainsFunc(s.Lines, func(l result.Line) bool { return share(&l) > 0.0005 }) {
@@ -212,7 +212,7 @@ func mostThrottledUser(l *result.Line) string {
 func SizingCSV(w io.Writer, r *result.Result) error {
 	out := csv.NewWriter(w)
 	s := r.Sizing
-	out.Write(append(csvCells(s.Set), "kind", "name", "sent", "served", "refused", "gave_up", "failed", "refused_share", "spread", "median_ms", "p95_ms", "busy", "partial"))
+	out.Write(append(csvCells(s.Set), "kind", "name", "sent", "served", "refused", "gave_up", "failed", "refused_share", "spread", "median_ms", "p95_ms", "busy", "partial", "timed_out"))
 	for _, l := range s.Lines {
 		row := func(kind, name string, s result.Searches, spread string) {
 			median, p95 := "", ""
@@ -223,7 +223,7 @@ func SizingCSV(w io.Writer, r *result.Result) error {
 			for _, n := range []int{s.Sent, s.Served, s.Refused, s.GaveUp, s.Failed} {
 				cells = append(cells, strconv.Itoa(n))
 			}
-			out.Write(append(cells, number(s.Share(s.Refused)), spread, median, p95, number(l.Busy), strconv.Itoa(s.Partial)))
+			out.Write(append(cells, number(s.Share(s.Refused)), spread, median, p95, number(l.Busy), strconv.Itoa(s.Partial), strconv.Itoa(s.TimedOut)))
 		}
 		rows := func(kind string, runs map[string][]result.Searches) {
 			for _, name := range sortedKeys(runs) {

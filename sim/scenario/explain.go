@@ -157,6 +157,9 @@ func (n *names) unknownField(kind, name string) string {
 	if found == reflect.TypeFor[LoadAnswer]() && periodMethods[name] != "" {
 		return "a period of a load is written " + periodForms
 	}
+	if found == reflect.TypeFor[LoadAnswer]() && name == "errors" {
+		return `unknown field "errors": write status_other for the column of that name`
+	}
 	return unknownWord("field", name, exprFields(found))
 }
 

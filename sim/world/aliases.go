@@ -37,7 +37,7 @@ const (
 // that was throttled, and whether its results were partial.
 func OutcomeOf(status int, refused, partial bool) Outcome {
 	o := load.Response{Status: status, Throttled: refused, Partial: partial}.Outcome()
-	if o == outcome.Rejected { // This package has no outcome for a full thread pool.
+	if o == outcome.Rejected || outcome.IsError(o) { // This package has one outcome for a full pool and all errors.
 		return Failed
 	}
 	return o

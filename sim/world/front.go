@@ -141,8 +141,8 @@ func (f *front) Search(ctx context.Context, r coordinator.Request) (*coordinator
 	counted := load.Response{Status: seen.Status}
 	if seen.Status != 0 && err != nil {
 		counted = load.ResponseTo(err)
-	} else if response != nil {
-		counted.Partial = response.Shards.Failed+len(response.SkippedClusters) > 0
+	} else if seen.Status != 0 {
+		counted = load.Served(response)
 	}
 	counted.Disconnected = clientLeft
 	tally.Add(counted.Outcome(), 1, time.Since(sent))

@@ -6,7 +6,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// Searches counts searches by the response that their client got. Each is in one field, besides Causes.
+// Searches counts searches by the response that their client got. Each is in one field of the first block.
 // It is a view of [outcome.Counts], whose fields the control API has fixed.
 type Searches struct {
 	Served    uint64 `json:"served"`             // by all shards
@@ -17,22 +17,29 @@ type Searches struct {
 	GaveUp    uint64 `json:"gave_up,omitzero"`   // only the clients of a load know that
 	InFlight  uint64 `json:"in_flight,omitzero"` // sent and not ended; in a sample, at its end
 
-	Causes result.Causes `json:"causes,omitzero"` // of the throttled and rejected searches
+	Causes      result.Causes      `json:"causes,omitzero"`       // of the throttled and rejected searches
+	ErrorCauses result.ErrorCauses `json:"error_causes,omitzero"` // of the failed searches
+
+	TimedOut        uint64 `json:"timed_out,omitzero"`         // served or partial, with timed_out: true
+	PartialTimedOut uint64 `json:"partial_timed_out,omitzero"` // those of them that are partial
 }
 
 func searchesOf(c outcome.Counts) Searches {
 	of := func(m outcome.Metric) uint64 { return uint64(m.Of(c)) }
 	m := &outcome.Metrics
 	return Searches{
-		Served: of(m.ServedInFull), Partial: of(m.Partial), Throttled: of(m.Throttled), Rejected: of(m.Rejected),
+		Served: of(m.Served) - of(m.Partial), Partial: of(m.Partial),
+		Throttled: of(m.Throttled), Rejected: of(m.Rejected),
 		Failed: of(m.Errors), GaveUp: of(m.GaveUp), InFlight: of(m.InFlight), Causes: c.Causes(),
+		TimedOut: of(m.TimedOut), PartialTimedOut: uint64(c.By[outcome.PartialTimedOut]), ErrorCauses: c.ErrorCauses(),
 	}
 }
 
 // CountsOf returns the counts behind a view. It is no method, because package simtest exports Searches.
 func CountsOf(s Searches) outcome.Counts {
 	c := outcome.With429s(int(s.Throttled), int(s.Rejected), s.Causes)
-	c.By[outcome.Served], c.By[outcome.Partial], c.By[outcome.Failed] = int(s.Served), int(s.Partial), int(s.Failed)
+	c.SetServed(int(s.Served+s.Partial), int(s.Partial), int(s.TimedOut), int(s.PartialTimedOut))
+	c.SetErrors(int(s.Failed), s.ErrorCauses)
 	c.By[outcome.Cancelled], c.By[outcome.InFlight] = int(s.GaveUp), int(s.InFlight)
 	return c
 }
@@ -41,12 +48,15 @@ func CountsOf(s Searches) outcome.Counts {
 func (s Searches) String() string {
 	c, m := CountsOf(s), &outcome.Metrics
 	shown := []outcome.Metric{m.Served, m.Partial, m.Throttled, m.Rejected, m.Errors}
-	if s.Partial > 0 {
+	if s.Partial+s.TimedOut > 0 {
 		shown[0] = m.ServedInFull
 	}
-	text := c.List(append(shown, c.NonZero([]outcome.Metric{m.GaveUp, m.InFlight})...))
+	text := c.List(append(shown, c.NonZero([]outcome.Metric{m.TimedOut, m.GaveUp, m.InFlight})...))
 	if causes := c.ListCauses(); causes != "" {
 		text += " (429s: " + causes + ")"
+	}
+	if causes := c.ListErrors(); causes != "" {
+		text += " (errors: " + causes + ")"
 	}
 	return text
 }

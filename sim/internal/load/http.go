@@ -59,6 +59,7 @@ type Reply struct {
 type replyBody struct {
 	Status    int
 	Error     replyError
+	TimedOut  bool                  `json:"timed_out"`
 	Shards    struct{ Failed int }  `json:"_shards"`
 	Clusters  struct{ Skipped int } `json:"_clusters"`
 	Responses []replyBody
@@ -85,6 +86,7 @@ func (b *replyBody) response(status int) Response {
 	}
 	response := responseOf(status, failure{b.Error.Type, b.Error.Reason}, root)
 	response.Partial = b.Shards.Failed+b.Clusters.Skipped > 0
+	response.TimedOut = b.TimedOut
 	if b.Responses != nil {
 		var items []Response
 		for _, item := range b.Responses {

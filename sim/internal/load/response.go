@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
 	"github.com/wlmsim/wlmsim/internal/dispatch"
 	"github.com/wlmsim/wlmsim/sim/internal/outcome"
@@ -19,6 +20,7 @@ type Response struct {
 	Contended    bool            // rejected by the coordinator for a resource limit
 	Cause        outcome.Outcome // of a 429, as the code that decided it has stated it; 0 if it has not
 	Partial      bool            // some shards failed
+	TimedOut     bool            // the search's timeout cut the work on some shard short
 	Disconnected bool            // the client had left
 
 	Items *[]Response // of a multi-search with status 200; a pointer, since package world promises a comparable type
@@ -29,12 +31,16 @@ func (r Response) Outcome() outcome.Outcome {
 	switch {
 	case r.Disconnected:
 		return outcome.Cancelled
+	case r.Status == http.StatusOK && r.Partial && r.TimedOut:
+		return outcome.PartialTimedOut
 	case r.Status == http.StatusOK && r.Partial:
 		return outcome.Partial
+	case r.Status == http.StatusOK && r.TimedOut:
+		return outcome.TimedOut
 	case r.Status == http.StatusOK:
 		return outcome.Served
 	case r.Status != http.StatusTooManyRequests:
-		return outcome.Failed
+		return errorWith(r.Status)
 	case r.Cause != 0:
 		return r.Cause
 	case r.Throttled:
@@ -43,6 +49,30 @@ func (r Response) Outcome() outcome.Outcome {
 		return outcome.Contended
 	}
 	return outcome.Rejected
+}
+
+// errorWith returns the outcome for a status other than 200 and 429.
+func errorWith(status int) outcome.Outcome {
+	switch status {
+	case 0:
+		return outcome.NoResponse
+	case http.StatusBadRequest:
+		return outcome.Status400
+	case http.StatusForbidden:
+		return outcome.Status403
+	case http.StatusNotFound:
+		return outcome.Status404
+	case http.StatusInternalServerError:
+		return outcome.Status500
+	case http.StatusServiceUnavailable:
+		return outcome.Status503
+	}
+	return outcome.Failed
+}
+
+// Served returns the response to a search that a node in this process has served.
+func Served(r *coordinator.Response) Response {
+	return Response{Status: http.StatusOK, Partial: r.Shards.Failed+len(r.SkippedClusters) > 0, TimedOut: r.TimedOut}
 }
 
 // ResponseTo returns the response to a search that a node in this process has ended with an error.

@@ -32,7 +32,7 @@ func (p *Player) SawVerdict(v node.Verdict, detection node.FailureDetection) {
 		p.NoteDifference(note)
 	}
 	if v.OfLeader {
-		p.changes.addVerdict(text, p.Now())
+		p.changes.addVerdict(v.Node, text, p.Now())
 	}
 }
 

@@ -2,10 +2,8 @@ package player
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"sort"
-	"strings"
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/internal/load"
@@ -19,8 +17,8 @@ const (
 	// maxChanges is the maximum number of faults and configuration changes that a result lists. A
 	// bound is needed because a step can be repeated a million times.
 	maxChanges = 100
-	// namedChanges is how many changes the description of a period names before it says "N more".
-	namedChanges = 3
+	// shortPeriod is the length below which a period is merged into the next, if it has next to no searches.
+	shortPeriod  = 50 * time.Millisecond
 	seriesPoints = 100
 )
 
@@ -34,7 +32,7 @@ func (p *Player) reportTimeline(r *result.Result) {
 	}
 	r.Timeline = &result.Timeline{MoreChanges: max(0, len(all)-maxChanges)}
 	for _, c := range all[:min(len(all), maxChanges)] {
-		r.Timeline.Changes = append(r.Timeline.Changes, result.Change{From: c.from.Seconds(), To: min(c.to, end).Seconds(), Description: c.text})
+		r.Timeline.Changes = append(r.Timeline.Changes, c.reported(end))
 	}
 	if len(p.loads) == 0 {
 		return
@@ -54,6 +52,7 @@ func (p *Player) reportTimeline(r *result.Result) {
 // periods divides the run into periods at the given changes, and counts each load's searches in the
 // period in which they were sent. The changes must be sorted by start time.
 func (p *Player) periods(all []change, end time.Duration) []result.Period {
+	all = p.withoutShortPeriods(all)
 	starts := periodStarts(all, load.End(p.script.file), maxPeriods)
 	needed := neededStarts(all, load.End(p.script.file))
 	byLoad := make([][]load.Tally, len(p.loads))
@@ -64,11 +63,13 @@ func (p *Player) periods(all []change, end time.Duration) []result.Period {
 		})
 	}
 	var periods []result.Period
+	labels := labeler{file: p.script.file, changes: all}
 	for i, until := range append(slices.Clone(starts[1:]), forever) {
 		merged := slices.ContainsFunc(needed, func(at time.Duration) bool {
 			return at > starts[i] && at < until && !simultaneous(at, starts[i])
 		})
-		one := result.Period{From: starts[i].Seconds(), To: min(until, end).Seconds(), Description: p.describe(all, starts[i], until, merged), Loads: map[string]result.Searches{}}
+		one := result.Period{From: starts[i].Seconds(), To: min(until, end).Seconds(), Loads: map[string]result.Searches{}}
+		one.Description, one.Brief = labels.next(starts[i], until, merged)
 		var tallies []*load.Tally
 		for j, l := range p.loads {
 			if s := byLoad[j][i].Searches(); s.Sent > 0 {
@@ -81,6 +82,75 @@ func (p *Player) periods(all []change, end time.Duration) []result.Period {
 		periods = append(periods, one)
 	}
 	return periods
+}
+
+// withoutShortPeriods returns the changes with those that follow each other within milliseconds moved
+// to the time of the first, so that they start one period. Failure detection, for example, removes
+// the nodes behind a partition one after the other.
+//
+// A short period stays if it has a fair part of the searches, such as a burst just before a crash.
+func (p *Player) withoutShortPeriods(all []change) []change {
+	times := []time.Duration{0}
+	for _, c := range all {
+		times = append(times, c.from, c.to)
+	}
+	slices.Sort(times)
+	times = slices.Compact(times)
+	sentBefore := p.sentBefore(times)
+	total := sentBefore[len(times)]
+	fixed := p.fixedTimes(all)
+	movedTo := map[time.Duration]time.Duration{}
+	first := 0
+	for i, at := range times {
+		sent := sentBefore[i] - sentBefore[first]
+		hasSearches := sent > max(1, total/100) || sent == 1 && total == 1
+		if hasSearches || fixed[at] || at-times[first] >= shortPeriod {
+			first = i
+		}
+		movedTo[at] = times[first]
+	}
+	moved := slices.Clone(all)
+	for i, c := range all {
+		moved[i].from, moved[i].to = movedTo[c.from], movedTo[c.to]
+	}
+	return moved
+}
+
+// fixedTimes returns the times that start a period however close they follow another. They are the start
+// and end of a short fault, which would otherwise vanish, and the stages of ramps, whose rates are
+// labelled by time.
+func (p *Player) fixedTimes(all []change) map[time.Duration]bool {
+	times := map[time.Duration]bool{}
+	for _, c := range all {
+		if c.kind == ofRamp || c.kind == withinStage {
+			times[c.from] = true
+		}
+		if c.to > c.from && c.to-c.from < shortPeriod {
+			times[c.from], times[c.to] = true, true
+		}
+	}
+	for _, l := range p.script.file.Load {
+		if len(l.Ramp) > 0 {
+			times[time.Duration(l.From+l.For)] = true
+		}
+	}
+	return times
+}
+
+// sentBefore returns how many searches the loads sent before each of some sorted times, and then
+// how many they sent in all.
+func (p *Player) sentBefore(times []time.Duration) []int {
+	counts := make([]int, len(times)+1)
+	for _, l := range p.loads {
+		l.Log.Count(forever, func(sent time.Duration) *load.Tally {
+			counts[sort.Search(len(times), func(i int) bool { return times[i] > sent })]++
+			return nil
+		})
+	}
+	for i := range times {
+		counts[i+1] += counts[i]
+	}
+	return counts
 }
 
 // startsOf returns the start and end times of the changes in some, which is a subset of the sorted
@@ -113,7 +183,7 @@ func periodStarts(all []change, loadsEnd time.Duration, most int) []time.Duratio
 	for _, c := range all {
 		key := change{kind: c.kind}
 		if c.kind == ofCluster {
-			key.text = c.text
+			key.text, key.note = c.text, c.note
 		}
 		alike[key] = append(alike[key], c)
 	}
@@ -151,55 +221,6 @@ func thinned[T any](all []T, n int) (kept []T) {
 		kept = append(kept, all[i*len(all)/n])
 	}
 	return kept
-}
-
-// describe returns the label of the timeline period from..until, such as "crash of d1; web starts".
-// The label first names the faults and configuration changes of the period or, if there are none, the
-// faults that have just ended. It then names the loads that start or end, and the rates of ramps.
-func (p *Player) describe(all []change, from, until time.Duration, merged bool) string {
-	var texts, ended, ofLoads []string
-	counts := map[string]int{}
-	for _, c := range all {
-		begins := c.from >= from && c.from < until
-		if c.kind == ofLoad && begins {
-			ofLoads = append(ofLoads, c.text)
-		}
-		if c.kind != ofCluster {
-			continue
-		}
-		if c.to > c.from && simultaneous(c.to, from) && !slices.Contains(ended, "after "+c.text) {
-			ended = append(ended, "after "+c.text)
-		}
-		if begins || c.from < from && c.to > from && !simultaneous(c.to, from) {
-			counts[c.text]++
-			if counts[c.text] == 1 {
-				texts = append(texts, c.text)
-			}
-		}
-	}
-	for i, text := range texts {
-		if counts[text] > 1 {
-			texts[i] = fmt.Sprintf("%s ×%d", text, counts[text])
-		}
-	}
-	if texts == nil {
-		texts = ended
-	}
-	texts = append(texts, ofLoads...)
-	if len(texts) > namedChanges {
-		texts = append(texts[:namedChanges], fmt.Sprintf("%d more", len(texts)-namedChanges))
-	}
-	for i := range p.script.file.Load {
-		l := &p.script.file.Load[i]
-		if rates := ratesOf(p.script.file, l, from, until, merged); rates != "" {
-			texts = append(texts, l.Name+" "+rates)
-		}
-	}
-	text := cmp.Or(strings.Join(texts, "; "), "start")
-	if merged {
-		return "merged: " + text
-	}
-	return text
 }
 
 // seriesOf returns the data for a load's chart. It divides the run into equal intervals, and counts

@@ -1,0 +1,194 @@
+package player
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+const (
+	// namedChanges is how many changes the label of a period names before it says "N more".
+	namedChanges = 3
+	// longMention is the length above which a brief label does not repeat the text of a change.
+	longMention = 20
+)
+
+// labeler writes the labels of a timeline's periods, in their order.
+type labeler struct {
+	file    *scenario.File
+	changes []change // They are sorted by start time.
+	named   []string // These texts of changes have been part of a label.
+}
+
+// mention is one part of a label, such as "after crash of d1".
+type mention struct {
+	prefix, text, suffix string
+	briefSuffix          string
+	earlier              bool // The change began in an earlier period.
+}
+
+// next returns the label of the period from..until, such as "crash of d1; web starts". The label
+// first names the faults and configuration changes of the period or, if there are none, the faults
+// that have just ended. It then names the loads that start or end, and the rates of ramps.
+//
+// The brief label does not repeat a long text that an earlier label has. It is "" if it is no shorter.
+func (l *labeler) next(from, until time.Duration, merged bool) (label, brief string) {
+	mentions := l.mentions(from, until)
+	var more []string
+	if len(mentions) > namedChanges {
+		more = append(more, fmt.Sprintf("%d more", len(mentions)-namedChanges))
+		mentions = mentions[:namedChanges]
+	}
+	for i := range l.file.Load {
+		if rates := ratesOf(l.file, &l.file.Load[i], from, until, merged); rates != "" {
+			more = append(more, l.file.Load[i].Name+" "+rates)
+		}
+	}
+	before := l.named
+	for _, m := range mentions {
+		l.named = append(l.named, m.text)
+	}
+	var texts, briefTexts []string
+	for _, m := range mentions {
+		texts = append(texts, m.prefix+m.text+m.suffix)
+		if m.earlier && slices.Contains(before, m.text) {
+			m.text, m.suffix = abbreviation(m.text, l.named), m.briefSuffix
+		}
+		briefTexts = append(briefTexts, m.prefix+m.text+m.suffix)
+	}
+	join := func(texts []string) string {
+		text := cmp.Or(strings.Join(append(texts, more...), "; "), "start")
+		if merged {
+			return "merged: " + text
+		}
+		return text
+	}
+	if slices.Equal(texts, briefTexts) {
+		return join(texts), ""
+	}
+	return join(texts), join(briefTexts)
+}
+
+// mentions returns the changes that the label of a period can name, the most important first.
+func (l *labeler) mentions(from, until time.Duration) []mention {
+	var current, ended, returned []change
+	var ofLoads []mention
+	for _, c := range l.changes {
+		begins := c.from >= from && c.from < until
+		justEnded := c.to > c.from && simultaneous(c.to, from)
+		switch {
+		case c.kind == ofLoad && begins:
+			ofLoads = append(ofLoads, mention{text: c.text})
+		case c.kind != ofCluster:
+		case justEnded && c.request:
+			returned = append(returned, c)
+		case begins || c.from < from && c.to > from && !justEnded:
+			current = append(current, c)
+		case justEnded:
+			ended = append(ended, c)
+		}
+	}
+	var all []mention
+	for _, s := range bundles(returned) {
+		suffix := " returned" + s.note
+		all = append(all, mention{text: s.text, suffix: suffix, briefSuffix: suffix, earlier: true})
+	}
+	// An update that is still pending has not changed anything yet, so it does not hide that a fault
+	// has ended, which may well be what it waited for.
+	if !slices.ContainsFunc(current, func(c change) bool { return !c.isPending() || c.from >= from }) {
+		for _, s := range bundles(ended) {
+			all = append(all, mention{prefix: "after ", text: s.text, earlier: true})
+		}
+	}
+	for _, s := range bundles(current) {
+		all = append(all, s.mention(from))
+	}
+	return append(all, ofLoads...)
+}
+
+// bundle stands for changes that a label names together: the repetitions of one change, and those
+// that differ only in their node. Its times are those of the first change.
+type bundle struct {
+	change
+	times int
+	nodes []string
+}
+
+// bundles groups changes, so that the crashes of two nodes become "crash of d1, d2".
+func bundles(changes []change) (all []bundle) {
+	type key struct {
+		text, note string
+		pending    bool
+	}
+	var repeated []bundle
+	indexOf := map[key]int{}
+	for _, c := range changes {
+		k := key{c.text, c.note, c.isPending()}
+		if _, seen := indexOf[k]; !seen {
+			indexOf[k] = len(repeated)
+			repeated = append(repeated, bundle{change: c, nodes: []string{c.node}})
+		}
+		repeated[indexOf[k]].times++
+	}
+	for _, s := range repeated {
+		i := -1
+		if s.node != "" {
+			i = slices.IndexFunc(all, s.differsOnlyInNode)
+		}
+		if i < 0 {
+			all = append(all, s)
+		} else {
+			all[i].nodes = append(all[i].nodes, s.node)
+		}
+	}
+	for i, s := range all {
+		all[i].text = strings.Replace(s.text, s.node, safetext.List(s.nodes, shownNodes), 1)
+	}
+	return all
+}
+
+func (s *bundle) differsOnlyInNode(other bundle) bool {
+	return other.node != "" && s.times == other.times && strings.Replace(s.text, s.node, other.node, 1) == other.text
+}
+
+// mention names changes that begin or are in force in the period that starts at from.
+func (s *bundle) mention(from time.Duration) mention {
+	m := mention{text: s.text, suffix: s.note, earlier: s.from < from && s.times == 1}
+	if s.times > 1 {
+		m.suffix += fmt.Sprintf(" ×%d", s.times)
+	}
+	m.briefSuffix = m.suffix
+	if s.isPending() {
+		m.suffix += " pending"
+		m.briefSuffix = " pending"
+	}
+	if s.isPending() && s.to != forever && s.times == 1 {
+		m.suffix += " for " + scenario.Duration((s.to - s.from).Round(100*time.Millisecond)).String()
+	}
+	return m
+}
+
+// abbreviation returns the first words of a long text, as few as tell it from the other texts. That
+// is usually the kind of the fault, such as "partition".
+func abbreviation(text string, others []string) string {
+	words := strings.Fields(text)
+	if len(text) <= longMention || strings.ContainsAny(words[0], "0123456789") { // A node's name is no kind.
+		return text
+	}
+	for n := 1; n < len(words); n++ {
+		start := strings.Join(words[:n], " ")
+		if slices.ContainsFunc(others, func(other string) bool { return other != text && strings.HasPrefix(other, start) }) {
+			continue
+		}
+		if n > 1 {
+			start += " ..."
+		}
+		return start
+	}
+	return text
+}

@@ -1,0 +1,83 @@
+package player
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// shardlessNotes returns a note for each fault that is aimed at data nodes without a shard. Such a run
+// looks as if searches had survived the loss of a data node. It is no warning, because the node may
+// matter as a coordinator or as a bucket's owner.
+func (p *Player) shardlessNotes() (notes []result.Warning) {
+	var holders []string
+	for i := range p.script.file.Steps {
+		a := &p.script.file.Steps[i].Action
+		targets := dataNodesOf(a)
+		if len(targets) == 0 || a.AllowNoEffect {
+			continue
+		}
+		if holders == nil {
+			holders = p.shardHolders()
+		}
+		if len(holders) == 0 || slices.ContainsFunc(targets, func(node string) bool { return slices.Contains(holders, node) }) {
+			continue
+		}
+		message := fmt.Sprintf("no shard is on %s, only on %s", safetext.List(targets, shownNodes), safetext.List(holders, shownNodes))
+		if note := (result.Warning{Line: p.lineOf(p.script.paths[a]), Message: message}); !slices.Contains(notes, note) {
+			notes = append(notes, note)
+		}
+	}
+	return notes
+}
+
+// dataNodesOf returns the data nodes that a step names in order to stop, pause or partition them.
+func dataNodesOf(a *scenario.Action) (nodes []string) {
+	switch {
+	case a.Crash != nil:
+		nodes = []string{a.Crash.Node}
+	case a.Pause != nil:
+		nodes = []string{a.Pause.Node}
+	case a.Leave != nil:
+		nodes = []string{a.Leave.Node}
+	case a.Link != nil:
+		for _, side := range a.Link.Sides {
+			nodes = append(append(nodes, side.Word), side.Nodes...)
+		}
+	}
+	return slices.DeleteFunc(nodes, func(name string) bool {
+		return !numberedNode.MatchString(name) || scenario.RoleOf(name) != cluster.Data
+	})
+}
+
+// numberedNode matches the name of a node, but no word such as "leader" or "rest".
+var numberedNode = regexp.MustCompile(`^[\w-]*[mdc]\d+$`)
+
+// shardHolders returns the nodes that have a copy of any shard. Copies never move, so the states at the
+// end of the run tell. It reads all nodes, since some may be down or belong to a remote cluster.
+func (p *Player) shardHolders() []string {
+	holders := []string{}
+	seen := map[string]bool{}
+	for _, name := range allNodes(p.script.file) {
+		n, err := p.Backend.Node(name)
+		if err != nil { // The steps that need this node report that it is missing.
+			continue
+		}
+		for _, index := range n.State().Indices() {
+			if seen[index.UUID] {
+				continue
+			}
+			seen[index.UUID] = true
+			for shard := range index.Shards() {
+				holders = append(holders, index.Copies(shard)...)
+			}
+		}
+	}
+	slices.Sort(holders)
+	return slices.Compact(holders)
+}
