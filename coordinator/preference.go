@@ -17,10 +17,10 @@ const NoShardAvailable cluster.Kind = "no_shard_available_action_exception"
 
 // Preference selects the shards and copies that a search may use.
 type Preference struct {
-	shards []int          // numbers of the shards that are searched; nil: all
-	kind   preferenceKind // "": every copy may be used
-	nodes  string         // argument of _only_nodes and _prefer_nodes: node names, IDs and patterns of either
-	custom string         // a custom string: searches with the same one use the same copies
+	shards []int          // Only the shards with these numbers are searched; nil means all.
+	kind   preferenceKind // If kind is empty, every copy may be used.
+	nodes  string         // _only_nodes and _prefer_nodes take this list of names, IDs and patterns.
+	custom string         // Searches with the same custom string use the same copies.
 }
 
 // preferenceKind is a built-in preference among the copies of a shard.

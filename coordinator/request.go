@@ -94,28 +94,28 @@ type Lookup struct {
 	Query       []byte
 	Routing     string
 	ServiceTime time.Duration // This applies to each shard. If it is negative, the index's distribution does.
-	Lookups     []Lookup      // nested searches of this query
+	Lookups     []Lookup      // The lookup's query may have nested searches of its own.
 }
 
 // Response is the result of a completed search.
 type Response struct {
 	Took     time.Duration
-	TimedOut bool   // the work on some shard was cut short
-	Group    string // id of the search's group
-	Permit   bool   // whether the search held a permit
+	TimedOut bool   // TimedOut reports that the work on some shard was cut short.
+	Group    string // Group is the ID of the search's group.
+	Permit   bool   // Permit reports whether the search held a permit.
 	Shards   ShardSummary
-	Total    int64  // number of matching documents, up to MaxTrackedHits
-	Relation string // "eq", or "gte" if more than Total match
+	Total    int64  // Total counts the matching documents, up to MaxTrackedHits.
+	Relation string // Relation is "eq", or "gte" if more than Total documents match.
 	MaxScore float64
 	Hits     []Hit
-	Count    int64 // number of all matching documents
+	Count    int64 // Count is the exact number of matching documents.
 
 	ScrollID     string // ScrollID requests the next page. It is empty unless the search is a scroll.
-	PointID      string // the point in time that was searched, if any
+	PointID      string // PointID names the point in time that was searched, if any.
 	ReducePhases int
 
-	Clusters        *ClusterSummary   // nil unless the search names a remote cluster
-	SkippedClusters []string          // aliases of the clusters that skip_unavailable has left out
+	Clusters        *ClusterSummary   // Clusters is nil unless the search names a remote cluster.
+	SkippedClusters []string          // skip_unavailable has left out the clusters with these aliases.
 	Documents       map[string][]byte // The key is the remote index; see [Request.WantDocuments].
 }
 

@@ -13,7 +13,7 @@ import (
 type field struct {
 	path, typ string
 	params    object   // These are the mapping parameters, as the client sent them.
-	children  []string // names of its properties or subfields
+	children  []string // children names the field's properties or subfields.
 	guessed   bool     // It was mapped dynamically, and a dynamic template might have given it another type.
 }
 

@@ -16,7 +16,7 @@ import (
 // value is one value of a field in a document.
 type value struct {
 	path string
-	term any // an int64, a float64 or a string; nil if the field is not evaluated
+	term any // term is an int64, a float64 or a string, or nil if the field is not evaluated.
 }
 
 // parser finds the values in the source of a document, and maps its new fields.

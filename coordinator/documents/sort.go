@@ -16,7 +16,7 @@ type criterion struct {
 
 	// These fields depend on the view; [compiler.sorting] sets them.
 	field   *field
-	missing any // the key of a document without a value
+	missing any // A document without a value gets this sort key.
 }
 
 func (c *criterion) option(name string) string { return textOf(c.options[name]) }

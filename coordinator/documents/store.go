@@ -26,7 +26,7 @@ type Store struct {
 	readers map[string]*reader
 
 	mappingBytes, readerBytes int
-	pins                      map[*Document]int // how many readers have a document
+	pins                      map[*Document]int // This counts the readers that hold each document.
 }
 
 type index struct {
@@ -136,7 +136,7 @@ type Write struct {
 // Written is the outcome of a write.
 type Written struct {
 	*Document
-	Result string // created, updated, deleted, not_found or noop
+	Result string // Result is created, updated, deleted, not_found or noop.
 }
 
 // Write changes a document, and adds its new fields to the mapping.

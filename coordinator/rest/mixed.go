@@ -42,7 +42,7 @@ func (c *call) splitIndices(r *coordinator.Request) (stored, madeUp []string) {
 	state := c.config.Cluster.State()
 	expression := r.Index
 	if state.Index(expression) != nil {
-		return nil, nil // one index cannot be both
+		return nil, nil // A single index cannot have both kinds of hits.
 	}
 	if point, err := wire.ParseContexts(r.PointID); err == nil {
 		expression = point.Indices

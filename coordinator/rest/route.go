@@ -17,7 +17,7 @@ type Route struct {
 // methods are the endpoints of a route, by HTTP method.
 type methods = map[string]struct {
 	access access
-	handle func(*call) error // sets the response of the call or returns an error
+	handle func(*call) error // handle sets the call's response, or returns an error.
 }
 
 // route is one path of an [api].
@@ -41,7 +41,7 @@ func (v vars) get(name string) string { return v[name] }
 func (h *Handler) find(u *url.URL) (*route, vars) {
 	path := segments(u.EscapedPath())
 	for i, segment := range path {
-		if plain, err := url.PathUnescape(segment); err == nil { // net/http refuses others
+		if plain, err := url.PathUnescape(segment); err == nil { // net/http has already rejected invalid escapes.
 			path[i] = plain
 		}
 	}

@@ -162,7 +162,7 @@ func (c *call) getTask() error {
 	for found == nil || wait && pause(ctx, healthPoll) {
 		answers, failures := c.visibleTasks(ctx, []string{node}, q)
 		switch {
-		case len(failures) > 0 && found != nil && ctx.Err() != nil: // timeout; return the last result
+		case len(failures) > 0 && found != nil && ctx.Err() != nil: // After a timeout, the last result is returned.
 		case len(failures) > 0:
 			return failures[0].Err
 		case countTasks(answers) == 0:
