@@ -14,9 +14,9 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// Size of a page of _list/wlm_stats, in rows.
+// ListPage is the default number of rows in a page of _list/wlm_stats, and MaxListPage the maximum.
 const (
-	ListPage    = 10 // default
+	ListPage    = 10
 	MaxListPage = 100
 )
 
@@ -28,7 +28,7 @@ var statsParams = []string{"size", "next_token", "sort", "order", "timeout"}
 type page struct {
 	size    int
 	token   string
-	byGroup bool // sorted by group, then node; else by node, then group
+	byGroup bool // If set, rows are sorted by group and then node, instead of by node and then group.
 	desc    bool
 }
 
@@ -38,14 +38,16 @@ func (c *call) page() (*page, error) {
 		return nil, parseFailure("Invalid value for 'size'. Allowed range: 1 to " + itoa(MaxListPage))
 	}
 	return &page{
-		size: size, token: c.query.Get("next_token"),
-		byGroup: strings.EqualFold(c.query.Get("sort"), "workload_group"), desc: strings.EqualFold(c.query.Get("order"), "desc"),
+		size:    size,
+		token:   c.query.Get("next_token"),
+		byGroup: strings.EqualFold(c.query.Get("sort"), "workload_group"),
+		desc:    strings.EqualFold(c.query.Get("order"), "desc"),
 	}, nil
 }
 
 // listRow is a group on a node.
 type listRow struct {
-	node  string // id
+	node  string // This is the node's ID, not its name.
 	group *wlm.GroupStats
 }
 
@@ -88,7 +90,7 @@ func (c *call) listStats() error {
 		for range len(t.columns) / 2 {
 			last = append(last, "-")
 		}
-		t.add(barred(last)...)
+		t.add(withSeparators(last)...)
 	}
 	switch structured := c.structured(); {
 	case structured && next == "":
@@ -103,9 +105,9 @@ func (c *call) listStats() error {
 	return c.reply(plainText(text))
 }
 
-// barred puts a cell with a bar between the cells of a row. As in OpenSearch, the bars are
-// columns of their own, also in JSON.
-func barred(cells []any) (row []any) {
+// withSeparators puts a "|" cell between the cells of a row. As in OpenSearch, these are columns of
+// their own, even in JSON.
+func withSeparators(cells []any) (row []any) {
 	for i, cell := range cells {
 		if i > 0 {
 			row = append(row, "|")
@@ -131,7 +133,7 @@ func listOf(rows []listRow) *table {
 		}
 	}
 	t := &table{}
-	for _, name := range barred(append(names, "CPU_USAGE", "MEMORY_USAGE")) {
+	for _, name := range withSeparators(append(names, "CPU_USAGE", "MEMORY_USAGE")) {
 		t.columns = append(t.columns, column{name: name.(string)})
 	}
 	for _, r := range rows {
@@ -144,7 +146,7 @@ func listOf(rows []listRow) *table {
 				cells = append(cells, "NA") // Another node's profile has this counter.
 			}
 		}
-		t.add(barred(append(cells, wlm.JavaDouble(g.CPU.Current), wlm.JavaDouble(g.Memory.Current)))...)
+		t.add(withSeparators(append(cells, wlm.JavaDouble(g.CPU.Current), wlm.JavaDouble(g.Memory.Current)))...)
 	}
 	return t
 }
@@ -194,21 +196,24 @@ func (p *page) tokenAfter(last listRow, rows int, sum string) string {
 	if p.byGroup {
 		by = "WORKLOAD_GROUP"
 	}
-	return base64.StdEncoding.EncodeToString([]byte(strings.Join([]string{last.key(), strconv.Itoa(rows), sum, order, by}, "|")))
+	fields := []string{last.key(), strconv.Itoa(rows), sum, order, by}
+	return base64.StdEncoding.EncodeToString([]byte(strings.Join(fields, "|")))
 }
 
 // resume returns the index of the first row of the page for p's token.
 func (p *page) resume(rows []listRow, sum string) (int, error) {
 	plain, err := base64.StdEncoding.DecodeString(p.token)
 	if err != nil {
-		return 0, cluster.Errorf(badPage, "Parameter [next_token] has been tainted and is incorrect. Please provide a valid [next_token].")
+		return 0, cluster.Errorf(badPage,
+			"Parameter [next_token] has been tainted and is incorrect. Please provide a valid [next_token].")
 	}
 	parts := strings.Split(string(plain), "|")
 	if len(parts) != 6 || slices.Contains(parts, "") {
 		return 0, cluster.Errorf(badPage, "Invalid pagination token format")
 	}
 	if parts[2] != strconv.Itoa(len(rows)) || parts[3] != sum {
-		return 0, cluster.Errorf(badPage, "Workload group state has changed since the last request. Pagination is invalidated.")
+		return 0, cluster.Errorf(badPage,
+			"Workload group state has changed since the last request. Pagination is invalidated.")
 	}
 	last := slices.IndexFunc(rows, func(r listRow) bool { return r.key() == parts[0]+"|"+parts[1] })
 	if last < 0 {
