@@ -2,6 +2,8 @@ package interleave_test
 
 import (
 	"context"
+	"crypto/rand"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -112,6 +114,42 @@ func TestABodyThatDoesNotRepeatFallsBackToSampling(t *testing.T) {
 			require.NotContains(t, o.schedule(), "fine")
 		})
 	}
+}
+
+func TestBodyWithRandomIDsIsSampledWithOneWarning(t *testing.T) {
+	broadcast := func() {
+		var subscribers sync.Map
+		var wg sync.WaitGroup
+		for range 3 {
+			inbox := make(chan int)
+			subscribers.Store(rand.Text(), inbox)
+			wg.Go(func() { <-inbox })
+		}
+		for _, inbox := range subscribers.Range {
+			inbox.(chan int) <- 1
+		}
+		wg.Wait()
+	}
+	o := explore(t, interleave.Options{Schedules: 500}, func(testing.TB) { broadcast() })
+	require.Contains(t, o.log, "warning: only random schedules are tried", o.failure)
+	require.Regexp(t, `no failure found in 500 schedules .* not exhausted, and fell back to sampling`, o.log)
+	require.Equal(t, 1, strings.Count(o.log, "warning"), o.log)
+}
+
+func TestBugInAnUnrepeatableBodyIsFound(t *testing.T) {
+	const lateRun = 100 // by which the search has fallen back
+	runs := 0
+	o := explore(t, defaults, func(t testing.TB) {
+		runs++
+		unrepeatable(runs)
+		if runs < lateRun {
+			correct(t)
+		} else {
+			buggy(t)
+		}
+	})
+	o.requireFailure("failed assertion")
+	require.Equal(t, 1, strings.Count(o.log, "may not replay"), o.log)
 }
 
 // These repetitions all fail, but another process may get other addresses.

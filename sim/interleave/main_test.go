@@ -1,6 +1,8 @@
 package interleave_test
 
 import (
+	"bytes"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -132,4 +134,43 @@ func TestMainExitsOnFailureAndLeavesNoGoroutine(t *testing.T) {
 	out, err = shell("SUITE_USES_MAIN=1 SUITE_INPUT=fail " + binary)
 	require.Error(t, err, out)
 	assert.Contains(t, out, "an ordinary failure")
+}
+
+func TestEnableRunsTheTestsOfItsProcessOrFails(t *testing.T) {
+	shell, dir := plainShell(t)
+	const named = "suite.go suite_test.go nightly_test.go"
+
+	if runtime.GOOS == "linux" {
+		out, err := shell("cd testdata && go test suite/" + strings.ReplaceAll(named, " ", " suite/"))
+		require.Error(t, err, out)
+		assert.Contains(t, out, "a nightly failure")
+		assert.Contains(t, out, "-run '^TestNightly$' "+named+"\n")
+	}
+
+	// This binary cannot see the command line that has built it.
+	binary := filepath.Join(dir, "suite.test")
+	out, err := shell("cd testdata/suite && go test -c -o " + binary + " " + named + " && " + binary)
+	require.Error(t, err, out)
+	assert.Contains(t, out, "--- FAIL: TestNightly")
+	assert.Contains(t, out, "cannot tell which files")
+
+	// Nor does a binary know that an overlay has added one of its files.
+	nightly, err := os.ReadFile("testdata/suite/nightly_test.go")
+	require.NoError(t, err)
+	added, overlay := filepath.Join(dir, "added.go"), filepath.Join(dir, "overlay.json")
+	require.NoError(t, os.WriteFile(added, bytes.TrimPrefix(nightly, []byte("//go:build nightly")), 0o600))
+	require.NoError(t, os.WriteFile(overlay, fmt.Appendf(nil, `{"Replace": {"added_test.go": %q}}`, added), 0o600))
+	out, err = shell("cd testdata/suite && go test -c -ldflags=-s -overlay " + overlay + " -o " + binary + " && " + binary)
+	require.Error(t, err, out)
+	assert.Contains(t, out, "the new binary would lack TestNightly\n")
+}
+
+func TestBenchmarksWithHooksSaySo(t *testing.T) {
+	shell, _ := plainShell(t)
+	for pattern, warnings := range map[string]int{"NONE": 1, "'^$'": 0} {
+		out, err := shell("go test -bench . -benchtime 1x -run " + pattern + " ./testdata/suite")
+		require.NoError(t, err, out)
+		assert.Contains(t, out, "BenchmarkIncrement")
+		assert.Equal(t, warnings, strings.Count(out, "warning: the benchmarks run with hooks"), out)
+	}
 }

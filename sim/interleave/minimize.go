@@ -47,8 +47,8 @@ func (e *explorer) minimize() {
 	byDefault := follow(nil)
 	if m.best.intermittent || e.execute(byDefault).failure != nil || !m.best.sameAs(e.execute(follow(m.best.schedule)).failure) {
 		// If the test ranges over a map with pointer keys, warnOfAddresses has already given a more
-		// specific warning.
-		if e.overview.addressRange == nil {
+		// specific warning. So has the search, if it has noticed that the steps differ.
+		if e.overview.addressRange == nil && !e.overview.unrepeatable {
 			e.result.warnings = append(e.result.warnings, mayNotReplay+notRepeatable)
 		}
 		return

@@ -54,7 +54,8 @@ func (s *sites) checkSources() (warnings []string) {
 
 // linkedPackages returns the import paths in the test binary, or nil if the go command cannot tell.
 var linkedPackages = sync.OnceValue(func() []string {
-	args := slices.Concat([]string{"list", "-test", "-deps"}, gotest.BuildFlags(), []string{gotest.Package()})
+	targets, _ := gotest.Targets() // The whole directory is close enough for a warning.
+	args := slices.Concat([]string{"list", "-test", "-deps"}, gotest.BuildFlags(), targets)
 	out, err := exec.Command("go", args...).Output()
 	if err != nil {
 		return nil

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/wlmsim/wlmsim/sim/internal/gotest"
 )
 
 // hangSeconds is how long a goroutine may run, in real time, without reaching a preemption point before
@@ -58,7 +60,8 @@ func (w *watchdog) forget() {
 }
 
 // watch calls explore in another goroutine and returns its result. If no new step begins for
-// hangSeconds, watch abandons that goroutine and returns a failure.
+// hangSeconds, watch abandons that goroutine and returns a failure. It never does under a debugger,
+// where a step takes as long as its user likes.
 func (w *watchdog) watch(explore func() result) result {
 	done := make(chan result, 1)
 	go func() { done <- explore() }()
@@ -78,6 +81,9 @@ func (w *watchdog) watch(explore func() result) result {
 			w.moved = false
 		}
 		w.mu.Unlock()
+		if stalledSeconds == hangSeconds && gotest.UnderDebugger() {
+			stalledSeconds = 0
+		}
 	}
 	// The mutex is never unlocked. If the hung goroutine recovers, the abandoned exploration then
 	// blocks at its next progress report, instead of running on after the test has ended.

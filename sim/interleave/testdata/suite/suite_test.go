@@ -47,3 +47,10 @@ func TestExplored(t *testing.T) {
 		wg.Wait()
 	})
 }
+
+func BenchmarkIncrement(b *testing.B) {
+	var n atomic.Int32
+	for b.Loop() {
+		Increment(&n)
+	}
+}

@@ -1,0 +1,27 @@
+package gotest
+
+import (
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+var (
+	tracerLine = regexp.MustCompile(`(?m)^TracerPid:\s*(\d+)$`)
+	// Tools such as strace trace a process too, but have no breakpoints.
+	debuggerName = regexp.MustCompile(`^(dlv|gdb|lldb)`)
+)
+
+// UnderDebugger reports whether a debugger controls this process. Only Linux can tell. Elsewhere, it
+// assumes so if the binary is not optimized, as debuggers build it, and go test has not started it.
+func UnderDebugger() bool {
+	status, _ := os.ReadFile("/proc/self/status") // Other systems have no such file.
+	tracer := tracerLine.FindSubmatch(status)
+	if tracer == nil {
+		flags := strings.Fields(strings.ReplaceAll(Setting("-gcflags"), "=", " "))
+		return slices.Contains(flags, "-N") && testMainSource() == nil
+	}
+	name, _ := os.ReadFile("/proc/" + string(tracer[1]) + "/comm") // Without a tracer, the ID is 0, which no process has.
+	return debuggerName.Match(name)
+}

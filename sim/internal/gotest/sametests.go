@@ -1,0 +1,62 @@
+package gotest
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// CheckSameTests returns an error unless another build of this test binary has all of its tests,
+// benchmarks, fuzz targets and examples. They can differ for many reasons that a binary does not record,
+// such as an overlay, the environment of the first build, or a change of the source.
+func CheckSameTests(rebuilt string) error {
+	own, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	want, err := testsIn(own)
+	if err != nil {
+		return err
+	}
+	got, err := testsIn(rebuilt)
+	if err != nil {
+		return err
+	}
+	missing := slices.DeleteFunc(want, func(name string) bool { return slices.Contains(got, name) })
+	if len(missing) > 0 {
+		return fmt.Errorf("the new binary would lack %s", strings.Join(missing, ", "))
+	}
+	return nil
+}
+
+// testName matches the name of a function that go test calls, in a package or in its external tests.
+var testName = regexp.MustCompile(`^(?:_test)?\.((?:Test|Benchmark|Fuzz|Example)(?:[^\p{Ll}.][^.]*)?)$`)
+
+// testsIn returns the names of the test functions of this package in a binary.
+//
+// Running the binary with -test.list would also run its TestMain, with whatever that sets up. But for
+// stack traces, every Go binary has the names of its functions between NUL bytes, even a stripped one.
+func testsIn(binary string) ([]string, error) {
+	content, err := os.ReadFile(binary)
+	if err != nil {
+		return nil, err
+	}
+	dir, last := path.Split(importPath())
+	prefix := "\x00" + dir + strings.ReplaceAll(last, ".", "%2e") // This is how the linker spells a path.
+	var names []string
+	for _, rest := range bytes.Split(content, []byte(prefix))[1:] {
+		symbol, _, _ := bytes.Cut(rest, []byte{0})
+		if m := testName.FindSubmatch(symbol); m != nil {
+			names = append(names, string(m[1]))
+		}
+	}
+	if names == nil {
+		return nil, fmt.Errorf("%s has no test functions of package %s", binary, importPath())
+	}
+	slices.Sort(names)
+	return slices.Compact(names), nil
+}
