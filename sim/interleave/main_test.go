@@ -174,3 +174,10 @@ func TestBenchmarksWithHooksSaySo(t *testing.T) {
 		assert.Equal(t, warnings, strings.Count(out, "warning: the benchmarks run with hooks"), out)
 	}
 }
+
+func TestMainWorksInAMainPackage(t *testing.T) {
+	shell, _ := plainShell(t)
+	out, err := shell("go test -count=1 -v ./testdata/command.v2")
+	require.NoError(t, err, out)
+	assert.Contains(t, out, "no failure found")
+}
