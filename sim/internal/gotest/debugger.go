@@ -22,6 +22,7 @@ func UnderDebugger() bool {
 		flags := strings.Fields(strings.ReplaceAll(Setting("-gcflags"), "=", " "))
 		return slices.Contains(flags, "-N") && testMainSource() == nil
 	}
-	name, _ := os.ReadFile("/proc/" + string(tracer[1]) + "/comm") // Without a tracer, the ID is 0, which no process has.
+	// Without a tracer, the ID is 0, which no process has.
+	name, _ := os.ReadFile("/proc/" + string(tracer[1]) + "/comm")
 	return debuggerName.Match(name)
 }
