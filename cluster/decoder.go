@@ -20,7 +20,8 @@ func (d Decoder) decodeBody(body []byte, v any) error {
 	if err == nil || d.OnUnknownField == nil {
 		return err
 	}
-	field, unknown := strings.CutPrefix(err.Error(), "json: unknown field ") // the error has no type
+	// The message is parsed because encoding/json has no type for this error.
+	field, unknown := strings.CutPrefix(err.Error(), "json: unknown field ")
 	name := groupNameIn(v)
 	if !unknown || name == nil {
 		return err

@@ -11,7 +11,9 @@ import (
 // or changed.
 func Diff(a, b *State) []string {
 	var names []string
-	if !maps.Equal(a.settings.Persistent, b.settings.Persistent) || !maps.Equal(a.settings.Transient, b.settings.Transient) {
+	samePersistent := maps.Equal(a.settings.Persistent, b.settings.Persistent)
+	sameTransient := maps.Equal(a.settings.Transient, b.settings.Transient)
+	if !samePersistent || !sameTransient {
 		names = append(names, "settings")
 	}
 	return slices.Concat(names, diff("group", a.groups, b.groups, groupKey), diff("rule", a.rules, b.rules, ruleKey),

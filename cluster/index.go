@@ -15,8 +15,8 @@ type Role string
 
 // The roles of a node.
 const (
-	Manager Role = "cluster_manager" // a raft voter
-	Data    Role = "data"            // holds shards
+	Manager Role = "cluster_manager" // A cluster manager is a Raft voter.
+	Data    Role = "data"            // A data node holds shards.
 
 	// CoordinatingOnly configures a node without roles. As in OpenSearch, the cluster state
 	// and the HTTP API show an empty list for it.
@@ -26,8 +26,8 @@ const (
 // Node is a member of the cluster. It is added when it joins and removed when it
 // leaves, but not when it is unreachable.
 type Node struct {
-	Name  string `json:"name"` // unique
-	ID    string `json:"id"`   // 22 URL-safe characters, the same after a restart
+	Name  string `json:"name"` // Name is unique in the cluster.
+	ID    string `json:"id"`   // ID has 22 URL-safe characters, and stays the same after a restart.
 	Roles []Role `json:"roles"`
 	// Left is set while the leader does not see the node. It is kept only while a group
 	// has a shared limit, whose buckets then move to other nodes.
@@ -43,20 +43,28 @@ func (n *Node) Has(role Role) bool { return slices.Contains(n.Roles, role) }
 
 // Index is an index. The data nodes of its shards are fixed when it is created.
 type Index struct {
-	Name         string      `json:"name"`
-	UUID         string      `json:"uuid"`
-	ServiceTime  ServiceTime `json:"service_time"`
-	CPU          float64     `json:"cpu,omitempty"`           // share of a processor that a shard uses while it is searched
-	Memory       float64     `json:"memory,omitempty"`        // share of a node's memory that a search of a shard uses
-	ShardNodes   []string    `json:"shard_nodes"`             // nodes of the primaries, by shard
-	Replicas     int         `json:"replicas,omitempty"`      // of each shard, as it was asked for
-	ReplicaNodes [][]string  `json:"replica_nodes,omitempty"` // by shard; fewer than Replicas if there were too few nodes
-	CreatedAt    int64       `json:"created_at"`              // epoch milliseconds
+	Name        string      `json:"name"`
+	UUID        string      `json:"uuid"`
+	ServiceTime ServiceTime `json:"service_time"`
+	// CPU is the fraction of one processor that a shard uses while it is searched.
+	CPU float64 `json:"cpu,omitempty"`
+	// Memory is the fraction of a node's memory that the search of a shard uses.
+	Memory float64 `json:"memory,omitempty"`
+	// ShardNodes has the node of each shard's primary.
+	ShardNodes []string `json:"shard_nodes"`
+	// Replicas is the number of replicas per shard that the client requested.
+	Replicas int `json:"replicas,omitempty"`
+	// ReplicaNodes has the nodes of each shard's replicas. They are fewer than Replicas if the cluster had
+	// too few data nodes.
+	ReplicaNodes [][]string `json:"replica_nodes,omitempty"`
+	// CreatedAt is in epoch milliseconds.
+	CreatedAt int64 `json:"created_at"`
 
 	// Mapping is the JSON with which a client has created the index. Without one, it was
 	// there from the start, and its hits are made up until a document is written.
-	Mapping  string            `json:"mapping,omitempty"`
-	Settings map[string]string `json:"settings,omitempty"` // all others, without "index."; a list as JSON
+	Mapping string `json:"mapping,omitempty"`
+	// Settings has the settings that have no field above, without the prefix "index.". A list is stored as JSON.
+	Settings map[string]string `json:"settings,omitempty"`
 	Aliases  map[string]Alias  `json:"aliases,omitempty"`
 }
 
@@ -77,23 +85,23 @@ type Distribution string
 
 // The distributions of service time.
 const (
-	Constant    Distribution = "constant"    // always Mean
-	Exponential Distribution = "exponential" // with Mean
-	LogNormal   Distribution = "lognormal"   // with the quantiles P50 and P99
-	Uniform     Distribution = "uniform"     // between Min and Max
-	Pareto      Distribution = "pareto"      // from Min on, with the shape Alpha
+	Constant    Distribution = "constant"    // Every time is Mean.
+	Exponential Distribution = "exponential" // Its parameter is Mean.
+	LogNormal   Distribution = "lognormal"   // Its parameters are the percentiles P50 and P99.
+	Uniform     Distribution = "uniform"     // Times are between Min and Max.
+	Pareto      Distribution = "pareto"      // Times start at Min, and Alpha is the shape.
 )
 
 // ServiceTime is the time that a shard needs for a search. Fields that the
 // distribution does not use are zero. The zero value means no time.
 type ServiceTime struct {
 	Distribution Distribution  `json:"distribution,omitempty"`
-	Mean         time.Duration `json:"mean,omitempty"` // nanoseconds in JSON, like the others
+	Mean         time.Duration `json:"mean,omitempty"` // JSON has all durations in nanoseconds.
 	P50          time.Duration `json:"p50,omitempty"`
 	P99          time.Duration `json:"p99,omitempty"`
 	Min          time.Duration `json:"min,omitempty"`
 	Max          time.Duration `json:"max,omitempty"`
-	Alpha        float64       `json:"alpha,omitempty"` // the smaller, the heavier the tail
+	Alpha        float64       `json:"alpha,omitempty"` // A smaller Alpha gives a heavier tail.
 }
 
 // MaxServiceTime is the maximum service time.
@@ -111,7 +119,8 @@ func (t ServiceTime) Check() error {
 		return nil
 	case LogNormal:
 		if t.P50 <= 0 || t.P99 < t.P50 {
-			return fmt.Errorf("a lognormal service time needs 0s < p50 <= p99 but p50 was %v and p99 was %v", t.P50, t.P99)
+			return fmt.Errorf("a lognormal service time needs 0s < p50 <= p99 but p50 was %v and p99 was %v",
+				t.P50, t.P99)
 		}
 		return nil
 	case Uniform:
@@ -121,11 +130,15 @@ func (t ServiceTime) Check() error {
 		return nil
 	case Pareto:
 		if t.Min <= 0 || !(t.Alpha > 1) {
-			return fmt.Errorf("a pareto service time needs min > 0s and alpha > 1 (for a finite mean) but min was %v and alpha was %v", t.Min, t.Alpha)
+			return fmt.Errorf(
+				"a pareto service time needs min > 0s and alpha > 1 (for a finite mean) but min was %v and alpha was %v",
+				t.Min, t.Alpha)
 		}
 		return nil
 	}
-	return fmt.Errorf("unknown service time distribution %q: want one of constant, exponential, lognormal, uniform, pareto", t.Distribution)
+	return fmt.Errorf(
+		"unknown service time distribution %q: want one of constant, exponential, lognormal, uniform, pareto",
+		t.Distribution)
 }
 
 // checkIndexName returns OpenSearch's error for an invalid index name.

@@ -22,12 +22,11 @@ type IndexOptions struct {
 type Wildcards uint8
 
 const (
-	// ExpandOpen: open indices. All simulated indices are open and none is hidden.
+	// ExpandOpen matches open indices. All simulated indices are open and none is hidden.
 	ExpandOpen Wildcards = iota
-	// ExpandClosed: closed indices, of which there are none.
+	// ExpandClosed matches closed indices, of which there are none.
 	ExpandClosed
-	// ExpandNone: none. A pattern is treated as a name. An expression of one name may
-	// match nothing, unless RequireMatch is set.
+	// ExpandNone treats a pattern as a name. An expression of one name may match nothing, unless RequireMatch is set.
 	ExpandNone
 )
 
@@ -41,7 +40,7 @@ func ParseWildcards(text string) (Wildcards, error) {
 			open = true
 		case "closed":
 			closed = true
-		case "hidden": // there are no hidden indices here
+		case "hidden": // No simulated index is hidden.
 		case "none":
 			open, closed = false, false
 		case "all":
@@ -70,13 +69,13 @@ func (s *State) MatchIndices(expression string) ([]*Index, error) {
 // [IndexNotFound].
 func (s *State) MatchIndicesBy(expression string, o IndexOptions) ([]*Index, error) {
 	if expression == "" {
-		expression = everything
+		expression = wildcardAll
 	}
-	if expression == everything && o == (IndexOptions{}) {
+	if expression == wildcardAll && o == (IndexOptions{}) {
 		return s.indices, nil
 	}
 	if o.Wildcards == ExpandNone && !strings.Contains(expression, ",") {
-		o.IgnoreUnavailable = true // as in OpenSearch, RequireMatch alone decides
+		o.IgnoreUnavailable = true // As in OpenSearch, RequireMatch alone decides.
 	}
 	var found []*Index
 	for part := range strings.SplitSeq(expression, ",") {
@@ -85,7 +84,7 @@ func (s *State) MatchIndicesBy(expression string, o IndexOptions) ([]*Index, err
 			return nil, err
 		}
 		found = append(found, matches...)
-		if len(found) > 2*len(s.indices) { // an expression can repeat a pattern many times
+		if len(found) > 2*len(s.indices) { // This bounds memory, since an expression can repeat a pattern many times.
 			found = distinctIndices(found)
 		}
 	}
@@ -100,14 +99,14 @@ func distinctIndices(found []*Index) []*Index {
 	return slices.Compact(found)
 }
 
-// everything is the name for all indices.
-const everything = "_all"
+// wildcardAll is the name that matches all indices or aliases.
+const wildcardAll = "_all"
 
 func noSuchIndex(part string) error { return Errorf(IndexNotFound, "no such index [%s]", part) }
 
 // matchPart returns the indices for one part of an expression.
 func (s *State) matchPart(part string, o IndexOptions) (matches []*Index, err error) {
-	pattern := o.Wildcards != ExpandNone && (part == everything || strings.Contains(part, "*"))
+	pattern := o.Wildcards != ExpandNone && (part == wildcardAll || strings.Contains(part, "*"))
 	if !pattern {
 		x := s.Index(part)
 		switch {
@@ -122,7 +121,7 @@ func (s *State) matchPart(part string, o IndexOptions) (matches []*Index, err er
 	}
 	if o.Wildcards == ExpandOpen {
 		for _, x := range s.indices {
-			if part == everything || MatchPattern(part, x.Name) || x.AliasesLike(part) != nil {
+			if part == wildcardAll || MatchPattern(part, x.Name) || x.AliasesLike(part) != nil {
 				matches = append(matches, x)
 			}
 		}

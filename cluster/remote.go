@@ -20,9 +20,9 @@ const maxRemoteConnections = 100
 // Remote is a remote cluster for cross-cluster search, as the settings describe it.
 type Remote struct {
 	Alias           string
-	Proxy           bool     // mode is proxy, not sniff
-	Addresses       []string // the seeds, or the proxy's address
-	Connections     int      // to gateway nodes or to the proxy
+	Proxy           bool     // Proxy is true in mode proxy, and false in mode sniff.
+	Addresses       []string // Addresses has the seeds, or the proxy's address.
+	Connections     int      // Connections is the number of connections to gateway nodes or to the proxy.
 	SkipUnavailable bool
 }
 
@@ -54,7 +54,8 @@ func IsListSetting(key string) bool {
 	return ok && name == "seeds"
 }
 
-// lookUpSetting describes a key of a change. A pattern is valid only to remove remote clusters.
+// lookUpSetting returns the description of a key that a change sets to value, and whether the key is known.
+// A key with a wildcard is known only if it removes the settings of remote clusters.
 func lookUpSetting(key string, value *string) (Setting, bool) {
 	if _, name, ok := cutRemoteKey(key); ok || value == nil && isRemotePattern(key) {
 		return Setting{Dynamic: true, check: remoteSettings[name].check}, true
@@ -88,8 +89,10 @@ func parseList(value string) (list []string) {
 func checkAddresses(key, value string) error {
 	for _, address := range parseList(value) {
 		host, port, err := net.SplitHostPort(address)
-		if number, invalid := strconv.ParseUint(port, 10, 16); err != nil || invalid != nil || host == "" || number == 0 {
-			return fmt.Errorf("remote hosts need to be configured as [host:port], found [%s] instead in [%s]", address, key)
+		number, portErr := strconv.ParseUint(port, 10, 16)
+		if err != nil || portErr != nil || host == "" || number == 0 {
+			return fmt.Errorf("remote hosts need to be configured as [host:port], found [%s] instead in [%s]",
+				address, key)
 		}
 	}
 	return nil
@@ -104,7 +107,8 @@ func checkRemoteMode(key, value string) error {
 
 func checkConnections(key, value string) error {
 	if n, _ := strconv.Atoi(value); n > maxRemoteConnections {
-		return fmt.Errorf("invalid value [%s] for setting [%s]: wlmsim opens at most %d connections", value, key, maxRemoteConnections)
+		return fmt.Errorf("invalid value [%s] for setting [%s]: wlmsim opens at most %d connections",
+			value, key, maxRemoteConnections)
 	}
 	return atLeast(1)(key, value)
 }
@@ -125,12 +129,16 @@ func (s Settings) remoteKeys() (keys []string) {
 // remote returns the remote cluster with an alias. It has no addresses unless it is enabled.
 func (s Settings) remote(alias string) Remote {
 	get := func(name string) string { return s.Get(remotePrefix + alias + "." + name) }
-	r := Remote{Alias: alias, Proxy: strings.EqualFold(get("mode"), "proxy"), SkipUnavailable: get("skip_unavailable") == "true"}
+	r := Remote{
+		Alias:           alias,
+		Proxy:           strings.EqualFold(get("mode"), "proxy"),
+		SkipUnavailable: get("skip_unavailable") == "true",
+	}
 	addresses, connections := get("seeds"), cmp.Or(get("node_connections"), "3")
 	if r.Proxy {
 		addresses, connections = get("proxy_address"), cmp.Or(get("proxy_socket_connections"), "18")
 	}
-	count, _ := strconv.Atoi(connections) // an invalid stored value counts as 1
+	count, _ := strconv.Atoi(connections) // An invalid stored value counts as 1.
 	r.Addresses = parseList(addresses)
 	r.Connections = min(max(1, count), maxRemoteConnections)
 	return r
@@ -171,7 +179,8 @@ func (s *State) Remotes() (remotes []Remote) {
 func (c SettingsChange) RemoteAddresses() (addresses []string) {
 	for _, part := range []map[string]*string{c.Persistent, c.Transient} {
 		for _, key := range sortedKeys(part) {
-			if _, name, ok := cutRemoteKey(key); ok && part[key] != nil && (name == "seeds" || name == "proxy_address") {
+			_, name, ok := cutRemoteKey(key)
+			if ok && part[key] != nil && (name == "seeds" || name == "proxy_address") {
 				addresses = append(addresses, parseList(*part[key])...)
 			}
 		}

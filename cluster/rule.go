@@ -8,11 +8,11 @@ import (
 	"unicode/utf16"
 )
 
-// Limits of a rule, as in OpenSearch.
+// These are the limits of a rule, as in OpenSearch, and the names of its attributes.
 const (
-	MaxRuleDescription = 256 // UTF-16 code units
-	MaxAttributeValues = 10  // values of one attribute
-	MaxAttributeLength = 100 // UTF-16 code units of one value
+	MaxRuleDescription = 256 // A description has at most this many UTF-16 code units.
+	MaxAttributeValues = 10  // An attribute has at most this many values.
+	MaxAttributeLength = 100 // A value has at most this many UTF-16 code units.
 	attributeIndex     = "index_pattern"
 	attributePrincipal = "principal"
 	attributeUsername  = "principal.username"
@@ -24,20 +24,22 @@ const (
 type Rule struct {
 	ID            string   `json:"id"`
 	Description   string   `json:"description"`
-	WorkloadGroup string   `json:"workload_group"` // the group's id
+	WorkloadGroup string   `json:"workload_group"` // WorkloadGroup is the group's ID.
 	IndexPatterns []string `json:"index_pattern,omitzero"`
 	Usernames     []string `json:"principal.username,omitzero"`
 	Roles         []string `json:"principal.role,omitzero"`
-	UpdatedAt     int64    `json:"updated_at"` // epoch milliseconds
+	UpdatedAt     int64    `json:"updated_at"` // UpdatedAt is in epoch milliseconds.
 }
 
 // ContentID returns the ID of a new rule: a version 3 UUID of its description, attributes and group,
 // so that creating the same rule twice gives one rule. OpenSearch derives its IDs from the same
 // fields, but its digits differ.
 func (r *Rule) ContentID() string {
-	sum := md5.Sum(fmt.Appendf(nil, "%q %q %q %q", r.Description, sortedSet(r.IndexPatterns), r.principals(), r.WorkloadGroup))
-	sum[6] = sum[6]&0x0f | 0x30 // version
-	sum[8] = sum[8]&0x3f | 0x80 // variant
+	content := fmt.Appendf(nil, "%q %q %q %q",
+		r.Description, sortedSet(r.IndexPatterns), r.principals(), r.WorkloadGroup)
+	sum := md5.Sum(content)
+	sum[6] = sum[6]&0x0f | 0x30 // These bits are the UUID's version.
+	sum[8] = sum[8]&0x3f | 0x80 // These bits are its variant.
 	return fmt.Sprintf("%x-%x-%x-%x-%x", sum[:4], sum[4:6], sum[6:8], sum[8:10], sum[10:])
 }
 
@@ -117,7 +119,9 @@ func (a attribute) faults(strict bool) []string {
 	case a.values != nil && n == 0:
 		return []string{fmt.Sprintf("Attribute values for %s cannot be empty.", a.name)}
 	case n > MaxAttributeValues:
-		return []string{fmt.Sprintf("Each attribute can only have a maximum of %d values. The input attribute %s has length %d, which exceeds this limit.", MaxAttributeValues, a.name, n)}
+		return []string{fmt.Sprintf(
+			"Each attribute can only have a maximum of %d values. The input attribute %s has length %d, which exceeds this limit.",
+			MaxAttributeValues, a.name, n)}
 	}
 	var faults []string
 	for _, v := range a.values {
@@ -126,10 +130,12 @@ func (a attribute) faults(strict bool) []string {
 			_, name, _ = strings.Cut(v, "|")
 		}
 		if strings.TrimSpace(name) == "" || len(utf16.Encode([]rune(v))) > MaxAttributeLength {
-			faults = append(faults, fmt.Sprintf("Attribute value [%s] is invalid (empty or exceeds %d characters)", v, MaxAttributeLength))
+			faults = append(faults, fmt.Sprintf(
+				"Attribute value [%s] is invalid (empty or exceeds %d characters)", v, MaxAttributeLength))
 		}
 		if strict && strings.Contains(strings.TrimSuffix(v, "*"), "*") {
-			faults = append(faults, fmt.Sprintf("Attribute value [%s] is invalid (only one '*' is allowed and it must appear at the end)", v))
+			faults = append(faults, fmt.Sprintf(
+				"Attribute value [%s] is invalid (only one '*' is allowed and it must appear at the end)", v))
 		}
 	}
 	return faults
@@ -152,12 +158,14 @@ func intersect(a, b []string) bool {
 // the order of values. It does not allocate, since creating a rule calls it for
 // every other rule.
 func (r *Rule) sameRequirements(other *Rule) bool {
-	return sameSet(r.IndexPatterns, other.IndexPatterns) && sameSet(r.Usernames, other.Usernames) && sameSet(r.Roles, other.Roles)
+	return sameSet(r.IndexPatterns, other.IndexPatterns) &&
+		sameSet(r.Usernames, other.Usernames) &&
+		sameSet(r.Roles, other.Roles)
 }
 
-func sameSet(a, b []string) bool { return within(a, b) && within(b, a) }
+func sameSet(a, b []string) bool { return isSubset(a, b) && isSubset(b, a) }
 
-func within(a, b []string) bool {
+func isSubset(a, b []string) bool {
 	for _, v := range a {
 		if !slices.Contains(b, v) {
 			return false
@@ -168,6 +176,8 @@ func within(a, b []string) bool {
 
 func (r *Rule) clone() *Rule {
 	c := *r
-	c.IndexPatterns, c.Usernames, c.Roles = slices.Clone(r.IndexPatterns), slices.Clone(r.Usernames), slices.Clone(r.Roles)
+	c.IndexPatterns = slices.Clone(r.IndexPatterns)
+	c.Usernames = slices.Clone(r.Usernames)
+	c.Roles = slices.Clone(r.Roles)
 	return &c
 }

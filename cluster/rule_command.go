@@ -12,16 +12,16 @@ type CreateRule struct {
 	Strict bool `json:"strict,omitempty"`
 }
 
-// UpdateRule changes the rule with an id.
+// UpdateRule changes the rule with an ID. An empty string or a nil list leaves that field of the rule unchanged.
 type UpdateRule struct {
 	ID            string   `json:"id"`
-	Description   string   `json:"description,omitempty"`    // "": unchanged
-	WorkloadGroup string   `json:"workload_group,omitempty"` // "": unchanged
-	IndexPatterns []string `json:"index_pattern,omitzero"`   // nil: unchanged, like the next two
+	Description   string   `json:"description,omitempty"`
+	WorkloadGroup string   `json:"workload_group,omitempty"`
+	IndexPatterns []string `json:"index_pattern,omitzero"`
 	Usernames     []string `json:"principal.username,omitzero"`
 	Roles         []string `json:"principal.role,omitzero"`
 	UpdatedAt     int64    `json:"updated_at"`
-	Strict        bool     `json:"strict,omitempty"` // as in [CreateRule]
+	Strict        bool     `json:"strict,omitempty"` // Strict is as in [CreateRule].
 }
 
 // DeleteRule deletes the rule with an id.
@@ -37,7 +37,7 @@ func (c *CreateRule) apply(s *State) error {
 		return c.applyLenient(s)
 	}
 	if int64(len(s.rules)) >= s.settings.number(SettingMaxRules) {
-		return tooManyRules(defaultMaxRules) // OpenSearch names the default, whatever the setting
+		return tooManyRules(defaultMaxRules) // OpenSearch's message has the default, whatever the setting is.
 	}
 	return s.putRule(c.Rule.clone(), c.Rule.overlaps)
 }
@@ -57,12 +57,20 @@ func (c *CreateRule) applyLenient(s *State) error {
 }
 
 func tooManyRules(limit int64) error {
-	return Errorf(TooMany, "This create operation will violate the cardinality limit of %d. Please delete some stale or redundant rules first", limit)
+	return Errorf(TooMany,
+		"This create operation will violate the cardinality limit of %d. Please delete some stale or redundant rules first",
+		limit)
 }
 
 // Validate implements [Command].
 func (c *UpdateRule) Validate() error {
-	r := Rule{Description: c.Description, WorkloadGroup: c.WorkloadGroup, IndexPatterns: c.IndexPatterns, Usernames: c.Usernames, Roles: c.Roles}
+	r := Rule{
+		Description:   c.Description,
+		WorkloadGroup: c.WorkloadGroup,
+		IndexPatterns: c.IndexPatterns,
+		Usernames:     c.Usernames,
+		Roles:         c.Roles,
+	}
 	if r.Description == "" {
 		r.Description = "unchanged"
 	}
@@ -101,7 +109,7 @@ func (c *UpdateRule) apply(s *State) error {
 	if !c.Strict || r.sameRequirements(old) {
 		return s.putRule(r, r.sameRequirements)
 	}
-	if err := r.check(true); err != nil { // new users and old roles may be too many together
+	if err := r.check(true); err != nil { // The new users and the old roles may be too many together.
 		return err
 	}
 	return s.putRule(r, r.overlaps)

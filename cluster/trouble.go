@@ -2,19 +2,19 @@ package cluster
 
 import "time"
 
-// Trouble is what a test has asked the cluster to do to searches. OpenSearch has no such thing.
-// It is part of the state so that all nodes count it down together.
+// Trouble is a failure that a test has injected into searches. OpenSearch has no such thing. It is part of
+// the state so that all nodes count down Next together.
 type Trouble struct {
 	ID    string        `json:"id"`
 	Kind  string        `json:"kind"`
-	Next  int           `json:"next,omitempty"`  // searches that are left; 0: no limit
-	User  string        `json:"user,omitempty"`  // "": everybody
-	Share float64       `json:"share"`           // of the searches, over 0 and up to 1
-	Until int64         `json:"until,omitempty"` // epoch milliseconds; 0: no limit
-	Takes time.Duration `json:"takes,omitempty"` // a slow search
+	Next  int           `json:"next,omitempty"`  // Next is the number of searches still to affect, or 0 for no limit.
+	User  string        `json:"user,omitempty"`  // User, unless "", restricts it to one user.
+	Share float64       `json:"share"`           // Share is the affected fraction of searches, in (0, 1].
+	Until int64         `json:"until,omitempty"` // Until is the end in epoch milliseconds, or 0 for none.
+	Takes time.Duration `json:"takes,omitempty"` // Takes is the duration of a slow search.
 }
 
-// Trouble returns the trouble that lasts at a time, or nil.
+// Trouble returns the injected failure that is in force at a time, or nil.
 func (s *State) Trouble(now time.Time) *Trouble {
 	if s.trouble == nil || s.trouble.Until != 0 && now.UnixMilli() >= s.trouble.Until {
 		return nil
@@ -22,7 +22,7 @@ func (s *State) Trouble(now time.Time) *Trouble {
 	return s.trouble
 }
 
-// PutTrouble replaces the trouble; nil ends it.
+// PutTrouble replaces the injected failure. A nil Trouble ends it.
 type PutTrouble struct {
 	Trouble *Trouble `json:"trouble"`
 }
@@ -35,8 +35,8 @@ func (c *PutTrouble) apply(s *State) error {
 	return nil
 }
 
-// CountTrouble takes one search off [Trouble.Next]. It fails with [ResourceNotFound] if other
-// searches have taken the last, or the trouble was replaced.
+// CountTrouble decrements [Trouble.Next] for one search. It fails with [ResourceNotFound] if other searches
+// have used up the count, or the injected failure was replaced.
 type CountTrouble struct {
 	ID string `json:"id"`
 }

@@ -11,8 +11,8 @@ import "github.com/wlmsim/wlmsim/cluster"
 // overload such tasks can be a quarter of a queue: more searches are rejected, and the others
 // are faster.
 type Threads struct {
-	Count     int // one for each processor
-	responses int // number of responses from other nodes so far
+	Count     int // Count is the number of threads, one for each processor.
+	responses int // This counts the responses from other nodes so far.
 }
 
 // Same reports whether a response arrives on the thread that sent the request. A local response

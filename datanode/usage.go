@@ -18,7 +18,11 @@ func (d *DataNode) Usage() []task.Usage {
 	defer p.mu.Unlock()
 	now := time.Now()
 	jobs := slices.SortedFunc(maps.Keys(p.jobs), func(a, b *job) int {
-		return cmp.Or(a.began.Compare(b.began), cmp.Compare(a.search.name, b.search.name), cmp.Compare(a.number, b.number))
+		return cmp.Or(
+			a.began.Compare(b.began),
+			cmp.Compare(a.search.name, b.search.name),
+			cmp.Compare(a.number, b.number),
+		)
 	})
 	var usage []task.Usage
 	for _, j := range jobs {
@@ -28,7 +32,11 @@ func (d *DataNode) Usage() []task.Usage {
 				continue
 			}
 			worked := s.service - s.endsAt.Sub(now)
-			u := task.Usage{Group: j.group, Memory: s.memory, Cancel: func(reason string) { p.kill(s, task.NewCancelled(reason)) }}
+			u := task.Usage{
+				Group:  j.group,
+				Memory: s.memory,
+				Cancel: func(reason string) { p.kill(s, task.NewCancelled(reason)) },
+			}
 			if elapsed := now.Sub(j.began); elapsed > 0 {
 				u.CPU = s.cpu * float64(worked) / float64(elapsed) / float64(d.config.Processors)
 			}

@@ -10,10 +10,10 @@ import (
 
 // BucketUsage is the number of permits in use in one bucket.
 type BucketUsage struct {
-	Group     string            `json:"group"` // id
+	Group     string            `json:"group"` // Group is the group's ID.
 	By        cluster.Attribute `json:"by"`
-	Principal string            `json:"principal"` // user or role; "" for the whole group
-	Shared    bool              `json:"shared"`    // a shared bucket that this node owns
+	Principal string            `json:"principal"` // Principal is the user or role, or "" for the whole group.
+	Shared    bool              `json:"shared"`    // Shared marks a shared bucket that this node owns.
 	Held      int               `json:"held"`
 }
 
@@ -36,15 +36,20 @@ func (t *Throttle) Buckets() []BucketUsage {
 	}
 	t.owned.mu.Unlock()
 	slices.SortStableFunc(all, func(a, b BucketUsage) int {
-		return cmp.Or(b.Held-a.Held, cmp.Compare(a.Group, b.Group), cmp.Compare(a.By, b.By), cmp.Compare(a.Principal, b.Principal))
+		return cmp.Or(
+			b.Held-a.Held,
+			cmp.Compare(a.Group, b.Group),
+			cmp.Compare(a.By, b.By),
+			cmp.Compare(a.Principal, b.Principal),
+		)
 	})
 	return all
 }
 
 // GroupPermits counts the permits that the searches of a group hold.
 type GroupPermits struct {
-	Group   string `json:"-"`       // id
-	Buckets int    `json:"buckets"` // with at least one permit
+	Group   string `json:"-"`       // Group is the group's ID.
+	Buckets int    `json:"buckets"` // Buckets counts the local buckets with at least one permit.
 	Held    int    `json:"held"`
 	// Shared counts the permits of shared buckets that this node has granted as their
 	// owner, to searches of any node.
@@ -66,16 +71,17 @@ func (t *Throttle) Permits() []GroupPermits {
 	for _, r := range t.Granted() {
 		id := parseBucketKey(r.Bucket).group
 		g := byGroup[id]
-		g.Group, g.Shared = id, g.Shared+1
+		g.Group = id
+		g.Shared++
 		byGroup[id] = g
 	}
-	sums := slices.AppendSeq([]GroupPermits{}, maps.Values(byGroup)) // never nil: the console's JSON has a list
+	// The result is never nil, so that the console's JSON has a list.
+	sums := slices.AppendSeq([]GroupPermits{}, maps.Values(byGroup))
 	slices.SortFunc(sums, func(a, b GroupPermits) int { return cmp.Compare(a.Group, b.Group) })
 	return sums
 }
 
-// ReleasedAgain returns how often a permit was released twice: harmless, but a
-// bug in the caller.
+// ReleasedAgain returns how often a permit was released twice. That is harmless, but shows a bug in the caller.
 func (t *Throttle) ReleasedAgain() uint64 {
 	t.permits.mu.Lock()
 	defer t.permits.mu.Unlock()

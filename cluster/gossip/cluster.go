@@ -6,20 +6,23 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// SetCluster replaces the cluster ID of Config.Self, once: a node never changes its cluster, so later IDs are ignored.
-// It returns when memberlist announces the ID, and does not wait until the other members have received it.
+// SetCluster replaces the cluster ID of Config.Self. Only the first new ID counts, since a node never
+// changes its cluster. SetCluster returns when memberlist announces the ID, and does not wait until the
+// other members have received it.
 func (g *Gossip) SetCluster(id string) {
-	if id == g.cfg.Self.Cluster { // the caller may have read it before a concurrent call set another
+	// The caller may have read the initial ID just before a concurrent call replaced it.
+	if id == g.cfg.Self.Cluster {
 		return
 	}
 	g.mu.Lock()
-	first, running := g.own.Cluster == g.cfg.Self.Cluster, g.ended == nil
+	first := g.own.Cluster == g.cfg.Self.Cluster
+	running := g.endReason == nil
 	if first {
 		g.own.Cluster = id
 	}
 	g.mu.Unlock()
 	if !first {
-		<-g.announced.Done()
+		<-g.clusterAnnounced.Done()
 		return
 	}
 	if running {
@@ -28,11 +31,11 @@ func (g *Gossip) SetCluster(id string) {
 	g.markAnnounced()
 }
 
-func (g *Gossip) clusterChanged() bool { return g.announced.Err() != nil }
+func (g *Gossip) clusterChanged() bool { return g.clusterAnnounced.Err() != nil }
 
-// exchange exchanges views with the node at an address. That node has seen the old cluster ID if it changed meanwhile,
-// and may have rejected this node for it, so the exchange is repeated then.
-func (g *Gossip) exchange(address string) error {
+// exchangeViews exchanges member lists with the node at an address. If this node's cluster ID changed during the
+// exchange, the other node has seen the old ID and may have rejected it, so the exchange is repeated.
+func (g *Gossip) exchangeViews(address string) error {
 	changedBefore := g.clusterChanged()
 	_, err := g.list.Join([]string{address})
 	if !changedBefore && g.clusterChanged() {
@@ -64,7 +67,7 @@ const clusterWait = 250 * time.Millisecond
 func (g *Gossip) mayAccept() bool {
 	if g.cfg.AwaitCluster && !g.clusterChanged() {
 		select {
-		case <-g.announced.Done():
+		case <-g.clusterAnnounced.Done():
 		case <-time.After(clusterWait):
 		case <-g.ctx.Done():
 		}

@@ -6,22 +6,24 @@ import (
 )
 
 var (
-	// ErrUnknownMember: there is no member of that name, or it has left, or it is this node. Nothing was sent.
+	// ErrUnknownMember means that there is no member of that name, or it has left, or it is this node.
+	// Nothing was sent.
 	ErrUnknownMember = errors.New("gossip: unknown member")
-	// ErrGone: the member died, or its stream broke, before it answered. Unless the error is ErrNotSent too, the member
-	// may have handled the request.
+	// ErrGone means that the member died, or its stream broke, before it responded. Unless the error is
+	// ErrNotSent too, the member may have handled the request.
 	ErrGone = errors.New("gossip: member is gone")
 	// ErrNotSent accompanies ErrGone when the member cannot have received the request.
 	ErrNotSent = errors.New("gossip: message was not sent")
-	// ErrFull: the queue for the member has reached Bounds.QueueBytes. Nothing was sent.
+	// ErrFull means that the queue for the member has reached Bounds.QueueBytes. Nothing was sent.
 	ErrFull = errors.New("gossip: queue is full")
-	// ErrBusy: the member already handles Bounds.Handled requests and rejected this one.
+	// ErrBusy means that the member already handles Bounds.Handled requests and rejected this one.
 	ErrBusy = errors.New("gossip: member has too many requests in flight")
-	// ErrTooLarge: the body exceeds Bounds.MessageBytes. Nothing was sent.
+	// ErrTooLarge means that the body exceeds Bounds.MessageBytes. Nothing was sent.
 	ErrTooLarge = errors.New("gossip: message is too large")
-	// ErrNameTaken: another live node has this node's name. This node has left the cluster and can only be closed.
+	// ErrNameTaken means that another live node has this node's name. This node has left the cluster and
+	// can only be closed.
 	ErrNameTaken = errors.New("gossip: name is taken")
-	// ErrClosed: the node was closed, or has left. Another member may have handled a pending request.
+	// ErrClosed means that the node was closed, or has left. Another member may have handled a pending request.
 	ErrClosed = errors.New("gossip: closed")
 
 	errMalformed = errors.New("gossip: malformed message")

@@ -13,7 +13,8 @@ import (
 type incarnation struct {
 	name    string
 	address netip.AddrPort
-	start   int64 // in nanoseconds; distinguishes it from earlier ones at the same address
+	// start is in epoch nanoseconds. It tells this run from earlier ones at the same address.
+	start int64
 }
 
 func (i incarnation) String() string {
@@ -48,11 +49,13 @@ func CheckName(name string) error {
 		return errors.New("gossip: a node needs a name")
 	case len(name) > maxName:
 		return fmt.Errorf("gossip: the name is %d bytes long, the maximum is %d", len(name), maxName)
-	case strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r == '@' || r == '#' || r == '/' || r == 0x7f }):
+	case strings.ContainsFunc(name, isForbiddenInName):
 		return fmt.Errorf("gossip: name %q contains a space, a control character, '@', '#' or '/'", name)
 	}
 	return nil
 }
+
+func isForbiddenInName(r rune) bool { return r <= ' ' || r == '@' || r == '#' || r == '/' || r == 0x7f }
 
 func parseAddress(address string) (netip.AddrPort, error) {
 	ap, err := netip.ParseAddrPort(address)

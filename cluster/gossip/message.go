@@ -11,24 +11,24 @@ import (
 type kind byte
 
 const (
-	kindRequest kind = 1 // the answer has the same ID
-	kindAnswer  kind = 2 // the status is the result of the request
-	kindCancel  kind = 3 // the requester canceled the call; repeated until the answer arrives
-	kindPing    kind = 4 // answered with statusMissing if the receiver has no such request
-	kindLeave   kind = 5 // the sender leaves the cluster for good
+	kindRequest  kind = 1 // A request runs the receiver's Handler.
+	kindResponse kind = 2 // A response has the ID of its request, and a status.
+	kindCancel   kind = 3 // A cancel is repeated until the canceled request has a response.
+	kindPing     kind = 4 // A ping gets statusMissing, unless the receiver is handling the request with that ID.
+	kindLeave    kind = 5 // The sender leaves the cluster for good.
 )
 
-// status is the result in an answer.
+// status is the result that a response reports.
 type status byte
 
 const (
-	statusOK      status = 0 // the body is the handler's answer
-	statusFailed  status = 1 // the body is the text of the handler's error
-	statusBusy    status = 2 // the request was not handled
-	statusMissing status = 3 // the sender has no such request: the request or its answer is in flight, or was lost
+	statusOK      status = 0 // The body is the handler's response.
+	statusFailed  status = 1 // The body is the text of the handler's error.
+	statusBusy    status = 2 // The request was not handled, because of Bounds.Handled.
+	statusMissing status = 3 // The responder has no such request: it or its response is in flight, or was lost.
 )
 
-// message is one message of a batch. id connects an answer with its request, within one incarnation of the requester.
+// message is one message of a batch. id matches a response to its request, within one incarnation of the requester.
 type message struct {
 	kind   kind
 	status status
@@ -36,12 +36,13 @@ type message struct {
 	body   []byte
 }
 
+// headerBytes is the encoded size of a message's kind, status, ID and body length.
 const headerBytes = 1 + 1 + 8 + 4
 
 func (m message) size() int { return headerBytes + len(m.body) }
 
-// appendBatch appends one batch: the sender's and the receiver's incarnation, a line each, and the
-// messages.
+// appendBatch encodes a batch and appends it to b. The sender's and the receiver's incarnation take a line
+// each, and the messages follow.
 func appendBatch(b []byte, from, to string, batch []message) []byte {
 	size := len(from) + len(to) + 2
 	for _, m := range batch {
@@ -70,7 +71,8 @@ func decodeBatch(b []byte, batch []message) (from, to []byte, _ []message, err e
 	}
 	for len(rest) > 0 {
 		if len(rest) < headerBytes {
-			return nil, nil, nil, fmt.Errorf("%w: %d bytes left, want a header of %d", errMalformed, len(rest), headerBytes)
+			return nil, nil, nil, fmt.Errorf("%w: %d bytes left, want a header of %d",
+				errMalformed, len(rest), headerBytes)
 		}
 		m := message{kind: kind(rest[0]), status: status(rest[1]), id: binary.BigEndian.Uint64(rest[2:])}
 		size := int64(binary.BigEndian.Uint32(rest[10:]))

@@ -41,7 +41,7 @@ func openFiles(dir string, log *slog.Logger) (f files, err error) {
 	}
 	path := boltFile(dir)
 	options := *bbolt.DefaultOptions
-	options.Timeout = time.Second // wait for another process to close the file
+	options.Timeout = time.Second // Bolt waits this long for another process to close the file.
 	var db *raftboltdb.BoltStore
 	if err = checkBoltFile(dir, options); err == nil {
 		db, err = raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: &options})
@@ -82,7 +82,8 @@ func damaged(path string, err error) error {
 func checkBoltFile(dir string, options bbolt.Options) error {
 	path := boltFile(dir)
 	info, err := os.Stat(path)
-	if _, none := os.Stat(snapshotFolder(dir)); errors.Is(none, fs.ErrNotExist) { // it is created last
+	// The directory of snapshots is created last. Without it, the store is new or its creation was interrupted.
+	if _, none := os.Stat(snapshotFolder(dir)); errors.Is(none, fs.ErrNotExist) {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
@@ -96,7 +97,7 @@ func checkBoltFile(dir string, options bbolt.Options) error {
 	if err != nil {
 		return damaged(path, err)
 	}
-	options.ReadOnly = true // Bolt locks the file and reads only two pages
+	options.ReadOnly = true // Bolt then locks the file and reads only two pages.
 	db, err := bbolt.Open(path, 0, &options)
 	if errors.Is(err, bolterrors.ErrTimeout) {
 		return err
@@ -128,13 +129,13 @@ func checkBuckets(tx *bbolt.Tx) error {
 // files are the open files of a store.
 type files struct {
 	dir       string
-	opened    fs.FileInfo // of the Bolt file
+	opened    fs.FileInfo // This identifies the Bolt file that is open; see checkPresent.
 	log       checkedLog
 	snapshots *raft.FileSnapshotStore
 }
 
-// checkPresent returns an error if the snapshots are gone, or the open Bolt file is no longer
-// the one at its path. Other errors do not show that.
+// checkPresent returns an error if the snapshots are gone, or the open Bolt file is no longer the one at
+// its path. It ignores other errors of the file system, which prove neither.
 func (f files) checkPresent() error {
 	now, err := os.Stat(f.log.path)
 	_, snapshotsErr := os.Stat(snapshotFolder(f.dir))
@@ -142,20 +143,21 @@ func (f files) checkPresent() error {
 	replaced := err == nil && !os.SameFile(now, f.opened)
 	if removed || replaced {
 		return fmt.Errorf("%s or a part of it was removed or replaced while the node was running; "+
-			"put it back and restart the node, or rejoin with an empty directory while a majority of the voters is healthy", f.dir)
+			"put it back and restart the node, or rejoin with an empty directory while a majority of the voters is healthy",
+			f.dir)
 	}
 	return nil
 }
 
 var (
-	keyTerm     = []byte("CurrentTerm") // raft's key
-	keyChecksum = []byte("Snapshot")
+	keyTerm     = []byte("CurrentTerm") // Raft stores its current term under this key.
+	keyChecksum = []byte("Snapshot")    // storeChecksum writes this key.
 )
 
 // check checks the newest snapshot, the entries after it, and the term.
 func (f files) check() (err error) {
 	defer func() {
-		if p := recover(); p != nil { // raft-boltdb panics on a truncated number
+		if p := recover(); p != nil { // raft-boltdb panics on a truncated number.
 			err = damaged(boltFile(f.dir), fmt.Errorf("%v", p))
 		}
 	}()
@@ -178,7 +180,8 @@ func (f files) check() (err error) {
 	for index++; index <= last; index++ {
 		err := f.log.GetLog(index, &entry)
 		if errors.Is(err, raft.ErrLogNotFound) {
-			return damaged(snapshotFolder(f.dir), fmt.Errorf("the snapshot of log entry %d is missing or cannot be read", index))
+			return damaged(snapshotFolder(f.dir),
+				fmt.Errorf("the snapshot of log entry %d is missing or cannot be read", index))
 		}
 		if err != nil {
 			return err
@@ -187,11 +190,13 @@ func (f files) check() (err error) {
 	// Raft stores a term before any entry or snapshot of that term.
 	term, err := f.log.GetUint64(keyTerm)
 	if term < entry.Term {
-		return damaged(boltFile(f.dir), errors.Join(fmt.Errorf("its term is %d, but its last entry has term %d", term, entry.Term), err))
+		tooOld := fmt.Errorf("its term is %d, but its last entry has term %d", term, entry.Term)
+		return damaged(boltFile(f.dir), errors.Join(tooOld, err))
 	}
 	if len(list) > 0 && term < list[0].Term {
-		return damaged(f.dir, errors.Join(fmt.Errorf("snapshot %s is newer than raft.db (term %d against %d), "+
-			"as when a backup is copied over a directory instead of into an empty one", list[0].ID, list[0].Term, term), err))
+		tooOld := fmt.Errorf("snapshot %s is newer than raft.db (term %d against %d), "+
+			"as when a backup is copied over a directory instead of into an empty one", list[0].ID, list[0].Term, term)
+		return damaged(f.dir, errors.Join(tooOld, err))
 	}
 	return nil
 }
@@ -249,7 +254,7 @@ type checkedLog struct {
 func (l checkedLog) StoreLogs(entries []*raft.Log) error {
 	copies := make([]*raft.Log, len(entries))
 	for i, entry := range entries {
-		c := *entry // raft still uses the original
+		c := *entry // Raft still uses the original.
 		c.Extensions = checksum(entry)
 		copies[i] = &c
 	}
@@ -258,14 +263,16 @@ func (l checkedLog) StoreLogs(entries []*raft.Log) error {
 
 // GetLog implements [raft.LogStore].
 func (l checkedLog) GetLog(index uint64, entry *raft.Log) error {
-	*entry = raft.Log{} // the decoder leaves fields unchanged that are missing in damaged data
+	*entry = raft.Log{} // The decoder would keep the old value of a field that damaged data lacks.
 	err := l.BoltStore.GetLog(index, entry)
 	if errors.Is(err, raft.ErrLogNotFound) {
 		return err
 	}
-	// Earlier versions stored no checksum.
-	if err == nil && (entry.Index != index || len(entry.Extensions) > 0 && !bytes.Equal(entry.Extensions, checksum(entry))) {
-		err = errors.New("it does not match its checksum")
+	if err == nil {
+		hasChecksum := len(entry.Extensions) > 0 // Earlier releases stored none.
+		if entry.Index != index || hasChecksum && !bytes.Equal(entry.Extensions, checksum(entry)) {
+			err = errors.New("it does not match its checksum")
+		}
 	}
 	entry.Extensions = nil
 	if err != nil {
@@ -277,7 +284,7 @@ func (l checkedLog) GetLog(index uint64, entry *raft.Log) error {
 // checksum returns the checksum of all fields of an entry that raft uses.
 func checksum(entry *raft.Log) []byte {
 	sum := crc32.NewIEEE()
-	_, _ = fmt.Fprint(sum, entry.Index, entry.Term, uint8(entry.Type), " ") // never fails
+	_, _ = fmt.Fprint(sum, entry.Index, entry.Term, uint8(entry.Type), " ") // Writing to a hash never fails.
 	_, _ = sum.Write(entry.Data)
 	return sum.Sum(nil)
 }

@@ -15,11 +15,11 @@ const segmentBytes = 8 << 20
 
 // compaction decides when the log is compacted.
 type compaction struct {
-	limit    int           // size of a segment
-	due      chan struct{} // of capacity 1
-	keepFrom atomic.Uint64 // first index of the last complete segment
+	limit    int           // A segment is complete when its commands have this many bytes.
+	due      chan struct{} // This holds one token while a compaction is pending.
+	keepFrom atomic.Uint64 // This is the first index of the last complete segment.
 
-	// The current segment. Only the state machine uses these.
+	// These are the first index and the size of the current segment. Only the state machine uses them.
 	first uint64
 	bytes int
 }
@@ -35,7 +35,7 @@ func (c *compaction) count(entry *raft.Log) {
 		c.keepFrom.Store(c.first)
 		select {
 		case c.due <- struct{}{}:
-		default: // a compaction is pending
+		default: // A compaction is pending already.
 		}
 	}
 }
@@ -55,7 +55,8 @@ func (r *Replica) compactWhenDue() {
 
 // compact takes a snapshot, and keeps the last complete segment for slow followers.
 func (r *Replica) compact() error {
-	keepFrom := r.machine.compaction.keepFrom.Load() // before the snapshot, which thus includes that entry
+	// The index is read before the snapshot is taken, so the snapshot includes that entry.
+	keepFrom := r.machine.compaction.keepFrom.Load()
 	if err := r.raft.Snapshot().Error(); err != nil {
 		return err
 	}

@@ -23,20 +23,22 @@ type disk struct {
 	fault   func() error
 	log     *slog.Logger
 	onEvent func(string)
-	raft    atomic.Pointer[raft.Raft] // nil until it runs
+	raft    atomic.Pointer[raft.Raft] // This is nil until raft has started.
 
-	frozen context.Context // ends with freeze
+	frozen context.Context // freeze cancels this context.
 	cancel context.CancelFunc
-	mu     sync.Mutex // held during writes
+	mu     sync.Mutex // Each write holds mu.
 
-	failed           failure
-	failing          atomic.Bool   // the last write has failed
-	discardedThrough atomic.Uint64 // last entry that a snapshot has replaced, until the next append; see GetLog
-	lastAcknowledged atomic.Uint64 // see storeAcknowledged
+	failed  failure
+	failing atomic.Bool // The last write has failed.
+	// discardedThrough is the last entry that a snapshot has replaced. The next append resets it; see GetLog.
+	discardedThrough atomic.Uint64
+	// lastAcknowledged is the last entry that this replica acknowledged to a client; see storeAcknowledged.
+	lastAcknowledged atomic.Uint64
 }
 
-// retryWrite is the time between two attempts to write.
-const retryWrite = 100 * time.Millisecond
+// writeBackoff is the time between two attempts to write.
+const writeBackoff = 100 * time.Millisecond
 
 // freeze makes all further writes fail. It waits for a running one.
 func (d *disk) freeze() {
@@ -55,14 +57,14 @@ func (d *disk) write(do func() error) error {
 			return err
 		}
 		select {
-		case <-time.After(retryWrite):
+		case <-time.After(writeBackoff):
 		case <-d.frozen.Done():
 			return ErrClosed
 		}
 	}
 }
 
-// writeOnce logs the first of a series of failed writes.
+// writeOnce makes one attempt to write. Of a series of failed writes, it logs only the first.
 func (d *disk) writeOnce(do func() error) error {
 	err := d.fault()
 	if err != nil {
@@ -70,7 +72,8 @@ func (d *disk) writeOnce(do func() error) error {
 	} else {
 		err = d.unlessFrozen(do)
 	}
-	if wasFailing := d.failing.Swap(err != nil); err != nil && !wasFailing && !errors.Is(err, ErrClosed) {
+	wasFailing := d.failing.Swap(err != nil)
+	if err != nil && !wasFailing && !errors.Is(err, ErrClosed) {
 		d.log.Warn("cannot write to disk: this node cannot lead or replicate changes that do not fit", "error", err)
 	}
 	return err
@@ -101,7 +104,8 @@ func (d *disk) StoreLog(entry *raft.Log) error { return d.StoreLogs([]*raft.Log{
 func (d *disk) StoreLogs(entries []*raft.Log) error {
 	return d.write(func() error {
 		if err := d.backend.StoreLogs(entries); err != nil {
-			return fmt.Errorf("%w: store log entry %d: %w", ErrOutcomeUnknown, entries[0].Index, err) // it may have been written
+			// The entries may have been written despite the error.
+			return fmt.Errorf("%w: store log entry %d: %w", ErrOutcomeUnknown, entries[0].Index, err)
 		}
 		d.discardedThrough.Store(0)
 		return nil
@@ -114,8 +118,8 @@ func (d *disk) DeleteRange(from, to uint64) error {
 	return d.write(func() error { return d.deleteLocked(from, to) })
 }
 
-// deleteLocked deletes the stored entries within a range. raft's store in memory would take
-// the bounds of a wider range for those of its log.
+// deleteLocked deletes the stored entries within a range. It first narrows the range to the entries that
+// exist, because raft's in-memory store would derive wrong bounds of its log from a wider one.
 func (d *disk) deleteLocked(from, to uint64) error {
 	first, last, err := d.storedRange()
 	if err != nil {
@@ -150,7 +154,7 @@ func (d *disk) LastIndex() (uint64, error) {
 // getOptional returns the value of a key in the stable store, or nil if it has none.
 func (d *disk) getOptional(key []byte) ([]byte, error) {
 	value, err := d.Get(key)
-	if err != nil && err.Error() == "not found" { // raft recognizes a missing key in the same way
+	if err != nil && err.Error() == "not found" { // Raft recognizes a missing key in the same way.
 		return nil, nil
 	}
 	return value, err
@@ -165,11 +169,11 @@ func (d *disk) Set(key, value []byte) error {
 // never decrease.
 func (d *disk) SetUint64(key []byte, term uint64) error {
 	if stored, err := d.GetUint64(key); err == nil && stored >= term {
-		return nil // raft writes the old term again at each start, which must work on a full disk
+		return nil // Raft writes the old term again at each start, which must work on a full disk.
 	}
 	err := d.write(func() error { return d.backend.SetUint64(key, term) })
 	if errors.Is(err, ErrClosed) {
-		return nil // raft would panic on an error; it cannot vote, since Set fails, too
+		return nil // Raft would panic on an error. It cannot vote, since Set fails too.
 	}
 	return err
 }

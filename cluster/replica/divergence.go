@@ -14,7 +14,7 @@ import (
 // position identifies a log entry.
 type position struct{ index, term uint64 }
 
-// rulesOut reports whether no log can have both entries, since its terms never decrease.
+// rulesOut reports whether the two entries cannot be in the same log, given that a log's terms never decrease.
 func (p position) rulesOut(other position) bool {
 	return other.index <= p.index && other.term > p.term || other.index >= p.index && other.term < p.term
 }
@@ -66,7 +66,8 @@ func (d *disk) compareTerm(leaderEntry position, committed uint64) error {
 		own = d.snapshotPosition()
 	}
 	if own.rulesOut(leaderEntry) {
-		return fmt.Errorf("its log entry %d has term %d, but this node's committed entry %d has term %d", leaderEntry.index, leaderEntry.term, own.index, own.term)
+		return fmt.Errorf("its log entry %d has term %d, but this node's committed entry %d has term %d",
+			leaderEntry.index, leaderEntry.term, own.index, own.term)
 	}
 	return nil
 }
@@ -106,7 +107,7 @@ func (d *disk) withPreviousEntry(request *raft.AppendEntriesRequest) *raft.Appen
 	}
 	var previous raft.Log
 	if err := d.backend.GetLog(request.PrevLogEntry, &previous); err != nil {
-		return request // the entry was compacted
+		return request // The entry was compacted.
 	}
 	termBefore, found := d.termAt(request.PrevLogEntry - 1)
 	if !found {
@@ -131,7 +132,7 @@ var keyAcknowledged = []byte("Acknowledged")
 func (d *disk) storeAcknowledged(index uint64) error {
 	return d.unlessFrozen(func() error {
 		term, found := d.termAt(index)
-		if !found || index <= d.lastAcknowledged.Load() { // a snapshot or a later record covers it
+		if !found || index <= d.lastAcknowledged.Load() { // A snapshot or a later record covers the entry.
 			return nil
 		}
 		d.lastAcknowledged.Store(index)
@@ -148,7 +149,7 @@ func (d *disk) loadAcknowledged() error {
 	}
 	var acknowledged position
 	if _, err := fmt.Sscan(string(record), &acknowledged.index, &acknowledged.term); err != nil {
-		return nil // this replica has acknowledged nothing, or the record is damaged
+		return nil // This replica has acknowledged nothing, or the record is damaged.
 	}
 	if term, found := d.termAt(acknowledged.index); found && term == acknowledged.term {
 		d.lastAcknowledged.Store(acknowledged.index)

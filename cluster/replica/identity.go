@@ -12,7 +12,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// What [Replica.ClusterID] returns instead of an ID.
+// [Replica.ClusterID] returns one of these until the replica has an ID.
 const (
 	// NoCluster means that the store is empty and has not adopted an ID.
 	NoCluster = "_new_"
@@ -93,7 +93,7 @@ func (r *Replica) Identify(ctx context.Context) error {
 // Adopt takes over the cluster ID of a peer, if this replica has none. A replica with data
 // adopts it only from a server in its configuration. Adopt waits for the disk.
 func (r *Replica) Adopt(peer Server, clusterID string) error {
-	if !isID(clusterID) || r.ClusterID() == UnknownCluster && !r.lists(peer) {
+	if !isID(clusterID) || r.ClusterID() == UnknownCluster && !r.isConfigured(peer) {
 		return nil
 	}
 	return r.bind(clusterID)
@@ -110,17 +110,19 @@ func (r *Replica) Admit(peer Server, clusterID string) error {
 		return errors.New("one of the two nodes has not joined a cluster yet")
 	case isID(own) && isID(clusterID) && own != clusterID:
 		return fmt.Errorf("it belongs to cluster %s, and this node to cluster %s", clusterID, own)
-	case (own == UnknownCluster || clusterID == UnknownCluster) && !r.lists(peer):
+	case (own == UnknownCluster || clusterID == UnknownCluster) && !r.isConfigured(peer):
 		return errors.New("one of the two nodes has data but no cluster ID yet, and it is not among this node's stored members")
 	}
 	return nil
 }
 
-// lists reports whether raft's configuration has a server. The ID of a store is random, so
-// that identifies a member although names and addresses are reused.
-func (r *Replica) lists(peer Server) bool {
+// isConfigured reports whether a peer is in raft's configuration. It compares the name and the store's ID.
+// That ID is random, so it identifies a member even if names and addresses are reused.
+func (r *Replica) isConfigured(peer Server) bool {
 	started := r.disk.raft.Load()
-	return started != nil && slices.ContainsFunc(started.GetConfiguration().Configuration().Servers, func(s raft.Server) bool {
-		return s.ID == peer.raftID()
-	})
+	if started == nil {
+		return false
+	}
+	servers := started.GetConfiguration().Configuration().Servers
+	return slices.ContainsFunc(servers, func(s raft.Server) bool { return s.ID == peer.raftID() })
 }

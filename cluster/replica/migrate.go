@@ -41,9 +41,9 @@ func (f files) migrate(self Server, log *slog.Logger) error {
 	return nil
 }
 
-// migration reads the store and returns the writes that migrate it; none if it is current.
+// migration reads the store and returns the writes that migrate it. A store in the current format needs none.
 func (f files) migration(self Server) ([]func() error, error) {
-	snapshots, err := f.snapshots.List() // only the newest
+	snapshots, err := f.snapshots.List() // The store lists only its newest snapshot.
 	if err != nil || !slices.ContainsFunc(f.baseConfiguration(snapshots).Servers, lacksID) {
 		return nil, err
 	}
@@ -65,9 +65,11 @@ func (f files) migration(self Server) ([]func() error, error) {
 	if err := ids.addToLog(entries); err != nil {
 		return nil, damaged(boltFile(f.dir), err)
 	}
-	steps := []func() error{func() error { return f.log.StoreLogs(entries) }} // one transaction, which adds checksums too
+	// The log is rewritten in one transaction, which also adds the checksums.
+	steps := []func() error{func() error { return f.log.StoreLogs(entries) }}
 	for _, s := range snapshots {
-		steps = append(steps, func() error { return f.setConfiguration(s.ID, ids.addTo(s.Configuration)) }, f.storeChecksum)
+		setIDs := func() error { return f.setConfiguration(s.ID, ids.addTo(s.Configuration)) }
+		steps = append(steps, setIDs, f.storeChecksum)
 	}
 	return steps, nil
 }
@@ -77,8 +79,8 @@ func lacksID(s raft.Server) bool {
 	return id == ""
 }
 
-// baseConfiguration returns that of the snapshot, or else of the first log entry. An empty
-// store has none.
+// baseConfiguration returns the configuration of the snapshot, or else that of the first log entry. An
+// empty store has none.
 func (f files) baseConfiguration(snapshots []*raft.SnapshotMeta) raft.Configuration {
 	if len(snapshots) > 0 {
 		return snapshots[0].Configuration
@@ -88,7 +90,9 @@ func (f files) baseConfiguration(snapshots []*raft.SnapshotMeta) raft.Configurat
 		return raft.Configuration{}
 	}
 	c, err := decodeConfiguration(&first)
-	if err != nil { // only an old entry, without a checksum, can be damaged unnoticed; the migration reports it
+	if err != nil {
+		// Only an old entry, without a checksum, can be damaged unnoticed. A server without an ID starts the
+		// migration, which reports the damage.
 		return raft.Configuration{Servers: []raft.Server{{}}}
 	}
 	return c
@@ -96,7 +100,7 @@ func (f files) baseConfiguration(snapshots []*raft.SnapshotMeta) raft.Configurat
 
 func decodeConfiguration(entry *raft.Log) (c raft.Configuration, err error) {
 	defer func() {
-		if p := recover(); p != nil { // raft panics on invalid data
+		if p := recover(); p != nil { // Raft panics on invalid data.
 			err = fmt.Errorf("log entry %d: %v", entry.Index, p)
 		}
 	}()
@@ -117,7 +121,7 @@ func (f files) entries() ([]*raft.Log, error) {
 	for index := first; index <= last; index++ {
 		entry := &raft.Log{}
 		err := f.log.GetLog(index, entry)
-		if errors.Is(err, raft.ErrLogNotFound) { // a gap before a snapshot from the leader
+		if errors.Is(err, raft.ErrLogNotFound) { // A snapshot from the leader can leave a gap in the log.
 			continue
 		}
 		if err != nil {
@@ -178,7 +182,8 @@ func (ids serverIDs) readLog(entries []*raft.Log, after uint64) error {
 	return nil
 }
 
-// quietDecoder leaves the warnings to the state machine, which reads the same data later.
+// quietDecoder returns a decoder that skips unknown fields without a warning. The state machine reads the
+// same data later, and warns then.
 func quietDecoder() cluster.Decoder { return cluster.Decoder{OnUnknownField: func(_, _ string) {}} }
 
 func (ids serverIDs) addToLog(entries []*raft.Log) error {

@@ -19,22 +19,25 @@ import (
 // list of free pages. Every other page is part of a tree or of that list, or is
 // free.
 type boltPages struct {
-	file *os.File // read a page at a time, since it can be large
-	size uint64   // of a page
-	seen []bool   // by id
+	file     *os.File // The file can be large, so it is read a page at a time.
+	pageSize uint64
+	seen     []bool // This marks the pages that were found to be used or free, by ID.
 }
 
 const (
-	pageHeader   = 16 // sizes in bytes
+	// These are sizes in bytes.
+	pageHeader   = 16
 	pageElement  = 16
-	bucketHeader = 16 // root page and sequence
+	bucketHeader = 16 // It holds the ID of the root page and a sequence number.
 
-	branchPage = 0x01 // flags of a page
+	// These are the flags of a page.
+	branchPage = 0x01
 	leafPage   = 0x02
 	metaPage   = 0x04
 	freePages  = 0x10
 
-	bucketElement = 0x01 // flag of an element of a leaf
+	// bucketElement flags an element of a leaf whose value is a nested bucket.
+	bucketElement = 0x01
 )
 
 var (
@@ -46,15 +49,16 @@ var (
 // checkPages returns an error if a Bolt file is damaged. The file must have at
 // least two pages.
 func checkPages(file *os.File, pageSize int) error {
-	p := &boltPages{file: file, size: uint64(pageSize)}
+	p := &boltPages{file: file, pageSize: uint64(pageSize)}
 	var newest []byte
 	for i := range uint64(2) {
-		page, err := p.read(i, p.size)
+		page, err := p.read(i, p.pageSize)
 		if err != nil {
 			return err
 		}
-		meta, sum := page[pageHeader:], fnv.New64a()
-		_, _ = sum.Write(meta[:56]) // never fails
+		meta := page[pageHeader:]
+		sum := fnv.New64a()
+		_, _ = sum.Write(meta[:56]) // Writing to a hash never fails.
 		if number64(page) != i || number16(page[8:]) != metaPage || sum.Sum64() != number64(meta[56:]) {
 			return fmt.Errorf("page %d is damaged", i)
 		}
@@ -67,15 +71,15 @@ func checkPages(file *os.File, pageSize int) error {
 	if err != nil {
 		return err
 	}
-	if size := end * p.size; uint64(info.Size()) < size {
+	if size := end * p.pageSize; uint64(info.Size()) < size {
 		return fmt.Errorf("it is truncated: %d of %d bytes are left", info.Size(), size)
 	}
 	p.seen = make([]bool, end)
 	p.seen[0], p.seen[1] = true, true
-	if err := p.bucket(tree); err != nil {
+	if err := p.checkBucket(tree); err != nil {
 		return err
 	}
-	if err := p.free(free); err != nil {
+	if err := p.checkFreeList(free); err != nil {
 		return err
 	}
 	if lost := slices.Index(p.seen, false); lost >= 0 {
@@ -84,22 +88,26 @@ func checkPages(file *os.File, pageSize int) error {
 	return nil
 }
 
-// creationWasCutShort reports whether a Bolt file is a part of the four pages with which Bolt
-// creates it. Their first has transaction ID 0, which the first commit overwrites, so a file
-// that was truncated later does not qualify.
+// creationWasCutShort reports whether a crash interrupted Bolt while it wrote the four pages of a new file.
+// The first of these has transaction ID 0, which the first commit overwrites, so a file that was truncated
+// later does not qualify.
 func creationWasCutShort(path string, size int64) bool {
 	if size >= 4*int64(os.Getpagesize()) {
 		return false
 	}
 	const transactionID = pageHeader + 48
 	data, err := os.ReadFile(path)
-	return size == 0 || err == nil && len(data) >= transactionID+8 && number16(data[8:]) == metaPage && number64(data[transactionID:]) == 0
+	if size == 0 {
+		return true
+	}
+	hasMetaPage := err == nil && len(data) >= transactionID+8 && number16(data[8:]) == metaPage
+	return hasMetaPage && number64(data[transactionID:]) == 0
 }
 
 // read returns bytes from the start of a page.
 func (p *boltPages) read(id, length uint64) ([]byte, error) {
 	data := make([]byte, length)
-	_, err := p.file.ReadAt(data, int64(id*p.size))
+	_, err := p.file.ReadAt(data, int64(id*p.pageSize))
 	return data, err
 }
 
@@ -130,17 +138,18 @@ func (p *boltPages) page(id uint64) ([]byte, error) {
 	if number64(page) != id {
 		return nil, fmt.Errorf("page %d is damaged", id)
 	}
-	return p.read(id, (1+more)*p.size)
+	return p.read(id, (1+more)*p.pageSize)
 }
 
-// free checks the list of free pages.
-func (p *boltPages) free(id uint64) error {
+// checkFreeList checks the list of free pages.
+func (p *boltPages) checkFreeList(id uint64) error {
 	page, err := p.page(id)
 	if err != nil {
 		return err
 	}
-	ids, count := page[pageHeader:], uint64(number16(page[10:]))
-	if count == 0xffff { // 65,535 or more: the first number is the count
+	ids := page[pageHeader:]
+	count := uint64(number16(page[10:]))
+	if count == 0xffff { // With 65,535 or more free pages, the count precedes the IDs.
 		count, ids = number64(ids), ids[8:]
 	}
 	if number16(page[8:]) != freePages || count > uint64(len(ids)/8) {
@@ -154,13 +163,13 @@ func (p *boltPages) free(id uint64) error {
 	return nil
 }
 
-// bucket checks the tree of a bucket with its own pages.
-func (p *boltPages) bucket(root uint64) error {
+// checkBucket checks the tree of a bucket that has pages of its own.
+func (p *boltPages) checkBucket(root uint64) error {
 	page, err := p.page(root)
 	if err != nil {
 		return err
 	}
-	return p.tree(page, &keyOrder{})
+	return p.checkTree(page, &keyOrder{})
 }
 
 // keyOrder is the last visited key of a tree, to check the order.
@@ -178,8 +187,8 @@ func (o *keyOrder) follows(key []byte, leaf bool) bool {
 	return ok
 }
 
-// tree checks a page of a tree and its child pages.
-func (p *boltPages) tree(page []byte, order *keyOrder) error {
+// checkTree checks a page of a tree and its child pages.
+func (p *boltPages) checkTree(page []byte, order *keyOrder) error {
 	damaged := fmt.Errorf("page %d is damaged", number64(page))
 	kind, count := number16(page[8:]), int(number16(page[10:]))
 	leaf := kind == leafPage
@@ -206,17 +215,17 @@ func (p *boltPages) tree(page []byte, order *keyOrder) error {
 		case !leaf:
 			var child []byte
 			if child, err = p.page(number64(element[8:])); err == nil {
-				err = p.tree(child, order)
+				err = p.checkTree(child, order)
 			}
 		case number32(element)&bucketElement == 0:
 		case len(value) < bucketHeader:
 			err = damaged
 		case number64(value) != 0:
-			err = p.bucket(number64(value))
+			err = p.checkBucket(number64(value))
 		case len(value) < bucketHeader+pageHeader:
 			err = damaged
-		default: // a small bucket is stored as a page in the value
-			err = p.tree(value[bucketHeader:], &keyOrder{})
+		default: // A small bucket is stored as a page inside the value.
+			err = p.checkTree(value[bucketHeader:], &keyOrder{})
 		}
 		if err != nil {
 			return err

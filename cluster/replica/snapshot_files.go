@@ -18,7 +18,7 @@ import (
 // snapshotDescription is the content of a snapshot's meta.json.
 type snapshotDescription struct {
 	raft.SnapshotMeta
-	CRC []byte // of state.bin
+	CRC []byte // CRC is the checksum of state.bin.
 }
 
 // partialSuffix marks the directory of a snapshot that is being written. Raft ignores it.
@@ -28,9 +28,10 @@ const partialSuffix = ".tmp"
 // store's own writer leaves its directory and an open file behind when the disk is full
 // (hashicorp/raft#714), so each attempt would use up the space that was freed for it.
 func (f files) storeSnapshot(meta raft.SnapshotMeta, state []byte) (id string, err error) {
-	meta.ID, meta.Size = fmt.Sprintf("%d-%d-%d", meta.Term, meta.Index, time.Now().UnixMilli()), int64(len(state))
+	meta.ID = fmt.Sprintf("%d-%d-%d", meta.Term, meta.Index, time.Now().UnixMilli())
+	meta.Size = int64(len(state))
 	sum := crc64.New(crc64.MakeTable(crc64.ECMA))
-	_, _ = sum.Write(state) // never fails
+	_, _ = sum.Write(state) // Writing to a hash never fails.
 	complete := filepath.Join(snapshotFolder(f.dir), meta.ID)
 	partial := complete + partialSuffix
 	defer f.removePartialSnapshots()
@@ -49,7 +50,8 @@ func (f files) storeSnapshot(meta raft.SnapshotMeta, state []byte) (id string, e
 			return "", err
 		}
 	}
-	_ = f.snapshots.ReapSnapshots() // an old one that is being sent cannot be removed on Windows; the next call does it
+	// Windows cannot remove an old snapshot while it is being sent. The next call removes it then.
+	_ = f.snapshots.ReapSnapshots()
 	return meta.ID, nil
 }
 

@@ -25,8 +25,17 @@ func (d *disk) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 }
 
 // Create implements [raft.SnapshotStore].
-func (d *disk) Create(v raft.SnapshotVersion, index, term uint64, c raft.Configuration, ci uint64, _ raft.Transport) (raft.SnapshotSink, error) {
-	return &sink{disk: d, meta: raft.SnapshotMeta{Version: v, Index: index, Term: term, Configuration: c, ConfigurationIndex: ci}}, nil
+func (d *disk) Create(
+	version raft.SnapshotVersion, index, term uint64, c raft.Configuration, configurationIndex uint64, _ raft.Transport,
+) (raft.SnapshotSink, error) {
+	meta := raft.SnapshotMeta{
+		Version:            version,
+		Index:              index,
+		Term:               term,
+		Configuration:      c,
+		ConfigurationIndex: configurationIndex,
+	}
+	return &sink{disk: d, meta: meta}, nil
 }
 
 // sink buffers a snapshot and stores it when it is complete, since raft's
@@ -36,7 +45,7 @@ type sink struct {
 	disk   *disk
 	meta   raft.SnapshotMeta
 	closed bool
-	err    error // of the first Close
+	err    error // This is the result of the first Close.
 }
 
 // Close implements [raft.SnapshotSink]. It stores the snapshot, and then deletes the entries
@@ -55,20 +64,22 @@ func (k *sink) store() error {
 	d := k.disk
 	write := d.write
 	if r := d.raft.Load(); r == nil || k.meta.Index <= r.AppliedIndex() {
-		write = d.writeOnce // a node can do without a snapshot of its own, and takes one later
+		write = d.writeOnce // A node can do without a snapshot of its own, and takes one later.
 	}
 	var newest *raft.SnapshotMeta
 	if err := write(func() (err error) { newest, err = k.storeIfNewerLocked(); return err }); err != nil {
 		return err
 	}
-	if k.meta.Index < newest.Index { // the leader's snapshot has overtaken this node's own
-		return fmt.Errorf("the snapshot at log entry %d is older than the latest one, at log entry %d", k.meta.Index, newest.Index)
+	if k.meta.Index < newest.Index { // The leader's snapshot has overtaken this node's own.
+		return fmt.Errorf("the snapshot at log entry %d is older than the latest one, at log entry %d",
+			k.meta.Index, newest.Index)
 	}
 	k.meta.ID = newest.ID
 	return write(func() error { return d.deleteReplacedLocked(newest) })
 }
 
-// storeIfNewerLocked returns the newest snapshot afterwards.
+// storeIfNewerLocked stores the snapshot unless the store has one that is at least as new. It returns the
+// one that the store has afterwards.
 func (k *sink) storeIfNewerLocked() (*raft.SnapshotMeta, error) {
 	list, err := k.disk.backend.List()
 	if err != nil {

@@ -63,7 +63,8 @@ func (s *Store) checkNotDivergedLocked() error {
 	if err != nil {
 		return err
 	}
-	return s.withRecoverySteps(fmt.Errorf("an earlier run stopped with %q: %w", strings.TrimSpace(string(reason)), ErrDiverged))
+	stopped := fmt.Errorf("an earlier run stopped with %q: %w", strings.TrimSpace(string(reason)), ErrDiverged)
+	return s.withRecoverySteps(stopped)
 }
 
 // withRecoverySteps adds to a divergence what a user can do. No replica can know which side is right.
@@ -75,5 +76,6 @@ func (s *Store) withRecoverySteps(divergence error) error {
 		"  If the leader is right: move this node's data directory aside and start it again with --join, "+
 		"one node at a time, while a majority of the voters is healthy.\n"+
 		"  If this node is right: stop all nodes, delete the file %s, and move the other side's directories aside.\n"+
-		"  \"Diverged replicas\" in docs/backups.md has the steps, also for a cluster without a majority", divergence, divergedFile(s.dir))
+		"  \"Diverged replicas\" in docs/backups.md has the steps, also for a cluster without a majority",
+		divergence, divergedFile(s.dir))
 }

@@ -26,17 +26,17 @@ import (
 type streams struct {
 	net.Listener
 	replica *Replica
-	ctx     context.Context // ends with closeAll
+	ctx     context.Context // closeAll cancels ctx.
 	cancel  context.CancelFunc
 
 	mu   sync.Mutex
-	open []*stream // oldest first
+	open []*stream // The oldest connection is first.
 }
 
 type stream struct {
 	net.Conn
-	of       *streams
-	greeting atomic.Bool // an accepted connection whose greeting is unread
+	owner          *streams
+	awaitsGreeting atomic.Bool // This is set on an accepted connection until its greeting has been read.
 }
 
 func newStreams(r *Replica) *streams {
@@ -60,8 +60,8 @@ func (s *streams) Accept() (net.Conn, error) {
 		return nil, err
 	}
 	s.evictUnidentified()
-	accepted := &stream{Conn: conn, of: s}
-	accepted.greeting.Store(true)
+	accepted := &stream{Conn: conn, owner: s}
+	accepted.awaitsGreeting.Store(true)
 	return s.add(accepted)
 }
 
@@ -72,10 +72,10 @@ const maxUnidentified = 256
 // evictUnidentified closes the oldest connection without a greeting if there are too many.
 func (s *streams) evictUnidentified() {
 	s.mu.Lock()
-	waiting := slices.DeleteFunc(slices.Clone(s.open), func(t *stream) bool { return !t.greeting.Load() })
+	waiting := slices.DeleteFunc(slices.Clone(s.open), func(t *stream) bool { return !t.awaitsGreeting.Load() })
 	s.mu.Unlock()
 	if len(waiting) >= maxUnidentified {
-		_ = waiting[0].Close() // raft gets the error
+		_ = waiting[0].Close() // Raft's pending read reports the closed connection.
 	}
 }
 
@@ -89,16 +89,16 @@ func (s *streams) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, 
 		return nil, err
 	}
 	greeting := strings.Join([]string{id, s.replica.ClusterID(), s.replica.cfg.ID, s.replica.cfg.Name}, "\n")
-	stop := context.AfterFunc(ctx, func() { _ = conn.Close() }) // ends the write
+	stop := context.AfterFunc(ctx, func() { _ = conn.Close() }) // Closing interrupts the write below.
 	_, err = conn.Write(append(binary.BigEndian.AppendUint16(nil, uint16(len(greeting))), greeting...))
 	if !stop() {
 		err = ctx.Err()
 	}
 	if err != nil {
-		_ = conn.Close() // the write's error says more
+		_ = conn.Close() // The write's error is the more useful one.
 		return nil, err
 	}
-	return s.add(&stream{Conn: conn, of: s})
+	return s.add(&stream{Conn: conn, owner: s})
 }
 
 func (s *streams) add(t *stream) (net.Conn, error) {
@@ -109,7 +109,7 @@ func (s *streams) add(t *stream) (net.Conn, error) {
 	}
 	s.mu.Unlock()
 	if err != nil {
-		_ = t.Conn.Close() // err says more
+		_ = t.Conn.Close() // err is the more useful error.
 		return nil, err
 	}
 	return t, nil
@@ -122,18 +122,18 @@ func (s *streams) closeAll() {
 	open := slices.Clone(s.open)
 	s.mu.Unlock()
 	for _, t := range open {
-		_ = t.Conn.Close() // raft gets the error
+		_ = t.Conn.Close() // Raft's next read or write reports the closed connection.
 	}
 }
 
 // Read implements [net.Conn].
 func (t *stream) Read(p []byte) (int, error) {
-	if t.greeting.Load() {
-		if err := t.of.checkGreeting(t.Conn); err != nil {
-			t.of.replica.cfg.Log.Debug("rejected a raft connection", "from", t.RemoteAddr(), "error", err)
-			return 0, io.EOF // raft closes the connection
+	if t.awaitsGreeting.Load() {
+		if err := t.owner.checkGreeting(t.Conn); err != nil {
+			t.owner.replica.cfg.Log.Debug("rejected a raft connection", "from", t.RemoteAddr(), "error", err)
+			return 0, io.EOF // Raft then closes the connection.
 		}
-		t.greeting.Store(false)
+		t.awaitsGreeting.Store(false)
 	}
 	return t.Conn.Read(p)
 }
@@ -170,8 +170,8 @@ func (s *streams) checkGreeting(conn net.Conn) error {
 
 // Close implements [net.Conn].
 func (t *stream) Close() error {
-	t.of.mu.Lock()
-	t.of.open = slices.DeleteFunc(t.of.open, func(o *stream) bool { return o == t })
-	t.of.mu.Unlock()
+	t.owner.mu.Lock()
+	t.owner.open = slices.DeleteFunc(t.owner.open, func(o *stream) bool { return o == t })
+	t.owner.mu.Unlock()
 	return t.Conn.Close()
 }

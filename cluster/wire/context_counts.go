@@ -10,5 +10,5 @@ type ContextCounts struct {
 // ContextCount counts the reader contexts of one kind.
 type ContextCount struct {
 	Open, Closed int
-	Time         time.Duration // total lifetime of the closed ones
+	Time         time.Duration // Time is the total lifetime of the closed contexts.
 }

@@ -15,13 +15,13 @@ type ContextID string
 // Contexts contains everything that a coordinator needs to continue a scroll or a
 // point in time. Its text form is the client's scroll id or point-in-time id.
 type Contexts struct {
-	Point       bool // a point in time, not a scroll
+	Point       bool // Point is true for a point in time, and false for a scroll.
 	ID          ContextID
-	Indices     string // index expression of a scroll, or indices of a point in time
-	Size        int    // page size of a scroll
+	Indices     string // Indices is a scroll's index expression, or lists the indices of a point in time.
+	Size        int    // Size is the page size of a scroll.
 	ServiceTime time.Duration
-	Service     cluster.ServiceTime // of a page, as in [SearchRequest]
-	Shards      []PlacedShard       // by node, then index and shard
+	Service     cluster.ServiceTime // ServiceTime and Service apply to each page, as in [SearchRequest].
+	Shards      []PlacedShard       // Shards is sorted by node, then by index and shard.
 }
 
 // PlacedShard is a shard and its node.
@@ -50,7 +50,7 @@ func (x *Contexts) Text() string {
 	return base64.RawURLEncoding.EncodeToString(c.data)
 }
 
-// ParseContexts decodes the result of [Contexts.Text]. Any text is safe.
+// ParseContexts decodes the result of [Contexts.Text]. Malformed text gives an error, never a panic.
 func ParseContexts(text string) (*Contexts, error) {
 	data, err := base64.RawURLEncoding.Strict().DecodeString(text)
 	if err != nil {

@@ -26,7 +26,7 @@ type Breaker struct {
 	connections *connections
 }
 
-// New returns a breaker with a limit in bytes. HTTP headers may take half as much again.
+// New returns a breaker with a limit in bytes. HTTP headers have a separate budget of half that size.
 func New(limit int64) *Breaker {
 	all := &connections{headers: &Breaker{limit: limit / 2}, limit: maxConnections, open: map[*conn]bool{}}
 	return &Breaker{limit: limit, computing: make(chan struct{}, maxComputing), connections: all}
@@ -39,7 +39,7 @@ func (b *Breaker) Used() int64 { return b.used.Load() }
 // concurrently would be no faster, and would trip the breaker.
 func (b *Breaker) Compute(ctx context.Context, work func() error) error {
 	select {
-	case b.computing <- struct{}{}: // a free slot wins over an ended context
+	case b.computing <- struct{}{}: // A free slot wins over an ended context.
 	default:
 		select {
 		case b.computing <- struct{}{}:
@@ -53,14 +53,15 @@ func (b *Breaker) Compute(ctx context.Context, work func() error) error {
 
 // Error is a reservation that does not fit.
 type Error struct {
-	Label         string // what the memory was for
+	Label         string // Label says what the memory was for.
 	Wanted, Limit int64
-	Permanent     bool // waiting for other requests will not help
+	Permanent     bool // Permanent means that waiting for other requests will not help.
 }
 
 // Error returns OpenSearch's message.
 func (e *Error) Error() string {
-	return fmt.Sprintf("[parent] Data too large, data for [%s] would be [%d/%dmb], which is larger than the limit of [%d/%dmb]",
+	return fmt.Sprintf(
+		"[parent] Data too large, data for [%s] would be [%d/%dmb], which is larger than the limit of [%d/%dmb]",
 		e.Label, e.Wanted, e.Wanted>>20, e.Limit, e.Limit>>20)
 }
 

@@ -7,21 +7,21 @@ import (
 
 // JSONSize estimates the bytes that a JSON text needs in other forms.
 type JSONSize struct {
-	Decoded  int // as maps and slices, with the full dotted path of each member
-	Indented int // with a line for each value
+	Decoded  int // Decoded is the size as maps and slices, with the full dotted path of each member.
+	Indented int // Indented is the size as text with a line for each value.
 
 	depth int
 }
 
-// What decoding allocates besides the text, in bytes.
+// Decoding allocates about this many bytes besides the text.
 const (
 	objectBytes = 352
 	valueBytes  = 80
-	levelBytes  = 1024 // of stack
+	levelBytes  = 1024 // Each level of nesting takes this much stack.
 )
 
-// shallow is the nesting that fits the stack that a request has anyway.
-const shallow = 8
+// freeLevels is the depth of nesting that costs nothing, because a request's stack has room for it anyway.
+const freeLevels = 8
 
 // maxDepth is the nesting at which JSON decoders give up.
 const maxDepth = 10000
@@ -29,8 +29,8 @@ const maxDepth = 10000
 // MeasureJSON scans a text, which may be invalid or have several values.
 func MeasureJSON(text []byte) JSONSize {
 	size := JSONSize{Decoded: 3 * len(text), Indented: len(text)}
-	var name []byte               // the latest string
-	parents := make([]int, 1, 16) // path lengths of the open objects and arrays
+	var name []byte               // This is the latest string, which a colon makes a member's name.
+	parents := make([]int, 1, 16) // These are the path lengths of the open objects and arrays.
 	path, deepest := 0, 0
 	for i := 0; i < len(text); i++ {
 		switch text[i] {
@@ -60,7 +60,7 @@ func MeasureJSON(text []byte) JSONSize {
 			size.Indented += 2 * len(parents)
 		}
 	}
-	size.Decoded += levelBytes * max(0, deepest-shallow)
+	size.Decoded += levelBytes * max(0, deepest-freeLevels)
 	size.depth = deepest
 	return size
 }

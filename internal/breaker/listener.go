@@ -14,14 +14,15 @@ const maxConnections = 10_000
 
 // Estimates for HTTP headers.
 const (
-	freeHeaderBytes = 2 << 10 // of a request, which are not counted
-	headerFactor    = 24      // the memory for each byte of very short headers
-	headerLineBytes = 128     // the memory of a parsed header, besides its text
+	freeHeaderBytes = 2 << 10 // The first bytes of a request's headers are not counted.
+	headerFactor    = 24      // Very short headers take this many bytes of memory for each byte read.
+	headerLineBytes = 128     // A parsed header takes this much memory besides its text.
 )
 
-// connections are those of all listeners of a breaker.
+// connections tracks the open connections of all listeners of a breaker.
 type connections struct {
-	// headers is separate from the budget of requests, so that a request over that still gets its 429.
+	// headers is separate from the budget of requests, so that a request can still be read and get its 429
+	// when that budget is used up.
 	headers *Breaker
 	limit   int
 
@@ -72,7 +73,7 @@ func (l listener) Accept() (net.Conn, error) {
 		c := &conn{Conn: accepted, all: l.all, headers: Account{Breaker: l.all.headers}}
 		excess := l.all.add(c)
 		if excess != nil {
-			_ = excess.Close() // it may be closed already
+			_ = excess.Close() // It may be closed already.
 		}
 		if excess != c {
 			return c, nil
@@ -95,7 +96,7 @@ func (c *conn) Read(p []byte) (int, error) {
 	}
 	if counted := min(n, int(c.headerBytes.Add(int64(n)))-freeHeaderBytes); counted > 0 {
 		if full := c.headers.Reserve("<http_headers>", headerFactor*counted); full != nil {
-			_ = c.Close() // or the server might read on, without these bytes
+			_ = c.Close() // Otherwise the server might read on, without these bytes.
 			return 0, full
 		}
 	}
@@ -126,7 +127,7 @@ func Metered(s *http.Server) *http.Server {
 	}
 	s.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if c, ok := r.Context().Value(connKey{}).(*conn); ok && c.headers.held.Load() > 0 {
-			c.headers.Settle(parsedHeaderBytes(r)) // much of what was read may be the body
+			c.headers.Settle(parsedHeaderBytes(r)) // Much of what was read may be the body.
 		}
 		next.ServeHTTP(w, r)
 	})

@@ -45,8 +45,8 @@ func FailsOver(copiesLeft int, timedOut bool) bool { return copiesLeft > 0 && !t
 // Tick separates events that would be simultaneous; see the package documentation.
 const Tick = time.Nanosecond
 
-// Rejects reports whether a search pool rejects a task. behind is the queue length that the
+// Rejects reports whether a search pool rejects a task. queueLenAtSend is the queue length that the
 // submitting worker saw before it took its next task.
-func Rejects(queued, behind, queueSize int, forced bool) bool {
-	return max(behind, queued) >= queueSize && !forced
+func Rejects(queued, queueLenAtSend, queueSize int, forced bool) bool {
+	return max(queueLenAtSend, queued) >= queueSize && !forced
 }

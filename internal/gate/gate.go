@@ -4,10 +4,13 @@ import "sync"
 
 // A Gate makes the callers of Pass wait while it is closed. The zero value is open.
 type Gate struct {
-	mu       sync.Mutex
-	closedBy int           // closedBy is the number of injected faults that currently keep the gate closed.
-	opened   chan struct{} // Callers wait on this channel. It is nil while the gate is open, and Reopen closes it to let them pass.
-	delayed  bool          // At least one caller has had to wait since the gate was last closed.
+	mu sync.Mutex
+	// closedBy is the number of injected faults that currently keep the gate closed.
+	closedBy int
+	// Callers wait on opened. It is nil while the gate is open, and Reopen closes it to let them pass.
+	opened chan struct{}
+	// delayed is set if a caller has had to wait since the gate was last closed.
+	delayed bool
 }
 
 // Close makes callers wait. Calls can nest: the gate stays closed until Reopen has been called as

@@ -15,7 +15,7 @@ const (
 // limit bounds one measure of the memory of this process.
 type limit struct {
 	name           string
-	measure        string // its label in statusFile
+	measure        string // This is the label of the measure in statusFile.
 	bytes, atStart int64
 }
 
@@ -62,14 +62,14 @@ func cgroupLimitFiles(cgroups string) (files []string) {
 }
 
 func readText(root fs.FS, name string) string {
-	text, _ := fs.ReadFile(root, name) // a missing file sets no limit
+	text, _ := fs.ReadFile(root, name) // A missing file sets no limit.
 	return string(text)
 }
 
 // numberAfter returns the number that follows a label.
 func numberAfter(text, label string) (n int64) {
 	_, rest, _ := strings.Cut(text, label)
-	_, _ = fmt.Sscan(rest, &n) // leaves 0 for "unlimited" and "max"
+	_, _ = fmt.Sscan(rest, &n) // This leaves 0 for "unlimited" and "max".
 	return n
 }
 

@@ -10,7 +10,8 @@ import (
 	"github.com/wlmsim/wlmsim/internal/periodic"
 )
 
-// interval is short enough that a process seldom allocates the last eighth of its memory in it.
+// interval is the time between two polls. It is so short that a process seldom allocates the last eighth of
+// its memory in between.
 const interval = 20 * time.Millisecond
 
 // Watch calls exit, on another goroutine, when seven eighths of the available memory are used.
@@ -53,13 +54,15 @@ func check(status string, limits []limit) error {
 	return nil
 }
 
-// CheckRoom returns an error unless an allocation fits. It is for those too large for [Watch].
+// CheckRoom returns an error unless an allocation fits. It is for allocations so large that the process
+// would crash before [Watch] noticed.
 func CheckRoom(bytes int64) error { return checkRoom(readLimits(os.DirFS("/")), bytes) }
 
 func checkRoom(limits []limit, bytes int64) error {
 	for _, l := range limits {
 		if bytes > l.room()-l.bytes/16 {
-			return fmt.Errorf("out of memory: %d MiB needed, and %s is %d MiB", (l.atStart+bytes)>>20, l.name, l.bytes>>20)
+			return fmt.Errorf("out of memory: %d MiB needed, and %s is %d MiB",
+				(l.atStart+bytes)>>20, l.name, l.bytes>>20)
 		}
 	}
 	return nil

@@ -9,7 +9,7 @@ import (
 
 var (
 	trackers atomic.Int32
-	awaited  sync.Map // *Holder by the ID of the goroutine that waits for its mutex
+	awaited  sync.Map // This maps the ID of a goroutine to the *Holder of the mutex that it waits for.
 )
 
 // TrackHolders makes mutexes record where they are locked, until stop is called.
@@ -30,12 +30,13 @@ func (h *Holder) TrackedLock(m *sync.Mutex) bool {
 	if !m.TryLock() {
 		var header [32]byte
 		var id int
-		_, _ = fmt.Sscanf(string(header[:runtime.Stack(header[:], false)]), "goroutine %d", &id) // no goroutine has ID 0
+		// If the header cannot be parsed, id stays 0, which no goroutine has.
+		_, _ = fmt.Sscanf(string(header[:runtime.Stack(header[:], false)]), "goroutine %d", &id)
 		awaited.Store(id, h)
 		m.Lock()
 		awaited.Delete(id)
 	}
-	const skip = 3 // Callers, TrackedLock and Lock
+	const skip = 3 // These frames are Callers, TrackedLock and Lock.
 	var pc [1]uintptr
 	runtime.Callers(skip, pc[:])
 	h.pc.Store(pc[0])

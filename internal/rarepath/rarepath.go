@@ -50,8 +50,8 @@ func (c Counts) String() string {
 // Counter follows the nodes of one cluster through their restarts.
 type Counter struct {
 	counts  Counts
-	hasLed  map[string]bool // by node
-	storing map[string]int  // snapshots in progress, by node
+	hasLed  map[string]bool // This has the nodes that have been the leader.
+	storing map[string]int  // This counts the snapshots that each node is storing.
 }
 
 // NewCounter returns a counter that adds to counts.

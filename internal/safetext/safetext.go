@@ -8,7 +8,7 @@ import (
 	"unicode"
 )
 
-// The bytes of a word and of a line above which [Message] shortens them.
+// [Message] shortens a word or a line that has more bytes than these.
 const (
 	maxWord = 300
 	maxLine = 1000

@@ -31,7 +31,8 @@ func checkCost(tokens token.Tokens) error {
 		case len(c.brackets) > maxNesting || c.dashes > maxNesting:
 			return errorAt(t, "nested deeper than %d levels", maxNesting)
 		case c.pathBytes > maxPathBytes:
-			return errorAt(t, "the keys are too long for this many values: their paths total more than %d bytes", maxPathBytes)
+			return errorAt(t, "the keys are too long for this many values: their paths total more than %d bytes",
+				maxPathBytes)
 		case c.emptyValues > maxEmptyValues:
 			return errorAt(t, "more than %d keys and list items have no value", maxEmptyValues)
 		case c.properties > maxProperties:
@@ -39,7 +40,8 @@ func checkCost(tokens token.Tokens) error {
 		case c.documents > maxDocuments:
 			return errorAt(t, "over %d document markers: want one YAML document", maxDocuments)
 		case len(c.duplicates) > maxDuplicates:
-			return errorAt(c.duplicates[0], "duplicate key %q, and at least %d more", c.duplicates[0].Value, maxDuplicates)
+			first := c.duplicates[0]
+			return errorAt(first, "duplicate key %q, and at least %d more", first.Value, maxDuplicates)
 		}
 	}
 	return nil
@@ -49,7 +51,7 @@ func checkCost(tokens token.Tokens) error {
 type parseCost struct {
 	pathBytes, emptyValues int
 	properties, documents  int
-	dashes                 int // on the current line
+	dashes                 int // This counts the dashes on the current line.
 	duplicates             []*token.Token
 
 	previous *token.Token
@@ -59,13 +61,13 @@ type parseCost struct {
 
 type openKey struct {
 	column, pathBytes int
-	siblings          keySet // in a block mapping
+	siblings          keySet // In a block mapping, these are its keys so far.
 }
 
 type keySet map[string]bool
 
 type openBracket struct {
-	keys             int // that were open before it
+	keys             int // This many keys were open before the bracket.
 	mapping, hasPair bool
 	names            keySet
 }
@@ -157,7 +159,7 @@ func (c *parseCost) endFlowEntry(t, previous *token.Token) {
 func (c *parseCost) lacksBlockValue(indicator, next *token.Token) bool {
 	column := next.Position.Column
 	if indicator.Type == token.MappingValueType && next.Type == token.SequenceEntryType {
-		column++ // a list may have the indentation of its key
+		column++ // A list may have the indentation of its key.
 	}
 	return indicator.Type == token.SequenceEntryType && column <= indicator.Position.Column ||
 		indicator.Type == token.MappingValueType && len(c.keys) > 0 && column <= c.keys[len(c.keys)-1].column

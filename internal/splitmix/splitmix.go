@@ -35,7 +35,7 @@ func Derive(seed uint64, names ...string) uint64 {
 	h := Mix(seed)
 	for _, name := range names {
 		for i := range len(name) {
-			h = (h ^ uint64(name[i])) * 0x100000001b3 // FNV-1a
+			h = (h ^ uint64(name[i])) * 0x100000001b3 // This is a round of FNV-1a.
 		}
 		h = Mix(h ^ uint64(len(name)))
 	}

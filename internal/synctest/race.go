@@ -12,7 +12,7 @@ import (
 // The number of processors belongs to the process, so the count of its bubbles does too.
 var (
 	mu                  sync.Mutex
-	bubbles, processors int // processors is the value from before the first of these bubbles
+	bubbles, processors int // processors is GOMAXPROCS from before the first of these bubbles.
 )
 
 func init() {

@@ -18,7 +18,8 @@ func UnescapeCell(cell string) string {
 	return cell
 }
 
-// isFormula looks past apostrophes, so that escaping is reversible.
+// isFormula reports whether a spreadsheet would evaluate text. It looks past leading apostrophes, so that
+// escaping is reversible.
 func isFormula(text string) bool {
 	text = strings.TrimLeft(text, "' ")
 	return text != "" && strings.IndexByte("=+-@\t\r", text[0]) >= 0
