@@ -20,7 +20,8 @@ func (n *Node) serveGateway() {
 	}
 }
 
-// listGateways lists the live nodes, except dedicated managers, as OpenSearch does.
+// listGateways returns the greeting for another cluster, with the nodes that it may connect to. As in
+// OpenSearch, these are all live nodes except dedicated cluster managers.
 func (n *Node) listGateways() remotelink.Hello {
 	hello := remotelink.Hello{Node: n.config.Name}
 	for _, m := range n.gossip.Members() {
@@ -31,25 +32,27 @@ func (n *Node) listGateways() remotelink.Hello {
 	return hello
 }
 
+// handleRemote decodes and carries out a request of another cluster, and returns the encoded response.
 func (n *Node) handleRemote(ctx context.Context, body []byte) []byte {
 	var request remoteRequest
 	var response remoteResponse
 	err := json.Unmarshal(body, &request)
 	if err == nil {
-		n.report(request.From, n.config.Name, request.Name, Received)
+		n.reportMessage(request.From, n.config.Name, request.Name, Received)
 		response.RemoteResponse, err = n.serveRemote(ctx, &request)
-		n.report(n.config.Name, request.From, request.Name, Sent)
+		n.reportMessage(n.config.Name, request.From, request.Name, Sent)
 	}
 	if failed, ok := errors.AsType[*coordinator.SearchError](err); ok {
 		response = remoteResponse{Failed: failed}
 	} else if err != nil {
-		response = remoteResponse{Error: refusalOf(err)}
+		response = remoteResponse{Error: asClusterError(err)}
 	}
-	body, _ = json.Marshal(response) // the sender reports an empty body
+	body, _ = json.Marshal(response) // If this fails, the sender reports that it cannot decode the empty body.
 	return body
 }
 
-// serveRemote carries out the request of another cluster, which has no principal here.
+// serveRemote carries out a request of another cluster. The user who searched there is not passed on,
+// so the search has no principal here.
 func (n *Node) serveRemote(ctx context.Context, r *remoteRequest) (response coordinator.RemoteResponse, err error) {
 	defer func() {
 		if v := recover(); v != nil {
@@ -59,7 +62,7 @@ func (n *Node) serveRemote(ctx context.Context, r *remoteRequest) (response coor
 	}()
 	release, err := n.handler.ReserveRemote(cmp.Or(r.Search, r.Locate))
 	defer release()
-	if notReady := n.notReady(); notReady != nil { // this takes precedence over a lack of memory
+	if notReady := n.notReady(); notReady != nil { // This error takes precedence over a lack of memory.
 		return response, notReady
 	}
 	if err != nil {
@@ -76,13 +79,14 @@ func (n *Node) serveRemote(ctx context.Context, r *remoteRequest) (response coor
 	case r.Node == n.config.Name:
 		response.Shards, err = n.data.Search(ctx, r.FromID, r.Shards)
 	default:
-		r.Shards.Task = 0 // the data node would take it for a task of this node
+		r.Shards.Task = 0 // The data node would mistake the remote task for a task of this node.
 		response.Shards, err = peers{n}.Search(ctx, r.Node, r.Shards)
 		if err != nil && cluster.KindOf(err) == "" {
 			err = cluster.Errorf(wire.NodeNotConnected, "[%s] %v", r.Node, err)
 		}
 	}
-	if search := cmp.Or(r.Search, r.Locate); search != nil && err == nil { // last, so that a throttled search costs no export
+	// Exporting the documents is costly, so it comes last: a throttled search never gets here.
+	if search := cmp.Or(r.Search, r.Locate); search != nil && err == nil {
 		response.Documents = n.handler.ExportDocuments(search)
 	}
 	return response, err

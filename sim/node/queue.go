@@ -12,17 +12,18 @@ import (
 const maxQueued = 1000
 
 var errQueueFull = cluster.Errorf(cluster.TooMany,
-	"%d changes are queued on the cluster manager: nothing was changed; find the node that lags, or try again later", maxQueued)
+	"%d changes are queued on the cluster manager: nothing was changed; find the node that lags, or try again later",
+	maxQueued)
 
-// taskQueue lets the leader's tasks take turns. The zero value is an empty queue.
+// taskQueue makes the leader's tasks run one at a time. The zero value is an empty queue.
 type taskQueue struct {
 	mu      sync.Mutex
-	turns   []turn // The first one has come.
+	turns   []turn // There is one per task, in queue order. Only the first is closed.
 	closed  bool
 	running sync.WaitGroup
 }
 
-// turn is closed when all earlier tasks have ended.
+// turn is a channel that is closed when its task is first in the queue, and so may run.
 type turn chan struct{}
 
 // submit adds a task at the end, and starts it in a goroutine. The task must wait for its turn, or

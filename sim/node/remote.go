@@ -14,7 +14,7 @@ import (
 // RemoteNetwork connects a node with other clusters. With the zero value, all are unreachable.
 type RemoteNetwork struct {
 	Listener net.Listener
-	// Dial connects to the Listener of the node with a gossip address.
+	// Dial connects to the Listener of a node in another cluster. That node is identified by its gossip address.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// Check returns an error for an address that Dial would reject. It may be nil.
 	Check func(address string) error
@@ -24,7 +24,8 @@ func dialNowhere(context.Context, string) (net.Conn, error) {
 	return nil, errors.New("the node has no transport for remote clusters")
 }
 
-// checkRemoteAddresses rejects settings with which no connection can be made.
+// checkRemoteAddresses rejects a settings update that gives a remote cluster an address which this node
+// could never dial.
 func (n *Node) checkRemoteAddresses(c cluster.Command) error {
 	put, ok := c.(*cluster.PutSettings)
 	if !ok || n.config.Remote.Check == nil {
@@ -38,16 +39,17 @@ func (n *Node) checkRemoteAddresses(c cluster.Command) error {
 	return nil
 }
 
-// remoteRequest and remoteResponse are the messages between clusters, in JSON.
+// remoteRequest is a request to another cluster. It is sent as JSON.
 type remoteRequest struct {
-	From, FromID string // the coordinator's node
+	From, FromID string // These are the name and the ID of the coordinating node.
 	coordinator.RemoteRequest
 }
 
+// remoteResponse is the response to a [remoteRequest]. At most one of Failed and Error is set.
 type remoteResponse struct {
 	coordinator.RemoteResponse
 	Failed *coordinator.SearchError
-	Error  *cluster.Error // any other error
+	Error  *cluster.Error // Error is any error that is not a SearchError.
 }
 
 // remotes implements [coordinator.Remotes].
@@ -60,7 +62,9 @@ func (x remotes) Connect(ctx context.Context, alias string) error {
 }
 
 // Send implements [coordinator.Remotes].
-func (x remotes) Send(ctx context.Context, alias string, r *coordinator.RemoteRequest) (*coordinator.RemoteResponse, error) {
+func (x remotes) Send(
+	ctx context.Context, alias string, r *coordinator.RemoteRequest,
+) (*coordinator.RemoteResponse, error) {
 	n := x.n
 	gateway, err := n.remotes.Get(ctx, alias)
 	if err != nil {
@@ -71,7 +75,7 @@ func (x remotes) Send(ctx context.Context, alias string, r *coordinator.RemoteRe
 		return nil, err
 	}
 	n.config.Witness.Sending(r.Name, gateway.Node, r)
-	n.report(n.config.Name, gateway.Node, r.Name, Sent)
+	n.reportMessage(n.config.Name, gateway.Node, r.Name, Sent)
 	body, err = gateway.Call(ctx, body)
 	n.reportAnswer(gateway.Node, r.Name, err)
 	if err != nil {

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// signal wakes any number of goroutines when something has changed. Take the
-// channel of next first, then look, then wait: no change is missed.
+// signal wakes any number of goroutines when something has changed. To miss no change, call next first,
+// then read the state, and only then wait on the channel.
 type signal struct {
 	mu sync.Mutex
 	ch chan struct{}
@@ -29,12 +29,12 @@ func (s *signal) fire() {
 	s.ch = make(chan struct{})
 }
 
-// retryInterval is how soon a node retries what has failed and may succeed
-// without any change that it would notice.
+// retryInterval is the backoff after a failed attempt. A signal ends it early, but an attempt may also
+// succeed later without any change that fires one.
 const retryInterval = 100 * time.Millisecond
 
-// await blocks until changed is closed, but not longer than d. It fails when ctx
-// ends or the node closes.
+// await blocks until changed is closed or d has passed, and then returns nil. With a nil channel it
+// only sleeps. It fails if ctx ends or the node closes first.
 func (n *Node) await(ctx context.Context, d time.Duration, changed <-chan struct{}) error {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

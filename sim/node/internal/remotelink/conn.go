@@ -17,9 +17,9 @@ type Conn struct {
 	address  string
 	socket   net.Conn
 	requests chan frame
-	broken   chan struct{}
+	broken   chan struct{} // broken is closed when the connection has ended.
 	lastID   atomic.Uint32
-	waiting  sync.Map // a chan []byte by id
+	waiting  sync.Map // waiting maps the ID of each request in flight to the chan []byte for its response.
 }
 
 // Dialer connects to the [Server] at an address.
@@ -68,9 +68,11 @@ func (c *Conn) run(ctx context.Context) {
 	}
 }
 
-// Call sends a request and waits for its response. If ctx ends, the other node works on.
+// Call sends a request and waits for its response. If ctx ends first, Call returns, but the request is
+// not cancelled on the other node.
 func (c *Conn) Call(ctx context.Context, request []byte) ([]byte, error) {
-	id, response := c.lastID.Add(1), make(chan []byte, 1)
+	id := c.lastID.Add(1)
+	response := make(chan []byte, 1)
 	c.waiting.Store(id, response)
 	defer c.waiting.Delete(id)
 	requests := c.requests

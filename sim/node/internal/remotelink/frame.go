@@ -8,7 +8,8 @@ import (
 	"net"
 )
 
-// maxFrame has room for a full document store.
+// maxFrame is the maximum size of a frame's body in bytes. It is large enough for a response that
+// carries a full document store.
 const maxFrame = 256 << 20
 
 // frame is a request, or the response with the same id. The server's first frame is its [Hello].
@@ -26,7 +27,8 @@ func readFrame(r io.Reader) (frame, error) {
 	if size > maxFrame {
 		return frame{}, fmt.Errorf("the message is %d bytes long: the maximum is %d", size, maxFrame)
 	}
-	body, err := io.ReadAll(io.LimitReader(r, size)) // allocates only for what arrives
+	// ReadAll allocates only for the bytes that arrive, so a false size in the header costs no memory.
+	body, err := io.ReadAll(io.LimitReader(r, size))
 	if err == nil && int64(len(body)) < size {
 		err = io.ErrUnexpectedEOF
 	}
@@ -42,7 +44,7 @@ func (f frame) encode() []byte {
 // writeFrames writes frames until ctx ends or a write fails, and then closes the connection.
 func writeFrames(ctx context.Context, conn net.Conn, frames <-chan frame) {
 	defer conn.Close()
-	defer context.AfterFunc(ctx, func() { _ = conn.Close() })() // interrupts a write
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })() // Closing interrupts a blocked write.
 	for {
 		select {
 		case f := <-frames:

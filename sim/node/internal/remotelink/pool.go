@@ -19,25 +19,29 @@ type Pool struct {
 	dial Dialer
 	work sync.WaitGroup
 
-	mu    sync.Mutex // also guards the links
+	mu    sync.Mutex // mu guards the slice links, and the mutable fields of each link.
 	links []*link
 }
 
-// link is the connections to one remote cluster.
+// link holds the connections to one remote cluster.
 type link struct {
 	cluster.Remote
-	ctx     context.Context // ends when the remote is removed or reconfigured
-	cancel  context.CancelFunc
-	conns   []*Conn
-	turn    int
-	pending chan struct{} // closed when the current attempt to connect ends; nil: there is none
-	failure error         // of the last attempt
+	// ctx ends when the remote cluster is removed or reconfigured.
+	ctx    context.Context
+	cancel context.CancelFunc
+	conns  []*Conn
+	// roundRobin counts the connections that Get has handed out, to choose the next one.
+	roundRobin int
+	// attemptDone is closed when the current attempt to connect ends. It is nil if none is in progress.
+	attemptDone chan struct{}
+	// lastErr is the error of the last attempt to connect, or nil.
+	lastErr error
 }
 
 // NewPool returns a pool whose connections close when ctx ends.
 func NewPool(ctx context.Context, dial Dialer) *Pool { return &Pool{ctx: ctx, dial: dial} }
 
-// Wait waits for the pool's goroutines, after its context has ended.
+// Wait waits until the pool's goroutines have ended. Call it after the pool's context has ended.
 func (p *Pool) Wait() {
 	p.Update(nil)
 	p.work.Wait()
@@ -64,8 +68,10 @@ func (p *Pool) Update(remotes []cluster.Remote) {
 	}
 }
 
+// leadsTo reports whether l was made for r with the same connection settings, so that it can be kept.
 func (l *link) leadsTo(r cluster.Remote) bool {
-	return l.Alias == r.Alias && l.Proxy == r.Proxy && l.Connections == r.Connections && slices.Equal(l.Addresses, r.Addresses)
+	sameMode := l.Proxy == r.Proxy && l.Connections == r.Connections
+	return l.Alias == r.Alias && sameMode && slices.Equal(l.Addresses, r.Addresses)
 }
 
 func (p *Pool) findLocked(alias string) *link {
@@ -75,78 +81,80 @@ func (p *Pool) findLocked(alias string) *link {
 	return nil
 }
 
-// Get returns the connections to a remote cluster in turn. If there is none, it connects first.
+// Get returns one of the connections to a remote cluster, chosen round-robin. If there is none, it
+// first tries to connect.
 func (p *Pool) Get(ctx context.Context, alias string) (*Conn, error) {
-	var pending chan struct{}
+	var attemptDone chan struct{}
 	p.mu.Lock()
 	l := p.findLocked(alias)
 	if l != nil && len(l.conns) == 0 {
-		pending = p.connectLocked(l)
+		attemptDone = p.connectLocked(l)
 	}
 	p.mu.Unlock()
 	if l == nil {
 		return nil, cluster.Errorf(cluster.NoSuchRemote, "no such remote cluster: [%s]", alias)
 	}
-	awaitAttempt(ctx, pending)
+	awaitAttempt(ctx, attemptDone)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
 	case len(l.conns) > 0:
-		l.turn++
-		return l.conns[l.turn%len(l.conns)], nil
-	case l.failure != nil:
-		return nil, l.failure
+		l.roundRobin++
+		return l.conns[l.roundRobin%len(l.conns)], nil
+	case l.lastErr != nil:
+		return nil, l.lastErr
 	}
 	return nil, errConnect(l.Addresses[0], errors.New("no gateway node is connected"))
 }
 
-// Connected returns the number of connections to a remote cluster, once an attempt to connect
-// that is in progress has ended, or ctx has.
+// Connected returns the number of connections to a remote cluster. If an attempt to connect is in
+// progress, it first waits until that attempt or ctx ends.
 func (p *Pool) Connected(ctx context.Context, alias string) int {
 	p.mu.Lock()
 	l := p.findLocked(alias)
 	if l == nil {
 		l = &link{}
 	}
-	pending := l.pending
+	attemptDone := l.attemptDone
 	p.mu.Unlock()
-	awaitAttempt(ctx, pending)
+	awaitAttempt(ctx, attemptDone)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return len(l.conns)
 }
 
-func awaitAttempt(ctx context.Context, pending <-chan struct{}) {
-	if pending == nil {
+func awaitAttempt(ctx context.Context, attemptDone <-chan struct{}) {
+	if attemptDone == nil {
 		return
 	}
 	select {
-	case <-pending:
+	case <-attemptDone:
 	case <-ctx.Done():
 	}
 }
 
-// connectLocked starts an attempt to connect unless one is in progress, and returns l.pending.
+// connectLocked starts an attempt to connect unless one is in progress, and returns l.attemptDone.
 func (p *Pool) connectLocked(l *link) chan struct{} {
-	if l.pending != nil || l.ctx.Err() != nil {
-		return l.pending
+	if l.attemptDone != nil || l.ctx.Err() != nil {
+		return l.attemptDone
 	}
-	l.pending = make(chan struct{})
+	l.attemptDone = make(chan struct{})
 	p.work.Go(func() {
 		err := p.connect(l)
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		close(l.pending)
-		l.pending, l.failure = nil, err
+		close(l.attemptDone)
+		l.attemptDone = nil
+		l.lastErr = err
 	})
-	return l.pending
+	return l.attemptDone
 }
 
 // connect opens the connections that a link lacks, and returns the last error.
 func (p *Pool) connect(l *link) error {
 	addresses, failure := p.discover(l)
 	for _, address := range addresses {
-		if !p.lacks(l, address) {
+		if !p.needsConn(l, address) {
 			continue
 		}
 		conn, err := p.dial.open(l.ctx, address)
@@ -154,12 +162,13 @@ func (p *Pool) connect(l *link) error {
 			failure = err
 			continue
 		}
-		p.keep(l, conn)
+		p.addConn(l, conn)
 	}
 	return failure
 }
 
-// discover returns the gateways of the first seed that responds, or a proxy's address for each socket.
+// discover returns the addresses to connect to: the gateway nodes listed by the first seed that
+// responds. In proxy mode, it returns the proxy's address once for each connection that is wanted.
 func (p *Pool) discover(l *link) (addresses []string, err error) {
 	for _, seed := range l.Addresses {
 		var conn *Conn
@@ -175,16 +184,17 @@ func (p *Pool) discover(l *link) (addresses []string, err error) {
 	return nil, err
 }
 
-func (p *Pool) lacks(l *link, address string) bool {
+// needsConn reports whether l should open another connection to address. Only a proxy gets more than one.
+func (p *Pool) needsConn(l *link, address string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	connected := slices.ContainsFunc(l.conns, func(c *Conn) bool { return c.address == address })
 	return len(l.conns) < l.Connections && (l.Proxy || !connected)
 }
 
-// keep uses a connection until it breaks. If others remain, it then looks for a replacement;
-// otherwise the next request does.
-func (p *Pool) keep(l *link, conn *Conn) {
+// addConn adds conn to l, and runs it in the background until it breaks. If other connections remain,
+// the pool then looks for a replacement at once. Otherwise the next request does.
+func (p *Pool) addConn(l *link, conn *Conn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	l.conns = append(l.conns, conn)

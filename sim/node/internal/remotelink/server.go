@@ -10,13 +10,15 @@ import (
 // Hello is what a node tells a cluster that connects to it.
 type Hello struct {
 	Node     string
-	Gateways []string // addresses of its cluster's gateway nodes
+	Gateways []string // These are the addresses of the gateway nodes in the node's cluster.
 }
 
 // Server serves the requests of other clusters.
 type Server struct {
-	Hello  func() Hello
-	Handle func(ctx context.Context, request []byte) (response []byte) // called concurrently
+	// Hello returns the greeting for a new connection.
+	Hello func() Hello
+	// Handle returns the response to a request. It is called concurrently.
+	Handle func(ctx context.Context, request []byte) (response []byte)
 }
 
 // Serve returns when ctx has ended and all handlers have returned. It closes the listener.
@@ -36,22 +38,23 @@ func (s Server) Serve(ctx context.Context, l net.Listener) {
 func (s Server) serveConn(ctx context.Context, conn net.Conn) {
 	var work sync.WaitGroup
 	defer work.Wait()
-	open, broken := context.WithCancel(ctx)
-	defer broken()
-	hello, _ := json.Marshal(s.Hello()) // strings always encode
+	connCtx, disconnect := context.WithCancel(ctx)
+	defer disconnect()
+	hello, _ := json.Marshal(s.Hello()) // A Hello consists of strings, which always encode.
 	responses := make(chan frame, 1)
 	responses <- frame{body: hello}
-	work.Go(func() { writeFrames(open, conn, responses) })
+	work.Go(func() { writeFrames(connCtx, conn, responses) })
 	for {
 		request, err := readFrame(conn)
 		if err != nil {
 			return
 		}
 		work.Go(func() {
-			response := frame{request.id, s.Handle(ctx, request.body)} // outlives the connection
+			// The handler gets ctx and not connCtx, so it runs to its end even if the connection breaks.
+			response := frame{request.id, s.Handle(ctx, request.body)}
 			select {
 			case responses <- response:
-			case <-open.Done():
+			case <-connCtx.Done():
 			}
 		})
 	}
