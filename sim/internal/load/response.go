@@ -8,7 +8,6 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
-	"github.com/wlmsim/wlmsim/internal/dispatch"
 	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 	"github.com/wlmsim/wlmsim/wlm"
 )
@@ -80,7 +79,7 @@ func ResponseTo(err error) Response {
 	// A throttled search skips building the error's text, which would dominate the time of an overloaded run.
 	if rejection, throttled := errors.AsType[*wlm.Rejection](err); throttled {
 		r := Response{Status: http.StatusTooManyRequests, Throttled: true, Cause: outcome.OwnerUnavailable}
-		switch dispatch.OwnerReply(rejection) {
+		switch rejection.OwnerReply {
 		case "":
 			r.Cause = outcome.NodeLimit
 		case wlm.SharedFull:
