@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
-	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -12,13 +11,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/queue"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/sim/world"
 )
-
-func soak() bool { return os.Getenv("WLMSIM_SOAK") != "" }
 
 // metrics returns what the engines must agree on: percentages of the searches sent, and
 // latencies if enough were served.
@@ -59,7 +57,7 @@ func (p pairs) agree(metric string) bool {
 // arrivals and service times, but one message with another latency changes all that follows.
 func requireAgreement(t *testing.T, f *scenario.File) {
 	seeds := uint64(6)
-	if soak() {
+	if testenv.Soak() {
 		seeds = 12
 	}
 	sums := map[string]pairs{}
@@ -123,7 +121,7 @@ func TestEnginesAgreeOnGeneratedScenarios(t *testing.T) {
 		t.Skip("slow")
 	}
 	for seed := range uint64(firstMulti + 60) {
-		if !soak() && seed >= 3 && seed != firstMulti {
+		if !testenv.Soak() && seed >= 3 && seed != firstMulti {
 			continue
 		}
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
@@ -140,7 +138,7 @@ func TestEnginesAgreeOnFiles(t *testing.T) {
 		t.Skip("slow")
 	}
 	pattern := "testdata/a-distant-owner.yaml"
-	if soak() {
+	if testenv.Soak() {
 		pattern = "testdata/*.yaml"
 	}
 	files, err := filepath.Glob(pattern)
