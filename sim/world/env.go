@@ -38,7 +38,8 @@ func (w *world) statsOf(node, group string) (scenario.Stats, error) {
 		}
 		return inc.statsOf(group)
 	}
-	return player.SumStats(running(w.clusterOf(group).members.List()), func(inc *incarnation) (scenario.Stats, error) { return inc.statsOf(group) })
+	read := func(inc *incarnation) (scenario.Stats, error) { return inc.statsOf(group) }
+	return player.SumStats(running(w.clusterOf(group).members.List()), read)
 }
 
 // statsOf returns a node's counters of a group, or zeros if it has none.
