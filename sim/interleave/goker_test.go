@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/internal/toolchain"
 )
 
@@ -38,7 +39,7 @@ func runOnce(source string) (name, edited string) {
 // Go ships the blocking bugs of the GoKer benchmark, for the tests of its goroutine leak profile.
 // docs/mutants.md has the figures that this test logs.
 func TestGoKer(t *testing.T) {
-	if !soak() {
+	if !testenv.Soak() {
 		t.Skip("takes minutes: set WLMSIM_SOAK=1")
 	}
 	root, err := filepath.Abs("../..")

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/interleave"
 )
 
@@ -98,7 +99,7 @@ func TestSmallTestsAreExhaustedWithDefaultOptions(t *testing.T) {
 	needHooks(t)
 	requireComplete := func(name string, options interleave.Options, body func(testing.TB)) {
 		t.Run(name, func(t *testing.T) {
-			if soak() {
+			if testenv.Soak() {
 				require.Regexp(t, "was exhausted", explore(t, options, body).log)
 			}
 			// Without -race the other searches use up the budget, of which the reduction has a third.
@@ -133,7 +134,7 @@ func TestTheSearchEndsEarlyOnlyUnderTheRaceDetector(t *testing.T) {
 
 // schedules is the budget of a test that passes.
 func schedules() int {
-	if soak() {
+	if testenv.Soak() {
 		return 0
 	}
 	if testing.Short() { // with the race detector and coverage, after a run without them
