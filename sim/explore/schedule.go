@@ -64,7 +64,8 @@ func ParseSchedule(text string) (Schedule, error) {
 	for i, word := range strings.Fields(text) {
 		e, ok := parseEntry(word)
 		if !ok {
-			return nil, fmt.Errorf("schedule: entry %d is %q: want THREAD or THREAD×STEPS, optionally followed by @FILE:LINE", i+1, word)
+			return nil, fmt.Errorf(
+				"schedule: entry %d is %q: want THREAD or THREAD×STEPS, optionally followed by @FILE:LINE", i+1, word)
 		}
 		steps, err := strconv.Atoi(cmp.Or(e.count, "1"))
 		if err != nil || steps > MaxSteps-len(s) {

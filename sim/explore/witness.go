@@ -20,7 +20,8 @@ const maxWitnessSamples = 8 * batchSize
 // schedules could exceed that limit. It also does nothing if [Options.Until] is set.
 func (ex *explorer) sampleWitnesses() error {
 	o := &ex.options
-	if !ex.beyondBound[atSteps] || o.Preemptions != nil || ex.file.Explore.Preemptions != nil || o.Schedules > 0 || o.Until != nil {
+	boundedByUser := o.Preemptions != nil || ex.file.Explore.Preemptions != nil || o.Schedules > 0 || o.Until != nil
+	if !ex.beyondBound[atSteps] || boundedByUser {
 		return nil
 	}
 	within := ex.schedules
@@ -51,7 +52,9 @@ func (ex *explorer) sampleWitnesses() error {
 // lacksWitness reports whether one of the file's expectations is still inconclusive. That is
 // the case while an outcome that the file requires has not occurred in any schedule.
 func (ex *explorer) lacksWitness() bool {
-	return slices.ContainsFunc(ex.result().Checks, func(c result.Check) bool { return c.Verdict == check.Inconclusive && c.FromScenario() })
+	return slices.ContainsFunc(ex.result().Checks, func(c result.Check) bool {
+		return c.Verdict == check.Inconclusive && c.FromScenario()
+	})
 }
 
 // repeatsFindings reports whether an execution found nothing new. That is so if the execution

@@ -137,7 +137,8 @@ func (t *task) respond() {
 		// node.
 		t.responseAt += dispatch.Tick
 	}
-	if s.outstanding <= 1 || t.service <= 0 || t.rejected || s.class.holdsBackQueries || !s.coordinator.hasManyIdleWorkers() {
+	if s.outstanding <= 1 || t.service <= 0 || t.rejected ||
+		s.class.holdsBackQueries || !s.coordinator.hasManyIdleWorkers() {
 		s.after(t.responseAt-s.now, t)
 		return
 	}

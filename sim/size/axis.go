@@ -30,7 +30,9 @@ func parseAxis(set string) axis {
 	a := axis{path: path, isLimit: shared || strings.HasSuffix(path, ".node_limit")}
 	a.values = values.Split(text)
 	if a.isLimit {
-		slices.SortStableFunc(a.values, func(x, y string) int { return cmp.Compare(limitRank(x, shared), limitRank(y, shared)) })
+		slices.SortStableFunc(a.values, func(x, y string) int {
+			return cmp.Compare(limitRank(x, shared), limitRank(y, shared))
+		})
 	}
 	a.values = slices.Compact(a.values)
 	return a

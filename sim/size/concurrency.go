@@ -29,7 +29,8 @@ func (e *explanation) concurrency() (charts []result.Concurrency) {
 		guessed := func(s sender) bool {
 			return s.group == g.Name && (s.spec.Trace == "" || s.lacksDurations)
 		}
-		if q.axes.onlyLimits() && !e.dependsOnInventedUsers() && q.sizesGroup(g.Name) && g.NodeLimit > 0 && q.count.trafficTo(g.Name, "").all > 0 && !slices.ContainsFunc(q.count.senders, guessed) {
+		sized := q.axes.onlyLimits() && !e.dependsOnInventedUsers() && q.sizesGroup(g.Name) && g.NodeLimit > 0
+		if sized && q.count.trafficTo(g.Name, "").all > 0 && !slices.ContainsFunc(q.count.senders, guessed) {
 			chart := q.count.chart(&g)
 			// The log names no users, so wlmsim import has put all searches under one made-up user. That
 			// user's line is labelled with the name of the group instead.
@@ -51,7 +52,9 @@ func (c *inFlightCount) busiestAccounts(group string) (top []sender) {
 		account := c.senders[s.sender].account
 		peak[account] = max(peak[account], s.inFlight)
 	}
-	top = slices.DeleteFunc(slices.Clone(c.senders), func(s sender) bool { return s.group != group || s.principal == "" })
+	top = slices.DeleteFunc(slices.Clone(c.senders), func(s sender) bool {
+		return s.group != group || s.principal == ""
+	})
 	slices.SortFunc(top, func(a, b sender) int {
 		return cmp.Or(cmp.Compare(peak[b.account], peak[a.account]), cmp.Compare(a.principal, b.principal))
 	})
@@ -65,7 +68,12 @@ func (c *inFlightCount) busiestAccounts(group string) (top []sender) {
 func (c *inFlightCount) chart(g *scenario.Group) result.Concurrency {
 	_, last := c.span(&c.searches[len(c.searches)-1])
 	step := last/chartSteps + 1
-	chart := result.Concurrency{Group: g.Name, By: string(cmp.Or(g.By, "group")), Limit: int(g.NodeLimit), StepSeconds: step.Seconds()}
+	chart := result.Concurrency{
+		Group:       g.Name,
+		By:          string(cmp.Or(g.By, "group")),
+		Limit:       int(g.NodeLimit),
+		StepSeconds: step.Seconds(),
+	}
 	series := make([][]int32, c.accounts)
 	for _, from := range c.busiestAccounts(g.Name) {
 		series[from.account] = make([]int32, chartSteps)

@@ -42,7 +42,8 @@ func (s *limitSearch) worstNodeToLose(first string) string {
 	}
 	worst := first
 	for _, node := range slices.Sorted(maps.Keys(impact)) {
-		if slices.Contains(f.NodeNames(), node) && scenario.RoleOf(node) == scenario.RoleOf(first) && impact[node] > impact[worst] {
+		isAlternative := slices.Contains(f.NodeNames(), node) && scenario.RoleOf(node) == scenario.RoleOf(first)
+		if isAlternative && impact[node] > impact[worst] {
 			worst = node
 		}
 	}

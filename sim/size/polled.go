@@ -85,7 +85,9 @@ func (o *offer) assume(phrase string) {
 // choice among the user's values is enough for them.
 func (o *offer) whyListedValueIsTooLow(f *finding) string {
 	q := f.q
-	offered := max(0, slices.IndexFunc(f.candidates, func(c candidate) bool { return slices.Equal(c.Values, o.values) }))
+	offered := max(0, slices.IndexFunc(f.candidates, func(c candidate) bool {
+		return slices.Equal(c.Values, o.values)
+	}))
 	file := q.options.filled(f.candidates[offered].file)
 	seen := countOf(withoutMissed(file), q.options.Seed, q.options.Down)
 	limits := q.limitsOf(file)
@@ -103,7 +105,8 @@ func (o *offer) whyListedValueIsTooLow(f *finding) string {
 func withoutMissed(f *scenario.File) *scenario.File {
 	for _, l := range f.Load {
 		if l.Trace != "" {
-			f = f.WithTrace(l.Trace, slices.DeleteFunc(slices.Clone(f.Trace(l.Name)), func(t scenario.Traced) bool { return t.Missed }))
+			seen := slices.DeleteFunc(slices.Clone(f.Trace(l.Name)), func(t scenario.Traced) bool { return t.Missed })
+			f = f.WithTrace(l.Trace, seen)
 		}
 	}
 	return f
@@ -120,8 +123,9 @@ func (q *Question) whyTooFewSeen(seen *inFlightCount, l limits) string {
 			continue
 		}
 		if low, high := seen.neededLimit(g, l), q.count.neededLimit(g, l); float64(high) > maxSpread*float64(low) {
-			return fmt.Sprintf("most searches of %s are too fast for polls. If each ran from poll to poll, they would need node_limit %d, but the true limit may be far lower. "+
-				"To find it, import a log with durations", g.description, high)
+			return fmt.Sprintf(
+				"most searches of %s are too fast for polls. If each ran from poll to poll, they would need node_limit %d, but the true limit may be far lower. "+
+					"To find it, import a log with durations", g.description, high)
 		}
 	}
 	return ""
@@ -218,7 +222,8 @@ func (e *explanation) describePollCoverage() (clause string, sawFew bool) {
 		amount = result.Percent(fraction) + " of all searches"
 		doubt = "too low or much too high"
 	case !s.confirmed():
-		return fmt.Sprintf("; %s saw %d of its searches and cannot tell how many they missed", polls, s.seen), fraction < 0.5
+		return fmt.Sprintf("; %s saw %d of its searches and cannot tell how many they missed",
+			polls, s.seen), fraction < 0.5
 	}
 	switch {
 	case fraction >= 0.5:

@@ -66,11 +66,14 @@ func (q *Question) checkWork() error {
 	searches := q.requestsPerRun() * float64(runs)
 	switch {
 	case runs > maxRuns:
-		return fmt.Errorf("%d seeds per row would need %d runs: at most %d are allowed; %s", q.sample.runs, runs, maxRuns, advice)
+		return fmt.Errorf("%d seeds per row would need %d runs: at most %d are allowed; %s",
+			q.sample.runs, runs, maxRuns, advice)
 	case searches > maxSearches:
-		return fmt.Errorf("%d runs would send about %.0f searches: at most %d are allowed; %s", runs, searches, int64(maxSearches), advice)
+		return fmt.Errorf("%d runs would send about %.0f searches: at most %d are allowed; %s",
+			runs, searches, int64(maxSearches), advice)
 	case tallies > maxTallies:
-		return fmt.Errorf("%d runs would produce %d per-user and per-load results: at most %d are allowed; %s", runs, tallies, maxTallies, advice)
+		return fmt.Errorf("%d runs would produce %d per-user and per-load results: at most %d are allowed; %s",
+			runs, tallies, maxTallies, advice)
 	}
 	return nil
 }

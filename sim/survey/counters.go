@@ -59,7 +59,8 @@ func fetchIndexStats(ctx context.Context, get func(context.Context, route, any) 
 	}
 	r := reading{at: time.Now(), counts: map[string]counts{}, failedShards: stats.Shards.Failed}
 	for name, x := range stats.Indices {
-		r.counts[name] = counts{total: x.Total.Search.Queries, millis: x.Total.Search.Millis, fetches: x.Total.Search.Fetches}
+		search := x.Total.Search
+		r.counts[name] = counts{total: search.Queries, millis: search.Millis, fetches: search.Fetches}
 	}
 	return r, nil
 }
@@ -83,7 +84,8 @@ type searchTotals struct {
 
 func (w *watcher) readNodeStats() error {
 	var stats struct{ Nodes map[string]nodeSearchStats }
-	if err := w.api.get(w.ctx, route{"/_nodes/stats/indices/search", "cluster:monitor/nodes/stats"}, &stats); err != nil {
+	nodeStats := route{"/_nodes/stats/indices/search", "cluster:monitor/nodes/stats"}
+	if err := w.api.get(w.ctx, nodeStats, &stats); err != nil {
 		return err
 	}
 	r := reading{at: time.Now(), counts: map[string]counts{}}

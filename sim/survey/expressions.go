@@ -172,6 +172,8 @@ func (t *polledTrace) findUnseenRivals(w *watcher, groupFor func(string) string)
 	}
 	for _, e := range t.expressions {
 		isOther := func(group string) bool { return group != e.group }
-		e.hasUnseenRival = slices.ContainsFunc(e.indices, func(index string) bool { return slices.ContainsFunc(groupsByIndex[index], isOther) })
+		e.hasUnseenRival = slices.ContainsFunc(e.indices, func(index string) bool {
+			return slices.ContainsFunc(groupsByIndex[index], isOther)
+		})
 	}
 }

@@ -25,7 +25,10 @@ func (d *Draft) setShardTimes(spread, factor float64) {
 	sigma := math.Log(spread) / normalP99
 	for name, x := range d.File.Cluster.Indices {
 		p50 := max(1, factor*float64(d.shardTimes[name])*math.Exp(-sigma*sigma/2))
-		x.Takes = &scenario.ServiceTime{P50: scenario.Duration(significant(p50)), P99: scenario.Duration(significant(p50 * spread))}
+		x.Takes = &scenario.ServiceTime{
+			P50: scenario.Duration(significant(p50)),
+			P99: scenario.Duration(significant(p50 * spread)),
+		}
 		d.File.Cluster.Indices[name] = x
 	}
 }
@@ -73,7 +76,8 @@ func (d *Draft) Fit(simulate func(*scenario.File) (time.Duration, error)) error 
 	if err != nil {
 		return err
 	}
-	addLine(&d.Fitted, "spread and scale of shard times (%.2g times the measured query phase), from %s per search", factor, millis(want))
+	addLine(&d.Fitted, "spread and scale of shard times (%.2g times the measured query phase), from %s per search",
+		factor, millis(want))
 	d.notes["cluster.indices"] = "shards are measured; times are fitted"
 	return nil
 }

@@ -19,7 +19,10 @@ import (
 func (c *Cluster) Draft(users int) *Draft {
 	d := c.newDraft()
 	d.File.About = fmt.Sprintf("The searches that a cluster served in %v.", c.Watched.Round(time.Second))
-	d.File.Cluster.Latency = &scenario.Range{Min: scenario.Duration(100 * time.Microsecond), Max: scenario.Duration(500 * time.Microsecond)}
+	d.File.Cluster.Latency = &scenario.Range{
+		Min: scenario.Duration(100 * time.Microsecond),
+		Max: scenario.Duration(500 * time.Microsecond),
+	}
 	d.notes["cluster.latency"] = "assumed"
 	d.notes["load"] = "the rates are measured; the users are assumed"
 	d.notes["cluster.indices"] = "shards and mean times are measured; the spread is fitted"
@@ -100,7 +103,8 @@ func (d *Draft) loadName(f flow) string {
 		base = "index-" + base
 	}
 	for name, n := base, 1; ; name, n = base+"-"+strconv.Itoa(n), n+1 {
-		hidesGroup := slices.ContainsFunc(d.File.Groups, func(g scenario.Group) bool { return g.Name == name }) && !(f.sole && f.target == name)
+		namesGroup := slices.ContainsFunc(d.File.Groups, func(g scenario.Group) bool { return g.Name == name })
+		hidesGroup := namesGroup && !(f.sole && f.target == name)
 		if !hidesGroup && !slices.ContainsFunc(d.File.Load, func(l scenario.Load) bool { return l.Name == name }) {
 			return name
 		}

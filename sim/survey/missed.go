@@ -26,7 +26,9 @@ func (t *polledTrace) placeMissedSearches() (guessed int) {
 	for k, w := range t.windows {
 		// This finds the poll intervals that end within the time window w. A small margin is added,
 		// because the nodes' clocks are only known to within the latency of a request.
-		n, _ := slices.BinarySearchFunc(rest, w.to+pollInterval/4, func(i interval, at time.Duration) int { return cmp.Compare(i.to, at) })
+		n, _ := slices.BinarySearchFunc(rest, w.to+pollInterval/4, func(i interval, at time.Duration) int {
+			return cmp.Compare(i.to, at)
+		})
 		guessed += t.placeInWindow(w, rest[:n], usual[k], random)
 		rest = rest[n:]
 	}
@@ -63,7 +65,9 @@ func (t *polledTrace) usualCounts() []map[searchlog.Name]int {
 // An expression's usual number of searches is spread at random over the intervals. An excess of more than
 // two standard deviations is treated as a burst and kept together, because spreading it out would make the
 // limit too low.
-func (t *polledTrace) placeInWindow(w window, intervals []interval, usual map[searchlog.Name]int, random *rand.Rand) (guessed int) {
+func (t *polledTrace) placeInWindow(
+	w window, intervals []interval, usual map[searchlog.Name]int, random *rand.Rand,
+) (guessed int) {
 	unexplained, growth := 0, 0
 	for _, i := range intervals {
 		unexplained += i.missed
@@ -131,7 +135,9 @@ func (t *polledTrace) placementOrder(w window) []searchlog.Name {
 // n can be too low by the number of searches still running at windowEnd (see [polledTrace.countUnseen]).
 // So the burst is enlarged by that number, but by at most half, and only as far as the node counted enough
 // searches. The result is the number of searches added beyond n.
-func (t *polledTrace) placeBurst(expression searchlog.Name, n int, windowEnd time.Duration, intervals, untouched []interval) (growth int) {
+func (t *polledTrace) placeBurst(
+	expression searchlog.Name, n int, windowEnd time.Duration, intervals, untouched []interval,
+) (growth int) {
 	understated := min(t.expressions[expression].runningAt(windowEnd), n/2)
 	for _, j := range t.mostConcurrentFirst(expression, untouched) {
 		placed := min(n, untouched[j].missed)
@@ -209,7 +215,9 @@ func nearestIndex(seen []sighting, at time.Duration) searchlog.Name {
 
 // firstFrom returns the position of the first search that started at or after a time.
 func firstFrom(seen []sighting, at time.Duration) int {
-	i, _ := slices.BinarySearchFunc(seen, at, func(s sighting, at time.Duration) int { return cmp.Compare(s.start, at) })
+	i, _ := slices.BinarySearchFunc(seen, at, func(s sighting, at time.Duration) int {
+		return cmp.Compare(s.start, at)
+	})
 	return i
 }
 

@@ -46,7 +46,8 @@ func (t *polledTrace) claimUnseen(page *sighting) (slowest searchlog.Name) {
 	for _, w := range t.windowsAround(page.start, page.gone) {
 		for _, expression := range slices.SortedFunc(maps.Keys(w.unseen), t.briefestFirst) {
 			e := t.expressions[expression]
-			if e != nil && w.unseen[expression] > 0 && (from == nil || e.briefFraction() < t.expressions[slowest].briefFraction()) {
+			hasUnseen := e != nil && w.unseen[expression] > 0
+			if hasUnseen && (from == nil || e.briefFraction() < t.expressions[slowest].briefFraction()) {
 				slowest, from = expression, w.unseen
 			}
 		}
@@ -67,7 +68,9 @@ func predecessorIndex(page *sighting, byEnd []*sighting) (index searchlog.Name) 
 		shortest = pollInterval / 10
 	)
 	observed := func(s *sighting) float64 { return float64(s.lastSeen - s.start + shortest) }
-	first, _ := slices.BinarySearchFunc(byEnd, page.start-near, func(s *sighting, at time.Duration) int { return cmp.Compare(s.gone, at) })
+	first, _ := slices.BinarySearchFunc(byEnd, page.start-near, func(s *sighting, at time.Duration) int {
+		return cmp.Compare(s.gone, at)
+	})
 	least := math.Inf(1)
 	for _, s := range byEnd[first:] {
 		if s.gone > page.start+near {

@@ -266,7 +266,13 @@ func (t *polledTrace) addEnded(node searchlog.Name, last, now *polledNode) {
 		t.intervals = append(t.intervals, previous)
 		t.missed += previous.missed
 	}
-	now.latest = interval{from: last.at, to: now.at, node: node, missed: max(0, missed), restarted: now.total < last.total}
+	now.latest = interval{
+		from:      last.at,
+		to:        now.at,
+		node:      node,
+		missed:    max(0, missed),
+		restarted: now.total < last.total,
+	}
 }
 
 // finish turns the collected polls into the final list of searches. It fails if the polls saw no search
@@ -284,7 +290,8 @@ func (t *polledTrace) finish(w *watcher) (*Requests, error) {
 	}
 	slices.SortStableFunc(t.seen, func(a, b sighting) int { return cmp.Compare(a.start, b.start) })
 	gaps := t.leaveOutStalls(w)
-	if !slices.ContainsFunc(t.seen, func(s sighting) bool { return !t.searchesSystemIndices(searchlog.Search{Index: s.index}) }) {
+	isUserSearch := func(s sighting) bool { return !t.searchesSystemIndices(searchlog.Search{Index: s.index}) }
+	if !slices.ContainsFunc(t.seen, isUserSearch) {
 		return nil, t.whyEmpty(w.Watched.Round(time.Second), time.Duration(gaps.Time))
 	}
 	polled := scenario.Distortion{Kind: scenario.LogPolled, Time: scenario.Duration(w.Watched.Round(time.Second))}
@@ -306,7 +313,8 @@ func (t *polledTrace) finish(w *watcher) (*Requests, error) {
 	// The recorded defects are reset, so that every scroll request is reported as uncertain. Polls never
 	// show its index, and the nodes do not count the scroll requests that polls miss.
 	t.distortions = distortions{polled}
-	t.distortions.count(scenario.LogUnknownScrolls, countIf(t.searches, func(s *searchlog.Search) bool { return s.Kind == searchlog.ScrollPage }))
+	isScrollPage := func(s *searchlog.Search) bool { return s.Kind == searchlog.ScrollPage }
+	t.distortions.count(scenario.LogUnknownScrolls, countIf(t.searches, isScrollPage))
 	if gaps.Time > 0 || t.uncounted {
 		t.distortions.add(gaps)
 	}
@@ -334,13 +342,16 @@ func (t *polledTrace) whyEmpty(watched, stalled time.Duration) error {
 	const sawNone = "nothing can be sized: the polls saw no search outside system indices"
 	switch {
 	case stalled > 0:
-		return fmt.Errorf("%s in %v, but at least one node did not list its searches for %v; poll again when all nodes respond", sawNone, watched, stalled)
+		return fmt.Errorf(
+			"%s in %v, but at least one node did not list its searches for %v; poll again when all nodes respond",
+			sawNone, watched, stalled)
 	case t.uncounted:
 		return fmt.Errorf("%s in %v, and not all nodes count the searches that are too fast to see; poll for longer (--for), at a busy time", sawNone, watched)
 	case t.counted == 0:
 		return fmt.Errorf("the cluster received no searches in %v: poll it while it is in use", watched)
 	}
-	return fmt.Errorf("nothing can be sized: the nodes counted %s in %v, but the polls saw none outside system indices; poll for longer (--for), at a busy time",
+	return fmt.Errorf(
+		"nothing can be sized: the nodes counted %s in %v, but the polls saw none outside system indices; poll for longer (--for), at a busy time",
 		safetext.Count(t.counted, "search"), watched)
 }
 
@@ -402,7 +413,11 @@ func (t *polledTrace) leaveOutStalls(w *watcher) scenario.Distortion {
 	w.nameStalledNodes(lostByNode, most)
 	// The length of polling is reported in whole seconds, and a stall must not seem longer than that.
 	most = min(most, max(time.Second, w.Watched.Round(time.Second)))
-	return scenario.Distortion{Kind: scenario.LogPollGaps, Count: leftOut, Time: scenario.Duration(most.Round(pollInterval))}
+	return scenario.Distortion{
+		Kind:  scenario.LogPollGaps,
+		Count: leftOut,
+		Time:  scenario.Duration(most.Round(pollInterval)),
+	}
 }
 
 // nameStalledNodes adds a warning that names the nodes whose polls stalled for at least half of worst,
@@ -416,7 +431,8 @@ func (w *watcher) nameStalledNodes(stalled map[string]time.Duration, worst time.
 		}
 	}
 	if len(names) < len(w.Nodes) {
-		addLine(&w.warnings, "the slow or failed polls mainly affect %d of %d nodes: %s", len(names), len(w.Nodes), examples(names))
+		addLine(&w.warnings, "the slow or failed polls mainly affect %d of %d nodes: %s",
+			len(names), len(w.Nodes), examples(names))
 	}
 }
 
@@ -450,14 +466,16 @@ func (d *Draft) describePolls(rows []scenario.Traced) {
 		assumed := len(d.cluster.Groups) == 0
 		switch {
 		case assumed && g.Name == otherGroup:
-			addLine(&d.Skipped, "group %q, which no rule can match: its searches name no index, or indices of several groups", g.Name)
+			addLine(&d.Skipped,
+				"group %q, which no rule can match: its searches name no index, or indices of several groups", g.Name)
 		case assumed || assignedByIndex(d.File.Rules, g.Name):
 			d.File.Imported.Seen[g.Name] = seen[g.Name]
 			// [Draft.FirstGroup] suggests the group with the highest count here. Only searches that polls
 			// saw are counted, because wlmsim size needs a minimum number of those.
 			d.trafficByGroup[g.Name] = float64(seen[g.Name])
 		default:
-			addLine(&d.Skipped, "group %q, which polls cannot separate: they show indices, but no users, roles or headers", g.Name)
+			addLine(&d.Skipped,
+				"group %q, which polls cannot separate: they show indices, but no users, roles or headers", g.Name)
 		}
 	}
 }
@@ -472,7 +490,9 @@ func assignedByIndex(rules []scenario.Rule, group string) bool {
 		}
 	}
 	overlaps := func(a string) bool {
-		return slices.ContainsFunc(patterns, func(b string) bool { return cluster.MatchPattern(a, b) || cluster.MatchPattern(b, a) })
+		return slices.ContainsFunc(patterns, func(b string) bool {
+			return cluster.MatchPattern(a, b) || cluster.MatchPattern(b, a)
+		})
 	}
 	return patterns != nil && !slices.ContainsFunc(rules, func(r scenario.Rule) bool {
 		return len(r.Users)+len(r.Roles) > 0 && (len(r.Indices) == 0 || slices.ContainsFunc(r.Indices, overlaps))

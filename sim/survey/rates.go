@@ -45,7 +45,12 @@ func (all readings) increases(key string) (trusted []increase) {
 		}
 		if previous != nil {
 			was := previous.counts[key]
-			grown := counts{now.total - was.total, now.millis - was.millis, now.fetches - was.fetches, now.throttled - was.throttled}
+			grown := counts{
+				total:     now.total - was.total,
+				millis:    now.millis - was.millis,
+				fetches:   now.fetches - was.fetches,
+				throttled: now.throttled - was.throttled,
+			}
 			switch {
 			case grown.total < 0 || grown.millis < 0:
 				lost += max(0, -grown.total)
@@ -129,7 +134,9 @@ func (w *watcher) measureIndex(x Index, peak float64) Index {
 	intervals := withoutJumps(w.indexStats.increases(x.Name), peak*float64(x.Shards))
 	sum := sumOf(intervals)
 	if len(intervals) == 0 && last.counts[x.Name].total > 0 && !isSystemIndex(x.Name) {
-		w.warnings = append(w.warnings, fmt.Sprintf("index %s has fewer than two consistent readings, so its searches were not measured: increase --for", x.Name))
+		w.warnings = append(w.warnings, fmt.Sprintf(
+			"index %s has fewer than two consistent readings, so its searches were not measured: increase --for",
+			x.Name))
 	}
 	if _, remains := w.indicesAtEnd[x.Name]; !remains {
 		sum.seconds = last.at.Sub(first.at).Seconds()
@@ -183,7 +190,9 @@ func (w *watcher) measureGroups() {
 		}
 		if throttled > 0 {
 			w.throttled += int(throttled)
-			w.warnings = append(w.warnings, fmt.Sprintf("group %q throttled %s during sampling: counters and slow logs omit them, so actual demand is higher", g.Name, safetext.Count(int(throttled), "search")))
+			w.warnings = append(w.warnings, fmt.Sprintf(
+				"group %q throttled %s during sampling: counters and slow logs omit them, so actual demand is higher",
+				g.Name, safetext.Count(int(throttled), "search")))
 		}
 	}
 }

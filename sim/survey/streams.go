@@ -107,5 +107,6 @@ func (d *Draft) expressionOf(s stream, tagger *scenario.Tagger) string {
 		}
 	}
 	slices.Sort(candidates[direct:])
-	return candidates[max(0, slices.IndexFunc(candidates, func(e string) bool { return tagger.Group("", nil, e) != "" }))]
+	hasGroup := func(e string) bool { return tagger.Group("", nil, e) != "" }
+	return candidates[max(0, slices.IndexFunc(candidates, hasGroup))]
 }

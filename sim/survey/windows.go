@@ -104,7 +104,11 @@ func (t *polledTrace) queriesPerSearch(indices map[string]Index) map[string]floa
 func (t *polledTrace) countUnseen(indices map[string]Index) {
 	claimOrder := slices.SortedFunc(maps.Keys(t.expressions), func(a, b searchlog.Name) int {
 		x, y := t.expressions[a], t.expressions[b]
-		return cmp.Or(cmp.Compare(y.briefFraction(), x.briefFraction()), len(x.indices)-len(y.indices), cmp.Compare(a, b))
+		return cmp.Or(
+			cmp.Compare(y.briefFraction(), x.briefFraction()),
+			len(x.indices)-len(y.indices),
+			cmp.Compare(a, b),
+		)
 	})
 	unresolved := slices.ContainsFunc(claimOrder, func(expression searchlog.Name) bool {
 		return len(t.expressions[expression].indices) == 0 && !isSystemIndex(t.names.Text(expression))

@@ -26,7 +26,8 @@ func findRecord(line string) (string, syntax) {
 			return line, noSyntax
 		case rest[0] == '{' && (i == 0 || strings.HasPrefix(strings.TrimLeft(rest[1:], " "), `"`)):
 			return rest, jsonSyntax
-		case hasShape(rest, "[0000-00-00") && strings.Contains(rest[:min(len(rest), len("[2006-01-02T15:04:05.000000-07:00]["))], "]["):
+		case hasShape(rest, "[0000-00-00") &&
+			strings.Contains(rest[:min(len(rest), len("[2006-01-02T15:04:05.000000-07:00]["))], "]["):
 			return rest, log4jSyntax
 		case hasShape(rest, "[00/???/0000:"), hasShape(rest, `[0000-00-00T00:00:00?00:00] "`):
 			return line, nginxSyntax
@@ -58,7 +59,8 @@ func (rec *record) isWrapper() bool {
 		return !rec.has(durationField, categoryField)
 	case rec.marksSearch(), rec.has(userField, loggerField):
 		return false
-	case syntax == jsonSyntax && (strings.Contains(message, "time") || strings.Contains(message, `"log"`)): // and not just a query
+	case syntax == jsonSyntax && (strings.Contains(message, "time") || strings.Contains(message, `"log"`)):
+		// Without one of these words, the JSON may be just a query.
 		return true
 	}
 	return rec.has(streamField, partField) || !rec.has(timeField, dateField)
