@@ -57,10 +57,12 @@ func (c *contextsEnd) Observe(e *history.Event) {
 	opens := !known || e.Search == reader.opener && step.KeepAlive > 0
 	c.exercised = c.exercised || !opens
 	if idle := e.At - reader.releasedAt; !opens && reader.users == 0 && idle >= reader.keepAlive {
-		c.fail("a scroll or point in time outlived its keep-alive", "%v, context %s, search %s: unused for %v, keep-alive %v, at %v",
+		c.fail("a scroll or point in time outlived its keep-alive",
+			"%v, context %s, search %s: unused for %v, keep-alive %v, at %v",
 			key.incarnation, step.Context, e.Search, idle, reader.keepAlive, e.At)
 	}
-	reader.keepAlive = max(reader.keepAlive, step.KeepAlive) // A search can extend the keep-alive, but never shortens it.
+	// A search can extend the keep-alive, but never shortens it.
+	reader.keepAlive = max(reader.keepAlive, step.KeepAlive)
 	reader.users++
 	c.contexts[key] = reader
 }

@@ -24,7 +24,11 @@ type countersAddUp struct {
 }
 
 func newCountersAddUp() *countersAddUp {
-	return &countersAddUp{throttledNow: map[request]bool{}, throttledTotal: map[incarnation]int{}, counted: map[groupKey]uint64{}}
+	return &countersAddUp{
+		throttledNow:   map[request]bool{},
+		throttledTotal: map[incarnation]int{},
+		counted:        map[groupKey]uint64{},
+	}
 }
 
 func (*countersAddUp) reads() []probe.Step {

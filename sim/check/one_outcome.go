@@ -52,7 +52,11 @@ type searchTally struct {
 }
 
 func newOneOutcome() *oneOutcome {
-	return &oneOutcome{open: map[request]pendingSearch{}, incarnations: map[incarnation]*searchTally{}, neverStarted: map[string]uint64{}}
+	return &oneOutcome{
+		open:         map[request]pendingSearch{},
+		incarnations: map[incarnation]*searchTally{},
+		neverStarted: map[string]uint64{},
+	}
 }
 
 func (*oneOutcome) reads() []probe.Step {
@@ -104,7 +108,8 @@ func (c *oneOutcome) begin(e *history.Event, r request) {
 func (c *oneOutcome) answer(e *history.Event, r request) {
 	s, known := c.open[r]
 	if !known {
-		c.fail("a client received a response to a search that was not in progress", "node %s, search %s, status %d, at %v", e.Node, e.Search, e.Status, e.At)
+		c.fail("a client received a response to a search that was not in progress",
+			"node %s, search %s, status %d, at %v", e.Node, e.Search, e.Status, e.At)
 		return
 	}
 	k := outcomeOfStatus(e.Status, s.reachedLimit)
@@ -114,7 +119,8 @@ func (c *oneOutcome) answer(e *history.Event, r request) {
 	}
 	c.neverStarted[e.Node]++
 	if k == completed {
-		c.fail("a client received a response to a search that no coordinator started", "node %s, search %s, status %d, at %v", e.Node, e.Search, e.Status, e.At)
+		c.fail("a client received a response to a search that no coordinator started",
+			"node %s, search %s, status %d, at %v", e.Node, e.Search, e.Status, e.At)
 	}
 }
 
@@ -160,7 +166,8 @@ func (c *oneOutcome) judge(name incarnation, final *Incarnation) {
 	total := outcomes[completed] + outcomes[throttled] + outcomes[failed]
 	notStarted := c.neverStarted[final.Node]
 	if total < t.started || total > t.started+notStarted {
-		c.fail("a coordinator does not have exactly one outcome for each search", "%v: %d ended, %d started, %d sent but not started", name, total, t.started, notStarted)
+		c.fail("a coordinator does not have exactly one outcome for each search",
+			"%v: %d ended, %d started, %d sent but not started", name, total, t.started, notStarted)
 		return
 	}
 	for k := completed; k < numOutcomes; k++ {
@@ -170,7 +177,8 @@ func (c *oneOutcome) judge(name incarnation, final *Incarnation) {
 		}
 		if outcomes[k] < t.seen[k] || outcomes[k] > most {
 			c.fail("a coordinator's outcomes differ from those that its clients saw",
-				"%v: %s %d, but clients saw %d, and %d got no response", name, outcomeNames[k], outcomes[k], t.seen[k], t.seen[noResponse])
+				"%v: %s %d, but clients saw %d, and %d got no response",
+				name, outcomeNames[k], outcomes[k], t.seen[k], t.seen[noResponse])
 		}
 	}
 }

@@ -49,13 +49,19 @@ type counterMap struct {
 const throttleListener = "wlm"
 
 func newRejectionKept(m *model) *rejectionKept {
-	return &rejectionKept{modelCheck: modelCheck{model: m}, throttled: map[request]throttledSearch{}, maps: map[incarnation]counterMap{}, faults: countFaults{}}
+	return &rejectionKept{
+		modelCheck: modelCheck{model: m},
+		throttled:  map[request]throttledSearch{},
+		maps:       map[incarnation]counterMap{},
+		faults:     countFaults{},
+	}
 }
 
 func (*rejectionKept) reads() []probe.Step {
 	return []probe.Step{
 		probe.ApplierNotify, probe.ApplierNotified, history.FaultBegin, history.FaultEnd, probe.CoordinatorRead,
-		probe.Rejected, probe.MapRead, probe.Counted, probe.FannedOut, probe.Merged, probe.Released, history.RequestAnswered,
+		probe.Rejected, probe.MapRead, probe.Counted,
+		probe.FannedOut, probe.Merged, probe.Released, history.RequestAnswered,
 	}
 }
 
@@ -109,7 +115,8 @@ func (c *rejectionKept) changesGroups(e *history.Event) bool {
 	if w == nil || w.notified.Version() >= e.Version { // The previous state is unknown, so anything may have changed.
 		return true
 	}
-	return !slices.EqualFunc(w.notified.Groups(), w.notified.advance(e.Version).Groups(), func(a, b *cluster.Group) bool { return a.ID == b.ID })
+	sameID := func(a, b *cluster.Group) bool { return a.ID == b.ID }
+	return !slices.EqualFunc(w.notified.Groups(), w.notified.advance(e.Version).Groups(), sameID)
 }
 
 // windows lists the reasons why the event's node may now fail to count a throttled search in its
@@ -135,9 +142,11 @@ func (c *rejectionKept) checkOutcome(e *history.Event, r request) {
 	delete(c.throttled, r) // The search's later events must not report it again.
 	switch {
 	case e.Kind != history.RequestAnswered:
-		c.failIn(search.open, "a search ran although its bucket was full", "%v, group %s, search %s reached %s at %v", incarnationOf(e), e.Group, e.Search, e.Kind, e.At)
+		c.failIn(search.open, "a search ran although its bucket was full",
+			"%v, group %s, search %s reached %s at %v", incarnationOf(e), e.Group, e.Search, e.Kind, e.At)
 	case e.Status != 0 && e.Status != http.StatusTooManyRequests:
-		c.fail("a search did not get a 429 although its bucket was full", "node %s, search %s got status %d at %v", e.Node, e.Search, e.Status, e.At)
+		c.fail("a search did not get a 429 although its bucket was full",
+			"node %s, search %s got status %d at %v", e.Node, e.Search, e.Status, e.At)
 	}
 }
 

@@ -57,7 +57,9 @@ func (t *searchTraffic) inspect(s *modelSearch, to string, message any) {
 			t.scan(s, to, "a shard request", reflect.ValueOf(m).Elem().Field(i))
 		}
 		for _, h := range m.Headers {
-			if h != (wire.Header{Name: coordinator.HeaderOpaqueID, Value: m.Search}) && h != (wire.Header{Name: coordinator.HeaderGroup, Value: m.Group}) {
+			opaqueID := wire.Header{Name: coordinator.HeaderOpaqueID, Value: m.Search}
+			groupHeader := wire.Header{Name: coordinator.HeaderGroup, Value: m.Group}
+			if h != opaqueID && h != groupHeader {
 				t.scan(s, to, "header "+h.Name, reflect.ValueOf(h.Value))
 			}
 		}
@@ -99,7 +101,8 @@ func (t *searchTraffic) scan(s *modelSearch, to, where string, v reflect.Value) 
 		// Only the first word of the name is searched for. A message may have escaped the blanks,
 		// commas and backslashes in a name, or have cut the name off there.
 		words := strings.FieldsFunc(name, func(r rune) bool { return r <= ' ' || r == ',' || r == '\\' })
-		if len(words) == 0 || !slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(text, words[0]) }) {
+		hasFirstWord := func(text string) bool { return strings.Contains(text, words[0]) }
+		if len(words) == 0 || !slices.ContainsFunc(texts, hasFirstWord) {
 			continue
 		}
 		sighting := func() string {

@@ -48,7 +48,8 @@ func (c *statesEqual) Observe(e *history.Event) {
 func (c *statesEqual) applying(node string, previous, next *cluster.State) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if first, seen := c.recent[previous.Version()]; seen && first.State != previous && next.Version() > previous.Version()+1 {
+	first, seen := c.recent[previous.Version()]
+	if seen && first.State != previous && next.Version() > previous.Version()+1 {
 		c.compare(first, NodeState{Node: node, State: previous})
 	}
 	if _, seen := c.recent[next.Version()]; !seen {
@@ -82,7 +83,8 @@ func (c *statesEqual) compare(a, b NodeState) {
 	c.exercised = true
 	changes := cluster.Diff(a.State, b.State)
 	for i, listed := range changes {
-		changes[i] += " (" + strings.Join(differences("", decodedEntry(a.State, listed), decodedEntry(b.State, listed)), ", ") + ")"
+		fields := differences("", decodedEntry(a.State, listed), decodedEntry(b.State, listed))
+		changes[i] += " (" + strings.Join(fields, ", ") + ")"
 	}
 	if changes == nil {
 		if a.State.Version() == b.State.Version() {
@@ -98,7 +100,13 @@ func (c *statesEqual) compare(a, b NodeState) {
 // have it. listed names the entry as [cluster.Diff] does, for example "group ID" or "settings".
 func decodedEntry(s *cluster.State, listed string) (decoded any) {
 	kind, key, _ := strings.Cut(listed, " ")
-	byKind := map[string]any{"settings": s.Settings(), "group": s.Group(key), "rule": s.Rule(key), "index": s.Index(key), "node": s.Node(key)}
+	byKind := map[string]any{
+		"settings": s.Settings(),
+		"group":    s.Group(key),
+		"rule":     s.Rule(key),
+		"index":    s.Index(key),
+		"node":     s.Node(key),
+	}
 	text, _ := json.Marshal(byKind[kind]) // This cannot fail, since states are stored as JSON.
 	_ = json.Unmarshal(text, &decoded)
 	return decoded

@@ -24,7 +24,8 @@ func (f *nodeFlags) checkAdmins(users map[string]rest.User) error {
 // not set. Every user who can log in is then an administrator.
 func (f *nodeFlags) warnWithoutAdmins(log io.Writer, addresses ...string) {
 	if f.users != "" && len(f.admins) == 0 && slices.ContainsFunc(addresses, offLoopback) {
-		fmt.Fprintln(log, "warning: listening on a non-loopback address without --admin: any user can change groups, rules and settings, and impersonate other users and roles; restrict this with --admin USER")
+		fmt.Fprintln(log,
+			"warning: listening on a non-loopback address without --admin: any user can change groups, rules and settings, and impersonate other users and roles; restrict this with --admin USER")
 	}
 }
 

@@ -22,7 +22,8 @@ func addObsoleteExploreFlags(flags *pflag.FlagSet) {
 func noteObsoleteExploreFlags(w io.Writer, flags *pflag.FlagSet) error {
 	strategy := flags.Lookup("strategy")
 	if !slices.Contains([]string{"", "dfs", "pct", "random"}, strategy.Value.String()) {
-		return fmt.Errorf("--strategy %s: want dfs, pct or random, or omit the flag, which no longer has any effect", strategy.Value)
+		return fmt.Errorf("--strategy %s: want dfs, pct or random, or omit the flag, which no longer has any effect",
+			strategy.Value)
 	}
 	for _, f := range []*pflag.Flag{strategy, flags.Lookup("no-reduction")} {
 		if f.Changed {

@@ -104,7 +104,8 @@ func writeExamples(notes io.Writer, dir string) error {
 	if written < total {
 		existed = fmt.Sprintf(" (%d already there)", total-written)
 	}
-	safetext.Printf(notes, "wrote %d of %d examples to %s%s; next: %s\n", written, total, dir, existed, result.Command("explore", first))
+	safetext.Printf(notes, "wrote %d of %d examples to %s%s; next: %s\n",
+		written, total, dir, existed, result.Command("explore", first))
 	return nil
 }
 

@@ -30,7 +30,8 @@ func newInit(s streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			safetext.Printf(s.err, "wrote %s; next: wlmsim run %s, or wlmsim help scenario for the file format\n", path, result.Quoted(path))
+			safetext.Printf(s.err, "wrote %s; next: wlmsim run %s, or wlmsim help scenario for the file format\n",
+				path, result.Quoted(path))
 			return nil
 		},
 	}

@@ -35,5 +35,6 @@ func exitBeforeOutOfMemory(c *cobra.Command) (stop func()) {
 
 func simulatesInProcess(c *cobra.Command) bool {
 	jobs, err := c.Flags().GetInt("jobs")
-	return err == nil && jobs == 0 || c.Name() == "fuzz" || c.Flags().Changed("shrink") || c.Flags().Changed("opensearch")
+	return err == nil && jobs == 0 ||
+		c.Name() == "fuzz" || c.Flags().Changed("shrink") || c.Flags().Changed("opensearch")
 }

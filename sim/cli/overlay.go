@@ -36,7 +36,9 @@ support it, there is a warning, and the overlay still gives exact seeds.
 				return err
 			}
 			if t.Copied {
-				fmt.Fprintf(s.err, "Go does not allow overlays on a toolchain in the module cache: instead of go, run its copy, %s\n", t.Go())
+				fmt.Fprintf(s.err,
+					"Go does not allow overlays on a toolchain in the module cache: instead of go, run its copy, %s\n",
+					t.Go())
 			}
 			_, err = fmt.Fprintln(s.out, t.Overlay)
 			return err

@@ -83,18 +83,21 @@ func runReal(ctx context.Context, s streams, f *runFlags, seed *uint64, given *p
 func selectPlayable(s streams, files []scenarioFile, build *real.Build, strict *failOnWarning) (playable []scenarioFile, err error) {
 	named := slices.DeleteFunc(slices.Clone(files), func(f scenarioFile) bool { return !f.named })
 	if bad := countUnplayable(s, named, build.Playable); bad > 0 {
-		return nil, usageError{fmt.Errorf("scenario files that cannot run on OpenSearch %s: %d of %d", build.Version, bad, len(named))}
+		return nil, usageError{fmt.Errorf("scenario files that cannot run on OpenSearch %s: %d of %d",
+			build.Version, bad, len(named))}
 	}
 	for _, file := range files {
 		if obstacles, found := errors.AsType[scenario.Faults](build.Playable(file.parsed)); found {
-			fmt.Fprintln(s.err, safetext.Line(fmt.Sprintf("not run      %s:%d: %s", file.path, obstacles[0].Line, obstacles[0].Message)))
+			notRun := fmt.Sprintf("not run      %s:%d: %s", file.path, obstacles[0].Line, obstacles[0].Message)
+			fmt.Fprintln(s.err, safetext.Line(notRun))
 			strict.count(file.path)
 			continue
 		}
 		playable = append(playable, file)
 	}
 	if len(playable) == 0 {
-		return nil, usageError{fmt.Errorf("scenario files that cannot run on OpenSearch %s: %d of %[2]d", build.Version, len(files))}
+		return nil, usageError{fmt.Errorf("scenario files that cannot run on OpenSearch %s: %d of %[2]d",
+			build.Version, len(files))}
 	}
 	return playable, nil
 }

@@ -102,7 +102,8 @@ func installedPath() (string, error) {
 		return "", err
 	}
 	if strings.Contains(filepath.ToSlash(self), "/go-build") {
-		return "", usageError{errors.New("cannot replace a temporary binary created by go run: install wlmsim with make install first")}
+		return "", usageError{errors.New(
+			"cannot replace a temporary binary created by go run: install wlmsim with make install first")}
 	}
 	return filepath.EvalSymlinks(self)
 }

@@ -129,7 +129,8 @@ func expandAssignments(path string, set []string) (lists [][]string, f *scenario
 		firsts[i] = key + "=" + listed[0]
 		tried, triedErr := scenario.Read(path, firsts...)
 		left, _ := errors.AsType[scenario.Faults](triedErr)
-		if len(left) >= len(faults) && !slices.ContainsFunc(faults, func(f scenario.Fault) bool { return f.Text == assignment }) {
+		inAssignment := func(f scenario.Fault) bool { return f.Text == assignment }
+		if len(left) >= len(faults) && !slices.ContainsFunc(faults, inAssignment) {
 			firsts[i] = assignment
 			continue
 		}

@@ -44,7 +44,8 @@ func shardOf(r campaign.Seeds, text string) (campaign.Seeds, error) {
 	i, errI := strconv.ParseUint(place, 10, 64)
 	n, errN := strconv.ParseUint(of, 10, 64)
 	if !ok || errI != nil || errN != nil || n < 1 || n > maxShards || i >= n {
-		return campaign.Seeds{}, fmt.Errorf("--shard %q: want I/N with N from 1 to %d, and I from 0 to N-1", text, maxShards)
+		return campaign.Seeds{}, fmt.Errorf("--shard %q: want I/N with N from 1 to %d, and I from 0 to N-1",
+			text, maxShards)
 	}
 	if i >= r.Count {
 		// There are more shards than seeds, so this shard gets no seed.

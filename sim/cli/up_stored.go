@@ -33,11 +33,15 @@ func resumeStored(given *pflag.FlagSet, o *live.Options) error {
 	// An explicit --nodes overrides the stored nodes. describeResumed warns later if that leaves out a
 	// Raft voter.
 	case given.Changed("coordinators"):
-		o.Places = slices.DeleteFunc(stored, func(p live.Place) bool { return slices.Contains(p.Roles, cluster.CoordinatingOnly) })
+		coordinatesOnly := func(p live.Place) bool { return slices.Contains(p.Roles, cluster.CoordinatingOnly) }
+		o.Places = slices.DeleteFunc(stored, coordinatesOnly)
 		// An out-of-range --coordinators is left as it is, so that live.Up reports the error.
 		if o.Coordinators >= 0 && o.Coordinators <= live.MaxNodes-len(o.Places) {
 			for i := range o.Coordinators {
-				o.Places = append(o.Places, live.Place{Name: "c" + strconv.Itoa(i+1), Roles: []cluster.Role{cluster.CoordinatingOnly}})
+				o.Places = append(o.Places, live.Place{
+					Name:  "c" + strconv.Itoa(i+1),
+					Roles: []cluster.Role{cluster.CoordinatingOnly},
+				})
 			}
 			o.Coordinators = 0
 		}
@@ -59,12 +63,14 @@ func describeResumed(ctx context.Context, log io.Writer, c *live.Cluster, dir st
 	if err != nil {
 		return err
 	}
-	fmt.Fprintln(log, "note: the search pools have their default sizes; if the cluster came from a scenario, pass --scenario again for its processors, workers, queue, users and load")
+	fmt.Fprintln(log,
+		"note: the search pools have their default sizes; if the cluster came from a scenario, pass --scenario again for its processors, workers, queue, users and load")
 	status := controller.Status(ctx)
 	if slices.ContainsFunc(stored, func(p live.Place) bool {
 		return slices.Contains(status.AbsentVoters, p.Name) && status.Node(p.Name) == nil
 	}) {
-		safetext.Printf(log, "warning: %s; omit --nodes to start every node in %s\n", control.DescribeAbsentVoters(status), dir)
+		safetext.Printf(log, "warning: %s; omit --nodes to start every node in %s\n",
+			control.DescribeAbsentVoters(status), dir)
 	}
 	return nil
 }

@@ -38,7 +38,8 @@ output. Directories are searched recursively for .yaml and .yml files.`,
 			return strict.verdictOf(nil, "")
 		},
 	}
-	c.Flags().StringArrayVar(&set, "set", nil, "override a scenario value with `PATH=VALUE` before validating (repeatable)")
+	c.Flags().StringArrayVar(&set, "set", nil,
+		"override a scenario value with `PATH=VALUE` before validating (repeatable)")
 	strict.add(c)
 	return c
 }

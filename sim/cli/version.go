@@ -26,7 +26,8 @@ func version(commit string) string {
 	if exact.Enabled {
 		build = "deterministic build"
 	}
-	return fmt.Sprintf("wlmsim %s, commit %s, %s %s/%s, %s", release, cmp.Or(commit, "unknown"), runtime.Version(), runtime.GOOS, runtime.GOARCH, build)
+	return fmt.Sprintf("wlmsim %s, commit %s, %s %s/%s, %s",
+		release, cmp.Or(commit, "unknown"), runtime.Version(), runtime.GOOS, runtime.GOARCH, build)
 }
 
 // commitOf returns the short hash of the commit from which the binary was built. It reads the hash

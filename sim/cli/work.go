@@ -43,10 +43,13 @@ func (w *work) add(c *cobra.Command, s streams, what, out string) {
 	// read.
 	w.Style.OmitStatic = true
 	flags := c.Flags()
-	flags.StringVar(&w.Format, "format", report.Formats()[0], "output format: "+strings.Join(report.Formats(), ", ")+"; jsonl streams results as they finish; github is text with annotations")
+	flags.StringVar(&w.Format, "format", report.Formats()[0],
+		"output format: "+strings.Join(report.Formats(), ", ")+"; jsonl streams results as they finish; github is text with annotations")
 	flags.StringVar(&w.Out, "out", "", out)
-	flags.IntVar(&w.Jobs, "jobs", runtime.GOMAXPROCS(0), "number of worker processes; with 0, "+what+" execute in this process, with no timeout")
-	flags.DurationVar(&w.Limit, "timeout", campaign.DefaultLimit, "real time allowed for one run or exploration; after that, dump goroutines and report it as inconclusive")
+	flags.IntVar(&w.Jobs, "jobs", runtime.GOMAXPROCS(0),
+		"number of worker processes; with 0, "+what+" execute in this process, with no timeout")
+	flags.DurationVar(&w.Limit, "timeout", campaign.DefaultLimit,
+		"real time allowed for one run or exploration; after that, dump goroutines and report it as inconclusive")
 	flags.DurationVar(&w.limitFlag, "limit", 0, "same as --timeout")
 	c.PreRunE = w.resolveTimeout
 	flags.BoolVar(&w.Worker, "exit-with-parent", false, "stop when the parent process exits")
@@ -56,7 +59,8 @@ func (w *work) add(c *cobra.Command, s streams, what, out string) {
 		// MarkHidden fails only for an undefined flag, and these flags are defined above.
 		_ = flags.MarkHidden(hidden)
 	}
-	flags.BoolVar(&w.Shrink, "shrink", false, "shrink each failing file to a minimal one that still fails, and write it to the --out directory")
+	flags.BoolVar(&w.Shrink, "shrink", false,
+		"shrink each failing file to a minimal one that still fails, and write it to the --out directory")
 	flags.DurationVar(&w.ShrinkLimit, "shrink-limit", time.Minute, "time limit for shrinking one file")
 }
 
@@ -68,7 +72,8 @@ func (w *work) resolveTimeout(c *cobra.Command, _ []string) error {
 		return nil
 	}
 	if flags.Changed("timeout") && w.Limit != w.limitFlag {
-		return fmt.Errorf("--timeout %v and --limit %v differ, but name the same setting: give only --timeout", w.Limit, w.limitFlag)
+		return fmt.Errorf("--timeout %v and --limit %v differ, but name the same setting: give only --timeout",
+			w.Limit, w.limitFlag)
 	}
 	return flags.Set("timeout", w.limitFlag.String())
 }

@@ -37,7 +37,14 @@ type remoteLinks struct {
 }
 
 func newRemoteLinks(s Security, r livenet.Resolver, config *tls.Config, address net.Addr, dial dialFunc) *remoteLinks {
-	l := &remoteLinks{security: s, resolver: r, tls: config, address: address, dial: dial, accepted: make(chan net.Conn)}
+	l := &remoteLinks{
+		security: s,
+		resolver: r,
+		tls:      config,
+		address:  address,
+		dial:     dial,
+		accepted: make(chan net.Conn),
+	}
 	l.slots = make(chan struct{}, maxPortConnections)
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	return l

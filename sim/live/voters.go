@@ -41,7 +41,8 @@ func (c *Cluster) checkVoters(ctx context.Context, unavailable map[string]string
 		needs = append(needs, strings.Join(append([]string{m.Name() + ": " + need}, reasons...), "; "))
 	}
 	if !electable && needs != nil {
-		return OptionsError{fmt.Errorf("the stored cluster cannot elect a leader. According to each node:\n  %s", strings.Join(needs, "\n  "))}
+		return OptionsError{fmt.Errorf("the stored cluster cannot elect a leader. According to each node:\n  %s",
+			strings.Join(needs, "\n  "))}
 	}
 	select {
 	case <-ctx.Done():

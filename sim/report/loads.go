@@ -29,7 +29,8 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 	head := shown.headings()
 	// The "via" column names the nodes that coordinated a load. It is left out if the result does not
 	// record them, as with results from real OpenSearch nodes or from wlmsim 0.3.0 and earlier.
-	withNodes := slices.ContainsFunc(runs[0].LoadDetails, func(l result.LoadDetail) bool { return l.Coordinators != nil })
+	hasCoordinators := func(l result.LoadDetail) bool { return l.Coordinators != nil }
+	withNodes := slices.ContainsFunc(runs[0].LoadDetails, hasCoordinators)
 	if withNodes {
 		head = append(head, "via")
 	}
@@ -127,7 +128,8 @@ func coordinatorsText(load string, runs []*result.Result) string {
 	for _, r := range runs {
 		for _, l := range r.LoadDetails {
 			if l.Name == load {
-				nodes = append(nodes, slices.DeleteFunc(slices.Clone(l.Coordinators), func(n string) bool { return slices.Contains(nodes, n) })...)
+				isListed := func(n string) bool { return slices.Contains(nodes, n) }
+				nodes = append(nodes, slices.DeleteFunc(slices.Clone(l.Coordinators), isListed)...)
 			}
 		}
 	}
@@ -166,7 +168,8 @@ func metTexts(load string, runs []*result.Result) (texts []string) {
 				continue
 			}
 			for _, m := range l.Met {
-				if i := slices.IndexFunc(sums, func(sum result.Met) bool { return sum.Description == m.Description }); i < 0 {
+				sameDescription := func(sum result.Met) bool { return sum.Description == m.Description }
+				if i := slices.IndexFunc(sums, sameDescription); i < 0 {
 					sums = append(sums, m)
 				} else {
 					sums[i].Attempts += m.Attempts

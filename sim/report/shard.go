@@ -21,7 +21,8 @@ const maxShardCount = 100_000
 
 func (s Shard) validate() error {
 	if s.Index >= s.Count || s.Count > maxShardCount {
-		return fmt.Errorf("shard %d/%d: want I/N with N from 1 to %d, and I from 0 to N-1", s.Index, s.Count, maxShardCount)
+		return fmt.Errorf("shard %d/%d: want I/N with N from 1 to %d, and I from 0 to N-1",
+			s.Index, s.Count, maxShardCount)
 	}
 	return nil
 }

@@ -88,7 +88,8 @@ func sizeTables(s *result.Sizing, width int) (tables [][]string) {
 	for _, name := range s.Names {
 		blocks = append(blocks, metricColumns(s, name))
 	}
-	blocks = append(blocks, []column{columnOf(s, "threads", "busy", func(l *result.Line) string { return result.Percent(l.Busy) })})
+	busy := func(l *result.Line) string { return result.Percent(l.Busy) }
+	blocks = append(blocks, []column{columnOf(s, "threads", "busy", busy)})
 	if slices.ContainsFunc(s.Lines, func(l result.Line) bool { return len(l.Users) > 1 && l.Users[0].Refused > 0 }) {
 		blocks = append(blocks, []column{columnOf(s, "most throttled", "", mostThrottledUser)})
 	}
@@ -152,25 +153,33 @@ func valueColumns(s *result.Sizing) (all []column) {
 func metricColumns(s *result.Sizing, name string) []column {
 	m := &outcome.Metrics
 	wanted := func(metric string) bool {
-		return slices.ContainsFunc(s.Targets, func(t result.Target) bool { return t.Name == name && t.Metric == metric })
+		return slices.ContainsFunc(s.Targets, func(t result.Target) bool {
+			return t.Name == name && t.Metric == metric
+		})
 	}
-	all := []column{columnOf(s, "", m.Throttled.Label, func(l *result.Line) string { return throttledCell(l.Runs(name)) })}
+	throttled := func(l *result.Line) string { return throttledCell(l.Runs(name)) }
+	all := []column{columnOf(s, "", m.Throttled.Label, throttled)}
 	// These outcomes get a column even if no goal refers to them, provided that they affect more than
 	// 0.05% of the searches in some row.
 	losses := []outcome.Metric{m.GaveUp, m.Rejected, m.Errors, m.Partial, m.TimedOut}
 	for _, metric := range append(losses, m.Failed, m.Status429, m.Served) {
 		share := func(l *result.Line) float64 { return metric.Share(outcome.Of(l.Runs(name)...)) }
-		if wanted(metric.Name) || metric.In(losses) && slices.ContainsFunc(s.Lines, func(l result.Line) bool { return share(&l) > 0.0005 }) {
-			all = append(all, columnOf(s, "", metric.Label, func(l *result.Line) string { return result.Percent(share(l)) }))
+		visible := func(l result.Line) bool { return share(&l) > 0.0005 }
+		if wanted(metric.Name) || metric.In(losses) && slices.ContainsFunc(s.Lines, visible) {
+			percent := func(l *result.Line) string { return result.Percent(share(l)) }
+			all = append(all, columnOf(s, "", metric.Label, percent))
 		}
 	}
 	for _, latency := range outcome.Latencies() {
 		if wanted(latency.Name) || latency.IsUsual() && (latency.Name != "median" || len(s.Goals) == 0 || s.Wanted(name)) {
-			all = append(all, columnOf(s, "", latency.Name, func(l *result.Line) string { return latencyCell(latency, l.Runs(name)) }))
+			cell := func(l *result.Line) string { return latencyCell(latency, l.Runs(name)) }
+			all = append(all, columnOf(s, "", latency.Name, cell))
 		}
 	}
 	if _, ok := s.Lines[0].Counted[name]; ok {
-		counted := columnOf(s, "", m.Throttled.Label, func(l *result.Line) string { return throttledCell([]result.Searches{l.Counted[name]}) })
+		counted := columnOf(s, "", m.Throttled.Label, func(l *result.Line) string {
+			return throttledCell([]result.Searches{l.Counted[name]})
+		})
 		if !slices.Equal(counted, all[0]) {
 			all[0][1] = "simulated"
 			all = slices.Insert(all, 0, counted)
@@ -212,7 +221,9 @@ func mostThrottledUser(l *result.Line) string {
 func SizingCSV(w io.Writer, r *result.Result) error {
 	out := csv.NewWriter(w)
 	s := r.Sizing
-	out.Write(append(csvCells(s.Set), "kind", "name", "sent", "served", "refused", "gave_up", "failed", "refused_share", "spread", "median_ms", "p95_ms", "busy", "partial", "timed_out"))
+	out.Write(append(csvCells(s.Set),
+		"kind", "name", "sent", "served", "refused", "gave_up", "failed", "refused_share", "spread",
+		"median_ms", "p95_ms", "busy", "partial", "timed_out"))
 	for _, l := range s.Lines {
 		row := func(kind, name string, s result.Searches, spread string) {
 			median, p95 := "", ""
@@ -223,7 +234,8 @@ func SizingCSV(w io.Writer, r *result.Result) error {
 			for _, n := range []int{s.Sent, s.Served, s.Refused, s.GaveUp, s.Failed} {
 				cells = append(cells, strconv.Itoa(n))
 			}
-			out.Write(append(cells, number(s.Share(s.Refused)), spread, median, p95, number(l.Busy), strconv.Itoa(s.Partial), strconv.Itoa(s.TimedOut)))
+			out.Write(append(cells, number(s.Share(s.Refused)), spread, median, p95,
+				number(l.Busy), strconv.Itoa(s.Partial), strconv.Itoa(s.TimedOut)))
 		}
 		rows := func(kind string, runs map[string][]result.Searches) {
 			for _, name := range sortedKeys(runs) {

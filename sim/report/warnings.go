@@ -45,7 +45,8 @@ func (w *recurring) where(results int) string {
 	if results == 1 || w.Static {
 		return ""
 	}
-	return fmt.Sprintf(" (in %d of %d runs, first with seed %d under %s)", w.runs, results, w.first.Seed, strings.TrimSpace(w.first.Profile+" "+valuesLabel(w.first)))
+	return fmt.Sprintf(" (in %d of %d runs, first with seed %d under %s)",
+		w.runs, results, w.first.Seed, strings.TrimSpace(w.first.Profile+" "+valuesLabel(w.first)))
 }
 
 // warnings writes the warnings of the results. They are not indented, because editors recognize

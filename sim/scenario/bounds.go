@@ -39,7 +39,12 @@ func readText(path string) ([]byte, error) {
 	if info, err := f.Stat(); err == nil && info.Size() > maxTextBytes {
 		size = fmt.Sprint(info.Size())
 	}
-	return nil, Faults{{File: path, Line: 1, Col: 1, Message: fmt.Sprintf("the file is %s bytes long: the maximum is %d", size, maxTextBytes)}}
+	return nil, Faults{{
+		File:    path,
+		Line:    1,
+		Col:     1,
+		Message: fmt.Sprintf("the file is %s bytes long: the maximum is %d", size, maxTextBytes),
+	}}
 }
 
 // withinBounds reports whether the file's clusters are small enough to be built. If not, it also
@@ -63,7 +68,8 @@ func (c *checker) withinBounds() bool {
 	}
 	return within("remotes", "remote clusters", len(f.Remotes), maxRemotes) &&
 		within("cluster.indices", "indices", indices, maxNamed) && within("groups", "groups", groups, maxNamed) &&
-		within("rules", "rules", rules, maxNamed) && within("cluster.indices", "shards, including replicas", copies, maxShardCopies)
+		within("rules", "rules", rules, maxNamed) &&
+		within("cluster.indices", "shards, including replicas", copies, maxShardCopies)
 }
 
 // hasEnoughErrors reports whether so many errors have been found that expensive checks, such as

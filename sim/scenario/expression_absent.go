@@ -173,7 +173,8 @@ func (g guards) addCompared(node *ast.Node) {
 	if t.Kind() == reflect.Slice || t.Kind() == reflect.Map {
 		t = cmp.Or((*node).Nature().Elem(nil).Type, reflect.TypeFor[any]())
 	}
-	if !slices.Contains([]reflect.Kind{reflect.Interface, reflect.Slice, reflect.Map}, t.Kind()) && !t.Implements(reflect.TypeFor[response]()) {
+	containers := []reflect.Kind{reflect.Interface, reflect.Slice, reflect.Map}
+	if !slices.Contains(containers, t.Kind()) && !t.Implements(reflect.TypeFor[response]()) {
 		return
 	}
 	err := errors.New("a response in a list, map or condition does not stand for its status: write ID.status")
@@ -209,7 +210,8 @@ func (g guards) Visit(node *ast.Node) {
 	// Wrap each operand only once: in a chained comparison such as 1 < x < 3, x is visited twice.
 	delete(g, node)
 	t := (*node).Type()
-	signature := reflect.FuncOf([]reflect.Type{reflect.TypeFor[any]()}, []reflect.Type{t, reflect.TypeFor[error]()}, false)
+	parameters := []reflect.Type{reflect.TypeFor[any]()}
+	signature := reflect.FuncOf(parameters, []reflect.Type{t, reflect.TypeFor[error]()}, false)
 	call := reflect.MakeFunc(signature, func(args []reflect.Value) []reflect.Value {
 		value := args[0].Interface()
 		result := reflect.New(t).Elem()

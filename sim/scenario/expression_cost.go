@@ -43,7 +43,8 @@ func checkCost(text string) error {
 	c := &costEstimator{bound: map[string]extent{}}
 	c.of(tree.Node)
 	if c.exceeded {
-		return fmt.Errorf("memory budget exceeded: the expression could need more than %d bytes or steps", maxExpressionCost)
+		return fmt.Errorf("memory budget exceeded: the expression could need more than %d bytes or steps",
+			maxExpressionCost)
 	}
 	return nil
 }

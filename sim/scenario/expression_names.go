@@ -78,7 +78,13 @@ func (f *File) names(scope Scope) *names {
 // forResponse returns the symbol table for expectations in the same step as request a. Its
 // variables are the fields of the response, such as status and took.
 func (n *names) forResponse(a *Action) *names {
-	return &names{vars: fieldsOfAnswer(a.Unanswered()), nodes: n.nodes, groups: n.groups, answer: a.Unanswered(), ownID: a.ID()}
+	return &names{
+		vars:   fieldsOfAnswer(a.Unanswered()),
+		nodes:  n.nodes,
+		groups: n.groups,
+		answer: a.Unanswered(),
+		ownID:  a.ID(),
+	}
 }
 
 // identifier matches names that an expression can contain.
@@ -87,7 +93,8 @@ var identifier = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*(-[A-Za-z0-9_]+)*$`)
 // reserved lists the built-in names and keywords of expressions, which a file cannot use as ids.
 var reserved = []string{
 	"load", "stats", "outcomes", "permits", "state",
-	"true", "false", "nil", "not", "in", "and", "or", "let", "if", "else", "matches", "contains", "startsWith", "endsWith",
+	"true", "false", "nil", "not", "in", "and", "or", "let", "if", "else",
+	"matches", "contains", "startsWith", "endsWith",
 }
 
 // disguise is the offset that turns an ASCII character into a Unicode letter (a CJK ideograph).
@@ -142,13 +149,29 @@ func (n *names) compile(e Expression, wantBool bool) (*Program, int, error) {
 	if err := checkCost(text); err != nil {
 		return nil, 0, err
 	}
-	r := &resolver{names: n, rewritten: map[ast.Node]bool{}, percentages: map[ast.Node]string{}, declared: map[string]*ast.VariableDeclaratorNode{}}
-	in := &inspector{resolver: r, inspection: inspection{fields: map[string]bool{}, outcomes: map[string]int{}}, guards: guards{}, operands: map[ast.Node]operand{}}
+	r := &resolver{
+		names:       n,
+		rewritten:   map[ast.Node]bool{},
+		percentages: map[ast.Node]string{},
+		declared:    map[string]*ast.VariableDeclaratorNode{},
+	}
+	in := &inspector{
+		resolver:   r,
+		inspection: inspection{fields: map[string]bool{}, outcomes: map[string]int{}},
+		guards:     guards{},
+		operands:   map[ast.Node]operand{},
+	}
 	vars := n.mentioned(text)
 	if n.answer != nil {
 		vars[responseVar] = n.answer
 	}
-	options := []expr.Option{expr.Env(vars), expr.Patch(r), expr.Patch(in), expr.Patch(in.guards), expr.DisableBuiltin("duration")}
+	options := []expr.Option{
+		expr.Env(vars),
+		expr.Patch(r),
+		expr.Patch(in),
+		expr.Patch(in.guards),
+		expr.DisableBuiltin("duration"),
+	}
 	if wantBool {
 		options = append(options, expr.AsBool())
 	}
@@ -164,7 +187,14 @@ func (n *names) compile(e Expression, wantBool bool) (*Program, int, error) {
 	if kind == nil || kind.Kind() == reflect.Interface {
 		return nil, 0, errors.New("the value has no fixed type")
 	}
-	return &Program{text: Expression(text), vm: program, kind: kind, names: n, parts: &sync.Map{}, inspection: new(in.inspection)}, 0, nil
+	return &Program{
+		text:       Expression(text),
+		vm:         program,
+		kind:       kind,
+		names:      n,
+		parts:      &sync.Map{},
+		inspection: new(in.inspection),
+	}, 0, nil
 }
 
 // resolver is the compiler pass that rewrites scenario syntax into plain Expr syntax. For example,
@@ -251,7 +281,10 @@ func (r *resolver) identifier(node *ast.Node, n *ast.IdentifierNode) {
 	}
 	switch _, known := r.vars[n.Value]; {
 	case known && r.answer != nil:
-		ast.Patch(node, &ast.MemberNode{Node: &ast.IdentifierNode{Value: responseVar}, Property: &ast.StringNode{Value: n.Value}})
+		ast.Patch(node, &ast.MemberNode{
+			Node:     &ast.IdentifierNode{Value: responseVar},
+			Property: &ast.StringNode{Value: n.Value},
+		})
 	case !known && slices.Contains(slices.Concat(r.nodes, r.groups), n.Value):
 		ast.Patch(node, &ast.StringNode{Value: n.Value})
 	// An undeclared id such as "first" is also the name of an Expr built-in function. Report it as

@@ -42,7 +42,8 @@ func (f *File) StaticWarnings() []Warning {
 	}
 	for _, l := range f.Load {
 		if l.Every > 0 && l.Rate.Count > 0 {
-			warnings = append(warnings, f.warning("load."+l.Name+".every", "load.%s.every is ignored, because rate sets the time between bursts: remove one", l.Name))
+			warnings = append(warnings, f.warning("load."+l.Name+".every",
+				"load.%s.every is ignored, because rate sets the time between bursts: remove one", l.Name))
 		}
 	}
 	warnings = slices.Concat(warnings, f.ruleWarnings(state), f.remoteWarnings(), f.stepWarnings(), f.traceWarnings(),
@@ -87,7 +88,8 @@ func (f *File) stepWarnings() (warnings []Warning) {
 		// A step with expect or allow_no_effect may provoke the 400 on purpose, so it gets no
 		// warning.
 		if err != nil && !step.AllowNoEffect && len(step.Expect) == 0 {
-			warnings = append(warnings, f.warning(fmt.Sprintf("steps[%d]", i), "this request gets a 400, as it would from OpenSearch: %v", err))
+			warnings = append(warnings, f.warning(fmt.Sprintf("steps[%d]", i),
+				"this request gets a 400, as it would from OpenSearch: %v", err))
 		}
 	}
 	return warnings

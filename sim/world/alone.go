@@ -26,7 +26,9 @@ type Alone struct {
 // It must be called inside a bubble, which is a group of goroutines with a simulated clock; see
 // package bubble. The caller must call [Alone.Close] afterwards.
 func StartAlone(f *scenario.File, o Options) (*Alone, error) {
-	if len(f.Steps)+len(f.Load)+len(f.Expect)+len(f.Breaks)+len(f.Remotes)+len(f.Cluster.Delays)+f.Cluster.Coordinators > 0 || f.Explore != nil {
+	scripted := len(f.Steps)+len(f.Load)+len(f.Expect)+len(f.Breaks) > 0 || f.Explore != nil
+	needsCluster := len(f.Remotes)+len(f.Cluster.Delays)+f.Cluster.Coordinators > 0
+	if scripted || needsCluster {
 		return nil, errors.New("a single node with Go actors has no steps, load, explore, expect, breaks, remotes, delays or coordinators: remove them from the scenario")
 	}
 	// Normally a marker is prefixed to users' names, so that they can be found in network traffic.

@@ -12,7 +12,13 @@ import (
 // Observe returns the functions through which a scenario's expressions read the nodes' metrics. It
 // implements [player.Backend].
 func (w *world) Observe() scenario.Env {
-	return scenario.Env{Stats: ifCreated(w, w.statsOf), Outcomes: ifCreated(w, w.outcomesOf), Permits: ifCreated(w, w.permitsOf), State: w.stateOf, Incomplete: w.incomplete}
+	return scenario.Env{
+		Stats:      ifCreated(w, w.statsOf),
+		Outcomes:   ifCreated(w, w.outcomesOf),
+		Permits:    ifCreated(w, w.permitsOf),
+		State:      w.stateOf,
+		Incomplete: w.incomplete,
+	}
 }
 
 // runningNode returns the running instance of the node with the given name, or an error if the node

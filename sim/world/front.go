@@ -118,7 +118,8 @@ func (f *front) Search(ctx context.Context, r coordinator.Request) (*coordinator
 	node := f.incarnation.m.name
 	player.CountItem(ctx)
 	tally := &w.player.Tally
-	if player.Recorded(ctx) { // The search is an item of a multi-search whose sender counts it, so it gets a throwaway tally here.
+	// The search is an item of a multi-search whose sender counts it, so it gets a throwaway tally here.
+	if player.Recorded(ctx) {
 		r.ID = load.ItemID(r.ID, item.Number)
 		tally = &load.Tally{}
 	}
@@ -146,7 +147,13 @@ func (f *front) Search(ctx context.Context, r coordinator.Request) (*coordinator
 	}
 	counted.Disconnected = clientLeft
 	tally.Add(counted.Outcome(), 1, time.Since(sent))
-	w.event(history.Event{Kind: history.RequestAnswered, Node: node, Search: r.ID, Status: seen.Status, Detail: seen.Error.Type})
+	w.event(history.Event{
+		Kind:   history.RequestAnswered,
+		Node:   node,
+		Search: r.ID,
+		Status: seen.Status,
+		Detail: seen.Error.Type,
+	})
 	return response, err
 }
 
@@ -186,5 +193,6 @@ func (f *front) forget(name string) {
 
 // outcomeUnknown reports whether a write may have been committed despite its error.
 func outcomeUnknown(err error) bool {
-	return cluster.KindOf(err) == cluster.OutcomeUnknown || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)
+	return cluster.KindOf(err) == cluster.OutcomeUnknown ||
+		errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)
 }

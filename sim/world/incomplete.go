@@ -29,7 +29,8 @@ func (w *world) incomplete(m scenario.Metric) string {
 	case m.Word == "permits" && m.Field == "peak" && w.peaks != nil:
 		for _, id := range w.player.IDs.AllGroups(m.Names[1]) {
 			if _, used := w.peaks.shared.Load(id); used {
-				return fmt.Sprintf("peak counts only the permits of node_limit, but group %s also used shared permits: see permits.NODE.%[1]s.shared", m.Names[1])
+				return fmt.Sprintf("peak counts only the permits of node_limit, but group %s also used shared permits: see permits.NODE.%[1]s.shared",
+					m.Names[1])
 			}
 		}
 	}
@@ -41,7 +42,8 @@ func (w *world) incomplete(m scenario.Metric) string {
 // warning, because it reaches such states on purpose.
 func (w *world) missingGroup(node, group string) string {
 	inc, err := w.runningNode(node)
-	if err != nil || w.mode.scheduled || group == cluster.DefaultGroupID || inc.node.State().Group(w.player.IDs.Group(group)) != nil {
+	if err != nil || w.mode.scheduled || group == cluster.DefaultGroupID ||
+		inc.node.State().Group(w.player.IDs.Group(group)) != nil {
 		return ""
 	}
 	return fmt.Sprintf("node %s has no group %s, so its counters read as 0", node, group)
@@ -57,7 +59,8 @@ func ifCreated[T any](w *world, read func(node, group string) (T, error)) func(n
 	return func(node, group string) (T, error) {
 		value, err := read(node, group)
 		hasGroup := func(inc *incarnation) bool { return inc.node.State().Group(w.player.IDs.Group(group)) != nil }
-		if err == nil && group != "" && !w.mode.unscripted && len(w.player.IDs.AllGroups(group)) == 0 && !slices.ContainsFunc(running(w.everyMember()), hasGroup) {
+		if err == nil && group != "" && !w.mode.unscripted &&
+			len(w.player.IDs.AllGroups(group)) == 0 && !slices.ContainsFunc(running(w.everyMember()), hasGroup) {
 			err = scenario.Absent{Reason: "group " + group + " has not been created"}
 		}
 		return value, err
@@ -90,10 +93,12 @@ func (w *world) lostCounters(node, group, field string) string {
 func (w *world) lostOutcomes(m scenario.Metric) string {
 	group := strings.Join(m.Names[1:], "") // The name is "" if the metric covers all groups.
 	hasCounted := func(inc *incarnation) bool { return hasCount(inc.outcomesOf(group), m.Field) }
-	if inc, err := w.runningNode(m.Names[0]); err != nil || hasCounted(inc) || !slices.ContainsFunc(inc.m.all(), hasCounted) {
+	inc, err := w.runningNode(m.Names[0])
+	if err != nil || hasCounted(inc) || !slices.ContainsFunc(inc.m.all(), hasCounted) {
 		return ""
 	}
-	return fmt.Sprintf("outcomes.%s lost counters: the node restarted after it had coordinated searches", strings.Join(m.Names, "."))
+	return fmt.Sprintf("outcomes.%s lost counters: the node restarted after it had coordinated searches",
+		strings.Join(m.Names, "."))
 }
 
 // whyLost explains in words why a node has lost counts of a group's searches: it crashed, or the

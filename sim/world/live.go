@@ -41,7 +41,8 @@ func PlayableLive(f *scenario.File) error {
 		if k.Name != "link.loss" || k.Value.Float() == 1 {
 			return ""
 		}
-		return fmt.Sprintf("a link step with loss: %v requires the simulated network: a live run supports only latency and partitions (a link with loss: 1)", k.Value)
+		return fmt.Sprintf("a link step with loss: %v requires the simulated network: a live run supports only latency and partitions (a link with loss: 1)",
+			k.Value)
 	})
 }
 
@@ -49,5 +50,9 @@ func PlayableLive(f *scenario.File) error {
 // it would fail at random on the wall clock.
 func skipTimedInvariant(checks []Check) {
 	i := slices.IndexFunc(checks, func(c Check) bool { return c.Name == string(scenario.ContextsEnd) })
-	checks[i] = Check{Name: checks[i].Name, Verdict: check.NotChecked, Message: "it compares exact times, which requires the simulated clock"}
+	checks[i] = Check{
+		Name:    checks[i].Name,
+		Verdict: check.NotChecked,
+		Message: "it compares exact times, which requires the simulated clock",
+	}
 }

@@ -38,7 +38,8 @@ func watchStalls() (stop func() time.Duration) {
 func noteStall(r *result.Result, stall time.Duration) {
 	for i, c := range r.Checks {
 		if stall >= notableStall && c.Verdict == check.Failed && c.FromScenario() {
-			r.Checks[i].Message += fmt.Sprintf(" (this machine was busy: timers fired up to %v late)", stall.Round(time.Millisecond))
+			r.Checks[i].Message += fmt.Sprintf(" (this machine was busy: timers fired up to %v late)",
+				stall.Round(time.Millisecond))
 		}
 	}
 }

@@ -16,7 +16,8 @@ import (
 // explored. Each entry point of the package chooses one of the modes below, and the remaining code
 // reads its fields without asking which mode it is. All clusters of a run have the same mode.
 type mode struct {
-	engine  engines.Engine  // engine names this kind of run in [engines.Table], which lists the scenario keys that it ignores.
+	// engine names this kind of run in [engines.Table], which lists the scenario keys that it ignores.
+	engine  engines.Engine
 	network network         // The network connects the nodes with each other and with the clients.
 	caller  context.Context // The run is interrupted when this context ends.
 
@@ -24,20 +25,27 @@ type mode struct {
 	// [Exploration], whose callers send the requests themselves.
 	execute func(*world, *result.Result) error
 
-	body    func(*Cluster)    // body is the test function of [Drive], or nil.
-	storage string            // If set, storage ("bolt" or "memory") overrides the scenario's "cluster.storage".
-	links   *scenario.Network // If set, links overrides the latency, loss, duplication and reordering of the scenario's network.
-	hooks   []probe.Hook      // Every node calls these extra hooks at each named point in its code; see package probe.
+	body    func(*Cluster) // body is the test function of [Drive], or nil.
+	storage string         // If set, storage ("bolt" or "memory") overrides the scenario's "cluster.storage".
+	// If set, links overrides the latency, loss, duplication and reordering of the scenario's network.
+	links *scenario.Network
+	hooks []probe.Hook // Every node calls these extra hooks at each named point in its code; see package probe.
 
-	realTime   bool // The run uses the wall clock instead of a simulated clock.
-	unscripted bool // A Go test drives the run, so it may inject faults and read metrics that the file does not mention.
+	realTime bool // The run uses the wall clock instead of a simulated clock.
+	// A Go test drives the run, so it may inject faults and read metrics that the file does not mention.
+	unscripted bool
 	scheduled  bool // An [Explorer] decides which goroutine runs next.
 	standalone bool // The nodes share a log in memory, and start neither raft nor gossip.
 }
 
 // simulatedMode returns the mode of [Run], which plays a file on a simulated clock and network.
 func simulatedMode() mode {
-	return mode{engine: engines.Run, network: simulatedNetwork{}, caller: context.Background(), execute: (*world).executeWatched}
+	return mode{
+		engine:  engines.Run,
+		network: simulatedNetwork{},
+		caller:  context.Background(),
+		execute: (*world).executeWatched,
+	}
 }
 
 // drivenMode returns the mode of [Drive], in which a Go test function takes part in a simulated
@@ -59,12 +67,25 @@ func drivenMode(o Options, body func(*Cluster)) mode {
 
 // liveMode returns the mode of [RunLive], which uses real sockets, real files and the wall clock.
 func liveMode(ctx context.Context) mode {
-	return mode{engine: engines.Live, network: &socketNetwork{}, caller: ctx, execute: (*world).executeLive, storage: "bolt", realTime: true}
+	return mode{
+		engine:   engines.Live,
+		network:  &socketNetwork{},
+		caller:   ctx,
+		execute:  (*world).executeLive,
+		storage:  "bolt",
+		realTime: true,
+	}
 }
 
 // standaloneMode returns the mode of [StartAlone], which runs one node without a network.
 func standaloneMode() mode {
-	return mode{engine: engines.ExploreNode, network: noNetwork{}, caller: context.Background(), storage: "memory", standalone: true}
+	return mode{
+		engine:     engines.ExploreNode,
+		network:    noNetwork{},
+		caller:     context.Background(),
+		storage:    "memory",
+		standalone: true,
+	}
 }
 
 // exploredMode returns the mode of [Exploration.Execute], for one node or a whole cluster as the

@@ -53,5 +53,6 @@ func (s *Status) describeDivergence() string {
 		return ""
 	}
 	return fmt.Sprintf("the replicas have diverged: under version %d, the digests of the state differ (%s); "+
-		"stop a wrong node and move its data directory aside, one node at a time, while a majority of the voters is healthy", diverged.version, strings.Join(nodes[diverged], ", "))
+		"stop a wrong node and move its data directory aside, one node at a time, while a majority of the voters is healthy",
+		diverged.version, strings.Join(nodes[diverged], ", "))
 }

@@ -22,7 +22,11 @@ func (c *Controller) changeLinks(r Request) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	path := livenet.Path{Blocked: r.Latency.Max == 0, MinLatency: time.Duration(r.Latency.Min), MaxLatency: time.Duration(r.Latency.Max)}
+	path := livenet.Path{
+		Blocked:    r.Latency.Max == 0,
+		MinLatency: time.Duration(r.Latency.Min),
+		MaxLatency: time.Duration(r.Latency.Max),
+	}
 	link := &livenet.Fault{Sides: sides, OneWay: r.OneWay, Path: path}
 	return c.beginFaults([]*Fault{{Description: link.String(), link: link}}, r.For, c.sendLinks)
 }

@@ -107,7 +107,8 @@ func (s startup) raftAdvice() string {
 		raft, _ := netip.ParseAddrPort(m.Raft)
 		at, _ := netip.ParseAddrPort(m.Address)
 		if raft.Addr().IsLoopback() && !at.Addr().IsLoopback() {
-			return fmt.Sprintf("other hosts cannot reach the raft of %s on loopback: restart it with --raft %v", m.Name, netip.AddrPortFrom(at.Addr(), 0))
+			return fmt.Sprintf("other hosts cannot reach the raft of %s on loopback: restart it with --raft %v",
+				m.Name, netip.AddrPortFrom(at.Addr(), 0))
 		}
 	}
 	return "check that the cluster has a leader, that the port is open, and that the nodes' certificates have the same CA and their IP addresses"

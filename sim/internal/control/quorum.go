@@ -49,7 +49,8 @@ func (s *Status) tooManyVotersDown() bool {
 
 // inMinority reports whether partitions separate a node from a majority of the voters.
 func (s *Status) inMinority(n *NodeStatus) bool {
-	reachable := slices.DeleteFunc(slices.Clone(s.Voters), func(v string) bool { return slices.Contains(n.PartitionedFrom, v) })
+	partitioned := func(v string) bool { return slices.Contains(n.PartitionedFrom, v) }
+	reachable := slices.DeleteFunc(slices.Clone(s.Voters), partitioned)
 	return len(n.PartitionedFrom) > 0 && len(reachable) < s.majority()
 }
 

@@ -28,7 +28,8 @@ type Verdicts struct {
 func (v *Verdicts) Add(verdict node.Verdict) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.latest = slices.DeleteFunc(v.latest, func(old Verdict) bool { return old.Node == verdict.Node && old.Deposed == verdict.Deposed })
+	superseded := func(old Verdict) bool { return old.Node == verdict.Node && old.Deposed == verdict.Deposed }
+	v.latest = slices.DeleteFunc(v.latest, superseded)
 	v.latest = append(v.latest, Verdict{verdict.Node, verdict.Deposed, time.Now().UnixMilli()})
 }
 

@@ -65,7 +65,12 @@ func (l *Log) Count(now time.Duration, place func(sent time.Duration) *Tally) {
 		}
 		t.Send()
 		if s.ending != 0 {
-			CountEnd(t, &Request{Outcome: outcome.Outcome(s.ending), Attempts: int(s.ending >> 8), Retried429: int(s.retried429), Took: s.took})
+			CountEnd(t, &Request{
+				Outcome:    outcome.Outcome(s.ending),
+				Attempts:   int(s.ending >> 8),
+				Retried429: int(s.retried429),
+				Took:       s.took,
+			})
 		}
 	}
 }

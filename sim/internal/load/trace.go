@@ -46,7 +46,12 @@ func Cost(c *scenario.Cluster, rows []scenario.Traced) (cost int) {
 // Busiest returns consecutive arrivals whose [Cost] is about the budget, or all if they fit. Among
 // such periods it takes the earliest with the highest score, which rates the n arrivals that begin
 // at rows[first]. The period's times count from the returned offset.
-func Busiest(c *scenario.Cluster, rows []scenario.Traced, budget int, score func(first, n int) float64) (period []scenario.Traced, offset time.Duration) {
+func Busiest(
+	c *scenario.Cluster,
+	rows []scenario.Traced,
+	budget int,
+	score func(first, n int) float64,
+) (period []scenario.Traced, offset time.Duration) {
 	cost := Cost(c, rows)
 	if cost <= budget {
 		return rows, 0

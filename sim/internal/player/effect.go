@@ -70,7 +70,8 @@ func (e *Effect) Responded(a *scenario.Action, r scenario.Answer) {
 	case r.Status == 0:
 		e.note(&e.failure, "no response, "+r.Error.Reason)
 	default:
-		e.note(&e.failure, fmt.Sprintf("status %d, %s", r.Status, cmp.Or(r.Error.Reason, r.Error.Type, http.StatusText(r.Status))))
+		reason := cmp.Or(r.Error.Reason, r.Error.Type, http.StatusText(r.Status))
+		e.note(&e.failure, fmt.Sprintf("status %d, %s", r.Status, reason))
 	}
 }
 

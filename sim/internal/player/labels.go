@@ -182,7 +182,8 @@ func abbreviation(text string, others []string) string {
 	}
 	for n := 1; n < len(words); n++ {
 		start := strings.Join(words[:n], " ")
-		if slices.ContainsFunc(others, func(other string) bool { return other != text && strings.HasPrefix(other, start) }) {
+		sharesStart := func(other string) bool { return other != text && strings.HasPrefix(other, start) }
+		if slices.ContainsFunc(others, sharesStart) {
 			continue
 		}
 		if n > 1 {

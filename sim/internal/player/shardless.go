@@ -25,11 +25,14 @@ func (p *Player) shardlessNotes() (notes []result.Warning) {
 		if holders == nil {
 			holders = p.shardHolders()
 		}
-		if len(holders) == 0 || slices.ContainsFunc(targets, func(node string) bool { return slices.Contains(holders, node) }) {
+		holdsShard := func(node string) bool { return slices.Contains(holders, node) }
+		if len(holders) == 0 || slices.ContainsFunc(targets, holdsShard) {
 			continue
 		}
-		message := fmt.Sprintf("no shard is on %s, only on %s", safetext.List(targets, shownNodes), safetext.List(holders, shownNodes))
-		if note := (result.Warning{Line: p.lineOf(p.script.paths[a]), Message: message}); !slices.Contains(notes, note) {
+		message := fmt.Sprintf("no shard is on %s, only on %s",
+			safetext.List(targets, shownNodes), safetext.List(holders, shownNodes))
+		note := result.Warning{Line: p.lineOf(p.script.paths[a]), Message: message}
+		if !slices.Contains(notes, note) {
 			notes = append(notes, note)
 		}
 	}

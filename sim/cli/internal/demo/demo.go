@@ -40,7 +40,8 @@ func Run(ctx context.Context, url string, out, notes io.Writer) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(notes, "sending %d searches as alice and %d as bob to %s, with a per-user limit of %d\n", aliceSearches, bobSearches, url, nodeLimit)
+	fmt.Fprintf(notes, "sending %d searches as alice and %d as bob to %s, with a per-user limit of %d\n",
+		aliceSearches, bobSearches, url, nodeLimit)
 	alice, bob := &burst{user: "alice", sent: aliceSearches}, &burst{user: "bob", sent: bobSearches}
 	n.search(ctx, alice, bob)
 	throttled, err := n.throttled(ctx, group)
@@ -64,7 +65,9 @@ func Run(ctx context.Context, url string, out, notes io.Writer) error {
 		errs = append(errs, fmt.Errorf("total_throttled is %d, want %d", throttled, want))
 	}
 	if errs == nil {
-		fmt.Fprintf(out, "alice is limited to %d concurrent searches per node, so %d of her %d were throttled; bob has his own bucket.\n", nodeLimit, throttled, aliceSearches)
+		fmt.Fprintf(out,
+			"alice is limited to %d concurrent searches per node, so %d of her %d were throttled; bob has his own bucket.\n",
+			nodeLimit, throttled, aliceSearches)
 	}
 	return errors.Join(errs...)
 }
@@ -90,7 +93,8 @@ func (n node) call(ctx context.Context, method, path, body string, response any)
 
 // prepare creates an index, the group and a rule for both users, and returns the group's ID.
 func (n node) prepare(ctx context.Context) (string, error) {
-	if err := n.call(ctx, http.MethodPut, "/events", `{"settings":{"number_of_shards":6,"number_of_replicas":0}}`, new(any)); err != nil {
+	indexSettings := `{"settings":{"number_of_shards":6,"number_of_replicas":0}}`
+	if err := n.call(ctx, http.MethodPut, "/events", indexSettings, new(any)); err != nil {
 		return "", err
 	}
 	var group struct {
@@ -143,7 +147,8 @@ func (b *burst) checkStatuses() error {
 	if b.statuses[200] == admitted && b.statuses[429] == throttled {
 		return nil
 	}
-	err := fmt.Errorf("%s: sent %d searches, want %d admitted and %d throttled, got statuses %v", b.user, b.sent, admitted, throttled, b.statuses)
+	err := fmt.Errorf("%s: sent %d searches, want %d admitted and %d throttled, got statuses %v",
+		b.user, b.sent, admitted, throttled, b.statuses)
 	return errors.Join(err, b.firstErr)
 }
 

@@ -16,7 +16,8 @@ func (g *generator) writeCalmCluster() {
 	t.step(time.Second, "search: multi, group: fits, via: d1, searches: 6, max_concurrent: %d, takes: 100ms", limit+1)
 
 	for user := range 4 {
-		t.step(2*time.Second, "search: %s, user: user%d, group: moves, via: %s, takes: 8s", g.newID(), user, pick(g, "m1", "d1"))
+		t.step(2*time.Second, "search: %s, user: user%d, group: moves, via: %s, takes: 8s",
+			g.newID(), user, pick(g, "m1", "d1"))
 	}
 	t.step(2*time.Second+t.upTo(time.Second), "join: d4")
 

@@ -51,7 +51,8 @@ func (t *timeline) overfillWithNamesakes() {
 	via := t.anyNode()
 	takes := time.Duration(capacity+1)*spacing + spacing/2
 	for i := range capacity + 1 {
-		t.step(time.Duration(i)*spacing, "search: %s%s, via: %s, index: other, takes: %v", t.newNamesake(), t.aimed("busy"), via, takes)
+		t.step(time.Duration(i)*spacing, "search: %s%s, via: %s, index: other, takes: %v",
+			t.newNamesake(), t.aimed("busy"), via, takes)
 	}
 	t.now += 2 * time.Second
 }
@@ -63,7 +64,8 @@ func (t *timeline) abandonContexts() {
 	for range 1 + t.IntN(2) {
 		id := t.newID()
 		takes := pick(t.generator, 10*ms, 2*time.Second, 3*time.Second)
-		t.step(t.upTo(200*ms), "search: %s, via: %s, index: logs, scroll: 1s, takes: %v%s", id, t.anyNode(), takes, t.options())
+		t.step(t.upTo(200*ms), "search: %s, via: %s, index: logs, scroll: 1s, takes: %v%s",
+			id, t.anyNode(), takes, t.options())
 		if t.chance(30) {
 			t.step(200*ms+t.upTo(takes), "end: %s", id)
 		}
@@ -73,6 +75,7 @@ func (t *timeline) abandonContexts() {
 		t.step(0, "open_pit: %s, via: %s, index: %s, keep_alive: 1s", id, t.anyNode(), pick(t.generator, "logs", alias))
 	}
 	for range 3 {
-		t.step(t.upTo(3*time.Second), "search: %s, via: %s, %s", t.newID(), t.anyNode(), pick(t.generator, "page_of: scrolled", "pit: point"))
+		t.step(t.upTo(3*time.Second), "search: %s, via: %s, %s",
+			t.newID(), t.anyNode(), pick(t.generator, "page_of: scrolled", "pit: point"))
 	}
 }

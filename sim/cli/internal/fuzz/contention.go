@@ -51,7 +51,8 @@ func (k limitKind) shared() bool { return k == sharedLimit || k == overflowLimit
 // contendedLimits is [generator.limits] for the test's contention.
 func (g *generator) contendedLimits() (text string, capacity int) {
 	c := g.contention
-	text = fmt.Sprintf("by: %s, resiliency_mode: %s", g.throttleAttribute(), cmp.Or(c.mode, pick(g, "enforced", "soft")))
+	text = fmt.Sprintf("by: %s, resiliency_mode: %s",
+		g.throttleAttribute(), cmp.Or(c.mode, pick(g, "enforced", "soft")))
 	switch {
 	case !g.shared:
 		return fmt.Sprintf("node_limit: %d, %s", c.limit, text), c.limit

@@ -24,7 +24,8 @@ func (c Coverage) String() string {
 	if len(c.Missed) == 0 {
 		return fmt.Sprintf("all %d reached", len(c.Reached))
 	}
-	return fmt.Sprintf("%d of %d reached; never: %s", len(c.Reached), len(c.Reached)+len(c.Missed), strings.Join(c.Missed, ", "))
+	return fmt.Sprintf("%d of %d reached; never: %s",
+		len(c.Reached), len(c.Reached)+len(c.Missed), strings.Join(c.Missed, ", "))
 }
 
 func (c *Coverage) add(name string, reached bool) {
@@ -38,7 +39,8 @@ func (c *Coverage) add(name string, reached bool) {
 // Steps returns the coverage of the named steps.
 func Steps(results []*result.Result) (c Coverage) {
 	for _, step := range probe.Steps() {
-		c.add(string(step), slices.ContainsFunc(results, func(r *result.Result) bool { return slices.Contains(r.Reached, string(step)) }))
+		reachesStep := func(r *result.Result) bool { return slices.Contains(r.Reached, string(step)) }
+		c.add(string(step), slices.ContainsFunc(results, reachesStep))
 	}
 	return c
 }
@@ -46,7 +48,8 @@ func Steps(results []*result.Result) (c Coverage) {
 // Invariants returns the coverage of the invariants. A test reaches one if it was checked.
 func Invariants(results []*result.Result) (c Coverage) {
 	for _, m := range scenario.Invariants() {
-		c.add(string(m.Invariant), slices.ContainsFunc(results, func(r *result.Result) bool { return exercises(r, m.Invariant) }))
+		exercisesInvariant := func(r *result.Result) bool { return exercises(r, m.Invariant) }
+		c.add(string(m.Invariant), slices.ContainsFunc(results, exercisesInvariant))
 	}
 	return c
 }
@@ -91,7 +94,9 @@ func ExpectedFailures(results []*result.Result) (counts []string) {
 }
 
 func exercises(r *result.Result, invariant scenario.Invariant) bool {
-	return slices.ContainsFunc(r.Checks, func(c result.Check) bool { return c.Name == string(invariant) && c.Verdict != check.NotChecked })
+	return slices.ContainsFunc(r.Checks, func(c result.Check) bool {
+		return c.Name == string(invariant) && c.Verdict != check.NotChecked
+	})
 }
 
 // Recorder collects the named steps that one test reaches. It is safe for concurrent use.

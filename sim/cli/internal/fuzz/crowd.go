@@ -25,7 +25,8 @@ func (g *generator) writeCrowd() {
 	g.printf("steps:")
 	g.initial = g.limitsOf(capacity)
 	t.group = "a"
-	t.step(time.Second, "search: multi%s, via: %s, searches: %d, takes: 100ms", g.aimed("a"), t.anyNode(), 11+g.IntN(30))
+	t.step(time.Second, "search: multi%s, via: %s, searches: %d, takes: 100ms",
+		g.aimed("a"), t.anyNode(), 11+g.IntN(30))
 	for t.now = 2 * time.Second; t.now < 4*time.Second; t.now += time.Second {
 		t.step(t.upTo(time.Second), "put_group: g%d, %s", g.IntN(groups), g.initial)
 	}
@@ -35,11 +36,14 @@ func (g *generator) writeCrowd() {
 
 	const load = "  %s: {via: %s, index: logs, size: 0, %s}"
 	g.printf("load:")
-	g.printf(load, "full", t.anyNode(), fmt.Sprintf("burst: %d, every: 2s, for: 5s, takes: {mean: 1s}%s", capacity+3, g.aimed("a")))
-	g.printf(load, "crowd", t.anyNode(), fmt.Sprintf("users: %d, group: crowd, rate: %d/s, for: 5s, takes: 4s", users, users*2/5))
+	g.printf(load, "full", t.anyNode(),
+		fmt.Sprintf("burst: %d, every: 2s, for: 5s, takes: {mean: 1s}%s", capacity+3, g.aimed("a")))
+	g.printf(load, "crowd", t.anyNode(),
+		fmt.Sprintf("users: %d, group: crowd, rate: %d/s, for: 5s, takes: 4s", users, users*2/5))
 	via := t.anyNode()
 	for i := range groups {
 		name := fmt.Sprintf("g%d", i)
-		g.printf(load, name, via, fmt.Sprintf("from: %v, burst: 2, every: 1s, for: 3s, takes: 2500ms%s", t.upTo(time.Second), g.aimed(name)))
+		g.printf(load, name, via,
+			fmt.Sprintf("from: %v, burst: 2, every: 1s, for: 3s, takes: 2500ms%s", t.upTo(time.Second), g.aimed(name)))
 	}
 }

@@ -9,7 +9,8 @@ import (
 func (t *timeline) writeRemote() {
 	g := t.generator
 	g.printf("remotes:\n  far:\n    skip_unavailable: %t\n    latency: %s", g.chance(50), pick(g, "1ms", "5ms..30ms"))
-	g.printf("    cluster: {data: %d, indices: {logs: {shards: 2}}%s}", pick(g, 1, 1, 2), g.maybe(20, ", workers: 1, queue: 2"))
+	g.printf("    cluster: {data: %d, indices: {logs: {shards: 2}}%s}",
+		pick(g, 1, 1, 2), g.maybe(20, ", workers: 1, queue: 2"))
 	g.printf("    groups: {a: {node_limit: 1}}\n    rules: {first: {group: a, indices: [logs]}}")
 }
 
@@ -29,5 +30,6 @@ func (t *timeline) remoteSearch(at time.Duration) {
 }
 
 func (t *timeline) disturbRemote() {
-	t.fault(pick(t.generator, "link: [far, rest], loss: 1", "link: [far, rest], latency: 100ms..500ms", "crash: far", "crash: far-d1"))
+	t.fault(pick(t.generator,
+		"link: [far, rest], loss: 1", "link: [far, rest], latency: 100ms..500ms", "crash: far", "crash: far-d1"))
 }

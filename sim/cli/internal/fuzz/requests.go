@@ -55,8 +55,10 @@ func (g *generator) setMode(mode string) string {
 func (g *generator) putSetting() string {
 	keys := slices.Sorted(maps.Keys(cluster.KnownSettings()))
 	for {
-		key, value := pick(g, keys...), pick(g, "2", "4", "50", "2000", "0.5", "0.85", "true", "false", "400ms", "5s", "-1")
-		if change := (cluster.SettingsChange{Persistent: map[string]*string{key: &value}}); change.Validate(true) == nil {
+		key := pick(g, keys...)
+		value := pick(g, "2", "4", "50", "2000", "0.5", "0.85", "true", "false", "400ms", "5s", "-1")
+		change := cluster.SettingsChange{Persistent: map[string]*string{key: &value}}
+		if change.Validate(true) == nil {
 			return fmt.Sprintf("put_settings: {%s: %q}, transient: %t", key, value, g.chance(30))
 		}
 	}
@@ -67,7 +69,8 @@ func (g *generator) changeRule() string {
 	if g.ruled && g.chance(40) {
 		return "delete_rule: " + pick(g, "first", "second")
 	}
-	return fmt.Sprintf("put_rule: %s, group: %s, %s", pick(g, "first", "second", "third"), pick(g, "a", "b"), g.conditions()[0])
+	return fmt.Sprintf("put_rule: %s, group: %s, %s",
+		pick(g, "first", "second", "third"), pick(g, "a", "b"), g.conditions()[0])
 }
 
 // conditions returns, in random order, what different rules can require of a search.
@@ -88,7 +91,9 @@ func (g *generator) changeIndex() string {
 
 // changeResources updates the parts of a group other than its throttle.
 func (g *generator) changeResources() string {
-	return "put_group: " + pick(g, "a", "b") + ", " + pick(g, g.resourceLimits(), "settings: {search.cancel_after_time_interval: 400ms}")
+	group := pick(g, "a", "b")
+	change := pick(g, g.resourceLimits(), "settings: {search.cancel_after_time_interval: 400ms}")
+	return "put_group: " + group + ", " + change
 }
 
 func (g *generator) resourceLimits() string {

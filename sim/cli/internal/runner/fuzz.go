@@ -35,13 +35,24 @@ type Test struct {
 // Fuzz generates and runs one test per seed, and returns the results sorted by seed. If duration is
 // positive, no new test starts after that time. Tests that do not pass are saved in the directory
 // r.Out.
-func (r *Runner) Fuzz(ctx context.Context, seeds campaign.Seeds, duration time.Duration, generate func(seed uint64) (Test, error)) ([]*result.Result, error) {
+func (r *Runner) Fuzz(
+	ctx context.Context,
+	seeds campaign.Seeds,
+	duration time.Duration,
+	generate func(seed uint64) (Test, error),
+) ([]*result.Result, error) {
 	dir, err := os.MkdirTemp("", "wlmsim-fuzz-")
 	if err != nil {
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
-	z := &fuzzer{Runner: r, seeds: seeds, dir: dir, generate: generate, progress: NewProgress(r.Stderr, r.StderrWidth, "test", int(seeds.Count))}
+	z := &fuzzer{
+		Runner:   r,
+		seeds:    seeds,
+		dir:      dir,
+		generate: generate,
+		progress: NewProgress(r.Stderr, r.StderrWidth, "test", int(seeds.Count)),
+	}
 	z.progress.duration = duration
 	return r.runCampaign(ctx, plan{progress: z.progress, seeded: true, execute: z.runSeeds, write: z.report})
 }
@@ -179,7 +190,8 @@ func (z *fuzzer) save(ctx context.Context, task campaign.Task, test Test, r *res
 
 // runTask runs one generated test. If ctx is cancelled, it returns a nil result and a nil error.
 func (z *fuzzer) runTask(ctx context.Context, task campaign.Task, test Test) (*result.Result, error) {
-	results, err := z.execute(ctx, []campaign.Task{task}, explore.Options{Schedules: test.Schedules}, campaign.Config{Jobs: 1, Done: func(*result.Result) {}})
+	oneAtATime := campaign.Config{Jobs: 1, Done: func(*result.Result) {}}
+	results, err := z.execute(ctx, []campaign.Task{task}, explore.Options{Schedules: test.Schedules}, oneAtATime)
 	switch {
 	case ctx.Err() != nil:
 		return nil, nil
@@ -227,7 +239,8 @@ func writeFuzzSummary(w io.Writer, width int, results []*result.Result) error {
 	}
 	rows := [][]string{
 		{string(report.Verdict(results)), fmt.Sprintf("seeds %d..%d: %d passed, %d failed, %d inconclusive",
-			results[0].Seed, results[len(results)-1].Seed, verdicts[check.Passed], verdicts[check.Failed], verdicts[check.Inconclusive])},
+			results[0].Seed, results[len(results)-1].Seed,
+			verdicts[check.Passed], verdicts[check.Failed], verdicts[check.Inconclusive])},
 		{"races", fmt.Sprintf("%d, in %d schedules", races, schedules)},
 		{"clusters", fmt.Sprintf("%d, with %d searches", len(results)-races, searches)},
 		{"named steps", fuzz.Steps(results).String()},

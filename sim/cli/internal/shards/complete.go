@@ -20,7 +20,8 @@ func Gaps(all []report.Shard) (gaps []string) {
 	for _, campaign := range campaigns {
 		name := campaign[0].Command
 		if namesakes[name] > 1 {
-			name += fmt.Sprintf(" (inputs %s; other shards had different scenario contents or flags)", campaign[0].Inputs)
+			name += fmt.Sprintf(" (inputs %s; other shards had different scenario contents or flags)",
+				campaign[0].Inputs)
 		}
 		for _, gap := range campaignGaps(campaign) {
 			gaps = append(gaps, name+": "+gap)
@@ -137,7 +138,8 @@ func MixedBuilds(all []report.Shard) []string {
 			for _, s := range part {
 				indices = append(indices, s.Index)
 			}
-			lines = append(lines, fmt.Sprintf("  %s: %s (%s)", part[0].Build, listShards(slices.Compact(indices), part[0].Count), part[0].Command))
+			listed := listShards(slices.Compact(indices), part[0].Count)
+			lines = append(lines, fmt.Sprintf("  %s: %s (%s)", part[0].Build, listed, part[0].Command))
 		}
 	}
 	return []string{strings.Join(lines, "\n")}

@@ -17,7 +17,8 @@ import (
 type api map[string]*types.Package
 
 func loadAPI(dir string) (api, error) {
-	loaded, err := packages.Load(&packages.Config{Dir: dir, Mode: packages.NeedName | packages.NeedTypes | packages.NeedImports}, "./...")
+	config := &packages.Config{Dir: dir, Mode: packages.NeedName | packages.NeedTypes | packages.NeedImports}
+	loaded, err := packages.Load(config, "./...")
 	if err != nil {
 		return nil, err
 	}

@@ -36,11 +36,14 @@ func run(out io.Writer, write bool, latest string, args []string) error {
 			return err
 		}
 		if len(changes) > 0 {
-			return fmt.Errorf("incompatible with %s; keep the old names, and add new ones beside them:\n  %s", baseline, strings.Join(changes, "\n  "))
+			return fmt.Errorf("incompatible with %s; keep the old names, and add new ones beside them:\n  %s",
+				baseline, strings.Join(changes, "\n  "))
 		}
 		fmt.Fprintln(out, "compatible with", baseline)
 		if baseline == latest && len(added) > 0 {
-			fmt.Fprintf(out, "added since then, and promised from the next release on; unexport what no user needs:\n  %s\n", strings.Join(added, "\n  "))
+			fmt.Fprintf(out,
+				"added since then, and promised from the next release on; unexport what no user needs:\n  %s\n",
+				strings.Join(added, "\n  "))
 		}
 	}
 	return nil

@@ -41,7 +41,8 @@ func (e exchange) repeatOnConnection(address string, left *atomic.Int64) error {
 	}
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(liveTimeout)) // fails only if the write does
-	request := fmt.Appendf(nil, "%s HTTP/1.1\r\nHost: %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s",
+	request := fmt.Appendf(nil,
+		"%s HTTP/1.1\r\nHost: %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s",
 		e.route, address, len(e.body), e.body)
 	responses := bufio.NewReader(conn)
 	for left.Add(-1) >= 0 {

@@ -19,8 +19,12 @@ const (
 )
 
 var (
-	createIndex = exchange{"PUT /bench", `{"settings":{"number_of_shards":6,"number_of_replicas":0}}`, `"acknowledged":true`}
-	search      = exchange{"POST " + searchPath, `{"query":{"match_all":{}}}`, `"successful":6`}
+	createIndex = exchange{
+		"PUT /bench",
+		`{"settings":{"number_of_shards":6,"number_of_replicas":0}}`,
+		`"acknowledged":true`,
+	}
+	search = exchange{"POST " + searchPath, `{"query":{"match_all":{}}}`, `"successful":6`}
 )
 
 // liveCluster is the output of `wlmsim up --format json`.
@@ -33,7 +37,8 @@ func upCommand(binary string) *exec.Cmd {
 }
 
 func measureLive(binary string) (cost, error) {
-	return measureServer(upCommand(binary), &createIndex, func(nodes []liveNode) error { return search.repeat(nodes, liveSearches) })
+	searchAll := func(nodes []liveNode) error { return search.repeat(nodes, liveSearches) }
+	return measureServer(upCommand(binary), &createIndex, searchAll)
 }
 
 // measureCeiling records the binary's response to a search, and measures a server that only returns it.
@@ -55,7 +60,8 @@ func measureCeiling(binary string) (cost, error) {
 	if err != nil {
 		return cost{}, err
 	}
-	return measureServer(untunedCommand(self, "-bare", string(body)), nil, func(nodes []liveNode) error { return search.repeat(nodes, liveSearches) })
+	searchAll := func(nodes []liveNode) error { return search.repeat(nodes, liveSearches) }
+	return measureServer(untunedCommand(self, "-bare", string(body)), nil, searchAll)
 }
 
 // serveBare returns body for every request, until the timeout of a live workload.

@@ -26,7 +26,8 @@ func main() {
 		fmt.Fprintln(os.Stderr, "gallery:", err)
 		os.Exit(1)
 	}
-	fmt.Printf("open %s in a browser, or copy the directory to any web server\n", filepath.Join(os.Args[2], "index.html"))
+	fmt.Printf("open %s in a browser, or copy the directory to any web server\n",
+		filepath.Join(os.Args[2], "index.html"))
 }
 
 // card is a lesson in the index.
@@ -64,7 +65,8 @@ func write(wlmsim, folder string) error {
 	if err := os.WriteFile(filepath.Join(folder, "index.html"), page.Bytes(), 0o666); err != nil {
 		return err
 	}
-	if err := os.WriteFile(filepath.Join(folder, "light.svg"), []byte(neighbours(done[0], done[1], light)), 0o666); err != nil {
+	lightPicture := []byte(neighbours(done[0], done[1], light))
+	if err := os.WriteFile(filepath.Join(folder, "light.svg"), lightPicture, 0o666); err != nil {
 		return err
 	}
 	return os.WriteFile(filepath.Join(folder, "dark.svg"), []byte(neighbours(done[0], done[1], dark)), 0o666)
@@ -73,7 +75,8 @@ func write(wlmsim, folder string) error {
 // head gives a page the title and the text of the lesson, and with them a link to the index.
 func (l lesson) head(page []byte) []byte {
 	text, _ := json.Marshal(map[string]string{"title": l.title, "text": l.text}) // strings always encode
-	return bytes.Replace(page, []byte("<main"), fmt.Appendf(nil, `<script type="application/json" id="lesson">%s</script>%s<main`, text, "\n"), 1)
+	script := fmt.Appendf(nil, `<script type="application/json" id="lesson">%s</script>%s<main`, text, "\n")
+	return bytes.Replace(page, []byte("<main"), script, 1)
 }
 
 // happened is a result, and of a run its events.

@@ -96,7 +96,8 @@ func (d *drawing) rect(x, y, w, h float64, colour string) {
 }
 
 func (d *drawing) text(x, y float64, size int, anchor, colour, text string) {
-	fmt.Fprintf(d, `<text x="%.4g" y="%.4g" font-size="%d" text-anchor="%s" fill="var(--%s)">%s</text>`, x, y, size, anchor, colour, html.EscapeString(text))
+	fmt.Fprintf(d, `<text x="%.4g" y="%.4g" font-size="%d" text-anchor="%s" fill="var(--%s)">%s</text>`,
+		x, y, size, anchor, colour, html.EscapeString(text))
 }
 
 // loads draws a strip for each load: a dot for a search that was served, higher if it took
@@ -223,8 +224,20 @@ func (d *drawing) race(h happened) {
 
 // Colours of the two pictures of the README. An image in a page cannot use those of the page.
 var (
-	light = strings.NewReplacer("var(--ink)", "#1a1a1a", "var(--soft)", "#5f5f5b", "var(--line)", "#d9d8d2", "var(--work)", "#3f7fbd", "var(--fault)", "#b3340e", "var(--window)", "#f4eeda")
-	dark  = strings.NewReplacer("var(--ink)", "#e8e7e3", "var(--soft)", "#a5a49e", "var(--line)", "#3b3a37", "var(--work)", "#6ba3da", "var(--fault)", "#ff8a5c", "var(--window)", "#2f2a1b")
+	light = strings.NewReplacer(
+		"var(--ink)", "#1a1a1a",
+		"var(--soft)", "#5f5f5b",
+		"var(--line)", "#d9d8d2",
+		"var(--work)", "#3f7fbd",
+		"var(--fault)", "#b3340e",
+		"var(--window)", "#f4eeda")
+	dark = strings.NewReplacer(
+		"var(--ink)", "#e8e7e3",
+		"var(--soft)", "#a5a49e",
+		"var(--line)", "#3b3a37",
+		"var(--work)", "#6ba3da",
+		"var(--fault)", "#ff8a5c",
+		"var(--window)", "#2f2a1b")
 )
 
 // neighbours draws alice's searches without and with a limit for each user, side by side.
@@ -241,7 +254,8 @@ func neighbours(without, with happened, colours *strings.Replacer) string {
 		d.text(x, 20, 18, "start", "ink", title)
 		lost := fmt.Sprintf("alice: %d of %d searches failed", quiet.Sent-quiet.Served, quiet.Sent)
 		if quiet.Sent == quiet.Served {
-			lost = fmt.Sprintf("alice: all %d searches served; mallory: %.0f%% throttled", quiet.Sent, 100*float64(noisy.Refused)/float64(noisy.Sent))
+			lost = fmt.Sprintf("alice: all %d searches served; mallory: %.0f%% throttled",
+				quiet.Sent, 100*float64(noisy.Refused)/float64(noisy.Sent))
 		}
 		d.text(x, 42, 14, "start", "soft", lost)
 		const height = 150.0
@@ -270,6 +284,7 @@ func neighbours(without, with happened, colours *strings.Replacer) string {
 			d.text(at(time.Duration(2*s)*time.Second), top+height+42, 12, anchor, "soft", fmt.Sprintf("%d s", 2*s))
 		}
 	}
-	d.text(left, h-4, 13, "start", "soft", "Dots show the latency of alice's searches. Bars below the axis mark her failed searches.")
+	d.text(left, h-4, 13, "start", "soft",
+		"Dots show the latency of alice's searches. Bars below the axis mark her failed searches.")
 	return colours.Replace(fmt.Sprintf(`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %g %g" font-family="-apple-system, Segoe UI, Helvetica Neue, Liberation Sans, Arial, sans-serif">%s</svg>`+"\n", w, h, d))
 }

@@ -25,18 +25,67 @@ type setup struct {
 }
 
 var setups = []setup{
-	{"baseline", `workers: 4, queue: 20, indices: {logs: {shards: 3, takes: {mean: 50ms}}}`, "size: 0", []int{30, 60, 70, 80, 90, 120}, []int{30, 60, 80, 120}},
-	{"10 hits", `workers: 4, queue: 20, indices: {logs: {shards: 3, takes: {mean: 50ms}}}`, "size: 10", []int{30, 60, 70, 80, 100, 120}, []int{80}},
-	{"1 replica", `workers: 4, queue: 20, indices: {logs: {shards: 3, replicas: 1, takes: {mean: 50ms}}}`, "size: 0", []int{30, 60, 70, 80, 100, 120}, []int{80}},
-	{"6 shards, 8 threads", `workers: 8, queue: 50, indices: {logs: {shards: 6, takes: {mean: 40ms}}}`, "size: 0", []int{30, 60, 90, 100, 110, 140}, []int{110}},
-	{"12 shards, 1 replica, 10 hits, 2 processors", `processors: 2, queue: 30, indices: {logs: {shards: 12, replicas: 1, takes: {mean: 30ms}}}`, "size: 10", []int{20, 40}, []int{40}},
-	{"30 shards, 8 processors", `processors: 8, queue: 60, indices: {logs: {shards: 30, takes: {p50: 40ms, p99: 200ms}}}`, "size: 0", []int{15, 35}, []int{15, 35}},
-	{"canceled after 200 ms", `workers: 4, queue: 20, indices: {logs: {shards: 3, takes: {mean: 50ms}}}, settings: {search.cancel_after_time_interval: 200ms}`, "size: 0", []int{30, 80}, []int{80}},
-	{"150 ms timeout", `workers: 4, queue: 20, indices: {logs: {shards: 3, takes: {mean: 50ms}}}`, "size: 0, timeout: 150ms", []int{30, 80}, []int{80}},
+	{
+		"baseline",
+		`workers: 4, queue: 20, indices: {logs: {shards: 3, takes: {mean: 50ms}}}`,
+		"size: 0",
+		[]int{30, 60, 70, 80, 90, 120},
+		[]int{30, 60, 80, 120},
+	},
+	{
+		"10 hits",
+		`workers: 4, queue: 20, indices: {logs: {shards: 3, takes: {mean: 50ms}}}`,
+		"size: 10",
+		[]int{30, 60, 70, 80, 100, 120},
+		[]int{80},
+	},
+	{
+		"1 replica",
+		`workers: 4, queue: 20, indices: {logs: {shards: 3, replicas: 1, takes: {mean: 50ms}}}`,
+		"size: 0",
+		[]int{30, 60, 70, 80, 100, 120},
+		[]int{80},
+	},
+	{
+		"6 shards, 8 threads",
+		`workers: 8, queue: 50, indices: {logs: {shards: 6, takes: {mean: 40ms}}}`,
+		"size: 0",
+		[]int{30, 60, 90, 100, 110, 140},
+		[]int{110},
+	},
+	{
+		"12 shards, 1 replica, 10 hits, 2 processors",
+		`processors: 2, queue: 30, indices: {logs: {shards: 12, replicas: 1, takes: {mean: 30ms}}}`,
+		"size: 10",
+		[]int{20, 40},
+		[]int{40},
+	},
+	{
+		"30 shards, 8 processors",
+		`processors: 8, queue: 60, indices: {logs: {shards: 30, takes: {p50: 40ms, p99: 200ms}}}`,
+		"size: 0",
+		[]int{15, 35},
+		[]int{15, 35},
+	},
+	{
+		"canceled after 200 ms",
+		`workers: 4, queue: 20, indices: {logs: {shards: 3, takes: {mean: 50ms}}}, settings: {search.cancel_after_time_interval: 200ms}`,
+		"size: 0",
+		[]int{30, 80},
+		[]int{80},
+	},
+	{
+		"150 ms timeout",
+		`workers: 4, queue: 20, indices: {logs: {shards: 3, takes: {mean: 50ms}}}`,
+		"size: 0, timeout: 150ms",
+		[]int{30, 80},
+		[]int{80},
+	},
 }
 
 func (s *setup) file(rate int, length time.Duration) (*scenario.File, error) {
-	text := fmt.Sprintf("cluster: {managers: 1, data: 3, latency: 100us..300us, %s}\nload: {all: {rate: %d/s, for: %v, via: [d1, d2, d3], %s}}\n", s.cluster, rate, length, s.load)
+	text := fmt.Sprintf("cluster: {managers: 1, data: 3, latency: 100us..300us, %s}\nload: {all: {rate: %d/s, for: %v, via: [d1, d2, d3], %s}}\n",
+		s.cluster, rate, length, s.load)
 	return scenario.Parse(s.name, []byte(text))
 }
 

@@ -33,7 +33,8 @@ func writePicture(path string, panels []panel) error {
 			most = max(most, at.most, at.simulated)
 		}
 		y := func(v float64) float64 { return top + (height-top-bottom)*(1-v/(1.1*most)) }
-		fmt.Fprintf(&out, "<g transform=\"translate(%d)\"><text x=\"%d\" y=\"18\" font-weight=\"600\">%s</text>\n", i*width, left, p.title)
+		fmt.Fprintf(&out, "<g transform=\"translate(%d)\"><text x=\"%d\" y=\"18\" font-weight=\"600\">%s</text>\n",
+			i*width, left, p.title)
 		for _, share := range []float64{0, 0.5, 1} {
 			v := share * most
 			fmt.Fprintf(&out, "<line class=\"grid\" x1=\"%d\" x2=\"%d\" y1=\"%.0f\" y2=\"%.0f\"/><text x=\"%d\" y=\"%.0f\" text-anchor=\"end\">%.0f%s</text>\n",
@@ -41,12 +42,14 @@ func writePicture(path string, panels []panel) error {
 		}
 		for j, at := range p.points {
 			x := float64(left) + 25 + float64(j)*float64(width-left-50)/float64(max(1, len(p.points)-1))
-			fmt.Fprintf(&out, "<line class=\"real\" x1=\"%.0f\" x2=\"%.0f\" y1=\"%.1f\" y2=\"%.1f\"/><circle class=\"model\" cx=\"%.0f\" cy=\"%.1f\" r=\"4\"/><text x=\"%.0f\" y=\"%d\" text-anchor=\"middle\">%d/s</text>\n",
+			fmt.Fprintf(&out,
+				"<line class=\"real\" x1=\"%.0f\" x2=\"%.0f\" y1=\"%.1f\" y2=\"%.1f\"/><circle class=\"model\" cx=\"%.0f\" cy=\"%.1f\" r=\"4\"/><text x=\"%.0f\" y=\"%d\" text-anchor=\"middle\">%d/s</text>\n",
 				x, x, y(at.least)+1, y(at.most)-1, x, y(at.simulated), x, height-10, at.rate)
 		}
 		out.WriteString("</g>\n")
 	}
-	fmt.Fprintf(&out, "<line class=\"real\" x1=\"%d\" x2=\"%d\" y1=\"%d\" y2=\"%d\"/><text x=\"%d\" y=\"%d\">real OpenSearch (min to max)</text><circle class=\"model\" cx=\"%d\" cy=\"%d\" r=\"4\"/><text x=\"%d\" y=\"%d\">simulated</text>\n</svg>\n",
+	fmt.Fprintf(&out,
+		"<line class=\"real\" x1=\"%d\" x2=\"%d\" y1=\"%d\" y2=\"%d\"/><text x=\"%d\" y=\"%d\">real OpenSearch (min to max)</text><circle class=\"model\" cx=\"%d\" cy=\"%d\" r=\"4\"/><text x=\"%d\" y=\"%d\">simulated</text>\n</svg>\n",
 		left, left+14, height+10, height+10, left+20, height+14, left+260, height+10, left+270, height+14)
 	return os.WriteFile(path, []byte(out.String()), 0o666)
 }

@@ -49,7 +49,13 @@ func newLab(ctx context.Context, root, dir string, mutants []mutant) (*lab, erro
 	if err := json.Unmarshal(text, &file); err != nil {
 		return nil, err
 	}
-	l := &lab{root: root, dir: dir, toolchain: file.Replace, compiler: compiler, testBuilds: map[string]func() (*testBinary, error){}}
+	l := &lab{
+		root:       root,
+		dir:        dir,
+		toolchain:  file.Replace,
+		compiler:   compiler,
+		testBuilds: map[string]func() (*testBinary, error){},
+	}
 	l.sharedBuild = sync.OnceValues(func() (string, error) {
 		return l.compile(ctx, filepath.Join(root, "bin", "mutants"), l.schemata.replace)
 	})

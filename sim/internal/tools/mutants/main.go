@@ -13,7 +13,8 @@ import (
 )
 
 func main() {
-	quick := flag.Bool("quick", false, "run only the check that each patch names, and fail if it no longer catches the mutant")
+	quick := flag.Bool("quick", false,
+		"run only the check that each patch names, and fail if it no longer catches the mutant")
 	seeds := flag.String("seeds", "1..400", "seeds for wlmsim fuzz")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)

@@ -69,7 +69,8 @@ func writeSchemata(root, dir string, mutants []mutant) (*schemata, error) {
 		if err := s.add(dir, file, original.with(branches[file])); err != nil {
 			return nil, err
 		}
-		variable := fmt.Sprintf("package %s\nimport \"os\"\nvar activeMutant = os.Getenv(%q)\n", original.syntax.Name, selector)
+		variable := fmt.Sprintf("package %s\nimport \"os\"\nvar activeMutant = os.Getenv(%q)\n",
+			original.syntax.Name, selector)
 		if err := s.add(dir, filepath.Join(filepath.Dir(file), "mutant_selector.go"), variable); err != nil {
 			return nil, err
 		}

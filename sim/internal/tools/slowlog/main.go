@@ -73,7 +73,8 @@ func run(ctx context.Context, jars string, length time.Duration) error {
 	if requests.Len() != played.Searches.Served {
 		return fmt.Errorf("%d searches were served, but the slow log has %d", played.Searches.Served, requests.Len())
 	}
-	fmt.Printf("clients saw %d searches with a median latency of %.0f ms\n", played.Searches.Served, played.Searches.Latency.P50)
+	fmt.Printf("clients saw %d searches with a median latency of %.0f ms\n",
+		played.Searches.Served, played.Searches.Latency.P50)
 	countersErr := verify("counters", seen.Draft(40))
 	slowLogErr := verify("slow log", requests.Replay(seen, "requests.csv"))
 	return errors.Join(countersErr, slowLogErr)

@@ -29,7 +29,12 @@ var (
 		"close_pit":    request(subject("pit", "end"), nil),
 		"cancel":       action(subject("search", "end"), nil),
 
-		"hold":    action(nodeStepKeys.with(keys{"search": {as: "only"}, "group": {}, "listener": {}, "count": {}}), adding("id", "")),
+		"hold": action(nodeStepKeys.with(keys{
+			"search":   {as: "only"},
+			"group":    {},
+			"listener": {},
+			"count":    {},
+		}), adding("id", "")),
 		"release": action(subject("step", releaseKey).with(keys{"node": required}), nil),
 		"delay":   action(nodeStepKeys.with(keys{"by": required, "listener": {}, "for": {}}), nil),
 

@@ -17,8 +17,13 @@ var (
 		"steps":    {items: &form{keys: stepKeys}},
 		"expect":   expressions,
 		"breaks":   anyList,
-		"under":    {entries: &form{keys: keys{"breaks": anyList, "expect": expressions, "forbid": expressions, "require": expressions}}},
-		"explore":  {keys: exploreKeys},
+		"under": {entries: &form{keys: keys{
+			"breaks":  anyList,
+			"expect":  expressions,
+			"forbid":  expressions,
+			"require": expressions,
+		}}},
+		"explore": {keys: exploreKeys},
 	})}
 
 	clusterKeys = same("managers", "data", "storage", "workers", "queue").with(keys{
@@ -40,7 +45,11 @@ var (
 		"resiliency_mode": {},
 		"resource_limits": anyMapping,
 		"settings":        anyMapping,
-		"throttling":      {inline: true, keys: keys{"attribute": {as: "by"}, "node_limit": {}}, rewrite: clearEmptyThrottling},
+		"throttling": {
+			inline:  true,
+			keys:    keys{"attribute": {as: "by"}, "node_limit": {}},
+			rewrite: clearEmptyThrottling,
+		},
 	}
 	ruleKeys = keys{
 		"name":               {},
