@@ -25,50 +25,60 @@ func (p *printer) spare(rows [][]string) int {
 func (p *printer) fits(rows [][]string) bool { return p.spare(rows) >= 0 }
 
 // describedTable writes a table in which the given column holds descriptions, which may be long. If the
-// table is too wide, that column gets the room that the others leave. A description that needs more
-// takes a line of its own: below its row if the column is the last, and otherwise above the rest of
-// its row.
+// table is too wide, descriptions take lines of their own.
 func (p *printer) describedTable(rows [][]string, column int) {
-	if column == len(rows[0]) || p.fits(rows) {
+	switch {
+	case column == len(rows[0]) || p.fits(rows):
 		fmt.Fprintln(p, strings.Join(columns.Lines(rows, 0), "\n"))
-		return
+	case column == len(rows[0])-1:
+		p.describedBelow(rows, column)
+	default:
+		p.describedAbove(rows, column)
 	}
-	isLast := column == len(rows[0])-1
-	room := -columns.Gap + p.spare(withoutColumn(rows, column))
-	if isLast { // The other columns are then padded to their full width.
-		room = cmp.Or(p.Width, describedWidth) - startOf(rows, column)
+}
+
+// describedBelow writes a table with each description below its row.
+func (p *printer) describedBelow(rows [][]string, column int) {
+	for i, line := range columns.Lines(withoutColumn(rows, column), 0) {
+		if line != "" {
+			fmt.Fprintln(p, line)
+		}
+		if text := rows[i][column]; i > 0 && text != "" {
+			fmt.Fprintln(p, "    "+p.wrapped(text, 4))
+		}
 	}
-	if columns.Width(rows[0][column]) > room { // Without its heading, the column stays empty.
+}
+
+// describedAbove writes a table whose descriptions get the room that the other columns leave. A longer
+// one runs over those, and the rest of its row follows on the next line. If the line has no room for it
+// either, it comes before the whole row.
+func (p *printer) describedAbove(rows [][]string, column int) {
+	room, start := p.spare(withoutColumn(rows, column))-columns.Gap, startOf(rows, column)
+	if columns.Width(rows[0][column]) > room { // Without its heading, the column is left out.
 		room = -1
 	}
-	overflows := func(row []string) bool { return row[column] != "" && columns.Width(row[column]) > room }
-	narrow := make([][]string, len(rows))
+	above := make([]string, len(rows))
+	var narrow [][]string
 	for i, row := range rows {
-		narrow[i] = slices.Clone(row)
-		if overflows(row) && i > 0 && !isLast {
-			clear(narrow[i][:column])
+		row = slices.Clone(row)
+		switch text := row[column]; {
+		case i == 0 || text == "" || columns.Width(text) <= room:
+		case start+columns.Width(text) <= cmp.Or(p.Width, describedWidth):
+			above[i] = columns.Pad(columns.Lines([][]string{row[:column]}, 0)[0], start) + text
+			for j := range column { // The blanks keep the column as wide as it was.
+				row[j] = strings.Repeat(" ", columns.Width(row[j]))
+			}
+			row[column] = ""
+		default:
+			above[i], row[column] = "  "+p.wrapped(text+":", 2), ""
 		}
-		if overflows(row) {
-			narrow[i][column] = ""
-		}
+		narrow = append(narrow, row)
 	}
-	// This row keeps the columns before the descriptions as wide as the cells that were cleared.
-	narrow = append(narrow, append(blanks(columns.Widths(rows)[:column]), ""))
 	if room < 0 {
 		narrow = withoutColumn(narrow, column)
 	}
-	for i, line := range columns.Lines(narrow, 0)[:len(rows)] {
-		lines := []string{line}
-		switch row := rows[i]; {
-		case i == 0 || !overflows(row):
-		case isLast:
-			lines = []string{line, "    " + p.wrapped(row[column], 4)}
-		default:
-			lead := columns.Lines([][]string{row[:column]}, 0)[0]
-			indent := startOf(rows, column)
-			lines = []string{columns.Pad(lead, indent) + p.wrapped(row[column], indent), line}
-		}
-		fmt.Fprintln(p, strings.Trim(strings.Join(lines, "\n"), "\n"))
+	for i, line := range columns.Lines(narrow, 0) {
+		fmt.Fprintln(p, strings.Trim(above[i]+"\n"+line, "\n"))
 	}
 }
 
@@ -79,13 +89,6 @@ func startOf(rows [][]string, column int) int {
 		start += width + columns.Gap
 	}
 	return start
-}
-
-func blanks(widths []int) (row []string) {
-	for _, width := range widths {
-		row = append(row, strings.Repeat(" ", width))
-	}
-	return row
 }
 
 func withoutColumn(rows [][]string, column int) (rest [][]string) {
