@@ -17,6 +17,23 @@ load:
   busy: {users: 5, group: g, rate: 8000/s, from: 1s, for: 2s, takes: 100ms}
 `
 
+// commas has names that the pull request splits: one lends a role, and two share a bucket.
+const commas = `profile: submitted
+cluster: {managers: 1, data: 1, coordinators: 1}
+groups: {roles: {node_limit: 2, attribute: role}, users: {node_limit: 3, attribute: username}}
+load:
+  odd: {user: "x,role|admin", group: roles, burst: 5, takes: 6s}
+  ann: {user: "Lee, Ann", group: users, burst: 3, takes: 6s}
+  bo: {user: "Lee, Bo", group: users, burst: 2, takes: 6s}
+`
+
+// hang serves no search for twelve seconds.
+const hang = `cluster: {failure_detection: opensearch, coordinators: 1}
+groups: {shop: {node_limit: 4}}
+load: {checkout: {group: shop, every: 100ms, takes: 150ms, for: 16s}}
+steps: [{at: 1s, pause: d1, for: 12s}]
+`
+
 // shippedWithLoads returns the paths of the scenarios that have a load, from the root.
 func shippedWithLoads(t *testing.T) (paths []string) {
 	all, err := fs.Glob(os.DirFS(root), "scenarios/*/*.yaml")
@@ -39,6 +56,10 @@ func TestThePages(t *testing.T) {
 	pages := t.TempDir()
 	file := filepath.Join(pages, "large.yaml")
 	require.NoError(t, os.WriteFile(file, []byte(large), 0o666))
+	withCommas := filepath.Join(pages, "commas.yaml")
+	require.NoError(t, os.WriteFile(withCommas, []byte(commas), 0o666))
+	withHang := filepath.Join(pages, "hang.yaml")
+	require.NoError(t, os.WriteFile(withHang, []byte(hang), 0o666))
 	for kind, args := range map[string][]string{
 		"race":    {"explore", "scenarios/explore/the-registration-lag.yaml", "--set", "switches.missing_counters=default_group"},
 		"cluster": {"explore", "scenarios/clusters/the-lag-race-of-three-nodes.yaml", "--schedules", "20", "--set", "expect=[]"},
@@ -46,9 +67,11 @@ func TestThePages(t *testing.T) {
 		"folder":  {"run", "scenarios/partition"},
 		"raised":  {"run", file, "--set", "load={}", "--set", "steps=[{at: 1s, search: a, group: g, user: al}, {at: 5s, put_group: g, node_limit: 3}, {at: 9s, search: b, group: g, user: al}, {at: 11s, put_group: g, node_limit: none}]"},
 		"owner":   {"run", file, "--set", "cluster.coordinators=1", "--set", "groups.g={node_limit: 2, shared_limit: 9}", "--set", "load={a: {group: g, burst: 6, from: 2s}}", "--set", "steps=[{at: 1900ms, link: [c1, rest], loss: 1, for: 2s}]"},
-		"comma":   {"run", file, "--profile", "submitted", "--set", "cluster.coordinators=1", "--set", "groups.g={node_limit: 2, attribute: username}", "--set", `load={a: {group: g, user: "Lee, Ann", burst: 2, takes: 1s}, b: {group: g, user: "Lee, Bo", burst: 3, from: 200ms}}`},
 		"loads":   append([]string{"run"}, shippedWithLoads(t)...),
 		"retried": {"run", file, "--set", "load={a: {via: [d1, d2], every: 200ms, for: 6s, retry: {attempts: 3, wait: 10ms, statuses: [0, 503]}}}", "--set", "steps=[{at: 1100ms, leave: d2, for: 3s}, {at: 5s, put_group: g, node_limit: 1}]"},
+		"commas":  {"run", withCommas},
+		"live":    {"run", withCommas, "--live", "--set", "cluster.failure_detection=opensearch"},
+		"hang":    {"run", withHang},
 		"large":   {"run", file},
 		"size":    {"size", "scenarios/load/a-noisy-neighbour-stays-outside.yaml", "--set", "groups.shared.node_limit=1,3,30", "--goal", "quiet.refused < 2%"},
 	} {

@@ -40,7 +40,7 @@ func (simulatedNetwork) link(w *world, l *scenario.Link, sides [][]string, fault
 		}
 	}
 	w.linkStack.toggle(w.net, fault)
-	w.player.StartFault(&player.Fault{Text: text, Type: linkFaultType(&l.Network, sides...), Link: true, End: func() {
+	w.player.StartFault(&player.Fault{Text: text, Type: linkFaultType(&l.Network, sides...), Link: true, Partition: l.Loss == 1, End: func() {
 		w.linkStack.toggle(w.net, fault)
 		heal()
 	}}, &l.Lasting)
@@ -136,7 +136,7 @@ func (w *world) sides(sides []scenario.Side) ([][]string, error) {
 				return nil, err
 			}
 			if slices.Contains(named, m[0].name) {
-				return nil, errors.New(m[0].name + " is currently the leader, so it is on two sides")
+				return nil, errors.New(m[0].name + " is currently the leader or the owner, so it is on two sides")
 			}
 			for _, member := range m {
 				named = append(named, member.name)

@@ -168,7 +168,7 @@ func (n *socketNetwork) link(w *world, l *scenario.Link, sides [][]string, step 
 	fault.Blocked = l.Loss == 1
 	n.change(func() { n.faults = append(n.faults, socketFault{fault, step.effect}) })
 	remove := func() { n.faults = slices.DeleteFunc(n.faults, func(f socketFault) bool { return f.Fault == fault }) }
-	w.player.StartFault(&player.Fault{Text: fault.String(), Type: linkFaultType(&l.Network, sides...), Link: true, End: func() { n.change(remove) }}, &l.Lasting)
+	w.player.StartFault(&player.Fault{Text: fault.String(), Type: linkFaultType(&l.Network, sides...), Link: true, Partition: fault.Blocked, End: func() { n.change(remove) }}, &l.Lasting)
 	return nil
 }
 

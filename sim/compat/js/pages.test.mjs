@@ -122,12 +122,31 @@ test('429s of an unavailable owner are not blamed on the node limit', async (t) 
   assert.doesNotMatch(await page.locator('#steps').innerText(), /permits held/);
 });
 
-test('under submitted, a report names the charged user, the cause and every known bug', async (t) => {
-  const page = await open(t, 'comma');
-  assert.match(await page.locator('h1 + p').innerText(), /a user name leaves its node; two users share a limit/);
-  assert.equal(await page.locator('.causes').innerText(), '429s by cause: 3 node limit.');
-  await page.locator('#permits h3').waitFor();
-  assert.deepEqual(await page.locator('#permits h3').allInnerTexts(), ['Lee on c1: 3 attempts throttled']);
+for (const kind of ['commas', 'live']) {
+  test(`the report names the buckets that the pull request charges: ${kind}`, async (t) => {
+    const page = await open(t, kind);
+    await page.locator('#permits h3').first().waitFor();
+    assert.deepEqual(await page.locator('#permits h3').allInnerTexts(), ['admin on c1: 3 attempts throttled', 'Lee on c1: 2 attempts throttled']);
+    assert.equal(await page.locator('.causes').innerText(), '429s by cause: 5 node limit.');
+    assert.match(await page.innerText('main'), /known bugs reproduced: a user name leaves its node; two users share a limit/i);
+  });
+}
+
+test('a long hang is explained, and its latency chart has readable labels and a gap', async (t) => {
+  const page = await open(t, 'hang');
+  assert.match(await page.innerText('#holders'), /shop on c1 was full: checkout held 4 of 4 permits for up to 12 s, waiting for d1 \(paused\)/);
+  const canvas = page.locator('figure', { hasText: 'latency of served searches' }).locator('canvas');
+  await canvas.waitFor();
+  // A line is the only blue in the chart. Nothing was served in the middle of the run.
+  const [blueColumns, inkAtLeftEdge] = await canvas.evaluate((c) => {
+    const { data } = c.getContext('2d').getImageData(0, 0, c.width, c.height);
+    const pixels = (x) => Array.from({ length: c.height }, (_, y) => data.subarray(4 * (y * c.width + x)));
+    const hasBlue = (share) => pixels(Math.round(share * c.width)).some(([red, , blue, alpha]) => alpha > 0 && blue > red + 40);
+    return [[0.5, 0.91, 0.915, 0.92].map(hasBlue), pixels(0).some(([, , , alpha]) => alpha > 0)];
+  });
+  assert.equal(blueColumns[0], false, 'a line crosses the outage');
+  assert.ok(blueColumns.includes(true), 'no line follows the outage');
+  assert.equal(inkAtLeftEdge, false, 'a label of the y axis is cut off');
 });
 
 test('the first screen has the headline numbers and the chart of outcomes', async (t) => {
@@ -217,7 +236,7 @@ function countsOnThePage() {
     for (const label of load ? figure.querySelectorAll('.u-label') : []) {
       const [, outcome, n] = label.textContent.match(/^(.*?)(?: in full|: .*)? \((.*)\)$/);
       add(charts, load, outcome, n);
-      if (outcome === 'partial') add(charts, load, 'served', n);
+      if (['partial', 'timed out'].includes(outcome)) add(charts, load, 'served', n);
     }
   }
   const timeline = document.querySelector('#timeline');

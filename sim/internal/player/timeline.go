@@ -46,6 +46,7 @@ func (p *Player) reportTimeline(r *result.Result) {
 	}
 	slices.SortStableFunc(all, func(a, b change) int { return cmp.Compare(a.from, b.from) })
 	r.Timeline.Periods = p.periods(all, end)
+	p.holders.Explain(r.Timeline.Periods, p.IDs.GroupNames())
 	p.reportGroups(r)
 }
 

@@ -1,0 +1,50 @@
+package datanode
+
+import "time"
+
+// Pending describes a request whose shard searches have not all ended.
+type Pending struct {
+	Search string // This is the search's name, or "" for a task of this node's coordinator, such as a merge.
+	Queued bool   // A shard search waits for a worker.
+	Slowed bool   // A shard search is only still running because of a [Slowdown].
+}
+
+// Pending returns the requests that are in the search pool, in no particular order.
+func (d *DataNode) Pending() []Pending {
+	p := &d.pool
+	now := time.Now()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	all := make([]Pending, len(p.unfinished))
+	for i, j := range p.unfinished {
+		all[i].Search = j.search.name
+		for k := range j.searches {
+			switch s := &j.searches[k]; {
+			case s.state == waiting, s.state == abandoned:
+				all[i].Queued = true
+			case s.state == running && s.slowedBy > 0 && s.endsAt.Sub(now) <= s.slowedBy:
+				all[i].Slowed = true
+			}
+		}
+	}
+	return all
+}
+
+// jobSet is a set of jobs. Each job knows its position, so adding and removing one takes neither a
+// lookup nor an allocation.
+type jobSet []*job
+
+func (s *jobSet) add(j *job) {
+	j.position = len(*s)
+	*s = append(*s, j)
+}
+
+// remove removes a job that is in the set, by moving the last one into its place.
+func (s *jobSet) remove(j *job) {
+	last := len(*s) - 1
+	moved := (*s)[last]
+	moved.position = j.position
+	(*s)[j.position] = moved
+	(*s)[last] = nil
+	*s = (*s)[:last]
+}

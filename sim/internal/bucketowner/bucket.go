@@ -1,0 +1,54 @@
+package bucketowner
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/throttleby"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// Syntax is the phrase as help texts and error messages show it.
+const Syntax = "owner of GROUP"
+
+// Bucket names a shared bucket.
+type Bucket struct {
+	Group     string // This is the group's name.
+	Principal string // This is a user or role, or "" if the whole group shares the bucket.
+}
+
+// Parse returns the bucket that a phrase such as "owner of reports" names. It returns false for any other
+// text, such as the name of a node.
+func Parse(text string) (Bucket, bool) {
+	rest, ok := strings.CutPrefix(text, "owner of ")
+	group, principal, _ := strings.Cut(rest, " for ")
+	return Bucket{group, principal}, ok
+}
+
+// Check returns an error unless a group with these settings has the bucket.
+func (b Bucket) Check(by cluster.Attribute, sharedLimit int) error {
+	attribute, perPrincipal := throttleby.Lookup(by)
+	switch {
+	case sharedLimit <= 0:
+		return fmt.Errorf("group %s has no shared_limit, and only a shared bucket has an owner", b.Group)
+	case perPrincipal && b.Principal == "":
+		return fmt.Errorf("group %s has a bucket for each %s: write \"owner of %[1]s for NAME\"", b.Group, attribute.Noun)
+	case !perPrincipal && b.Principal != "":
+		return fmt.Errorf("group %s has one bucket for all its searches: write \"owner of %[1]s\"", b.Group)
+	}
+	return nil
+}
+
+// Owner returns which of the eligible nodes owns the bucket, given the ID and the settings of its group.
+func (b Bucket) Owner(groupID string, by cluster.Attribute, sharedLimit int, eligible []string) (string, error) {
+	if err := b.Check(by, sharedLimit); err != nil {
+		return "", err
+	}
+	if len(eligible) == 0 {
+		return "", errors.New("there is currently no data node that could own a bucket")
+	}
+	key := groupID + ":" + string(by) + ":" + b.Principal // This is the form of [wlm.SharedRequest.Bucket].
+	return wlm.OwnerOf(key, eligible), nil
+}

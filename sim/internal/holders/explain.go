@@ -1,0 +1,114 @@
+package holders
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"sort"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// Explain sets the field FullBuckets of each period. The periods must be sorted and begin at time 0.
+// groupNames translates the IDs of groups.
+func (t *Tracker) Explain(periods []result.Period, groupNames map[string]string) {
+	if t == nil {
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	sums := make([]map[topic]*tally, len(periods))
+	for key, one := range t.tallies {
+		i := sort.Search(len(periods), func(i int) bool { return periods[i].From > key.segment.Seconds() }) - 1
+		key.group = cmp.Or(groupNames[key.group], key.group)
+		if sums[i] == nil {
+			sums[i] = map[topic]*tally{}
+		}
+		if sums[i][key.topic] == nil {
+			sums[i][key.topic] = newTally()
+		}
+		sums[i][key.topic].add(one)
+	}
+	for i, byTopic := range sums {
+		for about, sum := range byTopic {
+			periods[i].FullBuckets = append(periods[i].FullBuckets, sum.fullBucket(about))
+		}
+		slices.SortFunc(periods[i].FullBuckets, func(a, b result.FullBucket) int {
+			return cmp.Or(b.Throttled-a.Throttled, strings.Compare(a.Description, b.Description))
+		})
+	}
+}
+
+func (t *tally) fullBucket(about topic) result.FullBucket {
+	b := result.FullBucket{
+		Group: about.group, By: about.by, Cause: causeOf(about.reply), Throttled: t.throttled, Inspected: t.inspections,
+		Nodes: mainNodes(t.nodes), Owners: mainNodes(t.owners), Limit: ratio(t.limits, t.throttled),
+	}
+	if names := t.principals.ranked(); names != nil {
+		b.Principal, b.OtherPrincipals = names[0], len(names) > 1
+	}
+	switch about.reply {
+	case wlm.SharedSilent:
+		b.OwnerState = cmp.Or(t.obstacles.ranked()[0], silent)
+	case wlm.SharedNotOwner:
+		b.OwnerState = notOwner
+	}
+	permits := counts{}
+	total := 0
+	for name, h := range t.holders {
+		permits[name] = h.permits
+		total += h.permits
+	}
+	for _, name := range permits.ranked() {
+		h := t.holders[name]
+		b.Holders = append(b.Holders, result.Holder{
+			Name: name, Permits: ratio(h.permits, t.throttled), Share: ratio(h.permits, total), Longest: h.longest.Seconds(),
+			RetryShare: ratio(h.retries, h.permits), GaveUpShare: ratio(h.abandoned, h.inspected), Waits: h.rankedWaits(),
+		})
+	}
+	b.Description = describe(&b)
+	return b
+}
+
+// causeOf returns the cause of a 429, as [result.Causes] names it in JSON, given the owner's reply.
+func causeOf(reply string) string {
+	switch reply {
+	case "":
+		return "node_limit"
+	case wlm.SharedFull:
+		return "shared_limit"
+	}
+	return "owner_unavailable"
+}
+
+func (h *holderTally) rankedWaits() (waits []result.Wait) {
+	mostFirst := func(a, b reason) int { return cmp.Or(h.waits[b].permits-h.waits[a].permits, a.compare(b)) }
+	for _, r := range slices.SortedFunc(maps.Keys(h.waits), mostFirst) {
+		w := h.waits[r]
+		waits = append(waits, result.Wait{
+			Kind: r.kind, Detail: r.detail, Nodes: mainNodes(w.nodes), Share: ratio(w.permits, h.inspected), Longest: w.longest.Seconds(),
+		})
+	}
+	return waits
+}
+
+// mainNodes returns the nodes in natural order, without those that count less than a quarter of the top
+// one. So a node that throttled once is not named beside one that throttled all the time.
+func mainNodes(c counts) []string {
+	nodes := c.ranked()
+	if nodes == nil {
+		return nil
+	}
+	most := c[nodes[0]]
+	nodes = slices.DeleteFunc(nodes, func(node string) bool { return 4*c[node] < most })
+	slices.SortFunc(nodes, func(a, b string) int {
+		prefixA, numberA := splitNode(a)
+		prefixB, numberB := splitNode(b)
+		return cmp.Or(strings.Compare(prefixA, prefixB), numberA-numberB)
+	})
+	return nodes
+}
+
+func ratio(part, whole int) float64 { return float64(part) / float64(max(1, whole)) }

@@ -1,0 +1,72 @@
+package player
+
+import (
+	"strings"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/sim/internal/holders"
+	"github.com/wlmsim/wlmsim/sim/internal/load"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// otherHolder stands for the searches that neither a load nor a step of the file has sent, such as those
+// of a Go test's own client.
+const otherHolder = "other searches"
+
+// TrackHolders makes the timeline say who held the permits when searches were throttled. The backend
+// calls it before it starts any node, and must then tell the tracker what the nodes do. The function view
+// returns the cluster as it is at that moment. The tracker is nil if the run has no timeline with periods.
+func (p *Player) TrackHolders(view func() holders.Cluster) *holders.Tracker {
+	f := p.script.file
+	if p.script.explored || len(f.Load) == 0 {
+		return nil
+	}
+	// Whether the end of a load starts a period is only known after the run, so each gets a mark.
+	for i := range f.Load {
+		p.changes.marks.add(time.Duration(f.Load[i].From) + lengthOf(f, &f.Load[i]))
+	}
+	for _, c := range p.loadChanges(nil) {
+		p.changes.marks.add(c.from)
+	}
+	charged := func(principal wlm.Principal, by cluster.Attribute) string {
+		return strings.ReplaceAll(p.script.switches.ChargedName(principal, by), Mark, "")
+	}
+	p.holders = holders.New(holders.Config{HolderOf: p.holderNames(), Charged: charged, Cluster: view})
+	return p.holders
+}
+
+// holderNames returns a function that finds the sender of a request by its ID. A permit can outlive its
+// request, so the ID is all that there is to go by; see [load.Request.ID].
+func (p *Player) holderNames() func(request string) (holder string, retry bool) {
+	loads, steps := map[string]bool{}, map[string]bool{}
+	for _, l := range p.script.file.Load {
+		loads[l.Name] = true
+	}
+	for _, s := range p.script.file.Steps {
+		if s.Search != nil {
+			steps[s.Search.ID] = true
+		}
+	}
+	return func(request string) (string, bool) {
+		if steps[request] {
+			return "search " + request, false
+		}
+		if end := strings.LastIndexByte(request, '-'); end >= 0 && loads[request[:end]] {
+			return request[:end], strings.Contains(request[end:], ".")
+		}
+		return otherHolder, false
+	}
+}
+
+// attemptOf describes the current attempt of a load's request for the tracker of holders.
+func (p *Player) attemptOf(r *load.Request, principal *wlm.Principal) holders.Attempt {
+	a := holders.Attempt{Segment: p.changes.marks.latest(load.SentAt(r)), Principal: principal, Index: r.Index}
+	if at, impatient := r.DisconnectsAt(); impatient {
+		a.GivesUp = p.zero.Add(at)
+	}
+	return a
+}
+
+// Faults returns the faults that are in force, oldest first. The caller must not modify them.
+func (p *Player) Faults() []*Fault { return p.faults.List() }

@@ -1,0 +1,65 @@
+package result
+
+import "github.com/wlmsim/wlmsim/cluster"
+
+// FullBucket explains the 429s that one group had for one cause in a [Period]. Its values are taken at
+// the moments of these 429s, and each 429 has the same weight. If the group has several buckets, on
+// different nodes or for different users, each 429 contributes those that were full for it.
+type FullBucket struct {
+	Description string            `json:"description"` // This is a sentence about the largest holder.
+	Group       string            `json:"group"`
+	By          cluster.Attribute `json:"by"`
+	Cause       string            `json:"cause"`     // This is node_limit, shared_limit or owner_unavailable.
+	Throttled   int               `json:"throttled"` // This counts attempts, even if they were retried.
+	// Inspected is the number of 429s at which the waits, the principal and the owner's state were
+	// looked up. If it is less than Throttled, these are from a sample.
+	Inspected int `json:"inspected"`
+
+	Principal       string `json:"principal,omitempty"`        // This user or role was throttled most.
+	OtherPrincipals bool   `json:"other_principals,omitempty"` // Others were throttled too.
+
+	// Nodes has the coordinators whose own bucket was full, and Owners the owners of the shared bucket.
+	// Both leave out a node with less than a quarter of the 429s of the top one.
+	Nodes      []string `json:"nodes,omitempty"`
+	Owners     []string `json:"owners,omitempty"`
+	OwnerState string   `json:"owner_state,omitempty"` // This says why the owner was unavailable, such as "paused".
+
+	Limit   float64  `json:"limit"`             // This is the mean sum of the limits that were reached.
+	Holders []Holder `json:"holders,omitempty"` // The largest holder comes first.
+}
+
+// Holder is a load or a search step that held permits of a [FullBucket].
+type Holder struct {
+	Name        string  `json:"name"`
+	Permits     float64 `json:"permits"`                 // It held this many on average.
+	Share       float64 `json:"share"`                   // This is its part of all permits that were held.
+	Longest     float64 `json:"longest"`                 // It held one for this many seconds, up to the next fault.
+	RetryShare  float64 `json:"retry_share,omitempty"`   // Retries held this part of its permits.
+	GaveUpShare float64 `json:"gave_up_share,omitempty"` // The clients of this part had disconnected.
+	Waits       []Wait  `json:"waits,omitempty"`         // The most common wait comes first.
+}
+
+// Wait is what some of a [Holder]'s searches were waiting for.
+type Wait struct {
+	Kind WaitKind `json:"kind"`
+	// Detail is the step of a hold. For a silent node or a queue, it is the fault that affects the node,
+	// such as "paused", or "" if there is none.
+	Detail  string   `json:"detail,omitempty"`
+	Nodes   []string `json:"nodes,omitempty"` // A remote cluster is named by its alias.
+	Share   float64  `json:"share"`           // This is the wait's part of the holder's permits.
+	Longest float64  `json:"longest"`         // This is as in [Holder], for these permits.
+}
+
+// WaitKind is one of the constants below.
+type WaitKind string
+
+// These are the kinds of waits.
+const (
+	WaitWork   WaitKind = "work"   // Shards are being searched, or messages are on their way as usual.
+	WaitQueue  WaitKind = "queue"  // The search waits for a thread of a search pool.
+	WaitSlow   WaitKind = "slow"   // A shard search has outlasted its service time, because of "delay: shards".
+	WaitSilent WaitKind = "silent" // A node is paused, or a message from or to it is overdue.
+	WaitRemote WaitKind = "remote" // Only a remote cluster is still working on the search.
+	WaitHold   WaitKind = "hold"   // A delay step keeps the search at a named step.
+	WaitEnded  WaitKind = "ended"  // The search has ended, but the bucket's owner still counts its permit.
+)

@@ -1,0 +1,57 @@
+package scenario
+
+import (
+	"slices"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/sim/internal/bucketowner"
+)
+
+// nodeOrOwner checks the target of a fault: a node, one of the given words, or the owner of a bucket.
+func (c *checker) nodeOrOwner(path, name string, words ...string) {
+	bucket, namesOwner := bucketowner.Parse(name)
+	switch {
+	case name == "owner" || name == "owner of":
+		c.errorAt(path, "the owner of which bucket? Write %q", bucketowner.Syntax)
+	case !namesOwner:
+		c.node(path, name, words...)
+	case !slices.Contains(c.groups, bucket.Group):
+		c.requireKnown(path, "group", bucket.Group, c.groups)
+	default:
+		c.err(path, c.checkBucket(bucket))
+	}
+}
+
+// checkBucket returns an error if a group never has a shared bucket of this form. Steps can change a
+// group, so whether it has one when the fault begins is only known during the run.
+func (c *checker) checkBucket(b bucketowner.Bucket) (err error) {
+	sharedLimit := 0
+	var attributes []cluster.Attribute
+	for _, g := range c.definitionsOf(b.Group) {
+		sharedLimit = max(sharedLimit, int(g.SharedLimit))
+		attributes = append(attributes, g.By)
+	}
+	// The attributes are tried in sorted order, so that the last error is about one that is set.
+	slices.Sort(attributes)
+	for _, by := range attributes {
+		if err = b.Check(by, sharedLimit); err == nil {
+			return nil
+		}
+	}
+	return err
+}
+
+// definitionsOf returns the declaration of a group, and the steps that create or update it.
+func (c *checker) definitionsOf(name string) []Group {
+	all := slices.Clone(c.file.Groups)
+	for _, r := range c.file.Remotes {
+		groups, _ := r.Qualified()
+		all = append(all, groups...)
+	}
+	for _, a := range slices.Concat(c.file.actions(InRun), c.file.actions(InExplore)) {
+		if a.PutGroup != nil {
+			all = append(all, a.PutGroup.Group)
+		}
+	}
+	return slices.DeleteFunc(all, func(g Group) bool { return g.Name != name })
+}

@@ -1,0 +1,141 @@
+package world_test
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/sim/world"
+)
+
+// explanationAt returns the first explanation of the period that contains a time, in seconds.
+func explanationAt(t *testing.T, r *result.Result, at float64) string {
+	t.Helper()
+	for _, p := range r.Timeline.Periods {
+		if p.From <= at && at < p.To {
+			require.NotEmpty(t, p.FullBuckets, "the period %v..%v has no explanation", p.From, p.To)
+			return p.FullBuckets[0].Description
+		}
+	}
+	require.Failf(t, "no such period", "the run has ended before %v s", at)
+	return ""
+}
+
+// The parts of the incidents below. A search takes 150 ms and one is sent every 100 ms, so without a
+// fault at most two of the four permits are held.
+const (
+	oneCoordinator = "cluster: {failure_detection: opensearch, managers: 1, coordinators: 1, indices: {logs: {shards: 3}}}\n"
+	shop           = "groups: {shop: {node_limit: 4}}\n"
+	sharedShop     = "groups: {shop: {shared_limit: 4}}\n"
+	checkout       = "load: {checkout: {group: shop, every: 100ms, takes: 150ms, for: 4s}}\n"
+	overload       = "load: {checkout: {group: shop, every: 20ms, takes: 150ms, for: 2s}}\n"
+	farCheckout    = "load: {checkout: {group: shop, index: 'logs,far:logs', every: 100ms, takes: 150ms, for: 4s}}\n"
+)
+
+func TestARunSaysWhoHeldThePermits(t *testing.T) {
+	const full = `^shop on c1 was full: checkout held 4 of 4 permits for up to `
+	for name, c := range map[string]struct{ text, want string }{
+		"overload": {oneCoordinator + shop + overload, full + `1\d\d ms, doing ordinary work$`},
+		"faults that delay nobody": {
+			strings.Replace(oneCoordinator, "shards: 3", "shards: 1", 1) + shop + overload + `steps:
+  - {at: 0s, pause: d2, for: 2s}
+  - {at: 0s, link: [d3, rest], loss: 1, for: 2s}
+  - {at: 0s, delay: shards, node: d1, by: 1ms, for: 2s}
+  - {at: 0s, delay: disk, node: d1, by: 1s, for: 2s, allow_no_effect: true}`,
+			full + `1\d\d ms, doing ordinary work$`},
+		"retry storm": {
+			oneCoordinator + shop + "load: {checkout: {group: shop, every: 20ms, takes: 150ms, for: 2s, retry: {attempts: 10, wait: 13ms}}}",
+			full + `1\d\d ms, doing ordinary work; \d\d% were retries$`},
+		"paused node": {
+			oneCoordinator + shop + checkout + "steps: [{at: 1s, pause: d1, for: 3s}]", full + `3(\.\d)? s, waiting for d1 \(paused\)$`},
+		"partition": {
+			oneCoordinator + shop + checkout + "steps: [{at: 1s, link: [d2, rest], loss: 1, for: 3s}]",
+			full + `3(\.\d)? s, waiting for d2 \(partitioned\)$`},
+		"slow link": {
+			oneCoordinator + shop + checkout + "steps: [{at: 1s, link: [c1, d3], latency: 1s, for: 3s}]",
+			full + `[\d.]+ s, waiting for d3 \(slow link\)$`},
+		"hot node": {
+			oneCoordinator + shop + checkout + "steps: [{at: 1s, delay: shards, node: d2, by: 2s, for: 3s}]",
+			full + `2.\d s, waiting for d2 \(slow shards\)$`},
+		"search queue": {
+			"cluster: {managers: 1, data: 1, coordinators: 1, workers: 1}\n" + shop +
+				"load: {checkout: {group: shop, every: 100ms, takes: 1ms, for: 3s}, batch: {burst: 4, takes: 1s}}",
+			full + `[\d.]+ s, waiting in the search queue of d1$`},
+		"hold": {
+			oneCoordinator + shop + checkout + "steps: [{at: 1s, delay: coordinator.merge, node: c1, for: 3s}]",
+			full + `3(\.\d)? s, delayed at coordinator.merge on c1$`},
+		"delay": {
+			oneCoordinator + shop + checkout + "steps: [{at: 1s, delay: datanode.answer, node: d3, by: 2s, for: 3s}]",
+			full + `2.\d s, delayed at datanode.answer on d3$`},
+		"slow remote": {
+			oneCoordinator + shop + farCheckout + "remotes: {far: {latency: 1s}}", full + `2.\d s, waiting for remote cluster far$`},
+		"silent remote": {
+			oneCoordinator + shop + farCheckout + "remotes: {far: {}}\nsteps: [{at: 1s, link: [far, rest], loss: 1, for: 3s}]",
+			full + `3(\.\d)? s, waiting for far-d\S+ \(partitioned\)$`},
+		"two holders": {
+			oneCoordinator + shop + "load: {batch: {group: shop, burst: 3, takes: 5s}, web: {group: shop, from: 1s, every: 20ms, takes: 150ms, for: 2s}}",
+			`^shop on c1 was full: batch held 3 of 4 permits \(75%\) for up to 5 s, doing ordinary work$`},
+		"a step's search": {
+			oneCoordinator + "groups: {shop: {node_limit: 1}}\nload: {web: {group: shop, from: 1s, every: 100ms, for: 1s}}\n" +
+				"steps: [{at: 0s, search: report, group: shop, takes: 3s}]",
+			`^shop on c1 was full: search report held 1 of 1 permit for up to 3 s, doing ordinary work$`},
+		"per-role bucket": {
+			oneCoordinator + "groups: {shop: {node_limit: 4, by: role}}\nusers: {ann: [analyst]}\n" + strings.Replace(overload, "group:", "user: ann, group:", 1),
+			`^shop for role analyst on c1 was full: checkout held 4 of 4 permits`},
+		"node and shared limit": {
+			oneCoordinator + "groups: {shop: {node_limit: 1, shared_limit: 3}}\n" + overload,
+			`^shop was full on c1 and on its owner d\d: checkout held 4 of 4 permits for up to 1\d\d ms, doing ordinary work$`},
+		"paused owner": {
+			oneCoordinator + sharedShop + checkout + "steps: [{at: 1s, pause: owner of shop, for: 3s}]",
+			`^shop got no permit from its owner d\d \(paused\)$`},
+		"permits of a crashed coordinator": {
+			strings.Replace(oneCoordinator, "coordinators: 1", "coordinators: 2", 1) + sharedShop + `load:
+  lost: {group: shop, via: c2, burst: 4, takes: 5s}
+  checkout: {group: shop, via: c1, from: 1500ms, every: 100ms, for: 1s}
+steps: [{at: 1s, link: [c2, rest], loss: 1, for: 4s}, {at: 1100ms, crash: c2, for: 3s}]`,
+			`^shop was full on its owner d\d: lost held 4 of 4 permits for up to [\d.]+ s, left over from searches that had ended$`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			require.Regexp(t, c.want, explanationAt(t, run(t, c.text), 1.9))
+		})
+	}
+}
+
+func TestHoldersAreNamedUnderEveryProfileAndDetection(t *testing.T) {
+	for _, profile := range []string{"3.10", "submitted", "reviewed"} {
+		for _, detection := range []string{"fast", "opensearch"} {
+			text := strings.Replace(oneCoordinator, "opensearch", detection, 1) + `groups: {shop: {node_limit: 2, attribute: username}}
+load: {checkout: {group: shop, user: ann, every: 50ms, takes: 10ms, for: 2s}}
+steps: [{at: 1s, pause: d1, for: 800ms}]`
+			r := run(t, text, func(o *world.Options) { o.Profile = profile })
+			want := `^shop for user ann on c1 was full: checkout held 2 of 2 permits for up to [78]\d\d ms, waiting for d1 \(paused\)$`
+			require.Regexp(t, want, explanationAt(t, r, 1.5), "%s, %s", profile, detection)
+		}
+	}
+}
+
+// Just after a pause, its victims are doing their last bit of work, with permits that are seconds old.
+func TestThePeriodAfterAFaultStillBlamesItForOldPermits(t *testing.T) {
+	r := run(t, oneCoordinator+shop+"load: {checkout: {group: shop, every: 50ms, takes: 150ms, for: 4s}}\nsteps: [{at: 1s, link: [c1, rest], loss: 1, for: 2s}]")
+	require.Regexp(t, `for up to [23](\.\d)? s, (\d+% )?waiting for d1..d3 \(partitioned\)`, explanationAt(t, r, 3.5))
+}
+
+func TestThePeriodBeforeAFaultDoesNotReportItsLength(t *testing.T) {
+	r := run(t, oneCoordinator+shop+overload+"steps: [{at: 1s, pause: d1, for: 3s}]")
+	require.Regexp(t, `for up to 1\d\d ms, doing ordinary work$`, explanationAt(t, r, 0.5))
+}
+
+func TestALiveRunSaysWhoHeldThePermits(t *testing.T) {
+	f, err := scenario.Parse("live.yaml", []byte(`cluster: {failure_detection: opensearch, managers: 1, data: 1, coordinators: 1}
+groups: {shop: {node_limit: 2}}
+load: {checkout: {group: shop, from: 200ms, every: 50ms, takes: 1ms, for: 1500ms}}
+steps: [{at: 0s, pause: d1, for: 2s}]`))
+	require.NoError(t, err)
+	r, err := world.RunLive(context.Background(), f, world.Options{})
+	require.NoError(t, err)
+	require.Regexp(t, `^shop on c1 was full: checkout held 2 of 2 permits for up to .*waiting for d1 \(paused\)`, explanationAt(t, r, 1))
+}

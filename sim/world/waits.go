@@ -1,0 +1,203 @@
+package world
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/wlmsim/wlmsim/datanode"
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/internal/holders"
+	"github.com/wlmsim/wlmsim/sim/internal/player"
+	"github.com/wlmsim/wlmsim/sim/node"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// silentAfter is how late a message must be for its node to count as silent although no fault affects
+// it. It allows for opening a connection, and for the delays of a busy machine in a live run.
+const silentAfter = 100 * time.Millisecond
+
+// waitView shows what the searches of a run are waiting for at one moment. It reads the nodes' search
+// pools, the messages in flight and the goroutines that are stopped at a named step. The faults in force
+// only supply the word for a wait that it has found there. It implements [holders.Cluster].
+type waitView struct {
+	w      *world
+	faults []*player.Fault
+	pools  map[string][]datanode.Pending // The key is the name of a running node.
+}
+
+func (w *world) viewWaits() holders.Cluster {
+	v := &waitView{w: w, faults: w.player.Faults(), pools: map[string][]datanode.Pending{}}
+	for _, inc := range running(w.everyMember()) {
+		v.pools[inc.m.name] = inc.node.Data().Pending()
+	}
+	return v
+}
+
+// Waits implements [holders.Cluster].
+func (v *waitView) Waits(visit func(search string, wait func(coordinator string) holders.Wait)) {
+	for name, pool := range v.pools {
+		queue := v.queueOf(name)
+		for _, request := range pool {
+			visit(request.Search, func(coordinator string) holders.Wait {
+				switch {
+				case request.Queued:
+					return queue
+				case request.Slowed:
+					return holders.Wait{Kind: result.WaitSlow, Node: name}
+				}
+				return v.workOn(name, coordinator)
+			})
+		}
+	}
+	now := v.w.record.now()
+	for m, sent := range v.w.record.messagesInFlight() {
+		visit(m.Search, func(coordinator string) holders.Wait { return v.waitForMessage(m, now-sent, coordinator) })
+	}
+	for _, s := range v.stops() {
+		visit(s.search, func(string) holders.Wait { return s.wait })
+	}
+}
+
+// stops returns the searches that a delay, a hold or a pause keeps at a named step.
+func (v *waitView) stops() []stop {
+	all := v.w.stops.list()
+	for _, inc := range running(v.w.everyMember()) {
+		holds := inc.node.Holds()
+		if holds == nil {
+			continue
+		}
+		for _, step := range holds.Active() {
+			for _, e := range holds.Parked(step) {
+				all = append(all, delayedAt(&e))
+			}
+		}
+	}
+	return all
+}
+
+// queueOf returns the wait in a node's search queue. It blames slow shards only if some are occupying
+// the node's workers.
+func (v *waitView) queueOf(name string) holders.Wait {
+	wait := holders.Wait{Kind: result.WaitQueue, Node: name}
+	if slices.ContainsFunc(v.pools[name], func(p datanode.Pending) bool { return p.Slowed }) {
+		wait.Detail = "slow shards"
+	}
+	return wait
+}
+
+// workOn returns the wait of a coordinator for a node that works as usual.
+func (v *waitView) workOn(name, coordinator string) holders.Wait {
+	if sc := v.w.clusterOf(name); sc.remote != nil && sc != v.w.clusterOf(coordinator) {
+		return holders.Wait{Kind: result.WaitRemote, Node: sc.remote.Alias}
+	}
+	return holders.Wait{Kind: result.WaitWork}
+}
+
+// waitForMessage returns the wait of a coordinator for a message that has been in flight for some time.
+func (v *waitView) waitForMessage(m node.Message, age time.Duration, coordinator string) holders.Wait {
+	near, far := m.From, m.To
+	if far == coordinator {
+		near, far = far, near
+	}
+	usual := v.usualLatency(near, far)
+	if age <= usual {
+		return v.workOn(far, coordinator)
+	}
+	if state := v.stateOf(near); state != "" {
+		return holders.Wait{Kind: result.WaitSilent, Detail: state, Node: near}
+	}
+	if obstacle := v.Obstacle(near, far); obstacle != "" || age > 4*usual+silentAfter {
+		return holders.Wait{Kind: result.WaitSilent, Detail: obstacle, Node: far}
+	}
+	return v.workOn(far, coordinator)
+}
+
+// usualLatency returns the longest time that a message between two nodes takes without a fault.
+func (v *waitView) usualLatency(a, b string) time.Duration {
+	one, other := v.w.clusterOf(a), v.w.clusterOf(b)
+	latency := one.baseLinks().Latency
+	if one != other {
+		latency = v.w.local.baseLinks().Latency
+		for _, sc := range []*scenarioCluster{one, other} {
+			if sc.remote != nil && sc.remote.Latency != nil {
+				latency = sc.remote.Latency
+			}
+		}
+	}
+	if latency == nil {
+		return 0
+	}
+	return time.Duration(latency.Max)
+}
+
+// Obstacle implements [holders.Cluster].
+func (v *waitView) Obstacle(coordinator, peer string) string {
+	obstacle := v.stateOf(peer)
+	if obstacle != "" {
+		return obstacle
+	}
+	for _, f := range v.faults {
+		here, there := f.Type.Nodes.Of(coordinator), f.Type.Nodes.Of(peer)
+		switch {
+		case !f.Link || here < 0 || there < 0 || here == there:
+		case f.Partition:
+			return "partitioned"
+		case f.Type.Kind == history.LinkLoss:
+			obstacle = "lossy link"
+		case f.Type.Latency > 0:
+			obstacle = "slow link"
+		}
+	}
+	return obstacle
+}
+
+// stateOf returns the word for a node that cannot receive messages, or "" if it can.
+func (v *waitView) stateOf(name string) string {
+	m := v.w.member(name)
+	if m == nil {
+		return ""
+	}
+	switch inc := m.current.Load(); {
+	case inc == nil:
+		return "down"
+	case inc.paused.IsClosed():
+		return paused
+	case m.gate.IsClosed():
+		return "gossip starved"
+	}
+	return ""
+}
+
+// Idle implements [holders.Cluster]. A search without a request in flight is either in its own node's
+// queue, for example to merge the responses, or waits for a connection to a remote cluster.
+func (v *waitView) Idle(coordinator, index string) holders.Wait {
+	if slices.ContainsFunc(v.pools[coordinator], func(p datanode.Pending) bool { return p.Search == "" && p.Queued }) {
+		return v.queueOf(coordinator)
+	}
+	for part := range strings.SplitSeq(index, ",") {
+		alias, _, qualified := strings.Cut(part, ":")
+		if r := v.w.remoteNamed(alias); qualified && r != nil && r != v.w.clusterOf(coordinator) {
+			return v.waitForConnection(coordinator, r)
+		}
+	}
+	return holders.Wait{Kind: result.WaitWork}
+}
+
+// waitForConnection returns the wait of a coordinator that is connecting to a remote cluster.
+func (v *waitView) waitForConnection(coordinator string, remote *scenarioCluster) holders.Wait {
+	for _, m := range remote.members.List() {
+		if obstacle := v.Obstacle(coordinator, m.name); obstacle != "" {
+			return holders.Wait{Kind: result.WaitSilent, Detail: obstacle, Node: remote.remote.Alias}
+		}
+	}
+	return holders.Wait{Kind: result.WaitRemote, Node: remote.remote.Alias}
+}
+
+// messagesInFlight returns the messages between nodes that have not arrived, and when each was sent.
+func (r *recorder) messagesInFlight() map[node.Message]time.Duration {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return maps.Clone(r.sentAt)
+}
