@@ -104,7 +104,8 @@ func (p *Player) withoutShortPeriods(all []change) []change {
 	first := 0
 	for i, at := range times {
 		sent := sentBefore[i] - sentBefore[first]
-		hasSearches := sent > max(1, total/100) || sent == 1 && total == 1
+		// Steady loads send at the same round times at which steps begin, so each may have one search.
+		hasSearches := sent > max(len(p.loads), total/100) || sent > 0 && sent == total
 		if hasSearches || fixed[at] || at-times[first] >= shortPeriod {
 			first = i
 		}
