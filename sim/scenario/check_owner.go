@@ -11,6 +11,7 @@ import (
 func (c *checker) nodeOrOwner(path, name string, words ...string) {
 	bucket, namesOwner := bucketowner.Parse(name)
 	switch {
+	case slices.Contains(words, name): // A remote cluster can have the alias "owner".
 	case name == "owner" || name == "owner of":
 		c.errorAt(path, "the owner of which bucket? Write %q", bucketowner.Syntax)
 	case !namesOwner:

@@ -29,3 +29,9 @@ func TestOnlyASharedBucketHasAnOwner(t *testing.T) {
 		}
 	}
 }
+
+func TestARemoteClusterCanBeCalledOwner(t *testing.T) {
+	_, err := scenario.Parse("owner.yaml", []byte(`remotes: {owner: {}}
+steps: [{at: 1s, link: [owner, rest], loss: 1}, {at: 1s, pause: owner}]`))
+	require.NoError(t, err)
+}
