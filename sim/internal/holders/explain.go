@@ -51,7 +51,11 @@ func (t *tally) fullBucket(about topic) result.FullBucket {
 	}
 	switch about.reply {
 	case wlm.SharedSilent:
-		b.OwnerState = cmp.Or(t.obstacles.ranked()[0], silent)
+		b.OwnerState = silent
+		// There is no obstacle yet if a live run ends during the first inspection.
+		if obstacles := t.obstacles.ranked(); obstacles != nil {
+			b.OwnerState = cmp.Or(obstacles[0], silent)
+		}
 	case wlm.SharedNotOwner:
 		b.OwnerState = notOwner
 	}
