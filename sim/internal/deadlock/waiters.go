@@ -50,7 +50,7 @@ func suspect(g bubble.Goroutine) bool {
 	library := hasPrefix(g.At, "github.com/hashicorp/", "go.etcd.io/", "net/", "net.", "io.", "context.", "testing", "internal/")
 	simulator := hasPrefix(name, "sim/bubble.", "sim/explore.", "sim/world.", "sim/netsim.", "sim/internal/player.", "sim/internal/load.")
 	idle := g.At == g.Entry && hasPrefix(g.State, "select", "sleep", "chan receive") ||
-		hasPrefix(name, "sim/node.(*Node).await", "cluster/replica.pacedTransport.")
+		hasPrefix(name, "sim/node.(*Node).await", "cluster/replica.(*transport).sleep")
 	return !library && !simulator && !idle && !active(g)
 }
 
