@@ -153,7 +153,7 @@ func (c *call) number(name string, fallback int) int {
 	if !c.query.Has(name) {
 		return fallback
 	}
-	n, _ := strconv.Atoi(c.query.Get(name)) // valid, see parseQuery
+	n, _ := strconv.Atoi(c.query.Get(name)) // parseQuery has validated it.
 	return n
 }
 
@@ -162,7 +162,7 @@ func (c *call) duration(name string, fallback time.Duration) time.Duration {
 	if !c.query.Has(name) {
 		return fallback
 	}
-	d, _ := cluster.ParseTime(c.query.Get(name)) // valid, see parseQuery
+	d, _ := cluster.ParseTime(c.query.Get(name)) // parseQuery has validated it.
 	return d
 }
 
