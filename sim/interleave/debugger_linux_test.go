@@ -80,7 +80,7 @@ func TestLongStepUnderADebuggerIsNoHang(t *testing.T) {
 			<-pause
 			t.Error("the step has ended")
 		})
-		require.NotContains(t, o.failure, "hang")
+		require.Contains(t, o.failure, "the step has ended")
 		return
 	}
 	needHooks(t)

@@ -175,6 +175,14 @@ func TestBenchmarksWithHooksSaySo(t *testing.T) {
 	}
 }
 
+// This package's own tests have the overlay, and call neither Enable nor Main.
+func TestBenchmarksWithTheOverlaySaySo(t *testing.T) {
+	needHooks(t)
+	out, err := exec.Command(os.Args[0], "-test.run=^$", "-test.bench=NONE").CombinedOutput()
+	require.NoError(t, err, string(out))
+	assert.Contains(t, string(out), "warning: the benchmarks run with hooks")
+}
+
 func TestMainWorksInAMainPackage(t *testing.T) {
 	shell, _ := plainShell(t)
 	out, err := shell("go test -count=1 -v ./testdata/command.v2")
