@@ -898,3 +898,11 @@ func TestPreferenceAndRoutingChooseShards(t *testing.T) {
 		require.Equal(t, counted.Count, sum)
 	})
 }
+
+// OpenSearch's search pool has one and a half threads for each processor, plus one.
+func TestReportedPoolSizeFollowsTheProcessors(t *testing.T) {
+	fourProcessors := func(c *node.Config) { c.DataNode.Processors, c.DataNode.Workers = 4, 0 }
+	inSurface(t, "m1", wlm.Profile310, 1, fourProcessors, func(s *surface) {
+		require.Contains(t, s.do("m1", http.MethodGet, "/_nodes/thread_pool", "").body, `"size":7,`)
+	})
+}
