@@ -115,7 +115,7 @@ test('a 429 has no cause if the history lacks the reply of its bucket’s owner'
 
 test('429s of an unavailable owner are not blamed on the node limit', async (t) => {
   const page = await open(t, 'owner');
-  assert.equal(await page.locator('.causes').innerText(), '429s by cause: 4 owner unavailable.');
+  assert.equal(await page.locator('.causes').innerText(), '429s by cause: 4 owner unavailable. Errors by cause: 1 status 503.');
   await page.locator('#overview').getByText('throttled: owner unavailable (4)').waitFor();
   assert.deepEqual(await page.locator('#permits h3').allInnerTexts(), ['g on all nodes (shared limit): 4 attempts throttled (4 owner unavailable)', 'g on c1: 0 attempts throttled']);
   assert.match(await page.locator('#steps').innerText(), /is throttled: the shared bucket’s owner did not respond/);
@@ -212,8 +212,15 @@ test('charts, timeline and table agree for every shipped scenario with a load', 
     await page.waitForFunction(() => [...document.querySelectorAll('#series figure')].every((f) => f.querySelector('.u-legend')));
     const { file, table, timeline, charts } = await page.evaluate(countsOnThePage);
     assert.ok(Object.keys(table).length > 0, file);
-    assert.deepEqual(charts, table, file);
     assert.deepEqual(timeline ?? table, table, file);
+    // A chart stacks each search once, so one that is partial and timed out is in the layer "partial" alone.
+    for (const [, load] of Object.keys(charts).map((key) => key.match(/^(.*) partial$/)).filter(Boolean)) {
+      const onlyTimedOut = charts[`${load} only timed out`] ?? 0, both = (table[`${load} timed out`] ?? 0) - onlyTimedOut;
+      assert.ok(both >= 0 && both <= charts[`${load} partial`], file);
+      delete charts[`${load} only timed out`];
+      delete table[`${load} timed out`];
+    }
+    assert.deepEqual(charts, table, file);
   }
 });
 
@@ -236,7 +243,7 @@ function countsOnThePage() {
     for (const label of load ? figure.querySelectorAll('.u-label') : []) {
       const [, outcome, n] = label.textContent.match(/^(.*?)(?: in full|: .*)? \((.*)\)$/);
       add(charts, load, outcome, n);
-      if (['partial', 'timed out'].includes(outcome)) add(charts, load, 'served', n);
+      if (['partial', 'timed out', 'only timed out'].includes(outcome)) add(charts, load, 'served', n);
     }
   }
   const timeline = document.querySelector('#timeline');
