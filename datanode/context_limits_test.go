@@ -86,7 +86,7 @@ func TestCancelledPageKeepsItsScroll(t *testing.T) {
 		require.Error(t, (<-done).err)
 		time.Sleep(time.Minute - 1)
 		require.Equal(t, 1, f.Searches()["logs"].Contexts.Scrolls.Open)
-		time.Sleep(1)
+		time.Sleep(time.Nanosecond)
 		require.Zero(t, f.Searches()["logs"].Contexts.Scrolls.Open)
 	})
 }
