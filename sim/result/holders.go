@@ -43,7 +43,7 @@ type Holder struct {
 type Wait struct {
 	Kind WaitKind `json:"kind"`
 	// Detail is the step of a hold. For a silent node or a queue, it is the fault that affects the node,
-	// such as "paused", or "" if there is none.
+	// such as "paused", or "" if there is none. For a backlog, it is "paused" or the step of a hold.
 	Detail  string   `json:"detail,omitempty"`
 	Nodes   []string `json:"nodes,omitempty"` // A remote cluster is named by its alias.
 	Share   float64  `json:"share"`           // This is the wait's part of the holder's permits.
@@ -62,4 +62,8 @@ const (
 	WaitRemote WaitKind = "remote" // Only a remote cluster is still working on the search.
 	WaitHold   WaitKind = "hold"   // A delay step keeps the search at a named step.
 	WaitEnded  WaitKind = "ended"  // The search has ended, but the bucket's owner still counts its permit.
+
+	// WaitBacklog means that the search piled up with others on a paused or held coordinator, before it
+	// had a permit. They then asked for their permits all at once.
+	WaitBacklog WaitKind = "backlog"
 )

@@ -2,6 +2,7 @@ package world_test
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -32,6 +33,7 @@ const (
 	shop           = "groups: {shop: {node_limit: 4}}\n"
 	sharedShop     = "groups: {shop: {shared_limit: 4}}\n"
 	checkout       = "load: {checkout: {group: shop, every: 100ms, takes: 150ms, for: 4s}}\n"
+	quickCheckout  = "load: {checkout: {group: shop, every: 100ms, takes: 1ms, for: 4s}}\n"
 	overload       = "load: {checkout: {group: shop, every: 20ms, takes: 150ms, for: 2s}}\n"
 	farCheckout    = "load: {checkout: {group: shop, index: 'logs,far:logs', every: 100ms, takes: 150ms, for: 4s}}\n"
 )
@@ -52,6 +54,33 @@ func TestARunSaysWhoHeldThePermits(t *testing.T) {
 			full + `1\d\d ms, doing ordinary work; \d\d% were retries$`},
 		"paused node": {
 			oneCoordinator + shop + checkout + "steps: [{at: 1s, pause: d1, for: 3s}]", full + `3(\.\d)? s, waiting for d1 \(paused\)$`},
+		"paused coordinator with idle permits": {
+			oneCoordinator + shop + quickCheckout + "steps: [{at: 1050ms, pause: c1, for: 2s}]",
+			full + `\d+ ms, in a burst after c1 was paused$`},
+		"paused coordinator with a full bucket": {
+			oneCoordinator + shop + "load: {checkout: {group: shop, every: 100ms, burst: 4, takes: 70ms, for: 4s}}\n" +
+				"steps: [{at: 1050ms, pause: c1, for: 2s}]",
+			full + `2(\.\d)? s, waiting for c1 \(paused\)$`},
+		"paused coordinator whose holders would have run anyway": {
+			oneCoordinator + shop + "steps: [{at: 1s, pause: c1, for: 2s}]\n" + `load:
+  checkout: {group: shop, burst: 4, takes: 5s}
+  web: {group: shop, from: 1s, every: 100ms, for: 2s}`,
+			full + `5 s, doing ordinary work$`},
+		"hold before the permit": {
+			oneCoordinator + shop + quickCheckout + "steps: [{at: 1050ms, delay: coordinator.state_read, node: c1, for: 2s}]",
+			full + `\d+ ms, in a burst after a delay at coordinator.state_read on c1$`},
+		"a smaller holder is stuck": {
+			oneCoordinator + shop + "steps: [{at: 1s, delay: coordinator.merge, node: c1, for: 3s}]\n" + `load:
+  batch: {group: shop, burst: 3, takes: 5s}
+  web: {group: shop, every: 100ms, takes: 1ms, for: 4s}`,
+			`: batch held 3 of 4 permits \(75%\) for up to 5 s, doing ordinary work; ` +
+				`web held 1 for up to 3 s, delayed at coordinator.merge on c1$`},
+		"a few searches of the largest holder are stuck": {
+			oneCoordinator + "groups: {shop: {node_limit: 10}}\n" +
+				"load: {checkout: {group: shop, every: 200ms, burst: 10, takes: 20ms, for: 4s}}\n" +
+				"steps: [{at: 1s, delay: coordinator.merged, node: c1, count: 1, for: 3s}]",
+			`: checkout held 10 of 10 permits for up to \d+ ms, doing ordinary work; ` +
+				`it held 1 of them for up to 3 s, delayed at coordinator.merged on c1$`},
 		"partition": {
 			oneCoordinator + shop + checkout + "steps: [{at: 1s, link: [d2, rest], loss: 1, for: 3s}]",
 			full + `3(\.\d)? s, waiting for d2 \(partitioned\)$`},
@@ -114,6 +143,10 @@ steps: [{at: 1s, pause: d1, for: 800ms}]`
 			r := run(t, text, func(o *world.Options) { o.Profile = profile })
 			want := `^shop for user ann on c1 was full: checkout held 2 of 2 permits for up to [78]\d\d ms, waiting for d1 \(paused\)$`
 			require.Regexp(t, want, explanationAt(t, r, 1.5), "%s, %s", profile, detection)
+
+			text = strings.Replace(text, "pause: d1", "pause: c1", 1)
+			r = run(t, text, func(o *world.Options) { o.Profile = profile })
+			require.Contains(t, explanationAt(t, r, 1.5), "in a burst after c1 was paused", "%s, %s", profile, detection)
 		}
 	}
 }
@@ -130,12 +163,15 @@ func TestThePeriodBeforeAFaultDoesNotReportItsLength(t *testing.T) {
 }
 
 func TestALiveRunSaysWhoHeldThePermits(t *testing.T) {
-	f, err := scenario.Parse("live.yaml", []byte(`cluster: {failure_detection: opensearch, managers: 1, data: 1, coordinators: 1}
+	const file = `cluster: {failure_detection: opensearch, managers: 1, data: 1, coordinators: 1}
 groups: {shop: {node_limit: 2}}
-load: {checkout: {group: shop, from: 200ms, every: 50ms, takes: 1ms, for: 1500ms}}
-steps: [{at: 0s, pause: d1, for: 2s}]`))
-	require.NoError(t, err)
-	r, err := world.RunLive(context.Background(), f, world.Options{})
-	require.NoError(t, err)
-	require.Regexp(t, `^shop on c1 was full: checkout held 2 of 2 permits for up to .*waiting for d1 \(paused\)`, explanationAt(t, r, 1))
+load: {checkout: {group: shop, from: 200ms, every: 50ms, takes: 300ms, for: 1500ms}}
+steps: [{at: 0s, pause: %s, for: 2s}]`
+	for node, wait := range map[string]string{"d1": `waiting for d1 \(paused\)`, "c1": "in a burst after c1 was paused"} {
+		f, err := scenario.Parse("live.yaml", fmt.Appendf(nil, file, node))
+		require.NoError(t, err)
+		r, err := world.RunLive(context.Background(), f, world.Options{})
+		require.NoError(t, err)
+		require.Regexp(t, `^shop on c1 was full: checkout held [12] of 2 permits for up to .*`+wait, explanationAt(t, r, 1))
+	}
 }

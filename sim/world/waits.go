@@ -163,7 +163,7 @@ func (v *waitView) stateOf(name string) string {
 	case inc == nil:
 		return "down"
 	case inc.paused.IsClosed():
-		return paused
+		return holders.Paused
 	case m.gate.IsClosed():
 		return "gossip starved"
 	}

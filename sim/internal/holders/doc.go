@@ -3,7 +3,7 @@
 //
 // Start with [Tracker]. It follows the permits through the steps that the nodes report:
 //
-//	t := holders.New(holders.Config{HolderOf: loadOf, Inspect: inspect})
+//	t := holders.New(holders.Config{HolderOf: loadOf, Charged: charged, Cluster: view})
 //	t.Begin(id, holders.Attempt{Segment: lastChange}) // before each attempt of a load
 //	t.SawStep(event)                                  // for each step of each node
 //	t.End(id)

@@ -61,7 +61,12 @@ func (p *Player) holderNames() func(request string) (holder string, retry bool) 
 
 // attemptOf describes the current attempt of a load's request for the tracker of holders.
 func (p *Player) attemptOf(r *load.Request, principal *wlm.Principal) holders.Attempt {
-	a := holders.Attempt{Segment: p.changes.marks.latest(load.SentAt(r)), Principal: principal, Index: r.Index}
+	a := holders.Attempt{
+		Segment:     p.changes.marks.latest(load.SentAt(r)),
+		Coordinator: r.Node(),
+		Principal:   principal,
+		Index:       r.Index,
+	}
 	if at, impatient := r.DisconnectsAt(); impatient {
 		a.GivesUp = p.zero.Add(at)
 	}
