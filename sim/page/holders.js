@@ -3,10 +3,10 @@
 
 /**
  * Lists the full buckets of each period, or returns nothing if no search was throttled.
- * @param {{timeline?: {periods?: {from: number, to: number, full_buckets?: {description: string, throttled: number}[]}[]}}} r
+ * @param {Run} r
  */
 function fullBuckets(r) {
-  const rows = (r.timeline?.periods ?? []).flatMap(({from, to, full_buckets = []}) => full_buckets.map(b => row(
+  const rows = shownPeriods(r).flatMap(({from, to, full_buckets = []}) => full_buckets.map(b => row(
     h('td', {class: 'num'}, `${+from.toFixed(2)} to ${+to.toFixed(2)} s`), h('td', {class: 'num'}, number(b.throttled)), h('td', {}, b.description))));
   if (!rows.length) return [];
   return [h('h2', {}, 'Who held the permits'), wide(labelled(h('table', {id: 'holders'},

@@ -15,19 +15,17 @@ const maxFullBuckets = 3
 // fullBuckets writes a line for each period and group with throttling, which says who held the permits.
 // If a group's 429s had several causes, the line is about the most common one.
 func (p *printer) fullBuckets(r *result.Result) {
-	if r.Timeline == nil {
-		return
-	}
+	periods := shownPeriods(r)
 	var labels, texts []string
 	width := 0
-	for i, period := range r.Timeline.Periods {
+	for i, period := range periods {
 		var groups []string
 		for _, b := range period.FullBuckets {
 			if !p.Verbose && (len(groups) == maxFullBuckets || slices.Contains(groups, b.Group)) {
 				continue
 			}
 			groups = append(groups, b.Group)
-			label := periodLabel(r.Timeline.Periods, i)
+			label := periodLabel(periods, i)
 			width = max(width, columns.Width(label))
 			labels = append(labels, label)
 			texts = append(texts, b.Description)

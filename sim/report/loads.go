@@ -52,7 +52,7 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 			cells = append(cells, coordinatorsText(name, runs))
 		}
 		if !brief {
-			causes = append(causes, causeLines(name, outcome.Of(all...))...)
+			causes = append(causes, causeLines(name, all)...)
 		}
 		rows = append(rows, slices.Concat([]string{clean(name)}, cells, []string{clean(met[0])}))
 		for _, text := range met[1:] {
@@ -100,14 +100,28 @@ func searchesByLoad(runs []*result.Result) (rows [][]result.Searches) {
 
 // causeLines splits a load's 429s and its errors by cause. A line is left out if no cause is known, as
 // in results from wlmsim 0.3.0 and earlier.
-func causeLines(load string, counts outcome.Counts) (lines []string) {
+func causeLines(load string, runs []result.Searches) (lines []string) {
+	counts := outcome.Of(runs...)
 	if counts.Causes() != (result.Causes{}) {
 		lines = append(lines, "429s of "+load+": "+counts.ListCauses())
 	}
 	if causes := counts.ListErrors(); causes != "" {
-		lines = append(lines, "errors of "+load+": "+causes)
+		lines = append(lines, "errors of "+load+": "+causes+slowestError(runs))
 	}
 	return lines
+}
+
+// slowestError says how long the slowest error took, or returns "" if that was under a second. The
+// columns of latencies cover only served searches, and so miss one that hangs and then fails.
+func slowestError(runs []result.Searches) string {
+	ms := 0.0
+	for _, s := range runs {
+		ms = max(ms, s.SlowestErrorMS)
+	}
+	if ms < 1000 {
+		return ""
+	}
+	return "; the slowest took " + latencyText(ms)
 }
 
 // foldNodes narrows the table of loads by removing its "via" column, whose index is given. It appends

@@ -17,6 +17,17 @@ import (
 // timeline sums the loads of a period in one row, unless the report is verbose.
 const maxTimelineRows = 72
 
+// shownPeriods returns the periods of a run as reports for people show them.
+func shownPeriods(r *result.Result) []result.Period {
+	switch {
+	case r.Timeline == nil:
+		return nil
+	case r.Timeline.BriefPeriods != nil:
+		return r.Timeline.BriefPeriods
+	}
+	return r.Timeline.Periods
+}
+
 // periodLabel returns the start and end of a period like durations in a scenario file, as in "10s..43s".
 // They have about three significant digits, or more if the period would otherwise be empty.
 func periodLabel(periods []result.Period, i int) string {
@@ -56,30 +67,30 @@ type timelineRow struct {
 // timeline writes a table of how searches ended in each period of a run. It writes nothing if nothing
 // changed during the run, because the only period would repeat the table of loads.
 func (p *printer) timeline(r *result.Result) {
-	t := r.Timeline
-	if t == nil || len(t.Periods) == 0 || len(t.Periods) == 1 && len(t.Changes) == 0 {
+	periods := shownPeriods(r)
+	if len(periods) == 0 || len(periods) == 1 && len(r.Timeline.Changes) == 0 {
 		return
 	}
 	rows := p.timelineRows(r)
 	var leads []string
 	var searches [][]result.Searches
 	for _, row := range rows {
-		leads = append(leads, strings.TrimSpace(periodLabel(t.Periods, row.period)+"  "+row.load))
+		leads = append(leads, strings.TrimSpace(periodLabel(periods, row.period)+"  "+row.load))
 		searches = append(searches, []result.Searches{row.searches})
 	}
 	shown := p.columnsThatFit(leads, searches)
 	causes := variedCauses(outcome.Of(slices.Concat(searches...)...))
 	if causes == nil {
-		p.describedTable(timelineCells(t, rows, shown, nil), 1)
+		p.describedTable(timelineCells(periods, rows, shown, nil), 1)
 		return
 	}
 	column := searchColumn{"causes", func(runs ...result.Searches) string {
 		counts := outcome.Of(runs...)
 		return counts.List(counts.NonZero(causes))
 	}}
-	cells := timelineCells(t, rows, append(shown, column), nil)
+	cells := timelineCells(periods, rows, append(shown, column), nil)
 	if !p.fits(cells) {
-		cells = timelineCells(t, rows, shown, causes)
+		cells = timelineCells(periods, rows, shown, causes)
 	}
 	p.describedTable(cells, 1)
 }
@@ -98,10 +109,10 @@ func variedCauses(total outcome.Counts) (varied []outcome.Metric) {
 // timelineRows returns at least one row for each period. The rows name no load if the run has only one.
 func (p *printer) timelineRows(r *result.Result) (rows []timelineRow) {
 	needed := 0
-	for _, period := range r.Timeline.Periods {
+	for _, period := range shownPeriods(r) {
 		needed += max(1, len(period.Loads))
 	}
-	for i, period := range r.Timeline.Periods {
+	for i, period := range shownPeriods(r) {
 		switch {
 		case period.Searches.Sent == 0 || len(r.Loads) == 1:
 			rows = append(rows, timelineRow{i, "", period.Searches})
@@ -120,11 +131,11 @@ func (p *printer) timelineRows(r *result.Result) (rows []timelineRow) {
 
 // timelineCells returns the cells of the timeline table, beginning with its headings. The description of
 // each period ends with those of the given causes that it has, and says if it has no searches.
-func timelineCells(t *result.Timeline, rows []timelineRow, shown searchColumns, causes []outcome.Metric) [][]string {
+func timelineCells(periods []result.Period, rows []timelineRow, shown searchColumns, causes []outcome.Metric) [][]string {
 	cells := [][]string{slices.Concat([]string{"period", "changes", "load"}, shown.headings())}
 	for i, row := range rows {
-		period := &t.Periods[row.period]
-		lead := []string{periodLabel(t.Periods, row.period), clean(cmp.Or(period.Brief, period.Description)), row.load}
+		period := &periods[row.period]
+		lead := []string{periodLabel(periods, row.period), clean(cmp.Or(period.Brief, period.Description)), row.load}
 		if counts := outcome.Of(period.Searches); len(counts.NonZero(causes)) > 0 {
 			lead[1] += " (" + counts.List(counts.NonZero(causes)) + ")"
 		}

@@ -55,7 +55,7 @@ func (p *printer) warnings(results ...*result.Result) {
 	for _, part := range parts(results) {
 		for _, w := range part.warningsOf() {
 			if !w.Static || !p.OmitStatic {
-				fmt.Fprintln(p, clean(w.In(w.first.File)+w.where(len(part.results))))
+				fmt.Fprintln(p, p.wrapped(clean(w.In(w.first.File)+w.where(len(part.results))), 2))
 			}
 		}
 	}
@@ -83,6 +83,6 @@ func (p *printer) notes(results ...*result.Result) {
 		if runs[note] < len(results) {
 			where = fmt.Sprintf(" (in %d of %d runs)", runs[note], len(results))
 		}
-		fmt.Fprintln(p, clean(place+": note: "+note.Message+where))
+		fmt.Fprintln(p, p.wrapped(clean(place+": note: "+note.Message+where), 2))
 	}
 }

@@ -17,7 +17,8 @@ const (
 	// maxChanges is the maximum number of faults and configuration changes that a result lists. A
 	// bound is needed because a step can be repeated a million times.
 	maxChanges = 100
-	// shortPeriod is the length below which a period is merged into the next, if it has next to no searches.
+	// shortPeriod is the length below which reports merge a period into the next, if it has next to no
+	// searches.
 	shortPeriod  = 50 * time.Millisecond
 	seriesPoints = 100
 )
@@ -46,14 +47,15 @@ func (p *Player) reportTimeline(r *result.Result) {
 	}
 	slices.SortStableFunc(all, func(a, b change) int { return cmp.Compare(a.from, b.from) })
 	r.Timeline.Periods = p.periods(all, end)
-	p.holders.Explain(r.Timeline.Periods, p.IDs.GroupNames())
+	if merged := p.withoutShortPeriods(all); !slices.Equal(merged, all) {
+		r.Timeline.BriefPeriods = p.periods(merged, end)
+	}
 	p.reportGroups(r)
 }
 
 // periods divides the run into periods at the given changes, and counts each load's searches in the
 // period in which they were sent. The changes must be sorted by start time.
 func (p *Player) periods(all []change, end time.Duration) []result.Period {
-	all = p.withoutShortPeriods(all)
 	starts := periodStarts(all, load.End(p.script.file), maxPeriods)
 	needed := neededStarts(all, load.End(p.script.file))
 	byLoad := make([][]load.Tally, len(p.loads))
@@ -82,6 +84,7 @@ func (p *Player) periods(all []change, end time.Duration) []result.Period {
 		one.Searches = load.Sum(tallies).Searches()
 		periods = append(periods, one)
 	}
+	p.holders.Explain(periods, p.IDs.GroupNames())
 	return periods
 }
 
