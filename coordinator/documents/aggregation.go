@@ -9,9 +9,11 @@ import (
 
 const noStats = `"count":0,"min":null,"max":null,"avg":null,"sum":0.0`
 
-// emptyResults has the JSON members of each aggregation's result when it finds nothing. An entry
-// such as terms:sterms gives, after the colon, the type that typed_keys reports if that differs from
-// the aggregation's name. Typed clients decode a result by this type.
+// emptyResults lists what each type of aggregation returns when no document matches: the JSON members of
+// a result, and the space-separated aggregation types that return it.
+//
+// With the parameter typed_keys, a response labels each result with a type, by which clients decode it.
+// If that label differs from the aggregation type, it follows a colon, as in terms:sterms.
 var emptyResults = []struct{ members, aggregations string }{
 	{`"doc_count_error_upper_bound":0,"sum_other_doc_count":0,"buckets":[]`, "terms:sterms multi_terms"},
 	{`"doc_count":0,"bg_count":0,"buckets":[]`, "significant_terms:sigsterms significant_text:sigsterms"},
@@ -25,7 +27,7 @@ var emptyResults = []struct{ members, aggregations string }{
 		avg_bucket:simple_value sum_bucket:simple_value
 		bucket_script bucket_selector bucket_sort cumulative_sum derivative moving_avg moving_fn serial_diff`},
 	{`"value":null,"keys":[]`, "max_bucket:bucket_metric_value min_bucket:bucket_metric_value"},
-	{`"value":0`, "cardinality value_count"}, // clients decode these as integers
+	{`"value":0`, "cardinality value_count"}, // Clients decode these two as integers, so null would fail.
 	{`"values":{}`, "percentiles:tdigest_percentiles percentile_ranks:tdigest_percentile_ranks percentiles_bucket"},
 	{noStats, "stats stats_bucket"},
 	{
@@ -38,9 +40,10 @@ var emptyResults = []struct{ members, aggregations string }{
 	{``, "geo_bounds"},
 }
 
-// Aggregate returns the results of aggregations as JSON. None is evaluated: each has empty buckets or no
-// value. If typed is set (typed_keys), each name is prefixed with its type, which can depend on the
-// mapping of the first view.
+// Aggregate validates the aggregations of a request and returns placeholder results as JSON.
+// Aggregations are not evaluated, so each result has empty buckets or no value. If typed is set (the
+// parameter typed_keys), each name is prefixed with its result type. That type can depend on the type of
+// the aggregated field, which is looked up in the mapping of views[0].
 func (s *Search) Aggregate(aggregations any, typed bool, views []View) ([]byte, error) {
 	c := compiler{Search: s}
 	if len(views) > 0 {
@@ -78,7 +81,8 @@ func (c *compiler) aggregate(aggregations any, typed bool) object {
 	return answers
 }
 
-// emptyAnswer returns the answer to one aggregation, and its type under typed_keys.
+// emptyAnswer validates the body v of one aggregation and returns its result for zero documents. prefix
+// is the result type that the parameter typed_keys puts before the aggregation's name.
 func (c *compiler) emptyAnswer(aggregation string, v any) (prefix string, answer object) {
 	answer = object{}
 	for _, shape := range emptyResults {

@@ -15,7 +15,9 @@ import (
 type dateParser struct {
 	formats string // The formats are separated by ||. The default is ISO 8601 or epoch milliseconds.
 	zone    *time.Location
-	roundUp bool // A date without a time, or with part of one, means the last millisecond that it covers.
+	// roundUp fills in the missing parts of the time of day with their maximum instead of zero, so that
+	// 2011-09-23 means 23:59:59.999 on that day. The range bounds lte and gt need this.
+	roundUp bool
 }
 
 var (
@@ -80,12 +82,13 @@ func (d dateParser) parseAs(format, text string) (time.Time, bool) {
 }
 
 var (
-	zoneLayouts = []string{1: "Z07", 3: "Z07", 5: "Z0700", 6: "Z07:00"} // The index is the length of the zone's text.
+	// zoneLayouts has the time layouts for Z, +01, +0100 and +01:00, indexed by the length of that text.
+	zoneLayouts = []string{1: "Z07", 3: "Z07", 5: "Z0700", 6: "Z07:00"}
 	timeParts   = regexp.MustCompile(`15|04|05|\.00`)
 )
 
-// calculate parses a date of a query, which may use date math, such as now-1d/d or 2011-09-23||+1M.
-func (d dateParser) calculate(text string, now time.Time) (t time.Time, err error) {
+// parseDateMath parses a date in a query, which may use date math, such as now-1d/d or 2011-09-23||+1M.
+func (d dateParser) parseDateMath(text string, now time.Time) (t time.Time, err error) {
 	steps, relative := strings.CutPrefix(text, "now")
 	if t = now.In(d.zone); !relative {
 		text, steps, relative = strings.Cut(text, "||")
@@ -105,14 +108,14 @@ func (d dateParser) calculate(text string, now time.Time) (t time.Time, err erro
 		case "+", "-":
 			steps = step[1] + "1" + step[2] + steps
 		default:
-			n, _ := strconv.Atoi(step[1]) // It cannot fail, because dateStep allows at most nine digits.
+			n, _ := strconv.Atoi(step[1]) // Atoi cannot fail: dateStep allows at most nine digits.
 			t = shift(t, unit, n)
 		}
 	}
 	return t, err
 }
 
-// shift adds n units; '.' is a millisecond.
+// shift adds n units to t. unit is a date math letter, such as 'd' for days, or '.' for milliseconds.
 func shift(t time.Time, unit byte, n int) time.Time {
 	switch unit {
 	case 'y':

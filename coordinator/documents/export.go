@@ -9,15 +9,16 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// exportedView is a view on its way to the cluster that evaluates a cross-cluster search.
+// exportedView is the JSON form of a [View]. In a cross-cluster search, the remote cluster sends it to
+// the coordinating cluster, which evaluates the query.
 type exportedView struct {
 	Index           cluster.Index
 	Filter, Mapping []byte
-	Guessed         map[string]bool // This has field.guessed for each path.
+	Guessed         map[string]bool // Guessed maps each field's path to its field.typeUncertain.
 	Documents       []Document
 }
 
-// Export encodes a view for [Import].
+// Export serializes the view's index, mapping and documents, for [Import] in another cluster.
 func (v View) Export() []byte {
 	x := exportedView{
 		Index:   *v.Index,
@@ -26,16 +27,18 @@ func (v View) Export() []byte {
 		Guessed: map[string]bool{},
 	}
 	for path, f := range v.mapping {
-		x.Guessed[path] = f.guessed
+		x.Guessed[path] = f.typeUncertain
 	}
 	for _, d := range v.documents {
 		x.Documents = append(x.Documents, *d)
 	}
-	data, _ := json.Marshal(x) // It cannot fail: the index has already been encoded for the cluster state.
+	// Marshal cannot fail: the only complex field is Index, which is also encoded in the cluster state.
+	data, _ := json.Marshal(x)
 	return data
 }
 
-// Import decodes the view of a remote index, and gives it a name such as far:logs.
+// Import decodes what [View.Export] returned in a remote cluster. It renames the index to name, which
+// includes the cluster's alias, as in far:logs.
 func Import(name string, data []byte) (View, error) {
 	var x exportedView
 	if err := json.Unmarshal(data, &x); err != nil {
@@ -47,18 +50,22 @@ func Import(name string, data []byte) (View, error) {
 		return View{}, err
 	}
 	for path, f := range v.mapping {
-		f.guessed = x.Guessed[path]
+		f.typeUncertain = x.Guessed[path]
 	}
 	for _, d := range x.Documents {
 		d.Index = name
 		p := parser{mapping: v.mapping, document: &d}
-		_ = p.parse() // it was valid when it was written, whatever the mapping says now
+		// Field values are not exported, so parse them from the source again. An error is ignored: the
+		// document was valid when it was written, and must stay even if the current mapping would reject
+		// it.
+		_ = p.parse()
 		v.documents = append(v.documents, &d)
 	}
 	return v, nil
 }
 
-// compareIndices orders indices by their own names, and then by cluster, the local one first.
+// compareIndices orders index names that may have a cluster prefix, as in far:logs. It compares the
+// names without the prefix first, and then the prefixes, so a local index wins a tie.
 func compareIndices(a, b string) int {
 	i, j := strings.IndexByte(a, ':')+1, strings.IndexByte(b, ':')+1
 	return cmp.Or(strings.Compare(a[i:], b[j:]), strings.Compare(a[:i], b[:j]))

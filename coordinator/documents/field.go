@@ -12,9 +12,11 @@ import (
 // field is a field of a mapping.
 type field struct {
 	path, typ string
-	params    object   // These are the mapping parameters, as the client sent them.
+	params    object   // params has the mapping parameters, such as format or analyzer.
 	children  []string // children names the field's properties or subfields.
-	guessed   bool     // It was mapped dynamically, and a dynamic template might have given it another type.
+	// typeUncertain is set if the field was mapped dynamically in an index that has dynamic templates.
+	// wlmsim ignores those templates, so OpenSearch might have chosen another type.
+	typeUncertain bool
 }
 
 // integerBits has the width of each integer type.
@@ -35,13 +37,14 @@ func (f *field) childrenKey() string {
 // lacksFieldData reports whether f is a text field without fielddata, which cannot be used for sorting
 // or aggregations.
 func (f *field) lacksFieldData() bool {
-	return f.typ == "text" && !f.guessed && f.param("fielddata") != "true"
+	return f.typ == "text" && !f.typeUncertain && f.param("fielddata") != "true"
 }
 
-// evaluated reports whether the values of a field can be compared as OpenSearch does.
+// evaluated reports whether wlmsim can query and sort by this field with the same results as OpenSearch.
+// It cannot if the field has, for example, a custom analyzer or a geo type.
 func (f *field) evaluated() bool {
 	switch {
-	case f.guessed:
+	case f.typeUncertain:
 		return false
 	case f.typ == "text":
 		return cmp.Or(f.param("analyzer"), "standard") == "standard" && f.param("index") != "false"
@@ -53,7 +56,8 @@ func (f *field) evaluated() bool {
 	return f.isNumber() || f.typ == "boolean"
 }
 
-// term converts a value of a document to the type of the field.
+// term converts a JSON value from a document to the form in which the field's values are compared: an
+// int64, a float64 or a string. It returns nil if wlmsim does not evaluate the field.
 func (f *field) term(v any) (any, error) {
 	if !f.evaluated() {
 		return nil, nil

@@ -30,7 +30,7 @@ func encode(v any) []byte {
 	var out bytes.Buffer
 	e := json.NewEncoder(&out)
 	e.SetEscapeHTML(false)
-	_ = e.Encode(v) // It cannot fail, because v was decoded from JSON.
+	_ = e.Encode(v) // Encode cannot fail, because v was decoded from JSON.
 	return bytes.TrimSpace(out.Bytes())
 }
 

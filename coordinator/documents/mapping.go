@@ -10,7 +10,7 @@ import (
 )
 
 // mapping has the fields of an index, keyed by their dotted paths. The root object has the path "".
-// Views share a mapping, so it must be cloned before a change.
+// Searches read a mapping through a [View] without locking, so it must be cloned before a change.
 type mapping map[string]*field
 
 // maxFields and maxDepth bound a mapping. The depth is OpenSearch's default. OpenSearch allows 1,000
@@ -41,7 +41,7 @@ func CheckMapping(definition any) (skipped []string, err error) {
 	return skipped, newMapping().merge("", definition)
 }
 
-// PutMapping merges a definition into the mappings of indices. After an error, none has changed.
+// PutMapping merges a definition into the mappings of indices. If it fails, no mapping has changed.
 func (s *Store) PutMapping(indices []*cluster.Index, definition any) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -109,13 +109,13 @@ func (m mapping) merge(path string, definition any) error {
 	case strings.Count(path, ".") >= maxDepth:
 		return illegal("Limit of mapping depth [%d] has been exceeded due to object field [%s]", maxDepth, path)
 	}
-	f.typ, f.children, f.guessed = old.typ, slices.Clip(old.children), old.guessed
+	f.typ, f.children, f.typeUncertain = old.typ, slices.Clip(old.children), old.typeUncertain
 	maps.Copy(f.params, old.params)
 	maps.Copy(f.params, given)
 	delete(f.params, "type")
 	delete(f.params, f.childrenKey())
 	if dynamic := f.param("dynamic"); dynamic != "" {
-		f.params["dynamic"] = dynamic // false is shown as "false"
+		f.params["dynamic"] = dynamic // OpenSearch returns a string here, even if it was sent a boolean.
 	}
 	m[path] = f
 	for name, child := range members(given[f.childrenKey()]) {

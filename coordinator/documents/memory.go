@@ -8,7 +8,8 @@ import (
 // These constants bound what a store holds besides its current documents, in estimated bytes.
 const (
 	maxMappingBytes = 64 << 20
-	maxReaderBytes  = 3 * Capacity // This includes the documents that readers keep alive.
+	// maxReaderBytes bounds all open scrolls and points in time, including the documents they refer to.
+	maxReaderBytes = 3 * Capacity
 )
 
 // These constants estimate the memory of one element, in bytes.
@@ -18,7 +19,8 @@ const (
 	sortKeyBytes = 64
 )
 
-// maxSkipped bounds [Search.Skipped]. A Warning header has room for fewer entries than this.
+// maxSkipped bounds the length of [Search.Skipped]. Clients lose nothing by this, because the Warning
+// header that reports the list is truncated even earlier.
 const maxSkipped = 200
 
 func errFull(what string, wanted, limit int, advice string) error {
@@ -37,7 +39,9 @@ func (s *Search) Memory(views []View) (bytes int) {
 			}
 		}
 	}
-	return bytes + valueBytes*largest // texts are split into words, one document at a time
+	// Matching or sorting may split a text field into words. Only one document is split at a time, so
+	// allow for the largest.
+	return bytes + valueBytes*largest
 }
 
 // Size estimates the memory of a view's documents.
@@ -74,8 +78,8 @@ func (m mapping) size() (bytes int) {
 	return bytes
 }
 
-// MappingSize estimates the memory of a mapping that has changed since its index was created.
-// It is 0 for any other, and for a nil store.
+// MappingSize estimates the memory of an index's mapping, in bytes. It returns 0 if the store is nil, or
+// if the mapping is still the one that the index was created with, which is in the cluster state.
 func (s *Store) MappingSize(x *cluster.Index) int {
 	if s == nil {
 		return 0
@@ -88,7 +92,7 @@ func (s *Store) MappingSize(x *cluster.Index) int {
 	return 0
 }
 
-// checkMappingsLocked returns an error unless the mappings can grow by some bytes.
+// checkMappingsLocked returns an error if growth more bytes of mappings would exceed maxMappingBytes.
 func (s *Store) checkMappingsLocked(growth int) error {
 	if s.mappingBytes+growth > maxMappingBytes {
 		return errFull("mappings", s.mappingBytes+growth, maxMappingBytes, "delete some indices")
@@ -102,8 +106,9 @@ func (s *Store) setMappingLocked(in *index, m mapping) {
 	in.mapping, in.mappingBytes = m, size
 }
 
-// pinLocked adds a reader's memory to the total if by is 1, and removes it if by is -1. A document
-// counts once, however many readers hold it.
+// pinLocked accounts for the memory that a scroll or point in time holds. It adds r's size to
+// s.readerBytes if by is 1, and subtracts it if by is -1. Documents are reference-counted, so one that
+// several readers share is charged only once.
 func (s *Store) pinLocked(r Reader, by int) {
 	pin := func(d *Document, bytes int) {
 		before := s.pins[d]

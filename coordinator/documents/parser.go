@@ -19,7 +19,8 @@ type value struct {
 	term any // term is an int64, a float64 or a string, or nil if the field is not evaluated.
 }
 
-// parser finds the values in the source of a document, and maps its new fields.
+// parser extracts the field values from a document's JSON source. If it finds unmapped fields, it adds
+// them to a copy of the mapping (dynamic mapping).
 type parser struct {
 	mapping  mapping
 	cloned   bool
@@ -66,7 +67,9 @@ func (p *parser) add(f *field, v any, dynamic string) error {
 			return err
 		}
 	}
-	if f.typ == "nested" { // Only a nested query could find these values.
+	if f.typ == "nested" {
+		// Discard the values inside a nested object. Only a nested query may match them, and wlmsim does
+		// not evaluate those.
 		p.document.values = p.document.values[:before]
 	}
 	return nil
@@ -102,7 +105,7 @@ func (p *parser) addMember(of *field, name string, v any, dynamic string) error 
 	if err := p.mapping.merge(of.path, object{"properties": object{name: definition}}); err != nil {
 		return err
 	}
-	p.mapping[path].guessed = root.params["dynamic_templates"] != nil
+	p.mapping[path].typeUncertain = root.params["dynamic_templates"] != nil
 	return p.add(p.mapping[path], v, dynamic)
 }
 
@@ -138,8 +141,8 @@ func dynamicMapping(v any, dates bool) object {
 	return nil
 }
 
-// addLeaf adds a value to a field and its subfields. If copies is set, it also adds it to the fields in
-// copy_to.
+// addLeaf records v as a value of the non-object field f and of f's subfields. If copies is set, v is
+// also recorded for the fields that f's mapping parameter copy_to names.
 func (p *parser) addLeaf(f *field, v any, copies bool) error {
 	if v == nil {
 		v = f.params["null_value"]
@@ -147,7 +150,9 @@ func (p *parser) addLeaf(f *field, v any, copies bool) error {
 	if v == nil || v == "" && f.isNumber() {
 		return nil
 	}
-	if size := p.document.size(); size > Capacity { // subfields and copy_to multiply values
+	if size := p.document.size(); size > Capacity {
+		// Subfields and copy_to record one value many times, so even a small source can outgrow the
+		// store while it is parsed.
 		return errFull("document", size, Capacity, "index fewer values")
 	}
 	term, err := f.term(v)
@@ -156,7 +161,7 @@ func (p *parser) addLeaf(f *field, v any, copies bool) error {
 			"failed to parse field [%s] of type [%s] in document with id '%s'. Preview of field's value: '%v'",
 			f.path, f.typ, p.document.ID, v)
 	}
-	longest, limitErr := strconv.Atoi(f.param("ignore_above")) // It fails if the field has no such limit.
+	longest, limitErr := strconv.Atoi(f.param("ignore_above")) // limitErr is not nil if ignore_above is unset.
 	tooLong := limitErr == nil && utf8.RuneCountInString(textOf(v)) > longest
 	if err == nil && !tooLong {
 		p.document.values = append(p.document.values, value{f.path, term})

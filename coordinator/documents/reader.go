@@ -4,27 +4,31 @@ import (
 	"time"
 )
 
-// Reader holds the documents that a point in time or a scroll sees. The data nodes, not the store,
-// decide whether that context is still open.
+// Reader is the snapshot of documents behind a point in time or a scroll. Having a Reader does not mean
+// that the point in time or scroll is still open: the data nodes track that in their search contexts.
 type Reader struct {
-	Views  []View  // A point in time keeps a view of each index.
-	Result *Result // A scroll keeps the hits that it has not returned yet.
+	Views  []View  // Views is set for a point in time, and has a snapshot of each index.
+	Result *Result // Result is set for a scroll, and has the hits that are still to be returned.
 }
 
 type reader struct {
 	Reader
-	pinned    Reader // This is the reader as it was opened, whose memory must be released on close.
+	// pinned is the Reader as Open charged it to Store.readerBytes. The embedded Reader shrinks as a
+	// scroll advances, so closing needs this copy to subtract the same amount.
+	pinned    Reader
 	keepAlive time.Duration
 	used      time.Time
 }
 
-// grace is how long a reader outlives its keep-alive: data nodes keep a context while it is searched.
+// grace is how long the store retains a reader after its keep-alive has run out. A data node does not
+// expire a search context while a search is using it, and that search still needs the reader when it
+// finishes.
 const grace = 10 * time.Minute
 
-// shortGrace replaces grace when readers are short of memory.
+// shortGrace is used instead of grace to expire readers sooner when they exceed maxReaderBytes.
 const shortGrace = 10 * time.Second
 
-// Open keeps a reader, and forgets those that have expired.
+// Open stores the reader of a new scroll or point in time under id. It also removes expired readers.
 func (s *Store) Open(id string, r Reader, keepAlive time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -71,7 +75,8 @@ func (s *Store) Read(id string, page int, keepAlive time.Duration) Reader {
 	read := r.Reader
 	if r.Result != nil {
 		read.Result, r.Result = r.Result.Page(0, page), r.Result.Page(page, r.Result.Total)
-		if len(r.Result.Hits) == 0 { // many clients never clear a scroll that they have read
+		if len(r.Result.Hits) == 0 {
+			// The scroll is exhausted. Release its memory now, because many clients never clear a scroll.
 			s.pinLocked(r.pinned, -1)
 			r.pinned, r.Result.Hits = Reader{}, nil
 		}
@@ -79,15 +84,14 @@ func (s *Store) Read(id string, page int, keepAlive time.Duration) Reader {
 	return read
 }
 
-// Close forgets a reader.
+// Close removes the reader with an ID, if there is one, and releases its memory.
 func (s *Store) Close(id string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.closeLocked(id)
 }
 
-// CloseAll forgets the readers of all scrolls if scrolls is set, and otherwise those of all points in
-// time.
+// CloseAll closes the readers of all scrolls if scrolls is true, or of all points in time if it is false.
 func (s *Store) CloseAll(scrolls bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

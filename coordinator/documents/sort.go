@@ -14,15 +14,15 @@ type criterion struct {
 	descending bool
 	options    object
 
-	// These fields depend on the view; [compiler.sorting] sets them.
+	// field and missing depend on the mapping, so [compiler.sorting] sets them for each index.
 	field   *field
 	missing any // A document without a value gets this sort key.
 }
 
 func (c *criterion) option(name string) string { return textOf(c.options[name]) }
 
-// missingIsGreatest reports whether a document without a value compares greater than all others, before
-// a descending order reverses them.
+// missingIsGreatest reports whether a document without a value needs the greatest sort key. It does if
+// it must come last in an ascending sort, or first in a descending one.
 func (c *criterion) missingIsGreatest() bool {
 	return c.descending == (c.option("missing") == "_first")
 }
@@ -80,7 +80,8 @@ func (s *Search) readCriterion(path string, v any) error {
 	return nil
 }
 
-// sorting returns the criteria with their fields in the view, and the keys of search_after.
+// sorting resolves the sort criteria against the mapping of the compiler's index. It also converts the
+// values of search_after, if any, to sort keys of the matching types.
 func (c *compiler) sorting() (order []criterion, after []any) {
 	for i, by := range c.order {
 		if by.field = c.sortField(&by); by.field == nil {
@@ -95,7 +96,8 @@ func (c *compiler) sorting() (order []criterion, after []any) {
 		case v == nil || textOf(v) == textOf(by.show(by.missing)):
 			after = append(after, by.missing)
 		case v != textOf(v) && !by.field.isFloat() && by.field.typ != "keyword":
-			// Responses show dates and booleans as numbers, and clients send those back.
+			// v is not a string. Clients copy search_after from a hit's sort values, where even dates
+			// and booleans are integers, so parse it as a long.
 			after = append(after, c.bound(&field{typ: "long"}, v, nil, false))
 		default:
 			after = append(after, c.bound(by.field, v, nil, false))
@@ -125,7 +127,8 @@ func (c *compiler) sortField(by *criterion) *field {
 	return nil
 }
 
-// missing returns the key of documents without a value: the end of its type's range, or nil for strings.
+// missing returns the sort key for documents that lack the field. Unless the sort option "missing" gives
+// a value, the key is the minimum or maximum of the field's type, or nil for a string field.
 func (c *compiler) missing(by *criterion) any {
 	var least, greatest any
 	switch given, f := by.option("missing"), by.field; {

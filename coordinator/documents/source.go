@@ -6,7 +6,8 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// SourceFilter selects fields of a source by patterns. The zero value selects all.
+// SourceFilter selects, by wildcard patterns, which fields of a document's _source a response includes.
+// The zero value selects all fields.
 type SourceFilter struct {
 	None               bool
 	Includes, Excludes []string

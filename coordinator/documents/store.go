@@ -26,15 +26,17 @@ type Store struct {
 	readers map[string]*reader
 
 	mappingBytes, readerBytes int
-	pins                      map[*Document]int // This counts the readers that hold each document.
+	pins                      map[*Document]int // pins counts the readers that refer to each document.
 }
 
 type index struct {
-	mapping   mapping
-	documents map[key]*Document // A deleted document stays without a source, so that its version survives.
-	writes    map[int]int64     // This counts each shard's writes, and so is its next sequence number.
-	visible   []*Document       // Searches see these documents, as of the last refresh.
-	stale     bool              // documents has changed since the last refresh.
+	mapping mapping
+	// documents has the latest version of each document. A deleted one remains as a tombstone with a nil
+	// Source, so that its version number continues if it is written again.
+	documents map[key]*Document
+	nextSeqNo map[int]int64 // nextSeqNo is keyed by shard number.
+	visible   []*Document   // Searches see these documents, as of the last refresh.
+	stale     bool          // stale is true if there was a write since the last refresh.
 
 	mappingBytes int
 }
@@ -71,8 +73,9 @@ func NewStore(capacity int) *Store {
 	}
 }
 
-// Has reports whether the hits of an index come from the store: a client has created it, or has
-// written to it. A nil store has no index.
+// Has reports whether searches of an index return stored documents, rather than the synthetic hits that
+// data nodes generate. They do if a client has created the index or has written to it. A nil store
+// returns false.
 func (s *Store) Has(x *cluster.Index) bool {
 	if s == nil {
 		return false
@@ -85,8 +88,9 @@ func (s *Store) Has(x *cluster.Index) bool {
 func (s *Store) indexLocked(x *cluster.Index) *index {
 	if s.indices[x.UUID] == nil {
 		m := newMapping()
-		_ = m.merge("", Decode([]byte(x.Mapping))) // CheckMapping has validated it when the index was created.
-		s.indices[x.UUID] = &index{mapping: m, documents: map[key]*Document{}, writes: map[int]int64{}}
+		// merge cannot fail: CheckMapping validated x.Mapping when the index was created.
+		_ = m.merge("", Decode([]byte(x.Mapping)))
+		s.indices[x.UUID] = &index{mapping: m, documents: map[key]*Document{}, nextSeqNo: map[int]int64{}}
 	}
 	return s.indices[x.UUID]
 }
@@ -125,12 +129,17 @@ type Write struct {
 	Action      string // Action is index, create, update or delete.
 	ID, Routing string
 	Source      []byte // Source is the document or, for an update, the fields to change.
-	Upsert      []byte // An update writes Upsert if there is no document, and fails if that is nil too.
-	Always      bool   // Always makes an update write a new version even if it changes nothing.
+	// Upsert is the document that an update creates if none exists. If Upsert is nil, such an update fails.
+	Upsert []byte
+	Always bool // Always makes an update write a new version even if it changes nothing.
 
-	IfSeqNo, IfTerm *int64 // These must be set together, or not at all.
-	VersionType     string // If this is external or external_gte, Version replaces the store's own count.
-	Version         int64
+	// IfSeqNo and IfTerm make the write conditional on the document's current sequence number and
+	// primary term. Set both or neither.
+	IfSeqNo, IfTerm *int64
+	// If VersionType is external or external_gte, the document gets Version as its version number. If
+	// VersionType is empty, the previous version number is incremented.
+	VersionType string
+	Version     int64
 }
 
 // Written is the outcome of a write.
@@ -155,7 +164,7 @@ func (s *Store) Write(x *cluster.Index, w Write) (Written, error) {
 		Routing: w.Routing,
 		Shard:   k.shard,
 		Version: old.Version + 1,
-		SeqNo:   in.writes[k.shard],
+		SeqNo:   in.nextSeqNo[k.shard],
 		Source:  bytes.Clone(source),
 	}
 	if w.VersionType != "" {
@@ -181,11 +190,12 @@ func (s *Store) Write(x *cluster.Index, w Write) (Written, error) {
 	s.used = used
 	in.documents[k] = d
 	in.stale = true
-	in.writes[k.shard]++
+	in.nextSeqNo[k.shard]++
 	return Written{d, result}, nil
 }
 
-// apply returns the source after the write.
+// apply computes the document's new source and the [Written.Result] of the write, without storing
+// anything. The source is nil for a deletion or a no-op.
 func (w *Write) apply(old *Document) (source []byte, result string, err error) {
 	exists := old.Source != nil
 	switch why := w.conflict(old); {
@@ -211,7 +221,7 @@ func (w *Write) apply(old *Document) (source []byte, result string, err error) {
 	return w.Source, "created", nil
 }
 
-// conflict returns which condition of the write is not met, or "".
+// conflict returns the reason why the write has a version conflict with old, or "" if it has none.
 func (w *Write) conflict(old *Document) string {
 	switch {
 	case w.Action == "create" && old.Source != nil:
@@ -230,7 +240,8 @@ func (w *Write) conflict(old *Document) string {
 	return ""
 }
 
-// overlay merges objects, in place. Any other value replaces the old one.
+// overlay applies a partial update. If old and change are both objects, it merges change into old
+// recursively, in place. Otherwise it returns change.
 func overlay(old, change any) any {
 	into, was := old.(object)
 	from, is := change.(object)
@@ -243,18 +254,19 @@ func overlay(old, change any) any {
 	return into
 }
 
-// View is an index as searches see it at one time.
+// View is an immutable snapshot of an index's mapping and searchable documents.
 type View struct {
 	Index     *cluster.Index
 	Filter    any // Filter, unless nil, is a query that hits must also match, such as an alias's.
 	mapping   mapping
-	documents []*Document // These are sorted by shard, then in the order of their writes.
+	documents []*Document // documents is sorted by shard, then by sequence number.
 }
 
 // Len returns the number of documents.
 func (v View) Len() int { return len(v.documents) }
 
-// View returns what a search of an index sees now.
+// View returns a snapshot of an index for a search. It refreshes the index first, unless automatic
+// refreshes are disabled.
 func (s *Store) View(x *cluster.Index) View {
 	if RefreshesItself(x) {
 		s.Refresh(x)
