@@ -103,7 +103,11 @@ func (f frame) machinery() bool {
 // waiting reports whether the call is in a waiting function of the standard library,
 // or in its replacement. Its caller says more.
 func (f frame) waiting() bool {
-	for _, prefix := range []string{"runtime.", "sync.", "time.", "internal/", "testing/synctest.", "github.com/wlmsim/wlmsim/internal/preempt", "github.com/wlmsim/wlmsim/internal/synctest."} {
+	prefixes := []string{
+		"runtime.", "sync.", "time.", "internal/", "testing/synctest.",
+		"github.com/wlmsim/wlmsim/internal/preempt", "github.com/wlmsim/wlmsim/internal/synctest.",
+	}
+	for _, prefix := range prefixes {
 		if strings.HasPrefix(f.function, prefix) {
 			return true
 		}

@@ -28,7 +28,9 @@ const workerMemory = "GOMEMLIMIT=1400MiB"
 // process has the public command do a batch, and hands over each result when it is
 // done, until that is told to be enough. At the limit, an exploration is asked for what
 // it has seen; what does not answer prints its goroutines.
-func (c *campaign) process(ctx context.Context, b batch, out, journal string, take func(*result.Result) (more bool)) *ending {
+func (c *campaign) process(
+	ctx context.Context, b batch, out, journal string, take func(*result.Result) (more bool),
+) *ending {
 	args := append(b.args(), "--format", "jsonl", "--jobs", "0", "--exit-with-parent")
 	if out != "" {
 		args = append(args, "--out", out)
@@ -97,7 +99,9 @@ func (c *campaign) process(ctx context.Context, b batch, out, journal string, ta
 				return end
 			case end.limit > 0:
 				r.Add(result.Check{Result: check.Result{
-					Name: ProcessCheck, Verdict: check.Inconclusive, Message: fmt.Sprintf("timeout after %v: the results may be incomplete", c.Limit),
+					Name:    ProcessCheck,
+					Verdict: check.Inconclusive,
+					Message: fmt.Sprintf("timeout after %v: the results may be incomplete", c.Limit),
 				}})
 			}
 			if take != nil && !take(r) {
@@ -137,7 +141,8 @@ func (e *ending) check() check.Result {
 	text := e.noise.String()
 	switch why, dump := panicked(text); {
 	case e.limit > 0 && busy.MatchString(text):
-		c.Message = fmt.Sprintf("timeout after %v while still computing: shorten the scenario or raise --timeout; stack:\n%s", e.limit, blocked(text))
+		c.Message = fmt.Sprintf("timeout after %v while still computing: shorten the scenario or raise --timeout; stack:\n%s",
+			e.limit, blocked(text))
 	case e.limit > 0:
 		c.Message = fmt.Sprintf("timeout after %v; blocked on:\n%s", e.limit, blocked(text))
 	case strings.Contains(why, "out of memory") || strings.Contains(why, "cannot allocate memory"):
@@ -149,7 +154,8 @@ func (e *ending) check() check.Result {
 			text = own // and not the progress before
 		}
 		c.Message = fmt.Sprintf("the worker process exited: %v\n%s", e.how, beginning(text, shownLines))
-		if failed, ok := errors.AsType[*exec.ExitError](e.how); ok && failed.Sys().(syscall.WaitStatus).Signal() == syscall.SIGKILL {
+		failed, ok := errors.AsType[*exec.ExitError](e.how)
+		if ok && failed.Sys().(syscall.WaitStatus).Signal() == syscall.SIGKILL {
 			c.Message = "the worker process was killed (out of memory?)"
 		}
 	}

@@ -29,7 +29,8 @@ func (c *multiSearchOnce) Finish(f *Facts) Result {
 		case len(m.Runs) > m.Items || slices.ContainsFunc(m.Runs, func(n int) bool { return n > 1 }):
 			c.fail("an item of a multi-search ran more than once", values, m.Node, m.Name, m.Items, m.Served, m.Runs)
 		case len(m.Runs) < m.Served:
-			c.fail("an item of a multi-search was served without running", values, m.Node, m.Name, m.Items, m.Served, m.Runs)
+			c.fail("an item of a multi-search was served without running",
+				values, m.Node, m.Name, m.Items, m.Served, m.Runs)
 		}
 	}
 	return c.result("no item of a step's multi-search ran")

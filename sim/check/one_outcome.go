@@ -60,7 +60,13 @@ func newOneOutcome() *oneOutcome {
 }
 
 func (*oneOutcome) reads() []probe.Step {
-	return []probe.Step{history.RequestSent, probe.CoordinatorRead, probe.Rejected, probe.Released, history.RequestAnswered}
+	return []probe.Step{
+		history.RequestSent,
+		probe.CoordinatorRead,
+		probe.Rejected,
+		probe.Released,
+		history.RequestAnswered,
+	}
 }
 
 func (c *oneOutcome) Observe(e *history.Event) {

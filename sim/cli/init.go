@@ -16,8 +16,9 @@ func newInit(s streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "init [FILE]",
 		Short: "Create a minimal scenario in which a search is throttled",
-		Long:  "Write a commented four-line scenario to FILE (default scenario.yaml), which must not already exist.\nSee `wlmsim help scenario` for the file format.",
-		Args:  atMostOne("file"),
+		Long: "Write a commented four-line scenario to FILE (default scenario.yaml), which must not already exist.\n" +
+			"See `wlmsim help scenario` for the file format.",
+		Args: atMostOne("file"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			path := "scenario.yaml"
 			if len(args) == 1 {

@@ -80,7 +80,9 @@ func runReal(ctx context.Context, s streams, f *runFlags, seed *uint64, given *p
 // selectPlayable returns the scenario files that can run on this OpenSearch distribution. It skips
 // each other file with a warning that names the first unsupported feature. It fails if no file is
 // left, or if the user named an unsupported file directly rather than through its directory.
-func selectPlayable(s streams, files []scenarioFile, build *real.Build, strict *failOnWarning) (playable []scenarioFile, err error) {
+func selectPlayable(
+	s streams, files []scenarioFile, build *real.Build, strict *failOnWarning,
+) (playable []scenarioFile, err error) {
 	named := slices.DeleteFunc(slices.Clone(files), func(f scenarioFile) bool { return !f.named })
 	if bad := countUnplayable(s, named, build.Playable); bad > 0 {
 		return nil, usageError{fmt.Errorf("scenario files that cannot run on OpenSearch %s: %d of %d",

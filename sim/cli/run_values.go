@@ -102,7 +102,8 @@ func checkValuesDiffer(path string, lists [][]string, variants []scenarioFile) e
 		}
 		if len(list) > 1 && !slices.ContainsFunc(variants[1:], changes) {
 			key, _, _ := strings.Cut(list[0], "=")
-			return fmt.Errorf("--set %s: all its values give the same scenario for %s: does a later --set override them?", key, path)
+			return fmt.Errorf("--set %s: all its values give the same scenario for %s: does a later --set override them?",
+				key, path)
 		}
 	}
 	return nil

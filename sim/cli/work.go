@@ -44,7 +44,8 @@ func (w *work) add(c *cobra.Command, s streams, what, out string) {
 	w.Style.OmitStatic = true
 	flags := c.Flags()
 	flags.StringVar(&w.Format, "format", report.Formats()[0],
-		"output format: "+strings.Join(report.Formats(), ", ")+"; jsonl streams results as they finish; github is text with annotations")
+		"output format: "+strings.Join(report.Formats(), ", ")+
+			"; jsonl streams results as they finish; github is text with annotations")
 	flags.StringVar(&w.Out, "out", "", out)
 	flags.IntVar(&w.Jobs, "jobs", runtime.GOMAXPROCS(0),
 		"number of worker processes; with 0, "+what+" execute in this process, with no timeout")

@@ -45,7 +45,10 @@ func (e *explorer) minimize() {
 	// Minimization needs repeatable results: the default schedule must still pass, and the failed
 	// schedule must fail in the same way again.
 	byDefault := follow(nil)
-	if m.best.intermittent || e.execute(byDefault).failure != nil || !m.best.sameAs(e.execute(follow(m.best.schedule)).failure) {
+	repeatable := !m.best.intermittent &&
+		e.execute(byDefault).failure == nil &&
+		m.best.sameAs(e.execute(follow(m.best.schedule)).failure)
+	if !repeatable {
 		// If the test ranges over a map with pointer keys, warnOfAddresses has already given a more
 		// specific warning. So has the search, if it has noticed that the steps differ.
 		if e.overview.addressRange == nil && !e.overview.unrepeatable {

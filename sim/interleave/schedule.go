@@ -72,7 +72,8 @@ func (s schedule) String() string {
 	return strings.Join(words, " ")
 }
 
-var deviationSyntax = regexp.MustCompile(`^(body|clock|g)(\d{0,9})#(\d{1,9}):(body|clock|g|case)(\d{0,9})$|^(seed|fine)(\d{1,9})$`)
+var deviationSyntax = regexp.MustCompile(`^(body|clock|g)(\d{0,9})#(\d{1,9}):(body|clock|g|case)(\d{0,9})$|` +
+	`^(seed|fine)(\d{1,9})$`)
 
 // parseSchedule accepts what [schedule.String] returns. An empty text gives nil.
 func parseSchedule(text string) (s schedule, err error) {
@@ -86,7 +87,8 @@ func parseSchedule(text string) (s schedule, err error) {
 	for word := range strings.FieldsSeq(text) {
 		m := deviationSyntax.FindStringSubmatch(word)
 		if m == nil {
-			return nil, fmt.Errorf("%q is not a deviation such as g1#3:g2; if the schedule belongs to another test, select that test with -run", word)
+			return nil, fmt.Errorf("%q is not a deviation such as g1#3:g2; if the schedule belongs to another test, select that test with -run",
+				word)
 		}
 		d := deviation{position{choice{m[1], number(m[2])}, number(m[3])}, choice{m[4], number(m[5])}}
 		if m[6] != "" {

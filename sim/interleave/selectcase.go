@@ -81,7 +81,10 @@ func parseSelects(source []byte) (selects []selectStatement) {
 }
 
 func readSelect(statement *ast.SelectStmt, positions *token.FileSet, source []byte) selectStatement {
-	s := selectStatement{lines: map[int]bool{positions.Position(statement.Pos()).Line: true}, cases: map[byte][]string{}}
+	s := selectStatement{
+		lines: map[int]bool{positions.Position(statement.Pos()).Line: true},
+		cases: map[byte][]string{},
+	}
 	for _, clause := range statement.Body.List {
 		operation := clause.(*ast.CommClause).Comm
 		if operation == nil {

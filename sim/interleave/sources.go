@@ -39,14 +39,17 @@ func (s *sites) checkSources() (warnings []string) {
 	for _, pattern := range s.packages {
 		all := linkedPackages()
 		if all != nil && !slices.ContainsFunc(all, func(pkg string) bool { return explored([]string{pattern}, pkg) }) {
-			warnings = append(warnings, fmt.Sprintf("%q in Options.Packages selects no package of this test outside the standard library", pattern))
+			warnings = append(warnings, fmt.Sprintf(
+				"%q in Options.Packages selects no package of this test outside the standard library",
+				pattern))
 		}
 	}
 	if reportsAtomics() {
 		return warnings
 	}
 	if uses := s.executedAtomics(); len(uses) > 0 {
-		warnings = append(warnings, fmt.Sprintf("function-style atomics are no preemption points in this build, so races between them are missed: %s (%d in all); %s",
+		warnings = append(warnings, fmt.Sprintf(
+			"function-style atomics are no preemption points in this build, so races between them are missed: %s (%d in all); %s",
 			strings.Join(uses[:min(len(uses), maxListedUses)], ", "), len(uses), howToReportAtomics))
 	}
 	return warnings
@@ -138,7 +141,8 @@ func functionStyleAtomics(name string, source []byte) (uses []atomicUse) {
 					}
 				}
 			case *ast.SelectorExpr:
-				if pkg, ok := n.X.(*ast.Ident); ok && pkg.Name == imported && atomicFunction.MatchString("sync/atomic."+n.Sel.Name) {
+				pkg, ok := n.X.(*ast.Ident)
+				if ok && pkg.Name == imported && atomicFunction.MatchString("sync/atomic."+n.Sel.Name) {
 					text := "atomic." + n.Sel.Name + " at " + lineOf(runtime.Frame{File: name, Line: line(n.Pos())})
 					uses = append(uses, atomicUse{text, line(declaration.Pos()), line(declaration.End())})
 				}

@@ -92,7 +92,8 @@ func (w *watchdog) watch(explore func() result) result {
 		return *w.result
 	}
 	stack := stackOf(w.last.goroutine)
-	text := fmt.Sprintf("a goroutine has not reached a preemption point for %d seconds. %s\n\n%s", hangSeconds, causeOfHang(stack), stack)
+	text := fmt.Sprintf("a goroutine has not reached a preemption point for %d seconds. %s\n\n%s",
+		hangSeconds, causeOfHang(stack), stack)
 	return result{schedules: w.last.schedules, failure: &failure{kind: hang, text: text, schedule: w.last.taken}}
 }
 

@@ -53,7 +53,8 @@ func (o NodeOptions) resolveSeed(ctx context.Context, seed string) ([]netip.Addr
 		return nil, err
 	}
 	if err != nil || all[0].Port() == 0 {
-		return nil, fmt.Errorf("--join %q: want host:port of a member's gossip, such as m1:9400; a node prints it at its start", seed)
+		return nil, fmt.Errorf("--join %q: want host:port of a member's gossip, such as m1:9400; a node prints it at its start",
+			seed)
 	}
 	for _, at := range all {
 		if err := o.Security.checkAddress(at, len(o.REST.Users) > 0, false); err != nil {

@@ -8,7 +8,8 @@ const tcpUserTimeout = 0x12
 // limitRetransmission makes the kernel close a socket after [unacknowledgedTimeout].
 func limitRetransmission(_, _ string, socket syscall.RawConn) error {
 	return socket.Control(func(fd uintptr) {
+		timeoutMillis := int(unacknowledgedTimeout.Milliseconds())
 		// An emulated kernel may lack the option. The connection works without it.
-		_ = syscall.SetsockoptInt(int(fd), syscall.IPPROTO_TCP, tcpUserTimeout, int(unacknowledgedTimeout.Milliseconds()))
+		_ = syscall.SetsockoptInt(int(fd), syscall.IPPROTO_TCP, tcpUserTimeout, timeoutMillis)
 	})
 }

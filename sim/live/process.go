@@ -96,7 +96,8 @@ func (p *Process) readOutput(output io.Reader) {
 	lines.Buffer(nil, maxLine)
 	for lines.Scan() {
 		var e Event
-		if p.pipe.ReadLine(lines.Bytes()) || json.Unmarshal(lines.Bytes(), &e) != nil { // a library may write other lines
+		// A library may write other lines.
+		if p.pipe.ReadLine(lines.Bytes()) || json.Unmarshal(lines.Bytes(), &e) != nil {
 			continue
 		}
 		if e.Event != "" && len(p.events) < maxUnreadEvents {

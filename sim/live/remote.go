@@ -74,7 +74,8 @@ func (l *remoteLinks) resolve(ctx context.Context, address string) ([]netip.Addr
 		return nil, fmt.Errorf("remote cluster %w", err)
 	}
 	if l.tls == nil && slices.ContainsFunc(all, func(at netip.AddrPort) bool { return !at.Addr().IsLoopback() }) {
-		return nil, fmt.Errorf("remote cluster address %q is not a loopback address, so it requires TLS: start the nodes of both clusters with --tls-cert, --tls-key and --tls-ca", address)
+		return nil, fmt.Errorf("remote cluster address %q is not a loopback address, so it requires TLS: start the nodes of both clusters with --tls-cert, --tls-key and --tls-ca",
+			address)
 	}
 	return all, nil
 }

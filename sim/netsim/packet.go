@@ -38,8 +38,9 @@ type PacketConn struct {
 	queue                       ring[*datagram]
 	readers                     waiters
 	readDeadline, writeDeadline time.Time
-	lastTo                      netip.AddrPort // receiver and flow of the last write, since most writes have the same receiver
-	lastFlow                    *flow
+	// These are the receiver and flow of the last write, since most writes have the same receiver.
+	lastTo   netip.AddrPort
+	lastFlow *flow
 }
 
 var _ net.PacketConn = (*PacketConn)(nil)

@@ -66,7 +66,8 @@ func Open(dir string) (*Build, error) {
 	if b.Throttles, err = hasClassWith(server, "org/opensearch/wlm/", "node_limit"); err != nil {
 		return nil, fmt.Errorf("read %s: %w", server, err)
 	}
-	if b.principals, err = hasClassWith(server, "org/opensearch/wlm/WorkloadGroupTask", "setThrottlePrincipal"); err != nil {
+	b.principals, err = hasClassWith(server, "org/opensearch/wlm/WorkloadGroupTask", "setThrottlePrincipal")
+	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", server, err)
 	}
 	return b, nil

@@ -65,7 +65,8 @@ func FindJDK() (string, error) {
 	if len(old) > 0 {
 		found = ", not " + strings.Join(slices.Compact(old), " or ")
 	}
-	return "", fmt.Errorf("%w: OpenSearch needs version %d or newer%s: install one, or set JAVA_HOME to its directory", ErrNoJDK, minJava, found)
+	return "", fmt.Errorf("%w: OpenSearch needs version %d or newer%s: install one, or set JAVA_HOME to its directory",
+		ErrNoJDK, minJava, found)
 }
 
 var javaRelease = regexp.MustCompile(`(?m)^JAVA_VERSION="(?:1\.)?([0-9]+)`)

@@ -24,7 +24,9 @@ const documents = scenario.DefaultSize
 // Play starts the nodes of a playable file from the jars in dir, plays the file and stops
 // the nodes. It writes what it is doing to log. See [world.Play] for the result, whose
 // profile is the version of OpenSearch.
-func Play(ctx context.Context, f *scenario.File, dir string, o world.Options, log io.Writer) (r *result.Result, err error) {
+func Play(
+	ctx context.Context, f *scenario.File, dir string, o world.Options, log io.Writer,
+) (r *result.Result, err error) {
 	build, err := Open(dir)
 	if err != nil {
 		return nil, err
@@ -68,7 +70,8 @@ func StartFor(ctx context.Context, f *scenario.File, dir string) (c *Cluster, no
 // configOf returns the configuration of a filled file's nodes.
 func configOf(f *scenario.File, dir string) Config {
 	c := Config{Dir: dir, Nodes: f.Cluster.Managers, Data: f.Cluster.Data, Settings: map[string]string{
-		"thread_pool.search.size": strconv.Itoa(f.Cluster.Workers), "thread_pool.search.queue_size": strconv.Itoa(f.Cluster.Queue),
+		"thread_pool.search.size":       strconv.Itoa(f.Cluster.Workers),
+		"thread_pool.search.queue_size": strconv.Itoa(f.Cluster.Queue),
 		// By default these follow the machine. A search of more than five shards queues one more task
 		// for each answer that arrives on the thread that sent the request: with two threads, for half.
 		"transport.netty.worker_count": strconv.Itoa(f.Cluster.Processors),
@@ -103,7 +106,8 @@ func (c *Cluster) createIndex(ctx context.Context, name string, x scenario.Index
 	}
 	// The cache keeps the answer to a search without hits together with the length of the node's
 	// queue at that time, by which replicas would be chosen from then on.
-	if _, err := c.Do(ctx, 0, http.MethodPut, "/"+name+"/_settings", `{"index.requests.cache.enable": false}`); err != nil {
+	const noCache = `{"index.requests.cache.enable": false}`
+	if _, err := c.Do(ctx, 0, http.MethodPut, "/"+name+"/_settings", noCache); err != nil {
 		return err
 	}
 	var bulk strings.Builder

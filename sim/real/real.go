@@ -72,8 +72,12 @@ func (c *Cluster) start(ctx context.Context, jdk, jars string, config Config) er
 		return err
 	}
 	args := []string{
-		"-Xmx1g", "--enable-native-access=ALL-UNNAMED", "-Dorg.apache.logging.log4j.level=WARN", "-Djava.io.tmpdir=" + c.folder,
-		"-cp", classes + string(os.PathListSeparator) + jars, "Nodes", c.folder, strconv.Itoa(config.Nodes), strconv.Itoa(config.Data),
+		"-Xmx1g",
+		"--enable-native-access=ALL-UNNAMED",
+		"-Dorg.apache.logging.log4j.level=WARN",
+		"-Djava.io.tmpdir=" + c.folder,
+		"-cp", classes + string(os.PathListSeparator) + jars,
+		"Nodes", c.folder, strconv.Itoa(config.Nodes), strconv.Itoa(config.Data),
 	}
 	for _, key := range slices.Sorted(maps.Keys(config.Settings)) {
 		args = append(args, key+"="+config.Settings[key])
@@ -99,7 +103,8 @@ func (c *Cluster) start(ctx context.Context, jdk, jars string, config Config) er
 		return fmt.Errorf("OpenSearch is not ready: %w; last log lines:\n%s", ctx.Err(), c.output.end())
 	}
 	nodes := config.Nodes + config.Data
-	if _, err := c.Do(ctx, 0, "GET", fmt.Sprintf("/_cluster/health?wait_for_nodes=%d&timeout=30s", nodes), ""); err != nil {
+	healthPath := fmt.Sprintf("/_cluster/health?wait_for_nodes=%d&timeout=30s", nodes)
+	if _, err := c.Do(ctx, 0, "GET", healthPath, ""); err != nil {
 		return fmt.Errorf("not all %d nodes joined the cluster: %w; last log lines:\n%s", nodes, err, c.output.end())
 	}
 	return nil

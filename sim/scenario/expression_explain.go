@@ -43,7 +43,8 @@ func commonSyntaxError(text string) (col int, why string) {
 		return utf8.RuneCountInString(text[:at[2]]), "= is not a comparison: use =="
 	}
 	if at := spaced.FindStringSubmatchIndex(bare); at != nil {
-		return utf8.RuneCountInString(text[:at[0]]), "remove the space between the number and its unit, as in 5" + text[at[2]:at[3]]
+		advice := "remove the space between the number and its unit, as in 5" + text[at[2]:at[3]]
+		return utf8.RuneCountInString(text[:at[0]]), advice
 	}
 	return 0, ""
 }
@@ -129,7 +130,8 @@ func (n *names) unknown(name string) string {
 		known = []string{near}
 	}
 	if len(n.observed) > 0 {
-		return unknownWord("name", name, known) + " (to read another value, add it to explore.observe, which replaces the default names, those of the searches)"
+		return unknownWord("name", name, known) +
+			" (to read another value, add it to explore.observe, which replaces the default names, those of the searches)"
 	}
 	return unknownWord("name", name, known)
 }

@@ -31,8 +31,10 @@ func (p *Program) ExpectedFailures(vars map[string]any, observed map[string]*Pro
 		}
 		for id, reads := range source.inspection.outcomes {
 			statuses := failedStatuses(vars[id])
-			if reads > 0 && len(statuses) > 0 &&
-				(slices.ContainsFunc(statuses, named) || source.Reads("error") || p.dependsOnFailure(id, vars, observed)) {
+			if reads <= 0 || len(statuses) == 0 {
+				continue
+			}
+			if slices.ContainsFunc(statuses, named) || source.Reads("error") || p.dependsOnFailure(id, vars, observed) {
 				ids = append(ids, strings.TrimPrefix(id, responseVar))
 			}
 		}

@@ -301,7 +301,10 @@ var metricRoots = map[string]struct {
 	fields []string
 	form   string
 }{
-	"stats":    {exprFields(reflect.TypeFor[Stats]()), "stats.GROUP.total_throttled or stats.NODE.GROUP.total_throttled"},
+	"stats": {
+		exprFields(reflect.TypeFor[Stats]()),
+		"stats.GROUP.total_throttled or stats.NODE.GROUP.total_throttled",
+	},
 	"outcomes": {exprFields(reflect.TypeFor[Outcomes]()), "outcomes.NODE.completed or outcomes.NODE.GROUP.completed"},
 	"permits":  {exprFields(reflect.TypeFor[Permits]()), "permits.NODE.GROUP.held"},
 	"state":    {exprFields(reflect.TypeFor[NodeState]()), "state.NODE.leader"},

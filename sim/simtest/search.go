@@ -15,7 +15,8 @@ type Search struct {
 	Index string        // "": all indices
 	Via   string        // node that receives it; "": c1 if there are coordinators, otherwise m1
 	Takes time.Duration // service time on each shard, during which it holds its permit; 0: the index's
-	ID    string        // a unique name, for failures, Expect and the filter of a hold; "": search-1, search-2 and so on
+	// ID is a unique name, for failures, Expect and the filter of a hold; "": search-1, search-2 and so on.
+	ID string
 }
 
 // Response is the response to a [Search].

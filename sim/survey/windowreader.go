@@ -16,7 +16,8 @@ const (
 
 // windowPath requests the number of shard queries of each index, and filters out the other statistics to
 // keep the response small.
-const windowPath = "/_stats/search?expand_wildcards=open,hidden&filter_path=_shards.failed,indices.*.total.search.query_total"
+const windowPath = "/_stats/search?expand_wildcards=open,hidden" +
+	"&filter_path=_shards.failed,indices.*.total.search.query_total"
 
 // windowReader periodically reads the per-index search counters while the running searches are being
 // polled. It has its own goroutine, because a reading is slow on a cluster with many shards and must not

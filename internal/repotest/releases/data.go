@@ -29,12 +29,14 @@ func (b Build) recordData(to string) error {
 	}
 	defer os.RemoveAll(dir)
 	for i, name := range storedNodes {
-		if err := writeFile(filepath.Join(dir, name, "node.json"), fmt.Appendf(nil, `{"raft": "127.0.0.1:%d"}`, firstRaftPort+i)); err != nil {
+		identity := fmt.Appendf(nil, `{"raft": "127.0.0.1:%d"}`, firstRaftPort+i)
+		if err := writeFile(filepath.Join(dir, name, "node.json"), identity); err != nil {
 			return err
 		}
 	}
 	err = b.withCluster([]string{"--data-dir", dir}, func(node nodeURL) error {
-		if err := errors.Join(populate(node, "early", 70), forceSnapshots(node, dir), populate(node, "late", 80)); err != nil {
+		err := errors.Join(populate(node, "early", 70), forceSnapshots(node, dir), populate(node, "late", 80))
+		if err != nil {
 			return err
 		}
 		state, err := describeState(node)
@@ -45,7 +47,11 @@ func (b Build) recordData(to string) error {
 	}
 	var content bytes.Buffer
 	archive := zip.NewWriter(&content)
-	return errors.Join(archive.AddFS(os.DirFS(dir)), archive.Close(), writeFile(filepath.Join(to, "data.zip"), content.Bytes()))
+	return errors.Join(
+		archive.AddFS(os.DirFS(dir)),
+		archive.Close(),
+		writeFile(filepath.Join(to, "data.zip"), content.Bytes()),
+	)
 }
 
 // changes use every kind of command that all releases have.
@@ -67,7 +73,8 @@ PUT /_cluster/settings {"persistent": {"search.max_open_scroll_context": NUMBER}
 // populate adds a group, a rule and an index with the name, and changes a setting.
 func populate(node nodeURL, name string, number int) error {
 	s := newSession(node)
-	for _, request := range contentLines(strings.NewReplacer("NAME", name, "NUMBER", fmt.Sprint(number)).Replace(changes)) {
+	placeholders := strings.NewReplacer("NAME", name, "NUMBER", fmt.Sprint(number))
+	for _, request := range contentLines(placeholders.Replace(changes)) {
 		if _, err := s.send(request); err != nil {
 			return err
 		}
@@ -77,8 +84,9 @@ func populate(node nodeURL, name string, number int) error {
 
 // forceSnapshots writes until every node has taken a snapshot, for which releases have no flag.
 func forceSnapshots(node nodeURL, dir string) error {
+	const filler = `PUT /_cluster/settings {"persistent": {"wlm.workload_group.mode": "enabled"}}`
 	for range maxFillers {
-		if _, err := node.send(`PUT /_cluster/settings {"persistent": {"wlm.workload_group.mode": "enabled"}}`); err != nil {
+		if _, err := node.send(filler); err != nil {
 			return err
 		}
 		if countSnapshots(dir) >= len(storedNodes) {

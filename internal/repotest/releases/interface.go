@@ -17,8 +17,14 @@ const sampleScenario = "scenarios/lag/the-limit-holds-before-the-counters-exist.
 
 // resultCommands print the results that are kept, by name.
 var resultCommands = map[string][]string{
-	"run":     {"run", sampleScenario, "scenarios/load/clients-that-give-up-return-their-permits.yaml", "--profile", "reviewed,submitted", "--format", "json"},
-	"explore": {"explore", "scenarios/explore/a-limit-shrinks-while-a-search-is-admitted.yaml", "--profile", "reviewed", "--preemptions", "1", "--format", "json"},
+	"run": {
+		"run", sampleScenario, "scenarios/load/clients-that-give-up-return-their-permits.yaml",
+		"--profile", "reviewed,submitted", "--format", "json",
+	},
+	"explore": {
+		"explore", "scenarios/explore/a-limit-shrinks-while-a-search-is-admitted.yaml",
+		"--profile", "reviewed", "--preemptions", "1", "--format", "json",
+	},
 }
 
 // describe returns the lines of interface.txt.
@@ -99,7 +105,9 @@ func describeFields(prefix string, document []byte) (lines []string) {
 	walkJSON(document, func(path []string, value any) {
 		general := slices.Clone(path)
 		for i, key := range path {
-			if indexOrID.MatchString(key) && !fieldName.MatchString(key) || i > 0 && slices.Contains(dataMaps, path[i-1]) {
+			isID := indexOrID.MatchString(key) && !fieldName.MatchString(key)
+			inDataMap := i > 0 && slices.Contains(dataMaps, path[i-1])
+			if isID || inDataMap {
 				general[i] = "*"
 			}
 		}

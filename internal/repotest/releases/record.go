@@ -47,7 +47,8 @@ func (b Build) recordSources(to string) error {
 		return errors.Join(err, writeFile(filepath.Join(to, as), text))
 	}
 	err := fs.WalkDir(checkout, "scenarios", func(name string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() || slices.Contains([]string{".md", ".go"}, path.Ext(name)) || entry.Name() == "schema.json" {
+		isDocOrCode := slices.Contains([]string{".md", ".go"}, path.Ext(name))
+		if err != nil || entry.IsDir() || isDocOrCode || entry.Name() == "schema.json" {
 			return err
 		}
 		return keep(name, name)

@@ -34,7 +34,8 @@ func (b Bucket) Check(by cluster.Attribute, sharedLimit int) error {
 	case sharedLimit <= 0:
 		return fmt.Errorf("group %s has no shared_limit, and only a shared bucket has an owner", b.Group)
 	case perPrincipal && b.Principal == "":
-		return fmt.Errorf("group %s has a bucket for each %s: write \"owner of %[1]s for NAME\"", b.Group, attribute.Noun)
+		return fmt.Errorf("group %s has a bucket for each %s: write \"owner of %[1]s for NAME\"",
+			b.Group, attribute.Noun)
 	case !perPrincipal && b.Principal != "":
 		return fmt.Errorf("group %s has one bucket for all its searches: write \"owner of %[1]s\"", b.Group)
 	}

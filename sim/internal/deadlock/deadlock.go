@@ -56,8 +56,13 @@ func Run(f func(*Watch)) error {
 		before := allocated()
 		select {
 		case err := <-w.ended:
-			if e, ok := errors.AsType[*bubble.Error](err); ok && (e.Kind == bubble.Deadlocked || e.Kind == bubble.Leaked) {
-				return &Error{"goroutines are blocked, and nothing is left to wake them", describe(e.Goroutines), e.Kind == bubble.Leaked}
+			e, ok := errors.AsType[*bubble.Error](err)
+			if ok && (e.Kind == bubble.Deadlocked || e.Kind == bubble.Leaked) {
+				return &Error{
+					"goroutines are blocked, and nothing is left to wake them",
+					describe(e.Goroutines),
+					e.Kind == bubble.Leaked,
+				}
 			}
 			return err
 		case <-time.After(wait):
@@ -83,7 +88,9 @@ func allocated() uint64 {
 // holder may be in another bubble.
 func (w *Watch) stalled() bool {
 	id := w.bubble.Load()
-	return id != 0 && !slices.ContainsFunc(bubble.Goroutines(0), active) && slices.ContainsFunc(bubble.Goroutines(id), waitsForMutex)
+	return id != 0 &&
+		!slices.ContainsFunc(bubble.Goroutines(0), active) &&
+		slices.ContainsFunc(bubble.Goroutines(id), waitsForMutex)
 }
 
 func active(g bubble.Goroutine) bool {

@@ -18,7 +18,8 @@ func (w *Watch) Waiters() string { return describe(bubble.Goroutines(w.bubble.Lo
 
 // describe lists the waiters for mutexes, then the other suspects. Equal lines are merged.
 func describe(all []bubble.Goroutine) string {
-	shown := slices.DeleteFunc(slices.Clone(all), func(g bubble.Goroutine) bool { return !waitsForMutex(g) && !suspect(g) })
+	irrelevant := func(g bubble.Goroutine) bool { return !waitsForMutex(g) && !suspect(g) }
+	shown := slices.DeleteFunc(slices.Clone(all), irrelevant)
 	if len(shown) == 0 {
 		shown = all
 	}
@@ -47,8 +48,10 @@ func describe(all []bubble.Goroutine) string {
 // loop in which it awaits work.
 func suspect(g bubble.Goroutine) bool {
 	name := strings.TrimPrefix(g.At, module)
-	library := hasPrefix(g.At, "github.com/hashicorp/", "go.etcd.io/", "net/", "net.", "io.", "context.", "testing", "internal/")
-	simulator := hasPrefix(name, "sim/bubble.", "sim/explore.", "sim/world.", "sim/netsim.", "sim/internal/player.", "sim/internal/load.")
+	library := hasPrefix(g.At,
+		"github.com/hashicorp/", "go.etcd.io/", "net/", "net.", "io.", "context.", "testing", "internal/")
+	simulator := hasPrefix(name,
+		"sim/bubble.", "sim/explore.", "sim/world.", "sim/netsim.", "sim/internal/player.", "sim/internal/load.")
 	idle := g.At == g.Entry && hasPrefix(g.State, "select", "sleep", "chan receive") ||
 		hasPrefix(name, "sim/node.(*Node).await", "cluster/replica.(*transport).sleep")
 	return !library && !simulator && !idle && !active(g)

@@ -17,7 +17,8 @@ func Of(state *cluster.State) string {
 	if cluster.EncodeState(&text, state) != nil {
 		return "" // the replica reports this when it takes a snapshot
 	}
-	_, records, _ := bytes.Cut(text.Bytes(), []byte("\n")) // the first line has the version, the injected failure and the ID
+	// The first line has the version, the injected failure and the ID.
+	_, records, _ := bytes.Cut(text.Bytes(), []byte("\n"))
 	trouble, _ := json.Marshal(state.Trouble(time.Time{})) // it was just encoded
 	return fmt.Sprintf("%.6x", sha256.Sum256(append(records, trouble...)))
 }

@@ -9,7 +9,9 @@ import (
 
 // aggregateName matches the name of a column that sums up many searches, as a word
 // of its own or in camel case.
-var aggregateName = regexp.MustCompile(`(?i:(^|[^a-z])(rate|count|sum|avg|average|mean|p\d\d|qps|rps|per)([^a-z]|$))|[a-z](Rate|Count|Sum|Avg|Average|Per)`)
+var aggregateName = regexp.MustCompile(
+	`(?i:(^|[^a-z])(rate|count|sum|avg|average|mean|p\d\d|qps|rps|per)([^a-z]|$))|` +
+		`[a-z](Rate|Count|Sum|Avg|Average|Per)`)
 
 // looksLikeMetrics reports whether plain records are samples of a time series, which would otherwise
 // pass for a very quiet log. Samples come at even steps, equally many at each. A scheduled job can

@@ -33,7 +33,8 @@ type Toolchain struct {
 // Find returns the toolchain that a go command selects in a directory.
 func Find(ctx context.Context, command, dir string) (*Toolchain, error) {
 	var env struct{ GOROOT, GOMODCACHE, GOVERSION, GOFLAGS string }
-	if err := query(ctx, &env, command, "-C", dir, "env", "-json", "GOROOT", "GOMODCACHE", "GOVERSION", "GOFLAGS"); err != nil {
+	err := query(ctx, &env, command, "-C", dir, "env", "-json", "GOROOT", "GOMODCACHE", "GOVERSION", "GOFLAGS")
+	if err != nil {
 		return nil, err
 	}
 	relative, err := filepath.Rel(env.GOMODCACHE, env.GOROOT)
@@ -56,7 +57,8 @@ func query(ctx context.Context, into any, command string, args ...string) error 
 	if err != nil {
 		var reported struct{ Error string }
 		_ = json.Unmarshal(out, &reported) // only go mod download reports errors this way
-		return fmt.Errorf("%s %s: %w\n%s", command, strings.Join(args, " "), err, strings.TrimSpace(stderr.String()+reported.Error))
+		return fmt.Errorf("%s %s: %w\n%s",
+			command, strings.Join(args, " "), err, strings.TrimSpace(stderr.String()+reported.Error))
 	}
 	return json.Unmarshal(out, into)
 }
@@ -123,7 +125,8 @@ func (t *Toolchain) dropHooks(dir string, reason error) error {
 }
 
 func unsupported(reason error) error {
-	return fmt.Errorf("the deterministic build does not support this Go toolchain; try GOTOOLCHAIN=%s: %w", Supported, reason)
+	return fmt.Errorf("the deterministic build does not support this Go toolchain; try GOTOOLCHAIN=%s: %w",
+		Supported, reason)
 }
 
 // Diagnose is for a command that has failed. In any release of Go, an anchor can match and mean

@@ -135,7 +135,14 @@ func increase(before, after map[string]int) map[string]int {
 func send(ctx context.Context, url, method, path, body string) (Exchange, error) {
 	client := load.Client{HTTP: http.DefaultClient}
 	reply := client.DoAt(ctx, url, load.Message{Method: method, Path: path, Body: body})
-	x := Exchange{Method: method, Path: path, Body: body, Status: reply.Status, Type: reply.Header.Get("Content-Type"), Answer: string(reply.Body)}
+	x := Exchange{
+		Method: method,
+		Path:   path,
+		Body:   body,
+		Status: reply.Status,
+		Type:   reply.Header.Get("Content-Type"),
+		Answer: string(reply.Body),
+	}
 	if reply.Err != nil {
 		return x, fmt.Errorf("%v: %w", &x, reply.Err)
 	}

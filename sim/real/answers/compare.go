@@ -113,7 +113,8 @@ func fieldOf(fields map[string]any, key string) any {
 
 // What differs between any two runs of one server.
 var (
-	varying = regexp.MustCompile(`^(took|.*_in_(millis|nanos|bytes)|.*_millis|.*_time|timestamp|id|version|term|total_.*|create_weight|fetch|query|current_usage|completed)$`)
+	varying = regexp.MustCompile(`^(took|.*_in_(millis|nanos|bytes)|.*_millis|.*_time|timestamp|` +
+		`id|version|term|total_.*|create_weight|fetch|query|current_usage|completed)$`)
 	scrolls = regexp.MustCompile(`^[A-Za-z0-9_=-]{40,}$`)
 	ids     = regexp.MustCompile(`[A-Za-z0-9_-]{20,}`)
 	created = regexp.MustCompile(`^[0-9]{13}$`)

@@ -17,7 +17,8 @@ func sameOriginOnly(next http.Handler) http.HandlerFunc {
 		// protected too.
 		asWrite.Method = http.MethodPost
 		if protection.Check(&asWrite) != nil {
-			writeError(w, &Error{cause{"cross-origin requests to the control API are not allowed"}, http.StatusForbidden})
+			const reason = "cross-origin requests to the control API are not allowed"
+			writeError(w, &Error{cause{reason}, http.StatusForbidden})
 			return
 		}
 		next.ServeHTTP(w, r)
@@ -32,7 +33,8 @@ func knownHostOnly(next http.Handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		host := (&url.URL{Host: r.Host}).Hostname()
 		if r.TLS == nil && !strings.EqualFold(host, "localhost") && !net.ParseIP(host).IsLoopback() {
-			writeError(w, &Error{cause{"without TLS, the host in the URL must be localhost or a loopback address"}, http.StatusForbidden})
+			const reason = "without TLS, the host in the URL must be localhost or a loopback address"
+			writeError(w, &Error{cause{reason}, http.StatusForbidden})
 			return
 		}
 		next.ServeHTTP(w, r)

@@ -100,11 +100,13 @@ func (n node) prepare(ctx context.Context) (string, error) {
 	var group struct {
 		ID string `json:"_id"`
 	}
-	body := fmt.Sprintf(`{"name":"analytics","resiliency_mode":"enforced","resource_limits":{"cpu":0.3,"memory":0.4},"throttling":{"by":"username","node_limit":%d}}`, nodeLimit)
+	body := fmt.Sprintf(`{"name":"analytics","resiliency_mode":"enforced","resource_limits":{"cpu":0.3,"memory":0.4},`+
+		`"throttling":{"by":"username","node_limit":%d}}`, nodeLimit)
 	if err := n.call(ctx, http.MethodPut, "/_wlm/workload_group", body, &group); err != nil {
 		return "", err
 	}
-	rule := fmt.Sprintf(`{"description":"the demo's users","workload_group":%q,"principal":{"username":["alice","bob"]}}`, group.ID)
+	rule := fmt.Sprintf(`{"description":"the demo's users","workload_group":%q,"principal":{"username":["alice","bob"]}}`,
+		group.ID)
 	if err := n.call(ctx, http.MethodPut, "/_rules/workload_group", rule, new(any)); err != nil {
 		return "", err
 	}

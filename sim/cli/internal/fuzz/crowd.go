@@ -16,7 +16,8 @@ func (g *generator) writeCrowd() {
 		perUser = "shared_limit: %d"
 	}
 	g.printf("cluster: {managers: 1, data: 2, workers: 5000, indices: {logs: {}, %s}, %s}", otherIndices, aliases)
-	g.printf("groups:\n  a: {%s}\n  b: {}\n  crowd: {"+perUser+", by: username}", g.limitsOf(capacity), pick(g, 1, 1, 2))
+	g.printf("groups:\n  a: {%s}\n  b: {}\n  crowd: {"+perUser+", by: username}",
+		g.limitsOf(capacity), pick(g, 1, 1, 2))
 	for i := range groups {
 		limits, _ := g.limits()
 		g.printf("  g%d: {%s}", i, limits)

@@ -250,7 +250,10 @@ func writeFuzzSummary(w io.Writer, width int, results []*result.Result) error {
 	if known := fuzz.ExpectedFailures(results); known != nil {
 		rows = append(rows, []string{"known bugs", "expected failures of " + strings.Join(known, ", ")})
 	}
-	rows = append(rows, []string{"cannot find", "data races; races under a lock, on channels or at shutdown; REST and result bugs"})
+	rows = append(rows, []string{
+		"cannot find",
+		"data races; races under a lock, on channels or at shutdown; REST and result bugs",
+	})
 	_, err := fmt.Fprintln(w, strings.Join(columns.Lines(rows, cmp.Or(width, summaryWidth)), "\n"))
 	return err
 }

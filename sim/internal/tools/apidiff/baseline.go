@@ -53,7 +53,8 @@ func readBaseline(baseline string) (api, error) {
 			return nil, err
 		}
 		path := strings.TrimSuffix(entry.Name, exportSuffix)
-		found[path], err = gcexportdata.Read(bytes.NewReader(data), token.NewFileSet(), map[string]*types.Package{}, path)
+		imports := map[string]*types.Package{}
+		found[path], err = gcexportdata.Read(bytes.NewReader(data), token.NewFileSet(), imports, path)
 		if err != nil {
 			return nil, err
 		}

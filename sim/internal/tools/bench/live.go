@@ -45,7 +45,8 @@ func measureLive(binary string) (cost, error) {
 func measureCeiling(binary string) (cost, error) {
 	var body []byte
 	_, err := measureServer(upCommand(binary), &createIndex, func(nodes []liveNode) error {
-		response, err := http.Post("http://"+nodes[0].HTTP+searchPath, "application/json", strings.NewReader(search.body))
+		searchURL := "http://" + nodes[0].HTTP + searchPath
+		response, err := http.Post(searchURL, "application/json", strings.NewReader(search.body))
 		if err != nil {
 			return err
 		}

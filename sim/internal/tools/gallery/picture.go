@@ -286,5 +286,7 @@ func neighbours(without, with happened, colours *strings.Replacer) string {
 	}
 	d.text(left, h-4, 13, "start", "soft",
 		"Dots show the latency of alice's searches. Bars below the axis mark her failed searches.")
-	return colours.Replace(fmt.Sprintf(`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %g %g" font-family="-apple-system, Segoe UI, Helvetica Neue, Liberation Sans, Arial, sans-serif">%s</svg>`+"\n", w, h, d))
+	const document = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %g %g" ` +
+		`font-family="-apple-system, Segoe UI, Helvetica Neue, Liberation Sans, Arial, sans-serif">%s</svg>` + "\n"
+	return colours.Replace(fmt.Sprintf(document, w, h, d))
 }

@@ -69,7 +69,8 @@ var setups = []setup{
 	},
 	{
 		"canceled after 200 ms",
-		`workers: 4, queue: 20, indices: {logs: {shards: 3, takes: {mean: 50ms}}}, settings: {search.cancel_after_time_interval: 200ms}`,
+		`workers: 4, queue: 20, indices: {logs: {shards: 3, takes: {mean: 50ms}}}, ` +
+			`settings: {search.cancel_after_time_interval: 200ms}`,
 		"size: 0",
 		[]int{30, 80},
 		[]int{80},
@@ -84,7 +85,8 @@ var setups = []setup{
 }
 
 func (s *setup) file(rate int, length time.Duration) (*scenario.File, error) {
-	text := fmt.Sprintf("cluster: {managers: 1, data: 3, latency: 100us..300us, %s}\nload: {all: {rate: %d/s, for: %v, via: [d1, d2, d3], %s}}\n",
+	text := fmt.Sprintf("cluster: {managers: 1, data: 3, latency: 100us..300us, %s}\n"+
+		"load: {all: {rate: %d/s, for: %v, via: [d1, d2, d3], %s}}\n",
 		s.cluster, rate, length, s.load)
 	return scenario.Parse(s.name, []byte(text))
 }

@@ -238,7 +238,9 @@ func (l *lab) fuzz(ctx context.Context, m *mutant, seeds string) (found string, 
 var failedRun = regexp.MustCompile(`(?m)^failed +(\S+)`)
 
 // simulate runs wlmsim, and returns the first file that failed, and what it printed.
-func (l *lab) simulate(ctx context.Context, m *mutant, program string, arguments ...string) (failed string, out []byte, err error) {
+func (l *lab) simulate(
+	ctx context.Context, m *mutant, program string, arguments ...string,
+) (failed string, out []byte, err error) {
 	out, err = l.run(m, ".", exec.CommandContext(ctx, program, arguments...))
 	exit, ended := errors.AsType[*exec.ExitError](err)
 	switch {

@@ -57,7 +57,8 @@ func readMutants(root string, names []string) ([]mutant, error) {
 		}
 	}
 	if len(all) < len(names) {
-		errs = append(errs, fmt.Errorf("unknown mutant among %v: want the name of a patch in %s, or a path ending in .patch", names, folder))
+		errs = append(errs, fmt.Errorf("unknown mutant among %v: want the name of a patch in %s, or a path ending in .patch",
+			names, folder))
 	}
 	slices.SortStableFunc(all, func(a, b mutant) int { return strings.Compare(a.where(), b.where()) })
 	return all, errors.Join(errs...)
@@ -139,7 +140,8 @@ func (m *mutant) apply(root, dir string) (map[string]string, error) {
 	apply.Dir = dir
 	apply.Env = append(os.Environ(), "GIT_CEILING_DIRECTORIES="+filepath.Dir(dir)) // dir is in no repository
 	if out, err := apply.CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("%s.patch no longer applies; redo the edit and regenerate the patch with git diff -U1:\n%s", m.name, out)
+		return nil, fmt.Errorf("%s.patch no longer applies; redo the edit and regenerate the patch with git diff -U1:\n%s",
+			m.name, out)
 	}
 	return replace, nil
 }

@@ -199,7 +199,8 @@ func (s *source) inlineCall(f *ast.FuncDecl) string {
 		}
 	}
 	head := "func(" + strings.Join(parameters, ", ") + ") "
-	tail := lineDirective(s.positions.Position(f.Body.Lbrace)) + s.of(f.Body) + "(" + strings.Join(arguments, ", ") + ")"
+	directive := lineDirective(s.positions.Position(f.Body.Lbrace))
+	tail := directive + s.of(f.Body) + "(" + strings.Join(arguments, ", ") + ")"
 	if f.Type.Results == nil {
 		return head + tail + "; return"
 	}

@@ -80,7 +80,9 @@ func run(ctx context.Context, jars string, length time.Duration) error {
 	return errors.Join(countersErr, slowLogErr)
 }
 
-func watchUnderLoad(ctx context.Context, jars string, length time.Duration) (seen *survey.Cluster, played *result.Result, err error) {
+func watchUnderLoad(
+	ctx context.Context, jars string, length time.Duration,
+) (seen *survey.Cluster, played *result.Result, err error) {
 	f, err := scenario.Parse("slowlog", fmt.Appendf(nil, scenarioText, length))
 	if err != nil {
 		return nil, nil, err
@@ -94,7 +96,8 @@ func watchUnderLoad(ctx context.Context, jars string, length time.Duration) (see
 	if _, err := c.Do(ctx, 0, http.MethodPut, "/orders-v2/_alias/orders", ""); err != nil {
 		return nil, nil, err
 	}
-	if _, err := c.Do(ctx, 0, http.MethodPut, "/_cluster/settings", `{"transient": {"cluster.search.request.slowlog.threshold.trace": "0ms"}}`); err != nil {
+	const logEverySearch = `{"transient": {"cluster.search.request.slowlog.threshold.trace": "0ms"}}`
+	if _, err := c.Do(ctx, 0, http.MethodPut, "/_cluster/settings", logEverySearch); err != nil {
 		return nil, nil, err
 	}
 	f.Load[len(f.Load)-1].Index = "orders"

@@ -24,10 +24,11 @@ var (
 		"create_index": request(indexKeys.with(subject("name", "create_index")), nil),
 		"delete_index": request(subject("name", "delete_index"), nil),
 		"search":       request(searchKeys.with(singleSearchKeys), adding("search", "")),
-		"msearch":      request(searchKeys.with(keys{"searches": required, "max_concurrent": {}}), adding("search", "")),
-		"open_pit":     request(subject("id", "open_pit", "index", "keep_alive"), nil),
-		"close_pit":    request(subject("pit", "end"), nil),
-		"cancel":       action(subject("search", "end"), nil),
+		"msearch": request(searchKeys.with(keys{"searches": required, "max_concurrent": {}}),
+			adding("search", "")),
+		"open_pit":  request(subject("id", "open_pit", "index", "keep_alive"), nil),
+		"close_pit": request(subject("pit", "end"), nil),
+		"cancel":    action(subject("search", "end"), nil),
 
 		"hold": action(nodeStepKeys.with(keys{
 			"search":   {as: "only"},
