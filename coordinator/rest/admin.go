@@ -9,15 +9,17 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// access says who may use an endpoint when the node has admins. The zero value is invalid, so that
-// [newRoutes] notices an endpoint that declares none.
+// access says who may use an endpoint when [Config.Admins] is set. The zero value is invalid, so that
+// [newRoutes] can panic if an endpoint's access was left out.
 type access int
 
 const (
-	anyUser access = iota + 1 // Anyone may call it, but the handler may still use requireAdmin for some requests.
-	// adminOnly is for configuration, /_wlmsim, and whatever can end the work of other users: tasks
-	// and indices have no owner, recreating an index changes its settings, and the list of
-	// points in time has their IDs.
+	// anyUser admits every authenticated user. The handler may still call requireAdmin for some requests.
+	anyUser access = iota + 1
+	// adminOnly protects configuration changes, /_wlmsim, and the requests that could disrupt other
+	// users. Cancelling a task or deleting an index could, because neither records an owner, and a
+	// deleted index can be recreated with other settings. So could listing points in time, because
+	// anyone who knows an ID can close it.
 	adminOnly
 )
 
@@ -34,8 +36,8 @@ func CheckAdmins(admins []string, users map[string]User) error {
 
 var errUnauthorized = cluster.Errorf(unauthorized, "Unauthorized")
 
-// checkLogin authenticates a request to a node with admins. There the password belongs to the
-// user of basic auth, and only an admin may act as someone else.
+// checkLogin authenticates a request when [Config.Admins] is set. The basic auth user name and password
+// must match, and only an admin may send the headers that impersonate another user or role.
 func (g *guard) checkLogin(r *http.Request) error {
 	if name, password, _ := r.BasicAuth(); !g.authenticate(name, password) {
 		return errUnauthorized
@@ -48,7 +50,8 @@ func (g *guard) checkLogin(r *http.Request) error {
 	return nil
 }
 
-// requireAdmin returns a 403 for an authenticated request, unless its user has all permissions.
+// requireAdmin returns a 403 error if admins are configured and the request's user is not one of them.
+// It does not check the password, so the request must already be authenticated.
 func (g *guard) requireAdmin(r *http.Request, action string) error {
 	name, _, _ := r.BasicAuth()
 	if len(g.admins) == 0 || slices.Contains(g.admins, name) {

@@ -15,7 +15,8 @@ const (
 	oldDefaultGroupID = "DEFAULT_QUERY_GROUP"
 )
 
-// withOldKey wraps a handler: its response uses the old name for the list of groups.
+// withOldKey wraps a handler so that its response lists groups under "query_groups", as before
+// OpenSearch 3.0.
 func withOldKey(handler func(*call) error) func(*call) error {
 	return func(c *call) error {
 		c.groupsKey = "query_groups"
@@ -23,8 +24,7 @@ func withOldKey(handler func(*call) error) func(*call) error {
 	}
 }
 
-// oldGroupID returns the old id of a group, which differs only for the default
-// group.
+// oldGroupID returns the ID that a group had before OpenSearch 3.0. Only the default group's differs.
 func oldGroupID(id string) string {
 	if id == cluster.DefaultGroupID {
 		return oldDefaultGroupID
@@ -32,7 +32,7 @@ func oldGroupID(id string) string {
 	return id
 }
 
-// newGroupIDs replaces the old id of the default group.
+// newGroupIDs returns a copy of ids with DEFAULT_QUERY_GROUP replaced by the default group's current ID.
 func newGroupIDs(ids []string) []string {
 	ids = slices.Clone(ids)
 	for i, id := range ids {
@@ -43,7 +43,8 @@ func newGroupIDs(ids []string) []string {
 	return ids
 }
 
-// newSetting replaces the old name in the key of a setting.
+// newSetting translates a setting's key from before OpenSearch 3.0, such as wlm.query_group.x, to the
+// current wlm.workload_group.x. It returns other keys unchanged.
 func newSetting(key string) string {
 	for _, prefix := range []string{"wlm.", "node."} {
 		if rest, cut := strings.CutPrefix(key, prefix+"query_group."); cut {

@@ -9,7 +9,8 @@ import (
 //go:embed cat_columns.txt
 var realColumns string
 
-// realColumnsOf returns the columns that a _cat API has in OpenSearch, or nil if wlmsim has all.
+// realColumnsOf returns the columns that a _cat table has in OpenSearch, from cat_columns.txt. It
+// returns nil for a table that the file omits because wlmsim implements all of its columns.
 func realColumnsOf(table string) (columns []column) {
 	prefix := table + " "
 	for line := range strings.Lines(realColumns) {
@@ -54,8 +55,9 @@ func (t *table) pickColumns(names []string) []column {
 	return (&table{columns: t.columns}).pick(names).columns
 }
 
-// completeColumns adds the columns that wlmsim has no data for, so that asking for one neither
-// fails nor shifts the others, and reports those that the request uses.
+// completeColumns returns t with placeholders for the OpenSearch columns that wlmsim has no data for.
+// Without them, sorting by such a column would fail, and selecting it would shift the later columns. A
+// request that uses one gets a warning, or an error with [Config.Strict].
 func (c *call) completeColumns(t *table) (*table, error) {
 	real, placeholder := realColumnsOf(c.api.catTable), "-"
 	if c.structured() {
@@ -69,7 +71,8 @@ func (c *call) completeColumns(t *table) (*table, error) {
 		name, _, _ := strings.Cut(key, ":")
 		used = append(used, name)
 	}
-	// The cells of the copy share their text with t, so each is charged half.
+	// withColumns copies the table, but shares the cells' strings with t, so reserve only half the usual
+	// memory per cell.
 	if err := c.memory.Reserve(forResponse, len(t.rows)*len(real)*cellBytes/2); err != nil {
 		return nil, err
 	}

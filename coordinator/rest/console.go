@@ -8,8 +8,8 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// RequireLogin puts the login rules of a node in front of another handler. If the node has
-// admins, only they pass.
+// RequireLogin wraps next so that requests must authenticate as they would with a node that has this
+// config. If config.Admins is not empty, only admins are let through.
 func RequireLogin(config Config, next http.Handler) http.Handler {
 	config.fillDefaults()
 	h := &Handler{
@@ -44,7 +44,8 @@ func (c *call) redirectToPage() error {
 		return cluster.Errorf(cluster.ResourceNotFound,
 			"the live page is only available on clusters started with wlmsim up")
 	}
-	// A wildcard address is of no use to the client, so keep the host name by which it reached this node.
+	// If the page listens on a wildcard address such as 0.0.0.0, the client cannot connect to that.
+	// Redirect to the host name by which the client reached this node instead.
 	if net.ParseIP(page.Hostname()).IsUnspecified() {
 		page.Host = net.JoinHostPort((&url.URL{Host: c.r.Host}).Hostname(), page.Port())
 	}

@@ -8,10 +8,11 @@ import (
 )
 
 // These constants bound what requests can add to the cluster state. The node that receives a request
-// checks them against its own state, before it proposes the command. That keeps stored logs replayable,
-// but lets concurrent requests overshoot.
+// checks them before it proposes the command, so concurrent requests can together exceed a bound.
+// Checking in cluster.Apply would be exact, but could reject a command when a stored Raft log is
+// replayed.
 const (
-	maxShardCopies   = 200_000 // This is OpenSearch's default limit for 200 data nodes.
+	maxShardCopies   = 200_000 // OpenSearch's default of 1,000 per data node allows as many on 200 nodes.
 	maxMetadataBytes = 64 << 20
 	maxSettingName   = 1024
 )

@@ -15,7 +15,8 @@ func (c *call) checkHoldsAllowed() error {
 	return nil
 }
 
-// step returns the step in the path.
+// step returns the probe step that the URL path names. It fails if the step is unknown or holds are not
+// allowed.
 func (c *call) step() (probe.Step, error) {
 	step := probe.Step(c.vars.get("step"))
 	if err := c.checkHoldsAllowed(); err != nil {
@@ -33,7 +34,7 @@ func (c *call) hold() error {
 	if err != nil {
 		return err
 	}
-	var filter probe.Filter // the zero value matches every arrival
+	var filter probe.Filter // Without a body, the zero filter holds everything that reaches the step.
 	if _, err := c.decodeOptional(&filter); err != nil {
 		return err
 	}
@@ -46,7 +47,8 @@ func (c *call) hold() error {
 	return c.reply(acknowledged{true})
 }
 
-// release ends all holds of a step, or only the one with the given filter.
+// release handles DELETE /_wlmsim/holds/{step}, which resumes the goroutines paused at a step. If the
+// body has a filter, only the hold that was created with that filter is removed.
 func (c *call) release() error {
 	step, err := c.step()
 	if err != nil {
@@ -95,7 +97,7 @@ func (c *call) listHolds() error {
 	return c.reply(map[string]any{"holds": held})
 }
 
-// heldStep is a step with a hold, and the events that it blocks.
+// heldStep is the JSON for a probe step that has a hold. Parked lists the goroutines paused there.
 type heldStep struct {
 	Step   probe.Step     `json:"step"`
 	Parked []parkedSearch `json:"parked"`

@@ -11,8 +11,8 @@ var indexMetrics = strings.Fields(`
 	_all completion docs fielddata flush get indexing merge query_cache recovery refresh request_cache
 	search segments store translog warmer`)
 
-// checkMetrics returns an error for requested metrics that OpenSearch does not know, and reports
-// those that are not simulated.
+// checkMetrics returns an error if a requested metric is unknown to OpenSearch. Known metrics that are
+// not simulated get a warning, or an error with [Config.Strict].
 func (c *call) checkMetrics(what string, requested, known []string, simulated ...string) error {
 	unknown := slices.DeleteFunc(slices.Clone(requested), func(m string) bool { return slices.Contains(known, m) })
 	if len(unknown) > 0 {
@@ -33,9 +33,10 @@ type indicesStats struct {
 	} `json:"status_counter"`
 }
 
-// searchStats counts searches of shards, and on a node also those that it coordinates.
-// Loading hits takes no time here, and there are no suggestions.
-// A scroll or a point in time counts once per shard, and in its total once it has ended.
+// searchStats is the "search" section of _stats and _nodes/stats. It counts shard-level operations,
+// except for Request, which counts the searches that a node coordinates. The fetch time and the suggest
+// counters are always 0. A scroll or point in time counts once per shard: in *_current while it is open,
+// and in *_total afterwards.
 type searchStats struct {
 	OpenContexts  int           `json:"open_contexts"`
 	Queries       uint64        `json:"query_total"`
@@ -56,7 +57,7 @@ type searchStats struct {
 	Request       *requestStats `json:"request,omitzero"`
 }
 
-// add adds the searches of an index on a node.
+// add adds the counters that one node reports for one index.
 func (s *searchStats) add(n ShardSearches) {
 	s.Queries += n.Total
 	s.QueryMillis += n.Time.Milliseconds()

@@ -24,7 +24,7 @@ const (
 // first four affect only _list.
 var statsParams = []string{"size", "next_token", "sort", "order", "timeout"}
 
-// page selects a page of a list.
+// page has the pagination and sort parameters of a _list/wlm_stats request.
 type page struct {
 	size    int
 	token   string
@@ -45,9 +45,9 @@ func (c *call) page() (*page, error) {
 	}, nil
 }
 
-// listRow is a group on a node.
+// listRow is one row of _list/wlm_stats: the statistics of one workload group on one node.
 type listRow struct {
-	node  string // This is the node's ID, not its name.
+	node  string // node is the node's ID, not its name.
 	group *wlm.GroupStats
 }
 
@@ -105,8 +105,8 @@ func (c *call) listStats() error {
 	return c.reply(plainText(text))
 }
 
-// withSeparators puts a "|" cell between the cells of a row. As in OpenSearch, these are columns of
-// their own, even in JSON.
+// withSeparators puts a "|" cell between the cells of a row. As in OpenSearch, the separators are real
+// columns, which appear even in JSON output.
 func withSeparators(cells []any) (row []any) {
 	for i, cell := range cells {
 		if i > 0 {
@@ -117,8 +117,8 @@ func withSeparators(cells []any) (row []any) {
 	return row
 }
 
-// listOf returns the table of some rows. A counter that only some profiles have, such as
-// TOTAL_WOULD_THROTTLE, gets a column if one of the rows has it.
+// listOf builds the table of _list/wlm_stats. Some counters, such as TOTAL_WOULD_THROTTLE, exist only in
+// some profiles (simulated OpenSearch versions). Such a counter gets a column if any row has it.
 func listOf(rows []listRow) *table {
 	counters := groupstats.Of(wlm.GroupStats{})
 	for _, r := range rows {
@@ -143,7 +143,7 @@ func listOf(rows []listRow) *table {
 			if !counter.Absent {
 				cells = append(cells, counter.Value)
 			} else if !counters[i].Absent {
-				cells = append(cells, "NA") // Another node's profile has this counter.
+				cells = append(cells, "NA") // The column exists, but this row's node lacks the counter.
 			}
 		}
 		t.add(withSeparators(append(cells, wlm.JavaDouble(g.CPU.Current), wlm.JavaDouble(g.Memory.Current)))...)
@@ -151,7 +151,7 @@ func listOf(rows []listRow) *table {
 	return t
 }
 
-// listPage is the JSON of a page. The last page is only the array of rows.
+// listPage is the JSON of a page that has a next page. The last page is sent as a bare array of rows.
 type listPage struct {
 	Next string   `json:"next_token"`
 	Rows []object `json:"wlm_stats"`
@@ -174,8 +174,8 @@ func (p *page) cut(rows []listRow) (_ []listRow, next string, err error) {
 	return rest, p.tokenAfter(rest[p.size-1], len(rows), sum), nil
 }
 
-// digest returns a hash of the nodes and groups of the rows, independent of their
-// order.
+// digest hashes the node and group IDs of the rows, independent of their order. A pagination token
+// includes the hash, to detect that the set of rows has changed between pages.
 func digest(rows []listRow) string {
 	keys := make([]string, len(rows))
 	for i, r := range rows {
@@ -186,8 +186,8 @@ func digest(rows []listRow) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// tokenAfter returns the token of the page after a row: in base64, the row's node
-// and group, the number of rows, their digest, and the order.
+// tokenAfter returns the next_token for the page that follows the row last. The token is the base64 of
+// that row's node and group IDs, the total number of rows, their digest, and the sort order.
 func (p *page) tokenAfter(last listRow, rows int, sum string) string {
 	order, by := "ASC", "NODE_ID"
 	if p.desc {

@@ -16,7 +16,7 @@ import (
 // routeCounts counts the responses of a route by the first digit of their status.
 type routeCounts struct {
 	byClass   [6]atomic.Uint64
-	throttled atomic.Uint64 // This counts the 429s, which are also in the class 4xx.
+	throttled atomic.Uint64 // throttled counts the 429s, which byClass[4] also includes.
 }
 
 func (n *routeCounts) add(status int) {
@@ -31,7 +31,7 @@ func (n *routeCounts) add(status int) {
 // searchCounts are the counters behind [SearchStatus].
 type searchCounts struct{ success, userError, systemFailure atomic.Uint64 }
 
-// Searches returns the number of searches that came in here, by status.
+// Searches returns the number of searches that this handler has received, by response status.
 func (h *Handler) Searches() SearchStatus {
 	n := &h.searches
 	return SearchStatus{n.success.Load(), n.userError.Load(), n.systemFailure.Load()}
@@ -53,8 +53,8 @@ func (n *searchCounts) add(err error) {
 	}
 }
 
-// showMetrics returns the metrics in Prometheus' text format. They are collected
-// here and not during searches, which would slow those down.
+// showMetrics handles /_wlmsim/metrics, in Prometheus' text format. The Prometheus metrics are built on
+// each scrape, so that searches do not pay for updating them.
 func (c *call) showMetrics() error {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collector{c.Handler})
@@ -71,11 +71,11 @@ func (c *call) showMetrics() error {
 	return c.reply(plainText(text.String()))
 }
 
-// collector collects a node's metrics. No label contains a user.
+// collector collects a node's Prometheus metrics. User names never appear in labels.
 type collector struct{ h *Handler }
 
-// Describe implements [prometheus.Collector]. It sends nothing, since the labels
-// change with the groups.
+// Describe implements [prometheus.Collector]. It sends no descriptors, which makes this an unchecked
+// collector, because the set of metrics changes as workload groups come and go.
 func (collector) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements [prometheus.Collector].

@@ -6,39 +6,45 @@ import (
 	"github.com/wlmsim/wlmsim/coordinator"
 )
 
-// A mixed search covers both indices with stored documents and indices with made-up hits. It
-// returns the documents first, then the made-up hits. Those have no fields to query or sort by and
-// no place in a reader, so a search that needs either leaves them out, with a warning.
+// An index returns either stored documents, which clients have written, or synthetic hits, which data
+// nodes generate. A mixed search covers indices of both kinds, and returns the stored documents first.
+// Synthetic hits have no fields, and a documents.Reader cannot hold them. So if such a search has a
+// query, a sort, a scroll or a point in time, it omits the synthetic hits, with a warning.
 
-// requestOf returns the coordinator's request for a search, and records whether it is mixed.
+// requestOf returns the request to send to the coordinator for a search. It sets s.mixed if the response
+// may have to combine stored documents with synthetic hits.
 func (c *call) requestOf(s *search) coordinator.Request {
 	r := s.request
 	if c.config.Documents == nil || r.ScrollID != "" {
 		return r
 	}
-	stored, madeUp := c.splitIndices(&r)
-	// A remote index may be of either kind, which is known only once its cluster has responded.
+	stored, synthetic := c.splitIndices(&r)
+	// Whether a remote index has stored documents is known only once its cluster responds, so always ask
+	// for them in a cross-cluster search.
 	r.WantDocuments = mayCrossClusters(r.Index)
-	if !r.WantDocuments && (stored == nil || madeUp == nil) {
+	if !r.WantDocuments && (stored == nil || synthetic == nil) {
 		return r
 	}
-	if w := &s.wanted; w.Query != nil || w.Sort != nil || w.PostFilter != nil || r.Scroll > 0 || r.PointID != "" {
+	if w := &s.documentSearch; w.Query != nil || w.Sort != nil || w.PostFilter != nil || r.Scroll > 0 || r.PointID != "" {
 		if r.WantDocuments {
 			return r // addRemoteViews warns if synthetic hits are left out.
 		}
-		for _, name := range madeUp {
+		for _, name := range synthetic {
 			c.note("index [" + name + "]: it has no documents, and its synthetic hits are omitted")
 		}
 		return r
 	}
 	s.mixed = true
 	r.Stored = stored
-	r.From, r.Size = 0, r.From+r.Size // the page is cut out once the documents are counted
+	// Synthetic hits follow the stored documents, so their offset depends on how many documents match.
+	// Request them from offset 0, and let appendSynthetic select the page.
+	r.From, r.Size = 0, r.From+r.Size
 	return r
 }
 
-// splitIndices returns the names of the indices of a search, by where their hits come from.
-func (c *call) splitIndices(r *coordinator.Request) (stored, madeUp []string) {
+// splitIndices divides the local indices of a search into those with stored documents and those with
+// synthetic hits. It returns nothing if the search names just one index.
+func (c *call) splitIndices(r *coordinator.Request) (stored, synthetic []string) {
 	state := c.config.Cluster.State()
 	expression := r.Index
 	if state.Index(expression) != nil {
@@ -53,20 +59,21 @@ func (c *call) splitIndices(r *coordinator.Request) (stored, madeUp []string) {
 		if c.config.Documents.Has(x) {
 			stored = append(stored, x.Name)
 		} else {
-			madeUp = append(madeUp, x.Name)
+			synthetic = append(synthetic, x.Name)
 		}
 	}
-	return stored, madeUp
+	return stored, synthetic
 }
 
-// appendMadeUp fills a page of documents with made-up hits. All have the score of match_all.
-func (a *hitsAnswer) appendMadeUp(madeUp hitsAnswer, from, size int) {
-	first := min(max(0, from-int(a.count)), len(madeUp.Hits))
-	last := min(first+size-len(a.Hits), len(madeUp.Hits))
-	for _, hit := range madeUp.Hits[first:last] {
+// appendSynthetic fills the rest of a page of stored documents with synthetic hits. from and size refer
+// to the combined list. Each added hit gets the score 1, which match_all also gives the documents.
+func (a *hitsAnswer) appendSynthetic(synthetic hitsAnswer, from, size int) {
+	first := min(max(0, from-int(a.count)), len(synthetic.Hits))
+	last := min(first+size-len(a.Hits), len(synthetic.Hits))
+	for _, hit := range synthetic.Hits[first:last] {
 		hit.Score = new(float32(1))
 		a.Hits = append(a.Hits, hit)
 		a.MaxScore = hit.Score
 	}
-	a.count += madeUp.count
+	a.count += synthetic.count
 }

@@ -7,15 +7,15 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// Pool is a node's pool of workers that search its shards.
+// Pool has the size and statistics of a node's search thread pool.
 type Pool struct {
-	Workers, Queue      int // These are the configured number of workers and the queue's capacity.
-	Active, Queued      int // These count the busy workers and the queued tasks.
+	Workers, Queue      int // Workers is the configured pool size, and Queue the queue's capacity.
+	Active, Queued      int // Active counts the busy workers, and Queued the waiting tasks.
 	Rejected, Completed uint64
 }
 
-// processors returns the number of processors for which OpenSearch would choose
-// this pool size: it uses 3/2 * processors + 1 workers.
+// processors estimates a number of processors from the pool size, by inverting OpenSearch's default of
+// processors * 3/2 + 1 workers.
 func (p *Pool) processors() int { return max(1, (p.Workers-1)*2/3) }
 
 // infoMetrics are the metrics of _nodes, and statMetrics those of _nodes/stats.
@@ -58,7 +58,7 @@ func (c *call) nodes() error {
 	stats, _ := c.config.Cluster.NodeStats(ctx, names, nil)
 	nodes := map[string]*nodeAnswer{}
 	for i := range live {
-		var pool *Pool // It stays nil if the node did not respond.
+		var pool *Pool // pool stays nil if the node did not respond.
 		if at := slices.IndexFunc(stats, func(n NodeStats) bool { return n.ID == live[i].ID }); at >= 0 {
 			pool = &stats[at].Pool
 		}
@@ -80,8 +80,8 @@ func (c *call) liveNodes(asked []string) []Member {
 	})
 }
 
-// nodeAnswer is a node in the responses of several routes. Each sets only some
-// fields.
+// nodeAnswer describes a node in the responses of _nodes, _nodes/stats, _tasks and _cluster/state. Each
+// of these routes sets only some of the fields.
 type nodeAnswer struct {
 	Timestamp        int64                 `json:"timestamp,omitzero"`
 	Name             string                `json:"name"`
@@ -134,8 +134,8 @@ func newNodeAnswer(m *Member) *nodeAnswer {
 	}
 }
 
-// nodeInfo returns a node for _nodes, which clients use for sniffing. A node that did not
-// answer has no operating system and no pool.
+// nodeInfo returns a node's entry in _nodes, from which clients discover nodes (sniffing). pool is nil
+// if the node did not respond; the sections os and thread_pool are then omitted.
 func (c *call) nodeInfo(m *Member, pool *Pool, metrics []string) *nodeAnswer {
 	n := newNodeAnswer(m)
 	n.Version, n.BuildType, n.BuildHash = c.config.Version, buildType, buildHash

@@ -29,15 +29,16 @@ func (c *call) parseQuery(route *route) error {
 	}
 	for _, name := range names {
 		query[name] = query[name][len(query[name])-1:]
-		// checkParam knows sort, order and size as paging parameters, but some routes use those names
-		// for something else.
+		// checkParam validates sort, order and size as the paging parameters of _list/wlm_stats. Skip it
+		// on routes where those names mean something else.
 		searchSort := name == "sort" && route.accepts("q")
 		templateOrder := name == "order" && !route.accepts("sort")
 		tableUnit := name == "size" && route.accepts("h")
 		if searchSort || templateOrder || tableUnit {
 			continue
 		}
-		// Only a document read has its preference checked here. A search must be admitted first.
+		// Validate preference here only on the routes that get documents, which are those that accept
+		// realtime. For a search, the coordinator validates it after admission.
 		if name == "preference" && !route.accepts("realtime") {
 			continue
 		}
@@ -114,7 +115,7 @@ func checkParam(name, value string) (err error) {
 	return err
 }
 
-// invalidPage returns the error for a parameter of a list of statistics.
+// invalidPage returns OpenSearch's error for an invalid sort or order parameter of the WLM statistics.
 func invalidPage(name, allowed, cause string) error {
 	return &detailedError{
 		err:      cluster.Errorf(parseException, "Invalid value for '%s'. Allowed: %s", name, allowed),
@@ -140,7 +141,8 @@ func checkNumber(name, value string) error {
 	return nil
 }
 
-// flag returns a boolean parameter; one without a value is true.
+// flag returns a boolean query parameter, or fallback if it is absent. A parameter without a value, as
+// in ?pretty, is true.
 func (c *call) flag(name string, fallback bool) bool {
 	if !c.query.Has(name) {
 		return fallback
@@ -153,7 +155,7 @@ func (c *call) number(name string, fallback int) int {
 	if !c.query.Has(name) {
 		return fallback
 	}
-	n, _ := strconv.Atoi(c.query.Get(name)) // parseQuery has validated it.
+	n, _ := strconv.Atoi(c.query.Get(name)) // parseQuery has validated the value.
 	return n
 }
 
@@ -162,7 +164,7 @@ func (c *call) duration(name string, fallback time.Duration) time.Duration {
 	if !c.query.Has(name) {
 		return fallback
 	}
-	d, _ := cluster.ParseTime(c.query.Get(name)) // parseQuery has validated it.
+	d, _ := cluster.ParseTime(c.query.Get(name)) // parseQuery has validated the value.
 	return d
 }
 

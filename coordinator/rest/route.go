@@ -24,15 +24,15 @@ type methods = map[string]struct {
 type route struct {
 	Route
 	*api
-	segments []string // This is Pattern, split at its slashes.
-	number   int      // This is the route's position in the table.
+	segments []string // segments is Pattern, split at its slashes.
+	number   int      // number is the route's index in Handler.routes and Handler.counts.
 }
 
 // commonParams are accepted by every route. error_trace has no effect, since
 // errors have no stack traces here.
 var commonParams = []string{"error_trace", "filter_path", "format", "human", "pretty"}
 
-// vars are the variable segments of a path.
+// vars maps the variables of a route's pattern, such as {index}, to their values in a request's path.
 type vars map[string]string
 
 func (v vars) get(name string) string { return v[name] }
@@ -53,8 +53,9 @@ func (h *Handler) find(u *url.URL) (*route, vars) {
 	return nil, nil
 }
 
-// match returns the variable segments of a path if it matches the pattern. A
-// variable first segment is an index name, which never starts with an underscore.
+// match reports whether a path matches the route's pattern, and returns the values of its variables. A
+// variable in the first segment is an index name, so it matches nothing that starts with an underscore,
+// except _all.
 func (r *route) match(path []string) (vars, bool) {
 	if len(path) != len(r.segments) {
 		return nil, false
@@ -117,8 +118,8 @@ func (a *api) paramNames() []string {
 	return slices.Compact(names)
 }
 
-// accepts reports whether a route has a parameter. As in OpenSearch, that includes the variable
-// segments of the path, which take precedence.
+// accepts reports whether the route allows a query parameter. As in OpenSearch, the name of a path
+// variable such as {index} is allowed too, although the value in the path takes precedence.
 func (r *route) accepts(param string) bool {
 	return slices.Contains(r.Params, param) ||
 		slices.Contains(commonParams, param) ||

@@ -10,8 +10,8 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// The attributes of a rule. OpenSearch has the dotted names only as filters of a
-// listing; in a body they get a warning.
+// These are the attributes that a rule can match on. OpenSearch accepts the dotted names only as query
+// parameters that filter a list of rules. wlmsim also accepts them in a rule's body, with a warning.
 const (
 	attributeIndex    = "index_pattern"
 	attributeUsername = "principal.username"
@@ -21,8 +21,8 @@ const (
 // RulesPage is the maximum number of rules in a response.
 const RulesPage = 50
 
-// ruleBody is the body of a create or an update. id and updated_at are ignored,
-// so a client can send a rule back that it has read.
+// ruleBody is the body of a request that creates or updates a rule. id and updated_at are accepted and
+// ignored, so that a client can send back a rule that it has read.
 type ruleBody struct {
 	ID            jsontext.Value `json:"id"`
 	UpdatedAt     jsontext.Value `json:"updated_at"`
@@ -39,14 +39,15 @@ type principalBody struct {
 	Roles     []string `json:"role"`
 }
 
-// replacement returns p with empty lists in place of missing ones. Users and roles form one attribute,
-// which an update replaces as a whole, and a nil list would mean "no change".
+// replacement returns p with empty lists in place of nil ones, for an update. An update replaces the
+// principal as a whole, so a list that the client omitted must be cleared, but UpdateRule would treat
+// nil as "no change".
 func (p *principalBody) replacement() principalBody {
 	return principalBody{append([]string{}, p.Usernames...), append([]string{}, p.Roles...)}
 }
 
-// ruleBody parses the rule in the request's body. It checks for empty strings,
-// since they would mean no change in an update.
+// ruleBody parses the rule in the request's body. It rejects an empty description or workload group
+// here, because UpdateRule would treat "" as "no change".
 func (c *call) ruleBody() (*cluster.Rule, error) {
 	var body ruleBody
 	if err := c.decode(&body); err != nil {
@@ -98,7 +99,7 @@ func (c *call) rulePrincipal(body *ruleBody) (none principalBody, err error) {
 	return principalBody{body.Usernames, body.Roles}, nil
 }
 
-// withoutRepeats removes duplicates in place and keeps the order, because an attribute is a set.
+// withoutRepeats removes duplicates in place, preserving order. The values of a rule attribute are a set.
 func withoutRepeats(values []string) []string {
 	seen := map[string]bool{}
 	return slices.DeleteFunc(values, func(v string) bool {
@@ -199,8 +200,9 @@ func (c *call) matchesQuery(r *cluster.Rule) bool {
 
 // rulesAnswer is a page of rules.
 type rulesAnswer struct {
-	Rules       []ruleAnswer `json:"rules"`
-	SearchAfter []string     `json:"search_after,omitzero"` // If more rules follow, this has the page's last ID.
+	Rules []ruleAnswer `json:"rules"`
+	// SearchAfter has the ID of the page's last rule if more rules follow.
+	SearchAfter []string `json:"search_after,omitzero"`
 }
 
 type ruleAnswer struct {
@@ -217,7 +219,7 @@ type principalPattern struct {
 	Roles     []string `json:"role,omitempty"`
 }
 
-// IsZero reports whether the rule has no attribute of the principal.
+// IsZero reports whether the rule names neither users nor roles. The JSON then omits "principal".
 func (p principalPattern) IsZero() bool { return p.Usernames == nil && p.Roles == nil }
 
 func newRuleAnswer(r *cluster.Rule) ruleAnswer {

@@ -39,24 +39,24 @@ func invalid(messages ...string) error {
 	return cluster.Errorf(actionValidation, "%s", text)
 }
 
-// pageBody is a request for the next page of a scroll.
-type pageBody struct {
+// nextPageBody is the body of a request for the next page of a scroll.
+type nextPageBody struct {
 	ScrollID string    `json:"scroll_id"`
 	Scroll   keepAlive `json:"scroll"`
 }
 
-// clearBody contains the scrolls to close.
-type clearBody struct {
+// clearScrollBody is the body of DELETE /_search/scroll.
+type clearScrollBody struct {
 	ScrollID names `json:"scroll_id"`
 }
 
-// freeBody contains the points in time to close.
-type freeBody struct {
+// deletePITBody is the body of DELETE /_search/point_in_time.
+type deletePITBody struct {
 	PointID names `json:"pit_id"`
 }
 
-// scrollID returns the scroll ids of the query string or the path. Those of the
-// body take precedence.
+// scrollID returns the comma-separated scroll IDs from the query string or else the path. Callers use
+// them only if the body has no scroll_id.
 func (c *call) scrollID() string {
 	return cmp.Or(c.query.Get("scroll_id"), c.vars.get("scroll_id"))
 }
@@ -71,12 +71,14 @@ func (k *keepAlive) UnmarshalJSON(text []byte) error {
 	return err
 }
 
-// renewal converts the keep-alive of a request to a positive one, because zero means "not set". A value
-// of 0 or -1 thus extends nothing, like any value shorter than the current keep-alive.
+// renewal converts the keep-alive that a client sent for an open scroll or point in time. It raises 0
+// and -1 to one nanosecond, because a zero keepAlive means that the client sent none. That does not
+// expire the context, since a renewal never shortens the current keep-alive.
 func renewal(d time.Duration) keepAlive { return keepAlive(max(d, time.Nanosecond)) }
 
-// checkKeepAlive rejects a keep-alive that is not positive in a request that opens a context. With 0,
-// OpenSearch keeps the context until its next periodic cleanup, but here it would expire at once.
+// checkKeepAlive rejects a keep-alive of zero or less in a request that opens a scroll or point in time.
+// OpenSearch would keep such a search context until its next periodic cleanup, but here it would expire
+// at once.
 func (c *call) checkKeepAlive(name string) error {
 	if c.query.Has(name) && c.duration(name, 0) <= 0 {
 		return errNotSimulated("["+name+"] of "+shorten(c.query.Get(name)), "use a time value greater than 0")
@@ -86,7 +88,7 @@ func (c *call) checkKeepAlive(name string) error {
 
 // nextPage returns the next page of a scroll.
 func (c *call) nextPage() error {
-	page := pageBody{ScrollID: c.scrollID()}
+	page := nextPageBody{ScrollID: c.scrollID()}
 	if c.query.Has("scroll") {
 		page.Scroll = renewal(c.duration("scroll", 0))
 	}
@@ -113,8 +115,9 @@ func (c *call) nextPage() error {
 	return c.reply(answer)
 }
 
-// endScroll handles a page without a keep-alive, which is meant to be the last. OpenSearch returns
-// no ID, and frees the context if the scroll has only one.
+// endScroll handles a scroll request without a keep-alive, which asks for a final page. As in
+// OpenSearch, the response has no scroll ID, and the scroll is freed immediately only if it covers a
+// single shard.
 func (c *call) endScroll(page *searchAnswer) {
 	if page.Shards.Total == 1 {
 		c.freeScroll(page.ScrollID)
@@ -122,7 +125,7 @@ func (c *call) endScroll(page *searchAnswer) {
 	page.ScrollID = ""
 }
 
-// freeScroll closes a scroll, also if the client has disconnected.
+// freeScroll closes a scroll, even if the client has disconnected.
 func (c *call) freeScroll(id string) {
 	// If this fails, the scroll expires by itself.
 	_, _ = c.config.Contexts.ClearScrolls(context.WithoutCancel(c.r.Context()), []string{id})
@@ -131,7 +134,7 @@ func (c *call) freeScroll(id string) {
 
 // clearScroll closes scrolls. It needs no permit.
 func (c *call) clearScroll() error {
-	body := clearBody{ScrollID: list(c.scrollID())}
+	body := clearScrollBody{ScrollID: list(c.scrollID())}
 	if _, err := c.decodeOptional(&body); err != nil {
 		return err
 	}
@@ -164,7 +167,7 @@ type clearedAnswer struct {
 	Freed     int  `json:"num_freed"`
 }
 
-// openPoint opens a point in time. It needs no permit; searches of the point do.
+// openPoint opens a point in time. Opening needs no permit, but the searches that use it can be throttled.
 func (c *call) openPoint() error {
 	if !c.query.Has("keep_alive") {
 		return invalid("keep alive not specified")
@@ -197,11 +200,13 @@ func (c *call) openPoint() error {
 		_, _ = c.config.Contexts.FreePoints(context.WithoutCancel(c.r.Context()), []string{p.ID})
 		return err
 	}
-	c.mayHaveWritten = true // A 429 in place of this response would lose the ID.
+	// The point in time is now open. If the circuit breaker replaced this response with a 429, the
+	// client would never learn the ID that it needs to close it.
+	c.mayHaveWritten = true
 	return c.reply(pointAnswer{p.ID, p.Shards, p.Created.UnixMilli()})
 }
 
-// openReader keeps the stored documents of a new point in time, if it has any.
+// openReader saves a snapshot of the stored documents that a new point in time covers, if there are any.
 func (c *call) openReader(p *coordinator.Point, options cluster.IndexOptions) error {
 	reader := c.readerOf(&coordinator.Request{Index: c.vars.get("index"), Options: options})
 	if err := importDocuments(&reader, p.Documents); err != nil || reader.Views == nil {
@@ -211,20 +216,22 @@ func (c *call) openReader(p *coordinator.Point, options cluster.IndexOptions) er
 	return c.config.Documents.TryOpen(id, reader, c.duration("keep_alive", 0))
 }
 
-// checkReader returns an error if a scroll or a point in time has lost its stored documents,
-// although a data node still has a context. Synthetic hits must not take their place.
+// checkReader returns a "no search context" error if the store has dropped the snapshot of a scroll or
+// point in time that is still open on a data node. Without this check, the client would get synthetic
+// hits in place of its documents.
 func (c *call) checkReader(r *coordinator.Request, reader documents.Reader) error {
 	if c.config.Documents == nil || r.ScrollID+r.PointID == "" || reader.Views != nil || reader.Result != nil {
 		return nil
 	}
 	contexts, err := wire.ParseContexts(cmp.Or(r.ScrollID, r.PointID))
 	if err != nil {
-		return nil // the searcher has accepted the ID
+		return nil // Validating the ID is up to the Searcher, which has accepted it.
 	}
 	state := c.stateForEstimates()
 	for _, shard := range contexts.Shards {
-		// Only an index created with a mapping has always had stored documents. Any other may still
-		// have been synthetic when the context was opened.
+		// An index that was created with a mapping has always used the store, so its snapshot must have
+		// been lost. Any other index may have had only synthetic hits, and thus no snapshot, when the
+		// context was opened.
 		if x := state.Index(shard.Index); x != nil && x.Mapping != "" {
 			id := shorten(string(contexts.ID))
 			return allShardsFailed(x, cluster.Errorf(wire.ContextMissing, "No search context found for id [%s]", id))
@@ -241,7 +248,7 @@ type pointAnswer struct {
 
 // freePoints closes the points in time in the body.
 func (c *call) freePoints() error {
-	var body freeBody
+	var body deletePITBody
 	if _, err := c.decodeOptional(&body); err != nil {
 		return err
 	}

@@ -30,8 +30,8 @@ func unrecognized(path, what string, unknown, known []string) error {
 		shorten(path), what, strings.Join(parts, ", "))
 }
 
-// similarNames returns the known names with a similarity of more than one half,
-// the most similar first.
+// similarNames returns the known names whose edit distance from name is less than half the length of the
+// longer of the two. The most similar comes first.
 func similarNames(name string, known []string) []string {
 	if len(name) > maxShown {
 		return nil

@@ -10,28 +10,33 @@ import (
 type api struct {
 	// patterns are the paths. A segment in braces is a variable.
 	patterns []string
-	// reserved are words that no variable matches, because OpenSearch has another API at that path.
+	// reserved lists words that a path variable must not match, because they name another OpenSearch
+	// API, as hot_threads does in /_nodes/hot_threads.
 	reserved []string
 	handlers methods
 
-	// A request may have the query parameters of these four lists, and [commonParams].
-	params   []string           // These are left to the handlers.
-	inert    []string           // These cannot change the response of a simulated cluster.
-	skipped  []unsimulatedParam // These get a warning.
-	rejected []unsimulatedParam // These get an error: ignoring them would change more than the client asked for.
+	// A query parameter is unknown, and gets a 400, unless it is in one of these four lists, is in
+	// [commonParams], or names a path variable.
+	params  []string           // params are left for the handler to interpret.
+	inert   []string           // inert parameters are ignored silently: they cannot matter in a simulation.
+	skipped []unsimulatedParam // skipped parameters are ignored with a warning.
+	// rejected parameters fail the request, because ignoring one, such as max_docs of a delete by query,
+	// could change data in a way that the client did not ask for.
+	rejected []unsimulatedParam
 
-	// onlyReads says that not even a POST changes the indices in the path.
+	// onlyReads marks an API, such as _search, that changes no index even when it is called with POST.
 	onlyReads bool
 	// listsIndices says that a GET describes indices or shards, and so must reserve memory for each.
 	listsIndices bool
-	// anyContentType accepts a body that is not declared as JSON, as curl -d sends it.
+	// anyContentType disables the Content-Type check, so that a plain curl -d works.
 	anyContentType bool
 	// rejectsMinimizedPIT makes ccs_minimize_roundtrips=true invalid for a search in a point in time.
 	rejectsMinimizedPIT bool
-	// catTable is the name under which cat_columns.txt lists OpenSearch's columns. It is empty
-	// if wlmsim has all of them.
+	// catTable is the name of this _cat table in cat_columns.txt, which lists OpenSearch's columns. It
+	// is empty if wlmsim implements all of the table's columns.
 	catTable string
-	// noteOnWrite is the warning for a PUT or POST that OpenSearch supports here and wlmsim does not.
+	// noteOnWrite is a warning to send with the 405 for a PUT or POST. It is set where OpenSearch
+	// supports those methods and wlmsim does not.
 	noteOnWrite string
 }
 
@@ -53,8 +58,8 @@ func currentAPIs() []api {
 	)
 }
 
-// routesOf returns the routes, which all nodes share; alias adds those of workload groups
-// under their old name.
+// routesOf returns the route table, which is built once and shared by all nodes of the process. If alias
+// is set, it includes the /_wlm/query_group routes from before OpenSearch 3.0.
 func routesOf(alias bool) []*route {
 	if alias {
 		return routesWithQueryGroups()

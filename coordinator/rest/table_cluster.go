@@ -62,7 +62,7 @@ func clusterAPIs() []api {
 			},
 			params: slices.Concat(changeParams, []string{"flat_settings", "include_defaults", "local"}),
 		},
-		// The statistics come before /_nodes/{node}, which would take "stats" for the name of a node.
+		// /_nodes/stats must precede /_nodes/{node}, which would otherwise match "stats" as a node name.
 		{
 			patterns: []string{
 				"/_nodes/stats", "/_nodes/stats/{metric}", "/_nodes/{node}/stats",

@@ -6,7 +6,8 @@ var (
 	metadataParams = slices.Concat(indexParams, changeParams, []string{
 		"index", "local", "flat_settings", "include_defaults", "wait_for_active_shards",
 	})
-	// templateParams need no warning of their own, since the template itself gets one.
+	// templateParams are ignored silently, because a request that writes a template already gets a
+	// warning that the whole template is ignored.
 	templateParams = []string{"cause", "flat_settings", "local", "order"}
 )
 

@@ -21,7 +21,8 @@ func searchAPIs() []api {
 				"GET":  {anyUser, (*call).runSearch},
 				"POST": {anyUser, (*call).runSearch},
 			},
-			// The handler warns of skippedParams itself, together with their equivalents in the body.
+			// skippedParams are listed under params, not skipped, because the handler warns about them
+			// itself, along with the ignored fields of the body.
 			params: slices.Concat(selectParams, sourceParams, skippedParams, []string{
 				"ccs_minimize_roundtrips", "q", "from", "size", "timeout", "allow_partial_search_results",
 				"track_total_hits", "rest_total_hits_as_int", "typed_keys", "scroll", "preference",

@@ -21,9 +21,9 @@ func simulatorAPIs() []api {
 		{
 			patterns: []string{"/_wlmsim/throttle", "/_wlmsim/refuse"},
 			handlers: methods{
-				"GET":    {adminOnly, (*call).getTrouble},
-				"PUT":    {adminOnly, (*call).putTrouble},
-				"DELETE": {adminOnly, (*call).endTrouble},
+				"GET":    {adminOnly, (*call).getInjectedFailure},
+				"PUT":    {adminOnly, (*call).putInjectedFailure},
+				"DELETE": {adminOnly, (*call).endInjectedFailure},
 			},
 			anyContentType: true,
 		},

@@ -12,8 +12,8 @@ import (
 // cancelReason is OpenSearch's reason for tasks that a client cancels.
 const cancelReason = "by user request"
 
-// taskQuery parses the parameters that select tasks. found is false if they match
-// no node.
+// taskQuery parses the query parameters that select tasks. found is false if the parameter nodes is
+// given but matches no node.
 func (c *call) taskQuery() (q TaskQuery, nodes []string, found bool, err error) {
 	q.Actions = list(c.query.Get("actions"))
 	if err := q.Check(); err != nil {
@@ -34,9 +34,9 @@ const (
 	completionTimeout = 30 * time.Second // OpenSearch waits this long for tasks to end.
 )
 
-// withTimeout returns a context for requests to other nodes, with the client's
-// timeout or the default. A timeout of -1 means none. wait reports whether the
-// request waits for tasks to end.
+// withTimeout returns a context for requests to other nodes, which ends after the client's timeout
+// parameter; -1 means no timeout. Callers set wait if the request waits for tasks to end, which selects
+// a longer default.
 func (c *call) withTimeout(wait bool) (context.Context, context.CancelFunc) {
 	limit := nodeTimeout
 	if wait {
@@ -55,8 +55,8 @@ func (c *call) askTasks(nodes []string, q TaskQuery) ([]NodeTasks, []NodeFailure
 	return c.visibleTasks(ctx, nodes, q)
 }
 
-// visibleTasks returns tasks as the sender may see them. Whoever has the ID of a scroll can read
-// and close it, so only admins get it.
+// visibleTasks lists or cancels tasks, and hides the scroll IDs in their descriptions from users who are
+// not admins. Anyone who knows a scroll's ID could read or close that scroll.
 func (c *call) visibleTasks(ctx context.Context, nodes []string, q TaskQuery) ([]NodeTasks, []NodeFailure) {
 	responses, failures := c.config.Cluster.Tasks(ctx, nodes, q)
 	if c.guard.requireAdmin(c.r, "read scroll IDs") == nil {
@@ -147,8 +147,8 @@ func (c *call) taskNode() (id task.ID, node string, err error) {
 		id, shorten(id.Node))
 }
 
-// getTask handles _tasks/{task}. With wait_for_completion it waits until the task
-// has ended, which gives a 404, since results are not stored.
+// getTask handles _tasks/{task}. With wait_for_completion, it polls until the task has ended and then
+// responds with a 404, because wlmsim does not store task results.
 func (c *call) getTask() error {
 	wait := c.flag("wait_for_completion", false)
 	ctx, stop := c.withTimeout(wait)
@@ -162,7 +162,8 @@ func (c *call) getTask() error {
 	for found == nil || wait && pause(ctx, healthPoll) {
 		answers, failures := c.visibleTasks(ctx, []string{node}, q)
 		switch {
-		case len(failures) > 0 && found != nil && ctx.Err() != nil: // After a timeout, the last result is returned.
+		case len(failures) > 0 && found != nil && ctx.Err() != nil:
+			// The wait has timed out. Respond with the task as the previous poll found it.
 		case len(failures) > 0:
 			return failures[0].Err
 		case countTasks(answers) == 0:
@@ -212,7 +213,8 @@ func (c *call) answerTasks(q TaskQuery, nodes []string, found, detailed bool) er
 type tasksAnswer struct {
 	Failures []failedNode           `json:"node_failures,omitempty"`
 	Nodes    map[string]*nodeAnswer `json:"nodes,omitzero"`
-	Tasks    any                    `json:"tasks,omitzero"` // Tasks is a list, or a map from root IDs to trees.
+	// Tasks is a list for group_by=none, and a map from root task IDs to trees for group_by=parents.
+	Tasks any `json:"tasks,omitzero"`
 }
 
 type taskAnswer struct {

@@ -12,12 +12,12 @@ import (
 // unsimulatedParam is a query parameter that OpenSearch evaluates and wlmsim does not.
 type unsimulatedParam struct {
 	name string
-	// unless has the values that ask for what wlmsim does anyway, and so are not reported.
+	// unless lists the values that cause no warning or error, because wlmsim already behaves as they ask.
 	unless []string
 }
 
-// requested returns the names, in brackets, of those params by which the request asks for
-// something that wlmsim does not do.
+// requested returns the names, formatted as "[name]", of the params that the request sets to a value
+// that wlmsim does not simulate.
 func (c *call) requested(params []unsimulatedParam) (names []string) {
 	for _, param := range params {
 		if c.query.Has(param.name) && !slices.Contains(param.unless, c.query.Get(param.name)) {
@@ -27,7 +27,8 @@ func (c *call) requested(params []unsimulatedParam) (names []string) {
 	return names
 }
 
-// checkSimulated reports what the path and the query string ask for and wlmsim does not simulate.
+// checkSimulated looks for features in the request's URL that wlmsim does not simulate. It adds a
+// warning for those that are safe to ignore, and returns an error for the others.
 func (c *call) checkSimulated(r *route) error {
 	if names := c.requested(r.rejected); names != nil {
 		return errNotSimulated(strings.Join(names, " and "), "nothing was changed")
@@ -45,9 +46,9 @@ func (c *call) checkSimulated(r *route) error {
 	return c.checkIndexExpression(c.vars.get("index"), reads)
 }
 
-// checkIndexExpression reports what wlmsim does not simulate in an index expression: date math, and
-// exclusions that would change the result. A request that only reads may continue with an exclusion
-// pattern ignored, and gets a warning.
+// checkIndexExpression returns an error if an index expression uses what wlmsim does not simulate: date
+// math, or an exclusion such as logs*,-logs-old. A wildcard exclusion is allowed if it matches no index.
+// In a read-only request (reads), any other wildcard exclusion is ignored with a warning.
 func (c *call) checkIndexExpression(expression string, reads bool) error {
 	afterWildcard := false
 	for part := range strings.SplitSeq(expression, ",") {
@@ -70,7 +71,9 @@ func (c *call) checkIndexExpression(expression string, reads bool) error {
 func (c *call) checkExclusion(excluded string, reads bool) error {
 	what := "the exclusion [-" + shorten(excluded) + "]"
 	pattern := strings.Contains(excluded, "*")
-	matches, _ := c.config.Cluster.State().MatchIndices(excluded) // a pattern cannot fail
+	// The error can be ignored: matches is used only for a wildcard pattern, for which MatchIndices
+	// cannot fail.
+	matches, _ := c.config.Cluster.State().MatchIndices(excluded)
 	switch {
 	case pattern && len(matches) == 0:
 		return nil
@@ -84,7 +87,8 @@ func errNotSimulated(what, advice string) error {
 	return cluster.Errorf(cluster.IllegalArgument, "wlmsim does not simulate %s: %s", what, advice)
 }
 
-// missingAPIs are consecutive path segments that identify the APIs which wlmsim does not have.
+// missingAPIs identifies the OpenSearch APIs that wlmsim does not implement. Each entry is a part of a
+// URL path.
 var missingAPIs = strings.Fields(`
 	_analyze _block _cache _clone _close _dangling _data_stream _explain _field_caps _insights _ltr
 	_mtermvectors _open _opendistro _plugins _rank_eval _recovery _reindex _remotestore _render _resolve

@@ -26,7 +26,7 @@ func (c *call) skip(parts ...string) error {
 }
 
 // note adds parts to the Warning header like [call.skip], but never fails, even with [Config.Strict]. It
-// is for omissions that should not stop a request, such as a default column.
+// is for omissions that should not stop a request, such as a _cat table that lacks a default column.
 func (c *call) note(parts ...string) {
 	for _, part := range parts {
 		if len(c.unevaluated) < maxShown && !slices.Contains(c.unevaluated, part) {
@@ -79,9 +79,9 @@ func (c *call) skipMetrics(requested []string, simulated ...string) error {
 	return c.skip(skipped...)
 }
 
-// noteTimeouts warns of timeout parameters that would have mattered in OpenSearch: those that a cluster
-// state update took longer than, and those that would have let it wait longer in the queue before it
-// timed out.
+// noteTimeouts warns if a timeout parameter of a cluster state update, which wlmsim ignores, would have
+// changed the outcome in OpenSearch. Either the update took longer than the parameter allows, or it
+// timed out in the leader's queue although the parameter allows a longer wait.
 func (c *call) noteTimeouts(took time.Duration, err error) {
 	for _, name := range changeParams {
 		limit := c.duration(name, -1)
