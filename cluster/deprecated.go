@@ -1,6 +1,6 @@
 package cluster
 
-// Kept keeps programs written before version 0.1.0 compiling.
+// Kept is an alias for programs written before version 0.1.0.
 //
 // Deprecated: Use [ContextLimits].
 type Kept = ContextLimits

@@ -29,19 +29,19 @@ type Node struct {
 	Name  string `json:"name"` // Name is unique in the cluster.
 	ID    string `json:"id"`   // ID has 22 URL-safe characters, and stays the same after a restart.
 	Roles []Role `json:"roles"`
-	// Left is set while the leader does not see the node. It is kept only while a group
-	// has a shared limit, whose buckets then move to other nodes.
+	// Left is set while the leader considers the node dead, so that the shared buckets that it owns move
+	// to other nodes. The leader sets it only while some group has a shared limit,
+	// or is about to get one.
 	Left bool `json:"left,omitempty"`
-	// Started is when the node's process started, in epoch nanoseconds; 0 if unknown. Like
-	// OpenSearch's ephemeral ID, it reveals a restart. It is kept current only while a group has a
-	// shared limit.
+	// Started is when the node's process started, in epoch nanoseconds, or 0 if unknown. Like OpenSearch's
+	// ephemeral ID, it reveals a restart. It is updated reliably only while some group has a shared limit.
 	Started int64 `json:"started,omitempty"`
 }
 
 // Has reports whether the node has a role.
 func (n *Node) Has(role Role) bool { return slices.Contains(n.Roles, role) }
 
-// Index is an index. The data nodes of its shards are fixed when it is created.
+// Index is the metadata of an index. Its primary shards stay on the nodes that they get at its creation.
 type Index struct {
 	Name        string      `json:"name"`
 	UUID        string      `json:"uuid"`
@@ -60,8 +60,8 @@ type Index struct {
 	// CreatedAt is in epoch milliseconds.
 	CreatedAt int64 `json:"created_at"`
 
-	// Mapping is the JSON with which a client has created the index. Without one, it was
-	// there from the start, and its hits are made up until a document is written.
+	// Mapping is the JSON mapping of an index that a client has created. It is "" for an index that the
+	// cluster was started with, whose searches return synthetic hits until a document is written to it.
 	Mapping string `json:"mapping,omitempty"`
 	// Settings has the settings that have no field above, without the prefix "index.". A list is stored as JSON.
 	Settings map[string]string `json:"settings,omitempty"`
@@ -71,7 +71,7 @@ type Index struct {
 // Shards returns the number of the index's shards.
 func (x *Index) Shards() int { return len(x.ShardNodes) }
 
-// Copies returns the nodes that have a shard, that of the primary first.
+// Copies returns the names of the nodes that hold a copy of a shard, starting with the primary's node.
 func (x *Index) Copies(shard int) []string {
 	copies := []string{x.ShardNodes[shard]}
 	if x.ReplicaNodes != nil {
@@ -85,9 +85,9 @@ type Distribution string
 
 // The distributions of service time.
 const (
-	Constant    Distribution = "constant"    // Every time is Mean.
-	Exponential Distribution = "exponential" // Its parameter is Mean.
-	LogNormal   Distribution = "lognormal"   // Its parameters are the percentiles P50 and P99.
+	Constant    Distribution = "constant"    // Every service time equals Mean.
+	Exponential Distribution = "exponential" // Service times average Mean.
+	LogNormal   Distribution = "lognormal"   // The percentiles P50 and P99 define the distribution.
 	Uniform     Distribution = "uniform"     // Times are between Min and Max.
 	Pareto      Distribution = "pareto"      // Times start at Min, and Alpha is the shape.
 )

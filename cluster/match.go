@@ -26,7 +26,8 @@ const (
 	ExpandOpen Wildcards = iota
 	// ExpandClosed matches closed indices, of which there are none.
 	ExpandClosed
-	// ExpandNone treats a pattern as a name. An expression of one name may match nothing, unless RequireMatch is set.
+	// ExpandNone treats a pattern as a literal index name. If the expression is a single name, a missing
+	// index is an error only with RequireMatch.
 	ExpandNone
 )
 
@@ -75,7 +76,7 @@ func (s *State) MatchIndicesBy(expression string, o IndexOptions) ([]*Index, err
 		return s.indices, nil
 	}
 	if o.Wildcards == ExpandNone && !strings.Contains(expression, ",") {
-		o.IgnoreUnavailable = true // As in OpenSearch, RequireMatch alone decides.
+		o.IgnoreUnavailable = true // As in OpenSearch, a missing index is then an error only with RequireMatch.
 	}
 	var found []*Index
 	for part := range strings.SplitSeq(expression, ",") {
@@ -84,7 +85,8 @@ func (s *State) MatchIndicesBy(expression string, o IndexOptions) ([]*Index, err
 			return nil, err
 		}
 		found = append(found, matches...)
-		if len(found) > 2*len(s.indices) { // This bounds memory, since an expression can repeat a pattern many times.
+		if len(found) > 2*len(s.indices) {
+			// Dropping duplicates early bounds memory, since an expression can repeat a pattern many times.
 			found = distinctIndices(found)
 		}
 	}

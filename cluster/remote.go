@@ -54,8 +54,8 @@ func IsListSetting(key string) bool {
 	return ok && name == "seeds"
 }
 
-// lookUpSetting returns the description of a key that a change sets to value, and whether the key is known.
-// A key with a wildcard is known only if it removes the settings of remote clusters.
+// lookUpSetting returns the definition of the setting key, and whether there is one. value is the new
+// value, or nil for a removal. A wildcard key such as cluster.remote.a.* is accepted only for a removal.
 func lookUpSetting(key string, value *string) (Setting, bool) {
 	if _, name, ok := cutRemoteKey(key); ok || value == nil && isRemotePattern(key) {
 		return Setting{Dynamic: true, check: remoteSettings[name].check}, true
@@ -68,7 +68,8 @@ func isRemotePattern(key string) bool {
 	return strings.HasPrefix(key, remotePrefix) && strings.HasSuffix(key, "*")
 }
 
-// mergeSettings is mergeText, after the patterns of the change have removed their keys.
+// mergeSettings returns old with the changes in set, where a nil value removes its key. A wildcard key
+// such as cluster.remote.a.* removes all matching keys, before the other changes are applied.
 func mergeSettings(old map[string]string, set map[string]*string) map[string]string {
 	old = maps.Clone(old)
 	for pattern, value := range set {
@@ -144,7 +145,8 @@ func (s Settings) remote(alias string) Remote {
 	return r
 }
 
-// checkRemotes returns an error if a setting does not go with the others of its remote cluster.
+// checkRemotes returns an error if a setting of a remote cluster belongs to the other connection mode,
+// or if skip_unavailable is set for a remote cluster without addresses.
 func (s Settings) checkRemotes() error {
 	for _, key := range s.remoteKeys() {
 		alias, name, _ := cutRemoteKey(key)

@@ -8,7 +8,7 @@ import (
 	"unicode/utf16"
 )
 
-// These are the limits of a rule, as in OpenSearch, and the names of its attributes.
+// A rule has the same size limits and attribute names as in OpenSearch.
 const (
 	MaxRuleDescription = 256 // A description has at most this many UTF-16 code units.
 	MaxAttributeValues = 10  // An attribute has at most this many values.
@@ -31,15 +31,15 @@ type Rule struct {
 	UpdatedAt     int64    `json:"updated_at"` // UpdatedAt is in epoch milliseconds.
 }
 
-// ContentID returns the ID of a new rule: a version 3 UUID of its description, attributes and group,
-// so that creating the same rule twice gives one rule. OpenSearch derives its IDs from the same
-// fields, but its digits differ.
+// ContentID returns the ID of a new rule: a version 3 UUID of its description, attributes and group, so
+// that creating the same rule twice gives one rule. OpenSearch derives its IDs from the same fields, but
+// does not arrive at the same UUIDs.
 func (r *Rule) ContentID() string {
 	content := fmt.Appendf(nil, "%q %q %q %q",
 		r.Description, sortedSet(r.IndexPatterns), r.principals(), r.WorkloadGroup)
 	sum := md5.Sum(content)
-	sum[6] = sum[6]&0x0f | 0x30 // These bits are the UUID's version.
-	sum[8] = sum[8]&0x3f | 0x80 // These bits are its variant.
+	sum[6] = sum[6]&0x0f | 0x30 // Set the UUID's version to 3.
+	sum[8] = sum[8]&0x3f | 0x80 // Set the UUID's variant to RFC 4122.
 	return fmt.Sprintf("%x-%x-%x-%x-%x", sum[:4], sum[4:6], sum[6:8], sum[8:10], sum[10:])
 }
 
@@ -58,7 +58,7 @@ func (r *Rule) principals() []string {
 	return sortedSet(values)
 }
 
-// sortedSet returns a sorted copy without duplicates, which is nil only if values is.
+// sortedSet returns a sorted copy of values without duplicates. An empty, non-nil slice stays non-nil.
 func sortedSet(values []string) []string {
 	set := slices.Clone(values)
 	slices.Sort(set)

@@ -5,10 +5,12 @@ import "slices"
 // CreateRule creates a rule for an existing group.
 type CreateRule struct {
 	Rule Rule `json:"rule"`
-	// Strict applies all of OpenSearch's checks, and replaces a rule with the same ID. The REST
-	// API sets it. Without it a rule may overlap others, have a '*' anywhere, and be one of
-	// 10,000 by default. Stored logs hold such commands, and replay skips a command that fails,
-	// so the outcome without Strict must never change.
+	// Strict applies all of OpenSearch's checks, and replaces an existing rule with the same ID. The
+	// REST API sets it. Without Strict, a rule may overlap others and have a '*' anywhere, and the
+	// default limit is 10,000 rules.
+	//
+	// The checks without Strict must never change. Stored raft logs contain such commands, and a command
+	// that failed when the log is replayed would be skipped, which would silently lose its rule.
 	Strict bool `json:"strict,omitempty"`
 }
 
@@ -105,11 +107,14 @@ func (c *UpdateRule) apply(s *State) error {
 	if c.Roles != nil {
 		r.Roles = slices.Clone(c.Roles)
 	}
-	// A stored rule that OpenSearch would reject can still get another description or group.
+	// An update that leaves the attributes unchanged skips the strict checks, so that a rule that was
+	// created without Strict can still get another description or group.
 	if !c.Strict || r.sameRequirements(old) {
 		return s.putRule(r, r.sameRequirements)
 	}
-	if err := r.check(true); err != nil { // The new users and the old roles may be too many together.
+	if err := r.check(true); err != nil {
+		// Validate saw only the updated fields. Usernames and roles share one limit, which the merged
+		// rule may exceed.
 		return err
 	}
 	return s.putRule(r, r.overlaps)

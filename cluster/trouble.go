@@ -2,16 +2,21 @@ package cluster
 
 import "time"
 
-// Trouble is a failure that a test has injected into searches. OpenSearch has no such thing. It is part of
-// the state so that all nodes count down Next together.
+// Trouble is an injected failure: it makes searches fail or run slowly, for testing. OpenSearch has no
+// equivalent. It is part of the cluster state so that Next is one countdown for all nodes.
 type Trouble struct {
-	ID    string        `json:"id"`
-	Kind  string        `json:"kind"`
-	Next  int           `json:"next,omitempty"`  // Next is the number of searches still to affect, or 0 for no limit.
-	User  string        `json:"user,omitempty"`  // User, unless "", restricts it to one user.
-	Share float64       `json:"share"`           // Share is the affected fraction of searches, in (0, 1].
-	Until int64         `json:"until,omitempty"` // Until is the end in epoch milliseconds, or 0 for none.
-	Takes time.Duration `json:"takes,omitempty"` // Takes is the duration of a slow search.
+	ID   string `json:"id"`
+	Kind string `json:"kind"`
+	// Next is the number of searches that the failure will still affect, or 0 for no limit.
+	Next int `json:"next,omitempty"`
+	// User, unless it is "", restricts the failure to the searches of this user.
+	User string `json:"user,omitempty"`
+	// Share is the fraction of searches that the failure affects, in (0, 1].
+	Share float64 `json:"share"`
+	// Until is when the failure ends, in epoch milliseconds, or 0 if it has no end time.
+	Until int64 `json:"until,omitempty"`
+	// Takes is the service time of an affected search if Kind is "slow".
+	Takes time.Duration `json:"takes,omitempty"`
 }
 
 // Trouble returns the injected failure that is in force at a time, or nil.

@@ -1,7 +1,7 @@
 package cluster
 
-// SetUUID gives the cluster its ID. It has no effect on a cluster that has one, and never
-// raises the version, so that a cluster of an earlier release keeps its own.
+// SetUUID gives the cluster its ID, and has no effect on a cluster that has one. Unlike other commands it
+// does not raise the state's version, so a cluster that gets its ID after an upgrade keeps its version.
 type SetUUID struct {
 	UUID string `json:"uuid"`
 }

@@ -6,12 +6,14 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// DropBroadcasts discards the membership changes that this node has yet to gossip. It is for nodes that start together
-// and learn of each other by [Gossip.Join]: each would otherwise announce every other one about ten times. A change that
-// is dropped still spreads with the periodic exchange of views.
+// DropBroadcasts discards the membership changes that this node has yet to gossip. It is for nodes that
+// start together and learn of each other by [Gossip.Join]: each would otherwise announce every other one
+// about ten times. A dropped change still spreads when members exchange their whole member lists, which
+// they do periodically.
 func (g *Gossip) DropBroadcasts() {
-	// memberlist exports the queue's type, which is safe for concurrent use, but not the queue. If a release renames the
-	// field, nothing is dropped, which only costs time, and TestDropBroadcastsEmptiesTheQueue fails.
+	// memberlist's broadcast queue is an unexported field, so it is reached by reflection. The queue is
+	// safe for concurrent use. If a memberlist release renames the field, this method does nothing,
+	// which only makes start-up slower, and TestDropBroadcastsEmptiesTheQueue fails.
 	field := reflect.ValueOf(g.list).Elem().FieldByName("broadcasts")
 	if field.IsValid() && field.Type() == reflect.TypeFor[*memberlist.TransmitLimitedQueue]() {
 		(*memberlist.TransmitLimitedQueue)(field.UnsafePointer()).Reset()

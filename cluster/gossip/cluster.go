@@ -10,7 +10,8 @@ import (
 // changes its cluster. SetCluster returns when memberlist announces the ID, and does not wait until the
 // other members have received it.
 func (g *Gossip) SetCluster(id string) {
-	// The caller may have read the initial ID just before a concurrent call replaced it.
+	// The initial ID is not a new one, so it is ignored. A caller can pass it by having read it just
+	// before a concurrent call replaced it.
 	if id == g.cfg.Self.Cluster {
 		return
 	}
@@ -44,7 +45,8 @@ func (g *Gossip) exchangeViews(address string) error {
 	return err
 }
 
-// NotifyMerge is called on both sides of a join with the view of the other side. memberlist holds no lock.
+// NotifyMerge is called on both sides of a join with the other side's member list. Unlike most callbacks
+// it may block, since memberlist holds no lock during the call.
 func (d delegate) NotifyMerge(nodes []*memberlist.Node) error {
 	others := make([]Member, 0, len(nodes))
 	for _, n := range nodes {
@@ -59,8 +61,9 @@ func (d delegate) NotifyMerge(nodes []*memberlist.Node) error {
 	return d.g.cfg.OnMerge(others)
 }
 
-// clusterWait is how long an incoming stream waits under Config.AwaitCluster. Nodes that start together join within
-// it, and so learn of each other without a round of gossip.
+// clusterWait is how long an incoming stream waits for SetCluster under Config.AwaitCluster, before it
+// is closed. Nodes that start together get their cluster ID within this time, so they can join each
+// other directly instead of waiting for gossip.
 const clusterWait = 250 * time.Millisecond
 
 // mayAccept reports whether an incoming stream may be read; see Config.AwaitCluster.

@@ -13,7 +13,7 @@ import (
 type incarnation struct {
 	name    string
 	address netip.AddrPort
-	// start is in epoch nanoseconds. It tells this run from earlier ones at the same address.
+	// start is the start time in epoch nanoseconds. It distinguishes restarts at the same address.
 	start int64
 }
 
@@ -21,7 +21,8 @@ func (i incarnation) String() string {
 	return i.name + "@" + i.address.String() + "#" + strconv.FormatInt(i.start, 36)
 }
 
-// parseIncarnation is the inverse of String. It rejects every other form of the same incarnation.
+// parseIncarnation is the inverse of String. It accepts only the exact text that String produces, so
+// that one incarnation cannot appear under two map keys.
 func parseIncarnation(s string) (incarnation, error) {
 	at, hash := strings.LastIndexByte(s, '@'), strings.LastIndexByte(s, '#')
 	if at < 0 || hash < at {

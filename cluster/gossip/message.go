@@ -22,13 +22,16 @@ const (
 type status byte
 
 const (
-	statusOK      status = 0 // The body is the handler's response.
-	statusFailed  status = 1 // The body is the text of the handler's error.
-	statusBusy    status = 2 // The request was not handled, because of Bounds.Handled.
-	statusMissing status = 3 // The responder has no such request: it or its response is in flight, or was lost.
+	statusOK     status = 0 // The body is the handler's response.
+	statusFailed status = 1 // The body is the text of the handler's error.
+	statusBusy   status = 2 // The request was not handled, because of Bounds.Handled.
+	// statusMissing responds to a ping or cancel for a request that is not being handled. Either the
+	// request or its response is still in flight, or one of them was lost.
+	statusMissing status = 3
 )
 
-// message is one message of a batch. id matches a response to its request, within one incarnation of the requester.
+// message is one message of a batch. A response, ping or cancel has the id of the request that it refers
+// to. Each requester numbers its own requests, and starts over when it restarts.
 type message struct {
 	kind   kind
 	status status

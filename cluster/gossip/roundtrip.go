@@ -5,8 +5,9 @@ import (
 	"time"
 )
 
-// RoundTrip estimates the round-trip time to a member, erring on the high side. For a member
-// that was not measured yet it returns that of the slowest one, or else the probe timeout.
+// RoundTrip estimates the round-trip time to a member, erring on the high side. For a member that has
+// not been measured yet, it returns the highest estimate of any member, or Timings.ProbeTimeout if none
+// has been measured.
 func (g *Gossip) RoundTrip(name string) time.Duration {
 	g.mu.Lock()
 	defer g.mu.Unlock()

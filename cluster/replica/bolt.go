@@ -68,8 +68,8 @@ func openFiles(dir string, log *slog.Logger) (f files, err error) {
 	return f, nil
 }
 
-// damaged returns a [DamagedError] for a file, unless err is an error of the
-// operating system.
+// damaged wraps err in a [DamagedError] for a file. It returns nil and system call errors, such as
+// "permission denied", unchanged, because they do not mean damage. A missing file does count as damage.
 func damaged(path string, err error) error {
 	_, system := errors.AsType[syscall.Errno](err)
 	if err == nil || system && !errors.Is(err, fs.ErrNotExist) {
@@ -82,7 +82,8 @@ func damaged(path string, err error) error {
 func checkBoltFile(dir string, options bbolt.Options) error {
 	path := boltFile(dir)
 	info, err := os.Stat(path)
-	// The directory of snapshots is created last. Without it, the store is new or its creation was interrupted.
+	// A new store creates its snapshot directory after the Bolt file. If that directory is missing, a missing
+	// or half-written Bolt file is not damage: the store is new, or its creation was interrupted.
 	if _, none := os.Stat(snapshotFolder(dir)); errors.Is(none, fs.ErrNotExist) {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
@@ -97,7 +98,9 @@ func checkBoltFile(dir string, options bbolt.Options) error {
 	if err != nil {
 		return damaged(path, err)
 	}
-	options.ReadOnly = true // Bolt then locks the file and reads only two pages.
+	// In read-only mode, Open locks the file and reads only the two meta pages, so damage to other pages
+	// cannot crash it before checkPages runs.
+	options.ReadOnly = true
 	db, err := bbolt.Open(path, 0, &options)
 	if errors.Is(err, bolterrors.ErrTimeout) {
 		return err
@@ -116,8 +119,8 @@ func checkBoltFile(dir string, options bbolt.Options) error {
 	return errors.Join(damaged(path, err), db.Close())
 }
 
-// checkBuckets checks that the buckets of raft-boltdb exist, which would silently
-// create missing ones.
+// checkBuckets returns an error if a non-empty Bolt file lacks one of raft-boltdb's two buckets.
+// raft-boltdb would silently create the missing bucket, which would hide the loss of data.
 func checkBuckets(tx *bbolt.Tx) error {
 	first, _ := tx.Cursor().First()
 	if first != nil && (tx.Bucket([]byte("conf")) == nil || tx.Bucket([]byte("logs")) == nil) {
@@ -129,13 +132,14 @@ func checkBuckets(tx *bbolt.Tx) error {
 // files are the open files of a store.
 type files struct {
 	dir       string
-	opened    fs.FileInfo // This identifies the Bolt file that is open; see checkPresent.
+	opened    fs.FileInfo // opened identifies the open Bolt file, so that checkPresent notices a replacement.
 	log       checkedLog
 	snapshots *raft.FileSnapshotStore
 }
 
-// checkPresent returns an error if the snapshots are gone, or the open Bolt file is no longer the one at
-// its path. It ignores other errors of the file system, which prove neither.
+// checkPresent returns an error if the Bolt file or the snapshot directory was removed, or the Bolt file
+// was replaced, since the store was opened. It ignores other errors of os.Stat, since they do not show
+// that a file is gone.
 func (f files) checkPresent() error {
 	now, err := os.Stat(f.log.path)
 	_, snapshotsErr := os.Stat(snapshotFolder(f.dir))
@@ -151,13 +155,13 @@ func (f files) checkPresent() error {
 
 var (
 	keyTerm     = []byte("CurrentTerm") // Raft stores its current term under this key.
-	keyChecksum = []byte("Snapshot")    // storeChecksum writes this key.
+	keyChecksum = []byte("Snapshot")    // storeChecksum stores the newest snapshot's checksum under this key.
 )
 
-// check checks the newest snapshot, the entries after it, and the term.
+// check returns an error if the newest snapshot, a log entry after it, or the stored term is damaged.
 func (f files) check() (err error) {
 	defer func() {
-		if p := recover(); p != nil { // raft-boltdb panics on a truncated number.
+		if p := recover(); p != nil { // raft-boltdb panics if a stored uint64 has fewer than 8 bytes.
 			err = damaged(boltFile(f.dir), fmt.Errorf("%v", p))
 		}
 	}()
@@ -187,7 +191,8 @@ func (f files) check() (err error) {
 			return err
 		}
 	}
-	// Raft stores a term before any entry or snapshot of that term.
+	// Raft stores its current term before any entry or snapshot of that term. So a stored term that is
+	// lower than theirs means damage.
 	term, err := f.log.GetUint64(keyTerm)
 	if term < entry.Term {
 		tooOld := fmt.Errorf("its term is %d, but its last entry has term %d", term, entry.Term)
@@ -201,9 +206,8 @@ func (f files) check() (err error) {
 	return nil
 }
 
-// checkSnapshot checks both files of a snapshot: the state, whose checksum raft
-// stores in the description, and the description, whose checksum is in the Bolt
-// file.
+// checkSnapshot verifies the checksums of a snapshot's two files. The checksum of meta.json is in the
+// Bolt file. The checksum of state.bin is in meta.json, and raft verifies it in Open.
 func (f files) checkSnapshot(id string) error {
 	checksum, err := f.checksum(id)
 	if err != nil {
@@ -224,7 +228,7 @@ func (f files) description(id string) string {
 	return filepath.Join(snapshotFolder(f.dir), id, "meta.json")
 }
 
-// checksum returns the id of a snapshot and the checksum of its description.
+// checksum returns the value to store under keyChecksum: a snapshot's ID and the CRC-32 of its meta.json.
 func (f files) checksum(id string) ([]byte, error) {
 	text, err := os.ReadFile(f.description(id))
 	return fmt.Appendf(nil, "%s %08x", id, crc32.ChecksumIEEE(text)), err
@@ -243,8 +247,8 @@ func (f files) storeChecksum() error {
 	return f.log.Set(keyChecksum, checksum)
 }
 
-// checkedLog is a log in a Bolt file with checksums, which Bolt does not have.
-// The checksum of an entry is in its field Extensions, which raft does not use.
+// checkedLog adds a checksum to each log entry in a Bolt file, since Bolt does not checksum its data.
+// The checksum is stored in the entry's Extensions field, which raft does not use.
 type checkedLog struct {
 	*raftboltdb.BoltStore
 	path string
@@ -254,7 +258,7 @@ type checkedLog struct {
 func (l checkedLog) StoreLogs(entries []*raft.Log) error {
 	copies := make([]*raft.Log, len(entries))
 	for i, entry := range entries {
-		c := *entry // Raft still uses the original.
+		c := *entry // The entry is copied because raft still uses the original.
 		c.Extensions = checksum(entry)
 		copies[i] = &c
 	}
@@ -263,13 +267,14 @@ func (l checkedLog) StoreLogs(entries []*raft.Log) error {
 
 // GetLog implements [raft.LogStore].
 func (l checkedLog) GetLog(index uint64, entry *raft.Log) error {
-	*entry = raft.Log{} // The decoder would keep the old value of a field that damaged data lacks.
+	// Reset the entry: if damaged data lacks a field, decoding would leave that field's old value in place.
+	*entry = raft.Log{}
 	err := l.BoltStore.GetLog(index, entry)
 	if errors.Is(err, raft.ErrLogNotFound) {
 		return err
 	}
 	if err == nil {
-		hasChecksum := len(entry.Extensions) > 0 // Earlier releases stored none.
+		hasChecksum := len(entry.Extensions) > 0 // Entries written by older releases have no checksum.
 		if entry.Index != index || hasChecksum && !bytes.Equal(entry.Extensions, checksum(entry)) {
 			err = errors.New("it does not match its checksum")
 		}

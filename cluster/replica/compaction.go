@@ -8,18 +8,20 @@ import (
 	"github.com/wlmsim/wlmsim/internal/rarepath"
 )
 
-// segmentBytes bounds the log in bytes, which raft bounds only in entries. Each time commands of
-// this size have been applied, the replica takes a snapshot and deletes the entries before them.
-// The log thus has at most two segments, and the entries that are not applied yet.
+// segmentBytes bounds the size of the log in bytes; raft only bounds its number of entries. A segment is
+// a run of applied entries whose commands add up to this size. Whenever a segment is complete, the
+// replica takes a snapshot and deletes the entries before that segment. The log thus holds at most two
+// segments, plus the entries that are not applied yet.
 const segmentBytes = 8 << 20
 
 // compaction decides when the log is compacted.
 type compaction struct {
-	limit    int           // A segment is complete when its commands have this many bytes.
-	due      chan struct{} // This holds one token while a compaction is pending.
-	keepFrom atomic.Uint64 // This is the first index of the last complete segment.
+	limit    int           // limit is the size in bytes at which a segment is complete; see segmentBytes.
+	due      chan struct{} // due signals compactWhenDue that a segment is complete. Its capacity is 1.
+	keepFrom atomic.Uint64 // keepFrom is the first log index of the last complete segment.
 
-	// These are the first index and the size of the current segment. Only the state machine uses them.
+	// first and bytes are the first log index and the size so far of the incomplete segment. Only the
+	// state machine's goroutine uses them.
 	first uint64
 	bytes int
 }
@@ -53,14 +55,15 @@ func (r *Replica) compactWhenDue() {
 	}
 }
 
-// compact takes a snapshot, and keeps the last complete segment for slow followers.
+// compact takes a snapshot and deletes old log entries. It keeps the last complete segment (see
+// segmentBytes), so that a slow follower can catch up without a snapshot.
 func (r *Replica) compact() error {
-	// The index is read before the snapshot is taken, so the snapshot includes that entry.
+	// keepFrom is read before the snapshot is taken, so that the snapshot covers every entry deleted below.
 	keepFrom := r.machine.compaction.keepFrom.Load()
 	if err := r.raft.Snapshot().Error(); err != nil {
 		return err
 	}
 	r.cfg.OnEvent(rarepath.Compacted)
-	// A request names the entry before those that it carries, so that one stays, too.
+	// Entry keepFrom-1 stays too: to send entry keepFrom, raft needs the term of the entry before it.
 	return r.disk.DeleteRange(0, max(keepFrom, 2)-2)
 }

@@ -12,28 +12,30 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// disk wraps an open store for raft, which does not handle all disk errors: it
-// panics if it cannot write the term, and if a follower cannot append entries,
-// the leader goes back to the first entry and then sends snapshots for ever. So
-// on a follower or candidate, a failed write is repeated until it succeeds, and
-// the node does not participate until then. On a leader it returns the error: the
-// leader steps down, and the others elect a new one.
+// disk wraps an open store to shield raft from write errors, which raft handles badly. It panics if it
+// cannot write the term. And if a follower cannot append entries, the leader backtracks to the first
+// entry and then sends snapshots forever.
+//
+// So a follower or candidate retries a failed write until it succeeds, and does not participate until
+// then. On a leader the write returns its error: the leader steps down, and the others elect a new one.
 type disk struct {
 	backend
 	fault   func() error
 	log     *slog.Logger
 	onEvent func(string)
-	raft    atomic.Pointer[raft.Raft] // This is nil until raft has started.
+	raft    atomic.Pointer[raft.Raft] // raft is nil until raft.NewRaft has returned.
 
-	frozen context.Context // freeze cancels this context.
+	frozen context.Context // frozen is done once the disk accepts no more writes; see freeze.
 	cancel context.CancelFunc
 	mu     sync.Mutex // Each write holds mu.
 
 	failed  failure
-	failing atomic.Bool // The last write has failed.
-	// discardedThrough is the last entry that a snapshot has replaced. The next append resets it; see GetLog.
+	failing atomic.Bool // failing is true if the most recent write has failed.
+	// discardedThrough is the highest log index that was deleted because a snapshot replaced the log.
+	// GetLog returns placeholders up to this index. The next append resets it to 0.
 	discardedThrough atomic.Uint64
-	// lastAcknowledged is the last entry that this replica acknowledged to a client; see storeAcknowledged.
+	// lastAcknowledged is the index of the last entry that this replica, as the leader, acknowledged to
+	// a client; see storeAcknowledged.
 	lastAcknowledged atomic.Uint64
 }
 
@@ -87,8 +89,9 @@ func (d *disk) unlessFrozen(do func() error) error {
 		return ErrClosed
 	}
 	err := do()
-	// An open file stays writable after it is removed. Such a write must not be acknowledged,
-	// although it counts if the file was only moved and comes back.
+	// A write to an open file succeeds even if the file was removed, but a restart would not find the
+	// data, so the write must not be acknowledged. Its outcome is unknown, since the file may only have
+	// been moved, and may be put back.
 	if gone := d.checkPresent(); gone != nil {
 		d.cancel()
 		d.failed.report(gone)
@@ -112,14 +115,15 @@ func (d *disk) StoreLogs(entries []*raft.Log) error {
 	})
 }
 
-// DeleteRange implements [raft.LogStore]. It is a write like any other, since Bolt needs free
-// pages to delete.
+// DeleteRange implements [raft.LogStore]. It is retried like any other write, because it can fail on a
+// full disk too: Bolt copies the pages that it changes.
 func (d *disk) DeleteRange(from, to uint64) error {
 	return d.write(func() error { return d.deleteLocked(from, to) })
 }
 
 // deleteLocked deletes the stored entries within a range. It first narrows the range to the entries that
-// exist, because raft's in-memory store would derive wrong bounds of its log from a wider one.
+// exist, because raft's in-memory store computes its new first and last index from the range, and would
+// get them wrong otherwise.
 func (d *disk) deleteLocked(from, to uint64) error {
 	first, last, err := d.storedRange()
 	if err != nil {
@@ -142,8 +146,9 @@ func (d *disk) storedRange() (first, last uint64, err error) {
 	return first, last, err
 }
 
-// LastIndex implements [raft.LogStore]. Running raft subtracts its snapshot's index from the
-// result, and would take one snapshot after another if an empty log made that overflow.
+// LastIndex implements [raft.LogStore]. Once raft runs, it returns raft's own last index, which is never
+// below the snapshot's. Raft subtracts the snapshot's index from the result to decide whether a snapshot is
+// due. With the 0 of an empty log, that would underflow, and raft would take one snapshot after another.
 func (d *disk) LastIndex() (uint64, error) {
 	if r := d.raft.Load(); r != nil {
 		return r.LastIndex(), nil
@@ -154,7 +159,8 @@ func (d *disk) LastIndex() (uint64, error) {
 // getOptional returns the value of a key in the stable store, or nil if it has none.
 func (d *disk) getOptional(key []byte) ([]byte, error) {
 	value, err := d.Get(key)
-	if err != nil && err.Error() == "not found" { // Raft recognizes a missing key in the same way.
+	if err != nil && err.Error() == "not found" {
+		// The stores share no sentinel error for a missing key, so raft compares the text too.
 		return nil, nil
 	}
 	return value, err
@@ -173,7 +179,9 @@ func (d *disk) SetUint64(key []byte, term uint64) error {
 	}
 	err := d.write(func() error { return d.backend.SetUint64(key, term) })
 	if errors.Is(err, ErrClosed) {
-		return nil // Raft would panic on an error. It cannot vote, since Set fails too.
+		// Raft would panic on an error. Hiding it is safe: raft must store a vote with Set before
+		// granting it, and Set fails too.
+		return nil
 	}
 	return err
 }

@@ -7,9 +7,10 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// This file finds contradictions between a leader's log and this replica's. Raft itself never
-// causes one, so it does not look for them. A restore from a backup does: the restored nodes
-// have forgotten their entries, and use the same indexes and perhaps the same terms again.
+// This file detects divergence: a leader's log that contradicts this replica's. The Raft protocol never
+// causes that, so the library does not check for it. A restore from a backup can: the restored nodes
+// have forgotten their latest entries, and write different ones at the same indexes, perhaps even with
+// the same terms.
 
 // position identifies a log entry.
 type position struct{ index, term uint64 }
@@ -19,12 +20,13 @@ func (p position) rulesOut(other position) bool {
 	return other.index <= p.index && other.term > p.term || other.index >= p.index && other.term < p.term
 }
 
-// checkHistory returns an error that wraps [ErrDiverged] if the sender of a request is a current
-// leader, and has another history than this replica.
+// checkHistory returns an error that wraps [ErrDiverged] if a request contradicts this replica's log,
+// unless the request is from an outdated term.
 func (r *Replica) checkHistory(request *raft.AppendEntriesRequest) error {
 	err := r.disk.compareRequest(request, r.raft.AppliedIndex(), r.raft.LastIndex())
-	// A deposed leader may lack committed entries, and raft rejects it. The term is read after the
-	// comparison, because raft may have committed entries of a later leader meanwhile.
+	// A contradiction from an outdated term is no divergence: a deposed leader may lack committed
+	// entries, and raft rejects its request anyway. The current term is read after the comparison,
+	// because raft may have committed entries of a later leader meanwhile.
 	if err == nil || request.Term < r.raft.CurrentTerm() {
 		return nil
 	}
@@ -53,8 +55,9 @@ func (d *disk) compareRequest(request *raft.AppendEntriesRequest, applied, lastI
 	return nil
 }
 
-// compareTerm compares the term of a leader's entry with the committed entry that is closest to
-// it. If the log no longer has that one, the last entry of the snapshot takes its place.
+// compareTerm returns an error if the term of a leader's entry contradicts this replica's committed
+// entries. It compares with the local entry at the same index, or with the last committed entry if that
+// comes earlier. If the local entry was compacted, it compares with the snapshot's last entry instead.
 func (d *disk) compareTerm(leaderEntry position, committed uint64) error {
 	index := min(leaderEntry.index, committed)
 	if index == 0 {
@@ -82,10 +85,10 @@ func (d *disk) snapshotPosition() position {
 	return position{snapshots[0].Index, snapshots[0].Term}
 }
 
-// compareContent compares a leader's entry with the stored one of the same index and term, which
-// raft takes for a duplicate. The time at which a leader appended an entry tells even two barriers
-// apart. Only commands are compared by their data, since each node has migrated its old
-// configurations alone.
+// compareContent returns an error if a leader's entry differs from the stored entry with the same index
+// and term, which raft would assume to be identical. AppendedAt distinguishes even entries without data,
+// such as barriers. Data is compared only for commands: configuration entries may differ harmlessly,
+// because each node rewrites its own when it migrates its store (see migrate.go).
 func (d *disk) compareContent(leaderEntry *raft.Log) error {
 	var own raft.Log
 	if d.backend.GetLog(leaderEntry.Index, &own) != nil || own.Term != leaderEntry.Term {
@@ -98,9 +101,10 @@ func (d *disk) compareContent(leaderEntry *raft.Log) error {
 	return nil
 }
 
-// withPreviousEntry returns a request with the same meaning that begins one entry earlier, while
-// the follower has no entry of this leader's term yet. By its term alone, the previous entry may
-// seem to match, and the follower would append one history to another before it could notice.
+// withPreviousEntry returns an equivalent request that also carries the entry at PrevLogEntry, so that
+// the follower can compare that entry's content. Raft sends only its index and term, which can match
+// even if the logs have diverged. The request is returned unchanged if the entry is from this leader's
+// own term, or cannot be read.
 func (d *disk) withPreviousEntry(request *raft.AppendEntriesRequest) *raft.AppendEntriesRequest {
 	if request.PrevLogEntry == 0 || request.PrevLogTerm == request.Term {
 		return request
@@ -113,7 +117,8 @@ func (d *disk) withPreviousEntry(request *raft.AppendEntriesRequest) *raft.Appen
 	if !found {
 		return request
 	}
-	// A later leader may have replaced both entries, but only after this replica's term has risen.
+	// If the term has changed, a newer leader may have overwritten the two entries that were just read,
+	// so they must not be sent under the old term.
 	if r := d.raft.Load(); r == nil || r.CurrentTerm() != request.Term {
 		return request
 	}
@@ -127,12 +132,13 @@ func (d *disk) withPreviousEntry(request *raft.AppendEntriesRequest) *raft.Appen
 // acknowledged to a client as the leader.
 var keyAcknowledged = []byte("Acknowledged")
 
-// storeAcknowledged records that an entry is committed. Raft forgets that at a restart, and would
-// then let a leader with another history replace the entry.
+// storeAcknowledged durably records that the entry at index is committed. Raft forgets its commit index
+// at a restart, and would then let a diverged leader overwrite the entry.
 func (d *disk) storeAcknowledged(index uint64) error {
 	return d.unlessFrozen(func() error {
 		term, found := d.termAt(index)
-		if !found || index <= d.lastAcknowledged.Load() { // A snapshot or a later record covers the entry.
+		if !found || index <= d.lastAcknowledged.Load() {
+			// No record is needed if the entry is in a snapshot by now, or a later entry is recorded already.
 			return nil
 		}
 		d.lastAcknowledged.Store(index)
@@ -140,8 +146,9 @@ func (d *disk) storeAcknowledged(index uint64) error {
 	})
 }
 
-// loadAcknowledged reads the record of storeAcknowledged. It counts only while the log has that
-// entry, because Bolt does not notice damage, and a wrong index would stop a healthy replica.
+// loadAcknowledged reads the index and term that storeAcknowledged has recorded. It ignores them unless
+// the log has a matching entry: the record has no checksum, and a damaged index could make a healthy
+// replica stop as diverged.
 func (d *disk) loadAcknowledged() error {
 	record, err := d.getOptional(keyAcknowledged)
 	if err != nil {
@@ -157,8 +164,9 @@ func (d *disk) loadAcknowledged() error {
 	return nil
 }
 
-// endsWithAcknowledged reports whether the log ends in a term in which this replica acknowledged
-// writes, so that no later leader has been compared with them.
+// endsWithAcknowledged reports whether the log's last entry is from a term in which this replica, as the
+// leader, acknowledged writes. If so, no later leader has appended to this log, so nothing has confirmed
+// that the current leader has those writes.
 func (d *disk) endsWithAcknowledged() bool {
 	term, found := d.termAt(d.lastAcknowledged.Load())
 	lastTerm, _ := d.termAt(d.raft.Load().LastIndex())

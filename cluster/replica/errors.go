@@ -18,12 +18,13 @@ var ErrNotLeader = errors.New("not the leader")
 // committed, or may still be.
 var ErrOutcomeUnknown = errors.New("outcome unknown")
 
-// ErrOldStore is returned by [Open] for a store whose servers have no ids although it was
-// migrated, which means that a binary for data format 1 has written to it again.
+// ErrOldStore is returned by [Open] if raft's configuration has servers without IDs even though the
+// store was migrated. That means that an old binary, which uses data format 1, has written to the store
+// since the migration.
 var ErrOldStore = errors.New("release e61ace6 has written to the store after its migration: restore the directory from a backup")
 
-// ErrDiverged is wrapped by the error that stops a node which has applied other commands than
-// its leader, and by that of [Open] for the node's store afterwards.
+// ErrDiverged means that a node has applied different commands than its leader. The error that stops the
+// replica wraps it, and so does the error of any later [Open] of the same store.
 var ErrDiverged = errors.New("the replicas have diverged")
 
 // failure carries the first error that must stop a replica. Its capacity is 1.

@@ -12,7 +12,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// [Replica.ClusterID] returns one of these until the replica has an ID.
+// [Replica.ClusterID] returns one of these placeholders until the replica knows its cluster's ID.
 const (
 	// NoCluster means that the store is empty and has not adopted an ID.
 	NoCluster = "_new_"
@@ -20,16 +20,17 @@ const (
 	UnknownCluster = "_na_"
 )
 
-// keyClusterID is the key of the cluster ID in raft's stable store. The log has the ID too,
-// but raft applies it only after a leader was found, and so after peers were accepted.
+// keyClusterID is the key of the cluster ID in raft's stable store. The log has the ID too, but that
+// copy comes too late after a restart: raft applies the log only once there is a leader, and the replica
+// needs the ID before that, to decide which connections to accept.
 var keyClusterID = []byte("ClusterID")
 
 func isID(clusterID string) bool {
 	return clusterID != "" && clusterID != NoCluster && clusterID != UnknownCluster
 }
 
-// ClusterID returns the ID of this replica's cluster, [NoCluster] or [UnknownCluster]. Once it
-// is an ID, it never changes.
+// ClusterID returns the ID of this replica's cluster, or the placeholder [NoCluster] or
+// [UnknownCluster]. Once it has returned a real ID, the result never changes.
 func (r *Replica) ClusterID() string { return *r.clusterID.Load() }
 
 func (r *Replica) loadClusterID() error {
@@ -56,7 +57,8 @@ func (r *Replica) bind(clusterID string) error {
 	return r.disk.Set(keyClusterID, []byte(clusterID))
 }
 
-// onCommittedID is called by the state machine with the ID in each state that has one.
+// onCommittedID is called by the state machine with the cluster ID of each new state. It stores the ID
+// if the replica has none, and fails if the replica has a different one.
 func (r *Replica) onCommittedID(clusterID string) error {
 	if err := r.bind(clusterID); err != nil && !errors.Is(err, ErrClosed) {
 		r.cfg.Log.Warn("cannot store the cluster ID; the next start recovers it from the log", "error", err)
@@ -90,8 +92,8 @@ func (r *Replica) Identify(ctx context.Context) error {
 	})
 }
 
-// Adopt takes over the cluster ID of a peer, if this replica has none. A replica with data
-// adopts it only from a server in its configuration. Adopt waits for the disk.
+// Adopt stores a peer's cluster ID as this replica's own, if it has none yet. A replica whose store has data
+// accepts the ID only from a server in its raft configuration. Adopt blocks until the ID is written.
 func (r *Replica) Adopt(peer Server, clusterID string) error {
 	if !isID(clusterID) || r.ClusterID() == UnknownCluster && !r.isConfigured(peer) {
 		return nil

@@ -15,15 +15,17 @@ import (
 	"github.com/wlmsim/wlmsim/internal/atomicfile"
 )
 
-// In a store of data format 1, raft's configurations name each server without the id of
-// its store. The migration adds the ids and changes no command, index or term. It takes them
-// from the replicated state, so that nodes agree on them although each migrates alone.
+// This file migrates a store from data format 1, in which raft's configurations identify a server only
+// by name, to the current format, which adds the ID of the server's store. No command, index or term
+// changes. Each node migrates on its own, and takes the IDs from the replicated state so that all nodes
+// arrive at the same ones.
 //
-// Each step is atomic and can be repeated. The oldest configuration that raft reads, by which
-// an old store is recognized, is rewritten last: after a crash the migration just runs again.
+// Each step is atomic and idempotent. An old store is recognized by its baseConfiguration, which is
+// therefore rewritten last: after a crash, the store still looks old, and the migration runs again.
 
-// unknownID stands for the id of a server that was still joining, as far as this store knows.
-// No server responds to it, and the leader replaces it like that of a lost disk.
+// unknownID is the placeholder ID for a server that is in raft's configuration but not yet in the
+// cluster state, because it was still joining. No server accepts connections for this ID, so the leader
+// replaces the server as if its node had lost its disk.
 const unknownID = "unknown"
 
 // migrate brings the files into the current format, if they are not.
@@ -91,8 +93,8 @@ func (f files) baseConfiguration(snapshots []*raft.SnapshotMeta) raft.Configurat
 	}
 	c, err := decodeConfiguration(&first)
 	if err != nil {
-		// Only an old entry, without a checksum, can be damaged unnoticed. A server without an ID starts the
-		// migration, which reports the damage.
+		// The entry is damaged although GetLog accepted it, so it has no checksum and is in the old format.
+		// Returning a server without an ID triggers the migration, which then reports the damage.
 		return raft.Configuration{Servers: []raft.Server{{}}}
 	}
 	return c
@@ -132,7 +134,7 @@ func (f files) entries() ([]*raft.Log, error) {
 	return entries, nil
 }
 
-// setConfiguration replaces the configuration in the description of a snapshot.
+// setConfiguration replaces the raft configuration in a snapshot's meta.json.
 func (f files) setConfiguration(snapshot string, c raft.Configuration) error {
 	text, err := os.ReadFile(f.description(snapshot))
 	if err != nil {
@@ -165,7 +167,7 @@ func (ids serverIDs) readSnapshot(store raft.SnapshotStore, id string) error {
 	return nil
 }
 
-// readLog reads the entries that come after an index.
+// readLog records the node ID of each PutNode command whose log index is greater than after.
 func (ids serverIDs) readLog(entries []*raft.Log, after uint64) error {
 	for _, entry := range entries {
 		if entry.Type != raft.LogCommand || entry.Index <= after {

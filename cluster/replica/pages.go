@@ -13,24 +13,23 @@ import (
 // check its data: a damaged page can make it panic, crash or loop, at once or
 // much later, and so can its own consistency check.
 //
-// A page starts with its id (uint64), flags and a count (uint16 each), and the
-// number of additional pages that belong to it (uint32). The first two pages are
-// written alternately. The newer one contains the ids of the root page and of the
-// list of free pages. Every other page is part of a tree or of that list, or is
-// free.
+// A page starts with its ID (uint64), flags and an element count (uint16 each), and the number of
+// overflow pages that follow it (uint32). Pages 0 and 1 are meta pages, which transactions write
+// alternately. The newer one has the IDs of the root page and of the freelist. Every other page is part
+// of a B+tree or of the freelist, or is free.
 type boltPages struct {
 	file     *os.File // The file can be large, so it is read a page at a time.
 	pageSize uint64
-	seen     []bool // This marks the pages that were found to be used or free, by ID.
+	seen     []bool // seen[id] is set once the page was found in use or on the freelist.
 }
 
 const (
-	// These are sizes in bytes.
+	// Bolt's on-disk structures have these sizes in bytes.
 	pageHeader   = 16
 	pageElement  = 16
-	bucketHeader = 16 // It holds the ID of the root page and a sequence number.
+	bucketHeader = 16 // A bucket header has the ID of the bucket's root page and a sequence number.
 
-	// These are the flags of a page.
+	// The flags in a page's header give its type.
 	branchPage = 0x01
 	leafPage   = 0x02
 	metaPage   = 0x04
@@ -88,9 +87,9 @@ func checkPages(file *os.File, pageSize int) error {
 	return nil
 }
 
-// creationWasCutShort reports whether a crash interrupted Bolt while it wrote the four pages of a new file.
-// The first of these has transaction ID 0, which the first commit overwrites, so a file that was truncated
-// later does not qualify.
+// creationWasCutShort reports whether a crash interrupted Bolt while it wrote the four initial pages of
+// a new file. A file that had data and was truncated later is told apart by the transaction ID in page
+// 0, which is 0 only until the first commit.
 func creationWasCutShort(path string, size int64) bool {
 	if size >= 4*int64(os.Getpagesize()) {
 		return false
@@ -120,7 +119,7 @@ func (p *boltPages) mark(id uint64) error {
 	return nil
 }
 
-// page returns a page together with its additional pages.
+// page reads a page together with its overflow pages, and marks them all as used.
 func (p *boltPages) page(id uint64) ([]byte, error) {
 	if err := p.mark(id); err != nil {
 		return nil, err
@@ -172,14 +171,14 @@ func (p *boltPages) checkBucket(root uint64) error {
 	return p.checkTree(page, &keyOrder{})
 }
 
-// keyOrder is the last visited key of a tree, to check the order.
+// keyOrder remembers the last key visited in a B+tree, to check that the keys ascend.
 type keyOrder struct {
 	key  []byte
 	leaf bool
 }
 
-// follows reports whether a key may come next. A branch repeats the first key of
-// each child page.
+// follows reports whether key may come after the last visited key, and remembers it. Keys must ascend
+// strictly, except that a key of a branch page appears again as the first key of its child page.
 func (o *keyOrder) follows(key []byte, leaf bool) bool {
 	order := bytes.Compare(key, o.key)
 	ok := order > 0 || order == 0 && !o.leaf && len(key) > 0
@@ -224,7 +223,7 @@ func (p *boltPages) checkTree(page []byte, order *keyOrder) error {
 			err = p.checkBucket(number64(value))
 		case len(value) < bucketHeader+pageHeader:
 			err = damaged
-		default: // A small bucket is stored as a page inside the value.
+		default: // Root page 0 means an inline bucket, whose only page is stored inside the value.
 			err = p.checkTree(value[bucketHeader:], &keyOrder{})
 		}
 		if err != nil {

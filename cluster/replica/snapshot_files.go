@@ -24,9 +24,9 @@ type snapshotDescription struct {
 // partialSuffix marks the directory of a snapshot that is being written. Raft ignores it.
 const partialSuffix = ".tmp"
 
-// storeSnapshot writes a snapshot in the format of raft's file store, which reads it. That
-// store's own writer leaves its directory and an open file behind when the disk is full
-// (hashicorp/raft#714), so each attempt would use up the space that was freed for it.
+// storeSnapshot writes a snapshot in the format that raft.FileSnapshotStore reads. It does not use that
+// store's own writer, which leaks a directory and an open file when the disk is full
+// (hashicorp/raft#714). Retries would then use up any space that an operator frees.
 func (f files) storeSnapshot(meta raft.SnapshotMeta, state []byte) (id string, err error) {
 	meta.ID = fmt.Sprintf("%d-%d-%d", meta.Term, meta.Index, time.Now().UnixMilli())
 	meta.Size = int64(len(state))
@@ -50,7 +50,8 @@ func (f files) storeSnapshot(meta raft.SnapshotMeta, state []byte) (id string, e
 			return "", err
 		}
 	}
-	// Windows cannot remove an old snapshot while it is being sent. The next call removes it then.
+	// The error is ignored: Windows cannot remove an old snapshot while it is being sent to a follower,
+	// and the next call of storeSnapshot tries again.
 	_ = f.snapshots.ReapSnapshots()
 	return meta.ID, nil
 }

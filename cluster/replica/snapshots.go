@@ -45,12 +45,12 @@ type sink struct {
 	disk   *disk
 	meta   raft.SnapshotMeta
 	closed bool
-	err    error // This is the result of the first Close.
+	err    error // err is the result of the first Close.
 }
 
-// Close implements [raft.SnapshotSink]. It stores the snapshot, and then deletes the entries
-// that do not belong with it. After a crash in between, repairLog deletes them.
-// Raft closes a sink again after Persist has, which returns the same result.
+// Close implements [raft.SnapshotSink]. It stores the snapshot, and then deletes the log entries that
+// may conflict with it. After a crash in between, repairLog deletes them. Both Persist and raft call
+// Close; the second call only returns the result of the first.
 func (k *sink) Close() error {
 	if !k.closed {
 		k.disk.onEvent(rarepath.SnapshotBegan)
@@ -64,13 +64,16 @@ func (k *sink) store() error {
 	d := k.disk
 	write := d.write
 	if r := d.raft.Load(); r == nil || k.meta.Index <= r.AppliedIndex() {
-		write = d.writeOnce // A node can do without a snapshot of its own, and takes one later.
+		// The snapshot is this node's own, not a leader's. A failed write need not be retried, since the
+		// log still has the entries and raft takes another snapshot later.
+		write = d.writeOnce
 	}
 	var newest *raft.SnapshotMeta
 	if err := write(func() (err error) { newest, err = k.storeIfNewerLocked(); return err }); err != nil {
 		return err
 	}
-	if k.meta.Index < newest.Index { // The leader's snapshot has overtaken this node's own.
+	if k.meta.Index < newest.Index {
+		// A newer snapshot from the leader was installed while this node was taking its own.
 		return fmt.Errorf("the snapshot at log entry %d is older than the latest one, at log entry %d",
 			k.meta.Index, newest.Index)
 	}

@@ -10,8 +10,8 @@ import (
 )
 
 // Stop stops the replica because of an error, and returns when it no longer takes requests.
-// [Config.OnStop] then reports the error. If that wraps [ErrDiverged], the store records it, and
-// cannot be opened until the record is removed.
+// [Config.OnStop] then reports the error. If reason wraps [ErrDiverged], the store is marked as
+// diverged, and cannot be opened until the marker is removed.
 func (r *Replica) Stop(reason error) {
 	r.machine.failed.report(reason)
 	<-r.done
@@ -29,10 +29,11 @@ func (r *Replica) recordDivergence(reason error) error {
 	return store.withRecoverySteps(reason)
 }
 
-// divergedFile is the mark of a store whose replica has diverged. It has the reason, as text.
+// divergedFile returns the path of the file that marks a store as diverged. The file contains the reason.
 func divergedFile(dir string) string { return filepath.Join(dir, "diverged") }
 
-// markDiverged writes the mark in place, since even the empty file that a full disk leaves counts.
+// markDiverged marks the store as diverged, so that it cannot be opened again. The marker file is written
+// directly, not by an atomic rename: a full disk may leave it empty, but an empty marker works too.
 func (s *Store) markDiverged(reason error) error {
 	if s.dir == "" {
 		s.mu.Lock()
@@ -45,13 +46,13 @@ func (s *Store) markDiverged(reason error) error {
 		return err
 	}
 	defer file.Close()
-	// The caller reports the reason too, so only the file's existence must be durable.
+	// Write errors are ignored. Only the file's existence matters, and the caller reports the reason anyway.
 	_, _ = fmt.Fprintln(file, strings.TrimSuffix(reason.Error(), ": "+ErrDiverged.Error()))
 	_ = file.Sync()
 	return syncDirectory(s.dir)
 }
 
-// checkNotDivergedLocked returns an error if the store has the mark of markDiverged.
+// checkNotDivergedLocked returns an error if markDiverged has marked the store.
 func (s *Store) checkNotDivergedLocked() error {
 	if s.dir == "" {
 		return s.diverged
@@ -67,7 +68,8 @@ func (s *Store) checkNotDivergedLocked() error {
 	return s.withRecoverySteps(stopped)
 }
 
-// withRecoverySteps adds to a divergence what a user can do. No replica can know which side is right.
+// withRecoverySteps appends recovery instructions to a divergence error. They cover both cases, since a
+// replica cannot know whether its own data or the leader's is the right one.
 func (s *Store) withRecoverySteps(divergence error) error {
 	if s.dir == "" {
 		return divergence

@@ -16,13 +16,13 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// streams are raft's connections to the other servers. Raft would leave those in
-// use open when it shuts down, and wait for their time-outs.
+// streams implements [raft.StreamLayer], and tracks all connections so that closeAll can close them.
+// Raft's own shutdown would leave busy connections open, and wait for their timeouts.
 //
-// A connection begins with a greeting, and raft reads it only if that is accepted. The
-// greeting has the id of the server that it is for: a node that lost its disk listens at the
-// address of the lost server, but must neither vote in its place nor take its entries. It also
-// has the sender and its cluster ID, since raft takes equal index and term for equal history.
+// The dialer begins each connection with a greeting, which the receiver checks before raft reads anything.
+// The greeting has the ID of the intended server, because a node that has lost its disk listens at its old
+// address, but must neither vote nor accept entries as the old server. It also has the sender and its cluster
+// ID, because raft would mistake another cluster's entries for its own if their indexes and terms matched.
 type streams struct {
 	net.Listener
 	replica *Replica
@@ -36,7 +36,7 @@ type streams struct {
 type stream struct {
 	net.Conn
 	owner          *streams
-	awaitsGreeting atomic.Bool // This is set on an accepted connection until its greeting has been read.
+	awaitsGreeting atomic.Bool // awaitsGreeting is true for an accepted connection until its greeting is checked.
 }
 
 func newStreams(r *Replica) *streams {
@@ -45,7 +45,7 @@ func newStreams(r *Replica) *streams {
 	return s
 }
 
-// Addr implements [net.Listener]. It is what raft calls this server's address.
+// Addr implements [net.Listener]. It returns "host:port/id", which raft uses as this server's address.
 func (s *streams) Addr() net.Addr { return address(s.replica.cfg.server().raftAddress()) }
 
 type address string
@@ -65,8 +65,8 @@ func (s *streams) Accept() (net.Conn, error) {
 	return s.add(accepted)
 }
 
-// maxUnidentified bounds the connections whose greeting is unread, so that they cannot use up
-// the listener's limit and lock members out.
+// maxUnidentified bounds the accepted connections that have not sent their greeting yet. Otherwise idle
+// connections could use up the listener's connection limit, and lock members out.
 const maxUnidentified = 256
 
 // evictUnidentified closes the oldest connection without a greeting if there are too many.

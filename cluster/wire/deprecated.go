@@ -1,26 +1,26 @@
 package wire
 
-// Kept keeps programs written before version 0.1.0 compiling.
+// Kept is an alias for programs written before version 0.1.0.
 //
 // Deprecated: Use [Contexts].
 type Kept = Contexts
 
-// KeptShard keeps programs written before version 0.1.0 compiling.
+// KeptShard is an alias for programs written before version 0.1.0.
 //
 // Deprecated: Use [PlacedShard].
 type KeptShard = PlacedShard
 
-// Point keeps programs written before version 0.1.0 compiling.
+// Point is an alias for programs written before version 0.1.0.
 //
 // Deprecated: Use [PointContext].
 type Point = PointContext
 
-// Fetched keeps programs written before version 0.1.0 compiling.
+// Fetched is an alias for programs written before version 0.1.0.
 //
 // Deprecated: Use [Fetch].
 const Fetched = Fetch
 
-// ParseKept keeps programs written before version 0.1.0 compiling.
+// ParseKept is an alias for programs written before version 0.1.0.
 //
 // Deprecated: Use [ParseContexts].
 func ParseKept(text string) (*Contexts, error) { return ParseContexts(text) }
