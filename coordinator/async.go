@@ -7,28 +7,30 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/wire"
 )
 
-// asyncPeers is an optional method of [Peers], which saves a goroutine for each request to
-// another node.
+// asyncPeers is an optional interface that an implementation of [Peers] may also satisfy. It delivers
+// responses to a callback, so that a request to another node needs no goroutine to wait for it.
 type asyncPeers interface {
-	// StartSearch sends a request to another node without waiting. It calls done exactly once,
-	// possibly before it returns, with the results that [Peers.Search] would return. done does
-	// not block. cancel has the effect of an ended context, unless done was called already.
-	// StartSearch must not panic: it passes an error to done instead.
+	// StartSearch sends a request to another node without waiting. It calls done exactly once, possibly
+	// before it returns, with the results that [Peers.Search] would return. done does not block. Calling
+	// cancel aborts the request, like cancelling the context of Peers.Search; once done was called, it
+	// does nothing. StartSearch must not panic: it passes an error to done instead.
 	StartSearch(node string, r *wire.SearchRequest, done func(*wire.SearchAnswer, error)) (cancel func())
 }
 
-// asyncPeersFor returns the peers unless a call needs a goroutine: to wait for this node's pool,
-// for a remote cluster, or for its watch.
+// asyncPeersFor returns the coordinator's [Peers] as [asyncPeers], and whether call can be sent that
+// way. It cannot if it needs a goroutine of its own: if it goes to this node or to a remote cluster, or
+// if [dispatcher.watch] has to monitor it for a timeout.
 func (d *dispatcher) asyncPeersFor(call *shardCall) (asyncPeers, bool) {
 	peers, ok := d.coordinator.config.Peers.(asyncPeers)
 	return peers, ok && call.node != d.coordinator.config.Node && call.alias() == "" && !d.mayGiveUp(call)
 }
 
-// asyncCalls cancels the calls of [asyncPeers] when their common context ends. The search's
-// goroutine cannot, because it may be held at a step.
+// asyncCalls cancels the requests that were started through [asyncPeers] when their common context ends. The
+// search's goroutine cannot be relied on to do that, because a test may have paused it at a probe step.
 type asyncCalls struct {
-	stop       func() bool    // stop detaches cancelAll from the context. It is nil before the first call.
-	cancelling sync.WaitGroup // This waits until cancelAll has returned, or can no longer start.
+	// stop unregisters cancelAll from the context; see [context.AfterFunc]. It is nil until add is called.
+	stop       func() bool
+	cancelling sync.WaitGroup // cancelling lets close wait for a cancelAll that has already started.
 
 	mu      sync.Mutex
 	cancels []func()
@@ -42,7 +44,8 @@ func (a *asyncCalls) add(ctx context.Context, cancel func()) {
 	if a.stop == nil {
 		a.cancelling.Add(1)
 		a.stop = context.AfterFunc(ctx, a.cancelAll)
-	} else if ctx.Err() != nil { // cancelAll may have run already
+	} else if ctx.Err() != nil {
+		// cancelAll may have run before this call was added, and so have missed it.
 		cancel()
 	}
 }
@@ -57,8 +60,8 @@ func (a *asyncCalls) cancelAll() {
 	}
 }
 
-// close detaches the calls, which have all ended, from their context. It waits for cancelAll, which
-// would otherwise outlive the search and [Coordinator.Close].
+// close unregisters cancelAll from the context, once all calls have ended. If cancelAll has already started,
+// close waits for it, so that its goroutine outlives neither the search nor [Coordinator.Close].
 func (a *asyncCalls) close() {
 	if a.stop != nil && a.stop() {
 		a.cancelling.Done()

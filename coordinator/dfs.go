@@ -6,8 +6,9 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/wire"
 )
 
-// runDFS runs the first phase of dfs_query_then_fetch, which costs a round trip and a task in
-// the search pool for each shard. It returns the plan of the query phase: the copies that responded.
+// runDFS runs the first phase of dfs_query_then_fetch, which costs a round trip and a task in the search
+// pool for each shard. It returns the plan for the query phase, which searches the same shard copies
+// that succeeded in this phase.
 func (s *search) runDFS(ctx context.Context, p *plan) (*plan, error) {
 	request := wire.SearchRequest{
 		Headers: s.headers(ctx),

@@ -74,7 +74,8 @@ func (s *search) errInterrupted(ctx context.Context) error {
 	switch {
 	case !ok || cause.Kind != task.Cancelled:
 		return errCancelled(ctx, s.name)
-	case s.cross != nil && len(results) > 0 && len(failures) == 0: // a cancellation does not stop remote shards
+	case s.cross != nil && len(results) > 0 && len(failures) == 0:
+		// Cancellation does not reach remote clusters, so all shards may have succeeded despite it.
 		return &SearchError{Phase: phaseFetch, Cause: cluster.Errorf(task.Cancelled, "request has been terminated")}
 	case len(failures) == 0: // no shard was interrupted
 		return errCancelled(ctx, s.name)
@@ -87,7 +88,8 @@ func (s *search) errInterrupted(ctx context.Context) error {
 	return &SearchError{Phase: phaseQuery, Reason: AllShardsFailed, Failures: failures}
 }
 
-// failureOf returns the failure of the shards of a request that returned err.
+// failureOf converts the error of a request to a node into the failure that is reported for each of the
+// request's shards. Any error other than a [cluster.Error] counts as a lost connection.
 func failureOf(node string, err error) *cluster.Error {
 	if e, ok := errors.AsType[*cluster.Error](err); ok {
 		return e

@@ -10,13 +10,13 @@ import (
 	"github.com/wlmsim/wlmsim/internal/dispatch"
 )
 
-// runLookups runs the nested searches of the query concurrently and returns the
-// first error in their order. Their results are discarded, since queries are not
-// evaluated.
+// runLookups runs the query's terms lookups concurrently, each as a nested search. If any fail, it
+// returns the error of the one that comes first in the query. Their hits are discarded, since the
+// simulator does not evaluate queries.
 //
-// A nested search is a search of its own on this node, for the same principal. It
-// inherits the group header of the outer search. In OpenSearch, the outer search continues
-// in the thread context of the nested one that ends last, and so gets its header in turn.
+// A nested search is a search of its own on this node, for the same principal. It inherits the group
+// header of the outer search. Afterwards, the outer search takes over the group header of the nested
+// search that ended last, because in OpenSearch it continues in that search's thread context.
 func (s *search) runLookups(ctx context.Context) error {
 	lookups := s.request.Lookups
 	if len(lookups) == 0 {
@@ -51,8 +51,9 @@ func (s *search) runLookups(ctx context.Context) error {
 	return cmp.Or(failures...)
 }
 
-// checkLookupIndex returns an error if the local index of a lookup is missing. OpenSearch reads
-// its settings first, so the nested search then never starts.
+// checkLookupIndex returns an error if a terms lookup names a local index that does not exist.
+// OpenSearch reads the index's settings before it starts the nested search, so such a lookup fails
+// without a search being run or counted.
 func (s *search) checkLookupIndex(index string) error {
 	if strings.Contains(index, ":") {
 		return nil

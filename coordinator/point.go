@@ -17,16 +17,17 @@ const phaseOpenPoint = "create_pit"
 // PointRequest is a request to open a point in time. Index, Options, Preference, Routing and
 // WantDocuments mean the same as in a [Request].
 type PointRequest struct {
-	Index               string
-	Options             cluster.IndexOptions
-	KeepAlive           time.Duration // KeepAlive runs from the point's last use, and must be positive.
+	Index   string
+	Options cluster.IndexOptions
+	// KeepAlive is how long the point in time stays open after its last use. It must be positive.
+	KeepAlive           time.Duration
 	Preference, Routing string
-	AllowPartial        bool // AllowPartial opens the point even if some shards fail.
+	AllowPartial        bool // AllowPartial opens the point in time even if some shards fail.
 	WantDocuments       bool
 }
 
-// Point is a point in time. Only [Coordinator.OpenPoint] sets Shards and Documents, which mean the same
-// as in a [Response].
+// Point describes a point in time (PIT): a set of reader contexts that several searches can use. Only
+// [Coordinator.OpenPoint] sets Shards and Documents, which mean the same as in a [Response].
 type Point struct {
 	ID        string
 	Created   time.Time
@@ -35,7 +36,8 @@ type Point struct {
 	Documents map[string][]byte
 }
 
-// OpenPoint opens a point in time. It needs no permit and has no outcome.
+// OpenPoint opens a point in time. Unlike a search, it needs no permit and is not counted in
+// [Coordinator.Outcomes].
 func (c *Coordinator) OpenPoint(ctx context.Context, r PointRequest) (point *Point, err error) {
 	err = c.manageContexts(ctx, ActionOpenPoint, func(ctx context.Context, s *search) (err error) {
 		point, err = s.openPoint(ctx, &r)
@@ -96,8 +98,9 @@ func (s *search) planPoint(ctx context.Context) (*plan, map[string][]byte, error
 	return p, s.cross.documents, err
 }
 
-// pointID returns the id of a point in time. It contains the indices, which the rules
-// need.
+// pointID encodes the ID that the client gets for a point in time. The ID includes the index names,
+// because a search of a point in time names no index, and the auto-tagging rules need them to choose its
+// workload group.
 func pointID(id wire.ContextID, shards []wire.PlacedShard) string {
 	slices.SortFunc(shards, byNode)
 	names := indicesOf(shards)
@@ -113,9 +116,8 @@ type FreedPoint struct {
 	ID         string `json:"pit_id"`
 }
 
-// FreePoints closes points in time, or all points of the cluster if no id is
-// given. If an id is invalid, it closes none. A point that has expired is a
-// success.
+// FreePoints closes the points in time with the given IDs, or all in the cluster if ids is empty. If any
+// ID is invalid, it closes none. Closing one that has already expired counts as successful.
 func (c *Coordinator) FreePoints(ctx context.Context, ids []string) (freed []FreedPoint, err error) {
 	err = c.manageContexts(ctx, ActionFreePoints, func(ctx context.Context, s *search) (err error) {
 		if len(ids) == 0 {
@@ -156,7 +158,8 @@ func (c *Coordinator) Points(ctx context.Context) (points []Point, err error) {
 	return points, err
 }
 
-// listPoints collects the points from the contexts of all data nodes.
+// listPoints requests the point-in-time reader contexts of every data node, and combines those with the
+// same ID into one [Point].
 func (s *search) listPoints(ctx context.Context) ([]Point, error) {
 	calls, err := s.fanOut(ctx, everyDataNode(s.state).calls(s.contextRequest(wire.ListPoints, ""), 0), 0)
 	if err != nil {

@@ -27,13 +27,13 @@ type Preference struct {
 type preferenceKind string
 
 const (
-	// These put the matching copies first, and fall back to the others.
+	// These preferences try the matching shard copies first, and fall back to the others.
 	preferLocal   preferenceKind = "_local"
 	preferNodes   preferenceKind = "_prefer_nodes"
 	preferPrimary preferenceKind = "_primary_first"
 	preferReplica preferenceKind = "_replica_first"
 
-	// These allow only the matching copies.
+	// These preferences allow only the matching shard copies.
 	onlyLocal   preferenceKind = "_only_local"
 	onlyNodes   preferenceKind = "_only_nodes"
 	onlyPrimary preferenceKind = "_primary"
@@ -104,8 +104,8 @@ func (p *Preference) pick(s *cluster.State, self string, index *cluster.Index, s
 		index.Name, shard)
 }
 
-// matches reports whether the preference names a copy. n is nil if its node is not in
-// the cluster.
+// matches reports whether the preference selects the shard copy on node n. n is nil if that node is not
+// in the cluster state.
 func (p *Preference) matches(n *cluster.Node, local, primary bool) bool {
 	switch p.kind {
 	case preferLocal, onlyLocal:
@@ -133,9 +133,9 @@ func routedShards(routing string, shards int) []int {
 	return chosen
 }
 
-// ShardOf returns the shard of a document with a routing value, as OpenSearch
-// computes it: the hash selects one of the shards that the index could be split
-// into, up to 1,024 or twice the number of shards.
+// ShardOf returns the shard of a document with a routing value, as OpenSearch computes it. The value's hash
+// selects a routing shard (see index.number_of_routing_shards), and each real shard covers an equal range of
+// those. Their number is the shard count, doubled as often as fits into 1,024, but at least once.
 func ShardOf(routing string, shards int) int {
 	splits := max(1, 10-bits.Len(uint(shards-1)))
 	routingShards := shards << splits

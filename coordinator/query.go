@@ -45,8 +45,9 @@ func (s *search) queryRequest(ctx context.Context) wire.SearchRequest {
 	return r
 }
 
-// taggedGroup returns the group of the search's shard tasks. It need not be in the state that the
-// search has read: each node counts a task for its tag if it has counters for that group.
+// taggedGroup returns the workload group ID that the search's shard requests carry. The group need not
+// exist in the cluster state that the search has read: a data node may already know it, and then counts
+// the shard tasks under it.
 func (s *search) taggedGroup() string { return cmp.Or(s.groupHeader, cluster.DefaultGroupID) }
 
 // headers returns the headers of a request to a data node.
@@ -61,8 +62,9 @@ func (s *search) headers(ctx context.Context) []wire.Header {
 	return append(headers, s.coordinator.config.Throttle.CarrierHeaders(ctx)...)
 }
 
-// queryCalls returns the calls of the query phase. The slowest shard gets a call of its own,
-// the first to its node, so that it never waits for the other shards.
+// queryCalls returns the calls of the query phase. If [Request.SlowestShard] is set, each shard gets its
+// own call, and one of them gets that service time. The slow call is the first one to its node, so that
+// the concurrency limit never delays it.
 func (s *search) queryCalls(p *plan, query wire.SearchRequest, limit int) []*shardCall {
 	if s.request.SlowestShard <= 0 || len(p.targets) == 0 {
 		return p.calls(query, limit)

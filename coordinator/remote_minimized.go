@@ -10,14 +10,15 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/probe"
 )
 
-// searchMinimized sends each remote cluster a whole search, which that cluster tags and throttles
-// like a client's, and merges the responses. It waits for all legs, also after one has failed.
+// searchMinimized runs a cross-cluster search with ccs_minimize_roundtrips=true. It sends one search
+// request to each remote cluster, which tags and throttles it like a client's, and merges the responses.
+// It waits for every cluster, even after one has failed.
 func (s *search) searchMinimized(ctx context.Context) (*Response, error) {
 	from, size := s.request.From, s.request.Size
 	// Any cluster may have all hits of the page, so each must return the first from+size.
 	s.request.From, s.request.Size = 0, from+size
 	var remote sync.WaitGroup
-	defer remote.Wait() // in case the local leg panics
+	defer remote.Wait() // Wait for the remote requests even if the local search panics.
 	for _, l := range s.cross.legs {
 		request := &RemoteRequest{Search: s.legRequest(l)}
 		remote.Go(func() { s.sendLeg(ctx, l, request) })
@@ -47,7 +48,8 @@ func (s *search) searchMinimized(ctx context.Context) (*Response, error) {
 	return r, nil
 }
 
-// searchLocalLeg returns the response of this cluster, if the search names it.
+// searchLocalLeg runs the local cluster's part of a cross-cluster search. It returns one response, or
+// none if the search names no local index.
 func (s *search) searchLocalLeg(ctx context.Context) ([]*Response, error) {
 	if s.cross.local == nil {
 		s.reportStep(probe.FannedOut)

@@ -67,8 +67,9 @@ func (s *search) planAcrossClusters(ctx context.Context) (*plan, error) {
 	return planOfCopies(shards, missing), nil
 }
 
-// planRemoteContexts returns the plan of a scroll or a point in time. A scroll fails without one
-// of its clusters, despite skip_unavailable.
+// planRemoteContexts returns the plan for an open scroll or point in time that has remote shards. If a
+// remote cluster is unreachable and has skip_unavailable, a point-in-time search leaves out its shards.
+// A scroll fails regardless of that setting.
 func (s *search) planRemoteContexts(ctx context.Context) (*plan, error) {
 	shards := slices.Clone(s.contexts.Shards)
 	for _, l := range s.cross.legs {
@@ -85,7 +86,8 @@ func (s *search) planRemoteContexts(ctx context.Context) (*plan, error) {
 	return planOf(shards), nil
 }
 
-// aliasOf returns the remote cluster of an index, or "". No index has a colon in its own name.
+// aliasOf returns the cluster alias of an index named ALIAS:NAME, or "" for a local index. Index names
+// themselves cannot contain a colon.
 func aliasOf(index string) string { return index[:max(0, strings.IndexByte(index, ':'))] }
 
 // alias returns the remote cluster of a call's node, or "".
@@ -96,7 +98,8 @@ func (c *shardCall) alias() string {
 	return aliasOf(c.request.Shards[0].Index)
 }
 
-// sendCall sends a call to its data node, through a gateway if that is in a remote cluster.
+// sendCall sends a call to its data node. A node of a remote cluster is reached through one of that
+// cluster's gateway nodes.
 func (s *search) sendCall(ctx context.Context, call *shardCall) (*wire.SearchAnswer, error) {
 	alias := call.alias()
 	if alias == "" || s.coordinator.config.Remotes == nil {

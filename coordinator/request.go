@@ -13,7 +13,8 @@ const MaxTrackedHits = 10000
 // Request is a search, a count, or the next page of a scroll. The principal is in
 // the context.
 type Request struct {
-	// ID names the search in steps and messages. If it is empty, the coordinator assigns a number.
+	// ID names the search in probe events and in messages between nodes. If it is empty, the coordinator
+	// assigns a number.
 	ID string
 	// OpaqueID is the X-Opaque-Id header, which task lists show.
 	OpaqueID string
@@ -31,7 +32,7 @@ type Request struct {
 	// from Service, or from its index's distribution if Service is the zero value.
 	ServiceTime time.Duration
 	Service     cluster.ServiceTime
-	// SlowestShard, if positive, is the service time of one shard instead.
+	// SlowestShard, if positive, replaces the service time of one of the shards, to simulate a straggler.
 	SlowestShard time.Duration
 	// AllowPartial lets the search succeed although some shards fail. If it is nil, the cluster's
 	// setting decides.
@@ -41,34 +42,36 @@ type Request struct {
 	// DFS selects the search type dfs_query_then_fetch.
 	DFS bool
 
-	// Stored names indices that are searched, but whose made-up hits are left out of the response.
+	// Stored names the indices that have stored documents. Their shards are searched as usual, but their
+	// synthetic hits are left out of the response, so that the caller can supply real ones.
 	Stored []string
 
 	// Preference and Routing select shards; see [ParsePreference]. If both are empty, all shards are
 	// searched.
 	Preference, Routing string
 
-	// The search's group may have these four settings too; see policy 2 in the package documentation.
-	// Zero means that the request does not set one.
+	// The search's workload group can also set the next four fields; "Policy 2" in the package
+	// documentation says which value wins. Zero means that the request does not set the field.
 	Timeout             time.Duration // Timeout limits the work on each shard; a negative one means none.
 	CancelAfter         time.Duration // CancelAfter limits the whole search; a negative one means never.
-	MaxConcurrentShards int           // This bounds the shard requests in flight to each data node.
+	MaxConcurrentShards int           // MaxConcurrentShards limits concurrent shard requests per node.
 	BatchedReduce       int           // BatchedReduce is the batch size of the reduce phase.
 
 	// FullRoundTrips is ccs_minimize_roundtrips=false: this node searches remote shards itself.
 	FullRoundTrips bool
-	// WantDocuments makes remote clusters send the stored documents of the searched indices, in
-	// place of made-up hits.
+	// WantDocuments makes remote clusters send the stored documents of the searched indices, in place of
+	// synthetic hits.
 	WantDocuments bool
-	// Alias is set if another cluster has sent the search: it is that cluster's name for this one.
+	// Alias is empty unless another cluster has sent the search. It is then the alias under which the
+	// sender has configured this cluster as a remote.
 	Alias string
 
 	// Lookups are the nested searches of the query.
 	Lookups []Lookup
 
-	// Scroll, if positive, opens a scroll or renews it: it can only extend the keep-alive.
-	// ScrollID requests the next page; of the fields above, only ID, OpaqueID,
-	// GroupHeader and AllowPartial apply to it.
+	// Scroll, if positive, is the keep-alive of a scroll. Without ScrollID, the search opens a new
+	// scroll. With ScrollID, it returns the next page of that scroll, whose keep-alive Scroll can extend
+	// but not shorten. Of the fields above, only ID, OpaqueID, GroupHeader and AllowPartial then apply.
 	Scroll   time.Duration
 	ScrollID string
 	// PointID selects a point in time to search instead of Index. KeepAlive, if
@@ -90,11 +93,13 @@ func (r *Request) check() error {
 // Lookup is a terms lookup by a query: a nested search that must finish before
 // the outer one continues.
 type Lookup struct {
-	Index       string
-	Query       []byte
-	Routing     string
-	ServiceTime time.Duration // This applies to each shard. If it is negative, the index's distribution does.
-	Lookups     []Lookup      // The lookup's query may have nested searches of its own.
+	Index   string
+	Query   []byte
+	Routing string
+	// ServiceTime is the service time of each shard. If it is negative, the time is drawn from the
+	// index's distribution.
+	ServiceTime time.Duration
+	Lookups     []Lookup // The lookup's query may have nested searches of its own.
 }
 
 // Response is the result of a completed search.
@@ -114,8 +119,10 @@ type Response struct {
 	PointID      string // PointID names the point in time that was searched, if any.
 	ReducePhases int
 
-	Clusters        *ClusterSummary   // Clusters is nil unless the search names a remote cluster.
-	SkippedClusters []string          // skip_unavailable has left out the clusters with these aliases.
+	Clusters *ClusterSummary // Clusters is nil unless the search names a remote cluster.
+	// SkippedClusters has the aliases of the clusters that failed and were ignored because of
+	// skip_unavailable.
+	SkippedClusters []string
 	Documents       map[string][]byte // The key is the remote index; see [Request.WantDocuments].
 }
 
@@ -133,7 +140,7 @@ type ShardSummary struct {
 	Successful int            `json:"successful"`
 	Skipped    int            `json:"skipped"`
 	Failed     int            `json:"failed"`
-	Failures   []ShardFailure `json:"failures,omitempty"` // These are sorted by index, then by shard.
+	Failures   []ShardFailure `json:"failures,omitempty"` // Failures is sorted by index, then by shard.
 }
 
 // ShardFailure is a failed shard and its error.

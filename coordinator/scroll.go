@@ -66,8 +66,8 @@ func (s *search) contextRequest(phase wire.Phase, id wire.ContextID) wire.Search
 	return wire.SearchRequest{Search: s.name, Group: s.group, Phase: phase, Context: id, Timeout: contextsTimeout}
 }
 
-// freeOpened frees the contexts of a new scroll if the client gets an error. Without a
-// scroll id, the client cannot do it.
+// freeOpened frees the reader contexts that the first page of a scroll has opened, after that page has
+// failed. The client gets an error instead of the scroll ID, so it cannot free them itself.
 func (s *search) freeOpened(ctx context.Context, calls []*shardCall) {
 	if s.isScroll() && s.request.ScrollID == "" {
 		opened, _ := collectResults(calls)
@@ -75,8 +75,10 @@ func (s *search) freeOpened(ctx context.Context, calls []*shardCall) {
 	}
 }
 
-// freeCancelled frees the contexts of a cancelled page: all of a new scroll, else those of the
-// shards that were interrupted. A client that has the scroll id and disconnects keeps its scroll.
+// freeCancelled frees reader contexts after a page of a scroll was cancelled. For the first page it
+// frees all of them, since the client never gets the scroll ID. For a later page it frees those of the
+// interrupted calls, and only if the search's task was cancelled: a client that merely disconnects can
+// continue its scroll.
 func (s *search) freeCancelled(ctx context.Context, calls []*shardCall) {
 	if !s.isScroll() {
 		return
@@ -100,17 +102,19 @@ func requestedShards(calls []*shardCall) (shards []wire.PlacedShard) {
 	return shards
 }
 
-// freeCancelledTimeout bounds the delay that an unresponsive node adds to a cancelled request.
+// freeCancelledTimeout limits how long a cancelled search waits for its reader contexts to be freed, in
+// case a data node is unresponsive.
 const freeCancelledTimeout = time.Second
 
-// freeAbandoned frees contexts that no client can use, also if ctx has ended.
+// freeAbandoned frees reader contexts that the client can no longer use. It does so even if ctx has ended.
 func (s *search) freeAbandoned(ctx context.Context, shards []wire.PlacedShard, id wire.ContextID) {
 	if ctx.Err() != nil {
 		var stop context.CancelFunc
 		ctx, stop = context.WithTimeout(context.WithoutCancel(ctx), freeCancelledTimeout)
 		defer stop()
 	}
-	_, _ = s.free(ctx, planOf(shards), wire.Free, id) // contexts that are not freed expire
+	// An error is harmless: a reader context that is not freed expires after its keep-alive.
+	_, _ = s.free(ctx, planOf(shards), wire.Free, id)
 }
 
 // free frees reader contexts on the nodes of a plan and returns their number. phase is
@@ -126,12 +130,12 @@ func (s *search) free(ctx context.Context, p *plan, phase wire.Phase, id wire.Co
 	return freed, err
 }
 
-// contextsTimeout is the timeout of requests that manage contexts, which need
-// almost no time.
+// contextsTimeout is the timeout of requests that open, list or free reader contexts without searching.
+// A healthy data node responds to them at once.
 const contextsTimeout = 10 * time.Second
 
-// manageContexts runs an operation on reader contexts, which needs no permit and
-// has no outcome.
+// manageContexts runs do, which opens, lists or frees reader contexts, as a task with the given action.
+// Unlike a search, it needs no permit and is not counted in [Coordinator.Outcomes].
 func (c *Coordinator) manageContexts(
 	ctx context.Context, action string, do func(ctx context.Context, s *search) error,
 ) error {

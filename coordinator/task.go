@@ -6,7 +6,8 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/task"
 )
 
-// Actions of tasks, named as in OpenSearch. A count is a search there, too.
+// These are OpenSearch's action names, which the tasks API shows. As in OpenSearch, a _count request has
+// the action of a search.
 const (
 	ActionSearch      = "indices:data/read/search"
 	ActionMultiSearch = "indices:data/read/msearch"
@@ -17,9 +18,9 @@ const (
 	ActionListPoints  = "indices:data/read/point_in_time/readall"
 )
 
-// beginTask registers the search as a child of ctx's task. This happens after the
-// admission, so a rejected search costs no entry; there is nothing to cancel
-// before.
+// beginTask registers the search in the task registry, as a child of the task in ctx. It is called only
+// after admission, so that a throttled search does not pay for a registry entry. Until then, the search
+// has started no work that a client could cancel.
 func (s *search) beginTask(ctx context.Context) context.Context {
 	spec := task.Spec{Action: ActionSearch, Parent: task.From(ctx), OpaqueID: s.request.OpaqueID, Describe: s.describe}
 	if s.request.ScrollID != "" {

@@ -4,9 +4,9 @@ import "time"
 
 // Pending describes a request whose shard searches have not all ended.
 type Pending struct {
-	Search string // This is the search's name, or "" for a task of this node's coordinator, such as a merge.
-	Queued bool   // A shard search waits for a worker.
-	Slowed bool   // A shard search is only still running because of a [Slowdown].
+	Search string // Search is the search's name, or "" for a task of this node's coordinator, such as a merge.
+	Queued bool   // Queued reports that one of the request's shard searches waits for a worker.
+	Slowed bool   // Slowed reports that a running shard search would have ended by now without a [Slowdown].
 }
 
 // Pending returns the requests that are in the search pool, in no particular order.

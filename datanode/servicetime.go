@@ -9,7 +9,8 @@ import (
 	"github.com/wlmsim/wlmsim/internal/splitmix"
 )
 
-// stream is a pseudo-random generator. Its value is its state.
+// stream is a pseudo-random generator whose whole state is one integer. So a hash can be converted to a
+// stream, and a copy of a stream repeats the same numbers.
 type stream = splitmix.Source
 
 // unit returns a random number in (0, 1].
@@ -35,19 +36,22 @@ func hashShard(h uint64, shard wire.ShardID) uint64 {
 	return hashNumber(hashBytes(h, shard.Index), uint64(shard.Shard))
 }
 
-// Draws are the random service times of searches. They depend on the seed, the data node,
-// the coordinator and the name of the search.
+// Draws is a seed from which random service times are derived. It is a hash of the configured seed and
+// the names of the data node, the coordinator and the search, so the times do not depend on the order in
+// which searches arrive.
 type Draws uint64
 
-// NewDraws returns the service times of the searches that node from sends to a data node.
+// NewDraws returns the seed for all searches that the coordinator named from sends to the data node
+// named node. [Draws.Search] narrows it to one search.
 func NewDraws(seed uint64, node, from string) Draws {
 	return Draws(hashBytes(hashBytes(hashNumber(0, seed), node), from))
 }
 
-// Search returns the service times of the first search with the given name.
+// Search derives the seed of the search with the given name. If several searches have that name, the
+// result is the seed that a data node uses for the first.
 func (d Draws) Search(name string) Draws { return Draws(hashNumber(hashBytes(uint64(d), name), 0)) }
 
-// ServiceTime returns how long a shard works for the search.
+// ServiceTime draws the search's service time on a shard from the distribution t.
 func (d Draws) ServiceTime(t cluster.ServiceTime, shard wire.ShardID) time.Duration {
 	return sample(t, stream(hashShard(uint64(d), shard)))
 }
@@ -99,9 +103,9 @@ func (o occurrences) next(name uint64) uint64 {
 	return o[name] - 1
 }
 
-// nextDraws returns the random service times of a request. Each call counts as an occurrence,
-// so a search that reuses a name gets new times. A search can send several requests to a
-// node, so occurrences are counted by the first shard as well as by the name.
+// nextDraws returns the seed for a request's random service times. The seed includes how often this node has
+// seen the search's name before, so a search that reuses a name gets new times. One search can send several
+// requests to a node. So that these do not count as reuse, the count is kept per name and first shard.
 func (d *DataNode) nextDraws(from string, r *wire.SearchRequest) Draws {
 	name := hashBytes(uint64(NewDraws(d.config.Seed, d.config.Node, from)), r.Search)
 	d.mu.Lock()

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// Slowdown makes a data node hot: each shard search that gets a worker while a delay is in force keeps
-// that worker longer. Fetches and merges are not affected. The zero value has no delay. A Slowdown is
-// safe for concurrent use, and may outlive the node.
+// Slowdown simulates a slow data node: while a delay is active (see [Slowdown.Add]), it is added to the
+// service time of each shard search that starts. Fetches and merges are not affected. The zero value has
+// no delay. A Slowdown is safe for concurrent use, and may outlive the node.
 type Slowdown struct {
 	mu     sync.Mutex
 	delays []*shardDelay

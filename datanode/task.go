@@ -16,7 +16,7 @@ const (
 	actionOpen   = "indices:data/read/search[open_context]"
 )
 
-// headerOpaqueID is the header that tasks show.
+// headerOpaqueID is the header with which a client labels its request. The tasks API shows its value.
 const headerOpaqueID = "X-Opaque-Id"
 
 // beginTask registers a task for each shard of a request, or one task for a

@@ -12,12 +12,12 @@ import "github.com/wlmsim/wlmsim/cluster"
 // are faster.
 type Threads struct {
 	Count     int // Count is the number of threads, one for each processor.
-	responses int // This counts the responses from other nodes so far.
+	responses int // responses counts the shard responses from other nodes so far.
 }
 
-// Same reports whether a response arrives on the thread that sent the request. A local response
-// does if the node's own pool rejected the request. Of the responses from other nodes one in
-// Count does, because connections are spread over the threads and used round-robin.
+// Same reports whether a shard response arrives on the thread that sent its request. For a local shard,
+// that happens only if the search pool rejected the request. For shards on other nodes, it happens once
+// in every Count responses, because connections are spread over the threads and used round-robin.
 func (t *Threads) Same(local, rejected bool) bool {
 	if local {
 		return rejected
@@ -26,8 +26,9 @@ func (t *Threads) Same(local, rejected bool) bool {
 	return t.responses%t.Count == 0
 }
 
-// Defer queues the task that [Threads] describes for a shard response, or returns nil if the
-// response needs none. When the task has run, the channel receives the queue length at that time.
+// Defer is called after a shard response. If OpenSearch would send the next shard request from a task in
+// the search pool (see [Threads]), Defer queues such a task, and returns a channel that receives the
+// queue length once the task has run. Otherwise it returns nil.
 func (d *DataNode) Defer(local bool, failure *cluster.Error) (queueLen <-chan int) {
 	d.mu.Lock()
 	same := d.threads.Same(local, failure != nil && failure.Kind == cluster.TooMany)

@@ -17,7 +17,7 @@ func (d *DataNode) Usage() []task.Usage {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := time.Now()
-	jobs := slices.SortedFunc(maps.Keys(p.jobs), func(a, b *job) int {
+	jobs := slices.SortedFunc(maps.Keys(p.resourceUsers), func(a, b *job) int {
 		return cmp.Or(
 			a.began.Compare(b.began),
 			cmp.Compare(a.search.name, b.search.name),

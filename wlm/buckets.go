@@ -75,7 +75,7 @@ func (t *Throttle) Permits() []GroupPermits {
 		g.Shared++
 		byGroup[id] = g
 	}
-	// The result is never nil, so that the console's JSON has a list.
+	// Start from an empty slice, not nil, so that the web console gets [] and not null in its JSON.
 	sums := slices.AppendSeq([]GroupPermits{}, maps.Values(byGroup))
 	slices.SortFunc(sums, func(a, b GroupPermits) int { return cmp.Compare(a.Group, b.Group) })
 	return sums

@@ -14,6 +14,7 @@ func CanonicalProfile(name string) string {
 	return name
 }
 
-// OpenGate makes searches read their limits, as under [GateNone], until the listener runs
-// next. It is for tests that were written before the gate was modelled.
+// OpenGate sets the flag that says that some group has a limit, until the next call of
+// [Throttle.ClusterChanged]. With [GateListener], searches skip the throttle unless that flag is set.
+// OpenGate is for tests that expect throttling before the listener has run.
 func (t *Throttle) OpenGate() { t.gateOpen.Store(true) }

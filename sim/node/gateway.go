@@ -13,7 +13,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/node/internal/remotelink"
 )
 
-// serveGateway serves other clusters until the node closes.
+// serveGateway serves the cross-cluster search requests of other clusters until the node closes.
 func (n *Node) serveGateway() {
 	if l := n.config.Remote.Listener; l != nil {
 		remotelink.Server{Hello: n.listGateways, Handle: n.handleRemote}.Serve(n.ctx, l)
@@ -62,7 +62,8 @@ func (n *Node) serveRemote(ctx context.Context, r *remoteRequest) (response coor
 	}()
 	release, err := n.handler.ReserveRemote(cmp.Or(r.Search, r.Locate))
 	defer release()
-	if notReady := n.notReady(); notReady != nil { // This error takes precedence over a lack of memory.
+	if notReady := n.notReady(); notReady != nil {
+		// Report that the node is not ready even if ReserveRemote has failed too.
 		return response, notReady
 	}
 	if err != nil {
@@ -79,7 +80,9 @@ func (n *Node) serveRemote(ctx context.Context, r *remoteRequest) (response coor
 	case r.Node == n.config.Name:
 		response.Shards, err = n.data.Search(ctx, r.FromID, r.Shards)
 	default:
-		r.Shards.Task = 0 // The data node would mistake the remote task for a task of this node.
+		// Clear the parent task's number, which belongs to the other cluster. The data node would take
+		// it for a task of this node, from which it gets the request.
+		r.Shards.Task = 0
 		response.Shards, err = peers{n}.Search(ctx, r.Node, r.Shards)
 		if err != nil && cluster.KindOf(err) == "" {
 			err = cluster.Errorf(wire.NodeNotConnected, "[%s] %v", r.Node, err)

@@ -7,8 +7,8 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// maxQueued bounds the leader's queue, in which each change has two goroutines. The longest
-// recorded queue of OpenSearch had 75 changes.
+// maxQueued limits the number of cluster state changes in the leader's queue, because each costs two
+// goroutines. For comparison, the longest queue recorded on a real OpenSearch cluster had 75 changes.
 const maxQueued = 1000
 
 var errQueueFull = cluster.Errorf(cluster.TooMany,
@@ -18,7 +18,7 @@ var errQueueFull = cluster.Errorf(cluster.TooMany,
 // taskQueue makes the leader's tasks run one at a time. The zero value is an empty queue.
 type taskQueue struct {
 	mu      sync.Mutex
-	turns   []turn // There is one per task, in queue order. Only the first is closed.
+	turns   []turn // turns has one channel per task, in queue order. Only the first channel is closed.
 	closed  bool
 	running sync.WaitGroup
 }
@@ -26,8 +26,9 @@ type taskQueue struct {
 // turn is a channel that is closed when its task is first in the queue, and so may run.
 type turn chan struct{}
 
-// submit adds a task at the end, and starts it in a goroutine. The task must wait for its turn, or
-// else return without an effect. It keeps its place until it returns.
+// submit appends a task to the queue, and starts it at once in a goroutine. The task must do nothing
+// until its turn channel is closed, but may give up and return before that. It stays in the queue until
+// it returns.
 func (q *taskQueue) submit(task func(turn)) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -41,7 +41,7 @@ func (n *Node) checkRemoteAddresses(c cluster.Command) error {
 
 // remoteRequest is a request to another cluster. It is sent as JSON.
 type remoteRequest struct {
-	From, FromID string // These are the name and the ID of the coordinating node.
+	From, FromID string // From and FromID are the name and the ID of the coordinating node.
 	coordinator.RemoteRequest
 }
 

@@ -29,8 +29,8 @@ func (s *signal) fire() {
 	s.ch = make(chan struct{})
 }
 
-// retryInterval is the backoff after a failed attempt. A signal ends it early, but an attempt may also
-// succeed later without any change that fires one.
+// retryInterval is the backoff in the node's retry loops. Most of them also retry as soon as Node.changed
+// fires. They still need the timer, because the cause of a failure can go away without firing that signal.
 const retryInterval = 100 * time.Millisecond
 
 // await blocks until changed is closed or d has passed, and then returns nil. With a nil channel it
