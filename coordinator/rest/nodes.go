@@ -15,8 +15,8 @@ type Pool struct {
 }
 
 // processors estimates a number of processors from the pool size, by inverting OpenSearch's default of
-// processors * 3/2 + 1 workers.
-func (p *Pool) processors() int { return max(1, (p.Workers-1)*2/3) }
+// processors * 3/2 + 1 workers. That division rounds down, so this one rounds up.
+func (p *Pool) processors() int { return max(1, (2*p.Workers-1)/3) }
 
 // infoMetrics are the metrics of _nodes, and statMetrics those of _nodes/stats.
 // Simulated nodes have data for few of them.

@@ -901,8 +901,12 @@ func TestPreferenceAndRoutingChooseShards(t *testing.T) {
 
 // OpenSearch's search pool has one and a half threads for each processor, plus one.
 func TestReportedPoolSizeFollowsTheProcessors(t *testing.T) {
-	fourProcessors := func(c *node.Config) { c.DataNode.Processors, c.DataNode.Workers = 4, 0 }
-	inSurface(t, "m1", wlm.Profile310, 1, fourProcessors, func(s *surface) {
-		require.Contains(t, s.do("m1", http.MethodGet, "/_nodes/thread_pool", "").body, `"size":7,`)
-	})
+	for processors, size := range map[int]int{3: 5, 4: 7} {
+		configure := func(c *node.Config) { c.DataNode.Processors, c.DataNode.Workers = processors, 0 }
+		inSurface(t, "m1", wlm.Profile310, 1, configure, func(s *surface) {
+			body := s.do("m1", http.MethodGet, "/_nodes/thread_pool,os", "").body
+			require.Contains(t, body, fmt.Sprintf(`"size":%d,`, size))
+			require.Contains(t, body, fmt.Sprintf(`"available_processors":%d,`, processors))
+		})
+	}
 }
