@@ -11,8 +11,8 @@ import (
 )
 
 // runLookups runs the query's terms lookups concurrently, each as a nested search. If any fail, it
-// returns the error of the one that comes first in the query. Their hits are discarded, since the
-// simulator does not evaluate queries.
+// returns the error of the one that comes first in [Request.Lookups]. Their hits are discarded, since
+// the simulator does not use a lookup's terms to filter the outer search.
 //
 // A nested search is a search of its own on this node, for the same principal. It inherits the group
 // header of the outer search. Afterwards, the outer search takes over the group header of the nested

@@ -244,7 +244,7 @@ func TestRemoteDocumentsAreKeptByQualifiedIndex(t *testing.T) {
 		want := map[string][]byte{"east:east": []byte("documents")}
 		response := completed(t, f.search(t.Context(), r))
 		require.Equal(t, want, response.Documents)
-		if r.FullRoundTrips { // Otherwise the remote cluster leaves out the made-up hits.
+		if r.FullRoundTrips { // Otherwise the remote cluster leaves out the synthetic hits.
 			require.Empty(t, response.Hits)
 		}
 		opening := coordinator.PointRequest{Index: r.Index, KeepAlive: time.Hour, WantDocuments: true}

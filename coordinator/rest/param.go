@@ -29,8 +29,8 @@ func (c *call) parseQuery(route *route) error {
 	}
 	for _, name := range names {
 		query[name] = query[name][len(query[name])-1:]
-		// checkParam validates sort, order and size as the paging parameters of _list/wlm_stats. Skip it
-		// on routes where those names mean something else.
+		// checkParam validates sort and order as parameters of _list/wlm_stats, and size as a number.
+		// Skip it on routes where those names mean something else.
 		searchSort := name == "sort" && route.accepts("q")
 		templateOrder := name == "order" && !route.accepts("sort")
 		tableUnit := name == "size" && route.accepts("h")
