@@ -76,7 +76,7 @@ func (p *part) shownAmong(rows []*row) func(*row) bool {
 }
 
 // expectationCell returns the values that an expectation found in the runs of a column, followed by the
-// verdicts other than passed: "0.57 failed", or over several seeds "0.05 to 0.12, 1 failed".
+// verdicts other than passed: "0.57 (failed)", or over several seeds "0.05 to 0.12, 1 failed".
 func expectationCell(values []string, verdicts map[string]int, runs int) string {
 	verdicts = maps.Clone(verdicts)
 	delete(verdicts, string(check.Passed))
@@ -84,7 +84,7 @@ func expectationCell(values []string, verdicts map[string]int, runs int) string 
 	case len(verdicts) == 0:
 		return valueRange(values)
 	case slices.Contains(slices.Collect(maps.Values(verdicts)), runs):
-		return valueRange(values) + " " + wordCounts(verdicts, runs)
+		return valueRange(values) + " (" + wordCounts(verdicts, runs) + ")"
 	}
 	return valueRange(values) + ", " + wordCounts(verdicts, runs)
 }

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/columns"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
@@ -13,11 +14,13 @@ import (
 const maxFullBuckets = 3
 
 // fullBuckets writes a line for each period and group with throttling, which says who held the permits.
-// If a group's 429s had several causes, the line is about the most common one.
+// If a group's 429s had several causes, the line is about the most common one. A line that would
+// repeat an earlier one refers to it instead.
 func (p *printer) fullBuckets(r *result.Result) {
 	periods := shownPeriods(r)
 	var labels, texts []string
 	width := 0
+	firstLabel := map[string]string{} // The key is a description.
 	for i, period := range periods {
 		var groups []string
 		for _, b := range period.FullBuckets {
@@ -28,6 +31,12 @@ func (p *printer) fullBuckets(r *result.Result) {
 			label := periodLabel(periods, i)
 			width = max(width, columns.Width(label))
 			labels = append(labels, label)
+			if first, repeats := firstLabel[b.Description]; repeats && !p.Verbose {
+				attempts := safetext.Count(b.Throttled, "attempt")
+				texts = append(texts, fmt.Sprintf("%s throttled %s, for the same reason as in %s", b.Group, attempts, first))
+				continue
+			}
+			firstLabel[b.Description] = label
 			texts = append(texts, b.Description)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/sim/columns"
 	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -74,8 +75,13 @@ func (p *printer) timeline(r *result.Result) {
 	rows := p.timelineRows(r)
 	var leads []string
 	var searches [][]result.Searches
+	labelWidth := 0
+	for i := range periods {
+		labelWidth = max(labelWidth, len(periodLabel(periods, i)))
+	}
 	for _, row := range rows {
-		leads = append(leads, strings.TrimSpace(periodLabel(periods, row.period)+"  "+row.load))
+		label := columns.Pad(periodLabel(periods, row.period), labelWidth)
+		leads = append(leads, strings.TrimSpace(label+"  "+row.load))
 		searches = append(searches, []result.Searches{row.searches})
 	}
 	shown := p.columnsThatFit(leads, searches)

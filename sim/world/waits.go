@@ -140,17 +140,50 @@ func (v *waitView) Obstacle(coordinator, peer string) string {
 	}
 	for _, f := range v.faults {
 		here, there := f.Type.Nodes.Of(coordinator), f.Type.Nodes.Of(peer)
+		if !f.Link || here < 0 || there < 0 || here == there {
+			continue
+		}
+		atCoordinator := v.singlesOut(f.Type.Nodes, coordinator, peer)
+		link := describeLink(f.Type, v.usualLatency(coordinator, peer))
 		switch {
-		case !f.Link || here < 0 || there < 0 || here == there:
+		case f.Partition && atCoordinator:
+			return coordinator + " is partitioned"
 		case f.Partition:
 			return "partitioned"
-		case f.Type.Kind == history.LinkLoss:
-			obstacle = "lossy link"
-		case f.Type.Latency > 0:
-			obstacle = "slow link"
+		case link != "" && atCoordinator:
+			obstacle = coordinator + " has a " + link
+		case link != "":
+			obstacle = link
 		}
 	}
 	return obstacle
+}
+
+// singlesOut reports whether a network fault is better described as the coordinator's than as its peer's.
+// That is so if the coordinator's side is the smaller one, and only a part of its cluster. Otherwise
+// "link: [c1, rest]" would blame data nodes that serve every other coordinator.
+func (v *waitView) singlesOut(sides history.Sides, coordinator, peer string) bool {
+	sideSize := func(node string) int {
+		side := strings.Split(string(sides), "|")[sides.Of(node)]
+		return strings.Count(side, ",") + 1
+	}
+	clusterSize := len(v.w.clusterOf(coordinator).members.List())
+	return sideSize(coordinator) < min(sideSize(peer), clusterSize)
+}
+
+// describeLink returns the words for a link under a fault, or "" if the fault makes it no worse than usual.
+func describeLink(f history.Fault, usualLatency time.Duration) string {
+	slow := f.Latency > usualLatency
+	lossy := f.Kind == history.LinkLoss
+	switch {
+	case slow && lossy:
+		return "slow, lossy link"
+	case slow:
+		return "slow link"
+	case lossy:
+		return "lossy link"
+	}
+	return ""
 }
 
 // stateOf returns the word for a node that cannot receive messages, or "" if it can.

@@ -47,7 +47,14 @@ type share struct {
 type sighting struct {
 	tally *holderTally
 	below int
+	// settled is set once a fault has begun after the count. The ages of the permits then go on growing
+	// only for the waits that were blocked already, since the new fault may be what prolongs the others.
+	settled bool
 }
+
+// maxSettled bounds the settled sightings of a share, since a permit can stay blocked while a repeated
+// step begins thousands of faults. It is above the number of periods in a timeline.
+const maxSettled = 32
 
 // countFor adds the share's permits to a tally, at the moment of a 429.
 func (s *share) countFor(h *holderTally, now time.Time) {
@@ -56,11 +63,11 @@ func (s *share) countFor(h *holderTally, now time.Time) {
 	h.longest = max(h.longest, now.Sub(s.oldest().since))
 	for i := range s.sightings {
 		if s.sightings[i].tally == h {
-			s.sightings[i].below = s.acquired
+			s.sightings[i] = sighting{tally: h, below: s.acquired}
 			return
 		}
 	}
-	s.sightings = append(s.sightings, sighting{h, s.acquired})
+	s.sightings = append(s.sightings, sighting{tally: h, below: s.acquired})
 }
 
 // reportAge tells the tallies that have counted a permit for how long it has been held by now. Its age at
@@ -71,8 +78,11 @@ func (p *permit) reportAge(now time.Time) {
 		if p.number >= seen.below {
 			continue
 		}
-		seen.tally.longest = max(seen.tally.longest, age)
-		if w := seen.tally.waits[p.reason]; w != nil {
+		if !seen.settled {
+			seen.tally.longest = max(seen.tally.longest, age)
+		}
+		stillGrows := !seen.settled || p.reason.isBlocked()
+		if w := seen.tally.waits[p.reason]; w != nil && stillGrows {
 			w.longest = max(w.longest, age)
 		}
 	}
@@ -140,14 +150,18 @@ func (all buckets) release(id bucketID, search searchID, now time.Time) {
 	}
 }
 
-// settleAges reports the age of every permit, and keeps it from growing any further for the 429s so far.
+// settleAges reports the age of every permit, and settles the sightings of the 429s so far.
 func (all buckets) settleAges(now time.Time) {
 	for _, b := range all {
 		for _, s := range b.shares {
-			for e := s.permits.Front(); e != nil && s.sightings != nil; e = e.Next() {
+			for e := s.permits.Front(); e != nil && len(s.sightings) > 0; e = e.Next() {
 				e.Value.(*permit).reportAge(now)
 			}
-			s.sightings = nil
+			s.sightings = slices.DeleteFunc(s.sightings, func(seen sighting) bool { return !seen.tally.hasBlocked() })
+			s.sightings = s.sightings[max(0, len(s.sightings)-maxSettled):]
+			for i := range s.sightings {
+				s.sightings[i].settled = true
+			}
 		}
 	}
 }

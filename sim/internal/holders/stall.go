@@ -57,8 +57,7 @@ func (t *Tracker) FaultEnds(began time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, s := range i.subjects {
-		blocked := s.found.kind == result.WaitHold || s.found.kind == result.WaitSilent && s.found.detail != ""
-		if !blocked {
+		if !s.found.isBlocked() {
 			continue
 		}
 		s.explain(s.found, i.now)

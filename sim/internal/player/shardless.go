@@ -39,7 +39,8 @@ func (p *Player) shardlessNotes() (notes []result.Warning) {
 	return notes
 }
 
-// dataNodesOf returns the data nodes that a step names in order to stop, pause or partition them.
+// dataNodesOf returns the data nodes that a step names in order to stop, pause or partition them, or to
+// slow their shards.
 func dataNodesOf(a *scenario.Action) (nodes []string) {
 	switch {
 	case a.Crash != nil:
@@ -48,6 +49,8 @@ func dataNodesOf(a *scenario.Action) (nodes []string) {
 		nodes = []string{a.Pause.Node}
 	case a.Leave != nil:
 		nodes = []string{a.Leave.Node}
+	case a.Delay != nil && a.Delay.Step == scenario.ShardSearches:
+		nodes = []string{a.Delay.Node}
 	case a.Link != nil:
 		for _, side := range a.Link.Sides {
 			nodes = append(append(nodes, side.Word), side.Nodes...)
