@@ -27,7 +27,8 @@ var emptyResults = []struct{ members, aggregations string }{
 		avg_bucket:simple_value sum_bucket:simple_value
 		bucket_script bucket_selector bucket_sort cumulative_sum derivative moving_avg moving_fn serial_diff`},
 	{`"value":null,"keys":[]`, "max_bucket:bucket_metric_value min_bucket:bucket_metric_value"},
-	{`"value":0`, "cardinality value_count"}, // Clients decode these two as integers, so null would fail.
+	// Clients decode the value of cardinality and value_count as an integer, so it is 0 instead of null.
+	{`"value":0`, "cardinality value_count"},
 	{`"values":{}`, "percentiles:tdigest_percentiles percentile_ranks:tdigest_percentile_ranks percentiles_bucket"},
 	{noStats, "stats stats_bucket"},
 	{

@@ -13,7 +13,9 @@ import (
 
 // dateParser parses the dates of documents and queries.
 type dateParser struct {
-	formats string // The formats are separated by ||. The default is ISO 8601 or epoch milliseconds.
+	// formats lists the accepted date formats, separated by ||. If it is empty, ISO 8601 and epoch
+	// milliseconds are accepted.
+	formats string
 	zone    *time.Location
 	// roundUp fills in the missing parts of the time of day with their maximum instead of zero, so that
 	// 2011-09-23 means 23:59:59.999 on that day. The range bounds lte and gt need this.
@@ -82,7 +84,8 @@ func (d dateParser) parseAs(format, text string) (time.Time, bool) {
 }
 
 var (
-	// zoneLayouts has the time layouts for Z, +01, +0100 and +01:00, indexed by the length of that text.
+	// zoneLayouts has the Go time layout for each way to write a zone offset: Z, +01, +0100 and +01:00.
+	// The index is the length of the offset's text.
 	zoneLayouts = []string{1: "Z07", 3: "Z07", 5: "Z0700", 6: "Z07:00"}
 	timeParts   = regexp.MustCompile(`15|04|05|\.00`)
 )
@@ -122,7 +125,9 @@ func shift(t time.Time, unit byte, n int) time.Time {
 		return shift(t, 'M', 12*n)
 	case 'M':
 		later := t.AddDate(0, n, 0)
-		if later.Day() != t.Day() { // The target month is too short, so use its last day.
+		// If the day has changed, the target month was too short, and AddDate overflowed into the next
+		// one. Go back to the last day of the target month.
+		if later.Day() != t.Day() {
 			return later.AddDate(0, 0, -later.Day())
 		}
 		return later

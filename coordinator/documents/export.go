@@ -14,8 +14,10 @@ import (
 type exportedView struct {
 	Index           cluster.Index
 	Filter, Mapping []byte
-	Guessed         map[string]bool // Guessed maps each field's path to its field.typeUncertain.
-	Documents       []Document
+	// Guessed is true for the path of each field whose type wlmsim inferred and OpenSearch might have
+	// chosen differently; see field.typeUncertain.
+	Guessed   map[string]bool
+	Documents []Document
 }
 
 // Export serializes the view's index, mapping and documents, for [Import] in another cluster.
@@ -32,7 +34,8 @@ func (v View) Export() []byte {
 	for _, d := range v.documents {
 		x.Documents = append(x.Documents, *d)
 	}
-	// Marshal cannot fail: the only complex field is Index, which is also encoded in the cluster state.
+	// Marshal cannot fail: x has only plain data and a cluster.Index, which is already encoded as JSON as
+	// part of the cluster state.
 	data, _ := json.Marshal(x)
 	return data
 }
@@ -55,9 +58,9 @@ func Import(name string, data []byte) (View, error) {
 	for _, d := range x.Documents {
 		d.Index = name
 		p := parser{mapping: v.mapping, document: &d}
-		// Field values are not exported, so parse them from the source again. An error is ignored: the
-		// document was valid when it was written, and must stay even if the current mapping would reject
-		// it.
+		// Export does not serialize a document's parsed field values, so parse them from its JSON source
+		// again. An error is ignored: the document was valid when it was written, and must stay
+		// searchable even if the current mapping would reject it.
 		_ = p.parse()
 		v.documents = append(v.documents, &d)
 	}

@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// field is a field of a mapping.
+// field is the definition of one document field in an index's mapping: its dotted path, its type (such as
+// keyword or long) and its parameters.
 type field struct {
 	path, typ string
 	params    object   // params has the mapping parameters, such as format or analyzer.
@@ -19,7 +20,7 @@ type field struct {
 	typeUncertain bool
 }
 
-// integerBits has the width of each integer type.
+// integerBits has the size in bits of each integer field type.
 var integerBits = map[string]int{"long": 64, "integer": 32, "short": 16, "byte": 8}
 
 func (f *field) param(name string) string { return textOf(f.params[name]) }
@@ -57,7 +58,7 @@ func (f *field) evaluated() bool {
 }
 
 // term converts a JSON value from a document to the form in which the field's values are compared: an
-// int64, a float64 or a string. It returns nil if wlmsim does not evaluate the field.
+// int64, a float64 or a string. It returns nil if wlmsim cannot query or sort by the field.
 func (f *field) term(v any) (any, error) {
 	if !f.evaluated() {
 		return nil, nil
@@ -72,8 +73,8 @@ func (f *field) term(v any) (any, error) {
 	return term, err
 }
 
-// bound converts a value of a query to the type of the field. Unlike [field.term], it keeps a fraction
-// for an integer field, so that a range such as "greater than 1.5" is exact.
+// bound converts a value from a query, such as a range's lower bound, to the type of the field. Unlike
+// [field.term], it keeps a fraction for an integer field, so that "greater than 1.5" is exact.
 func (f *field) bound(v any) (any, error) {
 	text := textOf(v)
 	switch _, isObject := v.(object); {
@@ -105,8 +106,8 @@ func (f *field) bound(v any) (any, error) {
 	return n, nil
 }
 
-// word approximates the standard analyzer: letters and digits, with the punctuation that
-// Unicode allows within words and numbers.
+// word matches one word of a text, approximately as OpenSearch's standard analyzer splits it: letters and
+// digits, with the punctuation that Unicode allows within words and numbers.
 var word = regexp.MustCompile(`[\p{Han}\p{Hiragana}\p{So}]|(?:[^\PL\p{Han}\p{Hiragana}](?:['’.:]\pL)*|\pN(?:[.,;']\pN)*|[_\pM])+`)
 
 func appendWords(terms []any, text string) []any {

@@ -13,8 +13,9 @@ import (
 // Searches read a mapping through a [View] without locking, so it must be cloned before a change.
 type mapping map[string]*field
 
-// maxFields and maxDepth bound a mapping. The depth is OpenSearch's default. OpenSearch allows 1,000
-// fields by default, but a setting can raise that, so more are allowed here.
+// maxFields and maxDepth limit the number of fields in a mapping and their nesting depth. maxDepth is
+// OpenSearch's default. maxFields is above OpenSearch's default of 1,000, because an index setting can
+// raise that limit.
 const maxFields, maxDepth = 10000, 20
 
 var fieldTypes = strings.Fields(`
@@ -26,7 +27,8 @@ var fieldTypes = strings.Fields(`
 
 func newMapping() mapping { return mapping{"": {typ: "object"}} }
 
-// CheckMapping validates a mapping, and returns the names of its parts that are not evaluated.
+// CheckMapping validates the definition of an index mapping. skipped names the parts of it that wlmsim
+// accepts but ignores, such as dynamic_templates.
 func CheckMapping(definition any) (skipped []string, err error) {
 	for name := range members(definition) {
 		switch name {
@@ -115,7 +117,9 @@ func (m mapping) merge(path string, definition any) error {
 	delete(f.params, "type")
 	delete(f.params, f.childrenKey())
 	if dynamic := f.param("dynamic"); dynamic != "" {
-		f.params["dynamic"] = dynamic // OpenSearch returns a string here, even if it was sent a boolean.
+		// Store "dynamic" as a string, because OpenSearch returns it as one even if the client sent a
+		// boolean.
+		f.params["dynamic"] = dynamic
 	}
 	m[path] = f
 	for name, child := range members(given[f.childrenKey()]) {

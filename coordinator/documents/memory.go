@@ -5,22 +5,23 @@ import (
 	"github.com/wlmsim/wlmsim/internal/breaker"
 )
 
-// These constants bound what a store holds besides its current documents, in estimated bytes.
+// These constants limit the estimated memory, in bytes, of a store's mappings and of its snapshots for
+// scrolls and points in time. The current documents have a separate limit, the store's capacity.
 const (
 	maxMappingBytes = 64 << 20
 	// maxReaderBytes bounds all open scrolls and points in time, including the documents they refer to.
 	maxReaderBytes = 3 * Capacity
 )
 
-// These constants estimate the memory of one element, in bytes.
+// These constants estimate the memory, in bytes, of one field value, one search hit and one sort key.
 const (
 	valueBytes   = 32
 	hitBytes     = 80
 	sortKeyBytes = 64
 )
 
-// maxSkipped bounds the length of [Search.Skipped]. Clients lose nothing by this, because the Warning
-// header that reports the list is truncated even earlier.
+// maxSkipped limits the entries of [Search.Skipped], the list of a request's ignored parts. Clients lose
+// nothing by this, because the Warning header that reports the list has room for even fewer.
 const maxSkipped = 200
 
 func errFull(what string, wanted, limit int, advice string) error {
@@ -39,12 +40,12 @@ func (s *Search) Memory(views []View) (bytes int) {
 			}
 		}
 	}
-	// Matching or sorting may split a text field into words. Only one document is split at a time, so
-	// allow for the largest.
+	// Matching or sorting may split a text field into words, which takes memory. Only one document is
+	// split at a time, so add enough for the largest document.
 	return bytes + valueBytes*largest
 }
 
-// Size estimates the memory of a view's documents.
+// Size estimates the memory of the documents in this index snapshot, in bytes.
 func (v View) Size() (bytes int) {
 	for _, d := range v.documents {
 		bytes += d.size()

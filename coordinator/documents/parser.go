@@ -16,7 +16,9 @@ import (
 // value is one value of a field in a document.
 type value struct {
 	path string
-	term any // term is an int64, a float64 or a string, or nil if the field is not evaluated.
+	// term is the value in the form that queries compare: an int64, a float64 or a string. It is nil if
+	// wlmsim cannot query the field; see [field.evaluated].
+	term any
 }
 
 // parser extracts the field values from a document's JSON source. If it finds unmapped fields, it adds
@@ -68,8 +70,8 @@ func (p *parser) add(f *field, v any, dynamic string) error {
 		}
 	}
 	if f.typ == "nested" {
-		// Discard the values inside a nested object. Only a nested query may match them, and wlmsim does
-		// not evaluate those.
+		// Discard the values inside a field of type nested. In OpenSearch only a "nested" query can match
+		// them, and wlmsim does not implement that query type.
 		p.document.values = p.document.values[:before]
 	}
 	return nil

@@ -13,16 +13,16 @@ type Reader struct {
 
 type reader struct {
 	Reader
-	// pinned is the Reader as Open charged it to Store.readerBytes. The embedded Reader shrinks as a
-	// scroll advances, so closing needs this copy to subtract the same amount.
+	// pinned is the Reader as it was when Open added its size to Store.readerBytes. The embedded Reader
+	// shrinks as a scroll advances, so closing needs this copy to subtract the same amount.
 	pinned    Reader
 	keepAlive time.Duration
 	used      time.Time
 }
 
-// grace is how long the store retains a reader after its keep-alive has run out. A data node does not
-// expire a search context while a search is using it, and that search still needs the reader when it
-// finishes.
+// grace is how long the store retains the snapshot (Reader) of a scroll or point in time after its
+// keep-alive has run out. A search can outlast the keep-alive, because data nodes do not expire a search
+// context that is in use, and such a search reads the snapshot only when it finishes.
 const grace = 10 * time.Minute
 
 // shortGrace is used instead of grace to expire readers sooner when they exceed maxReaderBytes.
@@ -38,7 +38,8 @@ func (s *Store) Open(id string, r Reader, keepAlive time.Duration) {
 	s.pinLocked(r, 1)
 }
 
-// TryOpen is Open, but returns an error of kind [Full] if readers would hold too much memory.
+// TryOpen is like [Store.Open], but enforces the memory limit for all open scrolls and points in time. If
+// r does not fit, TryOpen discards it and returns an error of kind [Full].
 func (s *Store) TryOpen(id string, r Reader, keepAlive time.Duration) error {
 	s.Open(id, r, keepAlive)
 	s.mu.Lock()
@@ -61,8 +62,9 @@ func (s *Store) expireLocked(grace time.Duration) {
 	}
 }
 
-// Read returns the reader with an ID, or an empty one if there is none. For a scroll it returns the next
-// page of hits and advances. The keep-alive restarts, and never gets shorter.
+// Read returns the snapshot of the scroll or point in time id, or an empty Reader if there is none. For a
+// scroll, it returns the next hits, at most page of them, and advances past them. Read also restarts the
+// expiry timer, with the longer of keepAlive and the previous keep-alive.
 func (s *Store) Read(id string, page int, keepAlive time.Duration) Reader {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -8,15 +8,16 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// criterion is one element of a sort.
+// criterion is one entry of a search's "sort" list: the field to sort by, the direction and any options.
 type criterion struct {
 	path       string
 	descending bool
 	options    object
 
-	// field and missing depend on the mapping, so [compiler.sorting] sets them for each index.
+	// field is the mapped field to sort by. Both field and missing depend on the index's mapping, so
+	// [compiler.sorting] sets them for each index.
 	field   *field
-	missing any // A document without a value gets this sort key.
+	missing any // missing is the sort key of a document that lacks the field.
 }
 
 func (c *criterion) option(name string) string { return textOf(c.options[name]) }
@@ -96,8 +97,8 @@ func (c *compiler) sorting() (order []criterion, after []any) {
 		case v == nil || textOf(v) == textOf(by.show(by.missing)):
 			after = append(after, by.missing)
 		case v != textOf(v) && !by.field.isFloat() && by.field.typ != "keyword":
-			// v is not a string. Clients copy search_after from a hit's sort values, where even dates
-			// and booleans are integers, so parse it as a long.
+			// This search_after value is not a string. Clients copy it from a hit's sort values, where
+			// even dates and booleans are integers, so parse it as a long instead of as the field's type.
 			after = append(after, c.bound(&field{typ: "long"}, v, nil, false))
 		default:
 			after = append(after, c.bound(by.field, v, nil, false))

@@ -13,7 +13,8 @@ type SourceFilter struct {
 	Includes, Excludes []string
 }
 
-// ParseSourceFilter reads the member _source of a request.
+// ParseSourceFilter parses the "_source" value of a request body: a boolean, one or more field patterns,
+// or an object with includes and excludes.
 func ParseSourceFilter(v any) (f SourceFilter, err error) {
 	if all, ok := v.(bool); ok {
 		return SourceFilter{None: !all}, nil
@@ -36,7 +37,7 @@ func ParseSourceFilter(v any) (f SourceFilter, err error) {
 	return f, nil
 }
 
-// Apply returns the selected part of a source, or nil if none is wanted.
+// Apply returns a document's JSON source with only the fields that f selects, or nil if f.None is set.
 func (f SourceFilter) Apply(source []byte) []byte {
 	switch {
 	case f.None:

@@ -22,11 +22,12 @@ type Store struct {
 
 	mu      sync.Mutex
 	used    int
-	indices map[string]*index // The key is the index's UUID.
+	indices map[string]*index // indices has the documents and mapping of each index, keyed by index UUID.
 	readers map[string]*reader
 
 	mappingBytes, readerBytes int
-	pins                      map[*Document]int // pins counts the readers that refer to each document.
+	// pins counts the open scrolls and points in time that refer to each document.
+	pins map[*Document]int
 }
 
 type index struct {
@@ -34,8 +35,8 @@ type index struct {
 	// documents has the latest version of each document. A deleted one remains as a tombstone with a nil
 	// Source, so that its version number continues if it is written again.
 	documents map[key]*Document
-	nextSeqNo map[int]int64 // nextSeqNo is keyed by shard number.
-	visible   []*Document   // Searches see these documents, as of the last refresh.
+	nextSeqNo map[int]int64 // nextSeqNo maps a shard number to the sequence number of its next write.
+	visible   []*Document   // visible has the documents that searches see: those at the last refresh.
 	stale     bool          // stale is true if there was a write since the last refresh.
 
 	mappingBytes int
@@ -256,8 +257,9 @@ func overlay(old, change any) any {
 
 // View is an immutable snapshot of an index's mapping and searchable documents.
 type View struct {
-	Index     *cluster.Index
-	Filter    any // Filter, unless nil, is a query that hits must also match, such as an alias's.
+	Index *cluster.Index
+	// Filter, unless nil, is an extra query that hits must match, such as the filter of an index alias.
+	Filter    any
 	mapping   mapping
 	documents []*Document // documents is sorted by shard, then by sequence number.
 }

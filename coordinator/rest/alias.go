@@ -7,7 +7,8 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// OpenSearch used these names before version 3.0; see [Config.QueryGroupAlias].
+// Before version 3.0, OpenSearch called workload groups "query groups" and used the names below.
+// [Config.QueryGroupAlias] enables them.
 const (
 	// HeaderQueryGroup is the old name of [HeaderGroup].
 	HeaderQueryGroup = "queryGroupId"
@@ -24,7 +25,8 @@ func withOldKey(handler func(*call) error) func(*call) error {
 	}
 }
 
-// oldGroupID returns the ID that a group had before OpenSearch 3.0. Only the default group's differs.
+// oldGroupID returns the ID that a workload group had before OpenSearch 3.0: DEFAULT_QUERY_GROUP for the
+// default group, and id unchanged for any other.
 func oldGroupID(id string) string {
 	if id == cluster.DefaultGroupID {
 		return oldDefaultGroupID

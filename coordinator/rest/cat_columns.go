@@ -23,8 +23,9 @@ func realColumnsOf(table string) (columns []column) {
 	return columns
 }
 
-// withColumns returns a table with OpenSearch's columns in their order, followed by those that
-// only t has. The columns that t lacks are hidden by default, and filled with a placeholder.
+// withColumns returns a copy of t that has all the columns in real, which are those of the same table in
+// OpenSearch. They come first, followed by any columns that only t has. A column that t lacks is hidden
+// by default, and its cells contain placeholder.
 func (t *table) withColumns(real []column, placeholder string) *table {
 	full := &table{rows: make([][]string, len(t.rows))}
 	for _, wanted := range slices.Concat(real, t.columns) {

@@ -37,7 +37,7 @@ func RequireLogin(config Config, next http.Handler) http.Handler {
 	})
 }
 
-// redirectToPage handles /_wlmsim/ui.
+// redirectToPage handles /_wlmsim/ui by redirecting to the web page that shows the running cluster.
 func (c *call) redirectToPage() error {
 	page, err := url.Parse(c.config.PageURL)
 	if err != nil || page.Host == "" {

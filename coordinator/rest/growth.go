@@ -12,12 +12,15 @@ import (
 // Checking in cluster.Apply would be exact, but could reject a command when a stored Raft log is
 // replayed.
 const (
-	maxShardCopies   = 200_000 // OpenSearch's default of 1,000 per data node allows as many on 200 nodes.
+	// maxShardCopies limits the primaries and replicas in the cluster. It equals OpenSearch's default
+	// limit of 1,000 per data node, times 200 nodes.
+	maxShardCopies   = 200_000
 	maxMetadataBytes = 64 << 20
 	maxSettingName   = 1024
 )
 
-// entryBytes estimates the memory of an index, an alias or a part of a setting's name.
+// entryBytes estimates the fixed memory overhead of one index, one alias, or one dot-separated part of a
+// setting's name.
 const entryBytes = 400
 
 func shardCopies(x *cluster.Index) int { return x.Shards() * (1 + x.Replicas) }

@@ -15,8 +15,8 @@ func (c *call) checkHoldsAllowed() error {
 	return nil
 }
 
-// step returns the probe step that the URL path names. It fails if the step is unknown or holds are not
-// allowed.
+// step returns the probe step in the URL path. A step is a named place in the node's code, at which a
+// hold can pause goroutines. It is an error if the step is unknown or the node lacks --allow-holds.
 func (c *call) step() (probe.Step, error) {
 	step := probe.Step(c.vars.get("step"))
 	if err := c.checkHoldsAllowed(); err != nil {
@@ -34,7 +34,8 @@ func (c *call) hold() error {
 	if err != nil {
 		return err
 	}
-	var filter probe.Filter // Without a body, the zero filter holds everything that reaches the step.
+	// Without a request body, filter stays zero, which pauses every goroutine that reaches the step.
+	var filter probe.Filter
 	if _, err := c.decodeOptional(&filter); err != nil {
 		return err
 	}
@@ -97,7 +98,8 @@ func (c *call) listHolds() error {
 	return c.reply(map[string]any{"holds": held})
 }
 
-// heldStep is the JSON for a probe step that has a hold. Parked lists the goroutines paused there.
+// heldStep is the JSON for a probe step (a named place in the node's code) at which a client has asked to
+// pause goroutines. Parked lists the goroutines that are paused there now.
 type heldStep struct {
 	Step   probe.Step     `json:"step"`
 	Parked []parkedSearch `json:"parked"`

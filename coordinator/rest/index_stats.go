@@ -6,13 +6,15 @@ import (
 	"time"
 )
 
-// indexMetrics are the metrics of _stats. Simulated indices have data for search only.
+// indexMetrics are the response sections, which OpenSearch calls metrics, that a _stats request can
+// select. wlmsim has data only for the section "search".
 var indexMetrics = strings.Fields(`
 	_all completion docs fielddata flush get indexing merge query_cache recovery refresh request_cache
 	search segments store translog warmer`)
 
-// checkMetrics returns an error if a requested metric is unknown to OpenSearch. Known metrics that are
-// not simulated get a warning, or an error with [Config.Strict].
+// checkMetrics validates the metrics (response sections) that a statistics request selects. A metric that
+// is not in known is an error. One that is known but not in simulated gets a warning, or an error with
+// [Config.Strict].
 func (c *call) checkMetrics(what string, requested, known []string, simulated ...string) error {
 	unknown := slices.DeleteFunc(slices.Clone(requested), func(m string) bool { return slices.Contains(known, m) })
 	if len(unknown) > 0 {
@@ -25,7 +27,7 @@ func wantsMetric(requested []string, metric string) bool {
 	return requested == nil || slices.Contains(requested, "_all") || slices.Contains(requested, metric)
 }
 
-// indicesStats is the part of _nodes/stats for which simulated nodes have data.
+// indicesStats is the "indices" section of _nodes/stats, with only the parts that wlmsim has data for.
 type indicesStats struct {
 	Search        *searchStats `json:"search,omitzero"`
 	StatusCounter struct {
@@ -145,8 +147,8 @@ func (c *call) showIndexStats() error {
 			s := n.Shards[x.Name]
 			one.Total.Search.add(s)
 			answer.All.Total.Search.add(s)
-			// Nodes do not record time and fetches separately for primaries, so estimate them in
-			// proportion to the number of searches.
+			// Nodes do not record search time and fetch counts separately for primary shards. Estimate
+			// both from the fraction of the searches that ran on primaries.
 			if s.Total > 0 {
 				s.Time = s.Time * time.Duration(s.Primaries) / time.Duration(s.Total)
 				s.Fetches = s.Fetches * s.Primaries / s.Total

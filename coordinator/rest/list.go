@@ -20,8 +20,8 @@ const (
 	MaxListPage = 100
 )
 
-// statsParams are the parameters of all statistics routes. As in OpenSearch, the
-// first four affect only _list.
+// statsParams are the query parameters of _wlm/stats and _list/wlm_stats. As in OpenSearch, size,
+// next_token, sort and order affect only _list/wlm_stats.
 var statsParams = []string{"size", "next_token", "sort", "order", "timeout"}
 
 // page has the pagination and sort parameters of a _list/wlm_stats request.
@@ -64,9 +64,8 @@ func (p *page) compare(a, b listRow) int {
 	return order
 }
 
-// listStats handles the four routes of _list/wlm_stats: it returns a page of a
-// table with a row for each group on each node. As in OpenSearch, nodes that do
-// not answer are missing.
+// listStats handles _list/wlm_stats. It returns one page of a table with a row for each workload group on
+// each node. As in OpenSearch, nodes that do not respond are silently left out.
 func (c *call) listStats() error {
 	p, err := c.page()
 	if err != nil {
@@ -157,7 +156,8 @@ type listPage struct {
 	Rows []object `json:"wlm_stats"`
 }
 
-// cut returns the rows of the page and the token of the next page, or "".
+// cut selects the requested page from all the sorted rows. next is the next_token for the following page,
+// or "" if this page is the last.
 func (p *page) cut(rows []listRow) (_ []listRow, next string, err error) {
 	sum := digest(rows)
 	start := 0
@@ -200,7 +200,8 @@ func (p *page) tokenAfter(last listRow, rows int, sum string) string {
 	return base64.StdEncoding.EncodeToString([]byte(strings.Join(fields, "|")))
 }
 
-// resume returns the index of the first row of the page for p's token.
+// resume returns the index in rows at which the page for the client's next_token starts. It fails if the
+// token is invalid, or if sum, the digest of rows, has changed since the token was issued.
 func (p *page) resume(rows []listRow, sum string) (int, error) {
 	plain, err := base64.StdEncoding.DecodeString(p.token)
 	if err != nil {

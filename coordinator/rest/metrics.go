@@ -28,7 +28,8 @@ func (n *routeCounts) add(status int) {
 	}
 }
 
-// searchCounts are the counters behind [SearchStatus].
+// searchCounts counts a node's searches by HTTP status: success, user error (4xx) or system failure
+// (5xx). [SearchStatus] is a snapshot of it.
 type searchCounts struct{ success, userError, systemFailure atomic.Uint64 }
 
 // Searches returns the number of searches that this handler has received, by response status.

@@ -12,22 +12,24 @@ import (
 // query, a sort, a scroll or a point in time, it omits the synthetic hits, with a warning.
 
 // requestOf returns the request to send to the coordinator for a search. It sets s.mixed if the response
-// may have to combine stored documents with synthetic hits.
+// may have to combine documents that clients have written with synthetic hits from the data nodes.
 func (c *call) requestOf(s *search) coordinator.Request {
 	r := s.request
 	if c.config.Documents == nil || r.ScrollID != "" {
 		return r
 	}
 	stored, synthetic := c.splitIndices(&r)
-	// Whether a remote index has stored documents is known only once its cluster responds, so always ask
-	// for them in a cross-cluster search.
+	// Whether a remote index has stored documents is known only once its cluster responds, so a
+	// cross-cluster search always requests the remote clusters' documents.
 	r.WantDocuments = mayCrossClusters(r.Index)
 	if !r.WantDocuments && (stored == nil || synthetic == nil) {
 		return r
 	}
 	if w := &s.documentSearch; w.Query != nil || w.Sort != nil || w.PostFilter != nil || r.Scroll > 0 || r.PointID != "" {
 		if r.WantDocuments {
-			return r // addRemoteViews warns if synthetic hits are left out.
+			// Do not warn yet that synthetic hits are omitted: addRemoteViews does so, if necessary, once
+			// the remote clusters have responded.
+			return r
 		}
 		for _, name := range synthetic {
 			c.note("index [" + name + "]: it has no documents, and its synthetic hits are omitted")
@@ -48,7 +50,7 @@ func (c *call) splitIndices(r *coordinator.Request) (stored, synthetic []string)
 	state := c.config.Cluster.State()
 	expression := r.Index
 	if state.Index(expression) != nil {
-		return nil, nil // A single index cannot have both kinds of hits.
+		return nil, nil // A single index has either stored documents or synthetic hits, never both.
 	}
 	if point, err := wire.ParseContexts(r.PointID); err == nil {
 		expression = point.Indices
@@ -65,8 +67,9 @@ func (c *call) splitIndices(r *coordinator.Request) (stored, synthetic []string)
 	return stored, synthetic
 }
 
-// appendSynthetic fills the rest of a page of stored documents with synthetic hits. from and size refer
-// to the combined list. Each added hit gets the score 1, which match_all also gives the documents.
+// appendSynthetic fills the rest of a page of stored documents with synthetic hits. from and size select
+// the page from a list of all matching documents followed by all synthetic hits. Each added hit gets the
+// score 1, the same that a match_all query gives the stored documents.
 func (a *hitsAnswer) appendSynthetic(synthetic hitsAnswer, from, size int) {
 	first := min(max(0, from-int(a.count)), len(synthetic.Hits))
 	last := min(first+size-len(a.Hits), len(synthetic.Hits))

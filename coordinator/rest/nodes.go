@@ -14,12 +14,13 @@ type Pool struct {
 	Rejected, Completed uint64
 }
 
-// processors estimates a number of processors from the pool size, by inverting OpenSearch's default of
-// processors * 3/2 + 1 workers. That division rounds down, so this one rounds up.
+// processors returns the number of processors to report for a node, derived from its search pool size. It
+// inverts OpenSearch's default, workers = processors*3/2 + 1. That formula rounds down, so the inverse
+// rounds up.
 func (p *Pool) processors() int { return max(1, (2*p.Workers-1)/3) }
 
-// infoMetrics are the metrics of _nodes, and statMetrics those of _nodes/stats.
-// Simulated nodes have data for few of them.
+// infoMetrics and statMetrics are the response sections, which OpenSearch calls metrics, that a request
+// can select from _nodes and _nodes/stats respectively. Simulated nodes have data for few of them.
 var (
 	infoMetrics = []string{
 		"settings", "os", "process", "jvm", "thread_pool", "transport", "http", "plugins",
@@ -35,8 +36,9 @@ var (
 	}
 )
 
-// nodes handles _nodes: it returns the live nodes. In /_nodes/{node}, the segment
-// may also be a list of metrics. As in OpenSearch, unknown metrics are ignored.
+// nodes handles _nodes, which describes the live nodes. In /_nodes/{node}, the last path segment may list
+// metrics (response sections, such as os or http) instead of nodes. As in OpenSearch, unknown metrics are
+// ignored.
 func (c *call) nodes() error {
 	asked, metrics := list(c.vars.get("node")), list(c.vars.get("metric"))
 	if metrics == nil && allIn(asked, infoMetrics) {

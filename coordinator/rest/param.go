@@ -30,15 +30,17 @@ func (c *call) parseQuery(route *route) error {
 	for _, name := range names {
 		query[name] = query[name][len(query[name])-1:]
 		// checkParam validates sort and order as parameters of _list/wlm_stats, and size as a number.
-		// Skip it on routes where those names mean something else.
+		// Skip checkParam where these names mean something else: a search's sort, a template's order, and
+		// a _cat table's size unit. Those routes are recognized by the other parameters that they accept.
 		searchSort := name == "sort" && route.accepts("q")
 		templateOrder := name == "order" && !route.accepts("sort")
 		tableUnit := name == "size" && route.accepts("h")
 		if searchSort || templateOrder || tableUnit {
 			continue
 		}
-		// Validate preference here only on the routes that get documents, which are those that accept
-		// realtime. For a search, the coordinator validates it after admission.
+		// Validate the parameter "preference" here only on the routes that get documents by ID, which are
+		// recognized by their parameter "realtime". For a search, the coordinator validates it, after the
+		// throttle has admitted the search.
 		if name == "preference" && !route.accepts("realtime") {
 			continue
 		}
@@ -79,7 +81,8 @@ func checkParam(name, value string) (err error) {
 	case "expand_wildcards":
 		_, err = cluster.ParseWildcards(shorten(value))
 	case "format":
-		if value == "cbor" || value == "smile" { // Any unknown format is ignored, as in OpenSearch.
+		// Reject only OpenSearch's two binary formats. An unknown format is ignored, as in OpenSearch.
+		if value == "cbor" || value == "smile" {
 			return cluster.Errorf(cluster.IllegalArgument,
 				"format [%s] is not simulated: use one of [text, json, yaml]", value)
 		}
@@ -150,7 +153,7 @@ func (c *call) flag(name string, fallback bool) bool {
 	return c.query.Get(name) != "false"
 }
 
-// number returns an integer parameter.
+// number returns an integer query parameter, or fallback if it is absent.
 func (c *call) number(name string, fallback int) int {
 	if !c.query.Has(name) {
 		return fallback
@@ -159,7 +162,7 @@ func (c *call) number(name string, fallback int) int {
 	return n
 }
 
-// duration returns a parameter that is an OpenSearch time value.
+// duration returns a query parameter that is a time value such as "30s", or fallback if it is absent.
 func (c *call) duration(name string, fallback time.Duration) time.Duration {
 	if !c.query.Has(name) {
 		return fallback

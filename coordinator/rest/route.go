@@ -9,18 +9,21 @@ import (
 
 // Route describes one path of the API.
 type Route struct {
-	Pattern string   // In Pattern, a segment in braces is a variable.
-	Methods []string // Methods is sorted.
-	Params  []string // Params lists the query parameters besides the common ones, sorted.
+	Pattern string   // Pattern is the URL path. A segment in braces, such as {index}, is a variable.
+	Methods []string // Methods lists the supported HTTP methods, sorted.
+	// Params lists the route's query parameters, sorted. It omits those that every route accepts, such as
+	// pretty.
+	Params []string
 }
 
-// methods are the endpoints of a route, by HTTP method.
+// methods maps each HTTP method of a route to who may use it and to its handler.
 type methods = map[string]struct {
 	access access
 	handle func(*call) error // handle sets the call's response, or returns an error.
 }
 
-// route is one path of an [api].
+// route is one URL pattern, with the [api] declaration that has its handlers and parameters. An api with
+// several patterns has a route for each.
 type route struct {
 	Route
 	*api
@@ -82,8 +85,8 @@ func (r *route) match(path []string) (vars, bool) {
 // segments splits a path at its slashes and ignores a trailing one.
 func segments(path string) []string { return strings.Split(strings.Trim(path, "/"), "/") }
 
-// newRoutes returns a route for each pattern of each API, in the same order. It panics if the table
-// does not say who may use a method.
+// newRoutes returns a route for each URL pattern of each API, in the same order. It panics if an HTTP
+// method of an API is declared as neither anyUser nor adminOnly.
 func newRoutes(apis []api) []*route {
 	var routes []*route
 	for _, a := range apis {
@@ -108,7 +111,8 @@ func newRoutes(apis []api) []*route {
 	return routes
 }
 
-// paramNames returns the sorted names of the API's query parameters, without the common ones.
+// paramNames returns the sorted names of the API's query parameters, except for commonParams, which every
+// route accepts.
 func (a *api) paramNames() []string {
 	names := slices.Concat(a.params, a.inert)
 	for _, param := range slices.Concat(a.skipped, a.rejected) {

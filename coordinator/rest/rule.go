@@ -10,8 +10,9 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// These are the attributes that a rule can match on. OpenSearch accepts the dotted names only as query
-// parameters that filter a list of rules. wlmsim also accepts them in a rule's body, with a warning.
+// A rule assigns searches to a workload group by matching these attributes. OpenSearch accepts the dotted
+// names (principal.*) only as query parameters that filter a list of rules. wlmsim also accepts them as
+// keys in a rule's body, with a warning.
 const (
 	attributeIndex    = "index_pattern"
 	attributeUsername = "principal.username"
@@ -39,9 +40,9 @@ type principalBody struct {
 	Roles     []string `json:"role"`
 }
 
-// replacement returns p with empty lists in place of nil ones, for an update. An update replaces the
-// principal as a whole, so a list that the client omitted must be cleared, but UpdateRule would treat
-// nil as "no change".
+// replacement returns p with empty lists in place of nil ones. Updating a rule replaces its whole
+// "principal" object, so a list of users or roles that the client omitted must be cleared. UpdateRule
+// clears a list if it is given an empty one, but treats nil as "no change".
 func (p *principalBody) replacement() principalBody {
 	return principalBody{append([]string{}, p.Usernames...), append([]string{}, p.Roles...)}
 }
@@ -69,7 +70,8 @@ func (c *call) ruleBody() (*cluster.Rule, error) {
 	return rule, err
 }
 
-// rulePrincipal returns the users and roles of a body, whether nested or under dotted keys.
+// rulePrincipal returns the users and roles that a rule matches. The body has them either in a
+// "principal" object, or under the keys "principal.username" and "principal.role".
 func (c *call) rulePrincipal(body *ruleBody) (none principalBody, err error) {
 	dotted := ""
 	switch {

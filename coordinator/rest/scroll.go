@@ -21,7 +21,7 @@ func itoa(n int) string { return strconv.Itoa(n) }
 
 func joined(names []string) string { return strings.Join(names, ",") }
 
-// violations collects the validation errors of a request, for [invalid].
+// violations collects the validation messages of a request, which [invalid] combines into one error.
 type violations []string
 
 func (f *violations) add(bad bool, format string, args ...any) {
@@ -61,7 +61,7 @@ func (c *call) scrollID() string {
 	return cmp.Or(c.query.Get("scroll_id"), c.vars.get("scroll_id"))
 }
 
-// keepAlive is the keep-alive of a scroll or a point in time.
+// keepAlive is how long a scroll or a point in time stays open without being used.
 type keepAlive time.Duration
 
 // UnmarshalJSON implements [json.Unmarshaler].
@@ -71,9 +71,9 @@ func (k *keepAlive) UnmarshalJSON(text []byte) error {
 	return err
 }
 
-// renewal converts the keep-alive that a client sent for an open scroll or point in time. It raises 0
-// and -1 to one nanosecond, because a zero keepAlive means that the client sent none. That does not
-// expire the context, since a renewal never shortens the current keep-alive.
+// renewal converts the keep-alive that a client sent for an open scroll or point in time. It raises 0 and
+// -1 to one nanosecond, because a zero keepAlive means that the client sent none. The tiny value does not
+// make the scroll or point in time expire, since its current keep-alive is never shortened.
 func renewal(d time.Duration) keepAlive { return keepAlive(max(d, time.Nanosecond)) }
 
 // checkKeepAlive rejects a keep-alive of zero or less in a request that opens a scroll or point in time.
@@ -127,12 +127,12 @@ func (c *call) endScroll(page *searchAnswer) {
 
 // freeScroll closes a scroll, even if the client has disconnected.
 func (c *call) freeScroll(id string) {
-	// If this fails, the scroll expires by itself.
+	// Ignore the error: a scroll that cannot be cleared expires when its keep-alive runs out.
 	_, _ = c.config.Contexts.ClearScrolls(context.WithoutCancel(c.r.Context()), []string{id})
 	c.closeReaders([]string{id}, true)
 }
 
-// clearScroll closes scrolls. It needs no permit.
+// clearScroll handles DELETE /_search/scroll, which closes scrolls. It is never throttled.
 func (c *call) clearScroll() error {
 	body := clearScrollBody{ScrollID: list(c.scrollID())}
 	if _, err := c.decodeOptional(&body); err != nil {
@@ -167,7 +167,8 @@ type clearedAnswer struct {
 	Freed     int  `json:"num_freed"`
 }
 
-// openPoint opens a point in time. Opening needs no permit, but the searches that use it can be throttled.
+// openPoint handles the request that opens a point in time. That request is never throttled, but the
+// searches that use the point in time can be.
 func (c *call) openPoint() error {
 	if !c.query.Has("keep_alive") {
 		return invalid("keep alive not specified")
@@ -196,12 +197,14 @@ func (c *call) openPoint() error {
 		return err
 	}
 	if err := c.openReader(p, options); err != nil {
-		// If this fails, the point in time expires by itself.
+		// The document snapshot could not be saved, so close the point in time again. If closing fails
+		// too, the point in time expires when its keep-alive runs out.
 		_, _ = c.config.Contexts.FreePoints(context.WithoutCancel(c.r.Context()), []string{p.ID})
 		return err
 	}
-	// The point in time is now open. If the circuit breaker replaced this response with a 429, the
-	// client would never learn the ID that it needs to close it.
+	// Setting mayHaveWritten stops the circuit breaker from replacing this response with a 429 when
+	// memory is short. The point in time is already open, and the client needs the ID in the response to
+	// close it.
 	c.mayHaveWritten = true
 	return c.reply(pointAnswer{p.ID, p.Shards, p.Created.UnixMilli()})
 }
@@ -216,9 +219,9 @@ func (c *call) openReader(p *coordinator.Point, options cluster.IndexOptions) er
 	return c.config.Documents.TryOpen(id, reader, c.duration("keep_alive", 0))
 }
 
-// checkReader returns a "no search context" error if the store has dropped the snapshot of a scroll or
-// point in time that is still open on a data node. Without this check, the client would get synthetic
-// hits in place of its documents.
+// checkReader returns a "no search context" error if the document store has dropped the snapshot of a
+// scroll or point in time that is still open on a data node. Without this check, the client would
+// silently get the data nodes' generated (synthetic) hits in place of its own documents.
 func (c *call) checkReader(r *coordinator.Request, reader documents.Reader) error {
 	if c.config.Documents == nil || r.ScrollID+r.PointID == "" || reader.Views != nil || reader.Result != nil {
 		return nil
@@ -229,9 +232,10 @@ func (c *call) checkReader(r *coordinator.Request, reader documents.Reader) erro
 	}
 	state := c.stateForEstimates()
 	for _, shard := range contexts.Shards {
-		// An index that was created with a mapping has always used the store, so its snapshot must have
-		// been lost. Any other index may have had only synthetic hits, and thus no snapshot, when the
-		// context was opened.
+		// There is no snapshot, which is an error only if there once was one. An index that a client
+		// created (x.Mapping is set) has always used the document store, so its snapshot was lost. Any
+		// other index may have had no stored documents, and thus no snapshot, when the scroll or point in
+		// time was opened.
 		if x := state.Index(shard.Index); x != nil && x.Mapping != "" {
 			id := shorten(string(contexts.ID))
 			return allShardsFailed(x, cluster.Errorf(wire.ContextMissing, "No search context found for id [%s]", id))
@@ -246,7 +250,7 @@ type pointAnswer struct {
 	Created int64                    `json:"creation_time"`
 }
 
-// freePoints closes the points in time in the body.
+// freePoints closes the points in time whose IDs the request body lists.
 func (c *call) freePoints() error {
 	var body deletePITBody
 	if _, err := c.decodeOptional(&body); err != nil {

@@ -5,10 +5,10 @@ import (
 	"sync"
 )
 
-// api declares a route, or several that differ only in their path. The files table_*.go have one
-// literal for each.
+// api declares one HTTP API: its URL paths, which share the same handlers and query parameters. The files
+// table_*.go have an api literal for each API.
 type api struct {
-	// patterns are the paths. A segment in braces is a variable.
+	// patterns are the API's URL paths. A segment in braces, such as {index}, is a variable.
 	patterns []string
 	// reserved lists words that a path variable must not match, because they name another OpenSearch
 	// API, as hot_threads does in /_nodes/hot_threads.
@@ -26,7 +26,8 @@ type api struct {
 
 	// onlyReads marks an API, such as _search, that changes no index even when it is called with POST.
 	onlyReads bool
-	// listsIndices says that a GET describes indices or shards, and so must reserve memory for each.
+	// listsIndices marks an API whose GET response has an entry per index or shard. Circuit breaker
+	// memory is reserved for those entries before the handler runs.
 	listsIndices bool
 	// anyContentType disables the Content-Type check, so that a plain curl -d works.
 	anyContentType bool
@@ -41,10 +42,11 @@ type api struct {
 }
 
 var (
-	// indexParams say how an index expression is resolved. Among them, ignore_throttled has no
-	// effect, since no index is search-throttled.
+	// indexParams are the query parameters that control how an index expression, such as logs-*, is
+	// resolved. ignore_throttled has no effect: it refers to OpenSearch's index setting search.throttled,
+	// which wlmsim does not simulate, and not to workload group throttling.
 	indexParams = []string{"ignore_unavailable", "allow_no_indices", "expand_wildcards", "ignore_throttled"}
-	// changeParams are the timeouts of a change to the cluster state.
+	// changeParams are the timeout parameters of a request that updates the cluster state.
 	changeParams = []string{"timeout", "cluster_manager_timeout", "master_timeout"}
 
 	activeShardsParam = unsimulatedParam{name: "wait_for_active_shards", unless: []string{"0", "1"}}

@@ -2,7 +2,8 @@ package rest
 
 import "slices"
 
-// catLimitParam is accepted by every _cat API since OpenSearch 3.10.
+// catLimitParam is the query parameter "limit", which every _cat API accepts since OpenSearch 3.10.
+// wlmsim ignores it with a warning.
 var catLimitParam = unsimulatedParam{name: "limit"}
 
 // catAPIs returns the routes under /_cat, which respond with tables.

@@ -27,7 +27,8 @@ func clusterAPIs() []api {
 			params: slices.Concat(changeParams, []string{
 				"level", "wait_for_status", "wait_for_nodes", "wait_for_active_shards", "index", "local",
 			}),
-			// Shards never move, so there is nothing to wait for.
+			// These parameters are silently ignored. Simulated shards never relocate or initialize, so
+			// the wait_for_* parameters among them have nothing to wait for.
 			inert: []string{
 				"ignore_throttled", "wait_for_events", "wait_for_no_initializing_shards",
 				"wait_for_no_relocating_shards",

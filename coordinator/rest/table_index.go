@@ -6,8 +6,8 @@ var (
 	metadataParams = slices.Concat(indexParams, changeParams, []string{
 		"index", "local", "flat_settings", "include_defaults", "wait_for_active_shards",
 	})
-	// templateParams are ignored silently, because a request that writes a template already gets a
-	// warning that the whole template is ignored.
+	// templateParams are query parameters of the template APIs. They are ignored silently, because a
+	// request that writes a template already gets a warning that the whole template is ignored.
 	templateParams = []string{"cause", "flat_settings", "local", "order"}
 )
 

@@ -3,7 +3,8 @@ package rest
 import "slices"
 
 var (
-	// selectParams choose the indices of a search, or carry its body in the query string.
+	// selectParams are the query parameters that select a search's indices, plus source and
+	// source_content_type, with which a client sends the search body in the URL.
 	selectParams = slices.Concat(indexParams, []string{"index", "source", "source_content_type"})
 	countParams  = slices.Concat(selectParams, []string{
 		"q", "preference", "routing", "analyze_wildcard", "analyzer", "default_operator", "df",
@@ -21,8 +22,9 @@ func searchAPIs() []api {
 				"GET":  {anyUser, (*call).runSearch},
 				"POST": {anyUser, (*call).runSearch},
 			},
-			// skippedParams are listed under params, not skipped, because the handler warns about them
-			// itself, along with the ignored fields of the body.
+			// wlmsim ignores the parameters in skippedParams, so they would normally go in the field
+			// skipped below, which warns automatically. They are in params because the search handler
+			// warns about them itself, along with the ignored fields of the body.
 			params: slices.Concat(selectParams, sourceParams, skippedParams, []string{
 				"ccs_minimize_roundtrips", "q", "from", "size", "timeout", "allow_partial_search_results",
 				"track_total_hits", "rest_total_hits_as_int", "typed_keys", "scroll", "preference",

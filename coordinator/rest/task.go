@@ -9,7 +9,7 @@ import (
 	"github.com/wlmsim/wlmsim/coordinator"
 )
 
-// cancelReason is OpenSearch's reason for tasks that a client cancels.
+// cancelReason is the cancellation message that OpenSearch gives a task that a client has cancelled.
 const cancelReason = "by user request"
 
 // taskQuery parses the query parameters that select tasks. found is false if the parameter nodes is
@@ -28,10 +28,11 @@ func (c *call) taskQuery() (q TaskQuery, nodes []string, found bool, err error) 
 	return q, nodes, !named || len(nodes) > 0, nil
 }
 
-// Default timeouts of requests to other nodes.
+// These timeouts apply to requests to other nodes if the client sends no timeout parameter.
 const (
-	nodeTimeout       = 10 * time.Second
-	completionTimeout = 30 * time.Second // OpenSearch waits this long for tasks to end.
+	nodeTimeout = 10 * time.Second
+	// completionTimeout applies when waiting for tasks to end (wait_for_completion), as in OpenSearch.
+	completionTimeout = 30 * time.Second
 )
 
 // withTimeout returns a context for requests to other nodes, which ends after the client's timeout
@@ -98,7 +99,7 @@ func (c *call) cancelTasks() error {
 	return c.answerTasks(q, nodes, found, true)
 }
 
-// cancelTask cancels one task, on any node.
+// cancelTask handles _tasks/{task}/_cancel. It cancels the task on whichever node runs it.
 func (c *call) cancelTask() error {
 	if err := c.skipParams("actions", "nodes", "parent_task_id", "group_by"); err != nil {
 		return err
@@ -132,7 +133,7 @@ func countTasks(answers []NodeTasks) (n int) {
 	return n
 }
 
-// taskNode returns the task id in the path and the name of its node.
+// taskNode returns the task ID in the URL path, and the name of the node that runs the task.
 func (c *call) taskNode() (id task.ID, node string, err error) {
 	if id, err = task.ParseID(c.vars.get("task")); err != nil {
 		return id, "", err
@@ -257,7 +258,8 @@ func newTaskAnswer(t *task.Info, detailed bool) taskAnswer {
 	return a
 }
 
-// replyTasks responds with tasks grouped by node, as trees, or as a list.
+// replyTasks responds with tasks in the layout that by, the group_by parameter, selects: grouped by node
+// ("nodes"), as parent-child trees ("parents"), or as a flat list.
 func (c *call) replyTasks(answers []NodeTasks, failures []NodeFailure, by string, detailed bool) error {
 	answer := tasksAnswer{Failures: failedNodes(failures)}
 	switch by {

@@ -9,7 +9,8 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// warn sets the header Warning.
+// warn sets the response's Warning header to text, in OpenSearch's format. It replaces any earlier
+// warning.
 func (c *call) warn(text string) {
 	c.header("Warning", fmt.Sprintf("299 OpenSearch-%s-%s %+q", c.config.Version, buildHash, cut(text, maxReason/2)))
 }
@@ -25,8 +26,9 @@ func (c *call) skip(parts ...string) error {
 	return nil
 }
 
-// note adds parts to the Warning header like [call.skip], but never fails, even with [Config.Strict]. It
-// is for omissions that should not stop a request, such as a _cat table that lacks a default column.
+// note adds ignored parts of the request to the Warning header. Unlike [call.skip], it never fails, even
+// with [Config.Strict]. It is for omissions that should not stop a request, such as a _cat table that
+// lacks a default column.
 func (c *call) note(parts ...string) {
 	for _, part := range parts {
 		if len(c.unevaluated) < maxShown && !slices.Contains(c.unevaluated, part) {
@@ -37,7 +39,8 @@ func (c *call) note(parts ...string) {
 	}
 }
 
-// skipParams calls [call.skip] for each named query parameter that is present and not "false".
+// skipParams warns that wlmsim ignores the named query parameters, if the request sets them to anything
+// but "false". With [Config.Strict] it returns an error instead.
 func (c *call) skipParams(names ...string) error {
 	var given []string
 	for _, name := range names {
@@ -68,7 +71,8 @@ func acceptWithoutStoring(what string) methods {
 	}
 }
 
-// skipMetrics calls [call.skip] for each requested metric that is not among the simulated ones.
+// skipMetrics warns about each requested metric (a section of a response, such as jvm) that is not in
+// simulated. With [Config.Strict] it returns an error instead.
 func (c *call) skipMetrics(requested []string, simulated ...string) error {
 	var skipped []string
 	for _, metric := range requested {
