@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Decoder decodes commands and states. The zero value is as strict as [DecodeCommand] and
-// [DecodeState].
+// Decoder decodes commands and states. The zero value rejects every unknown field, as [DecodeCommand]
+// and [DecodeState] do.
 type Decoder struct {
 	// OnUnknownField, if set, makes the decoder skip the unknown fields of a workload group,
 	// so that one stored group cannot keep a node from starting. It is called with the name
@@ -14,13 +14,13 @@ type Decoder struct {
 	OnUnknownField func(group, field string)
 }
 
-// decodeBody decodes a command or an entry of a state.
+// decodeBody decodes a command, or one group, rule, index or node of a state, into v.
 func (d Decoder) decodeBody(body []byte, v any) error {
 	err := decodeStrict(body, v)
 	if err == nil || d.OnUnknownField == nil {
 		return err
 	}
-	// The message is parsed because encoding/json has no type for this error.
+	// encoding/json has no error type for an unknown field, so the error's text is parsed.
 	field, unknown := strings.CutPrefix(err.Error(), "json: unknown field ")
 	name := groupNameIn(v)
 	if !unknown || name == nil {
@@ -33,7 +33,8 @@ func (d Decoder) decodeBody(body []byte, v any) error {
 	return nil
 }
 
-// groupNameIn returns the name field of a value that describes a group, or nil.
+// groupNameIn returns a pointer to the group name in v, if v is a workload group or a command that
+// creates or updates one. Otherwise it returns nil.
 func groupNameIn(v any) *string {
 	switch v := v.(type) {
 	case *Group:

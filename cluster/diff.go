@@ -6,9 +6,9 @@ import (
 	"slices"
 )
 
-// Diff lists the differences between two states, except their versions:
-// "settings", and "group ID" and the like for each entry that was added, removed
-// or changed.
+// Diff names the parts in which two states differ. The result has "settings" if their settings differ,
+// and "group ID", "rule ID", "index NAME" or "node NAME" for each one that was added, removed or
+// changed. The states' versions and cluster IDs, and any injected failure, are not compared.
 func Diff(a, b *State) []string {
 	var names []string
 	samePersistent := maps.Equal(a.settings.Persistent, b.settings.Persistent)

@@ -9,13 +9,13 @@ import (
 // rest maps it to an HTTP status.
 type Kind string
 
-// The kinds of errors.
+// An [Error] has one of these kinds. The number in parentheses is the HTTP status of the response.
 const (
 	// IllegalArgument means that the request is invalid (400).
 	IllegalArgument Kind = "illegal_argument_exception"
-	// Parsing means that the body cannot be parsed (400).
+	// Parsing means that the request body cannot be parsed (400).
 	Parsing Kind = "parsing_exception"
-	// Validation means that a rule is invalid (400).
+	// Validation means that an auto-tagging [Rule] is invalid (400).
 	Validation Kind = "validation_exception"
 	// ResourceNotFound means that there is no group or rule with this name or ID (404).
 	ResourceNotFound Kind = "resource_not_found_exception"
@@ -27,13 +27,15 @@ const (
 	InvalidIndexName Kind = "invalid_index_name_exception"
 	// InvalidSetting means that there is no setting with this name (400).
 	InvalidSetting Kind = "settings_exception"
-	// IllegalState means that the request is not allowed in the current state (500).
+	// IllegalState means that the request is not allowed in the current cluster state (500).
 	IllegalState Kind = "illegal_state_exception"
 	// NullPointer means that a required field is missing, which is a null pointer exception in OpenSearch (500).
 	NullPointer Kind = "null_pointer_exception"
-	// TooMany means that a limit is reached (429).
+	// TooMany means that the request is rejected because a limit is reached, such as a workload group's
+	// resource limit or the maximum number of rules (429).
 	TooMany Kind = "rejected_execution_exception"
-	// ClusterBlock means that the node has no leader or has not caught up (503).
+	// ClusterBlock means that the cluster cannot serve the request yet, for example because the node
+	// knows no leader or has not caught up with the leader's state (503).
 	ClusterBlock Kind = "cluster_block_exception"
 	// NotDiscovered means that no leader was found in time (503).
 	NotDiscovered Kind = "cluster_manager_not_discovered_exception"
@@ -55,10 +57,10 @@ type Error struct {
 	Reason string `json:"reason"`
 }
 
-// Error returns the reason.
+// Error returns e.Reason, the message for the client.
 func (e *Error) Error() string { return e.Reason }
 
-// Errorf returns an [Error] with a formatted reason.
+// Errorf returns an [Error] of the given kind, whose Reason is formatted as by [fmt.Sprintf].
 func Errorf(kind Kind, format string, args ...any) *Error {
 	return &Error{Kind: kind, Reason: fmt.Sprintf(format, args...)}
 }

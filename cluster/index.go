@@ -10,7 +10,7 @@ import (
 // MaxShards is the maximum number of shards of an index, as in OpenSearch.
 const MaxShards = 1024
 
-// Role is a role of a node.
+// Role is an OpenSearch node role, which decides what work a node does.
 type Role string
 
 // The roles of a node.
@@ -18,8 +18,8 @@ const (
 	Manager Role = "cluster_manager" // A cluster manager is a Raft voter.
 	Data    Role = "data"            // A data node holds shards.
 
-	// CoordinatingOnly configures a node without roles. As in OpenSearch, the cluster state
-	// and the HTTP API show an empty list for it.
+	// CoordinatingOnly configures a node without roles. As in OpenSearch, the cluster state and the HTTP
+	// API show an empty list of roles for such a node.
 	CoordinatingOnly Role = "coordinating_only"
 )
 
@@ -29,9 +29,9 @@ type Node struct {
 	Name  string `json:"name"` // Name is unique in the cluster.
 	ID    string `json:"id"`   // ID has 22 URL-safe characters, and stays the same after a restart.
 	Roles []Role `json:"roles"`
-	// Left is set while the leader considers the node dead, so that the shared buckets that it owns move
-	// to other nodes. The leader sets it only while some group has a shared limit,
-	// or is about to get one.
+	// Left is true while the leader considers the node dead. Other nodes then take over its shared
+	// buckets, which count the permits of cluster-wide limits. The leader sets Left only while some
+	// group has a shared_limit, or is about to get one.
 	Left bool `json:"left,omitempty"`
 	// Started is when the node's process started, in epoch nanoseconds, or 0 if unknown. Like OpenSearch's
 	// ephemeral ID, it reveals a restart. It is updated reliably only while some group has a shared limit.
@@ -50,20 +50,21 @@ type Index struct {
 	CPU float64 `json:"cpu,omitempty"`
 	// Memory is the fraction of a node's memory that the search of a shard uses.
 	Memory float64 `json:"memory,omitempty"`
-	// ShardNodes has the node of each shard's primary.
+	// ShardNodes[i] is the name of the node that holds the primary of shard i.
 	ShardNodes []string `json:"shard_nodes"`
 	// Replicas is the number of replicas per shard that the client requested.
 	Replicas int `json:"replicas,omitempty"`
-	// ReplicaNodes has the nodes of each shard's replicas. They are fewer than Replicas if the cluster had
-	// too few data nodes.
+	// ReplicaNodes[i] names the nodes that hold the replicas of shard i. There are fewer than Replicas
+	// of them if the cluster had too few data nodes.
 	ReplicaNodes [][]string `json:"replica_nodes,omitempty"`
-	// CreatedAt is in epoch milliseconds.
+	// CreatedAt is when the index was created, in epoch milliseconds.
 	CreatedAt int64 `json:"created_at"`
 
 	// Mapping is the JSON mapping of an index that a client has created. It is "" for an index that the
 	// cluster was started with, whose searches return synthetic hits until a document is written to it.
 	Mapping string `json:"mapping,omitempty"`
-	// Settings has the settings that have no field above, without the prefix "index.". A list is stored as JSON.
+	// Settings has the index settings that have no field of their own in this struct. The keys lack the
+	// prefix "index.". A value that is a list is stored as a JSON array.
 	Settings map[string]string `json:"settings,omitempty"`
 	Aliases  map[string]Alias  `json:"aliases,omitempty"`
 }
@@ -92,8 +93,8 @@ const (
 	Pareto      Distribution = "pareto"      // Times start at Min, and Alpha is the shape.
 )
 
-// ServiceTime is the time that a shard needs for a search. Fields that the
-// distribution does not use are zero. The zero value means no time.
+// ServiceTime is the probability distribution of the time that a shard needs for a search. Fields that
+// the chosen Distribution does not use are zero. The zero value means that a search takes no time.
 type ServiceTime struct {
 	Distribution Distribution  `json:"distribution,omitempty"`
 	Mean         time.Duration `json:"mean,omitempty"` // JSON has all durations in nanoseconds.
@@ -104,7 +105,7 @@ type ServiceTime struct {
 	Alpha        float64       `json:"alpha,omitempty"` // A smaller Alpha gives a heavier tail.
 }
 
-// MaxServiceTime is the maximum service time.
+// MaxServiceTime is the upper bound for each duration in a [ServiceTime], and for the times drawn from it.
 const MaxServiceTime = 24 * time.Hour
 
 // Check returns an error if t is invalid.

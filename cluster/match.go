@@ -6,9 +6,8 @@ import (
 	"strings"
 )
 
-// IndexOptions control how an index expression is resolved, like OpenSearch's
-// parameters ignore_unavailable, allow_no_indices and expand_wildcards. The zero
-// value is the default of a search.
+// IndexOptions control how an index expression is resolved, like OpenSearch's parameters ignore_unavailable,
+// allow_no_indices and expand_wildcards. The zero value gives the defaults of the search API.
 type IndexOptions struct {
 	// IgnoreUnavailable ignores missing indices, which are an error otherwise.
 	IgnoreUnavailable bool
@@ -106,7 +105,8 @@ const wildcardAll = "_all"
 
 func noSuchIndex(part string) error { return Errorf(IndexNotFound, "no such index [%s]", part) }
 
-// matchPart returns the indices for one part of an expression.
+// matchPart returns the indices that match one comma-separated part of an index expression: an index
+// name, an alias or a wildcard pattern.
 func (s *State) matchPart(part string, o IndexOptions) (matches []*Index, err error) {
 	pattern := o.Wildcards != ExpandNone && (part == wildcardAll || strings.Contains(part, "*"))
 	if !pattern {

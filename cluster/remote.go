@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// remotePrefix starts the settings of remote clusters: cluster.remote.ALIAS.NAME.
+// remotePrefix is the prefix of the settings of remote clusters, whose keys are cluster.remote.ALIAS.NAME.
 const remotePrefix = "cluster.remote."
 
 // maxRemoteConnections bounds the sockets that a node opens to one remote cluster.
@@ -20,14 +20,14 @@ const maxRemoteConnections = 100
 // Remote is a remote cluster for cross-cluster search, as the settings describe it.
 type Remote struct {
 	Alias           string
-	Proxy           bool     // Proxy is true in mode proxy, and false in mode sniff.
-	Addresses       []string // Addresses has the seeds, or the proxy's address.
+	Proxy           bool     // Proxy is true if the connection mode is "proxy", and false if it is "sniff".
+	Addresses       []string // Addresses has the host:port of each seed node, or that of the proxy.
 	Connections     int      // Connections is the number of connections to gateway nodes or to the proxy.
 	SkipUnavailable bool
 }
 
-// remoteSettings are the settings of a remote cluster, with the mode that each requires. It must
-// not be changed.
+// remoteSettings defines the settings of a remote cluster, by the last part of their key. mode is the
+// connection mode in which a setting is allowed, or "" for both. The map must not be changed.
 var remoteSettings = map[string]struct {
 	mode  string
 	check check
@@ -127,7 +127,8 @@ func (s Settings) remoteKeys() (keys []string) {
 	return keys
 }
 
-// remote returns the remote cluster with an alias. It has no addresses unless it is enabled.
+// remote returns the remote cluster that the settings cluster.remote.ALIAS.* describe. Its Addresses are
+// empty if no seeds or proxy address are set, which OpenSearch calls "not enabled".
 func (s Settings) remote(alias string) Remote {
 	get := func(name string) string { return s.Get(remotePrefix + alias + "." + name) }
 	r := Remote{
@@ -161,7 +162,8 @@ func (s Settings) checkRemotes() error {
 	return nil
 }
 
-// Remotes returns the enabled remote clusters, in the order of their settings' keys.
+// Remotes returns the remote clusters that have seeds or a proxy address. They are sorted by alias
+// (strictly, by alias + ".", so "a-b" comes before "a").
 func (s *State) Remotes() (remotes []Remote) {
 	last := ""
 	for _, key := range s.settings.remoteKeys() {

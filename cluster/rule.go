@@ -28,7 +28,7 @@ type Rule struct {
 	IndexPatterns []string `json:"index_pattern,omitzero"`
 	Usernames     []string `json:"principal.username,omitzero"`
 	Roles         []string `json:"principal.role,omitzero"`
-	UpdatedAt     int64    `json:"updated_at"` // UpdatedAt is in epoch milliseconds.
+	UpdatedAt     int64    `json:"updated_at"` // UpdatedAt is the time of the last change, in epoch milliseconds.
 }
 
 // ContentID returns the ID of a new rule: a version 3 UUID of its description, attributes and group, so
@@ -43,7 +43,8 @@ func (r *Rule) ContentID() string {
 	return fmt.Sprintf("%x-%x-%x-%x-%x", sum[:4], sum[4:6], sum[6:8], sum[8:10], sum[10:])
 }
 
-// principals returns the values of OpenSearch's attribute principal, or nil if it is absent.
+// principals returns the rule's usernames and roles as one sorted list, in the format of OpenSearch's
+// rule attribute `principal`: "username|NAME" and "role|NAME". It returns nil if the rule has neither.
 func (r *Rule) principals() []string {
 	if r.Usernames == nil && r.Roles == nil {
 		return nil
@@ -65,8 +66,9 @@ func sortedSet(values []string) []string {
 	return slices.Compact(set)
 }
 
-// Check returns OpenSearch's error if a rule is invalid. Several errors are
-// joined as in OpenSearch: "a;2: b". It omits the checks of [CreateRule.Strict].
+// Check returns OpenSearch's error if a rule is invalid. Several errors are joined into one message as
+// OpenSearch does: "first error;2: second error". Check omits the extra checks that [CreateRule.Strict]
+// turns on, such as that '*' may only end a value.
 func (r *Rule) Check() error { return r.check(false) }
 
 func (r *Rule) check(strict bool) error {
@@ -81,7 +83,7 @@ func (r *Rule) check(strict bool) error {
 	return Errorf(Validation, "%s", reason)
 }
 
-// faults returns all errors of a rule.
+// faults returns the messages of all validation errors of a rule. strict is [CreateRule.Strict].
 func (r *Rule) faults(strict bool) []string {
 	var faults []string
 	switch n := len(utf16.Encode([]rune(r.Description))); {
@@ -141,8 +143,8 @@ func (a attribute) faults(strict bool) []string {
 	return faults
 }
 
-// overlaps reports whether OpenSearch takes two rules for duplicates: they have the same
-// attributes, and a common value in each.
+// overlaps reports whether OpenSearch considers two rules duplicates: they use the same attributes
+// (index patterns, principals or both), and have at least one value in common in each attribute.
 func (r *Rule) overlaps(other *Rule) bool {
 	noIndex := len(r.IndexPatterns)+len(other.IndexPatterns) == 0
 	noPrincipal := len(r.Usernames)+len(r.Roles)+len(other.Usernames)+len(other.Roles) == 0
@@ -154,9 +156,8 @@ func intersect(a, b []string) bool {
 	return slices.ContainsFunc(a, func(v string) bool { return slices.Contains(b, v) })
 }
 
-// sameRequirements reports whether two rules have the same attributes, ignoring
-// the order of values. It does not allocate, since creating a rule calls it for
-// every other rule.
+// sameRequirements reports whether two rules have the same index patterns, usernames and roles, ignoring
+// the order of values. It does not allocate, since creating a rule calls it for every other rule.
 func (r *Rule) sameRequirements(other *Rule) bool {
 	return sameSet(r.IndexPatterns, other.IndexPatterns) &&
 		sameSet(r.Usernames, other.Usernames) &&

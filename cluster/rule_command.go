@@ -9,8 +9,9 @@ type CreateRule struct {
 	// REST API sets it. Without Strict, a rule may overlap others and have a '*' anywhere, and the
 	// default limit is 10,000 rules.
 	//
-	// The checks without Strict must never change. Stored raft logs contain such commands, and a command
-	// that failed when the log is replayed would be skipped, which would silently lose its rule.
+	// The checks that apply without Strict must never change. Stored Raft logs contain commands without
+	// Strict. If one of those failed a new check when the log is replayed, it would be skipped, and its
+	// rule would silently be lost.
 	Strict bool `json:"strict,omitempty"`
 }
 
@@ -23,7 +24,8 @@ type UpdateRule struct {
 	Usernames     []string `json:"principal.username,omitzero"`
 	Roles         []string `json:"principal.role,omitzero"`
 	UpdatedAt     int64    `json:"updated_at"`
-	Strict        bool     `json:"strict,omitempty"` // Strict is as in [CreateRule].
+	// Strict applies all of OpenSearch's checks; see [CreateRule.Strict].
+	Strict bool `json:"strict,omitempty"`
 }
 
 // DeleteRule deletes the rule with an id.
@@ -39,7 +41,8 @@ func (c *CreateRule) apply(s *State) error {
 		return c.applyLenient(s)
 	}
 	if int64(len(s.rules)) >= s.settings.number(SettingMaxRules) {
-		return tooManyRules(defaultMaxRules) // OpenSearch's message has the default, whatever the setting is.
+		// OpenSearch's message states the default limit, even if the setting has another value.
+		return tooManyRules(defaultMaxRules)
 	}
 	return s.putRule(c.Rule.clone(), c.Rule.overlaps)
 }
@@ -107,14 +110,14 @@ func (c *UpdateRule) apply(s *State) error {
 	if c.Roles != nil {
 		r.Roles = slices.Clone(c.Roles)
 	}
-	// An update that leaves the attributes unchanged skips the strict checks, so that a rule that was
-	// created without Strict can still get another description or group.
+	// An update that leaves the index patterns, usernames and roles unchanged skips the strict checks,
+	// so that a rule that was created without Strict can still get another description or group.
 	if !c.Strict || r.sameRequirements(old) {
 		return s.putRule(r, r.sameRequirements)
 	}
 	if err := r.check(true); err != nil {
-		// Validate saw only the updated fields. Usernames and roles share one limit, which the merged
-		// rule may exceed.
+		// The merged rule is checked because Validate saw only the updated fields. Usernames and roles
+		// together may have at most MaxAttributeValues values, which old and new ones combined may exceed.
 		return err
 	}
 	return s.putRule(r, r.overlaps)

@@ -3,7 +3,7 @@ package cluster
 import "time"
 
 // Trouble is an injected failure: it makes searches fail or run slowly, for testing. OpenSearch has no
-// equivalent. It is part of the cluster state so that Next is one countdown for all nodes.
+// equivalent. It is part of the cluster state so that all nodes count down the same Next field.
 type Trouble struct {
 	ID   string `json:"id"`
 	Kind string `json:"kind"`
@@ -19,7 +19,7 @@ type Trouble struct {
 	Takes time.Duration `json:"takes,omitempty"`
 }
 
-// Trouble returns the injected failure that is in force at a time, or nil.
+// Trouble returns the injected failure that is in force at the time now, or nil.
 func (s *State) Trouble(now time.Time) *Trouble {
 	if s.trouble == nil || s.trouble.Until != 0 && now.UnixMilli() >= s.trouble.Until {
 		return nil
@@ -40,8 +40,9 @@ func (c *PutTrouble) apply(s *State) error {
 	return nil
 }
 
-// CountTrouble decrements [Trouble.Next] for one search. It fails with [ResourceNotFound] if other searches
-// have used up the count, or the injected failure was replaced.
+// CountTrouble records that the injected failure with this ID affects one search: it decrements
+// [Trouble.Next], and ends the failure at zero. It fails with [ResourceNotFound] if other searches have
+// used up the count, or the injected failure was replaced.
 type CountTrouble struct {
 	ID string `json:"id"`
 }

@@ -6,12 +6,12 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// SetCluster replaces the cluster ID of Config.Self. Only the first new ID counts, since a node never
-// changes its cluster. SetCluster returns when memberlist announces the ID, and does not wait until the
-// other members have received it.
+// SetCluster changes the cluster ID that this node announces, which is initially Config.Self.Cluster.
+// Only the first new ID counts, since a node never changes its cluster. SetCluster returns when
+// memberlist announces the ID, and does not wait until the other members have received it.
 func (g *Gossip) SetCluster(id string) {
-	// The initial ID is not a new one, so it is ignored. A caller can pass it by having read it just
-	// before a concurrent call replaced it.
+	// Ignore the ID that the node started with, so that it does not count as the one allowed change. A
+	// caller may pass that ID if it read it just before a concurrent call replaced it.
 	if id == g.cfg.Self.Cluster {
 		return
 	}
@@ -61,12 +61,13 @@ func (d delegate) NotifyMerge(nodes []*memberlist.Node) error {
 	return d.g.cfg.OnMerge(others)
 }
 
-// clusterWait is how long an incoming stream waits for SetCluster under Config.AwaitCluster, before it
-// is closed. Nodes that start together get their cluster ID within this time, so they can join each
-// other directly instead of waiting for gossip.
+// clusterWait is how long a node that has no cluster ID yet (see Config.AwaitCluster) holds an incoming
+// stream while it waits for SetCluster. After that it closes the stream. Nodes that start together get
+// their cluster ID within this time, so they can join each other directly instead of waiting for gossip.
 const clusterWait = 250 * time.Millisecond
 
-// mayAccept reports whether an incoming stream may be read; see Config.AwaitCluster.
+// mayAccept reports whether an incoming stream may be read. If Config.AwaitCluster is set, that requires
+// the node to have its cluster ID from SetCluster, for which mayAccept waits up to clusterWait.
 func (g *Gossip) mayAccept() bool {
 	if g.cfg.AwaitCluster && !g.clusterChanged() {
 		select {

@@ -9,12 +9,12 @@ var (
 	// ErrUnknownMember means that there is no member of that name, or it has left, or it is this node.
 	// Nothing was sent.
 	ErrUnknownMember = errors.New("gossip: unknown member")
-	// ErrGone means that the member died, or its stream broke, before it responded. Unless the error is
-	// ErrNotSent too, the member may have handled the request.
+	// ErrGone means that the member died, or its stream broke, before it responded. Unless the error
+	// also wraps ErrNotSent, the member may have handled the request.
 	ErrGone = errors.New("gossip: member is gone")
-	// ErrNotSent accompanies ErrGone when the member cannot have received the request.
+	// ErrNotSent is wrapped together with ErrGone if the member cannot have received the request.
 	ErrNotSent = errors.New("gossip: message was not sent")
-	// ErrFull means that the queue for the member has reached Bounds.QueueBytes. Nothing was sent.
+	// ErrFull means that the send queue for the member has reached Bounds.QueueBytes. Nothing was sent.
 	ErrFull = errors.New("gossip: queue is full")
 	// ErrBusy means that the member already handles Bounds.Handled requests and rejected this one.
 	ErrBusy = errors.New("gossip: member has too many requests in flight")
@@ -41,7 +41,8 @@ type RemoteError struct {
 // Error returns the member's name and the text of the handler's error.
 func (e *RemoteError) Error() string { return fmt.Sprintf("%s: %s", e.Member, e.Text) }
 
-// goneError is the outcome of a call to a member that is gone. sent means that the request may have reached it.
+// goneError returns the ErrGone error for a call to the member called name. sent says that the request
+// may have reached the member. If it is false, the error also wraps ErrNotSent.
 func goneError(name string, sent bool, cause error) error {
 	err := fmt.Errorf("%w: %s", ErrGone, name)
 	if !sent {

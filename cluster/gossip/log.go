@@ -8,9 +8,9 @@ import (
 	"log/slog"
 )
 
-// libraryLog returns a logger for memberlist. Its warnings and errors are normal when members come and go, so they are
-// logged at level info, and everything else at level debug. If info is not logged either, memberlist discards its lines
-// without formatting them.
+// libraryLog returns a logger for memberlist. Its warnings and errors are normal when members come and
+// go, so they are logged at level info, and everything else at level debug. If level info is disabled,
+// the returned logger discards all lines without formatting them.
 func libraryLog(to *slog.Logger) *log.Logger {
 	if !to.Enabled(context.Background(), slog.LevelInfo) {
 		return log.New(io.Discard, "", 0)

@@ -13,7 +13,7 @@ type kind byte
 const (
 	kindRequest  kind = 1 // A request runs the receiver's Handler.
 	kindResponse kind = 2 // A response has the ID of its request, and a status.
-	kindCancel   kind = 3 // A cancel is repeated until the canceled request has a response.
+	kindCancel   kind = 3 // A cancel cancels the handler's context. It is resent until there is a response.
 	kindPing     kind = 4 // A ping gets statusMissing, unless the receiver is handling the request with that ID.
 	kindLeave    kind = 5 // The sender leaves the cluster for good.
 )
@@ -24,14 +24,15 @@ type status byte
 const (
 	statusOK     status = 0 // The body is the handler's response.
 	statusFailed status = 1 // The body is the text of the handler's error.
-	statusBusy   status = 2 // The request was not handled, because of Bounds.Handled.
+	statusBusy   status = 2 // The receiver rejected the request: it runs Bounds.Handled handlers already.
 	// statusMissing responds to a ping or cancel for a request that is not being handled. Either the
 	// request or its response is still in flight, or one of them was lost.
 	statusMissing status = 3
 )
 
-// message is one message of a batch. A response, ping or cancel has the id of the request that it refers
-// to. Each requester numbers its own requests, and starts over when it restarts.
+// message is a request, response, cancel, ping or leave notice for another node. A response, ping or
+// cancel has the id of the request that it refers to. Each requester numbers its own requests, and
+// starts over when it restarts.
 type message struct {
 	kind   kind
 	status status
@@ -44,8 +45,8 @@ const headerBytes = 1 + 1 + 8 + 4
 
 func (m message) size() int { return headerBytes + len(m.body) }
 
-// appendBatch encodes a batch and appends it to b. The sender's and the receiver's incarnation take a line
-// each, and the messages follow.
+// appendBatch encodes a batch of messages and appends it to b. The encoding has one line that identifies
+// the sender (from), one that identifies the receiver (to), and then each message's header and body.
 func appendBatch(b []byte, from, to string, batch []message) []byte {
 	size := len(from) + len(to) + 2
 	for _, m := range batch {

@@ -21,7 +21,8 @@ import (
 func boltFile(dir string) string       { return filepath.Join(dir, "raft.db") }
 func snapshotFolder(dir string) string { return filepath.Join(dir, "snapshots") }
 
-// openBolt opens the store of a server, and migrates it if it is in an older format.
+// openBolt opens the Raft log and snapshots that are stored in dir, and migrates them if they are in an
+// older format.
 func openBolt(dir string, self Server, log *slog.Logger) (backend, error) {
 	f, err := openFiles(dir, log)
 	if err != nil {
@@ -68,8 +69,8 @@ func openFiles(dir string, log *slog.Logger) (f files, err error) {
 	return f, nil
 }
 
-// damaged wraps err in a [DamagedError] for a file. It returns nil and system call errors, such as
-// "permission denied", unchanged, because they do not mean damage. A missing file does count as damage.
+// damaged wraps err in a [DamagedError] for a file. If err is nil or a system call error such as "permission
+// denied", it is returned unchanged, because it does not mean damage. A missing file does count as damage.
 func damaged(path string, err error) error {
 	_, system := errors.AsType[syscall.Errno](err)
 	if err == nil || system && !errors.Is(err, fs.ErrNotExist) {
@@ -78,7 +79,8 @@ func damaged(path string, err error) error {
 	return &DamagedError{path, err}
 }
 
-// checkBoltFile checks the Bolt file before it is opened for writing.
+// checkBoltFile returns an error if the Bolt file in dir is damaged. It runs before the file is opened
+// for writing.
 func checkBoltFile(dir string, options bbolt.Options) error {
 	path := boltFile(dir)
 	info, err := os.Stat(path)
@@ -191,8 +193,8 @@ func (f files) check() (err error) {
 			return err
 		}
 	}
-	// Raft stores its current term before any entry or snapshot of that term. So a stored term that is
-	// lower than theirs means damage.
+	// Raft stores its current term before it stores any entry or snapshot of that term. So the store is
+	// damaged if its current term is lower than the term of its last entry or of its snapshot.
 	term, err := f.log.GetUint64(keyTerm)
 	if term < entry.Term {
 		tooOld := fmt.Errorf("its term is %d, but its last entry has term %d", term, entry.Term)

@@ -14,7 +14,7 @@ import (
 // segments, plus the entries that are not applied yet.
 const segmentBytes = 8 << 20
 
-// compaction decides when the log is compacted.
+// compaction counts the bytes of applied Raft log entries, and signals when the log should be compacted.
 type compaction struct {
 	limit    int           // limit is the size in bytes at which a segment is complete; see segmentBytes.
 	due      chan struct{} // due signals compactWhenDue that a segment is complete. Its capacity is 1.
@@ -26,7 +26,8 @@ type compaction struct {
 	bytes int
 }
 
-// count adds an applied entry to the current segment.
+// count adds the size of an applied entry to the running total. When the total reaches c.limit, the
+// entries counted form a complete segment: count requests a compaction and starts over.
 func (c *compaction) count(entry *raft.Log) {
 	if c.bytes == 0 {
 		c.first = entry.Index
@@ -55,8 +56,8 @@ func (r *Replica) compactWhenDue() {
 	}
 }
 
-// compact takes a snapshot and deletes old log entries. It keeps the last complete segment (see
-// segmentBytes), so that a slow follower can catch up without a snapshot.
+// compact takes a snapshot and deletes old log entries. It keeps the last complete segment (by default
+// about 8 MiB of commands; see segmentBytes), so that a slow follower can catch up without a snapshot.
 func (r *Replica) compact() error {
 	// keepFrom is read before the snapshot is taken, so that the snapshot covers every entry deleted below.
 	keepFrom := r.machine.compaction.keepFrom.Load()

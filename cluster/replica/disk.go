@@ -16,7 +16,7 @@ import (
 // cannot write the term. And if a follower cannot append entries, the leader backtracks to the first
 // entry and then sends snapshots forever.
 //
-// So a follower or candidate retries a failed write until it succeeds, and does not participate until
+// So on a follower or candidate, disk retries a failed write until it succeeds, which blocks raft until
 // then. On a leader the write returns its error: the leader steps down, and the others elect a new one.
 type disk struct {
 	backend
@@ -32,7 +32,8 @@ type disk struct {
 	failed  failure
 	failing atomic.Bool // failing is true if the most recent write has failed.
 	// discardedThrough is the highest log index that was deleted because a snapshot replaced the log.
-	// GetLog returns placeholders up to this index. The next append resets it to 0.
+	// Raft may still try to read the deleted entries, so GetLog returns placeholder entries up to this
+	// index. The next append resets the field to 0.
 	discardedThrough atomic.Uint64
 	// lastAcknowledged is the index of the last entry that this replica, as the leader, acknowledged to
 	// a client; see storeAcknowledged.
@@ -42,15 +43,15 @@ type disk struct {
 // writeBackoff is the time between two attempts to write.
 const writeBackoff = 100 * time.Millisecond
 
-// freeze makes all further writes fail. It waits for a running one.
+// freeze makes all further writes fail with ErrClosed. It first waits for a write that is in progress.
 func (d *disk) freeze() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.cancel()
 }
 
-// write repeats a write until it succeeds, or until its first error if this node
-// is the leader.
+// write calls do until it succeeds or the disk is closed. On the leader it returns the first error
+// instead, so that raft steps down.
 func (d *disk) write(do func() error) error {
 	for {
 		err := d.writeOnce(do)
@@ -81,7 +82,8 @@ func (d *disk) writeOnce(do func() error) error {
 	return err
 }
 
-// unlessFrozen calls do under the lock, or returns ErrClosed if the disk is frozen.
+// unlessFrozen runs the write do while holding d.mu. After freeze has ended all writing, it returns
+// ErrClosed instead.
 func (d *disk) unlessFrozen(do func() error) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -90,8 +92,8 @@ func (d *disk) unlessFrozen(do func() error) error {
 	}
 	err := do()
 	// A write to an open file succeeds even if the file was removed, but a restart would not find the
-	// data, so the write must not be acknowledged. Its outcome is unknown, since the file may only have
-	// been moved, and may be put back.
+	// data. So if the store's files are gone, fail the write and stop the replica. The write's outcome
+	// is unknown, since the files may only have been moved, and may be put back.
 	if gone := d.checkPresent(); gone != nil {
 		d.cancel()
 		d.failed.report(gone)
@@ -107,7 +109,7 @@ func (d *disk) StoreLog(entry *raft.Log) error { return d.StoreLogs([]*raft.Log{
 func (d *disk) StoreLogs(entries []*raft.Log) error {
 	return d.write(func() error {
 		if err := d.backend.StoreLogs(entries); err != nil {
-			// The entries may have been written despite the error.
+			// The entries may have been written despite the error, so report the outcome as unknown.
 			return fmt.Errorf("%w: store log entry %d: %w", ErrOutcomeUnknown, entries[0].Index, err)
 		}
 		d.discardedThrough.Store(0)
@@ -160,7 +162,8 @@ func (d *disk) LastIndex() (uint64, error) {
 func (d *disk) getOptional(key []byte) ([]byte, error) {
 	value, err := d.Get(key)
 	if err != nil && err.Error() == "not found" {
-		// The stores share no sentinel error for a missing key, so raft compares the text too.
+		// The Bolt and in-memory stores share no sentinel error for a missing key, so the error's text
+		// is compared, as raft itself does.
 		return nil, nil
 	}
 	return value, err
@@ -175,12 +178,13 @@ func (d *disk) Set(key, value []byte) error {
 // never decrease.
 func (d *disk) SetUint64(key []byte, term uint64) error {
 	if stored, err := d.GetUint64(key); err == nil && stored >= term {
-		return nil // Raft writes the old term again at each start, which must work on a full disk.
+		// Skip the write. Raft stores its unchanged term at each start, which must work on a full disk too.
+		return nil
 	}
 	err := d.write(func() error { return d.backend.SetUint64(key, term) })
 	if errors.Is(err, ErrClosed) {
-		// Raft would panic on an error. Hiding it is safe: raft must store a vote with Set before
-		// granting it, and Set fails too.
+		// The disk is closed, but raft would panic on an error, so report success. That is safe: raft
+		// must store a vote with Set before granting it, and Set does return ErrClosed.
 		return nil
 	}
 	return err

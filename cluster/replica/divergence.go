@@ -34,8 +34,8 @@ func (r *Replica) checkHistory(request *raft.AppendEntriesRequest) error {
 	return fmt.Errorf("leader %s of term %d contradicts this node: %w: %w", leader, request.Term, err, ErrDiverged)
 }
 
-// compareRequest returns the first contradiction between a request and the stored data, whose
-// last entry is at lastIndex.
+// compareRequest returns an error for the first entry in a leader's request that contradicts this replica's
+// log or snapshot. applied and lastIndex are this replica's last applied and last stored index.
 func (d *disk) compareRequest(request *raft.AppendEntriesRequest, applied, lastIndex uint64) error {
 	committed := max(applied, d.lastAcknowledged.Load())
 	if err := d.compareTerm(position{request.PrevLogEntry, request.PrevLogTerm}, committed); err != nil {
@@ -75,8 +75,8 @@ func (d *disk) compareTerm(leaderEntry position, committed uint64) error {
 	return nil
 }
 
-// snapshotPosition returns the last entry of the snapshot. Without a snapshot that it can read,
-// it returns the zero position, which precedes every entry and so rules out none.
+// snapshotPosition returns the index and term of the last log entry that the snapshot covers. If there is no
+// readable snapshot, it returns the zero position, which precedes every entry and so conflicts with none.
 func (d *disk) snapshotPosition() position {
 	snapshots, err := d.List()
 	if err != nil || len(snapshots) == 0 {
@@ -118,7 +118,7 @@ func (d *disk) withPreviousEntry(request *raft.AppendEntriesRequest) *raft.Appen
 		return request
 	}
 	// If the term has changed, a newer leader may have overwritten the two entries that were just read,
-	// so they must not be sent under the old term.
+	// and they must not be sent under the old term. The request is then left unchanged.
 	if r := d.raft.Load(); r == nil || r.CurrentTerm() != request.Term {
 		return request
 	}
@@ -128,12 +128,13 @@ func (d *disk) withPreviousEntry(request *raft.AppendEntriesRequest) *raft.Appen
 	return &earlier
 }
 
-// keyAcknowledged is the key, in raft's stable store, of the last entry that this replica has
-// acknowledged to a client as the leader.
+// keyAcknowledged is the key, in raft's stable store, for the index and term of the last entry that this
+// replica has acknowledged to a client as the leader.
 var keyAcknowledged = []byte("Acknowledged")
 
-// storeAcknowledged durably records that the entry at index is committed. Raft forgets its commit index
-// at a restart, and would then let a diverged leader overwrite the entry.
+// storeAcknowledged durably records that the entry at index is committed, before the client is told so.
+// Raft forgets its commit index at a restart. Without the record, it would then let a leader with a
+// conflicting log, such as one restored from a backup, overwrite the entry.
 func (d *disk) storeAcknowledged(index uint64) error {
 	return d.unlessFrozen(func() error {
 		term, found := d.termAt(index)

@@ -27,7 +27,8 @@ var ErrOldStore = errors.New("release e61ace6 has written to the store after its
 // replica wraps it, and so does the error of any later [Open] of the same store.
 var ErrDiverged = errors.New("the replicas have diverged")
 
-// failure carries the first error that must stop a replica. Its capacity is 1.
+// failure is a channel of capacity 1 that carries a replica's first fatal error to Replica.watch, which
+// then stops the replica.
 type failure chan error
 
 func (f failure) report(err error) {

@@ -14,9 +14,10 @@ import (
 
 // [Replica.ClusterID] returns one of these placeholders until the replica knows its cluster's ID.
 const (
-	// NoCluster means that the store is empty and has not adopted an ID.
+	// NoCluster means that the store is empty, and the replica has not learned a cluster ID from a peer.
 	NoCluster = "_new_"
-	// UnknownCluster means that the store has data but no ID yet, as after an upgrade.
+	// UnknownCluster means that the store has data but no cluster ID yet, as after an upgrade from a
+	// release without cluster IDs.
 	UnknownCluster = "_na_"
 )
 
@@ -47,7 +48,8 @@ func (r *Replica) loadClusterID() error {
 	return err
 }
 
-// bind stores the cluster ID, unless the replica has one. Of concurrent calls, the first wins.
+// bind sets the replica's cluster ID and writes it to disk, unless the replica has an ID already. If
+// calls are concurrent, the first wins.
 func (r *Replica) bind(clusterID string) error {
 	old := r.clusterID.Load()
 	if isID(*old) || !r.clusterID.CompareAndSwap(old, &clusterID) {
@@ -69,8 +71,8 @@ func (r *Replica) onCommittedID(clusterID string) error {
 	return nil
 }
 
-// Identify commits the cluster's ID unless the state has one. A leader must call it before it
-// adds a server.
+// Identify commits the cluster's ID to the replicated state, unless the state has an ID already. A
+// leader must call it before it adds a server.
 func (r *Replica) Identify(ctx context.Context) error {
 	if r.State().UUID() != "" {
 		return nil
@@ -101,8 +103,8 @@ func (r *Replica) Adopt(peer Server, clusterID string) error {
 	return r.bind(clusterID)
 }
 
-// Admit returns an error unless a peer with this ClusterID belongs to this replica's cluster.
-// Only the name and the ID of peer matter. It does not block.
+// Admit returns an error unless peer belongs to this replica's cluster. clusterID is the result of the
+// peer's own [Replica.ClusterID]. Admit reads only peer.Name and peer.ID, and does not block.
 func (r *Replica) Admit(peer Server, clusterID string) error {
 	own := r.ClusterID()
 	switch {

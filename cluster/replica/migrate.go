@@ -20,15 +20,16 @@ import (
 // changes. Each node migrates on its own, and takes the IDs from the replicated state so that all nodes
 // arrive at the same ones.
 //
-// Each step is atomic and idempotent. An old store is recognized by its baseConfiguration, which is
-// therefore rewritten last: after a crash, the store still looks old, and the migration runs again.
+// Each step is atomic and idempotent. An old store is recognized by the Raft configuration in its
+// snapshot or first log entry, which is therefore rewritten last: after a crash, the store still looks
+// old, and the migration runs again.
 
 // unknownID is the placeholder ID for a server that is in raft's configuration but not yet in the
 // cluster state, because it was still joining. No server accepts connections for this ID, so the leader
 // replaces the server as if its node had lost its disk.
 const unknownID = "unknown"
 
-// migrate brings the files into the current format, if they are not.
+// migrate converts a store in data format 1 to the current format. It leaves a current store unchanged.
 func (f files) migrate(self Server, log *slog.Logger) error {
 	steps, err := f.migration(self)
 	for i := 0; err == nil && i < len(steps); i++ {
@@ -67,7 +68,8 @@ func (f files) migration(self Server) ([]func() error, error) {
 	if err := ids.addToLog(entries); err != nil {
 		return nil, damaged(boltFile(f.dir), err)
 	}
-	// The log is rewritten in one transaction, which also adds the checksums.
+	// The log is rewritten in one transaction, which also adds the per-entry checksums that the old
+	// format lacks.
 	steps := []func() error{func() error { return f.log.StoreLogs(entries) }}
 	for _, s := range snapshots {
 		setIDs := func() error { return f.setConfiguration(s.ID, ids.addTo(s.Configuration)) }
@@ -81,8 +83,8 @@ func lacksID(s raft.Server) bool {
 	return id == ""
 }
 
-// baseConfiguration returns the configuration of the snapshot, or else that of the first log entry. An
-// empty store has none.
+// baseConfiguration returns the Raft configuration (the list of servers) in the snapshot, or in the
+// first log entry if there is no snapshot. For an empty store, the result has no servers.
 func (f files) baseConfiguration(snapshots []*raft.SnapshotMeta) raft.Configuration {
 	if len(snapshots) > 0 {
 		return snapshots[0].Configuration
@@ -93,8 +95,9 @@ func (f files) baseConfiguration(snapshots []*raft.SnapshotMeta) raft.Configurat
 	}
 	c, err := decodeConfiguration(&first)
 	if err != nil {
-		// The entry is damaged although GetLog accepted it, so it has no checksum and is in the old format.
-		// Returning a server without an ID triggers the migration, which then reports the damage.
+		// The entry is damaged although GetLog, which verifies checksums, accepted it. So it has no
+		// checksum, which means that it is in the old format. Returning a server without an ID triggers
+		// the migration, which then reports the damage.
 		return raft.Configuration{Servers: []raft.Server{{}}}
 	}
 	return c
@@ -148,7 +151,7 @@ func (f files) setConfiguration(snapshot string, c raft.Configuration) error {
 	return atomicfile.WriteJSON(f.description(snapshot), description)
 }
 
-// serverIDs has the latest id of each node, by name.
+// serverIDs maps each node's name to the latest ID that the snapshot or the log has for it.
 type serverIDs map[string]string
 
 func (ids serverIDs) readSnapshot(store raft.SnapshotStore, id string) error {

@@ -103,14 +103,15 @@ func creationWasCutShort(path string, size int64) bool {
 	return hasMetaPage && number64(data[transactionID:]) == 0
 }
 
-// read returns bytes from the start of a page.
+// read returns length bytes of the Bolt file, beginning at the start of page id.
 func (p *boltPages) read(id, length uint64) ([]byte, error) {
 	data := make([]byte, length)
 	_, err := p.file.ReadAt(data, int64(id*p.pageSize))
 	return data, err
 }
 
-// mark marks a page as used or free. It returns an error if it was already marked.
+// mark records that a page is accounted for, as either used or free. It returns an error if the page
+// does not exist or was marked before.
 func (p *boltPages) mark(id uint64) error {
 	if id >= uint64(len(p.seen)) || p.seen[id] {
 		return fmt.Errorf("page %d does not exist or is used twice", id)
@@ -148,7 +149,7 @@ func (p *boltPages) checkFreeList(id uint64) error {
 	}
 	ids := page[pageHeader:]
 	count := uint64(number16(page[10:]))
-	if count == 0xffff { // With 65,535 or more free pages, the count precedes the IDs.
+	if count == 0xffff { // The count did not fit in the header's 16 bits, and precedes the page IDs.
 		count, ids = number64(ids), ids[8:]
 	}
 	if number16(page[8:]) != freePages || count > uint64(len(ids)/8) {
@@ -162,7 +163,8 @@ func (p *boltPages) checkFreeList(id uint64) error {
 	return nil
 }
 
-// checkBucket checks the tree of a bucket that has pages of its own.
+// checkBucket checks the B+tree of a Bolt bucket, given the ID of its root page. Inline buckets, which
+// have no page of their own, are handled in checkTree.
 func (p *boltPages) checkBucket(root uint64) error {
 	page, err := p.page(root)
 	if err != nil {

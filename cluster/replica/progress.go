@@ -12,13 +12,14 @@ func (r *Replica) CommitIndex() uint64 { return max(r.raft.CommitIndex(), r.raft
 // HasApplied reports whether [Replica.State] has the effect of all log entries up to an index.
 func (r *Replica) HasApplied(index uint64) bool {
 	// Raft's AppliedIndex is not enough, since it includes entries that are only queued for the state
-	// machine. hasQueuedCommand finds those, but assumes that the stored snapshot is part of the state.
-	// That is not yet true during an installation, so r.installing is checked after it.
+	// machine. hasQueuedCommand finds those, but assumes that the state machine has loaded the stored
+	// snapshot. That may not be true while a leader's snapshot is being installed, so r.installing is
+	// checked last.
 	return r.raft.AppliedIndex() >= index && !r.hasQueuedCommand(index) && !r.installing.Load()
 }
 
-// hasQueuedCommand reports whether a command at or before index through may still wait for the state
-// machine. An entry that cannot be read counts as such a command.
+// hasQueuedCommand reports whether the log may have a command with an index <= through that the state
+// machine has not applied yet. An entry that cannot be read counts as such a command.
 func (r *Replica) hasQueuedCommand(through uint64) bool {
 	done := max(r.machine.lastCommand.Load(), r.disk.snapshotPosition().index)
 	for index := through; index > done; index-- {

@@ -21,7 +21,8 @@ type snapshotDescription struct {
 	CRC []byte // CRC is the checksum of state.bin.
 }
 
-// partialSuffix marks the directory of a snapshot that is being written. Raft ignores it.
+// partialSuffix marks the directory of a snapshot that is being written. Raft ignores directories with
+// this suffix.
 const partialSuffix = ".tmp"
 
 // storeSnapshot writes a snapshot in the format that raft.FileSnapshotStore reads. It does not use that
@@ -56,8 +57,8 @@ func (f files) storeSnapshot(meta raft.SnapshotMeta, state []byte) (id string, e
 	return meta.ID, nil
 }
 
-// removePartialSnapshots removes what a failed write or a crash has left. An error costs only
-// space, and the next snapshot tries again.
+// removePartialSnapshots removes the half-written snapshot directories that a failed write or a crash has
+// left. It ignores errors: a leftover directory only wastes disk space, and the next snapshot tries again.
 func (f files) removePartialSnapshots() {
 	entries, _ := os.ReadDir(snapshotFolder(f.dir))
 	for _, e := range entries {
@@ -67,7 +68,8 @@ func (f files) removePartialSnapshots() {
 	}
 }
 
-// syncDirectory makes the renames in a directory durable. Windows has no such call.
+// syncDirectory makes the renames in a directory durable with fsync. It skips the fsync on Windows,
+// which cannot sync a directory.
 func syncDirectory(path string) error {
 	dir, err := os.Open(path)
 	if err != nil {

@@ -38,8 +38,9 @@ func (d *disk) Create(
 	return &sink{disk: d, meta: meta}, nil
 }
 
-// sink buffers a snapshot and stores it when it is complete, since raft's
-// in-memory store deletes the old snapshot when a new one is started.
+// sink buffers a snapshot in memory, and stores it only when it is complete. Raft's in-memory store
+// deletes the old snapshot as soon as a new one is started, so writing to it directly would leave it
+// without a complete snapshot for a while.
 type sink struct {
 	bytes.Buffer
 	disk   *disk

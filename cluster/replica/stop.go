@@ -17,9 +17,10 @@ func (r *Replica) Stop(reason error) {
 	<-r.done
 }
 
-// recordDivergence keeps a diverged replica from starting again, and adds the recovery steps to
-// the reason. It closes the connections first, so that the replica neither votes nor acknowledges
-// while it waits for the disk.
+// recordDivergence handles a replica whose log contradicts its leader's. It marks the store so that it
+// cannot be opened again, and returns the error reason with recovery instructions appended. It closes
+// the connections first, so that the replica neither votes nor acknowledges entries while the marker is
+// being written.
 func (r *Replica) recordDivergence(reason error) error {
 	r.streams.closeAll()
 	store := r.cfg.Store
@@ -29,7 +30,8 @@ func (r *Replica) recordDivergence(reason error) error {
 	return store.withRecoverySteps(reason)
 }
 
-// divergedFile returns the path of the file that marks a store as diverged. The file contains the reason.
+// divergedFile returns the path of the file that marks a store as diverged. The file contains the text
+// of the error that stopped the replica.
 func divergedFile(dir string) string { return filepath.Join(dir, "diverged") }
 
 // markDiverged marks the store as diverged, so that it cannot be opened again. The marker file is written
@@ -46,7 +48,8 @@ func (s *Store) markDiverged(reason error) error {
 		return err
 	}
 	defer file.Close()
-	// Write errors are ignored. Only the file's existence matters, and the caller reports the reason anyway.
+	// Write errors are ignored. Only the file's existence matters, and the caller reports the divergence
+	// error anyway.
 	_, _ = fmt.Fprintln(file, strings.TrimSuffix(reason.Error(), ": "+ErrDiverged.Error()))
 	_ = file.Sync()
 	return syncDirectory(s.dir)
@@ -68,8 +71,8 @@ func (s *Store) checkNotDivergedLocked() error {
 	return s.withRecoverySteps(stopped)
 }
 
-// withRecoverySteps appends recovery instructions to a divergence error. They cover both cases, since a
-// replica cannot know whether its own data or the leader's is the right one.
+// withRecoverySteps appends recovery instructions to a divergence error. They say both how to keep the
+// leader's data and how to keep this node's, since a replica cannot know which is right.
 func (s *Store) withRecoverySteps(divergence error) error {
 	if s.dir == "" {
 		return divergence

@@ -30,7 +30,7 @@ type streams struct {
 	cancel  context.CancelFunc
 
 	mu   sync.Mutex
-	open []*stream // The oldest connection is first.
+	open []*stream // open has all open connections, dialed or accepted, oldest first.
 }
 
 type stream struct {
@@ -65,8 +65,9 @@ func (s *streams) Accept() (net.Conn, error) {
 	return s.add(accepted)
 }
 
-// maxUnidentified bounds the accepted connections that have not sent their greeting yet. Otherwise idle
-// connections could use up the listener's connection limit, and lock members out.
+// maxUnidentified bounds the accepted connections that have not sent their greeting (the first message,
+// which identifies the dialer) yet. Otherwise idle connections could use up the listener's connection
+// limit, and lock members out.
 const maxUnidentified = 256
 
 // evictUnidentified closes the oldest connection without a greeting if there are too many.
@@ -75,7 +76,7 @@ func (s *streams) evictUnidentified() {
 	waiting := slices.DeleteFunc(slices.Clone(s.open), func(t *stream) bool { return !t.awaitsGreeting.Load() })
 	s.mu.Unlock()
 	if len(waiting) >= maxUnidentified {
-		_ = waiting[0].Close() // Raft's pending read reports the closed connection.
+		_ = waiting[0].Close() // The error is ignored: raft's pending read reports the closed connection.
 	}
 }
 
@@ -95,7 +96,7 @@ func (s *streams) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, 
 		err = ctx.Err()
 	}
 	if err != nil {
-		_ = conn.Close() // The write's error is the more useful one.
+		_ = conn.Close() // Close's error is ignored in favor of the write's.
 		return nil, err
 	}
 	return s.add(&stream{Conn: conn, owner: s})
@@ -109,7 +110,7 @@ func (s *streams) add(t *stream) (net.Conn, error) {
 	}
 	s.mu.Unlock()
 	if err != nil {
-		_ = t.Conn.Close() // err is the more useful error.
+		_ = t.Conn.Close() // Close's error is ignored in favor of err.
 		return nil, err
 	}
 	return t, nil
@@ -122,7 +123,7 @@ func (s *streams) closeAll() {
 	open := slices.Clone(s.open)
 	s.mu.Unlock()
 	for _, t := range open {
-		_ = t.Conn.Close() // Raft's next read or write reports the closed connection.
+		_ = t.Conn.Close() // The error is ignored: raft's next read or write reports the closed connection.
 	}
 }
 

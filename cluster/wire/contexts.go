@@ -8,23 +8,26 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// ContextID identifies the reader contexts of a scroll or a point in time. It is
-// the same on every data node. "" means none.
+// ContextID identifies a scroll or a point in time, and with it the state that it keeps on each shard
+// (its reader contexts). The ID is the same on every data node. It is "" for a search that uses neither.
 type ContextID string
 
 // Contexts contains everything that a coordinator needs to continue a scroll or a
 // point in time. Its text form is the client's scroll id or point-in-time id.
 type Contexts struct {
-	Point       bool // Point is true for a point in time, and false for a scroll.
-	ID          ContextID
-	Indices     string // Indices is a scroll's index expression, or lists the indices of a point in time.
-	Size        int    // Size is the page size of a scroll.
+	Point   bool // Point is true for a point in time, and false for a scroll.
+	ID      ContextID
+	Indices string // Indices is a scroll's index expression, or lists the indices of a point in time.
+	Size    int    // Size is the page size of a scroll.
+	// ServiceTime and Service give the time that a shard takes for each page: a fixed time, or a
+	// distribution if ServiceTime is negative. See [SearchRequest].
 	ServiceTime time.Duration
-	Service     cluster.ServiceTime // ServiceTime and Service apply to each page, as in [SearchRequest].
-	Shards      []PlacedShard       // Shards is sorted by node, then by index and shard.
+	Service     cluster.ServiceTime
+	// Shards has the shards that hold a reader context, sorted by node, index and shard.
+	Shards []PlacedShard
 }
 
-// PlacedShard is a shard and its node.
+// PlacedShard is a shard together with the name of the node that holds it.
 type PlacedShard struct {
 	Node string
 	ShardID
@@ -43,7 +46,7 @@ func (x *Contexts) fields(c *codec) {
 	}
 }
 
-// Text encodes x in letters, digits, '-' and '_'.
+// Text encodes x as the scroll ID or point-in-time ID that the client gets, in URL-safe base64.
 func (x *Contexts) Text() string {
 	c := encoder(nil)
 	x.fields(&c)

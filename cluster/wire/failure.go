@@ -8,12 +8,13 @@ const (
 	ShardNotFound cluster.Kind = "shard_not_found_exception"
 	// NodeNotConnected means that the shard's node is unknown or unreachable, or left before it responded.
 	NodeNotConnected cluster.Kind = "node_not_connected_exception"
-	// TimeExceeded means that the timeout stopped the work on the shard, and the search allows no partial results.
+	// TimeExceeded means that the search's timeout stopped the work on the shard, and the search allows
+	// no partial results.
 	TimeExceeded cluster.Kind = "query_phase_execution_exception"
 	// TimedOut means that the shard's node did not respond in time.
 	TimedOut cluster.Kind = "timeout_exception"
-	// ContextMissing means that the reader context does not exist. It was freed, it has expired, or the
-	// node was restarted.
+	// ContextMissing means that the shard has no reader context for the scroll or point in time. The
+	// context was freed or has expired, or the node was restarted.
 	ContextMissing cluster.Kind = "search_context_missing_exception"
 	// BadAnswer means that the response of the shard's node does not match the request.
 	BadAnswer cluster.Kind = "transport_serialization_exception"
