@@ -36,7 +36,7 @@ type asyncCalls struct {
 	cancels []func()
 }
 
-// add registers the cancel function of a call that has started.
+// add registers the cancel function of a call that has started, so that it is called when ctx ends.
 func (a *asyncCalls) add(ctx context.Context, cancel func()) {
 	a.mu.Lock()
 	a.cancels = append(a.cancels, cancel)
@@ -45,7 +45,7 @@ func (a *asyncCalls) add(ctx context.Context, cancel func()) {
 		a.cancelling.Add(1)
 		a.stop = context.AfterFunc(ctx, a.cancelAll)
 	} else if ctx.Err() != nil {
-		// cancelAll may have run before this call was added, and so have missed it.
+		// ctx has already ended, so cancelAll may have run before this call was added. Cancel the call here.
 		cancel()
 	}
 }

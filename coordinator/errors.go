@@ -12,10 +12,10 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/wire"
 )
 
-// SearchFailed is the error type of a [SearchError] in responses.
+// SearchFailed is the value of the field "type" when a [SearchError] is sent to an HTTP client.
 const SearchFailed cluster.Kind = "search_phase_execution_exception"
 
-// Reasons of a [SearchError].
+// These are the values of [SearchError.Reason], in OpenSearch's wording.
 const (
 	AllShardsFailed = "all shards failed"
 	PartialFailure  = "Partial shards failure" // Some shards failed, and partial results were not allowed.
@@ -33,7 +33,8 @@ type SearchError struct {
 	Cause    *cluster.Error // Cause says why the results could not be merged.
 }
 
-// Error returns the reason and the first cause.
+// Error returns the message of e.Cause if that is set, and otherwise e.Reason followed by the first
+// shard failure.
 func (e *SearchError) Error() string {
 	if e.Cause != nil {
 		return e.Cause.Reason
@@ -41,7 +42,7 @@ func (e *SearchError) Error() string {
 	return fmt.Sprintf("%s: %s", e.Reason, e.Failures[0].Reason)
 }
 
-// Unwrap returns the causes, in the order of Failures.
+// Unwrap returns e.Cause, if it is set, followed by the error of each failed shard.
 func (e *SearchError) Unwrap() (causes []error) {
 	if e.Cause != nil {
 		causes = append(causes, e.Cause)

@@ -88,7 +88,8 @@ func (s *search) openPoint(ctx context.Context, r *PointRequest) (*Point, error)
 	}, nil
 }
 
-// planPoint returns the shards of a new point in time, and the documents of its remote indices.
+// planPoint chooses the shard copies on which to open a point in time. If the request names indices of
+// remote clusters, it also returns the stored documents that those clusters have sent, by index.
 func (s *search) planPoint(ctx context.Context) (*plan, map[string][]byte, error) {
 	if s.cross == nil {
 		p, err := s.plan(&s.request)
@@ -109,8 +110,8 @@ func pointID(id wire.ContextID, shards []wire.PlacedShard) string {
 	return contexts.Text()
 }
 
-// FreedPoint is the result of closing a point in time. It is successful if all
-// nodes have closed their contexts.
+// FreedPoint is the result of closing a point in time. Successful is true if every data node involved
+// has closed its reader contexts for that point in time.
 type FreedPoint struct {
 	Successful bool   `json:"successful"`
 	ID         string `json:"pit_id"`
@@ -148,8 +149,8 @@ func (c *Coordinator) FreePoints(ctx context.Context, ids []string) (freed []Fre
 	return freed, err
 }
 
-// Points returns the open points in time, oldest first, without the shards of
-// nodes that do not respond.
+// Points returns the cluster's open points in time, oldest first. If a data node does not respond, its
+// shards are missing from the list of shards that each [Point.ID] encodes.
 func (c *Coordinator) Points(ctx context.Context) (points []Point, err error) {
 	err = c.manageContexts(ctx, ActionListPoints, func(ctx context.Context, s *search) (err error) {
 		points, err = s.listPoints(ctx)

@@ -11,19 +11,23 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// NoShardAvailable is the error kind of a shard without a copy that matches the
-// preference.
+// NoShardAvailable is the error kind of a shard if none of its copies matches the search's preference
+// parameter, such as _replica for a shard without replicas.
 const NoShardAvailable cluster.Kind = "no_shard_available_action_exception"
 
-// Preference selects the shards and copies that a search may use.
+// Preference is the parsed preference parameter of a search. It selects the shards to search, and which
+// of their copies (primary or replicas) may be used.
 type Preference struct {
 	shards []int          // Only the shards with these numbers are searched; nil means all.
-	kind   preferenceKind // If kind is empty, every copy may be used.
-	nodes  string         // _only_nodes and _prefer_nodes take this list of names, IDs and patterns.
-	custom string         // Searches with the same custom string use the same copies.
+	kind   preferenceKind // kind is a keyword such as _local. If it is empty, every copy may be used.
+	// nodes is the argument of _only_nodes or _prefer_nodes: comma-separated node names, IDs and patterns.
+	nodes string
+	// custom is a preference that is no keyword, such as a session ID. Searches with the same string use
+	// the same copies.
+	custom string
 }
 
-// preferenceKind is a built-in preference among the copies of a shard.
+// preferenceKind is a keyword of the preference parameter, which chooses among the copies of a shard.
 type preferenceKind string
 
 const (
@@ -40,8 +44,8 @@ const (
 	onlyReplica preferenceKind = "_replica"
 )
 
-// ParsePreference parses OpenSearch's preference parameter. _shards:0,2 selects
-// shards, and may be followed by | and a preference among copies.
+// ParsePreference parses OpenSearch's preference parameter. It can select shards ("_shards:0,2"), choose
+// among their copies ("_local"), or do both ("_shards:0,2|_local").
 func ParsePreference(text string) (Preference, error) {
 	var p Preference
 	if numbers, chosen := strings.CutPrefix(text, "_shards:"); chosen {
@@ -120,8 +124,8 @@ func (p *Preference) matches(n *cluster.Node, local, primary bool) bool {
 	})
 }
 
-// routedShards returns the shards for comma-separated routing values, or nil for all
-// shards if there are none.
+// routedShards returns the shard number to which each of the comma-separated routing values hashes. If
+// routing is empty, it returns nil, which means that all shards are searched.
 func routedShards(routing string, shards int) []int {
 	if routing == "" || shards == 0 {
 		return nil
@@ -133,9 +137,10 @@ func routedShards(routing string, shards int) []int {
 	return chosen
 }
 
-// ShardOf returns the shard of a document with a routing value, as OpenSearch computes it. The value's hash
-// selects a routing shard (see index.number_of_routing_shards), and each real shard covers an equal range of
-// those. Their number is the shard count, doubled as often as fits into 1,024, but at least once.
+// ShardOf returns the shard of a document with a routing value, as OpenSearch computes it. The value's
+// hash selects a routing shard (see index.number_of_routing_shards), and each real shard covers an equal
+// range of routing shards. The number of routing shards is the shard count, doubled as often as fits
+// into 1,024, but at least once.
 func ShardOf(routing string, shards int) int {
 	splits := max(1, 10-bits.Len(uint(shards-1)))
 	routingShards := shards << splits

@@ -11,11 +11,13 @@ import (
 	"github.com/wlmsim/wlmsim/internal/dispatch"
 )
 
-// maxSentQuery is the length of the longest query that is sent verbatim. A longer one is replaced
-// by its digest: it may be sent once per shard, and data nodes only need to tell queries apart.
+// maxSentQuery is the size in bytes of the longest query that is sent verbatim to data nodes. A longer
+// query is replaced by its SHA-256 digest, to save copying it for every shard. The digest is enough,
+// because simulated data nodes only need to tell queries apart.
 const maxSentQuery = 4096
 
-// queryRequest returns the request of the query phase, without shards.
+// queryRequest returns the template for the query phase's requests to data nodes. Its field Shards is
+// filled in later, for each call.
 func (s *search) queryRequest(ctx context.Context) wire.SearchRequest {
 	r := wire.SearchRequest{
 		Headers:     s.headers(ctx),

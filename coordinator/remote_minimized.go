@@ -11,8 +11,8 @@ import (
 )
 
 // searchMinimized runs a cross-cluster search with ccs_minimize_roundtrips=true. It sends one search
-// request to each remote cluster, which tags and throttles it like a client's, and merges the responses.
-// It waits for every cluster, even after one has failed.
+// request to each remote cluster, which assigns it a workload group and throttles it like a client's
+// search, and merges the responses. It waits for every cluster, even after one has failed.
 func (s *search) searchMinimized(ctx context.Context) (*Response, error) {
 	from, size := s.request.From, s.request.Size
 	// Any cluster may have all hits of the page, so each must return the first from+size.
@@ -38,7 +38,7 @@ func (s *search) searchMinimized(ctx context.Context) (*Response, error) {
 		responses = append(responses, r)
 	}
 	r := mergeResponses(responses, from, size)
-	// A single cluster's response needs no further reduce phase.
+	// Merging the responses counts as one more reduce phase, unless the search names only one cluster.
 	if len(responses) > 0 && len(s.cross.local)+len(s.cross.legs) > 1 {
 		r.ReducePhases++
 	}

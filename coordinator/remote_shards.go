@@ -9,8 +9,9 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/wire"
 )
 
-// searchAllShards searches remote shards like local ones. No remote coordinator takes part, so
-// the remote clusters neither tag nor throttle the search.
+// searchAllShards runs a cross-cluster search by sending shard requests to remote data nodes as it does
+// to local ones. No remote coordinator takes part, so the remote clusters apply neither their
+// auto-tagging rules nor their throttle to the search.
 func (s *search) searchAllShards(ctx context.Context) (*Response, error) {
 	makePlan := s.planAcrossClusters
 	if s.contexts != nil {
@@ -90,7 +91,7 @@ func (s *search) planRemoteContexts(ctx context.Context) (*plan, error) {
 // themselves cannot contain a colon.
 func aliasOf(index string) string { return index[:max(0, strings.IndexByte(index, ':'))] }
 
-// alias returns the remote cluster of a call's node, or "".
+// alias returns the alias of the remote cluster that the call goes to, or "" if it stays in this cluster.
 func (c *shardCall) alias() string {
 	if len(c.request.Shards) == 0 {
 		return ""

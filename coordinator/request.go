@@ -10,26 +10,27 @@ import (
 // track_total_hits.
 const MaxTrackedHits = 10000
 
-// Request is a search, a count, or the next page of a scroll. The principal is in
-// the context.
+// Request is a search, a count, or the next page of a scroll. The user and roles are passed separately,
+// in the context; see [wlm.WithPrincipal].
 type Request struct {
 	// ID names the search in probe events and in messages between nodes. If it is empty, the coordinator
 	// assigns a number.
 	ID string
-	// OpaqueID is the X-Opaque-Id header, which task lists show.
+	// OpaqueID is the X-Opaque-Id header, with which a client labels its request. The tasks API shows it.
 	OpaqueID string
 	// Index has comma-separated names and patterns. If it is empty, all indices are searched.
 	Index string
 	// Options says how Index is resolved.
 	Options cluster.IndexOptions
-	// GroupHeader is the workloadGroupId header.
+	// GroupHeader is the workload group ID from the request's workloadGroupId header, or "".
 	GroupHeader string
-	// Query is in canonical form, and must not be changed until the search returns.
+	// Query is the search's query in canonical form, so that equal queries have equal bytes. The caller
+	// must not change it until the search returns.
 	Query []byte
 	// From and Size select the range of hits to return. A count ignores them.
 	From, Size int
-	// ServiceTime is the service time of each shard. If it is negative, each shard draws its time
-	// from Service, or from its index's distribution if Service is the zero value.
+	// ServiceTime is how long the search of each shard occupies a worker. If it is negative, each shard
+	// draws its time from Service, or from its index's distribution if Service is the zero value.
 	ServiceTime time.Duration
 	Service     cluster.ServiceTime
 	// SlowestShard, if positive, replaces the service time of one of the shards, to simulate a straggler.
@@ -37,13 +38,14 @@ type Request struct {
 	// AllowPartial lets the search succeed although some shards fail. If it is nil, the cluster's
 	// setting decides.
 	AllowPartial *bool
-	// Count returns only the number of hits.
+	// Count makes this a _count request: the response has the number of matching documents, but no hits.
 	Count bool
 	// DFS selects the search type dfs_query_then_fetch.
 	DFS bool
 
-	// Stored names the indices that have stored documents. Their shards are searched as usual, but their
-	// synthetic hits are left out of the response, so that the caller can supply real ones.
+	// Stored names the indices that hold real documents; see package documents. Their shards are
+	// searched as usual, but the synthetic hits that data nodes generate are left out of the response,
+	// so that the caller can supply real ones.
 	Stored []string
 
 	// Preference and Routing select shards; see [ParsePreference]. If both are empty, all shards are
@@ -66,7 +68,8 @@ type Request struct {
 	// sender has configured this cluster as a remote.
 	Alias string
 
-	// Lookups are the nested searches of the query.
+	// Lookups are the query's terms lookups. Each runs as a nested search before any shard of this
+	// search is queried.
 	Lookups []Lookup
 
 	// Scroll, if positive, is the keep-alive of a scroll. Without ScrollID, the search opens a new
@@ -74,8 +77,8 @@ type Request struct {
 	// but not shorten. Of the fields above, only ID, OpaqueID, GroupHeader and AllowPartial then apply.
 	Scroll   time.Duration
 	ScrollID string
-	// PointID selects a point in time to search instead of Index. KeepAlive, if
-	// positive, renews it.
+	// PointID selects a point in time to search instead of Index. KeepAlive, if positive, renews the
+	// keep-alive of that point in time.
 	PointID   string
 	KeepAlive time.Duration
 }
@@ -90,8 +93,8 @@ func (r *Request) check() error {
 	return nil
 }
 
-// Lookup is a terms lookup by a query: a nested search that must finish before
-// the outer one continues.
+// Lookup is a terms lookup whose terms come from another query. That query runs as a nested search,
+// which must finish before the outer search continues.
 type Lookup struct {
 	Index   string
 	Query   []byte
@@ -115,15 +118,17 @@ type Response struct {
 	Hits     []Hit
 	Count    int64 // Count is the exact number of matching documents.
 
-	ScrollID     string // ScrollID requests the next page. It is empty unless the search is a scroll.
+	ScrollID     string // ScrollID is the ID with which to request a scroll's next page, or "".
 	PointID      string // PointID names the point in time that was searched, if any.
 	ReducePhases int
 
-	Clusters *ClusterSummary // Clusters is nil unless the search names a remote cluster.
+	// Clusters counts the searched and skipped clusters. It is nil unless the search names a remote cluster.
+	Clusters *ClusterSummary
 	// SkippedClusters has the aliases of the clusters that failed and were ignored because of
 	// skip_unavailable.
 	SkippedClusters []string
-	Documents       map[string][]byte // The key is the remote index; see [Request.WantDocuments].
+	// Documents has the stored documents of each remote index, if [Request.WantDocuments] was set.
+	Documents map[string][]byte
 }
 
 // Hit is one matching document.
@@ -133,8 +138,8 @@ type Hit struct {
 	Score float64 `json:"_score"`
 }
 
-// ShardSummary counts the shards of a search. Total is Successful plus Failed;
-// skipped shards are successful.
+// ShardSummary counts the shards of a search. Total is Successful plus Failed; a skipped shard also
+// counts as successful.
 type ShardSummary struct {
 	Total      int            `json:"total"`
 	Successful int            `json:"successful"`

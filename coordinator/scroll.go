@@ -61,7 +61,8 @@ func parsePoint(id string) (*wire.Contexts, error) {
 // one.
 func (s *search) isScroll() bool { return s.contexts != nil && !s.contexts.Point }
 
-// contextRequest returns a request that manages reader contexts and does not search.
+// contextRequest returns a request that makes a data node open, list or free reader contexts, which hold
+// the per-shard state of a scroll or point in time.
 func (s *search) contextRequest(phase wire.Phase, id wire.ContextID) wire.SearchRequest {
 	return wire.SearchRequest{Search: s.name, Group: s.group, Phase: phase, Context: id, Timeout: contextsTimeout}
 }
@@ -154,9 +155,9 @@ func (c *Coordinator) manageContexts(
 	return err
 }
 
-// ClearScrolls closes scrolls, or all scrolls of the cluster if no id is given.
-// It returns the number of contexts that it freed. If an id is invalid, it frees
-// none. Contexts on nodes that do not respond expire.
+// ClearScrolls closes the scrolls with the given IDs, or all scrolls of the cluster if ids is empty. It
+// returns the number of reader contexts that it freed. If any ID is invalid, it frees none. On a node
+// that does not respond, the reader contexts remain until their keep-alive expires.
 func (c *Coordinator) ClearScrolls(ctx context.Context, ids []string) (freed int, err error) {
 	scrolls := make([]*wire.Contexts, len(ids))
 	for i, id := range ids {

@@ -30,7 +30,7 @@ func (s *search) beginTask(ctx context.Context) context.Context {
 	return ctx
 }
 
-// maxDescription is the maximum length of a query in a description, in bytes.
+// maxDescription is how many bytes of a query or ID are shown in a task's description or an error message.
 const maxDescription = 1024
 
 func (s *search) describe(int) string {

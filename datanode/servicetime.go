@@ -88,8 +88,8 @@ func clampServiceTime(nanoseconds float64) time.Duration {
 	return max(0, time.Duration(nanoseconds))
 }
 
-// occurrences counts the requests so far, by a hash of search name and shard. To bound its
-// memory, all counts restart at 0 when there are maxOccurrences of them.
+// occurrences counts how often this node has seen each pair of search name and shard, keyed by the pair's
+// hash; see nextDraws. To bound its memory, the map is cleared when it has maxOccurrences entries.
 type occurrences map[uint64]uint64
 
 const maxOccurrences = 4096

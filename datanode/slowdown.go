@@ -19,9 +19,9 @@ type shardDelay struct {
 	used              bool
 }
 
-// Add starts a delay, which is uniformly distributed between two durations. Several delays add up.
-// The returned function ends it, and reports whether it has lengthened a search. Searches that are
-// running by then keep their service time.
+// Add starts to delay each shard search by a random time, uniformly distributed between shortest and
+// longest. The delays of several calls add up. The returned function ends this delay, and reports
+// whether any search was affected. Searches that are already running then stay delayed.
 func (s *Slowdown) Add(shortest, longest time.Duration) (end func() (used bool)) {
 	delay := &shardDelay{shortest: shortest, longest: longest}
 	s.mu.Lock()
@@ -35,7 +35,8 @@ func (s *Slowdown) Add(shortest, longest time.Duration) (end func() (used bool))
 	}
 }
 
-// draw returns the sum of the delays for one shard search.
+// draw picks a random duration for each active delay, and returns their sum: the extra service time of
+// one shard search.
 func (s *Slowdown) draw(random stream) (sum time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -7,7 +7,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/wire"
 )
 
-// Actions of tasks, named as in OpenSearch.
+// These are OpenSearch's action names for shard tasks, which the tasks API shows.
 const (
 	actionQuery  = "indices:data/read/search[phase/query]"
 	actionFetch  = "indices:data/read/search[phase/fetch/id]"

@@ -13,8 +13,10 @@ type BucketUsage struct {
 	Group     string            `json:"group"` // Group is the group's ID.
 	By        cluster.Attribute `json:"by"`
 	Principal string            `json:"principal"` // Principal is the user or role, or "" for the whole group.
-	Shared    bool              `json:"shared"`    // Shared marks a shared bucket that this node owns.
-	Held      int               `json:"held"`
+	// Shared is true for a cluster-wide bucket (shared_limit) whose permits this node has granted, and
+	// false for a local one (node_limit).
+	Shared bool `json:"shared"`
+	Held   int  `json:"held"`
 }
 
 // Buckets returns the buckets in use on this node, the fullest first. The list is never nil.
@@ -51,13 +53,13 @@ type GroupPermits struct {
 	Group   string `json:"-"`       // Group is the group's ID.
 	Buckets int    `json:"buckets"` // Buckets counts the local buckets with at least one permit.
 	Held    int    `json:"held"`
-	// Shared counts the permits of shared buckets that this node has granted as their
-	// owner, to searches of any node.
+	// Shared counts the permits under the group's cluster-wide shared_limit that this node has granted,
+	// to searches on any node.
 	Shared int `json:"shared,omitzero"`
 }
 
-// Permits returns the groups whose searches hold local permits on this node, or shared
-// permits that this node has granted, sorted by id.
+// Permits counts the permits in use per workload group, sorted by group ID. It includes the local permits of
+// this node's searches, and the shared permits that this node has granted. Groups with neither are left out.
 func (t *Throttle) Permits() []GroupPermits {
 	byGroup := map[string]GroupPermits{}
 	t.permits.mu.Lock()

@@ -14,7 +14,7 @@ func CanonicalProfile(name string) string {
 	return name
 }
 
-// OpenGate sets the flag that says that some group has a limit, until the next call of
-// [Throttle.ClusterChanged]. With [GateListener], searches skip the throttle unless that flag is set.
-// OpenGate is for tests that expect throttling before the listener has run.
+// OpenGate makes the throttle assume that some workload group has a limit, until the next call of
+// [Throttle.ClusterChanged]. With [GateListener], searches otherwise skip the throttle until
+// ClusterChanged has seen a limit. OpenGate is for tests that expect throttling before that.
 func (t *Throttle) OpenGate() { t.gateOpen.Store(true) }

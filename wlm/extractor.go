@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// MaxUserInfoFields is the maximum number of fields of a user info string: the
+// MaxUserInfoFields is the maximum number of fields in the string that [ExtractPrincipal] parses: the
 // name, the backend roles, the roles, and fields about tenants.
 const MaxUserInfoFields = 8
 

@@ -20,8 +20,9 @@ func (n *Node) serveGateway() {
 	}
 }
 
-// listGateways returns the greeting for another cluster, with the nodes that it may connect to. As in
-// OpenSearch, these are all live nodes except dedicated cluster managers.
+// listGateways returns the handshake message for another cluster that connects to this node. It lists
+// the gateway nodes, to which that cluster may send requests. As in OpenSearch, these are all live nodes
+// except dedicated cluster managers.
 func (n *Node) listGateways() remotelink.Hello {
 	hello := remotelink.Hello{Node: n.config.Name}
 	for _, m := range n.gossip.Members() {

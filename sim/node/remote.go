@@ -11,7 +11,7 @@ import (
 	"github.com/wlmsim/wlmsim/coordinator"
 )
 
-// RemoteNetwork connects a node with other clusters. With the zero value, all are unreachable.
+// RemoteNetwork connects a node with other clusters. With the zero value, no other cluster can be reached.
 type RemoteNetwork struct {
 	Listener net.Listener
 	// Dial connects to the Listener of a node in another cluster. That node is identified by its gossip address.

@@ -25,7 +25,7 @@ type Conn struct {
 // Dialer connects to the [Server] at an address.
 type Dialer func(ctx context.Context, address string) (net.Conn, error)
 
-// open connects to a node and reads its hello.
+// open connects to a node of a remote cluster, and reads the [Hello] that the node sends first.
 func (dial Dialer) open(ctx context.Context, address string) (*Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, ConnectTimeout)
 	defer cancel()

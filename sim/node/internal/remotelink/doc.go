@@ -9,6 +9,7 @@
 // As in OpenSearch, requests share long-lived connections and have neither a timeout nor a
 // cancellation: a request to a silent node waits until its connection breaks.
 //
-// net/rpc is not used because it holds a mutex while it writes, which stops the clock of a
-// bubble, and yamux does not run in one at all.
+// net/rpc is not used because it holds a mutex while it writes, and a goroutine that waits for a mutex
+// stops the virtual clock of a simulation (a testing/synctest bubble). The multiplexer yamux does not
+// run in such a bubble at all.
 package remotelink

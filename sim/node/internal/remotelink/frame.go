@@ -9,10 +9,11 @@ import (
 )
 
 // maxFrame is the maximum size of a frame's body in bytes. It is large enough for a response that
-// carries a full document store.
+// carries all the documents that a cluster can store.
 const maxFrame = 256 << 20
 
-// frame is a request, or the response with the same id. The server's first frame is its [Hello].
+// frame is one message on a connection: a request, or a response, which repeats the id of its request.
+// The server's first frame is its [Hello].
 type frame struct {
 	id   uint32
 	body []byte

@@ -150,7 +150,8 @@ func (p *Pool) connectLocked(l *link) chan struct{} {
 	return l.attemptDone
 }
 
-// connect opens the connections that a link lacks, and returns the last error.
+// connect opens connections to l's remote cluster until it has the configured number, or every address
+// was tried. It returns the last error, if any.
 func (p *Pool) connect(l *link) error {
 	addresses, failure := p.discover(l)
 	for _, address := range addresses {

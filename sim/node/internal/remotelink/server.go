@@ -7,10 +7,10 @@ import (
 	"sync"
 )
 
-// Hello is what a node tells a cluster that connects to it.
+// Hello is the handshake message that a node sends when another cluster connects to it.
 type Hello struct {
 	Node     string
-	Gateways []string // These are the addresses of the gateway nodes in the node's cluster.
+	Gateways []string // Gateways has the addresses of the nodes that accept cross-cluster requests.
 }
 
 // Server serves the requests of other clusters.
