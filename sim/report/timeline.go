@@ -23,8 +23,8 @@ func shownPeriods(r *result.Result) []result.Period {
 	switch {
 	case r.Timeline == nil:
 		return nil
-	case r.Timeline.BriefPeriods != nil:
-		return r.Timeline.BriefPeriods
+	case r.Timeline.ShownPeriods != nil:
+		return r.Timeline.ShownPeriods
 	}
 	return r.Timeline.Periods
 }

@@ -44,12 +44,13 @@ type Wait struct {
 	Kind WaitKind `json:"kind"`
 	// Detail is the step of a hold. For a silent node or a queue, it is the fault that affects the node,
 	// such as "paused", or "" if there is none. For a backlog, it is "paused" or the step of a hold.
-	Detail string   `json:"detail,omitempty"`
-	Nodes  []string `json:"nodes,omitempty"` // A remote cluster is named by its alias.
-	Share  float64  `json:"share"`           // This is the wait's part of the holder's permits.
-	// Longest is the most seconds for which one of these permits was held. The start of another fault cuts
-	// that time short, unless a fault had blocked the search already.
-	Longest float64 `json:"longest"`
+	Detail  string   `json:"detail,omitempty"`
+	Nodes   []string `json:"nodes,omitempty"` // A remote cluster is named by its alias.
+	Share   float64  `json:"share"`           // This is the wait's part of the holder's permits.
+	Longest float64  `json:"longest"`         // This is as in [Holder], for these permits.
+	// CutShort is set if a search that a fault had blocked still held its permit when the next fault began.
+	// Longest is then only a lower bound.
+	CutShort bool `json:"cut_short,omitempty"`
 }
 
 // WaitKind is one of the constants below.

@@ -89,10 +89,16 @@ func TestARunSaysWhoHeldThePermits(t *testing.T) {
 			full + `[\d.]+ s, waiting for d3 \(slow link\)$`},
 		"slow link of the coordinator": {
 			oneCoordinator + shop + checkout + "steps: [{at: 1s, link: [c1, rest], latency: 1s, loss: 0.0001, for: 3s}]",
-			full + `[\d.]+ s, waiting for d1..d3 \(c1 has a slow, lossy link\)$`},
+			full + `[\d.]+ s, waiting for d1..d3 \(coordinator's slow, lossy link\)$`},
 		"harmless fault during a pause": {
 			oneCoordinator + shop + checkout + "steps: [{at: 1s, pause: d1, for: 8s}, {at: 2s, link: [d2, d3], latency: 9ms}]",
-			full + `8(\.\d)? s, waiting for d1 \(paused\)$`},
+			`held 4 of 4 permits for at least 1(\.\d)? s, waiting for d1 \(paused\)$`},
+		"partition that leaves the coordinator with the manager": {
+			oneCoordinator + shop + checkout + "steps: [{at: 1s, link: [[d1, d2, d3], rest], loss: 1, for: 3s}]",
+			`waiting for d1..d3 \(partitioned\)$`},
+		"even delay before the permit": {
+			oneCoordinator + shop + overload + "steps: [{at: 0s, delay: coordinator.state_read, node: c1, by: 500ms, for: 1800ms}]",
+			`ms, doing ordinary work$`},
 		"hot node": {
 			oneCoordinator + shop + checkout + "steps: [{at: 1s, delay: shards, node: d2, by: 2s, for: 3s}]",
 			full + `2.\d s, waiting for d2 \(slow shards\)$`},
@@ -160,7 +166,7 @@ steps: [{at: 1s, pause: d1, for: 800ms}]`
 // Just after a pause, its victims are doing their last bit of work, with permits that are seconds old.
 func TestThePeriodAfterAFaultStillBlamesItForOldPermits(t *testing.T) {
 	r := run(t, oneCoordinator+shop+"load: {checkout: {group: shop, every: 50ms, takes: 150ms, for: 4s}}\nsteps: [{at: 1s, link: [c1, rest], loss: 1, for: 2s}]")
-	require.Regexp(t, `for up to [23](\.\d)? s, (\d+% )?waiting for d1..d3 \(c1 is partitioned\)`, explanationAt(t, r, 3.5))
+	require.Regexp(t, `for up to [23](\.\d)? s, (\d+% )?waiting for d1..d3 \(coordinator partitioned\)`, explanationAt(t, r, 3.5))
 }
 
 func TestThePeriodBeforeAFaultDoesNotReportItsLength(t *testing.T) {

@@ -6,12 +6,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/datanode"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/holders"
 	"github.com/wlmsim/wlmsim/sim/internal/player"
 	"github.com/wlmsim/wlmsim/sim/node"
 	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // silentAfter is how late a message must be for its node to count as silent although no fault affects
@@ -147,11 +149,11 @@ func (v *waitView) Obstacle(coordinator, peer string) string {
 		link := describeLink(f.Type, v.usualLatency(coordinator, peer))
 		switch {
 		case f.Partition && atCoordinator:
-			return coordinator + " is partitioned"
+			return "coordinator partitioned"
 		case f.Partition:
 			return "partitioned"
 		case link != "" && atCoordinator:
-			obstacle = coordinator + " has a " + link
+			obstacle = "coordinator's " + link
 		case link != "":
 			obstacle = link
 		}
@@ -160,15 +162,22 @@ func (v *waitView) Obstacle(coordinator, peer string) string {
 }
 
 // singlesOut reports whether a network fault is better described as the coordinator's than as its peer's.
-// That is so if the coordinator's side is the smaller one, and only a part of its cluster. Otherwise
-// "link: [c1, rest]" would blame data nodes that serve every other coordinator.
+// That is so if it isolates the coordinator, or leaves more of its cluster's managers with the peer.
+// Otherwise "link: [c1, rest]" would blame data nodes that serve every other coordinator.
 func (v *waitView) singlesOut(sides history.Sides, coordinator, peer string) bool {
-	sideSize := func(node string) int {
-		side := strings.Split(string(sides), "|")[sides.Of(node)]
-		return strings.Count(side, ",") + 1
+	count := func(beside string) (nodes, managers int) {
+		side := strings.Split(string(sides), "|")[sides.Of(beside)]
+		for name := range strings.SplitSeq(side, ",") {
+			nodes++
+			if scenario.RoleOf(name) == cluster.Manager && v.w.clusterOf(name) == v.w.clusterOf(coordinator) {
+				managers++
+			}
+		}
+		return nodes, managers
 	}
-	clusterSize := len(v.w.clusterOf(coordinator).members.List())
-	return sideSize(coordinator) < min(sideSize(peer), clusterSize)
+	nodesHere, managersHere := count(coordinator)
+	nodesThere, managersThere := count(peer)
+	return nodesThere > 1 && (nodesHere == 1 || managersHere < managersThere)
 }
 
 // describeLink returns the words for a link under a fault, or "" if the fault makes it no worse than usual.

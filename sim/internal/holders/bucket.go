@@ -47,14 +47,7 @@ type share struct {
 type sighting struct {
 	tally *holderTally
 	below int
-	// settled is set once a fault has begun after the count. The ages of the permits then go on growing
-	// only for the waits that were blocked already, since the new fault may be what prolongs the others.
-	settled bool
 }
-
-// maxSettled bounds the settled sightings of a share, since a permit can stay blocked while a repeated
-// step begins thousands of faults. It is above the number of periods in a timeline.
-const maxSettled = 32
 
 // countFor adds the share's permits to a tally, at the moment of a 429.
 func (s *share) countFor(h *holderTally, now time.Time) {
@@ -63,27 +56,26 @@ func (s *share) countFor(h *holderTally, now time.Time) {
 	h.longest = max(h.longest, now.Sub(s.oldest().since))
 	for i := range s.sightings {
 		if s.sightings[i].tally == h {
-			s.sightings[i] = sighting{tally: h, below: s.acquired}
+			s.sightings[i].below = s.acquired
 			return
 		}
 	}
-	s.sightings = append(s.sightings, sighting{tally: h, below: s.acquired})
+	s.sightings = append(s.sightings, sighting{h, s.acquired})
 }
 
 // reportAge tells the tallies that have counted a permit for how long it has been held by now. Its age at
 // the 429 alone would say little: in a burst, that is a millisecond, however long the searches take.
-func (p *permit) reportAge(now time.Time) {
+// stillHeld is false if the permit is being released.
+func (p *permit) reportAge(now time.Time, stillHeld bool) {
 	age := now.Sub(p.since)
 	for _, seen := range p.share.sightings {
 		if p.number >= seen.below {
 			continue
 		}
-		if !seen.settled {
-			seen.tally.longest = max(seen.tally.longest, age)
-		}
-		stillGrows := !seen.settled || p.reason.isBlocked()
-		if w := seen.tally.waits[p.reason]; w != nil && stillGrows {
+		seen.tally.longest = max(seen.tally.longest, age)
+		if w := seen.tally.waits[p.reason]; w != nil {
 			w.longest = max(w.longest, age)
+			w.cutShort = w.cutShort || stillHeld && p.reason.isBlocked()
 		}
 	}
 }
@@ -134,7 +126,7 @@ func (all buckets) release(id bucketID, search searchID, now time.Time) {
 	} else {
 		delete(b.bySearch, search)
 	}
-	p.reportAge(now)
+	p.reportAge(now, false)
 	s := p.share
 	s.permits.Remove(p.element)
 	if p.retry {
@@ -150,18 +142,14 @@ func (all buckets) release(id bucketID, search searchID, now time.Time) {
 	}
 }
 
-// settleAges reports the age of every permit, and settles the sightings of the 429s so far.
+// settleAges reports the age of every permit, and keeps it from growing any further for the 429s so far.
 func (all buckets) settleAges(now time.Time) {
 	for _, b := range all {
 		for _, s := range b.shares {
-			for e := s.permits.Front(); e != nil && len(s.sightings) > 0; e = e.Next() {
-				e.Value.(*permit).reportAge(now)
+			for e := s.permits.Front(); e != nil && s.sightings != nil; e = e.Next() {
+				e.Value.(*permit).reportAge(now, true)
 			}
-			s.sightings = slices.DeleteFunc(s.sightings, func(seen sighting) bool { return !seen.tally.hasBlocked() })
-			s.sightings = s.sightings[max(0, len(s.sightings)-maxSettled):]
-			for i := range s.sightings {
-				s.sightings[i].settled = true
-			}
+			s.sightings = nil
 		}
 	}
 }

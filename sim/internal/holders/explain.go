@@ -92,7 +92,12 @@ func (h *holderTally) rankedWaits() (waits []result.Wait) {
 	for _, r := range slices.SortedFunc(maps.Keys(h.waits), mostFirst) {
 		w := h.waits[r]
 		waits = append(waits, result.Wait{
-			Kind: r.kind, Detail: r.detail, Nodes: mainNodes(w.nodes), Share: ratio(w.permits, h.inspected), Longest: w.longest.Seconds(),
+			Kind:     r.kind,
+			Detail:   r.detail,
+			Nodes:    mainNodes(w.nodes),
+			Share:    ratio(w.permits, h.inspected),
+			Longest:  w.longest.Seconds(),
+			CutShort: w.cutShort,
 		})
 	}
 	return waits

@@ -1,6 +1,7 @@
 package holders
 
 import (
+	"slices"
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -23,7 +24,11 @@ func (p *permit) explain(found finding, now time.Time) finding {
 	ordinary := found.kind == result.WaitWork || found.kind == result.WaitRemote
 	aftermath := ordinary || found.reason == reason{kind: result.WaitQueue}
 	unexplained := found.reason == reason{kind: result.WaitSilent}
-	mostlyStalled := 2*previous.last.Sub(previous.first) > now.Sub(p.since)
+	age := now.Sub(p.since)
+	if previous.kind == result.WaitBacklog { // The search waited before it had the permit.
+		age = now.Sub(previous.first)
+	}
+	mostlyStalled := 2*previous.last.Sub(previous.first) > age
 	switch {
 	case found.reason == previous.reason:
 		previous.finding, previous.last = found, now
@@ -39,80 +44,78 @@ func (p *permit) explain(found finding, now time.Time) finding {
 	return previous.finding
 }
 
-// FaultEnds must be called just before the end of a fault that began at the given time. It records which
-// searches are stalled at this moment, because their 429s may only come afterwards. A paused coordinator,
-// for example, throttles nothing until it resumes, and by then every search looks like ordinary work.
-func (t *Tracker) FaultEnds(began time.Time) {
+// creditPerAttempt bounds the work of [Tracker.Resuming]. A look at the searches costs their number, and is
+// skipped once a coordinator's attempts have not earned enough. Otherwise a pause that is repeated thousands
+// of times beside thousands of hanging searches would take quadratic time.
+const creditPerAttempt = 8
+
+// Resuming must be called just before the end of a pause or a hold. The fault has made searches wait as
+// described, since the given time. Resuming records which of the searches that the node coordinates are
+// stalled by it, because their 429s only come afterwards: a paused coordinator throttles nothing until it
+// resumes, and by then every search looks like ordinary work.
+func (t *Tracker) Resuming(fault Wait, since time.Time) {
 	if t == nil {
 		return
 	}
-	i, coordinators := t.inFlight()
-	if len(i.subjects)+len(coordinators) == 0 {
+	i, attempts := t.coordinatedBy(fault.Node)
+	if len(attempts) == 0 {
 		return
 	}
 	view := t.config.Cluster()
 	i.findWaits(view)
-	backlog := findBacklog(view, coordinators)
+	// A pause keeps all of the node's attempts waiting, and a hold only those that have reached its step.
+	if fault.Kind == result.WaitHold {
+		attempts = requestsHeldAt(fault, view)
+	}
+	var cause, backlog finding
+	cause.add(fault)
+	backlog.add(Wait{Kind: result.WaitBacklog, Detail: fault.Detail, Node: fault.Node})
 
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, s := range i.subjects {
-		if !s.found.isBlocked() {
-			continue
-		}
-		s.explain(s.found, i.now)
-		if first := later(began, s.since); first.Before(s.stall.first) {
-			s.stall.first = first
+		if s.found.reason == cause.reason && slices.Contains(s.found.nodes, fault.Node) {
+			s.stall = stall{cause, later(since, s.since), i.now}
 		}
 	}
-	for id, found := range backlog {
-		if attempt, inFlight := t.attempts[id]; inFlight {
-			attempt.backlog = &stall{found, attempt.since, i.now}
+	for _, id := range attempts {
+		if attempt := t.attempts[id]; attempt.Coordinator == fault.Node {
+			attempt.backlog = &stall{backlog, later(since, attempt.since), i.now}
 			t.attempts[id] = attempt
 		}
 	}
 }
 
-// inFlight returns an inspection of all permits, and the coordinator of each attempt by the attempt's ID.
-func (t *Tracker) inFlight() (i *inspection, coordinators map[string]string) {
+// coordinatedBy returns an inspection of the permits of a coordinator's searches, and the IDs of its
+// attempts. It returns no attempts if the coordinator has no credit left; see [creditPerAttempt].
+func (t *Tracker) coordinatedBy(node string) (i *inspection, attempts []string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if t.credit[node] <= 0 {
+		return nil, nil
+	}
+	t.credit[node] -= len(t.attempts)
 	i = &inspection{now: time.Now()}
 	for _, b := range t.buckets {
 		t.addSubjectsLocked(i, b.shares)
 	}
-	coordinators = make(map[string]string, len(t.attempts))
+	i.subjects = slices.DeleteFunc(i.subjects, func(s subject) bool { return s.search.coordinator != node })
 	for id, attempt := range t.attempts {
-		coordinators[id] = attempt.Coordinator
+		if attempt.Coordinator == node {
+			attempts = append(attempts, id)
+		}
 	}
-	return i, coordinators
+	return i, attempts
 }
 
-// findBacklog returns the attempts that their own coordinator keeps waiting, because it is paused or
-// holds them at a named step. Those that have no permit yet will all ask for one at the same time.
-func findBacklog(view Cluster, coordinators map[string]string) map[string]finding {
-	backlog := map[string]finding{}
-	add := func(id, detail string) {
-		found := backlog[id]
-		found.add(Wait{Kind: result.WaitBacklog, Detail: detail, Node: coordinators[id]})
-		backlog[id] = found
-	}
-	for id, coordinator := range coordinators {
-		if view.Obstacle(coordinator, coordinator) == Paused {
-			add(id, Paused)
-		}
-	}
+// requestsHeldAt returns the IDs of the requests that have a search at a hold.
+func requestsHeldAt(hold Wait, view Cluster) (ids []string) {
 	view.Waits(func(search string, wait func(coordinator string) Wait) {
-		id := requestOf(search)
-		coordinator, ofLoad := coordinators[id]
-		if !ofLoad {
-			return
-		}
-		if w := wait(coordinator); w.Kind == result.WaitHold && w.Node == coordinator {
-			add(id, w.Detail)
+		if wait(hold.Node) == hold {
+			ids = append(ids, requestOf(search))
 		}
 	})
-	return backlog
+	return ids
 }
 
 func later(a, b time.Time) time.Time {

@@ -48,7 +48,7 @@ func (p *Player) reportTimeline(r *result.Result) {
 	slices.SortStableFunc(all, func(a, b change) int { return cmp.Compare(a.from, b.from) })
 	r.Timeline.Periods = p.periods(all, end)
 	if merged := p.withoutShortPeriods(all); !slices.Equal(merged, all) {
-		r.Timeline.BriefPeriods = p.periods(merged, end)
+		r.Timeline.ShownPeriods = p.periods(merged, end)
 	}
 	p.reportGroups(r)
 }
