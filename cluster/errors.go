@@ -15,7 +15,8 @@ const (
 	IllegalArgument Kind = "illegal_argument_exception"
 	// Parsing means that the request body cannot be parsed (400).
 	Parsing Kind = "parsing_exception"
-	// Validation means that an auto-tagging [Rule] is invalid (400).
+	// Validation means that an auto-tagging [Rule] is invalid, or that a request would exceed the
+	// cluster's maximum number of shards (400).
 	Validation Kind = "validation_exception"
 	// ResourceNotFound means that there is no group or rule with this name or ID (404).
 	ResourceNotFound Kind = "resource_not_found_exception"

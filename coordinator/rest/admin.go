@@ -16,11 +16,11 @@ type access int
 const (
 	// anyUser admits every authenticated user. The handler may still call requireAdmin for some requests.
 	anyUser access = iota + 1
-	// adminOnly admits only the users in [Config.Admins]. It protects configuration changes, /_wlmsim,
-	// and requests that could disrupt other users. Cancelling a task and deleting an index are such
-	// requests: tasks and indices record no owner to check, and a deleted index can be recreated with
-	// other settings. Listing points in time is another, because anyone who learns the ID of one can
-	// close it.
+	// adminOnly admits only the users in [Config.Admins], or every user if that list is empty. It
+	// protects configuration changes, /_wlmsim, and requests that could disrupt other users. Cancelling a
+	// task and deleting an index are such requests: tasks and indices record no owner to check, and a
+	// deleted index can be recreated with other settings. Listing points in time is another, because
+	// anyone who learns the ID of one can close it.
 	adminOnly
 )
 
