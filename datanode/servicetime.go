@@ -103,9 +103,9 @@ func (o occurrences) next(name uint64) uint64 {
 	return o[name] - 1
 }
 
-// nextDraws returns the seed for a request's random service times. The seed includes how often this node has
-// seen the search's name before, so a search that reuses a name gets new times. One search can send several
-// requests to a node. So that these do not count as reuse, the count is kept per name and first shard.
+// nextDraws returns the seed for a request's random service times. The seed depends on the search's ID
+// (r.Search). Clients may use an ID again, so it also depends on how many requests this node has had with
+// the same ID and the same first shard. The shard tells apart the several requests of one search.
 func (d *DataNode) nextDraws(from string, r *wire.SearchRequest) Draws {
 	name := hashBytes(uint64(NewDraws(d.config.Seed, d.config.Node, from)), r.Search)
 	d.mu.Lock()

@@ -21,7 +21,8 @@ type Server struct {
 	Handle func(ctx context.Context, request []byte) (response []byte)
 }
 
-// Serve returns when ctx has ended and all handlers have returned. It closes the listener.
+// Serve accepts connections until the listener fails, and then waits for all handlers. The end of ctx
+// closes the listener.
 func (s Server) Serve(ctx context.Context, l net.Listener) {
 	var connections sync.WaitGroup
 	defer connections.Wait()
