@@ -117,6 +117,10 @@ func TestARunSaysWhoHeldThePermits(t *testing.T) {
 		"silent remote": {
 			oneCoordinator + shop + farCheckout + "remotes: {far: {}}\nsteps: [{at: 1s, link: [far, rest], loss: 1, for: 3s}]",
 			full + `3(\.\d)? s, waiting for far-d\S+ \(partitioned\)$`},
+		"partition inside a remote": {
+			oneCoordinator + shop + farCheckout + "remotes: {far: {cluster: {data: 3, indices: {logs: {shards: 3}}}}}\n" +
+				"steps: [{at: 1s, link: [far-d2, [far-d1, far-d3]], loss: 1, for: 3s}]",
+			`waiting for far-d2 \(partitioned\)$`},
 		"two holders": {
 			oneCoordinator + shop + "load: {batch: {group: shop, burst: 3, takes: 5s}, web: {group: shop, from: 1s, every: 20ms, takes: 150ms, for: 2s}}",
 			`^shop on c1 was full: batch held 3 of 4 permits \(75%\) for up to 5 s, doing ordinary work$`},

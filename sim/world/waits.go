@@ -110,7 +110,12 @@ func (v *waitView) waitForMessage(m node.Message, age time.Duration, coordinator
 	if state := v.stateOf(near); state != "" {
 		return holders.Wait{Kind: result.WaitSilent, Detail: state, Node: near}
 	}
-	if obstacle := v.Obstacle(near, far); obstacle != "" || age > 4*usual+silentAfter {
+	obstacle := v.Obstacle(near, far)
+	// Between two nodes of a remote cluster, neither is the coordinator. The one at fault is named instead.
+	if near != coordinator && strings.HasPrefix(obstacle, ofCoordinator) {
+		return holders.Wait{Kind: result.WaitSilent, Detail: v.Obstacle(far, near), Node: near}
+	}
+	if obstacle != "" || age > 4*usual+silentAfter {
 		return holders.Wait{Kind: result.WaitSilent, Detail: obstacle, Node: far}
 	}
 	return v.workOn(far, coordinator)
@@ -134,6 +139,9 @@ func (v *waitView) usualLatency(a, b string) time.Duration {
 	return time.Duration(latency.Max)
 }
 
+// ofCoordinator begins the words for an obstacle that is at the coordinator's end of a link.
+const ofCoordinator = "coordinator"
+
 // Obstacle implements [holders.Cluster].
 func (v *waitView) Obstacle(coordinator, peer string) string {
 	obstacle := v.stateOf(peer)
@@ -149,11 +157,11 @@ func (v *waitView) Obstacle(coordinator, peer string) string {
 		link := describeLink(f.Type, v.usualLatency(coordinator, peer))
 		switch {
 		case f.Partition && atCoordinator:
-			return "coordinator partitioned"
+			return ofCoordinator + " partitioned"
 		case f.Partition:
 			return "partitioned"
 		case link != "" && atCoordinator:
-			obstacle = "coordinator's " + link
+			obstacle = ofCoordinator + "'s " + link
 		case link != "":
 			obstacle = link
 		}

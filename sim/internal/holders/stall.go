@@ -13,6 +13,14 @@ type stall struct {
 	first, last time.Time
 }
 
+// followedBy returns the stall to remember after another one. A brief pause must not erase a long one.
+func (s stall) followedBy(next stall) stall {
+	if s.last.Sub(s.first) > next.last.Sub(next.first) {
+		return s
+	}
+	return next
+}
+
 // explain returns the wait to which a permit is attributed, given what an inspection has just found.
 //
 // That is normally the finding itself. But just after a fault, its victims still hold their permits: a
@@ -44,10 +52,10 @@ func (p *permit) explain(found finding, now time.Time) finding {
 	return previous.finding
 }
 
-// creditPerAttempt bounds the work of [Tracker.Resuming]. A look at the searches costs their number, and is
-// skipped once a coordinator's attempts have not earned enough. Otherwise a pause that is repeated thousands
-// of times beside thousands of hanging searches would take quadratic time.
-const creditPerAttempt = 8
+// creditPerAttempt bounds the work of [Tracker.Resuming]. Each attempt earns this much credit, and a look
+// at the attempts in flight costs their number. Without credit it is skipped, or else a pause that is repeated
+// thousands of times beside thousands of hanging searches would take quadratic time.
+const creditPerAttempt = 32
 
 // Resuming must be called just before the end of a pause or a hold. The fault has made searches wait as
 // described, since the given time. Resuming records which of the searches that the node coordinates are
@@ -57,7 +65,7 @@ func (t *Tracker) Resuming(fault Wait, since time.Time) {
 	if t == nil {
 		return
 	}
-	i, attempts := t.coordinatedBy(fault.Node)
+	i, attempts := t.beginLook(fault.Node)
 	if len(attempts) == 0 {
 		return
 	}
@@ -75,26 +83,26 @@ func (t *Tracker) Resuming(fault Wait, since time.Time) {
 	defer t.mu.Unlock()
 	for _, s := range i.subjects {
 		if s.found.reason == cause.reason && slices.Contains(s.found.nodes, fault.Node) {
-			s.stall = stall{cause, later(since, s.since), i.now}
+			s.stall = s.stall.followedBy(stall{cause, later(since, s.since), i.now})
 		}
 	}
 	for _, id := range attempts {
 		if attempt := t.attempts[id]; attempt.Coordinator == fault.Node {
-			attempt.backlog = &stall{backlog, later(since, attempt.since), i.now}
+			attempt.backlog = &stall{backlog, attempt.since, i.now}
 			t.attempts[id] = attempt
 		}
 	}
 }
 
-// coordinatedBy returns an inspection of the permits of a coordinator's searches, and the IDs of its
-// attempts. It returns no attempts if the coordinator has no credit left; see [creditPerAttempt].
-func (t *Tracker) coordinatedBy(node string) (i *inspection, attempts []string) {
+// beginLook returns an inspection of the permits of a coordinator's searches, and the IDs of its
+// attempts. It spends credit, and returns no attempts if none is left; see [creditPerAttempt].
+func (t *Tracker) beginLook(node string) (i *inspection, attempts []string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.credit[node] <= 0 {
+	if t.credit <= 0 {
 		return nil, nil
 	}
-	t.credit[node] -= len(t.attempts)
+	t.credit -= len(t.attempts)
 	i = &inspection{now: time.Now()}
 	for _, b := range t.buckets {
 		t.addSubjectsLocked(i, b.shares)
