@@ -127,9 +127,9 @@ func TestInvalidStatesAreErrors(t *testing.T) {
 func TestInvalidUTF8CannotBeEncoded(t *testing.T) {
 	bad := group("a", "caf\xe9")
 	_, err := cluster.EncodeCommand(create(bad))
-	require.EqualError(t, err, `encode command create_group: text is not UTF-8: {"group":{"_id":"a","name":"caf\ufffd`)
+	require.EqualError(t, err, `encode command create_group: text is not UTF-8: "caf\xe9"`)
 	var out bytes.Buffer
-	require.EqualError(t, cluster.EncodeState(&out, apply(t, cluster.Empty(), create(bad))), `encode state, record 3, group: text is not UTF-8: {"_id":"a","name":"caf\ufffd`)
+	require.EqualError(t, cluster.EncodeState(&out, apply(t, cluster.Empty(), create(bad))), `encode state, record 3, group: text is not UTF-8: "caf\xe9"`)
 	for _, name := range []string{"\ufffd", `\ufffd`, `\\ufffd`, "caf\u00e9"} { // similar, but valid
 		text, err := cluster.EncodeCommand(create(group("a", name)))
 		require.NoError(t, err)
@@ -191,4 +191,23 @@ func FuzzDecodeState(f *testing.F) {
 			checkTransition(t, s, c)
 		}
 	})
+}
+
+func TestInvalidUTF8IsFoundAnywhereInACommand(t *testing.T) {
+	const bad = "b\xfc"
+	for _, row := range []struct {
+		name    string
+		command cluster.Command
+	}{
+		{"field", &cluster.DeleteIndex{Name: bad}},
+		{"pointer", &cluster.PutTrouble{Trouble: &cluster.Trouble{User: bad}}},
+		{"slice", &cluster.ChangeAliases{Actions: []cluster.AliasAction{{Name: "a"}, {Name: bad}}}},
+		{"map key", &cluster.CreateIndex{Aliases: map[string]cluster.Alias{bad: {}}}},
+		{"map value", &cluster.CreateIndex{Aliases: map[string]cluster.Alias{"a": {Filter: bad}}}},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			_, err := cluster.EncodeCommand(row.command)
+			require.Equal(t, cluster.IllegalArgument, cluster.KindOf(err))
+		})
+	}
 }
