@@ -1,0 +1,21 @@
+about: During the registration lag on a three-node cluster, throttled searches are never counted against the default group.
+cluster: {managers: 1, data: 2}
+explore:
+  actors:
+    update: [{put_group: late, node_limit: 1, via: d1, expect: 200}]
+    # Listing the groups first makes it likelier that "late" exists when the search arrives.
+    first: [{get_groups: read1, via: d1}, {search: first, via: d2, group: late, hold: true}]
+    second: [{get_groups: read2, via: d1}, {search: second, via: d2, group: late}]
+  observe:
+    second: second.status
+    group: stats.d2.late.total_throttled
+    default: stats.DEFAULT_WORKLOAD_GROUP.total_throttled
+expect:   # as in OpenSearch, a node has a group before it has the group's counters
+  - default == 0
+  - sometimes: second == 429
+  - sometimes: second == 200
+under:
+  submitted:   # the bug appears in a few of every 1,000 random schedules
+    - fails: default == 0
+    - sometimes: second == 429
+    - sometimes: second == 200

@@ -1,0 +1,13 @@
+about: A node whose gossip keeps stalling does not get healthy nodes removed from the cluster.
+cluster: {indices: {logs: {shards: 2}}}   # one shard each on d1 and d2
+groups:
+  g: {node_limit: 3}
+load:   # a search fails if d1 or d2 considers the other dead
+  steady: {group: g, via: [d1, d2], every: 100ms, for: 75s, allow_partial: false}
+steps:
+  - {at: 3s, search: long, group: g, via: d1, takes: 70s, expect: [200, shards.failed == 0]}
+  - {at: 5s, delay: gossip, node: d3, for: 2s, every: 3s, times: 20}
+  # At most one member is ever missing, and the cluster state does not change.
+  - {at: 5s, expect: [state.d1.members >= 5, state.d2.members >= 5, state.m1.version == 9], every: 500ms, times: 130}
+expect:
+  - load.steady.served == load.steady.sent

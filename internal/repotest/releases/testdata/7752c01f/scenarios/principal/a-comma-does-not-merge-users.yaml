@@ -1,0 +1,10 @@
+about: Users "a,b" and "a" have separate buckets.
+groups: {g: {node_limit: 1, by: username}}
+steps:
+  - {at: 1s, search: first, user: "a,b", group: g, takes: 3s, expect: 200}
+  - {at: 2s, search: second, user: a, group: g}
+expect:
+  - second.status == 200
+under:
+  submitted:
+    - fails: second.status == 200
