@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"runtime"
+	"runtime/pprof"
 	"strings"
 	"sync"
 	"testing"
@@ -217,4 +218,19 @@ func BenchmarkEnter(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
+}
+
+// Labels are in stack traces by default if the user's module requires Go 1.27, and internal/preempt sets some.
+func TestGoroutineWithProfilerLabelsBelongsToItsBubble(t *testing.T) {
+	t.Setenv("GODEBUG", "tracebacklabels=1")
+	var plain, labeled uint64
+	leak := failure(t, func() {
+		plain = bubble.ID()
+		pprof.SetGoroutineLabels(pprof.WithLabels(t.Context(), pprof.Labels("key", "value")))
+		labeled = bubble.ID()
+		go stuck(make(chan int))
+	})
+	require.NotZero(t, plain)
+	require.Equal(t, plain, labeled)
+	require.ErrorContains(t, leak, "stuck")
 }

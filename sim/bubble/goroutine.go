@@ -48,7 +48,9 @@ func Goroutines(id uint64) []Goroutine {
 func bubbleID(stack string) uint64 {
 	header, _, _ := strings.Cut(stack, "\n")
 	_, rest, _ := strings.Cut(header, "synctest bubble ")
-	id, _ := strconv.ParseUint(strings.TrimRight(rest, "]:"), 10, 64) // 0 outside of a bubble
+	// The number need not end the line: Go 1.27 prints the goroutine's profiler labels after it.
+	var id uint64
+	_, _ = fmt.Sscanf(rest, "%d", &id) // 0 outside of a bubble
 	return id
 }
 
