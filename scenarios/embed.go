@@ -5,7 +5,7 @@ import (
 	"io/fs"
 )
 
-//go:embed */*
+//go:embed */*.yaml
 var files embed.FS
 
 // FS returns the examples, with paths such as "explore/the-registration-lag.yaml".
