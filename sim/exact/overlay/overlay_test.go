@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -12,14 +11,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/sim/exact/overlay"
+	"github.com/wlmsim/wlmsim/sim/internal/toolchain/toolchaintest"
 )
 
 // goroot is where the toolchain is that runs the test.
 func goroot(t *testing.T) string {
 	t.Helper()
-	out, err := exec.Command("go", "env", "GOROOT").Output()
-	require.NoError(t, err)
-	return strings.TrimSpace(string(out))
+	return toolchaintest.NeedOverlay(t).Root
 }
 
 // replaced reads an overlay file.
