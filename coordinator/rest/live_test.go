@@ -270,6 +270,7 @@ func TestARequestWithAnIncompleteBodyTimesOut(t *testing.T) {
 		require.Equal(t, http.StatusBadRequest, r.StatusCode)
 		require.Empty(t, l.throttle.Permits())
 		require.Zero(t, l.peers.started.Load())
+		time.Sleep(time.Second) // Go 1.27's server lingers before it closes, and must end within the bubble.
 	})
 }
 

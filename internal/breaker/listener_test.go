@@ -63,7 +63,7 @@ func TestListenerCountsHeadersButNotBodies(t *testing.T) {
 	for range 20 {
 		require.True(t, served(t, dial(), "Content-Length: 50000\r\n", strings.Repeat("x", 50_000)))
 	}
-	many := strings.Repeat("a: b\r\n", 2500)
+	many := strings.Repeat("a: "+strings.Repeat("b", 40)+"\r\n", 480) // Go 1.27 allows 500 headers.
 	require.True(t, served(t, dial(), many, ""))
 	require.False(t, served(t, dial(), many, ""), "the headers of requests in flight add up")
 	require.True(t, served(t, dial(), "", ""))

@@ -59,7 +59,7 @@ func TestDataDirectoryKeepsItsNodes(t *testing.T) {
 func TestDataDirectoryNamesTheVotersThatItNeeds(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	c := startControlled(t, "--allow-faults", "--data-dir", dir)
+	c := startControlled(t, "--allow-faults", stableLeader, "--data-dir", dir)
 	c.stop("m1")
 	c.stop("m2")
 	c.interrupt()
@@ -79,7 +79,7 @@ func TestDataDirectoryNamesTheVotersThatItNeeds(t *testing.T) {
 func TestEmptyNodeJoinsOnlyRunningMembers(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	c := startControlled(t, "--allow-faults", "--data-dir", dir)
+	c := startControlled(t, "--allow-faults", stableLeader, "--data-dir", dir)
 	c.ctl("kill all")
 	require.NoError(t, os.RemoveAll(filepath.Join(dir, "m1")))
 	code, _, errs := c.try("start m1")
