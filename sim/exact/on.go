@@ -25,11 +25,9 @@ func end()
 //go:linkname randomize
 func randomize()
 
-// collectEvery is how often a collection is forced: at every so many moves of
-// the bubble's clock. A cluster allocates some kilobytes a move, so this keeps
-// the garbage within some hundred megabytes; collecting at a size instead would
-// not repeat.
-const collectEvery = 16384
+// agePoolsEvery is the number of moves of the bubble's clock after which each sync.Pool drops its
+// unused items. Go does that in a garbage collection, whose time does not repeat.
+const agePoolsEvery = 16384
 
 // before is what Begin found; running guards it.
 var (
@@ -50,7 +48,7 @@ func switchOn(seed uint64, o Options) {
 	// Two collections empty all pools.
 	runtime.GC()
 	runtime.GC()
-	begin(seed, collectEvery, o.Shuffle)
+	begin(seed, agePoolsEvery, o.Shuffle)
 }
 
 // switchRandom stands between Randomize and the overlay's function, whose name off.go cannot
