@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/internal/testenv"
 )
 
 // repeatedIn expands a template: what stands between « and » is written n times, with # replaced
@@ -32,7 +34,7 @@ func TestManyErrorsTakeLinearWork(t *testing.T) {
 	const warnings = "load: {«l#: {rate: 1/s, every: 1s, burst: 1, for: 1s}, »}"
 	const replays = "load: {«l#: {trace: trace.csv}, »}"
 	const failing = "{steps: [{at: 1s, search: a}], expect: [«a == 1000#, »]}"
-	for _, row := range []struct{ name, command, file, trace, want string }{
+	for _, row := range testenv.Sample([]struct{ name, command, file, trace, want string }{
 		{"anchors", "validate f.yaml", anchors, "", "do not support"},
 		{"run", "run f.yaml --format json", anchors, "", "do not support"},
 		{"explore", "explore f.yaml", anchors, "", "do not support"},
@@ -66,7 +68,7 @@ func TestManyErrorsTakeLinearWork(t *testing.T) {
 		{"quoted in JUnit", "run f.yaml --jobs 0 --format junit", failing, "", "f.yaml:1:"},
 		{"users", "up --users f.yaml", "{«u#: {hash: x}, »}", "", "no bcrypt hash"},
 		{"a log", "import trace.csv", "", "time,user\n«x#,a\n»", "invalid time"},
-	} {
+	}) {
 		t.Run(row.name, func(t *testing.T) {
 			t.Chdir(t.TempDir())
 			allocated := func(n int) float64 {

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/cluster/gossip"
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/sim/world"
@@ -126,7 +127,7 @@ func TestPublicationAsRecorded(t *testing.T) {
 	columns := []string{"first_returned_s", "second_delivered_s", "delivered_by_120s", "status_503", "removed_s", "released_s"}
 	for _, profile := range wlm.Profiles() {
 		replays := map[string]map[string]float64{}
-		for _, run := range runs {
+		for _, run := range testenv.Sample(runs) {
 			text := run.publicationScenario(profile)
 			if replays[text] == nil {
 				replays[text] = run.replayPublication(t, profile)

@@ -12,6 +12,7 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -80,8 +81,11 @@ func verdicts(r *result.Result) (map[check.Verdict][]string, check.Verdict) {
 // file's expectations show the bug. With the fix, no invariant fails. The files of the
 // simulator's own bugs pass.
 func TestRegressionsAreFoundAndFixed(t *testing.T) {
-	for _, row := range readCatalog(t).Regressions {
+	for _, row := range testenv.Sample(readCatalog(t).Regressions) {
 		t.Run(row.File, func(t *testing.T) {
+			if row.Fix == "" && testenv.Quick() {
+				t.Skip("make run plays this file")
+			}
 			t.Parallel()
 			r, again := played(t, row.path())
 			found, verdict := verdicts(r)
