@@ -1,7 +1,6 @@
 package world
 
 import (
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -38,7 +37,7 @@ func (w *world) viewWaits() holders.Cluster {
 }
 
 // Waits implements [holders.Cluster].
-func (v *waitView) Waits(visit func(search string, wait func(coordinator string) holders.Wait)) {
+func (v *waitView) Waits(searches []string, visit func(search string, wait func(coordinator string) holders.Wait)) {
 	for name, pool := range v.pools {
 		queue := v.queueOf(name)
 		for _, request := range pool {
@@ -54,8 +53,10 @@ func (v *waitView) Waits(visit func(search string, wait func(coordinator string)
 		}
 	}
 	now := v.w.record.now()
-	for m, sent := range v.w.record.messagesInFlight() {
-		visit(m.Search, func(coordinator string) holders.Wait { return v.waitForMessage(m, now-sent, coordinator) })
+	for _, m := range v.w.record.flights.of(searches) {
+		visit(m.Search, func(coordinator string) holders.Wait {
+			return v.waitForMessage(m.Message, now-m.sent, coordinator)
+		})
 	}
 	for _, s := range v.stops() {
 		visit(s.search, func(string) holders.Wait { return s.wait })
@@ -243,11 +244,4 @@ func (v *waitView) waitForConnection(coordinator string, remote *scenarioCluster
 		}
 	}
 	return holders.Wait{Kind: result.WaitRemote, Node: remote.remote.Alias}
-}
-
-// messagesInFlight returns the messages between nodes that have not arrived, and when each was sent.
-func (r *recorder) messagesInFlight() map[node.Message]time.Duration {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return maps.Clone(r.sentAt)
 }

@@ -118,7 +118,7 @@ func (t *Tracker) beginLook(node string) (i *inspection, attempts []string) {
 
 // requestsHeldAt returns the IDs of the requests that have a search at a hold.
 func requestsHeldAt(hold Wait, view Cluster) (ids []string) {
-	view.Waits(func(search string, wait func(coordinator string) Wait) {
+	view.Waits(nil, func(search string, wait func(coordinator string) Wait) {
 		if wait(hold.Node) == hold {
 			ids = append(ids, requestOf(search))
 		}
