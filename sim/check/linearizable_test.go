@@ -116,7 +116,7 @@ func TestHistoryLinearizableIsInconclusiveBeyondItsBounds(t *testing.T) {
 	for i := range 40 {
 		f.Operations = append(f.Operations, op(3, 90, limit("late", 0.1+float64(i)/100)))
 	}
-	f.Operations = append(f.Operations, list(t, 95, 96))
+	f.Operations = append(f.Operations, list(t, 95, 96, create("late", "2")))
 	r := runCheck(wlm.Switches{}, scenario.HistoryLinearizable, nil, f)
 	require.Equal(t, check.Inconclusive, r.Verdict)
 	require.Equal(t, "the 42 operations on group late could not be checked within 100000 steps", r.Message)

@@ -1,0 +1,151 @@
+package check_test
+
+import (
+	"math"
+	"math/rand/v2"
+	"reflect"
+	"testing"
+	"time"
+
+	"github.com/anishathalye/porcupine"
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/testenv"
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+func checkLinearizable(ops []check.Operation) check.Result {
+	return runCheck(wlm.Switches{}, scenario.HistoryLinearizable, nil, operations(ops...))
+}
+
+func TestHistoryLinearizableDecidesManyConcurrentOperations(t *testing.T) {
+	const count = 750 // This is ten times the longest queue of the recordings.
+	created := create("g", "1")
+	update := func(number time.Duration) cluster.Command {
+		c := limit("g", 0.2)
+		c.UpdatedAt = int64(number)
+		return c
+	}
+	read := func(at, updateSeen time.Duration) check.Operation {
+		return list(t, at, at+1, created, update(updateSeen))
+	}
+	queue := func(reads ...check.Operation) []check.Operation {
+		ops := append(reads, op(0, 0, created))
+		for i := time.Duration(1); i <= count; i++ {
+			ops = append(ops, op(i, 2000+i, update(i)))
+		}
+		return ops
+	}
+	// No read's interval contains that of another, and every second one misses the write.
+	readers := func(more ...check.Operation) []check.Operation {
+		ops := append(more, op(0, 2000, created))
+		for i := time.Duration(1); i <= count; i += 2 {
+			ops = append(ops, list(t, i, 1000+i, created), list(t, i+1, 1001+i))
+		}
+		return ops
+	}
+	for _, row := range []struct {
+		name string
+		ops  []check.Operation
+		want check.Verdict
+	}{
+		{"reads overtake the queue", queue(read(1000, 2), read(1010, 40)), check.Passed},
+		{"the queue is reordered", queue(read(1000, 40), read(1010, 2), read(3000, 3)), check.Passed},
+		{"a read beside the queue misses the group", queue(list(t, 1000, 1001)), check.Failed},
+		{"reads overlap one write", readers(), check.Passed},
+		{"one of those reads is stale", readers(list(t, 1500, 1501)), check.Failed},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			r := checkLinearizable(row.ops)
+			require.Equal(t, row.want, r.Verdict, r.Message)
+		})
+	}
+}
+
+// nearlyLinearizable executes random operations in sequence, and gives them overlapping intervals. Some
+// operations see an outdated state, which another order may or may not explain.
+func nearlyLinearizable(r *rand.Rand, length int) (ops []check.Operation) {
+	states := []*cluster.State{cluster.Empty()}
+	for i := range length {
+		state := states[len(states)-1]
+		if r.IntN(length) < 2 {
+			state = states[r.IntN(len(states))]
+		}
+		created, updated := create("g", "1"), limit("g", 0.1*float64(1+r.IntN(2)))
+		created.Group.UpdatedAt, updated.UpdatedAt = r.Int64N(4), r.Int64N(4)
+		commands := []cluster.Command{created, created, updated, updated, remove("g"), nil, nil, nil}
+		at := 10 + 2*i
+		o := op(time.Duration(at-r.IntN(5)), time.Duration(at+r.IntN(5)), commands[r.IntN(len(commands))])
+		if o.Command == nil {
+			o.Groups = state.Groups()
+		} else {
+			next, err := cluster.Apply(state, o.Command)
+			if err == nil {
+				states = append(states, next)
+			}
+			o.Err = err
+			if r.IntN(5) == 0 {
+				o.Err = errGone
+			}
+		}
+		ops = append(ops, o)
+	}
+	return ops
+}
+
+// porcupineAccepts checks a history with a general search, which knows nothing of reads and revisions.
+func porcupineAccepts(initial *cluster.State, ops []check.Operation) bool {
+	var history []porcupine.Operation
+	for _, o := range ops {
+		end := int64(o.Return)
+		if o.Err == errGone {
+			end = math.MaxInt64
+		}
+		history = append(history, porcupine.Operation{Input: o, Call: int64(o.Call), Return: end})
+	}
+	return porcupine.CheckOperations(porcupine.Model{
+		Init: func() any { return initial },
+		Step: func(state, input, _ any) (bool, any) {
+			o := input.(check.Operation)
+			next, ok := try(state.(*cluster.State), o, o.Err == errGone)
+			return ok, next
+		},
+		Equal: func(a, b any) bool {
+			return reflect.DeepEqual(a.(*cluster.State).Groups(), b.(*cluster.State).Groups())
+		},
+	}, history)
+}
+
+func TestHistoryLinearizableAgreesWithOtherSearches(t *testing.T) {
+	for _, row := range []struct {
+		name          string
+		accepts       func(*cluster.State, []check.Operation) bool
+		length, seeds int
+	}{
+		{"brute force", bruteForce, 7, 1000},
+		{"porcupine", porcupineAccepts, 24, 100},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			seeds := row.seeds
+			if testenv.Soak() {
+				seeds *= 100
+			}
+			valid := 0
+			for seed := range seeds {
+				ops := nearlyLinearizable(rand.New(rand.NewPCG(uint64(seed), 0)), row.length)
+				want := row.accepts(cluster.Empty(), ops)
+				r := checkLinearizable(ops)
+				require.NotEqual(t, check.Inconclusive, r.Verdict, "seed %d", seed)
+				require.Equal(t, want, r.Verdict != check.Failed, "seed %d: %s", seed, r.Message)
+				if want {
+					valid++
+				}
+			}
+			t.Logf("%d of %d histories are linearizable", valid, seeds)
+			require.Greater(t, min(valid, seeds-valid), seeds/20, "one verdict is too rare to show much")
+		})
+	}
+}
