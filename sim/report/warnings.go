@@ -12,26 +12,41 @@ import (
 // that had the warning, and the number of such runs.
 type recurring struct {
 	result.Warning
-	first *result.Result
-	runs  int
+	first  *result.Result
+	runs   int
+	varies bool // Some run has another message than the first.
 }
 
 // warningsOf returns the warnings of all runs of a file, with duplicates between runs merged. A
 // message has the form "WHAT: REASON", and the reason can vary with the seed, so it is ignored when
 // warnings of different runs are compared.
 func (p *part) warningsOf() []*recurring {
+	return mergeRuns(p.results, func(r *result.Result) []result.Warning { return r.Warnings }, withoutReason)
+}
+
+func withoutReason(w result.Warning) result.Warning {
+	w.Message, _, _ = strings.Cut(w.Message, ": ")
+	return w
+}
+
+// mergeRuns lists the warnings or notes of several runs, and merges those of different runs that have the
+// same key.
+func mergeRuns(
+	results []*result.Result, listOf func(*result.Result) []result.Warning, keyOf func(result.Warning) result.Warning,
+) []*recurring {
 	var all []*recurring
 	seen := map[result.Warning][]*recurring{}
-	for _, r := range p.results {
+	for _, r := range results {
 		met := map[result.Warning]int{}
-		for _, w := range r.Warnings {
-			key := w
-			key.Message, _, _ = strings.Cut(w.Message, ": ")
+		for _, w := range listOf(r) {
+			key := keyOf(w)
 			if met[key] == len(seen[key]) {
 				all = append(all, &recurring{Warning: w, first: r})
 				seen[key] = append(seen[key], all[len(all)-1])
 			}
-			seen[key][met[key]].runs++
+			merged := seen[key][met[key]]
+			merged.runs++
+			merged.varies = merged.varies || merged.Message != w.Message
 			met[key]++
 		}
 	}
@@ -62,27 +77,28 @@ func (p *printer) warnings(results ...*result.Result) {
 }
 
 // notes writes each distinct note of one file's results as "FILE:LINE: note: MESSAGE". If only some of
-// the runs have a note, the line says how many.
+// the runs have a note, the line says how many. If its details vary, it shows those of the first run.
 func (p *printer) notes(results ...*result.Result) {
-	var all []result.Warning
-	runs := map[result.Warning]int{}
-	for _, r := range results {
-		for _, note := range r.Notes {
-			runs[note]++
-			if runs[note] == 1 {
-				all = append(all, note)
-			}
-		}
-	}
-	for _, note := range all {
+	for _, note := range mergeRuns(results, func(r *result.Result) []result.Warning { return r.Notes }, noteKey) {
 		place := cmp.Or(results[0].File, "scenario")
 		where := ""
 		if note.Line > 0 {
 			place = fmt.Sprintf("%s:%d", place, note.Line)
 		}
-		if runs[note] < len(results) {
-			where = fmt.Sprintf(" (in %d of %d runs)", runs[note], len(results))
+		if note.varies {
+			where = note.where(len(results))
+		} else if note.runs < len(results) {
+			where = fmt.Sprintf(" (in %d of %d runs)", note.runs, len(results))
 		}
 		fmt.Fprintln(p, p.wrapped(clean(place+": note: "+note.Message+where), 2))
 	}
+}
+
+// noteKey identifies a note across runs. One about a step can have counts and times that vary with the
+// seed. One without a line has only its text to tell it from others.
+func noteKey(note result.Warning) result.Warning {
+	if note.Line == 0 || note.Static {
+		return note
+	}
+	return withoutReason(note)
 }
