@@ -1,0 +1,133 @@
+package player
+
+import (
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// failures counts the repetitions of a step that failed in one way.
+type failures struct {
+	count int
+	first time.Duration // The earliest of them started at this time.
+}
+
+// add counts a repetition that started at the given time, and reports whether it is the earliest so far.
+// Responses can arrive in any order.
+func (f *failures) add(start time.Duration) (earliest bool) {
+	earliest = f.count == 0 || start < f.first
+	if earliest {
+		f.first = start
+	}
+	f.count++
+	return earliest
+}
+
+// describe returns a text such as "4 of 5 got status 503, the first at 6s".
+func (f failures) describe(total int, what string) string {
+	when := "the first at"
+	if f.count == 1 {
+		when = "at"
+	}
+	return fmt.Sprintf("%d of %d %s, %s %v", f.count, total, what, when, f.first.Round(time.Millisecond))
+}
+
+// evaluations sums up the results of one expectation over the repetitions of its step.
+type evaluations struct {
+	total  int
+	failed failures
+	worst  check.Result // Of several failures, this is the earliest.
+}
+
+func (e *evaluations) add(start time.Duration, c check.Result) {
+	if e.total == 0 || check.Worse(c.Verdict, e.worst.Verdict) {
+		e.worst = c
+	}
+	e.total++
+	if c.Verdict == check.Failed && e.failed.add(start) {
+		e.worst = c
+	}
+}
+
+func (e *evaluations) result() check.Result {
+	c := e.worst
+	if e.total > 1 && e.failed.count > 0 {
+		c.Message += "; " + e.failed.describe(e.total, "repetitions failed")
+	}
+	return c
+}
+
+// repetitions counts the responses to a repeated request. It is safe for concurrent use.
+type repetitions struct {
+	mu       sync.Mutex
+	total    int
+	byStatus map[int]failures
+}
+
+// repetitionsOf returns an empty count for each repeated request of a scenario.
+func repetitionsOf(f *scenario.File) map[*scenario.Action]*repetitions {
+	all := map[*scenario.Action]*repetitions{}
+	for i := range f.Steps {
+		if s := &f.Steps[i]; s.Times > 1 && s.Answered() {
+			all[&s.Action] = &repetitions{byStatus: map[int]failures{}}
+		}
+	}
+	return all
+}
+
+// add counts a response that arrived at the given time, and returns when its request was sent. A client
+// that the scenario disconnected on purpose has not failed.
+func (r *repetitions) add(arrived time.Duration, answer any) (sent time.Duration) {
+	fields := scenario.AnswerVars(answer) // Responses have several types, which all have the fields read here.
+	sent = arrived - fields["took"].(time.Duration)
+	status := fields["status"].(int)
+	disconnected := fields["error"].(scenario.Failure).Reason == gaveUp
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.total++
+	if status != http.StatusOK && !disconnected {
+		failed := r.byStatus[status]
+		failed.add(sent)
+		r.byStatus[status] = failed
+	}
+	return sent
+}
+
+// describeFailures lists the failed repetitions by status. It returns "" if there are none.
+func (r *repetitions) describeFailures() string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	var texts []string
+	for _, status := range slices.Sorted(maps.Keys(r.byStatus)) {
+		what := fmt.Sprintf("got status %d", status)
+		if status == 0 {
+			what = "got no response"
+		}
+		texts = append(texts, r.byStatus[status].describe(r.total, what))
+	}
+	return strings.Join(texts, "; ")
+}
+
+// repetitionNotes returns a note for each repeated request that failed at least once. It is no warning,
+// because many scenarios repeat a write across a fault, and mean some repetitions to fail.
+func (p *Player) repetitionNotes() (notes []result.Warning) {
+	for _, a := range p.script.actions {
+		if p.repeated[a] == nil || a.AllowNoEffect {
+			continue
+		}
+		if text := p.repeated[a].describeFailures(); text != "" {
+			message := fmt.Sprintf("repetitions of %s failed: %s", a, text)
+			notes = append(notes, result.Warning{Line: p.lineOf(p.script.paths[a]), Message: message})
+		}
+	}
+	return notes
+}

@@ -1,0 +1,122 @@
+package world_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+func TestStepsKeepTheirMeaningBesidePendingWrites(t *testing.T) {
+	const head = `
+cluster: {managers: 1, data: 2, failure_detection: opensearch}
+groups: {old: {}, other: {node_limit: 5}}
+`
+	for _, row := range []struct{ name, text string }{
+		{"a limit is lifted", `
+load: {l: {group: old, via: d1, burst: 10, from: 7s, takes: 1s}}
+steps:
+  - {at: 1s, delay: applier.published, node: d2, for: 5s}
+  - {at: 2s, put_group: old, node_limit: 1, expect: 200}
+  - {at: 3s, put_group: old, node_limit: none, expect: 200}
+expect: [load.l.served == 10]`},
+		{"the last limit of a new group wins", `
+load: {l: {group: web, via: d1, burst: 10, from: 71s, takes: 1s}}
+steps:
+  - {at: 1s, delay: applier.published, node: d2, for: 69s}
+  - {at: 2s, put_group: other, node_limit: 4, via: d1}
+  - {at: 3s, put_group: web, node_limit: 8, via: d1, expect: 200}
+  - {at: 4s, put_group: web, node_limit: 5, via: d1, expect: 200}
+  - {at: 40s, put_group: web, node_limit: 2, via: d1, expect: 200}
+expect: [load.l.served == 2]`},
+		{"a step returns before its own node has applied it", `
+load: {l: {group: web, via: d1, burst: 10, from: 37s, takes: 1s}}
+steps:
+  - {at: 1s, delay: applier.received, node: d2, for: 35s}
+  - {at: 2s, put_group: web, shared_limit: 1, via: d2, expect: 200}
+  - {at: 34s, put_group: web, shared_limit: none, via: d2, expect: 200}
+expect: [load.l.served == 10]`},
+		{"a pending creation fails", `
+load: {l: {group: web, via: d1, burst: 10, from: 7s, takes: 1s}}
+steps:
+  - {at: 1s, delay: applier.published, node: d2, for: 5s}
+  - {at: 2s, put_group: other, node_limit: 4}
+  - {at: 3s, put_group: web, resource_limits: {cpu: 1}, expect: 400}
+  - {at: 4s, put_group: web, node_limit: 5, expect: 200}
+  - {at: 5s, put_group: web, node_limit: 2, expect: 200}
+expect: [load.l.served == 2]`},
+		{"a pending deletion fails", `
+rules: {r: {group: old, users: [ann]}}
+load: {l: {group: old, via: d1, burst: 10, from: 7s, takes: 1s}}
+steps:
+  - {at: 1s, delay: applier.published, node: d2, for: 5s}
+  - {at: 2s, put_group: other, node_limit: 4}
+  - {at: 3s, delete_group: old, expect: 500}
+  - {at: 4s, put_group: old, node_limit: 5, expect: 200}
+  - {at: 5s, put_group: old, node_limit: 2, expect: 200}
+expect: [load.l.served == 2]`},
+		{"a pending rule is updated, and another deleted", `
+steps:
+  - {at: 1s, delay: applier.received, node: all, for: 5s}
+  - {at: 2s, put_rule: r, group: other, users: [ann], expect: 200}
+  - {at: 3s, put_rule: r, group: other, users: [bo], expect: 200}
+  - {at: 4s, put_rule: s, group: other, users: [cy], expect: 200}
+  - {at: 5s, delete_rule: s, expect: 200}
+  - {at: 13s, search: a, user: ann, index: _all, expect: not permit}
+  - {at: 13s, search: b, user: bo, index: _all, expect: permit}
+  - {at: 13s, search: c, user: cy, index: _all, expect: not permit}`},
+		{"the groups are read beside 75 updates", `
+steps:
+  - {at: 1s, delay: applier.published, node: d2, for: 5s}
+  - {at: 2s, put_group: old, node_limit: 2, every: 20ms, times: 75}
+  - {at: 5s, get_groups: seen, expect: 200}`},
+	} {
+		t.Run(row.name, func(t *testing.T) { passesWithSeeds(t, head+row.text) })
+	}
+}
+
+func TestNotesSayWhyAStepFailedOrWasReordered(t *testing.T) {
+	r := run(t, `
+cluster: {managers: 1, data: 1, failure_detection: opensearch}
+steps:
+  - {at: 1s, delay: applier.published, node: d1, for: 40s}
+  - {at: 2s, put_group: other}
+  - {at: 3s, put_group: web}
+  - {at: 4s, put_rule: r, group: web, users: [ann], allow_no_effect: true}
+  - {at: 5s, delete_rule: r}
+  - {at: 6s, delete_group: other, expect: 503}
+  - {at: 7s, put_group: other, node_limit: 5}
+  - {at: 8s, put_group: other, node_limit: 2}`)
+	require.Len(t, r.Notes, 3)
+	require.Contains(t, r.Notes[0].Message, "put_rule r got status 400: the creation of group web was still pending")
+	require.Equal(t, "delete_rule r got status 405: rule r had not been created", r.Notes[1].Message)
+	require.Contains(t, r.Notes[2].Message, "put_group other may have overwritten a later step")
+}
+
+func TestFailedRepetitionsGetANoteAndNoWarning(t *testing.T) {
+	r := run(t, `
+cluster: {data: 1}
+steps:
+  - {at: 1s, put_group: api, node_limit: 10, every: 5s, times: 5}
+  - {at: 1s, get_groups: near, local: true, every: 1s, times: 2}
+  - {at: 2s, get_groups: far, local: true, via: m2, every: 2s, times: 2}
+  - {at: 3s, crash: m2}
+  - {at: 3s, crash: m3}`)
+	holds(t, r)
+	require.Empty(t, r.Warnings)
+	require.Equal(t, []result.Warning{
+		{Line: 4, Message: "repetitions of put_group api failed: 4 of 5 got status 503, the first at 6s"},
+		{Line: 6, Message: "repetitions of get_groups far failed: 1 of 2 got no response, at 4s"},
+	}, r.Notes)
+}
+
+func TestFailedExpectationCountsItsRepetitions(t *testing.T) {
+	r := run(t, `
+cluster: {managers: 1, data: 1}
+groups: {ops: {node_limit: 1}}
+steps:
+  - {at: 1s, every: 1s, times: 30, search: canary, group: ops, expect: 200}
+  - {at: 10500ms, search: cron, group: ops, takes: 5s}`)
+	require.Contains(t, r.Summary, "status is 429, expected 200; 5 of 30 repetitions failed, the first at 11s")
+}
