@@ -1,0 +1,85 @@
+package console_test
+
+import (
+	"context"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/sim/cli/internal/console"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// gate holds the first requests of a console, as the leader's queue does. Each of them takes a channel from
+// turns, reports its arrival there, and then waits until that channel is closed.
+type gate struct{ turns chan chan struct{} }
+
+func (g gate) RoundTrip(r *http.Request) (*http.Response, error) {
+	select {
+	case turn := <-g.turns:
+		turn <- struct{}{}
+		<-turn
+	default:
+	}
+	return http.DefaultTransport.RoundTrip(r)
+}
+
+func TestLimitBesideQueuedUpdates(t *testing.T) {
+	for _, profile := range wlm.Profiles() {
+		t.Run(profile, func(t *testing.T) {
+			other := start(t, profile)
+			switches, err := wlm.Profile(profile)
+			require.NoError(t, err)
+			g := gate{make(chan chan struct{}, 1)}
+			config := console.Config{Controller: other.Controller, Switches: switches, Nodes: &http.Client{Transport: g}}
+			handler := console.New(config).Handler
+
+			// enqueue sends a command whose client gives up while it is queued.
+			enqueue := func(body string) (finish func()) {
+				turn, done, response := make(chan struct{}), make(chan struct{}), httptest.NewRecorder()
+				g.turns <- turn
+				ctx, cancel := context.WithCancel(t.Context())
+				defer cancel()
+				const target = "http://localhost:1/_wlmsim/ctl/limit"
+				go func() {
+					defer close(done)
+					handler.ServeHTTP(response, httptest.NewRequestWithContext(ctx, "POST", target, strings.NewReader(body)))
+				}()
+				<-turn
+				return func() {
+					close(turn)
+					<-done
+					require.Equal(t, 200, response.Code, response.Body)
+				}
+			}
+			requireLimit := func(name string, limit int, by cluster.Attribute) {
+				group, err := other.Status(t.Context()).Group(name)
+				require.NoError(t, err)
+				require.Equal(t, []any{limit, by}, []any{group.NodeLimit, group.By})
+			}
+
+			finish := enqueue(`{"group": "g", "node_limit": 5}`)
+			other.post("limit", `{"group": "g", "node_limit": 8, "by": "role"}`)
+			finish()
+			requireLimit("g", 5, "role")
+
+			first := enqueue(`{"group": "g", "node_limit": 4, "by": "username"}`)
+			second := enqueue(`{"group": "g", "node_limit": 2}`)
+			first()
+			second()
+			requireLimit("g", 2, "username")
+
+			// An update that overtakes its group's creation creates the group itself.
+			first = enqueue(`{"group": "new", "node_limit": 8}`)
+			enqueue(`{"group": "new", "node_limit": 5}`)()
+			requireLimit("new", 5, "group")
+			first()
+
+			require.Equal(t, 400, other.post("limit", "{\"group\": \"b\xfc\", \"node_limit\": 1}").Code)
+		})
+	}
+}
