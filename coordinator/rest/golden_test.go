@@ -149,7 +149,7 @@ func (x *exchange) render(w *world, r *httptest.ResponseRecorder) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%d, version %d\n", r.Code, w.cluster.State().Version())
 	for _, name := range shown {
-		if v := r.Header().Get(name); v != "" {
+		for _, v := range r.Header().Values(name) {
 			fmt.Fprintf(&b, "%s: %s\n", name, v)
 		}
 	}

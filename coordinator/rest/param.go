@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/coordinator"
@@ -56,6 +57,20 @@ func (c *call) parseQuery(route *route) error {
 	}
 	if text := query.Get("filter_path"); text != "" {
 		c.filter = parsePathFilter(text)
+	}
+	return nil
+}
+
+// checkNames fails a write if a text in its URL that it may store is not UTF-8, since no JSON could name it
+// again. The decoder of bodies does the same, and no header is stored.
+func (c *call) checkNames(r *route) error {
+	if c.isRead(r) {
+		return nil
+	}
+	for _, text := range []string{c.r.URL.Path, c.query.Get("index"), c.query.Get("routing")} {
+		if !utf8.ValidString(text) {
+			return cluster.Errorf(cluster.IllegalArgument, "text in the URL is not UTF-8: %q", shorten(text))
+		}
 	}
 	return nil
 }

@@ -26,6 +26,11 @@ type api struct {
 
 	// onlyReads marks an API, such as _search, that changes no index even when it is called with POST.
 	onlyReads bool
+	// bypassesManager marks an API that OpenSearch serves without a cluster manager, although it accepts
+	// cluster_manager_timeout.
+	bypassesManager bool
+	// documents says which documents the API reads or writes without asking the nodes of their shards.
+	documents documentScope
 	// listsIndices marks an API whose GET response has an entry per index or shard. Circuit breaker
 	// memory is reserved for those entries before the handler runs.
 	listsIndices bool
@@ -40,6 +45,15 @@ type api struct {
 	// supports those methods and wlmsim does not.
 	noteOnWrite string
 }
+
+// documentScope says in which indices a request may read or write documents.
+type documentScope int
+
+const (
+	noDocuments     documentScope = iota
+	documentsOfPath               // The URL names the indices.
+	documentsOfBody               // The body may name any index.
+)
 
 var (
 	// indexParams are the query parameters that control how an index expression, such as logs-*, is

@@ -57,7 +57,8 @@ func catAPIs() []api {
 				{name: "wait_for_completion", unless: []string{"false"}},
 				catLimitParam,
 			},
-			catTable: "tasks",
+			catTable:        "tasks",
+			bypassesManager: true,
 		},
 		{
 			patterns: []string{"/_cat/thread_pool", "/_cat/thread_pool/{pool}"},
@@ -67,10 +68,11 @@ func catAPIs() []api {
 			catTable: "thread_pool",
 		},
 		{
-			patterns: []string{"/_cat/count", "/_cat/count/{index}"},
-			handlers: methods{"GET": {anyUser, (*call).catCount}},
-			params:   slices.Concat(catParams, countParams),
-			skipped:  []unsimulatedParam{catLimitParam},
+			patterns:        []string{"/_cat/count", "/_cat/count/{index}"},
+			handlers:        methods{"GET": {anyUser, (*call).catCount}},
+			params:          slices.Concat(catParams, countParams),
+			skipped:         []unsimulatedParam{catLimitParam},
+			bypassesManager: true,
 		},
 		{
 			patterns: []string{"/_cat/cluster_manager", "/_cat/master"},

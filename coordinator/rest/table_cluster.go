@@ -26,13 +26,11 @@ func clusterAPIs() []api {
 			handlers: methods{"GET": {anyUser, (*call).health}},
 			params: slices.Concat(changeParams, []string{
 				"level", "wait_for_status", "wait_for_nodes", "wait_for_active_shards", "index", "local",
+				"wait_for_events", // See handleInCondition.
 			}),
 			// These parameters are silently ignored. Simulated shards never relocate or initialize, so
 			// the wait_for_* parameters among them have nothing to wait for.
-			inert: []string{
-				"ignore_throttled", "wait_for_events", "wait_for_no_initializing_shards",
-				"wait_for_no_relocating_shards",
-			},
+			inert: []string{"ignore_throttled", "wait_for_no_initializing_shards", "wait_for_no_relocating_shards"},
 			skipped: []unsimulatedParam{
 				{name: "awareness_attribute"},
 				{name: "ensure_node_weighed_in", unless: []string{"false"}},

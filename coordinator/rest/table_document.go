@@ -51,7 +51,8 @@ var (
 func documentAPIs() []api {
 	return []api{
 		{
-			patterns: []string{"/_bulk", "/{index}/_bulk"},
+			patterns:  []string{"/_bulk", "/{index}/_bulk"},
+			documents: documentsOfBody,
 			handlers: methods{
 				"POST": {anyUser, withStore((*call).bulk)},
 				"PUT":  {anyUser, withStore((*call).bulk)},
@@ -60,7 +61,8 @@ func documentAPIs() []api {
 			skipped: []unsimulatedParam{activeShardsParam, {name: "type"}},
 		},
 		{
-			patterns: []string{"/_mget", "/{index}/_mget"},
+			patterns:  []string{"/_mget", "/{index}/_mget"},
+			documents: documentsOfBody,
 			handlers: methods{
 				"GET":  {anyUser, withStore((*call).getDocuments)},
 				"POST": {anyUser, withStore((*call).getDocuments)},
@@ -69,13 +71,15 @@ func documentAPIs() []api {
 			skipped: []unsimulatedParam{realtimeParam},
 		},
 		{
-			patterns: []string{"/{index}/_doc"},
-			handlers: methods{"POST": {anyUser, writeHandler("index")}},
-			params:   slices.Concat(writeParams, []string{"op_type"}),
-			skipped:  []unsimulatedParam{activeShardsParam, realtimeParam},
+			patterns:  []string{"/{index}/_doc"},
+			documents: documentsOfPath,
+			handlers:  methods{"POST": {anyUser, writeHandler("index")}},
+			params:    slices.Concat(writeParams, []string{"op_type"}),
+			skipped:   []unsimulatedParam{activeShardsParam, realtimeParam},
 		},
 		{
-			patterns: []string{"/{index}/_doc/{id}"},
+			patterns:  []string{"/{index}/_doc/{id}"},
+			documents: documentsOfPath,
 			handlers: methods{
 				"GET":    {anyUser, withStore((*call).getDocument)},
 				"HEAD":   {anyUser, withStore((*call).getDocument)},
@@ -87,7 +91,8 @@ func documentAPIs() []api {
 			skipped: []unsimulatedParam{activeShardsParam, realtimeParam},
 		},
 		{
-			patterns: []string{"/{index}/_create/{id}"},
+			patterns:  []string{"/{index}/_create/{id}"},
+			documents: documentsOfPath,
 			handlers: methods{
 				"PUT":  {anyUser, writeHandler("create")},
 				"POST": {anyUser, writeHandler("create")},
@@ -97,14 +102,16 @@ func documentAPIs() []api {
 			rejected: []unsimulatedParam{{name: "op_type", unless: []string{"create"}}},
 		},
 		{
-			patterns: []string{"/{index}/_update/{id}"},
-			handlers: methods{"POST": {anyUser, writeHandler("update")}},
-			params:   slices.Concat(writeParams, []string{"retry_on_conflict"}),
-			skipped:  []unsimulatedParam{activeShardsParam, {name: "lang"}},
-			rejected: []unsimulatedParam{{name: "doc_as_upsert", unless: []string{"false"}}},
+			patterns:  []string{"/{index}/_update/{id}"},
+			documents: documentsOfPath,
+			handlers:  methods{"POST": {anyUser, writeHandler("update")}},
+			params:    slices.Concat(writeParams, []string{"retry_on_conflict"}),
+			skipped:   []unsimulatedParam{activeShardsParam, {name: "lang"}},
+			rejected:  []unsimulatedParam{{name: "doc_as_upsert", unless: []string{"false"}}},
 		},
 		{
-			patterns: []string{"/{index}/_source/{id}"},
+			patterns:  []string{"/{index}/_source/{id}"},
+			documents: documentsOfPath,
 			handlers: methods{
 				"GET":  {anyUser, withStore((*call).getSource)},
 				"HEAD": {anyUser, withStore((*call).getSource)},
@@ -113,17 +120,19 @@ func documentAPIs() []api {
 			skipped: []unsimulatedParam{realtimeParam, {name: "version"}, {name: "version_type"}},
 		},
 		{
-			patterns: []string{"/{index}/_delete_by_query"},
-			handlers: methods{"POST": {anyUser, withStore((*call).deleteByQuery)}},
-			params:   byQueryParams,
-			skipped:  skippedByQueryParams,
-			rejected: narrowingParams,
+			patterns:  []string{"/{index}/_delete_by_query"},
+			documents: documentsOfPath,
+			handlers:  methods{"POST": {anyUser, withStore((*call).deleteByQuery)}},
+			params:    byQueryParams,
+			skipped:   skippedByQueryParams,
+			rejected:  narrowingParams,
 		},
 		{
-			patterns: []string{"/{index}/_update_by_query"},
-			handlers: methods{"POST": {anyUser, withStore((*call).updateByQuery)}},
-			params:   byQueryParams,
-			skipped:  slices.Concat(skippedByQueryParams, narrowingParams, []unsimulatedParam{{name: "pipeline"}}),
+			patterns:  []string{"/{index}/_update_by_query"},
+			documents: documentsOfPath,
+			handlers:  methods{"POST": {anyUser, withStore((*call).updateByQuery)}},
+			params:    byQueryParams,
+			skipped:   slices.Concat(skippedByQueryParams, narrowingParams, []unsimulatedParam{{name: "pipeline"}}),
 		},
 	}
 }

@@ -42,8 +42,12 @@ func (c *call) checkSimulated(r *route) error {
 	if err := c.skip(skipped...); err != nil {
 		return err
 	}
-	reads := c.r.Method == http.MethodGet || c.r.Method == http.MethodHead || r.onlyReads
-	return c.checkIndexExpression(c.vars.get("index"), reads)
+	return c.checkIndexExpression(c.vars.get("index"), c.isRead(r))
+}
+
+// isRead reports whether the request is known to change nothing.
+func (c *call) isRead(r *route) bool {
+	return c.r.Method == http.MethodGet || c.r.Method == http.MethodHead || r.onlyReads
 }
 
 // checkIndexExpression returns an error if an index expression uses what wlmsim does not simulate: date

@@ -9,10 +9,25 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 )
 
-// warn sets the response's Warning header to text, in OpenSearch's format. It replaces any earlier
-// warning.
+// warn adds a Warning header to the response, unless it has one with this text.
 func (c *call) warn(text string) {
-	c.header("Warning", fmt.Sprintf("299 OpenSearch-%s-%s %+q", c.config.Version, buildHash, cut(text, maxReason/2)))
+	if !slices.Contains(c.warnings, text) {
+		c.warnings = append(c.warnings, text)
+	}
+}
+
+// writeWarnings sets one header per warning, in OpenSearch's format. The ignored parts of the request
+// share the first.
+func (c *call) writeWarnings() {
+	texts := c.warnings
+	if len(c.unevaluated) > 0 {
+		// The parts are joined with "and" because some clients split the header at commas.
+		texts = slices.Insert(texts, 0, "wlmsim did not evaluate "+strings.Join(c.unevaluated, " and "))
+	}
+	for _, text := range texts {
+		c.w.Header().Add("Warning",
+			fmt.Sprintf("299 OpenSearch-%s-%s %+q", c.config.Version, buildHash, cut(text, maxReason/2)))
+	}
 }
 
 // skip reports parts of the request that OpenSearch would evaluate and wlmsim does not. It adds them to
@@ -33,8 +48,6 @@ func (c *call) note(parts ...string) {
 	for _, part := range parts {
 		if len(c.unevaluated) < maxShown && !slices.Contains(c.unevaluated, part) {
 			c.unevaluated = append(c.unevaluated, part)
-			// The parts are joined with "and" because some clients split the header at commas.
-			c.warn("wlmsim did not evaluate " + strings.Join(c.unevaluated, " and "))
 		}
 	}
 }
