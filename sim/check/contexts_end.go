@@ -59,7 +59,7 @@ func (c *contextsEnd) Observe(e *history.Event) {
 	if idle := e.At - reader.releasedAt; !opens && reader.users == 0 && idle >= reader.keepAlive {
 		c.fail("a scroll or point in time outlived its keep-alive",
 			"%v, context %s, search %s: unused for %v, keep-alive %v, at %v",
-			key.incarnation, step.Context, e.Search, idle, reader.keepAlive, e.At)
+			key.incarnation, step.Context, e.Search, idle.String(), reader.keepAlive.String(), e.At)
 	}
 	// A search can extend the keep-alive, but never shortens it.
 	reader.keepAlive = max(reader.keepAlive, step.KeepAlive)
