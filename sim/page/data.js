@@ -14,13 +14,17 @@ async function unpack(id) {
   return new Response(new Blob([bytes]).stream().pipeThrough(new DecompressionStream('gzip'))).text();
 }
 
-// historyOf returns the events of a run with the names of its groups; null if it was left out.
+// historyOf returns the events of a run with the names of its groups; null if it was left out. Their
+// times are on the clock of the file, and so are negative while the cluster starts.
 async function historyOf(number) {
   const text = await unpack('history-' + number);
   if (text === null) return null;
   const lines = text.trimEnd().split('\n'), names = results[number - 1].names ?? {};
   const events = JSON.parse('[' + lines.slice(1).join(',') + ']');
+  const origin = Math.round((results[number - 1].timeline?.origin ?? 0) * 1e9);
   for (const e of events) {
+    e.at -= origin;
+    if (e.sent) e.sent -= origin;
     if (e.group) e.group = names[e.group] ?? e.group;
     if (e.kind === 'wlm.counted' && e.detail) e.detail = names[e.detail] ?? e.detail;
   }

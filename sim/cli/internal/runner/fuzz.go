@@ -157,6 +157,7 @@ func (z *fuzzer) runSeed(ctx context.Context, seed uint64) fuzzed {
 	// Warnings are dropped, because random scenarios deliberately contain steps that fail or have no
 	// effect.
 	r.Warnings = nil
+	r.StepRows = nil // The replay of a failed test shows them.
 	if r.Verdict != check.Passed {
 		return z.save(ctx, task, test, r)
 	}

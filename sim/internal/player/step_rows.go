@@ -1,0 +1,115 @@
+package player
+
+import (
+	"encoding"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/sim/internal/load"
+	"github.com/wlmsim/wlmsim/sim/internal/steplog"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// StepRows returns what each step has done so far. r is the run's result with all its checks, or nil if
+// the run was aborted. There are no rows if the player has no StepLog.
+func (p *Player) StepRows(r *result.Result) []result.StepRow {
+	if p.StepLog == nil {
+		return nil
+	}
+	ending := steplog.Ending{Steps: map[*scenario.Action]steplog.Summary{}, Names: p.NameReplacer()}
+	for _, a := range p.StepLog.Actions() {
+		// Some faults only record their effect when they end, which those of an aborted run have not.
+		summary := steplog.Summary{Text: p.rowText(a), NoEffect: r != nil && !p.EffectOf(a).WasHit()}
+		p.verdicts.mu.Lock()
+		for _, one := range p.verdicts.of[p.script.byAction[a]] {
+			summary.Expectations = append(summary.Expectations, one.result())
+		}
+		p.verdicts.mu.Unlock()
+		ending.Steps[a] = summary
+	}
+	if r == nil {
+		return p.StepLog.Rows(ending)
+	}
+	ending.Checks = r.Checks
+	for i := range p.script.file.Steps {
+		a := &p.script.file.Steps[i].Action
+		if _, started := ending.Steps[a]; !started {
+			ending.Unstarted = append(ending.Unstarted, a)
+			ending.Steps[a] = steplog.Summary{Text: p.rowText(a)}
+		}
+	}
+	return p.StepLog.Rows(ending)
+}
+
+// rowText describes a step in the file's words, with the keys that tell it from similar steps.
+func (p *Player) rowText(a *scenario.Action) string {
+	words := []string{changeText(a)}
+	addIf := func(set bool, format string, args ...any) {
+		if set {
+			words = append(words, fmt.Sprintf(format, args...))
+		}
+	}
+	switch {
+	case a.Search != nil:
+		addIf(a.Search.User != "", "as %s", a.Search.User)
+	case a.Delay != nil:
+		words = append(words, "on "+a.Delay.Node)
+		addIf(a.Delay.By != nil, "by %v", written{a.Delay.By})
+		addIf(a.Delay.Only != "", "only %s", a.Delay.Only)
+	case a.Fail != nil:
+		words = append(words, "on "+a.Fail.Node)
+	case a.Link != nil:
+		addIf(a.Link.Loss > 0, "loss=%v", a.Link.Loss)
+		addIf(a.Link.Latency != nil, "latency=%v", written{a.Link.Latency})
+		addIf(a.Link.OneWay, "one_way")
+	case a.Crash != nil:
+		addIf(a.Crash.Disk == "lost", "disk=lost")
+	case a.Clock != nil:
+		words = append(words, fmt.Sprintf("by %v", written{a.Clock.By}))
+	case a.Name() == "expect" && len(a.Expect) > 0:
+		words = append(words, strings.Fields(string(a.Expect[0]))...)
+		addIf(len(a.Expect) > 1, "(and %d more)", len(a.Expect)-1)
+	}
+	// Limits and counters are per node, so the node of a search or of get_stats always matters.
+	if r := a.Request(); r != nil {
+		addIf(a.Search != nil || a.GetStats != nil || r.Via != p.defaultVia(), "via %s", r.Via)
+	}
+	return strings.Join(words, " ")
+}
+
+// written prints a value as a scenario writes it.
+type written struct{ encoding.TextMarshaler }
+
+func (w written) String() string {
+	text, _ := w.MarshalText() // Times and their ranges always encode.
+	return string(text)
+}
+
+// defaultVia returns the node that receives the requests which name none.
+func (p *Player) defaultVia() string {
+	if p.script.file.Cluster.Coordinators > 0 {
+		return "c1"
+	}
+	return "m1"
+}
+
+// logMultiSearch adds the items of a multi-search to the row of its step.
+func (p *Player) logMultiSearch(a *scenario.Action, answer *scenario.MultiAnswer, reply load.Reply) {
+	if p.StepLog == nil {
+		return
+	}
+	responses := slices.Repeat([]load.Response{{Status: answer.Status}}, len(answer.Items))
+	if decoded := reply.Response(); decoded.Status == answer.Status && decoded.Items != nil {
+		copy(responses, *decoded.Items)
+	}
+	var items []steplog.SearchResponse
+	for i, item := range answer.Items {
+		items = append(items, steplog.SearchResponse{
+			SearchAnswer: scenario.SearchAnswer(item),
+			Outcome:      responses[i].Outcome(),
+		})
+	}
+	p.StepLog.Searched(a, items...)
+}

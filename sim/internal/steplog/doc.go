@@ -1,0 +1,21 @@
+// Package steplog collects what each step of a run did, for the table that a replay prints. Start
+// reading at [Log].
+//
+//	log := steplog.New()
+//	log.Start()              // at time 0 of the file
+//	log.Started(action, at)  // for each repetition of a step
+//	log.Observe(&event)      // for each event of the run, in order
+//	log.Responded(action, answer)
+//	rows := log.Rows(ending)
+//
+// A client's response gives a row its status and the cause of a 429. The nodes' events add what no
+// response has: the permit, the holders of a full bucket, where a 429 was counted, and the registration
+// lags. If a run has no events, as on real OpenSearch nodes, the rows omit those facts.
+//
+// No event is stored. A finished repetition is added to the count of those with the same result, so
+// the memory depends on the distinct results and on the searches in flight. The log starts no
+// goroutine or timer and draws no random number, so it does not change a run.
+//
+// The owner of a shared bucket reports no event when it denies a permit. Unless the same searches
+// filled the bucket from the request to its response, a row names all who held a permit in between.
+package steplog

@@ -1,0 +1,154 @@
+package steplog
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// Log collects the results of a run's steps. It is safe for concurrent use. A nil Log ignores what it
+// is told.
+type Log struct {
+	mu   sync.Mutex
+	zero time.Time // time 0 of the file; zero while the cluster starts
+	// lastPosition numbers the steps and both ends of each lag. Many have the same time, so their order
+	// in the table comes from these numbers.
+	lastPosition int
+	healing      bool
+
+	steps    []*step // in the order of their first starts
+	byAction map[*scenario.Action]*step
+	byFault  map[*scenario.Lasting]*step
+	bySearch map[string]*step // by the search's ID
+
+	searches map[string]*search // in flight, by their names in events
+	permits  permits
+	lags     lags
+	ended    map[string]int // each node's latest incarnation that has crashed or stopped
+}
+
+// moment is a time of the file, and a position in the table.
+type moment struct {
+	at       time.Duration
+	position int
+}
+
+// step is what is known of one step, over all its repetitions.
+type step struct {
+	moment
+	action *scenario.Action // nil for a call of a Go test that is no step of the language
+	call   string           // description of such a call
+	starts int
+
+	inFlight int // requests without a response
+	tallies  tallies
+	answered []*search // searches whose events are complete, until their client reports the response
+
+	targets      []string // nodes on which a fault was injected
+	activeFaults int
+	faultEnded   time.Duration
+}
+
+// New returns an empty log.
+func New() *Log {
+	return &Log{
+		byAction: map[*scenario.Action]*step{},
+		byFault:  map[*scenario.Lasting]*step{},
+		bySearch: map[string]*step{},
+		searches: map[string]*search{},
+		permits:  newPermits(),
+		lags:     newLags(),
+		ended:    map[string]int{},
+	}
+}
+
+// update makes a change under the lock, unless the log is nil.
+func (l *Log) update(change func()) {
+	if l == nil {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	change()
+}
+
+// Start makes the present time 0 of the file.
+func (l *Log) Start() { l.update(func() { l.zero = time.Now() }) }
+
+// nowLocked returns the present, with a position after all earlier ones.
+func (l *Log) nowLocked() moment {
+	l.lastPosition++
+	if l.zero.IsZero() {
+		return moment{0, l.lastPosition}
+	}
+	return moment{time.Since(l.zero), l.lastPosition}
+}
+
+// Started records that a step, or a repetition of it, is about to start. at is when it was due.
+func (l *Log) Started(a *scenario.Action, at time.Duration) {
+	l.update(func() {
+		s := l.byAction[a]
+		if s == nil {
+			s = &step{moment: moment{at, l.nowLocked().position}, action: a}
+			l.addLocked(s)
+		}
+		s.starts++
+		if a.Request() != nil || a.Join != nil {
+			s.inFlight++
+		}
+	})
+}
+
+func (l *Log) addLocked(s *step) {
+	l.steps = append(l.steps, s)
+	l.byAction[s.action] = s
+	if fault := s.action.Lasting(); fault != nil {
+		l.byFault[fault] = s
+	}
+	if search := s.action.Search; search != nil {
+		l.bySearch[search.ID] = s
+	}
+}
+
+// Impossible records that what [Log.Started] has announced could not be carried out.
+func (l *Log) Impossible(a *scenario.Action, why error) {
+	l.update(func() {
+		s := l.byAction[a]
+		s.inFlight--
+		s.tallies.add(repetition{kind: kind{status: notStarted}, at: l.nowLocked().at, detail: why.Error()})
+	})
+}
+
+// Called adds a row without a result for a call of a Go test, such as "hold applier.published on d1".
+func (l *Log) Called(description string) {
+	l.update(func() { l.steps = append(l.steps, &step{moment: l.nowLocked(), call: description}) })
+}
+
+// FaultBegan records that a step has injected a fault. A step injects one for each node that it affects.
+func (l *Log) FaultBegan(of *scenario.Lasting, fault history.Fault) {
+	l.update(func() {
+		s := l.byFault[of]
+		s.activeFaults++
+		if target := string(fault.Nodes); !slices.Contains(s.targets, target) {
+			s.targets = append(s.targets, target)
+		}
+	})
+}
+
+// Healing records that the run is over, and is about to end the remaining faults.
+func (l *Log) Healing() { l.update(func() { l.healing = true }) }
+
+// FaultEnded records the end of a fault.
+func (l *Log) FaultEnded(of *scenario.Lasting) {
+	l.update(func() {
+		if l.healing && of.For == 0 {
+			return // The scenario has not ended the fault, so its row says "until the end".
+		}
+		s := l.byFault[of]
+		s.activeFaults--
+		s.faultEnded = l.nowLocked().at
+	})
+}

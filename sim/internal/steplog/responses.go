@@ -1,0 +1,145 @@
+package steplog
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+
+	"github.com/wlmsim/wlmsim/internal/groupstats"
+	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/sim/internal/outcome"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// Responded records the response to a request other than a search. answer is what expectations read.
+func (l *Log) Responded(a *scenario.Action, answer any) {
+	l.update(func() {
+		response, content := contentOf(answer)
+		r := l.repetitionLocked(a, response)
+		if response.Status == http.StatusOK {
+			r.detail = content
+		}
+		l.byAction[a].inFlight--
+		l.byAction[a].tallies.add(r)
+	})
+}
+
+// contentOf returns the part that all responses have, and what a read has found.
+func contentOf(answer any) (scenario.Answer, string) {
+	switch r := answer.(type) {
+	case scenario.GroupsAnswer:
+		return r.Answer, "found " + cmp.Or(safetext.List(r.Groups, maxNames), "no group")
+	case scenario.StatsAnswer:
+		var counters []string
+		for _, c := range groupstats.Of(r.Stats) {
+			if c.Value > 0 {
+				counters = append(counters, fmt.Sprintf("%s %d", c.Name, c.Value))
+			}
+		}
+		return r.Answer, join(counters...)
+	case scenario.PointAnswer:
+		if !r.Successful {
+			return r.Answer, "not on all shards"
+		}
+		return r.Answer, ""
+	}
+	return answer.(scenario.Answer), ""
+}
+
+func (l *Log) repetitionLocked(a *scenario.Action, response scenario.Answer) repetition {
+	r := repetition{at: l.nowLocked().at - response.Took, took: response.Took}
+	r.status = strconv.Itoa(response.Status)
+	if response.Status == 0 {
+		r.status, r.whyNone = "no response", response.Error.Reason
+		return r
+	}
+	r.detail = cmp.Or(response.Error.Reason, response.Error.Type)
+	if request := a.Request(); request != nil && request.Via == scenario.Leader {
+		r.node = response.Node
+	}
+	return r
+}
+
+// SearchResponse is the response to a search, or to one item of a multi-search.
+type SearchResponse struct {
+	scenario.SearchAnswer
+	Name    string // of the search in events; "" for an item
+	Outcome outcome.Outcome
+}
+
+// Searched records the response to a search step: one for a search, or all items of a multi-search. The
+// log must have observed their last events.
+func (l *Log) Searched(a *scenario.Action, responses ...SearchResponse) {
+	l.update(func() {
+		s := l.byAction[a]
+		s.inFlight--
+		for _, response := range responses {
+			r := l.repetitionLocked(a, response.Answer)
+			if cause := causeOf(response.Outcome); cause != "" {
+				r.status, r.detail = r.status+" "+cause, ""
+			}
+			if response.Permit {
+				r.permit = "permit"
+			}
+			if events := s.takeEvents(&response); events != nil {
+				events.describe(&r)
+			}
+			if response.Status == http.StatusOK {
+				r.facts = join(r.facts, response.shortcomings())
+			}
+			s.tallies.add(r)
+		}
+		if s.inFlight == 0 {
+			s.answered = nil // These are items of multi-searches whose responses were lost.
+		}
+	})
+}
+
+// takeEvents removes and returns what the nodes have reported of a search, or returns nil.
+//
+// The items of a multi-search get their names from the node, so the client does not know them. Any item
+// that has ended in the same way will do, since the row sums them all.
+func (s *step) takeEvents(response *SearchResponse) *search {
+	throttled := isPartOf(response.Outcome, outcome.Metrics.Throttled)
+	for i, one := range s.answered {
+		alike := one.status == response.Status && one.endedThrottled() == throttled
+		if one.name == response.Name || response.Name == "" && alike {
+			s.answered = slices.Delete(s.answered, i, i+1)
+			return one
+		}
+	}
+	return nil
+}
+
+func isPartOf(o outcome.Outcome, metric outcome.Metric) bool {
+	var counts outcome.Counts
+	counts.By[o] = 1
+	return metric.Of(counts) > 0
+}
+
+// causeOf returns the cause of a 429 as the tables of loads name it, or "" if the outcome has none.
+func causeOf(o outcome.Outcome) string {
+	for _, cause := range outcome.Causes() {
+		if isPartOf(o, cause) && cause.Name != outcome.Metrics.OtherCause.Name {
+			return cause.Label
+		}
+	}
+	return ""
+}
+
+// shortcomings returns the clauses for a search that was served, but not in full.
+func (r *SearchResponse) shortcomings() string {
+	var clauses []string
+	if r.Shards.Successful < r.Shards.Total {
+		clauses = append(clauses, fmt.Sprintf("only %d of %d shards", r.Shards.Successful, r.Shards.Total))
+	}
+	if r.Clusters.Skipped > 0 {
+		clauses = append(clauses, safetext.Count(r.Clusters.Skipped, "cluster")+" skipped")
+	}
+	if r.TimedOut {
+		clauses = append(clauses, "timed out")
+	}
+	return join(clauses...)
+}

@@ -1,0 +1,177 @@
+package steplog
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/wlmsim/wlmsim/internal/filetime"
+	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// Ending is what a run knows of its steps only at its end.
+type Ending struct {
+	// Unstarted has the steps that were due, but never started.
+	Unstarted []*scenario.Action
+	Steps     map[*scenario.Action]Summary // for [Log.Actions] and Unstarted
+	Checks    []result.Check               // all of the run
+	Names     *strings.Replacer            // replaces the IDs of groups
+}
+
+// Summary describes a step, and says how it was judged.
+type Summary struct {
+	Text         string
+	NoEffect     bool
+	Expectations []check.Result
+}
+
+// Aborted is the error of a run that has ended without a result. It has the rows up to that moment.
+type Aborted struct {
+	Err  error
+	Rows []result.StepRow
+}
+
+// Error returns the text of Err alone.
+func (a *Aborted) Error() string { return a.Err.Error() }
+
+// Unwrap returns Err.
+func (a *Aborted) Unwrap() error { return a.Err }
+
+// Actions returns the steps that have started.
+func (l *Log) Actions() (all []*scenario.Action) {
+	l.update(func() {
+		for _, s := range l.steps {
+			if s.action != nil {
+				all = append(all, s.action)
+			}
+		}
+	})
+	return all
+}
+
+// row is a row of the result, with what is needed to sort the rows and to find the first failure.
+type row struct {
+	result.StepRow
+	moment
+	id           string
+	unsuccessful bool // Some response had another status than 200.
+}
+
+func rowAt(m moment, action string) row {
+	return row{StepRow: result.StepRow{At: new(m.at.Seconds()), Action: action}, moment: m}
+}
+
+// Rows returns the rows of the steps and lags, in the order in which they began.
+func (l *Log) Rows(e Ending) (all []result.StepRow) {
+	var rows []row
+	l.update(func() {
+		rows = l.lags.rows()
+		for _, s := range l.steps {
+			rows = append(rows, s.row(e.Steps[s.action]))
+		}
+	})
+	slices.SortFunc(rows, func(a, b row) int { return cmp.Compare(a.position, b.position) })
+	for _, a := range e.Unstarted {
+		unstarted := result.StepRow{Action: e.Steps[a].Text, Results: []string{notStarted}, Unmet: true}
+		rows = append(rows, row{StepRow: unstarted})
+	}
+	first := firstFailure(rows, e.Checks)
+	for i, r := range rows {
+		r.FirstFailure = i == first
+		for k, text := range r.Results {
+			r.Results[k] = e.Names.Replace(text)
+		}
+		all = append(all, r.StepRow)
+	}
+	return all
+}
+
+func (s *step) row(summary Summary) row {
+	if s.action == nil {
+		return rowAt(s.moment, s.call)
+	}
+	r := rowAt(s.moment, summary.Text+times(s.starts))
+	r.id = s.action.ID()
+	r.unsuccessful = s.tallies.any(func(status string) bool { return status != statusOK })
+	r.Unmet = s.tallies.any(func(status string) bool { return status == notStarted })
+	r.Results = s.tallies.describe(s.starts > 1)
+
+	verdict := check.Passed
+	for _, c := range summary.Expectations {
+		verdict = check.Worst(verdict, c.Verdict)
+	}
+	r.Unmet = r.Unmet || verdict != check.Passed
+	switch {
+	case s.action.Name() == "expect":
+		r.Results = []string{string(verdict)}
+	case s.inFlight > 0 && s.starts > 1:
+		r.Results = append(r.Results, fmt.Sprintf("%d× no response yet", s.inFlight))
+	case s.inFlight > 0:
+		r.Results = []string{"no response yet"}
+	case len(s.targets) > 0:
+		r.Results = append(r.Results, s.describeFault(summary))
+	case len(r.Results) > 0:
+	case summary.NoEffect:
+		r.Results = []string{"no effect"}
+	default:
+		r.Results = []string{"done"}
+	}
+	return r
+}
+
+// describeFault says when a fault ended. If the step chooses its node by role, it also says which one it hit.
+func (s *step) describeFault(summary Summary) string {
+	text := "until " + filetime.Format(s.faultEnded)
+	if s.activeFaults > 0 {
+		text = "until the end"
+	} else if s.starts > 1 {
+		text = "the last " + text
+	}
+	if strings.Contains(summary.Text, scenario.Leader) || strings.Contains(summary.Text, "owner of ") {
+		text = join("hit "+strings.ReplaceAll(safetext.List(s.targets, maxNames), "|", " | "), text)
+	}
+	if summary.NoEffect {
+		return join(text, "no effect")
+	}
+	return text
+}
+
+// A check that belongs to no step can still point to one: an invariant's message has the time of the
+// violation, and that of a final expectation has the responses that it has read, as in "first.status".
+var (
+	mentionedTime     = regexp.MustCompile(`\bat (\d[\d.hm]*s)\b`)
+	mentionedResponse = regexp.MustCompile(`(?:^|[^.\w])(\w+)\.[a-z]`)
+)
+
+// firstFailure returns the index of the earliest row that has to do with a check that did not pass. If
+// there is none, it is that of the first unsuccessful request, or else -1.
+func firstFailure(rows []row, checks []result.Check) int {
+	ids := map[string]bool{}
+	var violations []time.Duration
+	for _, c := range checks {
+		if check.Worst(c.Verdict) == check.Passed {
+			continue
+		}
+		when := mentionedTime.FindStringSubmatch(c.Message)
+		if when == nil {
+			for _, match := range mentionedResponse.FindAllStringSubmatch(c.Message, -1) {
+				ids[match[1]] = true
+			}
+		} else if at, err := time.ParseDuration(when[1]); err == nil && !c.FromScenario() {
+			violations = append(violations, at)
+		}
+	}
+	for i, r := range rows {
+		lastBeforeViolation := len(violations) > 0 && (i == len(rows)-1 || rows[i+1].at > slices.Min(violations))
+		if r.Unmet || ids[r.id] || lastBeforeViolation {
+			return i
+		}
+	}
+	return slices.IndexFunc(rows, func(r row) bool { return r.unsuccessful })
+}

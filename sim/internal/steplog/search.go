@@ -1,0 +1,164 @@
+package steplog
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// search is what the nodes have reported of one search of a step, or of one item of a multi-search.
+type search struct {
+	name   string
+	step   *step
+	status int
+	// admissions has the search's own admission, and then those of its nested and remote searches.
+	admissions []*admission
+}
+
+// admission is what one coordinator has decided about a search.
+type admission struct {
+	name, group string
+	lag         *lag // in which it was decided or counted, or nil
+	limited     bool // The group had a limit in the state that the search has read.
+
+	permit      string // "permit" or "shared permit", if it has acquired one
+	held, limit int    // of that permit's bucket
+
+	// triedBucket is the local bucket, from the attempt to acquire a permit until that has failed.
+	triedBucket          localBucket
+	triedLimit           int
+	holders              []string // one clause for each bucket that was full
+	throttled, monitored bool
+	miscounted           string // clause for a 429 that was not counted on the group
+}
+
+// observe reads an event of the search or of one of its parts. current is the node's lag, or nil.
+func (s *search) observe(e *history.Event, p *permits, current *lag) {
+	if probe.Step(e.Kind) == probe.CoordinatorRead {
+		limited := e.Limit+e.Values.SharedLimit > 0
+		s.admissions = append(s.admissions, &admission{name: e.Search, group: e.Group, lag: current, limited: limited})
+	} else if i := slices.IndexFunc(s.admissions, func(a *admission) bool { return a.name == e.Search }); i >= 0 {
+		s.admissions[i].observe(e, p, current)
+	}
+}
+
+func (a *admission) observe(e *history.Event, p *permits, current *lag) {
+	switch probe.Step(e.Kind) {
+	case probe.AcquireBegin:
+		a.triedBucket, a.triedLimit = localBucket{e.Node, e.Bucket}, e.Limit
+	case probe.Acquired:
+		a.permit, a.held, a.limit = "permit", e.Held, e.Limit
+	case probe.AcquireRollback:
+		a.localBucketWasFull(p)
+	case probe.SharedAsk:
+		a.localBucketWasFull(p)
+		p.requested(e)
+	case probe.SharedGrant:
+		// A late grant can be for an earlier repetition that had the same name, and has stopped waiting.
+		if a.permit == "" {
+			a.held, a.limit = e.Held, e.Limit
+		}
+	case probe.SharedAnswered:
+		switch held := p.answered(e); e.Detail {
+		case wlm.SharedGranted:
+			a.permit = "shared permit"
+		case wlm.SharedFull:
+			a.holders = append(a.holders, describeHolders(held, e.Limit, "shared permit"))
+		}
+	case probe.Observed:
+		a.localBucketWasFull(p)
+		a.monitored = true
+	case probe.Rejected:
+		a.localBucketWasFull(p)
+		a.throttled = true
+	case probe.Counted:
+		a.lag = cmp.Or(a.lag, current)
+		if e.Detail == "" {
+			a.miscounted = "not counted in total_throttled"
+		} else if e.Detail != e.Group {
+			a.miscounted = "counted on " + e.Detail
+		}
+	}
+}
+
+// localBucketWasFull notes the holders at the first event after a failed attempt. By the time of the 429
+// they may have ended, since a request for a shared permit can come in between.
+func (a *admission) localBucketWasFull(p *permits) {
+	if a.triedLimit > 0 {
+		a.holders = append(a.holders, describeHolders(p.local[a.triedBucket], a.triedLimit, "permit"))
+		a.triedLimit = 0
+	}
+}
+
+// endedThrottled reports whether the search got a 429 because it, or a part of it, got no permit.
+func (s *search) endedThrottled() bool {
+	isThrottled := func(a *admission) bool { return a.throttled }
+	return s.status == http.StatusTooManyRequests && slices.ContainsFunc(s.admissions, isThrottled)
+}
+
+// describe adds what the nodes have reported to the result that the client has seen.
+func (s *search) describe(r *repetition) {
+	if len(s.admissions) == 0 {
+		return
+	}
+	own := s.admissions[0]
+	if own.permit != "" {
+		r.permit, r.held, r.bucket = own.permit, own.held, own.describeBucket()
+	}
+	clauses := own.whyNoPermit(s.status == http.StatusOK)
+	for _, part := range s.admissions[1:] {
+		if clause := part.describePart(); !slices.Contains(clauses, clause) {
+			clauses = append(clauses, clause)
+		}
+	}
+	// A row stands where its step first started, so a bracket says nothing about a later lag.
+	if own.lag != nil && own.lag.from.position > s.step.position {
+		clauses = append(clauses, "in the lag")
+	}
+	r.facts = join(clauses...)
+}
+
+func (a *admission) describeBucket() string { return fmt.Sprintf("of %d in %s", a.limit, a.group) }
+
+// whyNoPermit returns the clauses for a search that has acquired no permit.
+func (a *admission) whyNoPermit(served bool) []string {
+	switch {
+	case a.permit != "":
+		return nil
+	case a.throttled && served:
+		return []string{"over the limit, but admitted", join(a.holders...), a.miscounted}
+	case a.throttled:
+		return []string{join(a.holders...), a.miscounted}
+	case a.monitored:
+		return []string{"no permit: " + a.group + " only monitors", join(a.holders...)}
+	case !served: // It may have failed before it reached the throttle.
+		return nil
+	case a.limited:
+		return []string{"no permit: limit of " + a.group + " not applied"}
+	case a.group == "" || a.group == cluster.DefaultGroupID:
+		return []string{"no group"}
+	}
+	return []string{"no limit in " + a.group}
+}
+
+// describePart returns the clauses for a nested or remote search that was throttled or held a permit.
+func (a *admission) describePart() string {
+	where := "in a nested search"
+	if _, alias, remote := strings.Cut(a.name, "@"); remote {
+		where = "on " + alias
+	}
+	switch {
+	case a.throttled:
+		return join("throttled "+where, join(a.holders...), a.miscounted)
+	case a.permit != "":
+		return fmt.Sprintf("%s of %s %s", a.permit, a.group, where)
+	}
+	return ""
+}

@@ -1,0 +1,149 @@
+package steplog
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/wlmsim/wlmsim/internal/filetime"
+)
+
+// These are values of [kind.status].
+const (
+	statusOK   = "200"
+	notStarted = "not started"
+)
+
+// notableWait is the time from which a row says how long a response took. A healthy cluster needs less.
+const notableWait = 100 * time.Millisecond
+
+// kind is what repetitions must have in common to be counted as one result.
+type kind struct {
+	status         string // such as "429 node limit"
+	whyNone        string // reason for the lack of a response
+	node           string // that received a request for the leader
+	permit, bucket string // the words around the permit's number, such as "permit" and "of 2 in g"
+	facts          string // further clauses
+}
+
+// repetition is the result of one start of a step, or of one item of a multi-search.
+type repetition struct {
+	kind
+	at, took time.Duration
+	held     int    // permits in the bucket, including its own; 0 if unknown
+	detail   string // content of the response, which may differ every time
+}
+
+// tally sums the repetitions of one kind.
+type tally struct {
+	kind
+	count               int
+	first               time.Duration
+	fastest, slowest    time.Duration
+	leastHeld, mostHeld int
+	lastDetail          string
+	detailVaries        bool
+}
+
+// tallies has the distinct results of a step. The zero value has none.
+type tallies struct {
+	all    []*tally
+	byKind map[kind]*tally
+}
+
+func (ts *tallies) add(r repetition) {
+	t := ts.byKind[r.kind]
+	if t == nil {
+		t = &tally{kind: r.kind, first: r.at, fastest: r.took, leastHeld: r.held, lastDetail: r.detail}
+		if ts.byKind == nil {
+			ts.byKind = map[kind]*tally{}
+		}
+		ts.byKind[r.kind] = t
+		ts.all = append(ts.all, t)
+	}
+	t.count++
+	t.first = min(t.first, r.at)
+	t.fastest, t.slowest = min(t.fastest, r.took), max(t.slowest, r.took)
+	t.leastHeld, t.mostHeld = min(t.leastHeld, r.held), max(t.mostHeld, r.held)
+	t.detailVaries = t.detailVaries || r.detail != t.lastDetail
+	t.lastDetail = r.detail
+}
+
+func (ts *tallies) any(matches func(status string) bool) bool {
+	return slices.ContainsFunc(ts.all, func(t *tally) bool { return matches(t.status) })
+}
+
+// describe returns a text for each result, the earliest first. If the step was repeated, each result
+// but the earliest says when it first occurred.
+func (ts *tallies) describe(repeated bool) (texts []string) {
+	slices.SortStableFunc(ts.all, func(a, b *tally) int { return cmp.Compare(a.first, b.first) })
+	for i, t := range ts.all {
+		head := t.status
+		if repeated || t.count > 1 || len(ts.all) > 1 {
+			head = fmt.Sprintf("%d× %s", t.count, head)
+		}
+		if t.node != "" {
+			head += " from " + t.node
+		}
+		if t.slowest >= notableWait {
+			head += " after " + span(roughly(t.fastest), roughly(t.slowest))
+		}
+		switch {
+		case !repeated || i == 0:
+		case t.count == 1:
+			head += ", at " + filetime.Format(t.first)
+		default:
+			head += ", first at " + filetime.Format(t.first)
+		}
+		texts = append(texts, join(head, t.whyNone, t.describePermit(), t.facts, t.describeDetail()))
+	}
+	return texts
+}
+
+func (t *tally) describePermit() string {
+	if t.leastHeld == 0 {
+		return t.permit
+	}
+	return t.permit + " " + span(t.leastHeld, t.mostHeld) + " " + t.bucket
+}
+
+func (t *tally) describeDetail() string {
+	if t.detailVaries && t.lastDetail != "" {
+		return "last: " + t.lastDetail
+	}
+	return t.lastDetail
+}
+
+// span returns a range as scenarios write it, or its only value.
+func span[T comparable](least, most T) string {
+	if least == most {
+		return fmt.Sprint(least)
+	}
+	return fmt.Sprintf("%v..%v", least, most)
+}
+
+// roughly rounds a response time, so that the network's milliseconds do not obscure a service time.
+func roughly(d time.Duration) time.Duration {
+	switch {
+	case d >= time.Second:
+		return d.Round(100 * time.Millisecond)
+	case d >= notableWait:
+		return d.Round(10 * time.Millisecond)
+	}
+	return d.Round(time.Millisecond)
+}
+
+// join puts the clauses that are not empty into one text.
+func join(clauses ...string) string {
+	return strings.Join(slices.DeleteFunc(slices.Clone(clauses), func(c string) bool { return c == "" }), "; ")
+}
+
+// times returns a suffix such as " ×3", or "" for what happened once.
+func times(n int) string {
+	if n < 2 {
+		return ""
+	}
+	return fmt.Sprintf(" ×%d", n)
+}

@@ -1,0 +1,219 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/wlmsim/wlmsim/internal/filetime"
+	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/columns"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+const (
+	// stepsWidth is the width of the table of steps if there is no terminal.
+	stepsWidth = 80
+	// These many lines of the table fit a screen of 24 rows, with the verdict and with a failed check.
+	passedTableLines = 21
+	failedTableLines = 16
+	// alignedTableLines is the length up to which a table has even columns, also if that costs lines.
+	alignedTableLines = 14
+	// maxClause is the width at which an error's reason is cut, unless the report is verbose.
+	maxClause = 76
+	// maxStepResults is how many distinct results of one step are shown, unless the report is verbose.
+	maxStepResults = 5
+	// minResultWidth keeps the results readable in a very narrow terminal.
+	minResultWidth = 20
+)
+
+// stepCells has the texts of one row of the table of steps.
+type stepCells struct {
+	at, action string
+	results    []string
+	// bracket precedes the action if the row is part of a registration lag, and bracketBelow precedes
+	// the row's further lines.
+	bracket, bracketBelow string
+}
+
+// stepRows writes what each step of a run did. Of a long table it writes only the rows around the
+// first failure, unless the report is verbose. hint then says how to see the others.
+func (p *printer) stepRows(r *result.Result, hint string) {
+	rows := r.StepRows
+	if len(rows) == 0 {
+		return
+	}
+	cells := p.stepCellsOf(rows)
+	from, to := 0, len(rows)
+	room := failedTableLines
+	if r.Verdict == check.Passed {
+		room = passedTableLines
+	}
+	if !p.Verbose && (len(rows) > room || len(p.stepLines(cells)) > room) {
+		failure := slices.IndexFunc(rows, func(r result.StepRow) bool { return r.FirstFailure })
+		from, to = p.rowsAround(cells, max(failure, 0), room-2) // Two lines say what is left out.
+	}
+	lines := p.stepLines(cells[from:to])
+	if from > 0 {
+		lines = slices.Insert(lines, 1, "  ... "+safetext.Count(from, "earlier row")+hint)
+	}
+	if to < len(rows) {
+		lines = append(lines, "  ... "+safetext.Count(len(rows)-to, "later row")+hint)
+	}
+	for _, line := range lines {
+		fmt.Fprintln(p, line)
+	}
+}
+
+// rowsAround returns the range of rows that a shortened table shows. It takes two earlier rows for each
+// later one, because the cause of a failure comes before it.
+func (p *printer) rowsAround(cells []stepCells, failure, room int) (from, to int) {
+	from, to = failure, failure+1
+	for to-from < len(cells) {
+		nextFrom, nextTo := from-1, to
+		if from == 0 || to < len(cells) && (to-from)%3 == 0 {
+			nextFrom, nextTo = from, to+1
+		}
+		if len(p.stepLines(cells[nextFrom:nextTo])) > room {
+			break
+		}
+		from, to = nextFrom, nextTo
+	}
+	return from, to
+}
+
+func (p *printer) stepCellsOf(rows []result.StepRow) (all []stepCells) {
+	lags := 0
+	for _, r := range rows {
+		c := stepCells{at: absent, action: clean(r.Action), bracket: lagBracket(lags, lags+r.Lag)}
+		lags += r.Lag
+		c.bracketBelow = lagBracket(lags, lags)
+		if r.At != nil {
+			c.at = filetime.Format(time.Duration(*r.At * float64(time.Second)))
+		}
+		if r.Unmet {
+			c.action = "✕ " + c.action
+		}
+		for _, text := range r.Results {
+			c.results = append(c.results, p.cutClauses(clean(text)))
+		}
+		if more := len(c.results) - maxStepResults; more > 1 && !p.Verbose {
+			c.results = append(c.results[:maxStepResults], fmt.Sprintf("and %d more results", more))
+		}
+		all = append(all, c)
+	}
+	return all
+}
+
+// cutClauses shortens each clause of a result to maxClause, unless the report is verbose.
+func (p *printer) cutClauses(text string) string {
+	clauses := strings.Split(text, "; ")
+	for i, clause := range clauses {
+		if lines := columns.Wrap(clause, maxClause); len(lines) > 1 && !p.Verbose {
+			clauses[i] = lines[0] + " ..."
+		}
+	}
+	return strings.Join(clauses, "; ")
+}
+
+// lagBracket returns the piece of the bracket for a row, given how many nodes lag before and after it.
+func lagBracket(before, after int) string {
+	switch {
+	case before == 0 && after == 0:
+		return ""
+	case before == 0:
+		return "┌ "
+	case after == 0:
+		return "└ "
+	case before != after:
+		return "├ "
+	}
+	return "│ "
+}
+
+// stepLines lays out rows below a heading. The results need more than half of the width, so an action
+// that is too long for the rest does not widen its column; see [stepCells.lines].
+func (p *printer) stepLines(rows []stepCells) (lines []string) {
+	rows = append([]stepCells{{at: "at", action: "step", results: []string{"result"}}}, rows...)
+	width := cmp.Or(p.Width, stepsWidth)
+	var actionWidths []int
+	for _, c := range rows {
+		if own := columns.Width(c.bracket + c.action); own <= width*2/5 || actionWidths == nil {
+			actionWidths = append(actionWidths, own)
+		}
+	}
+	slices.Sort(actionWidths)
+	lines = alignSteps(rows, slices.Max(actionWidths), width)
+	if len(lines) <= alignedTableLines || p.Verbose {
+		return lines
+	}
+	// To save lines, up to a third of the actions may reach into the column of the results.
+	if narrow := alignSteps(rows, actionWidths[len(actionWidths)*2/3], width); len(narrow) < len(lines) {
+		return narrow
+	}
+	return lines
+}
+
+func alignSteps(rows []stepCells, actionWidth, width int) (lines []string) {
+	atWidth := 0
+	for _, c := range rows {
+		atWidth = max(atWidth, columns.Width(c.at))
+	}
+	margin := atWidth + 2*columns.Gap
+	for _, c := range rows {
+		at := "  " + c.at
+		for _, line := range c.lines(actionWidth+columns.Gap, width-margin) {
+			lines = append(lines, columns.Pad(at, margin)+line)
+			at = ""
+		}
+	}
+	return lines
+}
+
+// lines returns the action, with the results from a column on. If the action reaches into that column,
+// the first result follows it if there is room, and otherwise starts on the next line.
+func (c *stepCells) lines(column, width int) (lines []string) {
+	bracket := c.bracket
+	for _, line := range columns.Wrap(c.action, width-columns.Width(c.bracketBelow+"  ")) {
+		lines = append(lines, bracket+line)
+		bracket = c.bracketBelow + "  "
+	}
+	// With several results, the further lines of each are indented, to show where the next one begins.
+	indent := ""
+	if len(c.results) > 1 {
+		indent = "  "
+	}
+	var results []string
+	for _, text := range c.results {
+		results = append(results, wrapClauses(text, indent, max(width-column, minResultWidth))...)
+	}
+	for i, text := range results {
+		last := len(lines) - 1
+		if beside := columns.Pad(lines[last]+"  ", column) + text; i == 0 && columns.Width(beside) <= width {
+			lines[last] = beside
+		} else {
+			lines = append(lines, columns.Pad(c.bracketBelow, column)+text)
+		}
+	}
+	return lines
+}
+
+// wrapClauses breaks a text at its semicolons, and within a clause only if that is too long for a line.
+func wrapClauses(text, indent string, width int) (lines []string) {
+	for clause := range strings.SplitSeq(text, "; ") {
+		if last := len(lines) - 1; last >= 0 && columns.Width(lines[last]+"; "+clause) <= width {
+			lines[last] += "; " + clause
+			continue
+		}
+		for _, line := range columns.Wrap(clause, width-len(indent)) {
+			if len(lines) > 0 {
+				line = indent + line
+			}
+			lines = append(lines, line)
+		}
+	}
+	return lines
+}

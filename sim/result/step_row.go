@@ -1,0 +1,14 @@
+package result
+
+// StepRow says what one step of a run did, with all its repetitions. A row can also mark the start or
+// the end of a registration lag. Its texts are for people, and may be reworded.
+type StepRow struct {
+	At      *float64 `json:"at,omitempty"`      // seconds from time 0 of the file; nil if the step never started
+	Action  string   `json:"action"`            // such as "search first via d1"
+	Results []string `json:"results,omitempty"` // one for each distinct result, the earliest first
+	Lag     int      `json:"lag,omitempty"`     // 1 where a registration lag starts, and -1 where it ends
+	// Unmet means that the step could not be carried out, or that one of its expectations did not pass.
+	Unmet bool `json:"unmet,omitempty"`
+	// FirstFailure marks the row that a shortened table must keep. At most one row has it.
+	FirstFailure bool `json:"first_failure,omitempty"`
+}

@@ -1,0 +1,120 @@
+package world_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/internal/testenv"
+	"github.com/wlmsim/wlmsim/sim/report"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/world"
+)
+
+const (
+	rowsCluster = "cluster: {managers: 1, data: 1, latency: 1ms}\n"
+	rowsOfALag  = `
+steps:
+  - {at: 1s, delay: applier.published, node: d1, for: 5s}
+  - {at: 1s, put_group: new, node_limit: 1}
+  - {at: 2s, search: first, group: new, via: d1, takes: 3s}
+  - {at: 3s, search: second, group: new, via: d1}
+`
+)
+
+func TestReplayShowsTheRegistrationLagOnTheClockOfTheFile(t *testing.T) {
+	r := run(t, "profile: submitted\n"+rowsCluster+rowsOfALag)
+	require.InDelta(t, 1.05, *r.StepRows[2].At, .05)
+	*r.StepRows[2].At = 1.01 // Raft's timers vary outside the deterministic build.
+	require.Equal(t, `
+  at     step                           result
+  1s     delay applier.published on d1  until 6s
+  1s     put_group new node_limit=1     200 after 5s
+  1.01s  ┌ registration lag on d1       group new has no counters yet
+  2s     │ search first via d1          200 after 3s; permit 1 of 1 in new
+  3s     │ search second via d1         429 node limit; first held the permit
+         │                              counted on DEFAULT_WORKLOAD_GROUP
+  6s     └ d1 notified its listeners
+`, "\n"+report.Steps(r))
+	i := slices.IndexFunc(r.Checks, func(c result.Check) bool { return c.Name == "rejection_attribution" })
+	require.Contains(t, r.Checks[i].Message, "DEFAULT_WORKLOAD_GROUP at 3.001s;")
+}
+
+func TestLoadedRunHasTheClockOfTheFileAndNoRows(t *testing.T) {
+	r := run(t, rowsCluster+`
+groups: {g: {shared_limit: 1}}
+steps: [{at: 500ms, pause: d1, for: 1s}]
+load: {web: {group: g, via: [m1], burst: 1, from: 1s}}`)
+	require.Empty(t, r.StepRows)
+	i := slices.IndexFunc(r.Checks, func(c result.Check) bool { return c.Name == "rejection_justified" })
+	require.Contains(t, r.Checks[i].Message, "at 1.201s:")
+}
+
+func TestStepRowsSayWhatHappened(t *testing.T) {
+	const limited = "groups: {g: {node_limit: 1}}\nsteps:\n"
+	const holder = "- {at: 1s, search: a, group: g, takes: 2s}\n"
+	for _, test := range testenv.Sample([]struct {
+		name, file string
+		bare       bool
+		want       string // a row, with "!" before it if it is the first failure
+	}{
+		{
+			name: "repeated",
+			file: limited + holder + "- {at: 500ms, every: 1s, times: 5, search: canary, group: g, expect: 200}",
+			want: "!search canary via m1 ×5: 3× 200; permit 1 of 1 in g | " +
+				"2× 429 node limit, first at 1.5s; a held the permit",
+		}, {
+			name: "first limit",
+			file: rowsOfALag,
+			want: "search second via d1: 200; no permit: limit of new not applied",
+		}, {
+			name: "uncounted",
+			file: "profile: reviewed" + rowsOfALag,
+			want: "!search second via d1: 429 node limit; first held the permit; not counted in total_throttled",
+		}, {
+			name: "crash in a lag",
+			file: rowsOfALag + "  - {at: 4s, crash: d1, for: 1s}",
+			want: "d1 went down: ",
+		}, {
+			name: "no events",
+			file: limited + holder + "- {at: 2s, search: b, group: g}",
+			bare: true,
+			want: "!search b via m1: 429 node limit",
+		}, {
+			name: "multi-search",
+			file: limited + holder + "- {at: 2s, search: b, group: g, searches: 3}",
+			want: "!search b via m1: 3× 429 node limit; a held the permit",
+		}, {
+			name: "monitor",
+			file: "groups: {g: {node_limit: 1, resiliency_mode: monitor}}\nsteps:\n" + holder +
+				"- {at: 2s, search: b, group: g}",
+			want: "search b via m1: 200; no permit: g only monitors; a held the permit",
+		}, {
+			name: "final expectation",
+			file: limited + holder + "- {at: 2s, search: b, group: g}\n- {at: 2s, search: c}\nexpect: [c.status == 429]",
+			want: "!search c via m1: 200; no group",
+		}, {
+			name: "fault without an effect",
+			file: "steps: [{at: 1s, delay: applier.notify, node: leader}]",
+			want: "delay applier.notify on leader: hit m1; until the end; no effect",
+		}, {
+			name: "impossible",
+			file: "steps: [{at: 1s, crash: m1, for: 2s}, {at: 2s, search: a, via: leader}]",
+			want: "!search a via leader: not started; there is currently no leader",
+		},
+	}) {
+		t.Run(test.name, func(t *testing.T) {
+			var rows []string
+			for _, row := range run(t, rowsCluster+test.file, func(o *world.Options) { o.Bare = test.bare }).StepRows {
+				text := row.Action + ": " + strings.Join(row.Results, " | ")
+				if row.FirstFailure {
+					text = "!" + text
+				}
+				rows = append(rows, text)
+			}
+			require.Contains(t, rows, test.want)
+		})
+	}
+}
