@@ -10,6 +10,7 @@ import (
 	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/report"
 	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/sim/world"
 )
 
@@ -42,6 +43,17 @@ func TestReplayShowsTheRegistrationLagOnTheClockOfTheFile(t *testing.T) {
 	require.Contains(t, r.Checks[i].Message, "DEFAULT_WORKLOAD_GROUP at 3.001s;")
 }
 
+func TestLiveRunHasStepRows(t *testing.T) {
+	f, err := scenario.Parse("test.yaml", []byte(`
+cluster: {managers: 1, data: 1, failure_detection: opensearch}
+groups: {g: {node_limit: 1}}
+steps: [{at: 10ms, search: a, group: g}]`))
+	require.NoError(t, err)
+	r, err := world.RunLive(t.Context(), f, world.Options{})
+	require.NoError(t, err)
+	require.Regexp(t, `10ms +search a via m1 +200.*; permit 1 of 1 in g`, report.Steps(r))
+}
+
 func TestLoadedRunHasTheClockOfTheFileAndNoRows(t *testing.T) {
 	r := run(t, rowsCluster+`
 groups: {g: {shared_limit: 1}}
@@ -64,7 +76,7 @@ func TestStepRowsSayWhatHappened(t *testing.T) {
 			name: "repeated",
 			file: limited + holder + "- {at: 500ms, every: 1s, times: 5, search: canary, group: g, expect: 200}",
 			want: "!search canary via m1 ×5: 3× 200; permit 1 of 1 in g | " +
-				"2× 429 node limit, first at 1.5s; a held the permit",
+				"2× 429 node limit; the first at 1.5s; a held the permit",
 		}, {
 			name: "first limit",
 			file: rowsOfALag,

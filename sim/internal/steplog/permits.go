@@ -100,11 +100,12 @@ func (p *permits) nodeEnded(node string) {
 // requested records that a search has sent a request for a shared permit. It copies the bucket's
 // permits, so that a holder is not called ended if it only ends while the response travels.
 func (p *permits) requested(e *history.Event) {
-	var seen []*permit
-	for _, one := range p.shared[e.Bucket] {
-		copied := *one
-		copied.copyOf = one
-		seen = append(seen, &copied)
+	held := p.shared[e.Bucket]
+	copies, seen := make([]permit, len(held)), make([]*permit, len(held))
+	for i, one := range held {
+		copies[i] = *one
+		copies[i].copyOf = one
+		seen[i] = &copies[i]
 	}
 	p.waiting[sharedRequest{e.Search, e.Bucket}] = seen
 }
@@ -124,20 +125,24 @@ func (p *permits) answered(e *history.Event) []*permit {
 
 // fullBucket returns the permits of an owner that has reached the limit, or nil. A former owner can still
 // count permits, so of several it chooses the one that has granted last.
-func fullBucket(all []*permit, limit int) (full []*permit) {
-	byOwner := map[string][]*permit{}
-	for _, one := range all {
-		byOwner[one.owner] = append(byOwner[one.owner], one)
-		if len(byOwner[one.owner]) >= limit {
-			full = byOwner[one.owner]
+func fullBucket(all []*permit, limit int) []*permit {
+	var tried []string
+	for _, last := range slices.Backward(all) {
+		if slices.Contains(tried, last.owner) {
+			continue
+		}
+		tried = append(tried, last.owner)
+		own := slices.DeleteFunc(slices.Clone(all), func(one *permit) bool { return one.owner != last.owner })
+		if len(own) >= limit {
+			return own
 		}
 	}
-	return full
+	return nil
 }
 
 // describeHolders returns a clause such as "a, b held both permits", or "" if no holder is known.
 func describeHolders(held []*permit, limit int, noun string) string {
-	var names []string
+	names := make([]string, 0, len(held))
 	for _, one := range held {
 		if one.outlived {
 			names = append(names, one.holder+" (ended)")

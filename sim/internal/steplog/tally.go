@@ -93,9 +93,9 @@ func (ts *tallies) describe(repeated bool) (texts []string) {
 		switch {
 		case !repeated || i == 0:
 		case t.count == 1:
-			head += ", at " + filetime.Format(t.first)
+			head += "; sent at " + filetime.Format(t.first)
 		default:
-			head += ", first at " + filetime.Format(t.first)
+			head += "; the first at " + filetime.Format(t.first)
 		}
 		texts = append(texts, join(head, t.whyNone, t.describePermit(), t.facts, t.describeDetail()))
 	}
