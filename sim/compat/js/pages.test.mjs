@@ -91,7 +91,7 @@ test('a limit shows who is refused under it', async (t) => {
 test('a chart raises or removes the limit when it changes, not at the next search', async (t) => {
   const page = await open(t, 'raised');
   const bySecond = `historyOf(1).then(({events}) => {
-    const bin = ns => Math.max(0, Math.floor(ns / 1e9 - results[0].timeline.origin));
+    const bin = ns => Math.max(0, Math.floor(ns / 1e9));
     return limitsOf(bucketsOf(searchesOf(events, {}))[0], results[0].timeline.limits, events, bin, 13);
   })`;
   assert.deepEqual(await page.evaluate(bySecond), [2, 2, 2, 2, 2, 3, 3, 3, 3, 3, 3, null, null]);
@@ -100,7 +100,7 @@ test('a chart raises or removes the limit when it changes, not at the next searc
 test('without limits in the result, as from release 0.3.0, a chart follows those that searches read', async (t) => {
   const page = await open(t, 'raised');
   const bySecond = `historyOf(1).then(({events}) => {
-    const bin = ns => Math.max(0, Math.floor(ns / 1e9 - results[0].timeline.origin));
+    const bin = ns => Math.max(0, Math.floor(ns / 1e9));
     return limitsOf(bucketsOf(searchesOf(events, {}))[0], undefined, events, bin, 11).slice(1);
   })`;
   assert.deepEqual(await page.evaluate(bySecond), [2, 2, 2, 2, 3, 3, 3, 3, 3, 3]);
@@ -160,8 +160,16 @@ test('the first screen has the headline numbers and the chart of outcomes', asyn
   }
 });
 
+test('a file without loads begins with its steps, and has one clock', async (t) => {
+  const page = await open(t, 'raised');
+  assert.equal(await page.locator('h2').first().innerText(), 'Steps');
+  assert.match(await page.locator('#step-rows tbody tr').first().innerText(), /^1 s\s+search a as al via \w+\s+200/);
+  assert.equal(await page.locator('#steps .n').first().innerText(), '1.000');
+  assert.equal(await page.locator('#overview canvas').count(), 0);
+});
+
 test('no column is out of sight on a phone', async (t) => {
-  for (const kind of ['owner', 'load', 'race', 'size']) {
+  for (const kind of ['owner', 'load', 'race', 'size', 'raised']) {
     const page = await open(t, kind, '', { viewport: { width: 390, height: 844 } });
     const lost = await page.locator('main td:not(:empty, details td, .usual td, .drawn)').evaluateAll((cells) =>
       cells.filter((td) => !td.checkVisibility() || td.getBoundingClientRect().right > innerWidth).map((td) => td.textContent));
