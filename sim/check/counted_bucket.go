@@ -1,0 +1,56 @@
+package check
+
+import "slices"
+
+// countedBucket has the permits of one shared bucket that were granted and not yet freed. It is indexed so
+// that a request for a permit need not visit those of running searches, of which there may be thousands.
+// The zero value can be read, and is empty.
+type countedBucket struct {
+	// bySearch has all permits, oldest first. Successive searches can have the same name.
+	bySearch map[request][]*countedPermit
+	// A permit is in unused if its search has ended or its coordinator has died, and otherwise in inUse.
+	// The keys are their numbers.
+	inUse, unused map[int]*countedPermit
+}
+
+func newCountedBucket() countedBucket {
+	return countedBucket{
+		bySearch: map[request][]*countedPermit{},
+		inUse:    map[int]*countedPermit{},
+		unused:   map[int]*countedPermit{},
+	}
+}
+
+func (b countedBucket) add(p *countedPermit) {
+	b.bySearch[p.search] = append(b.bySearch[p.search], p)
+	b.inUse[p.number] = p
+	b.reindex(p)
+}
+
+// reindex must be called after a permit was marked as ended or orphaned.
+func (b countedBucket) reindex(p *countedPermit) {
+	if p.ended || p.orphaned {
+		delete(b.inUse, p.number)
+		b.unused[p.number] = p
+	}
+}
+
+func (b countedBucket) remove(p *countedPermit) {
+	delete(b.inUse, p.number)
+	delete(b.unused, p.number)
+	b.bySearch[p.search] = slices.DeleteFunc(b.bySearch[p.search], func(other *countedPermit) bool { return other == p })
+	if len(b.bySearch[p.search]) == 0 {
+		delete(b.bySearch, p.search)
+	}
+}
+
+// permits is an iterator over all permits, in no particular order.
+func (b countedBucket) permits(yield func(*countedPermit) bool) {
+	for _, permits := range b.bySearch {
+		for _, p := range permits {
+			if !yield(p) {
+				return
+			}
+		}
+	}
+}
