@@ -11,6 +11,37 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/published"
 )
 
+// An entry is recorded once for all versions that share it, but each check must read it again.
+func TestStatesFindALateWriteAnywhereInALongList(t *testing.T) {
+	const length = 150
+	writes := []struct {
+		name  string
+		write func(nodes []*cluster.Node, i int)
+	}{
+		{"entry", func(nodes []*cluster.Node, i int) { nodes[i].Roles[0] = "changed" }},
+		{"list", func(nodes []*cluster.Node, i int) { nodes[i] = nodes[(i+1)%length] }},
+	}
+	for _, w := range writes {
+		for _, place := range []int{0, length / 2, length - 1} {
+			t.Run(fmt.Sprint(w.name, place), func(t *testing.T) {
+				var states published.States
+				state := cluster.Empty()
+				for i := range length {
+					var err error
+					node := cluster.Node{Name: fmt.Sprint("n", i), Roles: []cluster.Role{cluster.Data}}
+					state, err = cluster.Apply(state, &cluster.PutNode{Node: node})
+					require.NoError(t, err)
+					states.Add(state)
+				}
+				require.Empty(t, states.Change())
+				name := state.Nodes()[place].Name
+				w.write(state.Nodes(), place)
+				require.Contains(t, states.Change(), "field nodes: it was {Name:"+name+" ")
+			})
+		}
+	}
+}
+
 func TestStatesNameTheVersionAndThePartThatChanged(t *testing.T) {
 	long := strings.Repeat("x", 200)
 	for name, c := range map[string]struct {
