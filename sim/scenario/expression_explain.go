@@ -174,6 +174,9 @@ func typesOf(vars map[string]any) map[string]reflect.Type {
 }
 
 func addTypes(t reflect.Type, found map[string]reflect.Type) {
+	if found[t.String()] != nil {
+		return
+	}
 	switch t.Kind() {
 	case reflect.Func:
 		addTypes(t.Out(0), found)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/sim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -44,8 +45,9 @@ func (l *labeler) next(from, until time.Duration, merged bool) (label, brief str
 		more = append(more, fmt.Sprintf("%d more", len(mentions)-namedChanges))
 		mentions = mentions[:namedChanges]
 	}
+	loadsEnd := load.End(l.file)
 	for i := range l.file.Load {
-		if rates := ratesOf(l.file, &l.file.Load[i], from, until, merged); rates != "" {
+		if rates := ratesOf(l.file, &l.file.Load[i], loadsEnd, from, until, merged); rates != "" {
 			more = append(more, l.file.Load[i].Name+" "+rates)
 		}
 	}
