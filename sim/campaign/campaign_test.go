@@ -22,6 +22,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/exact"
 	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/internal/pace"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -80,6 +81,12 @@ func do(harm string, r *result.Result) {
 		outside := make(chan struct{})
 		time.AfterFunc(time.Hour, func() {}) // or a build without cgo would report a deadlock
 		_ = bubble.Run(func() { <-outside }) // on the simulated clock, which stands still
+	case "advance":
+		reportSlowly(pace.Report{At: time.Second, PlannedEnd: 10 * time.Hour}, time.Second)
+	case "stall":
+		reportSlowly(pace.Report{At: time.Second, PlannedEnd: 10 * time.Hour}, 0)
+	case "overrun":
+		reportSlowly(pace.Report{At: time.Second, Awaiting: "a search"}, time.Second)
 	case "refuse":
 		fmt.Fprintln(os.Stderr, "wlmsim: no such thread")
 		os.Exit(2)

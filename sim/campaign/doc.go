@@ -20,7 +20,8 @@
 //     same: a panic in a node as a failure, everything else as inconclusive. The result has
 //     the goroutines, and of an exploration the schedule that was under way.
 //  3. A run that exceeds the limit prints its goroutines and is killed. An exploration is
-//     first asked for what it has seen until then.
+//     first asked for what it has seen until then. A run that was still working is not repeated,
+//     and if its clock was advancing, its result suggests a limit instead of showing goroutines.
 //  4. With StopAtFirst, the results end with the first failure, in order.
 //  5. When the context ends, the processes are ended, and the finished results are returned
 //     with the context's error. Explorations first return what they have seen.

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/pace"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -24,6 +25,12 @@ const grace = 5 * time.Second
 
 // workerMemory is the soft limit at which a worker starts to collect its garbage more often.
 const workerMemory = "GOMEMLIMIT=1400MiB"
+
+// outputLine is a line that a worker writes: a result, or the progress towards the next one.
+type outputLine struct {
+	result.Result
+	Progress string
+}
 
 // process has the public command do a batch, and hands over each result when it is
 // done, until that is told to be enough. At the limit, an exploration is asked for what
@@ -54,25 +61,18 @@ func (c *campaign) process(
 		end.how = err
 		return end
 	}
-	results := make(chan *result.Result)
+	output := make(chan *outputLine)
 	go func() {
-		defer close(results)
+		defer close(output)
 		for d := json.NewDecoder(lines); ; {
-			var line struct {
-				result.Result
-				Progress string // a worker writes it between its results
-			}
-			if err := d.Decode(&line); err != nil {
+			line := &outputLine{}
+			if err := d.Decode(line); err != nil {
 				if !errors.Is(err, io.EOF) {
 					_ = p.Process.Kill() // it writes something else
 				}
 				return
 			}
-			if line.Progress != "" {
-				c.finished <- finished{progress: line.Progress}
-			} else {
-				results <- &line.Result
-			}
+			output <- line
 		}
 	}()
 
@@ -90,25 +90,36 @@ func (c *campaign) process(
 		limit.Reset(grace)
 	}
 	interrupted := ctx.Done()
+	tracker := pace.NewTracker(time.Now())
 	for {
 		select {
-		case r, more := <-results:
+		case line, more := <-output:
 			switch {
 			case !more:
 				end.how = p.Wait()
 				return end
-			case end.limit > 0:
-				r.Add(result.Check{Result: check.Result{
+			case line.Progress != "":
+				report, ok := pace.Parse(line.Progress)
+				advanced := ok && tracker.Add(report, time.Now())
+				// After the planned end the limit stays, because the clock of a run that never settles advances too.
+				if advanced && report.PlannedEnd > 0 && c.ExtendLimit && end.timeout == nil {
+					limit.Reset(c.Limit)
+				}
+				c.finished <- b.progressed(line.Progress)
+				continue
+			case end.timeout != nil:
+				line.Add(result.Check{Result: check.Result{
 					Name:    ProcessCheck,
 					Verdict: check.Inconclusive,
 					Message: fmt.Sprintf("timeout after %v: the results may be incomplete", c.Limit),
 				}})
 			}
-			if take != nil && !take(r) {
+			if take != nil && !take(&line.Result) {
 				take = nil
 				signals = signals[len(signals)-1:]
 				signal()
-			} else if end.limit == 0 {
+			} else if end.timeout == nil {
+				tracker = pace.NewTracker(time.Now())
 				limit.Reset(c.Limit)
 			}
 		case <-interrupted:
@@ -118,7 +129,9 @@ func (c *campaign) process(
 			}
 			signal()
 		case <-limit.C:
-			end.limit = c.Limit
+			if end.timeout == nil {
+				end.timeout = c.timeoutOf(tracker, time.Now())
+			}
 			signal()
 		}
 	}
@@ -126,13 +139,18 @@ func (c *campaign) process(
 
 // ending is how a process ended.
 type ending struct {
-	how   error
-	limit time.Duration // that was over; 0: it was not
-	noise bytes.Buffer  // what it wrote to standard error
+	how     error
+	timeout *timeout     // nil if it ended in time
+	noise   bytes.Buffer // what it wrote to standard error
 }
 
 // busy matches a goroutine of the simulation that is not blocked.
 var busy = regexp.MustCompile(`(?m)^goroutine .*\[runn(ing|able).*synctest bubble`)
+
+// tooSlow reports whether the process was still working at its timeout, as opposed to being blocked.
+func (e *ending) tooSlow() bool {
+	return e.timeout != nil && (e.timeout.advancing || busy.Match(e.noise.Bytes()))
+}
 
 // check says what it means that the process ended without a result: a panic of a node
 // is a failure, everything else leaves it open.
@@ -140,11 +158,8 @@ func (e *ending) check() check.Result {
 	c := check.Result{Name: ProcessCheck, Verdict: check.Inconclusive}
 	text := e.noise.String()
 	switch why, dump := panicked(text); {
-	case e.limit > 0 && busy.MatchString(text):
-		c.Message = fmt.Sprintf("timeout after %v while still computing: shorten the scenario or raise --timeout; stack:\n%s",
-			e.limit, blocked(text))
-	case e.limit > 0:
-		c.Message = fmt.Sprintf("timeout after %v; blocked on:\n%s", e.limit, blocked(text))
+	case e.timeout != nil:
+		c.Message = e.timeout.message(text)
 	case strings.Contains(why, "out of memory") || strings.Contains(why, "cannot allocate memory"):
 		c.Message = "the worker process ran out of memory: use fewer concurrent searches, shards or nodes"
 	case why != "":
@@ -166,7 +181,7 @@ func (e *ending) check() check.Result {
 func (e *ending) refusal() string {
 	text := e.noise.String()
 	failed, ok := errors.AsType[*exec.ExitError](e.how)
-	if why, _ := panicked(text); !ok || failed.ExitCode() != usageCode || e.limit > 0 || why != "" {
+	if why, _ := panicked(text); !ok || failed.ExitCode() != usageCode || e.timeout != nil || why != "" {
 		return ""
 	}
 	_, text, _ = strings.Cut(text, "wlmsim: ")

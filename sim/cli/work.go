@@ -50,7 +50,7 @@ func (w *work) add(c *cobra.Command, s streams, what, out string) {
 	flags.IntVar(&w.Jobs, "jobs", runtime.GOMAXPROCS(0),
 		"number of worker processes; with 0, "+what+" execute in this process, with no timeout")
 	flags.DurationVar(&w.Limit, "timeout", campaign.DefaultLimit,
-		"real time allowed for one run or exploration; after that, dump goroutines and report it as inconclusive")
+		"real time allowed for one run or exploration; after that, report it as inconclusive")
 	flags.DurationVar(&w.limitFlag, "limit", 0, "same as --timeout")
 	c.PreRunE = w.resolveTimeout
 	flags.BoolVar(&w.Worker, "exit-with-parent", false, "stop when the parent process exits")

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/wlmsim/wlmsim/sim/internal/pace"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -25,18 +26,23 @@ func (p *Player) reportProgress() {
 		case <-tick.C:
 		}
 		if p.config.Progress != nil {
-			p.config.Progress(fmt.Sprintf("at %v, waiting for %s", scenario.Duration(p.Now().Truncate(time.Second)), p.awaiting()))
+			p.config.Progress(p.progress().String())
 		}
 	}
 }
 
-// awaiting describes what the run is still waiting for, such as "12 searches of load web", for a
-// progress report.
+func (p *Player) progress() pace.Report {
+	now := p.Now().Truncate(progressEvery)
+	if end := time.Duration(p.plannedEnd.Load()); now < end {
+		return pace.Report{At: now, PlannedEnd: end}
+	}
+	return pace.Report{At: now, Awaiting: p.awaiting()}
+}
+
+// awaiting describes what the run is still waiting for after its planned end, such as "12 searches of
+// load web".
 func (p *Player) awaiting() string {
 	f := p.script.file
-	if end := time.Duration(p.plannedEnd.Load()); p.Now() < end {
-		return fmt.Sprintf("the last step or load to end at %v", scenario.Duration(end))
-	}
 	for i, l := range p.loads {
 		if n := l.Tally.Counts().InFlight; n > 0 {
 			text := fmt.Sprintf("%d searches of load %s", n, f.Load[i].Name)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/internal/synctest"
 	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/pace"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -40,6 +41,23 @@ failed: f.yaml seed 2 profile reviewed
 8 of 10 runs, 1 failed, 0 inconclusive, 48s, about 12s left
 10 of 10 runs, 1 failed, 0 inconclusive, 1m0s
 `, tell(t, 0))
+}
+
+func TestProgressAdvisesOnceIfMinutesAreLeft(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var out bytes.Buffer
+		p := NewProgress(&out, 0, "run", 1)
+		p.advice = "advice"
+		for _, left := range []time.Duration{time.Minute, 9 * time.Minute, 8 * time.Minute} {
+			time.Sleep(10 * time.Second)
+			p.waiting(pace.Report{At: time.Second, PlannedEnd: time.Hour, Left: left}.String())
+		}
+		require.Equal(t, `running for 10s: at 1s, about 1m left, waiting for the last step or load to end at 1h
+advice
+running for 20s: at 1s, about 9m left, waiting for the last step or load to end at 1h
+running for 30s: at 1s, about 8m left, waiting for the last step or load to end at 1h
+`, out.String())
+	})
 }
 
 func TestProgressIsABarOnATerminal(t *testing.T) {

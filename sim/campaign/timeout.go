@@ -1,0 +1,62 @@
+package campaign
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/wlmsim/wlmsim/sim/internal/pace"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// timeout describes a run or an exploration at the moment when its time was up.
+type timeout struct {
+	// after is the real time that it had. That exceeds [Config.Limit] if the limit was extended.
+	after time.Duration
+	// reached is its latest progress. It is zero for an exploration, and for a run that was still starting.
+	reached   pace.Report
+	advancing bool
+}
+
+// timeoutOf describes the run that a tracker has followed until now.
+func (c *Config) timeoutOf(tracker *pace.Tracker, now time.Time) *timeout {
+	t := &timeout{after: c.Limit, reached: tracker.Latest(), advancing: tracker.Advancing(now)}
+	if c.ExtendLimit && t.reached.At > 0 {
+		t.after = max(t.after, tracker.Elapsed(now).Truncate(time.Second))
+		// Before the planned end, only a clock that stands still lets an extended limit expire.
+		t.advancing = t.advancing && t.reached.PlannedEnd == 0
+	}
+	return t
+}
+
+// message says how far the run got. For a run that was advancing it suggests a timeout, and for any
+// other it shows where the run was. dump has the stacks of all goroutines.
+func (t *timeout) message(dump string) string {
+	text := fmt.Sprintf("timeout after %v", t.after)
+	at, end := scenario.Duration(t.reached.At), scenario.Duration(t.reached.PlannedEnd)
+	switch {
+	case end > 0:
+		text += fmt.Sprintf(", with %v of %v simulated", at, end)
+	case at > 0:
+		text += fmt.Sprintf(", with %v simulated, past the last step and load and waiting for %s", at, t.reached.Awaiting)
+	}
+	switch {
+	case t.advancing && end > 0:
+		return fmt.Sprintf("%s: at this speed, --timeout %v would do", text, t.suggestion())
+	case t.advancing:
+		return fmt.Sprintf("%s: try --timeout %v", text, t.suggestion())
+	case busy.MatchString(dump):
+		return text + " while still computing: shorten the scenario or raise --timeout; stack:\n" + blocked(dump)
+	}
+	return text + "; blocked on:\n" + blocked(dump)
+}
+
+// suggestion returns twice the time that the run is estimated to need until its planned end, rounded up to
+// minutes. The margin is for the time after that end, and for a machine whose speed varies.
+func (t *timeout) suggestion() scenario.Duration {
+	needed := t.after + t.reached.Left
+	if r := t.reached; r.Left == 0 && r.PlannedEnd > 0 {
+		// A single report gives no speed, so the start-up counts as if it had advanced the clock.
+		needed = t.after * (r.PlannedEnd / r.At)
+	}
+	return scenario.Duration((2 * needed).Truncate(time.Minute) + time.Minute)
+}
