@@ -150,6 +150,23 @@ func TestSwitchGivesFreshNumbersWithinAnInstant(t *testing.T) {
 	}
 }
 
+func TestSwitchCollectsGarbageBySizeAndKeepsPools(t *testing.T) {
+	var pool sync.Pool
+	var before, after runtime.MemStats
+	inRun(t, 1, func() {
+		pool.Put(new(int))
+		runtime.ReadMemStats(&before)
+		for range 30 {
+			runtime.KeepAlive(make([]byte, 10<<20))
+			time.Sleep(time.Second)
+		}
+		runtime.ReadMemStats(&after)
+		assert.NotNil(t, pool.Get())
+	})
+	require.Greater(t, after.NumGC-before.NumGC, uint32(2), "two collections would normally empty a pool")
+	require.Less(t, after.HeapAlloc, before.HeapAlloc+64<<20)
+}
+
 func TestSwitchGivesBackWhatItTook(t *testing.T) {
 	percent := debug.SetGCPercent(70)
 	defer debug.SetGCPercent(percent)

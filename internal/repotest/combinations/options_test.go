@@ -74,6 +74,10 @@ func options() []option {
 			name: "another file name", commands: "run explore",
 			apply: func(t *trial) { t.path = "a directory/it's renamed.yml" },
 		},
+		{
+			name: "frequent garbage collection", commands: allCommands,
+			apply: func(t *trial) { t.env = append(t.env, collectOften+"=1") },
+		},
 		{name: "added expectations", commands: "run", mayChangeHistory: true, apply: addExpectations},
 		{name: "ids of faults", commands: "run", mayChangeHistory: true, apply: nameFaults},
 	}

@@ -29,6 +29,7 @@ type trial struct {
 	dir  string
 	path string // The scenario is written to this path within dir.
 	args []string
+	env  []string // These variables are added to the environment.
 
 	file   *scenario.File // This is the parsed text, or nil for wlmsim fuzz.
 	edited bool           // If this is set, file is printed in place of the text.
@@ -81,7 +82,9 @@ func (tr *trial) run(t *testing.T) *result.Result {
 	if tr.command != "explore" && !slices.Contains(tr.args, "--seeds") {
 		args = append(args, "--seed", seed)
 	}
-	printed := output(t, wlmsim(t, tr.dir, append(args, tr.args...)...))
+	c := wlmsim(t, tr.dir, append(args, tr.args...)...)
+	c.Env = append(c.Env, tr.env...)
+	printed := output(t, c)
 	if !bytes.HasPrefix(printed, []byte("{")) {
 		printed = tr.saved(t, campaign.ResultFile)
 	}
