@@ -30,7 +30,7 @@ func dimensions() []dimension {
 		{name: "roles", size: 100, scenario: manyRoles},
 		{name: "loads", size: 50, scenario: manyLoads},
 		{
-			name: "indices", size: 200, scenario: manyIndices, maxExcess: 2.5,
+			name: "indices", size: 200, scenario: manyIndices, maxExcess: 2.3,
 			reason: "each new cluster state copies the list that changed, and `states_immutable` rereads every entry",
 		},
 		{name: "shared permits", size: 150, scenario: manySharedPermits},
