@@ -9,37 +9,53 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/wlmsim/wlmsim/scenarios"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/cli/internal/demo"
 )
 
 const afterDemo = `
-Next, turn on a known bug and find the schedule that counts a 429 on the wrong group:
+Next, replay the registration lag step by step:
   wlmsim examples scenarios
-  wlmsim explore scenarios/explore/the-registration-lag.yaml --set switches.missing_counters=default_group
-`
+  wlmsim run scenarios/` + demo.LagExample + "\n"
 
 func newDemo(s streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "demo",
-		Short: "Demonstrate a per-user limit on a temporary live cluster",
+		Short: "Demonstrate a limit, the registration lag and four known bugs",
 		Long: `Start three live nodes on free ports, limit each user to 10 concurrent searches per node,
-and send 25 searches as alice and 5 as bob. The exit code is 1 unless exactly 15 are
-throttled. It takes a few seconds and leaves no files.`,
+and send 25 searches as alice and 5 as bob. Then hold a node in the registration lag, and
+replay the four bugs of the throttle's pull request, before and after its review. The exit
+code is 1 if any observed value is wrong. It takes about ten seconds and leaves no files.`,
 		RunE: func(c *cobra.Command, _ []string) error {
-			err := withDemoCluster(c.Context(), func(url string) error {
-				if err := demo.Run(c.Context(), url, s.out, s.err); err != nil {
-					return verdictError{check.Failed, err.Error()}
-				}
-				fmt.Fprint(s.err, afterDemo)
-				return nil
-			})
+			err := runDemo(c.Context(), s)
 			if c.Context().Err() != nil {
 				return fmt.Errorf("the demo was interrupted: %w", c.Context().Err())
 			}
 			return err
 		},
 	}
+}
+
+func runDemo(ctx context.Context, s streams) error {
+	err := withDemoCluster(ctx, func(url string) error {
+		if err := demo.Run(ctx, url, s.out, s.err); err != nil {
+			return verdictError{check.Failed, err.Error()}
+		}
+		if err := demo.ShowLag(ctx, url, s.out); err != nil {
+			return verdictError{check.Failed, err.Error()}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	// The live nodes must have stopped, because a simulation takes over the deterministic build's scheduler.
+	if err := demo.ShowReview(ctx, scenarios.FS(), s.out); err != nil {
+		return verdictError{check.Failed, err.Error()}
+	}
+	fmt.Fprint(s.err, afterDemo)
+	return nil
 }
 
 // withDemoCluster starts `wlmsim up` in this process, calls use with the URL of the first node, and
@@ -49,7 +65,7 @@ func withDemoCluster(ctx context.Context, use func(url string) error) error {
 	defer stop()
 	description, out := io.Pipe()
 	up := newUp(streams{out: out, err: io.Discard})
-	up.SetArgs([]string{"--http", "127.0.0.1:0", "--format", "json"})
+	up.SetArgs([]string{"--http", "127.0.0.1:0", "--format", "json", "--allow-holds"})
 	up.SilenceErrors, up.SilenceUsage = true, true
 	stopped := make(chan error, 1)
 	go func() {

@@ -25,11 +25,12 @@ const (
 	// serviceTime is how long each shard takes. It is long enough that no search finishes before the
 	// last is sent, so the number of throttled searches is exact.
 	serviceTime = "2s"
-	// timeout is the time limit for the whole demo.
-	timeout = time.Minute
+	// timeout is the time limit for each live part of the demo.
+	timeout      = time.Minute
+	pollInterval = 20 * time.Millisecond
 )
 
-// Run runs the demo on the node at url. It writes a table to out and progress to notes.
+// Run shows a per-user limit on the node at url. It writes a table to out and progress to notes.
 func Run(ctx context.Context, url string, out, notes io.Writer) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -40,36 +41,39 @@ func Run(ctx context.Context, url string, out, notes io.Writer) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(notes, "sending %d searches as alice and %d as bob to %s, with a per-user limit of %d\n",
-		aliceSearches, bobSearches, url, nodeLimit)
-	alice, bob := &burst{user: "alice", sent: aliceSearches}, &burst{user: "bob", sent: bobSearches}
+	fmt.Fprintf(notes, "sending %d searches as alice and %d as bob to %s\n", aliceSearches, bobSearches, url)
+	alice := &burst{user: "alice", sent: aliceSearches, limit: nodeLimit}
+	bob := &burst{user: "bob", sent: bobSearches, limit: nodeLimit}
 	n.search(ctx, alice, bob)
 	throttled, err := n.throttled(ctx, group)
 	if err != nil {
 		return err
 	}
 
+	writeTable(out, table.Row{"user", "sent", "200", "429"}, alice.row(alice.user), bob.row(bob.user))
+	err = errors.Join(alice.checkStatuses(), bob.checkStatuses(), checkThrottled(throttled, aliceSearches-nodeLimit))
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(out, "alice is limited to %d concurrent searches per node, so %d of her %d were\n"+
+		"throttled; bob has his own bucket.\n", nodeLimit, throttled, aliceSearches)
+	return nil
+}
+
+func writeTable(out io.Writer, header table.Row, rows ...table.Row) {
 	t := table.NewWriter()
 	t.SetOutputMirror(out)
 	t.SetStyle(table.StyleLight)
-	t.AppendHeader(table.Row{"user", "sent", "200", "429"})
-	var errs []error
-	for _, b := range []*burst{alice, bob} {
-		t.AppendRow(table.Row{b.user, b.sent, b.statuses[200], b.statuses[429]})
-		if err := b.checkStatuses(); err != nil {
-			errs = append(errs, err)
-		}
-	}
+	t.AppendHeader(header)
+	t.AppendRows(rows)
 	t.Render()
-	if want := aliceSearches - nodeLimit; throttled != want {
-		errs = append(errs, fmt.Errorf("total_throttled is %d, want %d", throttled, want))
+}
+
+func checkThrottled(got, want int) error {
+	if got != want {
+		return fmt.Errorf("total_throttled is %d, want %d", got, want)
 	}
-	if errs == nil {
-		fmt.Fprintf(out,
-			"alice is limited to %d concurrent searches per node, so %d of her %d were throttled; bob has his own bucket.\n",
-			nodeLimit, throttled, aliceSearches)
-	}
-	return errors.Join(errs...)
+	return nil
 }
 
 // node is the URL of the node that gets all requests.
@@ -97,20 +101,27 @@ func (n node) prepare(ctx context.Context) (string, error) {
 	if err := n.call(ctx, http.MethodPut, "/events", indexSettings, new(any)); err != nil {
 		return "", err
 	}
-	var group struct {
-		ID string `json:"_id"`
-	}
-	body := fmt.Sprintf(`{"name":"analytics","resiliency_mode":"enforced","resource_limits":{"cpu":0.3,"memory":0.4},`+
-		`"throttling":{"by":"username","node_limit":%d}}`, nodeLimit)
-	if err := n.call(ctx, http.MethodPut, "/_wlm/workload_group", body, &group); err != nil {
+	group, err := n.createGroup(ctx, "analytics", nodeLimit)
+	if err != nil {
 		return "", err
 	}
 	rule := fmt.Sprintf(`{"description":"the demo's users","workload_group":%q,"principal":{"username":["alice","bob"]}}`,
-		group.ID)
+		group)
 	if err := n.call(ctx, http.MethodPut, "/_rules/workload_group", rule, new(any)); err != nil {
 		return "", err
 	}
-	return group.ID, n.awaitRules(ctx)
+	return group, n.awaitRules(ctx)
+}
+
+// createGroup creates a group with a per-user limit. It returns its ID once all nodes have applied it.
+func (n node) createGroup(ctx context.Context, name string, limit int) (string, error) {
+	var group struct {
+		ID string `json:"_id"`
+	}
+	body := fmt.Sprintf(`{"name":%q,"resiliency_mode":"enforced","resource_limits":{"cpu":0.3,"memory":0.4},`+
+		`"throttling":{"by":"username","node_limit":%d}}`, name, limit)
+	err := n.call(ctx, http.MethodPut, "/_wlm/workload_group", body, &group)
+	return group.ID, err
 }
 
 // awaitRules waits until the node uses the latest rules to assign searches to groups. A node reloads
@@ -127,24 +138,30 @@ func (n node) awaitRules(ctx context.Context) error {
 		if state.RulesVersion >= state.Version {
 			return nil
 		}
-		time.Sleep(20 * time.Millisecond)
+		time.Sleep(pollInterval)
 	}
 }
 
 // burst describes the concurrent searches that one user sends, and their outcomes.
 type burst struct {
-	user string
-	sent int
+	user  string
+	group string // ID for the header, or "" if a rule assigns the group
+	limit int
+	sent  int
 	// statuses counts the searches by HTTP status. Status 0 counts those that got no response.
 	statuses map[int]int
 	// firstErr is the error of the first search that got no response, or nil.
 	firstErr error
 }
 
-// checkStatuses returns an error unless the user's searches were admitted up to nodeLimit, and the
+func (b *burst) row(label string) table.Row {
+	return table.Row{label, b.sent, b.statuses[200], b.statuses[429]}
+}
+
+// checkStatuses returns an error unless the user's searches were admitted up to the limit, and the
 // rest were throttled.
 func (b *burst) checkStatuses() error {
-	admitted := min(b.sent, nodeLimit)
+	admitted := min(b.sent, b.limit)
 	throttled := b.sent - admitted
 	if b.statuses[200] == admitted && b.statuses[429] == throttled {
 		return nil
@@ -156,12 +173,12 @@ func (b *burst) checkStatuses() error {
 
 // search sends the searches of all bursts at once, and counts their responses.
 func (n node) search(ctx context.Context, bursts ...*burst) {
-	m := load.Message{Method: http.MethodPost, Path: "/events/_search"}
-	m.Body = fmt.Sprintf(`{"query":{"match_all":{}},"ext":{"wlmsim":{"service_time":%q}}}`, serviceTime)
+	body := fmt.Sprintf(`{"query":{"match_all":{}},"ext":{"wlmsim":{"service_time":%q}}}`, serviceTime)
 	var counting sync.Mutex
 	var running sync.WaitGroup
 	for _, b := range bursts {
 		client := load.Client{HTTP: http.DefaultClient, User: b.user, Password: "any"}
+		m := load.Message{Method: http.MethodPost, Path: "/events/_search", Body: body, Group: b.group}
 		b.statuses = map[int]int{}
 		for range b.sent {
 			running.Go(func() {

@@ -1,4 +1,7 @@
-// Package demo is the client of `wlmsim demo`. [Run] creates a workload group with a
-// per-user limit on a live cluster, sends more searches than it allows, and checks that
-// exactly the excess is throttled.
+// Package demo has the three parts of `wlmsim demo`. Each prints what it has observed, and returns an
+// error if that is wrong.
+//
+// [Run] creates a workload group with a per-user limit on a live cluster, and sends more searches than it
+// allows. [ShowLag] holds a node of that cluster in the registration lag. [ShowReview] simulates the four
+// bugs that the review of the throttle's pull request found.
 package demo
