@@ -4,9 +4,10 @@ import "time"
 
 // Pending describes a request whose shard searches have not all ended.
 type Pending struct {
-	Search string // Search is the search's name, or "" for a task of this node's coordinator, such as a merge.
-	Queued bool   // Queued reports that one of the request's shard searches waits for a worker.
-	Slowed bool   // Slowed reports that a running shard search would have ended by now without a [Slowdown].
+	Search  string // Search is the search's name, or "" for a task of this node's coordinator, such as a merge.
+	Queued  bool   // Queued reports that one of the request's shard searches waits for a worker.
+	Slowed  bool   // Slowed reports that a running shard search would have ended by now without a [Slowdown].
+	Workers int    // Workers is the number of workers that the request's shard searches occupy.
 }
 
 // Pending returns the requests that are in the search pool, in no particular order.
@@ -19,6 +20,9 @@ func (d *DataNode) Pending() []Pending {
 	for i, j := range p.unfinished {
 		all[i].Search = j.search.name
 		for k := range j.searches {
+			if j.searches[k].state == running {
+				all[i].Workers++
+			}
 			switch s := &j.searches[k]; {
 			case s.state == waiting, s.state == abandoned:
 				all[i].Queued = true

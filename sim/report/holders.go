@@ -1,51 +1,76 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
+	"sort"
 
 	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/columns"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// maxFullBuckets is the most groups that are explained for one period, unless the report is verbose.
-const maxFullBuckets = 3
+// maxExplanations is the most causes of 429s that are explained, unless the report is verbose.
+const maxExplanations = 8
 
-// fullBuckets writes a line for each period and group with throttling, which says who held the permits.
-// If a group's 429s had several causes, the line is about the most common one. A line that would
-// repeat an earlier one refers to it instead.
+// fullBuckets writes a line for each distinct cause of 429s, which says who held the permits. The lines are
+// in order of time. If there are too many, those with the fewest 429s are only counted.
 func (p *printer) fullBuckets(r *result.Result) {
-	periods := shownPeriods(r)
-	var labels, texts []string
-	width := 0
-	firstLabel := map[string]string{} // The key is a description.
-	for i, period := range periods {
-		var groups []string
-		for _, b := range period.FullBuckets {
-			if !p.Verbose && (len(groups) == maxFullBuckets || slices.Contains(groups, b.Group)) {
-				continue
-			}
-			groups = append(groups, b.Group)
-			label := periodLabel(periods, i)
-			width = max(width, columns.Width(label))
-			labels = append(labels, label)
-			if first, repeats := firstLabel[b.Description]; repeats && !p.Verbose {
-				attempts := safetext.Count(b.Throttled, "attempt")
-				texts = append(texts, fmt.Sprintf("%s throttled %s, for the same reason as in %s", b.Group, attempts, first))
-				continue
-			}
-			firstLabel[b.Description] = label
-			texts = append(texts, b.Description)
-		}
+	shown := explanationsOf(r)
+	var omitted []result.Explanation
+	if !p.Verbose && len(shown) > maxExplanations {
+		shown, omitted = shown[:maxExplanations], shown[maxExplanations:]
 	}
-	for i, text := range texts {
+	slices.SortStableFunc(shown, func(a, b result.Explanation) int { return cmp.Compare(a.From, b.From) })
+	labels := make([]string, len(shown))
+	width := 0
+	for i, e := range shown {
+		labels[i] = spanLabel(shownPeriods(r), e.From, e.To)
+		width = max(width, columns.Width(labels[i]))
+	}
+	for i, e := range shown {
+		text := safetext.Count(e.Throttled, "429") + ": " + clean(e.Description)
 		// The unit of a duration is tied to its number while the text is wrapped.
-		tied := durationInText.ReplaceAllString(clean(text), "${1}_$2")
+		tied := durationInText.ReplaceAllString(text, "${1}_$2")
 		lines := durationInText.ReplaceAllString(p.wrapped(tied, width+4), "$1 $2")
 		fmt.Fprintf(p, "  %s  %s\n", columns.Pad(labels[i], width), lines)
 	}
+	throttled := 0
+	for _, e := range omitted {
+		throttled += e.Throttled
+	}
+	if omitted != nil {
+		fmt.Fprintf(p, "  and %s with %s; --verbose shows all\n",
+			safetext.Count(throttled, "429"), safetext.Count(len(omitted), "other cause"))
+	}
+}
+
+// explanationsOf returns a copy of a run's explanations, the most 429s first. The result of an earlier
+// release has them only by period.
+func explanationsOf(r *result.Result) (all []result.Explanation) {
+	if r.Timeline != nil && r.Timeline.Explanations != nil {
+		return slices.Clone(r.Timeline.Explanations)
+	}
+	for _, p := range shownPeriods(r) {
+		for _, b := range p.FullBuckets {
+			all = append(all, result.Explanation{From: p.From, To: p.To, Throttled: b.Throttled, Description: b.Description})
+		}
+	}
+	slices.SortStableFunc(all, func(a, b result.Explanation) int { return b.Throttled - a.Throttled })
+	return all
+}
+
+// spanLabel is like [periodLabel] for the periods between two times.
+func spanLabel(periods []result.Period, from, to float64) string {
+	if len(periods) == 0 {
+		return ""
+	}
+	boundaryAt := func(at float64) string {
+		return boundary(periods, sort.Search(len(periods), func(i int) bool { return periods[i].From >= at }))
+	}
+	return boundaryAt(from) + ".." + boundaryAt(to)
 }
 
 // durationInText matches the end of a duration in an explanation, as in "for up to 159 ms,".

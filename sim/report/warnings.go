@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -101,4 +102,19 @@ func noteKey(note result.Warning) result.Warning {
 		return note
 	}
 	return withoutReason(note)
+}
+
+// withoutPerRunNotes returns the results without the notes that would add lines for each run of a campaign.
+// It does not modify them.
+func withoutPerRunNotes(results []*result.Result) []*result.Result {
+	perRun := func(note result.Warning) bool { return note.PerRun }
+	results = slices.Clone(results)
+	for i, r := range results {
+		if slices.ContainsFunc(r.Notes, perRun) {
+			brief := *r
+			brief.Notes = slices.DeleteFunc(slices.Clone(r.Notes), perRun)
+			results[i] = &brief
+		}
+	}
+	return results
 }

@@ -2,7 +2,15 @@ package result
 
 import "github.com/wlmsim/wlmsim/cluster"
 
-// FullBucket explains the 429s that one group had for one cause in a [Period]. Its values are taken at
+// Explanation sums the [FullBucket] entries of all periods that differ only in their numbers.
+type Explanation struct {
+	From        float64 `json:"from"` // The first of these periods starts at this time.
+	To          float64 `json:"to"`   // The last one ends at this time.
+	Throttled   int     `json:"throttled"`
+	Description string  `json:"description"`
+}
+
+// FullBucket explains the 429s that one group had for one cause and limit in a [Period]. Its values are taken at
 // the moments of these 429s, and each 429 has the same weight. If the group has several buckets, on
 // different nodes or for different users, each 429 contributes those that were full for it.
 type FullBucket struct {
@@ -24,8 +32,12 @@ type FullBucket struct {
 	Owners     []string `json:"owners,omitempty"`
 	OwnerState string   `json:"owner_state,omitempty"` // This says why the owner was unavailable, such as "paused".
 
-	Limit   float64  `json:"limit"`             // This is the mean sum of the limits that were reached.
+	Limit   float64  `json:"limit"`             // This is the sum of the limits that were reached.
 	Holders []Holder `json:"holders,omitempty"` // The largest holder comes first.
+
+	// Outdated says that a newer limit was published or pending at the part OutdatedShare of the 429s.
+	Outdated      string  `json:"outdated,omitempty"`
+	OutdatedShare float64 `json:"outdated_share,omitempty"`
 }
 
 // Holder is a load or a search step that held permits of a [FullBucket].
@@ -51,6 +63,10 @@ type Wait struct {
 	// CutShort is set if a search that a fault had blocked still held its permit when the next fault began.
 	// Longest is then only a lower bound.
 	CutShort bool `json:"cut_short,omitempty"`
+	// For a queue, ThreadHolder is the load or search step that had the most threads of these nodes, and
+	// ThreadShare is its part of them.
+	ThreadHolder string  `json:"thread_holder,omitempty"`
+	ThreadShare  float64 `json:"thread_share,omitempty"`
 }
 
 // WaitKind is one of the constants below.

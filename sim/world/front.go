@@ -57,6 +57,7 @@ func (f *front) Propose(ctx context.Context, c cluster.Command) (*rest.Result, e
 			c.Aliases = sc.declaredAliases(c.Name)
 		}
 	}
+	defer sc.lags.SawCommand(c)()
 	done := sc.watchOverlap(c)
 	result, err := f.Cluster.Propose(ctx, c)
 	done(err)

@@ -105,7 +105,7 @@ func TestARunSaysWhoHeldThePermits(t *testing.T) {
 		"search queue": {
 			"cluster: {managers: 1, data: 1, coordinators: 1, workers: 1}\n" + shop +
 				"load: {checkout: {group: shop, every: 100ms, takes: 1ms, for: 3s}, batch: {burst: 4, takes: 1s}}",
-			full + `[\d.]+ s, waiting in the search queue of d1$`},
+			full + `[\d.]+ s, waiting in the search queue of d1, where batch had the threads$`},
 		"hold": {
 			oneCoordinator + shop + checkout + "steps: [{at: 1s, delay: coordinator.merge, node: c1, for: 3s}]",
 			full + `3(\.\d)? s, delayed at coordinator.merge on c1$`},

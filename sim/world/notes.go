@@ -2,9 +2,11 @@ package world
 
 import (
 	"context"
+	"time"
 
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
+	"github.com/wlmsim/wlmsim/sim/result"
 )
 
 // The files note_*.go watch a run for known differences from OpenSearch, and add a note for each that
@@ -22,8 +24,19 @@ func (inc *incarnation) searchWithNotes(ctx context.Context, s rest.Searcher, r 
 	if !inc.takesNotes() {
 		return s.Search(ctx, r)
 	}
+	inc.m.cluster.lags.SawHeader(inc.m.name, r.GroupHeader)
 	inc.noteOtherMatcher(ctx, &r)
 	response, err := s.Search(ctx, r)
 	inc.noteLostShards(response, err)
 	return response, err
+}
+
+// lagNotes returns the notes about outdated limits and miscounted 429s.
+func (w *world) lagNotes() (notes []result.Warning) {
+	zero := time.Now().Add(-w.player.Now())
+	names := w.player.IDs.GroupNames()
+	for _, sc := range w.clusters() {
+		notes = append(notes, sc.lags.Notes(zero, names)...)
+	}
+	return notes
 }

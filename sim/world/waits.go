@@ -80,14 +80,68 @@ func (v *waitView) stops() []stop {
 	return all
 }
 
-// queueOf returns the wait in a node's search queue. It blames slow shards only if some are occupying
-// the node's workers.
+// queueOf returns the wait in a node's search queue. It blames slow shards only if they are occupying
+// at least a quarter of the node's workers.
 func (v *waitView) queueOf(name string) holders.Wait {
 	wait := holders.Wait{Kind: result.WaitQueue, Node: name}
-	if slices.ContainsFunc(v.pools[name], func(p datanode.Pending) bool { return p.Slowed }) {
+	busy, slowed := 0, 0
+	for _, request := range v.pools[name] {
+		busy += request.Workers
+		if request.Slowed {
+			slowed += request.Workers
+		}
+	}
+	if slowed > 0 && 4*slowed >= busy {
 		wait.Detail = "slow shards"
 	}
 	return wait
+}
+
+// Threads implements [holders.Cluster].
+func (v *waitView) Threads(node string, visit func(search string, threads int)) {
+	for _, request := range v.pools[node] {
+		if request.Workers > 0 && request.Search != "" {
+			visit(request.Search, request.Workers)
+		}
+	}
+}
+
+// Outdated implements [holders.Cluster].
+func (v *waitView) Outdated(node, group string) func() string {
+	return v.w.clusterOf(node).lags.Outdated(node, group)
+}
+
+// MaxDelay implements [holders.Cluster].
+func (v *waitView) MaxDelay(coordinator string, w holders.Wait) (sum time.Duration, bounded bool) {
+	for _, f := range v.faults {
+		switch {
+		case !v.isBehind(f, coordinator, w):
+		case f.Type.Kind == history.LinkChange:
+			sum += 2 * f.Type.Latency // It delays the request and the response.
+		case f.MaxDelay == 0:
+			return 0, false
+		default:
+			sum += f.MaxDelay
+		}
+	}
+	return sum, sum > 0
+}
+
+// isBehind reports whether a fault is a cause of a coordinator's wait.
+func (v *waitView) isBehind(f *player.Fault, coordinator string, w holders.Wait) bool {
+	there := f.Type.Nodes.Of(w.Node)
+	switch {
+	case there < 0:
+		return false
+	case w.Kind == result.WaitHold:
+		return f.Type.Kind == history.FaultKind(w.Detail)
+	case w.Kind == result.WaitSlow:
+		return f.Type.Kind == history.ShardsFault
+	case w.Detail == holders.Paused:
+		return f.Type.Kind == history.NodePaused
+	}
+	here := f.Type.Nodes.Of(coordinator)
+	return f.Link && here >= 0 && here != there && v.stateOf(w.Node) == ""
 }
 
 // workOn returns the wait of a coordinator for a node that works as usual.

@@ -30,6 +30,8 @@ type permit struct {
 	number   int    // This counts the permits that the share had acquired before.
 	reason   reason // The last inspection attributed the permit to this.
 	stall    stall
+	// These are the times of the last inspection, and of the last one that found ordinary work.
+	inspected, working time.Time
 }
 
 // share has the permits that one holder has in a bucket. With these totals, the cost of a 429 depends on
@@ -76,6 +78,13 @@ func (p *permit) reportAge(now time.Time, stillHeld bool) {
 		if w := seen.tally.waits[p.reason]; w != nil {
 			w.longest = max(w.longest, age)
 			w.cutShort = w.cutShort || stillHeld && p.reason.isBlocked()
+		}
+		switch w := seen.tally.waits[p.stall.reason]; {
+		case w == nil:
+		case p.stall.isMinor(age, now, stillHeld):
+			w.minor++
+		default:
+			w.major++
 		}
 	}
 }

@@ -11,12 +11,13 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// Explain sets the field FullBuckets of each period. The periods must be sorted and begin at time 0.
-// groupNames translates the IDs of groups.
-func (t *Tracker) Explain(periods []result.Period, groupNames map[string]string) {
+// Explain sets the field FullBuckets of each period, and returns their sums by cause. The periods must be
+// sorted and begin at time 0. groupNames translates the IDs of groups.
+func (t *Tracker) Explain(periods []result.Period, groupNames map[string]string) []result.Explanation {
 	if t == nil {
-		return
+		return nil
 	}
+	t.tallyOutdated()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	sums := make([]map[topic]*tally, len(periods))
@@ -31,20 +32,42 @@ func (t *Tracker) Explain(periods []result.Period, groupNames map[string]string)
 		}
 		sums[i][key.topic].add(one)
 	}
+	byCause := causes{}
 	for i, byTopic := range sums {
 		for about, sum := range byTopic {
-			periods[i].FullBuckets = append(periods[i].FullBuckets, sum.fullBucket(about))
+			b := sum.fullBucket(about)
+			periods[i].FullBuckets = append(periods[i].FullBuckets, b)
+			byCause.add(causeKeyOf(about, &b), i, sum)
 		}
 		slices.SortFunc(periods[i].FullBuckets, func(a, b result.FullBucket) int {
 			return cmp.Or(b.Throttled-a.Throttled, strings.Compare(a.Description, b.Description))
 		})
+	}
+	return byCause.explanations(periods)
+}
+
+// tallyOutdated adds the inspections that have met an outdated limit to their tallies.
+func (t *Tracker) tallyOutdated() {
+	t.mu.Lock()
+	samples := t.outdated
+	t.outdated = nil
+	t.mu.Unlock()
+	for _, s := range samples {
+		if text := s.describe(); text != "" {
+			t.mu.Lock()
+			s.tally.outdated[text] += s.weight
+			t.mu.Unlock()
+		}
 	}
 }
 
 func (t *tally) fullBucket(about topic) result.FullBucket {
 	b := result.FullBucket{
 		Group: about.group, By: about.by, Cause: causeOf(about.reply), Throttled: t.throttled, Inspected: t.inspections,
-		Nodes: mainNodes(t.nodes), Owners: mainNodes(t.owners), Limit: ratio(t.limits, t.throttled),
+		Nodes: mainNodes(t.nodes), Owners: mainNodes(t.owners), Limit: float64(about.nodeLimit + about.sharedLimit),
+	}
+	if texts := t.outdated.ranked(); texts != nil {
+		b.Outdated, b.OutdatedShare = texts[0], ratio(t.outdated[texts[0]], t.lastInspected)
 	}
 	if names := t.principals.ranked(); names != nil {
 		b.Principal, b.OtherPrincipals = names[0], len(names) > 1
@@ -72,7 +95,7 @@ func (t *tally) fullBucket(about topic) result.FullBucket {
 			RetryShare: ratio(h.retries, h.permits), GaveUpShare: ratio(h.abandoned, h.inspected), Waits: h.rankedWaits(),
 		})
 	}
-	b.Description = describe(&b)
+	b.Description = describe(&b) + describeOutdated(&b)
 	return b
 }
 
@@ -91,14 +114,18 @@ func (h *holderTally) rankedWaits() (waits []result.Wait) {
 	mostFirst := func(a, b reason) int { return cmp.Or(h.waits[b].permits-h.waits[a].permits, a.compare(b)) }
 	for _, r := range slices.SortedFunc(maps.Keys(h.waits), mostFirst) {
 		w := h.waits[r]
-		waits = append(waits, result.Wait{
+		wait := result.Wait{
 			Kind:     r.kind,
 			Detail:   r.detail,
 			Nodes:    mainNodes(w.nodes),
 			Share:    ratio(w.permits, h.inspected),
 			Longest:  w.longest.Seconds(),
 			CutShort: w.cutShort,
-		})
+		}
+		if names := w.threads.ranked(); names != nil {
+			wait.ThreadHolder, wait.ThreadShare = names[0], ratio(w.threads[names[0]], w.threads.total())
+		}
+		waits = append(waits, wait)
 	}
 	return waits
 }

@@ -7,15 +7,44 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// stall is the latest abnormal wait of a search, and the times between which it is known to have lasted.
+// stall is the latest abnormal wait of a search.
 type stall struct {
 	finding
+	// The search waited like this at the times first and last, and for the duration lasted in between. That
+	// can be far less than the difference, as when a slow link delays a request and then its response.
 	first, last time.Time
+	lasted      time.Duration
+	// The wait began no earlier than this, unless it is zero.
+	notBefore time.Time
 }
+
+// stallBetween returns a stall that has lasted for all the time from first to last.
+func stallBetween(f finding, first, last time.Time) stall {
+	return stall{finding: f, first: first, last: last, lasted: last.Sub(first)}
+}
+
+// extend records that an inspection has found the same wait again. The previous one was at the time before.
+func (s *stall) extend(before, now time.Time) {
+	if !s.last.Before(before) {
+		s.lasted += now.Sub(s.last)
+	}
+	s.last = now
+}
+
+// isMinor reports whether a fault can account for only a small part of a permit's age. That is so if the
+// fault is short, or if it caught the search just before its end. A search of many shards can meet a short
+// delay many times, so the time for which it was seen waiting counts too.
+func (s *stall) isMinor(age time.Duration, now time.Time, stillHeld bool) bool {
+	short := s.maxDelay > 0 && isSmallPart(max(s.maxDelay, s.lasted), age)
+	late := !stillHeld && isSmallPart(now.Sub(s.notBefore), age)
+	return s.isBlocked() && (short || late)
+}
+
+func isSmallPart(part, whole time.Duration) bool { return float64(part) < notable*float64(whole) }
 
 // followedBy returns the stall to remember after another one. A brief pause must not erase a long one.
 func (s stall) followedBy(next stall) stall {
-	if s.last.Sub(s.first) > next.last.Sub(next.first) {
+	if s.lasted > next.lasted {
 		return s
 	}
 	return next
@@ -26,7 +55,8 @@ func (s stall) followedBy(next stall) stall {
 // That is normally the finding itself. But just after a fault, its victims still hold their permits: a
 // search that waited 25 s for a paused node is then doing its last few milliseconds of ordinary work,
 // queues behind the other victims, or waits for a retransmission over a link that has healed. It stays
-// attributed to the earlier wait, as long as that accounts for most of its age.
+// attributed to the earlier wait, as long as that accounts for most of its age. Another fault only
+// takes its place if that can account for more than a small part.
 func (p *permit) explain(found finding, now time.Time) finding {
 	previous := &p.stall
 	ordinary := found.kind == result.WaitWork || found.kind == result.WaitRemote
@@ -36,18 +66,26 @@ func (p *permit) explain(found finding, now time.Time) finding {
 	if previous.kind == result.WaitBacklog { // The search waited before it had the permit.
 		age = now.Sub(previous.first)
 	}
-	mostlyStalled := 2*previous.last.Sub(previous.first) > age
+	before := p.inspected
+	p.inspected = now
+	if ordinary {
+		p.working = now
+	}
+	next := stall{finding: found, first: now, last: now, notBefore: p.working}
+	minor := next.isMinor(age, now, true) || found.isBlocked() && isSmallPart(age-previous.lasted, age)
+	mostlyStalled := 2*previous.lasted > age
 	switch {
 	case found.reason == previous.reason:
-		previous.finding, previous.last = found, now
+		previous.finding = found
+		previous.extend(before, now)
 	case unexplained && previous.kind == result.WaitSilent:
-		previous.last = now
-	case aftermath && mostlyStalled:
+		previous.extend(before, now)
+	case (aftermath || minor) && mostlyStalled:
 		// The earlier wait remains the explanation.
 	case ordinary:
 		return found
 	default:
-		*previous = stall{found, now, now}
+		*previous = next
 	}
 	return previous.finding
 }
@@ -83,12 +121,14 @@ func (t *Tracker) Resuming(fault Wait, since time.Time) {
 	defer t.mu.Unlock()
 	for _, s := range i.subjects {
 		if s.found.reason == cause.reason && slices.Contains(s.found.nodes, fault.Node) {
-			s.stall = s.stall.followedBy(stall{cause, later(since, s.since), i.now})
+			next := stallBetween(cause, later(since, later(s.since, s.working)), i.now)
+			next.notBefore = next.first
+			s.stall = s.stall.followedBy(next)
 		}
 	}
 	for _, id := range attempts {
 		if attempt := t.attempts[id]; attempt.Coordinator == fault.Node {
-			attempt.backlog = &stall{backlog, attempt.since, i.now}
+			attempt.backlog = new(stallBetween(backlog, attempt.since, i.now))
 			t.attempts[id] = attempt
 		}
 	}

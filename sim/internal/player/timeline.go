@@ -40,22 +40,22 @@ func (p *Player) reportTimeline(r *result.Result) {
 	}
 	all = append(all, p.loadChanges(all)...)
 	for i, spec := range p.script.file.Load {
-		r.LoadDetails = append(r.LoadDetails, result.LoadDetail{Name: spec.Name})
+		r.LoadDetails = append(r.LoadDetails, result.LoadDetail{Name: spec.Name, From: time.Duration(spec.From).Seconds()})
 		if p.config.Series {
 			r.LoadDetails[i].Series = seriesOf(p.loads[i].Log, end)
 		}
 	}
 	slices.SortStableFunc(all, func(a, b change) int { return cmp.Compare(a.from, b.from) })
-	r.Timeline.Periods = p.periods(all, end)
+	r.Timeline.Periods, r.Timeline.Explanations = p.periods(all, end)
 	if merged := p.withoutShortPeriods(all); !slices.Equal(merged, all) {
-		r.Timeline.ShownPeriods = p.periods(merged, end)
+		r.Timeline.ShownPeriods, r.Timeline.Explanations = p.periods(merged, end)
 	}
 	p.reportGroups(r)
 }
 
 // periods divides the run into periods at the given changes, and counts each load's searches in the
-// period in which they were sent. The changes must be sorted by start time.
-func (p *Player) periods(all []change, end time.Duration) []result.Period {
+// period in which they were sent. It also explains their 429s. The changes must be sorted by start time.
+func (p *Player) periods(all []change, end time.Duration) ([]result.Period, []result.Explanation) {
 	starts := periodStarts(all, load.End(p.script.file), maxPeriods)
 	needed := neededStarts(all, load.End(p.script.file))
 	byLoad := make([][]load.Tally, len(p.loads))
@@ -84,8 +84,8 @@ func (p *Player) periods(all []change, end time.Duration) []result.Period {
 		one.Searches = load.Sum(tallies).Searches()
 		periods = append(periods, one)
 	}
-	p.holders.Explain(periods, p.IDs.GroupNames())
-	return periods
+	explanations := p.holders.Explain(periods, p.IDs.GroupNames())
+	return periods, explanations
 }
 
 // withoutShortPeriods returns the changes with those that follow each other within milliseconds moved
@@ -103,13 +103,14 @@ func (p *Player) withoutShortPeriods(all []change) []change {
 	sentBefore := p.sentBefore(times)
 	total := sentBefore[len(times)]
 	fixed := p.fixedTimes(all)
+	late := p.lateStepTimes()
 	movedTo := map[time.Duration]time.Duration{}
 	first := 0
 	for i, at := range times {
 		sent := sentBefore[i] - sentBefore[first]
 		// Steady loads send at the same round times at which steps begin, so each may have one search.
 		hasSearches := sent > max(len(p.loads), total/100) || sent > 0 && sent == total
-		if hasSearches || fixed[at] || at-times[first] >= shortPeriod {
+		if hasSearches && !late[times[first]] || fixed[at] || at-times[first] >= shortPeriod {
 			first = i
 		}
 		movedTo[at] = times[first]
@@ -119,6 +120,18 @@ func (p *Player) withoutShortPeriods(all []change) []change {
 		moved[i].from, moved[i].to = movedTo[c.from], movedTo[c.to]
 	}
 	return moved
+}
+
+// lateStepTimes returns the times that the file gives its steps, if the run is on the wall clock. A step
+// then begins a little late, after the first searches of a load that the file starts at the same time.
+func (p *Player) lateStepTimes() map[time.Duration]bool {
+	times := map[time.Duration]bool{}
+	for _, s := range p.script.file.Steps {
+		if p.config.RealTime && s.After == "" {
+			times[time.Duration(s.At)] = true
+		}
+	}
+	return times
 }
 
 // fixedTimes returns the times that start a period however close they follow another. They are the start

@@ -1,0 +1,77 @@
+package holders
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// causeKey has what makes two explanations differ for a reader: everything but their numbers.
+type causeKey struct {
+	topic
+	principal, ownerState, outdated string
+	holder, waits                   string
+}
+
+func causeKeyOf(about topic, b *result.FullBucket) causeKey {
+	key := causeKey{topic: about, outdated: b.Outdated}
+	if !b.OtherPrincipals {
+		key.principal = b.Principal
+	}
+	if b.OwnerState != "" {
+		key.ownerState = fmt.Sprint(b.Owners, b.OwnerState)
+	}
+	if len(b.Holders) == 0 {
+		return key
+	}
+	key.holder = b.Holders[0].Name
+	named := mainWaits(&b.Holders[0])
+	if _, stuck, found := findStuck(b, named); found {
+		named = append(named, stuck)
+	}
+	var waits []string
+	for _, w := range named {
+		if w.Kind != result.WaitWork {
+			waits = append(waits, fmt.Sprintln(w.Kind, w.Detail, w.Nodes, w.ThreadHolder))
+		}
+	}
+	slices.Sort(waits)
+	key.waits = strings.Join(waits, "")
+	return key
+}
+
+// causes sums the tallies of all periods by their cause.
+type causes map[causeKey]*cause
+
+type cause struct {
+	sum         *tally
+	first, last int // These are indices of periods.
+}
+
+// add adds a tally of a period. The periods must come in order.
+func (all causes) add(key causeKey, period int, one *tally) {
+	c := all[key]
+	if c == nil {
+		c = &cause{sum: newTally(), first: period}
+		all[key] = c
+	}
+	c.sum.add(one)
+	c.last = period
+}
+
+// explanations returns one explanation for each cause, the most 429s first.
+func (all causes) explanations(periods []result.Period) (list []result.Explanation) {
+	for key, c := range all {
+		b := c.sum.fullBucket(key.topic)
+		list = append(list, result.Explanation{
+			From: periods[c.first].From, To: periods[c.last].To, Throttled: b.Throttled, Description: b.Description,
+		})
+	}
+	slices.SortFunc(list, func(a, b result.Explanation) int {
+		return cmp.Or(b.Throttled-a.Throttled, cmp.Compare(a.From, b.From), strings.Compare(a.Description, b.Description))
+	})
+	return list
+}

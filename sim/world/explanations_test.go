@@ -1,0 +1,167 @@
+package world_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/internal/testenv"
+)
+
+const (
+	twoCoordinators = "cluster: {failure_detection: opensearch, managers: 1, data: 1, coordinators: 2}\n"
+	// These holders are all at the same point of their work when the 429s come.
+	longBurst = "load:\n  batch: {group: shop, via: c1, burst: 4, takes: 5s, from: 1s}\n"
+	steadyWeb = "load: {web: {group: shop, every: 50ms, takes: 700ms, from: 1s, for: 2s}}\n"
+)
+
+// incident is a scenario, with a pattern for each of its explanations and each of its notes about lags.
+type incident struct {
+	name, file   string
+	lines, notes []string
+}
+
+func incidents() []incident {
+	const ordinaryBatch = `batch held 4 of 4 permits for up to 5(\.\d)? s, doing ordinary work$`
+	return []incident{
+		{
+			name: "two node limits",
+			file: twoCoordinators + shop + steadyWeb +
+				"steps: [{at: 0s, delay: applier.received, node: c2, for: 4s}, {at: 500ms, put_group: shop, node_limit: 1}]",
+			lines: []string{
+				`on c1 .* 1 of 1 permit .* ordinary work$`,
+				`on c2 .* 4 of 4 permits .*; the limit was outdated: it had changed to 1 per node$`,
+			},
+			notes: []string{`^c2 used an outdated limit of shop from \d+ms to 4s: 4 per node instead of 1 per node$`},
+		},
+		{
+			name: "two shared limits",
+			file: twoCoordinators + sharedShop + steadyWeb +
+				"steps: [{at: 0s, delay: applier.received, node: c2, for: 4s}, {at: 500ms, put_group: shop, shared_limit: 1}]",
+			lines: []string{`\(limit 1\) .* ordinary work$`, `4 of 4 permits .* it had changed to 1 shared$`},
+			notes: []string{`^c2 used .*: 4 shared instead of 1 shared$`},
+		},
+		{
+			name: "a stale leader that throttles nothing",
+			file: twoCoordinators + shop + `steps:
+  - {at: 0s, delay: applier.published, node: d1, for: 4s}
+  - {at: 1s, put_group: shop, node_limit: 20}
+  - {at: 2s, search: one, group: shop, via: m1}`,
+			notes: []string{`^m1 used .*: 4 per node instead of 20 per node; the leader .* was waiting for d1$`},
+		},
+		{
+			name:  "an ordinary update",
+			file:  twoCoordinators + shop + steadyWeb + "steps: [{at: 2s, put_group: shop, node_limit: 20}]",
+			lines: []string{`4 of 4 permits .* ordinary work$`},
+		},
+		{
+			name: "a queued update",
+			file: twoCoordinators + shop + steadyWeb + `steps:
+  - {at: 0s, delay: applier.published, node: d1, for: 4s}
+  - {at: 100ms, put_group: other}
+  - {at: 500ms, put_group: shop, node_limit: 20}`,
+			lines: []string{`ordinary work; an update to 20 per node was pending$`},
+		},
+		{
+			name: "the first limit",
+			file: twoCoordinators + `steps:
+  - {at: 0s, delay: applier.published, node: c1, for: 4s}
+  - {at: 1s, put_group: shop, node_limit: 1}
+  - {at: 2s, search: one, group: shop, via: c1}`,
+			notes: []string{`^c1 used .* to 4s: no limit instead of 1 per node; a cluster's first limit applies only after`},
+		},
+		{
+			name: "a crash ends a lag with lost counts",
+			file: twoCoordinators + shop + `load: {app: {group: fresh, via: c1, burst: 4, from: 2s}}
+steps:
+  - {at: 0s, delay: applier.published, node: c1, for: 4s}
+  - {at: 1s, put_group: fresh, node_limit: 1}
+  - {at: 3s, crash: c1, for: 1s}`,
+			lines: []string{`1 of 1 permit`},
+			notes: []string{`^total_throttled of fresh misses 3 429s in the registration lag of c1, from 1.* to 3s: not counted$`},
+		},
+		{
+			name: "another load has the threads, in several periods",
+			file: "cluster: {managers: 1, data: 1, coordinators: 2, workers: 2}\n" + shop + `load:
+  web: {group: shop, via: c1, every: 100ms, takes: 1ms, from: 100ms, for: 3s}
+  etl: {via: c1, burst: 2, takes: 4s}
+steps: [{at: 1s, pause: c2, for: 500ms}]`,
+			lines: []string{`web held 4 of 4 .* search queue of d1, where etl had the threads$`},
+		},
+		{
+			name: "a slightly slow link after a pause",
+			file: twoCoordinators + sharedShop + `load:
+  batch: {group: shop, via: c1, burst: 4, takes: 1s}
+  web: {group: shop, via: c2, every: 10ms, from: 7900ms, for: 130ms}
+steps: [{at: 0s, link: [d1, rest], latency: 10ms}, {at: 500ms, pause: c1, for: 7500ms}]`,
+			lines: []string{`waiting for c1 \(paused\)$`, `free again when the owner's response arrived$`},
+		},
+		{
+			name: "a slightly slow link",
+			file: twoCoordinators + shop + longBurst + "  web: {group: shop, via: c1, burst: 2, from: 1030ms}\n" +
+				"steps: [{at: 0s, link: [c1, d1], latency: 50ms}]",
+			lines: []string{ordinaryBatch},
+		},
+		{
+			name: "a slightly lossy link",
+			file: twoCoordinators + `groups: {shop: {node_limit: 20}}
+load: {web: {group: shop, via: c1, every: 33ms, takes: 1s, for: 3s}}
+steps: [{at: 0s, link: [c1, d1], latency: 50ms, loss: 0.0000001}]`,
+			lines: []string{`doing ordinary work$`},
+		},
+		{
+			name: "a short pause",
+			file: twoCoordinators + shop + longBurst + "  web: {group: shop, via: c1, burst: 2, from: 1100ms}\n" +
+				"steps: [{at: 900ms, pause: d1, for: 300ms}]",
+			lines: []string{ordinaryBatch},
+		},
+		{
+			name: "slightly slow shards",
+			file: twoCoordinators + shop + longBurst + "  web: {group: shop, via: c1, burst: 2, from: 6100ms}\n" +
+				"steps: [{at: 0s, delay: shards, node: d1, by: 200ms}]",
+			lines: []string{ordinaryBatch},
+		},
+		{
+			name: "the end of a long hold",
+			file: twoCoordinators + shop + longBurst + "  web: {group: shop, via: c1, every: 100ms, from: 5900ms, for: 400ms}\n" +
+				"steps: [{at: 0s, delay: coordinator.merge, node: c1, for: 6400ms}]",
+			lines: []string{ordinaryBatch},
+		},
+	}
+}
+
+func TestIncidentsHaveOneExplanationPerCause(t *testing.T) {
+	for _, c := range testenv.Sample(incidents()) {
+		t.Run(c.name, func(t *testing.T) {
+			r := run(t, c.file)
+			var lines []string
+			explained := 0
+			for _, e := range r.Timeline.Explanations {
+				lines = append(lines, e.Description)
+				explained += e.Throttled
+			}
+			requireMatches(t, c.lines, lines)
+			requireMatches(t, c.notes, lagNotes(r))
+			require.Equal(t, r.Searches.Throttled(), explained)
+		})
+	}
+}
+
+func requireMatches(t *testing.T, patterns, texts []string) {
+	t.Helper()
+	require.Len(t, texts, len(patterns), strings.Join(texts, "\n"))
+	for i, pattern := range patterns {
+		require.Regexp(t, pattern, texts[i])
+	}
+}
+
+func TestManyLagsGetFewNotes(t *testing.T) {
+	notes := lagNotes(run(t, twoCoordinators+shop+`steps:
+  - {at: 0s, delay: applier.received, node: c1, by: 500ms}
+  - {at: 1s, every: 2s, times: 5, put_group: shop, node_limit: 1}
+  - {at: 2s, every: 2s, times: 5, put_group: shop, node_limit: 2}
+  - {at: 1300ms, every: 1s, times: 10, search: one, group: shop, via: c1}`))
+	require.Len(t, notes, 7)
+	require.Equal(t, "c1 used 4 more outdated limits", notes[6])
+}

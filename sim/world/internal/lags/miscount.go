@@ -1,0 +1,43 @@
+package lags
+
+import (
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// miscount has the 429s of a group that one registration lag kept from the group's total_throttled.
+type miscount struct {
+	lag         *span
+	node, group string
+	lost        int
+	onDefault   int // These were counted on the default group.
+}
+
+// countLocked handles a node's attempt to count a 429 of a group. countedOn is the group whose counter has
+// risen, or "".
+func (t *Tracker) countLocked(n *progress, group, countedOn string) {
+	if countedOn == group || n.lag == nil || countedOn == "" && !t.lagLosesCount(n, group) {
+		return
+	}
+	m := n.miscounts[group]
+	if m == nil {
+		m = &miscount{lag: n.lag, node: n.name, group: group}
+		n.miscounts[group] = m
+		t.miscounts = append(t.miscounts, m)
+	}
+	if countedOn == "" {
+		m.lost++
+	} else {
+		m.onDefault++
+	}
+}
+
+// lagLosesCount reports whether a node's lag explains a 429 that was counted nowhere. It does not if an
+// injected failure is the cause, or if the known bug admits the search, which then gets no 429 at all.
+func (t *Tracker) lagLosesCount(n *progress, group string) bool {
+	changingMap := n.step == probe.MapWriteBegin || n.step == probe.MapWriteEnd
+	if changingMap && t.switches.Counters == wlm.CountersPlain {
+		return t.switches.CountFailure != wlm.FailureSwallowsRejection
+	}
+	return n.notified.Group(group) == nil && t.switches.MissingCounters != wlm.MissingDefaultGroup
+}

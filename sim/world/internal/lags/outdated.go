@@ -1,0 +1,178 @@
+package lags
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// notableAfter is how long a limit must be outdated to be worth a mention. An update of a healthy cluster
+// reaches all nodes within a few round trips.
+const notableAfter = 250 * time.Millisecond
+
+// limit has the settings of a group that decide whether a search is throttled. The zero value is no limit.
+type limit struct {
+	node, shared int
+	by           cluster.Attribute
+	monitored    bool
+}
+
+// limitIn returns a group's limit in a cluster state.
+func (t *Tracker) limitIn(s *cluster.State, group string) limit {
+	g := s.Group(group)
+	if g == nil || s.Mode() != cluster.Enabled {
+		return limit{}
+	}
+	node, shared := g.Throttling.Limits()
+	if node+shared == 0 {
+		return limit{}
+	}
+	monitored := g.ResiliencyMode == cluster.Monitor && t.switches.Monitor == wlm.MonitorObserves
+	return limit{node, shared, g.Throttling.Dimension(), monitored}
+}
+
+// String returns a text such as "10 per node, by username", as in the table of loads.
+func (l limit) String() string {
+	named := result.GroupLimit{Group: "group", NodeLimit: l.node, SharedLimit: l.shared, By: l.by}
+	_, text, _ := strings.Cut(named.String(), ": ")
+	if l.monitored {
+		text += " (monitored)"
+	}
+	return text
+}
+
+// changedLimits returns the IDs of the groups whose limits differ between two states.
+func (t *Tracker) changedLimits(prev, next *cluster.State) (groups []string) {
+	if prev.Mode() == next.Mode() && slices.Equal(prev.Groups(), next.Groups()) {
+		return nil
+	}
+	for _, g := range next.Groups() {
+		if t.limitIn(prev, g.ID) != t.limitIn(next, g.ID) {
+			groups = append(groups, g.ID)
+		}
+	}
+	for _, g := range prev.Groups() {
+		if next.Group(g.ID) == nil {
+			groups = append(groups, g.ID)
+		}
+	}
+	return groups
+}
+
+// outdatedLimit is a span in which a node kept one limit of a group, although the cluster had another.
+type outdatedLimit struct {
+	span
+	node, group string
+	old         limit
+	// newer has the cluster's limits at the first and the last search in the span. It is nil without searches.
+	newer []limit
+	// reason says why the node lags, or is "". It is looked up once, when the span has become notable.
+	reason   string
+	lookedUp bool
+}
+
+// publishLocked handles a state that some node has published.
+func (t *Tracker) publishLocked(s *cluster.State) {
+	if s.Version() <= t.newest.Version() {
+		return
+	}
+	changed := t.changedLimits(t.newest, s)
+	t.newest = s
+	for _, group := range changed {
+		t.endUpdatesLocked(group)
+		for _, n := range t.nodes {
+			t.compareLocked(n, group)
+		}
+	}
+}
+
+// enforceLocked records that a node's searches meet the limits of a state from now on.
+func (t *Tracker) enforceLocked(n *progress, s *cluster.State) {
+	changed := t.changedLimits(n.enforced, s)
+	n.enforced = s
+	for _, group := range changed {
+		t.compareLocked(n, group)
+	}
+}
+
+// compareLocked begins or ends a span, after a group's limit has changed on a node or in the cluster.
+func (t *Tracker) compareLocked(n *progress, group string) {
+	own, newest := t.limitIn(n.enforced, group), t.limitIn(t.newest, group)
+	if o := n.outdated[group]; o != nil && (own == newest || own != o.old) {
+		o.to = time.Now()
+		delete(n.outdated, group)
+	}
+	if own != newest && n.outdated[group] == nil {
+		n.outdated[group] = &outdatedLimit{span: span{from: time.Now()}, node: n.name, group: group, old: own}
+	}
+}
+
+// useLocked records that a node coordinates a search of a group.
+func (t *Tracker) useLocked(n *progress, group string) {
+	o := n.outdated[group]
+	if o == nil {
+		return
+	}
+	newest := t.limitIn(t.newest, group)
+	if o.newer == nil {
+		o.newer = []limit{newest}
+		t.used = append(t.used, o)
+	}
+	o.newer = slices.Compact(append(o.newer[:1], newest))
+	if !o.lookedUp && o.length() >= notableAfter {
+		o.reason, o.lookedUp = t.reasonLocked(n), true
+	}
+}
+
+// reasonLocked returns why a node's limit is outdated, where the timeline's faults would not tell a reader:
+// the node is a healthy leader, or it has published the limit already. Otherwise it returns "".
+func (t *Tracker) reasonLocked(n *progress) string {
+	if n.lag != nil && n.enforced == n.notified {
+		return "a cluster's first limit applies only after the registration lag"
+	}
+	if n.name != t.leader || n.step != probe.ApplierReceived {
+		return ""
+	}
+	var awaited []string
+	for name, other := range t.nodes {
+		if other != n && other.notified.Version() == n.notified.Version() {
+			awaited = append(awaited, name)
+		}
+	}
+	if awaited == nil {
+		return ""
+	}
+	return "the leader applies an update last, and was waiting for " + listNames(awaited)
+}
+
+// Outdated returns nil unless a node's limit of a group is outdated now, or an update of it is pending.
+// Whether that lasts long enough to matter is only known later. So the result is a function, which then
+// returns a clause for the explanation of a 429, or "".
+func (t *Tracker) Outdated(node, group string) (describe func() string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if n := t.nodes[node]; n != nil && n.outdated[group] != nil {
+		newest := t.limitIn(t.newest, group)
+		return t.ifNotable(&n.outdated[group].span, "the limit was outdated: it had changed to "+newest.String())
+	}
+	if updates := t.pending[group]; len(updates) > 0 {
+		return t.ifNotable(&updates[0].span, "an update to "+updates[0].limit.String()+" was pending")
+	}
+	return nil
+}
+
+func (t *Tracker) ifNotable(s *span, text string) func() string {
+	return func() string {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		if s.length() < notableAfter {
+			return ""
+		}
+		return text
+	}
+}
