@@ -132,6 +132,11 @@ for (const kind of ['commas', 'live']) {
   });
 }
 
+test('the start of a load is marked like a fault', async (t) => {
+  const page = await open(t, 'owner');
+  assert.match(await page.innerText('#changes'), /a starts, at 2 s/);
+});
+
 test('a long hang is explained, and its latency chart has readable labels and a gap', async (t) => {
   const page = await open(t, 'hang');
   assert.match(await page.innerText('#holders'), /shop on c1 was full: checkout held 4 of 4 permits for up to 12 s, waiting for d1 \(paused\)/);
