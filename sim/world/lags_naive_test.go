@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/internal/filetime"
 	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -74,11 +75,7 @@ func (n naiveLags) limitAt(i int, node, group string) string {
 // span words the time between two events, and reports whether it is longer than an ordinary update.
 func (n naiveLags) span(from, to int) (text string, long bool) {
 	long = n.events[to].At-n.events[from].At >= 250*time.Millisecond
-	unit := time.Millisecond
-	if long {
-		unit *= 10
-	}
-	at := func(i int) time.Duration { return (n.events[i].At - time.Duration(n.Timeline.Origin*1e9)).Round(unit) }
+	at := func(i int) string { return filetime.Format(n.events[i].At - time.Duration(n.Timeline.Origin*1e9)) }
 	return fmt.Sprintf("from %v to %v", at(from), at(to)), long
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/filetime"
 	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
@@ -95,11 +96,7 @@ func (w wording) group(id string) string { return cmp.Or(w.groupNames[id], id) }
 
 // span returns a text such as "from 2.01s to 12s".
 func (w wording) span(s span) string {
-	unit := 10 * time.Millisecond
-	if s.length() < notableAfter {
-		unit = time.Millisecond
-	}
-	at := func(t time.Time) time.Duration { return max(0, t.Sub(w.zero)).Round(unit) }
+	at := func(t time.Time) string { return filetime.Format(max(0, t.Sub(w.zero))) }
 	if s.to.IsZero() {
 		return fmt.Sprintf("from %v to the end", at(s.from))
 	}
