@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"iter"
 	"reflect"
 	"slices"
@@ -106,11 +107,8 @@ func (l *linearization) completeWithWrite(now groupState) bool {
 	if current := revisionOf(now.group); l.readers[current] > 0 && l.writers[current] == 0 {
 		return false
 	}
-	for i, s := range l.candidates() {
-		if s.changesNothing() {
-			continue
-		}
-		next, ok := l.try(now, s)
+	for _, i := range l.nextWrites() {
+		next, ok := l.try(now, &l.history[i])
 		if !ok || next == now { // A write of unknown outcome that would fail here need not be placed.
 			continue
 		}
@@ -124,6 +122,29 @@ func (l *linearization) completeWithWrite(now groupState) bool {
 	return false
 }
 
+// nextWrites returns the writes that may come next, the most promising first. That is the order of their
+// requests, except that successful writes keep the order in which they were listed. A run lists them as
+// they were committed, which differs after a pause of the leader. A wrong order here only costs steps.
+func (l *linearization) nextWrites() (writes []int) {
+	var committed []int
+	for i, s := range l.candidates() {
+		if s.changesNothing() {
+			continue
+		}
+		writes = append(writes, i)
+		if s.outcome == succeeded {
+			committed = append(committed, i)
+		}
+	}
+	slices.SortFunc(committed, func(a, b int) int { return cmp.Compare(l.history[a].position, l.history[b].position) })
+	for slot, i := range writes {
+		if l.history[i].outcome == succeeded {
+			writes[slot], committed = committed[0], committed[1:]
+		}
+	}
+	return writes
+}
+
 // candidates iterates over the unplaced operations that may come next, because no other one returned
 // before their request. If the caller places one, those that only it held back follow in the same pass.
 func (l *linearization) candidates() iter.Seq2[int, *groupOperation] {
@@ -134,7 +155,7 @@ func (l *linearization) candidates() iter.Seq2[int, *groupOperation] {
 				continue
 			}
 			s := &l.history[i]
-			if s.Call > firstReturn || *l.stepsLeft == 0 || !yield(i, s) {
+			if s.Call > firstReturn || !yield(i, s) {
 				return
 			}
 			if !l.isPlaced(i) && s.outcome != outcomeUnknown {
@@ -147,7 +168,7 @@ func (l *linearization) candidates() iter.Seq2[int, *groupOperation] {
 // try is [groupState.after] at the cost of one step. A read of another revision is ruled out for free,
 // since each pending read is tried again after every write.
 func (l *linearization) try(now groupState, s *groupOperation) (groupState, bool) {
-	if s.Command == nil && s.revision() != revisionOf(now.group) {
+	if *l.stepsLeft == 0 || s.Command == nil && s.revision() != revisionOf(now.group) {
 		return now, false
 	}
 	*l.stepsLeft--

@@ -62,8 +62,9 @@ func (f *front) Propose(ctx context.Context, c cluster.Command) (*rest.Result, e
 	result, err := f.Cluster.Propose(ctx, c)
 	done(err)
 	operation := check.Operation{Node: f.incarnation.m.name, Command: c, Err: err}
+	var version uint64
 	if result != nil {
-		operation.Group = result.Group
+		operation.Group, version = result.Group, result.Version
 	}
 	if deleted, ok := c.(*cluster.DeleteGroup); ok && err == nil {
 		w.player.SawGroup(deleted.Name, nil)
@@ -76,9 +77,9 @@ func (f *front) Propose(ctx context.Context, c cluster.Command) (*rest.Result, e
 		if !mayHaveHappened {
 			w.player.IDs.ForgetGroup(c.Group.Name, c.Group.ID)
 		}
-		sc.recordOperation(call, operation)
+		sc.recordOperation(call, operation, version)
 	case *cluster.UpdateGroup, *cluster.DeleteGroup:
-		sc.recordOperation(call, operation)
+		sc.recordOperation(call, operation, version)
 	case *cluster.CreateRule:
 		if mayHaveHappened {
 			w.player.IDs.SetRule(c.Rule.Description, c.Rule.ID)
@@ -102,7 +103,8 @@ func (sc *scenarioCluster) declaredAliases(index string) map[string]cluster.Alia
 func (f *front) Groups(ctx context.Context) ([]*cluster.Group, error) {
 	call := f.incarnation.m.w.record.now()
 	groups, err := f.Cluster.Groups(ctx)
-	f.incarnation.m.cluster.recordOperation(call, check.Operation{Node: f.incarnation.m.name, Groups: groups, Err: err})
+	read := check.Operation{Node: f.incarnation.m.name, Groups: groups, Err: err}
+	f.incarnation.m.cluster.recordOperation(call, read, 0)
 	return groups, err
 }
 

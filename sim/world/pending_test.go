@@ -71,6 +71,13 @@ steps:
   - {at: 1s, delay: applier.published, node: d2, for: 5s}
   - {at: 2s, put_group: old, node_limit: 2, every: 20ms, times: 75}
   - {at: 5s, get_groups: seen, expect: 200}`},
+		{"a paused leader reorders updates of two keys", `
+steps:
+  - {at: 1s, pause: m1, for: 5s}
+  - {at: 2s, put_group: old, node_limit: 2, via: d1, every: 50ms, times: 30}
+  - {at: 2s, put_group: old, node_limit: 3, via: d2, every: 50ms, times: 30}
+  - {at: 2s, put_group: old, resiliency_mode: soft, via: d2, every: 100ms, times: 15}
+  - {at: 9s, get_groups: seen, expect: 200}`},
 	} {
 		t.Run(row.name, func(t *testing.T) { passesWithSeeds(t, head+row.text) })
 	}
