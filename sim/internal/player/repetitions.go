@@ -118,10 +118,11 @@ func (r *repetitions) describeFailures() string {
 }
 
 // repetitionNotes returns a note for each repeated request that failed at least once. It is no warning,
-// because many scenarios repeat a write across a fault, and mean some repetitions to fail.
+// because many scenarios repeat a write across a fault, and mean some repetitions to fail. A step that
+// never took effect needs no note: it has a warning, unless an expectation checks for its failure.
 func (p *Player) repetitionNotes() (notes []result.Warning) {
 	for _, a := range p.script.actions {
-		if p.repeated[a] == nil || a.AllowNoEffect {
+		if p.repeated[a] == nil || a.AllowNoEffect || !p.EffectOf(a).WasHit() {
 			continue
 		}
 		if text := p.repeated[a].describeFailures(); text != "" {
