@@ -124,6 +124,10 @@ cluster: {managers: 1, data: 1}
 groups: {ops: {node_limit: 1}}
 steps:
   - {at: 1s, every: 1s, times: 30, search: canary, group: ops, expect: 200}
-  - {at: 10500ms, search: cron, group: ops, takes: 5s}`)
+  - {at: 10500ms, search: cron, group: ops, takes: 5s}
+  - {at: 9500ms, every: 2s, times: 2, search: other, group: ops, expect: permit}`)
 	require.Contains(t, r.Summary, "status is 429, expected 200; 5 of 30 repetitions failed, the first at 11s")
+	require.Equal(t, []result.Warning{
+		{Line: 7, Message: "repetitions of search other failed: 1 of 2 got status 429, at 11.5s"},
+	}, r.Notes, "only a status that no expectation reports needs a note")
 }

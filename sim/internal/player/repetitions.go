@@ -102,12 +102,22 @@ func (r *repetitions) add(arrived time.Duration, answer any) (sent time.Duration
 	return sent
 }
 
-// describeFailures lists the failed repetitions by status. It returns "" if there are none.
-func (r *repetitions) describeFailures() string {
+// reports says whether the expectation's message already has the status, count and time of some failures.
+func (e *evaluations) reports(status int, f failures) bool {
+	return e.failed == f && strings.Contains(e.worst.Message, fmt.Sprintf("status is %d", status))
+}
+
+// describeFailures lists the failed repetitions by status. It returns "" if there are none, or if one of the
+// step's expectations reports them all.
+func (r *repetitions) describeFailures(expectations []evaluations) string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var texts []string
 	for _, status := range slices.Sorted(maps.Keys(r.byStatus)) {
+		reports := func(e evaluations) bool { return e.reports(status, r.byStatus[status]) }
+		if len(r.byStatus) == 1 && slices.ContainsFunc(expectations, reports) {
+			return ""
+		}
 		what := fmt.Sprintf("got status %d", status)
 		if status == 0 {
 			what = "got no response"
@@ -125,7 +135,10 @@ func (p *Player) repetitionNotes() (notes []result.Warning) {
 		if p.repeated[a] == nil || a.AllowNoEffect || !p.EffectOf(a).WasHit() {
 			continue
 		}
-		if text := p.repeated[a].describeFailures(); text != "" {
+		p.verdicts.mu.Lock()
+		expectations := slices.Clone(p.verdicts.of[p.script.byAction[a]])
+		p.verdicts.mu.Unlock()
+		if text := p.repeated[a].describeFailures(expectations); text != "" {
 			message := fmt.Sprintf("repetitions of %s failed: %s", a, text)
 			notes = append(notes, result.Warning{Line: p.lineOf(p.script.paths[a]), Message: message})
 		}
