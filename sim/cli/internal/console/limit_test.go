@@ -79,6 +79,14 @@ func TestLimitBesideQueuedUpdates(t *testing.T) {
 			requireLimit("new", 5, "group")
 			first()
 
+			const lift = `{"group": "lifted", "node_limit": 0, "must_exist": true}`
+			require.Equal(t, 400, other.post("limit", lift).Code)
+			first = enqueue(`{"group": "lifted", "node_limit": 1}`)
+			second = enqueue(lift)
+			first()
+			second()
+			requireLimit("lifted", 0, "group")
+
 			require.Equal(t, 400, other.post("limit", "{\"group\": \"b\xfc\", \"node_limit\": 1}").Code)
 		})
 	}
