@@ -19,6 +19,10 @@ func TestAdminLocksDownACluster(t *testing.T) {
 	t.Parallel()
 	secrets, file := t.TempDir(), filepath.Join(t.TempDir(), "load.yaml")
 	require.NoError(t, os.WriteFile(file, []byte("cluster: {managers: 1, data: 1}\nload: {a: {user: carol, every: 100ms, for: 8760h}}"), 0o600))
+	// For --secure, a directory with only stray files is empty.
+	for _, stray := range []string{".DS_Store", ".gitignore", "Thumbs.db"} {
+		require.NoError(t, os.WriteFile(filepath.Join(secrets, stray), nil, 0o600))
+	}
 	c := startControlled(t, "--secure", secrets, "--admin", "ops", "--processes", "--scenario", file)
 	c.login = []string{"--secure", secrets}
 	c.ctl("status --user ops")
