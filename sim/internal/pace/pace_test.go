@@ -40,3 +40,13 @@ func TestTrackerLeavesOutTheStartUpAndNoticesAHang(t *testing.T) {
 	require.False(t, tracker.Add(at(3*time.Second), second(59)))
 	require.False(t, tracker.Advancing(second(60)))
 }
+
+func TestTrackerForgetsTheSpeedBeforeALateLoad(t *testing.T) {
+	tracker := pace.NewTracker(time.Unix(0, 0))
+	tracker.Add(pace.Report{At: time.Minute, PlannedEnd: 10 * time.Minute}, time.Unix(1, 0))
+	for second := int64(2); second <= 10; second++ {
+		at := 5*time.Minute + time.Duration(second)*time.Second
+		tracker.Add(pace.Report{At: at, PlannedEnd: 10 * time.Minute}, time.Unix(second, 0))
+	}
+	require.Equal(t, 4*time.Minute+50*time.Second, tracker.Latest().Left)
+}

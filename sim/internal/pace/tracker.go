@@ -7,8 +7,11 @@ const maxEstimate = 100_000 * time.Hour
 
 // Tracker follows the reports of one run.
 type Tracker struct {
-	began         time.Time
-	first, latest sample
+	began  time.Time
+	latest sample
+	// The speed is measured from baseline to latest. Whenever the run's real time has doubled, nextBaseline
+	// replaces baseline, so the measurement covers the last half to three quarters of that time.
+	baseline, nextBaseline sample
 	// longestGap is the longest real time that the run has needed to advance, including its start-up.
 	longestGap time.Duration
 }
@@ -31,18 +34,21 @@ func (t *Tracker) Add(r Report, now time.Time) (advanced bool) {
 	}
 	t.longestGap = max(t.longestGap, now.Sub(t.latest.seen))
 	t.latest = sample{r, now}
-	if t.first.At == 0 {
-		t.first = t.latest
+	switch {
+	case t.baseline.At == 0:
+		t.baseline, t.nextBaseline = t.latest, t.latest
+	case t.Elapsed(now) >= 2*t.Elapsed(t.nextBaseline.seen):
+		t.baseline, t.nextBaseline = t.nextBaseline, t.latest
 	}
 	return true
 }
 
 // Latest returns the latest report with an estimate of the time left, or the zero value if there is no
-// report. The estimate assumes the average speed since the first report, which leaves out the start-up.
+// report. The estimate assumes the recent speed, because the idle minutes before a load pass in an instant.
 func (t *Tracker) Latest() Report {
 	r := t.latest.Report
-	if r.PlannedEnd > r.At && r.At > t.first.At {
-		slowdown := float64(t.latest.seen.Sub(t.first.seen)) / float64(r.At-t.first.At)
+	if r.PlannedEnd > r.At && r.At > t.baseline.At {
+		slowdown := float64(t.latest.seen.Sub(t.baseline.seen)) / float64(r.At-t.baseline.At)
 		left := min(slowdown*float64(r.PlannedEnd-r.At), float64(maxEstimate))
 		r.Left = time.Duration(left).Round(time.Second)
 	}
