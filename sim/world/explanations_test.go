@@ -39,7 +39,10 @@ func incidents() []incident {
 			name: "two shared limits",
 			file: twoCoordinators + sharedShop + steadyWeb +
 				"steps: [{at: 0s, delay: applier.received, node: c2, for: 4s}, {at: 500ms, put_group: shop, shared_limit: 1}]",
-			lines: []string{`\(limit 1\) .* ordinary work$`, `4 of 4 permits .* it had changed to 1 shared$`},
+			lines: []string{
+				`\(limit 1\) .* ordinary work; .*c2 held permits under an outdated limit of 4 shared$`,
+				`4 of 4 permits .* it had changed to 1 shared$`,
+			},
 			notes: []string{`^c2 used .*: 4 shared instead of 1 shared$`},
 		},
 		{
@@ -80,6 +83,23 @@ steps:
   - {at: 3s, crash: c1, for: 1s}`,
 			lines: []string{`1 of 1 permit`},
 			notes: []string{`^total_throttled of fresh misses 3 429s in the registration lag of c1, from 1.* to 3s: not counted$`},
+		},
+		{
+			name: "counts fail beside a harmless lag",
+			file: twoCoordinators + shop + `load: {app: {group: shop, via: c1, burst: 7, takes: 1s, from: 2s}}
+steps:
+  - {at: 0s, delay: applier.published, node: c1, for: 4s}
+  - {at: 1s, put_group: other}
+  - {at: 1s, fail: counts, node: c1, for: 2s}`,
+			lines: []string{`4 of 4 permits`},
+			notes: []string{`^total_throttled of shop misses 3 429s: counting failed on c1$`},
+		},
+		{
+			name: "a delayed owner behind a slightly slow link",
+			file: twoCoordinators + sharedShop + longBurst + `steps:
+  - {at: 0s, link: [c1, d1], latency: 20ms}
+  - {at: 0s, delay: wlm.shared_grant, node: d1, by: 1s}`,
+			lines: []string{`no permit from its owner d1 \(delayed at wlm.shared_grant\)$`},
 		},
 		{
 			name: "another load has the threads, in several periods",

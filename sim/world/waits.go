@@ -107,8 +107,8 @@ func (v *waitView) Threads(node string, visit func(search string, threads int)) 
 }
 
 // Outdated implements [holders.Cluster].
-func (v *waitView) Outdated(node, group string) func() string {
-	return v.w.clusterOf(node).lags.Outdated(node, group)
+func (v *waitView) Outdated(node, group string, coordinators []string) func() string {
+	return v.w.clusterOf(node).lags.Outdated(node, group, coordinators)
 }
 
 // MaxDelay implements [holders.Cluster].

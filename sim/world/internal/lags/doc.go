@@ -1,5 +1,6 @@
 // Package lags finds out what it did to searches that a node lagged behind its cluster: which of them met
 // an outdated limit, and which 429s fell into a registration lag and are missing from their group's counter.
+// Counts that failed for another reason get a note of their own, so that a reader does not blame a lag.
 //
 // Start with [Tracker]. Each cluster of a run has one:
 //

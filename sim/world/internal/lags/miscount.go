@@ -16,7 +16,11 @@ type miscount struct {
 // countLocked handles a node's attempt to count a 429 of a group. countedOn is the group whose counter has
 // risen, or "".
 func (t *Tracker) countLocked(n *progress, group, countedOn string) {
-	if countedOn == group || n.lag == nil || countedOn == "" && !t.lagLosesCount(n, group) {
+	if countedOn == "" && (n.lag == nil || !t.lagLosesCount(n, group)) {
+		t.countFailureLocked(n, group)
+		return
+	}
+	if countedOn == group || n.lag == nil {
 		return
 	}
 	m := n.miscounts[group]
@@ -30,6 +34,23 @@ func (t *Tracker) countLocked(n *progress, group, countedOn string) {
 	} else {
 		m.onDefault++
 	}
+}
+
+// failedCounts has the 429s that nodes could not count although their groups had counters.
+type failedCounts struct {
+	lost          int
+	nodes, groups map[string]bool
+}
+
+// countFailureLocked handles a lost count that no lag explains. Nothing is missing if the group has been
+// deleted, or if the known bug admits the search.
+func (t *Tracker) countFailureLocked(n *progress, group string) {
+	if n.enforced.Group(group) == nil || t.switches.CountFailure == wlm.FailureSwallowsRejection {
+		return
+	}
+	t.failed.lost++
+	t.failed.nodes[n.name] = true
+	t.failed.groups[group] = true
 }
 
 // lagLosesCount reports whether a node's lag explains a 429 that was counted nowhere. It does not if an

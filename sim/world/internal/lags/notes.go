@@ -3,6 +3,7 @@ package lags
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -25,7 +26,7 @@ func (t *Tracker) Notes(zero time.Time, groupNames map[string]string) (notes []r
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	w := wording{zero, groupNames}
-	for _, message := range append(w.outdatedLimits(t.used), w.miscounts(t.miscounts)...) {
+	for _, message := range slices.Concat(w.outdatedLimits(t.used), w.miscounts(t.miscounts), w.failures(t.failed)) {
 		notes = append(notes, result.Warning{Message: message, PerRun: true})
 	}
 	return notes
@@ -79,6 +80,18 @@ func (w wording) miscounts(all []*miscount) (notes []string) {
 			safetext.Count(others.lost+others.onDefault, "more 429"), listNames(otherNodes), others.fate()))
 	}
 	return notes
+}
+
+func (w wording) failures(f failedCounts) []string {
+	if f.lost == 0 {
+		return nil
+	}
+	var groups []string
+	for id := range f.groups {
+		groups = append(groups, w.group(id))
+	}
+	return []string{fmt.Sprintf("total_throttled of %s misses %s: counting failed on %s",
+		listNames(groups), safetext.Count(f.lost, "429"), listNames(slices.Collect(maps.Keys(f.nodes))))}
 }
 
 // fate says where the 429s were counted.

@@ -153,12 +153,24 @@ func (t *Tracker) reasonLocked(n *progress) string {
 // Outdated returns nil unless a node's limit of a group is outdated now, or an update of it is pending.
 // Whether that lasts long enough to matter is only known later. So the result is a function, which then
 // returns a clause for the explanation of a 429, or "".
-func (t *Tracker) Outdated(node, group string) (describe func() string) {
+//
+// holders has the coordinators whose searches hold the bucket's shared permits. Their limits matter too: the
+// owner applies the limit in each request, so a node with a higher one can keep the bucket full for all others.
+func (t *Tracker) Outdated(node, group string, holders []string) (describe func() string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	newest := t.limitIn(t.newest, group)
 	if n := t.nodes[node]; n != nil && n.outdated[group] != nil {
-		newest := t.limitIn(t.newest, group)
 		return t.ifNotable(&n.outdated[group].span, "the limit was outdated: it had changed to "+newest.String())
+	}
+	for _, holder := range holders {
+		n := t.nodes[holder]
+		if n == nil {
+			continue
+		}
+		if o := n.outdated[group]; o != nil && o.old.shared > newest.shared {
+			return t.ifNotable(&o.span, holder+" held permits under an outdated limit of "+o.old.String())
+		}
 	}
 	if updates := t.pending[group]; len(updates) > 0 {
 		return t.ifNotable(&updates[0].span, "an update to "+updates[0].limit.String()+" was pending")

@@ -26,6 +26,7 @@ type Tracker struct {
 	pending   map[string][]*update // The key is the ID of a group.
 	used      []*outdatedLimit     // Searches have met these limits.
 	miscounts []*miscount
+	failed    failedCounts
 }
 
 // progress says how far a node has applied the cluster's states.
@@ -57,6 +58,7 @@ func (s span) length() time.Duration {
 func New(switches wlm.Switches) *Tracker {
 	return &Tracker{
 		switches: switches, newest: cluster.Empty(), nodes: map[string]*progress{}, pending: map[string][]*update{},
+		failed: failedCounts{nodes: map[string]bool{}, groups: map[string]bool{}},
 	}
 }
 
