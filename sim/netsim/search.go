@@ -16,7 +16,7 @@ type Sighting struct {
 	// Offset is the position of the pattern in the direction of the stream, or in the
 	// datagram.
 	Offset int64
-	// Next is the text after the pattern, at most 64 bytes, as far as it was in the
+	// Next is the text after the pattern, at most 8 KiB, as far as it was in the
 	// same write as the end of the pattern.
 	Next string
 }
@@ -33,6 +33,9 @@ func (s Sighting) String() string {
 
 // maxSightings bounds the sightings that a Search keeps. It still counts the others.
 const maxSightings = 100
+
+// maxNext bounds [Sighting.Next]. It has room for the longest username, even if JSON escapes each byte.
+const maxNext = 8 << 10
 
 // Search is a Tap that looks for a pattern in every datagram and in every direction of
 // every stream. It also finds a pattern that is split over several writes.
@@ -88,7 +91,7 @@ func (s *Search) look(flow Flow, b []byte, offset int64) {
 			return
 		}
 		next := b[i+len(s.pattern):]
-		s.note(Sighting{Flow: flow, At: time.Now(), Offset: offset + int64(i), Next: string(next[:min(len(next), 64)])})
+		s.note(Sighting{Flow: flow, At: time.Now(), Offset: offset + int64(i), Next: string(next[:min(len(next), maxNext)])})
 		b, offset = b[i+1:], offset+int64(i)+1
 	}
 }

@@ -48,3 +48,12 @@ load:
 	}
 	require.Contains(t, messages, `principals "Lee, Ann" and "Lee, Bo"`)
 }
+
+func TestALongNameInABucketKeyIsTheKnownLeakAtTheFilesTime(t *testing.T) {
+	r := run(t, `cluster: {managers: 1, data: 1}
+groups: {g: {shared_limit: 1, by: username}}
+steps: [{at: 3s, search: one, group: g, user: 'CN="Search <Service>",OU=Platform Engineering,DC=example,DC=com'}]`)
+	c := found(t, r, "principal_stays")
+	require.Equal(t, check.ExpectedFailure, c.Verdict, c.Message)
+	require.Regexp(t, `, at 3(\.0\d+)?s `, c.Message)
+}
