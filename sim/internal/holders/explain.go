@@ -95,7 +95,7 @@ func (t *tally) fullBucket(about topic) result.FullBucket {
 			RetryShare: ratio(h.retries, h.permits), GaveUpShare: ratio(h.abandoned, h.inspected), Waits: h.rankedWaits(),
 		})
 	}
-	b.Description = describe(&b) + describeOutdated(&b)
+	b.Description = describe(&b, about) + describeOutdated(&b)
 	return b
 }
 
