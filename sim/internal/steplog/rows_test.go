@@ -1,0 +1,40 @@
+package steplog_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/internal/filetime"
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/steplog"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+func TestFailedInvariantMarksTheLastRowBeforeIt(t *testing.T) {
+	log := steplog.New()
+	for i := range 100 {
+		log.Started(&scenario.Action{Search: &scenario.Search{}}, time.Duration(i)*time.Second)
+	}
+	for _, c := range []struct {
+		at  time.Duration
+		row int
+	}{
+		{5 * time.Millisecond, 0},
+		{30 * time.Second, 30},
+		{70500 * time.Millisecond, 70},
+		{time.Hour, 99},
+	} {
+		t.Run(c.at.String(), func(t *testing.T) {
+			var failed result.Check
+			failed.Name, failed.Verdict = "rejection_justified", check.Failed
+			failed.Message = "m1 throttled a at " + filetime.Format(c.at)
+			rows := log.Rows(steplog.Ending{Checks: []result.Check{failed}, Names: strings.NewReplacer()})
+			require.Equal(t, c.row, slices.IndexFunc(rows, func(r result.StepRow) bool { return r.FirstFailure }))
+		})
+	}
+}
