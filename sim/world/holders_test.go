@@ -133,7 +133,7 @@ func TestARunSaysWhoHeldThePermits(t *testing.T) {
 			`^shop for role analyst on c1 was full: checkout held 4 of 4 permits`},
 		"node and shared limit": {
 			oneCoordinator + "groups: {shop: {node_limit: 1, shared_limit: 3}}\n" + overload,
-			`^shop was full on c1 and on its owner d\d: checkout held 4 of 1 node \+ 3 shared permits ` +
+			`^shop was full on c1 and on its owner d\d: checkout held 4 of the 1 per-node and 3 shared permits ` +
 				`for up to 1\d\d ms, doing ordinary work$`},
 		"paused owner": {
 			oneCoordinator + sharedShop + checkout + "steps: [{at: 1s, pause: owner of shop, for: 3s}]",
