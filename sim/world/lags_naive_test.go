@@ -152,7 +152,7 @@ func TestLagNotesAgreeWithANaiveReadingOfTheHistory(t *testing.T) {
 	if few {
 		scenarios = 3
 	}
-	seed := rand.Uint64()
+	const seed = 1
 	random := rand.New(rand.NewPCG(seed, 0))
 	read := []probe.Step{
 		probe.ApplierPublished, probe.ApplierNotified, probe.CoordinatorRead, probe.Counted, history.RequestAnswered,

@@ -104,6 +104,11 @@ func TestStepRowsSayWhatHappened(t *testing.T) {
 				"- {at: 2s, search: b, group: g}",
 			want: "search b via m1: 200; no permit: g only monitors; a held the permit",
 		}, {
+			name: "pending group",
+			file: "steps:\n- {at: 1s, delay: applier.received, node: d1, for: 5s}\n" +
+				"- {at: 1s, put_group: new, node_limit: 1}\n- {at: 2s, search: b, group: new, via: d1}",
+			want: "search b via d1: 200; no group: new was not in effect",
+		}, {
 			name: "final expectation",
 			file: limited + holder + "- {at: 2s, search: b, group: g}\n- {at: 2s, search: c}\nexpect: [c.status == 429]",
 			want: "!search c via m1: 200; no group",

@@ -52,6 +52,14 @@ type step struct {
 	faultEnded   time.Duration
 }
 
+// namedGroup returns the group that a search step asks for, or "".
+func (s *step) namedGroup() string {
+	if s.action == nil || s.action.Search == nil {
+		return ""
+	}
+	return s.action.Search.Group
+}
+
 // New returns an empty log.
 func New() *Log {
 	return &Log{
@@ -118,7 +126,7 @@ func (l *Log) Impossible(a *scenario.Action, why error) {
 	l.update(func() {
 		s := l.byAction[a]
 		s.inFlight--
-		s.tallies.add(repetition{kind: kind{status: notStarted}, at: l.nowLocked().at, detail: why.Error()})
+		s.tallies.add(repetition{resultKey: resultKey{status: notStarted}, at: l.nowLocked().at, detail: why.Error()})
 	})
 }
 

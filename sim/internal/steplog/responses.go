@@ -52,7 +52,7 @@ func (l *Log) repetitionLocked(a *scenario.Action, response scenario.Answer) rep
 	r := repetition{at: l.nowLocked().at - response.Took, took: response.Took}
 	r.status = strconv.Itoa(response.Status)
 	if response.Status == 0 {
-		r.status, r.whyNone = "no response", response.Error.Reason
+		r.status, r.noResponseReason = "no response", response.Error.Reason
 		return r
 	}
 	r.detail = cmp.Or(response.Error.Reason, response.Error.Type)

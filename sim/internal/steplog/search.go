@@ -112,7 +112,7 @@ func (s *search) describe(r *repetition) {
 	if own.permit != "" {
 		r.permit, r.held, r.bucket = own.permit, own.held, own.describeBucket()
 	}
-	clauses := own.whyNoPermit(s.status == http.StatusOK)
+	clauses := own.whyNoPermit(s.status == http.StatusOK, s.step.namedGroup())
 	for _, part := range s.admissions[1:] {
 		if clause := part.describePart(); !slices.Contains(clauses, clause) {
 			clauses = append(clauses, clause)
@@ -127,8 +127,10 @@ func (s *search) describe(r *repetition) {
 
 func (a *admission) describeBucket() string { return fmt.Sprintf("of %d in %s", a.limit, a.group) }
 
-// whyNoPermit returns the clauses for a search that has acquired no permit.
-func (a *admission) whyNoPermit(served bool) []string {
+// whyNoPermit returns the clauses for a search that has acquired no permit. named is the group that its
+// step names, if any.
+func (a *admission) whyNoPermit(served bool, named string) []string {
+	ungrouped := a.group == "" || a.group == cluster.DefaultGroupID
 	switch {
 	case a.permit != "":
 		return nil
@@ -142,7 +144,9 @@ func (a *admission) whyNoPermit(served bool) []string {
 		return nil
 	case a.limited:
 		return []string{"no permit: limit of " + a.group + " not applied"}
-	case a.group == "" || a.group == cluster.DefaultGroupID:
+	case ungrouped && named != "" && named != cluster.DefaultGroupID:
+		return []string{"no group: " + named + " was not in effect"}
+	case ungrouped:
 		return []string{"no group"}
 	}
 	return []string{"no limit in " + a.group}

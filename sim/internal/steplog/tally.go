@@ -10,7 +10,7 @@ import (
 	"github.com/wlmsim/wlmsim/internal/filetime"
 )
 
-// These are values of [kind.status].
+// These are values of [resultKey.status].
 const (
 	statusOK   = "200"
 	notStarted = "not started"
@@ -19,26 +19,26 @@ const (
 // notableWait is the time from which a row says how long a response took. A healthy cluster needs less.
 const notableWait = 100 * time.Millisecond
 
-// kind is what repetitions must have in common to be counted as one result.
-type kind struct {
-	status         string // such as "429 node limit"
-	whyNone        string // reason for the lack of a response
-	node           string // that received a request for the leader
-	permit, bucket string // the words around the permit's number, such as "permit" and "of 2 in g"
-	facts          string // further clauses
+// resultKey is what repetitions must have in common to be counted as one result.
+type resultKey struct {
+	status           string // such as "429 node limit"
+	noResponseReason string
+	node             string // that received a request for the leader
+	permit, bucket   string // the words around the permit's number, such as "permit" and "of 2 in g"
+	facts            string // further clauses
 }
 
 // repetition is the result of one start of a step, or of one item of a multi-search.
 type repetition struct {
-	kind
+	resultKey
 	at, took time.Duration
 	held     int    // permits in the bucket, including its own; 0 if unknown
 	detail   string // content of the response, which may differ every time
 }
 
-// tally sums the repetitions of one kind.
+// tally sums the repetitions that have the same key.
 type tally struct {
-	kind
+	resultKey
 	count               int
 	first               time.Duration
 	fastest, slowest    time.Duration
@@ -49,18 +49,18 @@ type tally struct {
 
 // tallies has the distinct results of a step. The zero value has none.
 type tallies struct {
-	all    []*tally
-	byKind map[kind]*tally
+	all   []*tally
+	byKey map[resultKey]*tally
 }
 
 func (ts *tallies) add(r repetition) {
-	t := ts.byKind[r.kind]
+	t := ts.byKey[r.resultKey]
 	if t == nil {
-		t = &tally{kind: r.kind, first: r.at, fastest: r.took, leastHeld: r.held, lastDetail: r.detail}
-		if ts.byKind == nil {
-			ts.byKind = map[kind]*tally{}
+		t = &tally{resultKey: r.resultKey, first: r.at, fastest: r.took, leastHeld: r.held, lastDetail: r.detail}
+		if ts.byKey == nil {
+			ts.byKey = map[resultKey]*tally{}
 		}
-		ts.byKind[r.kind] = t
+		ts.byKey[r.resultKey] = t
 		ts.all = append(ts.all, t)
 	}
 	t.count++
@@ -97,7 +97,7 @@ func (ts *tallies) describe(repeated bool) (texts []string) {
 		default:
 			head += "; the first at " + filetime.Format(t.first)
 		}
-		texts = append(texts, join(head, t.whyNone, t.describePermit(), t.facts, t.describeDetail()))
+		texts = append(texts, join(head, t.noResponseReason, t.describePermit(), t.facts, t.describeDetail()))
 	}
 	return texts
 }
