@@ -15,6 +15,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/internal/synctest"
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
@@ -117,7 +118,7 @@ func TestCheckAndIncrementAreOneStepForTwoHundredSearchesAtOnce(t *testing.T) {
 				const searches, limit = 200, 3
 				w := newWorld(t, options{dataNodes: 1, shards: 1})
 				w.group("g", cluster.ByUsername, limit)
-				for round := range rounds(40, 500) {
+				for round := range testenv.Iterations(40, 500) {
 					w.holdAnswers("")
 					barrier := make(chan struct{})
 					answers := make(chan answer, searches)
@@ -162,7 +163,7 @@ func TestAPermitIsReleasedOnceIfTheContextEndsDuringTheRelease(t *testing.T) {
 			}
 		}})
 		w.group("g", cluster.ByGroup, 1)
-		searches := rounds(200, 1000)
+		searches := testenv.Iterations(200, 1000)
 		for i := range searches {
 			ctx, cancel := context.WithCancel(t.Context())
 			id := fmt.Sprint(i)

@@ -16,6 +16,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/wire"
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/internal/synctest"
+	"github.com/wlmsim/wlmsim/internal/testenv"
 )
 
 // barrier blocks callers until n of them are waiting. It can be reused.
@@ -98,7 +99,7 @@ func TestAFanOutThatFailsEndsExactlyOnce(t *testing.T) {
 					})
 				}})
 				w.group("g", cluster.ByGroup, 1)
-				searches := rounds(150, 1000)
+				searches := testenv.Iterations(150, 1000)
 				for round := range searches {
 					r := in(fmt.Sprint(round), "g")
 					r.AllowPartial = &variant.partial
@@ -314,7 +315,7 @@ func TestAClientThatDisconnectsAsTheLastAnswerArrivesIsCountedOnce(t *testing.T)
 					})
 				}})
 				w.group("g", cluster.ByUsername, 1)
-				searches := rounds(200, 1000)
+				searches := testenv.Iterations(200, 1000)
 				completions := uint64(0)
 				for round := range searches {
 					ctx, disconnect := context.WithCancel(as(t.Context(), "u1"))

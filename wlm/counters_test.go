@@ -14,6 +14,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
@@ -250,7 +251,7 @@ func TestCountersWhileGroupsChange(t *testing.T) {
 				})
 			}
 			now := s
-			for i := range times(5_000, 1_000) {
+			for i := range testenv.Iterations(1_000, 5_000) {
 				name := fmt.Sprint("g", 1+i%50)
 				command := cluster.Command(&cluster.CreateGroup{Group: group(name, cluster.ByGroup, 1)})
 				if now.Group(name) != nil {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
@@ -95,7 +96,7 @@ func view(model map[[3]string]int) []wlm.GroupPermits {
 // are admitted, the limit, and under rollback at most 3.
 func TestCheckAndIncrementAreOneStep(t *testing.T) {
 	const searches, limit = 200, 3
-	rounds := times(500, 30)
+	rounds := testenv.Iterations(30, 500)
 	for _, acquire := range []string{"exact", "rollback"} {
 		for _, processors := range []int{1, 4, 16} {
 			t.Run(fmt.Sprintf("%s, %d processors", acquire, processors), func(t *testing.T) {
@@ -212,7 +213,7 @@ func TestOnePermitIsReleasedOnce(t *testing.T) {
 		th := throttle(t, wlm.Config{Switches: with(t, "acquire", acquire)}, s)
 		got, other := admit(t, th, context.Background(), s, "g")
 		require.Equal(t, "permit", got)
-		for range times(10_000, 1_000) {
+		for range testenv.Iterations(1_000, 10_000) {
 			got, p := admit(t, th, context.Background(), s, "g")
 			require.Equal(t, "permit", got)
 			var done sync.WaitGroup
@@ -273,7 +274,7 @@ func TestADrainingBucketComesBack(t *testing.T) {
 		for range goroutines {
 			done.Go(func() {
 				ctx, p := user("alice"), new(wlm.Permit)
-				for range times(1_000_000, 100_000) / goroutines {
+				for range testenv.Iterations(100_000, 1_000_000) / goroutines {
 					if th.Admit(ctx, s, "g", "", nil, p) != nil {
 						continue
 					}
@@ -303,7 +304,7 @@ func TestPastUsersLeaveNothing(t *testing.T) {
 	th := throttle(t, wlm.Config{}, s)
 	before := heap()
 	var window [64]wlm.Permit
-	users := times(1_000_000, 200_000)
+	users := testenv.Iterations(200_000, 1_000_000)
 	for i := range users {
 		p := &window[i%len(window)]
 		p.Release()

@@ -16,6 +16,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/replica"
 	"github.com/wlmsim/wlmsim/internal/synctest"
+	"github.com/wlmsim/wlmsim/internal/testenv"
 )
 
 func TestServersAreAddedPromotedAndRemoved(t *testing.T) {
@@ -343,7 +344,7 @@ func TestC28TheLogStaysBoundedOverRestartsAndManyChanges(t *testing.T) {
 					}
 					time.Sleep(10 * time.Second) // twice the interval of the checks
 				}
-				for range count(50, 8) {
+				for range testenv.Iterations(8, 50) {
 					writes()
 					n.shut()
 					n.restart()
@@ -352,7 +353,7 @@ func TestC28TheLogStaysBoundedOverRestartsAndManyChanges(t *testing.T) {
 					replayed = max(replayed, len(n.states()))
 					sizes = append(sizes, sizeBelow(t, dir))
 				}
-				for range count(200, 10) {
+				for range testenv.Iterations(10, 200) {
 					writes()
 				}
 				n.shut()

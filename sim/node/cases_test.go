@@ -22,6 +22,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/internal/synctest"
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/node"
 	"github.com/wlmsim/wlmsim/wlm"
 )
@@ -60,7 +61,7 @@ func TestTheRegistryHoldsWhileGroupsComeAndGo(t *testing.T) {
 				}
 			})
 		}
-		for i := range counts(120, 5000) {
+		for i := range testenv.Iterations(120, 5000) {
 			name := fmt.Sprintf("g%d", i/2%50)
 			if i%2 == 0 {
 				l.group(leader, name, cluster.ByGroup, 1)
@@ -311,7 +312,7 @@ func TestPastUsersLeaveNoBucketOnANode(t *testing.T) {
 	inLab(t, "m1", nil, func(l *lab) {
 		l.index(1)
 		g := l.group("m1", "analytics", cluster.ByUsername, 1)
-		users := counts(20_000, 200_000)
+		users := testenv.Iterations(20_000, 200_000)
 		if testing.Short() {
 			users = 2_000 // enough for the race detector
 		}
@@ -327,7 +328,7 @@ func TestPastUsersLeaveNoBucketOnANode(t *testing.T) {
 			})
 		}
 		clients.Wait()
-		for u := range counts(1_000, 10_000) {
+		for u := range testenv.Iterations(1_000, 10_000) {
 			user := fmt.Sprintf("gone-%d", u)
 			leave, done := l.hold("m1", user, g)
 			require.True(l.t, throttled(l.search(l.t.Context(), "m1", user, g, 0).err))
@@ -502,7 +503,7 @@ func TestTheGreatestLimitReadsBackTheSameOnEveryNode(t *testing.T) {
 func TestTwoPartialUpdatesThroughTwoNodesLoseNothing(t *testing.T) {
 	inLab(t, "m1 m2 m3", nil, func(l *lab) {
 		l.group("m1", "analytics", cluster.ByUsername, 5)
-		for round := range counts(100, 500) {
+		for round := range testenv.Iterations(100, 500) {
 			reset := &cluster.UpdateGroup{
 				Name: "analytics", ResourceLimits: map[string]float64{"cpu": 0.3},
 				Throttling: cluster.ThrottlingPatch{NodeLimit: cluster.Give(int64(5))},
@@ -586,7 +587,7 @@ func TestOfManySearchesAtOnceExactlyTheLimitGetsIn(t *testing.T) {
 	inLab(t, "m1", nil, func(l *lab) {
 		l.index(1)
 		g := l.group("m1", "analytics", cluster.ByUsername, 3)
-		for round := range counts(20, 500) {
+		for round := range testenv.Iterations(20, 500) {
 			ctx, leave := context.WithCancel(l.t.Context())
 			fire := make(chan struct{})
 			var all sync.WaitGroup

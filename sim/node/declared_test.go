@@ -10,6 +10,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/replica"
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/node"
 )
 
@@ -116,7 +117,7 @@ func TestDeclaredNodesThatAreLateCostNoQuorum(t *testing.T) {
 
 func TestDeclaredClusterFormsAfterACrashAtAnyTime(t *testing.T) {
 	for _, victim := range []string{"m1", "m2", "d1"} {
-		for after := time.Duration(0); after < 40*time.Millisecond; after += time.Duration(counts(8000, 250)) * time.Microsecond {
+		for after := time.Duration(0); after < 40*time.Millisecond; after += time.Duration(testenv.Iterations(8000, 250)) * time.Microsecond {
 			t.Run(fmt.Sprint(victim, "/", after), func(t *testing.T) {
 				inDeclaredLab(t, "m1 m2 m3 d1", func(l *lab) {
 					l.startAll(l.names...)

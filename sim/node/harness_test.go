@@ -20,19 +20,10 @@ import (
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
 	"github.com/wlmsim/wlmsim/internal/synctest"
-	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/netsim"
 	"github.com/wlmsim/wlmsim/sim/node"
 	"github.com/wlmsim/wlmsim/wlm"
 )
-
-// counts returns the count for an ordinary or for a soak run.
-func counts(ordinary, full int) int {
-	if testenv.Soak() {
-		return full
-	}
-	return ordinary
-}
 
 const (
 	raftPort   = 9300

@@ -16,6 +16,7 @@ import (
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
 	"github.com/wlmsim/wlmsim/internal/synctest"
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/netsim"
 	"github.com/wlmsim/wlmsim/sim/node"
 	"github.com/wlmsim/wlmsim/wlm"
@@ -310,7 +311,7 @@ func TestALeaveEnds(t *testing.T) {
 // A leader that leaves ends with the others electing one of them, whatever the
 // order in which messages come.
 func TestTheOthersElectWhenTheLeaderLeaves(t *testing.T) {
-	for seed := range uint64(counts(4, 200)) {
+	for seed := range testenv.Iterations[uint64](4, 200) {
 		network := netsim.Config{Seed: seed, Link: netsim.Faults{Latency: &netsim.Range{Min: time.Millisecond, Max: time.Duration(5+10*(seed%4)) * time.Millisecond}}}
 		inLabOn(t, network, "m1 m2 m3", nil, func(l *lab) {
 			gone := l.leader()

@@ -17,6 +17,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/internal/synctest"
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/node"
 	"github.com/wlmsim/wlmsim/wlm"
 )
@@ -278,7 +279,7 @@ func TestAMultiSearchAgainstItsOwnLimit(t *testing.T) {
 			return n
 		}
 		well := []int{200, 200, 200, 200, 200}
-		for range counts(20, 1000) {
+		for range testenv.Iterations(20, 1000) {
 			require.Equal(t, well, multi("?max_concurrent_searches=2"))
 		}
 		begun := time.Now()
@@ -386,7 +387,7 @@ func TestRequestsThatSkipTagging(t *testing.T) {
 			require.Equal(t, http.StatusOK, status, "%s %s: %s", method, path, text)
 			return text
 		}
-		rounds := counts(20, 1000)
+		rounds := testenv.Iterations(20, 1000)
 		for range rounds {
 			ask(http.MethodPost, "/logs/_search", "")
 			ask(http.MethodPost, "/logs/_count", "")

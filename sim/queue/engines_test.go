@@ -56,10 +56,7 @@ func (p pairs) agree(metric string) bool {
 // requireAgreement compares the means of both engines over a fixed number of seeds. They share
 // arrivals and service times, but one message with another latency changes all that follows.
 func requireAgreement(t *testing.T, f *scenario.File) {
-	seeds := uint64(6)
-	if testenv.Soak() {
-		seeds = 12
-	}
+	seeds := testenv.Iterations[uint64](6, 12)
 	sums := map[string]pairs{}
 	for seed := uint64(1); seed <= seeds; seed++ {
 		// With HTTP, names are not marked, so per-user buckets have the same owners.

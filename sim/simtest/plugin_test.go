@@ -17,6 +17,7 @@ import (
 	"github.com/wlmsim/wlmsim/applier"
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/simtest"
@@ -253,7 +254,7 @@ steps:
   - {at: 2s, crash: d1, for: 1s}
   - {at: 4s, put_group: g, node_limit: 1}
 `, newWaiting)
-	for seed := range draws(2, 100) {
+	for seed := range testenv.Iterations[uint64](2, 100) {
 		o.Seed = seed + 1
 		simtest.Run(t, o, func(*simtest.Cluster) {})
 	}

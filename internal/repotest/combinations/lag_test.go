@@ -31,10 +31,7 @@ func TestLagLeavesTheFinalStateUnchanged(t *testing.T) {
 	if !exact.Enabled {
 		t.Skip("make test-exact runs this")
 	}
-	seeds := 4
-	if testenv.Soak() {
-		seeds = 100
-	}
+	seeds := testenv.Iterations(4, 100)
 	for seed := range uint64(seeds) {
 		// Only 3.10 has shared limits. The other writes must give the same state under all profiles.
 		shared := seed%4 == 3
