@@ -2,6 +2,7 @@ package control_test
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -92,6 +93,19 @@ func TestOverlappingPartitionsEndSeparately(t *testing.T) {
 		require.Equal(t, []string{"m2"}, unreachable())
 		require.Empty(t, f.do("heal", control.Request{ID: id}).Faults)
 		require.Empty(t, unreachable())
+	})
+}
+
+// The live page finds the holds of the registration lag by this field.
+func TestStatusNamesTheStepOfAHold(t *testing.T) {
+	withCluster(t, func(t *testing.T, f fixture) {
+		f.do("hold", control.Request{Node: "m2", Step: probe.ApplierPublished})
+		faults, err := json.Marshal(f.do("partition", control.Request{Sides: [][]string{{"m1"}}}).Faults)
+		require.NoError(t, err)
+		require.JSONEq(t, `[
+			{"id": "f1", "description": "hold m2 at applier.published", "step": "applier.published"},
+			{"id": "f2", "description": "partition m1 | m2,m3"}
+		]`, string(faults))
 	})
 }
 

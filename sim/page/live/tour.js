@@ -76,7 +76,7 @@ async function awaitStatus(find, otherwise) {
 /** Ends the holds of the registration lag, also those from before a reload. */
 async function releaseAppliers() {
   const {faults} = await fetchStatus();
-  const ids = new Set(faults.filter(f => f.description.endsWith(' at applier.published')).map(f => f.id));
+  const ids = new Set(faults.filter(f => f.step === 'applier.published').map(f => f.id));
   for (const id of ids) await sendOrThrow(['heal', {id}]);
 }
 
