@@ -59,7 +59,7 @@ func (f *fieldTables) table(tag, structs, descriptions string) (string, error) {
 		table += markdownRow(codeList(d.names), kind, d.text)
 	}
 	if len(kinds) > 0 {
-		return "", fmt.Errorf("%s: describe %v in %s", structs, slices.Sorted(maps.Keys(kinds)), referenceTemplate)
+		return "", fmt.Errorf("%s: describe %v in %s", structs, slices.Sorted(maps.Keys(kinds)), referenceSource)
 	}
 	return table, nil
 }

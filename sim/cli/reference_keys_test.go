@@ -75,7 +75,7 @@ func (k *keyTables) actions() string {
 		delete(forms[i].Properties, item.Name)
 		delete(forms[i].Properties, "expect")
 		delete(forms[i].Properties, "allow_no_effect")
-		fmt.Fprintf(&w, "### %s\n\n%s.\n\n```yaml\n%s\n```\n\n%s\n", item.Name, sentence(item.Means), strings.TrimSpace(item.Example), k.table(forms[i]))
+		fmt.Fprintf(&w, "## %s\n\n%s.\n\n```yaml\n%s\n```\n\n%s\n", item.Name, sentence(item.Means), strings.TrimSpace(item.Example), k.table(forms[i]))
 	}
 	return w.String()
 }

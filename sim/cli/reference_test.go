@@ -5,7 +5,10 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
+	"path"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -19,58 +22,74 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-var update = flag.Bool("update", false, "regenerate docs/reference.md")
+var update = flag.Bool("update", false, "regenerate the reference in docs")
 
 const (
-	referencePage     = "../../docs/reference.md"
-	referenceTemplate = "testdata/reference.tmpl"
-	writeReference    = "go test ./sim/cli -run Reference -update"
+	referenceIndex  = "docs/reference.md"
+	referenceDir    = "docs/reference"
+	referenceSource = "docs/reference/source" // NAME.tmpl generates NAME.md; the other pages are edited in place
+	writeReference  = "go test ./sim/cli -run Reference -update"
 )
 
-// The code supplies the names, types and bounds, and the template the prose. A route, field or
+// The code supplies the names, types and bounds, and the templates the prose. A route, field or
 // mapping that only one of them has fails the test.
 func TestTheReferenceIsUpToDate(t *testing.T) {
-	want := reference(t)
-	if *update {
-		require.NoError(t, os.WriteFile(referencePage, []byte(want), 0o666))
-	}
-	text, err := os.ReadFile(referencePage)
-	require.NoError(t, err)
-	require.Equal(t, want, string(text), "docs/reference.md is out of date: %s", writeReference)
-}
-
-func reference(t *testing.T) string {
 	keys, routes, fields := newKeyTables(t), newRouteTables(t), newFieldTables(t)
-	source, err := template.New("reference.tmpl").Funcs(template.FuncMap{
+	var indexed []string
+	source, err := template.New("").Funcs(template.FuncMap{
 		"commands": commandSections, "language": scenario.Language, "controlCommands": control.Commands,
 		"keys": keys.mapping, "stepKeys": keys.stepKeys, "actions": keys.actions, "catalog": catalogTable, "engines": engineTable,
 		"routes": routes.table, "fields": fields.table,
-	}).ParseFiles(referenceTemplate)
+		"contents": func(name string) (string, error) {
+			page := path.Join(referenceDir, name+".md")
+			indexed = append(indexed, page)
+			text, err := fs.ReadFile(repository, page)
+			return indexRow("reference/"+name+".md", string(text)), err
+		},
+	}).ParseFS(repository, referenceSource+"/*.tmpl")
 	require.NoError(t, err)
-	var page strings.Builder
-	require.NoError(t, source.Execute(&page, writeReference))
-	require.Empty(t, slices.Concat(keys.undocumented(), routes.undocumented(), fields.undocumented()), "describe these in %s", referenceTemplate)
-	text := regexp.MustCompile(`\n{3,}`).ReplaceAllString(page.String(), "\n\n")
-	return strings.Replace(strings.TrimSpace(text), "CONTENTS", tableOfContents(text), 1) + "\n"
+
+	for _, page := range source.Templates() {
+		if name, ok := strings.CutSuffix(page.Name(), ".tmpl"); ok && name != "index" {
+			checkGenerated(t, path.Join(referenceDir, name+".md"), page)
+		}
+	}
+	checkGenerated(t, referenceIndex, source.Lookup("index.tmpl")) // It reads the pages, so it comes last.
+
+	require.Empty(t, slices.Concat(keys.undocumented(), routes.undocumented(), fields.undocumented()), "describe these in %s", referenceSource)
+	all, err := fs.Glob(repository, referenceDir+"/*.md")
+	require.NoError(t, err)
+	require.ElementsMatch(t, all, indexed, "list every page in %s/index.tmpl", referenceSource)
 }
 
-// tableOfContents has a line for each section, with links to its subsections.
-func tableOfContents(page string) string {
-	var contents strings.Builder
-	separator := ""
+// checkGenerated compares a page with the output of its template. With -update, it writes the page first.
+func checkGenerated(t *testing.T, page string, source *template.Template) {
+	var output strings.Builder
+	fmt.Fprintf(&output, "<!-- Generated from the code and %s/%s. To update: %s -->\n\n", referenceSource, source.Name(), writeReference)
+	require.NoError(t, source.Execute(&output, nil))
+	want := regexp.MustCompile(`\n{3,}`).ReplaceAllString(strings.TrimSpace(output.String()), "\n\n") + "\n"
+	if *update {
+		require.NoError(t, os.WriteFile(filepath.Join("../..", page), []byte(want), 0o666))
+	}
+	text, err := fs.ReadFile(repository, page)
+	require.NoError(t, err)
+	require.Equal(t, want, string(text), "%s is out of date: %s", page, writeReference)
+}
+
+// indexRow returns a table row with links to a page and to each of its sections.
+func indexRow(url, page string) string {
+	var title string
+	var sections []string
 	punctuation := regexp.MustCompile(`[^\w -]`)
-	for _, heading := range regexp.MustCompile(`(?m)^(###?) (.*)$`).FindAllStringSubmatch(page, -1) {
-		anchor := strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(heading[2]), ""), " ", "-")
-		link := fmt.Sprintf("[%s](#%s)", strings.TrimPrefix(heading[2], "wlmsim "), anchor)
-		if heading[1] == "##" {
-			contents.WriteString("\n- **" + link + "**")
-			separator = ": "
+	for _, heading := range regexp.MustCompile(`(?m)^(#+) (.*)$`).FindAllStringSubmatch(block.ReplaceAllString(page, ""), -1) {
+		if heading[1] == "#" {
+			title = fmt.Sprintf("**[%s](%s)**", heading[2], url)
 			continue
 		}
-		contents.WriteString(separator + link)
-		separator = ", "
+		anchor := strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(heading[2]), ""), " ", "-")
+		sections = append(sections, fmt.Sprintf("[%s](%s#%s)", strings.TrimPrefix(heading[2], "wlmsim "), url, anchor))
 	}
-	return strings.TrimSpace(contents.String())
+	return markdownRow(title, strings.Join(sections, ", "))
 }
 
 func commandSections() string {
@@ -81,7 +100,7 @@ func commandSections() string {
 		if !c.IsAvailableCommand() || c.Name() == "scenario" || c.Name() == "completion" {
 			continue
 		}
-		fmt.Fprintf(&w, "### wlmsim %s\n\n```text\n%s\n\n%s\n", c.Name(), c.UseLine(), strings.TrimSpace(cmp.Or(c.Long, c.Short+".")))
+		fmt.Fprintf(&w, "## wlmsim %s\n\n```text\n%s\n\n%s\n", c.Name(), c.UseLine(), strings.TrimSpace(cmp.Or(c.Long, c.Short+".")))
 		if c.Example != "" {
 			fmt.Fprintf(&w, "\nExamples:\n%s\n", strings.TrimRight(c.Example, "\n"))
 		}

@@ -74,16 +74,26 @@ func testsBelow(t *testing.T, root string) map[string]bool {
 	return tests
 }
 
+// pagesBelow returns the Markdown files of a directory and its subdirectories.
+func pagesBelow(t *testing.T, tree fs.FS, dir string) (pages []string) {
+	require.NoError(t, fs.WalkDir(tree, dir, func(path string, _ fs.DirEntry, err error) error {
+		if strings.HasSuffix(path, ".md") {
+			pages = append(pages, path)
+		}
+		return err
+	}))
+	require.NotEmpty(t, pages)
+	return pages
+}
+
 func TestThePagesNameTestsAndScenariosThatAreThere(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
 	tests := testsBelow(t, "../../..")
-	pages, err := filepath.Glob("../../../docs/*.md")
-	require.NoError(t, err)
-	require.NotEmpty(t, pages)
-	for _, page := range append(pages, "../../../CONTRIBUTING.md") {
-		text, err := os.ReadFile(page)
+	tree := os.DirFS("../../..")
+	for _, page := range append(pagesBelow(t, tree, "docs"), "CONTRIBUTING.md") {
+		text, err := fs.ReadFile(tree, page)
 		require.NoError(t, err)
 		require.Empty(t, missing(java.ReplaceAllString(string(text), ""), tests), page)
 		require.Empty(t, absent(string(text), "../../.."), page)

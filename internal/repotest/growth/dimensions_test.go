@@ -17,7 +17,7 @@ type dimension struct {
 	// searches grows with n too, so that a scan for each search shows as quadratic growth.
 	scenario func(n int) string
 
-	// A dimension that must grow faster than linearly has a reason, which docs/limits.md repeats, and a
+	// A dimension that must grow faster than linearly has a reason, which docs/reference/limits.md repeats, and a
 	// bound of its own in place of [maxLinearExcess].
 	reason    string
 	maxExcess float64

@@ -59,7 +59,7 @@ func allocatedMegabytes() float64 {
 }
 
 func TestAllocationsGrowLinearly(t *testing.T) {
-	limits, err := os.ReadFile("../../../docs/limits.md")
+	limits, err := os.ReadFile("../../../docs/reference/limits.md")
 	require.NoError(t, err)
 	for _, d := range dimensions() {
 		t.Run(d.name, func(t *testing.T) {
