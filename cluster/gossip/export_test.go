@@ -10,3 +10,11 @@ import (
 func (g *Gossip) QueuedBroadcasts() int {
 	return (*memberlist.TransmitLimitedQueue)(reflect.ValueOf(g.list).Elem().FieldByName("broadcasts").UnsafePointer()).NumQueued()
 }
+
+// DeclareDead reports a member as dead, as memberlist does. No refutation follows.
+func (g *Gossip) DeclareDead(name string) {
+	g.mu.Lock()
+	text := g.members[name].text
+	g.mu.Unlock()
+	g.unlisted(text)
+}
