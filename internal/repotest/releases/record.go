@@ -2,17 +2,19 @@ package releases
 
 import (
 	"errors"
-	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 )
 
 // Record writes the test data of a release, except api.zip, into a directory with an absolute path.
-func Record(b Build, to string) error {
-	for _, step := range []func(string) error{b.recordInterface, b.recordResults, b.recordSources, b.recordData} {
+// testdata is the directory of the releases recorded so far, whose scenarios are not stored again.
+func Record(b Build, testdata, to string) error {
+	if err := recordScenarios(os.DirFS(b.Checkout), os.DirFS(testdata), to); err != nil {
+		return err
+	}
+	for _, step := range []func(string) error{b.recordInterface, b.recordResults, b.recordExamples, b.recordData} {
 		if err := step(to); err != nil {
 			return err
 		}
@@ -40,20 +42,12 @@ func (b Build) recordResults(to string) error {
 	return errors.Join(err, os.RemoveAll(filepath.Join(out, "index.html"))) // no command reads the page
 }
 
-func (b Build) recordSources(to string) error {
-	checkout := os.DirFS(b.Checkout)
-	keep := func(name, as string) error {
-		text, err := fs.ReadFile(checkout, name)
-		return errors.Join(err, writeFile(filepath.Join(to, as), text))
+func (b Build) recordExamples(to string) error {
+	text, err := os.ReadFile(filepath.Join(b.Checkout, "sim", "simtest", "example_test.go"))
+	if err != nil {
+		return err
 	}
-	err := fs.WalkDir(checkout, "scenarios", func(name string, entry fs.DirEntry, err error) error {
-		isDocOrCode := slices.Contains([]string{".md", ".go"}, path.Ext(name))
-		if err != nil || entry.IsDir() || isDocOrCode || entry.Name() == "schema.json" {
-			return err
-		}
-		return keep(name, name)
-	})
-	return errors.Join(err, keep("sim/simtest/example_test.go", "simtest/example_test.go"))
+	return writeFile(filepath.Join(to, "simtest", "example_test.go"), text)
 }
 
 // writeLines writes a sorted set of lines.

@@ -1,6 +1,7 @@
 // Add records the test data of a release; see package releases. `make add-release` runs it:
 //
-//	add CHECKOUT DIR
+//	add CHECKOUT TESTDATA DIR
 //
-// CHECKOUT has the release, with bin/wlmsim built. Both paths are absolute.
+// CHECKOUT has the release, with bin/wlmsim built. TESTDATA has the earlier releases, and the new
+// one is written to DIR. All paths are absolute.
 package main
