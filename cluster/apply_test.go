@@ -710,13 +710,25 @@ func TestIndexOptions(t *testing.T) {
 }
 
 func TestParseWildcards(t *testing.T) {
-	for text, want := range map[string]cluster.Wildcards{
-		"open": cluster.ExpandOpen, "all": cluster.ExpandOpen, "open,closed,hidden": cluster.ExpandOpen, "closed": cluster.ExpandClosed, "closed,hidden": cluster.ExpandClosed,
-		"none": cluster.ExpandNone, "hidden": cluster.ExpandNone, "open,none": cluster.ExpandNone, "none,open": cluster.ExpandOpen,
+	for _, row := range []struct {
+		text string
+		want cluster.Wildcards
+	}{
+		{"open", cluster.ExpandOpen},
+		{"all", cluster.ExpandOpen},
+		{"open,closed,hidden", cluster.ExpandOpen},
+		{"closed", cluster.ExpandClosed},
+		{"closed,hidden", cluster.ExpandClosed},
+		{"none", cluster.ExpandNone},
+		{"hidden", cluster.ExpandNone},
+		{"open,none", cluster.ExpandNone},
+		{"none,open", cluster.ExpandOpen},
 	} {
-		got, err := cluster.ParseWildcards(text)
-		require.NoError(t, err)
-		require.Equal(t, want, got, text)
+		t.Run(row.text, func(t *testing.T) {
+			got, err := cluster.ParseWildcards(row.text)
+			require.NoError(t, err)
+			require.Equal(t, row.want, got)
+		})
 	}
 	for _, text := range []string{"", "Open", "open,", "opne"} {
 		_, err := cluster.ParseWildcards(text)
@@ -726,24 +738,43 @@ func TestParseWildcards(t *testing.T) {
 }
 
 func TestParseTime(t *testing.T) {
-	for text, want := range map[string]time.Duration{
-		"-1": -1, "0": 0, "0s": 0, "5nanos": 5, "7micros": 7 * time.Microsecond, "20ms": 20 * time.Millisecond, "30s": 30 * time.Second,
-		"1m": time.Minute, "2h": 2 * time.Hour, "3d": 72 * time.Hour, "4611686018427387904nanos": 1 << 62,
+	for _, row := range []struct {
+		text string
+		want time.Duration
+	}{
+		{"-1", -1},
+		{"0", 0},
+		{"0s", 0},
+		{"5nanos", 5},
+		{"7micros", 7 * time.Microsecond},
+		{"20ms", 20 * time.Millisecond},
+		{"30s", 30 * time.Second},
+		{"1m", time.Minute},
+		{"2h", 2 * time.Hour},
+		{"3d", 72 * time.Hour},
+		{"4611686018427387904nanos", 1 << 62},
 	} {
-		got, err := cluster.ParseTime(text)
-		require.NoError(t, err, text)
-		require.Equal(t, want, got, text)
+		t.Run(row.text, func(t *testing.T) {
+			got, err := cluster.ParseTime(row.text)
+			require.NoError(t, err)
+			require.Equal(t, row.want, got)
+		})
 	}
-	for why, texts := range map[string][]string{
-		"unit is missing or unrecognized":          {"", "5", "s", "-2", "5 s", "5S", "5w", "5nano", "msms"},
-		"fractional time values are not supported": {"1.5s"},
-		"negative durations are not supported":     {"-5s"},
-		"the maximum is 146 years":                 {"9223372036854775808ms", "99999999999d"},
+	for _, row := range []struct {
+		why   string
+		texts []string
+	}{
+		{"unit is missing or unrecognized", []string{"", "5", "s", "-2", "5 s", "5S", "5w", "5nano", "msms"}},
+		{"fractional time values are not supported", []string{"1.5s"}},
+		{"negative durations are not supported", []string{"-5s"}},
+		{"the maximum is 146 years", []string{"9223372036854775808ms", "99999999999d"}},
 	} {
-		for _, text := range texts {
-			_, err := cluster.ParseTime(text)
-			require.EqualError(t, err, why, text)
-		}
+		t.Run(row.why, func(t *testing.T) {
+			for _, text := range row.texts {
+				_, err := cluster.ParseTime(text)
+				require.EqualError(t, err, row.why, text)
+			}
+		})
 	}
 }
 

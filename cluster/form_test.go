@@ -230,15 +230,20 @@ func TestStoredThrottlingOfAnyFormIsAccepted(t *testing.T) {
 // They have no form, or no throttling at all.
 func TestCommandsOfOlderVersions(t *testing.T) {
 	s := apply(t, cluster.Empty(), create(throttled("g", "g", cluster.ByRole, 5)))
-	for text, want := range map[string]int64{
-		`{"format":1,"kind":"update_group","body":{"name":"g","resource_limits":{"cpu":0.2},"updated_at":2}}`:                        5,
-		`{"format":1,"kind":"update_group","body":{"name":"g","throttling":{"node_limit":{"given":true,"value":9}},"updated_at":2}}`: 9,
+	for _, row := range []struct {
+		name, text string
+		wantLimit  int64
+	}{
+		{"resource limits", `{"format":1,"kind":"update_group","body":{"name":"g","resource_limits":{"cpu":0.2},"updated_at":2}}`, 5},
+		{"node limit", `{"format":1,"kind":"update_group","body":{"name":"g","throttling":{"node_limit":{"given":true,"value":9}},"updated_at":2}}`, 9},
 	} {
-		c, err := cluster.DecodeCommand([]byte(text))
-		require.NoError(t, err)
-		g := apply(t, s, c).Group("g")
-		require.Equal(t, cluster.ByRole, g.Throttling.Attribute)
-		require.Equal(t, want, *g.Throttling.NodeLimit)
+		t.Run(row.name, func(t *testing.T) {
+			c, err := cluster.DecodeCommand([]byte(row.text))
+			require.NoError(t, err)
+			g := apply(t, s, c).Group("g")
+			require.Equal(t, cluster.ByRole, g.Throttling.Attribute)
+			require.Equal(t, row.wantLimit, *g.Throttling.NodeLimit)
+		})
 	}
 	text, err := cluster.EncodeCommand(cluster.KeyAttribute.Create(throttled("g", "g", cluster.ByRole, 5)))
 	require.NoError(t, err)

@@ -19,23 +19,26 @@ func strictRule(users, roles, indices string) *cluster.CreateRule {
 }
 
 func TestOverlappingRulesAreDuplicates(t *testing.T) {
-	for name, row := range map[string]struct {
+	for _, row := range []struct {
+		name          string
 		first, second *cluster.CreateRule
 		duplicate     bool
 	}{
-		"common user":          {strictRule("a b", "", ""), strictRule("b c", "", ""), true},
-		"common role":          {strictRule("a", "x", ""), strictRule("", "x", ""), true},
-		"common index":         {strictRule("", "", "l m"), strictRule("", "", "m"), true},
-		"both attributes":      {strictRule("a", "x", "l m"), strictRule("a", "y", "m"), true},
-		"a role is not a user": {strictRule("a", "", ""), strictRule("", "a", ""), false},
-		"another index":        {strictRule("a", "", "l"), strictRule("a", "", "m"), false},
-		"another attribute":    {strictRule("a", "", ""), strictRule("a", "", "m"), false},
-		"prefixes are text":    {strictRule("a*", "", ""), strictRule("ab", "", ""), false},
+		{"common user", strictRule("a b", "", ""), strictRule("b c", "", ""), true},
+		{"common role", strictRule("a", "x", ""), strictRule("", "x", ""), true},
+		{"common index", strictRule("", "", "l m"), strictRule("", "", "m"), true},
+		{"both attributes", strictRule("a", "x", "l m"), strictRule("a", "y", "m"), true},
+		{"a role is not a user", strictRule("a", "", ""), strictRule("", "a", ""), false},
+		{"another index", strictRule("a", "", "l"), strictRule("a", "", "m"), false},
+		{"another attribute", strictRule("a", "", ""), strictRule("a", "", "m"), false},
+		{"prefixes are text", strictRule("a*", "", ""), strictRule("ab", "", ""), false},
 	} {
-		s := apply(t, cluster.Empty(), create(group("g", "g")), row.first)
-		_, err := cluster.Apply(s, row.second)
-		require.Equal(t, row.duplicate, err != nil, "%s: %v", name, err)
-		require.Len(t, apply(t, s, &cluster.CreateRule{Rule: row.second.Rule}).Rules(), 2, "%s, as an old log entry", name)
+		t.Run(row.name, func(t *testing.T) {
+			s := apply(t, cluster.Empty(), create(group("g", "g")), row.first)
+			_, err := cluster.Apply(s, row.second)
+			require.Equal(t, row.duplicate, err != nil, "%v", err)
+			require.Len(t, apply(t, s, &cluster.CreateRule{Rule: row.second.Rule}).Rules(), 2, "as an old log entry")
+		})
 	}
 }
 
@@ -46,15 +49,20 @@ func TestRuleCreationIsIdempotent(t *testing.T) {
 }
 
 func TestStrictRuleValidation(t *testing.T) {
-	for want, c := range map[string]*cluster.CreateRule{
-		"[app-*-prod] is invalid (only one '*'":  strictRule("", "", "app-*-prod"),
-		"[username|*a] is invalid (only one '*'": strictRule("*a", "", ""),
-		"[role|x**] is invalid (only one '*'":    strictRule("", "x**", ""),
-		"attribute principal has length 11":      strictRule("a b c d e f", "a b c d e", ""),
-		"exceeds 100 characters":                 strictRule(strings.Repeat("a", 92), "", ""),
+	for _, row := range []struct {
+		want    string
+		command *cluster.CreateRule
+	}{
+		{"[app-*-prod] is invalid (only one '*'", strictRule("", "", "app-*-prod")},
+		{"[username|*a] is invalid (only one '*'", strictRule("*a", "", "")},
+		{"[role|x**] is invalid (only one '*'", strictRule("", "x**", "")},
+		{"attribute principal has length 11", strictRule("a b c d e f", "a b c d e", "")},
+		{"exceeds 100 characters", strictRule(strings.Repeat("a", 92), "", "")},
 	} {
-		require.ErrorContains(t, c.Validate(), want)
-		require.NoError(t, c.Rule.Check(), "scenario files may declare it")
+		t.Run(row.want, func(t *testing.T) {
+			require.ErrorContains(t, row.command.Validate(), row.want)
+			require.NoError(t, row.command.Rule.Check(), "scenario files may declare it")
+		})
 	}
 	require.NoError(t, strictRule(strings.Repeat("a", 91), "x*", strings.Repeat("* ", 11)).Validate())
 }

@@ -130,17 +130,30 @@ func TestClearScrollsFreesTheNamedOnesOrAll(t *testing.T) {
 }
 
 func TestInvalidIDFailsASearchAfterItsAdmission(t *testing.T) {
-	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
-		scroll, long := w.openScroll(), strings.Repeat("?", 1024)
-		for want, r := range map[string]coordinator.Request{
-			"Cannot parse scroll id":        {ID: "a", ScrollID: "?"},
-			"invalid id: [" + scroll + "]":  {ID: "b", PointID: scroll},
-			"invalid id: [" + long + "]":    {ID: "c", PointID: long},
-			"invalid id: [" + long + "...]": {ID: "d", PointID: long + "?"},
-		} {
-			require.EqualError(t, w.search(t.Context(), r).err, want)
-			require.Equal(t, 1, w.releases(r.ID))
-		}
+	requireFailure := func(t *testing.T, w *tracedWorld, r coordinator.Request, want string) {
+		r.ID = "one"
+		require.EqualError(t, w.search(t.Context(), r).err, want)
+		require.Equal(t, 1, w.releases(r.ID))
+	}
+	long := strings.Repeat("?", 1024)
+	for _, row := range []struct {
+		name    string
+		request coordinator.Request
+		want    string
+	}{
+		{"malformed scroll", coordinator.Request{ScrollID: "?"}, "Cannot parse scroll id"},
+		{"longest that is quoted whole", coordinator.Request{PointID: long}, "invalid id: [" + long + "]"},
+		{"longer", coordinator.Request{PointID: long + "?"}, "invalid id: [" + long + "...]"},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			inBubble(t, options{}, func(t *testing.T, w *tracedWorld) { requireFailure(t, w, row.request, row.want) })
+		})
+	}
+	t.Run("scroll as a point in time", func(t *testing.T) {
+		inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
+			scroll := w.openScroll()
+			requireFailure(t, w, coordinator.Request{PointID: scroll}, "invalid id: ["+scroll+"]")
+		})
 	})
 }
 
@@ -162,11 +175,20 @@ func TestRulesSeeTheIndicesOfAScrollOrPoint(t *testing.T) {
 }
 
 func TestProfileDecidesWhetherALaterPageNeedsAPermit(t *testing.T) {
-	for name, want := range map[string]bool{"3.10": true, "reviewed": false, "submitted": false} {
-		inBubble(t, options{wlm: profile(t, name)}, func(t *testing.T, w *tracedWorld) {
-			w.group("g", cluster.ByGroup, 1)
-			page := coordinator.Request{ScrollID: w.openScroll(), GroupHeader: "id-g"}
-			require.Equal(t, want, completed(t, w.search(t.Context(), page)).Permit, name)
+	for _, row := range []struct {
+		profile    string
+		wantPermit bool
+	}{
+		{"3.10", true},
+		{"reviewed", false},
+		{"submitted", false},
+	} {
+		t.Run(row.profile, func(t *testing.T) {
+			inBubble(t, options{wlm: profile(t, row.profile)}, func(t *testing.T, w *tracedWorld) {
+				w.group("g", cluster.ByGroup, 1)
+				page := coordinator.Request{ScrollID: w.openScroll(), GroupHeader: "id-g"}
+				require.Equal(t, row.wantPermit, completed(t, w.search(t.Context(), page)).Permit)
+			})
 		})
 	}
 }

@@ -2,6 +2,7 @@ package coordinator_test
 
 import (
 	"context"
+	"fmt"
 	"testing"
 	"time"
 
@@ -70,11 +71,20 @@ func TestRefusalsOfItsOwnPoolOverfillACoordinatorsQueue(t *testing.T) {
 }
 
 func TestSomeAnswersOfOtherNodesTakeAWorkerOfTheCoordinator(t *testing.T) {
-	for processors, want := range map[int]uint64{2: 8, 4: 4, 16: 1} {
-		own := datanode.New(datanode.Config{Processors: processors})
-		w := newWorld(t, options{shards: 17, config: coordinator.Config{Pool: own}})
-		completed(t, w.search(t.Context(), coordinator.Request{Index: "logs"}))
-		require.Equal(t, want+1, own.Stats().Completed, "with the merge, on %d processors", processors)
+	for _, row := range []struct {
+		processors int
+		want       uint64
+	}{
+		{2, 8},
+		{4, 4},
+		{16, 1},
+	} {
+		t.Run(fmt.Sprint("processors=", row.processors), func(t *testing.T) {
+			own := datanode.New(datanode.Config{Processors: row.processors})
+			w := newWorld(t, options{shards: 17, config: coordinator.Config{Pool: own}})
+			completed(t, w.search(t.Context(), coordinator.Request{Index: "logs"}))
+			require.Equal(t, row.want+1, own.Stats().Completed, "with the merge")
+		})
 	}
 }
 

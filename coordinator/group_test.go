@@ -105,15 +105,23 @@ func (generous) Acquire(context.Context, string, wlm.SharedRequest) (wlm.SharedA
 }
 
 func TestSearchResumesOnThePoolAfterARemoteOwnerHasResponded(t *testing.T) {
-	for mode, wantRequests := range map[cluster.ResiliencyMode]bool{cluster.Enforced: false, cluster.Monitor: true} {
-		full := fullPool{datanode.New(datanode.Config{}), cluster.Errorf(cluster.TooMany, "rejected execution")}
-		o := options{wlm: profile(t, wlm.Profile310), config: coordinator.Config{Pool: full}}
-		o.wlm.Node, o.wlm.Owners = "n1", generous{}
-		inBubble(t, o, func(t *testing.T, w *tracedWorld) {
-			w.sharedGroup(mode)
-			require.ErrorContains(t, w.search(as(t.Context(), "alice"), in("one", "g")).err, "rejected execution")
-			require.Equal(t, wantRequests, w.asked.Load() > 0, mode)
-			require.Equal(t, wantRequests, w.stats("id-g").Completions > 0, mode)
+	for _, row := range []struct {
+		mode         cluster.ResiliencyMode
+		wantRequests bool
+	}{
+		{cluster.Enforced, false},
+		{cluster.Monitor, true},
+	} {
+		t.Run(string(row.mode), func(t *testing.T) {
+			full := fullPool{datanode.New(datanode.Config{}), cluster.Errorf(cluster.TooMany, "rejected execution")}
+			o := options{wlm: profile(t, wlm.Profile310), config: coordinator.Config{Pool: full}}
+			o.wlm.Node, o.wlm.Owners = "n1", generous{}
+			inBubble(t, o, func(t *testing.T, w *tracedWorld) {
+				w.sharedGroup(row.mode)
+				require.ErrorContains(t, w.search(as(t.Context(), "alice"), in("one", "g")).err, "rejected execution")
+				require.Equal(t, row.wantRequests, w.asked.Load() > 0)
+				require.Equal(t, row.wantRequests, w.stats("id-g").Completions > 0)
+			})
 		})
 	}
 }
@@ -194,16 +202,21 @@ func TestStepsOfASearchComeInOrderAndDescribeItsThrottling(t *testing.T) {
 }
 
 func TestThrottledPrintsAsItParses(t *testing.T) {
-	for text, want := range map[string]coordinator.Throttled{
-		"":                           {},
-		"group":                      {By: cluster.ByGroup},
-		"group shared=1":             {By: cluster.ByGroup, Shared: 1},
-		"username monitor":           {By: cluster.ByUsername, Monitor: true},
-		"username page":              {By: cluster.ByUsername, Page: true},
-		"role shared=9 monitor page": {By: cluster.ByRole, Shared: 9, Monitor: true, Page: true},
+	for _, row := range []struct {
+		text string
+		want coordinator.Throttled
+	}{
+		{"", coordinator.Throttled{}},
+		{"group", coordinator.Throttled{By: cluster.ByGroup}},
+		{"group shared=1", coordinator.Throttled{By: cluster.ByGroup, Shared: 1}},
+		{"username monitor", coordinator.Throttled{By: cluster.ByUsername, Monitor: true}},
+		{"username page", coordinator.Throttled{By: cluster.ByUsername, Page: true}},
+		{"role shared=9 monitor page", coordinator.Throttled{By: cluster.ByRole, Shared: 9, Monitor: true, Page: true}},
 	} {
-		require.Equal(t, text, want.String())
-		require.Equal(t, want, coordinator.ThrottledBy(text))
+		t.Run(row.text, func(t *testing.T) {
+			require.Equal(t, row.text, row.want.String())
+			require.Equal(t, row.want, coordinator.ThrottledBy(row.text))
+		})
 	}
 }
 
@@ -227,22 +240,29 @@ func TestShardsOfAnUntaggedSearchCountForTheGroupOfItsNestedSearch(t *testing.T)
 }
 
 func TestItemOfAMultiSearchStartsWhenThePreviousOneFirstWaits(t *testing.T) {
-	for name, inherited := range map[string]string{wlm.Profile310: "id-g", wlm.ProfileReviewed: ""} {
-		for _, lookups := range [][]coordinator.Lookup{nil, {{Index: "logs", ServiceTime: time.Second}}} {
-			inBubble(t, options{wlm: profile(t, name)}, func(t *testing.T, w *tracedWorld) {
-				w.group("g", cluster.ByGroup, 9)
-				first := dispatch.NewTurn(nil)
-				second := w.start(dispatch.WithTurn(t.Context(), dispatch.NewTurn(first)), logs())
-				time.Sleep(time.Second)
-				require.Zero(t, w.asked.Load())
-				r := in("first", "g")
-				r.ServiceTime, r.Lookups = time.Second, lookups
-				done := w.start(dispatch.WithTurn(t.Context(), first), r)
-				require.Equal(t, dispatch.Tick, elapsed(func() { completed(t, <-second) }))
-				completed(t, <-done)
-				require.Equal(t, inherited, first.Tag, name)
-			})
-		}
+	for _, row := range []struct {
+		profile, inherited string
+	}{
+		{wlm.Profile310, "id-g"},
+		{wlm.ProfileReviewed, ""},
+	} {
+		t.Run(row.profile, func(t *testing.T) {
+			for _, lookups := range [][]coordinator.Lookup{nil, {{Index: "logs", ServiceTime: time.Second}}} {
+				inBubble(t, options{wlm: profile(t, row.profile)}, func(t *testing.T, w *tracedWorld) {
+					w.group("g", cluster.ByGroup, 9)
+					first := dispatch.NewTurn(nil)
+					second := w.start(dispatch.WithTurn(t.Context(), dispatch.NewTurn(first)), logs())
+					time.Sleep(time.Second)
+					require.Zero(t, w.asked.Load())
+					r := in("first", "g")
+					r.ServiceTime, r.Lookups = time.Second, lookups
+					done := w.start(dispatch.WithTurn(t.Context(), first), r)
+					require.Equal(t, dispatch.Tick, elapsed(func() { completed(t, <-second) }))
+					completed(t, <-done)
+					require.Equal(t, row.inherited, first.Tag)
+				})
+			}
+		})
 	}
 }
 

@@ -2,6 +2,7 @@ package coordinator_test
 
 import (
 	"bytes"
+	"fmt"
 	"math"
 	"slices"
 	"testing"
@@ -96,13 +97,19 @@ func TestLimitOfConcurrentShardsAppliesToTheFirstPhaseOnly(t *testing.T) {
 }
 
 func TestShardsOfANodeShareARequestUnlessALimitSeparatesThem(t *testing.T) {
-	inBubble(t, options{dataNodes: 1}, func(t *testing.T, w *tracedWorld) {
-		for limit, requests := range map[int]int{5: 6, 6: 1} {
-			w.inject(nil)
-			completed(t, w.search(t.Context(), coordinator.Request{MaxConcurrentShards: limit}))
-			require.Len(t, w.sent(wire.Query), requests, "limit %d", limit)
-		}
-	})
+	for _, row := range []struct {
+		limit, requests int
+	}{
+		{5, 6},
+		{6, 1},
+	} {
+		t.Run(fmt.Sprint("limit=", row.limit), func(t *testing.T) {
+			inBubble(t, options{dataNodes: 1}, func(t *testing.T, w *tracedWorld) {
+				completed(t, w.search(t.Context(), coordinator.Request{MaxConcurrentShards: row.limit}))
+				require.Len(t, w.sent(wire.Query), row.requests)
+			})
+		})
+	}
 }
 
 func TestSlowestShardIsOneThatNeverWaitsForTheOthers(t *testing.T) {
@@ -164,10 +171,21 @@ func TestStoredIndexIsSearchedButAddsNoHits(t *testing.T) {
 }
 
 func TestEachReducePhaseTakesOneBatch(t *testing.T) {
-	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
-		for batch, want := range map[int]int{0: 1, 2: 5, 3: 3, 5: 2, 6: 1} { // of six shards
-			response := completed(t, w.search(t.Context(), coordinator.Request{BatchedReduce: batch}))
-			require.Equal(t, want, response.ReducePhases, batch)
-		}
-	})
+	for _, row := range []struct {
+		batch int
+		want  int // for six shards
+	}{
+		{0, 1},
+		{2, 5},
+		{3, 3},
+		{5, 2},
+		{6, 1},
+	} {
+		t.Run(fmt.Sprint("batch=", row.batch), func(t *testing.T) {
+			inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
+				response := completed(t, w.search(t.Context(), coordinator.Request{BatchedReduce: row.batch}))
+				require.Equal(t, row.want, response.ReducePhases)
+			})
+		})
+	}
 }

@@ -35,25 +35,29 @@ func TestRoutingSelectsAShardOfTheIndex(t *testing.T) {
 }
 
 func TestInvalidPreferencesAreErrors(t *testing.T) {
-	for text, want := range map[string]string{
-		"":                       "",
-		"mine":                   "",
-		"_local":                 "",
-		"_shards:1,2":            "",
-		"_shards:1|_only_local":  "",
-		"_shards:1|_nowhere":     "no Preference for [_nowhere]",
-		"_shards:":               `For input string: "" in preference [_shards:]`,
-		"_shards:-1":             `For input string: "-1" in preference [_shards:-1]`,
-		"_":                      "no Preference for [_]",
-		"_only_nodes:d1,d2":      "",
-		strings.Repeat("x", 100): "",
+	for _, row := range []struct {
+		text, wantErr string
+	}{
+		{"", ""},
+		{"mine", ""},
+		{"_local", ""},
+		{"_shards:1,2", ""},
+		{"_shards:1|_only_local", ""},
+		{"_shards:1|_nowhere", "no Preference for [_nowhere]"},
+		{"_shards:", `For input string: "" in preference [_shards:]`},
+		{"_shards:-1", `For input string: "-1" in preference [_shards:-1]`},
+		{"_", "no Preference for [_]"},
+		{"_only_nodes:d1,d2", ""},
+		{strings.Repeat("x", 100), ""},
 	} {
-		_, err := coordinator.ParsePreference(text)
-		if want == "" {
-			require.NoError(t, err, text)
-		} else {
-			require.EqualError(t, err, want)
-		}
+		t.Run(row.text, func(t *testing.T) {
+			_, err := coordinator.ParsePreference(row.text)
+			if row.wantErr == "" {
+				require.NoError(t, err)
+			} else {
+				require.EqualError(t, err, row.wantErr)
+			}
+		})
 	}
 }
 

@@ -125,13 +125,25 @@ func TestCrossClusterSearchFindsWhatOneClusterWithAllIndicesFinds(t *testing.T) 
 }
 
 func TestIndexExpressionSelectsTheClusters(t *testing.T) {
+	for _, row := range []struct {
+		index                          string
+		clusters, shards, reducePhases int
+	}{
+		{"east:logs", 1, 6, 1},
+		{"east:logs,east:east", 1, 9, 1},
+		{"*:logs", 2, 12, 3},
+		{"logs,w*:logs", 2, 12, 3},
+	} {
+		t.Run(row.index, func(t *testing.T) {
+			inFederation(t, options{}, func(t *testing.T, f *federation) {
+				r := completed(t, f.search(t.Context(), coordinator.Request{Index: row.index}))
+				require.Equal(t, row.clusters, r.Clusters.Total)
+				require.Equal(t, row.shards, r.Shards.Total)
+				require.Equal(t, row.reducePhases, r.ReducePhases)
+			})
+		})
+	}
 	inFederation(t, options{}, func(t *testing.T, f *federation) {
-		for index, want := range map[string][3]int{ // clusters, shards, reduce phases
-			"east:logs": {1, 6, 1}, "east:logs,east:east": {1, 9, 1}, "*:logs": {2, 12, 3}, "logs,w*:logs": {2, 12, 3},
-		} {
-			r := completed(t, f.search(t.Context(), coordinator.Request{Index: index}))
-			require.Equal(t, want, [3]int{r.Clusters.Total, r.Shards.Total, r.ReducePhases}, index)
-		}
 		require.Nil(t, completed(t, f.search(t.Context(), logs())).Clusters)
 		require.Nil(t, completed(t, f.search(t.Context(), coordinator.Request{Index: "north:*"})).Clusters)
 		for _, r := range []coordinator.Request{

@@ -126,17 +126,26 @@ func TestPreferenceOrdersOrRestrictsTheCopies(t *testing.T) {
 	w := newWorld(t, options{config: coordinator.Config{Node: "d2"}})
 	w.apply(&cluster.PutNode{Node: cluster.Node{Name: "d3", ID: "third", Roles: []cluster.Role{cluster.Data}}})
 	w.apply(&cluster.CreateIndex{Name: "copied", Shards: 1, Replicas: 2})
-	for preference, want := range map[string]string{
-		"_local": "d2 d1 d3", "_only_local": "d2",
-		"_primary_first": "d1 d2 d3", "_primary": "d1",
-		"_replica_first": "d2 d3 d1", "_replica": "d2 d3",
-		"_prefer_nodes:d3": "d3 d1 d2", "_prefer_nodes:none": "d1 d2 d3",
-		"_only_nodes:d1,thi*": "d1 d3", "_shards:0|_only_nodes:*2": "d2",
+	for _, row := range []struct {
+		preference, want string
+	}{
+		{"_local", "d2 d1 d3"},
+		{"_only_local", "d2"},
+		{"_primary_first", "d1 d2 d3"},
+		{"_primary", "d1"},
+		{"_replica_first", "d2 d3 d1"},
+		{"_replica", "d2 d3"},
+		{"_prefer_nodes:d3", "d3 d1 d2"},
+		{"_prefer_nodes:none", "d1 d2 d3"},
+		{"_only_nodes:d1,thi*", "d1 d3"},
+		{"_shards:0|_only_nodes:*2", "d2"},
 	} {
-		shards, missing, err := w.c.Locate(w.State(), &coordinator.Request{Index: "copied", Preference: preference})
-		require.NoError(t, err)
-		require.Empty(t, missing)
-		require.Equal(t, want, strings.Join(shards[0].Nodes, " "), preference)
+		t.Run(row.preference, func(t *testing.T) {
+			shards, missing, err := w.c.Locate(w.State(), &coordinator.Request{Index: "copied", Preference: row.preference})
+			require.NoError(t, err)
+			require.Empty(t, missing)
+			require.Equal(t, row.want, strings.Join(shards[0].Nodes, " "))
+		})
 	}
 }
 

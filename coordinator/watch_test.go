@@ -2,6 +2,7 @@ package coordinator_test
 
 import (
 	"context"
+	"fmt"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -115,10 +116,18 @@ func TestCancelledSearchKeepsItsPermitUntilItsShardsLeaveTheQueue(t *testing.T) 
 
 // Invariant 6.
 func TestCancelledSearchWaitsForASilentNodeOnlyIfItIsPatient(t *testing.T) {
-	for patient, want := range map[bool]time.Duration{false: 100 * time.Millisecond, true: time.Hour} {
-		inBubble(t, options{config: coordinator.Config{Patient: patient}}, func(t *testing.T, w *tracedWorld) {
-			w.inject(delayed(time.Hour))
-			require.Equal(t, time.Second+want, elapsed(func() { w.search(within(t, time.Second), logs()) }))
+	for _, row := range []struct {
+		patient bool
+		want    time.Duration
+	}{
+		{false, 100 * time.Millisecond},
+		{true, time.Hour},
+	} {
+		t.Run(fmt.Sprint("patient=", row.patient), func(t *testing.T) {
+			inBubble(t, options{config: coordinator.Config{Patient: row.patient}}, func(t *testing.T, w *tracedWorld) {
+				w.inject(delayed(time.Hour))
+				require.Equal(t, time.Second+row.want, elapsed(func() { w.search(within(t, time.Second), logs()) }))
+			})
 		})
 	}
 }

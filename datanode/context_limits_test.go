@@ -48,10 +48,18 @@ func TestKeepAliveOverTheLimitFailsAndEndsOnlyAScroll(t *testing.T) {
 }
 
 func TestKeepAliveLimitOfZeroAllowsNothingAndANegativeOneEverything(t *testing.T) {
-	for limit, want := range map[string]cluster.Kind{"0": cluster.IllegalArgument, "-1": ""} {
-		inBubble(t, datanode.Config{}, func(t *testing.T, f *fixture) {
-			f.set(cluster.SettingMaxPointKeepAlive, limit)
-			require.Equal(t, []cluster.Kind{want}, f.send(opening(wire.OpenPoint, 1, 0)).failures(), limit)
+	for _, row := range []struct {
+		limit string
+		want  cluster.Kind
+	}{
+		{"0", cluster.IllegalArgument},
+		{"-1", ""},
+	} {
+		t.Run("limit="+row.limit, func(t *testing.T) {
+			inBubble(t, datanode.Config{}, func(t *testing.T, f *fixture) {
+				f.set(cluster.SettingMaxPointKeepAlive, row.limit)
+				require.Equal(t, []cluster.Kind{row.want}, f.send(opening(wire.OpenPoint, 1, 0)).failures())
+			})
 		})
 	}
 }

@@ -65,10 +65,15 @@ func TestNodeForgetsUsedNamesToBoundItsMemory(t *testing.T) {
 
 func TestExtremeDistributionsGiveValidServiceTimes(t *testing.T) {
 	draws, shard := datanode.NewDraws(1, "d1", "m1").Search("one"), wire.ShardID{Index: "logs"}
-	for service, want := range map[cluster.ServiceTime]time.Duration{
-		{Distribution: cluster.Pareto, Min: time.Second, Alpha: 1e-9}: cluster.MaxServiceTime,
-		{Distribution: cluster.LogNormal, P99: time.Second}:           0,
+	for _, row := range []struct {
+		service cluster.ServiceTime
+		want    time.Duration
+	}{
+		{cluster.ServiceTime{Distribution: cluster.Pareto, Min: time.Second, Alpha: 1e-9}, cluster.MaxServiceTime},
+		{cluster.ServiceTime{Distribution: cluster.LogNormal, P99: time.Second}, 0},
 	} {
-		require.Equal(t, want, draws.ServiceTime(service, shard), "%+v", service)
+		t.Run(string(row.service.Distribution), func(t *testing.T) {
+			require.Equal(t, row.want, draws.ServiceTime(row.service, shard))
+		})
 	}
 }

@@ -19,10 +19,18 @@ import (
 )
 
 func TestDefaultPoolIsThatOfOpenSearch(t *testing.T) {
-	for processors, workers := range map[int]int{0: 25, 1: 2, 4: 7} {
-		inBubble(t, datanode.Config{Processors: processors}, func(t *testing.T, f *fixture) {
-			f.occupy(workers + datanode.DefaultQueue + 1)
-			require.Equal(t, datanode.Stats{Active: workers, Queued: datanode.DefaultQueue, Rejected: 1}, f.Stats())
+	for _, row := range []struct {
+		processors, workers int
+	}{
+		{0, 25},
+		{1, 2},
+		{4, 7},
+	} {
+		t.Run(fmt.Sprint("processors=", row.processors), func(t *testing.T) {
+			inBubble(t, datanode.Config{Processors: row.processors}, func(t *testing.T, f *fixture) {
+				f.occupy(row.workers + datanode.DefaultQueue + 1)
+				require.Equal(t, datanode.Stats{Active: row.workers, Queued: datanode.DefaultQueue, Rejected: 1}, f.Stats())
+			})
 		})
 	}
 }
@@ -48,16 +56,27 @@ func TestFetchAndDFSWaitForAWorkerButTakeNoTime(t *testing.T) {
 }
 
 func TestCompletedIsCalledForEachShardThatASearchOrFetchNames(t *testing.T) {
-	calls := 0
-	inBubble(t, datanode.Config{Completed: func(string) { calls++ }}, func(t *testing.T, f *fixture) {
-		for phase, want := range map[wire.Phase]int{
-			wire.Query: 2, wire.OpenScroll: 2, wire.Fetch: 2, wire.DFS: 2, wire.OpenPoint: 0, wire.Advance: 0, wire.Free: 0,
-		} {
-			calls = 0
-			f.send(opening(phase, uint64(phase), 0, 1))
-			require.Equal(t, want, calls, "phase %d", phase)
-		}
-	})
+	for _, row := range []struct {
+		name  string
+		phase wire.Phase
+		want  int
+	}{
+		{"query", wire.Query, 2},
+		{"open scroll", wire.OpenScroll, 2},
+		{"fetch", wire.Fetch, 2},
+		{"DFS", wire.DFS, 2},
+		{"open point", wire.OpenPoint, 0},
+		{"advance", wire.Advance, 0},
+		{"free", wire.Free, 0},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			calls := 0
+			inBubble(t, datanode.Config{Completed: func(string) { calls++ }}, func(t *testing.T, f *fixture) {
+				f.send(opening(row.phase, uint64(row.phase), 0, 1))
+				require.Equal(t, row.want, calls)
+			})
+		})
+	}
 }
 
 func TestTasksHaveTheActionOfTheirPhase(t *testing.T) {
@@ -178,13 +197,21 @@ func TestDeferQueuesATaskOnlyForAResponseOnTheSendingThread(t *testing.T) {
 }
 
 func TestRequestOfTheNodesOwnWorkerMeetsTheQueueThatItSaw(t *testing.T) {
-	inBubble(t, datanode.Config{Queue: 2}, func(t *testing.T, f *fixture) {
-		for behind, want := range map[int]cluster.Kind{1: "", 2: cluster.TooMany} {
-			r := request("one", 0, 0)
-			r.Behind = behind
-			require.Equal(t, []cluster.Kind{want}, f.send(r).failures())
-		}
-	})
+	for _, row := range []struct {
+		behind int
+		want   cluster.Kind
+	}{
+		{1, ""},
+		{2, cluster.TooMany},
+	} {
+		t.Run(fmt.Sprint("behind=", row.behind), func(t *testing.T) {
+			inBubble(t, datanode.Config{Queue: 2}, func(t *testing.T, f *fixture) {
+				r := request("one", 0, 0)
+				r.Behind = row.behind
+				require.Equal(t, []cluster.Kind{row.want}, f.send(r).failures())
+			})
+		})
+	}
 }
 
 func TestIndexSetsItsOwnResultWindow(t *testing.T) {

@@ -62,15 +62,23 @@ func TestDelayIsUniformBetweenItsBounds(t *testing.T) {
 }
 
 func TestTimeoutLimitsTheWorkOnEachShardWithItsDelay(t *testing.T) {
-	slowdown := &datanode.Slowdown{}
-	inBubble(t, datanode.Config{Workers: 1, Slowdown: slowdown}, func(t *testing.T, f *fixture) {
-		slowdown.Add(time.Second, time.Second)
-		for service, timedOut := range map[time.Duration]bool{time.Second: false, time.Second + 1: true} {
-			r := request("one", service, 0, 1)
-			r.Timeout = 2 * time.Second
-			o := f.send(r)
-			require.Equal(t, 2*r.Timeout, o.took, "the time in the queue does not count")
-			require.Equal(t, []bool{timedOut, timedOut}, []bool{o.Shards[0].TimedOut, o.Shards[1].TimedOut})
-		}
-	})
+	for _, row := range []struct {
+		service  time.Duration
+		timedOut bool
+	}{
+		{time.Second, false},
+		{time.Second + 1, true},
+	} {
+		t.Run(row.service.String(), func(t *testing.T) {
+			slowdown := &datanode.Slowdown{}
+			inBubble(t, datanode.Config{Workers: 1, Slowdown: slowdown}, func(t *testing.T, f *fixture) {
+				slowdown.Add(time.Second, time.Second)
+				r := request("one", row.service, 0, 1)
+				r.Timeout = 2 * time.Second
+				o := f.send(r)
+				require.Equal(t, 2*r.Timeout, o.took, "the time in the queue does not count")
+				require.Equal(t, []bool{row.timedOut, row.timedOut}, []bool{o.Shards[0].TimedOut, o.Shards[1].TimedOut})
+			})
+		})
+	}
 }

@@ -260,29 +260,37 @@ func TestAnObservationThatCannotBeCountedStillAdmits(t *testing.T) {
 
 // TestNextPagesOfAScroll need a permit under 3.10 only.
 func TestNextPagesOfAScroll(t *testing.T) {
-	for profile, want := range map[string]string{wlm.ProfileSubmitted: "no permit", wlm.ProfileReviewed: "no permit", wlm.Profile310: "429"} {
-		n := newNode(t, of(t, profile), group("g", cluster.ByGroup, 1))
-		held := n.expect("permit+", nobody, "g", nil)
-		page := func() string {
-			p := held // reused after another search
-			if held.Held() {
-				p = new(wlm.Permit)
+	for _, row := range []struct {
+		profile, want string
+	}{
+		{wlm.ProfileSubmitted, "no permit"},
+		{wlm.ProfileReviewed, "no permit"},
+		{wlm.Profile310, "429"},
+	} {
+		t.Run(row.profile, func(t *testing.T) {
+			n := newNode(t, of(t, row.profile), group("g", cluster.ByGroup, 1))
+			held := n.expect("permit+", nobody, "g", nil)
+			page := func() string {
+				p := held // reused after another search
+				if held.Held() {
+					p = new(wlm.Permit)
+				}
+				if err := n.th.AdmitPage(nobody, n.state, "g", "page", p); err != nil {
+					require.Equal(t, cluster.TooMany, cluster.KindOf(err))
+					return "429"
+				}
+				if p.Held() {
+					require.True(t, p.Release())
+					return "permit"
+				}
+				require.False(t, p.Counted())
+				return "no permit"
 			}
-			if err := n.th.AdmitPage(nobody, n.state, "g", "page", p); err != nil {
-				require.Equal(t, cluster.TooMany, cluster.KindOf(err))
-				return "429"
-			}
-			if p.Held() {
-				require.True(t, p.Release())
-				return "permit"
-			}
-			require.False(t, p.Counted())
-			return "no permit"
-		}
-		require.Equal(t, want, page(), profile)
-		require.True(t, held.Release())
-		require.Equal(t, strings.Replace(want, "429", "permit", 1), page(), profile)
-		require.Empty(t, n.th.Permits())
+			require.Equal(t, row.want, page())
+			require.True(t, held.Release())
+			require.Equal(t, strings.Replace(row.want, "429", "permit", 1), page())
+			require.Empty(t, n.th.Permits())
+		})
 	}
 }
 
@@ -358,43 +366,57 @@ func TestTheUnitSeparator(t *testing.T) {
 // TestWithoutAUsablePrincipalASearchIsAdmitted and not counted, so its nested
 // searches are not exempt.
 func TestWithoutAUsablePrincipalASearchIsAdmitted(t *testing.T) {
-	n := newNode(t, of(t, wlm.Profile310), group("u", cluster.ByUsername, 1), group("r", cluster.ByRole, 1))
-	for name, as := range map[string]struct {
+	for _, row := range []struct {
+		name  string
 		ctx   context.Context
 		group string
 	}{
-		"no principal, by user": {nobody, "u"}, "no principal, by role": {nobody, "r"},
-		"an empty principal": {user(""), "u"}, "an empty role": {roles(""), "r"},
-		"a role, by user": {roles("ops"), "u"}, "a user, by role": {user("alice"), "r"},
-		"blanks alone": {user(" \t"), "u"},
+		{"no principal, by user", nobody, "u"},
+		{"no principal, by role", nobody, "r"},
+		{"an empty principal", user(""), "u"},
+		{"an empty role", roles(""), "r"},
+		{"a role, by user", roles("ops"), "u"},
+		{"a user, by role", user("alice"), "r"},
+		{"blanks alone", user(" \t"), "u"},
 	} {
-		for range 2 {
-			got, _ := n.search(as.ctx, as.group, nil)
-			require.Equal(t, "no permit", got, name)
-		}
+		t.Run(row.name, func(t *testing.T) {
+			n := newNode(t, of(t, wlm.Profile310), group("u", cluster.ByUsername, 1), group("r", cluster.ByRole, 1))
+			for range 2 {
+				got, _ := n.search(row.ctx, row.group, nil)
+				require.Equal(t, "no permit", got)
+			}
+			require.Empty(t, n.th.Permits())
+		})
 	}
-	require.Empty(t, n.th.Permits())
 }
 
 func TestTheHeaderOfAGroupSetTwice(t *testing.T) {
-	for profile, want := range map[string]string{wlm.ProfileSubmitted: "", wlm.ProfileReviewed: "", wlm.Profile310: "outer"} {
-		th, err := wlm.New(wlm.Config{Switches: of(t, profile)})
-		require.NoError(t, err)
-		for _, pair := range [][2]string{{"", ""}, {"outer", ""}, {"", "inner"}} {
-			got, err := th.Tag(pair[0], pair[1])
+	for _, row := range []struct {
+		profile, want string
+	}{
+		{wlm.ProfileSubmitted, ""},
+		{wlm.ProfileReviewed, ""},
+		{wlm.Profile310, "outer"},
+	} {
+		t.Run(row.profile, func(t *testing.T) {
+			th, err := wlm.New(wlm.Config{Switches: of(t, row.profile)})
 			require.NoError(t, err)
-			require.Equal(t, pair[0]+pair[1], got)
-		}
-		for _, inner := range []string{"inner", "outer"} {
-			got, err := th.Tag("outer", inner)
-			require.Equal(t, want, got)
-			if want != "" {
+			for _, pair := range [][2]string{{"", ""}, {"outer", ""}, {"", "inner"}} {
+				got, err := th.Tag(pair[0], pair[1])
 				require.NoError(t, err)
-				continue
+				require.Equal(t, pair[0]+pair[1], got)
 			}
-			require.EqualError(t, err, "value for key [workloadGroupId] already present")
-			require.Equal(t, cluster.IllegalArgument, cluster.KindOf(err))
-		}
+			for _, inner := range []string{"inner", "outer"} {
+				got, err := th.Tag("outer", inner)
+				require.Equal(t, row.want, got)
+				if row.want != "" {
+					require.NoError(t, err)
+					continue
+				}
+				require.EqualError(t, err, "value for key [workloadGroupId] already present")
+				require.Equal(t, cluster.IllegalArgument, cluster.KindOf(err))
+			}
+		})
 	}
 }
 

@@ -96,9 +96,21 @@ func TestTheTasksThatUseMostAreCancelled(t *testing.T) {
 }
 
 func TestNumbersLookAsInJava(t *testing.T) {
-	for v, want := range map[float64]string{
-		0: "0.0", 1: "1.0", 0.5: "0.5", 0.001: "0.001", 9.999999776482583e-5: "9.999999776482583E-5", 1e-9: "1.0E-9", 1e7: "1.0E7", 123456.5: "123456.5",
+	for _, row := range []struct {
+		value float64
+		want  string
+	}{
+		{0, "0.0"},
+		{1, "1.0"},
+		{0.5, "0.5"},
+		{0.001, "0.001"},
+		{9.999999776482583e-5, "9.999999776482583E-5"},
+		{1e-9, "1.0E-9"},
+		{1e7, "1.0E7"},
+		{123456.5, "123456.5"},
 	} {
-		require.Equal(t, want, wlm.JavaDouble(v))
+		t.Run(row.want, func(t *testing.T) {
+			require.Equal(t, row.want, wlm.JavaDouble(row.value))
+		})
 	}
 }

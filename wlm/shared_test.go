@@ -134,13 +134,21 @@ func TestTheTextOfARefusalByASharedLimit(t *testing.T) {
 // TestWithoutAnOwnerASharedLimitIsNotSet: a search is admitted, or by the limit of its
 // node alone.
 func TestWithoutAnOwnerASharedLimitIsNotSet(t *testing.T) {
-	for node, want := range map[int64]string{0: "no permit", 1: "429"} {
-		n, state := newNodes(t, shared("", node, 1))
-		state = apply(t, state, &cluster.PutNode{Node: cluster.Node{Name: "d1", Roles: []cluster.Role{cluster.Data}, Left: true}})
-		require.NoError(t, n.throttles["m1"].ClusterChanged(state, state))
-		_, _ = admit(t, n.throttles["m1"], nobody, state, "g")
-		got, _ := admit(t, n.throttles["m1"], nobody, state, "g")
-		require.Equal(t, want, got)
+	for _, row := range []struct {
+		nodeLimit int64
+		want      string
+	}{
+		{0, "no permit"},
+		{1, "429"},
+	} {
+		t.Run(fmt.Sprint("node_limit=", row.nodeLimit), func(t *testing.T) {
+			n, state := newNodes(t, shared("", row.nodeLimit, 1))
+			state = apply(t, state, &cluster.PutNode{Node: cluster.Node{Name: "d1", Roles: []cluster.Role{cluster.Data}, Left: true}})
+			require.NoError(t, n.throttles["m1"].ClusterChanged(state, state))
+			_, _ = admit(t, n.throttles["m1"], nobody, state, "g")
+			got, _ := admit(t, n.throttles["m1"], nobody, state, "g")
+			require.Equal(t, row.want, got)
+		})
 	}
 }
 

@@ -75,18 +75,23 @@ func TestWhoNeedsAPermit(t *testing.T) {
 // TestOneOfSeveralRolesIsCharged: the first role with a name, or under 3.10
 // the smallest.
 func TestOneOfSeveralRolesIsCharged(t *testing.T) {
-	for profile, want := range map[string][]string{
-		wlm.ProfileReviewed:  {"permit", "permit", "429"},
-		wlm.ProfileSubmitted: {"permit", "permit", "429"},
-		wlm.Profile310:       {"permit", "429", "permit"},
+	for _, row := range []struct {
+		profile string
+		want    []string
+	}{
+		{wlm.ProfileReviewed, []string{"permit", "permit", "429"}},
+		{wlm.ProfileSubmitted, []string{"permit", "permit", "429"}},
+		{wlm.Profile310, []string{"permit", "429", "permit"}},
 	} {
-		switches := of(t, profile)
-		s := written(t, switches, group("r", cluster.ByRole, 1))
-		th := throttle(t, wlm.Config{Switches: switches}, s)
-		for i, as := range []context.Context{roles("", "zebra", "all_access"), roles("all_access", "zebra"), roles("zebra")} {
-			got, _ := admit(t, th, as, s, "r")
-			require.Equal(t, want[i], got, "%s, search %d", profile, i)
-		}
+		t.Run(row.profile, func(t *testing.T) {
+			switches := of(t, row.profile)
+			s := written(t, switches, group("r", cluster.ByRole, 1))
+			th := throttle(t, wlm.Config{Switches: switches}, s)
+			for i, as := range []context.Context{roles("", "zebra", "all_access"), roles("all_access", "zebra"), roles("zebra")} {
+				got, _ := admit(t, th, as, s, "r")
+				require.Equal(t, row.want[i], got, "search %d", i)
+			}
+		})
 	}
 }
 
@@ -176,34 +181,40 @@ func TestAStoredGroupWithTheDefaultIDIsNotThrottled(t *testing.T) {
 // Guards against harm from an invalid limit.
 func TestStoredFaultsAreWarnedAboutOnceAndNotThrottled(t *testing.T) {
 	zero, negative, huge := int64(0), int64(-5), int64(1)<<40
-	faults := map[string]*cluster.Throttling{
-		"zero": {Attribute: cluster.ByGroup, NodeLimit: &zero}, "negative": {Attribute: cluster.ByUsername, NodeLimit: &negative},
-		"huge": {Attribute: cluster.ByGroup, NodeLimit: &huge}, "nolimit": {Attribute: cluster.ByUsername},
-		"tenant": {Attribute: "tenant", NodeLimit: new(int64(1))}, "both": {Attribute: cluster.ByRole, By: cluster.ByRole, NodeLimit: new(int64(1))}, "nothing": {},
+	valid := group("", cluster.ByGroup, 1).Throttling
+	faults := []struct {
+		id, name   string
+		throttling *cluster.Throttling
+	}{
+		{"zero", "zero", &cluster.Throttling{Attribute: cluster.ByGroup, NodeLimit: &zero}},
+		{"negative", "negative", &cluster.Throttling{Attribute: cluster.ByUsername, NodeLimit: &negative}},
+		{"huge", "huge", &cluster.Throttling{Attribute: cluster.ByGroup, NodeLimit: &huge}},
+		{"nolimit", "nolimit", &cluster.Throttling{Attribute: cluster.ByUsername}},
+		{"tenant", "tenant", &cluster.Throttling{Attribute: "tenant", NodeLimit: new(int64(1))}},
+		{"both", "both", &cluster.Throttling{Attribute: cluster.ByRole, By: cluster.ByRole, NodeLimit: new(int64(1))}},
+		{"nothing", "nothing", &cluster.Throttling{}},
+		{"nameless", "", valid},
+		{"longname", strings.Repeat("x", 10_000), valid},
 	}
 	groups := []cluster.Group{group("sound", cluster.ByGroup, 1)}
-	for id, throttling := range faults {
-		g := group(id, cluster.ByGroup, 1)
-		g.Throttling = throttling
+	for _, row := range faults {
+		g := group(row.id, cluster.ByGroup, 1)
+		g.Name, g.Throttling = row.name, row.throttling
 		groups = append(groups, g)
-	}
-	for id, name := range map[string]string{"nameless": "", "longname": strings.Repeat("x", 10_000)} {
-		g := group(id, cluster.ByGroup, 1)
-		g.Name = name
-		groups = append(groups, g)
-		faults[id] = g.Throttling
 	}
 	s := inState(t, groups...)
 	logged := &recorder{}
 	th := throttle(t, wlm.Config{Log: slog.New(logged)}, s)
 	require.NoError(t, th.ClusterChanged(s, apply(t, s, setMode(cluster.Enabled))))
 	require.Len(t, logged.groups(), len(faults))
-	for id := range faults {
-		require.Equal(t, 1, logged.groups()[id], id)
-		for range 3 {
-			got, _ := admit(t, th, user("alice"), s, id)
-			require.Equal(t, "no permit", got, id)
-		}
+	for _, row := range faults {
+		t.Run(row.id, func(t *testing.T) {
+			require.Equal(t, 1, logged.groups()[row.id])
+			for range 3 {
+				got, _ := admit(t, th, user("alice"), s, row.id)
+				require.Equal(t, "no permit", got)
+			}
+		})
 	}
 	got, _ := admit(t, th, user("alice"), s, "sound")
 	require.Equal(t, "permit", got)
