@@ -15,12 +15,16 @@ import (
 type leaderLosing struct {
 	live.Member
 	losses    int
-	committed bool // whether those attempts take effect
+	committed bool  // whether those attempts take effect
+	then      error // if set, the response to the later attempts
 	attempts  map[cluster.Command]int
 }
 
 func (m leaderLosing) Propose(ctx context.Context, c cluster.Command) error {
 	if m.attempts[c]++; m.attempts[c] > m.losses {
+		if m.then != nil {
+			return m.then
+		}
 		return m.Member.Propose(ctx, c)
 	}
 	if m.committed {
@@ -32,6 +36,7 @@ func (m leaderLosing) Propose(ctx context.Context, c cluster.Command) error {
 func TestPopulateOutlastsALostLeader(t *testing.T) {
 	f, err := scenario.Parse("file.yaml", []byte("groups: {g: {node_limit: 1}}\nrules: {r: {group: g, indices: [logs]}}"))
 	require.NoError(t, err)
+	aliasExists := cluster.Errorf(cluster.IllegalArgument, "an alias of that name already exists")
 	for _, row := range []struct {
 		name    string
 		member  leaderLosing
@@ -39,6 +44,7 @@ func TestPopulateOutlastsALostLeader(t *testing.T) {
 	}{
 		{"before the commit", leaderLosing{losses: 2}, ""},
 		{"after the commit", leaderLosing{losses: 2, committed: true}, ""},
+		{"and then invalid", leaderLosing{losses: 1, then: aliasExists}, "index logs: " + aliasExists.Reason},
 		{"every time", leaderLosing{losses: 1000}, "index logs: outcome unknown"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
@@ -59,4 +65,21 @@ func TestPopulateOutlastsALostLeader(t *testing.T) {
 			require.Len(t, node.State().Rules(), 1)
 		})
 	}
+}
+
+// A cluster may have been stopped after Populate has created a rule, and before it has recorded its end.
+func TestPopulateAcceptsAnExistingRuleAfterARestart(t *testing.T) {
+	f, err := scenario.Parse("file.yaml", []byte("groups: {g: {node_limit: 1}}\nrules: {r: {group: g, indices: [logs]}}"))
+	require.NoError(t, err)
+	c, err := live.Up(within(t), live.Options{Nodes: 1, HTTP: "127.0.0.1:0", Node: options(t)})
+	require.NoError(t, err)
+	defer c.Close()
+	first, err := c.Populate(within(t), f.Filled())
+	require.NoError(t, err)
+
+	c.Restarted = true
+	again, err := c.Populate(within(t), f.Filled())
+	require.NoError(t, err)
+	require.Equal(t, first, again)
+	require.Len(t, c.Members[0].(interface{ State() *cluster.State }).State().Rules(), 1)
 }

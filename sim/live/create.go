@@ -1,0 +1,51 @@
+package live
+
+import (
+	"context"
+	"errors"
+
+	"github.com/wlmsim/wlmsim/cluster"
+)
+
+// createAttempts bounds the leader changes that one command outlasts.
+const createAttempts = 5
+
+// create proposes a command that creates something, and retries while the outcome is unknown:
+// on a busy machine a leader can lose its lease at any time.
+func (c *Cluster) create(ctx context.Context, command cluster.Command) error {
+	err := c.Members[0].Propose(ctx, command)
+	retryable := func(err error) bool { return cluster.KindOf(err) == cluster.OutcomeUnknown && ctx.Err() == nil }
+	for attempt := 1; attempt < createAttempts && retryable(err); attempt++ {
+		err = c.Members[0].Propose(ctx, command)
+		if isRepetition(command, err) {
+			// An earlier attempt was committed.
+			return nil
+		}
+	}
+	return err
+}
+
+// isRepetition reports whether err is the error that a command gets if it was committed before.
+//
+// The error's kind does not tell: as in OpenSearch, a group or rule that exists has the same kind as an
+// invalid one. Nor does a node's state, which may lag behind the leader's. So isRepetition applies the
+// command twice to a state of its own, and compares the errors.
+func isRepetition(command cluster.Command, err error) bool {
+	commands := []cluster.Command{command}
+	if create, ok := command.(*cluster.CreateRule); ok {
+		itsGroup := &cluster.CreateGroup{Group: cluster.Group{ID: create.Rule.WorkloadGroup}}
+		commands = []cluster.Command{itsGroup, command}
+	}
+	state := cluster.Empty()
+	for _, c := range commands {
+		next, invalid := cluster.Apply(state, c)
+		if invalid != nil {
+			return false
+		}
+		state = next
+	}
+	_, repeated := cluster.Apply(state, command)
+	want, _ := errors.AsType[*cluster.Error](repeated)
+	got, _ := errors.AsType[*cluster.Error](err)
+	return want != nil && got != nil && *got == *want
+}
