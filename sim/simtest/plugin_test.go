@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"regexp"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -242,6 +243,29 @@ func TestLimitTooHighToProbeIsNotChecked(t *testing.T) {
 	r, result := recorded(withLimiter(small+"groups: {g: {node_limit: 10001}}", newWaiting), func(c *simtest.Cluster) { c.Search(slow) })
 	require.Empty(t, r.text.String())
 	require.Equal(t, check.NotChecked, checkOf(result, "permits_return").Verdict)
+}
+
+func TestLimiterLogsTheInvariantsThatItLeavesUnchecked(t *testing.T) {
+	always := []string{"buckets_distinct", "rejection_justified"}
+	for _, row := range []struct {
+		name, group string
+		want        []string
+	}{
+		{"permits counted", "{node_limit: 1}", always},
+		{"too many permits to count", "{node_limit: 10001}", append([]string{"permits_return"}, always...)},
+		{"no permit acquired", "{}", always},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			o := withLimiter(small+"groups: {g: "+row.group+"}", newWaiting)
+			o.FailOnWarning = false
+			r, _ := recorded(o, func(c *simtest.Cluster) { c.Search(slow) })
+			var logged []string
+			for _, match := range regexp.MustCompile(`(\w+) not checked: `).FindAllStringSubmatch(r.log.String(), -1) {
+				logged = append(logged, match[1])
+			}
+			require.ElementsMatch(t, row.want, logged)
+		})
+	}
 }
 
 func TestCorrectLimiterPassesUnderLoadAndFaults(t *testing.T) {
