@@ -87,6 +87,11 @@ func TestLimitBesideQueuedUpdates(t *testing.T) {
 			second()
 			requireLimit("lifted", 0, "group")
 
+			// A creation that is invalid must not be mistaken for one that came too late.
+			invalid := other.post("limit", `{"group": "`+strings.Repeat("x", 51)+`", "node_limit": 1}`)
+			require.Equal(t, 400, invalid.Code)
+			require.Contains(t, invalid.Body.String(), "50")
+
 			require.Equal(t, 400, other.post("limit", "{\"group\": \"b\xfc\", \"node_limit\": 1}").Code)
 		})
 	}
