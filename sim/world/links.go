@@ -40,7 +40,7 @@ func (simulatedNetwork) link(w *world, l *scenario.Link, sides [][]string, fault
 		}
 	}
 	w.linkStack.toggle(w.net, fault)
-	w.player.StartFault(&player.Fault{Text: text, Type: linkFaultType(&l.Network, sides...), Link: true, Partition: l.Loss == 1, End: func() {
+	w.player.StartFault(&player.Fault{Text: text, Type: linkFaultType(&l.Network, sides...), Link: true, Partition: l.Loss == 1, TextOmitsSides: l.Loss != 1, End: func() {
 		w.linkStack.toggle(w.net, fault)
 		heal()
 	}}, &l.Lasting)
