@@ -17,22 +17,36 @@ import (
 //
 //  1. An operation that changes nothing is placed as soon as it may come next and fits the state. In any
 //     valid order it can be moved forward to that place, so only the order of the writes is a choice.
-//  2. No write may replace a revision of the group that an unplaced read has seen, unless an unplaced
-//     write can bring that revision back.
+//  2. No write may replace a state of the group that an unplaced read has seen, unless an unplaced
+//     write can bring that state back.
+//
+// Reads are therefore never a choice, and cost no steps: however many there are, only writes can exhaust
+// the search.
 type linearization struct {
 	name      string
 	history   []groupOperation // The operations are sorted by the times of their requests.
 	stepsLeft *int
 
+	results  map[revision][]*readResult // This has each distinct result of the reads once.
+	resultOf []*readResult              // This has the result of each read, by its index in history.
+	writes   map[revision][]int         // These are the indices of the writes that can produce each revision.
+
 	placed   []byte                      // This is a bit set of indices into history.
 	required int                         // This counts the unplaced operations whose outcome is known.
-	readers  map[revision]int            // This counts the unplaced reads that saw each revision.
-	writers  map[revision]int            // This counts the unplaced writes that can produce each revision.
 	deadEnds map[string][]*cluster.Group // For a value of placed, these states lead to no valid order.
 }
 
-// revision is the part of a group's state that the last write alone determines. Different states may have
-// the same revision, which only makes rule 2 of [linearization] apply less often.
+// readResult is a state of the group that reads have seen. They share it, so that a pending read can be
+// compared with the state after every write by comparing two pointers.
+type readResult struct {
+	group    *cluster.Group
+	unplaced int // This counts the unplaced reads with this result.
+	// writes has the indices of the writes that may produce this state. It is nil until rule 2 needs it.
+	writes []int
+}
+
+// revision is the part of a group's state that the last write alone determines. Writes in the same
+// millisecond give different states the same revision.
 type revision struct {
 	exists    bool
 	updatedAt int64
@@ -45,17 +59,15 @@ func revisionOf(g *cluster.Group) revision {
 	return revision{exists: true, updatedAt: g.UpdatedAt}
 }
 
-// revision returns the revision that a read saw, or that a write produces if it takes effect.
+// revision returns the revision that a write produces if it takes effect.
 func (s *groupOperation) revision() revision {
 	switch c := s.Command.(type) {
 	case *cluster.CreateGroup:
 		return revisionOf(&c.Group)
 	case *cluster.UpdateGroup:
 		return revision{exists: true, updatedAt: c.UpdatedAt}
-	case *cluster.DeleteGroup:
-		return revision{}
 	}
-	return revisionOf(s.returned)
+	return revision{}
 }
 
 func (s *groupOperation) changesNothing() bool { return s.Command == nil || s.outcome == nameConflict }
@@ -65,31 +77,63 @@ func newLinearization(history []groupOperation, name string, stepsLeft *int) *li
 		name:      name,
 		history:   history,
 		stepsLeft: stepsLeft,
+		results:   map[revision][]*readResult{},
+		resultOf:  make([]*readResult, len(history)),
+		writes:    map[revision][]int{},
 		placed:    make([]byte, len(history)/8+1),
-		readers:   map[revision]int{},
-		writers:   map[revision]int{},
 		deadEnds:  map[string][]*cluster.Group{},
 	}
 	for i := range history {
-		l.countUnplaced(&history[i], 1)
+		switch s := &history[i]; {
+		case s.Command == nil:
+			l.resultOf[i] = l.addResult(s.returned)
+		case s.outcome != nameConflict:
+			l.writes[s.revision()] = append(l.writes[s.revision()], i)
+		}
+		l.countUnplaced(i, 1)
 	}
 	return l
+}
+
+// findResult returns the result of the reads that have seen g, or nil if there are none.
+func (l *linearization) findResult(g *cluster.Group) *readResult {
+	for _, r := range l.results[revisionOf(g)] {
+		if reflect.DeepEqual(r.group, g) {
+			return r
+		}
+	}
+	return nil
+}
+
+// addResult is like findResult, but adds the result if it is new.
+func (l *linearization) addResult(g *cluster.Group) *readResult {
+	r := l.findResult(g)
+	if r == nil {
+		r = &readResult{group: g}
+		l.results[revisionOf(g)] = append(l.results[revisionOf(g)], r)
+	}
+	return r
 }
 
 // complete reports whether the unplaced operations have a valid order that starts in the given state.
 // A write whose outcome is unknown may be left out.
 func (l *linearization) complete(now groupState) bool {
+	seen := l.findResult(now.group)
 	for i, s := range l.candidates() {
-		if !s.changesNothing() {
-			continue
+		fits := s.Command == nil && l.resultOf[i] == seen
+		if s.outcome == nameConflict {
+			_, fits = l.try(now, s)
 		}
-		if _, ok := l.try(now, s); ok {
+		if fits {
 			l.place(i)
 			defer l.unplace(i)
 		}
 	}
 	if l.required == 0 {
 		return true
+	}
+	if seen != nil && seen.unplaced > 0 && !l.canRestore(seen, now) {
+		return false
 	}
 	key := string(l.placed)
 	if slices.ContainsFunc(l.deadEnds[key], func(g *cluster.Group) bool { return reflect.DeepEqual(g, now.group) }) {
@@ -102,11 +146,27 @@ func (l *linearization) complete(now groupState) bool {
 	return false
 }
 
+// canRestore reports whether an unplaced write may bring back the current state, whose reads have the
+// given result. An update only overwrites fields, so it can produce a state only if it leaves that state
+// unchanged. Any creation or deletion with the right revision counts.
+func (l *linearization) canRestore(seen *readResult, now groupState) bool {
+	if seen.writes == nil {
+		seen.writes = []int{}
+		for _, i := range l.writes[revisionOf(now.group)] {
+			if _, updates := l.history[i].Command.(*cluster.UpdateGroup); updates {
+				next, ok := l.try(now, &l.history[i])
+				if !ok || !reflect.DeepEqual(next.group, now.group) {
+					continue
+				}
+			}
+			seen.writes = append(seen.writes, i)
+		}
+	}
+	return slices.ContainsFunc(seen.writes, func(i int) bool { return !l.isPlaced(i) })
+}
+
 // completeWithWrite is like complete, for the orders that begin with a change of the group.
 func (l *linearization) completeWithWrite(now groupState) bool {
-	if current := revisionOf(now.group); l.readers[current] > 0 && l.writers[current] == 0 {
-		return false
-	}
 	for _, i := range l.nextWrites() {
 		next, ok := l.try(now, &l.history[i])
 		if !ok || next == now { // A write of unknown outcome that would fail here need not be placed.
@@ -165,10 +225,9 @@ func (l *linearization) candidates() iter.Seq2[int, *groupOperation] {
 	}
 }
 
-// try is [groupState.after] at the cost of one step. A read of another revision is ruled out for free,
-// since each pending read is tried again after every write.
+// try applies a write with [groupState.after], at the cost of one step.
 func (l *linearization) try(now groupState, s *groupOperation) (groupState, bool) {
-	if *l.stepsLeft == 0 || s.Command == nil && s.revision() != revisionOf(now.group) {
+	if *l.stepsLeft == 0 {
 		return now, false
 	}
 	*l.stepsLeft--
@@ -179,22 +238,19 @@ func (l *linearization) isPlaced(i int) bool { return l.placed[i/8]&(1<<(i%8)) !
 
 func (l *linearization) place(i int) {
 	l.placed[i/8] |= 1 << (i % 8)
-	l.countUnplaced(&l.history[i], -1)
+	l.countUnplaced(i, -1)
 }
 
 func (l *linearization) unplace(i int) {
 	l.placed[i/8] &^= 1 << (i % 8)
-	l.countUnplaced(&l.history[i], 1)
+	l.countUnplaced(i, 1)
 }
 
-func (l *linearization) countUnplaced(s *groupOperation, delta int) {
-	if s.outcome != outcomeUnknown {
+func (l *linearization) countUnplaced(i, delta int) {
+	if l.history[i].outcome != outcomeUnknown {
 		l.required += delta
 	}
-	switch {
-	case s.Command == nil:
-		l.readers[s.revision()] += delta
-	case s.outcome != nameConflict:
-		l.writers[s.revision()] += delta
+	if r := l.resultOf[i]; r != nil {
+		r.unplaced += delta
 	}
 }

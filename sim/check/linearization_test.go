@@ -1,6 +1,7 @@
 package check_test
 
 import (
+	"fmt"
 	"math"
 	"math/rand/v2"
 	"reflect"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"github.com/anishathalye/porcupine"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/cluster"
@@ -65,6 +67,84 @@ func TestHistoryLinearizableDecidesManyConcurrentOperations(t *testing.T) {
 	}
 }
 
+// readStorm describes a history in which thousands of reads overlap each other and a few concurrent updates.
+type readStorm struct {
+	groups, updates int
+	unknown         bool // The updates have unknown outcomes, and every third one never takes effect.
+	sameTimestamp   bool // The updates cannot be told apart by updated_at.
+}
+
+// history returns linearizable operations, and the groups that a read sees before and after the updates.
+// The updates take effect in random order, and each read sees the state at a random time of its interval.
+// The reads take equally long, so none is implied by a shorter one.
+func (s readStorm) history(t *testing.T, r *rand.Rand) (ops []check.Operation, before, after []*cluster.Group) {
+	const reads, readTime = 4000, 3000
+	state := cluster.Empty()
+	commit := func(c cluster.Command) {
+		next, err := cluster.Apply(state, c)
+		require.NoError(t, err)
+		state = next
+	}
+	for g := range s.groups {
+		created := create(fmt.Sprint("g", g), "")
+		created.Group.ID, created.Group.ResourceLimits["cpu"] = fmt.Sprintf("%022d", g), 0.001
+		ops = append(ops, op(0, 0, created))
+		commit(created)
+	}
+	views := [][]*cluster.Group{state.Groups()}
+	for _, i := range r.Perm(s.updates) {
+		for g := range s.groups {
+			update := limit(fmt.Sprint("g", g), 0.001*float64(i+2))
+			if !s.sameTimestamp {
+				update.UpdatedAt = int64(i + 1)
+			}
+			o := op(time.Duration(i+1), stormEnd, update)
+			if s.unknown {
+				o.Err = errGone
+			}
+			ops = append(ops, o)
+			if !s.unknown || i%3 != 2 {
+				commit(update)
+			}
+		}
+		views = append(views, state.Groups())
+	}
+	for call := 1; call <= reads; call++ {
+		seen := views[(call+r.IntN(readTime))*len(views)/(reads+readTime)]
+		ops = append(ops, check.Operation{Call: time.Duration(call), Return: time.Duration(call + readTime), Groups: seen})
+	}
+	r.Shuffle(len(ops), func(i, j int) { ops[i], ops[j] = ops[j], ops[i] })
+	return ops, views[0], state.Groups()
+}
+
+// stormEnd is later than every read of a [readStorm].
+const stormEnd = 10_000
+
+func TestConcurrentReadsDoNotExhaustTheSearch(t *testing.T) {
+	for _, storm := range []readStorm{
+		{groups: 1, updates: 1},
+		{groups: 1, updates: 1, unknown: true},
+		{groups: 1, updates: 20},
+		{groups: 1, updates: 20, unknown: true},
+		{groups: 1, updates: 20, sameTimestamp: true},
+		{groups: 1, updates: 20, sameTimestamp: true, unknown: true},
+		{groups: 30, updates: 1},
+	} {
+		t.Run(fmt.Sprintf("%+v", storm), func(t *testing.T) {
+			ops, before, after := storm.history(t, rand.New(rand.NewPCG(1, 0)))
+			r := checkLinearizable(ops)
+			assert.Equal(t, check.Passed, r.Verdict, r.Message)
+
+			// No update restores the first state, so no read may see it after another has seen the last.
+			r = checkLinearizable(append(ops,
+				check.Operation{Call: stormEnd - 4, Return: stormEnd - 3, Groups: after},
+				check.Operation{Call: stormEnd - 2, Return: stormEnd - 1, Groups: before, Node: "stale"}))
+			assert.Equal(t, check.Failed, r.Verdict, r.Message)
+			assert.Contains(t, r.Message, "is a read of the groups on node stale")
+		})
+	}
+}
+
 // nearlyLinearizable executes random operations in sequence, and gives them overlapping intervals. Some
 // operations see an outdated state, which another order may or may not explain.
 func nearlyLinearizable(r *rand.Rand, length int) (ops []check.Operation) {
@@ -75,6 +155,9 @@ func nearlyLinearizable(r *rand.Rand, length int) (ops []check.Operation) {
 			state = states[r.IntN(len(states))]
 		}
 		created, updated := create("g", "1"), limit("g", 0.1*float64(1+r.IntN(2)))
+		if r.IntN(3) == 0 { // The result of this update depends on the earlier ones.
+			updated.ResourceLimits = map[string]float64{"memory": updated.ResourceLimits["cpu"]}
+		}
 		created.Group.UpdatedAt, updated.UpdatedAt = r.Int64N(4), r.Int64N(4)
 		commands := []cluster.Command{created, created, updated, updated, remove("g"), nil, nil, nil}
 		at := 10 + 2*i
