@@ -99,26 +99,38 @@ func TestTheHashOfABucketFollowsTheSeed(t *testing.T) {
 }
 
 func ExampleThrottle_Admit() {
-	limit := int64(1)
-	mode := string(cluster.Enabled)
-	state := cluster.Empty()
-	for _, c := range []cluster.Command{
-		&cluster.PutSettings{SettingsChange: cluster.SettingsChange{Persistent: map[string]*string{cluster.SettingMode: &mode}}},
-		&cluster.CreateGroup{Group: cluster.Group{ID: "analytics", Name: "analytics", ResiliencyMode: cluster.Enforced,
-			ResourceLimits: map[string]float64{"cpu": 0.3}, Throttling: &cluster.Throttling{Attribute: cluster.ByUsername, NodeLimit: &limit}}},
-	} {
-		state, _ = cluster.Apply(state, c)
+	must := func(err error) {
+		if err != nil {
+			panic(err)
+		}
 	}
-	throttle, _ := wlm.New(wlm.Config{})
-	_ = throttle.ApplySettings(cluster.Empty(), state)
-	_ = throttle.ClusterChanged(cluster.Empty(), state)
+	enable := &cluster.PutSettings{SettingsChange: cluster.SettingsChange{
+		Persistent: map[string]*string{cluster.SettingMode: new("enabled")},
+	}}
+	create := &cluster.CreateGroup{Group: cluster.Group{
+		ID: "analytics-id", Name: "analytics", ResiliencyMode: cluster.Enforced,
+		ResourceLimits: map[string]float64{"cpu": 0.3},
+		Throttling:     &cluster.Throttling{Attribute: cluster.ByUsername, NodeLimit: new(int64(1))},
+	}}
+	state := cluster.Empty()
+	for _, command := range []cluster.Command{enable, create} {
+		must(command.Validate()) // Apply also accepts an invalid group, which then has no limit.
+		next, err := cluster.Apply(state, command)
+		must(err)
+		state = next
+	}
+
+	throttle, err := wlm.New(wlm.Config{})
+	must(err)
+	must(throttle.ApplySettings(cluster.Empty(), state))
+	must(throttle.ClusterChanged(cluster.Empty(), state))
 
 	alice := wlm.WithPrincipal(context.Background(), wlm.Principal{User: "alice"})
 	var first, second wlm.Permit
-	fmt.Println(throttle.Admit(alice, state, "analytics", "first", nil, &first), first.Held())
-	fmt.Println(throttle.Admit(alice, state, "analytics", "second", nil, &second), second.Held())
+	fmt.Println(throttle.Admit(alice, state, "analytics-id", "first", nil, &first), first.Held())
+	fmt.Println(throttle.Admit(alice, state, "analytics-id", "second", nil, &second), second.Held())
 	fmt.Println(first.Release(), first.Release())
-	fmt.Println(throttle.Admit(alice, state, "analytics", "third", nil, &second), second.Held())
+	fmt.Println(throttle.Admit(alice, state, "analytics-id", "third", nil, &second), second.Held())
 	// Output:
 	// <nil> true
 	// Node-level workload group throttle limit reached: 1 concurrent in-flight requests false
