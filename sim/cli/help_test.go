@@ -1,12 +1,21 @@
 package cli
 
 import (
+	"fmt"
 	"io"
+	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 
+	"github.com/goccy/go-yaml"
+	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/cli/internal/helptext"
+	"github.com/wlmsim/wlmsim/sim/columns"
+	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 func TestEveryCommandIsInAGroup(t *testing.T) {
@@ -19,4 +28,94 @@ func TestEveryCommandIsInAGroup(t *testing.T) {
 		assert.True(t, root.ContainsGroup(c.GroupID), "%s is in no group", c.Name())
 		assert.Regexp(t, `\n`+c.GroupID+`:\n(  .*\n)*  `+c.Name()+` `, help)
 	}
+}
+
+// allCommands returns every command that has a help page, including those that cobra adds.
+func allCommands() []*cobra.Command {
+	root := newRoot(streams{in: strings.NewReader(""), out: io.Discard, err: io.Discard}, version(""))
+	root.InitDefaultHelpCmd()
+	root.InitDefaultCompletionCmd()
+	all := []*cobra.Command{root}
+	for i := 0; i < len(all); i++ {
+		all[i].InitDefaultHelpFlag()
+		all = append(all, all[i].Commands()...)
+	}
+	return all
+}
+
+// oneArgument matches a line of a command that cannot be broken.
+var oneArgument = regexp.MustCompile(`^ +(\S+|'[^']*')( \\)?$`)
+
+func requireFits(t *testing.T, text string, width int) {
+	t.Helper()
+	require.NotEmpty(t, text)
+	for line := range strings.SplitSeq(text, "\n") {
+		if columns.Width(line) > width {
+			require.Regexp(t, oneArgument, line, "the line is wider than %d columns", width)
+		}
+	}
+}
+
+func TestHelpWithoutATerminalHasEightyColumns(t *testing.T) {
+	for _, c := range allCommands() {
+		t.Run(c.CommandPath(), func(t *testing.T) {
+			code, out, errs := command(append(strings.Fields(c.CommandPath())[1:], "--help")...)
+			require.Equal(t, exitPassed, code, errs)
+			require.NotEmpty(t, out)
+			require.NotRegexp(t, `.{81}`, out)
+		})
+	}
+}
+
+func TestHelpFitsAnyTerminal(t *testing.T) {
+	for width := 50; width <= 130; width += 10 {
+		t.Run(fmt.Sprint(width), func(t *testing.T) {
+			for _, c := range allCommands() {
+				requireFits(t, helpOf(c, width), width)
+			}
+			requireFits(t, helptext.Sheet(scenario.Language(), width), width)
+		})
+	}
+}
+
+// A shell gets the same arguments from the wrapped examples as from their source.
+func TestHelpExamplesCanBeCopied(t *testing.T) {
+	var examples string
+	for _, c := range allCommands() {
+		examples += c.Example + "\n"
+	}
+	argumentsOf := func(script string) string {
+		shell := exec.Command("sh", "-ec", `exec 3>&1; wlmsim() { printf '[%s]' "$@" >&3; echo >&3; }; grep() { :; }`+"\n"+script)
+		shell.Dir = t.TempDir()
+		out, err := shell.CombinedOutput()
+		require.NoError(t, err, "%s", out)
+		return string(out)
+	}
+	want := argumentsOf(examples)
+	require.Contains(t, want, "[--goal][quiet.throttled < 2%]")
+	for _, width := range []int{30, 60, 80, 120} {
+		require.Equal(t, want, argumentsOf(helptext.Commands(examples, width)), "at %d columns", width)
+	}
+}
+
+// The files in wlmsim help scenario have the same values at every width.
+func TestHelpScenarioCanBeCopied(t *testing.T) {
+	valuesOf := func(text string) (values []any) {
+		for _, file := range regexp.MustCompile(`(?m)^  (about|explore):.*\n(  .*\n)+`).FindAllString(text, -1) {
+			_, err := scenario.Parse("copied.yaml", []byte(file))
+			require.NoError(t, err, file)
+			var value any
+			require.NoError(t, yaml.Unmarshal([]byte(file), &value))
+			values = append(values, value)
+		}
+		require.Len(t, values, 2)
+		return values
+	}
+	for width := 40; width <= 120; width += 10 {
+		require.Equal(t, valuesOf(scenario.Language()), valuesOf(helptext.Sheet(scenario.Language(), width)), "at %d columns", width)
+	}
+}
+
+func TestHelpScenarioFitsOnTwoWideScreens(t *testing.T) {
+	require.LessOrEqual(t, strings.Count(helptext.Sheet(scenario.Language(), 120), "\n"), 2*40)
 }

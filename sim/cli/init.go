@@ -16,7 +16,7 @@ func newInit(s streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "init [FILE]",
 		Short: "Create a minimal scenario in which a search is throttled",
-		Long: "Write a commented four-line scenario to FILE (default scenario.yaml), which must not already exist.\n" +
+		Long: "Write a short, commented scenario to FILE (default scenario.yaml), which must not already exist.\n" +
 			"See `wlmsim help scenario` for the file format.",
 		Args: atMostOne("file"),
 		RunE: func(_ *cobra.Command, args []string) error {

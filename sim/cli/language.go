@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/wlmsim/wlmsim/sim/cli/internal/helptext"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -15,6 +16,8 @@ func newLanguage(s streams) *cobra.Command {
 		Short: "Show a quick reference for scenario files",
 		RunE:  func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
-	c.SetHelpFunc(func(*cobra.Command, []string) { fmt.Fprint(s.out, scenario.Language()) })
+	c.SetHelpFunc(func(*cobra.Command, []string) {
+		fmt.Fprint(s.out, helptext.Sheet(scenario.Language(), helpWidth(s.out)))
+	})
 	return c
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/sim/cli/internal/helptext"
 	"github.com/wlmsim/wlmsim/sim/internal/control"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -37,9 +38,10 @@ func TestTheReferenceIsUpToDate(t *testing.T) {
 	keys, routes, fields := newKeyTables(t), newRouteTables(t), newFieldTables(t)
 	var indexed []string
 	source, err := template.New("").Funcs(template.FuncMap{
-		"commands": commandSections, "language": scenario.Language, "controlCommands": control.Commands,
+		"commands": commandSections, "controlCommands": control.Commands,
 		"keys": keys.mapping, "stepKeys": keys.stepKeys, "actions": keys.actions, "catalog": catalogTable, "engines": engineTable,
 		"routes": routes.table, "fields": fields.table,
+		"language": func() string { return helptext.Sheet(scenario.Language(), referenceWidth) },
 		"contents": func(name string) (string, error) {
 			page := path.Join(referenceDir, name+".md")
 			indexed = append(indexed, page)
@@ -92,27 +94,35 @@ func indexRow(url, page string) string {
 	return markdownRow(title, strings.Join(sections, ", "))
 }
 
+// referenceWidth is the width of the help texts in the reference.
+const referenceWidth = 100
+
 func commandSections() string {
 	var w strings.Builder
 	root := newRoot(streams{in: strings.NewReader(""), out: io.Discard, err: io.Discard}, version(""))
-	fmt.Fprintf(&w, "```text\n%s\n\nExamples:\n%s\n```\n\n", root.Long, root.Example)
+	fmt.Fprintf(&w, "```text\n%s```\n\n", descriptionOf(root))
 	for _, c := range root.Commands() {
 		if !c.IsAvailableCommand() || c.Name() == "scenario" || c.Name() == "completion" {
 			continue
 		}
-		fmt.Fprintf(&w, "## wlmsim %s\n\n```text\n%s\n\n%s\n", c.Name(), c.UseLine(), strings.TrimSpace(cmp.Or(c.Long, c.Short+".")))
-		if c.Example != "" {
-			fmt.Fprintf(&w, "\nExamples:\n%s\n", strings.TrimRight(c.Example, "\n"))
-		}
+		fmt.Fprintf(&w, "## wlmsim %s\n\n```text\n%s\n\n%s", c.Name(), c.UseLine(), descriptionOf(c))
 		if flags := flagsOf(c); flags != "" {
 			fmt.Fprintf(&w, "\nFlags:\n%s", flags)
 		}
 		for _, verb := range c.Commands() {
-			fmt.Fprintf(&w, "\n%s\n%s\n%s", verb.UseLine(), verb.Long, flagsOf(verb))
+			fmt.Fprintf(&w, "\n%s\n%s%s", verb.UseLine(), helptext.Paragraphs(verb.Long, referenceWidth), flagsOf(verb))
 		}
 		w.WriteString("```\n\n")
 	}
 	return w.String()
+}
+
+func descriptionOf(c *cobra.Command) string {
+	text := helptext.Paragraphs(cmp.Or(c.Long, c.Short+"."), referenceWidth)
+	if c.Example != "" {
+		text += "\nExamples:\n" + helptext.Commands(c.Example, referenceWidth)
+	}
+	return text
 }
 
 func flagsOf(c *cobra.Command) string {
@@ -120,7 +130,7 @@ func flagsOf(c *cobra.Command) string {
 	if jobs := flags.Lookup("jobs"); jobs != nil {
 		jobs.DefValue = "one per CPU" // and not how many this machine has
 	}
-	return flags.FlagUsagesWrapped(110)
+	return helptext.Definitions(flagDefinitions(flags), referenceWidth)
 }
 
 func markdownHeader(titles ...string) string {

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"unicode/utf8"
 
 	"github.com/stretchr/testify/require"
 
@@ -54,17 +53,6 @@ func TestRunsExitCodeIsThatOfTheWorstRun(t *testing.T) {
 	} {
 		code, out, errs := command(c.args...)
 		require.Equal(t, c.want, code, "%s: %s%s", c.name, out, errs)
-	}
-}
-
-// The language of scenarios fits on two screens.
-func TestHelpScenarioFitsOnTwoScreens(t *testing.T) {
-	code, out, errs := command("help", "scenario")
-	require.Equal(t, exitPassed, code, errs)
-	lines := strings.Split(strings.TrimSuffix(out, "\n"), "\n")
-	require.LessOrEqual(t, len(lines), 2*40)
-	for _, line := range lines {
-		require.LessOrEqual(t, utf8.RuneCountInString(line), 120, line)
 	}
 }
 

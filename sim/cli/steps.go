@@ -1,12 +1,12 @@
 package cli
 
 import (
-	"bufio"
 	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/wlmsim/wlmsim/sim/cli/internal/helptext"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -15,7 +15,7 @@ func newSteps(s streams) *cobra.Command {
 		Use:   "steps",
 		Short: "List scenario steps, faults, named steps and invariants, with examples",
 		RunE: func(*cobra.Command, []string) error {
-			w := bufio.NewWriter(s.out)
+			w := &strings.Builder{}
 			catalog := scenario.Catalog()
 			for i, item := range catalog {
 				if i > 0 && item.Kind != catalog[i-1].Kind {
@@ -32,7 +32,12 @@ func newSteps(s streams) *cobra.Command {
 					fmt.Fprintf(w, "    %s", line)
 				}
 			}
-			return w.Flush()
+			text := w.String()
+			if width := terminalWidth(s.out); width > 0 { // In a pipe, an entry stays on one line, for grep.
+				text = helptext.Sheet(text, width)
+			}
+			_, err := fmt.Fprint(s.out, text)
+			return err
 		},
 	}
 }

@@ -1,0 +1,89 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/wlmsim/wlmsim/sim/cli/internal/helptext"
+)
+
+// defaultHelpWidth is the width of help texts if there is no terminal.
+const defaultHelpWidth = 80
+
+func helpWidth(out io.Writer) int { return cmp.Or(terminalWidth(out), defaultHelpWidth) }
+
+// wrapHelp makes the help of root and of all its subcommands fit the terminal. Cobra's templates can
+// wrap only flags, unless functions are registered for the whole process.
+func wrapHelp(root *cobra.Command) {
+	root.SetHelpFunc(func(c *cobra.Command, _ []string) {
+		fmt.Fprint(c.OutOrStdout(), helpOf(c, helpWidth(c.OutOrStdout())))
+	})
+	root.SetUsageFunc(func(c *cobra.Command) error {
+		_, err := fmt.Fprint(c.OutOrStderr(), usageOf(c, helpWidth(c.OutOrStderr())))
+		return err
+	})
+}
+
+func helpOf(c *cobra.Command, width int) string {
+	return helptext.Paragraphs(cmp.Or(c.Long, c.Short), width) + "\n" + usageOf(c, width)
+}
+
+// usageOf returns the sections of a command's help that follow its description.
+func usageOf(c *cobra.Command, width int) string {
+	var sections []string
+	add := func(title, body string) {
+		if body != "" {
+			sections = append(sections, title+"\n"+body)
+		}
+	}
+	var forms string
+	if c.Runnable() {
+		forms += "  " + c.UseLine() + "\n"
+	}
+	if c.HasAvailableSubCommands() {
+		forms += "  " + c.CommandPath() + " [command]\n"
+	}
+	add("Usage:", helptext.Commands(forms, width))
+	if len(c.Aliases) > 0 {
+		add("Aliases:", "  "+c.NameAndAliases()+"\n")
+	}
+	add("Examples:", helptext.Commands(c.Example, width))
+	for _, group := range c.Groups() {
+		add(group.Title, helptext.Definitions(subcommandsOf(c, group.ID), width))
+	}
+	add("Available Commands:", helptext.Definitions(subcommandsOf(c, ""), width))
+	add("Flags:", helptext.Definitions(flagDefinitions(c.LocalFlags()), width))
+	add("Global Flags:", helptext.Definitions(flagDefinitions(c.InheritedFlags()), width))
+	if c.HasAvailableSubCommands() {
+		more := fmt.Sprintf(`Use "%s [command] --help" for more information about a command.`, c.CommandPath())
+		sections = append(sections, helptext.Paragraphs(more, width))
+	}
+	return strings.Join(sections, "\n")
+}
+
+// subcommandsOf lists the subcommands in a group. Their names are padded, so that all groups align.
+func subcommandsOf(c *cobra.Command, group string) (list []helptext.Definition) {
+	for _, sub := range c.Commands() {
+		if sub.GroupID == group && (sub.IsAvailableCommand() || sub.Name() == "help") {
+			name := fmt.Sprintf("  %-*s", sub.NamePadding()-1, sub.Name())
+			list = append(list, helptext.Definition{Term: name, Text: sub.Short})
+		}
+	}
+	return list
+}
+
+// flagDefinitions takes the names, types and defaults from pflag's own listing, which has one line for
+// each flag, and at least three spaces before the description.
+func flagDefinitions(flags *pflag.FlagSet) (list []helptext.Definition) {
+	for line := range strings.Lines(flags.FlagUsages()) {
+		indent, rest, _ := strings.Cut(line, "-")
+		name, text, _ := strings.Cut(rest, "   ")
+		list = append(list, helptext.Definition{Term: indent + "-" + name, Text: strings.TrimSpace(text)})
+	}
+	return list
+}
