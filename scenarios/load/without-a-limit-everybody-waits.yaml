@@ -6,10 +6,10 @@ cluster:
   workers: 8
   queue: 300
   indices: {logs: {shards: 2, takes: {mean: 20ms}}}
-groups: {shared: {}}
+groups: {portal: {}}
 load:
-  quiet: {user: alice, group: shared, rate: 20/s, for: 10s}
-  noisy: {user: mallory, group: shared, rate: 400/s, from: 4s, for: 5s, takes: 100ms}
+  quiet: {user: alice, group: portal, rate: 20/s, for: 10s}
+  noisy: {user: mallory, group: portal, rate: 400/s, from: 4s, for: 5s, takes: 100ms}
 expect:
   - load.quiet.latency.p90 > 2s
   - load.quiet.failed > 0                              # rejected by full queues

@@ -11,6 +11,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/internal/synctest"
 	"github.com/wlmsim/wlmsim/sim/cli/internal/console"
+	"github.com/wlmsim/wlmsim/sim/internal/control"
 )
 
 // stuckControlAPI responds to reads with an empty status, and never responds to a command.
@@ -35,4 +36,20 @@ func TestCtlLimitSaysThatATimedOutUpdateCanTakeEffect(t *testing.T) {
 		err := new(ctlFlags).setLimit(t.Context(), streams{}, client, []string{"g", "1"})
 		require.ErrorContains(t, err, "no response within 2m0s, but the limit can still take effect")
 	})
+}
+
+func TestCtlLimitSaysWhatEachNodeLacks(t *testing.T) {
+	node := func(name string, groups ...control.Group) control.NodeStatus {
+		return control.NodeStatus{Name: name, State: control.Running, Report: &control.Report{Groups: groups}}
+	}
+	applied := node("m1", control.Group{NodeLimit: 1, Throttled: new(uint64(0))})
+	inTheLag := node("m2", control.Group{NodeLimit: 1})
+	outdated := node("m3", control.Group{NodeLimit: 5, Throttled: new(uint64(0))})
+	killed := control.NodeStatus{Name: "m4", State: control.Killed}
+	behind := func(nodes ...control.NodeStatus) string {
+		return nodesBehind(nodes, func(g control.Group) bool { return g.NodeLimit == 1 })
+	}
+	require.Empty(t, behind(applied, killed))
+	require.Equal(t, "the group has no counters yet on m2", behind(applied, inTheLag))
+	require.Equal(t, "it is not in force on m3, m5, and the group has no counters yet on m2", behind(inTheLag, outdated, node("m5")))
 }

@@ -62,8 +62,14 @@ func (k *keyTables) stepKeys() string {
 	return k.table(schemaNode{Properties: keys})
 }
 
-// actions returns a section for each request, fault and check.
-func (k *keyTables) actions() string {
+// actions returns a section for each request, fault and check. descriptions has further prose by action.
+func (k *keyTables) actions(descriptions string) string {
+	notes := map[string]string{}
+	for _, d := range parseDescriptions(descriptions) {
+		for _, name := range d.names {
+			notes[name] += d.text + "\n\n"
+		}
+	}
 	var w strings.Builder
 	forms := k.schema.Defs["Action"].AnyOf
 	for _, item := range scenario.Catalog() {
@@ -75,7 +81,12 @@ func (k *keyTables) actions() string {
 		delete(forms[i].Properties, item.Name)
 		delete(forms[i].Properties, "expect")
 		delete(forms[i].Properties, "allow_no_effect")
-		fmt.Fprintf(&w, "## %s\n\n%s.\n\n```yaml\n%s\n```\n\n%s\n", item.Name, sentence(item.Means), strings.TrimSpace(item.Example), k.table(forms[i]))
+		if item.Name == "create_index" { // It shares its type with cluster.indices, but rejects these keys.
+			delete(forms[i].Properties, "cpu")
+			delete(forms[i].Properties, "memory")
+		}
+		fmt.Fprintf(&w, "## %s\n\n%s.\n\n```yaml\n%s\n```\n\n", item.Name, sentence(item.Means), strings.TrimSpace(item.Example))
+		fmt.Fprintf(&w, "%s\n\n%s\n", notes[item.Name], k.table(forms[i]))
 	}
 	return w.String()
 }

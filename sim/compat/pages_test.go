@@ -63,7 +63,7 @@ func TestThePages(t *testing.T) {
 	for kind, args := range map[string][]string{
 		"race":    {"explore", "scenarios/explore/the-registration-lag.yaml", "--set", "switches.missing_counters=default_group"},
 		"cluster": {"explore", "scenarios/clusters/the-lag-race-of-three-nodes.yaml", "--schedules", "20", "--set", "expect=[]"},
-		"load":    {"run", "scenarios/load/a-noisy-neighbour-stays-outside.yaml", "--set", "groups.shared.node_limit=30"},
+		"load":    {"run", "scenarios/load/a-noisy-neighbour-stays-outside.yaml", "--set", "groups.portal.node_limit=30"},
 		"folder":  {"run", "scenarios/partition"},
 		"raised":  {"run", file, "--set", "load={}", "--set", "steps=[{at: 1s, search: a, group: g, user: al}, {at: 5s, put_group: g, node_limit: 3}, {at: 9s, search: b, group: g, user: al}, {at: 11s, put_group: g, node_limit: none}]"},
 		"owner":   {"run", file, "--set", "cluster.coordinators=1", "--set", "groups.g={node_limit: 2, shared_limit: 9}", "--set", "load={a: {group: g, burst: 6, from: 2s}}", "--set", "steps=[{at: 1900ms, link: [c1, rest], loss: 1, for: 2s}]"},
@@ -73,7 +73,7 @@ func TestThePages(t *testing.T) {
 		"live":    {"run", withCommas, "--live", "--set", "cluster.failure_detection=opensearch"},
 		"hang":    {"run", withHang},
 		"large":   {"run", file},
-		"size":    {"size", "scenarios/load/a-noisy-neighbour-stays-outside.yaml", "--set", "groups.shared.node_limit=1,3,30", "--goal", "quiet.refused < 2%"},
+		"size":    {"size", "scenarios/load/a-noisy-neighbour-stays-outside.yaml", "--set", "groups.portal.node_limit=1,3,30", "--goal", "quiet.refused < 2%"},
 	} {
 		write := command(t, program(t), append(args, "--out", filepath.Join(pages, kind))...)
 		write.Dir = root

@@ -47,7 +47,7 @@ for (const [kind, hash, text] of [
   ['load', '', 'Failed: p99 latency of quiet is'],
   ['folder', '', 'All 9 passed'],
   ['folder', '#run=5', 'Passed: a minority keeps the old limit'],
-  ['size', '', 'Start with node_limit 3 for each user in group "shared"'],
+  ['size', '', 'Start with node_limit 3 for each user in group "portal"'],
   ['gallery', '', 'How search throttling affects users'],
   ['gallery/a-late-answer-is-a-refusal.html', '', 'A slow network causes a 429 on an idle cluster'],
 ]) {
