@@ -1,8 +1,10 @@
 package player
 
 import (
+	"slices"
 	"time"
 
+	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/node"
 )
 
@@ -16,24 +18,58 @@ const (
 	fastDetectionAdvice = " by fast failure detection; OpenSearch waits about 33 s, as does cluster: {failure_detection: opensearch}"
 )
 
-// SawVerdict records that failure detection has declared a running node dead, or has deposed a running
-// leader. The backend must call it for each such decision. Only the leader's decisions appear in the
-// timeline, because a partitioned node considers all other nodes dead.
-func (p *Player) SawVerdict(v node.Verdict, detection node.FailureDetection) {
+// SawVerdict records that failure detection on the node observer has declared a running node dead, or has
+// deposed a running leader. The backend must call it for each such decision.
+//
+// The timeline has the leader's decisions. It has those of other nodes only if no fault explains them,
+// because a partitioned node considers all other nodes dead. With OpenSearch's failure detection, the
+// other nodes only follow the leader.
+func (p *Player) SawVerdict(observer string, v node.Verdict, detection node.FailureDetection) {
 	if !p.playing.Load() {
 		return
 	}
 	text, note := v.Node+" removed", takenForDeadNote
-	if v.Deposed {
+	switch {
+	case v.Deposed:
 		text, note = v.Node+" deposed", deposedNote
+	case !v.OfLeader:
+		text = v.Node + " dropped by a peer"
 	}
-	if detection != node.DetectOpenSearch {
+	fast := detection != node.DetectOpenSearch
+	if fast {
 		text += " (fast detection)"
 		p.NoteDifference(note)
 	}
-	if v.OfLeader {
-		p.changes.addVerdict(v.Node, text, p.Now())
+	explains := func(f *Fault) bool { return f.separates(observer, v.Node) }
+	switch {
+	case fast && !v.Deposed && !slices.ContainsFunc(p.faults.List(), explains):
+		p.changes.addVerdict(v.Node, text, p.Now(), sameDrop)
+	case v.OfLeader:
+		p.changes.addVerdict(v.Node, text, p.Now(), forever)
 	}
+}
+
+const (
+	// sameDrop is the time within which several nodes that drop a healthy member count as one change. A
+	// later drop is a change of its own, since nothing else explains the searches that it fails.
+	sameDrop = time.Second
+	// slowLink is the latency from which a round trip takes longer than gossip waits for a probe.
+	slowLink = 250 * time.Millisecond
+)
+
+// separates reports whether the fault can make either of two running nodes seem dead to the other.
+func (f *Fault) separates(a, b string) bool {
+	sideA, sideB := f.Type.Nodes.Of(a), f.Type.Nodes.Of(b)
+	between := f.Type.Nodes == "" || sideA >= 0 && sideB >= 0 && sideA != sideB
+	switch f.Type.Kind {
+	case history.NodePaused, history.GossipFault:
+		return sideA >= 0 || sideB >= 0
+	case history.LinkLoss:
+		return between
+	case history.LinkChange:
+		return between && f.Type.Latency >= slowLink
+	}
+	return false
 }
 
 // longestRemoval returns how much longer than usual a search may wait for a silent node to be removed.
