@@ -73,6 +73,8 @@ regressions:
     cause: the log was kept when a snapshot was installed
   - file: a-returning-node-stalls-writes
     cause: Raft's backoff had grown to ten seconds
+  - file: a-returning-node-accuses-healthy-ones
+    cause: memberlist believed the node's old suspicions
 
 # Switch values that differ from profile reviewed and are not bugs.
 variants:
