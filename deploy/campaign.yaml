@@ -1,5 +1,5 @@
 # A campaign in nine shards: each pod runs the scenarios and the fuzzer on every ninth seed,
-# and writes its results to a shared volume. See docs/campaigns.md.
+# and writes its results to a shared volume. See docs/hosts.md.
 apiVersion: batch/v1
 kind: Job
 metadata:

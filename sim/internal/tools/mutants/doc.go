@@ -16,5 +16,15 @@
 //
 // Afterwards, MUTANT=NAME bin/mutants/wlmsim runs a mutant that changes only function bodies.
 // Mutants are built with `go build -overlay`, so the working tree is not modified.
-// docs/mutants.md has the results and explains how to add one.
+// docs/mutants.md has the results.
+//
+// # Adding a mutant
+//
+// Edit the node's code, save `git diff -U1` (after `git add -N` for a new file) as NAME.patch in
+// this directory, revert the edit, and write the header above the diff. An exploration continues
+// after a failure, so add `--preemptions 1` to its check if that catches the mutant.
+//
+// Mutants that change only function bodies share one build. To stay among them, put new declarations
+// into a new file of the package, ending in _mutant.go. It must have no effect until those bodies
+// call it, and share no name with another mutant.
 package main
