@@ -17,9 +17,8 @@ const (
 )
 
 var (
-	// commented splits a line into its indentation, its code and its comment. A comment after code
-	// needs two spaces before it, so that prose can quote one.
-	commented = regexp.MustCompile(`^(\s*)(?:(\S.*?)\s{2,})?# (.*)$`)
+	// commented splits an indented line into its indentation, its code and its comment.
+	commented = regexp.MustCompile(`^(\s+)(?:(\S.*?)\s+)?# (.*)$`)
 	// argument matches a word of a shell command, with the spaces inside its quotes.
 	argument = regexp.MustCompile(`(?:'[^']*'|"[^"]*"|\S)+`)
 	// continuation matches a line break within a shell command.

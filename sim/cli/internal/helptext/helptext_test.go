@@ -26,6 +26,8 @@ func TestLayoutAtThirtyColumns(t *testing.T) {
 			"  up   # three nodes on the ports from 9200", "  # three nodes on the ports\n  # from 9200\n  up\n"},
 		{"prose hangs below its label", helptext.Sheet,
 			"Times     250ms, 1m30s, or a random range", "Times     250ms, 1m30s, or a\n          random range\n"},
+		{"a comment after one space goes above", helptext.Sheet,
+			"  {at: 1s, crash: d2} # d2 stays down", "  # d2 stays down\n  {at: 1s, crash: d2}\n"},
 		{"YAML breaks after a comma", helptext.Sheet,
 			"  - {at: 1s, crash: d2, for: 500ms}", "  - {at: 1s, crash: d2,\n      for: 500ms}\n"},
 	} {
