@@ -47,20 +47,9 @@ func (t *timeline) healMajority(outsider string) {
 	// The number of members is a lower bound: a node that missed the news may still count the outsider.
 	// The request is a read, since a write may wait in the leader's queue for a silent outsider.
 	t.printf("  # Only %s is still away. All other faults ended %v earlier.", outsider, deadline-healed)
-	members := len(core)
-	if !t.patient {
-		// With memberlist's detection, a node can miss the gossip that refutes a suspicion. It then takes a
-		// healthy member for dead for a few seconds, up to half a minute after the fault. So each node may
-		// lack one member, but not both voters: a member that stays out is missing from every view.
-		members--
-	}
 	for _, node := range core {
 		hasLeader := fmt.Sprintf("state.%s.leader in [%q, %q]", node, voters[0], voters[1])
-		hasMembers := fmt.Sprintf("state.%s.members >= %d", node, members)
-		if !t.patient && node == voters[0] {
-			hasMembers += fmt.Sprintf(", state.%s.members >= %d or state.%s.members >= %[2]d", node, len(core), voters[1])
-		}
-		t.step(deadline, "expect: ['%s', %s]", hasLeader, hasMembers)
+		t.step(deadline, "expect: ['%s', state.%s.members >= %d]", hasLeader, node, len(core))
 		t.step(deadline, "get_groups: %s, via: %s, expect: [200, took < 2s]", t.newID(), node)
 	}
 	t.now += deadline + 2*time.Second

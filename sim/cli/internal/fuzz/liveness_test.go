@@ -33,15 +33,9 @@ func TestLivenessIsRequiredWhileOneManagerIsAway(t *testing.T) {
 		})
 		require.Len(t, core, 3, "seed %d", seed)
 		require.Contains(t, core, "d1", "seed %d", seed)
-		members := 3
-		if f.Cluster.FailureDetection != "opensearch" {
-			members = 2
-			eitherVoter := fmt.Sprintf("state.%s.members >= 3 or state.%s.members >= 3]}", core[0], core[1])
-			require.Contains(t, string(test.Text), eitherVoter, "seed %d", seed)
-		}
 		for _, node := range core {
-			want := fmt.Sprintf(`{at: %v, expect: ['state.%s.leader in [%q, %q]', state.%[2]s.members >= %[5]d`,
-				time.Duration(deadline), node, core[0], core[1], members)
+			want := fmt.Sprintf(`{at: %v, expect: ['state.%s.leader in [%q, %q]', state.%[2]s.members >= 3]}`,
+				time.Duration(deadline), node, core[0], core[1])
 			require.Contains(t, string(test.Text), want, "seed %d", seed)
 		}
 	}
