@@ -55,5 +55,5 @@ groups: {g: {shared_limit: 1, by: username}}
 steps: [{at: 3s, search: one, group: g, user: 'CN="Search <Service>",OU=Platform Engineering,DC=example,DC=com'}]`)
 	c := found(t, r, "principal_stays")
 	require.Equal(t, check.ExpectedFailure, c.Verdict, c.Message)
-	require.Regexp(t, `, at 3(\.0\d+)?s `, c.Message)
+	require.Regexp(t, `sent a name to d1 .* at 3(\.0\d+)?s `, c.Message)
 }
