@@ -96,7 +96,7 @@ func TestAKnownBugIsAnExpectedFailureOnlyInItsWindow(t *testing.T) {
 			[][]history.Event{events(cut, asks("b"), hears("b", wlm.SharedSilent), at(probe.Rejected, "b")), events(cut, asks("b"), hears("b", wlm.SharedNotOwner))},
 			[][]history.Event{events(asks("b"), hears("b", wlm.SharedSilent), at(probe.Rejected, "b")), events(asks("b"), hears("b", wlm.SharedNotOwner))}},
 		{scenario.RejectionJustified, check.ReleaseOnItsWay, sharing,
-			[][]history.Event{events(gets("d1", "a"), ends("a"), asks("b"), hears("b", wlm.SharedFull))},
+			[][]history.Event{events(gets("d1", "a"), releases("d1", "a", inFlight), ends("a"), asks("b"), hears("b", wlm.SharedFull))},
 			[][]history.Event{events(asks("b"), hears("b", wlm.SharedFull)), events(gets("d1", "a"), ends("a"), returns("d1", "a"), asks("b"), hears("b", wlm.SharedFull))}},
 	} {
 		t.Run(string(row.invariant)+" "+string(row.window), func(t *testing.T) {

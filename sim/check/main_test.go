@@ -110,9 +110,7 @@ func events(parts ...any) []history.Event {
 // runCheck runs one check over events and facts.
 func runCheck(s wlm.Switches, name scenario.Invariant, events []history.Event, f *check.Facts) check.Result {
 	set := check.NewSet(s, name)
-	for _, e := range events {
-		set.Observe(e)
-	}
+	observeAll(set, events)
 	return set.Finish(f)[0]
 }
 

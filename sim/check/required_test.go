@@ -116,7 +116,7 @@ func TestRejectionJustified(t *testing.T) {
 		{name: "an empty bucket that the throttle calls full", events: events(begins("b", 1), rejected("b")), want: check.Failed,
 			message: room + "search b on m1, group g, at 2ms: others held or were requesting at most 0 of 1 node permits (holders now: none)"},
 		{name: "a shared bucket names its owner", events: events(gets("d1", "a"), ends("a"), returns("d1", "a"), asks("b"), hears("b", wlm.SharedFull)), want: check.Failed,
-			message: room + "search b on m1, group g, at 13ms: others held or were requesting at most 0 of 1 shared permits (holders now: none; last known owner: d1)"},
+			message: room + "search b on m1, group g, at 14ms: others held or were requesting at most 0 of 1 shared permits (holders now: none; last known owner: d1)"},
 		{name: "one permit left", events: events(holds("c", 2), released("c"), holds("a", 2), begins("b", 2), rejected("b")), want: check.Failed,
 			message: room + "search b on m1, group g, at 9ms: others held or were requesting at most 1 of 2 node permits (holders now: a on m1)"},
 		{name: "by the limit that it read, not the throttle's", events: events(holds("a", 1), begins("b", 2), at(probe.Rejected, "b", bucket(7), fill(1, 1))), want: check.Failed, message: room},

@@ -37,7 +37,9 @@ func asks(search string) []history.Event {
 }
 
 func grants(owner, search string, held int) history.Event {
-	return at(probe.SharedGrant, search, onNode(owner), bucket(9), fill(held, 1), detail("m1"))
+	e := at(probe.SharedGrant, search, onNode(owner), bucket(9), fill(held, 1), detail("m1"))
+	e.Values.Permit = search
+	return e
 }
 
 func hears(search, said string) history.Event {
@@ -45,7 +47,8 @@ func hears(search, said string) history.Event {
 }
 
 func gets(owner, search string) []history.Event {
-	return events(asks(search), grants(owner, search, 1), hears(search, wlm.SharedGranted), at(probe.FannedOut, search, bucket(9)))
+	return events(asks(search), grants(owner, search, 1), requests(owner, search, responded),
+		hears(search, wlm.SharedGranted), at(probe.FannedOut, search, bucket(9)))
 }
 
 func ends(search string) []history.Event {
@@ -53,7 +56,9 @@ func ends(search string) []history.Event {
 }
 
 func returns(owner, search string) history.Event {
-	return at(probe.SharedReturn, search, onNode(owner), bucket(9), fill(0, 1), detail("m1"))
+	e := at(probe.SharedReturn, search, onNode(owner), bucket(9), fill(0, 1), detail("m1"))
+	e.Values.Permit = search
+	return e
 }
 
 var cut = history.Event{Kind: history.FaultBegin, Fault: history.Fault{Kind: history.LinkLoss, Nodes: "m1|d1"}}
@@ -83,7 +88,7 @@ func TestPermitsReturnToTheOwner(t *testing.T) {
 		want   check.Verdict
 	}{
 		{events(gets("d1", "a"), ends("a")), check.Failed},
-		{events(gets("d1", "a"), cut, ends("a")), check.ExpectedFailure},
+		{events(gets("d1", "a"), releases("d1", "a", dropped), ends("a")), check.ExpectedFailure},
 		{events(gets("d1", "a"), ends("a"), at(probe.Step(history.NodeCrashed), "", onNode("d1"))), check.Passed},
 	} {
 		r := runCheck(s, scenario.PermitsReturn, row.events, owner)

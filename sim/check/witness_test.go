@@ -42,6 +42,7 @@ func (s witnessedSearch) failWith(err error, status int) {
 
 func (s witnessedSearch) askOwner(responds bool, reply string) {
 	s.Observe(at(probe.SharedAsk, "s"))
+	s.node.TransportingPermitMessage("d1", wlm.SharedRequest{Search: "s"}, false)
 	if responded := s.node.SendingPermitMessage("d1", wlm.SharedRequest{Search: "s"}, false); responds {
 		responded()
 	}
@@ -92,6 +93,14 @@ func TestOnlyARequestsOwnCauseExcusesIt(t *testing.T) {
 			s.node.Proposed(write, &rest.Result{Index: &cluster.Index{Name: "metrics"}}, nil)
 		}},
 		{"the owner was silent", scenario.GrantsMatch, false, func(s witnessedSearch) { s.askOwner(false, wlm.SharedSilent) }},
+		{"the transport never got the request", scenario.GrantsMatch, true, func(s witnessedSearch) {
+			s.node.TransportingPermitMessage("d1", wlm.SharedRequest{Search: "other"}, false)
+			s.Observe(cut)
+			s.Observe(at(probe.SharedAsk, "s"))
+			s.node.SendingPermitMessage("d1", wlm.SharedRequest{Search: "s"}, false)
+			s.Observe(at(probe.SharedAnswered, "s", detail(wlm.SharedSilent)))
+			s.Observe(at(probe.Rejected, "s"))
+		}},
 		{"the owner's response was ignored", scenario.GrantsMatch, true, func(s witnessedSearch) { s.askOwner(true, wlm.SharedSilent) }},
 		{"the owner denied without a reason", scenario.GrantsMatch, true, func(s witnessedSearch) { s.askOwner(true, wlm.SharedNotOwner) }},
 		{"a name in the principal's header", scenario.PrincipalStays, false, sendName(wlm.PrincipalHeader)},

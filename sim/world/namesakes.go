@@ -149,3 +149,9 @@ func (w namesakeWitness) SendingPermitMessage(owner string, r wlm.SharedRequest,
 	}
 	return w.Witness.SendingPermitMessage(owner, r, release)
 }
+
+// TransportingPermitMessage is [check.Witness.TransportingPermitMessage] with the search's unique name.
+func (w namesakeWitness) TransportingPermitMessage(owner string, r wlm.SharedRequest, release bool) (ended func(error)) {
+	r.Search, _ = w.namesakes.uniqueName(r.Search)
+	return w.Witness.TransportingPermitMessage(owner, r, release)
+}

@@ -218,6 +218,7 @@ steps: [{at: 1s, search: a, user: alice, group: g, scroll: 1m}, {at: 2s, search:
 	var seen []probe.Values
 	for _, e := range r.History.Events() {
 		reported := e.Values
+		reported.Permit = "" // Only a witness's records refer to it, and a stored history has none.
 		e.Values = probe.Values{}
 		require.Equal(t, reported, e.StepValues(), "%v", e)
 		reported.Context = ""
