@@ -24,6 +24,7 @@ func TestClustersFollowTheirRules(t *testing.T) {
 		"a leader with overlapping faults gets a search": overlapsFaultsOnLeader,
 		"concurrent searches have one X-Opaque-Id":       repeatsOpaqueID,
 		"a data node is hot":                             slowsShards,
+		"only one pair of nodes is partitioned":          partitionsOnePair,
 	}
 	for seed := uint64(2); seed <= 200 && len(missing) > 0; seed += 2 {
 		if seed%20 == 14 { // These test replication, with overlapping faults of their own.
@@ -80,6 +81,11 @@ func repeatsOpaqueID(steps []scenario.Step, i int) bool {
 
 func slowsShards(steps []scenario.Step, i int) bool {
 	return steps[i].Delay != nil && steps[i].Delay.Step == scenario.ShardSearches
+}
+
+func partitionsOnePair(steps []scenario.Step, i int) bool {
+	link := steps[i].Link
+	return link != nil && len(link.Sides[0].Nodes) == 1 && len(link.Sides[1].Nodes) == 1
 }
 
 // overlapsFaultsOnLeader reports whether step i makes a node the leader, which then gets a search
