@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -68,11 +69,11 @@ func (p *printer) found(r *result.Result, like *result.Check) string {
 
 func besideRows(title string, simulated, real result.Searches) [][]string {
 	rows := [][]string{{title, "simulated", "real"}}
-	for _, c := range columnsFor([]result.Searches{simulated, real}) {
-		if c.heading == "%" {
-			c.heading = throttledPercentRow
+	for _, metric := range outcome.Compared(latencyText, []result.Searches{simulated}, []result.Searches{real}) {
+		a, b := metric.Of(simulated), metric.Of(real)
+		if !outcome.IsBlank(a) || !outcome.IsBlank(b) {
+			rows = append(rows, []string{metric.Label, a, b})
 		}
-		rows = append(rows, []string{c.heading, c.cell(simulated), c.cell(real)})
 	}
 	return rows
 }

@@ -15,7 +15,7 @@ import (
 func TestARealRunStandsBesideTheSimulatedOne(t *testing.T) {
 	one := func(profile, found string, verdict check.Verdict, served int) *result.Result {
 		r := &result.Result{File: "lag.yaml", Profile: profile, WallSeconds: 1, Repeat: "wlmsim run lag.yaml", Loads: map[string]result.Searches{
-			"busy": {Sent: 10, Served: served, Refused: 10 - served, Latency: &result.LatencyMS{P50: 20, P95: 30}},
+			"busy": {Sent: 10, Served: served, Refused: 10 - served, Latency: &result.LatencyMS{P50: 20, P95: 20 + float64(served)}},
 		}}
 		r.Add(result.Of([]check.Result{{Name: "expect a == 1 and b == 2", Verdict: verdict, Line: 3, Found: found}})...)
 		return r
@@ -27,12 +27,13 @@ func TestARealRunStandsBesideTheSimulatedOne(t *testing.T) {
   expectation        simulated  real
   a == 1 and b == 2  1, 2       1, 3 failed
 
-  load busy    simulated  real
-  sent         10         10
-  served       10         8
-  throttled    0          2
-  throttled %  0%         20%
-  median       20 ms      20 ms
-  p95          30 ms      30 ms`, before)
+  load busy               simulated  real
+  sent                    10         10
+  served                  10         8
+  throttled               0          2
+  throttled %             0%         20%
+  429s, other or unknown  0          2
+  median                  20 ms      20 ms
+  p95                     30 ms      28 ms`, before)
 	require.Contains(t, after, "OpenSearch 3.9.0")
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/columns"
+	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -50,7 +51,7 @@ func (p *part) comparison() Comparison {
 			c.Rows = append(c.Rows, append([]string{r.what}, r.cells...))
 		case r.section == "verdict":
 			verdict = "the verdict (" + r.cells[0] + ") and "
-		default:
+		case !slices.Contains(r.cells, outcome.Unknown):
 			equal++
 		}
 	}
@@ -72,7 +73,7 @@ func (p *part) shownAmong(rows []*row) func(*row) bool {
 		}
 	}
 	showsEqual := equal <= maxEqualExpectations && (p.alone || p.comparesValues())
-	return func(r *row) bool { return r.differs() || showsEqual && r.section == expectations }
+	return func(r *row) bool { return r.differs() || r.isUndecided() || showsEqual && r.section == expectations }
 }
 
 // expectationCell returns the values that an expectation found in the runs of a column, followed by the

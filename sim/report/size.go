@@ -161,8 +161,10 @@ func metricColumns(s *result.Sizing, name string) []column {
 	all := []column{columnOf(s, "", m.Throttled.Label, throttled)}
 	// These outcomes get a column even if no goal refers to them, provided that they affect more than
 	// 0.05% of the searches in some row.
-	losses := []outcome.Metric{m.GaveUp, m.Rejected, m.Errors, m.Partial, m.TimedOut}
-	for _, metric := range append(losses, m.Failed, m.Status429, m.Served) {
+	losses := slices.DeleteFunc(outcome.AllColumns(), func(metric outcome.Metric) bool {
+		return metric.In([]outcome.Metric{m.Sent, m.Served, m.Throttled})
+	})
+	for _, metric := range slices.Concat(losses, []outcome.Metric{m.Failed, m.Status429, m.Served}) {
 		share := func(l *result.Line) float64 { return metric.Share(outcome.Of(l.Runs(name)...)) }
 		visible := func(l result.Line) bool { return share(&l) > 0.0005 }
 		if wanted(metric.Name) || metric.In(losses) && slices.ContainsFunc(s.Lines, visible) {

@@ -1,0 +1,67 @@
+package compare
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/wlmsim/wlmsim/internal/groupstats"
+	"github.com/wlmsim/wlmsim/sim/internal/outcome"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// metrics returns a row for each metric of searches that differs: first of all searches, unless they are
+// those of a single load, and then of each load. A migrated result has no loads.
+func (p *pair) metrics(migrated bool) (rows [][]string) {
+	var loads []string
+	if !migrated {
+		loads = slices.AppendSeq(slices.Collect(maps.Keys(p.a.Loads)), maps.Keys(p.b.Loads))
+		slices.Sort(loads)
+		loads = slices.Compact(loads)
+	}
+	isOnlyLoad := func(r one) bool { return len(loads) == 1 && r.Loads[loads[0]].Sent == r.Searches.Sent }
+	if !isOnlyLoad(p.a) || !isOnlyLoad(p.b) {
+		rows = p.metricsOf("searches ", func(r *result.Result) result.Searches { return r.Searches })
+	}
+	for _, name := range loads {
+		ofLoad := func(r *result.Result) result.Searches { return r.Loads[name] }
+		rows = append(rows, p.metricsOf("load "+name+": ", ofLoad)...)
+	}
+	return rows
+}
+
+// metricsOf compares the searches that of selects. It leaves out a metric that is unknown in one result
+// and blank in the other.
+func (p *pair) metricsOf(prefix string, of func(*result.Result) result.Searches) (rows [][]string) {
+	columns := [][]result.Searches{{of(p.a.Result)}, {of(p.b.Result)}}
+	for _, metric := range outcome.Compared(milliseconds, columns...) {
+		a, b := metric.Cell(of, p.a.Result), metric.Cell(of, p.b.Result)
+		r := row(prefix+metric.Label, a, b)
+		if a != b && (isKnown(r) || !slices.ContainsFunc(r[1:], outcome.IsBlank)) {
+			rows = append(rows, r)
+		}
+	}
+	return rows
+}
+
+// isKnown reports whether both values of a row are known, so that it shows a difference.
+func isKnown(row []string) bool { return !slices.Contains(row[1:], outcome.Unknown) }
+
+// milliseconds formats a time to four significant digits, or in whole milliseconds.
+func milliseconds(ms float64) string {
+	if ms >= 1000 {
+		return strconv.FormatFloat(ms, 'f', 0, 64) + " ms"
+	}
+	return strconv.FormatFloat(ms, 'g', 4, 64) + " ms"
+}
+
+// counters returns the counters of each group, as the reports name them.
+func counters(r one) map[string]string {
+	all := map[string]string{}
+	for name, group := range r.Groups {
+		for _, counter := range groupstats.Of(group) {
+			all[name+"."+counter.Name] = strconv.FormatUint(counter.Value, 10)
+		}
+	}
+	return all
+}

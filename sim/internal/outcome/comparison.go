@@ -1,0 +1,125 @@
+package outcome
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+const (
+	// Absent is the cell of a value that does not exist, such as the latency if no search was served.
+	Absent = "-"
+	// Unknown is the cell of a value that the release which stored a result did not keep.
+	Unknown = "unknown"
+)
+
+// SlowestError is the name of the row for [result.Searches.SlowestErrorMS].
+const SlowestError = "slowest_error"
+
+// Row is a row of a table that compares searches.
+type Row struct {
+	Name  string // as in [result.Result.Unknown]
+	Label string
+	// Of formats the value for some searches of one or more runs. Counts are summed, and times give a range.
+	Of func(runs ...result.Searches) string
+}
+
+// Compared returns the rows of every comparison, in order: all counts, causes and latencies. Each of
+// the table's columns has the searches of one or more runs.
+func Compared(formatTime func(ms float64) string, columns ...[]result.Searches) (rows []Row) {
+	count := func(prefix string, m Metric) {
+		rows = append(rows, Row{m.Name, prefix + m.Label, func(runs ...result.Searches) string {
+			return strconv.Itoa(m.Of(Of(runs...)))
+		}})
+	}
+	for _, m := range AllColumns() {
+		count("", m)
+		if m.Name == Metrics.Throttled.Name {
+			rows = append(rows, Row{m.Name, m.Label + " %", ThrottledPercent})
+		}
+	}
+	for _, m := range Causes() {
+		count("429s, ", m)
+	}
+	for _, m := range ErrorCauses() {
+		count("errors, ", m)
+	}
+	for _, l := range comparedLatencies(formatTime, columns) {
+		rows = append(rows, Row{l.Name, l.Name, func(runs ...result.Searches) string { return l.Range(runs, formatTime) }})
+	}
+	return append(rows, Row{SlowestError, "slowest error", func(runs ...result.Searches) string {
+		var times []float64
+		for _, s := range runs {
+			if s.SlowestErrorMS > 0 {
+				times = append(times, s.SlowestErrorMS)
+			}
+		}
+		return timeRange(times, formatTime)
+	}})
+}
+
+// comparedLatencies returns all statistics, unless a usual one already tells the columns apart. The
+// others would then mostly repeat it, so only the maximum of an outlier is added.
+func comparedLatencies(format func(ms float64) string, columns [][]result.Searches) []Latency {
+	usualDiffers := slices.ContainsFunc(Latencies(), func(l Latency) bool {
+		return l.IsUsual() && slices.ContainsFunc(columns, func(runs []result.Searches) bool {
+			return l.Range(runs, format) != l.Range(columns[0], format)
+		})
+	})
+	if usualDiffers {
+		return TableLatencies(slices.Concat(columns...))
+	}
+	return Latencies()
+}
+
+// Cell returns the row's value for the searches that of selects from each run, or [Unknown] if any run lacks it.
+func (row Row) Cell(of func(*result.Result) result.Searches, runs ...*result.Result) string {
+	var each []result.Searches
+	for _, r := range runs {
+		if slices.Contains(r.Unknown, row.Name) {
+			return Unknown
+		}
+		each = append(each, of(r))
+	}
+	return row.Of(each...)
+}
+
+// IsBlank reports whether a cell says that nothing of its kind happened.
+func IsBlank(cell string) bool { return cell == "0" || cell == "0%" || cell == Absent }
+
+// ThrottledPercent formats the throttled percentage of the searches of some runs.
+func ThrottledPercent(runs ...result.Searches) string {
+	c := Of(runs...)
+	if Metrics.Sent.Of(c) == 0 {
+		return Absent
+	}
+	share := Metrics.Throttled.Share(c)
+	if share > 0.99 && share < 1 { // Rounding to 100% would wrongly suggest that every search was throttled.
+		return ">99%"
+	}
+	return result.Percent(share)
+}
+
+// Range formats the range of the statistic over several runs, as in "20 ms to 25 ms". If all runs agree,
+// it returns a single value.
+func (l Latency) Range(runs []result.Searches, format func(ms float64) string) string {
+	var times []float64
+	for _, s := range runs {
+		if s.Latency != nil {
+			times = append(times, l.Of(s.Latency))
+		}
+	}
+	return timeRange(times, format)
+}
+
+func timeRange(times []float64, format func(ms float64) string) string {
+	if len(times) == 0 {
+		return Absent
+	}
+	low, high := format(slices.Min(times)), format(slices.Max(times))
+	if low == high {
+		return low
+	}
+	return low + " to " + high
+}

@@ -1,0 +1,59 @@
+package report
+
+import (
+	"slices"
+
+	"github.com/wlmsim/wlmsim/sim/internal/outcome"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// unknownMetrics returns the names of the metrics that a result of release 0.4 or earlier may lack.
+//
+// Such a result names no release, and leaves out a count of 0 just like one that was not kept. A count
+// is therefore known only if it is there, or if the result has something else that came with it.
+func unknownMetrics(r *result.Result) (names []string) {
+	add := func(metrics ...outcome.Metric) {
+		for _, m := range metrics {
+			names = append(names, m.Name)
+		}
+	}
+	checked := func(invariant scenario.Invariant) bool {
+		return slices.ContainsFunc(r.Checks, func(c result.Check) bool { return c.Name == string(invariant) })
+	}
+	m, s := &outcome.Metrics, r.Searches
+	counts := outcome.Of(s)
+
+	// The counts are listed from the newest to the oldest, so each implies the following ones.
+	hasErrorCauses := s.ErrorCauses != result.ErrorCauses{} || s.SlowestErrorMS > 0
+	hasCauses := s.Causes != result.Causes{}
+	hasRetries := hasErrorCauses || hasCauses || s.Retried429 > 0 || checked(scenario.MultiSearchOnce)
+	hasRejected := hasRetries || s.Rejected > 0 || checked(scenario.AdmissionMatches)
+
+	if !hasErrorCauses {
+		add(m.TimedOut)
+	}
+	if !hasErrorCauses && s.Errors() > 0 {
+		add(outcome.ErrorCauses()...)
+		names = append(names, outcome.SlowestError)
+	}
+	if !hasCauses && (m.Status429.Of(counts) > 0 || !hasRejected && s.Failed > 0) {
+		add(outcome.Causes()...)
+	}
+	if !hasRetries {
+		add(m.Retried429)
+	}
+	if !hasRejected {
+		add(m.Rejected)
+	}
+	if !hasRejected && s.Failed > 0 { // The failed searches include the rejected ones.
+		add(m.Errors)
+	}
+	if r.Migrated {
+		add(m.Partial)
+		for _, l := range outcome.Latencies() {
+			names = append(names, l.Name)
+		}
+	}
+	return names
+}
