@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/expr-lang/expr/ast"
+	"github.com/wlmsim/wlmsim/internal/groupstats"
 )
 
 // Absent is the error returned when an expression reads data that does not exist, such as the
@@ -61,6 +62,15 @@ func (a SearchAnswer) whyAbsent(field string) string {
 }
 
 func (a ItemAnswer) whyAbsent(field string) string { return SearchAnswer(a).whyAbsent(field) }
+
+func (a StatsAnswer) whyAbsent(field string) string {
+	// A node that cannot read its counters responds with status 200, and names the failure in the body.
+	failed := a.Status == http.StatusOK && groupstats.Unreadable(a.Error.Type, a.Error.Reason)
+	if failed && slices.Contains(metricRoots["stats"].fields, field) {
+		return fmt.Sprintf("has no counters, because %s could not read them (%s)", a.Node, cmp.Or(a.Error.Reason, a.Error.Type))
+	}
+	return a.Answer.whyAbsent(field)
+}
 
 func (f Failure) whyAbsent(field string) string {
 	if field == "type" && f.Type == "" && f.Reason != "" {

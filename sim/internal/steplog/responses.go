@@ -32,6 +32,9 @@ func contentOf(answer any) (scenario.Answer, string) {
 	case scenario.GroupsAnswer:
 		return r.Answer, "found " + cmp.Or(safetext.List(r.Groups, maxNames), "no group")
 	case scenario.StatsAnswer:
+		if r.Status == http.StatusOK && groupstats.Unreadable(r.Error.Type, r.Error.Reason) {
+			return r.Answer, "counters unreadable"
+		}
 		var counters []string
 		for _, c := range groupstats.Of(r.Stats) {
 			if c.Value > 0 {
