@@ -12,14 +12,17 @@ type Options struct {
 
 // Begin makes what is random in the process follow from the seed, until End.
 // It is called outside any bubble, before the run's own is entered. With
-// Enabled one run at a time is possible: Begin panics if another has not ended.
+// Enabled, runs take turns: Begin waits until the run of another goroutine has
+// ended, and panics if the caller's own has not. Inside a bubble, where no run
+// can start, Begin and End then do nothing.
 // Otherwise runs may stand side by side, but share the global source of
 // math/rand, from which raft and memberlist draw; that source follows from the
 // seed only in a program with "//go:debug randseednop=0".
-func Begin(seed uint64, o Options) {
+func Begin(seed uint64, o Options) { switchOn(seed, o) }
+
+func seedGlobalSource(seed uint64) {
 	//lint:ignore SA1019 raft and memberlist draw their jitter from the global source, and nothing else can seed it
 	rand.Seed(int64(seed))
-	switchOn(seed, o)
 }
 
 // End is called after Begin, when the run's bubble has been left. It gives the

@@ -5,6 +5,6 @@ package exact
 // Enabled tells whether the program was built with the overlay and the tag.
 const Enabled = false
 
-func switchOn(uint64, Options) {}
-func switchOff()               {}
-func switchRandom()            {}
+func switchOn(seed uint64, _ Options) { seedGlobalSource(seed) }
+func switchOff()                      {}
+func switchRandom()                   {}

@@ -6,8 +6,9 @@ import (
 	"math"
 	"runtime"
 	"runtime/debug"
-	"sync/atomic"
 	_ "unsafe" // for go:linkname
+
+	"github.com/wlmsim/wlmsim/sim/internal/turn"
 )
 
 // Enabled tells whether the program was built with the overlay and the tag.
@@ -29,19 +30,17 @@ func randomize()
 // unused items. Go does that in a garbage collection, whose time does not repeat.
 const agePoolsEvery = 16384
 
-// before is what Begin found; running guards it.
-var (
-	running atomic.Bool
-	before  struct {
-		processors, percent int
-		limit               int64
-	}
-)
+// before is what Begin found. Only the holder of the turn uses it.
+var before struct {
+	processors, percent int
+	limit               int64
+}
 
 func switchOn(seed uint64, o Options) {
-	if !running.CompareAndSwap(false, true) {
-		panic("exact: Begin called before the previous run ended")
+	if !turn.Take() {
+		return
 	}
+	seedGlobalSource(seed)
 	before.processors = runtime.GOMAXPROCS(1)
 	before.percent = debug.SetGCPercent(-1)
 	before.limit = debug.SetMemoryLimit(math.MaxInt64)
@@ -56,9 +55,10 @@ func switchOn(seed uint64, o Options) {
 func switchRandom() { randomize() }
 
 func switchOff() {
-	end()
-	debug.SetMemoryLimit(before.limit)
-	debug.SetGCPercent(before.percent)
-	runtime.GOMAXPROCS(before.processors)
-	running.Store(false)
+	turn.End(func() {
+		end()
+		debug.SetMemoryLimit(before.limit)
+		debug.SetGCPercent(before.percent)
+		runtime.GOMAXPROCS(before.processors)
+	})
 }
