@@ -28,7 +28,7 @@ func (c *checker) nodeOrOwner(path, name string, words ...string) {
 func (c *checker) checkBucket(b bucketowner.Bucket) (err error) {
 	sharedLimit := 0
 	var attributes []cluster.Attribute
-	for _, g := range c.definitionsOf(b.Group) {
+	for _, g := range c.file.definitionsOf(b.Group) {
 		sharedLimit = max(sharedLimit, int(g.SharedLimit))
 		attributes = append(attributes, g.By)
 	}
@@ -43,13 +43,13 @@ func (c *checker) checkBucket(b bucketowner.Bucket) (err error) {
 }
 
 // definitionsOf returns the declaration of a group, and the steps that create or update it.
-func (c *checker) definitionsOf(name string) []Group {
-	all := slices.Clone(c.file.Groups)
-	for _, r := range c.file.Remotes {
+func (f *File) definitionsOf(name string) []Group {
+	all := slices.Clone(f.Groups)
+	for _, r := range f.Remotes {
 		groups, _ := r.Qualified()
 		all = append(all, groups...)
 	}
-	for _, a := range slices.Concat(c.file.actions(InRun), c.file.actions(InExplore)) {
+	for _, a := range slices.Concat(f.actions(InRun), f.actions(InExplore)) {
 		if a.PutGroup != nil {
 			all = append(all, a.PutGroup.Group)
 		}

@@ -47,7 +47,7 @@ func (f *File) StaticWarnings() []Warning {
 		}
 	}
 	warnings = slices.Concat(warnings, f.ruleWarnings(state), f.remoteWarnings(), f.stepWarnings(), f.traceWarnings(),
-		f.unmatchedRules(), f.unmatchedPatterns(), f.missingPrincipals())
+		f.unmatchedRules(), f.unmatchedPatterns(), f.missingPrincipals(), f.unchargedOwners())
 	slices.SortStableFunc(warnings, func(a, b Warning) int { return comparePlaces(Fault(a), Fault(b)) })
 	return warnings
 }

@@ -26,7 +26,7 @@ func (w *world) ownerOf(b bucketowner.Bucket) ([]*member, error) {
 	}
 	_, sharedLimit := g.Throttling.Limits()
 	b.Principal = w.player.Principals.Marked(b.Principal)
-	owner, err := b.Owner(g.ID, by, sharedLimit, state.Owners())
+	owner, err := b.Owner(w.switches, g.ID, by, sharedLimit, state.Owners())
 	if err != nil {
 		return nil, err
 	}

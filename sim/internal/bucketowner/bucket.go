@@ -42,14 +42,30 @@ func (b Bucket) Check(by cluster.Attribute, sharedLimit int) error {
 	return nil
 }
 
+// String returns the phrase that names the bucket's owner.
+func (b Bucket) String() string {
+	if b.Principal == "" {
+		return "owner of " + b.Group
+	}
+	return "owner of " + b.Group + " for " + b.Principal
+}
+
+// chargedName returns the name to which the nodes would charge a search of the bucket's user or role.
+func (b Bucket) chargedName(s wlm.Switches, by cluster.Attribute) string {
+	attribute, perPrincipal := throttleby.Lookup(by)
+	if !perPrincipal {
+		return ""
+	}
+	return s.ChargedName(wlm.Principal(attribute.Only(b.Principal)), by)
+}
+
 // Owner returns which of the eligible nodes owns the bucket, given the ID and the settings of its group.
-func (b Bucket) Owner(groupID string, by cluster.Attribute, sharedLimit int, eligible []string) (string, error) {
+func (b Bucket) Owner(s wlm.Switches, groupID string, by cluster.Attribute, sharedLimit int, eligible []string) (string, error) {
 	if err := b.Check(by, sharedLimit); err != nil {
 		return "", err
 	}
 	if len(eligible) == 0 {
 		return "", errors.New("there is currently no data node that could own a bucket")
 	}
-	key := groupID + ":" + string(by) + ":" + b.Principal // This is the form of [wlm.SharedRequest.Bucket].
-	return wlm.OwnerOf(key, eligible), nil
+	return wlm.OwnerOf(throttleby.BucketKey(groupID, by, b.chargedName(s, by)), eligible), nil
 }

@@ -5,11 +5,12 @@ import (
 	"slices"
 
 	"github.com/wlmsim/wlmsim/sim/internal/bucketowner"
+	"github.com/wlmsim/wlmsim/wlm"
 )
 
 // ownerOf returns the name of the node that owns a shared bucket, by the newest cluster state that any
 // node has published.
-func (s *Status) ownerOf(b bucketowner.Bucket) (string, error) {
+func (s *Status) ownerOf(b bucketowner.Bucket, switches wlm.Switches) (string, error) {
 	var newest *Report
 	for _, n := range s.Nodes {
 		if n.Report != nil && (newest == nil || n.Published > newest.Published) {
@@ -27,5 +28,5 @@ func (s *Status) ownerOf(b bucketowner.Bucket) (string, error) {
 	if err := b.Check(g.By, g.SharedLimit); err != nil {
 		return "", InvalidError(err.Error())
 	}
-	return b.Owner(g.ID, g.By, g.SharedLimit, newest.Owners)
+	return b.Owner(switches, g.ID, g.By, g.SharedLimit, newest.Owners)
 }

@@ -15,6 +15,7 @@ import (
 // A node knows only its switches. So the profile is the one from which they differ least, and the
 // status lists the differences.
 func (c *Controller) ShowProfile(switches wlm.Switches) {
+	c.nodeSwitches = switches
 	for _, name := range wlm.Profiles() {
 		if changed := changedSwitches(name, switches); c.profile == "" || len(changed) < len(c.switches) {
 			c.profile, c.switches = name, changed

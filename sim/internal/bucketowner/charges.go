@@ -1,0 +1,60 @@
+package bucketowner
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/internal/throttleby"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// maxNames is the number of charged names that a warning lists.
+const maxNames = 8
+
+// Charges has the names to which some searches are charged, under each attribute. Add must not be called
+// concurrently with any other method.
+type Charges struct {
+	switches wlm.Switches
+	names    map[charge]bool
+}
+
+type charge struct {
+	by   cluster.Attribute
+	name string
+}
+
+// NewCharges returns the charges of no search, on nodes with these switches.
+func NewCharges(s wlm.Switches) *Charges { return &Charges{s, map[charge]bool{}} }
+
+// Add records a search.
+func (c *Charges) Add(user string, roles []string) {
+	for _, by := range throttleby.Keys[cluster.Attribute]() {
+		if name := c.switches.ChargedName(wlm.Principal{User: user, Roles: roles}, by); name != "" {
+			c.names[charge{by, name}] = true
+		}
+	}
+}
+
+// Warning says that no search uses a bucket, and which names are charged instead. It returns "" if a search
+// does use it under any of the attributes that the group may have, or if the group has a single bucket.
+func (c *Charges) Warning(b Bucket, attributes ...cluster.Attribute) string {
+	isCharged := func(by cluster.Attribute) bool { return c.names[charge{by, b.chargedName(c.switches, by)}] }
+	if b.Principal == "" || slices.ContainsFunc(attributes, isCharged) {
+		return ""
+	}
+	charged := map[string]bool{}
+	for one := range c.names {
+		if slices.Contains(attributes, one.by) {
+			charged[strconv.Quote(one.name)] = true
+		}
+	}
+	instead := ", or to any other name"
+	if len(charged) > 0 {
+		instead = ", only to " + safetext.List(slices.Sorted(maps.Keys(charged)), maxNames)
+	}
+	return fmt.Sprintf("%q is an arbitrary node: no search is charged to %q%s", b, b.Principal, instead)
+}

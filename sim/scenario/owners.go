@@ -1,0 +1,104 @@
+package scenario
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/sim/internal/bucketowner"
+)
+
+// unchargedOwners warns about faults that name the owner of a bucket which no search uses. A file without
+// any searches gets no warning, because it is meant for external clients.
+func (f *File) unchargedOwners() (warnings []Warning) {
+	if len(f.Load) == 0 && len(f.stepSenders()) == 0 {
+		return nil
+	}
+	ofGroup := map[string]*bucketowner.Charges{}
+	visit := func(path string, a *Action) {
+		for _, target := range a.targets() {
+			b, namesOwner := bucketowner.Parse(target)
+			if !namesOwner || b.Principal == "" || a.AllowNoEffect {
+				continue
+			}
+			if ofGroup[b.Group] == nil {
+				ofGroup[b.Group] = f.chargesOf(b.Group)
+			}
+			// An update can be pending for long, so any attribute that the group ever has may be in force.
+			var attributes []cluster.Attribute
+			for _, g := range f.definitionsOf(b.Group) {
+				attributes = append(attributes, g.By)
+			}
+			if text := ofGroup[b.Group].Warning(b, attributes...); text != "" {
+				warnings = append(warnings, f.warning(path, "%s; if that is intended, set allow_no_effect: true", text))
+			}
+		}
+	}
+	for i := range f.Steps {
+		visit(fmt.Sprintf("steps[%d]", i), &f.Steps[i].Action)
+	}
+	for _, a := range f.actions(InExplore) {
+		visit("explore", a)
+	}
+	return warnings
+}
+
+// targets returns the words by which a fault names its nodes.
+func (a *Action) targets() (words []string) {
+	switch {
+	case a.Link != nil:
+		for _, side := range a.Link.Sides {
+			words = append(append(words, side.Word), side.Nodes...)
+		}
+	case a.Delay != nil:
+		words = []string{a.Delay.Node}
+	case a.Fail != nil:
+		words = []string{a.Fail.Node}
+	case a.Crash != nil:
+		words = []string{a.Crash.Node}
+	case a.Pause != nil:
+		words = []string{a.Pause.Node}
+	case a.Leave != nil:
+		words = []string{a.Leave.Node}
+	}
+	return words
+}
+
+// chargesOf returns the charges of every search that may join a group.
+func (f *File) chargesOf(group string) *bucketowner.Charges {
+	// The rules of the file do not tell which searches join a group if steps change or orphan them, or if
+	// a search can reach another cluster.
+	changesRules := func(a *Action) bool { return a.PutRule != nil || a.DeleteRule != nil || a.DeleteGroup != nil }
+	anyMayJoin := len(f.Remotes) > 0 ||
+		slices.ContainsFunc(slices.Concat(f.actions(InRun), f.actions(InExplore)), changesRules)
+
+	tagger := f.Tagger()
+	charges := bucketowner.NewCharges(tagger.switches)
+	add := func(s Traced) {
+		if anyMayJoin || s.Group == group || tagger.Group(s.User, s.Roles, s.Index) == group {
+			charges.Add(s.User, s.Roles)
+		}
+	}
+	filled := f.Filled()
+	for i := range filled.Load {
+		for s := range f.Senders(&filled.Load[i]) {
+			add(s)
+		}
+	}
+	for _, s := range filled.stepSenders() {
+		add(s)
+	}
+	return charges
+}
+
+// stepSenders is like [File.Senders], for the searches of steps and explorations and for their lookups.
+func (f *File) stepSenders() (all []Traced) {
+	for _, a := range slices.Concat(f.actions(InRun), f.actions(InExplore)) {
+		if s := a.Search; s != nil {
+			for _, index := range append([]string{s.Index}, s.Lookups...) {
+				all = append(all, Traced{User: s.User, Roles: f.Users[s.User], Index: index, Group: s.Group})
+			}
+		}
+	}
+	return all
+}
