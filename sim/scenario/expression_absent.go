@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/expr-lang/expr/ast"
+
 	"github.com/wlmsim/wlmsim/internal/groupstats"
 )
 
@@ -130,7 +131,10 @@ type guards map[*ast.Node]func(value any) error
 
 // addField adds a run-time check to a field access such as a.took. The check returns an [Absent]
 // error if the field has no value, for example because request a is still pending.
-func (g guards) addField(n *ast.MemberNode) {
+//
+// The unreadable counters of a request in observedErrors read 0. Each outcome of such an exploration
+// shows the failure beside them, and the examples of earlier releases rely on that.
+func (g guards) addField(n *ast.MemberNode, observedErrors []string) {
 	if of, ok := n.Node.(*ast.MemberNode); ok && !n.Optional && of.Type() == reflect.TypeFor[*Latency]() {
 		g.addLatency(of)
 	}
@@ -140,6 +144,9 @@ func (g guards) addField(n *ast.MemberNode) {
 	subject := sourceText(n.Node)
 	field := fieldName(n)
 	g[&n.Node] = func(value any) error {
+		if stats, ok := value.(StatsAnswer); ok && slices.Contains(observedErrors, subject) {
+			value = stats.Answer
+		}
 		if result, ok := value.(partial); ok && result.whyAbsent(field) != "" {
 			return Absent{subject + " " + result.whyAbsent(field)}
 		}

@@ -37,6 +37,9 @@ type names struct {
 	// observed maps each name in explore.observe to the unit of its value, such as a count. It is
 	// filled only in the scope [InOutcome].
 	observed map[string]unit
+	// observedErrors lists the requests whose error explore.observe reads. It is filled only in the scope
+	// [InExplore].
+	observedErrors []string
 }
 
 // responseVar is the hidden variable that holds the response for an expectation in a request's own
@@ -59,6 +62,9 @@ func (f *File) names(scope Scope) *names {
 				n.faults = append(n.faults, s.ID())
 			}
 		}
+		if scope == InExplore && f.Explore != nil {
+			n.observedErrors = errorsReadBy(f.Explore.Observe)
+		}
 		return n
 	}
 	if f.Explore == nil {
@@ -74,6 +80,18 @@ func (f *File) names(scope Scope) *names {
 	}
 	return n
 }
+
+// errorsReadBy returns each ID for which some observed value reads ID.error.
+func errorsReadBy(observed []Observed) (ids []string) {
+	for _, o := range observed {
+		for _, match := range errorField.FindAllStringSubmatch(string(o.Value), -1) {
+			ids = append(ids, match[1])
+		}
+	}
+	return ids
+}
+
+var errorField = regexp.MustCompile(`([\w-]+)\.error\b`)
 
 // forResponse returns the symbol table for expectations in the same step as request a. Its
 // variables are the fields of the response, such as status and took.
