@@ -54,3 +54,12 @@ func (b countedBucket) permits(yield func(*countedPermit) bool) {
 		}
 	}
 }
+
+func (b countedBucket) allGrantedBy(owner incarnation) bool {
+	for p := range b.permits {
+		if p.owner != owner {
+			return false
+		}
+	}
+	return true
+}

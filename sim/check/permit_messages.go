@@ -12,6 +12,10 @@ import (
 // node has the same constant. This copy keeps a node that gives up sooner from excusing itself.
 const messageTimeout = 30 * time.Second
 
+// handlingBound is how long a release still counts as in flight after it has reached the owner's handler.
+// A simulated owner needs no time at all.
+const handlingBound = time.Second
+
 // permitMessages is the evidence on why an owner still counts a shared permit that no search uses. Such a
 // permit is excused only if its request, grant or release is in flight or was lost. A message was lost if
 // the transport dropped or refused it, if its sender shut down, or if [messageTimeout] passed. A fault is
@@ -21,9 +25,11 @@ const messageTimeout = 30 * time.Second
 type permitMessages struct {
 	// outstanding has the messages that are in flight or were lost. It is nil until a node reports one.
 	outstanding map[permitMessage]bool
-	// These messages got a response in time, or their sender gave them up: justEnded since the last event,
-	// and ended before an event of the current instant. They are still outstanding; see [permitMessages.advance].
-	justEnded, ended []permitMessage
+	// arrivedAt has the releases that their owner is handling.
+	arrivedAt map[permitMessage]time.Time
+	// These messages were handled, got a response in time, or were given up by their sender: since the last
+	// event, and before an event of the current instant. They are still outstanding; see [permitMessages.advance].
+	endedSinceEvent, endedBeforeEvent []permitMessage
 }
 
 // permitMessage is a request for a shared permit, or a release, together with its response. It includes
@@ -58,7 +64,23 @@ func (w *Witness) TransportingPermitMessage(owner string, r wlm.SharedRequest, r
 		}
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		m.messages.justEnded = append(m.messages.justEnded, message)
+		m.messages.endedSinceEvent = append(m.messages.endedSinceEvent, message)
+	}
+}
+
+// HandlingRelease records that the release of a shared permit has reached this node, which calls handled
+// when its handler returns. Such a release was not lost, whatever becomes of the response.
+func (w *Witness) HandlingRelease(r wlm.SharedRequest) (handled func()) {
+	m := w.model
+	message := permitMessage{r.Permit, w.node, true}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.messages.arrivedAt[message] = time.Now()
+	return func() {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		delete(m.messages.arrivedAt, message)
+		m.messages.endedSinceEvent = append(m.messages.endedSinceEvent, message)
 	}
 }
 
@@ -71,16 +93,16 @@ func (m *permitMessages) advance(newInstant bool) {
 	if newInstant {
 		m.dropEnded()
 	}
-	m.ended = append(m.ended, m.justEnded...)
-	m.justEnded = m.justEnded[:0]
+	m.endedBeforeEvent = append(m.endedBeforeEvent, m.endedSinceEvent...)
+	m.endedSinceEvent = m.endedSinceEvent[:0]
 }
 
 // dropEnded removes the messages that had ended before the last event.
 func (m *permitMessages) dropEnded() {
-	for _, message := range m.ended {
+	for _, message := range m.endedBeforeEvent {
 		delete(m.outstanding, message)
 	}
-	m.ended = m.ended[:0]
+	m.endedBeforeEvent = m.endedBeforeEvent[:0]
 }
 
 // forget removes all messages about a permit to one node.
@@ -106,15 +128,19 @@ func (m *model) excuseByMessages(p *countedPermit) excuse {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	outstanding := m.messages.outstanding
-	switch owner := p.owner.node; {
+	owner := p.owner.node
+	request, release := permitMessage{p.id, owner, false}, permitMessage{p.id, owner, true}
+	arrivedAt, handling := m.messages.arrivedAt[release]
+	stuck := handling && time.Since(arrivedAt) > handlingBound
+	switch {
 	case p.search.node == owner: // A node sends itself no messages.
 		return notExcused
 	case outstanding == nil:
 		return excuseUnknown
-	case outstanding[permitMessage{p.id, owner, false}], outstanding[permitMessage{p.id, owner, true}]:
+	case outstanding[request], outstanding[release] && !stuck:
 		return excused
-	case p.late && m.unseenDelays:
-		// In real time, the goroutine that has received a late grant can stall before it sends the release.
+	case m.unseenDelays && (stuck || p.late):
+		// In real time, a goroutine can stall while it handles a release, or before it releases a late grant.
 		return excuseUnknown
 	}
 	return notExcused

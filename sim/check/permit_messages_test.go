@@ -22,13 +22,16 @@ const (
 	permitRelease = "test.release"
 )
 
-// These are the fates of a message. The last two need a bubble.
+// These are the fates of a message. Those from givenUpEarly on need a bubble.
 const (
 	inFlight     = "in flight"
 	responded    = "responded"
 	dropped      = "dropped"
 	givenUpEarly = "given up early"
 	timedOut     = "timed out"
+	justArrived  = "just arrived"
+	stuck        = "stuck in the owner's handler"
+	responseLost = "handled, but the response was dropped"
 )
 
 func requests(owner, search, fate string) history.Event {
@@ -49,7 +52,8 @@ func observeAll(set *check.Set, events []history.Event) {
 		if witness == nil {
 			witness = set.Witness("m1", 1)
 		}
-		ended := witness.TransportingPermitMessage(e.Node, wlm.SharedRequest{Permit: e.Search}, e.Kind == permitRelease)
+		message := wlm.SharedRequest{Permit: e.Search}
+		ended := witness.TransportingPermitMessage(e.Node, message, e.Kind == permitRelease)
 		switch e.Detail {
 		case responded:
 			ended(nil)
@@ -61,6 +65,14 @@ func observeAll(set *check.Set, events []history.Event) {
 		case timedOut:
 			time.Sleep(30 * time.Second)
 			ended(context.Canceled)
+		case justArrived:
+			set.Witness(e.Node, 2).HandlingRelease(message)
+		case stuck:
+			set.Witness(e.Node, 2).HandlingRelease(message)
+			time.Sleep(2 * time.Second)
+		case responseLost:
+			set.Witness(e.Node, 2).HandlingRelease(message)()
+			ended(gossip.ErrGone)
 		}
 	}
 }
@@ -89,6 +101,9 @@ func TestOnlyItsOwnMessageExcusesAStrandedPermit(t *testing.T) {
 		{"release timed out", released(timedOut), excused},
 		{"release given up early", released(givenUpEarly), failed},
 		{"release ignored by the owner", released(responded), failed},
+		{"release just arrived", released(justArrived), excused},
+		{"release stuck at the owner", released(stuck), failed},
+		{"release ignored, and its response dropped", released(responseLost), failed},
 		{"release never sent", events(gets("d1", "a"), ends("a")), failed},
 		{"release sent to another node", events(gets("d1", "a"), releases("d2", "a", dropped), ends("a")), failed},
 		{"another permit's release dropped", events(gets("d1", "a"), releases("d1", "c", dropped), ends("a")), failed},
@@ -100,6 +115,7 @@ func TestOnlyItsOwnMessageExcusesAStrandedPermit(t *testing.T) {
 		{"late grant kept", grantedLate(responded), failed},
 		{"very late grant, release ignored", events(grantedLate(timedOut), releases("d1", "a", responded)), failed},
 		{"live, late grant not yet released", events(live, grantedLate(responded)), check.NotChecked},
+		{"live, release stuck at the owner", events(live, released(stuck)), check.NotChecked},
 		{"live, release dropped", events(live, released(dropped)), excused},
 		{"live, release never sent", events(live, gets("d1", "a"), ends("a")), failed},
 		{"no messages recorded", unwitnessed, check.NotChecked},

@@ -57,3 +57,31 @@ steps: [{at: 5s, %s, for: 3s}]`
 		}
 	}
 }
+
+// In both runs, nothing makes the owner look at the permit of search a.
+func TestStrandedPermitStaysExcusedUntilItsOwnOwnerCanKnow(t *testing.T) {
+	for _, row := range []struct{ name, invariant, text string }{
+		{"the bucket's next owner denies a search", "permits_return", `
+cluster: {managers: 1, data: 2, coordinators: 1, failure_detection: opensearch}
+steps:
+  - {at: 1s, crash: d2, for: 150s}
+  - {at: 50s, search: a, group: g, via: c1, takes: 50s, size: 0}
+  - {at: 52s, link: [m1, d1], loss: 1, for: 60s}
+  - {at: 420s, search: b, group: g, via: c1, takes: 2s, size: 0}
+  - {at: 421s, search: c, group: g, via: c1, size: 0, expect: 429}
+  - {at: 500s, search: d, group: g, via: c1, size: 0}`},
+		{"a coordinator crashes after its removal", "rejection_justified", `
+cluster: {managers: 1, data: 1, coordinators: 1, failure_detection: opensearch}
+steps:
+  - {at: 1s, link: [m1, c1], loss: 1, for: 70s}
+  - {at: 60s, search: a, group: g, via: c1, takes: 20s, size: 0}
+  - {at: 62s, crash: c1, for: 200s}
+  - {at: 150s, search: b, group: g, via: m1, size: 0, expect: 429}`},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			r, byName := verdicts(t, "groups: {g: {shared_limit: 1}}"+row.text)
+			require.Equal(t, check.Passed, r.Verdict, "%v", r.Checks)
+			require.Equal(t, check.ExpectedFailure, byName[row.invariant])
+		})
+	}
+}
