@@ -33,8 +33,7 @@ func (p *pair) metrics(migrated bool) (rows [][]string) {
 // metricsOf compares the searches that of selects. It leaves out a metric that is unknown in one result
 // and blank in the other.
 func (p *pair) metricsOf(prefix string, of func(*result.Result) result.Searches) (rows [][]string) {
-	columns := [][]result.Searches{{of(p.a.Result)}, {of(p.b.Result)}}
-	for _, metric := range outcome.Compared(milliseconds, columns...) {
+	for _, metric := range outcome.Compared(milliseconds) {
 		a, b := metric.Cell(of, p.a.Result), metric.Cell(of, p.b.Result)
 		r := row(prefix+metric.Label, a, b)
 		if a != b && (isKnown(r) || !slices.ContainsFunc(r[1:], outcome.IsBlank)) {

@@ -106,6 +106,16 @@ func TestEveryComparisonShowsEveryMetric(t *testing.T) {
 	}
 }
 
+func TestSmallChangeOfTheMedianHidesNoTail(t *testing.T) {
+	with := func(l result.LatencyMS) string {
+		return directory(t, withSearches(result.Searches{Sent: 100, Served: 100, Latency: &l}))
+	}
+	text, _ := diff(t,
+		with(result.LatencyMS{P50: 50, P95: 100, P99: 110, Max: 120}),
+		with(result.LatencyMS{P50: 51, P95: 101, P99: 290, Max: 300}))
+	require.Regexp(t, `p99 +110 ms +290 ms\n.*max +120 ms +300 ms`, text)
+}
+
 func TestCountThatAnOlderResultLacksIsUnknown(t *testing.T) {
 	const searches = `{"sent": 10, "served": 6, "refused": 4, "gave_up": 0, "failed": 0}`
 	old := t.TempDir()

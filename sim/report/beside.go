@@ -69,7 +69,7 @@ func (p *printer) found(r *result.Result, like *result.Check) string {
 
 func besideRows(title string, simulated, real result.Searches) [][]string {
 	rows := [][]string{{title, "simulated", "real"}}
-	for _, metric := range outcome.Compared(latencyText, []result.Searches{simulated}, []result.Searches{real}) {
+	for _, metric := range outcome.Compared(latencyText) {
 		a, b := metric.Of(simulated), metric.Of(real)
 		if !outcome.IsBlank(a) || !outcome.IsBlank(b) {
 			rows = append(rows, []string{metric.Label, a, b})

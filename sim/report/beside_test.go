@@ -15,7 +15,7 @@ import (
 func TestARealRunStandsBesideTheSimulatedOne(t *testing.T) {
 	one := func(profile, found string, verdict check.Verdict, served int) *result.Result {
 		r := &result.Result{File: "lag.yaml", Profile: profile, WallSeconds: 1, Repeat: "wlmsim run lag.yaml", Loads: map[string]result.Searches{
-			"busy": {Sent: 10, Served: served, Refused: 10 - served, Latency: &result.LatencyMS{P50: 20, P95: 20 + float64(served)}},
+			"busy": {Sent: 10, Served: served, Refused: 10 - served, Latency: &result.LatencyMS{Mean: 21, P50: 20, P90: 25, P95: 20 + float64(served), P99: 40, Max: 50}},
 		}}
 		r.Add(result.Of([]check.Result{{Name: "expect a == 1 and b == 2", Verdict: verdict, Line: 3, Found: found}})...)
 		return r
@@ -34,6 +34,10 @@ func TestARealRunStandsBesideTheSimulatedOne(t *testing.T) {
   throttled %             0%         20%
   429s, other or unknown  0          2
   median                  20 ms      20 ms
-  p95                     30 ms      28 ms`, before)
+  p90                     25 ms      25 ms
+  p95                     30 ms      28 ms
+  p99                     40 ms      40 ms
+  mean                    21 ms      21 ms
+  max                     50 ms      50 ms`, before)
 	require.Contains(t, after, "OpenSearch 3.9.0")
 }

@@ -25,9 +25,8 @@ type Row struct {
 	Of func(runs ...result.Searches) string
 }
 
-// Compared returns the rows of every comparison, in order: all counts, causes and latencies. Each of
-// the table's columns has the searches of one or more runs.
-func Compared(formatTime func(ms float64) string, columns ...[]result.Searches) (rows []Row) {
+// Compared returns the rows of every comparison, in order: all counts, causes and latencies.
+func Compared(formatTime func(ms float64) string) (rows []Row) {
 	count := func(prefix string, m Metric) {
 		rows = append(rows, Row{m.Name, prefix + m.Label, func(runs ...result.Searches) string {
 			return strconv.Itoa(m.Of(Of(runs...)))
@@ -45,7 +44,7 @@ func Compared(formatTime func(ms float64) string, columns ...[]result.Searches) 
 	for _, m := range ErrorCauses() {
 		count("errors, ", m)
 	}
-	for _, l := range comparedLatencies(formatTime, columns) {
+	for _, l := range Latencies() {
 		rows = append(rows, Row{l.Name, l.Name, func(runs ...result.Searches) string { return l.Range(runs, formatTime) }})
 	}
 	return append(rows, Row{SlowestError, "slowest error", func(runs ...result.Searches) string {
@@ -57,20 +56,6 @@ func Compared(formatTime func(ms float64) string, columns ...[]result.Searches) 
 		}
 		return timeRange(times, formatTime)
 	}})
-}
-
-// comparedLatencies returns all statistics, unless a usual one already tells the columns apart. The
-// others would then mostly repeat it, so only the maximum of an outlier is added.
-func comparedLatencies(format func(ms float64) string, columns [][]result.Searches) []Latency {
-	usualDiffers := slices.ContainsFunc(Latencies(), func(l Latency) bool {
-		return l.IsUsual() && slices.ContainsFunc(columns, func(runs []result.Searches) bool {
-			return l.Range(runs, format) != l.Range(columns[0], format)
-		})
-	})
-	if usualDiffers {
-		return TableLatencies(slices.Concat(columns...))
-	}
-	return Latencies()
 }
 
 // Cell returns the row's value for the searches that of selects from each run, or [Unknown] if any run lacks it.
