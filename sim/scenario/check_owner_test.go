@@ -80,6 +80,20 @@ func TestOwnerOfUnchargedNameWarns(t *testing.T) {
 	}
 }
 
+// The search names no index, but the rule tags it by that of its point in time.
+func TestSearchOfAPointInTimeChargesItsUser(t *testing.T) {
+	f, err := scenario.Parse("owner.yaml", []byte(`cluster: {indices: {logs: {}}}
+groups: {g: {shared_limit: 1, by: username}}
+rules: {r: {group: g, indices: [logs]}}
+steps:
+  - {at: 0s, search: a, user: ann, index: logs}
+  - {at: 0s, open_pit: p, index: logs, keep_alive: 1m}
+  - {at: 1s, search: b, user: bob, pit: p}
+  - {at: 1s, pause: owner of g for bob}`))
+	require.NoError(t, err)
+	require.Empty(t, f.StaticWarnings())
+}
+
 func TestTraceChargesItsUsers(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "day.csv"), []byte("time,user\n0,ann\n1,bob\n"), 0o666))

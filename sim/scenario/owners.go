@@ -66,11 +66,14 @@ func (a *Action) targets() (words []string) {
 
 // chargesOf returns the charges of every search that may join a group.
 func (f *File) chargesOf(group string) *bucketowner.Charges {
-	// The rules of the file do not tell which searches join a group if steps change or orphan them, or if
-	// a search can reach another cluster.
-	changesRules := func(a *Action) bool { return a.PutRule != nil || a.DeleteRule != nil || a.DeleteGroup != nil }
+	// The rules of the file do not tell which searches join a group if steps change or orphan them, if a
+	// search takes its indices from a point in time or a scroll, or if it can reach another cluster.
+	obscuresTagging := func(a *Action) bool {
+		changesRules := a.PutRule != nil || a.DeleteRule != nil || a.DeleteGroup != nil
+		return changesRules || a.Search != nil && (a.Search.Pit != "" || a.Search.PageOf != "")
+	}
 	anyMayJoin := len(f.Remotes) > 0 ||
-		slices.ContainsFunc(slices.Concat(f.actions(InRun), f.actions(InExplore)), changesRules)
+		slices.ContainsFunc(slices.Concat(f.actions(InRun), f.actions(InExplore)), obscuresTagging)
 
 	tagger := f.Tagger()
 	charges := bucketowner.NewCharges(tagger.switches)
