@@ -40,16 +40,36 @@ func (p *Player) SawVerdict(observer string, v node.Verdict, detection node.Fail
 		text += " (fast detection)"
 		p.NoteDifference(note)
 	}
-	explains := func(f *Fault) bool { return f.separates(observer, v.Node) }
 	switch {
-	case fast && !v.Deposed && !slices.ContainsFunc(p.faults.List(), explains):
+	case fast && !v.Deposed && !p.wereSeparated(observer, v.Node):
 		p.changes.addVerdict(v.Node, text, p.Now(), sameDrop)
 	case v.OfLeader:
 		p.changes.addVerdict(v.Node, text, p.Now(), forever)
 	}
 }
 
+// wereSeparated reports whether a fault separates two nodes, or did so within the last [lateVerdict].
+func (p *Player) wereSeparated(a, b string) bool {
+	separates := func(f *Fault) bool { return f.separates(a, b) }
+	justSeparated := func(f *Fault) bool { return separates(f) && p.Now()-f.endedAt < lateVerdict }
+	return slices.ContainsFunc(p.faults.List(), separates) || slices.ContainsFunc(p.endedFaults.List(), justSeparated)
+}
+
+// rememberEnded keeps a fault that is ending for [Player.wereSeparated], and forgets older ones.
+func (p *Player) rememberEnded(one *Fault) {
+	one.endedAt = p.Now()
+	for _, old := range p.endedFaults.List() {
+		if one.endedAt-old.endedAt >= lateVerdict {
+			p.endedFaults.Remove(old)
+		}
+	}
+	p.endedFaults.Add(one)
+}
+
 const (
+	// lateVerdict is how long after its end a fault can still make a node seem dead. It is the longest
+	// wait for the ping that precedes a verdict, which may have been sent during the fault.
+	lateVerdict = time.Second
 	// sameDrop is the time within which several nodes that drop a healthy member count as one change. A
 	// later drop is a change of its own, since nothing else explains the searches that it fails.
 	sameDrop = time.Second
