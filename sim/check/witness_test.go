@@ -79,8 +79,11 @@ func TestOnlyARequestsOwnCauseExcusesIt(t *testing.T) {
 		{"a partition ended long ago", scenario.ClientsIsolated, true, func(s witnessedSearch) {
 			s.Observe(cut)
 			s.Observe(history.Event{Kind: history.FaultEnd, Fault: cut.Fault})
-			s.done(nil, gone)
-			s.Observe(atSecond(600, answered("s", 500))[0])
+			s.Observe(atSecond(600, answered("s", 200))[0])
+			s.node.Searching(t.Context(), coordinator.Request{ID: "later"})(nil, gone)
+			for _, e := range atSecond(600, at(probe.CoordinatorRead, "later", ofGroup(cluster.DefaultGroupID)), answered("later", 500)) {
+				s.Observe(e)
+			}
 		}},
 		{"a shard got another's response", scenario.ClientsIsolated, true, func(s witnessedSearch) { s.Observe(cut); s.failWith(cluster.Errorf(wire.BadAnswer, "x"), 500) }},
 		{"a live node stalled after the response", scenario.GrantsMatch, false, func(s witnessedSearch) {

@@ -50,3 +50,13 @@ steps:
 		require.Equal(t, idle, byName["rejection_justified"], fault)
 	}
 }
+
+// The search reports its lost shard only when the other shard has responded.
+func TestFaultExcusesALostShardOfALongSearch(t *testing.T) {
+	r, byName := verdicts(t, `cluster: {managers: 1, data: 2, indices: {logs: {shards: 2}}}
+steps:
+  - {at: 1s, search: s, index: logs, via: m1, takes: 150s, expect: shards.failed == 1}
+  - {at: 2s, crash: d2, for: 10s}`)
+	require.Equal(t, check.Passed, r.Verdict, "%v", r.Checks)
+	require.Equal(t, check.Passed, byName["clients_isolated"])
+}
