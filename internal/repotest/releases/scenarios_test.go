@@ -16,7 +16,7 @@ import (
 func filesIn(t *testing.T, dir string) map[string]string {
 	files, tree := map[string]string{}, os.DirFS(dir)
 	require.NoError(t, fs.WalkDir(tree, ".", func(name string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() || entry.Name() == ".DS_Store" {
+		if err != nil || entry.IsDir() || entry.Name() == ".DS_Store" || entry.Name() == "Thumbs.db" {
 			return err
 		}
 		text, err := fs.ReadFile(tree, name)
