@@ -20,25 +20,18 @@ import (
 // and namesakes restores the unique one in whatever the node reports.
 //
 // A coordinator reports the steps of a search on the goroutine that called it, which identifies the
-// search. The owner of a shared bucket reports on another, so its grant or release is attributed to
-// the search that last sent such a message. That is right only if these messages do not overlap,
-// which the generator ensures. A namesake must have no nested or cross-cluster search.
+// search. The owner of a shared bucket reports on another, so its grant or release is identified by
+// the permit's ID. A namesake must have no nested or cross-cluster search.
 //
 // The zero value is ready to use, and is safe for concurrent use.
 type namesakes struct {
-	mu         sync.Mutex
-	running    map[uint64]namesake      // The key is the ID of the search's goroutine.
-	lastSender map[permitMessage]string // The value is the unique name of the search that last sent such a message.
+	mu       sync.Mutex
+	running  map[uint64]namesake // The key is the ID of the search's goroutine.
+	byPermit map[string]string   // This has the unique name of the search that requested each shared permit.
 }
 
 // namesake is a running search, with its coordinator and its unique name.
 type namesake struct{ node, name string }
-
-// permitMessage stands for a coordinator's requests for shared permits, or for its releases.
-type permitMessage struct {
-	coordinator string
-	release     bool
-}
 
 // begin records that the calling goroutine runs a search, until it calls end.
 func (n *namesakes) begin(node, name string) (end func()) {
@@ -47,7 +40,7 @@ func (n *namesakes) begin(node, name string) (end func()) {
 	defer n.mu.Unlock()
 	if n.running == nil {
 		n.running = map[uint64]namesake{}
-		n.lastSender = map[permitMessage]string{}
+		n.byPermit = map[string]string{}
 	}
 	n.running[id] = namesake{node, name}
 	return func() {
@@ -76,12 +69,12 @@ func (n *namesakes) uniqueName(name string) (string, bool) {
 // the named step e.
 func (n *namesakes) uniqueNameAt(e *probe.Event) string {
 	name, _ := n.uniqueName(e.Search)
-	if name != player.CommonOpaqueID || e.Step != probe.SharedGrant && e.Step != probe.SharedReturn {
+	if name != player.CommonOpaqueID {
 		return name
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if sender, known := n.lastSender[permitMessage{e.Detail, e.Step == probe.SharedReturn}]; known {
+	if sender, known := n.byPermit[e.Values.Permit]; known {
 		return sender
 	}
 	return name
@@ -105,10 +98,10 @@ func (n *namesakes) candidates(node, name string) (names []string) {
 }
 
 // recordSender records that a search sends a message about its shared permit.
-func (n *namesakes) recordSender(m permitMessage, name string) {
+func (n *namesakes) recordSender(permit, name string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.lastSender[m] = name
+	n.byPermit[permit] = name
 }
 
 // goroutineID returns the ID of the calling goroutine, which Go shows only in a stack trace.
@@ -145,7 +138,7 @@ func (w namesakeWitness) Sending(search, to string, message any) {
 func (w namesakeWitness) SendingPermitMessage(owner string, r wlm.SharedRequest, release bool) (responded func()) {
 	if name, known := w.namesakes.uniqueName(r.Search); known {
 		r.Search = name
-		w.namesakes.recordSender(permitMessage{w.node, release}, name)
+		w.namesakes.recordSender(r.Permit, name)
 	}
 	return w.Witness.SendingPermitMessage(owner, r, release)
 }

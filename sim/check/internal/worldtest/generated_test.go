@@ -28,6 +28,16 @@ steps:
 	}
 }
 
+func TestOverlappingPermitMessagesOfOneOpaqueIDAreToldApart(t *testing.T) {
+	r, byName := verdicts(t, generated+`groups: {g: {shared_limit: 3}}
+steps:
+  - {at: 0ms, link: [m1, d1], latency: 40ms, for: 5s}
+  - {at: 100ms, search: dashboard-1, group: g, via: m1, takes: 1s, expect: 200}
+  - {at: 110ms, search: dashboard-2, group: g, via: m1, takes: 1s, expect: 200}`)
+	require.Equal(t, check.Passed, r.Verdict, "%v", r.Checks)
+	require.Equal(t, check.Passed, byName["grants_match"])
+}
+
 func TestOnlyGeneratedTestsWaitForAbandonedContexts(t *testing.T) {
 	const steps = "steps: [{at: 0s, search: s, scroll: 20s}, {at: 0s, open_pit: p, keep_alive: 30s}]"
 	r, byName := verdicts(t, generated+steps)
