@@ -75,6 +75,8 @@ regressions:
     cause: Raft's backoff had grown to ten seconds
   - file: a-returning-node-accuses-healthy-ones
     cause: memberlist believed the node's old suspicions
+  - file: a-dead-owner-keeps-its-buckets
+    cause: the restarted leader had never heard of it
 
 # Switch values that differ from profile reviewed and are not bugs.
 variants:
