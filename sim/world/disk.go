@@ -34,7 +34,7 @@ const noWrite = "nothing was written to the disk while it was in force"
 
 // write applies the faults to one write: it sleeps if the disk is slow, and fails if the disk is
 // full. The node's Raft store calls it before each write.
-func (d *diskFault) write() error {
+func (d *diskFault) write(sleep func(time.Duration)) error {
 	full := d.full.List()
 	for _, effect := range full {
 		effect.Hit()
@@ -43,7 +43,7 @@ func (d *diskFault) write() error {
 		random := d.seed.At(d.writes.Add(1)).Source()
 		newest := slow[len(slow)-1]
 		newest.effect.Hit()
-		time.Sleep(load.Between(random, newest.by))
+		sleep(load.Between(random, newest.by))
 	}
 	if len(full) > 0 {
 		return errNoSpace
