@@ -38,6 +38,8 @@ type disk struct {
 	// lastAcknowledged is the index of the last entry that this replica, as the leader, acknowledged to
 	// a client; see storeAcknowledged.
 	lastAcknowledged atomic.Uint64
+	// checked is the command in flight that has a condition, or nil; see commitIf.
+	checked atomic.Pointer[checkedCommand]
 }
 
 // writeBackoff is the time between two attempts to write.
@@ -107,6 +109,9 @@ func (d *disk) StoreLog(entry *raft.Log) error { return d.StoreLogs([]*raft.Log{
 
 // StoreLogs implements [raft.LogStore].
 func (d *disk) StoreLogs(entries []*raft.Log) error {
+	if checked := d.checked.Load(); checked != nil && checked.outdatedIn(entries) {
+		return raft.ErrNotLeader // Raft steps down, and passes this error to the proposers.
+	}
 	return d.write(func() error {
 		if err := d.backend.StoreLogs(entries); err != nil {
 			// The entries may have been written despite the error, so report the outcome as unknown.
