@@ -2,6 +2,7 @@ package player
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strconv"
@@ -27,15 +28,21 @@ type connection struct {
 
 	// The client context is cancelled as soon as the client disconnects. The server context is
 	// cancelled one network latency later, when the node notices the disconnection.
-	client, server             context.Context
-	cancelClient, cancelServer context.CancelFunc
+	client, server context.Context
+	cancelClient   context.CancelCauseFunc
+	cancelServer   context.CancelFunc
 }
+
+// disconnection is the cause with which [Player.Disconnect] cancels a client's context.
+type disconnection struct{ at time.Time }
+
+func (disconnection) Error() string { return gaveUp }
 
 // connect registers a new request from the step with the given id to node n. The caller must call
 // [Player.hangUp] after the response.
 func (p *Player) connect(id string, n Node) *connection {
 	c := &connection{exchange: p.newExchange(n), id: id, name: id}
-	c.client, c.cancelClient = context.WithCancel(p.ctx)
+	c.client, c.cancelClient = context.WithCancelCause(p.ctx)
 	c.server, c.cancelServer = context.WithCancel(p.ctx)
 	all := &p.connections
 	all.mu.Lock()
@@ -48,7 +55,7 @@ func (p *Player) connect(id string, n Node) *connection {
 }
 
 func (p *Player) hangUp(c *connection) {
-	c.cancelClient()
+	c.cancelClient(nil)
 	c.cancelServer()
 	p.connections.mu.Lock()
 	defer p.connections.mu.Unlock()
@@ -60,7 +67,8 @@ const gaveUp = "the client gave up"
 
 // receive waits until the request has reached its node, calls serve, and waits until the response has
 // travelled back. If the client has disconnected by then, receive discards the response, and returns
-// status 0 with the reason "the client gave up".
+// status 0 with the reason "the client gave up". The latency then ends at the disconnection, although
+// the step lasts until the node has finished the request.
 func (c *connection) receive(serve func() scenario.Answer) (answer scenario.Answer, disconnected bool) {
 	answer = c.deliver(serve)
 	if c.client.Err() == nil {
@@ -68,6 +76,9 @@ func (c *connection) receive(serve func() scenario.Answer) (answer scenario.Answ
 	}
 	none := noAnswer(gaveUp)
 	none.Node, none.Took = answer.Node, answer.Took
+	if left, ok := errors.AsType[disconnection](context.Cause(c.client)); ok {
+		none.Took = left.at.Sub(c.sent)
+	}
 	return none, true
 }
 
@@ -88,7 +99,7 @@ func (s *connections) ofStep(id string) []*connection {
 // notices after the network latency, or at once when schedules are explored.
 func (p *Player) Disconnect(id string) {
 	for _, c := range p.connections.ofStep(id) {
-		c.cancelClient()
+		c.cancelClient(disconnection{at: time.Now()})
 		if p.script.explored {
 			c.cancelServer()
 			continue

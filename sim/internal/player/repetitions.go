@@ -83,11 +83,10 @@ func repetitionsOf(f *scenario.File) map[*scenario.Action]*repetitions {
 	return all
 }
 
-// add counts a response that arrived at the given time, and returns when its request was sent. A client
-// that the scenario disconnected on purpose has not failed.
-func (r *repetitions) add(arrived time.Duration, answer any) (sent time.Duration) {
+// add counts the response to a request that was sent at the given time. A client that the scenario
+// disconnected on purpose has not failed.
+func (r *repetitions) add(sent time.Duration, answer any) {
 	fields := scenario.AnswerVars(answer) // Responses have several types, which all have the fields read here.
-	sent = arrived - fields["took"].(time.Duration)
 	status := fields["status"].(int)
 	disconnected := fields["error"].(scenario.Failure).Reason == gaveUp
 
@@ -99,7 +98,6 @@ func (r *repetitions) add(arrived time.Duration, answer any) (sent time.Duration
 		failed.add(sent)
 		r.byStatus[status] = failed
 	}
-	return sent
 }
 
 // reports says whether the expectation's message already has the status, count and time of some failures.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/wlmsim/wlmsim/sim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/internal/steplog"
@@ -96,7 +97,7 @@ func (p *Player) defaultVia() string {
 }
 
 // logMultiSearch adds the items of a multi-search to the row of its step.
-func (p *Player) logMultiSearch(a *scenario.Action, answer *scenario.MultiAnswer, reply load.Reply) {
+func (p *Player) logMultiSearch(a *scenario.Action, sent time.Duration, answer *scenario.MultiAnswer, reply load.Reply) {
 	if p.StepLog == nil {
 		return
 	}
@@ -111,5 +112,5 @@ func (p *Player) logMultiSearch(a *scenario.Action, answer *scenario.MultiAnswer
 			Outcome:      responses[i].Outcome(),
 		})
 	}
-	p.StepLog.Searched(a, items...)
+	p.StepLog.Searched(a, sent, items...)
 }

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/wlmsim/wlmsim/internal/groupstats"
 	"github.com/wlmsim/wlmsim/internal/safetext"
@@ -14,10 +15,10 @@ import (
 )
 
 // Responded records the response to a request other than a search. answer is what expectations read.
-func (l *Log) Responded(a *scenario.Action, answer any) {
+func (l *Log) Responded(a *scenario.Action, sent time.Duration, answer any) {
 	l.update(func() {
 		response, content := contentOf(answer)
-		r := l.repetitionLocked(a, response)
+		r := repetitionOf(a, sent, response)
 		if response.Status == http.StatusOK {
 			r.detail = content
 		}
@@ -51,8 +52,8 @@ func contentOf(answer any) (scenario.Answer, string) {
 	return answer.(scenario.Answer), ""
 }
 
-func (l *Log) repetitionLocked(a *scenario.Action, response scenario.Answer) repetition {
-	r := repetition{at: l.nowLocked().at - response.Took, took: response.Took}
+func repetitionOf(a *scenario.Action, sent time.Duration, response scenario.Answer) repetition {
+	r := repetition{at: sent, took: response.Took}
 	r.status = strconv.Itoa(response.Status)
 	if response.Status == 0 {
 		r.status, r.noResponseReason = "no response", response.Error.Reason
@@ -74,12 +75,12 @@ type SearchResponse struct {
 
 // Searched records the response to a search step: one for a search, or all items of a multi-search. The
 // log must have observed their last events.
-func (l *Log) Searched(a *scenario.Action, responses ...SearchResponse) {
+func (l *Log) Searched(a *scenario.Action, sent time.Duration, responses ...SearchResponse) {
 	l.update(func() {
 		s := l.byAction[a]
 		s.inFlight--
 		for _, response := range responses {
-			r := l.repetitionLocked(a, response.Answer)
+			r := repetitionOf(a, sent, response.Answer)
 			if cause := causeOf(response.Outcome); cause != "" {
 				r.status, r.detail = r.status+" "+cause, ""
 			}
