@@ -33,6 +33,9 @@ func (w *world) executeWatched(r *result.Result) error {
 		return errors.Join(runErr, err)
 	}
 	w.endHistory(r)
-	r.Add(result.Check{Result: blocked.Check()})
+	if pending := w.record.pendingRequests(); len(pending) > 0 {
+		blocked.Cause += "; requests without a response: " + w.listRequests(pending)
+	}
+	r.Add(result.Check{Result: blocked.Check(), Goroutines: blocked.Goroutines})
 	return nil
 }

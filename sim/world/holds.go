@@ -6,7 +6,33 @@ import (
 	"strings"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/sim/history"
 )
+
+// releaseStep ends all holds of a step, and reports whether there was one.
+func (inc *incarnation) releaseStep(step probe.Step) bool {
+	m := inc.m
+	m.w.event(history.Event{
+		Kind: history.FaultEnd, Node: m.name, Detail: "hold " + string(step), Fault: history.FaultKind(step).On(m.name),
+	})
+	for _, d := range m.cluster.delays.List() {
+		if d.heldOn == inc && d.step == step {
+			m.cluster.endHold(d)
+		}
+	}
+	return inc.node.Holds().Release(step)
+}
+
+// releaseHolds ends the holds of all nodes. Unlike after [world.releaseAll], steps can be held again.
+func (w *world) releaseHolds() {
+	for _, inc := range running(w.everyMember()) {
+		if holds := inc.node.Holds(); holds != nil {
+			for _, step := range holds.Active() {
+				inc.releaseStep(step)
+			}
+		}
+	}
+}
 
 // maxNamedWaiters is how many of the goroutines at one held step are named. A load can send thousands.
 const maxNamedWaiters = 5

@@ -18,6 +18,8 @@ type Error struct {
 	Cause   string
 	Waiters string // a line for each, after a line break
 	Leak    bool   // the simulation has ended, and has left them behind
+	// Goroutines also has the idle ones, as in [Watch.Goroutines]. It is nil if the bubble has ended.
+	Goroutines []string
 }
 
 func (e *Error) Error() string { return "deadlock: " + e.Cause + e.Waiters }
@@ -59,9 +61,9 @@ func Run(f func(*Watch)) error {
 			e, ok := errors.AsType[*bubble.Error](err)
 			if ok && (e.Kind == bubble.Deadlocked || e.Kind == bubble.Leaked) {
 				return &Error{
-					"goroutines are blocked, and nothing is left to wake them",
-					describe(e.Goroutines),
-					e.Kind == bubble.Leaked,
+					Cause:   "goroutines are blocked, and nothing is left to wake them",
+					Waiters: describe(e.Goroutines, func(bubble.Goroutine) bool { return true }),
+					Leak:    e.Kind == bubble.Leaked,
 				}
 			}
 			return err
@@ -103,7 +105,9 @@ func hasPrefix(s string, prefixes ...string) bool {
 	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(s, prefix) })
 }
 
-func (w *Watch) describe(cause string) *Error { return &Error{Cause: cause, Waiters: w.Waiters()} }
+func (w *Watch) describe(cause string) *Error {
+	return &Error{Cause: cause, Waiters: w.Waiters(), Goroutines: w.Goroutines()}
+}
 
 // Report makes [Run] return a deadlock. It must be called in the bubble, and never returns.
 func (w *Watch) Report(cause string) {

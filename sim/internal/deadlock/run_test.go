@@ -2,6 +2,8 @@ package deadlock_test
 
 import (
 	"context"
+	"io"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -9,6 +11,8 @@ import (
 	"github.com/wlmsim/wlmsim/internal/preempt/sync"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/node"
+	"github.com/wlmsim/wlmsim/sim/report"
+	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/sim/world"
 	"github.com/wlmsim/wlmsim/wlm"
@@ -27,7 +31,7 @@ func TestRunFailsWithTheWaitersOfItsDeadlock(t *testing.T) {
 	require.NoError(t, err)
 	const here = `\S+ at \S*run_test.go:\d+`
 	for want, block := range map[string]blockingLimiter{
-		"deadlock: a mutex .*\nwaiting for a mutex: " + here + ", locked by " + here: func(context.Context) {
+		"deadlock: a mutex .*search a, sent to m1 at 1s\nwaiting for a mutex: " + here + ", locked by " + here: func(context.Context) {
 			var m sync.Mutex
 			m.Lock()
 			m.Lock()
@@ -45,5 +49,27 @@ func TestRunFailsWithTheWaitersOfItsDeadlock(t *testing.T) {
 			}
 		}
 		require.Regexp(t, want, messages)
+	}
+}
+
+// The search waits inside a library, so no goroutine stands out.
+func TestIdleGoroutinesAreOnlyInTheVerboseReport(t *testing.T) {
+	f, err := scenario.Parse("x.yaml", []byte("groups: {g: {node_limit: 1}}\nsteps: [{at: 1s, search: a, group: g}]"))
+	require.NoError(t, err)
+	block := blockingLimiter(func(ctx context.Context) {
+		reader, writer := io.Pipe()
+		context.AfterFunc(ctx, func() { _ = writer.Close() })
+		_, _ = io.ReadAll(reader)
+	})
+	plugin := func(context.Context, string) node.Plugin { return node.Plugin{Limiter: block} }
+	r, err := world.Run(f, world.Options{Plugin: plugin})
+	require.NoError(t, err)
+	for _, verbose := range []bool{false, true} {
+		var text strings.Builder
+		require.NoError(t, report.Write(&text, "text", []*result.Result{r}, report.Options{Verbose: verbose}))
+		require.Regexp(t, `search\s+a,\s+sent`, text.String())
+		for _, idle := range []string{"raft.", "memberlist."} {
+			require.Equal(t, verbose, strings.Contains(text.String(), idle), text.String())
+		}
 	}
 }

@@ -13,16 +13,36 @@ import (
 
 const module = "github.com/wlmsim/wlmsim/"
 
-// Waiters describes where the goroutines of the bubble wait, as in [Error.Waiters].
-func (w *Watch) Waiters() string { return describe(bubble.Goroutines(w.bubble.Load())) }
+// Waiters describes where the goroutines of the bubble wait, as in [Error.Waiters]. It leaves out the idle ones.
+func (w *Watch) Waiters() string { return describe(bubble.Goroutines(w.bubble.Load()), inInjectedWait) }
 
-// describe lists the waiters for mutexes, then the other suspects. Equal lines are merged.
-func describe(all []bubble.Goroutine) string {
+// Goroutines says where all goroutines of the bubble wait, including the idle loops of the nodes.
+func (w *Watch) Goroutines() []string {
+	return linesOf(slices.DeleteFunc(bubble.Goroutines(w.bubble.Load()), active))
+}
+
+// describe lists the waiters for mutexes, then the other suspects. If there are none, it lists the
+// goroutines that fallback selects.
+func describe(all []bubble.Goroutine, fallback func(bubble.Goroutine) bool) string {
 	irrelevant := func(g bubble.Goroutine) bool { return !waitsForMutex(g) && !suspect(g) }
 	shown := slices.DeleteFunc(slices.Clone(all), irrelevant)
 	if len(shown) == 0 {
-		shown = all
+		shown = slices.DeleteFunc(slices.Clone(all), func(g bubble.Goroutine) bool { return !fallback(g) })
 	}
+	var text strings.Builder
+	for _, line := range linesOf(shown) {
+		text.WriteString("\n" + line)
+	}
+	return text.String()
+}
+
+// inInjectedWait reports whether a goroutine is blocked by the code that injects faults and schedules.
+func inInjectedWait(g bubble.Goroutine) bool {
+	return hasPrefix(g.At, module+"sim/world.", module+"sim/explore.") && hasPrefix(g.State, "select", "chan ")
+}
+
+// linesOf returns a sorted line for each goroutine. Equal lines are merged.
+func linesOf(shown []bubble.Goroutine) []string {
 	counts := map[string]int{}
 	for _, g := range shown {
 		line := fmt.Sprintf("waiting in %s: %s", g.State, position(g.At, g.Line))
@@ -34,14 +54,13 @@ func describe(all []bubble.Goroutine) string {
 		}
 		counts[line]++
 	}
-	var text strings.Builder
-	for _, line := range slices.Sorted(maps.Keys(counts)) {
-		text.WriteString("\n" + line)
+	lines := slices.Sorted(maps.Keys(counts))
+	for i, line := range lines {
 		if counts[line] > 1 {
-			fmt.Fprintf(&text, " (%d goroutines)", counts[line])
+			lines[i] += fmt.Sprintf(" (%d goroutines)", counts[line])
 		}
 	}
-	return text.String()
+	return lines
 }
 
 // suspect reports whether a goroutine is blocked in the code of a node or a test, and not in the

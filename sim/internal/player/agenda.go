@@ -1,6 +1,8 @@
 package player
 
 import (
+	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -20,10 +22,17 @@ type agenda struct {
 	after map[string][]int
 	// The field end is the time at which the last load or the last step scheduled so far will end.
 	end time.Duration
+	// started counts, by index, the repetitions of each step that have started without an error.
+	started []int
 }
 
-func (p *Player) agenda() *agenda {
-	a := &agenda{after: map[string][]int{}, end: load.End(p.script.file)}
+func (p *Player) planSteps() {
+	p.agenda = agenda{
+		after:   map[string][]int{},
+		end:     load.End(p.script.file),
+		started: make([]int, len(p.script.file.Steps)),
+	}
+	a := &p.agenda
 	for i := range p.script.file.Steps {
 		if before := p.script.file.Steps[i].After; before != "" {
 			a.after[before] = append(a.after[before], i)
@@ -45,7 +54,35 @@ func (p *Player) agenda() *agenda {
 			}
 		}
 	}
-	return a
+	p.plannedEnd.Store(int64(a.end))
+}
+
+// scheduleAfter schedules the steps that wait for the step with the given ID, which has just ended. A step
+// that would end a lifted fault is inconclusive, because the file means that fault to last until then.
+func (p *Player) scheduleAfter(id string) {
+	a := &p.agenda
+	for _, number := range a.after[id] {
+		s := &p.script.file.Steps[number]
+		if s.End != nil && slices.ContainsFunc(p.lifted, func(f *Fault) bool { return f.isEndedBy(s.End) }) {
+			p.inconclusive(number, fmt.Errorf("the step never started: it waits for %s, "+
+				"which has not ended during the fault; end %s at a fixed time", id, s.End.Of))
+			continue
+		}
+		a.add(number, s, p.Now())
+	}
+	delete(a.after, id)
+	p.plannedEnd.Store(int64(a.end))
+}
+
+// awaitsResponse reports whether a step waits for a request that has been sent, and so can still start.
+func (p *Player) awaitsResponse() bool {
+	for number, started := range p.agenda.started {
+		s := &p.script.file.Steps[number]
+		if s.Answered() && started == max(s.Times, 1) && p.agenda.after[s.ID()] != nil {
+			return true
+		}
+	}
+	return false
 }
 
 // add schedules a step, once for each of its repetitions. The step's "at" time is relative to begin,
@@ -83,6 +120,13 @@ func (a *awaited) faultBegan(id string) {
 	if _, known := a.left[id]; known {
 		a.left[id]++
 	}
+}
+
+// forget stops tracking a step, so that the steps which wait for it never start.
+func (a *awaited) forget(id string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	delete(a.left, id)
 }
 
 // ended records that one request or fault of the step with the given id has finished. If nothing else

@@ -82,6 +82,12 @@ func (c *connection) receive(serve func() scenario.Answer) (answer scenario.Answ
 	return none, true
 }
 
+func (s *connections) count() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.of)
+}
+
 // ofStep returns the in-flight requests of the step with the given id, sorted by name.
 func (s *connections) ofStep(id string) []*connection {
 	s.mu.Lock()

@@ -44,6 +44,9 @@ func (p *Player) progress() pace.Report {
 func (p *Player) awaiting() string {
 	f := p.script.file
 	for i, l := range p.loads {
+		if clients := l.Activity(); clients.BackingOff > 0 && clients.InFlight == 0 {
+			return fmt.Sprintf("load %s to retry at %v", f.Load[i].Name, clients.NextRetry.Round(time.Second))
+		}
 		if n := l.Tally.Counts().InFlight; n > 0 {
 			text := fmt.Sprintf("%d searches of load %s", n, f.Load[i].Name)
 			takes := scenario.Duration(0)

@@ -50,6 +50,7 @@ type step struct {
 	targets      []string // nodes on which a fault was injected
 	activeFaults int
 	faultEnded   time.Duration
+	lifted       bool // The scenario gave the fault no end, so the run ended it.
 }
 
 // namedGroup returns the group that a search step asks for, or "".
@@ -148,6 +149,9 @@ func (l *Log) FaultBegan(of *scenario.Lasting, fault history.Fault) {
 
 // Healing records that the run is over, and is about to end the remaining faults.
 func (l *Log) Healing() { l.update(func() { l.healing = true }) }
+
+// Lifted records that the run is about to end a fault which has no end of its own.
+func (l *Log) Lifted(of *scenario.Lasting) { l.update(func() { l.byFault[of].lifted = true }) }
 
 // FaultEnded records the end of a fault.
 func (l *Log) FaultEnded(of *scenario.Lasting) {

@@ -130,6 +130,8 @@ func (s *step) describeFault(summary Summary) string {
 	text := "until " + filetime.Format(s.faultEnded)
 	if s.activeFaults > 0 {
 		text = "until the end"
+	} else if s.lifted {
+		text = join(text, "lifted for waiting requests")
 	} else if s.starts > 1 {
 		text = "the last " + text
 	}
