@@ -59,7 +59,9 @@ func (f *front) Propose(ctx context.Context, c cluster.Command) (*rest.Result, e
 	}
 	defer sc.lags.SawCommand(c)()
 	done := sc.watchOverlap(c)
+	returned := sc.commits.watch(ctx, c)
 	result, err := f.Cluster.Propose(ctx, c)
+	returned(result, err)
 	done(err)
 	operation := check.Operation{Node: f.incarnation.m.name, Command: c, Err: err}
 	var version uint64
