@@ -241,7 +241,7 @@ func (g guards) Visit(node *ast.Node) {
 		}
 		return []reflect.Value{result, reflect.ValueOf(&err).Elem()}
 	})
-	ast.Patch(node, &ast.CallNode{Callee: &ast.ConstantNode{Value: call.Interface()}, Arguments: []ast.Node{*node}})
+	patchWithCall(node, call.Interface(), *node)
 }
 
 // assign stores value in result, whose type is the static type that the Expr library inferred. The

@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"cmp"
+	"errors"
 	"maps"
 	"strings"
 	"unicode"
@@ -22,7 +23,7 @@ func (f *File) Compiler(scope Scope) *Compiler { return &Compiler{f.names(scope)
 // version 1.
 func (c *Compiler) Compile(e Expression) (*Program, error) {
 	p, _, err := c.known.compile(e, c.scope != InExplore)
-	if err != nil {
+	if err != nil && !errors.Is(err, errNumericComment) { // The translation would drop the comment.
 		if old := c.known.compileVersion1(e, c.scope != InExplore); old != nil {
 			return old, nil
 		}

@@ -164,6 +164,14 @@ func (n *names) compile(e Expression, wantBool bool) (*Program, int, error) {
 	if status, err := strconv.Atoi(text); err == nil && n.answer != nil && wantBool {
 		text = fmt.Sprintf("status == %d", status)
 	}
+	if col, err := n.checkComments(text); err != nil {
+		return nil, col, err
+	}
+	return n.compileText(text, wantBool)
+}
+
+// compileText is [names.compile] for a text whose length and comments have been checked.
+func (n *names) compileText(text string, wantBool bool) (*Program, int, error) {
 	if err := checkCost(text); err != nil {
 		return nil, 0, err
 	}
@@ -187,7 +195,9 @@ func (n *names) compile(e Expression, wantBool bool) (*Program, int, error) {
 		expr.Env(vars),
 		expr.Patch(r),
 		expr.Patch(in),
+		expr.Patch(periodChains{}),
 		expr.Patch(in.guards),
+		expr.Patch(decimalArithmetic{floats: map[ast.Node]bool{}}),
 		expr.DisableBuiltin("duration"),
 	}
 	if wantBool {
@@ -213,6 +223,11 @@ func (n *names) compile(e Expression, wantBool bool) (*Program, int, error) {
 		parts:      &sync.Map{},
 		inspection: new(in.inspection),
 	}, 0, nil
+}
+
+// patchWithCall replaces a node with a call of a Go function.
+func patchWithCall(node *ast.Node, function any, arguments ...ast.Node) {
+	ast.Patch(node, &ast.CallNode{Callee: &ast.ConstantNode{Value: function}, Arguments: arguments})
 }
 
 // resolver is the compiler pass that rewrites scenario syntax into plain Expr syntax. For example,
@@ -281,11 +296,11 @@ func (r *resolver) status(node *ast.Node) {
 // name, such as took, to that field of the response.
 func (r *resolver) identifier(node *ast.Node, n *ast.IdentifierNode) {
 	if share, ok := strings.CutSuffix(n.Value, "%"); ok {
-		value, err := strconv.ParseFloat(share, 64)
+		value, err := strconv.ParseFloat(share+"e-2", 64) // A division by 100 would round a second time.
 		if err != nil {
 			r.fault(n, "%q is not a percentage", n.Value)
 		}
-		ast.Patch(node, &ast.FloatNode{Value: value / 100})
+		ast.Patch(node, &ast.FloatNode{Value: value})
 		r.percentages[*node] = n.Value
 		return
 	}

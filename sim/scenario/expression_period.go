@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -28,31 +29,70 @@ type selection struct {
 
 // From implements load.NAME.from(t) in expressions: it restricts the results to searches first sent
 // at or after t. Like Until and During, it returns the zero value outside an expression.
-func (l LoadAnswer) From(t time.Duration) LoadAnswer {
-	return l.narrowed(func(p *Period) { p.From = max(p.From, t) })
-}
+func (l LoadAnswer) From(t time.Duration) LoadAnswer { return l.from(t).counted() }
 
 // Until implements load.NAME.until(t) in expressions: it restricts the results to searches first
 // sent before t.
-func (l LoadAnswer) Until(t time.Duration) LoadAnswer {
-	return l.narrowed(func(p *Period) { p.Until = min(p.Until, t) })
-}
+func (l LoadAnswer) Until(t time.Duration) LoadAnswer { return l.until(t).counted() }
 
 // During implements load.NAME.during(ID) in expressions: it restricts the results to searches first
 // sent while the fault with that id was active.
-func (l LoadAnswer) During(id string) LoadAnswer {
+func (l LoadAnswer) During(id string) LoadAnswer { return l.during(id).counted() }
+
+func (l LoadAnswer) from(t time.Duration) LoadAnswer {
+	return l.narrowed(func(p *Period) { p.From = max(p.From, t) })
+}
+
+func (l LoadAnswer) until(t time.Duration) LoadAnswer {
+	return l.narrowed(func(p *Period) { p.Until = min(p.Until, t) })
+}
+
+func (l LoadAnswer) during(id string) LoadAnswer {
 	return l.narrowed(func(p *Period) { p.During = append(slices.Clip(p.During), id) })
 }
 
+// narrowed selects a shorter period, without counting its searches yet.
 func (l LoadAnswer) narrowed(narrow func(*Period)) LoadAnswer {
 	if l.selection == nil {
 		return LoadAnswer{}
 	}
 	s := *l.selection
 	narrow(&s.Period)
+	return LoadAnswer{selection: &s}
+}
+
+// counted fills in the results of the selected period.
+func (l LoadAnswer) counted() LoadAnswer {
+	s := l.selection
+	if s == nil {
+		return LoadAnswer{}
+	}
 	l = s.tally(s.load, s.Period)
-	l.selection = &s
+	l.selection = s
 	return l
+}
+
+// periodChains is the compiler pass that makes only the last call of a chain count searches. Otherwise,
+// load.a.from(1m).until(2m) would first count the whole rest of the run.
+type periodChains struct{}
+
+// selectors maps each method of a period to its variant that does not count.
+var selectors = map[string]any{"From": LoadAnswer.from, "Until": LoadAnswer.until, "During": LoadAnswer.during}
+
+// Visit implements [ast.Visitor].
+func (periodChains) Visit(node *ast.Node) {
+	next, isMember := (*node).(*ast.MemberNode)
+	if !isMember || selectors[fieldName(next)] == nil {
+		return
+	}
+	call, isCall := next.Node.(*ast.CallNode)
+	if !isCall || call.Type() != reflect.TypeFor[LoadAnswer]() {
+		return
+	}
+	if selector := selectors[fieldName(call.Callee)]; selector != nil {
+		receiver := call.Callee.(*ast.MemberNode).Node
+		patchWithCall(&next.Node, selector, append([]ast.Node{receiver}, call.Arguments...)...)
+	}
 }
 
 // periodMethods maps the lowercase names that users write, as in load.a.from(36s), to the Go

@@ -1,0 +1,96 @@
+package scenario_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// holdsForSevenOfHundred evaluates an expression for a load l, of whose 100 searches 7 were served. It also
+// returns the periods that were counted.
+func holdsForSevenOfHundred(t *testing.T, text string) (holds bool, counted []scenario.Period, err error) {
+	t.Helper()
+	f, err := scenario.Parse("test.yaml", []byte("load: {l: {burst: 100}}"))
+	require.NoError(t, err)
+	program, err := f.Compile(scenario.Expression(text), scenario.InRun)
+	if err != nil {
+		return false, nil, err
+	}
+	answer := scenario.LoadAnswer{Sent: 100, Served: 7, Throttled: 93, ThrottledShare: 0.93}
+	holds, err = program.Holds(f.Vars(scenario.InRun, scenario.Env{
+		Loads: map[string]scenario.LoadAnswer{"l": answer},
+		Period: func(_ string, p scenario.Period) scenario.LoadAnswer {
+			counted = append(counted, p)
+			return answer
+		},
+	}))
+	return holds, counted, err
+}
+
+func TestDecimalArithmeticIsExact(t *testing.T) {
+	texts := []string{
+		"load.l.served >= 7% * load.l.sent",
+		"load.l.served == load.l.sent * 0.07",
+		"load.l.served - 7% * load.l.sent >= 0",
+		"load.l.served == (100% - 93%) * load.l.sent",
+		"load.l.served == ceil(7% * load.l.sent)",
+		"load.l.served / 7% == load.l.sent",
+		"1 - load.l.throttled_share == 7%",
+		"let p = 7%; 7 <= p * load.l.sent <= 7",
+		"all([load.l], .served >= 7% * .sent)",
+		"7 >= 7% * sum([load.l.served, load.l.throttled])",
+		"7 >= 7% * max(load.l.sent, 1.5)",
+		"load.l.served < 7.0000001% * load.l.sent",
+		"1 / 3 * 3 == 1",
+		"2 * 1s + 1s == 3s",
+	}
+	for tenths := 1; tenths < 1000; tenths += 6 {
+		texts = append(texts, fmt.Sprintf("%d.%d%% * 1000 == %d", tenths/10, tenths%10, tenths))
+	}
+	for _, text := range texts {
+		holds, _, err := holdsForSevenOfHundred(t, text)
+		require.NoError(t, err, text)
+		require.True(t, holds, text)
+	}
+}
+
+func TestOnlyANumericCommentIsRejected(t *testing.T) {
+	for _, row := range []struct {
+		ending   string
+		rejected bool
+	}{
+		{"// 2", true},
+		{"//2.5", true},
+		{"// (1 + load.l.served)", true},
+		{"// 2 // 3", true},
+		{"// 2 // half", true},
+		{"// it's a start\n + 1 // 2\n", true},
+		{"// 2 per node", false},
+		{"// see https://example.org//2", false},
+		{"// load.l.sent > 2", false},
+		{"//", false},
+		{"/* // 2\n */", false},
+		{`and "a\"// 2" != ""`, false},
+	} {
+		t.Run(row.ending, func(t *testing.T) {
+			holds, _, err := holdsForSevenOfHundred(t, "load.l.throttled < load.l.sent "+row.ending)
+			if row.rejected {
+				require.ErrorContains(t, err, "// begins a comment")
+				return
+			}
+			require.NoError(t, err)
+			require.True(t, holds)
+		})
+	}
+}
+
+func TestChainOfPeriodsIsCountedOnce(t *testing.T) {
+	holds, counted, err := holdsForSevenOfHundred(t, "load.l.from(1s).until(5s).from(2s).served == 7")
+	require.NoError(t, err)
+	require.True(t, holds)
+	require.Equal(t, []scenario.Period{{From: 2 * time.Second, Until: 5 * time.Second}}, counted)
+}

@@ -1,0 +1,32 @@
+package scenario
+
+import (
+	"errors"
+	"reflect"
+	"regexp"
+	"strings"
+	"unicode/utf8"
+)
+
+// stringOrComment matches the parts of an expression that are no code.
+var stringOrComment = regexp.MustCompile(`"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|` + "`[^`]*`" + `|(?s:/\*.*?\*/)|//.*`)
+
+var errNumericComment = errors.New("// begins a comment, so the number after it would be ignored: " +
+	"divide with / or floor(a / b), or add a word to the comment")
+
+// checkComments rejects a comment that is only a numeric expression, as in "x < sent // 2", and returns its
+// column. Its author has most likely meant Python's integer division. Any other comment is allowed.
+func (n *names) checkComments(text string) (col int, err error) {
+	for _, at := range stringOrComment.FindAllStringIndex(text, -1) {
+		comment, isComment := strings.CutPrefix(text[at[0]:at[1]], "//")
+		if isComment && n.isNumeric(comment) {
+			return utf8.RuneCountInString(text[:at[0]]), errNumericComment
+		}
+	}
+	return 0, nil
+}
+
+func (n *names) isNumeric(text string) bool {
+	p, _, err := n.compileText(text, false)
+	return err == nil && (p.kind.Kind() == reflect.Int || p.kind.Kind() == reflect.Float64)
+}
