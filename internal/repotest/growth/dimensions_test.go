@@ -39,6 +39,7 @@ func dimensions() []dimension {
 		{name: "steps", size: 200, scenario: manySteps},
 		{name: "faults", size: 30, scenario: manyFaults},
 		{name: "duration", size: 30, scenario: manySeconds},
+		{name: "expectations on periods", size: 15, scenario: manyPeriods},
 	}
 }
 
@@ -124,4 +125,11 @@ steps: [%s]`, n+1, numbered(n, "{at: #s, pause: d1, for: 300ms}, {at: #500ms, li
 
 func manySeconds(n int) string {
 	return smallCluster + oneGroup + fmt.Sprintf("load: {l: {group: g, rate: 10/s, takes: 100ms, for: %ds}}", n)
+}
+
+func manyPeriods(n int) string {
+	expectations := numbered(n, "load.l.from(#s).until(#900ms).sent > 0, load.l.until(#s).latency.p99 > 0s")
+	return smallCluster + oneGroup + fmt.Sprintf(`
+load: {l: {group: g, rate: 50/s, takes: 10ms, for: %ds}}
+expect: [%s]`, n+1, expectations)
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/internal/outcome"
+	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // Log keeps each search of a load with the time at which it was first sent, so that any period
@@ -12,11 +13,20 @@ import (
 // nil Log keeps nothing.
 type Log struct {
 	mu     sync.Mutex
-	chunks []*[chunkSize]logged // which are never copied as the log grows
+	chunks []chunk // which are never copied as the log grows
 	length int
+	// took and tookAll are the buffers of [Log.Metrics]. A simulation collects no garbage while its clock
+	// stands still, as it does between the final expectations.
+	took, tookAll []time.Duration
 }
 
 const chunkSize = 256
+
+// A chunk has consecutive searches of the log, which is only roughly in the order of sending.
+type chunk struct {
+	searches            *[chunkSize]logged
+	firstSent, lastSent time.Duration
+}
 
 type logged struct {
 	sent, took time.Duration
@@ -24,7 +34,9 @@ type logged struct {
 	ending     uint32 // 0 while it is in flight; then its attempts, at least 1, above a byte with its outcome
 }
 
-func (l *Log) atLocked(index int) *logged { return &l.chunks[index/chunkSize][index%chunkSize] }
+func (l *Log) atLocked(index int) *logged {
+	return &l.chunks[index/chunkSize].searches[index%chunkSize]
+}
 
 // send adds the searches of a new request.
 func (l *Log) send(r *Request) {
@@ -35,8 +47,11 @@ func (l *Log) send(r *Request) {
 	defer l.mu.Unlock()
 	for r.logIndex = l.length; l.length < r.logIndex+r.Pending; l.length++ {
 		if l.length%chunkSize == 0 {
-			l.chunks = append(l.chunks, new([chunkSize]logged))
+			l.chunks = append(l.chunks, chunk{new([chunkSize]logged), r.sent, r.sent})
 		}
+		last := &l.chunks[len(l.chunks)-1]
+		last.firstSent = min(last.firstSent, r.sent)
+		last.lastSent = max(last.lastSent, r.sent)
 		l.atLocked(l.length).sent = r.sent
 	}
 }
@@ -51,28 +66,57 @@ func (l *Log) end(index int, s *Request) {
 	*l.atLocked(index) = logged{s.sent, s.Took, uint32(s.Retried429), uint32(s.Attempts)<<8 | uint32(s.Outcome)}
 }
 
+// countIn adds the search to a tally, whose lock the caller holds or does not need.
+func (s *logged) countIn(t *Tally) {
+	t.counts.By[outcome.InFlight]++
+	if s.ending != 0 {
+		t.addLocked(outcome.Outcome(s.ending), int(s.ending>>8), s.took)
+		t.addDetailsLocked(int(s.retried429), s.took)
+	}
+}
+
 // Count counts each search in the tally that place returns for the time at which it was sent,
-// unless that is nil. It leaves out those that are yet to be sent at time now; see [Runner.CountSent].
-// place must not use the log.
-func (l *Log) Count(now time.Duration, place func(sent time.Duration) *Tally) {
+// unless that is nil. place must not use the log.
+func (l *Log) Count(place func(sent time.Duration) *Tally) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for i := range l.length {
 		s := l.atLocked(i)
-		t := place(s.sent)
-		if t == nil || s.ending == 0 && s.sent >= now {
-			continue
-		}
-		t.Send()
-		if s.ending != 0 {
-			CountEnd(t, &Request{
-				Outcome:    outcome.Outcome(s.ending),
-				Attempts:   int(s.ending >> 8),
-				Retried429: int(s.retried429),
-				Took:       s.took,
-			})
+		if t := place(s.sent); t != nil {
+			t.mu.Lock()
+			s.countIn(t)
+			t.mu.Unlock()
 		}
 	}
+}
+
+// A Span is the time from From, inclusive, to Until, exclusive.
+type Span struct{ From, Until time.Duration }
+
+// Latencies selects the latencies to summarize, each of which costs a sort.
+type Latencies struct{ Served, All bool }
+
+// Metrics returns the metrics of the searches that were sent within the spans, which must not overlap. It
+// leaves out those that are yet to be sent at time now; see [Runner.CountSent].
+func (l *Log) Metrics(now time.Duration, spans []Span, want Latencies) scenario.LoadAnswer {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	t := &Tally{untimed: !want.Served, TimeAll: want.All, took: l.took[:0], tookAll: l.tookAll[:0]}
+	for _, span := range spans {
+		for i, c := range l.chunks {
+			if c.lastSent < span.From || c.firstSent >= span.Until {
+				continue
+			}
+			for _, s := range c.searches[:min(chunkSize, l.length-i*chunkSize)] {
+				wasSent := s.ending != 0 || s.sent < now
+				if wasSent && span.From <= s.sent && s.sent < span.Until {
+					s.countIn(t)
+				}
+			}
+		}
+	}
+	l.took, l.tookAll = t.took, t.tookAll
+	return t.Metrics()
 }
 
 // InFlight counts the searches that were sent before a time, and had not ended by then.

@@ -2,7 +2,10 @@ package load_test
 
 import (
 	"fmt"
+	"math/rand/v2"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -54,4 +57,21 @@ func TestTallyCountsAnEndWithoutSend(t *testing.T) {
 
 	pending.Send()
 	require.Equal(t, 1, load.Sum([]*load.Tally{&ended, &pending}).Counts().InFlight)
+}
+
+func TestRepeatedReadsDoNotChangeThePercentiles(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 0))
+	var tally load.Tally
+	var all []time.Duration
+	for range 200 {
+		for range 1 + random.IntN(10) {
+			took := time.Duration(random.IntN(500)) * time.Millisecond
+			tally.Add(outcome.Served, 1, took)
+			all = append(all, took)
+		}
+		slices.Sort(all)
+		got := tally.Metrics().Latency
+		require.Equal(t, all[(len(all)-1)/2], got.P50)
+		require.Equal(t, all[len(all)-1], got.Max)
+	}
 }

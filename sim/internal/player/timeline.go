@@ -61,7 +61,7 @@ func (p *Player) periods(all []change, end time.Duration) ([]result.Period, []re
 	byLoad := make([][]load.Tally, len(p.loads))
 	for i, l := range p.loads {
 		byLoad[i] = make([]load.Tally, len(starts))
-		l.Log.Count(forever, func(sent time.Duration) *load.Tally {
+		l.Log.Count(func(sent time.Duration) *load.Tally {
 			return &byLoad[i][sort.Search(len(starts), func(j int) bool { return starts[j] > sent })-1]
 		})
 	}
@@ -160,7 +160,7 @@ func (p *Player) fixedTimes(all []change) map[time.Duration]bool {
 func (p *Player) sentBefore(times []time.Duration) []int {
 	counts := make([]int, len(times)+1)
 	for _, l := range p.loads {
-		l.Log.Count(forever, func(sent time.Duration) *load.Tally {
+		l.Log.Count(func(sent time.Duration) *load.Tally {
 			counts[sort.Search(len(times), func(i int) bool { return times[i] > sent })]++
 			return nil
 		})
@@ -247,7 +247,7 @@ func seriesOf(log *load.Log, end time.Duration) *result.LoadSeries {
 	interval := seriesInterval(end)
 	series := &result.LoadSeries{Interval: interval.Seconds()}
 	tallies := make([]load.Tally, end/interval+1)
-	log.Count(forever, func(sent time.Duration) *load.Tally { return &tallies[min(sent, end)/interval] })
+	log.Count(func(sent time.Duration) *load.Tally { return &tallies[min(sent, end)/interval] })
 	for i := range tallies {
 		series.Points = append(series.Points, tallies[i].Searches())
 	}

@@ -1,0 +1,63 @@
+package player
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/wlmsim/wlmsim/sim/internal/load"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// latenciesReadBy returns the latencies that some of the expressions need.
+func latenciesReadBy(programs []*scenario.Program) load.Latencies {
+	return load.Latencies{Served: reads(programs, "latency"), All: reads(programs, "latency_all")}
+}
+
+// periodReader returns a [scenario.Env.Period] for the present moment. It serves expressions such as
+// load.web.from(10s) and load.web.during(outage). It counts each period once, although a report evaluates
+// the parts of an expression again.
+func (p *Player) periodReader(want load.Latencies) func(string, scenario.Period) scenario.LoadAnswer {
+	var counted sync.Map
+	return func(name string, period scenario.Period) scenario.LoadAnswer {
+		key := fmt.Sprint(name, period)
+		if metrics, ok := counted.Load(key); ok {
+			return metrics.(scenario.LoadAnswer)
+		}
+		spans := []load.Span{{From: period.From, Until: period.Until}}
+		for _, id := range period.During {
+			spans = intersection(spans, spansOf(p.changes.list(), id))
+		}
+		index := slices.IndexFunc(p.script.file.Load, func(l scenario.Load) bool { return l.Name == name })
+		metrics := p.loads[index].Log.Metrics(p.Now(), spans, want)
+		counted.Store(key, metrics)
+		return metrics
+	}
+}
+
+// spansOf returns the times in which the fault with the given step id was active. The list all has a
+// separate entry for each affected node and each repetition, so overlapping entries are merged.
+func spansOf(all []change, id string) (spans []load.Span) {
+	for _, c := range all {
+		switch last := len(spans) - 1; {
+		case c.id != id:
+		case last >= 0 && c.from <= spans[last].Until:
+			spans[last].Until = max(spans[last].Until, c.to)
+		default:
+			spans = append(spans, load.Span{From: c.from, Until: c.to})
+		}
+	}
+	return spans
+}
+
+// intersection returns the times that are in both lists.
+func intersection(a, b []load.Span) (both []load.Span) {
+	for _, x := range a {
+		for _, y := range b {
+			if s := (load.Span{From: max(x.From, y.From), Until: min(x.Until, y.Until)}); s.From < s.Until {
+				both = append(both, s)
+			}
+		}
+	}
+	return both
+}
