@@ -57,10 +57,12 @@ func (e *explorer) minimize() {
 		return
 	}
 	m.beginPhase()
+	m.tryPausesAlone()
+	m.beginPhase()
 	m.removeDeviations()
 	m.beginPhase()
 	m.trySingleDeviations(nil, byDefault.choicePoints)
-	if s := m.best.schedule; len(s) > 2 && s[0].instead.kind == fineKind {
+	if s := m.best.schedule; s.cost() > 2 && s[0].instead.kind == fineKind {
 		seeded := follow(s[:1])
 		if x := e.execute(seeded); x.failure != nil && m.accepts(x.failure) {
 			m.best = x.failure
@@ -105,8 +107,20 @@ func (e *explorer) traceFailure() {
 func (m *minimizer) trySingleDeviations(seed schedule, choicePoints []choicePoint) {
 	for _, f := range choicePoints {
 		for _, c := range f.choices[1:] {
-			m.try(append(slices.Clip(seed), deviation{f.at, c}))
+			m.try(append(slices.Clip(seed), deviation{at: f.at, instead: c}))
 		}
+	}
+}
+
+// tryPausesAlone tries each long pause of the failing schedule without the other deviations. Those often only lead
+// to the pause by a detour, and cannot be removed one by one.
+func (m *minimizer) tryPausesAlone() {
+	groups := m.best.schedule.byPosition()
+	for _, d := range m.best.schedule {
+		if group := groups[d.at]; group.isLongPause() {
+			m.try(group)
+		}
+		delete(groups, d.at)
 	}
 }
 
@@ -124,9 +138,10 @@ func (m *minimizer) removeDeviations() {
 	for n := 1; n < len(m.best.schedule); n *= 2 {
 		m.try(m.best.schedule[:n])
 	}
+	m.try(m.best.schedule) // Only its pauses can become simpler.
 	for size := (len(m.best.schedule) + 1) / 2; size > 0; {
 		before := len(m.best.schedule)
-		for end := before; end > 0; end = min(end-size, len(m.best.schedule)) {
+		for end := before; end > 0 && !m.isSpent(); end = min(end-size, len(m.best.schedule)) {
 			m.try(slices.Concat(m.best.schedule[:max(0, end-size)], m.best.schedule[end:]))
 		}
 		if len(m.best.schedule) == before {
@@ -135,18 +150,49 @@ func (m *minimizer) removeDeviations() {
 	}
 }
 
+// try runs a schedule, and keeps its failure if that is simpler than the best one so far.
 func (m *minimizer) try(s schedule) {
-	if len(s) >= len(m.best.schedule) || m.best.kind == dataRace ||
-		m.schedules >= maxMinimizeSchedules || m.steps >= maxMinimizeSteps || time.Since(m.began) >= maxMinimizeTime {
+	if x := m.attempt(s); x != nil && m.accepts(x.failure) {
+		m.keep(x.failure)
 		return
+	}
+	// Without the deviations that were removed, a pause may need another number of turns. But a longer pause can
+	// starve correct code, so only the same failure counts, and none that comes from the limit on steps.
+	for _, variant := range s.withOtherPauses() {
+		x := m.attempt(variant)
+		if x == nil {
+			continue
+		}
+		isSame := m.best.sameAs(x.failure) && x.countedSteps() < m.MaxSteps
+		if (isSame || x.failure.kind == dataRace) && m.accepts(x.failure) {
+			m.keep(x.failure)
+		}
+	}
+}
+
+// attempt runs a schedule if it is simpler than the best one and the budget allows it. It returns nil unless the
+// run has failed with a simpler schedule, or with a data race.
+func (m *minimizer) attempt(s schedule) *execution {
+	best := m.best.schedule.cost()
+	if s.cost() >= best || m.best.kind == dataRace || m.isSpent() {
+		return nil
 	}
 	x := m.execute(follow(s))
 	m.schedules++
 	m.steps += len(x.steps)
-	if x.failure != nil && m.accepts(x.failure) {
-		m.best = x.failure
-		m.watchdog.keep(result{failure: m.best, schedules: m.result.schedules, warnings: m.result.warnings})
+	if x.failure == nil || (x.failure.kind != dataRace && x.failure.schedule.cost() >= best) {
+		return nil
 	}
+	return x
+}
+
+func (m *minimizer) isSpent() bool {
+	return m.schedules >= maxMinimizeSchedules || m.steps >= maxMinimizeSteps || time.Since(m.began) >= maxMinimizeTime
+}
+
+func (m *minimizer) keep(f *failure) {
+	m.best = f
+	m.watchdog.keep(result{failure: f, schedules: m.result.schedules, warnings: m.result.warnings})
 }
 
 // accepts reports whether f, the failure of a simpler schedule, can replace the best failure so far. A

@@ -27,6 +27,8 @@ const (
 var (
 	theBody  = choice{kind: "body"}
 	theClock = choice{kind: "clock"}
+	// theNext stands for whichever choice follows the default one in round-robin order.
+	theNext = choice{kind: "next"}
 )
 
 func (c choice) isSeed() bool { return c.kind == seedKind || c.kind == fineKind }
@@ -51,6 +53,11 @@ type position struct {
 type deviation struct {
 	at      position
 	instead choice
+	// repeats is how many more times the deviation applies. A goroutine that pauses keeps its position, and is
+	// passed over whenever its turn comes. "g1#3:g2*50" has 49 repeats.
+	repeats int
+	// isNext is true if instead was the same as theNext when the deviation was recorded.
+	isNext bool
 }
 
 // schedule identifies an interleaving by listing where it deviates from the default round-robin order.
@@ -68,12 +75,16 @@ func (s schedule) String() string {
 		if d.instead.isSeed() {
 			words[i] = d.instead.String()
 		}
+		if d.repeats > 0 {
+			words[i] += fmt.Sprintf("*%d", d.repeats+1)
+		}
 	}
 	return strings.Join(words, " ")
 }
 
-var deviationSyntax = regexp.MustCompile(`^(body|clock|g)(\d{0,9})#(\d{1,9}):(body|clock|g|case)(\d{0,9})$|` +
-	`^(seed|fine)(\d{1,9})$`)
+var deviationSyntax = regexp.MustCompile(
+	`^(body|clock|g)(\d{0,9})#(\d{1,9}):(body|clock|g|case|next)(\d{0,9})(?:\*([1-9]\d{0,8}))?$|` +
+		`^(seed|fine)(\d{1,9})$`)
 
 // parseSchedule accepts what [schedule.String] returns. An empty text gives nil.
 func parseSchedule(text string) (s schedule, err error) {
@@ -90,9 +101,13 @@ func parseSchedule(text string) (s schedule, err error) {
 			return nil, fmt.Errorf("%q is not a deviation such as g1#3:g2; if the schedule belongs to another test, select that test with -run",
 				word)
 		}
-		d := deviation{position{choice{m[1], number(m[2])}, number(m[3])}, choice{m[4], number(m[5])}}
-		if m[6] != "" {
-			d.instead = choice{m[6], number(m[7])}
+		d := deviation{
+			at:      position{choice{m[1], number(m[2])}, number(m[3])},
+			instead: choice{m[4], number(m[5])},
+			repeats: max(0, number(m[6])-1),
+		}
+		if m[7] != "" {
+			d.instead = choice{m[7], number(m[8])}
 		}
 		s = append(s, d)
 	}

@@ -94,7 +94,7 @@ func (w *watchdog) watch(explore func() result) result {
 	stack := stackOf(w.last.goroutine)
 	text := fmt.Sprintf("a goroutine has not reached a preemption point for %d seconds. %s\n\n%s",
 		hangSeconds, causeOfHang(stack), stack)
-	return result{schedules: w.last.schedules, failure: &failure{kind: hang, text: text, schedule: w.last.taken}}
+	return result{schedules: w.last.schedules, failure: &failure{kind: hang, text: text, schedule: w.last.taken.compact()}}
 }
 
 // These patterns match the header of a stack trace whose goroutine waits for a channel or WaitGroup

@@ -1,0 +1,94 @@
+package interleave
+
+import "slices"
+
+// The default order is fair, so a goroutine that pauses costs one deviation each time that its turn comes. All of
+// those have the same position. This file treats them as one.
+
+// longPause is the number of lost turns from which a pause is written as one deviation with a count.
+const longPause = fewDeviations + 1
+
+// compact returns an equivalent of a recorded schedule, in which each long pause is one deviation. Pauses may
+// overlap, because only the order of the deviations at one position matters to a replay.
+func (s schedule) compact() (compacted schedule) {
+	remaining := s.byPosition()
+	covered := map[position]int{}
+	for _, d := range s {
+		if covered[d.at] > 0 {
+			covered[d.at]--
+			continue
+		}
+		merged := mergeLeading(remaining[d.at])
+		compacted = append(compacted, merged)
+		covered[d.at] = merged.repeats
+		remaining[d.at] = remaining[d.at][merged.repeats+1:]
+	}
+	return compacted
+}
+
+func (s schedule) byPosition() map[position]schedule {
+	groups := map[position]schedule{}
+	for _, d := range s {
+		groups[d.at] = append(groups[d.at], d)
+	}
+	return groups
+}
+
+// mergeLeading returns one deviation that stands for as many as possible of the first deviations at a position.
+func mergeLeading(s schedule) deviation {
+	merged := s[0]
+	same, next := 0, 0
+	for same < len(s) && s[same].instead == merged.instead {
+		same++
+	}
+	for next < len(s) && s[next].isNext {
+		next++
+	}
+	if max(same, next) < longPause {
+		return merged
+	}
+	if next > same {
+		merged.instead = theNext
+	}
+	merged.repeats = max(same, next) - 1
+	return merged
+}
+
+// cost measures how hard a schedule is to follow. A long pause counts as two deviations.
+func (s schedule) cost() int {
+	cost := len(s)
+	for _, d := range s {
+		cost += min(d.repeats, 1)
+	}
+	return cost
+}
+
+// isLongPause reports whether the deviations at one position add up to a long pause.
+func (s schedule) isLongPause() bool {
+	return len(s) >= longPause || slices.ContainsFunc(s, func(d deviation) bool { return d.repeats > 0 })
+}
+
+// withOtherPauses returns variants of a schedule with long pauses: one in which they last a single turn, and two in
+// which they last as long as a random schedule could make them.
+func (s schedule) withOtherPauses() []schedule {
+	groups := s.byPosition()
+	var short, long, longForAny schedule
+	replaced := map[position]bool{}
+	for _, d := range s {
+		group := groups[d.at]
+		switch {
+		case !group.isLongPause():
+			short, long, longForAny = append(short, d), append(long, d), append(longForAny, d)
+		case !replaced[d.at]:
+			replaced[d.at] = true
+			longest := slices.MaxFunc(group, func(a, b deviation) int { return a.repeats - b.repeats })
+			short = append(short, deviation{at: d.at, instead: d.instead})
+			long = append(long, deviation{at: d.at, instead: longest.instead, repeats: maxSampledChoicePoints})
+			longForAny = append(longForAny, deviation{at: d.at, instead: theNext, repeats: maxSampledChoicePoints})
+		}
+	}
+	if len(replaced) == 0 {
+		return nil
+	}
+	return []schedule{short, long, longForAny}
+}
