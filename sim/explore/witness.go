@@ -1,7 +1,6 @@
 package explore
 
 import (
-	"math/rand/v2"
 	"slices"
 
 	"github.com/wlmsim/wlmsim/sim/check"
@@ -34,7 +33,9 @@ func (ex *explorer) sampleWitnesses() error {
 		// use random priorities, which can delay one thread for long. The two methods find
 		// different races.
 		for i := range choosers {
-			choosers[i] = &sampler{random: rand.New(rand.NewPCG(ex.file.Seed, uint64(ex.sampled+i))), uniform: i%2 == 0}
+			d := ex.newSampler(ex.sampled + i)
+			d.uniform = i%2 == 0
+			choosers[i] = d
 		}
 		ex.sampled += batchSize
 		for _, x := range ex.execute(choosers, false) {

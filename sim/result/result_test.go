@@ -11,20 +11,31 @@ import (
 
 func TestOrdersSaysWhatWasExecuted(t *testing.T) {
 	none, one, two := 0, 1, 2
-	for want, e := range map[string]*result.Exploration{
-		"":                     nil,
-		"all 4,092 schedules":  {Schedules: 4092, Complete: true},
-		"the only schedule":    {Schedules: 1, Complete: true},
-		"no schedule executed": {},
-		"1 schedule":           {Schedules: 1},
-		"stopped after 500 schedules; preemption bound not covered":                {Schedules: 500},
-		"all 1,890 schedules with up to 2 preemptions; higher bounds not explored": {Schedules: 1890, Complete: true, Preemptions: &two},
-		"all 12 schedules with up to 1 preemption; higher bounds not explored":     {Schedules: 12, Complete: true, Preemptions: &one},
-		"all 2 schedules without preemptions; higher bounds not explored":          {Schedules: 2, Complete: true, Preemptions: &none},
-		"stopped after 1,000,000 schedules; preemption bound not covered":          {Schedules: 1_000_000, Preemptions: &two},
-		"100 schedules sampled from seed 7":                                        {Schedules: 100, Drawn: true},
-	} {
-		require.Equal(t, want, (&result.Result{Seed: 7, Exploration: e}).Orders())
+	const (
+		noStall = "; timeouts not explored (see explore.stall)"
+		bounded = "; higher bounds not explored" + noStall
+		stopped = "; preemption bound not covered" + noStall
+	)
+	type e = result.Exploration
+	rows := []struct {
+		exploration *e
+		want        string
+	}{
+		{nil, ""},
+		{&e{}, "no schedule executed"},
+		{&e{Schedules: 1}, "1 schedule"},
+		{&e{Schedules: 4092, Complete: true}, "all 4,092 schedules" + noStall},
+		{&e{Schedules: 4092, Complete: true, Stall: "2s"}, "all 4,092 schedules; one stall of up to 2s"},
+		{&e{Schedules: 1, Complete: true}, "the only schedule without a stall" + noStall},
+		{&e{Schedules: 500}, "stopped after 500 schedules" + stopped},
+		{&e{Schedules: 1890, Complete: true, Preemptions: &two}, "all 1,890 schedules with up to 2 preemptions" + bounded},
+		{&e{Schedules: 12, Complete: true, Preemptions: &one}, "all 12 schedules with up to 1 preemption" + bounded},
+		{&e{Schedules: 2, Complete: true, Preemptions: &none}, "all 2 schedules without preemptions" + bounded},
+		{&e{Schedules: 1_000_000, Preemptions: &two}, "stopped after 1,000,000 schedules" + stopped},
+		{&e{Schedules: 100, Drawn: true}, "100 schedules sampled from seed 7" + noStall},
+	}
+	for _, row := range rows {
+		require.Equal(t, row.want, (&result.Result{Seed: 7, Exploration: row.exploration}).Orders())
 	}
 }
 

@@ -1,0 +1,80 @@
+package explore
+
+import "math/rand/v2"
+
+// sampler chooses a random schedule. It gives each ready thread a random priority, and runs the
+// thread with the highest priority.
+//
+// A thread keeps its priority until it has run. A thread with a low priority can therefore be
+// delayed for a long time, which many races need. The algorithm is from Yuan, Yang and Gu,
+// "Partial Order Aware Concurrency Sampling", 2018.
+type sampler struct {
+	random *rand.Rand
+	// The field uniform makes all ready threads equally likely at every choice, by discarding
+	// the earlier priorities. The threads then advance at about the same pace, which some races
+	// need.
+	uniform bool
+	// priority holds the random priority of each thread. A priority is 0 until the thread is
+	// ready to run, and is reset to 0 when the thread runs.
+	priority [maxThreads]float64
+	// stallThread is that of the [program]. stallStep is the index of the step at which it runs,
+	// or -1 if the schedule has no stall.
+	stallThread, stallStep int
+}
+
+// unstalledEvery is how often a sampled schedule leaves out the stall: one in this many does.
+const unstalledEvery = 5
+
+// newSampler returns the sampler of the nth random schedule.
+//
+// The stall gets no priority. It is ready from the start, so it would mostly be used up in the
+// first steps, before any timer is set. Its step is instead drawn uniformly from those at which
+// earlier schedules could have stalled.
+func (ex *explorer) newSampler(n int) *sampler {
+	d := &sampler{random: rand.New(rand.NewPCG(ex.file.Seed, uint64(n))), stallThread: ex.stallThread, stallStep: -1}
+	if ex.stallWindow > 0 && n%unstalledEvery != 0 {
+		d.stallStep = d.random.IntN(ex.stallWindow)
+	}
+	return d
+}
+
+// widenStallWindow extends ex.stallWindow to the last step at which an execution could have stalled.
+func (ex *explorer) widenStallWindow(choices []choicePoint) {
+	if ex.stallThread == noThread {
+		return
+	}
+	for step, c := range choices {
+		if c.ready&(1<<ex.stallThread) != 0 {
+			ex.stallWindow = max(ex.stallWindow, step+1)
+		}
+	}
+}
+
+// choose implements [chooser]. It runs the ready thread with the highest priority.
+func (d *sampler) choose(step int, ready uint64, _ int) (move, error) {
+	if d.stallThread != noThread && ready&(1<<d.stallThread) != 0 {
+		if step == d.stallStep {
+			return move{thread: uint8(d.stallThread)}, nil
+		}
+		ready &^= 1 << d.stallThread
+	}
+	if d.uniform {
+		clear(d.priority[:])
+	}
+	best := lowestThread(ready)
+	for ; ready != 0; ready &= ready - 1 {
+		thread := lowestThread(ready)
+		if d.priority[thread] == 0 {
+			d.priority[thread] = 1 - d.random.Float64()
+		}
+		if d.priority[thread] > d.priority[best] {
+			best = thread
+		}
+	}
+	d.priority[best] = 0
+	return move{thread: uint8(best)}, nil
+}
+
+// missed implements [chooser]. It is never called, because a sampler never asks to interrupt a
+// thread before a lock or atomic operation.
+func (*sampler) missed(int, *operation) error { return nil }
