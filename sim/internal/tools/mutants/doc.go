@@ -7,7 +7,9 @@
 //	caught by: run scenarios/throttle/failure-returns-the-permit.yaml
 //
 // The check is `run FILE`, `explore FILE` or `fuzz --seeds A..B` of wlmsim,
-// `test PACKAGE -run TEST` of go, or "nothing yet, " and the reason.
+// `test PACKAGE -run TEST` of go, `interleave PACKAGE -run TEST`, or "nothing yet, " and the reason.
+// An interleave check runs a test as that stage of make check-patch does: with the tag exact, and
+// with the patched files as its focus.
 //
 //	go run ./sim/internal/tools/mutants                    # every check on every mutant
 //	go run ./sim/internal/tools/mutants a-second-release   # every check on one mutant

@@ -67,9 +67,9 @@ func newLab(ctx context.Context, root, dir string, mutants []mutant) (*lab, erro
 // if it noticed nothing.
 func (l *lab) check(ctx context.Context, m *mutant) (found string, err error) {
 	what, arguments, _ := strings.Cut(m.noticedBy, " ")
-	if what == "test" {
+	if what == "test" || what == "interleave" {
 		pkg, flags, _ := strings.Cut(arguments, " ")
-		return l.test(ctx, m, pkg, strings.Fields(flags)...)
+		return l.test(ctx, m, testTarget{pkg: pkg, interleaved: what == "interleave"}, strings.Fields(flags)...)
 	}
 	if seeds, fuzzed := strings.CutPrefix(m.noticedBy, "fuzz --seeds "); fuzzed {
 		return l.fuzz(ctx, m, seeds)
@@ -132,7 +132,7 @@ func (l *lab) checkAll(ctx context.Context, m *mutant) (found findings, err erro
 		}
 	}
 	for _, pkg := range m.packages() {
-		found[3], err = l.test(ctx, m, pkg)
+		found[3], err = l.test(ctx, m, testTarget{pkg: pkg})
 		if err != nil || found[3] != "" {
 			break
 		}
