@@ -15,11 +15,19 @@ type Clock struct{ origin atomic.Pointer[time.Duration] }
 // Start makes a time of the history time 0 of the file.
 func (c *Clock) Start(origin time.Duration) { c.origin.Store(&origin) }
 
-// Format returns a time of the history as a time of the file, or "start-up" if it is before time 0.
-func (c *Clock) Format(at time.Duration) string {
+// Convert returns a time of the history as a time of the file. It returns false if that is before time 0.
+func (c *Clock) Convert(at time.Duration) (time.Duration, bool) {
 	origin := c.origin.Load()
 	if origin == nil || at < *origin {
-		return "start-up"
+		return 0, false
 	}
-	return Format(at - *origin)
+	return at - *origin, true
+}
+
+// Format returns a time of the history as a time of the file, or "start-up" if it is before time 0.
+func (c *Clock) Format(at time.Duration) string {
+	if converted, ok := c.Convert(at); ok {
+		return Format(converted)
+	}
+	return "start-up"
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -87,6 +88,7 @@ func (f *fieldTables) fieldKinds(tag, structName string) map[string]string {
 var plainKinds = map[string]string{
 	"bool": "boolean", "string": "string", "int": "integer", "int32": "integer", "int64": "integer", "uint64": "integer", "float64": "number",
 	"cluster.Attribute": "string", "time.Duration": "duration", "Observed": "object", "result.Observed": "object", "json.RawMessage": "object",
+	"check.Time": "number", "check.List": "string[]",
 }
 
 // kindOf names a type as JSON does, and records the structs that it refers to.
@@ -104,7 +106,7 @@ func (f *fieldTables) kindOf(pkg string, typ ast.Expr) string {
 	case *ast.MapType:
 		return "map of " + f.kindOf(pkg, typ.Value)
 	}
-	if kind, ok := plainKinds[name]; ok {
+	if kind := cmp.Or(plainKinds[name], plainKinds[pkg+"."+name]); kind != "" {
 		return kind
 	}
 	if !strings.Contains(name, ".") {

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -45,12 +44,15 @@ func Beside(w io.Writer, simulated, real *result.Result, o Options) error {
 	return b.Flush()
 }
 
-// subject matches the "NAME is " parts of a text such as "a is 1, b is 2". Removing them leaves "1,
-// 2", which is enough in a table row that already shows the expectation.
-var subject = regexp.MustCompile(`(^|, )[^,"]*? is `)
-
-// foundValue returns the values that an expectation found, without their names.
-func foundValue(c *result.Check) string { return subject.ReplaceAllString(clean(c.Found), "$1") }
+// foundValue returns the values that an expectation found, without their names. That is enough in a
+// table row that already shows the expectation.
+func foundValue(c *result.Check) string {
+	values := c.Values
+	if c.Kind == "" { // A program that was written for an earlier release has built this check.
+		values = recoverOperands(c.Found)
+	}
+	return clean(cmp.Or(strings.Join(values.Items(), ", "), c.Found))
+}
 
 // found returns a table cell for the check in r that has the same name and line as like. The cell
 // shows the values that the check found, followed by its verdict if it did not pass.

@@ -33,9 +33,12 @@ func (w *world) executeWatched(r *result.Result) error {
 		return errors.Join(runErr, err)
 	}
 	w.endHistory(r)
-	if pending := w.record.pendingRequests(); len(pending) > 0 {
+	pending := w.record.pendingRequests()
+	if len(pending) > 0 {
 		blocked.Cause += "; requests without a response: " + w.listRequests(pending)
 	}
-	r.Add(result.Check{Result: blocked.Check(), Goroutines: blocked.Goroutines})
+	failure := blocked.Check()
+	failure.At = w.firstSent(pending)
+	r.Add(result.Check{Result: failure, Goroutines: blocked.Goroutines})
 	return nil
 }

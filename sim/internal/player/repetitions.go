@@ -44,10 +44,10 @@ func (f failures) describe(total int, what string) string {
 type evaluations struct {
 	total  int
 	failed failures
-	worst  check.Result // Of several failures, this is the earliest.
+	worst  evaluation // Of several failures, this is the earliest.
 }
 
-func (e *evaluations) add(start time.Duration, c check.Result) {
+func (e *evaluations) add(start time.Duration, c evaluation) {
 	if e.total == 0 || check.Worse(c.Verdict, e.worst.Verdict) {
 		e.worst = c
 	}
@@ -58,7 +58,7 @@ func (e *evaluations) add(start time.Duration, c check.Result) {
 }
 
 func (e *evaluations) result() check.Result {
-	c := e.worst
+	c := e.worst.Result
 	if e.total > 1 && e.failed.count > 0 {
 		c.Message += "; " + e.failed.describe(e.total, "repetitions failed")
 	}
@@ -100,9 +100,10 @@ func (r *repetitions) add(sent time.Duration, answer any) {
 	}
 }
 
-// reports says whether the expectation's message already has the status, count and time of some failures.
-func (e *evaluations) reports(status int, f failures) bool {
-	return e.failed == f && strings.Contains(e.worst.Message, fmt.Sprintf("status is %d", status))
+// reports says whether the expectation already accounts for some failures: it failed on the status, as
+// often as they occurred, and first in the same repetition.
+func (e *evaluations) reports(f failures) bool {
+	return e.failed == f && reads(e.worst.unmet, "status")
 }
 
 // describeFailures lists the failed repetitions by status. It returns "" if there are none, or if one of the
@@ -112,7 +113,7 @@ func (r *repetitions) describeFailures(expectations []evaluations) string {
 	defer r.mu.Unlock()
 	var texts []string
 	for _, status := range slices.Sorted(maps.Keys(r.byStatus)) {
-		reports := func(e evaluations) bool { return e.reports(status, r.byStatus[status]) }
+		reports := func(e evaluations) bool { return e.reports(r.byStatus[status]) }
 		if len(r.byStatus) == 1 && slices.ContainsFunc(expectations, reports) {
 			return ""
 		}

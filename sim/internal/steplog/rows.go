@@ -3,7 +3,6 @@ package steplog
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -144,13 +143,6 @@ func (s *step) describeFault(summary Summary) string {
 	return text
 }
 
-// A check that belongs to no step can still point to one: an invariant's message has the time of the
-// violation, and that of a final expectation has the responses that it has read, as in "first.status".
-var (
-	mentionedTime     = regexp.MustCompile(`\bat (\d[\d.hm]*s)\b`)
-	mentionedResponse = regexp.MustCompile(`(?:^|[^.\w])(\w+)\.[a-z]`)
-)
-
 // firstFailure returns the index of the earliest row that has to do with a check that did not pass. If
 // there is none, it is that of the first unsuccessful request, or else -1.
 func firstFailure(rows []row, checks []result.Check) int {
@@ -160,13 +152,14 @@ func firstFailure(rows []row, checks []result.Check) int {
 		if check.Worst(c.Verdict) == check.Passed {
 			continue
 		}
-		when := mentionedTime.FindStringSubmatch(c.Message)
-		if when == nil {
-			for _, match := range mentionedResponse.FindAllStringSubmatch(c.Message, -1) {
-				ids[match[1]] = true
+		// The expectation of a step has marked its own row. Other checks can point to one: a final
+		// expectation by the responses that it read, and an invariant by the time of its violation.
+		if !c.At.Valid {
+			for _, id := range c.Responses.Items() {
+				ids[id] = true
 			}
-		} else if at, err := time.ParseDuration(when[1]); err == nil && !c.FromScenario() {
-			violations = append(violations, at)
+		} else if !c.FromScenario() {
+			violations = append(violations, c.At.Elapsed)
 		}
 	}
 	for i, r := range rows {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/wlmsim/wlmsim/internal/filetime"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/internal/steplog"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -32,7 +31,7 @@ func TestFailedInvariantMarksTheLastRowBeforeIt(t *testing.T) {
 		t.Run(c.at.String(), func(t *testing.T) {
 			var failed result.Check
 			failed.Name, failed.Verdict = "rejection_justified", check.Failed
-			failed.Message = "m1 throttled a at " + filetime.Format(c.at)
+			failed.At = check.Time{Elapsed: c.at, Valid: true}
 			rows := log.Rows(steplog.Ending{Checks: []result.Check{failed}, Names: strings.NewReplacer()})
 			require.Equal(t, c.row, slices.IndexFunc(rows, func(r result.StepRow) bool { return r.FirstFailure }))
 		})

@@ -1,0 +1,67 @@
+package check
+
+import "strings"
+
+// Result is the result of one check. Results can be compared with ==, also after a round trip through JSON.
+type Result struct {
+	Name    string  `json:"name"`
+	Verdict Verdict `json:"verdict"`
+	// Message explains the verdict to people, and may be reworded: code reads the other fields. It is
+	// empty if the check passed.
+	Message string `json:"message"`
+	// Line is the line of the scenario file that asks for the check. It is 0 for an invariant, and
+	// for a check that the flag --set added.
+	Line int `json:"line"`
+	// Found is the value that an expectation of the scenario evaluated to, or a text such as "a is
+	// 1, b is 2" if it compares several values. It is empty for an invariant.
+	Found string `json:"found,omitempty"`
+	// Idle is true if the verdict is [NotChecked] only because the run had nothing that the
+	// invariant applies to, such as a throttled search.
+	Idle bool `json:"idle,omitempty"`
+
+	// Kind is empty for an invariant, and for a step that could not be carried out.
+	Kind Kind `json:"kind,omitempty"`
+	// Summary says how an invariant was violated. It is the same for every occurrence of one bug.
+	Summary string `json:"summary,omitempty"`
+	// At is the time of the violation that Message describes first, or the start of the step whose
+	// expectation did not pass. A [Set] gives it as the history stores it, and the result of a run counts
+	// it from time 0 of the file. The result of an exploration has the number of a step instead.
+	At Time `json:"at,omitzero"`
+	// Responses has the IDs of the responses that an expectation read in the parts that kept it from passing.
+	Responses List `json:"responses,omitzero"`
+	// Values has the values in Found without their names, if there are several.
+	Values List `json:"values,omitzero"`
+	// KnownBugs has the [KnownBug.Why] of each bug that caused an [ExpectedFailure], in the order in which
+	// they first showed. It is empty if only the scenario expects the failure, with "breaks" or "fails".
+	KnownBugs List `json:"known_bugs,omitzero"`
+}
+
+// Kind is the key with which a scenario asks for a check.
+type Kind string
+
+// These are the kinds of checks. The name of such a check is its kind, a space, and what it checks.
+const (
+	Expect    Kind = "expect"
+	Never     Kind = "never"
+	Sometimes Kind = "sometimes"
+	Fails     Kind = "fails"
+	Breaks    Kind = "breaks"
+)
+
+// EffectiveKind returns r.Kind. For a result that was built without that field, it returns the kind
+// with which the name begins, or "" if there is none.
+func (r Result) EffectiveKind() Kind {
+	if r.Kind != "" {
+		return r.Kind
+	}
+	word, _, _ := strings.Cut(r.Name, " ")
+	switch Kind(word) {
+	case Expect, Never, Sometimes, Fails, Breaks:
+		return Kind(word)
+	}
+	return ""
+}
+
+// FromScenario reports whether the user asked for this check, in the scenario file or with the flag
+// --set. It is false for the invariants, which every run checks.
+func (r Result) FromScenario() bool { return r.Line > 0 || r.EffectiveKind() != "" }

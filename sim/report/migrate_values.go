@@ -1,0 +1,81 @@
+package report
+
+import (
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// Releases up to 0.5 stored the values of a check only inside its texts. These patterns match the
+// wording of those releases, and must not follow changes to the current one.
+var (
+	oldSummary     = regexp.MustCompile(`^(?:` + oldExpectedFailure + `)?(?:remote cluster \w+: )?([^:\n]*)`)
+	oldKnownBug    = regexp.MustCompile(`(?m); known bug: (.+)$`)
+	oldLateStep    = regexp.MustCompile(`\bat ([\d.]+µs)`) // From 1,000 on, a step was written as a time.
+	oldOperandName = regexp.MustCompile(`(?:^|, )[^,"]*? is `)
+	oldStepTime    = regexp.MustCompile(
+		`^expectation (?:failed|cannot be evaluated|cannot be evaluated: .*|failed: .* repetitions failed,(?: the first)?)` +
+			` at (\d[\d.hm]*s)\b`)
+)
+
+// recoverValues gives the checks of an earlier release the values that reports and pages read. It
+// leaves current results as they are.
+//
+// Two values stay absent: the responses that an expectation read, and the time of an invariant's
+// violation, whose clock differs between releases. Only the run itself needs them, to mark a step's row.
+func recoverValues(r *result.Result) {
+	// A result that a program has built may lack the values too, but must read back as it was written.
+	// One that wlmsim has stored has a summary, or is in version 1 of the format and has just got one.
+	if r.Summary == "" {
+		return
+	}
+	for i := range r.Checks {
+		c := &r.Checks[i]
+		if c.Kind != "" || c.Summary != "" {
+			continue
+		}
+		named := func(m scenario.Meaning) bool { return string(m.Invariant) == c.Name }
+		violated := c.Verdict == check.Failed || c.Verdict == check.ExpectedFailure
+		// A step that could not be carried out has its bare key as its name, which can be "expect".
+		if kind := c.EffectiveKind(); kind != "" && c.Name != string(kind) {
+			c.Kind, c.Values, c.At = kind, recoverOperands(c.Found), oldTime(oldStepTime, c.Message)
+		} else if violated && slices.ContainsFunc(scenario.Invariants(), named) {
+			recoverViolation(c)
+		}
+	}
+}
+
+// recoverOperands returns the values in a text such as "a is 1, b is 2".
+func recoverOperands(found string) check.List {
+	parts := oldOperandName.Split(found, -1)
+	if parts[0] != "" {
+		return check.List{}
+	}
+	return check.ListOf(parts[1:]...)
+}
+
+func recoverViolation(c *result.Check) {
+	c.Summary = oldSummary.FindStringSubmatch(c.Message)[1] // The pattern matches every text.
+	var bugs []string
+	for _, match := range oldKnownBug.FindAllStringSubmatch(c.Message, -1) {
+		bugs = append(bugs, match[1])
+	}
+	c.KnownBugs = check.ListOf(bugs...)
+	if c.Schedule != "" && c.Step == 0 {
+		c.Step = int(oldTime(oldLateStep, c.Message).Elapsed)
+	}
+}
+
+// oldTime returns the time that a pattern captures in a message, if any.
+func oldTime(pattern *regexp.Regexp, message string) check.Time {
+	match := pattern.FindStringSubmatch(message)
+	if match == nil {
+		return check.Time{}
+	}
+	elapsed, err := time.ParseDuration(match[1])
+	return check.Time{Elapsed: elapsed, Valid: err == nil}
+}

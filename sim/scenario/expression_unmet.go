@@ -1,0 +1,44 @@
+package scenario
+
+import (
+	"slices"
+
+	"github.com/expr-lang/expr/ast"
+	"github.com/expr-lang/expr/parser"
+)
+
+// Responses returns the IDs of the steps whose responses the expression reads.
+func (p *Program) Responses() []string { return slices.Clone(p.inspection.responses) }
+
+// Unmet returns the conditions that keep a boolean expression from evaluating to wanted. For
+// "a == 200 and b == 200", that can be either comparison or both. If the expression cannot be
+// evaluated, it returns the conditions that cannot.
+func (p *Program) Unmet(vars map[string]any, wanted bool) (conditions []*Program) {
+	tree, err := parser.Parse(disguised(string(p.text)))
+	if err != nil {
+		return nil
+	}
+	_, wholeKnown := p.valueOf(tree.Node, vars)
+	var walk func(n ast.Node, want bool)
+	walk = func(n ast.Node, want bool) {
+		if v, known := p.valueOf(n, vars); known != wholeKnown || v == want {
+			return
+		}
+		switch n := n.(type) {
+		case *ast.UnaryNode: // The only unary operator on booleans is negation.
+			walk(n.Node, !want)
+			return
+		case *ast.BinaryNode:
+			if slices.Contains([]string{"and", "&&", "or", "||"}, n.Operator) {
+				walk(n.Left, want)
+				walk(n.Right, want)
+				return
+			}
+		}
+		if condition, ok := p.part(n); ok {
+			conditions = append(conditions, condition)
+		}
+	}
+	walk(tree.Node, wanted)
+	return conditions
+}
