@@ -2,8 +2,8 @@ package world
 
 import (
 	"context"
-	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
@@ -15,37 +15,36 @@ import (
 // the appliers lag behind. It is safe for concurrent use.
 type commitLog struct {
 	mu     sync.Mutex
-	newest *cluster.State // nil until the first commit
-	// undecided counts the writes of steps that are in flight, or have returned with an unknown outcome.
-	undecided int
-	// unclaimed has the commits that may be those of such writes, oldest first.
-	unclaimed []commit
+	newest *commit // nil until the first commit
 }
 
-// A commit is the change from one cluster state to the next.
-type commit struct{ before, after *cluster.State }
+// A commit is one version of the cluster state. It links only forward, so the log keeps no more than the
+// commits since the oldest write whose outcome is still open.
+type commit struct {
+	state   *cluster.State
+	next    *commit     // readable without the lock once a later commit is the newest
+	claimed atomic.Bool // It is known which step's write has produced it.
+}
 
 // sawCommit is the node's [node.Config.OnCommit].
 func (inc *incarnation) sawCommit(state *cluster.State) {
 	l := &inc.m.cluster.commits
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	before := l.newest
-	if before == nil {
-		before = cluster.Empty()
+	previous := l.newest
+	if previous == nil {
+		previous = &commit{state: cluster.Empty()}
 	}
-	if state.Version() <= before.Version() {
+	if state.Version() <= previous.state.Version() {
 		return
 	}
-	l.newest = state
-	if l.undecided > 0 {
-		l.unclaimed = append(l.unclaimed, commit{before, state})
-	}
-	inc.m.w.player.IDs.Committed(before, state)
+	l.newest = &commit{state: state}
+	previous.next = l.newest
+	inc.m.w.player.IDs.Committed(previous.state, state)
 }
 
-// state returns the newest committed state, or nil if no node reports its commits.
-func (l *commitLog) state() *cluster.State {
+// latest returns the newest commit, or nil if no node reports its commits.
+func (l *commitLog) latest() *commit {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.newest
@@ -54,46 +53,45 @@ func (l *commitLog) state() *cluster.State {
 // watch fills in the [player.Receipt] of a command that is about to be proposed, if it has one. The caller
 // passes the outcome to done.
 func (l *commitLog) watch(ctx context.Context, c cluster.Command) (done func(*rest.Result, error)) {
-	receipt := player.ReceiptOf(ctx)
-	if receipt == nil || l.state() == nil {
-		return func(*rest.Result, error) {}
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.undecided++
-	proposedAt := l.newest.Version()
+	receipt, start := player.ReceiptOf(ctx), l.latest()
 	return func(result *rest.Result, err error) {
-		if outcomeUnknown(err) {
-			receipt.Version = sync.OnceValue(func() uint64 { return l.claim(c, proposedAt) })
-			return
-		}
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		if err == nil {
-			version := result.Version
+		switch {
+		case receipt == nil || start == nil:
+		case err == nil:
+			version := l.claim(start, func(_, after *cluster.State) bool { return after.Version() == result.Version })
 			receipt.Version = func() uint64 { return version }
-			l.unclaimed = slices.DeleteFunc(l.unclaimed, func(one commit) bool { return one.after.Version() == version })
-		}
-		l.undecided--
-		if l.undecided == 0 {
-			l.unclaimed = nil
+		case outcomeUnknown(err):
+			reproduces := func(before, after *cluster.State) bool {
+				next, err := cluster.Apply(before, c)
+				return err == nil && digest.Of(next) == digest.Of(after)
+			}
+			receipt.Version = sync.OnceValue(func() uint64 { return l.claim(start, reproduces) })
+		default:
+			receipt.InvalidIn = l.rejecting(start, c, cluster.KindOf(err))
 		}
 	}
 }
 
-// claim returns the version that a command with an unknown outcome has produced, or 0. That is the first
-// unclaimed commit since its proposal that the command reproduces.
-func (l *commitLog) claim(c cluster.Command, proposedAt uint64) uint64 {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for i, one := range l.unclaimed {
-		if one.after.Version() <= proposedAt {
-			continue
-		}
-		if next, err := cluster.Apply(one.before, c); err == nil && digest.Of(next) == digest.Of(one.after) {
-			l.unclaimed = slices.Delete(l.unclaimed, i, i+1)
-			return one.after.Version()
+// claim claims the first unclaimed commit after start that matches, and returns its version, or 0.
+func (l *commitLog) claim(start *commit, matches func(before, after *cluster.State) bool) uint64 {
+	for before, end := start, l.latest(); before != end; before = before.next {
+		after := before.next
+		if !after.claimed.Load() && matches(before.state, after.state) {
+			after.claimed.Store(true)
+			return after.state.Version()
 		}
 	}
 	return 0
+}
+
+// rejecting returns the versions since start in which a command gets an error of a kind.
+func (l *commitLog) rejecting(start *commit, c cluster.Command, kind cluster.Kind) (versions []uint64) {
+	for one, end := start, l.latest(); ; one = one.next {
+		if _, err := cluster.Apply(one.state, c); err != nil && cluster.KindOf(err) == kind {
+			versions = append(versions, one.state.Version())
+		}
+		if one == end {
+			return versions
+		}
+	}
 }

@@ -116,7 +116,7 @@ func (s *sequence) addSteps(vias []string) {
 				s.line("  - {at: %v, end: %s}", at+pick[time.Duration](s, 400, 2500)*time.Millisecond, next.id)
 			}
 			gap := pick[time.Duration](s, 0, 1, 1, 2, 4) * time.Second
-			if len(vias) > 1 { // Simultaneous steps have an order only if they go through one node.
+			if len(s.faults) == 0 { // Even a healthy cluster may reorder simultaneous steps.
 				gap = max(gap, time.Second)
 			}
 			at += gap

@@ -5,6 +5,7 @@ import (
 	"context"
 	"math"
 	"slices"
+	"sort"
 	"sync"
 
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -16,6 +17,8 @@ type Receipt struct {
 	// Version returns the version of the cluster state that the write produced, or 0 if there is none. It is
 	// called at the end of the run. It stays nil if the write certainly changed nothing.
 	Version func() uint64
+	// InvalidIn lists the versions that can have caused the write's error, oldest first.
+	InvalidIn []uint64
 }
 
 type receiptKey struct{}
@@ -48,35 +51,37 @@ type returnedWrite struct {
 	receipt Receipt
 	// builtFrom is the version of the state that the request copied from, or unseen.
 	builtFrom uint64
-	// returnedAt is the newest version when the response arrived, or unseen if the outcome is unknown.
-	returnedAt uint64
+	outcome   writeOutcome
 }
 
 func (o *writeOrder) add(w *write, r *writeRequest, outcome writeOutcome, receipt *Receipt, n Node) {
 	if outcome == writeUnprocessed {
 		return
 	}
-	one := returnedWrite{step: w.step, number: w.number, receipt: *receipt, builtFrom: unseen, returnedAt: unseen}
-	_, overHTTP := n.(httpNode)
-	if !overHTTP && r.copiesState {
-		one.builtFrom = r.base.Version()
-	}
-	if !overHTTP && outcome != writeUnknown {
-		one.returnedAt = n.State().Version()
-	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	// Nodes that are reached over HTTP tell no versions, so the order of their responses stands in.
-	if overHTTP && outcome != writeUnknown {
-		one.returnedAt = uint64(len(o.writes) + 1)
-	}
-	if overHTTP && outcome != writeInvalid {
-		one.receipt.Version = func() uint64 { return one.returnedAt }
+	one := returnedWrite{step: w.step, number: w.number, receipt: *receipt, builtFrom: unseen, outcome: outcome}
+	if _, overHTTP := n.(httpNode); overHTTP {
+		one.receipt = receiptByResponse(outcome, uint64(len(o.writes)+1))
+	} else if r.copiesState {
+		one.builtFrom = r.base.Version()
 	}
 	o.writes = append(o.writes, one)
 }
 
-// overtaken returns the steps that took effect too late for a later, different step on their target to build
+// receiptByResponse serves nodes that are reached over HTTP. They tell no versions, so the position of the
+// response among all stands in.
+func receiptByResponse(outcome writeOutcome, position uint64) Receipt {
+	switch outcome {
+	case writeInvalid:
+		return Receipt{InvalidIn: []uint64{position}}
+	case writeUnknown:
+		position = unseen
+	}
+	return Receipt{Version: func() uint64 { return position }}
+}
+
+// overtaken returns the steps that the cluster examined too late for a later step on their target to build
 // on them.
 func (o *writeOrder) overtaken() (steps []*scenario.Action) {
 	o.mu.Lock()
@@ -84,41 +89,55 @@ func (o *writeOrder) overtaken() (steps []*scenario.Action) {
 	o.mu.Unlock()
 	slices.SortFunc(writes, func(a, b returnedWrite) int { return cmp.Compare(a.number, b.number) })
 
-	type commit struct {
-		step    *scenario.Action
-		version uint64
-	}
-	earlier := map[target][]commit{} // sorted by version
-	for _, w := range writes {
-		version, seen := w.versions()
-		t := targetOf(w.step)
-		for _, e := range slices.Backward(earlier[t]) {
-			if e.version <= seen {
+	byTarget := map[target][]placedWrite{} // sorted by their field after
+	for _, returned := range writes {
+		t := targetOf(returned.step)
+		earlier := byTarget[t]
+		w := returned.placeAfter(earlier)
+		for _, e := range slices.Backward(earlier) {
+			if e.after <= w.before {
 				break
 			}
-			if !slices.Contains(steps, e.step) && !sameWrite(e.step, w.step) {
+			interchangeable := e.invalid == w.invalid && sameWrite(e.step, w.step)
+			if !interchangeable && !slices.Contains(steps, e.step) {
 				steps = append(steps, e.step)
 			}
 		}
-		if version > 0 {
-			byVersion := func(e commit, v uint64) int { return cmp.Compare(e.version, v) }
-			i, _ := slices.BinarySearchFunc(earlier[t], version, byVersion)
-			earlier[t] = slices.Insert(earlier[t], i, commit{w.step, version})
+		if w.after > 0 {
+			i := sort.Search(len(earlier), func(i int) bool { return earlier[i].after > w.after })
+			byTarget[t] = slices.Insert(earlier, i, w)
 		}
 	}
 	return steps
 }
 
-// versions returns the version that w produced, or 0, and the newest version that it can have built on.
-func (w returnedWrite) versions() (produced, seen uint64) {
+// placedWrite is a write with its place among the versions of the cluster state.
+type placedWrite struct {
+	step    *scenario.Action
+	invalid bool
+	before  uint64 // the newest version that it has built on, or unseen
+	after   uint64 // the version that it left behind, or 0 if no leader examined it
+}
+
+// placeAfter places w. If several versions explain its error, it prefers the first that follows the
+// earlier writes, since the outcome is then that of the file's order.
+func (w returnedWrite) placeAfter(earlier []placedWrite) placedWrite {
+	placed := placedWrite{step: w.step, invalid: w.outcome == writeInvalid, before: w.builtFrom}
 	if w.receipt.Version != nil {
-		produced = w.receipt.Version()
+		placed.after = w.receipt.Version()
 	}
-	switch {
-	case produced > 0:
-		return produced, min(w.builtFrom, produced-1)
-	case w.returnedAt == unseen: // It was lost.
-		return 0, unseen
+	switch candidates := w.receipt.InvalidIn; {
+	case placed.after > 0:
+		placed.before = min(placed.before, placed.after-1)
+	case w.outcome == writeUnknown: // It has changed nothing, and nobody saw why.
+		placed.before = unseen
+	case len(candidates) > 0:
+		first := 0
+		if len(earlier) > 0 {
+			first, _ = slices.BinarySearch(candidates, earlier[len(earlier)-1].after)
+		}
+		placed.after = candidates[min(first, len(candidates)-1)]
+		placed.before = min(placed.before, placed.after)
 	}
-	return 0, min(w.builtFrom, w.returnedAt)
+	return placed
 }
