@@ -29,7 +29,7 @@ const workerMemory = "GOMEMLIMIT=1400MiB"
 // outputLine is a line that a worker writes: a result, or the progress towards the next one.
 type outputLine struct {
 	result.Result
-	Progress string
+	pace.Update
 }
 
 // process has the public command do a batch, and hands over each result when it is
@@ -98,14 +98,13 @@ func (c *campaign) process(
 			case !more:
 				end.how = p.Wait()
 				return end
-			case line.Progress != "":
-				report, ok := pace.Parse(line.Progress)
-				advanced := ok && tracker.Add(report, time.Now())
+			case line.Text != "":
+				advanced := line.Report != nil && tracker.Add(*line.Report, time.Now())
 				// After the planned end the limit stays, because the clock of a run that never settles advances too.
-				if advanced && report.PlannedEnd > 0 && c.ExtendLimit && end.timeout == nil {
+				if advanced && line.Report.PlannedEnd > 0 && c.ExtendLimit && end.timeout == nil {
 					limit.Reset(c.Limit)
 				}
-				c.finished <- b.progressed(line.Progress)
+				c.finished <- b.progressed(line.Update)
 				continue
 			case end.timeout != nil:
 				line.Add(result.Check{Result: check.Result{
@@ -165,10 +164,7 @@ func (e *ending) check() check.Result {
 	case why != "":
 		c.Verdict, c.Message = check.Failed, "panic in a simulated node: "+why+"\n"+beginning(dump, shownLines)
 	default:
-		if _, own, ok := strings.Cut(text, "wlmsim: "); ok {
-			text = own // and not the progress before
-		}
-		c.Message = fmt.Sprintf("the worker process exited: %v\n%s", e.how, beginning(text, shownLines))
+		c.Message = fmt.Sprintf("the worker process exited: %v\n%s", e.how, beginning(errorIn(text), shownLines))
 		failed, ok := errors.AsType[*exec.ExitError](e.how)
 		if ok && failed.Sys().(syscall.WaitStatus).Signal() == syscall.SIGKILL {
 			c.Message = "the worker process was killed (out of memory?)"
@@ -184,8 +180,16 @@ func (e *ending) refusal() string {
 	if why, _ := panicked(text); !ok || failed.ExitCode() != usageCode || e.timeout != nil || why != "" {
 		return ""
 	}
-	_, text, _ = strings.Cut(text, "wlmsim: ")
-	return strings.TrimSpace(text)
+	return strings.TrimSpace(errorIn(text))
+}
+
+// errorIn shortens a worker's standard error for display: it drops the progress lines before the error,
+// which begins with the name of the binary.
+func errorIn(stderr string) string {
+	if _, own, ok := strings.Cut(stderr, "wlmsim: "); ok {
+		return own
+	}
+	return stderr
 }
 
 // usageCode is the exit code of the command for bad usage. That of a panic is the same.

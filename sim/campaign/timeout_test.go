@@ -26,7 +26,7 @@ func reportSlowly(r pace.Report, step time.Duration) {
 		close(ended)
 	}()
 	for ; ; r.At += step {
-		_ = json.NewEncoder(os.Stdout).Encode(map[string]string{"progress": r.String()})
+		_ = json.NewEncoder(os.Stdout).Encode(pace.Update{Text: "any wording", Report: &r})
 		select {
 		case <-ended:
 			return

@@ -1,6 +1,7 @@
 package pace_test
 
 import (
+	"encoding/json"
 	"testing"
 	"time"
 
@@ -9,20 +10,14 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/pace"
 )
 
-func TestReportParsesAsItPrints(t *testing.T) {
-	for _, r := range []pace.Report{
-		{At: 250 * time.Millisecond, PlannedEnd: time.Hour},
-		{At: 61250 * time.Millisecond, PlannedEnd: 10 * time.Minute, Left: 90 * time.Second},
-		{At: time.Minute, Awaiting: "2 searches of load a,\nwaiting for the last step or load to end at 1h"},
-	} {
-		parsed, ok := pace.Parse(r.String())
-		require.True(t, ok, r)
-		require.Equal(t, r, parsed)
-	}
-	for _, line := range []string{"", "at 200 schedules", "at noon, waiting for a search"} {
-		_, ok := pace.Parse(line)
-		require.False(t, ok, line)
-	}
+func TestUpdateKeepsItsValuesAcrossJSON(t *testing.T) {
+	text, err := json.Marshal(pace.Report{At: time.Second, PlannedEnd: time.Hour, Left: time.Minute}.Update())
+	require.NoError(t, err)
+	var update pace.Update
+	require.NoError(t, json.Unmarshal(text, &update))
+	var got []any
+	update.Deliver(func(line string) { got = append(got, line) }, func(left time.Duration) { got = append(got, left) })
+	require.Equal(t, []any{time.Minute, "at 1s, about 1m left, waiting for the last step or load to end at 1h"}, got)
 }
 
 func TestTrackerLeavesOutTheStartUpAndNoticesAHang(t *testing.T) {

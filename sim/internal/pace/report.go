@@ -2,7 +2,6 @@ package pace
 
 import (
 	"fmt"
-	"regexp"
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -20,8 +19,6 @@ type Report struct {
 	Left time.Duration
 }
 
-const awaitingPlannedEnd = "the last step or load to end at "
-
 // String returns the progress line.
 func (r Report) String() string {
 	text := fmt.Sprintf("at %v, ", scenario.Duration(r.At))
@@ -29,29 +26,29 @@ func (r Report) String() string {
 		text += fmt.Sprintf("about %v left, ", scenario.Duration(r.Left))
 	}
 	if r.PlannedEnd > 0 {
-		r.Awaiting = awaitingPlannedEnd + scenario.Duration(r.PlannedEnd).String()
+		r.Awaiting = "the last step or load to end at " + scenario.Duration(r.PlannedEnd).String()
 	}
 	return text + "waiting for " + r.Awaiting
 }
 
-var linePattern = regexp.MustCompile(
-	`(?s)^at (\S+), (?:about (\S+) left, )?waiting for (?:` + awaitingPlannedEnd + `(\S+)|(.*))$`)
+// Update is the line of JSON with which a worker process tells its parent how far a task has come.
+type Update struct {
+	// Text is for people.
+	Text string `json:"progress"`
+	// Report has the values in the text of a run. It is nil for an exploration.
+	Report *Report `json:"pace,omitempty"`
+}
 
-// Parse is the inverse of [Report.String]. It returns false for other text, such as the progress of an
-// exploration.
-func Parse(line string) (Report, bool) {
-	match := linePattern.FindStringSubmatch(line)
-	if match == nil {
-		return Report{}, false
+// Update returns the report together with its text.
+func (r Report) Update() Update { return Update{Text: r.String(), Report: &r} }
+
+// Deliver passes the text to progress, after passing any estimate of the time left to timeLeft. Either
+// function may be nil.
+func (u Update) Deliver(progress func(string), timeLeft func(time.Duration)) {
+	if timeLeft != nil && u.Report != nil && u.Report.Left > 0 {
+		timeLeft(u.Report.Left)
 	}
-	r := Report{Awaiting: match[4]}
-	for i, field := range []*time.Duration{&r.At, &r.Left, &r.PlannedEnd} {
-		if text := match[i+1]; text != "" {
-			var err error
-			if *field, err = time.ParseDuration(text); err != nil {
-				return Report{}, false
-			}
-		}
+	if progress != nil {
+		progress(u.Text)
 	}
-	return r, true
 }

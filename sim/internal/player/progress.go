@@ -26,7 +26,7 @@ func (p *Player) reportProgress() {
 		case <-tick.C:
 		}
 		if p.config.Progress != nil {
-			p.config.Progress(p.progress().String())
+			p.config.Progress(p.progress())
 		}
 	}
 }

@@ -50,7 +50,7 @@ func TestProgressAdvisesOnceIfMinutesAreLeft(t *testing.T) {
 		p.advice = "advice"
 		for _, left := range []time.Duration{time.Minute, 9 * time.Minute, 8 * time.Minute} {
 			time.Sleep(10 * time.Second)
-			p.waiting(pace.Report{At: time.Second, PlannedEnd: time.Hour, Left: left}.String())
+			pace.Report{At: time.Second, PlannedEnd: time.Hour, Left: left}.Update().Deliver(p.waiting, p.advise)
 		}
 		require.Equal(t, `running for 10s: at 1s, about 1m left, waiting for the last step or load to end at 1h
 advice
