@@ -2,7 +2,6 @@ package lags
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
@@ -38,8 +37,7 @@ func (t *Tracker) limitIn(s *cluster.State, group string) limit {
 
 // String returns a text such as "10 per node, by username", as in the table of loads.
 func (l limit) String() string {
-	named := result.GroupLimit{Group: "group", NodeLimit: l.node, SharedLimit: l.shared, By: l.by}
-	_, text, _ := strings.Cut(named.String(), ": ")
+	text := result.GroupLimit{NodeLimit: l.node, SharedLimit: l.shared, By: l.by}.LimitText()
 	if l.monitored {
 		text += " (monitored)"
 	}
