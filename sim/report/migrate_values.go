@@ -3,9 +3,11 @@ package report
 import (
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -33,8 +35,14 @@ func recoverValues(r *result.Result) {
 	if r.Summary == "" {
 		return
 	}
+	if r.Exploration != nil {
+		for _, o := range r.Exploration.Outcomes {
+			recoverWrittenGroups(o.Steps)
+		}
+	}
 	for i := range r.Checks {
 		c := &r.Checks[i]
+		recoverWrittenGroups(c.Steps)
 		if c.Kind != "" || c.Summary != "" {
 			continue
 		}
@@ -45,6 +53,15 @@ func recoverValues(r *result.Result) {
 			c.Kind, c.Values, c.At = kind, recoverOperands(c.Found), oldTime(oldStepTime, c.Message)
 		} else if violated && slices.ContainsFunc(scenario.Invariants(), named) {
 			recoverViolation(c)
+		}
+	}
+}
+
+// recoverWrittenGroups names the group in each step of a schedule that sends a put_group.
+func recoverWrittenGroups(steps []result.Step) {
+	for i, s := range steps {
+		if name, ok := strings.CutPrefix(s.Detail, "put_group "); ok && s.Kind == history.WriteBegin && s.Group == "" {
+			steps[i].Group = name
 		}
 	}
 }
