@@ -144,6 +144,8 @@ func testAll(t *testing.T, invariant scenario.Invariant, rows []testCase) {
 			r := runCheck(row.switches, invariant, row.events, row.facts)
 			require.Equal(t, string(invariant), r.Name)
 			require.Equal(t, row.want, verdictOf(r), r.Message)
+			require.Equal(t, row.want == check.Failed || row.want == check.ExpectedFailure, r.Summary != "")
+			require.Equal(t, row.want == check.ExpectedFailure, r.KnownBugs != check.List{})
 			require.True(t, strings.HasPrefix(r.Message, row.message), r.Message)
 			require.Equal(t, row.want == check.Passed, r.Message == "")
 			require.Equal(t, r.Message == "" || r.Idle, row.message == "", r.Message)

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/sim/explore"
+	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -31,5 +32,13 @@ explore:
 	r := run(t, f, explore.Options{Schedule: schedule(t, "update×1002 applier×2 first×6 second×7 applier×5")})
 	c := r.Checks[slices.IndexFunc(r.Checks, func(c result.Check) bool { return c.Name == "rejection_attribution" })]
 	require.Equal(t, 1015, c.Step)
-	require.Contains(t, c.Message, "step 1015")
+	require.Zero(t, c.At)
+	require.Contains(t, c.Message, "in step 1015")
+}
+
+func TestStepOfAPutGroupNamesItsGroup(t *testing.T) {
+	f := parse(t, "explore: {node: m1, actors: {update: [{put_group: night jobs, node_limit: 1}, {search: s}]}}")
+	steps := run(t, f, explore.Options{}).Exploration.Outcomes[0].Steps
+	i := slices.IndexFunc(steps, func(s result.Step) bool { return s.Kind == history.WriteBegin })
+	require.Equal(t, "night jobs", steps[i].Group)
 }
