@@ -36,5 +36,6 @@ func (d *DataNode) Defer(local bool, failure *cluster.Error) (queueLen <-chan in
 	if !same {
 		return nil
 	}
-	return d.pool.submit(&job{searches: []shardSearch{{state: planned}}, forced: true}, 0)
+	done, _ := d.pool.submit(&job{searches: []shardSearch{{state: planned}}, forced: true}, 0) // A forced job is never rejected.
+	return done
 }

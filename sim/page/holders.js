@@ -1,19 +1,20 @@
 'use strict';
-// Who held the permits when searches were throttled. The result has the sentences.
+// Who held the permits or threads when searches got a 429. The result has the sentences.
 
 /**
- * Lists the distinct causes of 429s, or returns nothing if no search was throttled.
+ * Lists the distinct causes of 429s, or returns nothing if there are none.
  * @param {Run} r
  */
 function fullBuckets(r) {
   // The result of an earlier release has explanations only by period.
+  /** @type {Explanation[]} */
   const explanations = r.timeline?.explanations
     ?? shownPeriods(r).flatMap(({from, to, full_buckets = []}) => full_buckets.map(b => ({...b, from, to})));
-  const rows = explanations.toSorted((a, b) => a.from - b.from).map(({from, to, throttled, description}) => row(
+  const rows = explanations.toSorted((a, b) => a.from - b.from).map(({from, to, throttled, rejected = 0, description}) => row(
     h('td', {class: 'num'}, `${+from.toFixed(2)} to ${+to.toFixed(2)} s`),
-    h('td', {class: 'num'}, number(throttled)), h('td', {}, description)));
+    h('td', {class: 'num'}, number(throttled + rejected)), h('td', {}, description)));
   if (!rows.length) return [];
-  return [h('h2', {}, 'Who held the permits'), wide(labelled(h('table', {id: 'holders'},
-    h('thead', {}, row(h('th', {class: 'num'}, 'Period'), h('th', {class: 'num'}, 'Attempts throttled'), h('th', {}, 'At the moments of the 429s'))),
+  return [h('h2', {}, 'Causes of 429s'), wide(labelled(h('table', {id: 'holders'},
+    h('thead', {}, row(h('th', {class: 'num'}, 'Period'), h('th', {class: 'num'}, '429s'), h('th', {}, 'At the moments of the 429s'))),
     h('tbody', {}, rows))))];
 }

@@ -15,8 +15,8 @@ import (
 // maxExplanations is the most causes of 429s that are explained, unless the report is verbose.
 const maxExplanations = 8
 
-// fullBuckets writes a line for each distinct cause of 429s, which says who held the permits. The lines are
-// in order of time. If there are too many, those with the fewest 429s are only counted.
+// fullBuckets writes a line for each distinct cause of 429s, which says who held the permits or threads.
+// The lines are in order of time. If there are too many, those with the fewest 429s are only counted.
 func (p *printer) fullBuckets(r *result.Result) {
 	shown := explanationsOf(r)
 	var omitted []result.Explanation
@@ -31,19 +31,22 @@ func (p *printer) fullBuckets(r *result.Result) {
 		width = max(width, columns.Width(labels[i]))
 	}
 	for i, e := range shown {
-		text := safetext.Count(e.Throttled, "429") + ": " + clean(e.Description)
+		text := clean(e.Description)
+		if n := e.Throttled + e.Rejected; n > 0 { // A full pool may have caused only partial results.
+			text = safetext.Count(n, "429") + ": " + text
+		}
 		// The unit of a duration is tied to its number while the text is wrapped.
 		tied := durationInText.ReplaceAllString(text, "${1}_$2")
 		lines := durationInText.ReplaceAllString(p.wrapped(tied, width+4), "$1 $2")
 		fmt.Fprintf(p, "  %s  %s\n", columns.Pad(labels[i], width), lines)
 	}
-	throttled := 0
+	unexplained := 0
 	for _, e := range omitted {
-		throttled += e.Throttled
+		unexplained += e.Throttled + e.Rejected
 	}
 	if omitted != nil {
 		fmt.Fprintf(p, "  and %s with %s; --verbose shows all\n",
-			safetext.Count(throttled, "429"), safetext.Count(len(omitted), "other cause"))
+			safetext.Count(unexplained, "429"), safetext.Count(len(omitted), "other cause"))
 	}
 }
 

@@ -2,12 +2,15 @@ package result
 
 import "github.com/wlmsim/wlmsim/cluster"
 
-// Explanation sums the [FullBucket] entries of all periods that differ only in their numbers.
+// Explanation sums the [FullBucket] entries of all periods that differ only in their numbers, or
+// describes a full search pool.
 type Explanation struct {
 	From        float64 `json:"from"` // The first of these periods starts at this time.
 	To          float64 `json:"to"`   // The last one ends at this time.
 	Throttled   int     `json:"throttled"`
 	Description string  `json:"description"`
+	// Rejected counts the attempts that got a 429 from the full pool. Throttled is then 0.
+	Rejected int `json:"rejected,omitempty"`
 }
 
 // FullBucket explains the 429s that one group had for one cause and limit in a [Period]. Its values are taken at

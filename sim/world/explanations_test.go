@@ -151,19 +151,81 @@ steps: [{at: 0s, link: [c1, d1], latency: 50ms, loss: 0.0000001}]`,
 	}
 }
 
+// imbalances are incidents in which some coordinators or pools had too much work.
+func imbalances() []incident {
+	const (
+		three = "cluster: {managers: 1, data: 1, coordinators: 3}\n" + shop
+		// Of every eight searches, c1 gets six. All of them are still running at the 429s.
+		skewed    = "load: {web: {group: shop, via: [c2, c3, c1, c1, c1, c1, c1, c1], every: 100ms, takes: 1s, from: 1s, for: 800ms}}\n"
+		smallPool = "cluster: {managers: 1, data: 1, coordinators: 1, workers: 2, queue: 2, indices: {one: {shards: 1}, wide: {shards: 4}}}\n"
+		etl       = "load:\n  etl: {index: one, via: c1, burst: 2, takes: 2s}\n"
+		etlHadD1  = `^the search pool of d1 was full: etl had the threads`
+	)
+	return []incident{
+		{
+			name: "a failover",
+			file: three + `load: {web: {group: shop, every: 100ms, takes: 2s, from: 1s, for: 900ms, retry: {attempts: 2, statuses: [0]}}}
+steps: [{at: 0s, leave: c1, for: 3s}]`,
+			lines: []string{`^shop on c2 .* work; 50% had failed over from c1 \(away\); c3 had room for \d more$`},
+		},
+		{
+			name: "a failover of pinned clients",
+			file: three + `load: {web: {group: shop, via: c2, burst: 6, takes: 2s, from: 1s, retry: {attempts: 2, statuses: [0]}}}
+steps: [{at: 0s, crash: c2, for: 3s}]`,
+			lines: []string{`^shop on c3 .* work; 100% had failed over from c2 \(away\)$`},
+		},
+		{name: "a skewed balancer", file: three + skewed, lines: []string{`^shop on c1 .* work; c2,c3 had room for 6 more$`}},
+		{
+			name:  "a paused coordinator has no room",
+			file:  three + skewed + "steps: [{at: 1500ms, pause: c3, for: 300ms}]",
+			lines: []string{`work; c2 had room for 3 more$`},
+		},
+		{
+			name:  "a full pool",
+			file:  smallPool + etl + "  web: {index: one, burst: 5, from: 1s}",
+			lines: []string{etlHadD1 + `$`},
+		},
+		{
+			name:  "a full pool rejects items of a multi-search",
+			file:  smallPool + etl + "  web: {index: one, burst: 3, searches: 2, from: 1s}",
+			lines: []string{etlHadD1 + `$`},
+		},
+		{
+			name:  "a full pool rejects some shards",
+			file:  smallPool + etl + "  web: {index: wide, burst: 1, from: 1s}",
+			lines: []string{etlHadD1 + `; it rejected shards of 1 partial result$`},
+		},
+		{
+			name: "a full pool rejects a merge",
+			file: smallPool + `load:
+  web: {index: wide, via: d1, burst: 1, takes: 10ms, from: 100ms}
+  etl: {index: one, via: c1, burst: 4, takes: 2s, from: 500ms}
+steps: [{at: 0s, delay: coordinator.merge, node: d1, for: 1s}]`,
+			lines: []string{etlHadD1 + `$`},
+		},
+		{
+			name:  "a hot node's pool",
+			file:  smallPool + "load: {web: {index: one, every: 100ms, for: 900ms}}\nsteps: [{at: 0s, delay: shards, node: d1, by: 1s}]",
+			lines: []string{`^the search pool of d1 \(slow shards\) was full: web had the threads$`},
+		},
+	}
+}
+
 func TestIncidentsHaveOneExplanationPerCause(t *testing.T) {
-	for _, c := range testenv.Sample(incidents()) {
+	for _, c := range testenv.Sample(append(incidents(), imbalances()...)) {
 		t.Run(c.name, func(t *testing.T) {
 			r := run(t, c.file)
 			var lines []string
-			explained := 0
+			throttled, rejected := 0, 0
 			for _, e := range r.Timeline.Explanations {
 				lines = append(lines, e.Description)
-				explained += e.Throttled
+				throttled += e.Throttled
+				rejected += e.Rejected
 			}
 			requireMatches(t, c.lines, lines)
 			requireMatches(t, c.notes, lagNotes(r))
-			require.Equal(t, r.Searches.Throttled(), explained)
+			require.Equal(t, r.Searches.Throttled(), throttled)
+			require.Equal(t, r.Searches.Causes.FullPool, rejected)
 		})
 	}
 }

@@ -25,22 +25,55 @@ const silentAfter = 100 * time.Millisecond
 type waitView struct {
 	w      *world
 	faults []*player.Fault
-	pools  map[string][]datanode.Pending // The key is the name of a running node.
+	pools  map[string][]datanode.Pending // pools has those that have been read so far, by node.
 }
 
 func (w *world) viewWaits() holders.Cluster {
-	v := &waitView{w: w, faults: w.player.Faults(), pools: map[string][]datanode.Pending{}}
-	for _, inc := range running(w.everyMember()) {
-		v.pools[inc.m.name] = inc.node.Data().Pending()
+	return &waitView{w: w, faults: w.player.Faults(), pools: map[string][]datanode.Pending{}}
+}
+
+// nodeNamed returns a node that is running, or nil.
+func (v *waitView) nodeNamed(name string) *node.Node {
+	if m := v.w.member(name); m != nil {
+		if inc := m.current.Load(); inc != nil {
+			return inc.node
+		}
 	}
-	return v
+	return nil
+}
+
+// poolOf returns the requests in a node's search pool. It reads each pool only once, and only on demand,
+// because a full pool is explained without the others.
+func (v *waitView) poolOf(name string) []datanode.Pending {
+	if pool, read := v.pools[name]; read {
+		return pool
+	}
+	if n := v.nodeNamed(name); n != nil {
+		v.pools[name] = n.Data().Pending()
+	}
+	return v.pools[name]
+}
+
+// NodeLimit implements [holders.Cluster].
+func (v *waitView) NodeLimit(name, groupID string, by cluster.Attribute) int {
+	n := v.nodeNamed(name)
+	if n == nil || v.stateOf(name) != "" || !n.CaughtUp() {
+		return 0
+	}
+	group := n.State().Group(groupID)
+	if group == nil || group.Throttling == nil || group.Throttling.Dimension() != by {
+		return 0
+	}
+	limit, _ := group.Throttling.Limits()
+	return limit
 }
 
 // Waits implements [holders.Cluster].
 func (v *waitView) Waits(searches []string, visit func(search string, wait func(coordinator string) holders.Wait)) {
-	for name, pool := range v.pools {
-		queue := v.queueOf(name)
-		for _, request := range pool {
+	for _, inc := range running(v.w.everyMember()) {
+		name := inc.m.name
+		queue := v.QueueOf(name)
+		for _, request := range v.poolOf(name) {
 			visit(request.Search, func(coordinator string) holders.Wait {
 				switch {
 				case request.Queued:
@@ -80,12 +113,12 @@ func (v *waitView) stops() []stop {
 	return all
 }
 
-// queueOf returns the wait in a node's search queue. It blames slow shards only if they are occupying
+// QueueOf implements [holders.Cluster]. It blames slow shards only if they are occupying
 // at least a quarter of the node's workers.
-func (v *waitView) queueOf(name string) holders.Wait {
+func (v *waitView) QueueOf(name string) holders.Wait {
 	wait := holders.Wait{Kind: result.WaitQueue, Node: name}
 	busy, slowed := 0, 0
-	for _, request := range v.pools[name] {
+	for _, request := range v.poolOf(name) {
 		busy += request.Workers
 		if request.Slowed {
 			slowed += request.Workers
@@ -99,7 +132,7 @@ func (v *waitView) queueOf(name string) holders.Wait {
 
 // Threads implements [holders.Cluster].
 func (v *waitView) Threads(node string, visit func(search string, threads int)) {
-	for _, request := range v.pools[node] {
+	for _, request := range v.poolOf(node) {
 		if request.Workers > 0 && request.Search != "" {
 			visit(request.Search, request.Workers)
 		}
@@ -278,8 +311,8 @@ func (v *waitView) stateOf(name string) string {
 // Idle implements [holders.Cluster]. A search without a request in flight is either in its own node's
 // queue, for example to merge the responses, or waits for a connection to a remote cluster.
 func (v *waitView) Idle(coordinator, index string) holders.Wait {
-	if slices.ContainsFunc(v.pools[coordinator], func(p datanode.Pending) bool { return p.Search == "" && p.Queued }) {
-		return v.queueOf(coordinator)
+	if slices.ContainsFunc(v.poolOf(coordinator), func(p datanode.Pending) bool { return p.Search == "" && p.Queued }) {
+		return v.QueueOf(coordinator)
 	}
 	for part := range strings.SplitSeq(index, ",") {
 		alias, _, qualified := strings.Cut(part, ":")

@@ -32,6 +32,7 @@ type permit struct {
 	stall    stall
 	// These are the times of the last inspection, and of the last one that found ordinary work.
 	inspected, working time.Time
+	failedOverFrom     string // See [Attempt].
 }
 
 // share has the permits that one holder has in a bucket. With these totals, the cost of a 429 depends on
@@ -40,6 +41,8 @@ type share struct {
 	holder  string
 	permits list.List // The elements are of type *permit, oldest first.
 	retries int
+	// failovers counts those of the retries that have only failed over, by the coordinator that was away.
+	failovers counts
 
 	acquired  int // This counts all permits that the share has ever had.
 	sightings []sighting
@@ -55,6 +58,7 @@ type sighting struct {
 func (s *share) countFor(h *holderTally, now time.Time) {
 	h.permits += s.permits.Len()
 	h.retries += s.retries
+	h.failovers.add(s.failovers)
 	h.longest = max(h.longest, now.Sub(s.oldest().since))
 	for i := range s.sightings {
 		if s.sightings[i].tally == h {
@@ -119,6 +123,12 @@ func (all buckets) acquire(id bucketID, holder string, p *permit) {
 	if p.retry {
 		p.share.retries++
 	}
+	if p.failedOverFrom != "" {
+		if p.share.failovers == nil {
+			p.share.failovers = counts{}
+		}
+		p.share.failovers[p.failedOverFrom]++
+	}
 	p.namesake = b.bySearch[p.search]
 	b.bySearch[p.search] = p
 }
@@ -140,6 +150,9 @@ func (all buckets) release(id bucketID, search searchID, now time.Time) {
 	s.permits.Remove(p.element)
 	if p.retry {
 		s.retries--
+	}
+	if p.failedOverFrom != "" {
+		s.failovers[p.failedOverFrom]--
 	}
 	if s.permits.Len() > 0 {
 		s.sightings = slices.DeleteFunc(s.sightings, func(seen sighting) bool { return seen.below <= s.oldest().number })

@@ -1,7 +1,6 @@
 package holders
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,10 +12,10 @@ import (
 type causeKey struct {
 	topic
 	principal, ownerState, outdated string
-	holder, waits                   string
+	holder, waits, away             string
 }
 
-func causeKeyOf(about topic, b *result.FullBucket) causeKey {
+func (t *tally) causeKeyOf(about topic, b *result.FullBucket) causeKey {
 	key := causeKey{topic: about, outdated: b.Outdated}
 	if !b.OtherPrincipals {
 		key.principal = b.Principal
@@ -28,6 +27,7 @@ func causeKeyOf(about topic, b *result.FullBucket) causeKey {
 		return key
 	}
 	key.holder = b.Holders[0].Name
+	key.away = listNodes(t.holders[key.holder].awayNodes())
 	named := mainWaits(&b.Holders[0])
 	if _, stuck, found := findStuck(b, named); found {
 		named = append(named, stuck)
@@ -62,7 +62,7 @@ func (all causes) add(key causeKey, period int, one *tally) {
 	c.last = period
 }
 
-// explanations returns one explanation for each cause, the most 429s first.
+// explanations returns one explanation for each cause.
 func (all causes) explanations(periods []result.Period) (list []result.Explanation) {
 	for key, c := range all {
 		b := c.sum.fullBucket(key.topic)
@@ -70,8 +70,5 @@ func (all causes) explanations(periods []result.Period) (list []result.Explanati
 			From: periods[c.first].From, To: periods[c.last].To, Throttled: b.Throttled, Description: b.Description,
 		})
 	}
-	slices.SortFunc(list, func(a, b result.Explanation) int {
-		return cmp.Or(b.Throttled-a.Throttled, cmp.Compare(a.From, b.From), strings.Compare(a.Description, b.Description))
-	})
 	return list
 }

@@ -1,5 +1,5 @@
 // Package holders explains 429s: it records who held the permits of the full bucket at the moment of
-// each, and what these holders were waiting for.
+// each, and what these holders were waiting for. For a full search pool, it records who had the threads.
 //
 // Start with [Tracker]. It follows the permits through the steps that the nodes report:
 //
@@ -15,6 +15,6 @@
 // explains enough of a permit's time to be named is decided at its release; see [stall.isMinor].
 //
 // A tracker keeps one entry for each permit that is held and each attempt in flight, and one tally for
-// each group and limit with 429s between two changes of the run. It keeps nothing about a search that has
+// each limit or pool with 429s between two changes of the run. It keeps nothing about a search that has
 // ended, starts no goroutine and sets no timer, so it does not change a run.
 package holders

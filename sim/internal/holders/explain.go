@@ -6,13 +6,15 @@ import (
 	"slices"
 	"sort"
 	"strings"
+	"time"
 
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// Explain sets the field FullBuckets of each period, and returns their sums by cause. The periods must be
-// sorted and begin at time 0. groupNames translates the IDs of groups.
+// Explain sets the field FullBuckets of each period, and returns their sums by cause, together with the
+// full pools, the most 429s first. The periods must be sorted and begin at time 0.
+// groupNames translates the IDs of groups.
 func (t *Tracker) Explain(periods []result.Period, groupNames map[string]string) []result.Explanation {
 	if t == nil {
 		return nil
@@ -22,7 +24,7 @@ func (t *Tracker) Explain(periods []result.Period, groupNames map[string]string)
 	defer t.mu.Unlock()
 	sums := make([]map[topic]*tally, len(periods))
 	for key, one := range t.tallies {
-		i := sort.Search(len(periods), func(i int) bool { return periods[i].From > key.segment.Seconds() }) - 1
+		i := periodAt(periods, key.segment)
 		key.group = cmp.Or(groupNames[key.group], key.group)
 		if sums[i] == nil {
 			sums[i] = map[topic]*tally{}
@@ -37,13 +39,23 @@ func (t *Tracker) Explain(periods []result.Period, groupNames map[string]string)
 		for about, sum := range byTopic {
 			b := sum.fullBucket(about)
 			periods[i].FullBuckets = append(periods[i].FullBuckets, b)
-			byCause.add(causeKeyOf(about, &b), i, sum)
+			byCause.add(sum.causeKeyOf(about, &b), i, sum)
 		}
 		slices.SortFunc(periods[i].FullBuckets, func(a, b result.FullBucket) int {
 			return cmp.Or(b.Throttled-a.Throttled, strings.Compare(a.Description, b.Description))
 		})
 	}
-	return byCause.explanations(periods)
+	list := append(byCause.explanations(periods), t.explainPoolsLocked(periods)...)
+	slices.SortFunc(list, func(a, b result.Explanation) int {
+		mostFirst := cmp.Compare(b.Throttled+b.Rejected, a.Throttled+a.Rejected)
+		return cmp.Or(mostFirst, cmp.Compare(a.From, b.From), strings.Compare(a.Description, b.Description))
+	})
+	return list
+}
+
+// periodAt returns the index of the period that contains a time.
+func periodAt(periods []result.Period, at time.Duration) int {
+	return sort.Search(len(periods), func(i int) bool { return periods[i].From > at.Seconds() }) - 1
 }
 
 // tallyOutdated adds the inspections that have met an outdated limit to their tallies.
@@ -95,7 +107,8 @@ func (t *tally) fullBucket(about topic) result.FullBucket {
 			RetryShare: ratio(h.retries, h.permits), GaveUpShare: ratio(h.abandoned, h.inspected), Waits: h.rankedWaits(),
 		})
 	}
-	b.Description = describe(&b, about) + describeOutdated(&b)
+	b.Description = t.describe(&b, about) + clauseFor(b.OutdatedShare, b.Outdated) +
+		t.room.describe(t.lastInspected, b.Nodes)
 	return b
 }
 

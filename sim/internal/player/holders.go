@@ -7,6 +7,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/sim/internal/holders"
 	"github.com/wlmsim/wlmsim/sim/internal/load"
+	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
@@ -62,15 +63,36 @@ func (p *Player) holderNames() func(request string) (holder string, retry bool) 
 // attemptOf describes the current attempt of a load's request for the tracker of holders.
 func (p *Player) attemptOf(r *load.Request, principal *wlm.Principal) holders.Attempt {
 	a := holders.Attempt{
-		Segment:     p.changes.marks.latest(load.SentAt(r)),
-		Coordinator: r.Node(),
-		Principal:   principal,
-		Index:       r.Index,
+		Segment:        p.changes.marks.latest(load.SentAt(r)),
+		Coordinator:    r.Node(),
+		Principal:      principal,
+		Index:          r.Index,
+		Coordinators:   load.Coordinators(r),
+		FailedOverFrom: load.FailedOverFrom(r),
 	}
 	if at, impatient := r.DisconnectsAt(); impatient {
 		a.GivesUp = p.zero.Add(at)
 	}
 	return a
+}
+
+// endAttempt tells the tracker of holders how an attempt, or each item of a multi-search, has ended.
+func (p *Player) endAttempt(id string, response load.Response) {
+	report := func(search string, r load.Response) {
+		if r.Cause == outcome.FullPool {
+			p.holders.SawRejected(search)
+		} else if r.Partial {
+			p.holders.SawPartial(search)
+		}
+	}
+	if response.Items == nil {
+		report(id, response)
+	} else {
+		for i, item := range *response.Items {
+			report(load.ItemID(id, i), item)
+		}
+	}
+	p.holders.End(id)
 }
 
 // Faults returns the faults that are in force, oldest first. The caller must not modify them.
