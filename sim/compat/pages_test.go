@@ -34,6 +34,15 @@ load: {checkout: {group: shop, every: 100ms, takes: 150ms, for: 16s}}
 steps: [{at: 1s, pause: d1, for: 12s}]
 `
 
+// threeBuckets has a 429 while two users hold their per-node permits, and one of them a shared permit.
+const threeBuckets = `groups: {g: {node_limit: 1, shared_limit: 1, by: username}}
+steps:
+  - {at: 1s, search: a, group: g, user: al, takes: 9s}
+  - {at: 2s, search: b, group: g, user: bo, takes: 9s}
+  - {at: 3s, search: c, group: g, user: bo, takes: 9s}
+  - {at: 4s, search: d, group: g, user: bo}
+`
+
 // shippedWithLoads returns the paths of the scenarios that have a load, from the root.
 func shippedWithLoads(t *testing.T) (paths []string) {
 	all, err := fs.Glob(os.DirFS(root), "scenarios/*/*.yaml")
@@ -60,6 +69,8 @@ func TestThePages(t *testing.T) {
 	require.NoError(t, os.WriteFile(withCommas, []byte(commas), 0o666))
 	withHang := filepath.Join(pages, "hang.yaml")
 	require.NoError(t, os.WriteFile(withHang, []byte(hang), 0o666))
+	withBuckets := filepath.Join(pages, "buckets.yaml")
+	require.NoError(t, os.WriteFile(withBuckets, []byte(threeBuckets), 0o666))
 	for kind, args := range map[string][]string{
 		"race":    {"explore", "scenarios/explore/the-registration-lag.yaml", "--set", "switches.missing_counters=default_group"},
 		"cluster": {"explore", "scenarios/clusters/the-lag-race-of-three-nodes.yaml", "--schedules", "20", "--set", "expect=[]"},
@@ -71,6 +82,7 @@ func TestThePages(t *testing.T) {
 		"retried": {"run", file, "--set", "load={a: {via: [d1, d2], every: 200ms, for: 6s, retry: {attempts: 3, wait: 10ms, statuses: [0, 503]}}}", "--set", "steps=[{at: 1100ms, leave: d2, for: 3s}, {at: 5s, put_group: g, node_limit: 1}]"},
 		"commas":  {"run", withCommas},
 		"live":    {"run", withCommas, "--live", "--set", "cluster.failure_detection=opensearch"},
+		"buckets": {"run", withBuckets},
 		"hang":    {"run", withHang},
 		"large":   {"run", file},
 		"size":    {"size", "scenarios/load/a-noisy-neighbour-stays-outside.yaml", "--set", "groups.portal.node_limit=1,3,30", "--goal", "quiet.refused < 2%"},

@@ -165,13 +165,14 @@ function replay(rows, created = new Set()) {
       const name = e.search ?? e.thread;
       switch (e.kind) {
         case 'applier.published': nodes = {...nodes, [e.node]: {...nodes[e.node], version: e.version}}; break;
-        case 'wlm.acquire_begin': change(e.node, e.group, () => ({limit: e.limit})); break;
+        case 'wlm.acquire_begin': change(e.node, e.group, () => ({limit: e.limit, by: e.detail})); break;
         case 'wlm.map_write_begin': change(e.node, e.group, () => ({})); break;
         case 'wlm.map_write_end': change(e.node, e.group, g => ({counters: !g.counters})); break;
-        case 'wlm.acquired': change(e.node, e.group, g => ({holders: [...g.holders, name], limit: e.limit})); break;
-        case 'wlm.shared_answered': if (e.detail === 'granted') change(e.node, e.group, g => ({holders: [...g.holders, name + ' (shared)']})); break;
+        case 'wlm.acquired': change(e.node, e.group, g => ({holders: [...g.holders, {name, bucket: e.bucket}], limit: e.limit})); break;
+        case 'wlm.shared_ask': change(e.node, e.group, () => ({sharedLimit: e.limit, by: e.detail})); break;
+        case 'wlm.shared_answered': if (e.detail === 'granted') change(e.node, e.group, g => ({holders: [...g.holders, {name, bucket: e.bucket, shared: true}]})); break;
         case 'coordinator.released': {
-          const mine = n => n === name || n === name + ' (shared)';
+          const mine = holder => holder.name === name;
           if (nodes[e.node]?.groups?.[e.group]?.holders.some(mine)) change(e.node, e.group, g => ({holders: g.holders.filter(n => !mine(n))}));
           break;
         }
@@ -186,6 +187,16 @@ function replay(rows, created = new Set()) {
   });
 }
 
+// A limit applies to each bucket: that of a user or role, and the node's own apart from the shared one.
+const holdersByBucket = group => Map.groupBy(group.holders, holder => `${holder.shared} ${holder.bucket}`);
+
+// limitBeside shows the limit of the holders of one bucket. They can exceed one that has been lowered.
+function limitBeside(holders, group) {
+  const shared = holders[0]?.shared, limit = shared ? group.sharedLimit : group.limit;
+  const per = group.by && group.by !== 'group' ? ` per ${group.by}` : '';
+  return limit && h('span', {class: 'soft'}, `, ${holders.length > limit ? 'over the ' : ''}${shared ? 'shared ' : ''}limit ${limit}${per}`);
+}
+
 // panel shows the state of some nodes, with a column for each group that is in places. What
 // the last row changed is inverted.
 function panel(nodes, before, places) {
@@ -198,13 +209,19 @@ function panel(nodes, before, places) {
     const now = nodes[p.node]?.groups?.[p.group] ?? {...none, counters: p.counters}, then = before[p.node]?.groups?.[p.group] ?? {...none, counters: p.counters};
     return h('td', {}, show(now, then));
   });
-  const holders = list => list.length ? [list.slice(0, 4).map((n, i) => [i ? ' ' : '', h('span', {class: 'held'}, n)]), list.length > 4 && ` and ${list.length - 4} more`] : 'none';
+  const holders = list => list.length ? [list.slice(0, 4).map(({name}, i) => [i ? ' ' : '', h('span', {class: 'held'}, name)]), list.length > 4 && ` and ${list.length - 4} more`] : 'none';
+  const buckets = (now, then) => {
+    const all = [...holdersByBucket(now)], earlier = holdersByBucket(then);
+    if (!all.length) return [marked([], then.holders, holders), limitBeside([], now)];
+    return [all.slice(0, 4).map(([key, list]) => h('div', {class: 'bucket'}, marked(list, earlier.get(key), holders), limitBeside(list, now))),
+      all.length > 4 && `and ${many(all.length - 4, 'more bucket')}`];
+  };
   const known = names.some(node => nodes[node]?.version !== undefined || before[node]?.version !== undefined);
   return [h('p', {}, known ? states : names.length > 0 && ['Node ', h('b', {}, names.join(', '))]), columns.length > 0 && h('table', {},
     h('thead', {}, row(h('td'), columns.map(p => h('th', {}, code(p.group), several && ` on ${p.node}`)))),
     h('tbody', {},
       h('tr', {class: columns.every(p => (nodes[p.node]?.groups?.[p.group] ?? p).counters) && 'usual'}, h('th', {}, 'Has counters'), cells((now, then) => now.counters ? marked(true, then.counters, () => 'yes') : h('span', {class: 'missing'}, 'no'))),
-      row(h('th', {}, 'Permits held by'), cells((now, then) => [marked(now.holders, then.holders, holders), now.limit && h('span', {class: 'soft'}, `, limit ${now.limit}`)])),
+      row(h('th', {}, 'Permits held by'), cells(buckets)),
       row(h('th', {}, 'Throttled count'), cells((now, then) => [marked(now.refused, then.refused, String, now.refused !== now.expected),
         now.refused !== now.expected && h('span', {class: 'fault'}, `, expected ${now.expected}`)]))))];
 }

@@ -244,7 +244,7 @@ function countsOnThePage() {
     if (n > 0 && !['sent', '429s retried', 'throttled %', 'in flight'].includes(outcome)) counts[`${load} ${outcome}`] = (counts[`${load} ${outcome}`] ?? 0) + n;
   };
   const ofTable = (table) => {
-    const counts = {}, heads = [...table.querySelectorAll('th')].map((th) => th.textContent.toLowerCase()).reverse();
+    const counts = {}, heads = [...table.querySelectorAll('th')].map((th) => th.textContent.toLowerCase().replace('of which ', '')).reverse();
     for (const row of table.querySelectorAll('tbody tr:has(code)')) {
       [...row.cells].reverse().forEach((cell, i) => cell.matches('.num') && add(counts, row.querySelector('code').textContent, heads[i], cell.textContent));
     }
@@ -271,4 +271,20 @@ test('a retried search counts once, a leave is one fault, and a filter shows att
   await page.getByLabel('Node').selectOption('d2');
   await page.getByText('a: attempts per second').waitFor();
   await page.getByText(/^errors \(\d+\)$/).waitFor();
+});
+
+test('the letters of close events do not overprint', async (t) => {
+  const page = await open(t, 'hang');
+  const places = await page.evaluate('placeLetters([0, 8, 16, 24, 24, 24, 24, 25], 12, 3)');
+  for (const a of places) {
+    assert.ok(a.line < 3);
+    assert.deepEqual(places.filter((b) => b.line === a.line && Math.abs(b.x - a.x) < 12), [a]);
+  }
+});
+
+test('holders are listed by bucket, each within its limit', async (t) => {
+  const page = await open(t, 'buckets');
+  await page.locator('.bucket').first().waitFor();
+  const buckets = await page.locator('.bucket').allInnerTexts();
+  assert.deepEqual(buckets, ['a, limit 1 per username', 'b, limit 1 per username', 'c, shared limit 1 per username']);
 });

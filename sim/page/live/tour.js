@@ -104,7 +104,7 @@ async function showWindow(which) {
   const groups = groupsOf(status);
   const limited = groups.filter(isLimited);
   if (which === 'first' && limited.length) return offerToRemoveLimits(limited);
-  if (which === 'later' && !limited.length) return 'No group has a limit yet: begin with window 1.';
+  if (which === 'later' && !limited.length) return 'No group has a limit yet: begin with button 1.';
 
   const node = nodesUp(status).find(n => n.name !== status.leader)?.name ?? status.leader;
   let group = String(which);
@@ -144,7 +144,7 @@ function offerToRemoveLimits(limited) {
     for (const g of current) await sendOrThrow(['limit', {group: g.name, node_limit: 0}]);
     return showWindow('first');
   };
-  return ['Window 1 needs a cluster without limits. Groups with a limit: ', code(limited.map(g => g.name).join(', ')), '. ',
+  return ['Button 1 needs a cluster without limits. Groups with a limit: ', code(limited.map(g => g.name).join(', ')), '. ',
     h('button', {onclick: () => runTour(removeAndShow, true)}, 'Remove these limits and continue')];
 }
 
