@@ -1,11 +1,13 @@
 package cli
 
 import (
+	"context"
 	"io"
 	"net/http"
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -14,15 +16,15 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/control"
 )
 
-// stuckControlAPI responds to reads with an empty status, and never responds to a command.
-type stuckControlAPI struct{}
+// stuckControlAPI responds to reads with a fixed status, and never responds to a command.
+type stuckControlAPI struct{ nodes string }
 
-func (stuckControlAPI) RoundTrip(r *http.Request) (*http.Response, error) {
+func (api stuckControlAPI) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.Method != http.MethodGet {
 		<-r.Context().Done()
 		return nil, r.Context().Err()
 	}
-	body := io.NopCloser(strings.NewReader(`{"nodes": []}`))
+	body := io.NopCloser(strings.NewReader(`{"nodes": [` + api.nodes + `]}`))
 	return &http.Response{StatusCode: http.StatusOK, Body: body, Request: r}, nil
 }
 
@@ -52,4 +54,32 @@ func TestCtlLimitSaysWhatEachNodeLacks(t *testing.T) {
 	require.Empty(t, behind(applied, killed))
 	require.Equal(t, "the group has no counters yet on m2", behind(applied, inTheLag))
 	require.Equal(t, "it is not in force on m3, m5, and the group has no counters yet on m2", behind(inTheLag, outdated, node("m5")))
+}
+
+func TestCtlBurstNamesPausesAndHoldsWithinSeconds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		api := stuckControlAPI{`{"name": "c1", "state": "running", "holds": ["applier.published", "coordinator.merge"]},
+			{"name": "c2", "state": "paused", "holds": ["coordinator.merge"]},
+			{"name": "d1", "state": "paused", "roles": ["data"]}`}
+		client := &console.Client{HTTP: &http.Client{Transport: api}, URL: &url.URL{Scheme: "http", Host: "127.0.0.1:1"}}
+		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+		defer cancel()
+		var log strings.Builder
+		f := ctlFlags{workload: workloadFlags{takes: "1s"}}
+		require.ErrorContains(t, f.sendBurst(ctx, streams{err: &log}, client, []string{"c1"}), "the searches did not end")
+		require.Equal(t, "still waiting: c1 is held at coordinator.merge; wlmsim ctl heal resumes it\n"+
+			"still waiting: d1 is paused; wlmsim ctl heal resumes it\n", log.String())
+	})
+}
+
+func TestCtlStatusFitsATerminalWithEveryWordWhole(t *testing.T) {
+	status := &control.Status{Leader: "m1", Nodes: []control.NodeStatus{{
+		Name: "m1", URL: "http://127.0.0.1:9200", State: control.Running, PartitionedFrom: []string{"m2", "m3"},
+		Report: &control.Report{Published: 2, Served: 1000, Partial: 1000, Throttled: 1000},
+	}}}
+	var shown strings.Builder
+	_, err := io.WriteString(wrappingWriter{&shown, 80}, statusText(status, 80))
+	require.NoError(t, err)
+	requireFits(t, shown.String(), 80)
+	require.Equal(t, strings.Fields(statusText(status, 0)), strings.Fields(shown.String()))
 }

@@ -67,6 +67,17 @@ func TestHelpWithoutATerminalHasEightyColumns(t *testing.T) {
 	}
 }
 
+func TestStarterAndExpressionsFit80ColumnsUnwrapped(t *testing.T) {
+	requireFits(t, scenario.Starter(), 80)
+	_, lists, found := strings.Cut(scenario.Language(), "\nExpressions\n")
+	require.True(t, found)
+	for line := range strings.Lines(lists) {
+		if strings.HasPrefix(line, " ") && !strings.Contains(line, "#") {
+			requireFits(t, line, 80)
+		}
+	}
+}
+
 func TestHelpFitsAnyTerminal(t *testing.T) {
 	for width := 50; width <= 130; width += 10 {
 		t.Run(fmt.Sprint(width), func(t *testing.T) {

@@ -31,7 +31,7 @@ func newInit(s streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			safetext.Printf(s.err, "wrote %s; next: wlmsim run %s, or wlmsim help scenario for the file format\n",
+			safetext.Printf(fitted(s.err), "wrote %s; next: wlmsim run %s, or wlmsim help scenario\n",
 				path, result.Quoted(path))
 			return nil
 		},

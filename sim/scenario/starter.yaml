@@ -1,5 +1,5 @@
-cluster: {failure_detection: opensearch}                    # nodes fail as they do in OpenSearch
-groups: {g: {node_limit: 1}}                                # limit group g to one concurrent search per node
-steps:                                                      # at: time since the start; takes: time per shard
-  - {at: 1s, search: a, group: g, takes: 3s, expect: 200}   # a holds the group's only permit until 4s
+cluster: {failure_detection: opensearch}   # nodes fail as they do in OpenSearch
+groups: {g: {node_limit: 1}}               # one concurrent search per node
+steps:                         # at: time since the start; takes: time per shard
+  - {at: 1s, search: a, group: g, takes: 3s, expect: 200}   # a holds the permit
   - {at: 2s, search: b, group: g, expect: 429}              # so b is throttled

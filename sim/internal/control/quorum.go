@@ -73,15 +73,58 @@ func (s *Status) checkQuorum() {
 
 // DescribeAbsentVoters names the absent voters and the quorum, whether or not there is a leader at the moment.
 func DescribeAbsentVoters(s *Status) string {
-	return fmt.Sprintf("absent voters: %s; a leader needs %d of the %d voters, with %d up",
-		strings.Join(s.AbsentVoters, ", "), s.majority(), len(s.Voters), len(s.Voters)-len(s.AbsentVoters))
+	return s.countVoters() + s.missingVoters()
+}
+
+// activeVoters returns the voters that are up, and neither paused nor unresponsive.
+func (s *Status) activeVoters() []string {
+	return slices.DeleteFunc(slices.Clone(s.Voters), func(voter string) bool {
+		n := s.Node(voter)
+		suspended := n != nil && (n.State == Paused || n.State == Unresponsive)
+		return suspended || s.absent(voter)
+	})
+}
+
+// canElect reports whether some active voter reaches a majority of the voters, itself included.
+func (s *Status) canElect() bool {
+	active := s.activeVoters()
+	return slices.ContainsFunc(active, func(candidate string) bool {
+		n := s.Node(candidate)
+		partitioned := func(voter string) bool { return n != nil && slices.Contains(n.PartitionedFrom, voter) }
+		return len(slices.DeleteFunc(slices.Clone(active), partitioned)) >= s.majority()
+	})
+}
+
+// countVoters returns a text such as "2 of 3 voters are up: enough".
+func (s *Status) countVoters() string {
+	up := len(s.activeVoters())
+	verb := "are"
+	if up == 1 {
+		verb = "is"
+	}
+	text := fmt.Sprintf("%d of %d voters %s up", up, len(s.Voters), verb)
+	switch {
+	case s.canElect():
+		return text + ": enough"
+	case up >= s.majority():
+		return text + ", but partitioned"
+	}
+	return fmt.Sprintf("%s, but a leader needs %d", text, s.majority())
 }
 
 func (s *Status) noLeader() string {
+	if s.canElect() {
+		return "an election is under way; " + DescribeAbsentVoters(s)
+	}
 	text := "the cluster has no leader"
 	if len(s.Voters) > 0 {
 		text += fmt.Sprintf(": an election needs %d of the voters (%s)", s.majority(), strings.Join(s.Voters, ", "))
 	}
+	return text + s.missingVoters()
+}
+
+// missingVoters returns clauses that name the absent and the paused voters, or "".
+func (s *Status) missingVoters() (text string) {
 	if len(s.AbsentVoters) > 0 {
 		text += "; absent: " + strings.Join(s.AbsentVoters, ", ")
 	}

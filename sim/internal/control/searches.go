@@ -51,7 +51,11 @@ func (s Searches) String() string {
 	if s.Partial+s.TimedOut > 0 {
 		shown[0] = m.ServedInFull
 	}
-	text := c.List(append(shown, c.NonZero([]outcome.Metric{m.TimedOut, m.GaveUp, m.InFlight})...))
+	timedOut := m.TimedOut
+	if s.PartialTimedOut > 0 { // These are among the partial ones already.
+		timedOut = m.OnlyTimedOut
+	}
+	text := c.List(append(shown, c.NonZero([]outcome.Metric{timedOut, m.GaveUp, m.InFlight})...))
 	if causes := c.ListCauses(); causes != "" {
 		text += " (429s: " + causes + ")"
 	}

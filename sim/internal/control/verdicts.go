@@ -56,7 +56,7 @@ func (c *Controller) describeVerdicts(s *Status) string {
 		return ""
 	}
 	return "fast failure detection has given up running nodes: " + strings.Join(texts, ", ") +
-		"; OpenSearch waits about 33 s, as does wlmsim up --failure-detection opensearch"
+		"; OpenSearch waits about 33 s; to match it, use wlmsim up --failure-detection opensearch"
 }
 
 // majorityRunsSince reports whether a majority of the voters has been running since a time in Unix

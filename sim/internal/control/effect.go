@@ -1,0 +1,87 @@
+package control
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// snapshot has what a command can change. Comparing two of them tells what the command did, which its
+// request does not: "leader" may be any node, and a kill also ends that node's pause and holds.
+type snapshot struct {
+	lives  []*life // by the index of the member
+	faults []*Fault
+}
+
+func (c *Controller) snapshot() snapshot {
+	s := snapshot{faults: *c.faults.Load()}
+	for _, m := range c.members {
+		s.lives = append(s.lives, m.life.Load())
+	}
+	return s
+}
+
+// effectsSince describes what a command has changed. It must run in the command's turn. d is the time
+// after which the command ends by itself, or 0.
+func (c *Controller) effectsSince(before snapshot, d scenario.Duration) []string {
+	now := c.snapshot()
+	effects := c.effectsOnNodes(before, now, d)
+	for _, f := range before.faults {
+		if !slices.Contains(now.faults, f) {
+			effects = append(effects, fmt.Sprintf("fault %s ended: %s", f.ID, f.Description))
+		}
+	}
+	for _, f := range now.faults {
+		if !slices.Contains(before.faults, f) {
+			effects = append(effects, fmt.Sprintf("fault %s started: %s, %s", f.ID, f.Description, lasting(d, "heal "+f.ID)))
+		}
+	}
+	return effects
+}
+
+func (c *Controller) effectsOnNodes(before, now snapshot, d scenario.Duration) (effects []string) {
+	byVerb := map[string][]string{}
+	var lostData []string
+	for i, m := range c.members {
+		verb := string(now.lives[i].state)
+		switch {
+		case now.lives[i] == before.lives[i]:
+			continue
+		case now.lives[i].state == Running:
+			verb = "started"
+		case before.lives[i].state != Running: // Only its restart may have changed.
+			verb = "still down:"
+		case slices.Contains(m.Roles, cluster.Data):
+			lostData = append(lostData, m.Name)
+		}
+		byVerb[verb] = append(byVerb[verb], m.Name)
+	}
+	for _, verb := range slices.Sorted(maps.Keys(byVerb)) {
+		names := byVerb[verb]
+		text := verb + " " + strings.Join(names, ", ")
+		switch {
+		case verb == "started":
+		case len(names) == 1:
+			text += ", " + lasting(d, "start "+names[0])
+		default:
+			text += ", " + lasting(d, "start all")
+		}
+		effects = append(effects, text)
+	}
+	if lostData != nil {
+		effects = append(effects, "searches cannot use the shard copies on "+strings.Join(lostData, ", "))
+	}
+	return effects
+}
+
+// lasting says that a fault lasts for a duration, or if that is 0, until a command.
+func lasting(d scenario.Duration, command string) string {
+	if d > 0 {
+		return "for " + d.String()
+	}
+	return "until wlmsim ctl " + command
+}
