@@ -11,9 +11,9 @@ var (
 	ErrUnknownMember = errors.New("gossip: unknown member")
 	// ErrGone means that the member died, or its stream broke, before it responded. Unless the error
 	// also wraps ErrNotSent, the member may have handled the request.
-	ErrGone = errors.New("gossip: member is gone")
+	ErrGone = errors.New("down or unreachable")
 	// ErrNotSent is wrapped together with ErrGone if the member cannot have received the request.
-	ErrNotSent = errors.New("gossip: message was not sent")
+	ErrNotSent = errors.New("request not sent")
 	// ErrFull means that the send queue for the member has reached Bounds.QueueBytes. Nothing was sent.
 	ErrFull = errors.New("gossip: queue is full")
 	// ErrBusy means that the member already handles Bounds.Handled requests and rejected this one.
@@ -44,9 +44,9 @@ func (e *RemoteError) Error() string { return fmt.Sprintf("%s: %s", e.Member, e.
 // goneError returns the ErrGone error for a call to the member called name. sent says that the request
 // may have reached the member. If it is false, the error also wraps ErrNotSent.
 func goneError(name string, sent bool, cause error) error {
-	err := fmt.Errorf("%w: %s", ErrGone, name)
+	err := fmt.Errorf("%s is %w", name, ErrGone)
 	if !sent {
-		err = fmt.Errorf("%w: %w", err, ErrNotSent)
+		err = fmt.Errorf("%w (%w)", err, ErrNotSent)
 	}
 	if cause != nil {
 		err = fmt.Errorf("%w: %w", err, cause)

@@ -126,9 +126,9 @@ func TestSmallTestsAreExhaustedWithDefaultOptions(t *testing.T) {
 func TestTheSearchEndsEarlyOnlyUnderTheRaceDetector(t *testing.T) {
 	log := explore(t, interleave.Options{Schedules: 500}, independent).log
 	if interleave.DetectsRaces {
-		require.Regexp(t, `in 500 schedules \(3\d\d fine\): .* was exhausted\n`, log)
+		require.Regexp(t, `in 500 schedules \(3\d\d sampled with extra preemptions\): .* was exhausted\n`, log)
 	} else {
-		require.Contains(t, log, "in 500 schedules (250 fine): the search at its preemption points was exhausted; not explored: data races (add -race)")
+		require.Contains(t, log, "in 500 schedules (250 sampled with extra preemptions): the search at its preemption points was exhausted; not explored: data races (add -race)")
 	}
 }
 

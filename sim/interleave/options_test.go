@@ -85,8 +85,8 @@ func TestTimerHorizonSparesAGuardTimeout(t *testing.T) {
 
 func TestTimeoutEndsTheSearchWithAPass(t *testing.T) {
 	o := explore(t, interleave.Options{Timeout: time.Nanosecond}, correct)
-	require.Contains(t, o.log, "no failure found in 1 schedules (0 fine), limited by Options.Timeout (1ns): the search at its preemption points was not exhausted, but ran all within a deviation bound of 0", o.failure)
-	require.Contains(t, explore(t, interleave.Options{Timeout: time.Hour}, correct).log, "(1000 fine): the search at its preemption points was exhausted")
+	require.Contains(t, o.log, "no failure found in 1 schedules (0 sampled with extra preemptions), limited by Options.Timeout (1ns): the search at its preemption points was not exhausted, but ran all within a deviation bound of 0", o.failure)
+	require.Contains(t, explore(t, interleave.Options{Timeout: time.Hour}, correct).log, "(1000 sampled with extra preemptions): the search at its preemption points was exhausted")
 }
 
 // The long loop makes the clock advance, so the failure is checked by a second exploration.

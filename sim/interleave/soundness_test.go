@@ -147,7 +147,7 @@ func TestALeakedGoroutineThatAwaitsALockDoesNotHideItsRace(t *testing.T) {
 func TestAPassSaysWhatItIsRelativeTo(t *testing.T) {
 	few := interleave.Options{Schedules: 200}
 	plain := explore(t, few, correct).log
-	require.Regexp(t, `^no failure found in 200 schedules \(\d+ fine\): the search at its preemption points was exhausted.*\n$`, plain)
+	require.Regexp(t, `^no failure found in 200 schedules \(\d+ sampled with extra preemptions\): the search at its preemption points was exhausted.*\n$`, plain)
 	require.Equal(t, !interleave.DetectsRaces, strings.Contains(plain, "data race"), plain)
 	require.NotContains(t, plain, "random")
 

@@ -15,7 +15,8 @@ const (
 	takenForDeadNote = "a running node was taken for dead" + fastDetectionAdvice
 	deposedNote      = "a running leader was deposed" + fastDetectionAdvice
 
-	fastDetectionAdvice = " by fast failure detection; OpenSearch waits about 33 s, as does cluster: {failure_detection: opensearch}"
+	fastDetectionAdvice = " by fast failure detection; OpenSearch waits about 33 s; " +
+		"to match it, set cluster: {failure_detection: opensearch}"
 )
 
 // SawVerdict records that failure detection on the node observer has declared a running node dead, or has
