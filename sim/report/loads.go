@@ -36,6 +36,7 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 	}
 	rows := [][]string{slices.Concat([]string{"load"}, head, []string{"group and limit"})}
 	var causes []string
+	explained := len(runs) == 1 && !p.Verbose && hasOneExplainedCause(runs[0])
 	addMet := func(load, text string) {
 		if !brief {
 			rows = append(rows, slices.Concat([]string{load}, make([]string, len(head)), []string{clean(text)}))
@@ -52,7 +53,7 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 			cells = append(cells, coordinatorsText(name, runs))
 		}
 		if !brief {
-			causes = append(causes, causeLines(name, all)...)
+			causes = append(causes, causeLines(name, all, explained)...)
 		}
 		rows = append(rows, slices.Concat([]string{clean(name)}, cells, []string{clean(met[0])}))
 		for _, text := range met[1:] {
@@ -98,11 +99,23 @@ func searchesByLoad(runs []*result.Result) (rows [][]result.Searches) {
 	return rows
 }
 
+// hasOneExplainedCause reports whether all 429s of a run have the same cause, which its explanations name.
+// Splitting them by cause would then only repeat a column of the table.
+func hasOneExplainedCause(r *result.Result) bool {
+	explained := 0
+	for _, e := range explanationsOf(r) {
+		explained += e.Throttled + e.Rejected
+	}
+	all := outcome.Metrics.Status429.Of(outcome.Of(r.Searches))
+	c := r.Searches.Causes
+	return explained == all && slices.Contains([]int{c.NodeLimit, c.SharedLimit, c.OwnerUnavailable, c.FullPool}, all)
+}
+
 // causeLines splits a load's 429s and its errors by cause. A line is left out if no cause is known, as
-// in results from wlmsim 0.3.0 and earlier.
-func causeLines(load string, runs []result.Searches) (lines []string) {
+// in results from wlmsim 0.3.0 and earlier, and that of the 429s also if they are explained below.
+func causeLines(load string, runs []result.Searches, explained bool) (lines []string) {
 	counts := outcome.Of(runs...)
-	if counts.Causes() != (result.Causes{}) {
+	if !explained && counts.Causes() != (result.Causes{}) {
 		lines = append(lines, "429s of "+load+": "+counts.ListCauses())
 	}
 	if causes := counts.ListErrors(); causes != "" {

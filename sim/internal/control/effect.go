@@ -53,7 +53,10 @@ func (c *Controller) effectsOnNodes(before, now snapshot, d scenario.Duration) (
 			continue
 		case now.lives[i].state == Running:
 			verb = "started"
-		case before.lives[i].state != Running: // Only its restart may have changed.
+		case before.lives[i].state != Running:
+			if now.lives[i].restartAt.Equal(before.lives[i].restartAt) {
+				continue
+			}
 			verb = "still down:"
 		case slices.Contains(m.Roles, cluster.Data):
 			lostData = append(lostData, m.Name)
