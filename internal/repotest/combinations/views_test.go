@@ -93,7 +93,7 @@ func TestViewsOfARunKnowASharedLimitUnderEitherText(t *testing.T) {
 func checkViewsOfRun(t *testing.T, v variant, cause string, args ...string) {
 	t.Parallel()
 	dir := v.writeScenario(t, threeWays)
-	text := string(output(t, wlmsim(t, dir, slices.Concat([]string{"run", "file.yaml", "--out", "out"}, args)...)))
+	text := string(output(t, wlmsim(t, dir, slices.Concat([]string{"run", "file.yaml", "--verbose", "--out", "out"}, args)...)))
 	r := onlyResult(t, filepath.Join(dir, "out"))
 	causes := func(n int) result.Causes {
 		return map[string]result.Causes{"node limit": {NodeLimit: n}, "shared limit": {SharedLimit: n}}[cause]
@@ -154,7 +154,7 @@ func checkViewsOfExample(t *testing.T, v variant, name string) {
 	}
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "file.yaml"), file, 0o666))
-	run := wlmsim(t, dir, "run", "file.yaml", "--out", "out",
+	run := wlmsim(t, dir, "run", "file.yaml", "--verbose", "--out", "out",
 		"--profile", v.profile, "--set", "cluster.failure_detection="+v.detection)
 	printed, _ := run.CombinedOutput() // Any verdict will do, and onlyResult fails if there is none.
 	text := string(printed)
