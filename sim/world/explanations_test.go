@@ -31,7 +31,7 @@ func incidents() []incident {
 				"steps: [{at: 0s, delay: applier.received, node: c2, for: 4s}, {at: 500ms, put_group: shop, node_limit: 1}]",
 			lines: []string{
 				`on c1 .* 1 of 1 permit .* ordinary work; at \d\d% of these 429s, another coordinator had room$`,
-				`on c2 .* 4 of 4 permits .*; the limit was outdated: it had changed to 1 per node$`,
+				`on c2 .* 4 of 4 permits .*; the limit was outdated: it had changed to 1 per node(; .* had room)?$`,
 			},
 			notes: []string{`^c2 used an outdated limit of shop from \d+ms to 4s: 4 per node instead of 1 per node$`},
 		},
