@@ -43,6 +43,14 @@ func (f *File) unchargedOwners() (warnings []Warning) {
 	return warnings
 }
 
+// TargetsRole reports whether a fault names a node by its role, as the leader or as a bucket's owner.
+func (a *Action) TargetsRole() bool {
+	return slices.ContainsFunc(a.targets(), func(target string) bool {
+		_, namesOwner := bucketowner.Parse(target)
+		return namesOwner || target == Leader
+	})
+}
+
 // targets returns the words by which a fault names its nodes.
 func (a *Action) targets() (words []string) {
 	switch {

@@ -134,7 +134,7 @@ func (s *step) describeFault(summary Summary) string {
 	} else if s.starts > 1 {
 		text = "the last " + text
 	}
-	if strings.Contains(summary.Text, scenario.Leader) || strings.Contains(summary.Text, "owner of ") {
+	if s.action.TargetsRole() {
 		text = join("hit "+strings.ReplaceAll(safetext.List(s.targets, maxNames), "|", " | "), text)
 	}
 	if summary.NoEffect {
