@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"strconv"
 	"strings"
 	"unicode"
 )
@@ -22,6 +23,16 @@ func Line(text string) string {
 		}
 		return r
 	}, text)
+}
+
+// Name quotes a name only if a reader could not tell it from another without quotes: if it is empty, or has
+// an outer blank, a quote or an invisible character.
+func Name(name string) string {
+	unclear := func(r rune) bool { return r == '"' || !unicode.IsPrint(r) }
+	if name == "" || name != strings.TrimSpace(name) || strings.ContainsFunc(name, unclear) {
+		return strconv.Quote(name)
+	}
+	return name
 }
 
 // List joins names with commas. After the first most, it only says how many more there are.

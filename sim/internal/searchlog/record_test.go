@@ -152,3 +152,22 @@ func TestNginxVariablesCanBeChosenWithoutTheDollar(t *testing.T) {
 	chosen := read(t, text, searchlog.Options{Fields: map[string]string{"user": "remote_user"}})
 	require.Equal(t, read(t, text, searchlog.Options{}).Searches, chosen.Searches)
 }
+
+func TestRequestPathsUnderAnotherNameAreFoundAndCanBeMapped(t *testing.T) {
+	for _, c := range []struct{ name, text, field, index string }{
+		{"CSV", "time,Ziel\n1,/a/_search\n2,/a/_doc/1", "Ziel", "a"},
+		{"request line", "time;r\n1;GET /a/_count HTTP/1.1\n2;DELETE /_search/scroll HTTP/1.1", "r", "a"},
+		{"URL", "time,to\n1,https://host:9200/_search\n2,https://host:9200/_bulk", "to", ""},
+		{"escaped JSON", `[{"time":1,"h":{"p":"\/a\/_search"}},{"time":2,"h":{"p":"\/_bulk"}}]`, "h.p", "a"},
+		{"beside a request ID", "time,request,uri\n1,x1,/a/_search\n2,x2,/_bulk", "uri", "a"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			require.Equal(t, c.field, read(t, c.text, searchlog.Options{}).UnmappedPaths)
+			log := read(t, c.text, searchlog.Options{Fields: map[string]string{"path": c.field}})
+			require.Empty(t, log.UnmappedPaths)
+			require.Len(t, log.Searches, 1)
+			require.Equal(t, c.index, log.Searches[0].Index)
+		})
+	}
+	require.Empty(t, read(t, "time,referer,path\n1,/b/_search,/a/_search", searchlog.Options{}).UnmappedPaths)
+}
