@@ -113,6 +113,7 @@ func TestTextsThatAreNotScenarios(t *testing.T) {
 		{"", "f.yaml:1:1: the file is empty"},
 		{"# only a comment", "the file is empty"},
 		{"\xff", "not UTF-8"},
+		{"seed: 1\nabout: caf\xe9", ":2:11: byte 0xE9 is not UTF-8, so the file may be Latin-1"},
 		{"17", "the file must be a mapping but is a number"},
 		{"[]", "the file must be a mapping but is a list"},
 		{strings.Repeat("[", 100000), "nested deeper than 32"},
