@@ -104,11 +104,10 @@ func (f *File) chargesOf(group string) *bucketowner.Charges {
 
 // stepSenders is like [File.Senders], for the searches of steps and explorations and for their lookups.
 func (f *File) stepSenders() (all []Traced) {
+	contexts := f.searchContexts()
 	for _, a := range slices.Concat(f.actions(InRun), f.actions(InExplore)) {
 		if s := a.Search; s != nil {
-			for _, index := range append([]string{s.Index}, s.Lookups...) {
-				all = append(all, Traced{User: s.User, Roles: f.Users[s.User], Index: index, Group: s.Group})
-			}
+			all = append(all, contexts.senders(s)...)
 		}
 	}
 	return all

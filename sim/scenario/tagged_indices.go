@@ -1,0 +1,81 @@
+package scenario
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// Rules do not always see the index that a search names. This file finds what else they may see, for the
+// warnings that something never applies. Where only a run can tell, it includes too much, so that no
+// warning is false.
+
+// anyIndex stands for an index expression that every pattern matches. No index can have this name.
+const anyIndex = "\x00"
+
+// rulesFor returns the rules that may match a search, on its coordinator or in a remote cluster. A remote
+// cluster sees its own indices without the alias, and no principal.
+func (t *Tagger) rulesFor(s Traced) []*cluster.Rule {
+	rules := t.appendMatching(nil, wlm.Principal{User: s.User, Roles: s.Roles}, s.Index, "")
+	for part := range strings.SplitSeq(s.Index, ",") {
+		aliases, index, isRemote := strings.Cut(part, ":")
+		for _, r := range t.file.Remotes {
+			if isRemote && cluster.MatchPattern(aliases, r.Alias) {
+				rules = t.appendMatching(rules, wlm.Principal{}, index, r.Alias)
+			}
+		}
+	}
+	return rules
+}
+
+// searchContexts knows the indices of a file's scrolls and points in time.
+type searchContexts struct {
+	file    *File
+	indices map[string]string // what the rules see, by the ID of the step that opens the context
+}
+
+func (f *File) searchContexts() searchContexts {
+	c := searchContexts{f, map[string]string{}}
+	actions := slices.Concat(f.actions(InRun), f.actions(InExplore))
+	createsIndex := slices.ContainsFunc(actions, func(a *Action) bool { return a.CreateIndex != nil })
+	declared := &f.Filled().Cluster
+	for _, a := range actions {
+		switch {
+		case a.Search != nil && a.Search.Scroll > 0:
+			// If a scroll names no index, the rules' patterns are ignored for its pages.
+			c.indices[a.ID()] = cmp.Or(a.Search.Index, anyIndex)
+		case a.OpenPit == nil:
+		case createsIndex, strings.Contains(a.OpenPit.Index, ":"), f.RemoteOf(a.OpenPit.Via) != "":
+			c.indices[a.ID()] = anyIndex
+		default:
+			c.indices[a.ID()] = strings.Join(declared.concreteIndices(a.OpenPit.Index), ",")
+		}
+	}
+	return c
+}
+
+// concreteIndices returns the indices that a point in time may have. It ignores exclusions.
+func (c *Cluster) concreteIndices(expression string) (names []string) {
+	for part := range strings.SplitSeq(expression, ",") {
+		if part == "" || part == "_all" {
+			part = "*"
+		}
+		names = append(names, matchingKeys(c.Indices, part)...)
+		for _, alias := range matchingKeys(c.Aliases, part) {
+			names = append(names, c.Aliases[alias]...)
+		}
+	}
+	return names
+}
+
+// senders is like [File.Senders], for a search step and then each of its lookups.
+func (c searchContexts) senders(s *Search) (all []Traced) {
+	own := cmp.Or(c.indices[cmp.Or(s.Pit, s.PageOf)], s.Index)
+	for _, index := range append([]string{own}, s.Lookups...) {
+		all = append(all, Traced{User: s.User, Roles: c.file.Users[s.User], Index: index, Group: s.Group})
+	}
+	return all
+}
