@@ -11,6 +11,7 @@ import (
 	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/campaign"
 	"github.com/wlmsim/wlmsim/sim/cli/internal/runner"
+	"github.com/wlmsim/wlmsim/sim/internal/engines"
 	"github.com/wlmsim/wlmsim/sim/real"
 	"github.com/wlmsim/wlmsim/sim/report"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -44,6 +45,10 @@ func runReal(ctx context.Context, s streams, f *runFlags, seed *uint64, given *p
 	tasks := tasksOf(playable, f.profiles, campaign.Task{})
 	compared := runner.Compared(tasks)
 	for i, t := range tasks {
+		if err := engines.CheckProfile(t.File.For(t.Profile)); err != nil {
+			failures = append(failures, usageError{err})
+			continue
+		}
 		o := world.Options{Seed: seed, Profile: t.Profile, Path: t.Path, Set: t.Set}
 		simulated, err := world.Run(t.File, o)
 		if err != nil {

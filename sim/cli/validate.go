@@ -6,6 +6,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/sim/internal/engines"
+	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 func newValidate(s streams) *cobra.Command {
@@ -23,7 +25,13 @@ output. Directories are searched recursively for .yaml and .yml files.`,
 		Args: atLeastOne("scenario file or directory"),
 		RunE: func(c *cobra.Command, args []string) error {
 			defer exitOnInterrupt(c.Context(), s)()
-			files, err := readFiles(s, args, set, &strict)
+			files, err := readFilesWith(s, args, &strict, func(path string, _ ...string) (*scenario.File, error) {
+				f, err := readSimulable(path, set)
+				if err != nil {
+					return nil, err
+				}
+				return f, engines.CheckProfile(f)
+			})
 			if err != nil {
 				return err
 			}

@@ -17,6 +17,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/cli/internal/runner"
 	"github.com/wlmsim/wlmsim/sim/explore"
 	"github.com/wlmsim/wlmsim/sim/report"
+	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // work holds the flags that the commands `run`, `explore` and `fuzz` share, such as --jobs and --out.
@@ -119,9 +120,13 @@ func (w *work) do(ctx context.Context, noun string, tasks []campaign.Task, o exp
 	}
 	w.Style.FailOnWarning = w.strict.enabled
 	results, err := w.Run(ctx, noun, tasks, o)
+	if faults, ok := errors.AsType[scenario.Faults](err); ok {
+		fmt.Fprintln(w.Stderr, harmless(strings.TrimRight(faults.Error(), "\n")))
+		return usageError{errors.New("no scenario file is valid under its profile")}
+	}
 	_, invalid := errors.AsType[*campaign.RefusedError](err)
 	switch {
-	case invalid || errors.Is(err, explore.ErrUsage):
+	case invalid, errors.Is(err, explore.ErrUsage), errors.Is(err, runner.ErrInvalidUnderProfile):
 		return usageError{err}
 	case err != nil:
 		return err

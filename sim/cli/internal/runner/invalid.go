@@ -1,0 +1,43 @@
+package runner
+
+import (
+	"errors"
+
+	"github.com/wlmsim/wlmsim/sim/campaign"
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/engines"
+	"github.com/wlmsim/wlmsim/sim/internal/faultset"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// ErrInvalidUnderProfile means that some tasks were not run. The report has the reasons, beside the results
+// of the other tasks.
+var ErrInvalidUnderProfile = errors.New("some runs did not start, because their profile rejects a group of the file")
+
+// splitByProfile separates the tasks that can run from those whose profile rejects an initial group. Each of
+// the latter gets one inconclusive result, so that a stored or merged report cannot pass without it.
+func splitByProfile(tasks []campaign.Task) (valid []campaign.Task, notRun []*result.Result, all scenario.Faults) {
+	seen := faultset.Set{}
+	for _, t := range tasks {
+		faults, invalid := errors.AsType[scenario.Faults](engines.CheckProfile(t.File.For(t.Profile)))
+		if !invalid {
+			valid = append(valid, t)
+			continue
+		}
+		all = append(all, seen.Add(faults)...)
+		r := &result.Result{
+			About: t.File.About, File: t.Path, Profile: t.Profile, Seed: t.Seeds.From, Compared: t.Compared,
+			Verdict: check.Inconclusive, Repeat: result.Command(t.Command(0)...),
+		}
+		if t.File.Explore != nil {
+			r.Exploration = &result.Exploration{Outcomes: []result.Outcome{}}
+		}
+		for _, f := range faults {
+			c := check.Result{Name: "profile", Verdict: check.Inconclusive, Message: f.Message}
+			r.Checks = append(r.Checks, result.Check{Result: c})
+		}
+		notRun = append(notRun, r)
+	}
+	return valid, notRun, all
+}
