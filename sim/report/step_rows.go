@@ -20,8 +20,6 @@ const (
 	// These many lines of the table fit a screen of 24 rows, with the verdict and with a failed check.
 	passedTableLines = 21
 	failedTableLines = 16
-	// alignedTableLines is the length up to which a table has even columns, also if that costs lines.
-	alignedTableLines = 14
 	// maxClause is the width at which an error's reason is cut, unless the report is verbose.
 	maxClause = 76
 	// maxStepResults is how many distinct results of one step are shown, unless the report is verbose.
@@ -32,19 +30,21 @@ const (
 
 // stepCells has the texts of one row of the table of steps.
 type stepCells struct {
-	at, action string
-	results    []string
+	at, action   string
+	results      []string
+	omitsResults bool
 	// bracket precedes the action if the row is part of a registration lag, and bracketBelow precedes
 	// the row's further lines.
 	bracket, bracketBelow string
 }
 
 // stepRows writes what each step of a run did. Of a long table it writes only the rows around the
-// first failure, unless the report is verbose. hint then says how to see the others.
-func (p *printer) stepRows(r *result.Result, hint string) {
+// first failure, unless the report is verbose. hint then says how to see the others. It reports whether it
+// wrote every result of every step.
+func (p *printer) stepRows(r *result.Result, hint string) (complete bool) {
 	rows := r.StepRows
 	if len(rows) == 0 {
-		return
+		return false
 	}
 	cells := p.stepCellsOf(rows)
 	from, to := 0, len(rows)
@@ -66,6 +66,7 @@ func (p *printer) stepRows(r *result.Result, hint string) {
 	for _, line := range lines {
 		fmt.Fprintln(p, line)
 	}
+	return to-from == len(rows) && !slices.ContainsFunc(cells, func(c stepCells) bool { return c.omitsResults })
 }
 
 // rowsAround returns the range of rows that a shortened table shows. It takes two earlier rows for each
@@ -102,6 +103,7 @@ func (p *printer) stepCellsOf(rows []result.StepRow) (all []stepCells) {
 		}
 		if more := len(c.results) - maxStepResults; more > 1 && !p.Verbose {
 			c.results = append(c.results[:maxStepResults], fmt.Sprintf("and %d more results", more))
+			c.omitsResults = true
 		}
 		all = append(all, c)
 	}
@@ -134,27 +136,38 @@ func lagBracket(before, after int) string {
 	return "│ "
 }
 
-// stepLines lays out rows below a heading. The results need more than half of the width, so an action
-// that is too long for the rest does not widen its column; see [stepCells.lines].
+// stepLines lays out rows below a heading. A wide column of actions wraps the results, and a narrow one
+// moves the results of long actions to the next line. It chooses the widest of those that need the fewest lines.
 func (p *printer) stepLines(rows []stepCells) (lines []string) {
 	rows = append([]stepCells{{at: "at", action: "step", results: []string{"result"}}}, rows...)
 	width := cmp.Or(p.Width, stepsWidth)
 	var actionWidths []int
 	for _, c := range rows {
-		if own := columns.Width(c.bracket + c.action); own <= width*2/5 || actionWidths == nil {
+		if own := columns.Width(c.bracket + c.action); own <= width*11/20 || actionWidths == nil {
 			actionWidths = append(actionWidths, own)
 		}
 	}
 	slices.Sort(actionWidths)
-	lines = alignSteps(rows, slices.Max(actionWidths), width)
-	if len(lines) <= alignedTableLines || p.Verbose {
-		return lines
-	}
-	// To save lines, up to a third of the actions may reach into the column of the results.
-	if narrow := alignSteps(rows, actionWidths[len(actionWidths)*2/3], width); len(narrow) < len(lines) {
-		return narrow
+	for _, actionWidth := range slices.Compact(actionWidths) {
+		aligned := alignSteps(rows, actionWidth, width)
+		fits := overflowing(aligned, width) <= overflowing(lines, width)
+		// Beyond two fifths of the width, the results get so narrow that the column has to save a line.
+		asGood := len(aligned) == len(lines) && actionWidth <= width*2/5
+		if lines == nil || (fits && (len(aligned) < len(lines) || asGood)) {
+			lines = aligned
+		}
 	}
 	return lines
+}
+
+// overflowing counts the lines that a long word makes wider than width.
+func overflowing(lines []string, width int) (n int) {
+	for _, line := range lines {
+		if columns.Width(line) > width {
+			n++
+		}
+	}
+	return n
 }
 
 func alignSteps(rows []stepCells, actionWidth, width int) (lines []string) {
@@ -174,7 +187,7 @@ func alignSteps(rows []stepCells, actionWidth, width int) (lines []string) {
 }
 
 // lines returns the action, with the results from a column on. If the action reaches into that column,
-// the first result follows it if there is room, and otherwise starts on the next line.
+// the results start on the next line.
 func (c *stepCells) lines(column, width int) (lines []string) {
 	bracket := c.bracket
 	for _, line := range columns.Wrap(c.action, width-columns.Width(c.bracketBelow+"  ")) {
@@ -192,8 +205,8 @@ func (c *stepCells) lines(column, width int) (lines []string) {
 	}
 	for i, text := range results {
 		last := len(lines) - 1
-		if beside := columns.Pad(lines[last]+"  ", column) + text; i == 0 && columns.Width(beside) <= width {
-			lines[last] = beside
+		if i == 0 && columns.Width(lines[last])+columns.Gap <= column {
+			lines[last] = columns.Pad(lines[last], column) + text
 		} else {
 			lines = append(lines, columns.Pad(c.bracketBelow, column)+text)
 		}

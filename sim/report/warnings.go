@@ -105,14 +105,17 @@ func noteKey(note result.Warning) result.Warning {
 }
 
 // withoutPerRunNotes returns the results without the notes that would add lines for each run of a campaign.
-// It does not modify them.
 func withoutPerRunNotes(results []*result.Result) []*result.Result {
-	perRun := func(note result.Warning) bool { return note.PerRun }
+	return withoutNotes(results, func(note result.Warning) bool { return note.PerRun })
+}
+
+// withoutNotes returns the results without the notes that match. It does not modify them.
+func withoutNotes(results []*result.Result, matches func(result.Warning) bool) []*result.Result {
 	results = slices.Clone(results)
 	for i, r := range results {
-		if slices.ContainsFunc(r.Notes, perRun) {
+		if slices.ContainsFunc(r.Notes, matches) {
 			brief := *r
-			brief.Notes = slices.DeleteFunc(slices.Clone(r.Notes), perRun)
+			brief.Notes = slices.DeleteFunc(slices.Clone(r.Notes), matches)
 			results[i] = &brief
 		}
 	}

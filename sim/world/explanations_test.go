@@ -82,7 +82,7 @@ steps:
   - {at: 1s, put_group: fresh, node_limit: 1}
   - {at: 3s, crash: c1, for: 1s}`,
 			lines: []string{`1 of 1 permit`},
-			notes: []string{`^total_throttled of fresh misses 3 429s in the registration lag of c1, from 1.* to 3s: not counted$`},
+			notes: []string{`^c1 did not count 3 of the 429s of group fresh in its registration lag, from 1.* to 3s$`},
 		},
 		{
 			name: "counts fail beside a harmless lag",
@@ -92,7 +92,7 @@ steps:
   - {at: 1s, put_group: other}
   - {at: 1s, fail: counts, node: c1, for: 2s}`,
 			lines: []string{`4 of 4 permits`},
-			notes: []string{`^total_throttled of shop misses 3 429s: counting failed on c1$`},
+			notes: []string{`^c1 did not count 3 of the 429s of group shop, because counting failed$`},
 		},
 		{
 			name: "a delayed owner behind a slightly slow link",

@@ -15,6 +15,7 @@ func (inc *incarnation) releaseStep(step probe.Step) bool {
 	m.w.event(history.Event{
 		Kind: history.FaultEnd, Node: m.name, Detail: "hold " + string(step), Fault: history.FaultKind(step).On(m.name),
 	})
+	m.w.player.StepLog.Released(m.name, step)
 	for _, d := range m.cluster.delays.List() {
 		if d.heldOn == inc && d.step == step {
 			m.cluster.endHold(d)

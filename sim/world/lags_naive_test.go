@@ -123,15 +123,15 @@ func (n naiveLags) miscounts() (notes []string) {
 			to++
 		}
 		span, _ := n.span(from, to)
-		fate := "not counted"
-		if e.Detail != "" {
-			fate = "counted on " + e.Detail
-		}
 		group := cmp.Or(n.Names[e.Group], e.Group)
-		counts["total_throttled of "+group+" misses %d 429s in the registration lag of "+e.Node+", "+span+": "+fate]++
+		fate := " did not count %d of the 429s of group " + group
+		if e.Detail != "" {
+			fate = " counted %d of the 429s of group " + group + " on " + e.Detail
+		}
+		counts[e.Node+fate+" in its registration lag, "+span]++
 	}
 	for format, count := range counts {
-		notes = append(notes, strings.Replace(fmt.Sprintf(format, count), " 1 429s", " 1 429", 1))
+		notes = append(notes, strings.Replace(fmt.Sprintf(format, count), " 1 of the 429s", " one 429", 1))
 	}
 	return notes
 }

@@ -35,8 +35,9 @@ func (inc *incarnation) searchWithNotes(ctx context.Context, s rest.Searcher, r 
 func (w *world) lagNotes() (notes []result.Warning) {
 	zero := time.Now().Add(-w.player.Now())
 	names := w.player.IDs.GroupNames()
+	inRows := w.player.StepLog != nil && !w.mode.unscripted
 	for _, sc := range w.clusters() {
-		notes = append(notes, sc.lags.Notes(zero, names)...)
+		notes = append(notes, sc.lags.Notes(zero, names, inRows)...)
 	}
 	return notes
 }

@@ -111,7 +111,9 @@ func (n naiveRows) factsOf(i int) (facts []string, held int) {
 		}
 		switch probe.Step(e.Kind) {
 		case probe.AcquireBegin:
-			holders = append(holders, n.holders(e.Node, e.Bucket, probe.Acquired, probe.Released, k, k))
+			// A delay can come between the attempt's start and its decision.
+			decided := min(n.next(k, probe.AcquireRollback), n.next(k, probe.SharedAsk), n.next(k, probe.Rejected))
+			holders = append(holders, n.holders(e.Node, e.Bucket, probe.Acquired, probe.Released, decided, decided))
 		case probe.Acquired:
 			facts, held = append(facts, fmt.Sprintf("of %d in %s", e.Limit, n.Names[e.Group])), e.Held
 		case probe.SharedAsk:
@@ -127,8 +129,9 @@ func (n naiveRows) factsOf(i int) (facts []string, held int) {
 				cause = "shared limit"
 				holders = append(holders, n.holders("d1", e.Bucket, probe.SharedGrant, probe.SharedReturn, asked, k))
 			}
-		case probe.Counted:
+		case probe.Rejected:
 			facts = append(facts, holders...)
+		case probe.Counted:
 			if e.Detail == "" {
 				facts = append(facts, "not counted")
 			} else if e.Detail != e.Group {

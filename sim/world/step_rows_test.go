@@ -43,6 +43,19 @@ func TestReplayShowsTheRegistrationLagOnTheClockOfTheFile(t *testing.T) {
 	require.Contains(t, r.Checks[i].Message, "DEFAULT_WORKLOAD_GROUP at 3.001s;")
 }
 
+func TestNoteOnLostCountsAppearsOnlyIfRowsAreLeftOut(t *testing.T) {
+	r := run(t, "profile: reviewed\n"+rowsCluster+rowsOfALag)
+	text := func() string {
+		var b strings.Builder
+		require.NoError(t, report.Write(&b, "text", []*result.Result{r}, report.Options{}))
+		return b.String()
+	}
+	const note = "d1 did not count one 429 of group new"
+	require.NotContains(t, text(), note)
+	r.StepRows = slices.Repeat(r.StepRows, 10)
+	require.Contains(t, text(), note)
+}
+
 func TestLiveRunHasStepRows(t *testing.T) {
 	f, err := scenario.Parse("test.yaml", []byte(`
 cluster: {managers: 1, data: 1, failure_detection: opensearch}
@@ -90,6 +103,26 @@ func TestStepRowsSayWhatHappened(t *testing.T) {
 			file: rowsOfALag + "  - {at: 4s, crash: d1, for: 1s}",
 			want: "d1 went down: ",
 		}, {
+			name: "counters of a lag that a crash ends",
+			file: rowsOfALag + "  - {at: 4s, crash: d1, for: 1s}",
+			want: "registration lag on d1: group new has no counters yet",
+		}, {
+			name: "hold that a crash ends",
+			file: rowsOfALag + "  - {at: 4s, crash: d1, for: 1s}",
+			want: "delay applier.published on d1: until 4s; d1 went down",
+		}, {
+			name: "counters that appear in a lag",
+			file: rowsOfALag + "  - {at: 1s, delay: wlm.map_write_end, node: d1, for: 7s}",
+			want: "registration lag on d1: group new has no counters until 6s",
+		}, {
+			name: "zeros",
+			file: limited + "- {at: 1s, get_stats: g, expect: total_rejections == 0}",
+			want: "get_stats g via m1: 200; total_rejections 0; total_throttled 0",
+		}, {
+			name: "quotes",
+			file: `steps: [{at: 1s, search: "off", user: "bob "}]`,
+			want: `search off as "bob " via m1: 200; no group`,
+		}, {
 			name: "no events",
 			file: limited + holder + "- {at: 2s, search: b, group: g}",
 			bare: true,
@@ -107,7 +140,7 @@ func TestStepRowsSayWhatHappened(t *testing.T) {
 			name: "pending group",
 			file: "steps:\n- {at: 1s, delay: applier.received, node: d1, for: 5s}\n" +
 				"- {at: 1s, put_group: new, node_limit: 1}\n- {at: 2s, search: b, group: new, via: d1}",
-			want: "search b via d1: 200; no group: new was not in effect",
+			want: "search b via d1: 200; d1 did not know group new yet",
 		}, {
 			name: "final expectation",
 			file: limited + holder + "- {at: 2s, search: b, group: g}\n- {at: 2s, search: c}\nexpect: [c.status == 429]",

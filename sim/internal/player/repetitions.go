@@ -139,7 +139,8 @@ func (p *Player) repetitionNotes() (notes []result.Warning) {
 		p.verdicts.mu.Unlock()
 		if text := p.repeated[a].describeFailures(expectations); text != "" {
 			message := fmt.Sprintf("repetitions of %s failed: %s", a, text)
-			notes = append(notes, result.Warning{Line: p.lineOf(p.script.paths[a]), Message: message})
+			line := p.lineOf(p.script.paths[a])
+			notes = append(notes, result.Warning{Line: line, Message: message, InRows: p.StepLog != nil})
 		}
 	}
 	return notes

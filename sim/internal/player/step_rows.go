@@ -3,10 +3,12 @@ package player
 import (
 	"encoding"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/internal/steplog"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -54,11 +56,13 @@ func (p *Player) rowText(a *scenario.Action) string {
 	}
 	switch {
 	case a.Search != nil:
-		addIf(a.Search.User != "", "as %s", a.Search.User)
+		addIf(a.Search.User != "", "as %s", safetext.Name(a.Search.User))
+	case a.PutSettings != nil:
+		words = slices.Concat([]string{a.Name()}, assignments(a.PutSettings.Settings))
 	case a.Delay != nil:
 		words = append(words, "on "+a.Delay.Node)
 		addIf(a.Delay.By != nil, "by %v", written{a.Delay.By})
-		addIf(a.Delay.Only != "", "only %s", a.Delay.Only)
+		addIf(a.Delay.Only != "", "only %s", safetext.Name(a.Delay.Only))
 	case a.Fail != nil:
 		words = append(words, "on "+a.Fail.Node)
 	case a.Link != nil:
@@ -78,6 +82,48 @@ func (p *Player) rowText(a *scenario.Action) string {
 		addIf(a.Search != nil || a.GetStats != nil || r.Via != p.defaultVia(), "via %s", r.Via)
 	}
 	return strings.Join(words, " ")
+}
+
+// actionText is like [scenario.Action.String], but omits the quotes that only YAML needs, as around off.
+func actionText(a *scenario.Action) string {
+	name := subjectOf(a)
+	if name == "" {
+		return a.String()
+	}
+	return a.Name() + " " + safetext.Name(name)
+}
+
+// subjectOf returns the value of an action's key if that is a name which the user has chosen, or else "".
+func subjectOf(a *scenario.Action) string {
+	switch {
+	case a.Search != nil, a.OpenPit != nil, a.GetGroups != nil:
+		return a.ID()
+	case a.PutGroup != nil:
+		return a.PutGroup.Name
+	case a.DeleteGroup != nil:
+		return a.DeleteGroup.Name
+	case a.GetStats != nil:
+		return a.GetStats.Group
+	case a.PutRule != nil:
+		return a.PutRule.Name
+	case a.DeleteRule != nil:
+		return a.DeleteRule.Name
+	case a.CreateIndex != nil:
+		return a.CreateIndex.Name
+	case a.DeleteIndex != nil:
+		return a.DeleteIndex.Name
+	case a.End != nil:
+		return a.End.Of
+	}
+	return ""
+}
+
+// assignments returns settings as KEY=VALUE, sorted by key.
+func assignments(settings map[string]scenario.Setting) (all []string) {
+	for _, key := range slices.Sorted(maps.Keys(settings)) {
+		all = append(all, key+"="+safetext.Name(string(settings[key])))
+	}
+	return all
 }
 
 // written prints a value as a scenario writes it.

@@ -3,6 +3,7 @@ package steplog
 import (
 	"strings"
 
+	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/history"
 )
@@ -10,11 +11,17 @@ import (
 // Observe reads the next event of the run, from the nodes' start on. It does not keep the event.
 func (l *Log) Observe(e *history.Event) { l.update(func() { l.observeLocked(e) }) }
 
+// SearchMet records that a node has begun or counted a search, and which state it had published by then.
+// No event names a new group until its counters are created, which a crash can prevent.
+func (l *Log) SearchMet(node string, published *cluster.State) {
+	l.update(func() { l.lags.sawSearch(node, published) })
+}
+
 func (l *Log) observeLocked(e *history.Event) {
 	switch e.Kind {
 	case history.RequestSent:
 		if s := l.senderLocked(e.Search); s != nil && l.requestOfLocked(e.Search) == e.Search {
-			l.searches[e.Search] = &search{name: e.Search, step: s}
+			l.searches[e.Search] = &search{name: e.Search, step: s, groupWasPut: l.putGroups[s.namedGroup()]}
 		}
 	case history.RequestAnswered:
 		if s := l.searches[e.Search]; s != nil {
@@ -28,6 +35,7 @@ func (l *Log) observeLocked(e *history.Event) {
 	case history.NodeCrashed, history.NodeStopped:
 		l.ended[e.Node] = e.Incarnation
 		l.permits.nodeEnded(e.Node)
+		l.endNodeFaultsLocked(e.Node)
 		l.lags.nodeEnded(e.Node, l.nowLocked(), len(l.steps))
 	default:
 		// The goroutines of a crashed node still report steps while they exit.
@@ -42,8 +50,8 @@ func (l *Log) observeNodeLocked(e *history.Event) {
 	switch probe.Step(e.Kind) {
 	case probe.ApplierPublished:
 		l.lags.begin(e, l.nowLocked(), len(l.steps))
-	case probe.MapWriteBegin:
-		l.lags.countersChange(e)
+	case probe.MapWriteEnd:
+		l.lags.countersChanged(e, l.nowLocked().at)
 	case probe.ApplierNotified:
 		l.lags.end(e.Node, "notified its listeners", l.nowLocked(), len(l.steps))
 	case probe.Acquired:
@@ -54,8 +62,6 @@ func (l *Log) observeNodeLocked(e *history.Event) {
 		l.permits.returned(e)
 	case probe.Released:
 		l.permits.released(e)
-	case probe.CoordinatorRead, probe.Counted:
-		l.lags.sawSearch(e.Node)
 	}
 	if s := l.searches[l.requestOfLocked(e.Search)]; s != nil {
 		s.observe(e, &l.permits, l.lags.open[e.Node])

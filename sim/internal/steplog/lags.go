@@ -4,7 +4,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/filetime"
 	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/history"
 )
@@ -15,10 +18,12 @@ type lag struct {
 	version     uint64
 	from, until moment
 	ending      string   // what the node did at the end; "" while the lag lasts
-	newGroups   []string // IDs of the groups whose counters were created in it
+	newGroups   []string // IDs of the groups that had no counters when the first search met it
 	searched    bool     // The node has admitted or throttled a search in it.
 	stepsBefore int      // steps that had started before it
 	count       int      // lags that share this bracket
+
+	created map[string]time.Duration // when each of newGroups got its counters, if it did
 }
 
 // lags finds the registration lags that a search has met.
@@ -40,18 +45,27 @@ func (l *lags) begin(e *history.Event, now moment, steps int) {
 	l.open[e.Node] = &lag{node: e.Node, version: e.Version, from: now, stepsBefore: steps, count: 1}
 }
 
-// countersChange records that a node creates a group's counters, or deletes them if they exist.
-func (l *lags) countersChange(e *history.Event) {
+// countersChanged records that a node has created a group's counters, or deleted them if they existed.
+func (l *lags) countersChanged(e *history.Event, at time.Duration) {
 	key := nodeGroup{e.Node, e.Group}
 	l.counters[key] = !l.counters[key]
-	if current := l.open[e.Node]; current != nil && l.counters[key] {
-		current.newGroups = append(current.newGroups, e.Group)
+	if current := l.open[e.Node]; current != nil && current.searched {
+		current.created[e.Group] = at
 	}
 }
 
-func (l *lags) sawSearch(node string) {
-	if current := l.open[node]; current != nil {
-		current.searched = true
+// sawSearch notes which groups of the published state have no counters, if this is the first search of a lag.
+func (l *lags) sawSearch(node string, published *cluster.State) {
+	current := l.open[node]
+	if current == nil || current.searched {
+		return
+	}
+	current.searched = true
+	current.created = map[string]time.Duration{}
+	for _, g := range published.Groups() {
+		if !l.counters[nodeGroup{node, g.ID}] {
+			current.newGroups = append(current.newGroups, g.ID)
+		}
 	}
 }
 
@@ -96,13 +110,41 @@ func (l *lags) rows() (rows []row) {
 }
 
 func (l *lag) describe() string {
-	switch {
-	case l.count > 1:
+	if l.count > 1 {
 		return fmt.Sprintf("published state v%d and later ones", l.version)
-	case len(l.newGroups) == 1:
-		return "group " + l.newGroups[0] + " has no counters yet"
-	case len(l.newGroups) > 1:
-		return "groups " + safetext.List(l.newGroups, maxNames) + " have no counters yet"
 	}
-	return fmt.Sprintf("published state v%d", l.version)
+	if len(l.newGroups) == 0 {
+		return fmt.Sprintf("published state v%d", l.version)
+	}
+	var periods, clauses []string
+	groups := map[string][]string{}
+	for _, id := range l.newGroups {
+		period := l.periodWithoutCounters(id)
+		if groups[period] == nil {
+			periods = append(periods, period)
+		}
+		groups[period] = append(groups[period], id)
+	}
+	for _, period := range periods[:min(len(periods), maxNames)] {
+		format := "group %s has no counters %s"
+		if len(groups[period]) > 1 {
+			format = "groups %s have no counters %s"
+		}
+		clauses = append(clauses, fmt.Sprintf(format, safetext.List(groups[period], maxNames), period))
+	}
+	if len(periods) > maxNames {
+		clauses = append(clauses, "others wait longer")
+	}
+	return join(clauses...)
+}
+
+// periodWithoutCounters returns "yet" if a group had no counters throughout the lag, and otherwise a text
+// such as "until 3s". The listeners after the throttle's can keep a lag open long after that.
+func (l *lag) periodWithoutCounters(id string) string {
+	at, created := l.created[id]
+	endedThen := l.ending != "" && l.until.at-at < time.Millisecond
+	if !created || endedThen {
+		return "yet"
+	}
+	return "until " + filetime.Format(at)
 }

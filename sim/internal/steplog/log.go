@@ -1,11 +1,9 @@
 package steplog
 
 import (
-	"slices"
 	"sync"
 	"time"
 
-	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -28,6 +26,9 @@ type Log struct {
 	permits  permits
 	lags     lags
 	ended    map[string]int // each node's latest incarnation that has crashed or stopped
+
+	injections []*Injection    // in force
+	putGroups  map[string]bool // by name; true if the latest step that wrote the group was a put_group
 }
 
 // moment is a time of the file, and a position in the table.
@@ -47,10 +48,7 @@ type step struct {
 	tallies  tallies
 	answered []*search // searches whose events are complete, until their client reports the response
 
-	targets      []string // nodes on which a fault was injected
-	activeFaults int
-	faultEnded   time.Duration
-	lifted       bool // The scenario gave the fault no end, so the run ended it.
+	faults faults
 }
 
 // namedGroup returns the group that a search step asks for, or "".
@@ -64,13 +62,14 @@ func (s *step) namedGroup() string {
 // New returns an empty log.
 func New() *Log {
 	return &Log{
-		byAction: map[*scenario.Action]*step{},
-		byFault:  map[*scenario.Lasting]*step{},
-		bySearch: map[string]*step{},
-		searches: map[string]*search{},
-		permits:  newPermits(),
-		lags:     newLags(),
-		ended:    map[string]int{},
+		byAction:  map[*scenario.Action]*step{},
+		byFault:   map[*scenario.Lasting]*step{},
+		bySearch:  map[string]*step{},
+		searches:  map[string]*search{},
+		permits:   newPermits(),
+		lags:      newLags(),
+		ended:     map[string]int{},
+		putGroups: map[string]bool{},
 	}
 }
 
@@ -105,6 +104,11 @@ func (l *Log) Started(a *scenario.Action, at time.Duration) {
 			l.addLocked(s)
 		}
 		s.starts++
+		if a.PutGroup != nil {
+			l.putGroups[a.PutGroup.Name] = true
+		} else if a.DeleteGroup != nil {
+			delete(l.putGroups, a.DeleteGroup.Name)
+		}
 		if a.Request() != nil || a.Join != nil {
 			s.inFlight++
 		}
@@ -134,33 +138,4 @@ func (l *Log) Impossible(a *scenario.Action, why error) {
 // Called adds a row without a result for a call of a Go test, such as "hold applier.published on d1".
 func (l *Log) Called(description string) {
 	l.update(func() { l.steps = append(l.steps, &step{moment: l.nowLocked(), call: description}) })
-}
-
-// FaultBegan records that a step has injected a fault. A step injects one for each node that it affects.
-func (l *Log) FaultBegan(of *scenario.Lasting, fault history.Fault) {
-	l.update(func() {
-		s := l.byFault[of]
-		s.activeFaults++
-		if target := string(fault.Nodes); !slices.Contains(s.targets, target) {
-			s.targets = append(s.targets, target)
-		}
-	})
-}
-
-// Healing records that the run is over, and is about to end the remaining faults.
-func (l *Log) Healing() { l.update(func() { l.healing = true }) }
-
-// Lifted records that the run is about to end a fault which has no end of its own.
-func (l *Log) Lifted(of *scenario.Lasting) { l.update(func() { l.byFault[of].lifted = true }) }
-
-// FaultEnded records the end of a fault.
-func (l *Log) FaultEnded(of *scenario.Lasting) {
-	l.update(func() {
-		if l.healing && of.For == 0 {
-			return // The scenario has not ended the fault, so its row says "until the end".
-		}
-		s := l.byFault[of]
-		s.activeFaults--
-		s.faultEnded = l.nowLocked().at
-	})
 }

@@ -14,10 +14,14 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// Responded records the response to a request other than a search. answer is what expectations read.
-func (l *Log) Responded(a *scenario.Action, sent time.Duration, answer any) {
+// Responded records the response to a request other than a search. answer is what expectations read, and
+// checked reports whether one of them reads a counter.
+func (l *Log) Responded(a *scenario.Action, sent time.Duration, answer any, checked func(counter string) bool) {
+	if l == nil {
+		return
+	}
+	response, content := contentOf(answer, checked)
 	l.update(func() {
-		response, content := contentOf(answer)
 		r := repetitionOf(a, sent, response)
 		if response.Status == http.StatusOK {
 			r.detail = content
@@ -28,21 +32,12 @@ func (l *Log) Responded(a *scenario.Action, sent time.Duration, answer any) {
 }
 
 // contentOf returns the part that all responses have, and what a read has found.
-func contentOf(answer any) (scenario.Answer, string) {
+func contentOf(answer any, checked func(counter string) bool) (scenario.Answer, string) {
 	switch r := answer.(type) {
 	case scenario.GroupsAnswer:
 		return r.Answer, "found " + cmp.Or(safetext.List(r.Groups, maxNames), "no group")
 	case scenario.StatsAnswer:
-		if r.Status == http.StatusOK && groupstats.Unreadable(r.Error.Type, r.Error.Reason) {
-			return r.Answer, "counters unreadable"
-		}
-		var counters []string
-		for _, c := range groupstats.Of(r.Stats) {
-			if c.Value > 0 {
-				counters = append(counters, fmt.Sprintf("%s %d", c.Name, c.Value))
-			}
-		}
-		return r.Answer, join(counters...)
+		return r.Answer, describeStats(&r, checked)
 	case scenario.PointAnswer:
 		if !r.Successful {
 			return r.Answer, "not on all shards"
@@ -50,6 +45,24 @@ func contentOf(answer any) (scenario.Answer, string) {
 		return r.Answer, ""
 	}
 	return answer.(scenario.Answer), ""
+}
+
+// describeStats lists the counters that have risen. A zero is a result too, if it is that of total_throttled
+// or of a counter that the scenario checks.
+func describeStats(r *scenario.StatsAnswer, checked func(counter string) bool) string {
+	if groupstats.Unreadable(r.Error.Type, r.Error.Reason) {
+		return "counters unreadable"
+	}
+	if r.Error.Type != "" {
+		return "the group has no counters"
+	}
+	var counters []string
+	for _, c := range groupstats.Of(r.Stats) {
+		if c.Value > 0 || c.Name == "total_throttled" || checked(c.Name) {
+			counters = append(counters, fmt.Sprintf("%s %d", c.Name, c.Value))
+		}
+	}
+	return join(counters...)
 }
 
 func repetitionOf(a *scenario.Action, sent time.Duration, response scenario.Answer) repetition {

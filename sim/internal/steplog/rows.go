@@ -7,8 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/wlmsim/wlmsim/internal/filetime"
-	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -113,7 +111,7 @@ func (s *step) row(summary Summary) row {
 		r.Results = append(r.Results, fmt.Sprintf("%d× no response yet", s.inFlight))
 	case s.inFlight > 0:
 		r.Results = []string{"no response yet"}
-	case len(s.targets) > 0:
+	case len(s.faults.targets) > 0:
 		r.Results = append(r.Results, s.describeFault(summary))
 	case len(r.Results) > 0:
 	case summary.NoEffect:
@@ -126,16 +124,9 @@ func (s *step) row(summary Summary) row {
 
 // describeFault says when a fault ended. If the step chooses its node by role, it also says which one it hit.
 func (s *step) describeFault(summary Summary) string {
-	text := "until " + filetime.Format(s.faultEnded)
-	if s.activeFaults > 0 {
-		text = "until the end"
-	} else if s.lifted {
-		text = join(text, "lifted for waiting requests")
-	} else if s.starts > 1 {
-		text = "the last " + text
-	}
+	text := s.faults.describe(s.starts > 1)
 	if s.action.TargetsRole() {
-		text = join("hit "+strings.ReplaceAll(safetext.List(s.targets, maxNames), "|", " | "), text)
+		text = join(s.faults.describeTargets(), text)
 	}
 	if summary.NoEffect {
 		return join(text, "no effect")

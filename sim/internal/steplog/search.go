@@ -9,6 +9,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/wlm"
 )
@@ -18,15 +19,17 @@ type search struct {
 	name   string
 	step   *step
 	status int
+	// groupWasPut means that a step had sent the group which the search names, and none had deleted it since.
+	groupWasPut bool
 	// admissions has the search's own admission, and then those of its nested and remote searches.
 	admissions []*admission
 }
 
 // admission is what one coordinator has decided about a search.
 type admission struct {
-	name, group string
-	lag         *lag // in which it was decided or counted, or nil
-	limited     bool // The group had a limit in the state that the search has read.
+	name, node, group string
+	lag               *lag // in which it was decided or counted, or nil
+	limited           bool // The group had a limit in the state that the search has read.
 
 	permit      string // "permit" or "shared permit", if it has acquired one
 	held, limit int    // of that permit's bucket
@@ -43,7 +46,8 @@ type admission struct {
 func (s *search) observe(e *history.Event, p *permits, current *lag) {
 	if probe.Step(e.Kind) == probe.CoordinatorRead {
 		limited := e.Limit+e.Values.SharedLimit > 0
-		s.admissions = append(s.admissions, &admission{name: e.Search, group: e.Group, lag: current, limited: limited})
+		a := &admission{name: e.Search, node: e.Node, group: e.Group, lag: current, limited: limited}
+		s.admissions = append(s.admissions, a)
 	} else if i := slices.IndexFunc(s.admissions, func(a *admission) bool { return a.name == e.Search }); i >= 0 {
 		s.admissions[i].observe(e, p, current)
 	}
@@ -112,7 +116,7 @@ func (s *search) describe(r *repetition) {
 	if own.permit != "" {
 		r.permit, r.held, r.bucket = own.permit, own.held, own.describeBucket()
 	}
-	clauses := own.whyNoPermit(s.status == http.StatusOK, s.step.namedGroup())
+	clauses := own.whyNoPermit(s)
 	for _, part := range s.admissions[1:] {
 		if clause := part.describePart(); !slices.Contains(clauses, clause) {
 			clauses = append(clauses, clause)
@@ -127,9 +131,9 @@ func (s *search) describe(r *repetition) {
 
 func (a *admission) describeBucket() string { return fmt.Sprintf("of %d in %s", a.limit, a.group) }
 
-// whyNoPermit returns the clauses for a search that has acquired no permit. named is the group that its
-// step names, if any.
-func (a *admission) whyNoPermit(served bool, named string) []string {
+// whyNoPermit returns the clauses for a search that has acquired no permit.
+func (a *admission) whyNoPermit(s *search) []string {
+	served, named := s.status == http.StatusOK, s.step.namedGroup()
 	ungrouped := a.group == "" || a.group == cluster.DefaultGroupID
 	switch {
 	case a.permit != "":
@@ -145,7 +149,11 @@ func (a *admission) whyNoPermit(served bool, named string) []string {
 	case a.limited:
 		return []string{"no permit: limit of " + a.group + " not applied"}
 	case ungrouped && named != "" && named != cluster.DefaultGroupID:
-		return []string{"no group: " + named + " was not in effect"}
+		clause := a.node + " did not know group " + safetext.Name(named)
+		if s.groupWasPut {
+			clause += " yet"
+		}
+		return []string{clause}
 	case ungrouped:
 		return []string{"no group"}
 	}

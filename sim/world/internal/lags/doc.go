@@ -6,7 +6,7 @@
 //
 //	t := lags.New(switches)
 //	t.SawStep(event, node)              // for each step of each running node
-//	notes := t.Notes(zero, groupNames) // at the end of the run
+//	notes := t.Notes(zero, groupNames, false) // at the end of the run
 //
 // A node's limit is outdated while it differs from that in the newest state that any node has published.
 // Such a span gets a note if the node coordinated a search of the group in it, and if it lasted longer than

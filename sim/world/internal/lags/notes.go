@@ -21,13 +21,17 @@ const (
 )
 
 // Notes returns the notes about outdated limits, and then those about miscounted 429s. zero is time 0 of
-// the scenario file, and groupNames translates the IDs of groups.
-func (t *Tracker) Notes(zero time.Time, groupNames map[string]string) (notes []result.Warning) {
+// the scenario file, and groupNames translates the IDs of groups. inRows means that every search has a step row,
+// which says where its 429 was counted.
+func (t *Tracker) Notes(zero time.Time, groupNames map[string]string, inRows bool) (notes []result.Warning) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	w := wording{zero, groupNames}
-	for _, message := range slices.Concat(w.outdatedLimits(t.used), w.miscounts(t.miscounts), w.failures(t.failed)) {
+	for _, message := range w.outdatedLimits(t.used) {
 		notes = append(notes, result.Warning{Message: message, PerRun: true})
+	}
+	for _, message := range slices.Concat(w.miscounts(t.miscounts), w.failures(t.failed)) {
+		notes = append(notes, result.Warning{Message: message, PerRun: true, InRows: inRows})
 	}
 	return notes
 }
@@ -72,12 +76,11 @@ func (w wording) miscounts(all []*miscount) (notes []string) {
 			otherNodes = append(otherNodes, m.node)
 			continue
 		}
-		notes = append(notes, fmt.Sprintf("total_throttled of %s misses %s in the registration lag of %s, %s: %s",
-			w.group(m.group), safetext.Count(m.lost+m.onDefault, "429"), m.node, w.span(*m.lag), m.fate()))
+		notes = append(notes, fmt.Sprintf("%s %s in its registration lag, %s",
+			m.node, m.describe("group "+w.group(m.group)), w.span(*m.lag)))
 	}
 	if otherNodes != nil {
-		notes = append(notes, fmt.Sprintf("total_throttled misses %s in registration lags of %s: %s",
-			safetext.Count(others.lost+others.onDefault, "more 429"), listNames(otherNodes), others.fate()))
+		notes = append(notes, listNames(otherNodes)+" "+others.describe("new groups")+" in other registration lags")
 	}
 	return notes
 }
@@ -88,21 +91,30 @@ func (w wording) failures(f failedCounts) []string {
 	}
 	var groups []string
 	for id := range f.groups {
-		groups = append(groups, w.group(id))
+		groups = append(groups, "group "+w.group(id))
 	}
-	return []string{fmt.Sprintf("total_throttled of %s misses %s: counting failed on %s",
-		listNames(groups), safetext.Count(f.lost, "429"), listNames(slices.Collect(maps.Keys(f.nodes))))}
+	return []string{fmt.Sprintf("%s did not count %s of %s, because counting failed",
+		listNames(slices.Collect(maps.Keys(f.nodes))), count429s(f.lost), listNames(groups))}
 }
 
-// fate says where the 429s were counted.
-func (m *miscount) fate() string {
-	switch {
-	case m.onDefault == 0:
-		return "not counted"
-	case m.lost == 0:
-		return "counted on " + cluster.DefaultGroupID
+// describe says what a node did with the 429s of some groups, as in "did not count one 429 of group new".
+func (m *miscount) describe(groups string) string {
+	if m.lost == 0 {
+		return fmt.Sprintf("counted %s of %s on %s", count429s(m.onDefault), groups, cluster.DefaultGroupID)
 	}
-	return fmt.Sprintf("%d not counted, %d counted on %s", m.lost, m.onDefault, cluster.DefaultGroupID)
+	text := fmt.Sprintf("did not count %s of %s", count429s(m.lost), groups)
+	if m.onDefault > 0 {
+		text += fmt.Sprintf(" and counted %d more on %s", m.onDefault, cluster.DefaultGroupID)
+	}
+	return text
+}
+
+// count429s keeps a count apart from the status, since "3 429s" reads as one number.
+func count429s(n int) string {
+	if n == 1 {
+		return "one 429"
+	}
+	return fmt.Sprintf("%d of the 429s", n)
 }
 
 func (w wording) group(id string) string { return cmp.Or(w.groupNames[id], id) }
