@@ -130,7 +130,9 @@ func (n naiveRows) factsOf(i int) (facts []string, held int) {
 				holders = append(holders, n.holders("d1", e.Bucket, probe.SharedGrant, probe.SharedReturn, asked, k))
 			}
 		case probe.Rejected:
-			facts = append(facts, holders...)
+			// A full bucket may have no known holder: attempts that have yet to roll back can fill it, and of
+			// searches that resume together, the winner may report its permit after the loser's 429.
+			facts = append(facts, slices.DeleteFunc(holders, func(h string) bool { return h == " held" })...)
 		case probe.Counted:
 			if e.Detail == "" {
 				facts = append(facts, "not counted")
