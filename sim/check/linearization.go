@@ -218,8 +218,8 @@ func (l *linearization) candidates() iter.Seq2[int, *groupOperation] {
 			if s.Call > firstReturn || !yield(i, s) {
 				return
 			}
-			if !l.isPlaced(i) && s.outcome != outcomeUnknown {
-				firstReturn = min(firstReturn, max(s.Call, s.Return))
+			if !l.isPlaced(i) {
+				firstReturn = min(firstReturn, s.latestEffect())
 			}
 		}
 	}

@@ -57,6 +57,10 @@ func TestHistoryLinearizableDecidesManyConcurrentOperations(t *testing.T) {
 		{"reads overtake the queue", queue(read(1000, 2), read(1010, 40)), check.Passed},
 		{"the queue is reordered", queue(read(1000, 40), read(1010, 2), read(3000, 3)), check.Passed},
 		{"a read beside the queue misses the group", queue(list(t, 1000, 1001)), check.Failed},
+		{"a read misses a write after the queue", queue(op(3000, 3001, update(900)), read(3010, count)), check.Failed},
+		{"a read overlaps a write after the queue", queue(op(3000, 3010, update(900)), read(3010, count)), check.Passed},
+		{"a read goes back into the queue", queue(read(3000, count), read(3010, 40)), check.Failed},
+		{"a read misses a group that is deleted later", queue(list(t, 3000, 3001), op(4000, 4001, remove("g"))), check.Failed},
 		{"reads overlap one write", readers(), check.Passed},
 		{"one of those reads is stale", readers(list(t, 1500, 1501)), check.Failed},
 	} {
