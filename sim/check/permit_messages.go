@@ -1,10 +1,13 @@
 package check
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"sync/atomic"
 	"time"
 
+	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
@@ -12,21 +15,23 @@ import (
 // node has the same constant. This copy keeps a node that gives up sooner from excusing itself.
 const messageTimeout = 30 * time.Second
 
-// handlingBound is how long a release still counts as in flight after it has reached the owner's handler.
-// A simulated owner needs no time at all.
-const handlingBound = time.Second
-
 // permitMessages is the evidence on why an owner still counts a shared permit that no search uses. Such a
-// permit is excused only if its request, grant or release is in flight or was lost. A message was lost if
-// the transport dropped or refused it, if its sender shut down, or if [messageTimeout] passed. A fault is
-// no evidence: it need not lose a message, and a fault between two other nodes can.
+// permit is excused only if its request, grant or release is in flight or was lost. That takes two witnesses:
 //
-// model.mu guards all fields.
+//   - The node reports that the transport dropped or refused the message, that its sender shut down, or that
+//     [messageTimeout] passed. A fault alone is no evidence, since it need not lose a message.
+//   - The network and the faults confirm that report; see [model.excuseByFate].
+//
+// model.mu guards all fields but the first.
 type permitMessages struct {
-	// outstanding has the messages that are in flight or were lost. It is nil until a node reports one.
-	outstanding map[permitMessage]bool
-	// arrivedAt has the releases that their owner is handling.
-	arrivedAt map[permitMessage]time.Time
+	// reported is true once a node has reported a message. The maps are nil until then.
+	reported atomic.Bool
+	// outstanding has the messages that are in flight or were reported as lost.
+	outstanding map[permitMessage]*messageFate
+	// byCall has the outstanding requests that have reached their owner.
+	byCall map[wireCall]*messageFate
+	// injected has the faults of the run, and configured the scenario's own network and delays.
+	injected, configured outages
 	// These messages were handled, got a response in time, or were given up by their sender: since the last
 	// event, and before an event of the current instant. They are still outstanding; see [permitMessages.advance].
 	endedSinceEvent, endedBeforeEvent []permitMessage
@@ -46,25 +51,32 @@ type permitMessage struct {
 func (w *Witness) TransportingPermitMessage(owner string, r wlm.SharedRequest, release bool) (ended func(error)) {
 	m := w.model
 	message := permitMessage{r.Permit, owner, release}
-	sent := time.Now()
+	fate := &messageFate{sentAt: clockTime(), call: wireCall{node: w.node}}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.messages.outstanding == nil {
-		m.messages.outstanding = map[permitMessage]bool{}
+	if !m.messages.reported.Swap(true) {
+		m.messages.outstanding = map[permitMessage]*messageFate{}
+		m.messages.byCall = map[wireCall]*messageFate{}
 	}
 	m.messages.forget(r.Permit, owner) // A release shows that the grant has arrived, however late.
-	m.messages.outstanding[message] = true
+	m.messages.outstanding[message] = fate
 	if s := m.searches[request{w.node, r.Search}]; s != nil && !release {
 		s.askedOwner = true
 	}
 	return func(err error) {
-		dropped := err != nil && !errors.Is(err, context.Canceled)
-		if dropped || time.Since(sent) >= messageTimeout {
-			return
-		}
+		now := clockTime()
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		m.messages.endedSinceEvent = append(m.messages.endedSinceEvent, message)
+		dropped := err != nil && !errors.Is(err, context.Canceled)
+		if !dropped && now-fate.sentAt < messageTimeout {
+			m.messages.endedSinceEvent = append(m.messages.endedSinceEvent, message)
+			return
+		}
+		fate.failedAt, fate.err = now, err
+		fate.crowded = len(m.searches)+len(m.messages.outstanding) > crowd
+		if !release && fate.arrivedAt == now { // The grant has lost a race with the end of its call.
+			fate.arrivedAt = 0
+		}
 	}
 }
 
@@ -73,14 +85,23 @@ func (w *Witness) TransportingPermitMessage(owner string, r wlm.SharedRequest, r
 func (w *Witness) HandlingRelease(r wlm.SharedRequest) (handled func()) {
 	m := w.model
 	message := permitMessage{r.Permit, w.node, true}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.messages.arrivedAt[message] = time.Now()
+	w.deliveredRequest(message, 0)
 	return func() {
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		delete(m.messages.arrivedAt, message)
 		m.messages.endedSinceEvent = append(m.messages.endedSinceEvent, message)
+	}
+}
+
+// observeFaults records the events that can delay or lose messages.
+func (m *permitMessages) observeFaults(e *history.Event) {
+	switch e.Kind {
+	case history.Configured:
+		if e.Fault != (history.Fault{}) { // The zero value confirms nothing; see [model.unseenDelays].
+			m.configured.observe(e, 0)
+		}
+	case history.FaultBegin, history.FaultEnd, history.TimePassed, history.NodeCrashed, history.NodeStopped:
+		m.injected.observe(e, clockTime())
 	}
 }
 
@@ -100,15 +121,22 @@ func (m *permitMessages) advance(newInstant bool) {
 // dropEnded removes the messages that had ended before the last event.
 func (m *permitMessages) dropEnded() {
 	for _, message := range m.endedBeforeEvent {
-		delete(m.outstanding, message)
+		m.remove(message)
 	}
 	m.endedBeforeEvent = m.endedBeforeEvent[:0]
 }
 
 // forget removes all messages about a permit to one node.
 func (m *permitMessages) forget(permit, owner string) {
-	delete(m.outstanding, permitMessage{permit, owner, false})
-	delete(m.outstanding, permitMessage{permit, owner, true})
+	m.remove(permitMessage{permit, owner, false})
+	m.remove(permitMessage{permit, owner, true})
+}
+
+func (m *permitMessages) remove(message permitMessage) {
+	if fate := m.outstanding[message]; fate != nil {
+		delete(m.byCall, fate.call)
+		delete(m.outstanding, message)
+	}
 }
 
 // excuse says whether an owner may still count a permit that no search uses.
@@ -129,18 +157,15 @@ func (m *model) excuseByMessages(p *countedPermit) excuse {
 	defer m.mu.Unlock()
 	outstanding := m.messages.outstanding
 	owner := p.owner.node
-	request, release := permitMessage{p.id, owner, false}, permitMessage{p.id, owner, true}
-	arrivedAt, handling := m.messages.arrivedAt[release]
-	stuck := handling && time.Since(arrivedAt) > handlingBound
+	fate := cmp.Or(outstanding[permitMessage{p.id, owner, true}], outstanding[permitMessage{p.id, owner, false}])
 	switch {
 	case p.search.node == owner: // A node sends itself no messages.
 		return notExcused
 	case outstanding == nil:
 		return excuseUnknown
-	case outstanding[request], outstanding[release] && !stuck:
-		return excused
-	case m.unseenDelays && (stuck || p.late):
-		// In real time, a goroutine can stall while it handles a release, or before it releases a late grant.
+	case fate != nil:
+		return m.excuseByFate(fate, p.search.node, owner)
+	case m.unseenDelays && p.late: // In real time, a goroutine can stall before it releases a late grant.
 		return excuseUnknown
 	}
 	return notExcused

@@ -2,6 +2,7 @@ package check_test
 
 import (
 	"context"
+	"strconv"
 	"testing"
 	"time"
 
@@ -22,11 +23,18 @@ const (
 	permitRelease = "test.release"
 )
 
+// These kinds also exist only in tests. They advance the clock, and choose the failure detection.
+const (
+	minutesPass         = "test.sleep"
+	detectsAsOpenSearch = "test.patience"
+)
+
 // These are the fates of a message. Those from givenUpEarly on need a bubble.
 const (
 	inFlight     = "in flight"
 	responded    = "responded"
 	dropped      = "dropped"
+	refused      = "refused"
 	givenUpEarly = "given up early"
 	timedOut     = "timed out"
 	justArrived  = "just arrived"
@@ -45,6 +53,12 @@ func releases(owner, search, fate string) history.Event {
 func observeAll(set *check.Set, events []history.Event) {
 	var witness *check.Witness
 	for _, e := range events {
+		switch e.Kind {
+		case minutesPass:
+			time.Sleep(2 * time.Minute)
+		case detectsAsOpenSearch:
+			set.RequirePatience()
+		}
 		if e.Kind != permitRequest && e.Kind != permitRelease {
 			set.Observe(e)
 			continue
@@ -59,6 +73,8 @@ func observeAll(set *check.Set, events []history.Event) {
 			ended(nil)
 		case dropped:
 			ended(gossip.ErrGone)
+		case refused:
+			ended(gossip.ErrFull)
 		case givenUpEarly:
 			time.Sleep(30*time.Second - time.Millisecond)
 			ended(context.Canceled)
@@ -78,7 +94,7 @@ func observeAll(set *check.Set, events []history.Event) {
 }
 
 // Owner d1 still counts the permit of search a. That must have the same verdict at the end of the run and
-// when the permit causes a 429, and with or without a fault.
+// when the permit causes a 429. The fault alone excuses nothing.
 func TestOnlyItsOwnMessageExcusesAStrandedPermit(t *testing.T) {
 	live := history.Event{Kind: history.Configured}
 	released := func(fate string) []history.Event {
@@ -122,15 +138,70 @@ func TestOnlyItsOwnMessageExcusesAStrandedPermit(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				owner := facts(check.Incarnation{Node: "d1", Number: 1, Permits: []wlm.GroupPermits{{Group: "g", Shared: 1}}})
-				for _, fault := range [][]history.Event{nil, {cut}} {
-					all := events(fault, row.events, asks("b"), hears("b", wlm.SharedFull))
-					for _, invariant := range []scenario.Invariant{scenario.PermitsReturn, scenario.RejectionJustified} {
-						r := runCheck(released310(t), invariant, all, owner)
-						require.Equal(t, row.want, verdictOf(r), "%s beside %v: %s", invariant, fault, r.Message)
-					}
-				}
+				requireStrandedVerdict(t, row.want, events(cut, row.events))
 			})
+		})
+	}
+}
+
+// requireStrandedVerdict checks the verdicts on a permit that owner d1 still counts after some events.
+func requireStrandedVerdict(t *testing.T, want check.Verdict, before []history.Event) {
+	t.Helper()
+	owner := facts(check.Incarnation{Node: "d1", Number: 1, Permits: []wlm.GroupPermits{{Group: "g", Shared: 1}}})
+	all := events(before, asks("b"), hears("b", wlm.SharedFull))
+	for _, invariant := range []scenario.Invariant{scenario.PermitsReturn, scenario.RejectionJustified} {
+		r := runCheck(released310(t), invariant, all, owner)
+		require.Equal(t, want, verdictOf(r), "%s: %s", invariant, r.Message)
+	}
+}
+
+func TestTransportIsNotItsOwnWitness(t *testing.T) {
+	fault := func(kind history.FaultKind, nodes history.Sides) history.Event {
+		return history.Event{Kind: history.FaultBegin, Fault: history.Fault{Kind: kind, Nodes: nodes}}
+	}
+	released := func(fate string) []history.Event {
+		return events(gets("d1", "a"), releases("d1", "a", fate), ends("a"))
+	}
+	healed := history.Event{Kind: history.FaultEnd, Fault: cut.Fault}
+	lossy := history.Event{Kind: history.Configured, Fault: history.Fault{Kind: history.LinkLoss}}
+	live := history.Event{Kind: history.Configured}
+	later, patient := history.Event{Kind: minutesPass}, history.Event{Kind: detectsAsOpenSearch}
+	elsewhere, crash := fault(history.LinkLoss, "m2|d1"), fault(history.NodeDown, "m2")
+	var backlog []history.Event
+	for i := range 2000 {
+		backlog = append(backlog, requests("d1", strconv.Itoa(i), inFlight))
+	}
+	const excused, failed = check.ExpectedFailure, check.Failed
+
+	for _, row := range []struct {
+		name   string
+		events []history.Event
+		want   check.Verdict
+	}{
+		{"just sent", released(inFlight), excused},
+		{"in flight for long", events(released(inFlight), later), failed},
+		{"in flight during a partition", events(cut, released(inFlight), later), excused},
+		{"dropped", released(dropped), failed},
+		{"timed out", released(timedOut), failed},
+		{"just after a partition", events(cut, healed, released(dropped)), excused},
+		{"long after a partition", events(cut, healed, later, released(dropped)), failed},
+		{"before a partition", events(released(dropped), later, cut), failed},
+		{"granted after its coordinator's crash", events(
+			requests("d1", "a", dropped), history.Event{Kind: history.NodeCrashed, Node: "m1"}, grants("d1", "a", 1)), excused},
+		{"beside a hot node", events(fault(history.ShardsFault, "d1"), released(dropped)), failed},
+		{"beside another link's partition", events(elsewhere, released(dropped)), failed},
+		{"opensearch, beside another link's partition", events(patient, elsewhere, released(dropped)), excused},
+		{"opensearch, beside a crash", events(patient, crash, released(dropped)), failed},
+		{"opensearch, no leader since a partition", events(patient, cut, crash, healed, later, released(dropped)), excused},
+		{"dropped on a lossy network", events(lossy, released(dropped)), excused},
+		{"refused on a lossy network", events(lossy, released(refused)), failed},
+		{"refused during a partition", events(cut, released(refused)), excused},
+		{"refused under load", events(backlog, released(refused)), check.NotChecked},
+		{"live, dropped", events(live, released(dropped)), check.NotChecked},
+		{"live, refused", events(live, released(refused)), failed},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) { requireStrandedVerdict(t, row.want, row.events) })
 		})
 	}
 }

@@ -88,7 +88,7 @@ func TestPermitsReturnToTheOwner(t *testing.T) {
 		want   check.Verdict
 	}{
 		{events(gets("d1", "a"), ends("a")), check.Failed},
-		{events(gets("d1", "a"), releases("d1", "a", dropped), ends("a")), check.ExpectedFailure},
+		{events(gets("d1", "a"), cut, releases("d1", "a", dropped), ends("a")), check.ExpectedFailure},
 		{events(gets("d1", "a"), ends("a"), at(probe.Step(history.NodeCrashed), "", onNode("d1"))), check.Passed},
 	} {
 		r := runCheck(s, scenario.PermitsReturn, row.events, owner)

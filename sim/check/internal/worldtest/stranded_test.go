@@ -85,3 +85,28 @@ steps:
 		})
 	}
 }
+
+// Mutants of the transport rely on these runs, in which the network delivers every message.
+func TestDeliveredMessagesStrandNoPermit(t *testing.T) {
+	const text = `cluster: {managers: 1, data: 1, coordinators: 1, failure_detection: opensearch}
+groups: {g: {shared_limit: 1}}
+steps:
+  - {at: 2s, search: first, group: g, via: c1, takes: 2s}
+  - {at: 30s, search: later, group: g, via: c1}
+  - `
+	const pause = "{at: 3s, pause: c1, for: 20s}\n  - "
+	for _, row := range []struct{ name, steps string }{
+		{"no fault", "{at: 1s, search: long, via: c1, takes: 5s}"},
+		{"release in a packet", pause + "{at: 31s, search: last}"},
+		// A run that can starve gossip has no persistent connections.
+		{"release in a stream", pause + "{at: 31s, delay: gossip, node: m1, for: 1ms}"},
+		{"late grant", pause + "{at: 1s, delay: wlm.shared_grant, node: d1, by: 2s, for: 2s}"},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			for seed := range 8 { // Only in some runs does a message arrive before memberlist lists its sender again.
+				r, _ := verdicts(t, fmt.Sprintf("seed: %d\n%s%s", seed, text, row.steps))
+				require.Equal(t, check.Passed, r.Verdict, "seed %d: %v", seed, r.Checks)
+			}
+		})
+	}
+}

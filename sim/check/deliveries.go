@@ -1,0 +1,84 @@
+package check
+
+import (
+	"bytes"
+	"encoding/binary"
+	"iter"
+)
+
+// This file recognizes the messages about shared permits in what the network delivers to a node. It does not
+// use the node's decoders, which are under test. On the wire, a message ends as follows:
+//
+//	call ID (8 bytes) | length (4) | 'n' {"bucket_key":...,"permit_id":"c1/...   a request
+//	call ID (8 bytes) | length (4) | 'r' {"bucket_key":...,"permit_id":"c1/...   a release
+//	call ID (8 bytes) | length (4) | status (1) {"granted":true,...              a grant
+const (
+	requestStart = `{"bucket_key":`
+	permitStart  = `"permit_id":"`
+	grantStart   = `{"granted":true`
+	releaseKind  = 'r'
+	headerBytes  = 8 + 4 + 1
+)
+
+// wireCall identifies a request and its response. Each node numbers its own calls.
+type wireCall struct {
+	node string
+	id   uint64
+}
+
+// Delivered records a packet, or all bytes of a stream, that the network has delivered to the node's gossip
+// port. A grant or release among them was not lost, whatever the node reports. Delivered does not keep data.
+func (w *Witness) Delivered(data []byte) {
+	if !w.model.messages.reported.Load() {
+		return
+	}
+	for header, after := range occurrences(data, requestStart) {
+		_, rest, _ := bytes.Cut(after, []byte(permitStart))
+		permit, _, _ := bytes.Cut(rest, []byte(`"`))
+		kind := header[len(header)-1]
+		w.deliveredRequest(permitMessage{string(permit), w.node, kind == releaseKind}, callID(header))
+	}
+	for header := range occurrences(data, grantStart) {
+		w.deliveredGrant(wireCall{w.node, callID(header)})
+	}
+}
+
+// occurrences iterates over the places in data where a message can begin with start. It yields the bytes
+// before and after start.
+func occurrences(data []byte, start string) iter.Seq2[[]byte, []byte] {
+	return func(yield func(before, after []byte) bool) {
+		for {
+			before, after, found := bytes.Cut(data, []byte(start))
+			if !found || (len(before) >= headerBytes && !yield(before, after)) {
+				return
+			}
+			data = after
+		}
+	}
+}
+
+// callID returns the ID in the header with which data ends.
+func callID(data []byte) uint64 { return binary.BigEndian.Uint64(data[len(data)-headerBytes:]) }
+
+func (w *Witness) deliveredRequest(message permitMessage, id uint64) {
+	m := w.model
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	switch fate := m.messages.outstanding[message]; {
+	case fate == nil:
+	case message.release:
+		fate.arrivedAt = clockTime()
+	default:
+		fate.call.id = id
+		m.messages.byCall[fate.call] = fate
+	}
+}
+
+func (w *Witness) deliveredGrant(call wireCall) {
+	m := w.model
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if fate := m.messages.byCall[call]; fate != nil && fate.failedAt == 0 {
+		fate.arrivedAt = clockTime()
+	}
+}
