@@ -1,0 +1,126 @@
+package fuzz
+
+import (
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/wlmsim/wlmsim/internal/dispatch"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// timeScales are the node's own timeouts. Sparse clusters cycle through them, so that a short run sees
+// each. Their number is prime, so that most shards do too.
+var timeScales = [...]time.Duration{
+	wlm.SharedTTL,
+	30 * time.Second, // a message, a publication, a queued write and OpenSearch's failure detection
+	5 * time.Second,  // a check of permits and fast failure detection
+	wlm.SharedTTL,
+	30 * time.Second,
+	wlm.SharedTTL,
+	dispatch.OwnerTimeout,
+}
+
+// sparse generates a small, nearly idle cluster in which requests and faults last about as long as one of the
+// node's timeouts. In the other clusters, most requests have ended before any node reacts to a fault.
+//
+// Each of several users has a bucket, so that every node holds permits and every data node owns some.
+type sparse struct {
+	*timeline
+	scale  time.Duration
+	faults []sparseFault
+	holds  []stepHold
+	// quietAt is when the last fault and the last long request have ended.
+	quietAt time.Duration
+	// reconfigured is true if the test makes random changes, which may close contexts and stop counters.
+	reconfigured bool
+}
+
+const sparseUsers = 8
+
+// isSparse reports whether a seed gives a sparse cluster. That is a fifth of the even seeds.
+func isSparse(seed uint64) bool { return seed%4 == 0 && seed%40 >= 24 }
+
+func (g *generator) writeSparseCluster(seed uint64) {
+	s := &sparse{
+		timeline:     &timeline{generator: g, group: "b"},
+		scale:        timeScales[seed/4%uint64(len(timeScales))],
+		reconfigured: g.chance(20),
+	}
+	s.writeSetup()
+	s.drawFaults()
+	s.quietAt = s.faultsEnd
+	g.printf("steps:")
+	s.openContexts()
+	kinds := subset(g, s.groupWrite, s.groupWrite, s.contextRequest, s.compoundSearch)
+	if s.reconfigured {
+		kinds = append(kinds, s.randomChange)
+	}
+	for _, f := range s.faults {
+		for range 4 {
+			s.holdPermit(f)
+			pick(g, kinds...)(f)
+		}
+		s.step(f.start, "%s, for: %v", f.action, f.length)
+		s.observe(f.start + s.upTo(min(f.length, time.Second))) // No node has noticed the fault yet.
+		s.observe(s.during(f))
+	}
+	if !s.reconfigured {
+		s.expectCancellation()
+		s.expectContextsToSurvive()
+	}
+
+	// A leak must be seen before a timeout repairs it. After the recovery, a full bucket makes its owner
+	// check its old permits, and those must be gone at the end.
+	s.observe(s.quietAt + quietPeriod)
+	s.observe(s.quietAt + recoveryPeriod)
+	s.step(s.quietAt+recoveryPeriod+time.Second, "end: kept") // Otherwise the run would wait out its keep-alive.
+	s.now = s.quietAt
+	if s.scale == wlm.SharedTTL {
+		s.now += time.Minute
+	}
+	s.writeProbes(true)
+}
+
+func (s *sparse) writeSetup() {
+	g := s.generator
+	s.managers = []string{"m1"}
+	if s.scale < wlm.SharedTTL && g.chance(35) { // Idle managers cost too much CPU time for a long test.
+		s.managers = []string{"m1", "m2", "m3"}
+	}
+	s.data = []string{"d1", "d2"}[:pick(g, 1, 2, 2)]
+	s.nodes = append(append([]string{"c1"}, s.managers...), s.data...)
+	g.printf("cluster:\n  managers: %d\n  data: %d\n  coordinators: 1\n  workers: 500%s",
+		len(s.managers), len(s.data), s.drawDetection())
+	g.printf("  indices: {logs: {%s}, %s}\n  %s", s.layout(), otherIndices, aliases)
+
+	g.shared = g.released
+	g.capacity = pick(g, 1, 2, 3)
+	limits := fmt.Sprintf("node_limit: %d", g.capacity)
+	if g.shared {
+		limits = fmt.Sprintf("shared_limit: %d", g.capacity) + g.maybe(15, ", node_limit: 1")
+	}
+	g.printf("groups:\n  a: {%s, by: username}\n  b: {}\n  watched: {node_limit: 10}\n  w0: {}\n  w1: {}\n  w2: {}", limits)
+	g.printf("  hasty: {%s, by: username, settings: {search.cancel_after_time_interval: %dms}}", limits, s.duration()/ms)
+}
+
+// duration returns between 0.35 and 2.8 times the test's time scale, or sometimes of a shorter one.
+func (s *sparse) duration() time.Duration {
+	scale := s.scale
+	if s.chance(30) {
+		scale = min(scale, pick(s.generator, timeScales[:]...))
+	}
+	return time.Duration(float64(scale) * math.Exp2(3*s.Float64()-1.5)).Round(ms)
+}
+
+// observe requests all permits of each bucket, reads the groups through each node, and searches a point in time.
+func (s *sparse) observe(at time.Duration) {
+	for user := range sparseUsers {
+		s.step(at, "search: %s, user: u%d, group: a, via: %s, index: logs, takes: 50ms, searches: %d",
+			s.newID(), user, s.anyNode(), s.capacity)
+	}
+	for _, node := range s.nodes {
+		s.step(at, "get_groups: %s, via: %s", s.newID(), node)
+	}
+	s.step(at, "search: %s, via: c1, pit: kept, allow_partial: false", s.newID())
+}

@@ -1,0 +1,109 @@
+package fuzz
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster/probe"
+)
+
+// sparseFault is a fault of a sparse cluster. All are drawn first, so that requests can be placed around them.
+type sparseFault struct {
+	node, action  string
+	start, length time.Duration
+	effect        faultEffect
+}
+
+// faultEffect is what the expectations of a test must allow for.
+type faultEffect int
+
+const (
+	separates faultEffect = iota // Two nodes cannot reach each other, but both stay members.
+	isolates                     // Nodes can take each other for dead.
+	stalls                       // In addition, a node that responds can be slow.
+	restarts                     // The node loses all that it had in memory.
+)
+
+// sparseStart is when the contexts of a sparse cluster are open, so that requests and faults may begin.
+const sparseStart = time.Second
+
+// longestFault outlasts every timeout but that of a permit. Even an idle cluster costs CPU time.
+const longestFault = 80 * time.Second
+
+// drawFaults repeats each fault a little more than one time scale later. A timeout that began in the first
+// fault then expires around the second, so that the node's attempt to recover fails too.
+func (s *sparse) drawFaults() {
+	kinds := subset(s.generator, s.cut, s.cut, s.cut, s.cutPair, s.slowLink, s.pause, s.crash, s.slowNode)
+	if s.chance(10) || (s.scale > longestFault && s.chance(45)) { // After a removal, no permit is left to grow old.
+		kinds = []func(string) sparseFault{s.cutPair}
+	}
+	favorite := s.data[0]
+	if len(s.managers) > 1 {
+		favorite = "m1" // It is the first leader, and can be replaced.
+	}
+	for range 2 + s.IntN(2) {
+		f := pick(s.generator, kinds...)(pick(s.generator, s.anyNode(), s.anyNode(), favorite))
+		f.start = sparseStart + 50*ms + s.upTo(min(2*s.scale, longestFault))
+		for range 2 {
+			f.length = min(s.duration(), longestFault/2+s.upTo(longestFault/2))
+			s.faultsEnd = max(s.faultsEnd, f.start+f.length)
+			s.faults = append(s.faults, f)
+			f.start += s.scale + s.upTo(f.length/4)
+		}
+	}
+}
+
+func (s *sparse) cut(node string) sparseFault {
+	action := s.linkOf(node) + ", loss: 1" + s.maybe(30, ", one_way: true")
+	return sparseFault{node: node, action: action, effect: isolates}
+}
+
+// cutPair loses messages without a removal, which would clean up after them.
+func (s *sparse) cutPair(string) sparseFault {
+	return sparseFault{node: "c1", action: "link: [c1, " + pick(s.generator, s.data...) + "], loss: 1", effect: separates}
+}
+
+func (s *sparse) slowLink(node string) sparseFault {
+	action := fmt.Sprintf("%s, latency: %v", s.linkOf(node), min(s.duration(), s.upTo(6*time.Second)))
+	return sparseFault{node: node, action: action, effect: stalls}
+}
+
+func (s *sparse) pause(node string) sparseFault {
+	return sparseFault{node: node, action: "pause: " + node, effect: stalls}
+}
+
+func (s *sparse) crash(node string) sparseFault {
+	return sparseFault{node: node, action: "crash: " + node, effect: restarts}
+}
+
+// slowNode disturbs one part of a node. A delay that begins late outlasts its fault, so it is kept well
+// below the time that the checks allow for recovery.
+func (s *sparse) slowNode(node string) sparseFault {
+	if s.chance(20) {
+		return sparseFault{node: node, action: "fail: disk, node: " + node, effect: restarts}
+	}
+	step := fmt.Sprintf("%s, by: %v", pick(s.generator, probe.Steps()...), min(s.duration(), 35*time.Second))
+	action := fmt.Sprintf("delay: %s, node: %s", pick(s.generator, step, step, "gossip"), node)
+	return sparseFault{node: node, action: action, effect: stalls}
+}
+
+// hasFault reports whether one of the nodes has a fault with at least the given effect.
+func (s *sparse) hasFault(least faultEffect, nodes ...string) bool {
+	return slices.ContainsFunc(s.faults, func(f sparseFault) bool {
+		return f.effect >= least && slices.Contains(nodes, f.node)
+	})
+}
+
+// before returns a time before a fault. Some are so close to it that a request's first messages are in flight.
+func (s *sparse) before(f sparseFault) time.Duration {
+	if s.chance(25) {
+		return f.start - time.Duration(s.IntN(3000))*time.Microsecond
+	}
+	return max(sparseStart, f.start-s.duration())
+}
+
+func (s *sparse) during(f sparseFault) time.Duration { return f.start + s.upTo(f.length) }
+
+// near returns the node of a fault half of the time, and otherwise any node.
+func (s *sparse) near(f sparseFault) string { return pick(s.generator, f.node, s.anyNode()) }
