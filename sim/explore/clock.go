@@ -72,6 +72,9 @@ func (x *execution) stall() {
 // Network messages that the explorer is already holding back stay undelivered. New messages
 // arrive normally, unless they are behind a held message on the same connection.
 func (x *execution) letTimePass(thread int, limit time.Duration) time.Duration {
+	// The checks get this event before the clock moves, because it explains only later timeouts.
+	x.addEvent(thread, history.Event{Kind: history.TimePassed})
+	x.flushEvents()
 	if !x.singleNode {
 		x.cluster.Network().HoldBack(func(string, string, int, netsim.Kind) bool { return false })
 	}
@@ -79,8 +82,9 @@ func (x *execution) letTimePass(thread int, limit time.Duration) time.Duration {
 	x.awaitChange(limit)
 	passed := time.Since(began)
 	x.holdMessages(true)
-	// This event is sorted before those of the woken threads; see [execution.flushEvents].
-	x.addEvent(thread, history.Event{Kind: history.TimePassed, Detail: roundedTime(passed)})
+	if x.traced { // The events of the woken threads are still buffered, so the one above is the last.
+		x.trace[len(x.trace)-1].Detail = roundedTime(passed)
+	}
 	return passed
 }
 

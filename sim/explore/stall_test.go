@@ -116,6 +116,17 @@ func TestSampledStallReachesLateSteps(t *testing.T) {
 	require.Contains(t, outcomes(run(t, f, explore.Options{Until: failed})), "200,200,200,429")
 }
 
+// A release that is held for over 30s is lost. The checks must accept the stall as the cause, although
+// it ends long after that.
+func TestLongStallExplainsALostRelease(t *testing.T) {
+	if !exact.Enabled {
+		t.Skip("needs -tags exact, without which the sample varies: make test-exact runs it")
+	}
+	f := read(t, "../../scenarios/clusters/a-grant-races-with-its-timeout.yaml",
+		"explore.stall=40s", "expect=[{sometimes: held == 1}]")
+	require.Empty(t, problems(run(t, f, explore.Options{Schedules: 30})))
+}
+
 func TestStallLeavesTheStepsForElectionsAlone(t *testing.T) {
 	f := parse(t, `
 cluster: {managers: 3, data: 1}
