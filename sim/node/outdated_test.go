@@ -94,6 +94,18 @@ func TestRemoveIndexThroughALaggingNodeDeletesEveryMatch(t *testing.T) {
 	})
 }
 
+func TestDocumentFollowsAnAliasThatOvertakesItsAutoCreation(t *testing.T) {
+	inLab(t, "m1", sharingDocuments(1<<20), func(l *lab) {
+		release := l.holdNextProposal("m1")
+		indexed := l.enqueueHTTP("m1", "PUT /logs/_doc/1 {}")
+		l.requireStatus(200, "m1", `PUT /kept {"aliases": {"logs": {}}}`)
+		release()
+		require.Equal(l.t, 201, (<-indexed).status)
+		l.requireStatus(200, "m1", "GET /kept/_doc/1")
+		l.requireStatus(400, "m1", "PUT /UPPERCASE/_doc/1 {}")
+	})
+}
+
 // requireLeaveIsFinal lets d2 leave while m1 holds a proposal, which must not bring d2 back.
 func (l *lab) requireLeaveIsFinal(release func()) {
 	require.NoError(l.t, l.nodes["d2"].Leave(l.t.Context()))
