@@ -53,6 +53,28 @@ expect: [load.never.served == 3, load.never.served == 2]`)
 	require.Equal(t, 3, r.Loads["late"].Served)
 }
 
+func TestRunWaitsForARequestInALongDelay(t *testing.T) {
+	for _, c := range []struct{ name, delay, steps string }{
+		{"search", "coordinator.merge", "{at: 2s, search: a}"},
+		{"awaited search", "coordinator.merge", "{at: 2s, search: a}, {after: a, search: b, expect: 200}"},
+		{"write", "disk", "{at: 2s, put_group: h, id: a}"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			holds(t, run(t, twoPermits+"steps: [{at: 1s, delay: "+c.delay+", node: m1, by: 10m}, "+c.steps+"]\n"+
+				"expect: [a.status == 200, a.took >= 10m]"))
+		})
+	}
+}
+
+func TestDelayThatIsNotAwaitedIsNoDeadlock(t *testing.T) {
+	for _, text := range []string{
+		twoPermits + "steps: [{at: 1s, delay: coordinator.merge, node: m1, by: 800h}, {at: 2s, search: a}]",
+		"cluster: {managers: 1, data: 1, delays: {coordinator.merge: 1h}}\nsteps: [{at: 2s, search: a}]",
+	} {
+		require.Contains(t, settlesOf(run(t, text)).Message, "search a, sent to m1 at 2s")
+	}
+}
+
 // hangingLimiter never answers the searches of its node if that is m1, and otherwise throttles them.
 type hangingLimiter struct{ node string }
 

@@ -1,0 +1,59 @@
+package world
+
+import (
+	"sync"
+	"time"
+
+	"github.com/wlmsim/wlmsim/sim/internal/player"
+	"github.com/wlmsim/wlmsim/sim/internal/runlimit"
+)
+
+// sleeps delays the goroutines of one node instance for injected faults. It is safe for concurrent use.
+type sleeps struct {
+	end   func() // end wakes all goroutines, and makes later sleeps return at once.
+	ended <-chan struct{}
+
+	mu         sync.Mutex
+	lastWakeUp time.Time // lastWakeUp is when the last call of sleepAwaited is due to return.
+}
+
+func newSleeps() *sleeps {
+	ended := make(chan struct{})
+	return &sleeps{ended: ended, end: sync.OnceFunc(func() { close(ended) })}
+}
+
+func (s *sleeps) sleep(d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-s.ended:
+	}
+}
+
+// sleepAwaited is a sleep that the end of a run waits for, unless no run can last that long. It does not suit
+// cluster.delays, which are never lifted, and so could prolong a run forever.
+func (s *sleeps) sleepAwaited(d time.Duration) {
+	s.mu.Lock()
+	if wakeUp := time.Now().Add(d); wakeUp.After(s.lastWakeUp) && d < runlimit.Length {
+		s.lastWakeUp = wakeUp
+	}
+	s.mu.Unlock()
+	s.sleep(d)
+}
+
+func (s *sleeps) awaitedUntil() time.Time {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.lastWakeUp
+}
+
+var _ player.Delayer = (*world)(nil)
+
+// DelayedUntil implements [player.Delayer].
+func (w *world) DelayedUntil() (last time.Time) {
+	for _, inc := range running(w.everyMember()) {
+		if until := inc.sleeps.awaitedUntil(); until.After(last) {
+			last = until
+		}
+	}
+	return last
+}
