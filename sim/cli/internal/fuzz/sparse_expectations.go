@@ -22,22 +22,43 @@ func (s *sparse) expectCancellation() {
 	f := pick(s.generator, s.faults...)
 	at := f.start + s.upTo(min(f.length, pick(s.generator, time.Second, f.length)))
 	s.step(at, "end: doomed")
-	if !s.patient && !s.hasFault(stalls, s.nodes...) { // As in OpenSearch, a patient search waits for silent nodes.
-		s.step(at+cancellationBound, "expect: permits.c1.watched.held == 0")
+	released := at + cancellationBound
+	slowsDown := func(f sparseFault) bool {
+		isSilent := f.node != "c1" && f.action == s.pause(f.node).action
+		return f.start <= released && f.effect >= stalls && !isSilent
 	}
-
-	// A coordinator that takes a data node for dead stops sending the cancellation, and that node may
-	// then finish its shard. A data node that restarts loses its counters.
-	crashed := slices.ContainsFunc(s.faults, func(f sparseFault) bool { return f.action == "crash: c1" })
-	mustLearn := crashed || !s.hasFault(isolates, s.nodes...)
-	if mustLearn && !s.hasFault(restarts, s.data...) {
+	if !s.patient && !slices.ContainsFunc(s.faults, slowsDown) { // OpenSearch waits even for a silent node.
+		s.step(released, "expect: permits.c1.watched.held == 0")
+	}
+	if deadline, certain := s.shardDeadline(recovered); certain {
 		var completions []string
 		for _, node := range s.data {
 			completions = append(completions, "stats."+node+".watched.total_completions")
 		}
 		s.printf("  # The shard of search doomed has ended, since its client or its coordinator is gone.")
-		s.step(recovered, "expect: %s > 0", strings.Join(completions, " + "))
+		s.step(deadline, "expect: %s > 0", strings.Join(completions, " + "))
 	}
+}
+
+// shardDeadline returns when the data nodes must show that they have ended the shard of the cancelled search.
+// That is not always certain. A data node that restarts loses its counters. And a coordinator that takes a
+// data node for dead stops sending the cancellation, so that only its own crash ends the shard.
+func (s *sparse) shardDeadline(recovered time.Duration) (deadline time.Duration, certain bool) {
+	if s.hasFault(restarts, s.data...) {
+		return 0, false
+	}
+	isCrash := func(f sparseFault) bool { return f.action == s.crash("c1").action }
+	i := slices.IndexFunc(s.faults, isCrash)
+	if i < 0 {
+		return recovered, !s.hasFault(isolates, s.nodes...)
+	}
+	// The data nodes must notice the crash before they would give up on a silent node anyway.
+	noticed := s.faults[i].start + 2*quietPeriod
+	hidesCrash := func(f sparseFault) bool { return !isCrash(f) && f.start <= noticed }
+	if slices.ContainsFunc(s.faults, hidesCrash) {
+		return recovered, true
+	}
+	return noticed, true
 }
 
 // expectContextsToSurvive searches a point in time after the faults. Only a data node's restart may have
