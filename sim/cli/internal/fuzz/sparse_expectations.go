@@ -21,6 +21,9 @@ func (s *sparse) expectCancellation() {
 		recovered+time.Second, s.maybe(50, ", scroll: 1s"))
 	f := pick(s.generator, s.faults...)
 	at := f.start + s.upTo(min(f.length, pick(s.generator, time.Second, f.length)))
+	if crash, found := s.firstCoordinatorCrash(); found { // The crash is rarer, so it is left to end the search.
+		at = max(at, crash.start+ms)
+	}
 	s.step(at, "end: doomed")
 	released := at + cancellationBound
 	slowsDown := func(f sparseFault) bool {
@@ -44,21 +47,27 @@ func (s *sparse) expectCancellation() {
 // That is not always certain. A data node that restarts loses its counters. And a coordinator that takes a
 // data node for dead stops sending the cancellation, so that only its own crash ends the shard.
 func (s *sparse) shardDeadline(recovered time.Duration) (deadline time.Duration, certain bool) {
-	if s.hasFault(restarts, s.data...) {
-		return 0, false
-	}
-	isCrash := func(f sparseFault) bool { return f.action == s.crash("c1").action }
-	i := slices.IndexFunc(s.faults, isCrash)
-	if i < 0 {
+	crash, found := s.firstCoordinatorCrash()
+	if !found {
 		return recovered, !s.hasFault(isolates, s.nodes...)
 	}
 	// The data nodes must notice the crash before they would give up on a silent node anyway.
-	noticed := s.faults[i].start + 2*quietPeriod
-	hidesCrash := func(f sparseFault) bool { return !isCrash(f) && f.start <= noticed }
+	noticed := crash.start + 2*quietPeriod
+	hidesCrash := func(f sparseFault) bool { return f.action != crash.action && f.start <= noticed }
 	if slices.ContainsFunc(s.faults, hidesCrash) {
-		return recovered, true
+		return recovered, !s.hasFault(restarts, s.data...)
 	}
 	return noticed, true
+}
+
+func (s *sparse) firstCoordinatorCrash() (first sparseFault, found bool) {
+	for _, f := range s.faults {
+		isEarlier := !found || f.start < first.start
+		if f.action == s.crash("c1").action && isEarlier {
+			first, found = f, true
+		}
+	}
+	return first, found
 }
 
 // expectContextsToSurvive searches a point in time after the faults. Only a data node's restart may have
