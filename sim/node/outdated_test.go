@@ -32,7 +32,6 @@ func TestDeletionDoesNotFollowAnAliasThatOvertakesIt(t *testing.T) {
 		overtaking     []string
 	}{
 		{"list", "DELETE /logs,tmp", []string{"PUT /kept", swapInAlias}},
-		{"pattern", "DELETE /l*,t*", []string{"DELETE /logs", `PUT /kept {"aliases": {"logs": {}}}`}},
 		{"action", `POST /_aliases {"actions": [{"remove_index": {"index": "logs"}}]}`, []string{"PUT /kept", swapInAlias}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -50,6 +49,21 @@ func TestDeletionDoesNotFollowAnAliasThatOvertakesIt(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestWildcardDeletionSkipsAnIndexThatBecomesAnAlias(t *testing.T) {
+	inLab(t, "m1", nil, func(l *lab) {
+		l.index(1)
+		l.requireStatus(200, "m1", "PUT /tmp")
+		release := l.holdNextProposal("m1")
+		deleted := l.enqueueHTTP("m1", "DELETE /l*,t*")
+		l.requireStatus(200, "m1", "DELETE /logs")
+		l.requireStatus(200, "m1", `PUT /kept {"aliases": {"logs": {}}}`)
+		release()
+		require.Equal(l.t, 200, (<-deleted).status)
+		l.requireStatus(200, "m1", "HEAD /kept")
+		l.requireStatus(404, "m1", "HEAD /tmp")
+	})
 }
 
 func TestDeletionDoesNotFollowAnAliasOfAnInterimLeader(t *testing.T) {
