@@ -72,6 +72,7 @@ func TestOnlyANumericCommentIsRejected(t *testing.T) {
 		{"// 2 per node", false},
 		{"// see https://example.org//2", false},
 		{"// load.l.sent > 2", false},
+		{"// 2026-12-01", false},
 		{"//", false},
 		{"/* // 2\n */", false},
 		{`and "a\"// 2" != ""`, false},

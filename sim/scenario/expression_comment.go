@@ -11,6 +11,9 @@ import (
 // stringOrComment matches the parts of an expression that are no code.
 var stringOrComment = regexp.MustCompile(`"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|` + "`[^`]*`" + `|(?s:/\*.*?\*/)|//.*`)
 
+// dateComment matches a date, which would otherwise pass for a subtraction.
+var dateComment = regexp.MustCompile(`^\s*\d{4}-\d\d-\d\d\s*$`)
+
 var errNumericComment = errors.New("// begins a comment, so the number after it would be ignored: " +
 	"divide with / or floor(a / b), or add a word to the comment")
 
@@ -19,7 +22,7 @@ var errNumericComment = errors.New("// begins a comment, so the number after it 
 func (n *names) checkComments(text string) (col int, err error) {
 	for _, at := range stringOrComment.FindAllStringIndex(text, -1) {
 		comment, isComment := strings.CutPrefix(text[at[0]:at[1]], "//")
-		if isComment && n.isNumeric(comment) {
+		if isComment && !dateComment.MatchString(comment) && n.isNumeric(comment) {
 			return utf8.RuneCountInString(text[:at[0]]), errNumericComment
 		}
 	}
