@@ -36,7 +36,7 @@ func (w *Witness) Delivered(data []byte) {
 		_, rest, _ := bytes.Cut(after, []byte(permitStart))
 		permit, _, _ := bytes.Cut(rest, []byte(`"`))
 		kind := header[len(header)-1]
-		w.deliveredRequest(permitMessage{string(permit), w.node, kind == releaseKind}, callID(header))
+		w.deliveredToOwner(permitMessage{string(permit), w.node, kind == releaseKind}, callID(header))
 	}
 	for header := range occurrences(data, grantStart) {
 		w.deliveredGrant(wireCall{w.node, callID(header)})
@@ -60,7 +60,7 @@ func occurrences(data []byte, start string) iter.Seq2[[]byte, []byte] {
 // callID returns the ID in the header with which data ends.
 func callID(data []byte) uint64 { return binary.BigEndian.Uint64(data[len(data)-headerBytes:]) }
 
-func (w *Witness) deliveredRequest(message permitMessage, id uint64) {
+func (w *Witness) deliveredToOwner(message permitMessage, id uint64) {
 	m := w.model
 	m.mu.Lock()
 	defer m.mu.Unlock()

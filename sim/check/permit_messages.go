@@ -28,9 +28,11 @@ type permitMessages struct {
 	reported atomic.Bool
 	// outstanding has the messages that are in flight or were reported as lost.
 	outstanding map[permitMessage]*messageFate
+	// inTransport counts the messages whose end the transport has yet to report.
+	inTransport int
 	// byCall has the outstanding requests that have reached their owner.
 	byCall map[wireCall]*messageFate
-	// injected has the faults of the run, and configured the scenario's own network and delays.
+	// injected has the faults of the run, and configured the scenario's own network, delays and stalls.
 	injected, configured outages
 	// These messages were handled, got a response in time, or were given up by their sender: since the last
 	// event, and before an event of the current instant. They are still outstanding; see [permitMessages.advance].
@@ -60,6 +62,7 @@ func (w *Witness) TransportingPermitMessage(owner string, r wlm.SharedRequest, r
 	}
 	m.messages.forget(r.Permit, owner) // A release shows that the grant has arrived, however late.
 	m.messages.outstanding[message] = fate
+	m.messages.inTransport++
 	if s := m.searches[request{w.node, r.Search}]; s != nil && !release {
 		s.askedOwner = true
 	}
@@ -67,13 +70,14 @@ func (w *Witness) TransportingPermitMessage(owner string, r wlm.SharedRequest, r
 		now := clockTime()
 		m.mu.Lock()
 		defer m.mu.Unlock()
+		m.messages.inTransport--
 		dropped := err != nil && !errors.Is(err, context.Canceled)
 		if !dropped && now-fate.sentAt < messageTimeout {
 			m.messages.endedSinceEvent = append(m.messages.endedSinceEvent, message)
 			return
 		}
 		fate.failedAt, fate.err = now, err
-		fate.crowded = len(m.searches)+len(m.messages.outstanding) > crowd
+		fate.crowded = len(m.searches)+m.messages.inTransport >= crowd
 		if !release && fate.arrivedAt == now { // The grant has lost a race with the end of its call.
 			fate.arrivedAt = 0
 		}
@@ -85,7 +89,7 @@ func (w *Witness) TransportingPermitMessage(owner string, r wlm.SharedRequest, r
 func (w *Witness) HandlingRelease(r wlm.SharedRequest) (handled func()) {
 	m := w.model
 	message := permitMessage{r.Permit, w.node, true}
-	w.deliveredRequest(message, 0)
+	w.deliveredToOwner(message, 0)
 	return func() {
 		m.mu.Lock()
 		defer m.mu.Unlock()
@@ -100,7 +104,9 @@ func (m *permitMessages) observeFaults(e *history.Event) {
 		if e.Fault != (history.Fault{}) { // The zero value confirms nothing; see [model.unseenDelays].
 			m.configured.observe(e, 0)
 		}
-	case history.FaultBegin, history.FaultEnd, history.TimePassed, history.NodeCrashed, history.NodeStopped:
+	case history.TimePassed: // Like a slow network, a stall explains a late message, but no backlog.
+		m.configured.observe(e, clockTime())
+	case history.FaultBegin, history.FaultEnd, history.NodeCrashed, history.NodeStopped:
 		m.injected.observe(e, clockTime())
 	}
 }
@@ -134,7 +140,9 @@ func (m *permitMessages) forget(permit, owner string) {
 
 func (m *permitMessages) remove(message permitMessage) {
 	if fate := m.outstanding[message]; fate != nil {
-		delete(m.byCall, fate.call)
+		if m.byCall[fate.call] == fate { // A restarted node uses its call IDs again.
+			delete(m.byCall, fate.call)
+		}
 		delete(m.outstanding, message)
 	}
 }

@@ -28,7 +28,7 @@ func (s *sparse) expectCancellation() {
 	released := at + cancellationBound
 	slowsDown := func(f sparseFault) bool {
 		isSilent := f.node != "c1" && f.action == s.pause(f.node).action
-		return f.start <= released && f.effect >= stalls && !isSilent
+		return f.start <= released && f.effect >= slows && !isSilent
 	}
 	if !s.patient && !slices.ContainsFunc(s.faults, slowsDown) { // OpenSearch waits even for a silent node.
 		s.step(released, "expect: permits.c1.watched.held == 0")

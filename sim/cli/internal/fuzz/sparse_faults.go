@@ -15,13 +15,13 @@ type sparseFault struct {
 	effect        faultEffect
 }
 
-// faultEffect is what the expectations of a test must allow for.
+// faultEffect is what the expectations of a test must allow for. The values are ordered by severity.
 type faultEffect int
 
 const (
 	separates faultEffect = iota // Two nodes cannot reach each other, but both stay members.
 	isolates                     // Nodes can take each other for dead.
-	stalls                       // In addition, a node that responds can be slow.
+	slows                        // In addition, a node that responds can be slow.
 	restarts                     // The node loses all that it had in memory.
 )
 
@@ -66,11 +66,11 @@ func (s *sparse) cutPair(string) sparseFault {
 
 func (s *sparse) slowLink(node string) sparseFault {
 	action := fmt.Sprintf("%s, latency: %v", s.linkOf(node), min(s.duration(), s.upTo(6*time.Second)))
-	return sparseFault{node: node, action: action, effect: stalls}
+	return sparseFault{node: node, action: action, effect: slows}
 }
 
 func (s *sparse) pause(node string) sparseFault {
-	return sparseFault{node: node, action: "pause: " + node, effect: stalls}
+	return sparseFault{node: node, action: "pause: " + node, effect: slows}
 }
 
 func (s *sparse) crash(node string) sparseFault {
@@ -85,7 +85,7 @@ func (s *sparse) slowNode(node string) sparseFault {
 	}
 	step := fmt.Sprintf("%s, by: %v", pick(s.generator, probe.Steps()...), min(s.duration(), 35*time.Second))
 	action := fmt.Sprintf("delay: %s, node: %s", pick(s.generator, step, step, "gossip"), node)
-	return sparseFault{node: node, action: action, effect: stalls}
+	return sparseFault{node: node, action: action, effect: slows}
 }
 
 // hasFault reports whether one of the nodes has a fault with at least the given effect.
