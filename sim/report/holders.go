@@ -15,9 +15,9 @@ import (
 // maxExplanations is the most causes of 429s that are explained, unless the report is verbose.
 const maxExplanations = 8
 
-// fullBuckets writes a line for each distinct cause of 429s, which says who held the permits or threads.
+// causesOf429s writes a line for each distinct cause of 429s, which says who held the permits or threads.
 // The lines are in order of time. If there are too many, those with the fewest 429s are only counted.
-func (p *printer) fullBuckets(r *result.Result) {
+func (p *printer) causesOf429s(r *result.Result) {
 	shown := explanationsOf(r)
 	var omitted []result.Explanation
 	if !p.Verbose && len(shown) > maxExplanations {
@@ -40,13 +40,13 @@ func (p *printer) fullBuckets(r *result.Result) {
 		lines := durationInText.ReplaceAllString(p.wrapped(tied, width+4), "$1 $2")
 		fmt.Fprintf(p, "  %s  %s\n", columns.Pad(labels[i], width), lines)
 	}
-	unexplained := 0
+	omitted429s := 0
 	for _, e := range omitted {
-		unexplained += e.Throttled + e.Rejected
+		omitted429s += e.Throttled + e.Rejected
 	}
 	if omitted != nil {
 		fmt.Fprintf(p, "  and %s with %s; --verbose shows all\n",
-			safetext.Count(unexplained, "429"), safetext.Count(len(omitted), "other cause"))
+			safetext.Count(omitted429s, "429"), safetext.Count(len(omitted), "other cause"))
 	}
 }
 

@@ -15,14 +15,22 @@ import (
 // of the other tasks.
 var ErrInvalidUnderProfile = errors.New("some runs did not start, because their profile rejects a group of the file")
 
+// skippedRun is the result of a task that cannot run.
+type skippedRun struct {
+	result   *result.Result
+	position int // among the results of all tasks
+}
+
 // splitByProfile separates the tasks that can run from those whose profile rejects an initial group. Each of
 // the latter gets one inconclusive result, so that a stored or merged report cannot pass without it.
-func splitByProfile(tasks []campaign.Task) (valid []campaign.Task, notRun []*result.Result, all scenario.Faults) {
+func splitByProfile(tasks []campaign.Task) (valid []campaign.Task, notRun []skippedRun, all scenario.Faults) {
 	seen := faultset.Set{}
+	position := 0
 	for _, t := range tasks {
 		faults, invalid := errors.AsType[scenario.Faults](engines.CheckProfile(t.File.For(t.Profile)))
 		if !invalid {
 			valid = append(valid, t)
+			position += t.Results()
 			continue
 		}
 		all = append(all, seen.Add(faults)...)
@@ -37,7 +45,8 @@ func splitByProfile(tasks []campaign.Task) (valid []campaign.Task, notRun []*res
 			c := check.Result{Name: "profile", Verdict: check.Inconclusive, Message: f.Message}
 			r.Checks = append(r.Checks, result.Check{Result: c})
 		}
-		notRun = append(notRun, r)
+		notRun = append(notRun, skippedRun{r, position})
+		position++
 	}
 	return valid, notRun, all
 }
