@@ -29,7 +29,7 @@ type Result struct {
 	At Time `json:"at,omitzero"`
 	// Responses has the IDs of the responses that an expectation read in the parts that kept it from passing.
 	Responses List `json:"responses,omitzero"`
-	// Values has the values in Found without their names, if there are several.
+	// Values has the values in Found without their names, if there are several or one is a percentage.
 	Values List `json:"values,omitzero"`
 	// KnownBugs has the [KnownBug.Why] of each bug that caused an [ExpectedFailure], in the order in which
 	// they first showed. It is empty if only the scenario expects the failure, with "breaks" or "fails".

@@ -38,7 +38,7 @@ type evaluation struct {
 func judgeOne(c check.Result, text scenario.Expression, p *scenario.Program, vars map[string]any, on occasion) evaluation {
 	var values []string
 	c.Found, values = p.Operands(vars)
-	if len(values) > 1 {
+	if len(values) > 0 && values[0] != c.Found {
 		c.Values = check.ListOf(values...)
 	}
 	wanted := c.Kind != check.Never
