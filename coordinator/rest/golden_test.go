@@ -1,7 +1,6 @@
 package rest_test
 
 import (
-	"flag"
 	"fmt"
 	"net/http/httptest"
 	"os"
@@ -15,9 +14,8 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
+	"github.com/wlmsim/wlmsim/internal/golden"
 )
-
-var update = flag.Bool("update", false, "write the actual responses to testdata/golden")
 
 // A golden file is a list of exchanges with one node, in order:
 //
@@ -63,16 +61,12 @@ func TestGoldenExchanges(t *testing.T) {
 			var out strings.Builder
 			for _, x := range parseExchanges(t, string(text)) {
 				got := x.play(w)
-				if !*update {
+				if !golden.Updating() {
 					require.Equal(t, x.want, got, "%s %s\n%s", x.method, x.target, x.body)
 				}
 				x.print(&out, got)
 			}
-			if *update {
-				require.NoError(t, os.WriteFile(file, []byte(out.String()), 0o644))
-				return
-			}
-			require.Equal(t, string(text), out.String(), "the file is not formatted as with -update")
+			golden.Check(t, file, out.String())
 		})
 	}
 }

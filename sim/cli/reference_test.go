@@ -2,11 +2,9 @@ package cli
 
 import (
 	"cmp"
-	"flag"
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -18,18 +16,16 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/internal/golden"
 	"github.com/wlmsim/wlmsim/sim/cli/internal/helptext"
 	"github.com/wlmsim/wlmsim/sim/internal/control"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-var update = flag.Bool("update", false, "regenerate the reference in docs")
-
 const (
 	referenceIndex  = "docs/reference.md"
 	referenceDir    = "docs/reference"
 	referenceSource = "docs/reference/source" // NAME.tmpl generates NAME.md; the other pages are edited in place
-	writeReference  = "go test ./sim/cli -run Reference -update"
 )
 
 // The code supplies the names, types and bounds, and the templates the prose. A route, field or
@@ -64,18 +60,13 @@ func TestTheReferenceIsUpToDate(t *testing.T) {
 	require.ElementsMatch(t, all, indexed, "list every page in %s/index.tmpl", referenceSource)
 }
 
-// checkGenerated compares a page with the output of its template. With -update, it writes the page first.
+// checkGenerated compares a page with the output of its template. With -update, it writes the page instead.
 func checkGenerated(t *testing.T, page string, source *template.Template) {
 	var output strings.Builder
-	fmt.Fprintf(&output, "<!-- Generated from the code and %s/%s. To update: %s -->\n\n", referenceSource, source.Name(), writeReference)
+	fmt.Fprintf(&output, "<!-- Generated from the code and %s/%s. To update: make golden -->\n\n", referenceSource, source.Name())
 	require.NoError(t, source.Execute(&output, nil))
 	want := regexp.MustCompile(`\n{3,}`).ReplaceAllString(strings.TrimSpace(output.String()), "\n\n") + "\n"
-	if *update {
-		require.NoError(t, os.WriteFile(filepath.Join("../..", page), []byte(want), 0o666))
-	}
-	text, err := fs.ReadFile(repository, page)
-	require.NoError(t, err)
-	require.Equal(t, want, string(text), "%s is out of date: %s", page, writeReference)
+	golden.Check(t, filepath.Join("../..", page), want)
 }
 
 // indexRow returns a table row with links to a page and to each of its sections.

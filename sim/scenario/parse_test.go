@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/golden"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -30,15 +31,6 @@ func parse(t testing.TB, text string, set ...string) *scenario.File {
 	return f
 }
 
-// golden compares a text with a file, or rewrites the file.
-func golden(t *testing.T, path, got string) {
-	t.Helper()
-	if *scenario.Update {
-		require.NoError(t, os.WriteFile(path, []byte(got), 0o644))
-	}
-	require.Equal(t, read(t, path), got)
-}
-
 // Invariant 2: the errors of each paragraph of a file, under the lines that they are about.
 func TestMistakes(t *testing.T) {
 	for _, path := range []string{"testdata/mistakes.txt", "testdata/expressions.txt"} {
@@ -46,12 +38,12 @@ func TestMistakes(t *testing.T) {
 		parse(t, paragraphs[0])
 		for i, text := range paragraphs[1:] {
 			got := withErrors(paragraphs[0], errorLine.ReplaceAllString(text+"\n", ""))
-			if !*scenario.Update {
+			if !golden.Updating() {
 				require.Equal(t, text, got)
 			}
 			paragraphs[i+1] = got
 		}
-		golden(t, path, strings.Join(paragraphs, "\n\n")+"\n")
+		golden.Check(t, path, strings.Join(paragraphs, "\n\n")+"\n")
 	}
 }
 
@@ -77,7 +69,7 @@ func withErrors(base, text string) string {
 func TestAllErrorsOfAFileAreReportedAtOnce(t *testing.T) {
 	_, err := scenario.Parse("faults.yaml", []byte(read(t, "testdata/faults.yaml")))
 	require.IsType(t, scenario.Faults{}, err)
-	golden(t, "testdata/faults.golden", err.Error()+"\n")
+	golden.Check(t, "testdata/faults.golden", err.Error()+"\n")
 }
 
 // Invariant 2: the caret is in the right column after characters of several bytes, and a
@@ -155,7 +147,7 @@ steps:
 `)
 	was := string(scenario.Print(f))
 	race := parse(t, `explore: {node: d1, before: [{put_group: g}], actors: {a: [{search: one}], b: [{search: two}]}}`)
-	golden(t, "testdata/filled.golden", string(scenario.Print(f.Filled()))+"---\n"+string(scenario.Print(race.Filled())))
+	golden.Check(t, "testdata/filled.golden", string(scenario.Print(f.Filled()))+"---\n"+string(scenario.Print(race.Filled())))
 	require.Equal(t, was, string(scenario.Print(f)), "the file itself does not change")
 
 	given := "profile: submitted\ncluster: {data: 2, settings: {wlm.workload_group.mode: disabled}, latency: 0s}\ngroups: {g: {resource_limits: {memory: 0.5}}}\n"

@@ -11,13 +11,14 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/internal/golden"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 func TestPrint(t *testing.T) {
 	for _, name := range []string{"design", "explore"} {
 		f := parse(t, read(t, "testdata/"+name+".yaml"))
-		golden(t, "testdata/"+name+".golden", string(scenario.Print(f)))
+		golden.Check(t, "testdata/"+name+".golden", string(scenario.Print(f)))
 	}
 }
 

@@ -1,7 +1,6 @@
 package shipped_test
 
 import (
-	"flag"
 	"fmt"
 	"maps"
 	"os"
@@ -14,9 +13,9 @@ import (
 	"unicode/utf8"
 
 	"github.com/stretchr/testify/require"
-)
 
-var update = flag.Bool("update", false, "write the tables of scenarios/README.md anew")
+	"github.com/wlmsim/wlmsim/internal/golden"
+)
 
 // The first line says what the file shows, and the rest fits
 // on the same screen.
@@ -74,11 +73,8 @@ func withRegressions(readme string, about map[string]string, c catalog) string {
 	return readme
 }
 
-// The README lists every file with its about:. After a change of one,
-//
-//	go test ./internal/repotest/shipped -run Readme -update
-//
-// writes the tables anew and leaves the rest of the page as it is.
+// The README lists every file with its about:. After a change of one, make golden rewrites
+// the tables and leaves the rest of the page as it is.
 func TestTheReadmeListsEveryFile(t *testing.T) {
 	about := map[string]string{}
 	for _, path := range files(t) {
@@ -88,11 +84,7 @@ func TestTheReadmeListsEveryFile(t *testing.T) {
 	text, err := os.ReadFile(page)
 	require.NoError(t, err)
 	want := withRegressions(withTables(string(text), about), about, readCatalog(t))
-	if *update {
-		require.NoError(t, os.WriteFile(page, []byte(want), 0o666))
-	} else {
-		require.Equal(t, want, string(text), "go test ./internal/repotest/shipped -run Readme -update")
-	}
+	golden.Check(t, page, want)
 	for path := range about {
 		require.Contains(t, want, "]("+path+")", "no table of its folder")
 	}

@@ -1,5 +1,4 @@
-# The source of the regression tables in scenarios/README.md. After a change:
-#   go test ./internal/repotest/shipped -run Readme -update
+# The source of the regression tables in scenarios/README.md. After a change, run make golden.
 
 # One entry per file in scenarios/regression. A bug of the simulator itself has no fix switch.
 regressions:
