@@ -4,6 +4,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"strings"
 
 	"github.com/wlmsim/wlmsim/cluster"
 )
@@ -44,12 +45,30 @@ func (c *call) redirectToPage() error {
 		return cluster.Errorf(cluster.ResourceNotFound,
 			"the live page is only available on clusters started with wlmsim up")
 	}
-	// If the page listens on a wildcard address such as 0.0.0.0, the client cannot connect to that.
-	// Redirect to the host name by which the client reached this node instead.
-	if net.ParseIP(page.Hostname()).IsUnspecified() {
-		page.Host = net.JoinHostPort((&url.URL{Host: c.r.Host}).Hostname(), page.Port())
+	// A client sends its password only to the host name that it was given, so that name is kept if possible.
+	name := (&url.URL{Host: c.r.Host}).Hostname()
+	if nameLeadsTo(net.ParseIP(page.Hostname()), name, c.r) {
+		page.Host = net.JoinHostPort(name, page.Port())
 	}
 	c.header("Location", page.String())
 	c.status = http.StatusFound
 	return c.reply(plainText(page.String() + "\n"))
+}
+
+// nameLeadsTo reports whether the host name in a request also leads to the page, which listens on the given
+// address. The Host header alone does not prove that, since it can have any name. Without TLS, the page
+// accepts only localhost. With TLS, the name must be the one for which the client checked the certificate,
+// which the page shares with the nodes.
+func nameLeadsTo(page net.IP, name string, r *http.Request) bool {
+	local, _ := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
+	sameAddress := local != nil && local.IP.Equal(page)
+	switch {
+	case name == "":
+		return false
+	case page.IsUnspecified(): // No client can connect to a wildcard address such as 0.0.0.0.
+		return true
+	case strings.EqualFold(name, "localhost"):
+		return page.Equal(net.IPv4(127, 0, 0, 1)) || (sameAddress && page.IsLoopback())
+	}
+	return sameAddress && r.TLS != nil && strings.EqualFold(name, r.TLS.ServerName)
 }
