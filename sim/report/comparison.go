@@ -122,10 +122,14 @@ func (p *printer) compared(of *part) {
 			row[i] = p.coloured(clean(row[i]))
 		}
 	}
-	for rest := c.Rows; len(rest) > 1 && len(rest[0]) > 1; {
+	for from := 1; len(c.Rows) > 1 && from < len(c.Rows[0]); {
+		to := p.endOfBlock(c.Rows, from)
 		var table [][]string
-		table, rest = p.firstColumns(rest)
+		for _, row := range c.Rows {
+			table = append(table, slices.Concat(row[:1], row[from:to]))
+		}
 		p.describedTable(table, 0)
+		from = to
 	}
 	fmt.Fprintf(p, "  %s\n", p.coloured(p.wrapped(c.Identical, 2)))
 }
@@ -134,20 +138,17 @@ func (p *printer) compared(of *part) {
 // and "load web: throttled"; longer labels can take a line of their own.
 const labelRoom = 19
 
-// firstColumns splits a table after as many columns as fit, but at least one. Both parts have the labels.
-func (p *printer) firstColumns(rows [][]string) (first, rest [][]string) {
-	upTo := func(n int) (table [][]string) {
-		for _, row := range rows {
-			table = append(table, row[:n])
+// endOfBlock returns the first column after from that does not fit beside the labels and the columns
+// between. It adds one column at a time, so its cost does not depend on how many are left.
+func (p *printer) endOfBlock(rows [][]string, from int) int {
+	block := make([][]string, len(rows))
+	for next := from + 1; next < len(rows[0]); next++ {
+		for i, row := range rows {
+			block[i] = row[from : next+1]
 		}
-		return table
+		if p.spare(block) < columns.Gap+labelRoom {
+			return next
+		}
 	}
-	n := len(rows[0])
-	for n > 2 && p.spare(withoutColumn(upTo(n), 0)) < columns.Gap+labelRoom {
-		n--
-	}
-	for _, row := range rows {
-		rest = append(rest, append([]string{row[0]}, row[n:]...))
-	}
-	return upTo(n), rest
+	return len(rows[0])
 }
