@@ -8,26 +8,23 @@ import (
 	"strings"
 )
 
-// Record writes the test data of a release, except api.zip, into a directory with an absolute path.
-// testdata is the directory of the releases recorded so far, whose scenarios are not stored again.
+// Record writes the test data of a release into a directory with an absolute path. testdata is the
+// directory of the releases recorded so far: their scenarios are not stored again, and its
+// interface.txt gains what the release offers.
 func Record(b Build, testdata, to string) error {
 	if err := recordScenarios(os.DirFS(b.Checkout), os.DirFS(testdata), to); err != nil {
 		return err
 	}
-	for _, step := range []func(string) error{b.recordInterface, b.recordResults, b.recordExamples, b.recordData} {
+	for _, step := range []func(string) error{b.recordResults, b.recordExamples, b.recordData} {
 		if err := step(to); err != nil {
 			return err
 		}
 	}
-	return nil
-}
-
-func (b Build) recordInterface(to string) error {
 	lines, err := b.describe()
 	if err != nil {
 		return err
 	}
-	return writeLines(filepath.Join(to, "interface.txt"), lines)
+	return addLines(filepath.Join(testdata, "interface.txt"), lines)
 }
 
 func (b Build) recordResults(to string) error {
@@ -48,6 +45,15 @@ func (b Build) recordExamples(to string) error {
 		return err
 	}
 	return writeFile(filepath.Join(to, "simtest", "example_test.go"), text)
+}
+
+// addLines adds lines to the sorted set in a file.
+func addLines(name string, lines []string) error {
+	text, err := os.ReadFile(name)
+	if err != nil {
+		return err
+	}
+	return writeLines(name, append(contentLines(string(text)), lines...))
 }
 
 // writeLines writes a sorted set of lines.

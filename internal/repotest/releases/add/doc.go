@@ -3,5 +3,5 @@
 //	add CHECKOUT TESTDATA DIR
 //
 // CHECKOUT has the release, with bin/wlmsim built. TESTDATA has the earlier releases, and the new
-// one is written to DIR. All paths are absolute.
+// one is written to DIR, except for its lines in TESTDATA/interface.txt. All paths are absolute.
 package main

@@ -3,118 +3,96 @@ package main
 import (
 	"cmp"
 	"fmt"
-	"go/token"
-	"go/types"
-	"maps"
+	"regexp"
 	"slices"
-	"strings"
-
-	"golang.org/x/exp/apidiff"
-	"golang.org/x/tools/go/packages"
 )
 
-// api has the importable packages of a module, by path.
-type api map[string]*types.Package
-
-func loadAPI(dir string) (api, error) {
-	config := &packages.Config{Dir: dir, Mode: packages.NeedName | packages.NeedTypes | packages.NeedImports}
-	loaded, err := packages.Load(config, "./...")
-	if err != nil {
-		return nil, err
-	}
-	found := api{}
-	for _, p := range loaded {
-		if len(p.Errors) > 0 {
-			return nil, fmt.Errorf("load %s: %w", p.PkgPath, p.Errors[0])
-		}
-		if !isInternal(p.Types) && p.Name != "main" && slices.ContainsFunc(p.Types.Scope().Names(), token.IsExported) {
-			found[p.PkgPath] = p.Types
-		}
-	}
-	if len(found) == 0 {
-		return nil, fmt.Errorf("%s has no importable package", dir)
-	}
-	return found, nil
+// comparison checks released facts against the current API.
+//
+// A type need not have the name that it was released with: it may have moved behind an alias, or be
+// one that programs cannot name. So the names of the module's types are treated as variables. The
+// first fact whose value mentions one binds it to the type that stands in the same place today, and
+// all other facts must agree. For an exported type, that first fact is its declaration.
+type comparison struct {
+	current api
+	byKey   map[string]fact   // the current facts
+	today   map[string]string // the current name of each released type that is bound
 }
 
-// compare returns how the API of the module in dir differs from a baseline: the changes that can
-// break a program, and the compatible ones, which are nearly always additions.
-func compare(dir, baseline string) (incompatible, added []string, err error) {
-	old, err := readBaseline(baseline)
-	if err != nil {
-		return nil, nil, fmt.Errorf("read %s: %w", baseline, err)
+// compare returns a message for each released fact that no longer holds, and the facts that are new.
+func compare(released []fact, current api) (broken []string, added []fact) {
+	c := comparison{current, map[string]fact{}, map[string]string{}}
+	for _, f := range current.facts {
+		c.byKey[f.key()] = f
 	}
-	current, err := loadAPI(dir)
-	if err != nil {
-		return nil, nil, err
-	}
-	for path, p := range old {
-		if current[path] == nil {
-			incompatible = append(incompatible, path+": removed")
-			delete(old, path)
-			continue
-		}
-		undoMoves(p, current[path])
-	}
-	currentInternal := internalTypes(slices.Collect(maps.Values(current)))
-	for path := range current {
-		p := cmp.Or(old[path], types.NewPackage(path, "")) // Every name of a new package is an addition.
-		adopt(p, internalTypes([]*types.Package{p}))
-		adopt(current[path], currentInternal)
-		for _, c := range apidiff.Changes(p, current[path]).Changes {
-			if c.Compatible {
-				added = append(added, path+": "+strings.ReplaceAll(c.Message, path+".", ""))
-			} else {
-				incompatible = append(incompatible, path+": "+c.Message)
+	kept := map[fact]bool{}
+	for pending := slices.Clone(released); len(pending) > 0; {
+		var ready []fact
+		ready, pending = c.splitReady(pending)
+		for _, was := range ready {
+			is, found := c.find(was)
+			kept[is] = true
+			if !found {
+				broken = append(broken, fmt.Sprintf("removed: %s", was))
+			} else if !c.sameValue(was.value, is.value) {
+				broken = append(broken, fmt.Sprintf("changed: %s\n      now: %s", was, is))
 			}
 		}
 	}
-	slices.Sort(incompatible)
-	slices.Sort(added)
-	return incompatible, added, nil
+	slices.Sort(broken)
+	return broken, slices.DeleteFunc(slices.Clone(current.facts), func(f fact) bool { return kept[f] })
 }
 
-// undoMoves gives each type that is now behind an alias its old package and name. Package
-// apidiff would otherwise report every use of it as changed, and not compare its members.
-func undoMoves(old, current *types.Package) {
-	for _, name := range old.Scope().Names() {
-		was, _ := old.Scope().Lookup(name).(*types.TypeName)
-		is, _ := current.Scope().Lookup(name).(*types.TypeName)
-		if was == nil || is == nil || was.IsAlias() || !is.IsAlias() {
-			continue
-		}
-		if moved, ok := types.Unalias(is.Type()).(*types.Named); ok {
-			*moved.Obj() = *types.NewTypeName(is.Pos(), current, name, moved)
+// splitReady returns the facts to check next, and the others. Declarations come first, and among
+// them those of types, so that a changed use of a type is reported there and not at the type. Any other
+// fact waits until the types in its key are bound, unless nothing is left that could bind them.
+func (c comparison) splitReady(pending []fact) (ready, waiting []fact) {
+	definesType := func(f fact) bool { return f.kind == kindType && slices.Contains(tokens(f.value), f.subject) }
+	hasBoundKey := func(f fact) bool { return c.isBound(f.subject) && c.isBound(f.member) }
+	for _, isReady := range []func(fact) bool{definesType, isDeclaration, hasBoundKey} {
+		if slices.ContainsFunc(pending, isReady) {
+			ready = slices.DeleteFunc(slices.Clone(pending), func(f fact) bool { return !isReady(f) })
+			return ready, slices.DeleteFunc(pending, isReady)
 		}
 	}
+	return pending, nil
 }
 
-func isInternal(p *types.Package) bool { return strings.Contains(p.Path()+"/", "/internal/") }
-
-// internalTypes returns the types of the internal packages that roots import,
-// directly or not.
-func internalTypes(roots []*types.Package) (found []*types.TypeName) {
-	host, _, _ := strings.Cut(roots[0].Path(), "/") // leaves out the standard library
-	for i := 0; i < len(roots); i++ {
-		p := roots[i]
-		for _, imported := range p.Imports() {
-			if strings.HasPrefix(imported.Path(), host+"/") && !slices.Contains(roots, imported) {
-				roots = append(roots, imported)
-			}
-		}
-		for _, name := range p.Scope().Names() {
-			if t, ok := p.Scope().Lookup(name).(*types.TypeName); ok && isInternal(p) && t.Pkg() == p && !t.IsAlias() {
-				found = append(found, t)
-			}
-		}
-	}
-	return found
+func (c comparison) isBound(name string) bool {
+	return c.today[name] != "" || !c.current.module.hasName(name)
 }
 
-// adopt turns internal types into unexported types of p. No program can name their packages,
-// so these may move, but it can use their members, which apidiff compares only within p.
-func adopt(p *types.Package, internal []*types.TypeName) {
-	for _, t := range internal {
-		*t = *types.NewTypeName(t.Pos(), p, "_"+strings.TrimPrefix(t.Name(), "_"), t.Type())
+// find returns the current fact that corresponds to a released one.
+func (c comparison) find(f fact) (fact, bool) {
+	if !isDeclaration(f) {
+		f.subject = cmp.Or(c.today[f.subject], f.subject)
+		f.member = cmp.Or(c.today[f.member], f.member)
 	}
+	if is, ok := c.byKey[f.key()]; ok {
+		return is, true
+	}
+	f.kind = strongerKind[f.kind]
+	is, ok := c.byKey[f.key()]
+	return is, ok
+}
+
+// token matches a string literal, a word or qualified name, or any other character.
+var token = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|[\pL\d_][\pL\d_/.~-]*|.`)
+
+func tokens(value string) []string { return token.FindAllString(value, -1) }
+
+// sameValue reports whether two values are equal but for the names of types, and binds those in was.
+func (c comparison) sameValue(was, is string) bool {
+	return slices.EqualFunc(tokens(was), tokens(is), c.sameToken)
+}
+
+func (c comparison) sameToken(was, is string) bool {
+	if !c.current.module.hasName(was) {
+		aliases := c.current.aliases
+		return cmp.Or(aliases[was], was) == cmp.Or(aliases[is], is)
+	}
+	if !c.isBound(was) && c.current.module.hasName(is) {
+		c.today[was] = is
+	}
+	return c.today[was] == is
 }

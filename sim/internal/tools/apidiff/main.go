@@ -5,46 +5,48 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
-	"slices"
 	"strings"
 )
 
 func main() {
-	write := flag.Bool("write", false, "write the baseline instead of comparing with it")
-	latest := flag.String("latest", "", "also list the additions since this one of the baselines")
+	add := flag.Bool("add", false, "add what is new to the file instead of listing it")
 	flag.Parse()
-	if err := run(os.Stdout, *write, *latest, flag.Args()); err != nil {
+	if flag.NArg() != 2 {
+		fmt.Fprintln(os.Stderr, "usage: apidiff [-add] MODULE_DIR API_FILE")
+		os.Exit(2)
+	}
+	if err := run(os.Stdout, *add, flag.Arg(0), flag.Arg(1)); err != nil {
 		fmt.Fprintln(os.Stderr, "apidiff:", err)
 		os.Exit(1)
 	}
 }
 
-func run(out io.Writer, write bool, latest string, args []string) error {
-	if len(args) < 2 {
-		return errors.New("usage: apidiff [-write | -latest BASELINE] MODULE_DIR BASELINE")
+func run(out io.Writer, add bool, dir, file string) error {
+	released, err := readFacts(file)
+	firstRelease := add && errors.Is(err, fs.ErrNotExist)
+	if err != nil && !firstRelease {
+		return err
 	}
-	if write {
-		return writeBaseline(args[0], args[1])
+	current, err := loadAPI(dir)
+	if err != nil {
+		return err
 	}
-	if latest != "" && !slices.Contains(args[1:], latest) {
-		return fmt.Errorf("-latest %s: want one of the baselines %v", latest, args[1:])
+	broken, added := compare(released, current)
+	if len(broken) > 0 {
+		return fmt.Errorf("incompatible with %s; keep the old names, and add new ones beside them:\n  %s",
+			file, strings.Join(broken, "\n  "))
 	}
-	for _, baseline := range args[1:] {
-		changes, added, err := compare(args[0], baseline)
-		if err != nil {
-			return err
-		}
-		if len(changes) > 0 {
-			return fmt.Errorf("incompatible with %s; keep the old names, and add new ones beside them:\n  %s",
-				baseline, strings.Join(changes, "\n  "))
-		}
-		fmt.Fprintln(out, "compatible with", baseline)
-		if baseline == latest && len(added) > 0 {
-			fmt.Fprintf(out,
-				"added since then, and promised from the next release on; unexport what no user needs:\n  %s\n",
-				strings.Join(added, "\n  "))
-		}
+	if add {
+		// This adds all facts, not only the new ones: a type that has moved is recognized by its uses,
+		// so they must be recorded with its new name too.
+		return writeFacts(file, append(released, current.facts...))
+	}
+	fmt.Fprintln(out, "compatible with", file)
+	if len(added) > 0 {
+		fmt.Fprintf(out, "new, and promised from the next release on; unexport what no user needs:\n  %s\n",
+			strings.Join(sortedLines(added), "\n  "))
 	}
 	return nil
 }
