@@ -46,10 +46,12 @@ func TestComparisonCostGrowsLinearly(t *testing.T) {
 func BenchmarkComparison(b *testing.B) {
 	for _, values := range []int{10, 200, 1000} {
 		results := limitsUpTo(values)
-		b.Run(fmt.Sprint("values=", values), func(b *testing.B) {
-			for b.Loop() {
-				require.NoError(b, report.Write(io.Discard, "text", results, report.Options{}))
-			}
-		})
+		for _, format := range []string{"text", "markdown", "json"} {
+			b.Run(fmt.Sprintf("values=%d/%s", values, format), func(b *testing.B) {
+				for b.Loop() {
+					require.NoError(b, report.Write(io.Discard, format, results, report.Options{}))
+				}
+			})
+		}
 	}
 }
