@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -21,4 +22,11 @@ func NewBucketsDistinct(most int) Check {
 	c.maxPairs = most
 	c.setUp(scenario.BucketsDistinct, nil)
 	return c
+}
+
+// Forget makes the checks of a set lack a key or an attribute of throttling, as they lack a new one.
+func (s *Set) Forget(word string) {
+	v := &s.model.vocabulary
+	v.keys = slices.DeleteFunc(slices.Clone(v.keys), func(key string) bool { return key == word })
+	v.attributes = slices.DeleteFunc(slices.Clone(v.attributes), func(a cluster.Attribute) bool { return string(a) == word })
 }

@@ -75,7 +75,7 @@ func Invariants() []Meaning {
 			"the throttle departs from its reference model"},
 		{GrantsMatch, "only a bucket's owner grants shared permits; it keeps those in use and reclaims abandoned ones",
 			"a shared permit is granted by the wrong node, or reclaimed at the wrong time"},
-		{StatsMatch, "each group's completions, failures and throttled searches on a node match what happened there",
+		{StatsMatch, "each group's counters on a node match what happened there",
 			"a group's stats are wrong"},
 		{MultiSearchOnce, "no item of a multi-search runs twice, and none is served without running",
 			"an item of a multi-search runs twice, or not at all"},

@@ -1,0 +1,57 @@
+package check_test
+
+import (
+	"reflect"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/coordinator"
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// A counter that the check does not compare could have any value.
+func TestStatsMatchComparesEveryCounter(t *testing.T) {
+	for field := range reflect.TypeFor[wlm.GroupStats]().Fields() {
+		counter := field.Tag.Get("stats")
+		if counter == "" {
+			continue
+		}
+		stats := wlm.GroupStats{ID: cluster.DefaultGroupID}
+		value := reflect.ValueOf(&stats).Elem().FieldByIndex(field.Index)
+		if value.Kind() == reflect.Pointer {
+			value.Set(reflect.New(field.Type.Elem()))
+		}
+		reflect.Indirect(value).SetUint(7)
+
+		set := check.NewSet(wlm.Switches{}, scenario.StatsMatch)
+		set.Witness("m1", 1)
+		r := set.Finish(facts(countersOf(0, 0, 0, stats)))[0]
+		require.Equal(t, check.Failed, r.Verdict, "%s of an idle node is 7: %s", counter, r.Message)
+		require.Contains(t, r.Message, counter+" is 7, want 0")
+	}
+}
+
+func TestStatsMatchExpectsACoordinatorToCountItsResourceRejections(t *testing.T) {
+	self := cluster.Node{Name: "m1", ID: "id", Roles: []cluster.Role{cluster.Data}}
+	state, err := cluster.Apply(cluster.Empty(), &cluster.PutNode{Node: self})
+	require.NoError(t, err)
+	state, err = cluster.Apply(state, &cluster.CreateIndex{Name: "costly", Shards: 1, CPU: 1})
+	require.NoError(t, err)
+	for rejections, want := range []check.Verdict{check.Failed, check.Passed, check.Passed} {
+		set := check.NewSet(wlm.Switches{}, scenario.StatsMatch)
+		node := set.Witness("m1", 1)
+		node.Applying(state)
+		done := node.Searching(t.Context(), coordinator.Request{ID: "s"})
+		set.Observe(at(probe.CoordinatorRead, "s", ofGroup(cluster.DefaultGroupID)))
+		done(nil, cluster.Errorf(cluster.TooMany, "WorkloadGroup g is already contended. CPU limit is breaching"))
+		set.Observe(answered("s", 429))
+		stats := wlm.GroupStats{ID: cluster.DefaultGroupID, Rejections: uint64(rejections)}
+		r := set.Finish(facts(countersOf(0, 0, 0, stats)))[0]
+		require.Equal(t, want, r.Verdict, "%d rejections: %s", rejections, r.Message)
+	}
+}
