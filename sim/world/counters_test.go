@@ -1,11 +1,14 @@
 package world_test
 
 import (
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/internal/groupstats"
+	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/wlm"
 )
@@ -44,5 +47,35 @@ steps:
 	}
 	for _, counter := range groupstats.Of(wlm.GroupStats{}) {
 		require.NotZero(t, values[counter.Name], "nothing raised %s", counter.Name)
+	}
+}
+
+// Here c1 coordinates every search. A counter that stays 0 on d1 rises only on coordinators, so an
+// expectation about it on d1 needs the note.
+func TestEachIdleCounterOfADataNodeGetsANote(t *testing.T) {
+	const file = `
+cluster:
+  processors: 4
+  data: 1
+  coordinators: 1
+  indices: {costly: {takes: 4s, cpu: 1}}
+groups: {g: {node_limit: 3, resource_limits: {cpu: 0.2}}}
+load: {busy: {group: g, via: c1, every: 300ms, for: 10s}}
+expect:
+`
+	text, counters := file, groupstats.Of(wlm.GroupStats{})
+	for _, counter := range counters {
+		text += "  - stats.d1.g." + counter.Name + " == 0\n"
+	}
+	r := run(t, text)
+	for _, counter := range counters {
+		metric := "stats.d1.g." + counter.Name
+		i := slices.IndexFunc(r.Checks, func(c result.Check) bool { return c.Name == "expect "+metric+" == 0" })
+		require.GreaterOrEqual(t, i, 0, metric)
+		noted := slices.ContainsFunc(r.Notes, func(note result.Warning) bool {
+			return strings.Contains(note.Message, metric+" had nothing to count")
+		})
+		require.Equal(t, r.Checks[i].Verdict == check.Passed, noted,
+			"%s is %s: see shardStats in sim/internal/player/notes.go", metric, r.Checks[i].Found)
 	}
 }
