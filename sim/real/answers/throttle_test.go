@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -14,6 +15,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/sim/bubble"
 	"github.com/wlmsim/wlmsim/sim/internal/control"
+	"github.com/wlmsim/wlmsim/sim/real/answers"
 )
 
 // recordedCase is a line of a file in testdata/throttle, whose README describes the format.
@@ -50,6 +52,9 @@ func TestThrottleRespondsAsRecorded(t *testing.T) {
 	files, err := filepath.Glob("testdata/throttle/*.jsonl")
 	require.NoError(t, err)
 	require.NotEmpty(t, files)
+	text, err := os.ReadFile("testdata/throttle/known.txt")
+	require.NoError(t, err)
+	known := answers.ReadKnown(string(text))
 	for _, file := range files {
 		name := strings.TrimSuffix(filepath.Base(file), ".jsonl")
 		if name == "observed" || strings.HasSuffix(name, "-unsettled") {
@@ -58,9 +63,11 @@ func TestThrottleRespondsAsRecorded(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			for _, c := range readCases(t, file) {
 				t.Run(c.Name, func(t *testing.T) {
-					for _, d := range replayCase(t, c) {
+					unknown, gone := checkCase(t, name, c, known)
+					for _, d := range unknown {
 						t.Error(d)
 					}
+					require.Empty(t, gone, "testdata/throttle/known.txt lists differences that no longer exist")
 				})
 			}
 		})
@@ -81,8 +88,27 @@ func TestThrottleReplayFindsEachKindOfDifference(t *testing.T) {
 		first, _, _ := strings.Cut(string(text), "\n")
 		var c recordedCase
 		require.NoError(t, json.Unmarshal([]byte(strings.ReplaceAll(first, change[0], change[1])), &c))
-		require.NotEmpty(t, replayCase(t, c), name)
+		differences, _ := checkCase(t, "pool", c, nil)
+		require.NotEmpty(t, differences, name)
 	}
+}
+
+func TestThrottleReplayExcusesOnlyTheKnownSteps(t *testing.T) {
+	c := readCases(t, "testdata/throttle/pool.jsonl")[0]
+	c.Steps[0].Status, c.Steps[1].Status = 418, 418
+	step := func(n int) string { return fmt.Sprintf("pool/%s, step %d", c.Name, n) }
+	unknown, gone := checkCase(t, "pool", c, answers.Known{step(1), step(3), "pool/another case, step 2"})
+	require.Len(t, unknown, 1)
+	require.Equal(t, step(2), unknown[0].Request)
+	require.Equal(t, []string{step(3)}, gone)
+}
+
+// checkCase replays a case of a file. It returns the differences that are not known, and the case's known
+// steps that no longer differ.
+func checkCase(t *testing.T, file string, c recordedCase, known answers.Known) ([]answers.Difference, []string) {
+	prefix := file + "/" + c.Name + ", step "
+	own := slices.DeleteFunc(slices.Clone(known), func(line string) bool { return !strings.HasPrefix(line, prefix) })
+	return own.Check(replayCase(t, prefix, c))
 }
 
 func readCases(t *testing.T, file string) (cases []recordedCase) {
@@ -100,8 +126,8 @@ func readCases(t *testing.T, file string) (cases []recordedCase) {
 	return cases
 }
 
-// replayCase returns the steps whose outcome is not the recorded one.
-func replayCase(t *testing.T, c recordedCase) (differences []string) {
+// replayCase returns the steps whose outcome is not the recorded one. Each is named by prefix and its number.
+func replayCase(t *testing.T, prefix string, c recordedCase) (differences []answers.Difference) {
 	require.NoError(t, bubble.Run(func() {
 		nodes := &replayCluster{t: t}
 		defer nodes.close()
@@ -110,7 +136,12 @@ func replayCase(t *testing.T, c recordedCase) (differences []string) {
 		defer client.close()
 		for i, step := range c.Steps {
 			if got, want := client.play(step).compared(), step.compared(); got != want {
-				differences = append(differences, fmt.Sprintf("step %d, %s %s %s %s:\n  recorded %s\n  got      %s", i+1, step.Do, step.Method, step.Path, step.ID, want, got))
+				differences = append(differences, answers.Difference{
+					Request:   prefix + strconv.Itoa(i+1),
+					Where:     fmt.Sprintf("%s %s %s %s", step.Do, step.Method, step.Path, step.ID),
+					Real:      want,
+					Simulated: got,
+				})
 			}
 		}
 	}))
