@@ -19,7 +19,9 @@ var liveScripts = []string{"uplot/uPlot.iife.min.js", "elements.js", "metrics.js
 // curl is how the commands that it shows begin, such as "curl -u admin".
 func Live(curl string) http.Handler {
 	var page bytes.Buffer
-	about, _ := json.Marshal(map[string]any{"curl": curl, "steps": probe.Steps(), "metrics": metricsFor(control.CountsOf)}) // strings and integers always encode
+	about, _ := json.Marshal(map[string]any{ // strings and integers always encode
+		"curl": curl, "steps": probe.Steps(), "metrics": metricsFor(control.CountsOf), "throttling": newThrottlingTables(),
+	})
 	page.Write(embedded("live/page.html"))
 	fmt.Fprintf(&page, "<style>%s%s%s</style>\n", embedded("uplot/uPlot.min.css"), embedded("style.css"), embedded("live/style.css"))
 	fmt.Fprintf(&page, "<script type=\"application/json\" id=\"about\">%s</script>\n<!-- uPlot:\n%s-->\n", about, embedded("uplot/LICENSE"))

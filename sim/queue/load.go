@@ -101,14 +101,17 @@ func (r *request) classWithHeader(header string) *searchClass {
 	return class
 }
 
-// senderOf returns the sender for a request's user and roles, and creates it on first use.
+// senderOf returns the sender for a request's principal, and creates it on first use.
 func (l *source) senderOf(s *load.Request) *sender {
-	key := s.Sender()
+	principal := s.Principal()
+	key := principal.CacheKey()
 	from := l.senders[key]
 	if from == nil {
 		from = &sender{ctx: context.Background(), tallies: []*load.Tally{&l.Tally}}
+		if !principal.IsZero() {
+			from.ctx = wlm.WithPrincipal(from.ctx, wlm.Principal(principal))
+		}
 		if s.User != "" || len(s.Roles) > 0 {
-			from.ctx = wlm.WithPrincipal(from.ctx, wlm.Principal{User: s.User, Roles: s.Roles})
 			from.tallies = append(from.tallies, l.users.of(s.User))
 		}
 		l.senders[key] = from

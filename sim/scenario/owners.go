@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/throttleby"
 	"github.com/wlmsim/wlmsim/sim/internal/bucketowner"
 )
 
@@ -87,7 +88,7 @@ func (f *File) chargesOf(group string) *bucketowner.Charges {
 	charges := bucketowner.NewCharges(tagger.switches)
 	add := func(s Traced) {
 		if anyMayJoin || s.Group == group || tagger.Group(s.User, s.Roles, s.Index) == group {
-			charges.Add(s.User, s.Roles)
+			charges.Add(throttleby.NewPrincipal(s.User, s.Roles))
 		}
 	}
 	filled := f.Filled()

@@ -23,7 +23,9 @@ const (
 var nodeParts = []string{"applier", "datanode", "cluster/replica", "cluster/gossip"}
 
 // nodeLeaves are the leaf libraries that the packages in standardOnly may import.
-var nodeLeaves = []string{"internal/preempt", "internal/dispatch", "internal/splitmix", "internal/throttleby"}
+var nodeLeaves = []string{
+	"internal/preempt", "internal/dispatch", "internal/splitmix", "internal/throttleby", "internal/throttlekey",
+}
 
 // layers maps each directory in the drawing of ARCHITECTURE.md to its row. Higher rows have higher numbers.
 type layers map[string]int

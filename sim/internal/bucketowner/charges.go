@@ -30,10 +30,10 @@ type charge struct {
 // NewCharges returns the charges of no search, on nodes with these switches.
 func NewCharges(s wlm.Switches) *Charges { return &Charges{s, map[charge]bool{}} }
 
-// Add records a search.
-func (c *Charges) Add(user string, roles []string) {
+// Add records a search of a principal.
+func (c *Charges) Add(p throttleby.Principal) {
 	for _, by := range throttleby.Keys[cluster.Attribute]() {
-		if name := c.switches.ChargedName(wlm.Principal{User: user, Roles: roles}, by); name != "" {
+		if name := c.switches.ChargedName(wlm.Principal(p), by); name != "" {
 			c.names[charge{by, name}] = true
 		}
 	}

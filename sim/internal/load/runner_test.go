@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/internal/synctest"
+	"github.com/wlmsim/wlmsim/internal/throttleby"
 	"github.com/wlmsim/wlmsim/sim/internal/load"
 )
 
@@ -27,7 +28,7 @@ func TestRunnerCountsTheSameInBothModes(t *testing.T) {
 	} {
 		for _, realTime := range []bool{false, true} {
 			synctest.Test(t, func(t *testing.T) {
-				runner := &load.Runner{RealTime: realTime, NewSender: func(string, []string) load.Sender {
+				runner := &load.Runner{RealTime: realTime, NewSender: func(throttleby.Principal) load.Sender {
 					return load.Sender{Context: t.Context(), Attempt: throttleFirstAttempt}
 				}}
 				zero := time.Now()
@@ -67,7 +68,7 @@ func TestRunnerSkipsItsBacklogAfterAPause(t *testing.T) {
 		{"a whole round of a closed load", "clients: 2, think: 1s, for: 5s", 20 * time.Second, 0, 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			runner := &load.Runner{RealTime: true, MaxLateness: time.Second, Slots: make(chan struct{}, 50), NewSender: func(string, []string) load.Sender {
+			runner := &load.Runner{RealTime: true, MaxLateness: time.Second, Slots: make(chan struct{}, 50), NewSender: func(throttleby.Principal) load.Sender {
 				return load.Sender{Context: t.Context(), Attempt: throttleFirstAttempt}
 			}}
 			runner.Run(t.Context(), plan(t, row.spec, 1), time.Now().Add(-row.pause))

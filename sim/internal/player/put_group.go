@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/throttlekey"
 	"github.com/wlmsim/wlmsim/sim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -114,9 +115,9 @@ func (p *Player) groupBody(g *scenario.Group, form groupForm) string {
 		if change.By.Given {
 			throttling["by"] = change.By.Value
 		}
-		for _, name := range []string{cluster.NodeLimit, cluster.SharedLimit} {
-			if limit := change.Limit(name); limit.Given {
-				throttling[name] = limit.Value
+		for _, number := range throttlekey.All() {
+			if limit := change.Limit(number.Name); limit.Given {
+				throttling[number.Name] = limit.Value
 			}
 		}
 		if len(throttling) > 0 {

@@ -89,7 +89,10 @@ const awaitSettled = () => awaitStatus(s => settled(s) && s, 'there is no leader
 async function release() {
   await releaseAppliers();
   const removed = removedLimits(await awaitStatus(s => s.leader !== '' && s, 'there is no leader: heal the cluster, then release again'));
-  for (const {name, node_limit, shared_limit, by} of removed) await sendOrThrow(['limit', {group: name, node_limit, shared_limit: shared_limit || undefined, by}]);
+  for (const group of removed) {
+    const numbers = Object.fromEntries(throttlingKeys.map(({name}) => [name, group[name] || undefined]));
+    await sendOrThrow(['limit', {group: group.name, ...numbers, node_limit: group.node_limit, by: group.by}]);
+  }
   storeRemoved([]);
   return ['Released. ', removed.length > 0 && ['Restored the limits of ', code(removed.map(g => g.name).join(', ')), '. '], misplacedText(nodesUp(await fetchStatus()))];
 }

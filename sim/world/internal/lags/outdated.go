@@ -6,6 +6,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/sim/internal/grouplimit"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/wlm"
 )
@@ -16,9 +17,8 @@ const notableAfter = 250 * time.Millisecond
 
 // limit has the settings of a group that decide whether a search is throttled. The zero value is no limit.
 type limit struct {
-	node, shared int
-	by           cluster.Attribute
-	monitored    bool
+	result.GroupLimit // Its Group is empty.
+	monitored         bool
 }
 
 // limitIn returns a group's limit in a cluster state.
@@ -32,12 +32,12 @@ func (t *Tracker) limitIn(s *cluster.State, group string) limit {
 		return limit{}
 	}
 	monitored := g.ResiliencyMode == cluster.Monitor && t.switches.Monitor == wlm.MonitorObserves
-	return limit{node, shared, g.Throttling.Dimension(), monitored}
+	return limit{grouplimit.Of("", g.Throttling), monitored}
 }
 
 // String returns a text such as "10 per node, by username", as in the table of loads.
 func (l limit) String() string {
-	text := result.GroupLimit{NodeLimit: l.node, SharedLimit: l.shared, By: l.by}.LimitText()
+	text := l.LimitText()
 	if l.monitored {
 		text += " (monitored)"
 	}
@@ -166,7 +166,7 @@ func (t *Tracker) Outdated(node, group string, holders []string) (describe func(
 		if n == nil {
 			continue
 		}
-		if o := n.outdated[group]; o != nil && o.old.shared > newest.shared {
+		if o := n.outdated[group]; o != nil && o.old.SharedLimit > newest.SharedLimit {
 			return t.ifNotable(&o.span, holder+" held permits under an outdated limit of "+o.old.String())
 		}
 	}

@@ -1,0 +1,32 @@
+package throttleby
+
+import (
+	"slices"
+	"strings"
+)
+
+// Principal has the names that a search can be charged to. It converts to and from a wlm.Principal.
+type Principal struct {
+	User  string
+	Roles []string
+}
+
+// NewPrincipal returns the principal of a search. Code that predicts or decides what a search is charged
+// to calls it instead of writing a literal, so that it does not compile until it supplies a new field.
+func NewPrincipal(user string, roles []string) Principal { return Principal{user, roles} }
+
+// Equal reports whether two principals have the same names.
+func (p Principal) Equal(other Principal) bool {
+	return p.User == other.User && slices.Equal(p.Roles, other.Roles)
+}
+
+// IsZero reports whether p has no names, like the principal of an anonymous search.
+func (p Principal) IsZero() bool { return p.Equal(Principal{}) }
+
+// CacheKey returns a text that is the same for equal principals, and differs for others.
+func (p Principal) CacheKey() string {
+	if len(p.Roles) == 0 {
+		return p.User
+	}
+	return p.User + "\x00" + strings.Join(p.Roles, "\x00")
+}
