@@ -1,0 +1,125 @@
+package throttling_test
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/internal/throttleby"
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// attributeExample says how to send searches that are charged to NAME, which is "busy" or "quiet".
+type attributeExample struct {
+	keys           string // of a load or a search step
+	columns, cells string // of a trace; whatever does not decide the name should be the same in all rows
+}
+
+var attributeExamples = map[string]attributeExample{
+	"username": {"user: NAME", "user", "NAME"},
+	"role":     {"user: with-NAME", "user,roles", "someone,NAME"},
+}
+
+func named(text, name string) string { return strings.ReplaceAll(text, "NAME", name) }
+
+// Under a limit of 1, both loads and trace have 4 of 5 busy searches throttled, but not the quiet one.
+const busyThrottled = 4
+
+func (e attributeExample) loads() string {
+	const load = "  NAME: {group: g, via: m1, every: 1s, burst: %d, from: %s, for: 500ms, takes: 100ms, %s}\n"
+	return "load:\n" + named(fmt.Sprintf(load, 5, "1s", e.keys), "busy") + named(fmt.Sprintf(load, 1, "1010ms", e.keys), "quiet")
+}
+
+// trace has both names in one load, so that a cache which overlooks the attribute confuses them.
+func (e attributeExample) trace() string {
+	return "time,duration," + e.columns + "\n" +
+		strings.Repeat(named("0ms,100ms,"+e.cells+"\n", "busy"), 5) + named("10ms,100ms,"+e.cells+"\n", "quiet")
+}
+
+func TestEachAttributeWorksEverywhere(t *testing.T) {
+	for position, attribute := range throttleby.All() {
+		example, ok := attributeExamples[attribute.Key]
+		require.True(t, ok, "add an example of %s to attributeExamples", attribute.Key)
+		t.Run(attribute.Key, func(t *testing.T) { testAttribute(t, position, attribute, example) })
+	}
+}
+
+func testAttribute(t *testing.T, position int, attribute throttleby.Attribute, example attributeExample) {
+	by, member := "by: "+attribute.Key, fmt.Sprintf(`"by":%q`, attribute.Key)
+	ofLoads, ofTrace := write(t, "node_limit: 1, "+by, example.loads(), ""), write(t, "node_limit: 1, "+by, replay, example.trace())
+	r, replayed := ofLoads.run(t), ofTrace.run(t)
+	const node = "see throttleby.NewPrincipal, and how the name reaches wlm.Throttle.Admit"
+	require.Equal(t, busyThrottled, r.Loads["busy"].Refused, node)
+	require.Zero(t, r.Loads["quiet"].Refused, node)
+
+	t.Run("API", func(t *testing.T) {
+		withAPI(t, func(a api) {
+			a.create(`"node_limit":1`)
+			assert.Equal(t, http.StatusOK, a.update(member), "see cluster.DimensionKey.CheckDimension")
+			assert.Contains(t, a.read(), member)
+		})
+	})
+	t.Run("search steps", func(t *testing.T) {
+		const step = "  - {at: %s, search: %s, group: g, via: m1, takes: 1s, expect: %d, %s}\n"
+		steps := "steps:\n  - {at: 0s, put_group: g, " + by + "}\n" +
+			fmt.Sprintf(step, "1s", "first", 200, named(example.keys, "busy")) +
+			fmt.Sprintf(step, "1100ms", "second", 429, named(example.keys, "busy")) +
+			fmt.Sprintf(step, "1200ms", "other", 200, named(example.keys, "quiet"))
+		f := write(t, "node_limit: 1", steps, "")
+		assert.Empty(t, f.Warnings(), "see sim/scenario/principals.go")
+		for _, c := range f.run(t).Checks {
+			assert.NotEqual(t, check.Failed, c.Verdict, "see sim/internal/player/request.go and put_group.go: %s", c.Message)
+		}
+	})
+	t.Run("trace", func(t *testing.T) {
+		assert.Equal(t, busyThrottled, replayed.Searches.Refused, "see sim/internal/load/trace.go and load.Planned.Principal")
+	})
+	t.Run("checks", func(t *testing.T) { assertChecked(t, r) })
+	t.Run("warnings", func(t *testing.T) {
+		assert.Empty(t, ofLoads.Warnings(), "see scenario.File.Senders and sim/scenario/principals.go")
+		assert.Empty(t, ofTrace.Warnings(), "see sim/scenario/principals.go")
+		assert.Empty(t, r.Warnings, "see sim/internal/player")
+	})
+	t.Run("owner", func(t *testing.T) {
+		pause := "steps: [{at: 1s, pause: owner of g for busy, for: 1s}]\n"
+		assert.Empty(t, write(t, "shared_limit: 1, "+by, example.loads()+pause, "").Warnings(), "see sim/scenario/owners.go")
+	})
+	t.Run("explanation", func(t *testing.T) {
+		require.NotEmpty(t, r.Timeline.Explanations, "see sim/internal/holders")
+		assert.Contains(t, r.Timeline.Explanations[0].Description, "g for "+attribute.Noun+" busy on m1",
+			"see Player.TrackHolders and Principals.of")
+	})
+	t.Run("page", func(t *testing.T) {
+		assert.Equal(t, map[string]int{"busy": 5, "quiet": 1}, chargedOnPage(replayed, position, attribute.Key),
+			"see Principals.Hash and history.PrincipalKey, whose parts are in the order of package throttleby")
+	})
+	t.Run("fast model", func(t *testing.T) {
+		ofLoads.assertSameInFastModel(t, r)
+		ofTrace.assertSameInFastModel(t, replayed)
+	})
+	t.Run("size", func(t *testing.T) { ofTrace.assertSameInSize(t, replayed, member) })
+	t.Run("import", ofLoads.assertImported)
+}
+
+// chargedOnPage counts a run's searches by the name that sim/page/run.js finds for them under an attribute.
+func chargedOnPage(r *result.Result, position int, key string) map[string]int {
+	searches := map[string]int{}
+	for _, e := range r.History.Events() {
+		if e.Kind != history.RequestSent {
+			continue
+		}
+		var hash string
+		if hashes := strings.Split(e.Detail, "/"); position < len(hashes) {
+			hash = hashes[position]
+		}
+		searches[cmp.Or(r.Names[key+" "+e.Detail], r.Names[hash])]++
+	}
+	return searches
+}
