@@ -434,7 +434,8 @@ func applierModel(t *rapid.T, states []*cluster.State) {
 			}
 		case 1:
 			holds.Release(probe.ApplierPublished)
-			if held = false; published != notified[len(notified)-1] {
+			held = false
+			if published != notified[len(notified)-1] {
 				notified = append(notified, published)
 			}
 			notified = append(notified, waiting...)

@@ -397,7 +397,8 @@ func (m *model) apply(c cluster.Command) bool {
 		if l := c.Throttling.NodeLimit; l.Given && !c.Throttling.Clear {
 			merge.NodeLimit = l.Value
 		}
-		if g.Throttling = nil; merge != (cluster.Throttling{}) {
+		g.Throttling = nil
+		if merge != (cluster.Throttling{}) {
 			g.Throttling = &merge
 			if !valid(&merge, c.Form) {
 				return false
@@ -479,7 +480,8 @@ func patched(old map[string]string, set map[string]*string, clear bool) map[stri
 	}
 	maps.Copy(merged, old)
 	for k, v := range set {
-		if delete(merged, k); v != nil {
+		delete(merged, k)
+		if v != nil {
 			merged[k] = *v
 		}
 	}

@@ -265,7 +265,8 @@ func TestIndexOptionsApplyToOneSearch(t *testing.T) {
 			{"lo*", cluster.IndexOptions{}, true},
 		} {
 			asked.Index, asked.Options = row.index, row.options
-			if a := w.search(t.Context(), asked); row.found {
+			a := w.search(t.Context(), asked)
+			if row.found {
 				completed(t, a)
 			} else {
 				require.Equal(t, cluster.IndexNotFound, cluster.KindOf(a.err), row)

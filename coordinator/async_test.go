@@ -47,7 +47,8 @@ func TestStartSearchGivesTheResponsesOfSearch(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			started := map[string]int{}
 			async := withStartSearch(func(node string) error {
-				if started[node]++; node == "d3" {
+				started[node]++
+				if node == "d3" {
 					return errors.New("refused")
 				}
 				return nil

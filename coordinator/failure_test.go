@@ -442,7 +442,8 @@ func TestATimeoutCutsTheWorkOnShardsShort(t *testing.T) {
 				require.Equal(t, coordinator.ShardSummary{Total: 6, Successful: 6}, response.Shards)
 
 				r.AllowPartial = ptr(false)
-				if a := w.search(t.Context(), r); test.want == limit {
+				a := w.search(t.Context(), r)
+				if test.want == limit {
 					require.Equal(t, wire.TimeExceeded, cluster.KindOf(a.err))
 				} else {
 					completed(t, a)

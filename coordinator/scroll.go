@@ -149,7 +149,8 @@ func (c *Coordinator) manageContexts(
 	ctx, s.task = c.config.Tasks.Begin(ctx, task.Spec{Action: action, Parent: task.From(ctx)})
 	defer s.task.End()
 	s.state = c.config.States.State()
-	if err = do(ctx, s); ctx.Err() != nil {
+	err = do(ctx, s)
+	if ctx.Err() != nil {
 		return errCancelled(ctx, s.name)
 	}
 	return err

@@ -43,7 +43,8 @@ func TestAClientThatDisconnectsWhileItsScrollOpens(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := build(t, options{dataNodes: 2, peers: func(next coordinator.Peers) coordinator.Peers {
 			return peers(func(ctx context.Context, node string, r *wire.SearchRequest) (*wire.SearchAnswer, error) {
-				if slow := *r; node == "d2" && r.Phase == wire.OpenScroll {
+				if node == "d2" && r.Phase == wire.OpenScroll {
+					slow := *r
 					slow.ServiceTime = time.Minute
 					return next.Search(ctx, node, &slow)
 				}

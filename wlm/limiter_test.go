@@ -21,7 +21,8 @@ type scriptedLimiter struct {
 
 func (l *scriptedLimiter) Acquire(_ context.Context, b wlm.Bucket, limit int) (func(), bool) {
 	l.throttle.Entries()
-	if l.bucket, l.limit = b, limit; l.free == 0 {
+	l.bucket, l.limit = b, limit
+	if l.free == 0 {
 		return nil, false
 	}
 	l.free--

@@ -223,7 +223,8 @@ func TestOnlyTheBucketsOfANodeThatLeavesMove(t *testing.T) {
 	for i := range 1000 {
 		bucket := fmt.Sprintf("id:username:user-%d", i)
 		before, after := wlm.OwnerOf(bucket, all), wlm.OwnerOf(bucket, rest)
-		if owned[before]++; before != "d3" {
+		owned[before]++
+		if before != "d3" {
 			require.Equal(t, before, after)
 		}
 	}

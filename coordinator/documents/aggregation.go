@@ -67,7 +67,8 @@ func (c *compiler) aggregate(aggregations any, typed bool) object {
 		c.skip("aggregation [%s] of type [%s]", name, types[0])
 		prefix, answer := c.emptyAnswer(types[0], definition[types[0]])
 		for _, key := range []string{"aggs", "aggregations"} {
-			if inner := c.aggregate(definition[key], typed); answer["doc_count"] != nil && answer["buckets"] == nil {
+			inner := c.aggregate(definition[key], typed)
+			if answer["doc_count"] != nil && answer["buckets"] == nil {
 				maps.Copy(answer, inner)
 			}
 		}

@@ -66,7 +66,8 @@ func (d dateParser) parse(text string) (time.Time, error) {
 func (d dateParser) parseAs(format, text string) (time.Time, bool) {
 	if unit := epochUnits[format]; unit > 0 {
 		n, err := strconv.ParseFloat(text, 64)
-		if n *= unit; d.roundUp && !strings.Contains(text, ".") {
+		n *= unit
+		if d.roundUp && !strings.Contains(text, ".") {
 			n += unit - 1
 		}
 		return time.UnixMilli(int64(n)), err == nil && strings.Trim(text, "-.0123456789") == ""
@@ -93,7 +94,8 @@ var (
 // parseDateMath parses a date in a query, which may use date math, such as now-1d/d or 2011-09-23||+1M.
 func (d dateParser) parseDateMath(text string, now time.Time) (t time.Time, err error) {
 	steps, relative := strings.CutPrefix(text, "now")
-	if t = now.In(d.zone); !relative {
+	t = now.In(d.zone)
+	if !relative {
 		text, steps, relative = strings.Cut(text, "||")
 		t, err = dateParser{d.formats, d.zone, d.roundUp && !relative}.parse(text)
 	}
@@ -105,7 +107,8 @@ func (d dateParser) parseDateMath(text string, now time.Time) (t time.Time, err 
 		steps = steps[len(step[0]):]
 		switch unit := step[2][0]; step[1] {
 		case "/":
-			if t = truncate(t, unit); d.roundUp {
+			t = truncate(t, unit)
+			if d.roundUp {
 				t = shift(t, unit, 1).Add(-time.Millisecond)
 			}
 		case "+", "-":

@@ -216,7 +216,8 @@ func TestPagesOfTheListHoldEveryRowOnce(t *testing.T) {
 				rows, next := list(fmt.Sprintf("%s&size=%d&next_token=%s", order, size, url.QueryEscape(token)))
 				require.LessOrEqual(t, len(rows), size)
 				got = append(got, rows...)
-				if token = next; next == "" {
+				token = next
+				if next == "" {
 					break
 				}
 			}

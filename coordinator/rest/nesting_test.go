@@ -21,7 +21,8 @@ func TestAcceptedNestingCanBeReadBack(t *testing.T) {
 			{"PUT", "/a/_doc/2", deep},
 			{"POST", "/a/_update/1", `{"doc":` + deep + `}`},
 		} {
-			if response := w.do(r.method, r.path, r.body); depth < 1000 {
+			response := w.do(r.method, r.path, r.body)
+			if depth < 1000 {
 				require.Less(t, response.Code, 300, r.path)
 			} else {
 				require.Equal(t, 400, response.Code, r.path)

@@ -188,7 +188,8 @@ func (c *call) nodeStats() error {
 				n.Indices.Search = nil
 			}
 		}
-		if pool := answers[i].Pool; wantsMetric(metrics, "thread_pool") {
+		if wantsMetric(metrics, "thread_pool") {
+			pool := answers[i].Pool
 			n.ThreadPool = map[string]any{"search": poolStats{
 				Threads:   pool.Workers,
 				Queue:     pool.Queued,

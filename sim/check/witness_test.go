@@ -43,7 +43,8 @@ func (s witnessedSearch) failWith(err error, status int) {
 func (s witnessedSearch) askOwner(responds bool, reply string) {
 	s.Observe(at(probe.SharedAsk, "s"))
 	s.node.TransportingPermitMessage("d1", wlm.SharedRequest{Search: "s"}, false)
-	if responded := s.node.SendingPermitMessage("d1", wlm.SharedRequest{Search: "s"}, false); responds {
+	responded := s.node.SendingPermitMessage("d1", wlm.SharedRequest{Search: "s"}, false)
+	if responds {
 		responded()
 	}
 	s.Observe(at(probe.SharedAnswered, "s", detail(reply)))

@@ -18,7 +18,8 @@ func TestStrictRefusesAttribute(t *testing.T) {
 		f := nodeFlags{profile: wlm.Profile310, strict: strict}
 		s, err := f.readSwitches()
 		require.NoError(t, err)
-		if err := s.DimensionKey.Check(throttling); want == "" {
+		err = s.DimensionKey.Check(throttling)
+		if want == "" {
 			require.NoError(t, err)
 		} else {
 			require.EqualError(t, err, want)

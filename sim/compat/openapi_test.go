@@ -221,7 +221,8 @@ func (p *published) check(t *testing.T, url string, x *exchange) []byte {
 		RequestValidationInput: input, Status: response.StatusCode, Header: response.Header, Body: io.NopCloser(bytes.NewReader(body)),
 		Options: &openapi3filter.Options{IncludeResponseStatus: true, MultiError: true},
 	}
-	if err = openapi3filter.ValidateResponse(ctx, output); strings.HasSuffix(x.pattern, "_by_query") {
+	err = openapi3filter.ValidateResponse(ctx, output)
+	if strings.HasSuffix(x.pattern, "_by_query") {
 		require.ErrorContains(t, err, "matches more than one", "any object fits the other schema, that of a task")
 	} else {
 		require.NoError(t, err, "%s", body)
@@ -280,7 +281,8 @@ func TestTheDocumentRefusesWhatDoesNotFit(t *testing.T) {
 	require.NoError(t, answer(text(t, good)))
 	for name, value := range map[string]any{"_id": 1, "resiliency_mode": "strict", "resource_limits": map[string]any{"cpu": "0.3"}, "updated_at": nil} {
 		bad := maps.Clone(good)
-		if bad[name] = value; value == nil {
+		bad[name] = value
+		if value == nil {
 			delete(bad, name)
 		}
 		require.Error(t, answer(text(t, bad)), name)

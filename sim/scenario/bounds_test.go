@@ -48,7 +48,8 @@ func TestCheckWork(t *testing.T) {
 		{"load: {a: {clients: 500, for: 24h, takes: 1s}}", ""},
 		{"load: {a: {rate: 5000/s, for: 1h}}", ""},
 	} {
-		if err := parse(t, row.text).CheckWork(); row.want == "" {
+		err := parse(t, row.text).CheckWork()
+		if row.want == "" {
 			require.NoError(t, err, row.text)
 		} else {
 			require.ErrorContains(t, err, row.want, row.text)

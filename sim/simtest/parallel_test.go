@@ -22,7 +22,8 @@ func TestParallelRunsKeepTheirHistories(t *testing.T) {
 		require.NotEmpty(t, alone)
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
-			if beside := hash(t, seed); exact.Enabled {
+			beside := hash(t, seed)
+			if exact.Enabled {
 				require.Equal(t, alone, beside)
 			}
 		})

@@ -175,7 +175,8 @@ func topQueries(random *rand.Rand, all []attempt) rendering {
 // files returns the log in one file, or in two that overlap.
 func (log rendering) files(random *rand.Rand) []string {
 	text := func(lines []string) string { return log.header + strings.Join(lines, "\n") + "\n" }
-	if n := len(log.lines); !log.whole && random.IntN(4) == 0 {
+	if !log.whole && random.IntN(4) == 0 {
+		n := len(log.lines)
 		return []string{text(log.lines[:n*(50+random.IntN(40))/100]), text(log.lines[n*(10+random.IntN(40))/100:])}
 	}
 	return []string{text(log.lines)}

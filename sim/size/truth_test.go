@@ -85,7 +85,8 @@ func newTenants(random *rand.Rand, nodes int) (indices []string, searches []real
 		}
 		g.fill()
 		for _, s := range g.searches {
-			if s.index = index; s.start < day {
+			s.index = index
+			if s.start < day {
 				searches = append(searches, s)
 			}
 		}

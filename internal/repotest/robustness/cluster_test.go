@@ -189,7 +189,8 @@ func (c *liveCluster) add(r *round, name, roles string, port int) *member {
 	c.members = append(c.members, m)
 	c.t.Cleanup(func() {
 		m.stop(true)
-		if log, _ := os.ReadFile(m.dir + ".log"); c.t.Failed() { // no log if it never started
+		if c.t.Failed() {
+			log, _ := os.ReadFile(m.dir + ".log") // no log if it never started
 			c.t.Logf("end of the log of %s-%s:\n%s", c.name, name, log[max(0, len(log)-64<<10):])
 		}
 	})

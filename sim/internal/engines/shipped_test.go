@@ -36,7 +36,8 @@ func TestTableAgreesWithEnginesOnShippedFiles(t *testing.T) {
 		require.Empty(t, keysInColumn(own, f, func(e engines.Entry) engines.Engine { return e.Rejected }), path)
 		for engine, accept := range accepts {
 			faults, _ := errors.AsType[scenario.Faults](accept(f))
-			if rejected := keysInColumn(engine, f, func(e engines.Entry) engines.Engine { return e.Rejected }); len(faults) == 0 {
+			rejected := keysInColumn(engine, f, func(e engines.Entry) engines.Engine { return e.Rejected })
+			if len(faults) == 0 {
 				require.Empty(t, rejected, "%s: engine %d accepts it", path, engine)
 			}
 			lines := keysInColumn(engine, f, func(e engines.Entry) engines.Engine { return e.Rejected | e.Limited })

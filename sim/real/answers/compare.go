@@ -56,7 +56,8 @@ func gist(v any) any {
 	switch v := v.(type) {
 	case map[string]any:
 		for key, value := range v {
-			if v[key] = gist(value); key == "error" || key == "failures" {
+			v[key] = gist(value)
+			if key == "error" || key == "failures" {
 				v[key] = typeOf(value)
 			}
 		}

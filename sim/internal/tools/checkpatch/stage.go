@@ -76,7 +76,8 @@ func (s stage) run(progress func(line string)) (r result) {
 		go func() { results <- execute(ctx, command, progress) }()
 	}
 	for range s.commands {
-		if next := <-results; r.err == nil {
+		next := <-results
+		if r.err == nil {
 			r = next
 		}
 		if r.err != nil {
