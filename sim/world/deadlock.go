@@ -24,10 +24,13 @@ func (w *world) executeWatched(r *result.Result) error {
 	exact.Begin(w.seed.Named("jitter").Seed(), exact.Options{})
 	defer exact.End()
 	var runErr error
-	err := deadlock.Run(func(watch *deadlock.Watch) {
+	err := deadlock.RunUntil(w.abandoned, func(watch *deadlock.Watch) {
 		w.watch = watch
 		runErr = w.execute(r)
 	})
+	if !w.early.claim(byRun) {
+		return errStopped
+	}
 	blocked, deadlocked := errors.AsType[*deadlock.Error](err)
 	if runErr != nil || !deadlocked {
 		return errors.Join(runErr, err)

@@ -25,8 +25,6 @@ func RunLive(ctx context.Context, f *scenario.File, o Options) (*result.Result, 
 // executeLive executes the run on the wall clock. Meanwhile it measures how late timers fire, so
 // that a failed expectation can mention that the machine was overloaded.
 func (w *world) executeLive(r *result.Result) error {
-	r.Live = true
-	r.Repeat += " --live"
 	longestStall := watchStalls()
 	err := w.execute(r)
 	noteStall(r, longestStall())

@@ -45,7 +45,13 @@ const (
 )
 
 // Run is [bubble.Run], but returns an [*Error] if the bubble deadlocks or leaves goroutines blocked.
-func Run(f func(*Watch)) error {
+func Run(f func(*Watch)) error { return RunUntil(nil, f) }
+
+// ErrAbandoned means that [RunUntil] has returned before its bubble ended.
+var ErrAbandoned = errors.New("the simulation was abandoned")
+
+// RunUntil is like [Run], but returns [ErrAbandoned] as soon as abandoned is closed.
+func RunUntil(abandoned <-chan struct{}, f func(*Watch)) error {
 	defer preempt.TrackHolders()()
 	w := &Watch{ended: make(chan error, 1), never: make(chan struct{})}
 	go func() {
@@ -67,6 +73,8 @@ func Run(f func(*Watch)) error {
 				}
 			}
 			return err
+		case <-abandoned:
+			return ErrAbandoned
 		case <-time.After(wait):
 		}
 		if float64(allocated()-before) > busyRate*wait.Seconds() {

@@ -15,6 +15,9 @@ type Log struct {
 	mu     sync.Mutex
 	chunks []chunk // which are never copied as the log grows
 	length int
+	frozen bool
+	// frozenAt is the time of [Log.Freeze]. A simulation logs a search ahead of sending it.
+	frozenAt time.Duration
 	// took and tookAll are the buffers of [Log.Metrics]. A simulation collects no garbage while its clock
 	// stands still, as it does between the final expectations.
 	took, tookAll []time.Duration
@@ -45,6 +48,9 @@ func (l *Log) send(r *Request) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if l.frozen {
+		return
+	}
 	for r.logIndex = l.length; l.length < r.logIndex+r.Pending; l.length++ {
 		if l.length%chunkSize == 0 {
 			l.chunks = append(l.chunks, chunk{new([chunkSize]logged), r.sent, r.sent})
@@ -63,7 +69,16 @@ func (l *Log) end(index int, s *Request) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	*l.atLocked(index) = logged{s.sent, s.Took, uint32(s.Retried429), uint32(s.Attempts)<<8 | uint32(s.Outcome)}
+	if !l.frozen {
+		*l.atLocked(index) = logged{s.sent, s.Took, uint32(s.Retried429), uint32(s.Attempts)<<8 | uint32(s.Outcome)}
+	}
+}
+
+// Freeze makes the log ignore all further searches and responses, and those that were to be sent after now.
+func (l *Log) Freeze(now time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.frozen, l.frozenAt = true, now
 }
 
 // countIn adds the search to a tally, whose lock the caller holds or does not need.
@@ -82,6 +97,9 @@ func (l *Log) Count(place func(sent time.Duration) *Tally) {
 	defer l.mu.Unlock()
 	for i := range l.length {
 		s := l.atLocked(i)
+		if l.frozen && s.sent > l.frozenAt {
+			continue
+		}
 		if t := place(s.sent); t != nil {
 			t.mu.Lock()
 			s.countIn(t)

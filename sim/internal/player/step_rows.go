@@ -22,9 +22,10 @@ func (p *Player) StepRows(r *result.Result) []result.StepRow {
 		return nil
 	}
 	ending := steplog.Ending{Steps: map[*scenario.Action]steplog.Summary{}, Names: p.NameReplacer()}
+	finished := r != nil && !r.Incomplete
 	for _, a := range p.StepLog.Actions() {
-		// Some faults only record their effect when they end, which those of an aborted run have not.
-		summary := steplog.Summary{Text: p.rowText(a), NoEffect: r != nil && !p.EffectOf(a).WasHit()}
+		// Some faults only record their effect when they end, which those of an unfinished run have not.
+		summary := steplog.Summary{Text: p.rowText(a), NoEffect: finished && !p.EffectOf(a).WasHit()}
 		p.verdicts.mu.Lock()
 		for _, one := range p.verdicts.of[p.script.byAction[a]] {
 			summary.Expectations = append(summary.Expectations, one.result())
@@ -32,10 +33,12 @@ func (p *Player) StepRows(r *result.Result) []result.StepRow {
 		p.verdicts.mu.Unlock()
 		ending.Steps[a] = summary
 	}
-	if r == nil {
+	if r != nil {
+		ending.Checks = r.Checks
+	}
+	if !finished {
 		return p.StepLog.Rows(ending)
 	}
-	ending.Checks = r.Checks
 	for i := range p.script.file.Steps {
 		a := &p.script.file.Steps[i].Action
 		if _, started := ending.Steps[a]; !started {

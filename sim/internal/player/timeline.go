@@ -24,10 +24,13 @@ const (
 )
 
 // reportTimeline adds the timeline to a result: the run's faults and configuration changes, and the
-// outcomes of the loads' searches in each period between those changes.
-func (p *Player) reportTimeline(r *result.Result) {
+// outcomes of the loads' searches in each period between those changes. The run has ended,
+// or was stopped, at the given time.
+func (p *Player) reportTimeline(r *result.Result, end time.Duration) {
 	all := p.changes.list()
-	end := p.drained
+	if r.Incomplete {
+		all = changesUntil(all, end)
+	}
 	if len(all)+len(p.loads) == 0 {
 		return
 	}
@@ -39,6 +42,9 @@ func (p *Player) reportTimeline(r *result.Result) {
 		return
 	}
 	all = append(all, p.loadChanges(all)...)
+	if r.Incomplete {
+		all = changesUntil(all, end)
+	}
 	for i, spec := range p.script.file.Load {
 		r.LoadDetails = append(r.LoadDetails, result.LoadDetail{Name: spec.Name, From: time.Duration(spec.From).Seconds()})
 		if p.config.Series {

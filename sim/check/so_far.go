@@ -1,0 +1,20 @@
+package check
+
+// SoFar returns the results of a run that has been stopped before its end, and replaces [Set.Finish].
+// A violation that was seen stays one. Every other invariant is [NotChecked], with why as its message,
+// since the rest of the run could still have violated it.
+func (s *Set) SoFar(why string) []Result {
+	s.model.mu.Lock()
+	defer s.model.mu.Unlock()
+	s.model.states.mu.Lock()
+	defer s.model.states.mu.Unlock()
+	var results []Result
+	for _, c := range s.checks {
+		r := c.(interface{ result(idle string) Result }).result("")
+		if r.Verdict != Failed && r.Verdict != ExpectedFailure {
+			r = Result{Name: r.Name, Verdict: NotChecked, Message: why}
+		}
+		results = append(results, r)
+	}
+	return results
+}

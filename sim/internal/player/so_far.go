@@ -1,0 +1,80 @@
+package player
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/load"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// ReportSoFar replaces [Player.Report] in a run that is stopped at the scenario time now. It fills r with
+// the loads and the timeline so far. An expectation that was not yet due is not checked, and has why as
+// its message.
+//
+// ReportSoFar reads no clock and waits for nothing. So it works while the run goes on or hangs, and from
+// outside a simulation.
+func (p *Player) ReportSoFar(r *result.Result, now time.Duration, why string) []check.Result {
+	f := p.script.file
+	r.Loads = map[string]result.Searches{}
+	tallies := []*load.Tally{&p.Tally}
+	for i, l := range p.loads {
+		// The totals come from the frozen log, as the periods do, so that both count the same searches.
+		l.Log.Freeze(now)
+		total := &load.Tally{}
+		l.Log.Count(func(time.Duration) *load.Tally { return total })
+		r.Loads[f.Load[i].Name] = total.Searches()
+		tallies = append(tallies, total)
+	}
+	r.Searches = load.Sum(tallies).Searches()
+	p.reportTimeline(r, now)
+
+	checks := p.stepChecksSoFar(why)
+	for i := range f.Expect {
+		c := p.script.finalCheck(i)
+		c.Verdict, c.Message = check.NotChecked, why
+		checks = append(checks, c)
+	}
+	return checks
+}
+
+// stepChecksSoFar is [Player.StepChecks] for a run that is stopped. The expectation of a repeated step has
+// passed only once all repetitions have.
+func (p *Player) stepChecksSoFar(why string) []check.Result {
+	f := p.script.file
+	p.verdicts.mu.Lock()
+	defer p.verdicts.mu.Unlock()
+	checks := slices.Clone(p.verdicts.failed)
+	for number := range f.Steps {
+		step := &f.Steps[number]
+		e := p.script.byAction[&step.Action]
+		for i := range step.Expect {
+			c := e.check(f, i)
+			c.Verdict, c.Message = check.NotChecked, why
+			if evaluated := p.verdicts.of[e]; evaluated != nil {
+				soFar := &evaluated[i]
+				if soFar.total >= step.Times || soFar.worst.Verdict != check.Passed {
+					c = soFar.result()
+				} else {
+					c.Message = fmt.Sprintf("%s; the first %d of %d repetitions passed", why, soFar.total, step.Times)
+				}
+			}
+			checks = append(checks, c)
+		}
+	}
+	return checks
+}
+
+// changesUntil returns the changes as they were known at a time: none begins later, and those that had
+// not ended last forever.
+func changesUntil(all []change, end time.Duration) []change {
+	all = slices.DeleteFunc(all, func(c change) bool { return c.from > end })
+	for i := range all {
+		if all[i].to > end {
+			all[i].to = forever
+		}
+	}
+	return all
+}
