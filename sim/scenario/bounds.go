@@ -22,8 +22,8 @@ const (
 )
 
 // readText returns the contents of a file, or an error if the file is longer than maxTextBytes.
-func readText(path string) ([]byte, error) {
-	f, err := os.Open(path)
+func readText(open func(string) (io.ReadCloser, error), path string) ([]byte, error) {
+	f, err := open(path)
 	if err != nil {
 		return nil, fmt.Errorf("read scenario: %w", err)
 	}
@@ -36,7 +36,7 @@ func readText(path string) ([]byte, error) {
 		return text, nil
 	}
 	size := fmt.Sprint("over ", maxTextBytes)
-	if info, err := f.Stat(); err == nil && info.Size() > maxTextBytes {
+	if info, err := os.Stat(path); err == nil && info.Size() > maxTextBytes {
 		size = fmt.Sprint(info.Size())
 	}
 	return nil, Faults{{
