@@ -19,12 +19,13 @@
 //     others are done by another process. If it does not happen again, it counts all the
 //     same: a panic in a node as a failure, everything else as inconclusive. The result has
 //     the goroutines, and of an exploration the schedule that was under way.
-//  3. A run that exceeds the limit prints its goroutines and is killed. An exploration is
-//     first asked for what it has seen until then. A run that was still working is not repeated,
-//     and if its clock was advancing, its result suggests a limit instead of showing goroutines.
+//  3. A run or an exploration that exceeds the limit is asked for what it has found until then, and its
+//     result is marked as incomplete. If it does not respond, it prints its goroutines and is killed.
+//     A run that was still working is not repeated, and if its clock was advancing, its result
+//     suggests a limit instead of showing goroutines.
 //  4. With StopAtFirst, the results end with the first failure, in order.
 //  5. When the context ends, the processes are ended, and the finished results are returned
-//     with the context's error. Explorations first return what they have seen.
+//     with the context's error. Those under way first return what they have found.
 //  6. After Run has returned, no process and no goroutine is left. If the parent dies, the
 //     processes end.
 //  7. In the normal build, the first failure of each task is repeated ten times, and its

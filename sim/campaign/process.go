@@ -33,8 +33,8 @@ type outputLine struct {
 }
 
 // process has the public command do a batch, and hands over each result when it is
-// done, until that is told to be enough. At the limit, an exploration is asked for what
-// it has seen; what does not answer prints its goroutines.
+// done, until that is told to be enough. At the limit, or when ctx ends, the process is asked for
+// what it has found so far. At the limit, one that does not respond prints its goroutines.
 func (c *campaign) process(
 	ctx context.Context, b batch, out, journal string, take func(*result.Result) (more bool),
 ) *ending {
@@ -76,10 +76,7 @@ func (c *campaign) process(
 		}
 	}()
 
-	signals := []syscall.Signal{syscall.SIGQUIT, syscall.SIGKILL} // at the limit, one after the other
-	if b.explores() {
-		signals = append([]syscall.Signal{syscall.SIGTERM}, signals...)
-	}
+	signals := []syscall.Signal{syscall.SIGTERM, syscall.SIGQUIT, syscall.SIGKILL} // one after the other
 	limit := time.NewTimer(c.Limit)
 	defer limit.Stop()
 	signal := func() {
@@ -100,36 +97,47 @@ func (c *campaign) process(
 				return end
 			case line.Text != "":
 				advanced := line.Report != nil && tracker.Add(*line.Report, time.Now())
+				stopping := end.timeout != nil || ctx.Err() != nil
 				// After the planned end the limit stays, because the clock of a run that never settles advances too.
-				if advanced && line.Report.PlannedEnd > 0 && c.ExtendLimit && end.timeout == nil {
+				if advanced && line.Report.PlannedEnd > 0 && c.ExtendLimit && !stopping {
 					limit.Reset(c.Limit)
 				}
 				c.finished <- b.progressed(line.Update)
 				continue
-			case end.timeout != nil:
+			case end.dismissed:
+				continue
+			case line.Incomplete && !b.explores():
+				end.partial = &line.Result
+				continue
+			case end.timeout != nil && b.explores():
 				line.Add(result.Check{Result: check.Result{
 					Name:    ProcessCheck,
 					Verdict: check.Inconclusive,
 					Message: fmt.Sprintf("timeout after %v: the results may be incomplete", c.Limit),
 				}})
 			}
-			if take != nil && !take(&line.Result) {
-				take = nil
+			// A run can finish just after its timeout. Its process is then stopping, and starts no other.
+			if !take(&line.Result) || end.timeout != nil {
+				end.dismissed = true
 				signals = signals[len(signals)-1:]
 				signal()
-			} else if end.timeout == nil {
+			} else if ctx.Err() == nil {
 				tracker = pace.NewTracker(time.Now())
 				limit.Reset(c.Limit)
 			}
 		case <-interrupted:
 			interrupted = nil
-			if !b.explores() {
-				signals = signals[len(signals)-1:]
+			signals = slices.DeleteFunc(signals, func(s syscall.Signal) bool { return s == syscall.SIGQUIT })
+			if end.timeout != nil { // It has been asked already.
+				continue
 			}
 			signal()
 		case <-limit.C:
-			if end.timeout == nil {
+			if end.timeout == nil && !end.dismissed && ctx.Err() == nil {
 				end.timeout = c.timeoutOf(tracker, time.Now())
+				if !b.explores() && end.timeout.reached.At == 0 { // The run has nothing to show but its goroutines.
+					signals = signals[1:]
+				}
 			}
 			signal()
 		}
@@ -141,6 +149,9 @@ type ending struct {
 	how     error
 	timeout *timeout     // nil if it ended in time
 	noise   bytes.Buffer // what it wrote to standard error
+
+	partial   *result.Result // what a run had found when it was stopped, or nil
+	dismissed bool           // whether it was ended after a result, so that no run is to blame
 }
 
 // busy matches a goroutine of the simulation that is not blocked.

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/sim/real"
+	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // Everything that is wrong with --opensearch is said at once, and nothing starts.
@@ -35,7 +36,7 @@ func TestUnplayableFilesOfADirectoryAreNamedAsNotRun(t *testing.T) {
 	strict := &failOnWarning{enabled: true}
 	selected := func(paths ...string) ([]scenarioFile, error) {
 		s := streams{err: &notes}
-		files, err := readFiles(s, paths, nil, &failOnWarning{})
+		files, err := readFilesWith(s, paths, &failOnWarning{}, scenario.Read)
 		require.NoError(t, err)
 		notes.Reset()
 		return selectPlayable(s, files, &real.Build{Version: "3.9.0"}, strict)

@@ -20,18 +20,18 @@ func (f *runFlags) readCompared(ctx context.Context, s streams, paths []string, 
 	overridden := map[string]bool{"seed": seeded, "profile": len(f.profiles) > 0}
 	// variants maps a file's path to its parsed scenarios, one per combination of --set values.
 	variants := map[string][]scenarioFile{}
-	files, err := readFilesWith(s, paths, &f.strict, func(path string, _ ...string) (_ *scenario.File, err error) {
-		if variants[path], err = readVariants(path, f.set); err != nil {
+	files, err := f.readFiles(s, paths, f.profiles, func(path string, _ ...string) (_ *scenario.File, err error) {
+		if variants[path], err = readVariants(f.readOnce, path, f.set); err != nil {
 			return nil, err
 		}
 		return variants[path][0].parsed, checkNotOverridden(variants[path], overridden)
-	}, f.profiles...)
+	})
 	if err != nil {
 		return nil, err
 	}
 	var all []scenarioFile
 	for _, file := range files {
-		// readFilesWith has already printed the warnings for the first combination of --set values.
+		// readFiles has already printed the warnings for the first combination of --set values.
 		// The other combinations print only the warnings that are new.
 		shown := faultset.Set{}
 		shown.Add(warningsUnder(file.parsed, f.profiles))
@@ -66,8 +66,8 @@ func checkNotOverridden(variants []scenarioFile, overridden map[string]bool) err
 
 // readVariants parses a scenario file once for each combination of the values that the --set
 // assignments list. For example, a=1,2 and b=3,4 give four variants.
-func readVariants(path string, set []string) (variants []scenarioFile, err error) {
-	lists, first, err := expandAssignments(path, set)
+func readVariants(read scenarioReader, path string, set []string) (variants []scenarioFile, err error) {
+	lists, first, err := expandAssignments(read, path, set)
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +78,7 @@ func readVariants(path string, set []string) (variants []scenarioFile, err error
 	for i, chosen := range combinations {
 		parsed := first
 		if i > 0 {
-			parsed, err = scenario.Read(path, chosen...)
+			parsed, err = read(path, chosen...)
 			if err != nil {
 				return nil, err
 			}
@@ -116,9 +116,9 @@ func checkValuesDiffer(path string, lists [][]string, variants []scenarioFile) e
 // it makes the scenario invalid when taken as one value. The assignment is held responsible if a
 // validation error quotes it, or if using only its first value leaves fewer errors. The second test is
 // needed because some errors point at the enclosing object, such as a group.
-func expandAssignments(path string, set []string) (lists [][]string, f *scenario.File, err error) {
+func expandAssignments(read scenarioReader, path string, set []string) (lists [][]string, f *scenario.File, err error) {
 	firsts := slices.Clone(set)
-	f, err = scenario.Read(path, firsts...)
+	f, err = read(path, firsts...)
 	for i, assignment := range set {
 		lists = append(lists, []string{assignment})
 		faults, _ := errors.AsType[scenario.Faults](err)
@@ -128,7 +128,7 @@ func expandAssignments(path string, set []string) (lists [][]string, f *scenario
 			continue
 		}
 		firsts[i] = key + "=" + listed[0]
-		tried, triedErr := scenario.Read(path, firsts...)
+		tried, triedErr := read(path, firsts...)
 		left, _ := errors.AsType[scenario.Faults](triedErr)
 		inAssignment := func(f scenario.Fault) bool { return f.Text == assignment }
 		if len(left) >= len(faults) && !slices.ContainsFunc(faults, inAssignment) {

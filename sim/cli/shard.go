@@ -22,7 +22,7 @@ func (f *runFlags) describeShard(c *cobra.Command, paths []string, files []scena
 	if f.seeds == "" || f.Format != "json" {
 		return nil
 	}
-	self, err := os.Executable()
+	self, err := runningBinary()
 	if err != nil {
 		return err
 	}
@@ -32,17 +32,13 @@ func (f *runFlags) describeShard(c *cobra.Command, paths []string, files []scena
 	if err != nil {
 		return err
 	}
-	inputs, err := f.inputsDigest(files)
-	if err != nil {
-		return err
-	}
 	command := append([]string{c.Name()}, paths...)
 	if f.Live {
 		command = append(command, "--live")
 	}
 	all, _ := parseSeeds(f.seeds, "")
 	f.Shard = &report.Shard{
-		Command: result.Command(append(command, "--seeds", f.seeds)...), Inputs: inputs,
+		Command: result.Command(append(command, "--seeds", f.seeds)...), Inputs: f.inputsDigest(files),
 		Seeds: all.Count, Count: 1, Build: c.Root().Version + ", sha256 " + binary,
 	}
 	if index, count, sharded := strings.Cut(f.shard, "/"); sharded {
@@ -52,24 +48,20 @@ func (f *runFlags) describeShard(c *cobra.Command, paths []string, files []scena
 	return nil
 }
 
-// inputsDigest hashes the contents of the scenario files and the flags that affect results, so that
-// `wlmsim merge` can tell which shards belong together. File paths are left out, because they differ
+// inputsDigest hashes the scenario files and traces as they were read, and the flags that affect results, so
+// that `wlmsim merge` can tell which shards belong together. File paths are left out, because they differ
 // between machines.
-func (f *runFlags) inputsDigest(files []scenarioFile) (string, error) {
+func (f *runFlags) inputsDigest(files []scenarioFile) string {
 	var contents []string
 	for _, file := range files {
-		digest, err := fileDigest(file.path)
-		if err != nil {
-			return "", err
-		}
-		contents = append(contents, digest)
+		contents = append(contents, f.Snapshots[file.path].Digest())
 	}
 	slices.Sort(contents)
 	if f.Live {
 		contents = append(contents, "live")
 	}
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q %t", contents, f.seeds, f.profiles, f.set, f.Twice))
-	return fmt.Sprintf("%.6x", sum), nil
+	return fmt.Sprintf("%.6x", sum)
 }
 
 func fileDigest(path string) (string, error) {

@@ -26,7 +26,7 @@ output. Directories are searched recursively for .yaml and .yml files.`,
 		RunE: func(c *cobra.Command, args []string) error {
 			defer exitOnInterrupt(c.Context(), s)()
 			files, err := readFilesWith(s, args, &strict, func(path string, _ ...string) (*scenario.File, error) {
-				f, err := readSimulable(path, set)
+				f, err := readSimulable(scenario.Read, path, set)
 				if err != nil {
 					return nil, err
 				}

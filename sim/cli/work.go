@@ -4,19 +4,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"os/exec"
 	"runtime"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/wlmsim/wlmsim/sim/campaign"
 	"github.com/wlmsim/wlmsim/sim/cli/internal/runner"
+	"github.com/wlmsim/wlmsim/sim/cli/internal/snapshot"
 	"github.com/wlmsim/wlmsim/sim/explore"
 	"github.com/wlmsim/wlmsim/sim/report"
+	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -30,6 +30,8 @@ type work struct {
 
 	// limitFlag is the value of --limit, an alias of --timeout.
 	limitFlag time.Duration
+	// snapshotOnStdin is true in a worker that gets its scenario from its parent.
+	snapshotOnStdin bool
 }
 
 // add registers the shared flags on c and connects the runner to the output streams. The last two
@@ -39,7 +41,9 @@ func (w *work) add(c *cobra.Command, s streams, what, out string) {
 	w.Stderr = s.err
 	w.Style = styleOf(s.out)
 	w.StderrWidth = terminalWidth(s.err)
-	w.Start = startWorker
+	w.Start = workerStarter()
+	w.Snapshots = map[string]*snapshot.Snapshot{}
+	w.Style.Source = newSourceLines(w.scenarioText).line
 	// Reports omit the warnings that validation finds, because these are printed when the files are
 	// read.
 	w.Style.OmitStatic = true
@@ -51,19 +55,38 @@ func (w *work) add(c *cobra.Command, s streams, what, out string) {
 	flags.IntVar(&w.Jobs, "jobs", runtime.GOMAXPROCS(0),
 		"number of worker processes; with 0, "+what+" execute in this process, with no timeout")
 	flags.DurationVar(&w.Limit, "timeout", campaign.DefaultLimit,
-		"real time allowed for one run or exploration; after that, report it as inconclusive")
+		"real time allowed for one run or exploration; after that, report it as incomplete")
 	flags.DurationVar(&w.limitFlag, "limit", 0, "same as --timeout")
-	c.PreRunE = w.resolveTimeout
+	c.PreRunE = func(c *cobra.Command, args []string) error {
+		w.Command = commandLine(c, args)
+		return w.resolveTimeout(c, args)
+	}
 	flags.BoolVar(&w.Worker, "exit-with-parent", false, "stop when the parent process exits")
 	flags.StringVar(&w.Journal, "journal", "", "with --jobs 0, file that records the current schedule")
 	flags.BoolVar(&w.Reached, "reached", false, "with --jobs 0, list the named steps that were reached in each result")
-	for _, hidden := range []string{"exit-with-parent", "journal", "reached"} {
+	flags.BoolVar(&w.snapshotOnStdin, "snapshot", false, "read the scenario, as the parent process found it, from standard input")
+	for _, hidden := range []string{"exit-with-parent", "journal", "reached", "snapshot"} {
 		// MarkHidden fails only for an undefined flag, and these flags are defined above.
 		_ = flags.MarkHidden(hidden)
 	}
 	flags.BoolVar(&w.Shrink, "shrink", false,
 		"shrink each failing file to a minimal one that still fails, and write it to the --out directory")
 	flags.DurationVar(&w.ShrinkLimit, "shrink-limit", time.Minute, "time limit for shrinking one file")
+}
+
+// commandLine returns a command line with the same arguments and flags as the one that is running.
+func commandLine(c *cobra.Command, args []string) string {
+	words := append([]string{c.Name()}, args...)
+	c.Flags().Visit(func(flag *pflag.Flag) {
+		values := []string{flag.Value.String()}
+		if list, isList := flag.Value.(pflag.SliceValue); isList {
+			values = list.GetSlice()
+		}
+		for _, value := range values {
+			words = append(words, "--"+flag.Name+"="+value)
+		}
+	})
+	return result.Command(words...)
 }
 
 // resolveTimeout copies --limit, an alias, to --timeout, so that other code needs to check only one
@@ -109,11 +132,7 @@ func (w *work) check() error {
 // do runs the tasks, and returns the error that decides the exit code.
 func (w *work) do(ctx context.Context, noun string, tasks []campaign.Task, o explore.Options) error {
 	if w.Worker {
-		// A worker process exits at once when its parent dies, since nobody is left to read its
-		// results. Cancelling ctx would not be enough, because a hung simulation never checks it.
-		parent, stop := withParent(context.Background())
-		defer stop()
-		defer context.AfterFunc(parent, func() { os.Exit(exitInterrupted) })()
+		defer becomeWorker()()
 	}
 	if err := makeOutputDir(w.Out); err != nil {
 		return usageError{err}
@@ -132,23 +151,4 @@ func (w *work) do(ctx context.Context, noun string, tasks []campaign.Task, o exp
 		return err
 	}
 	return w.strict.verdictOf(results, w.Format)
-}
-
-// startWorker returns an unstarted command that runs this binary as a worker process.
-//
-// The worker gets its flags from args only, so the WLMSIM_ variables that set flags are removed from
-// its environment. It runs in its own process group, so that Ctrl-C reaches only the parent, which
-// then stops the workers.
-func startWorker(args ...string) *exec.Cmd {
-	path, err := os.Executable()
-	c := exec.Command(path, args...)
-	c.Err = errors.Join(c.Err, err)
-	c.Env = slices.DeleteFunc(os.Environ(), func(v string) bool {
-		// WLMSIM_STARTUP_SEED is kept, because it configures the Go runtime's randomness rather than a
-		// flag.
-		return strings.HasPrefix(v, "WLMSIM_") && !strings.HasPrefix(v, "WLMSIM_STARTUP_SEED=")
-	})
-	c.SysProcAttr = newProcessGroup()
-	killWithParent(c.SysProcAttr)
-	return c
 }

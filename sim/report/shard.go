@@ -14,6 +14,9 @@ type Shard struct {
 	Planned  int    `json:"planned"`  // Planned is the number of runs that this shard was to make.
 	Finished int    `json:"finished"` // Finished is less than Planned if the command stopped early.
 	Build    string `json:"build"`    // Build identifies the wlmsim binary by its version and digest.
+
+	// Incomplete counts the runs that a timeout or a signal stopped. They have results, but are not finished.
+	Incomplete int `json:"incomplete,omitempty"`
 }
 
 // maxShardCount is the largest N that --shard I/N accepts.

@@ -67,7 +67,7 @@ type fuzzer struct {
 	progress *Progress
 }
 
-// fuzzed is the outcome of one generated test. If the test was interrupted, both result and err are
+// fuzzed is the outcome of one generated test. If the test was interrupted before it failed, both result and err are
 // nil.
 type fuzzed struct {
 	task   campaign.Task
@@ -79,6 +79,7 @@ type fuzzed struct {
 // tests when the seeds or the time run out, after an error, or, with StopAtFirst, once a test has not
 // passed. If several tests fail the same check, only the first is kept for reporting and shrinking.
 func (z *fuzzer) runSeeds(ctx context.Context, done func(*result.Result)) (finished outcome, err error) {
+	finished.generated = true
 	ticks := time.Tick(time.Second)
 	started := uint64(0)
 	running := 0
@@ -189,13 +190,16 @@ func (z *fuzzer) save(ctx context.Context, task campaign.Task, test Test, r *res
 	return fuzzed{task, r, err}
 }
 
-// runTask runs one generated test. If ctx is cancelled, it returns a nil result and a nil error.
+// runTask runs one generated test. If ctx is cancelled before the test has failed, it returns a nil
+// result and a nil error.
 func (z *fuzzer) runTask(ctx context.Context, task campaign.Task, test Test) (*result.Result, error) {
 	oneAtATime := campaign.Config{Jobs: 1, Done: func(*result.Result) {}}
 	results, err := z.execute(ctx, []campaign.Task{task}, explore.Options{Schedules: test.Schedules}, oneAtATime)
 	switch {
-	case ctx.Err() != nil:
+	case ctx.Err() != nil && report.Verdict(results) != check.Failed:
 		return nil, nil
+	case ctx.Err() != nil:
+		return results[0], nil
 	case err != nil:
 		return nil, err
 	}
@@ -206,16 +210,23 @@ func (z *fuzzer) runTask(ctx context.Context, task campaign.Task, test Test) (*r
 // check that did not pass; the other formats contain every result.
 func (z *fuzzer) report(finished outcome) error {
 	if z.Format != "text" && z.Format != "github" {
-		resultsErr := z.write(finished.results, z.progress.total)
+		resultsErr := z.write(finished, z.progress.total)
 		summaryErr := writeFuzzSummary(z.Stderr, z.StderrWidth, finished.results)
 		return errors.Join(resultsErr, summaryErr)
 	}
-	for _, r := range finished.kept {
+	shown := finished.kept
+	if z.Format == "github" {
+		shown = z.withProblem(shown, finished.problem)
+	}
+	for _, r := range shown {
 		if err := report.Write(z.Stdout, z.Format, []*result.Result{r}, z.Style); err != nil {
 			return err
 		}
 	}
-	return writeFuzzSummary(z.Stdout, z.Style.Width, finished.results)
+	if err := writeFuzzSummary(z.Stdout, z.Style.Width, finished.results); err != nil {
+		return err
+	}
+	return z.writeProblem(finished.problem)
 }
 
 // summaryWidth is the width of the summary if there is no terminal.

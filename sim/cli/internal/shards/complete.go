@@ -44,7 +44,8 @@ func campaignGaps(campaign []report.Shard) (gaps []string) {
 	finished := coverage{}
 	stopped := map[shardID]report.Shard{}
 	for _, s := range campaign {
-		if s.Finished >= s.Planned {
+		// Each incomplete run has a result, by which [Unfinished] reports it until a retry replaces it.
+		if s.Finished+s.Incomplete >= s.Planned {
 			finished.add(s)
 		} else {
 			stopped[shardID{s.Index, s.Count}] = s

@@ -1,0 +1,42 @@
+package cli
+
+import (
+	"os"
+
+	"github.com/wlmsim/wlmsim/sim/cli/internal/snapshot"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// readFiles is [readFilesWith] for the commands that have workers. A worker gets its one file from its
+// parent, which has already printed the warnings. read must read through [work.readOnce].
+func (w *work) readFiles(s streams, paths, profiles []string, read scenarioReader) ([]scenarioFile, error) {
+	if !w.snapshotOnStdin {
+		return readFilesWith(s, paths, &w.strict, read, profiles...)
+	}
+	file := scenarioFile{path: paths[0], named: true}
+	original, err := snapshot.Decode(file.path, s.in)
+	if err != nil {
+		return nil, err
+	}
+	w.Snapshots[file.path] = original
+	if file.parsed, err = read(file.path); err != nil {
+		return nil, usageError{err}
+	}
+	return []scenarioFile{file}, nil
+}
+
+// readOnce is like [scenario.Read], but sees a file as it was when this command first read it.
+func (w *work) readOnce(path string, set ...string) (*scenario.File, error) {
+	if w.Snapshots[path] == nil {
+		w.Snapshots[path] = snapshot.New(path)
+	}
+	return scenario.ReadWith(w.Snapshots[path].Open, path, set...)
+}
+
+// scenarioText returns the text of a scenario file that has run.
+func (w *work) scenarioText(path string) ([]byte, error) {
+	if original := w.Snapshots[path]; original != nil {
+		return original.Text(), nil
+	}
+	return os.ReadFile(path)
+}

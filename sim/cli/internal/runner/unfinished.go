@@ -1,0 +1,102 @@
+package runner
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/wlmsim/wlmsim/sim/campaign"
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/cli/internal/shards"
+	"github.com/wlmsim/wlmsim/sim/report"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// CampaignResult returns an inconclusive result for a problem of a whole campaign, such as a missing
+// shard. CI services show a report without the exit code, so it would look like a pass without one.
+func CampaignResult(scope, checkName, problem, repeat string) *result.Result {
+	r := &result.Result{File: "campaign", Profile: scope, Repeat: repeat}
+	r.Add(result.Check{Result: check.Result{Name: checkName, Verdict: check.Inconclusive, Message: problem}})
+	return r
+}
+
+// interruptedError is the error of a campaign that a signal has stopped.
+type interruptedError struct {
+	count string // as in "3 of 10 runs"
+}
+
+func (e interruptedError) Error() string { return "interrupted: " + e.count + " finished" }
+
+func (interruptedError) Unwrap() error { return context.Canceled }
+
+// countFinished returns how many results are those of finished runs.
+func countFinished(results []*result.Result) (n int) {
+	for _, r := range results {
+		if !r.Incomplete {
+			n++
+		}
+	}
+	return n
+}
+
+// withProblem returns the results, followed by one for the campaign's problem if it has any.
+func (r *Runner) withProblem(results []*result.Result, problem string) []*result.Result {
+	if problem == "" {
+		return results
+	}
+	return append(slices.Clip(results), CampaignResult("all runs", "finished", problem, r.Command))
+}
+
+// write prints the results to Stdout, and shows in every format if the campaign ended early. planned is
+// the number of results that were expected.
+func (r *Runner) write(o outcome, planned int) error {
+	switch r.Format {
+	case "json":
+		return r.document(o, planned).WriteJSON(r.Stdout)
+	case "jsonl": // Each result was printed as it arrived. The parent of a worker knows what is missing.
+		if r.Worker {
+			return nil
+		}
+		return report.Write(r.Stdout, r.Format, r.withProblem(nil, o.problem), r.Style)
+	case "text":
+		if err := report.Write(r.Stdout, r.Format, o.results, r.Style); err != nil {
+			return err
+		}
+		return r.writeProblem(o.problem)
+	}
+	return report.Write(r.Stdout, r.Format, r.withProblem(o.results, o.problem), r.Style)
+}
+
+// writeProblem ends a text report with the campaign's problem, if it has any.
+func (r *Runner) writeProblem(problem string) (err error) {
+	if problem != "" {
+		_, err = fmt.Fprintln(r.Stdout, "incomplete:", problem)
+	}
+	return err
+}
+
+func (r *Runner) document(o outcome, planned int) report.Document {
+	d := report.Document{Results: o.results}
+	if o.problem != "" {
+		d.Problems = []string{o.problem}
+	}
+	switch {
+	case r.Shard != nil:
+		shard := *r.Shard
+		shard.Planned, shard.Finished = planned, countFinished(o.results)
+		shard.Incomplete = len(o.results) - shard.Finished
+		d.Shards = []report.Shard{shard}
+	case o.problem != "" && !o.generated:
+		d.NotRun = notRun(o.tasks, o.results)
+	}
+	return d
+}
+
+// notRun names the tasks that have no result. Without --seeds, a task has only one.
+func notRun(tasks []campaign.Task, results []*result.Result) []string {
+	var names []string
+	for _, t := range tasks {
+		names = append(names, shards.RunName(t.Path, t.Profile, t.Compared))
+	}
+	return shards.WithoutResult(names, results)
+}

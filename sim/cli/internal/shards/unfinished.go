@@ -1,0 +1,55 @@
+package shards
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/sim/report"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// maxListed is the highest number of unfinished runs that a message names.
+const maxListed = 3
+
+// Unfinished returns messages about the runs of a merged document that were stopped or never started, and
+// that no retry has replaced. [Gaps] reports those that a shard never started.
+func Unfinished(d report.Document) (gaps []string) {
+	var stopped []string
+	for _, r := range d.Results {
+		if r.Incomplete {
+			stopped = append(stopped, r.Repeat)
+		}
+	}
+	if stopped != nil {
+		gaps = append(gaps, "stopped before the end: "+listRuns(stopped))
+	}
+	if len(d.NotRun) > 0 {
+		gaps = append(gaps, "not run: "+listRuns(d.NotRun))
+	}
+	return gaps
+}
+
+func listRuns(names []string) string {
+	text := strings.Join(names[:min(len(names), maxListed)], "; ")
+	if len(names) > maxListed {
+		text += fmt.Sprintf("; and %d more", len(names)-maxListed)
+	}
+	return text
+}
+
+// RunName identifies a run of a command without --seeds. compared has the --set values that tell it from
+// the other runs of its file.
+func RunName(file, profile string, compared []string) string {
+	return strings.Join(append([]string{path.Clean(file), profile}, compared...), " ")
+}
+
+// WithoutResult returns those of the names, as made by [RunName], that none of the results has.
+func WithoutResult(names []string, results []*result.Result) []string {
+	ran := map[string]bool{}
+	for _, r := range results {
+		ran[RunName(r.File, r.Profile, r.Compared)] = true
+	}
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return ran[name] })
+}
