@@ -10,7 +10,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// maxListed is the highest number of unfinished runs that a message names.
+// maxListed is the highest number of runs that are named as unfinished, or as duplicates.
 const maxListed = 3
 
 // Unfinished returns messages about the runs of a merged document that were stopped or never started, and
