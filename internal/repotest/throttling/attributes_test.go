@@ -100,6 +100,15 @@ func testAttribute(t *testing.T, position int, attribute throttleby.Attribute, e
 		assert.Equal(t, map[string]int{"busy": 5, "quiet": 1}, chargedOnPage(replayed, position, attribute.Key),
 			"see Principals.Hash and history.PrincipalKey, whose parts are in the order of package throttleby")
 	})
+	t.Run("multi-search", func(t *testing.T) {
+		// Unlike the single searches of a load, these get their principal from an HTTP request.
+		load := "load: {multi: {group: g, via: m1, every: 1s, for: 500ms, takes: 100ms, searches: 5, max_concurrent: 5, "
+		f := write(t, "node_limit: 1, "+by, load+named(example.keys, "busy")+"}}", "")
+		multi := f.run(t)
+		assert.Equal(t, busyThrottled, multi.Searches.Refused, "see coordinator/rest/msearch.go")
+		assert.Equal(t, map[string]int{"busy": 5}, chargedOnPage(multi, position, attribute.Key), "see sim/world/front.go")
+		f.assertSameInFastModel(t, multi)
+	})
 	t.Run("fast model", func(t *testing.T) {
 		ofLoads.assertSameInFastModel(t, r)
 		ofTrace.assertSameInFastModel(t, replayed)

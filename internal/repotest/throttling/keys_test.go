@@ -15,6 +15,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // keyExample is a value of a key that changes how many searches of keyTrace are throttled.
@@ -32,13 +33,14 @@ var keyExamples = map[string]keyExample{
 }
 
 // keyTrace has 60 searches that start 20 ms apart and take 805 ms, so that about 40 are in flight. None
-// ends near the start of another, where an engine's order of simultaneous events would decide.
+// ends near the start of another, where an engine's order of simultaneous events would decide. Later, one
+// search misses the end of another by 10 ms, which gives an effect to a key that makes searches wait.
 func keyTrace() string {
 	trace := "time,duration\n"
 	for i := range 60 {
 		trace += fmt.Sprintf("%dms,805ms\n", 20*i)
 	}
-	return trace
+	return trace + "3000ms,50ms\n3040ms,50ms\n"
 }
 
 // keySteps has steps that fill the group's buckets for a second. Then the client of one more search leaves
@@ -108,6 +110,12 @@ func testKey(t *testing.T, key string, example keyExample) {
 	t.Run("warnings", func(t *testing.T) {
 		assert.Empty(t, f.Warnings(), "see sim/scenario")
 		assert.Empty(t, with.Warnings, "see sim/internal/player")
+	})
+	t.Run("without a limit", func(t *testing.T) {
+		// A key that cannot stand alone may be an error, but must not vanish.
+		if alone, err := scenario.Parse("alone.yaml", []byte("groups: {g: {"+setting+"}}")); err == nil {
+			assert.NotNil(t, alone.Groups[0].Create().Throttling, "see hasRequiredLimit in sim/scenario/check.go")
+		}
 	})
 	t.Run("table of loads", func(t *testing.T) {
 		assert.Regexp(t, showsValue, with.LoadDetails[0].Met[0].Description,

@@ -16,7 +16,6 @@ import (
 	"github.com/wlmsim/wlmsim/sim/queue"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
-	"github.com/wlmsim/wlmsim/sim/simtest"
 	"github.com/wlmsim/wlmsim/sim/size"
 	"github.com/wlmsim/wlmsim/sim/survey"
 	"github.com/wlmsim/wlmsim/sim/world"
@@ -56,12 +55,13 @@ func (f file) run(t *testing.T) *result.Result {
 	return r
 }
 
-// assertChecked fails if an invariant fails or is inconclusive.
+// assertChecked reports the first check that has failed or is inconclusive.
 func assertChecked(t *testing.T, r *result.Result) {
 	t.Helper()
 	for _, c := range r.Checks {
 		if check.Worst(c.Verdict) != check.Passed {
 			t.Errorf("see sim/check: %s is %s: %s", c.Name, c.Verdict, c.Message)
+			return
 		}
 	}
 }
@@ -125,24 +125,38 @@ func (f file) assertImported(t *testing.T) {
 // api sends requests about the group g to a simulated cluster.
 type api struct {
 	t *testing.T
-	*simtest.Cluster
+	*world.Cluster
 }
 
+// withAPI calls test on another goroutine than that of t, so test must not call t.FailNow.
 func withAPI(t *testing.T, test func(api)) {
-	simtest.Run(t, simtest.Options{Scenario: "cluster: {managers: 1, data: 1}"}, func(c *simtest.Cluster) {
-		test(api{t, c})
-	})
+	f, err := scenario.Parse("api.yaml", []byte("cluster: {managers: 1, data: 1}"))
+	require.NoError(t, err)
+	_, err = world.Drive(f, world.Options{HTTP: true, Bare: true}, func(c *world.Cluster) { test(api{t, c}) })
+	require.NoError(t, err)
 }
 
+// send returns the status 0 and the error's text if there is no response.
 func (a api) send(method, path, body string) (status int, response string) {
-	request, err := http.NewRequest(method, a.URL("m1")+"/_wlm/workload_group"+path, strings.NewReader(body))
-	require.NoError(a.t, err)
+	address, err := a.Address("m1")
+	if err != nil {
+		return 0, err.Error()
+	}
+	request, err := http.NewRequest(method, "http://"+address+"/_wlm/workload_group"+path, strings.NewReader(body))
+	if err != nil {
+		return 0, err.Error()
+	}
 	request.Header.Set("Content-Type", "application/json")
-	reply, err := a.Client().Do(request)
-	require.NoError(a.t, err)
+	transport := &http.Transport{DialContext: a.Client().DialContext, DisableKeepAlives: true}
+	reply, err := transport.RoundTrip(request)
+	if err != nil {
+		return 0, err.Error()
+	}
 	defer reply.Body.Close()
 	text, err := io.ReadAll(reply.Body)
-	require.NoError(a.t, err)
+	if err != nil {
+		return 0, err.Error()
+	}
 	return reply.StatusCode, string(text)
 }
 
@@ -150,7 +164,7 @@ func (a api) send(method, path, body string) (status int, response string) {
 func (a api) create(members string) {
 	status, response := a.send(http.MethodPut, "",
 		`{"name":"g","resiliency_mode":"enforced","resource_limits":{"cpu":0.1},"throttling":{`+members+`}}`)
-	require.Equal(a.t, http.StatusOK, status, "see coordinator/rest/group.go and cluster/dimension.go: %s", response)
+	assert.Equal(a.t, http.StatusOK, status, "see coordinator/rest/group.go and cluster/dimension.go: %s", response)
 }
 
 func (a api) update(members string) (status int) {

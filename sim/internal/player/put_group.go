@@ -69,12 +69,22 @@ func (p *Player) correctionOf(a *scenario.Action, sent groupForm, reply load.Rep
 	return noForm
 }
 
-// dropsBy reports whether a request lacks the "by" that its step names. The API stores none without a limit.
-func dropsBy(g *scenario.Group, form groupForm) bool {
-	if g.By == "" || g.By == cluster.ByGroup || g.NodeLimit > 0 || g.SharedLimit > 0 {
-		return false
+// droppedKey returns a key of throttling, such as "by", that a step names and its request lacks, or "".
+// The API stores none without a limit.
+func droppedKey(g *scenario.Group, form groupForm) string {
+	sendsItsKeys := form == ownKeys && g.NodeLimit != scenario.NoLimit
+	if sendsItsKeys || g.NodeLimit > 0 || g.SharedLimit > 0 {
+		return ""
 	}
-	return form != ownKeys || g.NodeLimit == scenario.NoLimit
+	if g.By != "" && g.By != cluster.ByGroup {
+		return "by"
+	}
+	for _, f := range throttlekey.Fields(g.NodeLimit, g.SharedLimit) {
+		if f.Value > 0 {
+			return f.Name
+		}
+	}
+	return ""
 }
 
 // putGroup returns the request that creates or updates a group.
