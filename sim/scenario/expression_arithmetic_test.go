@@ -47,6 +47,16 @@ func TestDecimalArithmeticIsExact(t *testing.T) {
 		"load.l.served < 7.0000001% * load.l.sent",
 		"1 / 3 * 3 == 1",
 		"2 * 1s + 1s == 3s",
+		"50% * 100s == 50s",
+		"100s * 7% == 7s",
+		"49s < 0.5 * 100s and 0.5 * 100s < 51s",
+		"50% * 100s * 2 + 1s == 101s",
+		"10% * (50% * 100s) == 5s",
+		"load.l.throttled_share * 100s == 93s",
+		"1 / 3 * 3s == 1s",
+		"let p = 7%; p * 100s == 7s",
+		"all([50%], # * 100s == 50s)",
+		"1e30 * 1s > 744h",
 	}
 	for tenths := 1; tenths < 1000; tenths += 6 {
 		texts = append(texts, fmt.Sprintf("%d.%d%% * 1000 == %d", tenths/10, tenths%10, tenths))

@@ -1,9 +1,11 @@
 package scenario
 
 import (
+	"math"
 	"math/big"
 	"reflect"
 	"strconv"
+	"time"
 
 	"github.com/expr-lang/expr/ast"
 	"github.com/expr-lang/expr/vm/runtime"
@@ -12,7 +14,7 @@ import (
 // decimalArithmetic is the compiler pass that makes 7% * 100 equal 7. In binary floating point, that product
 // is 7.000000000000001, so a count that is exactly at its bound would miss it.
 type decimalArithmetic struct {
-	floats map[ast.Node]bool // the new calls that return a float, whose nodes have no type yet
+	typed map[ast.Node]bool // the new calls that return a float or a duration, whose nodes have no type yet
 }
 
 // operator is an arithmetic operator, as Expr computes it and on exact numbers.
@@ -36,12 +38,15 @@ func (d decimalArithmetic) Visit(node *ast.Node) {
 	}
 	op, isArithmetic := arithmeticOperators[n.Operator]
 	// An invalid operation has no type either, and must stay for the compiler to report it.
-	untyped := func(operand ast.Node) bool { return operand.Type().Kind() == reflect.Interface && !d.floats[operand] }
+	untyped := func(operand ast.Node) bool { return operand.Type().Kind() == reflect.Interface && !d.typed[operand] }
 	switch kind := n.Type().Kind(); {
 	case !isArithmetic:
 	case kind == reflect.Float64:
 		patchWithCall(node, func(a, b any) float64 { return runtime.ToFloat64(op.apply(a, b)) }, n.Left, n.Right)
-		d.floats[*node] = true
+		d.typed[*node] = true
+	case n.Operator == "*" && n.Type() == reflect.TypeFor[time.Duration]():
+		patchWithCall(node, func(a, b any) time.Duration { return op.apply(a, b).(time.Duration) }, n.Left, n.Right)
+		d.typed[*node] = true
 	case kind == reflect.Interface && (untyped(n.Left) || untyped(n.Right)):
 		patchWithCall(node, op.apply, n.Left, n.Right)
 	}
@@ -50,15 +55,31 @@ func (d decimalArithmetic) Visit(node *ast.Node) {
 // apply computes with the decimal values of a and b if both have one, and rounds only the result.
 func (op operator) apply(a, b any) any {
 	result := op.binary(a, b)
-	if _, isFloat := result.(float64); !isFloat {
+	value, isFloat := result.(float64)
+	if !isFloat {
 		return result
 	}
-	x, y := decimalOf(a), decimalOf(b)
-	if x == nil || y == nil || y.Sign() == 0 {
-		return result
+	if x, y := decimalOf(a), decimalOf(b); x != nil && y != nil && y.Sign() != 0 {
+		value, _ = op.exact(x, x, y).Float64()
 	}
-	rounded, _ := op.exact(x, x, y).Float64()
-	return rounded
+	// Expr yields a float for 0.5 * 100s, which would equal no duration.
+	if isDuration(a) || isDuration(b) {
+		return nearestDuration(value)
+	}
+	return value
+}
+
+func isDuration(v any) bool {
+	_, is := v.(time.Duration)
+	return is
+}
+
+// nearestDuration rounds a number of nanoseconds. It saturates, as [time.Time.Sub] does.
+func nearestDuration(ns float64) time.Duration {
+	if ns >= math.MaxInt64 {
+		return math.MaxInt64
+	}
+	return time.Duration(math.Round(max(ns, math.MinInt64)))
 }
 
 // maxDecimalDigits tells a decimal number from an approximation, such as that of 1/3, which has 15 to 17.
@@ -68,6 +89,8 @@ const maxDecimalDigits = 12
 func decimalOf(v any) *big.Rat {
 	switch v := v.(type) {
 	case int:
+		return big.NewRat(int64(v), 1)
+	case time.Duration:
 		return big.NewRat(int64(v), 1)
 	case float64:
 		decimal, finite := new(big.Rat).SetString(strconv.FormatFloat(v, 'g', maxDecimalDigits, 64))

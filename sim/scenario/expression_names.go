@@ -197,7 +197,7 @@ func (n *names) compileText(text string, wantBool bool) (*Program, int, error) {
 		expr.Patch(in),
 		expr.Patch(periodChains{}),
 		expr.Patch(in.guards),
-		expr.Patch(decimalArithmetic{floats: map[ast.Node]bool{}}),
+		expr.Patch(decimalArithmetic{typed: map[ast.Node]bool{}}),
 		expr.DisableBuiltin("duration"),
 	}
 	if wantBool {
