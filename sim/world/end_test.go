@@ -2,6 +2,7 @@ package world_test
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -67,11 +68,22 @@ func TestRunWaitsForARequestInALongDelay(t *testing.T) {
 }
 
 func TestDelayThatIsNotAwaitedIsNoDeadlock(t *testing.T) {
-	for _, text := range []string{
-		twoPermits + "steps: [{at: 1s, delay: coordinator.merge, node: m1, by: 800h}, {at: 2s, search: a}]",
-		"cluster: {managers: 1, data: 1, delays: {coordinator.merge: 1h}}\nsteps: [{at: 2s, search: a}]",
+	r := run(t, "cluster: {managers: 1, data: 1, delays: {coordinator.merge: 1h}}\nsteps: [{at: 2s, search: a}]")
+	require.Contains(t, settlesOf(r).Message, "search a, sent to m1 at 2s")
+}
+
+func TestDelayBeyondTheRunLimitIsInconclusive(t *testing.T) {
+	for _, c := range []struct{ name, delay, steps string }{
+		{"search", "coordinator.merge, by: 744h", "{at: 2s, search: a}"},
+		{"awaited search", "coordinator.merge, by: 800h", "{at: 2s, search: a}, {after: a, search: b, expect: 200}"},
+		{"write", "disk, by: 800h", "{at: 2s, put_group: h, id: a}"},
 	} {
-		require.Contains(t, settlesOf(run(t, text)).Message, "search a, sent to m1 at 2s")
+		t.Run(c.name, func(t *testing.T) {
+			r := run(t, twoPermits+"steps: [{at: 1s, node: m1, delay: "+c.delay+"}, "+c.steps+"]\nexpect: [a.status == 200]")
+			require.Equal(t, check.Inconclusive, r.Verdict, r.Summary)
+			require.Equal(t, check.Passed, settlesOf(r).Verdict)
+			require.Contains(t, fmt.Sprint(r.Checks), "a delay on m1 outlasts 744h")
+		})
 	}
 }
 

@@ -15,6 +15,7 @@ type sleeps struct {
 
 	mu         sync.Mutex
 	lastWakeUp time.Time // lastWakeUp is when the last call of sleepAwaited is due to return.
+	endless    bool      // endless is set if a call of sleepAwaited was too long for any run.
 }
 
 func newSleeps() *sleeps {
@@ -33,7 +34,9 @@ func (s *sleeps) sleep(d time.Duration) {
 // cluster.delays, which are never lifted, and so could prolong a run forever.
 func (s *sleeps) sleepAwaited(d time.Duration) {
 	s.mu.Lock()
-	if wakeUp := time.Now().Add(d); wakeUp.After(s.lastWakeUp) && d < runlimit.Length {
+	if d >= runlimit.Length {
+		s.endless = true
+	} else if wakeUp := time.Now().Add(d); wakeUp.After(s.lastWakeUp) {
 		s.lastWakeUp = wakeUp
 	}
 	s.mu.Unlock()
@@ -44,6 +47,23 @@ func (s *sleeps) awaitedUntil() time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.lastWakeUp
+}
+
+func (s *sleeps) outlastsTheRun() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.endless
+}
+
+// delayedBeyondTheRun returns a node on which a step has put a goroutine to sleep for longer than any run
+// lasts, or "".
+func (w *world) delayedBeyondTheRun() string {
+	for _, inc := range running(w.everyMember()) {
+		if inc.sleeps.outlastsTheRun() {
+			return inc.m.name
+		}
+	}
+	return ""
 }
 
 var _ player.Delayer = (*world)(nil)
