@@ -7,34 +7,76 @@ import (
 	"strings"
 )
 
-// apiPath matches a path, URL or request line of OpenSearch's common APIs, also as a JSON string.
+// apiPath matches a path, URL or request line of OpenSearch's common APIs.
 var apiPath = regexp.MustCompile(
-	`^\s*"?([A-Z]+ )?[^\s"]*/_(m?search|count|bulk|doc|create|mget|update|\w+_by_query|refresh|cluster|cat|nodes)\b`)
+	`^\s*([A-Z]+ )?[^\s"]*/_(m?search|count|bulk|doc|create|mget|update|\w+_by_query|refresh|cluster|cat|nodes)\b`)
 
-// enoughPaths is how many request paths identify their field. The rest of a log is not searched for more.
+// enoughPaths is how many request paths identify their field. If they include one that is no search, the
+// rest of a log is not searched for more.
 const enoughPaths = 1000
 
 // pathFinder looks for request paths in the fields that are not read as such. If a proxy's log has them
 // under an unknown name, its writes cannot be told from its searches.
 type pathFinder struct {
-	byField map[string]int
-	found   int
-	mapped  bool // The field that is read as the path has one.
+	byField  map[string]*pathCounts
+	current  map[string]string // the paths of the record that is being read, by field
+	searches int               // records that count as searches
+	mapped   bool              // The field that is read as the path has one.
+	decided  bool
 }
 
-func (p *pathFinder) searching() bool { return !p.mapped && p.found < enoughPaths }
+// pathCounts describes the paths of one field, in the records that count as searches.
+type pathCounts struct {
+	all       int
+	searches  int
+	unchanged int // searches whose path tells nothing that the other fields do not
+}
+
+func newPathFinder() pathFinder {
+	return pathFinder{byField: map[string]*pathCounts{}, current: map[string]string{}}
+}
+
+func (p *pathFinder) searching() bool { return !p.mapped && !p.decided }
 
 func (p *pathFinder) see(name, value string) {
 	if strings.Contains(value, "/_") && apiPath.MatchString(value) {
-		p.byField[strings.TrimSpace(name)]++
-		p.found++
+		p.current[strings.TrimSpace(name)] = strings.TrimSpace(value)
 	}
 }
 
-// unmappedField returns the field with the most request paths, or "".
-func (p *pathFinder) unmappedField() string {
-	if p.mapped || p.found == 0 {
-		return ""
+// countSearch notes what each path of the current record would make of it, if its field were mapped.
+func (p *pathFinder) countSearch(rec *record) {
+	p.searches++
+	for name, path := range p.current {
+		counts := p.byField[name]
+		if counts == nil {
+			counts = &pathCounts{}
+			p.byField[name] = counts
+		}
+		withPath := *rec
+		withPath[requestField].text = path
+		req := requestOf(&withPath)
+		counts.all++
+		if req.search {
+			counts.searches++
+		}
+		addsIndex := req.index != "" && !rec.has(indexField)
+		if req.search && req.kind == Plain && !addsIndex {
+			counts.unchanged++
+		}
+		p.decided = p.decided || (counts.all >= enoughPaths && counts.searches < p.searches)
 	}
-	return slices.MaxFunc(slices.Sorted(maps.Keys(p.byField)), func(a, b string) int { return p.byField[a] - p.byField[b] })
+}
+
+// unmappedField returns the field with the most request paths, and whether all of them are searches. It
+// returns "" if there is none, or if mapping it would change nothing.
+func (p *pathFinder) unmappedField() (name string, onlySearches bool) {
+	if p.mapped || len(p.byField) == 0 {
+		return "", false
+	}
+	name = slices.MaxFunc(slices.Sorted(maps.Keys(p.byField)), func(a, b string) int { return p.byField[a].all - p.byField[b].all })
+	if p.byField[name].unchanged == p.searches {
+		return "", false
+	}
+	return name, p.byField[name].searches == p.searches
 }

@@ -2,6 +2,7 @@ package searchlog_test
 
 import (
 	"fmt"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -170,4 +171,29 @@ func TestRequestPathsUnderAnotherNameAreFoundAndCanBeMapped(t *testing.T) {
 		})
 	}
 	require.Empty(t, read(t, "time,referer,path\n1,/b/_search,/a/_search", searchlog.Options{}).UnmappedPaths)
+}
+
+func TestUnmappedPathsAreReportedOnlyIfMappingThemChangesTheSearches(t *testing.T) {
+	manySearches := strings.Repeat("1,a,/a/_search\n", 3000)
+	for _, c := range []struct {
+		name, rows            string
+		changes, onlySearches bool
+	}{
+		{name: "plain searches", rows: "1,a,/a/_search\n2,b,GET /b/_count?q=x HTTP/1.1\n3,,/_search"},
+		{name: "many plain searches", rows: manySearches},
+		{name: "a late write", rows: manySearches + "2,a,/a/_doc/1", changes: true},
+		{name: "an early path of no API", rows: "1,a,/\n" + manySearches, changes: true},
+		{name: "an index only in the path", rows: "1,a,/a/_search\n2,,/b/_search", changes: true, onlySearches: true},
+		{name: "a multi-search", rows: "1,a,/a/_msearch", changes: true, onlySearches: true},
+		{name: "a scroll", rows: manySearches + "2,a,/a/_search?scroll=1m", changes: true, onlySearches: true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			text := "time,index,Ziel\n" + c.rows
+			log := read(t, text, searchlog.Options{})
+			mapped := read(t, text, searchlog.Options{Fields: map[string]string{"path": "Ziel"}})
+			require.Equal(t, c.changes, !reflect.DeepEqual(log.Searches, mapped.Searches))
+			require.Equal(t, c.changes, log.UnmappedPaths != "")
+			require.Equal(t, c.onlySearches, log.OnlySearchPaths)
+		})
+	}
 }
