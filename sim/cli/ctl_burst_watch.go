@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -26,6 +25,7 @@ func watchBurst(ctx context.Context, log io.Writer, client *console.Client, node
 	ctx, cancel := context.WithCancel(ctx)
 	var watching sync.WaitGroup
 	watching.Go(func() {
+		path := pathOfBurst(ctx, client, node)
 		named := map[string]bool{}
 		for {
 			select {
@@ -37,7 +37,7 @@ func watchBurst(ctx context.Context, log io.Writer, client *console.Client, node
 			if err != nil { // The burst's own request reports a cluster that is gone.
 				continue
 			}
-			for _, obstacle := range burstObstacles(status, node) {
+			for _, obstacle := range path.obstacles(status) {
 				if !named[obstacle] {
 					named[obstacle] = true
 					fmt.Fprintf(log, "still waiting: %s; wlmsim ctl heal resumes it\n", harmless(obstacle))
@@ -51,13 +51,36 @@ func watchBurst(ctx context.Context, log io.Writer, client *console.Client, node
 	}
 }
 
-// burstObstacles describes the pauses and holds that the searches sent to a node can meet.
-func burstObstacles(s *control.Status, node string) (obstacles []string) {
-	// The server has chosen the leader of that moment, which may be any node by now.
-	anyNode := cmp.Or(node, scenario.Leader) == scenario.Leader
+// burstPath says which nodes the searches of a burst can wait for.
+type burstPath struct {
+	coordinator string          // "" if it is unknown
+	removed     map[string]bool // These nodes had left the cluster, so they get no shard requests.
+}
+
+// pathOfBurst must be called when the burst is sent, because a pause of the leader soon brings another one.
+func pathOfBurst(ctx context.Context, client *console.Client, node string) burstPath {
+	path := burstPath{removed: map[string]bool{}}
+	if node != scenario.Leader {
+		path.coordinator = node
+	}
+	status, err := client.Do(ctx, "status", control.Request{})
+	if err != nil { // The burst's own request reports a cluster that is gone.
+		return path
+	}
+	if n := status.DefaultNode(); n != nil && path.coordinator == "" {
+		path.coordinator = n.Name
+	}
+	for _, n := range status.Nodes {
+		path.removed[n.Name] = n.Removed
+	}
+	return path
+}
+
+// obstacles describes the pauses and holds that the searches can meet.
+func (p burstPath) obstacles(s *control.Status) (obstacles []string) {
 	for _, n := range s.Nodes {
-		coordinates := anyNode || n.Name == node
-		hasShards := slices.Contains(n.Roles, cluster.Data)
+		coordinates := n.Name == p.coordinator
+		hasShards := slices.Contains(n.Roles, cluster.Data) && !p.removed[n.Name]
 		if n.State == control.Paused && (coordinates || hasShards) {
 			obstacles = append(obstacles, n.Name+" is paused")
 		}
@@ -65,7 +88,11 @@ func burstObstacles(s *control.Status, node string) (obstacles []string) {
 			continue
 		}
 		for _, step := range n.Holds {
-			if step == probe.DataNodeAnswer || (coordinates && !isUpdateStep(step)) {
+			holdsSearches := coordinates && !isUpdateStep(step)
+			if step == probe.DataNodeAnswer {
+				holdsSearches = hasShards
+			}
+			if holdsSearches {
 				obstacles = append(obstacles, n.Name+" is held at "+string(step))
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -70,6 +71,55 @@ func TestCtlBurstNamesPausesAndHoldsWithinSeconds(t *testing.T) {
 		require.Equal(t, "still waiting: c1 is held at coordinator.merge; wlmsim ctl heal resumes it\n"+
 			"still waiting: d1 is paused; wlmsim ctl heal resumes it\n", log.String())
 	})
+}
+
+// changingControlAPI is like [stuckControlAPI], but has one status for the first request and another for the rest.
+type changingControlAPI struct {
+	first, later string
+	asked        atomic.Bool
+}
+
+func (api *changingControlAPI) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.Method != http.MethodGet {
+		return stuckControlAPI{}.RoundTrip(r)
+	}
+	status := api.first
+	if api.asked.Swap(true) {
+		status = api.later
+	}
+	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(status)), Request: r}, nil
+}
+
+func TestCtlBurstWithoutANodeNamesOnlyWhatItCanWaitFor(t *testing.T) {
+	const nodes = `"nodes": [{"name": "m1", "state": "paused"}, {"name": "m2", "state": "running"},
+		{"name": "m3", "state": "running", "holds": ["coordinator.merge", "datanode.answer"]},
+		{"name": "d1", "state": "paused", "roles": ["data"], "removed": true}]}`
+	for _, c := range []struct{ name, leader, laterLeader, want string }{
+		{"a paused leader, which is then replaced", "m1", "m3", "m1 is paused"},
+		{"a held leader", "m3", "m3", "m3 is held at coordinator.merge"},
+		{"only bystanders", "m2", "m3", ""},
+		{"no leader", "", "m3", ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				api := &changingControlAPI{
+					first: `{"leader": "` + c.leader + `", ` + nodes,
+					later: `{"leader": "` + c.laterLeader + `", ` + nodes,
+				}
+				client := &console.Client{HTTP: &http.Client{Transport: api}, URL: &url.URL{Scheme: "http", Host: "127.0.0.1:1"}}
+				ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+				defer cancel()
+				var log strings.Builder
+				f := ctlFlags{workload: workloadFlags{takes: "1s"}}
+				require.ErrorContains(t, f.sendBurst(ctx, streams{err: &log}, client, nil), "the searches did not end")
+				if c.want == "" {
+					require.Empty(t, log.String())
+					return
+				}
+				require.Equal(t, "still waiting: "+c.want+"; wlmsim ctl heal resumes it\n", log.String())
+			})
+		})
+	}
 }
 
 func TestCtlStatusFitsATerminalWithEveryWordWhole(t *testing.T) {
