@@ -10,8 +10,8 @@ function fullBuckets(r) {
   /** @type {Explanation[]} */
   const explanations = r.timeline?.explanations
     ?? shownPeriods(r).flatMap(({from, to, full_buckets = []}) => full_buckets.map(b => ({...b, from, to})));
-  const rows = explanations.toSorted((a, b) => a.from - b.from).map(({from, to, throttled, rejected = 0, description}) => row(
-    h('td', {class: 'num'}, `${+from.toFixed(2)} to ${+to.toFixed(2)} s`),
+  const rows = explanations.toSorted((a, b) => a.from - b.from).map(({from, to, until = to, throttled, rejected = 0, description}) => row(
+    h('td', {class: 'num'}, `${+from.toFixed(2)} to ${+until.toFixed(2)} s`),
     h('td', {class: 'num'}, number(throttled + rejected)), h('td', {}, description)));
   if (!rows.length) return [];
   return [h('h2', {}, 'Causes of 429s'), wide(labelled(h('table', {id: 'holders'},

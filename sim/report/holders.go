@@ -27,7 +27,7 @@ func (p *printer) causesOf429s(r *result.Result) {
 	labels := make([]string, len(shown))
 	width := 0
 	for i, e := range shown {
-		labels[i] = spanLabel(shownPeriods(r), e.From, e.To)
+		labels[i] = spanLabel(shownPeriods(r), e)
 		width = max(width, columns.Width(labels[i]))
 	}
 	for i, e := range shown {
@@ -65,15 +65,18 @@ func explanationsOf(r *result.Result) (all []result.Explanation) {
 	return all
 }
 
-// spanLabel is like [periodLabel] for the periods between two times.
-func spanLabel(periods []result.Period, from, to float64) string {
+// spanLabel is like [periodLabel] for the periods of a cause, and extends them to its last 429.
+func spanLabel(periods []result.Period, e result.Explanation) string {
 	if len(periods) == 0 {
 		return ""
 	}
 	boundaryAt := func(at float64) string {
 		return boundary(periods, sort.Search(len(periods), func(i int) bool { return periods[i].From >= at }))
 	}
-	return boundaryAt(from) + ".." + boundaryAt(to)
+	if e.Until > 0 {
+		return boundaryAt(e.From) + ".." + boundary([]result.Period{{From: e.From, To: e.Until}}, 1)
+	}
+	return boundaryAt(e.From) + ".." + boundaryAt(e.To)
 }
 
 // durationInText matches the end of a duration in an explanation, as in "for up to 159 ms,".

@@ -11,6 +11,9 @@ type Explanation struct {
 	Description string  `json:"description"`
 	// Rejected counts the attempts that got a 429 from the full pool. Throttled is then 0.
 	Rejected int `json:"rejected,omitempty"`
+	// Until is when the last 429 came, if that was after To: a search counts for the period in which it was
+	// first sent, also if it is retried or held up. Otherwise Until is 0.
+	Until float64 `json:"until,omitempty"`
 }
 
 // FullBucket explains the 429s that one group had for one cause and limit in a [Period]. Its values are taken at

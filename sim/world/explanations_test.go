@@ -7,6 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/internal/testenv"
+	"github.com/wlmsim/wlmsim/sim/report"
+	"github.com/wlmsim/wlmsim/sim/result"
 )
 
 const (
@@ -246,4 +248,26 @@ func TestManyLagsGetFewNotes(t *testing.T) {
   - {at: 1300ms, every: 1s, times: 10, search: one, group: shop, via: c1}`))
 	require.Len(t, notes, 7)
 	require.Equal(t, "c1 used 4 more outdated limits", notes[6])
+}
+
+func TestCauseLastsUntilItsLast429(t *testing.T) {
+	const head = "cluster: {managers: 1, data: 1, coordinators: 1, workers: 1, queue: 1}\ngroups: {g: {node_limit: 1}}\n"
+	const retries = "burst: 5, takes: 20s, from: 1s, retry: {wait: 1s, max: 1s, attempts: 10}"
+	for _, c := range []struct{ name, text, span string }{
+		{"within its period", "load: {web: {group: g, rate: 50/s, takes: 1s, from: 1s, for: 4s}}", "1s..5s"},
+		{"retries", "load: {web: {group: g, " + retries + "}}\nsteps: [{at: 2s, put_group: other}]", `1s..([5-9]|1\d)[.\d]*s`},
+		{"a full pool", "load: {web: {" + retries + "}}\nsteps: [{at: 2s, put_group: other}]", `1s..([5-9]|[1-9]\d)[.\d]*s`},
+		{
+			"held searches",
+			"load: {web: {group: g, rate: 5/s, takes: 20ms, from: 3100ms, for: 2s}}\n" +
+				"steps: [{at: 3s, delay: coordinator.state_read, node: c1, for: 20s}]",
+			"3.1s..23s",
+		},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			var b strings.Builder
+			require.NoError(t, report.Write(&b, "text", []*result.Result{run(t, head+c.text)}, report.Options{}))
+			require.Regexp(t, `\n  `+c.span+` +\d+ 429s: `, b.String())
+		})
+	}
 }

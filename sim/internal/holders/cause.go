@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/wlmsim/wlmsim/sim/result"
 )
@@ -68,7 +69,18 @@ func (all causes) explanations(periods []result.Period) (list []result.Explanati
 		b := c.sum.fullBucket(key.topic)
 		list = append(list, result.Explanation{
 			From: periods[c.first].From, To: periods[c.last].To, Throttled: b.Throttled, Description: b.Description,
+			Until: overrun(c.sum.last, periods[c.last].To),
 		})
 	}
 	return list
+}
+
+// overrun returns the time of a cause's last 429 in seconds, or 0 if that was by the end of its last period.
+// A search that was sent just before that end does not count, as reports round times to three digits.
+func overrun(last time.Duration, end float64) float64 {
+	const rounding, transit = 1.005, 50 * time.Millisecond
+	if (last - transit).Seconds() <= end*rounding {
+		return 0
+	}
+	return last.Seconds()
 }

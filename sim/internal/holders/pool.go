@@ -22,6 +22,7 @@ type poolTally struct {
 	requests, lastInspected int
 	harmed                  counts // The key is the pool's node.
 	rejected, partial       int
+	latest                  time.Duration // A client saw the last of those at this time of the file.
 
 	// These fields come from inspections, each multiplied by its weight.
 	threads counts // busy threads, by holder
@@ -35,6 +36,7 @@ func newPoolTally() *poolTally {
 func (p *poolTally) add(other *poolTally) {
 	p.rejected += other.rejected
 	p.partial += other.partial
+	p.latest = max(p.latest, other.latest)
 	p.harmed.add(other.harmed)
 	p.threads.add(other.threads)
 	p.faults.add(other.faults)
@@ -138,6 +140,7 @@ func (t *Tracker) countHarm(search string, countOutcome func(last *poolTally)) {
 	}
 	if last != nil {
 		countOutcome(last)
+		last.latest = max(last.latest, attempt.fileTime(time.Now()))
 	}
 }
 
@@ -163,6 +166,7 @@ func (t *Tracker) explainPoolsLocked(periods []result.Period) (list []result.Exp
 		first, last := slices.Min(periodsOf[why]), slices.Max(periodsOf[why])
 		list = append(list, result.Explanation{
 			From: periods[first].From, To: periods[last].To, Rejected: sum.rejected, Description: sum.describe(why),
+			Until: overrun(sum.latest, periods[last].To),
 		})
 	}
 	return list

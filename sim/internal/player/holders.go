@@ -64,6 +64,7 @@ func (p *Player) holderNames() func(request string) (holder string, retry bool) 
 func (p *Player) attemptOf(r *load.Request, principal *wlm.Principal) holders.Attempt {
 	a := holders.Attempt{
 		Segment:        p.changes.marks.latest(load.SentAt(r)),
+		At:             p.Now(),
 		Coordinator:    r.Node(),
 		Principal:      principal,
 		Index:          r.Index,
