@@ -250,6 +250,7 @@ func (l *lab) simulate(
 		if m := failedRun.FindSubmatch(out); m != nil {
 			return string(m[1]), out, nil
 		}
+		return "a run failed", out, nil // The exit code decides, and the text only adds the file's name.
 	case ended && exit.ExitCode() == 3:
 		return inconclusive, out, nil
 	}
