@@ -1,23 +1,26 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/columns"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
 // checks writes some checks of a result. Those that only known bugs of OpenSearch broke need no action, so
-// they come last, as one line per bug. They are written in full if the report is verbose, or if an
-// exploration has found a schedule for them.
-func (p *printer) checks(file string, checks []result.Check) {
+// they come last, as one line per bug. They are written in full if the report is verbose, or if it
+// replays a single schedule, whose table of steps they refer to.
+func (p *printer) checks(r *result.Result, checks []result.Check) {
+	inFull := p.Verbose || (r.Exploration != nil && r.Exploration.Schedules == 1)
 	var bugs []string
 	broken := map[string][]string{} // the names of the invariants, by bug
 	for _, c := range checks {
 		known := c.KnownBugs.Items()
-		if c.Verdict != check.ExpectedFailure || known == nil || p.Verbose || c.Schedule != "" {
-			p.check(file, &c)
+		if c.Verdict != check.ExpectedFailure || known == nil || inFull {
+			p.check(r.File, &c)
 			continue
 		}
 		for _, bug := range known {
@@ -29,6 +32,6 @@ func (p *printer) checks(file string, checks []result.Check) {
 	}
 	for _, bug := range bugs {
 		line := fmt.Sprintf("known bug of OpenSearch: %s (%s)", bug, strings.Join(broken[bug], ", "))
-		fmt.Fprintf(p, "  %s\n", p.wrapped(line, 4))
+		fmt.Fprintf(p, "  %s\n", columns.Indent(clean(line), "    ", cmp.Or(p.Width, lineWidth)))
 	}
 }
