@@ -31,6 +31,8 @@ type Result struct {
 	Responses List `json:"responses,omitzero"`
 	// Values has the values in Found without their names, if there are several or one is a percentage.
 	Values List `json:"values,omitzero"`
+	// Operands has the name of each of Values, if there are several.
+	Operands List `json:"operands,omitzero"`
 	// KnownBugs has the [KnownBug.Why] of each bug that caused an [ExpectedFailure], in the order in which
 	// they first showed. It is empty if only the scenario expects the failure, with "breaks" or "fails".
 	KnownBugs List `json:"known_bugs,omitzero"`

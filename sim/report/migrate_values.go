@@ -19,7 +19,9 @@ var (
 	oldKnownBug    = regexp.MustCompile(`(?m); known bug: (.+)$`)
 	oldLateStep    = regexp.MustCompile(`\bat ([\d.]+µs)`) // From 1,000 on, a step was written as a time.
 	oldOperandName = regexp.MustCompile(`(?:^|, )[^,"]*? is `)
-	oldStepTime    = regexp.MustCompile(
+	oldSubject     = regexp.MustCompile(
+		`^(.*? (?:had only part of its effect|had no effect|failed, and no expectation checks for that)|repetitions of .*? failed): `)
+	oldStepTime = regexp.MustCompile(
 		`^expectation (?:failed|cannot be evaluated|cannot be evaluated: .*|failed: .* repetitions failed,(?: the first)?)` +
 			` at (\d[\d.hm]*s)\b`)
 )
@@ -55,6 +57,16 @@ func recoverValues(r *result.Result) {
 			recoverViolation(c)
 		}
 	}
+}
+
+// recoverSubject returns the subject of a warning or note that an earlier release has stored, or "" if it
+// needs none. [recoverValues] cannot fill it in, since a current warning may lack a subject too.
+func recoverSubject(w result.Warning) string {
+	match := oldSubject.FindStringSubmatch(w.Message)
+	if match == nil {
+		return ""
+	}
+	return match[1]
 }
 
 // recoverWrittenGroups names the group in each step of a schedule that sends a put_group.

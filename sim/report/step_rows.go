@@ -39,12 +39,12 @@ type stepCells struct {
 }
 
 // stepRows writes what each step of a run did. Of a long table it writes only the rows around the
-// first failure, unless the report is verbose. hint then says how to see the others. It reports whether it
-// wrote every result of every step.
-func (p *printer) stepRows(r *result.Result, hint string) (complete bool) {
+// first failure, unless the report is verbose. hint then says how to see the others. It returns the rows
+// that it has left out, in whole or in part.
+func (p *printer) stepRows(r *result.Result, hint string) (omitted []result.StepRow) {
 	rows := r.StepRows
 	if len(rows) == 0 {
-		return false
+		return nil
 	}
 	cells := p.stepCellsOf(rows)
 	from, to := 0, len(rows)
@@ -66,7 +66,25 @@ func (p *printer) stepRows(r *result.Result, hint string) (complete bool) {
 	for _, line := range lines {
 		fmt.Fprintln(p, line)
 	}
-	return to-from == len(rows) && !slices.ContainsFunc(cells, func(c stepCells) bool { return c.omitsResults })
+	for i, c := range cells {
+		if i < from || i >= to || c.omitsResults {
+			omitted = append(omitted, rows[i])
+		}
+	}
+	return omitted
+}
+
+// repeatsRows reports whether a note only sums up rows that the table has shown. If no row has the note's
+// subject, it can be about any of them.
+func repeatsRows(note result.Warning, r *result.Result, omitted []result.StepRow) bool {
+	if !note.InRows || len(r.StepRows) == 0 {
+		return false
+	}
+	summedUp := func(row result.StepRow) bool { return slices.Contains(row.Subjects, note.Subject) }
+	if !slices.ContainsFunc(r.StepRows, summedUp) {
+		return len(omitted) == 0
+	}
+	return !slices.ContainsFunc(omitted, summedUp)
 }
 
 // rowsAround returns the range of rows that a shortened table shows. It takes two earlier rows for each

@@ -18,23 +18,25 @@ type recurring struct {
 	varies bool // Some run has another message than the first.
 }
 
-// warningsOf returns the warnings of all runs of a file, with duplicates between runs merged. A
-// message has the form "WHAT: REASON", and the reason can vary with the seed, so it is ignored when
-// warnings of different runs are compared.
+// warningsOf returns the warnings of all runs of a file, with duplicates between runs merged.
 func (p *part) warningsOf() []*recurring {
-	return mergeRuns(p.results, func(r *result.Result) []result.Warning { return r.Warnings }, withoutReason)
+	return mergeRuns(p.results, func(r *result.Result) []result.Warning { return r.Warnings })
 }
 
-func withoutReason(w result.Warning) result.Warning {
-	w.Message, _, _ = strings.Cut(w.Message, ": ")
+// keyOf identifies a warning or note across runs. A note with the counts of one run stays apart.
+func keyOf(w result.Warning) result.Warning {
+	if w.Subject == "" {
+		w.Subject = recoverSubject(w)
+	}
+	if w.Subject != "" && !w.PerRun {
+		w.Message = ""
+	}
 	return w
 }
 
 // mergeRuns lists the warnings or notes of several runs, and merges those of different runs that have the
 // same key.
-func mergeRuns(
-	results []*result.Result, listOf func(*result.Result) []result.Warning, keyOf func(result.Warning) result.Warning,
-) []*recurring {
+func mergeRuns(results []*result.Result, listOf func(*result.Result) []result.Warning) []*recurring {
 	var all []*recurring
 	seen := map[result.Warning][]*recurring{}
 	for _, r := range results {
@@ -80,7 +82,7 @@ func (p *printer) warnings(results ...*result.Result) {
 // notes writes each distinct note of one file's results as "FILE:LINE: note: MESSAGE". If only some of
 // the runs have a note, the line says how many. If its details vary, it shows those of the first run.
 func (p *printer) notes(results ...*result.Result) {
-	for _, note := range mergeRuns(results, func(r *result.Result) []result.Warning { return r.Notes }, noteKey) {
+	for _, note := range mergeRuns(results, func(r *result.Result) []result.Warning { return r.Notes }) {
 		place := cmp.Or(results[0].File, "scenario")
 		where := ""
 		if note.Line > 0 {
@@ -93,15 +95,6 @@ func (p *printer) notes(results ...*result.Result) {
 		}
 		fmt.Fprintln(p, p.wrapped(clean(place+": note: "+note.Message+where), 2))
 	}
-}
-
-// noteKey identifies a note across runs. One about a step can have counts and times that vary with the
-// seed. One without a line has only its text to tell it from others.
-func noteKey(note result.Warning) result.Warning {
-	if note.Line == 0 || note.Static {
-		return note
-	}
-	return withoutReason(note)
 }
 
 // withoutPerRunNotes returns the results without the notes that would add lines for each run of a campaign.

@@ -11,4 +11,6 @@ type StepRow struct {
 	Unmet bool `json:"unmet,omitempty"`
 	// FirstFailure marks the row that a shortened table must keep. At most one row has it.
 	FirstFailure bool `json:"first_failure,omitempty"`
+	// Subjects has the [Warning.Subject] of each note that sums up this row.
+	Subjects []string `json:"subjects,omitempty"`
 }

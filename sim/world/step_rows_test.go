@@ -43,17 +43,41 @@ func TestReplayShowsTheRegistrationLagOnTheClockOfTheFile(t *testing.T) {
 	require.Contains(t, r.Checks[i].Message, "DEFAULT_WORKLOAD_GROUP at 3.001s;")
 }
 
-func TestNoteOnLostCountsAppearsOnlyIfRowsAreLeftOut(t *testing.T) {
-	r := run(t, "profile: reviewed\n"+rowsCluster+rowsOfALag)
-	text := func() string {
+func TestNoteAppearsOnlyIfItsOwnRowIsLeftOut(t *testing.T) {
+	const (
+		earlyLag    = "d1 did not count one 429 of group new"
+		lateLag     = "d1 did not count one 429 of group late"
+		repetitions = "repetitions of search again failed"
+	)
+	r := run(t, "profile: reviewed\n"+rowsCluster+rowsOfALag+`
+  - {at: 7s, search: again, group: new, via: d1, takes: 1500ms, every: 1s, times: 2}
+`+strings.Repeat("  - {at: 10s, put_group: filler}\n", 20)+`
+  - {at: 21s, delay: applier.published, node: d1, for: 5s}
+  - {at: 21s, put_group: late, node_limit: 1}
+  - {at: 22s, search: third, group: late, via: d1, takes: 3s}
+  - {at: 23s, search: fourth, group: late, via: d1}`)
+	text := func(o report.Options) string {
 		var b strings.Builder
-		require.NoError(t, report.Write(&b, "text", []*result.Result{r}, report.Options{}))
+		require.NoError(t, report.Write(&b, "text", []*result.Result{r}, o))
 		return b.String()
 	}
-	const note = "d1 did not count one 429 of group new"
-	require.NotContains(t, text(), note)
-	r.StepRows = slices.Repeat(r.StepRows, 10)
-	require.Contains(t, text(), note)
+	require.Len(t, r.Notes, 3)
+	require.NotContains(t, text(report.Options{Verbose: true}), "note:")
+
+	short := text(report.Options{})
+	require.Contains(t, short, "search again")
+	require.NotContains(t, short, earlyLag)
+	require.NotContains(t, short, repetitions)
+	require.NotContains(t, short, "search fourth")
+	require.Contains(t, short, lateLag)
+
+	for i := range r.StepRows {
+		r.StepRows[i].FirstFailure = i == len(r.StepRows)-1
+	}
+	short = text(report.Options{})
+	require.Contains(t, short, earlyLag)
+	require.Contains(t, short, repetitions)
+	require.NotContains(t, short, lateLag)
 }
 
 func TestLiveRunHasStepRows(t *testing.T) {
@@ -167,4 +191,15 @@ func TestStepRowsSayWhatHappened(t *testing.T) {
 			require.Contains(t, rows, test.want)
 		})
 	}
+}
+
+func TestVerboseReportShowsSharesAsPercentages(t *testing.T) {
+	r := run(t, rowsCluster+`groups: {g: {node_limit: 1}}
+load: {a: {group: g, burst: 4, takes: 1s, via: m1}}
+expect: [load.a.throttled_share > 50%, load.a.throttled_share > 50% and load.a.sent == 4]`)
+	var b strings.Builder
+	require.NoError(t, report.Write(&b, "text", []*result.Result{r}, report.Options{Verbose: true}))
+	require.Contains(t, b.String(), "> 50%: found 75%\n")
+	require.Contains(t, b.String(), "found load.a.throttled_share is 75%, load.a.sent is 4\n")
+	require.Equal(t, "load.a.throttled_share is 0.75, load.a.sent is 4", r.Checks[len(r.Checks)-1].Found)
 }

@@ -36,8 +36,11 @@ type evaluation struct {
 
 // judgeOne evaluates one expectation, whose name, kind and line are in c.
 func judgeOne(c check.Result, text scenario.Expression, p *scenario.Program, vars map[string]any, on occasion) evaluation {
-	var values []string
-	c.Found, values = p.Operands(vars)
+	var names, values []string
+	c.Found, names, values = p.Operands(vars)
+	if len(names) > 1 {
+		c.Operands = check.ListOf(names...)
+	}
 	if len(values) > 0 && values[0] != c.Found {
 		c.Values = check.ListOf(values...)
 	}

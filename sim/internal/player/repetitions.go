@@ -138,10 +138,16 @@ func (p *Player) repetitionNotes() (notes []result.Warning) {
 		expectations := slices.Clone(p.verdicts.of[p.script.byAction[a]])
 		p.verdicts.mu.Unlock()
 		if text := p.repeated[a].describeFailures(expectations); text != "" {
-			message := fmt.Sprintf("repetitions of %s failed: %s", a, text)
-			line := p.lineOf(p.script.paths[a])
-			notes = append(notes, result.Warning{Line: line, Message: message, InRows: p.StepLog != nil})
+			subject := failedRepetitionsOf(a)
+			notes = append(notes, result.Warning{
+				Line: p.lineOf(p.script.paths[a]), Message: subject + ": " + text, Subject: subject, InRows: p.StepLog != nil,
+			})
 		}
 	}
 	return notes
+}
+
+// failedRepetitionsOf returns the subject of the note about a step's repetitions.
+func failedRepetitionsOf(a *scenario.Action) string {
+	return fmt.Sprintf("repetitions of %s failed", a)
 }

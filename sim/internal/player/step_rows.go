@@ -26,6 +26,13 @@ func (p *Player) StepRows(r *result.Result) []result.StepRow {
 	for _, a := range p.StepLog.Actions() {
 		// Some faults only record their effect when they end, which those of an unfinished run have not.
 		summary := steplog.Summary{Text: p.rowText(a), NoEffect: finished && !p.EffectOf(a).WasHit()}
+		// A transfer that has timed out can still elect its target, so "no effect" could be false.
+		if a.Lead != nil && summary.NoEffect {
+			summary.Failure = p.EffectOf(a).reasonsSoFar().missed
+		}
+		if p.repeated[a] != nil {
+			summary.Subject = failedRepetitionsOf(a)
+		}
 		p.verdicts.mu.Lock()
 		for _, one := range p.verdicts.of[p.script.byAction[a]] {
 			summary.Expectations = append(summary.Expectations, one.result())
@@ -34,7 +41,7 @@ func (p *Player) StepRows(r *result.Result) []result.StepRow {
 		ending.Steps[a] = summary
 	}
 	if r != nil {
-		ending.Checks = r.Checks
+		ending.Checks, ending.Notes = r.Checks, r.Notes
 	}
 	if !finished {
 		return p.StepLog.Rows(ending)

@@ -47,6 +47,8 @@ type step struct {
 	inFlight int // requests without a response
 	tallies  tallies
 	answered []*search // searches whose events are complete, until their client reports the response
+	// miscounts has the distinct values of [MiscountSubject] for the 429s that were not counted on their group.
+	miscounts []string
 
 	faults faults
 }

@@ -102,6 +102,7 @@ func (l *Log) Searched(a *scenario.Action, sent time.Duration, responses ...Sear
 			}
 			if events := s.takeEvents(&response); events != nil {
 				events.describe(&r)
+				s.addMiscounts(events)
 			}
 			if response.Status == http.StatusOK {
 				r.facts = join(r.facts, response.shortcomings())
@@ -112,6 +113,22 @@ func (l *Log) Searched(a *scenario.Action, sent time.Duration, responses ...Sear
 			s.answered = nil // These are items of multi-searches whose responses were lost.
 		}
 	})
+}
+
+// MiscountSubject returns the subject of a note about the 429s of a group that a node did not count on it.
+func MiscountSubject(node, group string) string {
+	return fmt.Sprintf("%s miscounted 429s of group %s", node, group)
+}
+
+func (s *step) addMiscounts(events *search) {
+	for _, a := range events.admissions {
+		if a.miscounted == "" {
+			continue
+		}
+		if subject := MiscountSubject(a.node, a.group); !slices.Contains(s.miscounts, subject) {
+			s.miscounts = append(s.miscounts, subject)
+		}
+	}
 }
 
 // takeEvents removes and returns what the nodes have reported of a search, or returns nil.

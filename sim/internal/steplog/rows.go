@@ -18,13 +18,16 @@ type Ending struct {
 	Unstarted []*scenario.Action
 	Steps     map[*scenario.Action]Summary // for [Log.Actions] and Unstarted
 	Checks    []result.Check               // all of the run
+	Notes     []result.Warning             // all of the run
 	Names     *strings.Replacer            // replaces the IDs of groups
 }
 
 // Summary describes a step, and says how it was judged.
 type Summary struct {
 	Text         string
+	Subject      string // of the note that sums up the step's repetitions, if there is one
 	NoEffect     bool
+	Failure      string // error of a step without a response, to be shown instead of "no effect"
 	Expectations []check.Result
 }
 
@@ -84,9 +87,21 @@ func (l *Log) Rows(e Ending) (all []result.StepRow) {
 		for k, text := range r.Results {
 			r.Results[k] = e.Names.Replace(text)
 		}
+		r.Subjects = e.notedSubjects(r.Subjects)
 		all = append(all, r.StepRow)
 	}
 	return all
+}
+
+// notedSubjects returns those of a row's subjects about which the run has a note.
+func (e *Ending) notedSubjects(subjects []string) (noted []string) {
+	for _, subject := range subjects {
+		subject = e.Names.Replace(subject)
+		if subject != "" && slices.ContainsFunc(e.Notes, func(note result.Warning) bool { return note.Subject == subject }) {
+			noted = append(noted, subject)
+		}
+	}
+	return noted
 }
 
 func (s *step) row(summary Summary) row {
@@ -95,6 +110,7 @@ func (s *step) row(summary Summary) row {
 	}
 	r := rowAt(s.moment, summary.Text+times(s.starts))
 	r.id = s.action.ID()
+	r.Subjects = append([]string{summary.Subject}, s.miscounts...)
 	r.unsuccessful = s.tallies.any(func(status string) bool { return status != statusOK })
 	r.Unmet = s.tallies.any(func(status string) bool { return status == notStarted })
 	r.Results = s.tallies.describe(s.starts > 1)
@@ -114,6 +130,8 @@ func (s *step) row(summary Summary) row {
 	case len(s.faults.targets) > 0:
 		r.Results = append(r.Results, s.describeFault(summary))
 	case len(r.Results) > 0:
+	case summary.Failure != "":
+		r.Results = []string{"failed: " + summary.Failure}
 	case summary.NoEffect:
 		r.Results = []string{"no effect"}
 	default:

@@ -10,6 +10,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/internal/filetime"
 	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/sim/internal/steplog"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -30,8 +31,9 @@ func (t *Tracker) Notes(zero time.Time, groupNames map[string]string, inRows boo
 	for _, message := range w.outdatedLimits(t.used) {
 		notes = append(notes, result.Warning{Message: message, PerRun: true})
 	}
-	for _, message := range slices.Concat(w.miscounts(t.miscounts), w.failures(t.failed)) {
-		notes = append(notes, result.Warning{Message: message, PerRun: true, InRows: inRows})
+	for _, note := range slices.Concat(w.miscounts(t.miscounts), w.failures(t.failed)) {
+		note.PerRun, note.InRows = true, inRows
+		notes = append(notes, note)
 	}
 	return notes
 }
@@ -66,7 +68,7 @@ func (w wording) outdatedLimits(all []*outdatedLimit) (notes []string) {
 	return notes
 }
 
-func (w wording) miscounts(all []*miscount) (notes []string) {
+func (w wording) miscounts(all []*miscount) (notes []result.Warning) {
 	var others miscount
 	var otherNodes []string
 	for _, m := range all {
@@ -76,25 +78,32 @@ func (w wording) miscounts(all []*miscount) (notes []string) {
 			otherNodes = append(otherNodes, m.node)
 			continue
 		}
-		notes = append(notes, fmt.Sprintf("%s %s in its registration lag, %s",
-			m.node, m.describe("group "+w.group(m.group)), w.span(*m.lag)))
+		group := w.group(m.group)
+		message := fmt.Sprintf("%s %s in its registration lag, %s", m.node, m.describe("group "+group), w.span(*m.lag))
+		notes = append(notes, result.Warning{Message: message, Subject: steplog.MiscountSubject(m.node, group)})
 	}
 	if otherNodes != nil {
-		notes = append(notes, listNames(otherNodes)+" "+others.describe("new groups")+" in other registration lags")
+		message := listNames(otherNodes) + " " + others.describe("new groups") + " in other registration lags"
+		notes = append(notes, result.Warning{Message: message})
 	}
 	return notes
 }
 
-func (w wording) failures(f failedCounts) []string {
+func (w wording) failures(f failedCounts) []result.Warning {
 	if f.lost == 0 {
 		return nil
 	}
-	var groups []string
+	var names, groups []string
 	for id := range f.groups {
+		names = append(names, w.group(id))
 		groups = append(groups, "group "+w.group(id))
 	}
-	return []string{fmt.Sprintf("%s did not count %s of %s, because counting failed",
-		listNames(slices.Collect(maps.Keys(f.nodes))), count429s(f.lost), listNames(groups))}
+	nodes := listNames(slices.Collect(maps.Keys(f.nodes)))
+	return []result.Warning{{
+		Message: fmt.Sprintf("%s did not count %s of %s, because counting failed", nodes, count429s(f.lost), listNames(groups)),
+		// With several nodes or groups, no row has this subject, so the note stands for the whole table.
+		Subject: steplog.MiscountSubject(nodes, listNames(names)),
+	}}
 }
 
 // describe says what a node did with the 429s of some groups, as in "did not count one 429 of group new".
