@@ -165,6 +165,14 @@ var (
 	rowThrottled = regexp.MustCompile(`total_throttled (\d+)`)
 )
 
+// shownWait returns the response time in a row. It is 0 if there is no valid one, which callers then report.
+func shownWait(row result.StepRow) (shown time.Duration) {
+	if match := rowWait.FindStringSubmatch(row.Results[0]); match != nil {
+		shown, _ = time.ParseDuration(match[1])
+	}
+	return shown
+}
+
 // requireResponse checks a row's status and response time, and returns the events of the request's two ends.
 func (n naiveRows) requireResponse(t *testing.T, row result.StepRow, sent, answered string) (begin, end int) {
 	begin = n.beside(row, sent)[0]
@@ -183,11 +191,7 @@ func (n naiveRows) requireResponse(t *testing.T, row result.StepRow, sent, answe
 			until = min(until, timeOfRow(other))
 		}
 	}
-	var shown time.Duration
-	if match := rowWait.FindStringSubmatch(row.Results[0]); match != nil {
-		shown, _ = time.ParseDuration(match[1]) // An invalid time is 0, which the next line reports.
-	}
-	require.InDelta(t, (until - n.at(begin)).Seconds(), shown.Seconds(), 0.1)
+	require.InDelta(t, (until - n.at(begin)).Seconds(), shownWait(row).Seconds(), 0.1)
 	return begin, end
 }
 
@@ -259,6 +263,16 @@ func (n naiveRows) requireRow(t *testing.T, row result.StepRow) {
 		n.requireFault(t, row)
 	case "end":
 		n.requireEnd(t, row, words[1])
+	case "join":
+		n.requireJoin(t, row, words[1])
+	case "lead":
+		n.requireLead(t, row, words[1])
+	case "clock":
+		n.requireClock(t, row, words[len(words)-1])
+	case "expect":
+		n.requireHeld(t, row, words[len(words)-1])
+	case "delete_group":
+		n.requireGroupDeleted(t, row, words[1])
 	case "search":
 		n.requireResponse(t, row, history.RequestSent, history.RequestAnswered)
 		n.requireSearch(t, words[1], row)

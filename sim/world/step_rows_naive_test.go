@@ -95,6 +95,25 @@ func (n naiveRows) holders(node string, bucket uint64, acquired, released probe.
 	return strings.Join(names[:min(len(names), 3)], ", ") + " held"
 }
 
+// nobodyHeld is what [naiveRows.holders] returns for an empty bucket. No row has this text.
+const nobodyHeld = " held"
+
+// otherAttempts counts the searches that were acquiring a permit of the same bucket when the attempt that
+// began in event i was decided. With the switch acquire=rollback, each of them counts against the limit
+// before it has a permit, so a delay at wlm.acquire_look fills a bucket that has no holder.
+func (n naiveRows) otherAttempts(i, decided int) (count int) {
+	own := n.events[i]
+	for k, e := range n.events[:decided] {
+		if k == i || e.Kind != own.Kind || e.Node != own.Node || e.Bucket != own.Bucket {
+			continue
+		}
+		if min(n.next(k, probe.Acquired), n.next(k, probe.SharedAsk), n.next(k, probe.Rejected)) > decided {
+			count++
+		}
+	}
+	return count
+}
+
 // factsOf returns what a row must say of the search that was sent in event i, and its permit's number.
 func (n naiveRows) factsOf(i int) (facts []string, held int) {
 	end := n.next(i, history.RequestAnswered)
@@ -113,7 +132,10 @@ func (n naiveRows) factsOf(i int) (facts []string, held int) {
 		case probe.AcquireBegin:
 			// A delay can come between the attempt's start and its decision.
 			decided := min(n.next(k, probe.AcquireRollback), n.next(k, probe.SharedAsk), n.next(k, probe.Rejected))
-			holders = append(holders, n.holders(e.Node, e.Bucket, probe.Acquired, probe.Released, decided, decided))
+			local := n.holders(e.Node, e.Bucket, probe.Acquired, probe.Released, decided, decided)
+			if local != nobodyHeld || n.otherAttempts(k, decided) < e.Limit {
+				holders = append(holders, local)
+			}
 		case probe.Acquired:
 			facts, held = append(facts, fmt.Sprintf("of %d in %s", e.Limit, n.Names[e.Group])), e.Held
 		case probe.SharedAsk:
@@ -130,9 +152,7 @@ func (n naiveRows) factsOf(i int) (facts []string, held int) {
 				holders = append(holders, n.holders("d1", e.Bucket, probe.SharedGrant, probe.SharedReturn, asked, k))
 			}
 		case probe.Rejected:
-			// A full bucket may have no known holder: attempts that have yet to roll back can fill it, and of
-			// searches that resume together, the winner may report its permit after the loser's 429.
-			facts = append(facts, slices.DeleteFunc(holders, func(h string) bool { return h == " held" })...)
+			facts = append(facts, holders...)
 		case probe.Counted:
 			if e.Detail == "" {
 				facts = append(facts, "not counted")
@@ -199,6 +219,17 @@ func (n naiveRows) requireSearch(t *testing.T, id string, row result.StepRow) {
 	require.Equal(t, want, got, "%s: %q", row.Action, row.Results)
 	require.Equal(t, times[0], fmt.Sprintf("%.6f", *row.At), row.Action)
 	require.Len(t, times, countIn(row.Action), row.Action)
+}
+
+func TestRowNamesNoHolderIfAttemptsHaveFilledTheBucket(t *testing.T) {
+	n := readNaively(run(t, `profile: submitted
+groups: {g: {node_limit: 1}}
+steps:
+  - {at: 1s, delay: wlm.acquire_look, node: m1, by: 1s, for: 5s}
+  - {at: 2s, search: s0, group: g, via: m1}
+  - {at: 2500ms, search: s1, group: g, via: m1}`, func(o *world.Options) { o.Keep = 1 << 20 }))
+	require.Equal(t, []string{"429 node limit after 1s"}, n.StepRows[1].Results)
+	n.requireSearch(t, "s0", n.StepRows[1])
 }
 
 func TestStepRowsAgreeWithANaiveReadingOfTheHistory(t *testing.T) {
