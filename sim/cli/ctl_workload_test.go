@@ -80,7 +80,7 @@ type changingControlAPI struct {
 }
 
 func (api *changingControlAPI) RoundTrip(r *http.Request) (*http.Response, error) {
-	if r.Method != http.MethodGet {
+	if !strings.HasSuffix(r.URL.Path, "/status") {
 		return stuckControlAPI{}.RoundTrip(r)
 	}
 	status := api.first

@@ -254,7 +254,11 @@ func TestCauseLastsUntilItsLast429(t *testing.T) {
 	const head = "cluster: {managers: 1, data: 1, coordinators: 1, workers: 1, queue: 1}\ngroups: {g: {node_limit: 1}}\n"
 	const retries = "burst: 5, takes: 20s, from: 1s, retry: {wait: 1s, max: 1s, attempts: 10}"
 	for _, c := range []struct{ name, text, span string }{
-		{"within its period", "load: {web: {group: g, rate: 50/s, takes: 1s, from: 1s, for: 4s}}", "1s..5s"},
+		{
+			"within its period",
+			"load: {web: {group: g, burst: 5, takes: 1s, from: 1s}, other: {every: 1s, from: 3s, for: 5s}}",
+			"1s..3s",
+		},
 		{"retries", "load: {web: {group: g, " + retries + "}}\nsteps: [{at: 2s, put_group: other}]", `1s..([5-9]|1\d)[.\d]*s`},
 		{"a full pool", "load: {web: {" + retries + "}}\nsteps: [{at: 2s, put_group: other}]", `1s..([5-9]|[1-9]\d)[.\d]*s`},
 		{
