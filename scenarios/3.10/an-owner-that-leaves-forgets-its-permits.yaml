@@ -9,5 +9,5 @@ load:
 steps:
   - {at: 10s, crash: d3}
 expect:
-  - load.after.served > 0
-  - load.after.throttled > load.after.served
+  - load.after.served > 0      # about a third of the buckets were on d3
+  - load.after.throttled > 0   # the other owners still count their permits

@@ -5,7 +5,7 @@ cluster:
   queue: 20
   indices: {logs: {shards: 3, takes: {mean: 50ms}}}    # capacity is 80 searches per second
 load:
-  all: {rate: 90/s, for: 20s, size: 0, via: [d1, d2, d3]}
+  all: {rate: 90/s, for: 40s, size: 0, via: [d1, d2, d3]}
 expect:
   - load.all.throttled == 0                            # no group has a limit
   - load.all.failed > 5 * load.all.sent / 100          # 429s in the fetch phase, after the shards responded

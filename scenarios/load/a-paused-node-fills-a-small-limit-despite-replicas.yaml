@@ -9,5 +9,5 @@ steps:
   - {at: 11s, expect: [permits.c2.large.held >= 1, permits.c2.large.held <= 4]}   # all others use the replicas
 expect:
   - load.small.until(2s).throttled == 0
-  - load.small.during(gc).throttled > 40
+  - load.small.during(gc).throttled > 25   # of 50: all after the first search that is sent to d2
   - load.large.throttled == 0

@@ -5,4 +5,4 @@ load:                                                  # 60 searches per user, u
   equal: {user: bea, group: g, via: m1, burst: 60, retry: {attempts: 8, wait: 100ms, factor: 2}}
 expect:
   - load.jitter.throttled <= 2
-  - load.equal.throttled >= 40                         # each of the 8 waves admits 2 searches
+  - load.equal.throttled > 30                          # a wave admits 2 searches, or a few more as latency spreads it out

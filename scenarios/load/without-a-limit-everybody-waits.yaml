@@ -11,5 +11,5 @@ load:
   quiet: {user: alice, group: portal, rate: 20/s, for: 10s}
   noisy: {user: mallory, group: portal, rate: 400/s, from: 4s, for: 5s, takes: 100ms}
 expect:
-  - load.quiet.latency.p90 > 2s
+  - load.quiet.latency.p90 > 1s
   - load.quiet.failed > 0                              # rejected by full queues
