@@ -42,27 +42,30 @@ spec:
               index=$JOB_COMPLETION_INDEX child= stopping=
               trap 'stopping=1; [ -z "$child" ] || kill "$child"' TERM INT
 
-              # A retry keeps the results that this index has finished. The stamp tells them from
-              # those of an earlier Job with another binary, other scenarios or other seeds.
+              # A retry keeps the files of this index. The stamp tells them from those of an
+              # earlier Job with another binary, other scenarios or other seeds.
               stamp=$({
                 echo "$SHARDS $RUN_SEEDS $FUZZ_SEEDS"
                 cksum < "$(command -v wlmsim)"
                 find -L "$SCENARIOS" -mindepth 1 \( -name '..*' -o -name lost+found \) -prune -o -type f -exec cksum {} + | sort
               } | cksum)
+              [ -z "$stopping" ] || exit 143
+              if [ "$stamp" != "$(cat "stamp-$index" 2>/dev/null)" ]; then
+                rm -f "run-$index"[.-]* "fuzz-$index"[.-]* && echo "$stamp" > "stamp-$index" || exit 4
+              fi
+              mkdir -p "failures/$index" || exit 4
 
-              # publish NAME renames the output, if it is a whole JSON document.
+              # publish FILE renames the output, if it is a whole JSON document.
               publish() {
                 [ "$(tail -n 1 "$name.part")" = "}" ] && sync "$name.part" && mv "$name.part" "$1"
               }
 
-              # shard COMMAND ARG... writes COMMAND-INDEX.json, and sets code to the verdict's exit code.
+              # shard COMMAND ARG... writes COMMAND-INDEX.json, and sets code to the exit code of its verdict.
               shard() {
                 name=$1-$index
-                if [ -f "$name.json" ] && [ -f "$name.done" ] && read -r code was < "$name.done" && [ "$was" = "$stamp" ]; then
-                  return
-                fi
-                rm -f "$name.json" "$name.done" && true > "$name.part" || exit 4
+                [ -f "$name.json" ] && [ -f "$name.code" ] && read -r code < "$name.code" && return
                 [ -z "$stopping" ] || exit 143
+                true > "$name.part" || exit 4
                 wlmsim "$@" --shard "$index/$SHARDS" --format json > "$name.part" &
                 child=$!
                 [ -z "$stopping" ] || kill "$child"
@@ -70,22 +73,21 @@ spec:
                 code=$?
                 wait # A signal ends the first wait while wlmsim is still writing what it has found.
                 child=
-                # Exit code 3 is a verdict only if the output lists no problem, such as an early end.
+                # Exit code 3 is a verdict only if the output is whole, and lists no problem such as an early end.
                 if [ -n "$stopping" ] || grep -q '^  "problems"' "$name.part" || ! publish "$name.json"; then
-                  publish "$name-stopped.json"
+                  attempt=1
+                  while [ -e "$name-stopped-$attempt.json" ]; do attempt=$((attempt + 1)); done
+                  publish "$name-stopped-$attempt.json"
                   [ -z "$stopping" ] || exit 143
-                  [ "$code" = 2 ] && exit 2
-                  exit 4
+                  [ "$code" = 2 ] || code=4
                 fi
-                rm -f "$name-stopped.json"
                 case $code in
-                  0|1|3) echo "$code $stamp" > "$name.done" || exit 4 ;;
+                  0|1|3) echo "$code" > "$name.code" || exit 4 ;;
                   2) exit 2 ;;
                   *) exit 4 ;;
                 esac
               }
 
-              mkdir -p "failures/$index" || exit 4
               shard run "$SCENARIOS" --seeds "$RUN_SEEDS"
               verdict=$code
               shard fuzz --seeds "$FUZZ_SEEDS" --stop-at-first=false --out "failures/$index"

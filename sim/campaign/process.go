@@ -135,7 +135,9 @@ func (c *campaign) process(
 		case <-limit.C:
 			if end.timeout == nil && !end.dismissed && ctx.Err() == nil {
 				end.timeout = c.timeoutOf(tracker, time.Now())
-				if !b.explores() && end.timeout.reached.At == 0 { // The run has nothing to show but its goroutines.
+				// A run whose clock has not started is asked only for its goroutines, which SIGTERM would
+				// lose if it came before the worker's handler.
+				if !b.explores() && end.timeout.reached.At == 0 {
 					signals = signals[1:]
 				}
 			}

@@ -63,6 +63,9 @@ func TestRunsUseTheScenarioThatWasRead(t *testing.T) {
 
 			saved, err := filepath.Glob(filepath.Join(dir, "out", "a.*", campaign.ScenarioFile))
 			require.NoError(t, err)
+			if !strings.Contains(row.line, "--set") { // Each value has a directory of its own.
+				require.NotEmpty(t, saved)
+			}
 			for _, path := range saved {
 				text, err := os.ReadFile(path)
 				require.NoError(t, err)

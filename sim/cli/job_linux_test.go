@@ -135,5 +135,9 @@ func TestJobPassesSIGTERMOnAndKeepsTheFindings(t *testing.T) {
 		code := j.pod("0", signalAfter(wait, syscall.SIGTERM))
 		return code == 143 && len(j.published()) > 0 && j.merge().code == exitFailed
 	})
-	require.Equal(t, []string{"run-0-stopped.json"}, j.published())
+	require.NotContains(t, j.published(), "run-0.json")
+
+	// A retry that is stopped before it has found anything does not erase the failure.
+	j.pod("0", signalAfter(300*time.Millisecond, syscall.SIGTERM))
+	require.Equal(t, exitFailed, j.merge().code)
 }

@@ -9,6 +9,9 @@ import (
 // after it was replaced or deleted.
 func runningBinary() (string, error) { return "/proc/self/exe", nil }
 
+// watchBinary returns a check that always succeeds, since the running binary cannot change.
+func watchBinary(string) func() error { return func() error { return nil } }
+
 // nameWorker gives a worker the name of its binary, for ps and top. The kernel has called it "exe", after
 // the path by which it was started.
 func nameWorker() {

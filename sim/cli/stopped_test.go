@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sys/unix"
 
 	"github.com/wlmsim/wlmsim/sim/campaign"
 	"github.com/wlmsim/wlmsim/sim/check"
@@ -59,6 +60,9 @@ func signalAfter(wait time.Duration, s os.Signal) func(*os.Process) {
 	return func(p *os.Process) {
 		time.Sleep(wait)
 		_ = p.Signal(s) // If the process has ended, its exit code says why.
+		if s == syscall.SIGTERM {
+			_ = p.Signal(s) // timeout(1) sends it twice.
+		}
 	}
 }
 
@@ -151,6 +155,24 @@ func requireEarlyFindings(t *testing.T, r *result.Result) {
 	require.Equal(t, web.Sent, r.Timeline.Periods[0].Searches.Sent)
 }
 
+// The history's file is a named pipe that nobody reads, so the worker never finishes saving the run.
+func TestStoppedRunKeepsItsFindingsIfSavingHangs(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for the parent to kill its worker")
+	}
+	t.Parallel()
+	dir := t.TempDir()
+	writeFiles(t, dir, map[string]string{"a.yaml": failsEarly})
+	folder := filepath.Join(dir, "out", "a.3.10.0")
+	require.NoError(t, os.MkdirAll(folder, 0o777))
+	require.NoError(t, unix.Mkfifo(filepath.Join(folder, campaign.HistoryFile+".part"), 0o600))
+	untilFarEnough(t, func(wait time.Duration) bool {
+		got := runIn(t, dir, nil, "run", "a.yaml", "--out", "out", "--timeout", (2 * wait).String())
+		return got.code == exitFailed
+	})
+	require.NoFileExists(t, filepath.Join(folder, campaign.HistoryFile))
+}
+
 func TestEveryFormatShowsUnfinishedRuns(t *testing.T) {
 	shown := map[string]string{
 		"text":     `(?m)^incomplete: \d+ of 100000 runs finished: interrupted$`,
@@ -212,6 +234,14 @@ func TestStoppedRunYieldsToItsRetry(t *testing.T) {
 	save("stage.json", nil, "merge --partial stopped.json 1.json")
 	merge(exitInconclusive, "stage.json")
 	merge(exitPassed, "stage.json 2.json")
+
+	// A run from before an edit is no retry.
+	save("old.json", nil, "run a.yaml --seeds 1..2 --jobs 0")
+	writeFiles(t, dir, map[string]string{"a.yaml": "# edited\n" + holds})
+	save("new.json", nil, "run a.yaml --seeds 1..2 --timeout 1ns")
+	merge(exitInconclusive, "old.json new.json")
+	save("retry.json", nil, "run a.yaml --seeds 1..2 --jobs 0")
+	merge(exitPassed, "new.json old.json retry.json")
 
 	// Without --seeds there is no shard to say what never started.
 	untilFarEnough(t, func(wait time.Duration) bool {

@@ -55,7 +55,7 @@ func (w *work) add(c *cobra.Command, s streams, what, out string) {
 	flags.IntVar(&w.Jobs, "jobs", runtime.GOMAXPROCS(0),
 		"number of worker processes; with 0, "+what+" execute in this process, with no timeout")
 	flags.DurationVar(&w.Limit, "timeout", campaign.DefaultLimit,
-		"real time allowed for one run or exploration; after that, report it as incomplete")
+		"real time allowed for one run or exploration; after that, it is inconclusive unless it has failed")
 	flags.DurationVar(&w.limitFlag, "limit", 0, "same as --timeout")
 	c.PreRunE = func(c *cobra.Command, args []string) error {
 		w.Command = commandLine(c, args)

@@ -116,12 +116,12 @@ func (w *world) stopWith(r *result.Result) {
 			}
 		}
 	}
-	w.localize(checks)
+	w.useFileNamesAndTimes(checks)
 	checks = append(checks, w.checkBreaks(checks)...)
 	checks = append(checks, w.player.ReportSoFar(r, now, notReached)...)
 	r.Warn(w.player.Warnings()...)
 	r.Add(result.Of(checks)...)
-	w.reportCourse(r)
+	w.reportRowsAndLimits(r)
 	if !w.mode.realTime {
 		r.SimulatedSeconds = now.Seconds()
 	}

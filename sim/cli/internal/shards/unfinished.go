@@ -1,11 +1,13 @@
 package shards
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
 	"strings"
 
+	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/report"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
@@ -37,6 +39,32 @@ func listRuns(names []string) string {
 		text += fmt.Sprintf("; and %d more", len(names)-maxListed)
 	}
 	return text
+}
+
+// chooseAttempt returns the result that stands for all attempts at one run.
+//
+// A failure is never dropped, since a live run or an inexact seed need not fail twice. Otherwise a stopped
+// attempt yields to its retry. A run with other inputs, as from before an edit, is no retry.
+func chooseAttempt(finished, stopped []attempt) *result.Result {
+	slices.SortStableFunc(stopped, func(a, b attempt) int { return cmp.Compare(b.SimulatedSeconds, a.SimulatedSeconds) })
+	all := slices.Concat(finished, stopped)
+	if i := slices.IndexFunc(all, func(a attempt) bool { return a.Verdict == check.Failed }); i >= 0 {
+		return all[i].Result
+	}
+	for _, s := range stopped {
+		if !slices.ContainsFunc(finished, s.mayShareInputs) {
+			return s.Result
+		}
+	}
+	return finished[0].Result
+}
+
+// mayShareInputs reports whether two attempts can belong to one campaign. Only shards record their inputs.
+func (a attempt) mayShareInputs(b attempt) bool {
+	inB := func(s report.Shard) bool {
+		return slices.ContainsFunc(b.file.Shards, func(other report.Shard) bool { return other.Inputs == s.Inputs })
+	}
+	return len(a.file.Shards) == 0 || len(b.file.Shards) == 0 || slices.ContainsFunc(a.file.Shards, inB)
 }
 
 // RunName identifies a run of a command without --seeds. compared has the --set values that tell it from
