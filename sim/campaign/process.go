@@ -108,6 +108,7 @@ func (c *campaign) process(
 				continue
 			case line.Incomplete && !b.explores():
 				end.partial = &line.Result
+				end.timeout.catchUp(line.SimulatedSeconds)
 				continue
 			case end.timeout != nil && b.explores():
 				line.Add(result.Check{Result: check.Result{
@@ -211,7 +212,12 @@ const usageCode = 2
 // RefusedError says why a file or a schedule cannot be run or explored.
 type RefusedError struct{ Path, Why string }
 
-func (e *RefusedError) Error() string { return e.Path + ": " + e.Why }
+func (e *RefusedError) Error() string {
+	if strings.HasPrefix(e.Why, e.Path+":") { // A validation error has its own position.
+		return e.Why
+	}
+	return e.Path + ": " + e.Why
+}
 
 // panicked returns why the Go runtime ended the process, and its words from there on;
 // "": it did not.

@@ -28,6 +28,15 @@ func (c *Config) timeoutOf(tracker *pace.Tracker, now time.Time) *timeout {
 	return t
 }
 
+// catchUp replaces the time of the last progress report by the later one at which the run has stopped.
+// It does nothing if t is nil.
+func (t *timeout) catchUp(simulatedSeconds float64) {
+	at := time.Duration(simulatedSeconds * float64(time.Second)).Round(time.Millisecond)
+	if t != nil && at > t.reached.At && (t.reached.PlannedEnd == 0 || at < t.reached.PlannedEnd) {
+		t.reached.At = at
+	}
+}
+
 // message says how far the run got. For a run that was advancing it suggests a timeout, and for any
 // other it shows where the run was. dump has the stacks of all goroutines.
 func (t *timeout) message(dump string) string {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -211,6 +212,28 @@ func TestEveryFormatShowsUnfinishedRuns(t *testing.T) {
 	}
 }
 
+func TestStoppedRampShowsTheRateThatItReached(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	writeFiles(t, dir, map[string]string{"a.yaml": holds + "load: {w: {rate: 1/s, ramp: [{to: 2/s, for: 700h}]}}\n"})
+	untilFarEnough(t, func(wait time.Duration) bool {
+		got := runIn(t, dir, nil, "run", "a.yaml", "--timeout", wait.String())
+		require.Equal(t, exitInconclusive, got.code, got.stderr)
+		return regexp.MustCompile(` w 1/s( to 1\.0\d/s)? `).MatchString(got.stdout)
+	})
+}
+
+func TestFileOfZerosCountsAsTruncated(t *testing.T) {
+	dir := t.TempDir()
+	writeFiles(t, dir, map[string]string{
+		"failed.json": `{"results": [{"file": "b.yaml", "repeat": "wlmsim run b.yaml", "verdict": "failed"}]}`,
+		"zeros.json":  `{"results": [` + strings.Repeat("\x00", 4096),
+	})
+	got := runIn(t, dir, nil, "merge", "failed.json", "zeros.json")
+	require.Equal(t, exitFailed, got.code)
+	require.Contains(t, got.stderr, "zeros.json: empty or truncated")
+}
+
 func TestStoppedRunYieldsToItsRetry(t *testing.T) {
 	dir := t.TempDir()
 	writeFiles(t, dir, map[string]string{"a.yaml": holds, "b.yaml": holds, "failing.yaml": failsEarly})
@@ -248,10 +271,10 @@ func TestStoppedRunYieldsToItsRetry(t *testing.T) {
 		got := save("early.json", signalAfter(wait, os.Interrupt), "run failing.yaml b.yaml --jobs 1")
 		return strings.Contains(got.stdout, `"verdict": "failed"`)
 	})
-	require.Contains(t, merge(exitFailed, "early.json").stderr, "not run: b.yaml 3.10")
+	require.Contains(t, merge(exitFailed, "early.json").stderr, "no result: b.yaml 3.10")
 	merge(exitFailed, "--partial early.json")
 	save("b.json", nil, "run b.yaml --jobs 0")
-	require.NotContains(t, merge(exitFailed, "early.json b.json").stderr, "not run")
+	require.NotContains(t, merge(exitFailed, "early.json b.json").stderr, "no result:")
 
 	// A retry that passes does not erase a failure.
 	writeFiles(t, dir, map[string]string{"failing.yaml": holds})

@@ -24,6 +24,8 @@ type labeler struct {
 	file    *scenario.File
 	changes []change // They are sorted by start time.
 	named   []string // These texts of changes have been part of a label.
+	// stoppedAt is when the run was stopped, or forever. A ramp's later rates were never reached.
+	stoppedAt time.Duration
 }
 
 // mention is one part of a label, such as "after crash of d1".
@@ -47,7 +49,7 @@ func (l *labeler) next(from, until time.Duration, merged bool) (label, brief str
 	}
 	loadsEnd := load.End(l.file)
 	for i := range l.file.Load {
-		if rates := ratesOf(l.file, &l.file.Load[i], loadsEnd, from, until, merged); rates != "" {
+		if rates := ratesOf(l.file, &l.file.Load[i], loadsEnd, from, min(until, l.stoppedAt), merged); rates != "" {
 			more = append(more, l.file.Load[i].Name+" "+rates)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/internal/pace"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -48,7 +49,7 @@ func (p *Player) awaiting() string {
 			return fmt.Sprintf("load %s to retry at %v", f.Load[i].Name, clients.NextRetry.Round(time.Second))
 		}
 		if n := l.Tally.Counts().InFlight; n > 0 {
-			text := fmt.Sprintf("%d searches of load %s", n, f.Load[i].Name)
+			text := safetext.Count(n, "search") + " of load " + f.Load[i].Name
 			takes := scenario.Duration(0)
 			for _, index := range f.Cluster.Resolve(f.Load[i].Index) {
 				t := cmp.Or(f.Load[i].Takes, f.Cluster.Indices[index].Takes)
@@ -61,7 +62,7 @@ func (p *Player) awaiting() string {
 		}
 	}
 	if n := p.Tally.Counts().InFlight; n > 0 {
-		return fmt.Sprintf("%d searches of steps", n)
+		return safetext.Count(n, "search") + " of steps"
 	}
 	return "the steps to finish and the cluster to settle"
 }

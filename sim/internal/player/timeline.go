@@ -27,10 +27,11 @@ const (
 // outcomes of the loads' searches in each period between those changes. The run has ended,
 // or was stopped, at the given time.
 func (p *Player) reportTimeline(r *result.Result, end time.Duration) {
-	all := p.changes.list()
+	stoppedAt := forever
 	if r.Incomplete {
-		all = changesUntil(all, end)
+		stoppedAt = end
 	}
+	all := changesUntil(p.changes.list(), stoppedAt)
 	if len(all)+len(p.loads) == 0 {
 		return
 	}
@@ -41,10 +42,7 @@ func (p *Player) reportTimeline(r *result.Result, end time.Duration) {
 	if len(p.loads) == 0 {
 		return
 	}
-	all = append(all, p.loadChanges(all)...)
-	if r.Incomplete {
-		all = changesUntil(all, end)
-	}
+	all = append(all, changesUntil(p.loadChanges(all), stoppedAt)...)
 	for i, spec := range p.script.file.Load {
 		r.LoadDetails = append(r.LoadDetails, result.LoadDetail{Name: spec.Name, From: time.Duration(spec.From).Seconds()})
 		if p.config.Series {
@@ -52,16 +50,16 @@ func (p *Player) reportTimeline(r *result.Result, end time.Duration) {
 		}
 	}
 	slices.SortStableFunc(all, func(a, b change) int { return cmp.Compare(a.from, b.from) })
-	r.Timeline.Periods, r.Timeline.Explanations = p.periods(all, end)
+	r.Timeline.Periods, r.Timeline.Explanations = p.periods(all, end, stoppedAt)
 	if merged := p.withoutShortPeriods(all); !slices.Equal(merged, all) {
-		r.Timeline.ShownPeriods, r.Timeline.Explanations = p.periods(merged, end)
+		r.Timeline.ShownPeriods, r.Timeline.Explanations = p.periods(merged, end, stoppedAt)
 	}
 	p.reportGroups(r)
 }
 
 // periods divides the run into periods at the given changes, and counts each load's searches in the
 // period in which they were sent. It also explains their 429s. The changes must be sorted by start time.
-func (p *Player) periods(all []change, end time.Duration) ([]result.Period, []result.Explanation) {
+func (p *Player) periods(all []change, end, stoppedAt time.Duration) ([]result.Period, []result.Explanation) {
 	starts := periodStarts(all, load.End(p.script.file), maxPeriods)
 	needed := neededStarts(all, load.End(p.script.file))
 	byLoad := make([][]load.Tally, len(p.loads))
@@ -72,7 +70,7 @@ func (p *Player) periods(all []change, end time.Duration) ([]result.Period, []re
 		})
 	}
 	var periods []result.Period
-	labels := labeler{file: p.script.file, changes: all}
+	labels := labeler{file: p.script.file, changes: all, stoppedAt: stoppedAt}
 	for i, until := range append(slices.Clone(starts[1:]), forever) {
 		merged := slices.ContainsFunc(needed, func(at time.Duration) bool {
 			return at > starts[i] && at < until && !simultaneous(at, starts[i])

@@ -214,11 +214,7 @@ func (z *fuzzer) report(finished outcome) error {
 		summaryErr := writeFuzzSummary(z.Stderr, z.StderrWidth, finished.results)
 		return errors.Join(resultsErr, summaryErr)
 	}
-	shown := finished.kept
-	if z.Format == "github" {
-		shown = z.withProblem(shown, finished.problem)
-	}
-	for _, r := range shown {
+	for _, r := range finished.kept {
 		if err := report.Write(z.Stdout, z.Format, []*result.Result{r}, z.Style); err != nil {
 			return err
 		}

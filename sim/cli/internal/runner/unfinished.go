@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/campaign"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/cli/internal/shards"
@@ -58,7 +59,7 @@ func (r *Runner) write(o outcome, planned int) error {
 			return nil
 		}
 		return report.Write(r.Stdout, r.Format, r.withProblem(nil, o.problem), r.Style)
-	case "text":
+	case "text", "github":
 		if err := report.Write(r.Stdout, r.Format, o.results, r.Style); err != nil {
 			return err
 		}
@@ -67,11 +68,16 @@ func (r *Runner) write(o outcome, planned int) error {
 	return report.Write(r.Stdout, r.Format, r.withProblem(o.results, o.problem), r.Style)
 }
 
-// writeProblem ends a text report with the campaign's problem, if it has any.
-func (r *Runner) writeProblem(problem string) (err error) {
-	if problem != "" {
-		_, err = fmt.Fprintln(r.Stdout, "incomplete:", problem)
+// writeProblem ends a text report with the campaign's problem, if it has any. The annotation for GitHub
+// comes from a report of its own, since the summary would count it as a run.
+func (r *Runner) writeProblem(problem string) error {
+	if problem == "" {
+		return nil
 	}
+	if r.Format == "github" {
+		return report.Write(r.Stdout, r.Format, r.withProblem(nil, problem), r.Style)
+	}
+	_, err := fmt.Fprintln(r.Stdout, "incomplete:", safetext.NoCommands(safetext.Message(problem)))
 	return err
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -28,7 +29,7 @@ func Unfinished(d report.Document) (gaps []string) {
 		gaps = append(gaps, "stopped before the end: "+listRuns(stopped))
 	}
 	if len(d.NotRun) > 0 {
-		gaps = append(gaps, "not run: "+listRuns(d.NotRun))
+		gaps = append(gaps, "no result: "+listRuns(d.NotRun))
 	}
 	return gaps
 }
@@ -39,6 +40,25 @@ func listRuns(names []string) string {
 		text += fmt.Sprintf("; and %d more", len(names)-maxListed)
 	}
 	return text
+}
+
+// AddTruncated adds a problem to a merged document for each path of an empty or truncated file. whole has
+// the other files.
+//
+// A later stage of merging sees the gap that such a file leaves among the shards. If it leaves none, it may
+// be all there is of another campaign. Its runs then stay missing, until a whole file has its name.
+func AddTruncated(merged *report.Document, paths []string, whole []File) {
+	runsIn := func(file string) string { return "the runs in " + filepath.Base(file) }
+	for _, file := range whole {
+		merged.NotRun = slices.DeleteFunc(merged.NotRun, func(name string) bool { return name == runsIn(file.Path) })
+	}
+	leavesGap := len(paths) > 0 && Gaps(merged.Shards) != nil
+	for _, file := range paths {
+		merged.Problems = append(merged.Problems, file+": empty or truncated; if its shard was killed, run that shard again")
+		if !leavesGap && !slices.Contains(merged.NotRun, runsIn(file)) {
+			merged.NotRun = append(merged.NotRun, runsIn(file))
+		}
+	}
 }
 
 // chooseAttempt returns the result that stands for all attempts at one run.
