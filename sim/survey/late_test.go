@@ -157,3 +157,8 @@ func TestDroppedOrSlowRequestIsRetried(t *testing.T) {
 		require.Empty(t, warningsOf(t, watchThrough(t, f, "/_cat/indices", 0, obstacle).Draft(40)), name)
 	}
 }
+
+func TestClusterIsNotCalledIdleAfterFailedReadings(t *testing.T) {
+	seen := watchThrough(t, fake{indices: []string{"logs"}}, "/", sampled/2, failures["500"])
+	require.ErrorContains(t, seen.Draft(40).Verify(), "but of the readings")
+}
