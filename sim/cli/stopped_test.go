@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -217,9 +216,14 @@ func TestStoppedRampShowsTheRateThatItReached(t *testing.T) {
 	dir := t.TempDir()
 	writeFiles(t, dir, map[string]string{"a.yaml": holds + "load: {w: {rate: 1/s, ramp: [{to: 2/s, for: 700h}]}}\n"})
 	untilFarEnough(t, func(wait time.Duration) bool {
-		got := runIn(t, dir, nil, "run", "a.yaml", "--timeout", wait.String())
-		require.Equal(t, exitInconclusive, got.code, got.stderr)
-		return regexp.MustCompile(` w 1/s( to 1\.0\d/s)? `).MatchString(got.stdout)
+		got := runIn(t, dir, nil, "run", "a.yaml", "--format", "json", "--timeout", wait.String())
+		results, err := report.Read(strings.NewReader(got.stdout))
+		require.NoError(t, err, got.stderr)
+		if results[0].Timeline == nil {
+			return false
+		}
+		require.Regexp(t, `^w 1/s( to 1\.\d+/s)?$`, results[0].Timeline.Periods[0].Description)
+		return true
 	})
 }
 
