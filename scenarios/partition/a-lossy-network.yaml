@@ -15,6 +15,7 @@ steps:
   - {at: 18s, put_group: g, node_limit: 5, via: m2, expect: 200}
 expect:
   - load.steady.failed == 0
-  - load.crowd.served == 12   # 4 per burst
-  - load.crowd.throttled == 18
+  - load.crowd.until(9s).served == 4 and load.crowd.until(9s).throttled == 6   # the first burst
+  # Each burst gets 4 permits, unless a search whose request was lost still holds one, for up to 40s.
+  - load.crowd.served > 4 and load.crowd.served <= 12
   - stats.g.total_throttled == load.crowd.throttled + load.steady.throttled
