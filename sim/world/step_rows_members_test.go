@@ -120,7 +120,9 @@ func (n naiveRows) requireLead(t *testing.T, row result.StepRow, target string) 
 	})
 	_, reason, failed := strings.Cut(n.events[end].Detail, ": ")
 	if failed {
-		require.Equal(t, []string{"failed: " + reason}, row.Results)
+		require.Len(t, row.Results, 1)
+		require.Regexp(t, "^failed: ", row.Results[0])
+		require.Equal(t, strings.HasSuffix(reason, "timeout"), row.Results[0] == "failed: timed out", reason)
 		return
 	}
 	require.True(t, done)

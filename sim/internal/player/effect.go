@@ -21,10 +21,10 @@ type Effect struct {
 	reasons
 }
 
-// reasons holds the explanations for a warning about a step: why it had no effect, why its request
-// failed, why it could not start, or why it worked only partly. If a field is given several texts, it
+// reasons holds the explanations for a warning about a step: why it had no effect or may have had none, why its
+// request failed, why it could not start, or why it worked only partly. If a field is given several texts, it
 // keeps the alphabetically first, so that the output does not depend on goroutine scheduling.
-type reasons struct{ missed, failure, impossible, partly string }
+type reasons struct{ missed, uncertain, failure, impossible, partly string }
 
 // Hit records that the step took effect. It does nothing if e is nil.
 func (e *Effect) Hit() {
@@ -39,6 +39,9 @@ func (e *Effect) WasHit() bool { return e.hit.Load() }
 // Miss records why the step had no effect this time. The reason is reported only if the step never
 // takes effect, that is, if [Effect.Hit] is never called.
 func (e *Effect) Miss(format string, args ...any) { e.note(&e.missed, fmt.Sprintf(format, args...)) }
+
+// Uncertain is like [Effect.Miss] for a step that has failed, but may take effect all the same.
+func (e *Effect) Uncertain(why string) { e.note(&e.uncertain, why) }
 
 // Partly records why a part of the step had no effect. This causes a warning even if the rest of the
 // step took effect.

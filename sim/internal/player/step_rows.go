@@ -26,10 +26,6 @@ func (p *Player) StepRows(r *result.Result) []result.StepRow {
 	for _, a := range p.StepLog.Actions() {
 		// Some faults only record their effect when they end, which those of an unfinished run have not.
 		summary := steplog.Summary{Text: p.rowText(a), NoEffect: finished && !p.EffectOf(a).WasHit()}
-		// A transfer that has timed out can still elect its target, so "no effect" could be false.
-		if a.Lead != nil && summary.NoEffect {
-			summary.Failure = p.EffectOf(a).reasonsSoFar().missed
-		}
 		if p.repeated[a] != nil {
 			summary.Subject = failedRepetitionsOf(a)
 		}

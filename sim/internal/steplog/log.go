@@ -111,7 +111,7 @@ func (l *Log) Started(a *scenario.Action, at time.Duration) {
 		} else if a.DeleteGroup != nil {
 			delete(l.putGroups, a.DeleteGroup.Name)
 		}
-		if a.Request() != nil || a.Join != nil {
+		if a.Request() != nil || a.Join != nil || a.Lead != nil {
 			s.inFlight++
 		}
 	})
@@ -134,6 +134,20 @@ func (l *Log) Impossible(a *scenario.Action, why error) {
 		s := l.byAction[a]
 		s.inFlight--
 		s.tallies.add(repetition{resultKey: resultKey{status: notStarted}, at: l.nowLocked().at, detail: why.Error()})
+	})
+}
+
+// Transferred records the end of a transfer of the leadership. failure is "" if it succeeded.
+func (l *Log) Transferred(a *scenario.Action, began time.Duration, failure string) {
+	status := "done"
+	if failure != "" {
+		status = "failed: " + failure
+	}
+	l.update(func() {
+		if s := l.byAction[a]; s != nil {
+			s.inFlight--
+			s.tallies.add(repetition{resultKey: resultKey{status: status}, at: began})
+		}
 	})
 }
 

@@ -27,7 +27,6 @@ type Summary struct {
 	Text         string
 	Subject      string // of the note that sums up the step's repetitions, if there is one
 	NoEffect     bool
-	Failure      string // error of a step without a response, to be shown instead of "no effect"
 	Expectations []check.Result
 }
 
@@ -111,7 +110,7 @@ func (s *step) row(summary Summary) row {
 	r := rowAt(s.moment, summary.Text+times(s.starts))
 	r.id = s.action.ID()
 	r.Subjects = append([]string{summary.Subject}, s.miscounts...)
-	r.unsuccessful = s.tallies.any(func(status string) bool { return status != statusOK })
+	r.unsuccessful = s.action.Lead == nil && s.tallies.any(func(status string) bool { return status != statusOK })
 	r.Unmet = s.tallies.any(func(status string) bool { return status == notStarted })
 	r.Results = s.tallies.describe(s.starts > 1)
 
@@ -130,8 +129,6 @@ func (s *step) row(summary Summary) row {
 	case len(s.faults.targets) > 0:
 		r.Results = append(r.Results, s.describeFault(summary))
 	case len(r.Results) > 0:
-	case summary.Failure != "":
-		r.Results = []string{"failed: " + summary.Failure}
 	case summary.NoEffect:
 		r.Results = []string{"no effect"}
 	default:
