@@ -73,7 +73,9 @@ func spanLabel(periods []result.Period, e result.Explanation) string {
 	boundaryAt := func(at float64) string {
 		return boundary(periods, sort.Search(len(periods), func(i int) bool { return periods[i].From >= at }))
 	}
-	if e.Until > 0 {
+	// Times have three digits, and a search that was sent just before the end takes a moment to get its 429.
+	const rounding, transitSeconds = 1.005, 0.05
+	if e.Until > e.To*rounding+transitSeconds {
 		return boundaryAt(e.From) + ".." + boundary([]result.Period{{From: e.From, To: e.Until}}, 1)
 	}
 	return boundaryAt(e.From) + ".." + boundaryAt(e.To)

@@ -168,13 +168,13 @@ func imbalances() []incident {
 			name: "a failover",
 			file: three + `load: {web: {group: shop, every: 100ms, takes: 2s, from: 1s, for: 900ms, retry: {attempts: 2, statuses: [0]}}}
 steps: [{at: 0s, leave: c1, for: 3s}]`,
-			lines: []string{`^shop on c2 .* work; 50% had failed over from c1 \(away\); c3 had room for \d more$`},
+			lines: []string{`^shop on c2 .* work; 50% of these holders had failed over from c1 \(away\); c3 had room for \d more$`},
 		},
 		{
 			name: "a failover of pinned clients",
 			file: three + `load: {web: {group: shop, via: c2, burst: 6, takes: 2s, from: 1s, retry: {attempts: 2, statuses: [0]}}}
 steps: [{at: 0s, crash: c2, for: 3s}]`,
-			lines: []string{`^shop on c3 .* work; 100% had failed over from c2 \(away\)$`},
+			lines: []string{`^shop on c3 .* work; 100% of these holders had failed over from c2 \(away\)$`},
 		},
 		{name: "a skewed balancer", file: three + skewed, lines: []string{`^shop on c1 .* work; c2,c3 had room for 6 more$`}},
 		{
@@ -186,6 +186,12 @@ steps: [{at: 0s, crash: c2, for: 3s}]`,
 			name:  "a full pool",
 			file:  smallPool + etl + "  web: {index: one, burst: 5, from: 1s}",
 			lines: []string{etlHadD1 + `$`},
+		},
+		{
+			name: "two searches have a pool's threads",
+			file: smallPool + `load: {web: {index: one, burst: 5, from: 1s}}
+steps: [{at: 0s, search: a, index: one, takes: 2s}, {at: 0s, search: b, index: one, takes: 2s}]`,
+			lines: []string{`was full: search a had 50% of the threads, search b 50%$`},
 		},
 		{
 			name:  "a full pool rejects items of a multi-search",
@@ -274,4 +280,26 @@ func TestCauseLastsUntilItsLast429(t *testing.T) {
 			require.Regexp(t, `\n  `+c.span+` +\d+ 429s: `, b.String())
 		})
 	}
+}
+
+func TestAFailoverAmongRetriesNamesTheCoordinatorThatWasAway(t *testing.T) {
+	r := run(t, `cluster: {coordinators: 3, data: 1, managers: 1}
+groups: {g: {node_limit: 2}}
+load: {app: {group: g, every: 100ms, for: 4s, takes: 500ms, retry: {attempts: 3, wait: 10ms, statuses: [0, 429]}}}
+steps: [{at: 0s, crash: c1, for: 5s}]`)
+	require.Regexp(t, `; \d\d% of these holders had failed over from c1 \(away\), and \d\d% were retries`,
+		r.Timeline.Explanations[0].Description)
+}
+
+func TestA429JustAfterItsPeriodIsOnlyInJSON(t *testing.T) {
+	r := run(t, `cluster: {managers: 1, data: 1, coordinators: 1}
+groups: {g: {node_limit: 1}}
+load: {web: {group: g, burst: 2, takes: 1s, from: 1s}, other: {every: 1s, from: 3s, for: 2s, via: d1}}
+steps: [{at: 0s, delay: coordinator.state_read, node: c1, for: 3030ms}]`)
+	e := r.Timeline.Explanations[0]
+	require.Equal(t, 3.0, e.To)
+	require.InDelta(t, 3.03, e.Until, 0.005)
+	var b strings.Builder
+	require.NoError(t, report.Write(&b, "text", []*result.Result{r}, report.Options{}))
+	require.Regexp(t, `\n  1s\.\.3s +1 429: `, b.String())
 }

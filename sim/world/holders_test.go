@@ -51,7 +51,7 @@ func TestARunSaysWhoHeldThePermits(t *testing.T) {
 			full + `1\d\d ms, doing ordinary work$`},
 		"retry storm": {
 			oneCoordinator + shop + "load: {checkout: {group: shop, every: 20ms, takes: 150ms, for: 2s, retry: {attempts: 10, wait: 13ms}}}",
-			full + `1\d\d ms, doing ordinary work; \d\d% were retries$`},
+			full + `1\d\d ms, doing ordinary work; \d\d% of these holders were retries$`},
 		"paused node": {
 			oneCoordinator + shop + checkout + "steps: [{at: 1s, pause: d1, for: 3s}]", full + `3(\.\d)? s, waiting for d1 \(paused\)$`},
 		"paused coordinator with idle permits": {

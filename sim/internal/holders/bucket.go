@@ -41,7 +41,7 @@ type share struct {
 	holder  string
 	permits list.List // The elements are of type *permit, oldest first.
 	retries int
-	// failovers counts those of the retries that have only failed over, by the coordinator that was away.
+	// failovers counts those of the retries that were sent to fail over, by the coordinator that was away.
 	failovers counts
 
 	acquired  int // This counts all permits that the share has ever had.

@@ -76,10 +76,8 @@ func (all causes) explanations(periods []result.Period) (list []result.Explanati
 }
 
 // overrun returns the time of a cause's last 429 in seconds, or 0 if that was by the end of its last period.
-// A search that was sent just before that end does not count, as reports round times to three digits.
 func overrun(last time.Duration, end float64) float64 {
-	const rounding, transit = 1.005, 50 * time.Millisecond
-	if (last - transit).Seconds() <= end*rounding {
+	if last.Seconds() <= end {
 		return 0
 	}
 	return last.Seconds()

@@ -181,6 +181,11 @@ func (p *poolTally) describe(why poolCause) string {
 	text += " was full"
 	if why.holder != "" {
 		text += ": " + hadThreads(why.holder, ratio(p.threads[why.holder], p.threads.total()))
+		for _, other := range p.threads.ranked() {
+			if share := ratio(p.threads[other], p.threads.total()); other != why.holder && share >= notable {
+				text += ", " + other + " " + percent(share)
+			}
+		}
 	}
 	if p.partial > 0 {
 		text += "; it rejected shards of " + safetext.Count(p.partial, "partial result")

@@ -45,3 +45,21 @@ func TestPinnedClientMovesOnlyAfterNoResponse(t *testing.T) {
 		require.Equal(t, want, got, via)
 	}
 }
+
+func TestAFailoverIsAnAttemptAfterNoResponse(t *testing.T) {
+	for via, want := range map[string][]string{
+		"d1":       {"", "", "d1", "", "d2", "d2"},
+		"[d1]":     {"", "", "", "", "", ""},
+		"[d1, d2]": {"", "", "d2", "", "d2", ""},
+	} {
+		p := plan(t, "burst: 1, retry: {attempts: 9, statuses: [0, 429]}, via: "+via, 1)
+		r := p.Request(all(p)[0], 0)
+		var got []string
+		for _, status := range []int{429, 0, 429, 0, 0, 200} {
+			r.BeginAttempt(0)
+			got = append(got, load.FailedOverFrom(&r))
+			r.EndAttempt(0, load.Response{Status: status})
+		}
+		require.Equal(t, want, got, via)
+	}
+}
