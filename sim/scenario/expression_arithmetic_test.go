@@ -56,7 +56,7 @@ func TestDecimalArithmeticIsExact(t *testing.T) {
 		"1 / 3 * 3s == 1s",
 		"let p = 7%; p * 100s == 7s",
 		"all([50%], # * 100s == 50s)",
-		"1e30 * 1s > 744h",
+		"9e9 * 1s > 744h",
 	}
 	for tenths := 1; tenths < 1000; tenths += 6 {
 		texts = append(texts, fmt.Sprintf("%d.%d%% * 1000 == %d", tenths/10, tenths%10, tenths))
@@ -65,6 +65,30 @@ func TestDecimalArithmeticIsExact(t *testing.T) {
 		holds, _, err := holdsForSevenOfHundred(t, text)
 		require.NoError(t, err, text)
 		require.True(t, holds, text)
+	}
+}
+
+func TestDurationOutOfRangeIsAnError(t *testing.T) {
+	for _, text := range []string{
+		"1e10 * 1s > 744h", "1e30 * 1s + 1s > 744h", "-1e10 * 1s < 1s", "10000000000 * 1s > 744h", "all([1e10], # * 1s > 744h)",
+	} {
+		_, _, err := holdsForSevenOfHundred(t, text)
+		require.ErrorContains(t, err, "a computed duration is out of range", text)
+	}
+}
+
+func TestOperandsOfTheLongestDurations(t *testing.T) {
+	f := parse(t, "load: {l: {burst: 1}}")
+	for text, want := range map[scenario.Expression][]string{
+		"9e9 * 1s > 744h":  {"2500000h0m0s"},
+		"-9e9 * 1s > 744h": {"-2500000h0m0s"},
+		"3s * 3s > 744h":   {"2500000h0m0s"},
+		"1e10 * 1s > 744h": nil,
+	} {
+		program, err := f.Compile(text, scenario.InRun)
+		require.NoError(t, err, text)
+		_, _, values := program.Operands(f.Vars(scenario.InRun, scenario.Env{}))
+		require.Equal(t, want, values, text)
 	}
 }
 

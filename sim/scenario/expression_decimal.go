@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"errors"
 	"math"
 	"math/big"
 	"reflect"
@@ -42,22 +43,31 @@ func (d decimalArithmetic) Visit(node *ast.Node) {
 	switch kind := n.Type().Kind(); {
 	case !isArithmetic:
 	case kind == reflect.Float64:
-		patchWithCall(node, func(a, b any) float64 { return runtime.ToFloat64(op.apply(a, b)) }, n.Left, n.Right)
+		patchWithCall(node, op.applyToFloats, n.Left, n.Right)
 		d.typed[*node] = true
 	case n.Operator == "*" && n.Type() == reflect.TypeFor[time.Duration]():
-		patchWithCall(node, func(a, b any) time.Duration { return op.apply(a, b).(time.Duration) }, n.Left, n.Right)
+		patchWithCall(node, op.applyToDurations, n.Left, n.Right)
 		d.typed[*node] = true
 	case kind == reflect.Interface && (untyped(n.Left) || untyped(n.Right)):
 		patchWithCall(node, op.apply, n.Left, n.Right)
 	}
 }
 
+// errDurationRange is the evaluation error of an operation whose result does not fit in a duration.
+var errDurationRange = errors.New("a computed duration is out of range: it must be within 292 years")
+
 // apply computes with the decimal values of a and b if both have one, and rounds only the result.
-func (op operator) apply(a, b any) any {
+func (op operator) apply(a, b any) (any, error) {
 	result := op.binary(a, b)
+	if isDuration(result) {
+		// Expr lets a product such as 10000000000 * 1s wrap around.
+		if x, y := decimalOf(a), decimalOf(b); x != nil && y != nil && !op.exact(x, x, y).Num().IsInt64() {
+			return nil, errDurationRange
+		}
+	}
 	value, isFloat := result.(float64)
 	if !isFloat {
-		return result
+		return result, nil
 	}
 	if x, y := decimalOf(a), decimalOf(b); x != nil && y != nil && y.Sign() != 0 {
 		value, _ = op.exact(x, x, y).Float64()
@@ -66,7 +76,25 @@ func (op operator) apply(a, b any) any {
 	if isDuration(a) || isDuration(b) {
 		return nearestDuration(value)
 	}
-	return value
+	return value, nil
+}
+
+// applyToFloats is apply with a static result type, which the compiler needs.
+func (op operator) applyToFloats(a, b any) (float64, error) {
+	result, err := op.apply(a, b)
+	if err != nil {
+		return 0, err
+	}
+	return runtime.ToFloat64(result), nil
+}
+
+// applyToDurations is like applyToFloats, for a product that is a duration.
+func (op operator) applyToDurations(a, b any) (time.Duration, error) {
+	result, err := op.apply(a, b)
+	if err != nil {
+		return 0, err
+	}
+	return result.(time.Duration), nil
 }
 
 func isDuration(v any) bool {
@@ -74,12 +102,12 @@ func isDuration(v any) bool {
 	return is
 }
 
-// nearestDuration rounds a number of nanoseconds. It saturates, as [time.Time.Sub] does.
-func nearestDuration(ns float64) time.Duration {
-	if ns >= math.MaxInt64 {
-		return math.MaxInt64
+// nearestDuration rounds a number of nanoseconds.
+func nearestDuration(ns float64) (time.Duration, error) {
+	if math.IsNaN(ns) || math.Abs(ns) >= math.MaxInt64 {
+		return 0, errDurationRange
 	}
-	return time.Duration(math.Round(max(ns, math.MinInt64)))
+	return time.Duration(math.Round(ns)), nil
 }
 
 // maxDecimalDigits tells a decimal number from an approximation, such as that of 1/3, which has 15 to 17.
