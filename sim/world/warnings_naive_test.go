@@ -107,7 +107,7 @@ func chargedScenario(random *rand.Rand) string {
 	}
 	return `cluster: {managers: 1, data: 2, coordinators: 1, indices: {logs: {}, orders: {}}, aliases: {both: [logs, orders]}}
 users: {ann: [staff]}
-groups: {g: {shared_limit: 1, by: ` + by + `}, h: {node_limit: 1}}
+groups: {g: {shared_limit: 1, by: ` + by + `}, h: {` + pick("node_limit: 1", "node_limit: 1", "") + `}}
 rules: {r: {group: g, indices: [` + pick("logs", "logs", `"lo*"`, "both") + `]}, q: {group: h, indices: [` + pick("orders", `"l*"`) + `]}}
 load: {web: {clients: 2, think: 1s, takes: 1s, from: ` + pick("1s", "10s") + `, for: 5s, ` + target() + user() + `}}
 steps:
@@ -141,8 +141,12 @@ func TestWarningsOnPrincipalsAgreeWithTheHistory(t *testing.T) {
 	}
 	ofG := func(r *result.Result, ask history.Event) bool { return strings.HasPrefix(r.Names[ask.Group], "g") } // also g#2
 	// A warning about a step speaks only of the time in which the limit has that step's attribute.
-	const attribute = `( once .*)?: \w+ is per (\w+)`
-	inForce := func(ask history.Event, match []string) bool { return match[1] == "" || ask.Detail == match[2] }
+	// One that ends with a deletion does not speak of the next group of that name.
+	const attribute = `( once .*?)?( until delete_group g)?: \w+ is per (\w+)`
+	inForce := func(r *result.Result, ask history.Event, match []string) bool {
+		replaced := match[2] != "" && strings.HasPrefix(r.Names[ask.Group], "g#")
+		return !replaced && (match[1] == "" || ask.Detail == match[3])
+	}
 	// Each warning denies that some searches ask for a permit.
 	claims := []struct {
 		warning *regexp.Regexp
@@ -157,14 +161,14 @@ func TestWarningsOnPrincipalsAgreeWithTheHistory(t *testing.T) {
 		},
 		{
 			warning: regexp.MustCompile(`load web is never throttled by its group's limit` + attribute),
-			denies: func(_ *result.Result, ask history.Event, match []string) bool {
-				return strings.HasPrefix(ask.Search, "web") && inForce(ask, match)
+			denies: func(r *result.Result, ask history.Event, match []string) bool {
+				return strings.HasPrefix(ask.Search, "web") && inForce(r, ask, match)
 			},
 		},
 		{
 			warning: regexp.MustCompile(`throttles nothing` + attribute),
 			denies: func(r *result.Result, ask history.Event, match []string) bool {
-				return ofG(r, ask) && inForce(ask, match)
+				return ofG(r, ask) && inForce(r, ask, match)
 			},
 		},
 	}
