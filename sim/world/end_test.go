@@ -72,10 +72,22 @@ func TestDelayThatIsNotAwaitedIsNoDeadlock(t *testing.T) {
 	require.Contains(t, settlesOf(r).Message, "search a, sent to m1 at 2s")
 }
 
+func TestDelayBeyondTheRunLimitHidesNoOtherHang(t *testing.T) {
+	r := run(t, `
+cluster: {managers: 1, data: 1, coordinators: 1, delays: {coordinator.merge: 1h}}
+steps:
+  - {at: 1s, delay: coordinator.state_read, node: m1, by: 800h}
+  - {at: 2s, search: a, via: m1}
+  - {at: 2s, search: b, via: c1}`)
+	require.Equal(t, check.Failed, settlesOf(r).Verdict)
+	require.Contains(t, settlesOf(r).Message, "search b, sent to c1 at 2s")
+}
+
 func TestDelayBeyondTheRunLimitIsInconclusive(t *testing.T) {
 	for _, c := range []struct{ name, delay, steps string }{
 		{"search", "coordinator.merge, by: 744h", "{at: 2s, search: a}"},
 		{"awaited search", "coordinator.merge, by: 800h", "{at: 2s, search: a}, {after: a, search: b, expect: 200}"},
+		{"two searches", "coordinator.merge, by: 800h", "{at: 2s, search: a, via: m1}, {at: 2s, search: b, via: m1}"},
 		{"write", "disk, by: 800h", "{at: 2s, put_group: h, id: a}"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -1,6 +1,7 @@
 package world
 
 import (
+	"cmp"
 	"sync"
 	"time"
 
@@ -15,7 +16,7 @@ type sleeps struct {
 
 	mu         sync.Mutex
 	lastWakeUp time.Time // lastWakeUp is when the last call of sleepAwaited is due to return.
-	endless    bool      // endless is set if a call of sleepAwaited was too long for any run.
+	endless    int       // endless counts the calls of sleepAwaited that were too long for any run.
 }
 
 func newSleeps() *sleeps {
@@ -35,7 +36,7 @@ func (s *sleeps) sleep(d time.Duration) {
 func (s *sleeps) sleepAwaited(d time.Duration) {
 	s.mu.Lock()
 	if d >= runlimit.Length {
-		s.endless = true
+		s.endless++
 	} else if wakeUp := time.Now().Add(d); wakeUp.After(s.lastWakeUp) {
 		s.lastWakeUp = wakeUp
 	}
@@ -49,21 +50,22 @@ func (s *sleeps) awaitedUntil() time.Time {
 	return s.lastWakeUp
 }
 
-func (s *sleeps) outlastsTheRun() bool {
+func (s *sleeps) outlastingTheRun() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.endless
 }
 
-// delayedBeyondTheRun returns a node on which a step has put a goroutine to sleep for longer than any run
-// lasts, or "".
-func (w *world) delayedBeyondTheRun() string {
+// delayedBeyondTheRun returns how many goroutines a step has put to sleep for longer than any run lasts,
+// and the first node that has one.
+func (w *world) delayedBeyondTheRun() (goroutines int, node string) {
 	for _, inc := range running(w.everyMember()) {
-		if inc.sleeps.outlastsTheRun() {
-			return inc.m.name
+		if n := inc.sleeps.outlastingTheRun(); n > 0 {
+			goroutines += n
+			node = cmp.Or(node, inc.m.name)
 		}
 	}
-	return ""
+	return goroutines, node
 }
 
 var _ player.Delayer = (*world)(nil)
