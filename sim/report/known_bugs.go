@@ -11,8 +11,8 @@ import (
 )
 
 // checks writes some checks of a result. Those that only known bugs of OpenSearch broke need no action, so
-// they come last, as one line per bug. They are written in full if the report is verbose, or if it
-// replays a single schedule, whose table of steps they refer to.
+// they come last, as one line per bug. They are written in full if the report is verbose, or if the
+// exploration has executed only one schedule, as a replay does, so that its details are what the reader is after.
 func (p *printer) checks(r *result.Result, checks []result.Check) {
 	inFull := p.Verbose || (r.Exploration != nil && r.Exploration.Schedules == 1)
 	var bugs []string
