@@ -21,13 +21,15 @@ var (
 	oldOperandName = regexp.MustCompile(`(?:^|, )[^,"]*? is `)
 	oldSubject     = regexp.MustCompile(
 		`^(.*? (?:had only part of its effect|had no effect|failed, and no expectation checks for that)|repetitions of .*? failed): `)
-	oldStepTime = regexp.MustCompile(
+	// These reasons never vary, so their warnings have no subject in any release.
+	oldFixedReason = regexp.MustCompile(`had no effect: (?:it sent no search|nothing waited at this step; if that is intended, use a delay)`)
+	oldStepTime    = regexp.MustCompile(
 		`^expectation (?:failed|cannot be evaluated|cannot be evaluated: .*|failed: .* repetitions failed,(?: the first)?)` +
 			` at (\d[\d.hm]*s)\b`)
 )
 
-// recoverValues gives the checks of an earlier release the values that reports and pages read. It
-// leaves current results as they are.
+// recoverValues gives the checks and warnings of an earlier release the values that reports and pages read.
+// It leaves current results as they are.
 //
 // Two values stay absent: the responses that an expectation read, and the time of an invariant's
 // violation, whose clock differs between releases. Only the run itself needs them, to mark a step's row.
@@ -37,6 +39,8 @@ func recoverValues(r *result.Result) {
 	if r.Summary == "" {
 		return
 	}
+	recoverSubjects(r.Warnings)
+	recoverSubjects(r.Notes)
 	if r.Exploration != nil {
 		for _, o := range r.Exploration.Outcomes {
 			recoverWrittenGroups(o.Steps)
@@ -59,14 +63,14 @@ func recoverValues(r *result.Result) {
 	}
 }
 
-// recoverSubject returns the subject of a warning or note that an earlier release has stored, or "" if it
-// needs none. [recoverValues] cannot fill it in, since a current warning may lack a subject too.
-func recoverSubject(w result.Warning) string {
-	match := oldSubject.FindStringSubmatch(w.Message)
-	if match == nil {
-		return ""
+// recoverSubjects gives a subject to each warning or note of an earlier release whose details can vary.
+func recoverSubjects(warnings []result.Warning) {
+	for i, w := range warnings {
+		match := oldSubject.FindStringSubmatch(w.Message)
+		if w.Subject == "" && match != nil && !oldFixedReason.MatchString(w.Message) {
+			warnings[i].Subject = match[1]
+		}
 	}
-	return match[1]
 }
 
 // recoverWrittenGroups names the group in each step of a schedule that sends a put_group.

@@ -25,9 +25,6 @@ func (p *part) warningsOf() []*recurring {
 
 // keyOf identifies a warning or note across runs. A note with the counts of one run stays apart.
 func keyOf(w result.Warning) result.Warning {
-	if w.Subject == "" {
-		w.Subject = recoverSubject(w)
-	}
 	if w.Subject != "" && !w.PerRun {
 		w.Message = ""
 	}

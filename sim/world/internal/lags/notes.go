@@ -99,11 +99,14 @@ func (w wording) failures(f failedCounts) []result.Warning {
 		groups = append(groups, "group "+w.group(id))
 	}
 	nodes := listNames(slices.Collect(maps.Keys(f.nodes)))
-	return []result.Warning{{
+	note := result.Warning{
 		Message: fmt.Sprintf("%s did not count %s of %s, because counting failed", nodes, count429s(f.lost), listNames(groups)),
-		// With several nodes or groups, no row has this subject, so the note stands for the whole table.
-		Subject: steplog.MiscountSubject(nodes, listNames(names)),
-	}}
+	}
+	// A note about several nodes or groups has no subject, and so stands for the whole table.
+	if len(f.nodes) == 1 && len(names) == 1 {
+		note.Subject = steplog.MiscountSubject(nodes, names[0])
+	}
+	return []result.Warning{note}
 }
 
 // describe says what a node did with the 429s of some groups, as in "did not count one 429 of group new".
