@@ -237,7 +237,8 @@ func (l *lab) fuzz(ctx context.Context, m *mutant, seeds string) (found string, 
 // failedRun finds the file of a failed run in the output of wlmsim.
 var failedRun = regexp.MustCompile(`(?m)^failed +(\S+)`)
 
-// simulate runs wlmsim, and returns the first file that failed, and what it printed.
+// simulate runs wlmsim, and returns what failed, and what it printed. The former is "" if all runs passed, and
+// the name of a failed file if the output has one.
 func (l *lab) simulate(
 	ctx context.Context, m *mutant, program string, arguments ...string,
 ) (failed string, out []byte, err error) {
