@@ -19,6 +19,9 @@ import (
 // burstPatience is how long a burst runs before ctl looks for obstacles. A default burst takes less.
 const burstPatience = 2 * time.Second
 
+// statusBackoff is the wait after a failed request for a burst's coordinator. It is much shorter than an election.
+const statusBackoff = 100 * time.Millisecond
+
 // watchBurst names each pause or hold in the way of a burst, until stop is called. The burst keeps waiting,
 // because holding its searches and then healing the cluster is a way to keep their permits in use.
 func watchBurst(ctx context.Context, log io.Writer, client *console.Client, node string) (stop func()) {
@@ -64,6 +67,14 @@ func pathOfBurst(ctx context.Context, client *console.Client, node string) burst
 		path.coordinator = node
 	}
 	status, err := client.Do(ctx, "status", control.Request{})
+	for err != nil && path.coordinator == "" {
+		select {
+		case <-time.After(statusBackoff):
+		case <-ctx.Done():
+			return path
+		}
+		status, err = client.Do(ctx, "status", control.Request{})
+	}
 	if err != nil { // The burst's own request reports a cluster that is gone.
 		return path
 	}

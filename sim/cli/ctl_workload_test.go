@@ -96,6 +96,7 @@ func TestCtlBurstWithoutANodeNamesOnlyWhatItCanWaitFor(t *testing.T) {
 		{"name": "d1", "state": "paused", "roles": ["data"], "removed": true}]}`
 	for _, c := range []struct{ name, leader, laterLeader, want string }{
 		{"a paused leader, which is then replaced", "m1", "m3", "m1 is paused"},
+		{"an unreadable first status", `"`, "m1", "m1 is paused"},
 		{"a held leader", "m3", "m3", "m3 is held at coordinator.merge"},
 		{"only bystanders", "m2", "m3", ""},
 		{"no leader", "", "m3", ""},
