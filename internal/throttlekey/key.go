@@ -6,8 +6,8 @@ type Key struct {
 	Name string `json:"name"`
 	// Label follows the value in a description of a group's limits, as in "10 per node".
 	Label string `json:"label"`
-	// ReleaseOnly is true if the API of the pull requests before OpenSearch 3.10 rejects the key.
-	ReleaseOnly bool `json:"-"`
+	// Since310 is true if the API of the pull requests before OpenSearch 3.10 rejects the key.
+	Since310 bool `json:"-"`
 	// Blocks is true if the key can make a search wait for the throttle's decision.
 	Blocks bool `json:"-"`
 }
@@ -15,7 +15,7 @@ type Key struct {
 // table lists the keys in the order in which they are validated and described.
 var table = [...]Key{
 	{Name: "node_limit", Label: "per node"},
-	{Name: "shared_limit", Label: "shared", ReleaseOnly: true, Blocks: true},
+	{Name: "shared_limit", Label: "shared", Since310: true, Blocks: true},
 }
 
 // Count is the number of keys.

@@ -113,9 +113,13 @@ func testKey(t *testing.T, key string, example keyExample) {
 	})
 	t.Run("without a limit", func(t *testing.T) {
 		// A key that cannot stand alone may be an error, but must not vanish.
-		if alone, err := scenario.Parse("alone.yaml", []byte("groups: {g: {"+setting+"}}")); err == nil {
-			assert.NotNil(t, alone.Groups[0].Create().Throttling, "see hasRequiredLimit in sim/scenario/check.go")
+		const see = "see hasRequiredLimit in sim/scenario/check.go"
+		alone, err := scenario.Parse("alone.yaml", []byte("groups: {g: {"+setting+"}}"))
+		if err != nil {
+			assert.ErrorContains(t, err, key+" requires node_limit", see)
+			return
 		}
+		assert.NotNil(t, alone.Groups[0].Create().Throttling, see)
 	})
 	t.Run("table of loads", func(t *testing.T) {
 		assert.Regexp(t, showsValue, with.LoadDetails[0].Met[0].Description,
