@@ -111,7 +111,7 @@ func TestDiscardingIsBounded(t *testing.T) {
 	}{
 		{"stalled sender", head(invalid, typeJSON, length(5<<20)) + "{", rest.ReadTimeout, rest.ReadTimeout},
 		{"over the size limit", head(invalid, typeJSON, length(101<<20)), 0, 0},
-		{"waiting for 100", head(invalid, typeJSON, length(5<<20), "Expect: 100-continue"), 0, time.Second},
+		{"over the size limit, waiting for 100", head(invalid, typeJSON, length(101<<20), "Expect: 100-continue"), 0, 0},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

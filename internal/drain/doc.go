@@ -9,7 +9,4 @@
 // The body is discarded as it arrives, and is neither stored nor decompressed. The work is bounded by a
 // number of bytes, and by the server's ReadTimeout. Beyond either bound, the response is sent and the
 // connection is closed.
-//
-// A client that sent "Expect: 100-continue" is not asked for a body that nobody wants. It gets the
-// response at once, and what it sends nevertheless is discarded afterwards.
 package drain
