@@ -103,7 +103,7 @@ func (r *request) classWithHeader(header string) *searchClass {
 
 // senderOf returns the sender for a request's principal, and creates it on first use.
 func (l *source) senderOf(s *load.Request) *sender {
-	principal := s.Principal()
+	principal := load.PrincipalOf(&s.Planned)
 	key := principal.CacheKey()
 	from := l.senders[key]
 	if from == nil {
