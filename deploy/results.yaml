@@ -27,6 +27,9 @@ spec:
       securityContext:
         allowPrivilegeEscalation: false
         capabilities: {drop: [ALL]}
+      resources: # for wlmsim merge, with the Job's default seeds; see docs/reference/campaigns.md
+        requests: {memory: 1Gi}
+        limits: {memory: 1Gi}
       volumeMounts:
         - {name: results, mountPath: /results}
   volumes:
