@@ -79,7 +79,7 @@ func testAttribute(t *testing.T, position int, attribute throttleby.Attribute, e
 		}
 	})
 	t.Run("trace", func(t *testing.T) {
-		assert.Equal(t, busyThrottled, replayed.Searches.Refused, "see sim/internal/load/trace.go and load.Planned.Principal")
+		assert.Equal(t, busyThrottled, replayed.Searches.Refused, "see sim/internal/load/trace.go and load.PrincipalOf")
 	})
 	t.Run("checks", func(t *testing.T) { assertChecked(t, r) })
 	t.Run("warnings", func(t *testing.T) {
