@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"os/exec"
+	"os/signal"
 	"strings"
 	"time"
 )
@@ -65,15 +66,21 @@ func measureCeiling(binary string) (cost, error) {
 	return measureServer(untunedCommand(self, "-bare", string(body)), nil, searchAll)
 }
 
-// serveBare returns body for every request, until the timeout of a live workload.
+// serveBare returns body for every request, until an interrupt or the timeout of a live workload.
 func serveBare(body string) {
+	// A shell's background job inherits an ignored SIGINT, so the default action cannot be relied on.
+	interrupted := make(chan os.Signal, 1)
+	signal.Notify(interrupted, os.Interrupt)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body) // the client notices failures
 		w.Header().Set("Content-Type", "application/json; charset=UTF-8")
 		_, _ = io.WriteString(w, body)
 	}))
 	_ = json.NewEncoder(os.Stdout).Encode(liveCluster{[]liveNode{{server.Listener.Addr().String()}}})
-	time.Sleep(liveTimeout)
+	select {
+	case <-interrupted:
+	case <-time.After(liveTimeout):
+	}
 }
 
 // measureServer starts a server, sends it setup if that is not nil, and calls load. The wall
