@@ -2,6 +2,7 @@ package dispatch_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -21,4 +22,15 @@ func TestWindowSendsWaitingRequestsInOrder(t *testing.T) {
 	require.True(t, w.Add(4, 2), "one place is free")
 	require.False(t, w.Add(5, 2))
 	require.True(t, w.Add(6, dispatch.Limit(2, 2)), "a small search has no limit")
+}
+
+func TestSpacerGivesEachEventItsOwnInstant(t *testing.T) {
+	var s dispatch.Spacer
+	start := time.Unix(1, 0)
+	require.Zero(t, s.Delay(start))
+	require.Equal(t, dispatch.Tick, s.Delay(start))
+	require.Equal(t, 2*dispatch.Tick, s.Delay(start))
+	require.Equal(t, 2*dispatch.Tick, s.Delay(start.Add(dispatch.Tick)), "it follows those that still wait")
+	require.Zero(t, s.Delay(start.Add(time.Second)))
+	require.Zero(t, s.Delay(start), "it has been overtaken")
 }

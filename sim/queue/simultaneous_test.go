@@ -44,3 +44,19 @@ load: {`+row.loads+`}`) {
 		}
 	}
 }
+
+// Eight searches get a shared permit from d2, and wait on d1 for its only worker. The two nodes have room
+// for 20 shards, which the first five searches take. If all eight resumed at once, most would lack a shard.
+func TestSearchesWithSharedPermitsResumeInOrder(t *testing.T) {
+	for engine, r := range inBothEngines(t, `
+cluster:
+  {managers: 1, data: 2, latency: 1ms, workers: 1, queue: 9, placement: balanced,
+   indices: {two: {shards: 2, takes: 100ms}, four: {shards: 4, replicas: 1, takes: 10ms}}}
+groups: {g: {shared_limit: 8}}
+load:
+  busy: {via: m1, index: two, size: 0, every: 1s, for: 10s}
+  a: {group: g, via: d1, index: four, size: 0, searches: 8, every: 1s, from: 50ms, for: 10s}`) {
+		require.Equal(t, 5*10, r.Loads["a"].Served, "served in the %s", engine)
+		require.Zero(t, r.Loads["a"].Partial, "partial in the %s", engine)
+	}
+}
