@@ -25,6 +25,10 @@ import (
 // maps, which grow in steps, and for the random number of arrivals.
 const maxLinearExcess = 1.4
 
+// measurements is how often an excess must be too high to count. A run always allocates about the same.
+// But if a busy machine starves it, the deadlock watchdog dumps all stacks, which can double the total.
+const measurements = 4
+
 // run does with a file what wlmsim run does.
 func run(tb testing.TB, text string) {
 	f, err := scenario.Parse("growth.yaml", []byte(text))
@@ -63,9 +67,13 @@ func TestAllocationsGrowLinearly(t *testing.T) {
 	require.NoError(t, err)
 	for _, d := range dimensions() {
 		t.Run(d.name, func(t *testing.T) {
+			bound := cmp.Or(d.maxExcess, maxLinearExcess)
 			excess := excessOf(t, d, allocatedMegabytes)
+			for i := 1; i < measurements && excess >= bound; i++ {
+				excess = excessOf(t, d, allocatedMegabytes)
+			}
 			require.Positive(t, excess, "the scenario does not grow")
-			require.Less(t, excess, cmp.Or(d.maxExcess, maxLinearExcess))
+			require.Less(t, excess, bound)
 			if d.maxExcess > 0 {
 				require.NotEmpty(t, d.reason)
 				require.Contains(t, string(limits), d.reason)
