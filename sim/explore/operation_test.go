@@ -1,11 +1,13 @@
 package explore_test
 
 import (
+	"maps"
 	"os"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -111,4 +113,27 @@ func FuzzSchedulePrintsAsItParses(f *testing.F) {
 			require.Equal(t, s, schedule(t, s.String()))
 		}
 	})
+}
+
+// The helper node's applier runs freely, so the operations of a write to it differ between executions.
+// A schedule that stopped at one of them would not always replay.
+func TestWritesThatArriveTogetherArePreemptedOnlyBeforeTheirDelivery(t *testing.T) {
+	stop := regexp.MustCompile(`change@([\w/]+\.go)`)
+	var files sync.Map
+	journal := func(schedule string) {
+		for _, match := range stop.FindAllStringSubmatch(schedule, -1) {
+			files.Store(match[1], true)
+		}
+	}
+	r := run(t, parse(t, `explore:
+  node: m1
+  actors:
+    change: [{put_group: a}, {put_group: b}]
+    writer: [{put_group: c}, {get_groups: saw, local: true}]
+  together: [change]
+  observe: {a: a in saw.groups, b: b in saw.groups}
+`), explore.Options{Preemptions: new(1), Journal: journal})
+	require.Empty(t, problems(r))
+	require.Equal(t, []string{"false,false", "true,true"}, outcomes(r))
+	require.Equal(t, map[any]any{"sim/node/alone.go": true}, maps.Collect(files.Range))
 }
