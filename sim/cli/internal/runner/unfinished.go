@@ -92,7 +92,9 @@ func (r *Runner) document(o outcome, planned int) report.Document {
 		shard.Planned, shard.Finished = planned, countFinished(o.results)
 		shard.Incomplete = len(o.results) - shard.Finished
 		d.Shards = []report.Shard{shard}
-	case o.problem != "" && !o.generated:
+	case o.problem != "" && o.generated:
+		d.NotRun = []string{"the remaining generated tests"} // Without --seeds, they have no names yet.
+	case o.problem != "":
 		d.NotRun = notRun(o.tasks, o.results)
 	}
 	return d
