@@ -77,6 +77,7 @@ func TestPasswordPromptRestoresTheTerminal(t *testing.T) {
 			require.Error(t, c.Wait())
 			require.Equal(t, test.code, c.ProcessState.ExitCode())
 			require.Regexp(t, "(?s)^password for admin: \n.*"+test.printed, string(printed))
+			require.NotContains(t, string(printed), "context canceled")
 			require.True(t, echoes())
 		})
 	}
