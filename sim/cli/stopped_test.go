@@ -211,6 +211,23 @@ func TestEveryFormatShowsUnfinishedRuns(t *testing.T) {
 	}
 }
 
+func TestInterruptedFuzzWithoutSeedsMergesOnlyAsPartial(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	untilFarEnough(t, func(wait time.Duration) bool {
+		args := strings.Fields("fuzz --for 1h --jobs 1 --stop-at-first=false --format json")
+		got := runIn(t, dir, signalAfter(wait, os.Interrupt), args...)
+		writeFiles(t, dir, map[string]string{"fuzz.json": got.stdout})
+		return strings.Contains(got.stdout, `"verdict"`)
+	})
+	// The seeds are fresh, so this asserts nothing about the verdicts of the tests.
+	const gap = "no result: the remaining generated tests"
+	whole := runIn(t, dir, nil, "merge", "fuzz.json")
+	require.NotEqual(t, exitPassed, whole.code)
+	require.Contains(t, whole.stderr, gap)
+	require.Contains(t, runIn(t, dir, nil, "merge", "--partial", "fuzz.json").stderr, "partial merge: "+gap)
+}
+
 func TestStoppedRampShowsTheRateThatItReached(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -223,6 +240,24 @@ func TestStoppedRampShowsTheRateThatItReached(t *testing.T) {
 			return false
 		}
 		require.Regexp(t, `^w 1/s( to 1\.\d+/s)?$`, results[0].Timeline.Periods[0].Description)
+		return true
+	})
+}
+
+func TestFaultOfAStoppedRunIsStillActive(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	writeFiles(t, dir, map[string]string{"a.yaml": `cluster: {managers: 1, data: 2}
+steps: [{at: 0s, crash: d2, for: 700h}]
+`})
+	untilFarEnough(t, func(wait time.Duration) bool {
+		got := runIn(t, dir, nil, "run", "a.yaml", "--format", "json", "--timeout", wait.String())
+		results, err := report.Read(strings.NewReader(got.stdout))
+		require.NoError(t, err, got.stderr)
+		if len(results[0].StepRows) == 0 {
+			return false
+		}
+		require.Equal(t, []string{"still active"}, results[0].StepRows[0].Results)
 		return true
 	})
 }

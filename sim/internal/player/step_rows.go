@@ -21,8 +21,12 @@ func (p *Player) StepRows(r *result.Result) []result.StepRow {
 	if p.StepLog == nil {
 		return nil
 	}
-	ending := steplog.Ending{Steps: map[*scenario.Action]steplog.Summary{}, Names: p.NameReplacer()}
 	finished := r != nil && !r.Incomplete
+	ending := steplog.Ending{
+		Steps:      map[*scenario.Action]steplog.Summary{},
+		Names:      p.NameReplacer(),
+		Unfinished: !finished,
+	}
 	for _, a := range p.StepLog.Actions() {
 		// Some faults only record their effect when they end, which those of an unfinished run have not.
 		summary := steplog.Summary{Text: p.rowText(a), NoEffect: finished && !p.EffectOf(a).WasHit()}

@@ -101,11 +101,14 @@ func (l *Log) endLocked(one *Injection, cause string) {
 }
 
 // describe says when the last fault ended, and which others ended early.
-func (f *faults) describe(repeated bool) string {
+func (f *faults) describe(repeated, unfinished bool) string {
 	text := join("until "+filetime.Format(f.last.at), f.last.cause)
-	if f.active > 0 {
+	switch {
+	case f.active > 0 && unfinished:
+		text = "still active"
+	case f.active > 0:
 		text = "until the end"
-	} else if repeated {
+	case repeated:
 		text = "the last " + text
 	}
 	var early []string

@@ -20,6 +20,8 @@ type Ending struct {
 	Checks    []result.Check               // all of the run
 	Notes     []result.Warning             // all of the run
 	Names     *strings.Replacer            // replaces the IDs of groups
+	// Unfinished is set if the run was stopped or aborted, so that its faults have not had their time.
+	Unfinished bool
 }
 
 // Summary describes a step, and says how it was judged.
@@ -72,7 +74,7 @@ func (l *Log) Rows(e Ending) (all []result.StepRow) {
 	l.update(func() {
 		rows = l.lags.rows()
 		for _, s := range l.steps {
-			rows = append(rows, s.row(e.Steps[s.action]))
+			rows = append(rows, s.row(e.Steps[s.action], e.Unfinished))
 		}
 	})
 	slices.SortFunc(rows, func(a, b row) int { return cmp.Compare(a.position, b.position) })
@@ -103,7 +105,7 @@ func (e *Ending) notedSubjects(subjects []string) (noted []string) {
 	return noted
 }
 
-func (s *step) row(summary Summary) row {
+func (s *step) row(summary Summary, unfinished bool) row {
 	if s.action == nil {
 		return rowAt(s.moment, s.call)
 	}
@@ -127,7 +129,7 @@ func (s *step) row(summary Summary) row {
 	case s.inFlight > 0:
 		r.Results = []string{"no response yet"}
 	case len(s.faults.targets) > 0:
-		r.Results = append(r.Results, s.describeFault(summary))
+		r.Results = append(r.Results, s.describeFault(summary, unfinished))
 	case len(r.Results) > 0:
 	case summary.NoEffect:
 		r.Results = []string{"no effect"}
@@ -138,8 +140,8 @@ func (s *step) row(summary Summary) row {
 }
 
 // describeFault says when a fault ended. If the step chooses its node by role, it also says which one it hit.
-func (s *step) describeFault(summary Summary) string {
-	text := s.faults.describe(s.starts > 1)
+func (s *step) describeFault(summary Summary, unfinished bool) string {
+	text := s.faults.describe(s.starts > 1, unfinished)
 	if s.action.TargetsRole() {
 		text = join(s.faults.describeTargets(), text)
 	}
