@@ -20,7 +20,8 @@ type Ending struct {
 	Checks    []result.Check               // all of the run
 	Notes     []result.Warning             // all of the run
 	Names     *strings.Replacer            // replaces the IDs of groups
-	// Unfinished is set if the run was stopped or aborted, so that its faults have not had their time.
+	// Unfinished is set if the run was stopped or aborted. Its faults are then still active, unless it
+	// had begun to heal them.
 	Unfinished bool
 }
 
@@ -74,7 +75,7 @@ func (l *Log) Rows(e Ending) (all []result.StepRow) {
 	l.update(func() {
 		rows = l.lags.rows()
 		for _, s := range l.steps {
-			rows = append(rows, s.row(e.Steps[s.action], e.Unfinished))
+			rows = append(rows, s.row(e.Steps[s.action], e.Unfinished && !l.healing))
 		}
 	})
 	slices.SortFunc(rows, func(a, b row) int { return cmp.Compare(a.position, b.position) })

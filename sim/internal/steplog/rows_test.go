@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/steplog"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -36,4 +37,17 @@ func TestFailedInvariantMarksTheLastRowBeforeIt(t *testing.T) {
 			require.Equal(t, c.row, slices.IndexFunc(rows, func(r result.StepRow) bool { return r.FirstFailure }))
 		})
 	}
+}
+
+func TestFaultOfAnUnfinishedRunIsActiveUntilItIsHealed(t *testing.T) {
+	log := steplog.New()
+	step := &scenario.Action{Crash: &scenario.Crash{Node: "d1"}}
+	log.Started(step, 0)
+	crash := log.FaultBegan(&step.Crash.Lasting, history.Fault{Nodes: "d1"}, false)
+	stopped := steplog.Ending{Unfinished: true, Names: strings.NewReplacer()}
+	require.Equal(t, []string{"still active"}, log.Rows(stopped)[0].Results)
+	log.Healing()
+	log.Lifted(crash)
+	log.FaultEnded(crash)
+	require.Equal(t, []string{"until the end"}, log.Rows(stopped)[0].Results)
 }
