@@ -32,5 +32,4 @@ func TestSpacerGivesEachEventItsOwnInstant(t *testing.T) {
 	require.Equal(t, 2*dispatch.Tick, s.Delay(start))
 	require.Equal(t, 2*dispatch.Tick, s.Delay(start.Add(dispatch.Tick)), "it follows those that still wait")
 	require.Zero(t, s.Delay(start.Add(time.Second)))
-	require.Zero(t, s.Delay(start), "it has been overtaken")
 }

@@ -1,6 +1,7 @@
 package queue_test
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -48,15 +49,23 @@ load: {`+row.loads+`}`) {
 // Eight searches get a shared permit from d2, and wait on d1 for its only worker. The two nodes have room
 // for 20 shards, which the first five searches take. If all eight resumed at once, most would lack a shard.
 func TestSearchesWithSharedPermitsResumeInOrder(t *testing.T) {
-	for engine, r := range inBothEngines(t, `
+	text := `
 cluster:
   {managers: 1, data: 2, latency: 1ms, workers: 1, queue: 9, placement: balanced,
    indices: {two: {shards: 2, takes: 100ms}, four: {shards: 4, replicas: 1, takes: 10ms}}}
 groups: {g: {shared_limit: 8}}
 load:
   busy: {via: m1, index: two, size: 0, every: 1s, for: 10s}
-  a: {group: g, via: d1, index: four, size: 0, searches: 8, every: 1s, from: 50ms, for: 10s}`) {
-		require.Equal(t, 5*10, r.Loads["a"].Served, "served in the %s", engine)
-		require.Zero(t, r.Loads["a"].Partial, "partial in the %s", engine)
+`
+	for i := range 8 {
+		text += fmt.Sprintf("  a%d: {group: g, via: d1, index: four, size: 0, every: 1s, from: %dms, for: 10s}\n", i, 15+5*i)
+	}
+	for engine, r := range inBothEngines(t, text) {
+		var whole []int
+		for i := range 8 {
+			load := r.Loads[fmt.Sprint("a", i)]
+			whole = append(whole, load.Served-load.Partial)
+		}
+		require.Equal(t, []int{10, 10, 10, 10, 10, 0, 0, 0}, whole, "served in full in the %s", engine)
 	}
 }
