@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/throttleby"
 	"github.com/wlmsim/wlmsim/sim/internal/bucketowner"
 )
 
@@ -25,7 +26,9 @@ func (w *world) ownerOf(b bucketowner.Bucket) ([]*member, error) {
 		by = g.Throttling.Dimension()
 	}
 	_, sharedLimit := g.Throttling.Limits()
-	b.Principal = w.player.Principals.Marked(b.Principal)
+	if throttleby.NeedsSecurityPlugin(by) { // Only users and roles are marked on their way to the nodes.
+		b.Principal = w.player.Principals.Marked(b.Principal)
+	}
 	owner, err := b.Owner(w.switches, g.ID, by, sharedLimit, state.Owners())
 	if err != nil {
 		return nil, err

@@ -4,27 +4,31 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/internal/throttleby"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/world"
 )
 
 // attributeExample says how to send searches that are charged to NAME, which is "busy" or "quiet".
 type attributeExample struct {
 	keys           string // of a load or a search step
+	contextKeys    string // those of keys that a scroll page or a point-in-time search does not inherit
 	columns, cells string // of a trace; whatever does not decide the name should be the same in all rows
 }
 
 var attributeExamples = map[string]attributeExample{
-	"username": {"user: NAME", "user", "NAME"},
-	"role":     {"user: with-NAME", "user,roles", "someone,NAME"},
+	"username": {"user: NAME", "user: NAME", "user", "NAME"},
+	"role":     {"user: with-NAME", "user: with-NAME", "user,roles", "someone,NAME"},
 }
 
 func named(text, name string) string { return strings.ReplaceAll(text, "NAME", name) }
@@ -42,6 +46,16 @@ func (e attributeExample) trace() string {
 	return "time,duration," + e.columns + "\n" +
 		strings.Repeat(named("0ms,100ms,"+e.cells+"\n", "busy"), 5) + named("10ms,100ms,"+e.cells+"\n", "quiet")
 }
+
+// contextSteps fills a bucket, and then sends two searches for it whose requests name no index.
+const contextSteps = `
+steps:
+  - {at: 0s, search: scroll, group: g, via: m1, scroll: 1m, %[1]s}
+  - {at: 0s, open_pit: point, index: busy, via: m1, keep_alive: 1m}
+  - {at: 1s, search: holder, group: g, via: m1, takes: 1s, %[1]s}
+  - {at: 1100ms, search: page, page_of: scroll, group: g, via: m1, expect: 429, %[2]s}
+  - {at: 1200ms, search: inPoint, pit: point, group: g, via: m1, expect: 429, %[2]s}
+`
 
 func TestEachAttributeWorksEverywhere(t *testing.T) {
 	for position, attribute := range throttleby.All() {
@@ -88,8 +102,22 @@ func testAttribute(t *testing.T, position int, attribute throttleby.Attribute, e
 		assert.Empty(t, r.Warnings, "see sim/internal/player")
 	})
 	t.Run("owner", func(t *testing.T) {
-		pause := "steps: [{at: 1s, pause: owner of g for busy, for: 1s}]\n"
-		assert.Empty(t, write(t, "shared_limit: 1, "+by, example.loads()+pause, "").Warnings(), "see sim/scenario/owners.go")
+		steps := "steps:\n  - {at: 0s, search: s, group: g, via: m1, " + named(example.keys, "busy") + "}\n" +
+			"  - {at: 1s, pause: owner of g for busy, for: 100ms}\n"
+		f := write(t, "shared_limit: 1, "+by, steps, "")
+		assert.Empty(t, f.Warnings(), "see sim/scenario/owners.go")
+		f.assertFaultHitsTheGrantingNode(t)
+	})
+	t.Run("scroll and point in time", func(t *testing.T) {
+		steps := named(fmt.Sprintf(contextSteps, example.keys, example.contextKeys), "busy")
+		for _, c := range write(t, "node_limit: 1, "+by, steps, "").run(t).Checks {
+			assert.NotEqual(t, check.Failed, c.Verdict, "see search.admit in coordinator/search.go: %s", c.Message)
+		}
+	})
+	t.Run("nested search", func(t *testing.T) {
+		// Under this profile, a terms lookup needs a permit of its own.
+		steps := "profile: submitted\nsteps: [{at: 1s, search: outer, group: g, via: m1, lookups: [quiet], "
+		assertChecked(t, write(t, "node_limit: 2, "+by, steps+named(example.keys, "busy")+"}]", "").run(t))
 	})
 	t.Run("explanation", func(t *testing.T) {
 		require.NotEmpty(t, r.Timeline.Explanations, "see sim/internal/holders")
@@ -115,6 +143,20 @@ func testAttribute(t *testing.T, position int, attribute throttleby.Attribute, e
 	})
 	t.Run("size", func(t *testing.T) { ofTrace.assertSameInSize(t, replayed, member) })
 	t.Run("import", ofLoads.assertImported)
+}
+
+// assertFaultHitsTheGrantingNode compares the target of the file's second step with the node that has granted
+// the first shared permit. Each seed gives the group another ID, and so its buckets other owners.
+func (f file) assertFaultHitsTheGrantingNode(t *testing.T) {
+	t.Helper()
+	for seed := range uint64(8) {
+		r, err := world.Run(f.File, world.Options{Seed: &seed, Keep: 10_000})
+		require.NoError(t, err)
+		events := r.History.Events()
+		grant := slices.IndexFunc(events, func(e history.Event) bool { return e.Kind == string(probe.SharedGrant) })
+		require.NotEqual(t, -1, grant, "no shared permit was granted")
+		assert.Contains(t, r.StepRows[1].Results[0], "hit "+events[grant].Node, "see sim/world/owner.go")
+	}
 }
 
 // chargedOnPage counts a run's searches by the name that sim/page/run.js finds for them under an attribute.

@@ -16,6 +16,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/sim/size"
 )
 
 // keyExample is a value of a key that changes how many searches of keyTrace are throttled.
@@ -131,6 +132,17 @@ func testKey(t *testing.T, key string, example keyExample) {
 	})
 	t.Run("fast model", func(t *testing.T) { f.assertSameInFastModel(t, with) })
 	t.Run("size", func(t *testing.T) { f.assertSameInSize(t, with, member) })
+	t.Run("size varies it", func(t *testing.T) {
+		q, err := size.Read(f.path, size.Options{Set: []string{"groups.g." + key + "=20,3,12"}, Runs: 1, Seed: 1})
+		require.NoError(t, err)
+		r, err := q.Answer(t.Context(), 1, nil)
+		require.NoError(t, err)
+		var values []string
+		for _, line := range r.Sizing.Lines[:3] {
+			values = append(values, line.Values[0])
+		}
+		assert.Equal(t, []string{"3", "12", "20"}, values, "size does not take it for a limit: see sim/size/axis.go")
+	})
 	t.Run("import", f.assertImported)
 
 	ofSteps := write(t, group, keySteps, "").run(t)
