@@ -37,10 +37,6 @@ func (sc *scenarioCluster) populate() error {
 		if err := inc.create(sc.w.switches.DimensionKey.Create(g), exists); err != nil {
 			return fmt.Errorf("group %s: %w", g.Name, err)
 		}
-		// If the outcome was unknown at first, no response has told the player of the group.
-		if created := inc.node.State().GroupNamed(g.Name); created != nil {
-			sc.w.player.SawGroup(g.Name, created)
-		}
 	}
 	for i := range sc.file.Rules {
 		r := sc.w.player.RuleOf(&sc.file.Rules[i])
@@ -60,27 +56,45 @@ func (sc *scenarioCluster) populate() error {
 // create proposes a command that creates something. On a slow or lossy network, the leader can be lost
 // midway. create then waits for the outcome, and proposes the command again unless its object exists.
 func (inc *incarnation) create(c cluster.Command, exists func(*cluster.State) bool) error {
-	p := inc.m.w.player
-	for attempt := 1; ; attempt++ {
-		_, err := inc.front.Propose(p.Context(), c)
-		if cluster.KindOf(err) != cluster.OutcomeUnknown || inc.m.w.pollUntilSettled(inc.undecided) != nil {
-			return err
+	w := inc.m.w
+	_, err := inc.front.Propose(w.player.Context(), c)
+	if cluster.KindOf(err) != cluster.OutcomeUnknown {
+		return err
+	}
+	// The state is read after any error of a retry too. A request that the network has delayed can still
+	// commit an earlier attempt, and the retry is then refused as a duplicate.
+	for attempt := 1; err != nil; attempt++ {
+		if unsettled := w.pollUntilSettled(inc.unsettledWrites); unsettled != nil {
+			return cluster.Errorf(cluster.OutcomeUnknown, "outcome unknown: the leader was lost, and no other has lasted")
+		}
+		if group, ok := c.(*cluster.CreateGroup); ok {
+			inc.correctGroupID(&group.Group)
 		}
 		if exists(inc.node.State()) {
 			return nil
 		}
-		if attempt == createAttempts {
+		if cluster.KindOf(err) != cluster.OutcomeUnknown || attempt == createAttempts {
 			return err
 		}
-		if failed, ok := c.(*cluster.CreateGroup); ok {
-			p.IDs.ForgetGroup(failed.Group.Name, failed.Group.ID) // The next attempt gets the same ID.
-		}
+		_, err = inc.front.Propose(w.player.Context(), c)
+	}
+	return nil
+}
+
+// correctGroupID tells the player whether a group exists after an attempt to create it has failed. All
+// attempts thus have the same ID, and do not count as several groups of one name.
+func (inc *incarnation) correctGroupID(proposed *cluster.Group) {
+	p := inc.m.w.player
+	p.IDs.ForgetGroup(proposed.Name, proposed.ID)
+	if created := inc.node.State().GroupNamed(proposed.Name); created != nil {
+		p.IDs.NewGroup(created.Name)
+		p.SawGroup(created.Name, created)
 	}
 }
 
-// undecided returns nil once each write that a lost leader has left behind is either discarded, or
-// applied on every node.
-func (inc *incarnation) undecided() error {
+// unsettledWrites returns an error until each entry that a lost leader has left in the log is either
+// discarded, or applied on every node.
+func (inc *incarnation) unsettledWrites() error {
 	sc := inc.m.cluster
 	// A read makes the new leader commit an entry of its own, and with it all earlier ones in its log.
 	if _, err := inc.node.Groups(sc.w.player.Context()); err != nil {
