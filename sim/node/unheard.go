@@ -8,7 +8,8 @@ import (
 )
 
 // Failure detection judges only the members that gossip knows, and a restarted process never hears of a node that
-// died before its start. This file lets a leader judge those nodes too.
+// died before its start. This file lets a leader judge those nodes too. They lose their shared buckets and permits, but
+// stay members, and get their buckets back when they appear.
 
 // election records when this node won a raft term.
 type election struct {
@@ -38,7 +39,7 @@ func (n *Node) unheardMembers() ([]gossip.Member, error) {
 	var unheard []gossip.Member
 	for _, stored := range n.replica.State().Nodes() {
 		if _, known := n.gossip.Member(stored.Name); !known && !stored.Left {
-			unheard = append(unheard, gossip.Member{Name: stored.Name, Started: stored.Started})
+			unheard = append(unheard, gossip.Member{Name: stored.Name})
 		}
 	}
 	if len(unheard) > 0 && !n.hasLedFor(n.config.FailureDetection.silenceTimeout()) {
@@ -53,19 +54,5 @@ func (n *Node) hasLedFor(d time.Duration) bool {
 	return leads && current != nil && current.term == term && time.Since(current.won) >= d
 }
 
-// markUnheardLeft takes the shared buckets and permits from the nodes that this leader has not heard of in time.
-// They stay members, and manageMember removes the mark when they appear.
-func (n *Node) markUnheardLeft() error {
-	if !n.replica.State().Shared() {
-		return nil
-	}
-	unheard, err := n.unheardMembers()
-	if err != nil {
-		return err
-	}
-	var errs []error
-	for _, m := range unheard {
-		errs = append(errs, n.markLeft(m))
-	}
-	return errors.Join(errs...)
-}
+// unheardOf reports whether a member is one that gossip does not know; see [Node.memberNamed].
+func unheardOf(m gossip.Member) bool { return m.Address == "" }

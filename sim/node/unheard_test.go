@@ -1,9 +1,13 @@
 package node_test
 
 import (
+	"fmt"
+	"slices"
+	"sync"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/cluster"
@@ -54,6 +58,31 @@ func TestUnheardNodeOwnsNoBucketsUntilItStarts(t *testing.T) {
 		l.awaitReady(l.names...)
 		l.awaitSettled()
 		require.Equal(l.t, []string{"d1", "d2"}, leader.State().Owners())
+	})
+}
+
+func TestSlowNodeGetsItsBucketsBackWithoutARestart(t *testing.T) {
+	inLab(t, "m1 d1 d2", nil, func(l *lab) {
+		l.setFirstSharedLimit()
+		ownersAre := func(want ...string) func() bool {
+			return func() bool { return slices.Equal(l.nodes["m1"].State().Owners(), want) }
+		}
+		partition, err := l.net.Partition([]string{"d2"}, []string{"m1", "d1"})
+		require.NoError(l.t, err)
+		l.await("the mark of d2", ownersAre("d1"))
+
+		l.stores["d2"].SetFault(func() error { time.Sleep(1200 * time.Millisecond); return nil })
+		var updates sync.WaitGroup
+		defer updates.Wait()
+		partition.Heal()
+		for i := range 20 {
+			updates.Go(func() {
+				_, err := l.propose("m1", newGroup(node.NewID(uint64(100+i)), fmt.Sprint("g", i), "group", 1))
+				assert.NoError(l.t, err)
+			})
+			time.Sleep(time.Second)
+		}
+		require.True(l.t, ownersAre("d1", "d2")())
 	})
 }
 

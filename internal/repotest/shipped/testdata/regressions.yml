@@ -76,6 +76,10 @@ regressions:
     cause: memberlist believed the node's old suspicions
   - file: a-dead-owner-keeps-its-buckets
     cause: the restarted leader had never heard of it
+  - file: a-far-node-never-returns
+    cause: it had one second to catch up
+  - file: a-manager-that-left-gets-a-vote
+    cause: the vote was decided before a wait
 
 # Switch values that differ from profile reviewed and are not bugs.
 variants:

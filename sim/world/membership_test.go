@@ -1,0 +1,109 @@
+package world_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+const sharedLimit = "groups: {reports: {shared_limit: 2}}\n"
+
+// These nodes never have the newest state within a second, which must not keep them out.
+func TestSlowNodeReturns(t *testing.T) {
+	const updates = "{at: 10s, put_group: other, node_limit: 3, via: m1, every: 1s, times: 45}"
+	for _, c := range []struct{ name, cluster, steps string }{
+		{"far, after a restart", "managers: 1, data: 2, latency: 520ms", `
+  - {at: 1s, crash: d2, for: 15s}
+  - {at: 50s, search: late, via: d2, expect: 200}`},
+		{"slow disk, after a restart", "managers: 1, data: 2", `
+  - {at: 1s, crash: m1, for: 2s}
+  - {at: 1s, crash: d2, for: 15s}
+  - {at: 2s, delay: disk, node: d2, by: 1200ms, for: 1m}
+  - ` + updates + `
+  - {at: 50s, search: late, via: d2, expect: 200}`},
+		{"manager with a slow disk", "managers: 2, data: 1", `
+  - {at: 1s, leave: m2, for: 15s}
+  - {at: 2s, delay: disk, node: m2, by: 1200ms, for: 1m}
+  - ` + updates + `
+  - {at: 50s, search: late, via: m2, expect: 200}`},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			holds(t, run(t, "cluster: {"+c.cluster+"}\n"+sharedLimit+"steps:"+c.steps))
+		})
+	}
+}
+
+func TestLaggingMemberBlocksNoOther(t *testing.T) {
+	holds(t, run(t, `
+cluster: {managers: 1, data: 3}
+`+sharedLimit+`steps:
+  - {at: 1s, crash: d1, for: 15s}
+  - {at: 1s, crash: d2, for: 15s}
+  - {at: 1s, crash: d3, for: 20s}
+  - {at: 2s, delay: applier.received, node: d1, by: 30s, for: 20s}
+  - {at: 2s, delay: applier.received, node: d2, by: 30s, for: 20s}
+  - {at: 22s, get_groups: a, via: d3, expect: 200}`))
+}
+
+func TestSecondManagerGetsNoVoteThatCostsTheLease(t *testing.T) {
+	for _, latency := range []string{"300ms", "520ms"} {
+		t.Run(latency, func(t *testing.T) {
+			holds(t, run(t, `
+cluster: {managers: 2, data: 1}
+steps:
+  - {at: 1s, leave: m2, for: 5s}
+  - {at: 5s, link: [m2, rest], latency: `+latency+`, for: 40s}
+  - {at: 30s, put_group: g, node_limit: 2, via: m1, expect: 200}
+  - {at: 40s, search: far, via: m2, expect: 503}
+  - {at: 55s, search: near, via: m2, expect: 200}`))
+		})
+	}
+}
+
+func TestManagerThatLeavesDuringItsCatchUpGetsNoVote(t *testing.T) {
+	for caughtUp := 4160; caughtUp <= 4300; caughtUp += 20 {
+		holds(t, run(t, fmt.Sprintf(`
+cluster: {managers: 2, data: 1, latency: 30ms}
+steps:
+  - {at: 1s, leave: m2, for: 2s}
+  - {at: 3010ms, delay: applier.notified, node: m2, id: lag}
+  - {at: 4200ms, leave: m2}
+  - {at: %dms, end: lag}
+  - {at: 6s, put_group: g, via: m1, expect: 200}`, caughtUp)))
+	}
+}
+
+func TestVerdictOnAnUnheardNodeGetsANote(t *testing.T) {
+	for _, c := range []struct {
+		name, steps string
+		noted       bool
+	}{
+		{"running", "{at: 3s, link: [m1, rest], loss: 1, for: 10s}", true},
+		{"restarted since the state recorded it", "{at: 3s, link: [m1, rest], loss: 1, for: 10s}, {at: 3s, crash: d1, for: 1s}", true},
+		{"dead", "{at: 3s, crash: d1, for: 15s}", false},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			r := run(t, "cluster: {managers: 1, data: 1}\n"+sharedLimit+"steps: [{at: 2s, crash: m1, for: 2s}, "+c.steps+"]")
+			holds(t, r)
+			if c.noted {
+				require.Contains(t, fmt.Sprint(r.Notes), "a running node was taken for dead")
+			} else {
+				require.NotContains(t, fmt.Sprint(r.Notes), "taken for dead")
+			}
+		})
+	}
+}
+
+func TestRestartedDataNodeIsUnavailableUntilItKnowsItsIndices(t *testing.T) {
+	holds(t, run(t, `
+cluster: {managers: 1, data: 1}
+steps:
+  - {at: 2s, crash: d1, for: 2s}
+  - {at: 3s, delay: applier.received, node: d1, by: 1s, for: 2s}
+  - {at: 4500ms, search: early, via: m1, expect: 503}
+  - {at: 10s, search: late, via: m1, expect: 200}
+  - {at: 11s, delay: applier.received, node: m1, for: 5s}
+  - {at: 12s, delete_index: logs}
+  - {at: 13s, search: deleted, via: m1, index: logs, expect: [404, error.type == "search_phase_execution_exception"]}`))
+}
