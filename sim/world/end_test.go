@@ -111,10 +111,14 @@ func (l hangingLimiter) Acquire(ctx context.Context, _ wlm.Bucket, _ int) (func(
 
 func TestHangingNodeFailsBesideWaitingClients(t *testing.T) {
 	const retrying = "l: {group: g, via: d1, burst: 1, retry: {attempts: 100, wait: 1s, factor: 2}}"
+	const endless = "l: {group: g, via: d1, burst: 1, retry: {attempts: 2000, wait: 1s}}"
 	for _, c := range []struct{ name, text string }{
 		{"step", "steps: [{at: 1s, search: stuck, group: g}]\nload: {" + retrying + "}"},
 		{"load", "load: {stuck: {group: g, via: m1, burst: 1}, " + retrying + "}"},
 		{"awaited step", "steps: [{at: 1s, search: stuck, group: g}, {after: stuck, search: next}]"},
+		{"step, endless retries", "steps: [{at: 1s, search: stuck, group: g}]\nload: {" + endless + "}"},
+		{"load, endless retries", "load: {stuck: {group: g, via: m1, burst: 1}, " + endless + "}"},
+		{"awaited step, endless retries", "steps: [{at: 1s, search: stuck, group: g}, {after: stuck, search: next}]\nload: {" + endless + "}"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := run(t, twoPermits+c.text, func(o *world.Options) {
@@ -124,6 +128,51 @@ func TestHangingNodeFailsBesideWaitingClients(t *testing.T) {
 			require.Equal(t, check.Failed, settles.Verdict)
 			require.Regexp(t, "requests without a response .*: search stuck.*\nwaiting .*end_test.go:\\d+$", settles.Message)
 			require.Less(t, r.SimulatedSeconds, 600.0)
+		})
+	}
+}
+
+func TestAbandonedSearchThatHangsFailsDuringRetries(t *testing.T) {
+	r := run(t, `
+cluster: {managers: 1, data: 1, delays: {coordinator.merge: 700h}}
+groups: {g: {node_limit: 1}}
+load:
+  left: {group: g, via: d1, burst: 1, cancel_after: 1s}
+  l: {group: g, via: d1, from: 2s, burst: 2, retry: {attempts: 2000, wait: 1s}}`)
+	require.Regexp(t, "without a response for [^:]*: search left-0, sent to d1 at [^;]*\n", settlesOf(r).Message)
+	require.Less(t, r.SimulatedSeconds, 600.0)
+}
+
+func TestLongRequestIsNoHangWhileOthersRetry(t *testing.T) {
+	for _, c := range []struct{ name, cluster, long string }{
+		{"one long search", "", "takes: 10m"},
+		{"many shards", ", workers: 1, queue: 5, indices: {logs: {shards: 400}}", "takes: 1s"},
+		{"many items", ", latency: 200ms", "searches: 600, max_concurrent: 1, takes: 0s"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			r := run(t, "cluster: {managers: 1, data: 1"+c.cluster+"}\ngroups: {g: {node_limit: 1}}\n"+
+				"steps: [{at: 1s, search: long, group: g, via: m1, "+c.long+", expect: [200, took > 4m]}]\n"+
+				"load: {l: {group: g, via: m1, from: 2s, burst: 1, takes: 0s, retry: {attempts: 2000, wait: 10s}}}")
+			holds(t, r)
+		})
+	}
+}
+
+func TestClusterSettlesAfterADelayThatNoClientAwaits(t *testing.T) {
+	for _, c := range []struct {
+		name, delay string
+		want        check.Verdict
+		seconds     float64
+	}{
+		{"lag", "applier.published, by: 3m", check.Passed, 182},
+		{"disk", "disk, by: 3m", check.Passed, 182},
+		{"beyond the limit on a run's length", "applier.published, by: 800h", check.Inconclusive, 167},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			r := run(t, twoPermits+"steps: [{at: 2s, node: d1, for: 1s, delay: "+c.delay+"}, {at: 2100ms, put_group: h, expect: 200}]")
+			require.Equal(t, c.want, r.Verdict, judged(r))
+			require.Equal(t, check.Passed, settlesOf(r).Verdict)
+			require.InDelta(t, c.seconds, r.SimulatedSeconds, 2)
 		})
 	}
 }
@@ -147,15 +196,26 @@ func TestStepFollowsARequestBehindAnEndlessFault(t *testing.T) {
   - {after: b, search: c, expect: [200, took < 1s]}`)
 		holds(t, r)
 		require.Equal(t, []string{"until 2m2.2s; lifted for waiting requests"}, r.StepRows[0].Results)
+		var noted []int
+		for _, note := range r.Notes {
+			if strings.Contains(note.Message, afterLifting) {
+				noted = append(noted, note.Line)
+			}
+		}
+		require.Equal(t, []int{6, 8}, noted)
 	}
 }
 
+const afterLifting = "started only after the faults without an end were lifted"
+
 func TestFaultStaysIfTheAwaitedRequestEndsByItself(t *testing.T) {
-	holds(t, run(t, twoPermits+`steps:
+	r := run(t, twoPermits+`steps:
   - {at: 1s, delay: coordinator.merge, node: m1, by: 90s, id: slow}
   - {at: 2s, search: a}
   - {after: a, search: b, expect: [200, took > 90s]}
-  - {after: b, end: slow}`))
+  - {after: b, end: slow}`)
+	holds(t, r)
+	require.NotContains(t, fmt.Sprint(r.Notes), afterLifting)
 }
 
 func TestStepThatWouldEndALiftedFaultIsInconclusive(t *testing.T) {

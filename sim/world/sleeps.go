@@ -68,6 +68,21 @@ func (w *world) delayedBeyondTheRun() (goroutines int, node string) {
 	return goroutines, node
 }
 
+// endDelays wakes every goroutine that is in an injected delay.
+func (w *world) endDelays() {
+	for _, inc := range running(w.everyMember()) {
+		inc.sleeps.end()
+	}
+}
+
+// afterDelays returns t, or [world.DelayedUntil] if that is later.
+func (w *world) afterDelays(t time.Time) time.Time {
+	if until := w.DelayedUntil(); until.After(t) {
+		return until
+	}
+	return t
+}
+
 var _ player.Delayer = (*world)(nil)
 
 // DelayedUntil implements [player.Delayer].

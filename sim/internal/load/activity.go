@@ -8,15 +8,20 @@ import (
 )
 
 // Activity says what clients are doing. It tells one that waits to retry from one that waits for a node.
+// Its times count from time 0 of the file.
 type Activity struct {
-	InFlight    int           // attempts without a response
-	LastAttempt time.Duration // time of the file at which the latest attempt began
-	BackingOff  int           // clients that wait to retry
-	NextRetry   time.Duration // time of the file at which the first of those waits ends, if there is one
+	InFlight      int           // attempts that their node has not finished, even if the client has given up
+	OldestAttempt time.Duration // when the first of those began, if there is one
+	LastAttempt   time.Duration // when the latest attempt began
+	BackingOff    int           // clients that wait to retry
+	NextRetry     time.Duration // when the first of those waits ends, if there is one
 }
 
 // Add includes the activity of other clients.
 func (a *Activity) Add(other Activity) {
+	if a.InFlight == 0 || (other.InFlight > 0 && other.OldestAttempt < a.OldestAttempt) {
+		a.OldestAttempt = other.OldestAttempt
+	}
 	if a.BackingOff == 0 || (other.BackingOff > 0 && other.NextRetry < a.NextRetry) {
 		a.NextRetry = other.NextRetry
 	}
@@ -28,7 +33,7 @@ func (a *Activity) Add(other Activity) {
 // activityTracker keeps the [Activity] of one load. It is safe for concurrent use.
 type activityTracker struct {
 	mu          sync.Mutex
-	inFlight    int
+	inFlight    map[time.Duration]int // counts by the time at which they began
 	lastAttempt time.Duration
 	backoffs    minheap.Heap[struct{}] // by the time at which each ends
 }
@@ -38,38 +43,46 @@ func (r *Runner) Activity() Activity {
 	t := &r.activity
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	a := Activity{InFlight: t.inFlight, LastAttempt: t.lastAttempt, BackingOff: len(t.backoffs)}
+	a := Activity{LastAttempt: t.lastAttempt, BackingOff: len(t.backoffs)}
 	if a.BackingOff > 0 {
 		a.NextRetry = t.backoffs[0].At
+	}
+	for began, count := range t.inFlight {
+		a.Add(Activity{InFlight: count, OldestAttempt: began})
 	}
 	return a
 }
 
-func (t *activityTracker) beginRequest(now time.Duration) {
+func (t *activityTracker) beginAttempt(now time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.inFlight++
+	if t.inFlight == nil {
+		t.inFlight = map[time.Duration]int{}
+	}
+	t.inFlight[now]++
 	t.lastAttempt = now
+}
+
+func (t *activityTracker) endAttempt(began time.Duration) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.inFlight[began]--
+	if t.inFlight[began] == 0 {
+		delete(t.inFlight, began)
+	}
 }
 
 func (t *activityTracker) beginBackoff(until time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.inFlight--
 	t.backoffs.Push(until, 0, struct{}{})
 }
 
-// endBackoff removes the earliest backoff, since they end in that order.
+// endBackoff removes the earliest backoff, since they end in that order. It counts as an attempt already, so
+// that the client never seems to have been idle throughout its backoff.
 func (t *activityTracker) endBackoff(now time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.backoffs.Pop()
-	t.inFlight++
 	t.lastAttempt = now
-}
-
-func (t *activityTracker) endRequest() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.inFlight--
 }

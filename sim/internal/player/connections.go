@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/wlmsim/wlmsim/sim/internal/load"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -82,10 +83,14 @@ func (c *connection) receive(serve func() scenario.Answer) (answer scenario.Answ
 	return none, true
 }
 
-func (s *connections) count() int {
+// activity describes the requests in flight, with times that count from zero.
+func (s *connections) activity(zero time.Time) (all load.Activity) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return len(s.of)
+	for _, c := range s.of {
+		all.Add(load.Activity{InFlight: 1, OldestAttempt: c.sent.Sub(zero)})
+	}
+	return all
 }
 
 // ofStep returns the in-flight requests of the step with the given id, sorted by name.

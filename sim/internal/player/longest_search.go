@@ -1,0 +1,74 @@
+package player
+
+import (
+	"time"
+
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// LongestSearch returns a generous upper estimate of the duration of any one search in this run,
+// including the searches that a Go test has added.
+func (p *Player) LongestSearch() time.Duration { return LongestSearch(p.extended.Load()) }
+
+// LongestSearch returns a generous upper estimate of the duration of any one search in a scenario.
+// Callers derive timeouts from it. Random service times have no maximum, so the estimate uses a large
+// multiple of each distribution's parameter.
+func LongestSearch(f *scenario.File) time.Duration {
+	longest := time.Duration(0)
+	look := func(s *scenario.ServiceTime) {
+		if s == nil {
+			return
+		}
+		t := s.Cluster()
+		longest = max(longest, 20*t.Mean, 10*t.P99, 1000*t.Min)
+	}
+	for _, x := range f.Cluster.Indices {
+		look(x.Takes)
+	}
+	for _, r := range f.Remotes {
+		for _, x := range r.Cluster.Indices {
+			look(x.Takes)
+		}
+	}
+	for i := range f.Load {
+		look(f.Load[i].Takes)
+		for _, row := range f.Trace(f.Load[i].Name) {
+			longest = max(longest, row.ServiceTime, row.Duration)
+		}
+	}
+	for _, step := range f.Steps {
+		if s := step.Search; s != nil {
+			look(s.Takes)
+		}
+	}
+	lookAtSearches := func(actions []scenario.Action) {
+		for i := range actions {
+			if s := actions[i].Search; s != nil {
+				look(s.Takes)
+			}
+		}
+	}
+	if f.Explore != nil {
+		lookAtSearches(f.Explore.Before)
+		for _, actor := range f.Explore.Actors {
+			lookAtSearches(actor.Actions)
+		}
+	}
+	return longest + shardDelays(f)
+}
+
+// shardDelays returns how much longer a shard search takes if all delays of shards are in force at once.
+func shardDelays(f *scenario.File) (sum time.Duration) {
+	for _, step := range f.Steps {
+		d := step.Delay
+		if d == nil || d.Step != scenario.ShardSearches {
+			continue
+		}
+		overlapping := max(step.Times, 1)
+		if d.For > 0 && step.Every > 0 {
+			overlapping = min(overlapping, int(d.For/step.Every)+1)
+		}
+		sum += time.Duration(overlapping) * time.Duration(d.By.Max)
+	}
+	return sum
+}
