@@ -39,6 +39,9 @@ type removal struct {
 	outcome chan error // outcome has a capacity of 1.
 }
 
+// maxQueuedRemovals is how many members can leave at once without waiting for manageMembers beyond their deadline.
+const maxQueuedRemovals = 16
+
 // removeMember handles [methodLeave]: it removes a leaving member from the cluster state and from raft.
 // It returns false, and the member asks again, for as long as gossip on this node shows it as active. If it
 // were removed before that, manageMembers would add it again.
@@ -51,7 +54,7 @@ func (n *Node) removeMember(ctx context.Context, name string) (removed bool, err
 	}
 	err = n.removeFromState(ctx, name)
 	if err == nil {
-		err = n.removeFromRaft(name)
+		err = n.removeFromRaft(ctx, name)
 	}
 	if errors.Is(err, errMemberChanged) {
 		return false, nil
@@ -73,12 +76,20 @@ func (n *Node) removeFromState(ctx context.Context, name string) error {
 	return err
 }
 
-// removeFromRaft goes on even if the member has stopped waiting, so that no voter outlives its entry in the state.
-func (n *Node) removeFromRaft(name string) error {
+// removeFromRaft hands a removal to manageMembers, and waits for its outcome. The end of ctx ends only that wait,
+// because the member is gone from the cluster state already.
+func (n *Node) removeFromRaft(ctx context.Context, name string) error {
 	request := removal{name: name, outcome: make(chan error, 1)}
 	select {
 	case n.removals <- request:
-		return <-request.outcome
+	case <-n.ctx.Done():
+		return errClosed
+	}
+	select {
+	case err := <-request.outcome:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
 	case <-n.ctx.Done():
 		return errClosed
 	}

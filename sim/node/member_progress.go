@@ -3,7 +3,6 @@ package node
 import (
 	"cmp"
 	"context"
-	"slices"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster/replica"
@@ -12,8 +11,8 @@ import (
 // catchUpEvidence is what a member's responses have shown. It consists of times, so that it grows stale by itself
 // while no decision is made. The zero value shows nothing.
 type catchUpEvidence struct {
-	// stateOf is when the leader had the state that the member has applied.
-	stateOf time.Time
+	// stateReadAt is when the leader read the state that the member has applied.
+	stateReadAt time.Time
 	// lastAsked is when the leader sent the last request to which the member has responded.
 	lastAsked time.Time
 }
@@ -22,13 +21,16 @@ type catchUpEvidence struct {
 // may wait for a voter, and raft gives up on a request after this time.
 const maxVoterLag = 10 * time.Second
 
+// leaseCheckInterval is the shortest time between two checks of raft's lease, by which a response may thus be late.
+const leaseCheckInterval = 10 * time.Millisecond
+
 // progressOf judges the evidence about a member at this moment.
 func (n *Node) progressOf(name string, evidence catchUpEvidence, servers []replica.Server) progress {
-	if evidence.stateOf.IsZero() {
+	if evidence.stateReadAt.IsZero() {
 		return notCaughtUp
 	}
 	roundTrip := n.maxVoterRoundTrip(name, servers)
-	if time.Since(evidence.lastAsked) > roundTrip || time.Since(evidence.stateOf) > roundTrip+maxVoterLag {
+	if time.Since(evidence.lastAsked) > roundTrip || time.Since(evidence.stateReadAt) > roundTrip+maxVoterLag {
 		return caughtUp
 	}
 	return fitToVote
@@ -40,18 +42,32 @@ func (n *Node) maxVoterRoundTrip(name string, servers []replica.Server) time.Dur
 	if n.config.FailureDetection == DetectOpenSearch {
 		return time.Second + 2*peers{n}.roundTrip(name)
 	}
-	isOtherVoter := func(s replica.Server) bool { return s.Voter && s.Name != n.config.Name }
-	if slices.ContainsFunc(servers, isOtherVoter) {
-		return time.Second
+	if n.wouldNeedNewVoter(servers) {
+		lease := cmp.Or(n.config.Timings.Heartbeat, time.Second) / 2
+		return lease + leaseCheckInterval
 	}
-	// No quorum could do without the second voter, so it must respond within raft's lease.
-	return cmp.Or(n.config.Timings.Heartbeat, time.Second) / 2
+	return time.Second
+}
+
+// wouldNeedNewVoter reports whether the live voters would have no quorum without a voter that is added now.
+func (n *Node) wouldNeedNewVoter(servers []replica.Server) bool {
+	voters, alive := 1, 0
+	for _, s := range servers {
+		if !s.Voter {
+			continue
+		}
+		voters++
+		if n.gossip.Alive(s.Name) {
+			alive++
+		}
+	}
+	return alive <= voters/2
 }
 
 // awaitCatchUp waits until a member has applied the state that the leader has now, however long that takes. Later
 // states do not count, or a slow member would never catch up while updates keep coming.
 func (n *Node) awaitCatchUp(ctx context.Context, name string, servers []replica.Server) (catchUpEvidence, error) {
-	evidence := catchUpEvidence{stateOf: time.Now()}
+	evidence := catchUpEvidence{stateReadAt: time.Now()}
 	version := n.replica.State().Version()
 	for {
 		evidence.lastAsked = time.Now()
@@ -69,6 +85,8 @@ func (n *Node) awaitCatchUp(ctx context.Context, name string, servers []replica.
 		asked := time.Now()
 		if n.askAppliedWithin(ctx, bound, name, version) == nil {
 			evidence.lastAsked = asked
+		} else {
+			n.log.Debug("a member has caught up, but responds too slowly for a vote", "member", name, "bound", bound)
 		}
 	}
 	return evidence, nil

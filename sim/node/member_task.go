@@ -35,6 +35,20 @@ func (mm *memberManager) startTask(m gossip.Member, work func(context.Context) (
 	})
 }
 
+// startWrite starts a task that calls write in its turn. A write that has begun cannot be withdrawn, so cancelling
+// the task does not interrupt it, and it must be conditional.
+func (mm *memberManager) startWrite(m gossip.Member, write func() error) {
+	mm.startTask(m, func(ctx context.Context) (catchUpEvidence, error) {
+		select {
+		case mm.writing <- struct{}{}:
+			defer func() { <-mm.writing }()
+			return catchUpEvidence{}, write()
+		case <-ctx.Done():
+			return catchUpEvidence{}, ctx.Err()
+		}
+	})
+}
+
 // collectTask returns the result of a member's task, and forgets the task. It reports busy instead while the task runs.
 func (mm *memberManager) collectTask(name string) (evidence catchUpEvidence, busy bool) {
 	mm.cancelIfOutdated(name)

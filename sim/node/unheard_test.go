@@ -101,3 +101,20 @@ func TestUnheardNodeIsMarkedBeforeTheFirstSharedLimit(t *testing.T) {
 		require.Equal(l.t, []string{"d1"}, l.nodes["m1"].State().Owners())
 	})
 }
+
+func TestWriteDoesNotQueueBehindTheRestartsOfAllMembers(t *testing.T) {
+	inLab(t, "m1 d1 d2 d3 d4 d5 d6 d7 d8", nil, func(l *lab) {
+		l.setFirstSharedLimit()
+		before := l.nodes["m1"].State().Version()
+		written := make(chan struct{})
+		l.stores["m1"].SetFault(func() error { <-written; return nil })
+		for _, name := range l.names[1:] {
+			l.crash(name)
+			l.start(name)
+		}
+		time.Sleep(3 * time.Second)
+		time.AfterFunc(time.Second, func() { close(written) })
+		result := l.mustPropose("m1", newGroup(node.NewID(2), "g", "group", 1))
+		require.Equal(l.t, before+2, result.Version, "only one member's change precedes it")
+	})
+}

@@ -61,6 +61,16 @@ steps:
 	}
 }
 
+func TestFarManagerGetsNoVoteWhileAnotherIsDead(t *testing.T) {
+	holds(t, run(t, `
+cluster: {managers: 4, data: 1}
+steps:
+  - {at: 1s, leave: m4, for: 14s}
+  - {at: 2s, crash: m3, for: 60s}
+  - {at: 14s, link: [m4, rest], latency: 350ms, for: 40s}
+  - {at: 30s, put_group: g, node_limit: 2, via: m1, every: 5s, times: 4, expect: 200}`))
+}
+
 func TestManagerThatLeavesDuringItsCatchUpGetsNoVote(t *testing.T) {
 	for caughtUp := 4160; caughtUp <= 4300; caughtUp += 20 {
 		holds(t, run(t, fmt.Sprintf(`
