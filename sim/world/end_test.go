@@ -139,7 +139,7 @@ groups: {g: {node_limit: 1}}
 load:
   left: {group: g, via: d1, burst: 1, cancel_after: 1s}
   l: {group: g, via: d1, from: 2s, burst: 2, retry: {attempts: 2000, wait: 1s}}`)
-	require.Regexp(t, "without a response for [^:]*: search left-0, sent to d1 at [^;]*\n", settlesOf(r).Message)
+	require.Regexp(t, "without a response [^:]*: search left-0, sent to d1 at [^;]*\n", settlesOf(r).Message)
 	require.Less(t, r.SimulatedSeconds, 600.0)
 }
 
@@ -148,6 +148,7 @@ func TestLongRequestIsNoHangWhileOthersRetry(t *testing.T) {
 		{"one long search", "", "takes: 10m"},
 		{"many shards", ", workers: 1, queue: 5, indices: {logs: {shards: 400}}", "takes: 1s"},
 		{"many items", ", latency: 200ms", "searches: 600, max_concurrent: 1, takes: 0s"},
+		{"delayed items", ", delays: {datanode.answer: 2s}", "searches: 130, max_concurrent: 1"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := run(t, "cluster: {managers: 1, data: 1"+c.cluster+"}\ngroups: {g: {node_limit: 1}}\n"+

@@ -8,48 +8,75 @@ import (
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/player"
+	"github.com/wlmsim/wlmsim/sim/internal/runlimit"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // drainBound returns how long a request may take after the last fault. It is the sum of three times: [SettleBound];
 // the time that a node needs for a full search queue and the shard searches of the largest request, if each takes as
-// long as the scenario's slowest; and the time for that request's messages, if its shards are searched one by one.
+// long as the scenario's slowest; and that request's overhead, if its shards are searched one by one.
 func drainBound(p *player.Player) time.Duration {
-	const messagesPerShard = 4 // A query and a fetch each have a request and a response.
 	f := p.File()
 	shardSearches := mostShardSearches(f)
 	queueRounds := 2 + (f.Cluster.Queue+shardSearches)/f.Cluster.Workers
 	for _, r := range f.Remotes {
 		queueRounds = max(queueRounds, 2+(r.Cluster.Queue+shardSearches)/r.Cluster.Workers)
 	}
-	searching := time.Duration(queueRounds) * p.LongestSearch()
-	traveling := time.Duration(messagesPerShard*shardSearches) * slowestLatency(f)
-	return SettleBound(f) + searching + traveling
+	// These products can overflow a Duration.
+	searching := float64(queueRounds) * float64(p.LongestSearch())
+	overhead := float64(shardSearches) * float64(overheadPerShard(f))
+	return SettleBound(f) + time.Duration(min(searching+overhead, float64(runlimit.Length)))
 }
 
-// mostShardSearches returns the number of shard searches if the file's largest multi-search covers every shard.
-func mostShardSearches(f *scenario.File) int {
-	shards, items := 0, 1
-	for _, x := range f.Cluster.Indices {
-		shards += x.Shards
-	}
-	for _, r := range f.Remotes {
-		for _, x := range r.Cluster.Indices {
-			shards += x.Shards
+// overheadPerShard returns how long the search of one shard can spend on the network and in cluster.delays. A delay
+// that exceeds [SettleBound] by itself stands for a hang, and is left out.
+func overheadPerShard(f *scenario.File) time.Duration {
+	const phases = 2 // A query and a fetch each have a request and a response.
+	perPhase := 2 * slowestLatency(f)
+	add := func(c *scenario.Cluster) {
+		for _, delay := range c.Delays {
+			if longest := time.Duration(delay.Max); longest < SettleBound(f) {
+				perPhase += longest
+			}
 		}
 	}
+	add(&f.Cluster)
+	for i := range f.Remotes {
+		add(&f.Remotes[i].Cluster)
+	}
+	return phases * perPhase
+}
+
+// mostShardSearches returns how many shards the file's largest request searches, over all items of a multi-search.
+func mostShardSearches(f *scenario.File) int {
+	created := 0 // Any request may cover the indices that steps create.
+	for _, step := range f.Steps {
+		if step.CreateIndex != nil {
+			created += step.CreateIndex.Index.Shards
+		}
+	}
+	most := 0
+	consider := func(index string, items int) { most = max(most, (shardsOf(f, index)+created)*max(1, items)) }
 	for i := range f.Load {
-		items = max(items, f.Load[i].Searches)
+		consider(f.Load[i].Index, f.Load[i].Searches)
 	}
 	for _, step := range f.Steps {
-		switch {
-		case step.CreateIndex != nil:
-			shards += step.CreateIndex.Index.Shards
-		case step.Search != nil:
-			items = max(items, step.Search.Searches)
+		if s := step.Search; s != nil {
+			consider(s.Index, s.Searches)
 		}
 	}
-	return shards * items
+	return most
+}
+
+// shardsOf returns how many of the file's shards an index expression can match.
+func shardsOf(f *scenario.File, expression string) int {
+	shards := f.Cluster.Shards(expression)
+	if strings.Contains(expression, ":") {
+		for _, r := range f.Remotes {
+			shards += r.Cluster.Shards("*")
+		}
+	}
+	return shards
 }
 
 // overdueRequests returns the requests that have had no response for bound, oldest first. Other clients may still
@@ -68,7 +95,7 @@ func (w *world) overdueRequests(bound time.Duration) []history.Event {
 // noteHang records that some requests have no response after bound, and returns the error for settles.
 func (w *world) noteHang(pending []history.Event, bound time.Duration) error {
 	w.hangsSince = w.firstSent(pending)
-	err := fmt.Errorf("requests without a response for %v: %s", bound, w.listRequests(pending))
+	err := fmt.Errorf("requests without a response within the bound of %v: %s", bound, w.listRequests(pending))
 	if w.watch == nil {
 		return err
 	}

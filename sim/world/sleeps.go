@@ -16,7 +16,7 @@ type sleeps struct {
 
 	mu         sync.Mutex
 	lastWakeUp time.Time // lastWakeUp is when the last call of sleepAwaited is due to return.
-	endless    int       // endless counts the calls of sleepAwaited that were too long for any run.
+	endless    int       // endless counts the calls of sleepAwaited that are too long for any run.
 }
 
 func newSleeps() *sleeps {
@@ -37,11 +37,18 @@ func (s *sleeps) sleepAwaited(d time.Duration) {
 	s.mu.Lock()
 	if d >= runlimit.Length {
 		s.endless++
+		defer s.endEndless()
 	} else if wakeUp := time.Now().Add(d); wakeUp.After(s.lastWakeUp) {
 		s.lastWakeUp = wakeUp
 	}
 	s.mu.Unlock()
 	s.sleep(d)
+}
+
+func (s *sleeps) endEndless() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.endless--
 }
 
 func (s *sleeps) awaitedUntil() time.Time {
