@@ -1,6 +1,8 @@
 package load_test
 
 import (
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -65,12 +67,31 @@ func TestAPlanHasTheServiceTimeOfItsLoad(t *testing.T) {
 	}
 }
 
-func TestTheUsersOfAPlanTakeTurns(t *testing.T) {
-	var users []string
-	for _, s := range all(plan(t, "users: 3, burst: 5", 1)) {
+func usersOf(p *load.Plan) (users []string) {
+	for _, s := range all(p) {
 		users = append(users, s.User)
 	}
-	require.Equal(t, []string{"user-1", "user-2", "user-3", "user-1", "user-2"}, users)
+	return users
+}
+
+func TestTheUsersOfAPlanTakeTurns(t *testing.T) {
+	for _, spec := range []string{"every: 1s, for: 5s", "burst: 5, via: d1", "burst: 5, via: data"} {
+		got := usersOf(plan(t, "users: 3, "+spec, 1))
+		require.Equal(t, []string{"user-1", "user-2", "user-3", "user-1", "user-2"}, got, spec)
+	}
+}
+
+func TestMixedBurstReachesARoundRobinInAnyOrder(t *testing.T) {
+	const bursts = 600
+	orders := map[string]int{}
+	for burst := range slices.Chunk(usersOf(plan(t, "users: 3, burst: 3, every: 1s, for: 600s", 1)), 3) {
+		require.ElementsMatch(t, []string{"user-1", "user-2", "user-3"}, burst)
+		orders[strings.Join(burst, " ")]++
+	}
+	require.Len(t, orders, 6)
+	for order, count := range orders {
+		require.InDelta(t, bursts/6, count, 35, order) // four standard deviations
+	}
 }
 
 func TestClientsOfAClosedLoadHaveDifferentSearches(t *testing.T) {

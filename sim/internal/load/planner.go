@@ -1,0 +1,65 @@
+package load
+
+import (
+	"time"
+
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// Planner makes plans for the loads of a file that run together. Each load is one sender with its own
+// turns and its own avoided nodes, except that all loads with [scenario.ViaBalancer] share theirs. It is
+// safe for concurrent use.
+type Planner struct {
+	file      *scenario.File
+	rotations []*rotation // in the order of the loads
+}
+
+// NewPlanner returns the planner for a file with defaults filled in.
+func NewPlanner(f *scenario.File) *Planner {
+	p := &Planner{file: f}
+	var shared *rotation
+	for i := range f.Load {
+		spec := &f.Load[i]
+		switch {
+		case spec.Via.Word != scenario.ViaBalancer:
+			p.rotations = append(p.rotations, newRotation(spec))
+		case shared == nil:
+			shared = newRotation(spec)
+			p.rotations = append(p.rotations, shared)
+		default:
+			shared.byNumber = false
+			p.rotations = append(p.rotations, shared)
+		}
+	}
+	return p
+}
+
+// Plan returns a plan for the load with an index. A load that is repeated has a plan for each round, and
+// remembers its turns and avoided nodes from one to the next. start is when the round begins, counted
+// from the beginning of the first.
+func (p *Planner) Plan(index int, seed uint64, start time.Duration) *Plan {
+	plan := NewPlan(p.file, &p.file.Load[index], seed)
+	plan.rotation = p.rotations[index]
+	plan.start = start
+	return plan
+}
+
+// NewPlans returns the plans of all loads of a file, for one round. They send nothing to the node named
+// down, unless that is ""; see [Plan.Avoid].
+func NewPlans(f *scenario.File, seed uint64, down string) []*Plan {
+	planner := NewPlanner(f)
+	plans := make([]*Plan, len(f.Load))
+	for i := range plans {
+		plans[i] = planner.Plan(i, seed, 0)
+		plans[i].Avoid(down)
+	}
+	return plans
+}
+
+// Predictable reports whether [Plan.Node] gives the node of every attempt, whatever happens to other
+// searches. It is no method, because package world exports Plan.
+func Predictable(p *Plan) bool {
+	p.rotation.mu.Lock()
+	defer p.rotation.mu.Unlock()
+	return p.spec.Retry == nil && (p.rotation.byNumber || !p.via.takesTurns())
+}

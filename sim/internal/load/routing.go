@@ -1,0 +1,69 @@
+package load
+
+import (
+	"slices"
+	"time"
+)
+
+// route returns the node for the attempt that a request begins now.
+func (r *Request) route(now time.Duration) string {
+	p := r.plan
+	available := p.rotation.available(p.start + now)
+	if p.via.pinned {
+		return r.routePinned(available)
+	}
+	usable := r.usable(available)
+	if !p.via.random {
+		turn := p.rotation.takeTurn(r.Number, r.Attempts > 1, p.via.nodes, usable)
+		return p.standIn(p.via.nodes[turn])
+	}
+	drawn := p.via.first(r.Number)
+	if r.Attempts > 1 || !usable.has(p.via.nodes[drawn]) {
+		drawn = p.via.redraw(r.Number, r.Attempts, usable)
+	}
+	return p.standIn(p.via.nodes[drawn])
+}
+
+// usable returns the nodes that the next attempt may go to, of which there is at least one. A request
+// tries each available node before it returns to one, and never tries one twice in a row unless no other
+// is available. If all nodes are avoided, they all count as available.
+func (r *Request) usable(available nodeSet) nodeSet {
+	nodes := r.plan.via.nodes
+	if !available.hasAny(nodes) {
+		available = nodeSet{}
+	}
+	if untried := available.without(r.tried); untried.hasAny(nodes) {
+		return untried
+	}
+	r.tried = append(r.tried[:0], r.node) // The request begins another pass through the nodes.
+	if others := available.without(r.tried); others.hasAny(nodes) {
+		return others
+	}
+	return available
+}
+
+// routePinned is route for a client that has a node of its own. It leaves that node only after it got no
+// response, or while the node is avoided, and then follows the order of [Failover].
+func (r *Request) routePinned(available nodeSet) string {
+	p := r.plan
+	home := p.Node(r.Number, 1)
+	if r.moves == 0 && available.has(home) {
+		return home
+	}
+	nodes := slices.DeleteFunc(failoverOrder(p.file, home), func(node string) bool { return node == p.down })
+	if available.hasAny(nodes) {
+		for !available.has(nodes[r.moves%len(nodes)]) {
+			r.moves++
+		}
+	}
+	return nodes[r.moves%len(nodes)]
+}
+
+// avoidNode makes the load avoid the node of the current attempt, from which the client had no response
+// at a time.
+func (r *Request) avoidNode(at time.Duration) {
+	p := r.plan
+	if retry := p.spec.Retry; retry != nil && retry.Avoid > 0 {
+		p.rotation.avoid(r.node, p.start+at+time.Duration(retry.Avoid))
+	}
+}
