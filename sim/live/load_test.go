@@ -118,6 +118,38 @@ func TestARejectedSearchIsRetriedOnTheNextNode(t *testing.T) {
 	require.Equal(t, live.LoadCounts{Name: "l", Sent: 1, Attempts: 3, Throttled: 1}, counts)
 }
 
+func TestNodeIsAvoidedInLaterRoundsUntilItsTimeIsOver(t *testing.T) {
+	a := &fakeCluster{answer: func(r *http.Request) (int, time.Duration) {
+		if r.URL.Host == "m1" {
+			return 200, time.Hour
+		}
+		return 200, 0
+	}}
+	// m1 times out at 0.1 s, is avoided until 5.6 s, and gets its next search at 6 s.
+	const load = `via: [m1, d1], every: 1s, for: 2s, retry: {attempts: 2, timeout: 100ms, avoid: 5500ms}`
+	require.Equal(t, live.LoadCounts{Name: "l", Sent: 6, Attempts: 7, Completed: 6}, drive(t, load, 5900*time.Millisecond, a))
+	require.Equal(t, live.LoadCounts{Name: "l", Sent: 7, Attempts: 9, Completed: 7}, drive(t, load, 6900*time.Millisecond, a))
+}
+
+func TestLoadsShareTheBalancerInEveryRound(t *testing.T) {
+	f, err := scenario.Parse("load.yaml", []byte(`
+cluster: {managers: 1, data: 1, coordinators: 3}
+load: {a: {via: balancer, every: 2s, for: 2s}, b: {via: balancer, from: 1s, burst: 1}}`))
+	require.NoError(t, err)
+	var hosts []string
+	a := &fakeCluster{answer: status(200)}
+	synctest.Test(t, func(t *testing.T) {
+		ctx, stop := context.WithTimeout(t.Context(), 5500*time.Millisecond)
+		defer stop()
+		urls := map[string]string{"c1": "http://c1", "c2": "http://c2", "c3": "http://c3"}
+		live.Drive(ctx, live.DriverConfig{File: f.Filled(), URLs: urls, Client: &http.Client{Transport: a}}).Wait()
+	})
+	for _, request := range a.seen {
+		hosts = append(hosts, strings.Split(request, "/")[2])
+	}
+	require.Equal(t, []string{"c1", "c2", "c3", "c1", "c2", "c3"}, hosts)
+}
+
 func TestEverySearchIsCountedOnceByItsOutcome(t *testing.T) {
 	slow := func(*http.Request) (int, time.Duration) { return 200, time.Minute }
 	for _, c := range []struct {

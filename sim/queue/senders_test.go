@@ -187,3 +187,57 @@ func traceOf(t *testing.T, searches []string, loadTakes string) string {
 	}
 	return csv.String()
 }
+
+// The latency is constant, so no jitter of the network mixes the order of the searches.
+func TestEnginesSpreadSearchesAlike(t *testing.T) {
+	const job = "{group: g, via: balancer, from: 5s, every: 1s, takes: 500ms, for: 10s}"
+	for _, row := range []struct {
+		name, group, loads string
+		served, gaveUp     [2]int // ranges, over all loads
+	}{
+		{"jobs share the balancer", "node_limit: 1", "a: " + job + ", b: " + job + ", c: " + job, [2]int{30, 30}, [2]int{}},
+		{
+			"no user of a burst keeps a node, which would serve half", "node_limit: 2, by: username",
+			"a: {group: g, users: 3, burst: 12, from: 5s, every: 2s, takes: 1s, for: 20s}", [2]int{100, 119}, [2]int{},
+		},
+		{
+			"users in strict turns keep a node", "node_limit: 2, by: username",
+			"a: {group: g, users: 3, from: 5s, every: 100ms, takes: 1s, for: 6s}", [2]int{30, 30}, [2]int{},
+		},
+		{
+			"every attempt times out", "node_limit: 9",
+			"a: {group: g, from: 5s, every: 1s, takes: 1s, for: 10s, retry: {attempts: 3, timeout: 300ms}}", [2]int{}, [2]int{10, 10},
+		},
+		{
+			"a third of the attempts time out", "node_limit: 9",
+			"a: {group: g, via: coordinators, from: 5s, every: 100ms, takes: {mean: 100ms}, for: 10s, retry: {attempts: 2, timeout: 115ms, avoid: 200ms}}",
+			[2]int{75, 99}, [2]int{1, 25},
+		},
+	} {
+		results := inBothEngines(t, `
+cluster: {managers: 1, data: 1, coordinators: 3, latency: 1ms, workers: 100}
+groups: {g: {`+row.group+`}}
+load: {`+row.loads+`}`)
+		fast, full := results["fast model"].Searches, results["full simulation"].Searches
+		require.Equal(t, [3]int{full.Served, full.Refused, full.GaveUp}, [3]int{fast.Served, fast.Refused, fast.GaveUp}, row.name)
+		require.True(t, row.served[0] <= fast.Served && fast.Served <= row.served[1], "%s: %d served", row.name, fast.Served)
+		require.True(t, row.gaveUp[0] <= fast.GaveUp && fast.GaveUp <= row.gaveUp[1], "%s: %d gave up", row.name, fast.GaveUp)
+	}
+}
+
+// Twelve workers on three nodes once each kept a node, and so needed a far lower limit than eleven.
+func TestMoreWorkersAreThrottledMore(t *testing.T) {
+	previous := 0.1
+	for _, workers := range []int{11, 12, 13} {
+		f, err := scenario.Parse("workers.yaml", fmt.Appendf(nil, `
+cluster: {coordinators: 3, workers: 100}
+groups: {jobs: {node_limit: 4}}
+load: {workers: {group: jobs, clients: %d, think: {mean: 100ms}, takes: {mean: 1s}, for: 10m}}`, workers))
+		require.NoError(t, err)
+		r, err := queue.Run(f, 1)
+		require.NoError(t, err)
+		share := r.Searches.Share(r.Searches.Refused)
+		require.Greater(t, share, previous, "%d workers", workers)
+		previous = share
+	}
+}

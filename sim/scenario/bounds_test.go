@@ -38,6 +38,9 @@ func TestCheckWork(t *testing.T) {
 		{wide + "load: {a: {burst: 50000}}", "about 50000000 shard searches per burst: the maximum is 10000000"},
 		{wide + "load: {a: {rate: 5000/s, for: 1h}}", "about 18000000000 shard searches: the maximum is 10000000000"},
 		{limited + "load: {a: {rate: 100/s, for: 1h, takes: 1h, group: g, retry: {attempts: 1000000, wait: 1ms}}}", "retries: the maximum is 1000000000"},
+		{"load: {a: {burst: 100, retry: {attempts: 1000000, timeout: 1ms}}}", "about 100000000 "},
+		{"load: {a: {clients: 100, for: 1s, takes: 1s, retry: {attempts: 1000000, timeout: 500ms}}}", "about 100000000 "},
+		{instant + "load: {a: {clients: 1, for: 1s, retry: {attempts: 2, timeout: 1ns}}}", "about 1000000000 "},
 
 		{wide + limited + "load: {a: {burst: 50000, group: g}}", ""},
 		{limited + "load: {a: {rate: 100/s, for: 1h, group: g, retry: {attempts: 1000000, wait: 1ms}}}", ""},
@@ -46,6 +49,8 @@ func TestCheckWork(t *testing.T) {
 		{limited + "load: {a: {burst: 1000000, group: g}}", ""},
 		{limited + "load: {a: {clients: 1, searches: 30, for: 1h, takes: 1s, group: g}}", ""},
 		{"load: {a: {clients: 500, for: 24h, takes: 1s}}", ""},
+		{"load: {a: {burst: 100, retry: {attempts: 1000000, timeout: 1s}}}", ""},
+		{"load: {a: {burst: 100, cancel_after: 1s, retry: {attempts: 1000000, timeout: 1ms}}}", ""},
 		{"load: {a: {rate: 5000/s, for: 1h}}", ""},
 	} {
 		err := parse(t, row.text).CheckWork()

@@ -239,8 +239,8 @@ func drawLoad(t *rapid.T) scenario.Load {
 	if l.User = rapid.String().Draw(t, "user"); l.User == "" {
 		l.Users = rapid.IntRange(0, 100).Draw(t, "users")
 	}
-	l.Via = rapid.SampledFrom([]scenario.Via{{}, {Word: "all"}, {Word: "random"}, {Nodes: []string{"m1", "d1"}}, {Nodes: []string{"d1"}}, {Weights: map[string]float64{"m1": 0.5, "d2": 2}}}).Draw(t, "via")
-	l.Retry = maybe(t, rapid.SampledFrom([]scenario.Retry{{Attempts: 2}, {Attempts: 3, Statuses: []int{429, 503}, Wait: 5, Factor: 1.5, Max: 50, Jitter: "equal"}}).Draw(t, "retry"))
+	l.Via = rapid.SampledFrom([]scenario.Via{{}, {Word: "all"}, {Word: "random"}, {Word: "balancer"}, {Nodes: []string{"m1", "d1"}}, {Nodes: []string{"d1"}}, {Weights: map[string]float64{"m1": 0.5, "d2": 2}}}).Draw(t, "via")
+	l.Retry = maybe(t, rapid.SampledFrom([]scenario.Retry{{Attempts: 2}, {Attempts: 3, Statuses: []int{429, 503}, Wait: 5, Factor: 1.5, Max: 50, Jitter: "equal"}, {Attempts: 2, Timeout: 7, Avoid: 9}}).Draw(t, "retry"))
 	return l
 }
 

@@ -168,7 +168,7 @@ func imbalances() []incident {
 			name: "a failover",
 			file: three + `load: {web: {group: shop, every: 100ms, takes: 2s, from: 1s, for: 900ms, retry: {attempts: 2, statuses: [0]}}}
 steps: [{at: 0s, leave: c1, for: 3s}]`,
-			lines: []string{`^shop on c2 .* work; 50% of these holders had failed over from c1 \(away\); c3 had room for \d more$`},
+			lines: []string{`^shop on c2 .* work; 100% of these holders had failed over from c1 \(away\)$`, `^shop on c3 .* work$`},
 		},
 		{
 			name: "a failover of pinned clients",
@@ -285,7 +285,7 @@ func TestCauseLastsUntilItsLast429(t *testing.T) {
 func TestAFailoverAmongRetriesNamesTheCoordinatorThatWasAway(t *testing.T) {
 	r := run(t, `cluster: {coordinators: 3, data: 1, managers: 1}
 groups: {g: {node_limit: 2}}
-load: {app: {group: g, every: 100ms, for: 4s, takes: 500ms, retry: {attempts: 3, wait: 10ms, statuses: [0, 429]}}}
+load: {app: {group: g, via: coordinators, every: 100ms, for: 4s, takes: 500ms, retry: {attempts: 3, wait: 10ms, statuses: [0, 429]}}}
 steps: [{at: 0s, crash: c1, for: 5s}]`)
 	require.Regexp(t, `; \d\d% of these holders had failed over from c1 \(away\), and \d\d% were retries`,
 		r.Timeline.Explanations[0].Description)

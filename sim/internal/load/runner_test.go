@@ -25,6 +25,9 @@ func TestRunnerCountsTheSameInBothModes(t *testing.T) {
 		{"closed load", "clients: 2, think: 1s, for: 5s", [5]int{6, 6, 0, 6, 0}, 5 * time.Second},
 		{"gives up during an attempt", "burst: 1, cancel_after: 500ms" + retry, [5]int{1, 1, 0, 0, 1}, 500 * time.Millisecond},
 		{"gives up during the backoff", "burst: 1, cancel_after: 1500ms" + retry, [5]int{1, 1, 0, 0, 1}, 2 * time.Second},
+		{"every attempt times out", "burst: 1, retry: {attempts: 3, timeout: 300ms, wait: 100ms}", [5]int{1, 3, 0, 0, 1}, 1100 * time.Millisecond},
+		{"each attempt has its own timeout", "burst: 1, retry: {attempts: 2, timeout: 1100ms}", [5]int{1, 2, 1, 0, 0}, 2 * time.Second},
+		{"gives up before a timeout", "burst: 1, cancel_after: 700ms, retry: {attempts: 9, timeout: 300ms}", [5]int{1, 3, 0, 0, 1}, 700 * time.Millisecond},
 	} {
 		for _, realTime := range []bool{false, true} {
 			synctest.Test(t, func(t *testing.T) {
