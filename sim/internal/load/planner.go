@@ -35,8 +35,8 @@ func NewPlanner(f *scenario.File) *Planner {
 }
 
 // Plan returns a plan for the load with an index. A load that is repeated has a plan for each round, and
-// remembers its turns and avoided nodes from one to the next. start is when the round begins, counted
-// from the beginning of the first.
+// remembers its avoided nodes from one to the next. So it does its turns, unless they still follow the numbers
+// of its searches. start is when the round begins, counted from the beginning of the first.
 func (p *Planner) Plan(index int, seed uint64, start time.Duration) *Plan {
 	plan := NewPlan(p.file, &p.file.Load[index], seed)
 	plan.rotation = p.rotations[index]

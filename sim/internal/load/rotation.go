@@ -1,6 +1,7 @@
 package load
 
 import (
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -17,10 +18,14 @@ type rotation struct {
 	// sent in the order of their numbers, so the number is the turn. A search then has the same node in
 	// every engine and at every limit, even if it overtakes another on the network.
 	byNumber bool
-	// avoided says until when each node is avoided. The map is replaced and never modified, so that it
+	// avoided says when each node is avoided. The map is replaced and never modified, so that it
 	// can be read without the lock.
-	avoided map[string]time.Duration
+	avoided map[string]avoidance
 }
+
+// avoidance is the time in which a client sends nothing to a node. It begins when the client learns of the
+// failure, so it does not divert the attempts that are on their way by then.
+type avoidance struct{ from, until time.Duration }
 
 func newRotation(spec *scenario.Load) *rotation { return &rotation{byNumber: spec.Clients == 0} }
 
@@ -46,14 +51,16 @@ func (r *rotation) takeTurn(number uint64, isRetry bool, nodes []string, usable 
 	}
 }
 
-// avoid keeps requests away from a node until a time.
-func (r *rotation) avoid(node string, until time.Duration) {
+// avoid keeps requests away from a node for a time, which extends one that it overlaps.
+func (r *rotation) avoid(node string, a avoidance) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	avoided := map[string]time.Duration{node: until}
-	for other, end := range r.avoided {
-		avoided[other] = max(avoided[other], end)
+	if earlier, found := r.avoided[node]; found && earlier.until >= a.from {
+		a = avoidance{from: min(a.from, earlier.from), until: max(a.until, earlier.until)}
 	}
+	avoided := map[string]avoidance{}
+	maps.Copy(avoided, r.avoided)
+	avoided[node] = a
 	r.avoided = avoided
 }
 
@@ -66,13 +73,15 @@ func (r *rotation) available(now time.Duration) nodeSet {
 
 // nodeSet is a set of nodes that is described by those that it lacks. The zero value has all nodes.
 type nodeSet struct {
-	avoided map[string]time.Duration // lacking until these times
+	avoided map[string]avoidance // lacking at these times
 	now     time.Duration
 	except  []string
 }
 
 func (s nodeSet) has(node string) bool {
-	return s.avoided[node] <= s.now && !slices.Contains(s.except, node)
+	a := s.avoided[node]
+	isAvoided := a.from <= s.now && s.now < a.until
+	return !isAvoided && !slices.Contains(s.except, node)
 }
 
 func (s nodeSet) hasAny(nodes []string) bool { return slices.ContainsFunc(nodes, s.has) }

@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// route returns the node for the attempt that a request begins now.
-func (r *Request) route(now time.Duration) string {
+// route returns the node for the attempt that a request has just begun.
+func (r *Request) route() string {
 	p := r.plan
-	available := p.rotation.available(p.start + now)
+	available := p.rotation.available(p.start + r.attemptSent)
 	if p.via.pinned {
 		return r.routePinned(available)
 	}
@@ -64,6 +64,7 @@ func (r *Request) routePinned(available nodeSet) string {
 func (r *Request) avoidNode(at time.Duration) {
 	p := r.plan
 	if retry := p.spec.Retry; retry != nil && retry.Avoid > 0 {
-		p.rotation.avoid(r.node, p.start+at+time.Duration(retry.Avoid))
+		from := p.start + at
+		p.rotation.avoid(r.node, avoidance{from: from, until: from + time.Duration(retry.Avoid)})
 	}
 }

@@ -182,3 +182,22 @@ func TestTimeoutAvoidsANodeAndCancellationDoesNot(t *testing.T) {
 		require.Equal(t, want, sendNext(p, 2*time.Second), keys)
 	}
 }
+
+func TestAttemptsOnTheirWayStillReachAFailedNode(t *testing.T) {
+	const latency = 250 * time.Millisecond
+	f, err := scenario.Parse("far.yaml", []byte(`
+cluster: {managers: 1, data: 2, latency: 250ms}
+load: {l: {burst: 9, via: d1, retry: {attempts: 2, avoid: 1m}}}`))
+	require.NoError(t, err)
+	p := load.NewPlans(f.Filled(), 1, "")[0]
+	send := func(at time.Duration) *load.Request {
+		s, _ := p.Next()
+		r := p.Request(s, at)
+		r.BeginAttempt(r.Arrives)
+		return &r
+	}
+	first := send(0)
+	first.EndAttempt(first.Arrives, load.Response{})
+	require.Equal(t, "d1", send(2*latency-time.Millisecond).Node())
+	require.Equal(t, "d2", send(2*latency+time.Millisecond).Node())
+}
