@@ -10,7 +10,8 @@
 //
 // Each syntax (csv.go, json.go, lines.go) only splits its input into named fields, and unwrap.go
 // removes what log collectors add. fields.go says what the names mean, others.go and metrics.go
-// recognize what is not a log of searches, and record.go turns the fields into a search.
+// recognize what is not a log of searches, status.go finds the HTTP status, and record.go turns the
+// fields into a search.
 //
 // Callers rely on these invariants:
 //

@@ -10,7 +10,7 @@ import (
 
 // Options settle what a log leaves open. They are flags of wlmsim import; the zero value detects.
 type Options struct {
-	Fields       map[string]string // the log's name for time, user, roles, index, duration, node, group or path
+	Fields       map[string]string // the log's name for time, user, roles, index, duration, node, group, path or status
 	DateOrder    string            // dmy or mdy
 	DecimalMark  string            // point or comma
 	DurationUnit string            // of bare numbers: s, ms, us or ns

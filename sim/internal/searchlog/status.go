@@ -1,0 +1,198 @@
+package searchlog
+
+import (
+	"cmp"
+	"math"
+	"net/http"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// The ranks of the status fields that are recognized by how their names end. They follow those of
+// [knownNames]. What the client got precedes what an upstream sent, since a proxy can retry a request
+// or deny it itself.
+const (
+	downstreamStatus = 100 + iota // as in DownstreamStatus or http.response.status_code
+	upstreamStatus                // as in upstream_status or OriginStatus
+	// A name such as proxy_status or order_status leaves open whether its values are HTTP statuses. A
+	// [statusFinder] decides that.
+	possibleStatus
+	possibleUpstreamStatus
+)
+
+// The patterns match names in lower case and without separators.
+const (
+	statusEnding  = `(status|statuscode|responsecode)$`
+	httpWords     = `http|httprequest|response|resp|res|downstream|edge|elb|sc`
+	upstreamWords = `upstream|origin|target|backend|server`
+)
+
+var (
+	statusName   = regexp.MustCompile(statusEnding)
+	proxyName    = regexp.MustCompile(`^(` + httpWords + `|` + upstreamWords + `)*` + statusEnding)
+	upstreamName = regexp.MustCompile(upstreamWords)
+	// queryName matches a part of the logged query. A search of access logs often asks for a status.
+	queryName = regexp.MustCompile(`(query|body|params|args|filter|term|match)\w*\.`)
+)
+
+// statusRank returns the rank of a lower-case name that ends like a status. words are those of the name.
+func statusRank(name string, words []string) (rank int, ok bool) {
+	joined := strings.Join(words, "")
+	if !statusName.MatchString(joined) || queryName.MatchString(name) {
+		return 0, false
+	}
+	ofProxy, upstream := proxyName.MatchString(joined), upstreamName.MatchString(joined)
+	switch {
+	case ofProxy && upstream:
+		return upstreamStatus, true
+	case ofProxy:
+		return downstreamStatus, true
+	case upstream:
+		return possibleUpstreamStatus, true
+	}
+	return possibleStatus, true
+}
+
+// parseStatus reads an HTTP status such as 429, 429.0 or "429 Too Many Requests". Of a list such as
+// "429, 200", it reads the last, which is that of the upstream that ended the request.
+func parseStatus(text string) (status int, ok bool) {
+	if status, ok := statusNumber(text); ok {
+		return status, true
+	}
+	if text == "3xx" { // No other class tells whether the search ran.
+		return http.StatusMultipleChoices, true
+	}
+	words := splitList(text, ",: ")
+	if len(words) > 0 && strings.HasPrefix(words[0], "HTTP") {
+		words = words[1:]
+	}
+	for _, word := range words {
+		if next, isStatus := statusNumber(word); isStatus {
+			status, ok = next, true
+		} else if word != "-" { // nginx writes a dash for an upstream that did not respond.
+			break
+		}
+	}
+	return status, ok
+}
+
+// statusNumber reads a whole number from 100 to 599, with either decimal mark.
+func statusNumber(text string) (status int, ok bool) {
+	if text == "" || !isDigit(rune(text[0])) {
+		return 0, false
+	}
+	if strings.Contains(text, ",0") || isScientific(text) { // Any other comma separates two statuses.
+		text = strings.Replace(text, ",", ".", 1)
+	}
+	value, err := strconv.ParseFloat(text, 64)
+	if err != nil || value != math.Trunc(value) || value < 100 || value > 599 {
+		return 0, false
+	}
+	return int(value), true
+}
+
+// isDenied reports whether a request with this status ended before it could ask for a permit.
+func isDenied(status int) bool {
+	return status >= http.StatusMultipleChoices && status <= http.StatusMethodNotAllowed
+}
+
+// maxStatusColumns bounds the memory for logs with arbitrary keys.
+const maxStatusColumns = 100
+
+// statusFinder decides from whole columns which [possibleStatus] holds HTTP statuses. It cannot decide
+// from one record: an order_status of 400 would drop a search that was served.
+type statusFinder struct {
+	columns map[*field]*statusColumn
+	current map[*field]string // the values of the record that is being read
+}
+
+// statusColumn describes the values of one field, in the records that count as searches.
+type statusColumn struct {
+	*field
+	values  int
+	typical int // values that are 200 or 429
+	// throttled and denied are positions in [Log].Searches, of searches that have no other status.
+	throttled, denied []int
+	needed            bool // Some search has a value here, and no other status.
+}
+
+func newStatusFinder() statusFinder {
+	return statusFinder{columns: map[*field]*statusColumn{}, current: map[*field]string{}}
+}
+
+func (s *statusFinder) see(f *field, text string) {
+	if f != nil && f.isPossibleStatus() && text != "" && len(s.current) < maxStatusColumns {
+		s.current[f] = text
+	}
+}
+
+// countSearch adds the values of the current record, which became the search at a position.
+func (s *statusFinder) countSearch(position int, hasStatus bool) {
+	for f, text := range s.current {
+		if s.columns[f] == nil && len(s.columns) < maxStatusColumns {
+			s.columns[f] = &statusColumn{field: f}
+		}
+		if c := s.columns[f]; c != nil {
+			c.add(text, position, hasStatus)
+		}
+	}
+}
+
+func (c *statusColumn) add(text string, position int, hasStatus bool) {
+	status, _ := parseStatus(text) // 0 is neither typical nor denied.
+	c.values++
+	if status == http.StatusOK || status == http.StatusTooManyRequests {
+		c.typical++
+	}
+	c.needed = c.needed || !hasStatus
+	switch {
+	case hasStatus:
+	case status == http.StatusTooManyRequests:
+		c.throttled = append(c.throttled, position)
+	case isDenied(status):
+		c.denied = append(c.denied, position)
+	}
+}
+
+// best returns the column to read, or nil. At least two thirds of its values are 200 or 429. Of several,
+// it prefers the one with the most 429s, since that of another service, such as auth_status, has none.
+func (s *statusFinder) best() *statusColumn {
+	var plausible []*statusColumn
+	for _, c := range s.columns {
+		if c.needed && 3*c.typical >= 2*c.values {
+			plausible = append(plausible, c)
+		}
+	}
+	if plausible == nil {
+		return nil
+	}
+	return slices.MinFunc(plausible, func(a, b *statusColumn) int {
+		return cmp.Or(
+			cmp.Compare(a.rank, b.rank),
+			cmp.Compare(len(b.throttled), len(a.throttled)),
+			cmp.Compare(len(b.denied), len(a.denied)),
+			cmp.Compare(a.name, b.name),
+		)
+	})
+}
+
+// settleStatuses applies the best [possibleStatus] to the searches that have no other status.
+func (r *reader) settleStatuses() {
+	c := r.statuses.best()
+	if c == nil {
+		return
+	}
+	c.gaveStatus = true
+	r.used[statusField] = cmp.Or(r.used[statusField], c.field)
+	for _, i := range c.throttled {
+		r.Searches[i].Status429, r.Searches[i].Duration = true, Unknown
+	}
+	for _, i := range c.denied {
+		if r.Searches[i].Start != Dropped {
+			r.Searches[i].Start = Dropped
+			r.ignore(deniedRequests)
+		}
+	}
+}
