@@ -38,6 +38,9 @@ func parseAxis(set string) axis {
 	return a
 }
 
+// noLimitRank is the [limitRank] of the node_limit "none".
+const noLimitRank = 1 << 32
+
 // limitRank returns a sort key for the value of a limit. The key is higher if the value admits more
 // searches. shared says whether it is a shared_limit or a node_limit. The value "none" ranks highest as
 // a node_limit. As a shared_limit it ranks lowest, because shared permits come on top of those of the
@@ -45,7 +48,7 @@ func parseAxis(set string) axis {
 func limitRank(value string, shared bool) uint64 {
 	n, err := strconv.ParseUint(value, 10, 32)
 	if err != nil && !shared {
-		return 1 << 32
+		return noLimitRank
 	}
 	return n
 }

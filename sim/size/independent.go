@@ -1,0 +1,188 @@
+package size
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// independentVia returns the via with which a load's searches come from independent senders, such as
+// threads or processes, so that each goes to a random node. f must have its defaults filled in.
+//
+// It returns false unless the load's own via is a best case for a limit per node. There are two such
+// cases: turns spread the searches more evenly than chance does, and dedicated cluster managers add
+// permits that real clients rarely reach. One named node, weights and a trace's nodes are neither.
+func independentVia(f *scenario.File, via scenario.Via) (_ scenario.Via, ok bool) {
+	word, role := scenario.ViaData, cluster.Data
+	if f.Cluster.Coordinators > 0 {
+		word, role = scenario.ViaCoordinators, cluster.CoordinatingOnly
+	}
+	usual := map[string]float64{}
+	for _, node := range f.NodeNames() {
+		if scenario.RoleOf(node) == role {
+			usual[node] = 1
+		}
+	}
+	switch via.Word {
+	case scenario.All, "random":
+		return scenario.Via{Word: word}, true
+	case scenario.ViaBalancer:
+		return scenario.Via{Word: word}, len(usual) > 1
+	}
+	listed := map[string]float64{}
+	for _, node := range via.Nodes {
+		listed[node]++ // A node that is listed twice keeps its double share.
+	}
+	if maps.Equal(listed, usual) {
+		return scenario.Via{Word: word}, len(listed) > 1
+	}
+	return scenario.Via{Weights: listed}, len(listed) > 1
+}
+
+// formatVia writes a result of [independentVia] as in a scenario file.
+func formatVia(via scenario.Via) string {
+	if via.Word != "" {
+		return via.Word
+	}
+	var weights []string
+	for _, node := range slices.Sorted(maps.Keys(via.Weights)) {
+		weights = append(weights, fmt.Sprintf("%s: %g", node, via.Weights[node]))
+	}
+	return "{" + strings.Join(weights, ", ") + "}"
+}
+
+// sizesLoad reports whether the named load sends searches to a group that is being sized.
+func (q *Question) sizesLoad(name string) bool {
+	return slices.ContainsFunc(q.file.Groups, func(g scenario.Group) bool {
+		return q.sizesGroup(g.Name) && q.count.trafficTo(g.Name, name).all > 0
+	})
+}
+
+// tryIndependentSenders finds out which limit is needed if the sized loads come from independent senders
+// ([independentVia]). It returns nil if the offered values are enough for them, or if there is nothing
+// to try.
+func (s *limitSearch) tryIndependentSenders(offered []string) (*result.IndependentSenders, error) {
+	q := s.q
+	if offered == nil || !q.axes.anyLimit() || !q.goals.any(s.helpedByHigherLimit) {
+		return nil, nil
+	}
+	needed, err := q.newCandidate(offered)
+	if err != nil {
+		return nil, err
+	}
+	f := needed.file.Filled()
+	found := &result.IndependentSenders{Via: map[string]string{}}
+	vias := map[int]scenario.Via{}
+	for i, l := range f.Load {
+		if via, ok := independentVia(f, l.Via); ok && q.sizesLoad(l.Name) {
+			vias[i], found.Via[l.Name] = via, formatVia(via)
+		}
+	}
+	if len(vias) == 0 {
+		return nil, nil
+	}
+	sendIndependently := func(f *scenario.File) {
+		for i, via := range vias {
+			f.Load[i].Via = via
+		}
+	}
+	for _, v := range s.decidingVariants() {
+		v.changes = slices.Insert(slices.Clone(v.changes), 0, sendIndependently)
+		enough, err := s.raise(needed, v)
+		if err != nil {
+			return nil, err
+		}
+		if enough == nil {
+			return found, nil
+		}
+		needed = *enough
+	}
+	if slices.Equal(needed.Values, offered) {
+		return nil, nil
+	}
+	found.Values = needed.Values
+	return found, nil
+}
+
+// helpedByHigherLimit reports whether a goal that is missed could be met by throttling fewer of its own
+// searches.
+func (s *limitSearch) helpedByHigherLimit(g goal) bool {
+	return (g.boundsThrottling() || g.protectsVictim()) && s.endangeredByLowLimit(g)
+}
+
+// decidingVariants returns the circumstances under which the offered limit had to meet the goals. A
+// limit for independent senders must meet them under the same ones, or it would differ from the offer
+// for a file that has their via.
+func (s *limitSearch) decidingVariants() []variant {
+	down := s.q.options.Down
+	all := []variant{{sample: s.sample, down: down}}
+	if s.allUp != nil {
+		all = append(all, variant{sample: s.sample})
+	}
+	if s.sample.period != nil && !s.q.countDecidesGoals() {
+		all = append(all, variant{sample: sample{runs: 1, long: true}, down: down})
+	}
+	for _, r := range s.retests {
+		if r.assumptions != nil && r.choice.Meets {
+			all = append(all, r.variant)
+		}
+	}
+	return all
+}
+
+// describeIndependentSenders returns the sentence on the limit that independent senders need, if the
+// offered one is not enough for them.
+func (e *explanation) describeIndependentSenders() []string {
+	switch found := e.independent; {
+	case found == nil:
+		return nil
+	case found.Values == nil:
+		return []string{fmt.Sprintf("With independent senders, such as threads or processes, it misses the goals (%s).",
+			e.describeVias())}
+	}
+	var changed []string
+	for i, title := range result.Titles(e.q.axes.paths()) {
+		if value := e.independent.Values[i]; value != e.offer.values[i] {
+			changed = append(changed, title+" "+value)
+		}
+	}
+	return []string{fmt.Sprintf("Independent senders, such as threads or processes, need %s (%s).",
+		joinWords(changed, "and"), e.describeVias())}
+}
+
+// describeVias returns text such as "via: coordinators". It names the loads, unless all that are sized
+// get the same via.
+func (e *explanation) describeVias() string {
+	var vias []string
+	loadsOf := map[string][]string{}
+	someUnchanged := false
+	for _, l := range e.offered.file.Load {
+		via, changed := e.independent.Via[l.Name]
+		if !changed {
+			someUnchanged = someUnchanged || e.q.sizesLoad(l.Name)
+			continue
+		}
+		if loadsOf[via] == nil {
+			vias = append(vias, via)
+		}
+		loadsOf[via] = append(loadsOf[via], l.Name)
+	}
+	if len(vias) == 1 && !someUnchanged {
+		return "via: " + vias[0]
+	}
+	const mostLoads = 4 // JSON has them all.
+	var phrases []string
+	for _, via := range vias {
+		loads := loadsOf[via]
+		if len(loads) > mostLoads {
+			loads = append(loads[:mostLoads-1], fmt.Sprintf("%d more loads", len(loads)-mostLoads+1))
+		}
+		phrases = append(phrases, fmt.Sprintf("via: %s for %s", via, joinWords(loads, "and")))
+	}
+	return strings.Join(phrases, "; ")
+}

@@ -1,0 +1,84 @@
+package size
+
+import (
+	"cmp"
+	"slices"
+)
+
+// raise returns the first limits, beginning with those of from, that meet the goals under the
+// circumstances of v. It returns nil if it finds none. Unlike [limitSearch.chooseUnder], it simulates
+// nothing below from, which makes it several times faster.
+func (s *limitSearch) raise(from candidate, v variant) (*candidate, error) {
+	q := s.q
+	v.count = countOf(v.fileOf(q, &from, nil), q.options.Seed, v.down) // The limits do not change it.
+	if q.bisect && !s.wantsLargest {
+		return s.bisectFrom(from, v)
+	}
+	var tried []candidate
+	for _, c := range append([]candidate{from}, s.listedAfter(from)...) {
+		tried = []candidate{c}
+		if err := s.run(tried, v); err != nil {
+			return nil, err
+		}
+		missed := func(g goal) bool { return s.helpedByHigherLimit(g) && tried[0].misses(g) }
+		switch {
+		case tried[0].Meets, s.wantsLargest && !q.goals.any(missed):
+			return &tried[0], nil
+		case s.wantsLargest: // A higher limit would no longer protect the other searches.
+			return nil, nil
+		}
+	}
+	if !q.axes.oneNodeLimit() || limitRank(tried[0].Values[0], false) == noLimitRank {
+		return nil, nil
+	}
+	return s.bisectFrom(tried[0], v)
+}
+
+// listedAfter returns the combinations of the user's values that have higher limits than c, and the same
+// values otherwise. They are in the order of the table.
+func (s *limitSearch) listedAfter(c candidate) []candidate {
+	listed := slices.Clone(s.q.candidates[:len(s.q.candidates)-1])
+	return slices.DeleteFunc(listed, func(other candidate) bool {
+		order := 0
+		for i, a := range s.q.axes {
+			if !a.isLimit && other.Values[i] != c.Values[i] {
+				return true
+			}
+			shared := !a.isNodeLimit()
+			order = cmp.Or(order, cmp.Compare(limitRank(other.Values[i], shared), limitRank(c.Values[i], shared)))
+		}
+		return order <= 0
+	})
+}
+
+// bisectFrom is [limitSearch.raise] for node limits that are found by binary search.
+//
+// A search with a tenth of the runs first guesses the result. Usually only the guess and the limit below
+// it then need all runs. With retries, a limit can pass between two that fail, so none is skipped.
+func (s *limitSearch) bisectFrom(from candidate, v variant) (*candidate, error) {
+	brackets := make([]bracket, len(from.Values))
+	for i, value := range from.Values {
+		limit := int(limitRank(value, false))
+		brackets[i] = bracket{low: limit - 1, first: limit}
+	}
+	if v.runs > 1 && !s.q.hasRetries() {
+		pilot := &bisection{limitSearch: s, variant: v}
+		pilot.variant.runs = max(1, v.runs/10)
+		guesses := slices.Clone(brackets)
+		if err := pilot.narrow(guesses); err != nil {
+			return nil, err
+		}
+		for i, guess := range guesses {
+			brackets[i].first, brackets[i].nearFirst = guess.high, true
+		}
+	}
+	b := &bisection{limitSearch: s, variant: v}
+	if err := b.narrow(brackets); err != nil {
+		return nil, err
+	}
+	c, err := b.try(func(i int) int { return brackets[i].high })
+	if err != nil || !c.Meets {
+		return nil, err
+	}
+	return c, nil
+}
