@@ -121,7 +121,8 @@ func (s *limitSearch) helpedByHigherLimit(g goal) bool {
 func (s *limitSearch) decidingVariants() []variant {
 	down := s.q.options.Down
 	all := []variant{{sample: s.sample, down: down}}
-	if s.allUp != nil {
+	// Without a data node, searches can get shorter. Without a coordinator, the others only get more.
+	if s.allUp != nil && scenario.RoleOf(down) == cluster.Data {
 		all = append(all, variant{sample: s.sample})
 	}
 	if s.sample.period != nil && !s.q.countDecidesGoals() {

@@ -53,15 +53,16 @@ func (s *limitSearch) listedAfter(c candidate) []candidate {
 
 // bisectFrom is [limitSearch.raise] for node limits that are found by binary search.
 //
-// A search with a tenth of the runs first guesses the result. Usually only the guess and the limit below
-// it then need all runs. With retries, a limit can pass between two that fail, so none is skipped.
+// A pilot search with a tenth of the runs first guesses the result. Usually only the guess and the limit
+// below it then need all runs. Unlike [limitSearch.bisect], it does not try every limit if clients retry,
+// which could take several times as long as the search for the file as it is.
 func (s *limitSearch) bisectFrom(from candidate, v variant) (*candidate, error) {
 	brackets := make([]bracket, len(from.Values))
 	for i, value := range from.Values {
 		limit := int(limitRank(value, false))
 		brackets[i] = bracket{low: limit - 1, first: limit}
 	}
-	if v.runs > 1 && !s.q.hasRetries() {
+	if v.runs > 1 {
 		pilot := &bisection{limitSearch: s, variant: v}
 		pilot.variant.runs = max(1, v.runs/10)
 		guesses := slices.Clone(brackets)
@@ -76,7 +77,7 @@ func (s *limitSearch) bisectFrom(from candidate, v variant) (*candidate, error) 
 	if err := b.narrow(brackets); err != nil {
 		return nil, err
 	}
-	c, err := b.try(func(i int) int { return brackets[i].high })
+	c, err := b.settle(brackets)
 	if err != nil || !c.Meets {
 		return nil, err
 	}
