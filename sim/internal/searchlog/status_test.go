@@ -111,6 +111,13 @@ func TestFieldThatOnlyEndsLikeAStatusChangesNothing(t *testing.T) {
 	}
 }
 
+func TestStatusOfAnInvalidLineIsNotThatOfTheNext(t *testing.T) {
+	log, err := parse(strings.NewReader(`{"time":0,"took":5,"lb_status":429,`+"\n"+`{"time":1,"took":5}`), searchlog.Options{})
+	require.NoError(t, err)
+	require.Len(t, log.Invalid, 1)
+	require.False(t, log.Searches[0].Status429)
+}
+
 func TestStatusCanBeNamed(t *testing.T) {
 	named := func(name string) searchlog.Options {
 		return searchlog.Options{Fields: map[string]string{"status": name}}
