@@ -112,7 +112,9 @@ type statusFinder struct {
 type statusColumn struct {
 	*field
 	values  int
-	typical int // values that are 200 or 429
+	invalid int // values that are no HTTP status
+	ok      int // values that are 200
+	tooMany int // values that are 429
 	// throttled and denied are positions in [Log].Searches, of searches that have no other status.
 	throttled, denied []int
 	needed            bool // Some search has a value here, and no other status.
@@ -141,10 +143,15 @@ func (s *statusFinder) countSearch(position int, hasStatus bool) {
 }
 
 func (c *statusColumn) add(text string, position int, hasStatus bool) {
-	status, _ := parseStatus(text) // 0 is neither typical nor denied.
+	status, _ := parseStatus(text) // It is 0 for any other text.
 	c.values++
-	if status == http.StatusOK || status == http.StatusTooManyRequests {
-		c.typical++
+	switch status {
+	case 0:
+		c.invalid++
+	case http.StatusOK:
+		c.ok++
+	case http.StatusTooManyRequests:
+		c.tooMany++
 	}
 	c.needed = c.needed || !hasStatus
 	switch {
@@ -156,17 +163,28 @@ func (c *statusColumn) add(text string, position int, hasStatus bool) {
 	}
 }
 
-// best returns the column to read, or nil. At least two thirds of its values are 200 or 429. Of several,
-// it prefers the one with the most 429s, since that of another service, such as auth_status, has none.
+// holdsStatuses reports whether two thirds of the values are 200 or 429. During an outage or beside many denied
+// requests, they are fewer. It is then enough that all values are statuses, and that a tenth are 200 and some 429.
+func (c *statusColumn) holdsStatuses() bool {
+	mostlyTypical := 3*(c.ok+c.tooMany) >= 2*c.values
+	onlyStatuses := c.invalid == 0 && 10*c.ok >= c.values && c.tooMany > 0
+	return mostlyTypical || onlyStatuses
+}
+
+// best returns the column to read, or nil. Of several, it prefers one with 429s, since that of another
+// service, such as auth_status, has none.
 func (s *statusFinder) best() *statusColumn {
 	var plausible []*statusColumn
 	for _, c := range s.columns {
-		if c.needed && 3*c.typical >= 2*c.values {
+		if c.needed && c.holdsStatuses() {
 			plausible = append(plausible, c)
 		}
 	}
 	if plausible == nil {
 		return nil
+	}
+	if slices.ContainsFunc(plausible, func(c *statusColumn) bool { return len(c.throttled) > 0 }) {
+		plausible = slices.DeleteFunc(plausible, func(c *statusColumn) bool { return len(c.throttled) == 0 })
 	}
 	return slices.MinFunc(plausible, func(a, b *statusColumn) int {
 		return cmp.Or(

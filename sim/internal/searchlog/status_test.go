@@ -83,6 +83,8 @@ func TestStatusIsChosenAmongSeveralFields(t *testing.T) {
 		{"words", "cache_status|lb_status", []string{"MISS|429", "HIT|200"}, "ts"},
 		{"other numbers", "exit_status|lb_status", []string{"0|429", "401|200", "1|200"}, "tss"},
 		{"another service's status", "auth_status|lb_status", []string{"200|429", "200|200"}, "ts"},
+		{"another service's status, with a better name", "auth_status|nginx.upstream_status", []string{"200|429", "200|200"}, "ts"},
+		{"an outage", "log.response_code", []string{"200", "429", "503", "503", "401"}, "stssd"},
 		{"two unfamiliar names", "a.upstream_status|b.status", []string{"429|200", "429|429"}, "st"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
