@@ -24,7 +24,7 @@ const (
 
 // The patterns match names in lower case and without separators.
 const (
-	statusEnding  = `(status|statuscode|responsecode)$`
+	statusEnding  = `(status|statuscode|responsecode|httpcode)$`
 	httpWords     = `http|httprequest|response|resp|res|downstream|edge|elb|sc`
 	upstreamWords = `upstream|origin|target|backend|server`
 )
@@ -63,6 +63,9 @@ func parseStatus(text string) (status int, ok bool) {
 	}
 	if text == "3xx" { // No other class tells whether the search ran.
 		return http.StatusMultipleChoices, true
+	}
+	if strings.EqualFold(strings.ReplaceAll(text, "_", " "), http.StatusText(http.StatusTooManyRequests)) {
+		return http.StatusTooManyRequests, true // Other reason phrases, such as OK, need not be about HTTP.
 	}
 	words := splitList(text, ",: ")
 	if len(words) > 0 && strings.HasPrefix(words[0], "HTTP") {

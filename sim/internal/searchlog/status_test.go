@@ -43,7 +43,7 @@ func TestStatusIsReadByValue(t *testing.T) {
 		values []string
 	}{
 		{"t", []string{"429", "429.0", "429,00", "4.29E+02", "4,29E+02", " 429 ", "[429]", "502, 429", "502,429", "- : 429"}},
-		{"t", []string{"429 Too Many Requests", "HTTP/1.1 429 Too Many Requests", "429: over 200 searches"}},
+		{"t", []string{"429 Too Many Requests", "HTTP/1.1 429 Too Many Requests", "429: over 200 searches", "TOO_MANY_REQUESTS"}},
 		{"d", []string{"401", "401.0", "403 Forbidden", "300", "405", "3xx"}},
 		{"s", []string{"200.0", "429, 200", "406", "503", "0", "-", "ok", "4290", "429.5", "429ms", "-429", "took 429"}},
 	} {
@@ -58,7 +58,7 @@ func TestStatusIsReadByValue(t *testing.T) {
 func TestStatusIsFoundUnderTheNamesOfProxies(t *testing.T) {
 	for _, name := range strings.Fields(`DownstreamStatus OriginStatus http.response.status_code http.status_code
 		httpRequest.status EdgeResponseStatus elb_status_code target_status_code sc-status res.statusCode
-		responseCode upstream_status http_status attributes.http.response.status_code proxy_status`) {
+		responseCode upstream_status http_status http_code attributes.http.response.status_code proxy_status`) {
 		for _, text := range logsWith(name, "429", "401.0", "200", "200") {
 			log := read(t, text, searchlog.Options{})
 			require.Equal(t, "tdss", fates(t, log, 4), text)
