@@ -107,6 +107,33 @@ func TestHistoryLinearizable(t *testing.T) {
 	})
 }
 
+func TestHistoryLinearizableNamesTheContradictedWrites(t *testing.T) {
+	late := create("late", "1")
+	ops := []check.Operation{
+		op(1, 2, late), // The next write has replaced it.
+		op(3, 4, limit("late", 0.2)),
+		op(3, 4, create("other", "2")),
+		fails(op(5, 6, limit("late", 0.3)), errGone),
+		fails(op(5, 6, limit("late", 0.4)), cluster.Errorf(cluster.NotDiscovered, "no leader")),
+		op(7, 20, remove("late")),
+		list(t, 8, 9, late, create("other", "2")),
+		op(30, 31, create("late", "3")),
+	}
+	r := runCheck(wlm.Switches{}, scenario.HistoryLinearizable, nil, operations(ops...))
+	_, writes, _ := strings.Cut(r.Message, "\n")
+	require.Equal(t, `the writes that directly precede or overlap it:
+update_group on node m1 from 3ns to 4ns: done
+update_group on node m1 from 5ns: outcome unknown
+delete_group on node m1 from 7ns to 20ns: done`, writes)
+
+	for range 6 {
+		ops = append(ops, fails(op(2, 3, limit("late", 0.5)), errGone))
+	}
+	r = runCheck(wlm.Switches{}, scenario.HistoryLinearizable, nil, operations(ops...))
+	require.Contains(t, r.Message, "from 3ns to 4ns: done")
+	require.Contains(t, r.Message, "\nand 4 more")
+}
+
 // Many concurrent writes and a read that contradicts them have too many orders.
 func TestHistoryLinearizableIsInconclusiveBeyondItsBounds(t *testing.T) {
 	if testing.Short() {
