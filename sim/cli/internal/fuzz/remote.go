@@ -29,7 +29,8 @@ func (t *timeline) remoteSearch(at time.Duration) {
 	}
 }
 
-func (t *timeline) disturbRemote() {
-	t.fault(pick(t.generator,
-		"link: [far, rest], loss: 1", "link: [far, rest], latency: 100ms..500ms", "crash: far", "crash: far-d1"))
+func (t *timeline) disturbRemote() { t.fault(t.remoteFault()) }
+
+func (g *generator) remoteFault() string {
+	return pick(g, "link: [far, rest], loss: 1", "link: [far, rest], latency: 100ms..500ms", "crash: far", "crash: far-d1")
 }

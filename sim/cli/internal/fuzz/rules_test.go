@@ -31,6 +31,9 @@ func TestClustersFollowTheirRules(t *testing.T) {
 			continue
 		}
 		test := fuzz.Generate(seed, nil)
+		if isTour(test) {
+			continue
+		}
 		f, err := scenario.Parse(test.Name, test.Text)
 		require.NoError(t, err)
 		require.True(t, f.Generated)

@@ -1,0 +1,153 @@
+package fuzz
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster/probe"
+)
+
+// tour generates an idle cluster that has one fault after the other, each of which meets every kind of request.
+// The other clusters draw faults and requests independently, so most pairs are rare there.
+type tour struct {
+	*timeline
+	round int
+	fault tourFault // of the current round
+}
+
+const (
+	// A tour has a round for each of this many faults, for each of this many holds at a named step, and one for
+	// [tour.longestSilence].
+	tourFaults = 4
+	tourHolds  = 3
+	tourRounds = tourFaults + tourHolds + 1
+
+	// tourLeader leads at the start of each round, so that the generator knows which faults hit the leader.
+	tourLeader = "m1"
+	// tourCapacity is the size of a bucket of group small. Each round has its own, which no earlier leak can fill.
+	tourCapacity = 2
+)
+
+// isTour reports whether a seed gives a tour. There is one among each twenty seeds.
+func isTour(seed uint64) bool { return seed%40 == 4 || seed%40 == 22 }
+
+// writeTour continues in the lists of faults, named steps and silent nodes where the previous tour has stopped. The failure
+// detections take turns, and each goes through all faults.
+func (g *generator) writeTour(seed uint64) {
+	number := seed / 20
+	t := &tour{timeline: &timeline{generator: g, group: "b", patient: number%2 == 1}}
+	silent := stretchOf([]string{tourLeader, "d1", "c1", tourLeader, "d2", "m3"}, number/2, 1)[0]
+	t.managers = []string{"m1", "m2", "m3"}
+	if !slices.Contains(t.managers, silent) && g.chance(60) {
+		t.managers = t.managers[:1]
+	}
+	t.writeSetup()
+	rounds := stretchOf(t.faultKinds(), number/2, tourFaults)
+	rounds = append(rounds, func() tourFault { return t.longestSilence(silent) })
+	for _, step := range stretchOf(probe.Steps(), number, tourHolds) {
+		rounds = append(rounds, func() tourFault { return t.hold(step) })
+	}
+	g.Shuffle(len(rounds), func(i, j int) { rounds[i], rounds[j] = rounds[j], rounds[i] })
+	for _, drawFault := range rounds {
+		t.round++
+		t.fault = drawFault()
+		t.writeRound()
+	}
+}
+
+// stretchOf cuts the endless repetition of a list into stretches of one length, and returns one of them.
+func stretchOf[T any](list []T, number uint64, length int) (stretch []T) {
+	first := int(number%uint64(len(list))) * length
+	for i := range length {
+		stretch = append(stretch, list[(first+i)%len(list)])
+	}
+	return stretch
+}
+
+// writeSetup declares a group, a rule and an index for each round to delete, so that no request depends on
+// the outcome of an earlier one. Each data node has one shard of index logs, and a copy of index other.
+func (t *tour) writeSetup() {
+	g := t.generator
+	t.data = []string{"d1", "d2"}
+	t.nodes = append(append([]string{"c1"}, t.managers...), t.data...)
+	var indices, groups, rules strings.Builder
+	for round := 1; round <= tourRounds; round++ {
+		fmt.Fprintf(&indices, ", old%d: {shards: 1}", round)
+		fmt.Fprintf(&groups, ", old%d: {}", round)
+		fmt.Fprintf(&rules, ", old%d: {group: b, indices: [old%[1]d]}", round)
+	}
+	g.printf("cluster:\n  managers: %d\n  data: 2\n  coordinators: 1\n  workers: 100", len(t.managers))
+	if t.patient {
+		g.printf("  failure_detection: opensearch")
+	}
+	g.printf("  settings: {wlm.rule.sync_refresh_interval_ms: 1000}")
+	g.printf("  indices: {logs: {shards: 2}, other: {shards: 2, replicas: 1}, gone: {}, zones: {}%s}\n  %s", &indices, aliases)
+	limit := "node_limit"
+	if g.shared {
+		limit = "shared_limit"
+	}
+	g.printf("groups: {a: {%s}, b: {node_limit: 100}, small: {%s: %d, by: username}%s}",
+		g.initial, limit, tourCapacity, &groups)
+	g.printf("rules: {first: {group: a, indices: [zones]}%s}", &rules)
+	t.writeRemote()
+	g.printf("steps:")
+	t.step(0, "delete_index: gone")
+}
+
+// writeRound writes the steps of one fault. Their times count from its start.
+func (t *tour) writeRound() {
+	f := &t.fault
+	t.now += 2 * time.Second
+	t.via = f.node
+	if f.node == "" || f.node == everyNode {
+		t.via = t.anyNode()
+	}
+	t.printf("  # Round %d", t.round)
+	t.startRequests()
+	if f.isMomentary {
+		t.step(0, "%s", f.action)
+	} else {
+		t.step(0, "%s, for: %v", f.action, f.length)
+	}
+	t.expectMembership()
+	requests := t.requestKinds()
+	for _, send := range requests {
+		send(t.during())
+	}
+	for range 3 { // These meet the recovery.
+		pick(t.generator, t.searchKinds()...)(f.length + t.upTo(pick(t.generator, 20*ms, time.Second)))
+	}
+	t.expectRecovery()
+	t.now += t.drained() + 2*time.Second
+	if f.deposes && len(t.managers) > 1 {
+		t.step(0, "lead: %s", tourLeader)
+	}
+	if f.joins != "" {
+		t.nodes = append(t.nodes, f.joins)
+	}
+}
+
+// during returns a time at which the fault is in force. Many are so early that no node has noticed it yet, and
+// the request has to outlast most of it.
+func (t *tour) during() time.Duration {
+	latest := t.fault.length - ms
+	return t.upTo(pick(t.generator, min(latest, 500*ms), latest))
+}
+
+// name returns the name of something that belongs to the current round.
+func (t *tour) name(prefix string) string { return fmt.Sprintf("%s%d", prefix, t.round) }
+
+// stepExpecting writes a step with the conditions that it expects. The report of a failure quotes the line, so
+// its comment names the fault, which can be too far back for the table of steps.
+func (t *tour) stepExpecting(at time.Duration, step string, expected ...conditions) {
+	fields := []string{fmt.Sprintf("at: %v", t.now+at)}
+	if step != "" {
+		fields = append(fields, step)
+	}
+	if all := slices.Concat(expected...); len(all) > 0 {
+		fields = append(fields, "expect: ['"+strings.Join(all, "', '")+"']")
+	}
+	t.printf("  - {%s} # %s, from %v for %v", strings.Join(fields, ", "), t.fault.action, t.now, t.fault.length)
+}

@@ -1,0 +1,268 @@
+package fuzz
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster/probe"
+)
+
+// tourFault is the only fault of a round.
+type tourFault struct {
+	action string
+	node   string // the faulty node, [everyNode], or "" if the cluster has none
+	length time.Duration
+	// isMomentary is true if the step takes no length. The round's requests then follow within that length.
+	isMomentary bool
+	joins       string // the node that the step adds
+	harm
+}
+
+const everyNode = "all"
+
+// harm is what a fault of a certain length can cause. The zero value excuses nothing.
+type harm struct {
+	delaysSearches bool // Searches that involve the node can wait until the fault ends.
+	delaysWrites   bool // So can all writes, and the reads that involve the node.
+	// disturbsPermits is true if a shared permit can be denied for lack of an owner, or its release be lost.
+	disturbsPermits bool
+	disconnects     bool // Requests to and from the node can fail.
+	// losesMessages is true if a request can wait for a lost message until well after the fault.
+	losesMessages bool
+	removes       bool // The node and the others can take each other for dead.
+	deposes       bool // The cluster can lose its leader.
+	restarts      bool // The node can lose what it has in memory.
+	// removedAfter is when the other nodes must have given up the node. It is 0 if they need not.
+	removedAfter time.Duration
+}
+
+// These are the longest silences that must have no consequence. Each is a little below the node's own timeout.
+const (
+	// openSearchPatience is below the leader's lease and the timeout of its queue, which are both 30 s.
+	openSearchPatience = 28 * time.Second
+	// With fast failure detection, a leader's lease is 500 ms, a dial times out after 1 s, and a silent member
+	// is dead after 5 s.
+	fastLeaderPatience     = 300 * ms
+	fastConnectionPatience = 800 * ms
+	fastMemberPatience     = 4 * time.Second
+)
+
+// These are the times within which all others must have given up a node.
+const (
+	// openSearchRemoval is for a node that is down. A silent one can stay for longer than any round.
+	openSearchRemoval = 5 * time.Second
+	fastRemoval       = 15 * time.Second
+)
+
+// faultKinds lists the faults other than a hold at each named step. Those whose harm depends most on their node
+// and length are listed several times.
+func (t *tour) faultKinds() []func() tourFault {
+	link := func(format string) func() tourFault {
+		return func() tourFault { return t.silence("link: " + format) }
+	}
+	crash := func(options string) func() tourFault {
+		return func() tourFault { return t.stop("crash: %s"+options, t.victim()) }
+	}
+	pause := func() tourFault { return t.isolate("pause: %s") }
+	partition := func() tourFault { return t.isolate("link: [%s, rest], loss: 1") }
+	lag := func() tourFault { return t.hold(pick(t.generator, applierSteps()...)) }
+	return []func() tourFault{
+		pause, crash(""), link("[%s, rest], loss: 1, one_way: true"), t.slowDownLink, lag, t.fillDisk,
+		partition, t.leave, t.holdGossip, t.transferLeadership, t.slowDownShards,
+		pause, t.loseDisk, link("[rest, %s], loss: 1, one_way: true"), t.reorderLink, t.join, t.slowDownDisk,
+		partition, t.crashAll, t.separatePair, t.failCounts, lag,
+		crash(", new_address: true"), t.dropPackets, t.skewClock, crash(""), t.disturbRemote,
+	}
+}
+
+// victim returns the node for a fault, which is mostly the leader or a data node.
+func (t *tour) victim() string {
+	return pick(t.generator, tourLeader, tourLeader, "d1", "d2", "c1", t.managers[len(t.managers)-1])
+}
+
+// nearlyTooLong returns nearly the longest silence that must be tolerated. A node that gives up too early shows
+// only then.
+func (t *tour) nearlyTooLong() time.Duration {
+	patience := openSearchPatience
+	if !t.patient {
+		patience = pick(t.generator, fastLeaderPatience, fastConnectionPatience, fastMemberPatience, fastMemberPatience)
+	}
+	return patience - t.upTo(patience/6)
+}
+
+// drawLength returns the length of a silence, which can be short, nearly too long, or outlast the failure detection.
+func (t *tour) drawLength() time.Duration {
+	tooLong := 2*fastMemberPatience + t.upTo(15*time.Second)
+	if t.patient {
+		tooLong += openSearchPatience
+	}
+	nearly := t.nearlyTooLong()
+	return pick(t.generator, 50*ms+t.upTo(nearly), nearly, nearly, tooLong, tooLong)
+}
+
+// longestSilence is in every tour. Left to chance, 300 seeds would often lack it for the leader of three managers.
+func (t *tour) longestSilence(node string) tourFault {
+	action, length := pick(t.generator, "pause: "+node, "link: ["+node+", rest], loss: 1"), t.nearlyTooLong()
+	return tourFault{action: action, node: node, length: length, harm: t.harmOfSilence(node, length)}
+}
+
+// anyLength returns the length of a fault that failure detection must ignore, however long it lasts.
+func (t *tour) anyLength() time.Duration {
+	return 100*ms + t.upTo(pick(t.generator, 2*time.Second, 15*time.Second, 45*time.Second))
+}
+
+// harmOfSilence returns what can happen if a node's messages are held up for some time.
+func (t *tour) harmOfSilence(node string, silence time.Duration) harm {
+	leader, connection, member := fastLeaderPatience, fastConnectionPatience, fastMemberPatience
+	if t.patient {
+		leader, connection, member = openSearchPatience, openSearchPatience, openSearchPatience
+	}
+	return harm{
+		delaysSearches: true, delaysWrites: true, disturbsPermits: true,
+		disconnects:   silence > connection,
+		losesMessages: silence > connection && !t.patient,
+		removes:       silence > member,
+		deposes:       silence > leader && node == tourLeader,
+	}
+}
+
+// silence holds up some messages of a node, which format has a verb for.
+func (t *tour) silence(format string) tourFault {
+	node, length := t.victim(), t.drawLength()
+	return tourFault{action: fmt.Sprintf(format, node), node: node, length: length, harm: t.harmOfSilence(node, length)}
+}
+
+// isolate is like [tour.silence] for all messages, so that the others must notice.
+func (t *tour) isolate(format string) tourFault {
+	f := t.silence(format)
+	if !t.patient {
+		f.removedAfter = fastRemoval
+	}
+	return f
+}
+
+func (t *tour) holdGossip() tourFault { return t.silence(heldGossip + ", node: %s") }
+
+// dropPackets can keep a message for longer than the fault lasts, by the link's latency.
+func (t *tour) dropPackets() tourFault {
+	f := t.silence("link: [%s, rest], " + lossyLink)
+	f.harm = t.harmOfSilence(f.node, f.length+2*time.Second)
+	return f
+}
+
+// separatePair removes nobody, since both nodes still reach the others.
+func (t *tour) separatePair() tourFault {
+	node, length := pick(t.generator, t.data...), t.drawLength()
+	f := tourFault{action: "link: [c1, " + node + "], loss: 1", node: node, length: length}
+	f.harm = t.harmOfSilence(node, length)
+	f.removes = false
+	f.disconnects = f.disconnects && !t.patient
+	return f
+}
+
+func (t *tour) slowDownLink() tourFault {
+	node := t.victim()
+	action := "link: [" + node + ", rest], " + slowLink
+	return tourFault{action: action, node: node, length: t.anyLength(), harm: t.harmOfSilence(node, 500*ms)}
+}
+
+func (t *tour) reorderLink() tourFault {
+	node := t.victim()
+	return tourFault{action: "link: [" + node + ", rest], " + unorderedLink, node: node, length: t.anyLength()}
+}
+
+// stop takes a node down, which the others may notice at once.
+func (t *tour) stop(format, node string) tourFault {
+	f := tourFault{action: fmt.Sprintf(format, node), node: node, length: t.anyLength()}
+	f.harm = harm{
+		delaysSearches: true, delaysWrites: true, disturbsPermits: true, disconnects: true, removes: true, restarts: true,
+		deposes:      node == tourLeader || node == everyNode,
+		removedAfter: fastRemoval,
+	}
+	if t.patient {
+		f.removedAfter = openSearchRemoval
+	}
+	return f
+}
+
+func (t *tour) crashAll() tourFault { return t.stop("crash: %s", everyNode) }
+
+// replaceable returns a victim other than the only manager, without whose data the cluster would be lost.
+func (t *tour) replaceable() string {
+	if node := t.victim(); node != tourLeader || len(t.managers) > 1 {
+		return node
+	}
+	return pick(t.generator, t.data...)
+}
+
+func (t *tour) loseDisk() tourFault { return t.stop("crash: %s, disk: lost", t.replaceable()) }
+
+func (t *tour) leave() tourFault { return t.stop("leave: %s", t.replaceable()) }
+
+// fillDisk stalls a node at its next write. It restarts when the fault ends.
+func (t *tour) fillDisk() tourFault {
+	f := t.stop(fullDisk+", node: %s", t.victim())
+	f.removedAfter = 0
+	return f
+}
+
+func (t *tour) slowDownDisk() tourFault {
+	node := t.victim()
+	return tourFault{action: slowDisk + ", node: " + node, node: node, length: t.anyLength(), harm: harm{delaysWrites: true}}
+}
+
+func (t *tour) slowDownShards() tourFault {
+	node := pick(t.generator, t.data...)
+	action := "delay: shards, by: 300ms, node: " + node
+	return tourFault{action: action, node: node, length: t.anyLength(), harm: harm{delaysSearches: true}}
+}
+
+func (t *tour) failCounts() tourFault {
+	node := t.victim()
+	return tourFault{action: "fail: counts, node: " + node, node: node, length: t.anyLength()}
+}
+
+// hold blocks a named step on a node that reaches it.
+func (t *tour) hold(step probe.Step) tourFault {
+	f := tourFault{node: t.victim(), length: t.anyLength()}
+	switch {
+	case step == probe.ClusterProposed:
+		f.node, f.delaysWrites = tourLeader, true
+	case step == probe.ApplierNotified, slices.Contains(applierSteps(), step):
+		f.delaysWrites = true
+	case step == probe.SharedGrant, step == probe.SharedReturn:
+		f.node, f.disturbsPermits = pick(t.generator, t.data...), true
+	case strings.HasPrefix(string(step), "datanode."):
+		f.node, f.delaysSearches = pick(t.generator, t.data...), true
+	default:
+		f.delaysSearches = true
+	}
+	f.action = fmt.Sprintf("delay: %s, node: %s", step, f.node)
+	return f
+}
+
+func (t *tour) transferLeadership() tourFault {
+	f := tourFault{action: "lead: any", node: tourLeader, length: 50 * ms, isMomentary: true}
+	f.deposes, f.delaysWrites = true, true
+	return f
+}
+
+// join moves shared buckets to a new node.
+func (t *tour) join() tourFault {
+	f := tourFault{action: "join: d4", joins: "d4", length: 200 * ms, isMomentary: true}
+	f.disturbsPermits, f.delaysWrites = true, true
+	return f
+}
+
+// skewClock leaves the clock wrong for the rest of the tour, since that excuses nothing.
+func (t *tour) skewClock() tourFault {
+	node := t.victim()
+	action := "clock: " + node + ", by: " + pick(t.generator, "-8h", "10m")
+	return tourFault{action: action, node: node, length: time.Second, isMomentary: true}
+}
+
+func (t *tour) disturbRemote() tourFault {
+	return tourFault{action: t.remoteFault(), length: t.anyLength()}
+}

@@ -1,0 +1,132 @@
+package fuzz
+
+import (
+	"fmt"
+	"time"
+)
+
+// keepAlive returns a keep-alive that outlasts whatever a request waits for in this round.
+func (t *tour) keepAlive() time.Duration { return t.drained() + 5*time.Second }
+
+// startRequests opens the round's scroll and point in time, and sends the requests that are in flight when
+// its fault begins. A long search notices a connection that is lost at any moment of the fault.
+func (t *tour) startRequests() {
+	keepAlive := t.keepAlive()
+	t.step(-time.Second, "search: %s, index: logs, scroll: %v, size: 1, takes: 1ms", t.name("scroll"), keepAlive)
+	for _, point := range []string{t.name("point"), t.name("closed")} {
+		t.step(-time.Second, "open_pit: %s, index: logs, keep_alive: %v", point, keepAlive)
+	}
+	const lead = 200 * ms
+	for _, via := range []string{t.via, t.anyNode()} {
+		step := fmt.Sprintf("search: %s, via: %s, group: b, index: logs, takes: %v", t.newID(), via, lead+t.fault.length+lead)
+		t.stepExpecting(-lead, step, t.searchOutcome(via))
+	}
+	t.step(-lead, "search: %s, via: %s, %s, takes: %v", t.newID(), t.nearNode(), t.smallBucket(), lead+t.during())
+
+	// Only its cancellation can release this search's permit in time.
+	doomed := t.newID()
+	t.step(-lead, "search: %s, via: %s, group: b, index: logs, takes: %v", doomed, t.nearNode(), t.drained()+time.Second)
+	t.step(t.during(), "end: %s", doomed)
+
+	// The fault begins between two messages of these.
+	justBefore := func() time.Duration { return -time.Duration(1+t.IntN(4000)) * time.Microsecond }
+	t.change(justBefore(), "put_group: "+t.name("early"))
+	pick(t.generator, t.searchKinds()...)(justBefore())
+}
+
+// smallBucket returns the fields of a search for the round's bucket.
+func (t *tour) smallBucket() string {
+	return "user: " + t.name("u") + ", group: small, index: other"
+}
+
+// requestKinds returns a function for each kind of request, which sends one at a time of the round.
+func (t *tour) requestKinds() []func(at time.Duration) {
+	kinds := append(t.searchKinds(),
+		t.failingSearch, t.abandonedSearch, t.twinSearches, t.remoteSearch,
+		t.overfill, t.openPoint, t.closePoint, t.readGroups, t.readLocally, t.abandonedWrite)
+	old := t.name("old")
+	for _, step := range []string{
+		"put_group: " + t.name("new") + ", " + t.initial,
+		fmt.Sprintf("put_group: b, node_limit: %d", 100+t.round),
+		"delete_group: " + old,
+		fmt.Sprintf("put_settings: {search.max_keep_alive: %dh}", t.round),
+		fmt.Sprintf("put_rule: first, group: %s, indices: [zones]", []string{"a", "b"}[t.round%2]),
+		"delete_rule: " + old,
+		"create_index: " + t.name("new") + ", shards: 1",
+		"delete_index: " + old,
+	} {
+		kinds = append(kinds, func(at time.Duration) { t.change(at, step) })
+	}
+	return kinds
+}
+
+// searchKinds returns the searches that no limit stops, so that only the fault can keep them from succeeding.
+func (t *tour) searchKinds() []func(at time.Duration) {
+	kind := func(fields string, outcome func(via string) conditions) func(time.Duration) {
+		return func(at time.Duration) {
+			via := t.nearNode()
+			step := fmt.Sprintf("search: %s, via: %s, group: b, %s", t.newID(), via, fields)
+			t.stepExpecting(at, step, outcome(via), t.searchDeadline(at, via))
+		}
+	}
+	return []func(time.Duration){
+		kind("index: logs, takes: 5ms", t.searchOutcome),
+		kind("index: other, takes: 5ms, size: 0, allow_partial: false", t.replicatedOutcome),
+		kind(fmt.Sprintf("index: logs, takes: 5ms, scroll: %v", t.keepAlive()), t.searchOutcome),
+		kind("page_of: "+t.name("scroll"), t.searchOutcome),
+		kind("pit: "+t.name("point")+", takes: 5ms", t.searchOutcome),
+		kind("index: logs, takes: 5ms, lookups: [other]", t.nestedOutcome),
+		kind("index: logs, takes: 5ms, searches: 2", t.multiSearchOutcome),
+	}
+}
+
+// overfill sends more searches than the round's bucket admits.
+func (t *tour) overfill(at time.Duration) {
+	via := t.nearNode()
+	t.stepExpecting(at, t.overfillStep(via), t.overfillOutcome(via))
+}
+
+func (t *tour) overfillStep(via string) string {
+	return fmt.Sprintf("search: %s, via: %s, %s, takes: 100ms, searches: %d, max_concurrent: %[4]d",
+		t.newID(), via, t.smallBucket(), tourCapacity+1)
+}
+
+func (t *tour) openPoint(at time.Duration) {
+	via := t.nearNode()
+	step := fmt.Sprintf("open_pit: %s, via: %s, index: logs, keep_alive: 1s", t.newID(), via)
+	t.stepExpecting(at, step, t.pointOutcome(at, via))
+}
+
+func (t *tour) closePoint(at time.Duration) {
+	via := t.nearNode()
+	t.stepExpecting(at, fmt.Sprintf("end: %s, via: %s", t.name("closed"), via), t.pointOutcome(at, via))
+}
+
+func (t *tour) readGroups(at time.Duration) {
+	via := t.nearNode()
+	t.stepExpecting(at, fmt.Sprintf("get_groups: %s, via: %s", t.newID(), via), t.leaderOutcome(via), t.readDeadline(at, via))
+}
+
+// readLocally sends the reads that need no other node.
+func (t *tour) readLocally(at time.Duration) {
+	for _, step := range []string{"get_groups: " + t.newID() + ", local: true", "get_stats: b"} {
+		via := t.nearNode()
+		t.stepExpecting(at, step+", via: "+via, t.localOutcome(via))
+	}
+}
+
+// change sends a write. Like [timeline.write], it searches before and after it, but by only one of the names.
+func (t *tour) change(at time.Duration, step string) {
+	id, via := t.newID(), t.nearNode()
+	reads, delay := t.readsOf(step)
+	read := fmt.Sprintf("via: %s%s, size: 0, takes: 1ns", t.nearNode(), pick(t.generator, reads...))
+	t.step(-500*ms, "search: %s, %s", t.newID(), read)
+	t.stepExpecting(at, fmt.Sprintf("%s, id: %s, via: %s", step, id, via), t.writeOutcome(via), t.writeDeadline(at))
+	t.printf("  - {after: %s, at: %v, search: %s, %s}", id, delay, t.newID(), read)
+}
+
+func (t *tour) abandonedWrite(at time.Duration) {
+	id := t.newID()
+	t.step(at, "put_group: %s, id: %s, via: %s", t.name("abandoned"), id, t.nearNode())
+	t.step(at+t.upTo(pick(t.generator, 5*ms, t.fault.length)), "end: %s", id)
+}
