@@ -59,6 +59,7 @@ func (w *work) add(c *cobra.Command, s streams, what, out string) {
 	flags.DurationVar(&w.limitFlag, "limit", 0, "same as --timeout")
 	c.PreRunE = func(c *cobra.Command, args []string) error {
 		w.Command = commandLine(c, args)
+		w.Build = c.Root().Version
 		return w.resolveTimeout(c, args)
 	}
 	flags.BoolVar(&w.Worker, "exit-with-parent", false, "stop when the parent process exits")

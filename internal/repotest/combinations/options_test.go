@@ -37,7 +37,7 @@ const needWorkers = "--twice --timeout --limit"
 func options() []option {
 	return []option{
 		flag("run explore fuzz", "--out", outDir),
-		flag("run explore", "--verbose"),
+		flag("run explore fuzz", "--verbose"),
 		flag("run explore", "--fail-on-warning"),
 		flag("run fuzz", "--twice"),
 		flag("run", "--stop-at-first"),

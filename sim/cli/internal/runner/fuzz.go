@@ -158,13 +158,12 @@ func (z *fuzzer) runSeed(ctx context.Context, seed uint64) fuzzed {
 	// Warnings are dropped, because random scenarios deliberately contain steps that fail or have no
 	// effect.
 	r.Warnings = nil
-	r.StepRows = nil // The replay of a failed test shows them.
 	if r.Verdict != check.Passed {
 		return z.save(ctx, task, test, r)
 	}
 	// The details of a passed test are dropped to save memory. An hour of fuzzing gives tens of
 	// thousands of results.
-	r.Names, r.Loads, r.Groups, r.LoadDetails, r.Timeline = nil, nil, nil, nil, nil
+	r.Names, r.Loads, r.Groups, r.LoadDetails, r.Timeline, r.StepRows = nil, nil, nil, nil, nil, nil
 	if r.Exploration != nil {
 		for i := range r.Exploration.Outcomes {
 			r.Exploration.Outcomes[i].Steps = nil
@@ -214,8 +213,14 @@ func (z *fuzzer) report(finished outcome) error {
 		summaryErr := writeFuzzSummary(z.Stderr, z.StderrWidth, finished.results)
 		return errors.Join(resultsErr, summaryErr)
 	}
+	named := false
 	for _, r := range finished.kept {
-		if err := report.Write(z.Stdout, z.Format, []*result.Result{r}, z.Style); err != nil {
+		one := *r
+		if named { // Each test gets a report of its own, but one of them is enough to name the build.
+			one.Build = ""
+		}
+		named = named || one.Build != ""
+		if err := report.Write(z.Stdout, z.Format, []*result.Result{&one}, z.Style); err != nil {
 			return err
 		}
 	}
