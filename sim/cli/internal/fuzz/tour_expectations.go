@@ -190,7 +190,9 @@ func (t *tour) expectRecovery() {
 		step := fmt.Sprintf("search: %s, via: %s, index: logs", t.newID(), via)
 		t.stepExpecting(at, step, conditions{succeeds, bothShards}, prompt)
 	}
-	t.stepExpecting(at, fmt.Sprintf("put_group: b, node_limit: %d, via: %s", 200+t.round, t.via), conditions{succeeds}, prompt)
+	// If a node's acknowledgment of an earlier write was lost, this one waits with it.
+	write := fmt.Sprintf("put_group: b, node_limit: %d, via: %s", 200+t.round, t.via)
+	t.stepExpecting(at, write, conditions{succeeds}, t.deadline(at, f.losesMessages))
 	kept := conditions{succeeds, bothShards}
 	if f.restarts && f.isOn(t.data...) {
 		kept = when(f.node != everyNode, succeeds, "shards.successful + shards.failed == 2")
