@@ -125,7 +125,7 @@ func (n *names) unknown(name string) string {
 	if n.answer != nil && (name == "load" || metricRoots[name].form != "") {
 		return fmt.Sprintf("a request's expect can only refer to its response: check %s in a separate step", name)
 	}
-	known := slices.Sorted(maps.Keys(n.vars))
+	known := slices.DeleteFunc(slices.Sorted(maps.Keys(n.vars)), func(v string) bool { return v == groupVar })
 	if near := Nearest(name, slices.Concat(known, n.nodes, n.groups)); near != "" {
 		known = []string{near}
 	}
@@ -161,6 +161,12 @@ func (n *names) unknownField(kind, name string) string {
 	}
 	if found == reflect.TypeFor[LoadAnswer]() && name == "errors" {
 		return `unknown field "errors": write status_other for the column of that name`
+	}
+	if found == reflect.TypeFor[NodeState]() && name == "groups" {
+		return "groups is missing a name: write " + groupForm
+	}
+	if found == reflect.TypeFor[NodeState]() {
+		return unknownWord("field", name, append(exprFields(found), "groups"))
 	}
 	return unknownWord("field", name, exprFields(found))
 }

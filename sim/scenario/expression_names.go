@@ -191,6 +191,9 @@ func (n *names) compileText(text string, wantBool bool) (*Program, int, error) {
 	if n.answer != nil {
 		vars[responseVar] = n.answer
 	}
+	if vars["state"] != nil {
+		vars[groupVar] = n.vars[groupVar]
+	}
 	options := []expr.Option{
 		expr.Env(vars),
 		expr.Patch(r),
@@ -265,6 +268,7 @@ func (r *resolver) Visit(node *ast.Node) {
 			ast.Patch(&n.Property, &ast.StringNode{Value: "p50"})
 		}
 		r.path(node, n)
+		r.groupPath(node, n)
 	case *ast.BinaryNode:
 		if _, number := n.Right.(*ast.IntegerNode); number {
 			r.status(&n.Left)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/sim/internal/player"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/wlm"
@@ -17,6 +18,7 @@ func (w *world) Observe() scenario.Env {
 		Outcomes:   ifCreated(w, w.outcomesOf),
 		Permits:    ifCreated(w, w.permitsOf),
 		State:      w.stateOf,
+		Group:      w.groupOn,
 		Incomplete: w.incomplete,
 	}
 }
@@ -117,4 +119,13 @@ func (w *world) stateOf(node string) (scenario.NodeState, error) {
 		Version: int(n.State().Version()), Leader: n.Leader(),
 		RulesVersion: int(n.Coordinator().RulesVersion()), Members: len(aliveNames(n.Members())),
 	}, nil
+}
+
+// groupOn returns the group with this name in the cluster state that a node has published, or nil.
+func (w *world) groupOn(node, name string) (*cluster.Group, error) {
+	inc, err := w.runningNode(node)
+	if err != nil {
+		return nil, err
+	}
+	return inc.node.State().GroupNamed(name), nil
 }

@@ -62,6 +62,7 @@ steps:
   - {at: 2ms, put_group: new, id: create}
   - {at: 100ms, expect: state.d1.leader == m1} # see awaitingGroup
   - {at: 100ms, search: first, via: d1, group: new, size: 0, expect: [200, shards.total == 2]}
+  - {after: first, expect: state.d1.groups.old.node_limit == 1 and state.d1.groups.new.node_limit == 0}
   - {after: first, get_groups: seen, via: d1, local: true, expect: new in groups}
   - {after: seen, expect: stats.DEFAULT_WORKLOAD_GROUP.total_completions == 3}
   - {after: seen, end: lag}
