@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/player"
 	"github.com/wlmsim/wlmsim/sim/netsim"
@@ -131,12 +132,12 @@ func (w *world) sides(sides []scenario.Side) ([][]string, error) {
 			names = []string{s.Word}
 		}
 		for _, name := range names {
-			m, err := w.resolve(name)
+			m, err := w.resolveOnSide(name)
 			if err != nil {
 				return nil, err
 			}
-			if slices.Contains(named, m[0].name) {
-				return nil, errors.New(m[0].name + " is currently the leader or the owner, so it is on two sides")
+			if twice := slices.IndexFunc(m, func(one *member) bool { return slices.Contains(named, one.name) }); twice >= 0 {
+				return nil, errors.New(m[twice].name + " is currently the leader or the owner, so it is on two sides")
 			}
 			for _, member := range m {
 				named = append(named, member.name)
@@ -155,6 +156,20 @@ func (w *world) sides(sides []scenario.Side) ([][]string, error) {
 		}
 	}
 	return lists, nil
+}
+
+// resolveOnSide is [world.resolve] for a side of a network fault. There, "data" means the local data
+// nodes, unless a remote cluster has that alias.
+func (w *world) resolveOnSide(name string) (members []*member, err error) {
+	if name != scenario.ViaData || w.remoteNamed(name) != nil {
+		return w.resolve(name)
+	}
+	for _, m := range w.local.members.List() {
+		if scenario.RoleOf(m.name) == cluster.Data && w.member(m.name) == m { // A name that has joined twice counts once.
+			members = append(members, m)
+		}
+	}
+	return members, nil
 }
 
 // linkFaults returns the cluster's normal latency and its rates of lost, duplicated and reordered
