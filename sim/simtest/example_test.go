@@ -93,19 +93,21 @@ func ExampleCluster_Hold() {
 	const other = "groups: {other: {node_limit: 1}}" // the first limit of a cluster is late itself
 	simtest.Run(simtest.Example("ExampleCluster_Hold"), simtest.Options{Scenario: other}, func(c *simtest.Cluster) {
 		c.Hold("d1", probe.ApplierPublished, probe.Filter{})
-		c.Begin("put_group: late, node_limit: 1, id: put")
+		update := c.PutGroup("m1", simtest.Group{Name: "late", NodeLimit: 1})
 		c.AwaitHeld("d1", probe.ApplierPublished, 1)
 
-		c.Begin("search: first, group: late, via: d1, takes: 5s")
-		second := c.Ask("search: second, group: late, via: d1")
-		fmt.Println(second.Status, second.Error.Type)
+		first := c.Search(simtest.Search{Group: "late", Via: "d1", Takes: 5 * time.Second})
+		first.AwaitRunning()
+		second := c.Search(simtest.Search{Group: "late", Via: "d1"}).Wait()
+		fmt.Println(second.Status, second.ErrorType)
 		c.Expect("stats.d1.DEFAULT_WORKLOAD_GROUP.total_throttled == 0", "permits.d1.late.held == 1")
 
 		c.Release("d1", probe.ApplierPublished)
-		time.Sleep(10 * time.Second)
-		c.Expect("put.status == 200", "first.status == 200", "first.permit")
+		fmt.Println(update.Wait().Status, first.Wait().Status, first.Wait().Permit)
 	})
-	// Output: 429 rejected_execution_exception
+	// Output:
+	// 429 rejected_execution_exception
+	// 200 200 true
 }
 
 // All orders of an update and two searches with up to one preemption are executed. The limit of a

@@ -79,6 +79,15 @@ func (c *LiveCluster) Heal(ids ...string) {
 	}
 }
 
+// End is [LiveCluster.Heal] for one ID, so that a test can share its code with a [Cluster]. It ignores "",
+// the ID of a fault that could not begin.
+func (c *LiveCluster) End(id string) {
+	c.t.Helper()
+	if id != "" {
+		c.Heal(id)
+	}
+}
+
 func (c *LiveCluster) command(name string, r control.Request) (id string) {
 	c.t.Helper()
 	status, err := c.control.Do(context.Background(), name, r)

@@ -2,6 +2,7 @@ package simtest
 
 import (
 	"errors"
+	"fmt"
 	"strconv"
 	"time"
 
@@ -19,7 +20,7 @@ type Search struct {
 	ID string
 }
 
-// Response is the response to a [Search].
+// Response is the response to a [Search] or to [Cluster.PutGroup].
 type Response struct {
 	Status    int           // such as 200, or 429 if it was throttled; 0: it was cancelled, or its node is down
 	ErrorType string        // such as rejected_execution_exception; "" for status 200
@@ -59,6 +60,18 @@ func (p *PendingSearch) Wait() Response {
 	p.c.t.Helper()
 	a := p.c.await(p.id).(scenario.SearchAnswer)
 	return Response{Status: a.Status, ErrorType: a.Error.Type, Reason: a.Error.Reason, Permit: a.Permit, Took: a.Took}
+}
+
+// AwaitRunning waits until the throttle has admitted the search and its shard requests have started. If
+// it needs a permit, it then holds one for at least Takes. AwaitRunning ends the test if the search ends
+// without getting that far, as when it is throttled, and in [Run] after [Patience].
+func (p *PendingSearch) AwaitRunning() {
+	p.c.t.Helper()
+	ctx, cancel := p.c.patience()
+	defer cancel()
+	if err := p.c.AwaitFanOut(ctx, p.id); err != nil {
+		p.c.giveUp(fmt.Errorf("wait until %s runs: %w", p.id, err))
+	}
 }
 
 // Cancel disconnects the client, so that the node cancels the search. It does nothing if the

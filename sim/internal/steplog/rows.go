@@ -37,6 +37,8 @@ type Summary struct {
 type Aborted struct {
 	Err  error
 	Rows []result.StepRow
+	// Invariants has their verdicts if a Go test has ended the run, and is nil otherwise.
+	Invariants []result.Check
 }
 
 // Error returns the text of Err alone.

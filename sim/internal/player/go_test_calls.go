@@ -1,0 +1,74 @@
+package player
+
+import (
+	"context"
+	"slices"
+	"strconv"
+
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+type playerKey struct{}
+
+// Of returns the player whose [Player.Context] is ctx. It lets package simtest reach the player of a
+// world.Cluster, without adding to the public API of that type.
+func Of(ctx context.Context) *Player { return ctx.Value(playerKey{}).(*Player) }
+
+// NewID returns an id that no step has, such as "update-1", for a step that a Go test has not named.
+func (p *Player) NewID(kind string) string {
+	for {
+		id := kind + "-" + strconv.FormatInt(p.inventedIDs.Add(1), 10)
+		if p.Step(id) == nil {
+			return id
+		}
+	}
+}
+
+// nameRequest gives a step an id if it has none. It returns false if the step gets no response.
+func (p *Player) nameRequest(a *scenario.Action) bool {
+	var id *string
+	switch {
+	case a.Request() != nil:
+		id = &a.Request().ID
+	case a.Join != nil:
+		id = &a.Join.ID
+	case a.End != nil && (a.End.ID != "" || p.opensPit(a.End.Of)):
+		id = &a.End.ID
+	default:
+		return false
+	}
+	if *id == "" {
+		*id = p.NewID("request")
+	}
+	return true
+}
+
+func (p *Player) opensPit(id string) bool {
+	step := p.Step(id)
+	return step != nil && step.OpenPit != nil
+}
+
+// Answers returns the responses that have arrived, by id. It can be called after the run.
+func (p *Player) Answers() map[string]any { return p.answers.all() }
+
+// EndFaultsOn ends the faults of one kind on a node, on "all", or on a remote cluster's nodes, whichever
+// step has injected them. It returns when they have ended, with the names of their nodes.
+func (p *Player) EndFaultsOn(target string, kind history.FaultKind) (nodes []string) {
+	for _, f := range p.faults.List() {
+		node := string(f.Type.Nodes)
+		targets := []string{node, scenario.All, p.script.file.RemoteOf(node)}
+		if f.Type.Kind == kind && target != "" && slices.Contains(targets, target) {
+			p.endFault(f)
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes
+}
+
+// SkipRest drops the steps that have not started, and stops the loads. It must be called between a
+// [Player.Play] that has failed and [Player.Drain], on their goroutine.
+func (p *Player) SkipRest() {
+	p.agenda = agenda{started: p.agenda.started}
+	p.stopLoads()
+}

@@ -1,0 +1,142 @@
+package simtest
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+const (
+	// catchUp is how long Start waits for a node, as on a [LiveCluster].
+	catchUp = 30 * time.Second
+	// leaveTimeout allows a leaving node 30 seconds to find a leader, as many for the publication, and some slack.
+	leaveTimeout = 90 * time.Second
+)
+
+// Kill ends a node, or "all", at once, like the step crash.
+//
+// A [LiveCluster] has the same Kill, Stop, Start, Pause, Partition, Slow and End. A fault that the test
+// does not end lasts until the test's function has returned.
+func (c *Cluster) Kill(node string) {
+	c.t.Helper()
+	c.beginFor(fmt.Sprintf("Kill(%q)", node), fmt.Sprintf("crash: %q", node))
+}
+
+// Stop makes a node leave the cluster, like the step leave, and waits until it is down. A paused node
+// resumes first, and one whose request gets no response is killed in the end. With "all", no cluster
+// remains to be left, so the nodes only end, as with Kill.
+func (c *Cluster) Stop(node string) {
+	c.t.Helper()
+	call := fmt.Sprintf("Stop(%q)", node)
+	if node == scenario.All {
+		c.beginFor(call, "crash: all")
+		return
+	}
+	name := c.resolve(node)
+	c.player().EndFaultsOn(name, history.NodePaused)
+	c.beginFault(call, fmt.Sprintf("leave: %q", name))
+	if !c.awaitRunning(name, false, leaveTimeout) {
+		c.beginFor(call, fmt.Sprintf("crash: %q", name))
+		logf(c.t, "%s: no leader confirmed within %v that node %s left, so it was killed", call, leaveTimeout, name)
+	}
+}
+
+// Start restarts a node that is down, or "all" that are, with its data. It waits up to 30 seconds for
+// them to catch up. A node that is not ready by then, as behind a partition, is only logged.
+func (c *Cluster) Start(node string) {
+	c.t.Helper()
+	call, target := fmt.Sprintf("Start(%q)", node), c.resolve(node)
+	c.exitIfAborted()
+	c.player().StepLog.Called("start " + target)
+	names := c.player().EndFaultsOn(target, history.NodeDown)
+	if len(names) == 0 && target != scenario.All {
+		if _, err := c.Address(target); err != nil {
+			c.check(fmt.Errorf("%s: %w", call, err))
+		}
+		names = []string{target} // It is running, or a step is just restarting it.
+	}
+	ctx, cancel := context.WithTimeout(c.Context(), catchUp)
+	defer cancel()
+	for _, name := range names {
+		if !c.awaitRunning(name, true, catchUp) {
+			c.check(fmt.Errorf("%s: node %s stays down; one that has left or never joined can only return after Stop, or after a step with an id", call, name))
+		}
+		if err := c.Node(name).Ready(ctx); err != nil {
+			c.exitIfAborted()
+			logf(c.t, "%s: node %s has not caught up within %v", call, name, catchUp)
+		}
+	}
+}
+
+// awaitRunning waits until a node is running, or until it is down, and reports whether that was in time.
+func (c *Cluster) awaitRunning(name string, running bool, timeout time.Duration) bool {
+	for end := time.Now().Add(timeout); time.Now().Before(end) && c.Context().Err() == nil; time.Sleep(time.Millisecond) {
+		if _, err := c.Cluster.Node(name); (err == nil) == running {
+			return true
+		}
+	}
+	return false
+}
+
+// Pause suspends a node, or "all", like the step pause. It returns an ID for [Cluster.End].
+func (c *Cluster) Pause(node string) string {
+	c.t.Helper()
+	return c.beginFault(fmt.Sprintf("Pause(%q)", node), fmt.Sprintf("pause: %q", node))
+}
+
+// Partition blocks all traffic between the sides; a single side is separated from the rest.
+// Clients still reach every node. It returns an ID for [Cluster.End].
+func (c *Cluster) Partition(sides ...[]string) string {
+	c.t.Helper()
+	return c.beginFault(fmt.Sprintf("Partition(%q)", sides), "link: "+linkOf(sides)+", loss: 1")
+}
+
+// Slow is like [Cluster.Partition], but delays the traffic in each direction.
+func (c *Cluster) Slow(latency time.Duration, sides ...[]string) string {
+	c.t.Helper()
+	call := fmt.Sprintf("Slow(%v, %q)", latency, sides)
+	if latency <= 0 {
+		c.check(fmt.Errorf("%s: the latency must be positive", call))
+	}
+	return c.beginFault(call, fmt.Sprintf("link: %s, latency: %v", linkOf(sides), latency))
+}
+
+// End ends a pause, a partition or a slow link. Heal ends all faults, and also restarts nodes.
+func (c *Cluster) End(id string) {
+	c.t.Helper()
+	c.beginFor(fmt.Sprintf("End(%q)", id), fmt.Sprintf("end: %q", id))
+}
+
+// beginFault is [Cluster.beginFor] for a step that needs an id, which it returns.
+func (c *Cluster) beginFault(call, step string) string {
+	c.t.Helper()
+	id := c.player().NewID("fault")
+	c.beginFor(call, step+", id: "+id)
+	return id
+}
+
+// linkOf returns the value of the step link.
+func linkOf(sides [][]string) string {
+	var words []string
+	for _, side := range sides {
+		if slices.Equal(side, []string{scenario.Rest}) { // It is not valid in a list.
+			words = append(words, scenario.Rest)
+			continue
+		}
+		var nodes []string
+		for _, node := range side {
+			nodes = append(nodes, strconv.Quote(node))
+		}
+		words = append(words, "["+strings.Join(nodes, ", ")+"]")
+	}
+	if len(words) == 1 {
+		words = append(words, scenario.Rest)
+	}
+	return "[" + strings.Join(words, ", ") + "]"
+}

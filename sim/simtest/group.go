@@ -1,0 +1,168 @@
+package simtest
+
+import (
+	"fmt"
+	"math"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/throttlekey"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// Group is the throttling of a workload group. For its other settings, use [Cluster.Ask].
+type Group struct {
+	Name        string
+	NodeLimit   int    // concurrent searches per bucket on each node; 0: none
+	SharedLimit int    // further ones in the whole cluster; 0: none
+	By          string // "username" or "role" for a bucket each; "": one bucket
+}
+
+// literal returns g as a test would write it.
+func (g Group) literal() string {
+	fields := []string{"Name: " + strconv.Quote(g.Name)}
+	if g.NodeLimit != 0 {
+		fields = append(fields, "NodeLimit: "+strconv.Itoa(g.NodeLimit))
+	}
+	if g.SharedLimit != 0 {
+		fields = append(fields, "SharedLimit: "+strconv.Itoa(g.SharedLimit))
+	}
+	if g.By != "" {
+		fields = append(fields, "By: "+strconv.Quote(g.By))
+	}
+	return "Group{" + strings.Join(fields, ", ") + "}"
+}
+
+// mistake returns what is wrong with the fields of g, or "". The step put_group rejects the same values,
+// but names the keys of a file.
+func (g Group) mistake(f *scenario.File) string {
+	switch {
+	case g.Name == "":
+		return "Name is empty"
+	case max(g.NodeLimit, g.SharedLimit) > math.MaxInt32:
+		return fmt.Sprintf("NodeLimit and SharedLimit can be at most %d", math.MaxInt32)
+	case !slices.Contains([]string{"", "username", "role", "group"}, g.By):
+		return `By must be "username", "role", "group" or empty`
+	case g.By != "" && g.NodeLimit == 0 && g.SharedLimit == 0 && !definesGroup(f, g.Name):
+		return "By needs a NodeLimit or a SharedLimit, since the group is new"
+	}
+	return ""
+}
+
+// definesGroup reports whether a file, one of its remote clusters or one of its steps has a group of this name.
+func definesGroup(f *scenario.File, name string) bool {
+	groups := slices.Clone(f.Groups)
+	for _, r := range f.Remotes {
+		qualified, _ := r.Qualified()
+		groups = append(groups, qualified...)
+	}
+	for _, s := range f.Steps {
+		if s.PutGroup != nil {
+			groups = append(groups, s.PutGroup.Group)
+		}
+	}
+	return slices.ContainsFunc(groups, func(g scenario.Group) bool { return g.Name == name })
+}
+
+// step returns the step that puts g. It gets no warning, because [Cluster.reportUnreadUpdates] judges it.
+func (g Group) step(node, id string) string {
+	step := fmt.Sprintf("put_group: %q, via: %q, id: %s, allow_no_effect: true", g.Name, node, id)
+	for _, limit := range throttlekey.Fields(g.NodeLimit, g.SharedLimit) {
+		if limit.Value > 0 {
+			step += fmt.Sprintf(", %s: %d", limit.Name, limit.Value)
+		} else if limit.Value < 0 {
+			step += fmt.Sprintf(", %s: none", limit.Name)
+		}
+	}
+	if g.By != "" {
+		step += ", by: " + g.By
+	}
+	return step
+}
+
+// PendingUpdate is an update that has been sent.
+type PendingUpdate struct {
+	c      *Cluster
+	id     string
+	call   string // the call that sent it, for messages
+	waited atomic.Bool
+}
+
+// PutGroup sends a node the request to create or update a group, and does not wait for the response.
+//
+// An update keeps the fields that are zero in g. By "group" merges the buckets, and a negative limit
+// removes that limit. A negative NodeLimit without a positive SharedLimit turns throttling off.
+//
+// A group that no request could express, such as one with an unknown By, ends the test. If the update gets
+// a 4xx and [PendingUpdate.Wait] is never called, the test fails at its end. Any other failure is then only
+// logged, since faults and holds cause those.
+func (c *Cluster) PutGroup(node string, g Group) *PendingUpdate {
+	c.t.Helper()
+	return c.putGroup(fmt.Sprintf("PutGroup(%q, %s)", node, g.literal()), c.resolve(node), g)
+}
+
+func (c *Cluster) putGroup(call, node string, g Group) *PendingUpdate {
+	c.t.Helper()
+	if mistake := g.mistake(c.player().File()); mistake != "" {
+		c.check(fmt.Errorf("%s: %s", call, mistake))
+	}
+	update := &PendingUpdate{c: c, id: c.player().NewID("update"), call: call}
+	c.beginFor(call, g.step(node, update.id))
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.updates = append(c.updates, update)
+	return update
+}
+
+// Wait returns the response when it has arrived, for the test to check. In [Run], it ends the test after
+// [Patience]. An update with status 0 or 503 may still take effect.
+func (p *PendingUpdate) Wait() Response {
+	p.c.t.Helper()
+	p.waited.Store(true)
+	a := common(p.c.await(p.id))
+	return Response{Status: a.Status, ErrorType: a.Error.Type, Reason: a.Error.Reason, Took: a.Took}
+}
+
+// reportUnreadUpdates reports the unsuccessful updates whose response the test has never asked for.
+func (c *Cluster) reportUnreadUpdates() {
+	c.t.Helper()
+	c.mu.Lock()
+	updates := c.updates
+	c.mu.Unlock()
+	if len(updates) == 0 {
+		return
+	}
+	answers := c.player().Answers()
+	for _, update := range updates {
+		a, answered := answers[update.id].(scenario.Answer)
+		switch {
+		case update.waited.Load(), a.Status == http.StatusOK:
+		case a.Status/100 == 4:
+			c.t.Errorf("simtest: %s got status %d: %s; if that is intended, call Wait", update.call, a.Status, a.Error.Reason)
+		case !answered:
+			logf(c.t, "%s got no response", update.call)
+		default:
+			logf(c.t, "%s got status %d: %s", update.call, a.Status, a.Error.Reason)
+		}
+	}
+}
+
+// GetGroups returns the groups in the cluster state that a node has published, by name. It sends no
+// request, so it also works during a lag, a pause or a partition. It ends the test if the node is down.
+func (c *Cluster) GetGroups(node string) map[string]Group {
+	c.t.Helper()
+	groups := map[string]Group{}
+	for _, stored := range c.Node(node).State().Groups() {
+		g := Group{Name: stored.Name}
+		throttlekey.Copy(throttlekey.Fields(&g.NodeLimit, &g.SharedLimit), throttlekey.Fields(stored.Throttling.Limits()), throttlekey.Same)
+		if t := stored.Throttling; t != nil && t.Dimension() != cluster.ByGroup {
+			g.By = string(t.Dimension())
+		}
+		groups[g.Name] = g
+	}
+	return groups
+}

@@ -1,0 +1,82 @@
+package world
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// fanOuts records which searches have started their shard requests. The recorder's mutex guards it.
+// A lock of its own would multiply the schedules of every test of package interleave.
+type fanOuts struct {
+	started map[string]bool          // by search; false if it got its response first
+	awaited map[string]chan struct{} // by search; closed when it enters started
+}
+
+func newFanOuts() *fanOuts {
+	return &fanOuts{started: map[string]bool{}, awaited: map[string]chan struct{}{}}
+}
+
+// observe does nothing if f is nil.
+func (f *fanOuts) observe(e *history.Event) {
+	fannedOut := e.Kind == string(probe.FannedOut)
+	if f == nil || !fannedOut && e.Kind != history.RequestAnswered {
+		return
+	}
+	if _, known := f.started[e.Search]; known {
+		return
+	}
+	f.started[e.Search] = fannedOut
+	if awaited := f.awaited[e.Search]; awaited != nil {
+		close(awaited)
+		delete(f.awaited, e.Search)
+	}
+}
+
+// fanOutOf reports whether a search has started its shard requests. If that is still open, it returns a
+// channel that is closed once it is known.
+func (r *recorder) fanOutOf(search string) (started bool, open <-chan struct{}) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	f := r.fanOuts
+	if started, known := f.started[search]; known {
+		return started, nil
+	}
+	if f.awaited[search] == nil {
+		f.awaited[search] = make(chan struct{})
+	}
+	return false, f.awaited[search]
+}
+
+// AwaitFanOut waits until a search of [Cluster.BeginSearch] has started its shard requests. It returns
+// an error if the search gets its response without that, if ctx ends first, or if the run records no events.
+func (c *Cluster) AwaitFanOut(ctx context.Context, id string) error {
+	if c.w.record.fanOuts == nil {
+		return errors.New("this run does not record the steps of searches")
+	}
+	started, open := c.w.record.fanOutOf(id)
+	if open != nil {
+		select {
+		case <-open:
+			started, _ = c.w.record.fanOutOf(id)
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	if started {
+		return nil
+	}
+	answer, err := c.Await(ctx, id)
+	if err != nil {
+		return err
+	}
+	a, _ := answer.(scenario.SearchAnswer)
+	if a.Error.Reason == "" {
+		return fmt.Errorf("it ended with status %d before it reached a shard", a.Status)
+	}
+	return fmt.Errorf("it ended with status %d before it reached a shard: %s", a.Status, a.Error.Reason)
+}
