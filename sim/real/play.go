@@ -46,6 +46,9 @@ func Play(
 	r.Warn(engines.OpenSearch.Ignored(f, o.Profile)...)
 	r.Profile = "OpenSearch " + build.Version
 	r.Repeat = result.Command("run", o.Path, "--opensearch", dir)
+	if r.Drawn != nil { // Another seed would play other steps.
+		r.Repeat += " --seed " + strconv.FormatUint(r.Seed, 10)
+	}
 	return r, nil
 }
 

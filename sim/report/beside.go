@@ -21,6 +21,7 @@ func Beside(w io.Writer, simulated, real *result.Result, o Options) error {
 	p := &printer{b, o}
 	p.fields(p.verdict(check.Worst(simulated.Verdict, real.Verdict))+" "+strings.TrimSpace(clean(real.File)+"  "+clean(valuesLabel(real))),
 		[]string{"simulated in " + seconds(simulated.WallSeconds), "on " + real.Profile + " in " + seconds(real.WallSeconds)})
+	p.drawnValues(simulated)
 	rows := [][]string{{"expectation", "simulated", "real"}}
 	for _, c := range real.Checks {
 		name := clean(strings.TrimPrefix(c.Name, "expect "))

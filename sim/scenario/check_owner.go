@@ -44,6 +44,11 @@ func (c *checker) checkBucket(b bucketowner.Bucket) (err error) {
 
 // definitionsOf returns the declaration of a group, and the steps that create or update it.
 func (f *File) definitionsOf(name string) []Group {
+	return slices.DeleteFunc(f.definitions(), func(g Group) bool { return g.Name != name })
+}
+
+// definitions is [File.definitionsOf] for all groups.
+func (f *File) definitions() []Group {
 	all := slices.Clone(f.Groups)
 	for _, r := range f.Remotes {
 		groups, _ := r.Qualified()
@@ -54,5 +59,5 @@ func (f *File) definitionsOf(name string) []Group {
 			all = append(all, a.PutGroup.Group)
 		}
 	}
-	return slices.DeleteFunc(all, func(g Group) bool { return g.Name != name })
+	return all
 }

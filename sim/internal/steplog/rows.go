@@ -30,6 +30,7 @@ type Summary struct {
 	Text         string
 	Subject      string // of the note that sums up the step's repetitions, if there is one
 	NoEffect     bool
+	MayNotStart  bool // set for a fault of a drawn file, which is not marked if it could not start
 	Expectations []check.Result
 }
 
@@ -116,7 +117,7 @@ func (s *step) row(summary Summary, unfinished bool) row {
 	r.id = s.action.ID()
 	r.Subjects = append([]string{summary.Subject}, s.miscounts...)
 	r.unsuccessful = s.action.Lead == nil && s.tallies.any(func(status string) bool { return status != statusOK })
-	r.Unmet = s.tallies.any(func(status string) bool { return status == notStarted })
+	r.Unmet = !summary.MayNotStart && s.tallies.any(func(status string) bool { return status == notStarted })
 	r.Results = s.tallies.describe(s.starts > 1)
 
 	verdict := check.Passed

@@ -1,0 +1,23 @@
+package draws
+
+import (
+	"cmp"
+	"strconv"
+	"time"
+)
+
+// Widths has the widths of a step's ranges, or 0 for a constant. Their lower ends are the step's own
+// at and for.
+type Widths struct{ At, For time.Duration }
+
+// Holder lets a public type keep [Widths] without adding to its API. The type embeds Holder under an
+// unexported alias.
+type Holder struct{ widths Widths }
+
+func (h *Holder) heldWidths() *Widths { return &h.widths }
+
+// WidthsOf returns the widths in a value that embeds a [Holder].
+func WidthsOf(step interface{ heldWidths() *Widths }) *Widths { return step.heldWidths() }
+
+// StepPath returns the path by which --set selects a step, given its id or "" and its index in the file.
+func StepPath(id string, index int) string { return "steps." + cmp.Or(id, strconv.Itoa(index+1)) }

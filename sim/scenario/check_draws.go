@@ -1,0 +1,162 @@
+package scenario
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// These end the errors about a range or a choice in a place that draws nothing.
+const (
+	whereRanges  = "a range is allowed only for latency, a delay's by, and the at and for of a file's steps"
+	whereChoices = `only a fault in a file's steps can draw its node, with "any" or "A or B"`
+)
+
+// everyChoice returns plain actions that are all valid if every draw of a's nodes is. It returns a itself
+// if that has no choice, and nothing after an error.
+func (c *checker) everyChoice(path string, a *Action, p *declarations) (plain []*Action) {
+	if !c.file.choosesNode(a) {
+		return []*Action{a}
+	}
+	if p.explore != nil || path == c.appended {
+		c.errorAt(path, "name one node: %s", whereChoices)
+		return nil
+	}
+	if slices.ContainsFunc(a.nodeSlots(), func(s nodeSlot) bool {
+		return *s.word != Any && slices.Contains(c.file.alternatives(*s.word), Any)
+	}) {
+		c.errorAt(path, `"any" cannot be one of several alternatives: write it alone, or list the nodes`)
+		return nil
+	}
+	// All nodes that "any" can draw are alike here, so one stands for them.
+	first := copyOfAction(a)
+	unnamed := c.file.unnamedNodes(a)
+	for _, slot := range first.nodeSlots() {
+		if *slot.word != Any {
+			continue
+		}
+		if len(unnamed) == 0 {
+			c.errorAt(path, `no node is left for "any", which draws one that the link has nowhere else`)
+			return nil
+		}
+		*slot.word, unnamed = unnamed[0], unnamed[1:]
+	}
+	if first.Link != nil {
+		c.listAlternatives(first.Link)
+		return []*Action{first}
+	}
+	for _, node := range withoutRepeats(c.file.namedNodes(first)) {
+		one := copyOfAction(first)
+		*one.nodeSlots()[0].word = node
+		plain = append(plain, one)
+	}
+	return plain
+}
+
+func copyOfAction(a *Action) *Action { return deepCopy(reflect.ValueOf(a)).Interface().(*Action) }
+
+// listAlternatives puts all alternatives of a side on it at once. A node that some seed could draw for two
+// sides is then on both.
+func (c *checker) listAlternatives(l *Link) {
+	for i, side := range l.Sides {
+		words := side.Nodes
+		if c.file.isChoice(side.Word) {
+			words = []string{side.Word}
+			l.Sides[i].Word = ""
+		}
+		l.Sides[i].Nodes = nil
+		for _, word := range words {
+			l.Sides[i].Nodes = append(l.Sides[i].Nodes, withoutRepeats(c.file.alternatives(word))...)
+		}
+	}
+}
+
+// unknownNode returns the error message for a name that is none of the allowed ones.
+func unknownNode(name string, allowed []string) string {
+	message := unknown("node", name, allowed)
+	if name == Any || strings.Contains(name, or) {
+		message += "; " + whereChoices
+	}
+	return message
+}
+
+// drawnSteps validates what must hold for every value that the ranges can give.
+func (c *checker) drawnSteps() {
+	steps := c.file.Steps
+	byID := map[string]int{}
+	starts := startGraph{steps: steps, awaits: map[int]int{}, isDrawn: map[int]bool{}}
+	for _, i := range c.file.Order() {
+		path, s := fmt.Sprintf("steps[%d]", i), &steps[i]
+		awaited, awaits := byID[s.After]
+		if awaits {
+			starts.awaits[i] = awaited
+		}
+		followsDrawn := awaits && starts.isDrawn[awaited]
+		starts.isDrawn[i] = s.widths().At > 0 || followsDrawn
+		needed, needs := byID[s.needs()]
+		drawsDuration := s.Lasting() != nil && s.widths().For > 0
+		switch {
+		case drawsDuration && s.Lasting().For == 0:
+			c.errorAt(path+".for", "for: 0s means no end: begin the range at 1ms or more")
+		case s.Times > 0 && (drawsDuration || c.file.choosesNode(&s.Action)):
+			c.errorAt(path, "a seed would draw one node and duration for all repetitions: write separate steps, or use constants")
+		case followsDrawn && awaited > i:
+			c.errorAt(path+".after", "the start of %s is drawn: move this step below it", s.After)
+		case needs && starts.mayPrecede(i, needed):
+			c.errorAt(path, "with some seeds, this step would start before %s: use after, or ranges that do not overlap", s.needs())
+		}
+		if s.ID() != "" {
+			byID[s.ID()] = i
+		}
+	}
+}
+
+// needs returns the id of the step that must have started before this one, or "".
+func (a *Action) needs() string {
+	switch {
+	case a.End != nil:
+		return a.End.Of
+	case a.Search != nil:
+		return cmp.Or(a.Search.PageOf, a.Search.Pit)
+	}
+	return ""
+}
+
+// startGraph says what the start of each step depends on. It identifies a step by its index.
+type startGraph struct {
+	steps   []Step
+	awaits  map[int]int  // the step that a step's after names
+	isDrawn map[int]bool // steps with a range for at, and those that wait for one
+}
+
+// chain returns a step, the one that it waits for, and so on.
+func (g *startGraph) chain(step int) (all []int) {
+	for found := true; found; step, found = g.awaits[step] {
+		all = append(all, step)
+	}
+	return all
+}
+
+// mayPrecede reports whether some seed starts a step before another, with times and ties as in
+// [File.Order]. A step that both wait for delays both alike.
+func (g *startGraph) mayPrecede(step, other int) bool {
+	if !g.isDrawn[other] {
+		return false
+	}
+	var lead Duration
+	delaysStep := map[int]bool{}
+	for _, i := range g.chain(step) {
+		lead += g.steps[i].At
+		delaysStep[i] = true
+	}
+	for _, i := range g.chain(other) {
+		if delaysStep[i] {
+			lead -= g.steps[i].At
+		} else {
+			lead -= g.steps[i].latestAt()
+		}
+	}
+	return lead < 0 || (lead == 0 && step < other)
+}

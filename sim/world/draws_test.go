@@ -1,0 +1,102 @@
+package world_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// outage keeps d2 down from 1s to 4s. Its verb takes the time of the crash, with or without a range.
+const outage = `cluster: {managers: 1, data: 2}
+steps:
+  - {at: %s, crash: d2, for: 3s}
+`
+
+func notesWithoutEffect(r *result.Result) (messages []string) {
+	for _, note := range r.Notes {
+		if strings.HasPrefix(note.Subject, "no effect: ") {
+			messages = append(messages, note.Message)
+		}
+	}
+	return messages
+}
+
+func TestCollidingFaultGetsNoteOnlyInDrawnFile(t *testing.T) {
+	for _, row := range []struct {
+		fault, note string
+		plain       check.Verdict
+	}{
+		{"crash: d2", "crash d2 had no effect: already down: d2", check.Passed},
+		{"pause: d2", "pause d2 had no effect: already down: d2", check.Passed},
+		{"leave: d2", "leave d2 had no effect: already down: d2", check.Passed},
+		{"delay: applier.published, node: d2", "delay applier.published could not start: node d2 is down", check.Inconclusive},
+	} {
+		t.Run(row.fault, func(t *testing.T) {
+			text := outage + "  - {at: 2s, for: 1s, " + row.fault + "}\n"
+			drawn := run(t, fmt.Sprintf(text, "1s..1100ms"))
+			require.Equal(t, check.Passed, drawn.Verdict)
+			require.Empty(t, drawn.Warnings)
+			require.Equal(t, []string{row.note}, notesWithoutEffect(drawn))
+			require.False(t, slices.ContainsFunc(drawn.StepRows, func(row result.StepRow) bool { return row.Unmet }))
+
+			plain := run(t, fmt.Sprintf(text, "1s"))
+			require.Equal(t, row.plain, plain.Verdict)
+			require.Equal(t, row.plain == check.Passed, len(plain.Warnings) == 1, "%v", plain.Warnings)
+			require.Empty(t, plain.Drawn)
+			require.Empty(t, notesWithoutEffect(plain))
+		})
+	}
+}
+
+func TestStepsAfterSkippedFaultKeepTheirTimes(t *testing.T) {
+	for _, row := range []struct{ name, steps string }{
+		{"for", "  - {at: 2s, pause: d2, for: 1s, id: gc}\n"},
+		{"end", "  - {at: 2s, pause: d2, id: gc}\n  - {at: 3s, end: gc}\n"},
+		{"repeated", "  - {at: 2s, pause: d2, for: 200ms, every: 400ms, times: 3, id: gc}\n"},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			r := run(t, fmt.Sprintf(outage, "1s..1100ms")+row.steps+"  - {after: gc, at: 2s, search: late, expect: 200}\n")
+			require.Equal(t, check.Passed, r.Verdict, r.Summary)
+			require.Empty(t, r.Warnings)
+			last := r.StepRows[len(r.StepRows)-1]
+			require.Contains(t, last.Action, "search late")
+			require.InDelta(t, 5, *last.At, 0.001)
+		})
+	}
+}
+
+func TestPeriodOfSkippedFaultIsNotChecked(t *testing.T) {
+	r := run(t, fmt.Sprintf(outage, "1s..1100ms")+`  - {at: 2s, pause: d2, for: 1s, id: gc}
+  - {at: 2s, pause: m1, for: 1s, id: other}
+  - {at: 4s, expect: load.web.during(gc).sent > 1}
+load:
+  web: {every: 200ms, for: 4s, via: d1}
+expect:
+  - load.web.during(gc).sent > 0
+  - load.web.during(other).sent > 0
+`)
+	verdicts := map[string]check.Verdict{}
+	for _, c := range r.Checks {
+		if c.FromScenario() {
+			verdicts[c.Name] = c.Verdict
+		}
+	}
+	require.Equal(t, map[string]check.Verdict{
+		"expect load.web.during(gc).sent > 1":    check.NotChecked,
+		"expect load.web.during(gc).sent > 0":    check.NotChecked,
+		"expect load.web.during(other).sent > 0": check.Passed,
+	}, verdicts)
+	require.Equal(t, check.Passed, r.Verdict)
+}
+
+func TestFailedRequestWarnsInDrawnFile(t *testing.T) {
+	r := run(t, fmt.Sprintf(outage, "1s..1100ms")+"  - {at: 2s, put_group: g, node_limit: 1, via: d2}\n")
+	require.Len(t, r.Warnings, 1)
+	require.Contains(t, r.Warnings[0].Message, "put_group g failed")
+}
