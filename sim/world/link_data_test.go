@@ -33,3 +33,13 @@ func TestDataInALinkMeansTheDataNodes(t *testing.T) {
 		require.ErrorContains(t, err, want)
 	}
 }
+
+func TestARemoteOwnerCanFaceItsOwnCluster(t *testing.T) {
+	r := run(t, `
+cluster: {managers: 1, data: 1}
+remotes: {far: {cluster: {managers: 1, data: 3}, groups: {a: {shared_limit: 1}, b: {shared_limit: 1}, c: {shared_limit: 1}}}}
+steps:
+  - {at: 0s, link: [owner of far-a, far], latency: 5ms, for: 2s}
+`)
+	holds(t, r)
+}

@@ -136,7 +136,9 @@ func (w *world) sides(sides []scenario.Side) ([][]string, error) {
 			if err != nil {
 				return nil, err
 			}
-			if twice := slices.IndexFunc(m, func(one *member) bool { return slices.Contains(named, one.name) }); twice >= 0 {
+			twice := slices.IndexFunc(m, func(one *member) bool { return slices.Contains(named, one.name) })
+			// Released files may have a remote cluster's owner on one side, and then its alias on another.
+			if twice == 0 || twice > 0 && w.remoteNamed(name) == nil {
 				return nil, errors.New(m[twice].name + " is currently the leader or the owner, so it is on two sides")
 			}
 			for _, member := range m {
