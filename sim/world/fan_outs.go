@@ -15,10 +15,13 @@ import (
 type fanOuts struct {
 	started map[string]bool          // by search; false if it got its response first
 	awaited map[string]chan struct{} // by search; closed when it enters started
+	// onlyAwaited ignores the searches that are not in awaited, since loads can send millions. A single
+	// explored node has no loads, and announcing its searches would take the mutex in every schedule.
+	onlyAwaited bool
 }
 
-func newFanOuts() *fanOuts {
-	return &fanOuts{started: map[string]bool{}, awaited: map[string]chan struct{}{}}
+func newFanOuts(onlyAwaited bool) *fanOuts {
+	return &fanOuts{started: map[string]bool{}, awaited: map[string]chan struct{}{}, onlyAwaited: onlyAwaited}
 }
 
 // observe does nothing if f is nil.
@@ -27,13 +30,21 @@ func (f *fanOuts) observe(e *history.Event) {
 	if f == nil || !fannedOut && e.Kind != history.RequestAnswered {
 		return
 	}
-	if _, known := f.started[e.Search]; known {
+	awaited := f.awaited[e.Search]
+	if _, known := f.started[e.Search]; known || awaited == nil && f.onlyAwaited {
 		return
 	}
 	f.started[e.Search] = fannedOut
-	if awaited := f.awaited[e.Search]; awaited != nil {
+	if awaited != nil {
 		close(awaited)
 		delete(f.awaited, e.Search)
+	}
+}
+
+// expectFanOut announces a search for which a test may wait. It must be called before the search is sent.
+func (r *recorder) expectFanOut(search string) {
+	if r.fanOuts != nil && r.fanOuts.onlyAwaited {
+		r.fanOutOf(search)
 	}
 }
 
