@@ -90,3 +90,24 @@ expect: [load.web.sent > 1000]
 	require.Contains(t, r.log.String(), "the test ended early")
 	require.Less(t, ended, 10*time.Minute)
 }
+
+func TestEarlyEndHidesTheResponsesThatFollowIt(t *testing.T) {
+	r := recordedWith(simtest.Options{Scenario: small}, func(r *recorder, c *simtest.Cluster) {
+		c.Kill("m1")
+		update := c.PutGroup("d1", simtest.Group{Name: "g"})
+		go func() { assert.Equal(r, 200, update.Wait().Status) }() // The test would have started m1 in time.
+		r.Errorf("symptom")
+		r.FailNow()
+	})
+	require.Equal(t, "symptom\n", r.text.String())
+}
+
+func TestEarlyEndMayBeWhyTheClusterDoesNotSettle(t *testing.T) {
+	r := recordedWith(simtest.Options{Scenario: small}, func(r *recorder, c *simtest.Cluster) {
+		_, err := c.Network().Partition([]string{"d1"}, []string{"m1"})
+		assert.NoError(t, err)
+		time.Sleep(time.Minute)
+		r.FailNow()
+	})
+	require.Contains(t, r.text.String(), "settles may only have failed because the test ended early")
+}

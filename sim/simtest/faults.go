@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// catchUp is how long Start waits for a node, as on a [LiveCluster].
-	catchUp = 30 * time.Second
+	// catchUpTimeout is how long Start waits for a node, as on a [LiveCluster].
+	catchUpTimeout = 30 * time.Second
 	// leaveTimeout allows a leaving node 30 seconds to find a leader, as many for the publication, and some slack.
 	leaveTimeout = 90 * time.Second
 )
@@ -41,7 +41,7 @@ func (c *Cluster) Stop(node string) {
 	name := c.resolve(node)
 	c.player().EndFaultsOn(name, history.NodePaused)
 	c.beginFault(call, fmt.Sprintf("leave: %q", name))
-	if !c.awaitRunning(name, false, leaveTimeout) {
+	if !c.awaitNode(name, false, leaveTimeout) {
 		c.beginFor(call, fmt.Sprintf("crash: %q", name))
 		logf(c.t, "%s: no leader confirmed within %v that node %s left, so it was killed", call, leaveTimeout, name)
 	}
@@ -61,21 +61,21 @@ func (c *Cluster) Start(node string) {
 		}
 		names = []string{target} // It is running, or a step is just restarting it.
 	}
-	ctx, cancel := context.WithTimeout(c.Context(), catchUp)
+	ctx, cancel := context.WithTimeout(c.Context(), catchUpTimeout)
 	defer cancel()
 	for _, name := range names {
-		if !c.awaitRunning(name, true, catchUp) {
+		if !c.awaitNode(name, true, catchUpTimeout) {
 			c.check(fmt.Errorf("%s: node %s stays down; one that has left or never joined can only return after Stop, or after a step with an id", call, name))
 		}
 		if err := c.Node(name).Ready(ctx); err != nil {
 			c.exitIfAborted()
-			logf(c.t, "%s: node %s has not caught up within %v", call, name, catchUp)
+			logf(c.t, "%s: node %s has not caught up within %v", call, name, catchUpTimeout)
 		}
 	}
 }
 
-// awaitRunning waits until a node is running, or until it is down, and reports whether that was in time.
-func (c *Cluster) awaitRunning(name string, running bool, timeout time.Duration) bool {
+// awaitNode waits until a node is running, or until it is down, and reports whether that was in time.
+func (c *Cluster) awaitNode(name string, running bool, timeout time.Duration) bool {
 	for end := time.Now().Add(timeout); time.Now().Before(end) && c.Context().Err() == nil; time.Sleep(time.Millisecond) {
 		if _, err := c.Cluster.Node(name); (err == nil) == running {
 			return true
@@ -110,7 +110,7 @@ func (c *Cluster) Slow(latency time.Duration, sides ...[]string) string {
 // End ends a pause, a partition or a slow link. Heal ends all faults, and also restarts nodes.
 func (c *Cluster) End(id string) {
 	c.t.Helper()
-	c.beginFor(fmt.Sprintf("End(%q)", id), fmt.Sprintf("end: %q", id))
+	c.checkCall(fmt.Sprintf("End(%q)", id), c.player().EndStep(id))
 }
 
 // beginFault is [Cluster.beginFor] for a step that needs an id, which it returns.

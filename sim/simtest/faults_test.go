@@ -122,3 +122,14 @@ func TestStopEndsANodeThatCannotLeave(t *testing.T) {
 		require.Empty(t, r.text.String(), detection)
 	}
 }
+
+func TestEndReturnsWhenTheFaultHasEnded(t *testing.T) {
+	r, result := recorded(simtest.Options{Scenario: small, FailOnWarning: true}, func(c *simtest.Cluster) {
+		c.Begin("crash: d1, id: down")
+		time.Sleep(time.Second)
+		c.End("down")
+		c.Node("d1")
+	})
+	require.Empty(t, r.text.String())
+	require.Len(t, result.StepRows, 2)
+}

@@ -185,3 +185,11 @@ func TestTypedCallsUnderEverySchedule(t *testing.T) {
 	require.Contains(t, failure, "the test's own failure")
 	require.NotContains(t, failure, "context canceled")
 }
+
+func TestInventedIDsAvoidThoseOfSearches(t *testing.T) {
+	simtest.Run(t, simtest.Options{Scenario: small}, func(c *simtest.Cluster) {
+		c.Search(simtest.Search{ID: "request-1"}).Wait()
+		c.Ask("put_group: g, node_limit: 1")
+		require.Contains(t, c.GetGroups("m1"), "g")
+	})
+}

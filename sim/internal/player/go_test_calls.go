@@ -2,6 +2,7 @@ package player
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strconv"
 
@@ -15,14 +16,21 @@ type playerKey struct{}
 // world.Cluster, without adding to the public API of that type.
 func Of(ctx context.Context) *Player { return ctx.Value(playerKey{}).(*Player) }
 
-// NewID returns an id that no step has, such as "update-1", for a step that a Go test has not named.
+// NewID returns an id that no step or search has, such as "update-1", for a step that a Go test has not named.
 func (p *Player) NewID(kind string) string {
 	for {
 		id := kind + "-" + strconv.FormatInt(p.inventedIDs.Add(1), 10)
-		if p.Step(id) == nil {
+		if p.Step(id) == nil && !p.namesSearch(id) {
 			return id
 		}
 	}
+}
+
+// namesSearch reports whether [Player.NameSearch] has recorded an id.
+func (p *Player) namesSearch(id string) bool {
+	p.verdicts.mu.Lock()
+	defer p.verdicts.mu.Unlock()
+	return slices.Contains(p.verdicts.searches, id)
 }
 
 // nameRequest gives a step an id if it has none. It returns false if the step gets no response.
@@ -33,7 +41,7 @@ func (p *Player) nameRequest(a *scenario.Action) bool {
 		id = &a.Request().ID
 	case a.Join != nil:
 		id = &a.Join.ID
-	case a.End != nil && (a.End.ID != "" || p.opensPit(a.End.Of)):
+	case a.End != nil && p.opensPit(a.End.Of):
 		id = &a.End.ID
 	default:
 		return false
@@ -51,6 +59,27 @@ func (p *Player) opensPit(id string) bool {
 
 // Answers returns the responses that have arrived, by id. It can be called after the run.
 func (p *Player) Answers() map[string]any { return p.answers.all() }
+
+// EndStep is [Player.Begin] for the step "end: id", but returns only when the faults have ended.
+func (p *Player) EndStep(id string) error {
+	var end *scenario.Action
+	err := p.InDriver(func() error {
+		step, err := p.extend(p.Now(), "end: "+strconv.Quote(id), false)
+		if err != nil {
+			return err
+		}
+		if p.opensPit(id) {
+			return errors.New("that is a point in time, not a fault")
+		}
+		end = &step.Action
+		p.StepLog.Started(end, p.Now())
+		return nil
+	})
+	if err == nil {
+		p.End(end) // This can block, so the driver must not do it.
+	}
+	return err
+}
 
 // EndFaultsOn ends the faults of one kind on a node, on "all", or on a remote cluster's nodes, whichever
 // step has injected them. It returns when they have ended, with the names of their nodes.
