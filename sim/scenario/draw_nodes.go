@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/sim/internal/bucketowner"
 )
 
@@ -97,7 +98,10 @@ func (f *File) namedNodes(a *Action) (words []string) {
 func (f *File) unnamedNodes(a *Action) []string {
 	named := f.namedNodes(a)
 	nodes := (&File{Cluster: f.Cluster}).Filled().NodeNames()
-	return slices.DeleteFunc(nodes, func(node string) bool { return slices.Contains(named, node) })
+	namesDataNodes := slices.Contains(named, ViaData) && !f.hasRemote(ViaData)
+	return slices.DeleteFunc(nodes, func(node string) bool {
+		return slices.Contains(named, node) || (namesDataNodes && RoleOf(node) == cluster.Data)
+	})
 }
 
 // drawNodes replaces the choices of a fault by constants, and returns those as KEY=VALUE.

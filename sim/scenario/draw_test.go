@@ -137,3 +137,11 @@ func TestOnlyChoicesAreDrawn(t *testing.T) {
 		})
 	}
 }
+
+func TestAnyIsNoDataNodeOppositeTheDataNodes(t *testing.T) {
+	f := parse(t, "steps: [{at: 1s, link: [any, data], loss: 1}]")
+	for seed := range uint64(20) {
+		plain, _ := f.ForSeed(seed)
+		require.Contains(t, []string{"m1", "m2", "m3"}, plain.Steps[0].Link.Sides[0].Word, "seed %d", seed)
+	}
+}
