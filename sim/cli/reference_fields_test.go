@@ -88,7 +88,7 @@ func (f *fieldTables) fieldKinds(tag, structName string) map[string]string {
 var plainKinds = map[string]string{
 	"bool": "boolean", "string": "string", "int": "integer", "int32": "integer", "int64": "integer", "uint64": "integer", "float64": "number",
 	"cluster.Attribute": "string", "time.Duration": "duration", "Observed": "object", "result.Observed": "object", "json.RawMessage": "object",
-	"check.Time": "number", "check.List": "string[]",
+	"check.Time": "number", "check.List": "string[]", "scenario.Range": "string",
 }
 
 // kindOf names a type as JSON does, and records the structs that it refers to.

@@ -3,12 +3,14 @@ package report_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/report"
 	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // drawnRuns returns a run for each time that was drawn from 0s..10s. A time that ends in ! failed, and one
@@ -19,8 +21,8 @@ func drawnRuns(times string) (runs []*result.Result) {
 		verdicts := map[string]check.Verdict{"": check.Passed, "!": check.Failed, "?": check.Inconclusive}
 		runs = append(runs, &result.Result{
 			File: "f.yaml", Profile: "3.10", Seed: uint64(i), Verdict: verdicts[word[len(at):]], SimulatedSeconds: 1,
-			Drawn: []string{"steps.boom.at=" + at, "steps.boom.crash=" + []string{"d1", "leader"}[i%2]},
-			Notes: []result.Warning{{Message: "drawn from a range", Subject: "range: steps.boom.at=0s..10s"}},
+			Drawn:     []string{"steps.boom.at=" + at, "steps.boom.crash=" + []string{"d1", "leader"}[i%2]},
+			DrawnFrom: map[string]scenario.Range{"steps.boom.at": {Max: scenario.Duration(10 * time.Second)}},
 		})
 	}
 	return runs
@@ -44,7 +46,6 @@ func TestSummaryCountsDraws(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			text := textOfRuns(t, drawnRuns(row.times), report.Options{})
 			require.Contains(t, text, row.want+"\n")
-			require.NotContains(t, text, "note:")
 		})
 	}
 }
@@ -66,4 +67,12 @@ func TestSummaryCountsFaultsWithoutEffect(t *testing.T) {
 `)
 		require.Contains(t, text, "; 12 with a fault that had no effect; 1 fault never took effect;")
 	}
+}
+
+func TestFaultThatTookEffectOnOpenSearchIsCounted(t *testing.T) {
+	runs := drawnRuns("1s 1s")
+	runs[0].Notes = []result.Warning{{Subject: "no effect: steps.boom"}}
+	runs[1].SimulatedSeconds, runs[1].StepRows = 0, []result.StepRow{{Action: "crash d1"}}
+	require.Contains(t, report.Summary(runs), "1 with a fault that had no effect")
+	require.NotContains(t, report.Summary(runs), "never took effect")
 }

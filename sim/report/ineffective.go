@@ -27,8 +27,7 @@ type ineffectiveFault struct {
 func countIneffective(runs []*result.Result) (count ineffective) {
 	byStep := map[string]*ineffectiveFault{}
 	for _, r := range runs {
-		reachedEnd := !r.Incomplete && (r.SimulatedSeconds > 0 || r.Live || len(r.Notes) > 0)
-		if !reachedEnd {
+		if !reachedEnd(r) {
 			continue
 		}
 		count.finished++
@@ -51,6 +50,13 @@ func countIneffective(runs []*result.Result) (count ineffective) {
 	}
 	slices.SortStableFunc(count.faults, func(a, b *ineffectiveFault) int { return cmp.Compare(a.line, b.line) })
 	return count
+}
+
+// reachedEnd reports whether a run played all its steps. The result of a worker that died has nothing
+// that a run measures, and that of a run on OpenSearch has no simulated time.
+func reachedEnd(r *result.Result) bool {
+	hasMeasurements := r.SimulatedSeconds > 0 || r.Live || len(r.StepRows)+len(r.Loads) > 0
+	return hasMeasurements && !r.Incomplete
 }
 
 // ineffectiveFaults writes in how many runs a fault had no effect, and then a line for each such fault.

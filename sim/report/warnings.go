@@ -80,9 +80,6 @@ func (p *printer) warnings(results ...*result.Result) {
 // the runs have a note, the line says how many. If its details vary, it shows those of the first run.
 func (p *printer) notes(results ...*result.Result) {
 	for _, note := range mergeRuns(results, func(r *result.Result) []result.Warning { return r.Notes }) {
-		if isRangeNote(note.Warning) {
-			continue
-		}
 		place := cmp.Or(results[0].File, "scenario")
 		where := ""
 		if note.Line > 0 {

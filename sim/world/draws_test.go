@@ -5,11 +5,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
 // outage keeps d2 down from 1s to 4s. Its verb takes the time of the crash, with or without a range.
@@ -99,4 +101,14 @@ func TestFailedRequestWarnsInDrawnFile(t *testing.T) {
 	r := run(t, fmt.Sprintf(outage, "1s..1100ms")+"  - {at: 2s, put_group: g, node_limit: 1, via: d2}\n")
 	require.Len(t, r.Warnings, 1)
 	require.Contains(t, r.Warnings[0].Message, "put_group g failed")
+}
+
+func TestResultHasRangesOfDrawnTimes(t *testing.T) {
+	const second = scenario.Duration(time.Second)
+	r := run(t, "cluster: {managers: 1, data: 2}\nsteps: [{at: 1s..2s, pause: d1 or d2, for: 1s..3s, id: gc}]")
+	require.Equal(t, map[string]scenario.Range{
+		"steps.gc.at":  {Min: second, Max: 2 * second},
+		"steps.gc.for": {Min: second, Max: 3 * second},
+	}, r.DrawnFrom)
+	require.Empty(t, r.Notes)
 }

@@ -3,17 +3,15 @@ package player
 import (
 	"cmp"
 	"fmt"
-	"time"
 
 	"github.com/wlmsim/wlmsim/sim/internal/draws"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// SetDrawnFrom declares that a seed has drawn the script's file from written, which has ranges or choices.
-// The author cannot keep such faults apart, so one that cannot start or has no effect only gets a note.
-func (s *Script) SetDrawnFrom(written *scenario.File) {
-	s.written = written
+// AllowCollisions declares that a seed has drawn the times or nodes of the script's file. The author
+// cannot keep such faults apart, so one that cannot start or has no effect only gets a note.
+func (s *Script) AllowCollisions() {
 	s.mayCollide = map[*scenario.Action]bool{}
 	for i := range s.file.Steps {
 		a := &s.file.Steps[i].Action
@@ -26,43 +24,23 @@ func (s *Script) SetDrawnFrom(written *scenario.File) {
 	}
 }
 
-// drawNotes returns the notes that package draws describes, or nothing if the file draws nothing.
-func (p *Player) drawNotes() (notes []result.Warning) {
-	if p.script.written == nil {
-		return nil
-	}
+// collisionNotes returns a note for each fault of a drawn file that did not have its full effect.
+func (p *Player) collisionNotes() (notes []result.Warning) {
 	for i := range p.script.file.Steps {
-		a, ranged := &p.script.file.Steps[i].Action, &p.script.written.Steps[i]
-		step, line := draws.StepPath(a.ID(), i), p.lineOf(p.script.paths[a])
-		widths := draws.WidthsOf(ranged)
-		if widths.At > 0 {
-			notes = append(notes, rangeNote(line, step+".at", ranged.At, widths.At))
+		a := &p.script.file.Steps[i].Action
+		if !p.script.mayCollide[a] {
+			continue
 		}
-		if widths.For > 0 && ranged.Lasting() != nil {
-			notes = append(notes, rangeNote(line, step+".for", ranged.Lasting().For, widths.For))
-		}
-		if note, collided := p.collisionNote(a, step); collided {
-			note.Line = line
+		if note, collided := p.collisionNote(a, draws.StepPath(a.ID(), i)); collided {
+			note.Line = p.lineOf(p.script.paths[a])
 			notes = append(notes, note)
 		}
 	}
 	return notes
 }
 
-func rangeNote(line int, key string, low scenario.Duration, width time.Duration) result.Warning {
-	timeRange := written{scenario.Range{Min: low, Max: low + scenario.Duration(width)}}.String()
-	return result.Warning{
-		Line:    line,
-		Message: fmt.Sprintf("%s was drawn from %s", key, timeRange),
-		Subject: draws.RangeSubject(key, timeRange),
-	}
-}
-
 // collisionNote returns the note that replaces a fault's warning or inconclusive check, if it would have one.
 func (p *Player) collisionNote(a *scenario.Action, step string) (result.Warning, bool) {
-	if !p.script.mayCollide[a] {
-		return result.Warning{}, false
-	}
 	effect := p.EffectOf(a)
 	e := effect.reasonsSoFar()
 	note := func(subject, what, why string) (result.Warning, bool) {
