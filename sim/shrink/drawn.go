@@ -22,16 +22,33 @@ func asPlayed(f *scenario.File, run *result.Result) *scenario.File {
 		fault := &plain.Steps[i]
 		subject := draws.NoEffectSubject(draws.StepPath(fault.ID(), i))
 		hadNoEffect := slices.ContainsFunc(run.Notes, func(note result.Warning) bool { return note.Subject == subject })
-		if !hadNoEffect || fault.ID() == "" || fault.Lasting() == nil || fault.Lasting().For == 0 {
+		if !hadNoEffect || fault.ID() == "" || fault.Lasting() == nil {
 			continue
 		}
-		lastStart := fault.At + fault.Every*scenario.Duration(max(0, fault.Times-1))
+		after, at, hasEnd := plannedEnd(plain, fault)
 		for j := range plain.Steps {
-			if s := &plain.Steps[j]; s.After == fault.ID() {
-				s.After = fault.After
-				s.At += lastStart + fault.Lasting().For
+			if s := &plain.Steps[j]; hasEnd && s.After == fault.ID() {
+				s.After = after
+				s.At += at
 			}
 		}
 	}
 	return plain
+}
+
+// plannedEnd returns when a fault's "for" or an end step ends it, in the form of a step's after and at.
+func plannedEnd(f *scenario.File, fault *scenario.Step) (after string, at scenario.Duration, hasEnd bool) {
+	lastStart := fault.At + fault.Every*scenario.Duration(max(0, fault.Times-1))
+	after, at, hasEnd = fault.After, lastStart+fault.Lasting().For, fault.Lasting().For > 0
+	if fault.Times > 0 { // An end step leaves the later repetitions.
+		return after, at, hasEnd
+	}
+	for _, s := range f.Steps {
+		endsFault := s.End != nil && s.End.Of == fault.ID() && s.After != fault.ID()
+		isFirst := !hasEnd || s.After == after && s.At < at
+		if endsFault && isFirst {
+			after, at, hasEnd = s.After, s.At, true
+		}
+	}
+	return after, at, hasEnd
 }
