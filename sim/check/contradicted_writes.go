@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -9,37 +10,41 @@ import (
 // maxNamedWrites bounds the writes that the message of history_linearizable names.
 const maxNamedWrites = 5
 
-// writesAround returns the writes whose effect an operation could have seen, in the order of their requests.
-// Those are the writes that overlap it, and the earlier ones that no successful write has certainly replaced. A
-// write with an unknown outcome overlaps everything after it. One that failed has no effect to see.
-func writesAround(history []groupOperation, culprit *groupOperation) (writes []*groupOperation) {
+// writesAround returns the writes to a group whose effect an operation could have seen, in the order of their
+// requests. Those are the writes that overlap it, and the earlier ones that no successful write has certainly
+// replaced. A write with an unknown outcome overlaps everything after it. One that failed counts too, since the bug
+// can be that it took effect.
+func writesAround(name string, all []Operation, culprit *Operation) (writes []*groupOperation) {
 	replacedBefore := time.Duration(-1)
-	for i := range history {
-		if s := &history[i]; s.Command != nil && s.outcome == succeeded && s.Return < culprit.Call {
-			replacedBefore = max(replacedBefore, s.Call)
-		}
-	}
-	for i := range history {
-		s := &history[i]
-		if s == culprit || s.Command == nil || s.Call > culprit.Return {
+	for i := range all {
+		o := &all[i]
+		if o == culprit || o.Command == nil || nameOf(o.Command) != name || o.Call > culprit.Return {
 			continue
 		}
-		if s.outcome == outcomeUnknown || s.outcome == succeeded && s.Return >= replacedBefore {
-			writes = append(writes, s)
+		writes = append(writes, &groupOperation{Operation: o, outcome: outcomeOf(o), returned: o.Group})
+		if o.Err == nil && o.Return < culprit.Call {
+			replacedBefore = max(replacedBefore, o.Call)
 		}
 	}
-	return writes
+	slices.SortStableFunc(writes, func(a, b *groupOperation) int { return cmp.Compare(a.Call, b.Call) })
+	return slices.DeleteFunc(writes, func(s *groupOperation) bool {
+		return s.outcome != outcomeUnknown && s.Return < replacedBefore
+	})
 }
 
 // describeWrites returns the lines that follow the culprit in a message. Of too many writes, it leaves out those
-// with an unknown outcome first, and then the latest, so that the write which the culprit had to see stays.
+// with an unknown outcome first, then the failed ones, and then the latest, so that the write which the culprit had
+// to see stays.
 func describeWrites(writes []*groupOperation, timeText func(time.Duration) string) string {
 	if len(writes) == 0 {
-		return "\nno write to the group has succeeded or is pending by then"
+		return "\nno write to the group precedes or overlaps it"
 	}
 	omitted := max(0, len(writes)-maxNamedWrites)
 	for range omitted {
 		i := slices.IndexFunc(writes, func(s *groupOperation) bool { return s.outcome == outcomeUnknown })
+		if i < 0 {
+			i = slices.IndexFunc(writes, func(s *groupOperation) bool { return s.Err != nil })
+		}
 		if i < 0 {
 			i = len(writes) - 1
 		}

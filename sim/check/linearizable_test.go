@@ -124,6 +124,7 @@ func TestHistoryLinearizableNamesTheContradictedWrites(t *testing.T) {
 	require.Equal(t, `the writes that directly precede or overlap it:
 update_group on node m1 from 3ns to 4ns: done
 update_group on node m1 from 5ns: outcome unknown
+update_group on node m1 from 5ns to 6ns: no leader
 delete_group on node m1 from 7ns to 20ns: done`, writes)
 
 	for range 6 {
@@ -131,7 +132,16 @@ delete_group on node m1 from 7ns to 20ns: done`, writes)
 	}
 	r = runCheck(wlm.Switches{}, scenario.HistoryLinearizable, nil, operations(ops...))
 	require.Contains(t, r.Message, "from 3ns to 4ns: done")
-	require.Contains(t, r.Message, "\nand 4 more")
+	require.Contains(t, r.Message, "\nand 5 more")
+}
+
+func TestHistoryLinearizableNamesAFailedWriteThatTookEffect(t *testing.T) {
+	late := create("late", "1")
+	r := runCheck(wlm.Switches{}, scenario.HistoryLinearizable, nil, operations(
+		fails(op(1, 2, late), cluster.Errorf(cluster.NotDiscovered, "no leader")),
+		list(t, 3, 4, late),
+	))
+	require.Contains(t, r.Message, "\ncreate_group on node m1 from 1ns to 2ns: no leader")
 }
 
 // Many concurrent writes and a read that contradicts them have too many orders.
