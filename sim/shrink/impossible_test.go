@@ -47,3 +47,34 @@ steps:
 	require.NoError(t, err)
 	require.Equal(t, check.Passed, replay.Verdict, "%s", scenario.Print(small.File))
 }
+
+// Moving everything to d1 would make the count of members false.
+func TestShrinkingFailsNoExpectationOfAGeneratedCluster(t *testing.T) {
+	f, err := scenario.Parse("f", []byte(`generated: true
+cluster: {managers: 1, data: 2, indices: {logs: {shards: 2}}}
+steps:
+  - {at: 0s, search: s, index: logs, expect: ['shards.total == 2']}
+  - {at: 1s, expect: ['state.d2.members == 3']}
+`))
+	require.NoError(t, err)
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	runsOnOneDataNode := 0
+	alwaysFails := func(ctx context.Context, f *scenario.File, seed uint64) (*result.Result, error) {
+		r, err := shrink.InProcess(ctx, f, seed)
+		require.NoError(t, err)
+		require.Equal(t, check.Passed, r.Verdict, "%s", scenario.Print(f))
+		if f.Cluster.Data == 1 {
+			runsOnOneDataNode++
+			stop()
+		}
+		r.Add(result.Check{Result: check.Result{Name: "no_panic", Verdict: check.Failed}})
+		return r, nil
+	}
+	failed, err := alwaysFails(ctx, f, 0)
+	require.NoError(t, err)
+
+	_, err = shrink.Run(ctx, f, failed, alwaysFails)
+	require.NoError(t, err)
+	require.Positive(t, runsOnOneDataNode)
+}
