@@ -35,7 +35,8 @@ func (inc *incarnation) searchWithNotes(ctx context.Context, s rest.Searcher, r 
 func (w *world) lagNotes() (notes []result.Warning) {
 	zero := time.Now().Add(-w.player.Now())
 	names := w.player.IDs.GroupNames()
-	inRows := w.player.StepLog != nil && !w.mode.unscripted
+	// A generated cluster has step rows despite its loads, whose searches are in none of them.
+	inRows := w.player.StepLog != nil && !w.mode.unscripted && len(w.file.Load) == 0
 	for _, sc := range w.clusters() {
 		notes = append(notes, sc.lags.Notes(zero, names, inRows)...)
 	}

@@ -203,3 +203,27 @@ expect: [load.a.throttled_share > 50%, load.a.throttled_share > 50% and load.a.s
 	require.Contains(t, b.String(), "found load.a.throttled_share is 75%, load.a.sent is 4\n")
 	require.Equal(t, "load.a.throttled_share is 0.75, load.a.sent is 4", r.Checks[len(r.Checks)-1].Found)
 }
+
+// The table of a generated cluster lacks the searches of its loads, so it cannot replace a note about them.
+func TestVerboseReportOfAGeneratedClusterKeepsTheNotesAboutLoads(t *testing.T) {
+	r := run(t, "generated: true\n"+rowsCluster+`groups: {shop: {node_limit: 1}}
+load: {web: {group: shop, via: m1, burst: 3, takes: 100ms, from: 500ms}}
+steps: [{at: 0s, fail: counts, node: m1, for: 1s}]
+`)
+	require.NotEmpty(t, r.StepRows)
+	var text strings.Builder
+	require.NoError(t, report.Write(&text, "text", []*result.Result{r}, report.Options{Verbose: true}))
+	require.Contains(t, text.String(), "because counting failed")
+}
+
+// Such a file has no step rows that could replace its tables.
+func TestGeneratedClusterOfAnEarlierReleaseKeepsItsTables(t *testing.T) {
+	r := run(t, "about: A generated test, which is checked more strictly as long as it has this sentence.\n"+rowsCluster+`
+load: {background: {burst: 1}}
+steps: [{at: 0s, search: s, expect: 429}]
+`)
+	var text strings.Builder
+	require.NoError(t, report.Write(&text, "text", []*result.Result{r}, report.Options{}))
+	require.Contains(t, text.String(), "expected 429")
+	require.Contains(t, text.String(), "background")
+}
