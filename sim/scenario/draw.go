@@ -71,7 +71,7 @@ func precisionOf(width time.Duration) time.Duration {
 // rangeWidths is embedded in [Step] under this name, so that it is not exported.
 type rangeWidths = draws.Holder
 
-func (s *Step) widths() *draws.Widths { return draws.WidthsOf(s) }
+func (s *Step) widths() *draws.Widths { return draws.WidthsOf(&s.rangeWidths) }
 
 // latestAt returns the upper end of the step's range for at, or its constant.
 func (s *Step) latestAt() Duration { return s.At + Duration(s.widths().At) }
