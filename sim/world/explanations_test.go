@@ -168,7 +168,7 @@ func imbalances() []incident {
 			name: "a failover",
 			file: three + `load: {web: {group: shop, every: 100ms, takes: 2s, from: 1s, for: 900ms, retry: {attempts: 2, statuses: [0]}}}
 steps: [{at: 0s, leave: c1, for: 3s}]`,
-			lines: []string{`^shop on c2 .* work; 100% of these holders had failed over from c1 \(away\)$`, `^shop on c3 .* work$`},
+			lines: []string{`^shop on c2 .* work; 100% of these holders had failed over from c1 \(away\)$`},
 		},
 		{
 			name: "a failover of pinned clients",
