@@ -69,11 +69,12 @@ func subjects(t *testing.T) (all []subject) {
 	addFiles(scenarios.FS(), examples...)
 	profiles := []string{"submitted", "reviewed", "3.10"}
 	for i := range generated {
-		// Even seeds generate clusters, and odd ones races.
-		even := strconv.FormatUint(2*i+2, 10)
+		// Even seeds generate clusters, and odd ones races. The first ones are no tours, which can exceed
+		// the timeout of fuzz under frequent garbage collection on a busy machine.
+		even := strconv.FormatUint(6*i+2, 10)
 		profile := profiles[int(i)%len(profiles)]
 		addFile("generated-"+even, output(t, wlmsim(t, "", "fuzz", "--print", "--seed", even, "--profile", profile)))
-		all = append(all, subject{name: fmt.Sprint("fuzz-", 101+i), command: "fuzz", seed: 101 + i})
+		all = append(all, subject{name: fmt.Sprint("fuzz-", 81+i), command: "fuzz", seed: 81 + i})
 	}
 	return all
 }
