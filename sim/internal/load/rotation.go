@@ -64,7 +64,7 @@ func (r *rotation) avoid(node string, a avoidance) {
 	r.avoided = avoided
 }
 
-// available returns the nodes that are not avoided at a time.
+// available returns the nodes that are not avoided at the instant now.
 func (r *rotation) available(now time.Duration) nodeSet {
 	r.mu.Lock()
 	defer r.mu.Unlock()

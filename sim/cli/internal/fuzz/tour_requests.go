@@ -39,7 +39,7 @@ func (t *tour) smallBucket() string {
 	return "user: " + t.name("u") + ", group: small, index: other"
 }
 
-// requestKinds returns a function for each kind of request, which sends one at a time of the round.
+// requestKinds returns a function for each kind of request, which sends it at a given offset in the round.
 func (t *tour) requestKinds() []func(at time.Duration) {
 	kinds := append(t.searchKinds(),
 		t.failingSearch, t.abandonedSearch, t.twinSearches, t.remoteSearch,
