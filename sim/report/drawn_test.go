@@ -37,6 +37,7 @@ func textOfRuns(t *testing.T, runs []*result.Result, o report.Options) string {
 func TestSummaryCountsDraws(t *testing.T) {
 	for _, row := range []struct{ name, times, want string }{
 		{"span", "9s 2s! 3s 1s 4s! 2.5s! 3.5s?", "3 of 4 in 2s..4s, 0 of 2 outside"},
+		{"span of all runs", "2s! 3s 4s! 2.5s!", "3 of 4 in 2s..4s, and no run outside"},
 		{"few failures", "9s! 2s! 3s", "2 of 3, at 2s and 9s"},
 		{"nodes", "9s 2s! 3s", "d1 0 of 2, leader 1 of 1"},
 		{"inner gap", "8s 1s 3s", "0 of 3 in 0s..10s; the widest untried gap is 5s, from 3s to 8s"},
