@@ -31,7 +31,7 @@ func OwnSource(ctx context.Context) (Source, error) {
 	}
 	_, file, _, _ := runtime.Caller(0)
 	if info.Main.Sum == "" && filepath.IsAbs(file) { // only a downloaded module has a checksum
-		if source, err := Checkout(filepath.Join(filepath.Dir(file), "..", "..", "..")); err == nil {
+		if source, err := Checkout(moduleRoot(file)); err == nil {
 			return source, nil
 		}
 	}
@@ -45,4 +45,13 @@ func OwnSource(ctx context.Context) (Source, error) {
 		return Source{}, err
 	}
 	return Source{Dir: module.Dir, Package: info.Path + "@" + version}, nil
+}
+
+// moduleRoot returns the closest directory above a file that has a go.mod, or else the root directory.
+func moduleRoot(file string) string {
+	dir := filepath.Dir(file)
+	for !exists(filepath.Join(dir, "go.mod")) && dir != filepath.Dir(dir) {
+		dir = filepath.Dir(dir)
+	}
+	return dir
 }
