@@ -1,7 +1,9 @@
 package releases
 
 import (
+	"bytes"
 	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,7 +17,10 @@ func Record(b Build, testdata, to string) error {
 	if err := recordScenarios(os.DirFS(b.Checkout), os.DirFS(testdata), to); err != nil {
 		return err
 	}
-	for _, step := range []func(string) error{b.recordResults, b.recordExamples, b.recordData} {
+	if err := b.recordExamples(testdata, to); err != nil {
+		return err
+	}
+	for _, step := range []func(string) error{b.recordResults, b.recordData} {
 		if err := step(to); err != nil {
 			return err
 		}
@@ -39,10 +44,19 @@ func (b Build) recordResults(to string) error {
 	return errors.Join(err, os.RemoveAll(filepath.Join(out, "index.html"))) // no command reads the page
 }
 
-func (b Build) recordExamples(to string) error {
+// recordExamples copies the examples of package simtest, unless an earlier release has the same.
+func (b Build) recordExamples(testdata, to string) error {
 	text, err := os.ReadFile(filepath.Join(b.Checkout, "sim", "simtest", "example_test.go"))
 	if err != nil {
 		return err
+	}
+	releases := os.DirFS(testdata)
+	recorded, _ := fs.Glob(releases, "*/simtest/example_test.go") // The pattern is valid.
+	for _, path := range recorded {
+		earlier, err := fs.ReadFile(releases, path)
+		if err != nil || bytes.Equal(earlier, text) {
+			return err
+		}
 	}
 	return writeFile(filepath.Join(to, "simtest", "example_test.go"), text)
 }
