@@ -2,7 +2,6 @@ package node_test
 
 import (
 	"context"
-	"log/slog"
 	"strings"
 	"testing"
 	"time"
@@ -28,10 +27,6 @@ func (l *lab) stranger(host string, join ...string) (*node.Node, *lockedBuffer) 
 	require.NoError(l.t, err)
 	l.nodes[host], l.names = n, append(l.names, host)
 	return n, log
-}
-
-func warningsTo(log *lockedBuffer) *slog.Logger {
-	return slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelWarn}))
 }
 
 func groupNames(n *node.Node) (names []string) {

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/crypto/bcrypt"
 
+	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/cluster/wire"
 	"github.com/wlmsim/wlmsim/coordinator/documents"
@@ -22,14 +23,6 @@ import (
 func sharingDocuments(capacity int) func(*node.Config) {
 	store := documents.NewStore(capacity)
 	return func(c *node.Config) { c.REST.Documents = store }
-}
-
-// must sends a request and requires a status.
-func (s *surface) must(status int, name, method, path, body string) reply {
-	s.lab.t.Helper()
-	r := s.do(name, method, path, body)
-	require.Equal(s.lab.t, status, r.status, "%s %s: %.300s", method, path, r.body)
-	return r
 }
 
 // searchStats sums the search statistics of all nodes.
@@ -124,16 +117,6 @@ func TestRecreatedIndexHasNeitherTheStatisticsNorTheContextsOfTheOldOne(t *testi
 	})
 }
 
-func TestPointInTimeWithoutItsDocumentsIsMissing(t *testing.T) {
-	inSurface(t, "m1", wlm.Profile310, 9, sharingDocuments(1<<20), func(s *surface) {
-		s.must(201, "m1", "PUT", "/f/_doc/1", "{}")
-		id, other := s.openPoint("f")
-		other.Shards[0].Shard++ // so the data node keeps its context
-		s.must(200, "m1", "DELETE", "/_search/point_in_time", `{"pit_id":"`+other.Text()+`"}`)
-		s.requireMissing(t, s.do("m1", "GET", "/_search", `{"pit":{"id":"`+id+`"}}`))
-	})
-}
-
 func TestContextIDsRepeatUnlessTheyAreSecret(t *testing.T) {
 	for secret, distinct := range map[bool]int{false: 1, true: 2} {
 		ids := map[wire.ContextID]bool{}
@@ -183,5 +166,65 @@ func TestOnlyAdminsSeeScrollIDsInTasks(t *testing.T) {
 			require.NotContains(t, hidden, first.ID, path)
 		}
 		require.Equal(t, 200, (<-done).status)
+	})
+}
+
+// Contexts are bounded in time and number, and the bounds are the cluster's
+// settings.
+func TestContextsAreBounded(t *testing.T) {
+	inSurface(t, "m1 d1", wlm.ProfileReviewed, 100, nil, func(s *surface) {
+		const open = "/logs/_search?scroll=1m"
+		first := s.page(t, s.do("m1", http.MethodPost, open, ""))
+		next := `{"scroll_id":"` + first.ID + `","scroll":"2m"}`
+		time.Sleep(59 * time.Second)
+		s.page(t, s.do("m1", http.MethodPost, "/_search/scroll", next))
+		time.Sleep(119 * time.Second)
+		s.page(t, s.do("m1", http.MethodPost, "/_search/scroll", `{"scroll_id":"`+first.ID+`"}`))
+		time.Sleep(2 * time.Minute)
+		s.requireMissing(t, s.do("m1", http.MethodPost, "/_search/scroll", next))
+
+		r := s.do("m1", http.MethodPost, "/logs/_search?scroll=36h", "")
+		require.Equal(t, http.StatusBadRequest, r.status, r.body)
+		require.Contains(t, r.body, "Keep alive for request (1.5d) is too large. It must be less than (1d). This limit can be set by changing the [search.max_keep_alive] cluster level setting.")
+		r = s.do("m1", http.MethodPost, "/logs/_search/point_in_time?keep_alive=25h", "")
+		require.Equal(t, http.StatusBadRequest, r.status, r.body)
+		require.Contains(t, r.body, "[point_in_time.max_keep_alive]")
+
+		eight := "8"
+		s.mustPropose("m1", &cluster.PutSettings{SettingsChange: cluster.SettingsChange{Transient: map[string]*string{
+			cluster.SettingMaxScrolls: &eight, cluster.SettingMaxPoints: &eight}}})
+		s.awaitSame("m1", "d1")
+		last := s.page(t, s.do("m1", http.MethodPost, open, "")).ID // six shards on d1, of eight that it may keep
+		r = s.do("m1", http.MethodPost, open+"&allow_partial_search_results=false", "")
+		require.Equal(t, http.StatusTooManyRequests, r.status, r.body)
+		const full = "Trying to create too many %s contexts. Must be less than or equal to: [8]. This limit can be set by changing the [%s] setting."
+		require.Contains(t, r.body, fmt.Sprintf(full, "scroll", "search.max_open_scroll_context"))
+		partial := s.page(t, s.do("m1", http.MethodPost, open, ""))
+		require.Equal(t, 2, partial.Shards.Successful, "those of the refused search are free again")
+		require.Equal(t, 4, partial.Shards.Failed)
+		require.Equal(t, `{"succeeded":true,"num_freed":8}`, s.do("m1", http.MethodDelete, "/_search/scroll/_all", "").body)
+		s.requireMissing(t, s.do("m1", http.MethodPost, "/_search/scroll", `{"scroll_id":"`+last+`"}`))
+		s.page(t, s.do("m1", http.MethodPost, open, ""))
+		time.Sleep(time.Minute)
+		require.Equal(t, 6, s.page(t, s.do("m1", http.MethodPost, open, "")).Shards.Successful, "the others' time is over")
+
+		s.page(t, s.do("m1", http.MethodPost, "/logs/_search/point_in_time?keep_alive=1m", ""))
+		r = s.do("m1", http.MethodPost, "/logs/_search/point_in_time?keep_alive=1m&allow_partial_pit_creation=false", "")
+		require.Equal(t, http.StatusTooManyRequests, r.status, r.body)
+		require.Contains(t, r.body, fmt.Sprintf(full, "Point In Time", "search.max_open_pit_context"))
+
+		first = s.page(t, s.do("m1", http.MethodPost, "/logs/_search?scroll=1h", ""))
+		s.crash("d1")
+		s.startAgain("d1")
+		s.requireMissing(t, s.do("m1", http.MethodPost, "/_search/scroll", `{"scroll_id":"`+first.ID+`"}`))
+	})
+}
+
+func TestExpiredContextsLeaveTheStats(t *testing.T) {
+	inSurface(t, "m1", wlm.Profile310, 9, nil, func(s *surface) {
+		s.do("m1", "POST", "/logs/_search/point_in_time?keep_alive=2s", "")
+		require.Contains(t, s.do("m1", "GET", "/_nodes/stats", "").body, `"open_contexts":6`)
+		time.Sleep(5 * time.Second)
+		require.Contains(t, s.do("m1", "GET", "/_nodes/stats", "").body, `"point_in_time_total":6,"point_in_time_time_in_millis":12000,"point_in_time_current":0`)
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"hash/fnv"
 	"io"
 	"log/slog"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -374,3 +375,18 @@ func (l *lab) holdStep(name string, step probe.Step, filter probe.Filter) {
 }
 
 func (l *lab) String() string { return fmt.Sprint(l.names) }
+
+func idsOf(stats []wlm.GroupStats) []string {
+	ids := make([]string, len(stats))
+	for i, s := range stats {
+		ids[i] = s.ID
+	}
+	return ids
+}
+
+func heap() uint64 {
+	runtime.GC()
+	var m runtime.MemStats
+	runtime.ReadMemStats(&m)
+	return m.HeapAlloc
+}

@@ -1,9 +1,7 @@
 package node_test
 
 import (
-	"bytes"
 	"context"
-	"io"
 	"io/fs"
 	"log/slog"
 	"net/http"
@@ -21,52 +19,6 @@ import (
 	"github.com/wlmsim/wlmsim/sim/netsim"
 	"github.com/wlmsim/wlmsim/sim/node"
 )
-
-// ask sends a request as a user with a role and returns the status and the
-// body; "" for either names none.
-func (c *client) ask(ctx context.Context, name, method, path, user, role, body string, headers ...string) (int, string) {
-	request, err := http.NewRequestWithContext(ctx, method, c.url(name)+path, strings.NewReader(body))
-	require.NoError(c.l.t, err)
-	request.Header.Set("Content-Type", "application/json")
-	request.Header.Set("Content-Type", "application/json")
-	for i := 0; i < len(headers); i += 2 {
-		request.Header.Set(headers[i], headers[i+1])
-	}
-	if user != "" {
-		request.Header.Set("X-Wlmsim-User", user)
-	}
-	if role != "" {
-		request.Header.Set("X-Wlmsim-Role", role)
-	}
-	response, err := c.Do(request)
-	if err != nil {
-		return 0, err.Error()
-	}
-	defer response.Body.Close()
-	text, err := io.ReadAll(response.Body)
-	if err != nil {
-		return 0, err.Error()
-	}
-	return response.StatusCode, string(text)
-}
-
-// lockedBuffer is a buffer that several nodes log to.
-type lockedBuffer struct {
-	mu sync.Mutex
-	b  bytes.Buffer
-}
-
-func (b *lockedBuffer) Write(p []byte) (int, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.b.Write(p)
-}
-
-func (b *lockedBuffer) String() string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.b.String()
-}
 
 // Guards against a principal that leaves its node. The words of a principal are nowhere but in the
 // memory of the node that took its searches.

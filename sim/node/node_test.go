@@ -4,7 +4,6 @@ import (
 	"context"
 	"log/slog"
 	"net"
-	"strings"
 	"testing"
 	"time"
 
@@ -16,8 +15,6 @@ import (
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/coordinator/rest"
 	"github.com/wlmsim/wlmsim/internal/synctest"
-	"github.com/wlmsim/wlmsim/internal/testenv"
-	"github.com/wlmsim/wlmsim/sim/netsim"
 	"github.com/wlmsim/wlmsim/sim/node"
 	"github.com/wlmsim/wlmsim/wlm"
 )
@@ -249,83 +246,6 @@ func TestAVoterWithoutItsDiskCatchesUpBeforeItVotes(t *testing.T) {
 	})
 }
 
-// A node that leaves is out of raft and out of the state, and writes go on.
-func TestANodeThatLeavesIsForgotten(t *testing.T) {
-	inLab(t, "m1 m2 m3 m4", nil, func(l *lab) {
-		leaver := l.follower()
-		require.NoError(l.t, l.nodes[leaver].Leave(l.t.Context()))
-		l.stop(leaver)
-		leader := l.leader()
-		require.Nil(l.t, l.nodes[leader].State().Node(leaver))
-		l.group(leader, "after", cluster.ByGroup, 1)
-	})
-}
-
-// A node leaves once, and a Leave ends with its context and with Close, whatever
-// it waits for.
-func TestALeaveEnds(t *testing.T) {
-	inLab(t, "m1 m2 m3", nil, func(l *lab) {
-		leaver := l.follower()
-		require.NoError(l.t, l.nodes[leaver].Leave(l.t.Context()))
-		for range 2 { // at once, and when gossip has forgotten the node
-			require.ErrorIs(l.t, l.nodes[leaver].Leave(l.t.Context()), gossip.ErrClosed)
-			time.Sleep(2 * time.Minute)
-		}
-		l.stop(leaver)
-
-		refused := make(chan error, 1)
-		second := l.config("x1")
-		second.Name, second.OnStop = l.leader(), func(err error) { refused <- err }
-		n, err := node.Start(second)
-		require.NoError(l.t, err)
-		defer n.Close()
-		require.ErrorIs(l.t, <-refused, gossip.ErrNameTaken)
-		time.Sleep(2 * time.Minute)
-		require.ErrorIs(l.t, n.Leave(l.t.Context()), gossip.ErrNameTaken)
-		require.NoError(l.t, n.Close())
-
-		stays := l.follower()
-		l.crash(l.leader())
-		left := make(chan error, 1)
-		ctx, cancel := context.WithCancel(l.t.Context())
-		cancel()
-		began := time.Now()
-		go func() { left <- l.nodes[stays].Leave(ctx) }()
-		require.ErrorIs(l.t, <-left, context.Canceled)
-		require.Less(l.t, time.Since(began), time.Second)
-		require.ErrorIs(l.t, l.nodes[stays].Leave(l.t.Context()), gossip.ErrClosed)
-	})
-	inLab(t, "m1 m2", nil, func(l *lab) {
-		stays := l.follower()
-		l.crash(l.leader())
-		left := make(chan error, 1)
-		n := l.nodes[stays]
-		go func() { left <- n.Leave(context.Background()) }()
-		time.Sleep(3 * time.Second) // it says so again meanwhile
-		require.Empty(l.t, left)
-		l.stop(stays)
-		require.Error(l.t, <-left)
-	})
-}
-
-// A leader that leaves ends with the others electing one of them, whatever the
-// order in which messages come.
-func TestTheOthersElectWhenTheLeaderLeaves(t *testing.T) {
-	for seed := range testenv.Iterations[uint64](4, 200) {
-		network := netsim.Config{Seed: seed, Link: netsim.Faults{Latency: &netsim.Range{Min: time.Millisecond, Max: time.Duration(5+10*(seed%4)) * time.Millisecond}}}
-		inLabOn(t, network, "m1 m2 m3", nil, func(l *lab) {
-			gone := l.leader()
-			require.NoError(l.t, l.nodes[gone].Leave(l.t.Context()), "seed %d", seed)
-			began := time.Now()
-			l.stop(gone)
-			next := l.leader()
-			require.NotEqual(l.t, gone, next)
-			require.Less(l.t, time.Since(began), 15*time.Second, "seed %d", seed)
-			l.group(next, "after", cluster.ByGroup, 1)
-		})
-	}
-}
-
 // A rule is known to a node one refresh after it was made, counted from when
 // the node became ready; ids of nodes and of what they make never meet.
 func TestRulesAreKnownAfterOneRefresh(t *testing.T) {
@@ -344,43 +264,4 @@ func TestRulesAreKnownAfterOneRefresh(t *testing.T) {
 		require.NoError(l.t, err)
 		require.Equal(l.t, g, r.Group)
 	})
-}
-
-// Section 1.5 of the reference: a limit by user or role is refused, by the node
-// that takes the request and by the leader, where nobody is ever named; a whole
-// group's limit is not, and neither is the form of the pull request.
-func TestALimitByUserNeedsWhoNamesThem(t *testing.T) {
-	const refusal = "throttling.by [username] needs a principal attribute provider (the security plugin) to be installed, otherwise the limit can never be enforced. Omit [by] to use whole-group throttling instead."
-	for _, row := range []struct {
-		profile, blind string // nodes that nobody is named to
-		refused        bool
-	}{
-		{wlm.Profile310, "m1 d1", true},
-		{wlm.Profile310, "d1", true},
-		{wlm.Profile310, "m1", true},
-		{wlm.Profile310, "", false},
-		{wlm.ProfileReviewed, "m1 d1", false},
-	} {
-		inLab(t, "m1 d1", func(c *node.Config) {
-			switches, err := wlm.Profile(row.profile)
-			require.NoError(t, err)
-			c.Switches, c.REST.NoPrincipals = switches, strings.Contains(row.blind, c.Name)
-		}, func(l *lab) {
-			key := cluster.KeyAttribute
-			if row.profile == wlm.Profile310 {
-				key = cluster.KeyBy
-			}
-			l.mustPropose("d1", key.Create(newGroup(node.NewID(seedOf("whole")), "whole", cluster.ByGroup, 1).Group))
-			_, err := l.propose("d1", key.Create(newGroup(node.NewID(seedOf("users")), "users", cluster.ByUsername, 1).Group))
-			_, updated := l.propose("d1", key.Update(cluster.UpdateGroup{Name: "whole", Throttling: cluster.ThrottlingPatch{Attribute: cluster.Give(cluster.ByUsername)}}))
-			for _, err := range []error{err, updated} {
-				if row.refused {
-					require.EqualError(l.t, err, refusal)
-					require.Equal(l.t, cluster.IllegalArgument, cluster.KindOf(err))
-				} else {
-					require.NoError(l.t, err)
-				}
-			}
-		})
-	}
 }

@@ -3,70 +3,20 @@ package node_test
 import (
 	"encoding/json"
 	"fmt"
+	"log/slog"
+	"net/http"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/coordinator/documents"
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/node"
 	"github.com/wlmsim/wlmsim/wlm"
 )
-
-// The expected response is that of a real OpenSearch 3.9.0.
-func TestCancelledMultiSearchKeepsFinishedResponses(t *testing.T) {
-	inSurface(t, "m1", wlm.Profile310, 9, nil, func(s *surface) {
-		body := fmt.Sprintf("{}\n%s\n{}\n%s\n{}\n%[1]s\n", costs("1ms"), costs("1h"))
-		leave, response := s.start("m1", "POST", "/logs/_msearch?max_concurrent_searches=1&filter_path=*.status,*.error.type,*.error.reason", body)
-		defer leave()
-		time.Sleep(time.Second)
-		s.do("m1", "POST", "/_tasks/_cancel?actions=*msearch", "")
-		require.JSONEq(t, `{"responses":[{"status":200},
-			{"error":{"type":"search_phase_execution_exception","reason":"all shards failed"},"status":500},
-			{"error":{"type":"task_cancelled_exception","reason":"Parent task was cancelled"},"status":500}]}`, (<-response).body)
-		require.Contains(t, s.do("m1", "GET", "/_nodes/stats", "").body, `{"success":1,"user_error":0,"system_failure":1}`)
-	})
-}
-
-func TestMultiSearchConcurrencyFollowsProcessors(t *testing.T) {
-	for processors, throttled := range map[int]int{2: 0, 16: 2} { // 4 and 10 concurrent searches
-		inSurface(t, "m1", wlm.Profile310, 4, func(c *node.Config) { c.DataNode.Processors = processors }, func(s *surface) {
-			r := s.do("m1", "POST", "/logs/_msearch", strings.Repeat("{}\n"+costs("10ms")+"\n", 6))
-			require.Equal(t, throttled, strings.Count(r.body, `"status":429`))
-			require.Equal(t, 6-throttled, strings.Count(r.body, `"status":200`))
-		})
-	}
-}
-
-// As on a real OpenSearch 3.9.0, a page has no cancellation timeout, and cancelling it ends the scroll.
-func TestCancelledPageEndsItsScroll(t *testing.T) {
-	inSurface(t, "m1 m2", wlm.Profile310, 9, nil, func(s *surface) {
-		var first struct {
-			ID string `json:"_scroll_id"`
-		}
-		require.NoError(t, json.Unmarshal([]byte(s.do("m1", "POST", "/logs/_search?scroll=1m", costs("3s")).body), &first))
-		next := "/_search/scroll?scroll=1m&scroll_id=" + first.ID
-		require.Equal(t, 200, s.do("m1", "PUT", "/_cluster/settings", `{"transient":{"search.cancel_after_time_interval":"200ms"}}`).status)
-		require.Equal(t, 200, s.do("m1", "GET", next, "").status)
-
-		leave, response := s.start("m1", "GET", next, "")
-		defer leave()
-		time.Sleep(time.Second)
-		s.do("m1", "POST", "/_tasks/_cancel?actions=*read/scroll", "")
-		require.Equal(t, 500, (<-response).status)
-		s.requireMissing(t, s.do("m1", "GET", next, ""))
-	})
-}
-
-func TestExpiredContextsLeaveTheStats(t *testing.T) {
-	inSurface(t, "m1", wlm.Profile310, 9, nil, func(s *surface) {
-		s.do("m1", "POST", "/logs/_search/point_in_time?keep_alive=2s", "")
-		require.Contains(t, s.do("m1", "GET", "/_nodes/stats", "").body, `"open_contexts":6`)
-		time.Sleep(5 * time.Second)
-		require.Contains(t, s.do("m1", "GET", "/_nodes/stats", "").body, `"point_in_time_total":6,"point_in_time_time_in_millis":12000,"point_in_time_current":0`)
-	})
-}
 
 func TestSearchOfAllIndicesIsTheSumOfEach(t *testing.T) {
 	inSurface(t, "m1", wlm.Profile310, 9, func(c *node.Config) { c.REST.Documents = documents.NewStore(1 << 20) }, func(s *surface) {
@@ -99,4 +49,91 @@ func TestSearchOfAllIndicesIsTheSumOfEach(t *testing.T) {
 			s.do("m1", "POST", "/films/_doc", "{}")
 		}
 	})
+}
+
+// Guards against errors on untagged requests. Every entry point without a tag and without a
+// principal.
+func TestRequestsThatSkipTagging(t *testing.T) {
+	log := &lockedBuffer{}
+	inLab(t, "m1 d1", func(c *node.Config) {
+		c.Log = slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	}, func(l *lab) {
+		l.index(2)
+		l.awaitSame("m1", "d1")
+		c := l.client()
+		defer c.transport.CloseIdleConnections()
+		ask := func(method, path, body string) string {
+			status, text := c.ask(l.t.Context(), "m1", method, path, "", "", body)
+			require.Equal(t, http.StatusOK, status, "%s %s: %s", method, path, text)
+			return text
+		}
+		rounds := testenv.Iterations(20, 1000)
+		for range rounds {
+			ask(http.MethodPost, "/logs/_search", "")
+			ask(http.MethodPost, "/logs/_count", "")
+			var first struct {
+				ID string `json:"_scroll_id"`
+			}
+			reply{body: ask(http.MethodPost, "/logs/_search?scroll=1m", "")}.decode(t, &first)
+			ask(http.MethodPost, "/_search/scroll", `{"scroll_id":"`+first.ID+`"}`)
+			ask(http.MethodDelete, "/_search/scroll", `{"scroll_id":"`+first.ID+`"}`)
+			ask(http.MethodPost, "/logs/_msearch", "{}\n{}\n")
+			ask(http.MethodPost, "/logs/_search", lookup)
+		}
+		completed := uint64(7 * rounds) // a scroll and its page, a search and the one in it
+		for _, o := range l.nodes["m1"].Coordinator().Outcomes() {
+			require.Equal(t, coordinator.GroupOutcomes{Group: cluster.DefaultGroupID, Completed: completed}, o)
+		}
+		var stats map[string]json.RawMessage
+		reply{body: ask(http.MethodGet, "/_wlm/stats", "")}.decode(t, &stats)
+		require.Contains(t, string(stats["_nodes"]), `"total":2,"successful":2`)
+		require.Contains(t, stats, node.NewID(seedOf("d1")))
+		require.Contains(t, string(stats[node.NewID(seedOf("m1"))]), cluster.DefaultGroupID)
+	})
+	require.LessOrEqual(t, strings.Count(log.String(), "level=WARN"), 1, "at most one warning: %s", log.String())
+}
+
+// Preference and routing choose shards; what they leave out is not asked for.
+func TestPreferenceAndRoutingChooseShards(t *testing.T) {
+	inSurface(t, "m1 d1 d2", wlm.ProfileReviewed, 9, nil, func(s *surface) {
+		search := func(query string) reply { return s.do("d1", http.MethodPost, "/logs/_search"+query, "") }
+		shards := func(query string) [3]int {
+			p := s.page(t, search(query))
+			return [3]int{p.Shards.Total, p.Shards.Successful, p.Shards.Failed}
+		}
+		require.Equal(t, [3]int{6, 6, 0}, shards(""))
+		require.Equal(t, [3]int{2, 2, 0}, shards("?preference=_shards:0,4"))
+		require.Equal(t, [3]int{6, 6, 0}, shards("?preference=my-session"))
+		require.Equal(t, [3]int{6, 6, 0}, shards("?preference=_prefer_nodes:d2"))
+		require.Equal(t, [3]int{6, 3, 3}, shards("?preference=_only_local"))
+		require.Equal(t, [3]int{1, 1, 0}, shards("?preference=_shards:1%7C_only_nodes:d2"))
+		require.Equal(t, http.StatusServiceUnavailable, search("?preference=_replica").status)
+		r := search("?preference=_only_nodes:d2")
+		require.Equal(t, http.StatusBadRequest, r.status)
+		require.Contains(t, r.body, "no data nodes with criteria [d2] found for shard: [logs][0]")
+		require.Equal(t, [3]int{1, 1, 0}, shards("?routing=alice"))
+		require.Equal(t, [3]int{0, 0, 0}, shards("?preference=_shards:9"))
+		one := s.do("d1", http.MethodPost, "/logs/_count?routing=alice", "")
+		require.Contains(t, one.body, `"_shards":{"total":1,`)
+		var counted struct{ Count, Total int }
+		sum := 0
+		for i := range 6 {
+			s.do("d1", http.MethodPost, fmt.Sprintf("/logs/_count?preference=_shards:%d", i), "").decode(t, &counted)
+			sum += counted.Count
+		}
+		s.do("d1", http.MethodPost, "/logs/_count", "").decode(t, &counted)
+		require.Equal(t, counted.Count, sum)
+	})
+}
+
+// OpenSearch's search pool has one and a half threads for each processor, plus one.
+func TestReportedPoolSizeFollowsTheProcessors(t *testing.T) {
+	for processors, size := range map[int]int{3: 5, 4: 7} {
+		configure := func(c *node.Config) { c.DataNode.Processors, c.DataNode.Workers = processors, 0 }
+		inSurface(t, "m1", wlm.Profile310, 1, configure, func(s *surface) {
+			body := s.do("m1", http.MethodGet, "/_nodes/thread_pool,os", "").body
+			require.Contains(t, body, fmt.Sprintf(`"size":%d,`, size))
+			require.Contains(t, body, fmt.Sprintf(`"available_processors":%d,`, processors))
+		})
+	}
 }
