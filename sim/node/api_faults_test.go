@@ -14,159 +14,160 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// httpResponse is a response, with the virtual time that it took.
-type httpResponse struct {
+// timedResponse is an HTTP response, with the virtual time that it took.
+type timedResponse struct {
 	status        int
 	body, warning string
 	took          time.Duration
 }
 
-// serveHTTP sends a request such as "PUT /logs {}" to a node.
-func (l *lab) serveHTTP(via, request string) httpResponse {
+// serveHTTP passes a request such as "PUT /logs {}" directly to a node's handler.
+func (tc *testCluster) serveHTTP(via, request string) timedResponse {
 	method, request, _ := strings.Cut(request, " ")
 	target, body, _ := strings.Cut(request, " ")
 	r, w := httptest.NewRequest(method, target, strings.NewReader(body)), httptest.NewRecorder()
 	r.Header.Set("Content-Type", "application/json")
 	began := time.Now()
-	l.nodes[via].ServeHTTP(w, r)
-	return httpResponse{w.Code, w.Body.String(), w.Header().Get("Warning"), time.Since(began)}
+	tc.nodes[via].ServeHTTP(w, r)
+	return timedResponse{w.Code, w.Body.String(), w.Header().Get("Warning"), time.Since(began)}
 }
 
-func (l *lab) requireStatus(status int, via, request string) httpResponse {
-	l.t.Helper()
-	r := l.serveHTTP(via, request)
-	require.Equal(l.t, status, r.status, "%s: %s", request, r.body)
+func (tc *testCluster) requireStatus(status int, via, request string) timedResponse {
+	tc.t.Helper()
+	r := tc.serveHTTP(via, request)
+	require.Equal(tc.t, status, r.status, "%s: %s", request, r.body)
 	return r
 }
 
-// enqueueHTTP returns once a request has reached the leader.
-func (l *lab) enqueueHTTP(via, request string) <-chan httpResponse {
-	response := make(chan httpResponse, 1)
-	go func() { response <- l.serveHTTP(via, request) }()
+// enqueueHTTP sends a request in the background, and gives it a second to reach the leader.
+func (tc *testCluster) enqueueHTTP(via, request string) <-chan timedResponse {
+	response := make(chan timedResponse, 1)
+	go func() { response <- tc.serveHTTP(via, request) }()
 	time.Sleep(time.Second)
 	return response
 }
 
-// withEachDetection runs a test on three strict managers that have the index logs.
-func withEachDetection(t *testing.T, test func(l *lab, detection node.FailureDetection)) {
+// withEachDetection runs a test once for each kind of failure detection, on three managers with a
+// strict REST API and the index "logs".
+func withEachDetection(t *testing.T, test func(tc *testCluster, detection node.FailureDetection)) {
 	for _, detection := range []node.FailureDetection{node.DetectFast, node.DetectOpenSearch} {
 		t.Run(fmt.Sprint(detection), func(t *testing.T) {
-			inLab(t, "m1 m2 m3", func(c *node.Config) {
+			withCluster(t, "m1 m2 m3", func(c *node.Config) {
 				c.FailureDetection, c.Switches.Publication = detection, wlm.PublicationManagerLast
 				c.REST.Strict = true
-			}, func(l *lab) {
-				l.index(3)
-				test(l, detection)
+			}, func(tc *testCluster) {
+				tc.createLogsIndex(3)
+				test(tc, detection)
 			})
 		})
 	}
 }
 
-func TestInjected429ComesAtOnceBesideAHeldNode(t *testing.T) {
-	withEachDetection(t, func(l *lab, _ node.FailureDetection) {
-		leader, stuck, free := l.others()
-		l.requireStatus(200, free, `PUT /_wlmsim/throttle {"next": 4}`)
-		l.holdListeners(stuck)
-		for i, via := range l.names {
-			require.Less(l.t, l.requireStatus(429, via, "GET /logs/_search").took, 100*time.Millisecond)
-			for _, viewer := range l.names {
-				require.Contains(l.t, l.serveHTTP(viewer, "GET /_wlmsim/throttle").body, fmt.Sprintf(`"next":%d`, 3-i))
+func TestInjected429IsNotDelayedByAStuckNode(t *testing.T) {
+	withEachDetection(t, func(tc *testCluster, _ node.FailureDetection) {
+		leader, stuck, healthy := tc.leaderAndFollowers()
+		tc.requireStatus(200, healthy, `PUT /_wlmsim/throttle {"next": 4}`)
+		tc.holdListeners(stuck)
+		for i, via := range tc.names {
+			require.Less(tc.t, tc.requireStatus(429, via, "GET /logs/_search").took, 100*time.Millisecond)
+			for _, viewer := range tc.names {
+				require.Contains(tc.t, tc.serveHTTP(viewer, "GET /_wlmsim/throttle").body, fmt.Sprintf(`"next":%d`, 3-i))
 			}
 		}
-		l.requireStatus(429, leader, "GET /logs/_search")
-		for _, via := range l.names {
-			l.requireStatus(200, via, "GET /logs/_search")
+		tc.requireStatus(429, leader, "GET /logs/_search")
+		for _, via := range tc.names {
+			tc.requireStatus(200, via, "GET /logs/_search")
 		}
 	})
 }
 
-func TestAPISaysWhenThereIsNoLeader(t *testing.T) {
-	withEachDetection(t, func(l *lab, detection node.FailureDetection) {
-		leader, other, free := l.others()
-		events := l.requireStatus(200, free, "GET /_cluster/health?wait_for_events=languid")
-		require.Equal(l.t, detection == node.DetectOpenSearch, strings.Contains(events.warning, "[wait_for_events]"))
+func TestResponsesReportAMissingLeader(t *testing.T) {
+	withEachDetection(t, func(tc *testCluster, detection node.FailureDetection) {
+		leader, other, healthy := tc.leaderAndFollowers()
+		events := tc.requireStatus(200, healthy, "GET /_cluster/health?wait_for_events=languid")
+		require.Equal(tc.t, detection == node.DetectOpenSearch, strings.Contains(events.warning, "[wait_for_events]"))
 
-		l.requireStatus(200, free, `PUT /_wlmsim/throttle {"next": 9}`)
-		l.crash(other)
-		l.crash(leader)
-		multi := l.requireStatus(200, free, "POST /logs/_msearch "+strings.Repeat("{}\n", 8))
-		require.Less(l.t, multi.took, 6*time.Second, "until the loss is noticed, all items share one timeout")
-		require.Contains(l.t, multi.body, "[next] needs a leader")
+		tc.requireStatus(200, healthy, `PUT /_wlmsim/throttle {"next": 9}`)
+		tc.crashNode(other)
+		tc.crashNode(leader)
+		multi := tc.requireStatus(200, healthy, "POST /logs/_msearch "+strings.Repeat("{}\n", 8))
+		require.Less(tc.t, multi.took, 6*time.Second, "until the loss is noticed, all items share one timeout")
+		require.Contains(tc.t, multi.body, "[next] needs a leader")
 
-		l.await("no leader", func() bool { return l.nodes[free].Leader() == "" })
-		search := l.requireStatus(503, free, "GET /logs/_search")
-		require.Less(l.t, search.took, time.Millisecond)
-		require.Contains(l.t, search.body, "[next] needs a leader")
-		require.Contains(l.t, l.requireStatus(200, free, "GET /_cluster/health").warning, "no cluster manager")
-		require.Empty(l.t, l.requireStatus(503, free, "GET /_wlm/workload_group").warning)
+		tc.await("no leader", func() bool { return tc.nodes[healthy].Leader() == "" })
+		search := tc.requireStatus(503, healthy, "GET /logs/_search")
+		require.Less(tc.t, search.took, time.Millisecond)
+		require.Contains(tc.t, search.body, "[next] needs a leader")
+		require.Contains(tc.t, tc.requireStatus(200, healthy, "GET /_cluster/health").warning, "no cluster manager")
+		require.Empty(tc.t, tc.requireStatus(503, healthy, "GET /_wlm/workload_group").warning)
 
-		l.start(other)
-		l.start(leader)
-		require.Empty(l.t, l.requireStatus(200, free, "GET /_cluster/health?wait_for_status=green&timeout=5m").warning)
+		tc.startNode(other)
+		tc.startNode(leader)
+		require.Empty(tc.t, tc.requireStatus(200, healthy, "GET /_cluster/health?wait_for_status=green&timeout=5m").warning)
 	})
 }
 
 func TestOnlyAnInjectedFullPoolFreesAScroll(t *testing.T) {
-	withEachDetection(t, func(l *lab, _ node.FailureDetection) {
-		leader, silent, free := l.others()
+	withEachDetection(t, func(tc *testCluster, _ node.FailureDetection) {
+		leader, silent, healthy := tc.leaderAndFollowers()
 		openAndInject := func(kind string) (nextPage string) {
 			var first struct {
 				ID string `json:"_scroll_id"`
 			}
-			body := l.requireStatus(200, free, "GET /logs/_search?scroll=5m").body
-			require.NoError(l.t, json.Unmarshal([]byte(body), &first))
-			l.requireStatus(200, free, fmt.Sprintf(`PUT /_wlmsim/throttle {"next": 1, "kind": %q}`, kind))
+			body := tc.requireStatus(200, healthy, "GET /logs/_search?scroll=5m").body
+			require.NoError(tc.t, json.Unmarshal([]byte(body), &first))
+			tc.requireStatus(200, healthy, fmt.Sprintf(`PUT /_wlmsim/throttle {"next": 1, "kind": %q}`, kind))
 			return "GET /_search/scroll/" + first.ID + "?scroll=5m"
 		}
 		for _, kind := range []string{"throttle", "resources"} {
 			page := openAndInject(kind)
-			l.requireStatus(429, free, page)
-			l.requireStatus(200, free, page)
+			tc.requireStatus(429, healthy, page)
+			tc.requireStatus(200, healthy, page)
 		}
 		page := openAndInject("pool")
-		l.requireStatus(429, free, page)
-		require.Contains(l.t, l.requireStatus(404, leader, page).body, "search_context_missing_exception")
+		tc.requireStatus(429, healthy, page)
+		require.Contains(tc.t, tc.requireStatus(404, leader, page).body, "search_context_missing_exception")
 
 		page = openAndInject("pool")
-		_, err := l.net.Partition([]string{silent}, []string{leader, free})
-		require.NoError(l.t, err)
-		require.Less(l.t, l.requireStatus(429, free, page).took, 2*time.Second)
+		_, err := tc.net.Partition([]string{silent}, []string{leader, healthy})
+		require.NoError(tc.t, err)
+		require.Less(tc.t, tc.requireStatus(429, healthy, page).took, 2*time.Second)
 	})
 }
 
 func TestDeletingSeveralIndicesIsAtomic(t *testing.T) {
-	withQueue(t, func(l *lab, leader, stuck, free string) {
+	withUpdateQueue(t, func(tc *testCluster, leader, stuck, healthy string) {
 		for _, request := range []string{"PUT /tmp-a", "PUT /tmp-b", `PUT /kept {"aliases": {"tmp-alias": {}}}`} {
-			l.requireStatus(200, free, request)
+			tc.requireStatus(200, healthy, request)
 		}
-		indices := func() []string { return strings.Fields(l.serveHTTP(free, "GET /_cat/indices?h=index").body) }
-		l.holdListeners(stuck)
-		l.enqueue(free, "first")
-		created := l.enqueueHTTP(free, "PUT /tmp-c")
-		require.Regexp(l.t, "delete_index.*nothing was changed", l.requireStatus(503, free, "DELETE /tmp-*").body)
+		indices := func() []string { return strings.Fields(tc.serveHTTP(healthy, "GET /_cat/indices?h=index").body) }
+		tc.holdListeners(stuck)
+		tc.enqueueCreateGroup(healthy, "first")
+		created := tc.enqueueHTTP(healthy, "PUT /tmp-c")
+		require.Regexp(tc.t, "delete_index.*nothing was changed", tc.requireStatus(503, healthy, "DELETE /tmp-*").body)
 		<-created
-		require.Equal(l.t, []string{"kept", "tmp-a", "tmp-b", "tmp-c"}, indices())
+		require.Equal(tc.t, []string{"kept", "tmp-a", "tmp-b", "tmp-c"}, indices())
 
 		// The stuck node has not published tmp-c, and later updates must not split the deletion.
-		deleted := l.enqueueHTTP(stuck, "DELETE /tmp-*")
-		l.enqueue(leader, "second")
-		l.enqueue(leader, "third")
-		require.Equal(l.t, 200, (<-deleted).status)
-		require.Equal(l.t, []string{"kept"}, indices())
+		deleted := tc.enqueueHTTP(stuck, "DELETE /tmp-*")
+		tc.enqueueCreateGroup(leader, "second")
+		tc.enqueueCreateGroup(leader, "third")
+		require.Equal(tc.t, 200, (<-deleted).status)
+		require.Equal(tc.t, []string{"kept"}, indices())
 	})
 }
 
 func TestQueuedDeletionDoesNotFollowANewAlias(t *testing.T) {
-	withQueue(t, func(l *lab, _, stuck, free string) {
+	withUpdateQueue(t, func(tc *testCluster, _, stuck, healthy string) {
 		for _, index := range []string{"a", "b", "kept"} {
-			l.requireStatus(200, free, "PUT /"+index)
+			tc.requireStatus(200, healthy, "PUT /"+index)
 		}
-		l.holdListeners(stuck)
-		l.enqueue(free, "first")
-		l.enqueueHTTP(free, `POST /_aliases {"actions": [{"remove_index": {"index": "a"}}, {"add": {"index": "kept", "alias": "a"}}]}`)
-		deleted := l.enqueueHTTP(free, "DELETE /a,b")
-		l.releaseListeners(stuck)
-		require.Equal(l.t, 404, (<-deleted).status)
-		l.requireStatus(200, free, "HEAD /b,kept")
+		tc.holdListeners(stuck)
+		tc.enqueueCreateGroup(healthy, "first")
+		tc.enqueueHTTP(healthy, `POST /_aliases {"actions": [{"remove_index": {"index": "a"}}, {"add": {"index": "kept", "alias": "a"}}]}`)
+		deleted := tc.enqueueHTTP(healthy, "DELETE /a,b")
+		tc.releaseListeners(stuck)
+		require.Equal(tc.t, 404, (<-deleted).status)
+		tc.requireStatus(200, healthy, "HEAD /b,kept")
 	})
 }

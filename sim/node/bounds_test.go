@@ -13,19 +13,20 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// sized is the body of a search that has so many bytes.
-func sized(bytes int) string {
+// bodyOfSize returns a search body of exactly the given size.
+func bodyOfSize(bytes int) string {
 	const head, tail = `{"query":{"match":{"a":"`, `"}}}`
 	return head + strings.Repeat("a", bytes-len(head)-len(tail)) + tail
 }
 
-// The requests for its shards are small: five of its size would not fit into the queue to a node.
-func TestTheLargestQueryIsSearchedOnEveryNode(t *testing.T) {
+// Shard requests must stay small however large the query is. Five requests of this query's size would
+// not fit into the send queue for a node.
+func TestMaximumSizeQuerySucceedsOnEveryShard(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
 	smallMessages := func(c *node.Config) { c.Gossip.Bounds = gossip.Bounds{MessageBytes: 10_000} }
-	inSurface(t, "m1 d1 d2", wlm.Profile310, 9, smallMessages, func(s *surface) {
-		require.Zero(t, s.page(t, s.do("m1", http.MethodPost, "/logs/_search", sized(rest.MaxBody))).Shards.Failed)
+	withHTTPCluster(t, "m1 d1 d2", wlm.Profile310, 9, smallMessages, func(hc *httpCluster) {
+		require.Zero(t, hc.requirePage(t, hc.send("m1", http.MethodPost, "/logs/_search", bodyOfSize(rest.MaxBody))).Shards.Failed)
 	})
 }

@@ -14,27 +14,28 @@ import (
 	"github.com/wlmsim/wlmsim/sim/node"
 )
 
-// inDeclaredLab runs a test with nodes that are declared to start together, and that the test
-// starts. The first one must start first, and founds the cluster.
-func inDeclaredLab(t *testing.T, names string, test func(*lab)) {
+// withDeclaredCluster runs a test with nodes that know each other in advance, through
+// [node.Config].Declared. The test starts them itself, beginning with the first name, which founds the
+// cluster.
+func withDeclaredCluster(t *testing.T, names string, test func(*testCluster)) {
 	t.Helper()
-	inLab(t, "m0", nil, func(l *lab) {
-		l.stop("m0") // a lab cannot begin without nodes
-		clear(l.stores)
-		l.declare(strings.Fields(names)...)
-		test(l)
+	withCluster(t, "m0", nil, func(tc *testCluster) {
+		tc.stopNode("m0") // withCluster needs at least one node.
+		clear(tc.stores)
+		tc.declare(strings.Fields(names)...)
+		test(tc)
 	})
 }
 
-// declare makes the first start of each node one of a cluster of these nodes.
-func (l *lab) declare(names ...string) {
-	l.names = names
+// declare passes the list of these nodes to each of them at its first start, but not at a restart.
+func (tc *testCluster) declare(names ...string) {
+	tc.names = names
 	var declared []replica.Server
 	for _, name := range names {
-		declared = append(declared, replica.Server{Name: name, ID: node.NewID(seedOf(name)), Address: l.net.Host(name).Address(raftPort)})
+		declared = append(declared, replica.Server{Name: name, ID: node.NewID(seedOf(name)), Address: tc.net.Host(name).Address(raftPort)})
 	}
 	started := map[string]bool{}
-	l.tune = func(c *node.Config) {
+	tc.configure = func(c *node.Config) {
 		if !started[c.Name] {
 			c.Declared, c.Seeds = declared, c.Seeds[:min(1, len(c.Seeds))]
 		}
@@ -42,74 +43,74 @@ func (l *lab) declare(names ...string) {
 	}
 }
 
-func (l *lab) startAll(names ...string) {
+func (tc *testCluster) startAll(names ...string) {
 	for _, name := range names {
-		l.start(name)
+		tc.startNode(name)
 	}
 }
 
 // requireFormed waits for the running nodes, checks that m1, m2 and m3 vote, and returns the version.
-func (l *lab) requireFormed() (version uint64) {
-	l.t.Helper()
-	for _, name := range l.names {
-		if l.nodes[name] != nil {
-			l.awaitReady(name)
+func (tc *testCluster) requireFormed() (version uint64) {
+	tc.t.Helper()
+	for _, name := range tc.names {
+		if tc.nodes[name] != nil {
+			tc.awaitReady(name)
 		}
 	}
-	l.awaitSettled()
-	time.Sleep(2 * time.Second) // for the last configuration to reach all nodes
-	for name, n := range l.nodes {
-		require.Equal(l.t, []string{"m1", "m2", "m3"}, n.Voters(), name)
+	tc.awaitSettled()
+	time.Sleep(2 * time.Second) // Let the last Raft configuration reach all nodes.
+	for name, n := range tc.nodes {
+		require.Equal(tc.t, []string{"m1", "m2", "m3"}, n.Voters(), name)
 		version = n.State().Version()
 	}
 	return version
 }
 
 func TestDeclaredNodesStartTogether(t *testing.T) {
-	inDeclaredLab(t, "m1 m2 m3 d1 d2 d3 d4 d5 d6 d7 d8 d9", func(l *lab) {
+	withDeclaredCluster(t, "m1 m2 m3 d1 d2 d3 d4 d5 d6 d7 d8 d9", func(tc *testCluster) {
 		start := time.Now()
-		l.startAll(l.names...)
-		l.awaitReady(l.names...)
-		l.awaitSettled()
+		tc.startAll(tc.names...)
+		tc.awaitReady(tc.names...)
+		tc.awaitSettled()
 		require.Less(t, time.Since(start), 500*time.Millisecond, "nothing waits for a timeout")
-		require.EqualValues(t, 13, l.requireFormed())
+		require.EqualValues(t, 13, tc.requireFormed())
 	})
 }
 
 func TestDeclaredNodesDoNotGossipAboutEachOther(t *testing.T) {
-	inDeclaredLab(t, "m1 d1 d2 d3 d4 d5 d6 d7 d8 d9", func(l *lab) {
-		l.startAll(l.names...)
-		l.awaitReady(l.names...)
-		l.awaitSettled()
-		before := l.net.Stats().Sent
+	withDeclaredCluster(t, "m1 d1 d2 d3 d4 d5 d6 d7 d8 d9", func(tc *testCluster) {
+		tc.startAll(tc.names...)
+		tc.awaitReady(tc.names...)
+		tc.awaitSettled()
+		before := tc.net.Stats().Sent
 		time.Sleep(3 * time.Second)
 		const probes = 10 * 3 * 2 // a ping and an ack per node and second
-		require.LessOrEqual(t, l.net.Stats().Sent-before, uint64(probes+2))
+		require.LessOrEqual(t, tc.net.Stats().Sent-before, uint64(probes+2))
 	})
 }
 
-func TestDeclaredNodesThatAreLateCostNoQuorum(t *testing.T) {
+func TestLateDeclaredNodesDoNotCountTowardsTheQuorum(t *testing.T) {
 	for _, how := range []string{"down", "partitioned"} {
 		t.Run(how, func(t *testing.T) {
-			inDeclaredLab(t, "m1 d1 d2 m2 m3 d3", func(l *lab) {
-				early, late := l.names[:3], l.names[3:]
-				l.startAll(early...)
+			withDeclaredCluster(t, "m1 d1 d2 m2 m3 d3", func(tc *testCluster) {
+				early, late := tc.names[:3], tc.names[3:]
+				tc.startAll(early...)
 				if how == "partitioned" {
-					_, err := l.net.Partition(early, late)
+					_, err := tc.net.Partition(early, late)
 					require.NoError(t, err)
-					l.startAll(late...)
+					tc.startAll(late...)
 				}
-				l.awaitReady(early...)
-				l.group("d1", "g", cluster.ByGroup, 1)
-				require.Equal(t, []string{"m1"}, l.nodes["d1"].Voters())
-				require.Equal(t, []string{"d1", "d2"}, l.nodes["d1"].State().Owners())
+				tc.awaitReady(early...)
+				tc.createGroup("d1", "g", cluster.ByGroup, 1)
+				require.Equal(t, []string{"m1"}, tc.nodes["d1"].Voters())
+				require.Equal(t, []string{"d1", "d2"}, tc.nodes["d1"].State().Owners())
 
 				time.Sleep(time.Minute)
-				l.net.Heal()
+				tc.net.Heal()
 				if how == "down" {
-					l.startAll(late...)
+					tc.startAll(late...)
 				}
-				require.EqualValues(t, 8, l.requireFormed())
+				require.EqualValues(t, 8, tc.requireFormed())
 			})
 		})
 	}
@@ -119,14 +120,14 @@ func TestDeclaredClusterFormsAfterACrashAtAnyTime(t *testing.T) {
 	for _, victim := range []string{"m1", "m2", "d1"} {
 		for after := time.Duration(0); after < 40*time.Millisecond; after += time.Duration(testenv.Iterations(8000, 250)) * time.Microsecond {
 			t.Run(fmt.Sprint(victim, "/", after), func(t *testing.T) {
-				inDeclaredLab(t, "m1 m2 m3 d1", func(l *lab) {
-					l.startAll(l.names...)
+				withDeclaredCluster(t, "m1 m2 m3 d1", func(tc *testCluster) {
+					tc.startAll(tc.names...)
 					time.Sleep(after)
-					l.crash(victim)
+					tc.crashNode(victim)
 					time.Sleep(time.Second)
-					l.start(victim)
-					l.requireFormed() // of any version: a new leader may put a node again before it has applied its log
-					require.Len(t, l.nodes["d1"].State().Nodes(), 4)
+					tc.startNode(victim)
+					tc.requireFormed() // The version varies: a new leader may add a node again before it has applied its log.
+					require.Len(t, tc.nodes["d1"].State().Nodes(), 4)
 				})
 			})
 		}
@@ -134,26 +135,26 @@ func TestDeclaredClusterFormsAfterACrashAtAnyTime(t *testing.T) {
 }
 
 // The founder lists m2 with the ID of its first disk, which must never get a vote.
-func TestDeclaredManagerThatLosesItsDiskIsAnotherServer(t *testing.T) {
+func TestDeclaredManagerThatLosesItsDiskRejoinsUnderANewID(t *testing.T) {
 	for name, test := range map[string]struct {
 		startsFirst bool
 		version     uint64
 	}{"before it joins": {false, 5}, "after it votes": {true, 6}} {
 		t.Run(name, func(t *testing.T) {
-			inDeclaredLab(t, "m1 m3 d1 m2", func(l *lab) {
-				l.startAll(l.names[:3]...)
+			withDeclaredCluster(t, "m1 m3 d1 m2", func(tc *testCluster) {
+				tc.startAll(tc.names[:3]...)
 				if test.startsFirst {
-					l.start("m2")
-					require.EqualValues(t, 5, l.requireFormed())
-					l.crash("m2")
+					tc.startNode("m2")
+					require.EqualValues(t, 5, tc.requireFormed())
+					tc.crashNode("m2")
 				}
-				l.stores["m2"], l.ids["m2"] = replica.Memory(), node.NewID(2)
-				l.start("m2")
-				require.EqualValues(t, test.version, l.requireFormed())
+				tc.stores["m2"], tc.ids["m2"] = replica.Memory(), node.NewID(2)
+				tc.startNode("m2")
+				require.EqualValues(t, test.version, tc.requireFormed())
 
-				l.crash("m1") // the quorum now needs the new m2
-				require.Contains(t, []string{"m2", "m3"}, l.leader())
-				l.group("d1", "g", cluster.ByGroup, 1)
+				tc.crashNode("m1") // the quorum now needs the new m2
+				require.Contains(t, []string{"m2", "m3"}, tc.leader())
+				tc.createGroup("d1", "g", cluster.ByGroup, 1)
 			})
 		})
 	}

@@ -11,92 +11,92 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// Section 1.9: a request goes before its group, unless the group overrides, and
-// the group before the cluster.
-func TestTheSettingsOfAGroup(t *testing.T) {
-	inSurface(t, "m1 d1", wlm.ProfileReviewed, 9, nil, func(s *surface) {
-		set := func(pairs ...string) {
+// A request's setting wins over its group's, unless the group overrides it. The group's wins over the
+// cluster's.
+func TestSearchSettingsPrecedence(t *testing.T) {
+	withHTTPCluster(t, "m1 d1", wlm.ProfileReviewed, 9, nil, func(hc *httpCluster) {
+		setGroupSettings := func(pairs ...string) {
 			patch := cluster.SettingsPatch{Clear: true}
-			s.mustPropose("m1", &cluster.UpdateGroup{Name: "g", Settings: patch})
+			hc.mustPropose("m1", &cluster.UpdateGroup{Name: "g", Settings: patch})
 			patch = cluster.SettingsPatch{Set: map[string]*string{}}
 			for i := 0; i < len(pairs); i += 2 {
 				patch.Set[pairs[i]] = &pairs[i+1]
 			}
-			s.mustPropose("m1", &cluster.UpdateGroup{Name: "g", Settings: patch})
-			s.awaitSame("m1", "d1")
+			hc.mustPropose("m1", &cluster.UpdateGroup{Name: "g", Settings: patch})
+			hc.awaitSameVersion("m1", "d1")
 		}
-		configure := func(key, value string) {
-			s.mustPropose("m1", &cluster.PutSettings{SettingsChange: cluster.SettingsChange{Transient: map[string]*string{key: &value}}})
+		setClusterSetting := func(key, value string) {
+			hc.mustPropose("m1", &cluster.PutSettings{SettingsChange: cluster.SettingsChange{Transient: map[string]*string{key: &value}}})
 		}
-		took := func(query, service string) (time.Duration, reply) {
-			begun := time.Now()
-			r := s.do("m1", http.MethodPost, "/logs/_search?size=0"+query, costs(service))
-			return time.Since(begun).Truncate(time.Second), r
+		timeSearch := func(query, service string) (time.Duration, httpResponse) {
+			began := time.Now()
+			r := hc.send("m1", http.MethodPost, "/logs/_search?size=0"+query, bodyWithServiceTime(service))
+			return time.Since(began).Truncate(time.Second), r
 		}
-		ends := func(want time.Duration, query string) {
-			s.lab.t.Helper()
-			d, r := took("&max_concurrent_shard_requests=6"+query, "1m")
-			require.Equal(s.lab.t, want, d, r.body)
+		requireEndsAfter := func(want time.Duration, query string) {
+			hc.t.Helper()
+			d, r := timeSearch("&max_concurrent_shard_requests=6"+query, "1m")
+			require.Equal(hc.t, want, d, r.body)
 		}
-		const yes = "override_request_values"
-		configure("search.default_search_timeout", "20s")
-		ends(20*time.Second, "")
-		set("search.default_search_timeout", "10s")
-		ends(10*time.Second, "")
-		ends(30*time.Second, "&timeout=30s")
-		set("search.default_search_timeout", "10s", yes, "true")
-		ends(10*time.Second, "&timeout=30s")
-		set()
-		configure("search.default_search_timeout", "-1")
-		ends(time.Minute, "")
+		const override = "override_request_values"
+		setClusterSetting("search.default_search_timeout", "20s")
+		requireEndsAfter(20*time.Second, "")
+		setGroupSettings("search.default_search_timeout", "10s")
+		requireEndsAfter(10*time.Second, "")
+		requireEndsAfter(30*time.Second, "&timeout=30s")
+		setGroupSettings("search.default_search_timeout", "10s", override, "true")
+		requireEndsAfter(10*time.Second, "&timeout=30s")
+		setGroupSettings()
+		setClusterSetting("search.default_search_timeout", "-1")
+		requireEndsAfter(time.Minute, "")
 
-		cancelled := func(want time.Duration, query string) {
-			s.lab.t.Helper()
-			d, r := took(query, "1m")
-			require.Equal(s.lab.t, want, d, r.body)
-			require.Contains(s.lab.t, r.body, "cancelled task with reason: Cancellation timeout of "+cluster.FormatTime(want)+" is expired")
+		requireCancelledAfter := func(want time.Duration, query string) {
+			hc.t.Helper()
+			d, r := timeSearch(query, "1m")
+			require.Equal(hc.t, want, d, r.body)
+			require.Contains(hc.t, r.body, "cancelled task with reason: Cancellation timeout of "+cluster.FormatTime(want)+" is expired")
 		}
-		before := s.outcomes("m1", s.group).Cancelled
-		configure("search.cancel_after_time_interval", "20s")
-		cancelled(20*time.Second, "")
-		set("search.cancel_after_time_interval", "10s")
-		cancelled(10*time.Second, "")
-		cancelled(30*time.Second, "&cancel_after_time_interval=30s")
-		set("search.cancel_after_time_interval", "10s", yes, "true")
-		cancelled(10*time.Second, "&cancel_after_time_interval=30s")
-		require.Equal(t, before+4, s.outcomes("m1", s.group).Cancelled)
-		set()
-		configure("search.cancel_after_time_interval", "-1")
+		before := hc.outcomes("m1", hc.groupID).Cancelled
+		setClusterSetting("search.cancel_after_time_interval", "20s")
+		requireCancelledAfter(20*time.Second, "")
+		setGroupSettings("search.cancel_after_time_interval", "10s")
+		requireCancelledAfter(10*time.Second, "")
+		requireCancelledAfter(30*time.Second, "&cancel_after_time_interval=30s")
+		setGroupSettings("search.cancel_after_time_interval", "10s", override, "true")
+		requireCancelledAfter(10*time.Second, "&cancel_after_time_interval=30s")
+		require.Equal(t, before+4, hc.outcomes("m1", hc.groupID).Cancelled)
+		setGroupSettings()
+		setClusterSetting("search.cancel_after_time_interval", "-1")
 
-		// Six shards on one node: one after the other, two, three or all at a time, five unless told.
-		served := func(want time.Duration, query string) {
-			s.lab.t.Helper()
-			d, r := took(query, "10s")
-			require.Equal(s.lab.t, http.StatusOK, r.status)
-			require.Equal(s.lab.t, want, d)
+		// The six shards are on one node and take 10 s each, so the duration shows how many run concurrently.
+		requireServedAfter := func(want time.Duration, query string) {
+			hc.t.Helper()
+			d, r := timeSearch(query, "10s")
+			require.Equal(hc.t, http.StatusOK, r.status)
+			require.Equal(hc.t, want, d)
 		}
-		served(20*time.Second, "") // five, then the sixth
-		served(10*time.Second, "&max_concurrent_shard_requests=6")
-		served(60*time.Second, "&max_concurrent_shard_requests=1")
-		set("search.max_concurrent_shard_requests", "2")
-		served(30*time.Second, "")
-		served(20*time.Second, "&max_concurrent_shard_requests=3")
-		set("search.max_concurrent_shard_requests", "2", yes, "true")
-		served(30*time.Second, "&max_concurrent_shard_requests=3")
+		requireServedAfter(20*time.Second, "") // The default is five.
+		requireServedAfter(10*time.Second, "&max_concurrent_shard_requests=6")
+		requireServedAfter(60*time.Second, "&max_concurrent_shard_requests=1")
+		setGroupSettings("search.max_concurrent_shard_requests", "2")
+		requireServedAfter(30*time.Second, "")
+		requireServedAfter(20*time.Second, "&max_concurrent_shard_requests=3")
+		setGroupSettings("search.max_concurrent_shard_requests", "2", override, "true")
+		requireServedAfter(30*time.Second, "&max_concurrent_shard_requests=3")
 
-		phases := func(want int, query string) {
-			s.lab.t.Helper()
-			_, r := took(query, "0s")
-			require.Equal(s.lab.t, want, s.page(s.lab.t, r).Phases)
+		requireReducePhases := func(want int, query string) {
+			hc.t.Helper()
+			_, r := timeSearch(query, "0s")
+			require.Equal(hc.t, want, hc.requirePage(hc.t, r).Phases)
 		}
-		set()
-		phases(0, "")
-		phases(2, "&batched_reduce_size=5")
-		set("search.batched_reduce_size", "2")
-		phases(5, "")
-		set("search.batched_reduce_size", "2", yes, "true")
-		phases(5, "&batched_reduce_size=5")
-		set("search.max_buckets", "1") // no aggregations, no buckets: no effect
-		phases(0, "")
+		setGroupSettings()
+		requireReducePhases(0, "")
+		requireReducePhases(2, "&batched_reduce_size=5")
+		setGroupSettings("search.batched_reduce_size", "2")
+		requireReducePhases(5, "")
+		setGroupSettings("search.batched_reduce_size", "2", override, "true")
+		requireReducePhases(5, "&batched_reduce_size=5")
+		setGroupSettings("search.max_buckets", "1") // This has no effect without aggregations.
+		requireReducePhases(0, "")
 	})
 }

@@ -20,22 +20,24 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// client sends HTTP requests to nodes over the simulated network.
-type client struct {
-	l *lab
+// httpClient sends HTTP requests to nodes over the simulated network.
+type httpClient struct {
+	cluster *testCluster
 	*http.Client
 	transport *http.Transport
 }
 
-func (l *lab) client() *client {
-	transport := l.net.Host("client").HTTPTransport()
-	return &client{l: l, Client: &http.Client{Transport: transport}, transport: transport}
+func (tc *testCluster) newHTTPClient() *httpClient {
+	transport := tc.net.Host("client").HTTPTransport()
+	return &httpClient{cluster: tc, Client: &http.Client{Transport: transport}, transport: transport}
 }
 
-func (c *client) url(name string) string { return "http://" + c.l.net.Host(name).Address(httpPort) }
+func (c *httpClient) url(name string) string {
+	return "http://" + c.cluster.net.Host(name).Address(httpPort)
+}
 
-// search posts a search of a user and returns the status.
-func (c *client) search(ctx context.Context, name, user, group, service string) (int, error) {
+// search searches "logs" as a user in a group, and returns the response's status.
+func (c *httpClient) search(ctx context.Context, name, user, group, service string) (int, error) {
 	body := fmt.Sprintf(`{"ext":{"wlmsim":{"service_time":%q}}}`, service)
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, c.url(name)+"/logs/_search", strings.NewReader(body))
 	if err != nil {
@@ -54,11 +56,12 @@ func (c *client) search(ctx context.Context, name, user, group, service string) 
 	return response.StatusCode, err
 }
 
-// ask sends a request as a user with a role and returns the status and the
-// body; "" for either names none.
-func (c *client) ask(ctx context.Context, name, method, path, user, role, body string, headers ...string) (int, string) {
+// request returns the response's status and body. An empty user or role omits that header. Further
+// headers are given as pairs of name and value. If the connection fails, the status is 0 and the body
+// is the error's text.
+func (c *httpClient) request(ctx context.Context, name, method, path, user, role, body string, headers ...string) (int, string) {
 	request, err := http.NewRequestWithContext(ctx, method, c.url(name)+path, strings.NewReader(body))
-	require.NoError(c.l.t, err)
+	require.NoError(c.cluster.t, err)
 	request.Header.Set("Content-Type", "application/json")
 	request.Header.Set("Content-Type", "application/json")
 	for i := 0; i < len(headers); i += 2 {
@@ -82,51 +85,53 @@ func (c *client) ask(ctx context.Context, name, method, path, user, role, body s
 	return response.StatusCode, string(text)
 }
 
-// surface is a lab as a client meets it over HTTP, with a group g.
-type surface struct {
-	*lab
-	*client
-	group   string // its id
+// httpCluster is a test cluster with an HTTP client and one limited group.
+type httpCluster struct {
+	*testCluster
+	*httpClient
+	groupID string // ID of the group "g"
 	profile string
 }
 
-// inSurface runs a test in a lab of a profile with an index logs of 6 shards
-// and a group of one bucket.
-func inSurface(t *testing.T, names, profile string, limit int64, tune func(*node.Config), test func(*surface)) {
+// withHTTPCluster runs a test on a cluster with the given profile. The cluster has the index "logs"
+// with 6 shards, and the group "g", whose node_limit applies to the whole group. After the test, no
+// node may hold a permit or run a search. One of the nodes must be named m1.
+func withHTTPCluster(t *testing.T, names, profile string, limit int64, configure func(*node.Config), test func(*httpCluster)) {
 	t.Helper()
-	inLab(t, names, func(c *node.Config) {
+	withCluster(t, names, func(c *node.Config) {
 		switches, err := wlm.Profile(profile)
 		require.NoError(t, err)
 		c.Switches = switches
-		if tune != nil {
-			tune(c)
+		if configure != nil {
+			configure(c)
 		}
-	}, func(l *lab) {
-		s := &surface{lab: l, client: l.client(), profile: profile}
-		defer s.transport.CloseIdleConnections()
-		l.index(6)
-		s.group = s.newGroup("g", cluster.ByGroup, limit)
-		l.awaitSame(l.names...)
-		test(s)
-		time.Sleep(time.Second) // for nodes to hear of clients that left
-		l.requireNoPermit()
-		for name, n := range l.nodes {
+	}, func(tc *testCluster) {
+		hc := &httpCluster{testCluster: tc, httpClient: tc.newHTTPClient(), profile: profile}
+		defer hc.transport.CloseIdleConnections()
+		tc.createLogsIndex(6)
+		hc.groupID = hc.createLimitedGroup("g", cluster.ByGroup, limit)
+		tc.awaitSameVersion(tc.names...)
+		test(hc)
+		time.Sleep(time.Second) // Let the nodes notice clients that have disconnected.
+		tc.requireNoPermitsHeld()
+		for name, n := range tc.nodes {
 			require.Zero(t, n.Coordinator().Running(), "node %s", name)
 		}
 	})
 }
 
-func (s *surface) form() cluster.DimensionKey {
-	if s.profile == wlm.Profile310 {
+// dimensionKey returns the key with which the profile's API chooses the buckets: "by" or "attribute".
+func (hc *httpCluster) dimensionKey() cluster.DimensionKey {
+	if hc.profile == wlm.Profile310 {
 		return cluster.KeyBy
 	}
 	return cluster.KeyAttribute
 }
 
-// throttling is a limit in the profile's form.
-func (s *surface) throttling(attribute cluster.Attribute, limit int64) *cluster.Throttling {
+// throttling returns a node_limit, written as the profile's API expects it.
+func (hc *httpCluster) throttling(attribute cluster.Attribute, limit int64) *cluster.Throttling {
 	t := &cluster.Throttling{Attribute: attribute, NodeLimit: &limit}
-	if s.profile == wlm.Profile310 {
+	if hc.profile == wlm.Profile310 {
 		t.Attribute = ""
 		if attribute != cluster.ByGroup {
 			t.By = attribute
@@ -135,27 +140,28 @@ func (s *surface) throttling(attribute cluster.Attribute, limit int64) *cluster.
 	return t
 }
 
-func (s *surface) newGroup(name string, attribute cluster.Attribute, limit int64) string {
-	s.t.Helper()
-	made := newGroup(s.nodes["m1"].NewID(), name, attribute, limit)
-	made.Group.Throttling, made.Form = s.throttling(attribute, limit), s.form()
-	return s.mustPropose("m1", made).Group.ID
+// createLimitedGroup creates a group with a node_limit under any profile, and returns its ID.
+func (hc *httpCluster) createLimitedGroup(name string, attribute cluster.Attribute, limit int64) string {
+	hc.t.Helper()
+	command := createGroupCommand(hc.nodes["m1"].NewID(), name, attribute, limit)
+	command.Group.Throttling, command.Form = hc.throttling(attribute, limit), hc.dimensionKey()
+	return hc.mustPropose("m1", command).Group.ID
 }
 
-// reply is an answer over HTTP.
-type reply struct {
+// httpResponse is the status and body of an HTTP response.
+type httpResponse struct {
 	status int
 	body   string
 }
 
-// decode reads the body.
-func (r reply) decode(t testing.TB, into any) {
+// decode unmarshals the JSON body.
+func (r httpResponse) decode(t testing.TB, into any) {
 	t.Helper()
 	require.NoError(t, json.Unmarshal([]byte(r.body), into), r.body)
 }
 
-// failure is the type and the reason of the error.
-func (r reply) failure(t testing.TB) (kind, reason string) {
+// errorTypeAndReason returns error.type and error.reason from the body.
+func (r httpResponse) errorTypeAndReason(t testing.TB) (kind, reason string) {
 	t.Helper()
 	var body struct {
 		Error struct{ Type, Reason string }
@@ -164,45 +170,49 @@ func (r reply) failure(t testing.TB) (kind, reason string) {
 	return body.Error.Type, body.Error.Reason
 }
 
-// do sends a request to a node for alice in the group g.
-func (s *surface) do(name, method, path, body string, headers ...string) reply {
-	return s.as(s.lab.t.Context(), "alice", name, method, path, body, headers...)
+// send sends a request to the named node as the user alice. See [httpCluster.sendAs] for the headers.
+func (hc *httpCluster) send(name, method, path, body string, headers ...string) httpResponse {
+	return hc.sendAs(hc.t.Context(), "alice", name, method, path, body, headers...)
 }
 
-func (s *surface) as(ctx context.Context, user, name, method, path, body string, headers ...string) reply {
+// sendAs sends a request to the named node as a user. Headers are pairs of name and value. If there
+// are none, a workloadGroupId header puts the request into the group "g". To send a request without a
+// group, pass any other header.
+func (hc *httpCluster) sendAs(ctx context.Context, user, name, method, path, body string, headers ...string) httpResponse {
 	if len(headers) == 0 {
-		headers = []string{"workloadGroupId", s.group}
+		headers = []string{"workloadGroupId", hc.groupID}
 	}
-	status, text := s.ask(ctx, name, method, path, user, "", body, headers...)
-	return reply{status, text}
+	status, text := hc.request(ctx, name, method, path, user, "", body, headers...)
+	return httpResponse{status, text}
 }
 
-// must sends a request and requires a status.
-func (s *surface) must(status int, name, method, path, body string) reply {
-	s.lab.t.Helper()
-	r := s.do(name, method, path, body)
-	require.Equal(s.lab.t, status, r.status, "%s %s: %.300s", method, path, r.body)
+// mustSend is like send, but fails the test unless the response has the given status.
+func (hc *httpCluster) mustSend(status int, name, method, path, body string) httpResponse {
+	hc.t.Helper()
+	r := hc.send(name, method, path, body)
+	require.Equal(hc.t, status, r.status, "%s %s: %.300s", method, path, r.body)
 	return r
 }
 
-// start is do on a goroutine of its own; the request has come as far as it gets
-// when start returns.
-func (s *surface) start(name, method, path, body string, headers ...string) (leave context.CancelFunc, answer <-chan reply) {
-	ctx, cancel := context.WithCancel(s.lab.t.Context())
-	done := make(chan reply, 1)
-	go func() { done <- s.as(ctx, "alice", name, method, path, body, headers...) }()
+// startRequest is like send, but runs in the background. It returns after 100 ms of virtual time, when
+// the request is blocked or has ended.
+func (hc *httpCluster) startRequest(name, method, path, body string, headers ...string) (disconnect context.CancelFunc, response <-chan httpResponse) {
+	ctx, cancel := context.WithCancel(hc.t.Context())
+	done := make(chan httpResponse, 1)
+	go func() { done <- hc.sendAs(ctx, "alice", name, method, path, body, headers...) }()
 	time.Sleep(100 * time.Millisecond)
 	synctest.Wait()
 	return cancel, done
 }
 
-// costs is the body of a search whose shards take so long.
-func costs(service string) string {
+// bodyWithServiceTime returns a search body that makes each shard take the given time, such as "1h".
+func bodyWithServiceTime(service string) string {
 	return fmt.Sprintf(`{"ext":{"wlmsim":{"service_time":%q}}}`, service)
 }
 
-func (s *surface) outcomes(name, group string) coordinator.GroupOutcomes {
-	for _, o := range s.nodes[name].Coordinator().Outcomes() {
+// outcomes returns how the searches of a group that a node coordinated have ended.
+func (hc *httpCluster) outcomes(name, group string) coordinator.GroupOutcomes {
+	for _, o := range hc.nodes[name].Coordinator().Outcomes() {
 		if o.Group == group {
 			return o
 		}
@@ -210,8 +220,8 @@ func (s *surface) outcomes(name, group string) coordinator.GroupOutcomes {
 	return coordinator.GroupOutcomes{Group: group}
 }
 
-// page is what a client reads of a page.
-type page struct {
+// searchPage holds the fields of a search or scroll response that the tests read.
+type searchPage struct {
 	ID     string `json:"_scroll_id"`
 	Point  string `json:"pit_id"`
 	Shards struct {
@@ -227,39 +237,40 @@ type page struct {
 	Phases int `json:"num_reduce_phases"`
 }
 
-func (p *page) ids() (ids []string) {
+func (p *searchPage) hitIDs() (ids []string) {
 	for _, h := range p.Hits.Hits {
 		ids = append(ids, h.ID)
 	}
 	return ids
 }
 
-func (s *surface) page(t testing.TB, r reply) *page {
+// requirePage requires status 200, and decodes the response.
+func (hc *httpCluster) requirePage(t testing.TB, r httpResponse) *searchPage {
 	t.Helper()
 	require.Equal(t, http.StatusOK, r.status, r.body)
-	p := &page{}
+	p := &searchPage{}
 	r.decode(t, p)
 	return p
 }
 
-// requireMissing requires the answer to a context that is gone.
-func (s *surface) requireMissing(t testing.TB, r reply) {
+// requireContextMissing requires the error for a scroll or point in time that no longer exists.
+func (hc *httpCluster) requireContextMissing(t testing.TB, r httpResponse) {
 	t.Helper()
 	require.Equal(t, http.StatusNotFound, r.status, r.body)
-	kind, reason := r.failure(t)
+	kind, reason := r.errorTypeAndReason(t)
 	require.Equal(t, "search_phase_execution_exception: all shards failed", kind+": "+reason)
 	require.Contains(t, r.body, `"type":"search_context_missing_exception","reason":"No search context found for id [`)
 }
 
-// startAgain starts a node again and waits until the others reach it.
-func (s *surface) startAgain(name string) {
-	s.lab.start(name)
-	s.awaitReady(name)
-	for range int(patience / time.Second) {
-		if s.do("m1", http.MethodPost, "/logs/_search", "").status == http.StatusOK {
+// restartAndAwaitSearchable restarts a stopped node, and waits until a search through m1 succeeds.
+func (hc *httpCluster) restartAndAwaitSearchable(name string) {
+	hc.startNode(name)
+	hc.awaitReady(name)
+	for range int(maxWait / time.Second) {
+		if hc.send("m1", http.MethodPost, "/logs/_search", "").status == http.StatusOK {
 			return
 		}
 		time.Sleep(time.Second)
 	}
-	require.Fail(s.lab.t, "the node is not reached")
+	require.Fail(hc.t, "the node is not reached")
 }

@@ -20,94 +20,93 @@ import (
 	"github.com/wlmsim/wlmsim/sim/node"
 )
 
-// Guards against a principal that leaves its node. The words of a principal are nowhere but in the
-// memory of the node that took its searches.
-func TestAPrincipalIsNowhereButOnItsCoordinator(t *testing.T) {
+// Guards against a principal that leaves its coordinator's memory. A username and a role must not
+// appear in messages between nodes, in the log, on disk, or in responses to other users.
+func TestPrincipalNeverLeavesTheCoordinator(t *testing.T) {
 	const user, role, path = "canary-7f3a", "canary-role", "/logs/_search"
-	words := []string{user, role}
+	secrets := []string{user, role}
 	dir := t.TempDir()
 	log := &lockedBuffer{}
 	config := netsim.Config{Seed: 1}
 	var searches []*netsim.Search
-	for _, word := range words {
-		s, err := netsim.NewSearch([]byte(word), func(from, to string) bool { return from != "client" && to != "client" })
+	for _, secret := range secrets {
+		s, err := netsim.NewSearch([]byte(secret), func(from, to string) bool { return from != "client" && to != "client" })
 		require.NoError(t, err)
 		searches = append(searches, s)
 		config.Taps = append(config.Taps, s)
 	}
-	var told []string // to other users
-	inLabOn(t, config, "m1 d1 d2 d3", func(c *node.Config) {
+	var responsesToOthers []string
+	withClusterOnNetwork(t, config, "m1 d1 d2 d3", func(c *node.Config) {
 		c.Store = replica.Bolt(filepath.Join(dir, c.Name))
 		c.Timings.SnapshotThreshold, c.Timings.TrailingLogs = 8, 2
 		c.Log = slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelInfo}))
-	}, func(l *lab) {
-		l.index(6)
-		g := l.group("m1", "watched", cluster.ByUsername, 1)
-		c := l.client()
+	}, func(tc *testCluster) {
+		tc.createLogsIndex(6)
+		g := tc.createGroup("m1", "watched", cluster.ByUsername, 1)
+		c := tc.newHTTPClient()
 		defer c.transport.CloseIdleConnections()
 		search := func(ctx context.Context, user, role, service string) (int, string) {
-			return c.ask(ctx, "m1", http.MethodPost, path, user, role, `{"ext":{"wlmsim":{"service_time":"`+service+`"}}}`, "workloadGroupId", g)
+			return c.request(ctx, "m1", http.MethodPost, path, user, role, `{"ext":{"wlmsim":{"service_time":"`+service+`"}}}`, "workloadGroupId", g)
 		}
-		ctx := l.t.Context()
+		ctx := tc.t.Context()
 
-		// One that is answered, and one that is refused meanwhile.
+		// One search completes, and a second one is throttled meanwhile.
 		var clients sync.WaitGroup
 		clients.Go(func() {
 			status, _ := search(ctx, user, role, "5s")
-			require.Equal(l.t, http.StatusOK, status)
+			require.Equal(tc.t, http.StatusOK, status)
 		})
 		time.Sleep(time.Second)
 		status, _ := search(ctx, user, role, "0ms")
-		require.Equal(l.t, http.StatusTooManyRequests, status, "throttling by username works for that user")
+		require.Equal(tc.t, http.StatusTooManyRequests, status, "throttling by username works for that user")
 		status, body := search(ctx, "bob", "", "0ms")
-		require.Equal(l.t, http.StatusOK, status, body)
-		told = append(told, body)
+		require.Equal(tc.t, http.StatusOK, status, body)
+		responsesToOthers = append(responsesToOthers, body)
 		clients.Wait()
 
-		// One that starts another one, which is refused by the permit of the
-		// first; its bucket is that user's.
-		status, body = c.ask(ctx, "m1", http.MethodPost, path, user, role, lookup, "workloadGroupId", g)
-		require.Equal(l.t, http.StatusTooManyRequests, status, body)
-		l.group("m1", "wide", cluster.ByUsername, 2)
-		status, body = c.ask(ctx, "m1", http.MethodPost, path, user, role, lookup, "workloadGroupId", l.nodes["m1"].State().GroupNamed("wide").ID)
-		require.Equal(l.t, http.StatusOK, status, body)
+		// A nested search uses the same user's bucket, so a limit of 1 throttles it and a limit of 2 does not.
+		status, body = c.request(ctx, "m1", http.MethodPost, path, user, role, termsLookupBody, "workloadGroupId", g)
+		require.Equal(tc.t, http.StatusTooManyRequests, status, body)
+		tc.createGroup("m1", "wide", cluster.ByUsername, 2)
+		status, body = c.request(ctx, "m1", http.MethodPost, path, user, role, termsLookupBody, "workloadGroupId", tc.nodes["m1"].State().GroupNamed("wide").ID)
+		require.Equal(tc.t, http.StatusOK, status, body)
 
-		// One that outlives its client.
-		leaving, leave := context.WithCancel(ctx)
-		clients.Go(func() { _, _ = search(leaving, user, role, "1h") })
+		// A client disconnects during its search.
+		clientCtx, disconnect := context.WithCancel(ctx)
+		clients.Go(func() { _, _ = search(clientCtx, user, role, "1h") })
 		time.Sleep(time.Second)
-		leave()
+		disconnect()
 		clients.Wait()
 		time.Sleep(time.Second)
 
-		// One that fails on a data node, while bob is refused in his own bucket.
+		// A data node crashes during a search, after bob was throttled in his own bucket.
 		clients.Go(func() {
 			status, _ := search(ctx, user, role, "5s")
-			require.Equal(l.t, http.StatusOK, status, "a part of it")
+			require.Equal(tc.t, http.StatusOK, status, "a part of it")
 		})
 		clients.Go(func() { _, _ = search(ctx, "bob", "", "5s") })
 		time.Sleep(time.Second)
 		status, body = search(ctx, "bob", "", "0ms")
-		require.Equal(l.t, http.StatusTooManyRequests, status)
-		told = append(told, body)
-		l.net.Host("d2").Crash()
-		l.stop("d2")
+		require.Equal(tc.t, http.StatusTooManyRequests, status)
+		responsesToOthers = append(responsesToOthers, body)
+		tc.net.Host("d2").Crash()
+		tc.stopNode("d2")
 		clients.Wait()
 
 		for i := range 20 { // enough for a snapshot
-			l.mustPropose("m1", &cluster.UpdateGroup{Name: "watched", UpdatedAt: int64(i)})
+			tc.mustPropose("m1", &cluster.UpdateGroup{Name: "watched", UpdatedAt: int64(i)})
 		}
 		time.Sleep(snapshotDelay)
 		for _, page := range []string{"/_wlm/stats", "/_wlmsim/state", "/_wlm/workload_group"} {
-			status, body := c.ask(ctx, "d1", http.MethodGet, page, "", "", "")
-			require.Equal(l.t, http.StatusOK, status, page)
-			told = append(told, body)
+			status, body := c.request(ctx, "d1", http.MethodGet, page, "", "", "")
+			require.Equal(tc.t, http.StatusOK, status, page)
+			responsesToOthers = append(responsesToOthers, body)
 		}
 	})
 
 	for i, s := range searches {
 		found, count := s.Found()
-		require.Zero(t, count, "%s was sent from one node to another: %v", words[i], found)
+		require.Zero(t, count, "%s was sent from one node to another: %v", secrets[i], found)
 	}
 	logged := log.String()
 	require.Contains(t, logged, "the node is ready")
@@ -121,17 +120,17 @@ func TestAPrincipalIsNowhereButOnItsCoordinator(t *testing.T) {
 		if strings.Contains(path, "snapshot") && d.Name() == "state.bin" {
 			snapshots++
 		}
-		for _, word := range words {
-			require.NotContains(t, string(stored), word, path)
+		for _, secret := range secrets {
+			require.NotContains(t, string(stored), secret, path)
 		}
 		return err
 	}))
 	require.Positive(t, files)
 	require.Positive(t, snapshots)
-	for _, word := range words {
-		require.NotContains(t, logged, word, "the log")
-		for _, body := range told {
-			require.NotContains(t, body, word, "what others were told")
+	for _, secret := range secrets {
+		require.NotContains(t, logged, secret, "the log")
+		for _, body := range responsesToOthers {
+			require.NotContains(t, body, secret, "what others were told")
 		}
 	}
 }

@@ -15,96 +15,96 @@ import (
 	"github.com/wlmsim/wlmsim/sim/node"
 )
 
-func TestLeaveWithADeadlineOutlastsALostLeader(t *testing.T) {
-	inLab(t, "m1 m2 m3 d1", nil, func(l *lab) {
-		leader, leaver := l.leader(), l.nodes["d1"]
-		l.holdStep(leader, probe.ClusterProposed, probe.Filter{})
-		ctx, cancel := context.WithTimeout(l.t.Context(), time.Minute)
+func TestLeaveWithADeadlineRetriesWithTheNextLeader(t *testing.T) {
+	withCluster(t, "m1 m2 m3 d1", nil, func(tc *testCluster) {
+		leader, leaver := tc.leader(), tc.nodes["d1"]
+		tc.holdStep(leader, probe.ClusterProposed, probe.Filter{})
+		ctx, cancel := context.WithTimeout(tc.t.Context(), time.Minute)
 		defer cancel()
 		left := make(chan error, 1)
 		go func() { left <- leaver.Leave(ctx) }()
-		require.True(l.t, l.nodes[leader].Holds().Await(nil, probe.ClusterProposed, 1))
-		l.crash(leader)
-		require.NoError(l.t, <-left)
-		l.stop("d1")
-		next := l.nodes[l.leader()]
-		l.await("the next leader has removed d1", func() bool { return next.State().Node("d1") == nil })
+		require.True(tc.t, tc.nodes[leader].Holds().Await(nil, probe.ClusterProposed, 1))
+		tc.crashNode(leader)
+		require.NoError(tc.t, <-left)
+		tc.stopNode("d1")
+		next := tc.nodes[tc.leader()]
+		tc.await("the next leader has removed d1", func() bool { return next.State().Node("d1") == nil })
 	})
 }
 
-// A node that leaves is out of raft and out of the state, and writes go on.
-func TestANodeThatLeavesIsForgotten(t *testing.T) {
-	inLab(t, "m1 m2 m3 m4", nil, func(l *lab) {
-		leaver := l.follower()
-		require.NoError(l.t, l.nodes[leaver].Leave(l.t.Context()))
-		l.stop(leaver)
-		leader := l.leader()
-		require.Nil(l.t, l.nodes[leader].State().Node(leaver))
-		l.group(leader, "after", cluster.ByGroup, 1)
+// After a manager has left, it is no longer in the cluster state, and updates still succeed.
+func TestLeaveRemovesTheNodeFromTheClusterState(t *testing.T) {
+	withCluster(t, "m1 m2 m3 m4", nil, func(tc *testCluster) {
+		leaver := tc.follower()
+		require.NoError(tc.t, tc.nodes[leaver].Leave(tc.t.Context()))
+		tc.stopNode(leaver)
+		leader := tc.leader()
+		require.Nil(tc.t, tc.nodes[leader].State().Node(leaver))
+		tc.createGroup(leader, "after", cluster.ByGroup, 1)
 	})
 }
 
-// A node leaves once, and a Leave ends with its context and with Close, whatever
-// it waits for.
-func TestALeaveEnds(t *testing.T) {
-	inLab(t, "m1 m2 m3", nil, func(l *lab) {
-		leaver := l.follower()
-		require.NoError(l.t, l.nodes[leaver].Leave(l.t.Context()))
-		for range 2 { // at once, and when gossip has forgotten the node
-			require.ErrorIs(l.t, l.nodes[leaver].Leave(l.t.Context()), gossip.ErrClosed)
+// Leave returns an error instead of hanging in four cases: the node has already left, it has stopped
+// because its name is taken, the context is cancelled, or the node is closed during the call.
+func TestLeaveDoesNotHang(t *testing.T) {
+	withCluster(t, "m1 m2 m3", nil, func(tc *testCluster) {
+		leaver := tc.follower()
+		require.NoError(tc.t, tc.nodes[leaver].Leave(tc.t.Context()))
+		for range 2 { // Try immediately, and again after gossip has forgotten the node.
+			require.ErrorIs(tc.t, tc.nodes[leaver].Leave(tc.t.Context()), gossip.ErrClosed)
 			time.Sleep(2 * time.Minute)
 		}
-		l.stop(leaver)
+		tc.stopNode(leaver)
 
-		refused := make(chan error, 1)
-		second := l.config("x1")
-		second.Name, second.OnStop = l.leader(), func(err error) { refused <- err }
+		stopped := make(chan error, 1)
+		second := tc.nodeConfig("x1")
+		second.Name, second.OnStop = tc.leader(), func(err error) { stopped <- err }
 		n, err := node.Start(second)
-		require.NoError(l.t, err)
+		require.NoError(tc.t, err)
 		defer n.Close()
-		require.ErrorIs(l.t, <-refused, gossip.ErrNameTaken)
+		require.ErrorIs(tc.t, <-stopped, gossip.ErrNameTaken)
 		time.Sleep(2 * time.Minute)
-		require.ErrorIs(l.t, n.Leave(l.t.Context()), gossip.ErrNameTaken)
-		require.NoError(l.t, n.Close())
+		require.ErrorIs(tc.t, n.Leave(tc.t.Context()), gossip.ErrNameTaken)
+		require.NoError(tc.t, n.Close())
 
-		stays := l.follower()
-		l.crash(l.leader())
+		survivor := tc.follower()
+		tc.crashNode(tc.leader())
 		left := make(chan error, 1)
-		ctx, cancel := context.WithCancel(l.t.Context())
+		ctx, cancel := context.WithCancel(tc.t.Context())
 		cancel()
 		began := time.Now()
-		go func() { left <- l.nodes[stays].Leave(ctx) }()
-		require.ErrorIs(l.t, <-left, context.Canceled)
-		require.Less(l.t, time.Since(began), time.Second)
-		require.ErrorIs(l.t, l.nodes[stays].Leave(l.t.Context()), gossip.ErrClosed)
+		go func() { left <- tc.nodes[survivor].Leave(ctx) }()
+		require.ErrorIs(tc.t, <-left, context.Canceled)
+		require.Less(tc.t, time.Since(began), time.Second)
+		require.ErrorIs(tc.t, tc.nodes[survivor].Leave(tc.t.Context()), gossip.ErrClosed)
 	})
-	inLab(t, "m1 m2", nil, func(l *lab) {
-		stays := l.follower()
-		l.crash(l.leader())
+	withCluster(t, "m1 m2", nil, func(tc *testCluster) {
+		survivor := tc.follower()
+		tc.crashNode(tc.leader())
 		left := make(chan error, 1)
-		n := l.nodes[stays]
+		n := tc.nodes[survivor]
 		go func() { left <- n.Leave(context.Background()) }()
-		time.Sleep(3 * time.Second) // it says so again meanwhile
-		require.Empty(l.t, left)
-		l.stop(stays)
-		require.Error(l.t, <-left)
+		time.Sleep(3 * time.Second) // Without a quorum, Leave keeps waiting.
+		require.Empty(tc.t, left)
+		tc.stopNode(survivor)
+		require.Error(tc.t, <-left)
 	})
 }
 
-// A leader that leaves ends with the others electing one of them, whatever the
-// order in which messages come.
-func TestTheOthersElectWhenTheLeaderLeaves(t *testing.T) {
+// When the leader leaves, the other managers elect a new one. The seeds vary the order in which
+// messages arrive.
+func TestNewLeaderIsElectedWhenTheLeaderLeaves(t *testing.T) {
 	for seed := range testenv.Iterations[uint64](4, 200) {
 		network := netsim.Config{Seed: seed, Link: netsim.Faults{Latency: &netsim.Range{Min: time.Millisecond, Max: time.Duration(5+10*(seed%4)) * time.Millisecond}}}
-		inLabOn(t, network, "m1 m2 m3", nil, func(l *lab) {
-			gone := l.leader()
-			require.NoError(l.t, l.nodes[gone].Leave(l.t.Context()), "seed %d", seed)
+		withClusterOnNetwork(t, network, "m1 m2 m3", nil, func(tc *testCluster) {
+			gone := tc.leader()
+			require.NoError(tc.t, tc.nodes[gone].Leave(tc.t.Context()), "seed %d", seed)
 			began := time.Now()
-			l.stop(gone)
-			next := l.leader()
-			require.NotEqual(l.t, gone, next)
-			require.Less(l.t, time.Since(began), 15*time.Second, "seed %d", seed)
-			l.group(next, "after", cluster.ByGroup, 1)
+			tc.stopNode(gone)
+			next := tc.leader()
+			require.NotEqual(tc.t, gone, next)
+			require.Less(tc.t, time.Since(began), 15*time.Second, "seed %d", seed)
+			tc.createGroup(next, "after", cluster.ByGroup, 1)
 		})
 	}
 }

@@ -9,17 +9,19 @@ import (
 	"sync"
 )
 
-// recorder is a log handler that keeps warnings and errors.
-type recorder struct {
+// warningRecorder is a log handler that records warnings and errors.
+type warningRecorder struct {
 	mu    sync.Mutex
 	lines []string
 }
 
-func (*recorder) Enabled(_ context.Context, level slog.Level) bool { return level >= slog.LevelWarn }
-func (r *recorder) WithAttrs([]slog.Attr) slog.Handler             { return r }
-func (r *recorder) WithGroup(string) slog.Handler                  { return r }
+func (*warningRecorder) Enabled(_ context.Context, level slog.Level) bool {
+	return level >= slog.LevelWarn
+}
+func (r *warningRecorder) WithAttrs([]slog.Attr) slog.Handler { return r }
+func (r *warningRecorder) WithGroup(string) slog.Handler      { return r }
 
-func (r *recorder) Handle(_ context.Context, record slog.Record) error {
+func (r *warningRecorder) Handle(_ context.Context, record slog.Record) error {
 	line := record.Message
 	record.Attrs(func(a slog.Attr) bool {
 		line += " " + a.String()
@@ -31,13 +33,14 @@ func (r *recorder) Handle(_ context.Context, record slog.Record) error {
 	return nil
 }
 
-func (r *recorder) matching(text string) []string {
+// matching returns the recorded lines that contain text.
+func (r *warningRecorder) matching(text string) []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.DeleteFunc(slices.Clone(r.lines), func(line string) bool { return !strings.Contains(line, text) })
 }
 
-// lockedBuffer is a buffer that several nodes log to.
+// lockedBuffer is a buffer that several nodes can log to concurrently.
 type lockedBuffer struct {
 	mu sync.Mutex
 	b  bytes.Buffer

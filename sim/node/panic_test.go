@@ -11,7 +11,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/node"
 )
 
-func TestPanicAboutOneShardRequestFailsOnlyItsShard(t *testing.T) {
+func TestPanicInOneShardRequestFailsOnlyItsShard(t *testing.T) {
 	type passage struct {
 		from, to string
 		node.Passage
@@ -23,26 +23,26 @@ func TestPanicAboutOneShardRequestFailsOnlyItsShard(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var armed atomic.Bool
 			logged := make(chan string, 1)
-			inLab(t, "m1 d1 d2", func(c *node.Config) {
+			withCluster(t, "m1 d1 d2", func(c *node.Config) {
 				c.Log = check.PanicLog(nil, func(what string) { logged <- what })
 				c.OnMessage = func(m node.Message, p node.Passage) {
 					if at == (passage{m.From, m.To, p}) && armed.Swap(false) {
 						panic("injected")
 					}
 				}
-			}, func(l *lab) {
-				l.index(2)
-				group := l.group("m1", "g", cluster.ByGroup, 1)
+			}, func(tc *testCluster) {
+				tc.createLogsIndex(2)
+				group := tc.createGroup("m1", "g", cluster.ByGroup, 1)
 				armed.Store(true)
 				for _, failed := range []int{1, 0} {
-					got := l.search(l.t.Context(), "m1", "a", group, 0)
-					require.NoError(l.t, got.err)
-					require.Equal(l.t, failed, got.response.Shards.Failed)
-					require.Equal(l.t, 2-failed, got.response.Shards.Successful)
-					l.requireNoPermit()
+					got := tc.search(tc.t.Context(), "m1", "a", group, 0)
+					require.NoError(tc.t, got.err)
+					require.Equal(tc.t, failed, got.response.Shards.Failed)
+					require.Equal(tc.t, 2-failed, got.response.Shards.Successful)
+					tc.requireNoPermitsHeld()
 				}
-				require.Len(l.t, logged, 1)
-				require.Contains(l.t, <-logged, "injected")
+				require.Len(tc.t, logged, 1)
+				require.Contains(tc.t, <-logged, "injected")
 			})
 		})
 	}

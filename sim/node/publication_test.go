@@ -16,76 +16,79 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-func publishing(p wlm.Publication) func(*node.Config) {
+// publicationOrder configures whether the leader publishes a cluster state first or last.
+func publicationOrder(p wlm.Publication) func(*node.Config) {
 	return func(c *node.Config) { c.Switches.Publication = p }
 }
 
-// put sends a new group through a node and returns where its answer comes.
-func (l *lab) put(name, group string, limit int64) <-chan putAnswer {
-	answers := make(chan putAnswer, 1)
+// startCreateGroup creates a group through a node in the background. The channel receives the result.
+func (tc *testCluster) startCreateGroup(name, group string, limit int64) <-chan createResult {
+	results := make(chan createResult, 1)
 	began := time.Now()
-	n := l.nodes[name]
+	n := tc.nodes[name]
 	go func() {
 		id := fmt.Sprintf("%-22s", group)
-		r, err := n.Propose(l.t.Context(), newGroup(id, group, cluster.ByGroup, limit))
-		answers <- putAnswer{err == nil && r.Acknowledged, err, time.Since(began)}
+		r, err := n.Propose(tc.t.Context(), createGroupCommand(id, group, cluster.ByGroup, limit))
+		results <- createResult{err == nil && r.Acknowledged, err, time.Since(began)}
 	}()
-	return answers
+	return results
 }
 
-type putAnswer struct {
+type createResult struct {
 	acknowledged bool
 	err          error
-	after        time.Duration
+	took         time.Duration
 }
 
-// knows says whether a node has published a group.
-func (l *lab) knows(name, group string) bool { return l.nodes[name].State().GroupNamed(group) != nil }
+// hasPublishedGroup reports whether a node's published cluster state has a group of this name.
+func (tc *testCluster) hasPublishedGroup(name, group string) bool {
+	return tc.nodes[name].State().GroupNamed(group) != nil
+}
 
-// others returns the followers, the first of them to be stuck.
-func (l *lab) others() (leader, stuck, free string) {
-	leader, stuck = l.leader(), l.follower()
-	for _, name := range l.names {
+// leaderAndFollowers returns the names of three managers. Tests usually block the first follower.
+func (tc *testCluster) leaderAndFollowers() (leader, stuck, healthy string) {
+	leader, stuck = tc.leader(), tc.follower()
+	for _, name := range tc.names {
 		if name != leader && name != stuck {
-			free = name
+			healthy = name
 		}
 	}
-	return leader, stuck, free
+	return leader, stuck, healthy
 }
 
-// Invariant 1, for each publication: while a follower is stuck the coordinators
-// disagree, and who is behind depends on the switch.
-func TestWhoIsBehindWhileAFollowerIsStuck(t *testing.T) {
+// While a follower's listener is stuck, the update waits for the publish timeout (invariant 1 in
+// doc.go). Meanwhile the leader has the new group under leader_first, but not under manager_last.
+func TestStuckFollowerDelaysTheLeaderOnlyUnderManagerLast(t *testing.T) {
 	for _, publication := range []wlm.Publication{wlm.PublicationLeaderFirst, wlm.PublicationManagerLast} {
 		t.Run(string(publication), func(t *testing.T) {
-			inLab(t, "m1 m2 m3", publishing(publication), func(l *lab) {
-				leader, stuck, free := l.others()
-				l.holdStep(stuck, probe.ApplierNotify, probe.Filter{Listener: "wlm"}) // the slow listener
-				answer := l.put(free, "late", 1)
+			withCluster(t, "m1 m2 m3", publicationOrder(publication), func(tc *testCluster) {
+				leader, stuck, healthy := tc.leaderAndFollowers()
+				tc.holdStep(stuck, probe.ApplierNotify, probe.Filter{Listener: "wlm"}) // the slow listener
+				pending := tc.startCreateGroup(healthy, "late", 1)
 				time.Sleep(29 * time.Second)
 				synctest.Wait()
-				require.Empty(t, answer, "the PUT waits for the listener")
-				require.True(t, l.knows(free, "late"))
-				require.True(t, l.knows(stuck, "late"), "published there: it is a listener that hangs")
-				require.Equal(t, publication == wlm.PublicationLeaderFirst, l.knows(leader, "late"))
+				require.Empty(t, pending, "the PUT waits for the listener")
+				require.True(t, tc.hasPublishedGroup(healthy, "late"))
+				require.True(t, tc.hasPublishedGroup(stuck, "late"), "published there: it is a listener that hangs")
+				require.Equal(t, publication == wlm.PublicationLeaderFirst, tc.hasPublishedGroup(leader, "late"))
 
-				a := <-answer
-				require.NoError(t, a.err)
-				require.False(t, a.acknowledged)
-				require.Equal(t, 30*time.Second, a.after.Truncate(time.Second))
-				require.True(t, l.knows(leader, "late"), "the answer comes after the leader has applied")
-				require.Equal(t, l.nodes[free].Applied(), l.nodes[leader].Applied())
+				result := <-pending
+				require.NoError(t, result.err)
+				require.False(t, result.acknowledged)
+				require.Equal(t, 30*time.Second, result.took.Truncate(time.Second))
+				require.True(t, tc.hasPublishedGroup(leader, "late"), "the answer comes after the leader has applied")
+				require.Equal(t, tc.nodes[healthy].Applied(), tc.nodes[leader].Applied())
 			})
 		})
 	}
 }
 
-// Invariant 1: without a fault the leader is the last to publish, and the answer
-// is an acknowledged success.
-func TestTheManagerAppliesLast(t *testing.T) {
+// Under manager_last and without faults, the leader publishes each version after its followers, and
+// the update is acknowledged (invariant 1 in doc.go).
+func TestLeaderPublishesLastUnderManagerLast(t *testing.T) {
 	var mu sync.Mutex
-	orders := map[uint64][]string{} // of publishing, by version
-	inLab(t, "m1 m2 m3", func(c *node.Config) {
+	orders := map[uint64][]string{} // by version, the nodes in the order in which they published it
+	withCluster(t, "m1 m2 m3", func(c *node.Config) {
 		c.Switches.Publication = wlm.PublicationManagerLast
 		name := c.Name
 		c.Hooks = append(c.Hooks, probe.HookFunc(func(e probe.Event) {
@@ -95,10 +98,10 @@ func TestTheManagerAppliesLast(t *testing.T) {
 				orders[e.Version] = append(orders[e.Version], name)
 			}
 		}))
-	}, func(l *lab) {
-		leader := l.leader()
+	}, func(tc *testCluster) {
+		leader := tc.leader()
 		for _, group := range []string{"one", "two", "three"} {
-			r := l.mustPropose(l.follower(), newGroup(l.nodes[leader].NewID(), group, cluster.ByGroup, 1))
+			r := tc.mustPropose(tc.follower(), createGroupCommand(tc.nodes[leader].NewID(), group, cluster.ByGroup, 1))
 			require.True(t, r.Acknowledged)
 			mu.Lock()
 			order := orders[r.Version]
@@ -109,49 +112,50 @@ func TestTheManagerAppliesLast(t *testing.T) {
 	})
 }
 
-// Invariant 1: each way in which the wait of a leader ends early.
-func TestWhatEndsTheManagersWait(t *testing.T) {
+// Under manager_last, each of these events ends the leader's wait before the publish timeout
+// (invariant 1 in doc.go).
+func TestLeaderStopsWaitingForAStuckFollowerEarly(t *testing.T) {
 	for _, row := range []struct {
-		name   string
-		ends   func(l *lab, leader, stuck string)
-		within time.Duration
-		// what the client of the PUT, sent to the third node, then hears
+		name    string
+		endWait func(tc *testCluster, leader, stuck string)
+		within  time.Duration
+		// The last two fields are the expected result of the update, sent through the healthy follower.
 		acknowledged bool
 		err          cluster.Kind
 	}{
-		{"the stuck node dies", func(l *lab, _, stuck string) { l.crash(stuck) }, 10 * time.Second, true, ""},
-		{"the stuck node goes on", func(l *lab, _, stuck string) {
-			l.nodes[stuck].Holds().Release(probe.ApplierReceived)
+		{"the stuck node dies", func(tc *testCluster, _, stuck string) { tc.crashNode(stuck) }, 10 * time.Second, true, ""},
+		{"the stuck node goes on", func(tc *testCluster, _, stuck string) {
+			tc.nodes[stuck].Holds().Release(probe.ApplierReceived)
 		}, time.Second, true, ""},
-		{"the leader hands the lead over", func(l *lab, leader, _ string) {
-			require.NoError(l.t, l.nodes[leader].TransferLeadership(l.t.Context(), ""))
+		{"the leader hands the lead over", func(tc *testCluster, leader, _ string) {
+			require.NoError(tc.t, tc.nodes[leader].TransferLeadership(tc.t.Context(), ""))
 		}, time.Second, false, cluster.OutcomeUnknown},
-		{"the leader is cut off", func(l *lab, leader, _ string) {
-			_, err := l.net.Partition([]string{leader}, slices.DeleteFunc(slices.Clone(l.names), func(n string) bool { return n == leader }))
-			require.NoError(l.t, err)
+		{"the leader is cut off", func(tc *testCluster, leader, _ string) {
+			_, err := tc.net.Partition([]string{leader}, slices.DeleteFunc(slices.Clone(tc.names), func(n string) bool { return n == leader }))
+			require.NoError(tc.t, err)
 		}, 5 * time.Second, false, cluster.OutcomeUnknown},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			inLab(t, "m1 m2 m3", publishing(wlm.PublicationManagerLast), func(l *lab) {
-				leader, stuck, free := l.others()
-				l.holdStep(stuck, probe.ApplierReceived, probe.Filter{})
-				answer := l.put(free, "late", 1)
+			withCluster(t, "m1 m2 m3", publicationOrder(wlm.PublicationManagerLast), func(tc *testCluster) {
+				leader, stuck, healthy := tc.leaderAndFollowers()
+				tc.holdStep(stuck, probe.ApplierReceived, probe.Filter{})
+				pending := tc.startCreateGroup(healthy, "late", 1)
 				time.Sleep(time.Second)
 				synctest.Wait()
-				require.Empty(t, answer)
-				require.False(t, l.knows(leader, "late"))
-				require.True(t, l.knows(free, "late"))
+				require.Empty(t, pending)
+				require.False(t, tc.hasPublishedGroup(leader, "late"))
+				require.True(t, tc.hasPublishedGroup(healthy, "late"))
 
 				began := time.Now()
-				row.ends(l, leader, stuck)
-				for !l.knows(leader, "late") && time.Since(began) < patience {
+				row.endWait(tc, leader, stuck)
+				for !tc.hasPublishedGroup(leader, "late") && time.Since(began) < maxWait {
 					time.Sleep(10 * time.Millisecond)
 				}
 				require.Less(t, time.Since(began), row.within)
-				a := <-answer
-				require.Equal(t, row.acknowledged, a.acknowledged)
-				require.Equal(t, row.err, cluster.KindOf(a.err), "%v", a.err)
-				if n := l.nodes[stuck]; n != nil {
+				result := <-pending
+				require.Equal(t, row.acknowledged, result.acknowledged)
+				require.Equal(t, row.err, cluster.KindOf(result.err), "%v", result.err)
+				if n := tc.nodes[stuck]; n != nil {
 					n.Holds().Release(probe.ApplierReceived)
 				}
 			})
@@ -159,38 +163,38 @@ func TestWhatEndsTheManagersWait(t *testing.T) {
 	}
 }
 
-// Versions are timed from when raft handed them over: a stuck member delays
-// many of them no longer than one.
-func TestAStuckMemberDelaysManyVersionsAsLongAsOne(t *testing.T) {
-	inLab(t, "m1 m2 m3", publishing(wlm.PublicationManagerLast), func(l *lab) {
-		leader, stuck, free := l.others()
-		l.holdStep(stuck, probe.ApplierReceived, probe.Filter{})
-		var answers []<-chan putAnswer
+// Each version's publish timeout starts when Raft delivers it. So a stuck member delays five updates
+// by 30 seconds each, and the delays do not add up.
+func TestPublishTimeoutsOfSuccessiveVersionsOverlap(t *testing.T) {
+	withCluster(t, "m1 m2 m3", publicationOrder(wlm.PublicationManagerLast), func(tc *testCluster) {
+		leader, stuck, healthy := tc.leaderAndFollowers()
+		tc.holdStep(stuck, probe.ApplierReceived, probe.Filter{})
+		var results []<-chan createResult
 		for i := range 5 {
-			answers = append(answers, l.put(free, fmt.Sprint("late-", i), 1))
+			results = append(results, tc.startCreateGroup(healthy, fmt.Sprint("late-", i), 1))
 			time.Sleep(time.Second)
 		}
-		for i, answer := range answers {
-			a := <-answer
-			require.NoError(t, a.err)
-			require.False(t, a.acknowledged)
-			require.Equal(t, 30*time.Second, a.after.Truncate(time.Second))
-			require.True(t, l.knows(leader, fmt.Sprint("late-", i)))
-			require.False(t, l.knows(leader, fmt.Sprint("late-", i+1)))
+		for i, pending := range results {
+			result := <-pending
+			require.NoError(t, result.err)
+			require.False(t, result.acknowledged)
+			require.Equal(t, 30*time.Second, result.took.Truncate(time.Second))
+			require.True(t, tc.hasPublishedGroup(leader, fmt.Sprint("late-", i)))
+			require.False(t, tc.hasPublishedGroup(leader, fmt.Sprint("late-", i+1)))
 		}
 	})
 }
 
-// A leader that closes does not wait for those it holds a version back for.
-func TestALeaderClosesWhileItHoldsAVersionBack(t *testing.T) {
-	inLab(t, "m1 m2 m3", publishing(wlm.PublicationManagerLast), func(l *lab) {
-		leader, stuck, free := l.others()
-		l.holdStep(stuck, probe.ApplierReceived, probe.Filter{})
-		answer := l.put(free, "late", 1)
+// A leader closes promptly even while it waits for a follower to apply a version.
+func TestLeaderClosesWithoutWaitingForAStuckFollower(t *testing.T) {
+	withCluster(t, "m1 m2 m3", publicationOrder(wlm.PublicationManagerLast), func(tc *testCluster) {
+		leader, stuck, healthy := tc.leaderAndFollowers()
+		tc.holdStep(stuck, probe.ApplierReceived, probe.Filter{})
+		pending := tc.startCreateGroup(healthy, "late", 1)
 		time.Sleep(time.Second)
 		began := time.Now()
-		l.stop(leader)
+		tc.stopNode(leader)
 		require.Less(t, time.Since(began), time.Second)
-		require.Equal(t, cluster.OutcomeUnknown, cluster.KindOf((<-answer).err))
+		require.Equal(t, cluster.OutcomeUnknown, cluster.KindOf((<-pending).err))
 	})
 }

@@ -17,12 +17,12 @@ import (
 )
 
 // A multi-search is cancelled after it has decided to start an item, but before the item reaches the
-// node. The item has no task yet, and no invariant may take its cancellation for unexplained.
+// node. The item has no task yet, and no invariant may report its cancellation as unexplained.
 func TestItemInheritsAnEarlierCancellationOfItsMultiSearch(t *testing.T) {
-	r := &race{Rand: rand.New(rand.NewPCG(0, 0)), names: of("m1"), workers: 1, queue: 1, tick: time.Second, disturbed: true}
-	r.switches, _ = wlm.Profile(wlm.Profile310) // a known name
+	r := &race{Rand: rand.New(rand.NewPCG(0, 0)), names: sliceOf("m1"), workers: 1, queue: 1, tick: time.Second, mayFail: true}
+	r.switches, _ = wlm.Profile(wlm.Profile310) // The profile exists, so this cannot fail.
 	r.limits = cluster.Throttling{Attribute: cluster.ByGroup, NodeLimit: new(int64(1))}
-	r.state = stateAfter(t, r.founding()...)
+	r.state = stateAfter(t, r.initialCommands()...)
 	multiSearch := func(a *actor) {
 		a.beforeSearch = func() {
 			assert.Len(a.t, a.tasks(rest.TaskQuery{Cancel: true}), 1, "only the multi-search has a task")
@@ -35,6 +35,6 @@ func TestItemInheritsAnEarlierCancellationOfItsMultiSearch(t *testing.T) {
 		a.ServeHTTP(response, request)
 		assert.Contains(a.t, response.Body.String(), string(task.Cancelled))
 	}
-	r.clients = of(of(action{do: multiSearch}))
+	r.clients = sliceOf(sliceOf(action{do: multiSearch}))
 	synctest.Test(t, func(t *testing.T) { r.start(t).play() })
 }

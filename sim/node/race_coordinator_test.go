@@ -21,54 +21,56 @@ import (
 	"github.com/wlmsim/wlmsim/sim/node"
 )
 
-// bench is a coordinator on m1 without a node around it. It calls the data nodes m1 and m2 directly.
-type bench struct {
+// bareCoordinator is a coordinator on m1 without a node around it. It calls the data nodes m1 and m2
+// directly.
+type bareCoordinator struct {
 	*coordinator.Coordinator
 	t        testing.TB
 	state    *cluster.State
-	throttle *ownThrottle
+	throttle *ownerThrottle
 	tasks    *task.Registry
 	data     map[string]*datanode.DataNode
 
-	delay time.Duration // of each request to m2
+	delay time.Duration // added to each request to m2
 	down  bool          // requests to m2 fail
 
 	inFlight atomic.Int64 // requests to data nodes and remote clusters
-	names    sync.Map     // of the searches that have sent one
+	names    sync.Map     // names of the searches that have sent a shard request
 }
 
-func benchState(t *testing.T, shards, replicas int) *cluster.State {
-	return stateAfter(t, putNode("m1", false), putNode("m2", false), setting(cluster.SettingMode, string(cluster.Enabled)),
-		setting("cluster.remote.east.seeds", "east:9300"), setting("cluster.remote.west.seeds", "west:9300"),
+func coordinatorState(t *testing.T, shards, replicas int) *cluster.State {
+	return stateAfter(t, putNode("m1", false), putNode("m2", false), putSetting(cluster.SettingMode, string(cluster.Enabled)),
+		putSetting("cluster.remote.east.seeds", "east:9300"), putSetting("cluster.remote.west.seeds", "west:9300"),
 		&cluster.CreateIndex{Name: "logs", UUID: node.NewID(4), Shards: shards, Replicas: replicas},
 		limitedGroup(groupA, "a", cluster.Enforced, cluster.Throttling{NodeLimit: new(int64(10))}))
 }
 
-func newBench(t testing.TB, state *cluster.State, workers int) *bench {
-	b := &bench{t: t, state: state, throttle: newThrottle(t, state), tasks: task.New("m1"), data: map[string]*datanode.DataNode{}}
-	for _, name := range of("m1", "m2") {
+func newBareCoordinator(t testing.TB, state *cluster.State, workers int) *bareCoordinator {
+	b := &bareCoordinator{t: t, state: state, throttle: newThrottle(t, state), tasks: task.New("m1"), data: map[string]*datanode.DataNode{}}
+	for _, name := range sliceOf("m1", "m2") {
 		b.data[name] = datanode.New(datanode.Config{Node: name, Processors: 2, Workers: workers, States: b.State})
 	}
 	b.Coordinator = coordinator.New(coordinator.Config{
-		Node: "m1", States: b, Peers: asyncBench{b}, Remotes: b, Pool: b.data["m1"], Throttle: b.throttle.Throttle, Tasks: b.tasks,
+		Node: "m1", States: b, Peers: asyncPeers{b}, Remotes: b, Pool: b.data["m1"], Throttle: b.throttle.Throttle, Tasks: b.tasks,
 		Log: check.PanicLog(nil, func(what string) { t.Error(what) }),
 	})
 	return b
 }
 
-func (b *bench) State() *cluster.State { return b.state }
+func (b *bareCoordinator) State() *cluster.State { return b.state }
 
-// asyncBench makes the coordinator send to m2 without goroutines of its own.
-type asyncBench struct{ *bench }
+// asyncPeers adds StartSearch, so that the coordinator sends to m2 without starting its own
+// goroutines.
+type asyncPeers struct{ *bareCoordinator }
 
-func (b asyncBench) StartSearch(name string, r *wire.SearchRequest, done func(*wire.SearchAnswer, error)) (cancel func()) {
+func (b asyncPeers) StartSearch(name string, r *wire.SearchRequest, done func(*wire.SearchAnswer, error)) (cancel func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	go func() { done(b.Search(ctx, name, r)) }()
 	return cancel
 }
 
 // Search implements [coordinator.Peers].
-func (b *bench) Search(ctx context.Context, name string, r *wire.SearchRequest) (*wire.SearchAnswer, error) {
+func (b *bareCoordinator) Search(ctx context.Context, name string, r *wire.SearchRequest) (*wire.SearchAnswer, error) {
 	b.inFlight.Add(1)
 	defer b.inFlight.Add(-1)
 	b.names.Store(r.Search, true)
@@ -85,38 +87,38 @@ func (b *bench) Search(ctx context.Context, name string, r *wire.SearchRequest) 
 	return b.data[name].Search(ctx, "m1", r)
 }
 
-func (b *bench) Connect(context.Context, string) error { return nil }
+func (b *bareCoordinator) Connect(context.Context, string) error { return nil }
 
 // Send responds for a remote cluster that has no shards.
-func (b *bench) Send(context.Context, string, *coordinator.RemoteRequest) (*coordinator.RemoteResponse, error) {
+func (b *bareCoordinator) Send(context.Context, string, *coordinator.RemoteRequest) (*coordinator.RemoteResponse, error) {
 	b.inFlight.Add(1)
 	defer b.inFlight.Add(-1)
 	time.Sleep(time.Second)
 	return &coordinator.RemoteResponse{Search: &coordinator.Response{}}, nil
 }
 
-func (b *bench) searchNames() (distinct int) {
+func (b *bareCoordinator) searchNames() (distinct int) {
 	for range b.names.Range {
 		distinct++
 	}
 	return distinct
 }
 
-func (b *bench) checkIdle() {
+func (b *bareCoordinator) checkIdle() {
 	assert.Zero(b.t, b.inFlight.Load(), "requests outlive their search")
 	assert.Zero(b.t, b.throttle.Entries(), "permits")
 	assert.Zero(b.t, b.tasks.Len(), "tasks")
 	assert.Zero(b.t, b.Running(), "running searches")
 }
 
-// fanOut is a race of equal searches with whatever ends them.
+// fanOut describes a race between identical searches and an event that interrupts them.
 type fanOut struct {
 	Request                             coordinator.Request
 	Searches, Shards, Replicas, Workers int
-	Delay                               time.Duration // see bench
+	Delay                               time.Duration // see [bareCoordinator]
 	Down                                bool
 	Interruption                        string
-	At                                  time.Duration // of the interruption
+	At                                  time.Duration // time of the interruption
 }
 
 func newFanOut(r *race) fanOut {
@@ -140,27 +142,28 @@ func newFanOut(r *race) fanOut {
 		f.Request.CancelAfter = second
 	case 4:
 		f.Shards, f.Delay = min(f.Shards, 2), 0
-		f.Request.Lookups = of(coordinator.Lookup{Index: "logs"}, coordinator.Lookup{Index: pick(r, "logs", "logs", "gone")})
+		f.Request.Lookups = sliceOf(coordinator.Lookup{Index: "logs"}, coordinator.Lookup{Index: pick(r, "logs", "logs", "gone")})
 	}
 	return f
 }
 
-// TestInterleavedCoordinator has searches meet slow and failed nodes, timeouts, cancellations and Close.
+// TestInterleavedCoordinator races searches with slow and failed nodes, timeouts, cancellations and
+// Close.
 func TestInterleavedCoordinator(t *testing.T) {
-	explorePart(t, 240, 24, func(t *testing.T, r *rand.Rand) func(testing.TB) {
+	exploreSeeds(t, 240, 24, func(t *testing.T, r *rand.Rand) func(testing.TB) {
 		f := newFanOut(&race{Rand: r})
 		t.Logf("%+v", f)
-		state := benchState(t, f.Shards, f.Replicas)
+		state := coordinatorState(t, f.Shards, f.Replicas)
 		return func(t testing.TB) {
-			var b *bench
-			interleave.Setup(func() { b = newBench(t, state, f.Workers) })
+			var b *bareCoordinator
+			interleave.Setup(func() { b = newBareCoordinator(t, state, f.Workers) })
 			b.delay, b.down = f.Delay, f.Down
 			f.play(t, b)
 		}
 	})
 }
 
-func (f fanOut) play(t testing.TB, b *bench) {
+func (f fanOut) play(t testing.TB, b *bareCoordinator) {
 	ctx, disconnect := context.WithCancel(context.Background())
 	defer disconnect()
 	var completed atomic.Uint64
@@ -184,9 +187,9 @@ func (f fanOut) play(t testing.TB, b *bench) {
 		}
 	}
 	began := time.Now()
-	together(of(interrupt, search, search)[:1+f.Searches])
+	runTogether(sliceOf(interrupt, search, search)[:1+f.Searches])
 	b.checkIdle()
-	took, cancelled := time.Since(began)-time.Second, f.Interruption == "disconnect" || f.Interruption == "close" // together waits a second
+	took, cancelled := time.Since(began)-time.Second, f.Interruption == "disconnect" || f.Interruption == "close" // runTogether waits a second
 	switch {
 	case cancelled && f.Request.Index == "logs" && f.Delay < forever: // neither a remote cluster nor a silent node delays the end
 		assert.Less(t, took, f.At+time.Second/2, "a cancellation was lost")
@@ -212,7 +215,7 @@ func (f fanOut) checkResponse(t testing.TB, response *coordinator.Response, err 
 	}
 }
 
-func (f fanOut) checkCounts(t testing.TB, b *bench, completed uint64) {
+func (f fanOut) checkCounts(t testing.TB, b *bareCoordinator, completed uint64) {
 	var outcomes, open uint64
 	for _, o := range b.Outcomes() {
 		outcomes += o.Completed + o.Failed + o.Cancelled

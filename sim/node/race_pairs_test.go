@@ -28,37 +28,38 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// The tests in this file race each method of a part with each other one, and check that the outcome
-// is linearizable: that of some sequential order. They need no expected values. Lock order
-// inversions, torn reads, lost updates and data races all show between two calls.
+// The tests in this file race every pair of a component's methods, and check that the outcome is
+// linearizable, which means that some sequential order gives it too. So they need no expected values.
+// Two calls are enough to reveal lock order inversions, torn reads, lost updates and data races.
 
-// part describes a part of a node, of type P.
-type part[P any] struct {
-	create func(t testing.TB, inUse bool) P // inUse: it already holds permits, tasks and so on
+// component describes how to test one component of a node, of type P.
+type component[P any] struct {
+	create func(t testing.TB, inUse bool) P // If inUse is true, it starts with permits, tasks and so on.
 	calls  map[string]func(P) any
-	state  func(P) any // is read when no call is running
+	state  func(P) any // reads the final state, when no call is running
 }
 
-// notAtomic is a result that may show a concurrent call half done.
+// notAtomic wraps a result that may reflect a half-finished concurrent call, and so is not compared.
 type notAtomic struct{ Result any }
 
-// trial is one race of calls, by their names.
+// trial names the calls of one race, and the calls that run before it.
 type trial struct {
 	inUse          bool
 	before, racing []string
 }
 
-// explorePairs races every pair of calls once in each round: on a part in use, on a new one, and
-// then after random other calls and with a random third one.
-func (p part[P]) explorePairs(t *testing.T, rounds int) {
+// explorePairs races every pair of calls once per round. The first round uses a component that is in
+// use, and the second a new one. Later rounds make two random calls first, and add a third racing
+// call.
+func (p component[P]) explorePairs(t *testing.T, rounds int) {
 	names, r := slices.Sorted(maps.Keys(p.calls)), &race{Rand: rand.New(rand.NewPCG(0, 0))}
 	var trials []trial
-	for round := range sampled(t, 1, rounds) {
+	for round := range subtestCount(t, 1, rounds) {
 		for i, first := range names {
 			for _, second := range names[i:] {
-				next := trial{inUse: round == 0, racing: of(first, second)}
+				next := trial{inUse: round == 0, racing: sliceOf(first, second)}
 				if round > 1 {
-					next.inUse, next.before = r.chance(70), of(pick(r, names...), pick(r, names...))
+					next.inUse, next.before = r.chance(70), sliceOf(pick(r, names...), pick(r, names...))
 					next.racing = append(next.racing, pick(r, first, second, pick(r, names...)))
 				}
 				trials = append(trials, next)
@@ -76,17 +77,17 @@ func (p part[P]) explorePairs(t *testing.T, rounds int) {
 	}
 }
 
-func (p part[P]) explore(t *testing.T, tr trial, schedules int) {
+func (p component[P]) explore(t *testing.T, tr trial, schedules int) {
 	var sequential []string
 	race := func(t testing.TB) {
-		if got := p.outcome(t, tr, together); !slices.Contains(sequential, got) {
+		if got := p.outcome(t, tr, runTogether); !slices.Contains(sequential, got) {
 			t.Errorf("no sequential order of %s has this outcome:\n%s", strings.Join(tr.racing, " and "), firstDifferences(got, sequential))
 		}
 	}
-	explore(t, 1, func(t testing.TB) { // also under the explorer, which reports a deadlock with its waiters
+	explore(t, 1, func(t testing.TB) { // Even sequential orders run under the explorer, which explains deadlocks.
 		sequential = nil
 		for _, order := range permutations(len(tr.racing)) {
-			sequential = append(sequential, p.outcome(t, tr, func(calls []func()) { inOrder(order, calls) }))
+			sequential = append(sequential, p.outcome(t, tr, func(calls []func()) { runInOrder(order, calls) }))
 		}
 		race(t)
 	})
@@ -107,7 +108,7 @@ func firstDifferences(got string, sequential []string) (text string) {
 }
 
 // outcome returns the results of a trial. The calls are repeated after the race, to show stale caches.
-func (p part[P]) outcome(t testing.TB, tr trial, run func([]func())) string {
+func (p component[P]) outcome(t testing.TB, tr trial, run func([]func())) string {
 	var instance P
 	interleave.Setup(func() {
 		instance = p.create(t, tr.inUse)
@@ -137,8 +138,9 @@ func (p part[P]) outcome(t testing.TB, tr trial, run func([]func())) string {
 	return strings.NewReplacer(`\"`, "", `"`, "").Replace(string(text))
 }
 
-// together is [concurrently] without the steps that start the goroutines.
-func together(calls []func()) {
+// runTogether is like [concurrently], but the explorer does not schedule the start of the goroutines.
+// All calls begin after one second.
+func runTogether(calls []func()) {
 	var all sync.WaitGroup
 	interleave.Setup(func() {
 		for _, call := range calls {
@@ -148,8 +150,8 @@ func together(calls []func()) {
 	all.Wait()
 }
 
-// inOrder starts at the same time as [together].
-func inOrder(order []int, calls []func()) {
+// runInOrder makes the calls sequentially, at the same virtual time as [runTogether] would.
+func runInOrder(order []int, calls []func()) {
 	time.Sleep(time.Second)
 	interleave.Setup(func() {
 		for _, i := range order {
@@ -170,23 +172,23 @@ func permutations(n int) (all [][]int) {
 	return all
 }
 
-// ownThrottle is a throttle that owns its shared buckets.
-type ownThrottle struct {
+// ownerThrottle is a throttle that is itself the owner of all its shared buckets.
+type ownerThrottle struct {
 	*wlm.Throttle
 	t             testing.TB
 	local, shared wlm.Permit
-	applier       sync.Mutex // a node has one goroutine for listeners,
-	enforcer      sync.Mutex // and one that enforces resource limits
+	applier       sync.Mutex // serializes listeners, which a node runs on one goroutine
+	enforcer      sync.Mutex // serializes Enforce, for the same reason
 }
 
-func newThrottle(t testing.TB, state *cluster.State) *ownThrottle {
+func newThrottle(t testing.TB, state *cluster.State) *ownerThrottle {
 	return startThrottle(t, state, wlm.Config{Switches: exactSwitches()})
 }
 
-func startThrottle(t testing.TB, state *cluster.State, config wlm.Config) *ownThrottle {
-	p := &ownThrottle{t: t}
+func startThrottle(t testing.TB, state *cluster.State, config wlm.Config) *ownerThrottle {
+	p := &ownerThrottle{t: t}
 	config.Node, config.Owners = "m1", p
-	config.Switches.Gate = wlm.GateListener // which reads more shared state than the other gate
+	config.Switches.Gate = wlm.GateListener // This gate reads more shared state than the other one.
 	var err error
 	p.Throttle, err = wlm.New(config)
 	require.NoError(t, err)
@@ -195,30 +197,30 @@ func startThrottle(t testing.TB, state *cluster.State, config wlm.Config) *ownTh
 }
 
 func exactSwitches() wlm.Switches {
-	switches, _ := wlm.Profile(wlm.Profile310) // a known name
+	switches, _ := wlm.Profile(wlm.Profile310) // The profile exists, so this cannot fail.
 	switches.Acquire = wlm.AcquireExact
 	return switches
 }
 
-func (p *ownThrottle) apply(state *cluster.State) error {
+func (p *ownerThrottle) apply(state *cluster.State) error {
 	p.applier.Lock()
 	defer p.applier.Unlock()
 	return errors.Join(p.ApplySettings(nil, state), p.ClusterChanged(cluster.Empty(), state))
 }
 
-func (p *ownThrottle) Acquire(_ context.Context, _ string, r wlm.SharedRequest) (wlm.SharedAnswer, error) {
-	assert.True(p.t, p.InUse(of(r.Permit))[0], "an owner could reclaim a permit whose grant is in flight")
+func (p *ownerThrottle) Acquire(_ context.Context, _ string, r wlm.SharedRequest) (wlm.SharedAnswer, error) {
+	assert.True(p.t, p.InUse(sliceOf(r.Permit))[0], "an owner could reclaim a permit whose grant is in flight")
 	return p.Grant(r, time.Now()), nil
 }
 
-func (p *ownThrottle) Release(_ string, r wlm.SharedRequest) {
-	assert.False(p.t, p.InUse(of(r.Permit))[0], "an owner would keep a permit whose release is lost")
+func (p *ownerThrottle) Release(_ string, r wlm.SharedRequest) {
+	assert.False(p.t, p.InUse(sliceOf(r.Permit))[0], "an owner would keep a permit whose release is lost")
 	p.Return(r)
 }
 
-func (p *ownThrottle) stats() any {
+func (p *ownerThrottle) stats() any {
 	stats, err := p.Stats(nil)
-	return of[any](stats, fmt.Sprint(err))
+	return sliceOf[any](stats, fmt.Sprint(err))
 }
 
 // limitedGroup creates a group that may use 1% of the CPU.
@@ -227,17 +229,17 @@ func limitedGroup(id, name string, mode cluster.ResiliencyMode, limits cluster.T
 	return exactSwitches().DimensionKey.Create(cluster.Group{ID: id, Name: name, ResiliencyMode: mode, ResourceLimits: map[string]float64{"cpu": 0.01}, Throttling: &limits})
 }
 
-var one, two = new(int64(1)), new(int64(2))
+var limitOne, limitTwo = new(int64(1)), new(int64(2))
 
 func TestInterleavedPermits(t *testing.T) {
-	state := stateAfter(t, putNode("m1", false), setting(cluster.SettingMode, string(cluster.Enabled)),
-		limitedGroup(groupA, "local", cluster.Enforced, cluster.Throttling{Attribute: cluster.ByUsername, NodeLimit: two}),
-		limitedGroup(groupB, "shared", cluster.Enforced, cluster.Throttling{SharedLimit: two}))
-	admit := func(p *ownThrottle, group, user string, permit *wlm.Permit) any {
+	state := stateAfter(t, putNode("m1", false), putSetting(cluster.SettingMode, string(cluster.Enabled)),
+		limitedGroup(groupA, "local", cluster.Enforced, cluster.Throttling{Attribute: cluster.ByUsername, NodeLimit: limitTwo}),
+		limitedGroup(groupB, "shared", cluster.Enforced, cluster.Throttling{SharedLimit: limitTwo}))
+	admit := func(p *ownerThrottle, group, user string, permit *wlm.Permit) any {
 		return fmt.Sprint(p.Admit(wlm.WithPrincipal(context.Background(), wlm.Principal{User: user}), state, group, "", nil, permit))
 	}
-	part[*ownThrottle]{
-		create: func(t testing.TB, inUse bool) *ownThrottle {
+	component[*ownerThrottle]{
+		create: func(t testing.TB, inUse bool) *ownerThrottle {
 			p := newThrottle(t, state)
 			if inUse {
 				admit(p, groupA, "alice", &p.local)
@@ -245,54 +247,54 @@ func TestInterleavedPermits(t *testing.T) {
 			}
 			return p
 		},
-		calls: map[string]func(*ownThrottle) any{
-			"Admit":         func(p *ownThrottle) any { return admit(p, groupA, "alice", new(wlm.Permit)) },
-			"AdmitOther":    func(p *ownThrottle) any { return admit(p, groupA, "bob", new(wlm.Permit)) },
-			"AdmitShared":   func(p *ownThrottle) any { return admit(p, groupB, "alice", new(wlm.Permit)) },
-			"Release":       func(p *ownThrottle) any { return p.local.Release() },
-			"ReleaseShared": func(p *ownThrottle) any { return notAtomic{p.shared.Release()} },
-			"Held":          func(p *ownThrottle) any { return p.local.Held() },
-			"ReleasedAgain": func(p *ownThrottle) any { return notAtomic{p.ReleasedAgain()} },
-			"Buckets":       func(p *ownThrottle) any { return notAtomic{p.Buckets()} },
-			"Permits":       func(p *ownThrottle) any { return notAtomic{p.Permits()} },
-			"Entries":       func(p *ownThrottle) any { return notAtomic{p.Entries()} },
-			"Changed":       func(p *ownThrottle) any { return p.apply(state) },
+		calls: map[string]func(*ownerThrottle) any{
+			"Admit":         func(p *ownerThrottle) any { return admit(p, groupA, "alice", new(wlm.Permit)) },
+			"AdmitOther":    func(p *ownerThrottle) any { return admit(p, groupA, "bob", new(wlm.Permit)) },
+			"AdmitShared":   func(p *ownerThrottle) any { return admit(p, groupB, "alice", new(wlm.Permit)) },
+			"Release":       func(p *ownerThrottle) any { return p.local.Release() },
+			"ReleaseShared": func(p *ownerThrottle) any { return notAtomic{p.shared.Release()} },
+			"Held":          func(p *ownerThrottle) any { return p.local.Held() },
+			"ReleasedAgain": func(p *ownerThrottle) any { return notAtomic{p.ReleasedAgain()} },
+			"Buckets":       func(p *ownerThrottle) any { return notAtomic{p.Buckets()} },
+			"Permits":       func(p *ownerThrottle) any { return notAtomic{p.Permits()} },
+			"Entries":       func(p *ownerThrottle) any { return notAtomic{p.Entries()} },
+			"Changed":       func(p *ownerThrottle) any { return p.apply(state) },
 		},
-		state: func(p *ownThrottle) any {
+		state: func(p *ownerThrottle) any {
 			for _, r := range p.Granted() {
-				assert.True(p.t, p.InUse(of(r.Permit))[0], "permit %s is granted, but not in use", r.Permit)
+				assert.True(p.t, p.InUse(sliceOf(r.Permit))[0], "permit %s is granted, but not in use", r.Permit)
 			}
-			return of[any](p.Buckets(), p.Entries(), p.ReleasedAgain(), p.stats())
+			return sliceOf[any](p.Buckets(), p.Entries(), p.ReleasedAgain(), p.stats())
 		},
 	}.explorePairs(t, 3)
 }
 
 func TestInterleavedCounters(t *testing.T) {
 	monitored, soft := node.NewID(5), node.NewID(6)
-	states := statesAfter(t, setting(cluster.SettingMode, string(cluster.Enabled)),
-		limitedGroup(groupA, "a", cluster.Enforced, cluster.Throttling{NodeLimit: one}),
-		limitedGroup(groupB, "b", cluster.Enforced, cluster.Throttling{NodeLimit: one}),
-		limitedGroup(monitored, "monitored", cluster.Monitor, cluster.Throttling{NodeLimit: one}),
-		limitedGroup(soft, "soft", cluster.Soft, cluster.Throttling{NodeLimit: one}),
-		limitedGroup(groupLate, "late", cluster.Enforced, cluster.Throttling{NodeLimit: one}),
+	states := statesAfter(t, putSetting(cluster.SettingMode, string(cluster.Enabled)),
+		limitedGroup(groupA, "a", cluster.Enforced, cluster.Throttling{NodeLimit: limitOne}),
+		limitedGroup(groupB, "b", cluster.Enforced, cluster.Throttling{NodeLimit: limitOne}),
+		limitedGroup(monitored, "monitored", cluster.Monitor, cluster.Throttling{NodeLimit: limitOne}),
+		limitedGroup(soft, "soft", cluster.Soft, cluster.Throttling{NodeLimit: limitOne}),
+		limitedGroup(groupLate, "late", cluster.Enforced, cluster.Throttling{NodeLimit: limitOne}),
 		&cluster.DeleteGroup{Name: "b"})
 	state, next := states[4], states[6]
-	admit := func(group string) func(*ownThrottle) any {
-		return func(p *ownThrottle) any {
+	admit := func(group string) func(*ownerThrottle) any {
+		return func(p *ownerThrottle) any {
 			return fmt.Sprint(p.Admit(context.Background(), state, group, "", nil, new(wlm.Permit)))
 		}
 	}
-	enforce := func(p *ownThrottle) any {
+	enforce := func(p *ownerThrottle) any {
 		p.enforcer.Lock()
 		defer p.enforcer.Unlock()
-		p.Enforce(state, of(task.Usage{Group: groupA, CPU: 0.5, Cancel: func(string) {}}, task.Usage{Group: soft, CPU: 0.5, Cancel: func(string) {}}))
+		p.Enforce(state, sliceOf(task.Usage{Group: groupA, CPU: 0.5, Cancel: func(string) {}}, task.Usage{Group: soft, CPU: 0.5, Cancel: func(string) {}}))
 		return nil
 	}
-	part[*ownThrottle]{
-		create: func(t testing.TB, inUse bool) *ownThrottle {
+	component[*ownerThrottle]{
+		create: func(t testing.TB, inUse bool) *ownerThrottle {
 			p := newThrottle(t, state)
 			if inUse {
-				for _, group := range of(groupA, groupB, monitored) {
+				for _, group := range sliceOf(groupA, groupB, monitored) {
 					admit(group)(p)
 				}
 				for range state.DuressStreak() {
@@ -301,20 +303,20 @@ func TestInterleavedCounters(t *testing.T) {
 			}
 			return p
 		},
-		calls: map[string]func(*ownThrottle) any{
+		calls: map[string]func(*ownerThrottle) any{
 			"AdmitA": admit(groupA), "AdmitB": admit(groupB), "AdmitMonitored": admit(monitored), "Enforce": enforce,
-			"CheckResources": func(p *ownThrottle) any { return fmt.Sprint(p.CheckResources(state, groupA)) },
-			"CheckSoft":      func(p *ownThrottle) any { return fmt.Sprint(p.CheckResources(state, soft)) },
-			"CompletedA":     func(p *ownThrottle) any { p.Completed(groupA); return nil },
-			"CompletedLate":  func(p *ownThrottle) any { p.Completed(groupLate); return nil },
-			"Failed":         func(p *ownThrottle) any { p.Failed(groupA); return nil },
-			"Changed":        func(p *ownThrottle) any { return p.apply(next) },
-			"Stats": func(p *ownThrottle) any {
+			"CheckResources": func(p *ownerThrottle) any { return fmt.Sprint(p.CheckResources(state, groupA)) },
+			"CheckSoft":      func(p *ownerThrottle) any { return fmt.Sprint(p.CheckResources(state, soft)) },
+			"CompletedA":     func(p *ownerThrottle) any { p.Completed(groupA); return nil },
+			"CompletedLate":  func(p *ownerThrottle) any { p.Completed(groupLate); return nil },
+			"Failed":         func(p *ownerThrottle) any { p.Failed(groupA); return nil },
+			"Changed":        func(p *ownerThrottle) any { return p.apply(next) },
+			"Stats": func(p *ownerThrottle) any {
 				_, err := p.Stats(nil)
 				return fmt.Sprint(err)
 			},
 		},
-		state: (*ownThrottle).stats,
+		state: (*ownerThrottle).stats,
 	}.explorePairs(t, 2)
 }
 
@@ -323,43 +325,43 @@ func TestInterleavedOwner(t *testing.T) {
 	first := wlm.SharedRequest{Bucket: "a:group:", Limit: 2, Permit: "1", Node: "m1"}
 	second, orphan := first, first
 	second.Permit, orphan.Permit, orphan.Node = "2", "3", "gone"
-	part[*ownThrottle]{
-		create: func(t testing.TB, inUse bool) *ownThrottle {
+	component[*ownerThrottle]{
+		create: func(t testing.TB, inUse bool) *ownerThrottle {
 			p := newThrottle(t, state)
 			if inUse {
 				p.Grant(first, time.Now())
 			}
 			return p
 		},
-		calls: map[string]func(*ownThrottle) any{
-			"Grant":       func(p *ownThrottle) any { return p.Grant(second, time.Now()) },
-			"GrantOrphan": func(p *ownThrottle) any { return p.Grant(orphan, time.Now()) },
-			"Return":      func(p *ownThrottle) any { p.Return(first); return nil },
-			"Keep":        func(p *ownThrottle) any { p.Keep(first, later()); return nil },
-			"ClaimOld":    func(p *ownThrottle) any { return p.ClaimOld(first.Bucket, time.Now(), later()) },
-			"Old":         func(p *ownThrottle) any { return p.Old(time.Now()) },
-			"Buckets":     func(p *ownThrottle) any { return p.Buckets() },
-			"Changed":     func(p *ownThrottle) any { return p.apply(state) },
-			"Reclaim":     func(p *ownThrottle) any { p.ReclaimBefore(orphan.Node, 1); return nil },
+		calls: map[string]func(*ownerThrottle) any{
+			"Grant":       func(p *ownerThrottle) any { return p.Grant(second, time.Now()) },
+			"GrantOrphan": func(p *ownerThrottle) any { return p.Grant(orphan, time.Now()) },
+			"Return":      func(p *ownerThrottle) any { p.Return(first); return nil },
+			"Keep":        func(p *ownerThrottle) any { p.Keep(first, later()); return nil },
+			"ClaimOld":    func(p *ownerThrottle) any { return p.ClaimOld(first.Bucket, time.Now(), later()) },
+			"Old":         func(p *ownerThrottle) any { return p.Old(time.Now()) },
+			"Buckets":     func(p *ownerThrottle) any { return p.Buckets() },
+			"Changed":     func(p *ownerThrottle) any { return p.apply(state) },
+			"Reclaim":     func(p *ownerThrottle) any { p.ReclaimBefore(orphan.Node, 1); return nil },
 		},
-		state: func(p *ownThrottle) any { return of[any](p.Granted(), p.Old(time.Now()), p.Entries()) },
+		state: func(p *ownerThrottle) any { return sliceOf[any](p.Granted(), p.Old(time.Now()), p.Entries()) },
 	}.explorePairs(t, 4)
 }
 
 func TestInterleavedDataNode(t *testing.T) {
-	state := oneShard(t)
+	state := oneShardState(t)
 	type data = *datanode.DataNode
 	send := func(phase wire.Phase, id wire.ContextID, keepAlive time.Duration) func(data) any {
 		return func(d data) any {
 			response, err := d.Search(context.Background(), "m1", &wire.SearchRequest{
 				Phase: phase, Context: id, Point: phase == wire.OpenPoint, Shards: logsShard, KeepAlive: keepAlive,
-				Size: 1, Returned: of(1), ServiceTime: drawn, Timeout: time.Hour,
+				Size: 1, Returned: sliceOf(1), ServiceTime: indexServiceTime, Timeout: time.Hour,
 			})
-			return of[any](response.Shards, response.Freed, len(response.Points), response.Working, err)
+			return sliceOf[any](response.Shards, response.Freed, len(response.Points), response.Working, err)
 		}
 	}
 	open, progress := send(wire.OpenScroll, "a", time.Hour), send(wire.Progress, "", 0)
-	part[data]{
+	component[data]{
 		create: func(_ testing.TB, inUse bool) data {
 			d := datanode.New(datanode.Config{Node: "m1", Processors: 2, States: state})
 			if inUse {
@@ -374,9 +376,9 @@ func TestInterleavedDataNode(t *testing.T) {
 			"Fetch":    send(wire.Fetch, "", 0),
 			"Defer":    func(d data) any { return d.Defer(false, nil) != nil },
 			"Contexts": func(d data) any { return d.Searches()["logs"].Contexts },
-			"Inspect":  func(d data) any { return notAtomic{of[any](d.Stats(), len(d.Usage()), progress(d))} },
+			"Inspect":  func(d data) any { return notAtomic{sliceOf[any](d.Stats(), len(d.Usage()), progress(d))} },
 		},
-		state: func(d data) any { return of[any](d.Searches(), d.Stats(), progress(d)) },
+		state: func(d data) any { return sliceOf[any](d.Searches(), d.Stats(), progress(d)) },
 	}.explorePairs(t, 2)
 }
 
@@ -396,7 +398,7 @@ func TestInterleavedRegistry(t *testing.T) {
 		return list
 	}
 	list := func(r registry) any { return numbers(r.List(task.Filter{})) }
-	part[registry]{
+	component[registry]{
 		create: func(_ testing.TB, inUse bool) registry {
 			r := registry{task.New("node"), func() {}}
 			if inUse {
@@ -420,13 +422,14 @@ func TestInterleavedRegistry(t *testing.T) {
 	}.explorePairs(t, 3)
 }
 
-// TestInterleavedApplierQueue has an applier that is stuck at its gate, with room for one version.
+// TestInterleavedApplierQueue races calls to an applier that is blocked at its gate, and whose queue
+// holds one version.
 func TestInterleavedApplierQueue(t *testing.T) {
 	states := statesAfter(t, putNode("m1", false), putNode("m2", false), putNode("m3", false))
 	enqueue := func(i int) func(*applier.Applier) any {
 		return func(a *applier.Applier) any { return fmt.Sprint(a.Enqueue(states[i])) }
 	}
-	part[*applier.Applier]{
+	component[*applier.Applier]{
 		create: func(t testing.TB, inUse bool) *applier.Applier {
 			a := applier.New(applier.Config{Queue: 1, Gate: func(ctx context.Context, _ *cluster.State, _ time.Time) { <-ctx.Done() }})
 			t.Cleanup(a.Close)
@@ -445,7 +448,7 @@ func TestInterleavedApplierQueue(t *testing.T) {
 				defer cancel()
 				return a.Wait(ctx, 1) != nil
 			},
-			"Read": func(a *applier.Applier) any { return of(a.Applied(), a.State().Version()) },
+			"Read": func(a *applier.Applier) any { return sliceOf(a.Applied(), a.State().Version()) },
 		},
 		state: enqueue(1),
 	}.explorePairs(t, 3)
@@ -460,11 +463,11 @@ func TestInterleavedReplicaSelection(t *testing.T) {
 		}
 	}
 	order := func(c copies) any {
-		shards := []coordinator.PlacedCopies{{Nodes: of("m1", "m2")}, {Nodes: of("m1", "m2")}, {Nodes: of("m1", "m2")}}
+		shards := []coordinator.PlacedCopies{{Nodes: sliceOf("m1", "m2")}, {Nodes: sliceOf("m1", "m2")}, {Nodes: sliceOf("m1", "m2")}}
 		c.Order(shards)
 		return shards
 	}
-	part[copies]{
+	component[copies]{
 		create: func(_ testing.TB, inUse bool) copies {
 			c := new(coordinator.Copies)
 			if inUse {
@@ -482,33 +485,34 @@ func TestInterleavedReplicaSelection(t *testing.T) {
 	}.explorePairs(t, 3)
 }
 
-// TestInterleavedOutcomes has each call end after a second, together with the others.
+// TestInterleavedOutcomes races the end of searches with reads of their counters. The calls take one
+// second, so that they finish together.
 func TestInterleavedOutcomes(t *testing.T) {
-	state := benchState(t, 1, 0)
-	search := func(r coordinator.Request) func(*bench) any {
+	state := coordinatorState(t, 1, 0)
+	search := func(r coordinator.Request) func(*bareCoordinator) any {
 		r.ServiceTime = time.Second
-		return func(b *bench) any {
+		return func(b *bareCoordinator) any {
 			_, err := b.Coordinator.Search(context.Background(), r)
 			return fmt.Sprint(err)
 		}
 	}
-	later := func(call func(*bench) any) func(*bench) any {
-		return func(b *bench) any { time.Sleep(time.Second); return call(b) }
+	later := func(call func(*bareCoordinator) any) func(*bareCoordinator) any {
+		return func(b *bareCoordinator) any { time.Sleep(time.Second); return call(b) }
 	}
-	part[*bench]{
-		create: func(t testing.TB, _ bool) *bench { return newBench(t, state, 16) },
-		calls: map[string]func(*bench) any{
+	component[*bareCoordinator]{
+		create: func(t testing.TB, _ bool) *bareCoordinator { return newBareCoordinator(t, state, 16) },
+		calls: map[string]func(*bareCoordinator) any{
 			"Search":   search(coordinator.Request{Index: "logs", GroupHeader: groupA}),
 			"Scroll":   search(coordinator.Request{Index: "logs", Scroll: time.Hour}),
 			"Fail":     later(search(coordinator.Request{Index: "gone", GroupHeader: groupA})),
-			"Served":   later(func(b *bench) any { return b.Served() }),
-			"Outcomes": later(func(b *bench) any { return b.Outcomes() }),
-			"Running":  later(func(b *bench) any { return notAtomic{b.Running()} }),
-			"Refresh":  func(b *bench) any { b.RefreshRules(); return b.RulesVersion() },
+			"Served":   later(func(b *bareCoordinator) any { return b.Served() }),
+			"Outcomes": later(func(b *bareCoordinator) any { return b.Outcomes() }),
+			"Running":  later(func(b *bareCoordinator) any { return notAtomic{b.Running()} }),
+			"Refresh":  func(b *bareCoordinator) any { b.RefreshRules(); return b.RulesVersion() },
 		},
-		state: func(b *bench) any {
+		state: func(b *bareCoordinator) any {
 			b.checkIdle()
-			return of[any](b.Served(), b.Outcomes(), b.throttle.stats(), b.searchNames())
+			return sliceOf[any](b.Served(), b.Outcomes(), b.throttle.stats(), b.searchNames())
 		},
 	}.explorePairs(t, 2)
 }

@@ -15,8 +15,8 @@ import (
 // leadingIndex matches the index in the path of a request.
 var leadingIndex = regexp.MustCompile(`^/(zones|logs)\b`)
 
-// throughNames returns the requests, and those that name an index also with each other name.
-func throughNames(requests []httpRequest, names ...string) (all []httpRequest) {
+// withIndexNames returns the requests, and for each one that names an index, a copy for each of names.
+func withIndexNames(requests []httpRequest, names ...string) (all []httpRequest) {
 	for _, q := range requests {
 		all = append(all, q)
 		for _, name := range names {
@@ -37,12 +37,12 @@ func throughNames(requests []httpRequest, names ...string) (all []httpRequest) {
 // Each subtest has one client, and so one schedule. The test's name puts it beside the races of the
 // same requests in make check-patch.
 func TestInterleavedReadsAroundWrites(t *testing.T) {
-	r := idleNode(t)
+	r := idleNodeRace(t)
 	reads := slices.DeleteFunc(slices.Clone(httpRequests()), func(q httpRequest) bool { return q.writes() || q.countsActivity() })
 	writes := slices.DeleteFunc(slices.Clone(httpRequests()), func(q httpRequest) bool { return !q.writes() })
-	reads = throughNames(reads, "zones", "made", "latest", "*")
-	writes = throughNames(writes, "logs")
-	for i, write := range writes[:sampled(t, 1, len(writes))] {
+	reads = withIndexNames(reads, "zones", "made", "latest", "*")
+	writes = withIndexNames(writes, "logs")
+	for i, write := range writes[:subtestCount(t, 1, len(writes))] {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				warm := r.responsesAfter(t, reads, write, reads)

@@ -43,11 +43,11 @@ func (l pipeListener) dial(context.Context, string) (net.Conn, error) {
 	}
 }
 
-// TestInterleavedRemoteLinks has two requests to a remote cluster meet the end of their client, of
-// the link, of the pool or of the server.
+// TestInterleavedRemoteLinks races two requests to a remote cluster with a client's disconnect, or
+// with the shutdown of the link, the pool or the server.
 func TestInterleavedRemoteLinks(t *testing.T) {
-	explorePart(t, 16, 40, func(_ *testing.T, r *rand.Rand) func(testing.TB) {
-		remotes := of(cluster.Remote{Alias: "east", Proxy: true, Addresses: of("east:9300"), Connections: 1 + r.IntN(2)})
+	exploreSeeds(t, 16, 40, func(_ *testing.T, r *rand.Rand) func(testing.TB) {
+		remotes := sliceOf(cluster.Remote{Alias: "east", Proxy: true, Addresses: sliceOf("east:9300"), Connections: 1 + r.IntN(2)})
 		connected, ending := r.IntN(3) > 0, r.IntN(6)
 		return func(t testing.TB) {
 			serving, stopServer := context.WithCancel(context.Background())
@@ -69,7 +69,7 @@ func TestInterleavedRemoteLinks(t *testing.T) {
 				interleave.Setup(func() {})
 			}
 			closePool := func() { stopPool(); pool.Wait() }
-			disturbances := of(disconnect, stopServer, closePool, func() { pool.Update(nil) }, func() { pool.Update(remotes) }, func() { pool.Connected(waiting, "east") })
+			disturbances := sliceOf(disconnect, stopServer, closePool, func() { pool.Update(nil) }, func() { pool.Update(remotes) }, func() { pool.Connected(waiting, "east") })
 			call := func(request string) {
 				var response []byte
 				conn, err := pool.Get(waiting, "east")

@@ -16,10 +16,10 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// twoNodes returns a race without clients, on an index with a shard on each node. Group a has a shared limit.
-func twoNodes(t *testing.T, workers int, limit *int64) *race {
-	return &race{names: of("m1", "m2"), switches: exactSwitches(), workers: workers, queue: 100, state: stateAfter(t,
-		putNode("m1", false), putNode("m2", false), setting(cluster.SettingMode, string(cluster.Enabled)),
+// twoNodeRace returns a race without clients, on an index with a shard on each node. Group a has a shared limit.
+func twoNodeRace(t *testing.T, workers int, limit *int64) *race {
+	return &race{names: sliceOf("m1", "m2"), switches: exactSwitches(), workers: workers, queue: 100, state: stateAfter(t,
+		putNode("m1", false), putNode("m2", false), putSetting(cluster.SettingMode, string(cluster.Enabled)),
 		&cluster.CreateIndex{Name: "logs", UUID: node.NewID(4), Shards: 2},
 		limitedGroup(groupA, "a", cluster.Enforced, cluster.Throttling{SharedLimit: limit}))}
 }
@@ -31,18 +31,18 @@ func searchInGroupA(n *node.Node, takes time.Duration) error {
 
 // shutdown is a race of Close with the messages of shared permits and shard searches.
 type shutdown struct {
-	Holder, Searcher, Closer int           // nodes
-	Holds                    time.Duration // the service time of an earlier search; 0: there is none
-	Age                      time.Duration // of its permit
-	Latency                  time.Duration // from then on
+	Holder, Searcher, Closer int           // indices of nodes
+	Holds                    time.Duration // service time of an earlier search, or 0 for no such search
+	Age                      time.Duration // age of that search's permit when the race starts
+	Latency                  time.Duration // latency of responses during the race
 	Loops, ClosesTwice       bool
 	Updates                  bool          // an update, which starts the enforcement of resource limits, replaces the search
-	At                       time.Duration // of Close
+	At                       time.Duration // time of Close
 }
 
 // TestInterleavedShutdown checks that Close neither waits for a silent node nor leaves a goroutine.
 func TestInterleavedShutdown(t *testing.T) {
-	explorePart(t, 80, 24, func(t *testing.T, source *rand.Rand) func(testing.TB) {
+	exploreSeeds(t, 80, 24, func(t *testing.T, source *rand.Rand) func(testing.TB) {
 		r := &race{Rand: source}
 		s := shutdown{
 			Holder: r.IntN(2), Searcher: r.IntN(2), Closer: r.IntN(2), Holds: pick(r, 0, time.Second, forever, forever),
@@ -56,7 +56,7 @@ func TestInterleavedShutdown(t *testing.T) {
 			s.Age = pick(r, 0, wlm.SharedTTL)
 		}
 		t.Logf("%+v", s)
-		setUp := twoNodes(t, pick(r, 1, 16), pick(r, one, two))
+		setUp := twoNodeRace(t, pick(r, 1, 16), pick(r, limitOne, limitTwo))
 		return func(t testing.TB) { s.play(setUp.start(t)) }
 	})
 }
@@ -84,14 +84,14 @@ func (s shutdown) play(x *execution) {
 	search := func() { _ = searchInGroupA(x.nodes[s.Searcher], time.Second) } // it may be throttled or cancelled
 	closeBoth := func() {
 		time.Sleep(s.At)
-		for _, n := range of(x.nodes[s.Closer], x.nodes[1-s.Closer]) {
+		for _, n := range sliceOf(x.nodes[s.Closer], x.nodes[1-s.Closer]) {
 			began := time.Now()
 			assert.NoError(x.t, n.Close())
 			assert.LessOrEqual(x.t, time.Since(began), dispatch.OwnerTimeout+time.Millisecond, "Close waited for a timer")
 			assert.Zero(x.t, n.Coordinator().Running(), "searches outlive Close")
 		}
 	}
-	clients := of(search, closeBoth)
+	clients := sliceOf(search, closeBoth)
 	if s.Updates {
 		clients[0] = func() { // Close may interrupt it
 			_, _ = x.nodes[s.Searcher].Propose(context.Background(), &cluster.CreateIndex{Name: "heavy", UUID: node.NewID(5), Shards: 1, Memory: 0.1})
@@ -100,7 +100,7 @@ func (s shutdown) play(x *execution) {
 	if s.ClosesTwice {
 		clients = append(clients, closeBoth)
 	}
-	together(clients)
+	runTogether(clients)
 	<-held
 	assert.Empty(x.t, nodeGoroutines(), "goroutines outlive Close")
 }
@@ -108,8 +108,8 @@ func (s shutdown) play(x *execution) {
 // TestInterleavedSuccessiveSearches checks that a request for a shared permit never overtakes the
 // release before it.
 func TestInterleavedSuccessiveSearches(t *testing.T) {
-	explorePart(t, 1, 60, func(t *testing.T, _ *rand.Rand) func(testing.TB) {
-		setUp := twoNodes(t, 16, one)
+	exploreSeeds(t, 1, 60, func(t *testing.T, _ *rand.Rand) func(testing.TB) {
+		setUp := twoNodeRace(t, 16, limitOne)
 		return func(t testing.TB) {
 			x := setUp.start(t)
 			for _, n := range x.nodes {
@@ -122,11 +122,11 @@ func TestInterleavedSuccessiveSearches(t *testing.T) {
 	})
 }
 
-// TestInterleavedElection has a request to the leader meet an election or Close. The old leader, if
-// there is one, never responds.
+// TestInterleavedElection races a request to the leader with an election or with Close. The old
+// leader, if there is one, never responds.
 func TestInterleavedElection(t *testing.T) {
-	explorePart(t, 10, 60, func(t *testing.T, r *rand.Rand) func(testing.TB) {
-		hasLeader, closes, setUp := r.IntN(3) > 0, r.IntN(3) == 0, twoNodes(t, 16, one)
+	exploreSeeds(t, 10, 60, func(t *testing.T, r *rand.Rand) func(testing.TB) {
+		hasLeader, closes, setUp := r.IntN(3) > 0, r.IntN(3) == 0, twoNodeRace(t, 16, limitOne)
 		setUp.mesh.Latency = forever
 		return func(t testing.TB) {
 			x := setUp.start(t)
@@ -134,7 +134,7 @@ func TestInterleavedElection(t *testing.T) {
 			if !hasLeader {
 				x.network.Elect("")
 			}
-			together(of(func() {
+			runTogether(sliceOf(func() {
 				began := time.Now()
 				_, _ = follower.Groups(context.Background()) // fails if the leader is lost
 				assert.Zero(t, time.Since(began), "a wakeup was lost")

@@ -19,7 +19,7 @@ import (
 )
 
 func TestSearchOfAllIndicesIsTheSumOfEach(t *testing.T) {
-	inSurface(t, "m1", wlm.Profile310, 9, func(c *node.Config) { c.REST.Documents = documents.NewStore(1 << 20) }, func(s *surface) {
+	withHTTPCluster(t, "m1", wlm.Profile310, 9, func(c *node.Config) { c.REST.Documents = documents.NewStore(1 << 20) }, func(hc *httpCluster) {
 		type hit struct {
 			Index string `json:"_index"`
 			ID    string `json:"_id"`
@@ -31,12 +31,12 @@ func TestSearchOfAllIndicesIsTheSumOfEach(t *testing.T) {
 					Hits  []hit
 				}
 			}
-			r := s.do("m1", "GET", fmt.Sprintf("%s?rest_total_hits_as_int&from=%d&size=%d", path, from, size), "")
+			r := hc.send("m1", "GET", fmt.Sprintf("%s?rest_total_hits_as_int&from=%d&size=%d", path, from, size), "")
 			require.NoError(t, json.Unmarshal([]byte(r.body), &response))
 			return response.Hits.Total, response.Hits.Hits
 		}
 		madeUpTotal, madeUp := search("/logs/_search", 0, 10)
-		require.Equal(t, 200, s.do("m1", "PUT", "/films", "").status)
+		require.Equal(t, 200, hc.send("m1", "PUT", "/films", "").status)
 		for written := range 4 {
 			_, stored := search("/films/_search", 0, 10)
 			want := append(stored, madeUp...)
@@ -45,47 +45,47 @@ func TestSearchOfAllIndicesIsTheSumOfEach(t *testing.T) {
 				require.Equal(t, madeUpTotal+written, total)
 				require.Equal(t, want[from:from+2], hits)
 			}
-			require.Contains(t, s.do("m1", "GET", "/_count", "").body, fmt.Sprintf(`"count":%d,`, madeUpTotal+written))
-			s.do("m1", "POST", "/films/_doc", "{}")
+			require.Contains(t, hc.send("m1", "GET", "/_count", "").body, fmt.Sprintf(`"count":%d,`, madeUpTotal+written))
+			hc.send("m1", "POST", "/films/_doc", "{}")
 		}
 	})
 }
 
-// Guards against errors on untagged requests. Every entry point without a tag and without a
-// principal.
-func TestRequestsThatSkipTagging(t *testing.T) {
+// Guards against errors on untagged requests. Searches, counts, scrolls, multi-searches and nested
+// searches all succeed without a group or a principal, and count towards the default group.
+func TestUntaggedRequestsRunInTheDefaultGroup(t *testing.T) {
 	log := &lockedBuffer{}
-	inLab(t, "m1 d1", func(c *node.Config) {
+	withCluster(t, "m1 d1", func(c *node.Config) {
 		c.Log = slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelWarn}))
-	}, func(l *lab) {
-		l.index(2)
-		l.awaitSame("m1", "d1")
-		c := l.client()
+	}, func(tc *testCluster) {
+		tc.createLogsIndex(2)
+		tc.awaitSameVersion("m1", "d1")
+		c := tc.newHTTPClient()
 		defer c.transport.CloseIdleConnections()
-		ask := func(method, path, body string) string {
-			status, text := c.ask(l.t.Context(), "m1", method, path, "", "", body)
+		requireOK := func(method, path, body string) string {
+			status, text := c.request(tc.t.Context(), "m1", method, path, "", "", body)
 			require.Equal(t, http.StatusOK, status, "%s %s: %s", method, path, text)
 			return text
 		}
 		rounds := testenv.Iterations(20, 1000)
 		for range rounds {
-			ask(http.MethodPost, "/logs/_search", "")
-			ask(http.MethodPost, "/logs/_count", "")
+			requireOK(http.MethodPost, "/logs/_search", "")
+			requireOK(http.MethodPost, "/logs/_count", "")
 			var first struct {
 				ID string `json:"_scroll_id"`
 			}
-			reply{body: ask(http.MethodPost, "/logs/_search?scroll=1m", "")}.decode(t, &first)
-			ask(http.MethodPost, "/_search/scroll", `{"scroll_id":"`+first.ID+`"}`)
-			ask(http.MethodDelete, "/_search/scroll", `{"scroll_id":"`+first.ID+`"}`)
-			ask(http.MethodPost, "/logs/_msearch", "{}\n{}\n")
-			ask(http.MethodPost, "/logs/_search", lookup)
+			httpResponse{body: requireOK(http.MethodPost, "/logs/_search?scroll=1m", "")}.decode(t, &first)
+			requireOK(http.MethodPost, "/_search/scroll", `{"scroll_id":"`+first.ID+`"}`)
+			requireOK(http.MethodDelete, "/_search/scroll", `{"scroll_id":"`+first.ID+`"}`)
+			requireOK(http.MethodPost, "/logs/_msearch", "{}\n{}\n")
+			requireOK(http.MethodPost, "/logs/_search", termsLookupBody)
 		}
-		completed := uint64(7 * rounds) // a scroll and its page, a search and the one in it
-		for _, o := range l.nodes["m1"].Coordinator().Outcomes() {
+		completed := uint64(7 * rounds) // The terms lookup counts as two searches, and clearing the scroll as none.
+		for _, o := range tc.nodes["m1"].Coordinator().Outcomes() {
 			require.Equal(t, coordinator.GroupOutcomes{Group: cluster.DefaultGroupID, Completed: completed}, o)
 		}
 		var stats map[string]json.RawMessage
-		reply{body: ask(http.MethodGet, "/_wlm/stats", "")}.decode(t, &stats)
+		httpResponse{body: requireOK(http.MethodGet, "/_wlm/stats", "")}.decode(t, &stats)
 		require.Contains(t, string(stats["_nodes"]), `"total":2,"successful":2`)
 		require.Contains(t, stats, node.NewID(seedOf("d1")))
 		require.Contains(t, string(stats[node.NewID(seedOf("m1"))]), cluster.DefaultGroupID)
@@ -93,12 +93,12 @@ func TestRequestsThatSkipTagging(t *testing.T) {
 	require.LessOrEqual(t, strings.Count(log.String(), "level=WARN"), 1, "at most one warning: %s", log.String())
 }
 
-// Preference and routing choose shards; what they leave out is not asked for.
+// The preference and routing parameters select the shards that a search or a count uses.
 func TestPreferenceAndRoutingChooseShards(t *testing.T) {
-	inSurface(t, "m1 d1 d2", wlm.ProfileReviewed, 9, nil, func(s *surface) {
-		search := func(query string) reply { return s.do("d1", http.MethodPost, "/logs/_search"+query, "") }
+	withHTTPCluster(t, "m1 d1 d2", wlm.ProfileReviewed, 9, nil, func(hc *httpCluster) {
+		search := func(query string) httpResponse { return hc.send("d1", http.MethodPost, "/logs/_search"+query, "") }
 		shards := func(query string) [3]int {
-			p := s.page(t, search(query))
+			p := hc.requirePage(t, search(query))
 			return [3]int{p.Shards.Total, p.Shards.Successful, p.Shards.Failed}
 		}
 		require.Equal(t, [3]int{6, 6, 0}, shards(""))
@@ -113,15 +113,15 @@ func TestPreferenceAndRoutingChooseShards(t *testing.T) {
 		require.Contains(t, r.body, "no data nodes with criteria [d2] found for shard: [logs][0]")
 		require.Equal(t, [3]int{1, 1, 0}, shards("?routing=alice"))
 		require.Equal(t, [3]int{0, 0, 0}, shards("?preference=_shards:9"))
-		one := s.do("d1", http.MethodPost, "/logs/_count?routing=alice", "")
+		one := hc.send("d1", http.MethodPost, "/logs/_count?routing=alice", "")
 		require.Contains(t, one.body, `"_shards":{"total":1,`)
 		var counted struct{ Count, Total int }
 		sum := 0
 		for i := range 6 {
-			s.do("d1", http.MethodPost, fmt.Sprintf("/logs/_count?preference=_shards:%d", i), "").decode(t, &counted)
+			hc.send("d1", http.MethodPost, fmt.Sprintf("/logs/_count?preference=_shards:%d", i), "").decode(t, &counted)
 			sum += counted.Count
 		}
-		s.do("d1", http.MethodPost, "/logs/_count", "").decode(t, &counted)
+		hc.send("d1", http.MethodPost, "/logs/_count", "").decode(t, &counted)
 		require.Equal(t, counted.Count, sum)
 	})
 }
@@ -130,8 +130,8 @@ func TestPreferenceAndRoutingChooseShards(t *testing.T) {
 func TestReportedPoolSizeFollowsTheProcessors(t *testing.T) {
 	for processors, size := range map[int]int{3: 5, 4: 7} {
 		configure := func(c *node.Config) { c.DataNode.Processors, c.DataNode.Workers = processors, 0 }
-		inSurface(t, "m1", wlm.Profile310, 1, configure, func(s *surface) {
-			body := s.do("m1", http.MethodGet, "/_nodes/thread_pool,os", "").body
+		withHTTPCluster(t, "m1", wlm.Profile310, 1, configure, func(hc *httpCluster) {
+			body := hc.send("m1", http.MethodGet, "/_nodes/thread_pool,os", "").body
 			require.Contains(t, body, fmt.Sprintf(`"size":%d,`, size))
 			require.Contains(t, body, fmt.Sprintf(`"available_processors":%d,`, processors))
 		})

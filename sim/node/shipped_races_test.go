@@ -1,6 +1,6 @@
 //go:build exact
 
-// The tag spares other builds from compiling sim/world again, against the test variant of package node.
+// The tag keeps other builds from compiling sim/world again, against the test variant of package node.
 
 package node_test
 
@@ -33,7 +33,7 @@ func TestInterleavedShipped(t *testing.T) {
 	names, err := fs.Glob(scenarios.FS(), "explore/*.yaml")
 	require.NoError(t, err)
 	require.NotEmpty(t, names)
-	for i, name := range names[:sampled(t, 2, len(names))] {
+	for i, name := range names[:subtestCount(t, 2, len(names))] {
 		t.Run(fmt.Sprint(path.Base(name), "-", i), func(t *testing.T) {
 			text, err := fs.ReadFile(scenarios.FS(), name)
 			require.NoError(t, err)
@@ -61,7 +61,7 @@ func TestInterleavedShipped(t *testing.T) {
 
 // nameRequests gives each request an ID, and returns those of the searches with hold: true.
 func nameRequests(e *scenario.Explore) (held []string) {
-	for _, a := range append(of(scenario.Actor{Name: "before", Actions: e.Before}), e.Actors...) {
+	for _, a := range append(sliceOf(scenario.Actor{Name: "before", Actions: e.Before}), e.Actors...) {
 		for i := range a.Actions {
 			if r := a.Actions[i].Request(); r != nil && r.ID == "" {
 				r.ID = fmt.Sprint(a.Name, ".", i+1)
@@ -82,7 +82,7 @@ type shippedPlayer struct {
 
 	mu      sync.Mutex
 	cluster *world.Cluster
-	early   []history.Event // from before there was a cluster
+	early   []history.Event // events that arrived before cluster was set
 }
 
 func (p *shippedPlayer) Now() int { return int(p.clock.Add(1)) }

@@ -15,15 +15,15 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// A cut loses what m3 answers to m1. m3 stays a member, since m2 reaches both, so
-// that only the timeout ends the wait.
-func TestASilentNodeHoldsNoListBack(t *testing.T) {
+// A one-way partition drops m3's response to m1. Since m2 still reaches both, m3 stays a member, and
+// only the request's timeout can end the wait.
+func TestStatsAndTaskRequestsTimeOutOnASilentNode(t *testing.T) {
 	m2, m3 := node.NewID(seedOf("m2")), node.NewID(seedOf("m3"))
 	for _, c := range []struct {
 		path    string
 		waits   time.Duration
 		status  int
-		failure string // what stands before the reason; "" if the answer does not name who is silent
+		failure string // text before the reason, or "" if the response does not name the silent node
 	}{
 		{"/_wlm/stats", 10 * time.Second, 200, `{"_nodes":{"total":3,"successful":2,"failed":1,"failures":[`},
 		{"/_wlm/stats?timeout=2s", 2 * time.Second, 200, `{"_nodes":{"total":3,"successful":2,"failed":1,"failures":[`},
@@ -35,20 +35,20 @@ func TestASilentNodeHoldsNoListBack(t *testing.T) {
 		{"/_tasks/" + m3 + ":1", 10 * time.Second, 500, `{"error":{"root_cause":[`},
 	} {
 		t.Run(strings.ReplaceAll(c.path[1:], "/", " "), func(t *testing.T) {
-			inSurface(t, "m1 m2 m3", wlm.Profile310, 9, nil, func(s *surface) {
-				leave, running := s.start("m2", http.MethodPost, "/logs/_search", costs("1h"))
-				defer func() { leave(); <-running }()
-				require.NoError(t, s.net.SetLink("m3", "m1", netsim.Faults{Latency: &netsim.Range{Min: 200 * time.Millisecond, Max: 200 * time.Millisecond}}))
+			withHTTPCluster(t, "m1 m2 m3", wlm.Profile310, 9, nil, func(hc *httpCluster) {
+				disconnect, running := hc.startRequest("m2", http.MethodPost, "/logs/_search", bodyWithServiceTime("1h"))
+				defer func() { disconnect(); <-running }()
+				require.NoError(t, hc.net.SetLink("m3", "m1", netsim.Faults{Latency: &netsim.Range{Min: 200 * time.Millisecond, Max: 200 * time.Millisecond}}))
 				began := time.Now()
-				ctx, giveUp := context.WithTimeout(s.lab.t.Context(), time.Minute)
+				ctx, giveUp := context.WithTimeout(hc.t.Context(), time.Minute)
 				defer giveUp()
-				answer := make(chan reply, 1)
-				go func() { answer <- s.as(ctx, "alice", "m1", http.MethodGet, c.path, "") }()
-				time.Sleep(300 * time.Millisecond) // m3 has the question, m1 not the answer
-				cut, err := s.net.PartitionOneWay([]string{"m3"}, []string{"m1"})
+				response := make(chan httpResponse, 1)
+				go func() { response <- hc.sendAs(ctx, "alice", "m1", http.MethodGet, c.path, "") }()
+				time.Sleep(300 * time.Millisecond) // m3 has received the request, and its response is in flight.
+				partition, err := hc.net.PartitionOneWay([]string{"m3"}, []string{"m1"})
 				require.NoError(t, err)
-				defer cut.Heal()
-				r := <-answer
+				defer partition.Heal()
+				r := <-response
 				require.Equal(t, c.waits, time.Since(began).Truncate(100*time.Millisecond))
 				require.Equal(t, c.status, r.status, r.body)
 				reason := fmt.Sprintf(`"type":"receive_timeout_transport_exception","reason":"[m3] timed out after [%dms]"`, c.waits.Milliseconds())

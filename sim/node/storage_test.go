@@ -17,16 +17,15 @@ import (
 	"github.com/wlmsim/wlmsim/sim/node"
 )
 
-// unchecked is a command that no API would let through; only a log can hold
-// it.
-type unchecked struct{ *cluster.CreateGroup }
+// unvalidatedCommand skips validation, so that a test can write an invalid group to the Raft log.
+type unvalidatedCommand struct{ *cluster.CreateGroup }
 
-func (unchecked) Validate() error { return nil }
+func (unvalidatedCommand) Validate() error { return nil }
 
-// storedFaults are groups that no writer should have stored.
-func storedFaults() map[string]*cluster.CreateGroup {
+// invalidGroups returns commands for groups that the API would reject, keyed by what is wrong.
+func invalidGroups() map[string]*cluster.CreateGroup {
 	limit := func(n int64) *int64 { return &n }
-	faults := map[string]*cluster.CreateGroup{}
+	groups := map[string]*cluster.CreateGroup{}
 	for name, throttling := range map[string]*cluster.Throttling{
 		"zero limit":        {Attribute: cluster.ByGroup, NodeLimit: limit(0)},
 		"negative limit":    {Attribute: cluster.ByGroup, NodeLimit: limit(-5)},
@@ -34,73 +33,72 @@ func storedFaults() map[string]*cluster.CreateGroup {
 		"attribute unknown": {Attribute: "tenant", NodeLimit: limit(1)},
 		"two dimensions":    {Attribute: cluster.ByRole, By: cluster.ByRole, NodeLimit: limit(1)},
 	} {
-		c := newGroup(node.NewID(seedOf(name)), name, cluster.ByGroup, 1)
+		c := createGroupCommand(node.NewID(seedOf(name)), name, cluster.ByGroup, 1)
 		c.Group.Throttling = throttling
-		faults[name] = c
+		groups[name] = c
 	}
-	faults["no name"] = newGroup(node.NewID(seedOf("no name")), "", cluster.ByGroup, 1)
-	faults["long name"] = newGroup(node.NewID(seedOf("long name")), strings.Repeat("x", 10_000), cluster.ByGroup, 1)
-	return faults
+	groups["no name"] = createGroupCommand(node.NewID(seedOf("no name")), "", cluster.ByGroup, 1)
+	groups["long name"] = createGroupCommand(node.NewID(seedOf("long name")), strings.Repeat("x", 10_000), cluster.ByGroup, 1)
+	return groups
 }
 
-// Guards against harm from an invalid limit. Values that no API takes, straight from the log or a
-// snapshot: the node comes up, warns once for each, does not throttle the group, and enforces the
-// healthy one.
-func TestStoredGroupsThatNoWriterShouldHaveStoredDoNoHarm(t *testing.T) {
+// Guards against harm from an invalid limit. A node that finds invalid groups in its log or snapshot
+// still starts, and warns once about each. It ignores invalid limits, and enforces the valid group's.
+func TestInvalidStoredGroupsOnlyCauseWarnings(t *testing.T) {
 	for _, from := range []string{"log", "snapshot"} {
 		t.Run(from, func(t *testing.T) {
-			warnings := &recorder{}
+			warnings := &warningRecorder{}
 			record := false
-			inLab(t, "m1", func(c *node.Config) {
+			withCluster(t, "m1", func(c *node.Config) {
 				if from == "snapshot" {
 					c.Timings.SnapshotThreshold, c.Timings.TrailingLogs = 4, 1
 				}
 				if record {
 					c.Log = slog.New(warnings)
 				}
-			}, func(l *lab) {
-				l.index(1)
-				healthy := l.group("m1", "healthy", cluster.ByGroup, 1)
-				l.stop("m1")
+			}, func(tc *testCluster) {
+				tc.createLogsIndex(1)
+				healthy := tc.createGroup("m1", "healthy", cluster.ByGroup, 1)
+				tc.stopNode("m1")
 				var commands []cluster.Command
-				for _, c := range storedFaults() {
-					require.Error(l.t, c.Validate())
-					commands = append(commands, unchecked{c})
+				for _, c := range invalidGroups() {
+					require.Error(tc.t, c.Validate())
+					commands = append(commands, unvalidatedCommand{c})
 				}
 				for i := range 10 {
 					commands = append(commands, &cluster.UpdateGroup{Name: "healthy", UpdatedAt: int64(i)})
 				}
-				l.commit("m1", commands...)
+				tc.commitWhileStopped("m1", commands...)
 				record = true
-				l.start("m1")
-				l.awaitReady("m1")
+				tc.startNode("m1")
+				tc.awaitReady("m1")
 
-				for name, c := range storedFaults() {
-					require.Len(l.t, warnings.matching(c.Group.ID), 1, name)
+				for name, c := range invalidGroups() {
+					require.Len(tc.t, warnings.matching(c.Group.ID), 1, name)
 					if cluster.KeyEither.Check(c.Group.Throttling) == nil {
-						continue // its name is at fault, not its throttling
+						continue // Only the name is invalid, so the limit applies.
 					}
 					for range 3 {
-						_, done := l.hold("m1", "alice", c.Group.ID)
-						require.Empty(l.t, done, name)
+						_, done := tc.startSlowSearch("m1", "alice", c.Group.ID)
+						require.Empty(tc.t, done, name)
 					}
-					require.Zero(l.t, l.held("m1", c.Group.ID), name)
+					require.Zero(tc.t, tc.permitsHeld("m1", c.Group.ID), name)
 				}
-				_, done := l.hold("m1", "alice", healthy)
-				require.Empty(l.t, done)
-				require.True(l.t, throttled(l.search(l.t.Context(), "m1", "bob", healthy, 0).err))
+				_, done := tc.startSlowSearch("m1", "alice", healthy)
+				require.Empty(tc.t, done)
+				require.True(tc.t, isThrottled(tc.search(tc.t.Context(), "m1", "bob", healthy, 0).err))
 			})
 		})
 	}
 }
 
-// Guards against a snapshot that is merged into the old state. A node that was cut off is sent a
-// snapshot. Its state is the leader's, deleted groups are gone from its counters, and a search that
-// it held all the while ends cleanly.
-func TestASnapshotReplacesTheStateOfANodeThatWasCutOff(t *testing.T) {
+// Guards against a snapshot that is merged into the old state. A partitioned node falls so far behind
+// that the leader sends it a snapshot. Afterwards it has the leader's state, and no counters for the
+// deleted group. A search that ran throughout still releases its permit.
+func TestSnapshotReplacesTheStateOfAPartitionedNode(t *testing.T) {
 	var mu sync.Mutex
 	published := map[string][]uint64{}
-	inLab(t, "m1 m2 m3", func(c *node.Config) {
+	withCluster(t, "m1 m2 m3", func(c *node.Config) {
 		c.Timings.SnapshotThreshold, c.Timings.TrailingLogs = 8, 2
 		name := c.Name
 		c.Hooks = append(c.Hooks, probe.HookFunc(func(e probe.Event) {
@@ -110,88 +108,88 @@ func TestASnapshotReplacesTheStateOfANodeThatWasCutOff(t *testing.T) {
 				published[name] = append(published[name], e.Version)
 			}
 		}))
-	}, func(l *lab) {
-		l.index(3)
-		g1 := l.group("m1", "g1", cluster.ByGroup, 1)
-		g2 := l.group("m1", "g2", cluster.ByGroup, 5)
-		far := l.follower()
-		leave, done := l.hold(far, "alice", g1)
-		var rest []string
-		for _, name := range l.names {
-			if name != far {
-				rest = append(rest, name)
+	}, func(tc *testCluster) {
+		tc.createLogsIndex(3)
+		g1 := tc.createGroup("m1", "g1", cluster.ByGroup, 1)
+		g2 := tc.createGroup("m1", "g2", cluster.ByGroup, 5)
+		isolated := tc.follower()
+		disconnect, done := tc.startSlowSearch(isolated, "alice", g1)
+		var majority []string
+		for _, name := range tc.names {
+			if name != isolated {
+				majority = append(majority, name)
 			}
 		}
-		cut, err := l.net.Partition([]string{far}, rest)
-		require.NoError(l.t, err)
-		near := rest[0]
-		l.mustPropose(near, &cluster.DeleteGroup{Name: "g1"})
+		partition, err := tc.net.Partition([]string{isolated}, majority)
+		require.NoError(tc.t, err)
+		connected := majority[0]
+		tc.mustPropose(connected, &cluster.DeleteGroup{Name: "g1"})
 		one := int64(1)
-		l.mustPropose(near, &cluster.UpdateGroup{Name: "g2", Throttling: cluster.ThrottlingPatch{NodeLimit: cluster.Give(one)}})
+		tc.mustPropose(connected, &cluster.UpdateGroup{Name: "g2", Throttling: cluster.ThrottlingPatch{NodeLimit: cluster.Give(one)}})
 		for i := range 60 {
-			l.mustPropose(near, &cluster.UpdateGroup{Name: "g2", UpdatedAt: int64(i)})
+			tc.mustPropose(connected, &cluster.UpdateGroup{Name: "g2", UpdatedAt: int64(i)})
 		}
-		require.NotNil(l.t, l.nodes[far].State().Group(g1))
+		require.NotNil(tc.t, tc.nodes[isolated].State().Group(g1))
 		time.Sleep(snapshotDelay)
-		cut.Heal()
-		l.awaitSame(l.names...)
+		partition.Heal()
+		tc.awaitSameVersion(tc.names...)
 
 		mu.Lock()
-		skipped := slices.ContainsFunc(published[far][1:], func(v uint64) bool { return v > 1 && !slices.Contains(published[far], v-1) })
+		skipped := slices.ContainsFunc(published[isolated][1:], func(v uint64) bool { return v > 1 && !slices.Contains(published[isolated], v-1) })
 		mu.Unlock()
-		require.True(l.t, skipped, "the node was sent a snapshot: %v", published[far])
-		require.Empty(l.t, cluster.Diff(l.nodes[near].State(), l.nodes[far].State()))
-		stats, err := l.nodes[far].Throttle().Stats(nil)
-		require.NoError(l.t, err)
-		require.ElementsMatch(l.t, []string{cluster.DefaultGroupID, g2}, idsOf(stats), "g1 is gone from the counters")
-		leave2, done2 := l.hold(far, "alice", g2)
-		require.True(l.t, throttled(l.search(l.t.Context(), far, "bob", g2, 0).err), "the new limit holds")
-		leave2()
+		require.True(tc.t, skipped, "the node was sent a snapshot: %v", published[isolated])
+		require.Empty(tc.t, cluster.Diff(tc.nodes[connected].State(), tc.nodes[isolated].State()))
+		stats, err := tc.nodes[isolated].Throttle().Stats(nil)
+		require.NoError(tc.t, err)
+		require.ElementsMatch(tc.t, []string{cluster.DefaultGroupID, g2}, groupIDs(stats), "g1 is gone from the counters")
+		disconnect2, done2 := tc.startSlowSearch(isolated, "alice", g2)
+		require.True(tc.t, isThrottled(tc.search(tc.t.Context(), isolated, "bob", g2, 0).err), "the new limit holds")
+		disconnect2()
 		<-done2
 
-		leave()
-		require.ErrorIs(l.t, (<-done).err, context.Canceled)
-		l.requireNoPermit()
+		disconnect()
+		require.ErrorIs(tc.t, (<-done).err, context.Canceled)
+		tc.requireNoPermitsHeld()
 	})
 }
 
-// Guards against lost writes or limits on a full disk. The disk of the leader, then of a follower,
-// is full for a while. Writes fail clearly or another node leads; searches stay throttled; with
-// space back, writes work and all nodes are equal.
-func TestAFullDiskStopsNoThrottlingAndLosesNothing(t *testing.T) {
+// Guards against lost writes or limits on a full disk. While the disk of the leader or of a follower
+// is full, each update either succeeds or fails with a known error, and searches are still throttled.
+// Once there is space again, updates succeed and all nodes have the same state.
+func TestThrottlingAndUpdatesSurviveAFullDisk(t *testing.T) {
 	for _, victim := range []string{"leader", "follower"} {
 		t.Run(victim, func(t *testing.T) {
-			inLab(t, "m1 m2 m3", nil, func(l *lab) {
-				l.index(3)
-				g := l.group("m1", "analytics", cluster.ByGroup, 1)
-				full := l.leader()
+			withCluster(t, "m1 m2 m3", nil, func(tc *testCluster) {
+				tc.createLogsIndex(3)
+				g := tc.createGroup("m1", "analytics", cluster.ByGroup, 1)
+				fullNode := tc.leader()
 				if victim == "follower" {
-					full = l.follower()
+					fullNode = tc.follower()
 				}
-				l.stores[full].SetFault(func() error { return syscall.ENOSPC })
-				leave, done := l.hold(full, "alice", g)
+				tc.stores[fullNode].SetFault(func() error { return syscall.ENOSPC })
+				disconnect, done := tc.startSlowSearch(fullNode, "alice", g)
 				written := 0
 				for i := range 10 {
 					began := time.Now()
-					_, err := l.propose(l.names[i%3], &cluster.UpdateGroup{Name: "analytics", UpdatedAt: int64(i)})
-					require.LessOrEqual(l.t, time.Since(began), 65*time.Second)
+					_, err := tc.propose(tc.names[i%3], &cluster.UpdateGroup{Name: "analytics", UpdatedAt: int64(i)})
+					require.LessOrEqual(tc.t, time.Since(began), 65*time.Second)
 					if err == nil {
 						written++
 					} else {
-						require.NotEmpty(l.t, cluster.KindOf(err), "%v", err)
+						require.NotEmpty(tc.t, cluster.KindOf(err), "%v", err)
 					}
-					require.True(l.t, throttled(l.search(l.t.Context(), full, "bob", g, 0).err))
+					require.True(tc.t, isThrottled(tc.search(tc.t.Context(), fullNode, "bob", g, 0).err))
 				}
-				require.Positive(l.t, written, "the others have a majority")
-				l.stores[full].SetFault(nil)
-				l.mustPropose(l.leader(), &cluster.UpdateGroup{Name: "analytics", UpdatedAt: 99})
-				leave()
+				require.Positive(tc.t, written, "the others have a majority")
+				tc.stores[fullNode].SetFault(nil)
+				tc.mustPropose(tc.leader(), &cluster.UpdateGroup{Name: "analytics", UpdatedAt: 99})
+				disconnect()
 				<-done
-				l.awaitSame(l.names...)
-				for _, name := range l.names {
-					require.Empty(l.t, cluster.Diff(l.nodes["m1"].State(), l.nodes[name].State()), name)
+				tc.awaitSameVersion(tc.names...)
+				for _, name := range tc.names {
+					require.Empty(tc.t, cluster.Diff(tc.nodes["m1"].State(), tc.nodes[name].State()), name)
 				}
-				l.requireNoPermit()
+				tc.requireNoPermitsHeld()
 			})
 		})
 	}

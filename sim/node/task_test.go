@@ -15,8 +15,8 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// listed is what a client reads of a list of tasks.
-type listed struct {
+// taskList holds the fields of a GET /_tasks response that the tests read.
+type taskList struct {
 	Tasks []struct {
 		Node, Action, Description string
 		ID                        uint64
@@ -27,20 +27,21 @@ type listed struct {
 	Failures []json.RawMessage `json:"node_failures"`
 }
 
-func (s *surface) tasks(name, query string) (l listed) {
-	r := s.do(name, http.MethodGet, "/_tasks?detailed&group_by=none"+query, "")
-	require.Equal(s.lab.t, http.StatusOK, r.status, r.body)
-	r.decode(s.lab.t, &l)
-	return l
+// listTasks lists the cluster's tasks through a node. The query is empty or begins with "&".
+func (hc *httpCluster) listTasks(name, query string) (list taskList) {
+	r := hc.send(name, http.MethodGet, "/_tasks?detailed&group_by=none"+query, "")
+	require.Equal(hc.t, http.StatusOK, r.status, r.body)
+	r.decode(hc.t, &list)
+	return list
 }
 
-// A search that is cancelled by its task ends everywhere, with one outcome.
-func TestASearchIsCancelledByItsTask(t *testing.T) {
-	inSurface(t, "m1 d1 d2", wlm.ProfileReviewed, 1, nil, func(s *surface) {
+// Cancelling a search's task stops the search on every node, and counts as one cancellation.
+func TestCancellingASearchTaskStopsItsShardTasks(t *testing.T) {
+	withHTTPCluster(t, "m1 d1 d2", wlm.ProfileReviewed, 1, nil, func(hc *httpCluster) {
 		m1 := node.NewID(seedOf("m1"))
-		leave, answer := s.start("m1", http.MethodPost, "/logs/_search", costs("1h"), "workloadGroupId", s.group, "X-Opaque-Id", "mine")
-		defer leave()
-		found := s.tasks("d2", "")
+		disconnect, response := hc.startRequest("m1", http.MethodPost, "/logs/_search", bodyWithServiceTime("1h"), "workloadGroupId", hc.groupID, "X-Opaque-Id", "mine")
+		defer disconnect()
+		found := hc.listTasks("d2", "")
 		require.Len(t, found.Tasks, 7, "the search and its six shards, on any node")
 		var id string
 		for _, x := range found.Tasks {
@@ -58,61 +59,62 @@ func TestASearchIsCancelledByItsTask(t *testing.T) {
 				require.Contains(t, x.Description, "shardId[[logs][")
 			}
 		}
-		require.Len(t, s.tasks("m1", "&parent_task_id="+id).Tasks, 6)
-		require.Len(t, s.tasks("m1", "&nodes=m1").Tasks, 1)
-		require.Empty(t, s.tasks("m1", "&actions=*msearch,*scroll").Tasks)
+		require.Len(t, hc.listTasks("m1", "&parent_task_id="+id).Tasks, 6)
+		require.Len(t, hc.listTasks("m1", "&nodes=m1").Tasks, 1)
+		require.Empty(t, hc.listTasks("m1", "&actions=*msearch,*scroll").Tasks)
 
-		r := s.do("d1", http.MethodPost, "/_tasks/"+id+"/_cancel?wait_for_completion", "")
+		r := hc.send("d1", http.MethodPost, "/_tasks/"+id+"/_cancel?wait_for_completion", "")
 		require.Equal(t, http.StatusOK, r.status, r.body)
 		require.Contains(t, r.body, `"cancelled":true`)
-		ended := <-answer
+		ended := <-response
 		require.Equal(t, http.StatusInternalServerError, ended.status)
-		kind, reason := ended.failure(t)
+		kind, reason := ended.errorTypeAndReason(t)
 		require.Equal(t, "search_phase_execution_exception: all shards failed", kind+": "+reason)
 		require.Contains(t, ended.body, `"root_cause":[{"type":"task_cancelled_exception","reason":"cancelled task with reason: by user request"}]`)
 		time.Sleep(time.Second)
-		require.Equal(t, coordinator.GroupOutcomes{Group: s.group, Cancelled: 1}, s.outcomes("m1", s.group))
-		s.requireNoPermit()
-		for name, n := range s.nodes {
+		require.Equal(t, coordinator.GroupOutcomes{Group: hc.groupID, Cancelled: 1}, hc.outcomes("m1", hc.groupID))
+		hc.requireNoPermitsHeld()
+		for name, n := range hc.nodes {
 			require.Zero(t, n.Data().Stats().Active, "node %s works on", name)
 		}
-		require.Empty(t, s.tasks("m1", "").Tasks)
-		require.Equal(t, http.StatusNotFound, s.do("m1", http.MethodGet, "/_tasks/"+id, "").status)
-		require.Contains(t, s.do("m1", http.MethodPost, "/_tasks/"+id+"/_cancel", "").body, "task ["+id+"] is not found")
+		require.Empty(t, hc.listTasks("m1", "").Tasks)
+		require.Equal(t, http.StatusNotFound, hc.send("m1", http.MethodGet, "/_tasks/"+id, "").status)
+		require.Contains(t, hc.send("m1", http.MethodPost, "/_tasks/"+id+"/_cancel", "").body, "task ["+id+"] is not found")
 	})
 }
 
-// A multi-search is the parent of its searches, and they end with it.
-func TestAMultiSearchIsTheParentOfItsSearches(t *testing.T) {
-	inSurface(t, "m1 d1", wlm.ProfileReviewed, 9, nil, func(s *surface) {
-		leave, answer := s.start("m1", http.MethodPost, "/logs/_msearch?max_concurrent_searches=2", strings.Repeat("{}\n"+costs("1h")+"\n", 3))
-		defer leave()
-		require.Equal(t, 2, s.held("m1", s.group))
-		multi := s.tasks("d1", "&actions="+coordinator.ActionMultiSearch).Tasks
+// A multi-search's task is the parent of its items' tasks. Cancelling it cancels the running items,
+// and the waiting item never starts.
+func TestCancellingAMultiSearchTaskCancelsItsItems(t *testing.T) {
+	withHTTPCluster(t, "m1 d1", wlm.ProfileReviewed, 9, nil, func(hc *httpCluster) {
+		disconnect, response := hc.startRequest("m1", http.MethodPost, "/logs/_msearch?max_concurrent_searches=2", strings.Repeat("{}\n"+bodyWithServiceTime("1h")+"\n", 3))
+		defer disconnect()
+		require.Equal(t, 2, hc.permitsHeld("m1", hc.groupID))
+		multi := hc.listTasks("d1", "&actions="+coordinator.ActionMultiSearch).Tasks
 		require.Len(t, multi, 1)
 		require.Equal(t, "requests[3]", multi[0].Description)
 		id := fmt.Sprintf("%s:%d", multi[0].Node, multi[0].ID)
-		require.Len(t, s.tasks("d1", "&parent_task_id="+id).Tasks, 2, "two run, the third waits")
+		require.Len(t, hc.listTasks("d1", "&parent_task_id="+id).Tasks, 2, "two run, the third waits")
 
-		require.Equal(t, http.StatusOK, s.do("d1", http.MethodPost, "/_tasks/_cancel?actions=*msearch", "").status)
-		r := <-answer
+		require.Equal(t, http.StatusOK, hc.send("d1", http.MethodPost, "/_tasks/_cancel?actions=*msearch", "").status)
+		r := <-response
 		require.Equal(t, http.StatusOK, r.status, r.body)
 		require.Equal(t, 3, strings.Count(r.body, `"status":500`))
-		require.Equal(t, coordinator.GroupOutcomes{Group: s.group, Cancelled: 2}, s.outcomes("m1", s.group), "the third never started")
+		require.Equal(t, coordinator.GroupOutcomes{Group: hc.groupID, Cancelled: 2}, hc.outcomes("m1", hc.groupID), "the third never started")
 	})
 }
 
-func TestAShardsTaskIsCancelledAlone(t *testing.T) {
-	inSurface(t, "m1 d1 d2", wlm.ProfileReviewed, 9, nil, func(s *surface) {
-		leave, answer := s.start("m1", http.MethodPost, "/logs/_search", costs("10s"))
-		defer leave()
-		shards := s.tasks("m1", "&nodes=d1").Tasks
+func TestCancellingAShardTaskFailsOnlyThatShard(t *testing.T) {
+	withHTTPCluster(t, "m1 d1 d2", wlm.ProfileReviewed, 9, nil, func(hc *httpCluster) {
+		disconnect, response := hc.startRequest("m1", http.MethodPost, "/logs/_search", bodyWithServiceTime("10s"))
+		defer disconnect()
+		shards := hc.listTasks("m1", "&nodes=d1").Tasks
 		require.Len(t, shards, 3)
 		id := fmt.Sprintf("%s:%d", shards[1].Node, shards[1].ID)
-		require.Equal(t, http.StatusOK, s.do("m1", http.MethodPost, "/_tasks/"+id+"/_cancel", "").status)
-		p := s.page(t, <-answer)
+		require.Equal(t, http.StatusOK, hc.send("m1", http.MethodPost, "/_tasks/"+id+"/_cancel", "").status)
+		p := hc.requirePage(t, <-response)
 		require.Equal(t, 1, p.Shards.Failed)
 		require.Contains(t, p.Shards.Failures[0].Reason.Type, "task_cancelled_exception")
-		require.Equal(t, coordinator.GroupOutcomes{Group: s.group, Completed: 1}, s.outcomes("m1", s.group))
+		require.Equal(t, coordinator.GroupOutcomes{Group: hc.groupID, Completed: 1}, hc.outcomes("m1", hc.groupID))
 	})
 }

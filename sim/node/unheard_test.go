@@ -14,8 +14,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/node"
 )
 
-// underEachDetection runs a test in a lab of each failure detection, with the time that it gives a silent node.
-func underEachDetection(t *testing.T, names string, test func(l *lab, silence time.Duration)) {
+// withEachDetectionTimeout runs a test once for each kind of failure detection. It passes the time
+// after which that detection considers a silent node dead.
+func withEachDetectionTimeout(t *testing.T, names string, test func(tc *testCluster, detectionTimeout time.Duration)) {
 	for _, c := range []struct {
 		detection node.FailureDetection
 		silence   time.Duration
@@ -24,97 +25,99 @@ func underEachDetection(t *testing.T, names string, test func(l *lab, silence ti
 		{node.DetectOpenSearch, 33 * time.Second},
 	} {
 		t.Run(string(c.detection), func(t *testing.T) {
-			tune := func(config *node.Config) { config.FailureDetection = c.detection }
-			inLab(t, names, tune, func(l *lab) { test(l, c.silence) })
+			configure := func(config *node.Config) { config.FailureDetection = c.detection }
+			withCluster(t, names, configure, func(tc *testCluster) { test(tc, c.silence) })
 		})
 	}
 }
 
-func (l *lab) setFirstSharedLimit() (version uint64) {
-	create := newGroup(node.NewID(1), "reports", "group", 1)
+func (tc *testCluster) setFirstSharedLimit() (version uint64) {
+	create := createGroupCommand(node.NewID(1), "reports", "group", 1)
 	create.Group.Throttling = &cluster.Throttling{SharedLimit: new(int64(1))}
 	create.Form = cluster.KeyBy
-	return l.mustPropose("m1", create).Version
+	return tc.mustPropose("m1", create).Version
 }
 
+// After a restart of the whole cluster, the leader has not heard from d2. Once the detection timeout
+// has passed, it marks d2 as dead, so that d1 owns all shared buckets until d2 starts.
 func TestUnheardNodeOwnsNoBucketsUntilItStarts(t *testing.T) {
-	underEachDetection(t, "m1 m2 d1 d2", func(l *lab, silence time.Duration) {
-		l.setFirstSharedLimit()
-		for _, name := range l.names {
-			l.crash(name)
+	withEachDetectionTimeout(t, "m1 m2 d1 d2", func(tc *testCluster, detectionTimeout time.Duration) {
+		tc.setFirstSharedLimit()
+		for _, name := range tc.names {
+			tc.crashNode(name)
 		}
-		l.start("m1")
+		tc.startNode("m1")
 		time.Sleep(time.Minute) // Time without a leader does not count.
-		l.start("m2")
-		leader := l.nodes[l.leader()]
-		l.start("d1")
+		tc.startNode("m2")
+		leader := tc.nodes[tc.leader()]
+		tc.startNode("d1")
 
-		time.Sleep(silence - time.Second)
-		require.Equal(l.t, []string{"d1", "d2"}, leader.State().Owners())
+		time.Sleep(detectionTimeout - time.Second)
+		require.Equal(tc.t, []string{"d1", "d2"}, leader.State().Owners())
 		time.Sleep(2 * time.Second)
-		require.Equal(l.t, []string{"d1"}, leader.State().Owners())
+		require.Equal(tc.t, []string{"d1"}, leader.State().Owners())
 
-		l.start("d2")
-		l.awaitReady(l.names...)
-		l.awaitSettled()
-		require.Equal(l.t, []string{"d1", "d2"}, leader.State().Owners())
+		tc.startNode("d2")
+		tc.awaitReady(tc.names...)
+		tc.awaitSettled()
+		require.Equal(tc.t, []string{"d1", "d2"}, leader.State().Owners())
 	})
 }
 
 func TestSlowNodeGetsItsBucketsBackWithoutARestart(t *testing.T) {
-	inLab(t, "m1 d1 d2", nil, func(l *lab) {
-		l.setFirstSharedLimit()
+	withCluster(t, "m1 d1 d2", nil, func(tc *testCluster) {
+		tc.setFirstSharedLimit()
 		ownersAre := func(want ...string) func() bool {
-			return func() bool { return slices.Equal(l.nodes["m1"].State().Owners(), want) }
+			return func() bool { return slices.Equal(tc.nodes["m1"].State().Owners(), want) }
 		}
-		partition, err := l.net.Partition([]string{"d2"}, []string{"m1", "d1"})
-		require.NoError(l.t, err)
-		l.await("the mark of d2", ownersAre("d1"))
+		partition, err := tc.net.Partition([]string{"d2"}, []string{"m1", "d1"})
+		require.NoError(tc.t, err)
+		tc.await("the mark of d2", ownersAre("d1"))
 
-		l.stores["d2"].SetFault(func() error { time.Sleep(1200 * time.Millisecond); return nil })
+		tc.stores["d2"].SetFault(func() error { time.Sleep(1200 * time.Millisecond); return nil })
 		var updates sync.WaitGroup
 		defer updates.Wait()
 		partition.Heal()
 		for i := range 20 {
 			updates.Go(func() {
-				_, err := l.propose("m1", newGroup(node.NewID(uint64(100+i)), fmt.Sprint("g", i), "group", 1))
-				assert.NoError(l.t, err)
+				_, err := tc.propose("m1", createGroupCommand(node.NewID(uint64(100+i)), fmt.Sprint("g", i), "group", 1))
+				assert.NoError(tc.t, err)
 			})
 			time.Sleep(time.Second)
 		}
-		require.True(l.t, ownersAre("d1", "d2")())
+		require.True(tc.t, ownersAre("d1", "d2")())
 	})
 }
 
 func TestUnheardNodeIsMarkedBeforeTheFirstSharedLimit(t *testing.T) {
-	underEachDetection(t, "m1 d1 d2", func(l *lab, silence time.Duration) {
-		for _, name := range l.names {
-			l.crash(name)
+	withEachDetectionTimeout(t, "m1 d1 d2", func(tc *testCluster, detectionTimeout time.Duration) {
+		for _, name := range tc.names {
+			tc.crashNode(name)
 		}
-		l.start("m1")
-		l.start("d1")
-		time.Sleep(2 * silence)
-		before := l.nodes["m1"].State()
-		require.Equal(l.t, []string{"d1", "d2"}, before.Owners(), "only shared limits need the mark")
+		tc.startNode("m1")
+		tc.startNode("d1")
+		time.Sleep(2 * detectionTimeout)
+		before := tc.nodes["m1"].State()
+		require.Equal(tc.t, []string{"d1", "d2"}, before.Owners(), "only shared limits need the mark")
 
-		require.Equal(l.t, before.Version()+2, l.setFirstSharedLimit())
-		require.Equal(l.t, []string{"d1"}, l.nodes["m1"].State().Owners())
+		require.Equal(tc.t, before.Version()+2, tc.setFirstSharedLimit())
+		require.Equal(tc.t, []string{"d1"}, tc.nodes["m1"].State().Owners())
 	})
 }
 
 func TestWriteDoesNotQueueBehindTheRestartsOfAllMembers(t *testing.T) {
-	inLab(t, "m1 d1 d2 d3 d4 d5 d6 d7 d8", nil, func(l *lab) {
-		l.setFirstSharedLimit()
-		before := l.nodes["m1"].State().Version()
+	withCluster(t, "m1 d1 d2 d3 d4 d5 d6 d7 d8", nil, func(tc *testCluster) {
+		tc.setFirstSharedLimit()
+		before := tc.nodes["m1"].State().Version()
 		written := make(chan struct{})
-		l.stores["m1"].SetFault(func() error { <-written; return nil })
-		for _, name := range l.names[1:] {
-			l.crash(name)
-			l.start(name)
+		tc.stores["m1"].SetFault(func() error { <-written; return nil })
+		for _, name := range tc.names[1:] {
+			tc.crashNode(name)
+			tc.startNode(name)
 		}
 		time.Sleep(3 * time.Second)
 		time.AfterFunc(time.Second, func() { close(written) })
-		result := l.mustPropose("m1", newGroup(node.NewID(2), "g", "group", 1))
-		require.Equal(l.t, before+2, result.Version, "only one member's change precedes it")
+		result := tc.mustPropose("m1", createGroupCommand(node.NewID(2), "g", "group", 1))
+		require.Equal(tc.t, before+2, result.Version, "only one member's change precedes it")
 	})
 }
