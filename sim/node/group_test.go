@@ -130,7 +130,6 @@ func TestMaximumLimitRoundTripsOnEveryNode(t *testing.T) {
 			request, err := http.NewRequestWithContext(tc.t.Context(), method, c.url(name)+path, strings.NewReader(body))
 			require.NoError(tc.t, err)
 			request.Header.Set("Content-Type", "application/json")
-			request.Header.Set("Content-Type", "application/json")
 			response, err := c.Do(request)
 			require.NoError(tc.t, err)
 			defer response.Body.Close()

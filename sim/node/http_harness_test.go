@@ -44,7 +44,6 @@ func (c *httpClient) search(ctx context.Context, name, user, group, service stri
 		return 0, err
 	}
 	request.Header.Set("Content-Type", "application/json")
-	request.Header.Set("Content-Type", "application/json")
 	request.Header.Set("workloadGroupId", group)
 	request.Header.Set("X-Wlmsim-User", url.PathEscape(user))
 	response, err := c.Do(request)
@@ -62,7 +61,6 @@ func (c *httpClient) search(ctx context.Context, name, user, group, service stri
 func (c *httpClient) request(ctx context.Context, name, method, path, user, role, body string, headers ...string) (int, string) {
 	request, err := http.NewRequestWithContext(ctx, method, c.url(name)+path, strings.NewReader(body))
 	require.NoError(c.cluster.t, err)
-	request.Header.Set("Content-Type", "application/json")
 	request.Header.Set("Content-Type", "application/json")
 	for i := 0; i < len(headers); i += 2 {
 		request.Header.Set(headers[i], headers[i+1])
