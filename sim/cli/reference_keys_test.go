@@ -13,6 +13,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/sim/internal/engines"
 	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/wlm"
 )
 
 // schemaNode is the part of the JSON schema that the reference uses.
@@ -136,6 +137,8 @@ func (k *keyTables) allowed(n schemaNode) string {
 			short += " or mapping"
 		}
 		return strings.TrimPrefix(short, "a ")
+	case len(n.AnyOf) > 0 && slices.Contains(n.AnyOf[0].Enum, any(wlm.Profile310)): // The other form is 3.10 without quotes.
+		return k.allowed(n.AnyOf[0])
 	case len(n.AnyOf) > 0:
 		var forms []string
 		for _, form := range n.AnyOf {
