@@ -10,6 +10,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/common/expfmt"
 
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
@@ -79,7 +81,9 @@ type collector struct{ h *Handler }
 // collector, because the set of metrics changes as workload groups come and go.
 func (collector) Describe(chan<- *prometheus.Desc) {}
 
-// Collect implements [prometheus.Collector].
+// Collect implements [prometheus.Collector]. The counters of 429s and the series of a group are sent
+// even while they are 0: increase() misses a counter's first value, and avg_over_time() skips the time
+// in which a gauge is absent.
 func (m collector) Collect(ch chan<- prometheus.Metric) {
 	type labels = prometheus.Labels
 	send := func(kind prometheus.ValueType, name, help string, v float64, l labels) {
@@ -93,10 +97,9 @@ func (m collector) Collect(ch chan<- prometheus.Metric) {
 					float64(n), labels{"route": r.Pattern, "class": strconv.Itoa(class) + "xx"})
 			}
 		}
-		if n := counts.throttled.Load(); n > 0 {
-			send(prometheus.CounterValue, "http_throttled_total", "Responses with status 429 by route.",
-				float64(n), labels{"route": r.Pattern})
-		}
+		// Every route has this series, since the circuit breaker can reject any request.
+		send(prometheus.CounterValue, "http_throttled_total", "Responses with status 429 by route.",
+			float64(counts.throttled.Load()), labels{"route": r.Pattern})
 	}
 	status := m.h.config.Cluster.Status()
 	alive := 0
@@ -110,13 +113,17 @@ func (m collector) Collect(ch chan<- prometheus.Metric) {
 	send(prometheus.GaugeValue, "rules_version", "Version of the cluster state whose rules this node uses.",
 		float64(status.RulesVersion), nil)
 	send(prometheus.GaugeValue, "members_alive", "Members that are alive in this node's view.", float64(alive), nil)
-	for _, p := range m.h.config.Permits() {
-		send(prometheus.GaugeValue, "permits_held", "Permits held, by workload group.",
-			float64(p.Held), labels{"group": p.Group})
-		send(prometheus.GaugeValue, "permit_buckets", "Buckets that hold permits, by workload group.",
-			float64(p.Buckets), labels{"group": p.Group})
+	permits, outcomes := m.byGroup()
+	for group, p := range permits {
+		send(prometheus.GaugeValue, "permits_held", "Permits held under node_limit, by workload group.",
+			float64(p.Held), labels{"group": group})
+		send(prometheus.GaugeValue, "permit_buckets", "Buckets that hold permits under node_limit, by workload group.",
+			float64(p.Buckets), labels{"group": group})
+		send(prometheus.GaugeValue, "shared_permits_held",
+			"Permits held under shared_limit in the buckets that this node owns, by workload group.",
+			float64(p.Shared), labels{"group": group})
 	}
-	for _, o := range m.h.config.Outcomes() {
+	for group, o := range outcomes {
 		byOutcome := map[string]uint64{
 			"completed": o.Completed,
 			"failed":    o.Failed,
@@ -125,7 +132,26 @@ func (m collector) Collect(ch chan<- prometheus.Metric) {
 		}
 		for outcome, n := range byOutcome {
 			send(prometheus.CounterValue, "searches_total", "Searches by workload group and outcome.",
-				float64(n), labels{"group": o.Group, "outcome": outcome})
+				float64(n), labels{"group": group, "outcome": outcome})
 		}
 	}
+}
+
+// byGroup returns the node's permits and outcomes by group ID, with zeros for a group that has none.
+// The groups are those of the published cluster state, because searches can be throttled before the
+// throttle has registered their group. A deleted group appears only where it still has an entry.
+func (m collector) byGroup() (map[string]wlm.GroupPermits, map[string]coordinator.GroupOutcomes) {
+	permits := map[string]wlm.GroupPermits{cluster.DefaultGroupID: {}}
+	outcomes := map[string]coordinator.GroupOutcomes{cluster.DefaultGroupID: {}}
+	for _, g := range m.h.config.Cluster.State().Groups() {
+		permits[g.ID] = wlm.GroupPermits{}
+		outcomes[g.ID] = coordinator.GroupOutcomes{}
+	}
+	for _, p := range m.h.config.Permits() {
+		permits[p.Group] = p
+	}
+	for _, o := range m.h.config.Outcomes() {
+		outcomes[o.Group] = o
+	}
+	return permits, outcomes
 }
