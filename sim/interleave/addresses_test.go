@@ -105,7 +105,7 @@ func TestABodyThatDoesNotRepeatFallsBackToSampling(t *testing.T) {
 				}
 			}
 			o := explore(t, interleave.Options{Schedules: 200}, body)
-			require.Contains(t, o.log, "not exhausted, and fell back to sampling", o.failure)
+			require.Contains(t, o.log, "fell back to sampling", o.failure)
 
 			// The same body now has a bug, which appears only after the search has fallen back.
 			runs, late = 0, buggy
@@ -132,7 +132,7 @@ func TestBodyWithRandomIDsIsSampledWithOneWarning(t *testing.T) {
 	}
 	o := explore(t, interleave.Options{Schedules: 500}, func(testing.TB) { broadcast() })
 	require.Contains(t, o.log, "warning: only random schedules are tried", o.failure)
-	require.Regexp(t, `no failure found in 500 schedules .* not exhausted, and fell back to sampling`, o.log)
+	require.Regexp(t, `no failure found in 500 schedules .* fell back to sampling`, o.log)
 	require.Equal(t, 1, strings.Count(o.log, "warning"), o.log)
 }
 
@@ -169,7 +169,7 @@ func TestABodyThatRepeatsDoesNotFallBackToSampling(t *testing.T) {
 		rangeOverPointers()
 		together(func() {})
 	})
-	require.Regexp(t, `was exhausted; not explored: .*other orders of a map with pointer`, o.log, o.failure)
+	require.Regexp(t, `is covered; not explored: .*other orders of a map with pointer`, o.log, o.failure)
 }
 
 func TestOtherMapsDoNotFallBackToSampling(t *testing.T) {

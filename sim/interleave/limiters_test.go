@@ -100,7 +100,7 @@ func TestSmallTestsAreExhaustedWithDefaultOptions(t *testing.T) {
 	requireComplete := func(name string, options interleave.Options, body func(testing.TB)) {
 		t.Run(name, func(t *testing.T) {
 			if testenv.Soak() {
-				require.Regexp(t, "was exhausted", explore(t, options, body).log)
+				require.Regexp(t, "is covered", explore(t, options, body).log)
 			}
 			// Without -race the other searches use up the budget, of which the reduction has a third.
 			options.Schedules = 10_000 / 3
@@ -126,9 +126,9 @@ func TestSmallTestsAreExhaustedWithDefaultOptions(t *testing.T) {
 func TestTheSearchEndsEarlyOnlyUnderTheRaceDetector(t *testing.T) {
 	log := explore(t, interleave.Options{Schedules: 500}, independent).log
 	if interleave.DetectsRaces {
-		require.Regexp(t, `in 500 schedules \(3\d\d sampled with extra preemptions\): .* was exhausted\n`, log)
+		require.Regexp(t, `in 500 schedules \(3\d\d sampled with extra preemptions\): .* is covered\n`, log)
 	} else {
-		require.Contains(t, log, "in 500 schedules (250 sampled with extra preemptions): the search at its preemption points was exhausted; not explored: data races (add -race)")
+		require.Contains(t, log, "in 500 schedules (250 sampled with extra preemptions): every schedule of locks, channels and atomics is covered; not explored: data races (add -race)")
 	}
 }
 

@@ -147,12 +147,12 @@ func TestALeakedGoroutineThatAwaitsALockDoesNotHideItsRace(t *testing.T) {
 func TestAPassSaysWhatItIsRelativeTo(t *testing.T) {
 	few := interleave.Options{Schedules: 200}
 	plain := explore(t, few, correct).log
-	require.Regexp(t, `^no failure found in 200 schedules \(\d+ sampled with extra preemptions\): the search at its preemption points was exhausted.*\n$`, plain)
+	require.Regexp(t, `^no failure found in 200 schedules \(\d+ sampled with extra preemptions\): every schedule of locks, channels and atomics is covered.*\n$`, plain)
 	require.Equal(t, !interleave.DetectsRaces, strings.Contains(plain, "data race"), plain)
 	require.NotContains(t, plain, "random")
 
 	random := explore(t, few, func(t testing.TB) { rand.Int(); correct(t) }).log
-	require.Regexp(t, `in 200 schedules .* was exhausted; not explored: .*random values beyond a sample`, random)
+	require.Regexp(t, `in 200 schedules .* is covered; not explored: .*random values beyond a sample`, random)
 
 	stopped := explore(t, interleave.Options{EarlyTimers: true, Schedules: 200}, func(t testing.TB) {
 		defer time.NewTimer(time.Second).Stop()
