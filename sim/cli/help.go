@@ -10,10 +10,14 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/wlmsim/wlmsim/sim/cli/internal/helptext"
+	"github.com/wlmsim/wlmsim/sim/columns"
 )
 
 // defaultHelpWidth is the width of help texts if there is no terminal.
 const defaultHelpWidth = 80
+
+// rarelyUsed is the group of the commands that the first page of the help only names.
+const rarelyUsed = "Other"
 
 func helpWidth(out io.Writer) int { return cmp.Or(terminalWidth(out), defaultHelpWidth) }
 
@@ -54,7 +58,12 @@ func usageOf(c *cobra.Command, width int) string {
 	}
 	add("Examples:", helptext.Commands(c.Example, width))
 	for _, group := range c.Groups() {
-		add(group.Title, helptext.Definitions(subcommandsOf(c, group.ID), width))
+		commands := subcommandsOf(c, group.ID)
+		if group.ID == rarelyUsed {
+			add(group.Title, namesOf(commands, width))
+		} else {
+			add(group.Title, helptext.Definitions(commands, width))
+		}
 	}
 	add("Available Commands:", helptext.Definitions(subcommandsOf(c, ""), width))
 	add("Flags:", helptext.Definitions(flagDefinitions(c.LocalFlags()), width))
@@ -75,6 +84,15 @@ func subcommandsOf(c *cobra.Command, group string) (list []helptext.Definition) 
 		}
 	}
 	return list
+}
+
+// namesOf lists commands without their descriptions.
+func namesOf(commands []helptext.Definition, width int) string {
+	var names []string
+	for _, command := range commands {
+		names = append(names, strings.TrimSpace(command.Term))
+	}
+	return "  " + columns.Indent(strings.Join(names, ", "), "  ", width) + "\n"
 }
 
 // flagDefinitions takes the names, types and defaults from pflag's own listing, which has one line for

@@ -26,7 +26,11 @@ func TestEveryCommandIsInAGroup(t *testing.T) {
 	require.NotContains(t, help, "Additional")
 	for _, c := range root.Commands() {
 		assert.True(t, root.ContainsGroup(c.GroupID), "%s is in no group", c.Name())
-		assert.Regexp(t, `\n`+c.GroupID+`:\n(  .*\n)*  `+c.Name()+` `, help)
+		if c.GroupID == rarelyUsed {
+			assert.Regexp(t, `\nOther:\n  (\w+, )*`+c.Name()+`(, \w+)*\n\n`, help)
+		} else {
+			assert.Regexp(t, `\n`+c.GroupID+`:\n(  .*\n)*  `+c.Name()+` `, help)
+		}
 	}
 }
 

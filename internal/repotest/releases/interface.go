@@ -50,7 +50,9 @@ func (b Build) describe() ([]string, error) {
 
 var (
 	commandInHelp = regexp.MustCompile(`(?m)^  ([a-z-]+) +[A-Z]`)
-	flagInHelp    = regexp.MustCompile(`(?m)^  (?:(-\w), |    )(--[a-z-]+)`)
+	// namesInHelp matches the line that names the rarely used commands.
+	namesInHelp = regexp.MustCompile(`(?m)^  [a-z-]+(?:, [a-z-]+)+$`)
+	flagInHelp  = regexp.MustCompile(`(?m)^  (?:(-\w), |    )(--[a-z-]+)`)
 )
 
 func (b Build) describeCommands() (lines []string, err error) {
@@ -58,15 +60,19 @@ func (b Build) describeCommands() (lines []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, command := range commandInHelp.FindAllStringSubmatch(string(overview), -1) {
-		help, err := b.output(command[1], "--help")
+	commands := strings.Fields(strings.ReplaceAll(namesInHelp.FindString(string(overview)), ",", ""))
+	for _, described := range commandInHelp.FindAllStringSubmatch(string(overview), -1) {
+		commands = append(commands, described[1])
+	}
+	for _, command := range commands {
+		help, err := b.output(command, "--help")
 		if err != nil {
 			return nil, err
 		}
-		lines = append(lines, "command "+command[1])
+		lines = append(lines, "command "+command)
 		for _, names := range flagInHelp.FindAllStringSubmatch(string(help), -1) {
 			for _, name := range strings.Fields(names[1] + " " + names[2]) {
-				lines = append(lines, "flag "+command[1]+" "+name)
+				lines = append(lines, "flag "+command+" "+name)
 			}
 		}
 	}
