@@ -54,6 +54,15 @@ func Count(n int, noun string) string {
 	return fmt.Sprintf("%d %ss", n, noun)
 }
 
+// Thousands writes a count with commas, as in "5,119".
+func Thousands(n int) string {
+	text := strconv.Itoa(n)
+	for i := len(text) - 3; i > 0; i -= 3 {
+		text = text[:i] + "," + text[i:]
+	}
+	return text
+}
+
 // Printf writes one line, formatted as by [fmt.Sprintf]. Nothing in it can start another line or a
 // workflow command. A final newline in the format is optional.
 func Printf(w io.Writer, format string, args ...any) {

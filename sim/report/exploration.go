@@ -1,0 +1,145 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// searched says which schedules an exploration executed, and whether timeouts could race in them. It is the
+// short form of [result.Result.Orders], and fits one line of a terminal.
+func searched(r *result.Result) string {
+	e := r.Exploration
+	bounded := e.Preemptions != nil || e.Within != nil
+	replayed := e.Schedules == 1 && !e.Complete && !e.Drawn && !bounded
+	if e.Schedules == 0 || replayed {
+		return r.Orders()
+	}
+	text := safetext.Thousands(e.Schedules) + " schedule"
+	if e.Schedules > 1 {
+		text += "s"
+	}
+	switch {
+	case e.Drawn && r.Migrated: // Such a result has no seed.
+		text += " sampled at random"
+	case e.Drawn:
+		text += fmt.Sprintf(" sampled from seed %d", r.Seed)
+	case !e.Complete:
+		text = "stopped after " + text + ", bound not covered"
+	case bounded:
+		text += ", " + preemptionBound(e)
+	case e.Schedules == 1:
+		text = "the only schedule"
+	default:
+		text = "all " + text
+	}
+	if e.Stall == "" {
+		return text + ", no timeouts"
+	}
+	return text + ", timeouts up to " + clean(e.Stall)
+}
+
+// preemptionBound describes the highest bound of an exploration. It says so if locks had a lower one.
+func preemptionBound(e *result.Exploration) string {
+	switch {
+	case e.Preemptions == nil:
+		return "all interleavings of named steps"
+	case *e.Preemptions == 0:
+		return "no preemptions"
+	}
+	text := "up to " + safetext.Count(*e.Preemptions, "preemption")
+	if e.Within != nil && e.Within.AtLocks < *e.Preemptions {
+		text += " at named steps"
+	}
+	return text
+}
+
+// condenses reports whether only the failing schedules of an exploration are listed, and only one of them is
+// shown step by step. A replay is shown in full.
+func (p *printer) condenses(r *result.Result) bool {
+	return !p.Verbose && r.Exploration != nil && r.Exploration.Schedules > 1
+}
+
+// explorationTables writes the tables of an exploration's outcomes and searches. Beside a condensed table of
+// steps, the latter is written only if a search never met a limit, which can be the reason for the failure.
+func (p *printer) explorationTables(r *result.Result) {
+	e, inFull := r.Exploration, !p.condenses(r)
+	p.rows(p.outcomeRows(e.Outcomes, inFull))
+	if inFull || len(storiesOf(r)) == 0 || slices.ContainsFunc(e.Searches, metNoLimit) {
+		p.exploredSearches(e)
+	}
+}
+
+func metNoLimit(s result.ExploredSearch) bool {
+	return !slices.ContainsFunc(s.Met, func(m result.Met) bool { return m.NodeLimit+m.SharedLimit > 0 && !m.NotApplied })
+}
+
+// otherForbidden writes each forbidden outcome whose schedule no failed check has.
+func (p *printer) otherForbidden(r *result.Result) {
+	for _, o := range r.Exploration.Outcomes {
+		hasSchedule := func(c result.Check) bool { return c.Verdict == check.Failed && c.Schedule == o.Schedule }
+		if o.Forbidden && !slices.ContainsFunc(r.Checks, hasSchedule) {
+			fmt.Fprintf(p, "  %s %s\n", p.verdict("forbidden"), p.wrapped(clean(o.Observed.String()), checkIndent))
+			p.below("schedule: " + o.Schedule)
+		}
+	}
+}
+
+// outcomeRows returns the table of an exploration's outcomes. Each row has the observed values, the
+// number of schedules that gave them, and their fewest preemptions. withShortest adds the shortest schedule.
+func (p *printer) outcomeRows(outcomes []result.Outcome, withShortest bool) [][]string {
+	var head []string
+	for _, v := range outcomes[0].Observed {
+		head = append(head, clean(v.Name))
+	}
+	rows := [][]string{append(head, "", "schedules", "preemptions", "shortest")}
+	for _, o := range outcomes {
+		var row []string
+		for _, v := range o.Observed {
+			row = append(row, clean(fmt.Sprint(v.Value)))
+		}
+		rows = append(rows, append(row, p.coloured(mark(&o)), strconv.Itoa(o.Schedules), strconv.Itoa(o.Preemptions), clean(o.Schedule)))
+	}
+	if !withShortest {
+		for i, row := range rows {
+			rows[i] = row[:len(row)-1]
+		}
+	}
+	return rows
+}
+
+// exploredSearches writes a table of an exploration's searches. For each search, it lists every
+// workload group and limit that applied to the search in any schedule.
+func (p *printer) exploredSearches(e *result.Exploration) {
+	rows := [][]string{{"search", "group and limit"}}
+	for _, s := range e.Searches {
+		name := clean(s.Name)
+		if len(s.Met) == 0 {
+			rows = append(rows, []string{name, absent})
+		}
+		for i, m := range s.Met {
+			if i > 0 {
+				name = ""
+				m.Description = "or " + m.Description
+			}
+			rows = append(rows, []string{name, clean(m.Description)})
+		}
+	}
+	if len(rows) > 1 {
+		p.rows(rows)
+	}
+}
+
+func mark(o *result.Outcome) string {
+	switch {
+	case o.Forbidden:
+		return "forbidden"
+	case o.Required:
+		return "required"
+	}
+	return ""
+}

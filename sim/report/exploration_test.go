@@ -1,0 +1,76 @@
+package report_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/report"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+func explorationReport(t *testing.T, format string, r *result.Result, o report.Options) string {
+	t.Helper()
+	var b strings.Builder
+	require.NoError(t, report.Write(&b, format, []*result.Result{r}, o))
+	return b.String()
+}
+
+func TestPassSaysInOneLineWhatWasSearched(t *testing.T) {
+	type exploration = result.Exploration
+	usual, namedSteps := &result.Within{AtLocks: 2, Anywhere: 1}, &result.Within{}
+	rows := []struct {
+		want string
+		exploration
+	}{
+		{"5,119 schedules, up to 2 preemptions, no timeouts", exploration{Schedules: 5119, Complete: true, Preemptions: new(2), Within: usual}},
+		{"9 schedules, up to 2 preemptions, timeouts up to 300ms", exploration{Schedules: 9, Complete: true, Preemptions: new(2), Within: usual, Stall: "300ms"}},
+		{"80,000 schedules, up to 3 preemptions at named steps, no timeouts", exploration{Schedules: 80000, Complete: true, Preemptions: new(3), Within: usual}},
+		{"9 schedules, up to 1 preemption at named steps, no timeouts", exploration{Schedules: 9, Complete: true, Preemptions: new(1), Within: namedSteps}},
+		{"9 schedules, no preemptions, no timeouts", exploration{Schedules: 9, Complete: true, Preemptions: new(0), Within: namedSteps}},
+		{"9 schedules, all interleavings of named steps, no timeouts", exploration{Schedules: 9, Complete: true, Within: usual}},
+		{"all 9 schedules, no timeouts", exploration{Schedules: 9, Complete: true}},
+		{"the only schedule, no timeouts", exploration{Schedules: 1, Complete: true}},
+		{"stopped after 1 schedule, bound not covered, no timeouts", exploration{Schedules: 1, Preemptions: new(2), Within: usual}},
+		{"100 schedules sampled from seed 7, no timeouts", exploration{Schedules: 100, Drawn: true}},
+		{"1 schedule", exploration{Schedules: 1}},
+		{"no schedule executed", exploration{}},
+	}
+	for _, row := range rows {
+		t.Run(row.want, func(t *testing.T) {
+			r := &result.Result{File: "a.yaml", Profile: "3.10", Seed: 7, Verdict: check.Passed, Exploration: &row.exploration}
+			require.Contains(t, explorationReport(t, "text", r, report.Options{Width: 80}), "  "+row.want+"\n")
+			require.Contains(t, explorationReport(t, "text", r, report.Options{Verbose: true}), "  "+r.Orders()+"\n")
+		})
+	}
+}
+
+func TestOnlyTheFirstFailureIsShownStepByStep(t *testing.T) {
+	r := explored()[0]
+	r.Exploration.Outcomes[1].Forbidden = true
+	for _, format := range []string{"text", "junit", "github"} {
+		t.Run(format, func(t *testing.T) {
+			text := explorationReport(t, format, r, report.Options{})
+			require.Equal(t, 1, strings.Count(text, "step by step:"), text)
+			require.Contains(t, text, "permits_return, step by step:")
+			for _, schedule := range []string{"update×2 first", "update m1>d1.raft×2", "update"} {
+				require.Contains(t, text, "schedule: "+schedule+"\n")
+			}
+			require.Contains(t, text, r.Repeat)
+			require.Equal(t, 2, strings.Count(explorationReport(t, format, r, report.Options{Verbose: true}), "step by step:"))
+		})
+	}
+	require.Equal(t, 2, strings.Count(report.Steps(r), "step by step:"))
+}
+
+func TestFailureShowsASearchThatMetNoLimit(t *testing.T) {
+	r := explored()[0]
+	none := result.Met{Description: "no group"}
+	limited := result.Met{GroupLimit: result.GroupLimit{NodeLimit: 1}, Description: "g: 1 per node"}
+	r.Exploration.Searches = []result.ExploredSearch{{Name: "a", Met: []result.Met{limited, none}}}
+	require.NotContains(t, explorationReport(t, "text", r, report.Options{}), "no group")
+	r.Exploration.Searches = append(r.Exploration.Searches, result.ExploredSearch{Name: "b", Met: []result.Met{none}})
+	require.Regexp(t, `b +no group`, explorationReport(t, "text", r, report.Options{}))
+}
