@@ -18,7 +18,7 @@ first event at which they diverge. The last line is a summary. If --set listed s
 values, runs with the same values are compared.
 
 As with diff(1), the exit code is 0 if the results are the same, 1 if they differ, and 2 if
-they cannot be compared.`,
+they cannot be compared, as when a timeout or an interrupt has stopped a run.`,
 		Example: `  wlmsim examples scenarios
   wlmsim explore scenarios/explore/the-registration-lag.yaml --out before
   wlmsim explore scenarios/explore/the-registration-lag.yaml --out after --profile submitted
