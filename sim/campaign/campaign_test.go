@@ -210,7 +210,8 @@ func TestAnExplorationThatDiesHasTheScheduleUnderWay(t *testing.T) {
 	r := run(t, "panic 0", campaign.Config{}, task(t, 0))[0]
 	require.Equal(t, check.Failed, r.Verdict)
 	require.Equal(t, "first second×2", r.Checks[0].Schedule)
-	require.Contains(t, r.Repeat, "f.yaml --schedule 'first second×2' --profile reviewed")
+	require.Contains(t, r.Repeat, "f.yaml --profile reviewed --schedule 'first second×2'")
+	require.Regexp(t, `f.yaml.? --profile reviewed$`, r.StartedAs)
 }
 
 // Invariants 3 and 5.
@@ -297,7 +298,7 @@ func TestDoneTwice(t *testing.T) {
 		require.Contains(t, c.Message, message)
 		require.Equal(t, message != "", strings.Contains(c.Message, "reports"), c.Message)
 		require.Equal(t, exact.Enabled && message != "", c.Verdict == check.Failed)
-		require.Equal(t, "again --twice", r.Repeat)
+		require.Regexp(t, `f.yaml.? --seed 1 --profile reviewed --twice$`, r.Repeat)
 		require.FileExists(t, filepath.Join(campaign.Folder(one.Out, r), campaign.SecondHistoryFile))
 	}
 }

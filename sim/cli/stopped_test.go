@@ -310,7 +310,7 @@ func TestStoppedRunYieldsToItsRetry(t *testing.T) {
 		got := save("early.json", signalAfter(wait, os.Interrupt), "run failing.yaml b.yaml --jobs 1")
 		return strings.Contains(got.stdout, `"verdict": "failed"`)
 	})
-	require.Contains(t, merge(exitFailed, "early.json").stderr, "no result: b.yaml 3.10")
+	require.Contains(t, merge(exitFailed, "early.json").stderr, "no result: wlmsim run b.yaml --seed 0 --profile 3.10")
 	merge(exitFailed, "--partial early.json")
 	save("b.json", nil, "run b.yaml --jobs 0")
 	require.NotContains(t, merge(exitFailed, "early.json b.json").stderr, "no result:")

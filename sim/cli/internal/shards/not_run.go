@@ -1,0 +1,68 @@
+package shards
+
+import (
+	"cmp"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/sim/internal/repeat"
+	"github.com/wlmsim/wlmsim/sim/report"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// Planned is a run that a command without --seeds was to start.
+type Planned struct {
+	Name string // its entry in not_run
+	// Command is the run's identity. It is "" if an earlier release wrote the entry, or if the entry stands
+	// for unknown runs, such as those of a truncated file.
+	Command string
+}
+
+// RunName returns a run's entry in not_run. compared has the --set values that tell it from the other runs
+// of its file. Runs with other seeds or flags have the same name.
+func RunName(file, profile string, compared []string) string {
+	return strings.Join(append([]string{path.Clean(file), profile}, compared...), " ")
+}
+
+// WithoutResult returns the NotRun and NotRunRepeat of a [report.Document], for the runs that have none of
+// the results. For a run without a command, any result with its name will do.
+func WithoutResult(runs []Planned, results []*result.Result) (names []string, commands map[string][]string) {
+	ranByName, ranByCommand := map[string]bool{}, map[string]bool{}
+	for _, r := range results {
+		ranByName[RunName(r.File, r.Profile, r.Compared)] = true
+		ranByCommand[repeat.Identity(r)] = true
+	}
+	listed := map[string]bool{}
+	commands = map[string][]string{}
+	for _, run := range runs {
+		if ranByCommand[run.Command] || (run.Command == "" && ranByName[run.Name]) {
+			continue
+		}
+		if !listed[run.Name] {
+			listed[run.Name] = true
+			names = append(names, run.Name)
+		}
+		if run.Command != "" && !slices.Contains(commands[run.Name], run.Command) {
+			commands[run.Name] = append(commands[run.Name], run.Command)
+		}
+	}
+	return names, commands
+}
+
+// notRunOf returns the runs that a document lists as not run.
+func notRunOf(d report.Document) (runs []Planned) {
+	for _, name := range d.NotRun {
+		if len(d.NotRunRepeat[name]) == 0 {
+			runs = append(runs, Planned{Name: name})
+		}
+		for _, command := range d.NotRunRepeat[name] {
+			runs = append(runs, Planned{name, command})
+		}
+	}
+	return runs
+}
+
+func comparePlanned(a, b Planned) int {
+	return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Command, b.Command))
+}
