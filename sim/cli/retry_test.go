@@ -81,7 +81,7 @@ func TestStoppedExplorationYieldsToItsRetry(t *testing.T) {
 	saveIn(t, dir, "retry.json", nil, "explore a.yaml --schedules 5")
 	require.Equal(t, exitPassed, runIn(t, dir, nil, "merge", "stopped.json", "retry.json").code)
 
-	// If its worker had begun a schedule, the command of a stopped or crashed exploration replays only that.
+	// The command of an exploration that hung or crashed replays only its last schedule.
 	const inSchedule = `{"results": [{"file": "a.yaml", "repeat": "wlmsim explore a.yaml --profile 3.10 --schedule a",
 		"started_as": "wlmsim explore a.yaml --profile 3.10 --schedules 5", `
 	writeFiles(t, dir, map[string]string{
