@@ -3,14 +3,16 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/columns"
 	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// checks writes some checks of a result. Those that only known bugs of OpenSearch broke need no action, so
+// checks writes some checks of a result. Those that only known bugs broke need no action, so
 // they come last, as one line per bug. They are written in full if the report is verbose, or if the
 // exploration has executed only one schedule, as a replay does, so that its details are what the reader is after.
 func (p *printer) checks(r *result.Result, checks []result.Check) {
@@ -31,7 +33,49 @@ func (p *printer) checks(r *result.Result, checks []result.Check) {
 		}
 	}
 	for _, bug := range bugs {
-		line := fmt.Sprintf("known bug of OpenSearch: %s (%s)", bug, strings.Join(broken[bug], ", "))
+		line := fmt.Sprintf("%s: %s (%s)", bugLabel(bug, r.Profile), bug, strings.Join(broken[bug], ", "))
 		fmt.Fprintf(p, "  %s\n", columns.Indent(clean(line), "    ", cmp.Or(p.Width, lineWidth)))
 	}
+}
+
+// bugLabel says whose bug it is. Only a bug that was released is one of OpenSearch. Any other comes from the
+// run's profile, or else from switches that were set on top of it.
+func bugLabel(bug, profile string) string {
+	// A result may name a profile that this release lacks. It then has no switches, and so no bugs.
+	released, _ := wlm.Profile(wlm.Profile310)
+	own, _ := wlm.Profile(profile)
+	if hasBug(released, bug) {
+		return "known bug of OpenSearch"
+	}
+	if hasBug(own, bug) {
+		return "known bug of profile " + profile
+	}
+	switch settings := switchesBehind(bug); len(settings) {
+	case 0: // An earlier release has worded it differently.
+		return "known bug"
+	case 1:
+		return "known bug of switch " + settings[0]
+	default:
+		return "known bug of switches " + strings.Join(settings, " and ")
+	}
+}
+
+// switchesBehind returns the settings that an unreleased bug needs, such as "acquire=rollback". The submitted
+// pull request has all such bugs, so they are those of its switches without which the bug is gone.
+func switchesBehind(bug string) (settings []string) {
+	submitted, _ := wlm.Profile(wlm.ProfileSubmitted) // The name is a constant.
+	if !hasBug(submitted, bug) {
+		return nil
+	}
+	for _, name := range submitted.Names() {
+		fixed, err := submitted.With(name, submitted.Values(name)[0])
+		if err == nil && !hasBug(fixed, bug) {
+			settings = append(settings, name+"="+submitted.Get(name))
+		}
+	}
+	return settings
+}
+
+func hasBug(s wlm.Switches, why string) bool {
+	return slices.ContainsFunc(check.KnownBugs(s), func(b check.KnownBug) bool { return b.Why == why })
 }

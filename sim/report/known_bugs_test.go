@@ -10,6 +10,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/columns"
 	"github.com/wlmsim/wlmsim/sim/report"
 	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/wlm"
 )
 
 func explorationWithBug(t *testing.T, why string, schedules int, o report.Options) string {
@@ -26,7 +27,7 @@ func explorationWithBug(t *testing.T, why string, schedules int, o report.Option
 
 func TestExplorationHasOneLinePerKnownBug(t *testing.T) {
 	_, below, _ := strings.Cut(explorationWithBug(t, "a 429 is lost", 50, report.Options{}), "\n")
-	require.Equal(t, "  known bug of OpenSearch: a 429 is lost (rejection_attribution, stats_match)\n", below)
+	require.Equal(t, "  known bug: a 429 is lost (rejection_attribution, stats_match)\n", below)
 
 	verbose := explorationWithBug(t, "a 429 is lost", 50, report.Options{Verbose: true})
 	replayed := explorationWithBug(t, "a 429 is lost", 1, report.Options{})
@@ -42,6 +43,50 @@ func TestKnownBugIsWrappedInAPipeToo(t *testing.T) {
 		require.Equal(t, 20, strings.Count(text, "lost"))
 		for _, line := range strings.Split(text, "\n")[1:] {
 			require.LessOrEqual(t, columns.Width(line), widest, text)
+		}
+	}
+}
+
+func labelOfBug(t *testing.T, profile, why string) string {
+	t.Helper()
+	r := &result.Result{File: "a.yaml", Profile: profile, Verdict: check.Passed}
+	r.Add(result.Check{Result: check.Result{Name: "stats_match", Verdict: check.ExpectedFailure, KnownBugs: check.ListOf(why)}})
+	var b strings.Builder
+	require.NoError(t, report.Write(&b, "text", []*result.Result{r}, report.Options{}))
+	_, below, _ := strings.Cut(b.String(), "\n  ")
+	label, _, _ := strings.Cut(below, ":")
+	return label
+}
+
+func TestOnlyAReleasedBugIsOneOfOpenSearch(t *testing.T) {
+	for _, c := range []struct{ profile, why, want string }{
+		{"3.10", "names are joined and split on U+001F", "known bug of OpenSearch"},
+		{"submitted", "names are trimmed when they are split", "known bug of OpenSearch"},
+		{"submitted", "names are joined and split on commas", "known bug of profile submitted"},
+		{"3.10", "names are joined and split on commas", "known bug of switch principal_join=comma"},
+		{"reviewed", "an increment counts until it is rolled back", "known bug of switch acquire=rollback"},
+		{
+			"3.10", "reading the unsynchronized map during a write fails, and the error swallows the 429",
+			"known bug of switches counters=plain and count_failure=swallows_rejection",
+		},
+		{"3.10", "the wording of an earlier release", "known bug"},
+	} {
+		require.Equal(t, c.want, labelOfBug(t, c.profile, c.why), "%s: %s", c.profile, c.why)
+	}
+}
+
+func TestEveryBugThatASwitchTurnsOnSaysWhoseItIs(t *testing.T) {
+	for _, profile := range wlm.Profiles() {
+		base, err := wlm.Profile(profile)
+		require.NoError(t, err)
+		for _, name := range base.Names() {
+			for _, value := range base.Values(name) {
+				switches, err := base.With(name, value)
+				require.NoError(t, err)
+				for _, bug := range check.KnownBugs(switches) {
+					require.Contains(t, labelOfBug(t, profile, bug.Why), "known bug of ", "%s, %s=%s", profile, name, value)
+				}
+			}
 		}
 	}
 }
