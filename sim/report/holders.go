@@ -3,51 +3,74 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"regexp"
+	"maps"
 	"slices"
 	"sort"
+	"strings"
 
 	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/columns"
+	"github.com/wlmsim/wlmsim/sim/internal/outcome"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
 // maxExplanations is the most causes of 429s that are explained, unless the report is verbose.
 const maxExplanations = 8
 
-// causesOf429s writes a line for each distinct cause of 429s, which says who held the permits or threads.
-// The lines are in order of time. If there are too many, those with the fewest 429s are only counted.
+// causesOf429s writes each distinct cause of 429s: when they came, and who held the permits or threads.
+// The causes are in order of time. If there are too many, those with the fewest 429s are only counted.
 func (p *printer) causesOf429s(r *result.Result) {
 	shown := explanationsOf(r)
 	var omitted []result.Explanation
 	if !p.Verbose && len(shown) > maxExplanations {
 		shown, omitted = shown[:maxExplanations], shown[maxExplanations:]
 	}
-	slices.SortStableFunc(shown, func(a, b result.Explanation) int { return cmp.Compare(a.From, b.From) })
+	slices.SortStableFunc(shown, func(a, b result.Explanation) int { return cmp.Compare(firstTimeOf(a), firstTimeOf(b)) })
 	labels := make([]string, len(shown))
 	width := 0
 	for i, e := range shown {
-		labels[i] = spanLabel(shownPeriods(r), e)
+		labels[i] = timesLabel(shownPeriods(r), e)
 		width = max(width, columns.Width(labels[i]))
 	}
 	for i, e := range shown {
-		text := clean(e.Description)
-		if n := e.Throttled + e.Rejected; n > 0 { // A full pool may have caused only partial results.
-			text = safetext.Count(n, "429") + ": " + text
-		}
-		// The unit of a duration is tied to its number while the text is wrapped.
-		tied := durationInText.ReplaceAllString(text, "${1}_$2")
-		lines := durationInText.ReplaceAllString(p.wrapped(tied, width+4), "$1 $2")
+		lines := columns.Indent(clean(causeText(e)), strings.Repeat(" ", width+4), cmp.Or(p.Width, lineWidth))
 		fmt.Fprintf(p, "  %s  %s\n", columns.Pad(labels[i], width), lines)
-	}
-	omitted429s := 0
-	for _, e := range omitted {
-		omitted429s += e.Throttled + e.Rejected
 	}
 	if omitted != nil {
 		fmt.Fprintf(p, "  and %s with %s; --verbose shows all\n",
-			safetext.Count(omitted429s, "429"), safetext.Count(len(omitted), "other cause"))
+			safetext.Count(count429s(omitted...), "429"), safetext.Count(len(omitted), "other cause"))
 	}
+	seen := countsOfLoads(r)
+	if count429s(explanationsOf(r)...) > outcome.Metrics.Status429.Of(seen)-seen.Causes().ResourceLimit {
+		fmt.Fprintf(p, "  %s\n", p.wrapped("(these counts include 429s that were retried or that no client saw)", 2))
+	}
+}
+
+// countsOfLoads sums the searches of a run's loads. The 429s of search steps have no explanations.
+func countsOfLoads(r *result.Result) outcome.Counts {
+	return outcome.Of(slices.Collect(maps.Values(r.Loads))...)
+}
+
+func count429s(explanations ...result.Explanation) (n int) {
+	for _, e := range explanations {
+		n += e.Throttled + e.Rejected
+	}
+	return n
+}
+
+// causeText returns a text such as "7 429s after crash of c1: " and the description.
+func causeText(e result.Explanation) string {
+	var lead []string
+	if n := count429s(e); n > 0 { // A full pool may have caused only partial results.
+		lead = append(lead, safetext.Count(n, "429"))
+	}
+	if e.After != "" {
+		lead = append(lead, "after "+e.After)
+	}
+	if lead == nil {
+		return e.Description
+	}
+	return strings.Join(lead, " ") + ": " + e.Description
 }
 
 // explanationsOf returns a copy of a run's explanations, the most 429s first. The result of an earlier
@@ -65,6 +88,27 @@ func explanationsOf(r *result.Result) (all []result.Explanation) {
 	return all
 }
 
+// firstTimeOf returns the time of a cause's first 429, or the start of its first period if that is unknown.
+func firstTimeOf(e result.Explanation) float64 {
+	if e.First == nil {
+		return e.From
+	}
+	return *e.First
+}
+
+// timesLabel returns the times of a cause's first and last 429, as in "8s..8.9s". The result of an earlier
+// release has only its periods, and the label then says so.
+func timesLabel(periods []result.Period, e result.Explanation) string {
+	if e.First == nil || e.Last == nil {
+		return spanLabel(periods, e)
+	}
+	span := []result.Period{{From: *e.First, To: *e.Last}}
+	if first := boundary(span, 0); first == boundary(span, 1) {
+		return first
+	}
+	return periodLabel(span, 0)
+}
+
 // spanLabel is like [periodLabel] for the periods of a cause, and extends them to its last 429.
 func spanLabel(periods []result.Period, e result.Explanation) string {
 	if len(periods) == 0 {
@@ -76,10 +120,7 @@ func spanLabel(periods []result.Period, e result.Explanation) string {
 	// Times have three digits, and a search that was sent just before the end takes a moment to get its 429.
 	const rounding, transitSeconds = 1.005, 0.05
 	if e.Until > e.To*rounding+transitSeconds {
-		return boundaryAt(e.From) + ".." + boundary([]result.Period{{From: e.From, To: e.Until}}, 1)
+		return "period " + boundaryAt(e.From) + ".." + boundary([]result.Period{{From: e.From, To: e.Until}}, 1)
 	}
-	return boundaryAt(e.From) + ".." + boundaryAt(e.To)
+	return "period " + boundaryAt(e.From) + ".." + boundaryAt(e.To)
 }
-
-// durationInText matches the end of a duration in an explanation, as in "for up to 159 ms,".
-var durationInText = regexp.MustCompile(`(\d)[ _](m?s,)`)

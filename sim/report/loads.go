@@ -99,16 +99,13 @@ func searchesByLoad(runs []*result.Result) (rows [][]result.Searches) {
 	return rows
 }
 
-// hasOneExplainedCause reports whether all 429s of a run have the same cause, which its explanations name.
-// Splitting them by cause would then only repeat a column of the table.
+// hasOneExplainedCause reports whether all 429s of a run's loads have the same cause, which its explanations
+// name. Splitting them by cause would then only repeat a column of the table.
 func hasOneExplainedCause(r *result.Result) bool {
-	explained := 0
-	for _, e := range explanationsOf(r) {
-		explained += e.Throttled + e.Rejected
-	}
-	all := outcome.Metrics.Status429.Of(outcome.Of(r.Searches))
-	c := r.Searches.Causes
-	return explained == all && slices.Contains([]int{c.NodeLimit, c.SharedLimit, c.OwnerUnavailable, c.FullPool}, all)
+	counts := countsOfLoads(r)
+	all, c := outcome.Metrics.Status429.Of(counts), counts.Causes()
+	explained := count429s(explanationsOf(r)...) >= all+counts.Retried429
+	return explained && slices.Contains([]int{c.NodeLimit, c.SharedLimit, c.OwnerUnavailable, c.FullPool}, all)
 }
 
 // causeLines splits a load's 429s and its errors by cause. A line is left out if no cause is known, as
@@ -116,7 +113,11 @@ func hasOneExplainedCause(r *result.Result) bool {
 func causeLines(load string, runs []result.Searches, explained bool) (lines []string) {
 	counts := outcome.Of(runs...)
 	if !explained && counts.Causes() != (result.Causes{}) {
-		lines = append(lines, "429s of "+load+": "+counts.ListCauses())
+		line := "429s of " + load + ": " + counts.ListCauses()
+		if counts.Retried429 > 0 { // Only the last attempt of a search has a cause.
+			line += fmt.Sprintf(", and %d retried", counts.Retried429)
+		}
+		lines = append(lines, line)
 	}
 	if causes := counts.ListErrors(); causes != "" {
 		lines = append(lines, "errors of "+load+": "+causes+slowestError(runs))

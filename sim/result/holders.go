@@ -14,13 +14,20 @@ type Explanation struct {
 	// Until is when the last 429 came, if that was after To: a search counts for the period in which it was
 	// first sent, also if it is retried or held up. Otherwise Until is 0.
 	Until float64 `json:"until,omitempty"`
+	// First and Last are the times of the first and the last 429. For a full pool that caused none, they are
+	// those of the responses that it affected. They are nil in a result of release 0.6.0 or earlier.
+	First *float64 `json:"first,omitempty"`
+	Last  *float64 `json:"last,omitempty"`
+	// After names the steps that opened the period in which First lies, such as "crash of d2", or is "".
+	// They need not be the cause.
+	After string `json:"after,omitempty"`
 }
 
 // FullBucket explains the 429s that one group had for one cause and limit in a [Period]. Its values are taken at
 // the moments of these 429s, and each 429 has the same weight. If the group has several buckets, on
 // different nodes or for different users, each 429 contributes those that were full for it.
 type FullBucket struct {
-	Description string            `json:"description"` // This is a sentence about the largest holder.
+	Description string            `json:"description"` // This describes the limit and the largest holder.
 	Group       string            `json:"group"`
 	By          cluster.Attribute `json:"by"`
 	Cause       string            `json:"cause"`     // This is node_limit, shared_limit or owner_unavailable.

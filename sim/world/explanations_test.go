@@ -25,15 +25,15 @@ type incident struct {
 }
 
 func incidents() []incident {
-	const ordinaryBatch = `batch held 4 of 4 permits for up to 5(\.\d)? s, doing ordinary work$`
+	const ordinaryBatch = `batch held all 4 permits, doing ordinary work\.$`
 	return []incident{
 		{
 			name: "two node limits",
 			file: twoCoordinators + shop + steadyWeb +
 				"steps: [{at: 0s, delay: applier.received, node: c2, for: 4s}, {at: 500ms, put_group: shop, node_limit: 1}]",
 			lines: []string{
-				`on c1 .* 1 of 1 permit .* ordinary work; at \d\d% of these 429s, another coordinator had room$`,
-				`on c2 .* 4 of 4 permits .*; the limit was outdated: it had changed to 1 per node(; .* had room)?$`,
+				`on c1\. .* only permit, .* work\. For (some|most) of these 429s, another coordinator had a free permit\.$`,
+				`on c2\. .* all 4 permits, .* Meanwhile, the limit was outdated: it had changed to 1 per node\.( .* free permits?\.)?$`,
 			},
 			notes: []string{`^c2 used an outdated limit of shop from \d+ms to 4s: 4 per node instead of 1 per node$`},
 		},
@@ -42,8 +42,8 @@ func incidents() []incident {
 			file: twoCoordinators + sharedShop + steadyWeb +
 				"steps: [{at: 0s, delay: applier.received, node: c2, for: 4s}, {at: 500ms, put_group: shop, shared_limit: 1}]",
 			lines: []string{
-				`\(limit 1\) .* ordinary work; .*c2 held permits under an outdated limit of 4 shared$`,
-				`4 of 4 permits .* it had changed to 1 shared$`,
+				`More were in use than the limit of 1 allows\. .*c2 held permits under an outdated limit of 4 shared\.$`,
+				`all 4 permits, .* it had changed to 1 shared\.$`,
 			},
 			notes: []string{`^c2 used .*: 4 shared instead of 1 shared$`},
 		},
@@ -58,7 +58,7 @@ func incidents() []incident {
 		{
 			name:  "an ordinary update",
 			file:  twoCoordinators + shop + steadyWeb + "steps: [{at: 2s, put_group: shop, node_limit: 20}]",
-			lines: []string{`4 of 4 permits .* ordinary work$`},
+			lines: []string{`all 4 permits per node, doing ordinary work\.$`},
 		},
 		{
 			name: "a queued update",
@@ -66,7 +66,7 @@ func incidents() []incident {
   - {at: 0s, delay: applier.published, node: d1, for: 4s}
   - {at: 100ms, put_group: other}
   - {at: 500ms, put_group: shop, node_limit: 20}`,
-			lines: []string{`ordinary work; an update to 20 per node was pending$`},
+			lines: []string{`ordinary work\. Meanwhile, an update to 20 per node was pending\.$`},
 		},
 		{
 			name: "the first limit",
@@ -83,7 +83,7 @@ steps:
   - {at: 0s, delay: applier.published, node: c1, for: 4s}
   - {at: 1s, put_group: fresh, node_limit: 1}
   - {at: 3s, crash: c1, for: 1s}`,
-			lines: []string{`1 of 1 permit`},
+			lines: []string{`the only permit`},
 			notes: []string{`^c1 did not count 3 of the 429s of group fresh in its registration lag, from 1.* to 3s$`},
 		},
 		{
@@ -93,7 +93,7 @@ steps:
   - {at: 0s, delay: applier.published, node: c1, for: 4s}
   - {at: 1s, put_group: other}
   - {at: 1s, fail: counts, node: c1, for: 2s}`,
-			lines: []string{`4 of 4 permits`},
+			lines: []string{`all 4 permits`},
 			notes: []string{`^c1 did not count 3 of the 429s of group shop, because counting failed$`},
 		},
 		{
@@ -101,7 +101,7 @@ steps:
 			file: twoCoordinators + sharedShop + longBurst + `steps:
   - {at: 0s, link: [c1, d1], latency: 20ms}
   - {at: 0s, delay: wlm.shared_grant, node: d1, by: 1s}`,
-			lines: []string{`no permit from its owner d1 \(delayed at wlm.shared_grant\)$`},
+			lines: []string{`owner d1 did not respond in time \(delayed at wlm.shared_grant\)\.$`},
 		},
 		{
 			name: "another load has the threads, in several periods",
@@ -109,7 +109,7 @@ steps:
   web: {group: shop, via: c1, every: 100ms, takes: 1ms, from: 100ms, for: 3s}
   etl: {via: c1, burst: 2, takes: 4s}
 steps: [{at: 1s, pause: c2, for: 500ms}]`,
-			lines: []string{`web held 4 of 4 .* search queue of d1, where etl had the threads$`},
+			lines: []string{`web held all 4 permits, .*d1's search queue, where etl had all of the threads\.$`},
 		},
 		{
 			name: "a slightly slow link after a pause",
@@ -117,7 +117,7 @@ steps: [{at: 1s, pause: c2, for: 500ms}]`,
   batch: {group: shop, via: c1, burst: 4, takes: 1s}
   web: {group: shop, via: c2, every: 10ms, from: 7900ms, for: 130ms}
 steps: [{at: 0s, link: [d1, rest], latency: 10ms}, {at: 500ms, pause: c1, for: 7500ms}]`,
-			lines: []string{`waiting for c1 \(paused\)$`, `free again when the owner's response arrived$`},
+			lines: []string{`waiting for c1 \(paused\)\.$`, `free again when the owner's response arrived\.$`},
 		},
 		{
 			name: "a slightly slow link",
@@ -130,7 +130,7 @@ steps: [{at: 0s, link: [d1, rest], latency: 10ms}, {at: 500ms, pause: c1, for: 7
 			file: twoCoordinators + `groups: {shop: {node_limit: 20}}
 load: {web: {group: shop, via: c1, every: 33ms, takes: 1s, for: 3s}}
 steps: [{at: 0s, link: [c1, d1], latency: 50ms, loss: 0.0000001}]`,
-			lines: []string{`doing ordinary work$`},
+			lines: []string{`doing ordinary work\.$`},
 		},
 		{
 			name: "a short pause",
@@ -161,26 +161,26 @@ func imbalances() []incident {
 		skewed    = "load: {web: {group: shop, via: [c2, c3, c1, c1, c1, c1, c1, c1], every: 100ms, takes: 1s, from: 1s, for: 800ms}}\n"
 		smallPool = "cluster: {managers: 1, data: 1, coordinators: 1, workers: 2, queue: 2, indices: {one: {shards: 1}, wide: {shards: 4}}}\n"
 		etl       = "load:\n  etl: {index: one, via: c1, burst: 2, takes: 2s}\n"
-		etlHadD1  = `^the search pool of d1 was full: etl had the threads`
+		etlHadD1  = `^d1's search pool was full\. etl had all of the threads\.`
 	)
 	return []incident{
 		{
 			name: "a failover",
 			file: three + `load: {web: {group: shop, every: 100ms, takes: 2s, from: 1s, for: 900ms, retry: {attempts: 2, statuses: [0]}}}
 steps: [{at: 0s, leave: c1, for: 3s}]`,
-			lines: []string{`^shop on c2 .* work; 100% of these holders had failed over from c1 \(away\)$`},
+			lines: []string{`on c2\. .* work\. All of web's permits went to searches that had failed over from c1\.$`},
 		},
 		{
 			name: "a failover of pinned clients",
 			file: three + `load: {web: {group: shop, via: c2, burst: 6, takes: 2s, from: 1s, retry: {attempts: 2, statuses: [0]}}}
 steps: [{at: 0s, crash: c2, for: 3s}]`,
-			lines: []string{`^shop on c3 .* work; 100% of these holders had failed over from c2 \(away\)$`},
+			lines: []string{`on c3\. .* work\. All of web's permits went to searches that had failed over from c2\.$`},
 		},
-		{name: "a skewed balancer", file: three + skewed, lines: []string{`^shop on c1 .* work; c2,c3 had room for 6 more$`}},
+		{name: "a skewed balancer", file: three + skewed, lines: []string{`on c1\. .* work\. c2 and c3 had free permits\.$`}},
 		{
 			name:  "a paused coordinator has no room",
 			file:  three + skewed + "steps: [{at: 1500ms, pause: c3, for: 300ms}]",
-			lines: []string{`work; c2 had room for 3 more$`},
+			lines: []string{`work\. c2 had free permits\.$`},
 		},
 		{
 			name:  "a full pool",
@@ -191,7 +191,7 @@ steps: [{at: 0s, crash: c2, for: 3s}]`,
 			name: "two searches have a pool's threads",
 			file: smallPool + `load: {web: {index: one, burst: 5, from: 1s}}
 steps: [{at: 0s, search: a, index: one, takes: 2s}, {at: 0s, search: b, index: one, takes: 2s}]`,
-			lines: []string{`was full: search a had 50% of the threads, search b 50%$`},
+			lines: []string{`was full\. search a had some of the threads, and search b the rest\.$`},
 		},
 		{
 			name:  "a full pool rejects items of a multi-search",
@@ -201,7 +201,7 @@ steps: [{at: 0s, search: a, index: one, takes: 2s}, {at: 0s, search: b, index: o
 		{
 			name:  "a full pool rejects some shards",
 			file:  smallPool + etl + "  web: {index: wide, burst: 1, from: 1s}",
-			lines: []string{etlHadD1 + `; it rejected shards of 1 partial result$`},
+			lines: []string{etlHadD1 + ` 1 search got only partial results\.$`},
 		},
 		{
 			name: "a full pool rejects a merge",
@@ -214,7 +214,7 @@ steps: [{at: 0s, delay: coordinator.merge, node: d1, for: 1s}]`,
 		{
 			name:  "a hot node's pool",
 			file:  smallPool + "load: {web: {index: one, every: 100ms, for: 900ms}}\nsteps: [{at: 0s, delay: shards, node: d1, by: 1s}]",
-			lines: []string{`^the search pool of d1 \(slow shards\) was full: web had the threads$`},
+			lines: []string{`^d1's search pool was full \(slow shards\)\. web had all of the threads\.$`},
 		},
 	}
 }
@@ -261,23 +261,23 @@ func TestCauseLastsUntilItsLast429(t *testing.T) {
 	const retries = "burst: 5, takes: 20s, from: 1s, retry: {wait: 1s, max: 1s, attempts: 10}"
 	for _, c := range []struct{ name, text, span string }{
 		{
-			"within its period",
+			"one burst",
 			"load: {web: {group: g, burst: 5, takes: 1s, from: 1s}, other: {every: 1s, from: 3s, for: 5s}}",
-			"1s..3s",
+			`1(\.00\ds\.\.1\.00\d)?(\.00\d)?s`,
 		},
-		{"retries", "load: {web: {group: g, " + retries + "}}\nsteps: [{at: 2s, put_group: other}]", `1s..([5-9]|1\d)[.\d]*s`},
-		{"a full pool", "load: {web: {" + retries + "}}\nsteps: [{at: 2s, put_group: other}]", `1s..([5-9]|[1-9]\d)[.\d]*s`},
+		{"retries", "load: {web: {group: g, " + retries + "}}\nsteps: [{at: 2s, put_group: other}]", `1[.\d]*s..([5-9]|1\d)[.\d]*s`},
+		{"a full pool", "load: {web: {" + retries + "}}\nsteps: [{at: 2s, put_group: other}]", `1[.\d]*s..([5-9]|[1-9]\d)[.\d]*s`},
 		{
 			"held searches",
 			"load: {web: {group: g, rate: 5/s, takes: 20ms, from: 3100ms, for: 2s}}\n" +
 				"steps: [{at: 3s, delay: coordinator.state_read, node: c1, for: 20s}]",
-			"3.1s..23s",
+			`23[.\d]*s(\.\.23[.\d]*s)?`,
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var b strings.Builder
 			require.NoError(t, report.Write(&b, "text", []*result.Result{run(t, head+c.text)}, report.Options{}))
-			require.Regexp(t, `\n  `+c.span+` +\d+ 429s: `, b.String())
+			require.Regexp(t, `\n  `+c.span+` +\d+ 429s[ :]`, b.String())
 		})
 	}
 }
@@ -287,11 +287,11 @@ func TestAFailoverAmongRetriesNamesTheCoordinatorThatWasAway(t *testing.T) {
 groups: {g: {node_limit: 2}}
 load: {app: {group: g, via: coordinators, every: 100ms, for: 4s, takes: 500ms, retry: {attempts: 3, wait: 10ms, statuses: [0, 429]}}}
 steps: [{at: 0s, crash: c1, for: 5s}]`)
-	require.Regexp(t, `; \d\d% of these holders had failed over from c1 \(away\), and \d\d% were retries`,
+	require.Regexp(t, `of app's permits went to searches that had failed over from c1, and (some|most) to retries\.`,
 		r.Timeline.Explanations[0].Description)
 }
 
-func TestA429JustAfterItsPeriodIsOnlyInJSON(t *testing.T) {
+func TestA429AfterItsPeriodHasItsOwnTime(t *testing.T) {
 	r := run(t, `cluster: {managers: 1, data: 1, coordinators: 1}
 groups: {g: {node_limit: 1}}
 load: {web: {group: g, burst: 2, takes: 1s, from: 1s}, other: {every: 1s, from: 3s, for: 2s, via: d1}}
@@ -301,5 +301,5 @@ steps: [{at: 0s, delay: coordinator.state_read, node: c1, for: 3030ms}]`)
 	require.InDelta(t, 3.03, e.Until, 0.005)
 	var b strings.Builder
 	require.NoError(t, report.Write(&b, "text", []*result.Result{r}, report.Options{}))
-	require.Regexp(t, `\n  1s\.\.3s +1 429: `, b.String())
+	require.Regexp(t, `\n  3\.03\d?s +1 429 after the end of "delay at coordinator.state_read on c1": `, b.String())
 }

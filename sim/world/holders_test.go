@@ -13,17 +13,29 @@ import (
 	"github.com/wlmsim/wlmsim/sim/world"
 )
 
-// explanationAt returns the first explanation of the period that contains a time, in seconds.
+// explanationAt returns the first explanation of the period that contains a time, in seconds. It appends for
+// how long the largest holder had a permit with its most common wait, as in " [up to 0.15 s]".
 func explanationAt(t *testing.T, r *result.Result, at float64) string {
 	t.Helper()
 	for _, p := range r.Timeline.Periods {
 		if p.From <= at && at < p.To {
 			require.NotEmpty(t, p.FullBuckets, "the period %v..%v has no explanation", p.From, p.To)
-			return p.FullBuckets[0].Description
+			return p.FullBuckets[0].Description + heldFor(p.FullBuckets[0].Holders)
 		}
 	}
 	require.Failf(t, "no such period", "the run has ended before %v s", at)
 	return ""
+}
+
+func heldFor(holders []result.Holder) string {
+	if len(holders) == 0 || len(holders[0].Waits) == 0 {
+		return ""
+	}
+	w := holders[0].Waits[0]
+	if w.CutShort {
+		return fmt.Sprintf(" [at least %.2f s]", w.Longest)
+	}
+	return fmt.Sprintf(" [up to %.2f s]", w.Longest)
 }
 
 // The parts of the incidents below. A search takes 150 ms and one is sent every 100 ms, so without a
@@ -39,111 +51,112 @@ const (
 )
 
 func TestARunSaysWhoHeldThePermits(t *testing.T) {
-	const full = `^shop on c1 was full: checkout held 4 of 4 permits for up to `
+	const full = `^shop reached its limit on c1\. checkout held all 4 permits, `
 	for name, c := range map[string]struct{ text, want string }{
-		"overload": {oneCoordinator + shop + overload, full + `1\d\d ms, doing ordinary work$`},
+		"overload": {oneCoordinator + shop + overload, full + `doing ordinary work\. \[up to 0\.1\d s]$`},
 		"faults that delay nobody": {
 			strings.Replace(oneCoordinator, "shards: 3", "shards: 1", 1) + shop + overload + `steps:
   - {at: 0s, pause: d2, for: 2s}
   - {at: 0s, link: [d3, rest], loss: 1, for: 2s}
   - {at: 0s, delay: shards, node: d1, by: 1ms, for: 2s}
   - {at: 0s, delay: disk, node: d1, by: 1s, for: 2s, allow_no_effect: true}`,
-			full + `1\d\d ms, doing ordinary work$`},
+			full + `doing ordinary work\. \[up to 0\.1\d s]$`},
 		"retry storm": {
 			oneCoordinator + shop + "load: {checkout: {group: shop, every: 20ms, takes: 150ms, for: 2s, retry: {attempts: 10, wait: 13ms}}}",
-			full + `1\d\d ms, doing ordinary work; \d\d% of these holders were retries$`},
+			full + `doing ordinary work\. (Most|Some) of checkout's permits went to retries\. \[up to 0\.1\d s]$`},
 		"paused node": {
-			oneCoordinator + shop + checkout + "steps: [{at: 1s, pause: d1, for: 3s}]", full + `3(\.\d)? s, waiting for d1 \(paused\)$`},
+			oneCoordinator + shop + checkout + "steps: [{at: 1s, pause: d1, for: 3s}]", full + `waiting for d1 \(paused\)\. \[up to (2\.9|3\.\d)\d s]$`},
 		"paused coordinator with idle permits": {
 			oneCoordinator + shop + quickCheckout + "steps: [{at: 1050ms, pause: c1, for: 2s}]",
-			full + `\d+ ms, in a burst after c1 was paused$`},
+			full + `in a burst of searches that had piled up while c1 was paused\. \[up to 0\.\d+ s]$`},
 		"paused coordinator with a full bucket": {
 			oneCoordinator + shop + "load: {checkout: {group: shop, every: 100ms, burst: 4, takes: 70ms, for: 4s}}\n" +
 				"steps: [{at: 1050ms, pause: c1, for: 2s}]",
-			full + `2(\.\d)? s, waiting for c1 \(paused\)$`},
+			full + `waiting for c1 \(paused\)\. \[up to (1\.9|2\.\d)\d s]$`},
 		"paused coordinator whose holders would have run anyway": {
 			oneCoordinator + shop + "steps: [{at: 1s, pause: c1, for: 2s}]\n" + `load:
   checkout: {group: shop, burst: 4, takes: 5s}
   web: {group: shop, from: 1s, every: 100ms, for: 2s}`,
-			full + `5 s, doing ordinary work$`},
+			full + `doing ordinary work\. \[up to 5\.0\d s]$`},
 		"hold before the permit": {
 			oneCoordinator + shop + quickCheckout + "steps: [{at: 1050ms, delay: coordinator.state_read, node: c1, for: 2s}]",
-			full + `\d+ ms, in a burst after a delay at coordinator.state_read on c1$`},
+			full + `in a burst of searches that had piled up at coordinator.state_read on c1\. \[up to 0\.\d+ s]$`},
 		"a smaller holder is stuck": {
 			oneCoordinator + shop + "steps: [{at: 1s, delay: coordinator.merge, node: c1, for: 3s}]\n" + `load:
   batch: {group: shop, burst: 3, takes: 5s}
   web: {group: shop, every: 100ms, takes: 1ms, for: 4s}`,
-			`: batch held 3 of 4 permits \(75%\) for up to 5 s, doing ordinary work; ` +
-				`web held 1 for up to 3 s, delayed at coordinator.merge on c1$`},
+			` batch held most of the 4 permits, doing ordinary work\. ` +
+				`web also held permits, delayed at coordinator.merge on c1\. \[up to 5\.0\d s]$`},
 		"a few searches of the largest holder are stuck": {
 			oneCoordinator + "groups: {shop: {node_limit: 10}}\n" +
 				"load: {checkout: {group: shop, every: 200ms, burst: 10, takes: 20ms, for: 4s}}\n" +
 				"steps: [{at: 1s, delay: coordinator.merged, node: c1, count: 1, for: 3s}]",
-			`: checkout held 10 of 10 permits for up to \d+ ms, doing ordinary work; ` +
-				`it held 1 of them for up to 3 s, delayed at coordinator.merged on c1$`},
+			` checkout held all 10 permits, doing ordinary work, ` +
+				`and partly delayed at coordinator.merged on c1\. \[up to 0\.\d+ s]$`},
 		"partition": {
 			oneCoordinator + shop + checkout + "steps: [{at: 1s, link: [d2, rest], loss: 1, for: 3s}]",
-			full + `3(\.\d)? s, waiting for d2 \(partitioned\)$`},
+			full + `waiting for d2 \(partitioned\)\. \[up to (2\.9|3\.\d)\d s]$`},
 		"slow link": {
 			oneCoordinator + shop + checkout + "steps: [{at: 1s, link: [c1, d3], latency: 1s, for: 3s}]",
-			full + `[\d.]+ s, waiting for d3 \(slow link\)$`},
+			full + `waiting for d3 \(slow link\)\. \[up to [\d.]+ s]$`},
 		"slow link of the coordinator": {
 			oneCoordinator + shop + checkout + "steps: [{at: 1s, link: [c1, rest], latency: 1s, loss: 0.0001, for: 3s}]",
-			full + `[\d.]+ s, waiting for d1..d3 \(coordinator's slow, lossy link\)$`},
+			full + `waiting for d1..d3 \(coordinator's slow, lossy link\)\. \[up to [\d.]+ s]$`},
 		"harmless fault during a pause": {
 			oneCoordinator + shop + checkout + "steps: [{at: 1s, pause: d1, for: 8s}, {at: 2s, link: [d2, d3], latency: 9ms}]",
-			`held 4 of 4 permits for at least 1(\.\d)? s, waiting for d1 \(paused\)$`},
+			full + `waiting for d1 \(paused\)\. \[at least (0\.9|1\.\d)\d s]$`},
 		"partition that leaves the coordinator with the manager": {
 			oneCoordinator + shop + checkout + "steps: [{at: 1s, link: [[d1, d2, d3], rest], loss: 1, for: 3s}]",
-			`waiting for d1..d3 \(partitioned\)$`},
+			`waiting for d1..d3 \(partitioned\)\. \[`},
 		"even delay before the permit": {
 			oneCoordinator + shop + overload + "steps: [{at: 0s, delay: coordinator.state_read, node: c1, by: 500ms, for: 1800ms}]",
-			`ms, doing ordinary work$`},
+			full + `doing ordinary work\. \[up to 0\.\d+ s]$`},
 		"hot node": {
 			oneCoordinator + shop + checkout + "steps: [{at: 1s, delay: shards, node: d2, by: 2s, for: 3s}]",
-			full + `2.\d s, waiting for d2 \(slow shards\)$`},
+			full + `waiting for d2 \(slow shards\)\. \[up to 2\.\d+ s]$`},
 		"search queue": {
 			"cluster: {managers: 1, data: 1, coordinators: 1, workers: 1}\n" + shop +
 				"load: {checkout: {group: shop, every: 100ms, takes: 1ms, for: 3s}, batch: {burst: 4, takes: 1s}}",
-			full + `[\d.]+ s, waiting in the search queue of d1, where batch had the threads$`},
+			full + `waiting in d1's search queue, where batch had (all|most) of the threads\. \[up to [\d.]+ s]$`},
 		"hold": {
 			oneCoordinator + shop + checkout + "steps: [{at: 1s, delay: coordinator.merge, node: c1, for: 3s}]",
-			full + `3(\.\d)? s, delayed at coordinator.merge on c1$`},
+			full + `delayed at coordinator.merge on c1\. \[up to (2\.9|3\.\d)\d s]$`},
 		"delay": {
 			oneCoordinator + shop + checkout + "steps: [{at: 1s, delay: datanode.answer, node: d3, by: 2s, for: 3s}]",
-			full + `2.\d s, delayed at datanode.answer on d3$`},
+			full + `delayed at datanode.answer on d3\. \[up to 2\.\d+ s]$`},
 		"slow remote": {
-			oneCoordinator + shop + farCheckout + "remotes: {far: {latency: 1s}}", full + `2.\d s, waiting for remote cluster far$`},
+			oneCoordinator + shop + farCheckout + "remotes: {far: {latency: 1s}}", full + `waiting for remote cluster far\. \[up to 2\.\d+ s]$`},
 		"silent remote": {
 			oneCoordinator + shop + farCheckout + "remotes: {far: {}}\nsteps: [{at: 1s, link: [far, rest], loss: 1, for: 3s}]",
-			full + `3(\.\d)? s, waiting for far-d\S+ \(partitioned\)$`},
+			full + `waiting for far-d\S+ \(partitioned\)\. \[up to (2\.9|3\.\d)\d s]$`},
 		"partition inside a remote": {
 			oneCoordinator + shop + farCheckout + "remotes: {far: {cluster: {data: 3, indices: {logs: {shards: 3}}}}}\n" +
 				"steps: [{at: 1s, link: [far-d2, [far-d1, far-d3]], loss: 1, for: 3s}]",
-			`waiting for far-d2 \(partitioned\)$`},
+			`waiting for far-d2 \(partitioned\)\. \[`},
 		"two holders": {
 			oneCoordinator + shop + "load: {batch: {group: shop, burst: 3, takes: 5s}, web: {group: shop, from: 1s, every: 20ms, takes: 150ms, for: 2s}}",
-			`^shop on c1 was full: batch held 3 of 4 permits \(75%\) for up to 5 s, doing ordinary work$`},
+			`on c1\. batch held most of the 4 permits, doing ordinary work\. web held the rest\. \[up to 5\.0\d s]$`},
 		"a step's search": {
 			oneCoordinator + "groups: {shop: {node_limit: 1}}\nload: {web: {group: shop, from: 1s, every: 100ms, for: 1s}}\n" +
 				"steps: [{at: 0s, search: report, group: shop, takes: 3s}]",
-			`^shop on c1 was full: search report held 1 of 1 permit for up to 3 s, doing ordinary work$`},
+			`on c1\. search report held the only permit, doing ordinary work\. \[up to 3\.0\d s]$`},
 		"per-role bucket": {
 			oneCoordinator + "groups: {shop: {node_limit: 4, by: role}}\nusers: {ann: [analyst]}\n" + strings.Replace(overload, "group:", "user: ann, group:", 1),
-			`^shop for role analyst on c1 was full: checkout held 4 of 4 permits`},
+			`^role analyst reached shop's limit on c1\. checkout held all 4 permits`},
 		"node and shared limit": {
 			oneCoordinator + "groups: {shop: {node_limit: 1, shared_limit: 3}}\n" + overload,
-			`^shop was full on c1 and on its owner d\d: checkout held 4 of the 1 per-node and 3 shared permits ` +
-				`for up to 1\d\d ms, doing ordinary work$`},
+			`^shop reached its limit on c1 and the shared limit \(owned by d\d\)\. ` +
+				`checkout held all of the permits \(1 per node \+ 3 shared\), doing ordinary work\. \[up to 0\.1\d s]$`},
 		"paused owner": {
 			oneCoordinator + sharedShop + checkout + "steps: [{at: 1s, pause: owner of shop, for: 3s}]",
-			`^shop got no permit from its owner d\d \(paused\)$`},
+			`^shop got no shared permit, because the shared limit's owner d\d did not respond in time \(paused\)\.$`},
 		"permits of a crashed coordinator": {
 			strings.Replace(oneCoordinator, "coordinators: 1", "coordinators: 2", 1) + sharedShop + `load:
   lost: {group: shop, via: c2, burst: 4, takes: 5s}
   checkout: {group: shop, via: c1, from: 1500ms, every: 100ms, for: 1s}
 steps: [{at: 1s, link: [c2, rest], loss: 1, for: 4s}, {at: 1100ms, crash: c2, for: 3s}]`,
-			`^shop was full on its owner d\d: lost held 4 of 4 permits for up to [\d.]+ s, left over from searches that had ended$`},
+			`^shop reached its shared limit \(owned by d\d\)\. lost held all 4 permits, ` +
+				`for searches that had ended but that the owner still counted\. \[`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			require.Regexp(t, c.want, explanationAt(t, run(t, c.text), 1.9))
@@ -158,12 +171,12 @@ func TestHoldersAreNamedUnderEveryProfileAndDetection(t *testing.T) {
 load: {checkout: {group: shop, user: ann, every: 50ms, takes: 10ms, for: 2s}}
 steps: [{at: 1s, pause: d1, for: 800ms}]`
 			r := run(t, text, func(o *world.Options) { o.Profile = profile })
-			want := `^shop for user ann on c1 was full: checkout held 2 of 2 permits for up to [78]\d\d ms, waiting for d1 \(paused\)$`
+			want := `^user ann reached shop's limit on c1\. checkout held all 2 permits, waiting for d1 \(paused\)\. \[up to 0\.[78]\d s]$`
 			require.Regexp(t, want, explanationAt(t, r, 1.5), "%s, %s", profile, detection)
 
 			text = strings.Replace(text, "pause: d1", "pause: c1", 1)
 			r = run(t, text, func(o *world.Options) { o.Profile = profile })
-			require.Contains(t, explanationAt(t, r, 1.5), "in a burst after c1 was paused", "%s, %s", profile, detection)
+			require.Contains(t, explanationAt(t, r, 1.5), "in a burst of searches that had piled up while c1 was paused", "%s, %s", profile, detection)
 		}
 	}
 }
@@ -171,12 +184,12 @@ steps: [{at: 1s, pause: d1, for: 800ms}]`
 // Just after a pause, its victims are doing their last bit of work, with permits that are seconds old.
 func TestThePeriodAfterAFaultStillBlamesItForOldPermits(t *testing.T) {
 	r := run(t, oneCoordinator+shop+"load: {checkout: {group: shop, every: 50ms, takes: 150ms, for: 4s}}\nsteps: [{at: 1s, link: [c1, rest], loss: 1, for: 2s}]")
-	require.Regexp(t, `for up to [23](\.\d)? s, (\d+% )?waiting for d1..d3 \(coordinator partitioned\)`, explanationAt(t, r, 3.5))
+	require.Regexp(t, `waiting for d1..d3 \(coordinator partitioned\).* \[up to (1\.9|[23]\.)`, explanationAt(t, r, 3.5))
 }
 
 func TestThePeriodBeforeAFaultDoesNotReportItsLength(t *testing.T) {
 	r := run(t, oneCoordinator+shop+overload+"steps: [{at: 1s, pause: d1, for: 3s}]")
-	require.Regexp(t, `for up to 1\d\d ms, doing ordinary work$`, explanationAt(t, r, 0.5))
+	require.Regexp(t, `permits, doing ordinary work\. \[up to 0\.1\d s]$`, explanationAt(t, r, 0.5))
 }
 
 func TestALiveRunSaysWhoHeldThePermits(t *testing.T) {
@@ -184,11 +197,11 @@ func TestALiveRunSaysWhoHeldThePermits(t *testing.T) {
 groups: {shop: {node_limit: 2}}
 load: {checkout: {group: shop, from: 200ms, every: 50ms, takes: 300ms, for: 1500ms}}
 steps: [{at: 0s, pause: %s, for: 2s}]`
-	for node, wait := range map[string]string{"d1": `waiting for d1 \(paused\)`, "c1": "in a burst after c1 was paused"} {
+	for node, wait := range map[string]string{"d1": `waiting for d1 \(paused\)`, "c1": "in a burst of searches that had piled up while c1 was paused"} {
 		f, err := scenario.Parse("live.yaml", fmt.Appendf(nil, file, node))
 		require.NoError(t, err)
 		r, err := world.RunLive(context.Background(), f, world.Options{})
 		require.NoError(t, err)
-		require.Regexp(t, `^shop on c1 was full: checkout held [12] of 2 permits for up to .*`+wait, explanationAt(t, r, 1))
+		require.Regexp(t, `^shop reached its limit on c1\. checkout held all .*`+wait, explanationAt(t, r, 1))
 	}
 }

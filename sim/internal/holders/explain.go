@@ -107,8 +107,7 @@ func (t *tally) fullBucket(about topic) result.FullBucket {
 			RetryShare: ratio(h.retries, h.permits), GaveUpShare: ratio(h.abandoned, h.inspected), Waits: h.rankedWaits(),
 		})
 	}
-	b.Description = t.describe(&b, about) + clauseFor(b.OutdatedShare, b.Outdated) +
-		t.room.describe(t.lastInspected, b.Nodes)
+	b.Description = t.describe(&b, about)
 	return b
 }
 

@@ -1,6 +1,7 @@
 package holders
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -23,6 +24,8 @@ type poolTally struct {
 	harmed                  counts // The key is the pool's node.
 	rejected, partial       int
 	latest                  time.Duration // A client saw the last of those at this time of the file.
+	// These are the times at which clients saw the searches that count in rejected and in harmed.
+	rejectedAt, harmedAt span
 
 	// These fields come from inspections, each multiplied by its weight.
 	threads counts // busy threads, by holder
@@ -37,6 +40,8 @@ func (p *poolTally) add(other *poolTally) {
 	p.rejected += other.rejected
 	p.partial += other.partial
 	p.latest = max(p.latest, other.latest)
+	p.rejectedAt.add(other.rejectedAt)
+	p.harmedAt.add(other.harmedAt)
 	p.harmed.add(other.harmed)
 	p.threads.add(other.threads)
 	p.faults.add(other.faults)
@@ -108,13 +113,16 @@ func (t *Tracker) SawRejected(search string) {
 	if coordinator, rejected := t.rejectedOnlyAtMerge(search); rejected {
 		t.SawFullPool(coordinator, search)
 	}
-	t.countHarm(search, func(last *poolTally) { last.rejected++ })
+	t.countHarm(search, func(last *poolTally, at time.Duration) {
+		last.rejected++
+		last.rejectedAt.include(at)
+	})
 }
 
 // SawPartial is like [Tracker.SawRejected] for a search that got a partial result, for whatever reason.
 func (t *Tracker) SawPartial(search string) {
 	if t != nil {
-		t.countHarm(search, func(last *poolTally) { last.partial++ })
+		t.countHarm(search, func(last *poolTally, _ time.Duration) { last.partial++ })
 	}
 }
 
@@ -129,18 +137,20 @@ func (t *Tracker) rejectedOnlyAtMerge(search string) (coordinator string, reject
 }
 
 // countHarm counts a search for the pools that have rejected its tasks, if there are any.
-func (t *Tracker) countHarm(search string, countOutcome func(last *poolTally)) {
+func (t *Tracker) countHarm(search string, countOutcome func(last *poolTally, at time.Duration)) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	attempt := t.attempts[requestOf(search)]
+	at := attempt.fileTime(time.Now())
 	var last *poolTally
 	for _, node := range attempt.fullPools[search] {
 		last = t.pools[poolKey{attempt.Segment, node}]
 		last.harmed[node]++
+		last.harmedAt.include(at)
 	}
 	if last != nil {
-		countOutcome(last)
-		last.latest = max(last.latest, attempt.fileTime(time.Now()))
+		countOutcome(last, at)
+		last.latest = max(last.latest, at)
 	}
 }
 
@@ -164,31 +174,52 @@ func (t *Tracker) explainPoolsLocked(periods []result.Period) (list []result.Exp
 	}
 	for why, sum := range sums {
 		first, last := slices.Min(periodsOf[why]), slices.Max(periodsOf[why])
-		list = append(list, result.Explanation{
+		e := result.Explanation{
 			From: periods[first].From, To: periods[last].To, Rejected: sum.rejected, Description: sum.describe(why),
 			Until: overrun(sum.latest, periods[last].To),
-		})
+		}
+		times := cmp.Or(sum.rejectedAt, sum.harmedAt)
+		e.First, e.Last = times.seconds()
+		list = append(list, e)
 	}
 	return list
 }
 
-// describe returns a sentence such as "the search pool of d1 was full: backfill had the threads".
+// describe returns sentences such as "d1's search pool was full. backfill had all of the threads."
 func (p *poolTally) describe(why poolCause) string {
-	text := "the search pool of " + listNodes(mainNodes(p.harmed))
+	nodes := mainNodes(p.harmed)
+	full := listNodes(nodes) + "'s search pool was full"
+	if len(nodes) > 1 {
+		full = "the search pools of " + listNodes(nodes) + " were full"
+	}
 	if why.fault != "" {
-		text += " (" + why.fault + ")"
+		full += " (" + why.fault + ")"
 	}
-	text += " was full"
-	if why.holder != "" {
-		text += ": " + hadThreads(why.holder, ratio(p.threads[why.holder], p.threads.total()))
-		for _, other := range p.threads.ranked() {
-			if share := ratio(p.threads[other], p.threads.total()); other != why.holder && share >= notable {
-				text += ", " + other + " " + percent(share)
-			}
-		}
+	return paragraph(full+".", p.describeThreads(why.holder), p.describeHarm())
+}
+
+// describeThreads names the holder of the most threads, and the others if it had no majority.
+func (p *poolTally) describeThreads(holder string) string {
+	if holder == "" {
+		return ""
 	}
-	if p.partial > 0 {
-		text += "; it rejected shards of " + safetext.Count(p.partial, "partial result")
+	share := ratio(p.threads[holder], p.threads.total())
+	if quantity(share) != "some" {
+		return hadThreads(holder, share) + "."
 	}
-	return text
+	others := slices.DeleteFunc(p.threads.ranked(), func(name string) bool { return name == holder })
+	return hadThreads(holder, share) + ", and " + listNames(others) + " the rest."
+}
+
+// describeHarm says what the pools have caused besides 429s, or returns "".
+func (p *poolTally) describeHarm() string {
+	switch {
+	case p.partial > 0 && p.rejected > 0:
+		return safetext.Count(p.partial, "other search") + " got only partial results."
+	case p.partial > 0:
+		return safetext.Count(p.partial, "search") + " got only partial results."
+	case p.rejected == 0:
+		return "The rejected searches count for another full pool."
+	}
+	return ""
 }

@@ -54,6 +54,9 @@ func (p *Player) reportTimeline(r *result.Result, end time.Duration) {
 	if merged := p.withoutShortPeriods(all); !slices.Equal(merged, all) {
 		r.Timeline.ShownPeriods, r.Timeline.Explanations = p.periods(merged, end, stoppedAt)
 	}
+	for i, e := range r.Timeline.Explanations {
+		r.Timeline.Explanations[i].After = stepsBefore(all, *e.First)
+	}
 	p.reportGroups(r)
 }
 

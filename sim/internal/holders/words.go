@@ -1,0 +1,96 @@
+package holders
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/internal/safetext"
+)
+
+// maxListed is the most names or ranges of nodes that a description lists.
+const maxListed = 4
+
+// quantity returns the word for a share that is above 0.
+func quantity(share float64) string {
+	switch {
+	case share >= 1:
+		return "all"
+	case share > 0.5:
+		return "most"
+	}
+	return "some"
+}
+
+// qualified puts "mostly" or "partly" before a text, unless the text is true of nearly the whole.
+func qualified(text string, share float64) string {
+	switch {
+	case share > 1-notable:
+		return text
+	case share > 0.5:
+		return "mostly " + text
+	}
+	return "partly " + text
+}
+
+// sentenceFor returns a sentence about a fact that held at a share of the 429s, or "" if there is no fact.
+func sentenceFor(share float64, fact string) string {
+	switch {
+	case fact == "":
+		return ""
+	case share > 1-notable:
+		return "Meanwhile, " + fact + "."
+	}
+	return "For " + quantity(share) + " of these 429s, " + fact + "."
+}
+
+// paragraph joins sentences, and skips the empty ones.
+func paragraph(sentences ...string) string {
+	return strings.Join(slices.DeleteFunc(sentences, func(s string) bool { return s == "" }), " ")
+}
+
+func possessive(name string) string {
+	if strings.HasSuffix(name, "s") {
+		return name + "'"
+	}
+	return name + "'s"
+}
+
+// listNames returns a text such as "a, b and c", or "a, b, c and 5 others".
+func listNames(names []string) string {
+	if len(names) > maxListed {
+		return strings.Join(names[:maxListed-1], ", ") + " and " + safetext.Count(len(names)-maxListed+1, "other")
+	}
+	if last := len(names) - 1; last > 0 {
+		return strings.Join(names[:last], ", ") + " and " + names[last]
+	}
+	return strings.Join(names, "")
+}
+
+// listNodes returns a text such as "c1 and d1..d3" for nodes that are in natural order.
+func listNodes(nodes []string) string {
+	var parts []string
+	for from, i := 0, 1; i <= len(nodes); i++ {
+		prefix, number := splitNode(nodes[i-1])
+		if i < len(nodes) && nodes[i] == prefix+strconv.Itoa(number+1) {
+			continue
+		}
+		if i-from > 2 {
+			parts = append(parts, nodes[from]+".."+nodes[i-1])
+		} else {
+			parts = append(parts, nodes[from:i]...)
+		}
+		from = i
+	}
+	if len(parts) > maxListed {
+		return safetext.Count(len(nodes), "node")
+	}
+	return listNames(parts)
+}
+
+// splitNode splits a name such as d12 into its prefix and its number.
+func splitNode(name string) (prefix string, number int) {
+	prefix = strings.TrimRight(name, "0123456789")
+	number, _ = strconv.Atoi(name[len(prefix):]) // A name without digits has the number 0.
+	return prefix, number
+}
