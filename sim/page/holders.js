@@ -10,11 +10,28 @@ function fullBuckets(r) {
   /** @type {Explanation[]} */
   const explanations = r.timeline?.explanations
     ?? shownPeriods(r).flatMap(({from, to, full_buckets = []}) => full_buckets.map(b => ({...b, from, to})));
-  const rows = explanations.toSorted((a, b) => a.from - b.from).map(({from, to, until = to, throttled, rejected = 0, description}) => row(
-    h('td', {class: 'num'}, `${+from.toFixed(2)} to ${+until.toFixed(2)} s`),
-    h('td', {class: 'num'}, number(throttled + rejected)), h('td', {}, description)));
-  if (!rows.length) return [];
-  return [h('h2', {}, 'Causes of 429s'), wide(labelled(h('table', {id: 'holders'},
-    h('thead', {}, row(h('th', {class: 'num'}, 'Period'), h('th', {class: 'num'}, '429s'), h('th', {}, 'At the moments of the 429s'))),
-    h('tbody', {}, rows))))];
+  if (!explanations.length) return [];
+  const timed = explanations.every(e => e.first !== undefined);
+  const rows = explanations.toSorted((a, b) => (a.first ?? a.from) - (b.first ?? b.from)).map(e => row(
+    h('td', {class: 'num'}, timesOf(e)), h('td', {class: 'num'}, number(count429s(e))),
+    h('td', {}, e.after && h('b', {}, `After ${e.after}: `), e.description)));
+  const loads = Object.values(r.loads), seen = metric('status_429', loads) - metric('resource_limit', loads);
+  const hasUnseen = explanations.reduce((sum, e) => sum + count429s(e), 0) > seen;
+  const table = wide(labelled(h('table', {id: 'holders'},
+    h('thead', {}, row(h('th', {class: 'num'}, timed ? 'When' : 'Period'), h('th', {class: 'num'}, '429s'), h('th', {}, 'What happened'))),
+    h('tbody', {}, rows))));
+  return [h('h2', {}, 'Causes of 429s'), table,
+    ...hasUnseen ? [h('p', {class: 'soft'}, 'These counts include 429s that were retried or that no client saw.')] : []];
+}
+
+/** @param {Explanation} e */
+const count429s = ({throttled, rejected = 0}) => throttled + rejected;
+
+/**
+ * Returns the times of a cause's first and last 429. The result of an earlier release has only its periods.
+ * @param {Explanation} e
+ */
+function timesOf({from, to, until = to, first = from, last = until}) {
+  const [start, end] = [first, last].map(seconds => +seconds.toFixed(2));
+  return start === end ? `${start} s` : `${start} to ${end} s`;
 }

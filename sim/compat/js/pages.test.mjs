@@ -117,9 +117,27 @@ test('429s of an unavailable owner are not blamed on the node limit', async (t) 
   const page = await open(t, 'owner');
   assert.equal(await page.locator('.causes').innerText(), '429s by cause: 4 owner unavailable. Errors by cause: 1 status 503.');
   await page.locator('#overview').getByText('throttled: owner unavailable (4)').waitFor();
-  assert.deepEqual(await page.locator('#permits h3').allInnerTexts(), ['g on all nodes (shared limit): 4 attempts throttled (4 owner unavailable)', 'g on c1: 0 attempts throttled']);
+  assert.deepEqual(await page.locator('#permits h3:visible').allInnerTexts(), ['g on all nodes (shared limit): 4 attempts throttled (4 owner unavailable)']);
+  await page.getByText('Step by step').click();
   assert.match(await page.locator('#steps').innerText(), /is throttled: the shared bucket’s owner did not respond/);
   assert.doesNotMatch(await page.locator('#steps').innerText(), /permits held/);
+});
+
+test('a run with loads has no columns of zeros, and folds its steps and the buckets without 429s', async (t) => {
+  const page = await open(t, 'owner');
+  assert.deepEqual(await page.locator('#loads th.num').allInnerTexts(), ['Sent', 'Served', 'Throttled', 'Throttled %', 'Errors', 'Median', 'p95', 'Max']);
+  assert.equal(await page.locator('#steps').isVisible(), false);
+  await page.getByText('1 bucket without 429s').click();
+  await page.locator('figure', { hasText: 'g on c1: 0 attempts throttled' }).locator('canvas').waitFor();
+  await page.locator('#overview .u-over').click();
+  await page.locator('#order').waitFor();
+  assert.equal(await (await open(t, 'owner', '#at=2')).locator('#steps').isVisible(), true);
+});
+
+test('a cause from a release without the times of 429s is dated by its period', async (t) => {
+  const page = await open(t, 'hang');
+  const old = `fullBuckets({loads: {}, timeline: {explanations: [{from: 8, to: 30, throttled: 7, description: 'full'}]}})[1].textContent`;
+  assert.match(await page.evaluate(old), /^Period.*8 to 30 s7full$/);
 });
 
 for (const kind of ['commas', 'live']) {
@@ -139,7 +157,7 @@ test('the start of a load is marked like a fault', async (t) => {
 
 test('a long hang is explained, and its latency chart has readable labels and a gap', async (t) => {
   const page = await open(t, 'hang');
-  assert.match(await page.innerText('#holders'), /shop on c1 was full: checkout held 4 of 4 permits for up to 12 s, waiting for d1 \(paused\)/);
+  assert.match(await page.innerText('#holders'), /1\.\d+ to 13(\.\d+)? s\s+\d+\s+After d1 paused: shop reached its limit on c1\. checkout held all 4 permits, waiting for d1 \(paused\)/);
   const canvas = page.locator('figure', { hasText: 'latency of served searches' }).locator('canvas');
   await canvas.waitFor();
   // A line is the only blue in the chart. Nothing was served in the middle of the run.
@@ -268,6 +286,7 @@ test('a retried search counts once, a leave is one fault, and a filter shows att
   assert.deepEqual(await page.locator('#changes li').allInnerTexts(), ['d2 away, from 1.1 s to 4.1 s', 'put_group g node_limit=1, at 5 s']);
   await page.locator('#series').getByText('served (30)').waitFor();
   assert.doesNotMatch(await page.locator('#series').innerText(), /errors/);
+  await page.getByText('Step by step').click();
   await page.getByLabel('Node').selectOption('d2');
   await page.getByText('a: attempts per second').waitFor();
   await page.getByText(/^errors \(\d+\)$/).waitFor();
