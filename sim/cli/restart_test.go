@@ -52,7 +52,7 @@ func TestDataDirectoryKeepsItsNodes(t *testing.T) {
 
 	c = startControlled(t, "--nodes", "3", "--data-dir", dir)
 	require.Equal(t, "m1 m2 m3", c.names())
-	require.Contains(t, c.log(), "warning: 3 of 5 voters are up: enough; absent: m4, m5")
+	require.Contains(t, c.log(), "warning: m4 and m5 are down. The other three still have a quorum. Omit --nodes")
 	require.Contains(t, c.log(), "pass --scenario again")
 }
 

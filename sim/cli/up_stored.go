@@ -69,7 +69,7 @@ func describeResumed(ctx context.Context, log io.Writer, c *live.Cluster, dir st
 	if slices.ContainsFunc(stored, func(p live.Place) bool {
 		return slices.Contains(status.AbsentVoters, p.Name) && status.Node(p.Name) == nil
 	}) {
-		safetext.Printf(log, "warning: %s; omit --nodes to start every node in %s\n",
+		safetext.Printf(log, "warning: %s Omit --nodes to start every node in %s\n",
 			control.DescribeAbsentVoters(status), dir)
 	}
 	return nil

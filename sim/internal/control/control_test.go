@@ -195,13 +195,13 @@ func TestStatusShowsAbsentVotersAndNodesThatAreCutOff(t *testing.T) {
 	withCluster(t, func(t *testing.T, f fixture) {
 		f.nodes[0].voters = map[string]bool{"m1": true, "m2": true, "m3": true, "m4": true, "m5": false}
 		s := f.do("partition", control.Request{Sides: [][]string{{"m3"}, {"m1", "m2"}}, OneWay: true})
-		require.Equal(t, "4 of 5 voters are up: enough; absent: m5", s.Quorum)
+		require.Equal(t, "m5 is down. The other four still have a quorum.", s.Quorum)
 		require.Equal(t, []string{"m1", "m2"}, s.Node("m3").PartitionedFrom)
 		f.nodes[0].voters = map[string]bool{"m1": true, "m2": true, "m3": true}
 		s = f.Status(t.Context())
 		require.Equal(t, []bool{false, false, true}, []bool{s.Nodes[0].CutOff, s.Nodes[1].CutOff, s.Nodes[2].CutOff})
-		require.Equal(t, "the cluster has no leader: an election needs 2 of the voters (m1, m2, m3); absent: m1, m2, m3", f.do("kill", control.Request{Node: "all"}).Quorum)
-		require.Equal(t, "0 of 3 voters are up, but a leader needs 2; absent: m1, m2, m3", control.DescribeAbsentVoters(f.Status(t.Context())))
+		require.Equal(t, "m1, m2 and m3 are down, so the cluster has no leader. An election needs 2 of the voters (m1, m2, m3).", f.do("kill", control.Request{Node: "all"}).Quorum)
+		require.Equal(t, "m1, m2 and m3 are down. A quorum needs 2 of the 3 voters.", control.DescribeAbsentVoters(f.Status(t.Context())))
 	})
 }
 
@@ -273,7 +273,7 @@ func TestWatchLogsEachDeathOnce(t *testing.T) {
 		}
 		lines := make(chan string, 10)
 		require.EqualError(t, f.Watch(t.Context(), func(line string) { lines <- line })(), "every node has died")
-		for _, want := range []string{"node m1 died: disk full", "the cluster has no leader", "node m2 died: disk full", "node m3 died: disk full"} {
+		for _, want := range []string{"node m1 died: disk full", "The cluster has no leader.", "node m2 died: disk full", "node m3 died: disk full"} {
 			require.Equal(t, want, <-lines)
 		}
 		require.Empty(t, lines)

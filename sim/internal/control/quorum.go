@@ -4,7 +4,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
+
+	"github.com/wlmsim/wlmsim/internal/safetext"
 )
 
 // voters is a Raft configuration, and the state version at which a node reported it.
@@ -71,9 +74,21 @@ func (s *Status) checkQuorum() {
 	}
 }
 
-// DescribeAbsentVoters names the absent voters and the quorum, whether or not there is a leader at the moment.
+// DescribeAbsentVoters says in sentences which voters are missing and whether the others have a quorum,
+// whether or not there is a leader at the moment. At least one voter must be missing.
 func DescribeAbsentVoters(s *Status) string {
-	return s.countVoters() + s.missingVoters()
+	missing, active := enumerate(s.missingVoters()), len(s.activeVoters())
+	others := "The other " + spelled(active)
+	if slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool { return !slices.Contains(s.Voters, n.Name) }) {
+		others += " voters" // Otherwise the number would seem to leave out nodes that are running.
+	}
+	switch {
+	case s.canElect():
+		return fmt.Sprintf("%s. %s still have a quorum.", missing, others)
+	case active >= s.majority():
+		return fmt.Sprintf("%s. %s are partitioned, and have no quorum.", missing, others)
+	}
+	return fmt.Sprintf("%s. A quorum needs %d of the %s.", missing, s.majority(), safetext.Count(len(s.Voters), "voter"))
 }
 
 // activeVoters returns the voters that are up, and neither paused nor unresponsive.
@@ -95,50 +110,63 @@ func (s *Status) canElect() bool {
 	})
 }
 
-// countVoters returns a text such as "2 of 3 voters are up: enough".
-func (s *Status) countVoters() string {
-	up := len(s.activeVoters())
-	verb := "are"
-	if up == 1 {
-		verb = "is"
-	}
-	text := fmt.Sprintf("%d of %d voters %s up", up, len(s.Voters), verb)
-	switch {
-	case s.canElect():
-		return text + ": enough"
-	case up >= s.majority():
-		return text + ", but partitioned"
-	}
-	return fmt.Sprintf("%s, but a leader needs %d", text, s.majority())
-}
-
+// noLeader says in sentences why there is no leader.
 func (s *Status) noLeader() string {
-	if s.canElect() {
-		return "an election is under way; " + DescribeAbsentVoters(s)
+	reasons := s.missingVoters()
+	switch {
+	case len(s.Voters) == 0:
+		return "The cluster has no leader."
+	case s.canElect() && reasons == nil:
+		return "An election is under way."
+	case s.canElect():
+		return DescribeAbsentVoters(s) + " An election is under way."
+	case reasons == nil:
+		reasons = []string{"The voters are partitioned"}
+	case len(s.activeVoters()) >= s.majority():
+		reasons = append(reasons, "the other voters are partitioned")
 	}
-	text := "the cluster has no leader"
-	if len(s.Voters) > 0 {
-		text += fmt.Sprintf(": an election needs %d of the voters (%s)", s.majority(), strings.Join(s.Voters, ", "))
-	}
-	return text + s.missingVoters()
+	return fmt.Sprintf("%s, so the cluster has no leader. An election needs %d of the voters (%s).",
+		enumerate(reasons), s.majority(), strings.Join(s.Voters, ", "))
 }
 
-// missingVoters returns clauses that name the absent and the paused voters, or "".
-func (s *Status) missingVoters() (text string) {
-	if len(s.AbsentVoters) > 0 {
-		text += "; absent: " + strings.Join(s.AbsentVoters, ", ")
+// missingVoters returns a clause such as "m3 is down" for each state in which voters cannot vote.
+func (s *Status) missingVoters() (clauses []string) {
+	add := func(names []string, state string) {
+		if len(names) == 1 {
+			clauses = append(clauses, names[0]+" is "+state)
+		} else if len(names) > 1 {
+			clauses = append(clauses, enumerate(names)+" are "+state)
+		}
 	}
-	if paused := s.pausedVoters(); len(paused) > 0 {
-		text += "; paused: " + strings.Join(paused, ", ")
-	}
-	return text
+	add(s.AbsentVoters, "down")
+	add(s.votersIn(Paused), "paused")
+	add(s.votersIn(Unresponsive), "unresponsive")
+	return clauses
 }
 
-func (s *Status) pausedVoters() (names []string) {
+func (s *Status) votersIn(state State) (names []string) {
 	for _, n := range s.Nodes {
-		if n.State == Paused && slices.Contains(s.Voters, n.Name) {
+		if n.State == state && slices.Contains(s.Voters, n.Name) {
 			names = append(names, n.Name)
 		}
 	}
 	return names
+}
+
+// enumerate returns a text such as "m1, m2 and m3".
+func enumerate(items []string) string {
+	last := len(items) - 1
+	if last < 1 {
+		return strings.Join(items, "")
+	}
+	return strings.Join(items[:last], ", ") + " and " + items[last]
+}
+
+// spelled returns a number as a word if it is below ten.
+func spelled(n int) string {
+	words := []string{"zero", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine"}
+	if n < len(words) {
+		return words[n]
+	}
+	return strconv.Itoa(n)
 }
