@@ -101,7 +101,8 @@ func TestLimitKnowsItsGroup(t *testing.T) {
 		{"limit typo 0", `a group named "typo"`, 2},
 		{"limit DEFAULT_WORKLOAD_GROUP 1", "the default group cannot have a limit", 2},
 		{"limit g 1", "node_limit 1 and shared_limit 1", 0},
-		{"burst --group g", "the limit is not enforced", 0},
+		{"burst --group g", `the limit is not enforced: group "g" has resiliency_mode monitor`, 0},
+		{"status", "group g: 1 per node + 1 shared, resiliency_mode monitor", 0},
 		{"limit g 0", "its shared_limit of 1 was removed", 0},
 	} {
 		code, out, errs := c.try(row.line)

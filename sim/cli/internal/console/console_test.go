@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -220,4 +221,31 @@ func TestBurstAsksTheProfileWhetherItHasAName(t *testing.T) {
 	f := start(t, wlm.ProfileSubmitted)
 	f.post("limit", `{"group": "g", "node_limit": 2, "by": "username"}`)
 	require.Contains(t, f.post("burst", `{"searches": 1, "group": "g", "user": ",x"}`).Body.String(), "the burst has no user")
+}
+
+// The explanation of a burst names only a cause that the group or the node really has.
+func TestBurstExplainsSearchesWithoutAPermit(t *testing.T) {
+	f := start(t, wlm.ProfileSubmitted)
+	require.Equal(t, 200, f.post("limit", `{"group": "g", "node_limit": 1}`).Code)
+	var pending sync.WaitGroup
+	defer pending.Wait()
+	defer f.post("heal", `{}`)
+	await := func(holds func(control.NodeStatus) bool) {
+		require.Eventually(t, func() bool {
+			node := f.Status(t.Context()).Nodes[0]
+			return node.Report != nil && holds(node)
+		}, time.Minute, 10*time.Millisecond)
+	}
+
+	// An earlier search keeps the only permit, so no search of the burst gets one.
+	require.Equal(t, 200, f.post("hold", `{"node": "m1", "step": "wlm.acquired"}`).Code)
+	pending.Go(func() { f.post("burst", `{"group": "g", "searches": 1}`) })
+	await(func(n control.NodeStatus) bool { return len(n.Buckets) > 0 })
+	require.Equal(t, 200, f.post("hold", `{"node": "m1", "step": "wlm.map_write_begin"}`).Code)
+	pending.Go(func() { f.post("limit", `{"group": "other", "node_limit": 1}`) })
+	await(func(n control.NodeStatus) bool { return n.DefaultThrottled == nil })
+
+	response := f.post("burst", `{"group": "g", "searches": 2}`).Body.String()
+	require.Contains(t, response, "m1 could not count the 429s")
+	require.NotContains(t, response, "monitor")
 }
