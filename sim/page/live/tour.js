@@ -47,13 +47,13 @@ function showRemovedLimits(status) {
 }
 
 /**
- * Sends a command, and throws if it fails.
+ * Sends a command, and lists its curl equivalent. It throws if the command fails.
  * @param {Command} command
  */
-async function sendOrThrow(command) {
-  const response = await send(command);
-  if (!response) throw new Error(`${command[0]} failed: see Your commands`);
-  return response;
+function sendAndList(command) {
+  $('tour-curl').hidden = false;
+  $('tour-commands').append(`${curlOf(command)}\n`);
+  return send(command).catch(error => { throw new Error(`${command[0]}: ${error.message}`); });
 }
 
 /**
@@ -77,7 +77,7 @@ async function awaitStatus(find, otherwise) {
 async function releaseAppliers() {
   const {faults} = await fetchStatus();
   const ids = new Set(faults.filter(f => f.step === 'applier.published').map(f => f.id));
-  for (const id of ids) await sendOrThrow(['heal', {id}]);
+  for (const id of ids) await sendAndList(['heal', {id}]);
 }
 
 /** @param {ClusterStatus} status */
@@ -91,10 +91,19 @@ async function release() {
   const removed = removedLimits(await awaitStatus(s => s.leader !== '' && s, 'there is no leader: heal the cluster, then release again'));
   for (const group of removed) {
     const numbers = Object.fromEntries(throttlingKeys.map(({name}) => [name, group[name] || undefined]));
-    await sendOrThrow(['limit', {group: group.name, ...numbers, node_limit: group.node_limit, by: group.by}]);
+    await sendAndList(['limit', {group: group.name, ...numbers, node_limit: group.node_limit, by: group.by}]);
   }
   storeRemoved([]);
   return ['Released. ', removed.length > 0 && ['Restored the limits of ', code(removed.map(g => g.name).join(', ')), '. '], misplacedText(nodesUp(await fetchStatus()))];
+}
+
+/**
+ * Says which nodes have counted throttled searches for the default group, if any has.
+ * @param {NodeUp[]} nodes
+ */
+function misplacedText(nodes) {
+  const counts = nodes.map(n => ({name: n.name, count: n.default_group_throttled}));
+  return counts.some(c => c.count) && ['The 429s stay on ', code(defaultGroup), `: ${countsText(counts)}.`];
 }
 
 /**
@@ -107,7 +116,7 @@ async function showWindow(which) {
   const groups = groupsOf(status);
   const limited = groups.filter(isLimited);
   if (which === 'first' && limited.length) return offerToRemoveLimits(limited);
-  if (which === 'later' && !limited.length) return 'No group has a limit yet: begin with button 1.';
+  if (which === 'later' && !limited.length) return 'No group has a limit yet: begin with “Show a late limit”.';
 
   const node = nodesUp(status).find(n => n.name !== status.leader)?.name ?? status.leader;
   let group = String(which);
@@ -115,10 +124,12 @@ async function showWindow(which) {
   /** @param {ClusterStatus} s */
   const published = s => nodesUp(s).find(n => n.name === node)?.groups.find(g => g.name === group);
 
-  await sendOrThrow(['hold', {node, step: 'applier.published'}]);
-  send(['limit', {group, node_limit: 1}]);                    // pending until the release
-  await awaitStatus(published, `${node} has not published the group: see Your commands`);
-  const burst = await sendOrThrow(['burst', {node, group, user: 'alice', searches: 3, takes: '2s'}]);
+  await sendAndList(['hold', {node, step: 'applier.published'}]);
+  // The creation stays pending until the release, so only an early failure of it ends the wait.
+  const creation = sendAndList(['limit', {group, node_limit: 1}]);
+  const publication = awaitStatus(published, `${node} has not published the group`);
+  await Promise.race([publication, creation.then(() => publication)]);
+  const burst = await sendAndList(['burst', {node, group, user: 'alice', searches: 3, takes: '2s'}]);
   const after = await fetchStatus();
   /** @param {ClusterStatus} s */
   const onDefault = s => nodesUp(s).find(n => n.name === node)?.default_group_throttled ?? 0;
@@ -144,10 +155,10 @@ function offerToRemoveLimits(limited) {
     const status = await fetchStatus();
     const current = groupsOf(status).filter(g => isLimited(g) && limited.some(offered => offered.id === g.id));
     storeRemoved([...removedLimits(status), ...current]);
-    for (const g of current) await sendOrThrow(['limit', {group: g.name, node_limit: 0}]);
+    for (const g of current) await sendAndList(['limit', {group: g.name, node_limit: 0}]);
     return showWindow('first');
   };
-  return ['Button 1 needs a cluster without limits. Groups with a limit: ', code(limited.map(g => g.name).join(', ')), '. ',
+  return ['Only a cluster’s first limit is late. Groups with a limit: ', code(limited.map(g => g.name).join(', ')), '. ',
     h('button', {onclick: () => runTour(removeAndShow, true)}, 'Remove these limits and continue')];
 }
 
@@ -158,6 +169,8 @@ function offerToRemoveLimits(limited) {
 async function runTour(step, clear = false) {
   const finding = h('p', {class: 'soft'}, 'Running…');
   if (clear) $('findings').replaceChildren();
+  $('tour-commands').replaceChildren();
+  $('tour-curl').hidden = true;
   $('findings').append(finding);
   const buttons = $('tour').querySelectorAll('button');
   for (const button of buttons) button.disabled = true;
