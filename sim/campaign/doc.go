@@ -1,9 +1,6 @@
 // Package campaign runs and explores many scenarios in worker processes, so that a crash
 // or a timeout affects only one of them.
 //
-// Most users need only sim/simtest and sim/interleave. This package is part of the simulator's
-// machinery, although its API stays backward compatible.
-//
 // Start with [Run]. A worker is the public command: it does a batch of runs, or one
 // exploration, and writes each result as a line of JSON when it is done.
 //

@@ -1,8 +1,5 @@
 // Package result has the one result of a run or an exploration, as plain values.
 //
-// Most users need only sim/simtest and sim/interleave. This package is part of the simulator's
-// machinery, although its API stays backward compatible.
-//
 // Start with [Result]. Packages world and explore make one, package report writes it
 // and reads it back, and each field has the name that it has in the JSON:
 //

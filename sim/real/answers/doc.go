@@ -7,9 +7,6 @@
 //		fmt.Println(d)
 //	}
 //
-// Most users need only sim/simtest and sim/interleave. This package is part of the simulator's
-// machinery, although its API stays backward compatible.
-//
 // testdata/answers.jsonl has the requests and what a real node answered. To add a
 // request, add a line with its method, path and body, and record the answers anew with
 //
