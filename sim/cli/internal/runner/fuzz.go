@@ -154,7 +154,8 @@ func (z *fuzzer) runSeed(ctx context.Context, seed uint64) fuzzed {
 	if r == nil {
 		return fuzzed{err: err}
 	}
-	r.File, r.Repeat = test.Name, test.Repeat
+	// The task's commands name a temporary file, so only the test's own command identifies it.
+	r.File, r.Repeat, r.StartedAs = test.Name, test.Repeat, ""
 	// Warnings are dropped, because random scenarios deliberately contain steps that fail or have no
 	// effect.
 	r.Warnings = nil
