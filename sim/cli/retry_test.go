@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -33,9 +34,11 @@ func TestOnlyTheSameRunIsARetry(t *testing.T) {
 	rows := []struct{ name, endless, file, interrupted, other, retry string }{
 		{"seed", failsEarly, holds, "run --seed 2", "run --seed 1", "run --seeds 1..2 --shard 1/2 --timeout 1h --out out"},
 		{"exploration", endlessRace, tinyRace,
-			"explore --preemptions-anywhere 01 --preemptions all --schedules 0", "explore", "explore --preemptions=all --preemptions-anywhere=1 --jobs 0"},
+			"explore --preemptions-anywhere 01 --preemptions all --schedules 0", "explore",
+			"explore --preemptions=all --preemptions-anywhere=1 --jobs 0"},
 		{"twice", failsEarly, holds, "run --twice", "run", "run --twice"},
-		{"compared values", failsEarly, holds, "run --set seed=1,2 --set about=a", "run --set seed=1,2", "run --set seed=1,2 --set about=a --jobs 0"},
+		{"compared values", failsEarly, holds, "run --set seed=1,2 --set about=a",
+			"run --set seed=1,2", "run --set seed=1,2 --set about=a --jobs 0"},
 	}
 	for _, row := range testenv.Sample(rows) {
 		t.Run(row.name, func(t *testing.T) {
@@ -43,7 +46,8 @@ func TestOnlyTheSameRunIsARetry(t *testing.T) {
 			dir := t.TempDir()
 			writeFiles(t, dir, map[string]string{"a.yaml": row.endless, "b.yaml": row.file})
 			untilFarEnough(t, func(wait time.Duration) bool {
-				text := saveIn(t, dir, "early.json", signalAfter(wait, os.Interrupt), row.interrupted+" a.yaml ./b.yaml --jobs 1")
+				line := row.interrupted + " a.yaml ./b.yaml --jobs 1"
+				text := saveIn(t, dir, "early.json", signalAfter(wait, os.Interrupt), line)
 				return strings.Contains(text, `"b.yaml 3.10`)
 			})
 			saveIn(t, dir, "other.json", nil, row.other+" b.yaml")
@@ -90,4 +94,40 @@ func TestStoppedExplorationYieldsToItsRetry(t *testing.T) {
 	})
 	require.Equal(t, exitPassed, runIn(t, dir, nil, "merge", "hung.json", "retry.json").code)
 	require.Equal(t, exitFailed, runIn(t, dir, nil, "merge", "crashed.json", "retry.json").code)
+}
+
+// 0.6.0 spelled the flags differently if an exploration's worker gave no result.
+func TestExplorationOfAnEarlierReleaseCountsOnce(t *testing.T) {
+	const (
+		stopped = `"verdict": "inconclusive", "incomplete": true`
+		killed  = `"verdict": "inconclusive"`
+		crashed = `"verdict": "failed"`
+		passed  = `"verdict": "passed"`
+		started = `, "started_as": "wlmsim explore ./a.yaml --profile 3.10"`
+	)
+	rows := []struct {
+		name, earlierFlags, earlierEnd, flags, end string
+		results                                    int
+	}{
+		{"stopped", "--preemptions=all --preemptions-anywhere=1 --schedules=5 --profile 3.10 --set a=1", stopped,
+			"--profile 3.10 --schedules 5 --preemptions all --preemptions-anywhere 1 --set a=1", stopped, 1},
+		{"crashed", "--schedule 'a b' --profile 3.10", crashed, "--profile 3.10 --schedule 'a b'", crashed + started, 1},
+		{"hung", "--schedule a --profile 3.10", stopped, "--profile 3.10 --schedule a", stopped + started, 1},
+		{"killed replay", "'--schedule=a b' --profile 3.10", killed, "--profile 3.10 --schedule 'a b'", killed, 1},
+		{"other bound", "--schedules=5 --profile 3.10", stopped, "--profile 3.10 --schedules 6", stopped, 2},
+		{"replay is no retry", "--schedule a --profile 3.10", stopped, "--profile 3.10 --schedule a", passed, 2},
+		{"no new conflict", "--schedules=5 --profile 3.10", killed, "--profile 3.10 --schedules 5", passed, 2},
+	}
+	for _, row := range rows {
+		t.Run(row.name, func(t *testing.T) {
+			const document = `{"results": [{"file": "%s", "repeat": "wlmsim explore %[1]s %s", %s}]}`
+			dir := t.TempDir()
+			writeFiles(t, dir, map[string]string{
+				"earlier.json": fmt.Sprintf(document, "a.yaml", row.earlierFlags, row.earlierEnd),
+				"today.json":   fmt.Sprintf(document, "./a.yaml", row.flags, row.end),
+			})
+			merged := saveIn(t, dir, "merged.json", nil, "merge earlier.json today.json")
+			require.Equal(t, row.results, strings.Count(merged, `"repeat"`), merged)
+		})
+	}
 }

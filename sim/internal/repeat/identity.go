@@ -12,22 +12,34 @@ import (
 // Identity returns the command that started a result's run. Its path is cleaned, so that ./a.yaml and a.yaml
 // are one file.
 func Identity(r *result.Result) string {
-	command := cmp.Or(r.StartedAs, r.Repeat)
-	return strings.Replace(command, " "+result.Quoted(r.File), " "+result.Quoted(path.Clean(r.File)), 1)
+	return withCleanPath(cmp.Or(r.StartedAs, r.Repeat), r.File)
 }
 
 // Identity returns the [Identity] of the command's result.
-func (c Command) Identity() string {
-	return Identity(&result.Result{File: c.Path, Repeat: c.String()})
+func (c Command) Identity() string { return withCleanPath(c.String(), c.Path) }
+
+// Subject returns the command that a result's verdict is about. It is the [Identity], except after the crash
+// of an exploration: that is the verdict of one schedule, which a retry that passes does not contradict.
+func Subject(r *result.Result) string {
+	if r.Incomplete {
+		return Identity(r)
+	}
+	return withCleanPath(r.Repeat, r.File)
 }
 
-// word matches one argument, as [result.Quoted] writes it.
-var word = regexp.MustCompile(`(?:'[^']*'|\\'|[^ '])+`)
+func withCleanPath(command, file string) string {
+	return strings.Replace(command, " "+result.Quoted(file), " "+result.Quoted(path.Clean(file)), 1)
+}
 
-// Options returns the flags of a result's [Identity] that vary its run, other than --seed and --profile. Each
+// wordPattern matches one argument, as [result.Quoted] writes it.
+const wordPattern = `(?:'[^']*'|\\'|[^ '])+`
+
+var word = regexp.MustCompile(wordPattern)
+
+// Options returns the flags of a result's [Subject] that vary its run, other than --seed and --profile. Each
 // includes its quoted value, as in "--set groups.g.node_limit=1".
 func Options(r *result.Result) (options []string) {
-	words := word.FindAllString(Identity(r), -1)
+	words := word.FindAllString(respell(Subject(r)), -1)
 	for i, flag := range words {
 		switch flag {
 		case "--live", "--twice":
