@@ -44,7 +44,9 @@ func TestJUnitNameGainsOnlyTheFlagsThatItOmits(t *testing.T) {
 		{"plain run", result.Result{Repeat: run}, ""},
 		{"plain exploration", result.Result{Repeat: explore}, ""},
 		{"whole cluster under run --seed", result.Result{Repeat: explore + " --set seed=2"}, ""},
-		{"crashed exploration", result.Result{Repeat: explore + " --schedule a", StartedAs: explore}, ""},
+		{"hung exploration", result.Result{Repeat: explore + " --schedule a", StartedAs: explore, Incomplete: true}, ""},
+		{"crashed exploration", result.Result{Repeat: explore + " --schedule a", StartedAs: explore}, " --schedule a"},
+		{"spelling of 0.6.0", result.Result{Repeat: "wlmsim explore a.yaml --schedules=5 --profile 3.10"}, " --schedules 5"},
 		{"generated test", result.Result{Repeat: "wlmsim fuzz --seed 2 --profile 3.10 --profile reviewed"}, ""},
 		{"problem of a campaign", result.Result{Repeat: "wlmsim run a.yaml --jobs=1 --set=a=1 --twice=true"}, ""},
 		{"value", result.Result{Repeat: run + " --set a=1 --live"}, " --set a=1 --live"},
@@ -60,12 +62,15 @@ func TestJUnitNameGainsOnlyTheFlagsThatItOmits(t *testing.T) {
 	}
 }
 
-func TestDifferentRunsNeverShareAJUnitName(t *testing.T) {
+func TestJUnitNamesOfComparedValuesDifferAcrossReports(t *testing.T) {
 	limited := func(group string) *result.Result {
 		assignment := "groups." + group + ".node_limit=1"
 		return &result.Result{Repeat: "wlmsim run a.yaml --set " + assignment, Compared: []string{assignment}}
 	}
-	names := junitNames(t, limited("g"), limited("h"))
-	require.Equal(t, "a (seed 2, 3.10) node_limit=1", names[0])
-	require.Contains(t, names[1], "groups.h.node_limit=1")
+	want := []string{
+		"a (seed 2, 3.10) node_limit=1 --set groups.g.node_limit=1",
+		"a (seed 2, 3.10) node_limit=1 --set groups.h.node_limit=1",
+	}
+	require.Equal(t, want, junitNames(t, limited("g"), limited("h")))
+	require.Equal(t, want[1:], junitNames(t, limited("h")))
 }
