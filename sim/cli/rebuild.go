@@ -65,6 +65,12 @@ func rebuild(ctx context.Context, s streams, source toolchain.Source) error {
 		return fmt.Errorf("replace %s: %w", self, err)
 	}
 	defer os.RemoveAll(staging)
+	if source.InForeignWorkspace(ctx) {
+		// Every go command below needs this, since a go.work also selects the toolchain.
+		if err := os.Setenv("GOWORK", "off"); err != nil {
+			return err
+		}
+	}
 	t, err := toolchain.Find(ctx, "go", source.Dir)
 	if err != nil {
 		return err

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
@@ -54,4 +55,15 @@ func moduleRoot(file string) string {
 		dir = filepath.Dir(dir)
 	}
 	return dir
+}
+
+// InForeignWorkspace reports whether the source lies below a go.work that does not use it. Go then builds it
+// only with GOWORK=off.
+func (s Source) InForeignWorkspace(ctx context.Context) bool {
+	found := func(env ...string) bool {
+		list := exec.CommandContext(ctx, "go", "-C", s.Dir, "list", "-find", "./cmd/wlmsim")
+		list.Env = append(os.Environ(), env...)
+		return list.Run() == nil
+	}
+	return !found() && found("GOWORK=off")
 }
