@@ -102,7 +102,8 @@ func (p *printer) outcomeRows(outcomes []result.Outcome, withShortest bool) [][]
 		for _, v := range o.Observed {
 			row = append(row, clean(fmt.Sprint(v.Value)))
 		}
-		rows = append(rows, append(row, p.coloured(mark(&o)), strconv.Itoa(o.Schedules), strconv.Itoa(o.Preemptions), clean(o.Schedule)))
+		row = append(row, p.coloured(mark(&o)), strconv.Itoa(o.Schedules), strconv.Itoa(o.Preemptions), clean(o.Schedule))
+		rows = append(rows, row)
 	}
 	if !withShortest {
 		for i, row := range rows {
