@@ -45,10 +45,14 @@ func Play(
 	}
 	r.Warn(engines.OpenSearch.Ignored(f, o.Profile)...)
 	r.Profile = "OpenSearch " + build.Version
-	r.Repeat = result.Command("run", o.Path, "--opensearch", dir)
+	args := []string{"run", o.Path, "--opensearch", dir}
 	if r.Drawn != nil { // Another seed would play other steps.
-		r.Repeat += " --seed " + strconv.FormatUint(r.Seed, 10)
+		args = append(args, "--seed", strconv.FormatUint(r.Seed, 10))
 	}
+	for _, assignment := range o.Set {
+		args = append(args, "--set", assignment)
+	}
+	r.Repeat = result.Command(args...)
 	return r, nil
 }
 
