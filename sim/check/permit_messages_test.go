@@ -207,6 +207,13 @@ func TestTransportIsNotItsOwnWitness(t *testing.T) {
 }
 
 // An exploration delivers the events of a step when the step has ended, and gives them all the same time.
+func TestDenialSaysThatTheOwnerStillCountedUnusedPermits(t *testing.T) {
+	all := events(gets("d1", "a"), releases("d1", "a", inFlight), ends("a"), asks("b"), hears("b", wlm.SharedFull))
+	r := runCheck(released310(t), scenario.RejectionJustified, all, facts())
+	require.Equal(t, check.ExpectedFailure, r.Verdict)
+	require.Contains(t, r.Message, "the shared permit was unused, but still counted by the owner (")
+}
+
 func TestReleaseIsInFlightUntilTheEventsHaveCaughtUp(t *testing.T) {
 	denial := events(asks("b"), hears("b", wlm.SharedFull))
 	for second, want := range []check.Verdict{check.ExpectedFailure, check.Failed} {
