@@ -41,13 +41,10 @@ func (p *printer) checks(r *result.Result, checks []result.Check) {
 // bugLabel says whose bug it is. Only a bug that was released is one of OpenSearch. Any other comes from the
 // run's profile, or else from switches that were set on top of it.
 func bugLabel(bug, profile string) string {
-	// A result may name a profile that this release lacks. It then has no switches, and so no bugs.
-	released, _ := wlm.Profile(wlm.Profile310)
-	own, _ := wlm.Profile(profile)
-	if hasBug(released, bug) {
+	if profileHasBug(wlm.Profile310, bug) {
 		return "known bug of OpenSearch"
 	}
-	if hasBug(own, bug) {
+	if profileHasBug(profile, bug) {
 		return "known bug of profile " + profile
 	}
 	switch settings := switchesBehind(bug); len(settings) {
@@ -74,6 +71,16 @@ func switchesBehind(bug string) (settings []string) {
 		}
 	}
 	return settings
+}
+
+// isUnreleased reports whether a bug is one of the submitted pull request that no release of OpenSearch has.
+func isUnreleased(bug string) bool {
+	return profileHasBug(wlm.ProfileSubmitted, bug) && !profileHasBug(wlm.Profile310, bug)
+}
+
+func profileHasBug(profile, bug string) bool {
+	switches, _ := wlm.Profile(profile) // A stored result may name an unknown profile, which then has no bugs.
+	return hasBug(switches, bug)
 }
 
 func hasBug(s wlm.Switches, why string) bool {
