@@ -28,7 +28,7 @@ type labeler struct {
 	stoppedAt time.Duration
 }
 
-// mention is one part of a label, such as "after crash of d1".
+// mention is one part of a label, such as `end of "crash of d1"`.
 type mention struct {
 	prefix, text, suffix string
 	briefSuffix          string
@@ -106,7 +106,7 @@ func (l *labeler) mentions(from, until time.Duration) []mention {
 	// has ended, which may well be what it waited for.
 	if !slices.ContainsFunc(current, func(c change) bool { return !c.isPending() || c.from >= from }) {
 		for _, s := range bundles(ended) {
-			all = append(all, mention{prefix: "after ", text: s.text, earlier: true})
+			all = append(all, mention{prefix: `end of "`, text: s.text, suffix: `"`, briefSuffix: `"`, earlier: true})
 		}
 	}
 	for _, s := range bundles(current) {
