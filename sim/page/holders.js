@@ -14,7 +14,7 @@ function fullBuckets(r) {
   const timed = explanations.every(e => e.first !== undefined);
   const rows = explanations.toSorted((a, b) => (a.first ?? a.from) - (b.first ?? b.from)).map(e => row(
     h('td', {class: 'num'}, timesOf(e)), h('td', {class: 'num'}, number(count429s(e))),
-    h('td', {}, e.after && h('b', {}, `After ${e.after}: `), e.description)));
+    h('td', {}, leadOf(e) && h('b', {}, `${leadOf(e)}: `), e.description)));
   const loads = Object.values(r.loads), seen = metric('status_429', loads) - metric('resource_limit', loads);
   const hasUnseen = explanations.reduce((sum, e) => sum + count429s(e), 0) > seen;
   const table = wide(labelled(h('table', {id: 'holders'},
@@ -22,6 +22,15 @@ function fullBuckets(r) {
     h('tbody', {}, rows))));
   return [h('h2', {}, 'Causes of 429s'), table,
     ...hasUnseen ? [h('p', {class: 'soft'}, 'These counts include 429s that were retried or that no client saw.')] : []];
+}
+
+/**
+ * Returns a text such as "After crash of d2", or ''.
+ * @param {Explanation} e
+ */
+function leadOf({after, intermittent}) {
+  if (intermittent) return after ? `On and off, first after ${after}` : 'On and off';
+  return after ? `After ${after}` : '';
 }
 
 /** @param {Explanation} e */

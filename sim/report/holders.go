@@ -64,7 +64,12 @@ func causeText(e result.Explanation) string {
 	if n := count429s(e); n > 0 { // A full pool may have caused only partial results.
 		lead = append(lead, safetext.Count(n, "429"))
 	}
-	if e.After != "" {
+	switch {
+	case e.Intermittent && e.After != "":
+		lead = append(lead, "on and off, first after "+e.After)
+	case e.Intermittent:
+		lead = append(lead, "on and off")
+	case e.After != "":
 		lead = append(lead, "after "+e.After)
 	}
 	if lead == nil {

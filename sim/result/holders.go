@@ -21,6 +21,9 @@ type Explanation struct {
 	// After names the steps that opened the period in which First lies, such as "crash of d2", or is "".
 	// They need not be the cause.
 	After string `json:"after,omitempty"`
+	// Intermittent means that the 429s stopped and came back in a later period, with breaks of over a quarter
+	// of the time from First to Last. Breaks within one period may go unnoticed.
+	Intermittent bool `json:"intermittent,omitempty"`
 }
 
 // FullBucket explains the 429s that one group had for one cause and limit in a [Period]. Its values are taken at

@@ -117,6 +117,34 @@ steps: [{at: 2s, crash: c1}]`, []string{"", "crash of c1"}},
 	}
 }
 
+func TestRecurringCauseSaysSo(t *testing.T) {
+	const (
+		plain = "cluster: {failure_detection: opensearch, managers: 1, data: 1, coordinators: 2, workers: 16}\n" + shop +
+			"load: {web: {group: shop, via: c1, every: 100ms, takes: 250ms, for: 10s}}\n"
+		pool = "cluster: {managers: 1, data: 1, coordinators: 1, workers: 2, queue: 2}\nload: {web: {every: 100ms, for: 10s}}\n"
+	)
+	for _, c := range []struct{ name, file, want string }{
+		{"two pauses", plain + "steps: [{at: 1s, every: 6s, times: 2, pause: d1, for: 1s}]", "429s on and off, first after d1 paused: shop"},
+		{"a step during one pause", plain + "steps: [{at: 1s, pause: d1, for: 6s}, {at: 4s, crash: c2}]", "429s after d1 paused: shop"},
+		{
+			"a pool that is full twice", pool + "steps: [{at: 1s, every: 6s, times: 2, delay: shards, node: d1, by: 1s, for: 1s}]",
+			"429s on and off, first after shards of d1 slow: d1's",
+		},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			text := reportOf(t, c.file)
+			require.Contains(t, text, c.want)
+			require.Equal(t, 1, strings.Count(text, "after "), "the timeline must not use the word for a fault's end:\n%s", text)
+		})
+	}
+}
+
+func reportOf(t *testing.T, file string) string {
+	var b strings.Builder
+	require.NoError(t, report.Write(&b, "text", []*result.Result{run(t, file)}, report.Options{}))
+	return b.String()
+}
+
 func TestCausesOfGeneratedRunsHaveTheTimesOfTheirHistoryAndNoShares(t *testing.T) {
 	seed := rand.Uint64()
 	random := rand.New(rand.NewPCG(seed, 0))
@@ -133,17 +161,12 @@ func TestCausesOfGeneratedRunsHaveTheTimesOfTheirHistoryAndNoShares(t *testing.T
 
 func TestRetried429sAreNotMissingFromALoadsLine(t *testing.T) {
 	const retrying = "  web: {group: shop, via: c1, burst: 5, takes: 5s, retry: {attempts: 3, wait: 100ms}}\n"
-	textOf := func(file string) string {
-		var b strings.Builder
-		require.NoError(t, report.Write(&b, "text", []*result.Result{run(t, file)}, report.Options{}))
-		return b.String()
-	}
-	oneCause := textOf(twoCoordinators + shop + "load:\n" + retrying)
+	oneCause := reportOf(t, twoCoordinators+shop+"load:\n"+retrying)
 	require.NotContains(t, oneCause, "429s of web")
 	require.Contains(t, oneCause, " 3 429s: shop reached")
 	require.Contains(t, oneCause, "(these counts include 429s that were retried")
 
-	twoCauses := textOf(twoCoordinators + "groups: {shop: {node_limit: 4}, bi: {shared_limit: 1}}\nload:\n" + retrying +
+	twoCauses := reportOf(t, twoCoordinators+"groups: {shop: {node_limit: 4}, bi: {shared_limit: 1}}\nload:\n"+retrying+
 		"  report: {group: bi, burst: 2, takes: 1s}")
 	require.Contains(t, twoCauses, "429s of web: 1 node limit, and 2 retried\n")
 }

@@ -67,11 +67,12 @@ func (all causes) add(key causeKey, period int, one *tally) {
 func (all causes) explanations(periods []result.Period) (list []result.Explanation) {
 	for key, c := range all {
 		b := c.sum.fullBucket(key.topic)
+		times, _ := c.sum.times.whole()
 		e := result.Explanation{
 			From: periods[c.first].From, To: periods[c.last].To, Throttled: b.Throttled, Description: b.Description,
-			Until: overrun(c.sum.times.last, periods[c.last].To),
+			Until: overrun(times.last, periods[c.last].To),
 		}
-		e.First, e.Last = c.sum.times.seconds()
+		c.sum.times.date(&e)
 		list = append(list, e)
 	}
 	return list

@@ -1,7 +1,6 @@
 package holders
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -25,7 +24,7 @@ type poolTally struct {
 	rejected, partial       int
 	latest                  time.Duration // A client saw the last of those at this time of the file.
 	// These are the times at which clients saw the searches that count in rejected and in harmed.
-	rejectedAt, harmedAt span
+	rejectedAt, harmedAt spans
 
 	// These fields come from inspections, each multiplied by its weight.
 	threads counts // busy threads, by holder
@@ -40,8 +39,8 @@ func (p *poolTally) add(other *poolTally) {
 	p.rejected += other.rejected
 	p.partial += other.partial
 	p.latest = max(p.latest, other.latest)
-	p.rejectedAt.add(other.rejectedAt)
-	p.harmedAt.add(other.harmedAt)
+	p.rejectedAt = append(p.rejectedAt, other.rejectedAt...)
+	p.harmedAt = append(p.harmedAt, other.harmedAt...)
 	p.harmed.add(other.harmed)
 	p.threads.add(other.threads)
 	p.faults.add(other.faults)
@@ -178,8 +177,11 @@ func (t *Tracker) explainPoolsLocked(periods []result.Period) (list []result.Exp
 			From: periods[first].From, To: periods[last].To, Rejected: sum.rejected, Description: sum.describe(why),
 			Until: overrun(sum.latest, periods[last].To),
 		}
-		times := cmp.Or(sum.rejectedAt, sum.harmedAt)
-		e.First, e.Last = times.seconds()
+		if sum.rejected > 0 {
+			sum.rejectedAt.date(&e)
+		} else {
+			sum.harmedAt.date(&e)
+		}
 		list = append(list, e)
 	}
 	return list
@@ -219,7 +221,7 @@ func (p *poolTally) describeHarm() string {
 	case p.partial > 0:
 		return safetext.Count(p.partial, "search") + " got only partial results."
 	case p.rejected == 0:
-		return "The rejected searches count for another full pool."
+		return "The affected searches count for another full pool."
 	}
 	return ""
 }
