@@ -139,6 +139,18 @@ func TestRecurringCauseSaysSo(t *testing.T) {
 	}
 }
 
+func TestUsersWithFullBucketsDoNotSeemToShareOne(t *testing.T) {
+	text := reportOf(t, `
+cluster: {managers: 1, data: 1, coordinators: 1, workers: 32}
+groups: {portal: {node_limit: 3, by: username}}
+load:
+  etl: {user: eve, group: portal, every: 100ms, takes: 1s, for: 3s}
+  dash: {user: dan, group: portal, every: 150ms, takes: 1s, for: 3s}
+`)
+	require.Contains(t, strings.Join(strings.Fields(text), " "),
+		"etl held most of the permits in these separate buckets (3 per user)")
+}
+
 func reportOf(t *testing.T, file string) string {
 	var b strings.Builder
 	require.NoError(t, report.Write(&b, "text", []*result.Result{run(t, file)}, report.Options{}))
