@@ -5,6 +5,7 @@ package cli
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -130,4 +131,19 @@ func TestExplorationOfAnEarlierReleaseCountsOnce(t *testing.T) {
 			require.Equal(t, row.results, strings.Count(merged, `"repeat"`), merged)
 		})
 	}
+}
+
+func TestCrashDoesNotConflictWithAPassingReplay(t *testing.T) {
+	const (
+		exploration = "wlmsim explore a.yaml --profile 3.10"
+		document    = `{"results": [{"file": "a.yaml", "repeat": "` + exploration + ` --schedule a", %s}]}`
+	)
+	dir := t.TempDir()
+	writeFiles(t, dir, map[string]string{
+		"crash.json":  fmt.Sprintf(document, `"verdict": "failed", "started_as": "`+exploration+`"`),
+		"replay.json": fmt.Sprintf(document, `"verdict": "passed"`),
+	})
+	code, out, errs := command("merge", "--format", "json", filepath.Join(dir, "crash.json"), filepath.Join(dir, "replay.json"))
+	require.Equal(t, exitFailed, code, errs)
+	require.Equal(t, 2, strings.Count(out, `"repeat"`), out)
 }
