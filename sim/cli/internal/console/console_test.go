@@ -145,7 +145,7 @@ func TestBurstToAMissingLeaderSaysSo(t *testing.T) {
 	f.post("kill", `{"node": "m1"}`)
 	response := f.post("burst", `{"node": "leader", "searches": 1}`)
 	require.Equal(t, 409, response.Code)
-	require.Contains(t, response.Body.String(), "the cluster has no leader")
+	require.Contains(t, response.Body.String(), "cluster has no leader")
 }
 
 func TestLimitSetsASharedLimitAlone(t *testing.T) {
