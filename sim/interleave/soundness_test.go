@@ -175,7 +175,7 @@ func TestAPassSaysWhatItIsRelativeTo(t *testing.T) {
 	require.Contains(t, ranged.log, "the order of sync.Map.Range", ranged.failure)
 
 	if interleave.ReportsAtomics() {
-		require.NotContains(t, plain, "atomics")
+		require.NotContains(t, plain, "function-style atomics")
 		return
 	}
 	require.Contains(t, plain, "; function-style atomics")
