@@ -43,6 +43,15 @@ func List(names []string, most int) string {
 	return strings.Join(names, ", ")
 }
 
+// Enumerate joins all items as a sentence does, as in "m1, m2 and m3".
+func Enumerate(items []string) string {
+	last := len(items) - 1
+	if last < 1 {
+		return strings.Join(items, "")
+	}
+	return strings.Join(items[:last], ", ") + " and " + items[last]
+}
+
 // Count returns a number and its noun, such as "1 run" or "2 searches".
 func Count(n int, noun string) string {
 	switch {

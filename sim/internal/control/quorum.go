@@ -77,7 +77,7 @@ func (s *Status) checkQuorum() {
 // DescribeAbsentVoters says in sentences which voters are missing and whether the others have a quorum,
 // whether or not there is a leader at the moment. At least one voter must be missing.
 func DescribeAbsentVoters(s *Status) string {
-	missing, active := enumerate(s.missingVoters()), len(s.activeVoters())
+	missing, active := safetext.Enumerate(s.missingVoters()), len(s.activeVoters())
 	others := "The other " + spelled(active)
 	if slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool { return !slices.Contains(s.Voters, n.Name) }) {
 		others += " voters" // Otherwise the number would seem to leave out nodes that are running.
@@ -126,7 +126,7 @@ func (s *Status) noLeader() string {
 		reasons = append(reasons, "the other voters are partitioned")
 	}
 	return fmt.Sprintf("%s, so the cluster has no leader. An election needs %d of the voters (%s).",
-		enumerate(reasons), s.majority(), strings.Join(s.Voters, ", "))
+		safetext.Enumerate(reasons), s.majority(), strings.Join(s.Voters, ", "))
 }
 
 // missingVoters returns a clause such as "m3 is down" for each state in which voters cannot vote.
@@ -135,7 +135,7 @@ func (s *Status) missingVoters() (clauses []string) {
 		if len(names) == 1 {
 			clauses = append(clauses, names[0]+" is "+state)
 		} else if len(names) > 1 {
-			clauses = append(clauses, enumerate(names)+" are "+state)
+			clauses = append(clauses, safetext.Enumerate(names)+" are "+state)
 		}
 	}
 	add(s.AbsentVoters, "down")
@@ -151,15 +151,6 @@ func (s *Status) votersIn(state State) (names []string) {
 		}
 	}
 	return names
-}
-
-// enumerate returns a text such as "m1, m2 and m3".
-func enumerate(items []string) string {
-	last := len(items) - 1
-	if last < 1 {
-		return strings.Join(items, "")
-	}
-	return strings.Join(items[:last], ", ") + " and " + items[last]
 }
 
 // spelled returns a number as a word if it is below ten.

@@ -61,10 +61,7 @@ func listNames(names []string) string {
 	if len(names) > maxListed {
 		return strings.Join(names[:maxListed-1], ", ") + " and " + safetext.Count(len(names)-maxListed+1, "other")
 	}
-	if last := len(names) - 1; last > 0 {
-		return strings.Join(names[:last], ", ") + " and " + names[last]
-	}
-	return strings.Join(names, "")
+	return safetext.Enumerate(names)
 }
 
 // listNodes returns a text such as "c1 and d1..d3" for nodes that are in natural order.
