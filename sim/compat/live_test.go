@@ -87,15 +87,17 @@ func up(t *testing.T, args ...string) liveCluster {
 	return c
 }
 
-// patience is how long another program may take before it is killed: far more
-// than it needs.
-const patience = 4 * time.Minute
-
-// command is a program that the test runs to its end.
+// command is a program that the test runs to its end. It is killed shortly before go test times out,
+// so that the test can still print its output. A fixed limit would not do: the browser tests are one
+// program, and take several times as long on a busy machine.
 func command(t *testing.T, name string, args ...string) *exec.Cmd {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	t.Cleanup(cancel)
+	ctx := t.Context()
+	if deadline, ok := t.Deadline(); ok {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithDeadline(ctx, deadline.Add(-10*time.Second))
+		t.Cleanup(cancel)
+	}
 	c := exec.CommandContext(ctx, name, args...)
 	c.WaitDelay = time.Second // for programs of its own that it left behind
 	return c
