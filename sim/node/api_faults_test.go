@@ -91,7 +91,7 @@ func TestResponsesReportAMissingLeader(t *testing.T) {
 		tc.crashNode(other)
 		tc.crashNode(leader)
 		multi := tc.requireStatus(200, healthy, "POST /logs/_msearch "+strings.Repeat("{}\n", 8))
-		require.Less(tc.t, multi.took, 6*time.Second, "until the loss is noticed, all items share one timeout")
+		require.Less(tc.t, multi.took, 6*time.Second, "all items must share one timeout while the node still expects a leader")
 		require.Contains(tc.t, multi.body, "[next] needs a leader")
 
 		tc.await("no leader", func() bool { return tc.nodes[healthy].Leader() == "" })

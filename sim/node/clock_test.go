@@ -35,7 +35,7 @@ func TestUpdatedAtComesFromTheReceivingNodesClock(t *testing.T) {
 			require.GreaterOrEqual(tc.t, group.UpdatedAt, earliest, name)
 			require.LessOrEqual(tc.t, group.UpdatedAt, latest, name)
 			for _, other := range tc.names {
-				require.Equal(tc.t, group.UpdatedAt, tc.nodes[other].State().GroupNamed("g").UpdatedAt, "%s, of a change through %s", other, name)
+				require.Equal(tc.t, group.UpdatedAt, tc.nodes[other].State().GroupNamed("g").UpdatedAt, "updated_at on %s, after a change through %s", other, name)
 			}
 		}
 		change("m1", "", `{"name":"g","resiliency_mode":"soft","resource_limits":{"cpu":0.1}}`)

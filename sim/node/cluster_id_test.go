@@ -59,7 +59,7 @@ func TestClusterOnAFreedAddressStaysSeparate(t *testing.T) {
 		require.Equal(t, []string{"of_a"}, groupNames(a))
 		require.Equal(t, []string{"of_b"}, groupNames(b))
 		require.Len(t, b.Members(), 1)
-		require.False(t, a.Members()[0].Alive, "the stranger has the name and address of d1")
+		require.False(t, a.Members()[0].Alive, "d1 must stay dead, although the foreign node has its name and address")
 		require.Len(t, a.Status().ClusterUUID, 22)
 		require.NotEqual(t, a.Status().ClusterUUID, b.Status().ClusterUUID)
 		requireOneWarning(t, oldLog)
@@ -144,15 +144,15 @@ func TestClusterIDIsSeededAndSurvivesSnapshots(t *testing.T) {
 		withCluster(t, "m1", func(c *node.Config) { c.Seed, c.Timings.SnapshotThreshold, c.Timings.TrailingLogs = seed, 2, 1 }, func(tc *testCluster) {
 			id := tc.nodes["m1"].Status().ClusterUUID
 			ids = append(ids, id)
-			require.EqualValues(t, 2, tc.nodes["m1"].State().Version(), "the settings and the node")
+			require.EqualValues(t, 2, tc.nodes["m1"].State().Version(), "only the initial settings and the node's join may create versions")
 			time.Sleep(snapshotDelay)
 			tc.crashNode("m1")
 			tc.startNode("m1")
-			require.Equal(t, id, tc.nodes["m1"].Status().ClusterUUID, "before an election")
+			require.Equal(t, id, tc.nodes["m1"].Status().ClusterUUID, "the ID must be known before an election")
 			tc.names = append(tc.names, "m2")
 			tc.startNode("m2")
 			tc.awaitReady("m2")
-			require.Equal(t, id, tc.nodes["m2"].State().UUID(), "from the snapshot")
+			require.Equal(t, id, tc.nodes["m2"].State().UUID(), "a new node must get the ID from the snapshot")
 		})
 	}
 	require.Equal(t, ids[0], ids[1])

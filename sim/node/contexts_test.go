@@ -200,13 +200,13 @@ func TestContextsObeyKeepAliveAndCountLimits(t *testing.T) {
 		const full = "Trying to create too many %s contexts. Must be less than or equal to: [8]. This limit can be set by changing the [%s] setting."
 		require.Contains(t, r.body, fmt.Sprintf(full, "scroll", "search.max_open_scroll_context"))
 		partial := hc.requirePage(t, hc.send("m1", http.MethodPost, open, ""))
-		require.Equal(t, 2, partial.Shards.Successful, "those of the refused search are free again")
+		require.Equal(t, 2, partial.Shards.Successful, "the rejected search must have freed its contexts")
 		require.Equal(t, 4, partial.Shards.Failed)
 		require.Equal(t, `{"succeeded":true,"num_freed":8}`, hc.send("m1", http.MethodDelete, "/_search/scroll/_all", "").body)
 		hc.requireContextMissing(t, hc.send("m1", http.MethodPost, "/_search/scroll", `{"scroll_id":"`+last+`"}`))
 		hc.requirePage(t, hc.send("m1", http.MethodPost, open, ""))
 		time.Sleep(time.Minute)
-		require.Equal(t, 6, hc.requirePage(t, hc.send("m1", http.MethodPost, open, "")).Shards.Successful, "the others' time is over")
+		require.Equal(t, 6, hc.requirePage(t, hc.send("m1", http.MethodPost, open, "")).Shards.Successful, "the earlier scrolls must have expired")
 
 		hc.requirePage(t, hc.send("m1", http.MethodPost, "/logs/_search/point_in_time?keep_alive=1m", ""))
 		r = hc.send("m1", http.MethodPost, "/logs/_search/point_in_time?keep_alive=1m&allow_partial_pit_creation=false", "")

@@ -72,7 +72,7 @@ func TestDeclaredNodesStartTogether(t *testing.T) {
 		tc.startAll(tc.names...)
 		tc.awaitReady(tc.names...)
 		tc.awaitSettled()
-		require.Less(t, time.Since(start), 500*time.Millisecond, "nothing waits for a timeout")
+		require.Less(t, time.Since(start), 500*time.Millisecond, "the start must not wait for a timeout")
 		require.EqualValues(t, 13, tc.requireFormed())
 	})
 }

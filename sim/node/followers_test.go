@@ -19,9 +19,9 @@ func TestFollowerKeepsTheLeadersNewestView(t *testing.T) {
 		// These numbers are above those of the leader's real views.
 		require.NoError(tc.t, tc.nodes["m1"].SendView(tc.t.Context(), "d1", 101, ""))
 		require.NoError(tc.t, tc.nodes["m1"].SendView(tc.t.Context(), "d1", 100, "d2"))
-		require.True(tc.t, d1SeesD2(), "a view that was overtaken is ignored")
+		require.True(tc.t, d1SeesD2(), "an older view must be ignored")
 		require.NoError(tc.t, tc.nodes["m1"].SendView(tc.t.Context(), "d1", 102, "d2"))
-		require.False(tc.t, d1SeesD2(), "a newer view counts")
+		require.False(tc.t, d1SeesD2(), "a newer view must be accepted")
 
 		tc.crashNode("m1")
 		tc.startNode("m1")

@@ -38,11 +38,11 @@ func TestGroupWithRulesCannotBeDeleted(t *testing.T) {
 
 		r := hc.send("m1", http.MethodDelete, "/_wlm/workload_group/g", "")
 		require.GreaterOrEqual(t, r.status, 400, r.body)
-		require.Contains(t, r.body, rule, "the refusal names the rules")
+		require.Contains(t, r.body, rule, "the error must name the rule")
 		r = hc.send("m1", http.MethodGet, "/_rules/workload_group", "")
 		require.Equal(t, http.StatusOK, r.status)
 		require.Contains(t, r.body, rule)
-		require.Equal(t, http.StatusTooManyRequests, hc.sendAs(ctx, "u1", "m1", http.MethodPost, "/logs/_search", "", noGroupHeader...).status, "the group is still there")
+		require.Equal(t, http.StatusTooManyRequests, hc.sendAs(ctx, "u1", "m1", http.MethodPost, "/logs/_search", "", noGroupHeader...).status, "the group must still throttle searches")
 		disconnect()
 		<-slowSearch
 		time.Sleep(time.Second)
@@ -50,12 +50,12 @@ func TestGroupWithRulesCannotBeDeleted(t *testing.T) {
 
 		require.Equal(t, http.StatusOK, hc.send("m1", http.MethodDelete, "/_rules/workload_group/"+rule, "").status)
 		require.Equal(t, http.StatusOK, hc.send("m1", http.MethodDelete, "/_wlm/workload_group/g", "").status)
-		require.Equal(t, http.StatusOK, hc.sendAs(ctx, "u1", "m1", http.MethodPost, "/logs/_search", "", noGroupHeader...).status, "the view of the rules is older: untagged")
+		require.Equal(t, http.StatusOK, hc.sendAs(ctx, "u1", "m1", http.MethodPost, "/logs/_search", "", noGroupHeader...).status, "until the next refresh, the rule names a deleted group, so the search must run untagged")
 		recreated := hc.createLimitedGroup("g", cluster.ByGroup, 1)
 		require.NotEqual(t, hc.groupID, recreated)
 		stats, err := hc.nodes["m1"].Throttle().Stats([]string{recreated})
 		require.NoError(t, err)
-		require.Equal(t, wlm.GroupStats{ID: recreated}, stats[0], "its counters start at 0")
+		require.Equal(t, wlm.GroupStats{ID: recreated}, stats[0], "the recreated group's counters must start at 0")
 	})
 }
 
@@ -107,7 +107,7 @@ func TestThrottlingAndStatsWorkWhileGroupsChange(t *testing.T) {
 		<-done
 		for i := range throttled {
 			require.Positive(tc.t, throttled[i])
-			require.Zero(tc.t, notThrottled[i], "a search in the full group was not refused")
+			require.Zero(tc.t, notThrottled[i], "a search in the full group was not throttled")
 		}
 		for name, n := range tc.nodes {
 			stats, err := n.Throttle().Stats(nil)
@@ -116,7 +116,7 @@ func TestThrottlingAndStatsWorkWhileGroupsChange(t *testing.T) {
 		}
 		tc.requireNoPermitsHeld()
 	})
-	require.Empty(t, warnings.matching("listener"), "no listener failed")
+	require.Empty(t, warnings.matching("listener"), "no listener may fail")
 }
 
 // Guards against lenient or lossy parsing of JSON numbers. The maximum limit, 2147483647, reads back
@@ -153,7 +153,7 @@ func TestMaximumLimitRoundTripsOnEveryNode(t *testing.T) {
 			for _, path := range []string{"/_wlm/workload_group/g", "/_wlm/workload_group/g?local=true"} {
 				status, text := send(http.MethodGet, name, path, "")
 				require.Equal(tc.t, http.StatusOK, status, text)
-				require.Contains(tc.t, text, `"node_limit":2147483647}`, "%s of %s", path, name)
+				require.Contains(tc.t, text, `"node_limit":2147483647}`, "GET %s on %s", path, name)
 			}
 		}
 	})
@@ -193,9 +193,9 @@ func TestConcurrentPartialUpdatesBothApply(t *testing.T) {
 			keepsThrottling bool
 			fails           bool
 		}{
-			{"absent changes nothing", cluster.ThrottlingPatch{}, true, false},
-			{"a null limit of a group by username is refused", cluster.ThrottlingPatch{NodeLimit: cluster.Null[int64]()}, true, true},
-			{"null or {} removes it", cluster.ThrottlingPatch{Clear: true}, false, false},
+			{"an absent field changes nothing", cluster.ThrottlingPatch{}, true, false},
+			{"a null node_limit is invalid for a per-user limit", cluster.ThrottlingPatch{NodeLimit: cluster.Null[int64]()}, true, true},
+			{"null or {} removes the throttling", cluster.ThrottlingPatch{Clear: true}, false, false},
 		} {
 			_, err := tc.propose("m2", &cluster.UpdateGroup{Name: "analytics", Throttling: patch.patch})
 			require.Equal(tc.t, patch.fails, err != nil, "%s: %v", patch.name, err)

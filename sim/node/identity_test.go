@@ -58,7 +58,7 @@ func TestPrincipalNeverLeavesTheCoordinator(t *testing.T) {
 		})
 		time.Sleep(time.Second)
 		status, _ := search(ctx, user, role, "0ms")
-		require.Equal(tc.t, http.StatusTooManyRequests, status, "throttling by username works for that user")
+		require.Equal(tc.t, http.StatusTooManyRequests, status, "the per-user limit must throttle the second search")
 		status, body := search(ctx, "bob", "", "0ms")
 		require.Equal(tc.t, http.StatusOK, status, body)
 		responsesToOthers = append(responsesToOthers, body)
@@ -82,7 +82,7 @@ func TestPrincipalNeverLeavesTheCoordinator(t *testing.T) {
 		// A data node crashes during a search, after bob was throttled in his own bucket.
 		clients.Go(func() {
 			status, _ := search(ctx, user, role, "5s")
-			require.Equal(tc.t, http.StatusOK, status, "a part of it")
+			require.Equal(tc.t, http.StatusOK, status, "the search must return a partial result")
 		})
 		clients.Go(func() { _, _ = search(ctx, "bob", "", "5s") })
 		time.Sleep(time.Second)
@@ -128,9 +128,9 @@ func TestPrincipalNeverLeavesTheCoordinator(t *testing.T) {
 	require.Positive(t, files)
 	require.Positive(t, snapshots)
 	for _, secret := range secrets {
-		require.NotContains(t, logged, secret, "the log")
+		require.NotContains(t, logged, secret, "the log must not name the principal")
 		for _, body := range responsesToOthers {
-			require.NotContains(t, body, secret, "what others were told")
+			require.NotContains(t, body, secret, "responses to other users must not name the principal")
 		}
 	}
 }

@@ -72,8 +72,8 @@ func TestNextChange(t *testing.T) {
 		entryOfOldID  edit = func(in *memberInputs) { in.entry.ID = NewID(8) }
 		marked        edit = func(in *memberInputs) { in.entry.Left = true }
 		noSharedLimit edit = func(in *memberInputs) { in.sharedLimit = false }
-		far           edit = func(in *memberInputs) { in.progress = caughtUp }
-		near          edit = func(in *memberInputs) { in.progress = fitToVote }
+		onlyCaughtUp  edit = func(in *memberInputs) { in.progress = caughtUp }
+		fit           edit = func(in *memberInputs) { in.progress = fitToVote }
 	)
 	for _, c := range []struct {
 		name  string
@@ -85,37 +85,37 @@ func TestNextChange(t *testing.T) {
 		{"new member", []edit{notInRaft, notInState}, addNonvoter},
 		{"new member in raft", []edit{nonvoter, notInState}, putNode},
 		{"new manager in the state", []edit{nonvoter}, checkCatchUp},
-		{"far manager", []edit{nonvoter, far}, checkCatchUp},
-		{"near manager", []edit{nonvoter, near}, addVoter},
-		{"data node", []edit{nonvoter, announcesData, storedAsData, near}, noChange},
+		{"caught-up manager that is not fit to vote", []edit{nonvoter, onlyCaughtUp}, checkCatchUp},
+		{"manager that is fit to vote", []edit{nonvoter, fit}, addVoter},
+		{"data node", []edit{nonvoter, announcesData, storedAsData, fit}, noChange},
 
 		{"leaving voter", []edit{leaving}, noChange},
-		{"leaving non-voter", []edit{leaving, nonvoter, near}, noChange},
-		{"removed while it caught up", []edit{leaving, notInRaft, notInState, near}, noChange},
-		{"died while it caught up", []edit{dead, nonvoter, noSharedLimit, near}, noChange},
-		{"back after a leave", []edit{restarted, notInRaft, notInState, near}, addNonvoter},
+		{"leaving non-voter", []edit{leaving, nonvoter, fit}, noChange},
+		{"removed while it caught up", []edit{leaving, notInRaft, notInState, fit}, noChange},
+		{"died while it caught up", []edit{dead, nonvoter, noSharedLimit, fit}, noChange},
+		{"back after a leave", []edit{restarted, notInRaft, notInState, fit}, addNonvoter},
 
 		{"voter with a new address", []edit{moved}, addVoter},
-		{"non-voter with a new address", []edit{moved, nonvoter, near}, addNonvoter},
-		{"lost disk", []edit{lostDisk, moved, near}, removeOldServer},
-		{"lost disk, in raft again", []edit{entryOfOldID, nonvoter, near}, putNode},
+		{"non-voter with a new address", []edit{moved, nonvoter, fit}, addNonvoter},
+		{"lost disk", []edit{lostDisk, moved, fit}, removeOldServer},
+		{"lost disk, in raft again", []edit{entryOfOldID, nonvoter, fit}, putNode},
 		{"new roles", []edit{announcesData}, putNode},
 		{"restart", []edit{restarted}, putNode},
 		{"restart without a shared limit", []edit{restarted, noSharedLimit}, noChange},
 
 		{"dead", []edit{dead}, markLeft},
 		{"dead without a shared limit", []edit{dead, noSharedLimit}, noChange},
-		{"dead and marked", []edit{dead, marked}, noChange},
+		{"dead and marked as left", []edit{dead, marked}, noChange},
 		{"dead again after a restart", []edit{dead, marked, restarted}, markLeft},
 		{"dead before it was in the state", []edit{dead, notInState}, noChange},
 		{"unheard", []edit{unheard}, markLeft},
-		{"unheard and marked", []edit{unheard, marked}, noChange},
+		{"unheard and marked as left", []edit{unheard, marked}, noChange},
 
 		{"returning", []edit{marked}, checkCatchUp},
 		{"returning after a restart", []edit{marked, restarted}, checkCatchUp},
-		{"returning from afar", []edit{marked, restarted, far}, putNode},
-		{"returning after the last shared limit", []edit{marked, noSharedLimit, far}, putNode},
-		{"returning non-voter", []edit{marked, nonvoter, near}, putNode},
+		{"returning and caught up, but not fit to vote", []edit{marked, restarted, onlyCaughtUp}, putNode},
+		{"returning after the last shared limit", []edit{marked, noSharedLimit, onlyCaughtUp}, putNode},
+		{"returning non-voter", []edit{marked, nonvoter, fit}, putNode},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			in := settledManager()

@@ -52,7 +52,7 @@ func TestMultiSearchNeedsOnePermitPerRunningItem(t *testing.T) {
 		}
 		began := time.Now()
 		require.Equal(t, allOK, multiSearch("?max_concurrent_searches=1"))
-		require.GreaterOrEqual(t, time.Since(began), 250*time.Millisecond, "one after the other")
+		require.GreaterOrEqual(t, time.Since(began), 250*time.Millisecond, "the five items must run sequentially")
 		require.Zero(t, hc.throttledCount("m1", hc.groupID))
 
 		all := multiSearch("") // By default, all five items run concurrently.

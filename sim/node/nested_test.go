@@ -54,11 +54,11 @@ func TestNestedSearchIsThrottledByItsParentBefore310(t *testing.T) {
 					require.Equal(t, http.StatusTooManyRequests, r.status, r.body)
 					kind, _ := r.errorTypeAndReason(t)
 					require.Equal(t, "rejected_execution_exception", kind)
-					require.Equal(t, uint64(1), hc.throttledCount("m1", hc.groupID), "it is counted once")
+					require.Equal(t, uint64(1), hc.throttledCount("m1", hc.groupID), "the 429 must be counted once")
 					require.Equal(t, coordinator.GroupOutcomes{Group: hc.groupID, Throttled: 1, Failed: 1}, hc.outcomes("m1", hc.groupID))
 				}
 				require.Equal(t, 1, seen.highest)
-				require.Equal(t, http.StatusOK, hc.send("m1", http.MethodPost, "/logs/_search", "").status, "the permit is back")
+				require.Equal(t, http.StatusOK, hc.send("m1", http.MethodPost, "/logs/_search", "").status, "the parent must have released its permit")
 			})
 		})
 	}
@@ -81,13 +81,13 @@ func TestNestedSearchInAnotherFullBucketIsThrottledBefore310(t *testing.T) {
 				}
 				hc.mustPropose("m1", &cluster.UpdateGroup{Name: "g", Form: hc.dimensionKey(), Throttling: patch})
 				disconnect, other := hc.startRequest("m1", http.MethodPost, "/logs/_search", bodyWithServiceTime("1h"))
-				require.Equal(t, 2, hc.permitsHeld("m1", hc.groupID), "the outer search in the group's bucket, another one in alice's")
+				require.Equal(t, 2, hc.permitsHeld("m1", hc.groupID), "the outer search must hold a permit of the group's bucket, and the other search one of alice's")
 
 				hc.nodes["m1"].Holds().Release(probe.Acquired)
 				r := <-outer
 				require.Equal(t, want, r.status, r.body)
 				synctest.Wait()
-				require.Equal(t, 1, hc.permitsHeld("m1", hc.groupID), "the outer permit is back, once")
+				require.Equal(t, 1, hc.permitsHeld("m1", hc.groupID), "the outer search must release exactly one permit")
 				require.Equal(t, uint64(map[int]int{http.StatusOK: 0, http.StatusTooManyRequests: 1}[want]), hc.throttledCount("m1", hc.groupID))
 				disconnect()
 				<-other
@@ -119,7 +119,7 @@ func TestFailedNestedSearchFailsItsParent(t *testing.T) {
 		hc.mustPropose("m1", &cluster.CreateRule{Rule: cluster.Rule{ID: hc.nodes["m1"].NewID(), Description: "all", WorkloadGroup: hc.groupID, IndexPatterns: []string{"logs*"}}})
 		hc.nodes["m1"].Coordinator().RefreshRules()
 		r = hc.send("m1", http.MethodPost, "/logs/_search", termsLookupBody, "X-Opaque-Id", "tagged by the rule")
-		require.Equal(t, http.StatusBadRequest, r.status, "OpenSearch issue 22927")
+		require.Equal(t, http.StatusBadRequest, r.status, "tagging the nested search a second time must fail, as in OpenSearch issue 22927")
 		_, reason = r.errorTypeAndReason(t)
 		require.Equal(t, "value for key [workloadGroupId] already present", reason)
 	})

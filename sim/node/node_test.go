@@ -49,7 +49,7 @@ func TestUpdateWaitsForEveryLiveMember(t *testing.T) {
 		r := tc.mustPropose(tc.leader(), createGroupCommand("held0000000000000000a", "held", cluster.ByGroup, 1))
 		require.False(tc.t, r.Acknowledged)
 		require.Equal(tc.t, 30*time.Second, time.Since(began).Truncate(time.Second))
-		require.NotNil(tc.t, tc.nodes[slow].State().Group(r.Group.ID), "it is published there, its listeners have not heard of it")
+		require.NotNil(tc.t, tc.nodes[slow].State().Group(r.Group.ID), "the slow node must have published the group, although its listeners have not run")
 		tc.nodes[slow].Holds().Release(probe.ApplierPublished)
 
 		began = time.Now()
@@ -72,7 +72,7 @@ func TestUpdateDoesNotWaitForADeadMember(t *testing.T) {
 		}()
 		time.Sleep(100 * time.Millisecond)
 		synctest.Wait()
-		require.Empty(tc.t, done, "the answer waits for %s", victim)
+		require.Empty(tc.t, done, "the update must wait for %s", victim)
 		tc.crashNode(victim)
 		began := time.Now()
 		require.True(tc.t, <-done)
@@ -87,10 +87,10 @@ func TestFailedStartClosesTheListeners(t *testing.T) {
 		change func(*node.Config)
 		want   string
 	}{
-		"a switch": {func(c *node.Config) { c.Switches.Acquire = "first" }, `start node m2: switch acquire cannot be "first": want one of exact, rollback`},
-		"a name":   {func(c *node.Config) { c.Name = "a/b" }, `start node a/b: gossip: name "a/b" contains`},
-		"a user":   {func(c *node.Config) { c.REST.Users = map[string]rest.User{"alice": {}} }, `user "alice" has no bcrypt hash`},
-		"a timing": {func(c *node.Config) { c.Timings.Heartbeat = 1 }, "start node m2: "},
+		"invalid switch": {func(c *node.Config) { c.Switches.Acquire = "first" }, `start node m2: switch acquire cannot be "first": want one of exact, rollback`},
+		"invalid name":   {func(c *node.Config) { c.Name = "a/b" }, `start node a/b: gossip: name "a/b" contains`},
+		"invalid user":   {func(c *node.Config) { c.REST.Users = map[string]rest.User{"alice": {}} }, `user "alice" has no bcrypt hash`},
+		"invalid timing": {func(c *node.Config) { c.Timings.Heartbeat = 1 }, "start node m2: "},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var given node.Config
@@ -139,7 +139,7 @@ func TestLeaderCrashDuringAnUpdateLeavesTheOutcomeUnknown(t *testing.T) {
 		require.Equal(tc.t, cluster.OutcomeUnknown, cluster.KindOf(err))
 		require.ErrorContains(tc.t, err, "outcome unknown")
 		require.Less(tc.t, time.Since(began), 5*time.Second)
-		require.Nil(tc.t, tc.nodes[forwarder].State().GroupNamed("lost"), "it is never sent again")
+		require.Nil(tc.t, tc.nodes[forwarder].State().GroupNamed("lost"), "the update must not be sent again")
 
 		r := tc.mustPropose(forwarder, createGroupCommand("next0000000000000000a", "next", cluster.ByGroup, 1))
 		require.NotNil(tc.t, r.Group)

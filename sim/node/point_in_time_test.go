@@ -26,7 +26,7 @@ func TestPointInTimeNeedsAPermitOnlyToSearch(t *testing.T) {
 		r.decode(t, &opened)
 		require.InDelta(t, began, opened.Created, 1000)
 		searchBody := func(more string) string { return `{"pit":{"id":"` + opened.ID + `"` + more + `},"size":15,"from":5}` }
-		require.Equal(t, http.StatusTooManyRequests, hc.send("m1", http.MethodPost, "/_search", searchBody("")).status, "a search in it is charged")
+		require.Equal(t, http.StatusTooManyRequests, hc.send("m1", http.MethodPost, "/_search", searchBody("")).status, "a search in a point in time must need a permit")
 		require.Zero(t, hc.outcomes("d2", hc.groupID).Completed)
 		disconnect()
 		<-other
@@ -34,7 +34,7 @@ func TestPointInTimeNeedsAPermitOnlyToSearch(t *testing.T) {
 		for range 2 {
 			p := hc.requirePage(t, hc.send("d2", http.MethodPost, "/_search", searchBody(`,"keep_alive":"2m"`)))
 			require.Equal(t, opened.ID, p.Point)
-			require.Equal(t, allHits[5:20], p.hitIDs(), "it does not move")
+			require.Equal(t, allHits[5:20], p.hitIDs(), "a repeated search must return the same hits")
 		}
 		time.Sleep(100 * time.Second)
 		hc.requirePage(t, hc.send("m1", http.MethodPost, "/_search", searchBody("")))

@@ -69,14 +69,14 @@ func TestStuckFollowerDelaysTheLeaderOnlyUnderManagerLast(t *testing.T) {
 				synctest.Wait()
 				require.Empty(t, pending, "the PUT waits for the listener")
 				require.True(t, tc.hasPublishedGroup(healthy, "late"))
-				require.True(t, tc.hasPublishedGroup(stuck, "late"), "published there: it is a listener that hangs")
+				require.True(t, tc.hasPublishedGroup(stuck, "late"), "the stuck node must have published the group, since only its listener hangs")
 				require.Equal(t, publication == wlm.PublicationLeaderFirst, tc.hasPublishedGroup(leader, "late"))
 
 				result := <-pending
 				require.NoError(t, result.err)
 				require.False(t, result.acknowledged)
 				require.Equal(t, 30*time.Second, result.took.Truncate(time.Second))
-				require.True(t, tc.hasPublishedGroup(leader, "late"), "the answer comes after the leader has applied")
+				require.True(t, tc.hasPublishedGroup(leader, "late"), "the leader must apply the update before it responds")
 				require.Equal(t, tc.nodes[healthy].Applied(), tc.nodes[leader].Applied())
 			})
 		})
@@ -123,14 +123,14 @@ func TestLeaderStopsWaitingForAStuckFollowerEarly(t *testing.T) {
 		acknowledged bool
 		err          cluster.Kind
 	}{
-		{"the stuck node dies", func(tc *testCluster, _, stuck string) { tc.crashNode(stuck) }, 10 * time.Second, true, ""},
-		{"the stuck node goes on", func(tc *testCluster, _, stuck string) {
+		{"the stuck node crashes", func(tc *testCluster, _, stuck string) { tc.crashNode(stuck) }, 10 * time.Second, true, ""},
+		{"the stuck node resumes", func(tc *testCluster, _, stuck string) {
 			tc.nodes[stuck].Holds().Release(probe.ApplierReceived)
 		}, time.Second, true, ""},
-		{"the leader hands the lead over", func(tc *testCluster, leader, _ string) {
+		{"leadership is transferred", func(tc *testCluster, leader, _ string) {
 			require.NoError(tc.t, tc.nodes[leader].TransferLeadership(tc.t.Context(), ""))
 		}, time.Second, false, cluster.OutcomeUnknown},
-		{"the leader is cut off", func(tc *testCluster, leader, _ string) {
+		{"the leader is partitioned", func(tc *testCluster, leader, _ string) {
 			_, err := tc.net.Partition([]string{leader}, slices.DeleteFunc(slices.Clone(tc.names), func(n string) bool { return n == leader }))
 			require.NoError(tc.t, err)
 		}, 5 * time.Second, false, cluster.OutcomeUnknown},

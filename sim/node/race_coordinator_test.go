@@ -197,7 +197,7 @@ func (f fanOut) play(t testing.TB, b *bareCoordinator) {
 		assert.Less(t, took, forever, "a cancellation or a timeout was lost")
 	}
 	if f.Request.Timeout > 0 {
-		assert.Empty(t, nodeGoroutines(), "the watch of a request outlives its search")
+		assert.Empty(t, nodeGoroutines(), "a goroutine that watches a shard request outlives its search")
 	}
 	interleave.Setup(func() { f.checkCounts(t, b, completed.Load()) })
 }
@@ -228,5 +228,5 @@ func (f fanOut) checkCounts(t testing.TB, b *bareCoordinator, completed uint64) 
 		assert.Zero(t, d.Stats().Active, "busy workers")
 		open += uint64(d.Searches()["logs"].Contexts.Scrolls.Open)
 	}
-	assert.LessOrEqual(t, open, completed*uint64(f.Shards), "contexts of scrolls that no client knows")
+	assert.LessOrEqual(t, open, completed*uint64(f.Shards), "scroll contexts have leaked: no client got their IDs")
 }

@@ -34,8 +34,8 @@ func withIndexNames(requests []httpRequest, names ...string) (all []httpRequest)
 // indices, an alias and a pattern. The responses after the write must be those of a node that got no
 // read before it. That finds a stale cache behind any route, and needs no expected values.
 //
-// Each subtest has one client, and so one schedule. The test's name puts it beside the races of the
-// same requests in make check-patch.
+// Each subtest has one client, and so one schedule. The word Interleaved in the test's name makes
+// make check-patch run it together with the races of the same requests.
 func TestInterleavedReadsAroundWrites(t *testing.T) {
 	r := idleNodeRace(t)
 	reads := slices.DeleteFunc(slices.Clone(httpRequests()), func(q httpRequest) bool { return q.writes() || q.countsActivity() })

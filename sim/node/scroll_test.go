@@ -41,7 +41,7 @@ func TestScrollPageNeedsAPermitOnlyIn310(t *testing.T) {
 					require.Equal(t, first.Hits.Total, p.Hits.Total)
 					got = append(got, p.hitIDs()...)
 				}
-				require.Equal(t, allHits, got, "the pages are the search, each hit once")
+				require.Equal(t, allHits, got, "the pages must hold each hit of the search exactly once")
 
 				r = hc.send("m1", http.MethodPost, "/_search/scroll", `{"scroll_id":"nonsense"}`)
 				require.Equal(t, http.StatusBadRequest, r.status)
@@ -79,7 +79,7 @@ func TestScrollAndPITSearchesAreTaggedByTheirIndices(t *testing.T) {
 		point := hc.requirePage(t, hc.send("m1", http.MethodPost, "/l*/_search/point_in_time?keep_alive=1m", "", noGroupHeader...)).Point
 		before := hc.outcomes("m1", hc.groupID).Completed
 		hc.requirePage(t, hc.send("m1", http.MethodPost, "/_search", `{"pit":{"id":"`+point+`"}}`, noGroupHeader...))
-		require.Equal(t, before+1, hc.outcomes("m1", hc.groupID).Completed, "a point in time is of the indices that it holds")
+		require.Equal(t, before+1, hc.outcomes("m1", hc.groupID).Completed, "the rule must match the indices that the point in time resolved")
 	})
 }
 

@@ -55,7 +55,7 @@ func TestStatsAndTaskRequestsTimeOutOnASilentNode(t *testing.T) {
 				switch {
 				case c.failure == "":
 					require.Contains(t, r.body, m2)
-					require.NotContains(t, r.body, m3, "a node that does not answer has no row")
+					require.NotContains(t, r.body, m3, "a node that does not respond must have no row")
 				case c.status != http.StatusOK:
 					require.Contains(t, r.body, c.failure+"{"+reason)
 				default:

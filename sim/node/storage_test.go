@@ -137,13 +137,13 @@ func TestSnapshotReplacesTheStateOfAPartitionedNode(t *testing.T) {
 		mu.Lock()
 		skipped := slices.ContainsFunc(published[isolated][1:], func(v uint64) bool { return v > 1 && !slices.Contains(published[isolated], v-1) })
 		mu.Unlock()
-		require.True(tc.t, skipped, "the node was sent a snapshot: %v", published[isolated])
+		require.True(tc.t, skipped, "the node must skip versions by installing a snapshot, but published %v", published[isolated])
 		require.Empty(tc.t, cluster.Diff(tc.nodes[connected].State(), tc.nodes[isolated].State()))
 		stats, err := tc.nodes[isolated].Throttle().Stats(nil)
 		require.NoError(tc.t, err)
-		require.ElementsMatch(tc.t, []string{cluster.DefaultGroupID, g2}, groupIDs(stats), "g1 is gone from the counters")
+		require.ElementsMatch(tc.t, []string{cluster.DefaultGroupID, g2}, groupIDs(stats), "the deleted group must have no counters")
 		disconnect2, done2 := tc.startSlowSearch(isolated, "alice", g2)
-		require.True(tc.t, isThrottled(tc.search(tc.t.Context(), isolated, "bob", g2, 0).err), "the new limit holds")
+		require.True(tc.t, isThrottled(tc.search(tc.t.Context(), isolated, "bob", g2, 0).err), "the new limit must be enforced")
 		disconnect2()
 		<-done2
 
@@ -180,7 +180,7 @@ func TestThrottlingAndUpdatesSurviveAFullDisk(t *testing.T) {
 					}
 					require.True(tc.t, isThrottled(tc.search(tc.t.Context(), fullNode, "bob", g, 0).err))
 				}
-				require.Positive(tc.t, written, "the others have a majority")
+				require.Positive(tc.t, written, "the two healthy nodes are a majority, so some updates must succeed")
 				tc.stores[fullNode].SetFault(nil)
 				tc.mustPropose(tc.leader(), &cluster.UpdateGroup{Name: "analytics", UpdatedAt: 99})
 				disconnect()

@@ -42,7 +42,7 @@ func TestCancellingASearchTaskStopsItsShardTasks(t *testing.T) {
 		disconnect, response := hc.startRequest("m1", http.MethodPost, "/logs/_search", bodyWithServiceTime("1h"), "workloadGroupId", hc.groupID, "X-Opaque-Id", "mine")
 		defer disconnect()
 		found := hc.listTasks("d2", "")
-		require.Len(t, found.Tasks, 7, "the search and its six shards, on any node")
+		require.Len(t, found.Tasks, 7, "any node must list the search's task and its six shard tasks")
 		var id string
 		for _, x := range found.Tasks {
 			require.Equal(t, map[string]string{"X-Opaque-Id": "mine"}, x.Headers)
@@ -75,7 +75,7 @@ func TestCancellingASearchTaskStopsItsShardTasks(t *testing.T) {
 		require.Equal(t, coordinator.GroupOutcomes{Group: hc.groupID, Cancelled: 1}, hc.outcomes("m1", hc.groupID))
 		hc.requireNoPermitsHeld()
 		for name, n := range hc.nodes {
-			require.Zero(t, n.Data().Stats().Active, "node %s works on", name)
+			require.Zero(t, n.Data().Stats().Active, "node %s still runs shard searches", name)
 		}
 		require.Empty(t, hc.listTasks("m1", "").Tasks)
 		require.Equal(t, http.StatusNotFound, hc.send("m1", http.MethodGet, "/_tasks/"+id, "").status)
@@ -94,13 +94,13 @@ func TestCancellingAMultiSearchTaskCancelsItsItems(t *testing.T) {
 		require.Len(t, multi, 1)
 		require.Equal(t, "requests[3]", multi[0].Description)
 		id := fmt.Sprintf("%s:%d", multi[0].Node, multi[0].ID)
-		require.Len(t, hc.listTasks("d1", "&parent_task_id="+id).Tasks, 2, "two run, the third waits")
+		require.Len(t, hc.listTasks("d1", "&parent_task_id="+id).Tasks, 2, "two items must run while the third waits")
 
 		require.Equal(t, http.StatusOK, hc.send("d1", http.MethodPost, "/_tasks/_cancel?actions=*msearch", "").status)
 		r := <-response
 		require.Equal(t, http.StatusOK, r.status, r.body)
 		require.Equal(t, 3, strings.Count(r.body, `"status":500`))
-		require.Equal(t, coordinator.GroupOutcomes{Group: hc.groupID, Cancelled: 2}, hc.outcomes("m1", hc.groupID), "the third never started")
+		require.Equal(t, coordinator.GroupOutcomes{Group: hc.groupID, Cancelled: 2}, hc.outcomes("m1", hc.groupID), "the third item must never start")
 	})
 }
 

@@ -28,7 +28,7 @@ func TestASecondSearchInFlightIsRefused(t *testing.T) {
 				r := hc.send("m1", http.MethodPost, "/logs/_search", "")
 				require.Equal(t, http.StatusTooManyRequests, r.status)
 				require.Equal(t, uint64(1), hc.throttledCount("m1", hc.groupID))
-				require.Equal(t, before, hc.nodes["m1"].Coordinator().Running(), "the refused one is no search in flight")
+				require.Equal(t, before, hc.nodes["m1"].Coordinator().Running(), "a throttled search must not count as running")
 				require.Equal(t, http.StatusOK, (<-first).status)
 				require.Equal(t, http.StatusOK, hc.send("m1", http.MethodPost, "/logs/_search", "").status)
 				require.Zero(t, hc.nodes["m1"].Coordinator().Running())

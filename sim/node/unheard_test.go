@@ -72,7 +72,7 @@ func TestSlowNodeGetsItsBucketsBackWithoutARestart(t *testing.T) {
 		}
 		partition, err := tc.net.Partition([]string{"d2"}, []string{"m1", "d1"})
 		require.NoError(tc.t, err)
-		tc.await("the mark of d2", ownersAre("d1"))
+		tc.await("d2 to lose its buckets", ownersAre("d1"))
 
 		tc.stores["d2"].SetFault(func() error { time.Sleep(1200 * time.Millisecond); return nil })
 		var updates sync.WaitGroup
@@ -98,7 +98,7 @@ func TestUnheardNodeIsMarkedBeforeTheFirstSharedLimit(t *testing.T) {
 		tc.startNode("d1")
 		time.Sleep(2 * detectionTimeout)
 		before := tc.nodes["m1"].State()
-		require.Equal(tc.t, []string{"d1", "d2"}, before.Owners(), "only shared limits need the mark")
+		require.Equal(tc.t, []string{"d1", "d2"}, before.Owners(), "d2 must not be marked as dead while there is no shared limit")
 
 		require.Equal(tc.t, before.Version()+2, tc.setFirstSharedLimit())
 		require.Equal(tc.t, []string{"d1"}, tc.nodes["m1"].State().Owners())
@@ -118,6 +118,6 @@ func TestWriteDoesNotQueueBehindTheRestartsOfAllMembers(t *testing.T) {
 		time.Sleep(3 * time.Second)
 		time.AfterFunc(time.Second, func() { close(written) })
 		result := tc.mustPropose("m1", createGroupCommand(node.NewID(2), "g", "group", 1))
-		require.Equal(tc.t, before+2, result.Version, "only one member's change precedes it")
+		require.Equal(tc.t, before+2, result.Version, "only one member's restart may be recorded before the write")
 	})
 }

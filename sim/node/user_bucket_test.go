@@ -96,7 +96,7 @@ func TestBucketsOfIdleUsersAreFreed(t *testing.T) {
 			<-done
 		}
 		tc.requireNoPermitsHeld()
-		require.Less(tc.t, liveHeapBytes(), before+8<<20, "the heap is where it began, but for a few MB")
+		require.Less(tc.t, liveHeapBytes(), before+8<<20, "the heap must return to within 8 MiB of its initial size")
 
 		c := tc.newHTTPClient()
 		defer c.transport.CloseIdleConnections()
