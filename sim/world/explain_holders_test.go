@@ -140,6 +140,11 @@ func TestARunSaysWhoHeldThePermits(t *testing.T) {
 			oneCoordinator + "groups: {shop: {node_limit: 1}}\nload: {web: {group: shop, from: 1s, every: 100ms, for: 1s}}\n" +
 				"steps: [{at: 0s, search: report, group: shop, takes: 3s}]",
 			`on c1\. search report held the only permit, doing ordinary work\. \[up to 3\.0\d s]$`},
+		"a second coordinator with few 429s": {
+			strings.Replace(oneCoordinator, "coordinators: 1", "coordinators: 2", 1) + shop + `load:
+  checkout: {group: shop, via: c1, every: 20ms, takes: 150ms, for: 2s}
+  report: {group: shop, via: c2, burst: 5, takes: 2s}`,
+			`^shop reached its limit on c1 \(less often elsewhere\)\. checkout held `},
 		"per-role bucket": {
 			oneCoordinator + "groups: {shop: {node_limit: 4, by: role}}\nusers: {ann: [analyst]}\n" + strings.Replace(overload, "group:", "user: ann, group:", 1),
 			`^role analyst reached shop's limit on c1\. checkout held all 4 permits`},
