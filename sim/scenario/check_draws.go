@@ -76,7 +76,7 @@ func (c *checker) listAlternatives(l *Link) {
 // unknownNode returns the error message for a name that is none of the allowed ones.
 func unknownNode(name string, allowed []string) string {
 	message := unknown("node", name, allowed)
-	if name == Any || strings.Contains(name, or) {
+	if name == Any || name == "random" || strings.Contains(name, or) {
 		message += "; " + whereChoices
 	}
 	return message

@@ -58,6 +58,7 @@ func TestEveryDrawMustBeValid(t *testing.T) {
 		{"[{at: 1s, link: [[m1, m2, m3, d1, d2], any, any], loss: 1}]", "no node is left"},
 		{"[{at: 1s, crash: any or leader}]", "cannot be one of several"},
 		{"[{at: 1s, lead: m1 or d1}]", `unknown manager "d1"`},
+		{"[{at: 1s, crash: random}]", `with "any" or "A or B"`},
 		{"[{at: 1s, search: s, via: any}]", "only a fault in a file's steps can draw its node"},
 		{"[{at: 1s, pause: d1, every: 1s..2s, times: 2}]", "a range is allowed only for"},
 		{"[{at: 1s, crash: any, every: 5s, times: 3}]", "all repetitions"},
