@@ -404,7 +404,7 @@ func TestTheApplierAgreesWithANaiveModel(t *testing.T) {
 		states = append(states, after(t, states[len(states)-1], 1))
 	}
 	rapid.Check(t, func(rt *rapid.T) {
-		synctest.Test(t, func(*testing.T) { applierModel(rt, states) })
+		rapid.SyncTest(rt, func(rt *rapid.T) { applierModel(rt, states) })
 	})
 }
 

@@ -26,7 +26,7 @@ func of(phase wire.Phase, number uint64, shards ...int) *wire.SearchRequest {
 	return r
 }
 
-func ask(t testing.TB, d *datanode.DataNode, r *wire.SearchRequest) *wire.SearchAnswer {
+func ask(t rapid.TB, d *datanode.DataNode, r *wire.SearchRequest) *wire.SearchAnswer {
 	t.Helper()
 	a, err := d.Search(context.Background(), "m1", r)
 	require.NoError(t, err)
@@ -49,7 +49,7 @@ func TestScrollContextsAgreeWithAModel(t *testing.T) {
 		expires   time.Time
 	}
 	rapid.Check(t, func(rt *rapid.T) {
-		synctest.Test(t, func(t *testing.T) {
+		rapid.SyncTest(rt, func(rt *rapid.T) {
 			d := datanode.New(datanode.Config{Node: "d1", States: func() *cluster.State { return logs }})
 			model := map[uint64]*context{}
 			for range rapid.IntRange(1, 40).Draw(rt, "steps") {
@@ -68,7 +68,7 @@ func TestScrollContextsAgreeWithAModel(t *testing.T) {
 							held++
 						}
 					}
-					failure := ask(t, d, r).Shards[0].Failure
+					failure := ask(rt, d, r).Shards[0].Failure
 					if model[number] != nil || held == 3 {
 						if k != nil || held == 3 {
 							require.NotNil(rt, failure)
@@ -84,7 +84,7 @@ func TestScrollContextsAgreeWithAModel(t *testing.T) {
 					r := of(wire.Query, number, 0)
 					r.Size = rapid.IntRange(1, 9).Draw(rt, "size")
 					r.KeepAlive = time.Duration(rapid.IntRange(0, 20).Draw(rt, "keep alive")) * time.Second
-					a := ask(t, d, r).Shards[0]
+					a := ask(rt, d, r).Shards[0]
 					if k == nil {
 						require.Equal(rt, wire.ContextMissing, a.Failure.Kind)
 						continue
@@ -97,14 +97,14 @@ func TestScrollContextsAgreeWithAModel(t *testing.T) {
 				case "advance":
 					r := of(wire.Advance, number, 0)
 					r.Returned = []int{rapid.IntRange(0, 9).Draw(rt, "returned")}
-					a := ask(t, d, r).Shards[0]
+					a := ask(rt, d, r).Shards[0]
 					require.Equal(rt, k == nil, a.Failure != nil)
 					if k != nil {
 						k.returned += r.Returned[0]
 						k.expires = time.Now().Add(k.keepAlive)
 					}
 				case "free":
-					freed := ask(t, d, of(wire.Free, number, 0)).Freed
+					freed := ask(rt, d, of(wire.Free, number, 0)).Freed
 					require.Equal(rt, k != nil, freed == 1)
 					delete(model, number)
 				case "free all":
@@ -114,7 +114,7 @@ func TestScrollContextsAgreeWithAModel(t *testing.T) {
 							held++
 						}
 					}
-					require.Equal(rt, held, ask(t, d, &wire.SearchRequest{Phase: wire.FreeScrolls}).Freed)
+					require.Equal(rt, held, ask(rt, d, &wire.SearchRequest{Phase: wire.FreeScrolls}).Freed)
 					clear(model)
 				case "wait":
 					time.Sleep(time.Duration(rapid.IntRange(1, 15).Draw(rt, "seconds")) * time.Second)
