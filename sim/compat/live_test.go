@@ -87,17 +87,15 @@ func up(t *testing.T, args ...string) liveCluster {
 	return c
 }
 
-// command is a program that the test runs to its end. It is killed shortly before go test times out,
-// so that the test can still print its output. A fixed limit would not do: the browser tests are one
-// program, and take several times as long on a busy machine.
+// patience is how long another program may take before it is killed. The slowest
+// has all browser tests of the reports, and needs about five minutes on two busy cores.
+const patience = 20 * time.Minute
+
+// command is a program that the test runs to its end.
 func command(t *testing.T, name string, args ...string) *exec.Cmd {
 	t.Helper()
-	ctx := t.Context()
-	if deadline, ok := t.Deadline(); ok {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithDeadline(ctx, deadline.Add(-10*time.Second))
-		t.Cleanup(cancel)
-	}
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	t.Cleanup(cancel)
 	c := exec.CommandContext(ctx, name, args...)
 	c.WaitDelay = time.Second // for programs of its own that it left behind
 	return c
