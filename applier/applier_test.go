@@ -404,6 +404,7 @@ func TestTheApplierAgreesWithANaiveModel(t *testing.T) {
 		states = append(states, after(t, states[len(states)-1], 1))
 	}
 	rapid.Check(t, func(rt *rapid.T) {
+		defer synctest.Guard()()
 		rapid.SyncTest(rt, func(rt *rapid.T) { applierModel(rt, states) })
 	})
 }

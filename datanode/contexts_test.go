@@ -49,6 +49,7 @@ func TestScrollContextsAgreeWithAModel(t *testing.T) {
 		expires   time.Time
 	}
 	rapid.Check(t, func(rt *rapid.T) {
+		defer synctest.Guard()()
 		rapid.SyncTest(rt, func(rt *rapid.T) {
 			d := datanode.New(datanode.Config{Node: "d1", States: func() *cluster.State { return logs }})
 			model := map[uint64]*context{}

@@ -16,9 +16,12 @@ var (
 )
 
 func init() {
-	Test = func(t *testing.T, f func(*testing.T)) {
+	Guard = func() func() {
 		count(1)
-		defer count(-1)
+		return func() { count(-1) }
+	}
+	Test = func(t *testing.T, f func(*testing.T)) {
+		defer Guard()()
 		synctest.Test(t, f)
 	}
 }
