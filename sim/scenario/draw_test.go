@@ -48,8 +48,8 @@ func TestEveryDrawMustBeValid(t *testing.T) {
 	for _, row := range []struct{ steps, want string }{
 		{"[{at: 1s..5s, crash: d1, id: x}, {at: 3s, end: x}]", "would start before x"},
 		{"[{at: 1s, crash: d1, for: 0s..2s}]", "means no end"},
-		{"[{at: 1s-2s, crash: d1}]", "write 1s..2s"},
-		{"[{at: 1s-soon, crash: d1}]", "invalid duration"},
+		{"[{at: 1s-2s, crash: d1}]", "write a range as 1s..2s"},
+		{"[{at: 1s, crash: d1, for: 100-200ms}]", "write a range as 1s..2s"},
 		{"[{at: 1s, crash: d1 or d9}]", `unknown node "d9"`},
 		{"[{at: 3s, end: x}, {at: 1s..3s, crash: d1, id: x}]", "would start before x"},
 		{"[{at: 1s..5s, search: s, scroll: 1m}, {at: 3s, search: t, page_of: s}]", "would start before s"},
