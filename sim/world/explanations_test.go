@@ -188,6 +188,15 @@ steps: [{at: 0s, crash: c2, for: 3s}]`,
 			lines: []string{etlHadD1 + `$`},
 		},
 		{
+			name: "a second pool rejects few searches",
+			file: `cluster: {managers: 1, data: 2, coordinators: 1, workers: 2, queue: 2, indices: {one: {shards: 1}, wide: {shards: 2}}}
+load:
+  etl: {index: wide, burst: 4, takes: 2s}
+  web: {index: one, burst: 20, from: 1s}
+  rare: {index: wide, via: d1, burst: 3, from: 1s}`,
+			lines: []string{`^d1's search pool was full, and others less often\. etl had all of the threads\.`},
+		},
+		{
 			name: "two searches have a pool's threads",
 			file: smallPool + `load: {web: {index: one, burst: 5, from: 1s}}
 steps: [{at: 0s, search: a, index: one, takes: 2s}, {at: 0s, search: b, index: one, takes: 2s}]`,

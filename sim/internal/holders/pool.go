@@ -197,6 +197,9 @@ func (p *poolTally) describe(why poolCause) string {
 	if why.fault != "" {
 		full += " (" + why.fault + ")"
 	}
+	if len(p.harmed) > len(nodes) { // The count of 429s includes the nodes that mainNodes leaves out.
+		full += ", and others less often"
+	}
 	return paragraph(full+".", p.describeThreads(why.holder), p.describeHarm())
 }
 
