@@ -145,6 +145,11 @@ func TestARunSaysWhoHeldThePermits(t *testing.T) {
   checkout: {group: shop, via: c1, every: 20ms, takes: 150ms, for: 2s}
   report: {group: shop, via: c2, burst: 5, takes: 2s}`,
 			`^shop reached its limit on c1 \(less often elsewhere\)\. checkout held `},
+		"other owners with few 429s": {
+			oneCoordinator + "groups: {shop: {shared_limit: 1, by: username}}\n" + `load:
+  checkout: {group: shop, user: ann, burst: 80, takes: 2s}
+  others: {group: shop, users: 8, burst: 16, takes: 2s}`,
+			`shared limit \(owned by d\d or, less often, another\)\. `},
 		"per-role bucket": {
 			oneCoordinator + "groups: {shop: {node_limit: 4, by: role}}\nusers: {ann: [analyst]}\n" + strings.Replace(overload, "group:", "user: ann, group:", 1),
 			`^role analyst reached shop's limit on c1\. checkout held all 4 permits`},
