@@ -88,7 +88,7 @@ func up(t *testing.T, args ...string) liveCluster {
 }
 
 // patience is how long another program may take before it is killed. The slowest
-// has all browser tests of the reports, and needs about five minutes on two busy cores.
+// has all browser tests of the reports, and can need over four minutes on two busy cores.
 const patience = 20 * time.Minute
 
 // command is a program that the test runs to its end.
