@@ -14,6 +14,7 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/wlmsim/wlmsim/sim/internal/toolchain"
 )
@@ -63,23 +64,31 @@ func newLab(ctx context.Context, root, dir string, mutants []mutant) (*lab, erro
 	return l, err
 }
 
+// These limit one run, or the tests of one package.
+const (
+	// namedTimeout is for the check that a patch names. That check is known to end, so its timeout can
+	// leave room for a busy machine.
+	namedTimeout = 10 * time.Minute
+	// tableTimeout is for the other checks, in which a mutant may hang.
+	tableTimeout = 3 * time.Minute
+)
+
 // check runs the one check that a mutant's patch names, and returns what it found, ""
 // if it noticed nothing.
 func (l *lab) check(ctx context.Context, m *mutant) (found string, err error) {
 	what, arguments, _ := strings.Cut(m.noticedBy, " ")
 	if what == "test" || what == "interleave" {
 		pkg, flags, _ := strings.Cut(arguments, " ")
-		return l.test(ctx, m, testTarget{pkg: pkg, interleaved: what == "interleave"}, strings.Fields(flags)...)
+		return l.test(ctx, m, testTarget{pkg: pkg, interleaved: what == "interleave"}, namedTimeout, strings.Fields(flags)...)
 	}
 	if seeds, fuzzed := strings.CutPrefix(m.noticedBy, "fuzz --seeds "); fuzzed {
-		return l.fuzz(ctx, m, seeds)
+		return l.fuzz(ctx, m, seeds, namedTimeout)
 	}
 	program, err := l.build(ctx, m)
 	if err != nil {
 		return "", err
 	}
-	// The check is known to end, so its timeout can leave room for a busy machine.
-	found, out, err := l.simulate(ctx, m, program, append(strings.Fields(m.noticedBy), "--timeout", "10m")...)
+	found, out, err := l.simulate(ctx, m, program, append(strings.Fields(m.noticedBy), "--timeout", namedTimeout.String())...)
 	if err == nil && m.name == example {
 		err = l.compareWithPage(out)
 	}
@@ -122,17 +131,17 @@ func (l *lab) checkAll(ctx context.Context, m *mutant) (found findings, err erro
 	if err != nil {
 		return found, err
 	}
-	if found[0], err = l.fuzz(ctx, m, l.seeds); err != nil {
+	if found[0], err = l.fuzz(ctx, m, l.seeds, tableTimeout); err != nil {
 		return found, err
 	}
 	for i, files := range [][]string{scenarios, explorations} {
-		arguments := append([]string{"run", "--stop-at-first", "--timeout", "3m"}, files...)
+		arguments := append([]string{"run", "--stop-at-first", "--timeout", tableTimeout.String()}, files...)
 		if found[i+1], _, err = l.simulate(ctx, m, program, arguments...); err != nil {
 			return found, err
 		}
 	}
 	for _, pkg := range m.packages() {
-		found[3], err = l.test(ctx, m, testTarget{pkg: pkg})
+		found[3], err = l.test(ctx, m, testTarget{pkg: pkg}, tableTimeout)
 		if err != nil || found[3] != "" {
 			break
 		}
@@ -195,12 +204,13 @@ func (l *lab) compile(ctx context.Context, dir string, sources map[string]string
 }
 
 // fuzz returns the check of the first generated test that fails, else [inconclusive], or "" if all pass.
-func (l *lab) fuzz(ctx context.Context, m *mutant, seeds string) (found string, err error) {
+func (l *lab) fuzz(ctx context.Context, m *mutant, seeds string, timeout time.Duration) (found string, err error) {
 	program, err := l.build(ctx, m)
 	if err != nil {
 		return "", err
 	}
-	command := exec.CommandContext(ctx, program, "fuzz", "--seeds", seeds, "--shrink=false", "--format", "json")
+	command := exec.CommandContext(ctx, program,
+		"fuzz", "--seeds", seeds, "--shrink=false", "--format", "json", "--timeout", timeout.String())
 	var log bytes.Buffer
 	command.Dir = l.dir
 	command.Env = append(os.Environ(), selector+"="+m.name)
