@@ -42,7 +42,7 @@ func TestFaultsMeanTheSameSimulatedAndLive(t *testing.T) {
 			"stop all":  func() func() { c.Stop("all"); return func() { c.Start("all") } },
 			"pause":     func() func() { return ending(c.Pause("d1")) },
 			"partition": func() func() { return ending(c.Partition(d1)) },
-			"slow":      func() func() { return ending(c.Slow(150*time.Millisecond, d1, []string{"rest"})) },
+			"slow":      func() func() { return ending(c.Slow(time.Second, d1, []string{"rest"})) },
 		} {
 			end := begin()
 			require.False(t, served(200*time.Millisecond), name)
