@@ -220,6 +220,7 @@ func TestAnExplorationIsAskedForWhatItHasSeen(t *testing.T) {
 	untilReady(t, func(timeout time.Duration) bool {
 		r := run(t, "endless 0", campaign.Config{Limit: timeout}, task(t, 0))[0]
 		require.Equal(t, check.Inconclusive, r.Verdict)
+		require.True(t, r.Incomplete, "although this worker does not say so")
 		return responded(r) && strings.Contains(r.Checks[0].Message, "timeout after "+timeout.String())
 	})
 

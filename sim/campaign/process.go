@@ -111,6 +111,8 @@ func (c *campaign) process(
 				end.timeout.catchUp(line.SimulatedSeconds)
 				continue
 			case end.timeout != nil && b.explores():
+				// The worker may have finished before the signal reached it. Its result must still yield to a retry.
+				line.Incomplete = true
 				line.Add(result.Check{Result: check.Result{
 					Name:    ProcessCheck,
 					Verdict: check.Inconclusive,
