@@ -79,6 +79,10 @@ func (l *lab) check(ctx context.Context, m *mutant) (found string, err error) {
 	what, arguments, _ := strings.Cut(m.noticedBy, " ")
 	if what == "test" || what == "interleave" {
 		pkg, flags, _ := strings.Cut(arguments, " ")
+		if what == "test" {
+			// Without exact seeds, a test can miss its mutant by chance. The repetitions end at the first failure.
+			flags += " -count=30"
+		}
 		return l.test(ctx, m, testTarget{pkg: pkg, interleaved: what == "interleave"}, namedTimeout, strings.Fields(flags)...)
 	}
 	if seeds, fuzzed := strings.CutPrefix(m.noticedBy, "fuzz --seeds "); fuzzed {
