@@ -205,6 +205,27 @@ func TestARunThatHangsPrintsItsGoroutines(t *testing.T) {
 	require.Contains(t, string(noise), "campaign_test.do(")
 }
 
+func TestStandardErrorOfARetryIsKeptIfTheCheckQuotesIt(t *testing.T) {
+	one := task(t, 1)
+	var r *result.Result
+	untilReady(t, func(timeout time.Duration) bool {
+		one.Out = t.TempDir()
+		harm := "hang 1"
+		hangThenPanic := func(args ...string) *exec.Cmd {
+			worker := start(harm)(args...)
+			harm = "panic 1"
+			return worker
+		}
+		results, err := campaign.Run(t.Context(), campaign.Config{Start: hangThenPanic, Limit: timeout}, []campaign.Task{one})
+		require.NoError(t, err)
+		r = results[0]
+		return r.Verdict == check.Failed
+	})
+	noise, err := os.ReadFile(filepath.Join(campaign.Folder(one.Out, r), campaign.NoiseFile))
+	require.NoError(t, err)
+	require.Regexp(t, `(?s)\nretried in isolation:\n.*panic: injected`, string(noise))
+}
+
 // Invariant 2.
 func TestAnExplorationThatDiesHasTheScheduleUnderWay(t *testing.T) {
 	r := run(t, "panic 0", campaign.Config{}, task(t, 0))[0]
