@@ -15,7 +15,7 @@ import (
 )
 
 // Supported is a value of GOTOOLCHAIN that the overlay is known to fit.
-const Supported = "go1.27.5"
+const Supported = "go1.27.3"
 
 // alsoTested is the other release that it is known to fit.
 const alsoTested = "go1.26.8"
