@@ -1,8 +1,0 @@
-about: When a node is cut off, the permits of its searches are given to others, although the searches still run.
-cluster: {indices: {logs: {shards: 3}, local: {shards: 1}}}   # the shard of local is on d1
-groups: {g: {shared_limit: 1}}
-steps:
-  - {at: 5s, search: long, index: local, group: g, via: d1, takes: 1m, expect: 200}
-  - {at: 6s, search: refused, group: g, via: m2, expect: 429}
-  - {at: 10s, link: [[d1], rest], loss: 1, for: 20s}
-  - {at: 25s, search: second, group: g, via: m2, expect: [200, permit]}

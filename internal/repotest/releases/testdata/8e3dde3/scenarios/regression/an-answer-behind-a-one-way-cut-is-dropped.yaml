@@ -1,7 +1,0 @@
-about: A search waits forever, with its permit, if its answer cannot be delivered for some seconds.
-cluster: {data: 2}
-groups:
-  g: {node_limit: 1}
-steps:
-  - {at: 1s, search: cut, group: g, via: d2, takes: 500ms, expect: [200, took > 12s, took < 20s]}
-  - {at: 1200ms, link: [d2, rest], loss: 1, one_way: true, for: 12s}

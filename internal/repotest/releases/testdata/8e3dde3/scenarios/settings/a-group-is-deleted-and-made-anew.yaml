@@ -1,9 +1,0 @@
-about: If buckets belonged to the name of a group, searches of a deleted group would take up room in the next one.
-groups: {g: {node_limit: 1}}
-steps:
-  - {at: 1s, search: old, group: g, takes: 5s, expect: 200}
-  - {at: 2s, delete_group: g, expect: 200}
-  - {at: 3s, put_group: g, node_limit: 1, expect: 200}
-  - {at: 4s, search: new, group: g, takes: 5s, expect: 200}
-  - {after: old, search: full, group: g, expect: 429}          # old did not release new's permit
-  - {after: new, search: last, group: g, expect: 200}

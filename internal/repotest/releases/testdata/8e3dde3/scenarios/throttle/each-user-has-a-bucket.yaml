@@ -1,9 +1,0 @@
-about: Without a bucket for each user, one busy user uses up the limit of all.
-groups: {analytics: {node_limit: 10, by: username}}
-load:
-  alice: {user: alice, group: analytics, via: m1, burst: 15, takes: 3s}
-steps:
-  - {at: 2s, search: bob, user: bob, group: analytics, expect: 200}
-expect:
-  - load.alice.served == 10
-  - load.alice.refused == 5

@@ -1,5 +1,0 @@
-about: A group in soft mode is throttled at its limit, even if the node has resources to spare.
-groups: {soft: {node_limit: 1, resiliency_mode: soft}}
-steps:
-  - {at: 1s, search: first, group: soft, takes: 3s, expect: 200}
-  - {at: 2s, search: second, group: soft, expect: 429}
