@@ -20,6 +20,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/internal/synctest"
+	"github.com/wlmsim/wlmsim/internal/testenv"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -403,8 +404,9 @@ func TestTheApplierAgreesWithANaiveModel(t *testing.T) {
 	for range 60 {
 		states = append(states, after(t, states[len(states)-1], 1))
 	}
+	seed := testenv.Seed(t)
 	rapid.Check(t, func(rt *rapid.T) {
-		defer synctest.Guard()()
+		defer synctest.Guard(seed)()
 		rapid.SyncTest(rt, func(rt *rapid.T) { applierModel(rt, states) })
 	})
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/wire"
 	"github.com/wlmsim/wlmsim/datanode"
 	"github.com/wlmsim/wlmsim/internal/synctest"
+	"github.com/wlmsim/wlmsim/internal/testenv"
 )
 
 // of returns a request for a context.
@@ -48,8 +49,9 @@ func TestScrollContextsAgreeWithAModel(t *testing.T) {
 		keepAlive time.Duration
 		expires   time.Time
 	}
+	seed := testenv.Seed(t)
 	rapid.Check(t, func(rt *rapid.T) {
-		defer synctest.Guard()()
+		defer synctest.Guard(seed)()
 		rapid.SyncTest(rt, func(rt *rapid.T) {
 			d := datanode.New(datanode.Config{Node: "d1", States: func() *cluster.State { return logs }})
 			model := map[uint64]*context{}

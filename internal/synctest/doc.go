@@ -1,7 +1,6 @@
-// Package synctest replaces testing/synctest throughout the project, to avoid a crash of Go 1.26.
+// Package synctest replaces testing/synctest in the project's tests. In the deterministic build, each
+// bubble follows from the test's name and make's SEED, so a test that fails fails again. Such a bubble
+// has one processor, and is never preempted.
 //
-// All timers of a bubble share one context of the race detector. If two processors run due
-// timers at once, they corrupt it, and the process crashes. So under the race detector, [Test]
-// limits the process to one processor for as long as any bubble exists. The detector still
-// finds races, because it compares the order of accesses and not their timing.
+// In a normal build, and with WLMSIM_STARTUP_SEED=random, Go schedules a bubble as it usually does.
 package synctest

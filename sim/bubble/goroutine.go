@@ -107,7 +107,7 @@ func (f frame) machinery() bool {
 func (f frame) waiting() bool {
 	prefixes := []string{
 		"runtime.", "sync.", "time.", "internal/", "testing/synctest.",
-		"github.com/wlmsim/wlmsim/internal/preempt", "github.com/wlmsim/wlmsim/internal/synctest.",
+		"github.com/wlmsim/wlmsim/internal/preempt", "github.com/wlmsim/wlmsim/internal/synctest/unseeded.",
 	}
 	for _, prefix := range prefixes {
 		if strings.HasPrefix(f.function, prefix) {

@@ -9,22 +9,18 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/wlmsim/wlmsim/sim/exact"
 )
 
-// make test uses the overlay, which by default fixes the runtime's seed. Its tests must still
+// make check-patch uses the overlay, which by default fixes the runtime's seed. Its tests must still
 // see other orders in each process, as in a normal build.
-func TestOrdersVaryWithoutTheTag(t *testing.T) {
-	if exact.Enabled {
-		t.Skip("the tag asks for fixed orders")
-	}
+func TestOrdersVaryWithARandomStartUpSeed(t *testing.T) {
 	const child = "WLMSIM_TEST_PRINT_ORDER"
 	if os.Getenv(child) != "" {
 		fmt.Println(orderAtStart)
 		os.Exit(0)
 	}
 	t.Setenv(child, "1")
+	t.Setenv("WLMSIM_STARTUP_SEED", "random")
 	var seen [2][]byte
 	for i := range seen {
 		var err error

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/wlmsim/wlmsim/internal/synctest"
+	"github.com/wlmsim/wlmsim/internal/synctest/unseeded"
 )
 
 func TestTurnExcludesOthersUntilItIsCleanedUp(t *testing.T) {
@@ -33,7 +33,7 @@ func TestHolderNeverWaitsForItself(t *testing.T) {
 	require.True(t, Take())
 	require.Panics(t, func() { Take() })
 	require.Panics(t, func() { Share() })
-	synctest.Test(t, func(t *testing.T) {
+	unseeded.Test(t, func(t *testing.T) {
 		require.False(t, Take())
 		End(func() { t.Error("a bubble ended the turn of its holder") })
 		Share()()

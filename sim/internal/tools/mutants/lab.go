@@ -80,10 +80,9 @@ func (l *lab) check(ctx context.Context, m *mutant) (found string, err error) {
 	if what == "test" || what == "interleave" {
 		pkg, flags, _ := strings.Cut(arguments, " ")
 		if what == "test" {
-			// Without exact seeds, a test can miss its mutant by chance. The repetitions end at the first failure.
-			flags += " -count=30"
+			return l.testUntilFailure(ctx, m, pkg, strings.Fields(flags)...)
 		}
-		return l.test(ctx, m, testTarget{pkg: pkg, interleaved: what == "interleave"}, namedTimeout, strings.Fields(flags)...)
+		return l.test(ctx, m, testTarget{pkg: pkg, interleaved: true}, namedTimeout, strings.Fields(flags)...)
 	}
 	if seeds, fuzzed := strings.CutPrefix(m.noticedBy, "fuzz --seeds "); fuzzed {
 		return l.fuzz(ctx, m, seeds, namedTimeout)
@@ -145,7 +144,7 @@ func (l *lab) checkAll(ctx context.Context, m *mutant) (found findings, err erro
 		}
 	}
 	for _, pkg := range m.packages() {
-		found[3], err = l.test(ctx, m, testTarget{pkg: pkg}, tableTimeout)
+		found[3], err = l.test(ctx, m, testTarget{pkg: pkg}, tableTimeout, "-skip=Interleaved")
 		if err != nil || found[3] != "" {
 			break
 		}

@@ -1,6 +1,6 @@
 //go:build race && !go1.27
 
-package synctest
+package unseeded
 
 import (
 	"runtime"

@@ -1,4 +1,4 @@
-package synctest_test
+package unseeded_test
 
 import (
 	"runtime"
@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/wlmsim/wlmsim/internal/synctest"
+	"github.com/wlmsim/wlmsim/internal/synctest/unseeded"
 )
 
 // With testing/synctest, this crashes the race detector of Go 1.26 on several processors.
@@ -18,7 +18,7 @@ func TestDueTimersDoNotCrashTheRaceDetector(t *testing.T) {
 		for range 3 {
 			t.Run("bubble", func(t *testing.T) {
 				t.Parallel()
-				synctest.Test(t, fireTimers)
+				unseeded.Test(t, fireTimers)
 			})
 		}
 	})
