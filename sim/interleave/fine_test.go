@@ -24,6 +24,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/interleave"
 	"github.com/wlmsim/wlmsim/sim/interleave/testdata/plain/counter"
 )
@@ -206,6 +207,7 @@ func TestSuccessiveCallsAreSeparateSteps(t *testing.T) {
 }
 
 func TestFineSchedulesRaiseNoFalseAlarm(t *testing.T) {
+	testenv.Slow(t)
 	needHooks(t)
 	file, err := os.Create(filepath.Join(t.TempDir(), "log"))
 	require.NoError(t, err)
@@ -462,6 +464,7 @@ func TestALoopOfLibraryCallsThatNeverEndsIsALivelock(t *testing.T) {
 
 // The search runs a hundred short schedules, whose share would be more than ten fine ones.
 func TestLongFineSchedulesEndTheSampleEarly(t *testing.T) {
+	testenv.Slow(t)
 	o := explore(t, interleave.Options{Schedules: 200}, func(t testing.TB) {
 		rand.Int() // Random values keep the search going.
 		manyCalls(t)

@@ -96,6 +96,7 @@ func independent(testing.TB) {
 }
 
 func TestSmallTestsAreExhaustedWithDefaultOptions(t *testing.T) {
+	testenv.Slow(t)
 	needHooks(t)
 	requireComplete := func(name string, options interleave.Options, body func(testing.TB)) {
 		t.Run(name, func(t *testing.T) {

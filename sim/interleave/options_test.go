@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/interleave"
 )
 
@@ -221,6 +222,7 @@ func TestADeadlockBeginsWithItsCycleAndGroupsWaiters(t *testing.T) {
 
 // A sample goes on deviating for thousands of steps, each of whose schedules is long.
 func TestALongFailureIsMinimizedToOneDeviation(t *testing.T) {
+	testenv.Slow(t)
 	if interleave.DetectsRaces {
 		t.Skip("could reach the time limit of a minimization")
 	}

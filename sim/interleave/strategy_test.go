@@ -8,12 +8,14 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/interleave"
 	"github.com/wlmsim/wlmsim/sim/internal/gotest"
 )
 
 // Each of the callers has to be preempted twice.
 func TestCheckThenActIsFoundAtAHighLimit(t *testing.T) {
+	testenv.Slow(t)
 	const limit = 20
 	o := explore(t, interleave.Options{Schedules: 1000}, func(t testing.TB) {
 		var held atomic.Int32
@@ -29,6 +31,7 @@ func TestCheckThenActIsFoundAtAHighLimit(t *testing.T) {
 }
 
 func TestRarePreemptionPointIsFoundAmongFrequentOnes(t *testing.T) {
+	testenv.Slow(t)
 	t.Setenv(gotest.FocusVariable, "interleave/strategy_test.go")
 	o := explore(t, interleave.Options{Schedules: 50}, func(t testing.TB) {
 		var count, unrelated atomic.Int32

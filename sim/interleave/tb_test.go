@@ -9,6 +9,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/internal/testenv"
 )
 
 func TestOnlyTheFailingScheduleIsLogged(t *testing.T) {
@@ -51,6 +53,7 @@ func TestFatalEndsAnyGoroutineAndSkipsHelpers(t *testing.T) {
 }
 
 func TestCleanupRunsAfterEverySchedule(t *testing.T) {
+	testenv.Slow(t)
 	for name, body := range map[string]func(testing.TB){
 		"pass":     correct,
 		"FailNow":  func(t testing.TB) { t.FailNow() },

@@ -7,6 +7,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/wlmsim/wlmsim/internal/synctest"
 	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/bubble"
 	"github.com/wlmsim/wlmsim/sim/netsim"
@@ -24,6 +25,7 @@ func TestMain(m *testing.M) {
 // if a goroutine is left.
 func inBubble(t testing.TB, cfg netsim.Config, f func(*netsim.Network)) {
 	t.Helper()
+	defer synctest.Guard(testenv.Seed(t))()
 	err := bubble.Run(func() {
 		n, err := netsim.New(cfg)
 		if err != nil {

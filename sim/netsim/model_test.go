@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/wlmsim/wlmsim/internal/synctest"
 	"github.com/wlmsim/wlmsim/sim/bubble"
 	"github.com/wlmsim/wlmsim/sim/netsim"
 )
@@ -83,6 +84,7 @@ func (d *direction) read(size int) {
 // play runs the actions on two connections, ends all faults, and returns what each
 // direction wrote and read.
 func play(seed uint64, todo []action) (directions []*direction, err error) {
+	defer synctest.Guard(seed)()
 	err = bubble.Run(func() {
 		n := must(netsim.New(netsim.Config{Seed: seed, Window: 256}))
 		defer n.Close()

@@ -66,9 +66,6 @@ func (p component[P]) explorePairs(t *testing.T, rounds int) {
 			}
 		}
 	}
-	if testing.Short() {
-		trials = trials[:2]
-	}
 	for i, next := range trials {
 		t.Run(fmt.Sprint(strings.Join(next.racing, ","), "-", i), func(t *testing.T) {
 			t.Logf("%+v", next)

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/node"
 )
 
@@ -41,6 +42,7 @@ func (tc *testCluster) setFirstSharedLimit() (version uint64) {
 // After a restart of the whole cluster, the leader has not heard from d2. Once the detection timeout
 // has passed, it marks d2 as dead, so that d1 owns all shared buckets until d2 starts.
 func TestUnheardNodeOwnsNoBucketsUntilItStarts(t *testing.T) {
+	testenv.Slow(t)
 	withEachDetectionTimeout(t, "m1 m2 d1 d2", func(tc *testCluster, detectionTimeout time.Duration) {
 		tc.setFirstSharedLimit()
 		for _, name := range tc.names {
@@ -106,6 +108,7 @@ func TestUnheardNodeIsMarkedBeforeTheFirstSharedLimit(t *testing.T) {
 }
 
 func TestWriteDoesNotQueueBehindTheRestartsOfAllMembers(t *testing.T) {
+	testenv.Slow(t)
 	withCluster(t, "m1 d1 d2 d3 d4 d5 d6 d7 d8", nil, func(tc *testCluster) {
 		tc.setFirstSharedLimit()
 		before := tc.nodes["m1"].State().Version()

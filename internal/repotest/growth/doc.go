@@ -7,5 +7,5 @@
 // A loop that allocates nothing shows only in the benchmark, which times the same table. To find such a
 // loop, select its row and add -cpuprofile, or -memprofile for one that the test has found.
 //
-//	go run ./sim/internal/tools/exactgo test -tags exact -run '^$' -bench . ./internal/repotest/growth
+//	go run ./sim/internal/tools/exactgo test -run '^$' -bench . ./internal/repotest/growth
 package growth

@@ -9,7 +9,7 @@
 // The check is `run FILE`, `explore FILE` or `fuzz --seeds A..B` of wlmsim,
 // `test PACKAGE -run TEST` of go, `interleave PACKAGE -run TEST`, or "nothing yet, " and the reason.
 // An interleave check runs a test as that stage of make check-patch does, with the patched files as its
-// focus. A test check tries up to 30 fixed seeds, until the test fails.
+// focus. A test check tries up to 30 fixed seeds, until the test fails. The table of all checks tries one.
 //
 //	go run ./sim/internal/tools/mutants                    # every check on every mutant
 //	go run ./sim/internal/tools/mutants a-second-release   # every check on one mutant
