@@ -197,6 +197,9 @@ func (c *conn) leaveLocked(cause error) {
 	c.in.readers.wake()
 	c.out.writers.wake()
 	if c.in.from.gone != nil {
+		if request := &c.stream.there; request.bytes.Len() > 0 {
+			request.reportUnreadLocked()
+		}
 		c.in.forgetLocked()
 		c.out.forgetLocked()
 		return

@@ -24,6 +24,7 @@ type half struct {
 	sent       int64         // when the last message was sent
 	seq        uint64        // event for the arrival of the first message, or 0
 	stalled    bool          // a cut delays it; see link.stalled
+	wasStalled bool          // a cut has delayed it at some time
 	held       bool          // its first message waits for Deliver; see Network.held
 
 	writing      bool // a Write is in progress
@@ -107,7 +108,7 @@ func (h *half) awaitLocked() {
 
 // stallLocked delays the messages until the cut heals.
 func (h *half) stallLocked() {
-	h.stalled = true
+	h.stalled, h.wasStalled = true, true
 	h.seq = 0
 	h.link.stalled = append(h.link.stalled, h)
 }
@@ -191,6 +192,9 @@ func (h *half) applyLocked(item sending) {
 		if port := h.from.stream.port; !h.back.pooledLocked(port) {
 			h.back.answered = append(h.back.answered, port)
 		}
+		if h.back.to.watchesLocked(h.from.stream.port) {
+			h.back.connected = true
+		}
 	case Data:
 		h.applyDataLocked(item.bytes)
 	case End:
@@ -211,6 +215,7 @@ func (h *half) applyDataLocked(bytes int) {
 	}
 	h.bytes.Next(bytes)
 	h.to.out.sendLocked(Reset, 0)
+	h.reportUnreadLocked()
 }
 
 // readLocked reads bytes that have arrived, and updates the writer's window. A cut in
