@@ -22,8 +22,14 @@ func (t *Tracker) Explain(periods []result.Period, groupNames map[string]string)
 	t.tallyOutdated()
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	for _, attempt := range t.attempts {
+		attempt.recordRejectionTimes()
+	}
 	sums := make([]map[topic]*tally, len(periods))
 	for key, one := range t.tallies {
+		if one.swallowed == one.throttled {
+			continue
+		}
 		i := periodAt(periods, key.segment)
 		key.group = cmp.Or(groupNames[key.group], key.group)
 		if sums[i] == nil {
@@ -74,8 +80,10 @@ func (t *Tracker) tallyOutdated() {
 }
 
 func (t *tally) fullBucket(about topic) result.FullBucket {
+	responses := t.throttled - t.swallowed
 	b := result.FullBucket{
-		Group: about.group, By: about.by, Cause: causeOf(about.reply), Throttled: t.throttled, Inspected: t.inspections,
+		Group: about.group, By: about.by, Cause: causeOf(about.reply),
+		Throttled: responses, Inspected: min(t.inspections, responses),
 		Nodes: mainNodes(t.nodes), Owners: mainNodes(t.owners), Limit: float64(about.nodeLimit + about.sharedLimit),
 	}
 	if texts := t.outdated.ranked(); texts != nil {
