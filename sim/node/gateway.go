@@ -13,10 +13,10 @@ import (
 	"github.com/wlmsim/wlmsim/sim/node/internal/remotelink"
 )
 
-// serveGateway serves the cross-cluster search requests of other clusters until the node closes.
+// serveGateway serves the cross-cluster search requests of other clusters until the node leaves or closes.
 func (n *Node) serveGateway() {
 	if l := n.config.Remote.Listener; l != nil {
-		remotelink.Server{Hello: n.listGateways, Handle: n.handleRemote}.Serve(n.ctx, l)
+		remotelink.Server{Hello: n.listGateways, Handle: n.handleRemote}.Serve(n.gatewayCtx, l)
 	}
 }
 
