@@ -3,7 +3,8 @@ groups:
   reports: {shared_limit: 1}
 steps:
   - {at: 5s, search: lost, group: reports, via: m2, takes: 20s}
-  - {at: 6s, crash: m2, for: 100ms}
+  - {at: 6s, link: [m1, m2], latency: 100ms, for: 1s}   # the leader hears of the new process first
+  - {at: 6s, crash: m2, for: 1ms}
   - {at: 10s, search: next, group: reports, via: m2, takes: 5s, expect: 200}
   # The new process keeps its permit when another node restarts.
   - {at: 11s, crash: m3, for: 100ms}
