@@ -148,3 +148,31 @@ func TestAnyIsNoDataNodeOppositeTheDataNodes(t *testing.T) {
 		require.Contains(t, []string{"m1", "m2", "m3"}, plain.Steps[0].Link.Sides[0].Word, "seed %d", seed)
 	}
 }
+
+func TestThreeDotsGetAWarningWithBothReadings(t *testing.T) {
+	for _, row := range []struct{ key, text string }{
+		{"steps.1.at", "steps: [{at: 1us...30ms, crash: d1}]"},
+		{"steps.1.for", "steps: [{at: 1s, crash: d1, for: 1us...30ms}]"},
+		{"steps.1.by", "steps: [{at: 1s, delay: shards, node: d1, by: 1us...30ms}]"},
+		{"cluster.latency", "cluster: {latency: 1us...30ms}\nsteps: [{at: 1s, search: s}]"},
+	} {
+		t.Run(row.key, func(t *testing.T) {
+			warnings := parse(t, row.text).StaticWarnings()
+			require.Len(t, warnings, 1)
+			require.Contains(t, warnings[0].Message, "is read as 1us..0.30ms: write that, or 1us..30ms")
+			require.Empty(t, parse(t, row.text, row.key+"=1us..0.30ms").StaticWarnings())
+			require.Len(t, parse(t, row.text, row.key+"=1us...40ms").StaticWarnings(), 1)
+		})
+	}
+}
+
+func TestOtherNotationsForDrawsGetAHint(t *testing.T) {
+	for _, at := range []string{"1s .. 2s", "1s to 2s", "[1s, 2s]", "1s-2s", "1s...2s", "1s...2.5s"} {
+		_, err := scenario.Parse("f", []byte("steps: [{crash: d1, at: "+at+"}]"))
+		require.ErrorContains(t, err, "write a range as 1s..2s", at)
+	}
+	for _, node := range []string{"Any", "any data", "d1|d2", "d1..d3"} {
+		_, err := scenario.Parse("f", []byte("steps: [{at: 1s, crash: "+node+"}]"))
+		require.ErrorContains(t, err, `"any" or "A or B"`, node)
+	}
+}

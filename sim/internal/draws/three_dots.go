@@ -1,0 +1,17 @@
+package draws
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+// ThreeDots gives both readings of a range such as 0s...30ms, whose third dot is read as a decimal point.
+// It returns "" for any other text.
+func ThreeDots(text string) string {
+	low, high, found := strings.Cut(text, "...")
+	if _, err := time.ParseDuration("." + high); !found || err != nil {
+		return ""
+	}
+	return fmt.Sprintf("%s has three dots, so it is read as %s..0.%s: write that, or %[2]s..%[3]s", text, low, high)
+}
