@@ -9,9 +9,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/exact"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/sim/world"
 )
 
 // outage keeps d2 down from 1s to 4s. Its verb takes the time of the crash, with or without a range.
@@ -111,4 +114,34 @@ func TestResultHasRangesOfDrawnTimes(t *testing.T) {
 		"steps.gc.for": {Min: second, Max: 3 * second},
 	}, r.DrawnFrom)
 	require.Empty(t, r.Notes)
+}
+
+func TestDrawnValuesAsConstantsGiveTheSameHistory(t *testing.T) {
+	testenv.Slow(t)
+	if !exact.Enabled {
+		t.Skip("only the deterministic build repeats a history")
+	}
+	f, err := scenario.Parse("test.yaml", []byte(`cluster: {managers: 1, data: 2}
+load: {web: {rate: 20/s, takes: 100ms, for: 6s, via: all}}
+steps:
+  - {at: 1s..2s, crash: d2, for: 2s}
+  - {at: 1s..3s, pause: d1 or d2, for: 1s, id: gc}
+  - {at: 1s..3s, leave: d2, for: 1s..2s}
+  - {at: 1s..3s, delay: applier.published, node: any, id: lag}
+  - {at: 1s..3s, link: [leader, any], latency: 20ms, for: 1s}
+  - {at: 4s, end: lag}
+`))
+	require.NoError(t, err)
+	for seed := range uint64(10) {
+		options := world.Options{Seed: &seed}
+		drawn, err := world.Run(f, options)
+		require.NoError(t, err)
+		require.NotEmpty(t, notesWithoutEffect(drawn))
+		require.NotEmpty(t, drawn.TraceHash)
+		constants, err := f.Set(drawn.Drawn...)
+		require.NoError(t, err)
+		again, err := world.Run(constants, options)
+		require.NoError(t, err)
+		require.Equal(t, drawn.TraceHash, again.TraceHash, "seed %d", seed)
+	}
 }
