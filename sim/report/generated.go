@@ -37,7 +37,7 @@ func writeGeneratedFailure(w io.Writer, r *result.Result, o Options) error {
 	p.undecided(r)
 	p.stepRows(r, "; --verbose shows all")
 	p.stepTables(r)
-	fmt.Fprintf(p, "  %-12s %s\n", "repeat", clean(r.Repeat))
+	p.repeat(r)
 	return b.Flush()
 }
 

@@ -3,13 +3,12 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/columns"
+	"github.com/wlmsim/wlmsim/sim/internal/entries"
 	"github.com/wlmsim/wlmsim/sim/result"
-	"github.com/wlmsim/wlmsim/wlm"
 )
 
 // checks writes some checks of a result. Those that only known bugs broke need no action, so
@@ -33,56 +32,11 @@ func (p *printer) checks(r *result.Result, checks []result.Check) {
 		}
 	}
 	for _, bug := range bugs {
-		line := fmt.Sprintf("%s: %s (%s)", bugLabel(bug, r.Profile), bug, strings.Join(broken[bug], ", "))
-		fmt.Fprintf(p, "  %s\n", columns.Indent(clean(line), "    ", cmp.Or(p.Width, lineWidth)))
+		p.knownBug(bug, r.Profile, broken[bug]...)
 	}
 }
 
-// bugLabel says whose bug it is. Only a bug that was released is one of OpenSearch. Any other comes from the
-// run's profile, or else from switches that were set on top of it.
-func bugLabel(bug, profile string) string {
-	if profileHasBug(wlm.Profile310, bug) {
-		return "known bug of OpenSearch"
-	}
-	if profileHasBug(profile, bug) {
-		return "known bug of profile " + profile
-	}
-	switch settings := switchesBehind(bug); len(settings) {
-	case 0: // An earlier release has worded it differently.
-		return "known bug"
-	case 1:
-		return "known bug of switch " + settings[0]
-	default:
-		return "known bug of switches " + strings.Join(settings, " and ")
-	}
-}
-
-// switchesBehind returns the settings that an unreleased bug needs, such as "acquire=rollback". The submitted
-// pull request has all such bugs, so they are those of its switches without which the bug is gone.
-func switchesBehind(bug string) (settings []string) {
-	submitted, _ := wlm.Profile(wlm.ProfileSubmitted) // The name is a constant.
-	if !hasBug(submitted, bug) {
-		return nil
-	}
-	for _, name := range submitted.Names() {
-		fixed, err := submitted.With(name, submitted.Values(name)[0])
-		if err == nil && !hasBug(fixed, bug) {
-			settings = append(settings, name+"="+submitted.Get(name))
-		}
-	}
-	return settings
-}
-
-// isUnreleased reports whether a bug is one of the submitted pull request that no release of OpenSearch has.
-func isUnreleased(bug string) bool {
-	return profileHasBug(wlm.ProfileSubmitted, bug) && !profileHasBug(wlm.Profile310, bug)
-}
-
-func profileHasBug(profile, bug string) bool {
-	switches, _ := wlm.Profile(profile) // A stored result may name an unknown profile, which then has no bugs.
-	return hasBug(switches, bug)
-}
-
-func hasBug(s wlm.Switches, why string) bool {
-	return slices.ContainsFunc(check.KnownBugs(s), func(b check.KnownBug) bool { return b.Why == why })
+func (p *printer) knownBug(bug, profile string, invariants ...string) {
+	line := fmt.Sprintf("%s: %s (%s)", entries.BugLabel(bug, profile), bug, strings.Join(invariants, ", "))
+	fmt.Fprintf(p, "  %s\n", columns.Indent(clean(line), "    ", cmp.Or(p.Width, lineWidth)))
 }
