@@ -43,6 +43,17 @@ steps:
   - {at: 4s, search: d, group: g, user: bo}
 `
 
+// drawnFaults fails each of two expectations in a window of boom. The pause gc always finds its node down.
+const drawnFaults = `cluster: {managers: 1, data: 2, coordinators: 1}
+steps:
+  - {at: 0s..10s, crash: d1, for: 500ms, id: boom}
+  - {at: 1s, search: long, takes: 5s}
+  - {at: 9s, search: short, takes: 10ms}
+  - {at: 12s, crash: d2, for: 1s}
+  - {at: 12100ms..12200ms, pause: d2, for: 100ms, id: gc}
+expect: [long == 200, short == 200]
+`
+
 // shippedWithLoads returns the paths of the scenarios that have a load, from the root.
 func shippedWithLoads(t *testing.T) (paths []string) {
 	all, err := fs.Glob(os.DirFS(root), "scenarios/*/*.yaml")
@@ -71,6 +82,8 @@ func TestThePages(t *testing.T) {
 	require.NoError(t, os.WriteFile(withHang, []byte(hang), 0o666))
 	withBuckets := filepath.Join(pages, "buckets.yaml")
 	require.NoError(t, os.WriteFile(withBuckets, []byte(threeBuckets), 0o666))
+	withDraws := filepath.Join(pages, "drawn.yaml")
+	require.NoError(t, os.WriteFile(withDraws, []byte(drawnFaults), 0o666))
 	for kind, args := range map[string][]string{
 		"race":    {"explore", "scenarios/explore/the-registration-lag.yaml", "--set", "switches.missing_counters=default_group"},
 		"cluster": {"explore", "scenarios/clusters/the-lag-race-of-three-nodes.yaml", "--schedules", "20", "--set", "expect=[]"},
@@ -84,6 +97,7 @@ func TestThePages(t *testing.T) {
 		"live":    {"run", withCommas, "--live", "--set", "cluster.failure_detection=opensearch"},
 		"buckets": {"run", withBuckets},
 		"hang":    {"run", withHang},
+		"drawn":   {"run", withDraws, "--seeds", "1..20"},
 		"large":   {"run", file},
 		"size":    {"size", "scenarios/load/a-noisy-neighbour-stays-outside.yaml", "--set", "groups.portal.node_limit=1,3,30", "--goal", "quiet.refused < 2%"},
 	} {
