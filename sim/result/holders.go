@@ -5,8 +5,8 @@ import "github.com/wlmsim/wlmsim/cluster"
 // Explanation sums the [FullBucket] entries of all periods that differ only in their numbers, or
 // describes a full search pool.
 type Explanation struct {
-	From        float64 `json:"from"` // The first of these periods starts at this time.
-	To          float64 `json:"to"`   // The last one ends at this time.
+	From        float64 `json:"from"` // start of the first period covered
+	To          float64 `json:"to"`   // end of the last period covered
 	Throttled   int     `json:"throttled"`
 	Description string  `json:"description"`
 	// Rejected counts the attempts that got a 429 from the full pool. Throttled is then 0.
@@ -30,28 +30,29 @@ type Explanation struct {
 // the moments of these 429s, and each 429 has the same weight. If the group has several buckets, on
 // different nodes or for different users, each 429 contributes those that were full for it.
 type FullBucket struct {
-	Description string            `json:"description"` // This describes the limit and the largest holder.
+	Description string            `json:"description"` // a description of the limit and the largest holder
 	Group       string            `json:"group"`
 	By          cluster.Attribute `json:"by"`
-	Cause       string            `json:"cause"`     // This is node_limit, shared_limit or owner_unavailable.
-	Throttled   int               `json:"throttled"` // This counts attempts, even if they were retried.
+	Cause       string            `json:"cause"`     // node_limit, shared_limit or owner_unavailable
+	Throttled   int               `json:"throttled"` // throttled attempts, including those that were retried
 	// Inspected is the number of 429s at which the waits, the principal and the owner's state were
 	// looked up. If it is less than Throttled, these are from a sample.
 	Inspected int `json:"inspected"`
 
-	Principal       string `json:"principal,omitempty"`        // This user or role was throttled most.
-	OtherPrincipals bool   `json:"other_principals,omitempty"` // Others were throttled too.
+	Principal       string `json:"principal,omitempty"`        // the most throttled user or role
+	OtherPrincipals bool   `json:"other_principals,omitempty"` // true if other users or roles were throttled too
 
 	// Nodes has the coordinators whose own bucket was full, and Owners the owners of the shared bucket.
 	// Both leave out a node with less than a quarter of the 429s of the top one.
 	Nodes      []string `json:"nodes,omitempty"`
 	Owners     []string `json:"owners,omitempty"`
-	OwnerState string   `json:"owner_state,omitempty"` // This says why the owner was unavailable, such as "paused".
+	OwnerState string   `json:"owner_state,omitempty"` // the reason why the owner was unavailable, such as "paused"
 
-	Limit   float64  `json:"limit"`             // This is the sum of the limits that were reached.
-	Holders []Holder `json:"holders,omitempty"` // The largest holder comes first.
+	Limit   float64  `json:"limit"`             // sum of the limits that were reached
+	Holders []Holder `json:"holders,omitempty"` // permit holders, the largest first
 
-	// Outdated says that a newer limit was published or pending at the part OutdatedShare of the 429s.
+	// Outdated describes a newer limit that was already published or pending. OutdatedShare is the
+	// fraction of the 429s to which that applies.
 	Outdated      string  `json:"outdated,omitempty"`
 	OutdatedShare float64 `json:"outdated_share,omitempty"`
 }
@@ -59,12 +60,12 @@ type FullBucket struct {
 // Holder is a load or a search step that held permits of a [FullBucket].
 type Holder struct {
 	Name        string  `json:"name"`
-	Permits     float64 `json:"permits"`                 // It held this many on average.
-	Share       float64 `json:"share"`                   // This is its part of all permits that were held.
-	Longest     float64 `json:"longest"`                 // It held one for this many seconds, up to the next fault.
-	RetryShare  float64 `json:"retry_share,omitempty"`   // Retries held this part of its permits.
-	GaveUpShare float64 `json:"gave_up_share,omitempty"` // The clients of this part had disconnected.
-	Waits       []Wait  `json:"waits,omitempty"`         // The most common wait comes first.
+	Permits     float64 `json:"permits"`                 // mean number of permits held
+	Share       float64 `json:"share"`                   // this holder's fraction of all held permits
+	Longest     float64 `json:"longest"`                 // longest time that it held a permit, in seconds, up to the next fault
+	RetryShare  float64 `json:"retry_share,omitempty"`   // fraction of its permits held by retries
+	GaveUpShare float64 `json:"gave_up_share,omitempty"` // fraction of its permits whose clients had disconnected
+	Waits       []Wait  `json:"waits,omitempty"`         // what its searches waited for, the most common wait first
 }
 
 // Wait is what some of a [Holder]'s searches were waiting for.
@@ -74,8 +75,8 @@ type Wait struct {
 	// such as "paused", or "" if there is none. For a backlog, it is "paused" or the step of a hold.
 	Detail  string   `json:"detail,omitempty"`
 	Nodes   []string `json:"nodes,omitempty"` // A remote cluster is named by its alias.
-	Share   float64  `json:"share"`           // This is the wait's part of the holder's permits.
-	Longest float64  `json:"longest"`         // This is as in [Holder], for these permits.
+	Share   float64  `json:"share"`           // fraction of the holder's permits with this wait
+	Longest float64  `json:"longest"`         // [Holder.Longest] for the permits with this wait
 	// CutShort is set if a search that a fault had blocked still held its permit when the next fault began.
 	// Longest is then only a lower bound.
 	CutShort bool `json:"cut_short,omitempty"`

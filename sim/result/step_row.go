@@ -4,7 +4,7 @@ package result
 // the end of a registration lag. Its texts are for people, and may be reworded.
 type StepRow struct {
 	At      *float64 `json:"at,omitempty"`      // seconds from time 0 of the file; nil if the step never started
-	Action  string   `json:"action"`            // such as "search first via d1"
+	Action  string   `json:"action"`            // what the step did, such as "search first via d1"
 	Results []string `json:"results,omitempty"` // one for each distinct result, the earliest first
 	Lag     int      `json:"lag,omitempty"`     // 1 where a registration lag starts, and -1 where it ends
 	// Unmet means that the step could not be carried out, or that one of its expectations did not pass.
