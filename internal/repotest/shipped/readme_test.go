@@ -22,12 +22,12 @@ import (
 func TestEveryFileIsOneLesson(t *testing.T) {
 	const maxAbout, maxLines = 140, 45
 	sentenceEnds := regexp.MustCompile(`[.!?](\s|$)`)
-	for _, path := range files(t) {
+	for _, path := range scenarioPaths(t) {
 		t.Run(path, func(t *testing.T) {
-			text, err := os.ReadFile(filepath.Join(folder, path))
+			text, err := os.ReadFile(filepath.Join(scenarioDir, path))
 			require.NoError(t, err)
 			require.True(t, strings.HasPrefix(string(text), "about: "), "the first line is about:")
-			about := peek(t, path).About
+			about := cachedScenario(t, path).About
 			require.True(t, strings.HasSuffix(about, "."), about)
 			require.Len(t, sentenceEnds.FindAllString(about, -1), 1, "one sentence: %s", about)
 			require.LessOrEqual(t, utf8.RuneCountInString(about), maxAbout, about)
@@ -77,10 +77,10 @@ func withRegressions(readme string, about map[string]string, c catalog) string {
 // the tables and leaves the rest of the page as it is.
 func TestTheReadmeListsEveryFile(t *testing.T) {
 	about := map[string]string{}
-	for _, path := range files(t) {
-		about[path] = peek(t, path).About
+	for _, path := range scenarioPaths(t) {
+		about[path] = cachedScenario(t, path).About
 	}
-	page := filepath.Join(folder, "README.md")
+	page := filepath.Join(scenarioDir, "README.md")
 	text, err := os.ReadFile(page)
 	require.NoError(t, err)
 	want := withRegressions(withTables(string(text), about), about, readCatalog(t))
