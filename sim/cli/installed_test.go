@@ -26,7 +26,7 @@ func TestInstalledBinary(t *testing.T) {
 	line := regexp.MustCompile(`(?m)^export PATH=.*$`).FindString(string(readme))
 	require.NotEmpty(t, line, "the README has no PATH line")
 	t.Setenv("GOPATH", *installedGOPATH)
-	t.Setenv("PATH", try(t, dir, line+"\nprintf %s \"$PATH\""))
+	t.Setenv("PATH", runManualCommand(t, dir, line+"\nprintf %s \"$PATH\""))
 	found, err := exec.LookPath("wlmsim")
 	require.NoError(t, err)
 	require.Equal(t, filepath.Join(*installedGOPATH, "bin", "wlmsim"), found)
@@ -35,10 +35,10 @@ func TestInstalledBinary(t *testing.T) {
 	commands, _ := testedPartsOf(t, string(readme))
 	require.Contains(t, commands, "wlmsim examples scenarios")
 	commands = append(commands, "wlmsim demo") // which make demo runs
-	tried := &pages{seen: map[string]bool{}}
+	tried := &commandLog{seen: map[string]bool{}}
 	for _, line := range commands {
-		if strings.HasPrefix(line, "wlmsim ") && !strings.Contains(line, "FILE") && tried.see(line) {
-			t.Run(line, func(t *testing.T) { try(t, dir, line) })
+		if strings.HasPrefix(line, "wlmsim ") && !strings.Contains(line, "FILE") && tried.markSeen(line) {
+			t.Run(line, func(t *testing.T) { runManualCommand(t, dir, line) })
 		}
 	}
 }

@@ -29,7 +29,7 @@ func workerOf(parent int) (worker int) {
 
 func TestHungWorkerEndsWithItsParent(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "endless.yaml")
-	require.NoError(t, os.WriteFile(path, []byte(endless), 0o600))
+	require.NoError(t, os.WriteFile(path, []byte(endlessExploration), 0o600))
 	parent := exec.CommandContext(t.Context(), "wlmsim", "explore", path, "--jobs", "1")
 	parent.Env = append(os.Environ(), injectVariable+"=hang")
 	require.NoError(t, parent.Start())

@@ -16,7 +16,7 @@ import (
 func TestWhatARealOpenSearchNeedsIsNamed(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "file.yaml")
-	require.NoError(t, os.WriteFile(file, []byte(holds), 0o666))
+	require.NoError(t, os.WriteFile(file, []byte(passingScenario), 0o666))
 	t.Setenv("JAVA_HOME", dir)
 	code, out, errs := command("run", file, "--opensearch", dir, "--seeds", "1..3", "--shrink")
 	require.Equal(t, exitUsage, code)

@@ -14,9 +14,9 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// tell has a campaign of ten runs, one every six seconds, of which the third
-// one breaks.
-func tell(t *testing.T, width int) string {
+// progressOutput returns the progress that is printed for ten runs of six seconds each, of which
+// the third fails. A width of 0 means that the output is not a terminal.
+func progressOutput(t *testing.T, width int) string {
 	var out bytes.Buffer
 	synctest.Test(t, func(*testing.T) {
 		p := NewProgress(&out, width, "run", 10)
@@ -33,14 +33,14 @@ func tell(t *testing.T, width int) string {
 	return out.String()
 }
 
-func TestProgressIsALineNowAndThenAndNamesWhatBroke(t *testing.T) {
+func TestProgressPrintsPeriodicLinesAndNamesFailures(t *testing.T) {
 	require.Equal(t, `2 of 10 runs, 0 failed, 0 inconclusive, 12s, about 48s left
 failed: f.yaml seed 2 profile reviewed
 4 of 10 runs, 1 failed, 0 inconclusive, 24s, about 36s left
 6 of 10 runs, 1 failed, 0 inconclusive, 36s, about 24s left
 8 of 10 runs, 1 failed, 0 inconclusive, 48s, about 12s left
 10 of 10 runs, 1 failed, 0 inconclusive, 1m0s
-`, tell(t, 0))
+`, progressOutput(t, 0))
 }
 
 func TestProgressAdvisesOnceIfMinutesAreLeft(t *testing.T) {
@@ -61,16 +61,16 @@ running for 30s: at 1s, about 8m left, waiting for the last step or load to end 
 }
 
 func TestProgressIsABarOnATerminal(t *testing.T) {
-	text := tell(t, 100)
+	text := progressOutput(t, 100)
 	require.Contains(t, text, "\r\x1b[K[###...........................] 1 of 10 runs, 0 failed, 0 inconclusive, 6s, about 54s left\r\x1b[K")
 	require.Contains(t, text, "\r\x1b[Kfailed: f.yaml seed 2 profile reviewed\n")
-	require.True(t, bytes.HasSuffix([]byte(text), []byte("\r\x1b[K")), "nothing of the bar stays")
+	require.True(t, bytes.HasSuffix([]byte(text), []byte("\r\x1b[K")), "the bar must be erased at the end")
 }
 
-// A line that is wider than the terminal would leave its first part behind.
+// A line wider than the terminal would wrap, and only its last row would be erased.
 func TestABarFitsANarrowTerminal(t *testing.T) {
 	for _, width := range []int{10, 40, 60, 90} {
-		for line := range strings.SplitSeq(tell(t, width), "\r\x1b[K") {
+		for line := range strings.SplitSeq(progressOutput(t, width), "\r\x1b[K") {
 			if !strings.HasPrefix(line, "failed: ") {
 				require.Less(t, len(line), width)
 			}
