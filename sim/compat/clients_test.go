@@ -22,25 +22,28 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A client searches once, and returns what its application gets. The mode is search, msearch
-// with two items, or policy for a search with the retries of docs/clients.md.
-type client func(t *testing.T, mode string, urls []string) string
+// searchFunc searches once with a client library, and describes what the application receives. The mode is
+// "search", "msearch" (with two items), or "policy" (a search with the retry policy of docs/clients.md).
+type searchFunc func(t *testing.T, mode string, urls []string) string
 
-// The table of docs/clients.md is what the official clients do, and its code runs.
-func TestWhatClientsDo(t *testing.T) {
-	for name, prepare := range map[string]func(*testing.T) client{
-		"opensearch-py 3.2.0": python, "npm 3.9.0": javascript, "opensearch-java 3.9.0": java,
-		"opensearch-go v4.8.1": func(*testing.T) client { return go4 },
-		"opensearch-go v5.0.1": func(t *testing.T) client { requireShown(t, "start_test.go", "policy_test.go"); return go5 },
+// The official clients behave as the table in docs/clients.md says, and the code on that page runs.
+func TestOfficialClientsBehaveAsDocumented(t *testing.T) {
+	for name, prepare := range map[string]func(*testing.T) searchFunc{
+		"opensearch-py 3.2.0": pythonClient, "npm 3.9.0": javascriptClient, "opensearch-java 3.9.0": javaClient,
+		"opensearch-go v4.8.1": func(*testing.T) searchFunc { return searchWithGoV4 },
+		"opensearch-go v5.0.1": func(t *testing.T) searchFunc {
+			requireCodeInManual(t, "start_test.go", "policy_test.go")
+			return searchWithGoV5
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			search, w := prepare(t), newWiretap(t)
+			search, w := prepare(t), newProxiedCluster(t)
 			row := "| " + name
 			for _, x := range [][2]string{{"search", `{}`}, {"msearch", `{"next": 1}`}, {"search", `{"kind": "unavailable"}`}} {
 				got, attempts := w.measure(t, search, x[0], x[1])
-				row += " | " + describe(attempts) + ": " + got
+				row += " | " + describeAttempts(attempts) + ": " + got
 			}
-			if !strings.Contains(read(t, clientsPage), row+" |\n") {
+			if !strings.Contains(readFile(t, clientsPage), row+" |\n") {
 				t.Errorf("docs/clients.md lacks the row\n%s |", row)
 			}
 			got, attempts := w.measure(t, search, "policy", `{"next": 3}`)
@@ -52,25 +55,26 @@ func TestWhatClientsDo(t *testing.T) {
 
 var clientsPage = filepath.Join(root, "docs/clients.md")
 
-func read(t *testing.T, path string) string {
+func readFile(t *testing.T, path string) string {
 	text, err := os.ReadFile(path)
 	require.NoError(t, err)
 	return string(text)
 }
 
-// requireShown checks that the page has the code of some files; of Go, without the imports.
-func requireShown(t *testing.T, files ...string) {
+// requireCodeInManual requires docs/clients.md to contain each file verbatim. For a Go file, only
+// the code after the imports counts.
+func requireCodeInManual(t *testing.T, files ...string) {
 	for _, file := range files {
-		code := read(t, file)
+		code := readFile(t, file)
 		if filepath.Ext(file) == ".go" {
 			_, code, _ = strings.Cut(code, "\n)\n\n")
 		}
-		require.True(t, strings.Contains(read(t, clientsPage), code), "docs/clients.md does not show %s as it is", file)
+		require.True(t, strings.Contains(readFile(t, clientsPage), code), "docs/clients.md does not contain the current code of %s", file)
 	}
 }
 
-// output runs a program that finds wlmsim on its PATH.
-func output(t *testing.T, args ...string) string {
+// commandOutput runs a command with wlmsim on its PATH, and returns its trimmed standard output.
+func commandOutput(t *testing.T, args ...string) string {
 	var log bytes.Buffer
 	run := command(t, args[0], args[1:]...)
 	run.Stderr, run.Env = &log, append(os.Environ(), "PATH="+filepath.Dir(program(t))+string(os.PathListSeparator)+os.Getenv("PATH"))
@@ -79,45 +83,46 @@ func output(t *testing.T, args ...string) string {
 	return strings.TrimSpace(string(out))
 }
 
-// foreign runs the example of a language, and returns its program that measures.
-func foreign(t *testing.T, start, measure string, runner ...string) client {
-	require.Equal(t, "429\nUp", output(t, append(runner, start)...))
+// externalClient checks the output of start, an example in another language. It returns a
+// searchFunc that runs measure. Both are passed to the command in runner.
+func externalClient(t *testing.T, start, measure string, runner ...string) searchFunc {
+	require.Equal(t, "429\nUp", commandOutput(t, append(runner, start)...))
 	return func(t *testing.T, mode string, urls []string) string {
-		return output(t, slices.Concat(runner, []string{measure, mode}, urls)...)
+		return commandOutput(t, slices.Concat(runner, []string{measure, mode}, urls)...)
 	}
 }
 
-func python(t *testing.T) client {
-	requireShown(t, "python/start.py")
+func pythonClient(t *testing.T) searchFunc {
+	requireCodeInManual(t, "python/start.py")
 	dir := t.TempDir()
-	output(t, "python3", "-m", "pip", "install", "--quiet", "--target", dir, "-r", "python/requirements.txt")
-	output(t, "env", "PYTHONPATH="+dir, "python3", "-B", "python/recipes.py", up(t).urls[0])
-	return foreign(t, "python/start.py", "python/measure.py", "env", "PYTHONPATH="+dir, "python3", "-B")
+	commandOutput(t, "python3", "-m", "pip", "install", "--quiet", "--target", dir, "-r", "python/requirements.txt")
+	commandOutput(t, "env", "PYTHONPATH="+dir, "python3", "-B", "python/recipes.py", up(t).urls[0])
+	return externalClient(t, "python/start.py", "python/measure.py", "env", "PYTHONPATH="+dir, "python3", "-B")
 }
 
-func javascript(t *testing.T) client {
+func javascriptClient(t *testing.T) searchFunc {
 	installed(t)
-	return foreign(t, "js/start.mjs", "js/measure.mjs", "node")
+	return externalClient(t, "js/start.mjs", "js/measure.mjs", "node")
 }
 
-func java(t *testing.T) client {
+func javaClient(t *testing.T) searchFunc {
 	dir := t.TempDir()
 	path := dir + string(os.PathListSeparator) + filepath.Join(dir, "*")
-	output(t, "mvn", "-q", "-f", "java/pom.xml", "dependency:copy-dependencies", "-DoutputDirectory="+dir)
-	output(t, "javac", "-cp", path, "-d", dir, "java/Start.java", "java/Policy.java", "java/Measure.java")
-	return foreign(t, "Start", "Measure", "java", "-cp", path)
+	commandOutput(t, "mvn", "-q", "-f", "java/pom.xml", "dependency:copy-dependencies", "-DoutputDirectory="+dir)
+	commandOutput(t, "javac", "-cp", path, "-d", dir, "java/Start.java", "java/Policy.java", "java/Measure.java")
+	return externalClient(t, "Start", "Measure", "java", "-cp", path)
 }
 
 const twoSearches = "{}\n{}\n{}\n{}\n"
 
-func outcome(err error) string {
+func describeOutcome(err error) string {
 	if err == nil {
 		return "hits"
 	}
 	return fmt.Sprintf("`%T`", err)
 }
 
-func go4(t *testing.T, mode string, urls []string) string {
+func searchWithGoV4(t *testing.T, mode string, urls []string) string {
 	var policy v5.Config
 	if mode == "policy" {
 		patiently(&policy)
@@ -127,16 +132,16 @@ func go4(t *testing.T, mode string, urls []string) string {
 	defer c.Close()
 	if mode != "msearch" {
 		_, err := c.Search(t.Context(), &api4.SearchReq{Indices: []string{"logs"}})
-		return outcome(err)
+		return describeOutcome(err)
 	}
 	items, err := c.MSearch(t.Context(), api4.MSearchReq{Body: strings.NewReader(twoSearches)})
 	if err != nil {
-		return outcome(err)
+		return describeOutcome(err)
 	}
 	return fmt.Sprint("no error; items ", items.Responses[0].Status, items.Responses[1].Status)
 }
 
-func go5(t *testing.T, mode string, urls []string) string {
+func searchWithGoV5(t *testing.T, mode string, urls []string) string {
 	config := v5.Config{Addresses: urls}
 	if mode == "policy" {
 		patiently(&config)
@@ -145,18 +150,18 @@ func go5(t *testing.T, mode string, urls []string) string {
 	require.NoError(t, err)
 	defer c.Close()
 	if mode != "policy" {
-		require.NoError(t, c.Client.DiscoverNodes(t.Context())) // as it does by itself, in its first moments
+		require.NoError(t, c.Client.DiscoverNodes(t.Context())) // The client also does this by itself, soon after it starts.
 	}
 	if mode == "msearch" {
 		_, err = c.MSearch(t.Context(), &api5.MSearchReq{Body: strings.NewReader(twoSearches)})
 	} else {
 		_, err = c.Search(t.Context(), &api5.SearchReq{Indices: []string{"logs"}})
 	}
-	return outcome(err)
+	return describeOutcome(err)
 }
 
-// wiretap is a cluster with a proxy in front of each node, which notes the searches.
-type wiretap struct {
+// proxiedCluster is a cluster with a proxy in front of each node. The proxies record every search attempt.
+type proxiedCluster struct {
 	cluster liveCluster
 	urls    []string
 
@@ -169,9 +174,9 @@ type attempt struct {
 	at   time.Time
 }
 
-func newWiretap(t *testing.T) *wiretap {
-	w := &wiretap{cluster: up(t)}
-	var addresses []string // for clients that ask the cluster for its nodes
+func newProxiedCluster(t *testing.T) *proxiedCluster {
+	w := &proxiedCluster{cluster: up(t)}
+	var addresses []string // pairs of node and proxy addresses, so that node discovery finds the proxies
 	var servers []*httptest.Server
 	for node, url := range w.cluster.urls {
 		host := strings.TrimPrefix(url, "http://")
@@ -203,9 +208,10 @@ func newWiretap(t *testing.T) *wiretap {
 	return w
 }
 
-// measure lets a client meet some trouble. The pauses depend on the machine, so they are only logged.
-func (w *wiretap) measure(t *testing.T, search client, mode, trouble string) (got string, attempts []attempt) {
-	require.Contains(t, curl(t, w.cluster.urls[0]+"/_wlmsim/refuse", "-XPUT", "-d", trouble), "true")
+// measure injects a failure, searches once, and returns the client's outcome and attempts. Backoff
+// times depend on the machine, so they are only logged.
+func (w *proxiedCluster) measure(t *testing.T, search searchFunc, mode, injectedFailure string) (got string, attempts []attempt) {
+	require.Contains(t, curl(t, w.cluster.urls[0]+"/_wlmsim/refuse", "-XPUT", "-d", injectedFailure), "true")
 	got = search(t, mode, w.urls)
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -214,11 +220,11 @@ func (w *wiretap) measure(t *testing.T, search client, mode, trouble string) (go
 	for _, a := range attempts {
 		log = append(log, fmt.Sprintf("m%d at %v", a.node+1, a.at.Sub(attempts[0].at).Round(time.Millisecond)))
 	}
-	t.Logf("%s with %s: %s", mode, trouble, strings.Join(log, ", "))
+	t.Logf("%s with %s: %s", mode, injectedFailure, strings.Join(log, ", "))
 	return got, attempts
 }
 
-func describe(attempts []attempt) string {
+func describeAttempts(attempts []attempt) string {
 	if len(attempts) == 1 {
 		return "1 attempt"
 	}
@@ -233,13 +239,13 @@ func describe(attempts []attempt) string {
 }
 
 func curl(t *testing.T, url string, args ...string) string {
-	return output(t, append([]string{"curl", "-s", "--noproxy", "*", "-H", "Content-Type: application/json", url}, args...)...)
+	return commandOutput(t, append([]string{"curl", "-s", "--noproxy", "*", "-H", "Content-Type: application/json", url}, args...)...)
 }
 
-// Nodes in processes of their own share the refusals, and say why they have no documents.
-func TestTheCurlLineOfClients(t *testing.T) {
+// With --processes, injected 429s apply on every node, and indexing a document fails with an explanation.
+func TestDocumentedCurlCommandInjects429sAcrossProcesses(t *testing.T) {
 	c := up(t, "--processes")
-	output(t, "env", "no_proxy=*", "sh", "-c", strings.Replace(curls(t, "docs/clients.md"), "localhost:9200", c.urls[0], 1))
+	commandOutput(t, "env", "no_proxy=*", "sh", "-c", strings.Replace(curls(t, "docs/clients.md"), "localhost:9200", c.urls[0], 1))
 	for _, url := range c.urls {
 		require.Contains(t, curl(t, url+"/_search"), `"status":429`)
 	}
@@ -247,7 +253,7 @@ func TestTheCurlLineOfClients(t *testing.T) {
 	require.Contains(t, curl(t, c.urls[1]+"/films/_doc", "-d", "{}"), "without --processes")
 }
 
-func TestStrictRefusesWhatIsNotEvaluated(t *testing.T) {
+func TestStrictModeTreatsUnevaluatedQueryAsInvalid(t *testing.T) {
 	films := up(t, "--strict").urls[0] + "/films"
 	curl(t, films+"/_doc", "-d", `{"n": 1}`)
 	require.Contains(t, curl(t, films+"/_search", "-d", `{"query": {"term": {"n": 1}}}`), `"_source":{"n":1}`)

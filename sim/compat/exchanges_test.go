@@ -1,8 +1,8 @@
 package compat_test
 
-// exchanges are held to the published document, in this order, on a cluster
-// that has the index logs. Every route and method that is served and that the
-// document knows has one at least.
+// exchanges lists the requests to validate against the OpenAPI specification. They are sent in
+// this order, to a cluster with the index logs. Every served route and method that is in the
+// specification needs at least one.
 var exchanges = []exchange{
 	{"/", "GET", "/", "", 200, ""},
 	{"/", "HEAD", "/", "", 200, ""},
@@ -185,9 +185,8 @@ var exchanges = []exchange{
 	{"/_ingest/pipeline/{name}", "GET", "/_ingest/pipeline/t", "", 404, ""},
 }
 
-// undocumented are the routes that are served and that the document does not
-// know, sorted.
-var undocumented = []string{
+// routesNotInSpec lists the served routes that the OpenAPI specification lacks.
+var routesNotInSpec = []string{
 	"DELETE /_wlmsim/throttle", "GET /_wlmsim/throttle", "PUT /_wlmsim/throttle",
 	"DELETE /_wlmsim/refuse", "GET /_wlmsim/refuse", "PUT /_wlmsim/refuse", "GET /_aliases", "HEAD /_ingest/pipeline/{name}", "POST /_ingest/pipeline/{name}",
 	"DELETE /_rules/workload_group/{id}",

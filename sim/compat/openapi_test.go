@@ -26,29 +26,29 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// published is the OpenAPI document of OpenSearch as opensearch-go ships it,
-// with its paths by their shape: variables without their names.
-type published struct {
+// openAPISpec is OpenSearch's OpenAPI specification, as shipped with opensearch-go. Its paths are
+// indexed by [pathShape].
+type openAPISpec struct {
 	*openapi3.T
 	paths map[string]string
 }
 
-func readPublished(t *testing.T) *published {
+func loadOpenAPISpec(t *testing.T) *openAPISpec {
 	t.Helper()
 	out, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/opensearch-project/opensearch-go/v4").Output()
 	require.NoError(t, err)
 	loader := openapi3.NewLoader()
-	doc, err := loader.LoadFromFile(filepath.Join(strings.TrimSpace(string(out)), "opensearch-openapi.yaml"))
+	spec, err := loader.LoadFromFile(filepath.Join(strings.TrimSpace(string(out)), "opensearch-openapi.yaml"))
 	require.NoError(t, err)
-	p := &published{T: doc, paths: map[string]string{}}
-	for path := range doc.Paths.Map() {
-		p.paths[shape(path)] = path
+	p := &openAPISpec{T: spec, paths: map[string]string{}}
+	for path := range spec.Paths.Map() {
+		p.paths[pathShape(path)] = path
 	}
 	return p
 }
 
-// shape is a path without the names of its variables.
-func shape(path string) string {
+// pathShape removes the names of a path's parameters: "/{index}/_search" gives "{}/_search".
+func pathShape(path string) string {
 	segments := strings.Split(strings.Trim(path, "/"), "/")
 	for i, s := range segments {
 		if strings.HasPrefix(s, "{") {
@@ -58,9 +58,9 @@ func shape(path string) string {
 	return strings.Join(segments, "/")
 }
 
-// operation returns what the document says of a route's method, or nil.
-func (p *published) operation(pattern, method string) *routers.Route {
-	path, known := p.paths[shape(pattern)]
+// operation returns the specification's entry for a route and method, or nil if it has none.
+func (p *openAPISpec) operation(pattern, method string) *routers.Route {
+	path, known := p.paths[pathShape(pattern)]
 	if !known {
 		return nil
 	}
@@ -72,8 +72,8 @@ func (p *published) operation(pattern, method string) *routers.Route {
 	return &routers.Route{Spec: p.T, Path: path, PathItem: item, Method: method, Operation: operation}
 }
 
-// served lists the API's routes, with the alias.
-func served(t *testing.T) []rest.Route {
+// servedRoutes returns the routes of the REST API, including the query_group alias.
+func servedRoutes(t *testing.T) []rest.Route {
 	t.Helper()
 	h, err := rest.New(rest.Config{
 		Cluster: struct{ rest.Cluster }{}, Searcher: struct{ rest.Searcher }{}, Contexts: struct{ rest.Contexts }{}, QueryGroupAlias: true,
@@ -83,80 +83,79 @@ func served(t *testing.T) []rest.Route {
 	return h.Routes()
 }
 
-// exchange is a request of the table, to the first node. Its path is its
-// route's pattern with the variables filled in. KEPT in it stands for what an
-// answer before it had where keep, an expression with one group, matched.
+// exchange is a request to the first node, and its expected status. The target is the route's
+// pattern with its parameters filled in. If capture is set, it is a regular expression with one
+// group. What that group matches in the response replaces KEPT in later targets and bodies.
 type exchange struct {
 	pattern, method, target, body string
 	status                        int
-	keep                          string
+	capture                       string
 }
 
 func (x *exchange) String() string { return x.method + " " + x.target }
 
-// vars returns the variables of the path by the names that the document gives
-// them.
-func (x *exchange) vars(documented string) map[string]string {
+// pathParams returns the target's path parameters, by their names in the specification.
+func (x *exchange) pathParams(documented string) map[string]string {
 	path, _, _ := strings.Cut(x.target, "?")
 	values := strings.Split(strings.Trim(path, "/"), "/")
-	vars := map[string]string{}
+	pathParams := map[string]string{}
 	for i, s := range strings.Split(strings.Trim(documented, "/"), "/") {
 		if name, variable := strings.CutPrefix(s, "{"); variable {
-			vars[strings.TrimSuffix(name, "}")] = values[i]
+			pathParams[strings.TrimSuffix(name, "}")] = values[i]
 		}
 	}
-	return vars
+	return pathParams
 }
 
-// unreadable are routes whose requests the validator cannot hold to the
-// document, each with the reason. Their answers are held to it all the same.
-var unreadable = map[string]string{
-	"/_nodes/{node}/{metric}": "a metric is one of 13 schemas in the document, and any word fits each",
-	"/_msearch":               "a line is one of two schemas in the document, and any object fits both",
+// ambiguousRequests gives, by route, the reason why even a correct request fails validation. The
+// responses of these routes are still validated.
+var ambiguousRequests = map[string]string{
+	"/_nodes/{node}/{metric}": "a metric is one of 13 schemas in the specification, and any word matches each",
+	"/_msearch":               "a line is one of two schemas in the specification, and any object matches both",
 	"/{index}/_msearch":       "as above",
 	"/_bulk":                  "as above",
 	"/{index}/_bulk":          "as above",
 }
 
-// odd are refusals whose bodies are OpenSearch's own and not what the document
-// says of errors, each with the reason.
-var odd = map[string]string{
-	"DELETE /_search/scroll": "a clear that frees nothing is 404 with its ordinary answer",
-	"POST /_search/scroll":   "the document wants primary in each of the failed shards, which OpenSearch writes only elsewhere",
+// nonconformingErrors gives, by request, the reason why its error body follows OpenSearch's
+// behaviour instead of the specification's error schema.
+var nonconformingErrors = map[string]string{
+	"DELETE /_search/scroll": "clearing an unknown scroll returns 404 with the normal response body",
+	"POST /_search/scroll":   "the specification requires primary in each of the failed shards, which OpenSearch writes only elsewhere",
 }
 
-// Every route that is served and that the document knows takes the document's
-// requests and gives its answers.
-func TestRequestsAndAnswersFitThePublishedDocument(t *testing.T) {
-	doc := readPublished(t)
+// Every served route that is in the specification accepts conforming requests, and returns
+// conforming responses.
+func TestRequestsAndResponsesMatchOpenAPISpec(t *testing.T) {
+	spec := loadOpenAPISpec(t)
 	c := up(t, "--query-group-alias", "--nodes", "2")
-	c.searchSlowly(t)
-	asked := map[string]bool{}
-	kept := ""
+	c.startSlowSearch(t)
+	requested := map[string]bool{}
+	captured := ""
 	for i, x := range exchanges {
 		t.Run(fmt.Sprint(i, " ", &x), func(t *testing.T) {
-			asked[x.method+" "+x.pattern] = true
-			x.target, x.body = strings.ReplaceAll(x.target, "KEPT", kept), strings.ReplaceAll(x.body, "KEPT", kept)
-			body := doc.check(t, c.urls[0], &x)
-			if x.keep != "" {
-				found := regexp.MustCompile(x.keep).FindSubmatch(body)
+			requested[x.method+" "+x.pattern] = true
+			x.target, x.body = strings.ReplaceAll(x.target, "KEPT", captured), strings.ReplaceAll(x.body, "KEPT", captured)
+			body := spec.checkExchange(t, c.urls[0], &x)
+			if x.capture != "" {
+				found := regexp.MustCompile(x.capture).FindSubmatch(body)
 				require.NotNil(t, found, "%s", body)
-				kept = string(found[1])
+				captured = string(found[1])
 			}
 		})
 	}
-	for _, route := range served(t) {
+	for _, route := range servedRoutes(t) {
 		for _, method := range route.Methods {
-			if doc.operation(route.Pattern, method) != nil {
-				require.True(t, asked[method+" "+route.Pattern], "no exchange of the table is with %s %s", method, route.Pattern)
+			if spec.operation(route.Pattern, method) != nil {
+				require.True(t, requested[method+" "+route.Pattern], "exchanges has no entry for %s %s", method, route.Pattern)
 			}
 		}
 	}
 }
 
-// searchSlowly starts a search that is a task of the first node from now on,
-// until it is cancelled or the test ends.
-func (c liveCluster) searchSlowly(t *testing.T) {
+// startSlowSearch starts a search on the first node, and waits until it is listed as a task. It
+// runs until it is cancelled or the test ends.
+func (c liveCluster) startSlowSearch(t *testing.T) {
 	t.Helper()
 	ctx, stop := context.WithCancel(context.Background())
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, c.urls[0]+"/logs/_search", strings.NewReader(`{"ext":{"wlmsim":{"service_time":"10m"}}}`))
@@ -182,11 +181,10 @@ func (c liveCluster) searchSlowly(t *testing.T) {
 	}
 }
 
-// check sends a request that is valid by the document, holds the answer to it
-// and returns its body.
-func (p *published) check(t *testing.T, url string, x *exchange) []byte {
+// checkExchange validates a request, sends it, validates the response, and returns the response body.
+func (p *openAPISpec) checkExchange(t *testing.T, url string, x *exchange) []byte {
 	route := p.operation(x.pattern, x.method)
-	require.NotNil(t, route, "the document does not know %s %s", x.method, x.pattern)
+	require.NotNil(t, route, "the specification lacks %s %s", x.method, x.pattern)
 	request, err := http.NewRequest(x.method, url+x.target, strings.NewReader(x.body))
 	require.NoError(t, err)
 	if x.body != "" {
@@ -197,13 +195,13 @@ func (p *published) check(t *testing.T, url string, x *exchange) []byte {
 	}
 	request.Header.Set("Authorization", "Basic "+base64.StdEncoding.EncodeToString([]byte("bob:any")))
 	input := &openapi3filter.RequestValidationInput{
-		Request: request, PathParams: x.vars(route.Path), Route: route,
+		Request: request, PathParams: x.pathParams(route.Path), Route: route,
 		Options: &openapi3filter.Options{AuthenticationFunc: openapi3filter.NoopAuthenticationFunc, MultiError: true, SkipSettingDefaults: true},
 	}
 	ctx := context.Background()
 	err = openapi3filter.ValidateRequest(ctx, input)
-	if reason, known := unreadable[x.pattern]; known {
-		require.Error(t, err, "it can be read by now: %s", reason)
+	if reason, known := ambiguousRequests[x.pattern]; known {
+		require.Error(t, err, "the request is now valid, so remove it from ambiguousRequests: %s", reason)
 	} else {
 		require.NoError(t, err)
 	}
@@ -223,16 +221,16 @@ func (p *published) check(t *testing.T, url string, x *exchange) []byte {
 	}
 	err = openapi3filter.ValidateResponse(ctx, output)
 	if strings.HasSuffix(x.pattern, "_by_query") {
-		require.ErrorContains(t, err, "matches more than one", "any object fits the other schema, that of a task")
+		require.ErrorContains(t, err, "matches more than one", "any object also matches the schema of a task")
 	} else {
 		require.NoError(t, err, "%s", body)
 	}
 	return body
 }
 
-// checkError holds the body of an error to the document's one form for them.
-// HEAD has none.
-func (p *published) checkError(t *testing.T, x *exchange, body []byte) {
+// checkError validates an error body against the specification's error schema. A response to HEAD
+// must have no body.
+func (p *openAPISpec) checkError(t *testing.T, x *exchange, body []byte) {
 	if x.method == http.MethodHead {
 		require.Empty(t, body)
 		return
@@ -240,35 +238,34 @@ func (p *published) checkError(t *testing.T, x *exchange, body []byte) {
 	var value any
 	require.NoError(t, json.Unmarshal(body, &value))
 	err := p.ValidateSchemaJSON(p.Components.Schemas["_common___ErrorResponseBase"].Value, value)
-	if reason, known := odd[x.String()]; known {
-		require.Error(t, err, "it fits by now: %s", reason)
+	if reason, known := nonconformingErrors[x.String()]; known {
+		require.Error(t, err, "the body is now valid, so remove it from nonconformingErrors: %s", reason)
 		return
 	}
 	require.NoError(t, err, "%s", body)
 }
 
-// The document knows nothing of these routes, so that no exchange is held to
-// it: they are newer, or the project's own.
-func TestRoutesThatTheDocumentDoesNotKnow(t *testing.T) {
-	doc := readPublished(t)
+// Some routes cannot be validated, mostly because they are newer than the specification or
+// specific to wlmsim. Each must be listed in routesNotInSpec.
+func TestRoutesMissingFromOpenAPISpecAreListed(t *testing.T) {
+	spec := loadOpenAPISpec(t)
 	var unknown []string
-	for _, route := range served(t) {
+	for _, route := range servedRoutes(t) {
 		for _, method := range route.Methods {
-			if doc.operation(route.Pattern, method) == nil {
+			if spec.operation(route.Pattern, method) == nil {
 				unknown = append(unknown, method+" "+route.Pattern)
 			}
 		}
 	}
-	require.ElementsMatch(t, undocumented, unknown)
+	require.ElementsMatch(t, routesNotInSpec, unknown)
 }
 
-// The check has teeth: an answer with a field of the wrong type, or without a
-// field, and a request with a parameter of the wrong type, are refused.
-func TestTheDocumentRefusesWhatDoesNotFit(t *testing.T) {
-	doc := readPublished(t)
-	route := doc.operation("/_wlm/query_group/{name}", http.MethodPut)
+// The validator catches a response with a missing or mistyped field, and a request with a mistyped parameter.
+func TestOpenAPIValidatorCatchesInvalidMessages(t *testing.T) {
+	spec := loadOpenAPISpec(t)
+	route := spec.operation("/_wlm/query_group/{name}", http.MethodPut)
 	require.NotNil(t, route)
-	answer := func(body string) error {
+	validateResponse := func(body string) error {
 		request, err := http.NewRequest(http.MethodPut, "http://x/_wlm/query_group/g", nil)
 		require.NoError(t, err)
 		return openapi3filter.ValidateResponse(context.Background(), &openapi3filter.ResponseValidationInput{
@@ -278,22 +275,22 @@ func TestTheDocumentRefusesWhatDoesNotFit(t *testing.T) {
 		})
 	}
 	good := map[string]any{"_id": "x", "name": "g", "resiliency_mode": "soft", "resource_limits": map[string]any{"cpu": 0.3}, "updated_at": 1}
-	require.NoError(t, answer(text(t, good)))
+	require.NoError(t, validateResponse(toJSON(t, good)))
 	for name, value := range map[string]any{"_id": 1, "resiliency_mode": "strict", "resource_limits": map[string]any{"cpu": "0.3"}, "updated_at": nil} {
 		bad := maps.Clone(good)
 		bad[name] = value
 		if value == nil {
 			delete(bad, name)
 		}
-		require.Error(t, answer(text(t, bad)), name)
+		require.Error(t, validateResponse(toJSON(t, bad)), name)
 	}
-	health := doc.operation("/_cluster/health", http.MethodGet)
+	health := spec.operation("/_cluster/health", http.MethodGet)
 	request, err := http.NewRequest(http.MethodGet, "http://x/_cluster/health?local=perhaps", nil)
 	require.NoError(t, err)
 	require.Error(t, openapi3filter.ValidateRequest(context.Background(), &openapi3filter.RequestValidationInput{Request: request, Route: health}))
 }
 
-func text(t *testing.T, v any) string {
+func toJSON(t *testing.T, v any) string {
 	t.Helper()
 	b, err := json.Marshal(v)
 	require.NoError(t, err)

@@ -8,10 +8,10 @@ import (
 
 // No parameter of the API specification gets "unrecognized parameter".
 func TestRoutesAcceptEverySpecifiedParameter(t *testing.T) {
-	doc := readPublished(t)
+	doc := loadOpenAPISpec(t)
 	// The specification lists source everywhere, but OpenSearch accepts it only in place of a body.
 	global := []string{"error_trace", "filter_path", "format", "human", "pretty", "source"}
-	for _, route := range served(t) {
+	for _, route := range servedRoutes(t) {
 		for _, method := range route.Methods {
 			specified := doc.operation(route.Pattern, method)
 			if specified == nil {
