@@ -22,9 +22,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/exact"
 )
 
-// orders returns which cases of a select were taken, and in what order a map
-// was walked through, in a bubble.
-func orders(t *testing.T, seed uint64) (seen []int) {
+// selectAndMapOrder returns the cases that 20 selects choose in a bubble, followed by a map's iteration order.
+func selectAndMapOrder(t *testing.T, seed uint64) (seen []int) {
 	t.Helper()
 	exact.Begin(seed, exact.Options{})
 	defer exact.End()
@@ -51,11 +50,11 @@ func orders(t *testing.T, seed uint64) (seen []int) {
 	return seen
 }
 
-func TestSwitchDecidesOrders(t *testing.T) {
+func TestSwitchSeedsSelectAndMapOrder(t *testing.T) {
 	require.True(t, exact.Enabled)
-	first := orders(t, 1)
-	require.Equal(t, first, orders(t, 1))
-	require.NotEqual(t, first, orders(t, 2))
+	first := selectAndMapOrder(t, 1)
+	require.Equal(t, first, selectAndMapOrder(t, 1))
+	require.NotEqual(t, first, selectAndMapOrder(t, 2))
 }
 
 // inRun calls f in a bubble, between Begin and End.
@@ -66,8 +65,8 @@ func inRun(t *testing.T, seed uint64, f func()) {
 	require.NoError(t, bubble.Run(f))
 }
 
-// mapOrder returns the order of a new map with the keys 0 to size-1. The map does not escape, so
-// compiled code seeds it.
+// mapOrder returns the iteration order of a new map with the keys 0 to size-1. The map does not
+// escape, so compiler-generated code seeds it.
 func mapOrder(size int) (order []int) {
 	numbers := map[int]bool{}
 	for i := range size {
@@ -136,7 +135,7 @@ func TestSwitchVariesMapOrderWithSeedAndTime(t *testing.T) {
 func TestSwitchGivesFreshNumbersWithinAnInstant(t *testing.T) {
 	dir := t.TempDir()
 	hashSeed := maphash.MakeSeed()
-	for name, draw := range map[string]func() any{
+	for name, generate := range map[string]func() any{
 		"math/rand/v2":  func() any { return rand.Uint64() },
 		"maphash":       func() any { return maphash.MakeSeed() },
 		"hash of a NaN": func() any { return maphash.Comparable(hashSeed, math.NaN()) },
@@ -146,7 +145,7 @@ func TestSwitchGivesFreshNumbersWithinAnInstant(t *testing.T) {
 			return path
 		},
 	} {
-		inRun(t, 1, func() { assert.NotEqual(t, draw(), draw(), name) })
+		inRun(t, 1, func() { assert.NotEqual(t, generate(), generate(), name) })
 	}
 }
 
@@ -167,7 +166,7 @@ func TestSwitchCollectsGarbageBySizeAndKeepsPools(t *testing.T) {
 	require.Less(t, after.HeapAlloc, before.HeapAlloc+64<<20)
 }
 
-func TestSwitchGivesBackWhatItTook(t *testing.T) {
+func TestSwitchRestoresRuntimeSettings(t *testing.T) {
 	percent := debug.SetGCPercent(70)
 	defer debug.SetGCPercent(percent)
 	processors := runtime.GOMAXPROCS(2)
@@ -178,15 +177,15 @@ func TestSwitchGivesBackWhatItTook(t *testing.T) {
 	require.Equal(t, 70, debug.SetGCPercent(70))
 }
 
-func TestSwitchRefusesASecondRunAtOnce(t *testing.T) {
+func TestSwitchPanicsOnConcurrentRun(t *testing.T) {
 	exact.Begin(1, exact.Options{})
 	defer exact.End()
 	require.Panics(t, func() { exact.Begin(2, exact.Options{}) })
 }
 
-// woken returns the order in which many goroutines of a bubble run that are woken at
-// once, while others outside of it want to run, too.
-func woken(t *testing.T, outside int) (order []int) {
+// wakeOrder wakes 1,000 goroutines of a bubble at once, and returns the order in which they run.
+// Meanwhile, the given number of goroutines outside the bubble compete for the processor.
+func wakeOrder(t *testing.T, outside int) (order []int) {
 	t.Helper()
 	exact.Begin(1, exact.Options{})
 	defer exact.End()
@@ -203,7 +202,7 @@ func woken(t *testing.T, outside int) (order []int) {
 		var all sync.WaitGroup
 		var mu sync.Mutex
 		start := make(chan struct{})
-		for i := range 1000 { // more than the queue of a processor holds
+		for i := range 1000 { // This overflows a processor's local run queue.
 			all.Go(func() {
 				<-start
 				runtime.Gosched()
@@ -220,8 +219,8 @@ func woken(t *testing.T, outside int) (order []int) {
 }
 
 func TestSwitchOrderDoesNotDependOnGoroutinesOutside(t *testing.T) {
-	alone := woken(t, 0)
+	alone := wakeOrder(t, 0)
 	for _, outside := range []int{1, 10, 300} {
-		require.Equal(t, alone, woken(t, outside), outside)
+		require.Equal(t, alone, wakeOrder(t, outside), outside)
 	}
 }

@@ -32,7 +32,7 @@ func TestNoEditDependsOnAComment(t *testing.T) {
 	root, bare := goroot(t), t.TempDir()
 	path, err := overlay.WriteForTests(root, t.TempDir())
 	require.NoError(t, err)
-	for original := range replaced(t, path) {
+	for original := range readReplacements(t, path) {
 		source, err := os.ReadFile(original)
 		if os.IsNotExist(err) { // an added file
 			continue
@@ -48,7 +48,7 @@ func TestNoEditDependsOnAComment(t *testing.T) {
 
 	path, err = overlay.WriteForTests(bare, t.TempDir())
 	require.NoError(t, err)
-	for _, edited := range replaced(t, path) {
+	for _, edited := range readReplacements(t, path) {
 		if filepath.Ext(edited) == ".go" {
 			_, err := parser.ParseFile(token.NewFileSet(), edited, nil, parser.SkipObjectResolution)
 			require.NoError(t, err)
