@@ -15,22 +15,22 @@ import (
 	"github.com/wlmsim/wlmsim/sim/world"
 )
 
-// figures are the means over some seeds. Outcomes are shares of the searches sent, times are
-// in milliseconds.
-type figures struct{ Served, Refused, GaveUp, Failed, P50, P95 float64 }
+// loadMetrics holds a load's means over several seeds. Outcomes are fractions of the searches
+// sent, and latencies are in milliseconds.
+type loadMetrics struct{ Served, Refused, GaveUp, Failed, P50, P95 float64 }
 
-// mean returns the means of each load over the seeds from 1.
-func mean(t *testing.T, seeds uint64, run func(seed uint64) (*result.Result, error)) map[string]figures {
-	sum := map[string]figures{}
+// meanMetrics runs the seeds from 1 to seeds, and returns the means by load name.
+func meanMetrics(t *testing.T, seeds uint64, run func(seed uint64) (*result.Result, error)) map[string]loadMetrics {
+	sum := map[string]loadMetrics{}
 	for seed := range seeds {
 		r, err := run(seed + 1)
 		require.NoError(t, err)
 		for name, s := range r.Loads {
-			f, share := sum[name], func(n int) float64 { return float64(n) / float64(s.Sent) / float64(seeds) }
-			f.Served += share(s.Served)
-			f.Refused += share(s.Refused)
-			f.GaveUp += share(s.GaveUp)
-			f.Failed += share(s.Failed)
+			f, rate := sum[name], func(n int) float64 { return float64(n) / float64(s.Sent) / float64(seeds) }
+			f.Served += rate(s.Served)
+			f.Refused += rate(s.Refused)
+			f.GaveUp += rate(s.GaveUp)
+			f.Failed += rate(s.Failed)
 			f.P50 += s.Latency.P50 / float64(seeds)
 			f.P95 += s.Latency.P95 / float64(seeds)
 			sum[name] = f
@@ -39,31 +39,32 @@ func mean(t *testing.T, seeds uint64, run func(seed uint64) (*result.Result, err
 	return sum
 }
 
-func full(f *scenario.File) func(uint64) (*result.Result, error) {
+func fullSimulation(f *scenario.File) func(uint64) (*result.Result, error) {
 	return func(seed uint64) (*result.Result, error) { return world.Run(f, world.Options{Seed: &seed, Bare: true}) }
 }
 
-func fast(f *scenario.File) func(uint64) (*result.Result, error) {
+func fastModel(f *scenario.File) func(uint64) (*result.Result, error) {
 	return func(seed uint64) (*result.Result, error) { return queue.Run(f, seed) }
 }
 
-// requireNear compares figures: shares within points of a percentage, times within a share.
-func requireNear(t *testing.T, want, got figures, points, share float64) {
+// requireNear requires the outcome rates to agree within the given percentage points, and the
+// latencies within relativeError.
+func requireNear(t *testing.T, want, got loadMetrics, points, relativeError float64) {
 	t.Helper()
 	t.Logf("want %.4v\ngot  %.4v", want, got)
 	for _, s := range [][2]float64{{want.Served, got.Served}, {want.Refused, got.Refused}, {want.GaveUp, got.GaveUp}, {want.Failed, got.Failed}} {
 		require.InDelta(t, 100*s[0], 100*s[1], points)
 	}
-	require.InEpsilon(t, want.P50, got.P50, share)
-	require.InEpsilon(t, want.P95, got.P95, share)
+	require.InEpsilon(t, want.P50, got.P50, relativeError)
+	require.InEpsilon(t, want.P95, got.P95, relativeError)
 }
 
-// Where messages always take the same time, a full run with the same seed has the same
+// With constant network latency, the model and a full simulation of the same seed have the same
 // arrivals, service times and queues.
-func TestAFullRunIsTheSameSearchBySearch(t *testing.T) {
+func TestModelMatchesFullSimulationWithConstantLatency(t *testing.T) {
 	f, err := scenario.Read("testdata/a-full-cluster.yaml", "load.all.for=5s")
 	require.NoError(t, err)
-	requireNear(t, mean(t, 1, full(f))["all"], mean(t, 1, fast(f))["all"], 0.2, 0.01)
+	requireNear(t, meanMetrics(t, 1, fullSimulation(f))["all"], meanMetrics(t, 1, fastModel(f))["all"], 0.2, 0.01)
 }
 
 // With one processor every response defers the next request, and a busy coordinator holds all of
@@ -77,12 +78,12 @@ load:
   impatient: {group: g, index: logs, via: d1, size: 0, every: 4s, from: 2s, for: 5s, takes: 1ms, cancel_after: 900ms}
 `))
 	require.NoError(t, err)
-	require.Equal(t, 0.5, mean(t, 1, full(f))["impatient"].Served, "full simulation")
-	require.Equal(t, 0.5, mean(t, 1, fast(f))["impatient"].Served, "fast model")
+	require.Equal(t, 0.5, meanMetrics(t, 1, fullSimulation(f))["impatient"].Served, "full simulation")
+	require.Equal(t, 0.5, meanMetrics(t, 1, fastModel(f))["impatient"].Served, "fast model")
 }
 
-// A full run in which the node has crashed, and the clients go elsewhere, is the yardstick.
-func TestANodeThatIsDown(t *testing.T) {
+// RunWithout must agree with a full simulation in which the node has crashed and clients use the other nodes.
+func TestModelMatchesFullSimulationWithNodeDown(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
@@ -97,47 +98,47 @@ steps: [{at: 0s, crash: d1}]
 		require.NoError(t, err)
 		f, err := scenario.Parse("all.yaml", fmt.Appendf(nil, file, replicas, "[d1, d2, d3]"))
 		require.NoError(t, err)
-		down := mean(t, 2, func(seed uint64) (*result.Result, error) { return queue.RunWithout("d1", f, seed) })["l"]
-		requireNear(t, mean(t, 2, full(crashed))["l"], down, 4, 0.15) // so few full runs vary by a point among themselves
-		require.Greater(t, down.Refused, 2*mean(t, 2, fast(f))["l"].Refused)
+		down := meanMetrics(t, 2, func(seed uint64) (*result.Result, error) { return queue.RunWithout("d1", f, seed) })["l"]
+		requireNear(t, meanMetrics(t, 2, fullSimulation(crashed))["l"], down, 4, 0.15) // With so few seeds, full runs themselves vary by a percentage point.
+		require.Greater(t, down.Refused, 2*meanMetrics(t, 2, fastModel(f))["l"].Refused)
 	}
 }
 
-// A real OpenSearch 3.9.0 was measured once for 40 s at each rate: three nodes with 4 search
-// threads and 20 places in the queue each, three shards that take 50 ms. Single runs differ by
-// more than 5 %, so its figures have to be among those of some runs, or so near to them.
-func TestARealServerIsOneOfTheRuns(t *testing.T) {
+// A real OpenSearch 3.9.0 was measured once for 40 s at each rate. It had three nodes, each with 4
+// search threads and a queue of 20, and three shards that take 50 ms. Single runs differ by more
+// than 5%, so each measurement need only lie within or near the range of ten runs of the model.
+func TestModelRangeCoversRealOpenSearchMeasurements(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
-	for _, real := range []struct{ rate, p50, p90, refused float64 }{
+	for _, measured := range []struct{ rate, p50, p90, rejected float64 }{
 		{30, 83, 173, 0}, {60, 131, 273, 0.3}, {70, 190, 349, 0.8}, {80, 308, 468, 5.6}, {90, 360, 506, 14.5}, {120, 413, 537, 34},
 	} {
-		t.Run(fmt.Sprintf("%v a second", real.rate), func(t *testing.T) {
+		t.Run(fmt.Sprintf("%v a second", measured.rate), func(t *testing.T) {
 			t.Parallel()
-			f, err := scenario.Read("testdata/a-full-cluster.yaml", fmt.Sprintf("load.all.rate=%v/s", real.rate), "load.all.for=40s")
+			f, err := scenario.Read("testdata/a-full-cluster.yaml", fmt.Sprintf("load.all.rate=%v/s", measured.rate), "load.all.for=40s")
 			require.NoError(t, err)
-			var p50, p90, refused []float64
+			var p50, p90, rejected []float64
 			for seed := range uint64(10) {
 				r, err := queue.Run(f, seed)
 				require.NoError(t, err)
 				all := r.Loads["all"]
 				p50, p90 = append(p50, all.Latency.P50), append(p90, all.Latency.P90)
-				refused = append(refused, 100*float64(all.Failed)/float64(all.Sent))
+				rejected = append(rejected, 100*float64(all.Failed)/float64(all.Sent))
 			}
-			among := func(real float64, runs []float64, share, points float64) {
-				require.GreaterOrEqual(t, real, slices.Min(runs)*(1-share)-points)
-				require.LessOrEqual(t, real, slices.Max(runs)*(1+share)+points)
+			requireInRange := func(measured float64, runs []float64, relativeError, points float64) {
+				require.GreaterOrEqual(t, measured, slices.Min(runs)*(1-relativeError)-points)
+				require.LessOrEqual(t, measured, slices.Max(runs)*(1+relativeError)+points)
 			}
-			among(real.p50, p50, 0.05, 0)
-			among(real.p90, p90, 0.05, 0)
-			among(real.refused, refused, 0, 2)
+			requireInRange(measured.p50, p50, 0.05, 0)
+			requireInRange(measured.p90, p90, 0.05, 0)
+			requireInRange(measured.rejected, rejected, 0, 2)
 		})
 	}
 }
 
-// A limit alone refuses as many as Erlang's formula says.
-func TestTheRefusedShareFollowsErlangB(t *testing.T) {
+// If the limit is the only bottleneck, the rate of throttled searches follows the Erlang B formula.
+func TestThrottledRateFollowsErlangB(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
@@ -153,7 +154,7 @@ groups: {g: {node_limit: %d}}
 load: {l: {group: g, via: d1, rate: %v/s, for: 5m, takes: %s}}
 `, limit, offered/(100*time.Millisecond).Seconds(), takes))
 		require.NoError(t, err)
-		require.InDelta(t, want, mean(t, 2, fast(f))["l"].Refused, 0.01, takes)
+		require.InDelta(t, want, meanMetrics(t, 2, fastModel(f))["l"].Refused, 0.01, takes)
 	}
 }
 
