@@ -48,7 +48,7 @@ func TestPassSaysInOneLineWhatWasSearched(t *testing.T) {
 }
 
 func TestOnlyTheFirstFailureIsShownStepByStep(t *testing.T) {
-	r := explored()[0]
+	r := sampleExplorations()[0]
 	r.Exploration.Outcomes[1].Forbidden = true
 	for _, format := range []string{"text", "junit", "github"} {
 		t.Run(format, func(t *testing.T) {
@@ -66,7 +66,7 @@ func TestOnlyTheFirstFailureIsShownStepByStep(t *testing.T) {
 }
 
 func TestFailureShowsASearchThatMetNoLimit(t *testing.T) {
-	r := explored()[0]
+	r := sampleExplorations()[0]
 	none := result.Met{Description: "no group"}
 	limited := result.Met{GroupLimit: result.GroupLimit{NodeLimit: 1}, Description: "g: 1 per node"}
 	r.Exploration.Searches = []result.ExploredSearch{{Name: "a", Met: []result.Met{limited, none}}}
