@@ -11,7 +11,7 @@ import (
 const manySearches = 500_000
 
 // bytesPerSearch is the size of a [Search] and of the row of a trace that callers make from it.
-const bytesPerSearch = 48 + 112
+const bytesPerSearch = 56 + 112
 
 // hasRoom reports whether another search fits in memory. If not, the input ends with an error.
 func (r *reader) hasRoom() bool {
