@@ -34,3 +34,31 @@ func TestAnswerIsTheSameHoweverALogSpellsA429(t *testing.T) {
 		require.Equal(t, plain.Lines, other.Lines, format)
 	}
 }
+
+// At its peak, the client has seven searches in flight, of which a proxy turns four away.
+func TestSearchesThatAProxyTurnedAwayNeedPermits(t *testing.T) {
+	for _, column := range []string{"status", "lb_status"} {
+		log := "start,user,index,node,duration_ms," + column + "\n"
+		for i := range 70 {
+			status, took := 200, 650
+			if i%7 >= 3 {
+				status, took = 502+i%2, 1
+			}
+			log += fmt.Sprintf("%dms,ann,logs,n1,%d,%d\n", 100*i, took, status)
+		}
+		s := answer(t, importFiles(t, log), goal("logs.throttled < 2%")).Sizing
+		require.Equal(t, []string{"7"}, s.Recommended, column)
+		require.Contains(t, strings.Join(s.Brief, "\n"), "40 searches got a 502 or 503", column)
+	}
+}
+
+// The _msearch makes the answer a lower bound. Only assumed durations overlap, and they prove nothing.
+func TestLowerBoundIgnoresDurationsAssumedAfterA503(t *testing.T) {
+	path := importFiles(t, `start,user,path,node,duration,status
+0s,ann,/logs/_msearch,n1,1s,200
+5000ms,ann,/logs/_search,n1,1ms,503
+5110ms,ann,/logs/_search,n1,1ms,503
+5230ms,ann,/logs/_search,n1,1ms,503
+`)
+	require.Equal(t, []string{"1"}, answer(t, path, goal("logs.throttled <= 0%")).Sizing.AtLeast)
+}
