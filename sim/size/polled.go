@@ -12,14 +12,16 @@ import (
 
 // These thresholds were chosen on generated workloads; DESIGN.md has the results.
 const (
-	// If the polls saw less than minSeenFraction of a group's searches, and the missed ones raise its limit
-	// more than maxSpread times, then the limit mostly reflects the time between polls. None is offered.
+	// minSeenFraction and maxSpread decide when searches are too fast for polls. Suppose that the polls saw
+	// 200 of 1000 searches, which need a limit of 4, and that adding the missed ones raises it to 7. That
+	// mostly reflects the time between polls. So no limit is offered if under a third of the searches
+	// were seen, and the rest raise the limit more than 1.5 times.
 	minSeenFraction = 1.0 / 3
 	maxSpread       = 1.5
-	// If the polls lack searches, a limit of at least spareFrom gets one more permit. Such limits were
-	// mostly too low by exactly one, if at all. A smaller limit has enough room from the way in which polls
-	// lengthen searches, and so has one that the missed searches raise by two or more, unless their
-	// group is a guess.
+	// spareFrom is the smallest limit that gets a spare permit if the polls may lack searches: 5 becomes 6.
+	// When such a limit was too low, it was mostly by exactly one. A limit of 4 stays, because polls
+	// overstate durations, which leaves it enough room. A limit that the missed searches have raised by
+	// two or more, as from 5 to 7, also stays, unless their group is a guess.
 	spareFrom = 5
 )
 
@@ -149,13 +151,15 @@ func (q *Question) polledSearchesOf(selected func(group string) bool) polledSear
 }
 
 // confirmed reports whether the number of searches is known within 10%. Any search whose index is a
-// guess may be wrongly in these groups, or wrongly in another.
+// guess may be wrongly in these groups, or wrongly in another. So a count of 1000 is confirmed if at most
+// 100 searches of the whole trace are guesses.
 func (s polledSearches) confirmed() bool { return 10*s.polls.Guessed <= s.all }
 
 // describePolledShare returns a group's percentage of the searches that the nodes counted. Three kinds of
 // search leave that open: the guessed ones, those of stalls, and scroll pages, which the nodes do not
 // count. If together they exceed a tenth of the group's, it returns a lower bound, with which the check
-// in monitor mode overstates the throttled percentage instead of hiding it.
+// in monitor mode overstates the throttled percentage instead of hiding it. For example, 500 of 1000
+// searches are "50%" with 50 guesses, but "at least 40%" with 100, if the polls saw no more than 400.
 func (q *Question) describePolledShare(group string) (text string, known bool) {
 	s := q.polledSearchesOf(func(name string) bool { return name == group })
 	stalled := q.distortion(scenario.LogPollGaps).Count

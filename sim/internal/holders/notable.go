@@ -8,11 +8,13 @@ import (
 )
 
 const (
-	// notable is the share of a holder's permits from which its description mentions a second wait,
-	// retries, or clients that gave up. It is also the part of a permit's time that a fault must explain.
+	// notable is the smallest fraction that a description mentions. If a load holds 20 permits, a second
+	// wait, retries or clients that gave up must account for 3 of them. Likewise, a fault must explain
+	// 300 ms of a permit that was held for 2 s.
 	notable = 0.15
-	// Beside the largest holder's waits, a description mentions stuck permits if their mean number is
-	// above minStuckPermits, and their share of the limit is above minStuckShare.
+	// minStuckPermits and minStuckShare decide whether stuck permits are mentioned in addition to the
+	// largest holder's waits. One stuck permit matters under a limit of 5, if it was stuck at more than
+	// half of the 429s. Under a limit of 100, more than 4 must be stuck on average.
 	minStuckPermits = 0.5
 	minStuckShare   = 0.04
 )
@@ -38,9 +40,11 @@ func findStuck(b *result.FullBucket, named []result.Wait) (holder int, stuck res
 				return other.Kind == w.Kind && (other.Detail == w.Detail || w.Kind == result.WaitQueue)
 			}
 			held := h.Permits * w.Share
-			// A wait for a remote cluster is ordinary too, unless it takes far longer than the largest holder.
+			// A wait for a remote cluster is ordinary too, unless it is long. If the largest holder keeps
+			// its permits for up to 1 s, a remote search counts as stuck from 2 s.
 			ordinary := w.Kind == result.WaitWork || w.Kind == result.WaitRemote && w.Longest < 2*b.Holders[0].Longest
-			// A rare wait after which searches end no later than the holder's others is one that they all pass.
+			// Suppose that 5% of a holder's permits are seen in a queue, and are held for up to 1.1 s, against
+			// 1 s for its most common wait. They are not stuck: all its searches pass through that queue.
 			inPassing := w.Share < notable && w.Longest <= (1+notable)*h.Waits[0].Longest
 			if ordinary || inPassing || held <= negligible || slices.ContainsFunc(named, sameReason) {
 				continue
