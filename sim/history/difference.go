@@ -10,7 +10,7 @@ const ContextEvents = 5
 
 // Difference is the first difference between two histories.
 type Difference struct {
-	Index  int     // of the event in both histories, from 0
+	Index  int     // position of the first difference in both histories, from 0
 	Before []Event // the last equal events, up to [ContextEvents]
 	A, B   *Event  // the different events; nil if a history has ended
 }

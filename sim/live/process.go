@@ -18,9 +18,9 @@ import (
 type Event struct {
 	Event  string `json:"event"`
 	Name   string `json:"name"`
-	Leader string `json:"leader,omitempty"` // of EventReady: the leader's name
+	Leader string `json:"leader,omitempty"` // the leader's name, in an EventReady
 	Addresses
-	Refusal *cluster.Error `json:"refusal,omitempty"` // of EventProposed, if the command was rejected
+	Refusal *cluster.Error `json:"refusal,omitempty"` // the error of a rejected command, in an EventProposed
 }
 
 // The events of a node's process.
