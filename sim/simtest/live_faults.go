@@ -69,8 +69,12 @@ func (c *LiveCluster) Hold(node string, step probe.Step) string {
 }
 
 // Heal ends some partitions, slow links, pauses and holds, or without IDs all. It restarts no node.
+// It does nothing once the cluster is gone.
 func (c *LiveCluster) Heal(ids ...string) {
 	c.t.Helper()
+	if c.closed.Load() {
+		return
+	}
 	if len(ids) == 0 {
 		c.command("heal", control.Request{})
 	}

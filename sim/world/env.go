@@ -26,6 +26,9 @@ func (w *world) Observe() scenario.Env {
 // runningNode returns the running instance of the node with the given name, or an error if the node
 // is unknown or down.
 func (w *world) runningNode(name string) (*incarnation, error) {
+	if w.player.Stopped() {
+		return nil, player.ErrStopped
+	}
 	m := w.member(name)
 	if m == nil {
 		return nil, fmt.Errorf("unknown node %s", name)
@@ -39,6 +42,9 @@ func (w *world) runningNode(name string) (*incarnation, error) {
 // statsOf returns the counters of a group on a node. If node is "", it returns their sum over the
 // running nodes of the group's cluster.
 func (w *world) statsOf(node, group string) (scenario.Stats, error) {
+	if w.player.Stopped() {
+		return scenario.Stats{}, player.ErrStopped
+	}
 	if node != "" {
 		inc, err := w.runningNode(node)
 		if err != nil {

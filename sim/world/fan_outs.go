@@ -7,6 +7,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/internal/player"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -71,6 +72,9 @@ func (c *Cluster) AwaitFanOut(ctx context.Context, id string) error {
 	}
 	started, open := c.w.record.fanOutOf(id)
 	if open != nil {
+		if c.w.player.Stopped() {
+			return player.ErrStopped
+		}
 		select {
 		case <-open:
 			started, _ = c.w.record.fanOutOf(id)

@@ -54,6 +54,9 @@ func (p *Player) Await(ctx context.Context, id string) (any, error) {
 		if changed == nil {
 			return answer, nil
 		}
+		if p.Stopped() {
+			return nil, ErrStopped
+		}
 		select {
 		case <-changed:
 		case <-ctx.Done():

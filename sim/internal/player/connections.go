@@ -109,6 +109,9 @@ func (s *connections) ofStep(id string) []*connection {
 // Disconnect makes the client of the step with the given id abandon its in-flight requests. The node
 // notices after the network latency, or at once when schedules are explored.
 func (p *Player) Disconnect(id string) {
+	if p.Stopped() {
+		return
+	}
 	for _, c := range p.connections.ofStep(id) {
 		c.cancelClient(disconnection{at: time.Now()})
 		if p.script.explored {
