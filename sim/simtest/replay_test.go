@@ -1,11 +1,15 @@
 package simtest_test
 
 import (
+	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/simtest"
 )
 
@@ -62,4 +66,56 @@ func TestFailureAfterAnExplorationHasItsReplay(t *testing.T) {
 	simtest.Explore(r, simtest.Exploration{Scenario: "explore: {node: m1, actors: {one: [{search: one}]}}"})
 	r.Errorf("wrong")
 	require.Contains(t, r.end(), "replay: go test -count=1")
+}
+
+func TestPassedExplorationGetsNoReplayForALaterFailure(t *testing.T) {
+	r := &fullRecorder{}
+	simtest.Explore(r, simtest.Exploration{Scenario: "explore: {node: m1, actors: {one: [{search: one}]}}"})
+	simtest.Run(r, simtest.Options{Scenario: small, Seed: 7}, func(*simtest.Cluster) { r.Errorf("wrong") })
+	out := r.end()
+	require.Contains(t, out, "replay: WLMSIM_SEED=7")
+	require.NotContains(t, out, "replay: go test")
+}
+
+func TestLoopOverSeedsReplaysOnlyThoseThatFail(t *testing.T) {
+	testenv.Slow(t)
+	errorf := func(t simtest.TB, _ *simtest.Cluster) { t.Errorf("wrong") }
+	for _, row := range []struct {
+		name     string
+		failing  []string
+		fail     func(simtest.TB, *simtest.Cluster)
+		afterRun bool
+	}{
+		{"Fatal", []string{"3"}, func(t simtest.TB, _ *simtest.Cluster) { t.Errorf("wrong"); t.FailNow() }, false},
+		{"panic", []string{"3"}, func(simtest.TB, *simtest.Cluster) { panic("wrong") }, false},
+		{"Errorf", []string{"2"}, errorf, false},
+		{"Expect", []string{"1", "3"}, func(_ simtest.TB, c *simtest.Cluster) { c.Expect("1 == 2") }, false},
+		{"verdict", []string{"2", "3"}, func(_ simtest.TB, c *simtest.Cluster) { c.Stats("m1", "typo") }, false},
+		{"between runs", []string{"2"}, errorf, true},
+		{"after the last run", []string{"4"}, errorf, true},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			r := &fullRecorder{}
+			returns(func() {
+				for seed := uint64(1); seed <= 4; seed++ {
+					fails := slices.Contains(row.failing, fmt.Sprint(seed))
+					simtest.Run(r, simtest.Options{Scenario: small, Seed: seed}, func(c *simtest.Cluster) {
+						if fails && !row.afterRun {
+							row.fail(r, c)
+						}
+					})
+					if fails && row.afterRun {
+						row.fail(r, nil)
+					}
+				}
+			})
+			out := r.end()
+			var replayed []string
+			for _, match := range regexp.MustCompile(`; replay: WLMSIM_SEED=(\d+)`).FindAllStringSubmatch(out, -1) {
+				replayed = append(replayed, match[1])
+			}
+			require.Equal(t, row.failing, replayed, out)
+			require.LessOrEqual(t, strings.Count(out, "use a subtest"), 1, out)
+		})
+	}
 }
