@@ -99,7 +99,7 @@ function entrySection(entry, position) {
   const {variant, message, line, keys = []} = entry;
   const attributes = {class: entry.verdict === 'failed' ? 'entry failed' : 'entry', open: position < openEntries};
   if (entry.verdict === 'passed') {
-    return lazyDetails(attributes, [`No failure in ${many(entry.of, 'run')} of `, code(variant)],
+    return lazyDetails(attributes, [`What ${many(entry.of, 'run')} of `, code(variant), ' have tried'],
       () => [keys.map(keyFigure), stripLegend(keys, 'a run that passed')]);
   }
   const summary = [verdict(entry.verdict), ` in ${number(entry.runs)} of ${many(entry.of, 'run')}: `, h('b', {}, entry.title)];

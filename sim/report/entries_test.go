@@ -60,6 +60,9 @@ func textOfRuns(t *testing.T, runs []*result.Result, o report.Options) string {
 func TestSummaryCountsDraws(t *testing.T) {
 	for _, row := range []struct{ name, times, want string }{
 		{"window", "2s! 3s 4s! 2.5s! 3.5s? 3s! 3s! " + strings.Repeat("9s ", 20), "steps.boom.at: 5 of 6 in 2s..4s"},
+		{"lag that misses its update", "2s! 3s! 3s- 3s! 3s! 4s! " + strings.Repeat("9s- ", 20), "steps.boom.at: 5 of 5 in 2s..4s"},
+		{"failures lack the fault", "2s!- 3s!- 3s!- 4s!- " + strings.Repeat("9s ", 20), "4 in 2s..4s, where this fault had no effect"},
+		{"bystander with little effect", strings.Repeat("1s!- 2s- 5s! 8s- 9s!- ", 10), "no clear window in steps.boom.at"},
 		{"span by chance", "9s 2s! 3s 1s 4s! 2.5s!", "no clear window in steps.boom.at"},
 		{"few failures", "9s! 2s! 3s", "seed 1: steps.boom.at=2s, steps.boom.crash=leader"},
 		{"nodes", "9s 2s! 3s 4s!", "steps.boom.crash: d1 0 of 2, leader 2 of 2"},
@@ -110,7 +113,7 @@ func TestFaultThatTookEffectOnOpenSearchIsCounted(t *testing.T) {
 func TestEachFailureHasItsOwnWindow(t *testing.T) {
 	runs := drawnRuns("1s! 1.2s! 1.4s! 1.6s! 8s# 8.2s# 8.4s# 8.6s# " + strings.Repeat("5s ", 12))
 	for _, brief := range []bool{false, true} {
-		require.Contains(t, textOfRuns(t, runs, report.Options{Brief: brief}), `f.yaml  20 runs: 8 failed, 12 passed
+		require.Contains(t, textOfRuns(t, runs, report.Options{Brief: brief}), `  20 runs: 8 failed, 12 passed
 
   4 of 20 runs: seeds 0, 1, 2, 3
   failed       expect long == 200 in run 0
@@ -189,4 +192,14 @@ func TestExpectationGetsEntryIfNoSeedCheckedIt(t *testing.T) {
 	text := textOfRuns(t, runs, report.Options{})
 	require.Contains(t, text, `no seed checked "expect never"; add seeds, or narrow the range`)
 	require.NotContains(t, text, `no seed checked "expect once"`)
+	require.Contains(t, text, "0 of 1 in 0s..10s", "a run that checked nothing has tried nothing")
+}
+
+func TestCrashedRunsHaveAWindow(t *testing.T) {
+	runs := drawnRuns("2s 3s 3s 4s " + strings.Repeat("9s ", 20))
+	for _, r := range runs[:4] {
+		addCheck(r, campaign.ProcessCheck, check.Failed)
+		r.DrawnFrom, r.SimulatedSeconds = nil, 0
+	}
+	require.Contains(t, textOfRuns(t, runs, report.Options{}), "steps.boom.at: 4 of 4 in 2s..4s\n")
 }

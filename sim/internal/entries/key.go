@@ -26,8 +26,9 @@ type Draw struct {
 	Time scenario.Duration // 0 for a node
 	// InEntry is true if the run is one of the entry's.
 	InEntry bool
-	// Tried is false if the run says nothing about this value, because the key's fault had no effect, or the
-	// check was not decided.
+	// Decided is true if the run has shown whether the check holds.
+	Decided bool
+	// Tried is true if, besides that, the key's fault had an effect.
 	Tried bool
 }
 
@@ -44,12 +45,22 @@ func (e *Entry) Keys(runs []*result.Result) []*Key {
 }
 
 // Coverage returns the drawn keys of runs that found no failure, to show how much they tried. It returns nil
-// if a run failed.
+// if a run failed, or if none passed.
 func Coverage(runs []*result.Result) []*Key {
 	if slices.ContainsFunc(runs, func(r *result.Result) bool { return r.Verdict == check.Failed }) {
 		return nil
 	}
-	return keysOf(runs, nil, func(r *result.Result) bool { return r.Verdict == check.Passed })
+	passed := func(r *result.Result) bool { return r.Verdict == check.Passed }
+	if !slices.ContainsFunc(runs, passed) {
+		return nil
+	}
+	return keysOf(runs, nil, func(r *result.Result) bool { return passed(r) && !skippedAllExpectations(r) })
+}
+
+// skippedAllExpectations reports whether a run has expectations, and has decided none of them.
+func skippedAllExpectations(r *result.Result) bool {
+	own := slices.DeleteFunc(slices.Clone(r.Checks), func(c result.Check) bool { return !c.FromScenario() })
+	return len(own) > 0 && !slices.ContainsFunc(own, func(c result.Check) bool { return isDecided(&c) })
 }
 
 func keysOf(runs []*result.Result, inEntry map[*result.Result]bool, decided func(*result.Result) bool) (keys []*Key) {
@@ -63,11 +74,12 @@ func keysOf(runs []*result.Result, inEntry map[*result.Result]bool, decided func
 				byName[name] = k
 				keys = append(keys, k)
 			}
-			// A run in the entry is left out too if the fault had no effect. Otherwise the stretch in which
-			// the fault cannot start would have only such runs, and would look like a window.
-			d := Draw{Text: text, InEntry: inEntry[r], Tried: decided(r) && !hadNoEffect(r, name)}
-			if from, isTime := r.DrawnFrom[name]; isTime && d.Time.UnmarshalText([]byte(text)) == nil {
-				k.include(from)
+			d := Draw{Text: text, InEntry: inEntry[r], Decided: decided(r)}
+			d.Tried = d.Decided && !hadNoEffect(r, name)
+			isTime := strings.HasSuffix(name, ".at") || strings.HasSuffix(name, ".for")
+			if isTime && d.Time.UnmarshalText([]byte(text)) == nil {
+				// The result of a worker that died has its draws, but not their ranges.
+				k.include(cmp.Or(r.DrawnFrom[name], scenario.Range{Min: d.Time, Max: d.Time}))
 			}
 			k.Draws = append(k.Draws, d)
 		}
@@ -93,14 +105,20 @@ func hadNoEffect(r *result.Result, key string) bool {
 // Describe says where the runs of the entry lie, as in "7 of 9 in 2.004s..2.031s". For a range without a
 // [Key.Window], it returns "".
 func (k *Key) Describe() string {
-	text := ""
-	if k.Range == nil {
+	w, hasWindow := k.Window()
+	withoutEffect := k.count(func(d Draw) bool { return d.InEntry && !d.Tried })
+	var text string
+	switch {
+	case k.Range == nil:
 		text = k.countByNode()
-	} else if w, ok := k.Window(); ok {
+	case !hasWindow:
+		return ""
+	case w.InEntry == 0:
+		return fmt.Sprintf("%d in %v..%v, where this fault had no effect", withoutEffect, w.Min, w.Max)
+	default:
 		text = fmt.Sprintf("%d of %d in %v..%v", w.InEntry, w.Tried, w.Min, w.Max)
 	}
-	withoutEffect := k.count(func(d Draw) bool { return d.InEntry && !d.Tried })
-	if text != "" && withoutEffect > 0 {
+	if withoutEffect > 0 {
 		text += fmt.Sprintf("; %d more where this fault had no effect", withoutEffect)
 	}
 	return text

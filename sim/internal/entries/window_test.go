@@ -21,7 +21,8 @@ func TestWindowNeedsAChanceBelowOnePercent(t *testing.T) {
 	for failed := uint(1); failed < 1<<runs; failed++ {
 		key := entries.Key{Range: &scenario.Range{Max: runs}}
 		for i := range runs {
-			key.Draws = append(key.Draws, entries.Draw{Time: scenario.Duration(i), Tried: true, InEntry: failed&(1<<i) != 0})
+			draw := entries.Draw{Time: scenario.Duration(i), Decided: true, Tried: true, InEntry: failed&(1<<i) != 0}
+			key.Draws = append(key.Draws, draw)
 		}
 		ways := asNarrow[bits.OnesCount(failed)]
 		want := 100*ways[span(failed)] < ways[runs]
