@@ -81,6 +81,19 @@ func (x *Index) Copies(shard int) []string {
 	return copies
 }
 
+// putIndex adds x to a draft state, or replaces the index of that name. It turns x's empty maps into
+// nil, because a snapshot omits them: a node that restores one must get the same state as a node that
+// has applied the commands.
+func (s *State) putIndex(x *Index) {
+	if len(x.Settings) == 0 {
+		x.Settings = nil
+	}
+	if len(x.Aliases) == 0 {
+		x.Aliases = nil
+	}
+	s.indices = with(s.indices, x, indexKey)
+}
+
 // Distribution is the distribution of a shard's service times.
 type Distribution string
 
