@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"runtime"
 	"slices"
-	"sync"
 	"testing"
 	"time"
 
@@ -255,26 +254,21 @@ func TestShardsAreListedAsTasksWhileTheyAreSearched(t *testing.T) {
 	})
 }
 
-// For the race detector.
-func TestAScrollAdvancesWhileAnotherPageIsSearched(t *testing.T) {
-	logs := stateWith(t, "logs", 1, cluster.ServiceTime{})
-	var d *datanode.DataNode
-	var advancing sync.WaitGroup
-	d = open(t, logs, func(c *datanode.Config) {
-		c.Completed = func(string) { // called before the hits are written
-			advancing.Go(func() {
-				advance := of(wire.Advance, 1, 0)
-				advance.Returned = []int{1}
-				_, _ = d.Search(context.Background(), "m1", advance)
-			})
-			runtime.Gosched()
-		}
+// A page reads its scroll's position when it arrives, under the node's lock. Reading it only when the
+// hits are written would race with a request that advances the scroll.
+func TestRunningPageKeepsItsPositionWhileScrollAdvances(t *testing.T) {
+	inBubble(t, datanode.Config{}, func(t *testing.T, f *fixture) {
+		hits := f.send(opening(wire.OpenScroll, 1, 0)).Shards[0].Hits
+		page := of(wire.Query, 1, 0)
+		page.ServiceTime = time.Second
+		running := f.start(t.Context(), page)
+
+		advance := of(wire.Advance, 1, 0)
+		advance.Returned = []int{3}
+		f.send(advance)
+		require.Empty(t, running, "the page must still be running")
+
+		require.Equal(t, hits, (<-running).Shards[0].Hits)
+		require.Equal(t, hits[3], f.send(page).Shards[0].Hits[0], "the next page starts at the new position")
 	})
-	r := of(wire.OpenScroll, 1, 0)
-	r.KeepAlive = time.Minute
-	ask(t, d, r)
-	for range 100 {
-		require.Nil(t, ask(t, d, of(wire.Query, 1, 0)).Shards[0].Failure)
-	}
-	advancing.Wait()
 }

@@ -238,10 +238,10 @@ func TestServiceTimesDoNotDependOnTheOrderOfArrival(t *testing.T) {
 	})
 }
 
-// Invariant 4, for more names than there are slots in occurrences.
+// Invariant 4, for more than the 4,096 names that a node remembers (maxOccurrences).
 func TestServiceTimesOfManyNamesDoNotDependOnTheOrderOfArrival(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const names = 3000
+		const names = 5000
 		logs := stateWith(t, "logs", 4, cluster.ServiceTime{Distribution: cluster.Exponential, Mean: time.Second})
 		one, two := open(t, logs, nil), open(t, logs, nil)
 		took := func(d *datanode.DataNode, i int) time.Duration {
@@ -256,6 +256,7 @@ func TestServiceTimesOfManyNamesDoNotDependOnTheOrderOfArrival(t *testing.T) {
 			back[names-1-i] = took(two, names-1-i)
 		}
 		require.Equal(t, forth, back)
+		require.Equal(t, forth[0], took(one, 0), "the node must have forgotten the first name")
 	})
 }
 
