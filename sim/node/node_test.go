@@ -2,6 +2,7 @@ package node_test
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"net"
 	"testing"
@@ -244,6 +245,28 @@ func TestVoterThatLostItsDiskRejoinsAndVotesAgain(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		tc.crashNode(other)
 		tc.createGroup(victim, "later", cluster.ByGroup, 1)
+	})
+}
+
+// Guards against an empty manager that inherits the vote of its lost disk, and so counts towards the
+// quorum although it cannot store an entry.
+func TestWipedManagerVotesOnlyAfterCatchingUp(t *testing.T) {
+	withCluster(t, "m1 m2 m3", nil, func(tc *testCluster) {
+		leader, victim := tc.nodes[tc.leader()], tc.follower()
+		threeVoters := func() bool { return len(leader.Voters()) == 3 }
+		tc.await("three voters", threeVoters)
+		tc.crashNode(victim)
+		tc.stores[victim].Lose()
+		tc.ids[victim] = "fresh-disk-0000000000a"
+		tc.startNode(victim)
+		tc.stores[victim].SetFault(func() error { return errors.New("the disk is full") })
+
+		tc.await("the new ID", func() bool { return leader.State().Node(victim).ID == tc.ids[victim] })
+		time.Sleep(10 * time.Second)
+		votersWhileBehind := leader.Voters()
+		tc.stores[victim].SetFault(nil)
+		require.NotContains(tc.t, votersWhileBehind, victim)
+		tc.await("the new vote", threeVoters)
 	})
 }
 
