@@ -99,13 +99,8 @@ func (c *shardCall) alias() string {
 	return aliasOf(c.request.Shards[0].Index)
 }
 
-// sendCall sends a call to its data node. A node of a remote cluster is reached through one of that
-// cluster's gateway nodes.
-func (s *search) sendCall(ctx context.Context, call *shardCall) (*wire.SearchAnswer, error) {
-	alias := call.alias()
-	if alias == "" || s.coordinator.config.Remotes == nil {
-		return s.coordinator.config.Peers.Search(ctx, call.node, &call.request)
-	}
+// sendRemoteCall sends a call to a data node of a remote cluster, through one of that cluster's gateway nodes.
+func (s *search) sendRemoteCall(ctx context.Context, alias string, call *shardCall) (*wire.SearchAnswer, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
