@@ -1,6 +1,7 @@
 package cluster_test
 
 import (
+	"fmt"
 	"strconv"
 	"strings"
 	"testing"
@@ -88,4 +89,84 @@ func TestRuleLimitDefaultsTo200(t *testing.T) {
 	s = apply(t, s, &cluster.PutSettings{SettingsChange: raised}, strictRule("last", "", ""))
 	_, err = cluster.Apply(s, strictRule("one more", "", ""))
 	require.ErrorContains(t, err, "cardinality limit of 200.")
+}
+
+func TestInvalidRulesHaveOpenSearchsErrors(t *testing.T) {
+	eleven := strings.Split(strings.Repeat("v", 11), "")
+	for _, row := range []struct {
+		name    string
+		rule    cluster.Rule
+		message string
+	}{
+		{"no description", cluster.Rule{WorkloadGroup: "g", Roles: []string{"r"}}, "Rule description can't be null or empty"},
+		{"long description", cluster.Rule{Description: strings.Repeat("d", 257), WorkloadGroup: "g", Roles: []string{"r"}}, "Rule description cannot exceed 256 characters."},
+		{"no group", cluster.Rule{Description: "d", Roles: []string{"r"}}, "Rule featureValue can't be null or empty"},
+		{"nothing", cluster.Rule{}, "Rule description can't be null or empty;2: Rule featureValue can't be null or empty;3: Rule should have at least 1 attribute requirement"},
+		{"several values", cluster.Rule{Description: "d", WorkloadGroup: "g", IndexPatterns: []string{"", "logs"}, Usernames: eleven, Roles: []string{}}, "Attribute value [] is invalid (empty or exceeds 100 characters)" +
+			";2: Each attribute can only have a maximum of 10 values. The input attribute principal.username has length 11, which exceeds this limit.;3: Attribute values for principal.role cannot be empty."},
+		{"no attribute", cluster.Rule{Description: "d", WorkloadGroup: "g"}, "Rule should have at least 1 attribute requirement"},
+		{"no values", cluster.Rule{Description: "d", WorkloadGroup: "g", IndexPatterns: []string{}}, "Attribute values for index_pattern cannot be empty."},
+		{"too many values", cluster.Rule{Description: "d", WorkloadGroup: "g", Usernames: eleven}, "Each attribute can only have a maximum of 10 values. The input attribute principal.username has length 11, which exceeds this limit."},
+		{"blank value", cluster.Rule{Description: "d", WorkloadGroup: "g", Roles: []string{"ok", " "}}, "Attribute value [ ] is invalid (empty or exceeds 100 characters)"},
+		{"long value", cluster.Rule{Description: "d", WorkloadGroup: "g", Roles: []string{strings.Repeat("r", 101)}}, "Attribute value [" + strings.Repeat("r", 101) + "] is invalid (empty or exceeds 100 characters)"},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			err := (&cluster.CreateRule{Rule: row.rule}).Validate()
+			require.EqualError(t, err, row.message)
+			require.Equal(t, cluster.Validation, cluster.KindOf(err))
+		})
+	}
+	full := cluster.Rule{Description: strings.Repeat("d", 256), WorkloadGroup: "g", Usernames: eleven[:10], Roles: []string{strings.Repeat("r", 100)}}
+	require.NoError(t, (&cluster.CreateRule{Rule: full}).Validate())
+	require.NoError(t, (&cluster.UpdateRule{ID: "r"}).Validate(), "an update may be empty")
+	require.EqualError(t, (&cluster.UpdateRule{ID: "r", Usernames: []string{""}}).Validate(), "Attribute value [] is invalid (empty or exceeds 100 characters)")
+}
+
+func TestRulesAreUniqueAndLimited(t *testing.T) {
+	rule := func(id string, users ...string) *cluster.CreateRule {
+		return &cluster.CreateRule{Rule: cluster.Rule{ID: id, Description: "d", WorkloadGroup: "g", Usernames: users}}
+	}
+	ten := &cluster.PutSettings{SettingsChange: cluster.SettingsChange{Transient: map[string]*string{cluster.SettingMaxRules: ptr("10")}}}
+	s := apply(t, cluster.Empty(), ten, create(group("g", "g")), rule("1", "a", "b"))
+	refused := func(c cluster.Command, kind cluster.Kind, message string) {
+		t.Helper()
+		_, err := cluster.Apply(s, c)
+		require.EqualError(t, err, message)
+		require.Equal(t, kind, cluster.KindOf(err))
+	}
+	refused(rule("1", "c"), cluster.IllegalArgument, "Rule with ID 1 already exists.")
+	refused(rule("2", "b", "a"), cluster.IllegalArgument, "Duplicate rule exists under id 1")
+	refused(rule("2", "b", "a", "b"), cluster.IllegalArgument, "Duplicate rule exists under id 1")
+	s = apply(t, s, rule("2", "a"))
+	refused(&cluster.UpdateRule{ID: "2", Usernames: []string{"b", "a"}}, cluster.IllegalArgument, "Duplicate rule exists under id 1")
+	refused(&cluster.UpdateRule{ID: "2", WorkloadGroup: "x"}, cluster.IllegalArgument, "x is not a valid workload group id")
+	s = apply(t, s, &cluster.UpdateRule{ID: "2", Description: "new", Roles: []string{"r"}, UpdatedAt: 9})
+	require.Equal(t, &cluster.Rule{ID: "2", Description: "new", WorkloadGroup: "g", Usernames: []string{"a"}, Roles: []string{"r"}, UpdatedAt: 9}, s.Rule("2"))
+	apply(t, s, &cluster.UpdateRule{ID: "2", Usernames: []string{"a"}, Roles: []string{"r"}}) // a rule is not a duplicate of itself
+	for n := range 8 {
+		s = apply(t, s, rule(fmt.Sprint("more", n), fmt.Sprint("user", n)))
+	}
+	refused(rule("last", "z"), cluster.TooMany, "This create operation will violate the cardinality limit of 10. Please delete some stale or redundant rules first")
+}
+
+// Guards against rules that outlive their group.
+func TestAGroupWithRulesCannotBeDeleted(t *testing.T) {
+	s := apply(t, cluster.Empty(), create(group("g", "analytics")), create(group("h", "other")))
+	for n := range 11 {
+		s = apply(t, s, &cluster.CreateRule{Rule: cluster.Rule{ID: fmt.Sprintf("rule-%02d", n), Description: "d", WorkloadGroup: "g", Usernames: []string{fmt.Sprint(n)}}})
+	}
+	remove := &cluster.DeleteGroup{Name: "analytics"}
+	refused := func(message string) {
+		t.Helper()
+		_, err := cluster.Apply(s, remove)
+		require.EqualError(t, err, message)
+		require.Equal(t, cluster.IllegalState, cluster.KindOf(err))
+	}
+	refused("analytics workload group has rules with ids: [rule-00, rule-01, rule-02, rule-03, rule-04, rule-05, rule-06, rule-07, rule-08, rule-09 and 1 more] .Please delete them first otherwise system will be an inconsistent state.")
+	for n := range 10 {
+		s = apply(t, s, &cluster.DeleteRule{ID: fmt.Sprintf("rule-%02d", n)})
+	}
+	refused("analytics workload group has rules with ids: [rule-10] .Please delete them first otherwise system will be an inconsistent state.")
+	s = apply(t, s, &cluster.UpdateRule{ID: "rule-10", WorkloadGroup: "h"}, remove)
+	require.Nil(t, s.GroupNamed("analytics"))
 }

@@ -17,17 +17,17 @@ const (
 	attributeNeedsLimit = "throttling.node_limit is required when throttling.attribute is set; set throttling as null to disable throttling instead"
 )
 
-// releasedCeiling is the error of release 3.10 for limits that add up to 0.
-func releasedCeiling(node, shared string) string {
+// zeroCeilingMessage is the error of release 3.10 for limits that add up to 0.
+func zeroCeilingMessage(node, shared string) string {
 	return "Effective throttle ceiling is 0 (node_limit=" + node + ", shared_limit=" + shared + "); this would reject all requests. Set at least one limit to a positive value, or set throttling as null to disable throttling"
 }
 
-func notBy(value string) string {
+func invalidByMessage(value string) string {
 	return fmt.Sprintf("Invalid value '%s' for throttling.by: throttling.by must be one of [username, role] when set but was '%s'", value, value)
 }
 
-// by returns a throttling in the form of KeyBy, without a limit if it is -1.
-func by(dimension cluster.Attribute, limit int64) *cluster.Throttling {
+// throttlingBy returns a throttling in the form of KeyBy, without a limit if it is -1.
+func throttlingBy(dimension cluster.Attribute, limit int64) *cluster.Throttling {
 	t := &cluster.Throttling{By: dimension}
 	if limit != -1 {
 		t.NodeLimit = &limit
@@ -48,25 +48,25 @@ func TestCreatesWithTheKeyBy(t *testing.T) {
 		err        string
 	}{
 		{"none", nil, ""},
-		{"by user", by("username", 5), ""},
-		{"by role", by("role", 1), ""},
-		{"a limit without by is the whole group's", by("", 5), ""},
-		{"at the greatest limit", by("username", math.MaxInt32), ""},
-		{"over the greatest limit", by("username", math.MaxInt32+1), "Invalid value '2147483648' for throttling.node_limit: Failed to parse value [2147483648] for setting [node_limit]"},
-		{"a limit of 0", by("username", 0), releasedCeiling("0", "unset")},
-		{"a group's limit of 0", by("", 0), releasedCeiling("0", "unset")},
+		{"by user", throttlingBy("username", 5), ""},
+		{"by role", throttlingBy("role", 1), ""},
+		{"a limit without by is the whole group's", throttlingBy("", 5), ""},
+		{"at the greatest limit", throttlingBy("username", math.MaxInt32), ""},
+		{"over the greatest limit", throttlingBy("username", math.MaxInt32+1), "Invalid value '2147483648' for throttling.node_limit: Failed to parse value [2147483648] for setting [node_limit]"},
+		{"a limit of 0", throttlingBy("username", 0), zeroCeilingMessage("0", "unset")},
+		{"a group's limit of 0", throttlingBy("", 0), zeroCeilingMessage("0", "unset")},
 		{"both limits", &cluster.Throttling{By: "role", NodeLimit: ptr[int64](5), SharedLimit: ptr[int64](20)}, ""},
 		{"a shared limit alone", &cluster.Throttling{SharedLimit: ptr[int64](5)}, ""},
 		{"a shared limit, and a node limit of 0", &cluster.Throttling{NodeLimit: ptr[int64](0), SharedLimit: ptr[int64](5)}, ""},
-		{"both limits 0", &cluster.Throttling{NodeLimit: ptr[int64](0), SharedLimit: ptr[int64](0)}, releasedCeiling("0", "0")},
-		{"a shared limit of 0", &cluster.Throttling{SharedLimit: ptr[int64](0)}, releasedCeiling("unset", "0")},
+		{"both limits 0", &cluster.Throttling{NodeLimit: ptr[int64](0), SharedLimit: ptr[int64](0)}, zeroCeilingMessage("0", "0")},
+		{"a shared limit of 0", &cluster.Throttling{SharedLimit: ptr[int64](0)}, zeroCeilingMessage("unset", "0")},
 		{"a negative shared limit", &cluster.Throttling{SharedLimit: ptr[int64](-3)}, "Invalid value '-3' for throttling.shared_limit: throttling.shared_limit must be non-negative but was -3"},
-		{"a negative limit", by("role", -5), "Invalid value '-5' for throttling.node_limit: throttling.node_limit must be non-negative but was -5"},
-		{"by without a limit", by("username", -1), byNeedsLimit},
-		{"by group", by("group", 5), notBy("group")},
-		{"by in capitals", by("Username", 5), notBy("Username")},
-		{"by with blanks", by(" username ", 5), notBy(" username ")},
-		{"by something else, and no limit", by("tenant", -1), notBy("tenant")},
+		{"a negative limit", throttlingBy("role", -5), "Invalid value '-5' for throttling.node_limit: throttling.node_limit must be non-negative but was -5"},
+		{"by without a limit", throttlingBy("username", -1), byNeedsLimit},
+		{"by group", throttlingBy("group", 5), invalidByMessage("group")},
+		{"by in capitals", throttlingBy("Username", 5), invalidByMessage("Username")},
+		{"by with blanks", throttlingBy(" username ", 5), invalidByMessage(" username ")},
+		{"by something else, and no limit", throttlingBy("tenant", -1), invalidByMessage("tenant")},
 		{"the key of the other form", &cluster.Throttling{Attribute: "username", NodeLimit: ptr[int64](5)}, "Unknown throttle setting: attribute"},
 		{"both keys", &cluster.Throttling{Attribute: "group", By: "role", NodeLimit: ptr[int64](5)}, "Unknown throttle setting: attribute"},
 		{"nothing", &cluster.Throttling{}, byNeedsLimit},
@@ -97,24 +97,24 @@ func TestUpdatesWithTheKeyBy(t *testing.T) {
 		want  *cluster.Throttling
 		err   string
 	}{
-		{"absent keeps", by("username", 5), cluster.ThrottlingPatch{}, by("username", 5), ""},
-		{"a limit overwrites, by stays", by("username", 5), cluster.ThrottlingPatch{NodeLimit: limit}, by("username", 7), ""},
-		{"by overwrites, the limit stays", by("username", 5), cluster.ThrottlingPatch{By: role}, by("role", 5), ""},
-		{"by is added to a group's limit", by("", 5), cluster.ThrottlingPatch{By: role}, by("role", 5), ""},
-		{"null by returns to the group's limit", by("role", 5), cluster.ThrottlingPatch{By: noBy}, by("", 5), ""},
-		{"null limit of a group's limit ends throttling", by("", 5), cluster.ThrottlingPatch{NodeLimit: noLimit}, nil, ""},
-		{"null limit under by", by("role", 5), cluster.ThrottlingPatch{NodeLimit: noLimit}, nil, byNeedsLimit},
-		{"both null", by("role", 5), cluster.ThrottlingPatch{By: noBy, NodeLimit: noLimit}, nil, ""},
-		{"null or {} clears", by("role", 5), cluster.ThrottlingPatch{Clear: true}, nil, ""},
+		{"absent keeps", throttlingBy("username", 5), cluster.ThrottlingPatch{}, throttlingBy("username", 5), ""},
+		{"a limit overwrites, by stays", throttlingBy("username", 5), cluster.ThrottlingPatch{NodeLimit: limit}, throttlingBy("username", 7), ""},
+		{"by overwrites, the limit stays", throttlingBy("username", 5), cluster.ThrottlingPatch{By: role}, throttlingBy("role", 5), ""},
+		{"by is added to a group's limit", throttlingBy("", 5), cluster.ThrottlingPatch{By: role}, throttlingBy("role", 5), ""},
+		{"null by returns to the group's limit", throttlingBy("role", 5), cluster.ThrottlingPatch{By: noBy}, throttlingBy("", 5), ""},
+		{"null limit of a group's limit ends throttling", throttlingBy("", 5), cluster.ThrottlingPatch{NodeLimit: noLimit}, nil, ""},
+		{"null limit under by", throttlingBy("role", 5), cluster.ThrottlingPatch{NodeLimit: noLimit}, nil, byNeedsLimit},
+		{"both null", throttlingBy("role", 5), cluster.ThrottlingPatch{By: noBy, NodeLimit: noLimit}, nil, ""},
+		{"null or {} clears", throttlingBy("role", 5), cluster.ThrottlingPatch{Clear: true}, nil, ""},
 		{"by without any limit", nil, cluster.ThrottlingPatch{By: role}, nil, byNeedsLimit},
-		{"a limit where there was none", nil, cluster.ThrottlingPatch{NodeLimit: limit}, by("", 7), ""},
-		{"a limit of 0", by("", 5), cluster.ThrottlingPatch{NodeLimit: cluster.Give[int64](0)}, nil, releasedCeiling("0", "unset")},
-		{"the limit that stays is 0", &cluster.Throttling{NodeLimit: ptr[int64](0), SharedLimit: ptr[int64](5)}, cluster.ThrottlingPatch{SharedLimit: noLimit}, nil, releasedCeiling("0", "unset")},
-		{"a shared limit is added", by("", 5), cluster.ThrottlingPatch{SharedLimit: limit}, &cluster.Throttling{NodeLimit: ptr[int64](5), SharedLimit: ptr[int64](7)}, ""},
-		{"by group", by("", 5), cluster.ThrottlingPatch{By: cluster.Give(cluster.ByGroup)}, nil, notBy("group")},
-		{"empty by", by("", 5), cluster.ThrottlingPatch{By: cluster.Give[cluster.Attribute]("")}, nil, notBy("")},
-		{"the key of the other form", by("", 5), cluster.ThrottlingPatch{Attribute: role}, nil, "Unknown throttle setting: attribute"},
-		{"the key of the other form as null", by("", 5), cluster.ThrottlingPatch{Attribute: noBy}, nil, "Unknown throttle setting: attribute"},
+		{"a limit where there was none", nil, cluster.ThrottlingPatch{NodeLimit: limit}, throttlingBy("", 7), ""},
+		{"a limit of 0", throttlingBy("", 5), cluster.ThrottlingPatch{NodeLimit: cluster.Give[int64](0)}, nil, zeroCeilingMessage("0", "unset")},
+		{"the limit that stays is 0", &cluster.Throttling{NodeLimit: ptr[int64](0), SharedLimit: ptr[int64](5)}, cluster.ThrottlingPatch{SharedLimit: noLimit}, nil, zeroCeilingMessage("0", "unset")},
+		{"a shared limit is added", throttlingBy("", 5), cluster.ThrottlingPatch{SharedLimit: limit}, &cluster.Throttling{NodeLimit: ptr[int64](5), SharedLimit: ptr[int64](7)}, ""},
+		{"by group", throttlingBy("", 5), cluster.ThrottlingPatch{By: cluster.Give(cluster.ByGroup)}, nil, invalidByMessage("group")},
+		{"empty by", throttlingBy("", 5), cluster.ThrottlingPatch{By: cluster.Give[cluster.Attribute]("")}, nil, invalidByMessage("")},
+		{"the key of the other form", throttlingBy("", 5), cluster.ThrottlingPatch{Attribute: role}, nil, "Unknown throttle setting: attribute"},
+		{"the key of the other form as null", throttlingBy("", 5), cluster.ThrottlingPatch{Attribute: noBy}, nil, "Unknown throttle setting: attribute"},
 		{"a limit, where the other form is stored", &cluster.Throttling{Attribute: "role", NodeLimit: ptr[int64](5)}, cluster.ThrottlingPatch{NodeLimit: limit}, nil, "Unknown throttle setting: attribute"},
 		{"the other form is cleared", &cluster.Throttling{Attribute: "role", NodeLimit: ptr[int64](5)}, cluster.ThrottlingPatch{Clear: true}, nil, ""},
 	} {
@@ -152,15 +152,15 @@ func TestThrottlingWithEitherKey(t *testing.T) {
 		want  *cluster.Throttling
 		err   string
 	}{
-		{"by stays", by("username", 5), cluster.ThrottlingPatch{}, by("username", 5), ""},
+		{"by stays", throttlingBy("username", 5), cluster.ThrottlingPatch{}, throttlingBy("username", 5), ""},
 		{"attribute stays", attribute("group"), cluster.ThrottlingPatch{}, attribute("group"), ""},
-		{"a limit alone is the whole group's", by("", 5), cluster.ThrottlingPatch{NodeLimit: cluster.Give[int64](7)}, by("", 7), ""},
-		{"by replaces attribute", attribute("username"), cluster.ThrottlingPatch{By: role}, by("role", 5), ""},
-		{"attribute replaces by", by("role", 5), cluster.ThrottlingPatch{Attribute: username}, attribute("username"), ""},
-		{"null by returns to the group's limit", attribute("role"), cluster.ThrottlingPatch{By: null}, by("", 5), ""},
-		{"null attribute does, too", by("role", 5), cluster.ThrottlingPatch{Attribute: null}, by("", 5), ""},
-		{"both", by("role", 5), cluster.ThrottlingPatch{Attribute: username, By: role}, nil, both},
-		{"by group", by("role", 5), cluster.ThrottlingPatch{By: cluster.Give(cluster.ByGroup)}, nil, notBy("group")},
+		{"a limit alone is the whole group's", throttlingBy("", 5), cluster.ThrottlingPatch{NodeLimit: cluster.Give[int64](7)}, throttlingBy("", 7), ""},
+		{"by replaces attribute", attribute("username"), cluster.ThrottlingPatch{By: role}, throttlingBy("role", 5), ""},
+		{"attribute replaces by", throttlingBy("role", 5), cluster.ThrottlingPatch{Attribute: username}, attribute("username"), ""},
+		{"null by returns to the group's limit", attribute("role"), cluster.ThrottlingPatch{By: null}, throttlingBy("", 5), ""},
+		{"null attribute does, too", throttlingBy("role", 5), cluster.ThrottlingPatch{Attribute: null}, throttlingBy("", 5), ""},
+		{"both", throttlingBy("role", 5), cluster.ThrottlingPatch{Attribute: username, By: role}, nil, both},
+		{"by group", throttlingBy("role", 5), cluster.ThrottlingPatch{By: cluster.Give(cluster.ByGroup)}, nil, invalidByMessage("group")},
 		{"no limit left", attribute("role"), cluster.ThrottlingPatch{NodeLimit: cluster.Null[int64]()}, nil, attributeNeedsLimit},
 	} {
 		t.Run(row.name, func(t *testing.T) {
@@ -188,7 +188,7 @@ func TestThrottlingWithEitherKey(t *testing.T) {
 
 func TestTheKeyByIsUnknownInTheFormOfAttribute(t *testing.T) {
 	g := group("g", "g")
-	g.Throttling = by("username", 5)
+	g.Throttling = throttlingBy("username", 5)
 	require.EqualError(t, create(g).Validate(), "Unknown throttle setting: by")
 	update := &cluster.UpdateGroup{Name: "g", Throttling: cluster.ThrottlingPatch{By: cluster.Null[cluster.Attribute]()}}
 	require.EqualError(t, update.Validate(), "Unknown throttle setting: by")
@@ -202,14 +202,14 @@ func TestStoredThrottlingOfAnyFormIsAccepted(t *testing.T) {
 	}{
 		"attribute": {&cluster.Throttling{Attribute: "username", NodeLimit: ptr[int64](5)}, map[cluster.DimensionKey]string{
 			cluster.KeyAttribute: "", cluster.KeyBy: "Unknown throttle setting: attribute"}},
-		"by": {by("username", 5), map[cluster.DimensionKey]string{
+		"by": {throttlingBy("username", 5), map[cluster.DimensionKey]string{
 			cluster.KeyAttribute: "Unknown throttle setting: by", cluster.KeyBy: ""}},
-		"a limit alone": {by("", 5), map[cluster.DimensionKey]string{
+		"a limit alone": {throttlingBy("", 5), map[cluster.DimensionKey]string{
 			cluster.KeyAttribute: "throttling.attribute is required when a throttle limit is set", cluster.KeyBy: ""}},
-		"a limit of 0": {by("", 0), map[cluster.DimensionKey]string{cluster.KeyAttribute: ceiling, cluster.KeyBy: releasedCeiling("0", "unset")}},
+		"a limit of 0": {throttlingBy("", 0), map[cluster.DimensionKey]string{cluster.KeyAttribute: ceiling, cluster.KeyBy: zeroCeilingMessage("0", "unset")}},
 		"a shared limit": {&cluster.Throttling{SharedLimit: ptr[int64](5)}, map[cluster.DimensionKey]string{
 			cluster.KeyAttribute: "Unknown throttle setting: shared_limit", cluster.KeyEither: "Unknown throttle setting: shared_limit", cluster.KeyBy: ""}},
-		"by group": {by("group", 5), map[cluster.DimensionKey]string{cluster.KeyAttribute: "Unknown throttle setting: by", cluster.KeyBy: notBy("group")}},
+		"by group": {throttlingBy("group", 5), map[cluster.DimensionKey]string{cluster.KeyAttribute: "Unknown throttle setting: by", cluster.KeyBy: invalidByMessage("group")}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := group("g", "g")
@@ -229,7 +229,7 @@ func TestStoredThrottlingOfAnyFormIsAccepted(t *testing.T) {
 
 // They have no form, or no throttling at all.
 func TestCommandsOfOlderVersions(t *testing.T) {
-	s := apply(t, cluster.Empty(), create(throttled("g", "g", cluster.ByRole, 5)))
+	s := apply(t, cluster.Empty(), create(throttledGroup("g", "g", cluster.ByRole, 5)))
 	for _, row := range []struct {
 		name, text string
 		wantLimit  int64
@@ -245,7 +245,7 @@ func TestCommandsOfOlderVersions(t *testing.T) {
 			require.Equal(t, row.wantLimit, *g.Throttling.NodeLimit)
 		})
 	}
-	text, err := cluster.EncodeCommand(cluster.KeyAttribute.Create(throttled("g", "g", cluster.ByRole, 5)))
+	text, err := cluster.EncodeCommand(cluster.KeyAttribute.Create(throttledGroup("g", "g", cluster.ByRole, 5)))
 	require.NoError(t, err)
 	require.NotContains(t, string(text), "form\":\"", "older versions can read it")
 	require.False(t, strings.Contains(string(text), `"by"`))
