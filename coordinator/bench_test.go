@@ -12,8 +12,8 @@ import (
 
 // benchWorld has 6 shards on 4 data nodes, without a network.
 func benchWorld(b *testing.B, limit int64) *world {
-	w := build(b, options{dataNodes: 4, shards: 6, quiet: true})
-	w.group("g", cluster.ByUsername, limit)
+	w := buildWorld(b, options{dataNodes: 4, shards: 6, quiet: true})
+	w.createGroup("g", cluster.ByUsername, limit)
 	return w
 }
 
@@ -21,7 +21,7 @@ func benchWorld(b *testing.B, limit int64) *world {
 func BenchmarkSearch(b *testing.B) {
 	w := benchWorld(b, 1)
 	defer w.close()
-	ctx, r := as(b.Context(), "alice"), in("", "g")
+	ctx, r := asUser(b.Context(), "alice"), searchIn("", "g")
 	b.ReportAllocs()
 	for b.Loop() {
 		if _, err := w.c.Search(ctx, r); err != nil {
@@ -41,7 +41,7 @@ func BenchmarkSearchInBubble(b *testing.B) {
 			synctest.Test(&t, func(*testing.T) {
 				w := benchWorld(b, clients)
 				defer w.close()
-				ctx, r := as(context.Background(), "alice"), in("", "g")
+				ctx, r := asUser(context.Background(), "alice"), searchIn("", "g")
 				r.ServiceTime = service
 				failed := make(chan error)
 				for i := range clients {
@@ -68,14 +68,14 @@ func BenchmarkSearchInBubble(b *testing.B) {
 func BenchmarkThrottledSearch(b *testing.B) {
 	w := benchWorld(b, 1)
 	defer w.close()
-	ctx, cancel := context.WithCancel(as(b.Context(), "alice"))
-	long := in("long", "g")
+	ctx, cancel := context.WithCancel(asUser(b.Context(), "alice"))
+	long := searchIn("long", "g")
 	long.ServiceTime = time.Hour
 	held := w.start(ctx, long)
 	for w.asked.Load() == 0 { // the permit is taken before the first request to a data node
 		runtime.Gosched()
 	}
-	r := in("", "g")
+	r := searchIn("", "g")
 	b.ReportAllocs()
 	for b.Loop() {
 		if _, err := w.c.Search(ctx, r); err == nil {

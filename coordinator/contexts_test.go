@@ -20,7 +20,7 @@ func scrollOf(r coordinator.Request) coordinator.Request {
 }
 
 func (w *world) openScroll() string {
-	return completed(w.t, w.search(w.t.Context(), scrollOf(logs()))).ScrollID
+	return requireCompleted(w.t, w.search(w.t.Context(), scrollOf(searchLogs()))).ScrollID
 }
 
 func (w *world) openPoint(index string) *coordinator.Point {
@@ -32,15 +32,15 @@ func (w *world) openPoint(index string) *coordinator.Point {
 func TestPagesOfAScrollAreThoseOfOneLargeSearch(t *testing.T) {
 	for _, shards := range []int{1, 6} {
 		inBubble(t, options{shards: shards}, func(t *testing.T, w *tracedWorld) {
-			r := logs()
+			r := searchLogs()
 			r.Size = 30
-			want := completed(t, w.search(t.Context(), r)).Hits
+			want := requireCompleted(t, w.search(t.Context(), r)).Hits
 			r.Size, r.ServiceTime = 10, time.Second
-			first := completed(t, w.search(t.Context(), scrollOf(r)))
+			first := requireCompleted(t, w.search(t.Context(), scrollOf(r)))
 			hits := first.Hits
 			for range 2 {
 				next := coordinator.Request{ScrollID: first.ScrollID, From: 3, Size: 1, Count: true}
-				page := completed(t, w.search(t.Context(), next))
+				page := requireCompleted(t, w.search(t.Context(), next))
 				require.Equal(t, time.Second, page.Took, "a page has the service time of the first")
 				require.Equal(t, first.ScrollID, page.ScrollID)
 				hits = append(hits, page.Hits...)
@@ -55,7 +55,7 @@ func TestScrollReportsALostShardOnEveryPageAndSurvivesAFailedOne(t *testing.T) {
 		page := coordinator.Request{ScrollID: w.openScroll()}
 		w.inject(rejected().on(wire.Query, "d2"))
 		for range 2 {
-			response := completed(t, w.search(t.Context(), page))
+			response := requireCompleted(t, w.search(t.Context(), page))
 			require.Equal(t, []int{1, 4}, failedShards(response.Shards.Failures))
 			page.ScrollID = response.ScrollID
 		}
@@ -67,19 +67,19 @@ func TestScrollReportsALostShardOnEveryPageAndSurvivesAFailedOne(t *testing.T) {
 
 func TestScrollWhoseIDNoClientLearnsIsFreed(t *testing.T) {
 	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
-		r := scrollOf(logs())
+		r := scrollOf(searchLogs())
 		r.AllowPartial = new(false)
 		w.inject(rejected().on(wire.OpenScroll, "d2"))
 		require.Error(t, w.search(t.Context(), r).err)
 		require.Zero(t, w.openContexts(), "after a failure")
 
 		w.inject(delayed(time.Minute).on(wire.OpenScroll, "d2"))
-		require.Error(t, w.search(within(t, time.Second), r).err)
+		require.Error(t, w.search(contextWithTimeout(t, time.Second), r).err)
 		require.Zero(t, w.openContexts(), "after a disconnect")
 
 		w.inject(nil)
 		require.NoError(t, w.holds.Hold(probe.Merged, probe.Filter{}))
-		done := w.start(within(t, time.Second), r)
+		done := w.start(contextWithTimeout(t, time.Second), r)
 		time.Sleep(time.Minute)
 		w.holds.Release(probe.Merged)
 		require.Error(t, (<-done).err)
@@ -90,7 +90,7 @@ func TestScrollWhoseIDNoClientLearnsIsFreed(t *testing.T) {
 func TestUnresponsiveNodeDelaysTheCleanupOfACancelledScrollByASecond(t *testing.T) {
 	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
 		w.inject(delayed(time.Hour).on(wire.OpenScroll, "d2").and(delayed(time.Hour).on(wire.Free, "d2")))
-		require.Equal(t, time.Minute+time.Second, elapsed(func() { w.search(within(t, time.Minute), scrollOf(logs())) }))
+		require.Equal(t, time.Minute+time.Second, elapsed(func() { w.search(contextWithTimeout(t, time.Minute), scrollOf(searchLogs())) }))
 	})
 }
 
@@ -98,7 +98,7 @@ func TestOnlyACancelledTaskEndsTheInterruptedShardsOfALaterPage(t *testing.T) {
 	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
 		page, point := coordinator.Request{ScrollID: w.openScroll()}, coordinator.Request{PointID: w.openPoint("logs").ID}
 		w.inject(delayed(time.Minute).on(wire.Query, "d2"))
-		require.Error(t, w.search(within(t, time.Second), page).err)
+		require.Error(t, w.search(contextWithTimeout(t, time.Second), page).err)
 		require.Error(t, w.cancelled(point))
 		require.Equal(t, 12, w.openContexts())
 		require.Error(t, w.cancelled(page))
@@ -159,16 +159,16 @@ func TestInvalidIDFailsASearchAfterItsAdmission(t *testing.T) {
 
 func TestRulesSeeTheIndicesOfAScrollOrPoint(t *testing.T) {
 	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
-		w.group("g", cluster.ByGroup, 1)
+		w.createGroup("g", cluster.ByGroup, 1)
 		w.rule("1", "g", "index=logs")
 		require.Equal(t, "g", w.tagged(t.Context(), coordinator.Request{ScrollID: w.openScroll()}))
 		require.Equal(t, "g", w.tagged(t.Context(), coordinator.Request{PointID: w.openPoint("*").ID}))
 
-		w.group("h", cluster.ByGroup, 1)
+		w.createGroup("h", cluster.ByGroup, 1)
 		w.rule("2", "h", "user=alice index=other")
 		w.c.RefreshRules()
-		alice := as(t.Context(), "alice")
-		first := completed(t, w.search(alice, scrollOf(coordinator.Request{Size: 1})))
+		alice := asUser(t.Context(), "alice")
+		first := requireCompleted(t, w.search(alice, scrollOf(coordinator.Request{Size: 1})))
 		require.Equal(t, cluster.DefaultGroupID, first.Group)
 		require.Equal(t, "h", w.tagged(alice, coordinator.Request{ScrollID: first.ScrollID}), "index patterns are ignored")
 	})
@@ -184,10 +184,10 @@ func TestProfileDecidesWhetherALaterPageNeedsAPermit(t *testing.T) {
 		{"submitted", false},
 	} {
 		t.Run(row.profile, func(t *testing.T) {
-			inBubble(t, options{wlm: profile(t, row.profile)}, func(t *testing.T, w *tracedWorld) {
-				w.group("g", cluster.ByGroup, 1)
+			inBubble(t, options{wlm: profileConfig(t, row.profile)}, func(t *testing.T, w *tracedWorld) {
+				w.createGroup("g", cluster.ByGroup, 1)
 				page := coordinator.Request{ScrollID: w.openScroll(), GroupHeader: "id-g"}
-				require.Equal(t, row.wantPermit, completed(t, w.search(t.Context(), page)).Permit)
+				require.Equal(t, row.wantPermit, requireCompleted(t, w.search(t.Context(), page)).Permit)
 			})
 		})
 	}
@@ -195,13 +195,13 @@ func TestProfileDecidesWhetherALaterPageNeedsAPermit(t *testing.T) {
 
 func TestSearchRenewsAPointInTimeAndKeepsItsOwnQuery(t *testing.T) {
 	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
-		r := logs()
-		want := completed(t, w.search(t.Context(), r))
+		r := searchLogs()
+		want := requireCompleted(t, w.search(t.Context(), r))
 		r.Index, r.PointID, r.KeepAlive = "", w.openPoint("logs").ID, 2*time.Hour
 		want.PointID = r.PointID
-		require.Equal(t, want, completed(t, w.search(t.Context(), r)))
+		require.Equal(t, want, requireCompleted(t, w.search(t.Context(), r)))
 		time.Sleep(90 * time.Minute)
-		require.Equal(t, want, completed(t, w.search(t.Context(), r)))
+		require.Equal(t, want, requireCompleted(t, w.search(t.Context(), r)))
 	})
 }
 
@@ -251,7 +251,7 @@ func TestPointInTimeHasTheSelectedShardsOrFails(t *testing.T) {
 		require.Equal(t, cluster.IndexNotFound, cluster.KindOf(err))
 
 		w.inject(delayed(5*time.Second).on(wire.OpenPoint, "d2"))
-		_, err = open(within(t, time.Second), coordinator.PointRequest{})
+		_, err = open(contextWithTimeout(t, time.Second), coordinator.PointRequest{})
 		require.ErrorIs(t, err, context.DeadlineExceeded)
 		require.Zero(t, w.openContexts())
 

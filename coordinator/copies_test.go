@@ -15,9 +15,9 @@ import (
 	"github.com/wlmsim/wlmsim/internal/synctest"
 )
 
-// replicated returns a world whose index copied has three shards with two copies each: shard 0 on
+// newReplicatedWorld returns a world whose index copied has three shards with two copies each: shard 0 on
 // d1 and d2, 1 on d2 and d3, 2 on d3 and d1. failing nodes answer with an error.
-func replicated(t *testing.T, failing *[]string, o options) *world {
+func newReplicatedWorld(t *testing.T, failing *[]string, o options) *world {
 	o.peers = func(next coordinator.Peers) coordinator.Peers {
 		return peers(func(ctx context.Context, node string, r *wire.SearchRequest) (*wire.SearchAnswer, error) {
 			if contains(*failing, node) {
@@ -34,16 +34,16 @@ func replicated(t *testing.T, failing *[]string, o options) *world {
 func TestAShardThatFailsIsSearchedOnTheNodeWithItsReplica(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		failing := []string{}
-		w := replicated(t, &failing, options{})
-		whole := completed(t, w.search(t.Context(), coordinator.Request{Index: "copied", Size: 20}))
+		w := newReplicatedWorld(t, &failing, options{})
+		whole := requireCompleted(t, w.search(t.Context(), coordinator.Request{Index: "copied", Size: 20}))
 		for _, node := range []string{"d1", "d2", "d3"} {
 			failing = []string{node}
-			r := completed(t, w.search(t.Context(), coordinator.Request{Index: "copied", Size: 20}))
+			r := requireCompleted(t, w.search(t.Context(), coordinator.Request{Index: "copied", Size: 20}))
 			require.Equal(t, whole.Hits, r.Hits, "without %s", node)
 			require.Equal(t, coordinator.ShardSummary{Total: 3, Successful: 3}, r.Shards)
 		}
 		failing = []string{"d1", "d2"}
-		r := completed(t, w.search(t.Context(), coordinator.Request{Index: "copied"}))
+		r := requireCompleted(t, w.search(t.Context(), coordinator.Request{Index: "copied"}))
 		require.Equal(t, []int{3, 2, 1}, []int{r.Shards.Total, r.Shards.Successful, r.Shards.Failed}, "shard 0 has no other copy")
 	})
 }
@@ -51,9 +51,9 @@ func TestAShardThatFailsIsSearchedOnTheNodeWithItsReplica(t *testing.T) {
 func TestACopyOnABusyNodeIsAvoided(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		failing := []string{}
-		w := replicated(t, &failing, options{pool: datanode.Config{Workers: 2, Queue: 1000}})
+		w := newReplicatedWorld(t, &failing, options{pool: datanode.Config{Workers: 2, Queue: 1000}})
 		for range 5 { // every node is known
-			completed(t, w.search(t.Context(), coordinator.Request{Index: "copied"}))
+			requireCompleted(t, w.search(t.Context(), coordinator.Request{Index: "copied"}))
 		}
 		// Searches of its shards keep d2 busy.
 		for range 20 {
@@ -65,7 +65,7 @@ func TestACopyOnABusyNodeIsAvoided(t *testing.T) {
 		before := w.nodes["d2"].Stats()
 		began := time.Now()
 		for range 20 {
-			completed(t, w.search(t.Context(), coordinator.Request{Index: "copied"}))
+			requireCompleted(t, w.search(t.Context(), coordinator.Request{Index: "copied"}))
 		}
 		require.Less(t, time.Since(began), time.Second, "d2 has %d tasks in its queue", before.Queued)
 	})
@@ -73,13 +73,13 @@ func TestACopyOnABusyNodeIsAvoided(t *testing.T) {
 
 func TestAPreferenceSelectsACopy(t *testing.T) {
 	failing := []string{}
-	w := replicated(t, &failing, options{})
+	w := newReplicatedWorld(t, &failing, options{})
 	nodes := func(preference string) (served []string) {
 		before := map[string]uint64{}
 		for name, d := range w.nodes {
 			before[name] = d.Stats().Completed
 		}
-		completed(t, w.search(t.Context(), coordinator.Request{Index: "copied", Preference: preference}))
+		requireCompleted(t, w.search(t.Context(), coordinator.Request{Index: "copied", Preference: preference}))
 		for _, name := range []string{"d1", "d2", "d3"} {
 			for range w.nodes[name].Stats().Completed - before[name] {
 				served = append(served, name)
@@ -105,14 +105,14 @@ func (p fullPool) Merge(context.Context, int) error { return p.err }
 func TestASearchIsRefusedWholeIfItsCoordinatorCannotMerge(t *testing.T) {
 	full := cluster.Errorf(cluster.TooMany, "rejected execution")
 	w := newWorld(t, options{config: coordinator.Config{Pool: fullPool{datanode.New(datanode.Config{}), full}}})
-	w.group("g", cluster.ByGroup, 1)
-	a := w.search(t.Context(), in("one", "g"))
+	w.createGroup("g", cluster.ByGroup, 1)
+	a := w.search(t.Context(), searchIn("one", "g"))
 	var failure *coordinator.SearchError
 	require.ErrorAs(t, a.err, &failure)
 	require.Equal(t, coordinator.SearchError{Phase: "fetch", Cause: full}, *failure)
 	require.EqualValues(t, 6, w.asked.Load(), "every shard has answered")
 	require.Equal(t, coordinator.GroupOutcomes{Group: "id-g", Failed: 1}, w.outcomes("g"))
-	w.idle()
+	w.requireIdle()
 }
 
 func TestAShardThatCannotLoadItsHitsIsMissing(t *testing.T) {
@@ -124,12 +124,12 @@ func TestAShardThatCannotLoadItsHitsIsMissing(t *testing.T) {
 			return next.Search(ctx, node, r)
 		})
 	}})
-	r := in("one", "g")
+	r := searchIn("one", "g")
 	r.Size = 100
-	response := completed(t, w.search(t.Context(), r))
+	response := requireCompleted(t, w.search(t.Context(), r))
 	require.Equal(t, []string{"d2"}, nodesOf(response.Shards.Failures))
 	whole := newWorld(t, options{})
-	require.Less(t, len(response.Hits), len(completed(t, whole.search(t.Context(), r)).Hits))
+	require.Less(t, len(response.Hits), len(requireCompleted(t, whole.search(t.Context(), r)).Hits))
 	r.AllowPartial = ptr(false)
 	var failure *coordinator.SearchError
 	require.ErrorAs(t, w.search(t.Context(), r).err, &failure)

@@ -67,15 +67,15 @@ func TestSettingsComeFromTheRequestThenTheGroupThenTheCluster(t *testing.T) {
 // Guards against settings that are cached by group.
 func TestNewClusterDefaultReachesAGroupThatHasSearched(t *testing.T) {
 	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
-		w.group("g", cluster.ByGroup, 5)
-		slow := in("slow", "g")
+		w.createGroup("g", cluster.ByGroup, 5)
+		slow := searchIn("slow", "g")
 		slow.ServiceTime = 5 * time.Second
-		scroll := completed(t, w.search(t.Context(), scrollOf(slow))).ScrollID
+		scroll := requireCompleted(t, w.search(t.Context(), scrollOf(slow))).ScrollID
 		w.set(cluster.SettingCancelAfter, "1s")
 		began := time.Now()
 		require.ErrorContains(t, w.search(t.Context(), slow).err, "Cancellation timeout of 1s is expired")
 		require.Equal(t, time.Second, time.Since(began))
-		page := completed(t, w.search(t.Context(), coordinator.Request{ScrollID: scroll}))
+		page := requireCompleted(t, w.search(t.Context(), coordinator.Request{ScrollID: scroll}))
 		require.Equal(t, slow.ServiceTime, page.Took, "the next page of a scroll is not cancelled")
 	})
 }
@@ -83,24 +83,24 @@ func TestNewClusterDefaultReachesAGroupThatHasSearched(t *testing.T) {
 func TestGroupOverAResourceLimitIsRejectedExceptForLaterPages(t *testing.T) {
 	for _, name := range wlm.Profiles() {
 		rejects := name == wlm.Profile310
-		inBubble(t, options{wlm: profile(t, name)}, func(t *testing.T, w *tracedWorld) {
-			w.group("g", cluster.ByGroup, 1)
+		inBubble(t, options{wlm: profileConfig(t, name)}, func(t *testing.T, w *tracedWorld) {
+			w.createGroup("g", cluster.ByGroup, 1)
 			page := coordinator.Request{ScrollID: w.openScroll(), GroupHeader: "id-g"}
 			w.throttle.Enforce(w.State(), []task.Usage{{Group: "id-g", CPU: 1, Cancel: func(string) {}}})
-			err := w.search(t.Context(), in("one", "g")).err
+			err := w.search(t.Context(), searchIn("one", "g")).err
 			require.Equal(t, rejects, cluster.KindOf(err) == cluster.TooMany, name)
 			require.Equal(t, rejects, w.stats("id-g").Completions == 0, name)
-			completed(t, w.search(t.Context(), page))
+			requireCompleted(t, w.search(t.Context(), page))
 			require.EqualValues(t, 1, w.stats("id-g").Rejections, name)
 			require.Zero(t, w.stats("id-g").Failures, name)
 		})
 	}
 }
 
-// generous is an owner that grants every permit.
-type generous struct{ silent }
+// grantingOwners is an owner that grants every permit.
+type grantingOwners struct{ silentOwners }
 
-func (generous) Acquire(context.Context, string, wlm.SharedRequest) (wlm.SharedAnswer, error) {
+func (grantingOwners) Acquire(context.Context, string, wlm.SharedRequest) (wlm.SharedAnswer, error) {
 	return wlm.SharedAnswer{Granted: true}, nil
 }
 
@@ -114,11 +114,11 @@ func TestSearchResumesOnThePoolAfterARemoteOwnerHasResponded(t *testing.T) {
 	} {
 		t.Run(string(row.mode), func(t *testing.T) {
 			full := fullPool{datanode.New(datanode.Config{}), cluster.Errorf(cluster.TooMany, "rejected execution")}
-			o := options{wlm: profile(t, wlm.Profile310), config: coordinator.Config{Pool: full}}
-			o.wlm.Node, o.wlm.Owners = "n1", generous{}
+			o := options{wlm: profileConfig(t, wlm.Profile310), config: coordinator.Config{Pool: full}}
+			o.wlm.Node, o.wlm.Owners = "n1", grantingOwners{}
 			inBubble(t, o, func(t *testing.T, w *tracedWorld) {
 				w.sharedGroup(row.mode)
-				require.ErrorContains(t, w.search(as(t.Context(), "alice"), in("one", "g")).err, "rejected execution")
+				require.ErrorContains(t, w.search(asUser(t.Context(), "alice"), searchIn("one", "g")).err, "rejected execution")
 				require.Equal(t, row.wantRequests, w.asked.Load() > 0)
 				require.Equal(t, row.wantRequests, w.stats("id-g").Completions > 0)
 			})
@@ -126,18 +126,18 @@ func TestSearchResumesOnThePoolAfterARemoteOwnerHasResponded(t *testing.T) {
 	}
 }
 
-// endless is a limiter whose queue never moves.
-type endless struct{}
+// blockingLimiter is a limiter whose queue never moves.
+type blockingLimiter struct{}
 
-func (endless) Acquire(ctx context.Context, _ wlm.Bucket, _ int) (func(), bool) {
+func (blockingLimiter) Acquire(ctx context.Context, _ wlm.Bucket, _ int) (func(), bool) {
 	<-ctx.Done()
 	return nil, false
 }
 
 func TestSearchThatWaitsForALimiterCanBeCancelled(t *testing.T) {
-	inBubble(t, options{wlm: wlm.Config{Limiter: endless{}}}, func(t *testing.T, w *tracedWorld) {
-		w.group("g", cluster.ByGroup, 1)
-		err := w.search(within(t, time.Second), in("one", "g")).err
+	inBubble(t, options{wlm: wlm.Config{Limiter: blockingLimiter{}}}, func(t *testing.T, w *tracedWorld) {
+		w.createGroup("g", cluster.ByGroup, 1)
+		err := w.search(contextWithTimeout(t, time.Second), searchIn("one", "g")).err
 		require.EqualError(t, err, "search [one] was cancelled: context deadline exceeded")
 		require.Equal(t, coordinator.GroupOutcomes{Group: "id-g", Cancelled: 1}, w.outcomes("g"))
 	})
@@ -149,15 +149,15 @@ func TestAdmittedSearchesAreReportedAndCounted(t *testing.T) {
 	inBubble(t, options{config: config}, func(t *testing.T, w *tracedWorld) {
 		groups := []string{"d", "b", "a", "c"}
 		for _, name := range groups {
-			w.group(name, cluster.ByGroup, 1)
-			r := in("slow", name)
+			w.createGroup(name, cluster.ByGroup, 1)
+			r := searchIn("slow", name)
 			r.ServiceTime, r.Size = time.Second, 0
 			done := w.start(t.Context(), r)
 			synctest.Wait()
 			var noted string
-			throttled(t, w.search(dispatch.WithGroupNote(t.Context(), &noted), r))
+			requireThrottled(t, w.search(dispatch.WithGroupNote(t.Context(), &noted), r))
 			require.Equal(t, "id-"+name, noted)
-			completed(t, <-done)
+			requireCompleted(t, <-done)
 			require.EqualValues(t, 1+6, w.stats("id-"+name).Completions, "the search and its shards")
 		}
 		require.Error(t, w.search(t.Context(), coordinator.Request{Index: "missing"}).err)
@@ -173,7 +173,7 @@ func TestAdmittedSearchesAreReportedAndCounted(t *testing.T) {
 
 func TestStepsOfASearchComeInOrderAndDescribeItsThrottling(t *testing.T) {
 	var events []probe.Event
-	o := options{wlm: profile(t, wlm.Profile310), hook: func(e probe.Event) {
+	o := options{wlm: profileConfig(t, wlm.Profile310), hook: func(e probe.Event) {
 		if strings.HasPrefix(string(e.Step), "coordinator.") && e.Search == "page" {
 			events = append(events, e)
 		}
@@ -184,7 +184,7 @@ func TestStepsOfASearchComeInOrderAndDescribeItsThrottling(t *testing.T) {
 			Throttling: &cluster.Throttling{Attribute: cluster.ByUsername, NodeLimit: new(int64(3)), SharedLimit: new(int64(2))},
 		}})
 		page := coordinator.Request{ID: "page", ScrollID: w.openScroll(), GroupHeader: "id-g"}
-		completed(t, w.search(as(t.Context(), "alice"), page))
+		requireCompleted(t, w.search(asUser(t.Context(), "alice"), page))
 		var steps []probe.Step
 		for _, e := range events {
 			steps = append(steps, e.Step)
@@ -223,17 +223,17 @@ func TestThrottledPrintsAsItParses(t *testing.T) {
 func TestHeaderAloneDecidesWhereRulesAreIgnored(t *testing.T) {
 	w := tagWorld(t)
 	w.rule("1", "a", "index=logs")
-	require.Equal(t, "b", w.tagged(dispatch.WithoutRules(t.Context()), in("one", "b")))
+	require.Equal(t, "b", w.tagged(dispatch.WithoutRules(t.Context()), searchIn("one", "b")))
 }
 
 func TestShardsOfAnUntaggedSearchCountForTheGroupOfItsNestedSearch(t *testing.T) {
 	inBubble(t, options{shards: 1}, func(t *testing.T, w *tracedWorld) {
 		w.apply(&cluster.CreateIndex{Name: "terms", Shards: 1})
-		w.group("g", cluster.ByGroup, 1)
+		w.createGroup("g", cluster.ByGroup, 1)
 		w.rule("1", "g", "index=terms")
-		r := logs()
+		r := searchLogs()
 		r.Lookups = []coordinator.Lookup{{Index: "terms"}}
-		require.Equal(t, cluster.DefaultGroupID, completed(t, w.search(t.Context(), r)).Group)
+		require.Equal(t, cluster.DefaultGroupID, requireCompleted(t, w.search(t.Context(), r)).Group)
 		outer := w.sent(wire.Query)[1]
 		require.Equal(t, []string{"logs", "id-g"}, []string{outer.Shards[0].Index, outer.Group})
 	})
@@ -248,17 +248,17 @@ func TestItemOfAMultiSearchStartsWhenThePreviousOneFirstWaits(t *testing.T) {
 	} {
 		t.Run(row.profile, func(t *testing.T) {
 			for _, lookups := range [][]coordinator.Lookup{nil, {{Index: "logs", ServiceTime: time.Second}}} {
-				inBubble(t, options{wlm: profile(t, row.profile)}, func(t *testing.T, w *tracedWorld) {
-					w.group("g", cluster.ByGroup, 9)
+				inBubble(t, options{wlm: profileConfig(t, row.profile)}, func(t *testing.T, w *tracedWorld) {
+					w.createGroup("g", cluster.ByGroup, 9)
 					first := dispatch.NewTurn(nil)
-					second := w.start(dispatch.WithTurn(t.Context(), dispatch.NewTurn(first)), logs())
+					second := w.start(dispatch.WithTurn(t.Context(), dispatch.NewTurn(first)), searchLogs())
 					time.Sleep(time.Second)
 					require.Zero(t, w.asked.Load())
-					r := in("first", "g")
+					r := searchIn("first", "g")
 					r.ServiceTime, r.Lookups = time.Second, lookups
 					done := w.start(dispatch.WithTurn(t.Context(), first), r)
-					require.Equal(t, dispatch.Tick, elapsed(func() { completed(t, <-second) }))
-					completed(t, <-done)
+					require.Equal(t, dispatch.Tick, elapsed(func() { requireCompleted(t, <-second) }))
+					requireCompleted(t, <-done)
 					require.Equal(t, row.inherited, first.Tag)
 				})
 			}
@@ -292,12 +292,12 @@ func TestRunEachKeepsItsLimitOfConcurrentCalls(t *testing.T) {
 func TestPanicIsLoggedWithItsSearch(t *testing.T) {
 	config := coordinator.Config{Admitted: func(context.Context) { panic("a secret") }}
 	inBubble(t, options{config: config}, func(t *testing.T, w *tracedWorld) {
-		require.Error(t, w.search(t.Context(), in("one", "g")).err)
+		require.Error(t, w.search(t.Context(), searchIn("one", "g")).err)
 		require.Contains(t, w.log.String(), `in="the search" search=one panic="a secret"`)
 	})
 	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
 		w.inject(func(context.Context, *message) error { panic("a secret") })
-		require.Error(t, w.search(t.Context(), in("one", "g")).err)
+		require.Error(t, w.search(t.Context(), searchIn("one", "g")).err)
 		require.Contains(t, w.log.String(), `in="a request to a data node" search=one panic="a secret"`)
 	})
 }

@@ -22,7 +22,7 @@ func TestANodeIsAskedForFewShardsAtATime(t *testing.T) {
 		w := newWorld(t, options{dataNodes: 1, shards: 20})
 		takes := func(rounds time.Duration, r coordinator.Request) *coordinator.Response {
 			r.Size, r.ServiceTime = 1, time.Second
-			response := completed(t, w.search(t.Context(), r))
+			response := requireCompleted(t, w.search(t.Context(), r))
 			require.Equal(t, rounds*time.Second, response.Took)
 			return response
 		}
@@ -36,9 +36,9 @@ func TestANodeIsAskedForFewShardsAtATime(t *testing.T) {
 	})
 }
 
-// slots returns how long the tasks take if they start in order and at most limit
+// modelDuration returns how long the tasks take if they start in order and at most limit
 // of them run at a time.
-func slots(tasks []time.Duration, limit int) time.Duration {
+func modelDuration(tasks []time.Duration, limit int) time.Duration {
 	free := make([]time.Duration, limit)
 	for _, task := range tasks {
 		slices.Sort(free)
@@ -54,13 +54,13 @@ func TestTheDurationOfASearchAgreesWithAModel(t *testing.T) {
 	service := cluster.ServiceTime{Distribution: cluster.LogNormal, P50: 10 * time.Millisecond, P99: 80 * time.Millisecond}
 	took := func(nodes, most int, chosen ...int) (d time.Duration) {
 		synctest.Test(t, func(t *testing.T) {
-			w := build(t, options{dataNodes: nodes, shards: shards, service: service, quiet: true})
+			w := buildWorld(t, options{dataNodes: nodes, shards: shards, service: service, quiet: true})
 			defer w.close()
 			r := coordinator.Request{
 				ID: "one", Index: "logs", ServiceTime: -1, MaxConcurrentShards: most,
 				Preference: "_shards:" + strings.ReplaceAll(strings.Trim(fmt.Sprint(chosen), "[]"), " ", ","),
 			}
-			d = completed(t, w.search(t.Context(), r)).Took
+			d = requireCompleted(t, w.search(t.Context(), r)).Took
 		})
 		return d
 	}
@@ -84,7 +84,7 @@ func TestTheDurationOfASearchAgreesWithAModel(t *testing.T) {
 			if most == 0 {
 				limit = 5
 			}
-			want = max(want, slots(tasks, limit))
+			want = max(want, modelDuration(tasks, limit))
 		}
 		if got := took(nodes, most, chosen...); got != want {
 			rt.Fatalf("the search took %v, want %v", got, want)
@@ -99,5 +99,5 @@ func TestAStoredReduceSizeOfOneIsIgnored(t *testing.T) {
 		ID: "id-old", Name: "old", ResiliencyMode: cluster.Enforced, ResourceLimits: map[string]float64{"cpu": 0.01},
 		Settings: map[string]string{"search.batched_reduce_size": "1"},
 	}})
-	require.Equal(t, 1, completed(t, w.search(t.Context(), in("one", "old"))).ReducePhases)
+	require.Equal(t, 1, requireCompleted(t, w.search(t.Context(), searchIn("one", "old"))).ReducePhases)
 }

@@ -117,20 +117,20 @@ func TestTheMergeAgreesWithANaiveModel(t *testing.T) {
 
 func TestTheHitsDoNotDependOnTheNumberOfDataNodes(t *testing.T) {
 	w, other := newWorld(t, options{}), newWorld(t, options{dataNodes: 2})
-	r := in("one", "g")
-	first := completed(t, w.search(t.Context(), r))
-	again := completed(t, other.search(t.Context(), r))
+	r := searchIn("one", "g")
+	first := requireCompleted(t, w.search(t.Context(), r))
+	again := requireCompleted(t, other.search(t.Context(), r))
 	require.Equal(t, first.Hits, again.Hits)
 	require.Equal(t, first.Count, again.Count)
 	require.Len(t, first.Hits, 10)
 	r.From, r.Size = 3, 4
-	require.Equal(t, first.Hits[3:7], completed(t, w.search(t.Context(), r)).Hits)
+	require.Equal(t, first.Hits[3:7], requireCompleted(t, w.search(t.Context(), r)).Hits)
 }
 
 func TestASearchUsesTheShardsOfItsOwnStateAndIndex(t *testing.T) {
 	w := newWorld(t, options{})
 	shards := func(index string) int {
-		return completed(t, w.search(t.Context(), coordinator.Request{Index: index})).Shards.Total
+		return requireCompleted(t, w.search(t.Context(), coordinator.Request{Index: index})).Shards.Total
 	}
 	require.Equal(t, 6, shards("logs"))
 	w.apply(&cluster.CreateIndex{Name: "more", Shards: 4})
@@ -141,22 +141,22 @@ func TestASearchUsesTheShardsOfItsOwnStateAndIndex(t *testing.T) {
 
 func TestAWindowOfMoreThan10000HitsIsABadRequest(t *testing.T) {
 	w := newWorld(t, options{})
-	r := in("one", "g")
+	r := searchIn("one", "g")
 	r.From, r.Size = 9995, 6
 	var failure *coordinator.SearchError
 	require.ErrorAs(t, w.search(t.Context(), r).err, &failure)
 	require.Equal(t, cluster.IllegalArgument, cluster.KindOf(failure))
 	require.Contains(t, failure.Error(), "must be less than or equal to: [10000] but was [10001]")
 	r.Size = 5
-	completed(t, w.search(t.Context(), r))
+	requireCompleted(t, w.search(t.Context(), r))
 }
 
 func TestACountHasNoHits(t *testing.T) {
 	w := newWorld(t, options{})
-	r := in("one", "g")
-	full := completed(t, w.search(t.Context(), r))
+	r := searchIn("one", "g")
+	full := requireCompleted(t, w.search(t.Context(), r))
 	r.Count = true
-	count := completed(t, w.search(t.Context(), r))
+	count := requireCompleted(t, w.search(t.Context(), r))
 	require.Nil(t, count.Hits)
 	require.Equal(t, full.Count, count.Count)
 	require.Positive(t, count.Count)
@@ -164,9 +164,9 @@ func TestACountHasNoHits(t *testing.T) {
 
 func TestASearchWithoutMatchingIndicesIsEmpty(t *testing.T) {
 	w := newWorld(t, options{})
-	r := in("one", "g")
+	r := searchIn("one", "g")
 	r.Index = "none*"
-	response := completed(t, w.search(t.Context(), r))
+	response := requireCompleted(t, w.search(t.Context(), r))
 	require.Equal(t, coordinator.ShardSummary{}, response.Shards)
 	require.Empty(t, response.Hits)
 	require.Zero(t, w.asked.Load())
@@ -175,14 +175,14 @@ func TestASearchWithoutMatchingIndicesIsEmpty(t *testing.T) {
 func TestTheShardsOfAMissingNodeAreFailures(t *testing.T) {
 	w := newWorld(t, options{})
 	delete(w.nodes, "d2")
-	response := completed(t, w.search(t.Context(), in("one", "g")))
+	response := requireCompleted(t, w.search(t.Context(), searchIn("one", "g")))
 	require.Equal(t, []string{"d2"}, nodesOf(response.Shards.Failures))
 	require.Equal(t, wire.NodeNotConnected, response.Shards.Failures[0].Kind)
 	require.Contains(t, response.Shards.Failures[0].Reason, "[d2] no such node")
 
 	w.apply(&cluster.PutSettings{SettingsChange: cluster.SettingsChange{Transient: map[string]*string{cluster.SettingAllowPartialResults: ptr("false")}}})
-	require.ErrorContains(t, w.search(t.Context(), in("one", "g")).err, coordinator.PartialFailure)
-	yes := in("one", "g")
+	require.ErrorContains(t, w.search(t.Context(), searchIn("one", "g")).err, coordinator.PartialFailure)
+	yes := searchIn("one", "g")
 	yes.AllowPartial = ptr(true)
-	completed(t, w.search(t.Context(), yes))
+	requireCompleted(t, w.search(t.Context(), yes))
 }

@@ -48,22 +48,22 @@ func TestRunEachCallsEachOnceAndInOrder(t *testing.T) {
 // its permit once.
 func TestASearchFailsWithItsFirstNestedError(t *testing.T) {
 	w := newWorld(t, options{})
-	w.group("g", "group", 9)
-	r := in("outer", "g")
+	w.createGroup("g", "group", 9)
+	r := searchIn("outer", "g")
 	r.Lookups = []coordinator.Lookup{{Index: "logs", Query: []byte("q")}, {Index: "first"}, {Index: "second"}}
 	a := w.search(t.Context(), r)
 	require.EqualError(t, a.err, "no such index [first]")
 	o := w.outcomes("g")
 	require.Equal(t, [2]uint64{1, 1}, [2]uint64{o.Completed, o.Failed}, "a lookup in a missing index starts no search")
-	w.idle()
+	w.requireIdle()
 
-	r = in("deep", "g")
+	r = searchIn("deep", "g")
 	r.Lookups = []coordinator.Lookup{{Index: "logs", Lookups: []coordinator.Lookup{{Index: "logs"}}}}
-	completed(t, w.search(t.Context(), r))
+	requireCompleted(t, w.search(t.Context(), r))
 	require.Equal(t, 1, w.releases("deep"))
 	require.Equal(t, 1, w.releases("deep/1"))
 	require.Equal(t, 1, w.releases("deep/1/1"))
-	w.idle()
+	w.requireIdle()
 }
 
 // releasedGroup creates a group with one bucket, in the JSON form of release
@@ -82,31 +82,31 @@ func TestTheNestedSearchesOfACountedSearchAreExempt(t *testing.T) {
 		cluster.Enforced: {1, 0}, cluster.Soft: {1, 0}, cluster.Monitor: {0, 1},
 	} {
 		t.Run(string(mode), func(t *testing.T) {
-			w := newWorld(t, options{wlm: profile(t, wlm.Profile310)})
+			w := newWorld(t, options{wlm: profileConfig(t, wlm.Profile310)})
 			w.releasedGroup("g", mode, 1)
 			require.NoError(t, w.holds.Hold(probe.FannedOut, probe.Filter{Search: "first"}))
-			first := w.start(t.Context(), in("first", "g"))
+			first := w.start(t.Context(), searchIn("first", "g"))
 			require.True(t, w.holds.Await(t.Context().Done(), probe.FannedOut, 1))
 
 			deep := []coordinator.Lookup{{Index: "logs", Lookups: []coordinator.Lookup{{Index: "logs"}}}}
-			other := in("other", "g")
+			other := searchIn("other", "g")
 			other.Lookups = deep
 			a := w.search(t.Context(), other)
 			if mode == cluster.Monitor {
-				require.False(t, completed(t, a).Permit)
+				require.False(t, requireCompleted(t, a).Permit)
 			} else {
-				throttled(t, a)
+				requireThrottled(t, a)
 			}
-			require.Equal(t, 1, w.held("g"))
+			require.Equal(t, 1, w.permitsHeld("g"))
 			require.Equal(t, want, [2]uint64{w.stats("id-g").Throttled, *w.stats("id-g").WouldThrottle})
 
 			w.holds.Release(probe.FannedOut)
-			completed(t, <-first)
-			alone := in("alone", "g")
+			requireCompleted(t, <-first)
+			alone := searchIn("alone", "g")
 			alone.Lookups = deep
-			require.True(t, completed(t, w.search(t.Context(), alone)).Permit)
+			require.True(t, requireCompleted(t, w.search(t.Context(), alone)).Permit)
 			require.Equal(t, want, [2]uint64{w.stats("id-g").Throttled, *w.stats("id-g").WouldThrottle})
-			w.idle()
+			w.requireIdle()
 		})
 	}
 }

@@ -36,7 +36,7 @@ func TestFetchGoesOnlyToShardsWithHitsOfThePage(t *testing.T) {
 			{"a single shard", coordinator.Request{Size: 10, Preference: "_shards:0"}, 0},
 		} {
 			w.inject(nil)
-			completed(t, w.search(t.Context(), row.request))
+			requireCompleted(t, w.search(t.Context(), row.request))
 			fetched := 0
 			for _, m := range w.sent(wire.Fetch) {
 				require.Len(t, m.Returned, len(m.Shards), row.name)
@@ -53,10 +53,10 @@ func TestFetchGoesOnlyToShardsWithHitsOfThePage(t *testing.T) {
 
 func TestFailuresOfAllPhasesAreSummedAndSorted(t *testing.T) {
 	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
-		r := logs()
+		r := searchLogs()
 		r.Size = 200
 		w.inject(rejected().on(wire.Query, "d3").and(rejected().on(wire.Fetch, "d1")))
-		shards := completed(t, w.search(t.Context(), r)).Shards
+		shards := requireCompleted(t, w.search(t.Context(), r)).Shards
 		require.Equal(t, coordinator.ShardSummary{Total: 6, Successful: 2, Failed: 4, Failures: shards.Failures}, shards)
 		require.Equal(t, []int{0, 2, 3, 5}, failedShards(shards.Failures))
 
@@ -67,14 +67,14 @@ func TestFailuresOfAllPhasesAreSummedAndSorted(t *testing.T) {
 
 func TestDFSPrecedesTheQueryOnTheCopiesThatResponded(t *testing.T) {
 	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
-		r := logs()
-		want := completed(t, w.search(t.Context(), r))
+		r := searchLogs()
+		want := requireCompleted(t, w.search(t.Context(), r))
 		require.Empty(t, w.sent(wire.DFS))
 		r.DFS = true
-		require.Equal(t, want, completed(t, w.search(t.Context(), r)))
+		require.Equal(t, want, requireCompleted(t, w.search(t.Context(), r)))
 
 		w.inject(rejected().on(wire.DFS, "d2"))
-		shards := completed(t, w.search(t.Context(), r)).Shards
+		shards := requireCompleted(t, w.search(t.Context(), r)).Shards
 		require.Equal(t, coordinator.ShardSummary{Total: 6, Successful: 4, Failed: 2, Failures: shards.Failures}, shards)
 		require.Equal(t, []string{"d1", "d3"}, w.receivers(wire.Query))
 
@@ -83,7 +83,7 @@ func TestDFSPrecedesTheQueryOnTheCopiesThatResponded(t *testing.T) {
 
 		w.inject(nil)
 		r.Preference = "_shards:1"
-		completed(t, w.search(t.Context(), r))
+		requireCompleted(t, w.search(t.Context(), r))
 		require.Empty(t, w.sent(wire.DFS), "a single shard has all term statistics")
 	})
 }
@@ -92,7 +92,7 @@ func TestLimitOfConcurrentShardsAppliesToTheFirstPhaseOnly(t *testing.T) {
 	inBubble(t, options{dataNodes: 1}, func(t *testing.T, w *tracedWorld) {
 		w.inject(delayed(time.Second).on(wire.DFS))
 		r := coordinator.Request{DFS: true, MaxConcurrentShards: 2, ServiceTime: time.Minute}
-		require.Equal(t, 3*time.Second+time.Minute, completed(t, w.search(t.Context(), r)).Took)
+		require.Equal(t, 3*time.Second+time.Minute, requireCompleted(t, w.search(t.Context(), r)).Took)
 	})
 }
 
@@ -105,7 +105,7 @@ func TestShardsOfANodeShareARequestUnlessALimitSeparatesThem(t *testing.T) {
 	} {
 		t.Run(fmt.Sprint("limit=", row.limit), func(t *testing.T) {
 			inBubble(t, options{dataNodes: 1}, func(t *testing.T, w *tracedWorld) {
-				completed(t, w.search(t.Context(), coordinator.Request{MaxConcurrentShards: row.limit}))
+				requireCompleted(t, w.search(t.Context(), coordinator.Request{MaxConcurrentShards: row.limit}))
 				require.Len(t, w.sent(wire.Query), row.requests)
 			})
 		})
@@ -118,7 +118,7 @@ func TestSlowestShardIsOneThatNeverWaitsForTheOthers(t *testing.T) {
 		for range 10 {
 			w.inject(nil)
 			r := coordinator.Request{ServiceTime: time.Second, SlowestShard: time.Minute}
-			require.Equal(t, time.Minute, completed(t, w.search(t.Context(), r)).Took)
+			require.Equal(t, time.Minute, requireCompleted(t, w.search(t.Context(), r)).Took)
 			slow := slices.DeleteFunc(w.sent(wire.Query), func(m message) bool { return m.ServiceTime == time.Second })
 			require.Len(t, slow, 1)
 			require.Len(t, slow[0].Shards, 1)
@@ -126,7 +126,7 @@ func TestSlowestShardIsOneThatNeverWaitsForTheOthers(t *testing.T) {
 		}
 		require.Len(t, slowNodes, 2)
 		noShards := coordinator.Request{Index: "none*", SlowestShard: time.Minute}
-		require.Zero(t, completed(t, w.search(t.Context(), noShards)).Took)
+		require.Zero(t, requireCompleted(t, w.search(t.Context(), noShards)).Took)
 	})
 }
 
@@ -134,7 +134,7 @@ func TestLongQueryTravelsAsItsDigest(t *testing.T) {
 	inBubble(t, options{shards: 1}, func(t *testing.T, w *tracedWorld) {
 		sent := func(letter string, length int) []byte {
 			w.inject(nil)
-			completed(t, w.search(t.Context(), coordinator.Request{Query: bytes.Repeat([]byte(letter), length)}))
+			requireCompleted(t, w.search(t.Context(), coordinator.Request{Query: bytes.Repeat([]byte(letter), length)}))
 			return w.sent(wire.Query)[0].Query
 		}
 		require.Len(t, sent("a", 4096), 4096)
@@ -145,7 +145,7 @@ func TestLongQueryTravelsAsItsDigest(t *testing.T) {
 
 func TestCountRequestsNoHitsWhateverItsWindow(t *testing.T) {
 	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
-		r := completed(t, w.search(t.Context(), coordinator.Request{Count: true, From: math.MaxInt32, Size: 10}))
+		r := requireCompleted(t, w.search(t.Context(), coordinator.Request{Count: true, From: math.MaxInt32, Size: 10}))
 		require.Positive(t, r.Count)
 		require.Nil(t, r.Hits)
 	})
@@ -162,11 +162,11 @@ func TestNegativeWindowFailsBeforeAnyRequest(t *testing.T) {
 func TestStoredIndexIsSearchedButAddsNoHits(t *testing.T) {
 	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
 		w.apply(&cluster.CreateIndex{Name: "kept", Shards: 2})
-		r := logs()
-		want := completed(t, w.search(t.Context(), r))
+		r := searchLogs()
+		want := requireCompleted(t, w.search(t.Context(), r))
 		want.Shards.Total, want.Shards.Successful = 8, 8
 		r.Index, r.Stored = "kept,logs", []string{"kept"}
-		require.Equal(t, want, completed(t, w.search(t.Context(), r)))
+		require.Equal(t, want, requireCompleted(t, w.search(t.Context(), r)))
 	})
 }
 
@@ -183,7 +183,7 @@ func TestEachReducePhaseTakesOneBatch(t *testing.T) {
 	} {
 		t.Run(fmt.Sprint("batch=", row.batch), func(t *testing.T) {
 			inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
-				response := completed(t, w.search(t.Context(), coordinator.Request{BatchedReduce: row.batch}))
+				response := requireCompleted(t, w.search(t.Context(), coordinator.Request{BatchedReduce: row.batch}))
 				require.Equal(t, row.want, response.ReducePhases)
 			})
 		})

@@ -41,7 +41,7 @@ func TestAPointInTimeHasTheShardsThatAnswered(t *testing.T) {
 		missing = append(missing, f.Shard)
 	}
 	require.Equal(t, []int{1, 4}, missing)
-	r := completed(t, w.search(ctx, coordinator.Request{ID: "one", PointID: point.ID, Size: 5}))
+	r := requireCompleted(t, w.search(ctx, coordinator.Request{ID: "one", PointID: point.ID, Size: 5}))
 	require.Equal(t, coordinator.ShardSummary{Total: 4, Successful: 4}, r.Shards)
 
 	list, err = w.c.Points(ctx)

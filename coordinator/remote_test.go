@@ -84,9 +84,9 @@ func (f *federation) Send(
 	return response, err
 }
 
-// everywhere returns a search of one index in each of the three clusters.
-func everywhere(fullRoundTrips bool) coordinator.Request {
-	r := logs()
+// searchAllClusters returns a search of one index in each of the three clusters.
+func searchAllClusters(fullRoundTrips bool) coordinator.Request {
+	r := searchLogs()
 	r.Index, r.FullRoundTrips = "logs,east:east,west:west", fullRoundTrips
 	return r
 }
@@ -94,7 +94,7 @@ func everywhere(fullRoundTrips bool) coordinator.Request {
 func inBothModes(t *testing.T, test func(*testing.T, *federation, coordinator.Request)) {
 	for name, full := range map[string]bool{"minimized": false, "full round trips": true} {
 		t.Run(name, func(t *testing.T) {
-			inFederation(t, options{}, func(t *testing.T, f *federation) { test(t, f, everywhere(full)) })
+			inFederation(t, options{}, func(t *testing.T, f *federation) { test(t, f, searchAllClusters(full)) })
 		})
 	}
 }
@@ -105,12 +105,12 @@ func TestCrossClusterSearchFindsWhatOneClusterWithAllIndicesFinds(t *testing.T) 
 		one := newWorld(t, options{})
 		one.apply(&cluster.CreateIndex{Name: "east", Shards: 3}, &cluster.CreateIndex{Name: "west", Shards: 3})
 		for _, w := range []*world{one, f.world} {
-			w.group("g", cluster.ByGroup, 1)
+			w.createGroup("g", cluster.ByGroup, 1)
 		}
 		r.From, r.Size, r.GroupHeader, r.ServiceTime = 5, 40, "id-g", time.Second
-		got := completed(t, f.search(t.Context(), r))
+		got := requireCompleted(t, f.search(t.Context(), r))
 		r.Index = "*"
-		want := completed(t, one.search(t.Context(), r))
+		want := requireCompleted(t, one.search(t.Context(), r))
 		for i, h := range want.Hits {
 			if h.Index != "logs" {
 				want.Hits[i].Index = h.Index + ":" + h.Index
@@ -136,7 +136,7 @@ func TestIndexExpressionSelectsTheClusters(t *testing.T) {
 	} {
 		t.Run(row.index, func(t *testing.T) {
 			inFederation(t, options{}, func(t *testing.T, f *federation) {
-				r := completed(t, f.search(t.Context(), coordinator.Request{Index: row.index}))
+				r := requireCompleted(t, f.search(t.Context(), coordinator.Request{Index: row.index}))
 				require.Equal(t, row.clusters, r.Clusters.Total)
 				require.Equal(t, row.shards, r.Shards.Total)
 				require.Equal(t, row.reducePhases, r.ReducePhases)
@@ -144,8 +144,8 @@ func TestIndexExpressionSelectsTheClusters(t *testing.T) {
 		})
 	}
 	inFederation(t, options{}, func(t *testing.T, f *federation) {
-		require.Nil(t, completed(t, f.search(t.Context(), logs())).Clusters)
-		require.Nil(t, completed(t, f.search(t.Context(), coordinator.Request{Index: "north:*"})).Clusters)
+		require.Nil(t, requireCompleted(t, f.search(t.Context(), searchLogs())).Clusters)
+		require.Nil(t, requireCompleted(t, f.search(t.Context(), coordinator.Request{Index: "north:*"})).Clusters)
 		for _, r := range []coordinator.Request{
 			{Index: "north:logs"},
 			{Index: "east:"},
@@ -165,17 +165,17 @@ func TestRemoteCoordinatorTakesPartOnlyWithMinimizedRoundTrips(t *testing.T) {
 	inFederation(t, options{}, func(t *testing.T, f *federation) {
 		for _, r := range []coordinator.Request{{FullRoundTrips: true}, {DFS: true}, {Scroll: time.Minute}} {
 			r.Index = "east:logs"
-			require.Equal(t, 6, completed(t, f.search(t.Context(), r)).Shards.Successful)
+			require.Equal(t, 6, requireCompleted(t, f.search(t.Context(), r)).Shards.Successful)
 		}
 		require.Empty(t, f.east.c.Outcomes())
-		completed(t, f.search(t.Context(), coordinator.Request{Index: "east:logs"}))
+		requireCompleted(t, f.search(t.Context(), coordinator.Request{Index: "east:logs"}))
 		require.Len(t, f.east.c.Outcomes(), 1)
 		require.Zero(t, f.asked.Load())
 	})
 }
 
 func TestRemoteClusterGetsTheGroupAndItsSettingsButNotTheClustersDefaults(t *testing.T) {
-	inFederation(t, options{wlm: carrier(t)}, func(t *testing.T, f *federation) {
+	inFederation(t, options{wlm: headerCarrierConfig(t)}, func(t *testing.T, f *federation) {
 		f.set(cluster.SettingSearchTimeout, "9s")
 		f.groupWith("g", map[string]string{
 			"search.default_search_timeout": "3s", "search.cancel_after_time_interval": "4s",
@@ -184,7 +184,7 @@ func TestRemoteClusterGetsTheGroupAndItsSettingsButNotTheClustersDefaults(t *tes
 		f.rule("1", "g", "user=alice")
 		leg := func(user string, r coordinator.Request) coordinator.RemoteRequest {
 			r.Index = "east:logs"
-			completed(t, f.search(as(t.Context(), user), r))
+			requireCompleted(t, f.search(asUser(t.Context(), user), r))
 			return f.requests[len(f.requests)-1]
 		}
 		sent := leg("bob", coordinator.Request{Stored: []string{"kept"}, Lookups: []coordinator.Lookup{{Index: "west:logs"}}})
@@ -205,14 +205,14 @@ func TestSkipUnavailableLeavesOutAClusterThatFails(t *testing.T) {
 		f.down = "east"
 		require.ErrorIs(t, f.search(t.Context(), r).err, errUnreachable)
 		f.set("cluster.remote.east.skip_unavailable", "true")
-		response := completed(t, f.search(t.Context(), r))
+		response := requireCompleted(t, f.search(t.Context(), r))
 		require.Equal(t, &coordinator.ClusterSummary{Total: 3, Successful: 2, Skipped: 1}, response.Clusters)
 		require.Equal(t, []string{"east"}, response.SkippedClusters)
 		require.Equal(t, coordinator.ShardSummary{Total: 9, Successful: 9}, response.Shards)
 
 		f.set("cluster.remote.west.skip_unavailable", "true")
 		r.Index = "east:logs,west:missing"
-		response = completed(t, f.search(t.Context(), r))
+		response = requireCompleted(t, f.search(t.Context(), r))
 		require.Equal(t, 2, response.Clusters.Skipped)
 		require.Equal(t, r.FullRoundTrips, response.ReducePhases > 0)
 	})
@@ -228,7 +228,7 @@ func TestRemoteShardFailureNamesItsClusterInTheIndexOnly(t *testing.T) {
 		}
 		f.east.inject(rejected().on(wire.Query, "d2"))
 		f.inject(rejected().on(wire.Query, "d1"))
-		shards := completed(t, f.search(t.Context(), r)).Shards
+		shards := requireCompleted(t, f.search(t.Context(), r)).Shards
 		require.Equal(t, coordinator.ShardSummary{Total: 12, Successful: 9, Failed: 3, Failures: shards.Failures}, shards)
 		require.Equal(t, []string{"east:east d2", "logs d1", "logs d1"}, places(shards.Failures))
 
@@ -246,7 +246,7 @@ func TestRemoteTimeoutShowsInTheResponse(t *testing.T) {
 			m.ServiceTime = time.Hour
 			return nil
 		})
-		require.True(t, completed(t, f.search(t.Context(), r)).TimedOut)
+		require.True(t, requireCompleted(t, f.search(t.Context(), r)).TimedOut)
 	})
 }
 
@@ -254,7 +254,7 @@ func TestRemoteDocumentsAreKeptByQualifiedIndex(t *testing.T) {
 	inBothModes(t, func(t *testing.T, f *federation, r coordinator.Request) {
 		r.Index, r.WantDocuments = "east:east", true
 		want := map[string][]byte{"east:east": []byte("documents")}
-		response := completed(t, f.search(t.Context(), r))
+		response := requireCompleted(t, f.search(t.Context(), r))
 		require.Equal(t, want, response.Documents)
 		if r.FullRoundTrips { // Otherwise the remote cluster leaves out the synthetic hits.
 			require.Empty(t, response.Hits)
@@ -282,7 +282,7 @@ func TestNeitherTimeoutNorCancellationEndsTheWaitForARemoteCluster(t *testing.T)
 			return r.Shards != nil && r.Shards.Phase != wire.Query
 		}), "a cancelled search sends nothing more")
 		r.Timeout = time.Second
-		require.Equal(t, time.Minute, completed(t, f.search(t.Context(), r)).Took)
+		require.Equal(t, time.Minute, requireCompleted(t, f.search(t.Context(), r)).Took)
 	})
 }
 
@@ -307,28 +307,28 @@ func TestRemoteOnlySearchPassesItsTurnAndCanBeHeldAfterItsRequests(t *testing.T)
 		require.Len(t, f.east.sent(wire.Query), 3)
 		require.Empty(t, done)
 		f.holds.Release(probe.FannedOut)
-		completed(t, <-done)
+		requireCompleted(t, <-done)
 	})
 }
 
 func TestScrollNeedsAllItsClustersButAPointInTimeMaySkipOne(t *testing.T) {
 	inFederation(t, options{}, func(t *testing.T, f *federation) {
-		r := everywhere(false)
+		r := searchAllClusters(false)
 		r.Size = 20
-		want := completed(t, f.search(t.Context(), r)).Hits
-		first := completed(t, f.search(t.Context(), scrollOf(everywhere(false))))
+		want := requireCompleted(t, f.search(t.Context(), r)).Hits
+		first := requireCompleted(t, f.search(t.Context(), scrollOf(searchAllClusters(false))))
 		page := coordinator.Request{ScrollID: first.ScrollID}
-		second := completed(t, f.search(t.Context(), page))
+		second := requireCompleted(t, f.search(t.Context(), page))
 		require.Equal(t, want, slices.Concat(first.Hits, second.Hits))
 		require.Nil(t, second.Clusters)
 		point := coordinator.Request{PointID: f.openPoint(r.Index).ID, Query: r.Query, Size: r.Size}
-		require.Equal(t, want, completed(t, f.search(t.Context(), point)).Hits)
+		require.Equal(t, want, requireCompleted(t, f.search(t.Context(), point)).Hits)
 
 		f.down = "east"
 		require.ErrorIs(t, f.search(t.Context(), point).err, errUnreachable)
 		f.set("cluster.remote.east.skip_unavailable", "true")
 		require.ErrorIs(t, f.search(t.Context(), page).err, errUnreachable)
-		response := completed(t, f.search(t.Context(), point))
+		response := requireCompleted(t, f.search(t.Context(), point))
 		require.Equal(t, []string{"east"}, response.SkippedClusters)
 		require.Equal(t, coordinator.ShardSummary{Total: 9, Successful: 9}, response.Shards)
 
@@ -337,7 +337,7 @@ func TestScrollNeedsAllItsClustersButAPointInTimeMaySkipOne(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, 12, freed)
 		f.east.inject(delayed(time.Hour).on(wire.Free))
-		took := elapsed(func() { _, err = f.c.FreePoints(within(t, time.Second), []string{point.PointID}) })
+		took := elapsed(func() { _, err = f.c.FreePoints(contextWithTimeout(t, time.Second), []string{point.PointID}) })
 		require.Equal(t, time.Second, took)
 		require.ErrorIs(t, err, context.DeadlineExceeded, "a request that frees contexts can be cancelled")
 	})

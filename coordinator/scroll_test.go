@@ -16,11 +16,11 @@ import (
 // disconnects.
 func TestAScrollOutlivesItsClient(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := build(t, options{})
+		w := buildWorld(t, options{})
 		defer w.close()
 		client, disconnect := context.WithCancel(t.Context())
 		scroll := coordinator.Request{ID: "scroll", Index: "logs", Size: 1, Scroll: time.Minute}
-		first := completed(t, w.search(client, scroll))
+		first := requireCompleted(t, w.search(client, scroll))
 		point, err := w.c.OpenPoint(client, coordinator.PointRequest{Index: "logs", KeepAlive: time.Minute})
 		require.NoError(t, err)
 		disconnect()
@@ -28,8 +28,8 @@ func TestAScrollOutlivesItsClient(t *testing.T) {
 		page := coordinator.Request{ID: "page", ScrollID: first.ScrollID, Scroll: time.Minute}
 		in := coordinator.Request{ID: "in", PointID: point.ID}
 		time.Sleep(time.Minute - 1)
-		completed(t, w.search(t.Context(), page))
-		completed(t, w.search(t.Context(), in))
+		requireCompleted(t, w.search(t.Context(), page))
+		requireCompleted(t, w.search(t.Context(), in))
 		time.Sleep(time.Minute)
 		for _, r := range []coordinator.Request{page, in} {
 			_, err := w.c.Search(t.Context(), r)
@@ -41,7 +41,7 @@ func TestAScrollOutlivesItsClient(t *testing.T) {
 // The client has no ID to free, so no data node keeps a context, whether it has responded or not.
 func TestAClientThatDisconnectsWhileItsScrollOpens(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := build(t, options{dataNodes: 2, peers: func(next coordinator.Peers) coordinator.Peers {
+		w := buildWorld(t, options{dataNodes: 2, peers: func(next coordinator.Peers) coordinator.Peers {
 			return peers(func(ctx context.Context, node string, r *wire.SearchRequest) (*wire.SearchAnswer, error) {
 				if node == "d2" && r.Phase == wire.OpenScroll {
 					slow := *r
@@ -60,6 +60,6 @@ func TestAClientThatDisconnectsWhileItsScrollOpens(t *testing.T) {
 		freed, err := w.c.ClearScrolls(t.Context(), nil)
 		require.NoError(t, err)
 		require.Zero(t, freed)
-		w.idle()
+		w.requireIdle()
 	})
 }

@@ -170,7 +170,7 @@ func TestCustomPreferenceKeepsItsCopiesAndOthersSpread(t *testing.T) {
 func TestShardWithoutAMatchingCopyFails(t *testing.T) {
 	inBubble(t, options{config: coordinator.Config{Node: "d2"}}, func(t *testing.T, w *tracedWorld) {
 		for _, dfs := range []bool{false, true} {
-			shards := completed(t, w.search(t.Context(), coordinator.Request{Preference: "_only_local", DFS: dfs})).Shards
+			shards := requireCompleted(t, w.search(t.Context(), coordinator.Request{Preference: "_only_local", DFS: dfs})).Shards
 			require.Equal(t, coordinator.ShardSummary{Total: 6, Successful: 2, Failed: 4, Failures: shards.Failures}, shards)
 			require.Equal(t, coordinator.NoShardAvailable, shards.Failures[0].Kind)
 		}
@@ -187,7 +187,7 @@ func TestShardWithoutAMatchingCopyFails(t *testing.T) {
 		require.EqualError(t, w.search(t.Context(), coordinator.Request{Preference: "_only_nodes:d1"}).err,
 			"no data nodes with criteria [d1] found for shard: [logs][1]")
 		require.EqualError(t, w.search(t.Context(), coordinator.Request{Preference: "_no"}).err, "no Preference for [_no]")
-		completed(t, w.search(t.Context(), coordinator.Request{Index: "none*", Preference: "_no"}))
+		requireCompleted(t, w.search(t.Context(), coordinator.Request{Index: "none*", Preference: "_no"}))
 	})
 }
 

@@ -12,10 +12,10 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-// silent is an owner whose responses always come too late.
-type silent struct{}
+// silentOwners is an owner whose responses always come too late.
+type silentOwners struct{}
 
-func (silent) Acquire(ctx context.Context, _ string, _ wlm.SharedRequest) (wlm.SharedAnswer, error) {
+func (silentOwners) Acquire(ctx context.Context, _ string, _ wlm.SharedRequest) (wlm.SharedAnswer, error) {
 	select {
 	case <-ctx.Done():
 	case <-time.After(20 * time.Millisecond):
@@ -23,12 +23,12 @@ func (silent) Acquire(ctx context.Context, _ string, _ wlm.SharedRequest) (wlm.S
 	return wlm.SharedAnswer{}, context.DeadlineExceeded
 }
 
-func (silent) Release(string, wlm.SharedRequest) {}
+func (silentOwners) Release(string, wlm.SharedRequest) {}
 
 func TestCancelledSearchStillWaitsForTheOwner(t *testing.T) {
 	switches, err := wlm.Profile(wlm.Profile310)
 	require.NoError(t, err)
-	w := newWorld(t, options{wlm: wlm.Config{Switches: switches, Node: "n1", Owners: silent{}}})
+	w := newWorld(t, options{wlm: wlm.Config{Switches: switches, Node: "n1", Owners: silentOwners{}}})
 	limit := int64(1)
 	w.apply(&cluster.CreateGroup{Group: cluster.Group{
 		ID: "g", Name: "g", ResiliencyMode: cluster.Enforced, ResourceLimits: map[string]float64{"cpu": 0.1}, Throttling: &cluster.Throttling{SharedLimit: &limit},

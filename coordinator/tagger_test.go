@@ -134,7 +134,7 @@ func TestARuleTagsASearch(t *testing.T) {
 			}
 			ctx := t.Context()
 			if names := strings.Fields(test.user); len(names) > 0 {
-				ctx = as(ctx, names[0], names[1:]...)
+				ctx = asUser(ctx, names[0], names[1:]...)
 			}
 			require.Equal(t, test.want, w.tagged(ctx, coordinator.Request{Index: test.index, GroupHeader: test.header}))
 		})
@@ -143,7 +143,7 @@ func TestARuleTagsASearch(t *testing.T) {
 
 func TestRulesApplyAfterTheNextRefresh(t *testing.T) {
 	w := tagWorld(t)
-	alice := as(t.Context(), "alice")
+	alice := asUser(t.Context(), "alice")
 	require.Zero(t, w.c.RulesVersion())
 	require.Equal(t, "", w.tagged(alice, coordinator.Request{Index: "logs"}), "the first search reads the rules")
 	before := w.State().Version()
@@ -174,7 +174,7 @@ func TestTagsFollowTheClustersMode(t *testing.T) {
 			w := tagWorld(t)
 			w.rule("1", "a", "user=alice")
 			w.apply(&cluster.PutSettings{SettingsChange: cluster.SettingsChange{Transient: map[string]*string{cluster.SettingMode: ptr(string(mode))}}})
-			require.Equal(t, want, w.tagged(as(t.Context(), "alice"), coordinator.Request{Index: "logs"}))
+			require.Equal(t, want, w.tagged(asUser(t.Context(), "alice"), coordinator.Request{Index: "logs"}))
 		})
 	}
 }
@@ -193,23 +193,23 @@ func TestASearchWithAGroupHeaderAndAMatchingRule(t *testing.T) {
 		{"keeps_outer", "id-a", cluster.MonitorOnly, "a"},
 	} {
 		t.Run(row.value+" "+row.header+" "+string(row.mode), func(t *testing.T) {
-			w := newWorld(t, options{wlm: switched(t, "group_header", row.value)})
+			w := newWorld(t, options{wlm: reviewedWith(t, "group_header", row.value)})
 			for _, name := range []string{"a", "b"} {
-				w.group(name, cluster.ByGroup, 100)
+				w.createGroup(name, cluster.ByGroup, 100)
 			}
 			w.rule("1", "a", "user=alice")
 			w.apply(&cluster.PutSettings{SettingsChange: cluster.SettingsChange{Transient: map[string]*string{cluster.SettingMode: ptr(string(row.mode))}}})
 			w.c.RefreshRules()
-			a := w.search(as(t.Context(), "alice"), coordinator.Request{Index: "logs", GroupHeader: row.header})
+			a := w.search(asUser(t.Context(), "alice"), coordinator.Request{Index: "logs", GroupHeader: row.header})
 			if row.want != "" {
-				require.Equal(t, "id-"+row.want, completed(t, a).Group)
+				require.Equal(t, "id-"+row.want, requireCompleted(t, a).Group)
 				return
 			}
 			require.Equal(t, cluster.IllegalArgument, cluster.KindOf(a.err))
 			require.EqualError(t, a.err, "value for key [workloadGroupId] already present")
 			require.Zero(t, w.asked.Load(), "requests to data nodes")
 			require.Equal(t, uint64(1), w.outcomesOf(cluster.DefaultGroupID).Failed)
-			w.idle()
+			w.requireIdle()
 		})
 	}
 }
@@ -245,7 +245,7 @@ func TestTheRulesAgreeWithANaiveModel(t *testing.T) {
 			roles := subset("with", "x", "xé", "y", "z", "x")
 			index := strings.Join(subset("index", "l", "lo", "logs", "l*g", "mé", "m😀", "lo"), ",")
 			want := naive.Tag(w.State().Rules(), switches, wlm.Principal{User: user, Roles: roles}, index)
-			got := w.tagged(as(t.Context(), user, roles...), coordinator.Request{Index: index})
+			got := w.tagged(asUser(t.Context(), user, roles...), coordinator.Request{Index: index})
 			require.Equal(rt, strings.TrimPrefix(want, "id-"), got, "user %q, roles %q, index %q", user, roles, index)
 		}
 	})
@@ -260,22 +260,22 @@ func TestMessagesToDataNodesHaveOnlyTheDocumentedHeaders(t *testing.T) {
 			return next.Search(ctx, node, r)
 		})
 	}})
-	w.group("g", cluster.ByUsername, 1)
-	alice := as(t.Context(), "alice", "admin")
-	completed(t, w.search(alice, in("one", "g")))
+	w.createGroup("g", cluster.ByUsername, 1)
+	alice := asUser(t.Context(), "alice", "admin")
+	requireCompleted(t, w.search(alice, searchIn("one", "g")))
 	require.Equal(t, []wire.Header{{Name: "X-Opaque-Id", Value: "one"}, {Name: "workloadGroupId", Value: "id-g"}}, got)
 	require.Equal(t, "one", search)
-	completed(t, w.search(alice, coordinator.Request{Index: "logs"}))
+	requireCompleted(t, w.search(alice, coordinator.Request{Index: "logs"}))
 	require.Empty(t, got)
 	require.Equal(t, "n1:1", search, "a search without an id is numbered")
 
-	withHeader := newWorld(t, options{dataNodes: 1, shards: 1, wlm: carrier(t), peers: func(next coordinator.Peers) coordinator.Peers {
+	withHeader := newWorld(t, options{dataNodes: 1, shards: 1, wlm: headerCarrierConfig(t), peers: func(next coordinator.Peers) coordinator.Peers {
 		return peers(func(ctx context.Context, node string, r *wire.SearchRequest) (*wire.SearchAnswer, error) {
 			got = r.Headers
 			return next.Search(ctx, node, r)
 		})
 	}})
-	completed(t, withHeader.search(alice, coordinator.Request{Index: "logs"}))
+	requireCompleted(t, withHeader.search(alice, coordinator.Request{Index: "logs"}))
 	require.Len(t, got, 1, "principal_carrier: header adds the principal")
 	require.Contains(t, got[0].Value, "alice")
 }

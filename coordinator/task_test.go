@@ -26,7 +26,7 @@ func TestEveryOperationIsACancellableChildTaskWhileItRuns(t *testing.T) {
 			run                 func() error
 		}{
 			{coordinator.ActionSearch, `indices[logs], search_type[QUERY_THEN_FETCH], source[{"query":q}]`,
-				func() error { return w.search(ctx, logs()).err }},
+				func() error { return w.search(ctx, searchLogs()).err }},
 			{coordinator.ActionScroll, "scrollId[" + scroll + "]",
 				func() error { return w.search(ctx, coordinator.Request{ScrollID: scroll}).err }},
 			{coordinator.ActionOpenPoint, "", func() error { return errorOf(w.c.OpenPoint(ctx, coordinator.PointRequest{})) }},
@@ -51,7 +51,7 @@ func TestCancelledTaskFailsInThePhaseThatOpenSearchReports(t *testing.T) {
 	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
 		cause := task.NewCancelled("enough")
 		w.inject(delayed(time.Hour).on(wire.Query))
-		failed := searchError(t, w.cancelled(logs()))
+		failed := searchError(t, w.cancelled(searchLogs()))
 		require.Equal(t, []string{"query", coordinator.AllShardsFailed}, []string{failed.Phase, failed.Reason})
 		require.Len(t, failed.Failures, 6)
 		for _, f := range failed.Failures {
@@ -59,13 +59,13 @@ func TestCancelledTaskFailsInThePhaseThatOpenSearchReports(t *testing.T) {
 		}
 
 		w.inject(delayed(time.Hour).on(wire.Query, "d2"))
-		failed = searchError(t, w.cancelled(logs()))
+		failed = searchError(t, w.cancelled(searchLogs()))
 		require.Equal(t, &coordinator.SearchError{Phase: "fetch", Cause: cause}, failed, "some shards have responded")
 		require.EqualError(t, failed, cause.Reason)
 		require.Equal(t, task.Cancelled, cluster.KindOf(failed))
 
 		w.inject(delayed(time.Hour).on(wire.Fetch))
-		require.EqualError(t, w.cancelled(logs()), "search [n1:3] was cancelled: "+cause.Reason)
+		require.EqualError(t, w.cancelled(searchLogs()), "search [n1:3] was cancelled: "+cause.Reason)
 		require.EqualValues(t, 3, w.outcomesOf(cluster.DefaultGroupID).Cancelled)
 	})
 }
@@ -73,14 +73,14 @@ func TestCancelledTaskFailsInThePhaseThatOpenSearchReports(t *testing.T) {
 func TestCloseInterruptsSearchesAndRejectsOperationsOnContexts(t *testing.T) {
 	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
 		w.inject(delayed(time.Hour).on(wire.Query))
-		done := w.start(context.Background(), logs())
+		done := w.start(context.Background(), searchLogs())
 		synctest.Wait()
 		require.Zero(t, elapsed(w.c.Close))
 		require.Zero(t, w.c.Running())
 		require.EqualError(t, (<-done).err, "search [n1:1] was cancelled: node [n1] is closing")
 		_, err := w.c.Points(t.Context())
 		require.EqualError(t, err, "node [n1] is closing")
-		require.Error(t, w.search(t.Context(), logs()).err)
+		require.Error(t, w.search(t.Context(), searchLogs()).err)
 		want := []coordinator.GroupOutcomes{{Group: cluster.DefaultGroupID, Failed: 1, Cancelled: 1}}
 		require.Equal(t, want, w.c.Outcomes())
 	})

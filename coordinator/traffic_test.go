@@ -66,7 +66,7 @@ func inBubble(t *testing.T, o options, test func(*testing.T, *tracedWorld)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTracedWorld(t, o)
 		test(t, w)
-		w.idle()
+		w.requireIdle()
 		time.Sleep(24 * time.Hour) // The tasks of other coordinators end.
 	})
 }
@@ -158,8 +158,8 @@ func elapsed(f func()) time.Duration {
 	return time.Since(began)
 }
 
-// within returns a context whose client disconnects after some time.
-func within(t *testing.T, patience time.Duration) context.Context {
+// contextWithTimeout returns a context whose client disconnects after some time.
+func contextWithTimeout(t *testing.T, patience time.Duration) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	t.Cleanup(cancel)
 	return ctx
@@ -172,7 +172,7 @@ func failedShards(failures []coordinator.ShardFailure) (shards []int) {
 	return shards
 }
 
-// logs returns a search for the ten best hits of index logs, in no group.
-func logs() coordinator.Request {
+// searchLogs returns a search for the ten best hits of index logs, in no group.
+func searchLogs() coordinator.Request {
 	return coordinator.Request{Index: "logs", Query: []byte("q"), Size: 10}
 }

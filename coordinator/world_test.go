@@ -53,13 +53,13 @@ type options struct {
 }
 
 func newWorld(t testing.TB, o options) *world {
-	w := build(t, o)
+	w := buildWorld(t, o)
 	t.Cleanup(w.close)
 	return w
 }
 
-// build returns a world. The caller must close it.
-func build(t testing.TB, o options) *world {
+// buildWorld returns a world. The caller must close it.
+func buildWorld(t testing.TB, o options) *world {
 	w := &world{t: t, nodes: map[string]*datanode.DataNode{}, state: cluster.Empty(), released: map[string]int{}, log: &journal{}}
 	if o.dataNodes == 0 {
 		o.dataNodes = 3
@@ -130,8 +130,8 @@ func (w *world) apply(commands ...cluster.Command) {
 	}
 }
 
-// group creates a group whose id is "id-" and its name.
-func (w *world) group(name string, by cluster.Attribute, limit int64) {
+// createGroup creates a group whose id is "id-" and its name.
+func (w *world) createGroup(name string, by cluster.Attribute, limit int64) {
 	w.apply(&cluster.CreateGroup{Group: cluster.Group{
 		ID: "id-" + name, Name: name, ResiliencyMode: cluster.Enforced, ResourceLimits: map[string]float64{"cpu": 0.01},
 		Throttling: &cluster.Throttling{Attribute: by, NodeLimit: &limit},
@@ -187,18 +187,18 @@ func (w *world) start(ctx context.Context, r coordinator.Request) <-chan answer 
 	return done
 }
 
-// as returns a context that carries a user.
-func as(ctx context.Context, user string, roles ...string) context.Context {
+// asUser returns a context that carries a user.
+func asUser(ctx context.Context, user string, roles ...string) context.Context {
 	return wlm.WithPrincipal(ctx, wlm.Principal{User: user, Roles: roles})
 }
 
-// in returns a search of index logs in a group.
-func in(id, group string) coordinator.Request {
+// searchIn returns a search of index logs in a group.
+func searchIn(id, group string) coordinator.Request {
 	return coordinator.Request{ID: id, Index: "logs", GroupHeader: "id-" + group, Query: []byte("q"), Size: 10}
 }
 
-// held returns the number of permits that a group holds.
-func (w *world) held(group string) int {
+// permitsHeld returns the number of permits that a group holds.
+func (w *world) permitsHeld(group string) int {
 	for _, p := range w.throttle.Permits() {
 		if p.Group == "id-"+group {
 			return int(p.Held)
@@ -227,20 +227,25 @@ func (w *world) stats(id string) wlm.GroupStats {
 	return all[0]
 }
 
-// idle checks that no permit is held and no search is running.
-func (w *world) idle() {
+// requireIdle checks that no permit is held and no search is running.
+func (w *world) requireIdle() {
+	w.t.Helper()
 	require.Empty(w.t, w.throttle.Permits(), "permits are left")
 	require.Zero(w.t, w.c.Running(), "searches are left")
 }
 
-func throttled(t testing.TB, a answer) {
+// requireThrottled checks that a search got 429 from the throttle.
+func requireThrottled(t testing.TB, a answer) {
+	t.Helper()
 	var rejection *wlm.Rejection
 	require.ErrorAs(t, a.err, &rejection)
 	require.Equal(t, cluster.TooMany, cluster.KindOf(a.err))
 	require.Nil(t, a.response)
 }
 
-func completed(t testing.TB, a answer) *coordinator.Response {
+// requireCompleted checks that a search succeeded, and returns its response.
+func requireCompleted(t testing.TB, a answer) *coordinator.Response {
+	t.Helper()
 	require.NoError(t, a.err)
 	require.NotNil(t, a.response)
 	return a.response
@@ -269,12 +274,14 @@ func newPool(w *world, name string, workers, queue int) *datanode.DataNode {
 	return datanode.New(datanode.Config{Node: name, Workers: workers, Queue: queue, States: w.State, Completed: w.throttle.Completed})
 }
 
-// carrier returns the throttle's config with principal_carrier: header.
-func carrier(t testing.TB) wlm.Config { return switched(t, "principal_carrier", "header") }
+// headerCarrierConfig returns the throttle's config with principal_carrier: header.
+func headerCarrierConfig(t testing.TB) wlm.Config {
+	return reviewedWith(t, "principal_carrier", "header")
+}
 
-// switched returns the throttle's config of profile reviewed with one switch
+// reviewedWith returns the throttle's config of profile reviewed with one switch
 // set.
-func switched(t testing.TB, name, value string) wlm.Config {
+func reviewedWith(t testing.TB, name, value string) wlm.Config {
 	s, err := wlm.Profile(wlm.ProfileReviewed)
 	require.NoError(t, err)
 	s, err = s.With(name, value)
@@ -282,8 +289,8 @@ func switched(t testing.TB, name, value string) wlm.Config {
 	return wlm.Config{Switches: s}
 }
 
-// profile returns the throttle's config of a profile.
-func profile(t testing.TB, name string) wlm.Config {
+// profileConfig returns the throttle's config of a profile.
+func profileConfig(t testing.TB, name string) wlm.Config {
 	s, err := wlm.Profile(name)
 	require.NoError(t, err)
 	return wlm.Config{Switches: s}
