@@ -8,6 +8,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/cluster/wire"
 	"github.com/wlmsim/wlmsim/coordinator"
 	"github.com/wlmsim/wlmsim/wlm"
 )
@@ -24,24 +25,6 @@ func TestTheNameOfANestedSearchContainsThatOfTheOuterOne(t *testing.T) {
 		_, nested := coordinator.OuterName(name)
 		require.False(t, nested, name)
 	}
-}
-
-func TestRunEachCallsEachOnceAndInOrder(t *testing.T) {
-	for _, limit := range []int{1, 2, 7, 100} {
-		calls := make(chan int, 50)
-		coordinator.RunEach(50, limit, func(i int) { calls <- i })
-		close(calls)
-		seen := map[int]bool{}
-		last := -1
-		for i := range calls {
-			require.False(t, seen[i])
-			seen[i] = true
-			require.True(t, limit > 1 || i == last+1)
-			last = i
-		}
-		require.Len(t, seen, 50)
-	}
-	coordinator.RunEach(0, 5, func(int) { t.Error("called for n = 0") })
 }
 
 // The first one in order, even if another one fails earlier. Each search releases
@@ -109,4 +92,17 @@ func TestTheNestedSearchesOfACountedSearchAreExempt(t *testing.T) {
 			w.requireIdle()
 		})
 	}
+}
+
+func TestShardsOfAnUntaggedSearchCountForTheGroupOfItsNestedSearch(t *testing.T) {
+	inBubble(t, options{shards: 1}, func(t *testing.T, w *tracedWorld) {
+		w.apply(&cluster.CreateIndex{Name: "terms", Shards: 1})
+		w.createGroup("g", cluster.ByGroup, 1)
+		w.rule("1", "g", "index=terms")
+		r := searchLogs()
+		r.Lookups = []coordinator.Lookup{{Index: "terms"}}
+		require.Equal(t, cluster.DefaultGroupID, requireCompleted(t, w.search(t.Context(), r)).Group)
+		outer := w.sent(wire.Query)[1]
+		require.Equal(t, []string{"logs", "id-g"}, []string{outer.Shards[0].Index, outer.Group})
+	})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/wire"
 	"github.com/wlmsim/wlmsim/coordinator"
+	"github.com/wlmsim/wlmsim/internal/dispatch"
 	"github.com/wlmsim/wlmsim/internal/naive"
 	"github.com/wlmsim/wlmsim/wlm"
 )
@@ -278,4 +279,10 @@ func TestMessagesToDataNodesHaveOnlyTheDocumentedHeaders(t *testing.T) {
 	requireCompleted(t, withHeader.search(alice, coordinator.Request{Index: "logs"}))
 	require.Len(t, got, 1, "principal_carrier: header adds the principal")
 	require.Contains(t, got[0].Value, "alice")
+}
+
+func TestHeaderAloneDecidesWhereRulesAreIgnored(t *testing.T) {
+	w := tagWorld(t)
+	w.rule("1", "a", "index=logs")
+	require.Equal(t, "b", w.tagged(dispatch.WithoutRules(t.Context()), searchIn("one", "b")))
 }

@@ -1,0 +1,62 @@
+package coordinator_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/coordinator"
+)
+
+// groupWith creates a group without throttling, whose ID is "id-" and its name.
+func (w *world) groupWith(name string, settings map[string]string) {
+	w.apply(&cluster.CreateGroup{Group: cluster.Group{
+		ID: "id-" + name, Name: name, ResiliencyMode: cluster.Soft, Settings: settings,
+	}})
+}
+
+// Policy 2.
+func TestSettingsComeFromTheRequestThenTheGroupThenTheCluster(t *testing.T) {
+	w := newWorld(t, options{})
+	w.set(cluster.SettingSearchTimeout, "1s")
+	w.set(cluster.SettingCancelAfter, "2s")
+	for _, override := range []string{"false", "true"} {
+		w.groupWith(override, map[string]string{
+			"search.default_search_timeout": "3s", "search.cancel_after_time_interval": "4s",
+			"search.max_concurrent_shard_requests": "1", "override_request_values": override,
+		})
+	}
+	own := coordinator.Request{Timeout: 5 * time.Second, CancelAfter: 6 * time.Second, MaxConcurrentShards: 7}
+	for _, row := range []struct {
+		request     coordinator.Request
+		group, want string
+	}{
+		{coordinator.Request{}, "none", "1s 2s 5"},
+		{coordinator.Request{Timeout: -1, CancelAfter: -1}, "none", "0s 0s 5"},
+		{coordinator.Request{}, "id-false", "3s 4s 1"},
+		{own, "id-false", "5s 6s 7"},
+		{own, "id-true", "3s 4s 1"},
+	} {
+		got := fmt.Sprint(coordinator.LimitsOf(&row.request, w.State().Group(row.group), w.State()))
+		require.Equal(t, row.want, got, row.group)
+	}
+}
+
+// Guards against settings that are cached by group.
+func TestNewClusterDefaultReachesAGroupThatHasSearched(t *testing.T) {
+	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
+		w.createGroup("g", cluster.ByGroup, 5)
+		slow := searchIn("slow", "g")
+		slow.ServiceTime = 5 * time.Second
+		scroll := requireCompleted(t, w.search(t.Context(), scrollOf(slow))).ScrollID
+		w.set(cluster.SettingCancelAfter, "1s")
+		began := time.Now()
+		require.ErrorContains(t, w.search(t.Context(), slow).err, "Cancellation timeout of 1s is expired")
+		require.Equal(t, time.Second, time.Since(began))
+		page := requireCompleted(t, w.search(t.Context(), coordinator.Request{ScrollID: scroll}))
+		require.Equal(t, slow.ServiceTime, page.Took, "the next page of a scroll is not cancelled")
+	})
+}
