@@ -13,7 +13,7 @@ import (
 )
 
 // Invariant 4.
-func TestDiffAgreesWithANaiveOne(t *testing.T) {
+func TestDiffAgreesWithANaiveModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		old, next := drawState(t), drawState(t)
 		if rapid.Bool().Draw(t, "copy") {

@@ -186,7 +186,7 @@ func TestThrottlingWithEitherKey(t *testing.T) {
 	require.EqualError(t, cluster.KeyEither.Check(&cluster.Throttling{Attribute: "role", By: "role", NodeLimit: ptr[int64](5)}), both)
 }
 
-func TestTheKeyByIsUnknownInTheFormOfAttribute(t *testing.T) {
+func TestAttributeSyntaxRejectsKeyBy(t *testing.T) {
 	g := group("g", "g")
 	g.Throttling = throttlingBy("username", 5)
 	require.EqualError(t, create(g).Validate(), "Unknown throttle setting: by")

@@ -102,7 +102,7 @@ type fullPool struct {
 func (p fullPool) Merge(context.Context, int) error { return p.err }
 
 // The coordinator merges on its own pool, after the shards have answered.
-func TestASearchIsRefusedWholeIfItsCoordinatorCannotMerge(t *testing.T) {
+func TestSearchIsRejectedIfCoordinatorCannotMerge(t *testing.T) {
 	full := cluster.Errorf(cluster.TooMany, "rejected execution")
 	w := newWorld(t, options{config: coordinator.Config{Pool: fullPool{datanode.New(datanode.Config{}), full}}})
 	w.createGroup("g", cluster.ByGroup, 1)

@@ -84,7 +84,7 @@ func TestASearchIsCancelledIfItsClientDisconnectsDuringTheMerge(t *testing.T) {
 }
 
 // Guards against a permit that leaks when its client disconnects, just as the last answer arrives.
-func TestAClientThatDisconnectsAsTheLastAnswerArrivesIsCountedOnce(t *testing.T) {
+func TestDisconnectAtLastResponseIsCountedOnce(t *testing.T) {
 	type key struct{}
 	for _, variant := range []string{"before", "while"} {
 		t.Run(variant+" it arrives", func(t *testing.T) {

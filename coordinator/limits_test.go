@@ -17,7 +17,7 @@ import (
 
 // The default is five concurrent shards, also for a point in time and the first
 // page of a scroll. Further pages have no limit.
-func TestANodeIsAskedForFewShardsAtATime(t *testing.T) {
+func TestConcurrentShardRequestsAreLimitedPerNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, options{dataNodes: 1, shards: 20})
 		takes := func(rounds time.Duration, r coordinator.Request) *coordinator.Response {

@@ -13,7 +13,7 @@ import (
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
-func TestTheNameOfANestedSearchContainsThatOfTheOuterOne(t *testing.T) {
+func TestNestedSearchNameContainsParentName(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		outer := rapid.String().Draw(t, "outer")
 		i := rapid.IntRange(0, 100).Draw(t, "number")

@@ -15,7 +15,7 @@ import (
 
 // If some shards failed, the id of the point lists the others. Its searches are
 // complete, and it can be listed and closed.
-func TestAPointInTimeHasTheShardsThatAnswered(t *testing.T) {
+func TestPointInTimeHasShardsThatResponded(t *testing.T) {
 	w := newWorld(t, options{peers: func(next coordinator.Peers) coordinator.Peers {
 		return peers(func(ctx context.Context, node string, r *wire.SearchRequest) (*wire.SearchAnswer, error) {
 			if node == "d2" {
