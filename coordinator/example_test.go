@@ -16,6 +16,13 @@ type stateOf struct{ state *cluster.State }
 
 func (s stateOf) State() *cluster.State { return s.state }
 
+// singlePeer sends every shard request to one data node.
+type singlePeer struct{ node *datanode.DataNode }
+
+func (p singlePeer) Search(ctx context.Context, _ string, r *wire.SearchRequest) (*wire.SearchAnswer, error) {
+	return p.node.Search(ctx, "m1", r)
+}
+
 // A coordinator with one data node in the same process.
 func Example() {
 	state := cluster.Empty()
@@ -32,10 +39,7 @@ func Example() {
 	}
 	node := datanode.New(datanode.Config{Node: "d1", States: stateOf{state}.State})
 	c := coordinator.New(coordinator.Config{
-		Node: "m1", States: stateOf{state}, Pool: node, Throttle: throttle,
-		Peers: peers(func(ctx context.Context, _ string, r *wire.SearchRequest) (*wire.SearchAnswer, error) {
-			return node.Search(ctx, "m1", r)
-		}),
+		Node: "m1", States: stateOf{state}, Peers: singlePeer{node}, Pool: node, Throttle: throttle,
 	})
 	defer c.Close()
 
