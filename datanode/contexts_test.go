@@ -132,6 +132,8 @@ func TestAContextDoesNotExpireWhileASearchUsesIt(t *testing.T) {
 		d := datanode.New(datanode.Config{Node: "d1", States: func() *cluster.State { return logs }})
 		r := of(wire.OpenScroll, 1, 0)
 		r.KeepAlive, r.ServiceTime = time.Second, time.Minute
+		// A node drops expired contexts only when a request arrives, so send one during the search.
+		time.AfterFunc(30*time.Second, func() { ask(t, d, of(wire.ListPoints, 0)) })
 		require.Nil(t, ask(t, d, r).Shards[0].Failure)
 		require.Nil(t, ask(t, d, of(wire.Query, 1, 0)).Shards[0].Failure)
 		time.Sleep(time.Second)
