@@ -2,6 +2,8 @@ package size_test
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -61,4 +63,19 @@ func TestLowerBoundIgnoresDurationsAssumedAfterA503(t *testing.T) {
 5230ms,ann,/logs/_search,n1,1ms,503
 `)
 	require.Equal(t, []string{"1"}, answer(t, path, goal("logs.throttled <= 0%")).Sizing.AtLeast)
+}
+
+// Three searches were in flight together for seconds, however they ended.
+func TestLowerBoundCountsLoggedDurations(t *testing.T) {
+	const log = `start,user,path,node,duration,status
+0s,ann,/logs/_msearch,d1,100ms,200
+5000ms,ann,/logs/_search,d1,9s,502
+6110ms,ann,/logs/_search,d1,9s,502
+7230ms,ann,/logs/_search,d1,9s,502
+`
+	path := importFiles(t, log)
+	require.Equal(t, []string{"3"}, answer(t, path, goal("logs.throttled <= 0%")).Sizing.AtLeast, "imported")
+
+	require.NoError(t, os.WriteFile(filepath.Join(filepath.Dir(path), "trace.csv"), []byte(log), 0o600))
+	require.Equal(t, []string{"3"}, answer(t, path, goal("logs.throttled <= 0%")).Sizing.AtLeast, "as a load's trace")
 }
