@@ -1,6 +1,7 @@
 package survey_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -45,4 +46,14 @@ func TestCaddyErrorEntryIsNoSecondSearch(t *testing.T) {
 	f := importFiles(t, `{"ts":"5s","logger":"http.log.error.log0","duration":"1s","status":502}
 {"ts":"5s","logger":"http.log.access.log0","duration":"1s","status":502}`)
 	require.Len(t, f.Trace("requests"), 1)
+}
+
+func TestFewUnservedSearchesGetAWarningIfTheyDecideTheLimit(t *testing.T) {
+	served := lines(200, func(i int) string { return access("ann", "/logs/_search", 200, 70*i, 250) })
+	outage := func(interval int) string {
+		return lines(20, func(i int) string { return access("ann", "/logs/_search", 502, 15_000+interval*i, 1) })
+	}
+	warnings := func(log string) string { return strings.Join(importFiles(t, log).Imported.Warnings, "\n") }
+	require.NotContains(t, warnings(served+outage(70)), "502")
+	require.Contains(t, warnings(served+outage(3)), "20 searches got a 502 or 503")
 }
