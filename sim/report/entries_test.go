@@ -61,6 +61,7 @@ func TestSummaryCountsDraws(t *testing.T) {
 	for _, row := range []struct{ name, times, want string }{
 		{"window", "2s! 3s 4s! 2.5s! 3.5s? 3s! 3s! " + strings.Repeat("9s ", 20), "steps.boom.at: 5 of 6 in 2s..4s"},
 		{"lag that misses its update", "2s! 3s! 3s- 3s! 3s! 4s! " + strings.Repeat("9s- ", 20), "steps.boom.at: 5 of 5 in 2s..4s"},
+		{"another cause", "2s! 3s! 3s! 4s! 9.5s!- " + strings.Repeat("9s ", 20), "4 of 4 in 2s..4s; 1 more where this fault had no effect"},
 		{"failures lack the fault", "2s!- 3s!- 3s!- 4s!- " + strings.Repeat("9s ", 20), "4 in 2s..4s, where this fault had no effect"},
 		{"bystander with little effect", strings.Repeat("1s!- 2s- 5s! 8s- 9s!- ", 10), "no clear window in steps.boom.at"},
 		{"span by chance", "9s 2s! 3s 1s 4s! 2.5s!", "no clear window in steps.boom.at"},

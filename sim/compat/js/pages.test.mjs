@@ -84,7 +84,7 @@ test('a campaign shows each entry once, with a dot for each run', async (t) => {
   assert.equal(await entry.locator('.strip b').getAttribute('style'), 'left: 7.5%; width: 50.6%');
   await entry.getByText('No clear window in 1 range').click();
   await entry.locator('.strip .untried').waitFor();
-  assert.equal(await entry.locator('.strip .untried i').count(), 20);
+  assert.equal(await entry.locator('.strip .untried i').count(), 10);
 });
 
 test('the rows of a campaign add up, and an entry leads to its runs', async (t) => {
@@ -252,7 +252,7 @@ test('a campaign shows each entry once, with a dot for each run', async (t) => {
   assert.equal(await entry.locator('.strip b').getAttribute('style'), 'left: 7.5%; width: 50.6%');
   await entry.getByText('No clear window in 1 range').click();
   await entry.locator('.strip .untried').waitFor();
-  assert.equal(await entry.locator('.strip .untried i').count(), 20);
+  assert.equal(await entry.locator('.strip .untried i').count(), 10);
 });
 
 test('the rows of a campaign add up, and an entry leads to its runs', async (t) => {

@@ -20,12 +20,25 @@ type Window struct {
 // have a span with none of them outside, so it is compared with that of as many runs picked at random.
 // Among 20 runs, three are neighbours in one campaign of 63, and get no window. Four are in one of 285.
 //
-// The comparison includes the runs whose fault had no effect. A lag has none unless it meets an update, so the
-// runs in which it missed are what shows its window.
+// If the key's fault had no effect in some runs, there are two comparisons, and each gets half the chance. The
+// first leaves those runs out, since their failures have another cause. The second includes them: a lag has no
+// effect unless it meets an update, so the runs in which it missed are what shows its window.
 func (k *Key) Window() (w Window, ok bool) {
+	isTried := func(d Draw) bool { return d.Tried }
+	isDecided := func(d Draw) bool { return d.Decided }
+	if k.count(isTried) == k.count(isDecided) {
+		return k.windowAmong(isTried, maxChance)
+	}
+	if w, ok := k.windowAmong(isTried, maxChance/2); ok {
+		return w, true
+	}
+	return k.windowAmong(isDecided, maxChance/2)
+}
+
+func (k *Key) windowAmong(isCompared func(Draw) bool, chance float64) (w Window, ok bool) {
 	var times []scenario.Duration
 	for _, d := range k.Draws {
-		if d.InEntry {
+		if d.InEntry && isCompared(d) {
 			times = append(times, d.Time)
 		}
 	}
@@ -33,11 +46,10 @@ func (k *Key) Window() (w Window, ok bool) {
 		return w, false
 	}
 	w = Window{Min: slices.Min(times), Max: slices.Max(times)}
-	isInside := func(d Draw) bool { return d.Decided && w.Min <= d.Time && d.Time <= w.Max }
+	isInside := func(d Draw) bool { return isCompared(d) && w.Min <= d.Time && d.Time <= w.Max }
 	w.Tried = k.count(func(d Draw) bool { return d.Tried && isInside(d) })
 	w.InEntry = k.count(func(d Draw) bool { return d.Tried && d.InEntry })
-	decided := k.count(func(d Draw) bool { return d.Decided })
-	return w, chanceOfSpan(float64(len(times)), float64(k.count(isInside)), float64(decided)) < maxChance
+	return w, chanceOfSpan(float64(len(times)), float64(k.count(isInside)), float64(k.count(isCompared))) < chance
 }
 
 // chanceOfSpan returns the probability that k of n sorted runs, picked at random, lie among m neighbours.
