@@ -2,8 +2,10 @@ package simtest
 
 import (
 	"fmt"
+	"os"
 	"runtime"
 	"strings"
+	"sync/atomic"
 
 	"github.com/wlmsim/wlmsim/sim/internal/player"
 	"github.com/wlmsim/wlmsim/sim/node"
@@ -30,16 +32,36 @@ func (c *Cluster) rejectAfterRun(call string) bool {
 // value that its caller can use without a panic.
 func (c *Cluster) failAfterRun(err error) {
 	c.t.Helper()
-	defer func() {
-		// If Run was called in a subtest that has completed, Errorf fails its parents, and then panics.
-		if p := recover(); p != nil && !strings.HasPrefix(fmt.Sprint(p), "Fail in goroutine after") {
-			panic(p)
-		}
-	}()
-	c.t.Errorf("simtest: %v", err)
-	if goroutineName() == c.testGoroutine {
+	caller := goroutineName()
+	counter, _ := c.lateCalls.LoadOrStore(caller, new(atomic.Int64))
+	calls := counter.(*atomic.Int64).Add(1)
+	if caller == c.testGoroutine || calls == 1 {
+		c.reportLateCall(err)
+	}
+	if caller == c.testGoroutine || calls > maxLateCalls {
 		c.t.FailNow()
 	}
+}
+
+// maxLateCalls is how many failed calls of another goroutine return. One that makes more is taken to poll for
+// a value that will never come, and is ended all the same.
+const maxLateCalls = 100
+
+// reportLateCall fails the test of [Run]. If that has completed, Errorf fails its parents, and then panics.
+// A top-level test has no parent that would print the message.
+func (c *Cluster) reportLateCall(err error) {
+	c.t.Helper()
+	defer func() {
+		p := recover()
+		if p == nil {
+			return
+		}
+		if !strings.HasPrefix(fmt.Sprint(p), "Fail in goroutine after") {
+			panic(p)
+		}
+		fmt.Fprintf(os.Stderr, "simtest: another test has used the cluster of %s: %v\n", c.t.Name(), err)
+	}()
+	c.t.Errorf("simtest: %v", err)
 }
 
 // anyRunningNode returns one of a cluster's nodes, or nil if all are down.

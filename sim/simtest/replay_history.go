@@ -1,6 +1,7 @@
 package simtest
 
 import (
+	"fmt"
 	"reflect"
 	"sync"
 )
@@ -11,6 +12,7 @@ type runHistory struct {
 	mu sync.Mutex
 	// pending has the replay commands of the runs that have passed since the last one began.
 	pending []string
+	passed  int  // the runs that have ever been pending
 	blamed  bool // a failure has got its replay command
 	advised bool // the test has been told why later runs get none
 }
@@ -43,6 +45,10 @@ func historyOf(t TB) *runHistory {
 func (h *runHistory) addPending(replay string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	h.passed++
+	if h.passed > 1 {
+		replay += fmt.Sprintf("\n\tthis was run %d of the test; a check of an earlier one's result needs that run's seed", h.passed)
+	}
 	h.pending = append(h.pending, replay)
 }
 
@@ -70,17 +76,20 @@ func (h *runHistory) blame() {
 }
 
 // explainUnknown is for a run that may have passed or not, because the test had failed before. It gets
-// a replay command unless an earlier run is known to have failed.
-func (h *runHistory) explainUnknown(t TB, replay string) {
+// a replay command unless an earlier run is known to have failed. It then gets only a line, which
+// shows which of the test's errors are its own.
+func (h *runHistory) explainUnknown(t TB, run, replay string) {
 	t.Helper()
 	h.mu.Lock()
 	blamed, advised := h.blamed, h.advised
 	h.advised = blamed
 	h.mu.Unlock()
-	switch {
-	case !blamed:
+	if !blamed {
 		explain(t, "the test had failed before this run\n"+replay)
-	case !advised:
-		explain(t, "a further t.Error in this test cannot be traced to its run: use a subtest for each seed")
+		return
+	}
+	explain(t, "end of "+run)
+	if !advised {
+		explain(t, "a further t.Error in this test gets no replay command: use a subtest for each seed")
 	}
 }

@@ -119,3 +119,20 @@ func TestLoopOverSeedsReplaysOnlyThoseThatFail(t *testing.T) {
 		})
 	}
 }
+
+func TestSecondErrorInALoopIsFollowedByItsSeed(t *testing.T) {
+	r := &fullRecorder{}
+	for _, seed := range []uint64{7, 8} {
+		simtest.Run(r, simtest.Options{Scenario: small, Seed: seed}, func(*simtest.Cluster) { r.Errorf("wrong") })
+	}
+	require.Contains(t, r.end(), "end of the run with Seed: 8")
+}
+
+func TestFailureAfterALoopMentionsTheEarlierRuns(t *testing.T) {
+	r := &fullRecorder{}
+	for _, seed := range []uint64{7, 8} {
+		simtest.Run(r, simtest.Options{Scenario: small, Seed: seed}, func(*simtest.Cluster) {})
+	}
+	r.Errorf("wrong")
+	require.Contains(t, r.end(), "this was run 2 of the test")
+}
