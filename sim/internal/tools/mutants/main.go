@@ -9,6 +9,8 @@ import (
 	"os"
 	"os/signal"
 	"runtime"
+	"slices"
+	"strings"
 	"sync"
 )
 
@@ -27,6 +29,10 @@ func main() {
 }
 
 func run(ctx context.Context, quick bool, seeds string, names []string) error {
+	isPath := func(name string) bool { return strings.HasSuffix(name, ".patch") }
+	if quick && slices.ContainsFunc(names, isPath) {
+		return errors.New("-quick needs the check that a regression mutant names: pass its name, or omit -quick for a path")
+	}
 	root, err := os.Getwd()
 	if err != nil {
 		return err
