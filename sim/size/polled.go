@@ -158,8 +158,9 @@ func (s polledSearches) confirmed() bool { return 10*s.polls.Guessed <= s.all }
 // describePolledShare returns a group's percentage of the searches that the nodes counted. Three kinds of
 // search leave that open: the guessed ones, those of stalls, and scroll pages, which the nodes do not
 // count. If together they exceed a tenth of the group's, it returns a lower bound, with which the check
-// in monitor mode overstates the throttled percentage instead of hiding it. For example, 500 of 1000
-// searches are "50%" with 50 guesses, but "at least 40%" with 100, if the polls saw no more than 400.
+// in monitor mode overstates the throttled percentage instead of hiding it. Suppose that a group has
+// 500 of 1000 searches, and the polls saw 300 of them. With 50 guesses, its share is "50%". With 100, it
+// is "at least 40%".
 func (q *Question) describePolledShare(group string) (text string, known bool) {
 	s := q.polledSearchesOf(func(name string) bool { return name == group })
 	stalled := q.distortion(scenario.LogPollGaps).Count
