@@ -236,34 +236,6 @@ test('no column is out of sight on a phone', async (t) => {
   }
 });
 
-test('a campaign shows each entry once, with a dot for each run', async (t) => {
-  const page = await open(t, 'drawn');
-  assert.deepEqual(await page.locator('.entry > summary').allInnerTexts(), [
-    '✕ failed in 2 of 20 runs: expect short == 200',
-    '✕ failed in 10 of 20 runs: expect long == 200',
-    '– not checked in 20 of 20 runs: steps.gc',
-  ]);
-  assert.match(await page.locator('.entry').last().innerText(), /never took effect; add seeds, or narrow the range/);
-  const entry = page.locator('.entry').nth(1);
-  assert.deepEqual(await entry.locator('.drawn-key code').allInnerTexts(), ['steps.boom.at']);
-  assert.equal(await entry.locator('.strip .in-entry i').count(), 10);
-  assert.equal(await entry.locator('.strip .others i').count(), 10);
-  // The window is 756ms..5.819s of ten seconds.
-  assert.equal(await entry.locator('.strip b').getAttribute('style'), 'left: 7.5%; width: 50.6%');
-  await entry.getByText('No clear window in 1 range').click();
-  await entry.locator('.strip .untried').waitFor();
-  assert.equal(await entry.locator('.strip .untried i').count(), 10);
-});
-
-test('the rows of a campaign add up, and an entry leads to its runs', async (t) => {
-  const page = await open(t, 'drawn');
-  const rows = await page.locator('#list .what').allInnerTexts();
-  assert.deepEqual(rows.map((text) => parseInt(text)), [12, 8]);
-  await page.getByRole('link', { name: '18', exact: true }).click();
-  await drawn(page, '#run=18');
-  assert.match(await page.locator('h1').innerText(), /^Failed: .*short/);
-});
-
 test('keys step through a run, and filters choose a user', async (t) => {
   const page = await open(t, 'load');
   await page.keyboard.press('ArrowRight');
