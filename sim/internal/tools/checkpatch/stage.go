@@ -51,7 +51,7 @@ func execute(ctx context.Context, command []string, progress func(line string)) 
 			output.WriteString(line)
 		}
 	}
-	if err == io.EOF && strings.Contains(output.String(), "no tests to run") {
+	if err == io.EOF && ranNoTest(output.String()) {
 		err = errors.New("it ran no test")
 	} else if err == io.EOF {
 		err = nil
@@ -117,4 +117,13 @@ func (r result) verdict() (verdict, reason string, code int) {
 		return "failed", r.err.Error(), exitFailed
 	}
 	return "inconclusive", r.err.Error(), exitInconclusive
+}
+
+// testedPackage matches the line of go test for a package in which tests have run and passed.
+var testedPackage = regexp.MustCompile(`(?m)^ok +\t\S+\t\S+$`)
+
+// ranNoTest reports whether a command's patterns have selected no test at all. One package among several may have
+// none, as when all its tests are those of the manual.
+func ranNoTest(output string) bool {
+	return strings.Contains(output, "no tests to run") && !testedPackage.MatchString(output)
 }
