@@ -1,0 +1,12 @@
+about: A new group's limit is enforced before its counters exist, without adding to the default group's total_throttled.
+groups: {other: {node_limit: 1}}                              # so that "new" is not the cluster's first limit
+steps:
+  - {at: 1s, delay: applier.published, node: d1, for: 5s}      # d1 has the new group but not its counters
+  - {at: 1s, put_group: new, node_limit: 1}
+  - {at: 2s, search: first, group: new, via: d1, takes: 3s, expect: 200}
+  - {at: 3s, search: second, group: new, via: d1, expect: 429}
+expect:
+  - stats.d1.DEFAULT_WORKLOAD_GROUP.total_throttled == 0
+under:
+  submitted:
+    - fails: stats.d1.DEFAULT_WORKLOAD_GROUP.total_throttled == 0
