@@ -83,3 +83,31 @@ func TestIsolatedHostKeepsItsConnections(t *testing.T) {
 		assert.Equal(t, 6*time.Second, <-arrivals)
 	})
 }
+
+func TestIsolationLosesNoKeptPacket(t *testing.T) {
+	pause := func(n *netsim.Network, host string) { time.AfterFunc(20*time.Second, n.Host(host).Isolate().Heal) }
+	partition := func(n *netsim.Network) {
+		time.AfterFunc(20*time.Second, must(n.Partition([]string{"a"}, []string{"b"})).Heal)
+	}
+	nothing := func(*netsim.Network) {}
+	for _, row := range []struct {
+		name          string
+		before, after func(*netsim.Network) // before and after the packet is sent
+		arrives       time.Duration         // 0: never
+	}{
+		{"the receiver's buffer keeps it", nothing, func(n *netsim.Network) { pause(n, "b") }, 21 * time.Second},
+		{"it has left its sender", nothing, func(n *netsim.Network) { pause(n, "a") }, time.Second},
+		{"its sender is paused already", func(n *netsim.Network) { pause(n, "a") }, nothing, 21 * time.Second},
+		{"a partition still loses it", func(n *netsim.Network) { pause(n, "b") }, partition, 0},
+	} {
+		inBubble(t, netsim.Config{Link: exactly(time.Second)}, func(n *netsim.Network) {
+			send, arrivals := keptPair(n)
+			row.before(n)
+			assert.True(t, send("x"), row.name)
+			row.after(n)
+			time.Sleep(time.Minute)
+			arrivals <- 0
+			assert.Equal(t, row.arrives, <-arrivals, row.name)
+		})
+	}
+}
