@@ -106,3 +106,13 @@ func FuzzParseTrace(f *testing.F) {
 		}
 	})
 }
+
+func TestTraceCannotNameANodeThatJoins(t *testing.T) {
+	dir := t.TempDir()
+	path := filepath.Join(dir, "s.yaml")
+	text := "load: {replay: {trace: day.csv, via: trace}}\nsteps: [{at: 1s, join: c1}]\n"
+	require.NoError(t, os.WriteFile(path, []byte(text), 0o644))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "day.csv"), []byte("time,node\n2s,c1\n"), 0o644))
+	_, err := scenario.Read(path)
+	require.ErrorContains(t, err, "via: trace uses only the nodes that the local cluster starts with")
+}
