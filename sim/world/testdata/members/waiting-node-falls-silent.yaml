@@ -1,0 +1,10 @@
+about: A data node that is cut off again while it waits for its return loses its shared permits.
+cluster: {managers: 1, data: 2, coordinators: 1, indices: {logs: {shards: 1, replicas: 1}}}
+groups: {g: {shared_limit: 1}}
+steps:
+  - {at: 1s, pause: d1, for: 12s}
+  - {at: 2s, delay: applier.notify, node: d1, for: 60s}
+  - {at: 20s, search: held, group: g, via: d1, takes: 30s}
+  - {at: 21s, search: behind, group: g, via: c1, expect: 429}
+  - {at: 22s, link: [d1, rest], loss: 1, for: 30s}
+  - {at: 40s, search: later, group: g, via: c1, expect: 200}
