@@ -99,7 +99,7 @@ func writeExamples(notes io.Writer, dir string) error {
 	if err != nil {
 		return err
 	}
-	first := filepath.Join(dir, "explore", "the-registration-lag.yaml")
+	first := filepath.ToSlash(filepath.Join(dir, "explore", "the-registration-lag.yaml"))
 	existed := ""
 	if written < total {
 		existed = fmt.Sprintf(" (%d already there)", total-written)

@@ -37,7 +37,7 @@ func (c Command) Args() []string {
 	return args
 }
 
-// String returns the command line, quoted for a POSIX shell.
+// String returns the command line, quoted for this system's shells.
 func (c Command) String() string { return result.Command(c.Args()...) }
 
 // Schedules selects the schedules of an exploration. The zero value selects the defaults.

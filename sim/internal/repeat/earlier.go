@@ -4,20 +4,21 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/wlmsim/wlmsim/sim/internal/shell"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
 // earlierSpelling matches the start of a command that 0.6.0 wrote for an exploration that crashed, hung or was
 // rejected. Its flags are sorted by name, and stand before --profile.
-var earlierSpelling = regexp.MustCompile(`^(wlmsim explore ` + wordPattern + `)` +
+var earlierSpelling = regexp.MustCompile(`^(wlmsim explore ` + shell.WordPattern + `)` +
 	`((?: --preemptions=\w+)?(?: --preemptions-anywhere=\w+)?)` +
-	`((?: --schedule[= ]` + wordPattern + `| '--schedule=[^']*')?(?: --schedules=\d+)?)` +
-	`( --profile ` + wordPattern + `)`)
+	`((?: --schedule[= ]` + shell.WordPattern + `| '--schedule=[^']*')?(?: --schedules=\d+)?)` +
+	`( --profile ` + shell.WordPattern + `)`)
 
-// Respelled returns a result's replay command as [Command] would write it, with a cleaned path. changed is true
-// if an earlier release has spelled it differently.
+// Respelled returns the [Key] of a result's replay command, with its flags as [Command] would write them.
+// changed is true if an earlier release has spelled them differently.
 func Respelled(r *result.Result) (command string, changed bool) {
-	stored := withCleanPath(r.Repeat, r.File)
+	stored := Key(r.Repeat)
 	command = respell(stored)
 	return command, command != stored
 }

@@ -31,3 +31,9 @@ func TestFlagInsideAQuotedValueIsNoOption(t *testing.T) {
 	r := &result.Result{File: c.Path, Repeat: c.String()}
 	require.Equal(t, []string{"--set " + result.Quoted(c.Set[0])}, repeat.Options(r))
 }
+
+// JUnit names are made from the options, and CI services track a test by its name.
+func TestOptionsAreSpelledAlikeOnEverySystem(t *testing.T) {
+	r := &result.Result{Repeat: `wlmsim run "a --live.yaml" --seed 1 --profile 3.10 --set "about=it's --twice" --set "via=a,b"`}
+	require.Equal(t, []string{`--set 'about=it'\''s --twice'`, "--set via=a,b"}, repeat.Options(r))
+}

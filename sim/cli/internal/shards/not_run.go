@@ -14,7 +14,7 @@ import (
 // Planned is a run that a command without --seeds was to start.
 type Planned struct {
 	Name string // its entry in not_run
-	// Command is the run's identity. It is "" if an earlier release wrote the entry, or if the entry stands
+	// Command identifies the run. It is "" if an earlier release wrote the entry, or if the entry stands
 	// for unknown runs, such as those of a truncated file.
 	Command string
 }
@@ -30,13 +30,13 @@ func RunName(file, profile string, compared []string) string {
 func WithoutResult(runs []Planned, results []*result.Result) (names []string, commands map[string][]string) {
 	ranByName, ranByCommand := map[string]bool{}, map[string]bool{}
 	for _, r := range results {
-		ranByName[RunName(r.File, r.Profile, r.Compared)] = true
+		ranByName[repeat.PathKey(RunName(r.File, r.Profile, r.Compared))] = true
 		ranByCommand[repeat.Identity(r)] = true
 	}
 	listed := map[string]bool{}
 	commands = map[string][]string{}
 	for _, run := range runs {
-		if ranByCommand[run.Command] || (run.Command == "" && ranByName[run.Name]) {
+		if ranByCommand[repeat.Key(run.Command)] || (run.Command == "" && ranByName[repeat.PathKey(run.Name)]) {
 			continue
 		}
 		if !listed[run.Name] {
