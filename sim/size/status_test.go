@@ -38,7 +38,7 @@ func TestAnswerIsTheSameHoweverALogSpellsA429(t *testing.T) {
 }
 
 // At its peak, the client has seven searches in flight, of which a proxy turns four away.
-func TestSearchesThatAProxyTurnedAwayNeedPermits(t *testing.T) {
+func TestSearchesThatAProxyTurnedAwayMakeALowerBound(t *testing.T) {
 	for _, column := range []string{"status", "lb_status"} {
 		log := "start,user,index,node,duration_ms," + column + "\n"
 		for i := range 70 {
@@ -49,20 +49,10 @@ func TestSearchesThatAProxyTurnedAwayNeedPermits(t *testing.T) {
 			log += fmt.Sprintf("%dms,ann,logs,n1,%d,%d\n", 100*i, took, status)
 		}
 		s := answer(t, importFiles(t, log), goal("logs.throttled < 2%")).Sizing
-		require.Equal(t, []string{"7"}, s.Recommended, column)
+		require.Equal(t, []string{"4"}, s.Recommended, column)
+		requireLowerBound(t, s)
 		require.Contains(t, strings.Join(s.Brief, "\n"), "40 searches got a 502 or 503", column)
 	}
-}
-
-// The _msearch makes the answer a lower bound. Only assumed durations overlap, and they prove nothing.
-func TestLowerBoundIgnoresDurationsAssumedAfterA503(t *testing.T) {
-	path := importFiles(t, `start,user,path,node,duration,status
-0s,ann,/logs/_msearch,n1,1s,200
-5000ms,ann,/logs/_search,n1,1ms,503
-5110ms,ann,/logs/_search,n1,1ms,503
-5230ms,ann,/logs/_search,n1,1ms,503
-`)
-	require.Equal(t, []string{"1"}, answer(t, path, goal("logs.throttled <= 0%")).Sizing.AtLeast)
 }
 
 // Three searches were in flight together for seconds, however they ended.
