@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// POSIX stands for any system but Windows.
+// POSIX is the name of a system with a POSIX shell. Any name but "windows" has the same effect.
 const POSIX = "linux"
 
 const windows = "windows"
