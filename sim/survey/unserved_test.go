@@ -1,12 +1,14 @@
 package survey_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/sim/survey"
 )
 
 func TestUnservedSearchKeepsItsLoggedDuration(t *testing.T) {
@@ -47,6 +49,26 @@ func TestUnservedSearchesDoNotShortenAGuessedDuration(t *testing.T) {
 	require.Equal(t, importFiles(t, served).Cluster.Indices, f.Cluster.Indices)
 	require.True(t, f.Imported.DurationsAssumed)
 	require.Equal(t, 1, entry(f, scenario.LogDurations).Count)
+}
+
+func TestUnservedSearchesAreNoObservedLatencies(t *testing.T) {
+	outage := func(duration string) string {
+		return lines(100, func(i int) string { return fmt.Sprintf("%dms,logs,%s,502\n", 20_000+3*i, duration) })
+	}
+	untimed := lines(100, func(i int) string { return fmt.Sprintf("%dms,logs,,200\n", 170*i) })
+	for _, test := range []struct{ name, log string }{
+		{"in a log without durations", untimed + outage("")},
+		{"nothing served", outage("0ms")},
+		{"nothing served, without durations", outage("")},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			r, err := survey.ReadRequests(writeFile(t, "start,index,duration,status\n"+test.log), true)
+			require.NoError(t, err)
+			draft := r.Replay(nil, "trace.csv")
+			require.NoError(t, draft.Verify())
+			require.Empty(t, draft.File.Imported.Warnings)
+		})
+	}
 }
 
 func TestCaddyErrorEntryIsNoSecondSearch(t *testing.T) {
