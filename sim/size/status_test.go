@@ -49,7 +49,7 @@ func TestSearchesThatAProxyTurnedAwayMakeALowerBound(t *testing.T) {
 			log += fmt.Sprintf("%dms,ann,logs,n1,%d,%d\n", 100*i, took, status)
 		}
 		s := answer(t, importFiles(t, log), goal("logs.throttled < 2%")).Sizing
-		require.Equal(t, []string{"4"}, s.Recommended, column)
+		require.Equal(t, []string{"3"}, s.Recommended, column)
 		requireLowerBound(t, s)
 		require.Contains(t, strings.Join(s.Brief, "\n"), "40 searches got a 502 or 503", column)
 	}

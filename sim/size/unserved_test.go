@@ -30,7 +30,8 @@ func requireLowerBound(t *testing.T, s *result.Sizing) {
 	text := strings.Join(s.Answer, "\n")
 	require.Equal(t, "lower_bound", s.Kind, text)
 	require.Contains(t, s.Answer[0], "the true limit is probably higher")
-	require.Equal(t, 1, strings.Count(text, "got a 502 or 503, so the logged load is only a lower bound"), text)
+	require.Equal(t, 1, strings.Count(text, "502 or 503"), text)
+	require.Contains(t, text, "so the limit is a lower bound")
 	require.NotContains(t, text, "Warning")
 }
 
@@ -42,6 +43,7 @@ func TestOutageRaisesNoLimit(t *testing.T) {
 		microsPerResend int
 	}{
 		{"retries of a few milliseconds", "3", 4000},
+		{"that seem to overlap after rounding", "3", 2500},
 		{"several retries per millisecond", "0", 200},
 		{"no logged duration", "-", 4000},
 	} {
@@ -70,6 +72,27 @@ func TestOutageRaisesNoLimit(t *testing.T) {
 	}
 }
 
+// Quick failures must neither pile up in a rounded second, nor dilute the percentage of throttled searches.
+func TestOutageLeavesTheLimitOfTheServedSearches(t *testing.T) {
+	var wholeSeconds, outageInWholeSeconds string
+	for i := range 300 {
+		wholeSeconds += fmt.Sprintf("2026-03-04T10:00:%02dZ,ann,logs,n1,450,200\n", i/6)
+		outageInWholeSeconds += fmt.Sprintf("2026-03-04T10:00:%02dZ,ann,logs,n1,20,502\n", 55+i/100)
+	}
+	withBurst := steadily(200, 0, 100, "ann", "n1", 50, 200) + steadily(8, 25_000, 1, "ann", "n1", 300, 200)
+	for _, test := range []struct{ name, served, outage string }{
+		{"whole seconds", wholeSeconds, outageInWholeSeconds},
+		{"many more failures than searches", withBurst, steadily(1000, 30_000, 3, "ann", "n1", 2, 502)},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			without := answer(t, importFiles(t, statusHeader+test.served), goal("logs.throttled < 1%")).Sizing
+			with := answer(t, importFiles(t, statusHeader+test.served+test.outage), goal("logs.throttled < 1%")).Sizing
+			require.Equal(t, without.Recommended, with.Recommended)
+			require.Contains(t, with.Answer[1], "got a 502 or 503")
+		})
+	}
+}
+
 func TestUnservedSearchesMakeALowerBoundIfTheyCouldRaiseTheLimit(t *testing.T) {
 	usual := steadily(200, 0, 100, "ann", "n1", 250, 200) // It needs three permits.
 	peak := func(user, node string) string { return steadily(7, 30_000, 10, user, node, 1, 503) }
@@ -78,6 +101,7 @@ func TestUnservedSearchesMakeALowerBoundIfTheyCouldRaiseTheLimit(t *testing.T) {
 		scattered += steadily(1, 2000*i+60, 0, "ann", "n1", 1, 502)
 		manyUsers += steadily(1, 30_000+10*i, 0, fmt.Sprint("user", i), "n1", 1, 503)
 	}
+	mostlyFast := steadily(300, 0, 100, "ann", "n1", 20, 200) + steadily(4, 31_000, 4000, "ann", "n1", 3000, 200)
 	busy := steadily(200, 0, 100, "bob", "n1", 950, 200)
 	otherNodes := steadily(200, 0, 100, "ann", "n2", 250, 200) + steadily(200, 0, 100, "ann", "n3", 250, 200)
 	for _, test := range []struct {
@@ -93,6 +117,7 @@ func TestUnservedSearchesMakeALowerBoundIfTheyCouldRaiseTheLimit(t *testing.T) {
 		{"of many users", usual + manyUsers, "logs.throttled < 1%", "", "3", false},
 		{"who share a bucket", usual + manyUsers, "logs.throttled < 1%", "groups.logs.by=group", "3", true},
 		{"an outage at the usual rate", usual + steadily(50, 20_000, 100, "ann", "n1", 1, 502), "logs.throttled <= 0%", "", "3", false},
+		{"a peak of the rare slow searches", mostlyFast + steadily(10, 50_000, 200, "ann", "n1", 0, 503), "logs.throttled < 1%", "", "1", true},
 		{"scattered 502s", usual + scattered, "logs.throttled < 10%", "", "3", false},
 		{"nothing served", steadily(3, 0, 5100, "ann", "n1", 1, 503), "logs.throttled < 1%", "", "1", true},
 	} {
@@ -117,7 +142,10 @@ func TestUnservedSearchesAreComparedWithTheWorstCase(t *testing.T) {
 		return answer(t, importFiles(t, log), goal("logs.throttled <= 0%")).Sizing
 	}
 	require.Equal(t, "range", sizeWithPeak(9).Kind)
-	require.Equal(t, "lower_bound", sizeWithPeak(10).Kind)
+	higher := sizeWithPeak(10)
+	require.Equal(t, "lower_bound", higher.Kind)
+	require.Equal(t, []string{"1"}, higher.AtLeast)
+	require.NotContains(t, higher.Answer[1], "the limit is a lower bound", "the offer may also be too high")
 }
 
 // Counting cannot decide a goal on latency, so only the number of searches is left to go by.
