@@ -1,6 +1,8 @@
 package repeat_test
 
 import (
+	"os"
+	"runtime"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -36,4 +38,14 @@ func TestFlagInsideAQuotedValueIsNoOption(t *testing.T) {
 func TestOptionsAreSpelledAlikeOnEverySystem(t *testing.T) {
 	r := &result.Result{Repeat: `wlmsim run "a --live.yaml" --seed 1 --profile 3.10 --set "about=it's --twice" --set "via=a,b"`}
 	require.Equal(t, []string{`--set 'about=it'\''s --twice'`, "--set via=a,b"}, repeat.Options(r))
+}
+
+func TestBackslashStaysInTheNameOfAUnixFile(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("a name cannot contain a backslash")
+	}
+	t.Chdir(t.TempDir())
+	require.Equal(t, repeat.PathKey("dir/a.yaml"), repeat.PathKey(`dir\a.yaml`))
+	require.NoError(t, os.WriteFile(`dir\a.yaml`, nil, 0o644))
+	require.NotEqual(t, repeat.PathKey("dir/a.yaml"), repeat.PathKey(`dir\a.yaml`))
 }
