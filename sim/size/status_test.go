@@ -55,7 +55,8 @@ func TestSearchesThatAProxyTurnedAwayMakeALowerBound(t *testing.T) {
 	}
 }
 
-// Three searches were in flight together for seconds, however they ended.
+// Three searches were in flight together for seconds. They count unless an import has marked them as unserved,
+// since an outage can make searches pile up.
 func TestLowerBoundCountsLoggedDurations(t *testing.T) {
 	const log = `start,user,path,node,duration,status
 0s,ann,/logs/_msearch,d1,100ms,200
@@ -63,8 +64,14 @@ func TestLowerBoundCountsLoggedDurations(t *testing.T) {
 6110ms,ann,/logs/_search,d1,9s,502
 7230ms,ann,/logs/_search,d1,9s,502
 `
+	timedOut := importFiles(t, strings.ReplaceAll(log, "502", "504"))
+	require.Equal(t, []string{"3"}, answer(t, timedOut, goal("logs.throttled <= 0%")).Sizing.AtLeast, "imported with 504s")
+
 	path := importFiles(t, log)
-	require.Equal(t, []string{"3"}, answer(t, path, goal("logs.throttled <= 0%")).Sizing.AtLeast, "imported")
+	unserved := answer(t, path, goal("logs.throttled <= 0%")).Sizing
+	require.Equal(t, []string{"1"}, unserved.AtLeast, "imported with 502s")
+	require.Contains(t, unserved.Answer[0], "probably higher", "the _msearch is a second reason")
+	require.Contains(t, strings.Join(unserved.Answer, "\n"), "3 searches got a 502 or 503")
 
 	require.NoError(t, os.WriteFile(filepath.Join(filepath.Dir(path), "trace.csv"), []byte(log), 0o600))
 	require.Equal(t, []string{"3"}, answer(t, path, goal("logs.throttled <= 0%")).Sizing.AtLeast, "as a load's trace")

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/size"
 )
 
 const statusHeader = "start,user,index,node,duration_ms,status\n"
@@ -29,8 +30,8 @@ func requireLowerBound(t *testing.T, s *result.Sizing) {
 	t.Helper()
 	text := strings.Join(s.Answer, "\n")
 	require.Equal(t, "lower_bound", s.Kind, text)
-	require.Contains(t, s.Answer[0], "the true limit is probably higher")
-	require.Equal(t, 1, strings.Count(text, "502 or 503"), text)
+	require.Contains(t, s.Answer[0], "the true limit may be higher")
+	require.Equal(t, 1, strings.Count(text, "got a 502 or 503"), text)
 	require.Contains(t, text, "so the limit is a lower bound")
 	require.NotContains(t, text, "Warning")
 }
@@ -72,25 +73,81 @@ func TestOutageRaisesNoLimit(t *testing.T) {
 	}
 }
 
-// Quick failures must neither pile up in a rounded second, nor dilute the percentage of throttled searches.
+// Failures must neither pile up, nor dilute the percentage of throttled searches, however long they took.
 func TestOutageLeavesTheLimitOfTheServedSearches(t *testing.T) {
-	var wholeSeconds, outageInWholeSeconds string
+	var wholeSeconds, fastInWholeSeconds, outageInWholeSeconds, oneEach, oneEachAtOnce string
 	for i := range 300 {
 		wholeSeconds += fmt.Sprintf("2026-03-04T10:00:%02dZ,ann,logs,n1,450,200\n", i/6)
+		fastInWholeSeconds += fmt.Sprintf("2026-03-04T10:00:%02dZ,ann,logs,n1,12,200\n", i/6)
 		outageInWholeSeconds += fmt.Sprintf("2026-03-04T10:00:%02dZ,ann,logs,n1,20,502\n", 55+i/100)
+		oneEach += steadily(1, 30_000+400*i, 0, fmt.Sprint("user", i), "n1", 2, 502)
+		oneEachAtOnce += fmt.Sprintf("30000ms,ann,logs-%d,n1,20,502\n", i)
 	}
-	withBurst := steadily(200, 0, 100, "ann", "n1", 50, 200) + steadily(8, 25_000, 1, "ann", "n1", 300, 200)
-	for _, test := range []struct{ name, served, outage string }{
-		{"whole seconds", wholeSeconds, outageInWholeSeconds},
-		{"many more failures than searches", withBurst, steadily(1000, 30_000, 3, "ann", "n1", 2, 502)},
+	withBurst := steadily(200, 0, 100, "ann", "n1", 12, 200) + steadily(8, 25_000, 1, "ann", "n1", 12, 200)
+	for _, test := range []struct {
+		name, served, outage string
+		warned               bool
+	}{
+		{"whole seconds", wholeSeconds, outageInWholeSeconds, true},
+		{"whole seconds and faster searches", fastInWholeSeconds, outageInWholeSeconds, true},
+		{"many more failures than searches", withBurst, steadily(1000, 30_000, 1, "ann", "n1", 2, 502), true},
+		{"many slow failures in turn", withBurst, steadily(3000, 30_000, 22, "ann", "n1", 20, 502), false},
+		{"one failure for each of many users", withBurst, oneEach, false},
+		{"one failure for each of many indices", withBurst, oneEachAtOnce, true},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			without := answer(t, importFiles(t, statusHeader+test.served), goal("logs.throttled < 1%")).Sizing
 			with := answer(t, importFiles(t, statusHeader+test.served+test.outage), goal("logs.throttled < 1%")).Sizing
 			require.Equal(t, without.Recommended, with.Recommended)
-			require.Contains(t, with.Answer[1], "got a 502 or 503")
+			require.Equal(t, test.warned, strings.Contains(with.Answer[1], "got a 502 or 503"), with.Answer[1])
 		})
 	}
+}
+
+func TestLogWithNothingServedSaysSo(t *testing.T) {
+	path := importFiles(t, statusHeader+steadily(40, 0, 1, "ann", "n1", 3, 502))
+	for name, options := range map[string]size.Options{
+		"goal on throttling": goal("logs.throttled < 1%"),
+		"goal on latency":    goal("logs.p95 < 1s"),
+		"listed limits":      goal("logs.throttled < 1%", "groups.logs.node_limit=1,4"),
+		"other settings":     goal("logs.throttled < 1%", "groups.logs.node_limit=1,4", "groups.logs.by=group,username"),
+		"no goal":            {Set: []string{"groups.logs.node_limit=1,4"}, Seed: 1, Runs: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := answer(t, path, options).Sizing
+			text := strings.Join(s.Answer, "\n")
+			require.Empty(t, s.Recommended)
+			require.Contains(t, text, "Warning: no search in the log was served: 40 searches got a 502 or 503")
+			require.NotContains(t, text, "lower bound")
+		})
+	}
+}
+
+func TestGoalWithOnlyUnservedSearchesGetsNoLimit(t *testing.T) {
+	log := steadily(200, 0, 100, "ann", "n1", 250, 200) + steadily(20, 30_000, 10, "bob", "n1", 1, 503)
+	path := importFiles(t, statusHeader+log)
+	for _, text := range []string{"logs.from(30s).until(31s).throttled < 1%", "bob.throttled < 1%"} {
+		s := answer(t, path, goal(text)).Sizing
+		require.Empty(t, s.Recommended, text)
+		require.Contains(t, s.Answer[0], "there are no served searches in ")
+		require.NotContains(t, strings.Join(s.Answer, "\n"), "lower bound", text)
+	}
+}
+
+// If the group were not sized, no limit would throttle its searches, and nothing would warn of them.
+func TestGroupWithOnlyUnservedSearchesIsStillSized(t *testing.T) {
+	refused := strings.ReplaceAll(steadily(20, 30_000, 10, "bob", "n1", 1, 503), "logs", "batch")
+	path := importFiles(t, statusHeader+steadily(200, 0, 100, "ann", "n1", 250, 200)+refused)
+	s := answer(t, path, goal("requests.throttled < 1%")).Sizing
+	require.Equal(t, []string{"3", "1"}, s.Recommended)
+	requireLowerBound(t, s)
+	require.Contains(t, answer(t, path, goal("batch.throttled < 1%")).Sizing.Answer[0], `no served searches in group "batch"`)
+}
+
+func TestAnswerSaysThatRunReplaysUnservedSearches(t *testing.T) {
+	log := steadily(200, 0, 100, "ann", "n1", 250, 200) + steadily(30, 10_000, 3, "ann", "n1", 30, 503)
+	s := answer(t, importFiles(t, statusHeader+log), goal("logs.throttled < 1%", "groups.logs.node_limit=4,40")).Sizing
+	require.Contains(t, s.Answer, "wlmsim size leaves out 30 searches with a 502 or 503, which wlmsim run replays.")
 }
 
 func TestUnservedSearchesMakeALowerBoundIfTheyCouldRaiseTheLimit(t *testing.T) {
@@ -102,6 +159,7 @@ func TestUnservedSearchesMakeALowerBoundIfTheyCouldRaiseTheLimit(t *testing.T) {
 		manyUsers += steadily(1, 30_000+10*i, 0, fmt.Sprint("user", i), "n1", 1, 503)
 	}
 	mostlyFast := steadily(300, 0, 100, "ann", "n1", 20, 200) + steadily(4, 31_000, 4000, "ann", "n1", 3000, 200)
+	timedOut := steadily(1, 10, 0, "ann", "n1", 60_000, 504)
 	busy := steadily(200, 0, 100, "bob", "n1", 950, 200)
 	otherNodes := steadily(200, 0, 100, "ann", "n2", 250, 200) + steadily(200, 0, 100, "ann", "n3", 250, 200)
 	for _, test := range []struct {
@@ -119,7 +177,8 @@ func TestUnservedSearchesMakeALowerBoundIfTheyCouldRaiseTheLimit(t *testing.T) {
 		{"an outage at the usual rate", usual + steadily(50, 20_000, 100, "ann", "n1", 1, 502), "logs.throttled <= 0%", "", "3", false},
 		{"a peak of the rare slow searches", mostlyFast + steadily(10, 50_000, 200, "ann", "n1", 0, 503), "logs.throttled < 1%", "", "1", true},
 		{"scattered 502s", usual + scattered, "logs.throttled < 10%", "", "3", false},
-		{"nothing served", steadily(3, 0, 5100, "ann", "n1", 1, 503), "logs.throttled < 1%", "", "1", true},
+		{"scattered 502s and a 504 of a minute", usual + scattered + timedOut, "logs.throttled < 1%", "", "4", true},
+		{"slow 502s that pile up", usual + steadily(30, 20_000, 100, "ann", "n1", 3000, 502), "logs.throttled < 1%", "", "3", true},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s := answer(t, importFiles(t, statusHeader+test.log), goal(test.goal, strings.Fields(test.set)...)).Sizing
@@ -129,7 +188,7 @@ func TestUnservedSearchesMakeALowerBoundIfTheyCouldRaiseTheLimit(t *testing.T) {
 				return
 			}
 			require.Equal(t, "single", s.Kind)
-			require.NotContains(t, strings.Join(s.Answer, "\n"), "502")
+			require.NotContains(t, strings.Join(s.Answer, "\n"), "got a 502")
 		})
 	}
 }
@@ -155,7 +214,7 @@ func TestGoalThatNeedsASimulationMentionsManyUnservedSearches(t *testing.T) {
 		path := importFiles(t, usual+steadily(unserved, 30_000, 10, "ann", "n1", 1, 503))
 		return strings.Join(answer(t, path, goal("logs.p95 < 1s")).Sizing.Answer, "\n")
 	}
-	require.NotContains(t, answerWith(1), "503")
+	require.NotContains(t, answerWith(1), "got a 502 or 503")
 	require.Contains(t, answerWith(20), "20 searches got a 502 or 503")
 }
 
