@@ -18,9 +18,11 @@ func (c *Cluster) create(ctx context.Context, command cluster.Command) error {
 	for attempt := 1; attempt < createAttempts && retryable(err); attempt++ {
 		err = c.Members[0].Propose(ctx, command)
 		if isRepetition(command, err) {
-			// An earlier attempt was committed.
-			return nil
+			err = nil // An earlier attempt was committed.
 		}
+	}
+	if err == nil {
+		c.gate.Progress()
 	}
 	return err
 }
