@@ -2,6 +2,8 @@ package control
 
 import (
 	"cmp"
+	"fmt"
+	"hash/crc32"
 	"maps"
 	"slices"
 	"strings"
@@ -11,16 +13,31 @@ import (
 
 // ShowProfile adds the profile of the nodes to the status and the log. It must be called before
 // the controller is used.
-//
-// A node knows only its switches. So the profile is the one from which they differ least, and the
-// status lists the differences.
 func (c *Controller) ShowProfile(switches wlm.Switches) {
 	c.nodeSwitches = switches
+	c.profile, c.switches = nearestProfile(switches)
+}
+
+// ProfileName returns the name of the profile that has some switches. If there is none, it returns the
+// nearest one with a checksum of the differences, whose list would not fit into gossip's metadata.
+func ProfileName(switches wlm.Switches) string {
+	profile, changed := nearestProfile(switches)
+	if len(changed) == 0 {
+		return profile
+	}
+	checksum := crc32.ChecksumIEEE(fmt.Append(nil, changed)) // Package fmt sorts the keys of a map.
+	return fmt.Sprintf("%s with changed switches (%08x)", profile, checksum)
+}
+
+// nearestProfile returns the profile from which some switches differ least, and the differences. A node
+// knows only its switches, not the profile that they came from.
+func nearestProfile(switches wlm.Switches) (profile string, differences map[string]string) {
 	for _, name := range wlm.Profiles() {
-		if changed := changedSwitches(name, switches); c.profile == "" || len(changed) < len(c.switches) {
-			c.profile, c.switches = name, changed
+		if changed := changedSwitches(name, switches); profile == "" || len(changed) < len(differences) {
+			profile, differences = name, changed
 		}
 	}
+	return profile, differences
 }
 
 // changedSwitches returns the values of the switches that differ from those of a profile.
