@@ -80,7 +80,7 @@ func TestStatesEqual(t *testing.T) {
 	waited.Settle = nil
 	testAll(t, scenario.StatesEqual, []testCase{
 		{name: "equal", facts: of(apply(t, one), apply(t, one), apply(t, one)), want: check.Passed},
-		{name: "one node", facts: of(apply(t, one)), want: check.NotChecked, message: "there is only one node"},
+		{name: "one node", facts: of(apply(t, one)), want: idle},
 		{name: "a group differs", facts: of(apply(t, one), apply(t, one), apply(t, two)), want: check.Failed,
 			message: "two nodes have different states: a has version 1, c has version 1; differences: group " + one.Group.ID + " (only on the first), group " + two.Group.ID + " (only on the second)"},
 		{name: "the version differs", facts: of(apply(t, one), apply(t, one, two2(), &cluster.DeleteGroup{Name: "other"})), want: check.Failed,
