@@ -36,7 +36,7 @@ func TestCtlLimitSaysThatATimedOutUpdateCanTakeEffect(t *testing.T) {
 			HTTP: &http.Client{Transport: stuckControlAPI{}, Timeout: ctlTimeout},
 			URL:  &url.URL{Scheme: "http", Host: "127.0.0.1:1"},
 		}
-		err := new(ctlFlags).setLimit(t.Context(), streams{}, client, []string{"g", "1"})
+		err := new(ctlFlags).setLimit(t.Context(), streams{err: io.Discard}, client, []string{"g", "1"})
 		require.ErrorContains(t, err, "no response within 2m0s, but the limit can still take effect")
 	})
 }

@@ -249,3 +249,14 @@ func TestBurstExplainsSearchesWithoutAPermit(t *testing.T) {
 	require.Contains(t, response, "m1 could not count the 429s")
 	require.NotContains(t, response, "monitor")
 }
+
+func TestBurstSendsItsCountsSoFarOnRequest(t *testing.T) {
+	f := start(t, wlm.Profile310)
+	response := f.request(http.MethodPost, "burst", `{"searches": 2}`, http.Header{"Accept": {"application/x-ndjson"}})
+	lines := strings.Split(strings.TrimSpace(response.Body.String()), "\n")
+	require.Len(t, lines, 3)
+	require.Regexp(t, `"served":0,.*"in_flight":2`, lines[0])
+	require.Regexp(t, `"served":1,.*"in_flight":1`, lines[1])
+	require.Equal(t, strings.TrimSpace(f.post("burst", `{"searches": 2}`).Body.String()), lines[2])
+	require.Equal(t, "application/x-ndjson", response.Result().Header.Get("Content-Type"))
+}

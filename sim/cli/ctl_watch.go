@@ -1,0 +1,142 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/sim/cli/internal/console"
+	"github.com/wlmsim/wlmsim/sim/internal/control"
+)
+
+const (
+	// ctlPatience is how long a command runs before ctl looks for obstacles. A default burst takes less.
+	ctlPatience = 2 * time.Second
+	// longestSilence is when ctl says that it is waiting although it has found no obstacle. It allows for
+	// a status that is slow because a node does not respond.
+	longestSilence = 3 * ctlPatience
+)
+
+// obstacleFinder describes what a command can be waiting for in a cluster with a status.
+type obstacleFinder func(*control.Status) []string
+
+// watchCommand says what a command waits for, until stop is called. Each obstacle is named once. prepare is
+// called at once, in the background, and may send requests.
+func watchCommand(
+	ctx context.Context, log io.Writer, client *console.Client, prepare func(context.Context) obstacleFinder,
+) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	found := make(chan []string)
+	var watching sync.WaitGroup
+	watching.Go(func() { pollObstacles(ctx, client, prepare(ctx), found) })
+	watching.Go(func() {
+		named := map[string]bool{}
+		unexplained := client.URL.Host + " does not respond: wlmsim up may still be starting, or be suspended"
+		silence := time.After(longestSilence)
+		for {
+			var obstacles []string
+			select {
+			case obstacles = <-found:
+				unexplained = fmt.Sprintf("the command is still running; ctl gives up after %v", ctlTimeout)
+			case <-silence:
+				if len(named) == 0 {
+					obstacles = []string{unexplained}
+				}
+			case <-ctx.Done():
+				return
+			}
+			for _, obstacle := range obstacles {
+				if !named[obstacle] {
+					named[obstacle] = true
+					fmt.Fprintln(log, "still waiting:", harmless(obstacle))
+				}
+			}
+		}
+	})
+	return func() {
+		cancel()
+		watching.Wait()
+	}
+}
+
+// pollObstacles sends the obstacles of each status that it gets, even if there are none, until ctx ends.
+func pollObstacles(ctx context.Context, client *console.Client, find obstacleFinder, found chan<- []string) {
+	for {
+		select {
+		case <-time.After(ctlPatience):
+		case <-ctx.Done():
+			return
+		}
+		status, err := client.Do(ctx, "status", control.Request{})
+		if err != nil { // The command's own request reports a cluster that is gone.
+			continue
+		}
+		select {
+		case found <- find(status):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// watchVerb is [watchCommand] for any command but burst.
+func watchVerb(ctx context.Context, log io.Writer, client *console.Client, verb string) (stop func()) {
+	find := func(*control.Status) []string { return nil }
+	if verb == "limit" || verb == "start" || verb == "stop" {
+		find = updateObstacles
+	}
+	return watchCommand(ctx, log, client, func(context.Context) obstacleFinder { return find })
+}
+
+// updateObstacles describes what can delay an update of the cluster state. The leader waits for every
+// member that it has not removed.
+func updateObstacles(s *control.Status) (obstacles []string) {
+	if s.Leader == "" && s.Quorum != "" {
+		obstacles = append(obstacles, s.Quorum)
+	}
+	isGone := func(name string) bool {
+		n := s.Node(name)
+		return n != nil && (n.Removed || n.Report == nil)
+	}
+	for _, n := range s.Nodes {
+		if n.Removed {
+			continue
+		}
+		if n.State == control.Paused {
+			obstacles = append(obstacles, pausedText(n.Name))
+		}
+		if peers := slices.DeleteFunc(slices.Clone(n.PartitionedFrom), isGone); n.Name == s.Leader && len(peers) > 0 {
+			obstacles = append(obstacles, partitionedText(n.Name, peers))
+		}
+		if n.Report == nil {
+			continue
+		}
+		for _, step := range n.Holds {
+			if isUpdateStep(step) {
+				obstacles = append(obstacles, heldText(n.Name, step))
+			}
+		}
+	}
+	return obstacles
+}
+
+// isUpdateStep reports whether only updates of the cluster state pass a step, and no searches.
+func isUpdateStep(step probe.Step) bool {
+	return strings.HasPrefix(string(step), "applier.") ||
+		slices.Contains([]probe.Step{probe.ClusterProposed, probe.MapWriteBegin, probe.MapWriteEnd}, step)
+}
+
+func pausedText(node string) string { return node + " is paused; wlmsim ctl heal resumes it" }
+
+func heldText(node string, step probe.Step) string {
+	return fmt.Sprintf("%s is held at %s; wlmsim ctl heal resumes it", node, step)
+}
+
+func partitionedText(node string, peers []string) string {
+	return fmt.Sprintf("%s is partitioned from %s; wlmsim ctl heal ends that", node, strings.Join(peers, ", "))
+}

@@ -1,0 +1,43 @@
+package control
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/throttleby"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// whyIgnored returns [Group.NotEnforced] for a group that has a limit. A stored limit can be invalid, or
+// apply to nobody, after a restart with other flags.
+func (a Agent) whyIgnored(g *cluster.Group) string {
+	switches := &a.Node.Throttle().Switches
+	if faults := g.Faults(switches.DimensionKey); len(faults) > 0 {
+		return fmt.Sprintf("group %q has stored settings that are invalid under this --profile or --strict (%s); set its limit again",
+			g.Name, strings.Join(faults, "; "))
+	}
+	by, perPrincipal := throttleby.Lookup(g.Throttling.Dimension())
+	if a.NoPrincipals && perPrincipal && by.Source != throttleby.Request {
+		return fmt.Sprintf("group %q is limited by %s, but with --no-principals no search has a %s", g.Name, by.Key, by.Noun)
+	}
+	if g.ResiliencyMode == cluster.Monitor && switches.Monitor == wlm.MonitorObserves {
+		return fmt.Sprintf("group %q has resiliency_mode monitor, so searches over its limit run without a permit", g.Name)
+	}
+	return ""
+}
+
+// NotEnforced says in sentences why the node that made a report enforces no limit at all, and why it does
+// not enforce those of some groups. It returns nil if the configuration has no such cause.
+func NotEnforced(r *Report, groups ...Group) (notes []string) {
+	if r.Mode != "" && r.Mode != cluster.Enabled { // The report of an earlier release has no mode.
+		notes = append(notes, fmt.Sprintf("no limit is enforced: the setting %s is %s, not %s",
+			cluster.SettingMode, r.Mode, cluster.Enabled))
+	}
+	for _, g := range groups {
+		if g.NotEnforced != "" {
+			notes = append(notes, "the limit is not enforced: "+g.NotEnforced)
+		}
+	}
+	return notes
+}
