@@ -111,6 +111,17 @@ func TestStatesEqualSeesADivergenceThatWasRepaired(t *testing.T) {
 	require.Contains(t, runCheck(wlm.Switches{}, scenario.StatesEqual, stopped, facts).Message, "a replica stopped because it has diverged")
 }
 
+func TestStatesEqualDoesNotPassWithoutTwoFinalStates(t *testing.T) {
+	first, last := create("a", "1"), apply(t, create("a", "1"), create("b", "2"), create("c", "3"))
+	set := check.NewSet(wlm.Switches{}, scenario.StatesEqual)
+	set.Witness("m1", 1).Applying(apply(t, first))
+	leaving := set.Witness("d1", 1)
+	leaving.Applying(apply(t, first))
+	leaving.Applying(last) // Skipping a version causes a comparison.
+	r := set.Finish(&check.Facts{Settle: &check.Settle{}, States: []check.NodeState{{Node: "m1", State: last}}})[0]
+	require.Equal(t, check.NotChecked, verdictOf(r))
+}
+
 func two2() *cluster.CreateGroup { return create("other", "3") }
 
 func TestStatesEqualListsAllDifferences(t *testing.T) {
