@@ -36,7 +36,7 @@ func watchCommand(
 	watching.Go(func() { pollObstacles(ctx, client, prepare(ctx), found) })
 	watching.Go(func() {
 		named := map[string]bool{}
-		unexplained := client.URL.Host + " does not respond: wlmsim up may still be starting, or be suspended"
+		unexplained := "the control API does not respond: wlmsim up may be suspended, or still be starting; see its log"
 		silence := time.After(longestSilence)
 		for {
 			var obstacles []string

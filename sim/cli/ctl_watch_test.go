@@ -67,7 +67,7 @@ func TestNoCtlCommandWaitsInSilence(t *testing.T) {
 			rest = " m1"
 		}
 		t.Run(verb, func(t *testing.T) {
-			require.Equal(t, "still waiting: 127.0.0.1:1 does not respond: wlmsim up may still be starting, or be suspended\n",
+			require.Equal(t, "still waiting: the control API does not respond: wlmsim up may be suspended, or still be starting; see its log\n",
 				logOf(t, unresponsive, 7, verb+rest))
 			if verb != "status" {
 				require.Equal(t, "still waiting: the command is still running; ctl gives up after 2m0s\n",
@@ -102,14 +102,14 @@ func TestCtlBurstNamesOnlyPartitionsFromShards(t *testing.T) {
 		{"name": "d1", "roles": ["data"], "partitioned_from": ["d2", "d3"]},
 		{"name": "d2", "roles": ["data"], "partitioned_from": ["m1", "c1", "d1"], "removed": true, "membership": {"d1": true}},
 		{"name": "d3", "roles": ["data"], "partitioned_from": ["m1", "d1"], "removed": true, "membership": {"d1": false}}`}
-	for node, want := range map[string]string{
-		"m1": "",
-		"d1": "",
-		"d3": "",
-		"c1": "still waiting: c1 is partitioned from d2; wlmsim ctl heal ends that\n",
-		"d2": "still waiting: d2 is partitioned from d1; wlmsim ctl heal ends that\n",
+	for _, row := range []struct{ node, want string }{
+		{"m1", ""},
+		{"d1", ""},
+		{"d3", ""},
+		{"c1", "still waiting: c1 is partitioned from d2; wlmsim ctl heal ends that\n"},
+		{"d2", "still waiting: d2 is partitioned from d1; wlmsim ctl heal ends that\n"},
 	} {
-		require.Equal(t, want, logOf(t, api, 3, "burst "+node), node)
+		t.Run(row.node, func(t *testing.T) { require.Equal(t, row.want, logOf(t, api, 3, "burst "+row.node)) })
 	}
 }
 
@@ -164,7 +164,7 @@ func TestCtlBurstAcrossAPartitionSaysSoAndPrintsItsCountsAfterCtrlC(t *testing.T
 	if peers := status.Node("m3").Membership; peers["m1"] && peers["m2"] {
 		require.Contains(t, said(), "still waiting: m3 is partitioned from m1, m2")
 	}
-	require.Contains(t, said(), "wlmsim: interrupted, which cancels the searches in flight\n")
+	require.Contains(t, said(), "wlmsim: interrupted; searches that wait behind a fault can keep their permits until it ends\n")
 	var counts control.Searches
 	require.NoError(t, json.Unmarshal([]byte(out.String()), &counts), out.String())
 	require.EqualValues(t, 10, counts.Throttled+counts.InFlight)

@@ -22,7 +22,7 @@ func (c *Cluster) create(ctx context.Context, command cluster.Command) error {
 		}
 	}
 	if err == nil {
-		c.gate.Progress()
+		c.barrier.Progress()
 	}
 	return err
 }

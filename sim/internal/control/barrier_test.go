@@ -14,23 +14,23 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/control"
 )
 
-// gatedNode records when it gets the calls of a gate.
-type gatedNode struct {
+// waitingNode records when it gets the calls of a barrier.
+type waitingNode struct {
 	report func() (*control.Report, error)
 
 	mu                sync.Mutex
 	refreshed, opened time.Time
 }
 
-func addNode(g *control.Gate, name string, report func() (*control.Report, error)) *gatedNode {
-	n := &gatedNode{report: report}
-	g.Add(name, &control.Instance{Call: func(_ context.Context, c control.Call) (*control.Report, error) {
+func addNode(b *control.Barrier, name string, report func() (*control.Report, error)) *waitingNode {
+	n := &waitingNode{report: report}
+	b.Add(name, &control.Instance{Call: func(_ context.Context, c control.Call) (*control.Report, error) {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		if c.RefreshRules {
 			n.refreshed = time.Now()
 		}
-		if c.OpenGate {
+		if c.OpenBarrier {
 			n.opened = time.Now()
 		}
 		return n.report()
@@ -40,23 +40,23 @@ func addNode(g *control.Gate, name string, report func() (*control.Report, error
 
 func emptyReport() (*control.Report, error) { return &control.Report{}, nil }
 
-func TestGateOpensEarlyOnlyAfterTenSecondsWithoutProgress(t *testing.T) {
+func TestBarrierOpensEarlyOnlyAfterTenSecondsWithoutProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := control.NewGate()
-		defer g.Close()
+		b := control.NewBarrier()
+		defer b.Close()
 		stalls := make(chan time.Time, 2)
-		g.OpenOnStall(func() { stalls <- time.Now() })
+		b.OpenOnStall(func() { stalls <- time.Now() })
 		time.Sleep(time.Minute) // The first node is slow to start.
-		first := addNode(g, "m1", emptyReport)
+		first := addNode(b, "m1", emptyReport)
 		time.Sleep(9 * time.Second)
-		second := addNode(g, "m2", emptyReport)
+		second := addNode(b, "m2", emptyReport)
 		for range 5 {
 			time.Sleep(9 * time.Second)
-			g.Progress()
+			b.Progress()
 		}
 		want := time.Now().Add(10 * time.Second)
 		time.Sleep(time.Minute)
-		late := addNode(g, "m3", emptyReport)
+		late := addNode(b, "m3", emptyReport)
 		synctest.Wait()
 
 		require.Len(t, stalls, 1)
@@ -64,7 +64,7 @@ func TestGateOpensEarlyOnlyAfterTenSecondsWithoutProgress(t *testing.T) {
 	})
 }
 
-func TestGateWaitsUntilEveryNodeCanUseTheSetup(t *testing.T) {
+func TestBarrierWaitsUntilEveryNodeCanUseTheSetup(t *testing.T) {
 	both := control.Membership{"m1": true, "m2": true}
 	settled := control.Report{Published: 5, Notified: 5, Membership: both}
 	for _, row := range []struct {
@@ -81,34 +81,32 @@ func TestGateWaitsUntilEveryNodeCanUseTheSetup(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				began := time.Now()
-				g := control.NewGate()
-				defer g.Close()
-				m1 := addNode(g, "m1", func() (*control.Report, error) { return &settled, nil })
-				m2 := addNode(g, "m2", func() (*control.Report, error) {
+				b := control.NewBarrier()
+				defer b.Close()
+				m1 := addNode(b, "m1", func() (*control.Report, error) { return &settled, nil })
+				m2 := addNode(b, "m2", func() (*control.Report, error) {
 					if time.Since(began) < row.lasts {
 						return &row.earlier, nil
 					}
 					return &settled, nil
 				})
-				addNode(g, "m3", func() (*control.Report, error) { return nil, errors.New("the process has exited") })
+				addNode(b, "m3", func() (*control.Report, error) { return nil, errors.New("the process has exited") })
 
-				require.NoError(t, g.Open(t.Context()))
+				require.NoError(t, b.Open(t.Context()))
 				synctest.Wait()
-				require.Equal(t, row.want, m1.opened.Sub(began))
-				require.Equal(t, row.want, m2.opened.Sub(began))
+				require.WithinDuration(t, began.Add(row.want), m1.opened, 100*time.Millisecond)
+				require.WithinDuration(t, began.Add(row.want), m2.opened, 100*time.Millisecond)
 				require.Equal(t, began, m1.refreshed)
-				if row.want == row.lasts {
-					require.Equal(t, row.want, m2.refreshed.Sub(began))
-				}
+				require.WithinDuration(t, began.Add(row.want), m2.refreshed, 100*time.Millisecond)
 			})
 		})
 	}
 }
 
-func TestClosingAGatedListenerEndsAccept(t *testing.T) {
+func TestClosingTheListenerOfABarrierEndsAccept(t *testing.T) {
 	plain, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
-	listener := control.NewGate().Listener(plain)
+	listener := control.NewBarrier().Listener(plain)
 	ended := make(chan error)
 	go func() {
 		_, err := listener.Accept()

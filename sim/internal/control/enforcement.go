@@ -14,7 +14,7 @@ import (
 func (a Agent) whyIgnored(g *cluster.Group) string {
 	switches := &a.Node.Throttle().Switches
 	if faults := g.Faults(switches.DimensionKey); len(faults) > 0 {
-		return fmt.Sprintf("group %q has stored settings that are invalid under this --profile or --strict (%s); remove the limit, and set it again",
+		return fmt.Sprintf("group %q has stored settings that are invalid under this --profile or --strict (%s); set its limit again, or if that fails, first set it to 0",
 			g.Name, strings.Join(faults, "; "))
 	}
 	by, perPrincipal := throttleby.Lookup(g.Throttling.Dimension())
