@@ -87,6 +87,23 @@ func TestLatencyKeepsTheOrderAndDeliversBeforeTheEnd(t *testing.T) {
 	require.GreaterOrEqual(t, time.Since(began), moment)
 }
 
+func TestPauseHoldsOnlyTheBytesThatAreSentDuringIt(t *testing.T) {
+	host, address, ends := connect(t)
+	host.SetLinks(livenet.Links{address: {blocked}})
+	send(t, ends[0], "early")
+	send(t, ends[0], "") // This returns only when the first bytes are in flight.
+	resume := host.Pause()
+	host.SetLinks(nil)
+	receive(t, ends[1], "early")
+
+	go func() { _, _ = io.WriteString(ends[0], "late") }() // The last line shows that it succeeded.
+	require.NoError(t, ends[1].SetReadDeadline(time.Now().Add(moment)))
+	_, err := ends[1].Read(make([]byte, 1))
+	require.ErrorIs(t, err, os.ErrDeadlineExceeded)
+	resume()
+	receive(t, ends[1], "late")
+}
+
 func TestCloseEndsBothSides(t *testing.T) {
 	host, address, ends := connect(t)
 	host.Close()

@@ -3,6 +3,7 @@ package livenet
 import (
 	"bytes"
 	"context"
+	"io"
 	"net"
 	"time"
 )
@@ -32,15 +33,22 @@ func (h *Host) Dial(ctx context.Context, address string) (net.Conn, error) {
 		return nil, err
 	}
 	near, far := net.Pipe() // which implements the deadlines
-	socket, far = h.own(socket), h.own(far)
-	go h.relay(far, socket, address, outbound)
-	go h.relay(socket, far, address, inbound)
+	far = h.own(far)
+	owned := h.own(socket)
+	// Bytes in flight have left the node, so they bypass the owned socket, which would hold them during a pause.
+	go h.relay(far, writeCloser{socket, owned}, address, outbound)
+	go h.relay(owned, far, address, inbound)
 	return relayedConn{near, socket}, nil
+}
+
+type writeCloser struct {
+	io.Writer
+	io.Closer
 }
 
 // relay copies one direction of a connection until its source ends, and then closes the
 // destination, which ends the other direction.
-func (h *Host) relay(from, to net.Conn, peer string, d direction) {
+func (h *Host) relay(from net.Conn, to io.WriteCloser, peer string, d direction) {
 	inFlight := make(chan segment, maxSegments)
 	go h.readSegments(from, peer, d, inFlight)
 	defer to.Close()
