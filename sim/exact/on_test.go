@@ -166,6 +166,18 @@ func TestSwitchCollectsGarbageBySizeAndKeepsPools(t *testing.T) {
 	require.Less(t, after.HeapAlloc, before.HeapAlloc+64<<20)
 }
 
+func TestRunFindsNoPooledItemOfAnEarlierRun(t *testing.T) {
+	var pool sync.Pool
+	for range 3 {
+		inRun(t, 1, func() {
+			assert.Nil(t, pool.Get())
+			for range 20 { // The race detector drops some of the items.
+				pool.Put(new(int))
+			}
+		})
+	}
+}
+
 func TestSwitchRestoresRuntimeSettings(t *testing.T) {
 	percent := debug.SetGCPercent(70)
 	defer debug.SetGCPercent(percent)
