@@ -10,6 +10,7 @@
  * @property {string} verdict
  * @property {string} title
  * @property {string} message
+ * @property {string[]} [bugs]
  * @property {number} line
  * @property {number} runs
  * @property {number} of
@@ -96,7 +97,7 @@ function seedLinks({links = [], runs}) {
  * @param {number} position
  */
 function entrySection(entry, position) {
-  const {variant, message, line, keys = []} = entry;
+  const {variant, message, line, bugs = [], keys = []} = entry;
   const attributes = {class: entry.verdict === 'failed' ? 'entry failed' : 'entry', open: position < openEntries};
   if (entry.verdict === 'passed') {
     return lazyDetails(attributes, [`What ${many(entry.of, 'run')} of `, code(variant), ' have tried'],
@@ -106,6 +107,7 @@ function entrySection(entry, position) {
   return lazyDetails(attributes, summary, () => [
     h('p', {class: 'soft'}, code(variant), line > 0 && `, line ${line}`, '; ', seedLinks(entry)),
     message && h('p', {class: 'message'}, message),
+    bugs.map(bug => h('p', {}, sentence(bug))),
     entryKeys(keys),
     command(entry.repeat),
   ]);

@@ -2,6 +2,7 @@ package report_test
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -86,17 +87,16 @@ func TestSummaryCountsFaultsWithoutEffect(t *testing.T) {
 	runs := drawnRuns(strings.Repeat("1s ", 12) + "2s?")
 	runs[12].Incomplete = true // It cannot tell.
 	for i, r := range runs[:12] {
-		r.Notes = append(r.Notes, result.Warning{Line: 7, Subject: "no effect: steps.3"})
+		r.Notes = append(r.Notes, result.Warning{Line: 7, Subject: "no effect: steps.3", Message: "d2 was down"})
 		if i < 5 {
-			r.Notes = append(r.Notes, result.Warning{Line: 6, Subject: "no effect: steps.boom"})
+			r.Notes = append(r.Notes, result.Warning{Line: 6, Subject: "no effect: steps.boom", Message: "d1 was down"})
 		}
 	}
 	for _, brief := range []bool{false, true} {
 		text := textOfRuns(t, runs, report.Options{Brief: brief})
-		require.Contains(t, text, `  in 12 of 12 runs, a fault could not start or had no effect:
-    steps.boom (line 6) in 5 runs
-    steps.3 (line 7) in 12 runs
-`)
+		require.Contains(t, text, "\n\nf.yaml:6: note: d1 was down (in 5 of 12 runs)\n\n13 runs of 1 file")
+		require.Equal(t, 1, strings.Count(text, "d1 was down"), text)
+		require.Equal(t, 1, strings.Count(text, "d2 was down"), text)
 		require.Equal(t, 1, strings.Count(text, "this fault never took effect"))
 		require.Contains(t, text, "steps.3: this fault never took effect; add seeds, or narrow the range")
 		require.Contains(t, text, "; 12 with a fault that had no effect; 1 fault never took effect;")
@@ -203,4 +203,61 @@ func TestCrashedRunsHaveAWindow(t *testing.T) {
 		r.DrawnFrom, r.SimulatedSeconds = nil, 0
 	}
 	require.Contains(t, textOfRuns(t, runs, report.Options{}), "steps.boom.at: 4 of 4 in 2s..4s\n")
+}
+
+func TestEachSymptomHasItsOwnEntry(t *testing.T) {
+	runs := drawnRuns("1s! 2s! 3s! 4s! " + strings.Repeat("9s ", 8))
+	for i, r := range runs[:4] {
+		r.Checks[0].Symptom = []string{"status 429", "status 503"}[i%2]
+		r.Checks[0].Found = []string{"429", fmt.Sprint(i)}[i%2]
+	}
+	for _, brief := range []bool{false, true} {
+		text := textOfRuns(t, runs, report.Options{Brief: brief})
+		require.Contains(t, text, "  2 of 12 runs (status 429): seeds 0, 2\n  failed       expect long == 200 in run 0\n")
+		require.Contains(t, text,
+			"  2 of 12 runs (status 503): seeds 1, 3\n  failed       expect long == 200 in run 1 (in seed 1; the values vary)\n")
+	}
+}
+
+func TestKnownBugStandsInTheFailureWithTheSameRuns(t *testing.T) {
+	for _, row := range []struct {
+		name             string
+		withBug, replays int
+	}{
+		{"same runs", 4, 1},
+		{"fewer runs", 3, 2},
+		{"more runs", 5, 2},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			runs := drawnRuns("1s! 2s! 3s! 4s! " + strings.Repeat("9s ", 8))
+			for _, r := range runs[:row.withBug] {
+				addCheck(r, "permits_bounded", check.ExpectedFailure)
+				r.Checks[len(r.Checks)-1].KnownBugs = check.ListOf("an owner forgets")
+			}
+			text := textOfRuns(t, runs, report.Options{})
+			require.Equal(t, 1, strings.Count(text, "  known bug: an owner forgets (permits_bounded)\n"), text)
+			require.Equal(t, row.replays, strings.Count(text, "wlmsim run"), text)
+		})
+	}
+}
+
+func TestInterruptIsNoFinding(t *testing.T) {
+	for _, row := range []struct {
+		name, lastRun, symptom string
+		headings               []string
+	}{
+		{"interrupt", "5s", "interrupted", []string{"2 of 12 runs"}},
+		{"interrupt after a failure", "5s!", "interrupted", []string{"3 of 13 runs"}},
+		{"timeout", "5s", "", []string{"2 of 13 runs", "1 of 13 runs"}},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			runs := drawnRuns("1s! 2s! " + strings.Repeat("9s ", 10) + row.lastRun)
+			stopped := runs[12]
+			stopped.Incomplete = true
+			stopped.Add(result.Check{Result: check.Result{Name: campaign.ProcessCheck, Verdict: check.Inconclusive, Symptom: row.symptom}})
+			text := textOfRuns(t, runs, report.Options{})
+			require.Equal(t, row.headings, regexp.MustCompile(`\d+ of \d+ runs`).FindAllString(text, -1), text)
+			require.Contains(t, text, "--seed 12", "the stopped run is listed")
+		})
+	}
 }

@@ -2,30 +2,45 @@ package report
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/sim/internal/draws"
 	"github.com/wlmsim/wlmsim/sim/internal/entries"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// ineffectiveFaults writes in how many runs a fault had no effect, and then a line for each such fault. It
-// writes nothing if none of them ever took effect, since their entries say so.
-func (p *printer) ineffectiveFaults(runs []*result.Result, under string) {
-	faults, affected := entries.IneffectiveFaults(runs)
-	if !slices.ContainsFunc(faults, func(f *entries.IneffectiveFault) bool { return !f.Always }) {
-		return
-	}
-	total := fmt.Sprintf("in %d of %d runs%s, a fault could not start or had no effect:",
-		affected, len(entries.Finished(runs)), under)
-	fmt.Fprintf(p, "  %s\n", p.wrapped(total, 2))
-	for _, f := range faults {
-		text := f.Step
-		if f.Note.Line > 0 {
-			text += fmt.Sprintf(" (line %d)", f.Note.Line)
+// ineffectiveFaults returns a line for each fault that had no effect with some of several seeds. A fault that
+// never took effect has an entry instead.
+func (p *part) ineffectiveFaults() (lines []string) {
+	for runs, under := range p.withSeveralSeeds {
+		faults, _ := entries.IneffectiveFaults(runs)
+		for _, f := range faults {
+			if f.Always {
+				continue
+			}
+			where := fmt.Sprintf("in %d of %d runs%s", f.Runs, len(entries.Finished(runs)), under)
+			if f.Varies {
+				where += fmt.Sprintf(", first with seed %d", f.Seed)
+			}
+			lines = append(lines, fmt.Sprintf("%s (%s)", noteLine(runs[0].File, f.Note), where))
 		}
-		fmt.Fprintf(p, "    %s\n", p.wrapped(text+" in "+safetext.Count(f.Runs, "run"), 4))
 	}
+	return lines
+}
+
+// withoutSummedNotes returns the results without the notes that [printer.seedSummary] sums up.
+func withoutSummedNotes(results []*result.Result) (rest []*result.Result) {
+	isOfIneffectiveFault := func(note result.Warning) bool {
+		_, ok := draws.NoEffectOf(note.Subject)
+		return ok
+	}
+	for _, runs := range entries.ByVariant(results) {
+		if entries.HasSeveralSeeds(runs) {
+			runs = withoutNotes(runs, isOfIneffectiveFault)
+		}
+		rest = append(rest, runs...)
+	}
+	return rest
 }
 
 // runsWithIneffectiveFaults returns a suffix for the summary line, or "" if all faults of drawn files took effect.

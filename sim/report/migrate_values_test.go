@@ -36,6 +36,23 @@ func TestReadRecoversTheValuesOfAnEarlierRelease(t *testing.T) {
 			`, "kind": "expect", "at": 0.5`,
 		},
 		{
+			"the statuses of an expectation",
+			`"name": "expect a == 200 and b == c", "verdict": "failed", "kind": "expect", "message":
+			 "expectation failed: a.status is 503, expected 200; b.status is 200, expected c.status, which is 429"`,
+			`, "symptom": "status 429, status 503"`,
+		},
+		{
+			"a load, whose symptom is unknown",
+			`"name": "expect load.a.served > 9", "verdict": "failed", "kind": "expect",
+			 "message": "expectation failed: load.a.served is 5, expected > 9"`,
+			"",
+		},
+		{
+			"an interrupt",
+			`"name": "process", "verdict": "inconclusive", "message": "interrupted at 2s of 9s"`,
+			`, "symptom": "interrupted"`,
+		},
+		{
 			"a current result",
 			`"name": "no_panic", "verdict": "failed", "summary": "s", "message": "other: words; known bug: none"`,
 			"",

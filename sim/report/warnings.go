@@ -80,18 +80,23 @@ func (p *printer) warnings(results ...*result.Result) {
 // the runs have a note, the line says how many. If its details vary, it shows those of the first run.
 func (p *printer) notes(results ...*result.Result) {
 	for _, note := range mergeRuns(results, func(r *result.Result) []result.Warning { return r.Notes }) {
-		place := cmp.Or(results[0].File, "scenario")
 		where := ""
-		if note.Line > 0 {
-			place = fmt.Sprintf("%s:%d", place, note.Line)
-		}
 		if note.varies {
 			where = note.where(len(results))
 		} else if note.runs < len(results) {
 			where = fmt.Sprintf(" (in %d of %d runs)", note.runs, len(results))
 		}
-		fmt.Fprintln(p, p.wrapped(clean(place+": note: "+note.Message+where), 2))
+		fmt.Fprintln(p, p.wrapped(clean(noteLine(results[0].File, note.Warning)+where), 2))
 	}
+}
+
+// noteLine returns "FILE:LINE: note: MESSAGE".
+func noteLine(file string, note result.Warning) string {
+	place := cmp.Or(file, "scenario")
+	if note.Line > 0 {
+		place = fmt.Sprintf("%s:%d", place, note.Line)
+	}
+	return place + ": note: " + note.Message
 }
 
 // withoutPerRunNotes returns the results without the notes that would add lines for each run of a campaign.

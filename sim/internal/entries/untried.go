@@ -28,7 +28,10 @@ func reachedEnd(r *result.Result) bool {
 type IneffectiveFault struct {
 	Step string         // path for --set
 	Note result.Warning // the first run's explanation
+	Seed uint64         // the seed of that run
 	Runs int
+	// Varies is true if another run has another explanation.
+	Varies bool
 	// Always is true if it had no effect in any finished run.
 	Always bool
 }
@@ -46,11 +49,12 @@ func IneffectiveFaults(runs []*result.Result) (faults []*IneffectiveFault, affec
 			}
 			f := byStep[step]
 			if f == nil {
-				f = &IneffectiveFault{Step: step, Note: note}
+				f = &IneffectiveFault{Step: step, Note: note, Seed: r.Seed}
 				byStep[step] = f
 				faults = append(faults, f)
 			}
 			f.Runs++
+			f.Varies = f.Varies || note.Message != f.Note.Message
 			f.Always = f.Runs == len(finished)
 			hasOne = true
 		}

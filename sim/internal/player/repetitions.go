@@ -45,6 +45,8 @@ type evaluations struct {
 	total  int
 	failed failures
 	worst  evaluation // Of several failures, this is the earliest.
+
+	symptoms []string // those of all failures, so that an early 429 hides no later 503
 }
 
 func (e *evaluations) add(start time.Duration, c evaluation) {
@@ -52,6 +54,7 @@ func (e *evaluations) add(start time.Duration, c evaluation) {
 		e.worst = c
 	}
 	e.total++
+	e.symptoms = sortedSet(append(e.symptoms, c.symptoms...))
 	if c.Verdict == check.Failed && e.failed.add(start) {
 		e.worst = c
 	}
@@ -59,6 +62,7 @@ func (e *evaluations) add(start time.Duration, c evaluation) {
 
 func (e *evaluations) result() check.Result {
 	c := e.worst.Result
+	c.Symptom = strings.Join(e.symptoms, symptomSeparator)
 	if e.total > 1 && e.failed.count > 0 {
 		c.Message += "; " + e.failed.describe(e.total, "repetitions failed")
 	}
