@@ -72,6 +72,7 @@ func (c *campaign) process(
 				}
 				return
 			}
+			line.File = b.Path // JSON has replaced the bytes of a name that are not UTF-8.
 			output <- line
 		}
 	}()
