@@ -1,0 +1,68 @@
+package shrink
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/sim/internal/draws"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// These sentences of an about have no counts.
+const (
+	uncheckedRemovals  = "The removals were not checked in time, so the original run can have another cause."
+	noControl          = "No control met the expectation, so nothing was removed."
+	holdsWithoutFaults = "The expectation holds without the faults."
+)
+
+// earlierFindings matches each sentence that an earlier shrink has added to the about of a file. It spells them
+// out, because a user's own sentence can count seeds too.
+var earlierFindings = regexp.MustCompile(` ?(?:` + strings.Join([]string{
+	`\d+ of \d+ seeds fail` + othersPattern + `, without any fault\.`,
+	`\d+ of \d+ seeds fail` + othersPattern + `(?:; [\w ]+ without steps\.[^;]+? \(\w+\)(?:, which can be chance)?` + othersPattern + `)+\.`,
+	`Under reviewed, \d+ of \d+ fail` + othersPattern + `\.`,
+	`The expectation holds with --seed \d+(?: --set (?:'[^']*'|\S+))*`,
+	regexp.QuoteMeta(holdsWithoutFaults), regexp.QuoteMeta(noControl), regexp.QuoteMeta(uncheckedRemovals),
+}, "|") + `)`)
+
+// othersPattern matches the text of [failureRate.describeOthers].
+const othersPattern = `(?:, and \d+ in another way)?`
+
+// describeFaults says how many seeds fail a file, and how many without each of its faults. It returns "" if
+// there was no time for any.
+//
+// Unless isChecked, the file may fail for a reason of its own, so its counts acquit no fault.
+func describeFaults(t *trials, f *scenario.File, isChecked bool) string {
+	with := t.rate(f)
+	faults, _ := partsOf(f)
+	count := fmt.Sprintf("%v seeds fail%s", with, with.describeOthers())
+	switch {
+	case with.decided == 0, faults == nil && !isChecked:
+		return ""
+	case faults == nil:
+		return count + ", without any fault."
+	}
+	clauses := []string{count}
+	for _, i := range faults {
+		name := fmt.Sprintf("%s (%s)", draws.StepPath(f.Steps[i].ID(), i), f.Steps[i].Name())
+		g, err := without(f, []part{i})
+		if err != nil {
+			clauses = append(clauses, "the file is invalid without "+name)
+			continue
+		}
+		rate := t.rate(g)
+		failsLess := rate.failed*with.decided < with.failed*rate.decided
+		switch {
+		case rate.decided == 0 && t.ctx.Err() != nil, !failsLess && !isChecked:
+			clauses = append(clauses, "no time to try without "+name)
+		case rate.decided == 0:
+			clauses = append(clauses, "no verdict without "+name)
+		case failsLess && !rate.isClearlyBelow(with):
+			clauses = append(clauses, fmt.Sprintf("%v without %s, which can be chance%s", rate, name, rate.describeOthers()))
+		default:
+			clauses = append(clauses, fmt.Sprintf("%v without %s%s", rate, name, rate.describeOthers()))
+		}
+	}
+	return strings.Join(clauses, "; ") + "."
+}
