@@ -9,10 +9,12 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/campaign"
 )
 
@@ -42,4 +44,55 @@ func TestSignalEndsACommandThatIsReading(t *testing.T) {
 			require.Contains(t, printed.String(), "wlmsim: interrupted")
 		})
 	}
+}
+
+// timeout(1) signals a process and then its group. The signals here follow each other as fast as the
+// command can take them, since the system would merge two that are both pending.
+func TestRepeatedInterruptLosesNoReport(t *testing.T) {
+	testenv.Slow(t)
+	dir := t.TempDir()
+	writeFiles(t, dir, map[string]string{"a.yaml": failsEarly})
+	untilFarEnough(t, func(wait time.Duration) bool {
+		var apart time.Duration
+		got := runIn(t, dir, func(p *os.Process) {
+			time.Sleep(wait)
+			first := time.Now()
+			for range 5 {
+				_ = p.Signal(os.Interrupt) // If the process has ended, its exit code says why.
+				time.Sleep(time.Millisecond)
+			}
+			apart = time.Since(first)
+		}, "run", "a.yaml", "--seeds", "1..50", "--jobs", "2", "--out", "out")
+		if apart >= sameInterrupt { // On this busy machine, the signals were those of a person.
+			return false
+		}
+		require.Equal(t, exitInterrupted, got.code, got.stderr)
+		if !strings.Contains(got.stdout, "2 of 2 runs") {
+			return false
+		}
+		require.Contains(t, got.stdout, "incomplete: 0 of 50 runs finished: interrupted")
+		require.Equal(t, 1, strings.Count(got.stdout, "2 of 2 runs"), "only the failure has an entry:\n%s", got.stdout)
+		return true
+	})
+}
+
+// The copy of the scenario is a named pipe that nobody reads, so the command cannot end after the first Ctrl-C.
+func TestSecondInterruptEndsTheCommand(t *testing.T) {
+	testenv.Slow(t)
+	dir := t.TempDir()
+	writeFiles(t, dir, map[string]string{"a.yaml": passingScenario})
+	folder := filepath.Join(dir, "out", "a.3.10.0")
+	require.NoError(t, os.MkdirAll(folder, 0o777))
+	require.NoError(t, unix.Mkfifo(filepath.Join(folder, campaign.ResultFile), 0o600))
+	require.NoError(t, unix.Mkfifo(filepath.Join(folder, campaign.ScenarioFile), 0o600))
+	got := runIn(t, dir, func(p *os.Process) {
+		_, err := os.ReadFile(filepath.Join(folder, campaign.ResultFile)) // This waits until the run is saved.
+		require.NoError(t, err)
+		go func() {
+			for p.Signal(os.Interrupt) == nil {
+				time.Sleep(3 * sameInterrupt)
+			}
+		}()
+	}, "run", "a.yaml", "--jobs", "0", "--out", "out")
+	require.Equal(t, -1, got.code, "the signal has ended it")
 }
