@@ -13,7 +13,7 @@ import (
 // workload is a fixed amount of work for a binary.
 type workload struct {
 	name    string
-	items   int // nodes, searches, steps or users
+	items   int // nodes, searches, steps, users, seeds or explorations
 	measure func(binary string) (cost, error)
 }
 
@@ -26,6 +26,8 @@ func workloads() []workload {
 		{"live ceiling: bare net/http, the same bytes", liveSearches, measureCeiling},
 		manySteps(200), manySteps(2000),
 		manyUsers(5000), manyUsers(50_000),
+		{"seeds: 200 of a limit during the lag", 200, onScenario("run", limitDuringLag, "--seeds", "1..200")},
+		{"explore: the lag race of three nodes", 1, onScenario("explore", lagRace)},
 	}
 }
 
@@ -34,6 +36,39 @@ cluster: {managers: 3, data: 12, indices: {logs: {shards: 12}}}
 load: {l: {user: u, rate: 100/s, for: 1m}}
 expect: [load.l.served > 5700]
 `
+
+// limitDuringLag is scenarios/lag/a-new-limit-holds-at-any-moment-of-the-lag.yaml of 0.8.0, and lagRace is its
+// scenarios/clusters/the-lag-race-of-three-nodes.yaml. They are copies, so that a change to an example neither
+// moves the figures nor breaks the baseline.
+const (
+	limitDuringLag = `
+cluster: {managers: 1, data: 2}
+groups: {other: {node_limit: 1}}
+steps:
+  - {at: 1s, delay: applier.published, node: d1, for: 200ms..800ms}
+  - {at: 1s, put_group: new, node_limit: 1}
+  - {at: 1100ms, search: first, group: new, via: d1, takes: 3s, expect: 200}
+  - {at: 1150ms..2s, search: second, group: new, via: d1, expect: 429}
+expect:
+  - stats.d1.DEFAULT_WORKLOAD_GROUP.total_throttled == 0
+`
+	lagRace = `
+cluster: {managers: 1, data: 2}
+explore:
+  actors:
+    update: [{put_group: late, node_limit: 1, via: d1, expect: 200}]
+    first: [{get_groups: read1, via: d1}, {search: first, via: d2, group: late, hold: true}]
+    second: [{get_groups: read2, via: d1}, {search: second, via: d2, group: late}]
+  observe:
+    second: second.status
+    group: stats.d2.late.total_throttled
+    default: stats.DEFAULT_WORKLOAD_GROUP.total_throttled
+expect:
+  - default == 0
+  - sometimes: second == 429
+  - sometimes: second == 200
+`
+)
 
 func idleCluster(nodes int) workload {
 	text := fmt.Sprintf("cluster: {managers: 3, data: %d}\nsteps: [{at: 30s, search: a, expect: 200}]\n", nodes-3)
@@ -57,7 +92,7 @@ func manyUsers(n int) workload {
 }
 
 // onScenario measures a subcommand on a scenario file, from its start to its exit.
-func onScenario(subcommand, text string) func(binary string) (cost, error) {
+func onScenario(subcommand, text string, flags ...string) func(binary string) (cost, error) {
 	return func(binary string) (cost, error) {
 		dir, err := os.MkdirTemp("", "wlmsim-bench")
 		if err != nil {
@@ -68,7 +103,7 @@ func onScenario(subcommand, text string) func(binary string) (cost, error) {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			return cost{}, err
 		}
-		c := untunedCommand(binary, subcommand, path)
+		c := untunedCommand(binary, append([]string{subcommand, path}, flags...)...)
 		start := time.Now()
 		if output, err := c.CombinedOutput(); err != nil {
 			return cost{}, fmt.Errorf("%w\n%s", err, output)
