@@ -1,6 +1,7 @@
 package compat_test
 
 import (
+	"bufio"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -54,6 +55,36 @@ steps:
 expect: [long == 200, short == 200]
 `
 
+// twoSymptoms fails one expectation with a 429 or a 503.
+const twoSymptoms = `cluster: {managers: 1, data: 1, coordinators: 1}
+groups: {g: {node_limit: 1}}
+steps:
+  - {at: 0s..4s, search: hog, group: g, takes: 1s}
+  - {at: 0s..4s, crash: d1, for: 1s, id: boom}
+  - {at: 2s, search: report, group: g, expect: 200}
+`
+
+// writeStoppedPage interrupts a campaign as soon as it has reported two failures.
+func writeStoppedPage(t *testing.T, pages string) {
+	file := filepath.Join(pages, "stopped.yaml")
+	require.NoError(t, os.WriteFile(file, []byte(twoSymptoms), 0o666))
+	run := command(t, program(t), "run", file, "--seeds", "1..100000", "--jobs", "1", "--out", filepath.Join(pages, "stopped"))
+	stderr, err := run.StderrPipe()
+	require.NoError(t, err)
+	require.NoError(t, run.Start())
+	failures := 0
+	for lines := bufio.NewScanner(stderr); lines.Scan(); {
+		if !strings.HasPrefix(lines.Text(), "failed:") {
+			continue
+		}
+		failures++
+		if failures == 2 {
+			require.NoError(t, run.Process.Signal(os.Interrupt))
+		}
+	}
+	require.EqualError(t, run.Wait(), "exit status 130")
+}
+
 // shippedWithLoads returns the paths of the scenarios that have a load, from the root.
 func shippedWithLoads(t *testing.T) (paths []string) {
 	all, err := fs.Glob(os.DirFS(root), "scenarios/*/*.yaml")
@@ -106,6 +137,7 @@ func TestThePages(t *testing.T) {
 		out, _ := write.CombinedOutput() // some fail, as they should
 		require.FileExists(t, filepath.Join(pages, kind, "index.html"), "%s", out)
 	}
+	writeStoppedPage(t, pages)
 	gallery := command(t, "go", "run", "./sim/internal/tools/gallery", program(t), filepath.Join(pages, "gallery"))
 	gallery.Dir = root
 	out, err := gallery.CombinedOutput()

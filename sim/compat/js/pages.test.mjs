@@ -87,6 +87,18 @@ test('a campaign shows each entry once, with a dot for each run', async (t) => {
   assert.equal(await entry.locator('.strip .untried i').count(), 10);
 });
 
+test('a stopped campaign counts only its finished runs, and names each symptom', async (t) => {
+  const page = await open(t, 'stopped');
+  const title = await page.locator('h1').innerText();
+  assert.match(title, /^✕ \d+ of \d+ did not pass; the campaign was stopped$/);
+  const [failed, counted] = title.match(/\d+/g).map(Number);
+  const entries = await page.locator('.entry.failed > summary').allInnerTexts();
+  assert.deepEqual(entries.map((text) => text.match(/\((.*)\)$/)[1]).sort(), ['status 429', 'status 503']);
+  assert.ok(entries.every((text) => text.includes(` of ${counted} runs`)), entries.join());
+  assert.equal(entries.reduce((sum, text) => sum + Number(text.match(/\d+/)[0]), 0), failed);
+  assert.deepEqual((await page.locator('#list th[scope=rowgroup]').allTextContents()).slice(0, 2), ['Did not pass', 'Stopped']);
+});
+
 test('the rows of a campaign add up, and an entry leads to its runs', async (t) => {
   const page = await open(t, 'drawn');
   const rows = await page.locator('#list .what').allInnerTexts();
