@@ -107,7 +107,7 @@ function entrySection(entry, position) {
   return lazyDetails(attributes, summary, () => [
     h('p', {class: 'soft'}, code(variant), line > 0 && `, line ${line}`, '; ', seedLinks(entry)),
     message && h('p', {class: 'message'}, message),
-    bugs.map(bug => h('p', {}, sentence(bug))),
+    bugs.map(bug => h('p', {}, bug)),
     entryKeys(keys),
     command(entry.repeat),
   ]);
