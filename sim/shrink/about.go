@@ -16,18 +16,19 @@ const (
 	holdsWithoutFaults = "The expectation holds without the faults."
 )
 
-// earlierFindings matches each sentence that an earlier shrink has added to the about of a file. It spells them
-// out, because a user's own sentence can count seeds too.
-var earlierFindings = regexp.MustCompile(` ?(?:` + strings.Join([]string{
-	`\d+ of \d+ seeds fail` + othersPattern + `, without any fault\.`,
-	`\d+ of \d+ seeds fail` + othersPattern + `(?:; [\w ]+ without steps\.[^;]+? \(\w+\)(?:, which can be chance)?` + othersPattern + `)+\.`,
-	`Under reviewed, \d+ of \d+ fail` + othersPattern + `\.`,
-	`The expectation holds with --seed \d+(?: --set (?:'[^']*'|\S+))*`,
-	regexp.QuoteMeta(holdsWithoutFaults), regexp.QuoteMeta(noControl), regexp.QuoteMeta(uncheckedRemovals),
-}, "|") + `)`)
+// These patterns spell out the sentences of a shrink, because a user's own sentence can count seeds too.
+const (
+	othersPattern = `(?:, and \d+ in another way)?`
+	faultPattern  = `; [\w ]+ without steps\.[^;]+? \(\w+\)(?:, which can be chance)?` + othersPattern
+	countsPattern = `\d+ of \d+ seeds fail` + othersPattern + `(?:, without any fault|(?:` + faultPattern + `)+)\.`
 
-// othersPattern matches the text of [failureRate.describeOthers].
-const othersPattern = `(?:, and \d+ in another way)?`
+	profilePattern = `Under reviewed, \d+ of \d+ fail` + othersPattern + `\.`
+	seedPattern    = `The expectation holds with --seed \d+(?: --set (?:'[^']*'|\S+))*`
+	controlPattern = profilePattern + `|` + seedPattern + `|` + holdsWithoutFaults + `|` + noControl
+)
+
+// earlierFindings matches the counts and the control that an earlier shrink has added to the about of a file.
+var earlierFindings = regexp.MustCompile(` ?` + countsPattern + `(?: (?:` + controlPattern + `))?`)
 
 // describeFaults says how many seeds fail a file, and how many without each of its faults. It returns "" if
 // there was no time for any.
