@@ -53,8 +53,14 @@ func TestRepeatedInterruptLosesNoReport(t *testing.T) {
 	dir := t.TempDir()
 	writeFiles(t, dir, map[string]string{"a.yaml": failsEarly})
 	untilFarEnough(t, func(wait time.Duration) bool {
+		out := filepath.Join(t.TempDir(), "out")
 		var apart time.Duration
 		got := runIn(t, dir, func(p *os.Process) {
+			hasHandlers := func() bool { // The command creates this directory after it has installed them.
+				_, err := os.Stat(out)
+				return err == nil
+			}
+			require.Eventually(t, hasHandlers, time.Minute, 10*time.Millisecond)
 			time.Sleep(wait)
 			first := time.Now()
 			for range 5 {
@@ -62,7 +68,7 @@ func TestRepeatedInterruptLosesNoReport(t *testing.T) {
 				time.Sleep(time.Millisecond)
 			}
 			apart = time.Since(first)
-		}, "run", "a.yaml", "--seeds", "1..50", "--jobs", "2", "--out", "out")
+		}, "run", "a.yaml", "--seeds", "1..50", "--jobs", "2", "--out", out)
 		if apart >= sameInterrupt { // On this busy machine, the signals were those of a person.
 			return false
 		}
