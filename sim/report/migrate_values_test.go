@@ -38,8 +38,8 @@ func TestReadRecoversTheValuesOfAnEarlierRelease(t *testing.T) {
 		{
 			"the statuses of an expectation",
 			`"name": "expect a == 200 and b == c", "verdict": "failed", "kind": "expect", "message":
-			 "expectation failed: a.status is 503, expected 200; b.status is 200, expected c.status, which is 429"`,
-			`, "symptom": "status 429, status 503"`,
+			 "expectation failed: a.status is 0, expected 200; b.status is 200, expected c.status, which is 429"`,
+			`, "symptom": "no response, status 429"`,
 		},
 		{
 			"a load, whose symptom is unknown",
