@@ -193,6 +193,21 @@ func TestUnservedSearchesMakeALowerBoundIfTheyCouldRaiseTheLimit(t *testing.T) {
 	}
 }
 
+// With a goal on latency, counting cannot decide what the 502s would need.
+func TestFewUnservedSearchesAreNegligibleOnlyIfTheyAreQuick(t *testing.T) {
+	usual := statusHeader + steadily(400, 0, 100, "ann", "n1", 250, 200)
+	options := goal("logs.throttled < 1%")
+	options.Goals = append(options.Goals, "logs.p95 < 1s")
+	for _, test := range []struct {
+		took   int
+		warned bool
+	}{{1, false}, {30_000, true}} {
+		s := answer(t, importFiles(t, usual+steadily(3, 5000, 10, "ann", "n1", test.took, 502)), options).Sizing
+		text := strings.Join(s.Answer, "\n")
+		require.Equal(t, test.warned, strings.Contains(text, "got a 502 or 503"), text)
+	}
+}
+
 // Without nodes, the offer is for one coordinator. It has room for a peak that three coordinators would not.
 func TestUnservedSearchesAreComparedWithTheWorstCase(t *testing.T) {
 	usual := statusHeader + steadily(200, 0, 100, "ann", "", 850, 200)
