@@ -28,7 +28,8 @@ const (
 )
 
 // earlierFindings matches the counts and the control that an earlier shrink has added to the about of a file.
-var earlierFindings = regexp.MustCompile(` ?` + countsPattern + `(?: (?:` + controlPattern + `))?`)
+// It captures a warning between them, which still holds.
+var earlierFindings = regexp.MustCompile(` ?` + countsPattern + `( ` + uncheckedRemovals + `)?(?: (?:` + controlPattern + `))?`)
 
 // describeFaults says how many seeds fail a file, and how many without each of its faults. It returns "" if
 // there was no time for any.
