@@ -1,0 +1,32 @@
+## Mostly for CI
+
+# compat, lint-scripts, real-responses, soak and test-hosts need them.
+packages: ## installs the Debian packages for tests; needs root
+	.ci/packages
+
+# A seeded bubble has one processor, so the first command also runs the node's tests on several.
+test-plain: ## tests the node and simtest without exact seeds
+	$(SEEDS) WLMSIM_STARTUP_SEED=random $(EXACT_GO) -fallback $(TEST) -count=1 -skip Interleaved \
+		$(NODE) ./sim/node/... ./internal/gate ./internal/periodic
+	$(SEEDS) $(GO) $(TEST) -skip '^TestManual' ./sim/simtest ./sim/campaign
+	$(SEEDS) $(GO) $(TEST) -run '^TestScripts$$/^(run|guard)$$' ./sim/cli
+
+mutants-quick: ## fails unless each mutant is caught as its patch says
+	$(GO) run ./sim/internal/tools/mutants -quick
+
+# This installs from the clone, a release and a Git URL, and runs the commands in an empty directory.
+test-install: ## installs in three ways, and follows the README
+	.ci/install
+
+test-second-environment: ## runs demo and test as another user; needs root
+	.ci/second-environment
+
+# This is for trying another release of Go. The skipped tests would compile its standard library again.
+test-exact-sample: build ## runs a sample of test-exact, without a C compiler
+	$(SEEDS) $(EXACT_GO) $(TEST) -short ./sim/exact ./sim/interleave
+	$(SEEDS) $(EXACT_GO) $(TEST) -skip 'TestMain|TestEnable|Debugger|Benchmarks' ./sim/interleave
+	$(EXACT_GO) $(TEST) -v -run 'OptionsDoNotChangeARun//garbage' ./internal/repotest/combinations
+	bin/wlmsim run scenarios/lag --twice
+
+tree-is-clean: ## fails if the working tree has uncommitted changes
+	test -z "$$(git status --porcelain)" || { git status --short; exit 1; }

@@ -1,0 +1,12 @@
+## Pictures
+
+gallery: build ## builds a static site of example reports in dist/gallery
+	rm -rf dist/gallery
+	$(GO) run ./sim/internal/tools/gallery bin/wlmsim dist/gallery
+
+picture: gallery ## regenerates the README's charts
+	cp dist/gallery/light.svg dist/gallery/dark.svg docs/
+
+screenshot: build ## retakes the manual's pictures; needs Node.js and Chromium
+	cd sim/compat/js && npm ci && node screenshot.mjs "$(CURDIR)/bin/wlmsim" "$$(command -v chromium)" "$(CURDIR)/docs/live.png"
+	cd sim/compat/js && node strip.mjs "$(CURDIR)/bin/wlmsim" "$$(command -v chromium)" "$(CURDIR)/docs/scenarios.md" "$(CURDIR)/docs/strip.png"
