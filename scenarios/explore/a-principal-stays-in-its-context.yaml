@@ -1,4 +1,4 @@
-about: The username never reaches a data node, even while the group switches between per-user and per-role limits.
+about: With a node_limit, the username never reaches a data node, even while the group switches between per-user and per-role limits.
 cluster: {managers: 1, data: 1}
 users: {bob: [analyst]}
 groups:

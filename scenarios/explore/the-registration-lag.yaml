@@ -1,4 +1,4 @@
-about: A new group is enforced before its counters exist, and searches throttled in that window must not count against the default group.
+about: A new limit, unless it is the cluster's first, is enforced before its counters exist, and its 429s never count against the default group.
 explore:
   node: m1
   before:

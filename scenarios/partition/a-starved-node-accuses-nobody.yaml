@@ -1,4 +1,5 @@
-about: A node whose gossip keeps stalling does not get healthy nodes removed from the cluster.
+about: While one node's gossip keeps stalling, two other nodes serve every search together, and never miss more than one member.
+# Nothing here shows that d3 suspects a node. For that, see regression/a-returning-node-accuses-healthy-ones.yaml.
 cluster: {indices: {logs: {shards: 2}}}   # one shard each on d1 and d2
 groups:
   g: {node_limit: 3}
