@@ -23,6 +23,17 @@ import (
 // has written the example scenarios.
 const examplesDir = "scenarios"
 
+// firstExamples ends the list on a terminal, which shows only its last screen. scenarios/README.md begins
+// with the same files.
+const firstExamples = `
+Start with these five, in order. "wlmsim examples scenarios" writes them out.
+  1. throttle/each-user-has-a-bucket.yaml
+  2. lag/the-limit-holds-before-the-counters-exist.yaml
+  3. explore/the-registration-lag.yaml
+  4. partition/a-minority-keeps-the-old-limit.yaml
+  5. load/a-noisy-neighbour-stays-outside.yaml
+`
+
 func newExamples(s streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "examples [DIR]",
@@ -61,11 +72,12 @@ func eachExample(visit func(name string, text []byte) error) error {
 
 func listExamples(w io.Writer) error {
 	// Unless the output is a terminal, each example takes one line, so that grep can filter the list.
+	onTerminal := terminalWidth(w) > 0
 	separator := "\t"
-	if terminalWidth(w) > 0 {
+	if onTerminal {
 		separator = "\n    "
 	}
-	return eachExample(func(name string, text []byte) error {
+	err := eachExample(func(name string, text []byte) error {
 		if path.Ext(name) != ".yaml" {
 			return nil
 		}
@@ -76,6 +88,11 @@ func listExamples(w io.Writer) error {
 		_, err := fmt.Fprintln(w, name+separator+strings.Join(strings.Fields(file.About), " "))
 		return err
 	})
+	if err != nil || !onTerminal {
+		return err
+	}
+	_, err = io.WriteString(w, firstExamples)
+	return err
 }
 
 func writeExamples(notes io.Writer, dir string) error {

@@ -15,6 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/internal/golden"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/sim/world"
 )
 
 // The first line says what the file shows, and the rest fits
@@ -115,4 +117,25 @@ More by hand.
 		"| [gone](lag/gone.yaml) | It is gone. |\n", "| [a](lag/a.yaml) | Name a\\|b. |\n| [b](lag/b.yaml) | B. |\n",
 		"|---|---|\n\n## regression", "|---|---|\n| [c](load/c.yaml) | C. |\n\n## regression",
 	).Replace(text), got)
+}
+
+// The README's scenario passes as it is printed, and is part of the file that the README runs.
+func TestReadmeScenarioPassesAndMatchesItsFile(t *testing.T) {
+	readme, err := os.ReadFile("../../../README.md")
+	require.NoError(t, err)
+	_, example, _ := strings.Cut(string(readme), "```yaml\n")
+	example, below, _ := strings.Cut(example, "```")
+	f, err := scenario.Parse("README.yaml", []byte(example))
+	require.NoError(t, err)
+	r, err := world.Run(f, world.Options{})
+	require.NoError(t, err)
+	requirePassed(t, r)
+	require.Empty(t, r.Warnings)
+
+	command := regexp.MustCompile(`wlmsim run scenarios/(\S+)`).FindStringSubmatch(below)
+	require.NotNil(t, command)
+	file, err := os.ReadFile(filepath.Join(scenarioDir, command[1]))
+	require.NoError(t, err)
+	comment := regexp.MustCompile(` +#.*`)
+	require.Contains(t, comment.ReplaceAllString(string(file), ""), comment.ReplaceAllString(example, ""))
 }
