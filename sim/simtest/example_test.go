@@ -111,7 +111,8 @@ func ExampleCluster_Hold() {
 }
 
 // All orders of an update and two searches with up to one preemption are executed. The limit of a
-// new group is enforced before its counters exist, and no rejection is counted on the default group.
+// new group, unless it is the cluster's first, is enforced before its counters exist, and no rejection is
+// counted on the default group.
 func ExampleExplore() {
 	result := simtest.Explore(simtest.Example("ExampleExplore"), simtest.Exploration{Scenario: `
 explore:

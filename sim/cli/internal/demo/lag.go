@@ -53,6 +53,7 @@ func ShowLag(ctx context.Context, url string, out io.Writer) error {
 		return fmt.Errorf("the registration lag: %w", err)
 	}
 	fmt.Fprintln(out, "In the lag, the limit already holds, but its 429s are not counted.")
+	fmt.Fprintln(out, "The exception is a cluster's first limit, which applies only after the lag.")
 	return nil
 }
 

@@ -26,7 +26,7 @@ var lessons = []lesson{
 		"run scenarios/load/a-skewed-balancer-wastes-the-limit.yaml",
 	},
 	{
-		"A new group is enforced before it has counters",
+		"A new group can throttle before it has counters",
 		"A search throttled during this registration lag is counted against the default group. Fixed before OpenSearch 3.10.",
 		"explore scenarios/explore/the-registration-lag.yaml --set switches.missing_counters=default_group",
 	},
