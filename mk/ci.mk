@@ -11,6 +11,9 @@ test-plain: ## tests the node and simtest without exact seeds
 	$(SEEDS) $(GO) $(TEST) -skip '^TestManual' ./sim/simtest ./sim/campaign
 	$(SEEDS) $(GO) $(TEST) -run '^TestScripts$$/^(run|guard)$$' ./sim/cli
 
+check-patch-sample: ## runs each stage of check-patch on a few fixed inputs
+	$(GO) run ./sim/internal/tools/checkpatch -go $(GO) -sample
+
 mutants-quick: ## fails unless each mutant is caught as its patch says
 	$(GO) run ./sim/internal/tools/mutants -quick
 
