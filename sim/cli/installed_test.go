@@ -35,6 +35,8 @@ func TestInstalledBinary(t *testing.T) {
 	commands, _ := testedPartsOf(t, string(readme))
 	require.Contains(t, commands, "wlmsim examples scenarios")
 	commands = append(commands, "wlmsim demo") // which make demo runs
+	// The README mentions the HTML report, whose files must be in the binary.
+	commands = append(commands, "wlmsim run scenarios/load/a-noisy-neighbour-stays-outside.yaml --out results")
 	tried := &commandLog{seen: map[string]bool{}}
 	for _, line := range commands {
 		if strings.HasPrefix(line, "wlmsim ") && !strings.Contains(line, "FILE") && tried.markSeen(line) {
