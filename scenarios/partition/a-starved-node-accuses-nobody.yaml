@@ -1,4 +1,4 @@
-about: While one node's gossip keeps stalling, two other nodes serve every search together, and never miss more than one member.
+about: While one node's gossip keeps stalling, two other nodes keep serving every search, and never miss more than one member.
 # Nothing here shows that d3 suspects a node. For that, see regression/a-returning-node-accuses-healthy-ones.yaml.
 cluster: {indices: {logs: {shards: 2}}}   # one shard each on d1 and d2
 groups:

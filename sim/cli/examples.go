@@ -116,13 +116,13 @@ func writeExamples(notes io.Writer, dir string) error {
 	if err != nil {
 		return err
 	}
-	first := filepath.ToSlash(filepath.Join(dir, "explore", "the-registration-lag.yaml"))
+	first := filepath.ToSlash(filepath.Join(dir, "throttle", "each-user-has-a-bucket.yaml"))
 	existed := ""
 	if written < total {
 		existed = fmt.Sprintf(" (%d already there)", total-written)
 	}
 	safetext.Printf(notes, "wrote %d of %d examples to %s%s; next: %s\n",
-		written, total, dir, existed, result.Command("explore", first))
+		written, total, dir, existed, result.Command("run", first))
 	return nil
 }
 

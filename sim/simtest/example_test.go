@@ -110,9 +110,8 @@ func ExampleCluster_Hold() {
 	// 200 200 true
 }
 
-// All orders of an update and two searches with up to one preemption are executed. The limit of a
-// new group, unless it is the cluster's first, is enforced before its counters exist, and no rejection is
-// counted on the default group.
+// All orders of an update and two searches with up to one preemption are executed. A new group
+// can throttle before its counters exist, and no rejection is counted on the default group.
 func ExampleExplore() {
 	result := simtest.Explore(simtest.Example("ExampleExplore"), simtest.Exploration{Scenario: `
 explore:

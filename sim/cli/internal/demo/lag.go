@@ -53,7 +53,7 @@ func ShowLag(ctx context.Context, url string, out io.Writer) error {
 		return fmt.Errorf("the registration lag: %w", err)
 	}
 	fmt.Fprintln(out, "In the lag, the limit already holds, but its 429s are not counted.")
-	fmt.Fprintln(out, "The exception is a cluster's first limit, which applies only after the lag.")
+	fmt.Fprintln(out, "In 3.10, a cluster's first limit holds only once the listener has seen it.")
 	return nil
 }
 
