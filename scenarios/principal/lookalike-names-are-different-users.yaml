@@ -5,6 +5,7 @@ steps:
   - {at: 2s, search: capital, user: Bob, group: g, expect: 200}
   - {at: 2s, search: blank, user: " bob", group: g, expect: 200}
   - {at: 2s, search: prefix, user: username|bob, group: g, expect: 200}   # OpenSearch's internal format for a principal
+  - {at: 3s, search: same, user: bob, group: g, expect: 429}              # bob's own bucket is full
 
   - {at: 5s, search: composed, user: "caf\u00e9", group: g, takes: 3s, expect: 200}
   - {at: 6s, search: combining, user: "cafe\u0301", group: g, expect: 200}         # e plus a combining accent
