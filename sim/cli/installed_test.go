@@ -43,4 +43,5 @@ func TestInstalledBinary(t *testing.T) {
 			t.Run(line, func(t *testing.T) { runManualCommand(t, dir, line) })
 		}
 	}
+	require.FileExists(t, filepath.Join(dir, "results", "index.html"))
 }

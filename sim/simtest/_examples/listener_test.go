@@ -74,7 +74,7 @@ func testRegistrationLag(t *testing.T, buggy bool) {
 	interleave.Test(t, interleave.Options{Schedules: 2000}, func(t testing.TB) {
 		var r *registry
 		node := simtest.Node(t, simtest.Options{
-			Profile: "reviewed", // 3.10 does not enforce a cluster's first limit during the lag
+			Profile: "reviewed", // 3.10 applies a cluster's first limit late
 			Plugin: func(context.Context, string) simtest.Plugin {
 				r = &registry{buggy: buggy, held: map[wlm.Bucket]int{}, throttled: map[string]int{}}
 				return simtest.Plugin{Limiter: r, Listeners: []applier.Listener{{Name: "registry", Change: r.clusterChanged}}}

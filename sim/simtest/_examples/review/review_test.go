@@ -39,8 +39,8 @@ func TestLimitHoldsWhileAnotherGroupIsRegistered(t *testing.T) {
 	})
 }
 
-// Under both profiles, a new group's limit applies during the registration lag, although the group has no
-// counters yet. As submitted, the throttle then falls back to the counters of the default group.
+// While a node is held before its listeners, a new group's limit applies under both profiles, although the
+// group has no counters yet. As submitted, the throttle then falls back to the counters of the default group.
 func TestDefaultGroupIsNotChargedDuringTheLag(t *testing.T) {
 	beforeAndAfterReview(t, simtest.Options{}, func(t *testing.T, c *simtest.Cluster) {
 		c.Hold("m1", probe.ApplierPublished, probe.Filter{}) // m1 stops before its listeners run

@@ -132,7 +132,7 @@ func (t *Tracker) advanceLocked(n *progress, step probe.Step, published *cluster
 	case step == probe.ApplierPublished:
 		n.lag = &span{from: time.Now()}
 		t.publishLocked(published)
-		// With this switch, the cluster's first limit only applies once the throttle's listener has run.
+		// With this switch, the cluster's first limit only applies once the throttle's listener starts.
 		if t.switches.Gate != wlm.GateListener || n.notified.Limited() {
 			t.enforceLocked(n, published)
 		}
