@@ -131,7 +131,7 @@ func (t *Tracker) useLocked(n *progress, group string) {
 // the node is a healthy leader, or it has published the limit already. Otherwise it returns "".
 func (t *Tracker) reasonLocked(n *progress) string {
 	if n.lag != nil && n.enforced == n.notified {
-		return "a cluster's first limit applies only at the end of the registration lag"
+		return "a cluster's first limit applies only once a listener has seen it"
 	}
 	if n.name != t.leader || n.step != probe.ApplierReceived {
 		return ""
