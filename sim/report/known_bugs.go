@@ -24,7 +24,8 @@ func (p *printer) checks(r *result.Result, checks []result.Check) {
 			p.check(r.File, &c)
 			continue
 		}
-		for _, bug := range known {
+		for _, why := range known {
+			bug := entries.BugSentence(&c, why, r.Profile)
 			if broken[bug] == nil {
 				bugs = append(bugs, bug)
 			}
@@ -32,11 +33,21 @@ func (p *printer) checks(r *result.Result, checks []result.Check) {
 		}
 	}
 	for _, bug := range bugs {
-		p.knownBug(bug, r.Profile, broken[bug]...)
+		p.knownBug(bug, broken[bug]...)
 	}
 }
 
-func (p *printer) knownBug(bug, profile string, invariants ...string) {
-	line := fmt.Sprintf("%s: %s (%s)", entries.BugLabel(bug, profile), bug, strings.Join(invariants, ", "))
+func (p *printer) knownBug(sentence string, invariants ...string) {
+	line := fmt.Sprintf("%s (%s)", sentence, strings.Join(invariants, ", "))
 	fmt.Fprintf(p, "  %s\n", columns.Indent(clean(line), "    ", cmp.Or(p.Width, lineWidth)))
+}
+
+// provokedChecks returns the checks with a known bug that fast failure detection may have provoked.
+func provokedChecks(r *result.Result) (checks []result.Check) {
+	for _, c := range r.Checks {
+		if c.FastDetectionBugs != (check.List{}) {
+			checks = append(checks, c)
+		}
+	}
+	return checks
 }

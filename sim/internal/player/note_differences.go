@@ -11,6 +11,10 @@ import (
 type differences struct {
 	mu       sync.Mutex
 	messages []string // They are sorted and distinct.
+
+	// These are sets of [partitionedLink]: those that have lost a request, and those whose sender has declared
+	// the receiver dead. Only the end of the run shows whether a link is in both.
+	lossyLinks, deadLinks sync.Map
 }
 
 // NoteDifference adds a note to the result, which says that the run has met a known difference from
@@ -36,6 +40,9 @@ func (d *differences) notes() (notes []result.Warning) {
 	defer d.mu.Unlock()
 	for _, message := range d.messages {
 		notes = append(notes, result.Warning{Message: message})
+	}
+	if d.lostDeliverableRequest() {
+		notes = append(notes, result.Warning{Message: shortPartitionNote})
 	}
 	return notes
 }
