@@ -24,6 +24,8 @@ func TestFastDetectionBugsNeedSomethingGivenUp(t *testing.T) {
 		quick = "via: c1, every: 500ms, takes: 400ms, for: 8s"
 
 		shortPartition = "{at: 1100ms, link: [c1, owner of g], loss: 1, for: 3s}"
+		pause          = "{at: 1s, pause: c1, for: 20s}"
+		crashInLag     = "{at: 31s, delay: applier.received, node: d2, for: 5s}, {at: 31s, crash: c1}"
 	)
 	rows := []struct {
 		name, detection, load, steps, bug string
@@ -36,6 +38,8 @@ func TestFastDetectionBugsNeedSomethingGivenUp(t *testing.T) {
 		{"silent owner", "fast", quick, shortPartition, silentOwner, false},
 		{"restarted owner", "fast", long, "{at: 1s, crash: owner of g, for: 5s}", twoOwners, false},
 		{"crash before a pause", "fast", long, "{at: 1s, crash: owner of g}, {at: 45s, pause: c1, for: 20s}", twoOwners, false},
+		{"crash after a pause", "fast", "from: 30s, " + long, pause + ", {at: 31s, crash: owner of g}", twoOwners, false},
+		{"coordinator's crash after a pause", "fast", "from: 30s, " + long, pause + ", " + crashInLag, unreleased, false},
 		{"patient detection", "opensearch", long, "{at: 1s, pause: owner of g, for: 40s}", twoOwners, false},
 	}
 	for _, row := range rows {
@@ -86,7 +90,7 @@ func TestNoteWhenAShortPartitionLosesARequest(t *testing.T) {
 			requireNote(t, fmt.Sprintf(`
 cluster: {failure_detection: %s, managers: 1, data: 2, coordinators: 1}
 groups: {g: {shared_limit: 1}}
-steps: [%s, {at: 35s, search: last, group: g}]`, row.detection, row.steps), "deliver them when it heals", row.want)
+steps: [%s, {at: 35s, search: last, group: g}]`, row.detection, row.steps), "wait for the partition to heal", row.want)
 		})
 	}
 }
