@@ -117,6 +117,52 @@ func TestRetryTriesEveryNodeBeforeItReturnsToOne(t *testing.T) {
 	}
 }
 
+// Three other searches follow each attempt, so that the turn of a retry is always c1's. The weights
+// favor c1 too. A retry thus goes elsewhere only if it passes over the nodes that it has tried.
+func TestOnlyA429RetriedAfterAWaitIsNewToABalancer(t *testing.T) {
+	type responses = []load.Response
+	const weights = "{c1: 1000000, c2: 0.000001}"
+	throttled, unavailable, none := load.Response{Status: 429}, load.Response{Status: 503}, load.Response{}
+	multi := func(items ...load.Response) responses { return responses{{Status: 200, Items: &items}} }
+	rows := []struct {
+		name, via, wait string
+		responses       responses
+		want            string
+	}{
+		{"balancer", "balancer", "1s", responses{throttled, throttled}, "c1 c1 c1"},
+		{"weights", weights, "1s", responses{throttled, throttled}, "c1 c1 c1"},
+		{"item of a multi-search", "balancer, searches: 2", "1s", multi(throttled, load.Response{Status: 200}), "c1 c1"},
+		{"failover after a 429", weights, "1s", responses{throttled, none}, "c1 c1 c2"},
+		{"429 after a failover", "{c1: 1000000, c2: 1, c3: 0.000001}", "1s", responses{none, throttled}, "c1 c2 c1"},
+		{"balancer, at once", "balancer", "0s", responses{throttled}, "c1 c2"},
+		{"weights, at once", weights, "0s", responses{throttled}, "c1 c2"},
+		{"no response", "balancer", "1s", responses{none}, "c1 c2"},
+		{"503", "balancer", "1s", responses{unavailable}, "c1 c2"},
+		{"items with 503", "balancer, searches: 2", "1s", multi(unavailable, unavailable), "c1 c2"},
+		{"list", "[c1, c2, c3, c4]", "1s", responses{throttled}, "c1 c2"},
+	}
+	for _, row := range rows {
+		t.Run(row.name, func(t *testing.T) {
+			spec := fmt.Sprintf("burst: 99, via: %s, retry: {attempts: 9, statuses: [0, 429, 503], wait: %s}", row.via, row.wait)
+			p := load.NewPlans(fileWith(t, spec), 1, "")[0]
+			s, _ := p.Next()
+			r := p.Request(s, 0)
+			r.BeginAttempt(0)
+
+			nodes := []string{r.Node()}
+			for _, response := range row.responses {
+				require.True(t, r.EndAttempt(0, response))
+				for range 3 {
+					sendNext(p, 0)
+				}
+				r.BeginAttempt(0)
+				nodes = append(nodes, r.Node())
+			}
+			require.Equal(t, row.want, strings.Join(nodes, " "))
+		})
+	}
+}
+
 func TestOtherNodesShareTheSearchesOfADeadOne(t *testing.T) {
 	const searches = 6000
 	for via, want := range map[string]map[string]float64{
