@@ -1,0 +1,43 @@
+package matcher
+
+import "github.com/wlmsim/wlmsim/cluster"
+
+// Combine returns rules that, each on its own, match what the given ones match when those of a
+// group are combined. It returns nil if no group has several rules.
+func Combine(rules []*cluster.Rule) (combined []*cluster.Rule) {
+	var groups []string
+	byGroup := map[string][]*cluster.Rule{}
+	for _, r := range rules {
+		if byGroup[r.WorkloadGroup] == nil {
+			groups = append(groups, r.WorkloadGroup)
+		}
+		byGroup[r.WorkloadGroup] = append(byGroup[r.WorkloadGroup], r)
+	}
+	if len(groups) == len(rules) {
+		return nil
+	}
+	for _, group := range groups {
+		combined = append(combined, combineGroup(byGroup[group])...)
+	}
+	return combined
+}
+
+// combineGroup pairs all principals of one group's rules with all their index patterns. If one rule
+// lacks an attribute, the group matches any value of it.
+func combineGroup(rules []*cluster.Rule) []*cluster.Rule {
+	all := &cluster.Rule{WorkloadGroup: rules[0].WorkloadGroup}
+	anyone := false
+	for _, r := range rules {
+		all.Usernames = append(all.Usernames, r.Usernames...)
+		all.Roles = append(all.Roles, r.Roles...)
+		all.IndexPatterns = append(all.IndexPatterns, r.IndexPatterns...)
+		if len(r.IndexPatterns) == 0 {
+			all.IndexPatterns = append(all.IndexPatterns, "*") // This pattern adds nothing to the score.
+		}
+		anyone = anyone || len(r.Usernames)+len(r.Roles) == 0
+	}
+	if anyone {
+		return []*cluster.Rule{all, {WorkloadGroup: all.WorkloadGroup, IndexPatterns: all.IndexPatterns}}
+	}
+	return []*cluster.Rule{all}
+}
