@@ -19,7 +19,7 @@ const (
 	exitUsage = 2
 	// exitInconclusive means that the command could not run, or could not reach a verdict.
 	exitInconclusive = 3
-	// exitInterrupted means that Ctrl-C or SIGTERM stopped the command.
+	// exitInterrupted means that Ctrl-C, SIGTERM or SIGHUP stopped the command.
 	exitInterrupted = 130
 )
 
