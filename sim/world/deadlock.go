@@ -6,6 +6,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/bubble"
 	"github.com/wlmsim/wlmsim/sim/exact"
 	"github.com/wlmsim/wlmsim/sim/internal/deadlock"
+	"github.com/wlmsim/wlmsim/sim/internal/player"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -15,6 +16,10 @@ func (w *world) executeUnwatched(r *result.Result) error {
 	defer exact.End()
 	var runErr error
 	err := bubble.Run(func() { runErr = w.execute(r) })
+	left, ok := errors.AsType[*bubble.Error](err)
+	if ok && left.Kind == bubble.Leaked && errors.Is(runErr, player.ErrTooLong) {
+		left.Kind = bubble.Deadlocked // The bubble's function has returned, but the test's has not.
+	}
 	return errors.Join(runErr, err)
 }
 
