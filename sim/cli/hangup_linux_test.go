@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"os/signal"
 	"path/filepath"
 	"regexp"
 	"strconv"
@@ -20,12 +19,6 @@ import (
 	"github.com/wlmsim/wlmsim/sim/campaign"
 	"github.com/wlmsim/wlmsim/sim/report"
 )
-
-func skipUnderNohup(t *testing.T) {
-	if signal.Ignored(syscall.SIGHUP) {
-		t.Skip("the command would inherit nohup")
-	}
-}
 
 func TestClosedTerminalKeepsTheReports(t *testing.T) {
 	testenv.Slow(t)

@@ -19,9 +19,7 @@ import (
 )
 
 func TestClosedTerminalKeepsThePolls(t *testing.T) {
-	if signal.Ignored(syscall.SIGHUP) {
-		t.Skip("the command would inherit nohup")
-	}
+	skipUnderNohup(t)
 	var polls atomic.Int64
 	polled := make(chan struct{})
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -60,4 +58,10 @@ func TestClosedTerminalKeepsThePolls(t *testing.T) {
 	require.Equal(t, 1, strings.Count(printed.String(), "search.request_stats_enabled"), "a warning is not repeated")
 	require.Contains(t, printed.String(), "it cannot be sized as it is: ")
 	require.NotContains(t, printed.String(), "wlmsim size")
+}
+
+func skipUnderNohup(t *testing.T) {
+	if signal.Ignored(syscall.SIGHUP) {
+		t.Skip("the command would inherit nohup")
+	}
 }
