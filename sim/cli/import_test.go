@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -16,30 +17,43 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/internal/testenv"
 )
 
-func TestClosedTerminalKeepsThePolls(t *testing.T) {
-	skipUnderNohup(t)
+// startPolledNode serves a node with some running searches. It closes polled after the first poll.
+func startPolledNode(t *testing.T, searches int) (url string, polled chan struct{}) {
+	var tasks []string
+	for i := range searches {
+		tasks = append(tasks, fmt.Sprintf(`{"node": "n1", "id": %d, "description": "indices[logs], source[]"}`, i+1))
+	}
+
 	var polls atomic.Int64
-	polled := make(chan struct{})
+	polled = make(chan struct{})
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch path := r.URL.Path; {
 		case path == "/_tasks":
 			if polls.Add(1) == 2 { // So the first poll is complete.
 				close(polled)
 			}
-			fmt.Fprint(w, `{"tasks": [{"node": "n1", "id": 1, "description": "indices[logs], source[]"}]}`)
+			fmt.Fprintf(w, `{"tasks": [%s]}`, strings.Join(tasks, ","))
 		case strings.HasPrefix(path, "/_nodes"):
 			fmt.Fprint(w, `{"nodes": {"n1": {"name": "n1", "roles": ["data"], "thread_pool": {"search": {"size": 4}}}}}`)
 		default:
 			fmt.Fprint(w, "null")
 		}
 	}))
-	defer server.Close()
+	t.Cleanup(server.Close)
+	return server.URL, polled
+}
+
+func TestClosedTerminalKeepsThePolls(t *testing.T) {
+	skipUnderNohup(t)
+	url, polled := startPolledNode(t, 1)
 
 	var printed strings.Builder
 	output := filepath.Join(t.TempDir(), "polled.yaml")
-	c := exec.Command("wlmsim", "import", server.URL, "--poll", "-o", output)
+	c := exec.Command("wlmsim", "import", url, "--poll", "-o", output)
 	c.Stderr = &printed
 	require.NoError(t, c.Start())
 	exited := make(chan error, 1)
@@ -58,6 +72,37 @@ func TestClosedTerminalKeepsThePolls(t *testing.T) {
 	require.Equal(t, 1, strings.Count(printed.String(), "search.request_stats_enabled"), "a warning is not repeated")
 	require.Contains(t, printed.String(), "it cannot be sized as it is: ")
 	require.NotContains(t, printed.String(), "wlmsim size")
+}
+
+// cancelledByFile is a context that ends when its Err is called after a file has been created.
+type cancelledByFile struct {
+	context.Context
+	cancel func()
+	path   string
+}
+
+func (c cancelledByFile) Err() error {
+	if exists(c.path) {
+		c.cancel()
+	}
+	return c.Context.Err()
+}
+
+func TestSignalAfterThePollsSkipsOnlyTheTrialSizing(t *testing.T) {
+	testenv.Slow(t)
+	url, _ := startPolledNode(t, 40)
+	output := filepath.Join(t.TempDir(), "polled.yaml")
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+
+	var printed strings.Builder
+	c := newImport(streams{err: &printed})
+	c.SetArgs([]string{url, "--poll", "--for=1s", "-o", output})
+	require.NoError(t, c.ExecuteContext(cancelledByFile{ctx, cancel, output}))
+
+	require.FileExists(t, output)
+	require.Contains(t, printed.String(), "next: wlmsim size")
+	require.Error(t, ctx.Err(), "the trial sizing must look for a signal")
 }
 
 func skipUnderNohup(t *testing.T) {
