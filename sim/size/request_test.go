@@ -100,6 +100,24 @@ groups: {g: {%s}}
 	}
 }
 
+func TestOfferedUpdateRemovesALimitThatIsSizedToNone(t *testing.T) {
+	testenv.Slow(t)
+	const file = `
+cluster: {managers: 1, data: 1}
+groups: {g: {by: username, node_limit: 1}, h: {node_limit: 1}, unsized: {}}
+`
+	const load = "load: {web: {group: g, user: user-1, via: m1, burst: 5}, batch: {group: h, burst: 1}}"
+	options := goal("web.throttled < 1%", "groups.g.node_limit=1,none", "groups.h.node_limit=1,2")
+	offered := answer(t, writeFile(t, file+load), options).Sizing.Requests
+	require.Len(t, offered, 4, "one for the cluster, two for h, and one for g")
+
+	simtest.Run(t, simtest.Options{Scenario: file}, func(c *simtest.Cluster) {
+		require.Equal(t, 4, admittedOf40(c))
+		put(t, c, offered[3].Path, string(offered[3].Body))
+		require.Equal(t, 40, admittedOf40(c))
+	})
+}
+
 // admittedOf40 sends ten concurrent searches for each of four users to one node, and counts those served.
 func admittedOf40(c *simtest.Cluster) (admitted int) {
 	var searches []*simtest.PendingSearch
