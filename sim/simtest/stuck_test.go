@@ -60,7 +60,7 @@ func TestLongWaitGetsOneLineUnlessALimitIsSet(t *testing.T) {
 		t.Skip("slow")
 	}
 	var line string
-	stderrWith := func(limit time.Duration) string {
+	stderrWith := func(limit, sleep time.Duration) string {
 		file, err := os.Create(filepath.Join(t.TempDir(), "stderr"))
 		require.NoError(t, err)
 		defer file.Close()
@@ -70,7 +70,7 @@ func TestLongWaitGetsOneLineUnlessALimitIsSet(t *testing.T) {
 
 		simtest.Run(t, simtest.Options{Scenario: "cluster: {nodes: 1}", Limit: limit}, func(*simtest.Cluster) {
 			line = nextLine()
-			time.Sleep(4*time.Hour + time.Second)
+			time.Sleep(sleep)
 		})
 
 		text, err := os.ReadFile(file.Name())
@@ -78,8 +78,9 @@ func TestLongWaitGetsOneLineUnlessALimitIsSet(t *testing.T) {
 		return string(text)
 	}
 
-	require.Empty(t, stderrWith(24*time.Hour))
+	require.Empty(t, stderrWith(24*time.Hour, 2*time.Hour+time.Second))
+	require.Empty(t, stderrWith(0, 2*time.Hour))
 	want := "simtest: after 2h0m0s of simulated time, the test function waits at " + line +
 		" (sleep); it fails after 24h0m0s, unless you set Options.Limit\n"
-	require.Equal(t, want, stderrWith(0))
+	require.Equal(t, want, stderrWith(0, 4*time.Hour+time.Second))
 }
