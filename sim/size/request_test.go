@@ -36,6 +36,28 @@ func TestOfferedRequestsCanBePasted(t *testing.T) {
 	})
 }
 
+func TestOfferedCreationNamesTheHeaderIfTheRulesMissASearch(t *testing.T) {
+	const file = `
+cluster: {managers: 1, data: 1, indices: {logs: {}, shop: {}}}
+groups: {g: {node_limit: 1}}
+rules: {logs: {group: g, indices: [logs]}}
+load: {web: {index: logs, burst: 2}, other: {%s, burst: 1}}`
+	rows := []struct {
+		name, other string
+		want        bool
+	}{
+		{"only by its header", "group: g, index: shop", true},
+		{"also by the rule", "group: g, index: logs", false},
+		{"outside the group", "index: shop", false},
+	}
+	for _, row := range rows {
+		t.Run(row.name, func(t *testing.T) {
+			create := answer(t, writeFile(t, fmt.Sprintf(file, row.other)), goal("web.throttled < 1%")).Sizing.Requests[2]
+			require.Equal(t, row.want, strings.Contains(create.When, "workloadGroupId"), create.When)
+		})
+	}
+}
+
 // put sends a request that must succeed, and returns the body of the response.
 func put(t *testing.T, c *simtest.Cluster, path, body string) []byte {
 	request, err := http.NewRequestWithContext(c.Context(), http.MethodPut, c.URL("m1")+"/"+path, strings.NewReader(body))
