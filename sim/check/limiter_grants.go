@@ -1,0 +1,170 @@
+package check
+
+import (
+	"math"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/sim/history"
+)
+
+// limiterGrants follows the permits that a test's own limiter grants, to find one that was granted in a
+// full bucket. The moment of a grant is unknown: it lies between the events [probe.AcquireBegin] and
+// [probe.Acquired]. So a grant is blamed only if every order that fits those events exceeds a limit.
+//
+// Counting in a wrapper around the limiter would need a lock. That lock would order the limiter's calls,
+// and could hide its data races from the race detector.
+type limiterGrants struct {
+	model *model
+	// clock counts the observed events. It orders those that have the same timestamp.
+	clock   uint64
+	nodes   map[incarnation]*visibleStates
+	waiting map[limiterCaller]*limiterWait
+	// holders has the grants of each bucket that are certainly in use, by the name of their search.
+	holders map[bucket]map[string][]limiterGrant
+}
+
+// visibleStates is the range of a node's cluster states that its limiter can know of, from a
+// caller or a listener. first is nil if the node has no [Witness].
+type visibleStates struct {
+	first  *version
+	newest uint64
+}
+
+// limiterCaller identifies the searches of one name on one process of a node.
+type limiterCaller struct {
+	incarnation
+	search string
+}
+
+// limiterWait counts the undecided searches of one name. They cannot be told apart, so all of them count
+// as waiting since the first.
+type limiterWait struct {
+	searches int
+	since    uint64
+}
+
+// limiterGrant is a permit that was granted between two values of [limiterGrants.clock].
+type limiterGrant struct {
+	requested, acquired uint64
+	limit               int
+}
+
+func newLimiterGrants(m *model) *limiterGrants {
+	return &limiterGrants{
+		model:   m,
+		nodes:   map[incarnation]*visibleStates{},
+		waiting: map[limiterCaller]*limiterWait{},
+		holders: map[bucket]map[string][]limiterGrant{},
+	}
+}
+
+// observe must see every event before [limiterGrants.add] does.
+func (l *limiterGrants) observe(e *history.Event) {
+	l.clock++
+	switch probe.Step(e.Kind) {
+	case probe.ApplierPublished, probe.CoordinatorRead:
+		l.seeState(incarnationOf(e), e.Version)
+	case probe.AcquireBegin:
+		wait := entry(l.waiting, limiterCaller{incarnationOf(e), e.Search})
+		if wait.searches == 0 {
+			wait.since = l.clock
+		}
+		wait.searches++
+	case probe.Rejected, probe.Observed:
+		l.endWait(e)
+	case probe.Merged, probe.Released:
+		b := bucket{incarnationOf(e), e.Bucket}
+		delete(l.holders[b], e.Search)
+		if len(l.holders[b]) == 0 {
+			delete(l.holders, b)
+		}
+	}
+}
+
+func (l *limiterGrants) seeState(node incarnation, number uint64) {
+	states := entry(l.nodes, node)
+	states.newest = max(states.newest, number)
+	if states.first != nil {
+		return
+	}
+
+	l.model.mu.Lock()
+	defer l.model.mu.Unlock()
+	if w := l.model.nodes[node]; w != nil {
+		states.first = w.published
+	}
+}
+
+// endWait notes that the throttle has decided on a search, and returns when its wait began at the earliest.
+func (l *limiterGrants) endWait(e *history.Event) (since uint64) {
+	caller := limiterCaller{incarnationOf(e), e.Search}
+	wait := entry(l.waiting, caller)
+	wait.searches--
+	if wait.searches <= 0 {
+		delete(l.waiting, caller)
+	}
+	return wait.since
+}
+
+// add records the grant of a [probe.Acquired] event, and returns the limit that applies to it.
+func (l *limiterGrants) add(e *history.Event) (limit int) {
+	b := bucket{incarnationOf(e), e.Bucket}
+	if l.holders[b] == nil {
+		l.holders[b] = map[string][]limiterGrant{}
+	}
+	grant := limiterGrant{requested: l.endWait(e), acquired: l.clock, limit: l.highestLimit(e)}
+	l.holders[b][e.Search] = append(l.holders[b][e.Search], grant)
+	return grant.limit
+}
+
+// highestLimit returns the highest limit that a search's bucket has had since the search read the cluster
+// state. A limiter may admit a waiting search because the limit was raised or removed.
+func (l *limiterGrants) highestLimit(e *history.Event) int {
+	states := entry(l.nodes, incarnationOf(e))
+	if states.first == nil || states.newest <= e.Version {
+		return e.Limit
+	}
+
+	l.model.mu.Lock()
+	defer l.model.mu.Unlock()
+	highest := e.Limit
+	for v := states.first.advance(e.Version + 1); v != nil && v.Version() <= states.newest; v = v.next {
+		highest = max(highest, bucketLimit(v.State, e.Group))
+	}
+	return highest
+}
+
+// bucketLimit returns the node_limit of a group, or the largest int if none applies.
+func bucketLimit(s *cluster.State, groupID string) int {
+	g := s.Group(groupID)
+	if g == nil || g.Throttling == nil || s.Mode() != cluster.Enabled {
+		return math.MaxInt
+	}
+	if limit := g.Throttling.NodeLimit; limit != nil && *limit > 0 {
+		return int(*limit)
+	}
+	return math.MaxInt
+}
+
+// heldUnder returns how many permits a bucket certainly held after its last grant under at most the given
+// limit. It counts all such grants, and the others that were complete before the last of them was requested.
+func (l *limiterGrants) heldUnder(b bucket, limit int) (held int) {
+	var lastRequest uint64
+	for _, grants := range l.holders[b] {
+		for _, g := range grants {
+			if g.limit <= limit {
+				lastRequest = max(lastRequest, g.requested)
+			}
+		}
+	}
+
+	for _, grants := range l.holders[b] {
+		for _, g := range grants {
+			if g.limit <= limit || g.acquired < lastRequest {
+				held++
+			}
+		}
+	}
+	return held
+}
