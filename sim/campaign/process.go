@@ -97,6 +97,10 @@ func (c *campaign) process(
 				end.how = p.Wait()
 				return end
 			case line.Text != "":
+				if line.Failure != nil {
+					end.partial = line.Failure
+					end.partial.File = b.Path
+				}
 				advanced := line.Report != nil && tracker.Add(*line.Report, time.Now())
 				stopping := end.timeout != nil || ctx.Err() != nil
 				// After the planned end the limit stays, because the clock of a run that never settles advances too.
@@ -120,6 +124,7 @@ func (c *campaign) process(
 					Message: fmt.Sprintf("timeout after %v: the results may be incomplete", c.Limit),
 				}})
 			}
+			end.partial = nil // The result has everything that the progress has reported.
 			// A run can finish just after its timeout. Its process is then stopping, and starts no other.
 			if !take(&line.Result) || end.timeout != nil {
 				end.dismissed = true
@@ -156,7 +161,7 @@ type ending struct {
 	timeout *timeout     // nil if it ended in time
 	noise   bytes.Buffer // what it wrote to standard error
 
-	partial   *result.Result // what a run had found when it was stopped, or nil
+	partial   *result.Result // what a stopped run or a failing exploration had found, or nil
 	dismissed bool           // whether it was ended after a result, so that no run is to blame
 }
 

@@ -37,14 +37,15 @@ func (ex *explorer) sampleWitnesses() error {
 			d.uniform = i%2 == 0
 			choosers[i] = d
 		}
-		ex.sampled += batchSize
-		for _, x := range ex.execute(choosers, false) {
+		proceed, err := ex.executeBatch(choosers, false, func(_ int, x executionResult) (bool, error) {
+			ex.sampled++
 			if ex.repeatsFindings(&x) {
-				continue
+				return true, nil
 			}
-			if proceed, err := ex.add(x); !proceed {
-				return err
-			}
+			return ex.add(x)
+		})
+		if !proceed {
+			return err
 		}
 	}
 	return o.Context.Err()

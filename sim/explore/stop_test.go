@@ -1,0 +1,98 @@
+package explore_test
+
+import (
+	"context"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/explore"
+	"github.com/wlmsim/wlmsim/sim/internal/pace"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// contenders is the rest of an explore block in which two searches compete for one permit.
+const contenders = `
+  actors:
+    a: [{search: a, group: g, via: m1, hold: true}]
+    b: [{search: b, group: g, via: m1, hold: true}]
+groups: {g: {node_limit: 1}}
+`
+
+var contests = []struct {
+	name, file string
+	schedules  int
+}{
+	{"one node", "explore:\n  node: m1" + contenders, 0},
+	{"a cluster", "cluster: {managers: 1, data: 1}\nexplore:" + contenders, 12},
+}
+
+func TestStopKeepsTheFailureOfTheRunningSchedule(t *testing.T) {
+	for _, row := range contests {
+		t.Run(row.name, func(t *testing.T) {
+			var last pace.Exploration
+			ctx := pace.WithWatcher(t.Context(), func(e pace.Exploration) { last = e })
+			ctx, stopAt := stoppable(t, ctx, 10)
+
+			f := parse(t, row.file+"expect: [never: a == 429]")
+			r, err := explore.Run(f, explore.Options{Context: ctx, Reached: stopAt, Workers: 1})
+
+			require.ErrorIs(t, err, context.Canceled)
+			require.Equal(t, check.Failed, r.Verdict)
+			require.Equal(t, 10, r.Exploration.Schedules, "none is dropped, and no other begins")
+			require.NotEmpty(t, r.Exploration.Outcomes[0].Steps)
+			require.Equal(t, r.Exploration.Outcomes[0].Schedule, last.Failure.Exploration.Outcomes[0].Schedule)
+		})
+	}
+}
+
+// stoppable returns a context, and a hook that ends it in the middle of the nth schedule with a 429.
+func stoppable(t *testing.T, parent context.Context, n int) (context.Context, func(probe.Step)) {
+	ctx, cancel := context.WithCancel(parent)
+	t.Cleanup(cancel)
+	return ctx, func(step probe.Step) {
+		if step != probe.Rejected {
+			return
+		}
+		n--
+		if n == 0 {
+			cancel()
+		}
+	}
+}
+
+// watched explores a file, and also returns all its progress.
+func watched(t *testing.T, file string, schedules int) (r *result.Result, all []pace.Exploration) {
+	ctx := pace.WithWatcher(t.Context(), func(e pace.Exploration) { all = append(all, e) })
+	r = run(t, parse(t, file), explore.Options{Context: ctx, Schedules: schedules})
+	return r, all
+}
+
+func TestProgressHasAFailureEarlyAndALowerBound(t *testing.T) {
+	for _, row := range contests {
+		t.Run(row.name, func(t *testing.T) {
+			r, all := watched(t, row.file+"expect: [never: a != b]", row.schedules)
+
+			require.NotNil(t, all[0].Failure)
+			require.Positive(t, all[0].Left)
+			for _, e := range all {
+				require.LessOrEqual(t, e.Done+e.Left, r.Exploration.Schedules)
+				require.True(t, e.Growing || e.Done+e.Left == r.Exploration.Schedules)
+			}
+		})
+	}
+}
+
+func TestProgressDoesNotCallAMissingOutcomeAFailure(t *testing.T) {
+	for _, row := range contests {
+		t.Run(row.name, func(t *testing.T) {
+			r, all := watched(t, row.file+"expect: [sometimes: a == 429, fails: a == 429]", row.schedules)
+
+			require.Equal(t, check.Passed, r.Verdict)
+			require.False(t, slices.ContainsFunc(all, func(e pace.Exploration) bool { return e.Failure != nil }))
+		})
+	}
+}
