@@ -44,6 +44,15 @@ steps:
   - {at: 4s, search: d, group: g, user: bo}
 `
 
+// twoHolders is the manual's first exploration. Both searches end in its last step.
+const twoHolders = `groups: {g: {node_limit: 1}}
+explore:
+  node: m1
+  actors:
+    first: [{search: first, group: g, hold: true}]
+    second: [{search: second, group: g, hold: true}]
+`
+
 // drawnFaults fails each of two expectations in a window of boom. The pause gc always finds its node down.
 const drawnFaults = `cluster: {managers: 1, data: 2, coordinators: 1}
 steps:
@@ -115,7 +124,13 @@ func TestThePages(t *testing.T) {
 	require.NoError(t, os.WriteFile(withBuckets, []byte(threeBuckets), 0o666))
 	withDraws := filepath.Join(pages, "drawn.yaml")
 	require.NoError(t, os.WriteFile(withDraws, []byte(drawnFaults), 0o666))
+	withHolders := filepath.Join(pages, "bounds.yaml")
+	require.NoError(t, os.WriteFile(withHolders, []byte(twoHolders), 0o666))
 	for kind, args := range map[string][]string{
+		"bounds":  {"explore", withHolders},
+		"by":      {"explore", withHolders, "--preemptions", "0", "--set", "groups.g.by=username", "--set", "explore.actors={admin: [{put_group: g, by: group}], a: [{search: a, user: al, group: g, hold: true}], b: [{search: b, user: al, group: g, hold: true}]}", "--set", "expect=[never: a == b]"},
+		"known":   {"explore", "scenarios/explore/the-registration-lag.yaml", "--profile", "submitted", "--preemptions", "1"},
+		"gone":    {"explore", "scenarios/explore/a-permit-returns-to-a-group-that-is-gone.yaml", "--preemptions", "0"},
 		"race":    {"explore", "scenarios/explore/the-registration-lag.yaml", "--set", "switches.missing_counters=default_group"},
 		"cluster": {"explore", "scenarios/clusters/the-lag-race-of-three-nodes.yaml", "--schedules", "20", "--set", "expect=[]"},
 		"load":    {"run", "scenarios/load/a-noisy-neighbour-stays-outside.yaml", "--set", "groups.portal.node_limit=30"},

@@ -121,6 +121,43 @@ test('keys step through a race, and a link opens it at a step', async (t) => {
   assert.match(await linked.locator('#outcomes .current').innerText(), /^✕ forbidden\t200/);
 });
 
+for (const kind of ['bounds', 'race', 'gone', 'cluster']) {
+  for (const by of ['button', 'key']) {
+    test(`every row of an exploration is reached backward and forward: ${kind}, by ${by}`, async (t) => {
+      const page = await open(t, kind, '#step=9999');
+      const rows = page.locator('#steps a'), last = await rows.count() - 1;
+      /** @type {(name: string, key: string, want: number) => Promise<void>} */
+      const move = async (name, key, want) => {
+        await (by === 'key' ? page.keyboard.press(key) : page.getByRole('button', { name }).click());
+        await page.waitForFunction(() => document.body.dataset.drawn === location.hash);
+        assert.equal(await rows.evaluateAll((all) => all.findIndex((a) => a.hasAttribute('aria-current'))), want);
+      };
+      assert.ok(last > 5);
+
+      for (let i = last - 1; i >= 0; i--) await move('← Back', 'ArrowLeft', i);
+      assert.ok(await page.getByRole('button', { name: '← Back' }).isDisabled());
+
+      for (let i = 1; i <= last; i++) await move('Next →', 'ArrowRight', i);
+      assert.ok(await page.getByRole('button', { name: 'Next →' }).isDisabled());
+    });
+  }
+}
+
+test('an exploration opens on a failure, or else on a known bug', async (t) => {
+  for (const [kind, want] of [['race', /^✕ /], ['known', /^known bug/], ['bounds', /^allowed/]]) {
+    const page = await open(t, kind);
+    assert.match(await page.locator('#outcomes .current').innerText(), want);
+    assert.equal(await page.locator('#steps [aria-current]').count(), 1);
+  }
+});
+
+test('an exploration tells the buckets from before and after a change of by apart', async (t) => {
+  const page = await open(t, 'by');
+  await page.locator('#steps a', { hasText: 'acquires permit 1 of 1 (bucket 2)' }).click();
+  await page.waitForFunction(() => document.body.dataset.drawn === location.hash);
+  assert.match((await page.locator('#node .bucket').allInnerTexts()).join('; '), /^., limit 1 per username; ., limit 1$/);
+});
+
 test('a limit shows who is refused under it', async (t) => {
   const page = await open(t, 'size');
   assert.match(await page.locator('tr.best').innerText(), /^3 ✓/);
