@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/live"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -82,4 +83,51 @@ func TestPopulateAcceptsAnExistingRuleAfterARestart(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, first, again)
 	require.Len(t, c.Members[0].(interface{ State() *cluster.State }).State().Rules(), 1)
+}
+
+// stopping is a member that fails to create one group.
+type stopping struct {
+	live.Member
+	group string
+}
+
+func (m stopping) Propose(ctx context.Context, c cluster.Command) error {
+	if create, ok := c.(*cluster.CreateGroup); ok && create.Group.Name == m.group {
+		return context.Canceled
+	}
+	return m.Member.Propose(ctx, c)
+}
+
+// These limits add up to 1, and rounding makes that more under one order of IDs in six.
+func TestPopulateSharesOutAWholeResourceDespiteAnInterruption(t *testing.T) {
+	testenv.Slow(t)
+	f, err := scenario.Parse("file.yaml", []byte(`
+groups:
+  batch: {resource_limits: {cpu: 0.1}}
+  api: {resource_limits: {cpu: 0.4}}
+  reports: {resource_limits: {cpu: 0.3}}
+  adhoc: {resource_limits: {cpu: 0.2}}`))
+	require.NoError(t, err)
+	f = f.Filled()
+	f.Cluster.Indices = nil
+	c, err := live.Up(within(t), live.Options{Nodes: 1, HTTP: "127.0.0.1:0", Node: options(t)})
+	require.NoError(t, err)
+	defer c.Close()
+	member := c.Members[0]
+
+	for range 30 {
+		c.Members[0], c.Restarted = stopping{member, f.Groups[2].Name}, false
+		_, err := c.Populate(within(t), f)
+		require.ErrorIs(t, err, context.Canceled)
+
+		c.Members[0], c.Restarted = member, true
+		groups, err := c.Populate(within(t), f)
+		require.NoError(t, err)
+		require.Len(t, groups, 4)
+
+		for i := range f.Groups {
+			require.NoError(t, member.Propose(within(t), &cluster.DeleteGroup{Name: f.Groups[i].Name}))
+			f.Groups[i].Name += "x" // Other names get other IDs.
+		}
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/wlmsim/wlmsim/sim/internal/resourcelimit"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
@@ -16,6 +17,8 @@ import (
 type Effect struct {
 	hit      atomic.Bool
 	expected atomic.Bool // This is set if the request failed and the step's own "expect" checks for that.
+	// lackedCPU is set if a group could not be created with the default resource limits.
+	lackedCPU atomic.Bool
 
 	mu sync.Mutex
 	reasons
@@ -74,6 +77,10 @@ func (e *Effect) Responded(a *scenario.Action, r scenario.Answer) {
 		e.note(&e.failure, "no response, "+r.Error.Reason)
 	default:
 		reason := cmp.Or(r.Error.Reason, r.Error.Type, http.StatusText(r.Status))
+		if a.PutGroup != nil && a.PutGroup.ResourceLimits == nil && resourcelimit.IsLackOfCPU(reason) {
+			reason += " " + resourcelimit.DefaultAdvice
+			e.lackedCPU.Store(true)
+		}
 		e.note(&e.failure, fmt.Sprintf("status %d, %s", r.Status, reason))
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/sim/cli/internal/console"
+	"github.com/wlmsim/wlmsim/sim/internal/load"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
@@ -95,4 +96,20 @@ func TestLimitBesideQueuedUpdates(t *testing.T) {
 			require.Equal(t, 400, other.post("limit", "{\"group\": \"b\xfc\", \"node_limit\": 1}").Code)
 		})
 	}
+}
+
+func TestLimitNamesTheDefaultThatDoesNotFit(t *testing.T) {
+	f := start(t, wlm.Profile310)
+	client := load.Client{HTTP: http.DefaultClient}
+	created := client.DoAt(t.Context(), f.Status(t.Context()).DefaultNode().URL, load.Message{
+		Method: http.MethodPut,
+		Path:   "/_wlm/workload_group",
+		Body:   `{"name": "all", "resiliency_mode": "enforced", "resource_limits": {"cpu": 1}}`,
+	})
+	require.Equal(t, 200, created.Status)
+
+	refused := f.post("limit", `{"group": "new", "node_limit": 1}`)
+	require.Equal(t, 400, refused.Code)
+	require.Contains(t, refused.Body.String(), "the default resource_limits of {cpu: 0.01}")
+	require.Equal(t, 200, f.post("limit", `{"group": "all", "node_limit": 1}`).Code)
 }

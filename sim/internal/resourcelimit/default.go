@@ -1,0 +1,19 @@
+package resourcelimit
+
+import "strings"
+
+// DefaultText names [Default] in messages.
+const DefaultText = "the default resource_limits of {cpu: 0.01}"
+
+// Default returns the limits of a group whose author gave none, since OpenSearch requires one. It leaves
+// room for 99 groups: the sum of a hundred is rounded to more than 1.
+func Default() map[string]float64 { return map[string]float64{"cpu": 0.01} }
+
+// DefaultAdvice follows the error of a group for whose [Default] no CPU is left.
+const DefaultAdvice = "A new group gets " + DefaultText + ": lower another group's cpu limit"
+
+// IsLackOfCPU reports whether a response's reason says that a group's CPU limit does not fit. OpenSearch tells
+// that error from others only by its reason.
+func IsLackOfCPU(reason string) bool {
+	return strings.HasPrefix(reason, "Total resource allocation for cpu ")
+}
