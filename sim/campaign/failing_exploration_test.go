@@ -1,0 +1,60 @@
+package campaign_test
+
+import (
+	"context"
+	"os/exec"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/campaign"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+func TestFailingExplorationIsRetriedOnlyForAPanic(t *testing.T) {
+	rows := []struct {
+		end  string
+		want []string
+	}{
+		{"kill -9 $$", []string{"failing"}},
+		{"echo 'panic: injected' >&2; exit 2", []string{"failing", "being retried, failing"}},
+	}
+	for _, row := range rows {
+		var progress []string
+		c := campaign.Config{Start: failingWorker(t, row.end), Progress: func(text string) { progress = append(progress, text) }}
+
+		results, err := campaign.Run(t.Context(), c, []campaign.Task{newTask(t, 0)})
+
+		require.NoError(t, err)
+		require.Equal(t, row.want, progress)
+		require.Equal(t, "injected", results[0].Checks[0].Name)
+	}
+}
+
+func TestProgressStaysWithAFailingExploration(t *testing.T) {
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	tasks := []campaign.Task{newTask(t, 0), newTask(t, 0)}
+	startFailing, reported := failingWorker(t, "exec sleep 600"), make(chan struct{})
+	startOther := sync.OnceFunc(func() { close(reported) })
+
+	var progress []string
+	c := campaign.Config{Jobs: 2, Done: func(*result.Result) { stop() }}
+	c.Progress = func(text string) {
+		progress = append(progress, text)
+		startOther()
+	}
+	c.Start = func(args ...string) *exec.Cmd {
+		if args[1] == tasks[0].Path {
+			return startFailing()
+		}
+		<-reported
+		return exec.Command("echo", `{"progress": "fine"} {"verdict": "passed"}`)
+	}
+
+	_, err := campaign.Run(ctx, c, tasks)
+
+	require.ErrorIs(t, err, context.Canceled)
+	require.Equal(t, []string{"failing"}, progress)
+}
