@@ -13,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/internal/synctest"
 	"github.com/wlmsim/wlmsim/sim/internal/control"
@@ -28,6 +29,8 @@ type fakeNode struct {
 	links  livenet.Links
 	failed chan error
 
+	leaveTakes time.Duration
+
 	mu          sync.Mutex
 	starting    bool
 	silentUntil time.Time // it sends no report before then
@@ -39,6 +42,9 @@ type fakeNode struct {
 func (n *fakeNode) start(links livenet.Links) (*control.Instance, error) {
 	n.links, n.failed = links, make(chan error, 1)
 	call := func(_ context.Context, c control.Call) (*control.Report, error) {
+		if c.Leave {
+			time.Sleep(n.leaveTakes)
+		}
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		if c.Links != nil {
@@ -93,6 +99,29 @@ func TestOverlappingPartitionsEndSeparately(t *testing.T) {
 		require.Equal(t, []string{"m2"}, unreachable())
 		require.Empty(t, f.do("heal", control.Request{ID: id}).Faults)
 		require.Empty(t, unreachable())
+	})
+}
+
+func TestFaultsExpireWhileANodeLeaves(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var nodes []control.Node
+		for _, n := range []*fakeNode{{name: "m1"}, {name: "m2", leaveTakes: 9 * time.Second}, {name: "m3"}} {
+			first, _ := n.start(nil)
+			nodes = append(nodes, control.Node{Name: n.name, Roles: []cluster.Role{cluster.Manager}, First: first, Restart: n.start})
+		}
+		f := fixture{Controller: control.New(nodes, true), t: t}
+		defer f.Close()
+		f.do("partition", control.Request{Sides: [][]string{{"m2"}}, For: 2 * second})
+		f.do("kill", control.Request{Node: "m3", For: 2 * second})
+
+		statuses := make(chan *control.Status, 1)
+		time.AfterFunc(2001*time.Millisecond, func() { statuses <- f.Status(t.Context()) })
+		require.Equal(t, control.Stopped, f.do("stop", control.Request{Node: "m2"}).Node("m2").State)
+
+		meanwhile := <-statuses
+		require.Equal(t, control.Running, meanwhile.Node("m2").State)
+		require.Equal(t, control.Running, meanwhile.Node("m3").State)
+		require.Empty(t, meanwhile.Faults)
 	})
 }
 
