@@ -15,6 +15,7 @@ const linePrefix = "control "
 type reply struct {
 	Report *Report
 	Error  string
+	Leave  bool `json:",omitzero"` // that of the call
 }
 
 func writeLine(w io.Writer, v any) error {
@@ -26,22 +27,30 @@ func writeLine(w io.Writer, v any) error {
 }
 
 // ServeLine executes the call in a line and writes the reply. It reports whether the line is a call.
+// A leave goes on in the background until it or ctx ends, since it may need a later call to end a partition.
 func (a Agent) ServeLine(ctx context.Context, line []byte, out io.Writer) bool {
 	text, isCall := bytes.CutPrefix(line, []byte(linePrefix))
 	if !isCall {
 		return false
 	}
 	var call Call
-	var r reply
-	err := json.Unmarshal(text, &call)
-	if err == nil {
-		r.Report, err = a.Call(ctx, call)
+	if err := json.Unmarshal(text, &call); err != nil {
+		_ = writeLine(out, reply{Error: err.Error()}) // fails only if the caller has ended
+	} else if call.Leave {
+		go a.serve(ctx, call, out)
+	} else {
+		a.serve(ctx, call, out)
 	}
+	return true
+}
+
+func (a Agent) serve(ctx context.Context, call Call, out io.Writer) {
+	report, err := a.Call(ctx, call)
+	r := reply{Report: report, Leave: call.Leave}
 	if err != nil {
 		r.Error = err.Error()
 	}
 	_ = writeLine(out, r) // fails only if the caller has ended
-	return true
 }
 
 // Pipe calls the agent of another process, through its standard streams.
@@ -49,31 +58,43 @@ type Pipe struct {
 	input   io.Writer
 	ended   <-chan struct{}
 	pending chan chan reply // the one call in progress, also after its caller gave up
+	leaving chan chan reply // the same for a leave, which other calls overtake
 }
 
 // NewPipe returns the pipe to a process. ended is closed when that has ended.
 func NewPipe(input io.Writer, ended <-chan struct{}) *Pipe {
-	return &Pipe{input, ended, make(chan chan reply, 1)}
+	return &Pipe{input, ended, make(chan chan reply, 1), make(chan chan reply, 1)}
+}
+
+func (p *Pipe) slot(leave bool) chan chan reply {
+	if leave {
+		return p.leaving
+	}
+	return p.pending
 }
 
 // ReadLine takes a line of the process's output. It reports whether the line is a reply.
 func (p *Pipe) ReadLine(line []byte) bool {
 	text, isReply := bytes.CutPrefix(line, []byte(linePrefix))
-	if !isReply || len(p.pending) == 0 {
+	if !isReply {
 		return false
 	}
 	var r reply
 	if err := json.Unmarshal(text, &r); err != nil {
 		r.Error = err.Error()
 	}
-	caller := <-p.pending
-	caller <- r
-	return true
+	select {
+	case caller := <-p.slot(r.Leave):
+		caller <- r
+		return true
+	default:
+		return false
+	}
 }
 
 // Call is [Agent.Call] in the other process.
 func (p *Pipe) Call(ctx context.Context, c Call) (*Report, error) {
-	replied, turn := make(chan reply, 1), p.pending
+	replied, turn := make(chan reply, 1), p.slot(c.Leave)
 	for {
 		select {
 		case turn <- replied:
