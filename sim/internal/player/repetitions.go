@@ -88,20 +88,29 @@ func repetitionsOf(f *scenario.File) map[*scenario.Action]*repetitions {
 }
 
 // add counts the response to a request that was sent at the given time. A client that the scenario
-// disconnected on purpose has not failed.
-func (r *repetitions) add(sent time.Duration, answer any) {
+// disconnected on purpose has not failed, and neither has a request whose status e asks for. e may be nil.
+func (r *repetitions) add(sent time.Duration, answer any, e *expected) {
 	fields := scenario.AnswerVars(answer) // Responses have several types, which all have the fields read here.
 	status := fields["status"].(int)
 	disconnected := fields["error"].(scenario.Failure).Reason == gaveUp
+	intended := status == http.StatusOK || disconnected || e.asksForFailure(fields)
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.total++
-	if status != http.StatusOK && !disconnected {
+	if !intended {
 		failed := r.byStatus[status]
 		failed.add(sent)
 		r.byStatus[status] = failed
 	}
+}
+
+// asksForFailure reports whether an expectation tests a response's failure and holds, as "expect: 429" does.
+func (e *expected) asksForFailure(response map[string]any) bool {
+	return e != nil && slices.ContainsFunc(e.programs, func(program *scenario.Program) bool {
+		holds, err := program.Holds(response)
+		return err == nil && holds && len(program.ExpectedFailures(response, nil)) > 0
+	})
 }
 
 // reports says whether the expectation already accounts for some failures: it failed on the status, as
