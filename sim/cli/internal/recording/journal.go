@@ -1,0 +1,208 @@
+package recording
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/coordinator/rest"
+	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/sim/internal/control"
+	"github.com/wlmsim/wlmsim/sim/internal/outcome"
+)
+
+// These bound the memory of a recording, and the time that its replay takes.
+const (
+	maxEvents    = 20_000
+	maxTextBytes = 8 << 20 // of all updates, and of the names in distinct searches
+)
+
+// snapshot is the content of a journal at one time.
+type snapshot struct {
+	initial *cluster.State
+	events  []event // in the order of their starts
+	leftOut omissions
+	unseen  outcome.Counts // responses to searches that are no events, since they never reached a coordinator
+	late    outcome.Counts // responses to searches that began after an early stop
+
+	end    time.Duration   // when the snapshot was taken, or the journal had stopped
+	status *control.Status // at that time
+}
+
+// journal collects the events of a cluster. It is safe for concurrent use.
+type journal struct {
+	warn     func(why string) // reports an early stop
+	stopping sync.Once
+	underWay atomic.Bool // set by the first search or fault, which fixes the initial state
+
+	mu        sync.Mutex
+	ctx       context.Context // nil before the start; nothing after its end is recorded
+	cancel    context.CancelFunc
+	poll      func() *control.Status
+	began     time.Time
+	stopped   bool
+	revision  int      // counts the changes that are worth saving
+	content   snapshot // without events
+	events    []*event
+	textBytes int
+	requests  map[request]*request
+	nodes     map[string]rest.Cluster
+	faults    map[any]*event    // those in force, by the controller's key
+	lastFault map[string]*event // each node's latest crash, leave or pause
+}
+
+func newJournal(warn func(why string)) *journal {
+	return &journal{
+		warn:      warn,
+		content:   snapshot{leftOut: omissions{}},
+		requests:  map[request]*request{},
+		nodes:     map[string]rest.Cluster{},
+		faults:    map[any]*event{},
+		lastFault: map[string]*event{},
+	}
+}
+
+// start takes the newest state of any node as the initial one, and records until ctx ends. Since ctx also ends
+// the load of --scenario, its last searches stay in flight, and do not count as abandoned.
+func (j *journal) start(ctx context.Context, poll func() *control.Status) {
+	initial := cluster.Empty()
+	for _, n := range j.allNodes() {
+		initial = newer(initial, n.State())
+	}
+
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.ctx, j.cancel = context.WithCancel(ctx)
+	j.poll, j.began, j.content.initial = poll, time.Now(), initial
+	j.revision++
+}
+
+func (j *journal) isOpenLocked() bool { return j.ctx != nil && j.ctx.Err() == nil }
+
+// begin adds an event that starts now, with size bytes of text. It reports whether the event was recorded.
+func (j *journal) begin(e *event, size int) bool {
+	if e.command == nil {
+		j.foldSettled()
+	}
+
+	j.mu.Lock()
+	tooMany, tooLarge := len(j.events) >= maxEvents, j.textBytes >= maxTextBytes
+	recorded := j.isOpenLocked() && !j.stopped && !tooMany && !tooLarge
+	if recorded {
+		j.appendLocked(e, size)
+	} else if j.isOpenLocked() {
+		j.content.leftOut[lateEvents]++
+	}
+	j.mu.Unlock()
+
+	// The request waits for the stop, so that the last counters do not include it.
+	if tooMany || tooLarge {
+		j.stopping.Do(func() {
+			j.freeze()
+			j.warn(fmt.Sprintf("it is full (%s events, or %d MiB of names and updates)",
+				safetext.Thousands(maxEvents), maxTextBytes>>20))
+		})
+	}
+	return recorded
+}
+
+func (j *journal) appendLocked(e *event, size int) {
+	if e.request != nil {
+		shared := j.requests[*e.request]
+		if shared == nil {
+			shared = e.request.detached()
+			j.requests[*shared] = shared
+			size += shared.nameBytes()
+		}
+		e.request = shared
+	}
+	if e.command == nil {
+		j.underWay.Store(true)
+	}
+
+	e.from = time.Since(j.began)
+	j.events = append(j.events, e)
+	j.textBytes += size
+	j.revision++
+}
+
+// endLocked ends an event at a time, and reports whether it did. After a stop, events stay in flight.
+func (j *journal) endLocked(e *event, at time.Time) bool {
+	if !j.isOpenLocked() || j.stopped {
+		return false
+	}
+	e.to, e.ended = at.Sub(j.began), true
+	j.revision++
+	return true
+}
+
+// omit counts a request that is no event, and the responses of its searches.
+func (j *journal) omit(what omission, responses ...outcome.Outcome) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if !j.isOpenLocked() {
+		return
+	}
+	j.content.leftOut[what]++
+
+	counts := &j.content.late
+	if !j.stopped {
+		counts = &j.content.unseen
+		j.revision++
+	}
+	for _, o := range responses {
+		counts.By[o]++
+	}
+}
+
+// stopEarly stops recording while the cluster keeps running. Later responses are still counted.
+func (j *journal) stopEarly(why string) {
+	j.stopping.Do(func() {
+		j.freeze()
+		j.warn(why)
+	})
+}
+
+// close stops recording and counting, so that the cluster's shutdown is no part of either.
+func (j *journal) close() {
+	j.cancel()
+	j.stopping.Do(j.freeze)
+}
+
+// freeze keeps the events as they are, and the counters that belong to them.
+func (j *journal) freeze() {
+	j.foldSettled()
+	status := j.poll()
+
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.stopped = true
+	j.content.end, j.content.status = time.Since(j.began), status
+	j.revision++
+}
+
+func (j *journal) currentRevision() int {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.revision
+}
+
+func (j *journal) snapshot() snapshot {
+	j.mu.Lock()
+	s := j.content
+	s.leftOut = maps.Clone(s.leftOut)
+	s.events = make([]event, len(j.events))
+	for i, e := range j.events {
+		s.events[i] = *e
+	}
+	j.mu.Unlock()
+
+	if s.status == nil {
+		s.end, s.status = time.Since(j.began), j.poll()
+	}
+	return s
+}

@@ -1,0 +1,54 @@
+package recording
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/sim/live"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+const (
+	maxManagers = 9 // in a scenario
+	// loopback is a replay's one-way latency. It errs on the short side, so that a search which had ended
+	// before the next one began does so again.
+	loopback = 50 * time.Microsecond
+)
+
+// nodesOf describes the nodes that o starts.
+func nodesOf(o live.Options) (scenario.Cluster, error) {
+	c := scenario.Cluster{
+		FailureDetection: string(o.Node.FailureDetection),
+		Processors:       o.Node.Processors,
+		Workers:          o.Node.Workers,
+		Queue:            o.Node.Queue,
+	}
+	c.Latency = &scenario.Range{Min: scenario.Duration(loopback), Max: scenario.Duration(loopback)}
+	if o.Places == nil {
+		c.Nodes, c.Coordinators = o.Nodes, o.Coordinators
+	}
+	for _, p := range o.Places {
+		manager, data := slices.Contains(p.Roles, cluster.Manager), slices.Contains(p.Roles, cluster.Data)
+		switch {
+		case manager && data:
+			c.Nodes++
+		case manager:
+			c.Managers++
+		case data:
+			c.Data++
+		default:
+			c.Coordinators++
+		}
+	}
+
+	switch {
+	case c.Nodes > maxManagers:
+		return c, fmt.Errorf("a scenario has at most %d cluster managers, not %d: lower --nodes", maxManagers, c.Nodes)
+	case c.Nodes > 0 && c.Managers+c.Data > 0:
+		return c, errors.New("a scenario cannot mix nodes that have both roles with dedicated ones: use another --data-dir")
+	}
+	return c, nil
+}

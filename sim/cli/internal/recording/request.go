@@ -1,0 +1,85 @@
+package recording
+
+import (
+	"context"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/coordinator"
+	"github.com/wlmsim/wlmsim/internal/dispatch"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+const (
+	maxNameBytes  = 4096   // of one search's user, roles, index and group together
+	roleSeparator = "\xff" // no part of valid UTF-8
+)
+
+// request is all that the journal keeps of what a search asked for. It is comparable, so that equal searches
+// can share one.
+type request struct {
+	user, index, groupID string
+	roles                string              // joined by roleSeparator
+	takes                cluster.ServiceTime // zero: that of the index
+	slowestShard         time.Duration
+	options
+
+	withoutHits  bool // it has no fetch phase
+	ignoresRules bool // sent by wlmsim ctl burst --group
+	hasExtras    bool // see [extraOptions]
+
+	omitted omission // why no file can have the search; the other fields are then empty
+}
+
+// options are the parts of a request for which a trace has no column.
+type options struct {
+	timeout                   time.Duration
+	setsPartial, allowPartial bool
+}
+
+func (o options) partial() *bool {
+	if !o.setsPartial {
+		return nil
+	}
+	return &o.allowPartial
+}
+
+func requestOf(ctx context.Context, q *coordinator.Request) request {
+	if q.ScrollID != "" || q.PointID != "" {
+		return request{omitted: pages}
+	}
+	p, _ := wlm.PrincipalFrom(ctx) // An anonymous search has the zero value.
+	r := request{
+		user: p.User, roles: strings.Join(p.Roles, roleSeparator), index: q.Index, groupID: q.GroupHeader,
+		takes: q.Service, slowestShard: q.SlowestShard,
+		withoutHits:  q.Size == 0 || q.Count,
+		ignoresRules: dispatch.IgnoresRules(ctx),
+		hasExtras:    len(q.Lookups) > 0 || q.Routing+q.Preference != "" || q.CancelAfter > 0 || q.MaxConcurrentShards > 0,
+	}
+	isText := utf8.ValidString(r.user) && utf8.ValidString(r.index) && utf8.ValidString(strings.Join(p.Roles, " "))
+	if !isText || r.nameBytes() > maxNameBytes {
+		return request{omitted: unwritableNames}
+	}
+
+	r.timeout = max(0, q.Timeout)
+	if q.AllowPartial != nil {
+		r.setsPartial, r.allowPartial = true, *q.AllowPartial
+	}
+	if q.ServiceTime >= 0 {
+		r.takes = cluster.ServiceTime{Distribution: cluster.Constant, Mean: q.ServiceTime}
+	}
+	return r
+}
+
+// detached returns a copy whose strings keep no HTTP request in memory.
+func (r *request) detached() *request {
+	c := *r
+	for _, text := range []*string{&c.user, &c.roles, &c.index, &c.groupID} {
+		*text = strings.Clone(*text)
+	}
+	return &c
+}
+
+func (r *request) nameBytes() int { return len(r.user) + len(r.roles) + len(r.index) + len(r.groupID) }
