@@ -2,6 +2,7 @@ package recording
 
 import (
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
@@ -15,6 +16,7 @@ type event struct {
 	ended    bool          // to and response are set only then
 	node     string        // that received the request, or that is down or paused
 	response load.Response
+	version  uint64 // of the cluster state that a search met, or that an update produced
 
 	request  *request      // nil unless it is a search
 	patience time.Duration // how long the client of a search waited, if it gave up
@@ -33,6 +35,12 @@ type fault struct {
 }
 
 func (f *fault) stopsNode() bool { return f.Crash != nil || f.Leave != nil }
+
+// delaysSearches reports whether a search can have to wait for the fault. None waits for an applier.
+func (f *fault) delaysSearches() bool {
+	holdsApplier := f.Delay != nil && strings.HasPrefix(string(f.Delay.Step), "applier.")
+	return !f.stopsNode() && !holdsApplier
+}
 
 // lasting returns a copy of the fault's action with a duration.
 func (f *fault) lasting(d scenario.Duration) scenario.Action {

@@ -43,8 +43,11 @@ type timeline struct {
 	// turns has the times across which a search must not be moved, because its response could change: a permit
 	// was released, or an update or a fault began or ended.
 	turns instants
-	// These belong to the faults that can make a search wait: pauses, link faults and holds.
+
+	delays                 []*event // the faults that can make a search wait
 	delayStarts, delayEnds instants
+
+	admissions, releases instants // of the searches that were not throttled
 }
 
 func newTimeline(events []event) *timeline {
@@ -57,17 +60,64 @@ func newTimeline(events []event) *timeline {
 		if !e.response.Throttled {
 			t.turns = append(t.turns, e.to)
 		}
-		if e.fault != nil && !e.fault.stopsNode() {
+		if e.request != nil && !e.response.Throttled {
+			t.admissions, t.releases = append(t.admissions, e.from), append(t.releases, e.to)
+		}
+		if e.fault != nil && e.fault.delaysSearches() {
+			t.delays = append(t.delays, e)
 			t.delayStarts, t.delayEnds = append(t.delayStarts, e.from), append(t.delayEnds, e.to)
 		}
 	}
 	slices.Sort(t.turns)
+	slices.Sort(t.releases)
 	slices.Sort(t.delayEnds)
 	return t
 }
 
+// runningAt counts the searches that had begun and not ended.
+func (t *timeline) runningAt(at time.Duration) int {
+	return t.admissions.countBefore(at+1) - t.releases.countBefore(at)
+}
+
 func (t *timeline) mayHaveDelayed(e *event) bool {
 	return t.delayStarts.countBefore(e.to) > t.delayEnds.countBefore(e.from)
+}
+
+// workOf returns the duration of a search without what faults have added to it. That is known if there were
+// none, or only a slow link from start to end, which each phase of the search is taken to have crossed.
+func (t *timeline) workOf(e *event) (_ time.Duration, known bool) {
+	took, begun := e.to-e.from, t.delayStarts.countBefore(e.to)
+	if overlapping := begun - t.delayEnds.countBefore(e.from); overlapping != 1 {
+		return took, overlapping == 0
+	}
+	latest := t.delays[begun-1]
+	link, throughout := latest.fault.Link, latest.from <= e.from && e.to <= latest.to
+	if link == nil || link.Latency == nil || link.OneWay || !throughout {
+		return took, false
+	}
+
+	network := time.Duration(link.Latency.Min + link.Latency.Max)
+	if !e.request.withoutHits {
+		network *= 2
+	}
+	return took - network, took > network
+}
+
+// startOfUpdate returns when a replay sends an update. Simulated nodes wait for no disk, so it follows the
+// searches that the live update was too late for. later has the events after it.
+func (t *timeline) startOfUpdate(update *event, later []event) time.Duration {
+	at := update.from
+	if t.mayHaveDelayed(update) {
+		return at
+	}
+	for i := range later {
+		e := &later[i]
+		if e.request == nil || e.from > update.to || e.version >= update.version {
+			break
+		}
+		at = e.from
+	}
+	return at
 }
 
 // unitFor returns a millisecond, which is easy to read, unless rounding to it could move a search across a turn.

@@ -57,18 +57,15 @@ func timeCells(s *search) (takes, duration string) {
 	if fixed {
 		takes = timeCell(fixedTime)
 	}
-	asked := max(fixedTime, s.request.slowestShard)
 	measuredTime, measured := s.measuredTime()
-	onlyJitter := measuredTime >= asked && measuredTime < asked+maxJitter
-	usable := measured && (onlyJitter || !fixed)
 
 	switch {
-	case usable && s.response.Partial: // The one slow shard of a duration could be among those that fail.
+	case measured && (s.response.Partial || s.delayed): // A duration goes to one shard, which a fault may or may not hit.
 		takes = timeCell(s.perShard(measuredTime))
-	case usable:
+	case measured:
 		duration = timeCell(measuredTime)
 	case s.request.slowestShard > 0:
-		duration = timeCell(asked)
+		duration = timeCell(max(fixedTime, s.request.slowestShard))
 	}
 	return takes, duration
 }
