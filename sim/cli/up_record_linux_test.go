@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -15,6 +16,27 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/control"
 	"github.com/wlmsim/wlmsim/sim/internal/load"
 )
+
+// A resumed node throttles a search sooner than its HTTP server notices that the client has left.
+func TestRecordingCountsNo429ForAClientThatLeftDuringAPause(t *testing.T) {
+	r := startRecorded(t)
+	search := searchTaking("1s", r.limit("g", "1"))
+	r.occupy(search.Group, "")
+	r.ctl("pause m2")
+	for range 5 {
+		request, err := search.HTTP(t.Context(), r.Nodes[1].URL)
+		require.NoError(t, err)
+		conn, err := net.Dial("tcp", request.Host)
+		require.NoError(t, err)
+		require.NoError(t, request.Write(conn))
+		require.NoError(t, conn.Close())
+	}
+	r.ctl("heal")
+	r.await(func(s *control.Status) bool { return s.Node("m2").Throttled+s.Node("m2").Failed == 5 })
+
+	r.finish()
+	r.requireSaid("throttled 0", "gave up 5")
+}
 
 // BenchmarkRecording compares wlmsim up with and without --record, in turns, up to the limit of events. The
 // searches are all served, or all throttled. Run it with -benchtime 5x.

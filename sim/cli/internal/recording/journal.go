@@ -36,6 +36,7 @@ type snapshot struct {
 // journal collects the events of a cluster. It is safe for concurrent use.
 type journal struct {
 	warn     func(why string) // reports an early stop
+	sockets  sockets
 	stopping sync.Once
 	underWay atomic.Bool // set by the first search or fault, which fixes the initial state
 
