@@ -18,7 +18,7 @@ import (
 // These bound the memory of a recording, and the time that its replay takes.
 const (
 	maxEvents    = 20_000
-	maxTextBytes = 8 << 20 // of all updates, and of the names in distinct searches
+	maxTextBytes = 3 << 20 // of updates and distinct searches; a scenario file may have 4 MiB
 )
 
 // snapshot is the content of a journal at one time.
