@@ -1,8 +1,10 @@
 package world
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/wlmsim/wlmsim/sim/internal/resourcelimit"
@@ -10,58 +12,69 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// defaultLimitNotes returns a note for each group that exceeded a resource limit which the file does not show.
-func defaultLimitNotes(f *scenario.File, counters map[string]result.Counters) (notes []result.Warning) {
+// groupDefinition is a place in a file that creates or updates a group.
+type groupDefinition struct {
+	group  string
+	path   string
+	at     scenario.Duration
+	limits map[string]float64 // nil if none are written
+}
+
+func (d groupDefinition) writesLimits() bool { return len(d.limits) > 0 }
+
+func (d groupDefinition) writesCPUAtStart() bool { return d.at == 0 && d.limits["cpu"] > 0 }
+
+// defaultLimitNotes returns a note for each group that exceeded a resource limit, and had one which the file
+// does not show.
+func (w *world) defaultLimitNotes(counters map[string]result.Counters) (notes []result.Warning) {
 	for _, name := range slices.Sorted(maps.Keys(counters)) {
 		if c := counters[name]; c.Rejections+c.Cancellations == 0 {
 			continue
 		}
-		all := definitionsOf(f, name)
-		writesLimits := func(d groupDefinition) bool { return d.writesLimits(f) }
-		if len(all) == 0 || slices.ContainsFunc(all, writesLimits) {
+
+		f := w.player.File()
+		all := slices.Concat(w.writtenGroups, stepDefinitions(f))
+		all = slices.DeleteFunc(all, func(d groupDefinition) bool { return d.group != name })
+		if len(all) == 0 || all[0].writesLimits() || slices.ContainsFunc(all, groupDefinition.writesCPUAtStart) {
 			continue
 		}
 
-		message := fmt.Sprintf("group %q exceeded %s, so searches were rejected or cancelled: set its resource_limits",
-			name, resourcelimit.DefaultText)
+		format := "group %q exceeded %s, so searches were rejected or cancelled: set its resource_limits"
+		if slices.ContainsFunc(all, groupDefinition.writesLimits) { // The counters do not tell which limit it was.
+			format = "group %q exceeded a resource limit; it has %s until a step sets its cpu limit"
+		}
+		message := fmt.Sprintf(format, name, resourcelimit.DefaultText)
 		notes = append(notes, result.Warning{Line: f.Line(all[0].path), Message: message})
 	}
 	return notes
 }
 
-// groupDefinition is a place in a filled file that creates or updates a group.
-type groupDefinition struct {
-	path   string
-	limits map[string]float64
-}
-
-// writesLimits tells written resource limits from those that were filled in, which have no position of
-// their own in the file.
-func (d groupDefinition) writesLimits(f *scenario.File) bool {
-	if !maps.Equal(d.limits, resourcelimit.Default()) {
-		return d.limits != nil
-	}
-	return f.Fault(d.path+".resource_limits", "") != f.Fault(d.path, "")
-}
-
-// definitionsOf returns the initial definition of a group, if any, followed by its put_group steps.
-func definitionsOf(f *scenario.File, name string) (all []groupDefinition) {
+// initialDefinitions returns the initial groups of all clusters. The file's defaults must not be filled in.
+func initialDefinitions(f *scenario.File) (all []groupDefinition) {
 	for _, g := range f.Groups {
-		if g.Name == name {
-			all = append(all, groupDefinition{"groups." + g.Name, g.ResourceLimits})
-		}
+		all = append(all, groupDefinition{group: g.Name, path: "groups." + g.Name, limits: g.ResourceLimits})
 	}
 	for _, r := range f.Remotes {
 		for _, g := range r.Groups {
-			if r.Qualify(g.Name) == name {
-				all = append(all, groupDefinition{"remotes." + r.Alias + ".groups." + g.Name, g.ResourceLimits})
-			}
+			path := "remotes." + r.Alias + ".groups." + g.Name
+			all = append(all, groupDefinition{group: r.Qualify(g.Name), path: path, limits: g.ResourceLimits})
 		}
 	}
+	return all
+}
+
+// stepDefinitions returns the put_group steps by time. Those that wait for another step come last.
+func stepDefinitions(f *scenario.File) (all []groupDefinition) {
 	for i, s := range f.Steps {
-		if s.PutGroup != nil && s.PutGroup.Name == name {
-			all = append(all, groupDefinition{fmt.Sprintf("steps[%d]", i), s.PutGroup.ResourceLimits})
+		if s.PutGroup == nil {
+			continue
 		}
+		d := groupDefinition{s.PutGroup.Name, fmt.Sprintf("steps[%d]", i), s.At, s.PutGroup.ResourceLimits}
+		if s.After != "" {
+			d.at = math.MaxInt64
+		}
+		all = append(all, d)
 	}
+	slices.SortStableFunc(all, func(a, b groupDefinition) int { return cmp.Compare(a.at, b.at) })
 	return all
 }
