@@ -93,6 +93,7 @@ func (c *UpdateRule) apply(s *State) error {
 	if old == nil {
 		return noRule(c.ID)
 	}
+
 	r := old.clone()
 	r.UpdatedAt = c.UpdatedAt
 	if c.Description != "" {
@@ -110,6 +111,7 @@ func (c *UpdateRule) apply(s *State) error {
 	if c.Roles != nil {
 		r.Roles = slices.Clone(c.Roles)
 	}
+
 	// An update that leaves the index patterns, usernames and roles unchanged skips the strict checks,
 	// so that a rule that was created without Strict can still get another description or group.
 	if !c.Strict || r.sameRequirements(old) {

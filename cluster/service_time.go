@@ -39,6 +39,7 @@ func (t ServiceTime) Check() error {
 			return fmt.Errorf("service time %v is out of range: want 0s to %v", d, MaxServiceTime)
 		}
 	}
+
 	switch t.Distribution {
 	case "", Constant, Exponential:
 		return nil

@@ -22,6 +22,7 @@ func (s *search) runLookups(ctx context.Context) error {
 	if len(lookups) == 0 {
 		return nil
 	}
+
 	dispatch.TurnOf(ctx).Pass()
 	failures := make([]error, len(lookups))
 	headers := make(chan string, len(lookups))
@@ -44,6 +45,7 @@ func (s *search) runLookups(ctx context.Context) error {
 		_, failures[i] = nested.serve(ctx)
 		headers <- nested.groupHeader
 	})
+
 	close(headers)
 	for header := range headers {
 		s.groupHeader = header

@@ -59,6 +59,7 @@ func (s *search) openPoint(ctx context.Context, r *PointRequest) (*Point, error)
 	if err != nil {
 		return nil, err
 	}
+
 	opening := s.contextRequest(wire.OpenPoint, s.coordinator.newContextID())
 	opening.KeepAlive, opening.Point = r.KeepAlive, true
 	opening.Task = s.task.ID().Number
@@ -67,6 +68,7 @@ func (s *search) openPoint(ctx context.Context, r *PointRequest) (*Point, error)
 		s.freeAbandoned(ctx, requestedShards(calls), opening.Context)
 		return nil, err
 	}
+
 	results, failures := collectResults(calls)
 	failures = append(failures, p.missing...)
 	sortFailures(failures)
@@ -74,6 +76,7 @@ func (s *search) openPoint(ctx context.Context, r *PointRequest) (*Point, error)
 		s.freeAbandoned(ctx, placedShards(results), opening.Context)
 		return nil, failure
 	}
+
 	return &Point{
 		ID:        pointID(opening.Context, placedShards(results)),
 		Created:   s.started,

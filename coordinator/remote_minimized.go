@@ -17,6 +17,7 @@ func (s *search) searchMinimized(ctx context.Context) (*Response, error) {
 	from, size := s.request.From, s.request.Size
 	// Any cluster may have all hits of the page, so each must return the first from+size.
 	s.request.From, s.request.Size = 0, from+size
+
 	var remote sync.WaitGroup
 	defer remote.Wait() // Wait for the remote requests even if the local search panics.
 	for _, l := range s.cross.legs {
@@ -25,6 +26,7 @@ func (s *search) searchMinimized(ctx context.Context) (*Response, error) {
 	}
 	responses, localErr := s.searchLocalLeg(ctx)
 	remote.Wait()
+
 	legs, err := s.cross.collectLegs()
 	if err := cmp.Or(err, localErr); err != nil {
 		return nil, err
@@ -37,6 +39,7 @@ func (s *search) searchMinimized(ctx context.Context) (*Response, error) {
 		}
 		responses = append(responses, r)
 	}
+
 	r := mergeResponses(responses, from, size)
 	// Merging the responses counts as one more reduce phase, unless the search names only one cluster.
 	if len(responses) > 0 && len(s.cross.local)+len(s.cross.legs) > 1 {

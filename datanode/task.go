@@ -25,6 +25,7 @@ func (d *DataNode) beginTask(ctx context.Context, from string, r *wire.SearchReq
 	if d.config.Tasks == nil {
 		return ctx, nil
 	}
+
 	spec := task.Spec{Action: actionQuery, Count: len(r.Shards), Describe: func(i int) string {
 		if i >= len(r.Shards) {
 			return ""
@@ -41,6 +42,7 @@ func (d *DataNode) beginTask(ctx context.Context, from string, r *wire.SearchReq
 	case r.Context != "" && r.Phase == wire.Query:
 		spec.Action = actionScroll
 	}
+
 	if r.Task != 0 {
 		spec.Parent = task.ID{Node: from, Number: r.Task}
 		if n := d.config.States().Node(from); n != nil {

@@ -16,6 +16,7 @@ func (d *DataNode) Usage() []task.Usage {
 	p := &d.pool
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	now := time.Now()
 	jobs := slices.SortedFunc(maps.Keys(p.resourceUsers), func(a, b *job) int {
 		return cmp.Or(
@@ -24,6 +25,7 @@ func (d *DataNode) Usage() []task.Usage {
 			cmp.Compare(a.number, b.number),
 		)
 	})
+
 	var usage []task.Usage
 	for _, j := range jobs {
 		for i := range j.searches {

@@ -40,6 +40,7 @@ func openFiles(dir string, log *slog.Logger) (f files, err error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return f, err
 	}
+
 	path := boltFile(dir)
 	options := *bbolt.DefaultOptions
 	options.Timeout = time.Second // Bolt waits this long for another process to close the file.
@@ -53,6 +54,7 @@ func openFiles(dir string, log *slog.Logger) (f files, err error) {
 	if err != nil {
 		return f, err
 	}
+
 	snapshots, err := raft.NewFileSnapshotStoreWithLogger(dir, 1, raftLogger(log))
 	if err != nil {
 		return f, errors.Join(err, db.Close())
@@ -61,6 +63,7 @@ func openFiles(dir string, log *slog.Logger) (f files, err error) {
 	if err != nil {
 		return f, errors.Join(err, db.Close())
 	}
+
 	f = files{dir, opened, checkedLog{db, path}, snapshots}
 	if err := f.check(); err != nil {
 		return f, errors.Join(err, db.Close())
@@ -100,6 +103,7 @@ func checkBoltFile(dir string, options bbolt.Options) error {
 	if err != nil {
 		return damaged(path, err)
 	}
+
 	// In read-only mode, Open locks the file and reads only the two meta pages, so damage to other pages
 	// cannot crash it before checkPages runs.
 	options.ReadOnly = true
@@ -110,6 +114,7 @@ func checkBoltFile(dir string, options bbolt.Options) error {
 	if err != nil {
 		return damaged(path, err)
 	}
+
 	file, err := os.Open(path)
 	if err == nil {
 		defer file.Close()
@@ -167,6 +172,7 @@ func (f files) check() (err error) {
 			err = damaged(boltFile(f.dir), fmt.Errorf("%v", p))
 		}
 	}()
+
 	list, err := f.snapshots.List()
 	if err != nil {
 		return err
@@ -178,6 +184,7 @@ func (f files) check() (err error) {
 			return err
 		}
 	}
+
 	last, err := f.log.LastIndex()
 	if err != nil {
 		return err
@@ -193,6 +200,7 @@ func (f files) check() (err error) {
 			return err
 		}
 	}
+
 	// Raft stores its current term before it stores any entry or snapshot of that term. So the store is
 	// damaged if its current term is lower than the term of its last entry or of its snapshot.
 	term, err := f.log.GetUint64(keyTerm)

@@ -54,6 +54,7 @@ func (f files) migration(self Server) ([]func() error, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	ids := serverIDs{self.Name: self.ID}
 	var compacted uint64
 	if len(snapshots) > 0 {
@@ -68,6 +69,7 @@ func (f files) migration(self Server) ([]func() error, error) {
 	if err := ids.addToLog(entries); err != nil {
 		return nil, damaged(boltFile(f.dir), err)
 	}
+
 	// The log is rewritten in one transaction, which also adds the per-entry checksums that the old
 	// format lacks.
 	steps := []func() error{func() error { return f.log.StoreLogs(entries) }}

@@ -65,6 +65,7 @@ func checkPages(file *os.File, pageSize int) error {
 			newest = meta
 		}
 	}
+
 	tree, free, end := number64(newest[16:]), number64(newest[32:]), number64(newest[40:])
 	info, err := file.Stat()
 	if err != nil {
@@ -73,6 +74,8 @@ func checkPages(file *os.File, pageSize int) error {
 	if size := end * p.pageSize; uint64(info.Size()) < size {
 		return fmt.Errorf("it is truncated: %d of %d bytes are left", info.Size(), size)
 	}
+
+	// Every page but the two meta pages must be in the tree or in the free list.
 	p.seen = make([]bool, end)
 	p.seen[0], p.seen[1] = true, true
 	if err := p.checkBucket(tree); err != nil {
@@ -196,6 +199,7 @@ func (p *boltPages) checkTree(page []byte, order *keyOrder) error {
 	if !leaf && (kind != branchPage || count == 0) || pageHeader+count*pageElement > len(page) {
 		return damaged
 	}
+
 	for i := range count {
 		// An element of a leaf has flags, the position of the key, and the sizes
 		// of key and value. An element of a branch has the position and size of
@@ -210,6 +214,7 @@ func (p *boltPages) checkTree(page []byte, order *keyOrder) error {
 		if to+valueSize > uint64(len(element)) || !order.follows(element[from:to], leaf) {
 			return damaged
 		}
+
 		value := element[to : to+valueSize]
 		var err error
 		switch {

@@ -95,6 +95,7 @@ func (c *compiler) emptyAnswer(aggregation string, v any) (prefix string, answer
 			}
 		}
 	}
+
 	body, ok := v.(object)
 	_, named := body["filters"].(object)
 	switch f := c.view.field(textOf(body["field"])); {

@@ -92,6 +92,7 @@ func (f *field) bound(v any) (any, error) {
 	case !f.isNumber():
 		return text, nil
 	}
+
 	if n, err := strconv.ParseInt(text, 10, 64); err == nil && !f.isFloat() {
 		return n, nil
 	}

@@ -111,6 +111,7 @@ func (m mapping) merge(path string, definition any) error {
 	case strings.Count(path, ".") >= maxDepth:
 		return illegal("Limit of mapping depth [%d] has been exceeded due to object field [%s]", maxDepth, path)
 	}
+
 	f.typ, f.children, f.typeUncertain = old.typ, slices.Clip(old.children), old.typeUncertain
 	maps.Copy(f.params, old.params)
 	maps.Copy(f.params, given)
@@ -122,6 +123,7 @@ func (m mapping) merge(path string, definition any) error {
 		f.params["dynamic"] = dynamic
 	}
 	m[path] = f
+
 	for name, child := range members(given[f.childrenKey()]) {
 		if first, rest, dotted := strings.Cut(name, "."); dotted {
 			name, child = first, object{"properties": object{rest: child}}

@@ -63,6 +63,7 @@ func (p *parser) add(f *field, v any, dynamic string) error {
 		return cluster.Errorf(BadDocument,
 			"object mapping for [%s] tried to parse field [%[1]s] as object, but found a concrete value", f.path)
 	}
+
 	before := len(p.document.values)
 	for name, inner := range members(v) {
 		if err := p.addMember(f, name, inner, cmp.Or(f.param("dynamic"), dynamic)); err != nil {
@@ -81,6 +82,7 @@ func (p *parser) addMember(of *field, name string, v any, dynamic string) error 
 	if first, rest, dotted := strings.Cut(name, "."); dotted {
 		name, v = first, object{rest: v}
 	}
+
 	path := join(of.path, name)
 	root := p.mapping[""]
 	switch {
@@ -97,10 +99,14 @@ func (p *parser) addMember(of *field, name string, v any, dynamic string) error 
 			"mapping set to strict, dynamic introduction of [%s] within [%s] is not allowed",
 			name, cmp.Or(of.path, "_doc"))
 	}
+
+	// The field is not mapped yet, so its type is inferred from this value.
 	definition := dynamicMapping(v, root.param("date_detection") != "false")
 	if definition == nil || dynamic == "false" {
 		return nil
 	}
+
+	// The new field goes into a copy of the mapping, since the document may still be rejected.
 	if !p.cloned {
 		p.mapping, p.cloned = maps.Clone(p.mapping), true
 	}
@@ -157,6 +163,7 @@ func (p *parser) addLeaf(f *field, v any, copies bool) error {
 		// store while it is parsed.
 		return errFull("document", size, Capacity, "index fewer values")
 	}
+
 	term, err := f.term(v)
 	if err != nil && f.param("ignore_malformed") != "true" {
 		return cluster.Errorf(BadDocument,
@@ -168,6 +175,7 @@ func (p *parser) addLeaf(f *field, v any, copies bool) error {
 	if err == nil && !tooLong {
 		p.document.values = append(p.document.values, value{f.path, term})
 	}
+
 	var others []*field
 	for _, name := range f.children {
 		others = append(others, p.mapping[join(f.path, name)])

@@ -153,12 +153,14 @@ type Written struct {
 func (s *Store) Write(x *cluster.Index, w Write) (Written, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	in, k := s.indexLocked(x), keyOf(x, w.ID, w.Routing)
 	old := cmp.Or(in.documents[k], &Document{})
 	source, result, err := w.apply(old)
 	if err != nil || result == "noop" {
 		return Written{old, result}, err
 	}
+
 	d := &Document{
 		Index:   x.Name,
 		ID:      w.ID,
@@ -177,6 +179,9 @@ func (s *Store) Write(x *cluster.Index, w Write) (Written, error) {
 			return Written{}, err
 		}
 	}
+
+	// Both capacities are checked before the mapping or the document is stored, so that a rejected write
+	// changes neither.
 	used := s.used + d.size() - in.documents[k].size()
 	if used > s.capacity {
 		return Written{}, errFull("documents", used, s.capacity,
@@ -188,6 +193,7 @@ func (s *Store) Write(x *cluster.Index, w Write) (Written, error) {
 		}
 		s.setMappingLocked(in, p.mapping)
 	}
+
 	s.used = used
 	in.documents[k] = d
 	in.stale = true

@@ -134,11 +134,13 @@ func (c *call) showIndexStats() error {
 	if err != nil {
 		return err
 	}
+
 	var nodes []NodeStats
 	withSearch := wantsMetric(metrics, "search")
 	if withSearch {
 		nodes, _ = c.askStats()
 	}
+
 	v := c.clusterView()
 	answer := indexStatsAnswer{All: newIndexStats("", withSearch), Indices: map[string]indexStats{}}
 	for _, x := range indices {
@@ -147,6 +149,7 @@ func (c *call) showIndexStats() error {
 			s := n.Shards[x.Name]
 			one.Total.Search.add(s)
 			answer.All.Total.Search.add(s)
+
 			// Nodes do not record search time and fetch counts separately for primary shards. Estimate
 			// both from the fraction of the searches that ran on primaries.
 			if s.Total > 0 {
@@ -157,11 +160,13 @@ func (c *call) showIndexStats() error {
 			one.Primaries.Search.add(s)
 			answer.All.Primaries.Search.add(s)
 		}
+
 		answer.Indices[x.Name] = one
 		shards := v.count(x)
 		answer.Shards.Total += shards.active + shards.unassigned
 		answer.Shards.Successful += shards.active
 	}
+
 	if c.query.Get("level") == "cluster" {
 		answer.Indices = nil
 	}

@@ -71,6 +71,7 @@ func (c *call) listStats() error {
 	if err != nil {
 		return err
 	}
+
 	answers, _ := c.askStats()
 	var rows []listRow
 	for _, n := range answers {
@@ -83,6 +84,7 @@ func (c *call) listStats() error {
 	if err != nil {
 		return err
 	}
+
 	t := listOf(rows)
 	if next == "" {
 		last := []any{"No more pages available"}
@@ -91,6 +93,7 @@ func (c *call) listStats() error {
 		}
 		t.add(withSeparators(last)...)
 	}
+
 	switch structured := c.structured(); {
 	case structured && next == "":
 		return c.reply(t.objects())
@@ -125,6 +128,7 @@ func listOf(rows []listRow) *table {
 			counters[i].Absent = counters[i].Absent && counter.Absent
 		}
 	}
+
 	names := []any{"NODE_ID", "WORKLOAD_GROUP_ID"}
 	for _, counter := range counters {
 		if !counter.Absent {
@@ -135,6 +139,7 @@ func listOf(rows []listRow) *table {
 	for _, name := range withSeparators(append(names, "CPU_USAGE", "MEMORY_USAGE")) {
 		t.columns = append(t.columns, column{name: name.(string)})
 	}
+
 	for _, r := range rows {
 		g := r.group
 		cells := []any{r.node, g.ID}

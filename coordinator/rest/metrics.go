@@ -89,6 +89,7 @@ func (m collector) Collect(ch chan<- prometheus.Metric) {
 	send := func(kind prometheus.ValueType, name, help string, v float64, l labels) {
 		ch <- prometheus.MustNewConstMetric(prometheus.NewDesc("wlmsim_"+name, help, nil, l), kind, v)
 	}
+
 	for i, r := range m.h.routes {
 		counts := &m.h.counts[i]
 		for class := range counts.byClass {
@@ -101,6 +102,7 @@ func (m collector) Collect(ch chan<- prometheus.Metric) {
 		send(prometheus.CounterValue, "http_throttled_total", "Responses with status 429 by route.",
 			float64(counts.throttled.Load()), labels{"route": r.Pattern})
 	}
+
 	status := m.h.config.Cluster.Status()
 	alive := 0
 	for _, member := range status.Members {
@@ -113,6 +115,7 @@ func (m collector) Collect(ch chan<- prometheus.Metric) {
 	send(prometheus.GaugeValue, "rules_version", "Version of the cluster state whose rules this node uses.",
 		float64(status.RulesVersion), nil)
 	send(prometheus.GaugeValue, "members_alive", "Members that are alive in this node's view.", float64(alive), nil)
+
 	permits, outcomes := m.byGroup()
 	for group, p := range permits {
 		send(prometheus.GaugeValue, "permits_held", "Permits held under node_limit, by workload group.",

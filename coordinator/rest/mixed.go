@@ -18,6 +18,7 @@ func (c *call) requestOf(s *search) coordinator.Request {
 	if c.config.Documents == nil || r.ScrollID != "" {
 		return r
 	}
+
 	stored, synthetic := c.splitIndices(&r)
 	// Whether a remote index has stored documents is known only once its cluster responds, so a
 	// cross-cluster search always requests the remote clusters' documents.
@@ -25,6 +26,7 @@ func (c *call) requestOf(s *search) coordinator.Request {
 	if !r.WantDocuments && (stored == nil || synthetic == nil) {
 		return r
 	}
+
 	if w := &s.documentSearch; w.Query != nil || w.Sort != nil || w.PostFilter != nil || r.Scroll > 0 || r.PointID != "" {
 		if r.WantDocuments {
 			// Do not warn yet that synthetic hits are omitted: addRemoteViews does so, if necessary, once
@@ -36,6 +38,7 @@ func (c *call) requestOf(s *search) coordinator.Request {
 		}
 		return r
 	}
+
 	s.mixed = true
 	r.Stored = stored
 	// Synthetic hits follow the stored documents, so their offset depends on how many documents match.

@@ -173,6 +173,7 @@ func (c *call) nodeStats() error {
 	if err := c.checkMetrics("index metric", ofIndices, indexMetrics, "search"); err != nil {
 		return err
 	}
+
 	answers, failures := c.askStats()
 	nodes := map[string]*nodeAnswer{}
 	for _, m := range c.config.Cluster.Status().Members {
@@ -180,6 +181,7 @@ func (c *call) nodeStats() error {
 		if i < 0 {
 			continue
 		}
+
 		n := newNodeAnswer(&m)
 		n.Timestamp = c.config.Cluster.Now().UnixMilli()
 		if wantsMetric(metrics, "indices") {

@@ -28,6 +28,7 @@ func (c *call) parseQuery(route *route) error {
 	if unknown := slices.DeleteFunc(slices.Clone(names), route.accepts); len(unknown) > 0 {
 		return unrecognized(c.r.URL.Path, "parameter", unknown, route.known())
 	}
+
 	for _, name := range names {
 		query[name] = query[name][len(query[name])-1:]
 		// checkParam validates sort and order as parameters of _list/wlm_stats, and size as a number.
@@ -49,6 +50,7 @@ func (c *call) parseQuery(route *route) error {
 			return err
 		}
 	}
+
 	c.query = query
 	if query.Has("index") && c.vars.get("index") == "" {
 		inPath := c.vars
@@ -126,6 +128,7 @@ func checkParam(name, value string) (err error) {
 			return cluster.Errorf(cluster.IllegalArgument, "No search type for [%s]", shorten(value))
 		}
 	}
+
 	switch err.(type) {
 	case mustBe, notTime:
 		return invalidValue(name, err, value)

@@ -179,6 +179,7 @@ func (c *call) openPoint() error {
 	if err := c.ready(); err != nil {
 		return err
 	}
+
 	h := c.searchHeader()
 	options, err := h.options()
 	if err != nil {
@@ -196,12 +197,14 @@ func (c *call) openPoint() error {
 	if err != nil {
 		return err
 	}
+
 	if err := c.openReader(p, options); err != nil {
 		// The document snapshot could not be saved, so close the point in time again. If closing fails
 		// too, the point in time expires when its keep-alive runs out.
 		_, _ = c.config.Contexts.FreePoints(context.WithoutCancel(c.r.Context()), []string{p.ID})
 		return err
 	}
+
 	// Setting mayHaveWritten stops the circuit breaker from replacing this response with a 429 when
 	// memory is short. The point in time is already open, and the client needs the ID in the response to
 	// close it.

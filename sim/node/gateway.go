@@ -61,6 +61,7 @@ func (n *Node) serveRemote(ctx context.Context, r *remoteRequest) (response coor
 			err = errors.New("the request ended unexpectedly; see the remote node's log")
 		}
 	}()
+
 	release, err := n.handler.ReserveRemote(cmp.Or(r.Search, r.Locate))
 	defer release()
 	if notReady := n.notReady(); notReady != nil {
@@ -70,6 +71,7 @@ func (n *Node) serveRemote(ctx context.Context, r *remoteRequest) (response coor
 	if err != nil {
 		return response, err
 	}
+
 	switch {
 	case r.Search != nil:
 		r.Search.Stored = n.handler.StoredIndices(r.Search)
@@ -89,6 +91,7 @@ func (n *Node) serveRemote(ctx context.Context, r *remoteRequest) (response coor
 			err = cluster.Errorf(wire.NodeNotConnected, "[%s] %v", r.Node, err)
 		}
 	}
+
 	// Exporting the documents is costly, so it comes last: a throttled search never gets here.
 	if search := cmp.Or(r.Search, r.Locate); search != nil && err == nil {
 		response.Documents = n.handler.ExportDocuments(search)

@@ -74,6 +74,7 @@ func (x remotes) Send(
 	if err != nil {
 		return nil, err
 	}
+
 	n.config.Witness.Sending(r.Name, gateway.Node, r)
 	n.reportMessage(n.config.Name, gateway.Node, r.Name, Sent)
 	body, err = gateway.Call(ctx, body)
@@ -81,6 +82,7 @@ func (x remotes) Send(
 	if err != nil {
 		return nil, err
 	}
+
 	var response remoteResponse
 	switch err := json.Unmarshal(body, &response); {
 	case err != nil:
