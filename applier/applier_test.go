@@ -112,14 +112,15 @@ step applier.notified v3 `, "\n"), l.drain())
 
 // Invariant 3: the registration lag.
 func TestTheNewStateIsReadableBeforeTheListenersHaveRun(t *testing.T) {
-	for _, hold := range []struct {
+	rows := []struct {
 		step   probe.Step
 		filter probe.Filter
 		called string
 	}{
 		{probe.ApplierPublished, probe.Filter{}, ""},
 		{probe.ApplierNotify, probe.Filter{Listener: "late"}, "early"},
-	} {
+	}
+	for _, hold := range rows {
 		t.Run(string(hold.step), func(t *testing.T) {
 			var holds probe.Holds
 			defer holds.Close()
@@ -273,7 +274,7 @@ func TestWaitEndsWithItsVersionItsContextOrTheApplier(t *testing.T) {
 
 // Invariant 6, at each step.
 func TestCloseFinishesTheCurrentVersion(t *testing.T) {
-	for _, row := range []struct {
+	rows := []struct {
 		step    probe.Step
 		applied uint64 // of two versions that wait
 	}{
@@ -282,7 +283,8 @@ func TestCloseFinishesTheCurrentVersion(t *testing.T) {
 		{probe.ApplierPublished, 1},
 		{probe.ApplierNotify, 1},
 		{probe.ApplierNotified, 1},
-	} {
+	}
+	for _, row := range rows {
 		t.Run(string(row.step), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var holds probe.Holds

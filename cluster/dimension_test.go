@@ -42,7 +42,7 @@ func createBy(t *cluster.Throttling) *cluster.CreateGroup {
 }
 
 func TestCreatesWithTheKeyBy(t *testing.T) {
-	for _, row := range []struct {
+	rows := []struct {
 		name       string
 		throttling *cluster.Throttling
 		err        string
@@ -70,7 +70,8 @@ func TestCreatesWithTheKeyBy(t *testing.T) {
 		{"the key of the other form", &cluster.Throttling{Attribute: "username", NodeLimit: ptr[int64](5)}, "Unknown throttle setting: attribute"},
 		{"both keys", &cluster.Throttling{Attribute: "group", By: "role", NodeLimit: ptr[int64](5)}, "Unknown throttle setting: attribute"},
 		{"nothing", &cluster.Throttling{}, byNeedsLimit},
-	} {
+	}
+	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			err := createBy(row.throttling).Validate()
 			if row.err == "" {
@@ -90,7 +91,7 @@ func TestCreatesWithTheKeyBy(t *testing.T) {
 func TestUpdatesWithTheKeyBy(t *testing.T) {
 	role, limit := cluster.Give(cluster.ByRole), cluster.Give[int64](7)
 	noBy, noLimit := cluster.Null[cluster.Attribute](), cluster.Null[int64]()
-	for _, row := range []struct {
+	rows := []struct {
 		name  string
 		old   *cluster.Throttling
 		patch cluster.ThrottlingPatch
@@ -117,7 +118,8 @@ func TestUpdatesWithTheKeyBy(t *testing.T) {
 		{"the key of the other form as null", throttlingBy("", 5), cluster.ThrottlingPatch{Attribute: noBy}, nil, "Unknown throttle setting: attribute"},
 		{"a limit, where the other form is stored", &cluster.Throttling{Attribute: "role", NodeLimit: ptr[int64](5)}, cluster.ThrottlingPatch{NodeLimit: limit}, nil, "Unknown throttle setting: attribute"},
 		{"the other form is cleared", &cluster.Throttling{Attribute: "role", NodeLimit: ptr[int64](5)}, cluster.ThrottlingPatch{Clear: true}, nil, ""},
-	} {
+	}
+	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			s := apply(t, cluster.Empty(), createBy(row.old))
 			update := &cluster.UpdateGroup{Name: "g", Throttling: row.patch, Form: cluster.KeyBy}
@@ -145,7 +147,7 @@ func TestThrottlingWithEitherKey(t *testing.T) {
 		return &cluster.Throttling{Attribute: a, NodeLimit: ptr[int64](5)}
 	}
 	const both = "throttling has both [by] and [attribute]: set only one; [by] is the OpenSearch 3.10 name for the older [attribute]"
-	for _, row := range []struct {
+	rows := []struct {
 		name  string
 		old   *cluster.Throttling
 		patch cluster.ThrottlingPatch
@@ -162,7 +164,8 @@ func TestThrottlingWithEitherKey(t *testing.T) {
 		{"both", throttlingBy("role", 5), cluster.ThrottlingPatch{Attribute: username, By: role}, nil, both},
 		{"by group", throttlingBy("role", 5), cluster.ThrottlingPatch{By: cluster.Give(cluster.ByGroup)}, nil, invalidByMessage("group")},
 		{"no limit left", attribute("role"), cluster.ThrottlingPatch{NodeLimit: cluster.Null[int64]()}, nil, attributeNeedsLimit},
-	} {
+	}
+	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			g := group("g", "g")
 			g.Throttling = row.old
@@ -196,22 +199,21 @@ func TestAttributeSyntaxRejectsKeyBy(t *testing.T) {
 
 // Invariant 2. In each form, the key of the other one is a fault.
 func TestStoredThrottlingOfAnyFormIsAccepted(t *testing.T) {
-	for name, row := range map[string]struct {
+	type faults map[cluster.DimensionKey]string
+	rows := []struct {
+		name       string
 		throttling *cluster.Throttling
-		faults     map[cluster.DimensionKey]string
+		faults     faults
 	}{
-		"attribute": {&cluster.Throttling{Attribute: "username", NodeLimit: ptr[int64](5)}, map[cluster.DimensionKey]string{
-			cluster.KeyAttribute: "", cluster.KeyBy: "Unknown throttle setting: attribute"}},
-		"by": {throttlingBy("username", 5), map[cluster.DimensionKey]string{
-			cluster.KeyAttribute: "Unknown throttle setting: by", cluster.KeyBy: ""}},
-		"a limit alone": {throttlingBy("", 5), map[cluster.DimensionKey]string{
-			cluster.KeyAttribute: "throttling.attribute is required when a throttle limit is set", cluster.KeyBy: ""}},
-		"a limit of 0": {throttlingBy("", 0), map[cluster.DimensionKey]string{cluster.KeyAttribute: ceiling, cluster.KeyBy: zeroCeilingMessage("0", "unset")}},
-		"a shared limit": {&cluster.Throttling{SharedLimit: ptr[int64](5)}, map[cluster.DimensionKey]string{
-			cluster.KeyAttribute: "Unknown throttle setting: shared_limit", cluster.KeyEither: "Unknown throttle setting: shared_limit", cluster.KeyBy: ""}},
-		"by group": {throttlingBy("group", 5), map[cluster.DimensionKey]string{cluster.KeyAttribute: "Unknown throttle setting: by", cluster.KeyBy: invalidByMessage("group")}},
-	} {
-		t.Run(name, func(t *testing.T) {
+		{"attribute", &cluster.Throttling{Attribute: "username", NodeLimit: ptr[int64](5)}, faults{cluster.KeyAttribute: "", cluster.KeyBy: "Unknown throttle setting: attribute"}},
+		{"by", throttlingBy("username", 5), faults{cluster.KeyAttribute: "Unknown throttle setting: by", cluster.KeyBy: ""}},
+		{"a limit alone", throttlingBy("", 5), faults{cluster.KeyAttribute: "throttling.attribute is required when a throttle limit is set", cluster.KeyBy: ""}},
+		{"a limit of 0", throttlingBy("", 0), faults{cluster.KeyAttribute: ceiling, cluster.KeyBy: zeroCeilingMessage("0", "unset")}},
+		{"a shared limit", &cluster.Throttling{SharedLimit: ptr[int64](5)}, faults{cluster.KeyAttribute: "Unknown throttle setting: shared_limit", cluster.KeyEither: "Unknown throttle setting: shared_limit", cluster.KeyBy: ""}},
+		{"by group", throttlingBy("group", 5), faults{cluster.KeyAttribute: "Unknown throttle setting: by", cluster.KeyBy: invalidByMessage("group")}},
+	}
+	for _, row := range rows {
+		t.Run(row.name, func(t *testing.T) {
 			g := group("g", "g")
 			g.Throttling = row.throttling
 			s := decodeState(t, encodeState(t, apply(t, cluster.Empty(), create(g))))
@@ -230,13 +232,14 @@ func TestStoredThrottlingOfAnyFormIsAccepted(t *testing.T) {
 // They have no form, or no throttling at all.
 func TestCommandsOfOlderVersions(t *testing.T) {
 	s := apply(t, cluster.Empty(), create(throttledGroup("g", "g", cluster.ByRole, 5)))
-	for _, row := range []struct {
+	rows := []struct {
 		name, text string
 		wantLimit  int64
 	}{
 		{"resource limits", `{"format":1,"kind":"update_group","body":{"name":"g","resource_limits":{"cpu":0.2},"updated_at":2}}`, 5},
 		{"node limit", `{"format":1,"kind":"update_group","body":{"name":"g","throttling":{"node_limit":{"given":true,"value":9}},"updated_at":2}}`, 9},
-	} {
+	}
+	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			c, err := cluster.DecodeCommand([]byte(row.text))
 			require.NoError(t, err)

@@ -19,7 +19,7 @@ func TestAPartialUpdateChangesOnlyTheGivenFields(t *testing.T) {
 	throttle := func(a cluster.Attribute, n int64) func(*cluster.Group) {
 		return func(g *cluster.Group) { g.Throttling = &cluster.Throttling{Attribute: a, NodeLimit: &n} }
 	}
-	for _, row := range []struct {
+	rows := []struct {
 		name   string
 		update cluster.UpdateGroup
 		want   func(*cluster.Group)
@@ -40,7 +40,8 @@ func TestAPartialUpdateChangesOnlyTheGivenFields(t *testing.T) {
 		{"a setting is added and one removed", cluster.UpdateGroup{Settings: cluster.SettingsPatch{Set: map[string]*string{"search.max_buckets": nil, "override_request_values": ptr("true")}}}, func(g *cluster.Group) { g.Settings = map[string]string{"override_request_values": "true"} }, ""},
 		{"settings null or {}", cluster.UpdateGroup{Settings: cluster.SettingsPatch{Clear: true}}, func(g *cluster.Group) { g.Settings = nil }, ""},
 		{"the old limit does not count in the sum", cluster.UpdateGroup{ResourceLimits: map[string]float64{"cpu": 0.99}}, func(g *cluster.Group) { g.ResourceLimits["cpu"] = 0.99 }, ""},
-	} {
+	}
+	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			s := apply(t, cluster.Empty(), create(start))
 			row.update.Name, row.update.UpdatedAt = "a", 99
@@ -72,19 +73,21 @@ func TestTwoPartialUpdatesGiveTheSameResultInEitherOrder(t *testing.T) {
 }
 
 func TestInvalidUpdatesAreRejectedInAnyState(t *testing.T) {
-	for _, row := range []struct {
+	rows := []struct {
+		name    string
 		update  cluster.UpdateGroup
 		message string
 	}{
-		{cluster.UpdateGroup{ResiliencyMode: "hard"}, "Invalid value for WorkloadGroupMode: hard"},
-		{cluster.UpdateGroup{ResourceLimits: map[string]float64{"disk": 0.1}}, "Unknown resource type: [disk]"},
-		{cluster.UpdateGroup{ResourceLimits: map[string]float64{"cpu": 1.5}}, "resource value should be greater than 0 and less or equal to 1.0"},
-		{cluster.UpdateGroup{Throttling: cluster.ThrottlingPatch{Attribute: cluster.Give[cluster.Attribute]("x")}}, "throttling.attribute must be one of [group, username, role] but was 'x'"},
-		{cluster.UpdateGroup{Throttling: cluster.ThrottlingPatch{NodeLimit: cluster.Give[int64](-1)}}, "throttling.node_limit must be non-negative but was -1"},
-		{cluster.UpdateGroup{Throttling: cluster.ThrottlingPatch{NodeLimit: cluster.Give[int64](0)}}, ceiling},
-		{cluster.UpdateGroup{Settings: cluster.SettingsPatch{Set: map[string]*string{"search.max_buckets": ptr("-1")}}}, "Invalid value '-1' for search.max_buckets: Failed to parse value [-1] for setting [search.max_buckets] must be >= 0"},
-	} {
-		require.EqualError(t, row.update.Validate(), row.message)
+		{"unknown mode", cluster.UpdateGroup{ResiliencyMode: "hard"}, "Invalid value for WorkloadGroupMode: hard"},
+		{"unknown resource", cluster.UpdateGroup{ResourceLimits: map[string]float64{"disk": 0.1}}, "Unknown resource type: [disk]"},
+		{"resource limit over one", cluster.UpdateGroup{ResourceLimits: map[string]float64{"cpu": 1.5}}, "resource value should be greater than 0 and less or equal to 1.0"},
+		{"unknown attribute", cluster.UpdateGroup{Throttling: cluster.ThrottlingPatch{Attribute: cluster.Give[cluster.Attribute]("x")}}, "throttling.attribute must be one of [group, username, role] but was 'x'"},
+		{"negative node_limit", cluster.UpdateGroup{Throttling: cluster.ThrottlingPatch{NodeLimit: cluster.Give[int64](-1)}}, "throttling.node_limit must be non-negative but was -1"},
+		{"node_limit 0", cluster.UpdateGroup{Throttling: cluster.ThrottlingPatch{NodeLimit: cluster.Give[int64](0)}}, ceiling},
+		{"negative setting", cluster.UpdateGroup{Settings: cluster.SettingsPatch{Set: map[string]*string{"search.max_buckets": ptr("-1")}}}, "Invalid value '-1' for search.max_buckets: Failed to parse value [-1] for setting [search.max_buckets] must be >= 0"},
+	}
+	for _, row := range rows {
+		require.EqualError(t, row.update.Validate(), row.message, row.name)
 	}
 	require.NoError(t, (&cluster.UpdateGroup{Settings: cluster.SettingsPatch{Set: map[string]*string{"gone": nil}}}).Validate())
 }

@@ -16,12 +16,25 @@ func TestMatchIndices(t *testing.T) {
 		s = apply(t, s, &cluster.CreateIndex{Name: name, Shards: 3})
 	}
 	require.Equal(t, []string{"d1", "d2", "d1"}, s.Index("a").ShardNodes, "round-robin over the data nodes by name")
-	for _, row := range []struct{ expression, want string }{
-		{"", "a aba logs-1 logs-2 metrics"}, {"_all", "a aba logs-1 logs-2 metrics"}, {"*", "a aba logs-1 logs-2 metrics"}, {"a,_all", "a aba logs-1 logs-2 metrics"},
-		{"metrics", "metrics"}, {"logs-*", "logs-1 logs-2"}, {"*s*", "logs-1 logs-2 metrics"}, {"metrics,logs-1,logs-*", "logs-1 logs-2 metrics"},
-		{"a*a", "aba"}, {"a*", "a aba"}, {"*a", "a aba"}, {"*ab*a", "aba"}, {"nothing*", ""},
-		{"logs", "no such index [logs]"}, {"a,,a", "no such index []"}, {"logs-*,x", "no such index [x]"},
-	} {
+	rows := []struct{ expression, want string }{
+		{"", "a aba logs-1 logs-2 metrics"},
+		{"_all", "a aba logs-1 logs-2 metrics"},
+		{"*", "a aba logs-1 logs-2 metrics"},
+		{"a,_all", "a aba logs-1 logs-2 metrics"},
+		{"metrics", "metrics"},
+		{"logs-*", "logs-1 logs-2"},
+		{"*s*", "logs-1 logs-2 metrics"},
+		{"metrics,logs-1,logs-*", "logs-1 logs-2 metrics"},
+		{"a*a", "aba"},
+		{"a*", "a aba"},
+		{"*a", "a aba"},
+		{"*ab*a", "aba"},
+		{"nothing*", ""},
+		{"logs", "no such index [logs]"},
+		{"a,,a", "no such index []"},
+		{"logs-*,x", "no such index [x]"},
+	}
+	for _, row := range rows {
 		found, err := s.MatchIndices(row.expression)
 		got := []string{}
 		for _, x := range found {
@@ -42,18 +55,33 @@ func TestIndexOptions(t *testing.T) {
 	}
 	ignoring, strict := cluster.IndexOptions{IgnoreUnavailable: true}, cluster.IndexOptions{RequireMatch: true}
 	both, closed, none := cluster.IndexOptions{IgnoreUnavailable: true, RequireMatch: true}, cluster.IndexOptions{Wildcards: cluster.ExpandClosed}, cluster.IndexOptions{Wildcards: cluster.ExpandNone}
-	for _, row := range []struct {
+	rows := []struct {
 		expression string
 		options    cluster.IndexOptions
 		want       string
 	}{
-		{"gone", ignoring, ""}, {"gone,a", ignoring, "a"}, {"gone*,logs-*", ignoring, "logs-1 logs-2"},
-		{"gone*", strict, "no such index [gone*]"}, {"a,gone*", strict, "no such index [gone*]"}, {"logs*", strict, "logs-1 logs-2"}, {"", strict, "a logs-1 logs-2"}, {"gone", strict, "no such index [gone]"},
-		{"gone", both, "no such index [gone]"}, {"gone,a", both, "a"},
-		{"logs*", closed, ""}, {"_all", closed, ""}, {"a", closed, "a"}, {"", cluster.IndexOptions{RequireMatch: true, Wildcards: cluster.ExpandClosed}, "no such index [_all]"},
-		{"logs*", none, ""}, {"gone", none, ""}, {"logs*,a", none, "no such index [logs*]"},
-		{"a", none, "a"}, {"", none, ""}, {"logs*", cluster.IndexOptions{IgnoreUnavailable: true, Wildcards: cluster.ExpandNone}, ""},
-	} {
+		{"gone", ignoring, ""},
+		{"gone,a", ignoring, "a"},
+		{"gone*,logs-*", ignoring, "logs-1 logs-2"},
+		{"gone*", strict, "no such index [gone*]"},
+		{"a,gone*", strict, "no such index [gone*]"},
+		{"logs*", strict, "logs-1 logs-2"},
+		{"", strict, "a logs-1 logs-2"},
+		{"gone", strict, "no such index [gone]"},
+		{"gone", both, "no such index [gone]"},
+		{"gone,a", both, "a"},
+		{"logs*", closed, ""},
+		{"_all", closed, ""},
+		{"a", closed, "a"},
+		{"", cluster.IndexOptions{RequireMatch: true, Wildcards: cluster.ExpandClosed}, "no such index [_all]"},
+		{"logs*", none, ""},
+		{"gone", none, ""},
+		{"logs*,a", none, "no such index [logs*]"},
+		{"a", none, "a"},
+		{"", none, ""},
+		{"logs*", cluster.IndexOptions{IgnoreUnavailable: true, Wildcards: cluster.ExpandNone}, ""},
+	}
+	for _, row := range rows {
 		found, err := s.MatchIndicesBy(row.expression, row.options)
 		got := []string{}
 		for _, x := range found {
@@ -68,7 +96,7 @@ func TestIndexOptions(t *testing.T) {
 }
 
 func TestParseWildcards(t *testing.T) {
-	for _, row := range []struct {
+	rows := []struct {
 		text string
 		want cluster.Wildcards
 	}{
@@ -81,7 +109,8 @@ func TestParseWildcards(t *testing.T) {
 		{"hidden", cluster.ExpandNone},
 		{"open,none", cluster.ExpandNone},
 		{"none,open", cluster.ExpandOpen},
-	} {
+	}
+	for _, row := range rows {
 		t.Run(row.text, func(t *testing.T) {
 			got, err := cluster.ParseWildcards(row.text)
 			require.NoError(t, err)

@@ -104,7 +104,11 @@ func (m *model) apply(c cluster.Command) bool {
 	switch c := c.(type) {
 	case *cluster.CreateGroup:
 		_, named := m.groups[c.Group.Name]
-		if len(m.groups) == m.bound(cluster.SettingMaxGroups, 1, 100) || named || m.idTaken(c.Group.ID) || m.sumOver(c.Group.Name, c.Group.ResourceLimits) {
+		full := len(m.groups) == m.bound(cluster.SettingMaxGroups, 1, 100)
+		if full || named || m.idTaken(c.Group.ID) {
+			return false
+		}
+		if m.sumOver(c.Group.Name, c.Group.ResourceLimits) {
 			return false
 		}
 		m.groups[c.Group.Name] = c.Group

@@ -20,7 +20,7 @@ func strictRule(users, roles, indices string) *cluster.CreateRule {
 }
 
 func TestOverlappingRulesAreDuplicates(t *testing.T) {
-	for _, row := range []struct {
+	rows := []struct {
 		name          string
 		first, second *cluster.CreateRule
 		duplicate     bool
@@ -33,7 +33,8 @@ func TestOverlappingRulesAreDuplicates(t *testing.T) {
 		{"another index", strictRule("a", "", "l"), strictRule("a", "", "m"), false},
 		{"another attribute", strictRule("a", "", ""), strictRule("a", "", "m"), false},
 		{"prefixes are text", strictRule("a*", "", ""), strictRule("ab", "", ""), false},
-	} {
+	}
+	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			s := apply(t, cluster.Empty(), create(group("g", "g")), row.first)
 			_, err := cluster.Apply(s, row.second)
@@ -50,16 +51,17 @@ func TestRuleCreationIsIdempotent(t *testing.T) {
 }
 
 func TestStrictRuleValidation(t *testing.T) {
-	for _, row := range []struct {
-		want    string
+	rows := []struct {
 		command *cluster.CreateRule
+		want    string
 	}{
-		{"[app-*-prod] is invalid (only one '*'", strictRule("", "", "app-*-prod")},
-		{"[username|*a] is invalid (only one '*'", strictRule("*a", "", "")},
-		{"[role|x**] is invalid (only one '*'", strictRule("", "x**", "")},
-		{"attribute principal has length 11", strictRule("a b c d e f", "a b c d e", "")},
-		{"exceeds 100 characters", strictRule(strings.Repeat("a", 92), "", "")},
-	} {
+		{strictRule("", "", "app-*-prod"), "[app-*-prod] is invalid (only one '*'"},
+		{strictRule("*a", "", ""), "[username|*a] is invalid (only one '*'"},
+		{strictRule("", "x**", ""), "[role|x**] is invalid (only one '*'"},
+		{strictRule("a b c d e f", "a b c d e", ""), "attribute principal has length 11"},
+		{strictRule(strings.Repeat("a", 92), "", ""), "exceeds 100 characters"},
+	}
+	for _, row := range rows {
 		t.Run(row.want, func(t *testing.T) {
 			require.ErrorContains(t, row.command.Validate(), row.want)
 			require.NoError(t, row.command.Rule.Check(), "scenario files may declare it")
@@ -93,7 +95,7 @@ func TestRuleLimitDefaultsTo200(t *testing.T) {
 
 func TestInvalidRulesHaveOpenSearchsErrors(t *testing.T) {
 	eleven := strings.Split(strings.Repeat("v", 11), "")
-	for _, row := range []struct {
+	rows := []struct {
 		name    string
 		rule    cluster.Rule
 		message string
@@ -109,7 +111,8 @@ func TestInvalidRulesHaveOpenSearchsErrors(t *testing.T) {
 		{"too many values", cluster.Rule{Description: "d", WorkloadGroup: "g", Usernames: eleven}, "Each attribute can only have a maximum of 10 values. The input attribute principal.username has length 11, which exceeds this limit."},
 		{"blank value", cluster.Rule{Description: "d", WorkloadGroup: "g", Roles: []string{"ok", " "}}, "Attribute value [ ] is invalid (empty or exceeds 100 characters)"},
 		{"long value", cluster.Rule{Description: "d", WorkloadGroup: "g", Roles: []string{strings.Repeat("r", 101)}}, "Attribute value [" + strings.Repeat("r", 101) + "] is invalid (empty or exceeds 100 characters)"},
-	} {
+	}
+	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			err := (&cluster.CreateRule{Rule: row.rule}).Validate()
 			require.EqualError(t, err, row.message)

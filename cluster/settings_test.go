@@ -11,7 +11,7 @@ import (
 )
 
 func TestInvalidSettingsHaveOpenSearchsErrors(t *testing.T) {
-	for _, row := range []struct{ key, value, message string }{
+	rows := []struct{ key, value, message string }{
 		{"wlm.workload_group.mod", "enabled", "persistent setting [wlm.workload_group.mod], not recognized"},
 		{cluster.SettingMode, "on", "on is an invalid WlmMode"},
 		{cluster.SettingDuressStreak, "2", "Failed to parse value [2] for setting [wlm.workload_group.duress_streak] must be >= 3"},
@@ -27,7 +27,8 @@ func TestInvalidSettingsHaveOpenSearchsErrors(t *testing.T) {
 		{cluster.SettingMaxRules, "9", "Failed to parse value [9] for setting [wlm.autotagging.max_rules] must be >= 10"},
 		{cluster.SettingPublishTimeout, "30", "failed to parse setting [cluster.publish.timeout] with value [30] as a time value: unit is missing or unrecognized"},
 		{cluster.SettingAllowPartialResults, "TRUE", "Failed to parse value [TRUE] as only [true] or [false] are allowed."},
-	} {
+	}
+	for _, row := range rows {
 		t.Run(row.key+"="+row.value, func(t *testing.T) {
 			change := cluster.SettingsChange{Persistent: map[string]*string{row.key: &row.value}}
 			err := (&cluster.PutSettings{SettingsChange: change}).Validate()
@@ -89,7 +90,7 @@ func TestTransientSettingsTakePrecedence(t *testing.T) {
 }
 
 func TestParseTime(t *testing.T) {
-	for _, row := range []struct {
+	valid := []struct {
 		text string
 		want time.Duration
 	}{
@@ -104,22 +105,24 @@ func TestParseTime(t *testing.T) {
 		{"2h", 2 * time.Hour},
 		{"3d", 72 * time.Hour},
 		{"4611686018427387904nanos", 1 << 62},
-	} {
+	}
+	for _, row := range valid {
 		t.Run(row.text, func(t *testing.T) {
 			got, err := cluster.ParseTime(row.text)
 			require.NoError(t, err)
 			require.Equal(t, row.want, got)
 		})
 	}
-	for _, row := range []struct {
-		why   string
+	invalid := []struct {
 		texts []string
+		why   string
 	}{
-		{"unit is missing or unrecognized", []string{"", "5", "s", "-2", "5 s", "5S", "5w", "5nano", "msms"}},
-		{"fractional time values are not supported", []string{"1.5s"}},
-		{"negative durations are not supported", []string{"-5s"}},
-		{"the maximum is 146 years", []string{"9223372036854775808ms", "99999999999d"}},
-	} {
+		{[]string{"", "5", "s", "-2", "5 s", "5S", "5w", "5nano", "msms"}, "unit is missing or unrecognized"},
+		{[]string{"1.5s"}, "fractional time values are not supported"},
+		{[]string{"-5s"}, "negative durations are not supported"},
+		{[]string{"9223372036854775808ms", "99999999999d"}, "the maximum is 146 years"},
+	}
+	for _, row := range invalid {
 		t.Run(row.why, func(t *testing.T) {
 			for _, text := range row.texts {
 				_, err := cluster.ParseTime(text)

@@ -41,11 +41,18 @@ func (k keptEnd) Send(to string, packet []byte, _ time.Duration) bool {
 }
 
 func TestKeptConnectionsCarryOnlyBatchesAndAreEncrypted(t *testing.T) {
-	for key, readable := range map[string]int{"": 2, "0123456789abcdef": 0} {
+	rows := []struct {
+		name, key string
+		readable  int
+	}{
+		{"unencrypted", "", 2},
+		{"encrypted", "0123456789abcdef", 0},
+	}
+	for _, row := range rows {
 		bubble(t, func(t *testing.T, f *fabric) {
 			mesh := &keptMesh{}
 			m1, m2, m3 := f.trio(t, func(c *gossip.Config) {
-				c.Key, c.Network.Kept = []byte(key), keptEnd{mesh, c.Self.Address}
+				c.Key, c.Network.Kept = []byte(row.key), keptEnd{mesh, c.Self.Address}
 			})
 			defer closeAll(t, m1, m2, m3)
 			time.Sleep(10 * time.Second)
@@ -57,7 +64,7 @@ func TestKeptConnectionsCarryOnlyBatchesAndAreEncrypted(t *testing.T) {
 				assert.Equal(t, body, got)
 				assert.EqualValues(t, 2, mesh.sent.Load(), "only the small request and its response")
 			}
-			assert.EqualValues(t, readable, mesh.readable.Load())
+			assert.EqualValues(t, row.readable, mesh.readable.Load(), row.name)
 
 			mesh.receivers.Delete(m2.address)
 			require.NoError(t, <-m1.ask("m2"), "a stream replaces a broken connection")

@@ -73,14 +73,21 @@ func TestKeptConnectionsWaitForMemberlistsQueue(t *testing.T) {
 }
 
 func TestCallFailsSoonAfterAKnownBreak(t *testing.T) {
-	for name, lost := range map[string]int32{"request": 1, "response": 2} {
+	rows := []struct {
+		name string
+		lost int32
+	}{
+		{"request", 1},
+		{"response", 2},
+	}
+	for _, row := range rows {
 		bubble(t, func(t *testing.T, f *fabric) {
 			var sent atomic.Int32
 			var broken atomic.Pointer[time.Time]
 			mesh := &keptMesh{}
 			m1, m2, m3 := f.trio(t, func(c *gossip.Config) {
 				c.Network.Kept = tappedEnd{keptEnd{mesh, c.Self.Address}, func(packet []byte) bool {
-					if bytes.HasSuffix(packet, []byte("lose me")) && sent.Add(1) == lost {
+					if bytes.HasSuffix(packet, []byte("lose me")) && sent.Add(1) == row.lost {
 						broken.Store(new(time.Now()))
 						return false
 					}
@@ -103,8 +110,8 @@ func TestCallFailsSoonAfterAKnownBreak(t *testing.T) {
 			slow, began := m1.ask("m2"), time.Now()
 			synctest.Wait()
 			_, err := m1.Request(t.Context(), "m2", []byte("lose me"))
-			require.ErrorIs(t, err, gossip.ErrGone, name)
-			require.LessOrEqual(t, time.Since(began), 1500*time.Millisecond, name)
+			require.ErrorIs(t, err, gossip.ErrGone, row.name)
+			require.LessOrEqual(t, time.Since(began), 1500*time.Millisecond, row.name)
 			require.NoError(t, <-slow, "a call that the peer still handles survives the break")
 		})
 	}

@@ -38,9 +38,21 @@ func TestIncarnationHasOneTextForm(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, s, i.String())
 	}
-	for _, s := range []string{"", "m1", "m1@10.0.0.1:7946", "@10.0.0.1:7946#1", "m1@10.0.0.1#1", "m1@10.0.0.1:7946#01", "m1@0.0.0.0:1#1", "m1@10.0.0.1:7946#", "m1#1@10.0.0.1:7946", "a b@10.0.0.1:7946#1"} {
-		_, err := parseIncarnation(s)
-		require.ErrorIs(t, err, errMalformed, "%q", s)
+	malformed := []struct{ name, text string }{
+		{"empty", ""},
+		{"only a name", "m1"},
+		{"no number", "m1@10.0.0.1:7946"},
+		{"no name", "@10.0.0.1:7946#1"},
+		{"no port", "m1@10.0.0.1#1"},
+		{"leading zero", "m1@10.0.0.1:7946#01"},
+		{"unspecified address", "m1@0.0.0.0:1#1"},
+		{"empty number", "m1@10.0.0.1:7946#"},
+		{"number before the address", "m1#1@10.0.0.1:7946"},
+		{"space in the name", "a b@10.0.0.1:7946#1"},
+	}
+	for _, row := range malformed {
+		_, err := parseIncarnation(row.text)
+		require.ErrorIs(t, err, errMalformed, "%s: %q", row.name, row.text)
 	}
 }
 

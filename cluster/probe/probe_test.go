@@ -222,7 +222,9 @@ func TestHoldsAgreeWithANaiveModel(t *testing.T) {
 			"arrive": func(t *rapid.T) {
 				e := probe.Event{Step: step(), Search: rapid.SampledFrom([]string{"a", "b"}).Draw(t, "who")}
 				for _, o := range model {
-					if o.step != e.Step || (o.filter.Search != "" && o.filter.Search != e.Search) || (o.filter.Count > 0 && len(o.parked) >= o.filter.Count) {
+					otherSearch := o.filter.Search != "" && o.filter.Search != e.Search
+					full := o.filter.Count > 0 && len(o.parked) >= o.filter.Count
+					if o.step != e.Step || otherSearch || full {
 						continue
 					}
 					o.parked = append(o.parked, e)

@@ -39,27 +39,22 @@ func TestFollowerStopsInsteadOfAcknowledgingAnotherHistory(t *testing.T) {
 	const own = history("112222")
 	otherCommand := own.entries(t, 2, 4)
 	otherCommand[1].Data = history("1119").entries(t, 3, 4)[0].Data
-	for name, row := range map[string]struct {
+	rows := []struct {
+		name      string
 		compacted bool
 		send      func(s *scripted) bool
 		want      string
 	}{
-		"an entry of a later term": {false, func(s *scripted) bool { return s.acceptsHistory("1133", 2, 4) },
-			"its log entry 3 has term 3, but this node's committed entry 3 has term 2"},
-		"only the previous entry": {false, func(s *scripted) bool { return s.acceptsHistory("1133333", 6, 7) },
-			"its log entry 6 has term 3, but this node's committed entry 6 has term 2"},
-		"an earlier term beyond the log": {false, func(s *scripted) bool { return s.acceptsHistory("111111113", 8, 9) },
-			"its log entry 8 has term 1, but this node's committed entry 6 has term 2"},
-		"the same term again": {false, func(s *scripted) bool { return s.accepts(2, position{2, 1}, otherCommand) },
-			"its log entry 4 has the same term as this node's, but another content"},
-		"an entry within the snapshot": {true, func(s *scripted) bool { return s.acceptsHistory("1133", 2, 4) },
-			"its log entry 3 has term 3, but this node's committed entry 6 has term 2"},
-		"the last entry of the snapshot": {true, func(s *scripted) bool { return s.acceptsHistory("1111113", 6, 7) },
-			"its log entry 6 has term 1, but this node's committed entry 6 has term 2"},
-		"a snapshot": {false, func(s *scripted) bool { return s.install("1133", 4, history("1133").state(t, 4)) },
-			"its log entry 4 has term 3, but this node's committed entry 4 has term 2"},
-	} {
-		eachStore(t, name, func(t *testing.T, store *Store) {
+		{"an entry of a later term", false, func(s *scripted) bool { return s.acceptsHistory("1133", 2, 4) }, "its log entry 3 has term 3, but this node's committed entry 3 has term 2"},
+		{"only the previous entry", false, func(s *scripted) bool { return s.acceptsHistory("1133333", 6, 7) }, "its log entry 6 has term 3, but this node's committed entry 6 has term 2"},
+		{"an earlier term beyond the log", false, func(s *scripted) bool { return s.acceptsHistory("111111113", 8, 9) }, "its log entry 8 has term 1, but this node's committed entry 6 has term 2"},
+		{"the same term again", false, func(s *scripted) bool { return s.accepts(2, position{2, 1}, otherCommand) }, "its log entry 4 has the same term as this node's, but another content"},
+		{"an entry within the snapshot", true, func(s *scripted) bool { return s.acceptsHistory("1133", 2, 4) }, "its log entry 3 has term 3, but this node's committed entry 6 has term 2"},
+		{"the last entry of the snapshot", true, func(s *scripted) bool { return s.acceptsHistory("1111113", 6, 7) }, "its log entry 6 has term 1, but this node's committed entry 6 has term 2"},
+		{"a snapshot", false, func(s *scripted) bool { return s.install("1133", 4, history("1133").state(t, 4)) }, "its log entry 4 has term 3, but this node's committed entry 4 has term 2"},
+	}
+	for _, row := range rows {
+		eachStore(t, row.name, func(t *testing.T, store *Store) {
 			s := newScripted(t, store)
 			if row.compacted {
 				require.True(t, s.install(own, len(own), own.state(t, len(own))))
@@ -182,16 +177,23 @@ func TestHasAppliedWaitsForTheStateMachine(t *testing.T) {
 }
 
 func TestSnapshotThatReplacesAcknowledgedWritesIsLogged(t *testing.T) {
-	for own, warns := range map[history]bool{"1122": true, "11223": false} {
-		eachStore(t, string(own), func(t *testing.T, store *Store) {
+	rows := []struct {
+		own   history
+		warns bool
+	}{
+		{"1122", true},
+		{"11223", false},
+	}
+	for _, row := range rows {
+		eachStore(t, string(row.own), func(t *testing.T, store *Store) {
 			var log strings.Builder
 			s := newScripted(t, store)
 			s.cfg.Log = slog.New(slog.NewTextHandler(&log, nil))
-			require.True(t, s.send(own, 0, len(own), 0))
+			require.True(t, s.send(row.own, 0, len(row.own), 0))
 			require.NoError(t, s.disk.storeAcknowledged(3))
 			const leader = history("11223444")
 			require.True(t, s.install(leader, 8, leader.state(t, 8)))
-			require.Equal(t, warns, strings.Contains(log.String(), "those writes may be lost"))
+			require.Equal(t, row.warns, strings.Contains(log.String(), "those writes may be lost"))
 		})
 	}
 }

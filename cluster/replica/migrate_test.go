@@ -54,13 +54,20 @@ func TestMigrationResumesAfterEveryStep(t *testing.T) {
 	want := []raft.Server{
 		{ID: "m1/one", Address: "a:1/one"}, {ID: "m2/two", Address: "b:1/two"}, {ID: "m3/unknown", Address: "c:1/unknown", Suffrage: raft.Nonvoter},
 	}
-	for withSnapshot, total := range map[bool]int{false: 1, true: 3} {
-		for done := range total + 1 {
-			t.Run(fmt.Sprintf("snapshot %t, crash after step %d", withSnapshot, done), func(t *testing.T) {
-				f := writeOldStore(t, withSnapshot)
+	rows := []struct {
+		withSnapshot bool
+		steps        int
+	}{
+		{withSnapshot: false, steps: 1},
+		{withSnapshot: true, steps: 3},
+	}
+	for _, row := range rows {
+		for done := range row.steps + 1 {
+			t.Run(fmt.Sprintf("snapshot %t, crash after step %d", row.withSnapshot, done), func(t *testing.T) {
+				f := writeOldStore(t, row.withSnapshot)
 				steps, err := f.migration(self)
 				require.NoError(t, err)
-				require.Len(t, steps, total)
+				require.Len(t, steps, row.steps)
 				for _, step := range steps[:done] {
 					require.NoError(t, step())
 				}
@@ -78,7 +85,7 @@ func TestMigrationResumesAfterEveryStep(t *testing.T) {
 				var last raft.Log
 				require.NoError(t, b.GetLog(5, &last))
 				require.Equal(t, want, raft.DecodeConfiguration(last.Data).Servers)
-				if withSnapshot {
+				if row.withSnapshot {
 					list, err := b.List()
 					require.NoError(t, err)
 					require.Equal(t, want[:2], list[0].Configuration.Servers)
