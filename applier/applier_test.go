@@ -89,8 +89,10 @@ func TestTheStepsOfAVersionComeInOrder(t *testing.T) {
 		})
 		defer a.Close()
 		require.Same(t, cluster.Empty(), a.State())
+
 		require.NoError(t, a.Enqueue(after(t, cluster.Empty(), 3))) // a jump, as after a restore
 		synctest.Wait()
+
 		// Before read the old version and Listeners the new one. The applied
 		// version changes after the last listener.
 		require.Equal(t, strings.TrimPrefix(`
@@ -120,6 +122,7 @@ func TestTheNewStateIsReadableBeforeTheListenersHaveRun(t *testing.T) {
 		{probe.ApplierPublished, probe.Filter{}, ""},
 		{probe.ApplierNotify, probe.Filter{Listener: "late"}, "early"},
 	}
+
 	for _, hold := range rows {
 		t.Run(string(hold.step), func(t *testing.T) {
 			var holds probe.Holds
@@ -131,6 +134,7 @@ func TestTheNewStateIsReadableBeforeTheListenersHaveRun(t *testing.T) {
 			}
 			a := applier.New(c)
 			defer a.Close()
+
 			one := after(t, cluster.Empty(), 1)
 			require.NoError(t, a.Wait(t.Context(), 0))
 			require.NoError(t, a.Enqueue(one))
@@ -143,6 +147,7 @@ func TestTheNewStateIsReadableBeforeTheListenersHaveRun(t *testing.T) {
 			require.EqualValues(t, 2, a.State().Version(), "readable")
 			require.EqualValues(t, 1, a.Applied(), "and not applied")
 			require.Equal(t, hold.called, l.drain())
+
 			require.True(t, holds.Release(hold.step))
 			require.NoError(t, a.Wait(t.Context(), 2))
 			require.True(t, strings.HasSuffix(l.drain(), "late"))
@@ -170,15 +175,18 @@ func TestAFailingListenerIsLoggedAndTheOthersRun(t *testing.T) {
 				return errors.New("on purpose")
 			}}
 		}
+
 		var a *applier.Applier
 		a = applier.New(applier.Config{
 			Before: []applier.Listener{fails("settings"), l.listener("more", &a)}, Listeners: []applier.Listener{fails("wlm"), l.listener("ack", &a)}, Log: logger,
 		})
 		defer a.Close()
+
 		s := after(t, cluster.Empty(), 1)
 		require.NoError(t, a.Enqueue(s))
 		require.NoError(t, a.Enqueue(after(t, s, 1)))
 		require.NoError(t, a.Wait(t.Context(), 2))
+
 		require.Equal(t, strings.TrimPrefix(`
 settings
   more called with 0 to 1, state reads 0, applied 0
@@ -207,6 +215,7 @@ func TestEnqueueFailsWhenTheQueueIsFull(t *testing.T) {
 			return nil
 		})})
 		defer a.Close()
+
 		s := after(t, cluster.Empty(), 1)
 		require.NoError(t, a.Enqueue(s))
 		synctest.Wait() // the listener is called with version 1
@@ -214,11 +223,14 @@ func TestEnqueueFailsWhenTheQueueIsFull(t *testing.T) {
 			s = after(t, s, 1)
 			require.NoError(t, a.Enqueue(s))
 		}
+
 		err := a.Enqueue(after(t, s, 1))
 		require.ErrorIs(t, err, applier.ErrQueueFull)
 		require.EqualError(t, err, "enqueue version 5: the applier's queue is full: 3 versions are pending; version 0 is applied")
+
 		require.NoError(t, a.Wait(t.Context(), 4))
 		require.Equal(t, "1\n2\n3\n4", applied.drain(), "the rejected version was not queued")
+
 		require.NoError(t, a.Enqueue(after(t, s, 1)), "it can be enqueued again")
 		require.NoError(t, a.Wait(t.Context(), 5))
 	})
@@ -235,10 +247,12 @@ func TestAVersionThatIsNotNewerIsSkipped(t *testing.T) {
 		defer a.Close()
 		one := after(t, cluster.Empty(), 1)
 		two := after(t, one, 1)
+
 		for _, s := range []*cluster.State{one, two, one, two, after(t, two, 5), two} {
 			require.NoError(t, a.Enqueue(s))
 		}
 		require.NoError(t, a.Wait(t.Context(), 7))
+
 		require.Equal(t, "0 to 1\n1 to 2\n2 to 7", changes.drain())
 	})
 }
@@ -260,9 +274,11 @@ func TestWaitEndsWithItsVersionItsContextOrTheApplier(t *testing.T) {
 			go func() { answers <- a.Wait(t.Context(), version) }()
 		}
 		synctest.Wait()
+
 		require.NoError(t, a.Enqueue(after(t, one, 2))) // skips 2, and wakes the waiters for 2 and 3
 		require.NoError(t, <-answers)
 		require.NoError(t, <-answers)
+
 		a.Close()
 		require.ErrorIs(t, <-answers, applier.ErrClosed)
 		require.ErrorIs(t, <-answers, applier.ErrClosed)
@@ -284,17 +300,20 @@ func TestCloseFinishesTheCurrentVersion(t *testing.T) {
 		{probe.ApplierNotify, 1},
 		{probe.ApplierNotified, 1},
 	}
+
 	for _, row := range rows {
 		t.Run(string(row.step), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var holds probe.Holds
 				nothing := func(_, _ *cluster.State) error { return nil }
 				a := applier.New(applier.Config{Before: listener("settings", nothing), Listeners: listener("wlm", nothing), Probe: probe.New("m1", &holds)})
+
 				require.NoError(t, holds.Hold(row.step, probe.Filter{}))
 				one := after(t, cluster.Empty(), 1)
 				require.NoError(t, a.Enqueue(one))
 				require.NoError(t, a.Enqueue(after(t, one, 1)))
 				synctest.Wait()
+
 				closed := make(chan struct{})
 				go func() { defer close(closed); a.Close() }()
 				synctest.Wait()
@@ -303,6 +322,7 @@ func TestCloseFinishesTheCurrentVersion(t *testing.T) {
 					t.Fatal("Close returned while the goroutine was held")
 				default:
 				}
+
 				holds.Close()
 				<-closed
 				require.Equal(t, row.applied, a.Applied())
@@ -326,6 +346,7 @@ func TestTheGateGetsTheTimeWhenItsVersionWasEnqueued(t *testing.T) {
 			}),
 		})
 		defer a.Close()
+
 		s := after(t, cluster.Empty(), 1)
 		require.NoError(t, a.Enqueue(s))
 		time.Sleep(20 * time.Second)
@@ -334,6 +355,7 @@ func TestTheGateGetsTheTimeWhenItsVersionWasEnqueued(t *testing.T) {
 			require.NoError(t, a.Enqueue(s))
 		}
 		require.NoError(t, a.Wait(t.Context(), 3))
+
 		require.Equal(t, "1 after 0s\n2 after 40s\n3 after 1m40s", l.drain())
 	})
 }
@@ -342,8 +364,10 @@ func TestTheGateGetsTheTimeWhenItsVersionWasEnqueued(t *testing.T) {
 func TestCloseCancelsTheGate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := applier.New(applier.Config{Gate: func(ctx context.Context, _ *cluster.State, _ time.Time) { <-ctx.Done() }})
+
 		require.NoError(t, a.Enqueue(after(t, cluster.Empty(), 1)))
 		synctest.Wait()
+
 		a.Close()
 		require.Zero(t, a.State().Version())
 	})
@@ -370,6 +394,7 @@ func TestWaitReturnsIfAListenerEndsTheGoroutine(t *testing.T) {
 func TestReadersNeverSeeAVersionGoBack(t *testing.T) {
 	a := applier.New(applier.Config{Listeners: listener("busy", func(_, _ *cluster.State) error { return nil })})
 	defer a.Close()
+
 	const versions = 100
 	var readers sync.WaitGroup
 	for range 4 {
@@ -392,6 +417,7 @@ func TestReadersNeverSeeAVersionGoBack(t *testing.T) {
 			}
 		})
 	}
+
 	s := cluster.Empty()
 	for range versions {
 		s = after(t, s, 1)
@@ -406,6 +432,7 @@ func TestTheApplierAgreesWithANaiveModel(t *testing.T) {
 	for range 60 {
 		states = append(states, after(t, states[len(states)-1], 1))
 	}
+
 	seed := testenv.Seed(t)
 	rapid.Check(t, func(rt *rapid.T) {
 		defer synctest.Guard(seed)()
@@ -430,6 +457,7 @@ func applierModel(t *rapid.T, states []*cluster.State) {
 	// enqueued one, and whether one is held.
 	notified, waiting, last, held := []uint64{0}, []uint64{}, uint64(0), false
 	published := uint64(0)
+
 	for range rapid.IntRange(1, 30).Draw(t, "actions") {
 		switch rapid.IntRange(0, 4).Draw(t, "action") {
 		case 0:
@@ -467,6 +495,7 @@ func applierModel(t *rapid.T, states []*cluster.State) {
 				}
 			}
 		}
+
 		synctest.Wait()
 		require.Equal(t, notified, seen)
 		require.Equal(t, published, a.State().Version())

@@ -25,6 +25,7 @@ func Example() {
 		fmt.Println(err)
 		return
 	}
+
 	if err := a.Enqueue(next); err != nil {
 		fmt.Println(err)
 	}

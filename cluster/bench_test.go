@@ -16,6 +16,7 @@ func BenchmarkUpdateGroup(b *testing.B) {
 		s = apply(b, s, create(g))
 	}
 	update := &cluster.UpdateGroup{Name: "group50", Throttling: cluster.ThrottlingPatch{NodeLimit: cluster.Give[int64](7)}}
+
 	b.ReportAllocs()
 	for b.Loop() {
 		s = apply(b, s, update)
@@ -32,6 +33,7 @@ func BenchmarkCreateRuleAmong10000(b *testing.B) {
 		s = apply(b, s, rule(n))
 	}
 	last := rule(10_000)
+
 	b.ReportAllocs()
 	for b.Loop() {
 		apply(b, s, last)

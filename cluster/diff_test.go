@@ -19,6 +19,7 @@ func TestDiffAgreesWithANaiveModel(t *testing.T) {
 		if rapid.Bool().Draw(t, "copy") {
 			next = decodeState(t, encodeState(t, next)) // without shared pointers
 		}
+
 		var want []string
 		if !reflect.DeepEqual(old.Settings(), next.Settings()) {
 			want = append(want, "settings")
@@ -27,6 +28,7 @@ func TestDiffAgreesWithANaiveModel(t *testing.T) {
 		want = append(want, naiveDiff("rule ", old.Rules(), next.Rules(), func(r *cluster.Rule) string { return r.ID })...)
 		want = append(want, naiveDiff("index ", old.Indices(), next.Indices(), func(x *cluster.Index) string { return x.Name })...)
 		want = append(want, naiveDiff("node ", old.Nodes(), next.Nodes(), func(n *cluster.Node) string { return n.Name })...)
+
 		require.Equal(t, want, cluster.Diff(old, next))
 		require.Equal(t, reflect.DeepEqual(contents(old), contents(next)), want == nil)
 	})

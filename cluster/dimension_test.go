@@ -71,6 +71,7 @@ func TestCreatesWithTheKeyBy(t *testing.T) {
 		{"both keys", &cluster.Throttling{Attribute: "group", By: "role", NodeLimit: ptr[int64](5)}, "Unknown throttle setting: attribute"},
 		{"nothing", &cluster.Throttling{}, byNeedsLimit},
 	}
+
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			err := createBy(row.throttling).Validate()
@@ -84,6 +85,7 @@ func TestCreatesWithTheKeyBy(t *testing.T) {
 			require.NotContains(t, err.Error(), "-1", "the message must not contain the internal value for no limit")
 		})
 	}
+
 	err := (&cluster.CreateGroup{Group: group("g", "g"), Form: "per"}).Validate()
 	require.EqualError(t, err, "unknown throttling form [per]: must be one of [either, attribute, by, by_or_attribute]")
 }
@@ -119,10 +121,12 @@ func TestUpdatesWithTheKeyBy(t *testing.T) {
 		{"a limit, where the other form is stored", &cluster.Throttling{Attribute: "role", NodeLimit: ptr[int64](5)}, cluster.ThrottlingPatch{NodeLimit: limit}, nil, "Unknown throttle setting: attribute"},
 		{"the other form is cleared", &cluster.Throttling{Attribute: "role", NodeLimit: ptr[int64](5)}, cluster.ThrottlingPatch{Clear: true}, nil, ""},
 	}
+
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			s := apply(t, cluster.Empty(), createBy(row.old))
 			update := &cluster.UpdateGroup{Name: "g", Throttling: row.patch, Form: cluster.KeyBy}
+
 			err := update.Validate()
 			if err == nil {
 				var next *cluster.State
@@ -130,6 +134,7 @@ func TestUpdatesWithTheKeyBy(t *testing.T) {
 					require.Equal(t, row.want, next.Group("g").Throttling)
 				}
 			}
+
 			if row.err == "" {
 				require.NoError(t, err)
 			} else {
@@ -165,6 +170,7 @@ func TestThrottlingWithEitherKey(t *testing.T) {
 		{"by group", throttlingBy("role", 5), cluster.ThrottlingPatch{By: cluster.Give(cluster.ByGroup)}, nil, invalidByMessage("group")},
 		{"no limit left", attribute("role"), cluster.ThrottlingPatch{NodeLimit: cluster.Null[int64]()}, nil, attributeNeedsLimit},
 	}
+
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			g := group("g", "g")
@@ -172,6 +178,7 @@ func TestThrottlingWithEitherKey(t *testing.T) {
 			create := cluster.KeyEither.Create(g)
 			require.NoError(t, create.Validate())
 			update := cluster.KeyEither.Update(cluster.UpdateGroup{Name: "g", Throttling: row.patch})
+
 			err := update.Validate()
 			if err == nil {
 				var next *cluster.State
@@ -179,6 +186,7 @@ func TestThrottlingWithEitherKey(t *testing.T) {
 					require.Equal(t, row.want, next.Group("g").Throttling)
 				}
 			}
+
 			if row.err == "" {
 				require.NoError(t, err)
 			} else {
@@ -186,6 +194,7 @@ func TestThrottlingWithEitherKey(t *testing.T) {
 			}
 		})
 	}
+
 	require.EqualError(t, cluster.KeyEither.Check(&cluster.Throttling{Attribute: "role", By: "role", NodeLimit: ptr[int64](5)}), both)
 }
 
@@ -193,6 +202,7 @@ func TestAttributeSyntaxRejectsKeyBy(t *testing.T) {
 	g := group("g", "g")
 	g.Throttling = throttlingBy("username", 5)
 	require.EqualError(t, create(g).Validate(), "Unknown throttle setting: by")
+
 	update := &cluster.UpdateGroup{Name: "g", Throttling: cluster.ThrottlingPatch{By: cluster.Null[cluster.Attribute]()}}
 	require.EqualError(t, update.Validate(), "Unknown throttle setting: by")
 }
@@ -212,11 +222,14 @@ func TestStoredThrottlingOfAnyFormIsAccepted(t *testing.T) {
 		{"a shared limit", &cluster.Throttling{SharedLimit: ptr[int64](5)}, faults{cluster.KeyAttribute: "Unknown throttle setting: shared_limit", cluster.KeyEither: "Unknown throttle setting: shared_limit", cluster.KeyBy: ""}},
 		{"by group", throttlingBy("group", 5), faults{cluster.KeyAttribute: "Unknown throttle setting: by", cluster.KeyBy: invalidByMessage("group")}},
 	}
+
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			g := group("g", "g")
 			g.Throttling = row.throttling
+
 			s := decodeState(t, encodeState(t, apply(t, cluster.Empty(), create(g))))
+
 			require.Equal(t, row.throttling, s.Group("g").Throttling)
 			for key, fault := range row.faults {
 				if fault == "" {
@@ -239,15 +252,18 @@ func TestCommandsOfOlderVersions(t *testing.T) {
 		{"resource limits", `{"format":1,"kind":"update_group","body":{"name":"g","resource_limits":{"cpu":0.2},"updated_at":2}}`, 5},
 		{"node limit", `{"format":1,"kind":"update_group","body":{"name":"g","throttling":{"node_limit":{"given":true,"value":9}},"updated_at":2}}`, 9},
 	}
+
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			c, err := cluster.DecodeCommand([]byte(row.text))
 			require.NoError(t, err)
+
 			g := apply(t, s, c).Group("g")
 			require.Equal(t, cluster.ByRole, g.Throttling.Attribute)
 			require.Equal(t, row.wantLimit, *g.Throttling.NodeLimit)
 		})
 	}
+
 	text, err := cluster.EncodeCommand(cluster.KeyAttribute.Create(throttledGroup("g", "g", cluster.ByRole, 5)))
 	require.NoError(t, err)
 	require.NotContains(t, string(text), "form\":\"", "older versions can read it")
@@ -262,11 +278,14 @@ func TestThrottlingIsConvertedToTheOtherForm(t *testing.T) {
 		limit := limits.Draw(t, "limit")
 		old := &cluster.Throttling{Attribute: dimensions.Draw(t, "dimension"), NodeLimit: &limit}
 		patch := cluster.ThrottlingPatch{Clear: rapid.Bool().Draw(t, "clear"), Attribute: optional(dimensions).Draw(t, "attribute"), NodeLimit: optional(limits).Draw(t, "node_limit")}
+
 		want := patch.Merge(old)
 		if cluster.KeyAttribute.Check(want) != nil {
 			return // valid only in the other form
 		}
+
 		got := cluster.KeyBy.WritePatch(patch).Merge(cluster.KeyBy.Write(old))
+
 		require.NoError(t, cluster.KeyBy.Check(got))
 		require.Equal(t, want == nil, got == nil)
 		if want == nil {

@@ -64,6 +64,7 @@ func TestGeneratorCoversEveryCommandKind(t *testing.T) {
 	for seed := range 1000 {
 		generated[cluster.KindName(commands.Example(seed))] = true
 	}
+
 	for _, c := range cluster.EmptyCommands() {
 		require.True(t, generated[cluster.KindName(c)], "%T is never generated: add it to unmodeledCommand", c)
 	}

@@ -41,10 +41,12 @@ func TestAPartialUpdateChangesOnlyTheGivenFields(t *testing.T) {
 		{"settings null or {}", cluster.UpdateGroup{Settings: cluster.SettingsPatch{Clear: true}}, func(g *cluster.Group) { g.Settings = nil }, ""},
 		{"the old limit does not count in the sum", cluster.UpdateGroup{ResourceLimits: map[string]float64{"cpu": 0.99}}, func(g *cluster.Group) { g.ResourceLimits["cpu"] = 0.99 }, ""},
 	}
+
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			s := apply(t, cluster.Empty(), create(start))
 			row.update.Name, row.update.UpdatedAt = "a", 99
+
 			next, err := cluster.Apply(s, &row.update)
 			if row.err != "" {
 				require.EqualError(t, err, row.err)
@@ -52,6 +54,7 @@ func TestAPartialUpdateChangesOnlyTheGivenFields(t *testing.T) {
 				return
 			}
 			require.NoError(t, err)
+
 			want := deepCopy(reflect.ValueOf(start)).Interface().(cluster.Group)
 			want.UpdatedAt = 99
 			row.want(&want)
@@ -66,6 +69,7 @@ func TestTwoPartialUpdatesGiveTheSameResultInEitherOrder(t *testing.T) {
 	limit := &cluster.UpdateGroup{Name: "a", Throttling: cluster.ThrottlingPatch{NodeLimit: cluster.Give[int64](7)}, UpdatedAt: 2}
 	cpu := &cluster.UpdateGroup{Name: "a", ResourceLimits: map[string]float64{"cpu": 0.4}, UpdatedAt: 2}
 	s := apply(t, cluster.Empty(), create(throttledGroup("a", "a", cluster.ByUsername, 5)))
+
 	require.Equal(t, contents(apply(t, s, limit, cpu)), contents(apply(t, s, cpu, limit)))
 	g := apply(t, s, limit, cpu).Group("a")
 	require.EqualValues(t, 7, *g.Throttling.NodeLimit)
@@ -86,9 +90,11 @@ func TestInvalidUpdatesAreRejectedInAnyState(t *testing.T) {
 		{"node_limit 0", cluster.UpdateGroup{Throttling: cluster.ThrottlingPatch{NodeLimit: cluster.Give[int64](0)}}, ceiling},
 		{"negative setting", cluster.UpdateGroup{Settings: cluster.SettingsPatch{Set: map[string]*string{"search.max_buckets": ptr("-1")}}}, "Invalid value '-1' for search.max_buckets: Failed to parse value [-1] for setting [search.max_buckets] must be >= 0"},
 	}
+
 	for _, row := range rows {
 		require.EqualError(t, row.update.Validate(), row.message, row.name)
 	}
+
 	require.NoError(t, (&cluster.UpdateGroup{Settings: cluster.SettingsPatch{Set: map[string]*string{"gone": nil}}}).Validate())
 }
 

@@ -35,6 +35,7 @@ func TestInvalidIndicesAndNodesAreRejected(t *testing.T) {
 		{"node without an ID", &cluster.PutNode{Node: cluster.Node{Name: "n"}}, "a node needs a name and an id but had [n] and []"},
 		{"unknown role", &cluster.PutNode{Node: cluster.Node{Name: "n", ID: "i", Roles: []cluster.Role{"ingest"}}}, "unknown role [ingest]: must be one of [cluster_manager, data]"},
 	}
+
 	for _, row := range rows {
 		err := row.command.Validate()
 		require.EqualError(t, err, row.message, row.name)
@@ -44,11 +45,14 @@ func TestInvalidIndicesAndNodesAreRejected(t *testing.T) {
 		}
 		require.Equal(t, kind, cluster.KindOf(err), row.name)
 	}
+
 	require.NoError(t, index("logs-2026.11", 1024).Validate())
+
 	// Apply limits the number of shards, too, which protects the memory.
 	s := apply(t, cluster.Empty(), &cluster.PutNode{Node: cluster.Node{Name: "d", ID: "i", Roles: []cluster.Role{cluster.Data}}})
 	_, err := cluster.Apply(s, index("logs", math.MaxInt))
 	require.Error(t, err)
+
 	s = apply(t, s, index("logs", 2))
 	_, err = cluster.Apply(s, &cluster.CreateIndex{Name: "logs", Shards: 1})
 	require.EqualError(t, err, "index [logs/] already exists")

@@ -16,6 +16,7 @@ func TestMatchIndices(t *testing.T) {
 		s = apply(t, s, &cluster.CreateIndex{Name: name, Shards: 3})
 	}
 	require.Equal(t, []string{"d1", "d2", "d1"}, s.Index("a").ShardNodes, "round-robin over the data nodes by name")
+
 	rows := []struct{ expression, want string }{
 		{"", "a aba logs-1 logs-2 metrics"},
 		{"_all", "a aba logs-1 logs-2 metrics"},
@@ -34,6 +35,7 @@ func TestMatchIndices(t *testing.T) {
 		{"a,,a", "no such index []"},
 		{"logs-*,x", "no such index [x]"},
 	}
+
 	for _, row := range rows {
 		found, err := s.MatchIndices(row.expression)
 		got := []string{}
@@ -44,6 +46,7 @@ func TestMatchIndices(t *testing.T) {
 			require.Equal(t, cluster.IndexNotFound, cluster.KindOf(err))
 			got = []string{err.Error()}
 		}
+
 		require.Equal(t, row.want, strings.Join(got, " "), "MatchIndices(%q)", row.expression)
 	}
 }
@@ -81,6 +84,7 @@ func TestIndexOptions(t *testing.T) {
 		{"", none, ""},
 		{"logs*", cluster.IndexOptions{IgnoreUnavailable: true, Wildcards: cluster.ExpandNone}, ""},
 	}
+
 	for _, row := range rows {
 		found, err := s.MatchIndicesBy(row.expression, row.options)
 		got := []string{}
@@ -91,6 +95,7 @@ func TestIndexOptions(t *testing.T) {
 			require.Equal(t, cluster.IndexNotFound, cluster.KindOf(err))
 			got = []string{err.Error()}
 		}
+
 		require.Equal(t, row.want, strings.Join(got, " "), "%q %+v", row.expression, row.options)
 	}
 }
@@ -110,6 +115,7 @@ func TestParseWildcards(t *testing.T) {
 		{"open,none", cluster.ExpandNone},
 		{"none,open", cluster.ExpandOpen},
 	}
+
 	for _, row := range rows {
 		t.Run(row.text, func(t *testing.T) {
 			got, err := cluster.ParseWildcards(row.text)
@@ -117,6 +123,7 @@ func TestParseWildcards(t *testing.T) {
 			require.Equal(t, row.want, got)
 		})
 	}
+
 	for _, text := range []string{"", "Open", "open,", "opne"} {
 		_, err := cluster.ParseWildcards(text)
 		require.Equal(t, cluster.IllegalArgument, cluster.KindOf(err), text)

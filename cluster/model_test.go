@@ -117,6 +117,7 @@ func (m *model) apply(c cluster.Command) bool {
 		if !named {
 			return false
 		}
+
 		g.ResiliencyMode = overwrite(g.ResiliencyMode, c.ResiliencyMode, c.ResiliencyMode != "")
 		merged := maps.Clone(g.ResourceLimits)
 		if merged == nil && len(c.ResourceLimits) > 0 {
@@ -125,6 +126,7 @@ func (m *model) apply(c cluster.Command) bool {
 		maps.Copy(merged, c.ResourceLimits)
 		g.ResourceLimits, g.UpdatedAt = merged, c.UpdatedAt
 		g.Settings = patched(g.Settings, c.Settings.Set, c.Settings.Clear)
+
 		merge := cluster.Throttling{}
 		if g.Throttling != nil && !c.Throttling.Clear {
 			merge = *g.Throttling
@@ -148,6 +150,7 @@ func (m *model) apply(c cluster.Command) bool {
 				return false
 			}
 		}
+
 		if m.sumOver(c.Name, c.ResourceLimits) {
 			return false
 		}
@@ -196,6 +199,7 @@ func (m *model) apply(c cluster.Command) bool {
 		if _, there := m.indices[c.Name]; there || c.Shards < 1 || len(holders) == 0 {
 			return false
 		}
+
 		x := cluster.Index{Name: c.Name, UUID: c.UUID, ServiceTime: c.ServiceTime, CreatedAt: c.CreatedAt}
 		for shard := range c.Shards {
 			x.ShardNodes = append(x.ShardNodes, holders[shard%len(holders)])
@@ -257,6 +261,7 @@ func TestApplyAgreesWithANaiveModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := cluster.Empty()
 		m := &model{map[string]cluster.Group{}, map[string]cluster.Rule{}, map[string]cluster.Index{}, map[string]cluster.Node{}, [2]map[string]string{}}
+
 		for _, c := range rapid.SliceOfN(modeledCommand(), 1, 40).Draw(t, "commands") {
 			next, err := cluster.Apply(s, c)
 			require.Equal(t, m.apply(c), err == nil, "%s %+v: %v", cluster.KindName(c), c, err)
@@ -269,6 +274,7 @@ func TestApplyAgreesWithANaiveModel(t *testing.T) {
 			require.Equal(t, m.contents(), contents(s))
 		}
 	})
+
 	require.Greater(t, accepted, 10, "the random commands must cover both cases")
 	require.Greater(t, refused, 10)
 }

@@ -19,11 +19,13 @@ func TestPutNodesEqualsOnePutNodeEach(t *testing.T) {
 			all.Nodes = append(all.Nodes, n)
 			want = apply(t, want, &cluster.PutNode{Node: n})
 		}
+
 		text, err := cluster.EncodeCommand(&all)
 		require.NoError(t, err)
 		decoded, err := cluster.DecodeCommand(text)
 		require.NoError(t, err)
 		got := apply(t, before, decoded)
+
 		require.Equal(t, encodeState(t, want), encodeState(t, got))
 		require.Equal(t, unchanged, encodeState(t, before))
 		require.Equal(t, len(got.Owners()) > 0, got.HasOwners())
@@ -33,5 +35,6 @@ func TestPutNodesEqualsOnePutNodeEach(t *testing.T) {
 func TestPutNodesRejectsInvalidLists(t *testing.T) {
 	_, err := cluster.Apply(cluster.Empty(), &cluster.PutNodes{})
 	require.ErrorContains(t, err, "the list of nodes is empty")
+
 	require.ErrorContains(t, (&cluster.PutNodes{Nodes: []cluster.Node{{Name: "a", ID: "1"}, {Name: "b"}}}).Validate(), "needs a name and an id")
 }

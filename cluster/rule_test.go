@@ -34,11 +34,14 @@ func TestOverlappingRulesAreDuplicates(t *testing.T) {
 		{"another attribute", strictRule("a", "", ""), strictRule("a", "", "m"), false},
 		{"prefixes are text", strictRule("a*", "", ""), strictRule("ab", "", ""), false},
 	}
+
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			s := apply(t, cluster.Empty(), create(group("g", "g")), row.first)
+
 			_, err := cluster.Apply(s, row.second)
 			require.Equal(t, row.duplicate, err != nil, "%v", err)
+
 			require.Len(t, apply(t, s, &cluster.CreateRule{Rule: row.second.Rule}).Rules(), 2, "as an old log entry")
 		})
 	}
@@ -61,21 +64,25 @@ func TestStrictRuleValidation(t *testing.T) {
 		{strictRule("a b c d e f", "a b c d e", ""), "attribute principal has length 11"},
 		{strictRule(strings.Repeat("a", 92), "", ""), "exceeds 100 characters"},
 	}
+
 	for _, row := range rows {
 		t.Run(row.want, func(t *testing.T) {
 			require.ErrorContains(t, row.command.Validate(), row.want)
 			require.NoError(t, row.command.Rule.Check(), "scenario files may declare it")
 		})
 	}
+
 	require.NoError(t, strictRule(strings.Repeat("a", 91), "x*", strings.Repeat("* ", 11)).Validate())
 }
 
 func TestRuleUpdateChecksOnlyChangedAttributes(t *testing.T) {
 	old := strictRule("b c", "", "").Rule
 	s := apply(t, cluster.Empty(), create(group("g", "g")), strictRule("a b", "", ""), &cluster.CreateRule{Rule: old})
+
 	s = apply(t, s, &cluster.UpdateRule{ID: old.ID, Description: "renamed", Strict: true})
 	_, err := cluster.Apply(s, &cluster.UpdateRule{ID: old.ID, Usernames: []string{"a"}, Strict: true})
 	require.ErrorContains(t, err, "Duplicate rule")
+
 	_, err = cluster.Apply(s, &cluster.UpdateRule{ID: old.ID, Roles: strings.Fields("1 2 3 4 5 6 7 8 9"), Strict: true})
 	require.ErrorContains(t, err, "principal has length 11")
 }
@@ -85,8 +92,10 @@ func TestRuleLimitDefaultsTo200(t *testing.T) {
 	for i := range 200 {
 		s = apply(t, s, strictRule(strconv.Itoa(i), "", ""))
 	}
+
 	_, err := cluster.Apply(s, strictRule("last", "", ""))
 	require.Equal(t, cluster.TooMany, cluster.KindOf(err))
+
 	raised := cluster.SettingsChange{Transient: map[string]*string{cluster.SettingMaxRules: new("201")}}
 	s = apply(t, s, &cluster.PutSettings{SettingsChange: raised}, strictRule("last", "", ""))
 	_, err = cluster.Apply(s, strictRule("one more", "", ""))
@@ -112,6 +121,7 @@ func TestInvalidRulesHaveOpenSearchsErrors(t *testing.T) {
 		{"blank value", cluster.Rule{Description: "d", WorkloadGroup: "g", Roles: []string{"ok", " "}}, "Attribute value [ ] is invalid (empty or exceeds 100 characters)"},
 		{"long value", cluster.Rule{Description: "d", WorkloadGroup: "g", Roles: []string{strings.Repeat("r", 101)}}, "Attribute value [" + strings.Repeat("r", 101) + "] is invalid (empty or exceeds 100 characters)"},
 	}
+
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			err := (&cluster.CreateRule{Rule: row.rule}).Validate()
@@ -119,6 +129,7 @@ func TestInvalidRulesHaveOpenSearchsErrors(t *testing.T) {
 			require.Equal(t, cluster.Validation, cluster.KindOf(err))
 		})
 	}
+
 	full := cluster.Rule{Description: strings.Repeat("d", 256), WorkloadGroup: "g", Usernames: eleven[:10], Roles: []string{strings.Repeat("r", 100)}}
 	require.NoError(t, (&cluster.CreateRule{Rule: full}).Validate())
 	require.NoError(t, (&cluster.UpdateRule{ID: "r"}).Validate(), "an update may be empty")
@@ -137,15 +148,19 @@ func TestRulesAreUniqueAndLimited(t *testing.T) {
 		require.EqualError(t, err, message)
 		require.Equal(t, kind, cluster.KindOf(err))
 	}
+
 	refused(rule("1", "c"), cluster.IllegalArgument, "Rule with ID 1 already exists.")
 	refused(rule("2", "b", "a"), cluster.IllegalArgument, "Duplicate rule exists under id 1")
 	refused(rule("2", "b", "a", "b"), cluster.IllegalArgument, "Duplicate rule exists under id 1")
+
 	s = apply(t, s, rule("2", "a"))
 	refused(&cluster.UpdateRule{ID: "2", Usernames: []string{"b", "a"}}, cluster.IllegalArgument, "Duplicate rule exists under id 1")
 	refused(&cluster.UpdateRule{ID: "2", WorkloadGroup: "x"}, cluster.IllegalArgument, "x is not a valid workload group id")
+
 	s = apply(t, s, &cluster.UpdateRule{ID: "2", Description: "new", Roles: []string{"r"}, UpdatedAt: 9})
 	require.Equal(t, &cluster.Rule{ID: "2", Description: "new", WorkloadGroup: "g", Usernames: []string{"a"}, Roles: []string{"r"}, UpdatedAt: 9}, s.Rule("2"))
 	apply(t, s, &cluster.UpdateRule{ID: "2", Usernames: []string{"a"}, Roles: []string{"r"}}) // a rule is not a duplicate of itself
+
 	for n := range 8 {
 		s = apply(t, s, rule(fmt.Sprint("more", n), fmt.Sprint("user", n)))
 	}
@@ -165,11 +180,14 @@ func TestAGroupWithRulesCannotBeDeleted(t *testing.T) {
 		require.EqualError(t, err, message)
 		require.Equal(t, cluster.IllegalState, cluster.KindOf(err))
 	}
+
 	refused("analytics workload group has rules with ids: [rule-00, rule-01, rule-02, rule-03, rule-04, rule-05, rule-06, rule-07, rule-08, rule-09 and 1 more] .Please delete them first otherwise system will be an inconsistent state.")
+
 	for n := range 10 {
 		s = apply(t, s, &cluster.DeleteRule{ID: fmt.Sprintf("rule-%02d", n)})
 	}
 	refused("analytics workload group has rules with ids: [rule-10] .Please delete them first otherwise system will be an inconsistent state.")
+
 	s = apply(t, s, &cluster.UpdateRule{ID: "rule-10", WorkloadGroup: "h"}, remove)
 	require.Nil(t, s.GroupNamed("analytics"))
 }

@@ -28,9 +28,11 @@ func TestInvalidSettingsHaveOpenSearchsErrors(t *testing.T) {
 		{cluster.SettingPublishTimeout, "30", "failed to parse setting [cluster.publish.timeout] with value [30] as a time value: unit is missing or unrecognized"},
 		{cluster.SettingAllowPartialResults, "TRUE", "Failed to parse value [TRUE] as only [true] or [false] are allowed."},
 	}
+
 	for _, row := range rows {
 		t.Run(row.key+"="+row.value, func(t *testing.T) {
 			change := cluster.SettingsChange{Persistent: map[string]*string{row.key: &row.value}}
+
 			err := (&cluster.PutSettings{SettingsChange: change}).Validate()
 			require.EqualError(t, err, row.message)
 			kind := cluster.IllegalArgument
@@ -38,6 +40,7 @@ func TestInvalidSettingsHaveOpenSearchsErrors(t *testing.T) {
 				kind = cluster.InvalidSetting
 			}
 			require.Equal(t, kind, cluster.KindOf(err))
+
 			// Apply stores it, but the default applies.
 			stored, err := cluster.Apply(cluster.Empty(), &cluster.PutSettings{SettingsChange: change})
 			if row.key == cluster.SettingCPURejection { // Apply compares it with the cancellation threshold
@@ -52,9 +55,11 @@ func TestInvalidSettingsHaveOpenSearchsErrors(t *testing.T) {
 			require.Equal(t, cluster.Empty().AllowPartialResults(), stored.AllowPartialResults())
 		})
 	}
+
 	static := cluster.SettingsChange{Transient: map[string]*string{cluster.SettingRuleRefresh: ptr("1000")}}
 	require.NoError(t, static.Validate(false))
 	require.EqualError(t, static.Validate(true), "transient setting [wlm.rule.sync_refresh_interval_ms], not dynamically updateable")
+
 	for key, known := range cluster.KnownSettings() {
 		ok := cluster.SettingsChange{Persistent: map[string]*string{key: &known.Default}}
 		require.NoError(t, ok.Validate(false), "the default of %s is valid", key)
@@ -67,6 +72,7 @@ func TestACancellationThresholdMustNotBeBelowTheRejectionOne(t *testing.T) {
 	low := cluster.SettingsChange{Persistent: map[string]*string{cluster.SettingCPUCancellation: ptr("0.7")}}
 	_, err := cluster.Apply(cluster.Empty(), &cluster.PutSettings{SettingsChange: low})
 	require.EqualError(t, err, "wlm.workload_group.node.cpu_cancellation_threshold value should not be less than wlm.workload_group.node.cpu_rejection_threshold")
+
 	low.Persistent[cluster.SettingCPURejection] = ptr("0.7")
 	apply(t, cluster.Empty(), &cluster.PutSettings{SettingsChange: low})
 }
@@ -78,13 +84,17 @@ func TestTransientSettingsTakePrecedence(t *testing.T) {
 	}
 	s := cluster.Empty()
 	require.Equal(t, cluster.MonitorOnly, s.Mode())
+
 	s = apply(t, s, put(ptr("enabled"), ptr("disabled")))
 	require.Equal(t, cluster.Disabled, s.Mode())
+
 	s = apply(t, s, put(ptr("enabled"), nil))
 	require.Equal(t, cluster.Enabled, s.Mode())
+
 	s = apply(t, s, put(nil, nil))
 	require.Equal(t, cluster.MonitorOnly, s.Mode())
 	require.Equal(t, cluster.Settings{}, s.Settings())
+
 	require.True(t, cluster.SettingsChange{}.Empty())
 	require.False(t, put(nil, nil).Empty())
 }
@@ -106,6 +116,7 @@ func TestParseTime(t *testing.T) {
 		{"3d", 72 * time.Hour},
 		{"4611686018427387904nanos", 1 << 62},
 	}
+
 	for _, row := range valid {
 		t.Run(row.text, func(t *testing.T) {
 			got, err := cluster.ParseTime(row.text)
@@ -113,6 +124,7 @@ func TestParseTime(t *testing.T) {
 			require.Equal(t, row.want, got)
 		})
 	}
+
 	invalid := []struct {
 		texts []string
 		why   string
@@ -122,6 +134,7 @@ func TestParseTime(t *testing.T) {
 		{[]string{"-5s"}, "negative durations are not supported"},
 		{[]string{"9223372036854775808ms", "99999999999d"}, "the maximum is 146 years"},
 	}
+
 	for _, row := range invalid {
 		t.Run(row.why, func(t *testing.T) {
 			for _, text := range row.texts {

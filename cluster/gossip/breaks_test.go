@@ -32,8 +32,10 @@ func TestBreakIsNoVerdict(t *testing.T) {
 		defer closeAll(t, m1, m2, m3)
 		slow := m1.ask("m2")
 		synctest.Wait()
+
 		reportTo["m1"](m2.address)
 		reportTo["m2"]("")
+
 		require.NoError(t, <-slow)
 	})
 }
@@ -54,6 +56,7 @@ func TestBreakShortensTheWaitOnlyForItsOwnConnection(t *testing.T) {
 			require.ErrorIs(t, err, gossip.ErrGone)
 			return time.Since(began)
 		}
+
 		require.GreaterOrEqual(t, waitAfterBreakOf(m3.address), 40*time.Second)
 		require.LessOrEqual(t, waitAfterBreakOf(m2.address), 1500*time.Millisecond)
 		require.LessOrEqual(t, waitAfterBreakOf(""), 1500*time.Millisecond)

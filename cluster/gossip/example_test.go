@@ -20,6 +20,7 @@ func Example() {
 		if err != nil {
 			panic(err)
 		}
+
 		var dialer net.Dialer
 		node, err := gossip.Start(gossip.Config{
 			Self: gossip.Member{Name: name, Address: streams.Addr().String(), Roles: []string{"data"}},
@@ -47,6 +48,7 @@ func Example() {
 	if _, err := d2.Join(context.Background(), []string{d1.Members()[0].Address}); err != nil {
 		panic(err)
 	}
+
 	answer, err := d2.Request(context.Background(), "d1", []byte("hello"))
 	fmt.Println(string(answer), err)
 	// Output: d1 got "hello" from d2 <nil>

@@ -48,6 +48,7 @@ func TestKeptConnectionsCarryOnlyBatchesAndAreEncrypted(t *testing.T) {
 		{"unencrypted", "", 2},
 		{"encrypted", "0123456789abcdef", 0},
 	}
+
 	for _, row := range rows {
 		bubble(t, func(t *testing.T, f *fabric) {
 			mesh := &keptMesh{}
@@ -55,6 +56,7 @@ func TestKeptConnectionsCarryOnlyBatchesAndAreEncrypted(t *testing.T) {
 				c.Key, c.Network.Kept = []byte(row.key), keptEnd{mesh, c.Self.Address}
 			})
 			defer closeAll(t, m1, m2, m3)
+
 			time.Sleep(10 * time.Second)
 			assert.Zero(t, mesh.sent.Load(), "probes and gossip are datagrams")
 
@@ -68,6 +70,7 @@ func TestKeptConnectionsCarryOnlyBatchesAndAreEncrypted(t *testing.T) {
 
 			mesh.receivers.Delete(m2.address)
 			require.NoError(t, <-m1.ask("m2"), "a stream replaces a broken connection")
+
 			closeAll(t, m2)
 			require.ErrorIs(t, <-m1.ask("m2"), gossip.ErrNotSent)
 			assert.False(t, m1.Alive("m2"))

@@ -29,9 +29,11 @@ func TestKeptPacketsMayExceedUDPBufferSize(t *testing.T) {
 			mesh := &keptMesh{}
 			m1, m2, m3 := f.trio(t, func(c *gossip.Config) { c.Key, c.Network.Kept = []byte(key), keptEnd{mesh, c.Self.Address} })
 			defer closeAll(t, m1, m2, m3)
+
 			body := bytes.Repeat([]byte("0123456789"), 26_000) // just under the size of a batch
 			got, err := m1.Request(t.Context(), "m2", body)
 			require.NoError(t, err)
+
 			require.Equal(t, body, got)
 			require.EqualValues(t, 2, mesh.sent.Load())
 		})
@@ -45,8 +47,10 @@ func TestMessagesDoNotShareMemberlistsBuffer(t *testing.T) {
 			c.Network.Kept = tappedEnd{keptEnd{mesh, c.Self.Address}, func(packet []byte) bool { packets <- packet; return true }}
 		})
 		defer closeAll(t, m1, m2, m3)
+
 		got, err := m1.Request(t.Context(), "m2", []byte("body"))
 		require.NoError(t, err)
+
 		synctest.Wait()
 		clear(<-packets)
 		clear(<-packets)
@@ -62,6 +66,7 @@ func TestKeptConnectionsWaitForMemberlistsQueue(t *testing.T) {
 		for range 64 { // memberlist discards these without a report, so the window stays full
 			keptEnd{mesh, ""}.Send(m2.address, []byte{0xff}, 0)
 		}
+
 		for _, wait := range []time.Duration{100 * time.Millisecond, 0} {
 			began := time.Now()
 			for range 200 {
@@ -80,6 +85,7 @@ func TestCallFailsSoonAfterAKnownBreak(t *testing.T) {
 		{"request", 1},
 		{"response", 2},
 	}
+
 	for _, row := range rows {
 		bubble(t, func(t *testing.T, f *fabric) {
 			var sent atomic.Int32
@@ -107,11 +113,14 @@ func TestCallFailsSoonAfterAKnownBreak(t *testing.T) {
 				}
 			})
 			defer closeAll(t, m1, m2, m3)
+
 			slow, began := m1.ask("m2"), time.Now()
 			synctest.Wait()
+
 			_, err := m1.Request(t.Context(), "m2", []byte("lose me"))
 			require.ErrorIs(t, err, gossip.ErrGone, row.name)
 			require.LessOrEqual(t, time.Since(began), 1500*time.Millisecond, row.name)
+
 			require.NoError(t, <-slow, "a call that the peer still handles survives the break")
 		})
 	}

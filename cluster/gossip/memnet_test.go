@@ -79,6 +79,7 @@ func (h *host) dial(ctx context.Context, address string) (net.Conn, error) {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
+
 	h.f.mu.Lock()
 	h.f.dials[address]++
 	h.f.mu.Unlock()
@@ -89,6 +90,7 @@ func (h *host) dial(ctx context.Context, address string) (net.Conn, error) {
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
+
 	refused := fmt.Errorf("dial %s: %w", address, syscall.ECONNREFUSED)
 	if to == nil {
 		return nil, refused

@@ -17,9 +17,11 @@ func TestDecodingReversesEncoding(t *testing.T) {
 				id: rapid.Uint64().Draw(t, "id"), body: rapid.SliceOf(rapid.Byte()).Draw(t, "body"),
 			}
 		})).Draw(t, "batch")
+
 		b := appendBatch(nil, from, to, batch)
 		gotFrom, gotTo, got, err := decodeBatch(b, nil)
 		require.NoError(t, err)
+
 		require.Equal(t, from, string(gotFrom))
 		require.Equal(t, to, string(gotTo))
 		require.Equal(t, len(batch), len(got))
@@ -38,6 +40,7 @@ func TestIncarnationHasOneTextForm(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, s, i.String())
 	}
+
 	malformed := []struct{ name, text string }{
 		{"empty", ""},
 		{"only a name", "m1"},
@@ -50,6 +53,7 @@ func TestIncarnationHasOneTextForm(t *testing.T) {
 		{"number before the address", "m1#1@10.0.0.1:7946"},
 		{"space in the name", "a b@10.0.0.1:7946#1"},
 	}
+
 	for _, row := range malformed {
 		_, err := parseIncarnation(row.text)
 		require.ErrorIs(t, err, errMalformed, "%s: %q", row.name, row.text)
@@ -60,6 +64,7 @@ func TestIncarnationHasOneTextForm(t *testing.T) {
 func FuzzDecodeBatch(f *testing.F) {
 	f.Add(appendBatch(nil, "m1@10.0.0.1:7946#1", "m2@10.0.0.2:7946#1", []message{{kind: kindRequest, id: 1, body: []byte("body")}, {kind: kindPing, id: 2}}))
 	f.Add([]byte("a\nb\n\x01\x00\x00\x00\x00\x00\x00\x00\x00\x01\xff\xff\xff\xff"))
+
 	f.Fuzz(func(t *testing.T, b []byte) {
 		from, to, batch, err := decodeBatch(b, nil)
 		if err == nil && string(appendBatch(nil, string(from), string(to), batch)) != string(b) {

@@ -14,6 +14,7 @@ func ExampleHolds() {
 	if err := holds.Hold(probe.ApplierPublished, probe.Filter{Count: 1}); err != nil {
 		fmt.Println(err)
 	}
+
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -23,6 +24,7 @@ func ExampleHolds() {
 	for _, e := range holds.Parked(probe.ApplierPublished) {
 		fmt.Println(e.Node, "waits at", e.Step, "with version", e.Version)
 	}
+
 	holds.Release(probe.ApplierPublished)
 	<-done
 	// Output: d2 waits at applier.published with version 7

@@ -27,8 +27,10 @@ func TestHooksAreCalledInOrderOnTheSameGoroutine(t *testing.T) {
 	}
 	p := probe.New("m1", note("first"), note("second"))
 	require.True(t, p.On())
+
 	p.At(probe.Event{Step: probe.Acquired, Node: "somebody else"})
 	p.At(probe.Event{Step: probe.Released})
+
 	require.Equal(t, []string{
 		"first m1 wlm.acquired", "second m1 wlm.acquired",
 		"first m1 coordinator.released", "second m1 coordinator.released",
@@ -39,6 +41,7 @@ func TestANilProbeDoesNothing(t *testing.T) {
 	p := probe.New("m1")
 	require.Nil(t, p)
 	require.False(t, p.On())
+
 	p.At(probe.Event{Step: probe.Acquired})
 	require.Zero(t, testing.AllocsPerRun(100, func() { p.At(probe.Event{Step: probe.Acquired, Group: "g"}) }))
 }
@@ -47,6 +50,7 @@ func TestANilProbeDoesNothing(t *testing.T) {
 func TestEveryDeclaredStepIsListedWithADescription(t *testing.T) {
 	file, err := parser.ParseFile(token.NewFileSet(), "step.go", nil, 0)
 	require.NoError(t, err)
+
 	var declared []probe.Step
 	ast.Inspect(file, func(n ast.Node) bool {
 		spec, ok := n.(*ast.ValueSpec)
@@ -60,6 +64,7 @@ func TestEveryDeclaredStepIsListedWithADescription(t *testing.T) {
 		}
 		return true
 	})
+
 	require.NotEmpty(t, declared)
 	require.Equal(t, declared, probe.Steps())
 	for _, s := range probe.Steps() {
@@ -82,16 +87,20 @@ func TestAHoldParksMatchingEventsUntilItIsReleased(t *testing.T) {
 	var h probe.Holds
 	require.NoError(t, h.Hold(probe.ApplierNotify, probe.Filter{Listener: "wlm"}))
 	require.Equal(t, []probe.Step{probe.ApplierNotify}, h.Active())
+
 	h.Reach(probe.Event{Step: probe.ApplierNotify, Listener: "other"}) // would block for ever if it were parked
 	h.Reach(probe.Event{Step: probe.ApplierPublished, Listener: "wlm"})
+
 	parked := arrive(&h, probe.Event{Step: probe.ApplierNotify, Listener: "wlm", Version: 3})
 	require.True(t, h.Await(t.Context().Done(), probe.ApplierNotify, 1))
 	require.Equal(t, []probe.Event{{Step: probe.ApplierNotify, Listener: "wlm", Version: 3}}, h.Parked(probe.ApplierNotify))
+
 	require.True(t, h.Release(probe.ApplierNotify))
 	parked.Wait()
 	require.False(t, h.Release(probe.ApplierNotify), "already released")
 	require.Empty(t, h.Active())
 	require.Nil(t, h.Parked(probe.ApplierNotify))
+
 	h.Reach(probe.Event{Step: probe.ApplierNotify, Listener: "wlm"})
 }
 
@@ -100,8 +109,10 @@ func TestACountLimitsTheNumberOfParkedEvents(t *testing.T) {
 	require.NoError(t, h.Hold(probe.Acquired, probe.Filter{Count: 2}))
 	parked := arrive(&h, probe.Event{Step: probe.Acquired}, probe.Event{Step: probe.Acquired})
 	require.True(t, h.Await(t.Context().Done(), probe.Acquired, 2))
+
 	h.Reach(probe.Event{Step: probe.Acquired}) // the third passes
 	require.Len(t, h.Parked(probe.Acquired), 2)
+
 	h.Release(probe.Acquired)
 	parked.Wait()
 }
@@ -124,6 +135,7 @@ func TestHoldsOfOneStepAreReleasedOneByOneOrTogether(t *testing.T) {
 	require.True(t, h.ReleaseOne(probe.DataNodeAnswer, one))
 	first.Wait()
 	require.Equal(t, []probe.Event{{Step: probe.DataNodeAnswer, Search: "two"}}, h.Parked(probe.DataNodeAnswer))
+
 	require.True(t, h.Release(probe.DataNodeAnswer))
 	second.Wait()
 	require.Equal(t, []probe.Step{probe.Merge}, h.Active())
@@ -133,11 +145,14 @@ func TestAwaitEndsWithTheHoldOrWithDone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var h probe.Holds
 		require.False(t, h.Await(nil, probe.Merge, 0), "not held")
+
 		require.NoError(t, h.Hold(probe.Merge, probe.Filter{}))
 		require.True(t, h.Await(nil, probe.Merge, 0))
+
 		done := make(chan struct{})
 		close(done)
 		require.False(t, h.Await(done, probe.Merge, 1))
+
 		answer := make(chan bool)
 		go func() { answer <- h.Await(nil, probe.Merge, 1) }()
 		synctest.Wait() // the waiter is blocked now
@@ -155,9 +170,11 @@ func TestCloseReleasesAllHoldsAndPreventsNewOnes(t *testing.T) {
 		parked := arrive(&h, probe.Event{Step: probe.Merge}, probe.Event{Step: probe.Acquired})
 		synctest.Wait()
 		require.Len(t, h.Parked(probe.Merge), 1)
+
 		h.Close()
 		h.Close()
 		parked.Wait()
+
 		require.ErrorContains(t, h.Hold(probe.Merge, probe.Filter{}), "the node is closing")
 		h.Reach(probe.Event{Step: probe.Merge})
 		require.Empty(t, h.Active())
@@ -183,6 +200,7 @@ func TestHoldsAgreeWithANaiveModel(t *testing.T) {
 		var model []*held
 		var group sync.WaitGroup
 		defer func() { h.Close(); group.Wait() }()
+
 		step := func() probe.Step { return rapid.SampledFrom(steps).Draw(t, "step") }
 		filter := func() probe.Filter {
 			return probe.Filter{Search: rapid.SampledFrom([]string{"", "a"}).Draw(t, "search"), Count: rapid.IntRange(0, 2).Draw(t, "count")}
@@ -207,6 +225,7 @@ func TestHoldsAgreeWithANaiveModel(t *testing.T) {
 			}
 			return n
 		}
+
 		t.Repeat(map[string]func(*rapid.T){
 			"hold": func(t *rapid.T) {
 				s, f := step(), filter()

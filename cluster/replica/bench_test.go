@@ -22,6 +22,7 @@ func BenchmarkPutOnEveryNode(b *testing.B) {
 	c.open()
 	defer c.close()
 	c.propose(create("g"))
+
 	version, stamp := uint64(1), int64(0)
 	for b.Loop() {
 		version++
@@ -58,6 +59,7 @@ func BenchmarkWriteAndSync(b *testing.B) {
 	require.NoError(b, err)
 	defer f.Close()
 	block := make([]byte, 4096)
+
 	for b.Loop() {
 		_, err := f.WriteAt(block, 0)
 		require.NoError(b, err)

@@ -53,6 +53,7 @@ func TestFollowerStopsInsteadOfAcknowledgingAnotherHistory(t *testing.T) {
 		{"the last entry of the snapshot", true, func(s *scripted) bool { return s.acceptsHistory("1111113", 6, 7) }, "its log entry 6 has term 1, but this node's committed entry 6 has term 2"},
 		{"a snapshot", false, func(s *scripted) bool { return s.install("1133", 4, history("1133").state(t, 4)) }, "its log entry 4 has term 3, but this node's committed entry 4 has term 2"},
 	}
+
 	for _, row := range rows {
 		eachStore(t, row.name, func(t *testing.T, store *Store) {
 			s := newScripted(t, store)
@@ -61,6 +62,7 @@ func TestFollowerStopsInsteadOfAcknowledgingAnotherHistory(t *testing.T) {
 			} else {
 				require.True(t, s.send(own, 0, len(own), len(own)))
 			}
+
 			require.False(t, s.acceptsHistory("1111", 0, 4), "a deposed leader")
 			synctest.Wait()
 			require.Empty(t, s.stopped, "a deposed leader proves nothing")
@@ -80,6 +82,7 @@ func TestSameTermWithAnotherContentStopsBeforeItIsApplied(t *testing.T) {
 	eachStore(t, "", func(t *testing.T, store *Store) {
 		s := newScripted(t, store)
 		require.True(t, s.send("122", 0, 3, 0))
+
 		require.False(t, s.accepts(2, position{2, 2}, []*raft.Log{{Index: 3, Term: 2, Type: raft.LogBarrier}}))
 		require.ErrorIs(t, <-s.stopped, ErrDiverged)
 	})
@@ -111,6 +114,7 @@ func TestDivergedReplicaNeitherVotesNorAcknowledges(t *testing.T) {
 			request := &raft.RequestVoteRequest{RPCHeader: leaderHeader(), Term: term, LastLogIndex: 9, LastLogTerm: term}
 			return s.leader.RequestVote("", "", request, &raft.RequestVoteResponse{})
 		}
+
 		require.True(t, s.send("1122", 0, 4, 4))
 		require.NoError(t, requestVote(3))
 
@@ -126,6 +130,7 @@ func TestDeletingTheMarkKeepsTheData(t *testing.T) {
 		dir := t.TempDir()
 		s := newScripted(t, Bolt(dir))
 		require.True(t, s.send("1122", 0, 4, 4))
+
 		require.False(t, s.acceptsHistory("1133", 2, 4))
 		err := <-s.stopped
 		require.ErrorContains(t, err, "If the leader is right: move this node's data directory aside")
@@ -135,6 +140,7 @@ func TestDeletingTheMarkKeepsTheData(t *testing.T) {
 		_, err = Open(Config{Listener: newPipes(), Store: Bolt(dir)})
 		require.ErrorContains(t, err, "an earlier run stopped with")
 		require.ErrorContains(t, err, "its log entry 3 has term 3")
+
 		require.NoError(t, os.Truncate(divergedFile(dir), 0)) // as on a full disk
 		requireMarked(t, Bolt(dir))
 
@@ -157,6 +163,7 @@ func TestHasAppliedWaitsForTheStateMachine(t *testing.T) {
 		require.True(t, s.send(log, 0, 2, 2))
 		synctest.Wait()
 		require.False(t, s.HasApplied(2), "both commands are queued")
+
 		proceed <- struct{}{}
 		synctest.Wait()
 		require.True(t, s.HasApplied(1))
@@ -166,6 +173,7 @@ func TestHasAppliedWaitsForTheStateMachine(t *testing.T) {
 		go func() { installed <- s.install(log, 5, log.state(t, 5)) }()
 		synctest.Wait()
 		require.False(t, s.HasApplied(2), "the snapshot is stored, but the command is still queued")
+
 		close(proceed)
 		require.True(t, <-installed)
 		require.True(t, s.HasApplied(5))
@@ -184,6 +192,7 @@ func TestSnapshotThatReplacesAcknowledgedWritesIsLogged(t *testing.T) {
 		{"1122", true},
 		{"11223", false},
 	}
+
 	for _, row := range rows {
 		eachStore(t, string(row.own), func(t *testing.T, store *Store) {
 			var log strings.Builder
@@ -191,8 +200,10 @@ func TestSnapshotThatReplacesAcknowledgedWritesIsLogged(t *testing.T) {
 			s.cfg.Log = slog.New(slog.NewTextHandler(&log, nil))
 			require.True(t, s.send(row.own, 0, len(row.own), 0))
 			require.NoError(t, s.disk.storeAcknowledged(3))
+
 			const leader = history("11223444")
 			require.True(t, s.install(leader, 8, leader.state(t, 8)))
+
 			require.Equal(t, row.warns, strings.Contains(log.String(), "those writes may be lost"))
 		})
 	}

@@ -19,6 +19,7 @@ import (
 func writeOldStore(t *testing.T, withSnapshot bool) files {
 	f, err := openFiles(t.TempDir(), slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
+
 	servers := []raft.Server{{ID: "m1", Address: "a:1"}, {ID: "m2", Address: "b:1"}, {ID: "m3", Address: "c:1", Suffrage: raft.Nonvoter}}
 	configure := func(n int) *raft.Log {
 		return &raft.Log{Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(raft.Configuration{Servers: servers[:n]})}
@@ -32,12 +33,14 @@ func writeOldStore(t *testing.T, withSnapshot bool) files {
 		require.NoError(t, err)
 		return &raft.Log{Data: data}
 	}
+
 	entries := []*raft.Log{configure(1), configure(2), putM2("lost"), putM2("two"), configure(3)}
 	for i, entry := range entries {
 		entry.Index, entry.Term = uint64(i+1), 1
 	}
 	require.NoError(t, f.log.BoltStore.StoreLogs(entries))
 	require.NoError(t, f.log.SetUint64(keyTerm, 1))
+
 	if withSnapshot {
 		_, transport := raft.NewInmemTransport("")
 		sink, err := f.snapshots.Create(1, 4, 1, raft.Configuration{Servers: servers[:2]}, 2, transport)
@@ -61,6 +64,7 @@ func TestMigrationResumesAfterEveryStep(t *testing.T) {
 		{withSnapshot: false, steps: 1},
 		{withSnapshot: true, steps: 3},
 	}
+
 	for _, row := range rows {
 		for done := range row.steps + 1 {
 			t.Run(fmt.Sprintf("snapshot %t, crash after step %d", row.withSnapshot, done), func(t *testing.T) {
@@ -76,6 +80,7 @@ func TestMigrationResumesAfterEveryStep(t *testing.T) {
 				b, err := openBolt(f.dir, self, slog.New(slog.DiscardHandler))
 				require.NoError(t, err)
 				require.NoError(t, b.close())
+
 				var log bytes.Buffer
 				b, err = openBolt(f.dir, self, slog.New(slog.NewTextHandler(&log, nil)))
 				require.NoError(t, err)
@@ -99,6 +104,7 @@ func TestMigrationReportsDamagedConfiguration(t *testing.T) {
 	f := writeOldStore(t, false)
 	defer f.log.Close()
 	require.NoError(t, f.log.BoltStore.StoreLog(&raft.Log{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: []byte{0xc1}}))
+
 	_, err := f.migration(Server{})
 	require.ErrorContains(t, err, "raft.db is damaged: log entry 1")
 }
@@ -109,8 +115,10 @@ func TestUnknownFieldOfStoredGroupIsAWarning(t *testing.T) {
 	apply := func(kind, body string) {
 		m.Apply(&raft.Log{Data: fmt.Appendf(nil, `{"format":1,"kind":%q,"body":%s}`, kind, body)})
 	}
+
 	apply("create_group", `{"group":{"colour":1,"_id":"x","name":"g","resiliency_mode":"soft","resource_limits":{"cpu":0.1}}}`)
 	apply("update_group", `{"shape":1,"name":"g","resiliency_mode":"enforced"}`)
+
 	require.NoError(t, cluster.EncodeState(&stored, m.state.Load()))
 	edited := strings.Replace(stored.String(), `"_id"`, `"throttling":{"burst":1,"node_limit":3},"_id"`, 1)
 	require.NoError(t, m.Restore(io.NopCloser(strings.NewReader(edited))))

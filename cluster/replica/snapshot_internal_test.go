@@ -24,6 +24,7 @@ func TestPersistClosesItsSinkAndRaftMayCloseItAgain(t *testing.T) {
 		require.ErrorIs(t, snapshot{state: cluster.Empty()}.Persist(sink), fault)
 		before := writes
 		require.Positive(t, before)
+
 		require.ErrorIs(t, sink.Close(), fault)
 		require.Equal(t, before, writes)
 	}

@@ -23,9 +23,11 @@ func TestATaskIsListedWhileItRuns(t *testing.T) {
 		ctx, one := r.Begin(t.Context(), task.Spec{Action: search, Parent: parent, OpaqueID: "mine", Describe: func(int) string { return "indices[logs]" }})
 		require.Equal(t, task.ID{Node: "n1", Number: 1}, task.From(ctx))
 		require.Equal(t, one.ID(), task.From(ctx))
+
 		_, shards := r.Begin(ctx, task.Spec{Action: search + "[phase/query]", Parent: one.ID(), Count: 2, Describe: func(i int) string { return fmt.Sprint("shard ", i) }})
 		started := time.Now().UnixMilli()
 		time.Sleep(3 * time.Second)
+
 		all := []task.Info{
 			{ID: one.ID(), Parent: parent, Action: search, Description: "indices[logs]", OpaqueID: "mine", Started: started, Running: 3 * time.Second},
 			{ID: task.ID{Node: "n1", Number: 2}, Parent: one.ID(), Action: search + "[phase/query]", Description: "shard 0", Started: started, Running: 3 * time.Second},
@@ -37,10 +39,13 @@ func TestATaskIsListedWhileItRuns(t *testing.T) {
 		require.Equal(t, all[2:], r.List(task.Filter{Number: 3}))
 		require.Equal(t, all[1:], r.List(task.Filter{Parent: one.ID()}))
 		require.Empty(t, r.List(task.Filter{Actions: []string{"*msearch"}}))
+
 		shards.End()
 		require.Equal(t, all[:1], r.List(task.Filter{}))
+
 		one.End()
 		require.Zero(t, r.Len())
+
 		_, next := r.Begin(t.Context(), task.Spec{Action: search})
 		require.Equal(t, uint64(4), next.ID().Number, "numbers are unique")
 		next.End()
@@ -53,7 +58,9 @@ func TestCancellingATaskCancelsItsChildren(t *testing.T) {
 	inner, two := r.Begin(outer, task.Spec{Action: search, Parent: one.ID()})
 	other, three := r.Begin(t.Context(), task.Spec{Action: search})
 	defer three.End()
+
 	found := r.Cancel(t.Context(), task.Filter{Number: 1}, "by user request", false)
+
 	require.Len(t, found, 1)
 	require.True(t, found[0].Cancelled)
 	for _, ctx := range []context.Context{outer, inner} {
@@ -63,6 +70,7 @@ func TestCancellingATaskCancelsItsChildren(t *testing.T) {
 	}
 	require.NoError(t, other.Err())
 	require.Equal(t, []bool{true, true, false}, flags(r), "a cancelled task is listed until it ends")
+
 	two.End()
 	one.End()
 	require.Equal(t, []bool{false}, flags(r))
@@ -88,11 +96,14 @@ func TestCancelWaitsUntilTheTasksHaveEnded(t *testing.T) {
 		begun := time.Now()
 		short, stop := context.WithTimeout(t.Context(), time.Second)
 		defer stop()
+
 		require.Len(t, r.Cancel(short, task.Filter{}, "x", true), 1)
 		require.Equal(t, time.Second, time.Since(begun), "its context has ended")
+
 		require.Len(t, r.Cancel(t.Context(), task.Filter{}, "y", true), 1)
 		require.Equal(t, time.Minute, time.Since(begun))
 		require.EqualError(t, context.Cause(ctx), "cancelled task with reason: x", "the first reason stays")
+
 		require.Empty(t, r.Cancel(t.Context(), task.Filter{}, "z", true))
 	})
 }
@@ -118,6 +129,7 @@ func TestParseIDParsesFormattedIDs(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, id, parsed)
 	})
+
 	for _, text := range []string{"", "a", "a:", ":1", "a:0", "a:-1", "a:b", "a:18446744073709551616"} {
 		_, err := task.ParseID(text)
 		require.EqualError(t, err, "malformed task id "+text)
