@@ -196,7 +196,8 @@ func (p *boltPages) checkTree(page []byte, order *keyOrder) error {
 	damaged := fmt.Errorf("page %d is damaged", number64(page))
 	kind, count := number16(page[8:]), int(number16(page[10:]))
 	leaf := kind == leafPage
-	if !leaf && (kind != branchPage || count == 0) || pageHeader+count*pageElement > len(page) {
+	isTreePage := leaf || (kind == branchPage && count != 0)
+	if !isTreePage || pageHeader+count*pageElement > len(page) {
 		return damaged
 	}
 

@@ -98,6 +98,7 @@ func (c *compiler) emptyAnswer(aggregation string, v any) (prefix string, answer
 
 	body, ok := v.(object)
 	_, named := body["filters"].(object)
+	keyed := body["keyed"] == true || (named && aggregation == "filters")
 	switch f := c.view.field(textOf(body["field"])); {
 	case prefix == "":
 		c.fail(malformed("Unknown aggregation type [%s]", aggregation))
@@ -107,11 +108,11 @@ func (c *compiler) emptyAnswer(aggregation string, v any) (prefix string, answer
 		c.compile(body) // The filter is compiled only to validate it.
 	case f != nil && f.lacksFieldData() && aggregation != "significant_text":
 		c.fail(errText(f))
-	case answer["buckets"] != nil && (body["keyed"] == true || named && aggregation == "filters"):
+	case answer["buckets"] != nil && keyed:
 		answer["buckets"] = object{}
 	case aggregation == "terms" && f != nil && f.isFloat():
 		prefix = "dterms"
-	case aggregation == "terms" && f != nil && (f.isNumber() || f.typ == "date" || f.typ == "boolean"):
+	case aggregation == "terms" && f != nil && f.hasNumericTerms():
 		prefix = "lterms"
 	}
 	return prefix, answer

@@ -27,6 +27,7 @@ func (f *field) param(name string) string { return textOf(f.params[name]) }
 func (f *field) isObject() bool           { return f.typ == "object" || f.typ == "nested" }
 func (f *field) isFloat() bool            { return f.typ == "float" || f.typ == "double" }
 func (f *field) isNumber() bool           { return f.isFloat() || integerBits[f.typ] > 0 }
+func (f *field) hasNumericTerms() bool    { return f.isNumber() || f.typ == "date" || f.typ == "boolean" }
 
 func (f *field) childrenKey() string {
 	if f.isObject() {

@@ -27,7 +27,7 @@ func (c *call) requestOf(s *search) coordinator.Request {
 		return r
 	}
 
-	if w := &s.documentSearch; w.Query != nil || w.Sort != nil || w.PostFilter != nil || r.Scroll > 0 || r.PointID != "" {
+	if s.filtersOrSorts() || r.Scroll > 0 || r.PointID != "" {
 		if r.WantDocuments {
 			// Do not warn yet that synthetic hits are omitted: addRemoteViews does so, if necessary, once
 			// the remote clusters have responded.
