@@ -172,8 +172,11 @@ func metricColumns(s *result.Sizing, name string) []column {
 			all = append(all, columnOf(s, "", metric.Label, percent))
 		}
 	}
+	isShownByDefault := func(latency outcome.Latency) bool {
+		return latency.IsUsual() && (latency.Name != "median" || len(s.Goals) == 0 || s.Wanted(name))
+	}
 	for _, latency := range outcome.Latencies() {
-		if wanted(latency.Name) || latency.IsUsual() && (latency.Name != "median" || len(s.Goals) == 0 || s.Wanted(name)) {
+		if wanted(latency.Name) || isShownByDefault(latency) {
 			cell := func(l *result.Line) string { return latencyCell(latency, l.Runs(name)) }
 			all = append(all, columnOf(s, "", latency.Name, cell))
 		}

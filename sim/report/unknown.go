@@ -37,7 +37,8 @@ func unknownMetrics(r *result.Result) (names []string) {
 		add(outcome.ErrorCauses()...)
 		names = append(names, outcome.SlowestError)
 	}
-	if !hasCauses && (m.Status429.Of(counts) > 0 || !hasRejected && s.Failed > 0) {
+	mayHave429s := m.Status429.Of(counts) > 0 || (!hasRejected && s.Failed > 0)
+	if !hasCauses && mayHave429s {
 		add(outcome.Causes()...)
 	}
 	if !hasRetries {

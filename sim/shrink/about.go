@@ -55,8 +55,9 @@ func describeFaults(t *trials, f *scenario.File, isChecked bool) string {
 		}
 		rate := t.rate(g)
 		failsLess := rate.failed*with.decided < with.failed*rate.decided
+		outOfTime := rate.decided == 0 && t.ctx.Err() != nil
 		switch {
-		case rate.decided == 0 && t.ctx.Err() != nil, !failsLess && !isChecked:
+		case outOfTime, !failsLess && !isChecked:
 			clauses = append(clauses, "no time to try without "+name)
 		case rate.decided == 0:
 			clauses = append(clauses, "no verdict without "+name)

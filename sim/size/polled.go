@@ -69,7 +69,8 @@ func (o *offer) allowForPolls(f *finding) {
 			limit = ofSeen
 			o.assume(onlySeen)
 		}
-		if o.risks != nil && limit >= spareFrom && (limit < ofSeen+2 || !confirmed) {
+		isDoubtful := limit < ofSeen+2 || !confirmed
+		if o.risks != nil && limit >= spareFrom && isDoubtful {
 			limit++
 			o.assume(sparePermit)
 		}
