@@ -136,7 +136,7 @@ func TestInvalidIDFailsASearchAfterItsAdmission(t *testing.T) {
 		require.Equal(t, 1, w.releases(r.ID))
 	}
 	long := strings.Repeat("?", 1024)
-	for _, row := range []struct {
+	rows := []struct {
 		name    string
 		request coordinator.Request
 		want    string
@@ -144,7 +144,8 @@ func TestInvalidIDFailsASearchAfterItsAdmission(t *testing.T) {
 		{"malformed scroll", coordinator.Request{ScrollID: "?"}, "Cannot parse scroll id"},
 		{"longest that is quoted whole", coordinator.Request{PointID: long}, "invalid id: [" + long + "]"},
 		{"longer", coordinator.Request{PointID: long + "?"}, "invalid id: [" + long + "...]"},
-	} {
+	}
+	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			inBubble(t, options{}, func(t *testing.T, w *tracedWorld) { requireFailure(t, w, row.request, row.want) })
 		})
@@ -175,14 +176,15 @@ func TestRulesSeeTheIndicesOfAScrollOrPoint(t *testing.T) {
 }
 
 func TestProfileDecidesWhetherALaterPageNeedsAPermit(t *testing.T) {
-	for _, row := range []struct {
+	rows := []struct {
 		profile    string
 		wantPermit bool
 	}{
 		{"3.10", true},
 		{"reviewed", false},
 		{"submitted", false},
-	} {
+	}
+	for _, row := range rows {
 		t.Run(row.profile, func(t *testing.T) {
 			inBubble(t, options{wlm: profileConfig(t, row.profile)}, func(t *testing.T, w *tracedWorld) {
 				w.createGroup("g", cluster.ByGroup, 1)

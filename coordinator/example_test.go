@@ -26,10 +26,11 @@ func (p singlePeer) Search(ctx context.Context, _ string, r *wire.SearchRequest)
 // A coordinator with one data node in the same process.
 func Example() {
 	state := cluster.Empty()
-	for _, c := range []cluster.Command{
+	commands := []cluster.Command{
 		&cluster.PutNode{Node: cluster.Node{Name: "d1", ID: "1", Roles: []cluster.Role{cluster.Data}}},
 		&cluster.CreateIndex{Name: "logs", Shards: 6},
-	} {
+	}
+	for _, c := range commands {
 		state, _ = cluster.Apply(state, c)
 	}
 	throttle, err := wlm.New(wlm.Config{})

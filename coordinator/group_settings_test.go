@@ -30,18 +30,20 @@ func TestSettingsComeFromTheRequestThenTheGroupThenTheCluster(t *testing.T) {
 		})
 	}
 	own := coordinator.Request{Timeout: 5 * time.Second, CancelAfter: 6 * time.Second, MaxConcurrentShards: 7}
-	for _, row := range []struct {
+	rows := []struct {
+		name        string
 		request     coordinator.Request
 		group, want string
 	}{
-		{coordinator.Request{}, "none", "1s 2s 5"},
-		{coordinator.Request{Timeout: -1, CancelAfter: -1}, "none", "0s 0s 5"},
-		{coordinator.Request{}, "id-false", "3s 4s 1"},
-		{own, "id-false", "5s 6s 7"},
-		{own, "id-true", "3s 4s 1"},
-	} {
+		{"the cluster's defaults", coordinator.Request{}, "none", "1s 2s 5"},
+		{"disabled by the request", coordinator.Request{Timeout: -1, CancelAfter: -1}, "none", "0s 0s 5"},
+		{"the group before the cluster", coordinator.Request{}, "id-false", "3s 4s 1"},
+		{"the request before the group", own, "id-false", "5s 6s 7"},
+		{"a group that overrides requests", own, "id-true", "3s 4s 1"},
+	}
+	for _, row := range rows {
 		got := fmt.Sprint(coordinator.LimitsOf(&row.request, w.State().Group(row.group), w.State()))
-		require.Equal(t, row.want, got, row.group)
+		require.Equal(t, row.want, got, row.name)
 	}
 }
 

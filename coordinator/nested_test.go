@@ -61,12 +61,18 @@ func (w *world) releasedGroup(name string, mode cluster.ResiliencyMode, limit in
 // over two levels. In a group in mode monitor, a search over the limit is counted
 // once, without its nested searches.
 func TestTheNestedSearchesOfACountedSearchAreExempt(t *testing.T) {
-	for mode, want := range map[cluster.ResiliencyMode][2]uint64{ // throttled, would throttle
-		cluster.Enforced: {1, 0}, cluster.Soft: {1, 0}, cluster.Monitor: {0, 1},
-	} {
-		t.Run(string(mode), func(t *testing.T) {
+	rows := []struct {
+		mode cluster.ResiliencyMode
+		want [2]uint64 // throttled, would throttle
+	}{
+		{cluster.Enforced, [2]uint64{1, 0}},
+		{cluster.Soft, [2]uint64{1, 0}},
+		{cluster.Monitor, [2]uint64{0, 1}},
+	}
+	for _, row := range rows {
+		t.Run(string(row.mode), func(t *testing.T) {
 			w := newWorld(t, options{wlm: profileConfig(t, wlm.Profile310)})
-			w.releasedGroup("g", mode, 1)
+			w.releasedGroup("g", row.mode, 1)
 			require.NoError(t, w.holds.Hold(probe.FannedOut, probe.Filter{Search: "first"}))
 			first := w.start(t.Context(), searchIn("first", "g"))
 			require.True(t, w.holds.Await(t.Context().Done(), probe.FannedOut, 1))
@@ -75,20 +81,20 @@ func TestTheNestedSearchesOfACountedSearchAreExempt(t *testing.T) {
 			other := searchIn("other", "g")
 			other.Lookups = deep
 			a := w.search(t.Context(), other)
-			if mode == cluster.Monitor {
+			if row.mode == cluster.Monitor {
 				require.False(t, requireCompleted(t, a).Permit)
 			} else {
 				requireThrottled(t, a)
 			}
 			require.Equal(t, 1, w.permitsHeld("g"))
-			require.Equal(t, want, [2]uint64{w.stats("id-g").Throttled, *w.stats("id-g").WouldThrottle})
+			require.Equal(t, row.want, [2]uint64{w.stats("id-g").Throttled, *w.stats("id-g").WouldThrottle})
 
 			w.holds.Release(probe.FannedOut)
 			requireCompleted(t, <-first)
 			alone := searchIn("alone", "g")
 			alone.Lookups = deep
 			require.True(t, requireCompleted(t, w.search(t.Context(), alone)).Permit)
-			require.Equal(t, want, [2]uint64{w.stats("id-g").Throttled, *w.stats("id-g").WouldThrottle})
+			require.Equal(t, row.want, [2]uint64{w.stats("id-g").Throttled, *w.stats("id-g").WouldThrottle})
 			w.requireIdle()
 		})
 	}

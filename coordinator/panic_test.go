@@ -34,19 +34,23 @@ func TestAPanicOrAnErrorAfterTheAdmissionReleasesThePermit(t *testing.T) {
 			})
 		}}
 	}
-	for name, o := range map[string]options{
-		"a panic after the admission":    at(probe.Acquired),
-		"a panic after the requests":     at(probe.FannedOut),
-		"a panic before the merge":       at(probe.Merge),
-		"a panic after the merge":        at(probe.Merged),
-		"a panic after the release":      at(probe.Released),
-		"an immediate error of a peer":   badPeers(func() (*wire.SearchAnswer, error) { return nil, errors.New("refused") }),
-		"a panic of a peer":              badPeers(func() (*wire.SearchAnswer, error) { panic("injected") }),
-		"a peer that ends its goroutine": badPeers(func() (*wire.SearchAnswer, error) { runtime.Goexit(); return nil, nil }),
-	} {
-		t.Run(name, func(t *testing.T) {
+	rows := []struct {
+		name    string
+		options options
+	}{
+		{"a panic after the admission", at(probe.Acquired)},
+		{"a panic after the requests", at(probe.FannedOut)},
+		{"a panic before the merge", at(probe.Merge)},
+		{"a panic after the merge", at(probe.Merged)},
+		{"a panic after the release", at(probe.Released)},
+		{"an immediate error of a peer", badPeers(func() (*wire.SearchAnswer, error) { return nil, errors.New("refused") })},
+		{"a panic of a peer", badPeers(func() (*wire.SearchAnswer, error) { panic("injected") })},
+		{"a peer that ends its goroutine", badPeers(func() (*wire.SearchAnswer, error) { runtime.Goexit(); return nil, nil })},
+	}
+	for _, row := range rows {
+		t.Run(row.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newWorld(t, o)
+				w := newWorld(t, row.options)
 				w.createGroup("g", cluster.ByGroup, 1)
 				const times = 50
 				for range times {

@@ -24,7 +24,7 @@ func searchError(t *testing.T, err error) *coordinator.SearchError {
 
 func TestFetchGoesOnlyToShardsWithHitsOfThePage(t *testing.T) {
 	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
-		for _, row := range []struct {
+		rows := []struct {
 			name    string
 			request coordinator.Request
 			fetched int
@@ -34,7 +34,8 @@ func TestFetchGoesOnlyToShardsWithHitsOfThePage(t *testing.T) {
 			{"no hits", coordinator.Request{}, 0},
 			{"a count", coordinator.Request{Size: 10, Count: true}, 0},
 			{"a single shard", coordinator.Request{Size: 10, Preference: "_shards:0"}, 0},
-		} {
+		}
+		for _, row := range rows {
 			w.inject(nil)
 			requireCompleted(t, w.search(t.Context(), row.request))
 			fetched := 0
@@ -97,12 +98,13 @@ func TestLimitOfConcurrentShardsAppliesToTheFirstPhaseOnly(t *testing.T) {
 }
 
 func TestShardsOfANodeShareARequestUnlessALimitSeparatesThem(t *testing.T) {
-	for _, row := range []struct {
+	rows := []struct {
 		limit, requests int
 	}{
 		{5, 6},
 		{6, 1},
-	} {
+	}
+	for _, row := range rows {
 		t.Run(fmt.Sprint("limit=", row.limit), func(t *testing.T) {
 			inBubble(t, options{dataNodes: 1}, func(t *testing.T, w *tracedWorld) {
 				requireCompleted(t, w.search(t.Context(), coordinator.Request{MaxConcurrentShards: row.limit}))
@@ -171,7 +173,7 @@ func TestStoredIndexIsSearchedButAddsNoHits(t *testing.T) {
 }
 
 func TestEachReducePhaseTakesOneBatch(t *testing.T) {
-	for _, row := range []struct {
+	rows := []struct {
 		batch int
 		want  int // for six shards
 	}{
@@ -180,7 +182,8 @@ func TestEachReducePhaseTakesOneBatch(t *testing.T) {
 		{3, 3},
 		{5, 2},
 		{6, 1},
-	} {
+	}
+	for _, row := range rows {
 		t.Run(fmt.Sprint("batch=", row.batch), func(t *testing.T) {
 			inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
 				response := requireCompleted(t, w.search(t.Context(), coordinator.Request{BatchedReduce: row.batch}))

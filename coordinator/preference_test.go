@@ -11,14 +11,19 @@ import (
 )
 
 func TestRoutingSelectsTheSameShardAsInOpenSearch(t *testing.T) {
-	for _, row := range []struct {
+	rows := []struct {
 		routing string
 		shards  int
 		hash    int32 // Murmur3HashFunction
 	}{
-		{"hell", 1, 0x5a0cb7c3}, {"hell", 5, 0x5a0cb7c3}, {"hello", 5, -0x283ce677}, {"hello w", 6, 0x22ab2984},
-		{"hello wo", 8, -0x20f35edd}, {"hello wor", 1024, -0x188bb29f},
-	} {
+		{"hell", 1, 0x5a0cb7c3},
+		{"hell", 5, 0x5a0cb7c3},
+		{"hello", 5, -0x283ce677},
+		{"hello w", 6, 0x22ab2984},
+		{"hello wo", 8, -0x20f35edd},
+		{"hello wor", 1024, -0x188bb29f},
+	}
+	for _, row := range rows {
 		most := map[int]int{1: 1024, 5: 640, 6: 768, 8: 1024, 1024: 2048}[row.shards]
 		want := ((int(row.hash)%most + most) % most) / (most / row.shards)
 		require.Equal(t, want, coordinator.ShardOf(row.routing, row.shards), "%q of %d", row.routing, row.shards)
@@ -35,7 +40,7 @@ func TestRoutingSelectsAShardOfTheIndex(t *testing.T) {
 }
 
 func TestInvalidPreferencesAreErrors(t *testing.T) {
-	for _, row := range []struct {
+	rows := []struct {
 		text, wantErr string
 	}{
 		{"", ""},
@@ -49,7 +54,8 @@ func TestInvalidPreferencesAreErrors(t *testing.T) {
 		{"_", "no Preference for [_]"},
 		{"_only_nodes:d1,d2", ""},
 		{strings.Repeat("x", 100), ""},
-	} {
+	}
+	for _, row := range rows {
 		t.Run(row.text, func(t *testing.T) {
 			_, err := coordinator.ParsePreference(row.text)
 			if row.wantErr == "" {

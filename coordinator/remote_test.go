@@ -92,9 +92,16 @@ func searchAllClusters(fullRoundTrips bool) coordinator.Request {
 }
 
 func inBothModes(t *testing.T, test func(*testing.T, *federation, coordinator.Request)) {
-	for name, full := range map[string]bool{"minimized": false, "full round trips": true} {
-		t.Run(name, func(t *testing.T) {
-			inFederation(t, options{}, func(t *testing.T, f *federation) { test(t, f, searchAllClusters(full)) })
+	modes := []struct {
+		name           string
+		fullRoundTrips bool
+	}{
+		{"minimized", false},
+		{"full round trips", true},
+	}
+	for _, row := range modes {
+		t.Run(row.name, func(t *testing.T) {
+			inFederation(t, options{}, func(t *testing.T, f *federation) { test(t, f, searchAllClusters(row.fullRoundTrips)) })
 		})
 	}
 }
@@ -125,7 +132,7 @@ func TestCrossClusterSearchFindsWhatOneClusterWithAllIndicesFinds(t *testing.T) 
 }
 
 func TestIndexExpressionSelectsTheClusters(t *testing.T) {
-	for _, row := range []struct {
+	rows := []struct {
 		index                          string
 		clusters, shards, reducePhases int
 	}{
@@ -133,7 +140,8 @@ func TestIndexExpressionSelectsTheClusters(t *testing.T) {
 		{"east:logs,east:east", 1, 9, 1},
 		{"*:logs", 2, 12, 3},
 		{"logs,w*:logs", 2, 12, 3},
-	} {
+	}
+	for _, row := range rows {
 		t.Run(row.index, func(t *testing.T) {
 			inFederation(t, options{}, func(t *testing.T, f *federation) {
 				r := requireCompleted(t, f.search(t.Context(), coordinator.Request{Index: row.index}))
@@ -146,15 +154,19 @@ func TestIndexExpressionSelectsTheClusters(t *testing.T) {
 	inFederation(t, options{}, func(t *testing.T, f *federation) {
 		require.Nil(t, requireCompleted(t, f.search(t.Context(), searchLogs())).Clusters)
 		require.Nil(t, requireCompleted(t, f.search(t.Context(), coordinator.Request{Index: "north:*"})).Clusters)
-		for _, r := range []coordinator.Request{
-			{Index: "north:logs"},
-			{Index: "east:"},
-			{Index: "east:missing", FullRoundTrips: true},
-			{Index: "missing,east:logs"},
-			{Index: "missing,east:logs", FullRoundTrips: true},
-			{Index: "east:logs", Alias: "near"}, // A search from another cluster is not forwarded.
-		} {
-			require.Equal(t, cluster.IndexNotFound, cluster.KindOf(f.search(t.Context(), r).err), r.Index)
+		notFound := []struct {
+			name    string
+			request coordinator.Request
+		}{
+			{"unknown cluster", coordinator.Request{Index: "north:logs"}},
+			{"no index", coordinator.Request{Index: "east:"}},
+			{"missing remote index", coordinator.Request{Index: "east:missing", FullRoundTrips: true}},
+			{"missing local index", coordinator.Request{Index: "missing,east:logs"}},
+			{"missing local index with full round trips", coordinator.Request{Index: "missing,east:logs", FullRoundTrips: true}},
+			{"a search from another cluster is not forwarded", coordinator.Request{Index: "east:logs", Alias: "near"}},
+		}
+		for _, row := range notFound {
+			require.Equal(t, cluster.IndexNotFound, cluster.KindOf(f.search(t.Context(), row.request).err), row.name)
 		}
 		invalid := coordinator.Request{Index: "east:logs", PointID: "?"}
 		require.EqualError(t, f.search(t.Context(), invalid).err, "invalid id: [?]")
@@ -163,7 +175,12 @@ func TestIndexExpressionSelectsTheClusters(t *testing.T) {
 
 func TestRemoteCoordinatorTakesPartOnlyWithMinimizedRoundTrips(t *testing.T) {
 	inFederation(t, options{}, func(t *testing.T, f *federation) {
-		for _, r := range []coordinator.Request{{FullRoundTrips: true}, {DFS: true}, {Scroll: time.Minute}} {
+		notMinimized := []coordinator.Request{
+			{FullRoundTrips: true},
+			{DFS: true},
+			{Scroll: time.Minute},
+		}
+		for _, r := range notMinimized {
 			r.Index = "east:logs"
 			require.Equal(t, 6, requireCompleted(t, f.search(t.Context(), r)).Shards.Successful)
 		}

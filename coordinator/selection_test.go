@@ -126,7 +126,7 @@ func TestPreferenceOrdersOrRestrictsTheCopies(t *testing.T) {
 	w := newWorld(t, options{config: coordinator.Config{Node: "d2"}})
 	w.apply(&cluster.PutNode{Node: cluster.Node{Name: "d3", ID: "third", Roles: []cluster.Role{cluster.Data}}})
 	w.apply(&cluster.CreateIndex{Name: "copied", Shards: 1, Replicas: 2})
-	for _, row := range []struct {
+	rows := []struct {
 		preference, want string
 	}{
 		{"_local", "d2 d1 d3"},
@@ -139,7 +139,8 @@ func TestPreferenceOrdersOrRestrictsTheCopies(t *testing.T) {
 		{"_prefer_nodes:none", "d1 d2 d3"},
 		{"_only_nodes:d1,thi*", "d1 d3"},
 		{"_shards:0|_only_nodes:*2", "d2"},
-	} {
+	}
+	for _, row := range rows {
 		t.Run(row.preference, func(t *testing.T) {
 			shards, missing, err := w.c.Locate(w.State(), &coordinator.Request{Index: "copied", Preference: row.preference})
 			require.NoError(t, err)
@@ -176,12 +177,16 @@ func TestShardWithoutAMatchingCopyFails(t *testing.T) {
 		}
 		w.inject(rejected().on(wire.Query).and(rejected().on(wire.DFS)).and(rejected().on(wire.OpenPoint)))
 		_, pointErr := w.c.OpenPoint(t.Context(), coordinator.PointRequest{Preference: "_only_local"})
-		for _, err := range []error{
-			pointErr,
-			w.search(t.Context(), coordinator.Request{Preference: "_only_local"}).err,
-			w.search(t.Context(), coordinator.Request{Preference: "_only_local", DFS: true}).err,
-		} {
-			require.Equal(t, []int{0, 1, 2, 3, 4, 5}, failedShards(searchError(t, err).Failures))
+		rows := []struct {
+			name string
+			err  error
+		}{
+			{"point in time", pointErr},
+			{"search", w.search(t.Context(), coordinator.Request{Preference: "_only_local"}).err},
+			{"search with DFS", w.search(t.Context(), coordinator.Request{Preference: "_only_local", DFS: true}).err},
+		}
+		for _, row := range rows {
+			require.Equal(t, []int{0, 1, 2, 3, 4, 5}, failedShards(searchError(t, row.err).Failures), row.name)
 		}
 
 		require.EqualError(t, w.search(t.Context(), coordinator.Request{Preference: "_only_nodes:d1"}).err,

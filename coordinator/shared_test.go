@@ -55,13 +55,14 @@ func (grantingOwners) Acquire(context.Context, string, wlm.SharedRequest) (wlm.S
 }
 
 func TestSearchResumesOnThePoolAfterARemoteOwnerHasResponded(t *testing.T) {
-	for _, row := range []struct {
+	rows := []struct {
 		mode         cluster.ResiliencyMode
 		wantRequests bool
 	}{
 		{cluster.Enforced, false},
 		{cluster.Monitor, true},
-	} {
+	}
+	for _, row := range rows {
 		t.Run(string(row.mode), func(t *testing.T) {
 			full := fullPool{datanode.New(datanode.Config{}), cluster.Errorf(cluster.TooMany, "rejected execution")}
 			o := options{wlm: profileConfig(t, wlm.Profile310), config: coordinator.Config{Pool: full}}

@@ -43,7 +43,7 @@ func TestStepsOfASearchComeInOrderAndDescribeItsThrottling(t *testing.T) {
 }
 
 func TestThrottledPrintsAsItParses(t *testing.T) {
-	for _, row := range []struct {
+	rows := []struct {
 		text string
 		want coordinator.Throttled
 	}{
@@ -53,7 +53,8 @@ func TestThrottledPrintsAsItParses(t *testing.T) {
 		{"username monitor", coordinator.Throttled{By: cluster.ByUsername, Monitor: true}},
 		{"username page", coordinator.Throttled{By: cluster.ByUsername, Page: true}},
 		{"role shared=9 monitor page", coordinator.Throttled{By: cluster.ByRole, Shared: 9, Monitor: true, Page: true}},
-	} {
+	}
+	for _, row := range rows {
 		t.Run(row.text, func(t *testing.T) {
 			require.Equal(t, row.text, row.want.String())
 			require.Equal(t, row.want, coordinator.ThrottledBy(row.text))

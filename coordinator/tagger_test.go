@@ -72,7 +72,7 @@ func (w *world) tagged(ctx context.Context, r coordinator.Request) string {
 }
 
 func TestARuleTagsASearch(t *testing.T) {
-	for _, test := range []struct {
+	tests := []struct {
 		name   string
 		rules  [][3]string // id, group, rule
 		user   string      // and roles, separated by spaces
@@ -127,7 +127,8 @@ func TestARuleTagsASearch(t *testing.T) {
 		{"header of a group that does not exist", nil, "alice", "logs", "id-gone", ""},
 		{"header where no rule matches", [][3]string{{"1", "a", "user=bob"}}, "alice", "logs", "id-b", "b"},
 		{"header where rules tie", [][3]string{{"1", "a", "role=x"}, {"2", "b", "role=y"}}, "alice x y", "logs", "id-c", "c"},
-	} {
+	}
+	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			w := tagWorld(t)
 			for _, r := range test.rules {
@@ -170,19 +171,27 @@ func TestRulesApplyAfterTheNextRefresh(t *testing.T) {
 }
 
 func TestTagsFollowTheClustersMode(t *testing.T) {
-	for mode, want := range map[cluster.Mode]string{cluster.Enabled: "a", cluster.MonitorOnly: "a", cluster.Disabled: ""} {
-		t.Run(string(mode), func(t *testing.T) {
+	rows := []struct {
+		mode cluster.Mode
+		want string
+	}{
+		{cluster.Enabled, "a"},
+		{cluster.MonitorOnly, "a"},
+		{cluster.Disabled, ""},
+	}
+	for _, row := range rows {
+		t.Run(string(row.mode), func(t *testing.T) {
 			w := tagWorld(t)
 			w.rule("1", "a", "user=alice")
-			w.apply(&cluster.PutSettings{SettingsChange: cluster.SettingsChange{Transient: map[string]*string{cluster.SettingMode: ptr(string(mode))}}})
-			require.Equal(t, want, w.tagged(asUser(t.Context(), "alice"), coordinator.Request{Index: "logs"}))
+			w.apply(&cluster.PutSettings{SettingsChange: cluster.SettingsChange{Transient: map[string]*string{cluster.SettingMode: ptr(string(row.mode))}}})
+			require.Equal(t, row.want, w.tagged(asUser(t.Context(), "alice"), coordinator.Request{Index: "logs"}))
 		})
 	}
 }
 
 // The switch group_header selects the result. An error comes before the admission.
 func TestASearchWithAGroupHeaderAndAMatchingRule(t *testing.T) {
-	for _, row := range []struct {
+	rows := []struct {
 		value, header string
 		mode          cluster.Mode
 		want          string // group, or "" for an error
@@ -192,7 +201,8 @@ func TestASearchWithAGroupHeaderAndAMatchingRule(t *testing.T) {
 		{"put_once", "id-b", cluster.Disabled, "b"},
 		{"keeps_outer", "id-b", cluster.Enabled, "b"},
 		{"keeps_outer", "id-a", cluster.MonitorOnly, "a"},
-	} {
+	}
+	for _, row := range rows {
 		t.Run(row.value+" "+row.header+" "+string(row.mode), func(t *testing.T) {
 			w := newWorld(t, options{wlm: reviewedWith(t, "group_header", row.value)})
 			for _, name := range []string{"a", "b"} {

@@ -21,25 +21,27 @@ func TestEveryOperationIsACancellableChildTaskWhileItRuns(t *testing.T) {
 		ctx, parent := task.New("n2-id").Begin(t.Context(), task.Spec{})
 		defer parent.End()
 		w.inject(delayed(time.Second))
-		for _, row := range []struct {
-			action, description string
+		const searchDescription = `indices[logs], search_type[QUERY_THEN_FETCH], source[{"query":q}]`
+		page := coordinator.Request{ScrollID: scroll}
+		rows := []struct {
+			name                string
 			run                 func() error
+			action, description string
 		}{
-			{coordinator.ActionSearch, `indices[logs], search_type[QUERY_THEN_FETCH], source[{"query":q}]`,
-				func() error { return w.search(ctx, searchLogs()).err }},
-			{coordinator.ActionScroll, "scrollId[" + scroll + "]",
-				func() error { return w.search(ctx, coordinator.Request{ScrollID: scroll}).err }},
-			{coordinator.ActionOpenPoint, "", func() error { return errorOf(w.c.OpenPoint(ctx, coordinator.PointRequest{})) }},
-			{coordinator.ActionListPoints, "", func() error { return errorOf(w.c.Points(ctx)) }},
-			{coordinator.ActionFreePoints, "", func() error { return errorOf(w.c.FreePoints(ctx, []string{point})) }},
-			{coordinator.ActionFreePoints, "", func() error { return errorOf(w.c.FreePoints(ctx, nil)) }},
-			{coordinator.ActionClearScroll, "", func() error { return errorOf(w.c.ClearScrolls(ctx, []string{scroll})) }},
-		} {
+			{"search", func() error { return w.search(ctx, searchLogs()).err }, coordinator.ActionSearch, searchDescription},
+			{"next page", func() error { return w.search(ctx, page).err }, coordinator.ActionScroll, "scrollId[" + scroll + "]"},
+			{"open a point", func() error { return errorOf(w.c.OpenPoint(ctx, coordinator.PointRequest{})) }, coordinator.ActionOpenPoint, ""},
+			{"list the points", func() error { return errorOf(w.c.Points(ctx)) }, coordinator.ActionListPoints, ""},
+			{"free a point", func() error { return errorOf(w.c.FreePoints(ctx, []string{point})) }, coordinator.ActionFreePoints, ""},
+			{"free all points", func() error { return errorOf(w.c.FreePoints(ctx, nil)) }, coordinator.ActionFreePoints, ""},
+			{"clear a scroll", func() error { return errorOf(w.c.ClearScrolls(ctx, []string{scroll})) }, coordinator.ActionClearScroll, ""},
+		}
+		for _, row := range rows {
 			done := make(chan error)
 			go func() { done <- row.run() }()
 			synctest.Wait()
 			listed := w.tasks.Cancel(ctx, task.Filter{Parent: parent.ID()}, "enough", false)
-			require.ErrorContains(t, <-done, "cancelled task with reason: enough", row.action)
+			require.ErrorContains(t, <-done, "cancelled task with reason: enough", row.name)
 			require.Len(t, listed, 1)
 			require.Equal(t, []string{row.action, row.description}, []string{listed[0].Action, listed[0].Description})
 			require.Zero(t, w.tasks.Len())

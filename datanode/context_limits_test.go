@@ -25,36 +25,41 @@ func TestScrollsAndPointsHaveSeparateLimits(t *testing.T) {
 }
 
 func TestKeepAliveOverTheLimitFailsAndEndsOnlyAScroll(t *testing.T) {
-	for _, row := range []struct {
+	rows := []struct {
+		name    string
 		phase   wire.Phase
 		next    *wire.SearchRequest
 		setting string
 		after   cluster.Kind
 	}{
-		{wire.OpenScroll, of(wire.Query, 1, 0), cluster.SettingMaxKeepAlive, wire.ContextMissing},
-		{wire.OpenPoint, inPoint(1, 0), cluster.SettingMaxPointKeepAlive, ""},
-	} {
-		inBubble(t, datanode.Config{}, func(t *testing.T, f *fixture) {
-			f.set(row.setting, "10m")
-			first := opening(row.phase, 1, 0)
-			first.KeepAlive = 10 * time.Minute
-			require.Nil(t, f.send(first).Shards[0].Failure)
-			tooLong := *row.next
-			tooLong.KeepAlive = 11 * time.Minute
-			require.Regexp(t, `\(11m\) is too large.*\(10m\).*\[`+row.setting, f.send(&tooLong).Shards[0].Failure)
-			require.Equal(t, []cluster.Kind{row.after}, f.send(row.next).failures())
+		{"scroll", wire.OpenScroll, of(wire.Query, 1, 0), cluster.SettingMaxKeepAlive, wire.ContextMissing},
+		{"point in time", wire.OpenPoint, inPoint(1, 0), cluster.SettingMaxPointKeepAlive, ""},
+	}
+	for _, row := range rows {
+		t.Run(row.name, func(t *testing.T) {
+			inBubble(t, datanode.Config{}, func(t *testing.T, f *fixture) {
+				f.set(row.setting, "10m")
+				first := opening(row.phase, 1, 0)
+				first.KeepAlive = 10 * time.Minute
+				require.Nil(t, f.send(first).Shards[0].Failure)
+				tooLong := *row.next
+				tooLong.KeepAlive = 11 * time.Minute
+				require.Regexp(t, `\(11m\) is too large.*\(10m\).*\[`+row.setting, f.send(&tooLong).Shards[0].Failure)
+				require.Equal(t, []cluster.Kind{row.after}, f.send(row.next).failures())
+			})
 		})
 	}
 }
 
 func TestKeepAliveLimitOfZeroAllowsNothingAndANegativeOneEverything(t *testing.T) {
-	for _, row := range []struct {
+	rows := []struct {
 		limit string
 		want  cluster.Kind
 	}{
 		{"0", cluster.IllegalArgument},
 		{"-1", ""},
-	} {
+	}
+	for _, row := range rows {
 		t.Run("limit="+row.limit, func(t *testing.T) {
 			inBubble(t, datanode.Config{}, func(t *testing.T, f *fixture) {
 				f.set(cluster.SettingMaxPointKeepAlive, row.limit)

@@ -23,11 +23,12 @@ import (
 // shards are on d1.
 func stateWith(t testing.TB, index string, shards int, service cluster.ServiceTime) *cluster.State {
 	s := cluster.Empty()
-	for _, c := range []cluster.Command{
+	commands := []cluster.Command{
 		&cluster.PutNode{Node: cluster.Node{Name: "d1", ID: "1", Roles: []cluster.Role{cluster.Data}}},
 		&cluster.PutNode{Node: cluster.Node{Name: "d2", ID: "2", Roles: []cluster.Role{cluster.Data}}},
 		&cluster.CreateIndex{Name: index, Shards: shards, ServiceTime: service},
-	} {
+	}
+	for _, c := range commands {
 		var err error
 		s, err = cluster.Apply(s, c)
 		require.NoError(t, err)
@@ -132,12 +133,20 @@ func TestOnlyMissingShardsFail(t *testing.T) {
 
 func TestAWindowOfMoreThan10000HitsIsAnError(t *testing.T) {
 	d := open(t, stateWith(t, "logs", 4, cluster.ServiceTime{}), nil)
-	for _, page := range [][2]int{{1, 10000}, {10001, 0}, {0, 10001}, {-1, 5}, {5, -1}, {math.MaxInt, math.MaxInt}} {
+	rows := []struct{ from, size int }{
+		{1, 10000},
+		{10001, 0},
+		{0, 10001},
+		{-1, 5},
+		{5, -1},
+		{math.MaxInt, math.MaxInt},
+	}
+	for _, row := range rows {
 		r := request("one", 0, 0)
-		r.From, r.Size = page[0], page[1]
+		r.From, r.Size = row.from, row.size
 		a, err := d.Search(t.Context(), "m1", r)
 		require.NoError(t, err)
-		require.Equal(t, cluster.IllegalArgument, a.Shards[0].Failure.Kind, "%v", page)
+		require.Equal(t, cluster.IllegalArgument, a.Shards[0].Failure.Kind, "%+v", row)
 	}
 	require.Zero(t, d.Stats().Completed)
 }
@@ -264,7 +273,7 @@ func TestServiceTimesOfManyNamesDoNotDependOnTheOrderOfArrival(t *testing.T) {
 func TestServiceTimesFollowTheirDistribution(t *testing.T) {
 	const draws = 10000
 	second := float64(time.Second)
-	for _, test := range []struct {
+	tests := []struct {
 		name               string
 		service            cluster.ServiceTime
 		mean, p50, p99, by float64 // by: relative tolerance of mean and p50; that of p99 is three times as large
@@ -275,7 +284,8 @@ func TestServiceTimesFollowTheirDistribution(t *testing.T) {
 		{"lognormal", cluster.ServiceTime{Distribution: cluster.LogNormal, P50: time.Second, P99: 4 * time.Second}, second * math.Exp(math.Pow(math.Log(4)/2.3263478740408408, 2)/2), second, 4 * second, 0.04},
 		{"uniform", cluster.ServiceTime{Distribution: cluster.Uniform, Min: time.Second, Max: 3 * time.Second}, 2 * second, 2 * second, 2.98 * second, 0.02},
 		{"pareto", cluster.ServiceTime{Distribution: cluster.Pareto, Min: time.Second, Alpha: 3}, 1.5 * second, second * math.Cbrt(2), second * math.Cbrt(100), 0.04},
-	} {
+	}
+	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				d := open(t, stateWith(t, "logs", 1, test.service), nil)

@@ -31,15 +31,22 @@ func TestDrawsPredictTheFirstSearchOfAName(t *testing.T) {
 // Invariant 4.
 func TestEveryPartOfASearchsIdentityChangesItsServiceTime(t *testing.T) {
 	seen := map[time.Duration]bool{}
-	for _, row := range []struct {
+	rows := []struct {
+		name                      string
 		seed                      uint64
 		node, from, search, index string
 		shard                     int
 	}{
-		{1, "d1", "m1", "s", "a", 0}, {2, "d1", "m1", "s", "a", 0}, {1, "d2", "m1", "s", "a", 0},
-		{1, "d1", "m2", "s", "a", 0}, {1, "d1", "m1", "t", "a", 0}, {1, "d1", "m1", "s", "b", 0},
-		{1, "d1", "m1", "s", "a", 1}, {1, "d1m", "1", "s", "a", 0},
-	} {
+		{"the original", 1, "d1", "m1", "s", "a", 0},
+		{"another seed", 2, "d1", "m1", "s", "a", 0},
+		{"another node", 1, "d2", "m1", "s", "a", 0},
+		{"another coordinator", 1, "d1", "m2", "s", "a", 0},
+		{"another search", 1, "d1", "m1", "t", "a", 0},
+		{"another index", 1, "d1", "m1", "s", "b", 0},
+		{"another shard", 1, "d1", "m1", "s", "a", 1},
+		{"the same letters, split elsewhere", 1, "d1m", "1", "s", "a", 0},
+	}
+	for _, row := range rows {
 		draws := datanode.NewDraws(row.seed, row.node, row.from).Search(row.search)
 		service := draws.ServiceTime(exponential(), wire.ShardID{Index: row.index, Shard: row.shard})
 		require.False(t, seen[service], "%+v", row)
@@ -65,13 +72,14 @@ func TestNodeForgetsUsedNamesToBoundItsMemory(t *testing.T) {
 
 func TestExtremeDistributionsGiveValidServiceTimes(t *testing.T) {
 	draws, shard := datanode.NewDraws(1, "d1", "m1").Search("one"), wire.ShardID{Index: "logs"}
-	for _, row := range []struct {
+	rows := []struct {
 		service cluster.ServiceTime
 		want    time.Duration
 	}{
 		{cluster.ServiceTime{Distribution: cluster.Pareto, Min: time.Second, Alpha: 1e-9}, cluster.MaxServiceTime},
 		{cluster.ServiceTime{Distribution: cluster.LogNormal, P99: time.Second}, 0},
-	} {
+	}
+	for _, row := range rows {
 		t.Run(string(row.service.Distribution), func(t *testing.T) {
 			require.Equal(t, row.want, draws.ServiceTime(row.service, shard))
 		})

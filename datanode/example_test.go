@@ -12,10 +12,11 @@ import (
 // A data node searches the shards that the state assigns to it.
 func Example() {
 	state := cluster.Empty()
-	for _, c := range []cluster.Command{
+	commands := []cluster.Command{
 		&cluster.PutNode{Node: cluster.Node{Name: "d1", ID: "1", Roles: []cluster.Role{cluster.Data}}},
 		&cluster.CreateIndex{Name: "logs", Shards: 2},
-	} {
+	}
+	for _, c := range commands {
 		state, _ = cluster.Apply(state, c)
 	}
 	node := datanode.New(datanode.Config{Node: "d1", States: func() *cluster.State { return state }})

@@ -13,13 +13,14 @@ import (
 // late by hand. The next search starts at the instant when the worker should have
 // been free, but not before its own arrival.
 func TestALateTimerDoesNotDelayTheNextSearch(t *testing.T) {
-	for _, c := range []struct {
+	cases := []struct {
 		name          string
 		arrives, ends time.Duration // of the second search, which takes 10 ms
 	}{
 		{"before the worker was free", 5 * time.Millisecond, 20 * time.Millisecond},
 		{"after the worker was free", 15 * time.Millisecond, 25 * time.Millisecond},
-	} {
+	}
+	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				began := time.Now()

@@ -19,13 +19,14 @@ import (
 )
 
 func TestDefaultPoolIsThatOfOpenSearch(t *testing.T) {
-	for _, row := range []struct {
+	rows := []struct {
 		processors, workers int
 	}{
 		{0, 25},
 		{1, 2},
 		{4, 7},
-	} {
+	}
+	for _, row := range rows {
 		t.Run(fmt.Sprint("processors=", row.processors), func(t *testing.T) {
 			inBubble(t, datanode.Config{Processors: row.processors}, func(t *testing.T, f *fixture) {
 				f.occupy(row.workers + datanode.DefaultQueue + 1)
@@ -56,7 +57,7 @@ func TestFetchAndDFSWaitForAWorkerButTakeNoTime(t *testing.T) {
 }
 
 func TestCompletedIsCalledForEachShardThatASearchOrFetchNames(t *testing.T) {
-	for _, row := range []struct {
+	rows := []struct {
 		name  string
 		phase wire.Phase
 		want  int
@@ -68,7 +69,8 @@ func TestCompletedIsCalledForEachShardThatASearchOrFetchNames(t *testing.T) {
 		{"open point", wire.OpenPoint, 0},
 		{"advance", wire.Advance, 0},
 		{"free", wire.Free, 0},
-	} {
+	}
+	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			calls := 0
 			inBubble(t, datanode.Config{Completed: func(string) { calls++ }}, func(t *testing.T, f *fixture) {
@@ -87,21 +89,23 @@ func TestTasksHaveTheActionOfTheirPhase(t *testing.T) {
 		return nil
 	}
 	inBubble(t, datanode.Config{Tasks: tasks, Contended: list}, func(t *testing.T, f *fixture) {
-		for _, row := range []struct {
+		rows := []struct {
+			name    string
 			request *wire.SearchRequest
 			action  string
 		}{
-			{request("one", 0, 0), "phase/query"},
-			{inPhase(wire.DFS, request("one", 0, 0)), "phase/dfs"},
-			{inPhase(wire.Fetch, request("one", 0, 0)), "phase/fetch/id"},
-			{opening(wire.OpenScroll, 1, 0), "phase/query"},
-			{of(wire.Query, 1, 0), "phase/query/scroll"},
-			{opening(wire.OpenPoint, 2, 0), "open_context"},
-		} {
+			{"query", request("one", 0, 0), "phase/query"},
+			{"DFS", inPhase(wire.DFS, request("one", 0, 0)), "phase/dfs"},
+			{"fetch", inPhase(wire.Fetch, request("one", 0, 0)), "phase/fetch/id"},
+			{"open scroll", opening(wire.OpenScroll, 1, 0), "phase/query"},
+			{"next page", of(wire.Query, 1, 0), "phase/query/scroll"},
+			{"open point", opening(wire.OpenPoint, 2, 0), "open_context"},
+		}
+		for _, row := range rows {
 			f.send(row.request)
-			require.Len(t, listed, 1)
-			require.Equal(t, "indices:data/read/search["+row.action+"]", listed[0].Action)
-			require.Zero(t, listed[0].Parent)
+			require.Len(t, listed, 1, row.name)
+			require.Equal(t, "indices:data/read/search["+row.action+"]", listed[0].Action, row.name)
+			require.Zero(t, listed[0].Parent, row.name)
 		}
 		r := request("one", 0, 0)
 		r.Task = 7
@@ -197,13 +201,14 @@ func TestDeferQueuesATaskOnlyForAResponseOnTheSendingThread(t *testing.T) {
 }
 
 func TestRequestOfTheNodesOwnWorkerMeetsTheQueueThatItSaw(t *testing.T) {
-	for _, row := range []struct {
+	rows := []struct {
 		behind int
 		want   cluster.Kind
 	}{
 		{1, ""},
 		{2, cluster.TooMany},
-	} {
+	}
+	for _, row := range rows {
 		t.Run(fmt.Sprint("behind=", row.behind), func(t *testing.T) {
 			inBubble(t, datanode.Config{Queue: 2}, func(t *testing.T, f *fixture) {
 				r := request("one", 0, 0)
@@ -250,19 +255,21 @@ func TestStepsOfAScrollNameItsContextAndKeepAlive(t *testing.T) {
 		used, released := string(probe.ContextUsed)+` "1" "1" 0s`, string(probe.ContextReleased)+` "1" "1" 0s`
 		advance := of(wire.Advance, 1, 0)
 		advance.Returned = []int{1}
-		for i, row := range []struct {
+		rows := []struct {
+			name    string
 			request *wire.SearchRequest
 			want    []string
 		}{
-			{request("plain", 0, 0), []string{response}},
-			{advance, nil}, // The context does not exist yet.
-			{opening(wire.OpenScroll, 1, 0), []string{string(probe.ContextUsed) + ` "1 1m0s" "1" 1m0s`, response, released}},
-			{of(wire.Query, 1, 0), []string{used, response, released}},
-			{advance, []string{used, released}},
-		} {
+			{"plain search", request("plain", 0, 0), []string{response}},
+			{"advance before the context exists", advance, nil},
+			{"open scroll", opening(wire.OpenScroll, 1, 0), []string{string(probe.ContextUsed) + ` "1 1m0s" "1" 1m0s`, response, released}},
+			{"next page", of(wire.Query, 1, 0), []string{used, response, released}},
+			{"advance", advance, []string{used, released}},
+		}
+		for _, row := range rows {
 			steps = nil
 			f.send(row.request)
-			require.Equal(t, row.want, steps, "request %d", i)
+			require.Equal(t, row.want, steps, row.name)
 		}
 	})
 }

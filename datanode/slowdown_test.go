@@ -62,13 +62,14 @@ func TestDelayIsUniformBetweenItsBounds(t *testing.T) {
 }
 
 func TestTimeoutLimitsTheWorkOnEachShardWithItsDelay(t *testing.T) {
-	for _, row := range []struct {
+	rows := []struct {
 		service  time.Duration
 		timedOut bool
 	}{
 		{time.Second, false},
 		{time.Second + 1, true},
-	} {
+	}
+	for _, row := range rows {
 		t.Run(row.service.String(), func(t *testing.T) {
 			slowdown := &datanode.Slowdown{}
 			inBubble(t, datanode.Config{Workers: 1, Slowdown: slowdown}, func(t *testing.T, f *fixture) {

@@ -30,16 +30,22 @@ func TestCPUUsageIsAnAverageThatIncludesTheTimeInTheQueue(t *testing.T) {
 	inBubble(t, datanode.Config{Processors: 4, Workers: 1}, func(t *testing.T, f *fixture) {
 		f.makeCostly()
 		done := f.start(t.Context(), request("one", 4*time.Second, 0, 1))
-		for _, row := range []struct {
+		rows := []struct {
+			name  string
 			after time.Duration
 			cpu   float64
-		}{{0, 0}, {time.Second, 1.0 / 4}, {4 * time.Second, 1.0 / 5 / 4}} {
+		}{
+			{"the first shard starts", 0, 0},
+			{"the first shard runs", time.Second, 1.0 / 4},
+			{"the second shard runs after its wait", 4 * time.Second, 1.0 / 5 / 4},
+		}
+		for _, row := range rows {
 			time.Sleep(row.after)
 			usage := f.Usage()
 			require.Len(t, usage, 1, "the other shard waits or has ended")
 			require.Equal(t, "g", usage[0].Group)
 			require.Equal(t, 0.1, usage[0].Memory)
-			require.InDelta(t, row.cpu, usage[0].CPU, 1e-9)
+			require.InDelta(t, row.cpu, usage[0].CPU, 1e-9, row.name)
 		}
 		<-done
 		require.Empty(t, f.Usage())

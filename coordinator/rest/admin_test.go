@@ -68,7 +68,7 @@ func TestOnlyAdminsSendIdentityHeaders(t *testing.T) {
 func TestOnlyAdminsEndTheWorkOfOthers(t *testing.T) {
 	w := adminWorld(t)
 	require.Equal(t, http.StatusOK, w.do("PUT", "/a", "", "Authorization", basic("bob", "bob")).Code)
-	for _, r := range []struct{ method, path, body string }{
+	requests := []struct{ method, path, body string }{
 		{"POST", "/_tasks/_cancel", ""},
 		{"POST", "/_tasks/n:1/_cancel", ""},
 		{"POST", "/_aliases", `{"actions":[{"remove_index":{"index":"a"}}]}`},
@@ -77,7 +77,8 @@ func TestOnlyAdminsEndTheWorkOfOthers(t *testing.T) {
 		{"GET", "/_search/point_in_time/_all", ""},
 		{"DELETE", "/_search/point_in_time/_all", ""},
 		{"DELETE", "/_search/point_in_time", `{"pit_id":"_all"}`},
-	} {
+	}
+	for _, r := range requests {
 		require.Equal(t, http.StatusForbidden, w.do(r.method, r.path, r.body, "Authorization", basic("bob", "bob")).Code, r)
 		require.NotContains(t, []int{401, 403}, w.do(r.method, r.path, r.body, "Authorization", basic("root", "root")).Code, r)
 	}

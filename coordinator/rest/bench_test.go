@@ -42,7 +42,7 @@ func (b *blank) Write(p []byte) (int, error) { return len(p), nil }
 // The handler's part of a search and of a 429, without the network and the search
 // itself.
 func BenchmarkHandler(b *testing.B) {
-	for _, c := range []struct {
+	cases := []struct {
 		name, body string
 		full       bool
 		status     int
@@ -51,7 +51,8 @@ func BenchmarkHandler(b *testing.B) {
 		{"search/body", `{"query":{"match":{"message":"error"}},"size":10}`, false, 200},
 		{"throttled/no_body", "", true, 429},
 		{"throttled/body", `{"query":{"match":{"message":"error"}},"size":10}`, true, 429},
-	} {
+	}
+	for _, c := range cases {
 		b.Run(c.name, func(b *testing.B) {
 			w := newWorld(b, func(config *rest.Config) { config.Searcher = instant{c.full} })
 			r := httptest.NewRequest(http.MethodPost, "/logs/_search", nil)

@@ -88,10 +88,14 @@ func left(v any, path string, meant *regexp.Regexp, excluding bool) (any, bool) 
 }
 
 func (f naiveFilter) apply(v any) any {
-	for _, pass := range []struct {
+	passes := []struct {
 		meant     *regexp.Regexp
 		excluding bool
-	}{{f.exclude, true}, {f.include, false}} {
+	}{
+		{f.exclude, true},
+		{f.include, false},
+	}
+	for _, pass := range passes {
 		some, ok := left(v, "", pass.meant, pass.excluding)
 		if !ok {
 			some = map[string]any{}
@@ -172,16 +176,17 @@ func FuzzFilterPath(f *testing.F) {
 
 func TestMisspeltParametersAreExplained(t *testing.T) {
 	w := newWorld(t)
-	for target, want := range map[string]string{
-		"/_list/wlm_stats?siz=3":               "request [/_list/wlm_stats] contains unrecognized parameter: [siz] -> did you mean [size]?",
-		"/_list/wlm_stats?next_tokens=3&zzz=1": "request [/_list/wlm_stats] contains unrecognized parameters: [next_tokens] -> did you mean [next_token]?, [zzz]",
-		"/_cat/nodes?full=1":                   "request [/_cat/nodes] contains unrecognized parameter: [full] -> did you mean [full_id]?",
-		"/_wlm/workload_group/x?names=1":       "request [/_wlm/workload_group/x] contains unrecognized parameter: [names] -> did you mean [name]?",
-		"/_cluster/health?wait_for=1":          "request [/_cluster/health] contains unrecognized parameter: [wait_for] -> did you mean any of [wait_for_nodes, wait_for_events, wait_for_status]?",
-	} {
-		r := w.do(http.MethodGet, target, "")
+	rows := []struct{ target, want string }{
+		{"/_list/wlm_stats?siz=3", "request [/_list/wlm_stats] contains unrecognized parameter: [siz] -> did you mean [size]?"},
+		{"/_list/wlm_stats?next_tokens=3&zzz=1", "request [/_list/wlm_stats] contains unrecognized parameters: [next_tokens] -> did you mean [next_token]?, [zzz]"},
+		{"/_cat/nodes?full=1", "request [/_cat/nodes] contains unrecognized parameter: [full] -> did you mean [full_id]?"},
+		{"/_wlm/workload_group/x?names=1", "request [/_wlm/workload_group/x] contains unrecognized parameter: [names] -> did you mean [name]?"},
+		{"/_cluster/health?wait_for=1", "request [/_cluster/health] contains unrecognized parameter: [wait_for] -> did you mean any of [wait_for_nodes, wait_for_events, wait_for_status]?"},
+	}
+	for _, row := range rows {
+		r := w.do(http.MethodGet, row.target, "")
 		require.Equal(t, http.StatusBadRequest, r.Code)
-		require.Equal(t, want, reason(t, r))
+		require.Equal(t, row.want, reason(t, r))
 	}
 }
 

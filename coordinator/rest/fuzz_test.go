@@ -48,29 +48,48 @@ func write(t *testing.T, w *world, method, path, body string) (accepted bool) {
 }
 
 func FuzzGroupBodies(f *testing.F) {
-	for _, seed := range []string{
+	seeds := []string{
 		`{` + groupHead + `,"throttling":{"attribute":"username","node_limit":10},"settings":{"search":{"max_buckets":1}}}`,
-		`{` + groupHead + `,"throttling":{}}`, `{` + groupHead + `,"throttling":null,"settings":null}`, `{"throttling":{"node_limit":null}}`,
-		`{"throttling":{"node_limit":1e1}}`, `{"name":"\ud800"}`, `{}`, ``, "\xef\xbb\xbf{}", `{"a":1,"a":2}`, `{"resource_limits":{"cpu":0.1}} x`, `{"resource_limits":{"cpu":1e400}}`,
-		`{` + groupHead + `,"throttling":{"by":"role","node_limit":"+10"}}`, `{` + groupHead + `,"throttling":{"node_limit":"-0"}}`, `{"throttling":{"by":true,"node_limit":[1]},"resource_limits":{"cpu":" 0.1"}}`,
-	} {
+		`{` + groupHead + `,"throttling":{}}`,
+		`{` + groupHead + `,"throttling":null,"settings":null}`,
+		`{"throttling":{"node_limit":null}}`,
+		`{"throttling":{"node_limit":1e1}}`,
+		`{"name":"\ud800"}`,
+		`{}`,
+		``,
+		"\xef\xbb\xbf{}",
+		`{"a":1,"a":2}`,
+		`{"resource_limits":{"cpu":0.1}} x`,
+		`{"resource_limits":{"cpu":1e400}}`,
+		`{` + groupHead + `,"throttling":{"by":"role","node_limit":"+10"}}`,
+		`{` + groupHead + `,"throttling":{"node_limit":"-0"}}`,
+		`{"throttling":{"by":true,"node_limit":[1]},"resource_limits":{"cpu":" 0.1"}}`,
+	}
+	for _, seed := range seeds {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, body string) {
-		for form, old := range map[cluster.DimensionKey]string{cluster.KeyAttribute: `{"attribute":"role","node_limit":3}`, cluster.KeyBy: `{"by":"role","node_limit":3}`} {
-			in := func(c *rest.Config) { c.Dimension = form }
+		rows := []struct {
+			form       cluster.DimensionKey
+			throttling string
+		}{
+			{cluster.KeyAttribute, `{"attribute":"role","node_limit":3}`},
+			{cluster.KeyBy, `{"by":"role","node_limit":3}`},
+		}
+		for _, row := range rows {
+			in := func(c *rest.Config) { c.Dimension = row.form }
 			w := newWorld(t, in)
 			if write(t, w, http.MethodPut, "/_wlm/workload_group", body) {
 				object := strict(t, body)
 				g := w.cluster.State().GroupNamed(object["name"].(string))
 				require.NotNil(t, g)
-				require.Empty(t, g.Faults(form), "%q", body)
+				require.Empty(t, g.Faults(row.form), "%q", body)
 			}
 			w = newWorld(t, in)
-			require.Equal(t, http.StatusOK, w.createGroup("old", old).Code)
+			require.Equal(t, http.StatusOK, w.createGroup("old", row.throttling).Code)
 			if write(t, w, http.MethodPost, "/_wlm/workload_group/old", body) {
 				strict(t, body)
-				require.Empty(t, w.cluster.State().GroupNamed("old").Faults(form), "%q", body)
+				require.Empty(t, w.cluster.State().GroupNamed("old").Faults(row.form), "%q", body)
 			}
 		}
 	})
@@ -108,10 +127,16 @@ func FuzzGroupNames(f *testing.F) {
 }
 
 func FuzzRuleBodies(f *testing.F) {
-	for _, seed := range []string{
+	seeds := []string{
 		`{"description":"d","workload_group":"id-0000000000000000001","index_pattern":["logs*"],"principal":{"username":["a"],"role":["b"]}}`,
-		`{"description":"d","workload_group":"id-0000000000000000001","principal.username":["a"]}`, `{"description":""}`, `{"principal":{}}`, `{"index_pattern":[1]}`, `{}`, `{"index_pattern":["a"`,
-	} {
+		`{"description":"d","workload_group":"id-0000000000000000001","principal.username":["a"]}`,
+		`{"description":""}`,
+		`{"principal":{}}`,
+		`{"index_pattern":[1]}`,
+		`{}`,
+		`{"index_pattern":["a"`,
+	}
+	for _, seed := range seeds {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, body string) {
@@ -148,11 +173,20 @@ func FuzzRuleNames(f *testing.F) {
 }
 
 func FuzzSearchBodies(f *testing.F) {
-	for _, seed := range []string{
-		`{"search_after":[1,"a",null],"sort":["_doc"]}`, `{"search_after":[[]]}`,
+	seeds := []string{
+		`{"search_after":[1,"a",null],"sort":["_doc"]}`,
+		`{"search_after":[[]]}`,
 		`{"query":{"bool":{"must":[{"match":{"a":"b"}}]}},"from":1,"size":2,"timeout":"1s","track_total_hits":true,"ext":{"wlmsim":{"service_time":"5ms"}}}`,
-		`{"query":{"match_all":{}}}`, `{"query":{}}`, `{"track_total_hits":7}`, `{"_source":["a"]}`, `{"size":-1}`, `{"query":{"a":1e999}}`, ``, `{"ext":{}}`,
-	} {
+		`{"query":{"match_all":{}}}`,
+		`{"query":{}}`,
+		`{"track_total_hits":7}`,
+		`{"_source":["a"]}`,
+		`{"size":-1}`,
+		`{"query":{"a":1e999}}`,
+		``,
+		`{"ext":{}}`,
+	}
+	for _, seed := range seeds {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, body string) {
@@ -178,10 +212,15 @@ func FuzzSearchBodies(f *testing.F) {
 }
 
 func FuzzSettingsBodies(f *testing.F) {
-	for _, seed := range []string{
+	seeds := []string{
 		`{"persistent":{"wlm":{"workload_group":{"mode":"enabled"}}},"transient":{"wlm.workload_group.duress_streak":4}}`,
-		`{"persistent":{"wlm.workload_group.mode":null}}`, `{"persistent":{}}`, `{"persistent":{"a":{"b":[]}}}`, `{"transient":{"":{"":1}}}`, `{}`,
-	} {
+		`{"persistent":{"wlm.workload_group.mode":null}}`,
+		`{"persistent":{}}`,
+		`{"persistent":{"a":{"b":[]}}}`,
+		`{"transient":{"":{"":1}}}`,
+		`{}`,
+	}
+	for _, seed := range seeds {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, body string) {
@@ -198,11 +237,16 @@ func FuzzSettingsBodies(f *testing.F) {
 }
 
 func FuzzIndexBodies(f *testing.F) {
-	for _, seed := range []string{
+	seeds := []string{
 		`{"settings":{"number_of_shards":3,"number_of_replicas":0,"wlmsim.service_time":"20ms"}}`,
 		`{"settings":{"index":{"wlmsim":{"service_time":{"lognormal":{"p50":"20ms","p99":"120ms"}}}}}}`,
-		`{"settings":{"wlmsim":{"service_time":{"uniform":{"min":"1ms","max":"2s"}}}}}`, `{"settings":{"wlmsim.service_time":{"exponential":{"mean":"1.5ms"}}}}`, `{"settings":{}}`, ``, `{}`,
-	} {
+		`{"settings":{"wlmsim":{"service_time":{"uniform":{"min":"1ms","max":"2s"}}}}}`,
+		`{"settings":{"wlmsim.service_time":{"exponential":{"mean":"1.5ms"}}}}`,
+		`{"settings":{}}`,
+		``,
+		`{}`,
+	}
+	for _, seed := range seeds {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, body string) {
@@ -250,19 +294,23 @@ func FuzzPrincipals(f *testing.F) {
 
 // No body of a write is an error of the server.
 func FuzzWrites(f *testing.F) {
-	routes := []string{"POST /a/_bulk", "POST /a/_update/1", "PUT /b", "POST /_aliases", "PUT /a/_settings", "POST /a/_mget", "PUT /_wlmsim/refuse"}
-	for i, body := range []string{
-		"{\"index\":{\"_id\":1}}\n{\"n\":[1]}\n{\"delete\":{\"_id\":\"2\",\"version\":3,\"version_type\":\"external\"}}\n", `{"doc":{"o":{}},"_source":["o"]}`,
-		`{"mappings":{"properties":{"n":{"type":"long"}}},"aliases":{"x":{"filter":{"term":{"n":1}}}}}`, `{"actions":[{"add":{"index":"a","alias":"x"}}]}`,
-		`{"index":{"knn":true,"knn.x":["y"]}}`, `{"docs":[{"_id":1,"_source":false}]}`, `{"next":1,"share":0.5,"for":"1s"}`,
-	} {
-		f.Add(uint(i), body)
+	seeds := []struct{ route, body string }{
+		{"POST /a/_bulk", "{\"index\":{\"_id\":1}}\n{\"n\":[1]}\n{\"delete\":{\"_id\":\"2\",\"version\":3,\"version_type\":\"external\"}}\n"},
+		{"POST /a/_update/1", `{"doc":{"o":{}},"_source":["o"]}`},
+		{"PUT /b", `{"mappings":{"properties":{"n":{"type":"long"}}},"aliases":{"x":{"filter":{"term":{"n":1}}}}}`},
+		{"POST /_aliases", `{"actions":[{"add":{"index":"a","alias":"x"}}]}`},
+		{"PUT /a/_settings", `{"index":{"knn":true,"knn.x":["y"]}}`},
+		{"POST /a/_mget", `{"docs":[{"_id":1,"_source":false}]}`},
+		{"PUT /_wlmsim/refuse", `{"next":1,"share":0.5,"for":"1s"}`},
+	}
+	for i, row := range seeds {
+		f.Add(uint(i), row.body)
 	}
 	f.Fuzz(func(t *testing.T, route uint, body string) {
 		w := newWorld(t, func(c *rest.Config) { c.Documents = documents.NewStore(documents.Capacity) })
 		w.do("PUT", "/a", "")
 		require.Equal(t, http.StatusCreated, w.do("PUT", "/a/_doc/1", `{"n":1}`).Code)
-		method, path, _ := strings.Cut(routes[route%uint(len(routes))], " ")
+		method, path, _ := strings.Cut(seeds[route%uint(len(seeds))].route, " ")
 		require.Less(t, w.do(method, path, body).Code, http.StatusInternalServerError)
 		require.Equal(t, http.StatusOK, w.do("GET", "/_all", "").Code)
 	})

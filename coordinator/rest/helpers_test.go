@@ -46,10 +46,11 @@ type fakeCluster struct {
 
 func newFakeCluster(t testing.TB) *fakeCluster {
 	f := &fakeCluster{state: cluster.Empty(), ready: true, leader: "m1", clock: 1735689600000}
-	for _, n := range []cluster.Node{
+	nodes := []cluster.Node{
 		{Name: "m1", ID: "m1-id-0000000000000000", Roles: []cluster.Role{cluster.Manager, cluster.Data}},
 		{Name: "d1", ID: "d1-id-0000000000000000", Roles: []cluster.Role{cluster.Data}},
-	} {
+	}
+	for _, n := range nodes {
 		f.apply(t, &cluster.PutNode{Node: n})
 	}
 	mode := string(cluster.Enabled)

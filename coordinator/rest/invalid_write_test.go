@@ -11,7 +11,7 @@ import (
 
 func TestInvalidWritesStoreNothing(t *testing.T) {
 	bulk := func(action string) string { return "POST /books/_bulk " + action + "\n{\"n\":9}\n" }
-	for _, row := range []struct {
+	rows := []struct {
 		name, request string
 		status        int
 		body          string
@@ -35,7 +35,8 @@ func TestInvalidWritesStoreNothing(t *testing.T) {
 		{"Latin-1 document", "PUT /books/_doc/2 {\"t\":\"b\xfc\"}", 400, "not valid JSON"},
 		{"Latin-1 mapping", "PUT /books/_mapping {\"properties\":{\"b\xfc\":{}}}", 400, "UTF-8"},
 		{"half a surrogate pair", `PUT /new {"aliases":{"b\ud800":{}}}`, 400, "not valid JSON"},
-	} {
+	}
+	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			w := strictLibrary(t)
 			before := bodyOf(w.send("GET /books/_search"))

@@ -38,27 +38,28 @@ func numberedList(n int, format string) string {
 func TestBreakerStopsAmplification(t *testing.T) {
 	w, b := smallWorld(t)
 	long := strings.Repeat("x", 20_000)
-	for name, r := range map[string]struct{ method, path, body string }{
-		"long body":       {"POST", "/a/_search", strings.Repeat(" ", 2<<20)},
-		"many values":     {"PUT", "/a/_doc/1", `{"n":[` + strings.Repeat("1,", 50_000) + `1]}`},
-		"many bulk items": {"POST", "/a/_bulk", strings.Repeat("{\"index\":{}}\n{}\n", 5000)},
-		"msearch":         {"POST", "/a/_msearch", strings.Repeat("{}\n{}\n", 100)},
-		"mget":            {"POST", "/a/_mget", `{"ids":[` + strings.Repeat(`"long",`, 100) + `"1"]}`},
-		"shards by size":  {"GET", "/wide/_search?size=10000", ""},
-		"indentation":     {"GET", "/a/_doc/deep?pretty", ""},
-		"columns":         {"GET", "/_cat/shards?h=" + strings.Repeat("*,", 100), ""},
-		"repeated text":   {"POST", "/a/_search", `{"suggest":{"text":"` + long + `",` + numberedList(200, `"s%d":{}`) + `}}`},
-		"repeated prefix": {"PUT", "/_cluster/settings", `{"persistent":{"` + long + `":{` + numberedList(200, `"s%d":1`) + `}}}`},
-		"repeated filter": {"POST", "/_aliases", `{"actions":[{"add":{"index":"*","filter":{"term":{"t":"` + long + `"}},"aliases":[` + numberedList(2000, `"s%d"`) + `]}}]}`},
-	} {
+	rows := []struct{ name, method, path, body string }{
+		{"long body", "POST", "/a/_search", strings.Repeat(" ", 2<<20)},
+		{"many values", "PUT", "/a/_doc/1", `{"n":[` + strings.Repeat("1,", 50_000) + `1]}`},
+		{"many bulk items", "POST", "/a/_bulk", strings.Repeat("{\"index\":{}}\n{}\n", 5000)},
+		{"msearch", "POST", "/a/_msearch", strings.Repeat("{}\n{}\n", 100)},
+		{"mget", "POST", "/a/_mget", `{"ids":[` + strings.Repeat(`"long",`, 100) + `"1"]}`},
+		{"shards by size", "GET", "/wide/_search?size=10000", ""},
+		{"indentation", "GET", "/a/_doc/deep?pretty", ""},
+		{"columns", "GET", "/_cat/shards?h=" + strings.Repeat("*,", 100), ""},
+		{"repeated text", "POST", "/a/_search", `{"suggest":{"text":"` + long + `",` + numberedList(200, `"s%d":{}`) + `}}`},
+		{"repeated prefix", "PUT", "/_cluster/settings", `{"persistent":{"` + long + `":{` + numberedList(200, `"s%d":1`) + `}}}`},
+		{"repeated filter", "POST", "/_aliases", `{"actions":[{"add":{"index":"*","filter":{"term":{"t":"` + long + `"}},"aliases":[` + numberedList(2000, `"s%d"`) + `]}}]}`},
+	}
+	for _, r := range rows {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
 		response := w.do(r.method, r.path, r.body)
 		runtime.ReadMemStats(&after)
-		require.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(40<<20), "%s allocates before it reserves", name)
-		require.Equal(t, http.StatusTooManyRequests, response.Code, name)
-		require.Regexp(t, `(?s)"circuit_breaking_exception".*"\[parent\] Data too large.*"bytes_limit".*"PERMANENT"`, response.Body.String(), name)
-		require.Zero(t, b.Used(), name)
+		require.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(40<<20), "%s allocates before it reserves", r.name)
+		require.Equal(t, http.StatusTooManyRequests, response.Code, r.name)
+		require.Regexp(t, `(?s)"circuit_breaking_exception".*"\[parent\] Data too large.*"bytes_limit".*"PERMANENT"`, response.Body.String(), r.name)
+		require.Zero(t, b.Used(), r.name)
 	}
 	require.Contains(t, w.do("GET", "/a/_count", "").Body.String(), `"count":2,`)
 }

@@ -105,7 +105,15 @@ func TestIndexOptionsApplyToEveryKindOfSearch(t *testing.T) {
 
 // The default is ten concurrent searches for each data node.
 func TestAMultiSearchLimitsItsConcurrentSearches(t *testing.T) {
-	for target, want := range map[string]int64{"/_msearch": 20, "/_msearch?max_concurrent_searches=4": 4, msearch: 1} {
+	rows := []struct {
+		target string
+		want   int64
+	}{
+		{"/_msearch", 20},
+		{"/_msearch?max_concurrent_searches=4", 4},
+		{msearch, 1},
+	}
+	for _, row := range rows {
 		var running, most atomic.Int64
 		full := make(chan struct{})
 		w := newWorld(t, func(c *rest.Config) {
@@ -113,7 +121,7 @@ func TestAMultiSearchLimitsItsConcurrentSearches(t *testing.T) {
 				n := running.Add(1)
 				for seen := most.Load(); n > seen && !most.CompareAndSwap(seen, n); seen = most.Load() {
 				}
-				if n == want {
+				if n == row.want {
 					select {
 					case <-full:
 					default:
@@ -125,33 +133,34 @@ func TestAMultiSearchLimitsItsConcurrentSearches(t *testing.T) {
 				return &coordinator.Response{}, nil
 			})
 		})
-		require.Equal(t, http.StatusOK, w.doConcurrently(http.MethodPost, target, strings.Repeat("{}\n{}\n", 50)).Code)
-		require.Equal(t, want, most.Load(), target)
+		require.Equal(t, http.StatusOK, w.doConcurrently(http.MethodPost, row.target, strings.Repeat("{}\n{}\n", 50)).Code)
+		require.Equal(t, row.want, most.Load(), row.target)
 	}
 }
 
 func TestInvalidMultiSearchesAreRejected(t *testing.T) {
 	w := newWorld(t)
-	for _, c := range []struct{ target, body, reason string }{
-		{"/_msearch", "", "request body or source parameter is required"},
-		{"/_msearch", "{}\n{}", "The msearch request must be terminated by a newline [\n]"},
-		{"/_msearch", "\n\n", "Validation Failed: 1: no requests added;"},
-		{"/_msearch", "{}\n", "Validation Failed: 1: no requests added;"},
-		{"/_msearch", "{}\n{}\n{\"index\":\"a\",\"indx\":1}\n{}\n", "key [indx] is not supported in the metadata section"},
-		{"/_msearch", "{\"allow_partial_search_results\":\"no\"}\n{}\n", "Failed to parse value [no] as only [true] or [false] are allowed."},
-		{"/_msearch", "{\"search_type\":\"scan\"}\n{}\n", "No search type for [scan]"},
-		{"/_msearch", "{}\n\n{}\n{}\n", "request body is required"},
-		{"/_msearch", "{}\n{\"aggs\":{\"a\":{\"nope\":{}}}}\n", "Unknown aggregation type [nope]"},
-		{"/_msearch", "{}\n{\"size\":-1}\n", "[size] parameter cannot be negative, found [-1]"},
-		{"/_msearch", "{}\n{\n}\n{}\n", "request body is not valid JSON: unexpected EOF at byte 1"},
-		{"/_msearch?max_concurrent_searches=0", "{}\n{}\n", "maxConcurrentSearchRequests must be positive"},
-		{"/_msearch?max_concurrent_searches=x", "{}\n{}\n", "Failed to parse int parameter [max_concurrent_searches] with value [x]"},
-		{"/_msearch", `{"index":"` + strings.Repeat("*,", 40000) + "\"}\n{}\n", "a multi-search header line is 80012 bytes long: the maximum is 65536"},
-		{"/_msearch", strings.Repeat("{}\n{}\n", rest.MaxSubSearches+1), "a multi-search may contain at most 10000 searches"},
-	} {
+	cases := []struct{ name, target, body, reason string }{
+		{"no body", "/_msearch", "", "request body or source parameter is required"},
+		{"no final newline", "/_msearch", "{}\n{}", "The msearch request must be terminated by a newline [\n]"},
+		{"only blank lines", "/_msearch", "\n\n", "Validation Failed: 1: no requests added;"},
+		{"only a header line", "/_msearch", "{}\n", "Validation Failed: 1: no requests added;"},
+		{"unknown header key", "/_msearch", "{}\n{}\n{\"index\":\"a\",\"indx\":1}\n{}\n", "key [indx] is not supported in the metadata section"},
+		{"invalid boolean", "/_msearch", "{\"allow_partial_search_results\":\"no\"}\n{}\n", "Failed to parse value [no] as only [true] or [false] are allowed."},
+		{"unknown search type", "/_msearch", "{\"search_type\":\"scan\"}\n{}\n", "No search type for [scan]"},
+		{"blank search", "/_msearch", "{}\n\n{}\n{}\n", "request body is required"},
+		{"unknown aggregation", "/_msearch", "{}\n{\"aggs\":{\"a\":{\"nope\":{}}}}\n", "Unknown aggregation type [nope]"},
+		{"negative size", "/_msearch", "{}\n{\"size\":-1}\n", "[size] parameter cannot be negative, found [-1]"},
+		{"search over two lines", "/_msearch", "{}\n{\n}\n{}\n", "request body is not valid JSON: unexpected EOF at byte 1"},
+		{"concurrency 0", "/_msearch?max_concurrent_searches=0", "{}\n{}\n", "maxConcurrentSearchRequests must be positive"},
+		{"concurrency that is no number", "/_msearch?max_concurrent_searches=x", "{}\n{}\n", "Failed to parse int parameter [max_concurrent_searches] with value [x]"},
+		{"long header line", "/_msearch", `{"index":"` + strings.Repeat("*,", 40000) + "\"}\n{}\n", "a multi-search header line is 80012 bytes long: the maximum is 65536"},
+		{"too many searches", "/_msearch", strings.Repeat("{}\n{}\n", rest.MaxSubSearches+1), "a multi-search may contain at most 10000 searches"},
+	}
+	for _, c := range cases {
 		r := w.do(http.MethodPost, c.target, c.body)
-		require.Equal(t, http.StatusBadRequest, r.Code, "%.100q", c.body)
-		require.Equal(t, c.reason, reason(t, r), "%.100q", c.body)
+		require.Equal(t, http.StatusBadRequest, r.Code, c.name)
+		require.Equal(t, c.reason, reason(t, r), c.name)
 	}
 	require.Empty(t, w.searcher.requests, "one invalid search fails the whole request")
 }

@@ -15,12 +15,13 @@ func TestAcceptedNestingCanBeReadBack(t *testing.T) {
 		w := newWorld(t, func(c *rest.Config) { c.Documents = documents.NewStore(documents.Capacity) })
 		require.Equal(t, 201, w.do("PUT", "/a/_doc/1", `{}`).Code)
 		deep := `{"n":` + strings.Repeat("[", depth) + strings.Repeat("]", depth) + `}`
-		for _, r := range []struct{ method, path, body string }{
+		writes := []struct{ method, path, body string }{
 			{"PUT", "/b", `{"mappings":{"_meta":` + deep + `}}`},
 			{"PUT", "/a/_mapping", `{"_meta":` + deep + `}`},
 			{"PUT", "/a/_doc/2", deep},
 			{"POST", "/a/_update/1", `{"doc":` + deep + `}`},
-		} {
+		}
+		for _, r := range writes {
 			response := w.do(r.method, r.path, r.body)
 			if depth < 1000 {
 				require.Less(t, response.Code, 300, r.path)

@@ -14,7 +14,7 @@ import (
 )
 
 func TestRedirectKeepsAHostNameThatLeadsToThePage(t *testing.T) {
-	for _, test := range []struct{ name, page, node, host, tlsName, want string }{
+	tests := []struct{ name, page, node, host, tlsName, want string }{
 		{"localhost", "127.0.0.1:1", "127.0.0.1", "localhost:2", "", "localhost:1"},
 		{"localhost over IPv6", "[::1]:1", "::1", "localhost:2", "", "localhost:1"},
 		{"localhost, nodes on a wildcard", "127.0.0.1:1", "::1", "localhost:2", "", "localhost:1"},
@@ -28,7 +28,8 @@ func TestRedirectKeepsAHostNameThatLeadsToThePage(t *testing.T) {
 		{"not the TLS name", "127.0.0.1:1", "127.0.0.1", "forged.test:2", "search.test", "127.0.0.1:1"},
 		{"wildcard", "0.0.0.0:1", "192.0.2.1", "search.test:2", "", "search.test:1"},
 		{"wildcard and IPv6", "[::]:1", "::1", "[::1]:2", "", "[::1]:1"},
-	} {
+	}
+	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			w := newWorld(t, func(c *rest.Config) { c.PageURL = "https://" + test.page + "/_wlmsim/ui" })
 			ctx := context.WithValue(t.Context(), http.LocalAddrContextKey, &net.TCPAddr{IP: net.ParseIP(test.node)})

@@ -64,7 +64,8 @@ func TestEveryRouteRefusesUnknownParameters(t *testing.T) {
 
 func TestUnknownPathsHaveNoHandler(t *testing.T) {
 	w := newWorld(t)
-	for _, path := range []string{"/_x", "/_wlm", "/_wlm/", "/_wlm/m1", "/_wlm/m1/nothing", "/_wlm/stats/a/b", "/_rules", "/_search/x", "/a/b", "/a/_search/b", "/_cat", "/_wlmsim", "/_x/_search", "/a/_wlm", "//x//y//"} {
+	paths := []string{"/_x", "/_wlm", "/_wlm/", "/_wlm/m1", "/_wlm/m1/nothing", "/_wlm/stats/a/b", "/_rules", "/_search/x", "/a/b", "/a/_search/b", "/_cat", "/_wlmsim", "/_x/_search", "/a/_wlm", "//x//y//"}
+	for _, path := range paths {
 		r := w.do(http.MethodGet, path, "")
 		require.Equal(t, http.StatusBadRequest, r.Code, path)
 		require.Contains(t, r.Body.String(), "no handler found for uri", path)
@@ -86,7 +87,7 @@ func TestHoldsNeedTheirFlag(t *testing.T) {
 func TestTheCoordinatorGetsAllParametersOfASearch(t *testing.T) {
 	no := false
 	all := []byte(`{"match_all":{}}`)
-	for _, c := range []struct {
+	cases := []struct {
 		name, method, target, body string
 		want                       coordinator.Request
 	}{
@@ -118,7 +119,8 @@ func TestTheCoordinatorGetsAllParametersOfASearch(t *testing.T) {
 		{"a field named terms", http.MethodPost, "/_search", `{"query":{"match":{"terms":{"query":"x"}}}}`, coordinator.Request{Query: []byte(`{"match":{"terms":{"query":"x"}}}`), Size: 10, ServiceTime: -1}},
 		{"a lookup by id", http.MethodPost, "/_search", `{"query":{"terms":{"a":{"index":"users","id":"2","path":"p"}}}}`, coordinator.Request{Query: []byte(`{"terms":{"a":{"id":"2","index":"users","path":"p"}}}`), Size: 10, ServiceTime: -1}},
 		{"count", http.MethodPost, "/logs/_count", `{"query":{"term":{"a":1}}}`, coordinator.Request{Index: "logs", Query: []byte(`{"term":{"a":1}}`), ServiceTime: -1, Count: true}},
-	} {
+	}
+	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			w := newWorld(t)
 			w.cluster.apply(t, &cluster.CreateIndex{Name: "logs", Shards: 1})
@@ -133,26 +135,39 @@ func TestTheCoordinatorGetsAllParametersOfASearch(t *testing.T) {
 
 // Invariant 5.
 func TestEveryKindHasAStatus(t *testing.T) {
-	for kind, status := range map[cluster.Kind]int{
-		cluster.IllegalArgument: 400, cluster.Parsing: 400, cluster.Validation: 400, cluster.ResourceExists: 400,
-		cluster.ResourceNotFound: 404, cluster.IndexNotFound: 404, cluster.TooMany: 429,
-		cluster.IllegalState: 500, cluster.NullPointer: 500,
-		cluster.ClusterBlock: 503, cluster.NotDiscovered: 503, cluster.OutcomeUnknown: 503, "no_such_exception": 500,
-	} {
-		require.Equal(t, status, rest.StatusOf(kind), kind)
+	rows := []struct {
+		kind   cluster.Kind
+		status int
+	}{
+		{cluster.IllegalArgument, 400},
+		{cluster.Parsing, 400},
+		{cluster.Validation, 400},
+		{cluster.ResourceExists, 400},
+		{cluster.ResourceNotFound, 404},
+		{cluster.IndexNotFound, 404},
+		{cluster.TooMany, 429},
+		{cluster.IllegalState, 500},
+		{cluster.NullPointer, 500},
+		{cluster.ClusterBlock, 503},
+		{cluster.NotDiscovered, 503},
+		{cluster.OutcomeUnknown, 503},
+		{"no_such_exception", 500},
+	}
+	for _, row := range rows {
+		require.Equal(t, row.status, rest.StatusOf(row.kind), row.kind)
 		w := newWorld(t)
-		w.cluster.broken = &cluster.Error{Kind: kind, Reason: "because"}
+		w.cluster.broken = &cluster.Error{Kind: row.kind, Reason: "because"}
 		r := w.do(http.MethodDelete, "/_wlm/workload_group/x", "")
-		require.Equal(t, status, r.Code)
+		require.Equal(t, row.status, r.Code)
 		require.Contains(t, reason(t, r), "because")
-		if kind == cluster.OutcomeUnknown {
+		if row.kind == cluster.OutcomeUnknown {
 			require.Contains(t, reason(t, r), "outcome unknown")
 		}
 	}
 }
 
 func TestTheStatusOfAFailedSearchDependsOnItsShardFailures(t *testing.T) {
-	for _, test := range []struct {
+	tests := []struct {
 		name  string
 		kinds []cluster.Kind // of the shards
 		want  int
@@ -166,7 +181,8 @@ func TestTheStatusOfAFailedSearchDependsOnItsShardFailures(t *testing.T) {
 		{"a bad request and a rejection", []cluster.Kind{cluster.IllegalArgument, cluster.TooMany, cluster.TooMany}, 500},
 		{"one that is broken", []cluster.Kind{wire.NodeNotConnected, wire.BadAnswer, wire.NodeNotConnected}, 500},
 		{"an unknown kind", []cluster.Kind{"odd", "odd", "odd"}, 500},
-	} {
+	}
+	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			failed := &coordinator.SearchError{Reason: coordinator.AllShardsFailed}
 			for shard, kind := range test.kinds {
@@ -225,13 +241,21 @@ func TestStepAnsweredComesAfterEverySearch(t *testing.T) {
 }
 
 func TestResourceLimitsLookLikeJavasDoubles(t *testing.T) {
-	for given, want := range map[string]string{
-		"0.3": "0.3", "1": "1.0", "1.0": "1.0", "1e0": "1.0", "0.30": "0.3", "0.001": "0.001", "0.00099": "9.9E-4", "1e-4": "1.0E-4",
-		"0.1234567890123456789": "0.12345678901234568",
-	} {
+	rows := []struct{ given, want string }{
+		{"0.3", "0.3"},
+		{"1", "1.0"},
+		{"1.0", "1.0"},
+		{"1e0", "1.0"},
+		{"0.30", "0.3"},
+		{"0.001", "0.001"},
+		{"0.00099", "9.9E-4"},
+		{"1e-4", "1.0E-4"},
+		{"0.1234567890123456789", "0.12345678901234568"},
+	}
+	for _, row := range rows {
 		w := newWorld(t)
-		r := w.do(http.MethodPut, "/_wlm/workload_group", `{"name":"g","resiliency_mode":"soft","resource_limits":{"memory":`+given+`}}`)
-		require.Contains(t, bodyOf(r), `"resource_limits":{"memory":`+want+`}`, given)
+		r := w.do(http.MethodPut, "/_wlm/workload_group", `{"name":"g","resiliency_mode":"soft","resource_limits":{"memory":`+row.given+`}}`)
+		require.Contains(t, bodyOf(r), `"resource_limits":{"memory":`+row.want+`}`, row.given)
 		requireJSON(t, r.Body.Bytes())
 	}
 }
@@ -243,11 +267,16 @@ func TestMetricsCountAnswersAndNameNoUser(t *testing.T) {
 	w.do(http.MethodGet, "/_search", "", rest.HeaderUser, "hush-hush")
 	r := w.do(http.MethodGet, "/_wlmsim/metrics", "", "Accept-Encoding", "gzip")
 	text := r.Body.String()
-	for _, line := range []string{
-		`wlmsim_http_answers_total{class="2xx",route="/_search"} 1`, `wlmsim_http_answers_total{class="4xx",route="/_search"} 1`,
-		`wlmsim_http_throttled_total{route="/_search"} 1`, `wlmsim_permits_held{group="id-x"} 11`, `wlmsim_members_alive 2`,
-		`wlmsim_searches_total{group="id-x",outcome="throttled"} 3`, `wlmsim_state_version 3`,
-	} {
+	wantLines := []string{
+		`wlmsim_http_answers_total{class="2xx",route="/_search"} 1`,
+		`wlmsim_http_answers_total{class="4xx",route="/_search"} 1`,
+		`wlmsim_http_throttled_total{route="/_search"} 1`,
+		`wlmsim_permits_held{group="id-x"} 11`,
+		`wlmsim_members_alive 2`,
+		`wlmsim_searches_total{group="id-x",outcome="throttled"} 3`,
+		`wlmsim_state_version 3`,
+	}
+	for _, line := range wantLines {
 		require.Contains(t, text, line+"\n")
 	}
 	require.NotContains(t, text, "hush-hush")
@@ -260,7 +289,18 @@ func TestNewReportsAllErrorsOfTheConfig(t *testing.T) {
 		Users:      map[string]rest.User{"": {}, "a": {PasswordHash: []byte("plain"), Roles: []string{""}}},
 	})
 	require.Error(t, err)
-	for _, fault := range []string{"Cluster is", "Searcher is", "Contexts is", "Permits is", "Outcomes is", "Holds, which AllowHolds needs", `name of user "" is 0 bytes`, `user "a" has no bcrypt hash`, `user "a" has a role`} {
+	wantErrors := []string{
+		"Cluster is",
+		"Searcher is",
+		"Contexts is",
+		"Permits is",
+		"Outcomes is",
+		"Holds, which AllowHolds needs",
+		`name of user "" is 0 bytes`,
+		`user "a" has no bcrypt hash`,
+		`user "a" has a role`,
+	}
+	for _, fault := range wantErrors {
 		require.ErrorContains(t, err, fault)
 	}
 }
@@ -277,22 +317,25 @@ func TestTheServerHasTimeouts(t *testing.T) {
 
 // If OpenSearch has an error for the request, it is that one.
 func TestAWrongSearchAfterIsRefused(t *testing.T) {
-	for _, row := range []struct{ query, body, want string }{
-		{"", `"search_after":[1]`, "Sort must contain at least one field."},
-		{"", `"search_after":[1.5],"sort":"_score"`, "Sort must contain at least one field."},
-		{"", `"search_after":["a",null,true],"sort":["_score","_doc"]`, "search_after has 3 value(s) but sort has 2."},
-		{"", `"search_after":[1],"sort":["_doc"],"from":5`, "`from` parameter must be set to 0 when `search_after` is used."},
-		{"?scroll=1m", `"search_after":[1],"sort":["_doc"]`, "`search_after` cannot be used in a scroll context."},
-		{"", `"search_after":[]`, "Values must contains at least one value."},
-		{"", `"search_after":1`, "Unknown key for a VALUE_NUMBER in [search_after]: expected an array with one value per sort field"},
-		{"", `"search_after":null`, "Unknown key for a VALUE_NULL in [search_after]: expected an array with one value per sort field"},
-		{"", `"search_after":[1,[2]]`, "Expected [VALUE_STRING] or [VALUE_NUMBER] or [VALUE_BOOLEAN] or [VALUE_NULL] but found [START_ARRAY] inside search_after."},
-	} {
-		w := newWorld(t)
-		r := w.do(http.MethodPost, "/_search"+row.query, "{"+row.body+"}")
-		require.Equal(t, http.StatusBadRequest, r.Code, row.body)
-		require.Equal(t, row.want, reason(t, r), row.body)
-		require.Equal(t, http.StatusBadRequest, w.do(http.MethodPost, "/_count", "{"+row.body+"}").Code, "a count has none")
+	rows := []struct{ name, query, body, want string }{
+		{"no sort", "", `"search_after":[1]`, "Sort must contain at least one field."},
+		{"sorted only by score", "", `"search_after":[1.5],"sort":"_score"`, "Sort must contain at least one field."},
+		{"more values than sort fields", "", `"search_after":["a",null,true],"sort":["_score","_doc"]`, "search_after has 3 value(s) but sort has 2."},
+		{"with from", "", `"search_after":[1],"sort":["_doc"],"from":5`, "`from` parameter must be set to 0 when `search_after` is used."},
+		{"in a scroll", "?scroll=1m", `"search_after":[1],"sort":["_doc"]`, "`search_after` cannot be used in a scroll context."},
+		{"no values", "", `"search_after":[]`, "Values must contains at least one value."},
+		{"a number", "", `"search_after":1`, "Unknown key for a VALUE_NUMBER in [search_after]: expected an array with one value per sort field"},
+		{"null", "", `"search_after":null`, "Unknown key for a VALUE_NULL in [search_after]: expected an array with one value per sort field"},
+		{"nested array", "", `"search_after":[1,[2]]`, "Expected [VALUE_STRING] or [VALUE_NUMBER] or [VALUE_BOOLEAN] or [VALUE_NULL] but found [START_ARRAY] inside search_after."},
+	}
+	for _, row := range rows {
+		t.Run(row.name, func(t *testing.T) {
+			w := newWorld(t)
+			r := w.do(http.MethodPost, "/_search"+row.query, "{"+row.body+"}")
+			require.Equal(t, http.StatusBadRequest, r.Code, row.body)
+			require.Equal(t, row.want, reason(t, r), row.body)
+			require.Equal(t, http.StatusBadRequest, w.do(http.MethodPost, "/_count", "{"+row.body+"}").Code, "a count has none")
+		})
 	}
 }
 
@@ -307,7 +350,7 @@ func TestLongRequestsAreRejectedWithAShortError(t *testing.T) {
 	headers := func(size int) []string {
 		return []string{"X-A", strings.Repeat("a", size-len("Host: example.com"+"X-A: "))}
 	}
-	for _, c := range []struct {
+	cases := []struct {
 		name, method, target, body string
 		headers                    []string
 		status                     int
@@ -321,7 +364,8 @@ func TestLongRequestsAreRejectedWithAShortError(t *testing.T) {
 		{"the longest headers", http.MethodGet, "/_search", "", headers(16384), 200, ""},
 		{"longer headers", http.MethodGet, "/_search", "", headers(16385), 400, `too_long_http_header_exception","reason":"HTTP header is larger than 16384 bytes."`},
 		{"a long value in a body", http.MethodPut, path + "g", `{"settings":{"search.max_buckets":"` + strings.Repeat("x", 1_000_000) + `"}}`, nil, 400, "illegal_argument_exception"},
-	} {
+	}
+	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			r := newWorld(t).do(c.method, c.target, c.body, c.headers...)
 			require.Equal(t, c.status, r.Code, "%.1000s", r.Body)
@@ -334,7 +378,7 @@ func TestLongRequestsAreRejectedWithAShortError(t *testing.T) {
 // The errors are those of OpenSearch 3.9.
 func TestABodyNeedsAJSONContentType(t *testing.T) {
 	w := newWorld(t)
-	for _, row := range []struct {
+	rows := []struct {
 		given  []string
 		status int
 		says   string
@@ -348,7 +392,8 @@ func TestABodyNeedsAJSONContentType(t *testing.T) {
 		{[]string{"json"}, http.StatusBadRequest, `"content_type_header_exception","reason":"java.lang.IllegalArgumentException: invalid Content-Type header [json]"`},
 		{[]string{"application/json,text/plain"}, http.StatusBadRequest, "invalid Content-Type header [application/json,text/plain]"},
 		{[]string{"application/json", "text/plain"}, http.StatusBadRequest, "only one Content-Type header should be provided"},
-	} {
+	}
+	for _, row := range rows {
 		for _, body := range []string{"{}", ""} {
 			r := httptest.NewRequest(http.MethodPost, "/_search", strings.NewReader(body))
 			r.Header["Content-Type"] = row.given
