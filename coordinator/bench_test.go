@@ -22,6 +22,7 @@ func BenchmarkSearch(b *testing.B) {
 	w := benchWorld(b, 1)
 	defer w.close()
 	ctx, r := asUser(b.Context(), "alice"), searchIn("", "g")
+
 	b.ReportAllocs()
 	for b.Loop() {
 		if _, err := w.c.Search(ctx, r); err != nil {
@@ -43,6 +44,7 @@ func BenchmarkSearchInBubble(b *testing.B) {
 				defer w.close()
 				ctx, r := asUser(context.Background(), "alice"), searchIn("", "g")
 				r.ServiceTime = service
+
 				failed := make(chan error)
 				for i := range clients {
 					go func() {
@@ -59,6 +61,7 @@ func BenchmarkSearchInBubble(b *testing.B) {
 					}
 				}
 			})
+
 			b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "searches/s")
 		})
 	}
@@ -75,6 +78,7 @@ func BenchmarkThrottledSearch(b *testing.B) {
 	for w.asked.Load() == 0 { // the permit is taken before the first request to a data node
 		runtime.Gosched()
 	}
+
 	r := searchIn("", "g")
 	b.ReportAllocs()
 	for b.Loop() {
@@ -82,6 +86,7 @@ func BenchmarkThrottledSearch(b *testing.B) {
 			b.Fatal("a search was admitted")
 		}
 	}
+
 	cancel()
 	<-held
 }

@@ -35,6 +35,7 @@ func TestPagesOfAScrollAreThoseOfOneLargeSearch(t *testing.T) {
 			r := searchLogs()
 			r.Size = 30
 			want := requireCompleted(t, w.search(t.Context(), r)).Hits
+
 			r.Size, r.ServiceTime = 10, time.Second
 			first := requireCompleted(t, w.search(t.Context(), scrollOf(r)))
 			hits := first.Hits
@@ -45,6 +46,7 @@ func TestPagesOfAScrollAreThoseOfOneLargeSearch(t *testing.T) {
 				require.Equal(t, first.ScrollID, page.ScrollID)
 				hits = append(hits, page.Hits...)
 			}
+
 			require.Equal(t, want, hits, "%d shards", shards)
 		})
 	}
@@ -54,11 +56,13 @@ func TestScrollReportsALostShardOnEveryPageAndSurvivesAFailedOne(t *testing.T) {
 	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
 		page := coordinator.Request{ScrollID: w.openScroll()}
 		w.inject(rejected().on(wire.Query, "d2"))
+
 		for range 2 {
 			response := requireCompleted(t, w.search(t.Context(), page))
 			require.Equal(t, []int{1, 4}, failedShards(response.Shards.Failures))
 			page.ScrollID = response.ScrollID
 		}
+
 		page.AllowPartial = new(false)
 		require.Error(t, w.search(t.Context(), page).err)
 		require.Equal(t, 6, w.openContexts())
@@ -98,9 +102,11 @@ func TestOnlyACancelledTaskEndsTheInterruptedShardsOfALaterPage(t *testing.T) {
 	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
 		page, point := coordinator.Request{ScrollID: w.openScroll()}, coordinator.Request{PointID: w.openPoint("logs").ID}
 		w.inject(delayed(time.Minute).on(wire.Query, "d2"))
+
 		require.Error(t, w.search(contextWithTimeout(t, time.Second), page).err)
 		require.Error(t, w.cancelled(point))
 		require.Equal(t, 12, w.openContexts())
+
 		require.Error(t, w.cancelled(page))
 		require.Equal(t, 10, w.openContexts())
 		require.Equal(t, []string{"d2"}, w.receivers(wire.Free))
@@ -117,12 +123,15 @@ func TestClearScrollsFreesTheNamedOnesOrAll(t *testing.T) {
 			require.NoError(t, err)
 			return n
 		}
+
 		for _, invalid := range []string{"?", point.ID} {
 			_, err := w.c.ClearScrolls(t.Context(), []string{first, invalid})
 			require.EqualError(t, err, "Cannot parse scroll id")
 		}
+
 		require.Equal(t, 12, freed(first, second))
 		require.Zero(t, freed(first))
+
 		w.inject(rejected().on(wire.FreeScrolls, "d2"))
 		require.Equal(t, 4, freed())
 		require.Equal(t, 2+6, w.openContexts())
@@ -135,6 +144,7 @@ func TestInvalidIDFailsASearchAfterItsAdmission(t *testing.T) {
 		require.EqualError(t, w.search(t.Context(), r).err, want)
 		require.Equal(t, 1, w.releases(r.ID))
 	}
+
 	long := strings.Repeat("?", 1024)
 	rows := []struct {
 		name    string
@@ -145,11 +155,13 @@ func TestInvalidIDFailsASearchAfterItsAdmission(t *testing.T) {
 		{"longest that is quoted whole", coordinator.Request{PointID: long}, "invalid id: [" + long + "]"},
 		{"longer", coordinator.Request{PointID: long + "?"}, "invalid id: [" + long + "...]"},
 	}
+
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			inBubble(t, options{}, func(t *testing.T, w *tracedWorld) { requireFailure(t, w, row.request, row.want) })
 		})
 	}
+
 	t.Run("scroll as a point in time", func(t *testing.T) {
 		inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
 			scroll := w.openScroll()
@@ -162,6 +174,7 @@ func TestRulesSeeTheIndicesOfAScrollOrPoint(t *testing.T) {
 	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
 		w.createGroup("g", cluster.ByGroup, 1)
 		w.rule("1", "g", "index=logs")
+
 		require.Equal(t, "g", w.tagged(t.Context(), coordinator.Request{ScrollID: w.openScroll()}))
 		require.Equal(t, "g", w.tagged(t.Context(), coordinator.Request{PointID: w.openPoint("*").ID}))
 
@@ -184,6 +197,7 @@ func TestProfileDecidesWhetherALaterPageNeedsAPermit(t *testing.T) {
 		{"reviewed", false},
 		{"submitted", false},
 	}
+
 	for _, row := range rows {
 		t.Run(row.profile, func(t *testing.T) {
 			inBubble(t, options{wlm: profileConfig(t, row.profile)}, func(t *testing.T, w *tracedWorld) {
@@ -201,6 +215,7 @@ func TestSearchRenewsAPointInTimeAndKeepsItsOwnQuery(t *testing.T) {
 		want := requireCompleted(t, w.search(t.Context(), r))
 		r.Index, r.PointID, r.KeepAlive = "", w.openPoint("logs").ID, 2*time.Hour
 		want.PointID = r.PointID
+
 		require.Equal(t, want, requireCompleted(t, w.search(t.Context(), r)))
 		time.Sleep(90 * time.Minute)
 		require.Equal(t, want, requireCompleted(t, w.search(t.Context(), r)))
@@ -210,6 +225,7 @@ func TestSearchRenewsAPointInTimeAndKeepsItsOwnQuery(t *testing.T) {
 func TestPointsAreListedOldestFirstWithTheirEarliestContext(t *testing.T) {
 	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
 		w.apply(&cluster.CreateIndex{Name: "audit", Shards: 1, FirstNode: 2})
+
 		var want []coordinator.Point
 		for _, slow := range []string{"d1", "d2", "d3", "d1", "d2", "d3"} {
 			w.inject(delayed(time.Second).on(wire.OpenPoint, slow))
@@ -217,9 +233,11 @@ func TestPointsAreListedOldestFirstWithTheirEarliestContext(t *testing.T) {
 			created := time.UnixMilli(point.Created.UnixMilli())
 			want = append(want, coordinator.Point{ID: point.ID, Created: created, KeepAlive: time.Hour})
 		}
+
 		points, err := w.c.Points(t.Context())
 		require.NoError(t, err)
 		require.Equal(t, want, points)
+
 		contexts, err := wire.ParseContexts(points[0].ID)
 		require.NoError(t, err)
 		require.Equal(t, "audit,logs", contexts.Indices)
@@ -231,6 +249,7 @@ func TestFreePointsSucceedsWhereEveryNodeHasResponded(t *testing.T) {
 		w.apply(&cluster.CreateIndex{Name: "audit", Shards: 1})
 		wide, narrow := w.openPoint("logs").ID, w.openPoint("audit").ID
 		w.openPoint("audit")
+
 		_, err := w.c.FreePoints(t.Context(), []string{wide, "?"})
 		require.EqualError(t, err, "invalid id: [?]")
 		require.Equal(t, 8, w.openContexts())
@@ -249,6 +268,7 @@ func TestPointInTimeHasTheSelectedShardsOrFails(t *testing.T) {
 			r.KeepAlive = time.Hour
 			return w.c.OpenPoint(ctx, r)
 		}
+
 		_, err := open(t.Context(), coordinator.PointRequest{Index: "missing"})
 		require.Equal(t, cluster.IndexNotFound, cluster.KindOf(err))
 
@@ -277,6 +297,7 @@ func TestSecretContextIDsDifferBetweenEqualRuns(t *testing.T) {
 				ids = append(ids, w.openScroll())
 			})
 		}
+
 		require.Equal(t, secret, ids[0] != ids[1])
 	}
 }

@@ -36,12 +36,14 @@ func TestAShardThatFailsIsSearchedOnTheNodeWithItsReplica(t *testing.T) {
 		failing := []string{}
 		w := newReplicatedWorld(t, &failing, options{})
 		whole := requireCompleted(t, w.search(t.Context(), coordinator.Request{Index: "copied", Size: 20}))
+
 		for _, node := range []string{"d1", "d2", "d3"} {
 			failing = []string{node}
 			r := requireCompleted(t, w.search(t.Context(), coordinator.Request{Index: "copied", Size: 20}))
 			require.Equal(t, whole.Hits, r.Hits, "without %s", node)
 			require.Equal(t, coordinator.ShardSummary{Total: 3, Successful: 3}, r.Shards)
 		}
+
 		failing = []string{"d1", "d2"}
 		r := requireCompleted(t, w.search(t.Context(), coordinator.Request{Index: "copied"}))
 		require.Equal(t, []int{3, 2, 1}, []int{r.Shards.Total, r.Shards.Successful, r.Shards.Failed}, "shard 0 has no other copy")
@@ -55,6 +57,7 @@ func TestACopyOnABusyNodeIsAvoided(t *testing.T) {
 		for range 5 { // every node is known
 			requireCompleted(t, w.search(t.Context(), coordinator.Request{Index: "copied"}))
 		}
+
 		// Searches of its shards keep d2 busy.
 		for range 20 {
 			for range 10 {
@@ -63,10 +66,12 @@ func TestACopyOnABusyNodeIsAvoided(t *testing.T) {
 			time.Sleep(100 * time.Millisecond)
 		}
 		before := w.nodes["d2"].Stats()
+
 		began := time.Now()
 		for range 20 {
 			requireCompleted(t, w.search(t.Context(), coordinator.Request{Index: "copied"}))
 		}
+
 		require.Less(t, time.Since(began), time.Second, "d2 has %d tasks in its queue", before.Queued)
 	})
 }
@@ -87,6 +92,7 @@ func TestAPreferenceSelectsACopy(t *testing.T) {
 		}
 		return served
 	}
+
 	require.Equal(t, []string{"d1"}, nodes("_shards:0|_primary"))
 	require.Equal(t, []string{"d2"}, nodes("_shards:0|_replica"))
 	require.Equal(t, []string{"d2"}, nodes("_shards:0|_only_nodes:d2,d3"))
@@ -106,7 +112,9 @@ func TestSearchIsRejectedIfCoordinatorCannotMerge(t *testing.T) {
 	full := cluster.Errorf(cluster.TooMany, "rejected execution")
 	w := newWorld(t, options{config: coordinator.Config{Pool: fullPool{datanode.New(datanode.Config{}), full}}})
 	w.createGroup("g", cluster.ByGroup, 1)
+
 	a := w.search(t.Context(), searchIn("one", "g"))
+
 	var failure *coordinator.SearchError
 	require.ErrorAs(t, a.err, &failure)
 	require.Equal(t, coordinator.SearchError{Phase: "fetch", Cause: full}, *failure)
@@ -126,10 +134,13 @@ func TestAShardThatCannotLoadItsHitsIsMissing(t *testing.T) {
 	}})
 	r := searchIn("one", "g")
 	r.Size = 100
+
 	response := requireCompleted(t, w.search(t.Context(), r))
 	require.Equal(t, []string{"d2"}, nodesOf(response.Shards.Failures))
+
 	whole := newWorld(t, options{})
 	require.Less(t, len(response.Hits), len(requireCompleted(t, whole.search(t.Context(), r)).Hits))
+
 	r.AllowPartial = ptr(false)
 	var failure *coordinator.SearchError
 	require.ErrorAs(t, w.search(t.Context(), r).err, &failure)

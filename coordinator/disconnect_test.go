@@ -27,6 +27,7 @@ func TestAClientThatDisconnectsFreesItsPermitAndItsDataNodes(t *testing.T) {
 				if variant == "answer held" {
 					require.NoError(t, w.holds.Hold(probe.DataNodeAnswer, probe.Filter{Count: 2 * 6})) // all shards of two searches
 				}
+
 				ctx, disconnect := context.WithCancel(asUser(t.Context(), "u1"))
 				var running []<-chan answer
 				for _, id := range []string{"a", "b"} {
@@ -38,6 +39,7 @@ func TestAClientThatDisconnectsFreesItsPermitAndItsDataNodes(t *testing.T) {
 				}
 				synctest.Wait()
 				requireThrottled(t, w.search(ctx, searchIn("c", "g")))
+
 				disconnected := time.Now()
 				disconnect()
 				for _, done := range running {
@@ -45,9 +47,11 @@ func TestAClientThatDisconnectsFreesItsPermitAndItsDataNodes(t *testing.T) {
 				}
 				require.Zero(t, time.Since(disconnected))
 				w.requireIdle()
+
 				requireCompleted(t, w.search(asUser(t.Context(), "u1"), searchIn("d", "g")))
 				require.Equal(t, coordinator.GroupOutcomes{Group: "id-g", Completed: 1, Cancelled: 2, Throttled: 1}, w.outcomes("g"))
 				require.EqualValues(t, 2, w.stats("id-g").Failures)
+
 				synctest.Wait()
 				if variant == "working" {
 					for name, d := range w.nodes {
@@ -71,12 +75,15 @@ func TestASearchIsCancelledIfItsClientDisconnectsDuringTheMerge(t *testing.T) {
 				ctx, disconnect := context.WithCancel(asUser(t.Context(), "u1"))
 				a := w.start(ctx, searchIn("a", "g"))
 				synctest.Wait()
+
 				disconnect()
 				w.holds.Release(step)
+
 				require.ErrorIs(t, (<-a).err, context.Canceled)
 				require.Equal(t, 1, w.releases("a"))
 				require.Equal(t, coordinator.GroupOutcomes{Group: "id-g", Cancelled: 1}, w.outcomes("g"))
 				w.requireIdle()
+
 				requireCompleted(t, w.search(asUser(t.Context(), "u1"), searchIn("b", "g")))
 			})
 		})
@@ -106,11 +113,13 @@ func TestDisconnectAtLastResponseIsCountedOnce(t *testing.T) {
 				}})
 				w.createGroup("g", cluster.ByUsername, 1)
 				searches := testenv.Iterations(200, 1000)
+
 				completions := uint64(0)
 				for round := range searches {
 					ctx, disconnect := context.WithCancel(asUser(t.Context(), "u1"))
 					r := searchIn(fmt.Sprint(round), "g")
 					a := w.search(context.WithValue(ctx, key{}, disconnect), r)
+
 					if a.err == nil {
 						completions++
 					} else {
@@ -120,6 +129,7 @@ func TestDisconnectAtLastResponseIsCountedOnce(t *testing.T) {
 					w.requireIdle()
 					synctest.Wait()
 				}
+
 				if variant == "before" {
 					require.Zero(t, completions, "the context ended before the outcome was decided")
 				}

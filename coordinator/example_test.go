@@ -33,6 +33,7 @@ func Example() {
 	for _, c := range commands {
 		state, _ = cluster.Apply(state, c)
 	}
+
 	throttle, err := wlm.New(wlm.Config{})
 	if err != nil {
 		fmt.Println(err)
@@ -50,6 +51,7 @@ func Example() {
 		return
 	}
 	fmt.Println(response.Shards.Successful, "of", response.Shards.Total, "shards,", len(response.Hits), "hits")
+
 	_, err = c.Search(context.Background(), coordinator.Request{Index: "none"})
 	fmt.Println(err)
 	fmt.Printf("%+v\n", c.Outcomes())

@@ -29,6 +29,7 @@ func TestSettingsComeFromTheRequestThenTheGroupThenTheCluster(t *testing.T) {
 			"search.max_concurrent_shard_requests": "1", "override_request_values": override,
 		})
 	}
+
 	own := coordinator.Request{Timeout: 5 * time.Second, CancelAfter: 6 * time.Second, MaxConcurrentShards: 7}
 	rows := []struct {
 		name        string
@@ -41,6 +42,7 @@ func TestSettingsComeFromTheRequestThenTheGroupThenTheCluster(t *testing.T) {
 		{"the request before the group", own, "id-false", "5s 6s 7"},
 		{"a group that overrides requests", own, "id-true", "3s 4s 1"},
 	}
+
 	for _, row := range rows {
 		got := fmt.Sprint(coordinator.LimitsOf(&row.request, w.State().Group(row.group), w.State()))
 		require.Equal(t, row.want, got, row.name)
@@ -54,10 +56,12 @@ func TestNewClusterDefaultReachesAGroupThatHasSearched(t *testing.T) {
 		slow := searchIn("slow", "g")
 		slow.ServiceTime = 5 * time.Second
 		scroll := requireCompleted(t, w.search(t.Context(), scrollOf(slow))).ScrollID
+
 		w.set(cluster.SettingCancelAfter, "1s")
 		began := time.Now()
 		require.ErrorContains(t, w.search(t.Context(), slow).err, "Cancellation timeout of 1s is expired")
 		require.Equal(t, time.Second, time.Since(began))
+
 		page := requireCompleted(t, w.search(t.Context(), coordinator.Request{ScrollID: scroll}))
 		require.Equal(t, slow.ServiceTime, page.Took, "the next page of a scroll is not cancelled")
 	})

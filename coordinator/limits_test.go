@@ -26,10 +26,13 @@ func TestConcurrentShardRequestsAreLimitedPerNode(t *testing.T) {
 			require.Equal(t, rounds*time.Second, response.Took)
 			return response
 		}
+
 		takes(4, coordinator.Request{Index: "logs"})
 		takes(10, coordinator.Request{Index: "logs", MaxConcurrentShards: 2})
+
 		first := takes(4, coordinator.Request{Index: "logs", Scroll: time.Minute})
 		takes(1, coordinator.Request{ScrollID: first.ScrollID, Scroll: time.Minute})
+
 		point, err := w.c.OpenPoint(t.Context(), coordinator.PointRequest{Index: "logs", KeepAlive: time.Minute})
 		require.NoError(t, err)
 		takes(4, coordinator.Request{PointID: point.ID})
@@ -64,12 +67,14 @@ func TestTheDurationOfASearchAgreesWithAModel(t *testing.T) {
 		})
 		return d
 	}
+
 	alone := map[[2]int]time.Duration{} // by number of nodes and shard
 	rapid.Check(t, func(rt *rapid.T) {
 		nodes := rapid.IntRange(1, 3).Draw(rt, "nodes")
 		most := rapid.IntRange(0, 8).Draw(rt, "most")
 		chosen := rapid.SliceOfNDistinct(rapid.IntRange(0, shards-1), 1, shards, rapid.ID).Draw(rt, "shards")
 		slices.Sort(chosen)
+
 		held := make([][]time.Duration, nodes)
 		for _, shard := range chosen {
 			place := [2]int{nodes, shard}
@@ -86,6 +91,7 @@ func TestTheDurationOfASearchAgreesWithAModel(t *testing.T) {
 			}
 			want = max(want, modelDuration(tasks, limit))
 		}
+
 		if got := took(nodes, most, chosen...); got != want {
 			rt.Fatalf("the search took %v, want %v", got, want)
 		}
@@ -99,5 +105,6 @@ func TestAStoredReduceSizeOfOneIsIgnored(t *testing.T) {
 		ID: "id-old", Name: "old", ResiliencyMode: cluster.Enforced, ResourceLimits: map[string]float64{"cpu": 0.01},
 		Settings: map[string]string{"search.batched_reduce_size": "1"},
 	}})
+
 	require.Equal(t, 1, requireCompleted(t, w.search(t.Context(), searchIn("one", "old"))).ReducePhases)
 }

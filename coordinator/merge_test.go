@@ -60,6 +60,7 @@ func TestTheMergeAgreesWithANaiveModel(t *testing.T) {
 		})
 	}})
 	w.apply(&cluster.CreateIndex{Name: "more", Shards: 4})
+
 	rapid.Check(t, func(rt *rapid.T) {
 		r := coordinator.Request{Index: "more,lo*,logs", From: rapid.IntRange(0, 12).Draw(rt, "from"), Size: rapid.IntRange(0, 12).Draw(rt, "size")}
 		answers = drawAnswers(rt, r.From+r.Size)
@@ -89,6 +90,7 @@ func TestTheMergeAgreesWithANaiveModel(t *testing.T) {
 			require.ErrorContains(rt, a.err, coordinator.AllShardsFailed)
 			return
 		}
+
 		slices.SortFunc(all, func(x, y found) int {
 			return cmp.Or(cmp.Compare(y.Score, x.Score), cmp.Compare(x.Index, y.Index), cmp.Compare(x.shard, y.shard), cmp.Compare(x.ID, y.ID))
 		})
@@ -96,6 +98,7 @@ func TestTheMergeAgreesWithANaiveModel(t *testing.T) {
 		for i := r.From; i < min(len(all), r.From+r.Size); i++ {
 			want = append(want, all[i].Hit)
 		}
+
 		require.NoError(rt, a.err)
 		require.Equal(rt, want, a.response.Hits)
 		require.Equal(rt, total, a.response.Count)
@@ -105,6 +108,7 @@ func TestTheMergeAgreesWithANaiveModel(t *testing.T) {
 		} else {
 			require.Equal(rt, []any{total, "eq"}, []any{a.response.Total, a.response.Relation})
 		}
+
 		shards := a.response.Shards
 		require.Equal(rt, []int{8, 8 - len(failures), len(failures)}, []int{shards.Total, shards.Successful, shards.Failed})
 		var named []string
@@ -118,11 +122,13 @@ func TestTheMergeAgreesWithANaiveModel(t *testing.T) {
 func TestTheHitsDoNotDependOnTheNumberOfDataNodes(t *testing.T) {
 	w, other := newWorld(t, options{}), newWorld(t, options{dataNodes: 2})
 	r := searchIn("one", "g")
+
 	first := requireCompleted(t, w.search(t.Context(), r))
 	again := requireCompleted(t, other.search(t.Context(), r))
 	require.Equal(t, first.Hits, again.Hits)
 	require.Equal(t, first.Count, again.Count)
 	require.Len(t, first.Hits, 10)
+
 	r.From, r.Size = 3, 4
 	require.Equal(t, first.Hits[3:7], requireCompleted(t, w.search(t.Context(), r)).Hits)
 }
@@ -132,9 +138,12 @@ func TestASearchUsesTheShardsOfItsOwnStateAndIndex(t *testing.T) {
 	shards := func(index string) int {
 		return requireCompleted(t, w.search(t.Context(), coordinator.Request{Index: index})).Shards.Total
 	}
+
 	require.Equal(t, 6, shards("logs"))
+
 	w.apply(&cluster.CreateIndex{Name: "more", Shards: 4})
 	require.Equal(t, []int{4, 6, 10, 10}, []int{shards("more"), shards("logs"), shards("logs,more"), shards("")})
+
 	w.apply(&cluster.DeleteIndex{Name: "logs"}, &cluster.CreateIndex{Name: "logs", Shards: 2})
 	require.Equal(t, []int{6, 2, 2}, []int{shards(""), shards("logs"), shards("logs")})
 }
@@ -143,10 +152,12 @@ func TestAWindowOfMoreThan10000HitsIsABadRequest(t *testing.T) {
 	w := newWorld(t, options{})
 	r := searchIn("one", "g")
 	r.From, r.Size = 9995, 6
+
 	var failure *coordinator.SearchError
 	require.ErrorAs(t, w.search(t.Context(), r).err, &failure)
 	require.Equal(t, cluster.IllegalArgument, cluster.KindOf(failure))
 	require.Contains(t, failure.Error(), "must be less than or equal to: [10000] but was [10001]")
+
 	r.Size = 5
 	requireCompleted(t, w.search(t.Context(), r))
 }
@@ -155,8 +166,10 @@ func TestACountHasNoHits(t *testing.T) {
 	w := newWorld(t, options{})
 	r := searchIn("one", "g")
 	full := requireCompleted(t, w.search(t.Context(), r))
+
 	r.Count = true
 	count := requireCompleted(t, w.search(t.Context(), r))
+
 	require.Nil(t, count.Hits)
 	require.Equal(t, full.Count, count.Count)
 	require.Positive(t, count.Count)
@@ -166,7 +179,9 @@ func TestASearchWithoutMatchingIndicesIsEmpty(t *testing.T) {
 	w := newWorld(t, options{})
 	r := searchIn("one", "g")
 	r.Index = "none*"
+
 	response := requireCompleted(t, w.search(t.Context(), r))
+
 	require.Equal(t, coordinator.ShardSummary{}, response.Shards)
 	require.Empty(t, response.Hits)
 	require.Zero(t, w.asked.Load())
@@ -175,6 +190,7 @@ func TestASearchWithoutMatchingIndicesIsEmpty(t *testing.T) {
 func TestTheShardsOfAMissingNodeAreFailures(t *testing.T) {
 	w := newWorld(t, options{})
 	delete(w.nodes, "d2")
+
 	response := requireCompleted(t, w.search(t.Context(), searchIn("one", "g")))
 	require.Equal(t, []string{"d2"}, nodesOf(response.Shards.Failures))
 	require.Equal(t, wire.NodeNotConnected, response.Shards.Failures[0].Kind)
@@ -182,6 +198,7 @@ func TestTheShardsOfAMissingNodeAreFailures(t *testing.T) {
 
 	w.apply(&cluster.PutSettings{SettingsChange: cluster.SettingsChange{Transient: map[string]*string{cluster.SettingAllowPartialResults: ptr("false")}}})
 	require.ErrorContains(t, w.search(t.Context(), searchIn("one", "g")).err, coordinator.PartialFailure)
+
 	yes := searchIn("one", "g")
 	yes.AllowPartial = ptr(true)
 	requireCompleted(t, w.search(t.Context(), yes))

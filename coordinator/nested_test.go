@@ -21,6 +21,7 @@ func TestNestedSearchNameContainsParentName(t *testing.T) {
 		require.True(t, nested)
 		require.Equal(t, outer, name)
 	})
+
 	for _, name := range []string{"", "a", "a/", "a/0", "a/01", "a/-1", "a/b", "a/+1"} {
 		_, nested := coordinator.OuterName(name)
 		require.False(t, nested, name)
@@ -32,6 +33,7 @@ func TestNestedSearchNameContainsParentName(t *testing.T) {
 func TestASearchFailsWithItsFirstNestedError(t *testing.T) {
 	w := newWorld(t, options{})
 	w.createGroup("g", "group", 9)
+
 	r := searchIn("outer", "g")
 	r.Lookups = []coordinator.Lookup{{Index: "logs", Query: []byte("q")}, {Index: "first"}, {Index: "second"}}
 	a := w.search(t.Context(), r)
@@ -69,6 +71,7 @@ func TestTheNestedSearchesOfACountedSearchAreExempt(t *testing.T) {
 		{cluster.Soft, [2]uint64{1, 0}},
 		{cluster.Monitor, [2]uint64{0, 1}},
 	}
+
 	for _, row := range rows {
 		t.Run(string(row.mode), func(t *testing.T) {
 			w := newWorld(t, options{wlm: profileConfig(t, wlm.Profile310)})
@@ -91,6 +94,7 @@ func TestTheNestedSearchesOfACountedSearchAreExempt(t *testing.T) {
 
 			w.holds.Release(probe.FannedOut)
 			requireCompleted(t, <-first)
+
 			alone := searchIn("alone", "g")
 			alone.Lookups = deep
 			require.True(t, requireCompleted(t, w.search(t.Context(), alone)).Permit)
@@ -107,7 +111,9 @@ func TestShardsOfAnUntaggedSearchCountForTheGroupOfItsNestedSearch(t *testing.T)
 		w.rule("1", "g", "index=terms")
 		r := searchLogs()
 		r.Lookups = []coordinator.Lookup{{Index: "terms"}}
+
 		require.Equal(t, cluster.DefaultGroupID, requireCompleted(t, w.search(t.Context(), r)).Group)
+
 		outer := w.sent(wire.Query)[1]
 		require.Equal(t, []string{"logs", "id-g"}, []string{outer.Shards[0].Index, outer.Group})
 	})

@@ -34,6 +34,7 @@ func TestAPanicOrAnErrorAfterTheAdmissionReleasesThePermit(t *testing.T) {
 			})
 		}}
 	}
+
 	rows := []struct {
 		name    string
 		options options
@@ -47,11 +48,13 @@ func TestAPanicOrAnErrorAfterTheAdmissionReleasesThePermit(t *testing.T) {
 		{"a panic of a peer", badPeers(func() (*wire.SearchAnswer, error) { panic("injected") })},
 		{"a peer that ends its goroutine", badPeers(func() (*wire.SearchAnswer, error) { runtime.Goexit(); return nil, nil })},
 	}
+
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := newWorld(t, row.options)
 				w.createGroup("g", cluster.ByGroup, 1)
+
 				const times = 50
 				for range times {
 					a := w.search(t.Context(), searchIn("bad", "g"))
@@ -64,8 +67,10 @@ func TestAPanicOrAnErrorAfterTheAdmissionReleasesThePermit(t *testing.T) {
 						require.NotContains(t, a.err.Error(), "injected", "the text of a panic is only in the log")
 					}
 					w.requireIdle()
+
 					requireCompleted(t, w.search(t.Context(), searchIn("good", "g")))
 				}
+
 				require.Equal(t, coordinator.GroupOutcomes{Group: "id-g", Completed: times, Failed: times}, w.outcomes("g"))
 			})
 		})
@@ -80,12 +85,14 @@ func TestAGoexitReleasesThePermit(t *testing.T) {
 			}
 		}})
 		w.createGroup("g", cluster.ByGroup, 1)
+
 		ended := make(chan struct{})
 		go func() {
 			defer close(ended)
 			w.search(t.Context(), searchIn("bad", "g"))
 		}()
 		<-ended
+
 		w.requireIdle()
 		requireCompleted(t, w.search(t.Context(), searchIn("good", "g")))
 		require.Equal(t, coordinator.GroupOutcomes{Group: "id-g", Completed: 1, Failed: 1}, w.outcomes("g"))
@@ -98,6 +105,7 @@ func TestPanicIsLoggedWithItsSearch(t *testing.T) {
 		require.Error(t, w.search(t.Context(), searchIn("one", "g")).err)
 		require.Contains(t, w.log.String(), `in="the search" search=one panic="a secret"`)
 	})
+
 	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
 		w.inject(func(context.Context, *message) error { panic("a secret") })
 		require.Error(t, w.search(t.Context(), searchIn("one", "g")).err)

@@ -35,9 +35,11 @@ func TestFetchGoesOnlyToShardsWithHitsOfThePage(t *testing.T) {
 			{"a count", coordinator.Request{Size: 10, Count: true}, 0},
 			{"a single shard", coordinator.Request{Size: 10, Preference: "_shards:0"}, 0},
 		}
+
 		for _, row := range rows {
 			w.inject(nil)
 			requireCompleted(t, w.search(t.Context(), row.request))
+
 			fetched := 0
 			for _, m := range w.sent(wire.Fetch) {
 				require.Len(t, m.Returned, len(m.Shards), row.name)
@@ -56,6 +58,7 @@ func TestFailuresOfAllPhasesAreSummedAndSorted(t *testing.T) {
 	inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {
 		r := searchLogs()
 		r.Size = 200
+
 		w.inject(rejected().on(wire.Query, "d3").and(rejected().on(wire.Fetch, "d1")))
 		shards := requireCompleted(t, w.search(t.Context(), r)).Shards
 		require.Equal(t, coordinator.ShardSummary{Total: 6, Successful: 2, Failed: 4, Failures: shards.Failures}, shards)
@@ -71,6 +74,7 @@ func TestDFSPrecedesTheQueryOnTheCopiesThatResponded(t *testing.T) {
 		r := searchLogs()
 		want := requireCompleted(t, w.search(t.Context(), r))
 		require.Empty(t, w.sent(wire.DFS))
+
 		r.DFS = true
 		require.Equal(t, want, requireCompleted(t, w.search(t.Context(), r)))
 
@@ -104,6 +108,7 @@ func TestShardsOfANodeShareARequestUnlessALimitSeparatesThem(t *testing.T) {
 		{5, 6},
 		{6, 1},
 	}
+
 	for _, row := range rows {
 		t.Run(fmt.Sprint("limit=", row.limit), func(t *testing.T) {
 			inBubble(t, options{dataNodes: 1}, func(t *testing.T, w *tracedWorld) {
@@ -116,17 +121,20 @@ func TestShardsOfANodeShareARequestUnlessALimitSeparatesThem(t *testing.T) {
 
 func TestSlowestShardIsOneThatNeverWaitsForTheOthers(t *testing.T) {
 	inBubble(t, options{dataNodes: 2, shards: 20}, func(t *testing.T, w *tracedWorld) {
+
 		slowNodes := map[string]bool{}
 		for range 10 {
 			w.inject(nil)
 			r := coordinator.Request{ServiceTime: time.Second, SlowestShard: time.Minute}
 			require.Equal(t, time.Minute, requireCompleted(t, w.search(t.Context(), r)).Took)
+
 			slow := slices.DeleteFunc(w.sent(wire.Query), func(m message) bool { return m.ServiceTime == time.Second })
 			require.Len(t, slow, 1)
 			require.Len(t, slow[0].Shards, 1)
 			slowNodes[slow[0].node] = true
 		}
 		require.Len(t, slowNodes, 2)
+
 		noShards := coordinator.Request{Index: "none*", SlowestShard: time.Minute}
 		require.Zero(t, requireCompleted(t, w.search(t.Context(), noShards)).Took)
 	})
@@ -139,6 +147,7 @@ func TestLongQueryTravelsAsItsDigest(t *testing.T) {
 			requireCompleted(t, w.search(t.Context(), coordinator.Request{Query: bytes.Repeat([]byte(letter), length)}))
 			return w.sent(wire.Query)[0].Query
 		}
+
 		require.Len(t, sent("a", 4096), 4096)
 		require.Len(t, sent("a", 4097), 32)
 		require.NotEqual(t, sent("a", 4097), sent("b", 4097))
@@ -167,6 +176,7 @@ func TestStoredIndexIsSearchedButAddsNoHits(t *testing.T) {
 		r := searchLogs()
 		want := requireCompleted(t, w.search(t.Context(), r))
 		want.Shards.Total, want.Shards.Successful = 8, 8
+
 		r.Index, r.Stored = "kept,logs", []string{"kept"}
 		require.Equal(t, want, requireCompleted(t, w.search(t.Context(), r)))
 	})
@@ -183,6 +193,7 @@ func TestEachReducePhaseTakesOneBatch(t *testing.T) {
 		{5, 2},
 		{6, 1},
 	}
+
 	for _, row := range rows {
 		t.Run(fmt.Sprint("batch=", row.batch), func(t *testing.T) {
 			inBubble(t, options{}, func(t *testing.T, w *tracedWorld) {

@@ -25,6 +25,7 @@ func TestPointInTimeHasShardsThatResponded(t *testing.T) {
 		})
 	}})
 	ctx := t.Context()
+
 	_, err := w.c.OpenPoint(ctx, coordinator.PointRequest{Index: "logs", KeepAlive: time.Minute})
 	var failure *coordinator.SearchError
 	require.ErrorAs(t, err, &failure)
@@ -41,6 +42,7 @@ func TestPointInTimeHasShardsThatResponded(t *testing.T) {
 		missing = append(missing, f.Shard)
 	}
 	require.Equal(t, []int{1, 4}, missing)
+
 	r := requireCompleted(t, w.search(ctx, coordinator.Request{ID: "one", PointID: point.ID, Size: 5}))
 	require.Equal(t, coordinator.ShardSummary{Total: 4, Successful: 4}, r.Shards)
 
@@ -48,6 +50,7 @@ func TestPointInTimeHasShardsThatResponded(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, list, 1)
 	require.Equal(t, point.ID, list[0].ID)
+
 	freed, err := w.c.FreePoints(ctx, nil)
 	require.NoError(t, err)
 	require.Equal(t, []coordinator.FreedPoint{{ID: point.ID, Successful: true}}, freed)

@@ -23,6 +23,7 @@ func TestRoutingSelectsTheSameShardAsInOpenSearch(t *testing.T) {
 		{"hello wo", 8, -0x20f35edd},
 		{"hello wor", 1024, -0x188bb29f},
 	}
+
 	for _, row := range rows {
 		most := map[int]int{1: 1024, 5: 640, 6: 768, 8: 1024, 1024: 2048}[row.shards]
 		want := ((int(row.hash)%most + most) % most) / (most / row.shards)
@@ -55,6 +56,7 @@ func TestInvalidPreferencesAreErrors(t *testing.T) {
 		{"_only_nodes:d1,d2", ""},
 		{strings.Repeat("x", 100), ""},
 	}
+
 	for _, row := range rows {
 		t.Run(row.text, func(t *testing.T) {
 			_, err := coordinator.ParsePreference(row.text)
@@ -71,6 +73,7 @@ func FuzzParsePreference(f *testing.F) {
 	for _, text := range []string{"_shards:0,2|_local", "_only_nodes:d*", "x"} {
 		f.Add(text)
 	}
+
 	f.Fuzz(func(t *testing.T, text string) {
 		if _, err := coordinator.ParsePreference(text); err == nil && strings.HasPrefix(text, "_") {
 			require.Regexp(t, "^_(shards|local|only_local|only_nodes|prefer_nodes|primary|primary_first|replica|replica_first)", text)

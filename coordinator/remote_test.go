@@ -63,10 +63,12 @@ func (f *federation) Send(
 	f.requestsMu.Lock()
 	f.requests = append(f.requests, *r)
 	f.requestsMu.Unlock()
+
 	err := f.Connect(ctx, alias)
 	if err != nil {
 		return nil, err
 	}
+
 	remote, response := f.remote(alias), &coordinator.RemoteResponse{}
 	search := r.Locate
 	switch {
@@ -78,6 +80,7 @@ func (f *federation) Send(
 	default:
 		response.Shards, err = remote.peers.Search(ctx, r.Node, r.Shards)
 	}
+
 	if search != nil && search.WantDocuments {
 		response.Documents = map[string][]byte{alias: []byte("documents")}
 	}
@@ -99,6 +102,7 @@ func inBothModes(t *testing.T, test func(*testing.T, *federation, coordinator.Re
 		{"minimized", false},
 		{"full round trips", true},
 	}
+
 	for _, row := range modes {
 		t.Run(row.name, func(t *testing.T) {
 			inFederation(t, options{}, func(t *testing.T, f *federation) { test(t, f, searchAllClusters(row.fullRoundTrips)) })
@@ -114,8 +118,10 @@ func TestCrossClusterSearchFindsWhatOneClusterWithAllIndicesFinds(t *testing.T) 
 		for _, w := range []*world{one, f.world} {
 			w.createGroup("g", cluster.ByGroup, 1)
 		}
+
 		r.From, r.Size, r.GroupHeader, r.ServiceTime = 5, 40, "id-g", time.Second
 		got := requireCompleted(t, f.search(t.Context(), r))
+
 		r.Index = "*"
 		want := requireCompleted(t, one.search(t.Context(), r))
 		for i, h := range want.Hits {
@@ -127,6 +133,7 @@ func TestCrossClusterSearchFindsWhatOneClusterWithAllIndicesFinds(t *testing.T) 
 		if !r.FullRoundTrips {
 			want.ReducePhases = 4
 		}
+
 		require.Equal(t, want, got)
 	})
 }
@@ -141,6 +148,7 @@ func TestIndexExpressionSelectsTheClusters(t *testing.T) {
 		{"*:logs", 2, 12, 3},
 		{"logs,w*:logs", 2, 12, 3},
 	}
+
 	for _, row := range rows {
 		t.Run(row.index, func(t *testing.T) {
 			inFederation(t, options{}, func(t *testing.T, f *federation) {
@@ -151,9 +159,11 @@ func TestIndexExpressionSelectsTheClusters(t *testing.T) {
 			})
 		})
 	}
+
 	inFederation(t, options{}, func(t *testing.T, f *federation) {
 		require.Nil(t, requireCompleted(t, f.search(t.Context(), searchLogs())).Clusters)
 		require.Nil(t, requireCompleted(t, f.search(t.Context(), coordinator.Request{Index: "north:*"})).Clusters)
+
 		notFound := []struct {
 			name    string
 			request coordinator.Request
@@ -168,6 +178,7 @@ func TestIndexExpressionSelectsTheClusters(t *testing.T) {
 		for _, row := range notFound {
 			require.Equal(t, cluster.IndexNotFound, cluster.KindOf(f.search(t.Context(), row.request).err), row.name)
 		}
+
 		invalid := coordinator.Request{Index: "east:logs", PointID: "?"}
 		require.EqualError(t, f.search(t.Context(), invalid).err, "invalid id: [?]")
 	})
@@ -185,6 +196,7 @@ func TestRemoteCoordinatorTakesPartOnlyWithMinimizedRoundTrips(t *testing.T) {
 			require.Equal(t, 6, requireCompleted(t, f.search(t.Context(), r)).Shards.Successful)
 		}
 		require.Empty(t, f.east.c.Outcomes())
+
 		requireCompleted(t, f.search(t.Context(), coordinator.Request{Index: "east:logs"}))
 		require.Len(t, f.east.c.Outcomes(), 1)
 		require.Zero(t, f.asked.Load())
@@ -204,6 +216,7 @@ func TestRemoteClusterGetsTheGroupAndItsSettingsButNotTheClustersDefaults(t *tes
 			requireCompleted(t, f.search(asUser(t.Context(), user), r))
 			return f.requests[len(f.requests)-1]
 		}
+
 		sent := leg("bob", coordinator.Request{Stored: []string{"kept"}, Lookups: []coordinator.Lookup{{Index: "west:logs"}}})
 		require.Equal(t, &coordinator.Request{Index: "logs", Alias: "east"}, sent.Search)
 		require.Equal(t, "n1:1", sent.Name)
@@ -221,6 +234,7 @@ func TestSkipUnavailableLeavesOutAClusterThatFails(t *testing.T) {
 	inBothModes(t, func(t *testing.T, f *federation, r coordinator.Request) {
 		f.down = "east"
 		require.ErrorIs(t, f.search(t.Context(), r).err, errUnreachable)
+
 		f.set("cluster.remote.east.skip_unavailable", "true")
 		response := requireCompleted(t, f.search(t.Context(), r))
 		require.Equal(t, &coordinator.ClusterSummary{Total: 3, Successful: 2, Skipped: 1}, response.Clusters)
@@ -243,6 +257,7 @@ func TestRemoteShardFailureNamesItsClusterInTheIndexOnly(t *testing.T) {
 			}
 			return list
 		}
+
 		f.east.inject(rejected().on(wire.Query, "d2"))
 		f.inject(rejected().on(wire.Query, "d1"))
 		shards := requireCompleted(t, f.search(t.Context(), r)).Shards
@@ -251,6 +266,7 @@ func TestRemoteShardFailureNamesItsClusterInTheIndexOnly(t *testing.T) {
 
 		r.Index, r.AllowPartial = "east:east", new(false)
 		require.Equal(t, []string{"east:east d2"}, places(searchError(t, f.search(t.Context(), r).err).Failures))
+
 		r.Preference = "_shards:0|_replica"
 		require.Equal(t, []string{"east:east d1"}, places(searchError(t, f.search(t.Context(), r).err).Failures))
 	})
@@ -263,6 +279,7 @@ func TestRemoteTimeoutShowsInTheResponse(t *testing.T) {
 			m.ServiceTime = time.Hour
 			return nil
 		})
+
 		require.True(t, requireCompleted(t, f.search(t.Context(), r)).TimedOut)
 	})
 }
@@ -271,11 +288,13 @@ func TestRemoteDocumentsAreKeptByQualifiedIndex(t *testing.T) {
 	inBothModes(t, func(t *testing.T, f *federation, r coordinator.Request) {
 		r.Index, r.WantDocuments = "east:east", true
 		want := map[string][]byte{"east:east": []byte("documents")}
+
 		response := requireCompleted(t, f.search(t.Context(), r))
 		require.Equal(t, want, response.Documents)
 		if r.FullRoundTrips { // Otherwise the remote cluster leaves out the synthetic hits.
 			require.Empty(t, response.Hits)
 		}
+
 		opening := coordinator.PointRequest{Index: r.Index, KeepAlive: time.Hour, WantDocuments: true}
 		point, err := f.c.OpenPoint(t.Context(), opening)
 		require.NoError(t, err)
@@ -288,16 +307,19 @@ func TestNeitherTimeoutNorCancellationEndsTheWaitForARemoteCluster(t *testing.T)
 	inBothModes(t, func(t *testing.T, f *federation, r coordinator.Request) {
 		r.Index = "east:east"
 		f.east.inject(delayed(time.Minute).on(wire.Query))
+
 		var err error
 		require.Equal(t, time.Minute, elapsed(func() { err = f.cancelled(r) }))
 		if !r.FullRoundTrips {
 			require.NoError(t, err, "no local search was interrupted")
 			return
 		}
+
 		require.EqualError(t, err, "request has been terminated")
 		require.False(t, slices.ContainsFunc(f.requests, func(r coordinator.RemoteRequest) bool {
 			return r.Shards != nil && r.Shards.Phase != wire.Query
 		}), "a cancelled search sends nothing more")
+
 		r.Timeout = time.Second
 		require.Equal(t, time.Minute, requireCompleted(t, f.search(t.Context(), r)).Took)
 	})
@@ -306,7 +328,9 @@ func TestNeitherTimeoutNorCancellationEndsTheWaitForARemoteCluster(t *testing.T)
 func TestCancellationCountsIfItInterruptsTheLocalLeg(t *testing.T) {
 	inBothModes(t, func(t *testing.T, f *federation, r coordinator.Request) {
 		f.inject(delayed(time.Hour).on(wire.Query))
+
 		err := f.cancelled(r)
+
 		require.Equal(t, task.Cancelled, cluster.KindOf(err))
 		require.ErrorContains(t, err, "enough")
 		require.Equal(t, []coordinator.GroupOutcomes{{Group: cluster.DefaultGroupID, Cancelled: 1}}, f.c.Outcomes())
@@ -318,11 +342,13 @@ func TestRemoteOnlySearchPassesItsTurnAndCanBeHeldAfterItsRequests(t *testing.T)
 		r.Index = "east:east"
 		require.NoError(t, f.holds.Hold(probe.FannedOut, probe.Filter{}))
 		turn := dispatch.NewTurn(nil)
+
 		done := f.start(dispatch.WithTurn(t.Context(), turn), r)
 		dispatch.NewTurn(turn).Wait()
 		synctest.Wait()
 		require.Len(t, f.east.sent(wire.Query), 3)
 		require.Empty(t, done)
+
 		f.holds.Release(probe.FannedOut)
 		requireCompleted(t, <-done)
 	})
@@ -333,16 +359,19 @@ func TestScrollNeedsAllItsClustersButAPointInTimeMaySkipOne(t *testing.T) {
 		r := searchAllClusters(false)
 		r.Size = 20
 		want := requireCompleted(t, f.search(t.Context(), r)).Hits
+
 		first := requireCompleted(t, f.search(t.Context(), scrollOf(searchAllClusters(false))))
 		page := coordinator.Request{ScrollID: first.ScrollID}
 		second := requireCompleted(t, f.search(t.Context(), page))
 		require.Equal(t, want, slices.Concat(first.Hits, second.Hits))
 		require.Nil(t, second.Clusters)
+
 		point := coordinator.Request{PointID: f.openPoint(r.Index).ID, Query: r.Query, Size: r.Size}
 		require.Equal(t, want, requireCompleted(t, f.search(t.Context(), point)).Hits)
 
 		f.down = "east"
 		require.ErrorIs(t, f.search(t.Context(), point).err, errUnreachable)
+
 		f.set("cluster.remote.east.skip_unavailable", "true")
 		require.ErrorIs(t, f.search(t.Context(), page).err, errUnreachable)
 		response := requireCompleted(t, f.search(t.Context(), point))
@@ -353,6 +382,7 @@ func TestScrollNeedsAllItsClustersButAPointInTimeMaySkipOne(t *testing.T) {
 		freed, err := f.c.ClearScrolls(t.Context(), []string{page.ScrollID})
 		require.NoError(t, err)
 		require.Equal(t, 12, freed)
+
 		f.east.inject(delayed(time.Hour).on(wire.Free))
 		took := elapsed(func() { _, err = f.c.FreePoints(contextWithTimeout(t, time.Second), []string{point.PointID}) })
 		require.Equal(t, time.Second, took)

@@ -18,6 +18,7 @@ func TestAScrollOutlivesItsClient(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := buildWorld(t, options{})
 		defer w.close()
+
 		client, disconnect := context.WithCancel(t.Context())
 		scroll := coordinator.Request{ID: "scroll", Index: "logs", Size: 1, Scroll: time.Minute}
 		first := requireCompleted(t, w.search(client, scroll))
@@ -30,6 +31,7 @@ func TestAScrollOutlivesItsClient(t *testing.T) {
 		time.Sleep(time.Minute - 1)
 		requireCompleted(t, w.search(t.Context(), page))
 		requireCompleted(t, w.search(t.Context(), in))
+
 		time.Sleep(time.Minute)
 		for _, r := range []coordinator.Request{page, in} {
 			_, err := w.c.Search(t.Context(), r)
@@ -52,10 +54,12 @@ func TestAClientThatDisconnectsWhileItsScrollOpens(t *testing.T) {
 			})
 		}})
 		defer w.close()
+
 		client, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		_, err := w.c.Search(client, coordinator.Request{ID: "scroll", Index: "logs", Scroll: time.Hour})
 		require.ErrorIs(t, err, context.DeadlineExceeded)
+
 		synctest.Wait()
 		freed, err := w.c.ClearScrolls(t.Context(), nil)
 		require.NoError(t, err)

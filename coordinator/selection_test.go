@@ -32,21 +32,25 @@ func firstChoices(c *coordinator.Copies, shards int, nodes ...string) (chosen []
 func TestCopyThatBecomesDistantIsAvoided(t *testing.T) {
 	var copies coordinator.Copies
 	same := &wire.SearchAnswer{Average: 10 * time.Millisecond}
+
 	copies.Answered("d1", 11*time.Millisecond, same)
 	for range 5 {
 		copies.Answered("d1", time.Second, same)
 		copies.Answered("d2", 20*time.Millisecond, same)
 	}
+
 	require.Equal(t, []string{"d2"}, firstChoices(&copies, 1, "d1", "d2"))
 }
 
 func TestEqualCopiesTakeTurns(t *testing.T) {
 	var copies coordinator.Copies
 	var chosen []string
+
 	for range 3 {
 		firstChoices(&copies, 2, "d4") // A shard without a choice takes no turn.
 		chosen = append(chosen, firstChoices(&copies, 1, "d1", "d2", "d3")...)
 	}
+
 	require.Equal(t, []string{"d2", "d3", "d1"}, chosen)
 }
 
@@ -56,9 +60,11 @@ func TestNodeThatWasSlowOnceIsTriedAgain(t *testing.T) {
 	copies.Answered("d1", time.Second, fast)
 	copies.Answered("d2", 10*time.Millisecond, fast)
 	copies.Pending("d2", 2)
+
 	for range 50 {
 		chosen[firstChoices(&copies, 1, "d1", "d2")[0]]++
 	}
+
 	require.Greater(t, chosen["d2"], 10)
 	require.Positive(t, chosen["d1"])
 }
@@ -84,12 +90,14 @@ func TestReplicaSelectionAgreesWithANaiveModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var copies coordinator.Copies
 		model, pending := map[string]*rankedNode{}, map[string]int{}
+
 		t.Repeat(map[string]func(*rapid.T){
 			"respond": func(t *rapid.T) {
 				name, queue := rapid.SampledFrom(names).Draw(t, "node"), rapid.IntRange(0, 9).Draw(t, "queue")
 				response, service := rapid.IntRange(1, 300).Draw(t, "response"), rapid.IntRange(1, 30).Draw(t, "service")
 				reported := &wire.SearchAnswer{Queue: queue, Average: time.Duration(service) * time.Millisecond}
 				copies.Answered(name, time.Duration(response)*time.Millisecond, reported)
+
 				observed := rankedNode{float64(queue), float64(response), float64(service)}
 				if model[name] == nil {
 					model[name] = new(observed)
@@ -104,10 +112,12 @@ func TestReplicaSelectionAgreesWithANaiveModel(t *testing.T) {
 			"search": func(t *rapid.T) {
 				assigned := map[string]int{}
 				rank := func(name string) float64 { return model[name].rank(pending[name]+assigned[name], len(model)) }
+
 				for _, chosen := range firstChoices(&copies, rapid.IntRange(1, 4).Draw(t, "shards"), names...) {
 					for _, name := range names {
 						require.LessOrEqual(t, rank(chosen), rank(name)+1e-6, "%s was preferred to %s", chosen, name)
 					}
+
 					assigned[chosen]++
 					for name, loser := range model {
 						if winner := model[chosen]; winner != nil && name != chosen {
@@ -126,6 +136,7 @@ func TestPreferenceOrdersOrRestrictsTheCopies(t *testing.T) {
 	w := newWorld(t, options{config: coordinator.Config{Node: "d2"}})
 	w.apply(&cluster.PutNode{Node: cluster.Node{Name: "d3", ID: "third", Roles: []cluster.Role{cluster.Data}}})
 	w.apply(&cluster.CreateIndex{Name: "copied", Shards: 1, Replicas: 2})
+
 	rows := []struct {
 		preference, want string
 	}{
@@ -140,6 +151,7 @@ func TestPreferenceOrdersOrRestrictsTheCopies(t *testing.T) {
 		{"_only_nodes:d1,thi*", "d1 d3"},
 		{"_shards:0|_only_nodes:*2", "d2"},
 	}
+
 	for _, row := range rows {
 		t.Run(row.preference, func(t *testing.T) {
 			shards, missing, err := w.c.Locate(w.State(), &coordinator.Request{Index: "copied", Preference: row.preference})
@@ -158,6 +170,7 @@ func TestCustomPreferenceKeepsItsCopiesAndOthersSpread(t *testing.T) {
 		require.NoError(t, err)
 		return shards[0].Nodes[0]
 	}
+
 	used := map[string]bool{}
 	for i := range 30 {
 		session := fmt.Sprint("session-", i)
@@ -165,6 +178,7 @@ func TestCustomPreferenceKeepsItsCopiesAndOthersSpread(t *testing.T) {
 		used[choice(session)] = true
 	}
 	require.Len(t, used, 3)
+
 	require.NotEqual(t, choice(""), choice(""))
 }
 
@@ -175,6 +189,7 @@ func TestShardWithoutAMatchingCopyFails(t *testing.T) {
 			require.Equal(t, coordinator.ShardSummary{Total: 6, Successful: 2, Failed: 4, Failures: shards.Failures}, shards)
 			require.Equal(t, coordinator.NoShardAvailable, shards.Failures[0].Kind)
 		}
+
 		w.inject(rejected().on(wire.Query).and(rejected().on(wire.DFS)).and(rejected().on(wire.OpenPoint)))
 		_, pointErr := w.c.OpenPoint(t.Context(), coordinator.PointRequest{Preference: "_only_local"})
 		rows := []struct {
@@ -198,8 +213,10 @@ func TestShardWithoutAMatchingCopyFails(t *testing.T) {
 
 func TestRoutingValuesSelectTheirShards(t *testing.T) {
 	w := newWorld(t, options{})
+
 	shards, _, err := w.c.Locate(w.State(), &coordinator.Request{Routing: "a,b,c,a"})
 	require.NoError(t, err)
+
 	want, got := map[int]bool{}, map[int]bool{}
 	for _, value := range []string{"a", "b", "c"} {
 		want[coordinator.ShardOf(value, 6)] = true

@@ -34,7 +34,9 @@ func TestCancelledSearchStillWaitsForTheOwner(t *testing.T) {
 	w.apply(&cluster.CreateGroup{Group: cluster.Group{
 		ID: "g", Name: "g", ResiliencyMode: cluster.Enforced, ResourceLimits: map[string]float64{"cpu": 0.1}, Throttling: &cluster.Throttling{SharedLimit: &limit},
 	}})
+
 	_, err = w.c.Search(t.Context(), coordinator.Request{Index: "logs", GroupHeader: "g", CancelAfter: time.Millisecond})
+
 	require.ErrorContains(t, err, "cluster-wide throttle unavailable")
 	require.Equal(t, []coordinator.GroupOutcomes{{Group: "g", Throttled: 1}}, w.c.Outcomes())
 }
@@ -62,6 +64,7 @@ func TestSearchResumesOnThePoolAfterARemoteOwnerHasResponded(t *testing.T) {
 		{cluster.Enforced, false},
 		{cluster.Monitor, true},
 	}
+
 	for _, row := range rows {
 		t.Run(string(row.mode), func(t *testing.T) {
 			full := fullPool{datanode.New(datanode.Config{}), cluster.Errorf(cluster.TooMany, "rejected execution")}
@@ -69,6 +72,7 @@ func TestSearchResumesOnThePoolAfterARemoteOwnerHasResponded(t *testing.T) {
 			o.wlm.Node, o.wlm.Owners = "n1", grantingOwners{}
 			inBubble(t, o, func(t *testing.T, w *tracedWorld) {
 				w.sharedGroup(row.mode)
+
 				require.ErrorContains(t, w.search(asUser(t.Context(), "alice"), searchIn("one", "g")).err, "rejected execution")
 				require.Equal(t, row.wantRequests, w.asked.Load() > 0)
 				require.Equal(t, row.wantRequests, w.stats("id-g").Completions > 0)

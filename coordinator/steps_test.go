@@ -25,7 +25,9 @@ func TestStepsOfASearchComeInOrderAndDescribeItsThrottling(t *testing.T) {
 			Throttling: &cluster.Throttling{Attribute: cluster.ByUsername, NodeLimit: new(int64(3)), SharedLimit: new(int64(2))},
 		}})
 		page := coordinator.Request{ID: "page", ScrollID: w.openScroll(), GroupHeader: "id-g"}
+
 		requireCompleted(t, w.search(asUser(t.Context(), "alice"), page))
+
 		var steps []probe.Step
 		for _, e := range events {
 			steps = append(steps, e.Step)
@@ -33,6 +35,7 @@ func TestStepsOfASearchComeInOrderAndDescribeItsThrottling(t *testing.T) {
 		}
 		want := []probe.Step{probe.CoordinatorRead, probe.FannedOut, probe.Merge, probe.Merged, probe.Released}
 		require.Equal(t, want, steps)
+
 		require.Equal(t, probe.Event{
 			Step: probe.CoordinatorRead, Node: "n1", Group: "id-g", Search: "page", Version: w.State().Version(), Limit: 3,
 			Detail: "username shared=2 monitor page",
@@ -54,6 +57,7 @@ func TestThrottledPrintsAsItParses(t *testing.T) {
 		{"username page", coordinator.Throttled{By: cluster.ByUsername, Page: true}},
 		{"role shared=9 monitor page", coordinator.Throttled{By: cluster.ByRole, Shared: 9, Monitor: true, Page: true}},
 	}
+
 	for _, row := range rows {
 		t.Run(row.text, func(t *testing.T) {
 			require.Equal(t, row.text, row.want.String())

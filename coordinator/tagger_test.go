@@ -128,6 +128,7 @@ func TestARuleTagsASearch(t *testing.T) {
 		{"header where no rule matches", [][3]string{{"1", "a", "user=bob"}}, "alice", "logs", "id-b", "b"},
 		{"header where rules tie", [][3]string{{"1", "a", "role=x"}, {"2", "b", "role=y"}}, "alice x y", "logs", "id-c", "c"},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			w := tagWorld(t)
@@ -138,6 +139,7 @@ func TestARuleTagsASearch(t *testing.T) {
 			if names := strings.Fields(test.user); len(names) > 0 {
 				ctx = asUser(ctx, names[0], names[1:]...)
 			}
+
 			require.Equal(t, test.want, w.tagged(ctx, coordinator.Request{Index: test.index, GroupHeader: test.header}))
 		})
 	}
@@ -146,6 +148,7 @@ func TestARuleTagsASearch(t *testing.T) {
 func TestRulesApplyAfterTheNextRefresh(t *testing.T) {
 	w := tagWorld(t)
 	alice := asUser(t.Context(), "alice")
+
 	require.Zero(t, w.c.RulesVersion())
 	require.Equal(t, "", w.tagged(alice, coordinator.Request{Index: "logs"}), "the first search reads the rules")
 	before := w.State().Version()
@@ -154,6 +157,7 @@ func TestRulesApplyAfterTheNextRefresh(t *testing.T) {
 	w.rule("1", "a", "user=alice")
 	require.Equal(t, "", w.tagged(alice, coordinator.Request{Index: "logs"}), "not refreshed yet")
 	require.Equal(t, before, w.c.RulesVersion())
+
 	w.c.RefreshRules()
 	require.Equal(t, w.State().Version(), w.c.RulesVersion())
 	require.Equal(t, "a", w.tagged(alice, coordinator.Request{Index: "logs"}))
@@ -179,11 +183,13 @@ func TestTagsFollowTheClustersMode(t *testing.T) {
 		{cluster.MonitorOnly, "a"},
 		{cluster.Disabled, ""},
 	}
+
 	for _, row := range rows {
 		t.Run(string(row.mode), func(t *testing.T) {
 			w := tagWorld(t)
 			w.rule("1", "a", "user=alice")
 			w.apply(&cluster.PutSettings{SettingsChange: cluster.SettingsChange{Transient: map[string]*string{cluster.SettingMode: ptr(string(row.mode))}}})
+
 			require.Equal(t, row.want, w.tagged(asUser(t.Context(), "alice"), coordinator.Request{Index: "logs"}))
 		})
 	}
@@ -202,6 +208,7 @@ func TestASearchWithAGroupHeaderAndAMatchingRule(t *testing.T) {
 		{"keeps_outer", "id-b", cluster.Enabled, "b"},
 		{"keeps_outer", "id-a", cluster.MonitorOnly, "a"},
 	}
+
 	for _, row := range rows {
 		t.Run(row.value+" "+row.header+" "+string(row.mode), func(t *testing.T) {
 			w := newWorld(t, options{wlm: reviewedWith(t, "group_header", row.value)})
@@ -211,7 +218,9 @@ func TestASearchWithAGroupHeaderAndAMatchingRule(t *testing.T) {
 			w.rule("1", "a", "user=alice")
 			w.apply(&cluster.PutSettings{SettingsChange: cluster.SettingsChange{Transient: map[string]*string{cluster.SettingMode: ptr(string(row.mode))}}})
 			w.c.RefreshRules()
+
 			a := w.search(asUser(t.Context(), "alice"), coordinator.Request{Index: "logs", GroupHeader: row.header})
+
 			if row.want != "" {
 				require.Equal(t, "id-"+row.want, requireCompleted(t, a).Group)
 				return
@@ -232,6 +241,7 @@ func TestTheRulesAgreeWithANaiveModel(t *testing.T) {
 			PrincipalMatch: rapid.SampledFrom([]wlm.PrincipalMatch{wlm.PrincipalWildcard, wlm.PrincipalExact}).Draw(rt, "principal_match"),
 		}
 		w := tagWorldWith(t, switches)
+
 		subset := func(label string, of ...string) []string {
 			var list []string
 			for _, v := range of {
@@ -251,6 +261,7 @@ func TestTheRulesAgreeWithANaiveModel(t *testing.T) {
 				w.state = next
 			}
 		}
+
 		for range 20 {
 			user := rapid.SampledFrom([]string{"", "u", "uv", "u*", "w"}).Draw(rt, "as")
 			roles := subset("with", "x", "xé", "y", "z", "x")
@@ -273,9 +284,11 @@ func TestMessagesToDataNodesHaveOnlyTheDocumentedHeaders(t *testing.T) {
 	}})
 	w.createGroup("g", cluster.ByUsername, 1)
 	alice := asUser(t.Context(), "alice", "admin")
+
 	requireCompleted(t, w.search(alice, searchIn("one", "g")))
 	require.Equal(t, []wire.Header{{Name: "X-Opaque-Id", Value: "one"}, {Name: "workloadGroupId", Value: "id-g"}}, got)
 	require.Equal(t, "one", search)
+
 	requireCompleted(t, w.search(alice, coordinator.Request{Index: "logs"}))
 	require.Empty(t, got)
 	require.Equal(t, "n1:1", search, "a search without an id is numbered")
@@ -286,6 +299,7 @@ func TestMessagesToDataNodesHaveOnlyTheDocumentedHeaders(t *testing.T) {
 			return next.Search(ctx, node, r)
 		})
 	}})
+
 	requireCompleted(t, withHeader.search(alice, coordinator.Request{Index: "logs"}))
 	require.Len(t, got, 1, "principal_carrier: header adds the principal")
 	require.Contains(t, got[0].Value, "alice")

@@ -21,6 +21,7 @@ func TestEveryOperationIsACancellableChildTaskWhileItRuns(t *testing.T) {
 		ctx, parent := task.New("n2-id").Begin(t.Context(), task.Spec{})
 		defer parent.End()
 		w.inject(delayed(time.Second))
+
 		const searchDescription = `indices[logs], search_type[QUERY_THEN_FETCH], source[{"query":q}]`
 		page := coordinator.Request{ScrollID: scroll}
 		rows := []struct {
@@ -36,11 +37,14 @@ func TestEveryOperationIsACancellableChildTaskWhileItRuns(t *testing.T) {
 			{"free all points", func() error { return errorOf(w.c.FreePoints(ctx, nil)) }, coordinator.ActionFreePoints, ""},
 			{"clear a scroll", func() error { return errorOf(w.c.ClearScrolls(ctx, []string{scroll})) }, coordinator.ActionClearScroll, ""},
 		}
+
 		for _, row := range rows {
 			done := make(chan error)
 			go func() { done <- row.run() }()
 			synctest.Wait()
+
 			listed := w.tasks.Cancel(ctx, task.Filter{Parent: parent.ID()}, "enough", false)
+
 			require.ErrorContains(t, <-done, "cancelled task with reason: enough", row.name)
 			require.Len(t, listed, 1)
 			require.Equal(t, []string{row.action, row.description}, []string{listed[0].Action, listed[0].Description})
@@ -77,9 +81,11 @@ func TestCloseInterruptsSearchesAndRejectsOperationsOnContexts(t *testing.T) {
 		w.inject(delayed(time.Hour).on(wire.Query))
 		done := w.start(context.Background(), searchLogs())
 		synctest.Wait()
+
 		require.Zero(t, elapsed(w.c.Close))
 		require.Zero(t, w.c.Running())
 		require.EqualError(t, (<-done).err, "search [n1:1] was cancelled: node [n1] is closing")
+
 		_, err := w.c.Points(t.Context())
 		require.EqualError(t, err, "node [n1] is closing")
 		require.Error(t, w.search(t.Context(), searchLogs()).err)

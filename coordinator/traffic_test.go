@@ -37,6 +37,7 @@ type tracedWorld struct {
 func newTracedWorld(t *testing.T, o options) *tracedWorld {
 	w := &tracedWorld{tasks: task.New("n1-id")}
 	o.config.Tasks = w.tasks
+
 	wrap := o.peers
 	o.peers = func(next coordinator.Peers) coordinator.Peers {
 		w.peers = peers(func(ctx context.Context, node string, r *wire.SearchRequest) (*wire.SearchAnswer, error) {
@@ -45,6 +46,7 @@ func newTracedWorld(t *testing.T, o options) *tracedWorld {
 			w.messages = append(w.messages, m)
 			disturb := w.disturbance
 			w.trafficMu.Unlock()
+
 			if disturb != nil {
 				if err := disturb(ctx, &m); err != nil {
 					return nil, err
@@ -57,6 +59,7 @@ func newTracedWorld(t *testing.T, o options) *tracedWorld {
 		}
 		return w.peers
 	}
+
 	w.world = newWorld(t, o)
 	return w
 }

@@ -67,6 +67,7 @@ func buildWorld(t testing.TB, o options) *world {
 	if o.shards == 0 {
 		o.shards = 6
 	}
+
 	hooks := []probe.Hook{probe.HookFunc(w.note), &w.holds}
 	if o.hook != nil {
 		hooks = append(hooks, probe.HookFunc(o.hook))
@@ -79,6 +80,7 @@ func buildWorld(t testing.TB, o options) *world {
 	var err error
 	w.throttle, err = wlm.New(o.wlm)
 	require.NoError(t, err)
+
 	enabled := string(cluster.Enabled)
 	w.apply(&cluster.PutSettings{SettingsChange: cluster.SettingsChange{Persistent: map[string]*string{cluster.SettingMode: &enabled}}})
 	for i := range o.dataNodes {
@@ -92,6 +94,7 @@ func buildWorld(t testing.TB, o options) *world {
 		w.nodes[name] = datanode.New(config)
 	}
 	w.apply(&cluster.CreateIndex{Name: "logs", Shards: o.shards, ServiceTime: o.service})
+
 	o.config.Node, o.config.States, o.config.Throttle = cmp.Or(o.config.Node, "n1"), w, w.throttle
 	if o.config.Pool == nil {
 		o.config.Pool = cmp.Or(w.nodes[o.config.Node], datanode.New(o.pool))

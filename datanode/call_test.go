@@ -26,6 +26,7 @@ func TestACancelledSearchStaysQueuedUntilItGetsAWorker(t *testing.T) {
 			_, err := d.Search(t.Context(), "m1", request(fmt.Sprint(i), time.Second, 0))
 			ended[i] = fmt.Sprintf("%v %q", time.Since(began), cluster.KindOf(err))
 		}
+
 		go search(0)
 		synctest.Wait()
 		go search(1) // waits for the worker
@@ -33,11 +34,13 @@ func TestACancelledSearchStaysQueuedUntilItGetsAWorker(t *testing.T) {
 		waiting := tasks.List(task.Filter{})[1]
 		require.False(t, waiting.Cancelled)
 		require.Equal(t, "shardId[[logs][0]]", waiting.Description)
+
 		for range 2 { // the second call has no effect
 			tasks.Cancel(t.Context(), task.Filter{Number: waiting.ID.Number}, "enough", false)
 		}
 		synctest.Wait()
 		require.Equal(t, 2, tasks.Len())
+
 		go search(2)
 		synctest.Wait()
 		go search(3)
@@ -59,8 +62,10 @@ func TestASearchIsCancelledForTheFirstReason(t *testing.T) {
 			done <- err
 		}()
 		synctest.Wait()
+
 		tasks.Cancel(t.Context(), task.Filter{}, "one", false)
 		tasks.Cancel(t.Context(), task.Filter{}, "two", false)
+
 		require.ErrorContains(t, <-done, "cancelled task with reason: one")
 	})
 }
@@ -73,8 +78,10 @@ func TestARequestMayHaveManyShards(t *testing.T) {
 		for i := range n {
 			shards = append(shards, 2*i)
 		}
+
 		answer, err := d.Search(t.Context(), "m1", request("s", 0, shards...))
 		require.NoError(t, err)
+
 		require.Len(t, answer.Shards, n)
 		for i, s := range answer.Shards {
 			require.Equal(t, wire.ShardID{Index: "logs", Shard: 2 * i}, s.Shard)
@@ -90,8 +97,10 @@ func TestARequestWithoutShardsHasOneTask(t *testing.T) {
 	var seen []task.Info
 	hook := probe.HookFunc(func(probe.Event) { seen = append(seen, tasks.List(task.Filter{})...) })
 	d := open(t, logs, func(c *datanode.Config) { c.Tasks, c.Probe = tasks, probe.New("d1", hook) })
+
 	_, err := d.Search(t.Context(), "m1", request("s", 0))
 	require.NoError(t, err)
+
 	require.Len(t, seen, 1)
 	require.Empty(t, seen[0].Description)
 }

@@ -16,7 +16,9 @@ func TestScrollsAndPointsHaveSeparateLimits(t *testing.T) {
 	inBubble(t, datanode.Config{}, func(t *testing.T, f *fixture) {
 		f.set(cluster.SettingMaxScrolls, "1")
 		f.set(cluster.SettingMaxPoints, "2")
+
 		scroll, point := f.send(opening(wire.OpenScroll, 1, 0, 1)), f.send(opening(wire.OpenPoint, 2, 0, 1, 2))
+
 		require.Equal(t, []cluster.Kind{"", cluster.TooMany}, scroll.failures())
 		require.Regexp(t, `too many scroll contexts.*\[1\].*`+cluster.SettingMaxScrolls, scroll.Shards[1].Failure)
 		require.Equal(t, []cluster.Kind{"", "", cluster.TooMany}, point.failures())
@@ -35,6 +37,7 @@ func TestKeepAliveOverTheLimitFailsAndEndsOnlyAScroll(t *testing.T) {
 		{"scroll", wire.OpenScroll, of(wire.Query, 1, 0), cluster.SettingMaxKeepAlive, wire.ContextMissing},
 		{"point in time", wire.OpenPoint, inPoint(1, 0), cluster.SettingMaxPointKeepAlive, ""},
 	}
+
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			inBubble(t, datanode.Config{}, func(t *testing.T, f *fixture) {
@@ -42,6 +45,7 @@ func TestKeepAliveOverTheLimitFailsAndEndsOnlyAScroll(t *testing.T) {
 				first := opening(row.phase, 1, 0)
 				first.KeepAlive = 10 * time.Minute
 				require.Nil(t, f.send(first).Shards[0].Failure)
+
 				tooLong := *row.next
 				tooLong.KeepAlive = 11 * time.Minute
 				require.Regexp(t, `\(11m\) is too large.*\(10m\).*\[`+row.setting, f.send(&tooLong).Shards[0].Failure)
@@ -59,6 +63,7 @@ func TestKeepAliveLimitOfZeroAllowsNothingAndANegativeOneEverything(t *testing.T
 		{"0", cluster.IllegalArgument},
 		{"-1", ""},
 	}
+
 	for _, row := range rows {
 		t.Run("limit="+row.limit, func(t *testing.T) {
 			inBubble(t, datanode.Config{}, func(t *testing.T, f *fixture) {
@@ -76,8 +81,10 @@ func TestRejectedPageEndsAScrollButNotAPointInTime(t *testing.T) {
 			f.send(opening(wire.OpenScroll, 1, 0, 1))
 			f.send(opening(wire.OpenPoint, 2, 0))
 			f.occupy(2)
+
 			require.Equal(t, []cluster.Kind{cluster.TooMany}, f.send(of(phase, 1, 0)).failures())
 			require.Equal(t, []cluster.Kind{cluster.TooMany}, f.send(inPhase(phase, inPoint(2, 0))).failures())
+
 			time.Sleep(3 * time.Second)
 			require.Equal(t, []cluster.Kind{wire.ContextMissing, ""}, f.send(of(wire.Query, 1, 0, 1)).failures())
 			require.Equal(t, []cluster.Kind{""}, f.send(inPoint(2, 0)).failures())
@@ -93,12 +100,15 @@ func TestCancelledPageKeepsItsScroll(t *testing.T) {
 		page.ServiceTime = time.Hour
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 		defer cancel()
+
 		done := f.start(ctx, page)
 		time.Sleep(90 * time.Second)
 		require.Equal(t, 1, f.Searches()["logs"].Contexts.Scrolls.Open, "it is in use, although its keep-alive has passed")
+
 		require.Error(t, (<-done).err)
 		time.Sleep(time.Minute - 1)
 		require.Equal(t, 1, f.Searches()["logs"].Contexts.Scrolls.Open)
+
 		time.Sleep(time.Nanosecond)
 		require.Zero(t, f.Searches()["logs"].Contexts.Scrolls.Open)
 	})
@@ -107,9 +117,11 @@ func TestCancelledPageKeepsItsScroll(t *testing.T) {
 func TestFetchMovesAScrollPastTheReturnedHits(t *testing.T) {
 	inBubble(t, datanode.Config{}, func(t *testing.T, f *fixture) {
 		first := f.send(opening(wire.OpenScroll, 1, 0, 1))
+
 		fetch := of(wire.Fetch, 1, 0, 1)
 		fetch.Returned = []int{3} // It has no number for shard 1.
 		require.Equal(t, []cluster.Kind{"", wire.ContextMissing}, f.send(fetch).failures())
+
 		page := of(wire.Query, 1, 0, 1)
 		page.Query = nil // The context knows the query.
 		next := f.send(page)
@@ -127,6 +139,7 @@ func TestPointInTimeServesAnyQueryFromItsFirstHit(t *testing.T) {
 		f.send(opening(wire.OpenPoint, 1, 0))
 		require.Zero(t, f.Stats(), "opening it takes no worker")
 		require.Equal(t, []cluster.Kind{cluster.IllegalArgument}, f.send(opening(wire.OpenPoint, 1, 0)).failures())
+
 		for _, query := range []string{"a", "b"} {
 			plain, search := request("plain", 0, 0), inPoint(1, 0)
 			plain.Query, search.Query = []byte(query), []byte(query)

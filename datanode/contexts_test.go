@@ -54,12 +54,14 @@ func TestScrollContextsAgreeWithAModel(t *testing.T) {
 		rapid.SyncTest(rt, func(rt *rapid.T) {
 			d := datanode.New(datanode.Config{Node: "d1", States: func() *cluster.State { return logs }})
 			model := map[uint64]*context{}
+
 			for range rapid.IntRange(1, 40).Draw(rt, "steps") {
 				number := rapid.Uint64Range(1, 5).Draw(rt, "number")
 				k := model[number]
 				if k != nil && !time.Now().Before(k.expires) {
 					k = nil
 				}
+
 				switch rapid.SampledFrom([]string{"open", "page", "advance", "free", "free all", "wait"}).Draw(rt, "step") {
 				case "open":
 					r := of(wire.OpenScroll, number, 0)
@@ -70,6 +72,7 @@ func TestScrollContextsAgreeWithAModel(t *testing.T) {
 							held++
 						}
 					}
+
 					failure := ask(rt, d, r).Shards[0].Failure
 					if model[number] != nil || held == 3 {
 						if k != nil || held == 3 {
@@ -86,6 +89,7 @@ func TestScrollContextsAgreeWithAModel(t *testing.T) {
 					r := of(wire.Query, number, 0)
 					r.Size = rapid.IntRange(1, 9).Draw(rt, "size")
 					r.KeepAlive = time.Duration(rapid.IntRange(0, 20).Draw(rt, "keep alive")) * time.Second
+
 					a := ask(rt, d, r).Shards[0]
 					if k == nil {
 						require.Equal(rt, wire.ContextMissing, a.Failure.Kind)
@@ -132,10 +136,12 @@ func TestAContextDoesNotExpireWhileASearchUsesIt(t *testing.T) {
 		d := datanode.New(datanode.Config{Node: "d1", States: func() *cluster.State { return logs }})
 		r := of(wire.OpenScroll, 1, 0)
 		r.KeepAlive, r.ServiceTime = time.Second, time.Minute
+
 		// A node drops expired contexts only when a request arrives, so send one during the search.
 		time.AfterFunc(30*time.Second, func() { ask(t, d, of(wire.ListPoints, 0)) })
 		require.Nil(t, ask(t, d, r).Shards[0].Failure)
 		require.Nil(t, ask(t, d, of(wire.Query, 1, 0)).Shards[0].Failure)
+
 		time.Sleep(time.Second)
 		require.NotNil(t, ask(t, d, of(wire.Query, 1, 0)).Shards[0].Failure)
 
@@ -154,6 +160,7 @@ func TestPointsAreListedByShard(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		logs := stateWith(t, "logs", 3, cluster.ServiceTime{})
 		d := datanode.New(datanode.Config{Node: "d1", States: func() *cluster.State { return logs }})
+
 		var points []wire.PointContext
 		for number := range 2 {
 			r := of(wire.OpenPoint, uint64(number+1), 0, 2)
@@ -166,11 +173,14 @@ func TestPointsAreListedByShard(t *testing.T) {
 			}
 			time.Sleep(time.Second)
 		}
+
 		list := &wire.SearchRequest{Phase: wire.ListPoints}
 		require.Equal(t, []wire.PointContext{points[0], points[2], points[1], points[3]}, ask(t, d, list).Points)
 		require.Zero(t, ask(t, d, &wire.SearchRequest{Phase: wire.FreeScrolls}).Freed, "points are not scrolls")
+
 		time.Sleep(time.Minute)
 		require.Equal(t, points[:2], ask(t, d, list).Points)
+
 		require.Equal(t, 2, ask(t, d, of(wire.Free, 1, 0, 2)).Freed)
 		require.Empty(t, ask(t, d, list).Points)
 	})
@@ -188,6 +198,7 @@ func TestAContextDoesNotKeepItsMessageInMemory(t *testing.T) {
 		runtime.ReadMemStats(&m)
 		return m.HeapAlloc
 	}
+
 	before := heap()
 	for number := range scrolls {
 		r := of(wire.OpenScroll, uint64(number), 0)
@@ -196,6 +207,7 @@ func TestAContextDoesNotKeepItsMessageInMemory(t *testing.T) {
 		require.NoError(t, err)
 		require.Nil(t, ask(t, d, r).Shards[0].Failure)
 	}
+
 	require.Less(t, int64(heap())-int64(before), int64(scrolls*size/4))
 	require.Equal(t, scrolls, ask(t, d, &wire.SearchRequest{Phase: wire.FreeScrolls}).Freed)
 }
@@ -215,14 +227,17 @@ func TestAShardUsesTheServiceTimeOfItsSearch(t *testing.T) {
 			return time.Since(begun)
 		}
 		distribution := own.Index("logs").ServiceTime
+
 		var each []time.Duration
 		for shard := 0; shard < 16; shard += 2 {
 			each = append(each, took(none, distribution, shard))
 			require.Equal(t, took(own, cluster.ServiceTime{}, shard), each[len(each)-1], "the same as with the distribution of the index")
 		}
+
 		require.Equal(t, slices.Max(each), took(none, distribution, 0, 2, 4, 6, 8, 10, 12, 14), "together they take as long as the slowest")
 		slices.Sort(each)
 		require.Len(t, slices.Compact(each), 8, "each shard has its own service time")
+
 		require.Equal(t, time.Second, took(own, cluster.ServiceTime{Distribution: cluster.Constant, Mean: time.Second}, 0, 2))
 	})
 }
@@ -233,6 +248,7 @@ func TestShardsAreListedAsTasksWhileTheyAreSearched(t *testing.T) {
 		logs := stateWith(t, "logs", 4, cluster.ServiceTime{})
 		tasks := task.New("d1-id")
 		d := datanode.New(datanode.Config{Node: "d1", Tasks: tasks, States: func() *cluster.State { return logs }})
+
 		ended := make(chan error, 1)
 		go func() {
 			r := request("one", time.Hour, 0, 2)
@@ -241,6 +257,7 @@ func TestShardsAreListedAsTasksWhileTheyAreSearched(t *testing.T) {
 			ended <- err
 		}()
 		synctest.Wait()
+
 		list := tasks.List(task.Filter{})
 		require.Len(t, list, 2)
 		for i, x := range list {
@@ -248,6 +265,7 @@ func TestShardsAreListedAsTasksWhileTheyAreSearched(t *testing.T) {
 			require.Equal(t, "mine", x.OpaqueID)
 			require.Equal(t, fmt.Sprintf("shardId[[logs][%d]]", 2*i), x.Description)
 		}
+
 		tasks.Cancel(t.Context(), task.Filter{Number: list[1].ID.Number}, "enough", false)
 		err := <-ended
 		require.Equal(t, task.Cancelled, cluster.KindOf(err))

@@ -62,6 +62,7 @@ func TestAnswersDependOnlyOnIndexShardAndQuery(t *testing.T) {
 		require.NoError(t, err)
 		return a
 	}
+
 	first := ask(nil, request("one", 0, 0, 2, 4, 6))
 	again := ask(func(c *datanode.Config) { c.Seed = 99 }, request("two", 0, 0, 2, 4, 6))
 	require.Equal(t, first, again, "the answer does not depend on seed and search")
@@ -100,8 +101,10 @@ func TestTheLargestWindowHasDecreasingScoresAndUniqueIDs(t *testing.T) {
 	for shard := 0; shard < 64; shard += 2 {
 		r := request("one", 0, shard)
 		r.Size = datanode.MaxResultWindow
+
 		a, err := d.Search(t.Context(), "m1", r)
 		require.NoError(t, err)
+
 		hits, seen := a.Shards[0].Hits, map[string]bool{}
 		require.Len(t, hits, int(min(a.Shards[0].Total, datanode.MaxResultWindow)))
 		for k, h := range hits {
@@ -117,8 +120,10 @@ func TestOnlyMissingShardsFail(t *testing.T) {
 	d := open(t, stateWith(t, "logs", 4, cluster.ServiceTime{}), nil)
 	r := request("one", 0, 0, 1, 4, -1)
 	r.Shards = append(r.Shards, wire.ShardID{Index: "gone", Shard: 0})
+
 	a, err := d.Search(t.Context(), "m1", r)
 	require.NoError(t, err)
+
 	kinds := []cluster.Kind{"", wire.ShardNotFound, wire.ShardNotFound, wire.ShardNotFound, cluster.IndexNotFound}
 	for i, kind := range kinds {
 		require.Equal(t, r.Shards[i], a.Shards[i].Shard)
@@ -141,13 +146,16 @@ func TestAWindowOfMoreThan10000HitsIsAnError(t *testing.T) {
 		{5, -1},
 		{math.MaxInt, math.MaxInt},
 	}
+
 	for _, row := range rows {
 		r := request("one", 0, 0)
 		r.From, r.Size = row.from, row.size
+
 		a, err := d.Search(t.Context(), "m1", r)
 		require.NoError(t, err)
 		require.Equal(t, cluster.IllegalArgument, a.Shards[0].Failure.Kind, "%+v", row)
 	}
+
 	require.Zero(t, d.Stats().Completed)
 }
 
@@ -162,9 +170,11 @@ func TestAFullQueueRejectsOnlyTheRemainingShards(t *testing.T) {
 			c.Completed = func(group string) { counted[group]++ }
 			c.Log = slog.New(slog.NewTextHandler(&text, &slog.HandlerOptions{Level: slog.LevelDebug}))
 		})
+
 		began := time.Now()
 		a, err := d.Search(t.Context(), "m1", request("one", time.Second, 0, 2, 4, 6, 8, 10, 12))
 		require.NoError(t, err)
+
 		require.Equal(t, 3*time.Second, time.Since(began), "5 tasks on 2 workers")
 		for i := range a.Shards {
 			if i < 5 {
@@ -183,6 +193,7 @@ func TestAFullQueueRejectsOnlyTheRemainingShards(t *testing.T) {
 func TestACancelledRequestFreesItsWorkersAndQueueAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := open(t, stateWith(t, "logs", 20, cluster.ServiceTime{}), func(c *datanode.Config) { c.Workers, c.Queue = 2, 3 })
+
 		ctx, cancel := context.WithCancel(t.Context())
 		long := make(chan error, 1)
 		go func() {
@@ -191,14 +202,17 @@ func TestACancelledRequestFreesItsWorkersAndQueueAtOnce(t *testing.T) {
 		}()
 		synctest.Wait()
 		require.Equal(t, datanode.Stats{Active: 2, Queued: 3}, d.Stats())
+
 		began := time.Now()
 		cancel()
 		require.ErrorIs(t, <-long, context.Canceled)
 		require.Equal(t, datanode.Stats{Cancelled: 5}, d.Stats())
+
 		_, err := d.Search(t.Context(), "m1", request("next", time.Second, 0, 2))
 		require.NoError(t, err)
 		require.Equal(t, time.Second, time.Since(began), "the next search did not wait")
 		require.Equal(t, datanode.Stats{Cancelled: 5, Completed: 2}, d.Stats())
+
 		_, err = d.Search(ctx, "m1", request("late", 0, 0))
 		require.ErrorIs(t, err, context.Canceled)
 		require.Equal(t, datanode.Stats{Cancelled: 5, Completed: 2}, d.Stats(), "a request whose context has already ended is not counted")
@@ -210,6 +224,7 @@ func TestAHeldAnswerOccupiesNoWorker(t *testing.T) {
 		var holds probe.Holds
 		d := open(t, stateWith(t, "logs", 4, cluster.ServiceTime{}), func(c *datanode.Config) { c.Probe = probe.New("d1", &holds) })
 		require.NoError(t, holds.Hold(probe.DataNodeAnswer, probe.Filter{Search: "one"}))
+
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan error, 1)
 		go func() {
@@ -218,8 +233,10 @@ func TestAHeldAnswerOccupiesNoWorker(t *testing.T) {
 		}()
 		require.True(t, holds.Await(nil, probe.DataNodeAnswer, 1))
 		require.Equal(t, datanode.Stats{Completed: 1}, d.Stats())
+
 		_, err := d.Search(t.Context(), "m1", request("two", 0, 0))
 		require.NoError(t, err, "another search is not held")
+
 		cancel()
 		holds.Release(probe.DataNodeAnswer)
 		require.ErrorIs(t, <-done, context.Canceled, "the context has ended while the answer was held")
@@ -237,11 +254,13 @@ func TestServiceTimesDoNotDependOnTheOrderOfArrival(t *testing.T) {
 			return time.Since(began)
 		}
 		one, two := open(t, logs, nil), open(t, logs, nil)
+
 		a1, b1 := took(one, "a"), took(one, "b")
 		b2, a2 := took(two, "b"), took(two, "a")
 		require.Equal(t, a1, a2)
 		require.Equal(t, b1, b2)
 		require.NotEqual(t, a1, b1)
+
 		require.NotEqual(t, a1, took(one, "a"), "the second search with a name has another service time")
 		require.NotEqual(t, a1, took(open(t, logs, func(c *datanode.Config) { c.Seed = 8 }), "a"), "another seed")
 	})
@@ -259,11 +278,13 @@ func TestServiceTimesOfManyNamesDoNotDependOnTheOrderOfArrival(t *testing.T) {
 			require.NoError(t, err)
 			return time.Since(began)
 		}
+
 		var forth, back [names]time.Duration
 		for i := range names {
 			forth[i] = took(one, i)
 			back[names-1-i] = took(two, names-1-i)
 		}
+
 		require.Equal(t, forth, back)
 		require.Equal(t, forth[0], took(one, 0), "the node must have forgotten the first name")
 	})
@@ -285,10 +306,12 @@ func TestServiceTimesFollowTheirDistribution(t *testing.T) {
 		{"uniform", cluster.ServiceTime{Distribution: cluster.Uniform, Min: time.Second, Max: 3 * time.Second}, 2 * second, 2 * second, 2.98 * second, 0.02},
 		{"pareto", cluster.ServiceTime{Distribution: cluster.Pareto, Min: time.Second, Alpha: 3}, 1.5 * second, second * math.Cbrt(2), second * math.Cbrt(100), 0.04},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				d := open(t, stateWith(t, "logs", 1, test.service), nil)
+
 				seen := make([]float64, draws)
 				sum := 0.0
 				for i := range seen {
@@ -298,6 +321,7 @@ func TestServiceTimesFollowTheirDistribution(t *testing.T) {
 					seen[i] = float64(time.Since(began))
 					sum += seen[i]
 				}
+
 				slices.Sort(seen)
 				near := func(what string, want, got, by float64) {
 					require.InDelta(t, want, got, want*by, what)
@@ -325,6 +349,7 @@ func TestMergingTakesAWorkerOrIsRefused(t *testing.T) {
 			synctest.Wait()
 			return done
 		}
+
 		began := time.Now()
 		require.NoError(t, d.Merge(t.Context(), 0), "at once while a worker is free")
 		require.Zero(t, time.Since(began))
@@ -337,6 +362,7 @@ func TestMergingTakesAWorkerOrIsRefused(t *testing.T) {
 			merged <- time.Since(began)
 		}()
 		synctest.Wait()
+
 		err := d.Merge(t.Context(), 0)
 		require.Equal(t, cluster.TooMany, cluster.KindOf(err))
 		require.ErrorContains(t, err, "queue capacity = 2")

@@ -22,6 +22,7 @@ func TestDrawsPredictTheFirstSearchOfAName(t *testing.T) {
 		r := request("one", -1, 2)
 		r.Service = cluster.ServiceTime{Distribution: cluster.Constant, Mean: time.Second}
 		f.send(r) // A constant service time uses up no random one.
+
 		r.Service = exponential()
 		want := datanode.NewDraws(7, "d1", "m1").Search("one").ServiceTime(r.Service, r.Shards[0])
 		require.Equal(t, want, f.send(r).took)
@@ -46,6 +47,7 @@ func TestEveryPartOfASearchsIdentityChangesItsServiceTime(t *testing.T) {
 		{"another shard", 1, "d1", "m1", "s", "a", 1},
 		{"the same letters, split elsewhere", 1, "d1m", "1", "s", "a", 0},
 	}
+
 	for _, row := range rows {
 		draws := datanode.NewDraws(row.seed, row.node, row.from).Search(row.search)
 		service := draws.ServiceTime(exponential(), wire.ShardID{Index: row.index, Shard: row.shard})
@@ -62,10 +64,12 @@ func TestNodeForgetsUsedNamesToBoundItsMemory(t *testing.T) {
 			ask(t, f.DataNode, r)
 			return time.Since(began)
 		}
+
 		first := took("one")
 		for i := range 5000 {
 			took(fmt.Sprint(i))
 		}
+
 		require.Equal(t, first, took("one"))
 	})
 }
@@ -79,6 +83,7 @@ func TestExtremeDistributionsGiveValidServiceTimes(t *testing.T) {
 		{cluster.ServiceTime{Distribution: cluster.Pareto, Min: time.Second, Alpha: 1e-9}, cluster.MaxServiceTime},
 		{cluster.ServiceTime{Distribution: cluster.LogNormal, P99: time.Second}, 0},
 	}
+
 	for _, row := range rows {
 		t.Run(string(row.service.Distribution), func(t *testing.T) {
 			require.Equal(t, row.want, draws.ServiceTime(row.service, shard))

@@ -20,6 +20,7 @@ func Example() {
 		state, _ = cluster.Apply(state, c)
 	}
 	node := datanode.New(datanode.Config{Node: "d1", States: func() *cluster.State { return state }})
+
 	answer, err := node.Search(context.Background(), "m1", &wire.SearchRequest{
 		Shards: []wire.ShardID{{Index: "logs", Shard: 0}, {Index: "logs", Shard: 7}},
 		Query:  []byte("error"), Size: 1,
@@ -28,6 +29,7 @@ func Example() {
 		fmt.Println(err)
 		return
 	}
+
 	for _, shard := range answer.Shards {
 		if shard.Failure != nil {
 			fmt.Println(shard.Shard, shard.Failure)

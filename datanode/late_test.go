@@ -20,6 +20,7 @@ func TestALateTimerDoesNotDelayTheNextSearch(t *testing.T) {
 		{"before the worker was free", 5 * time.Millisecond, 20 * time.Millisecond},
 		{"after the worker was free", 15 * time.Millisecond, 25 * time.Millisecond},
 	}
+
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -30,12 +31,14 @@ func TestALateTimerDoesNotDelayTheNextSearch(t *testing.T) {
 					p.submit(&job{searches: searches}, 0)
 					return &searches[0]
 				}
+
 				first := submit()
 				first.timer.Stop()
 				time.Sleep(c.arrives)
 				second := submit()
 				time.Sleep(18*time.Millisecond - c.arrives)
 				p.finish(first)
+
 				require.Equal(t, c.ends, second.endsAt.Sub(began))
 				second.timer.Stop()
 			})

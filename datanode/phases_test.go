@@ -26,6 +26,7 @@ func TestDefaultPoolIsThatOfOpenSearch(t *testing.T) {
 		{1, 2},
 		{4, 7},
 	}
+
 	for _, row := range rows {
 		t.Run(fmt.Sprint("processors=", row.processors), func(t *testing.T) {
 			inBubble(t, datanode.Config{Processors: row.processors}, func(t *testing.T, f *fixture) {
@@ -70,6 +71,7 @@ func TestCompletedIsCalledForEachShardThatASearchOrFetchNames(t *testing.T) {
 		{"advance", wire.Advance, 0},
 		{"free", wire.Free, 0},
 	}
+
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			calls := 0
@@ -101,12 +103,14 @@ func TestTasksHaveTheActionOfTheirPhase(t *testing.T) {
 			{"next page", of(wire.Query, 1, 0), "phase/query/scroll"},
 			{"open point", opening(wire.OpenPoint, 2, 0), "open_context"},
 		}
+
 		for _, row := range rows {
 			f.send(row.request)
 			require.Len(t, listed, 1, row.name)
 			require.Equal(t, "indices:data/read/search["+row.action+"]", listed[0].Action, row.name)
 			require.Zero(t, listed[0].Parent, row.name)
 		}
+
 		r := request("one", 0, 0)
 		r.Task = 7
 		f.send(r)
@@ -125,12 +129,14 @@ func TestProgressReportsWhetherASearchWithATimeoutIsInThePool(t *testing.T) {
 			f.occupy(1)
 			r := inPhase(phase, request("one", time.Second, 0))
 			r.Task, r.Timeout = 7, time.Minute
+
 			require.False(t, working("m1", "one", 7))
 			done := f.start(t.Context(), r)
 			require.True(t, working("m1", "one", 7))
 			require.False(t, working("m2", "one", 7), "another coordinator")
 			require.False(t, working("m1", "one", 8), "another search with that name")
 			require.False(t, working("m1", "occupant", 0), "a search without a timeout")
+
 			<-done
 			require.False(t, working("m1", "one", 7))
 		})
@@ -156,6 +162,7 @@ func TestDrainWaitsUntilACancelledSearchHasLeftTheQueue(t *testing.T) {
 		require.ErrorIs(t, o.err, context.DeadlineExceeded)
 		require.Equal(t, time.Millisecond, o.took)
 		require.True(t, f.send(progress).Working)
+
 		require.Equal(t, 2*time.Second, (<-first).took, "it waits for the later of the two requests")
 		require.Equal(t, 2*time.Second, (<-second).took)
 		require.False(t, f.send(progress).Working)
@@ -172,9 +179,11 @@ func TestCancelledRequestDoesNotWaitInTheQueueOfAStoppedNode(t *testing.T) {
 		running := f.start(t.Context(), request("running", time.Hour, 0, 0))
 		ctx, cancel := context.WithCancel(t.Context())
 		queued := f.start(ctx, request("queued", time.Hour, 0, 0))
+
 		cancel()
 		time.Sleep(time.Second)
 		close(stopped)
+
 		require.Equal(t, time.Second, (<-queued).took)
 		require.Equal(t, datanode.Stats{Active: 1, Queued: 1, Cancelled: 2}, f.Stats())
 		require.NoError(t, (<-running).err)
@@ -208,6 +217,7 @@ func TestRequestOfTheNodesOwnWorkerMeetsTheQueueThatItSaw(t *testing.T) {
 		{1, ""},
 		{2, cluster.TooMany},
 	}
+
 	for _, row := range rows {
 		t.Run(fmt.Sprint("behind=", row.behind), func(t *testing.T) {
 			inBubble(t, datanode.Config{Queue: 2}, func(t *testing.T, f *fixture) {
@@ -227,11 +237,13 @@ func TestIndexSetsItsOwnResultWindow(t *testing.T) {
 			r.From, r.Size = from, size
 			return f.send(r).Shards[0].Failure
 		}
+
 		for _, from := range []int{0, 15, 20} {
 			require.Nil(t, failure(request("one", 0, 0), from, 20-from))
 			tooLarge := failure(request("one", 0, 0), from, 21-from)
 			require.Regexp(t, `^Result window is too large.* \[20\] but was \[21\]`, tooLarge)
 		}
+
 		require.Regexp(t, `^Batch size is too large.* \[20\] but was \[21\]`, failure(opening(wire.OpenScroll, 1, 0), 0, 21))
 	})
 }
@@ -266,6 +278,7 @@ func TestStepsOfAScrollNameItsContextAndKeepAlive(t *testing.T) {
 			{"next page", of(wire.Query, 1, 0), []string{used, response, released}},
 			{"advance", advance, []string{used, released}},
 		}
+
 		for _, row := range rows {
 			steps = nil
 			f.send(row.request)
@@ -282,9 +295,11 @@ func TestSearchThatIsHeldAtItsResponseCanBeCancelled(t *testing.T) {
 			c.Probe = probe.New("d1", &holds)
 		})}
 		require.NoError(t, holds.Hold(probe.DataNodeAnswer, probe.Filter{}))
+
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		o := <-f.start(ctx, request("one", 0, 0))
+
 		require.EqualError(t, o.err, "search one on data node d1: context deadline exceeded")
 	})
 }

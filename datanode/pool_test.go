@@ -57,6 +57,7 @@ func naive(workers, queue int, arrivals []arrival) []result {
 			results[t.search].ended = now
 		}
 	}
+
 	for {
 		next := time.Duration(-1)
 		consider := func(at time.Duration) {
@@ -77,6 +78,7 @@ func naive(workers, queue int, arrivals []arrival) []result {
 			return results
 		}
 		now = next
+
 		running = slices.DeleteFunc(running, func(t task) bool {
 			if t.ends == now {
 				open[t.search]--
@@ -84,6 +86,7 @@ func naive(workers, queue int, arrivals []arrival) []result {
 			}
 			return t.ends == now
 		})
+
 		for i, a := range arrivals {
 			if a.cancel == now && open[i] > 0 {
 				mine := func(t task) bool { return t.search == i }
@@ -94,6 +97,7 @@ func naive(workers, queue int, arrivals []arrival) []result {
 			}
 		}
 		start()
+
 		for i, a := range arrivals {
 			if a.at != now {
 				continue
@@ -136,15 +140,18 @@ func TestThePoolAgreesWithANaiveModel(t *testing.T) {
 			}
 			arrivals[i] = a
 		}
+
 		want := naive(workers, queue, arrivals)
 		var got []result
 		var left datanode.Stats
 		synctest.Test(t, func(t *testing.T) { got, left = actual(t, logs, workers, queue, arrivals) })
+
 		for i := range want {
 			if want[i] != got[i] {
 				rt.Fatalf("search %d %+v ended %v, want %v", i, arrivals[i], got[i], want[i])
 			}
 		}
+
 		tasks := uint64(0)
 		for _, a := range arrivals {
 			tasks += uint64(a.tasks)
@@ -166,6 +173,7 @@ func actual(t *testing.T, s *cluster.State, workers, queue int, arrivals []arriv
 	began := time.Now()
 	results := make([]result, len(arrivals))
 	done := make(chan struct{})
+
 	for i, a := range arrivals {
 		go func() {
 			defer func() { done <- struct{}{} }()
@@ -176,6 +184,7 @@ func actual(t *testing.T, s *cluster.State, workers, queue int, arrivals []arriv
 				ctx, stop = context.WithTimeout(ctx, a.cancel-a.at)
 				defer stop()
 			}
+
 			answer, err := d.Search(ctx, "m1", request(fmt.Sprint(i), a.service, make([]int, a.tasks)...))
 			results[i] = result{ended: time.Since(began), cancelled: err != nil}
 			if err != nil {
@@ -188,6 +197,7 @@ func actual(t *testing.T, s *cluster.State, workers, queue int, arrivals []arriv
 			}
 		}()
 	}
+
 	for range arrivals {
 		<-done
 	}
@@ -197,6 +207,7 @@ func actual(t *testing.T, s *cluster.State, workers, queue int, arrivals []arriv
 func BenchmarkSearchWithoutServiceTime(b *testing.B) {
 	d := open(b, stateWith(b, "logs", 4, cluster.ServiceTime{}), nil)
 	r := request("one", 0, 0, 2)
+
 	b.ReportAllocs()
 	for b.Loop() {
 		answer, err := d.Search(b.Context(), "m1", r)

@@ -17,11 +17,13 @@ type byIndex = map[string]datanode.ShardSearches
 func TestSearchesCountServedShardsWithoutTheirTimeInTheQueue(t *testing.T) {
 	inBubble(t, datanode.Config{Workers: 1, Queue: 2}, func(t *testing.T, f *fixture) {
 		require.Empty(t, f.Searches())
+
 		r := request("one", time.Second, 0, 1, 2)
 		r.Shards = append([]wire.ShardID{{Index: "missing"}}, r.Shards...)
 		done := f.start(t.Context(), r)
 		require.Equal(t, byIndex{"logs": {Current: 3}}, f.Searches())
 		require.Equal(t, []cluster.Kind{cluster.TooMany}, f.send(request("rejected", time.Second, 0)).failures())
+
 		<-done
 		served := byIndex{"logs": {Total: 3, Primaries: 2, Time: 3 * time.Second}}
 		require.Equal(t, served, f.Searches())
@@ -77,6 +79,7 @@ func TestTotalsSurviveTheDeletionOfAnIndex(t *testing.T) {
 		f.send(opening(wire.OpenPoint, 2, 0))
 		f.send(&wire.SearchRequest{Shards: []wire.ShardID{{Index: "other"}}})
 		running := f.start(t.Context(), request("running", 5*time.Second, 0))
+
 		time.Sleep(time.Second)
 		f.apply(&cluster.DeleteIndex{Name: "logs"})
 
@@ -87,6 +90,7 @@ func TestTotalsSurviveTheDeletionOfAnIndex(t *testing.T) {
 			PrimaryContexts: wire.ContextCounts{Scrolls: one, Points: one},
 		}
 		require.Equal(t, byIndex{"": deleted, "other": {Total: 1, Primaries: 1}}, f.Searches())
+
 		<-running
 		deleted.Total, deleted.Primaries, deleted.Current, deleted.Time = 5, 3, 0, 7*time.Second
 		require.Equal(t, deleted, f.Searches()[""])
@@ -97,6 +101,7 @@ func TestNewIndexInheritsNothingFromADeletedOneOfItsName(t *testing.T) {
 	inBubble(t, datanode.Config{}, func(t *testing.T, f *fixture) {
 		f.send(opening(wire.OpenScroll, 1, 0))
 		old := f.state.Load()
+
 		f.apply(&cluster.DeleteIndex{Name: "logs"}, &cluster.CreateIndex{Name: "logs", UUID: "second", Shards: 1})
 		require.Equal(t, []cluster.Kind{wire.ContextMissing}, f.send(of(wire.Query, 1, 0)).failures())
 		f.send(request("new", time.Second, 0))
@@ -104,6 +109,7 @@ func TestNewIndexInheritsNothingFromADeletedOneOfItsName(t *testing.T) {
 		newest := f.state.Swap(old) // A search may have read its state before the deletion.
 		f.send(request("late", time.Minute, 0))
 		f.state.Store(newest)
+
 		require.Equal(t, datanode.ShardSearches{Total: 1, Primaries: 1, Time: time.Second}, f.Searches()["logs"])
 		require.EqualValues(t, 2, f.Searches()[""].Total)
 	})
@@ -112,9 +118,11 @@ func TestNewIndexInheritsNothingFromADeletedOneOfItsName(t *testing.T) {
 func TestContextThatExpiredBeforeItsIndexWasDeletedLivedUntilItExpired(t *testing.T) {
 	inBubble(t, datanode.Config{}, func(t *testing.T, f *fixture) {
 		f.send(opening(wire.OpenScroll, 1, 0))
+
 		time.Sleep(time.Hour)
 		f.apply(&cluster.DeleteIndex{Name: "logs"})
 		f.send(&wire.SearchRequest{Shards: []wire.ShardID{{Index: "other"}}})
+
 		require.Equal(t, wire.ContextCount{Closed: 1, Time: time.Minute}, f.Searches()[""].Contexts.Scrolls)
 	})
 }

@@ -39,6 +39,7 @@ func TestCPUUsageIsAnAverageThatIncludesTheTimeInTheQueue(t *testing.T) {
 			{"the first shard runs", time.Second, 1.0 / 4},
 			{"the second shard runs after its wait", 4 * time.Second, 1.0 / 5 / 4},
 		}
+
 		for _, row := range rows {
 			time.Sleep(row.after)
 			usage := f.Usage()
@@ -47,6 +48,7 @@ func TestCPUUsageIsAnAverageThatIncludesTheTimeInTheQueue(t *testing.T) {
 			require.Equal(t, 0.1, usage[0].Memory)
 			require.InDelta(t, row.cpu, usage[0].CPU, 1e-9, row.name)
 		}
+
 		<-done
 		require.Empty(t, f.Usage())
 	})
@@ -56,6 +58,7 @@ func TestUsageListsCostlySearchesInOrderOfArrival(t *testing.T) {
 	inBubble(t, datanode.Config{}, func(t *testing.T, f *fixture) {
 		f.occupy(1)
 		require.Empty(t, f.Usage(), "the index costs nothing")
+
 		f.makeCostly()
 		ctx, cancel := context.WithCancel(t.Context())
 		start := func(search, group string) <-chan outcome {
@@ -63,12 +66,14 @@ func TestUsageListsCostlySearchesInOrderOfArrival(t *testing.T) {
 			r.Group = group
 			return f.start(ctx, r)
 		}
+
 		start("z", "first")
 		time.Sleep(time.Second)
 		for _, group := range []string{"c", "b", "a"} {
 			start("same", group)
 		}
 		require.Equal(t, []string{"first", "c", "b", "a"}, f.groupsInUsage())
+
 		cancel()
 		time.Sleep(time.Second)
 		require.Empty(t, f.Usage())
@@ -83,9 +88,11 @@ func TestCancellationOfOneTaskFreesItsWorkerAndSparesTheOtherShards(t *testing.T
 		done := f.start(t.Context(), r)
 		time.Sleep(time.Second)
 		first := f.Usage()[0]
+
 		first.Cancel("too costly")
 		first.Cancel("again")
 		o := <-done
+
 		require.Equal(t, []cluster.Kind{task.Cancelled, ""}, o.failures())
 		require.Contains(t, o.Shards[0].Failure.Reason, "too costly")
 		require.Equal(t, 11*time.Second, o.took)
@@ -109,8 +116,10 @@ func TestContendedGroupIsRejectedBeforeItTakesAWorker(t *testing.T) {
 		for _, phase := range []wire.Phase{wire.Query, wire.DFS, wire.Fetch} {
 			r := inPhase(phase, request("one", 0, 0, 1))
 			before := f.Stats()
+
 			require.Equal(t, []cluster.Kind{cluster.TooMany, cluster.TooMany}, f.send(r).failures())
 			require.Equal(t, before, f.Stats())
+
 			r.Group = "calm"
 			require.Equal(t, []cluster.Kind{"", ""}, f.send(r).failures())
 			require.Equal(t, before.Completed+2, f.Stats().Completed)

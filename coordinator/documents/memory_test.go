@@ -17,15 +17,18 @@ func TestReadersCountEachDocumentOnce(t *testing.T) {
 	open := func(id int, d *documents.Document) error {
 		return store.TryOpen(strconv.Itoa(id), documents.Reader{Result: &documents.Result{Hits: []documents.Hit{{Document: d}}}}, time.Hour)
 	}
+
 	shared := &documents.Document{Source: source}
 	for id := range 300 {
 		require.NoError(t, open(id, shared))
 	}
+
 	store.CloseAll(true)
 	for id := range 191 {
 		require.NoError(t, open(id, &documents.Document{Source: source}))
 	}
 	require.Equal(t, documents.Full, cluster.KindOf(open(191, shared)))
+
 	store.Close("0")
 	require.NoError(t, open(191, shared))
 }
@@ -37,8 +40,10 @@ func TestMappingsHaveALimit(t *testing.T) {
 	for i := range 64 {
 		indices = append(indices, &cluster.Index{UUID: strconv.Itoa(i)})
 	}
+
 	require.Equal(t, documents.Full, cluster.KindOf(store.PutMapping(indices, definition)))
 	require.NoError(t, store.PutMapping(indices[1:], definition))
+
 	store.Drop(indices[1])
 	require.NoError(t, store.PutMapping(indices[:1], definition))
 }

@@ -28,6 +28,7 @@ func TestAdminOnlyRoutes(t *testing.T) {
 	status := func(user, method, path string) int { // the unknown parameter keeps the handler from running
 		return w.do(method, path+"?no_such=1", "", "Authorization", basic(user, user)).Code
 	}
+
 	forbidden := map[string]string{}
 	for _, route := range w.handler.Routes() {
 		for _, method := range route.Methods {
@@ -40,6 +41,7 @@ func TestAdminOnlyRoutes(t *testing.T) {
 			}
 		}
 	}
+
 	require.Equal(t, map[string]string{
 		"/_wlm/workload_group": "POST PUT", "/_wlm/workload_group/{name}": "DELETE POST PUT",
 		"/_wlm/query_group": "POST PUT", "/_wlm/query_group/{name}": "DELETE POST PUT",
@@ -50,6 +52,7 @@ func TestAdminOnlyRoutes(t *testing.T) {
 		"/_wlmsim/throttle": "DELETE GET PUT", "/_wlmsim/refuse": "DELETE GET PUT",
 		"/_wlmsim/holds": "GET", "/_wlmsim/holds/{step}": "DELETE GET PUT",
 	}, forbidden)
+
 	require.Equal(t, http.StatusForbidden, status("bob", "DELETE", "/%5Fwlm/workload_group/g/"))
 	require.Equal(t, http.StatusUnauthorized, status("nobody", "PUT", "/_settings"))
 	require.Equal(t, http.StatusOK, w.do("POST", "/_search", "", "Authorization", basic("bob", "bob")).Code)
@@ -61,6 +64,7 @@ func TestOnlyAdminsSendIdentityHeaders(t *testing.T) {
 		require.Equal(t, http.StatusForbidden, w.do("GET", "/_search", "", "Authorization", basic("bob", "bob"), header, "root").Code)
 		require.Equal(t, http.StatusUnauthorized, w.do("GET", "/_search", "", "Authorization", basic("root", "bob"), header, "bob").Code)
 	}
+
 	w.do("GET", "/_search", "", "Authorization", basic("root", "root"), rest.HeaderUser, "bob", rest.HeaderRole, "extra")
 	require.Equal(t, []wlm.Principal{{User: "bob", Roles: []string{"bob", "extra"}}}, w.searcher.principals)
 }
@@ -68,6 +72,7 @@ func TestOnlyAdminsSendIdentityHeaders(t *testing.T) {
 func TestOnlyAdminsEndTheWorkOfOthers(t *testing.T) {
 	w := adminWorld(t)
 	require.Equal(t, http.StatusOK, w.do("PUT", "/a", "", "Authorization", basic("bob", "bob")).Code)
+
 	requests := []struct{ method, path, body string }{
 		{"POST", "/_tasks/_cancel", ""},
 		{"POST", "/_tasks/n:1/_cancel", ""},
@@ -78,6 +83,7 @@ func TestOnlyAdminsEndTheWorkOfOthers(t *testing.T) {
 		{"DELETE", "/_search/point_in_time/_all", ""},
 		{"DELETE", "/_search/point_in_time", `{"pit_id":"_all"}`},
 	}
+
 	for _, r := range requests {
 		require.Equal(t, http.StatusForbidden, w.do(r.method, r.path, r.body, "Authorization", basic("bob", "bob")).Code, r)
 		require.NotContains(t, []int{401, 403}, w.do(r.method, r.path, r.body, "Authorization", basic("root", "root")).Code, r)

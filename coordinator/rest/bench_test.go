@@ -52,6 +52,7 @@ func BenchmarkHandler(b *testing.B) {
 		{"throttled/no_body", "", true, 429},
 		{"throttled/body", `{"query":{"match":{"message":"error"}},"size":10}`, true, 429},
 	}
+
 	for _, c := range cases {
 		b.Run(c.name, func(b *testing.B) {
 			w := newWorld(b, func(config *rest.Config) { config.Searcher = instant{c.full} })
@@ -62,12 +63,14 @@ func BenchmarkHandler(b *testing.B) {
 			r.ContentLength = int64(len(c.body))
 			r.Header.Set("Content-Type", "application/json")
 			answer := &blank{header: http.Header{}}
+
 			b.ReportAllocs()
 			for b.Loop() {
 				body := strings.NewReader(c.body)
 				r.Body = nopCloser{body}
 				w.handler.ServeHTTP(answer, r)
 			}
+
 			if answer.status != c.status {
 				b.Fatalf("answered with %d", answer.status)
 			}

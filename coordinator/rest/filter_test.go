@@ -95,6 +95,7 @@ func (f naiveFilter) apply(v any) any {
 		{f.exclude, true},
 		{f.include, false},
 	}
+
 	for _, pass := range passes {
 		some, ok := left(v, "", pass.meant, pass.excluding)
 		if !ok {
@@ -110,11 +111,13 @@ func TestFilterPathAgainstANaiveOne(t *testing.T) {
 	require.Equal(t, http.StatusOK, w.createGroup("a", `{"attribute":"role","node_limit":3}`).Code)
 	require.Equal(t, http.StatusOK, w.createGroup("b", `{}`).Code)
 	require.Equal(t, http.StatusOK, w.do(http.MethodPut, "/logs", `{"settings":{"number_of_shards":2}}`).Code)
+
 	targets := []string{"/_wlm/workload_group", "/_wlm/stats", "/_nodes", "/logs", "/logs/_search", "/_cluster/settings?include_defaults", "/_wlmsim/state"}
 	names := []string{
 		"workload_groups", "_nodes", "nodes", "name", "_id", "hits", "_index", "settings", "index", "wlmsim", "cpu", "throttling", "roles", "http", "persistent", "members",
 		"*", "**", "*s", "_*", "*o*e*", "w*k*d_groups", "", "d1-id-0000000000000000",
 	}
+
 	rapid.Check(t, func(t *rapid.T) {
 		target := rapid.SampledFrom(targets).Draw(t, "target")
 		pattern := rapid.Custom(func(t *rapid.T) string {
@@ -127,12 +130,14 @@ func TestFilterPathAgainstANaiveOne(t *testing.T) {
 		if len(patterns) == 0 {
 			return
 		}
+
 		with := "?"
 		if strings.Contains(target, "?") {
 			with = "&"
 		}
 		whole := w.do(http.MethodGet, target, "")
 		got := w.do(http.MethodGet, target+with+"filter_path="+url.QueryEscape(strings.Join(patterns, ",")), "")
+
 		require.Equal(t, http.StatusOK, got.Code, got.Body)
 		require.JSONEq(t, encoded(t, newNaiveFilter(patterns).apply(decoded(t, whole.Body.Bytes()))), got.Body.String(), "%s of %s", patterns, target)
 	})
@@ -155,16 +160,20 @@ func FuzzFilterPath(f *testing.F) {
 	for _, seed := range []string{"_nodes", "**.cpu", "-**.cpu", "*", "**", "-*", `a\.b`, `\`, ".", "..", ",", "- -", "-", "a.**.b,-**.c.", "*.*.*.*t*"} {
 		f.Add(seed)
 	}
+
 	f.Fuzz(func(t *testing.T, filter string) {
 		w := newWorld(t)
 		require.Equal(t, http.StatusOK, w.createGroup("a", `{"attribute":"role","node_limit":3}`).Code)
+
 		for _, target := range []string{"/_wlm/stats", "/_cat/nodes?format=json"} {
 			separator := "?"
 			if strings.Contains(target, "?") {
 				separator = "&"
 			}
+
 			whole := w.do(http.MethodGet, target, "").Body.String()
 			r := w.do(http.MethodGet, target+separator+"filter_path="+url.QueryEscape(filter), "")
+
 			if r.Code == http.StatusBadRequest {
 				require.Greater(t, len(filter), 4096)
 				continue
@@ -183,6 +192,7 @@ func TestMisspeltParametersAreExplained(t *testing.T) {
 		{"/_wlm/workload_group/x?names=1", "request [/_wlm/workload_group/x] contains unrecognized parameter: [names] -> did you mean [name]?"},
 		{"/_cluster/health?wait_for=1", "request [/_cluster/health] contains unrecognized parameter: [wait_for] -> did you mean any of [wait_for_nodes, wait_for_events, wait_for_status]?"},
 	}
+
 	for _, row := range rows {
 		r := w.do(http.MethodGet, row.target, "")
 		require.Equal(t, http.StatusBadRequest, r.Code)
@@ -196,6 +206,7 @@ func TestPagesOfTheListHoldEveryRowOnce(t *testing.T) {
 	for i := range 12 {
 		require.Equal(t, http.StatusOK, w.createGroup(fmt.Sprint("g", i), `{}`).Code)
 	}
+
 	list := func(query string) ([]string, string) {
 		r := w.do(http.MethodGet, "/_list/wlm_stats?"+query, "")
 		require.Equal(t, http.StatusOK, r.Code, r.Body)
@@ -207,13 +218,16 @@ func TestPagesOfTheListHoldEveryRowOnce(t *testing.T) {
 		require.True(t, strings.HasPrefix(last, "No more pages available "), last)
 		return lines[:len(lines)-1], ""
 	}
+
 	first, next := list("")
 	require.Len(t, first, rest.ListPage)
 	require.NotEmpty(t, next)
+
 	for _, order := range []string{"", "order=desc", "sort=workload_group", "sort=workload_group&order=desc"} {
 		all, none := list(order + "&size=100")
 		require.Empty(t, none)
 		require.Len(t, all, 2*13)
+
 		for size := 1; size <= 27; size++ {
 			var got []string
 			token := ""

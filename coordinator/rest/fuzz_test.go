@@ -68,6 +68,7 @@ func FuzzGroupBodies(f *testing.F) {
 	for _, seed := range seeds {
 		f.Add(seed)
 	}
+
 	f.Fuzz(func(t *testing.T, body string) {
 		rows := []struct {
 			form       cluster.DimensionKey
@@ -76,6 +77,7 @@ func FuzzGroupBodies(f *testing.F) {
 			{cluster.KeyAttribute, `{"attribute":"role","node_limit":3}`},
 			{cluster.KeyBy, `{"by":"role","node_limit":3}`},
 		}
+
 		for _, row := range rows {
 			in := func(c *rest.Config) { c.Dimension = row.form }
 			w := newWorld(t, in)
@@ -85,6 +87,7 @@ func FuzzGroupBodies(f *testing.F) {
 				require.NotNil(t, g)
 				require.Empty(t, g.Faults(row.form), "%q", body)
 			}
+
 			w = newWorld(t, in)
 			require.Equal(t, http.StatusOK, w.createGroup("old", row.throttling).Code)
 			if write(t, w, http.MethodPost, "/_wlm/workload_group/old", body) {
@@ -100,6 +103,7 @@ func FuzzGroupNames(f *testing.F) {
 	for _, seed := range append(append([]string{"analytics", "a/b", "a?b#c", "..", ".", "%2F", ""}, separators...), lookalikes...) {
 		f.Add(seed)
 	}
+
 	f.Fuzz(func(t *testing.T, name string) {
 		w := newWorld(t)
 		quoted, err := json.Marshal(name)
@@ -108,12 +112,14 @@ func FuzzGroupNames(f *testing.F) {
 			quoted = []byte(`"` + name + `"`) // the bytes as they are
 		}
 		body := `{"name":` + string(quoted) + `,"resiliency_mode":"soft","resource_limits":{"cpu":0.1}}`
+
 		if !write(t, w, http.MethodPut, "/_wlm/workload_group", body) {
 			return
 		}
 		require.True(t, utf8.ValidString(name))
 		g := w.cluster.State().GroupNamed(name)
 		require.NotNil(t, g)
+
 		r := w.do(http.MethodGet, "/_wlm/workload_group/"+percent(name), "")
 		require.Equal(t, http.StatusOK, r.Code)
 		var answer struct {
@@ -121,6 +127,7 @@ func FuzzGroupNames(f *testing.F) {
 		}
 		requireDecode(t, r.Body.Bytes(), &answer)
 		require.Equal(t, name, answer.Groups[0].Name)
+
 		require.True(t, write(t, w, http.MethodDelete, "/_wlm/workload_group/"+percent(name), ""))
 		require.Equal(t, http.StatusNotFound, w.do(http.MethodGet, "/_wlm/workload_group/"+percent(name), "").Code)
 	})
@@ -139,9 +146,11 @@ func FuzzRuleBodies(f *testing.F) {
 	for _, seed := range seeds {
 		f.Add(seed)
 	}
+
 	f.Fuzz(func(t *testing.T, body string) {
 		w := newWorld(t)
 		require.Equal(t, http.StatusOK, w.createGroup("g", "null").Code)
+
 		if write(t, w, http.MethodPut, "/_rules/workload_group", body) {
 			strict(t, body)
 			require.NoError(t, w.cluster.State().Rules()[0].Check())
@@ -156,14 +165,17 @@ func FuzzRuleNames(f *testing.F) {
 	for _, seed := range append(append([]string{"logs*", ""}, separators...), lookalikes...) {
 		f.Add(seed)
 	}
+
 	f.Fuzz(func(t *testing.T, name string) {
 		w := newWorld(t)
 		require.Equal(t, http.StatusOK, w.createGroup("g", "null").Code)
 		body, err := json.Marshal(map[string]any{"description": "d", "workload_group": w.cluster.State().GroupNamed("g").ID, "principal": map[string]any{"username": []string{name}}})
 		require.NoError(t, err)
+
 		if !write(t, w, http.MethodPut, "/_rules/workload_group", string(body)) {
 			return
 		}
+
 		var answer struct {
 			Rules []struct{ Principal struct{ Username []string } }
 		}
@@ -189,20 +201,24 @@ func FuzzSearchBodies(f *testing.F) {
 	for _, seed := range seeds {
 		f.Add(seed)
 	}
+
 	f.Fuzz(func(t *testing.T, body string) {
 		w := newWorld(t)
+
 		r := w.do(http.MethodPost, "/_search", body)
 		require.Contains(t, []int{200, 400}, r.Code)
 		if r.Code == http.StatusBadRequest {
 			require.Empty(t, w.searcher.requests)
 			return
 		}
+
 		asked := w.searcher.requests[0]
 		require.True(t, json.Valid(asked.Query))
 		if body == "" {
 			return
 		}
 		strict(t, body)
+
 		// The canonical form of a canonical query is the same query.
 		again, err := json.Marshal(map[string]json.RawMessage{"query": asked.Query})
 		require.NoError(t, err)
@@ -223,8 +239,10 @@ func FuzzSettingsBodies(f *testing.F) {
 	for _, seed := range seeds {
 		f.Add(seed)
 	}
+
 	f.Fuzz(func(t *testing.T, body string) {
 		w := newWorld(t)
+
 		if write(t, w, http.MethodPut, "/_cluster/settings", body) {
 			strict(t, body)
 			known := cluster.KnownSettings()
@@ -232,6 +250,7 @@ func FuzzSettingsBodies(f *testing.F) {
 				require.Contains(t, known, key)
 			}
 		}
+
 		w.do(http.MethodGet, "/_cluster/settings?include_defaults&pretty", "")
 	})
 }
@@ -249,6 +268,7 @@ func FuzzIndexBodies(f *testing.F) {
 	for _, seed := range seeds {
 		f.Add(seed)
 	}
+
 	f.Fuzz(func(t *testing.T, body string) {
 		w := newWorld(t)
 		if !write(t, w, http.MethodPut, "/logs", body) {
@@ -257,6 +277,7 @@ func FuzzIndexBodies(f *testing.F) {
 		if body != "" {
 			strict(t, body)
 		}
+
 		// The service time in the response to GET creates an equal index.
 		x := w.cluster.State().Index("logs")
 		var answer map[string]struct {
@@ -269,6 +290,7 @@ func FuzzIndexBodies(f *testing.F) {
 		requireDecode(t, w.do(http.MethodGet, "/logs", "").Body.Bytes(), &answer)
 		again := `{"settings":{"wlmsim":` + string(answer["logs"].Settings.Index.Wlmsim) + `}}`
 		require.True(t, write(t, w, http.MethodPut, "/again", again), again)
+
 		copied := w.cluster.State().Index("again").ServiceTime
 		if x.ServiceTime.Distribution == "" {
 			x = &cluster.Index{ServiceTime: cluster.ServiceTime{Distribution: cluster.Constant}}
@@ -282,6 +304,7 @@ func FuzzPrincipals(f *testing.F) {
 	for _, seed := range append(append([]string{"%zz", ""}, separators...), lookalikes...) {
 		f.Add(seed)
 	}
+
 	f.Fuzz(func(t *testing.T, name string) {
 		w := newWorld(t)
 		r := w.do(http.MethodGet, "/_search", "", rest.HeaderUser, percent(name), rest.HeaderRole, name)
@@ -306,10 +329,12 @@ func FuzzWrites(f *testing.F) {
 	for i, row := range seeds {
 		f.Add(uint(i), row.body)
 	}
+
 	f.Fuzz(func(t *testing.T, route uint, body string) {
 		w := newWorld(t, func(c *rest.Config) { c.Documents = documents.NewStore(documents.Capacity) })
 		w.do("PUT", "/a", "")
 		require.Equal(t, http.StatusCreated, w.do("PUT", "/a/_doc/1", `{"n":1}`).Code)
+
 		method, path, _ := strings.Cut(seeds[route%uint(len(seeds))].route, " ")
 		require.Less(t, w.do(method, path, body).Code, http.StatusInternalServerError)
 		require.Equal(t, http.StatusOK, w.do("GET", "/_all", "").Code)

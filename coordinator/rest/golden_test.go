@@ -45,6 +45,7 @@ func TestGoldenExchanges(t *testing.T) {
 	files, err := filepath.Glob("testdata/golden/*.txt")
 	require.NoError(t, err)
 	require.NotEmpty(t, files)
+
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
 			text, err := os.ReadFile(file)
@@ -58,6 +59,7 @@ func TestGoldenExchanges(t *testing.T) {
 			if filepath.Base(file) == "released.txt" {
 				w.cluster.would = new(uint64(4))
 			}
+
 			var out strings.Builder
 			for _, x := range parseExchanges(t, string(text)) {
 				got := x.play(w)
@@ -66,6 +68,7 @@ func TestGoldenExchanges(t *testing.T) {
 				}
 				x.print(&out, got)
 			}
+
 			golden.Check(t, file, out.String())
 		})
 	}
@@ -77,6 +80,7 @@ func parseExchanges(t *testing.T, text string) (list []*exchange) {
 		input, want, found := strings.Cut(block+"\n", "----\n")
 		require.True(t, found, "block %d has no line ----:\n%s", i+1, block)
 		x.want = want
+
 		var body []string
 		for _, line := range strings.Split(strings.TrimSuffix(input, "\n"), "\n") {
 			switch {

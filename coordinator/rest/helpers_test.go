@@ -53,6 +53,7 @@ func newFakeCluster(t testing.TB) *fakeCluster {
 	for _, n := range nodes {
 		f.apply(t, &cluster.PutNode{Node: n})
 	}
+
 	mode := string(cluster.Enabled)
 	f.apply(t, &cluster.PutSettings{SettingsChange: cluster.SettingsChange{Persistent: map[string]*string{cluster.SettingMode: &mode}}})
 	return f
@@ -83,6 +84,7 @@ func (f *fakeCluster) Propose(_ context.Context, c cluster.Command) (*rest.Resul
 	if f.broken != nil {
 		return nil, f.broken
 	}
+
 	data, err := cluster.EncodeCommand(c)
 	if err != nil {
 		return nil, err
@@ -93,6 +95,7 @@ func (f *fakeCluster) Propose(_ context.Context, c cluster.Command) (*rest.Resul
 	if err := c.Validate(); err != nil {
 		return nil, err
 	}
+
 	next, err := cluster.Apply(f.state, c)
 	if err != nil {
 		return nil, err
@@ -145,6 +148,7 @@ func (f *fakeCluster) NodeStats(_ context.Context, nodes, groups []string) (answ
 		if len(nodes) > 0 && !slices.Contains(nodes, m.Name) {
 			continue
 		}
+
 		n := rest.NodeStats{
 			Node: m.Name, ID: m.ID, Searches: rest.SearchStatus{Success: 70, UserError: 8, SystemFailure: 9},
 			Pool:   rest.Pool{Workers: 64, Queue: 1000, Active: 64, Queued: 7, Rejected: 1, Completed: 123},
@@ -154,6 +158,7 @@ func (f *fakeCluster) NodeStats(_ context.Context, nodes, groups []string) (answ
 		if m.Name == "m1" {
 			n.Searches = f.searches()
 		}
+
 		var missing error
 		for _, id := range groups {
 			if id != cluster.DefaultGroupID && f.State().Group(id) == nil {
@@ -164,6 +169,7 @@ func (f *fakeCluster) NodeStats(_ context.Context, nodes, groups []string) (answ
 			failures = append(failures, rest.NodeFailure{Node: m.Name, ID: m.ID, Err: missing.(*cluster.Error)})
 			continue
 		}
+
 		all := []wlm.GroupStats{{ID: cluster.DefaultGroupID, Completions: uint64(3 + i), Failures: 9, WouldThrottle: f.would}}
 		for _, g := range f.State().Groups() {
 			all = append(all, wlm.GroupStats{ID: g.ID, Completions: 1, Rejections: 2, Cancellations: 3, Throttled: 15, WouldThrottle: f.would})
@@ -189,6 +195,7 @@ func (f *fakeCluster) Tasks(_ context.Context, nodes []string, q rest.TaskQuery)
 			failures = append(failures, rest.NodeFailure{Node: m.Name, ID: m.ID, Err: cluster.Errorf(cluster.IllegalState, "node [%s] did not answer", m.Name)})
 			continue
 		}
+
 		n := rest.NodeTasks{Node: m.Name, ID: m.ID}
 		search := task.ID{Node: "m1-id-0000000000000000", Number: 3}
 		all := []task.Info{{
@@ -201,6 +208,7 @@ func (f *fakeCluster) Tasks(_ context.Context, nodes []string, q rest.TaskQuery)
 				OpaqueID: "mine", Started: 1735689600001, Running: 1499 * time.Millisecond, Cancelled: q.Cancel,
 			}}
 		}
+
 		for _, i := range all {
 			if q.Number == 0 || q.Number == i.ID.Number {
 				n.Tasks = append(n.Tasks, i)
@@ -245,9 +253,11 @@ func (s *fakeSearcher) Search(ctx context.Context, r coordinator.Request) (*coor
 	} else {
 		s.anonymous++
 	}
+
 	if _, err := s.cluster.State().MatchIndices(r.Index); err != nil {
 		return nil, err
 	}
+
 	failure := []coordinator.ShardFailure{
 		{Index: "logs", Shard: 0, Node: "d1", Error: &cluster.Error{Kind: wire.NodeNotConnected, Reason: "[d1] refused"}},
 		{Index: "logs", Shard: 2, Node: "d1", Error: &cluster.Error{Kind: wire.NodeNotConnected, Reason: "[d1] refused"}},
@@ -265,6 +275,7 @@ func (s *fakeSearcher) Search(ctx context.Context, r coordinator.Request) (*coor
 	if r.BatchedReduce > 0 {
 		response.ReducePhases = 3
 	}
+
 	switch s.answer {
 	case "rejected":
 		return nil, &wlm.Rejection{Group: "id-x", Limit: 10, Counted: true}
@@ -337,6 +348,7 @@ func newWorld(t testing.TB, changes ...func(*rest.Config)) *world {
 	for _, change := range changes {
 		change(&config)
 	}
+
 	h, err := rest.New(config)
 	require.NoError(t, err)
 	f.searches = h.Searches
@@ -354,8 +366,10 @@ func (w *world) do(method, target, body string, headers ...string) *httptest.Res
 	if body != "" && r.Header["Content-Type"] == nil {
 		r.Header.Set("Content-Type", "application/json")
 	}
+
 	recorder := httptest.NewRecorder()
 	w.handler.ServeHTTP(recorder, r)
+
 	if recorder.Code >= 400 {
 		require.Equal(w.t, before, w.cluster.State().Version(), "%s %s failed with %d and changed the state", method, target, recorder.Code)
 	}

@@ -36,11 +36,14 @@ func TestInvalidWritesStoreNothing(t *testing.T) {
 		{"Latin-1 mapping", "PUT /books/_mapping {\"properties\":{\"b\xfc\":{}}}", 400, "UTF-8"},
 		{"half a surrogate pair", `PUT /new {"aliases":{"b\ud800":{}}}`, 400, "not valid JSON"},
 	}
+
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			w := strictLibrary(t)
 			before := bodyOf(w.send("GET /books/_search"))
+
 			r := w.send(row.request)
+
 			require.Equal(t, row.status, r.Code, r.Body)
 			require.Regexp(t, row.body, bodyOf(r))
 			require.Zero(t, w.cluster.Proposed())
@@ -53,6 +56,7 @@ func TestBulkWaitsOnceForAnIndexAndReportsEachItem(t *testing.T) {
 	w := strictLibrary(t)
 	w.cluster.broken = cluster.Errorf(cluster.QueueTimeout, "nothing was changed")
 	items := strings.Repeat("{\"index\":{\"_index\":\"new\"}}\n{}\n", 3) + "{\"index\":{\"_id\":null}}\n{}\n"
+
 	require.Regexp(t, `("status":503.*){3}"status":201`, bodyOf(w.send("POST /books/_bulk "+items)))
 	require.Equal(t, 1, w.cluster.Proposed())
 }

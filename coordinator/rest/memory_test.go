@@ -51,35 +51,42 @@ func TestBreakerStopsAmplification(t *testing.T) {
 		{"repeated prefix", "PUT", "/_cluster/settings", `{"persistent":{"` + long + `":{` + numberedList(200, `"s%d":1`) + `}}}`},
 		{"repeated filter", "POST", "/_aliases", `{"actions":[{"add":{"index":"*","filter":{"term":{"t":"` + long + `"}},"aliases":[` + numberedList(2000, `"s%d"`) + `]}}]}`},
 	}
+
 	for _, r := range rows {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
 		response := w.do(r.method, r.path, r.body)
 		runtime.ReadMemStats(&after)
+
 		require.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(40<<20), "%s allocates before it reserves", r.name)
 		require.Equal(t, http.StatusTooManyRequests, response.Code, r.name)
 		require.Regexp(t, `(?s)"circuit_breaking_exception".*"\[parent\] Data too large.*"bytes_limit".*"PERMANENT"`, response.Body.String(), r.name)
 		require.Zero(t, b.Used(), r.name)
 	}
+
 	require.Contains(t, w.do("GET", "/a/_count", "").Body.String(), `"count":2,`)
 }
 
 func TestBreakerCountsOtherRequests(t *testing.T) {
 	w, b := smallWorld(t)
 	other := breaker.Account{Breaker: b}
+
 	require.NoError(t, other.Reserve("other", 1900<<10))
 	require.Contains(t, w.do("GET", "/wide/_search", "").Body.String(), `"durability":"TRANSIENT"`)
 	require.Equal(t, http.StatusOK, w.do("GET", "/_cluster/health", "").Code)
+
 	other.ReleaseAll()
 	require.Equal(t, http.StatusOK, w.do("GET", "/wide/_search", "").Code)
 }
 
 func TestBreakerCountsSearchesOfOtherClusters(t *testing.T) {
 	w, _ := smallWorld(t)
+
 	var err error
 	for range 5 {
 		_, err = w.handler.ReserveRemote(&coordinator.Request{Index: "a", WantDocuments: true})
 	}
+
 	require.ErrorContains(t, err, "Data too large")
 }
 
@@ -91,7 +98,9 @@ func TestBreakerCountsTheWordsOfADocument(t *testing.T) {
 
 func TestBreakerDoesNotHideWrites(t *testing.T) {
 	w, _ := smallWorld(t)
+
 	response := w.do("POST", "/a/_bulk?pretty&_source=true", strings.Repeat(`{"update":{"_id":"long"}}`+"\n"+`{"doc":{},"detect_noop":false}`+"\n", 30))
+
 	require.Equal(t, http.StatusOK, response.Code)
 	require.Contains(t, response.Body.String(), "circuit_breaking_exception")
 	updated := strings.Count(response.Body.String(), `"updated"`)
@@ -110,7 +119,9 @@ func TestShardLimitCountsReplicas(t *testing.T) {
 
 func TestLongReasonsKeepTheirEnd(t *testing.T) {
 	w, _ := smallWorld(t)
+
 	body := w.do("PUT", "/_cluster/settings", `{"persistent":{"`+strings.Repeat("x", 10_000)+`":1}}`).Body.String()
+
 	require.Contains(t, body, "x], not recognized")
 	require.Less(t, len(body), 1300)
 }
@@ -119,8 +130,10 @@ func TestAbandonedRequestsStopComputing(t *testing.T) {
 	w, b := smallWorld(t)
 	ctx, disconnect := context.WithCancel(t.Context())
 	disconnect()
+
 	for _, path := range []string{"/a/_search", "/a/_doc/long?_source=t"} {
 		require.Contains(t, w.do("GET", path, "").Body.String(), `"_source"`)
+
 		response := httptest.NewRecorder()
 		w.handler.ServeHTTP(response, httptest.NewRequestWithContext(ctx, "GET", path, nil))
 		require.NotRegexp(t, `"hits"|"_source"`, response.Body.String(), path)

@@ -84,6 +84,7 @@ func TestMetricsFollowAGroupFromCreationToDeletion(t *testing.T) {
 		// The permits of a deleted group are shown until their release, and its counters stay.
 		require.Equal(t, http.StatusOK, l.do(http.MethodDelete, "/_wlm/workload_group/g", "").Code)
 		require.Equal(t, busy, l.scrape(t, l.group))
+
 		close(l.peers.release)
 		synctest.Wait()
 		require.Empty(t, l.scrape(t, "permit_buckets{group=\""+l.group))
@@ -116,5 +117,6 @@ func TestMetricsShowSharedPermitsApartFromLocalOnes(t *testing.T) {
 	require.Equal(t, http.StatusOK, w.createGroup("g", `{"attribute":"group","node_limit":1}`).Code)
 	id := w.cluster.State().GroupNamed("g").ID
 	permits = []wlm.GroupPermits{{Group: id, Buckets: 1, Held: 1, Shared: 2}}
+
 	require.Equal(t, groupValues{held: 1, buckets: 1, shared: 2}.seriesOf(id), w.scrape(t, id))
 }

@@ -40,8 +40,10 @@ func TestAMultiSearchReturnsItsResultsInOrder(t *testing.T) {
 		})
 	})
 	body := "{}\n{\"size\":1}\n" + "{\"index\":\"full\"}\n{}\n" + "{\"index\":[\"none\"]}\n{}\n" + "\n{\"size\":2}\n" + "{\"index\":\"broken\"}\n{}\n\n"
+
 	for _, target := range []string{msearch, "/_msearch", "/some/_msearch?max_concurrent_searches=3"} {
 		r := w.do(http.MethodPost, target, body, "Content-Type", "application/x-ndjson")
+
 		require.Equal(t, http.StatusOK, r.Code, r.Body)
 		answer := r.Body.String()
 		require.Regexp(t, `^\{"took":\d+,"responses":\[`, answer)
@@ -58,9 +60,11 @@ func TestAMultiSearchReturnsItsResultsInOrder(t *testing.T) {
 func TestAMultiSearchPassesItsParametersToItsSearches(t *testing.T) {
 	w := newWorld(t)
 	w.cluster.apply(t, &cluster.CreateIndex{Name: "logs", Shards: 1})
+
 	r := w.do(http.MethodGet, "/logs/_msearch?max_concurrent_searches=1&rest_total_hits_as_int", "{}\n{\"from\":3}\n"+
 		`{"index":"lo*","preference":"_shards:1","routing":"a","search_type":"query_then_fetch","allow_partial_search_results":false,"cancel_after_time_interval":"2s"}`+"\n{}\n",
 		"X-Opaque-Id", "an id", rest.HeaderGroup, "a group", rest.HeaderUser, "alice")
+
 	require.Equal(t, http.StatusOK, r.Code, r.Body)
 	require.Contains(t, r.Body.String(), `"hits":{"total":12345,`)
 	require.Len(t, w.searcher.principals, 2)
@@ -79,17 +83,20 @@ func TestIndexOptionsApplyToEveryKindOfSearch(t *testing.T) {
 	w.cluster.apply(t, &cluster.CreateIndex{Name: "logs", Shards: 1})
 	all := cluster.IndexOptions{IgnoreUnavailable: true, RequireMatch: true, Wildcards: cluster.ExpandNone}
 	const query = "?ignore_unavailable=true&allow_no_indices=false&expand_wildcards=open,none"
+
 	for _, target := range []string{"/logs/_search" + query, "/_search" + query, "/logs/_count" + query} {
 		require.Equal(t, http.StatusOK, w.do(http.MethodGet, target, "").Code)
 	}
 	lines := "{}\n{}\n" + `{"ignore_unavailable":false,"allow_no_indices":"true","expand_wildcards":["open","closed"]}` + "\n{}\n" +
 		`{"ignoreUnavailable":"false","allowNoIndices":true,"expandWildcards":"all"}` + "\n{}\n"
 	require.Equal(t, http.StatusOK, w.do(http.MethodPost, "/_msearch"+query+"&max_concurrent_searches=1", lines).Code)
+
 	var got []cluster.IndexOptions
 	for _, r := range w.searcher.requests {
 		got = append(got, r.Options)
 	}
 	require.Equal(t, []cluster.IndexOptions{all, all, all, all, {}, {}}, got)
+
 	require.Equal(t, http.StatusOK, w.do(http.MethodPost, "/logs/_search/point_in_time"+query+"&keep_alive=1m", "").Code)
 	require.Equal(t, all, w.contexts.opened[0].Options)
 
@@ -113,6 +120,7 @@ func TestAMultiSearchLimitsItsConcurrentSearches(t *testing.T) {
 		{"/_msearch?max_concurrent_searches=4", 4},
 		{msearch, 1},
 	}
+
 	for _, row := range rows {
 		var running, most atomic.Int64
 		full := make(chan struct{})
@@ -133,7 +141,9 @@ func TestAMultiSearchLimitsItsConcurrentSearches(t *testing.T) {
 				return &coordinator.Response{}, nil
 			})
 		})
+
 		require.Equal(t, http.StatusOK, w.doConcurrently(http.MethodPost, row.target, strings.Repeat("{}\n{}\n", 50)).Code)
+
 		require.Equal(t, row.want, most.Load(), row.target)
 	}
 }
@@ -157,11 +167,13 @@ func TestInvalidMultiSearchesAreRejected(t *testing.T) {
 		{"long header line", "/_msearch", `{"index":"` + strings.Repeat("*,", 40000) + "\"}\n{}\n", "a multi-search header line is 80012 bytes long: the maximum is 65536"},
 		{"too many searches", "/_msearch", strings.Repeat("{}\n{}\n", rest.MaxSubSearches+1), "a multi-search may contain at most 10000 searches"},
 	}
+
 	for _, c := range cases {
 		r := w.do(http.MethodPost, c.target, c.body)
 		require.Equal(t, http.StatusBadRequest, r.Code, c.name)
 		require.Equal(t, c.reason, reason(t, r), c.name)
 	}
+
 	require.Empty(t, w.searcher.requests, "one invalid search fails the whole request")
 }
 
@@ -172,7 +184,9 @@ func TestLookupsAreBounded(t *testing.T) {
 	for range rest.MaxLookups {
 		query = lookup(query)
 	}
+
 	require.Equal(t, http.StatusOK, w.do(http.MethodPost, "/_search", `{"query":`+query+`}`).Code)
+
 	r := w.do(http.MethodPost, "/_search", `{"query":{"bool":{"should":[`+query+`,`+lookup(`{"match_all":{}}`)+`]}}}`)
 	require.Equal(t, http.StatusBadRequest, r.Code)
 	require.Equal(t, "a query may contain at most 16 terms lookups by query", reason(t, r))
@@ -182,6 +196,7 @@ func FuzzMultiSearchBodies(f *testing.F) {
 	f.Add("{}\n{}\n")
 	f.Add("{\"index\":[\"a\",\"b\"]}\n{\"query\":{\"terms\":{\"a\":{\"index\":\"u\",\"path\":\"p\",\"query\":{\"match_all\":{}}}}}}\n")
 	f.Add("\n{\"size\":1}\n\n")
+
 	f.Fuzz(func(t *testing.T, body string) {
 		w := newWorld(t)
 		r := w.do(http.MethodPost, msearch, body)

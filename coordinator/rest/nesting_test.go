@@ -21,6 +21,7 @@ func TestAcceptedNestingCanBeReadBack(t *testing.T) {
 			{"PUT", "/a/_doc/2", deep},
 			{"POST", "/a/_update/1", `{"doc":` + deep + `}`},
 		}
+
 		for _, r := range writes {
 			response := w.do(r.method, r.path, r.body)
 			if depth < 1000 {
@@ -31,6 +32,7 @@ func TestAcceptedNestingCanBeReadBack(t *testing.T) {
 			}
 		}
 		require.Contains(t, w.do("POST", "/a/_bulk", "{\"index\":{}}\n"+deep+"\n{\"index\":{}}\n{}\n").Body.String(), `"status":201`)
+
 		for _, path := range []string{"/_mapping", "/_cluster/state", "/a/_search", "/a/_doc/1"} {
 			require.Equal(t, 200, w.do("GET", path, "").Code, path)
 		}

@@ -29,6 +29,7 @@ func TestRedirectKeepsAHostNameThatLeadsToThePage(t *testing.T) {
 		{"wildcard", "0.0.0.0:1", "192.0.2.1", "search.test:2", "", "search.test:1"},
 		{"wildcard and IPv6", "[::]:1", "::1", "[::1]:2", "", "[::1]:1"},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			w := newWorld(t, func(c *rest.Config) { c.PageURL = "https://" + test.page + "/_wlmsim/ui" })
@@ -38,8 +39,10 @@ func TestRedirectKeepsAHostNameThatLeadsToThePage(t *testing.T) {
 			if test.tlsName != "" {
 				request.TLS = &tls.ConnectionState{ServerName: test.tlsName}
 			}
+
 			response := httptest.NewRecorder()
 			w.handler.ServeHTTP(response, request)
+
 			require.Equal(t, "https://"+test.want+"/_wlmsim/ui", response.Header().Get("Location"))
 		})
 	}

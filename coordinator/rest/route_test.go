@@ -31,6 +31,7 @@ func fill(pattern string) string {
 // Invariant 4.
 func TestEveryRouteRefusesEveryOtherMethod(t *testing.T) {
 	w := newWorld(t)
+
 	for _, route := range w.handler.Routes() {
 		for _, method := range []string{http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPut, http.MethodDelete, http.MethodPatch, http.MethodOptions, http.MethodTrace, "LOCK", "get"} {
 			if slices.Contains(route.Methods, method) {
@@ -43,12 +44,14 @@ func TestEveryRouteRefusesEveryOtherMethod(t *testing.T) {
 			}
 		}
 	}
+
 	require.Zero(t, w.cluster.Proposed())
 	require.Empty(t, w.searcher.requests)
 }
 
 func TestEveryRouteRefusesUnknownParameters(t *testing.T) {
 	w := newWorld(t)
+
 	for _, route := range w.handler.Routes() {
 		for _, method := range route.Methods {
 			r := w.do(method, fill(route.Pattern)+"?no_such=1", `{}`)
@@ -58,6 +61,7 @@ func TestEveryRouteRefusesUnknownParameters(t *testing.T) {
 			}
 		}
 	}
+
 	require.Zero(t, w.cluster.Proposed())
 	require.Empty(t, w.searcher.requests)
 }
@@ -65,11 +69,13 @@ func TestEveryRouteRefusesUnknownParameters(t *testing.T) {
 func TestUnknownPathsHaveNoHandler(t *testing.T) {
 	w := newWorld(t)
 	paths := []string{"/_x", "/_wlm", "/_wlm/", "/_wlm/m1", "/_wlm/m1/nothing", "/_wlm/stats/a/b", "/_rules", "/_search/x", "/a/b", "/a/_search/b", "/_cat", "/_wlmsim", "/_x/_search", "/a/_wlm", "//x//y//"}
+
 	for _, path := range paths {
 		r := w.do(http.MethodGet, path, "")
 		require.Equal(t, http.StatusBadRequest, r.Code, path)
 		require.Contains(t, r.Body.String(), "no handler found for uri", path)
 	}
+
 	require.Equal(t, http.StatusOK, w.do(http.MethodGet, "//_wlm//stats/", "").Code, "empty segments are ignored")
 }
 
@@ -80,6 +86,7 @@ func TestHoldsNeedTheirFlag(t *testing.T) {
 		require.Equal(t, http.StatusForbidden, r.Code)
 		require.Contains(t, reason(t, r), "--allow-holds")
 	}
+
 	require.Equal(t, http.StatusForbidden, w.do(http.MethodGet, "/_wlmsim/holds", "").Code)
 }
 
@@ -120,11 +127,14 @@ func TestTheCoordinatorGetsAllParametersOfASearch(t *testing.T) {
 		{"a lookup by id", http.MethodPost, "/_search", `{"query":{"terms":{"a":{"index":"users","id":"2","path":"p"}}}}`, coordinator.Request{Query: []byte(`{"terms":{"a":{"id":"2","index":"users","path":"p"}}}`), Size: 10, ServiceTime: -1}},
 		{"count", http.MethodPost, "/logs/_count", `{"query":{"term":{"a":1}}}`, coordinator.Request{Index: "logs", Query: []byte(`{"term":{"a":1}}`), ServiceTime: -1, Count: true}},
 	}
+
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			w := newWorld(t)
 			w.cluster.apply(t, &cluster.CreateIndex{Name: "logs", Shards: 1})
+
 			r := w.do(c.method, c.target, c.body, "X-Opaque-Id", "an id", rest.HeaderGroup, "a group")
+
 			require.Equal(t, http.StatusOK, r.Code, r.Body)
 			require.Equal(t, "an id", r.Header().Get("X-Opaque-Id"))
 			c.want.ID, c.want.OpaqueID, c.want.GroupHeader = "an id", "an id", "a group"
@@ -153,8 +163,10 @@ func TestEveryKindHasAStatus(t *testing.T) {
 		{cluster.OutcomeUnknown, 503},
 		{"no_such_exception", 500},
 	}
+
 	for _, row := range rows {
 		require.Equal(t, row.status, rest.StatusOf(row.kind), row.kind)
+
 		w := newWorld(t)
 		w.cluster.broken = &cluster.Error{Kind: row.kind, Reason: "because"}
 		r := w.do(http.MethodDelete, "/_wlm/workload_group/x", "")
@@ -182,6 +194,7 @@ func TestTheStatusOfAFailedSearchDependsOnItsShardFailures(t *testing.T) {
 		{"one that is broken", []cluster.Kind{wire.NodeNotConnected, wire.BadAnswer, wire.NodeNotConnected}, 500},
 		{"an unknown kind", []cluster.Kind{"odd", "odd", "odd"}, 500},
 	}
+
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			failed := &coordinator.SearchError{Reason: coordinator.AllShardsFailed}
@@ -191,6 +204,7 @@ func TestTheStatusOfAFailedSearchDependsOnItsShardFailures(t *testing.T) {
 			w := newWorld(t, func(c *rest.Config) {
 				c.Searcher = searcher(func(context.Context, coordinator.Request) (*coordinator.Response, error) { return nil, failed })
 			})
+
 			require.Equal(t, test.want, w.do(http.MethodGet, "/_search", "").Code)
 			status, _, _ := rest.Explain(failed)
 			require.Equal(t, test.want, status)
@@ -208,6 +222,7 @@ func TestHealthWaitsForAStatusOrANumberOfNodes(t *testing.T) {
 			defer w.cluster.mu.Unlock()
 			w.cluster.leader = "m1"
 		})
+
 		r := w.doConcurrently(http.MethodGet, "/_cluster/health?wait_for_status=green&wait_for_nodes=%3E%3D2", "")
 		require.Equal(t, http.StatusOK, r.Code, r.Body)
 		require.InDelta(t, 3*time.Second, time.Since(began), float64(100*time.Millisecond))
@@ -226,12 +241,14 @@ func TestStepAnsweredComesAfterEverySearch(t *testing.T) {
 	w := newWorld(t, func(c *rest.Config) {
 		c.Probe = probe.New("m1", probe.HookFunc(func(e probe.Event) { events = append(events, e) }))
 	})
+
 	w.do(http.MethodGet, "/_search", "", "X-Opaque-Id", "1", rest.HeaderUser, "alice")
 	w.do(http.MethodGet, "/_count", "", "X-Opaque-Id", "2")
 	w.searcher.answer = "rejected"
 	w.do(http.MethodGet, "/_search", "", "X-Opaque-Id", "3", rest.HeaderUser, "alice")
 	w.do(http.MethodPost, "/_search", "{", "X-Opaque-Id", "4")
 	w.do(http.MethodGet, "/_wlm/stats", "", "X-Opaque-Id", "5")
+
 	require.Equal(t, []probe.Event{
 		{Step: probe.Answered, Node: "m1", Search: "1", Group: "id-x", Detail: "200"},
 		{Step: probe.Answered, Node: "m1", Search: "2", Group: "id-x", Detail: "200"},
@@ -252,6 +269,7 @@ func TestResourceLimitsLookLikeJavasDoubles(t *testing.T) {
 		{"1e-4", "1.0E-4"},
 		{"0.1234567890123456789", "0.12345678901234568"},
 	}
+
 	for _, row := range rows {
 		w := newWorld(t)
 		r := w.do(http.MethodPut, "/_wlm/workload_group", `{"name":"g","resiliency_mode":"soft","resource_limits":{"memory":`+row.given+`}}`)
@@ -265,8 +283,10 @@ func TestMetricsCountAnswersAndNameNoUser(t *testing.T) {
 	w.do(http.MethodGet, "/_search", "", rest.HeaderUser, "hush-hush")
 	w.searcher.answer = "rejected"
 	w.do(http.MethodGet, "/_search", "", rest.HeaderUser, "hush-hush")
+
 	r := w.do(http.MethodGet, "/_wlmsim/metrics", "", "Accept-Encoding", "gzip")
 	text := r.Body.String()
+
 	wantLines := []string{
 		`wlmsim_http_answers_total{class="2xx",route="/_search"} 1`,
 		`wlmsim_http_answers_total{class="4xx",route="/_search"} 1`,
@@ -288,6 +308,7 @@ func TestNewReportsAllErrorsOfTheConfig(t *testing.T) {
 		AllowHolds: true,
 		Users:      map[string]rest.User{"": {}, "a": {PasswordHash: []byte("plain"), Roles: []string{""}}},
 	})
+
 	require.Error(t, err)
 	wantErrors := []string{
 		"Cluster is",
@@ -307,7 +328,9 @@ func TestNewReportsAllErrorsOfTheConfig(t *testing.T) {
 
 func TestTheServerHasTimeouts(t *testing.T) {
 	w := newWorld(t, func(c *rest.Config) { c.Log = slog.New(slog.NewTextHandler(io.Discard, nil)) })
+
 	s := rest.NewServer(w.handler)
+
 	require.Equal(t, 4<<20, s.MaxHeaderBytes)
 	require.Positive(t, s.ReadHeaderTimeout)
 	require.Positive(t, s.IdleTimeout)
@@ -328,12 +351,14 @@ func TestAWrongSearchAfterIsRefused(t *testing.T) {
 		{"null", "", `"search_after":null`, "Unknown key for a VALUE_NULL in [search_after]: expected an array with one value per sort field"},
 		{"nested array", "", `"search_after":[1,[2]]`, "Expected [VALUE_STRING] or [VALUE_NUMBER] or [VALUE_BOOLEAN] or [VALUE_NULL] but found [START_ARRAY] inside search_after."},
 	}
+
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			w := newWorld(t)
 			r := w.do(http.MethodPost, "/_search"+row.query, "{"+row.body+"}")
 			require.Equal(t, http.StatusBadRequest, r.Code, row.body)
 			require.Equal(t, row.want, reason(t, r), row.body)
+
 			require.Equal(t, http.StatusBadRequest, w.do(http.MethodPost, "/_count", "{"+row.body+"}").Code, "a count has none")
 		})
 	}
@@ -350,6 +375,7 @@ func TestLongRequestsAreRejectedWithAShortError(t *testing.T) {
 	headers := func(size int) []string {
 		return []string{"X-A", strings.Repeat("a", size-len("Host: example.com"+"X-A: "))}
 	}
+
 	cases := []struct {
 		name, method, target, body string
 		headers                    []string
@@ -365,6 +391,7 @@ func TestLongRequestsAreRejectedWithAShortError(t *testing.T) {
 		{"longer headers", http.MethodGet, "/_search", "", headers(16385), 400, `too_long_http_header_exception","reason":"HTTP header is larger than 16384 bytes."`},
 		{"a long value in a body", http.MethodPut, path + "g", `{"settings":{"search.max_buckets":"` + strings.Repeat("x", 1_000_000) + `"}}`, nil, 400, "illegal_argument_exception"},
 	}
+
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			r := newWorld(t).do(c.method, c.target, c.body, c.headers...)
@@ -393,12 +420,15 @@ func TestABodyNeedsAJSONContentType(t *testing.T) {
 		{[]string{"application/json,text/plain"}, http.StatusBadRequest, "invalid Content-Type header [application/json,text/plain]"},
 		{[]string{"application/json", "text/plain"}, http.StatusBadRequest, "only one Content-Type header should be provided"},
 	}
+
 	for _, row := range rows {
 		for _, body := range []string{"{}", ""} {
 			r := httptest.NewRequest(http.MethodPost, "/_search", strings.NewReader(body))
 			r.Header["Content-Type"] = row.given
+
 			recorder := httptest.NewRecorder()
 			w.handler.ServeHTTP(recorder, r)
+
 			if body == "" {
 				require.Equal(t, http.StatusOK, recorder.Code, "without a body the type is ignored: %q", row.given)
 				continue
@@ -416,6 +446,7 @@ func TestAPanicIsLoggedAndEndsTheConnection(t *testing.T) {
 		c.Log = slog.New(slog.NewTextHandler(&log, nil))
 		c.Permits = func() []wlm.GroupPermits { panic("out of permits") }
 	})
+
 	require.PanicsWithValue(t, http.ErrAbortHandler, func() { w.do(http.MethodGet, "/_wlmsim/state", "") })
 	require.Regexp(t, `level=ERROR msg="a request panicked" panic="out of permits" stack=.*TestAPanicIsLogged`, log.String())
 }

@@ -28,12 +28,15 @@ func TestRuleUpdateReplacesTheWholePrincipal(t *testing.T) {
 		{`{"index_pattern":["logs"]}`, `{"username":["alice"],"role":["ops"]}`},
 		{`{"principal.role":["dev"]}`, `{"username":["alice"],"role":["dev"]}`},
 	}
+
 	for _, row := range rows {
 		w := worldWithLogs(t, false)
 		w.cluster.apply(t, &cluster.CreateGroup{Group: cluster.Group{ID: "g", Name: "g"}})
 		rule := cluster.Rule{ID: "r", Description: "d", WorkloadGroup: "g", Usernames: []string{"alice"}, Roles: []string{"ops"}}
 		w.cluster.apply(t, &cluster.CreateRule{Rule: rule})
+
 		r := w.do(http.MethodPut, "/_rules/workload_group/r", row.update)
+
 		require.Contains(t, r.Body.String(), `"principal":`+row.want, row.update)
 	}
 }

@@ -43,12 +43,15 @@ func TestOverlappingStatsRequestsAreIndependent(t *testing.T) {
 			synctest.Wait()
 			return body
 		}
+
 		ctx, disconnect := context.WithCancel(t.Context())
 		first := startRequest(ctx)
 		second := startRequest(t.Context())
+
 		disconnect()
 		<-first
 		close(release)
+
 		require.Contains(t, <-second, `"_nodes":{"total":2,"successful":2,"failed":0}`)
 	})
 }

@@ -26,8 +26,10 @@ func TestUpdateIsNotParsedAfterTheBreakerTrips(t *testing.T) {
 		runtime.ReadMemStats(&after)
 		return status, after.TotalAlloc - before.TotalAlloc
 	}
+
 	status, parsed := update()
 	require.Equal(t, http.StatusBadRequest, status)
+
 	other := breaker.Account{Breaker: b}
 	for other.Reserve("other", size/2) == nil {
 		var allocated uint64
@@ -63,7 +65,9 @@ func TestWriteDuringAnIndexDeletionLeavesNothing(t *testing.T) {
 		require.Equal(t, http.StatusCreated, w.do("PUT", "/a/_doc/1", `{}`).Code)
 		x := w.cluster.State().Index("a")
 		c.n, c.delete = n, func() { require.Equal(t, http.StatusOK, w.do("DELETE", "/a", "").Code) }
+
 		w.doConcurrently("PUT", "/a/_doc/2", `{}`)
+
 		raced = c.n <= 0
 		require.Equal(t, raced, store.Get(x, "2", "") == nil, "deleted after read %d of the state", n)
 	}
