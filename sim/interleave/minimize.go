@@ -42,6 +42,7 @@ func (e *explorer) minimize() {
 		return
 	}
 	e.watchdog.keep(e.result)
+
 	// Minimization needs repeatable results: the default schedule must still pass, and the failed
 	// schedule must fail in the same way again.
 	byDefault := follow(nil)
@@ -56,12 +57,14 @@ func (e *explorer) minimize() {
 		}
 		return
 	}
+
 	m.beginPhase()
 	m.tryPausesAlone()
 	m.beginPhase()
 	m.removeDeviations()
 	m.beginPhase()
 	m.trySingleDeviations(nil, byDefault.choicePoints)
+
 	if s := m.best.schedule; s.cost() > 2 && s[0].instead.kind == fineKind {
 		seeded := follow(s[:1])
 		if x := e.execute(seeded); x.failure != nil && m.accepts(x.failure) {
@@ -70,6 +73,7 @@ func (e *explorer) minimize() {
 		m.beginPhase()
 		m.trySingleDeviations(s[:1], seeded.choicePoints)
 	}
+
 	e.result.failure = m.best
 	e.traceFailure()
 }

@@ -125,10 +125,12 @@ func functionStyleAtomics(name string, source []byte) (uses []atomicUse) {
 	if !bytes.Contains(source, []byte(importPath)) {
 		return nil
 	}
+
 	positions := token.NewFileSet()
 	// The error is ignored: the file has been compiled into this binary, so it parses.
 	file, _ := parser.ParseFile(positions, name, source, parser.SkipObjectResolution)
 	line := func(p token.Pos) int { return positions.Position(p).Line }
+
 	imported := "" // imported is the name under which the file imports sync/atomic.
 	for _, declaration := range file.Decls {
 		for node := range ast.Preorder(declaration) {

@@ -65,6 +65,7 @@ func (w *watchdog) forget() {
 func (w *watchdog) watch(explore func() result) result {
 	done := make(chan result, 1)
 	go func() { done <- explore() }()
+
 	// Count ticks instead of setting a deadline, so that time in which the process is suspended is not
 	// taken for a hang.
 	ticks := time.Tick(time.Second)
@@ -74,6 +75,7 @@ func (w *watchdog) watch(explore func() result) result {
 			return r
 		case <-ticks:
 		}
+
 		stalledSeconds++
 		w.mu.Lock()
 		if w.moved {
@@ -85,12 +87,14 @@ func (w *watchdog) watch(explore func() result) result {
 			stalledSeconds = 0
 		}
 	}
+
 	// The mutex is never unlocked. If the hung goroutine recovers, the abandoned exploration then
 	// blocks at its next progress report, instead of running on after the test has ended.
 	w.mu.Lock()
 	if w.result != nil {
 		return *w.result
 	}
+
 	stack := stackOf(w.last.goroutine)
 	text := fmt.Sprintf("a goroutine has not reached a preemption point for %d seconds. %s\n\n%s",
 		hangSeconds, causeOfHang(stack), stack)

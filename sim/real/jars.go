@@ -39,6 +39,7 @@ func Open(dir string) (*Build, error) {
 	if _, err := os.Stat(dir); err != nil {
 		return nil, fmt.Errorf("OpenSearch directory: %w: %s", err, fetch)
 	}
+
 	modules, _ := filepath.Glob(filepath.Join(dir, "modules", "*")) // fails only for a malformed pattern
 	folders := append([]string{dir, filepath.Join(dir, "lib")}, modules...)
 	found := map[string]string{}
@@ -57,12 +58,14 @@ func Open(dir string) (*Build, error) {
 		return nil, fmt.Errorf("no jar for %[2]s in %[1]s or its lib and modules directories: %[3]s",
 			dir, strings.Join(missing, ", "), fetch)
 	}
+
 	for _, folder := range folders {
 		path = append(path, filepath.Join(folder, "*")) // Java's own wildcard, for jars only
 	}
 	server := found["opensearch"]
 	b := &Build{classPath: strings.Join(path, string(os.PathListSeparator))}
 	b.Version = strings.TrimSuffix(strings.TrimPrefix(filepath.Base(server), "opensearch-"), ".jar")
+
 	if b.Throttles, err = hasClassWith(server, "org/opensearch/wlm/", "node_limit"); err != nil {
 		return nil, fmt.Errorf("read %s: %w", server, err)
 	}

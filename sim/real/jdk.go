@@ -42,6 +42,7 @@ func FindJDK() (string, error) {
 			homes = append(homes, filepath.Dir(filepath.Dir(javac)))
 		}
 	}
+
 	user, _ := os.UserHomeDir()
 	var installed []string
 	for _, pattern := range jdkFolders {
@@ -52,6 +53,7 @@ func FindJDK() (string, error) {
 		installed = append(installed, found...)
 	}
 	slices.SortStableFunc(installed, func(a, b string) int { return javaVersion(b) - javaVersion(a) })
+
 	var old []string
 	for _, home := range append(homes, installed...) {
 		switch version := javaVersion(home); {
@@ -61,6 +63,7 @@ func FindJDK() (string, error) {
 			old = append(old, fmt.Sprintf("Java %d in %s", version, home))
 		}
 	}
+
 	found := ""
 	if len(old) > 0 {
 		found = ", not " + strings.Join(slices.Compact(old), " or ")

@@ -71,6 +71,7 @@ func (c *Cluster) start(ctx context.Context, jdk, jars string, config Config) er
 	if err != nil {
 		return err
 	}
+
 	args := []string{
 		"-Xmx1g",
 		"--enable-native-access=ALL-UNNAMED",
@@ -82,6 +83,7 @@ func (c *Cluster) start(ctx context.Context, jdk, jars string, config Config) er
 	for _, key := range slices.Sorted(maps.Keys(config.Settings)) {
 		args = append(args, key+"="+config.Settings[key])
 	}
+
 	process := exec.Command(tool(jdk, "java"), args...)
 	process.Stdout, process.Stderr = c.output, c.output
 	if c.input, err = process.StdinPipe(); err != nil {
@@ -95,6 +97,7 @@ func (c *Cluster) start(ctx context.Context, jdk, jars string, config Config) er
 		_ = process.Wait() // its log says more than its exit code
 		close(c.exited)
 	}()
+
 	select {
 	case c.URLs = <-c.output.ready:
 	case <-c.exited:
@@ -102,6 +105,7 @@ func (c *Cluster) start(ctx context.Context, jdk, jars string, config Config) er
 	case <-ctx.Done():
 		return fmt.Errorf("OpenSearch is not ready: %w; last log lines:\n%s", ctx.Err(), c.output.end())
 	}
+
 	nodes := config.Nodes + config.Data
 	healthPath := fmt.Sprintf("/_cluster/health?wait_for_nodes=%d&timeout=30s", nodes)
 	if _, err := c.Do(ctx, 0, "GET", healthPath, ""); err != nil {

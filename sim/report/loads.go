@@ -34,6 +34,7 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 	if withNodes {
 		head = append(head, "via")
 	}
+
 	rows := [][]string{slices.Concat([]string{"load"}, head, []string{"group and limit"})}
 	var causes []string
 	explained := len(runs) == 1 && !p.Verbose && hasOneExplainedCause(runs[0])
@@ -42,6 +43,7 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 			rows = append(rows, slices.Concat([]string{load}, make([]string, len(head)), []string{clean(text)}))
 		}
 	}
+
 	for _, name := range loadNames(runs[0]) {
 		all := searchesOf(name, runs)
 		met := metTexts(name, runs)
@@ -60,11 +62,13 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 			addMet("", text)
 		}
 	}
+
 	for _, g := range runs[0].IdleGroups {
 		if !slices.ContainsFunc(runs, func(r *result.Result) bool { return !slices.Contains(r.IdleGroups, g) }) {
 			addMet(absent, g.Description+", "+noSearches)
 		}
 	}
+
 	description := 1 + len(head)
 	if withNodes && !p.fits(rows) {
 		description--
@@ -77,6 +81,7 @@ func (p *printer) loads(brief bool, runs ...*result.Result) {
 			rows[i] = rows[i][:description]
 		}
 	}
+
 	p.describedTable(rows, description)
 	for _, text := range causes {
 		fmt.Fprintf(p, "  %s\n", p.wrapped(text, 4))
@@ -207,6 +212,7 @@ func metTexts(load string, runs []*result.Result) (texts []string) {
 			}
 		}
 	}
+
 	for _, m := range sums {
 		if m.Peak > 0 && m.Peak < m.NodeLimit {
 			m.Description += fmt.Sprintf(", peak %d", m.Peak)
@@ -219,6 +225,7 @@ func metTexts(load string, runs []*result.Result) (texts []string) {
 		}
 		texts = append(texts, m.Description)
 	}
+
 	if texts == nil { // No node reported a search of this load, so its group is unknown.
 		return []string{absent}
 	} else if len(texts) > maxMet {

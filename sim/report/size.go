@@ -32,6 +32,7 @@ func Sizing(w io.Writer, r *result.Result, o Options) error {
 		}
 		return lines
 	}
+
 	summary := min(s.Summary, len(s.Answer))
 	width := tableWidth
 	if o.Width > 0 {
@@ -43,10 +44,12 @@ func Sizing(w io.Writer, r *result.Result, o Options) error {
 	if s.Brief != nil {
 		paragraphs = [][]string{sentences(s.Brief)}
 	}
+
 	var requests, text []string
 	for _, request := range s.Requests {
 		requests = append(requests, "# "+clean(request.When), request.Method+" "+request.Path, clean(string(request.Body)))
 	}
+
 	for _, lines := range append(paragraphs, requests) {
 		if lines != nil {
 			text = append(text, strings.Join(lines, "\n"))
@@ -159,6 +162,7 @@ func metricColumns(s *result.Sizing, name string) []column {
 	}
 	throttled := func(l *result.Line) string { return throttledCell(l.Runs(name)) }
 	all := []column{columnOf(s, "", m.Throttled.Label, throttled)}
+
 	// These outcomes get a column even if no goal refers to them, provided that they affect more than
 	// 0.05% of the searches in some row.
 	losses := slices.DeleteFunc(outcome.AllColumns(), func(metric outcome.Metric) bool {
@@ -172,6 +176,7 @@ func metricColumns(s *result.Sizing, name string) []column {
 			all = append(all, columnOf(s, "", metric.Label, percent))
 		}
 	}
+
 	isShownByDefault := func(latency outcome.Latency) bool {
 		return latency.IsUsual() && (latency.Name != "median" || len(s.Goals) == 0 || s.Wanted(name))
 	}
@@ -181,6 +186,7 @@ func metricColumns(s *result.Sizing, name string) []column {
 			all = append(all, columnOf(s, "", latency.Name, cell))
 		}
 	}
+
 	if _, ok := s.Lines[0].Counted[name]; ok {
 		counted := columnOf(s, "", m.Throttled.Label, func(l *result.Line) string {
 			return throttledCell([]result.Searches{l.Counted[name]})
@@ -190,6 +196,7 @@ func metricColumns(s *result.Sizing, name string) []column {
 			all = slices.Insert(all, 0, counted)
 		}
 	}
+
 	all[0][0] = shortened(name)
 	return all
 }
@@ -229,6 +236,7 @@ func SizingCSV(w io.Writer, r *result.Result) error {
 	out.Write(append(csvCells(s.Set),
 		"kind", "name", "sent", "served", "refused", "gave_up", "failed", "refused_share", "spread",
 		"median_ms", "p95_ms", "busy", "partial", "timed_out"))
+
 	for _, l := range s.Lines {
 		row := func(kind, name string, s result.Searches, spread string) {
 			median, p95 := "", ""
@@ -247,6 +255,7 @@ func SizingCSV(w io.Writer, r *result.Result) error {
 				row(kind, name, result.Together(runs[name]), number(result.Spread(runs[name])))
 			}
 		}
+
 		rows("load", l.Loads)
 		rows("group", l.Groups)
 		rows("selected", l.Selected)
@@ -257,6 +266,7 @@ func SizingCSV(w io.Writer, r *result.Result) error {
 			row("user", u.Name, u.Searches, "")
 		}
 	}
+
 	out.Flush()
 	return out.Error()
 }

@@ -46,6 +46,7 @@ func (p *printer) stepRows(r *result.Result, hint string) (omitted []result.Step
 	if len(rows) == 0 {
 		return nil
 	}
+
 	cells := p.stepCellsOf(rows)
 	from, to := 0, len(rows)
 	room := failedTableLines
@@ -56,6 +57,7 @@ func (p *printer) stepRows(r *result.Result, hint string) (omitted []result.Step
 		failure := slices.IndexFunc(rows, func(r result.StepRow) bool { return r.FirstFailure })
 		from, to = p.rowsAround(cells, max(failure, 0), room-2) // Two lines say what is left out.
 	}
+
 	lines := p.stepLines(cells[from:to])
 	if from > 0 {
 		lines = slices.Insert(lines, 1, "  ... "+safetext.Count(from, "earlier row")+hint)
@@ -66,6 +68,7 @@ func (p *printer) stepRows(r *result.Result, hint string) (omitted []result.Step
 	for _, line := range lines {
 		fmt.Fprintln(p, line)
 	}
+
 	for i, c := range cells {
 		if i < from || i >= to || c.omitsResults {
 			omitted = append(omitted, rows[i])

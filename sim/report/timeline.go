@@ -72,6 +72,7 @@ func (p *printer) timeline(r *result.Result) {
 	if len(periods) == 0 || len(periods) == 1 && len(r.Timeline.Changes) == 0 {
 		return
 	}
+
 	rows := p.timelineRows(r)
 	var leads []string
 	var searches [][]result.Searches
@@ -84,12 +85,14 @@ func (p *printer) timeline(r *result.Result) {
 		leads = append(leads, strings.TrimSpace(label+"  "+row.load))
 		searches = append(searches, []result.Searches{row.searches})
 	}
+
 	shown := p.columnsThatFit(leads, searches)
 	causes := variedCauses(outcome.Of(slices.Concat(searches...)...))
 	if causes == nil {
 		p.describedTable(timelineCells(periods, rows, shown, nil), 1)
 		return
 	}
+
 	column := searchColumn{"causes", func(runs ...result.Searches) string {
 		counts := outcome.Of(runs...)
 		return counts.List(counts.NonZero(causes))

@@ -45,6 +45,7 @@ func describeFaults(t *trials, f *scenario.File, isChecked bool) string {
 	case faults == nil:
 		return count + ", without any fault."
 	}
+
 	clauses := []string{count}
 	for _, i := range faults {
 		name := fmt.Sprintf("%s (%s)", draws.StepPath(f.Steps[i].ID(), i), f.Steps[i].Name())
@@ -53,6 +54,7 @@ func describeFaults(t *trials, f *scenario.File, isChecked bool) string {
 			clauses = append(clauses, "the file is invalid without "+name)
 			continue
 		}
+
 		rate := t.rate(g)
 		failsLess := rate.failed*with.decided < with.failed*rate.decided
 		outOfTime := rate.decided == 0 && t.ctx.Err() != nil

@@ -74,11 +74,13 @@ func (c *inFlightCount) chart(g *scenario.Group) result.Concurrency {
 		Limit:       int(g.NodeLimit),
 		StepSeconds: step.Seconds(),
 	}
+
 	series := make([][]int32, c.accounts)
 	for _, from := range c.busiestAccounts(g.Name) {
 		series[from.account] = make([]int32, chartSteps)
 		chart.Busiest = append(chart.Busiest, result.Series{Name: from.principal, InFlight: series[from.account]})
 	}
+
 	// inFlightAtStep counts the searches that are in flight when a time step begins. Its key is
 	// {bucket, step}, where a bucket is one user, role or group on one node.
 	inFlightAtStep := map[[2]int32]int32{}
@@ -88,6 +90,7 @@ func (c *inFlightCount) chart(g *scenario.Group) result.Concurrency {
 		if values == nil {
 			continue
 		}
+
 		start, end := c.span(s)
 		values[start/step] = max(values[start/step], s.inFlight)
 		for at := int32(start/step) + 1; at < chartSteps && time.Duration(at)*step < end; at++ {

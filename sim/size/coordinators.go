@@ -20,6 +20,7 @@ import (
 func (s *limitSearch) worstNodeToLose(first string) string {
 	q := s.q
 	f := q.options.filled(s.chosen().file)
+
 	impact := map[string]float64{}
 	for node := range q.count.nodes {
 		if scenario.RoleOf(node) != scenario.RoleOf(first) {
@@ -32,6 +33,7 @@ func (s *limitSearch) worstNodeToLose(first string) string {
 			}
 		}
 	}
+
 	for _, l := range f.Load {
 		for _, node := range append([]string{l.Via.Word}, l.Via.Nodes...) {
 			impact[node]++
@@ -40,6 +42,7 @@ func (s *limitSearch) worstNodeToLose(first string) string {
 			impact[node] += weight
 		}
 	}
+
 	worst := first
 	for _, node := range slices.Sorted(maps.Keys(impact)) {
 		isAlternative := slices.Contains(f.NodeNames(), node) && scenario.RoleOf(node) == scenario.RoleOf(first)

@@ -34,6 +34,7 @@ func cutPeriod(name string, end time.Duration) (rest string, p period, err error
 	if parts == nil {
 		return name, p, nil
 	}
+
 	for _, call := range periodCall.FindAllStringSubmatch(parts[2], -1) {
 		word := call[1]
 		if word == "during" {
@@ -42,6 +43,7 @@ func cutPeriod(name string, end time.Duration) (rest string, p period, err error
 		if word != "from" && word != "until" {
 			return "", p, errors.New("a period is written NAME.from(10m), NAME.until(11m) or NAME.from(10m).until(11m)")
 		}
+
 		var at scenario.Duration
 		if err := at.UnmarshalText([]byte(strings.TrimSpace(call[2]))); err != nil {
 			return "", p, fmt.Errorf("%s: %w", word, err)
@@ -55,6 +57,7 @@ func cutPeriod(name string, end time.Duration) (rest string, p period, err error
 			p.until = at
 		}
 	}
+
 	switch {
 	case p.until != 0 && p.until <= p.from:
 		return "", p, fmt.Errorf("the period is empty: until(%v) must be later than from(%v)", p.until, p.from)

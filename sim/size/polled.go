@@ -42,12 +42,14 @@ func (o *offer) allowForPolls(f *finding) {
 	if !q.hasDistortion(scenario.LogPolled) || !q.axes.anyLimit() || f.chosen().Free {
 		return
 	}
+
 	file := q.options.filled(f.chosen().file)
 	seen := countOf(withoutMissed(file), q.options.Seed, q.options.Down)
 	o.whyWithdrawn = q.whyTooFewSeen(seen, q.limitsOf(file))
 	if o.whyWithdrawn != "" {
 		return
 	}
+
 	confirmed := q.polledSearchesOf(q.sizesGroup).confirmed()
 	if !confirmed { // One of the group's bursts may have gone to another.
 		o.risks = append(o.risks, "some searches that the polls missed may be in the wrong group")
@@ -56,6 +58,7 @@ func (o *offer) allowForPolls(f *finding) {
 		o.whyWithdrawn = o.whyListedValueIsTooLow(f)
 		return
 	}
+
 	o.values = slices.Clone(o.values)
 	for i, a := range q.axes {
 		limit := int(limitRank(o.values[i], false))
@@ -65,6 +68,7 @@ func (o *offer) allowForPolls(f *finding) {
 				ofSeen = max(ofSeen, seen.neededLimit(g, q.limitsOf(file)))
 			}
 		}
+
 		if ofSeen > limit {
 			limit = ofSeen
 			o.assume(onlySeen)

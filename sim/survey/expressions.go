@@ -66,6 +66,7 @@ func (t *polledTrace) findExpressions(w *watcher) {
 		c.Indices[name] = scenario.Index{}
 	}
 	groupFor := w.groupsByIndex()
+
 	t.expressions = map[searchlog.Name]*seenExpression{}
 	for _, s := range t.seen {
 		if s.kind == searchlog.ScrollPage {
@@ -81,6 +82,7 @@ func (t *polledTrace) findExpressions(w *watcher) {
 			}
 			t.expressions[s.index] = &seenExpression{indices: selected, group: groupFor(text)}
 		}
+
 		e := t.expressions[s.index]
 		e.starts = append(e.starts, s.start)
 		e.ends = append(e.ends, s.gone)
@@ -92,6 +94,7 @@ func (t *polledTrace) findExpressions(w *watcher) {
 	for _, e := range t.expressions {
 		slices.Sort(e.ends)
 	}
+
 	t.findRivals()
 	// If the cluster has no workload groups, the import invents groups for the searches that it found.
 	// There is then no existing group that polls could have overlooked.

@@ -44,6 +44,7 @@ func (d *Draft) Fit(simulate func(*scenario.File) (time.Duration, error)) error 
 		d.warn("the nodes do not count whole searches (search.request_stats_enabled), so their rate and duration are estimated from shard counters and not checked")
 		return nil
 	}
+
 	bisect := func(high float64, set func(float64)) (value float64, took time.Duration, err error) {
 		low := 1.0
 		for range 8 {
@@ -61,6 +62,7 @@ func (d *Draft) Fit(simulate func(*scenario.File) (time.Duration, error)) error 
 		}
 		return value, took, nil
 	}
+
 	_, took, err := bisect(maxSpread, func(spread float64) { d.setShardTimes(spread, 1) })
 	if err != nil {
 		return err
@@ -69,6 +71,7 @@ func (d *Draft) Fit(simulate func(*scenario.File) (time.Duration, error)) error 
 		addLine(&d.Fitted, "spread of shard times, from %s per search", millis(want))
 		return nil
 	}
+
 	// Even with the most variation, the simulated searches are too fast. The measured shard times cover
 	// only the query phase, so they are scaled up to include fetching and merging results.
 	const maxFactor = 4

@@ -26,6 +26,7 @@ func (c *Cluster) Draft(users int) *Draft {
 	d.notes["cluster.latency"] = "assumed"
 	d.notes["load"] = "the rates are measured; the users are assumed"
 	d.notes["cluster.indices"] = "shards and mean times are measured; the spread is fitted"
+
 	via := d.via(d.copyNodes())
 	d.keepSearched(maps.Keys(d.shardTimes))
 	d.setShardTimes(1, 1)
@@ -39,6 +40,7 @@ func (c *Cluster) Draft(users int) *Draft {
 		rates[expression] += s.rate
 		samples[expression] = s.indices[len(s.indices)-1]
 	}
+
 	for _, f := range d.flows(rates, tagger) {
 		f.Via = via
 		f.For = loadLength(streams)

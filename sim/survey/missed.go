@@ -72,6 +72,7 @@ func (t *polledTrace) placeInWindow(
 	for _, i := range intervals {
 		unexplained += i.missed
 	}
+
 	var steady []searchlog.Name
 	untouched := slices.Clone(intervals)
 	for _, expression := range t.placementOrder(w) {
@@ -90,6 +91,7 @@ func (t *polledTrace) placeInWindow(
 		steady = append(steady, slices.Repeat([]searchlog.Name{expression}, n-burst)...)
 	}
 	unexplained = max(0, unexplained-growth)
+
 	// slots lists each poll interval once for every missed search in it that has no index yet. Shuffling
 	// the list spreads the remaining searches at random.
 	var slots []*interval

@@ -68,6 +68,7 @@ func predecessorIndex(page *sighting, byEnd []*sighting) (index searchlog.Name) 
 		shortest = pollInterval / 10
 	)
 	observed := func(s *sighting) float64 { return float64(s.lastSeen - s.start + shortest) }
+
 	first, _ := slices.BinarySearchFunc(byEnd, page.start-near, func(s *sighting, at time.Duration) int {
 		return cmp.Compare(s.gone, at)
 	})
@@ -79,6 +80,7 @@ func predecessorIndex(page *sighting, byEnd []*sighting) (index searchlog.Name) 
 		if s.index == 0 || s.start >= page.start || s.lastSeen > page.start+shortest {
 			continue
 		}
+
 		mismatch := math.Abs(math.Log(observed(s) / observed(page)))
 		if s.kind != searchlog.ScrollPage {
 			mismatch += 2
@@ -87,6 +89,7 @@ func predecessorIndex(page *sighting, byEnd []*sighting) (index searchlog.Name) 
 		if s.gone < page.start {
 			mismatch++
 		}
+
 		if mismatch < least {
 			least, index = mismatch, s.index
 		}

@@ -232,6 +232,7 @@ func (t *polledTrace) addNode(p *poll, id string, passed, took time.Duration) {
 		}
 		now.running[task.ID] = s
 	}
+
 	t.addEnded(t.names.Of(id), last, now)
 	t.nodes[id] = now
 }
@@ -243,6 +244,7 @@ func (t *polledTrace) addEnded(node searchlog.Name, last, now *polledNode) {
 	t.counted += missed
 	now.counted = last.counted + missed
 	now.vanished = last.vanished
+
 	for _, id := range slices.Sorted(maps.Keys(last.running)) {
 		if _, still := now.running[id]; still {
 			continue
@@ -256,6 +258,7 @@ func (t *polledTrace) addEnded(node searchlog.Name, last, now *polledNode) {
 			now.vanished++
 		}
 	}
+
 	// A poll first lists the running searches and then reads the counter of completed ones. A search that
 	// ends between those two requests appears in both, so it is wrongly counted as an extra, missed
 	// search. At the next poll, missed then comes out one too low. If it is negative, the previous
@@ -266,6 +269,7 @@ func (t *polledTrace) addEnded(node searchlog.Name, last, now *polledNode) {
 		t.intervals = append(t.intervals, previous)
 		t.missed += previous.missed
 	}
+
 	now.latest = interval{
 		from:      last.at,
 		to:        now.at,
@@ -284,20 +288,25 @@ func (t *polledTrace) finish(w *watcher) (*Requests, error) {
 	if t.uncounted {
 		addLine(&w.warnings, noCounterWarning)
 	}
+
+	// The searches that still ran at the last poll are assumed to end one poll interval later.
 	for _, id := range slices.Sorted(maps.Keys(t.nodes)) {
 		last := t.nodes[id]
 		t.addEnded(t.names.Of(id), last, &polledNode{at: last.at + pollInterval, total: last.total + len(last.running)})
 	}
 	slices.SortStableFunc(t.seen, func(a, b sighting) int { return cmp.Compare(a.start, b.start) })
 	gaps := t.leaveOutStalls(w)
+
 	isUserSearch := func(s sighting) bool { return !t.searchesSystemIndices(searchlog.Search{Index: s.index}) }
 	if !slices.ContainsFunc(t.seen, isUserSearch) {
 		return nil, t.whyEmpty(w.Watched.Round(time.Second), time.Duration(gaps.Time))
 	}
+
 	polled := scenario.Distortion{Kind: scenario.LogPolled, Time: scenario.Duration(w.Watched.Round(time.Second))}
 	if !t.uncounted {
 		polled.Total = t.countedOutsideStalls()
 	}
+
 	t.findExpressions(w)
 	t.countUnseen(w.indicesAtEnd)
 	polled.Guessed = t.placeMissedSearches()
@@ -305,11 +314,14 @@ func (t *polledTrace) finish(w *watcher) (*Requests, error) {
 	for _, s := range t.seen {
 		t.addSearch(searchlog.Search{Start: s.start, Node: s.node, Index: s.index, Kind: s.kind}, s.gone)
 	}
+
 	searchlog.Sort(t.searches)
 	t.searches = slices.DeleteFunc(t.searches, t.searchesSystemIndices)
 	polled.Count = countIf(t.searches, func(s *searchlog.Search) bool { return s.Kind == searchlog.Missed })
+
 	// A scroll request that still has no index gets that of the nearest earlier search.
 	t.placeScrollPages()
+
 	// The recorded defects are reset, so that every scroll request is reported as uncertain. Polls never
 	// show its index, and the nodes do not count the scroll requests that polls miss.
 	t.distortions = distortions{polled}
@@ -369,6 +381,7 @@ func (t *polledTrace) leaveOutStalls(w *watcher) scenario.Distortion {
 			t.seen[i].gone = s.lastSeen + usual
 		}
 	}
+
 	stalled := map[searchlog.Name]time.Duration{}
 	leftOut := 0
 	t.intervals = slices.DeleteFunc(t.intervals, func(i interval) bool {
@@ -379,6 +392,7 @@ func (t *polledTrace) leaveOutStalls(w *watcher) scenario.Distortion {
 		}
 		return isStall
 	})
+
 	// A node may also have been silent at the start or the end of polling. That time counts as stalled
 	// too, but the number of searches in it is unknown, because there are no two counter readings to
 	// compare.
@@ -403,6 +417,7 @@ func (t *polledTrace) leaveOutStalls(w *watcher) scenario.Distortion {
 		lostByNode[n.id] = lost
 		most = max(most, lost)
 	}
+
 	if unknown {
 		leftOut = 0
 	} else if leftOut == 0 {
@@ -411,6 +426,7 @@ func (t *polledTrace) leaveOutStalls(w *watcher) scenario.Distortion {
 		most = 0
 	}
 	w.nameStalledNodes(lostByNode, most)
+
 	// The length of polling is reported in whole seconds, and a stall must not seem longer than that.
 	most = min(most, max(time.Second, w.Watched.Round(time.Second)))
 	return scenario.Distortion{
@@ -456,10 +472,12 @@ func (d *Draft) describePolls(rows []scenario.Traced) {
 			all++
 		}
 	}
+
 	if d.distortions.find(scenario.LogPolled).Total > 0 {
 		d.show(&d.Measured, "the polls saw %s of these searches", result.Percent(float64(all)/float64(len(rows))))
 	}
 	d.distortions.count(scenario.LogRetries, d.cluster.throttled)
+
 	d.File.Imported.Seen = map[string]int{}
 	clear(d.trafficByGroup)
 	for _, g := range d.File.Groups {

@@ -43,6 +43,7 @@ func (all readings) increases(key string) (trusted []increase) {
 		if !present {
 			continue
 		}
+
 		if previous != nil {
 			was := previous.counts[key]
 			grown := counts{
@@ -51,6 +52,7 @@ func (all readings) increases(key string) (trusted []increase) {
 				fetches:   now.fetches - was.fetches,
 				throttled: now.throttled - was.throttled,
 			}
+
 			switch {
 			case grown.total < 0 || grown.millis < 0:
 				lost += max(0, -grown.total)

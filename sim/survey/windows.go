@@ -113,6 +113,7 @@ func (t *polledTrace) countUnseen(indices map[string]Index) {
 	unresolved := slices.ContainsFunc(claimOrder, func(expression searchlog.Name) bool {
 		return len(t.expressions[expression].indices) == 0 && !isSystemIndex(t.names.Text(expression))
 	})
+
 	perSearch := t.queriesPerSearch(indices)
 	balance := balances{}
 	seen := t.seen
@@ -122,6 +123,7 @@ func (t *polledTrace) countUnseen(indices map[string]Index) {
 				balance[name] += float64(queries) / perSearch[name]
 			}
 		}
+
 		started := map[searchlog.Name]float64{}
 		for ; len(seen) > 0 && seen[0].start <= w.to; seen = seen[1:] {
 			if seen[0].kind != searchlog.ScrollPage {
@@ -133,11 +135,13 @@ func (t *polledTrace) countUnseen(indices map[string]Index) {
 				balance[name] -= started[expression]
 			}
 		}
+
 		// If an index's counter was reset, its balance starts again at 0. Otherwise it would stay negative
 		// by the searches that the counter lost, and hide searches that polls miss later.
 		for _, name := range w.restarted {
 			delete(balance, name)
 		}
+
 		for _, expression := range claimOrder {
 			if n := balance.claim(t.expressions[expression].indices...); n > 0 {
 				w.unseen[expression] = n

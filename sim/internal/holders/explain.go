@@ -19,12 +19,14 @@ func (t *Tracker) Explain(periods []result.Period, groupNames map[string]string)
 	if t == nil {
 		return nil
 	}
+
 	t.tallyOutdated()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, attempt := range t.attempts {
 		attempt.recordRejectionTimes()
 	}
+
 	sums := make([]map[topic]*tally, len(periods))
 	for key, one := range t.tallies {
 		if one.swallowed == one.throttled {
@@ -40,6 +42,7 @@ func (t *Tracker) Explain(periods []result.Period, groupNames map[string]string)
 		}
 		sums[i][key.topic].add(one)
 	}
+
 	byCause := causes{}
 	for i, byTopic := range sums {
 		for about, sum := range byTopic {
@@ -51,6 +54,7 @@ func (t *Tracker) Explain(periods []result.Period, groupNames map[string]string)
 			return cmp.Or(b.Throttled-a.Throttled, strings.Compare(a.Description, b.Description))
 		})
 	}
+
 	list := append(byCause.explanations(periods), t.explainPoolsLocked(periods)...)
 	slices.SortFunc(list, func(a, b result.Explanation) int {
 		mostFirst := cmp.Compare(b.Throttled+b.Rejected, a.Throttled+a.Rejected)
@@ -92,6 +96,7 @@ func (t *tally) fullBucket(about topic) result.FullBucket {
 	if names := t.principals.ranked(); names != nil {
 		b.Principal, b.OtherPrincipals = names[0], len(names) > 1
 	}
+
 	switch about.reply {
 	case wlm.SharedSilent:
 		b.OwnerState = silent
@@ -102,6 +107,7 @@ func (t *tally) fullBucket(about topic) result.FullBucket {
 	case wlm.SharedNotOwner:
 		b.OwnerState = notOwner
 	}
+
 	permits := counts{}
 	total := 0
 	for name, h := range t.holders {
@@ -115,6 +121,7 @@ func (t *tally) fullBucket(about topic) result.FullBucket {
 			RetryShare: ratio(h.retries, h.permits), GaveUpShare: ratio(h.abandoned, h.inspected), Waits: h.rankedWaits(),
 		})
 	}
+
 	b.Description = t.describe(&b, about)
 	return b
 }

@@ -77,6 +77,7 @@ func (t *Tracker) countFullPool(node, search string) (sum *poolTally, weight int
 		t.mergeRejectedAt[node] = time.Now()
 		return nil, 0
 	}
+
 	id := requestOf(search)
 	attempt, ofLoad := t.attempts[id]
 	if !ofLoad {
@@ -89,12 +90,14 @@ func (t *Tracker) countFullPool(node, search string) (sum *poolTally, weight int
 	if !slices.Contains(attempt.fullPools[search], node) {
 		attempt.fullPools[search] = append(attempt.fullPools[search], node)
 	}
+
 	key := poolKey{attempt.Segment, node}
 	if t.pools[key] == nil {
 		t.pools[key] = newPoolTally()
 	}
 	sum = t.pools[key]
 	sum.requests++
+
 	gap := sum.requests - sum.lastInspected
 	if sum.lastInspected > 0 && gap*exactUpTo < max(sum.requests, len(t.pools)) {
 		return nil, 0

@@ -66,11 +66,13 @@ func (p *permit) explain(found finding, now time.Time) finding {
 	if previous.kind == result.WaitBacklog { // The search waited before it had the permit.
 		age = now.Sub(previous.first)
 	}
+
 	before := p.inspected
 	p.inspected = now
 	if ordinary {
 		p.working = now
 	}
+
 	next := stall{finding: found, first: now, last: now, notBefore: p.working}
 	minor := next.isMinor(age, now, true) || found.isBlocked() && isSmallPart(age-previous.lasted, age)
 	mostlyStalled := 2*previous.lasted > age
@@ -107,6 +109,7 @@ func (t *Tracker) Resuming(fault Wait, since time.Time) {
 	if len(attempts) == 0 {
 		return
 	}
+
 	view := t.config.Cluster()
 	i.findWaits(view)
 	// A pause keeps all of the node's attempts waiting, and a hold only those that have reached its step.
@@ -126,6 +129,7 @@ func (t *Tracker) Resuming(fault Wait, since time.Time) {
 			s.stall = s.stall.followedBy(next)
 		}
 	}
+
 	for _, id := range attempts {
 		if attempt := t.attempts[id]; attempt.Coordinator == fault.Node {
 			attempt.backlog = new(stallBetween(backlog, attempt.since, i.now))

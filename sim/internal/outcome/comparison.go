@@ -32,6 +32,7 @@ func Compared(formatTime func(ms float64) string) (rows []Row) {
 			return strconv.Itoa(m.Of(Of(runs...)))
 		}})
 	}
+
 	for _, m := range AllColumns() {
 		count("", m)
 		if m.Name == Metrics.Throttled.Name {
@@ -44,6 +45,7 @@ func Compared(formatTime func(ms float64) string) (rows []Row) {
 	for _, m := range ErrorCauses() {
 		count("errors, ", m)
 	}
+
 	for _, l := range Latencies() {
 		rows = append(rows, Row{l.Name, l.Name, func(runs ...result.Searches) string { return l.Range(runs, formatTime) }})
 	}

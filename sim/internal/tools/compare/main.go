@@ -47,6 +47,7 @@ func run(ctx context.Context, dir string, record bool) error {
 	if err != nil {
 		return err
 	}
+
 	cluster, err := real.Start(ctx, real.Config{Dir: dir})
 	if err != nil {
 		return err
@@ -61,10 +62,12 @@ func run(ctx context.Context, dir string, record bool) error {
 			return err
 		}
 	}
+
 	simulated, err := answers.Simulate(ctx, requests)
 	if err != nil {
 		return err
 	}
+
 	found := answers.Compare(played, simulated)
 	unknown, gone := answers.ReadKnown(string(known)).Check(found)
 	for _, d := range unknown {

@@ -44,6 +44,7 @@ func write(wlmsim, folder string) error {
 	if err := os.MkdirAll(folder, 0o777); err != nil {
 		return err
 	}
+
 	var cards []card
 	var done []happened
 	for _, l := range lessons {
@@ -58,6 +59,7 @@ func write(wlmsim, folder string) error {
 		cards = append(cards, card{l.title, l.text, name, template.HTML(h.picture())})
 		done = append(done, h)
 	}
+
 	var page bytes.Buffer
 	if err := template.Must(template.New("index").Parse(index)).Execute(&page, cards); err != nil {
 		return err
@@ -65,6 +67,7 @@ func write(wlmsim, folder string) error {
 	if err := os.WriteFile(filepath.Join(folder, "index.html"), page.Bytes(), 0o666); err != nil {
 		return err
 	}
+
 	lightPicture := []byte(neighbours(done[0], done[1], light))
 	if err := os.WriteFile(filepath.Join(folder, "light.svg"), lightPicture, 0o666); err != nil {
 		return err
@@ -92,12 +95,14 @@ func do(wlmsim string, l lesson) (h happened, page []byte, err error) {
 		return h, nil, err
 	}
 	defer os.RemoveAll(out)
+
 	// Some examples show a bug and exit with code 1, so runErr matters only if there is no page.
 	output, runErr := exec.Command(wlmsim, append(strings.Fields(l.command), "--out", out)...).CombinedOutput()
 	page, err = os.ReadFile(filepath.Join(out, "index.html"))
 	if err != nil {
 		return h, nil, fmt.Errorf("no page was written: %w\n%s", runErr, output)
 	}
+
 	paths, err := filepath.Glob(filepath.Join(out, "*", campaign.ResultFile))
 	if err != nil || len(paths) != 1 {
 		return h, nil, fmt.Errorf("want one result, got %d", len(paths))
@@ -111,6 +116,7 @@ func do(wlmsim string, l lesson) (h happened, page []byte, err error) {
 		return h, nil, err
 	}
 	h.result = results[0]
+
 	if h.result.Exploration != nil {
 		return h, page, nil
 	}

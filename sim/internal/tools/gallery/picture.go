@@ -193,6 +193,7 @@ func (d *drawing) race(h happened) {
 	steps := h.result.Exploration.Outcomes[0].Steps
 	last := steps[len(steps)-1].Number
 	place := func(n int) float64 { return left + 6 + (width-left-right-6)*float64(n-1)/float64(last) }
+
 	var threads []string
 	stepsOf := map[string][]result.Step{}
 	status := map[string]int{}
@@ -203,6 +204,7 @@ func (d *drawing) race(h happened) {
 		stepsOf[s.Thread] = append(stepsOf[s.Thread], s)
 		status[s.Thread] = cmp.Or(s.Status, status[s.Thread])
 	}
+
 	for i, thread := range threads {
 		y := float64(i * row)
 		own := stepsOf[thread]
@@ -218,6 +220,7 @@ func (d *drawing) race(h happened) {
 			fmt.Fprintf(d, `<circle cx="%.4g" cy="%.4g" r="2.5" fill="var(--ink)"/>`, place(s.Number), y+11.5)
 		}
 	}
+
 	d.height = len(threads)*row + 18
 	d.text(left, float64(d.height-3), 12, "start", "soft", fmt.Sprintf("a schedule of %d steps", last))
 }
@@ -258,6 +261,7 @@ func neighbours(without, with happened, colours *strings.Replacer) string {
 				quiet.Sent, 100*float64(noisy.Refused)/float64(noisy.Sent))
 		}
 		d.text(x, 42, 14, "start", "soft", lost)
+
 		const height = 150.0
 		busy, alice := ofLoad(run.searches(), "noisy"), ofLoad(run.searches(), "quiet")
 		const length = 10 * time.Second
@@ -265,6 +269,7 @@ func neighbours(without, with happened, colours *strings.Replacer) string {
 		first, last := at(busy[0].from), at(busy[len(busy)-1].from)
 		d.rect(first, top-16, last-first, height+38, "window")
 		d.text((first+last)/2, top, 13, "middle", "ink", "mallory: 400 searches/s")
+
 		for j, label := range []string{"10 ms", "0.1 s", "1 s", "10 s"} {
 			y := top + 8 + height - float64(j)*height/3
 			d.rect(x, y, panel, 1, "line")
@@ -272,6 +277,7 @@ func neighbours(without, with happened, colours *strings.Replacer) string {
 				d.text(x-5, y+4, 12, "end", "soft", label)
 			}
 		}
+
 		d.curve(alice, 0, length, x, top+8, panel, height, 14)
 		for s := range 6 {
 			anchor := "middle"
@@ -284,6 +290,7 @@ func neighbours(without, with happened, colours *strings.Replacer) string {
 			d.text(at(time.Duration(2*s)*time.Second), top+height+42, 12, anchor, "soft", fmt.Sprintf("%d s", 2*s))
 		}
 	}
+
 	d.text(left, h-4, 13, "start", "soft",
 		"Dots show the latency of alice's searches. Bars below the axis mark her failed searches.")
 	const document = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %g %g" ` +

@@ -141,16 +141,19 @@ func (s *setup) measure(ctx context.Context, total *score, dir string, runs int,
 		return nil, err
 	}
 	defer c.Stop()
+
 	for range 3 { // until Java has compiled what is used most
 		if _, err := world.Play(ctx, first.Filled(), nodes, world.Options{}); err != nil {
 			return nil, err
 		}
 	}
+
 	for _, rate := range s.rates {
 		f, err := s.file(rate, length)
 		if err != nil {
 			return nil, err
 		}
+
 		var measured, simulated []result.Searches
 		for seed := range uint64(runs) {
 			r, err := world.Play(ctx, f.Filled(), nodes, world.Options{Seed: &seed})
@@ -159,6 +162,7 @@ func (s *setup) measure(ctx context.Context, total *score, dir string, runs int,
 			}
 			measured = append(measured, r.Loads["all"])
 		}
+
 		index := f.Cluster.Indices["logs"]
 		for i := range 10 * runs {
 			// The arrivals are those of the real runs. Service times also depend on the name of the index.
@@ -169,6 +173,7 @@ func (s *setup) measure(ctx context.Context, total *score, dir string, runs int,
 			}
 			simulated = append(simulated, r.Loads["all"])
 		}
+
 		cells := []string{s.name, fmt.Sprint(rate)}
 		for i, figure := range figures {
 			at, cell := total.compare(&figure, measured, simulated)

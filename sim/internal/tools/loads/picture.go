@@ -28,12 +28,14 @@ func writePicture(path string, panels []panel) error {
 <style>text{fill:#333}.grid{stroke:#ddd}.real{stroke:#7aa6da;stroke-width:12}.model{fill:#c0392b}
 @media (prefers-color-scheme: dark){text{fill:#ccc}.grid{stroke:#444}.real{stroke:#3f6ea5}.model{fill:#ff8a75}}</style>
 `, width*len(panels)+12, height+22)
+
 	for i, p := range panels {
 		most := 0.0
 		for _, at := range p.points {
 			most = max(most, at.most, at.simulated)
 		}
 		y := func(v float64) float64 { return top + (height-top-bottom)*(1-v/(1.1*most)) }
+
 		fmt.Fprintf(&out, "<g transform=\"translate(%d)\"><text x=\"%d\" y=\"18\" font-weight=\"600\">%s</text>\n",
 			i*width, left, p.title)
 		for _, share := range []float64{0, 0.5, 1} {
@@ -42,6 +44,7 @@ func writePicture(path string, panels []panel) error {
 				"<text x=\"%d\" y=\"%.0f\" text-anchor=\"end\">%.0f%s</text>\n",
 				left, width-10, y(v), y(v), left-5, y(v)+4, v, p.unit)
 		}
+
 		for j, at := range p.points {
 			x := float64(left) + 25 + float64(j)*float64(width-left-50)/float64(max(1, len(p.points)-1))
 			fmt.Fprintf(&out,
@@ -54,6 +57,7 @@ func writePicture(path string, panels []panel) error {
 		}
 		out.WriteString("</g>\n")
 	}
+
 	fmt.Fprintf(&out,
 		"<line class=\"real\" x1=\"%d\" x2=\"%d\" y1=\"%d\" y2=\"%d\"/>"+
 			"<text x=\"%d\" y=\"%d\">real OpenSearch (min to max)</text>"+

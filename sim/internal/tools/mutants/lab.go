@@ -212,6 +212,7 @@ func (l *lab) fuzz(ctx context.Context, m *mutant, seeds string, timeout time.Du
 	if err != nil {
 		return "", err
 	}
+
 	command := exec.CommandContext(ctx, program,
 		"fuzz", "--seeds", seeds, "--shrink=false", "--format", "json", "--timeout", timeout.String())
 	var log bytes.Buffer
@@ -222,6 +223,7 @@ func (l *lab) fuzz(ctx context.Context, m *mutant, seeds string, timeout time.Du
 	if err == nil {
 		return "", nil
 	}
+
 	var report struct {
 		Results []struct {
 			Verdict string
@@ -231,6 +233,7 @@ func (l *lab) fuzz(ctx context.Context, m *mutant, seeds string, timeout time.Du
 	if decodeErr := json.Unmarshal(out, &report); decodeErr != nil {
 		return "", fmt.Errorf("fuzz %s: %w\n%s", m.name, errors.Join(err, decodeErr), &log)
 	}
+
 	for _, r := range report.Results {
 		for _, c := range r.Checks {
 			if r.Verdict == "failed" && c.Verdict == r.Verdict {

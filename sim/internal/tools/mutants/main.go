@@ -33,6 +33,7 @@ func run(ctx context.Context, quick bool, seeds string, names []string) error {
 	if quick && slices.ContainsFunc(names, isPath) {
 		return errors.New("-quick needs the check that a regression mutant names: pass its name, or omit -quick for a path")
 	}
+
 	root, err := os.Getwd()
 	if err != nil {
 		return err
@@ -41,6 +42,7 @@ func run(ctx context.Context, quick bool, seeds string, names []string) error {
 	if err != nil {
 		return err
 	}
+
 	dir, err := os.MkdirTemp("", "mutants")
 	if err != nil {
 		return err
@@ -51,6 +53,7 @@ func run(ctx context.Context, quick bool, seeds string, names []string) error {
 		return err
 	}
 	l.seeds = seeds
+
 	if quick {
 		namedErr := l.confirm(ctx, mutants)
 		liveErr := l.confirm(ctx, withLiveChecks(mutants))

@@ -38,6 +38,7 @@ func readMutants(root string, names []string) ([]mutant, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var all []mutant
 	var errs []error
 	for _, file := range paths {
@@ -47,6 +48,7 @@ func readMutants(root string, names []string) ([]mutant, error) {
 			all = append(all, m)
 		}
 	}
+
 	for _, name := range names {
 		if strings.HasSuffix(name, ".patch") { // from elsewhere, and without the two lines
 			m := mutant{name: strings.TrimSuffix(filepath.Base(name), ".patch")}
@@ -56,6 +58,7 @@ func readMutants(root string, names []string) ([]mutant, error) {
 			all = append(all, m)
 		}
 	}
+
 	if len(all) < len(names) {
 		errs = append(errs, fmt.Errorf("unknown mutant among %v: want the name of a patch in %s, or a path ending in .patch",
 			names, folder))
@@ -115,6 +118,7 @@ func (m *mutant) apply(root, dir string) (map[string]string, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, err
 	}
+
 	replace := map[string]string{}
 	for _, file := range m.files {
 		to := filepath.Join(dir, file)
@@ -129,6 +133,7 @@ func (m *mutant) apply(root, dir string) (map[string]string, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", m.name, err)
 		}
+
 		if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
 			return nil, err
 		}
@@ -136,6 +141,7 @@ func (m *mutant) apply(root, dir string) (map[string]string, error) {
 			return nil, err
 		}
 	}
+
 	apply := exec.Command("git", "apply", "--whitespace=nowarn", m.patch)
 	apply.Dir = dir
 	apply.Env = append(os.Environ(), "GIT_CEILING_DIRECTORIES="+filepath.Dir(dir)) // dir is in no repository

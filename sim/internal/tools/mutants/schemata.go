@@ -47,6 +47,7 @@ func writeSchemata(root, dir string, mutants []mutant) (*schemata, error) {
 		if len(own) == 0 {
 			continue
 		}
+
 		s.included[m.name] = true
 		for file, patchedFile := range patched {
 			if !strings.HasSuffix(file, helperSuffix) {
@@ -61,6 +62,7 @@ func writeSchemata(root, dir string, mutants []mutant) (*schemata, error) {
 			branches[file] = append(branches[file], list...)
 		}
 	}
+
 	for _, file := range slices.Sorted(maps.Keys(branches)) {
 		original, err := parseSource(file)
 		if err != nil {
@@ -69,6 +71,7 @@ func writeSchemata(root, dir string, mutants []mutant) (*schemata, error) {
 		if err := s.add(dir, file, original.with(branches[file])); err != nil {
 			return nil, err
 		}
+
 		variable := fmt.Sprintf("package %s\nimport \"os\"\nvar activeMutant = os.Getenv(%q)\n",
 			original.syntax.Name, selector)
 		if err := s.add(dir, filepath.Join(filepath.Dir(file), "mutant_selector.go"), variable); err != nil {

@@ -52,6 +52,7 @@ func run(ctx context.Context, jars string, length time.Duration) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
+
 	config, log := filepath.Join(dir, "log4j2.properties"), filepath.Join(dir, "slow.log")
 	if err := os.WriteFile(config, loggingConfig, 0o666); err != nil {
 		return err
@@ -62,10 +63,12 @@ func run(ctx context.Context, jars string, length time.Duration) error {
 	if err := os.Setenv("WLMSIM_SLOW_LOG", log); err != nil {
 		return err
 	}
+
 	seen, played, err := watchUnderLoad(ctx, jars, length)
 	if err != nil {
 		return err
 	}
+
 	requests, err := survey.ReadLogs([]string{log}, survey.LogOptions{Users: 40})
 	if err != nil {
 		return err
@@ -73,6 +76,7 @@ func run(ctx context.Context, jars string, length time.Duration) error {
 	if requests.Len() != played.Searches.Served {
 		return fmt.Errorf("%d searches were served, but the slow log has %d", played.Searches.Served, requests.Len())
 	}
+
 	fmt.Printf("clients saw %d searches with a median latency of %.0f ms\n",
 		played.Searches.Served, played.Searches.Latency.P50)
 	countersErr := verify("counters", seen.Draft(40))
@@ -93,6 +97,7 @@ func watchUnderLoad(
 		return nil, nil, err
 	}
 	defer c.Stop()
+
 	if _, err := c.Do(ctx, 0, http.MethodPut, "/orders-v2/_alias/orders", ""); err != nil {
 		return nil, nil, err
 	}
@@ -101,6 +106,7 @@ func watchUnderLoad(
 		return nil, nil, err
 	}
 	f.Load[len(f.Load)-1].Index = "orders"
+
 	var watching sync.WaitGroup
 	var watchErr error
 	watching.Go(func() {
