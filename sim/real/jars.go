@@ -40,13 +40,13 @@ func Open(dir string) (*Build, error) {
 		return nil, fmt.Errorf("OpenSearch directory: %w: %s", err, fetch)
 	}
 
-	modules, _ := filepath.Glob(filepath.Join(dir, "modules", "*")) // fails only for a malformed pattern
+	modules := globIn(filepath.Join(dir, "modules"), "*")
 	folders := append([]string{dir, filepath.Join(dir, "lib")}, modules...)
 	found := map[string]string{}
 	var missing, path []string
 	for _, jar := range needed {
 		for _, folder := range folders {
-			if files, _ := filepath.Glob(filepath.Join(folder, jar.pattern)); len(files) > 0 {
+			if files := globIn(folder, jar.pattern); len(files) > 0 {
 				found[jar.name] = files[0]
 			}
 		}
@@ -97,4 +97,11 @@ func hasClassWith(jar, prefix, text string) (bool, error) {
 		}
 	}
 	return false, nil
+}
+
+// globIn returns the matches of a pattern in a directory, whose name may have brackets.
+func globIn(dir, pattern string) []string {
+	escaped := strings.ReplaceAll(dir, "[", "[[]")
+	matches, _ := filepath.Glob(filepath.Join(escaped, pattern)) // It fails only for a malformed pattern.
+	return matches
 }
