@@ -67,6 +67,8 @@ func (f *File) names(scope Scope) *names {
 		}
 		return n
 	}
+
+	// The variables of an outcome are the values that the exploration observes.
 	if f.Explore == nil {
 		return n
 	}
@@ -175,6 +177,7 @@ func (n *names) compileText(text string, wantBool bool) (*Program, int, error) {
 	if err := checkCost(text); err != nil {
 		return nil, 0, err
 	}
+
 	r := &resolver{
 		names:       n,
 		rewritten:   map[ast.Node]bool{},
@@ -187,6 +190,7 @@ func (n *names) compileText(text string, wantBool bool) (*Program, int, error) {
 		guards:     guards{},
 		operands:   map[ast.Node]operand{},
 	}
+
 	vars := n.mentioned(text)
 	if n.answer != nil {
 		vars[responseVar] = n.answer
@@ -194,6 +198,7 @@ func (n *names) compileText(text string, wantBool bool) (*Program, int, error) {
 	if vars["state"] != nil {
 		vars[groupVar] = n.vars[groupVar]
 	}
+
 	options := []expr.Option{
 		expr.Env(vars),
 		expr.Patch(r),
@@ -206,6 +211,7 @@ func (n *names) compileText(text string, wantBool bool) (*Program, int, error) {
 	if wantBool {
 		options = append(options, expr.AsBool())
 	}
+
 	program, err := expr.Compile(disguised(text), options...)
 	if r.err != nil {
 		return nil, r.col, r.err
@@ -214,6 +220,7 @@ func (n *names) compileText(text string, wantBool bool) (*Program, int, error) {
 		col, why := n.explain(text, err)
 		return nil, col, errors.New(why)
 	}
+
 	kind := program.Node().Type()
 	if kind == nil || kind.Kind() == reflect.Interface {
 		return nil, 0, errors.New("the value has no fixed type")
@@ -308,6 +315,7 @@ func (r *resolver) identifier(node *ast.Node, n *ast.IdentifierNode) {
 		r.percentages[*node] = n.Value
 		return
 	}
+
 	if n.Value[0] >= '0' && n.Value[0] <= '9' {
 		value, err := parseTime(n.Value)
 		if err != nil {
@@ -316,6 +324,7 @@ func (r *resolver) identifier(node *ast.Node, n *ast.IdentifierNode) {
 		ast.Patch(node, &ast.ConstantNode{Value: value})
 		return
 	}
+
 	switch _, known := r.vars[n.Value]; {
 	case known && r.answer != nil:
 		ast.Patch(node, &ast.MemberNode{

@@ -40,6 +40,8 @@ func (p *Player) planSteps() {
 			a.add(i, &p.script.file.Steps[i], 0)
 		}
 	}
+
+	// Track the end of each step that another step waits for.
 	p.awaited.over = make(chan string, len(a.after))
 	p.awaited.left = map[string]int{}
 	for i := range p.script.file.Steps {
@@ -54,6 +56,7 @@ func (p *Player) planSteps() {
 			}
 		}
 	}
+
 	p.plannedEnd.Store(int64(a.end))
 }
 

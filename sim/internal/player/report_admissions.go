@@ -67,6 +67,7 @@ func (p *Player) SawStep(e probe.Event) {
 	if a == nil || !slices.Contains(admissionSteps, e.Step) {
 		return
 	}
+
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if here := (place{e.Node, e.Group}); !a.joined[here] {
@@ -74,6 +75,7 @@ func (p *Player) SawStep(e probe.Event) {
 		a.joined[place{node: e.Node}] = true
 		a.joined[place{group: e.Group}] = true
 	}
+
 	// The event's search ID may have suffixes, which are removed to get the ID of the client's
 	// request. "@ALIAS" marks the part of a search that runs on a remote cluster.
 	id, _, remote := strings.Cut(e.Search, "@")
@@ -82,6 +84,7 @@ func (p *Player) SawStep(e probe.Event) {
 	if !open || remote && e.Group == cluster.DefaultGroupID {
 		return
 	}
+
 	if e.Step == probe.CoordinatorRead {
 		t := e.Values
 		limit := result.GroupLimit{Group: e.Group, By: cluster.Attribute(t.By)}

@@ -47,12 +47,14 @@ func (l *labeler) next(from, until time.Duration, merged bool) (label, brief str
 		more = append(more, fmt.Sprintf("%d more", len(mentions)-namedChanges))
 		mentions = mentions[:namedChanges]
 	}
+
 	loadsEnd := load.End(l.file)
 	for i := range l.file.Load {
 		if rates := ratesOf(l.file, &l.file.Load[i], loadsEnd, from, min(until, l.stoppedAt), merged); rates != "" {
 			more = append(more, l.file.Load[i].Name+" "+rates)
 		}
 	}
+
 	before := l.named
 	for _, m := range mentions {
 		l.named = append(l.named, m.text)
@@ -65,6 +67,7 @@ func (l *labeler) next(from, until time.Duration, merged bool) (label, brief str
 		}
 		briefTexts = append(briefTexts, m.prefix+m.text+m.suffix)
 	}
+
 	join := func(texts []string) string {
 		text := cmp.Or(strings.Join(append(texts, more...), "; "), "start")
 		if merged {
@@ -97,6 +100,7 @@ func (l *labeler) mentions(from, until time.Duration) []mention {
 			ended = append(ended, c)
 		}
 	}
+
 	var all []mention
 	for _, s := range bundles(returned) {
 		suffix := " returned" + s.note
@@ -129,6 +133,7 @@ func bundles(changes []change) (all []bundle) {
 		text, note string
 		pending    bool
 	}
+
 	var repeated []bundle
 	indexOf := map[key]int{}
 	for _, c := range changes {
@@ -139,6 +144,8 @@ func bundles(changes []change) (all []bundle) {
 		}
 		repeated[indexOf[k]].times++
 	}
+
+	// The repetitions are counted by now. Merge the bundles that differ only in their node.
 	for _, s := range repeated {
 		i := -1
 		if s.node != "" {
@@ -150,6 +157,7 @@ func bundles(changes []change) (all []bundle) {
 			all[i].nodes = append(all[i].nodes, s.node)
 		}
 	}
+
 	for i, s := range all {
 		all[i].text = strings.Replace(s.text, s.node, safetext.List(s.nodes, shownNodes), 1)
 	}

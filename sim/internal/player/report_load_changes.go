@@ -26,6 +26,7 @@ func (p *Player) loadChanges(ofSteps []change) (all []change) {
 			all = append(all, change{kind: kind, text: text, from: at, to: at})
 		}
 	}
+
 	for i := range f.Load {
 		l := &f.Load[i]
 		start, length := time.Duration(l.From), lengthOf(f, l)
@@ -33,12 +34,14 @@ func (p *Player) loadChanges(ofSteps []change) (all []change) {
 		if length > 0 && start+length < p.horizonFor(l, loadsEnd, ofSteps) {
 			add(ofLoad, start+length, l.Name+" ends")
 		}
+
 		slopes := l.Slopes()
 		for _, s := range slopes {
 			add(ofRamp, start+s.From, "")
 			if s.Start == s.End || len(ofSteps) > 0 {
 				continue
 			}
+
 			// Without faults, the timeline has room to split a rising or falling stage into several
 			// rows. They show at which rate throttling begins.
 			parts := time.Duration(rampPeriods / len(slopes))
@@ -91,6 +94,7 @@ func ratesOf(f *scenario.File, l *scenario.Load, loadsEnd, from, until time.Dura
 	endsEarly := start+length < until && (until != forever || start+length < loadsEnd)
 	partly := start > from || endsEarly
 	from, until = from-start, until-start
+
 	slopes := l.Slopes()
 	if slopes == nil {
 		active := until > 0 && from < max(length, 1) // A single burst has length 0, so it counts as lasting 1 ns.
@@ -99,6 +103,7 @@ func ratesOf(f *scenario.File, l *scenario.Load, loadsEnd, from, until time.Dura
 		}
 		return ""
 	}
+
 	burst := float64(max(1, l.Burst)) // A ramp sets the rate of bursts, but the timeline shows searches.
 	var rates []float64
 	for _, s := range slopes {
@@ -109,6 +114,7 @@ func ratesOf(f *scenario.File, l *scenario.Load, loadsEnd, from, until time.Dura
 			rates = append(rates, burst*at(from), burst*at(until))
 		}
 	}
+
 	switch {
 	case rates == nil:
 		return ""

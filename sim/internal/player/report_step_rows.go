@@ -21,6 +21,7 @@ func (p *Player) StepRows(r *result.Result) []result.StepRow {
 	if p.StepLog == nil {
 		return nil
 	}
+
 	finished := r != nil && !r.Incomplete
 	ending := steplog.Ending{
 		Steps:      map[*scenario.Action]steplog.Summary{},
@@ -41,12 +42,14 @@ func (p *Player) StepRows(r *result.Result) []result.StepRow {
 		p.verdicts.mu.Unlock()
 		ending.Steps[a] = summary
 	}
+
 	if r != nil {
 		ending.Checks, ending.Notes = r.Checks, r.Notes
 	}
 	if !finished {
 		return p.StepLog.Rows(ending)
 	}
+
 	for i := range p.script.file.Steps {
 		a := &p.script.file.Steps[i].Action
 		if _, started := ending.Steps[a]; !started {
@@ -65,6 +68,7 @@ func (p *Player) rowText(a *scenario.Action) string {
 			words = append(words, fmt.Sprintf(format, args...))
 		}
 	}
+
 	switch {
 	case a.Search != nil:
 		addIf(a.Search.User != "", "as %s", safetext.Name(a.Search.User))
@@ -88,6 +92,7 @@ func (p *Player) rowText(a *scenario.Action) string {
 		words = append(words, strings.Fields(string(a.Expect[0]))...)
 		addIf(len(a.Expect) > 1, "(and %d more)", len(a.Expect)-1)
 	}
+
 	// Limits and counters are per node, so the node of a search or of get_stats always matters.
 	if r := a.Request(); r != nil {
 		addIf(a.Search != nil || a.GetStats != nil || r.Via != p.defaultVia(), "via %s", r.Via)

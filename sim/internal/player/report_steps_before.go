@@ -23,6 +23,7 @@ func stepsBefore(all []change, seconds float64) string {
 			}
 		}
 	}
+
 	opens := func(at time.Duration) bool { return at <= opened && opened-at < shortPeriod }
 	var begun, ended []change
 	for _, c := range all {
@@ -34,6 +35,7 @@ func stepsBefore(all []change, seconds float64) string {
 			ended = append(ended, c)
 		}
 	}
+
 	var names []string
 	for _, s := range bundles(begun) {
 		name := s.text + s.note
