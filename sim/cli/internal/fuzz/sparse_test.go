@@ -57,13 +57,19 @@ func requestsInFlight(steps []scenario.Step, fault *scenario.Step) (kinds []stri
 	return kinds
 }
 
+// sparseSeed returns the ith seed that gives a sparse cluster. Of every 40 seeds, those are 24, 28, 32 and 36.
+func sparseSeed(i uint64) uint64 {
+	block, position := i/4, i%4
+	return 40*block + 24 + 4*position
+}
+
 func TestSparseClustersHaveWorkInFlightAtEachFault(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow and sequential")
 	}
 	var seen []string
 	for i := range uint64(20) {
-		test := fuzz.Generate(24+i/4*40+i%4*4, nil)
+		test := fuzz.Generate(sparseSeed(i), nil)
 		f, err := scenario.Parse(test.Name, test.Text)
 		require.NoError(t, err)
 		require.NotContains(t, string(test.Text), "\nload:")

@@ -87,7 +87,8 @@ func (z *fuzzer) runSeeds(ctx context.Context, done func(*result.Result)) (finis
 	more := func() bool {
 		inTime := started == 0 || z.progress.duration == 0 || time.Since(z.progress.began) < z.progress.duration
 		found := z.StopAtFirst && len(finished.kept) > 0
-		return started < z.seeds.Count && inTime && !found && err == nil && ctx.Err() == nil
+		wanted := started < z.seeds.Count && inTime && !found
+		return wanted && err == nil && ctx.Err() == nil
 	}
 	for {
 		for ; running < max(1, z.Jobs) && more(); running++ {
