@@ -32,6 +32,7 @@ func MeasureJSON(text []byte) JSONSize {
 	var name []byte               // This is the latest string, which a colon makes a member's name.
 	parents := make([]int, 1, 16) // These are the path lengths of the open objects and arrays.
 	path, deepest := 0, 0
+
 	for i := 0; i < len(text); i++ {
 		switch text[i] {
 		case '"':
@@ -60,6 +61,7 @@ func MeasureJSON(text []byte) JSONSize {
 			size.Indented += 2 * len(parents)
 		}
 	}
+
 	size.Decoded += levelBytes * max(0, deepest-freeLevels)
 	size.depth = deepest
 	return size

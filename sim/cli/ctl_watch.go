@@ -34,6 +34,7 @@ func watchCommand(
 	found := make(chan []string)
 	var watching sync.WaitGroup
 	watching.Go(func() { pollObstacles(ctx, client, prepare(ctx), found) })
+
 	watching.Go(func() {
 		named := map[string]bool{}
 		unexplained := "the control API does not respond: wlmsim up may be suspended, or still be starting; see its log"
@@ -50,6 +51,7 @@ func watchCommand(
 			case <-ctx.Done():
 				return
 			}
+
 			for _, obstacle := range obstacles {
 				if !named[obstacle] {
 					named[obstacle] = true
@@ -58,6 +60,7 @@ func watchCommand(
 			}
 		}
 	})
+
 	return func() {
 		cancel()
 		watching.Wait()

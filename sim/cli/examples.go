@@ -116,6 +116,7 @@ func writeExamples(notes io.Writer, dir string) error {
 	if err != nil {
 		return err
 	}
+
 	first := filepath.ToSlash(filepath.Join(dir, "throttle", "each-user-has-a-bucket.yaml"))
 	existed := ""
 	if written < total {

@@ -26,6 +26,7 @@ support it, there is a warning, and the overlay still gives exact seeds.
 			if len(args) == 1 {
 				dir = args[0]
 			}
+
 			t, err := toolchain.Find(c.Context(), "go", ".")
 			if err != nil {
 				return err
@@ -35,6 +36,7 @@ support it, there is a warning, and the overlay still gives exact seeds.
 			} else if err != nil {
 				return err
 			}
+
 			if t.Copied {
 				fmt.Fprintf(s.err,
 					"Go does not allow overlays on a toolchain in the module cache: instead of go, run its copy, %s\n",

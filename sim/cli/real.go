@@ -40,6 +40,7 @@ func runReal(ctx context.Context, s streams, f *runFlags, seed *uint64, given *p
 	if notRun := len(files) - len(playable); notRun > 0 {
 		defer fmt.Fprintf(s.err, "not run: %d of %d files, named above\n", notRun, len(files))
 	}
+
 	var all []*result.Result
 	var failures []error
 	tasks := tasksOf(playable, f.profiles, campaign.Task{})
@@ -49,6 +50,7 @@ func runReal(ctx context.Context, s streams, f *runFlags, seed *uint64, given *p
 			failures = append(failures, usageError{err})
 			continue
 		}
+
 		o := world.Options{Seed: seed, Profile: t.Profile, Path: t.Path, Set: t.Set}
 		simulated, err := world.Run(t.File, o)
 		if err != nil {
@@ -62,6 +64,7 @@ func runReal(ctx context.Context, s streams, f *runFlags, seed *uint64, given *p
 			failures = append(failures, fmt.Errorf("run %s on OpenSearch: %w", t.Path, err))
 			continue
 		}
+
 		simulated.Compared, played.Compared = compared[i], compared[i]
 		all = append(all, simulated, played)
 		if f.Format == "text" {
@@ -70,6 +73,7 @@ func runReal(ctx context.Context, s streams, f *runFlags, seed *uint64, given *p
 			}
 		}
 	}
+
 	if f.Format != "text" {
 		f.Style.FailOnWarning = f.strict.enabled
 		if err := report.Write(s.out, f.Format, all, f.Style); err != nil {

@@ -59,12 +59,14 @@ func rebuild(ctx context.Context, s streams, source toolchain.Source) error {
 	if err != nil {
 		return err
 	}
+
 	// The new binary is built next to the old one, because a rename works only within one file system.
 	staging, err := os.MkdirTemp(filepath.Dir(self), ".wlmsim-rebuild-")
 	if err != nil {
 		return fmt.Errorf("replace %s: %w", self, err)
 	}
 	defer os.RemoveAll(staging)
+
 	if source.InForeignWorkspace(ctx) {
 		// Every go command below needs this, since a go.work also selects the toolchain.
 		if err := os.Setenv("GOWORK", "off"); err != nil {
@@ -78,6 +80,7 @@ func rebuild(ctx context.Context, s streams, source toolchain.Source) error {
 	if err := t.Patch(filepath.Join(staging, "overlay")); err != nil {
 		return err
 	}
+
 	fmt.Fprintf(s.err, "compiling %s; this can take a few minutes\n", source.Dir)
 	for {
 		install := t.Command(ctx, "install", source.Package)
@@ -93,6 +96,7 @@ func rebuild(ctx context.Context, s streams, source toolchain.Source) error {
 			return errors.Join(fmt.Errorf("go install %s: %w", source.Package, err), unfit)
 		}
 	}
+
 	if err := replaceBinary(self, filepath.Join(staging, "wlmsim")); err != nil {
 		return err
 	}

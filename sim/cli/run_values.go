@@ -29,6 +29,7 @@ func (f *runFlags) readCompared(ctx context.Context, s streams, paths []string, 
 	if err != nil {
 		return nil, err
 	}
+
 	var all []scenarioFile
 	for _, file := range files {
 		// readFiles has already printed the warnings for the first combination of --set values.

@@ -32,6 +32,7 @@ func newSteps(s streams) *cobra.Command {
 					fmt.Fprintf(w, "    %s", line)
 				}
 			}
+
 			text := w.String()
 			if width := terminalWidth(s.out); width > 0 { // In a pipe, an entry stays on one line, for grep.
 				text = helptext.Sheet(text, width)

@@ -35,6 +35,7 @@ output. Directories are searched recursively for .yaml and .yml files.`,
 			if err != nil {
 				return err
 			}
+
 			for _, f := range files {
 				for _, note := range f.parsed.Notes() {
 					safetext.Printf(s.err, "%s:%d: note: %s", note.File, note.Line, note.Message)
@@ -46,6 +47,7 @@ output. Directories are searched recursively for .yaml and .yml files.`,
 			return strict.verdictOf(nil, "")
 		},
 	}
+
 	c.Flags().StringArrayVar(&set, "set", nil,
 		"override a scenario value with `PATH=VALUE` before validating (repeatable)")
 	strict.add(c)

@@ -30,6 +30,7 @@ func (c *Cluster) checkVoters(ctx context.Context, unavailable map[string]string
 		if len(voters) == 0 {
 			continue
 		}
+
 		var reasons []string
 		for _, name := range voters {
 			if reason := unavailable[name]; reason != "" {
@@ -40,10 +41,12 @@ func (c *Cluster) checkVoters(ctx context.Context, unavailable map[string]string
 		need := fmt.Sprintf("an election needs %d of the voters (%s)", len(voters)/2+1, strings.Join(voters, ", "))
 		needs = append(needs, strings.Join(append([]string{m.Name() + ": " + need}, reasons...), "; "))
 	}
+
 	if !electable && needs != nil {
 		return OptionsError{fmt.Errorf("the stored cluster cannot elect a leader. According to each node:\n  %s",
 			strings.Join(needs, "\n  "))}
 	}
+
 	select {
 	case <-ctx.Done():
 	case <-time.After(longStart):

@@ -27,6 +27,7 @@ func ShowLag(ctx context.Context, url string, out io.Writer) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	defer http.DefaultClient.CloseIdleConnections()
+
 	n := node(url)
 	during := &burst{user: "carol", sent: lagSearches, limit: lagLimit}
 	if err := n.searchInLag(ctx, during); err != nil {
@@ -36,6 +37,7 @@ func ShowLag(ctx context.Context, url string, out io.Writer) error {
 	if err != nil {
 		return err
 	}
+
 	after := &burst{user: during.user, group: during.group, sent: lagSearches, limit: lagLimit}
 	n.search(ctx, after)
 	countedAfter, err := n.throttled(ctx, after.group)
@@ -47,6 +49,7 @@ func ShowLag(ctx context.Context, url string, out io.Writer) error {
 		"a limit of %d, and before its listener creates the group's counters.\n", lagLimit)
 	writeTable(out, table.Row{"searches", "sent", "200", "429", "total_throttled"},
 		append(during.row("in the lag"), countedDuring), append(after.row("after it"), countedAfter))
+
 	err = errors.Join(during.checkStatuses(), checkThrottled(countedDuring, 0),
 		after.checkStatuses(), checkThrottled(countedAfter, lagSearches-lagLimit))
 	if err != nil {

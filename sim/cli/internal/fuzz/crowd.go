@@ -15,6 +15,7 @@ func (g *generator) writeCrowd() {
 	if g.shared && g.chance(50) {
 		perUser = "shared_limit: %d"
 	}
+
 	g.printf("cluster: {managers: 1, data: 2, workers: 5000, indices: {logs: {}, %s}, %s}", otherIndices, aliases)
 	g.printf("groups:\n  a: {%s}\n  b: {}\n  crowd: {"+perUser+", by: username}",
 		g.limitsOf(capacity), pick(g, 1, 1, 2))

@@ -90,6 +90,7 @@ func (z *fuzzer) runSeeds(ctx context.Context, done func(*result.Result)) (finis
 		wanted := started < z.seeds.Count && inTime && !found
 		return wanted && err == nil && ctx.Err() == nil
 	}
+
 	for {
 		for ; running < max(1, z.Jobs) && more(); running++ {
 			seed := z.seeds.At(started)
@@ -100,6 +101,7 @@ func (z *fuzzer) runSeeds(ctx context.Context, done func(*result.Result)) (finis
 			slices.SortFunc(finished.results, func(a, b *result.Result) int { return cmp.Compare(a.Seed, b.Seed) })
 			return finished, err
 		}
+
 		select {
 		case test := <-ended:
 			running--
@@ -141,6 +143,7 @@ func (z *fuzzer) runSeed(ctx context.Context, seed uint64) fuzzed {
 	if err != nil {
 		return fuzzed{err: err}
 	}
+
 	task := campaign.Task{Path: filepath.Join(z.dir, test.Name), File: test.File, Profile: test.File.Profile}
 	if test.Schedules > 0 {
 		task.Flags = []string{"--schedules", strconv.Itoa(test.Schedules)}
@@ -151,10 +154,12 @@ func (z *fuzzer) runSeed(ctx context.Context, seed uint64) fuzzed {
 	if err := os.WriteFile(task.Path, test.Text, 0o666); err != nil {
 		return fuzzed{err: err}
 	}
+
 	r, err := z.runTask(ctx, task, test)
 	if r == nil {
 		return fuzzed{err: err}
 	}
+
 	// The task's commands name a temporary file, so only the test's own command identifies it.
 	r.File, r.Repeat, r.StartedAs = test.Name, test.Repeat, ""
 	// Warnings are dropped, because random scenarios deliberately contain steps that fail or have no
@@ -163,6 +168,7 @@ func (z *fuzzer) runSeed(ctx context.Context, seed uint64) fuzzed {
 	if r.Verdict != check.Passed {
 		return z.save(ctx, task, test, r)
 	}
+
 	// The details of a passed test are dropped to save memory. An hour of fuzzing gives tens of
 	// thousands of results.
 	r.Names, r.Loads, r.Groups, r.LoadDetails, r.Timeline, r.StepRows = nil, nil, nil, nil, nil, nil
@@ -242,6 +248,7 @@ func writeFuzzSummary(w io.Writer, width int, results []*result.Result) error {
 		_, err := fmt.Fprintln(w, "no test was run")
 		return err
 	}
+
 	races, schedules, searches := 0, 0, 0
 	verdicts := map[check.Verdict]int{}
 	for _, r := range results {
@@ -252,6 +259,7 @@ func writeFuzzSummary(w io.Writer, width int, results []*result.Result) error {
 			schedules += r.Exploration.Schedules
 		}
 	}
+
 	rows := [][]string{
 		{string(report.Verdict(results)), fmt.Sprintf("seeds %d..%d: %d passed, %d failed, %d inconclusive",
 			results[0].Seed, results[len(results)-1].Seed,
@@ -269,6 +277,7 @@ func writeFuzzSummary(w io.Writer, width int, results []*result.Result) error {
 		"cannot find",
 		"data races; races under a lock, on channels or at shutdown; REST and result bugs",
 	})
+
 	_, err := fmt.Fprintln(w, strings.Join(columns.Lines(rows, cmp.Or(width, summaryWidth)), "\n"))
 	return err
 }

@@ -51,6 +51,7 @@ func campaignGaps(campaign []report.Shard) (gaps []string) {
 			stopped[shardID{s.Index, s.Count}] = s
 		}
 	}
+
 	splits := splitsOf(campaign)
 	missing := map[uint64][]uint64{}
 	var visit func(whole shardID, count uint64)
@@ -69,6 +70,7 @@ func campaignGaps(campaign []report.Shard) (gaps []string) {
 		}
 	}
 	visit(shardID{0, 1}, campaign[0].Count)
+
 	for _, count := range slices.Sorted(maps.Keys(missing)) {
 		slices.Sort(missing[count])
 		gaps = append(gaps, "missing "+listShards(missing[count], count))
