@@ -88,13 +88,14 @@ func (l *labeler) mentions(from, until time.Duration) []mention {
 	for _, c := range l.changes {
 		begins := c.from >= from && c.from < until
 		justEnded := c.to > c.from && simultaneous(c.to, from)
+		continues := c.from < from && c.to > from && !justEnded
 		switch {
 		case c.kind == ofLoad && begins:
 			ofLoads = append(ofLoads, mention{text: c.text})
 		case c.kind != ofCluster:
 		case justEnded && c.request:
 			returned = append(returned, c)
-		case begins || c.from < from && c.to > from && !justEnded:
+		case begins || continues:
 			current = append(current, c)
 		case justEnded:
 			ended = append(ended, c)
