@@ -14,16 +14,49 @@ func TestSlowStartNamesWhatIsMissing(t *testing.T) {
 	onLoopback := self
 	onLoopback.Raft = "127.0.0.1:9300"
 	alone, both, voters := []gossip.Member{self}, []gossip.Member{other, self}, []string{"m1", "m2", "m3"}
-	for want, s := range map[string]startup{
-		"a response from m1:9400;":                              {join: []string{"m1:9400"}, members: alone},
-		"raft address 192.0.2.2:9300; gossip has reached m1;":   {members: both},
-		"of m2 on loopback: restart it with --raft 192.0.2.2:0": {members: []gossip.Member{other, onLoopback}},
-		"2 of the voters (m1, m2, m3); gossip has reached no":   {voters: voters, members: alone},
-		"gossip to reach the leader m1":                         {leader: "m1", voters: voters, members: alone},
-		"the leader m1 to add it":                               {leader: "m1", voters: voters, members: both},
-	} {
-		s.name = "m2"
-		require.Contains(t, s.waitsFor(), want)
+
+	tests := []struct {
+		name  string
+		state startup
+		want  string
+	}{
+		{
+			"no response to the join",
+			startup{join: []string{"m1:9400"}, members: alone},
+			"a response from m1:9400;",
+		},
+		{
+			"no known voters",
+			startup{members: both},
+			"raft address 192.0.2.2:9300; gossip has reached m1;",
+		},
+		{
+			"a Raft address on loopback",
+			startup{members: []gossip.Member{other, onLoopback}},
+			"of m2 on loopback: restart it with --raft 192.0.2.2:0",
+		},
+		{
+			"no quorum",
+			startup{voters: voters, members: alone},
+			"2 of the voters (m1, m2, m3); gossip has reached no",
+		},
+		{
+			"a leader that gossip has not reached",
+			startup{leader: "m1", voters: voters, members: alone},
+			"gossip to reach the leader m1",
+		},
+		{
+			"not yet added by the leader",
+			startup{leader: "m1", voters: voters, members: both},
+			"the leader m1 to add it",
+		},
+	}
+
+	for _, c := range tests {
+		t.Run(c.name, func(t *testing.T) {
+			c.state.name = "m2"
+			require.Contains(t, c.state.waitsFor(), c.want)
+		})
 	}
 }
 
