@@ -39,6 +39,7 @@ func (c *contextsEnd) Observe(e *history.Event) {
 	if !used && e.Kind != string(probe.ContextReleased) {
 		return
 	}
+
 	step := e.StepValues()
 	key := contextKey{incarnationOf(e), step.Context}
 	reader, known := c.contexts[key]
@@ -48,6 +49,7 @@ func (c *contextsEnd) Observe(e *history.Event) {
 		c.contexts[key] = reader
 		return
 	}
+
 	if !known {
 		reader.opener = e.Search
 	}
@@ -61,6 +63,7 @@ func (c *contextsEnd) Observe(e *history.Event) {
 			"%v, context %s, search %s: unused for %v, keep-alive %v, at %v",
 			key.incarnation, step.Context, e.Search, idle.String(), reader.keepAlive.String(), e.At)
 	}
+
 	// A search can extend the keep-alive, but never shortens it.
 	reader.keepAlive = max(reader.keepAlive, step.KeepAlive)
 	reader.users++

@@ -40,6 +40,7 @@ func TestAKnownBugIsAnExpectedFailureOnlyInItsWindow(t *testing.T) {
 	sharing := wlm.Switches{DimensionKey: cluster.KeyBy}
 	limitSeen := at(probe.ApplierNotified, "", detail(string(cluster.Enabled)+probe.Limited))
 	shown := map[check.KnownBug]bool{}
+
 	for _, row := range []struct {
 		invariant scenario.Invariant
 		window    check.Window
@@ -108,6 +109,7 @@ func TestAKnownBugIsAnExpectedFailureOnlyInItsWindow(t *testing.T) {
 			}
 			require.NotEmpty(t, bug.Why)
 			shown[bug] = true
+
 			for _, all := range row.inside {
 				r := runCheck(row.switches, row.invariant, all, facts())
 				require.Equal(t, check.ExpectedFailure, r.Verdict, r.Message)
@@ -120,6 +122,7 @@ func TestAKnownBugIsAnExpectedFailureOnlyInItsWindow(t *testing.T) {
 			}
 		})
 	}
+
 	for _, profile := range wlm.Profiles() {
 		s, err := wlm.Profile(profile)
 		require.NoError(t, err)

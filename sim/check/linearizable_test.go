@@ -71,6 +71,7 @@ func TestHistoryLinearizable(t *testing.T) {
 	withAnswer.Group = apply(t, late, limit("late", 0.2)).GroupNamed("late")
 	staleAnswer := withAnswer
 	staleAnswer.Group = apply(t, late).GroupNamed("late")
+
 	testAll(t, scenario.HistoryLinearizable, []testCase{
 		{name: "operations were not recorded", want: check.NotChecked, message: "group operations were not recorded"},
 		{name: "no operations", facts: &check.Facts{Operations: []check.Operation{}}, want: idle},

@@ -52,6 +52,7 @@ func (m *model) excuseByFate(f *messageFate, coordinator, owner string) excuse {
 	}
 	delays := func(fault history.Fault) bool { return disturbsMessages(fault) && touches(fault, coordinator, owner) }
 	endsSender := func(fault history.Fault) bool { return fault == history.NodeDown.On(coordinator) }
+
 	switch {
 	case errors.Is(f.err, gossip.ErrFull), errors.Is(f.err, gossip.ErrBusy):
 		// A backlog builds up during a fault or under load, and not from a few lost packets.
@@ -74,6 +75,7 @@ func (m *model) excuseByFate(f *messageFate, coordinator, owner string) excuse {
 		f.confirmed = true
 		return excused
 	}
+
 	if m.unseenDelays {
 		return excuseUnknown
 	}

@@ -160,6 +160,7 @@ func (c *oneOutcome) judge(name incarnation, final *Incarnation) {
 		c.inconclusive("searches are still running on %v: %d", name, final.Running)
 		return
 	}
+
 	t := entry(c.incarnations, name)
 	var outcomes [numOutcomes]uint64
 	for _, o := range final.Outcomes {
@@ -167,6 +168,7 @@ func (c *oneOutcome) judge(name incarnation, final *Incarnation) {
 		outcomes[throttled] += o.Throttled
 		outcomes[failed] += o.Failed + o.Cancelled
 	}
+
 	// The coordinator may report more outcomes than the number of searches that it started. While
 	// it shuts down, it counts new searches as failed without starting them.
 	total := outcomes[completed] + outcomes[throttled] + outcomes[failed]
@@ -176,6 +178,7 @@ func (c *oneOutcome) judge(name incarnation, final *Incarnation) {
 			"%v: %d ended, %d started, %d sent but not started", name, total, t.started, notStarted)
 		return
 	}
+
 	for k := completed; k < numOutcomes; k++ {
 		most := t.seen[k] + t.seen[noResponse]
 		if k == failed {

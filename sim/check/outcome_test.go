@@ -23,6 +23,7 @@ func TestOneOutcome(t *testing.T) {
 	run := func(code int, more ...history.Event) []history.Event {
 		return events(sent("a"), read("a"), more, answered("a", code))
 	}
+
 	testAll(t, scenario.OneOutcome, []testCase{
 		{name: "one completed, one throttled", events: events(admittedRun("a"), refusedRun("b")), facts: facts(countersOf(1, 1, 0)), want: check.Passed},
 		{name: "failed", events: run(503), facts: facts(failed(1)), want: check.Passed},

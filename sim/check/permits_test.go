@@ -31,6 +31,7 @@ func TestPermitsBounded(t *testing.T) {
 		e.Version = v
 		return e
 	}
+
 	testAll(t, scenario.PermitsBounded, []testCase{
 		{name: "nothing happened", want: idle},
 		{name: "up to the limit", events: events(acquired("a", 1, 2), acquired("b", 2, 2), merged("a"), released("a"), acquired("c", 2, 2)), want: check.Passed},
@@ -146,12 +147,14 @@ func TestPermitsBoundedAgainstAListOfAllPermits(t *testing.T) {
 			model.observe(e)
 			stream = append(stream, e)
 		}
+
 		want := check.Passed
 		if model.failed {
 			want = check.Failed
 		} else if !slices.ContainsFunc(stream, func(e history.Event) bool { return e.Kind == string(probe.Acquired) }) {
 			want = idle
 		}
+
 		r := runCheck(wlm.Switches{}, scenario.PermitsBounded, stream, &check.Facts{})
 		require.Equal(t, want, verdictOf(r), r.Message)
 	})

@@ -65,6 +65,7 @@ func TestOnlyARequestsOwnCauseExcusesIt(t *testing.T) {
 			s.node.Sending("s", "d1", &wire.SearchRequest{Headers: []wire.Header{{Name: header, Value: "alice"}}})
 		}
 	}
+
 	for _, row := range []struct {
 		name      string
 		invariant scenario.Invariant

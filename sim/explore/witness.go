@@ -23,6 +23,7 @@ func (ex *explorer) sampleWitnesses() error {
 	if !ex.beyondBound[atSteps] || boundedByUser {
 		return nil
 	}
+
 	within := ex.schedules
 	// ex.add increments ex.schedules for the random schedules below. The report counts random
 	// schedules separately (ex.sampled), so restore ex.schedules on return.
@@ -37,6 +38,7 @@ func (ex *explorer) sampleWitnesses() error {
 			d.uniform = i%2 == 0
 			choosers[i] = d
 		}
+
 		proceed, err := ex.executeBatch(choosers, false, func(_ int, x executionResult) (bool, error) {
 			ex.sampled++
 			if ex.repeatsFindings(&x) {

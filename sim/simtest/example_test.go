@@ -129,6 +129,7 @@ expect:
   - never: default > 0
   - sometimes: second == 429
 `})
+
 	fmt.Println("every order:", result.Exploration.Complete)
 	for _, outcome := range result.Exploration.Outcomes {
 		var seen []string

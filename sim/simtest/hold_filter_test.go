@@ -32,6 +32,7 @@ func TestHoldsExplainTheirFilters(t *testing.T) {
 	options.Plugin = func(context.Context, string) simtest.Plugin {
 		return simtest.Plugin{Listeners: []applier.Listener{{Name: "mine", Change: func(_, _ *cluster.State) error { return nil }}}}
 	}
+
 	simtest.Run(t, options, func(c *simtest.Cluster) {
 		for _, row := range []struct {
 			step   probe.Step

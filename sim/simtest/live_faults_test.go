@@ -28,6 +28,7 @@ func TestLiveFaultsReachClients(t *testing.T) {
 		return json.NewDecoder(response.Body).Decode(&body) == nil && body.Shards.Successful > 0
 	}
 	require.True(t, served(time.Minute))
+
 	for name, inject := range map[string]func(){
 		"partition": func() { c.Partition([]string{"d1"}) },
 		"slow":      func() { c.Slow(150*time.Millisecond, []string{"m1"}, []string{"d1"}) },

@@ -28,6 +28,7 @@ func TestAModuleThatOnlyImportsSimtest(t *testing.T) {
 	if strings.Contains(os.Getenv("GOFLAGS"), "-overlay") {
 		t.Skip("needs a normal build: make test-plain")
 	}
+
 	otherTest, err := os.ReadFile("testdata/client/client_test.go")
 	require.NoError(t, err)
 	root, err := filepath.Abs("../..")
@@ -40,6 +41,7 @@ func TestAModuleThatOnlyImportsSimtest(t *testing.T) {
 	for name, text := range map[string]string{"go.mod": otherModule(root, string(own)), "go.sum": string(sums), "client_test.go": string(otherTest)} {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}
+
 	inModule := func(name string, args ...string) (string, error) {
 		command := exec.CommandContext(t.Context(), name, args...)
 		command.Dir = dir
@@ -47,12 +49,14 @@ func TestAModuleThatOnlyImportsSimtest(t *testing.T) {
 		out, err := command.CombinedOutput()
 		return string(out), err
 	}
+
 	binary := filepath.Join(dir, "client.test.exe") // linked once for all runs
 	out, err := inModule("go", "test", "-vet=off", "-c", "-ldflags=-s", "-o", binary)
 	require.NoError(t, err, out)
 	tested := func(pattern string) (string, error) {
 		return inModule(binary, "-test.v", "-test.run", pattern, "-rapid.checks=10")
 	}
+
 	out, err = tested("TestClient|TestPasses|TestGenerated")
 	require.NoError(t, err, out)
 	for _, name := range []string{"TestClient", "TestPasses", "TestGenerated"} {

@@ -109,6 +109,7 @@ func TestLoopOverSeedsReplaysOnlyThoseThatFail(t *testing.T) {
 					}
 				}
 			})
+
 			out := r.end()
 			var replayed []string
 			for _, match := range regexp.MustCompile(`; replay: WLMSIM_SEED=(\d+)`).FindAllStringSubmatch(out, -1) {

@@ -34,6 +34,7 @@ func TestFailedRunShowsItsSteps(t *testing.T) {
 				})
 			})
 			running.Wait()
+
 			out := r.end()
 			require.Regexp(t, `0s +hold applier.published on d1\n`, out)
 			require.Regexp(t, `0s +search eu/first via m1 +`+test.first, out)

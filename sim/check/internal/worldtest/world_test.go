@@ -81,6 +81,7 @@ func TestEachKnownBugOfANodeBreaksOnlyItsInvariant(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
+
 	for _, c := range []struct {
 		switches  map[string]string
 		invariant scenario.Invariant
@@ -100,6 +101,7 @@ func TestEachKnownBugOfANodeBreaksOnlyItsInvariant(t *testing.T) {
 				name = append(name, key+"="+c.switches[key])
 			}
 		}
+
 		t.Run(strings.Join(name, " "), func(t *testing.T) {
 			found := expectedFailures(t, c.switches)
 			if c.invariant == "" {
