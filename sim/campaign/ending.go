@@ -1,0 +1,136 @@
+package campaign
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// ending is how a process ended.
+type ending struct {
+	how     error
+	timeout *timeout     // nil if it ended in time
+	noise   bytes.Buffer // what it wrote to standard error
+
+	partial   *result.Result // what a stopped run or a failing exploration had found, or nil
+	dismissed bool           // whether it was ended after a result, so that no run is to blame
+}
+
+// busy matches a goroutine of the simulation that is not blocked.
+var busy = regexp.MustCompile(`(?m)^goroutine .*\[runn(ing|able).*synctest bubble`)
+
+// tooSlow reports whether the process was still working at its timeout, as opposed to being blocked.
+func (e *ending) tooSlow() bool {
+	return e.timeout != nil && (e.timeout.advancing || busy.Match(e.noise.Bytes()))
+}
+
+// check says what it means that the process ended without a result: a panic of a node
+// is a failure, everything else leaves it open.
+func (e *ending) check() check.Result {
+	c := check.Result{Name: ProcessCheck, Verdict: check.Inconclusive}
+	text := e.noise.String()
+	switch why, dump := panicked(text); {
+	case e.timeout != nil:
+		c.Message = e.timeout.message(text)
+	case strings.Contains(why, "out of memory") || strings.Contains(why, "cannot allocate memory"):
+		c.Message = "the worker process ran out of memory: use fewer concurrent searches, shards or nodes"
+	case why != "":
+		c.Verdict, c.Message = check.Failed, "panic in a simulated node: "+why+"\n"+beginning(dump, shownLines)
+	default:
+		c.Message = fmt.Sprintf("the worker process exited: %v\n%s", e.how, beginning(errorIn(text), shownLines))
+		failed, ok := errors.AsType[*exec.ExitError](e.how)
+		if ok && failed.Sys().(syscall.WaitStatus).Signal() == syscall.SIGKILL {
+			c.Message = "the worker process was killed (out of memory?)"
+		}
+	}
+	return c
+}
+
+// refusal returns the error with which the command refused to begin; "": it did not.
+func (e *ending) refusal() string {
+	text := e.noise.String()
+	failed, ok := errors.AsType[*exec.ExitError](e.how)
+	if why, _ := panicked(text); !ok || failed.ExitCode() != usageCode || e.timeout != nil || why != "" {
+		return ""
+	}
+	return strings.TrimSpace(errorIn(text))
+}
+
+// errorIn shortens a worker's standard error for display: it drops the progress lines before the error,
+// which begins with the name of the binary.
+func errorIn(stderr string) string {
+	if _, own, ok := strings.Cut(stderr, "wlmsim: "); ok {
+		return own
+	}
+	return stderr
+}
+
+// usageCode is the exit code of the command for bad usage. That of a panic is the same.
+const usageCode = 2
+
+// RefusedError says why a file or a schedule cannot be run or explored.
+type RefusedError struct{ Path, Why string }
+
+func (e *RefusedError) Error() string {
+	if strings.HasPrefix(e.Why, e.Path+":") { // A validation error has its own position.
+		return e.Why
+	}
+	return e.Path + ": " + e.Why
+}
+
+// panicked returns why the Go runtime ended the process, and its words from there on;
+// "": it did not.
+func panicked(text string) (why, dump string) {
+	for _, begins := range []string{"panic: ", "fatal error: "} {
+		at := strings.Index("\n"+text, "\n"+begins)
+		if at < 0 {
+			continue
+		}
+		why, dump, _ = strings.Cut(text[at+len(begins):], "\n")
+		return strings.TrimSpace(why), dump
+	}
+	return "", ""
+}
+
+// Bounds on what a result shows of the goroutines; the folder of the run has all.
+const (
+	shownLines      = 40
+	shownGoroutines = 8
+	goroutineLines  = 12
+)
+
+// blocked returns those of all goroutines that keep the simulated clock from moving on:
+// the ones on it that do not wait for it or for one another. If there is none, what hangs
+// is not simulated, and the first ones are shown.
+func blocked(dump string) string {
+	all := strings.Split(strings.TrimSpace(dump), "\n\n")
+	shown := slices.DeleteFunc(slices.Clone(all), func(goroutine string) bool {
+		state, _, _ := strings.Cut(goroutine, "\n")
+		return !strings.Contains(state, "synctest bubble") || strings.Contains(state, "(durable)")
+	})
+	if len(shown) == 0 {
+		shown = all
+	}
+	shown = shown[:min(len(shown), shownGoroutines)]
+	for i := range shown {
+		shown[i] = beginning(shown[i], goroutineLines)
+	}
+	return strings.Join(shown, "\n")
+}
+
+// beginning returns the first lines of a text.
+func beginning(text string, most int) string {
+	lines := strings.SplitN(strings.TrimSpace(text), "\n", most+1)
+	if len(lines) > most {
+		lines[most] = "..."
+	}
+	return strings.Join(lines, "\n")
+}

@@ -1,0 +1,64 @@
+package campaign
+
+import (
+	"os"
+	"syscall"
+	"time"
+)
+
+// grace is how long a process has to write what it has, or its goroutines, before it is
+// killed.
+const grace = 5 * time.Second
+
+// stopper ends a worker without losing what it can still tell. SIGTERM asks for its findings, SIGQUIT
+// for its goroutines, and SIGKILL ends it. The worker has [grace] to respond to each.
+type stopper struct {
+	process *os.Process
+	// deadline fires at the time limit of the current run or, after a signal, at the end of its grace.
+	deadline *time.Timer
+	// next is the signal that follows the grace. It is 0 until the first signal has been sent.
+	next syscall.Signal
+}
+
+// isStopping reports whether the worker has been sent a signal.
+func (s *stopper) isStopping() bool { return s.next != 0 }
+
+// allow sets the time limit anew, unless the worker is stopping.
+func (s *stopper) allow(limit time.Duration) {
+	if !s.isStopping() {
+		s.deadline.Reset(limit)
+	}
+}
+
+// interrupt asks for the worker's findings, unless it has been asked already. Nobody wants its goroutines.
+func (s *stopper) interrupt() {
+	if !s.isStopping() {
+		s.send(syscall.SIGTERM)
+	}
+	s.next = syscall.SIGKILL
+}
+
+// timeOut asks for the worker's findings, and later for its goroutines. A worker that can have no findings
+// is asked only for its goroutines, which SIGTERM would lose if it came before the worker's handler.
+func (s *stopper) timeOut(mayHaveFindings bool) {
+	if !mayHaveFindings {
+		s.send(syscall.SIGQUIT)
+		return
+	}
+	s.send(syscall.SIGTERM)
+	s.next = syscall.SIGQUIT
+}
+
+// dismiss kills a worker of which nothing more is wanted.
+func (s *stopper) dismiss() { s.send(syscall.SIGKILL) }
+
+// escalate sends the next signal to a worker that has used up its grace.
+func (s *stopper) escalate() { s.send(s.next) }
+
+func (s *stopper) send(signal syscall.Signal) {
+	if s.process.Signal(signal) != nil { // It has ended already, or this is Windows, which can only kill.
+		_ = s.process.Kill()
+	}
+	s.next = syscall.SIGKILL
+	s.deadline.Reset(grace)
+}

@@ -1,0 +1,79 @@
+package campaign
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os/exec"
+
+	"github.com/wlmsim/wlmsim/sim/internal/pace"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// workerMemory is the soft limit at which a worker starts to collect its garbage more often.
+const workerMemory = "GOMEMLIMIT=1400MiB"
+
+// outputLine is a line that a worker writes: a result, or the progress towards the next one.
+type outputLine struct {
+	result.Result
+	pace.Update
+}
+
+// workerCommand returns the unstarted command that does a batch.
+func (c *Config) workerCommand(b batch, out, journal string) *exec.Cmd {
+	args := append(b.args(), "--format", "jsonl", "--jobs", "0", "--exit-with-parent")
+	if out != "" {
+		args = append(args, "--out", out)
+	}
+	if journal != "" {
+		args = append(args, "--journal", journal)
+	}
+
+	worker := c.Start(args...)
+	worker.Env = append([]string{workerMemory}, worker.Environ()...) // of which the last counts
+	worker.Env = append(worker.Env, "GOGC=800", fmt.Sprintf("GOMAXPROCS=%d", max(1, b.Processors)))
+	if journal != "" {
+		worker.Env = append(worker.Env, "GOMAXPROCS=1") // so that one schedule is under way
+	}
+	return worker
+}
+
+// startWorker starts a worker for the scenario at path. The caller must read the lines until their channel
+// is closed, and then wait for the worker.
+func startWorker(worker *exec.Cmd, path string) (<-chan *outputLine, error) {
+	stdout, err := worker.StdoutPipe()
+	if err != nil {
+		return nil, err
+	}
+	if err := worker.Start(); err != nil {
+		return nil, err
+	}
+
+	lines := make(chan *outputLine)
+	go func() {
+		defer close(lines)
+		if err := readLines(stdout, path, lines); !errors.Is(err, io.EOF) {
+			_ = worker.Process.Kill() // It writes something else. Wait reports how it has ended.
+		}
+	}()
+	return lines, nil
+}
+
+// readLines decodes a worker's output up to the first error, which is [io.EOF] at a proper end.
+func readLines(stdout io.Reader, path string, lines chan<- *outputLine) error {
+	decoder := json.NewDecoder(stdout)
+	for {
+		line := &outputLine{}
+		if err := decoder.Decode(line); err != nil {
+			return err
+		}
+
+		// JSON has replaced the bytes of a name that are not UTF-8.
+		line.File = path
+		if line.Failure != nil {
+			line.Failure.File = path
+		}
+		lines <- line
+	}
+}
