@@ -2,6 +2,7 @@ package check
 
 import (
 	"math"
+	"time"
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
@@ -29,6 +30,20 @@ type limiterGrants struct {
 type visibleStates struct {
 	first  *version
 	newest uint64
+
+	// notified is the latest version that all listeners have seen, since the time notifiedAt.
+	// notifiedEarlier is the latest one that they had seen before that time.
+	notified, notifiedEarlier uint64
+	notifiedAt                time.Duration
+}
+
+// oldestInForce returns the oldest version on which a grant may rest. A grant is reported a few steps after
+// it was made, so a state still counts at the instant at which the listeners have seen its successor.
+func (s *visibleStates) oldestInForce(now time.Duration) uint64 {
+	if now > s.notifiedAt {
+		return s.notified
+	}
+	return s.notifiedEarlier
 }
 
 // limiterCaller identifies the searches of one name on one process of a node.
@@ -65,6 +80,10 @@ func (l *limiterGrants) observe(e *history.Event) {
 	switch probe.Step(e.Kind) {
 	case probe.ApplierPublished, probe.CoordinatorRead:
 		l.seeState(incarnationOf(e), e.Version)
+	case probe.ApplierNotified:
+		states := entry(l.nodes, incarnationOf(e))
+		states.notifiedEarlier = states.oldestInForce(e.At)
+		states.notified, states.notifiedAt = e.Version, e.At
 	case probe.AcquireBegin:
 		wait := entry(l.waiting, limiterCaller{incarnationOf(e), e.Search})
 		if wait.searches == 0 {
@@ -118,8 +137,8 @@ func (l *limiterGrants) add(e *history.Event) (limit int) {
 	return grant.limit
 }
 
-// highestLimit returns the highest limit that a search's bucket has had since the search read the cluster
-// state. A limiter may admit a waiting search because the limit was raised or removed.
+// highestLimit returns the limit that a search has read, or a higher one that is in force at its grant.
+// A limiter may admit a waiting search because the limit was raised or removed.
 func (l *limiterGrants) highestLimit(e *history.Event) int {
 	states := entry(l.nodes, incarnationOf(e))
 	if states.first == nil || states.newest <= e.Version {
@@ -129,20 +148,21 @@ func (l *limiterGrants) highestLimit(e *history.Event) int {
 	l.model.mu.Lock()
 	defer l.model.mu.Unlock()
 	highest := e.Limit
-	for v := states.first.advance(e.Version + 1); v != nil && v.Version() <= states.newest; v = v.next {
+	oldest := max(e.Version+1, states.oldestInForce(e.At))
+	for v := states.first.advance(oldest); v != nil && v.Version() <= states.newest; v = v.next {
 		highest = max(highest, bucketLimit(v.State, e.Group))
 	}
 	return highest
 }
 
-// bucketLimit returns the node_limit of a group, or the largest int if none applies.
+// bucketLimit returns the node_limit of a group, or the largest int if the group is not throttled at all.
 func bucketLimit(s *cluster.State, groupID string) int {
 	g := s.Group(groupID)
-	if g == nil || g.Throttling == nil || s.Mode() != cluster.Enabled {
+	if g == nil || s.Mode() != cluster.Enabled {
 		return math.MaxInt
 	}
-	if limit := g.Throttling.NodeLimit; limit != nil && *limit > 0 {
-		return int(*limit)
+	if node, shared := g.Throttling.Limits(); node > 0 || shared > 0 {
+		return node
 	}
 	return math.MaxInt
 }

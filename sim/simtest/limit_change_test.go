@@ -2,6 +2,7 @@ package simtest_test
 
 import (
 	"context"
+	"fmt"
 	"math"
 	"sync"
 	"testing"
@@ -158,5 +159,62 @@ func TestCorrectLimiterPassesWhileTheLimitIsLowered(t *testing.T) {
 		n.PutGroup(simtest.Group{Name: "g", NodeLimit: 1}).Wait()
 		n.Search(slow)
 		n.Search(slow).Cancel()
+	}))
+}
+
+// tiresOfWaiting grants a permit after five seconds, even in a full bucket.
+func tiresOfWaiting() limiterFunc {
+	acquire := newWaiting()
+	return func(ctx context.Context, b wlm.Bucket, limit int) (func(), bool) {
+		patience, cancel := context.WithTimeout(ctx, 5*time.Second)
+		defer cancel()
+		if release, ok := acquire(patience, b, limit); ok {
+			return release, true
+		}
+		return func() {}, ctx.Err() == nil
+	}
+}
+
+func TestOnlyALimitInForceExcusesAWaiter(t *testing.T) {
+	const overrun = "(?s)permits_bounded failed: a bucket had more concurrent searches than its limit allows"
+	rows := []struct {
+		name    string
+		changes []string
+		failure string
+	}{
+		{"raised", []string{"node_limit: 5"}, "^$"},
+		{"raised and lowered", []string{"node_limit: 5", "node_limit: 1"}, overrun},
+		{"removed and restored", []string{"node_limit: none", "node_limit: 1"}, overrun},
+		{"replaced by a shared limit", []string{"node_limit: none, shared_limit: 1"}, overrun},
+	}
+	for _, row := range rows {
+		play := func(t testing.TB, r requester) {
+			r.Search(simtest.Search{Group: "g", Takes: 10 * time.Second})
+			r.Search(simtest.Search{Group: "g", Takes: 10 * time.Second})
+			for i, change := range row.changes {
+				time.Sleep(time.Second)
+				assert.Equal(t, 200, r.Ask(fmt.Sprintf("put_group: g, %s, id: change%d", change, i)).Status)
+			}
+		}
+
+		t.Run(row.name+" in Run", func(t *testing.T) {
+			r, _ := recorded(withLimiter(small+limitOfOne, tiresOfWaiting), func(c *simtest.Cluster) { play(t, c) })
+			require.Regexp(t, row.failure, r.text.String())
+		})
+		t.Run(row.name+" in Node", func(t *testing.T) {
+			o := withLimiter(limitOfOne, tiresOfWaiting)
+			require.Regexp(t, row.failure, interleaved(t, few, o, func(t testing.TB, n *simtest.SingleNode) { play(t, n) }))
+		})
+	}
+}
+
+func TestWaiterMayUseARaiseThatIsTakenBackAtOnce(t *testing.T) {
+	o := simtest.Options{Scenario: limitOfOne, Plugin: func(context.Context, string) simtest.Plugin { return resizedByListener() }}
+	require.Empty(t, interleaved(t, few, o, func(_ testing.TB, n *simtest.SingleNode) {
+		n.Search(slow)
+		n.Search(slow)
+		time.Sleep(time.Second)
+		n.PutGroup(simtest.Group{Name: "g", NodeLimit: 5}).Wait()
+		n.PutGroup(simtest.Group{Name: "g", NodeLimit: 1}).Wait()
 	}))
 }
