@@ -64,6 +64,26 @@ steps: [%s]`, row.detection, row.load, row.steps))
 	}
 }
 
+// With OpenSearch's failure detection, the first release arrives, and the last search is admitted.
+func TestCrashDoesNotExplainAPermitThatFastDetectionHasLeaked(t *testing.T) {
+	testenv.Slow(t)
+	r := run(t, `
+cluster: {managers: 1, data: 2, coordinators: 2}
+groups: {g: {shared_limit: 2}}
+steps:
+  - {at: 900ms, search: leaked, group: g, via: c1, takes: 300ms}
+  - {at: 1100ms, link: [c1, owner of g], loss: 1, for: 3s}
+  - {at: 30s, search: orphaned, group: g, via: c2, takes: 50s}
+  - {at: 31s, delay: applier.received, node: d2, for: 5s}
+  - {at: 31s, crash: c2}
+  - {at: 32s, search: late, group: g, via: m1, expect: 429}`)
+
+	holds(t, r)
+	for _, c := range r.Checks {
+		require.Equal(t, c.KnownBugs.Items(), c.FastDetectionBugs.Items(), c.Name)
+	}
+}
+
 func TestNoteWhenAShortPartitionLosesARequest(t *testing.T) {
 	testenv.Slow(t)
 	const (
