@@ -3,6 +3,8 @@ package explore
 import (
 	"cmp"
 	"context"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/check"
@@ -20,9 +22,16 @@ func (ex *explorer) executeBatch(
 	choosers []chooser, traced bool, merge func(i int, x executionResult) (proceed bool, err error),
 ) (proceed bool, err error) {
 	for merged := 0; merged < len(choosers); {
-		for _, x := range ex.executeSome(choosers[merged:], traced) {
-			if proceed, err := merge(merged, x); !proceed {
+		results := ex.executeSome(choosers[merged:], traced)
+		rest := choosers[merged+len(results):]
+		for _, x := range results {
+			proceed, err := merge(merged, x)
+			if err != nil {
 				return false, err
+			}
+			if !proceed {
+				ex.finishBatch(rest)
+				return false, nil
 			}
 			merged++
 		}
@@ -35,6 +44,15 @@ func (ex *explorer) executeBatch(
 	return true, nil
 }
 
+// finishBatch executes the rest of a single node's batch without merging it. Each execution adds to the
+// report's searches and warnings, which must not depend on how many fitted into mergeEvery.
+func (ex *explorer) finishBatch(rest []chooser) {
+	if ex.singleNode && ex.deadlock == nil && ex.options.Context.Err() == nil {
+		ex.reportProgress()
+		ex.executeUntil(ex.options.Context, rest, false, func(executionResult) {})
+	}
+}
+
 // executeSome executes the first schedule and, for a single node, those that begin within mergeEvery.
 func (ex *explorer) executeSome(choosers []chooser, traced bool) []executionResult {
 	if !ex.singleNode {
@@ -42,7 +60,51 @@ func (ex *explorer) executeSome(choosers []chooser, traced bool) []executionResu
 	}
 	ctx, cancel := context.WithTimeout(ex.options.Context, mergeEvery)
 	defer cancel()
-	return ex.executeUntil(ctx, choosers, traced)
+
+	// A worker whose bubble deadlocks or leaks at its end sends its last schedule twice.
+	finished := make(chan executionResult, len(choosers)+ex.options.Workers)
+	inOrder := make(chan []executionResult, 1)
+	go func() {
+		defer close(finished)
+		inOrder <- ex.executeUntil(ctx, choosers, traced, func(x executionResult) { finished <- x })
+	}()
+
+	select {
+	case all := <-inOrder:
+		return all
+	case <-ex.options.Context.Done():
+		if !traced { // A traced execution is a replay, whose findings are known.
+			ex.reportUnmerged(finished)
+		}
+		return <-inOrder
+	}
+}
+
+// reportUnmerged reports what the finished schedules of a stopped exploration have found, without waiting for
+// the running ones. The process may be killed before the slowest of those ends.
+func (ex *explorer) reportUnmerged(finished <-chan executionResult) {
+	// The results come in any order, and are merged properly later. So they go into a copy.
+	preview := *ex
+	preview.options.Progress, preview.options.Until = nil, nil
+	preview.outcomes, preview.failures = cloneEntries(ex.outcomes), cloneEntries(ex.failures)
+	preview.unexercised, preview.groupNames = slices.Clone(ex.unexercised), maps.Clone(ex.groupNames)
+
+	for x := range finished {
+		_, _ = preview.add(x) // The proper merge reports an error.
+		preview.left = max(0, preview.left-1)
+		if len(finished) == 0 {
+			preview.reportProgress()
+		}
+	}
+}
+
+// cloneEntries copies a map together with the values that it points to.
+func cloneEntries[V any](m map[string]*V) map[string]*V {
+	clone := make(map[string]*V, len(m))
+	for key, v := range m {
+		clone[key] = new(*v)
+	}
+	return clone
 }
 
 // reportProgress tells the context's watcher, if it has one, how far the exploration has come.

@@ -3,7 +3,9 @@ package explore_test
 import (
 	"context"
 	"slices"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -20,6 +22,16 @@ const contenders = `
     a: [{search: a, group: g, via: m1, hold: true}]
     b: [{search: b, group: g, via: m1, hold: true}]
 groups: {g: {node_limit: 1}}
+`
+
+const threeContenders = `groups: {g: {node_limit: 1}}
+explore:
+  node: m1
+  preemptions: 0
+  actors:
+    a: [{search: a, group: g, hold: true}]
+    b: [{search: b, group: g, hold: true}]
+    c: [{search: c, group: g, hold: true}]
 `
 
 var contests = []struct {
@@ -47,6 +59,56 @@ func TestStopKeepsTheFailureOfTheRunningSchedule(t *testing.T) {
 			require.Equal(t, r.Exploration.Outcomes[0].Schedule, last.Failure.Exploration.Outcomes[0].Schedule)
 		})
 	}
+}
+
+// In the first schedule, a gets the permit. The next batch has the one that begins with b, which is held until
+// the failure is reported, and the one that begins with c, which fails.
+func TestStopReportsAFailureWhileAnotherScheduleStillRuns(t *testing.T) {
+	f := parse(t, threeContenders+"expect: [never: c == 200]")
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	held, release := context.WithTimeout(t.Context(), time.Minute)
+	defer release()
+	released := held.Done() // A channel that was made in a bubble could not be closed from outside.
+	ctx = pace.WithWatcher(ctx, func(e pace.Exploration) {
+		if e.Failure != nil {
+			release()
+		}
+	})
+
+	var begun atomic.Int64
+	journal := func(schedule string) {
+		if (schedule == "b" || schedule == "c") && begun.Add(1) == 2 {
+			stop()
+		}
+		if schedule == "b" {
+			<-released
+		}
+	}
+	r, err := explore.Run(f, explore.Options{Context: ctx, Journal: journal, Workers: 2})
+
+	require.ErrorIs(t, err, context.Canceled)
+	require.ErrorIs(t, held.Err(), context.Canceled, "the failure has waited for the held schedule")
+	require.Equal(t, check.Failed, r.Verdict)
+}
+
+// The report's searches come from all executed schedules, including those that were not merged.
+func TestSlowScheduleDoesNotChangeWhichOthersRun(t *testing.T) {
+	executed := func(delay time.Duration) (steps []string) {
+		var elapsed <-chan time.Time
+		o := explore.Options{Workers: 1, Until: func(r *result.Result) bool { return len(r.Exploration.Outcomes) > 1 }}
+		o.Progress = func(int) { elapsed = time.After(delay) } // Unlike the journal, this runs in real time.
+		o.Journal = func(schedule string) {
+			steps = append(steps, schedule)
+			if schedule == "b" {
+				<-elapsed
+			}
+		}
+		run(t, parse(t, threeContenders), o)
+		return steps
+	}
+
+	require.Equal(t, executed(0), executed(600*time.Millisecond))
 }
 
 // stoppable returns a context, and a hook that ends it in the middle of the nth schedule with a 429.

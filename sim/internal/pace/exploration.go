@@ -52,7 +52,7 @@ func (e Exploration) position(took time.Duration) string {
 type watcherKey struct{}
 
 // WithWatcher returns a context that makes an exploration report its progress to watch. The calls come
-// from the goroutine that started the exploration, while no schedule is running.
+// from the goroutine that started the exploration.
 func WithWatcher(ctx context.Context, watch func(Exploration)) context.Context {
 	return context.WithValue(ctx, watcherKey{}, watch)
 }
