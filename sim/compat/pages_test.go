@@ -129,6 +129,7 @@ func TestThePages(t *testing.T) {
 	for kind, args := range map[string][]string{
 		"bounds":  {"explore", withHolders},
 		"by":      {"explore", withHolders, "--preemptions", "0", "--set", "groups.g.by=username", "--set", "explore.actors={admin: [{put_group: g, by: group}], a: [{search: a, user: al, group: g, hold: true}], b: [{search: b, user: al, group: g, hold: true}]}", "--set", "expect=[never: a == b]"},
+		"fails":   {"explore", withHolders, "--preemptions", "0", "--set", "expect=[fails: first == 200]"},
 		"known":   {"explore", "scenarios/explore/the-registration-lag.yaml", "--profile", "submitted", "--preemptions", "1"},
 		"gone":    {"explore", "scenarios/explore/a-permit-returns-to-a-group-that-is-gone.yaml", "--preemptions", "0"},
 		"race":    {"explore", "scenarios/explore/the-registration-lag.yaml", "--set", "switches.missing_counters=default_group"},

@@ -144,7 +144,7 @@ for (const kind of ['bounds', 'race', 'gone', 'cluster']) {
 }
 
 test('an exploration opens on a failure, or else on a known bug', async (t) => {
-  for (const [kind, want] of [['race', /^✕ /], ['known', /^known bug/], ['bounds', /^allowed/]]) {
+  for (const [kind, want] of [['race', /^✕ /], ['known', /^known bug/], ['fails', /^expected failure/], ['bounds', /^allowed/]]) {
     const page = await open(t, kind);
     assert.match(await page.locator('#outcomes .current').innerText(), want);
     assert.equal(await page.locator('#steps [aria-current]').count(), 1);
