@@ -24,7 +24,7 @@ explore:
 	}{
 		{"one bucket", node, "{search: b, user: alice, group: g}", []string{"wlm.acquired 1/1", "acquires permit 1 of 1"}},
 		{"two users", node, "{search: b, user: alice, group: g}, {search: c, user: bobby, group: g}", []string{
-			"wlm.acquired 1/1 (bucket 1)", "wlm.acquired 1/1 (bucket 2)", "releases its permit (bucket 2)"}},
+			"wlm.acquired 1/1 (bucket 1)", "wlm.acquired 1/1 (bucket 2)", "coordinator.released", "releases its permit (bucket 2)"}},
 		{"a change of by", node, "{search: b, user: alice, group: g}, {put_group: g, by: group}, {search: c, user: alice, group: g}", []string{
 			"wlm.acquire_begin (bucket 1: g by username)", "wlm.acquire_begin (bucket 2: g by group)"}},
 		{"two nodes", "", "{search: b, user: alice, group: g, via: m1}, {search: c, user: alice, group: g, via: d1}", []string{
