@@ -60,6 +60,32 @@ running for 30s: at 1s, about 8m left, waiting for the last step or load to end 
 	})
 }
 
+func TestProgressShowsNoMisleadingNumber(t *testing.T) {
+	const status = "failing, at 28 of at least 38,000 schedules, over 1h12m54s left"
+	rows := []struct {
+		width, ended, total int
+		want                string
+	}{
+		{48, 0, 1, "running for 10s: failing, at 28 of at least..."},
+		{80, 0, 2, "0 of 2, 0 failed; one is failing, at 28 of at least 38,000 schedules, over..."},
+		{0, 1, 2, "1 of 2 runs, 0 failed, 0 inconclusive, 10s; one is " + status + "\n"},
+	}
+	for _, row := range rows {
+		synctest.Test(t, func(t *testing.T) {
+			var out bytes.Buffer
+			p := NewProgress(&out, row.width, "run", row.total)
+			for range row.ended {
+				p.Done(&result.Result{Verdict: check.Passed})
+			}
+
+			time.Sleep(10 * time.Second)
+			p.waiting(status)
+
+			require.Equal(t, row.want, strings.TrimPrefix(out.String(), "\r\x1b[K"))
+		})
+	}
+}
+
 func TestProgressIsABarOnATerminal(t *testing.T) {
 	text := progressOutput(t, 100)
 	require.Contains(t, text, "\r\x1b[K[###...........................] 1 of 10 runs, 0 failed, 0 inconclusive, 6s, about 54s left\r\x1b[K")
