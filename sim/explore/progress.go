@@ -90,7 +90,8 @@ func (ex *explorer) reportUnmerged(finished <-chan executionResult) {
 	preview.unexercised, preview.groupNames = slices.Clone(ex.unexercised), maps.Clone(ex.groupNames)
 
 	for x := range finished {
-		_, _ = preview.add(x) // The proper merge reports an error.
+		preview.inconclusiveReason = "" // A stuck schedule must not hide the failure of an earlier one.
+		_, _ = preview.add(x)           // The proper merge reports an error.
 		preview.left = max(0, preview.left-1)
 		if len(finished) == 0 {
 			preview.reportProgress()
