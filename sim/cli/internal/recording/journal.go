@@ -29,6 +29,8 @@ type snapshot struct {
 	unseen  outcome.Counts // responses to searches that are no events, since they never reached a coordinator
 	late    outcome.Counts // responses to searches that began after an early stop
 
+	stoppedEarly bool // The cluster went on, so the events may lack responses and the ends of faults.
+
 	end    time.Duration   // when the snapshot was taken, or the journal had stopped
 	status *control.Status // at that time
 }
@@ -102,11 +104,8 @@ func (j *journal) begin(e *event, size int) bool {
 
 	// The request waits for the stop, so that the last counters do not include it.
 	if tooMany || tooLarge {
-		j.stopping.Do(func() {
-			j.freeze()
-			j.warn(fmt.Sprintf("it is full (%s events, or %d MiB of names and updates)",
-				safetext.Thousands(maxEvents), maxTextBytes>>20))
-		})
+		j.stopEarly(fmt.Sprintf("it is full (%s events, or %d MiB of names and updates)",
+			safetext.Thousands(maxEvents), maxTextBytes>>20))
 	}
 	return recorded
 }
@@ -181,7 +180,7 @@ func (j *journal) freeze() {
 
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.stopped = true
+	j.stopped, j.content.stoppedEarly = true, j.isOpenLocked()
 	j.content.end, j.content.status = time.Since(j.began), status
 	j.revision++
 }
