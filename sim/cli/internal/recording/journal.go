@@ -29,6 +29,7 @@ type snapshot struct {
 	unseen  outcome.Counts // responses to searches that are no events, since they never reached a coordinator
 	late    outcome.Counts // responses to searches that began after an early stop
 
+	revision     int  // counts the changes that are worth saving
 	stoppedEarly bool // The cluster went on, so the events may lack responses and the ends of faults.
 
 	end    time.Duration   // when the snapshot was taken, or the journal had stopped
@@ -48,7 +49,6 @@ type journal struct {
 	poll      func() *control.Status
 	began     time.Time
 	stopped   bool
-	revision  int      // counts the changes that are worth saving
 	content   snapshot // without events
 	events    []*event
 	textBytes int
@@ -81,7 +81,7 @@ func (j *journal) start(ctx context.Context, poll func() *control.Status) {
 	defer j.mu.Unlock()
 	j.ctx, j.cancel = context.WithCancel(ctx)
 	j.poll, j.began, j.content.initial = poll, time.Now(), initial
-	j.revision++
+	j.content.revision++
 }
 
 func (j *journal) isOpenLocked() bool { return j.ctx != nil && j.ctx.Err() == nil }
@@ -127,7 +127,7 @@ func (j *journal) appendLocked(e *event, size int) {
 	e.from = time.Since(j.began)
 	j.events = append(j.events, e)
 	j.textBytes += size
-	j.revision++
+	j.content.revision++
 }
 
 // endLocked ends an event at a time, and reports whether it did. After a stop, events stay in flight.
@@ -136,7 +136,7 @@ func (j *journal) endLocked(e *event, at time.Time) bool {
 		return false
 	}
 	e.to, e.ended = at.Sub(j.began), true
-	j.revision++
+	j.content.revision++
 	return true
 }
 
@@ -152,7 +152,7 @@ func (j *journal) omit(what omission, responses ...outcome.Outcome) {
 	counts := &j.content.late
 	if !j.stopped {
 		counts = &j.content.unseen
-		j.revision++
+		j.content.revision++
 	}
 	for _, o := range responses {
 		counts.By[o]++
@@ -182,13 +182,13 @@ func (j *journal) freeze() {
 	defer j.mu.Unlock()
 	j.stopped, j.content.stoppedEarly = true, j.isOpenLocked()
 	j.content.end, j.content.status = time.Since(j.began), status
-	j.revision++
+	j.content.revision++
 }
 
 func (j *journal) currentRevision() int {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return j.revision
+	return j.content.revision
 }
 
 func (j *journal) snapshot() snapshot {
