@@ -120,7 +120,7 @@ func (d *draft) addBurst(b *burst, id string, at time.Duration) {
 	d.file.Steps = append(d.file.Steps, step)
 
 	if b.response.Disconnected {
-		end := scenario.Step{At: step.At + max(d.rounded(b.waited()), scenario.Duration(loopback))}
+		end := scenario.Step{At: step.At + max(d.rounded(b.givesUpAfter()), scenario.Duration(loopback))}
 		end.End = &scenario.End{Of: id}
 		d.file.Steps = append(d.file.Steps, end)
 	}

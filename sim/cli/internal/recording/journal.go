@@ -38,10 +38,10 @@ type snapshot struct {
 
 // journal collects the events of a cluster. It is safe for concurrent use.
 type journal struct {
-	warn     func(why string) // reports an early stop
-	sockets  sockets
-	stopping sync.Once
-	underWay atomic.Bool // set by the first search or fault, which fixes the initial state
+	warn         func(why string) // reports an early stop
+	sockets      sockets
+	stopping     sync.Once
+	initialFixed atomic.Bool // set by the first search or fault
 
 	mu        sync.Mutex
 	ctx       context.Context // nil before the start; nothing after its end is recorded
@@ -121,7 +121,7 @@ func (j *journal) appendLocked(e *event, size int) {
 		e.request = shared
 	}
 	if e.command == nil {
-		j.underWay.Store(true)
+		j.initialFixed.Store(true)
 	}
 
 	e.from = time.Since(j.began)

@@ -26,9 +26,9 @@ type request struct {
 	slowestShard         time.Duration
 	options
 
-	withoutHits  bool // it has no fetch phase
-	ignoresRules bool // sent by wlmsim ctl burst --group
-	hasExtras    bool // see [extraOptions]
+	withoutHits     bool // it has no fetch phase
+	ignoresRules    bool // sent by wlmsim ctl burst --group
+	hasExtraOptions bool // see [extraOptions]
 
 	omitted omission // why no file can have the search; the other fields are then empty
 }
@@ -48,15 +48,15 @@ func (o options) partial() *bool {
 
 func requestOf(ctx context.Context, q *coordinator.Request) request {
 	if q.ScrollID != "" || q.PointID != "" {
-		return request{omitted: pages}
+		return request{omitted: scrollPages}
 	}
 	p, _ := wlm.PrincipalFrom(ctx) // An anonymous search has the zero value.
 	r := request{
 		user: p.User, roles: strings.Join(p.Roles, roleSeparator), index: q.Index, groupID: q.GroupHeader,
 		takes: q.Service, slowestShard: q.SlowestShard,
-		withoutHits:  q.Size == 0 || q.Count,
-		ignoresRules: dispatch.IgnoresRules(ctx),
-		hasExtras:    len(q.Lookups) > 0 || q.Routing+q.Preference != "" || q.CancelAfter > 0 || q.MaxConcurrentShards > 0,
+		withoutHits:     q.Size == 0 || q.Count,
+		ignoresRules:    dispatch.IgnoresRules(ctx),
+		hasExtraOptions: len(q.Lookups) > 0 || q.Routing+q.Preference != "" || q.CancelAfter > 0 || q.MaxConcurrentShards > 0,
 	}
 	isText := utf8.ValidString(r.user) && utf8.ValidString(r.index) && utf8.ValidString(strings.Join(p.Roles, " "))
 	if !isText || r.nameBytes() > maxNameBytes {

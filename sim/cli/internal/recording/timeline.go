@@ -92,7 +92,8 @@ func (t *timeline) workOf(e *event) (_ time.Duration, known bool) {
 	}
 	latest := t.delays[begun-1]
 	link, throughout := latest.fault.Link, latest.from <= e.from && e.to <= latest.to
-	if link == nil || link.Latency == nil || link.OneWay || !throughout {
+	slowBothWays := link != nil && link.Latency != nil && !link.OneWay
+	if !slowBothWays || !throughout {
 		return took, false
 	}
 
