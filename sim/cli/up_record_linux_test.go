@@ -97,6 +97,7 @@ func (cost *upCost) measure(b *testing.B, throttled bool, path string) {
 		require.NoError(b, err)
 		require.Greater(b, time.Since(info.ModTime()), 2500*time.Millisecond, "an idle recording was rewritten")
 	}
+
 	require.NoError(b, c.process.Process.Kill())
 	require.Error(b, c.process.Wait())
 	cost.peakBytes = max(cost.peakBytes, c.process.ProcessState.SysUsage().(*syscall.Rusage).Maxrss<<10)

@@ -67,6 +67,7 @@ func TestBarrierOpensEarlyOnlyAfterTenSecondsWithoutProgress(t *testing.T) {
 func TestBarrierWaitsUntilEveryNodeCanUseTheSetup(t *testing.T) {
 	both := control.Membership{"m1": true, "m2": true}
 	settled := control.Report{Published: 5, Notified: 5, Membership: both}
+
 	for _, row := range []struct {
 		name    string
 		earlier control.Report // of m2
@@ -94,6 +95,7 @@ func TestBarrierWaitsUntilEveryNodeCanUseTheSetup(t *testing.T) {
 
 				require.NoError(t, b.Open(t.Context()))
 				synctest.Wait()
+
 				require.WithinDuration(t, began.Add(row.want), m1.opened, 100*time.Millisecond)
 				require.WithinDuration(t, began.Add(row.want), m2.opened, 100*time.Millisecond)
 				require.Equal(t, began, m1.refreshed)

@@ -24,6 +24,7 @@ func TestStatusNamesNodesThatDifferUnderOneVersion(t *testing.T) {
 	trouble := func(share float64) cluster.Command {
 		return &cluster.PutTrouble{Trouble: &cluster.Trouble{ID: "t", Kind: "throttled", Share: share, Until: 1}}
 	}
+
 	var snapshot bytes.Buffer
 	require.NoError(t, cluster.EncodeState(&snapshot, after(group("a"))))
 	restored, err := cluster.DecodeState(&snapshot)
@@ -46,6 +47,7 @@ func TestStatusNamesNodesThatDifferUnderOneVersion(t *testing.T) {
 			return r
 		}
 		s := &Status{Nodes: []NodeStatus{{Name: "m1", Report: report(row.m1)}, {Name: "m2"}, {Name: "m3", Report: report(row.m3)}}}
+
 		if row.diverged {
 			require.Regexp(t, `under version 1, .*\(m1 has \w{12}, m3 has \w{12}\)`, s.describeDivergence(), name)
 			s.Nodes[2].Encoding = "of another build"

@@ -63,6 +63,7 @@ func (c *Controller) effectsOnNodes(before, now snapshot, d scenario.Duration) (
 		}
 		byVerb[verb] = append(byVerb[verb], m.Name)
 	}
+
 	for _, verb := range slices.Sorted(maps.Keys(byVerb)) {
 		names := byVerb[verb]
 		text := verb + " " + strings.Join(names, ", ")
@@ -75,6 +76,7 @@ func (c *Controller) effectsOnNodes(before, now snapshot, d scenario.Duration) (
 		}
 		effects = append(effects, text)
 	}
+
 	if lostData != nil {
 		effects = append(effects, "searches cannot use the shard copies on "+strings.Join(lostData, ", "))
 	}

@@ -36,6 +36,7 @@ func (c *Controller) resolveSides(words [][]string) ([][]string, error) {
 	if len(words) == 1 {
 		words = [][]string{words[0], {scenario.Rest}}
 	}
+
 	sides, unnamed := make([][]string, len(words)), namesOf(c.members)
 	rest := slices.IndexFunc(words, func(side []string) bool { return slices.Equal(side, []string{scenario.Rest}) })
 	for i, side := range words {
@@ -50,6 +51,7 @@ func (c *Controller) resolveSides(words [][]string) ([][]string, error) {
 			sides[i] = append(sides[i], namesOf(members)...)
 		}
 	}
+
 	for _, name := range slices.Concat(sides...) {
 		i := slices.Index(unnamed, name)
 		if i < 0 {
@@ -60,6 +62,7 @@ func (c *Controller) resolveSides(words [][]string) ([][]string, error) {
 	if rest >= 0 {
 		sides[rest] = unnamed
 	}
+
 	if len(sides) == 0 || slices.ContainsFunc(sides, func(side []string) bool { return len(side) == 0 }) {
 		return nil, Invalid("every side needs a node; the cluster has %s", strings.Join(namesOf(c.members), ", "))
 	}

@@ -24,12 +24,14 @@ func Narrate(ctx context.Context, n *node.Node, join []string, log func(string))
 	var last Membership
 	poll := time.NewTicker(pollInterval)
 	defer poll.Stop()
+
 	for {
 		select {
 		case <-poll.C:
 		case <-ctx.Done():
 			return
 		}
+
 		now := n.Leader()
 		if !n.CaughtUp() {
 			what := startup{n.Name(), now, join, n.Voters(), n.Members()}.waitsFor()
@@ -39,6 +41,7 @@ func Narrate(ctx context.Context, n *node.Node, join []string, log func(string))
 			}
 			continue
 		}
+
 		switch now {
 		case leader:
 		case "":
@@ -47,6 +50,7 @@ func Narrate(ctx context.Context, n *node.Node, join []string, log func(string))
 			log("the leader is now " + now)
 		}
 		leader = now
+
 		// A node that is cut off gives up all others, but the cluster has not removed them.
 		if membership := membershipOf(n); membership[leader] {
 			if last == nil { // others may have joined before the first poll

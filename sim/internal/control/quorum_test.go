@@ -12,6 +12,7 @@ func TestQuorumIsDescribedInSentences(t *testing.T) {
 	}
 	killed := func(name string) NodeStatus { return NodeStatus{Name: name, State: Killed} }
 	paused := func(name string) NodeStatus { return NodeStatus{Name: name, State: Paused, Report: &Report{}} }
+
 	const noLeader = ", so the cluster has no leader. An election needs 2 of the voters (m1, m2, m3)."
 	for _, row := range []struct {
 		name, leader string

@@ -27,6 +27,7 @@ func nodesOf(o live.Options) (scenario.Cluster, error) {
 		Queue:            o.Node.Queue,
 	}
 	c.Latency = &scenario.Range{Min: scenario.Duration(loopback), Max: scenario.Duration(loopback)}
+
 	if o.Places == nil {
 		c.Nodes, c.Coordinators = o.Nodes, o.Coordinators
 	}
