@@ -68,7 +68,12 @@ type upCost struct {
 }
 
 func (cost *upCost) measure(b *testing.B, throttled bool, path string) {
-	c := startControlled(b, stableLeader, "--record="+path)
+	flags := []string{stableLeader}
+	if path != "" {
+		flags = append(flags, "--record", path)
+	}
+	c := startControlled(b, flags...)
+
 	client := load.Client{HTTP: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: costClients}}}
 	defer client.HTTP.CloseIdleConnections()
 	send := func(m load.Message) int { return client.DoAt(b.Context(), c.Nodes[0].URL, m).Status }
