@@ -26,7 +26,7 @@ func TestInterruptedReplayIsNoFailureToReproduce(t *testing.T) {
 			interrupt()
 			return nil, ctx.Err()
 		}
-		err := report.JSON(&output, []*result.Result{{Name: "r", Profile: "3.10", Verdict: check.Failed}})
+		err := report.JSON(&output, []*result.Result{{File: path, Repeat: "wlmsim run", Verdict: check.Failed}})
 		return output.Bytes(), err
 	}, path)
 
