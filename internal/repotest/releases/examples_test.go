@@ -30,10 +30,10 @@ func TestLatestExamplesStillPass(t *testing.T) {
 }
 
 func TestChangedExamplesAreThoseWithoutAnIdenticalCopy(t *testing.T) {
-	const run, exploration = "steps: [{search: a}]", "explore: {node: m1, actors: {one: [{search: a}]}}"
+	const run, exploration = "steps: [{at: 1s, search: a}]", "explore: {node: m1, actors: {one: [{search: a}]}}"
 	rows := []struct{ name, released, today string }{
 		{"same.yaml", run, run},
-		{"edited.yaml", run, "steps: [{search: b}]"},
+		{"edited.yaml", run, "steps: [{at: 1s, search: b}]"},
 		{"removed.yaml", run, ""},
 		{"explored.yaml", exploration, ""},
 	}
