@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/explore"
 	"github.com/wlmsim/wlmsim/sim/internal/pace"
@@ -94,6 +95,7 @@ func TestStopReportsAFailureWhileAnotherScheduleStillRuns(t *testing.T) {
 
 // The report's searches come from all executed schedules, including those that were not merged.
 func TestSlowScheduleDoesNotChangeWhichOthersRun(t *testing.T) {
+	testenv.Slow(t)
 	executed := func(delay time.Duration) (steps []string) {
 		var elapsed <-chan time.Time
 		o := explore.Options{Workers: 1, Until: func(r *result.Result) bool { return len(r.Exploration.Outcomes) > 1 }}
@@ -134,6 +136,7 @@ func watched(t *testing.T, file string, schedules int) (r *result.Result, all []
 }
 
 func TestProgressHasAFailureEarlyAndALowerBound(t *testing.T) {
+	testenv.Slow(t)
 	for _, row := range contests {
 		t.Run(row.name, func(t *testing.T) {
 			r, all := watched(t, row.file+"expect: [never: a != b]", row.schedules)
@@ -149,6 +152,7 @@ func TestProgressHasAFailureEarlyAndALowerBound(t *testing.T) {
 }
 
 func TestProgressDoesNotCallAMissingOutcomeAFailure(t *testing.T) {
+	testenv.Slow(t)
 	for _, row := range contests {
 		t.Run(row.name, func(t *testing.T) {
 			r, all := watched(t, row.file+"expect: [sometimes: a == 429, fails: a == 429]", row.schedules)

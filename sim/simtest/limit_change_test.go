@@ -13,6 +13,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/applier"
 	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/sim/simtest"
 	"github.com/wlmsim/wlmsim/wlm"
@@ -101,6 +102,7 @@ type requester interface {
 }
 
 func TestLimiterIsHeldToAChangedLimit(t *testing.T) {
+	testenv.Slow(t)
 	const overrun = `(?s)permits_bounded failed: the limiter granted a permit although its bucket was full.* `
 	rows := []struct {
 		name          string
