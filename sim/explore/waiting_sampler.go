@@ -1,0 +1,118 @@
+package explore
+
+// waitingSampler chooses a random schedule of a whole cluster in which time passes between actions.
+//
+// With a [sampler] alone, an actor that has not begun is always ready, so the clock stands still
+// until every actor has. No search would end before the next one begins, and no crashed node would
+// be replaced. This chooser therefore postpones actions. While only postponed actions are ready, the
+// cluster is idle, and the chooser either waits (see [execution.canWait]) or begins one of them.
+type waitingSampler struct {
+	*sampler
+	timeThread int
+	// postponeRate is the probability that an action is postponed until the cluster is idle. waitRate
+	// is the probability of one more wait when it is. Both are drawn per schedule, so that some
+	// schedules perform every action alone and others mix overlaps with gaps.
+	postponeRate, waitRate float64
+	// startOf holds the step at which an actor's next action begins at the latest, or [promptly] or
+	// [whenIdle]. An actor has no entry until it is parked before that action.
+	startOf map[int]int
+}
+
+const (
+	// promptly is the start of an action that competes by its priority, like any other step.
+	promptly = -1
+	// whenIdle is the start of an action that begins only when the cluster is idle.
+	whenIdle = MaxSteps
+)
+
+const (
+	// minPostponeRate keeps a waiting schedule from being one more prompt schedule.
+	minPostponeRate = 0.25
+	// minWaitRate and maxWaitRate bound [waitingSampler.waitRate]. A failover takes several waits in a
+	// row, so they must be likely. They must not be certain, or a timer that fires again and again would
+	// use up the schedule's steps.
+	minWaitRate, maxWaitRate = 0.5, 0.95
+	// maxStartDelay is the most steps by which an action is delayed, unless it waits for an idle cluster.
+	// It is about the length of one update, so that a fault or a search can hit any part of one.
+	maxStartDelay = 40
+	// stallRate is the probability of the stall whenever the cluster is idle. Only there can it pass
+	// in full without making a request time out, which is how an exploration loads new rules.
+	stallRate = 0.3
+)
+
+// newWaitingSampler returns the chooser of the nth waiting schedule.
+func (ex *explorer) newWaitingSampler(n int) *waitingSampler {
+	// The complement gives it other random numbers than any prompt schedule has.
+	d := &waitingSampler{sampler: ex.newSampler(^n), timeThread: ex.timeThread, startOf: map[int]int{}}
+	d.postponeRate = d.drawBetween(minPostponeRate, 1)
+	d.waitRate = d.drawBetween(minWaitRate, maxWaitRate)
+	return d
+}
+
+func (d *waitingSampler) drawBetween(low, high float64) float64 {
+	return low + (high-low)*d.random.Float64()
+}
+
+// choose implements [chooser].
+func (d *waitingSampler) choose(c choice) (move, error) {
+	next, err := d.chooseMove(c)
+	delete(d.startOf, int(next.thread))
+	return next, err
+}
+
+func (d *waitingSampler) chooseMove(c choice) (move, error) {
+	// Election steps in the middle of a race are left to the prompt schedules. They would be used up
+	// in the first steps, and make most requests time out.
+	c.ready &^= 1 << d.timeThread
+	var stall uint64
+	if d.stallThread != noThread {
+		stall = c.ready & (1 << d.stallThread)
+	}
+
+	due, postponed := d.splitActors(c)
+	idle := c.ready&^stall == postponed
+	switch {
+	case due != 0:
+		c.ready = due
+	case !idle:
+		c.ready &^= postponed
+	case stall != 0 && d.random.Float64() < stallRate:
+		return move{thread: uint8(d.stallThread)}, nil
+	case c.canWait && d.random.Float64() < d.waitRate:
+		return move{thread: uint8(d.timeThread)}, nil
+	}
+	return d.sampler.choose(c)
+}
+
+// splitActors returns the set of the actors whose next action must begin now, and the set of those
+// whose next action is still postponed.
+func (d *waitingSampler) splitActors(c choice) (due, postponed uint64) {
+	for set := c.beforeAction; set != 0; set &= set - 1 {
+		actor := lowestThread(set)
+		start, drawn := d.startOf[actor]
+		if !drawn {
+			start = d.drawStart(c.step)
+			d.startOf[actor] = start
+		}
+
+		switch {
+		case start == promptly:
+		case start <= c.step:
+			due |= 1 << actor
+		default:
+			postponed |= 1 << actor
+		}
+	}
+	return due, postponed
+}
+
+// drawStart returns the start of an action that could first begin at the given step.
+func (d *waitingSampler) drawStart(step int) int {
+	switch {
+	case d.random.Float64() < d.postponeRate:
+		return whenIdle
+	case d.random.IntN(2) == 0:
+		return promptly
+	}
+	return step + 1 + d.random.IntN(maxStartDelay)
+}
