@@ -34,11 +34,12 @@ func (e Exploration) position(took time.Duration) string {
 		return "at " + safetext.Count(e.Done, "schedule")
 	}
 
-	total, estimate := safetext.Thousands(e.Done+e.Left), "about"
+	// A total that grows is often a hundred times too low, so it gives no time.
+	done, total := safetext.Thousands(e.Done), safetext.Thousands(e.Done+e.Left)
 	if e.Growing {
-		total, estimate = "at least "+total, "over"
+		return fmt.Sprintf("at %s of at least %s schedules", done, total)
 	}
-	text := fmt.Sprintf("at %s of %s schedules", safetext.Thousands(e.Done), total)
+	text := fmt.Sprintf("at %s of %s schedules", done, total)
 
 	// The cap keeps an enormous --schedules from overflowing the duration.
 	const longest = 10_000 * time.Hour
@@ -46,7 +47,7 @@ func (e Exploration) position(took time.Duration) string {
 	if left < time.Second || left == longest {
 		return text
 	}
-	return fmt.Sprintf("%s, %s %v left", text, estimate, left.Truncate(time.Second))
+	return fmt.Sprintf("%s, about %v left", text, left.Truncate(time.Second))
 }
 
 type watcherKey struct{}

@@ -20,7 +20,7 @@ func TestExplorationSaysWhatIsLeft(t *testing.T) {
 		{pace.Exploration{Done: 99, Left: 1}, "at 99 of 100 schedules"},
 		{pace.Exploration{Done: 1, Left: 1e12 - 1}, "at 1 of 1,000,000,000,000 schedules"},
 		{pace.Exploration{Done: 1000, Left: 9000, Growing: true, Failure: &result.Result{}},
-			"failing, at 1,000 of at least 10,000 schedules, over 1m30s left; Ctrl-C shows why"},
+			"failing, at 1,000 of at least 10,000 schedules; Ctrl-C shows why"},
 	}
 	for _, row := range rows {
 		require.Equal(t, row.want, row.progress.Text(10*time.Second))

@@ -1,0 +1,216 @@
+package explore
+
+import (
+	"math/rand/v2"
+	"slices"
+)
+
+// scheduleQueue holds the schedules of a single node that are still to be executed. It yields
+// the schedules with the fewest preemptions first.
+//
+// Most races need only one or two preemptions, so this order finds the races early, and with a
+// schedule that is easy to follow. The technique is called iterative context bounding
+// (Musuvathi and Qadeer, 2007).
+type scheduleQueue struct {
+	// byCost holds the waiting schedules in groups, in the order in which the groups are
+	// executed. Groups with fewer preemptions come first. Ties are broken by [granularity],
+	// from coarse to fine.
+	byCost [][]packedSchedule
+	tree   scheduleTree
+	bounds bounds
+	// mixer is nil until [scheduleQueue.mix] is called.
+	mixer *rand.Rand
+	// twins is nil until [scheduleQueue.keepCanonical] is called.
+	twins *twins
+	// beyondBound has one flag for each limit on the number of preemptions (see [bounds]). A
+	// flag is set if schedules may have been skipped for exceeding that limit.
+	beyondBound [numGranularities]bool
+}
+
+func newScheduleQueue(b bounds) *scheduleQueue {
+	o := &scheduleQueue{bounds: b}
+	o.push(noParent, branch{step: -1}, cost{})
+	return o
+}
+
+// mix makes the queue yield the schedules with equally many preemptions in a random order, which is
+// the same in every exploration. Neighbors in the queue are so alike that they tend to miss the
+// same bug, and a large exploration may never get past them.
+func (o *scheduleQueue) mix() { o.mixer = rand.New(rand.NewPCG(0, 0)) }
+
+// keepCanonical drops the schedules that are not canonical (see [twins]), now and from now on.
+func (o *scheduleQueue) keepCanonical(t *twins) {
+	o.twins = t
+	for i, group := range o.byCost {
+		o.byCost[i] = slices.DeleteFunc(group, func(packed packedSchedule) bool {
+			one := o.tree.unpack(packed)
+			return one.branchStep >= 0 && !t.isCanonical(append(one.parent, one.branchMove))
+		})
+	}
+}
+
+// push queues the schedule that leaves a parent at a branch, and whose preemptions c describes. It
+// drops the schedule instead in two cases:
+//
+//   - The schedule has too many preemptions.
+//   - The schedule repeats another schedule's order of lock and atomic operations
+//     (c.redundant), and preempts a thread just before such an operation.
+//
+// A redundant schedule that preempts only at pause points or between actions is kept. The
+// reason is that it may still reorder Go channel operations, or the events that the invariant
+// checks see.
+func (o *scheduleQueue) push(parent parentID, b branch, c cost) {
+	if c.redundant && c.granularity != atSteps {
+		return
+	}
+	if !o.bounds.allow(c) {
+		o.beyondBound[c.granularity] = true
+		return
+	}
+	// Decide whether to record the schedule's lock and atomic operations during its execution.
+	// The record is used only to derive schedules with one more preemption. Recording takes
+	// time, so skip it if those schedules would be dropped anyway.
+	b.move.listsOperations = !c.redundant && o.bounds.allow(c.withPreemption(atLocks))
+	i := c.preemptions*int(numGranularities) + int(c.granularity)
+	for len(o.byCost) <= i {
+		o.byCost = append(o.byCost, nil)
+	}
+	o.byCost[i] = append(o.byCost[i], o.tree.pack(parent, b))
+}
+
+// fewestPreemptions returns the number of preemptions of the next schedules. The queue must not be empty.
+func (o *scheduleQueue) fewestPreemptions() int {
+	return o.firstGroup() / int(numGranularities)
+}
+
+// firstGroup returns the index of the first element of o.byCost that is not empty, or -1.
+func (o *scheduleQueue) firstGroup() int {
+	return slices.IndexFunc(o.byCost, func(group []packedSchedule) bool { return len(group) > 0 })
+}
+
+// pop removes and returns up to n schedules, which all have the fewest preemptions. It can return
+// fewer than n even if more are queued. It returns nil if the queue is empty.
+func (o *scheduleQueue) pop(n int) (batch []pendingSchedule) {
+	first := o.firstGroup()
+	if first < 0 {
+		return nil
+	}
+	if o.mixer != nil {
+		end := min(len(o.byCost), (o.fewestPreemptions()+1)*int(numGranularities))
+		return o.popMixed(o.byCost[first:end], n)
+	}
+
+	group := o.byCost[first]
+	from := max(0, len(group)-n)
+	for _, packed := range group[from:] {
+		batch = append(batch, o.tree.unpack(packed))
+	}
+	o.byCost[first] = group[:from]
+	return batch
+}
+
+// popMixed removes and returns up to n schedules from random places in the groups.
+func (o *scheduleQueue) popMixed(groups [][]packedSchedule, n int) (batch []pendingSchedule) {
+	for total := lengthOf(groups); total > 0 && len(batch) < n; total-- {
+		i, place := 0, o.mixer.IntN(total)
+		for place >= len(groups[i]) {
+			place -= len(groups[i])
+			i++
+		}
+
+		group, last := groups[i], len(groups[i])-1
+		batch = append(batch, o.tree.unpack(group[place]))
+		group[place] = group[last]
+		groups[i] = group[:last]
+	}
+	return batch
+}
+
+// length returns the number of queued schedules.
+func (o *scheduleQueue) length() int { return lengthOf(o.byCost) }
+
+func lengthOf(groups [][]packedSchedule) (n int) {
+	for _, group := range groups {
+		n += len(group)
+	}
+	return n
+}
+
+// branch derives new schedules from an executed schedule, and queues them. Each new schedule
+// changes one step. The new schedule either runs a different thread in that step, or interrupts
+// the step just before a lock or atomic operation.
+//
+// steps and choices are those of the execution of the schedule executed. Other threads are tried only
+// after the step at which it left its own parent, and interruptions only from that step on. Any
+// other change would repeat a schedule that an earlier call has derived.
+func (o *scheduleQueue) branch(executed *pendingSchedule, steps []move, choices []choicePoint) {
+	queued := o.length()
+	parent := o.tree.addParent(executed, steps)
+	o.branchFrom(parent, steps, choices, executed.branchStep)
+	if o.length() == queued {
+		o.tree.dropLastParent()
+	}
+}
+
+func (o *scheduleQueue) branchFrom(parent parentID, steps []move, choices []choicePoint, branchStep int) {
+	var spent cost
+	var started uint64 // This is the set of the threads that have taken a step.
+	for i, taken := range steps {
+		ready := choices[i].ready
+		for others := ready &^ (1 << taken.thread); i > branchStep && others != 0; others &= others - 1 {
+			next := move{thread: uint8(lowestThread(others)), skipsEmptySteps: emptyUntilSwitch(steps[i:])}
+			if o.twins == nil || o.twins.mayRun(next.thread, started) {
+				o.push(parent, branch{i, next}, spent.afterMove(ready, steps[:i], next))
+			}
+		}
+		started |= 1 << taken.thread
+		spent = spent.afterMove(ready, steps[:i], taken)
+		switch {
+		case i+1 == len(steps):
+		case taken.stop == nil && i >= branchStep:
+			o.branchWithin(parent, steps, choices, i, spent)
+		case taken.stop == nil:
+		case taken.stop.thread == int(steps[i+1].thread):
+			// This step interrupted a thread, but the same thread continued right away because
+			// no other thread could run. The interruption thus changed nothing. New schedules
+			// have already been derived from the uninterrupted execution, so stop here.
+			return
+		default:
+			spent = spent.withPreemption(taken.stop.granularity)
+		}
+	}
+}
+
+// emptyUntilSwitch looks at the thread that takes steps[0], up to the point where another
+// thread takes over. It reports whether all of that thread's steps are marked empty. An empty
+// step performs no lock or atomic operation and wakes no other thread.
+func emptyUntilSwitch(steps []move) bool {
+	for _, m := range steps {
+		if m.thread != steps[0].thread {
+			break
+		}
+		if !m.empty {
+			return false
+		}
+	}
+	return true
+}
+
+// branchWithin derives new schedules from an executed schedule, and queues them. Each new
+// schedule interrupts steps[i] just before one of the lock or atomic operations recorded for
+// that step. An interruption is left out if there would be no other thread to switch to.
+func (o *scheduleQueue) branchWithin(parent parentID, steps []move, choices []choicePoint, i int, spent cost) {
+	thread := steps[i].thread
+	readyAfter := choices[i+1].ready
+	// This step's lock and atomic operations were not recorded, because the schedule has no
+	// preemptions to spare. With a higher limit, the step might have been interrupted to run
+	// another thread. Set the flag that makes the report mention the limit.
+	if !steps[i].listsOperations && !spent.redundant && readyAfter&^(1<<thread) != 0 {
+		o.beyondBound[atLocks] = true
+	}
+	for k := range choices[i].operations {
+		if stop := &choices[i].operations[k]; readyAfter&^(1<<stop.thread) != 0 {
+			o.push(parent, branch{i, move{thread: thread, stop: stop}}, spent.withPreemption(stop.granularity))
+		}
+	}
+}
