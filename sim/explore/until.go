@@ -1,0 +1,29 @@
+package explore
+
+import (
+	"github.com/wlmsim/wlmsim/sim/internal/pace"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// callUntil reports whether the caller ends the exploration after the latest schedule, through
+// [Options.Until] or the [pace.Until] of its context. isNew says whether that schedule has found a new
+// outcome or failure.
+func (ex *explorer) callUntil(isNew bool) (stop bool) {
+	if isNew && ex.options.Until != nil && ex.options.Until(ex.result()) {
+		return true
+	}
+
+	until := pace.UntilOf(ex.options.Context)
+	if until == nil {
+		return false
+	}
+	var news *result.Result
+	if isNew {
+		news = ex.resultIfStopped()
+	}
+	if !until(ex.schedules, news) {
+		return false
+	}
+	ex.inconclusiveReason = stoppedEarly
+	return true
+}

@@ -1,0 +1,27 @@
+package pace
+
+import (
+	"context"
+
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// Until stops an exploration by returning true. It is called after each schedule with the number of schedules
+// so far, in an order that depends on neither the workers nor their speed. news is nil unless that schedule
+// has found a new outcome or failure. It is then the result that the exploration would have if it stopped now.
+//
+// Unlike the Until of explore.Options, it changes nothing about an exploration that it does not stop.
+type Until func(schedules int, news *result.Result) bool
+
+type untilKey struct{}
+
+// WithUntil returns a context that makes an exploration call until, from the goroutine that started it.
+func WithUntil(ctx context.Context, until Until) context.Context {
+	return context.WithValue(ctx, untilKey{}, until)
+}
+
+// UntilOf returns the function that was given to [WithUntil], or nil.
+func UntilOf(ctx context.Context) Until {
+	until, _ := ctx.Value(untilKey{}).(Until)
+	return until
+}
