@@ -191,7 +191,8 @@ func (m *minimizer) attempt(s schedule) *execution {
 }
 
 func (m *minimizer) isSpent() bool {
-	return m.schedules >= maxMinimizeSchedules || m.steps >= maxMinimizeSteps || time.Since(m.began) >= maxMinimizeTime
+	outOfTime := time.Since(m.began) >= maxMinimizeTime || m.pastCutoff()
+	return m.schedules >= maxMinimizeSchedules || m.steps >= maxMinimizeSteps || outOfTime
 }
 
 func (m *minimizer) keep(f *failure) {
