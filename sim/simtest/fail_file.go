@@ -1,0 +1,129 @@
+package simtest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"hash/fnv"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/explore"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/sim/shrink"
+)
+
+// failFile has the smallest form of a test's last failure.
+type failFile struct {
+	path    string
+	heading string // the first line, which identifies the scenario
+}
+
+var unsafe = regexp.MustCompile(`[^A-Za-z0-9._-]+`)
+
+func (o *Exploration) failFile(test string, f *scenario.File) failFile {
+	name := unsafe.ReplaceAllString(test, "_")
+	h := fnv.New32a()
+	fmt.Fprintf(h, "%s\n%s", o.Profile, scenario.Print(f))
+	dir := filepath.FromSlash(cmp.Or(o.Failures, DefaultFailures))
+	return failFile{
+		path:    filepath.Join(dir, name[:min(len(name), 100)]+".yaml"),
+		heading: fmt.Sprintf("# test: %s, scenario %08x\n", strings.Join(strings.Fields(test), " "), h.Sum32()),
+	}
+}
+
+// again explores the fail file, if there is one, and returns a message if it fails or the test's time is up.
+func (x failFile) again(t TB, own *scenario.File, o explore.Options, failOnExpected bool) (*result.Result, string, error) {
+	text, err := os.ReadFile(x.path)
+	if errors.Is(err, os.ErrNotExist) || err == nil && !strings.HasPrefix(string(text), x.heading) {
+		return nil, "", nil
+	}
+	f, failure, err := shrink.Read(x.path)
+	if err != nil {
+		return nil, "", fmt.Errorf("cannot read the fail file; fix or delete it: %w", err)
+	}
+	if failure.OfExpectation() { // Version 0.1.0 shrank such scenarios too, often to one that always fails.
+		f = own
+	}
+
+	// The exploration must also end soon after another failure than the saved one.
+	o.Profile, o.Path, o.Set = "", "", nil // These describe the test's scenario, and not f.
+	o, end := stopAfterFailure(f, o, failOnExpected)
+	r, found, err := shrink.Again(f, failure, o)
+	switch {
+	case timedOut(err):
+		return r, fmt.Sprintf("%s\n\twhile exploring the fail file %s, %s",
+			reportWithSteps(r, failOnExpected), x.path, timeoutAdvice), nil
+	case err != nil:
+		return nil, "", fmt.Errorf("%s: %w", x.path, err)
+	case found.Check != "":
+		small := shrink.Shrunk{File: f, Failure: found}
+		return r, fmt.Sprintf("%s\n\treproduced from the fail file %s: %s",
+			reportWithSteps(r, failOnExpected), x.path, small.Repeat(x.path)), nil
+	case r.Verdict != check.Inconclusive && !end.stopped:
+		logf(t, "the fail file %s no longer fails and was deleted", x.path)
+		return nil, "", os.Remove(x.path)
+	}
+	return nil, "", nil // The saved failure may be in a schedule that was not executed.
+}
+
+// write saves the text of a scenario in the fail file, below its heading.
+func (x failFile) write(text []byte) error {
+	if err := os.MkdirAll(filepath.Dir(x.path), 0o777); err != nil {
+		return err
+	}
+	return os.WriteFile(x.path, append([]byte(x.heading), text...), 0o666)
+}
+
+// keep writes the smallest form of a failure, and returns a message with its path. If ctx ends first,
+// because go test is about to time out, it writes the failure as it was found.
+func (x failFile) keep(ctx context.Context, f *scenario.File, r *result.Result, limit time.Duration) string {
+	limited, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	var small *shrink.Shrunk
+	var err error
+	if ctx.Err() == nil {
+		small, err = shrink.Explore(limited, f, r)
+	}
+	isLate := ctx.Err() != nil
+	if isLate {
+		small, err = unshrunk(f, r)
+	}
+	if errors.Is(err, shrink.ErrNothing) { // such as an outcome that should be possible
+		return ""
+	}
+	if err == nil {
+		err = x.write(small.Text(x.path))
+	}
+	if err != nil {
+		return fmt.Sprintf("\n\tfail file not saved: %v", err)
+	}
+
+	saved := "shrunk"
+	switch {
+	case isLate:
+		saved = "no time was left to shrink the failure: saved whole"
+	case small.Whole:
+		saved = "saved whole"
+	}
+	return fmt.Sprintf("\n\t%s to %s, which is explored first from now on: %s", saved, x.path, small.Repeat(x.path))
+}
+
+// unshrunk returns the scenario with the first failure of its exploration that a single schedule shows.
+func unshrunk(f *scenario.File, r *result.Result) (*shrink.Shrunk, error) {
+	for _, c := range r.Checks {
+		if c.Verdict != check.Failed || c.Schedule == "" {
+			continue
+		}
+		schedule, err := explore.ParseSchedule(c.Schedule)
+		failure := shrink.Failure{Check: c.Name, Message: c.Message, Schedule: schedule}
+		return &shrink.Shrunk{File: f.For(r.Profile), Failure: failure, Whole: true}, err
+	}
+	return nil, shrink.ErrNothing
+}
