@@ -1,9 +1,6 @@
 package explore
 
-import (
-	"github.com/wlmsim/wlmsim/sim/internal/pace"
-	"github.com/wlmsim/wlmsim/sim/result"
-)
+import "github.com/wlmsim/wlmsim/sim/internal/pace"
 
 // callUntil reports whether the caller ends the exploration after the latest schedule, through
 // [Options.Until] or the [pace.Until] of its context. isNew says whether that schedule has found a new
@@ -14,14 +11,7 @@ func (ex *explorer) callUntil(isNew bool) (stop bool) {
 	}
 
 	until := pace.UntilOf(ex.options.Context)
-	if until == nil {
-		return false
-	}
-	var news *result.Result
-	if isNew {
-		news = ex.resultIfStopped()
-	}
-	if !until(ex.schedules, news) {
+	if until == nil || !until(ex.schedules, ex.resultIfStopped) {
 		return false
 	}
 	ex.inconclusiveReason = stoppedEarly

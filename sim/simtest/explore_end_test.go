@@ -56,11 +56,11 @@ func TestExploreEndsSoonAfterAFailure(t *testing.T) {
 	o := simtest.Exploration{Scenario: crowded, Profile: "submitted", Failures: t.TempDir(), Shrink: time.Hour}
 	text, r := exploredUntil(time.Time{}, o)
 	require.Equal(t, check.Failed, r.Verdict)
-	require.Less(t, r.Exploration.Schedules, 11_000)
+	require.Less(t, r.Exploration.Schedules, 12_000)
 	require.Contains(t, text, "never default > 0 failed")
 	require.Contains(t, text, "sometimes c == 500 inconclusive")
 	require.Contains(t, text, "step by step")
-	require.Contains(t, text, "the exploration ended 10,000 schedules after its first failure")
+	require.Contains(t, text, "the exploration ended about 10,000 schedules after its first failure")
 	require.FileExists(t, filepath.Join(o.Failures, "TestTimed.yaml"))
 }
 

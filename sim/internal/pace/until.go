@@ -7,11 +7,11 @@ import (
 )
 
 // Until stops an exploration by returning true. It is called after each schedule with the number of schedules
-// so far, in an order that depends on neither the workers nor their speed. news is nil unless that schedule
-// has found a new outcome or failure. It is then the result that the exploration would have if it stopped now.
+// so far, in an order that depends on neither the workers nor their speed. soFar builds the result that the
+// exploration would have if it stopped now, which takes time in proportion to its outcomes.
 //
 // Unlike the Until of explore.Options, it changes nothing about an exploration that it does not stop.
-type Until func(schedules int, news *result.Result) bool
+type Until func(schedules int, soFar func() *result.Result) bool
 
 type untilKey struct{}
 
