@@ -155,7 +155,7 @@ func (ex *explorer) addRenaming(x *executionResult, steps []move, outcomeKey str
 	o.schedules++
 	ex.exchange.saved++
 	ex.countSchedule()
-	return true, nil
+	return !ex.callUntil(false), nil
 }
 
 // poolTwins credits each search of a twin with the effects and limits of the same search of the

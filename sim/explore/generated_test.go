@@ -136,7 +136,8 @@ func (g *raceGenerator) request(format string) action {
 
 // client returns an actor whose last action is the search with the given ID.
 func (g *raceGenerator) client(id string) (actions []action) {
-	if g.random.IntN(5) == 0 {
+	// A second search multiplies the schedules of a single node, so only one client may have it.
+	if id == "first" && g.random.IntN(3) == 0 {
 		actions = append(actions, g.search(g.newID(), false))
 	}
 	return append(actions, g.search(id, g.random.IntN(3) == 0))
