@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"time"
 )
@@ -76,6 +77,19 @@ type raceGenerator struct {
 
 // generateRace returns a race of two clients with one or two other actors, such as an administrator.
 func generateRace(random *rand.Rand, wholeCluster bool) race {
+	for {
+		r := generateAnyRace(random, wholeCluster)
+		if wholeCluster || len(slices.Concat(r.actors...)) <= maxNodeActions {
+			return r
+		}
+	}
+}
+
+// maxNodeActions bounds a race on a single node. With more actions, an outcome can need four
+// preemptions, and finding it can take hours.
+const maxNodeActions = 4
+
+func generateAnyRace(random *rand.Rand, wholeCluster bool) race {
 	g := &raceGenerator{random: random, nodes: []string{"m1"}, managers: []string{"m1"}}
 	g.profile = pick(random, "3.10", "3.10", "reviewed", "submitted")
 	others := []func() []action{g.update, g.update, g.ruleChange, g.read, g.disconnection}
@@ -99,21 +113,29 @@ func generateRace(random *rand.Rand, wholeCluster bool) race {
 }
 
 func (g *raceGenerator) chooseNodes() (yaml string) {
-	switch g.random.IntN(4) {
+	switch g.random.IntN(6) {
 	case 0:
 		g.nodes, g.managers = []string{"m1", "m2", "m3", "d1"}, []string{"m1", "m2", "m3"}
 		return "managers: 3, data: 1"
 	case 1:
 		g.nodes = []string{"m1", "d1"}
 		return "managers: 1, data: 1"
+	case 2:
+		g.nodes, g.managers = []string{"m1", "m2", "m3"}, []string{"m1", "m2", "m3"}
+		return "nodes: 3"
+	case 3:
+		g.nodes = []string{"m1", "d1", "d2", "c1"}
+		return "managers: 1, data: 2, coordinators: 1"
 	}
 	g.nodes = []string{"m1", "d1", "d2"}
 	return "managers: 1, data: 2"
 }
 
 func (g *raceGenerator) numReplicas() int {
-	numData := len(g.nodes) - len(g.managers)
-	return g.random.IntN(max(numData, 1))
+	if slices.Contains(g.nodes, "d2") {
+		return g.random.IntN(2)
+	}
+	return 0
 }
 
 func (g *raceGenerator) limitKey() string {
@@ -136,8 +158,7 @@ func (g *raceGenerator) request(format string) action {
 
 // client returns an actor whose last action is the search with the given ID.
 func (g *raceGenerator) client(id string) (actions []action) {
-	// A second search multiplies the schedules of a single node, so only one client may have it.
-	if id == "first" && g.random.IntN(3) == 0 {
+	if g.random.IntN(5) == 0 {
 		actions = append(actions, g.search(g.newID(), false))
 	}
 	return append(actions, g.search(id, g.random.IntN(3) == 0))

@@ -109,6 +109,8 @@ func TestNotesSayWhatIsLeftOut(t *testing.T) {
 		{"another interval", slowRules, "node: m1, stall: 6s, actors: {" + newRule + "}", "set explore.stall to 21s"},
 		{"a stall that loads the rule", "", "node: m1, stall: 6s, actors: {" + newRule + "}", ""},
 		{"two changes for one stall", "", "node: m1, stall: 6s, actors: {" + newRule + ", b: [{delete_rule: r, allow_no_effect: true}]}", "only once per schedule"},
+		{"a keep-alive", "", "node: m1, before: [{search: s, scroll: 1m}], actors: {a: [{search: a, page_of: s}]}", "more than 1m"},
+		{"a stall that outlasts it", "", "node: m1, stall: 2s, before: [{open_pit: s, keep_alive: 1s}], actors: {a: [{search: a, pit: s}]}", ""},
 		{"a rule of the setup", "", "node: m1, before: [{put_rule: r, group: g, indices: [logs]}], actors: {a: [{search: a}]}", ""},
 	}
 	for _, row := range rows {
@@ -123,6 +125,12 @@ func TestNotesSayWhatIsLeftOut(t *testing.T) {
 			require.Equal(t, 3, r.Notes[0].Line)
 		})
 	}
+}
+
+func TestNoteSaysThatResourceLimitsAreLeftOut(t *testing.T) {
+	r := run(t, parse(t, "cluster: {indices: {logs: {cpu: 1}}}\nexplore: {node: m1, actors: {a: [{search: a}]}}"), explore.Options{})
+	require.Len(t, r.Notes, 1)
+	require.Contains(t, r.Notes[0].Message, "resource limits are left out")
 }
 
 // This is what the note on a changed rule advises.
