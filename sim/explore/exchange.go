@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/internal/player"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
@@ -23,8 +24,10 @@ type exchange struct {
 	earlyCanonical [][]move
 	// random draws the renamings to execute. It is nil until the exchange begins.
 	random *rand.Rand
-	// saved is the number of schedules minus the number of executions.
-	saved int
+	// checksOf holds, for each twin, the names of the checks of its actions' expectations.
+	checksOf map[int][]string
+	// predicted counts the schedules that were not executed, and repeated those that were executed twice.
+	predicted, repeated int
 }
 
 // newExchange returns an exchange that has not begun, or nil if the file has no twins.
@@ -33,7 +36,25 @@ func newExchange(p *program) *exchange {
 	if t == nil {
 		return nil
 	}
-	return &exchange{twins: t, early: map[string]bool{}}
+
+	e := &exchange{twins: t, early: map[string]bool{}, checksOf: map[int][]string{}}
+	for _, thread := range slices.Concat(t.sets...) {
+		actions := p.file.Explore.Actors[thread].Actions
+		for i := range actions {
+			e.checksOf[thread] = append(e.checksOf[thread], player.LedgerOf(p.world).CheckNames(&actions[i])...)
+		}
+	}
+	return e
+}
+
+// renameCheck returns the check that fails in a renaming of a schedule in which the named one has failed.
+func (e *exchange) renameCheck(name string, r renaming) string {
+	for thread, names := range e.checksOf {
+		if i := slices.Index(names, name); i >= 0 {
+			return e.checksOf[int(r[thread])][i]
+		}
+	}
+	return name
 }
 
 func (e *exchange) hasBegun() bool { return e != nil && e.random != nil }
@@ -116,7 +137,7 @@ func (ex *explorer) addSearched(x executionResult) (proceed bool, err error) {
 	case x.err != nil || x.renamedOutcomes == nil: // The execution ends the exploration.
 		return ex.add(x)
 	case e.early[scheduleKey(x.moves)]: // The drawn renaming has been executed and counted before.
-		e.saved--
+		e.repeated++
 	default:
 		if proceed, err := ex.add(x); !proceed {
 			return false, err
@@ -124,36 +145,40 @@ func (ex *explorer) addSearched(x executionResult) (proceed bool, err error) {
 	}
 
 	for n := 1; n < len(e.twins.renamings); n++ {
-		steps := e.twins.renamings[n].renameMoves(x.moves)
-		if e.early[scheduleKey(steps)] {
-			continue
-		}
-		if proceed, err := ex.addRenaming(&x, steps, x.renamedOutcomes[n]); !proceed {
+		if proceed, err := ex.addRenaming(&x, n); !proceed {
 			return false, err
 		}
 	}
 	return true, nil
 }
 
-// addRenaming adds the schedule with the given steps, which is a renaming of x's, to the outcome that
-// it should have. If the report would show that schedule, it is executed instead. So every outcome,
-// message and example comes from a real execution.
-func (ex *explorer) addRenaming(x *executionResult, steps []move, outcomeKey string) (proceed bool, err error) {
-	renamed := shortest{steps: steps, preemptions: x.preemptions}
-	o := ex.outcomes[outcomeKey]
+// addRenaming counts the nth renaming of x's schedule under the outcome that it should have. If the report
+// would show that renaming, it is executed instead. So every outcome, message and example comes from a
+// real execution.
+func (ex *explorer) addRenaming(x *executionResult, n int) (proceed bool, err error) {
+	e := ex.exchange
+	r := e.twins.renamings[n]
+	renamed := shortest{steps: r.renameMoves(x.moves), preemptions: x.preemptions}
+	if e.early[scheduleKey(renamed.steps)] {
+		return true, nil
+	}
+
+	o := ex.outcomes[x.renamedOutcomes[n]]
 	shown := o == nil || renamed.isSimplerThan(&o.shortest)
 	for _, c := range x.failed {
-		known := ex.failures[c.Name]
-		becomesExample := known == nil || (known.Verdict == c.Verdict && renamed.isSimplerThan(&known.shortest))
-		// The expectation of each twin's action is a check of its own, so the renaming may fail another one.
-		shown = shown || becomesExample || c.FromScenario()
+		known := ex.failures[e.renameCheck(c.Name, r)]
+		isWorse := known == nil || check.Worse(c.Verdict, known.Verdict)
+		shown = shown || isWorse || (c.Verdict == known.Verdict && renamed.isSimplerThan(&known.shortest))
 	}
-	if shown {
-		return ex.add(ex.executeAgain(steps, false))
+	switch {
+	case shown && ex.options.Context.Err() != nil: // A stopped exploration begins no further execution.
+		return true, nil
+	case shown:
+		return ex.add(ex.executeAgain(renamed.steps, false))
 	}
 
 	o.schedules++
-	ex.exchange.saved++
+	e.predicted++
 	ex.countSchedule()
 	return !ex.callUntil(false), nil
 }

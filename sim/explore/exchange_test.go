@@ -153,6 +153,14 @@ func TestExchangeSaysWhatItExecuted(t *testing.T) {
 	require.Equal(t, []int{one.Schedules, one.Schedules}, []int{all.Schedules, all.Executed})
 }
 
+// Every schedule fails the expectations of two twins, which are checks of their own.
+func TestFailingExpectationsOfTwinsNeedNoMoreExecutions(t *testing.T) {
+	f := parse(t, strings.ReplaceAll(threeTwins, "hold: true", "hold: true, expect: 200"))
+	r := run(t, f, explore.WithLargeSearch(explore.Options{Preemptions: new(1), Anywhere: new(0)}, 0))
+	require.Len(t, problems(r), 3)
+	require.Less(t, r.Exploration.Executed, r.Exploration.Schedules/3)
+}
+
 func TestActorsThatCanBeToldApartAreNotExchanged(t *testing.T) {
 	rows := []struct{ name, actors string }{
 		{"another user", "x: [{search: p, user: ann}], y: [{search: q}]"},

@@ -14,6 +14,7 @@ type race struct {
 	setup  string // top-level keys of the scenario, other than explore
 	node   string // the explored node, or "" for the whole cluster
 	actors [][]action
+	opener string // the only setup action, which opens a scroll or a point in time; or ""
 }
 
 // action is an action of a [race].
@@ -28,6 +29,10 @@ func (r *race) exploration() string {
 	text.WriteString(r.setup + "explore:\n")
 	if r.node != "" {
 		fmt.Fprintf(&text, "  node: %s\n", r.node)
+	}
+
+	if r.opener != "" {
+		fmt.Fprintf(&text, "  before: [{%s}]\n", r.opener)
 	}
 
 	text.WriteString("  actors:\n")
@@ -99,6 +104,7 @@ func generateAnyRace(random *rand.Rand, wholeCluster bool) race {
 		others = append(others, g.crash, g.crash, g.crash, g.partition, g.transfer)
 	} else {
 		g.node = "m1"
+		others = append(others, g.page)
 	}
 
 	g.setup = fmt.Sprintf("seed: %d\nprofile: '%s'\ncluster: {%s, indices: {logs: {shards: %d, replicas: %d}}}\n",
@@ -214,6 +220,19 @@ func (g *raceGenerator) read() []action {
 		reads = append(reads, "open_pit: ID, keep_alive: 1m")
 	}
 	return []action{g.request(pick(g.random, reads...))}
+}
+
+// page returns a search of a scroll or a point in time, which the setup opens.
+func (g *raceGenerator) page() []action {
+	if g.opener != "" {
+		return g.read()
+	}
+	if g.random.IntN(2) == 0 {
+		g.opener = "open_pit: opened, keep_alive: 5s"
+		return []action{g.request("search: ID, pit: opened, group: g")}
+	}
+	g.opener = "search: opened, scroll: 5s, group: g"
+	return []action{g.request("search: ID, page_of: opened")}
 }
 
 func (g *raceGenerator) disconnection() []action { return []action{{text: "end: first"}} }

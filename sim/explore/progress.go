@@ -86,6 +86,7 @@ func (ex *explorer) reportUnmerged(finished <-chan executionResult) {
 	// The results come in any order, and are merged properly later. So they go into a copy.
 	preview := *ex
 	preview.options.Progress, preview.options.Until = nil, nil
+	preview.options.Context = pace.WithUntil(ex.options.Context, nil)
 	preview.outcomes, preview.failures = cloneEntries(ex.outcomes), cloneEntries(ex.failures)
 	preview.unexercised, preview.groupNames = slices.Clone(ex.unexercised), maps.Clone(ex.groupNames)
 

@@ -90,6 +90,16 @@ func TestExploreEndsAsInconclusiveBeforeTheDeadline(t *testing.T) {
 	}
 }
 
+func TestUnfinishedExploreNamesItsCompleteBound(t *testing.T) {
+	const missing = `
+explore: {node: m1, actors: {one: [{search: one}], two: [{search: two}]}}
+expect: [sometimes: one == 500]
+`
+	text, _ := exploredUntil(time.Time{}, simtest.Exploration{Scenario: missing, Schedules: 3, Failures: t.TempDir()})
+	require.Contains(t, text, "bound not covered, but complete without preemptions")
+	require.Contains(t, text, "Preemptions: new(0) selects the bound that is complete")
+}
+
 // The Until of explore.Options would drop the steps of a passing exploration.
 func TestExploreBeforeADistantDeadlineIsUnchanged(t *testing.T) {
 	text, r := exploredUntil(time.Now().Add(time.Hour), simtest.Exploration{

@@ -17,6 +17,14 @@ func (l *Ledger) Pool(searches []*scenario.Action) {
 	}
 }
 
+// CheckNames returns the names of the checks of an action's own expectations.
+func (l *Ledger) CheckNames(a *scenario.Action) (names []string) {
+	for i := range a.Expect {
+		names = append(names, l.script.byAction[a].check(l.script.file, i).Name)
+	}
+	return names
+}
+
 // include records for e what has been recorded for another effect.
 func (e *Effect) include(other *Effect) {
 	if other.WasHit() {
