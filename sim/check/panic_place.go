@@ -1,0 +1,53 @@
+package check
+
+import (
+	"fmt"
+	"path"
+	"regexp"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/sim/internal/origin"
+)
+
+// panickedIn returns the place of a panic, as ", in dir/file.go:line", or "" if it finds none.
+// stack is the stack trace taken in the deferred function that recovered.
+//
+// The place is the user's innermost line, or without one the innermost line outside the standard
+// library. If the user's line has called wlmsim or a library, and that has panicked, the mistake can be
+// in either. The other line then follows in parentheses.
+func panickedIn(stack string) string {
+	frames := slices.DeleteFunc(framesBelowPanic(stack), func(f runtime.Frame) bool { return origin.Of(f) == origin.Standard })
+	if len(frames) == 0 {
+		return ""
+	}
+	users := slices.IndexFunc(frames, func(f runtime.Frame) bool { return origin.Of(f) == origin.User })
+	if users > 0 {
+		return fmt.Sprintf(", in %s (raised at %s)", lineOf(frames[users]), lineOf(frames[0]))
+	}
+	return ", in " + lineOf(frames[0])
+}
+
+// stackFrame matches the two lines of a call in a stack trace: the function with its arguments, and
+// the file with its line. It does not match the final "created by", which has no arguments.
+var stackFrame = regexp.MustCompile(`(?m)^(\S+)\(.*\)\n\t(.+):(\d+)(?: .*)?$`)
+
+// framesBelowPanic returns the calls that led to the first panic in a stack trace, innermost first. A
+// deferred function that panics again, like that of sync.OnceFunc, is above it in the trace.
+func framesBelowPanic(stack string) (frames []runtime.Frame) {
+	at := strings.LastIndex(stack, "\npanic(")
+	if at < 0 {
+		return nil
+	}
+	for _, match := range stackFrame.FindAllStringSubmatch(stack[at:], -1) {
+		line, _ := strconv.Atoi(match[3]) // The pattern allows only digits.
+		frames = append(frames, runtime.Frame{Function: match[1], File: match[2], Line: line})
+	}
+	return frames
+}
+
+func lineOf(f runtime.Frame) string {
+	return fmt.Sprintf("%s/%s:%d", path.Base(path.Dir(f.File)), path.Base(f.File), f.Line)
+}
