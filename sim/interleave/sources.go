@@ -17,6 +17,7 @@ import (
 	"testing"
 
 	"github.com/wlmsim/wlmsim/sim/internal/gotest"
+	"github.com/wlmsim/wlmsim/sim/internal/origin"
 )
 
 const howToReportAtomics = "use interleave.Main or Enable without -overlay, or add -race"
@@ -74,7 +75,7 @@ func (s *sites) executedAtomics() (uses []string) {
 		frames := slices.DeleteFunc(slices.Clone(at.frames), func(f runtime.Frame) bool { return seen[f.PC] })
 		for _, f := range frames {
 			seen[f.PC] = true
-			if !explored(s.packages, packageOf(f.Function)) {
+			if !explored(s.packages, origin.PackageOf(f.Function)) {
 				continue
 			}
 			for _, use := range atomicsOf(f) {

@@ -1,0 +1,59 @@
+package interleave
+
+import (
+	"fmt"
+	"runtime"
+	"slices"
+
+	"github.com/wlmsim/wlmsim/sim/internal/origin"
+)
+
+// callers returns the stack frames that led to the function containing the site, innermost first.
+func (s *site) callers() []runtime.Frame {
+	return s.frames[slices.Index(s.frames, s.caller)+1:]
+}
+
+// listFrames formats some outer frames of the site's stack as lines such as "called by queue.Pop at
+// queue/pop.go:7", where "called by" is the label. Each line begins with a line break.
+//
+// It leaves out the standard library and this package. Once the stack has reached a function of the
+// user, it also leaves out wlmsim, because some twenty functions of a node lead to a plugin.
+func (s *site) listFrames(label string, outer []runtime.Frame) (text string) {
+	reachedUser := slices.ContainsFunc(s.frames[:len(s.frames)-len(outer)], isUsers)
+	for _, f := range outer {
+		reachedUser = reachedUser || isUsers(f)
+		if isUsers(f) || (!reachedUser && isWlmsims(f)) {
+			text += fmt.Sprintf("\n    %s %s at %s", label, shortName(f.Function), lineOf(f))
+		}
+	}
+	return text
+}
+
+// panicLine returns the line to show for a panic at the site. That is the site's own line, unless it is in
+// a closure of the standard library that the compiler has named after its caller; see [origin.Of].
+func (s *site) panicLine() string {
+	if i := slices.IndexFunc(s.frames, isUsers); i >= 0 && origin.Of(s.caller) == origin.Standard {
+		return lineOf(s.frames[i])
+	}
+	return s.line
+}
+
+// withFaultAsCall corrects the stack of a panic such as a nil dereference. Package runtime takes each
+// entry for a return address, and looks up the instruction before it. But the entry below sigpanic is the
+// faulting instruction itself, and the one before that can belong to another line.
+func withFaultAsCall(pcs stack) stack {
+	for i, pc := range pcs[:len(pcs)-1] {
+		// The function at pc may be inlined. The one at its entry is the function that contains it.
+		if f := runtime.FuncForPC(pc); f != nil && runtime.FuncForPC(f.Entry()).Name() == "runtime.sigpanic" {
+			pcs[i+1]++
+		}
+	}
+	return pcs
+}
+
+func isUsers(f runtime.Frame) bool { return origin.Of(f).IsUsers() }
+
+// isWlmsims reports whether a frame is wlmsim's, and not in this package, which calls every body.
+func isWlmsims(f runtime.Frame) bool {
+	return origin.Of(f) == origin.Wlmsim && origin.PackageOf(f.Function) != ownPackage
+}

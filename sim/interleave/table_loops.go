@@ -1,0 +1,96 @@
+package interleave
+
+// action identifies what a step did, so that its repetitions can be recognized. The site includes the
+// callers, so calls of one function from different lines are different actions. Every move of the clock
+// is the zero action.
+type action struct {
+	site *site
+	op   byte
+	took selectCase
+}
+
+func (s step) action() action { return action{s.site, s.op, s.took} }
+
+// startsGoroutine reports whether s is the first step of its goroutine.
+func (s step) startsGoroutine() bool { return s.op == opStart || s.op == opTimer || s.op == opStopped }
+
+// spawnedByLoops returns the goroutines that are rounds of a loop, each with the place where it starts.
+// These are the goroutines of timers, as when an AfterFunc sets itself again, and those of which more than
+// maxCopies start at one place.
+func spawnedByLoops(steps []step) map[*thread]*site {
+	starts := map[*site]int{}
+	for _, s := range steps {
+		if s.startsGoroutine() {
+			starts[s.site]++
+		}
+	}
+	spawned := map[*thread]*site{}
+	for _, s := range steps {
+		if s.startsGoroutine() && (s.op != opStart || starts[s.site] > maxCopies) {
+			spawned[s.by] = s.site
+		}
+	}
+	return spawned
+}
+
+// loopStep is an action of one goroutine, or of any goroutine that a loop starts at one place.
+type loopStep struct {
+	action
+	by        *thread
+	spawnedAt *site
+}
+
+// collapseLoops replaces the middle rounds of long loops with "…" rows, and marks the remaining rows as
+// essential. The rows show some of the given steps.
+//
+// A stretch is a series of rows in which nothing new happens: no row is pinned, and each shows an action
+// that its goroutine has taken before. Of an action that repeats maxOwnRepeats times within one stretch,
+// only the last row remains. A goroutine that polls thus keeps its first round, and its last one before
+// each event. A goroutine that serves ten requests from one select keeps all its rounds, because each
+// request is new.
+func collapseLoops(rows []row, steps []step) []row {
+	spawned := spawnedByLoops(steps)
+	keep := make([]bool, len(rows))
+	seen := map[loopStep]bool{}
+	stretch := map[loopStep][]int{}
+	for i, r := range rows {
+		keep[i] = true
+		if r.step == nil {
+			clear(stretch)
+			continue
+		}
+
+		key := loopStep{action: r.step.action(), by: r.step.by}
+		if at, isSpawned := spawned[key.by]; isSpawned {
+			key.by, key.spawnedAt = nil, at
+		}
+		if r.pinned || !seen[key] {
+			seen[key] = true
+			clear(stretch)
+			continue
+		}
+
+		stretch[key] = append(stretch[key], i)
+		if repeats := stretch[key]; len(repeats) >= maxOwnRepeats {
+			for _, earlier := range repeats[len(repeats)-maxOwnRepeats : len(repeats)-1] {
+				keep[earlier] = false
+			}
+		}
+	}
+	return markEssential(withGaps(rows, keep))
+}
+
+// markEssential protects the rows of each action that has at most maxCopies of them. More are left by a
+// crowd of goroutines, or by a loop with so many preemptions that it has no long stretch.
+func markEssential(rows []row) []row {
+	copies := map[action]int{}
+	for _, r := range rows {
+		if r.step != nil {
+			copies[r.step.action()]++
+		}
+	}
+	for i, r := range rows {
+		rows[i].essential = r.step != nil && copies[r.step.action()] <= maxCopies
+	}
+	return rows
+}

@@ -1,0 +1,124 @@
+package interleave
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// ranInSecondHalf reports whether the goroutine t has run in the second half of a schedule that has
+// reached Options.MaxSteps.
+func (x *execution) ranInSecondHalf(t *thread) bool { return t.last >= x.halfway }
+
+// onlyTicks reports whether a schedule that has reached Options.MaxSteps is really a deadlock: for its
+// whole second half, the test body was blocked while repeating timers woke other goroutines. It reports
+// false if a long timer was pending for all that time, since that timer might still wake the body.
+func (x *execution) onlyTicks() bool {
+	bodyBlocked := !x.ranInSecondHalf(x.threads[0])
+	return bodyBlocked && x.clock.idleStep >= x.halfway && !x.clock.lastTimerHalfway.After(time.Now())
+}
+
+// deadlockBesideTicks returns the failure for goroutines that are deadlocked while timers keep others
+// running. One of those others may be a harmless heartbeat, or may poll for a permit that is lost. Their
+// steps look alike, so the report names them all, after the blocked goroutines.
+func (x *execution) deadlockBesideTicks() failure {
+	var blocked, ticking []*thread
+	for _, t := range x.threads {
+		if x.ranInSecondHalf(t) {
+			ticking = append(ticking, t)
+		} else {
+			blocked = append(blocked, t)
+		}
+	}
+	text := fmt.Sprintf("these goroutines stayed blocked for %v, while a repeating timer woke only others",
+		time.Since(x.clock.began))
+	text += x.describe(blocked) + describeStates(ticking, x.tickingStateOf)
+	return failure{kind: deadlock, text: text, steps: withoutTicks(x.steps, x.ticks())}
+}
+
+// tickingStateOf describes a goroutine that has run in the second half of the schedule. The schedule ends at
+// an arbitrary point of the goroutine's loop, so the state names the wait from which it last woke. A goroutine
+// that has left the loop, or never had one, is described as usual.
+func (x *execution) tickingStateOf(t *thread) waitState {
+	var wakes []*site
+	for _, s := range x.steps[x.halfway:] {
+		if s.by == t && s.op == opWake {
+			wakes = append(wakes, s.site)
+		}
+	}
+	waitsElsewhere := !t.Ready && !slices.Contains(wakes, x.sites.of(t.record))
+	if len(wakes) == 0 || waitsElsewhere {
+		return x.stateOf(t)
+	}
+	at := wakes[len(wakes)-1]
+	return waitState{keepsWaking, at.String() + at.listFrames("called by", at.callers())}
+}
+
+// ticks reports for each step whether it is a tick, that is, part of what goes on forever. A tick is a move of
+// the clock, or an action that still occurs in the second half of the schedule and is taken by an endless
+// goroutine. A goroutine is endless if it runs in that half, or if others still start there from the same place.
+//
+// The polls of a goroutine that finally gets its permit and ends are thus no ticks, although another goroutine
+// still polls at the same line. Nor is what an endless goroutine does only once.
+func (x *execution) ticks() []bool {
+	recurs := map[action]bool{}
+	for _, s := range x.steps[x.halfway:] {
+		recurs[s.action()] = true
+	}
+	endless := map[*thread]bool{}
+	isTick := make([]bool, len(x.steps))
+	for i, s := range x.steps {
+		if s.startsGoroutine() {
+			endless[s.by] = x.ranInSecondHalf(s.by) || recurs[s.action()]
+		}
+		isTick[i] = s.by == nil || (endless[s.by] && recurs[s.action()])
+	}
+	return isTick
+}
+
+// withoutTicks returns the steps for the table. It cuts off the final ticks, and labels each earlier series of
+// them so that it becomes one row. A goroutine's turn is never divided: the poll that leads to another step
+// stays visible, and so does the one that follows it.
+func withoutTicks(steps []step, isTick []bool) []step {
+	steps = slices.Clone(steps)
+	shown := 0 // shown is the end of the last turn that had more than ticks.
+	for first := 0; first < len(steps); {
+		end := first + 1
+		for end < len(steps) && steps[end].by == steps[first].by {
+			end++
+		}
+		if slices.Contains(isTick[first:end], false) {
+			foldTicks(steps[shown:first], steps[first])
+			shown = end
+		}
+		first = end
+	}
+	return steps[:shown]
+}
+
+// foldTicks labels a series of ticks, if the clock moves several times in it. The label begins with the first move.
+// If a tick or the next step deviates from the default order, the label ends with the last move before that, so
+// that the table shows which goroutine was preempted.
+func foldTicks(ticks []step, next step) {
+	var moves []int
+	deviates := next.deviates
+	for i, s := range ticks {
+		if s.deviates && len(moves) > 0 {
+			deviates = true
+			break
+		}
+		if s.by == nil {
+			moves = append(moves, i)
+		}
+	}
+	if len(moves) < 2 {
+		return
+	}
+
+	if deviates {
+		ticks = ticks[:moves[len(moves)-1]+1]
+	}
+	for i := moves[0]; i < len(ticks); i++ {
+		ticks[i].folded = fmt.Sprintf("the clock moves %d times", len(moves))
+	}
+}

@@ -1,0 +1,102 @@
+package interleave_test
+
+import (
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/interleave"
+)
+
+var fewSteps = interleave.Options{MaxSteps: 2000}
+
+func TestDeadlockNamesThePollerAndReachesTheLostPermit(t *testing.T) {
+	o := explore(t, fewSteps, func(t testing.TB) {
+		var held, cancelled atomic.Bool
+		acquire := func() {
+			for !held.CompareAndSwap(false, true) && t.Context().Err() == nil {
+				time.Sleep(10 * time.Millisecond) // polls in vain
+			}
+		}
+		acquire()
+		time.AfterFunc(time.Second, func() { held.Store(false) })
+		together(func() {
+			acquire()
+			cancelled.Load() // keeps the permit
+		}, func() {
+			time.Sleep(2 * time.Second)
+			acquire()
+		})
+	})
+	o.requireFailure("deadlock")
+	summary, table, _ := strings.Cut(o.failure, "step by step:")
+	require.Regexp(t, `(?s)body waits in .*\n  g2 keeps waking from time.Sleep at `+lineWith(t, "polls in vain"), summary)
+	require.Contains(t, table, lineWith(t, "keeps the permit"))
+	require.Less(t, strings.Count(o.failure, "\n"), 50, o.failure)
+}
+
+func TestDeadlockBesideAHeartbeatComesFirstAndStaysShort(t *testing.T) {
+	for _, row := range []struct {
+		name  string
+		start func(t testing.TB)
+	}{
+		{"ticker", func(t testing.TB) {
+			go func() {
+				for ticks := time.Tick(time.Second); t.Context().Err() == nil; {
+					<-ticks
+				}
+			}()
+		}},
+		{"a goroutine for each beat", func(t testing.TB) {
+			go func() {
+				for t.Context().Err() == nil {
+					time.Sleep(time.Second)
+					go new(atomic.Int32).Add(1)
+				}
+			}()
+		}},
+		{"AfterFunc", func(t testing.TB) {
+			var beat func()
+			beat = func() {
+				if t.Context().Err() == nil {
+					time.AfterFunc(time.Second, beat)
+				}
+			}
+			beat()
+		}},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			o := explore(t, fewSteps, func(t testing.TB) {
+				row.start(t)
+				time.Sleep(time.Minute)
+				<-make(chan int) // the true deadlock
+			})
+			require.Regexp(t, `^deadlock: .*\n  body waits in receive at `+lineWith(t, "the true deadlock"), o.failure)
+			require.NotContains(t, o.failure, "moves to")
+			require.Less(t, strings.Count(o.failure, "\n"), 25, o.failure)
+		})
+	}
+}
+
+func TestDeadlockShowsThePreemptionOfATick(t *testing.T) {
+	o := explore(t, fewSteps, func(t testing.TB) {
+		var tokens atomic.Int32
+		go func() {
+			for t.Context().Err() == nil {
+				time.Sleep(time.Second)
+				tokens.Store(tokens.Load()) // overwrites the token
+			}
+		}()
+		time.Sleep(5 * time.Second)
+		tokens.Add(1)
+		time.Sleep(time.Millisecond)
+		if tokens.Load() == 0 {
+			select {}
+		}
+	})
+	o.requireFailure("deadlock")
+	require.Contains(t, o.failure, "preempted before atomic.Int32.Store at "+lineWith(t, "overwrites the token"))
+}
