@@ -1,15 +1,19 @@
 package simtest_test
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/sim/exact"
+	"github.com/wlmsim/wlmsim/sim/internal/toolchain"
+	"github.com/wlmsim/wlmsim/sim/internal/toolchain/toolchaintest"
 )
 
 // otherModule returns the go.mod of a module that requires this one, given this module's
@@ -17,6 +21,41 @@ import (
 func otherModule(root, own string) string {
 	return strings.Replace(own, "module github.com/wlmsim/wlmsim\n", "module example.org/client\n", 1) +
 		"\nrequire github.com/wlmsim/wlmsim v0.0.0\n\nreplace github.com/wlmsim/wlmsim => " + root + "\n"
+}
+
+func readFile(t *testing.T, name string) string {
+	text, err := os.ReadFile(name)
+	require.NoError(t, err)
+	return string(text)
+}
+
+// testInOtherModule runs go test, with the overlay and -trimpath, in a module outside the checkout
+// that has the given files. It returns the output.
+func testInOtherModule(t *testing.T, files map[string]string) (string, error) {
+	root, err := filepath.Abs("../..")
+	require.NoError(t, err)
+	toolchaintest.NeedOverlay(t)
+	compiler, err := toolchain.Find(t.Context(), "go", root)
+	require.NoError(t, err)
+	require.NoError(t, compiler.PatchForTests(t.Context(), filepath.Join(root, "bin", "_overlay")))
+
+	own := readFile(t, "../../go.mod")
+	files["go.mod"] = otherModule(root, own)
+	files["go.sum"] = readFile(t, "../../go.sum")
+	// Outside a workspace, -trimpath would make Go compile all of our packages again.
+	files["go.work"] = fmt.Sprintf("%suse .\nuse %q\n", regexp.MustCompile(`(?m)^go .*\n`).FindString(own), root)
+	dir := filepath.Join(t.TempDir(), "races")
+	require.NoError(t, os.Mkdir(dir, 0o700))
+	for name, text := range files {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
+	}
+
+	command := compiler.SharedCommand(t.Context(), "test", "-vet=off")
+	command.Dir = dir
+	// A workspace can need modules that no build of wlmsim has downloaded, so the proxy stays on.
+	command.Env = append(command.Env, "GOWORK="+filepath.Join(dir, "go.work"))
+	out, err := command.CombinedOutput()
+	return string(out), err
 }
 
 // Another module that imports only this package can build and run its tests, with no
