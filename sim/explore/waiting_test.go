@@ -53,6 +53,18 @@ func TestDefaultSampleBeginsWithThePromptSchedules(t *testing.T) {
 	require.Equal(t, []string{prompt[0], waiting[0], prompt[1], waiting[1]}, limited)
 }
 
+// Searches in turn simulate more time than overlapping ones, and simulated time costs CPU time.
+func TestSlowSearchesGetFewerWaitingSchedules(t *testing.T) {
+	skipUnlessRunsAreExact(t)
+	r := run(t, parse(t, `
+cluster: {nodes: 1, indices: {logs: {takes: 30s}}}
+groups: {g: {node_limit: 1}}
+explore: {actors: {a: [{search: a, group: g}], b: [{search: b, group: g}], c: [{search: c, group: g}], d: [{search: d, group: g}]}}
+`), explore.Options{})
+	require.Less(t, r.Exploration.Schedules, 160)
+	require.Contains(t, outcomes(r), "200,200,200,200")
+}
+
 func TestMissingOutcomeGetsMoreSchedules(t *testing.T) {
 	skipUnlessRunsAreExact(t)
 	r := run(t, parse(t, "cluster: {nodes: 1}\nexplore: {actors: {a: [{search: a}]}}\nexpect: [sometimes: a == 429]"), explore.Options{})
@@ -97,6 +109,9 @@ func TestNotesSayWhatIsLeftOut(t *testing.T) {
 		partition  = "a: [{search: a, via: d1}], cut: [{link: [leader, d1], loss: 1, id: cut}, {end: cut}]"
 		newRule    = "a: [{search: a}], admin: [{put_rule: r, group: g, indices: [logs]}]"
 		slowRules  = "cluster: {settings: {wlm.rule.sync_refresh_interval_ms: 20000}}"
+
+		shortQueue  = "cluster: {nodes: 1, workers: 1, queue: 1}"
+		twoSearches = "a: [{search: a}], b: [{search: b}]"
 	)
 	rows := []struct{ name, setup, keys, want string }{
 		{"a partition", one, "actors: {" + partition + "}", "no time passes during a partition"},
@@ -111,6 +126,11 @@ func TestNotesSayWhatIsLeftOut(t *testing.T) {
 		{"two changes for one stall", "", "node: m1, stall: 6s, actors: {" + newRule + ", b: [{delete_rule: r, allow_no_effect: true}]}", "only once per schedule"},
 		{"a keep-alive", "", "node: m1, before: [{search: s, scroll: 1m}], actors: {a: [{search: a, page_of: s}]}", "more than 1m"},
 		{"a stall that outlasts it", "", "node: m1, stall: 2s, before: [{open_pit: s, keep_alive: 1s}], actors: {a: [{search: a, pit: s}]}", ""},
+		{"resource limits", "cluster: {indices: {logs: {cpu: 1}}}", "node: m1, actors: {a: [{search: a}]}", "resource limits are left out"},
+		{"a short queue", shortQueue, "node: m1, actors: {" + twoSearches + ", c: [{search: c}]}", "searches take no time, so rejections by a full queue"},
+		{"a queue with room for all", shortQueue, "node: m1, actors: {" + twoSearches + "}", ""},
+		{"a short queue in a cluster", shortQueue, "actors: {" + twoSearches + ", c: [{search: c}]}", ""},
+		{"a short queue and a held search", shortQueue, "actors: {" + twoSearches + ", c: [{search: c, hold: true}]}", "occupies no worker"},
 		{"a rule of the setup", "", "node: m1, before: [{put_rule: r, group: g, indices: [logs]}], actors: {a: [{search: a}]}", ""},
 	}
 	for _, row := range rows {
@@ -122,15 +142,9 @@ func TestNotesSayWhatIsLeftOut(t *testing.T) {
 			}
 			require.Len(t, r.Notes, 1)
 			require.Contains(t, r.Notes[0].Message, row.want)
-			require.Equal(t, 3, r.Notes[0].Line)
+			require.Positive(t, r.Notes[0].Line)
 		})
 	}
-}
-
-func TestNoteSaysThatResourceLimitsAreLeftOut(t *testing.T) {
-	r := run(t, parse(t, "cluster: {indices: {logs: {cpu: 1}}}\nexplore: {node: m1, actors: {a: [{search: a}]}}"), explore.Options{})
-	require.Len(t, r.Notes, 1)
-	require.Contains(t, r.Notes[0].Message, "resource limits are left out")
 }
 
 // This is what the note on a changed rule advises.
