@@ -16,7 +16,7 @@ func TestRetriesWhileOneNodeIsFull(t *testing.T) {
 		percent, tolerance float64
 	}{
 		{"an application behind nginx", "via: balancer, retry: {attempts: 2, wait: 1s}", 25, 6},
-		{"nginx with http_429", "via: balancer, retry: {attempts: 2}", 0, 0},
+		{"nginx with http_429 and max_fails=0", "via: balancer, retry: {attempts: 2}", 0, 0},
 		{"threads of opensearch-py", "via: coordinators, retry: {attempts: 2, wait: 1s}", 0, 0},
 	}
 	for _, row := range rows {
