@@ -47,6 +47,13 @@ func (l *bucketLabels) idOf(e *event) bucketID {
 	return bucketID{e.Node, e.Bucket}
 }
 
+// lacksCount reports whether an event is a coordinator's, about a shared bucket. Only the bucket's owner
+// counts its permits, so the Held of such an event means nothing.
+func (l *bucketLabels) lacksCount(e *event) bool {
+	fromOwner := e.Kind == string(probe.SharedGrant) || e.Kind == string(probe.SharedReturn)
+	return l.shared[e.Bucket] && !fromOwner
+}
+
 // suffix returns what follows the description of an event, such as " (bucket 2)". A request for a permit
 // also says what the bucket is: " (bucket 2: g by username)". A schedule with one bucket has no suffixes.
 func (l *bucketLabels) suffix(e *event) string {

@@ -25,3 +25,28 @@ explore:
 	}
 	require.Subset(t, said, []string{"wlm.rejected", "is throttled", "wlm.shared_ask", "wlm.shared_grant 1/1"})
 }
+
+// With the switch acquire: rollback, a search can be throttled while nobody holds a permit. The count of 0 is the evidence.
+func TestEmptyLocalBucketShowsItsCount(t *testing.T) {
+	file := parse(t, `switches: {acquire: rollback}
+groups: {g: {node_limit: 1}}
+explore:
+  node: m1
+  actors:
+    a: [{search: a, group: g}]
+    b: [{search: b, group: g}]
+  observe: {a: a.status, b: b.status}
+`)
+	r := run(t, file, explore.Options{})
+
+	var said []string
+	for _, outcome := range r.Exploration.Outcomes {
+		for _, s := range outcome.Steps {
+			said = append(said, s.Text, s.Words)
+		}
+	}
+	require.Subset(t, said, []string{
+		"wlm.acquire_look 0/1", "increments the permit count: 0 of 1",
+		"wlm.rejected 0/1", "is throttled: 0 of 1 permits held",
+	})
+}
