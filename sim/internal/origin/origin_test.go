@@ -19,6 +19,11 @@ func TestOriginOfFrames(t *testing.T) {
 		{"node", module + "wlm.(*Throttle).Admit", "/src/wlmsim/wlm/throttle.go", Wlmsim},
 		{"node as a dependency", module + "wlm.(*Throttle).Admit", "github.com/wlmsim/wlmsim@v0.0.0/wlm/throttle.go", Wlmsim},
 		{"library of the node", "github.com/hashicorp/raft.(*Raft).runFSM", "github.com/hashicorp/raft@v1.7.3/fsm.go", Wlmsim},
+		{"logger of Raft", "github.com/hashicorp/go-hclog.(*intLogger).log", "github.com/hashicorp/go-hclog@v1.6.3/intlogger.go", Wlmsim},
+		{"metrics of Raft", "github.com/hashicorp/go-metrics/compat.SetGauge", "github.com/hashicorp/go-metrics@v0.6.0/compat/armon.go", Wlmsim},
+		{"older metrics of Raft", "github.com/armon/go-metrics.SetGauge", "github.com/armon/go-metrics@v0.4.1/start.go", Wlmsim},
+		{"codec of Raft", "github.com/hashicorp/go-msgpack/v2/codec.NewEncoder", "github.com/hashicorp/go-msgpack/v2@v2.1.5/codec/encode.go", Wlmsim},
+		{"metrics of the node", "github.com/prometheus/common/expfmt.NewEncoder", "github.com/prometheus/common@v0.72.0/expfmt/encode.go", Wlmsim},
 		{"own test", module + "wlm.TestAdmit", "/src/wlmsim/wlm/throttle_test.go", User},
 		{"own example", module + "sim/simtest/_examples.New", "/src/wlmsim/sim/simtest/_examples/queue.go", User},
 		{"library", "golang.org/x/sync/semaphore.NewWeighted", "golang.org/x/sync@v0.25.0/semaphore/semaphore.go", Library},
@@ -30,6 +35,16 @@ func TestOriginOfFrames(t *testing.T) {
 			require.Equal(t, row.want, Of(runtime.Frame{Function: row.function, File: row.file}))
 		})
 	}
+}
+
+func TestMainModuleIsNotStandardUnderTrimpath(t *testing.T) {
+	require.Equal(t, module, mainModule+"/")
+	realRoot, realModule := standardRoot, mainModule
+	t.Cleanup(func() { standardRoot, mainModule = realRoot, realModule })
+	standardRoot, mainModule = "", "index/x"
+
+	require.Equal(t, User, Of(runtime.Frame{Function: "index/x.Acquire", File: "index/x/limiter.go"}))
+	require.Equal(t, Standard, Of(runtime.Frame{Function: "index/suffixarray.New", File: "index/suffixarray/suffixarray.go"}))
 }
 
 func TestOriginOfARealStack(t *testing.T) {
