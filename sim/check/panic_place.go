@@ -2,7 +2,6 @@ package check
 
 import (
 	"fmt"
-	"path"
 	"regexp"
 	"runtime"
 	"slices"
@@ -23,11 +22,15 @@ func panickedIn(stack string) string {
 	if len(frames) == 0 {
 		return ""
 	}
-	users := slices.IndexFunc(frames, func(f runtime.Frame) bool { return origin.Of(f) == origin.User })
-	if users > 0 {
-		return fmt.Sprintf(", in %s (raised at %s)", lineOf(frames[users]), lineOf(frames[0]))
+	place := slices.IndexFunc(frames, func(f runtime.Frame) bool { return origin.Of(f) == origin.User })
+	if place < 0 {
+		// A plugin in a versioned or replaced module counts as a library.
+		place = slices.IndexFunc(frames, func(f runtime.Frame) bool { return origin.Of(f).IsUsers() })
 	}
-	return ", in " + lineOf(frames[0])
+	if place > 0 {
+		return fmt.Sprintf(", in %s (raised at %s)", origin.LineOf(frames[place]), origin.LineOf(frames[0]))
+	}
+	return ", in " + origin.LineOf(frames[0])
 }
 
 // stackFrame matches the two lines of a call in a stack trace: the function with its arguments, and
@@ -46,8 +49,4 @@ func framesBelowPanic(stack string) (frames []runtime.Frame) {
 		frames = append(frames, runtime.Frame{Function: match[1], File: match[2], Line: line})
 	}
 	return frames
-}
-
-func lineOf(f runtime.Frame) string {
-	return fmt.Sprintf("%s/%s:%d", path.Base(path.Dir(f.File)), path.Base(f.File), f.Line)
 }
