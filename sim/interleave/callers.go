@@ -19,11 +19,11 @@ func (s *site) callers() []runtime.Frame {
 // It leaves out the standard library and this package. Once the stack has reached a function of the
 // user, it also leaves out wlmsim, because some twenty functions of a node lead to a plugin.
 func (s *site) listFrames(label string, outer []runtime.Frame) (text string) {
-	reachedUser := slices.ContainsFunc(s.frames[:len(s.frames)-len(outer)], isUsers)
+	reachedUser := slices.ContainsFunc(s.frames[:len(s.frames)-len(outer)], isUserCode)
 	for _, f := range outer {
-		reachedUser = reachedUser || isUsers(f)
-		if isUsers(f) || (!reachedUser && isWlmsims(f)) {
-			text += fmt.Sprintf("\n    %s %s at %s", label, shortName(f.Function), lineOf(f))
+		reachedUser = reachedUser || isUserCode(f)
+		if isUserCode(f) || (!reachedUser && isWlmsimCode(f)) {
+			text += fmt.Sprintf("\n    %s %s at %s", label, shortName(f.Function), origin.LineOf(f))
 		}
 	}
 	return text
@@ -32,8 +32,8 @@ func (s *site) listFrames(label string, outer []runtime.Frame) (text string) {
 // panicLine returns the line to show for a panic at the site. That is the site's own line, unless it is in
 // a closure of the standard library that the compiler has named after its caller; see [origin.Of].
 func (s *site) panicLine() string {
-	if i := slices.IndexFunc(s.frames, isUsers); i >= 0 && origin.Of(s.caller) == origin.Standard {
-		return lineOf(s.frames[i])
+	if i := slices.IndexFunc(s.frames, isUserCode); i >= 0 && origin.Of(s.caller) == origin.Standard {
+		return origin.LineOf(s.frames[i])
 	}
 	return s.line
 }
@@ -51,9 +51,9 @@ func withFaultAsCall(pcs stack) stack {
 	return pcs
 }
 
-func isUsers(f runtime.Frame) bool { return origin.Of(f).IsUsers() }
+func isUserCode(f runtime.Frame) bool { return origin.Of(f).IsUsers() }
 
-// isWlmsims reports whether a frame is wlmsim's, and not in this package, which calls every body.
-func isWlmsims(f runtime.Frame) bool {
+// isWlmsimCode reports whether a frame is wlmsim's, and not in this package, which calls every body.
+func isWlmsimCode(f runtime.Frame) bool {
 	return origin.Of(f) == origin.Wlmsim && origin.PackageOf(f.Function) != ownPackage
 }

@@ -14,8 +14,8 @@ var ReportsAtomics = reportsAtomics
 // Explored reports whether the patterns of Options.Packages select a package.
 var Explored = explored
 
-// ShortName and LineOf name a function and its place in reports.
-var ShortName, LineOf = shortName, lineOf
+// ShortName names a function in reports.
+var ShortName = shortName
 
 // CauseOfHang explains the stack of a goroutine that hangs.
 var CauseOfHang = causeOfHang

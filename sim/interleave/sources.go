@@ -146,7 +146,7 @@ func functionStyleAtomics(name string, source []byte) (uses []atomicUse) {
 			case *ast.SelectorExpr:
 				pkg, ok := n.X.(*ast.Ident)
 				if ok && pkg.Name == imported && atomicFunction.MatchString("sync/atomic."+n.Sel.Name) {
-					text := "atomic." + n.Sel.Name + " at " + lineOf(runtime.Frame{File: name, Line: line(n.Pos())})
+					text := "atomic." + n.Sel.Name + " at " + origin.LineOf(runtime.Frame{File: name, Line: line(n.Pos())})
 					uses = append(uses, atomicUse{text, line(declaration.Pos()), line(declaration.End())})
 				}
 			}

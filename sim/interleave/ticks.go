@@ -6,6 +6,10 @@ import (
 	"time"
 )
 
+// minRecurrences is how often an action must occur in the second half of a schedule to count as going on
+// forever. One that is rarer there may be the step that loses a permit.
+const minRecurrences = 4
+
 // ranInSecondHalf reports whether the goroutine t has run in the second half of a schedule that has
 // reached Options.MaxSteps.
 func (x *execution) ranInSecondHalf(t *thread) bool { return t.last >= x.halfway }
@@ -32,20 +36,27 @@ func (x *execution) deadlockBesideTicks() failure {
 	}
 	text := fmt.Sprintf("these goroutines stayed blocked for %v, while a repeating timer woke only others",
 		time.Since(x.clock.began))
-	text += x.describe(blocked) + describeStates(ticking, x.tickingStateOf)
+	wakes := x.wakesInSecondHalf()
+	text += x.describe(blocked)
+	text += describeStates(ticking, func(t *thread) waitState { return x.tickingStateOf(t, wakes[t]) })
 	return failure{kind: deadlock, text: text, steps: withoutTicks(x.steps, x.ticks())}
+}
+
+// wakesInSecondHalf returns, for each goroutine, the waits from which it woke in that half, in order.
+func (x *execution) wakesInSecondHalf() map[*thread][]*site {
+	wakes := map[*thread][]*site{}
+	for _, s := range x.steps[x.halfway:] {
+		if s.op == opWake {
+			wakes[s.by] = append(wakes[s.by], s.site)
+		}
+	}
+	return wakes
 }
 
 // tickingStateOf describes a goroutine that has run in the second half of the schedule. The schedule ends at
 // an arbitrary point of the goroutine's loop, so the state names the wait from which it last woke. A goroutine
 // that has left the loop, or never had one, is described as usual.
-func (x *execution) tickingStateOf(t *thread) waitState {
-	var wakes []*site
-	for _, s := range x.steps[x.halfway:] {
-		if s.by == t && s.op == opWake {
-			wakes = append(wakes, s.site)
-		}
-	}
+func (x *execution) tickingStateOf(t *thread, wakes []*site) waitState {
 	waitsElsewhere := !t.Ready && !slices.Contains(wakes, x.sites.of(t.record))
 	if len(wakes) == 0 || waitsElsewhere {
 		return x.stateOf(t)
@@ -55,23 +66,26 @@ func (x *execution) tickingStateOf(t *thread) waitState {
 }
 
 // ticks reports for each step whether it is a tick, that is, part of what goes on forever. A tick is a move of
-// the clock, or an action that still occurs in the second half of the schedule and is taken by an endless
-// goroutine. A goroutine is endless if it runs in that half, or if others still start there from the same place.
+// the clock, or an action that recurs in the second half of the schedule and is taken by an endless goroutine.
+// A goroutine is endless if it runs in that half and has not ended, or if its start recurs there.
 //
 // The polls of a goroutine that finally gets its permit and ends are thus no ticks, although another goroutine
-// still polls at the same line. Nor is what an endless goroutine does only once.
+// still polls at the same line. Nor is what an endless goroutine does only once. Nor is a step out of the default
+// order: a loop that resumes after a preemption can overwrite what another goroutine has just stored.
 func (x *execution) ticks() []bool {
-	recurs := map[action]bool{}
+	occurrences := map[action]int{}
 	for _, s := range x.steps[x.halfway:] {
-		recurs[s.action()] = true
+		occurrences[s.action()]++
 	}
 	endless := map[*thread]bool{}
 	isTick := make([]bool, len(x.steps))
 	for i, s := range x.steps {
+		recurs := occurrences[s.action()] >= minRecurrences
 		if s.startsGoroutine() {
-			endless[s.by] = x.ranInSecondHalf(s.by) || recurs[s.action()]
+			endless[s.by] = recurs || (x.ranInSecondHalf(s.by) && !s.by.Ended)
 		}
-		isTick[i] = s.by == nil || (endless[s.by] && recurs[s.action()])
+		goesOnForever := s.by == nil || (endless[s.by] && recurs)
+		isTick[i] = goesOnForever && !s.isReordered()
 	}
 	return isTick
 }
@@ -97,16 +111,11 @@ func withoutTicks(steps []step, isTick []bool) []step {
 }
 
 // foldTicks labels a series of ticks, if the clock moves several times in it. The label begins with the first move.
-// If a tick or the next step deviates from the default order, the label ends with the last move before that, so
-// that the table shows which goroutine was preempted.
+// If the next step deviates from the default order, the label ends with the last move, so that the table shows
+// which goroutine was preempted.
 func foldTicks(ticks []step, next step) {
 	var moves []int
-	deviates := next.deviates
 	for i, s := range ticks {
-		if s.deviates && len(moves) > 0 {
-			deviates = true
-			break
-		}
 		if s.by == nil {
 			moves = append(moves, i)
 		}
@@ -115,7 +124,7 @@ func foldTicks(ticks []step, next step) {
 		return
 	}
 
-	if deviates {
+	if next.deviates {
 		ticks = ticks[:moves[len(moves)-1]+1]
 	}
 	for i := moves[0]; i < len(ticks); i++ {
