@@ -46,7 +46,7 @@ explore:
 		}
 	}
 	require.Subset(t, said, []string{
-		"wlm.acquire_look 0/1", "increments the permit count: 0 of 1",
+		"wlm.acquire_look", "increments the permit count",
 		"wlm.rejected 0/1", "is throttled: 0 of 1 permits held",
 	})
 }

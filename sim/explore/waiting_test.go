@@ -117,16 +117,18 @@ func TestNotesSayWhatIsLeftOut(t *testing.T) {
 		{"a partition", one, "actors: {" + partition + "}", "no time passes during a partition"},
 		{"a partition with elections", three, "actors: {" + partition + "}", "time passes only for elections during a partition"},
 		{"a named manager", three, "actors: {a: [{search: a, via: d1}], c: [{crash: m2}]}", "add {lead: m2} to explore.before"},
-		{"a chosen leader", three, "before: [{lead: m2}], actors: {a: [{search: a, via: d1}], c: [{crash: m2}]}", ""},
+		{"a chosen leader", three, "before: [{lead: m2}], actors: {a: [{search: a, via: d1}], c: [{crash: m2}]}", "elections favor the same manager"},
 		{"interchangeable managers", three, "actors: {a: [{search: a, via: d1}], c: [{crash: leader}]}", ""},
 		{"a new rule", one, "actors: {" + newRule + "}", "rule r only every 5s, and the explorer does not wait for that; set explore.stall to 6s"},
 		{"a deleted rule", "rules: {old: {group: g, indices: [logs]}}", "node: m1, actors: {a: [{search: a}, {delete_rule: old}]}", "rule old"},
 		{"another interval", slowRules, "node: m1, stall: 6s, actors: {" + newRule + "}", "set explore.stall to 21s"},
 		{"a stall that loads the rule", "", "node: m1, stall: 6s, actors: {" + newRule + "}", ""},
 		{"two changes for one stall", "", "node: m1, stall: 6s, actors: {" + newRule + ", b: [{delete_rule: r, allow_no_effect: true}]}", "only once per schedule"},
-		{"a keep-alive", "", "node: m1, before: [{search: s, scroll: 1m}], actors: {a: [{search: a, page_of: s}]}", "more than 1m"},
+		{"a keep-alive", "", "node: m1, before: [{search: s, scroll: 1m}], actors: {a: [{search: a, page_of: s}]}", "exceed its keep-alive of 1m"},
 		{"a stall that outlasts it", "", "node: m1, stall: 2s, before: [{open_pit: s, keep_alive: 1s}], actors: {a: [{search: a, pit: s}]}", ""},
-		{"resource limits", "cluster: {indices: {logs: {cpu: 1}}}", "node: m1, actors: {a: [{search: a}]}", "resource limits are left out"},
+		{"resource limits", "cluster: {indices: {logs: {cpu: 1}}}", "node: m1, actors: {a: [{search: a, group: g}]}", "resource limits can be missing"},
+		{"no group to limit", "cluster: {indices: {logs: {cpu: 1}}}", "node: m1, actors: {a: [{search: a}]}", ""},
+		{"searches in turn", shortQueue, "node: m1, actors: {a: [{search: a}, {search: b}, {search: c}]}", ""},
 		{"a short queue", shortQueue, "node: m1, actors: {" + twoSearches + ", c: [{search: c}]}", "searches take no time, so rejections by a full queue"},
 		{"a queue with room for all", shortQueue, "node: m1, actors: {" + twoSearches + "}", ""},
 		{"a short queue in a cluster", shortQueue, "actors: {" + twoSearches + ", c: [{search: c}]}", ""},
@@ -142,7 +144,13 @@ func TestNotesSayWhatIsLeftOut(t *testing.T) {
 			}
 			require.Len(t, r.Notes, 1)
 			require.Contains(t, r.Notes[0].Message, row.want)
-			require.Positive(t, r.Notes[0].Line)
+
+			// A note is about the cluster on the first line, or about an action on the third.
+			line := 3
+			if row.setup == shortQueue || strings.Contains(row.setup, "cpu") {
+				line = 1
+			}
+			require.Equal(t, line, r.Notes[0].Line)
 		})
 	}
 }

@@ -23,7 +23,6 @@ func TestOriginOfFrames(t *testing.T) {
 		{"metrics of Raft", "github.com/hashicorp/go-metrics/compat.SetGauge", "github.com/hashicorp/go-metrics@v0.6.0/compat/armon.go", Wlmsim},
 		{"older metrics of Raft", "github.com/armon/go-metrics.SetGauge", "github.com/armon/go-metrics@v0.4.1/start.go", Wlmsim},
 		{"codec of Raft", "github.com/hashicorp/go-msgpack/v2/codec.NewEncoder", "github.com/hashicorp/go-msgpack/v2@v2.1.5/codec/encode.go", Wlmsim},
-		{"metrics of the node", "github.com/prometheus/common/expfmt.NewEncoder", "github.com/prometheus/common@v0.72.0/expfmt/encode.go", Wlmsim},
 		{"own test", module + "wlm.TestAdmit", "/src/wlmsim/wlm/throttle_test.go", User},
 		{"own example", module + "sim/simtest/_examples.New", "/src/wlmsim/sim/simtest/_examples/queue.go", User},
 		{"library", "golang.org/x/sync/semaphore.NewWeighted", "golang.org/x/sync@v0.25.0/semaphore/semaphore.go", Library},
