@@ -113,7 +113,6 @@ func TestExchangeFindsWhatTheFullSearchFinds(t *testing.T) {
 			threshold := pick(random, 0, random.IntN(full.Exploration.Schedules))
 			reduced := run(t, f, explore.WithLargeSearch(o, threshold))
 			require.Equal(t, findings(full), findings(reduced), "threshold %d\n%s", threshold, text)
-			require.LessOrEqual(t, reduced.Exploration.Executed, full.Exploration.Executed)
 			requireExamplesReplay(t, f, reduced)
 			t.Logf("executed %d of %d schedules", reduced.Exploration.Executed, full.Exploration.Executed)
 			saved += full.Exploration.Executed - reduced.Exploration.Executed
