@@ -1,6 +1,7 @@
 package recorded
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -16,19 +17,28 @@ const (
 
 // Is reports whether f is a recording with traces.
 func Is(f *scenario.File) bool {
-	hasLoad := len(f.Load) > 0 && f.Load[0].Name == Load && f.Load[0].Trace != ""
-	return hasLoad && len(throttledCounts(f)) > 0
+	if len(f.Load) == 0 {
+		return false
+	}
+	first := &f.Load[0]
+	replaysTrace := first.Trace != "" && first.Via.Word == scenario.ViaTrace
+	return first.Name == Load && replaysTrace && len(throttledCounts(f)) > 0
 }
 
 // WasThrottled reports whether the live nodes of a recording throttled any search.
 func WasThrottled(f *scenario.File) bool {
-	isZero := func(e scenario.Expression) bool { return strings.HasSuffix(string(e), " == 0") }
-	return !slices.ContainsFunc(throttledCounts(f), isZero)
+	return slices.ContainsFunc(throttledCounts(f), func(count string) bool { return count != "0" })
 }
 
-// throttledCounts returns the expectations about the throttled searches of the first load. A recording that
-// ended with searches in flight has them in a step.
-func throttledCounts(f *scenario.File) []scenario.Expression {
+// throttledSum matches the sum of the throttled searches of a recording's loads.
+const throttledSum = `load\.` + Load + `\.throttled(?: \+ load\.\w+\.throttled)*`
+
+// throttledForm matches the two forms that the recorder writes, SUM == N and A <= SUM <= N, and captures N.
+var throttledForm = regexp.MustCompile(`^(?:` + throttledSum + ` ==|\d+ <= ` + throttledSum + ` <=) (\d+)$`)
+
+// throttledCounts returns the most throttled searches that each expectation in the recorder's form allows. A
+// recording that ended with searches in flight has its expectations in steps.
+func throttledCounts(f *scenario.File) (counts []string) {
 	var all []scenario.Expression
 	for _, e := range f.Expect {
 		all = append(all, e.Always)
@@ -36,15 +46,24 @@ func throttledCounts(f *scenario.File) []scenario.Expression {
 	for i := range f.Steps {
 		all = append(all, f.Steps[i].Expect...)
 	}
-	return slices.DeleteFunc(all, func(e scenario.Expression) bool {
-		return !slices.Contains(strings.Fields(string(e)), "load."+Load+".throttled")
-	})
+
+	for _, e := range all {
+		if match := throttledForm.FindStringSubmatch(string(e)); match != nil {
+			counts = append(counts, match[1])
+		}
+	}
+	return counts
 }
+
+var loadName = regexp.MustCompile(`^(?:` + Load + `|` + SparedLoad + `)\d*$`)
+
+// IsLoadName reports whether the recorder may give a load this name.
+func IsLoadName(name string) bool { return loadName.MatchString(name) }
 
 // OriginOf returns the name of the load from which a spared load was split off, or "" for any other load.
 func OriginOf(load string) string {
 	number, isSpared := strings.CutPrefix(load, SparedLoad)
-	if !isSpared {
+	if !isSpared || !IsLoadName(load) {
 		return ""
 	}
 	return Load + number
