@@ -1,8 +1,6 @@
 package size
 
 import (
-	"cmp"
-	"reflect"
 	"slices"
 	"strings"
 
@@ -10,72 +8,66 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// readRecording notes whether a recording had 429s, and undoes the split of its loads. plain is the file without
-// the --set options.
+// sparedLoads returns the names of a recording's spared loads, by the name of the load that each was split off from.
 //
 // The recorder splits off the users who got no 429, so that a run can expect that of them. But a lower limit may
-// throttle them most, so a goal without them could be met by too low a limit. A spared load stays apart only if
-// an option names it, or an edit has made it another kind of client.
-func (q *Question) readRecording(plain *scenario.File) {
-	if !recorded.Is(plain) {
-		return
+// throttle them most, so a goal on the original load includes them. Only names and traces identify the loads,
+// since users edit a recording's expectations and clients.
+func sparedLoads(f *scenario.File) map[string]string {
+	if !hasTrace(f, recorded.Load) {
+		return nil
 	}
-	q.recordedWith429s = recorded.WasThrottled(plain)
-
-	options := strings.Join(slices.Concat(q.options.Goals, q.options.Set), "\n")
-	for _, part := range plain.Load {
-		whole := indexOfLoad(plain, recorded.OriginOf(part.Name))
-		if whole < 0 || strings.Contains(options, part.Name) || !isSameClient(plain.Load[whole], part) {
-			continue
-		}
-		name := plain.Load[whole].Name
-		if joined, ok := joinLoads(q.file, name, part.Name); ok {
-			q.file = joined
-			q.recordingNotes.add("Load %q includes load %q, unless a goal names that.", name, part.Name)
+	spared := map[string]string{}
+	for _, l := range f.Load {
+		if origin := recorded.OriginOf(l.Name); origin != "" && l.Trace != "" {
+			spared[origin] = l.Name
 		}
 	}
+	return spared
 }
 
-func indexOfLoad(f *scenario.File, name string) int {
-	return slices.IndexFunc(f.Load, func(l scenario.Load) bool { return l.Name == name })
-}
-
-// isSameClient reports whether two loads of a recording differ only in what follows from their searches.
-func isSameClient(a, b scenario.Load) bool {
-	b.Name, b.Trace, b.Size = a.Name, a.Trace, a.Size
-	return reflect.DeepEqual(a, b)
-}
-
-// joinLoads returns a copy of f in which the load whole also sends the searches of the load part, which is gone.
-// It fails if f lacks either load, or something other than a recorded expectation refers to part.
-func joinLoads(f *scenario.File, whole, part string) (_ *scenario.File, ok bool) {
-	to, from := indexOfLoad(f, whole), indexOfLoad(f, part)
-	if to < 0 || from < 0 {
-		return nil, false
-	}
-	rows := slices.Concat(f.Trace(whole), f.Trace(part))
-	slices.SortStableFunc(rows, func(a, b scenario.Traced) int { return cmp.Compare(a.At, b.At) })
-	f = f.WithTrace(f.Load[to].Trace, rows)
-	if f.Load[from].Size == nil { // Some of the searches fetch hits.
-		f.Load[to].Size = nil
-	}
-	f.Load = slices.Delete(f.Load, from, from+1)
-
-	// Expectations are ignored, but must name a load that exists.
-	rename := func(e *scenario.Expression) {
-		*e = scenario.Expression(strings.ReplaceAll(string(*e), "load."+part+".", "load."+whole+"."))
-	}
-	for i := range f.Expect {
-		rename(&f.Expect[i].Always)
-	}
-	for _, s := range f.Steps {
-		for i := range s.Expect {
-			rename(&s.Expect[i])
+// withinRecording returns the goals that a goal stands for, beginning with itself, and notes what they include.
+//
+// If a recording has spared loads, its load "recorded" is one with 429s, and not always the largest. A goal on it
+// therefore also applies to each load that could have had this name otherwise.
+func (q *Question) withinRecording(g goal, names *knownNames) goals {
+	all := goals{g}
+	if g.load == recorded.Load {
+		for _, name := range loadsAsLargeAsRecorded(q.file) {
+			// The text is valid for any load, since it is for "recorded".
+			same, _ := parseGoal(strings.Replace(g.text, recorded.Load, name, 1), names)
+			all = append(all, same)
+			q.recordingNotes.add("A goal on load %q also applies to load %q, which has at least as many searches.", g.load, name)
 		}
 	}
+	for _, one := range all {
+		if one.spared != "" {
+			q.recordingNotes.add("A goal on load %q includes load %q.", one.load, one.spared)
+		}
+	}
+	return all
+}
 
-	f, err := f.Set()
-	return f, err == nil
+// loadsAsLargeAsRecorded returns the other loads that have at least as many searches as "recorded", if f has spared
+// loads. A spared load counts toward the load that it was split off from, or by itself if that does not exist.
+func loadsAsLargeAsRecorded(f *scenario.File) (names []string) {
+	spared := sparedLoads(f)
+	if len(spared) == 0 {
+		return nil
+	}
+	searches := func(name string) int { return len(f.Trace(name)) + len(f.Trace(spared[name])) }
+	for _, l := range f.Load {
+		isPart := hasTrace(f, recorded.OriginOf(l.Name))
+		isOtherClient := recorded.IsLoadName(l.Name) && l.Name != recorded.Load && !isPart
+		if isOtherClient && searches(l.Name) >= searches(recorded.Load) {
+			names = append(names, l.Name)
+		}
+	}
+	return names
+}
+
+func hasTrace(f *scenario.File, load string) bool {
+	return slices.ContainsFunc(f.Load, func(l scenario.Load) bool { return l.Name == load && l.Trace != "" })
 }
 
 // recordingWarnings warns of a recording whose clients got 429s. A client that waits for each response then sends

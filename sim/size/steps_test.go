@@ -54,6 +54,19 @@ func TestErrorSaysWhatOnlyAStepCreates(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			_, err := size.Read(writeFile(t, row.file), row.options)
 			require.ErrorContains(t, err, row.want)
+			require.NotContains(t, err.Error(), "set steps.")
 		})
+	}
+}
+
+func TestUnrelatedErrorDoesNotMentionSteps(t *testing.T) {
+	for _, o := range []size.Options{
+		goal("wbe.throttled < 1%"),
+		goal("web.throtled < 1%"),
+		goal("web.throttled < 1%", "cluster.ndoes=3"),
+	} {
+		_, err := size.Read(writeFile(t, laterGroup), o)
+		require.Error(t, err)
+		require.NotContains(t, err.Error(), "ignores steps")
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// ignoredInRecording returns the warnings for a key of a recording that size ignores. If the keys that every
-// recording has got one, nobody would notice the warning about a step that matters.
+// ignoredInRecording returns the warnings for a key of a recording that size ignores. Keys that every recording
+// has get no warning, since those warnings would hide the one about a step that matters.
 func ignoredInRecording(f *scenario.File, k Key) (_ []result.Warning, handled bool) {
 	switch k.Path {
 	case "expect":
