@@ -15,7 +15,8 @@ func TestLimitOnNativeMemoryIsLeftOut(t *testing.T) {
 		{"_id": "b", "name": "b", "resiliency_mode": "soft", "resource_limits": object{"native_memory": 0.2}},
 	}}}
 	text := f.watch(t).Draft(0).Text()
-	require.Contains(t, string(text), "other resources than cpu and memory")
+	require.Contains(t, string(text), `group "a" never reaches its limit on "native_memory"`)
+	require.Contains(t, string(text), `group "b" never reaches its limit on "native_memory"`)
 
 	file, err := scenario.Parse("imported.yaml", text)
 	require.NoError(t, err)
