@@ -176,30 +176,40 @@ func TestActorsThatCanBeToldApartAreNotExchanged(t *testing.T) {
 	}
 }
 
-// Each file passes, and fails with the mutant that names its row. The first two mutants race through memory
-// that the explorer cannot see, and the third needs one order of release.
-func TestExchangeHidesNoRace(t *testing.T) {
+// requirePassesWithExchange explores a file whose equal actors are exchanged from the start. Each test that
+// calls it is named by a mutant, with which the file fails.
+func requirePassesWithExchange(t *testing.T, text string) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
-	const threeAndABystander = `
+	r := run(t, parse(t, text), explore.WithLargeSearch(explore.Options{Anywhere: new(0), Until: failed}, 0))
+	require.Equal(t, check.Passed, r.Verdict, problems(r))
+	require.NotEmpty(t, r.Exploration.Exchanged)
+}
+
+const threeAndABystander = `
+groups: {g: {node_limit: 1}}
+explore:
+  node: m1
   actors:
     a: [{search: a, group: g}]
     b: [{search: b, group: g}]
     c: [{search: c, group: g}]
     d: [{search: d}]
-  observe: {counted: stats.g.total_throttled}`
-	rows := []struct{ name, limit, block string }{
-		{"channel", "1", "\n  before: [{search: z, group: g, hold: true}]" + threeAndABystander},
-		{"field", "1", threeAndABystander},
-		{"release", "2", "\n  actors: {x: [{search: p, group: g, hold: true}], y: [{search: q, group: g, hold: true}]}"},
-	}
-	for _, row := range rows {
-		t.Run(row.name, func(t *testing.T) {
-			f := parse(t, "groups: {g: {node_limit: "+row.limit+"}}\nexplore:\n  node: m1"+row.block)
-			r := run(t, f, explore.WithLargeSearch(explore.Options{Anywhere: new(0), Until: failed}, 0))
-			require.Equal(t, check.Passed, r.Verdict, problems(r))
-			require.NotEmpty(t, r.Exploration.Exchanged)
-		})
-	}
+  observe: {counted: stats.g.total_throttled}
+`
+
+func TestExchangeHidesNoRaceThroughAChannel(t *testing.T) {
+	requirePassesWithExchange(t, threeAndABystander+"  before: [{search: z, group: g, hold: true}]")
+}
+
+func TestExchangeHidesNoRaceThroughAPlainField(t *testing.T) {
+	requirePassesWithExchange(t, threeAndABystander)
+}
+
+func TestExchangeVariesTheOrderOfRelease(t *testing.T) {
+	requirePassesWithExchange(t, `
+groups: {g: {node_limit: 2}}
+explore: {node: m1, actors: {x: [{search: p, group: g, hold: true}], y: [{search: q, group: g, hold: true}]}}
+`)
 }
