@@ -3,10 +3,8 @@ package cli
 import (
 	"os"
 	"runtime/debug"
-	"runtime/metrics"
-	"time"
 
-	"github.com/wlmsim/wlmsim/internal/periodic"
+	"github.com/wlmsim/wlmsim/internal/memwatch"
 )
 
 const (
@@ -44,29 +42,10 @@ const traceMemory = 1550 << 20
 // nears this size, Go collects garbage more often again.
 const softMemory = 550 << 20
 
-// setSoftMemoryLimit sets Go's soft memory limit to soft bytes until stop is called. It does nothing if the
-// user has set GOMEMLIMIT.
-//
-// A process that needs more than the limit would spend most of its time collecting garbage. So the
-// limit is adjusted twice a second, to stay at least garbagePercent above the memory in use.
+// setSoftMemoryLimit calls [memwatch.LimitSoftly], unless the user has set GOMEMLIMIT.
 func setSoftMemoryLimit(soft, garbagePercent int64) (stop func()) {
 	if os.Getenv("GOMEMLIMIT") != "" {
 		return func() {}
 	}
-	// A negative argument only reads the current limit. exitBeforeOutOfMemory may have derived that
-	// limit from the available memory, so it is never exceeded here.
-	ceiling := debug.SetMemoryLimit(-1)
-	used := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"}}
-	adjust := func() {
-		metrics.Read(used)
-		inUse := int64(used[0].Value.Uint64() + used[1].Value.Uint64())
-		withGarbage := inUse * (100 + garbagePercent) / 100
-		debug.SetMemoryLimit(min(ceiling, max(soft, withGarbage)))
-	}
-	adjust()
-	stopAdjusting := periodic.Every(time.Second/2, adjust)
-	return func() {
-		stopAdjusting()
-		debug.SetMemoryLimit(ceiling)
-	}
+	return memwatch.LimitSoftly(soft, garbagePercent)
 }

@@ -29,8 +29,8 @@ func generateTwins(random *rand.Rand) (string, explore.Options) {
 		"{search: ID, group: g, timeout: 1s}",
 		"{search: ID_first, group: g}, {search: ID, group: g, hold: true}")
 	var actors []string
-	for _, id := range []string{"p", "q", "r"}[:2+random.IntN(2)] {
-		actors = append(actors, fmt.Sprintf("%s_client: [%s]", id, strings.ReplaceAll(template, "ID", id)))
+	for _, id := range []string{"p", "q-1", "r"}[:2+random.IntN(2)] {
+		actors = append(actors, fmt.Sprintf("%c_client: [%s]", id[0], strings.ReplaceAll(template, "ID", id)))
 	}
 	if len(actors) == 2 || random.IntN(3) == 0 {
 		actors = append(actors, "other: ["+pick(random,
@@ -40,7 +40,7 @@ func generateTwins(random *rand.Rand) (string, explore.Options) {
 			"{put_settings: {wlm.workload_group.mode: disabled}}",
 			"{get_stats: g}",
 			"{search: s, group: g, user: bo, hold: true}",
-			"{end: q}")+"]")
+			"{end: q-1}")+"]")
 	}
 	random.Shuffle(len(actors), func(i, k int) { actors[i], actors[k] = actors[k], actors[i] })
 
@@ -56,11 +56,11 @@ explore:
   node: m1
 %s  actors:
     %s
-  observe: {p: p, q: q.status, %s}
+  observe: {p: p, q: q-1.status, %s}
 expect: [%s]
 `, pick(random, "3.10", "submitted", "reviewed"), 1+random.IntN(2), stall, strings.Join(actors, "\n    "),
-		pick(random, "peak: permits.m1.g.peak", "same: p.status == q.status", "permit: q.permit"),
-		pick(random, "never: p == 429 and q == 200", "sometimes: q == 429", "never: p == 404", "p != 500"))
+		pick(random, "peak: permits.m1.g.peak", "same: p.status == q-1.status", "permit: q-1.permit"),
+		pick(random, "never: p == 429 and q == 200", "sometimes: q == 429", "never: p == 404", "sometimes: p.permit", "p != 500"))
 
 	o := explore.Options{Preemptions: new(1), Anywhere: new(random.IntN(2))}
 	switch numActions := strings.Count(strings.Join(actors, ""), "{"); {

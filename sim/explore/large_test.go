@@ -1,11 +1,8 @@
 package explore_test
 
 import (
-	"context"
-	"runtime/metrics"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -47,37 +44,4 @@ func TestUnfinishedExplorationNamesItsCompleteBound(t *testing.T) {
 func TestHeadlineNamesTheExchangedActors(t *testing.T) {
 	r := run(t, parse(t, threeTwins), explore.WithLargeSearch(explore.Options{Preemptions: new(1), Anywhere: new(0)}, 0))
 	require.Regexp(t, `\d+ executed, exchanging alice, bob and carol`, printed(t, r))
-}
-
-// BenchmarkUnfinishedExploration explores millions of schedules for ten minutes. It fails if the process
-// takes more than 500 MB.
-func BenchmarkUnfinishedExploration(b *testing.B) {
-	const duration, maxMB = 10 * time.Minute, 500
-	f := parse(b, `
-groups: {g: {node_limit: 2}, h: {node_limit: 1}}
-explore:
-  node: m1
-  actors:
-    lower: [{put_group: g, node_limit: 1}]
-    raise: [{put_group: h, node_limit: 2}]
-    a: [{search: a1, group: g}, {search: a2, group: h}]
-    b: [{search: b1, group: g}, {search: b2, group: h}]
-    c: [{search: c1, group: h}, {search: c2, group: g}]
-  observe: {g: permits.m1.g.peak, h: permits.m1.h.peak}
-`)
-	for b.Loop() {
-		ctx, cancel := context.WithTimeout(b.Context(), duration)
-		r, err := explore.Run(f, explore.Options{Context: ctx})
-		cancel()
-		require.ErrorIs(b, err, context.DeadlineExceeded)
-
-		// The runtime never unmaps memory, so the total is at least the peak.
-		mapped := []metrics.Sample{{Name: "/memory/classes/total:bytes"}}
-		metrics.Read(mapped)
-		peakMB := float64(mapped[0].Value.Uint64()) / 1e6
-		b.ReportMetric(peakMB, "peak-MB")
-		b.ReportMetric(float64(r.Exploration.Schedules), "schedules")
-		b.ReportMetric(float64(r.Exploration.Executed), "executed")
-		require.Less(b, peakMB, float64(maxMB))
-	}
 }

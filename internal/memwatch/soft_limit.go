@@ -1,0 +1,32 @@
+package memwatch
+
+import (
+	"runtime/debug"
+	"runtime/metrics"
+	"time"
+
+	"github.com/wlmsim/wlmsim/internal/periodic"
+)
+
+// LimitSoftly sets Go's soft memory limit to soft bytes until stop is called.
+//
+// A process that needs more than the limit would spend most of its time collecting garbage. So the
+// limit is adjusted twice a second, to stay at least garbagePercent above the memory in use.
+func LimitSoftly(soft, garbagePercent int64) (stop func()) {
+	// A negative argument only reads the current limit. The process may have derived that
+	// limit from the available memory, so it is never exceeded here.
+	ceiling := debug.SetMemoryLimit(-1)
+	used := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"}}
+	adjust := func() {
+		metrics.Read(used)
+		inUse := int64(used[0].Value.Uint64() + used[1].Value.Uint64())
+		withGarbage := inUse * (100 + garbagePercent) / 100
+		debug.SetMemoryLimit(min(ceiling, max(soft, withGarbage)))
+	}
+	adjust()
+	stopAdjusting := periodic.Every(time.Second/2, adjust)
+	return func() {
+		stopAdjusting()
+		debug.SetMemoryLimit(ceiling)
+	}
+}
