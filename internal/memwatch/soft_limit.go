@@ -30,3 +30,6 @@ func LimitSoftly(soft, garbagePercent int64) (stop func()) {
 		debug.SetMemoryLimit(ceiling)
 	}
 }
+
+// WorkerLimit is the GOMEMLIMIT of a worker process, unless the user has set another.
+const WorkerLimit = "1400MiB"

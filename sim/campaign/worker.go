@@ -7,12 +7,13 @@ import (
 	"io"
 	"os/exec"
 
+	"github.com/wlmsim/wlmsim/internal/memwatch"
 	"github.com/wlmsim/wlmsim/sim/internal/pace"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
 // workerMemory is the soft limit at which a worker starts to collect its garbage more often.
-const workerMemory = "GOMEMLIMIT=1400MiB"
+const workerMemory = "GOMEMLIMIT=" + memwatch.WorkerLimit
 
 // outputLine is a line that a worker writes: a result, or the progress towards the next one.
 type outputLine struct {
