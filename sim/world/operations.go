@@ -2,11 +2,13 @@ package world
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/player"
 )
 
 // operationLog holds the finished writes and reads of one cluster's groups, for the linearizability
@@ -19,40 +21,57 @@ type operationLog struct {
 type loggedOperation struct {
 	check.Operation
 	version uint64 // A successful write produced this version of the cluster state. Otherwise it is 0.
+	// receipt tells at the end of the run whether a write of unknown outcome was committed. It is nil unless a
+	// step has sent the write.
+	receipt *player.Receipt
+}
+
+// sortKey returns the version that a write has produced. For a write of unknown outcome whose commit nobody
+// has seen, it is above all versions. For other operations, it is 0.
+func (o loggedOperation) sortKey() uint64 {
+	if o.Command == nil || o.Err == nil || !outcomeUnknown(o.Err) {
+		return o.version
+	}
+	if o.receipt == nil || o.receipt.Version == nil {
+		return math.MaxUint64
+	}
+	return cmp.Or(o.receipt.Version(), math.MaxUint64)
 }
 
 // add records operations whose versions are unknown.
 func (l *operationLog) add(operations ...check.Operation) {
 	for _, o := range operations {
-		l.addWithVersion(o, 0)
+		l.append(loggedOperation{Operation: o})
 	}
 }
 
-func (l *operationLog) addWithVersion(o check.Operation, version uint64) {
+func (l *operationLog) append(o loggedOperation) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.operations = append(l.operations, loggedOperation{o, version})
+	l.operations = append(l.operations, o)
 }
 
-// list returns the operations. Successful writes are in the order of their commits, which the check tries
-// first. The result is never nil, which would tell the check that the run did not record them.
+// list returns the operations. Writes are in the order of their commits, which the check tries first. The
+// result is never nil, which would tell the check that the run did not record them.
 func (l *operationLog) list() []check.Operation {
 	l.mu.Lock()
-	defer l.mu.Unlock()
-	slices.SortStableFunc(l.operations, func(a, b loggedOperation) int { return cmp.Compare(a.version, b.version) })
-	all := make([]check.Operation, len(l.operations))
-	for i, o := range l.operations {
+	logged := slices.Clone(l.operations)
+	l.mu.Unlock()
+
+	slices.SortStableFunc(logged, func(a, b loggedOperation) int { return cmp.Compare(a.sortKey(), b.sortKey()) })
+	all := make([]check.Operation, len(logged))
+	for i, o := range logged {
 		all[i] = o.Operation
 	}
 	return all
 }
 
 // recordOperation records a finished write to a group, or a read of all groups. call is the time at
-// which it started, and version is the version of the cluster state that it produced, or 0.
-func (sc *scenarioCluster) recordOperation(call time.Duration, o check.Operation, version uint64) {
+// which it started.
+func (sc *scenarioCluster) recordOperation(call time.Duration, o loggedOperation) {
 	if !sc.w.record.enabled() {
 		return
 	}
 	o.Call, o.Return = call, sc.w.record.now()
-	sc.groupOps.addWithVersion(o, version)
+	sc.groupOps.append(o)
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // A Receipt lets a backend say where in the cluster's history a write took effect, which no response tells.
-// It serves only the notes, and never changes what is sent.
+// It serves the notes, and as a hint to the linearizability check. It never changes what is sent.
 type Receipt struct {
 	// Version returns the version of the cluster state that the write produced, or 0 if there is none. It is
 	// called at the end of the run. It stays nil if the write certainly changed nothing.
@@ -81,16 +81,30 @@ func receiptByResponse(outcome writeOutcome, position uint64) Receipt {
 	return Receipt{Version: func() uint64 { return position }}
 }
 
-// overtaken returns the steps that the cluster examined too late for a later step on their target to build
-// on them.
-func (o *writeOrder) overtaken() (steps []*scenario.Action) {
+func (o *writeOrder) inStepOrder() []returnedWrite {
 	o.mu.Lock()
 	writes := slices.Clone(o.writes)
 	o.mu.Unlock()
 	slices.SortFunc(writes, func(a, b returnedWrite) int { return cmp.Compare(a.number, b.number) })
+	return writes
+}
 
+// ResolveReceipts fixes the version of each write, and must precede a backend's own calls of [Receipt.Version].
+// Equal writes of unknown outcome, such as two deletions, fit the same commit, and the first to look for it gets
+// it. That must be the earlier step, or a note could call it overtaken.
+func (p *Player) ResolveReceipts() {
+	for _, w := range p.writeOrder.inStepOrder() {
+		if w.receipt.Version != nil {
+			w.receipt.Version()
+		}
+	}
+}
+
+// overtaken returns the steps that the cluster examined too late for a later step on their target to build
+// on them.
+func (o *writeOrder) overtaken() (steps []*scenario.Action) {
 	byTarget := map[target][]placedWrite{} // sorted by their field after
-	for _, returned := range writes {
+	for _, returned := range o.inStepOrder() {
 		t := targetOf(returned.step)
 		earlier := byTarget[t]
 		w := returned.placeAfter(earlier)
