@@ -117,3 +117,27 @@ func TestOnlyARequestsOwnCauseExcusesIt(t *testing.T) {
 		require.Equal(t, row.fails, r.Verdict == check.Failed, "%s: %s %s", row.name, r.Verdict, r.Message)
 	}
 }
+
+func TestDenialNeedsAReasonInOneProcessOfTheOwnersName(t *testing.T) {
+	withOwner := apply(t, &cluster.PutNodes{Nodes: []cluster.Node{{Name: "d2", ID: "2", Roles: []cluster.Role{cluster.Data}}}})
+	for _, row := range []struct {
+		name, node string
+		state      *cluster.State // of a second process of that node
+		fails      bool
+	}{
+		{"both agree with the coordinator", "d1", cluster.Empty(), true},
+		{"one has other owners", "d1", withOwner, false},
+		{"only another node has other owners", "d2", withOwner, true},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			s := startWitnessedSearch(t, scenario.GrantsMatch)
+			s.Witness(row.node, 2).Applying(row.state)
+			s.askOwner(true, wlm.SharedNotOwner)
+			r := s.Finish(&check.Facts{})[0]
+			require.Equal(t, row.fails, r.Verdict == check.Failed, r.Message)
+			if row.fails {
+				require.Contains(t, r.Message, "a node denied owning a bucket")
+			}
+		})
+	}
+}
