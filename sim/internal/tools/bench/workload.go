@@ -26,6 +26,7 @@ func workloads() []workload {
 		{"live ceiling: bare net/http, the same bytes", liveSearches, measureCeiling},
 		manySteps(200), manySteps(2000),
 		manyUsers(5000), manyUsers(50_000),
+		{"lost releases: 2,000 shared permits behind a partition", 15_000, onScenario("run", lostReleases, "--jobs", "0")},
 		{"seeds: 200 of a limit during the lag", 200, onScenario("run", limitDuringLag, "--seeds", "1..200")},
 		{"explore: the lag race of three nodes", 1, onScenario("explore", lagRace)},
 	}
@@ -35,6 +36,14 @@ const busyCluster = `
 cluster: {managers: 3, data: 12, indices: {logs: {shards: 12}}}
 load: {l: {user: u, rate: 100/s, for: 1m}}
 expect: [load.l.served > 5700]
+`
+
+// lostReleases shows bookkeeping that visits all of an owner's permits for each lost message.
+const lostReleases = `
+cluster: {managers: 1, data: 2, coordinators: 1, workers: 3000, indices: {logs: {shards: 1, replicas: 1}}}
+groups: {g: {shared_limit: 3000}}
+load: {web: {group: g, via: c1, rate: 500/s, takes: 4s, for: 30s}}
+steps: [{at: 6s, link: [c1, owner of g], loss: 1, for: 20s}]
 `
 
 // limitDuringLag is scenarios/lag/a-new-limit-holds-at-any-moment-of-the-lag.yaml of 0.8.0, and lagRace is its
