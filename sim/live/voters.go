@@ -8,15 +8,14 @@ import (
 	"slices"
 	"strings"
 	"time"
-)
 
-// longStart is well above the time that an election takes.
-const longStart = 10 * time.Second
+	"github.com/wlmsim/wlmsim/sim/internal/control"
+)
 
 // checkVoters returns an error if no member can win an election, because the Raft configuration
 // of each needs managers that are unavailable; those are given by name, with the reason.
 // Managers that have left no longer vote, which [record.check] cannot know. A configuration may
-// be stale, so it also logs them all if ctx lasts for longStart.
+// be stale, so it also logs them all if ctx lasts for [control.LongElection].
 func (c *Cluster) checkVoters(ctx context.Context, unavailable map[string]string, log *slog.Logger) error {
 	var needs []string
 	electable := false
@@ -49,10 +48,42 @@ func (c *Cluster) checkVoters(ctx context.Context, unavailable map[string]string
 
 	select {
 	case <-ctx.Done():
-	case <-time.After(longStart):
+	case <-time.After(control.LongElection):
 		if log != nil {
-			log.Warn("still waiting for the nodes to become ready", "voters", strings.Join(needs, ". "))
+			log.Warn(c.describeSlowStart(ctx), "voters", strings.Join(needs, ". "))
 		}
 	}
 	return nil
+}
+
+// describeSlowStart says what a start that is taking long waits for.
+func (c *Cluster) describeSlowStart(ctx context.Context) string {
+	const waiting = "still waiting for the nodes to become ready"
+	hasEnoughVoters := false
+	for _, m := range c.Members {
+		report, err := reportOf(ctx, m)
+		if err != nil || report.Leader != "" { // Ready reports a node that has failed.
+			return waiting
+		}
+		// Only a voter can be elected, so the configurations of other nodes do not matter.
+		if _, isVoter := report.Voters[m.Name()]; isVoter && seesMajority(report) {
+			hasEnoughVoters = true
+		}
+	}
+
+	if hasEnoughVoters {
+		return waiting + ": enough voters are running, but they have elected no leader; " + control.NoLeaderSteps
+	}
+	return waiting + ": there is no leader; " + control.NoLeaderSteps
+}
+
+// seesMajority reports whether a node sees more than half of its voters alive.
+func seesMajority(report *control.Report) bool {
+	alive := 0
+	for _, isAlive := range report.Voters {
+		if isAlive {
+			alive++
+		}
+	}
+	return alive > len(report.Voters)/2
 }

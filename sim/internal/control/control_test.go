@@ -33,6 +33,7 @@ type fakeNode struct {
 
 	mu          sync.Mutex
 	starting    bool
+	leaderless  bool
 	silentUntil time.Time // it sends no report before then
 	voters      map[string]bool
 	searches    control.Searches
@@ -53,7 +54,11 @@ func (n *fakeNode) start(links livenet.Links) (*control.Instance, error) {
 		if c.Links == nil && time.Now().Before(n.silentUntil) {
 			return nil, errors.New("no report")
 		}
-		return &control.Report{Ready: !n.starting, Leader: "m1", Voters: n.voters, Served: n.searches.Served, Partial: n.searches.Partial, Rejected: n.searches.Rejected, Latency: maps.Clone(n.latency)}, nil
+		leader := "m1"
+		if n.leaderless {
+			leader = ""
+		}
+		return &control.Report{Ready: !n.starting, Leader: leader, Voters: n.voters, Served: n.searches.Served, Partial: n.searches.Partial, Rejected: n.searches.Rejected, Latency: maps.Clone(n.latency)}, nil
 	}
 	return &control.Instance{Addresses: []string{n.name}, Call: call, Failed: n.failed, Kill: func() {}, Close: func() error { return nil }}, nil
 }

@@ -117,9 +117,9 @@ func (s *Status) noLeader() string {
 	case len(s.Voters) == 0:
 		return "The cluster has no leader."
 	case s.canElect() && reasons == nil:
-		return "An election is under way."
+		return s.describeElection()
 	case s.canElect():
-		return DescribeAbsentVoters(s) + " An election is under way."
+		return DescribeAbsentVoters(s) + " " + s.describeElection()
 	case reasons == nil:
 		reasons = []string{"The voters are partitioned"}
 	case len(s.activeVoters()) >= s.majority():
