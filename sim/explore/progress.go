@@ -93,7 +93,7 @@ func (ex *explorer) reportUnmerged(finished <-chan executionResult) {
 	for x := range finished {
 		preview.inconclusiveReason = "" // A stuck schedule must not hide the failure of an earlier one.
 		_, _ = preview.add(x)           // The proper merge reports an error.
-		preview.left = max(0, preview.left-1)
+		preview.schedulesLeft = max(0, preview.schedulesLeft-1)
 		if len(finished) == 0 {
 			preview.reportProgress()
 		}
@@ -111,23 +111,23 @@ func cloneEntries[V any](m map[string]*V) map[string]*V {
 
 // reportProgress tells the context's watcher, if it has one, how far the exploration has come.
 func (ex *explorer) reportProgress() {
-	watch := pace.WatcherOf(ex.options.Context)
-	if watch == nil {
+	report := pace.WatcherOf(ex.options.Context)
+	if report == nil {
 		return
 	}
 
-	if ex.hasNews {
-		ex.hasNews = false
+	if ex.hasNewFinding {
+		ex.hasNewFinding = false
 		if r := ex.resultIfStopped(); r.Verdict == check.Failed {
 			ex.reportedFailure = r
 		}
 	}
 
-	e := pace.Exploration{Done: ex.schedules, Left: ex.left, Growing: ex.singleNode, Failure: ex.reportedFailure}
+	e := pace.Exploration{Done: ex.schedules, Left: ex.schedulesLeft, Growing: ex.singleNode, Failure: ex.reportedFailure}
 	if limit := ex.options.Schedules; limit > 0 && e.Done+e.Left >= limit {
 		e.Left, e.Growing = limit-e.Done, false
 	}
-	watch(e)
+	report(e)
 }
 
 // resultIfStopped returns the result that the exploration would have if it ended now. A required outcome

@@ -18,8 +18,8 @@ type scheduleQueue struct {
 	byCost [][]packedSchedule
 	tree   scheduleTree
 	bounds bounds
-	// mixer is nil until [scheduleQueue.mix] is called.
-	mixer *rand.Rand
+	// shuffler is nil until [scheduleQueue.shuffle] is called.
+	shuffler *rand.Rand
 	// twins is nil until [scheduleQueue.keepCanonical] is called.
 	twins *twins
 	// beyondBound has one flag for each limit on the number of preemptions (see [bounds]). A
@@ -28,22 +28,22 @@ type scheduleQueue struct {
 }
 
 func newScheduleQueue(b bounds) *scheduleQueue {
-	o := &scheduleQueue{bounds: b}
-	o.push(noParent, branch{step: -1}, cost{})
-	return o
+	q := &scheduleQueue{bounds: b}
+	q.push(noParent, branch{step: -1}, cost{})
+	return q
 }
 
-// mix makes the queue yield the schedules with equally many preemptions in a random order, which is
+// shuffle makes the queue yield the schedules with equally many preemptions in a random order, which is
 // the same in every exploration. Neighbors in the queue are so alike that they tend to miss the
 // same bug, and a large exploration may never get past them.
-func (o *scheduleQueue) mix() { o.mixer = rand.New(rand.NewPCG(0, 0)) }
+func (q *scheduleQueue) shuffle() { q.shuffler = rand.New(rand.NewPCG(0, 0)) }
 
 // keepCanonical drops the schedules that are not canonical (see [twins]), now and from now on.
-func (o *scheduleQueue) keepCanonical(t *twins) {
-	o.twins = t
-	for i, group := range o.byCost {
-		o.byCost[i] = slices.DeleteFunc(group, func(packed packedSchedule) bool {
-			one := o.tree.unpack(packed)
+func (q *scheduleQueue) keepCanonical(t *twins) {
+	q.twins = t
+	for i, group := range q.byCost {
+		q.byCost[i] = slices.DeleteFunc(group, func(packed packedSchedule) bool {
+			one := q.tree.unpack(packed)
 			return one.branchStep >= 0 && !t.isCanonical(append(one.parent, one.branchMove))
 		})
 	}
@@ -59,75 +59,75 @@ func (o *scheduleQueue) keepCanonical(t *twins) {
 // A redundant schedule that preempts only at pause points or between actions is kept. The
 // reason is that it may still reorder Go channel operations, or the events that the invariant
 // checks see.
-func (o *scheduleQueue) push(parent parentID, b branch, c cost) {
+func (q *scheduleQueue) push(parent parentID, b branch, c cost) {
 	if c.redundant && c.granularity != atSteps {
 		return
 	}
-	if !o.bounds.allow(c) {
-		o.beyondBound[c.granularity] = true
+	if !q.bounds.allow(c) {
+		q.beyondBound[c.granularity] = true
 		return
 	}
 	// Decide whether to record the schedule's lock and atomic operations during its execution.
 	// The record is used only to derive schedules with one more preemption. Recording takes
 	// time, so skip it if those schedules would be dropped anyway.
-	b.move.listsOperations = !c.redundant && o.bounds.allow(c.withPreemption(atLocks))
+	b.move.listsOperations = !c.redundant && q.bounds.allow(c.withPreemption(atLocks))
 	i := c.preemptions*int(numGranularities) + int(c.granularity)
-	for len(o.byCost) <= i {
-		o.byCost = append(o.byCost, nil)
+	for len(q.byCost) <= i {
+		q.byCost = append(q.byCost, nil)
 	}
-	o.byCost[i] = append(o.byCost[i], o.tree.pack(parent, b))
+	q.byCost[i] = append(q.byCost[i], q.tree.pack(parent, b))
 }
 
 // fewestPreemptions returns the number of preemptions of the next schedules. The queue must not be empty.
-func (o *scheduleQueue) fewestPreemptions() int {
-	return o.firstGroup() / int(numGranularities)
+func (q *scheduleQueue) fewestPreemptions() int {
+	return q.firstGroup() / int(numGranularities)
 }
 
-// firstGroup returns the index of the first element of o.byCost that is not empty, or -1.
-func (o *scheduleQueue) firstGroup() int {
-	return slices.IndexFunc(o.byCost, func(group []packedSchedule) bool { return len(group) > 0 })
+// firstGroup returns the index of the first element of q.byCost that is not empty, or -1.
+func (q *scheduleQueue) firstGroup() int {
+	return slices.IndexFunc(q.byCost, func(group []packedSchedule) bool { return len(group) > 0 })
 }
 
 // pop removes and returns up to n schedules, which all have the fewest preemptions. It can return
 // fewer than n even if more are queued. It returns nil if the queue is empty.
-func (o *scheduleQueue) pop(n int) (batch []pendingSchedule) {
-	first := o.firstGroup()
+func (q *scheduleQueue) pop(n int) (batch []pendingSchedule) {
+	first := q.firstGroup()
 	if first < 0 {
 		return nil
 	}
-	if o.mixer != nil {
-		end := min(len(o.byCost), (o.fewestPreemptions()+1)*int(numGranularities))
-		return o.popMixed(o.byCost[first:end], n)
+	if q.shuffler != nil {
+		end := min(len(q.byCost), (q.fewestPreemptions()+1)*int(numGranularities))
+		return q.popShuffled(q.byCost[first:end], n)
 	}
 
-	group := o.byCost[first]
+	group := q.byCost[first]
 	from := max(0, len(group)-n)
 	for _, packed := range group[from:] {
-		batch = append(batch, o.tree.unpack(packed))
+		batch = append(batch, q.tree.unpack(packed))
 	}
-	o.byCost[first] = group[:from]
+	q.byCost[first] = group[:from]
 	return batch
 }
 
-// popMixed removes and returns up to n schedules from random places in the groups.
-func (o *scheduleQueue) popMixed(groups [][]packedSchedule, n int) (batch []pendingSchedule) {
+// popShuffled removes and returns up to n schedules from random places in the groups.
+func (q *scheduleQueue) popShuffled(groups [][]packedSchedule, n int) (batch []pendingSchedule) {
 	for total := lengthOf(groups); total > 0 && len(batch) < n; total-- {
-		i, place := 0, o.mixer.IntN(total)
-		for place >= len(groups[i]) {
-			place -= len(groups[i])
+		i, index := 0, q.shuffler.IntN(total)
+		for index >= len(groups[i]) {
+			index -= len(groups[i])
 			i++
 		}
 
 		group, last := groups[i], len(groups[i])-1
-		batch = append(batch, o.tree.unpack(group[place]))
-		group[place] = group[last]
+		batch = append(batch, q.tree.unpack(group[index]))
+		group[index] = group[last]
 		groups[i] = group[:last]
 	}
 	return batch
 }
 
 // length returns the number of queued schedules.
-func (o *scheduleQueue) length() int { return lengthOf(o.byCost) }
+func (q *scheduleQueue) length() int { return lengthOf(q.byCost) }
 
 func lengthOf(groups [][]packedSchedule) (n int) {
 	for _, group := range groups {
@@ -143,40 +143,40 @@ func lengthOf(groups [][]packedSchedule) (n int) {
 // steps and choices are those of the execution of the schedule executed. Other threads are tried only
 // after the step at which it left its own parent, and interruptions only from that step on. Any
 // other change would repeat a schedule that an earlier call has derived.
-func (o *scheduleQueue) branch(executed *pendingSchedule, steps []move, choices []choicePoint) {
-	queued := o.length()
-	parent := o.tree.addParent(executed, steps)
-	o.branchFrom(parent, steps, choices, executed.branchStep)
-	if o.length() == queued {
-		o.tree.dropLastParent()
+func (q *scheduleQueue) branch(executed *pendingSchedule, steps []move, choices []choicePoint) {
+	queued := q.length()
+	parent := q.tree.addParent(executed, steps)
+	q.branchFrom(parent, steps, choices, executed.branchStep)
+	if q.length() == queued {
+		q.tree.dropLastParent()
 	}
 }
 
-func (o *scheduleQueue) branchFrom(parent parentID, steps []move, choices []choicePoint, branchStep int) {
-	var spent cost
+func (q *scheduleQueue) branchFrom(parent parentID, steps []move, choices []choicePoint, branchStep int) {
+	var prefixCost cost
 	var started uint64 // This is the set of the threads that have taken a step.
 	for i, taken := range steps {
 		ready := choices[i].ready
 		for others := ready &^ (1 << taken.thread); i > branchStep && others != 0; others &= others - 1 {
 			next := move{thread: uint8(lowestThread(others)), skipsEmptySteps: emptyUntilSwitch(steps[i:])}
-			if o.twins == nil || o.twins.mayRun(next.thread, started) {
-				o.push(parent, branch{i, next}, spent.afterMove(ready, steps[:i], next))
+			if q.twins == nil || q.twins.mayRun(next.thread, started) {
+				q.push(parent, branch{i, next}, prefixCost.afterMove(ready, steps[:i], next))
 			}
 		}
 		started |= 1 << taken.thread
-		spent = spent.afterMove(ready, steps[:i], taken)
+		prefixCost = prefixCost.afterMove(ready, steps[:i], taken)
 		switch {
 		case i+1 == len(steps):
-		case taken.stop == nil && i >= branchStep:
-			o.branchWithin(parent, steps, choices, i, spent)
-		case taken.stop == nil:
-		case taken.stop.thread == int(steps[i+1].thread):
+		case taken.interruptAt == nil && i >= branchStep:
+			q.branchAtOperations(parent, steps, choices, i, prefixCost)
+		case taken.interruptAt == nil:
+		case taken.interruptAt.thread == int(steps[i+1].thread):
 			// This step interrupted a thread, but the same thread continued right away because
 			// no other thread could run. The interruption thus changed nothing. New schedules
 			// have already been derived from the uninterrupted execution, so stop here.
 			return
 		default:
-			spent = spent.withPreemption(taken.stop.granularity)
+			prefixCost = prefixCost.withPreemption(taken.interruptAt.granularity)
 		}
 	}
 }
@@ -196,21 +196,21 @@ func emptyUntilSwitch(steps []move) bool {
 	return true
 }
 
-// branchWithin derives new schedules from an executed schedule, and queues them. Each new
+// branchAtOperations derives new schedules from an executed schedule, and queues them. Each new
 // schedule interrupts steps[i] just before one of the lock or atomic operations recorded for
 // that step. An interruption is left out if there would be no other thread to switch to.
-func (o *scheduleQueue) branchWithin(parent parentID, steps []move, choices []choicePoint, i int, spent cost) {
+func (q *scheduleQueue) branchAtOperations(parent parentID, steps []move, choices []choicePoint, i int, prefixCost cost) {
 	thread := steps[i].thread
 	readyAfter := choices[i+1].ready
 	// This step's lock and atomic operations were not recorded, because the schedule has no
 	// preemptions to spare. With a higher limit, the step might have been interrupted to run
 	// another thread. Set the flag that makes the report mention the limit.
-	if !steps[i].listsOperations && !spent.redundant && readyAfter&^(1<<thread) != 0 {
-		o.beyondBound[atLocks] = true
+	if !steps[i].listsOperations && !prefixCost.redundant && readyAfter&^(1<<thread) != 0 {
+		q.beyondBound[atLocks] = true
 	}
 	for k := range choices[i].operations {
-		if stop := &choices[i].operations[k]; readyAfter&^(1<<stop.thread) != 0 {
-			o.push(parent, branch{i, move{thread: thread, stop: stop}}, spent.withPreemption(stop.granularity))
+		if interruptAt := &choices[i].operations[k]; readyAfter&^(1<<interruptAt.thread) != 0 {
+			q.push(parent, branch{i, move{thread: thread, interruptAt: interruptAt}}, prefixCost.withPreemption(interruptAt.granularity))
 		}
 	}
 }

@@ -86,8 +86,8 @@ func (s Schedule) String() string {
 	steps := 0
 	for i, step := range s {
 		steps++
-		thread, _, stops := strings.Cut(step, "@")
-		if !stops && i+1 < len(s) && (s[i+1] == thread || strings.HasPrefix(s[i+1], thread+"@")) {
+		thread, _, interrupted := strings.Cut(step, "@")
+		if !interrupted && i+1 < len(s) && (s[i+1] == thread || strings.HasPrefix(s[i+1], thread+"@")) {
 			continue
 		}
 		if steps > 1 {

@@ -43,56 +43,56 @@ const (
 // newWaitingSampler returns the chooser of the nth waiting schedule.
 func (ex *explorer) newWaitingSampler(n int) *waitingSampler {
 	// The complement gives it other random numbers than any prompt schedule has.
-	d := &waitingSampler{sampler: ex.newSampler(^n), timeThread: ex.timeThread, startOf: map[int]int{}}
-	d.postponeRate = d.drawBetween(minPostponeRate, 1)
-	d.waitRate = d.drawBetween(minWaitRate, maxWaitRate)
-	return d
+	s := &waitingSampler{sampler: ex.newSampler(^n), timeThread: ex.timeThread, startOf: map[int]int{}}
+	s.postponeRate = s.drawBetween(minPostponeRate, 1)
+	s.waitRate = s.drawBetween(minWaitRate, maxWaitRate)
+	return s
 }
 
-func (d *waitingSampler) drawBetween(low, high float64) float64 {
-	return low + (high-low)*d.random.Float64()
+func (s *waitingSampler) drawBetween(low, high float64) float64 {
+	return low + (high-low)*s.random.Float64()
 }
 
 // choose implements [chooser].
-func (d *waitingSampler) choose(c choice) (move, error) {
-	next, err := d.chooseMove(c)
-	delete(d.startOf, int(next.thread))
+func (s *waitingSampler) choose(c choice) (move, error) {
+	next, err := s.chooseMove(c)
+	delete(s.startOf, int(next.thread))
 	return next, err
 }
 
-func (d *waitingSampler) chooseMove(c choice) (move, error) {
+func (s *waitingSampler) chooseMove(c choice) (move, error) {
 	// Election steps in the middle of a race are left to the prompt schedules. They would be used up
 	// in the first steps, and make most requests time out.
-	c.ready &^= 1 << d.timeThread
+	c.ready &^= 1 << s.timeThread
 	var stall uint64
-	if d.stallThread != noThread {
-		stall = c.ready & (1 << d.stallThread)
+	if s.stallThread != noThread {
+		stall = c.ready & (1 << s.stallThread)
 	}
 
-	due, postponed := d.splitActors(c)
+	due, postponed := s.splitActors(c)
 	idle := c.ready&^stall == postponed
 	switch {
 	case due != 0:
 		c.ready = due
 	case !idle:
 		c.ready &^= postponed
-	case stall != 0 && d.random.Float64() < stallRate:
-		return move{thread: uint8(d.stallThread)}, nil
-	case c.canWait && d.random.Float64() < d.waitRate:
-		return move{thread: uint8(d.timeThread)}, nil
+	case stall != 0 && s.random.Float64() < stallRate:
+		return move{thread: uint8(s.stallThread)}, nil
+	case c.canWait && s.random.Float64() < s.waitRate:
+		return move{thread: uint8(s.timeThread)}, nil
 	}
-	return d.sampler.choose(c)
+	return s.sampler.choose(c)
 }
 
 // splitActors returns the set of the actors whose next action must begin now, and the set of those
 // whose next action is still postponed.
-func (d *waitingSampler) splitActors(c choice) (due, postponed uint64) {
+func (s *waitingSampler) splitActors(c choice) (due, postponed uint64) {
 	for set := c.beforeAction; set != 0; set &= set - 1 {
 		actor := lowestThread(set)
-		start, drawn := d.startOf[actor]
+		start, drawn := s.startOf[actor]
 		if !drawn {
-			start = d.drawStart(c.step)
-			d.startOf[actor] = start
+			start = s.drawStart(c.step)
+			s.startOf[actor] = start
 		}
 
 		switch {
@@ -107,12 +107,12 @@ func (d *waitingSampler) splitActors(c choice) (due, postponed uint64) {
 }
 
 // drawStart returns the start of an action that could first begin at the given step.
-func (d *waitingSampler) drawStart(step int) int {
+func (s *waitingSampler) drawStart(step int) int {
 	switch {
-	case d.random.Float64() < d.postponeRate:
+	case s.random.Float64() < s.postponeRate:
 		return whenIdle
-	case d.random.IntN(2) == 0:
+	case s.random.IntN(2) == 0:
 		return promptly
 	}
-	return step + 1 + d.random.IntN(maxStartDelay)
+	return step + 1 + s.random.IntN(maxStartDelay)
 }

@@ -7,17 +7,17 @@ import (
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
-// maxWitnessSamples is the maximum number of random schedules that
-// [explorer.sampleWitnesses] executes.
-const maxWitnessSamples = 8 * batchSize
+// maxRequiredSamples is the maximum number of random schedules that
+// [explorer.sampleRequiredOutcomes] executes.
+const maxRequiredSamples = 8 * batchSize
 
-// sampleWitnesses looks for outcomes that the scenario requires, but that the systematic
+// sampleRequiredOutcomes looks for outcomes that the scenario requires, but that the systematic
 // exploration did not find within its limit on preemptions. The method executes random
 // schedules with any number of preemptions. That is usually much faster than raising the limit.
 //
 // It does nothing if the user has set a limit on preemptions or schedules, because the random
 // schedules could exceed that limit. It also does nothing if [Options.Until] is set.
-func (ex *explorer) sampleWitnesses() error {
+func (ex *explorer) sampleRequiredOutcomes() error {
 	o := &ex.options
 	boundedByUser := o.Preemptions != nil || ex.file.Explore.Preemptions != nil || o.Schedules > 0 || o.Until != nil
 	if !ex.beyondBound[atSteps] || boundedByUser {
@@ -28,15 +28,15 @@ func (ex *explorer) sampleWitnesses() error {
 	// ex.add increments ex.schedules for the random schedules below. The report counts random
 	// schedules separately (ex.sampled), so restore ex.schedules on return.
 	defer func() { ex.schedules = within }()
-	for ex.sampled < maxWitnessSamples && o.Context.Err() == nil && ex.lacksWitness() {
+	for ex.sampled < maxRequiredSamples && o.Context.Err() == nil && ex.lacksRequiredOutcome() {
 		choosers := make([]chooser, batchSize)
 		// Half of the samplers choose among the ready threads afresh each time. The other half
 		// use random priorities, which can delay one thread for long. The two methods find
 		// different races.
 		for i := range choosers {
-			d := ex.newSampler(ex.sampled + i)
-			d.uniform = i%2 == 0
-			choosers[i] = d
+			s := ex.newSampler(ex.sampled + i)
+			s.uniform = i%2 == 0
+			choosers[i] = s
 		}
 
 		proceed, err := ex.executeBatch(choosers, false, func(_ int, x executionResult) (bool, error) {
@@ -53,9 +53,9 @@ func (ex *explorer) sampleWitnesses() error {
 	return o.Context.Err()
 }
 
-// lacksWitness reports whether one of the file's expectations is still inconclusive. That is
+// lacksRequiredOutcome reports whether one of the file's expectations is still inconclusive. That is
 // the case while an outcome that the file requires has not occurred in any schedule.
-func (ex *explorer) lacksWitness() bool {
+func (ex *explorer) lacksRequiredOutcome() bool {
 	return slices.ContainsFunc(ex.result().Checks, func(c result.Check) bool {
 		return c.Verdict == check.Inconclusive && c.FromScenario()
 	})
