@@ -109,7 +109,8 @@ func cloneEntries[V any](m map[string]*V) map[string]*V {
 	return clone
 }
 
-// reportProgress tells the context's watcher, if it has one, how far the exploration has come.
+// reportProgress passes the exploration's progress to the callback that [pace.WithWatcher] has put in
+// the context, if there is one.
 func (ex *explorer) reportProgress() {
 	report := pace.WatcherOf(ex.options.Context)
 	if report == nil {

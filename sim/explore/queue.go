@@ -209,8 +209,8 @@ func (q *scheduleQueue) branchAtOperations(parent parentID, steps []move, choice
 		q.beyondBound[atLocks] = true
 	}
 	for k := range choices[i].operations {
-		if interruptAt := &choices[i].operations[k]; readyAfter&^(1<<interruptAt.thread) != 0 {
-			q.push(parent, branch{i, move{thread: thread, interruptAt: interruptAt}}, prefixCost.withPreemption(interruptAt.granularity))
+		if op := &choices[i].operations[k]; readyAfter&^(1<<op.thread) != 0 {
+			q.push(parent, branch{i, move{thread: thread, interruptAt: op}}, prefixCost.withPreemption(op.granularity))
 		}
 	}
 }

@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// MaxSteps is the maximum number of steps in any schedule.
+// MaxSteps is the maximum number of steps in any schedule. It bounds the memory that [ParseSchedule]
+// allocates for a short text such as "first×999999999".
 const MaxSteps = 100_000
 
 // Schedule is one interleaving of threads. A step is one thread's turn to run. Each element
@@ -18,13 +19,13 @@ const MaxSteps = 100_000
 type Schedule []string
 
 // entry is one word of a schedule's text, split into its parts. For example,
-// "first×3@wlm/permits.go:94" gives three turns (steps) to the thread "first". The third turn
-// is interrupted before the lock or atomic operation at that line.
+// "first×3@wlm/permits.go:94" gives three steps to the thread "first". The third step is interrupted
+// before the lock or atomic operation at that line.
 type entry struct {
 	// thread is the name of the thread that runs, such as "first" in "first×3".
 	thread string
-	// count is how many turns in a row the thread gets, such as "3" in "first×3". The field is
-	// empty if the word gives no number, which means one turn.
+	// count is how many steps in a row the thread gets, such as "3" in "first×3". The field is
+	// empty if the word gives no number, which means one step.
 	count string
 	// suffix is the part of the word that asks for an interruption, such as
 	// "@wlm/permits.go:94" in "first×3@wlm/permits.go:94". The field is empty if the word asks
@@ -38,7 +39,7 @@ type entry struct {
 	// "wlm/permits.go:94". That line has a lock or atomic operation.
 	site string
 	// nth is the number after "#", as in "first@wlm/permits.go:94#2". That example interrupts
-	// the thread the second time that the thread reaches line 94 in one turn. Without "#", nth
+	// the thread the second time that the thread reaches line 94 in one step. Without "#", nth
 	// is 1.
 	nth int
 }

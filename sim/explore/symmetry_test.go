@@ -95,7 +95,7 @@ func requireExamplesReplay(t *testing.T, f *scenario.File, r *result.Result) {
 	}
 }
 
-// The exchange begins at a random point, so that some renamings of a schedule have been executed before it.
+// The reduction begins at a random point, so that some renamings of a schedule have been executed before it.
 func TestExchangeFindsWhatTheFullSearchFinds(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")

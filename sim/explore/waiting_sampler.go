@@ -36,7 +36,8 @@ const (
 	// It is about the length of one update, so that a fault or a search can hit any part of one.
 	maxStartDelay = 40
 	// stallRate is the probability of the stall whenever the cluster is idle. Only there can it pass
-	// in full without making a request time out, which is how an exploration loads new rules.
+	// in full without making a request time out, which is how an exploration loads new rules. A
+	// schedule has only one stall, so a higher rate would rarely leave it for the later idle moments.
 	stallRate = 0.3
 )
 
