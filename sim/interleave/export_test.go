@@ -60,11 +60,11 @@ func Exhaust(t testing.TB, o Options, reduce bool, body func(testing.TB)) (sched
 		}
 		for e.result.schedules = 0; e.preemptsUnlocks == preemptedUnlocks; {
 			complete = len(bounded.queue) == 0 || reduced.finished
-			if complete || bounded.stopped || reduced.gaveUp || e.result.schedules >= e.Schedules {
+			if complete || bounded.gaveUp || reduced.gaveUp || e.result.schedules >= e.Schedules {
 				return e.result.schedules, complete
 			}
-			if changed := next(e); changed != nil {
-				t.Fatal(notRepeatable, changed)
+			if diverged := next(e); diverged != nil {
+				t.Fatal(notRepeatable, diverged)
 			}
 			if e.result.failure != nil {
 				t.Fatal(e.result.report(t.Name()))

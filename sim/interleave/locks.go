@@ -11,15 +11,17 @@ import (
 type locks map[unsafe.Pointer][]hold
 
 type hold struct {
-	by     *thread
-	at     *site
-	shared bool
-	writes bool // writes is true once the holder has an RWMutex's write lock and all readers have left.
+	by         *thread
+	at         *site
+	isReadLock bool
+	writes     bool // writes is true once the holder has an RWMutex's write lock and all readers have left.
 }
 
-func (t *thread) tries() bool   { return t.Op == opTryLock || t.Op == opTryRLock }
-func (t *thread) unlocks() bool { return t.Op == opUnlock || t.Op == opRUnlock }
-func (t *thread) reads() bool   { return t.Op == opRLock || t.Op == opTryRLock || t.Op == opRUnlock }
+func (t *thread) atTryLock() bool { return t.Op == opTryLock || t.Op == opTryRLock }
+func (t *thread) atUnlock() bool  { return t.Op == opUnlock || t.Op == opRUnlock }
+func (t *thread) usesReadLock() bool {
+	return t.Op == opRLock || t.Op == opTryRLock || t.Op == opRUnlock
+}
 
 // awaitedBy returns the holders that must unlock before the goroutine t can acquire the lock that it
 // wants. As in sync.RWMutex, a waiting writer blocks new readers.
@@ -32,7 +34,7 @@ func (l locks) awaitedBy(t *thread) []hold {
 
 func (l locks) conflicts(t *thread) (holds []hold) {
 	for _, h := range l[t.Object] {
-		if h.shared == (t.Op == opDrain) {
+		if h.isReadLock == (t.Op == opDrain) {
 			holds = append(holds, h)
 		}
 	}
@@ -48,15 +50,15 @@ func (l locks) apply(t *thread, sites *sites) {
 			t.N = 0 // This reply makes the goroutine's TryLock or TryRLock return false.
 			return
 		}
-		l[t.Object] = append(l[t.Object], hold{by: t, at: sites.of(t.record), shared: t.reads()})
+		l[t.Object] = append(l[t.Object], hold{by: t, at: sites.of(t.record), isReadLock: t.usesReadLock()})
 	case opDrain:
 		l[t.Object][0].writes = true
 	case opUnlock, opRUnlock:
 		holds := l[t.Object]
-		shared := t.reads()
-		i := slices.IndexFunc(holds, func(h hold) bool { return h.shared == shared && h.by == t })
+		isReadLock := t.usesReadLock()
+		i := slices.IndexFunc(holds, func(h hold) bool { return h.isReadLock == isReadLock && h.by == t })
 		if i < 0 { // A goroutine may unlock a mutex that another goroutine has locked.
-			i = slices.IndexFunc(holds, func(h hold) bool { return h.shared == shared })
+			i = slices.IndexFunc(holds, func(h hold) bool { return h.isReadLock == isReadLock })
 		}
 		if i >= 0 {
 			l[t.Object] = slices.Delete(holds, i, i+1)
@@ -70,7 +72,7 @@ func (l locks) releaseAll() {
 	for lock, holds := range l {
 		for _, h := range holds {
 			switch {
-			case h.shared:
+			case h.isReadLock:
 				(*sync.RWMutex)(lock).RUnlock()
 			case h.writes:
 				(*sync.RWMutex)(lock).Unlock()

@@ -45,14 +45,14 @@ func (e *explorer) minimize() {
 
 	// Minimization needs repeatable results: the default schedule must still pass, and the failed
 	// schedule must fail in the same way again.
-	byDefault := follow(nil)
+	byDefault := newReplayer(nil)
 	repeatable := !m.best.intermittent &&
 		e.execute(byDefault).failure == nil &&
-		m.best.sameAs(e.execute(follow(m.best.schedule)).failure)
+		m.best.sameAs(e.execute(newReplayer(m.best.schedule)).failure)
 	if !repeatable {
 		// If the test ranges over a map with pointer keys, warnOfAddresses has already given a more
 		// specific warning. So has the search, if it has noticed that the steps differ.
-		if e.overview.addressRange == nil && !e.overview.unrepeatable {
+		if e.observations.addressOrderedLoop == nil && !e.observations.unrepeatable {
 			e.result.warnings = append(e.result.warnings, mayNotReplay+notRepeatable)
 		}
 		return
@@ -66,7 +66,7 @@ func (e *explorer) minimize() {
 	m.trySingleDeviations(nil, byDefault.choicePoints)
 
 	if s := m.best.schedule; s.cost() > 2 && s[0].instead.kind == fineKind {
-		seeded := follow(s[:1])
+		seeded := newReplayer(s[:1])
 		if x := e.execute(seeded); x.failure != nil && m.accepts(x.failure) {
 			m.best = x.failure
 		}
@@ -82,8 +82,8 @@ func (e *explorer) minimize() {
 // depends on memory addresses. It warns even if reruns fail too, because a new process may get other
 // addresses than this one.
 func (e *explorer) warnOfAddresses() {
-	if kind := e.result.failure.kind; e.overview.addressRange != nil && kind != unexplorable && kind != skipped {
-		e.result.warnings = append(e.result.warnings, mayNotReplay+e.overview.addressOrder())
+	if kind := e.result.failure.kind; e.observations.addressOrderedLoop != nil && kind != unexplorable && kind != skipped {
+		e.result.warnings = append(e.result.warnings, mayNotReplay+e.observations.addressOrder())
 	}
 }
 
@@ -96,7 +96,7 @@ func (e *explorer) traceFailure() {
 		return
 	}
 	e.watchdog.keep(e.result)
-	traced := follow(f.schedule)
+	traced := newReplayer(f.schedule)
 	traced.trace = newTrace()
 	again := e.execute(traced).failure
 	if again != nil && (f.sameAs(again) || again.kind == dataRace) {
@@ -109,9 +109,9 @@ func (e *explorer) traceFailure() {
 // given choice points. One well-placed preemption can often replace several. The argument seed is
 // empty, or holds the random seed with which each schedule begins.
 func (m *minimizer) trySingleDeviations(seed schedule, choicePoints []choicePoint) {
-	for _, f := range choicePoints {
-		for _, c := range f.choices[1:] {
-			m.try(append(slices.Clip(seed), deviation{at: f.at, instead: c}))
+	for _, decision := range choicePoints {
+		for _, c := range decision.choices[1:] {
+			m.try(append(slices.Clip(seed), deviation{at: decision.at, instead: c}))
 		}
 	}
 }
@@ -145,7 +145,7 @@ func (m *minimizer) removeDeviations() {
 	m.try(m.best.schedule) // Only its pauses can become simpler.
 	for size := (len(m.best.schedule) + 1) / 2; size > 0; {
 		before := len(m.best.schedule)
-		for end := before; end > 0 && !m.isSpent(); end = min(end-size, len(m.best.schedule)) {
+		for end := before; end > 0 && !m.outOfBudget(); end = min(end-size, len(m.best.schedule)) {
 			m.try(slices.Concat(m.best.schedule[:max(0, end-size)], m.best.schedule[end:]))
 		}
 		if len(m.best.schedule) == before {
@@ -178,10 +178,10 @@ func (m *minimizer) try(s schedule) {
 // run has failed with a simpler schedule, or with a data race.
 func (m *minimizer) attempt(s schedule) *execution {
 	best := m.best.schedule.cost()
-	if s.cost() >= best || m.best.kind == dataRace || m.isSpent() {
+	if s.cost() >= best || m.best.kind == dataRace || m.outOfBudget() {
 		return nil
 	}
-	x := m.execute(follow(s))
+	x := m.execute(newReplayer(s))
 	m.schedules++
 	m.steps += len(x.steps)
 	if x.failure == nil || (x.failure.kind != dataRace && x.failure.schedule.cost() >= best) {
@@ -190,7 +190,7 @@ func (m *minimizer) attempt(s schedule) *execution {
 	return x
 }
 
-func (m *minimizer) isSpent() bool {
+func (m *minimizer) outOfBudget() bool {
 	outOfTime := time.Since(m.began) >= maxMinimizeTime || m.pastCutoff()
 	return m.schedules >= maxMinimizeSchedules || m.steps >= maxMinimizeSteps || outOfTime
 }
@@ -204,7 +204,7 @@ func (m *minimizer) keep(f *failure) {
 // data race always can, because the race detector will not report it again. A failure that may only be
 // due to when the virtual clock advanced never replaces one that is free of that doubt.
 func (m *minimizer) accepts(f *failure) bool {
-	if f.betterPace() != usual && m.best.betterPace() == usual {
+	if f.retryClockPolicy() != defaultClock && m.best.retryClockPolicy() == defaultClock {
 		return false
 	}
 	return f.kind == dataRace || m.best.sameAs(f) || len(m.best.schedule) > fewDeviations && f.kind != unexplorable

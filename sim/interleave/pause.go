@@ -12,15 +12,15 @@ const longPause = fewDeviations + 1
 // overlap, because only the order of the deviations at one position matters to a replay.
 func (s schedule) compact() (compacted schedule) {
 	remaining := s.byPosition()
-	covered := map[position]int{}
+	alreadyMerged := map[position]int{}
 	for _, d := range s {
-		if covered[d.at] > 0 {
-			covered[d.at]--
+		if alreadyMerged[d.at] > 0 {
+			alreadyMerged[d.at]--
 			continue
 		}
 		merged := mergeLeading(remaining[d.at])
 		compacted = append(compacted, merged)
-		covered[d.at] = merged.repeats
+		alreadyMerged[d.at] = merged.repeats
 		remaining[d.at] = remaining[d.at][merged.repeats+1:]
 	}
 	return compacted
@@ -72,23 +72,23 @@ func (s schedule) isLongPause() bool {
 // which they last as long as a random schedule could make them.
 func (s schedule) withOtherPauses() []schedule {
 	groups := s.byPosition()
-	var short, long, longForAny schedule
+	var short, long, longWithNext schedule
 	replaced := map[position]bool{}
 	for _, d := range s {
 		group := groups[d.at]
 		switch {
 		case !group.isLongPause():
-			short, long, longForAny = append(short, d), append(long, d), append(longForAny, d)
+			short, long, longWithNext = append(short, d), append(long, d), append(longWithNext, d)
 		case !replaced[d.at]:
 			replaced[d.at] = true
 			longest := slices.MaxFunc(group, func(a, b deviation) int { return a.repeats - b.repeats })
 			short = append(short, deviation{at: d.at, instead: d.instead})
 			long = append(long, deviation{at: d.at, instead: longest.instead, repeats: maxSampledChoicePoints})
-			longForAny = append(longForAny, deviation{at: d.at, instead: theNext, repeats: maxSampledChoicePoints})
+			longWithNext = append(longWithNext, deviation{at: d.at, instead: theNext, repeats: maxSampledChoicePoints})
 		}
 	}
 	if len(replaced) == 0 {
 		return nil
 	}
-	return []schedule{short, long, longForAny}
+	return []schedule{short, long, longWithNext}
 }

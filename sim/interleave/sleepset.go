@@ -9,10 +9,10 @@ type sleeper struct {
 	name     choice
 	accesses []access
 
-	// known is how many objects, such as locks and channels, had been numbered when the step was tried.
+	// numberedObjects is how many objects, such as locks and channels, had been numbered when the step was tried.
 	// Objects that are first used later may get other numbers in other schedules, so to be safe all
-	// numbers from known on are treated as the same object.
-	known int
+	// numbers from numberedObjects on are treated as the same object.
+	numberedObjects int
 }
 
 // learn adds the objects that the step accessed in one run to s.accesses. Runs can differ if the step
@@ -28,7 +28,7 @@ func (s *sleeper) learn(e event) {
 func (s *sleeper) conflicts(e *event) bool {
 	return slices.ContainsFunc(s.accesses, func(a access) bool {
 		return slices.ContainsFunc(e.accesses, func(b access) bool {
-			return (a.write || b.write) && min(a.object, s.known) == min(b.object, s.known)
+			return (a.write || b.write) && min(a.object, s.numberedObjects) == min(b.object, s.numberedObjects)
 		})
 	})
 }

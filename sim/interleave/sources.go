@@ -27,7 +27,7 @@ const howToReportAtomics = "use interleave.Main or Enable without -overlay, or a
 // unless it is given -race or the flags from [atomicsFlags].
 var reportsAtomics = sync.OnceValue(func() bool {
 	e := newExplorer(nil, Options{}, func(testing.TB) { atomic.AddInt32(new(int32), 1) })
-	e.execute(follow(nil))
+	e.execute(newReplayer(nil))
 	return e.sites.calls("sync/atomic.AddInt32")
 })
 

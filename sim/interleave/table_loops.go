@@ -16,7 +16,7 @@ func (s step) startsGoroutine() bool { return s.op == opStart || s.op == opTimer
 
 // spawnedByLoops returns the goroutines that are rounds of a loop, each with the place where it starts.
 // These are the goroutines of timers, as when an AfterFunc sets itself again, and those of which more than
-// maxCopies start at one place.
+// maxOccurrences start at one place.
 func spawnedByLoops(steps []step) map[*thread]*site {
 	starts := map[*site]int{}
 	for _, s := range steps {
@@ -26,7 +26,7 @@ func spawnedByLoops(steps []step) map[*thread]*site {
 	}
 	spawned := map[*thread]*site{}
 	for _, s := range steps {
-		if s.startsGoroutine() && (s.op != opStart || starts[s.site] > maxCopies) {
+		if s.startsGoroutine() && (s.op != opStart || starts[s.site] > maxOccurrences) {
 			spawned[s.by] = s.site
 		}
 	}
@@ -44,7 +44,7 @@ type loopStep struct {
 // essential. The rows show some of the given steps.
 //
 // A stretch is a series of rows in which nothing new happens: no row is pinned, and each shows an action
-// that its goroutine has taken before. Of an action that repeats maxOwnRepeats times within one stretch,
+// that its goroutine has taken before. Of an action that repeats loopThreshold times within one stretch,
 // only the last row remains. A goroutine that polls thus keeps its first round, and its last one before
 // each event. A goroutine that serves ten requests from one select keeps all its rounds, because each
 // request is new.
@@ -71,8 +71,8 @@ func collapseLoops(rows []row, steps []step) []row {
 		}
 
 		stretch[key] = append(stretch[key], i)
-		if repeats := stretch[key]; len(repeats) >= maxOwnRepeats {
-			for _, earlier := range repeats[len(repeats)-maxOwnRepeats : len(repeats)-1] {
+		if repeats := stretch[key]; len(repeats) >= loopThreshold {
+			for _, earlier := range repeats[len(repeats)-loopThreshold : len(repeats)-1] {
 				keep[earlier] = false
 			}
 		}
@@ -80,17 +80,17 @@ func collapseLoops(rows []row, steps []step) []row {
 	return markEssential(withGaps(rows, keep))
 }
 
-// markEssential protects the rows of each action that has at most maxCopies of them. More are left by a
+// markEssential protects the rows of each action that has at most maxOccurrences of them. More are left by a
 // crowd of goroutines, or by a loop with so many preemptions that it has no long stretch.
 func markEssential(rows []row) []row {
-	copies := map[action]int{}
+	occurrences := map[action]int{}
 	for _, r := range rows {
 		if r.step != nil {
-			copies[r.step.action()]++
+			occurrences[r.step.action()]++
 		}
 	}
 	for i, r := range rows {
-		rows[i].essential = r.step != nil && copies[r.step.action()] <= maxCopies
+		rows[i].essential = r.step != nil && occurrences[r.step.action()] <= maxOccurrences
 	}
 	return rows
 }

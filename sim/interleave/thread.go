@@ -27,12 +27,12 @@ type thread struct {
 	passedOver int
 	// withinCall is true if the goroutine is paused in the middle of a library call, not at its start.
 	withinCall bool
-	// atExtraPoint is true if the goroutine is paused at a preemption point that only fine schedules
+	// pausedAtFinePoint is true if the goroutine is paused at a preemption point that only fine schedules
 	// have, such as a call to a logger. Its next step then does not count towards Options.MaxSteps.
-	atExtraPoint bool
+	pausedAtFinePoint bool
 
 	// skippedFinePoints counts the library operations at which a fine schedule did not offer to preempt
-	// this goroutine, because maxExtraSteps was reached or the goroutine held a package-level lock.
+	// this goroutine, because maxFineSteps was reached or the goroutine held a package-level lock.
 	skippedFinePoints int
 
 	// selects counts, for each select statement, how often the goroutine found several cases ready. The

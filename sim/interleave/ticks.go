@@ -102,7 +102,7 @@ func withoutTicks(steps []step, isTick []bool) []step {
 			end++
 		}
 		if slices.Contains(isTick[first:end], false) {
-			foldTicks(steps[shown:first], steps[first])
+			labelTicks(steps[shown:first], steps[first])
 			shown = end
 		}
 		first = end
@@ -110,10 +110,10 @@ func withoutTicks(steps []step, isTick []bool) []step {
 	return steps[:shown]
 }
 
-// foldTicks labels a series of ticks, if the clock moves several times in it. The label begins with the first move.
+// labelTicks labels a series of ticks, if the clock moves several times in it. The label begins with the first move.
 // If the next step deviates from the default order, the label ends with the last move, so that the table shows
 // which goroutine was preempted.
-func foldTicks(ticks []step, next step) {
+func labelTicks(ticks []step, next step) {
 	var moves []int
 	for i, s := range ticks {
 		if s.by == nil {
@@ -128,6 +128,6 @@ func foldTicks(ticks []step, next step) {
 		ticks = ticks[:moves[len(moves)-1]+1]
 	}
 	for i := moves[0]; i < len(ticks); i++ {
-		ticks[i].folded = fmt.Sprintf("the clock moves %d times", len(moves))
+		ticks[i].groupLabel = fmt.Sprintf("the clock moves %d times", len(moves))
 	}
 }

@@ -22,7 +22,7 @@ const maxStacksBytes = 16 << 20
 type progress struct {
 	schedules, steps int
 	goroutine        uint64
-	taken            schedule
+	deviations       schedule
 }
 
 // watchdog fails the test if a goroutine never reaches its next preemption point, for example because
@@ -98,7 +98,7 @@ func (w *watchdog) watch(explore func() result) result {
 	stack := stackOf(w.last.goroutine)
 	text := fmt.Sprintf("a goroutine has not reached a preemption point for %d seconds. %s\n\n%s",
 		hangSeconds, causeOfHang(stack), stack)
-	return result{schedules: w.last.schedules, failure: &failure{kind: hang, text: text, schedule: w.last.taken.compact()}}
+	return result{schedules: w.last.schedules, failure: &failure{kind: hang, text: text, schedule: w.last.deviations.compact()}}
 }
 
 // These patterns match the header of a stack trace whose goroutine waits for a channel or WaitGroup
