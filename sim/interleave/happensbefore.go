@@ -6,6 +6,10 @@ import (
 )
 
 // happensBefore computes the happens-before order of one schedule's events, using vector clocks.
+//
+// As in the literature on partial-order reduction, a race is a pair of conflicting events that could run in
+// either order, such as two goroutines that each add to one atomic counter. It is not a data race, and need
+// not be a bug.
 type happensBefore struct {
 	events  []event
 	columns int

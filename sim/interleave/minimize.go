@@ -65,6 +65,8 @@ func (e *explorer) minimize() {
 	m.beginPhase()
 	m.trySingleDeviations(nil, byDefault.choicePoints)
 
+	// A fine schedule may fail only with its seed, so try the single deviations again with that seed. The seed
+	// and one deviation have a cost of 2, so they can only improve on a schedule that costs more.
 	if s := m.best.schedule; s.cost() > 2 && s[0].instead.kind == fineKind {
 		seeded := newReplayer(s[:1])
 		if x := e.execute(seeded); x.failure != nil && m.accepts(x.failure) {

@@ -2,8 +2,9 @@ package interleave
 
 import "slices"
 
-// The default order is fair, so a goroutine that pauses costs one deviation each time that its turn comes. All of
-// those have the same position. This file treats them as one.
+// A pause is a series of turns that one goroutine loses. The default order is fair, so keeping a goroutine paused
+// takes another deviation each time that its turn comes. All of those have the same position, and this file
+// treats them as one: "g1#3:g2 g1#3:g2 g1#3:g2 g1#3:g2" becomes "g1#3:g2*4".
 
 // longPause is the number of lost turns from which a pause is written as one deviation with a count.
 const longPause = fewDeviations + 1
@@ -68,8 +69,9 @@ func (s schedule) isLongPause() bool {
 	return len(s) >= longPause || slices.ContainsFunc(s, func(d deviation) bool { return d.repeats > 0 })
 }
 
-// withOtherPauses returns variants of a schedule with long pauses: one in which they last a single turn, and two in
-// which they last as long as a random schedule could make them.
+// withOtherPauses returns variants of a schedule with long pauses: one in which they last a single turn, and
+// two in which they last as long as a random schedule could make them. Of those two, the first gives all the
+// lost turns of a pause to one goroutine, and the second to whichever is next.
 func (s schedule) withOtherPauses() []schedule {
 	groups := s.byPosition()
 	var short, long, longWithNext schedule

@@ -14,9 +14,9 @@ func (s step) action() action { return action{s.site, s.op, s.took} }
 // startsGoroutine reports whether s is the first step of its goroutine.
 func (s step) startsGoroutine() bool { return s.op == opStart || s.op == opTimer || s.op == opStopped }
 
-// spawnedByLoops returns the goroutines that are rounds of a loop, each with the place where it starts.
-// These are the goroutines of timers, as when an AfterFunc sets itself again, and those of which more than
-// maxOccurrences start at one place.
+// spawnedByLoops returns the goroutines that each count as one iteration of a loop, with the place where they
+// start. These are the goroutines of timers, as when an AfterFunc sets itself again, and those of which more
+// than maxOccurrences start at one place.
 func spawnedByLoops(steps []step) map[*thread]*site {
 	starts := map[*site]int{}
 	for _, s := range steps {
@@ -40,14 +40,13 @@ type loopStep struct {
 	spawnedAt *site
 }
 
-// collapseLoops replaces the middle rounds of long loops with "…" rows, and marks the remaining rows as
+// collapseLoops replaces the middle iterations of long loops with "…" rows, and marks the remaining rows as
 // essential. The rows show some of the given steps.
 //
-// A stretch is a series of rows in which nothing new happens: no row is pinned, and each shows an action
-// that its goroutine has taken before. Of an action that repeats loopThreshold times within one stretch,
-// only the last row remains. A goroutine that polls thus keeps its first round, and its last one before
-// each event. A goroutine that serves ten requests from one select keeps all its rounds, because each
-// request is new.
+// A stretch is a series of rows in which nothing new happens: no row is pinned, and each shows an action that
+// its goroutine has taken before. Of an action that repeats loopThreshold times within one stretch, only the
+// last row remains. A goroutine that polls thus keeps its first iteration, and its last one before each event.
+// A goroutine that serves ten requests from one select keeps all its iterations, because each request is new.
 func collapseLoops(rows []row, steps []step) []row {
 	spawned := spawnedByLoops(steps)
 	keep := make([]bool, len(rows))
@@ -80,8 +79,8 @@ func collapseLoops(rows []row, steps []step) []row {
 	return markEssential(withGaps(rows, keep))
 }
 
-// markEssential protects the rows of each action that has at most maxOccurrences of them. More are left by a
-// crowd of goroutines, or by a loop with so many preemptions that it has no long stretch.
+// markEssential protects the rows of each action that has at most maxOccurrences of them. An action can still
+// have more rows if many goroutines run the same code, or if a loop is preempted too often to be collapsed.
 func markEssential(rows []row) []row {
 	occurrences := map[action]int{}
 	for _, r := range rows {

@@ -38,7 +38,8 @@ type thread struct {
 	// selects counts, for each select statement, how often the goroutine found several cases ready. The
 	// count rotates the case that is taken by default.
 	selects map[*site]int
-	causes  causes
+	// causes holds the happens-before predecessors of the next step, if the schedule has a [trace].
+	causes causes
 }
 
 // isWaking reports whether the goroutine t has just been started, or has just been woken after

@@ -6,8 +6,14 @@ import (
 	"time"
 )
 
-// minRecurrences is how often an action must occur in the second half of a schedule to count as going on
-// forever. One that is rarer there may be the step that loses a permit.
+// A repeating timer can hide a deadlock. If the body is blocked forever while a heartbeat goroutine wakes every
+// second, there is always a next step, and the schedule reaches Options.MaxSteps as a livelock would. The steps
+// that repeat forever, here those of the clock and the heartbeat, are called ticks. This file recognizes such a
+// deadlock, and keeps the ticks from filling its report.
+
+// minRecurrences is how often an [action] must occur in the second half of a schedule to count as going on
+// forever. A rarer action stays in the report, since it may be the bug, such as the step at which a limiter
+// loses a permit.
 const minRecurrences = 4
 
 // ranInSecondHalf reports whether the goroutine t has run in the second half of a schedule that has
@@ -91,11 +97,11 @@ func (x *execution) ticks() []bool {
 }
 
 // withoutTicks returns the steps for the table. It cuts off the final ticks, and labels each earlier series of
-// them so that it becomes one row. A goroutine's turn is never divided: the poll that leads to another step
-// stays visible, and so does the one that follows it.
+// them so that it becomes one row. Consecutive steps of one goroutine are never divided: if one of them is not
+// a tick, the ticks before and after it stay visible too.
 func withoutTicks(steps []step, isTick []bool) []step {
 	steps = slices.Clone(steps)
-	shown := 0 // shown is the end of the last turn that had more than ticks.
+	shown := 0 // shown is the end of the last such consecutive steps that were not all ticks.
 	for first := 0; first < len(steps); {
 		end := first + 1
 		for end < len(steps) && steps[end].by == steps[first].by {
@@ -110,9 +116,9 @@ func withoutTicks(steps []step, isTick []bool) []step {
 	return steps[:shown]
 }
 
-// labelTicks labels a series of ticks, if the clock moves several times in it. The label begins with the first move.
-// If the next step deviates from the default order, the label ends with the last move, so that the table shows
-// which goroutine was preempted.
+// labelTicks labels a series of ticks, if the clock moves several times in it. The label begins with the first
+// move. If the next step deviates from the default order, the label ends with the last move, so that the table
+// shows which goroutine was preempted.
 func labelTicks(ticks []step, next step) {
 	var moves []int
 	for i, s := range ticks {

@@ -15,6 +15,8 @@ import (
 // the test fails as a hang.
 const hangSeconds = 10
 
+// maxStacksBytes bounds the dump of all goroutines' stacks, in which stackOf looks for the one that hangs. The
+// dump includes the goroutines that earlier schedules have left blocked, so it can be large.
 const maxStacksBytes = 16 << 20
 
 // progress identifies the schedule, step and goroutine that are running, for detecting and reporting a
