@@ -9,7 +9,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// These sentences of an about have no counts.
+// The shrinker writes its findings into a scenario's description, the key "about". These are the fixed sentences.
 const (
 	uncheckedRemovals  = "The removals were not checked in time, so the original run can have another cause."
 	noControl          = "No control met the expectation, so nothing was removed."
@@ -34,13 +34,14 @@ var earlierFindings = regexp.MustCompile(` ?` + countsPattern + `( ` + unchecked
 // describeFaults says how many seeds fail a file, and how many without each of its faults. It returns "" if
 // there was no time for any.
 //
-// Unless isChecked, the file may fail for a reason of its own, so its counts acquit no fault.
-func describeFaults(t *trials, f *scenario.File, isChecked bool) string {
+// Unless slippageRuledOut, the file may fail for another reason than the original (see [cure]), so the text calls
+// no fault unnecessary.
+func describeFaults(t *trials, f *scenario.File, slippageRuledOut bool) string {
 	with := t.rate(f)
 	faults, _ := partsOf(f)
 	count := fmt.Sprintf("%v seeds fail%s", with, with.describeOthers())
 	switch {
-	case with.decided == 0, faults == nil && !isChecked:
+	case with.decided == 0, faults == nil && !slippageRuledOut:
 		return ""
 	case faults == nil:
 		return count + ", without any fault."
@@ -59,7 +60,7 @@ func describeFaults(t *trials, f *scenario.File, isChecked bool) string {
 		failsLess := rate.failed*with.decided < with.failed*rate.decided
 		outOfTime := rate.decided == 0 && t.ctx.Err() != nil
 		switch {
-		case outOfTime, !failsLess && !isChecked:
+		case outOfTime, !failsLess && !slippageRuledOut:
 			clauses = append(clauses, "no time to try without "+name)
 		case rate.decided == 0:
 			clauses = append(clauses, "no verdict without "+name)

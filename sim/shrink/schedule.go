@@ -9,6 +9,7 @@ import (
 
 // shortenSchedule tries the failure's schedule without its later entries, and without each
 // single one. It reports whether that led to a failing schedule with fewer thread switches.
+// An entry is one thread's consecutive steps, such as "first×3".
 func (s *shrinker) shortenSchedule() (shorter bool) {
 	for i := 0; s.ctx.Err() == nil; i++ {
 		entries := strings.Fields(s.Failure.Schedule.String())
@@ -23,8 +24,8 @@ func (s *shrinker) shortenSchedule() (shorter bool) {
 	return false
 }
 
-// trySchedule follows entries as far as they fit. It keeps the executed schedule if that fails
-// and has fewer than limit entries.
+// trySchedule replays entries, skipping the steps that cannot be taken. It keeps the executed schedule if that
+// fails and has fewer than limit entries.
 func (s *shrinker) trySchedule(entries []string, limit int) bool {
 	schedule, err := explore.ParseSchedule(strings.Join(entries, " "))
 	if err != nil || len(schedule) == 0 {
@@ -34,7 +35,7 @@ func (s *shrinker) trySchedule(entries []string, limit int) bool {
 	if err != nil {
 		return false
 	}
-	c := shown(r, s.Failure)
+	c := failedCheck(r, s.Failure)
 	if c == nil || len(strings.Fields(c.Schedule)) >= limit {
 		return false
 	}
