@@ -11,16 +11,19 @@ func (g *generator) writeCalmCluster() {
 	g.printf("groups:\n  fits: {node_limit: 4, shared_limit: 1}\n  moves: {shared_limit: %d, by: username}", limit)
 	g.printf("expect: [stats.fits.total_throttled == 0]\nsteps:")
 
-	// The update keeps the shared limit, and on the owner a release takes no time.
+	// A multi-search exactly fits the two limits of its group, so nothing may be throttled. The update keeps the
+	// shared limit, and on the owner a release takes no time.
 	t.step(0, "put_group: fits, node_limit: %d", limit)
 	t.step(time.Second, "search: multi, group: fits, via: d1, searches: 6, max_concurrent: %d, takes: 100ms", limit+1)
 
+	// A node joins, so that buckets can move to it while their permits are held.
 	for user := range 4 {
 		t.step(2*time.Second, "search: %s, user: user%d, group: moves, via: %s, takes: 8s",
 			g.newID(), user, pick(g, "m1", "d1"))
 	}
 	t.step(2*time.Second+t.upTo(time.Second), "join: d4")
 
-	t.step(40*time.Second, "search: orphan%s, via: c1, takes: 5s", g.aimed("moves"))
+	// A coordinator crashes, and leaves a shared permit behind on its owner.
+	t.step(40*time.Second, "search: orphan%s, via: c1, takes: 5s", g.hotBucket("moves"))
 	t.step(41*time.Second, "crash: c1, for: %v", t.upTo(time.Second))
 }

@@ -15,15 +15,15 @@ func (g *generator) options() string {
 		g.maybe(30, ", size: "+pick(g, "1", "3", "25"))
 }
 
-// newNamesake returns the id of a search that has the same X-Opaque-Id as all others of its kind.
-func (t *timeline) newNamesake() string { return player.CommonOpaqueID + "-" + t.newID() }
+// newCommonID returns a new step ID for a search that is sent with the X-Opaque-Id [player.CommonOpaqueID].
+func (t *timeline) newCommonID() string { return player.CommonOpaqueID + "-" + t.newID() }
 
 // newSearchID returns the id of a search, which shares its X-Opaque-Id if the test's clients repeat
 // theirs. A search with lookups or remote indices must use newID instead, because the checks could
 // not tell its parts from those of other searches.
 func (t *timeline) newSearchID() string {
 	if t.repeatsID {
-		return t.newNamesake()
+		return t.newCommonID()
 	}
 	return t.newID()
 }
@@ -32,7 +32,7 @@ func (t *timeline) newSearchID() string {
 // other must not notice, even if the node lets them share work.
 func (t *timeline) twinSearches(at time.Duration) {
 	takes := t.upTo(100 * ms)
-	fields := fmt.Sprintf("%s, via: %s, index: logs, takes: %v%s", t.sender(t.group), t.nearNode(), takes, t.options())
+	fields := fmt.Sprintf("%s, via: %s, index: logs, takes: %v%s", t.sender(t.group), t.biasedNode(), takes, t.options())
 	ids := []string{t.newSearchID(), t.newSearchID()}
 	for _, id := range ids {
 		t.step(at, "search: %s%s", id, fields)
@@ -40,11 +40,11 @@ func (t *timeline) twinSearches(at time.Duration) {
 	t.step(at+t.upTo(takes+10*ms), "end: %s", pick(t.generator, ids...))
 }
 
-// overfillWithNamesakes sends an idle cluster more searches with one X-Opaque-Id than a new group
+// overfillWithCommonID sends an idle cluster more searches with one X-Opaque-Id than a new group
 // admits. They begin and end well apart, also if a setting cancels them after 400 ms, because the
 // checks tell their shared permits apart by the order of the messages.
-func (t *timeline) overfillWithNamesakes() {
-	const spacing = 160 * ms
+func (t *timeline) overfillWithCommonID() {
+	const spacing = 160 * ms // 400 ms is 2.5 times this, so a cancellation falls midway between two starts.
 	limits, capacity := t.limits()
 	t.step(time.Second, "put_group: busy, %s", limits)
 	t.now += 2 * time.Second
@@ -52,7 +52,7 @@ func (t *timeline) overfillWithNamesakes() {
 	takes := time.Duration(capacity+1)*spacing + spacing/2
 	for i := range capacity + 1 {
 		t.step(time.Duration(i)*spacing, "search: %s%s, via: %s, index: other, takes: %v",
-			t.newNamesake(), t.aimed("busy"), via, takes)
+			t.newCommonID(), t.hotBucket("busy"), via, takes)
 	}
 	t.now += 2 * time.Second
 }

@@ -7,7 +7,7 @@ import (
 
 // contention is a race of two equal clients, which meet at every lock and counter on their path.
 type contention struct {
-	limit, free int      // permits of the bucket
+	limit, free int      // the bucket's limit, and how many of its permits are free when the race begins
 	searches    []string // of each client
 	mode        string   // resiliency mode; "": one that throttles
 	deep        bool     // two preemptions, so that a release can interrupt a rejection
@@ -64,7 +64,7 @@ func (g *generator) contendedLimits() (text string, capacity int) {
 
 func (r *race) contender() (actions []string) {
 	for _, ending := range r.contention.searches {
-		actions = append(actions, r.searchWith(r.aimed("a")+ending))
+		actions = append(actions, r.searchWith(r.hotBucket("a")+ending))
 	}
 	return actions
 }

@@ -9,6 +9,7 @@ import (
 // users who hold permits at once and come back, and dozens of groups.
 func (g *generator) writeCrowd() {
 	t := &timeline{generator: g, nodes: []string{"m1", "d1", "d2"}}
+	// Each choice is one more than a power of two or ten, where a fixed-size buffer or a cap would typically end.
 	capacity := pick(g, 11, 17, 33, 65, 101, 129, 257) + g.IntN(10)
 	users, groups := pick(g, 200, 400, 400, 800, 1600), pick(g, 20, 40, 80)
 	perUser := "node_limit: %d"
@@ -28,7 +29,7 @@ func (g *generator) writeCrowd() {
 	g.initial = g.limitsOf(capacity)
 	t.group = "a"
 	t.step(time.Second, "search: multi%s, via: %s, searches: %d, takes: 100ms",
-		g.aimed("a"), t.anyNode(), 11+g.IntN(30))
+		g.hotBucket("a"), t.anyNode(), 11+g.IntN(30))
 	for t.now = 2 * time.Second; t.now < 4*time.Second; t.now += time.Second {
 		t.step(t.upTo(time.Second), "put_group: g%d, %s", g.IntN(groups), g.initial)
 	}
@@ -39,13 +40,14 @@ func (g *generator) writeCrowd() {
 	const load = "  %s: {via: %s, index: logs, size: 0, %s}"
 	g.printf("load:")
 	g.printf(load, "full", t.anyNode(),
-		fmt.Sprintf("burst: %d, every: 2s, for: 5s, takes: {mean: 1s}%s", capacity+3, g.aimed("a")))
+		fmt.Sprintf("burst: %d, every: 2s, for: 5s, takes: {mean: 1s}%s", capacity+3, g.hotBucket("a")))
+	// In its 5 s, this load sends two searches per user on average.
 	g.printf(load, "crowd", t.anyNode(),
 		fmt.Sprintf("users: %d, group: crowd, rate: %d/s, for: 5s, takes: 4s", users, users*2/5))
 	via := t.anyNode()
 	for i := range groups {
 		name := fmt.Sprintf("g%d", i)
 		g.printf(load, name, via,
-			fmt.Sprintf("from: %v, burst: 2, every: 1s, for: 3s, takes: 2500ms%s", t.upTo(time.Second), g.aimed(name)))
+			fmt.Sprintf("from: %v, burst: 2, every: 1s, for: 3s, takes: 2500ms%s", t.upTo(time.Second), g.hotBucket(name)))
 	}
 }

@@ -17,7 +17,7 @@ func (g *generator) writeLossyCluster() {
 	g.printf("steps:")
 	for range episodes {
 		t.fillBucket()
-		pick(g, t.change, t.lowerLimit, t.cancelHolder, t.lagApplier, func() { t.partition(t.nearNode()) })()
+		pick(g, t.change, t.lowerLimit, t.cancelHolder, t.lagApplier, func() { t.partition(t.biasedNode()) })()
 		for range 6 {
 			pick(g, t.plainSearch, t.multiSearch, t.abandonedSearch)(t.upTo(900 * ms))
 		}

@@ -43,11 +43,11 @@ func (t *timeline) readsOf(step string) (reads []string, delay time.Duration) {
 	case "create_index", "delete_index":
 		return []string{", index: " + name, ", index: " + alias, `, index: "` + name[:1] + `*"`, `, index: "*"`}, 0
 	case "put_group", "delete_group":
-		return []string{t.aimed(name) + ", index: other", byRule("logs")}, 0
+		return []string{t.hotBucket(name) + ", index: other", byRule("logs")}, 0
 	case "put_rule", "delete_rule":
 		return []string{byRule("logs"), byRule("other"), byRule("zones"), byRule(alias)}, ruleDelay
 	case "put_settings":
-		return []string{t.aimed(t.group) + ", index: logs"}, 0
+		return []string{t.hotBucket(t.group) + ", index: logs"}, 0
 	}
 	return nil, 0 // The step changes nothing.
 }

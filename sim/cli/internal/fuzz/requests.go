@@ -10,7 +10,7 @@ import (
 )
 
 // request returns a step that changes or reads the cluster state, and the id by which an end step
-// can cancel it. Races and clusters both draw from it. Most requests aim at the throttle of a group.
+// can cancel it. Races and clusters both draw from it. Most requests change the throttle of a group.
 func (g *generator) request(group string) (step, id string) {
 	id = g.newID()
 	switch {
@@ -40,7 +40,7 @@ func (g *generator) changeThrottle(group string) string {
 	if g.shared {
 		changes = append(changes, "put_group: "+group+", shared_limit: "+pick(g, "1", "2", "none"))
 	}
-	if g.ruled {
+	if g.hasRules {
 		changes = append(changes, g.changeRule())
 	}
 	return pick(g, changes...)
@@ -66,7 +66,7 @@ func (g *generator) putSetting() string {
 
 // changeRule creates, replaces or deletes a rule.
 func (g *generator) changeRule() string {
-	if g.ruled && g.chance(40) {
+	if g.hasRules && g.chance(40) {
 		return "delete_rule: " + pick(g, "first", "second")
 	}
 	return fmt.Sprintf("put_rule: %s, group: %s, %s",

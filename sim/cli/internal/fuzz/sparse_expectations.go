@@ -13,8 +13,8 @@ import (
 // for silent nodes to free the contexts of a scroll.
 const cancellationBound = 2 * time.Second
 
-// expectCancellation disconnects the client of a search during a fault. That search would otherwise
-// outlast all faults.
+// expectCancellation disconnects the client of a search during a fault. That search, whose ID is "doomed", would
+// otherwise outlast all faults.
 func (s *sparse) expectCancellation() {
 	recovered := s.quietAt + recoveryPeriod
 	s.step(0, "search: doomed, group: watched, via: c1, index: other, takes: %v%s",

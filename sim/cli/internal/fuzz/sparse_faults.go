@@ -34,9 +34,10 @@ const longestFault = 80 * time.Second
 // drawFaults repeats each fault a little more than one time scale later. A timeout that began in the first
 // fault then expires around the second, so that the node's attempt to recover fails too.
 func (s *sparse) drawFaults() {
-	kinds := subset(s.generator, s.cut, s.cut, s.cut, s.cutPair, s.slowLink, s.pause, s.crash, s.slowNode)
+	kinds := subset(s.generator, s.partitionNode, s.partitionNode, s.partitionNode, s.partitionPair,
+		s.slowLink, s.pause, s.crash, s.slowNode)
 	if s.chance(10) || (s.scale > longestFault && s.chance(45)) { // After a removal, no permit is left to grow old.
-		kinds = []func(string) sparseFault{s.cutPair}
+		kinds = []func(string) sparseFault{s.partitionPair}
 	}
 	favorite := s.data[0]
 	if len(s.managers) > 1 {
@@ -54,13 +55,13 @@ func (s *sparse) drawFaults() {
 	}
 }
 
-func (s *sparse) cut(node string) sparseFault {
+func (s *sparse) partitionNode(node string) sparseFault {
 	action := s.linkOf(node) + ", loss: 1" + s.maybe(30, ", one_way: true")
 	return sparseFault{node: node, action: action, effect: isolates}
 }
 
-// cutPair loses messages without a removal, which would clean up after them.
-func (s *sparse) cutPair(string) sparseFault {
+// partitionPair loses messages without a removal, which would clean up after them.
+func (s *sparse) partitionPair(string) sparseFault {
 	return sparseFault{node: "c1", action: "link: [c1, " + pick(s.generator, s.data...) + "], loss: 1", effect: separates}
 }
 
@@ -105,5 +106,5 @@ func (s *sparse) before(f sparseFault) time.Duration {
 
 func (s *sparse) during(f sparseFault) time.Duration { return f.start + s.upTo(f.length) }
 
-// near returns the node of a fault half of the time, and otherwise any node.
-func (s *sparse) near(f sparseFault) string { return pick(s.generator, f.node, s.anyNode()) }
+// faultyOrAnyNode returns the node of a fault half of the time, and otherwise any node.
+func (s *sparse) faultyOrAnyNode(f sparseFault) string { return pick(s.generator, f.node, s.anyNode()) }

@@ -18,7 +18,7 @@ type inFlight struct {
 func (s *sparse) newInFlight(f sparseFault) inFlight {
 	at, end := s.before(f), f.start+s.upTo(f.length*3/2)
 	s.quietAt = max(s.quietAt, end)
-	return inFlight{id: s.newID(), via: s.near(f), at: at, length: end - at, fault: f}
+	return inFlight{id: s.newID(), via: s.faultyOrAnyNode(f), at: at, length: end - at, fault: f}
 }
 
 // mayDisconnect lets the client of some requests leave during the fault.
@@ -71,13 +71,13 @@ func (s *sparse) contextRequest(f sparseFault) {
 		r := s.newInFlight(f)
 		s.step(f.start, "open_pit: %s, via: %s, index: logs, keep_alive: %v", r.id, r.via, s.keepAlive())
 	case s.chance(10):
-		s.step(s.during(f), "end: point, via: %s", s.near(f))
+		s.step(s.during(f), "end: point, via: %s", s.faultyOrAnyNode(f))
 	case s.chance(40):
 		s.longSearch(f, fmt.Sprintf("index: logs, scroll: %v%s", s.keepAlive(), s.options()))
 	default:
 		fields := pick(s.generator, nextPage, nextPage, "pit: point", "pit: kept"+s.options())
 		s.longSearch(f, fields)
-		s.step(f.start+s.upTo(2*f.length), "search: %s, via: %s, %s", s.newID(), s.near(f), fields)
+		s.step(f.start+s.upTo(2*f.length), "search: %s, via: %s, %s", s.newID(), s.faultyOrAnyNode(f), fields)
 	}
 }
 

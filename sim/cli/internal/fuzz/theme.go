@@ -7,16 +7,16 @@ type theme int
 const (
 	mixed       theme = iota // any actors
 	contended                // equal clients at one bucket; see [contention]
-	newGroup                 // the registration lag
-	firstLimit               // the cluster's first limit opens the gate
+	newGroup                 // searches can see a new group before its counters exist (the registration lag)
+	firstLimit               // the cluster's first limit turns the throttle on; see wlm.GateListener
 	enabling                 // the mode changes to enabled
 	lateRelease              // a search ends after its group has changed
 	contexts                 // scroll pages and point-in-time searches
 )
 
-// setTheme cycles through the themes every 38 seeds, and through each contention with each
-// kind of limit every 152. A round has a prime number of races, so that most shards see all
-// of them. Clusters have no theme.
+// setTheme cycles through the themes every 38 seeds, and through each contention with each kind of limit every
+// 152. A round has 19 races. That is prime, so that a run of every Nth seed (--shard) sees all of them, for most
+// N. Clusters have no theme.
 func (g *generator) setTheme(seed uint64) {
 	if seed%2 == 0 {
 		return
@@ -33,12 +33,12 @@ func (g *generator) setTheme(seed uint64) {
 	g.contention.kind = limitKind((round + slot/2) % uint64(limitKinds))
 }
 
-// leadActors returns the actors that the theme calls for.
-func (r *race) leadActors() [][]string {
+// themeActors returns the actors that the theme calls for.
+func (r *race) themeActors() [][]string {
 	if r.theme == newGroup {
 		r.group = "late"
 	}
-	r.same = r.aimed(r.group) + ", index: logs"
+	r.commonFields = r.hotBucket(r.group) + ", index: logs"
 	switch r.theme {
 	case contended:
 		return [][]string{r.contender(), r.contender()}
@@ -51,6 +51,6 @@ func (r *race) leadActors() [][]string {
 		change := pick(r.generator, "delete_group: a", r.changeThrottle("a"))
 		return [][]string{{holder}, append([]string{change}, r.canceller()...)}
 	}
-	r.same = r.maybe(35, r.fields())
+	r.commonFields = r.maybe(35, r.fields())
 	return [][]string{pick(r.generator, r.searcher, r.searcher, r.searcher, r.searcher, r.changer)()}
 }
