@@ -37,7 +37,7 @@ func (t *timeline) healMajority(outsider string) {
 	loss, deadline := "crash: "+outsider, healed+livenessDeadline
 	if t.chance(40) {
 		loss = pick(t.generator, "pause: "+outsider, "link: ["+outsider+", rest], loss: 1")
-		if t.patient { // A paused follower begins its checks only when it resumes.
+		if t.openSearchDetection { // A paused follower begins its checks only when it resumes.
 			deadline += leaderChecks
 		}
 	}

@@ -30,7 +30,7 @@ func (s *sparse) expectCancellation() {
 		isSilent := f.node != "c1" && f.action == s.pause(f.node).action
 		return f.start <= released && f.effect >= slows && !isSilent
 	}
-	if !s.patient && !slices.ContainsFunc(s.faults, slowsDown) { // OpenSearch waits even for a silent node.
+	if !s.openSearchDetection && !slices.ContainsFunc(s.faults, slowsDown) { // OpenSearch waits even for a silent node.
 		s.step(released, "expect: permits.c1.watched.held == 0")
 	}
 	if deadline, certain := s.shardDeadline(recovered); certain {

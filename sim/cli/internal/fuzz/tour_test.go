@@ -158,9 +158,9 @@ func TestToursExcuseOnlyWhatAPauseOfItsLengthCanCause(t *testing.T) {
 			continue
 		}
 		text := string(fuzz.Generate(seed, nil).Text)
-		isPatient := strings.Contains(text, "failure_detection: opensearch")
+		openSearchDetection := strings.Contains(text, "failure_detection: opensearch")
 		removal := 5 * time.Second
-		if isPatient {
+		if openSearchDetection {
 			removal = 30 * time.Second
 		}
 		for _, m := range watch.FindAllStringSubmatch(text, -1) {
@@ -168,7 +168,7 @@ func TestToursExcuseOnlyWhatAPauseOfItsLengthCanCause(t *testing.T) {
 			require.NoError(t, err)
 			mustStay := strings.Contains(m[0], "state."+m[1]+".members >=")
 			require.Equal(t, length < removal, mustStay, "seed %d: %s", seed, m[0])
-			seen[[2]bool{isPatient, mustStay}] = true
+			seen[[2]bool{openSearchDetection, mustStay}] = true
 		}
 	}
 	require.Len(t, seen, 4)
