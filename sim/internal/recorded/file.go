@@ -8,14 +8,15 @@ import (
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// A recording has a load for each kind of client: recorded, recorded2 and so on. Under a limit by user or role,
-// the searches of buckets that never got a 429 are split off as spared, spared2 and so on.
+// These are the names of a recording's loads. Searches with different timeouts or allow_partial_search_results
+// need different loads: recorded, recorded2 and so on. Under a limit by user or role, the searches of buckets
+// that never got a 429 are split off as spared, spared2 and so on.
 const (
 	Load       = "recorded"
 	SparedLoad = "spared"
 )
 
-// Is reports whether f is a recording with traces.
+// Is reports whether f is a recording with traces: its searches are rows of CSV files, and not steps.
 func Is(f *scenario.File) bool {
 	if len(f.Load) == 0 {
 		return false

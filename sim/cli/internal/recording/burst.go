@@ -12,26 +12,31 @@ import (
 )
 
 const (
-	maxBursts      = 60                     // With more, the searches go into a trace.
-	maxBurstLength = 100 * time.Millisecond // from its first search to its last
-	burstInterval  = time.Microsecond       // between its searches in the file
+	// maxBursts bounds the search steps of a file. Steps check each response, but make the file long. With more
+	// bursts, all searches go into traces.
+	maxBursts = 60
+	// maxBurstLength bounds the live time from a burst's first search to its last, and so how far a search moves.
+	maxBurstLength = 100 * time.Millisecond
+	// burstInterval is the time between a burst's searches in the file.
+	burstInterval = time.Microsecond
 )
 
-// burst is a number of equal, concurrent searches with equal responses. It becomes one repeated step.
+// burst is a number of equal, concurrent searches with equal responses. It becomes one repeated step. If a client
+// sends five searches at once under a limit of three, there are two bursts: three 200s, and two 429s.
 type burst struct {
-	*search // the first
+	*search // the first search
 	size    int
 }
 
 // addBursts adds the searches as steps. It adds nothing and returns false if the steps would be too many, or
 // could not have the users' roles.
 func (d *draft) addBursts(searches []search, times *timeline) bool {
-	bursts, few := burstsOf(searches, times)
-	if !few {
+	bursts, withinLimit := burstsOf(searches, times)
+	if !withinLimit {
 		return false
 	}
-	users, constant := usersOf(bursts)
-	if !constant {
+	users, rolesAreConstant := usersOf(bursts)
+	if !rolesAreConstant {
 		return false
 	}
 	if len(users) > 0 {
@@ -39,27 +44,27 @@ func (d *draft) addBursts(searches []search, times *timeline) bool {
 	}
 
 	// A burst begins after the last search of the one before, or they would race for the permits.
-	var free time.Duration
+	var earliest time.Duration
 	for i, b := range bursts {
-		at := max(free, b.at.Round(d.unit))
+		at := max(earliest, b.at.Round(d.unit))
 		d.addBurst(b, fmt.Sprint("s", i+1), at)
-		gap := d.unit / 10
-		free = (at + time.Duration(b.size)*burstInterval + gap).Truncate(gap)
+		gap := d.unit / 10 // The next time needs only one more decimal place, as in 11ms and 11.1ms.
+		earliest = (at + time.Duration(b.size)*burstInterval + gap).Truncate(gap)
 	}
 	return true
 }
 
 func burstsOf(searches []search, times *timeline) (bursts []*burst, ok bool) {
-	type kind struct {
+	type burstKey struct {
 		node     string
 		request  *request
 		response load.Response
 		ended    bool
 	}
-	latest := map[kind]*burst{}
+	latest := map[burstKey]*burst{}
 	for i := range searches {
 		s := &searches[i]
-		k := kind{s.node, s.request, s.response, s.ended}
+		k := burstKey{s.node, s.request, s.response, s.ended}
 		if b := latest[k]; b != nil && b.isConcurrentWith(s, times) {
 			b.size++
 			continue
@@ -75,14 +80,15 @@ func burstsOf(searches []search, times *timeline) (bursts []*burst, ok bool) {
 
 // isConcurrentWith reports whether a search can move to the start of the burst. That must hold under another limit
 // too: 429s that are 20 ms apart, for searches of 5 ms, would not have overlapped if they had been admitted.
+// So a search must begin in the first quarter of the burst's service time, which leaves most of it overlapping.
 func (b *burst) isConcurrentWith(s *search, times *timeline) bool {
 	length, fixed := b.fixedTime()
 	if !fixed {
 		length = b.to - b.from
 	}
 	near := s.at-b.at < min(maxBurstLength, length/4)
-	equallyPatient := (s.patience - b.patience).Abs() < maxJitter
-	return near && equallyPatient && !times.turns.anyBetween(b.at, s.at)
+	sameTimeout := (s.gaveUpAfter - b.gaveUpAfter).Abs() < maxJitter
+	return near && sameTimeout && !times.barriers.anyBetween(b.at, s.at)
 }
 
 // usersOf returns the users that have roles. It fails if a user's roles vary, or a search has only roles.
@@ -120,13 +126,13 @@ func (d *draft) addBurst(b *burst, id string, at time.Duration) {
 	d.file.Steps = append(d.file.Steps, step)
 
 	if b.response.Disconnected {
-		end := scenario.Step{At: step.At + max(d.rounded(b.givesUpAfter()), scenario.Duration(loopback))}
+		end := scenario.Step{At: step.At + max(d.rounded(b.replayTimeout()), scenario.Duration(replayLatency))}
 		end.End = &scenario.End{Of: id}
 		d.file.Steps = append(d.file.Steps, end)
 	}
 }
 
-// takesOf returns the service time of a burst, or nil for that of its index.
+// takesOf returns the "takes" key of a burst's step: the service time of each shard, or nil for that of the index.
 func (d *draft) takesOf(b *burst) *scenario.ServiceTime {
 	fixedTime, fixed := b.fixedTime()
 	measuredTime, measured := b.measuredTime()

@@ -12,14 +12,14 @@ import (
 
 // event is a search, an update or a fault. A copy is a snapshot, since nothing that it points to changes.
 type event struct {
-	from, to time.Duration // since the start of the recording
-	ended    bool          // to and response are set only then
-	node     string        // that received the request, or that is down or paused
+	from, to time.Duration // start and end, since the start of the recording
+	ended    bool          // whether to and response are set
+	node     string        // the node that received the request, or that is down or paused
 	response load.Response
-	version  uint64 // of the cluster state that a search met, or that an update produced
+	version  uint64 // the cluster state version on a search's node at its start, or the result of an update
 
-	request  *request      // nil unless it is a search
-	patience time.Duration // how long the client of a search waited, if it gave up
+	request     *request      // nil unless it is a search
+	gaveUpAfter time.Duration // how long the client of a search waited, if it gave up
 
 	command cluster.Command // nil unless it is an update
 	applied *cluster.State  // the node's state after an acknowledged update that preceded all searches and faults
@@ -31,19 +31,20 @@ type event struct {
 type fault struct {
 	scenario.Action
 	leader   string
-	counters []counter // of a node that goes down, and so loses them
+	counters []counter // the last counters of a node that goes down, and so loses them
 }
 
 func (f *fault) stopsNode() bool { return f.Crash != nil || f.Leave != nil }
 
-// delaysSearches reports whether a search can have to wait for the fault. None waits for an applier.
+// delaysSearches reports whether a search can have to wait for the fault. A delay of the applier, which
+// applies cluster states, blocks no search.
 func (f *fault) delaysSearches() bool {
-	holdsApplier := f.Delay != nil && strings.HasPrefix(string(f.Delay.Step), "applier.")
-	return !f.stopsNode() && !holdsApplier
+	delaysApplier := f.Delay != nil && strings.HasPrefix(string(f.Delay.Step), "applier.")
+	return !f.stopsNode() && !delaysApplier
 }
 
-// lasting returns a copy of the fault's action with a duration.
-func (f *fault) lasting(d scenario.Duration) scenario.Action {
+// withDuration returns a copy of the fault's action with a duration.
+func (f *fault) withDuration(d scenario.Duration) scenario.Action {
 	a := scenario.Action{
 		Crash: clone(f.Crash), Leave: clone(f.Leave), Pause: clone(f.Pause), Link: clone(f.Link), Delay: clone(f.Delay),
 	}

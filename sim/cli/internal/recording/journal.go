@@ -18,44 +18,47 @@ import (
 // These bound the memory of a recording, and the time that its replay takes.
 const (
 	maxEvents    = 20_000
-	maxTextBytes = 3 << 20 // of updates and distinct searches; a scenario file may have 4 MiB
+	maxTextBytes = 3 << 20 // the text of updates and distinct searches; a scenario file may have 4 MiB
 )
 
 // snapshot is the content of a journal at one time.
 type snapshot struct {
-	initial *cluster.State
-	events  []event // in the order of their starts
-	leftOut omissions
-	unseen  outcome.Counts // responses to searches that are no events, since they never reached a coordinator
-	late    outcome.Counts // responses to searches that began after an early stop
+	initial         *cluster.State
+	events          []event // in the order of their starts
+	leftOut         omissions
+	failedInHandler outcome.Counts // searches that the HTTP handler failed, which never became events
+	late            outcome.Counts // responses to searches that began after an early stop
 
 	revision     int  // counts the changes that are worth saving
 	stoppedEarly bool // The cluster went on, so the events may lack responses and the ends of faults.
 
 	end    time.Duration   // when the snapshot was taken, or the journal had stopped
-	status *control.Status // at that time
+	status *control.Status // the cluster's status at that time
 }
 
 // journal collects the events of a cluster. It is safe for concurrent use.
+//
+// From start to close, it counts the responses to searches. It also records events, unless it has stopped early
+// because it is full or a save failed. The verdict can thus show how many searches came too late for the file.
 type journal struct {
 	warn         func(why string) // reports an early stop
 	sockets      sockets
 	stopping     sync.Once
 	initialFixed atomic.Bool // set by the first search or fault
 
-	mu        sync.Mutex
-	ctx       context.Context // nil before the start; nothing after its end is recorded
-	cancel    context.CancelFunc
-	poll      func() *control.Status
-	began     time.Time
-	stopped   bool
-	content   snapshot // without events
-	events    []*event
-	textBytes int
-	requests  map[request]*request
-	nodes     map[string]rest.Cluster
-	faults    map[any]*event    // those in force, by the controller's key
-	lastFault map[string]*event // each node's latest crash, leave or pause
+	mu         sync.Mutex
+	ctx        context.Context // nil before the start; nothing after its end is recorded
+	cancel     context.CancelFunc
+	readStatus func() *control.Status
+	began      time.Time
+	stopped    bool
+	content    snapshot // without events
+	events     []*event
+	textBytes  int
+	requests   map[request]*request // interned, so that equal requests have equal pointers
+	nodes      map[string]rest.Cluster
+	faults     map[any]*event    // those in force, by the controller's key
+	lastFault  map[string]*event // each node's latest crash, leave or pause
 }
 
 func newJournal(warn func(why string)) *journal {
@@ -71,7 +74,7 @@ func newJournal(warn func(why string)) *journal {
 
 // start takes the newest state of any node as the initial one, and records until ctx ends. Since ctx also ends
 // the load of --scenario, its last searches stay in flight, and do not count as abandoned.
-func (j *journal) start(ctx context.Context, poll func() *control.Status) {
+func (j *journal) start(ctx context.Context, readStatus func() *control.Status) {
 	initial := cluster.Empty()
 	for _, n := range j.allNodes() {
 		initial = newer(initial, n.State())
@@ -80,24 +83,24 @@ func (j *journal) start(ctx context.Context, poll func() *control.Status) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.ctx, j.cancel = context.WithCancel(ctx)
-	j.poll, j.began, j.content.initial = poll, time.Now(), initial
+	j.readStatus, j.began, j.content.initial = readStatus, time.Now(), initial
 	j.content.revision++
 }
 
-func (j *journal) isOpenLocked() bool { return j.ctx != nil && j.ctx.Err() == nil }
+func (j *journal) isCountingLocked() bool { return j.ctx != nil && j.ctx.Err() == nil }
 
 // begin adds an event that starts now, with size bytes of text. It reports whether the event was recorded.
 func (j *journal) begin(e *event, size int) bool {
 	if e.command == nil {
-		j.foldSettled()
+		j.advanceInitialState()
 	}
 
 	j.mu.Lock()
 	tooMany, tooLarge := len(j.events) >= maxEvents, j.textBytes >= maxTextBytes
-	recorded := j.isOpenLocked() && !j.stopped && !tooMany && !tooLarge
+	recorded := j.isCountingLocked() && !j.stopped && !tooMany && !tooLarge
 	if recorded {
 		j.appendLocked(e, size)
-	} else if j.isOpenLocked() {
+	} else if j.isCountingLocked() {
 		j.content.leftOut[lateEvents]++
 	}
 	j.mu.Unlock()
@@ -112,13 +115,13 @@ func (j *journal) begin(e *event, size int) bool {
 
 func (j *journal) appendLocked(e *event, size int) {
 	if e.request != nil {
-		shared := j.requests[*e.request]
-		if shared == nil {
-			shared = e.request.detached()
-			j.requests[*shared] = shared
-			size += shared.nameBytes()
+		interned := j.requests[*e.request]
+		if interned == nil {
+			interned = e.request.detached()
+			j.requests[*interned] = interned
+			size += interned.nameBytes()
 		}
-		e.request = shared
+		e.request = interned
 	}
 	if e.command == nil {
 		j.initialFixed.Store(true)
@@ -132,7 +135,7 @@ func (j *journal) appendLocked(e *event, size int) {
 
 // endLocked ends an event at a time, and reports whether it did. After a stop, events stay in flight.
 func (j *journal) endLocked(e *event, at time.Time) bool {
-	if !j.isOpenLocked() || j.stopped {
+	if !j.isCountingLocked() || j.stopped {
 		return false
 	}
 	e.to, e.ended = at.Sub(j.began), true
@@ -144,14 +147,14 @@ func (j *journal) endLocked(e *event, at time.Time) bool {
 func (j *journal) omit(what omission, responses ...outcome.Outcome) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if !j.isOpenLocked() {
+	if !j.isCountingLocked() {
 		return
 	}
 	j.content.leftOut[what]++
 
 	counts := &j.content.late
 	if !j.stopped {
-		counts = &j.content.unseen
+		counts = &j.content.failedInHandler
 		j.content.revision++
 	}
 	for _, o := range responses {
@@ -175,12 +178,12 @@ func (j *journal) close() {
 
 // freeze keeps the events as they are, and the counters that belong to them.
 func (j *journal) freeze() {
-	j.foldSettled()
-	status := j.poll()
+	j.advanceInitialState()
+	status := j.readStatus()
 
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.stopped, j.content.stoppedEarly = true, j.isOpenLocked()
+	j.stopped, j.content.stoppedEarly = true, j.isCountingLocked()
 	j.content.end, j.content.status = time.Since(j.began), status
 	j.content.revision++
 }
@@ -202,7 +205,7 @@ func (j *journal) snapshot() snapshot {
 	j.mu.Unlock()
 
 	if s.status == nil {
-		s.end, s.status = time.Since(j.began), j.poll()
+		s.end, s.status = time.Since(j.began), j.readStatus()
 	}
 	return s
 }

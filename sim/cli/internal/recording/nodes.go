@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	maxManagers = 9 // in a scenario
-	// loopback is a replay's one-way latency. It errs on the short side, so that a search which had ended
-	// before the next one began does so again.
-	loopback = 50 * time.Microsecond
+	maxManagers = 9 // the most cluster managers that a scenario can have
+	// replayLatency is the one-way latency of a replay's network, which stands for the loopback interface. It
+	// errs on the short side, so that a search which had ended before the next one began does so again.
+	replayLatency = 50 * time.Microsecond
 )
 
 // nodesOf describes the nodes that o starts.
@@ -26,8 +26,9 @@ func nodesOf(o live.Options) (scenario.Cluster, error) {
 		Workers:          o.Node.Workers,
 		Queue:            o.Node.Queue,
 	}
-	c.Latency = &scenario.Range{Min: scenario.Duration(loopback), Max: scenario.Duration(loopback)}
+	c.Latency = &scenario.Range{Min: scenario.Duration(replayLatency), Max: scenario.Duration(replayLatency)}
 
+	// Places, if set, lists each node with its roles, and overrides the numbers of nodes.
 	if o.Places == nil {
 		c.Nodes, c.Coordinators = o.Nodes, o.Coordinators
 	}

@@ -13,8 +13,11 @@ import (
 )
 
 const (
-	maxNameBytes  = 4096   // of one search's user, roles, index and group together
-	roleSeparator = "\xff" // no part of valid UTF-8
+	// maxNameBytes bounds one search's user, roles, index and group together, so that no single search fills the
+	// journal.
+	maxNameBytes = 4096
+	// roleSeparator cannot occur in a role, since it is not valid UTF-8.
+	roleSeparator = "\xff"
 )
 
 // request is all that the journal keeps of what a search asked for. It is comparable, so that equal searches
@@ -22,8 +25,8 @@ const (
 type request struct {
 	user, index, groupID string
 	roles                string              // joined by roleSeparator
-	takes                cluster.ServiceTime // zero: that of the index
-	slowestShard         time.Duration
+	takes                cluster.ServiceTime // each shard's service time, or zero for that of the index
+	slowestShard         time.Duration       // if positive, the service time of one straggling shard
 	options
 
 	withoutHits     bool // it has no fetch phase

@@ -5,22 +5,23 @@ import (
 	"time"
 )
 
-// maxIdle is longer than failure detection and a publication take.
+// maxIdle is the idle time that a file keeps between two events. It is longer than failure detection and the
+// publication of a cluster state take, so both still finish before the next event.
 const maxIdle = time.Minute
 
-// cutIdleTime shortens the periods without a request or fault, by whole seconds, since nodes load their rules
+// shortenIdleTime shortens the periods without a request or fault, by whole seconds, since nodes load their rules
 // once a second. It moves the events, lets those in flight last until stop, and returns the latest end.
-func cutIdleTime(events []event, stop time.Duration) (end time.Duration) {
-	var cut time.Duration
+func shortenIdleTime(events []event, stop time.Duration) (end time.Duration) {
+	var removed time.Duration
 	allowed := time.Second // before the first event
 	for i := range events {
 		e := &events[i]
 		if !e.ended {
 			e.to = stop
 		}
-		cut += max(0, e.from-cut-end-allowed).Truncate(time.Second)
-		e.from -= cut
-		e.to -= cut
+		removed += max(0, e.from-removed-end-allowed).Truncate(time.Second)
+		e.from -= removed
+		e.to -= removed
 		end, allowed = max(end, e.to), maxIdle
 	}
 	return end
@@ -40,14 +41,14 @@ func (s instants) anyBetween(from, to time.Duration) bool {
 
 // timeline tells in logarithmic time what else happened during a search.
 type timeline struct {
-	// turns has the times across which a search must not be moved, because its response could change: a permit
+	// barriers has the times across which a search must not be moved, because its response could change: a permit
 	// was released, or an update or a fault began or ended.
-	turns instants
+	barriers instants
 
 	delays                 []*event // the faults that can make a search wait
 	delayStarts, delayEnds instants
 
-	admissions, releases instants // of the searches that were not throttled
+	admissions, releases instants // the starts and ends of the searches that were not throttled
 }
 
 func newTimeline(events []event) *timeline {
@@ -55,10 +56,10 @@ func newTimeline(events []event) *timeline {
 	for i := range events {
 		e := &events[i]
 		if e.request == nil {
-			t.turns = append(t.turns, e.from)
+			t.barriers = append(t.barriers, e.from)
 		}
 		if !e.response.Throttled {
-			t.turns = append(t.turns, e.to)
+			t.barriers = append(t.barriers, e.to)
 		}
 		if e.request != nil && !e.response.Throttled {
 			t.admissions, t.releases = append(t.admissions, e.from), append(t.releases, e.to)
@@ -68,7 +69,7 @@ func newTimeline(events []event) *timeline {
 			t.delayStarts, t.delayEnds = append(t.delayStarts, e.from), append(t.delayEnds, e.to)
 		}
 	}
-	slices.Sort(t.turns)
+	slices.Sort(t.barriers)
 	slices.Sort(t.releases)
 	slices.Sort(t.delayEnds)
 	return t
@@ -83,9 +84,9 @@ func (t *timeline) mayHaveDelayed(e *event) bool {
 	return t.delayStarts.countBefore(e.to) > t.delayEnds.countBefore(e.from)
 }
 
-// workOf returns the duration of a search without what faults have added to it. That is known if there were
-// none, or only a slow link from start to end, which each phase of the search is taken to have crossed.
-func (t *timeline) workOf(e *event) (_ time.Duration, known bool) {
+// undelayedTimeOf returns the duration of a search without what faults have added to it. That is known if there
+// were none, or only a slow link from start to end, which each phase of the search is taken to have crossed.
+func (t *timeline) undelayedTimeOf(e *event) (_ time.Duration, known bool) {
 	took, begun := e.to-e.from, t.delayStarts.countBefore(e.to)
 	if overlapping := begun - t.delayEnds.countBefore(e.from); overlapping != 1 {
 		return took, overlapping == 0
@@ -97,6 +98,7 @@ func (t *timeline) workOf(e *event) (_ time.Duration, known bool) {
 		return took, false
 	}
 
+	// Min + Max is twice the mean latency: one round trip, for the query phase. A fetch phase needs another.
 	network := time.Duration(link.Latency.Min + link.Latency.Max)
 	if !e.request.withoutHits {
 		network *= 2
@@ -121,11 +123,13 @@ func (t *timeline) startOfUpdate(update *event, later []event) time.Duration {
 	return at
 }
 
-// unitFor returns a millisecond, which is easy to read, unless rounding to it could move a search across a turn.
+// unitFor returns the precision of the times of steps. That is a millisecond, which is easy to read, unless
+// rounding to it could move a search across a barrier. The margin allows for the rounding of both times. The
+// finer unit is well below [replayLatency].
 func (t *timeline) unitFor(events []event) time.Duration {
 	const margin = 2 * time.Millisecond
 	for i := range events {
-		if e := &events[i]; e.request != nil && t.turns.anyBetween(e.from-margin, e.from+margin) {
+		if e := &events[i]; e.request != nil && t.barriers.anyBetween(e.from-margin, e.from+margin) {
 			return 10 * time.Microsecond
 		}
 	}

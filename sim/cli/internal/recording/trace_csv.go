@@ -20,6 +20,7 @@ func fitsRow(s *search) bool {
 
 func (t *trace) writeCSV(w io.Writer) error {
 	rows := csv.NewWriter(w)
+	// The two optional columns are only for traces that were imported from polls or logs.
 	if err := rows.Write(searchlog.TraceColumns(false, false)); err != nil {
 		return err
 	}
