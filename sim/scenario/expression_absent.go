@@ -24,9 +24,9 @@ type Absent struct{ Reason string }
 // Error returns the reason.
 func (a Absent) Error() string { return a.Reason }
 
-// partial is implemented by results whose fields are not always meaningful. For example, a search
-// that got a 429 has no shard counts.
-type partial interface {
+// withOptionalFields is implemented by results whose fields are not always meaningful. For example, a search that
+// got a 429 has no shard counts.
+type withOptionalFields interface {
 	// whyAbsent returns "" if the field has a value. Otherwise it returns a reason, such as "has no
 	// response", which the caller appends to the result's name.
 	whyAbsent(field string) string
@@ -138,7 +138,7 @@ func (g guards) addField(n *ast.MemberNode, observedErrors []string) {
 	if of, ok := n.Node.(*ast.MemberNode); ok && !n.Optional && of.Type() == reflect.TypeFor[*Latency]() {
 		g.addLatency(of)
 	}
-	if t := n.Node.Type(); t.Kind() != reflect.Interface && !t.Implements(reflect.TypeFor[partial]()) {
+	if t := n.Node.Type(); t.Kind() != reflect.Interface && !t.Implements(reflect.TypeFor[withOptionalFields]()) {
 		return
 	}
 	subject := sourceText(n.Node)
@@ -147,7 +147,7 @@ func (g guards) addField(n *ast.MemberNode, observedErrors []string) {
 		if stats, ok := value.(StatsAnswer); ok && slices.Contains(observedErrors, subject) {
 			value = stats.Answer
 		}
-		if result, ok := value.(partial); ok && result.whyAbsent(field) != "" {
+		if result, ok := value.(withOptionalFields); ok && result.whyAbsent(field) != "" {
 			return Absent{subject + " " + result.whyAbsent(field)}
 		}
 		return nil

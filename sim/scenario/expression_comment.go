@@ -31,5 +31,5 @@ func (n *names) checkComments(text string) (col int, err error) {
 
 func (n *names) isNumeric(text string) bool {
 	p, _, err := n.compileText(text, false)
-	return err == nil && (p.kind.Kind() == reflect.Int || p.kind.Kind() == reflect.Float64)
+	return err == nil && (p.resultType.Kind() == reflect.Int || p.resultType.Kind() == reflect.Float64)
 }

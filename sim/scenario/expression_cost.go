@@ -12,6 +12,8 @@ import (
 // maxExpressionCost limits the estimated bytes and operations needed to evaluate an expression. The
 // Expr library has its own memory budget, which counts ranges such as 1..1000, but misses long
 // strings and values that are used repeatedly.
+//
+// The limit has room for 50 bytes or operations per item of the longest range; see [costEstimator.count].
 const maxExpressionCost = 50_000_000
 
 // maxVisits limits how many syntax nodes the cost estimate itself visits. In a < b < c, both
@@ -25,8 +27,9 @@ type extent struct{ items, each float64 }
 func (e extent) total() float64 { return e.items * e.each }
 
 // resultExtent is the size assumed for a variable whose value is known only at run time, such as
-// the response to a multi-search.
-var resultExtent = extent{8, 2}
+// the response to a multi-search. It is nominal: with more than one item, nested loops over such a value
+// multiply the estimate, and with few, ordinary loops stay far below the limit.
+var resultExtent = extent{items: 8, each: 2}
 
 // checkCost returns an error if an expression could take too much memory or time.
 func checkCost(text string) error {
@@ -35,12 +38,12 @@ func checkCost(text string) error {
 	if !strings.ContainsAny(text, "([{;") {
 		return nil
 	}
-	tree, err := parser.Parse(disguised(text))
+	tree, err := parser.Parse(escapeTokens(text))
 	if err != nil {
 		// The caller compiles the expression next, and reports the syntax error then.
 		return nil
 	}
-	c := &costEstimator{bound: map[string]extent{}}
+	c := &costEstimator{locals: map[string]extent{}}
 	c.of(tree.Node)
 	if c.exceeded {
 		return fmt.Errorf("memory budget exceeded: the expression could need more than %d bytes or steps",
@@ -50,9 +53,9 @@ func checkCost(text string) error {
 }
 
 type costEstimator struct {
-	// bound holds the estimated size of each local variable: names declared with let, a loop's
+	// locals holds the estimated size of each local variable: names declared with let, a loop's
 	// current item (#), and the accumulator of reduce (#acc).
-	bound    map[string]extent
+	locals   map[string]extent
 	visits   int
 	exceeded bool
 }
@@ -150,16 +153,16 @@ func (c *costEstimator) sum(nodes []ast.Node) extent {
 }
 
 func (c *costEstimator) variable(name string) extent {
-	if e := c.bound[name]; e != (extent{}) {
+	if e := c.locals[name]; e != (extent{}) {
 		return e
 	}
 	return resultExtent
 }
 
 func (c *costEstimator) bind(name string, e extent) (restore func()) {
-	outer := c.bound[name]
-	c.bound[name] = e
-	return func() { c.bound[name] = outer }
+	outer := c.locals[name]
+	c.locals[name] = e
+	return func() { c.locals[name] = outer }
 }
 
 // count estimates the value of n, which is a repeat count or the end of a range. A literal is
@@ -176,7 +179,7 @@ func (c *costEstimator) builtin(n *ast.BuiltinNode) extent {
 	if len(n.Arguments) < 2 {
 		e := c.sum(n.Arguments)
 		if n.Name == "toJSON" || n.Name == "toBase64" {
-			e.each *= 2
+			e.each *= 2 // Encoding lengthens a text, so nested calls can grow exponentially.
 		}
 		return e
 	}

@@ -18,9 +18,9 @@ type decimalArithmetic struct {
 	typed map[ast.Node]bool // the new calls that return a float or a duration, whose nodes have no type yet
 }
 
-// operator is an arithmetic operator, as Expr computes it and on exact numbers.
+// operator is an arithmetic operator, as Expr computes it (native) and on rational numbers (exact).
 type operator struct {
-	binary func(a, b any) any
+	native func(a, b any) any
 	exact  func(result, a, b *big.Rat) *big.Rat
 }
 
@@ -58,7 +58,7 @@ var errDurationRange = errors.New("a computed duration is out of range: it must 
 
 // apply computes with the decimal values of a and b if both have one, and rounds only the result.
 func (op operator) apply(a, b any) (any, error) {
-	result := op.binary(a, b)
+	result := op.native(a, b)
 	if isDuration(result) {
 		// Expr lets a product such as 10000000000 * 1s wrap around.
 		if x, y := decimalOf(a), decimalOf(b); x != nil && y != nil && !op.exact(x, x, y).Num().IsInt64() {

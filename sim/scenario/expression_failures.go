@@ -16,11 +16,13 @@ import (
 // For an expectation in the request's own step, the returned id is "". In an exploration, observed
 // holds the compiled expressions of explore.observe; otherwise it is nil.
 func (p *Program) ExpectedFailures(vars map[string]any, observed map[string]*Program) (ids []string) {
+	// sources are the programs that read the responses. An exploration's expectation reads them only through the
+	// values of explore.observe that it names.
 	sources := []*Program{p}
 	if observed != nil {
 		sources = nil
 		for name, o := range observed {
-			if p.inspection.outcomes[name] > 0 {
+			if p.inspection.successReads[name] > 0 {
 				sources = append(sources, o)
 			}
 		}
@@ -29,7 +31,7 @@ func (p *Program) ExpectedFailures(vars map[string]any, observed map[string]*Pro
 		named := func(status int) bool {
 			return slices.Contains(p.inspection.statuses, status) || slices.Contains(source.inspection.statuses, status)
 		}
-		for id, reads := range source.inspection.outcomes {
+		for id, reads := range source.inspection.successReads {
 			statuses := failedStatuses(vars[id])
 			if reads <= 0 || len(statuses) == 0 {
 				continue

@@ -14,8 +14,8 @@ import (
 // The groups are not a field of [NodeState], because a map would make that type unusable with ==.
 const groupVar = "state.groups"
 
-// groupForm is the usage example for error messages.
-const groupForm = "state.NODE.groups.NAME.node_limit"
+// groupUsage is the usage example for error messages.
+const groupUsage = "state.NODE.groups.NAME.node_limit"
 
 // groupState is the throttling of a group, as one node has published it.
 type groupState struct {
@@ -55,7 +55,7 @@ func (r *resolver) groupPath(node *ast.Node, n *ast.MemberNode) {
 		return
 	}
 	if name, literal := n.Property.(*ast.StringNode); literal && !slices.Contains(r.groups, name.Value) {
-		r.fault(n.Property, "%s", unknown("group", name.Value, r.groups))
+		r.errorAt(n.Property, "%s", unknown("group", name.Value, r.groups))
 	}
 	arguments := append(slices.Clone(state.Arguments), n.Property)
 	ast.Patch(node, &ast.CallNode{Callee: &ast.IdentifierNode{Value: groupVar}, Arguments: arguments})

@@ -76,7 +76,7 @@ func (f *File) names(scope Scope) *names {
 	n.nodes, n.groups = known.nodes, known.groups
 	for _, o := range f.Filled().Explore.Observe {
 		if p, _, err := known.compile(o.Value, false); err == nil {
-			n.vars[o.Name] = reflect.Zero(p.kind).Interface()
+			n.vars[o.Name] = reflect.Zero(p.resultType).Interface()
 			n.observed[o.Name] = p.inspection.unit
 		}
 	}
@@ -117,40 +117,40 @@ var reserved = []string{
 	"matches", "contains", "startsWith", "endsWith",
 }
 
-// disguise is the offset that turns an ASCII character into a Unicode letter (a CJK ideograph).
+// escapeOffset is the offset that turns an ASCII character into a Unicode letter (a CJK ideograph).
 //
 // The Expr library cannot parse 250ms, 5% or far-d1 as one token. Before parsing, the digits and
 // punctuation in such tokens are shifted by this offset, so that Expr reads each token as an
 // identifier. The number of characters is unchanged, so error columns stay correct.
-const disguise = 0x20000
+const escapeOffset = 0x20000
 
 var (
-	special  = regexp.MustCompile("\"[^\"]*\"|'[^']*'|`[^`]*`|" + hyphened + "|" + quantity)
-	hyphened = `[A-Za-z_][A-Za-z0-9_]*(?:-[A-Za-z0-9_]+)+`
-	quantity = `\b[0-9][0-9.]*(?:%|(?:ns|us|µs|ms|s|m|h)(?:[0-9.]+(?:ns|us|µs|ms|s|m|h))*\b)`
+	stringOrEscapable = regexp.MustCompile("\"[^\"]*\"|'[^']*'|`[^`]*`|" + hyphened + "|" + quantity)
+	hyphened          = `[A-Za-z_][A-Za-z0-9_]*(?:-[A-Za-z0-9_]+)+`
+	quantity          = `\b[0-9][0-9.]*(?:%|(?:ns|us|µs|ms|s|m|h)(?:[0-9.]+(?:ns|us|µs|ms|s|m|h))*\b)`
 )
 
-// disguised rewrites durations, percentages and hyphenated names so that the Expr library parses
-// each as one identifier; see [disguise]. String literals are left alone.
-func disguised(text string) string {
-	return special.ReplaceAllStringFunc(text, func(found string) string {
-		if strings.ContainsRune("\"'`", rune(found[0])) {
-			return found
+// escapeTokens rewrites durations, percentages and hyphenated names so that the Expr library parses
+// each as one identifier; see [escapeOffset]. String literals are left alone.
+func escapeTokens(text string) string {
+	return stringOrEscapable.ReplaceAllStringFunc(text, func(token string) string {
+		if strings.ContainsRune("\"'`", rune(token[0])) {
+			return token
 		}
 		return strings.Map(func(r rune) rune {
 			if r < 128 && strings.ContainsRune("0123456789.%-", r) {
-				return r + disguise
+				return r + escapeOffset
 			}
 			return r
-		}, found)
+		}, token)
 	})
 }
 
-// undisguised restores the digits and punctuation that [disguised] replaced with letters.
-func undisguised(text string) string {
+// unescapeTokens restores the digits and punctuation that [escapeTokens] replaced with letters.
+func unescapeTokens(text string) string {
 	return strings.Map(func(r rune) rune {
-		if r >= disguise && r < disguise+128 {
-			return r - disguise
+		if r >= escapeOffset && r < escapeOffset+128 {
+			return r - escapeOffset
 		}
 		return r
 	}, text)
@@ -186,7 +186,7 @@ func (n *names) compileText(text string, wantBool bool) (*Program, int, error) {
 	}
 	in := &inspector{
 		resolver:   r,
-		inspection: inspection{fields: map[string]bool{}, outcomes: map[string]int{}},
+		inspection: inspection{fields: map[string]bool{}, successReads: map[string]int{}},
 		guards:     guards{},
 		operands:   map[ast.Node]operand{},
 	}
@@ -199,6 +199,9 @@ func (n *names) compileText(text string, wantBool bool) (*Program, int, error) {
 		vars[groupVar] = n.vars[groupVar]
 	}
 
+	// Each Patch is a pass over the syntax tree, and they run in this order. The inspector needs the plain Expr
+	// syntax that the resolver produces. It prints subexpressions for its messages, so the three passes that
+	// insert Go functions, which cannot be printed, come after it.
 	options := []expr.Option{
 		expr.Env(vars),
 		expr.Patch(r),
@@ -212,7 +215,7 @@ func (n *names) compileText(text string, wantBool bool) (*Program, int, error) {
 		options = append(options, expr.AsBool())
 	}
 
-	program, err := expr.Compile(disguised(text), options...)
+	program, err := expr.Compile(escapeTokens(text), options...)
 	if r.err != nil {
 		return nil, r.col, r.err
 	}
@@ -221,17 +224,17 @@ func (n *names) compileText(text string, wantBool bool) (*Program, int, error) {
 		return nil, col, errors.New(why)
 	}
 
-	kind := program.Node().Type()
-	if kind == nil || kind.Kind() == reflect.Interface {
+	resultType := program.Node().Type()
+	if resultType == nil || resultType.Kind() == reflect.Interface {
 		return nil, 0, errors.New("the value has no fixed type")
 	}
 	return &Program{
-		text:       Expression(text),
-		vm:         program,
-		kind:       kind,
-		names:      n,
-		parts:      &sync.Map{},
-		inspection: new(in.inspection),
+		text:           Expression(text),
+		vm:             program,
+		resultType:     resultType,
+		names:          n,
+		subexpressions: &sync.Map{},
+		inspection:     new(in.inspection),
 	}, 0, nil
 }
 
@@ -256,7 +259,7 @@ type resolver struct {
 	declared map[string]*ast.VariableDeclaratorNode
 }
 
-func (r *resolver) fault(at ast.Node, format string, args ...any) {
+func (r *resolver) errorAt(at ast.Node, format string, args ...any) {
 	if r.err == nil {
 		r.err, r.col = fmt.Errorf(format, args...), at.Location().From
 	}
@@ -266,9 +269,9 @@ func (r *resolver) fault(at ast.Node, format string, args ...any) {
 func (r *resolver) Visit(node *ast.Node) {
 	switch n := (*node).(type) {
 	case *ast.StringNode:
-		n.Value = undisguised(n.Value)
+		n.Value = unescapeTokens(n.Value)
 	case *ast.IdentifierNode:
-		n.Value = undisguised(n.Value)
+		n.Value = unescapeTokens(n.Value)
 		r.identifier(node, n)
 	case *ast.MemberNode:
 		if of := fieldName(n.Node); fieldName(n) == "median" && (of == "latency" || of == "latency_all") {
@@ -284,8 +287,8 @@ func (r *resolver) Visit(node *ast.Node) {
 		r.declared[n.Name] = n
 	case *ast.CallNode:
 		r.period(n)
-		if word := metricRootOf(n.Callee); word != "" && !r.rewritten[n] {
-			r.fault(n, "%s is not a function: write %s", word, metricRoots[word].form)
+		if root := metricRootOf(n.Callee); root != "" && !r.rewritten[n] {
+			r.errorAt(n, "%s is not a function: write %s", root, metricRoots[root].usage)
 		}
 	}
 }
@@ -297,7 +300,7 @@ func (r *resolver) status(node *ast.Node) {
 	if !ok {
 		return
 	}
-	if _, answer := r.vars[undisguised(id.Value)].(response); answer {
+	if _, answer := r.vars[unescapeTokens(id.Value)].(response); answer {
 		ast.Patch(node, &ast.MemberNode{Node: id, Property: &ast.StringNode{Value: "status"}})
 	}
 }
@@ -309,7 +312,7 @@ func (r *resolver) identifier(node *ast.Node, n *ast.IdentifierNode) {
 	if share, ok := strings.CutSuffix(n.Value, "%"); ok {
 		value, err := strconv.ParseFloat(share+"e-2", 64) // A division by 100 would round a second time.
 		if err != nil {
-			r.fault(n, "%q is not a percentage", n.Value)
+			r.errorAt(n, "%q is not a percentage", n.Value)
 		}
 		ast.Patch(node, &ast.FloatNode{Value: value})
 		r.percentages[*node] = n.Value
@@ -319,7 +322,7 @@ func (r *resolver) identifier(node *ast.Node, n *ast.IdentifierNode) {
 	if n.Value[0] >= '0' && n.Value[0] <= '9' {
 		value, err := parseTime(n.Value)
 		if err != nil {
-			r.fault(n, "%v", err)
+			r.errorAt(n, "%v", err)
 		}
 		ast.Patch(node, &ast.ConstantNode{Value: value})
 		return
@@ -336,7 +339,7 @@ func (r *resolver) identifier(node *ast.Node, n *ast.IdentifierNode) {
 	// An undeclared id such as "first" is also the name of an Expr built-in function. Report it as
 	// unknown here, or Expr would treat it as that function.
 	case !known && slices.Contains(builtin.Names, n.Value) && !slices.Contains(r.faults, n.Value):
-		r.fault(n, "%s", r.unknown(n.Value))
+		r.errorAt(n, "%s", r.unknown(n.Value))
 	}
 }
 
@@ -345,7 +348,7 @@ func (r *resolver) identifier(node *ast.Node, n *ast.IdentifierNode) {
 // error messages.
 var metricRoots = map[string]struct {
 	fields []string
-	form   string
+	usage  string
 }{
 	"stats": {
 		exprFields(reflect.TypeFor[Stats]()),
@@ -359,7 +362,7 @@ var metricRoots = map[string]struct {
 // metricRootOf returns the name of n if n is the identifier stats, outcomes, permits or state.
 // Otherwise it returns "".
 func metricRootOf(n ast.Node) string {
-	if id, ok := n.(*ast.IdentifierNode); ok && metricRoots[id.Value].form != "" {
+	if id, ok := n.(*ast.IdentifierNode); ok && metricRoots[id.Value].usage != "" {
 		return id.Value
 	}
 	return ""
@@ -369,28 +372,28 @@ func metricRootOf(n ast.Node) string {
 // stats("d1"), and then stats("d1").g becomes stats("d1", "g"). It reports unknown nodes and
 // groups.
 func (r *resolver) path(node *ast.Node, n *ast.MemberNode) {
-	word := metricRootOf(n.Node)
+	root := metricRootOf(n.Node)
 	var args []ast.Node
 	if call, ok := n.Node.(*ast.CallNode); ok {
-		word = metricRootOf(call.Callee)
+		root = metricRootOf(call.Callee)
 		args = call.Arguments
 	}
-	if _, known := r.vars[word]; word == "" || !known {
+	if _, known := r.vars[root]; root == "" || !known {
 		return
 	}
-	what, known := r.next(word, args)
+	what, known := r.next(root, args)
 	name, literal := n.Property.(*ast.StringNode)
-	isField := literal && slices.Contains(metricRoots[word].fields, name.Value) && !slices.Contains(known, name.Value)
+	isField := literal && slices.Contains(metricRoots[root].fields, name.Value) && !slices.Contains(known, name.Value)
 	switch {
-	case what == "" || isField && len(args) == 1 && (word == "outcomes" || word == "stats" && r.mayBeGroup(args[0])):
+	case what == "" || isField && len(args) == 1 && (root == "outcomes" || root == "stats" && r.mayBeGroup(args[0])):
 		// The path needs no further node or group, so this is an ordinary field access.
 		return
 	case isField:
-		r.fault(n.Property, "%s is missing the %s: write %s", word, what, metricRoots[word].form)
+		r.errorAt(n.Property, "%s is missing the %s: write %s", root, what, metricRoots[root].usage)
 	case literal && !slices.Contains(known, name.Value):
-		r.fault(n.Property, "%s", unknown(what, name.Value, known))
+		r.errorAt(n.Property, "%s", unknown(what, name.Value, known))
 	}
-	call := &ast.CallNode{Callee: &ast.IdentifierNode{Value: word}, Arguments: append(slices.Clone(args), n.Property)}
+	call := &ast.CallNode{Callee: &ast.IdentifierNode{Value: root}, Arguments: append(slices.Clone(args), n.Property)}
 	r.rewritten[call] = true
 	ast.Patch(node, call)
 }
@@ -402,16 +405,16 @@ func (r *resolver) mayBeGroup(name ast.Node) bool {
 	return !literal || slices.Contains(r.groups, text.Value)
 }
 
-// next returns what may come next in a metric path that so far consists of word and args. For
+// next returns what may come next in a metric path that so far consists of root and args. For
 // example, after permits.d1 it returns "group" and the names of all groups. It returns "" if only a
 // field can follow.
-func (r *resolver) next(word string, args []ast.Node) (what string, names []string) {
+func (r *resolver) next(root string, args []ast.Node) (what string, names []string) {
 	switch {
-	case len(args) == 0 && word == "stats":
+	case len(args) == 0 && root == "stats":
 		return "group or node", slices.Concat(r.groups, r.nodes)
 	case len(args) == 0:
 		return "node", r.nodes
-	case len(args) == 2 || word == "state":
+	case len(args) == 2 || root == "state":
 		return "", nil
 	}
 	if first, literal := args[0].(*ast.StringNode); literal && !slices.Contains(r.nodes, first.Value) {

@@ -76,22 +76,22 @@ func (l LoadAnswer) counted() LoadAnswer {
 // load.a.from(1m).until(2m) would first count the whole rest of the run.
 type periodChains struct{}
 
-// selectors maps each method of a period to its variant that does not count.
-var selectors = map[string]any{"From": LoadAnswer.from, "Until": LoadAnswer.until, "During": LoadAnswer.during}
+// lazyPeriodMethods maps each method of a period to its variant that does not count.
+var lazyPeriodMethods = map[string]any{"From": LoadAnswer.from, "Until": LoadAnswer.until, "During": LoadAnswer.during}
 
 // Visit implements [ast.Visitor].
 func (periodChains) Visit(node *ast.Node) {
 	next, isMember := (*node).(*ast.MemberNode)
-	if !isMember || selectors[fieldName(next)] == nil {
+	if !isMember || lazyPeriodMethods[fieldName(next)] == nil {
 		return
 	}
 	call, isCall := next.Node.(*ast.CallNode)
 	if !isCall || call.Type() != reflect.TypeFor[LoadAnswer]() {
 		return
 	}
-	if selector := selectors[fieldName(call.Callee)]; selector != nil {
+	if lazy := lazyPeriodMethods[fieldName(call.Callee)]; lazy != nil {
 		receiver := call.Callee.(*ast.MemberNode).Node
-		patchWithCall(&next.Node, selector, append([]ast.Node{receiver}, call.Arguments...)...)
+		patchWithCall(&next.Node, lazy, append([]ast.Node{receiver}, call.Arguments...)...)
 	}
 }
 
@@ -99,7 +99,7 @@ func (periodChains) Visit(node *ast.Node) {
 // methods of [LoadAnswer].
 var periodMethods = map[string]string{"from": "From", "until": "Until", "during": "During"}
 
-const periodForms = "load.NAME.from(15s), load.NAME.from(15s).until(30s) or load.NAME.during(ID)"
+const periodUsage = "load.NAME.from(15s), load.NAME.from(15s).until(30s) or load.NAME.during(ID)"
 
 // period validates a call such as load.a.from(36s), and rewrites it to call the Go method, here
 // [LoadAnswer.From].
@@ -110,7 +110,7 @@ func (r *resolver) period(call *ast.CallNode) {
 		return
 	}
 	if periodMethods[word] == "" || len(call.Arguments) != 1 {
-		r.fault(callee.Property, "a period of a load is written %s", periodForms)
+		r.errorAt(callee.Property, "a period of a load is written %s", periodUsage)
 		return
 	}
 	r.rewritten[call] = true
@@ -120,12 +120,12 @@ func (r *resolver) period(call *ast.CallNode) {
 	switch {
 	case word != "during":
 		if _, isTime := argument.(*ast.ConstantNode); !isTime {
-			r.fault(argument, "%s needs a time, such as 36s: a period of a load is written %s", word, periodForms)
+			r.errorAt(argument, "%s needs a time, such as 36s: a period of a load is written %s", word, periodUsage)
 		}
 	case len(r.faults) == 0:
-		r.fault(argument, "during needs the id of a fault, but no fault has one: add id to its step")
+		r.errorAt(argument, "during needs the id of a fault, but no fault has one: add id to its step")
 	case !slices.Contains(r.faults, id):
-		r.fault(argument, "%s", unknown("fault id", id, r.faults))
+		r.errorAt(argument, "%s", unknown("fault id", id, r.faults))
 	default:
 		ast.Patch(&call.Arguments[0], &ast.StringNode{Value: id})
 	}

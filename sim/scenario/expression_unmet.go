@@ -14,7 +14,7 @@ func (p *Program) Responses() []string { return slices.Clone(p.inspection.respon
 // "a == 200 and b == 200", that can be either comparison or both. If the expression cannot be
 // evaluated, it returns the conditions that cannot.
 func (p *Program) Unmet(vars map[string]any, wanted bool) (conditions []*Program) {
-	tree, err := parser.Parse(disguised(string(p.text)))
+	tree, err := parser.Parse(escapeTokens(string(p.text)))
 	if err != nil {
 		return nil
 	}
@@ -35,7 +35,7 @@ func (p *Program) Unmet(vars map[string]any, wanted bool) (conditions []*Program
 				return
 			}
 		}
-		if condition, ok := p.part(n); ok {
+		if condition, ok := p.subexpression(n); ok {
 			conditions = append(conditions, condition)
 		}
 	}
