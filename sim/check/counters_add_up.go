@@ -58,11 +58,11 @@ func (c *countersAddUp) Observe(e *history.Event) {
 }
 
 func (c *countersAddUp) Finish(f *Facts) Result {
-	c.judgeEach(f, "counters", c.judge)
+	c.checkIncarnations(f, "counters", c.checkFinal)
 	return c.result("no search was throttled")
 }
 
-func (c *countersAddUp) judge(name incarnation, final *Incarnation) {
+func (c *countersAddUp) checkFinal(name incarnation, final *Incarnation) {
 	if final.StatsErr != nil {
 		c.inconclusive("the counters of %v cannot be read: %v", name, final.StatsErr)
 		return

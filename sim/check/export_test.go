@@ -11,7 +11,7 @@ import (
 )
 
 // Reads returns the kinds of events that a Set passes to a check.
-func Reads(c Check) []probe.Step { return c.(ownCheck).reads() }
+func Reads(c Check) []probe.Step { return c.(builtinCheck).reads() }
 
 // FaultKinds returns the kinds of faults that the checks know.
 func FaultKinds() []history.FaultKind { return slices.Collect(maps.Keys(faultKinds)) }

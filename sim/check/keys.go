@@ -25,10 +25,10 @@ type request struct{ node, search string }
 
 func requestOf(e *history.Event) request { return request{e.Node, e.Search} }
 
-// lookUpWithOuter returns the value that a map has for a search. If it has none and the search is
+// lookUpInherited returns the value that a map has for a search. If it has none and the search is
 // nested in another one, as a terms lookup is, the function tries the outer search, and so on.
 // Callers use it to find a search's user and roles, which nested searches inherit.
-func lookUpWithOuter[V any](known map[request]V, r request) (v V, ok bool) {
+func lookUpInherited[V any](known map[request]V, r request) (v V, ok bool) {
 	for {
 		if v, ok = known[r]; ok {
 			return v, true

@@ -20,17 +20,17 @@ type MultiSearch struct {
 type multiSearchOnce struct{ findings }
 
 func (c *multiSearchOnce) Finish(f *Facts) Result {
-	const values = "node %s, multi-search %s: %d items, %d served; runs of each item that ran: %v"
+	const format = "node %s, multi-search %s: %d items, %d served; runs of each item that ran: %v"
 	for _, m := range f.MultiSearches {
 		c.exercised = c.exercised || len(m.Runs) > 0
 		switch {
 		case m.Runs == nil:
 			c.notChecked("the items of a multi-search cannot be told apart across a socket")
 		case len(m.Runs) > m.Items || slices.ContainsFunc(m.Runs, func(n int) bool { return n > 1 }):
-			c.fail("an item of a multi-search ran more than once", values, m.Node, m.Name, m.Items, m.Served, m.Runs)
+			c.fail("an item of a multi-search ran more than once", format, m.Node, m.Name, m.Items, m.Served, m.Runs)
 		case len(m.Runs) < m.Served:
 			c.fail("an item of a multi-search was served without running",
-				values, m.Node, m.Name, m.Items, m.Served, m.Runs)
+				format, m.Node, m.Name, m.Items, m.Served, m.Runs)
 		}
 	}
 	return c.result("no item of a step's multi-search ran")

@@ -149,13 +149,13 @@ func (c *oneOutcome) Finish(f *Facts) Result {
 	for _, r := range slices.SortedFunc(maps.Keys(c.open), compareRequests) {
 		c.fail("a client received no response to its search", "node %s, search %s", r.node, r.search)
 	}
-	c.judgeEach(f, "outcomes", c.judge)
+	c.checkIncarnations(f, "outcomes", c.checkFinal)
 	return c.result("no search was sent")
 }
 
-// judge compares the outcomes that one coordinator process has counted with those that its clients
+// checkFinal compares the outcomes that one coordinator process has counted with those that its clients
 // saw.
-func (c *oneOutcome) judge(name incarnation, final *Incarnation) {
+func (c *oneOutcome) checkFinal(name incarnation, final *Incarnation) {
 	if final.Running > 0 {
 		c.inconclusive("searches are still running on %v: %d", name, final.Running)
 		return

@@ -19,7 +19,7 @@ type rejectionKept struct {
 	modelCheck
 	throttled map[request]throttledSearch
 	maps      map[incarnation]counterMap
-	faults    countFaults
+	faults    counterFaults
 }
 
 // throttledSearch is a search that the throttle has rejected and that has not ended. In certain
@@ -53,7 +53,7 @@ func newRejectionKept(m *model) *rejectionKept {
 		modelCheck: modelCheck{model: m},
 		throttled:  map[request]throttledSearch{},
 		maps:       map[incarnation]counterMap{},
-		faults:     countFaults{},
+		faults:     counterFaults{},
 	}
 }
 
@@ -86,7 +86,7 @@ func (c *rejectionKept) Observe(e *history.Event) {
 	case string(probe.MapRead):
 		if _, known := c.throttled[r]; known {
 			m := c.maps[incarnationOf(e)]
-			c.throttled[r] = throttledSearch{c.windows(e, m.changing), m.changes}
+			c.throttled[r] = throttledSearch{c.openWindows(e, m.changing), m.changes}
 		}
 	case string(probe.Counted):
 		search, known := c.throttled[r]
@@ -98,7 +98,7 @@ func (c *rejectionKept) Observe(e *history.Event) {
 		case e.Detail != "":
 			search.open = nil
 		default:
-			search.open = append(search.open, c.windows(e, c.maps[incarnationOf(e)].changes != search.changes)...)
+			search.open = append(search.open, c.openWindows(e, c.maps[incarnationOf(e)].changes != search.changes)...)
 		}
 		c.throttled[r] = search
 	case string(probe.FannedOut), string(probe.Merged), string(probe.Released), history.RequestAnswered:
@@ -119,10 +119,10 @@ func (c *rejectionKept) changesGroups(e *history.Event) bool {
 	return !slices.EqualFunc(w.notified.Groups(), w.notified.advance(e.Version).Groups(), sameID)
 }
 
-// windows lists the reasons why the event's node may now fail to count a throttled search in its
+// openWindows lists the reasons why the event's node may now fail to count a throttled search in its
 // statistics. One is an injected fault. The other is a concurrent write to the node's map of
 // counters, and the caller passes changing as true if there may be one.
-func (c *rejectionKept) windows(e *history.Event, changing bool) (open []Window) {
+func (c *rejectionKept) openWindows(e *history.Event, changing bool) (open []Window) {
 	if changing {
 		open = append(open, MapChanges)
 	}

@@ -10,9 +10,9 @@ func hasStaleRead(history []groupOperation) bool {
 	for i := range history {
 		switch s := &history[i]; {
 		case s.Command == nil:
-			reads[s.shows()] = append(reads[s.shows()], s)
+			reads[s.revisionAfter()] = append(reads[s.revisionAfter()], s)
 		case s.outcome != nameConflict:
-			writes[s.shows()] = append(writes[s.shows()], s)
+			writes[s.revisionAfter()] = append(writes[s.revisionAfter()], s)
 		}
 	}
 	for seen := range reads {
@@ -45,7 +45,7 @@ func anyIsStale(history []groupOperation, reads, writes []*groupOperation) bool 
 		}
 		produced = min(produced, firstSeen)
 		if _, known := replacedAfter[produced]; !known {
-			replacedAfter[produced] = replacedBy(history, read.shows(), produced)
+			replacedAfter[produced] = replacedBy(history, read.revisionAfter(), produced)
 		}
 		if replacedAfter[produced] < read.Call {
 			return true
@@ -71,15 +71,15 @@ func lastProduced(writes []*groupOperation, read *groupOperation) (at time.Durat
 func replacedBy(history []groupOperation, old revision, after time.Duration) time.Duration {
 	earliest := forever
 	for i := 0; i < len(history) && history[i].Call < earliest; i++ {
-		if s := &history[i]; s.Call > after && s.outcome == succeeded && s.shows() != old {
+		if s := &history[i]; s.Call > after && s.outcome == succeeded && s.revisionAfter() != old {
 			earliest = min(earliest, s.latestEffect())
 		}
 	}
 	return earliest
 }
 
-// shows returns the revision that the group has just after a successful operation.
-func (s *groupOperation) shows() revision {
+// revisionAfter returns the revision that the group has just after a successful operation.
+func (s *groupOperation) revisionAfter() revision {
 	if s.Command == nil {
 		return revisionOf(s.returned)
 	}
