@@ -10,10 +10,13 @@ import (
 // maxNamedWrites bounds the writes that the message of history_linearizable names.
 const maxNamedWrites = 5
 
-// writesAround returns the writes to a group whose effect an operation could have seen, in the order of their
-// requests. Those are the writes that overlap it, and the earlier ones that no successful write has certainly
-// replaced. A write with an unknown outcome overlaps everything after it. One that failed counts too, since the bug
-// can be that it took effect.
+// writesAround returns the writes to a group whose effect culprit could have seen, in the order of their
+// requests. The culprit is the first operation that cannot be linearized, such as a read that returns a deleted
+// group.
+//
+// The result has the writes that overlap it, and the earlier ones that no successful write has certainly
+// replaced. A write with an unknown outcome overlaps everything after it. One that failed counts too, since the
+// bug can be that it took effect.
 func writesAround(name string, all []Operation, culprit *Operation) (writes []*groupOperation) {
 	replacedBefore := time.Duration(-1)
 	for i := range all {

@@ -6,9 +6,9 @@ import "github.com/wlmsim/wlmsim/sim/history"
 // key is the name of a node, or "" for the faults that apply to all nodes.
 type counterFaults map[history.Sides]faultActivity
 
-// faultActivity counts the injected faults that make a node fail to update its counters of throttled
-// searches. active is the number of such faults in force now. changes increases whenever one begins
-// or ends, so comparing two values of it shows whether that happened in between.
+// faultActivity shows whether a fault was in force at any time during a search. active is the number of faults
+// in force now. changes increases whenever one begins or ends, so comparing two values of it shows whether that
+// happened in between.
 type faultActivity struct{ active, changes int }
 
 func (c counterFaults) observe(e *history.Event) {

@@ -25,9 +25,9 @@ type request struct{ node, search string }
 
 func requestOf(e *history.Event) request { return request{e.Node, e.Search} }
 
-// lookUpInherited returns the value that a map has for a search. If it has none and the search is
-// nested in another one, as a terms lookup is, the function tries the outer search, and so on.
-// Callers use it to find a search's user and roles, which nested searches inherit.
+// lookUpInherited returns the value that a map has for a search. If it has none and the search is nested, as a
+// terms lookup is, the function tries the outer search, which started it, and so on. Callers use it to find a
+// search's user and roles, which nested searches inherit.
 func lookUpInherited[V any](known map[request]V, r request) (v V, ok bool) {
 	for {
 		if v, ok = known[r]; ok {

@@ -11,7 +11,7 @@ import (
 
 // limiterGrants follows the permits that a test's own limiter grants, to find one that was granted in a
 // full bucket. The moment of a grant is unknown: it lies between the events [probe.AcquireBegin] and
-// [probe.Acquired]. So a grant is blamed only if every order that fits those events exceeds a limit.
+// [probe.Acquired]. So a grant is a violation only if every order that fits those events exceeds a limit.
 //
 // Counting in a wrapper around the limiter would need a lock. That lock would order the limiter's calls,
 // and could hide its data races from the race detector.
@@ -167,8 +167,13 @@ func bucketLimit(s *cluster.State, groupID string) int {
 	return math.MaxInt
 }
 
-// heldUnder returns how many permits a bucket certainly held after its last grant under at most the given
-// limit. It counts all such grants, and the others that were complete before the last of them was requested.
+// heldUnder returns a lower bound on the permits that a bucket held just after the last of the grants whose
+// limit is at most limit. It counts those grants, and the grants with a higher limit that were complete before
+// the last of those was requested.
+//
+// For example, search a gets a permit with a limit of 2, and b gets one with a limit of 1. If a had its permit
+// before b's request, the result for limit 1 is 2, which is a violation. If the requests overlapped, b may have
+// been first, so the result is 1.
 func (l *limiterGrants) heldUnder(b bucket, limit int) (held int) {
 	var lastRequest uint64
 	for _, grants := range l.holders[b] {

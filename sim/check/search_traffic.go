@@ -66,7 +66,7 @@ func (t *searchTraffic) inspect(s *modelSearch, to string, message any) {
 	case *coordinator.RemoteRequest:
 		t.inspectRemote(s, to, *m)
 	case wlm.SharedRequest:
-		parts := strings.SplitN(m.Bucket, ":", 3)
+		parts := strings.SplitN(m.Bucket, ":", 3) // The key is "group:attribute:principal".
 		t.scan(s, to, inBucketKey, reflect.ValueOf(parts[len(parts)-1]))
 		m.Bucket, m.Permit, m.Node, m.Search = "", "", "", ""
 		t.scan(s, to, "a request for a shared permit", reflect.ValueOf(m))

@@ -25,6 +25,7 @@ type statesEqual struct {
 }
 
 // recentVersions is how many cluster state versions are kept for comparing nodes with each other.
+// It bounds memory. If a node lags further behind when it skips versions, its previous state is not compared.
 const recentVersions = 256
 
 func (*statesEqual) reads() []probe.Step { return []probe.Step{history.ReplicaEvent} }
