@@ -61,11 +61,16 @@ func (m *model) findUnknownSettingLocked(prev, next *cluster.State) {
 	}
 }
 
+// restsOnUnknownLocked reports whether a result may rest on a setting that the checks do not know.
+func (m *model) restsOnUnknownLocked(r Result) bool {
+	return m.unknownSetting != "" && slices.Contains(readsSettings, scenario.Invariant(r.Name))
+}
+
 // unlessUnknown returns r, or an inconclusive result if r may rest on a setting that the checks do not know.
 func (m *model) unlessUnknown(r Result) Result {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.unknownSetting == "" || !slices.Contains(readsSettings, scenario.Invariant(r.Name)) {
+	if !m.restsOnUnknownLocked(r) {
 		return r
 	}
 	return Result{

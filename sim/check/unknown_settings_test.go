@@ -35,6 +35,7 @@ func TestUnknownSettingIsInconclusiveInsteadOfFailed(t *testing.T) {
 			set.Forget(row.forgotten)
 			set.Witness("m1", 1).Applying(state)
 			observeAll(set, events(acquired("one", 2, 1), rejected("two"), counted("two", "other")))
+			require.Equal(t, row.verdict == check.Failed, set.SoFar("stopped")[0].Verdict == check.Failed)
 			results := set.Finish(facts())
 			require.Equal(t, row.verdict, results[0].Verdict)
 			require.Contains(t, results[0].Message, row.message)
