@@ -1,0 +1,45 @@
+package fuzz_test
+
+import (
+	"bytes"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/cli/internal/fuzz"
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/sim/world"
+)
+
+// losesMessage reports whether a message of a search never arrives, in a run of a test's loads alone.
+// The steps are left out, since their partitions lose messages too.
+func losesMessage(t *testing.T, test fuzz.Test) bool {
+	f, err := scenario.Parse(test.Name, test.Text)
+	require.NoError(t, err)
+	f.Steps = nil
+	r, err := world.Run(f, world.Options{Keep: 100_000})
+	require.NoError(t, err)
+	return slices.ContainsFunc(r.History.Events(), func(e history.Event) bool { return e.Kind == history.MessageLost })
+}
+
+// Tours avoid such a loss, so other tests must have it.
+func TestSomeGeneratedTestsLoseAMessageForGood(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	highLoss := []byte("  loss: 0.4\n")
+	for seed := range uint64(1000) {
+		test := fuzz.Generate(seed, nil)
+		if !bytes.Contains(test.Text, highLoss) || !losesMessage(t, test) {
+			continue
+		}
+		test.Text = bytes.ReplaceAll(test.Text, highLoss, nil)
+		if !losesMessage(t, test) {
+			t.Log(test.Name)
+			return
+		}
+	}
+	t.Fatal("no test loses a message because of its network")
+}
