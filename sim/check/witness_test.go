@@ -118,21 +118,30 @@ func TestOnlyARequestsOwnCauseExcusesIt(t *testing.T) {
 	}
 }
 
-func TestDenialNeedsAReasonInOneProcessOfTheOwnersName(t *testing.T) {
-	withOwner := apply(t, &cluster.PutNodes{Nodes: []cluster.Node{{Name: "d2", ID: "2", Roles: []cluster.Role{cluster.Data}}}})
+func TestDenialNeedsAReasonInTheProcessThatGotTheRequest(t *testing.T) {
+	otherOwners := apply(t, &cluster.PutNodes{Nodes: []cluster.Node{{Name: "d2", ID: "2", Roles: []cluster.Role{cluster.Data}}}})
 	for _, row := range []struct {
-		name, node string
-		state      *cluster.State // of a second process of that node
-		fails      bool
+		receiver string
+		fails    bool
 	}{
-		{"both agree with the coordinator", "d1", cluster.Empty(), true},
-		{"one has other owners", "d1", withOwner, false},
-		{"only another node has other owners", "d2", withOwner, true},
+		{"disagrees", false},
+		{"agrees", true},
+		{"unknown", true},
 	} {
-		t.Run(row.name, func(t *testing.T) {
+		t.Run(row.receiver, func(t *testing.T) {
 			s := startWitnessedSearch(t, scenario.GrantsMatch)
-			s.Witness(row.node, 2).Applying(row.state)
-			s.askOwner(true, wlm.SharedNotOwner)
+			namesakes := map[string]*check.Witness{"agrees": s.Witness("d1", 2), "disagrees": s.Witness("d1", 3)}
+			namesakes["disagrees"].Applying(otherOwners)
+
+			request := wlm.SharedRequest{Search: "s", Permit: "p"}
+			s.Observe(at(probe.SharedAsk, "s"))
+			s.node.TransportingPermitMessage("d1", request, false)
+			s.node.SendingPermitMessage("d1", request, false)
+			if receiver := namesakes[row.receiver]; receiver != nil {
+				receiver.Delivered(append(make([]byte, 12), `n{"bucket_key":"b","permit_id":"p"}`...))
+			}
+			s.Observe(at(probe.SharedAnswered, "s", detail(wlm.SharedNotOwner)))
+
 			r := s.Finish(&check.Facts{})[0]
 			require.Equal(t, row.fails, r.Verdict == check.Failed, r.Message)
 			if row.fails {
