@@ -44,9 +44,9 @@ func leaveOneOfTwoManagers(t *testing.T, dir string, succeeds bool) (groups []st
 
 	// No named step lies between the leader's removal from the cluster state and that from Raft. But Raft logs
 	// the latter before it stores and sends it, so the log can hold it there.
-	removing, sawRemoval := context.WithCancel(within(t))
+	removing, sawRemoval := context.WithCancel(t.Context())
 	defer sawRemoval()
-	held, resume := context.WithCancel(within(t))
+	held, resume := context.WithCancel(t.Context())
 	defer resume()
 	holdRemoval := logHook(func(line string) {
 		if strings.Contains(line, "RemoveServer") {
@@ -71,7 +71,12 @@ func leaveOneOfTwoManagers(t *testing.T, dir string, succeeds bool) (groups []st
 	defer giveUp()
 	left := make(chan error, 1)
 	go func() { left <- m1.Leave(leaving) }()
-	<-removing.Done()
+	select {
+	case <-removing.Done():
+	case err := <-left:
+		t.Fatalf("the leave has ended without Raft's line in the log: %v", err)
+	}
+
 	if succeeds {
 		resume()
 		require.NoError(t, <-left)
@@ -113,6 +118,18 @@ func warningOfStuckStart(t *testing.T, o live.Options) (warning string) {
 	return warning
 }
 
+// awaitLocalStateWith returns a member's own cluster state, once it has a group.
+func awaitLocalStateWith(t *testing.T, m live.Member, group string) string {
+	client := newClient(t, nil)
+	for ctx := within(t); ; time.Sleep(10 * time.Millisecond) {
+		_, state := get(t, client, "http://"+m.Addresses().HTTP+"/_cluster/state?local=true")
+		if strings.Contains(state, group) {
+			return state
+		}
+		require.NoError(t, ctx.Err(), "%s lacks %s", m.Name(), group)
+	}
+}
+
 // This follows "Recover two managers" in the manual.
 func TestCopiedLogRecoversTwoManagersWithEveryWrite(t *testing.T) {
 	if testing.Short() {
@@ -148,7 +165,7 @@ func TestCopiedLogRecoversTwoManagersWithEveryWrite(t *testing.T) {
 				put(t, c.Members[0], "id-"+group, group)
 				groups = append(groups, group)
 				for _, m := range c.Members {
-					_, state := get(t, newClient(t, nil), "http://"+m.Addresses().HTTP+"/_cluster/state?local=true")
+					state := awaitLocalStateWith(t, m, group)
 					for _, name := range groups {
 						require.Contains(t, state, `"`+name+`"`, m.Name())
 					}

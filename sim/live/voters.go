@@ -50,14 +50,14 @@ func (c *Cluster) checkVoters(ctx context.Context, unavailable map[string]string
 	case <-ctx.Done():
 	case <-time.After(control.LongElection):
 		if log != nil {
-			log.Warn(c.describeSlowStart(ctx), "voters", strings.Join(needs, ". "))
+			log.Warn(c.describeSlowStart(ctx, unavailable), "voters", strings.Join(needs, ". "))
 		}
 	}
 	return nil
 }
 
 // describeSlowStart says what a start that is taking long waits for.
-func (c *Cluster) describeSlowStart(ctx context.Context) string {
+func (c *Cluster) describeSlowStart(ctx context.Context, unavailable map[string]string) string {
 	const waiting = "still waiting for the nodes to become ready"
 	hasEnoughVoters := false
 	for _, m := range c.Members {
@@ -66,7 +66,7 @@ func (c *Cluster) describeSlowStart(ctx context.Context) string {
 			return waiting
 		}
 		// Only a voter can be elected, so the configurations of other nodes do not matter.
-		if _, isVoter := report.Voters[m.Name()]; isVoter && seesMajority(report) {
+		if _, isVoter := report.Voters[m.Name()]; isVoter && c.majorityRuns(report, unavailable) {
 			hasEnoughVoters = true
 		}
 	}
@@ -77,13 +77,17 @@ func (c *Cluster) describeSlowStart(ctx context.Context) string {
 	return waiting + ": there is no leader; " + control.NoLeaderSteps
 }
 
-// seesMajority reports whether a node sees more than half of its voters alive.
-func seesMajority(report *control.Report) bool {
-	alive := 0
-	for _, isAlive := range report.Voters {
+// majorityRuns reports whether more than half of a node's voters are running. Of a voter that joined from
+// outside, only gossip knows.
+func (c *Cluster) majorityRuns(report *control.Report, unavailable map[string]string) bool {
+	running := 0
+	for name, isAlive := range report.Voters {
+		if slices.ContainsFunc(c.Places, func(p Place) bool { return p.Name == name }) {
+			isAlive = unavailable[name] == "" // A manager that has lost its directory runs, but cannot vote.
+		}
 		if isAlive {
-			alive++
+			running++
 		}
 	}
-	return alive > len(report.Voters)/2
+	return running > len(report.Voters)/2
 }
