@@ -9,7 +9,7 @@ import (
 // users who hold permits at once and come back, and dozens of groups.
 func (g *generator) writeCrowd() {
 	t := &timeline{generator: g, nodes: []string{"m1", "d1", "d2"}}
-	// Each choice is one more than a power of two or ten, where a fixed-size buffer or a cap would typically end.
+	// The limit is a little above a power of two or ten.
 	capacity := pick(g, 11, 17, 33, 65, 101, 129, 257) + g.IntN(10)
 	users, groups := pick(g, 200, 400, 400, 800, 1600), pick(g, 20, 40, 80)
 	perUser := "node_limit: %d"
