@@ -12,8 +12,6 @@ import (
 // maxExpressionCost limits the estimated bytes and operations needed to evaluate an expression. The
 // Expr library has its own memory budget, which counts ranges such as 1..1000, but misses long
 // strings and values that are used repeatedly.
-//
-// The limit has room for 50 bytes or operations per item of the longest range; see [costEstimator.count].
 const maxExpressionCost = 50_000_000
 
 // maxVisits limits how many syntax nodes the cost estimate itself visits. In a < b < c, both
