@@ -32,6 +32,7 @@ func (t *timeline) healMajority(outsider string) {
 	if other := pick(t.generator, core...); other != behind && t.chance(50) {
 		t.step(2*time.Second, "%s, for: %v", t.outage(other), healed-2*time.Second)
 	}
+	// This is the write that the manager misses. The setting and its value are arbitrary.
 	t.step(time.Second, "put_settings: {search.max_keep_alive: 1h}, via: %s", outsider)
 
 	loss, deadline := "crash: "+outsider, healed+livenessDeadline

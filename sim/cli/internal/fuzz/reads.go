@@ -6,12 +6,13 @@ import (
 	"time"
 )
 
-// ruleDelay is how long after its response a change of a rule is in force; see [timeline.writeNodes].
+// ruleDelay is how long after its response a change of a rule is in force. It is a little above the
+// tests' wlm.rule.sync_refresh_interval_ms of 1000, the least that this setting allows.
 const ruleDelay = 1100 * ms
 
 // write sends a request whose step has the given id. One node gets the same searches just before
 // the request and after its response. The first ones fill whatever that node caches, and the
-// reference model judges the second ones by the new state.
+// reference model judges the second ones by the new state. They take 1ns, as probes do; see [timeline.writeProbes].
 func (t *timeline) write(at time.Duration, step, id, via string) {
 	reader := t.anyNode()
 	reads, delay := t.readsOf(step)
@@ -33,7 +34,7 @@ func (t *timeline) writeStep(at time.Duration, format string, args ...any) {
 	t.write(at, fmt.Sprintf(format, args...)+", id: "+id, id, t.anyNode())
 }
 
-// readsOf returns the fields of a search for each name through which a step's change shows, and
+// readsOf returns the fields of a search for each way in which a step's change can show, and
 // how long after its response it must show.
 func (t *timeline) readsOf(step string) (reads []string, delay time.Duration) {
 	action, rest, _ := strings.Cut(step, ": ")

@@ -31,7 +31,7 @@ func (g *generator) changeThrottle(group string) string {
 		"put_group: " + group + ", " + limits,
 		fmt.Sprintf("put_group: %s, node_limit: %s", group, pick(g, "1", "1", "2", "3", "none")),
 		"put_group: " + group + ", resiliency_mode: " + pick(g, "monitor", "soft", "enforced"),
-		"put_group: " + pick(g, "b", "c") + ", " + limits,
+		"put_group: " + pick(g, "b", "c") + ", " + limits, // No test declares group c, so this can create it.
 		"delete_group: " + group,
 		"delete_group: " + pick(g, group, "b"),
 		g.setMode(pick(g, "monitor_only", "disabled")),

@@ -28,7 +28,8 @@ const (
 // sparseStart is when the contexts of a sparse cluster are open, so that requests and faults may begin.
 const sparseStart = time.Second
 
-// longestFault outlasts every timeout but that of a permit. Even an idle cluster costs CPU time.
+// longestFault outlasts all [timeScales] but [wlm.SharedTTL], the five minutes after which an owner checks whether
+// a shared permit is still in use. It is no longer because even an idle cluster costs CPU time.
 const longestFault = 80 * time.Second
 
 // drawFaults repeats each fault a little more than one time scale later. A timeout that began in the first
@@ -60,7 +61,8 @@ func (s *sparse) partitionNode(node string) sparseFault {
 	return sparseFault{node: node, action: action, effect: isolates}
 }
 
-// partitionPair loses messages without a removal, which would clean up after them.
+// partitionPair separates the coordinating-only node c1 from one data node. That loses messages without a node's
+// removal from the cluster, which would clean up after them.
 func (s *sparse) partitionPair(string) sparseFault {
 	return sparseFault{node: "c1", action: "link: [c1, " + pick(s.generator, s.data...) + "], loss: 1", effect: separates}
 }

@@ -129,7 +129,7 @@ func (h stepHold) overlaps(other stepHold) bool {
 func (s *sparse) groupWrite(f sparseFault) {
 	r := s.pendingWrite(f)
 	group := pick(s.generator, "w0", "w1", "w2")
-	update := fmt.Sprintf("put_group: %s, node_limit: %d", group, s.ids)
+	update := fmt.Sprintf("put_group: %s, node_limit: %d", group, s.ids) // The ID counter makes each limit unique.
 	step := pick(s.generator, update, "delete_group: "+group, "put_group: of_"+r.id)
 	s.step(r.at, "%s, id: %s, via: %s", step, r.id, r.via)
 	s.mayDisconnect(r)

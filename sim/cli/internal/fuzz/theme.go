@@ -36,7 +36,7 @@ func (g *generator) setTheme(seed uint64) {
 // themeActors returns the actors that the theme calls for.
 func (r *race) themeActors() [][]string {
 	if r.theme == newGroup {
-		r.group = "late"
+		r.group = "late" // The file does not declare this group: an actor creates it.
 	}
 	r.commonFields = r.hotBucket(r.group) + ", index: logs"
 	switch r.theme {
