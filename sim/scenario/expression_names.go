@@ -274,6 +274,7 @@ func (r *resolver) Visit(node *ast.Node) {
 		n.Value = unescapeTokens(n.Value)
 		r.identifier(node, n)
 	case *ast.MemberNode:
+		// A load's "latency" covers its served searches, and "latency_all" all that have finished.
 		if of := fieldName(n.Node); fieldName(n) == "median" && (of == "latency" || of == "latency_all") {
 			ast.Patch(&n.Property, &ast.StringNode{Value: "p50"})
 		}
