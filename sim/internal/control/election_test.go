@@ -102,3 +102,13 @@ func TestWatchLogsAnOverdueElectionOnce(t *testing.T) {
 		require.Contains(t, <-lines, overdue)
 	})
 }
+
+func TestLastVoterNeedsAManagerWhoseRemovalItMissed(t *testing.T) {
+	withCluster(t, func(t *testing.T, f fixture) {
+		f.nodes[1].voters = map[string]bool{"m1": false, "m2": true}
+		f.nodes[2].voters = map[string]bool{"m2": true}
+		f.do("kill", control.Request{Node: "m1"})
+		require.Equal(t, "m1 is down, so the cluster has no leader. An election needs 2 of the voters (m1, m2).",
+			f.quorumAfter(20))
+	})
+}

@@ -29,6 +29,14 @@ func (c *Controller) newestVoters(s *Status) []string {
 	if leader := s.Node(s.Leader); leader != nil {
 		known.names = slices.Sorted(maps.Keys(leader.Voters))
 	}
+
+	// The last voter may have missed the removal of the other, which the rest of the cluster has stored. It then
+	// still needs that vote.
+	if s.Leader == "" && len(known.names) == 1 {
+		if last := s.Node(known.names[0]); last != nil && last.Report != nil && len(last.Voters) > 1 {
+			known.names = slices.Sorted(maps.Keys(last.Voters))
+		}
+	}
 	c.voters.Store(&known)
 	return append([]string{}, known.names...)
 }
