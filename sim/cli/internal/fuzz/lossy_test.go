@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -21,7 +22,10 @@ func losesMessage(t *testing.T, test fuzz.Test) bool {
 	f.Steps = nil
 	r, err := world.Run(f, world.Options{Keep: 100_000})
 	require.NoError(t, err)
-	return slices.ContainsFunc(r.History.Events(), func(e history.Event) bool { return e.Kind == history.MessageLost })
+	return slices.ContainsFunc(r.History.Events(), func(e history.Event) bool {
+		// A message that was given up sooner may only be late. After 10 s, its stream has timed out.
+		return e.Kind == history.MessageLost && e.At-e.Sent > 10*time.Second
+	})
 }
 
 // Tours avoid such a loss, so other tests must have it.
@@ -30,7 +34,7 @@ func TestSomeGeneratedTestsLoseAMessageForGood(t *testing.T) {
 		t.Skip("slow")
 	}
 	highLoss := []byte("  loss: 0.4\n")
-	for seed := range uint64(1000) {
+	for seed := range uint64(20_000) {
 		test := fuzz.Generate(seed, nil)
 		if !bytes.Contains(test.Text, highLoss) || !losesMessage(t, test) {
 			continue
