@@ -30,8 +30,8 @@ func (c *Controller) newestVoters(s *Status) []string {
 		known.names = slices.Sorted(maps.Keys(leader.Voters))
 	}
 
-	// The last voter may have missed the removal of the other, which the rest of the cluster has stored. It then
-	// still needs that vote.
+	// The only remaining voter may have missed the removal of the other, which the rest of the cluster has
+	// stored. It then still needs that vote.
 	if s.Leader == "" && len(known.names) == 1 {
 		if last := s.Node(known.names[0]); last != nil && last.Report != nil && len(last.Voters) > 1 {
 			known.names = slices.Sorted(maps.Keys(last.Voters))
