@@ -125,7 +125,7 @@ func (ex *explorer) reportProgress() {
 	}
 
 	e := pace.Exploration{Done: ex.schedules, Left: ex.schedulesLeft, Growing: ex.singleNode, Failure: ex.reportedFailure}
-	if limit := ex.options.Schedules; limit > 0 && e.Done+e.Left >= limit {
+	if limit := ex.options.Schedules; ex.singleNode && limit > 0 && e.Done+e.Left >= limit {
 		e.Left, e.Growing = limit-e.Done, false
 	}
 	report(e)

@@ -56,10 +56,11 @@ func (ex *explorer) sampleRequiredOutcomes() error {
 // lacksRequiredOutcome reports whether one of the file's expectations is still inconclusive. That is
 // the case while an outcome that the file requires has not occurred in any schedule.
 func (ex *explorer) lacksRequiredOutcome() bool {
-	return slices.ContainsFunc(ex.result().Checks, func(c result.Check) bool {
-		return c.Verdict == check.Inconclusive && c.FromScenario()
-	})
+	return slices.ContainsFunc(ex.result().Checks, isMissing)
 }
+
+// isMissing reports whether a check of the file still waits for the outcome that it requires.
+func isMissing(c result.Check) bool { return c.Verdict == check.Inconclusive && c.FromScenario() }
 
 // repeatsFindings reports whether an execution found nothing new. That is so if the execution
 // ended normally, its outcome has been seen before, and no check has a worse verdict than in

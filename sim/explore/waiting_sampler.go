@@ -8,7 +8,6 @@ package explore
 // cluster is idle, and the chooser either waits (see [execution.canWait]) or begins one of them.
 type waitingSampler struct {
 	*sampler
-	timeThread int
 	// postponeRate is the probability that an action is postponed until the cluster is idle. waitRate
 	// is the probability of one more wait when it is. Both are drawn per schedule, so that some
 	// schedules perform every action alone and others mix overlaps with gaps.
@@ -44,7 +43,7 @@ const (
 // newWaitingSampler returns the chooser of the nth waiting schedule.
 func (ex *explorer) newWaitingSampler(n int) *waitingSampler {
 	// The complement gives it other random numbers than any prompt schedule has.
-	s := &waitingSampler{sampler: ex.newSampler(^n), timeThread: ex.timeThread, startOf: map[int]int{}}
+	s := &waitingSampler{sampler: ex.newSampler(^n), startOf: map[int]int{}}
 	s.postponeRate = s.drawBetween(minPostponeRate, 1)
 	s.waitRate = s.drawBetween(minWaitRate, maxWaitRate)
 	return s
