@@ -6,6 +6,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/delaynote"
 	"github.com/wlmsim/wlmsim/sim/result"
 	simworld "github.com/wlmsim/wlmsim/sim/world"
 )
@@ -21,7 +22,12 @@ const (
 	requestDelay       // A request or a message between running nodes has waited, and may have timed out.
 )
 
-// delayOf classifies the set of the threads that wait during a step of the clock.
+// delayedThreads returns the set of the threads that would wait if the clock advanced now. An actor that is
+// between two actions is not delayed, since a client may send its request at any time.
+func (x *execution) delayedThreads() uint64 { return x.readyThreads() &^ x.actorsBeforeAction() }
+
+// delayOf classifies the set of the threads that wait during a step of the clock. A crashed node's gossip
+// messages are not among the [execution.threadsThatMayLag], but neither are they between running nodes.
 func (x *execution) delayOf(delayed uint64) delay {
 	switch {
 	case delayed == 0 || x.singleNode:
@@ -32,13 +38,13 @@ func (x *execution) delayOf(delayed uint64) delay {
 	return requestDelay
 }
 
-// laggingThreads returns the set of the threads that may wait across an election even if requests must not.
+// threadsThatMayLag returns the set of the threads that may wait across an election even if requests must not.
 //
 // A slow applier is what the registration lag is made of. A crashed node's Raft messages may come late,
 // as if they had been lost with it. Those between running nodes may not: the leader would step down, and
 // fail the writes in flight. Nor may any gossip message, since a search learns from one that a node has
 // crashed, and then tries a replica.
-func (x *execution) laggingThreads() uint64 {
+func (x *execution) threadsThatMayLag() uint64 {
 	return x.applierThreads | x.channelsOfCrashedNodes(simworld.RaftPort)
 }
 
@@ -73,12 +79,8 @@ func (p *program) describeDelay(delayed uint64) string {
 }
 
 // delayNote names the failed checks that have failed only in schedules with a [requestDelay]. Without it, the
-// reader would blame the file's faults. A replay gets no note, since it knows nothing of other schedules.
+// reader would blame the file's faults.
 func (ex *explorer) delayNote(checks []result.Check) []result.Warning {
-	if ex.options.Schedule != nil {
-		return nil
-	}
-
 	var names []string
 	line := 0
 	for _, c := range checks {
@@ -95,12 +97,17 @@ func (ex *explorer) delayNote(checks []result.Check) []result.Warning {
 		return nil
 	}
 
-	message := safetext.Enumerate(names) + " failed only in schedules in which a request between running nodes was delayed"
-	if ex.delaying.sought != nil {
-		message += ", which was allowed to look for the missing outcome of " + safetext.Enumerate(ex.delaying.sought)
+	where := "only in schedules"
+	if ex.options.Schedule != nil { // A replay knows nothing of other schedules.
+		where = "in a schedule"
 	}
-	message += "; the failure may be a true one, or need a slow network: check with wlmsim run, in steps with drawn times"
-	return []result.Warning{{Line: line, Message: message}}
+	message := fmt.Sprintf("%s failed %s in which a request between running nodes was delayed, or another of their messages; ",
+		safetext.Enumerate(names), where)
+	if ex.delaying.sought != nil {
+		message += "such delays were allowed because the outcome of " + safetext.Enumerate(ex.delaying.sought) + " was missing; "
+	}
+	message += "the failure may be a true one, or need a slow network: check with wlmsim run, in steps with drawn times"
+	return []result.Warning{{Line: line, Message: message, Subject: delaynote.Subject}}
 }
 
 // delayOfExample returns the delay of the [example] with the given schedule, or noDelay if there is none.

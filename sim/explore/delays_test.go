@@ -67,7 +67,7 @@ expect: [never: a == 503 and b == 200]`},
 			r := run(t, parse(t, row.file), explore.Options{Until: untilFailed})
 			require.Equal(t, check.Failed, r.Verdict)
 			require.Len(t, delayNotes(r), 1)
-			require.NotContains(t, delayNotes(r)[0], "missing outcome")
+			require.NotContains(t, delayNotes(r)[0], "was missing")
 		})
 	}
 }
@@ -84,7 +84,7 @@ func TestMissingOutcomeIsSoughtWithDelays(t *testing.T) {
 		{"sometimes", "expect: [sometimes: s == 503]", check.Passed, 11, ""},
 		{"fails", "expect: [fails: s == 200]", check.Passed, 11, ""},
 		{"a violation that never occurs", "breaks: {'3.10': [permits_bounded]}", check.Inconclusive, 15, ""},
-		{"a failure that the delay causes", "expect: [sometimes: s == 503, s == 200]", check.Failed, 11, `missing outcome of "sometimes s == 503"`},
+		{"a failure that the delay causes", "expect: [sometimes: s == 503, s == 200]", check.Failed, 11, `the outcome of "sometimes s == 503" was missing`},
 		{"an earlier failure", "expect: [sometimes: s == 503, s == 429]", check.Failed, 10, ""},
 	}
 	for _, row := range rows {
@@ -103,6 +103,18 @@ func TestMissingOutcomeIsSoughtWithDelays(t *testing.T) {
 			require.Contains(t, delayNotes(r)[0], row.note)
 		})
 	}
+}
+
+func TestExpectationWithoutAValueAllowsNoDelay(t *testing.T) {
+	skipUnlessRunsAreExact(t)
+	r := run(t, parse(t, "seed: 11\n"+fiveNodes+`
+groups: {g: {node_limit: 1}}
+explore:
+  actors: {chaos: [{crash: m3}], client: [{search: s, via: c1}], admin: [{delete_group: g}]}
+  observe: {s: s, limit: state.d1.groups.g.node_limit}
+expect: [s == 200, never: limit == 0]`), explore.Options{Schedules: 4})
+	require.Equal(t, check.Inconclusive, r.Verdict)
+	require.Equal(t, 4, r.Exploration.Schedules)
 }
 
 // Both outcomes are forbidden, but only the 503 needs a delay.
@@ -129,6 +141,8 @@ expect: [b == 200]`)
 	r := run(t, f, explore.Options{Schedule: schedule(t, "chaos m1>m2.raft m1>m3.raft two×3 cluster.time×2 two×4")})
 	require.Contains(t, printed(t, r), "time passes: 10s, which delays two\n")
 	require.Contains(t, printed(t, r), "m2 is elected leader\n")
+	require.Len(t, delayNotes(r), 1)
+	require.Contains(t, delayNotes(r)[0], "failed in a schedule in which")
 
 	var words []string // The page shows these.
 	for _, s := range r.Exploration.Outcomes[0].Steps {

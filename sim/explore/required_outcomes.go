@@ -2,6 +2,7 @@ package explore
 
 import (
 	"slices"
+	"strconv"
 
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -56,11 +57,22 @@ func (ex *explorer) sampleRequiredOutcomes() error {
 // lacksRequiredOutcome reports whether one of the file's expectations is still inconclusive. That is
 // the case while an outcome that the file requires has not occurred in any schedule.
 func (ex *explorer) lacksRequiredOutcome() bool {
-	return slices.ContainsFunc(ex.result().Checks, isMissing)
+	return slices.ContainsFunc(ex.result().Checks, func(c result.Check) bool {
+		return c.Verdict == check.Inconclusive && c.FromScenario()
+	})
 }
 
-// isMissing reports whether a check of the file still waits for the outcome that it requires.
-func isMissing(c result.Check) bool { return c.Verdict == check.Inconclusive && c.FromScenario() }
+// missingOutcomes returns the quoted names of the checks whose required outcome has not occurred. Unlike
+// [explorer.lacksRequiredOutcome], it leaves out a "never" or "expect" that cannot be evaluated.
+func missingOutcomes(r *result.Result) (names []string) {
+	for _, c := range r.Checks {
+		requiresOutcome := c.Kind == check.Sometimes || c.Kind == check.Fails || c.Kind == check.Breaks
+		if requiresOutcome && c.Verdict == check.Inconclusive {
+			names = append(names, strconv.Quote(c.Name))
+		}
+	}
+	return names
+}
 
 // repeatsFindings reports whether an execution found nothing new. That is so if the execution
 // ended normally, its outcome has been seen before, and no check has a worse verdict than in

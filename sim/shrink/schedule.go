@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/explore"
+	"github.com/wlmsim/wlmsim/sim/internal/delaynote"
 )
 
 // shortenSchedule tries the failure's schedule without its later entries, and without each
@@ -39,9 +40,17 @@ func (s *shrinker) trySchedule(entries []string, limit int) bool {
 	if c == nil || len(strings.Fields(c.Schedule)) >= limit {
 		return false
 	}
+
+	// Without the steps that deliver a request, an election can make it time out. That may fail the same
+	// expectation, but would go on failing once the original cause is fixed.
+	_, delaysRequest := delaynote.Of(r)
+	if delaysRequest && !s.Failure.delaysRequest {
+		return false
+	}
+
 	executed, err := explore.ParseSchedule(c.Schedule)
 	if err == nil {
-		s.Failure.Schedule, s.Failure.Message = executed, c.Message
+		s.Failure.Schedule, s.Failure.Message, s.Failure.delaysRequest = executed, c.Message, delaysRequest
 	}
 	return err == nil
 }
