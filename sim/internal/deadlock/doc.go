@@ -16,7 +16,10 @@
 //
 // Invariants:
 //
-//  1. Elapsed real time never decides: a bubble in which a goroutine can run, or is in a
-//     system call, is not deadlocked.
-//  2. The goroutines of a deadlocked bubble stay, blocked, until the process ends.
+//  1. No mutex counts as deadlocked while a goroutine of any bubble can run, or is in a system call.
+//  2. Go does not record who holds a mutex, so any goroutine that runs outside the bubbles may be the
+//     holder. It delays the report by 30 seconds in which the process is not stopped, and the report
+//     then says that a holder may still be running.
+//  3. An outside holder that sleeps or waits cannot be told from a deadlock. The report says so.
+//  4. The goroutines of a deadlocked bubble stay, blocked, until the process ends.
 package deadlock
