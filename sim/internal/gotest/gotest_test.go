@@ -18,3 +18,12 @@ func TestPatternSurvivesAShell(t *testing.T) {
 func TestPackageIsTheOneUnderTest(t *testing.T) {
 	require.Equal(t, "github.com/wlmsim/wlmsim/sim/internal/gotest", gotest.Package())
 }
+
+func TestZeroTestHasNoCutoff(t *testing.T) {
+	_, ok := gotest.Cutoff(new(testing.T))
+	require.False(t, ok)
+
+	_, hasDeadline := t.Deadline()
+	_, ok = gotest.Cutoff(t)
+	require.Equal(t, hasDeadline, ok)
+}
