@@ -21,6 +21,9 @@ const (
 	busyBytes = 400 << 10
 	// patience is how long a goroutine that runs outside the simulation may hold a mutex.
 	patience = 30 * time.Second
+	// maxGarbage is how many bytes the deterministic build may allocate during a stall without a collection. It
+	// is high, because a collection that outlasts the stall can change the run.
+	maxGarbage = 1 << 30
 )
 
 // mutexWatch decides from dumps of all stacks whether a bubble waits for a mutex that is never unlocked.
@@ -32,6 +35,7 @@ type mutexWatch struct {
 
 	stall      *stall // what the latest dump has shown, or nil
 	stallBegan int    // the tick of the first dump in a row that has shown it
+	garbage    uint64 // bytes allocated since then, or since the watch last collected them
 }
 
 // afterTick returns the stall of a bubble once it counts as a deadlock, and otherwise nil. The process has
@@ -40,9 +44,7 @@ func (m *mutexWatch) afterTick(id, bytes uint64) *stall {
 	m.ticks++
 	busy := bytes+m.lastBytes > 2*busyBytes
 	m.lastBytes = bytes
-	if busy && m.stall != nil && exact.Enabled {
-		go collectGarbage()
-	}
+	m.garbage += bytes
 
 	// A dump is slow, and a process that allocates is probably simulating.
 	gap := m.gap
@@ -54,6 +56,7 @@ func (m *mutexWatch) afterTick(id, bytes uint64) *stall {
 	}
 	m.lastDump, m.gap = m.ticks, min(max(2*m.gap, 1), longestGap())
 
+	runtime.Gosched() // A goroutine whose timer has fired together with the tick gets to block again.
 	previous := m.stall
 	m.stall = stallIn(stackdump.All(), id)
 	switch {
@@ -61,8 +64,13 @@ func (m *mutexWatch) afterTick(id, bytes uint64) *stall {
 		return nil
 	case previous == nil || !slices.Equal(previous.blocked, m.stall.blocked):
 		// One dump is not enough: the holder may be in a short system call, such as a logger's write.
-		m.stallBegan, m.gap = m.ticks, 1
+		m.stallBegan, m.gap, m.garbage = m.ticks, 1, 0
 		return nil
+	}
+
+	if exact.Enabled && m.garbage > maxGarbage {
+		m.garbage = 0
+		go collectGarbage()
 	}
 
 	m.stall.holderMayRun = busy || len(m.stall.running) > 0
