@@ -69,24 +69,26 @@ func (w *watchdog) watch(explore func() result) result {
 	go func() { done <- explore() }()
 
 	// Count ticks instead of setting a deadline, so that time in which the process is suspended is not
-	// taken for a hang.
-	ticks := time.Tick(time.Second)
-	for stalledSeconds := 0; stalledSeconds < hangSeconds; {
+	// taken for a hang. They are short, so that a process that seldom gets a processor misses most of them.
+	const tick = 20 * time.Millisecond
+	const hangTicks = int(hangSeconds * time.Second / tick)
+	ticks := time.Tick(tick)
+	for stalledTicks := 0; stalledTicks < hangTicks; {
 		select {
 		case r := <-done:
 			return r
 		case <-ticks:
 		}
 
-		stalledSeconds++
+		stalledTicks++
 		w.mu.Lock()
 		if w.moved {
-			stalledSeconds = 0
+			stalledTicks = 0
 			w.moved = false
 		}
 		w.mu.Unlock()
-		if stalledSeconds == hangSeconds && gotest.UnderDebugger() {
-			stalledSeconds = 0
+		if stalledTicks == hangTicks && gotest.UnderDebugger() {
+			stalledTicks = 0
 		}
 	}
 
