@@ -73,6 +73,7 @@ type surroundings struct {
 	env, flags []string
 	// The process is stopped for this long after each runsFor. Zero never stops it.
 	stoppedFor, runsFor time.Duration
+	stoppedOnce         bool
 }
 
 // run returns the verbose output of the tests that match a pattern.
@@ -92,11 +93,11 @@ func (s surroundings) run(t *testing.T, binary, pattern string) string {
 
 	ended := make(chan error, 1)
 	go func() { ended <- command.Wait() }()
+	var stop <-chan time.Time
+	if s.stoppedFor > 0 {
+		stop = time.After(s.runsFor)
+	}
 	for {
-		var stop <-chan time.Time
-		if s.stoppedFor > 0 {
-			stop = time.After(s.runsFor)
-		}
 		select {
 		case <-ended: // A buggy test makes it fail.
 			t.Logf("%v, CPU time %v", command.ProcessState, command.ProcessState.UserTime()+command.ProcessState.SystemTime())
@@ -108,6 +109,9 @@ func (s surroundings) run(t *testing.T, binary, pattern string) string {
 		_ = command.Process.Signal(syscall.SIGSTOP)
 		time.Sleep(s.stoppedFor)
 		_ = command.Process.Signal(syscall.SIGCONT)
+		if !s.stoppedOnce {
+			stop = time.After(s.runsFor)
+		}
 	}
 }
 

@@ -58,7 +58,7 @@ func allSurroundings() []surroundings {
 		{name: "cpu", flags: []string{"-test.cpu=1,8"}},
 		{name: "shuffled twice", flags: []string{"-test.count=2", "-test.shuffle=on"}},
 		{name: "often stopped", stoppedFor: 300 * ms, runsFor: 50 * ms},
-		{name: "stopped for longer than a hang", stoppedFor: 11 * time.Second, runsFor: time.Second},
+		{name: "stopped for longer than a hang", stoppedFor: 11 * time.Second, runsFor: 300 * ms, stoppedOnce: true},
 		{
 			name: "all", slowTest: true, env: []string{"GOGC=10", "BUSY=allocating"},
 			flags: []string{"-test.cpu=1,8", "-test.count=2", "-test.shuffle=on"}, stoppedFor: 300 * ms, runsFor: time.Second,
@@ -113,6 +113,7 @@ func testVerdicts(t *testing.T, b build, binary string) {
 func testCases(t *testing.T, b build, binary string) {
 	const mayBeRunning = "after 30s, a holder may still be running outside the simulation"
 	timeout := surroundings{flags: []string{"-test.timeout=30s"}}
+	longStop := surroundings{stoppedFor: 35 * time.Second, runsFor: 2 * time.Second, stoppedOnce: true}
 	busy := func(how string) surroundings { return surroundings{env: []string{"BUSY=" + how}} }
 	rows := []struct {
 		name, test, outcome, reason string
@@ -123,14 +124,16 @@ func testCases(t *testing.T, b build, binary string) {
 		{"long wait", "TestExploreAfterALongWait", "PASS", "", timeout, b == deterministic},
 		{"slow explorations", "TestEndlessExplorations", "FAIL", "go test was about to time out", timeout, false},
 		{"running holder", "TestRunningHolder", "PASS", "", surroundings{}, false},
-		{"stopped holder", "TestRunningHolder", "PASS", "", surroundings{stoppedFor: 35 * time.Second, runsFor: 2 * time.Second}, false},
+		{"stopped holder", "TestRunningHolder", "PASS", "", longStop, false},
+		{"starved step", "TestSlowStep", "PASS", "", surroundings{stoppedFor: time.Second, runsFor: 50 * time.Millisecond}, false},
 		{"deadlock", "TestDeadlock", "FAIL", "sleeps or waits for I/O looks the same", surroundings{}, true},
 		{"deadlock and sleeps", "TestDeadlock", "FAIL", mayBeRunning, busy("allocating between sleeps"), b == normal},
 		{"deadlock and spinning", "TestDeadlock", "FAIL", mayBeRunning, busy("spinning"), false},
 		{"deadlock and allocating", "TestDeadlock", "FAIL", mayBeRunning, busy("allocating"), false},
 	}
 	for _, row := range rows {
-		if !row.quick && !testenv.Soak() {
+		lacksHooks := b == withoutHooks && row.test == "TestSlowStep"
+		if lacksHooks || (!row.quick && !testenv.Soak()) {
 			continue
 		}
 		t.Run(row.name, func(t *testing.T) {

@@ -4,9 +4,11 @@ import (
 	"context"
 	"os"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
+	"github.com/wlmsim/wlmsim/sim/interleave"
 	"github.com/wlmsim/wlmsim/sim/simtest"
 )
 
@@ -101,16 +103,38 @@ func TestDeadlock(t *testing.T) {
 	waitIn(t, mu.Lock)
 }
 
-// The plugin waits for a table that is computed outside the simulation. That takes 3 seconds in which the
-// process is not stopped.
+// compute keeps a processor busy for some real time in which the process is not stopped, also in a bubble.
+func compute(d time.Duration) {
+	now := func() time.Duration {
+		var wall syscall.Timeval
+		_ = syscall.Gettimeofday(&wall)
+		return time.Duration(wall.Nano())
+	}
+	const slice = 20 * time.Millisecond
+	for range d / slice {
+		for end := now() + slice; now() < end; {
+		}
+	}
+}
+
+func TestSlowStep(t *testing.T) {
+	slowOnce := time.Second
+	interleave.Test(t, interleave.Options{Schedules: 2}, func(testing.TB) {
+		compute(slowOnce)
+		slowOnce = 0
+		var wg sync.WaitGroup
+		wg.Go(func() {})
+		wg.Go(func() {})
+		wg.Wait()
+	})
+}
+
+// The plugin waits for a table that is computed outside the simulation.
 func TestRunningHolder(t *testing.T) {
 	begun := make(chan bool)
 	table := sync.OnceFunc(func() {
 		close(begun)
-		for range 30 {
-			for end := time.Now().Add(100 * time.Millisecond); time.Now().Before(end); {
-			}
-		}
+		compute(3 * time.Second)
 	})
 	go table()
 	<-begun
