@@ -18,8 +18,9 @@
 //
 //  1. No mutex counts as deadlocked while a goroutine of any bubble can run, or is in a system call.
 //  2. Go does not record who holds a mutex, so any goroutine that runs outside the bubbles may be the
-//     holder. It delays the report by 30 seconds in which the process is not stopped, and the report
-//     then says that a holder may still be running.
+//     holder. It delays the report by 30 seconds in which the process is not stopped, or for as long
+//     as the process allocates quickly, but not beyond the -timeout of go test. The report then says
+//     that a holder may still be running.
 //  3. An outside holder that sleeps or waits cannot be told from a deadlock. The report says so.
 //  4. The goroutines of a deadlocked bubble stay, blocked, until the process ends.
 package deadlock

@@ -1,7 +1,6 @@
 package deadlock
 
 import (
-	"fmt"
 	"runtime"
 	"runtime/metrics"
 	"slices"
@@ -10,6 +9,7 @@ import (
 	"github.com/wlmsim/wlmsim/internal/preempt"
 	"github.com/wlmsim/wlmsim/sim/bubble"
 	"github.com/wlmsim/wlmsim/sim/exact"
+	"github.com/wlmsim/wlmsim/sim/internal/gotest"
 	"github.com/wlmsim/wlmsim/sim/internal/stackdump"
 )
 
@@ -19,7 +19,8 @@ const (
 	tick = 100 * time.Millisecond
 	// busyBytes is the allocation per tick above which something in the process is taken to be running.
 	busyBytes = 400 << 10
-	// patience is how long a goroutine that runs outside the simulation may hold a mutex.
+	// patience is how long a goroutine that runs outside the simulation may hold a mutex, unless it
+	// allocates quickly. It then seems to make progress, and may take as long as go test allows.
 	patience = 30 * time.Second
 	// maxGarbage is how many bytes the deterministic build may allocate during a stall without a collection. It
 	// is high, because a collection that outlasts the stall can change the run.
@@ -49,9 +50,10 @@ func (m *mutexWatch) afterTick(id, bytes uint64) *stall {
 	// A dump is slow, and a process that allocates is probably simulating.
 	gap := m.gap
 	if busy {
-		gap = longestGap()
+		gap, m.gap = longestGap(), 0
 	}
-	if id == 0 || m.ticks-m.lastDump < gap {
+	isLastChance := gotest.IsAboutToTimeOut()
+	if id == 0 || (m.ticks-m.lastDump < gap && !isLastChance) {
 		return nil
 	}
 	m.lastDump, m.gap = m.ticks, min(max(2*m.gap, 1), longestGap())
@@ -74,7 +76,8 @@ func (m *mutexWatch) afterTick(id, bytes uint64) *stall {
 	}
 
 	m.stall.holderMayRun = busy || len(m.stall.running) > 0
-	if m.stall.holderMayRun && m.ticks-m.stallBegan < int(patience/tick) {
+	isPatient := busy || m.ticks-m.stallBegan < int(patience/tick)
+	if m.stall.holderMayRun && isPatient && !isLastChance {
 		return nil
 	}
 	return m.stall
@@ -148,7 +151,7 @@ func (s *stall) cause() string {
 	}
 	switch {
 	case s.holderMayRun:
-		return fmt.Sprintf("%s; after %v, a holder may still be running outside the simulation", cause, patience)
+		return cause + "; a holder may still be running outside the simulation"
 	case slices.ContainsFunc(s.blocked, hasUnknownHolder):
 		return cause + "; a holder outside the simulation that sleeps or waits for I/O looks the same"
 	}
