@@ -53,10 +53,14 @@ func (ex *explorer) finishBatch(rest []chooser) {
 	}
 }
 
-// executeSome executes the first schedule and, for a single node, those that begin within mergeEvery.
+// executeSome executes the first schedule and, for a single node, those that begin within mergeEvery. A whole
+// cluster that already has a result executes none after the context has ended.
 func (ex *explorer) executeSome(choosers []chooser, traced bool) []executionResult {
-	if !ex.singleNode {
+	switch {
+	case !ex.singleNode && ex.schedules == 0:
 		return ex.execute(choosers[:1], traced)
+	case !ex.singleNode:
+		return ex.executeUntil(ex.options.Context, choosers[:1], traced, func(executionResult) {})
 	}
 	ctx, cancel := context.WithTimeout(ex.options.Context, mergeEvery)
 	defer cancel()

@@ -111,10 +111,12 @@ func testVerdicts(t *testing.T, b build, binary string) {
 
 // testCases runs the tests that need surroundings of their own.
 func testCases(t *testing.T, b build, binary string) {
-	const mayBeRunning = "after 30s, a holder may still be running outside the simulation"
+	const mayBeRunning = "a holder may still be running outside the simulation"
 	timeout := surroundings{flags: []string{"-test.timeout=30s"}}
 	longStop := surroundings{stoppedFor: 35 * time.Second, runsFor: 2 * time.Second, stoppedOnce: true}
-	busy := func(how string) surroundings { return surroundings{env: []string{"BUSY=" + how}} }
+	allocating := func(how string) surroundings {
+		return surroundings{env: []string{"BUSY=" + how}, flags: []string{"-test.timeout=50s"}}
+	}
 	rows := []struct {
 		name, test, outcome, reason string
 		surroundings                surroundings
@@ -124,12 +126,13 @@ func testCases(t *testing.T, b build, binary string) {
 		{"long wait", "TestExploreAfterALongWait", "PASS", "", timeout, b == deterministic},
 		{"slow explorations", "TestEndlessExplorations", "FAIL", "go test was about to time out", timeout, false},
 		{"running holder", "TestRunningHolder", "PASS", "", surroundings{}, false},
+		{"allocating holder", "TestAllocatingHolder", "PASS", "", surroundings{}, false},
 		{"stopped holder", "TestRunningHolder", "PASS", "", longStop, false},
 		{"starved step", "TestSlowStep", "PASS", "", surroundings{stoppedFor: time.Second, runsFor: 50 * time.Millisecond}, false},
 		{"deadlock", "TestDeadlock", "FAIL", "sleeps or waits for I/O looks the same", surroundings{}, true},
-		{"deadlock and sleeps", "TestDeadlock", "FAIL", mayBeRunning, busy("allocating between sleeps"), b == normal},
-		{"deadlock and spinning", "TestDeadlock", "FAIL", mayBeRunning, busy("spinning"), false},
-		{"deadlock and allocating", "TestDeadlock", "FAIL", mayBeRunning, busy("allocating"), false},
+		{"deadlock and sleeps", "TestDeadlock", "FAIL", mayBeRunning, allocating("allocating between sleeps"), b == normal},
+		{"deadlock and spinning", "TestDeadlock", "FAIL", mayBeRunning, surroundings{env: []string{"BUSY=spinning"}}, false},
+		{"deadlock and allocating", "TestDeadlock", "FAIL", mayBeRunning, allocating("allocating"), false},
 	}
 	for _, row := range rows {
 		lacksHooks := b == withoutHooks && row.test == "TestSlowStep"

@@ -62,7 +62,7 @@ func TestExploreAfterALongWait(t *testing.T) {
 	var explored sync.WaitGroup
 	defer explored.Wait()
 	explored.Add(1)
-	runFor(t, time.Until(deadline)/4, func() {
+	runFor(t, time.Until(deadline)*3/5, func() {
 		go func() {
 			defer explored.Done()
 			simtest.Explore(t, wholeCluster)
@@ -139,4 +139,18 @@ func TestRunningHolder(t *testing.T) {
 	go table()
 	<-begun
 	waitIn(t, table)
+}
+
+// This holder takes longer than one that only computes may.
+func TestAllocatingHolder(t *testing.T) {
+	var mu sync.Mutex
+	mu.Lock()
+	go func() {
+		defer mu.Unlock()
+		for range 2000 {
+			garbage = make([]*int, 1<<17)
+			time.Sleep(20 * time.Millisecond)
+		}
+	}()
+	waitIn(t, sync.OnceFunc(mu.Lock))
 }
