@@ -64,18 +64,3 @@ func isMember(state *cluster.State, name string) bool {
 func (n *Node) hasLeftoverPermits(state *cluster.State) bool {
 	return !state.Shared() && len(n.throttle.Granted()) > 0
 }
-
-// deliverState hands a committed cluster state to the applier. If shared limits or permits exist, it
-// also wakes manageMembers, which may have ignored a member's restart because it acted on an outdated
-// state. That happens on a new leader that had not yet seen the first shared limit, and so did not
-// record the restart. It also happens on a bucket's owner that had not yet seen the removal of the last
-// shared limit, and so left it to the leader to record the restart.
-func (n *Node) deliverState(next *cluster.State) error {
-	if next.Shared() || n.hasLeftoverPermits(next) {
-		n.changed.fire()
-	}
-	if n.config.OnCommit != nil {
-		n.config.OnCommit(next)
-	}
-	return n.applier.Enqueue(next)
-}

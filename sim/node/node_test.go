@@ -115,10 +115,22 @@ func TestFailedStartClosesTheListeners(t *testing.T) {
 func TestUnreachableSeedsCauseOneWarning(t *testing.T) {
 	warnings := &warningRecorder{}
 	withCluster(t, "m1", func(c *node.Config) {
-		c.Seeds, c.Log = []string{"192.0.2.1:9400", "192.0.2.1:9400"}, slog.New(warnings)
+		c.Seeds, c.Log = []string{"192.0.2.1:9400", "192.0.2.1:9400", "192.0.2.2:9400", c.Gossip.Address}, slog.New(warnings)
 	}, func(tc *testCluster) {
 		time.Sleep(time.Minute)
-		require.Len(tc.t, warnings.matching("no response from the join addresses yet; retrying addresses=[192.0.2.1:9400]"), 1)
+		lines := warnings.matching("no response from the join addresses yet; retrying addresses=[192.0.2.1:9400 192.0.2.2:9400]")
+		require.Len(tc.t, lines, 1)
+		require.Regexp(tc.t, `^.* error=failed to join 192.0.2.1:9400: .*; failed to join 192.0.2.2:9400: .*$`, lines[0])
+	})
+}
+
+func TestNodeThatIsItsOwnOnlySeedDoesNotWarn(t *testing.T) {
+	warnings := &warningRecorder{}
+	withCluster(t, "m1", func(c *node.Config) {
+		c.Seeds, c.Log = []string{c.Gossip.Address}, slog.New(warnings)
+	}, func(tc *testCluster) {
+		time.Sleep(time.Minute)
+		require.Empty(tc.t, warnings.matching("join"))
 	})
 }
 
