@@ -1,6 +1,8 @@
 package gossip
 
 import (
+	"cmp"
+	"errors"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -42,7 +44,8 @@ func (g *Gossip) exchangeViews(address string) error {
 	if !changedBefore && g.clusterChanged() {
 		_, err = g.list.Join([]string{address})
 	}
-	return err
+	// memberlist wraps even a single error in a list, which prints as several lines.
+	return cmp.Or(errors.Unwrap(err), err)
 }
 
 // NotifyMerge is called on both sides of a join with the other side's member list. Unlike most callbacks

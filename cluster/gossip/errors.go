@@ -21,7 +21,7 @@ var (
 	// ErrTooLarge means that the body exceeds Bounds.MessageBytes. Nothing was sent.
 	ErrTooLarge = errors.New("gossip: message is too large")
 	// ErrNameTaken means that another live node has this node's name. This node has left the cluster and
-	// can only be closed.
+	// can only be closed. A request that fails with it was not sent.
 	ErrNameTaken = errors.New("gossip: name is taken")
 	// ErrClosed means that the node was closed, or has left. Another member may have handled a pending request.
 	ErrClosed = errors.New("gossip: closed")

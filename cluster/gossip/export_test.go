@@ -18,3 +18,6 @@ func (g *Gossip) DeclareDead(name string) {
 	g.mu.Unlock()
 	g.unlisted(text)
 }
+
+// RejoinInterval is the time between two attempts to reach an address.
+const RejoinInterval = rejoinInterval
