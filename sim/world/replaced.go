@@ -1,0 +1,58 @@
+package world
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/wlmsim/wlmsim/cluster/gossip"
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// A node is replaced if a second one joins under its name while it is silent or down. Nothing tells a replaced
+// process that it has lost the name, since only the leader could decide that, and the process no longer has one.
+// It runs on outside the cluster until an operator stops it. The end of a run plays that operator.
+
+// retireReplaced stops each node whose name the leader's state gives to another one that is ready, and no longer
+// expects it in the cluster. The check settles then requires a fault that explains why a running node lost its name.
+func (sc *scenarioCluster) retireReplaced() {
+	leader := sc.leader()
+	if leader == nil {
+		return
+	}
+	members := sc.expectedMembers()
+	for _, keeper := range running(members) {
+		entry := leader.node.State().Node(keeper.m.name)
+		if entry == nil || entry.ID != keeper.m.id || !keeper.node.CaughtUp() {
+			continue
+		}
+		for _, m := range members {
+			if m.name == keeper.m.name && m != keeper.m {
+				m.retire(keeper.m)
+			}
+		}
+	}
+}
+
+// retire stops a member for good, because keeper has its name.
+func (m *member) retire(keeper *member) {
+	all := m.cluster.members.List()
+	lost, kept := "earlier", "later"
+	if slices.Index(all, m) > slices.Index(all, keeper) {
+		lost, kept = kept, lost
+	}
+	fate := "was down, and was not restarted"
+	m.absent.Store(true)
+	if inc := m.current.Load(); inc != nil {
+		fate = "ran on outside the cluster, until the end of the run stopped it"
+		if errors.Is(context.Cause(inc.stalled), gossip.ErrNameTaken) {
+			fate = "withdrew just after it had joined"
+		}
+		_ = m.close() // The node is not used again, so an error changes nothing.
+		m.w.event(history.Event{Kind: history.NodeStopped, Node: m.name, Incarnation: inc.number})
+	}
+	message := fmt.Sprintf("two nodes were named %s: the %s one kept the name; the %s one %s", m.name, kept, lost, fate)
+	m.w.replacementNotes = append(m.w.replacementNotes, result.Warning{Message: message})
+}
