@@ -8,7 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/gossip"
+	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/node"
 )
 
@@ -32,9 +34,8 @@ func Narrate(ctx context.Context, n *node.Node, join []string, log func(string))
 			return
 		}
 
-		now := n.Leader()
 		if !n.CaughtUp() {
-			what := startup{n.Name(), now, join, n.Voters(), n.Members()}.waitsFor()
+			what := startupOf(n, join).waitsFor()
 			if time.Since(started) >= slowStart && what != awaited {
 				awaited = what
 				log(n.Name() + " is not ready yet: it waits for " + what)
@@ -42,6 +43,7 @@ func Narrate(ctx context.Context, n *node.Node, join []string, log func(string))
 			continue
 		}
 
+		now := n.Leader()
 		switch now {
 		case leader:
 		case "":
@@ -75,6 +77,17 @@ type startup struct {
 	name, leader string
 	join, voters []string
 	members      []gossip.Member // including the node itself
+	state        *cluster.State  // the one that it has published
+	holds        []probe.Step    // the steps at which a fault holds it
+}
+
+// startupOf returns what a node knows now. join has the addresses that it was told to join, if they are known.
+func startupOf(n *node.Node, join []string) startup {
+	s := startup{name: n.Name(), leader: n.Leader(), join: join, voters: n.Voters(), members: n.Members(), state: n.State()}
+	if n.Holds() != nil {
+		s.holds = n.Holds().Active()
+	}
+	return s
 }
 
 // waitsFor describes the first thing that the node lacks, and what to check.
@@ -88,10 +101,14 @@ func (s startup) waitsFor() string {
 			reached = append(reached, m.Name)
 		}
 	}
+	others := slices.DeleteFunc(slices.Clone(s.join), func(address string) bool { return address == self.Address })
+	isAlone := len(s.voters) == 0 && len(reached) == 0
 	switch {
-	case len(s.voters) == 0 && len(reached) == 0:
+	case isAlone && len(s.join) > 0 && len(others) == 0:
+		return "a cluster to join: --join has only its own address; pass a member's gossip address"
+	case isAlone:
 		return fmt.Sprintf("a response from %s; check the address, that a member runs there, and that both have the same gossip key",
-			orElse(s.join, "the address of its earlier --join"))
+			orElse(others, "the address of its earlier --join"))
 	case len(s.voters) == 0:
 		return fmt.Sprintf("a leader to connect to its raft address %s; gossip has reached %s; %s",
 			self.Raft, strings.Join(reached, ", "), s.raftAdvice())
@@ -101,7 +118,28 @@ func (s startup) waitsFor() string {
 	case s.leader != s.name && !slices.Contains(reached, s.leader):
 		return fmt.Sprintf("gossip to reach the leader %s; pass a member's gossip address to --join", s.leader)
 	}
-	return fmt.Sprintf("the leader %s to add it and send it the cluster state", s.leader)
+	return s.waitsForState(self)
+}
+
+// waitsForState is waitsFor for a node that leads, or that has reached the leader.
+func (s startup) waitsForState(self gossip.Member) string {
+	held := slices.IndexFunc(s.holds, func(step probe.Step) bool { return strings.HasPrefix(string(step), "applier.") })
+	entry := s.state.Node(s.name)
+	// While a shared limit exists, the leader also records each restart, and the node waits for that.
+	isListed := entry != nil && entry.ID == self.ID && (!s.state.Shared() || entry.Started == self.Started)
+	switch {
+	case held >= 0:
+		return fmt.Sprintf("the end of the hold at %s, which keeps it from applying the cluster state", s.holds[held])
+	case s.leader == s.name:
+		return "the other members to store and apply the cluster state; " +
+			"it is the leader, and waits up to cluster.publish.timeout for a member that lags"
+	case !isListed:
+		return fmt.Sprintf("the leader %s to add it and send it the cluster state; version %d does not include it yet",
+			s.leader, s.state.Version())
+	case slices.Contains(self.Roles, string(cluster.Manager)) && !slices.Contains(s.voters, s.name):
+		return fmt.Sprintf("the leader %s to give it a vote, for which it must catch up and respond quickly", s.leader)
+	}
+	return fmt.Sprintf("the newest cluster state from the leader %s; it has version %d", s.leader, s.state.Version())
 }
 
 // raftAdvice says why raft may not connect nodes that gossip has connected.

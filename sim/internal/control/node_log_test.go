@@ -1,15 +1,21 @@
 package control
 
 import (
+	"cmp"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/gossip"
+	"github.com/wlmsim/wlmsim/cluster/probe"
 )
 
 func TestSlowStartNamesWhatIsMissing(t *testing.T) {
 	self := gossip.Member{Name: "m2", Address: "192.0.2.2:9400", Raft: "192.0.2.2:9300", Alive: true}
+	self.ID, self.Roles = "m2-id", []string{string(cluster.Manager)}
+	listed, err := cluster.Apply(cluster.Empty(), &cluster.PutNode{Node: cluster.Node{Name: "m2", ID: self.ID}})
+	require.NoError(t, err)
 	other := gossip.Member{Name: "m1", Address: "192.0.2.1:9400", Raft: "192.0.2.1:9300", Alive: true}
 	onLoopback := self
 	onLoopback.Raft = "127.0.0.1:9300"
@@ -48,13 +54,43 @@ func TestSlowStartNamesWhatIsMissing(t *testing.T) {
 		{
 			"not yet added by the leader",
 			startup{leader: "m1", voters: voters, members: both},
-			"the leader m1 to add it",
+			"the leader m1 to add it and send it the cluster state; version 0 does not include it yet",
+		},
+		{
+			"its own address as the only seed",
+			startup{join: []string{self.Address}, members: alone},
+			"--join has only its own address",
+		},
+		{
+			"its own address among the seeds",
+			startup{join: []string{self.Address, "m1:9400"}, members: alone},
+			"a response from m1:9400;",
+		},
+		{
+			"the leader itself",
+			startup{leader: "m2", voters: voters, members: both},
+			"the other members to store and apply the cluster state; it is the leader",
+		},
+		{
+			"a held applier",
+			startup{leader: "m1", voters: voters, members: both, holds: []probe.Step{probe.Acquired, probe.ApplierNotify}},
+			"the end of the hold at applier.notify",
+		},
+		{
+			"no vote",
+			startup{leader: "m1", voters: []string{"m1"}, members: both, state: listed},
+			"the leader m1 to give it a vote",
+		},
+		{
+			"an outdated state",
+			startup{leader: "m1", voters: voters, members: both, state: listed},
+			"the newest cluster state from the leader m1; it has version 1",
 		},
 	}
 
 	for _, c := range tests {
 		t.Run(c.name, func(t *testing.T) {
-			c.state.name = "m2"
+			c.state.name, c.state.state = "m2", cmp.Or(c.state.state, cluster.Empty())
 			require.Contains(t, c.state.waitsFor(), c.want)
 		})
 	}

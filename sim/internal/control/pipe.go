@@ -16,6 +16,8 @@ type reply struct {
 	Report *Report
 	Error  string
 	Leave  bool `json:",omitzero"` // that of the call
+	// WaitsFor carries Report.waitsFor, which is no part of a report's JSON.
+	WaitsFor string `json:",omitzero"`
 }
 
 func writeLine(w io.Writer, v any) error {
@@ -46,7 +48,7 @@ func (a Agent) ServeLine(ctx context.Context, line []byte, out io.Writer) bool {
 
 func (a Agent) serve(ctx context.Context, call Call, out io.Writer) {
 	report, err := a.Call(ctx, call)
-	r := reply{Report: report, Leave: call.Leave}
+	r := reply{Report: report, Leave: call.Leave, WaitsFor: report.waitsFor}
 	if err != nil {
 		r.Error = err.Error()
 	}
@@ -82,6 +84,9 @@ func (p *Pipe) ReadLine(line []byte) bool {
 	var r reply
 	if err := json.Unmarshal(text, &r); err != nil {
 		r.Error = err.Error()
+	}
+	if r.Report != nil {
+		r.Report.waitsFor = r.WaitsFor
 	}
 	select {
 	case caller := <-p.slot(r.Leave):
