@@ -80,6 +80,10 @@ regressions:
     cause: it had one second to catch up
   - file: a-manager-that-left-gets-a-vote
     cause: the vote was decided before a wait
+  - file: a-late-removal-keeps-a-node-out
+    cause: only the proposer woke the leader, and it had given up
+  - file: a-seed-misses-a-join
+    cause: an unreached seed was skipped once others listed it as alive
 
 # Switch values that differ from profile reviewed and are not bugs.
 variants:
