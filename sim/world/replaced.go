@@ -53,6 +53,12 @@ func (m *member) retire(keeper *member) {
 		_ = m.close() // The node is not used again, so an error changes nothing.
 		m.w.event(history.Event{Kind: history.NodeStopped, Node: m.name, Incarnation: inc.number})
 	}
+	m.noteLostName(kept, lost, fate)
+}
+
+// noteLostName tells the user what became of this member, whose name another has. kept and lost are "earlier" and
+// "later", in either order.
+func (m *member) noteLostName(kept, lost, fate string) {
 	message := fmt.Sprintf("two nodes were named %s: the %s one kept the name; the %s one %s", m.name, kept, lost, fate)
-	m.w.replacementNotes = append(m.w.replacementNotes, result.Warning{Message: message})
+	m.w.lostNames.Add(&result.Warning{Message: message})
 }
