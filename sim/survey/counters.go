@@ -16,11 +16,31 @@ type reading struct {
 
 	// failedShards is the number of shards whose statistics are missing from the response.
 	failedShards int
+	// failedNodes is the number of nodes whose statistics are missing from the response.
+	failedNodes int
 	// uncountedNodes is the number of nodes whose statistics have no count of completed searches.
 	uncountedNodes int
 }
 
 type readings []reading
+
+// lackNodes reports whether nodes failed so often that no increase may be known for them, which takes two
+// readings. Polling has only two in all, and one failure there says little about the time between them.
+func (all readings) lackNodes() bool {
+	complete := 0
+	for _, r := range all {
+		if r.failedNodes == 0 {
+			complete++
+		}
+	}
+	return complete < min(2, len(all)-1)
+}
+
+func (w *watcher) warnOfFailedNodes() {
+	if w.nodeStats.lackNodes() || w.groupStats.lackNodes() {
+		addLine(&w.warnings, "some nodes did not report their counters, so their searches may be missing and a new limit may be too low")
+	}
+}
 
 func (w *watcher) readCounters() error {
 	if err := w.readIndexStats(); err != nil {
@@ -83,12 +103,15 @@ type searchTotals struct {
 }
 
 func (w *watcher) readNodeStats() error {
-	var stats struct{ Nodes map[string]nodeSearchStats }
+	var stats struct {
+		Header nodesHeader `json:"_nodes"`
+		Nodes  map[string]nodeSearchStats
+	}
 	nodeStats := route{"/_nodes/stats/indices/search", "cluster:monitor/nodes/stats"}
 	if err := w.api.get(w.ctx, nodeStats, &stats); err != nil {
 		return err
 	}
-	r := reading{at: time.Now(), counts: map[string]counts{}}
+	r := reading{at: time.Now(), counts: map[string]counts{}, failedNodes: stats.Header.Failed}
 	for id, n := range stats.Nodes {
 		if took := n.Indices.Search.Request.Took; took != nil {
 			r.counts[id] = counts{total: took.Total, millis: took.Millis}
@@ -110,7 +133,9 @@ func (w *watcher) readGroupStats() {
 	if !w.getOptional("group stats", route{"/_wlm/stats", "cluster:monitor/wlm/stats"}, &stats) {
 		return
 	}
-	r := reading{at: time.Now(), counts: map[string]counts{}}
+	var header nodesHeader
+	_ = json.Unmarshal(stats["_nodes"], &header) // Without that field, no node is known to have failed.
+	r := reading{at: time.Now(), counts: map[string]counts{}, failedNodes: header.Failed}
 	for node, text := range stats {
 		var n struct {
 			Groups map[string]struct {

@@ -1,0 +1,92 @@
+package survey
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+)
+
+const (
+	rulesPath       = "/_rules/workload_group"
+	rulesPermission = "cluster:admin/opensearch/rule/_get"
+	// beforeAllIDs sorts before the ID of every rule. OpenSearch rejects an empty search_after.
+	beforeAllIDs = "-"
+)
+
+// rulesPage is a response of the rules API.
+type rulesPage struct {
+	Rules []struct {
+		ID string
+		Rule
+	}
+	After []string `json:"search_after"`
+}
+
+// next returns the search_after of the next page, or "" if there is none.
+func (p *rulesPage) next() string {
+	if len(p.After) == 0 {
+		return ""
+	}
+	return p.After[0]
+}
+
+// readRules fetches each of the cluster's rules once.
+//
+// OpenSearch sorts the rules by ID only if the request has search_after. To continue from the end of the first
+// page would therefore repeat some rules and skip others, so a full first page is followed by all the sorted
+// ones. The first request is not sorted, because a cluster can forbid sorting by ID.
+func (w *watcher) readRules() {
+	var first rulesPage
+	if !w.getOptional("rules", route{rulesPath, rulesPermission}, &first) {
+		return
+	}
+	pages := []rulesPage{first}
+	var err error
+	if first.next() != "" {
+		var sorted []rulesPage
+		sorted, err = w.readSortedRules()
+		pages = append(pages, sorted...)
+	}
+
+	seen := map[string]bool{}
+	for _, page := range pages {
+		for _, r := range page.Rules {
+			if r.ID == "" || !seen[r.ID] {
+				w.Rules = append(w.Rules, r.Rule)
+			}
+			seen[r.ID] = true
+		}
+	}
+
+	if err != nil {
+		w.Skipped["rules"] = err.Error()
+		addLine(&w.warnings, "only %d rules could be read; any further rules are missing, so searches may be assigned to the wrong groups: %v",
+			len(w.Rules), err)
+	}
+}
+
+// readSortedRules fetches all pages of the rules in the order of their IDs. With an error, it returns the
+// pages that it has read so far.
+func (w *watcher) readSortedRules() (pages []rulesPage, err error) {
+	requested := map[string]bool{}
+	for after := beforeAllIDs; after != ""; after = pages[len(pages)-1].next() {
+		if requested[after] {
+			return pages, fmt.Errorf("GET %s: the pages repeat, as if a proxy had removed search_after", rulesPath)
+		}
+		requested[after] = true
+
+		r := route{rulesPath + "?search_after=" + url.QueryEscape(after), rulesPermission}
+		w.api.worked[r] = true // The first page has shown that the API exists, so a 400 does not mean that it is absent.
+		var page rulesPage
+		err := w.api.get(w.ctx, r, &page)
+		if status, ok := errors.AsType[*statusError](err); ok && status.status == http.StatusBadRequest {
+			return pages, fmt.Errorf("they are paged by ID, which needs indices.id_field_data.enabled: %w", err)
+		}
+		if err != nil {
+			return pages, err
+		}
+		pages = append(pages, page)
+	}
+	return pages, nil
+}
