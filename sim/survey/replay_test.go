@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -139,5 +140,27 @@ func TestOddIndexNamesSurviveTheTrace(t *testing.T) {
 	for _, name := range []string{"\x1b[31m", "##[error]y", "#\u00a0a", "=1+1", "null", "<<"} {
 		f := imported(t, readLog(t, "time,index,took\n0,logs,9\n1,"+name+",9\n"), nil)
 		require.Equal(t, 2, simulate(t, f).Searches.Served, "%q", name)
+	}
+}
+
+func TestAmbiguousNginxLogsCauseOneWarning(t *testing.T) {
+	withConnectTime := func(start int) string {
+		return strings.Replace(access("ann", "/logs/_search", 200, start, 700), `"c" `, `"c" 0.002 `, 1)
+	}
+	f := importFiles(t, withConnectTime(0), strings.Replace(withConnectTime(60_000), "0.002", "0.003", 1))
+	require.Equal(t, 1, strings.Count(importWarnings(f), "is ambiguous"))
+	require.Contains(t, importWarnings(f), "in line 1, 0.002 was read, but it could be 0.700; write rt=$request_time")
+	require.Equal(t, 2*time.Millisecond, f.Trace("requests")[0].Duration)
+}
+
+func TestImportPrintsTheNumberOfNodes(t *testing.T) {
+	for log, want := range map[string]string{
+		"time,node\n0s,a\n1s,b\n2s,a\n": "measured  3 searches in 2s, on 2 nodes\n",
+		"time,node\n0s,a\n2s,\n":        "measured  2 searches in 2s, on 1 node\n",
+		"time\n0s\n2s\n":                "assumed   3 nodes",
+	} {
+		var printed strings.Builder
+		readLog(t, log).Replay(nil, "trace.csv").Report(&printed)
+		require.Contains(t, printed.String(), want)
 	}
 }

@@ -1,0 +1,132 @@
+package searchlog
+
+import (
+	"cmp"
+	"net/netip"
+	"strconv"
+	"strings"
+)
+
+// The variables that a word of an nginx line can be taken for by its shape.
+const (
+	msec         = "$msec"
+	requestTime  = "$request_time"
+	upstreamAddr = "$upstream_addr"
+)
+
+// nginxWord is one of the words that follow the status in an nginx line, such as 0.900 or rt=0.900.
+type nginxWord struct {
+	label string // It is "" for a bare word.
+	name  string // the variable that the word looks like, or else its label
+	value string
+	// certain is true if the label is known to stand for one of the three variables above.
+	certain bool
+	// ignored is true for an upstream that failed (see [lastUpstream]), and for a word that lost to a label.
+	ignored bool
+}
+
+// addNginxLine reads the combined format, and the variables that are commonly appended to it.
+func (r *reader) addNginxLine(line string) {
+	prefix, rest, _ := strings.Cut(line, `] "`)
+	request, rest, complete := strings.Cut(rest, `" `)
+	bracket := strings.LastIndex(prefix, " [")
+	if bracket < 0 || !complete {
+		r.invalid(r.line, "unknown format in", line)
+		return
+	}
+
+	user := ""
+	if dash := strings.LastIndex(prefix[:bracket], " - "); dash >= 0 { // the last, since syslog's header has dashes too
+		user = prefix[dash+len(" - ") : bracket]
+	}
+	if strings.Contains(user, `\x`) {
+		unescaped, _ := strconv.Unquote(`"` + user + `"`)
+		user = cmp.Or(unescaped, user)
+	}
+
+	status, rest := nextWord(rest)
+	var rec record
+	rec.set(r.fieldNamed("$time_local"), prefix[bracket+2:])
+	rec.set(r.fieldNamed("$remote_user"), withoutPlaceholder(user))
+	rec.set(r.fieldNamed("$request"), request)
+	rec.set(r.fieldNamed("$status"), status)
+
+	words := appendNginxWords(r.nginx.words[:0], rest)
+	r.nginx.words = words
+	if !r.forLoad {
+		r.preferLabels(words)
+	}
+	for _, w := range words {
+		if !w.ignored {
+			rec.set(r.fieldNamed(w.name), withoutPlaceholder(w.value))
+		}
+	}
+
+	before := len(r.Searches)
+	r.addRecord(&rec, Nginx)
+	if !r.forLoad && len(r.Searches) > before {
+		r.compareBareWords(words, &rec)
+	}
+}
+
+// appendNginxWords splits the end of a line into words.
+func appendNginxWords(words []nginxWord, text string) []nginxWord {
+	inList := false // The last word is followed by a separator of upstreams.
+	for text != "" {
+		var word string
+		word, text = nextWord(text)
+		w := parseNginxWord(word)
+		if inList && words[len(words)-1].name == w.name {
+			words[len(words)-1].ignored = true
+		}
+		words = append(words, w)
+
+		var hasColon bool
+		text, hasColon = strings.CutPrefix(text, ": ")
+		inList = hasColon || strings.HasSuffix(word, ",")
+	}
+	return words
+}
+
+// lastUpstream returns the value for the upstream that served a request. nginx lists each one
+// that it tried, separated by commas or colons and a space.
+func lastUpstream(list string) string { return list[strings.LastIndexByte(list, ' ')+1:] }
+
+// nextWord cuts at the first space outside quotes.
+func nextWord(text string) (word, rest string) {
+	quoted := false
+	for i := range len(text) {
+		quoted = quoted != (text[i] == '"')
+		if text[i] == ' ' && !quoted {
+			return text[:i], text[i+1:]
+		}
+	}
+	return text, ""
+}
+
+// parseNginxWord names a word by its shape, or else by its label.
+func parseNginxWord(word string) nginxWord {
+	label, value, labelled := strings.Cut(word, "=")
+	if !labelled || word[0] == '"' {
+		label, value = "", word
+	}
+	w := nginxWord{label: label, name: label, value: strings.Trim(value, `",`)}
+	timed := label == "" && hasMillis(w.value)
+	switch {
+	case timed && strings.IndexByte(w.value, '.') >= 10:
+		w.name = msec
+	case timed, label == "rt":
+		w.name = requestTime
+	case strings.Contains(w.value, ":"):
+		if _, err := netip.ParseAddrPort(lastUpstream(w.value)); err == nil {
+			w.name = upstreamAddr
+		}
+	}
+	return w
+}
+
+// hasMillis reports whether a value is written like nginx's times, which are seconds with three decimals.
+func hasMillis(value string) bool {
+	seconds, millis, _ := strings.Cut(value, ".")
+	return len(millis) == 3 && allDigits(seconds) && allDigits(millis)
+}
