@@ -1,0 +1,35 @@
+package load
+
+import (
+	"slices"
+
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// IgnoresSeed reports whether the fast model has the same result with every seed, for a file with defaults
+// filled in and with the node named down out of service, unless that is "". In doubt, it returns false.
+//
+// The seed decides latencies, the choices of each [Plan], and the IDs of groups, which select the owners of a
+// shared limit. Whoever adds a random choice must add it here; a property test in package queue checks that.
+func IgnoresSeed(f *scenario.File, down string) bool {
+	hasSharedLimit := func(g scenario.Group) bool { return g.SharedLimit > 0 }
+	if f.Cluster.Latency.Min != f.Cluster.Latency.Max || slices.ContainsFunc(f.Groups, hasSharedLimit) {
+		return false
+	}
+	return !slices.ContainsFunc(NewPlans(f, 0, down), (*Plan).usesSeed)
+}
+
+// usesSeed reports whether the seed can change a search's start, service time, node or backoff. Only a trace
+// counts as free of such choices.
+func (p *Plan) usesSeed() bool {
+	hasJitter := p.spec.Retry != nil && p.spec.Retry.Jitter != "none"
+	if p.spec.Trace == "" || hasJitter {
+		return true
+	}
+	choosesNode := p.via.random && len(p.via.nodes) > 1
+	return slices.ContainsFunc(p.rows, func(row scenario.Traced) bool {
+		hasTime := row.Duration > 0 || row.ServiceTime >= 0
+		hasNode := p.via.traced != nil && slices.Contains(p.via.nodes, row.Node)
+		return !hasTime || (choosesNode && !hasNode)
+	})
+}
