@@ -25,7 +25,7 @@ type reading struct {
 type readings []reading
 
 // lackNodes reports whether nodes failed so often that no increase may be known for them, which takes two
-// readings. Polling has only two in all, and one failure there says little about the time between them.
+// readings.
 func (all readings) lackNodes() bool {
 	complete := 0
 	for _, r := range all {
@@ -33,7 +33,7 @@ func (all readings) lackNodes() bool {
 			complete++
 		}
 	}
-	return complete < min(2, len(all)-1)
+	return complete < min(2, len(all))
 }
 
 func (w *watcher) warnOfFailedNodes() {

@@ -1,6 +1,9 @@
 package searchlog_test
 
 import (
+	"cmp"
+	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -71,6 +74,20 @@ func TestNginxLabelBeatsBareWord(t *testing.T) {
 			require.Equal(t, test.trace, reading{trace.Searches[0].Duration, names.Text(trace.Searches[0].Node)})
 		})
 	}
+}
+
+func TestNginxFormatOfTheManualIsRead(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/importing.md")
+	require.NoError(t, err)
+	format := regexp.MustCompile(`log_format \w+ '(.*)'\s+'(.*)';`).FindStringSubmatch(string(page))
+	require.NotNil(t, format)
+	values := map[string]string{
+		"remote_user": "ann", "time_local": "17/Mar/2026:09:00:00 +0000", "request": "GET /a/_search HTTP/1.1", "status": "200",
+		"http_user_agent": client, "request_time": "0.400", "msec": "1773738000.500", "upstream_addr": "10.1.0.7:9200, " + upstream,
+	}
+	log := read(t, os.Expand(format[1]+format[2], func(name string) string { return cmp.Or(values[name], "-") }), searchlog.Options{})
+	require.Equal(t, []textSearch{{Start: 1773738000100 * ms, Duration: 400 * ms, User: "ann", Index: "a", Node: upstream}}, log.Searches)
+	require.Empty(t, log.Ambiguities)
 }
 
 func TestNginxLabelHoldsInALineWithoutUpstream(t *testing.T) {
