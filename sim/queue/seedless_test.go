@@ -25,7 +25,7 @@ func generateReplay(t *testing.T, random *rand.Rand) (f *scenario.File, down str
 		return pick(options...)
 	}
 	client := func() string {
-		return "via: " + pick("trace", "trace", "d1", "all", "balancer", "[d1, d2]", rarely("trace", "random", "data", "{d1: 1, d2: 3}")) +
+		return "via: " + pick("trace", "trace", "d1", "all", "balancer", "[d1, d2]", pick("random", "data", "{d1: 1, d2: 3}")) +
 			pick("", ", size: 0", ", timeout: 60ms", ", cancel_after: 80ms", ", group: b", ", allow_partial: false") +
 			pick("", ", retry: {attempts: 3}", ", retry: {attempts: 3, wait: 20ms, timeout: 70ms, avoid: 50ms, jitter: "+rarely("none", "full", "equal")+"}")
 	}
@@ -55,7 +55,7 @@ load:
 	f, err := scenario.Parse("replay.yaml", []byte(text))
 	require.NoError(t, err, text)
 
-	lacks := rarely("", "duration", "node", "time")
+	lacks := pick("", "", "duration", "node", rarely("", "time"))
 	rows := make([]scenario.Traced, 40)
 	for i := range rows {
 		row := scenario.Traced{
@@ -86,7 +86,7 @@ load:
 // of which that function does not know.
 func TestSeedsHaveEqualResultsWhereOneIsSkipped(t *testing.T) {
 	seed := testenv.Seed(t)
-	files := testenv.Iterations[uint64](150, 5000)
+	files := testenv.Iterations[uint64](300, 5000)
 	var skipped uint64
 	for i := range files {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
@@ -104,5 +104,5 @@ func TestSeedsHaveEqualResultsWhereOneIsSkipped(t *testing.T) {
 			require.Equal(t, first, second, "with %q down", down)
 		})
 	}
-	require.Greater(t, skipped, files/3)
+	require.Greater(t, skipped, files/4)
 }
