@@ -52,7 +52,7 @@ func TestSeedIsSkippedOnlyIfItWouldRepeatTheFirstRun(t *testing.T) {
 	}
 }
 
-// BenchmarkOrdinaryLog sizes a limit with the defaults of wlmsim size, on one core. The log of 160,000 searches
+// BenchmarkOrdinaryLog sizes a limit with the defaults of wlmsim size. The log of 160,000 searches
 // is about the longest that is simulated in full.
 func BenchmarkOrdinaryLog(b *testing.B) {
 	for _, searches := range []int{2_000, 20_000, 160_000, 200_000} {
