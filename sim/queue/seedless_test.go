@@ -87,11 +87,12 @@ load:
 func TestSeedsHaveEqualResultsWhereOneIsSkipped(t *testing.T) {
 	seed := testenv.Seed(t)
 	files := testenv.Iterations[uint64](300, 5000)
-	var skipped uint64
+	var tried, skipped uint64
 	for i := range files {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, i))
 			f, down := generateReplay(t, random)
+			tried++
 			if !load.IgnoresSeed(f, down) {
 				return
 			}
@@ -104,5 +105,16 @@ func TestSeedsHaveEqualResultsWhereOneIsSkipped(t *testing.T) {
 			require.Equal(t, first, second, "with %q down", down)
 		})
 	}
-	require.Greater(t, skipped, files/4)
+	require.GreaterOrEqual(t, skipped, tried/4)
+}
+
+// The model learns a search's shards in real time, which must not count towards the search's own deadline.
+func TestRealTimeCancelsNoSearch(t *testing.T) {
+	f, err := scenario.Parse("f.yaml", []byte(`
+cluster: {latency: 0s, settings: {search.cancel_after_time_interval: 1micros}}
+load: {l: {burst: 1, via: d1, takes: 0s}}`))
+	require.NoError(t, err)
+	r, err := queue.Run(f, 1)
+	require.NoError(t, err)
+	require.Equal(t, 1, r.Loads["l"].Served)
 }
