@@ -149,7 +149,7 @@ func TestAmbiguousNginxLogsCauseOneWarning(t *testing.T) {
 	}
 	f := importFiles(t, withConnectTime(0), strings.Replace(withConnectTime(60_000), "0.002", "0.003", 1))
 	require.Equal(t, 1, strings.Count(importWarnings(f), "is ambiguous"))
-	require.Contains(t, importWarnings(f), "in line 1, 0.002 was read, but it could be 0.700; write rt=$request_time")
+	require.Regexp(t, `in line 1 of \S+, 0.002 was read, but it could be 0.700; write rt=\$request_time`, importWarnings(f))
 	require.Equal(t, 2*time.Millisecond, f.Trace("requests")[0].Duration)
 }
 

@@ -46,6 +46,9 @@ func (w *watcher) readRules() {
 	if first.next() != "" {
 		var sorted []rulesPage
 		sorted, err = w.readSortedRules()
+		if err == nil {
+			pages = nil // The first page only helps if some of the sorted ones are missing.
+		}
 		pages = append(pages, sorted...)
 	}
 

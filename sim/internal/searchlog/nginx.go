@@ -19,8 +19,10 @@ type nginxWord struct {
 	label string // It is "" for a bare word.
 	name  string // the variable that the word looks like, or else its label
 	value string
-	// certain is true if the label is known to stand for one of the three variables above.
-	certain bool
+	// quoted is true if the value is in quotes, so that a comma after it continues no list.
+	quoted bool
+	// hasKnownLabel is true if the label stands for one of the three variables above.
+	hasKnownLabel bool
 	// ignored is true for an upstream that failed (see [lastUpstream]), and for a word that lost to a label.
 	ignored bool
 }
@@ -110,10 +112,10 @@ func parseNginxWord(word string) nginxWord {
 	if !labelled || word[0] == '"' {
 		label, value = "", word
 	}
-	w := nginxWord{label: label, name: label, value: strings.Trim(value, `",`)}
+	w := nginxWord{label: label, name: label, value: strings.Trim(value, `",`), quoted: strings.HasPrefix(value, `"`)}
 	timed := label == "" && hasMillis(w.value)
 	switch {
-	case timed && strings.IndexByte(w.value, '.') >= 10:
+	case timed && isTimestamp(w.value):
 		w.name = msec
 	case timed, label == "rt":
 		w.name = requestTime
@@ -130,3 +132,6 @@ func hasMillis(value string) bool {
 	seconds, millis, _ := strings.Cut(value, ".")
 	return len(millis) == 3 && allDigits(seconds) && allDigits(millis)
 }
+
+// isTimestamp reports whether a time has ten digits before its point, like the seconds since 1970.
+func isTimestamp(value string) bool { return strings.IndexByte(value, '.') >= 10 }

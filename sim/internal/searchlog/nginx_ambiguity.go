@@ -17,23 +17,24 @@ type Ambiguity struct {
 
 // nginxEvidence collects what the lines of an nginx log show about their words. Shape alone cannot decide:
 // "0.001 0.383" can be a connect time and a request time, and "0.383 55.000" a request time and the age of
-// the connection. A rival is a later word that could be the variable for which a bare word was taken.
+// the connection. A rival is another word that could be the variable for which a bare word was taken.
 type nginxEvidence struct {
 	words []nginxWord // a buffer for the current line
-	// addressLabels has the labels that have stood for $upstream_addr. They still do in a line without an
-	// upstream. Until then, ua="-" can be a missing user agent.
-	addressLabels map[string]bool
+	// uaIsUpstream is set once the label ua has had an address. Until then, ua="-" can be a missing user agent,
+	// and undecided lists the searches of such lines, by their positions in Log.Searches.
+	uaIsUpstream bool
+	undecided    []int
 
 	searches       int
 	duration, node rivals
 	readMillis     int64           // the sum of the bare times that were read
 	rivalMillis    int64           // the sum of their rivals
-	clearNodes     map[string]bool // the addresses that had no rival
-	rivalIsNode    bool            // Some line's rival is among clearNodes.
+	unrivalled     map[string]bool // the addresses that had no rival
+	rivalIsNode    bool            // Some line's rival is among unrivalled.
 }
 
 func newNginxEvidence() nginxEvidence {
-	return nginxEvidence{addressLabels: map[string]bool{}, clearNodes: map[string]bool{}}
+	return nginxEvidence{unrivalled: map[string]bool{}}
 }
 
 // rivals counts the lines in which a variable has a rival, and keeps the first as an example.
@@ -58,12 +59,18 @@ func (r *reader) preferLabels(words []nginxWord) {
 		if variable == "" {
 			continue
 		}
-		w.certain = true
+		w.hasKnownLabel = true
+		if mayLackUpstream(*w) {
+			w.value = "-"
+		}
+		if r.fieldNamed(w.name) == nil { // The label is known only here, as in RT=0.400 or ua=unix:/run/a.
+			w.name = variable
+		}
 		if !slices.Contains(labelled, variable) {
 			labelled = append(labelled, variable)
 		}
 
-		if variable == upstreamAddr && w.ignored && words[i+1].label == "" {
+		if variable == upstreamAddr && w.ignored && !w.quoted && words[i+1].label == "" {
 			words[i+1].label = w.label // An unquoted list passes its label on to the last upstream.
 		} else {
 			w.ignored = false // A comma after it only separates the variables of the format.
@@ -71,31 +78,49 @@ func (r *reader) preferLabels(words []nginxWord) {
 	}
 
 	for i, w := range words {
-		if !w.certain && slices.Contains(labelled, w.name) {
+		if !w.hasKnownLabel && slices.Contains(labelled, w.name) {
 			words[i].ignored = true
 		}
 	}
-	preferUpstreamTime(words)
 }
 
 // labelledVariable returns the variable that a word's label stands for, or "". An address with an unknown
 // label, such as backend= or client=, counts as a bare word.
 func (r *reader) labelledVariable(w *nginxWord) string {
 	label := strings.ToLower(w.label)
+	isAddress := w.name == upstreamAddr || strings.HasPrefix(w.value, "unix:")
 	switch {
 	case label == "":
 		return ""
 	case label == "msec" && isNumber(w.value):
 		return msec
-	case (w.label == "rt" || label == "request_time") && isNumber(w.value):
+	case (label == "rt" || label == "request_time") && isNumber(strings.TrimRight(w.value, "ms")):
 		return requestTime
-	case label == "upstream_addr", r.nginx.addressLabels[label]:
+	case label == "upstream_addr", r.nginx.uaIsUpstream && mayLackUpstream(*w):
 		return upstreamAddr
-	case w.name == upstreamAddr && (label == "ua" || label == "upstream" || r.labelMeans(w, nodeField)):
-		r.nginx.addressLabels[label] = true
+	case isAddress && label == "ua":
+		r.takeUAForUpstream()
+		return upstreamAddr
+	case isAddress && r.labelMeans(w, nodeField):
 		return upstreamAddr
 	}
 	return ""
+}
+
+// mayLackUpstream reports whether a word can be ua=$upstream_addr in a line that reached no server. nginx then
+// logs "-" or the name of the upstream block, while a user agent usually has a slash.
+func mayLackUpstream(w nginxWord) bool {
+	return strings.EqualFold(w.label, "ua") && w.name != upstreamAddr && !strings.Contains(w.value, "/")
+}
+
+// takeUAForUpstream also forgets the nodes that earlier lines took from a bare word, for lack of an address in ua.
+func (r *reader) takeUAForUpstream() {
+	for _, i := range r.nginx.undecided {
+		if i < len(r.Searches) {
+			r.Searches[i].Node = 0
+		}
+	}
+	r.nginx.uaIsUpstream, r.nginx.undecided = true, nil
 }
 
 func (r *reader) labelMeans(w *nginxWord, m meaning) bool {
@@ -103,28 +128,9 @@ func (r *reader) labelMeans(w *nginxWord, m meaning) bool {
 	return f != nil && f.meaning == m
 }
 
-// preferUpstreamTime takes a labelled $upstream_response_time in place of the bare times, if the first of them
-// is shorter. That one cannot be $request_time, which includes the upstream's time.
-func preferUpstreamTime(words []nginxWord) {
-	bare := firstBare(words, requestTime)
-	labelled := slices.IndexFunc(words, func(w nginxWord) bool {
-		return w.label == "urt" || w.label == "upstream_response_time"
-	})
-	if bare < 0 || labelled < 0 {
-		return
-	}
-	value := lastUpstream(words[labelled].value)
-	if millisOf(value) <= millisOf(words[bare].value)+roundingMillis {
-		return
-	}
-	for i, w := range words {
-		words[i].ignored = w.ignored || w.name == requestTime
-	}
-	words[bare] = nginxWord{name: "$upstream_response_time", value: value}
-}
-
-// roundingMillis is how far nginx's times for the same period can be apart.
-const roundingMillis = 1
+// roundingMillis is how far nginx's times for the same period can be apart, since one of its clocks can
+// advance in steps of 4 ms.
+const roundingMillis = 4
 
 // millisOf converts one of nginx's times to milliseconds. Any other value gives 0.
 func millisOf(value string) int64 {
@@ -138,7 +144,7 @@ func millisOf(value string) int64 {
 // firstBare returns the position of the word that is taken for a variable by its shape, or -1.
 func firstBare(words []nginxWord, variable string) int {
 	return slices.IndexFunc(words, func(w nginxWord) bool {
-		return w.name == variable && !w.ignored && !w.certain
+		return w.name == variable && !w.ignored && !w.hasKnownLabel
 	})
 }
 
@@ -147,20 +153,31 @@ func firstBare(words []nginxWord, variable string) int {
 func (r *reader) compareBareWords(words []nginxWord, rec *record) {
 	r.nginx.searches++
 	if i := firstBare(words, requestTime); i >= 0 && rec.nameEndsWith(durationField, requestTime) {
-		r.compareTimes(words[i].value, words[i+1:])
+		r.compareTimes(words[i].value, words)
 	}
 	if i := firstBare(words, upstreamAddr); i >= 0 && rec.nameEndsWith(nodeField, upstreamAddr) {
 		r.compareAddresses(lastUpstream(words[i].value), words[i+1:])
+		if slices.ContainsFunc(words, mayLackUpstream) {
+			r.nginx.undecided = append(r.nginx.undecided, len(r.Searches)-1)
+		}
 	}
 }
 
-// compareTimes looks for a later time that is over twice as long as the one that was read.
-func (r *reader) compareTimes(read string, later []nginxWord) {
+// couldBeDuration reports whether a word can be the time that a search took, or a part of it. Under a label with
+// "time", a timestamp or the age of the connection cannot.
+func (r *reader) couldBeDuration(w *nginxWord) bool {
+	label := strings.ToLower(w.label)
+	isTime := strings.Contains(label, "time") && !strings.Contains(label, "conn") && !isTimestamp(w.value)
+	return w.name == requestTime || label == "urt" || label == "ut" || isTime || (label != "" && r.labelMeans(w, durationField))
+}
+
+// compareTimes looks for a time that is over twice as long as the one that was read. Those that were taken for
+// failed upstreams count too, since a format can have commas between its variables.
+func (r *reader) compareTimes(read string, words []nginxWord) {
 	longest := read
-	for _, w := range later {
-		couldBeDuration := w.name == requestTime || (w.label != "" && r.labelMeans(&w, durationField))
-		if couldBeDuration && !w.ignored && millisOf(w.value) > millisOf(longest) {
-			longest = w.value
+	for _, w := range words {
+		if value := lastUpstream(w.value); millisOf(value) > millisOf(longest) && r.couldBeDuration(&w) {
+			longest = value
 		}
 	}
 	r.nginx.readMillis += millisOf(read)
@@ -175,15 +192,23 @@ func (r *reader) compareAddresses(read string, later []nginxWord) {
 	const maxAddresses = 1000 // far more than a cluster has nodes
 	e := &r.nginx
 	for _, w := range later {
-		if other := lastUpstream(w.value); w.name == upstreamAddr && !w.ignored && other != read {
+		other := lastUpstream(w.value)
+		if w.name == upstreamAddr && !w.ignored && other != read && !namesClient(w.label) {
 			e.node.add(Ambiguity{r.line, "node", read, other, "ua=" + upstreamAddr})
-			e.rivalIsNode = e.rivalIsNode || e.clearNodes[other]
+			e.rivalIsNode = e.rivalIsNode || e.unrivalled[other]
 			return
 		}
 	}
-	if len(e.clearNodes) < maxAddresses {
-		e.clearNodes[read] = true
+	if len(e.unrivalled) < maxAddresses {
+		e.unrivalled[read] = true
 	}
+}
+
+// namesClient reports whether a label stands for the address of a client.
+func namesClient(label string) bool {
+	return slices.ContainsFunc([]string{"client", "remote", "forwarded", "xff"}, func(part string) bool {
+		return strings.Contains(strings.ToLower(label), part)
+	})
 }
 
 // ambiguities returns the variables that have a rival in most lines. A few lines suffice if they matter: if

@@ -37,11 +37,12 @@ func TestNginxLabelBeatsBareWord(t *testing.T) {
 	}{
 		{`0.002 rt=0.400 NODE`, right, reading{2 * ms, upstream}},
 		{`0.002 request_time="0.400" NODE`, right, reading{2 * ms, upstream}},
-		{`0.002 urt="0.001, 0.400" 55.000 NODE`, right, reading{2 * ms, upstream}},
-		{`0.002 upstream_response_time=0.400 NODE`, right, reading{2 * ms, upstream}},
+		{`0.002 RT=0.400 NODE`, right, reading{2 * ms, upstream}},
+		{`rt=0.400, ua="NODE", "CLIENT"`, right, reading{400 * ms, client}},
+		{`CLIENT 0.400 ua="unix:/run/a"`, reading{400 * ms, "unix:/run/a"}, reading{400 * ms, client}},
 		{`rt=0.400, 0.002, NODE`, right, reading{2 * ms, upstream}},
 		{`"CLIENT" 0.400 ua="NODE"`, right, reading{400 * ms, client}},
-		{`"CLIENT" 0.400 upstream=NODE`, right, reading{400 * ms, client}},
+		{`0.002 rt=0.400s NODE`, right, reading{2 * ms, upstream}},
 		{`"CLIENT" 0.400 node=NODE`, right, reading{400 * ms, client}},
 		{`xff=CLIENT 0.400 upstream_addr=NODE`, right, reading{400 * ms, client}},
 		{`CLIENT 0.400 ua=10.1.0.7:9200, 10.1.0.8:9200 : NODE`, right, reading{400 * ms, client}},
@@ -52,7 +53,9 @@ func TestNginxLabelBeatsBareWord(t *testing.T) {
 		// These were never misread.
 		{`0.400 NODE`, right, right},
 		{`rt=0.400 NODE 55.000`, right, right},
-		{`0.400 urt=0.401 NODE`, right, right},
+		{`0.400 urt=0.404 NODE`, right, right},
+		{`0.400 connection_time=55.000 start_time=1773738000.500 NODE`, right, right},
+		{`rt=0.400 up_addr=NODE client=CLIENT`, right, right},
 		{`0.400 upstream_response_time=0.100 NODE`, right, right},
 		{`0.400 rt=- NODE`, right, right},
 		{`0.400 age=55.000 NODE NODE`, right, right},
@@ -91,8 +94,17 @@ func TestNginxFormatOfTheManualIsRead(t *testing.T) {
 }
 
 func TestNginxLabelHoldsInALineWithoutUpstream(t *testing.T) {
-	log := read(t, nginxLog(`CLIENT 0.400 ua="NODE"`, `CLIENT 0.400 ua="-"`), searchlog.Options{KeepTimes: true})
-	require.Equal(t, []string{upstream, ""}, []string{log.Searches[0].Node, log.Searches[1].Node})
+	log := read(t, nginxLog(`CLIENT 0.100 ua="-"`, `CLIENT 0.200 ua="NODE"`, `CLIENT 0.300 ua="-"`), searchlog.Options{KeepTimes: true})
+	nodes := map[time.Duration]string{}
+	for _, s := range log.Searches {
+		nodes[s.Duration] = s.Node
+	}
+	require.Equal(t, map[time.Duration]string{100 * ms: "", 200 * ms: upstream, 300 * ms: ""}, nodes)
+}
+
+func TestNginxUserAgentLikeAnAddressChangesNoOtherLine(t *testing.T) {
+	log := read(t, nginxLog(`0.400 NODE ua="CLIENT"`, `0.400 NODE ua="curl/8"`), searchlog.Options{KeepTimes: true})
+	require.Equal(t, upstream, log.Searches[1].Node)
 }
 
 func TestNginxLabelledMsecBeatsBareOne(t *testing.T) {
@@ -117,9 +129,13 @@ func TestNginxBareWordsWithRivalsAreAmbiguous(t *testing.T) {
 		{"most lines", []string{"9.000 9.000", "0.000 0.030", "0.001 0.020"}, all{duration(2, "0.000", "0.030")}},
 		{"most of the time", []string{"0.000 0.001", "0.001 0.002", "0.001 5.000"}, all{duration(3, "0.001", "5.000")}},
 		{"a label without a unit", []string{"0.002 latency=0.400"}, all{duration(1, "0.002", "0.400")}},
+		{"the upstream's time", []string{`0.002 urt="0.001, 0.400"`}, all{duration(1, "0.002", "0.400")}},
+		{"an unknown label of a time", []string{"0.002 req_time=0.400"}, all{duration(1, "0.002", "0.400")}},
+		{"commas between the variables", []string{"0.400, 0.002, NODE"}, all{duration(1, "0.002", "0.400")}},
 		{"one odd line", []string{"0.400 0.400", "0.400 0.399", "0.100 0.300"}, nil},
-		{"rounding", []string{"0.000 0.001"}, nil},
+		{"rounding", []string{"0.000 0.004"}, nil},
 		{"forwarded", []string{`"CLIENT" NODE`}, all{node(1)}},
+		{"a label that can be the proxy's", []string{`CLIENT upstream=NODE`}, all{node(1)}},
 		{"unknown labels", []string{`from=CLIENT to=NODE`}, all{node(1)}},
 		{"some clients behind a gateway", []string{`"-" NODE`, `"-" NODE`, `"CLIENT" NODE`}, all{node(3)}},
 		{"one client after the node", []string{`NODE "-"`, `NODE "-"`, `NODE "CLIENT"`}, nil},
