@@ -1,0 +1,212 @@
+package simtest_test
+
+import (
+	"context"
+	"math/rand/v2"
+	"regexp"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/sim/interleave"
+	"github.com/wlmsim/wlmsim/sim/internal/gotest"
+	"github.com/wlmsim/wlmsim/sim/simtest"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// exploreWithoutSamples explores a node with a limiter and a limit of one. It leaves the body out of each
+// sampled schedule, which it knows by its other random numbers. Only those depend on the test's name.
+func exploreWithoutSamples(t *testing.T, bounds interleave.Options, limiter func() limiterFunc, actors func(*simtest.SingleNode)) *fatal {
+	needOverlay(t)
+	var unsampled uint64
+	body := func(t testing.TB) {
+		drawn := rand.Uint64()
+		if unsampled == 0 {
+			unsampled = drawn
+		}
+		if drawn == unsampled {
+			actors(simtest.Node(t, withLimiter(limitOfOne, limiter)))
+		}
+	}
+
+	f := &fatal{TB: t}
+	var test sync.WaitGroup
+	test.Go(func() { interleave.Test(f, bounds, body) })
+	test.Wait()
+	return f
+}
+
+// newDraining drops its counter when that is zero, although another search may already have it.
+func newDraining() limiterFunc {
+	var counters sync.Map
+	return func(_ context.Context, b wlm.Bucket, limit int) (func(), bool) {
+		counter, _ := counters.LoadOrStore(b, new(atomic.Int64))
+		held := counter.(*atomic.Int64)
+		release := func() {
+			if held.Add(-1) == 0 {
+				counters.Delete(b)
+			}
+		}
+		if held.Add(1) > int64(limit) {
+			release()
+			return nil, false
+		}
+		return release, true
+	}
+}
+
+// newLosingWakeUps wakes no search that has found the permit taken, but does not wait yet.
+func newLosingWakeUps() limiterFunc {
+	var taken atomic.Bool
+	freed := make(chan bool)
+	release := func() {
+		taken.Store(false)
+		select {
+		case freed <- true:
+		default:
+		}
+	}
+	return func(ctx context.Context, _ wlm.Bucket, _ int) (func(), bool) {
+		for !taken.CompareAndSwap(false, true) {
+			select {
+			case <-freed:
+			case <-ctx.Done():
+				return nil, false
+			}
+		}
+		return release, true
+	}
+}
+
+// newSweeping has a goroutine that replaces an idle counter, although a search may have come since it looked.
+func newSweeping() limiterFunc {
+	var mu sync.Mutex
+	held := new(int)
+	locked := func(f func()) {
+		mu.Lock()
+		defer mu.Unlock()
+		f()
+	}
+	sweep := func() {
+		var idle bool
+		locked(func() { idle = *held == 0 })
+		if idle {
+			locked(func() { held = new(int) })
+		}
+	}
+	return func(_ context.Context, _ wlm.Bucket, limit int) (func(), bool) {
+		mu.Lock()
+		defer mu.Unlock()
+		counter := held
+		if *counter >= limit {
+			return nil, false
+		}
+		*counter++
+		return func() { locked(func() { *counter-- }); go sweep() }, true
+	}
+}
+
+// newHandingOver passes its permit to the only waiter, although that may have left since it looked.
+func newHandingOver() limiterFunc {
+	type waiter struct {
+		ctx    context.Context
+		handed chan bool
+	}
+	var taken atomic.Bool
+	var waiting atomic.Pointer[waiter]
+	release := func() {
+		if w := waiting.Swap(nil); w != nil && w.ctx.Err() == nil {
+			close(w.handed)
+		} else {
+			taken.Store(false)
+		}
+	}
+	return func(ctx context.Context, _ wlm.Bucket, _ int) (func(), bool) {
+		if taken.CompareAndSwap(false, true) {
+			return release, true
+		}
+		w := &waiter{ctx, make(chan bool)}
+		waiting.Store(w)
+		select {
+		case <-w.handed:
+		case <-ctx.Done():
+		}
+		select {
+		case <-w.handed:
+			return release, true
+		default:
+			return nil, false
+		}
+	}
+}
+
+func threeQuickSearches(n *simtest.SingleNode) {
+	quick := simtest.Search{Group: "g"}
+	for _, search := range []*simtest.PendingSearch{n.Search(quick), n.Search(quick), n.Search(quick)} {
+		search.Wait()
+	}
+}
+
+func TestNodeFindsOnePreemptionInALimiterWithoutSamples(t *testing.T) {
+	twoAfterOne := func(n *simtest.SingleNode) {
+		n.Search(simtest.Search{Group: "g"}).Wait()
+		n.Search(slow)
+		n.Search(slow)
+	}
+	cancelAtRelease := func(n *simtest.SingleNode) {
+		n.Search(slow).AwaitRunning()
+		waiting := n.Search(slow)
+		time.Sleep(slow.Takes)
+		waiting.Cancel()
+	}
+	replayed := regexp.MustCompile(`WLMSIM_SCHEDULE='(.+?)'`)
+
+	for _, row := range []struct {
+		name    string
+		limiter func() limiterFunc
+		actors  func(*simtest.SingleNode)
+		want    string
+	}{
+		{"one deviation", newDraining, threeQuickSearches, "permits_bounded failed"},
+		{"pause until all others block", newLosingWakeUps, threeQuickSearches, "deadlock"},
+		{"pause until one search is admitted", newSweeping, twoAfterOne, "permits_bounded failed"},
+		{"preemption of the second to arrive", newHandingOver, cancelAtRelease, "permits_return failed"},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			failure := exploreWithoutSamples(t, interleave.Options{Schedules: 200}, row.limiter, row.actors).text
+			require.Contains(t, failure, row.want)
+
+			t.Setenv(gotest.ScheduleVariable, replayed.FindStringSubmatch(failure)[1])
+			require.Contains(t, exploreWithoutSamples(t, interleave.Options{Schedules: 1}, row.limiter, row.actors).text, row.want)
+		})
+	}
+}
+
+// The other searches spin for as long as the holder of the lock is paused.
+func TestNodePauseInASpinLockIsNoLivelock(t *testing.T) {
+	spinning := func() limiterFunc {
+		var locked atomic.Bool
+		held := 0
+		add := func(n, limit int) bool {
+			for !locked.CompareAndSwap(false, true) {
+			}
+			defer locked.Store(false)
+			if held+n > limit {
+				return false
+			}
+			held += n
+			return true
+		}
+		return func(_ context.Context, _ wlm.Bucket, limit int) (func(), bool) {
+			return func() { add(-1, limit) }, add(1, limit)
+		}
+	}
+	f := exploreWithoutSamples(t, interleave.Options{Schedules: 20, MaxSteps: 1000}, spinning, threeQuickSearches)
+	require.Empty(t, f.text)
+	require.Contains(t, f.log, "deviation bound of 0 ran")
+	require.Contains(t, f.log, "not explored: some schedules with a single preemption (raise Options.Schedules)")
+	require.NotContains(t, f.log, "warning")
+}
