@@ -39,9 +39,9 @@ const (
 
 // These limits matter if a goroutine spins while it waits for the paused one.
 const (
-	// maxPauseSteps ends such a pause. So does a tenth of Options.MaxSteps, lest it look like a livelock.
+	// maxPauseSteps ends such a pause. So does a tenth of Options.MaxSteps, or it could look like a livelock.
 	maxPauseSteps = 1_000
-	// maxPauseRounds is in how many rounds of a loop a pause may end.
+	// maxPauseRounds limits the shorter pauses to those that end in the first rounds of the other goroutine's loop.
 	maxPauseRounds = 3
 )
 
@@ -57,7 +57,8 @@ func (e *explorer) longestPause(goroutine choice, from int) pause {
 	return pause{goroutine, from, from + min(maxPauseSteps, e.MaxSteps/10)}
 }
 
-// pauseCandidate is a schedule that goes on with pauses, one after the other. Its last deviation begins the first.
+// pauseCandidate is a schedule that the plugin search has yet to run. Its pauses, if it has any, follow each
+// other, and its last deviation begins the first.
 type pauseCandidate struct {
 	candidate
 	pauses []pause
@@ -157,8 +158,8 @@ func (s *pluginSearch) shorten(longest pauseCandidate, x *execution) {
 		}
 
 		if previous >= 0 {
-			// The pause ends as soon as that goroutine blocks. Just before this step would be too late to
-			// see too many permits, since the node stops counting one before it calls the release.
+			// The pause ends as soon as the goroutine of the previous step blocks. Waiting until this step
+			// could hide an excess permit, since the node stops counting a permit before it calls release.
 			isOther := func(other step) bool { return other.by != steps[previous].by }
 			if n := slices.IndexFunc(steps[previous:i+1], isOther); n >= 0 {
 				add(untilOneBlocks, pause{paused, from, previous + n})
@@ -195,7 +196,7 @@ func continuesUsersCode(steps []step, i int) bool {
 // pauser is the strategy that runs a [pauseCandidate].
 type pauser struct {
 	*replayer
-	// pauses lists those that have not ended.
+	// pauses lists the candidate's pauses that have not ended.
 	pauses []pause
 	// steps points to the steps of the running schedule.
 	steps *[]step

@@ -151,6 +151,9 @@ func threeQuickSearches(n *simtest.SingleNode) {
 }
 
 func TestNodeFindsOnePreemptionInALimiterWithoutSamples(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	twoAfterOne := func(n *simtest.SingleNode) {
 		n.Search(simtest.Search{Group: "g"}).Wait()
 		n.Search(slow)
