@@ -133,6 +133,7 @@ func TestBodyWithRandomIDsIsSampledWithOneWarning(t *testing.T) {
 	o := explore(t, interleave.Options{Schedules: 500}, func(testing.TB) { broadcast() })
 	require.Contains(t, o.log, "warning: only random schedules are tried", o.failure)
 	require.Regexp(t, `no failure found in 500 schedules .* fell back to sampling`, o.log)
+	require.Contains(t, o.log, "not explored: some schedules with a single preemption;")
 	require.Equal(t, 1, strings.Count(o.log, "warning"), o.log)
 }
 

@@ -1,7 +1,9 @@
 package interleave
 
 import (
+	"cmp"
 	"slices"
+	"sort"
 
 	"github.com/wlmsim/wlmsim/sim/internal/origin"
 )
@@ -11,22 +13,22 @@ import (
 //
 // One deviation is often too little for such a race. The preempted goroutine resumes at its next turn, when
 // another search may have passed only from one of the node's goroutines to the next. So this search also
-// pauses the goroutine for as long as others can run, and then tries each shorter pause that changes the order
-// of the user's steps. It draws no random numbers, so what it finds does not depend on the test's name.
+// suspends the goroutine for as long as others can run, and then tries each shorter suspension that changes the
+// order of the user's steps. It draws no random numbers, so what it finds does not depend on the test's name.
 type pluginSearch struct {
-	// queues holds the schedules that have yet to run, by kind.
-	queues [pauseKinds][]pauseCandidate
+	// queue holds the schedules that have yet to run, in the order of [pluginSearch.add].
+	queue []pluginCandidate
 	// expanded has the sites for which schedules have been queued. The default schedule does not reach all of
 	// a plugin's code, so the first schedule that reaches a site adds those for that site.
 	expanded map[*site]bool
 }
 
-// pauseKind says when a paused goroutine resumes. The kinds are tried in this order.
-type pauseKind int
+// suspensionKind says when a suspended goroutine resumes.
+type suspensionKind int
 
 const (
 	// untilAllBlock lasts until no other goroutine can run.
-	untilAllBlock pauseKind = iota
+	untilAllBlock suspensionKind = iota
 	// untilNextTurn is a single deviation, which can also be another case of a select.
 	untilNextTurn
 	// untilOneBlocks lasts until a goroutine that has taken a step of the user blocks or ends.
@@ -34,35 +36,41 @@ const (
 	// untilMidCall holds a goroutine before it enters the plugin, and resumes it between two steps of another
 	// goroutine there. It finds the races whose preempted goroutine is by default the second to arrive.
 	untilMidCall
-	pauseKinds
 )
 
-// These limits matter if a goroutine spins while it waits for the paused one.
+// These limits matter if a goroutine spins while it waits for the suspended one.
 const (
-	// maxPauseSteps ends such a pause. So does a tenth of Options.MaxSteps, or it could look like a livelock.
-	maxPauseSteps = 1_000
-	// maxPauseRounds limits the shorter pauses to those that end in the first rounds of the other goroutine's loop.
-	maxPauseRounds = 3
+	// maxSuspensionSteps ends such a suspension. So does a tenth of Options.MaxSteps, or it could look like a livelock.
+	maxSuspensionSteps = 1_000
+	// maxSuspensionRounds limits the shorter suspensions to those that end in the first rounds of the other
+	// goroutine's loop.
+	maxSuspensionRounds = 3
 )
 
-// pause keeps a goroutine from running. It begins at the step with the index from in execution.steps, and
+// suspension keeps a goroutine from running. It begins at the step with the index from in execution.steps, and
 // ends at the index to, or earlier if no other goroutine can run.
-type pause struct {
+type suspension struct {
 	goroutine choice
 	from, to  int
 }
 
-// longestPause returns a pause that lasts until no other goroutine can run, unless one spins.
-func (e *explorer) longestPause(goroutine choice, from int) pause {
-	return pause{goroutine, from, from + min(maxPauseSteps, e.MaxSteps/10)}
+// longestSuspension returns a suspension that lasts until no other goroutine can run, unless one spins.
+func (e *explorer) longestSuspension(goroutine choice, from int) suspension {
+	return suspension{goroutine, from, from + min(maxSuspensionSteps, e.MaxSteps/10)}
 }
 
-// pauseCandidate is a schedule that the plugin search has yet to run. Its pauses, if it has any, follow each
+// pluginCandidate is a schedule that the plugin search has yet to run. Its suspensions, if it has any, follow each
 // other, and its last deviation begins the first.
-type pauseCandidate struct {
+type pluginCandidate struct {
 	candidate
-	pauses []pause
-	// entersPlugin is true if the previous step of the first paused goroutine was not the user's.
+	suspensions []suspension
+	kind        suspensionKind
+	// nested is true if the schedule needs other deviations to reach its preemption.
+	nested bool
+	// repeats counts the similar schedules before this one: those that preempt at an earlier occurrence of its
+	// site, and those that preempt at the same step, but for another goroutine or for a shorter time.
+	repeats int
+	// entersPlugin is true if the previous step of the first suspended goroutine was not the user's.
 	entersPlugin bool
 }
 
@@ -71,28 +79,33 @@ type pauseCandidate struct {
 func (e *explorer) newPluginSearch() *pluginSearch {
 	s := &pluginSearch{expanded: map[*site]bool{}}
 	if steps := e.observations.first.steps; !e.defaultBudget && startsNode(steps) && hasPluginStep(steps) {
-		s.queues[untilNextTurn] = []pauseCandidate{{}} // This is the default schedule.
+		// This is the default schedule. Its kind is the one without a suspension, so that it is only expanded.
+		s.add(pluginCandidate{kind: untilNextTurn})
 	}
 	return s
 }
 
-// nextKind returns the first kind of which a schedule is left, or pauseKinds.
-func (s *pluginSearch) nextKind() (kind pauseKind) {
-	for kind < pauseKinds && len(s.queues[kind]) == 0 {
-		kind++
-	}
-	return kind
+// add queues a schedule. Those with the fewest repeats come first, so that a loop or a large number of searches
+// cannot use up the budget before each site has had each kind of suspension. Nested schedules come last.
+func (s *pluginSearch) add(c pluginCandidate) {
+	i := sort.Search(len(s.queue), func(i int) bool {
+		queued := s.queue[i]
+		if queued.nested != c.nested {
+			return queued.nested
+		}
+		return cmp.Or(cmp.Compare(queued.repeats, c.repeats), cmp.Compare(queued.kind, c.kind)) > 0
+	})
+	s.queue = slices.Insert(s.queue, i, c)
 }
 
-func (s *pluginSearch) finished() bool { return s.nextKind() == pauseKinds }
+func (s *pluginSearch) finished() bool { return len(s.queue) == 0 }
 
 // next runs one schedule. The result is nil unless the test body did not repeat its earlier steps.
 func (s *pluginSearch) next(e *explorer) *divergence {
-	kind := s.nextKind()
-	next := s.queues[kind][0]
-	s.queues[kind] = s.queues[kind][1:]
+	next := s.queue[0]
+	s.queue = s.queue[1:]
 
-	p := &pauser{replayer: newReplayer(next.schedule), pauses: slices.Clone(next.pauses)}
+	p := &suspender{replayer: newReplayer(next.schedule), suspensions: slices.Clone(next.suspensions)}
 	x, passed := e.run(p)
 	if !passed {
 		return nil
@@ -100,48 +113,60 @@ func (s *pluginSearch) next(e *explorer) *divergence {
 	if p.left > 0 || p.fingerprint != next.fingerprint {
 		return &divergence{next.parent, x.stepSites()}
 	}
-	if kind == untilAllBlock {
+	if next.kind == untilAllBlock {
 		s.shorten(next, x)
 	}
 	s.expand(x, p.choicePoints)
 	return nil
 }
 
-// expand queues the pauses at those of the user's steps whose sites are new. The decisions must follow the
+// expand queues the suspensions at those of the user's steps whose sites are new. The decisions must follow the
 // last deviation of x.
 func (s *pluginSearch) expand(x *execution, decisions []choicePoint) {
 	decisions = slices.DeleteFunc(decisions, func(d choicePoint) bool {
-		return !x.steps[d.step].isUsers() || s.expanded[x.steps[d.step].site]
+		return !x.steps[d.step].belongsToUser() || s.expanded[x.steps[d.step].site]
 	})
 	parent := x.stepSites()
+	occurrences := map[*site]int{}
 	for _, d := range decisions {
-		s.expanded[x.steps[d.step].site] = true
+		at := x.steps[d.step].site
 		for i, instead := range d.choices[1:] {
 			extended := append(slices.Clip(x.deviations), deviation{at: d.at, instead: instead})
-			c := pauseCandidate{candidate: candidate{extended, d.fingerprint, parent}}
-			kind := untilNextTurn
-			// All other goroutines run during the longest pause, so it begins with only one of them. It moves
+			c := pluginCandidate{
+				candidate: candidate{extended, d.fingerprint, parent},
+				kind:      untilNextTurn, nested: len(x.deviations) > 0, repeats: occurrences[at],
+			}
+			// All other goroutines run during the longest suspension, so it begins with only one of them. It moves
 			// the clock only at its beginning.
 			if instead == theClock || (i == 0 && instead.kind != caseKind) {
-				kind = untilAllBlock
-				c.pauses = []pause{x.longestPause(d.choices[0], d.step)}
+				c.kind = untilAllBlock
+				c.suspensions = []suspension{x.longestSuspension(d.choices[0], d.step)}
 				c.entersPlugin = !continuesUsersCode(x.steps, d.step)
+			} else {
+				c.repeats += i
 			}
-			s.queues[kind] = append(s.queues[kind], c)
+			s.add(c)
 		}
+		occurrences[at]++
+		s.expanded[at] = true
 	}
 }
 
-// shorten queues the pauses that begin like the longest, which x has run, and end earlier.
-func (s *pluginSearch) shorten(longest pauseCandidate, x *execution) {
-	add := func(kind pauseKind, pauses ...pause) {
-		s.queues[kind] = append(s.queues[kind], pauseCandidate{candidate: longest.candidate, pauses: pauses})
+// shorten queues the suspensions that begin like the longest, which x has run, and end earlier.
+func (s *pluginSearch) shorten(longest pluginCandidate, x *execution) {
+	added := map[suspensionKind]int{}
+	add := func(kind suspensionKind, suspensions ...suspension) {
+		c := longest
+		c.kind, c.suspensions = kind, suspensions
+		c.repeats += added[kind]
+		added[kind]++
+		s.add(c)
 	}
 	if outlastedTurn := len(x.deviations) > len(longest.schedule); outlastedTurn {
 		add(untilNextTurn)
 	}
 
-	paused, from := longest.pauses[0].goroutine, longest.pauses[0].from
+	suspended, from := longest.suspensions[0].goroutine, longest.suspensions[0].from
 	steps := x.steps
 	type round struct {
 		by *thread
@@ -149,33 +174,33 @@ func (s *pluginSearch) shorten(longest pauseCandidate, x *execution) {
 	}
 	rounds := map[round]int{}
 
-	previous := -1 // previous is the index of the user's latest step during the pause.
-	for i := from; i < len(steps) && steps[i].choice != paused; i++ {
+	previous := -1 // previous is the index of the user's latest step during the suspension.
+	for i := from; i < len(steps) && steps[i].choice != suspended; i++ {
 		at := round{steps[i].by, steps[i].site}
 		rounds[at]++
-		if !steps[i].isUsers() || steps[i].op == opSelect || rounds[at] > maxPauseRounds {
+		if !steps[i].belongsToUser() || steps[i].op == opSelect || rounds[at] > maxSuspensionRounds {
 			continue
 		}
 
 		if previous >= 0 {
-			// The pause ends as soon as the goroutine of the previous step blocks. Waiting until this step
+			// The suspension ends as soon as the goroutine of the previous step blocks. Waiting until this step
 			// could hide an excess permit, since the node stops counting a permit before it calls release.
 			isOther := func(other step) bool { return other.by != steps[previous].by }
 			if n := slices.IndexFunc(steps[previous:i+1], isOther); n >= 0 {
-				add(untilOneBlocks, pause{paused, from, previous + n})
+				add(untilOneBlocks, suspension{suspended, from, previous + n})
 			} else if longest.entersPlugin {
-				add(untilMidCall, pause{paused, from, i})
-				add(untilMidCall, pause{paused, from, i}, x.longestPause(steps[i].choice, i))
+				add(untilMidCall, suspension{suspended, from, i})
+				add(untilMidCall, suspension{suspended, from, i}, x.longestSuspension(steps[i].choice, i))
 			}
 		}
 		previous = i
 	}
 }
 
-// isUsers reports whether a step is the plugin's, or one with which the test can interfere with it, such as
-// a cancellation. Like [pluginRows], it goes by what a step is not, because the stack of a plugin's own
+// belongsToUser reports whether a step is the plugin's, or one with which the test can interfere with it, such
+// as a cancellation. Like [pluginRows], it goes by what a step is not, because the stack of a plugin's own
 // goroutine or timer does not show that it belongs to the plugin.
-func (s step) isUsers() bool {
+func (s step) belongsToUser() bool {
 	switch {
 	case s.site == nil:
 		return false
@@ -190,36 +215,36 @@ func (s step) isUsers() bool {
 
 // continuesUsersCode reports whether the step before steps[i] is the user's, and by the same goroutine.
 func continuesUsersCode(steps []step, i int) bool {
-	return i > 0 && steps[i-1].by == steps[i].by && steps[i-1].isUsers()
+	return i > 0 && steps[i-1].by == steps[i].by && steps[i-1].belongsToUser()
 }
 
-// pauser is the strategy that runs a [pauseCandidate].
-type pauser struct {
+// suspender is the strategy that runs a [pluginCandidate].
+type suspender struct {
 	*replayer
-	// pauses lists the candidate's pauses that have not ended.
-	pauses []pause
+	// suspensions lists the candidate's suspensions that have not ended.
+	suspensions []suspension
 	// steps points to the steps of the running schedule.
 	steps *[]step
 }
 
-func (p *pauser) pick(decision choicePoint) int {
-	// Only the steps show whether a pause has ended, because no decision is made if only its goroutine can run.
-	p.pauses = slices.DeleteFunc(p.pauses, func(current pause) bool {
+func (p *suspender) pick(decision choicePoint) int {
+	// Only the steps show whether a suspension has ended: no decision is made if only its goroutine can run.
+	p.suspensions = slices.DeleteFunc(p.suspensions, func(current suspension) bool {
 		resumes := func(s step) bool { return s.choice == current.goroutine }
 		return current.from < decision.step && slices.ContainsFunc((*p.steps)[current.from:], resumes)
 	})
-	if p.left > 0 || len(p.pauses) == 0 {
+	if p.left > 0 || len(p.suspensions) == 0 {
 		return p.replayer.pick(decision)
 	}
 
-	current := p.pauses[0]
-	paused := slices.Index(decision.choices, current.goroutine)
+	current := p.suspensions[0]
+	suspended := slices.Index(decision.choices, current.goroutine)
 	other := slices.IndexFunc(decision.choices, func(c choice) bool { return c != current.goroutine && c != theClock })
 	switch {
-	case paused < 0: // It waits for a lock, or this is the decision of a select.
+	case suspended < 0: // It waits for a lock, or this is the decision of a select.
 		return 0
 	case other < 0 || decision.step >= current.to || decision.fair:
-		return paused
+		return suspended
 	}
 	return other
 }
