@@ -143,6 +143,20 @@ func newHandingOver() limiterFunc {
 	}
 }
 
+// afterShards makes a limiter larger: each search first reads some counters, in a loop.
+func afterShards(count int, newLimiter func() limiterFunc) func() limiterFunc {
+	return func() limiterFunc {
+		shards := make([]atomic.Int32, count)
+		acquire := newLimiter()
+		return func(ctx context.Context, b wlm.Bucket, limit int) (func(), bool) {
+			for i := range shards {
+				shards[i].Load()
+			}
+			return acquire(ctx, b, limit)
+		}
+	}
+}
+
 func threeQuickSearches(n *simtest.SingleNode) {
 	quick := simtest.Search{Group: "g"}
 	for _, search := range []*simtest.PendingSearch{n.Search(quick), n.Search(quick), n.Search(quick)} {
@@ -173,9 +187,9 @@ func TestNodeFindsOnePreemptionInALimiterWithoutSamples(t *testing.T) {
 		actors  func(*simtest.SingleNode)
 		want    string
 	}{
-		{"one deviation", newDraining, threeQuickSearches, "permits_bounded failed"},
-		{"pause until all others block", newLosingWakeUps, threeQuickSearches, "deadlock"},
-		{"pause until one search is admitted", newSweeping, twoAfterOne, "permits_bounded failed"},
+		{"one deviation after a long loop", afterShards(64, newDraining), threeQuickSearches, "permits_bounded failed"},
+		{"suspension until all others block", newLosingWakeUps, threeQuickSearches, "deadlock"},
+		{"suspension until one search is admitted", newSweeping, twoAfterOne, "permits_bounded failed"},
 		{"preemption of the second to arrive", newHandingOver, cancelAtRelease, "permits_return failed"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
@@ -188,8 +202,39 @@ func TestNodeFindsOnePreemptionInALimiterWithoutSamples(t *testing.T) {
 	}
 }
 
-// The other searches spin for as long as the holder of the lock is paused.
-func TestNodePauseInASpinLockIsNoLivelock(t *testing.T) {
+// The limiter's preemptions could use up the budget, and none of them reorders the updates. With many more
+// shards, the bounded search would give up, and only samples could find the race.
+func TestNodeFindsARaceInTheNodeBesideALargeLimiter(t *testing.T) {
+	const newerLimit = 3
+	expectsNewerLimit := func() limiterFunc {
+		permits := make(chan bool, newerLimit)
+		return func(_ context.Context, _ wlm.Bucket, limit int) (func(), bool) {
+			if limit != newerLimit {
+				panic("the updates were reordered")
+			}
+			select {
+			case permits <- true:
+				return func() { <-permits }, true
+			default:
+				return nil, false
+			}
+		}
+	}
+	twoUpdates := func(n *simtest.SingleNode) {
+		older := n.PutGroup(simtest.Group{Name: "g", NodeLimit: 2})
+		newer := n.PutGroup(simtest.Group{Name: "g", NodeLimit: newerLimit})
+		older.Wait()
+		newer.Wait()
+		n.Search(slow)
+		n.Search(slow)
+	}
+	f := exploreWithoutSamples(t, interleave.Options{Schedules: 200}, afterShards(24, expectsNewerLimit), twoUpdates)
+	require.Contains(t, f.text, "the updates were reordered")
+	require.NotContains(t, f.text, "WLMSIM_SCHEDULE='default'")
+}
+
+// The other searches spin for as long as the holder of the lock is suspended.
+func TestNodeSuspensionInASpinLockIsNoLivelock(t *testing.T) {
 	spinning := func() limiterFunc {
 		var locked atomic.Bool
 		held := 0
