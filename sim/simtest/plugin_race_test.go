@@ -202,8 +202,8 @@ func TestNodeFindsOnePreemptionInALimiterWithoutSamples(t *testing.T) {
 	}
 }
 
-// The limiter's preemptions could use up the budget, and none of them reorders the updates. With many more
-// shards, the bounded search would give up, and only samples could find the race.
+// No preemption of the limiter reorders the updates. The bounded search does, and must not wait for those
+// preemptions, which in a larger limiter would use up the budget.
 func TestNodeFindsARaceInTheNodeBesideALargeLimiter(t *testing.T) {
 	const newerLimit = 3
 	expectsNewerLimit := func() limiterFunc {
@@ -228,9 +228,21 @@ func TestNodeFindsARaceInTheNodeBesideALargeLimiter(t *testing.T) {
 		n.Search(slow)
 		n.Search(slow)
 	}
-	f := exploreWithoutSamples(t, interleave.Options{Schedules: 200}, afterShards(24, expectsNewerLimit), twoUpdates)
+	f := exploreWithoutSamples(t, interleave.Options{Schedules: 200}, afterShards(16, expectsNewerLimit), twoUpdates)
 	require.Contains(t, f.text, "the updates were reordered")
-	require.NotContains(t, f.text, "WLMSIM_SCHEDULE='default'")
+	require.Regexp(t, `found in schedule [12]\d\b`, f.text)
+}
+
+// Half of the main search stays with sampling, which finds most races inside the node.
+func TestNodeWithASmallLimiterLosesNoSamples(t *testing.T) {
+	unsampled := 0
+	f := exploreWithoutSamples(t, interleave.Options{Schedules: 100}, newDraining, func(n *simtest.SingleNode) {
+		unsampled++
+		n.Search(slow)
+		n.Search(slow)
+	})
+	require.Contains(t, f.log, "no failure found in 100 schedules (10 sampled with extra preemptions)", f.text)
+	require.LessOrEqual(t, unsampled, 46, "the first schedule, and half of the other 90")
 }
 
 // The other searches spin for as long as the holder of the lock is suspended.
