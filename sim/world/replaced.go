@@ -48,7 +48,7 @@ func (m *member) retire(keeper *member) {
 	if inc := m.current.Load(); inc != nil {
 		fate = "ran on outside the cluster, until the end of the run stopped it"
 		if errors.Is(context.Cause(inc.stalled), gossip.ErrNameTaken) {
-			fate = "withdrew just after it had joined"
+			fate = "withdrew"
 		}
 		_ = m.close() // The node is not used again, so an error changes nothing.
 		m.w.event(history.Event{Kind: history.NodeStopped, Node: m.name, Incarnation: inc.number})
