@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"net"
+	"runtime/pprof"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -51,6 +52,47 @@ func TestSeedThatMissedAJoinLearnsOfItAfterThePartition(t *testing.T) {
 		dials := f.dialled(m1.address)
 		time.Sleep(3 * gossip.RejoinInterval)
 		require.LessOrEqual(t, f.dialled(m1.address), dials+1, "only memberlist's own exchange may follow")
+	})
+}
+
+func TestUnreachedSeedsKeepNoGoroutines(t *testing.T) {
+	bubble(t, func(t *testing.T, f *fabric) {
+		m1 := f.start(t, "m1", "10.0.0.1:7946", nil)
+		defer closeAll(t, m1)
+		_, err := m1.Join(t.Context(), []string{"10.0.0.8:7946", "10.0.0.9:7946"})
+		require.Error(t, err)
+		time.Sleep(gossip.RejoinInterval * 3 / 2)
+
+		var stacks strings.Builder
+		require.NoError(t, pprof.Lookup("goroutine").WriteTo(&stacks, 1))
+		require.Contains(t, stacks.String(), "(*Gossip).rejoin")
+		require.NotContains(t, stacks.String(), "(*Gossip).Join")
+	})
+}
+
+func TestListedSeedThatHangsHasOneAttemptAtATime(t *testing.T) {
+	bubble(t, func(t *testing.T, f *fabric) {
+		m1, m2, m3 := f.trio(t, nil)
+		var attempts atomic.Int64
+		d1 := f.start(t, "d1", "10.0.0.4:7946", func(c *gossip.Config) {
+			c.Timings.Dial, c.Timings.Stream = time.Minute, time.Minute
+			dial := c.Network.Dial
+			c.Network.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+				if address != m1.address {
+					return dial(ctx, address)
+				}
+				if attempts.Add(1) > 1 { // Only Join's own attempt fails at once.
+					<-ctx.Done()
+				}
+				return nil, errors.New("no route to host")
+			}
+		})
+		defer closeAll(t, m1, m2, m3, d1)
+
+		_, err := d1.Join(t.Context(), []string{m1.address, m2.address})
+		require.NoError(t, err)
+		time.Sleep(5 * gossip.RejoinInterval)
+		require.EqualValues(t, 2, attempts.Load())
 	})
 }
 
@@ -169,11 +211,15 @@ func TestEndOfANamesakeIsNotTheEndOfAProcessThatHasReturned(t *testing.T) {
 		_, err = m1.Request(t.Context(), "m3", nil)
 		require.ErrorIs(t, err, gossip.ErrGone)
 		require.EqualValues(t, 7, m1.LastEnded("m3"), "the earlier process is silent")
+		earlier, _ := m3.Member("m3")
+		require.False(t, m1.HasReturned("m3", earlier.Started))
 
 		f.partition(nil)
 		_, err = m3.Request(t.Context(), "m1", nil)
 		require.NoError(t, err)
 		require.False(t, m1.Alive("m3"))
-		require.Zero(t, m1.LastEnded("m3"))
+		require.True(t, m1.HasReturned("m3", earlier.Started))
+		require.False(t, m1.HasReturned("m3", 7))
+		require.EqualValues(t, 7, m1.LastEnded("m3"), "a message of the earlier process must not hide the later one's end")
 	})
 }

@@ -1,8 +1,13 @@
 package node
 
 import (
+	"slices"
+	"strconv"
+	"strings"
+
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/gossip"
+	"github.com/wlmsim/wlmsim/wlm"
 )
 
 // reclaimAfterUnrecordedRestarts frees the shared permits that this node granted to processes that have
@@ -34,9 +39,33 @@ func (n *Node) reclaimAfterUnrecordedEnds() {
 		}
 		state := n.State()
 		if !isMember(state, r.Node) || state.Node(r.Node).Started > started {
-			n.throttle.ReclaimBefore(r.Node, started+1)
+			for _, ended := range endedPermits(n.throttle.Granted(), r.Node, started, n.gossip.HasReturned) {
+				n.throttle.Return(ended)
+			}
 		}
 	}
+}
+
+// endedPermits filters granted, and keeps the permits that the end of a node's process frees. Those are its own and
+// those of earlier processes, except one that has returned: the ended process was then no restart, but a second node.
+func endedPermits(
+	granted []wlm.SharedRequest, name string, ended int64, hasReturned func(string, int64) bool,
+) []wlm.SharedRequest {
+	return slices.DeleteFunc(granted, func(r wlm.SharedRequest) bool {
+		started := holderStarted(r)
+		return r.Node != name || started > ended || started < ended && hasReturned(name, started)
+	})
+}
+
+// holderStarted returns the start time of the process that holds a permit, or 0 if it is unknown. A permit's ID has
+// the form node/start/number, with the start in base 36.
+func holderStarted(r wlm.SharedRequest) int64 {
+	fields := strings.Split(r.Permit, "/")
+	if len(fields) < 3 {
+		return 0
+	}
+	started, _ := strconv.ParseInt(fields[len(fields)-2], 36, 64)
+	return started
 }
 
 // foundSilent is called when gossip has declared a silent member dead. If the cluster state has removed that

@@ -10,6 +10,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/sim/node"
 	"github.com/wlmsim/wlmsim/wlm"
 )
 
@@ -86,4 +87,14 @@ func TestLaggingOwnerFreesAnEndedProcessWhenItAppliesTheRemoval(t *testing.T) {
 		time.Sleep(time.Millisecond)
 		require.Empty(tc.t, owner.Throttle().Granted())
 	})
+}
+
+func TestEndOfAProcessSparesOnlyAnEarlierOneThatHasReturned(t *testing.T) {
+	const silent, returned, ended, running = 100, 200, 300, 400
+	of := func(name string, started int64) wlm.SharedRequest {
+		return wlm.SharedRequest{Node: name, Permit: name + "/" + strconv.FormatInt(started, 36) + "/1"}
+	}
+	granted := []wlm.SharedRequest{of("c1", silent), of("c1", returned), of("c1", ended), of("c1", running), of("c2", ended)}
+	freed := node.EndedPermits(granted, "c1", ended, func(_ string, started int64) bool { return started == returned })
+	require.Equal(t, []wlm.SharedRequest{of("c1", silent), of("c1", ended)}, freed)
 }
