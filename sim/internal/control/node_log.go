@@ -101,14 +101,17 @@ func (s startup) waitsFor() string {
 			reached = append(reached, m.Name)
 		}
 	}
-	others := slices.DeleteFunc(slices.Clone(s.join), func(address string) bool { return address == self.Address })
+	// Any other name than localhost may come to stand for other nodes too, since it is resolved at each attempt.
+	others := slices.DeleteFunc(slices.Clone(s.join), func(seed string) bool {
+		return strings.Replace(seed, "localhost:", "127.0.0.1:", 1) == self.Address
+	})
 	isAlone := len(s.voters) == 0 && len(reached) == 0
 	switch {
 	case isAlone && len(s.join) > 0 && len(others) == 0:
 		return "a cluster to join: --join has only its own address; pass a member's gossip address"
 	case isAlone:
 		return fmt.Sprintf("a response from %s; check the address, that a member runs there, and that both have the same gossip key",
-			orElse(others, "the address of its earlier --join"))
+			orElse(others, "the members that it tries to join"))
 	case len(s.voters) == 0:
 		return fmt.Sprintf("a leader to connect to its raft address %s; gossip has reached %s; %s",
 			self.Raft, strings.Join(reached, ", "), s.raftAdvice())

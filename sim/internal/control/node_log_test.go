@@ -62,6 +62,16 @@ func TestSlowStartNamesWhatIsMissing(t *testing.T) {
 			"--join has only its own address",
 		},
 		{
+			"its own port on localhost",
+			startup{join: []string{"localhost:9400"}, members: []gossip.Member{{Name: "m2", Address: "127.0.0.1:9400"}}},
+			"--join has only its own address",
+		},
+		{
+			"unknown seeds",
+			startup{members: alone},
+			"a response from the members that it tries to join;",
+		},
+		{
 			"its own address among the seeds",
 			startup{join: []string{self.Address, "m1:9400"}, members: alone},
 			"a response from m1:9400;",
