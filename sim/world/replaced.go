@@ -15,8 +15,9 @@ import (
 // process that it has lost the name, since only the leader could decide that, and the process no longer has one.
 // It runs on outside the cluster until an operator stops it. The end of a run plays that operator.
 
-// retireReplaced stops each node whose name the leader's state gives to another one that is ready, and no longer
-// expects it in the cluster. The check settles then requires a fault that explains why a running node lost its name.
+// retireReplaced stops each node whose name the leader's state gives to another one that is ready and has not withdrawn,
+// and no longer expects it in the cluster. The check settles then requires a fault that explains why a running node
+// lost its name.
 func (sc *scenarioCluster) retireReplaced() {
 	leader := sc.leader()
 	if leader == nil {
@@ -25,7 +26,7 @@ func (sc *scenarioCluster) retireReplaced() {
 	members := sc.expectedMembers()
 	for _, keeper := range running(members) {
 		entry := leader.node.State().Node(keeper.m.name)
-		if entry == nil || entry.ID != keeper.m.id || !keeper.node.CaughtUp() {
+		if entry == nil || entry.ID != keeper.m.id || !keeper.node.CaughtUp() || keeper.stalled.Err() != nil {
 			continue
 		}
 		for _, m := range members {
