@@ -101,12 +101,13 @@ func (ex *explorer) delayNote(checks []result.Check) []result.Warning {
 	if ex.options.Schedule != nil { // A replay knows nothing of other schedules.
 		where = "in a schedule"
 	}
-	message := fmt.Sprintf("%s failed %s in which a request between running nodes was delayed, or another of their messages; ",
+	message := fmt.Sprintf("%s failed %s in which a request between running nodes was delayed; ",
 		safetext.Enumerate(names), where)
 	if ex.delaying.sought != nil {
 		message += "such delays were allowed because the outcome of " + safetext.Enumerate(ex.delaying.sought) + " was missing; "
 	}
-	message += "the failure may be a true one, or need a slow network: check with wlmsim run, in steps with drawn times"
+	message += "the failure may be a true one, or need a slow network: " +
+		"to check it with wlmsim run, write the actions as steps with times such as at: 1s..1.03s"
 	return []result.Warning{{Line: line, Message: message, Subject: delaynote.Subject}}
 }
 

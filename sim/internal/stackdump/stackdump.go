@@ -123,11 +123,11 @@ func (f frame) machinery() bool {
 		strings.HasPrefix(f.function, "testing/synctest.testingSynctestTest")
 }
 
-// waiting reports whether the call is in a waiting function of the standard library,
+// waiting reports whether the call is in a waiting or atomic function of the standard library,
 // or in its replacement. Its caller says more.
 func (f frame) waiting() bool {
 	prefixes := []string{
-		"runtime.", "sync.", "time.", "internal/", "testing/synctest.",
+		"runtime.", "sync.", "sync/atomic.", "time.", "internal/", "testing/synctest.",
 		"github.com/wlmsim/wlmsim/internal/preempt", "github.com/wlmsim/wlmsim/internal/synctest/unseeded.",
 	}
 	for _, prefix := range prefixes {
