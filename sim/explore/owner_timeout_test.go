@@ -22,6 +22,7 @@ func TestOwnerTimeoutInAScheduleIsNotAFailure(t *testing.T) {
 cluster: {managers: 3, data: 1}
 groups: {g: {shared_limit: 1}}
 explore:
+  stall: 1ms # This is too short for a timeout, but lets an election delay the request.
   actors:
     a: [{search: a, group: g, via: m2}]
     c: [{crash: m2}]
