@@ -39,4 +39,5 @@ func TestWindDownCoversSlowSchedulesThatEndTogether(t *testing.T) {
 	estimate := windDown{began: began, cutoff: began.Add(30 * time.Second)}
 	estimate.afterBatch(began.Add(5*time.Second), 1)
 	require.Equal(t, 8*time.Second, estimate.afterBatch(began.Add(10*time.Second), 3))
+	require.Equal(t, 5*time.Second, estimate.afterBatch(began.Add(15*time.Second), 19), "with 16 workers")
 }

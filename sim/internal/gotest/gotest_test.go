@@ -1,6 +1,7 @@
 package gotest_test
 
 import (
+	"flag"
 	"os/exec"
 	"testing"
 
@@ -26,4 +27,14 @@ func TestZeroTestHasNoCutoff(t *testing.T) {
 	_, hasDeadline := t.Deadline()
 	_, ok = gotest.Cutoff(t)
 	require.Equal(t, hasDeadline, ok)
+}
+
+func TestProcessThatHasOutlivedItsTimeoutIsNotAboutToEnd(t *testing.T) {
+	timeout := flag.Lookup("test.timeout").Value
+	before := timeout.String()
+	t.Cleanup(func() { require.NoError(t, timeout.Set(before)) })
+	for _, value := range []string{"1ns", "0s", "1000h"} {
+		require.NoError(t, timeout.Set(value))
+		require.False(t, gotest.IsAboutToTimeOut(), value)
+	}
 }
