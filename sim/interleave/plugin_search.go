@@ -75,7 +75,7 @@ type pluginCandidate struct {
 }
 
 // newPluginSearch returns a search that is already finished unless the test has a plugin and sets
-// Options.Schedules. The default budget is large enough for the other strategies.
+// Options.Schedules. Tests with the default options keep the schedules that earlier releases gave them.
 func (e *explorer) newPluginSearch() *pluginSearch {
 	s := &pluginSearch{expanded: map[*site]bool{}}
 	if steps := e.observations.first.steps; !e.defaultBudget && startsNode(steps) && hasPluginStep(steps) {
