@@ -25,6 +25,7 @@ func TestCtlBurstSearchesAsATypedUserWhoDoesNotLogIn(t *testing.T) {
 		{"", "--user admin", sent{user: "admin"}},
 		{"", "--user alice --as bob", sent{user: "bob"}},
 		{"", "--user alice --password p", sent{login: "alice"}},
+		{"", "--user alice --control http://bob:p@ADDRESS", sent{login: "bob"}},
 		{"WLMSIM_USER=alice", "", sent{}},
 		{"WLMSIM_USER=alice", "--user alice", sent{user: "alice"}},
 		{"WLMSIM_AS=bob", "--user alice", sent{user: "bob"}},
@@ -46,7 +47,8 @@ func TestCtlBurstSearchesAsATypedUserWhoDoesNotLogIn(t *testing.T) {
 			}))
 			defer server.Close()
 
-			code, _, errs := command(strings.Fields("ctl burst --control " + server.URL + " " + row.flags)...)
+			line := strings.ReplaceAll("ctl burst --control ADDRESS "+row.flags, "ADDRESS", server.Listener.Addr().String())
+			code, _, errs := command(strings.Fields(line)...)
 			require.Zero(t, code, errs)
 			require.Equal(t, row.want, <-bursts)
 		})
