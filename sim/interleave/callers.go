@@ -2,6 +2,7 @@ package interleave
 
 import (
 	"fmt"
+	"maps"
 	"runtime"
 	"slices"
 
@@ -27,6 +28,53 @@ func (s *site) listFrames(label string, outer []runtime.Frame) (text string) {
 		}
 	}
 	return text
+}
+
+// isInNodeCleanup reports whether the site is in the cleanup function of a simtest.Node, which awaits the requests
+// and checks the invariants, and not in a plugin that this has called. The user has written no line of such a stack.
+func (s *site) isInNodeCleanup() bool {
+	i := slices.IndexFunc(s.frames, func(f runtime.Frame) bool { return f.Function == ownPackage+".(*tb).cleanUp" })
+	return i > 0 && origin.PackageOf(s.frames[i-1].Function) == simtestPackage && !slices.ContainsFunc(s.frames[:i], isUserCode)
+}
+
+// caller says where a log message or a failed assertion comes from.
+type caller struct {
+	// line tells one failure from another. It is the innermost line, of the user or of wlmsim, whose function has
+	// not called t.Helper.
+	line string
+	// usersLine is the line that a report shows, which is chosen in the same way among the user's lines. It is ""
+	// if no function of the user has made the call.
+	usersLine string
+}
+
+// isWlmsim reports whether wlmsim has made the call on its own, as when a simtest.Node checks its invariants.
+func (c caller) isWlmsim() bool { return c.usersLine == "" && c.line != "" }
+
+func (e *explorer) callerOf(pcs stack) caller {
+	all := slices.Collect(frames(pcs[:]))
+	line := e.lineOutsideHelpers(all, func(f runtime.Frame) bool { return isUserCode(f) || isWlmsimCode(f) })
+
+	// A deferred call runs on top of the function that has panicked or called FailNow, which is not its caller.
+	unwinds := func(f runtime.Frame) bool { return f.Function == "runtime.gopanic" || f.Function == "runtime.Goexit" }
+	if i := slices.IndexFunc(all, unwinds); i >= 0 && slices.ContainsFunc(all[:i], isWlmsimCode) {
+		all = all[:i]
+	}
+	return caller{line: line, usersLine: e.lineOutsideHelpers(all, isUserCode)}
+}
+
+// lineOutsideHelpers returns the line of the innermost eligible frame whose function has not called t.Helper. If
+// all have, it returns that of the outermost.
+func (e *explorer) lineOutsideHelpers(all []runtime.Frame, eligible func(runtime.Frame) bool) (line string) {
+	helpers := slices.Collect(maps.Values(e.helpers))
+	for _, f := range all {
+		if eligible(f) {
+			line = origin.LineOf(f)
+			if !slices.Contains(helpers, f.Function) {
+				break
+			}
+		}
+	}
+	return line
 }
 
 // panicLine returns the line to show for a panic at the site. That is the site's own line, unless it is in

@@ -10,6 +10,10 @@ type thread struct {
 	// order numbers the goroutines in the order in which they were started, from 0.
 	order int
 	steps int
+	// search is the ID of the search that the goroutine serves in a simtest.Node, or "". Only reports use it.
+	search string
+	// lastStarted is the goroutine of this one's latest go statement, or nil.
+	lastStarted *thread
 	// slots counts the hash table slots that the goroutine has read inside sync.Map.Range.
 	slots int
 	// last is the index in execution.steps of the goroutine's most recent step.
@@ -40,6 +44,14 @@ type thread struct {
 	selects map[*site]int
 	// causes holds the happens-before predecessors of the next step, if the schedule has a [trace].
 	causes causes
+}
+
+// String returns the goroutine's name for a message, such as "g8" or "g8 (search-3)".
+func (t *thread) String() string {
+	if t.search == "" {
+		return t.name.String()
+	}
+	return t.name.String() + " (" + t.search + ")"
 }
 
 // isWaking reports whether the goroutine t has just been started, or has just been woken after

@@ -55,7 +55,7 @@ func TestManualReportsShowThePlugin(t *testing.T) {
 		{"TestRace", 45, map[string]int{
 			`  atomic.Int64.Load at ` + line("checks"):             3,
 			`preempted before atomic.Int64.Add at ` + line("acts"): 1,
-			`starts, from simtest.SingleNode.Search`:               3,
+			`serves search-\d, sent at client/`:                    3,
 			`step +g\d+ +g\d+ +g\d+ +clock\n`:                      1,
 			`…| at (wlm|coordinator)/`:                             0,
 		}},
