@@ -146,7 +146,6 @@ func TestNodeReportShowsOnlyTheUsersLines(t *testing.T) {
 	panicsInRelease := func() acquireFunc {
 		return func(wlm.Bucket) (func(), bool) { return func() { panic("broken") }, true }
 	}
-	blocks := func() acquireFunc { return func(wlm.Bucket) (func(), bool) { select {} } }
 	const here = ` at simtest/first_line_test.go:\d+`
 
 	for _, row := range []struct {
@@ -174,12 +173,6 @@ func TestNodeReportShowsOnlyTheUsersLines(t *testing.T) {
 		}, `(?s)^no_panic failed: .*serves mine, sent` + here + `.*g\d+ \(mine\): simtest: no_panic`},
 		{"several invariants", limitedBy("group", panicsInRelease), twoSearches,
 			`(?s)^no_panic failed: .*\n\tpermits_bounded failed: .*\n\tpermits_return failed: `},
-		{"deadlock", limitedBy("group", blocks), twoSearches,
-			`(?s)^deadlock: .*body waits in the cleanup of simtest.Node\n.*g\d+ \(search-1\), g\d+ \(search-2\) wait in select` + here},
-		{"leak after the checks", withOneSlot(func() {}), func(_ testing.TB, n *simtest.SingleNode) {
-			n.Search(slow)
-			go func() { select {} }()
-		}, `^goroutine leak: `},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			text := interleaved(t, few, row.o, row.body)
@@ -190,7 +183,39 @@ func TestNodeReportShowsOnlyTheUsersLines(t *testing.T) {
 	}
 }
 
-// Each search reads its own user, from a line of its own, so the table shows whether a goroutine has the right name.
+// The cleanups of these bodies run after the node's. The first lets a deadlocked schedule end.
+func TestNodeReportOfAFailureAfterTheBody(t *testing.T) {
+	needOverlay(t)
+	for _, row := range []struct {
+		name    string
+		options func(testing.TB) simtest.Options
+		want    string
+	}{
+		{"deadlock", func(t testing.TB) simtest.Options {
+			ended := make(chan struct{})
+			t.Cleanup(func() { close(ended) })
+			return withOneSlot(func() { <-ended })
+		}, `(?s)^deadlock: .*body waits in the cleanup of simtest.Node\n.*g\d+ \(search-1\), g\d+ \(search-2\) wait in receive`},
+		{"assertion", func(t testing.TB) simtest.Options {
+			t.Cleanup(func() { t.Error("late") })
+			return withOneSlot(func() {})
+		}, `^failed assertion: body at simtest/first_line_test.go:\d+: late\n`},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			f := &fatal{TB: t}
+			var test sync.WaitGroup
+			test.Go(func() {
+				interleave.Test(f, few, func(t testing.TB) { twoSearches(t, simtest.Node(t, row.options(t))) })
+			})
+			test.Wait()
+			require.Regexp(t, row.want, f.text)
+			require.NotContains(t, f.text, "not checked")
+			require.NotRegexp(t, wlmsimLine, f.text)
+		})
+	}
+}
+
+// The limiter takes another lock for alice than for bob, so the table shows whether a goroutine has the right name.
 func TestTableNamesTheSearchOfEachGoroutine(t *testing.T) {
 	o := limitedBy("username", func() acquireFunc {
 		var mu sync.RWMutex

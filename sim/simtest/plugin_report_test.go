@@ -40,11 +40,11 @@ func TestManualReportsShowThePlugin(t *testing.T) {
 		counts   map[string]int // how often each pattern must match
 	}{
 		{"TestPolling", 60, map[string]int{
-			`g\d+ keeps waking from time.Sleep at ` + line("polls") + onlyUsersCaller: 1,
+			`g\d+ \(search-3\) keeps waking from time.Sleep at ` + line("polls") + onlyUsersCaller: 1,
 			lostPermit: 1,
 		}},
 		{"TestBlocking", 40, map[string]int{
-			`g\d+ waits in send at ` + line("blocks") + onlyUsersCaller: 1,
+			`g\d+ \(search-3\) waits in send at ` + line("blocks") + onlyUsersCaller: 1,
 			lostPermit: 1,
 		}},
 		{"TestOwnGoroutine", 100, map[string]int{
