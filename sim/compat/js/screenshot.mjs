@@ -25,7 +25,7 @@ const up = spawn(wlmsim, [...flags, '--scenario', file], { stdio: ['ignore', 'pi
 const [cluster] = await once(up.stdout, 'data');
 const browser = await chromium.launch({ executablePath, args: ['--no-sandbox'] });
 try {
-  const page = await browser.newPage({ viewport: { width: 1280, height: 800 } });
+  const page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
   await page.goto(`${JSON.parse(String(cluster)).nodes[0].url}/_wlmsim/ui`);
   await page.getByText('6 of 6 nodes up').waitFor();
   await sleep(25_000);
