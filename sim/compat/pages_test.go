@@ -2,6 +2,7 @@ package compat_test
 
 import (
 	"bufio"
+	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -73,6 +74,25 @@ steps:
   - {at: 2s, search: report, group: g, expect: 200}
 `
 
+// manyFailures fails seven checks with long texts, the first about latency. Its 429s have four causes.
+var manyFailures = fmt.Sprintf(`about: %[1]s
+cluster: {managers: 1, data: 1}
+groups: {a: {node_limit: 1}, b: {node_limit: 1}, c: {node_limit: 1}, d: {node_limit: 1}}
+load:
+  few: {group: a, via: m1, burst: 2, from: 1s, takes: 500ms}
+  most: {group: b, via: m1, burst: 9, from: 2s, takes: 600ms}
+  some: {group: c, via: m1, burst: 3, from: 3s, takes: 500ms}
+  %[2]s: {group: d, via: m1, burst: 6, from: 4s, takes: 500ms}
+expect:
+  - load.most.from(1s).latency.p99 < 1ms and load.%[2]s.latency.median < 1ms
+  - load.%[2]s.sent < 1 or load.%[2]s.served < 1 or load.%[2]s.throttled < 1
+  - load.%[2]s.sent < 2 or load.%[2]s.served < 1 or load.%[2]s.throttled < 2
+  - load.few.throttled == 0
+  - load.most.throttled == 0
+  - load.some.throttled == 0
+  - load.some.served == 3
+`, strings.Repeat("A <i>long</i> description. ", 60), strings.Repeat("long_name_", 6))
+
 // writeStoppedPage interrupts a campaign as soon as it has reported two failures.
 func writeStoppedPage(t *testing.T, pages string) {
 	file := filepath.Join(pages, "stopped.yaml")
@@ -126,6 +146,8 @@ func TestThePages(t *testing.T) {
 	require.NoError(t, os.WriteFile(withDraws, []byte(drawnFaults), 0o666))
 	withHolders := filepath.Join(pages, "bounds.yaml")
 	require.NoError(t, os.WriteFile(withHolders, []byte(twoHolders), 0o666))
+	withFailures := filepath.Join(pages, "failures.yaml")
+	require.NoError(t, os.WriteFile(withFailures, []byte(manyFailures), 0o666))
 	for kind, args := range map[string][]string{
 		"bounds":  {"explore", withHolders},
 		"by":      {"explore", withHolders, "--preemptions", "0", "--set", "groups.g.by=username", "--set", "explore.actors={admin: [{put_group: g, by: group}], a: [{search: a, user: al, group: g, hold: true}], b: [{search: b, user: al, group: g, hold: true}]}", "--set", "expect=[never: a == b]"},
@@ -145,6 +167,8 @@ func TestThePages(t *testing.T) {
 		"buckets": {"run", withBuckets},
 		"hang":    {"run", withHang},
 		"drawn":   {"run", withDraws, "--seeds", "1..20"},
+		"many":    {"run", withFailures},
+		"count":   {"run", withHang, "--set", "expect=[load.checkout.throttled == 0]"},
 		"large":   {"run", file},
 		"size":    {"size", "scenarios/load/a-noisy-neighbour-stays-outside.yaml", "--set", "groups.portal.node_limit=1,3,30", "--goal", "quiet.refused < 2%"},
 	} {

@@ -32,11 +32,23 @@ const code = text => h('code', {}, breakable(text));
  * Holds a table that may be wider than a phone: then keys can scroll it.
  * @param {...unknown} children
  */
-function wide(...children) {
-  const box = h('div', {class: 'wide'}, children);
-  new ResizeObserver(() => box.scrollWidth > box.clientWidth ? box.tabIndex = 0 : box.removeAttribute('tabindex')).observe(box);
+const wide = (...children) => scrollable(h('div', {class: 'wide'}, children));
+
+/**
+ * Lets keys scroll an element while its content does not fit.
+ * @param {HTMLElement} box
+ */
+function scrollable(box) {
+  const overflows = () => box.scrollWidth > box.clientWidth || box.scrollHeight > box.clientHeight;
+  new ResizeObserver(() => overflows() ? box.tabIndex = 0 : box.removeAttribute('tabindex')).observe(box);
   return box;
 }
+
+/**
+ * Limits an element to a few lines, within which a longer text scrolls.
+ * @param {HTMLElement} box
+ */
+const clamp = box => scrollable(box).classList.add('clamped');
 
 /** @param {...unknown} cells */
 const row = (...cells) => h('tr', {}, ...cells);

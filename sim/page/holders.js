@@ -1,8 +1,10 @@
 'use strict';
 // Who held the permits or threads when searches got a 429. The result has the sentences.
 
+const openCauses = 2;
+
 /**
- * Lists the distinct causes of 429s, or returns nothing if there are none.
+ * Lists the distinct causes of 429s, and folds all but the largest. It returns nothing if there are none.
  * @param {Run} r
  */
 function fullBuckets(r) {
@@ -11,17 +13,27 @@ function fullBuckets(r) {
   const explanations = r.timeline?.explanations
     ?? shownPeriods(r).flatMap(({from, to, full_buckets = []}) => full_buckets.map(b => ({...b, from, to})));
   if (!explanations.length) return [];
+  const bySize = explanations.toSorted((a, b) => count429s(b) - count429s(a)), smaller = bySize.slice(openCauses);
+  const loads = Object.values(r.loads), seen = metric('status_429', loads) - metric('resource_limit', loads);
+  const hasUnseen = sum429s(explanations) > seen;
+  const tables = h('div', {id: 'holders'}, causeTable(bySize.slice(0, openCauses)),
+    smaller.length > 0 && h('details', {}, h('summary', {}, `${many(smaller.length, 'more cause')}, with ${number(sum429s(smaller))} of the 429s`), causeTable(smaller)));
+  return [h('h2', {}, 'Causes of 429s'), tables,
+    ...hasUnseen ? [h('p', {class: 'soft'}, 'These counts include 429s that were retried or that no client saw.')] : []];
+}
+
+/**
+ * Lists causes in the order in which they began.
+ * @param {Explanation[]} explanations
+ */
+function causeTable(explanations) {
   const timed = explanations.every(e => e.first !== undefined);
   const rows = explanations.toSorted((a, b) => (a.first ?? a.from) - (b.first ?? b.from)).map(e => row(
     h('td', {class: 'num'}, timesOf(e)), h('td', {class: 'num'}, number(count429s(e))),
     h('td', {}, leadOf(e) && h('b', {}, `${leadOf(e)}: `), e.description)));
-  const loads = Object.values(r.loads), seen = metric('status_429', loads) - metric('resource_limit', loads);
-  const hasUnseen = explanations.reduce((sum, e) => sum + count429s(e), 0) > seen;
-  const table = wide(labelled(h('table', {id: 'holders'},
+  return wide(labelled(h('table', {},
     h('thead', {}, row(h('th', {class: 'num'}, timed ? 'When' : 'Period'), h('th', {class: 'num'}, '429s'), h('th', {}, 'What happened'))),
     h('tbody', {}, rows))));
-  return [h('h2', {}, 'Causes of 429s'), table,
-    ...hasUnseen ? [h('p', {class: 'soft'}, 'These counts include 429s that were retried or that no client saw.')] : []];
 }
 
 /**
@@ -35,6 +47,9 @@ function leadOf({after, intermittent}) {
 
 /** @param {Explanation} e */
 const count429s = ({throttled, rejected = 0}) => throttled + rejected;
+
+/** @param {Explanation[]} explanations */
+const sum429s = explanations => explanations.reduce((sum, e) => sum + count429s(e), 0);
 
 /**
  * Returns the times of a cause's first and last 429. The result of an earlier release has only its periods.

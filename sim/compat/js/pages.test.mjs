@@ -45,6 +45,7 @@ for (const [kind, hash, text] of [
   ['race', '', 'Failed: a throttled search is counted against the wrong group'],
   ['cluster', '', 'Passed: the lag race of three nodes'],
   ['load', '', 'Failed: p99 latency of quiet is'],
+  ['many', '', 'Failed: '],
   ['folder', '', 'All 9 passed'],
   ['folder', '#run=5', 'Passed: a minority keeps the old limit'],
   ['drawn', '', '✕ 12 of 20 did not pass'],
@@ -260,11 +261,57 @@ test('a long hang is explained, and its latency chart has readable labels and a 
 test('the first screen has the headline numbers and the chart of outcomes', async (t) => {
   for (const kind of ['owner', 'load']) {
     const page = await open(t, kind, '', { viewport: { width: 1440, height: 900 } });
-    for (const part of ['.numbers', '#overview .u-legend']) {
+    for (const part of ['.numbers', '#overview figure:last-of-type .u-legend']) {
       await page.locator(part).waitFor();
       const { y, height } = await page.locator(part).boundingBox();
       assert.ok(y + height < 900, `${kind}: ${part} ends at ${y + height}`);
     }
+  }
+});
+
+const desktop = { viewport: { width: 1440, height: 900 } };
+/** @type {(locator: import('playwright-core').Locator) => Promise<{top: number, bottom: number}>} */
+const boxOf = (locator) => locator.evaluate((e) => e.getBoundingClientRect().toJSON());
+
+for (const [kind, count, rows, title, legend] of [
+  ['load', /^\d checks? failed$/, undefined, /^Latency/, /p99 of quiet/],
+  ['many', /^7 checks failed$/, 3, /^Latency/, /^\s*p99 of most\s+p50 of (long_name_)+\s*$/],
+  ['count', /^1 check failed$/, 1, /^Searches of all loads/, /throttled/],
+]) {
+  test(`the first screen of a failed run has its failed checks and their chart: ${kind}`, async (t) => {
+    const page = await open(t, kind, '', desktop), chart = page.locator('#overview figure').first();
+    assert.match(await page.innerText('#failures h2'), count);
+    if (rows) assert.equal(await page.locator('#failures tbody tr:visible').count(), rows);
+    assert.match(await chart.locator('h3').innerText(), title);
+    assert.match(await chart.locator('.u-legend').innerText(), legend);
+    const [failures, figure] = [await boxOf(page.locator('#failures')), await boxOf(chart)];
+    assert.ok(failures.bottom <= figure.top && figure.bottom <= 900, `the checks end at ${failures.bottom}, and the chart at ${figure.bottom}`);
+  });
+}
+
+test('the two largest causes follow the chart, and one click shows the other causes or failures', async (t) => {
+  const page = await open(t, 'many', '', desktop), counts = page.locator('#holders td:nth-child(2):visible');
+  assert.ok((await boxOf(page.locator('#overview'))).bottom <= (await boxOf(page.locator('#holders'))).top);
+  assert.deepEqual(await counts.allInnerTexts(), ['8', '5']);
+  await page.getByText('2 more causes, with 3 of the 429s').click();
+  assert.deepEqual(await counts.allInnerTexts(), ['8', '5', '1', '2']);
+  await page.getByText('4 more', { exact: true }).click();
+  assert.equal(await page.locator('#failures tbody tr:visible').count(), 7);
+  assert.equal(await page.locator('main i').count(), 0);
+});
+
+test('the subtitle of a failed run is the about of its file', async (t) => {
+  assert.match(await (await open(t, 'many')).innerText('#subtitle'), /^A <i>long<\/i> description/);
+  assert.equal(await (await open(t, 'count')).locator('#subtitle').count(), 0);
+});
+
+test('notes follow the checks without the name of the file, and warnings stay', async (t) => {
+  for (const kind of ['count', 'hang', 'race']) {
+    const page = await open(t, kind);
+    await page.evaluate(`Object.assign(results[0], {notes: [{message: 'one'}, {message: 'two', line: 3}], warnings: [{message: 'three'}]});
+      shown = undefined;
+      draw()`);
+    assert.match(await page.innerText('main'), /Warning: \S+ three.*invariants passed[^\n]*\s+Note: one\s+Note: two \(line 3\)/s, kind);
   }
 });
 
@@ -382,6 +429,15 @@ test('the letters of close events do not overprint', async (t) => {
   const places = await page.evaluate('placeLetters([0, 8, 16, 24, 24, 24, 24, 25], 12, 3)');
   for (const a of places) {
     assert.ok(a.line < 3);
+    assert.deepEqual(places.filter((b) => b.line === a.line && Math.abs(b.x - a.x) < 12), [a]);
+  }
+});
+
+test('the letters of events at the end of a chart stay within it', async (t) => {
+  const page = await open(t, 'hang');
+  const places = await page.evaluate('placeLetters(new Array(26).fill(240), 12, 2, 258)');
+  for (const a of places) {
+    assert.ok(a.x >= 0 && a.x + 12 <= 258, `a letter is at ${a.x}`);
     assert.deepEqual(places.filter((b) => b.line === a.line && Math.abs(b.x - a.x) < 12), [a]);
   }
 });
