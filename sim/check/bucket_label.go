@@ -2,10 +2,9 @@ package check
 
 import (
 	"fmt"
-	"maps"
 	"slices"
+	"strings"
 
-	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/internal/throttleby"
 )
 
@@ -17,34 +16,40 @@ const maxBucketPrincipals = 3
 //
 // The name is looked up only when it is printed, because only the first violation of an invariant is.
 type bucketLabel struct {
-	known *bucketsDistinct // It knows whose searches have requested each bucket, unless the run does not check it.
-	group string           // for a bucket that is not known; "": none
-	hash  uint64
+	// requests knows whose searches have requested each bucket, unless the run does not check buckets_distinct.
+	requests    *bucketsDistinct
+	coordinator incarnation
+	hash        uint64
+	group       string // group is printed beside the hash of an unknown bucket, unless it is "".
 }
 
-func (n bucketLabel) String() string {
-	var space bucketSpace
-	senders := map[string]bool{}
-	for s, pairs := range n.known.spaces {
-		if first, has := pairs.principalOf[n.hash]; has {
-			space, senders[first] = s, true
-			maps.Copy(senders, pairs.othersOf[n.hash])
+func (l bucketLabel) String() string {
+	// A faulty node can use one bucket for several limits, such as for a user and for a role of the same name.
+	var names []string
+	for space, pairs := range l.requests.spaces {
+		if first, has := pairs.principalOf[l.hash]; has && space.incarnation == l.coordinator {
+			names = append(names, space.nameBucketOf(append([]string{first}, pairs.othersOf[l.hash]...)))
 		}
 	}
+	slices.Sort(names)
 
-	attribute, isPerPrincipal := throttleby.Lookup(space.attribute)
 	switch {
-	case len(senders) == 0 && n.group == "":
-		return fmt.Sprintf("bucket %016x", n.hash)
-	case len(senders) == 0:
-		return fmt.Sprintf("group %s, bucket %016x", n.group, n.hash)
+	case len(names) > 0:
+		return strings.Join(slices.Compact(names), " and ")
+	case l.group != "":
+		return fmt.Sprintf("group %s, bucket %016x", l.group, l.hash)
+	}
+	return fmt.Sprintf("bucket %016x", l.hash)
+}
+
+// nameBucketOf names the bucket that these users or roles have requested.
+func (s bucketSpace) nameBucketOf(principals []string) string {
+	by, isPerPrincipal := throttleby.Lookup(s.attribute)
+	switch {
 	case !isPerPrincipal:
-		return "group " + space.group
+		return "group " + s.group
+	case len(principals) == 1:
+		return fmt.Sprintf("group %s, %s %s", s.group, by.Noun, principals[0])
 	}
-	noun := attribute.Noun
-	if len(senders) > 1 {
-		noun = attribute.Plural
-	}
-	list := safetext.List(slices.Sorted(maps.Keys(senders)), maxBucketPrincipals)
-	return fmt.Sprintf("group %s, %s %s", space.group, noun, list)
+	return fmt.Sprintf("group %s, %s %s", s.group, by.Plural, strings.Join(principals, ", "))
 }
