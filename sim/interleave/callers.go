@@ -5,6 +5,7 @@ import (
 	"maps"
 	"runtime"
 	"slices"
+	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/internal/origin"
 )
@@ -30,11 +31,12 @@ func (s *site) listFrames(label string, outer []runtime.Frame) (text string) {
 	return text
 }
 
-// isInNodeCleanup reports whether the site is in the cleanup function of a simtest.Node, which awaits the requests
-// and checks the invariants, and not in a plugin that this has called. The user has written no line of such a stack.
-func (s *site) isInNodeCleanup() bool {
+// awaitsResponsesInCleanup reports whether the site is where the cleanup function of a simtest.Node waits for the
+// requests in flight. The user has written no line of such a stack.
+func (s *site) awaitsResponsesInCleanup() bool {
 	i := slices.IndexFunc(s.frames, func(f runtime.Frame) bool { return f.Function == ownPackage+".(*tb).cleanUp" })
-	return i > 0 && origin.PackageOf(s.frames[i-1].Function) == simtestPackage && !slices.ContainsFunc(s.frames[:i], isUserCode)
+	awaits := func(f runtime.Frame) bool { return strings.HasSuffix(f.Function, ".AwaitRequests") }
+	return i > 0 && slices.ContainsFunc(s.frames[:i], awaits) && !slices.ContainsFunc(s.frames[:i], isUserCode)
 }
 
 // caller says where a log message or a failed assertion comes from.
@@ -42,39 +44,49 @@ type caller struct {
 	// line tells one failure from another. It is the innermost line, of the user or of wlmsim, whose function has
 	// not called t.Helper.
 	line string
-	// usersLine is the line that a report shows, which is chosen in the same way among the user's lines. It is ""
-	// if no function of the user has made the call.
-	usersLine string
+	// shownLine is the line for a report. If line is in package simtest, this is the user's line that has led there.
+	// It is "" if there is none.
+	shownLine string
 }
 
-// isWlmsim reports whether wlmsim has made the call on its own, as when a simtest.Node checks its invariants.
-func (c caller) isWlmsim() bool { return c.usersLine == "" && c.line != "" }
+// isSimtest reports whether package simtest has made the call on its own, as when it checks a node's invariants.
+func (c caller) isSimtest() bool { return c.shownLine == "" && c.line != "" }
 
 func (e *explorer) callerOf(pcs stack) caller {
 	all := slices.Collect(frames(pcs[:]))
-	line := e.lineOutsideHelpers(all, func(f runtime.Frame) bool { return isUserCode(f) || isWlmsimCode(f) })
+	from, found := e.frameOutsideHelpers(all, func(f runtime.Frame) bool { return isUserCode(f) || isWlmsimCode(f) })
+	if !found {
+		return caller{}
+	}
+	line := origin.LineOf(from)
+	if isUserCode(from) || origin.PackageOf(from.Function) != simtestPackage {
+		return caller{line: line, shownLine: line}
+	}
 
 	// A deferred call runs on top of the function that has panicked or called FailNow, which is not its caller.
 	unwinds := func(f runtime.Frame) bool { return f.Function == "runtime.gopanic" || f.Function == "runtime.Goexit" }
-	if i := slices.IndexFunc(all, unwinds); i >= 0 && slices.ContainsFunc(all[:i], isWlmsimCode) {
+	if i := slices.IndexFunc(all, unwinds); i >= 0 {
 		all = all[:i]
 	}
-	return caller{line: line, usersLine: e.lineOutsideHelpers(all, isUserCode)}
+	if users, found := e.frameOutsideHelpers(all, isUserCode); found {
+		return caller{line: line, shownLine: origin.LineOf(users)}
+	}
+	return caller{line: line}
 }
 
-// lineOutsideHelpers returns the line of the innermost eligible frame whose function has not called t.Helper. If
-// all have, it returns that of the outermost.
-func (e *explorer) lineOutsideHelpers(all []runtime.Frame, eligible func(runtime.Frame) bool) (line string) {
+// frameOutsideHelpers returns the innermost eligible frame whose function has not called t.Helper. If all have, it
+// returns the outermost.
+func (e *explorer) frameOutsideHelpers(all []runtime.Frame, eligible func(runtime.Frame) bool) (last runtime.Frame, found bool) {
 	helpers := slices.Collect(maps.Values(e.helpers))
 	for _, f := range all {
 		if eligible(f) {
-			line = origin.LineOf(f)
+			last, found = f, true
 			if !slices.Contains(helpers, f.Function) {
 				break
 			}
 		}
 	}
-	return line
+	return last, found
 }
 
 // panicLine returns the line to show for a panic at the site. That is the site's own line, unless it is in
