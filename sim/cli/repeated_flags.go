@@ -3,41 +3,61 @@ package cli
 import (
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
+
+	"github.com/wlmsim/wlmsim/internal/safetext"
 )
 
 // noteRepeatedFlags prints a note for each flag that keeps one value, but has been given different ones, as in
 // `--role a --role b`. That is no error, since a script may append a flag to override its own default.
 // args is the whole command line, which flags has already parsed.
 func noteRepeatedFlags(w io.Writer, flags *pflag.FlagSet, args []string) {
+	// Workers and the nodes of `up` get the assignments of their parent, which has printed the note.
+	isWorker := flags.Changed("jobs") && flags.Changed("exit-with-parent")
+	if isWorker || flags.Changed("follow-input") {
+		return
+	}
+
+	given := singleValues(flags, args)
+	for _, name := range slices.Sorted(maps.Keys(given)) {
+		values := slices.Compact(given[name])
+		if len(values) < 2 {
+			continue
+		}
+		last := "the last one"
+		if value := values[len(values)-1]; !mayBeSecret(name, value) {
+			last += fmt.Sprintf(", %.80q,", value)
+		}
+		safetext.Printf(w, "note: --%s takes one value, so only %s counts\n", name, last)
+	}
+}
+
+// singleValues returns all values in args of each flag that keeps only one, by the flag's name. Each key of a
+// flag with assignments counts as such a flag, with a name like "set groups.g.node_limit".
+func singleValues(flags *pflag.FlagSet, args []string) map[string][]string {
+	given := map[string][]string{}
+	record := func(f *pflag.Flag, value string) error {
+		name := f.Name
+		if slices.Contains([]string{"set", "setting", "field"}, name) {
+			var key string
+			key, value, _ = strings.Cut(value, "=")
+			name += " " + key
+		} else if _, isList := f.Value.(pflag.SliceValue); isList {
+			return nil
+		}
+		given[name] = append(given[name], value)
+		return nil
+	}
+
 	// A flag forgets its earlier values, so the command line is parsed again, without setting anything.
 	again := pflag.NewFlagSet("", pflag.ContinueOnError)
 	again.AddFlagSet(flags)
-	given := map[string][]string{}
-	_ = again.ParseAll(args, func(f *pflag.Flag, value string) error { // The first parse has reported any error.
-		given[f.Name] = append(given[f.Name], value)
-		return nil
-	})
-
-	again.VisitAll(func(f *pflag.Flag) {
-		values := slices.Compact(given[f.Name])
-		if len(values) < 2 || keepsEveryValue(f) {
-			return
-		}
-		last := "the last one"
-		if value := values[len(values)-1]; !mayBeSecret(f.Name, value) {
-			last += fmt.Sprintf(", %.80q,", value)
-		}
-		fmt.Fprintf(w, "note: --%s takes one value, so only %s counts\n", f.Name, last)
-	})
-}
-
-func keepsEveryValue(f *pflag.Flag) bool {
-	_, isList := f.Value.(pflag.SliceValue)
-	return isList || f.Value.Type() == "stringToString"
+	_ = again.ParseAll(args, record) // The first parse has reported any error.
+	return given
 }
 
 // mayBeSecret reports whether a flag's value could be a password, a key, or a URL with a login.
