@@ -4,8 +4,11 @@
 /** The nodes whose start is pending. @type {Set<string>} */
 const starting = new Set();
 
-/** Why the latest start of a node failed, until that node runs. @type {Map<string, unknown>} */
-const startErrors = new Map();
+/**
+ * The error or warning of each node's latest start, until the node's state changes.
+ * @type {Map<string, {text: HTMLElement, failed: boolean, polls: number, state?: string}>}
+ */
+const startOutcomes = new Map();
 
 /**
  * Returns a node's button, unless its process is still there.
@@ -13,35 +16,51 @@ const startErrors = new Map();
  * @param {ClusterStatus} status
  */
 function startButton({name, state}, status) {
-  /** @param {MouseEvent} event */
-  const onclick = event => {
-    // By the second click of a double click, the button of another node may have moved under the pointer.
-    if (event.detail <= 1 && canStart(name)) startNode(name);
+  const isStarting = starting.has(name);
+  const attributes = {
+    'value': name, 'onclick': onStartClick, 'aria-label': isStarting ? `Starting ${name}…` : `Start ${name}`,
+    'disabled': !status.allow_faults, 'aria-disabled': String(!canStart(name)), // A disabled button would lose the focus.
   };
-  return state !== 'unresponsive' && h('button', {'aria-label': `Start ${name}`, disabled: !status.allow_faults || !canStart(name), onclick}, 'Start');
+  return state !== 'unresponsive' && h('button', attributes, isStarting ? 'Starting…' : 'Start');
+}
+
+/** @param {MouseEvent} event */
+function onStartClick(event) {
+  const name = /** @type {HTMLButtonElement} */ (event.currentTarget).value;
+  // By the second click of a double click, the button of another node may have moved under the pointer.
+  if (event.detail <= 1 && canStart(name)) startNode(name);
 }
 
 /**
- * Reports whether a start may be sent now. Each takes one of the browser's few connections.
+ * Reports whether a start may be sent now. Each pending command takes one of the browser's few connections.
  * @param {string} name
  */
-const canStart = name => !starting.has(name) && starting.size < maxPending;
+const canStart = name => !starting.has(name) && pending < maxPending;
 
 /** @param {string} name */
 async function startNode(name) {
   starting.add(name);
-  startErrors.delete(name);
-  await send(['start', {node: name}]).catch(error => startErrors.set(name, error));
+  startOutcomes.delete(name);
+  try {
+    const {warning} = await send(['start', {node: name}]);
+    if (warning) startOutcomes.set(name, {text: h('span', {class: 'notice'}, warning), failed: false, polls: 0});
+  } catch (error) {
+    startOutcomes.set(name, {text: failure(error), failed: true, polls: 0});
+  }
   starting.delete(name);
 }
 
 /**
- * Lists the failed starts, and forgets those whose node has become ready since.
+ * Lists the errors and warnings of starts, and forgets those that are out of date.
  * @param {ClusterStatus} status
  */
-function startFailures(status) {
-  for (const node of status.nodes) {
-    if (node.state === 'running') startErrors.delete(node.name);
+function startMessages(status) {
+  for (const {name, state} of status.nodes) {
+    const outcome = startOutcomes.get(name);
+    if (!outcome) continue;
+    // The first status after the response may have been read before it, so the second one counts.
+    if (++outcome.polls <= 2) outcome.state = state;
+    if (state !== outcome.state || outcome.failed && state === 'running') startOutcomes.delete(name);
   }
-  return h('div', {}, [...startErrors.values()].map(error => h('p', {}, failure(error))));
+  return h('div', {}, [...startOutcomes.values()].map(({text}) => h('p', {}, text.cloneNode(true))));
 }
