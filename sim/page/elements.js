@@ -40,15 +40,21 @@ const wide = (...children) => scrollable(h('div', {class: 'wide'}, children));
  */
 function scrollable(box) {
   const overflows = () => box.scrollWidth > box.clientWidth || box.scrollHeight > box.clientHeight;
-  new ResizeObserver(() => overflows() ? box.tabIndex = 0 : box.removeAttribute('tabindex')).observe(box);
+  new ResizeObserver(() => overflows() || box === document.activeElement ? box.tabIndex = 0 : box.removeAttribute('tabindex')).observe(box);
   return box;
 }
 
 /**
- * Limits an element to a few lines, within which a longer text scrolls.
+ * Limits an element to some lines until it is clicked or focused. It then stays whole, since shrinking
+ * would move the target of the next click.
  * @param {HTMLElement} box
+ * @param {number} lines
  */
-const clamp = box => scrollable(box).classList.add('clamped');
+function limitLines(box, lines) {
+  scrollable(box).classList.add('limited');
+  box.style.setProperty('--lines', String(lines));
+  box.onfocus = () => box.classList.remove('limited');
+}
 
 /** @param {...unknown} cells */
 const row = (...cells) => h('tr', {}, ...cells);

@@ -1,6 +1,7 @@
 'use strict';
 // Who held the permits or threads when searches got a 429. The result has the sentences.
 
+/** This many causes, the largest, are shown. The others are folded. */
 const openCauses = 2;
 
 /**

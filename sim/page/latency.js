@@ -9,32 +9,42 @@
 /** The styles of the lines. There are no more lines than these. */
 const latencyStyles = [{stroke: '--fault', width: 2}, {stroke: '--ink', dash: [4, 3]}, {stroke: '--work', width: 2}, {stroke: '--shared', width: 2, dash: [2, 2]}];
 
+/** Matches a latency, and its load if that is named in the same chain, as in load.a.from(1s).latency.p99. */
+const latencyMention = /(?:\bload(?:\.(?<name>[\w-]+)|\[["'](?<quoted>[^\]]+)["']\])(?:\.\w+|\((?:[^()]|\([^()]*\))*\))*?)?\.(?<field>latency|latency_all)\.(?<word>\w+)/g;
+
 /**
- * Returns the latencies that an expectation mentions, if any search was served.
- * @param {string} expectation
+ * Returns the latencies that a failed check mentions and that the chart can show. A series has only
+ * those of served searches, so it stands for all finished searches only if they were all served.
+ * @param {{name: string, message: string}} check
  * @param {Run} r
- * @param {LoadSeries} [ofSteps] the searches of the steps, if there are enough for a chart
  * @returns {Latency[]}
  */
-function latenciesIn(expectation, r, ofSteps) {
-  const ofLoads = [...expectation.matchAll(/\.latency(?:_all)?\.(\w+)/g)].flatMap(({1: word, index}) => {
-    const statistic = word === 'median' ? 'p50' : word;
-    return lastLoadIn(expectation.slice(0, index + 1), r).flatMap(({name, series}) => series ? {name, statistic, series} : []);
+function latenciesIn(check, r) {
+  const loads = loadsOf(r), onlyLoad = loads.length === 1 ? loads[0].name : '';
+  return [...check.name.matchAll(latencyMention)].flatMap(({0: mention, groups = {}}) => {
+    const name = groups.name ?? groups.quoted ?? onlyLoad, statistic = groups.word === 'median' ? 'p50' : groups.word;
+    const series = loads.find(l => l.name === name)?.series, tally = r.loads?.[name], servedMs = tally?.latency_ms?.[statistic];
+    if (!series || servedMs === undefined) return [];
+
+    // In a file of version 1, latency means latency_all. A result has no version, but the check's value
+    // for a whole load then differs from that of the served searches by more than its rounding.
+    const differs = !mention.includes('(') && Math.abs(reportedMs(check.message, mention) - servedMs) > .1 + servedMs / 100;
+    const allServed = metric('served', [tally]) === metric('sent', [tally]) - metric('in_flight', [tally]);
+    return allServed || groups.field === 'latency' && !differs ? {name, statistic, series} : [];
   });
-  const all = ofSteps && /\btook\b/.test(expectation) ? [...ofLoads, {name: 'the steps', statistic: 'max', series: ofSteps}] : ofLoads;
-  return all.filter(l => l.series.points.some(p => p.latency_ms?.[l.statistic] !== undefined));
 }
 
 /**
- * Returns the load that a part of an expression names last. If it names none, as in a loop, it returns all.
- * @param {string} expression
- * @param {Run} r
+ * Returns the duration that a check's message gives an operand, or NaN if it gives none.
+ * @param {string} message
+ * @param {string} operand
  */
-function lastLoadIn(expression, r) {
-  /** @param {{name: string}} load */
-  const position = ({name}) => Math.max(...[`load.${name}.`, `["${name}"]`, `['${name}']`].map(text => expression.lastIndexOf(text)));
-  const last = Math.max(...loadsOf(r).map(position));
-  return loadsOf(r).filter(l => position(l) === last);
+function reportedMs(message, operand) {
+  /** @type {Record<string, number>} */
+  const unitMs = {'µs': .001, 'ms': 1, 's': 1000, 'm': 60_000, 'h': 3_600_000};
+  const [duration] = message.split(`${operand} is `)[1]?.split(' ') ?? [''];
+  const parts = [...duration.matchAll(/([\d.]+)(µs|ms|s|m|h)/g)];
+  return parts.length ? parts.reduce((sum, [, count, unit]) => sum + Number(count) * unitMs[unit], 0) : NaN;
 }
 
 /**
@@ -46,11 +56,9 @@ function lastLoadIn(expression, r) {
 function latencyChart(all, timeline, height) {
   if (!all.length) return undefined;
   const shown = [...new Map(all.map(l => [`${l.statistic} of ${l.name}`, l]))].slice(0, latencyStyles.length);
-
-  // The steps have another interval than the loads, so the lines are joined on one time axis. There, null
-  // is an interval without a served search, and undefined a time that belongs to another line.
-  const [xs, ...columns] = uPlot.join(shown.map(([, {statistic, series: {interval, points}}]) => [
-    points.map((_, i) => (i + .5) * interval), points.map(p => p.latency_ms?.[statistic] ?? null)]));
-  const lines = shown.map(([label], i) => ({label, ...latencyStyles[i], values: /** @type {(number | null)[]} */ (columns[i]), dots: true, gaps: true}));
-  return curve('Latency of served searches, by when they were sent', {...timeline, format: time, xs: [...xs]}, lines, height);
+  const lines = shown.map(([label, {statistic, series}], i) => (
+    {label, ...latencyStyles[i], values: series.points.map(p => p.latency_ms?.[statistic] ?? null), dots: true, gaps: true}));
+  const {interval, points} = all[0].series; // All loads of a run have the same intervals.
+  const xs = points.map((_, i) => (i + .5) * interval);
+  return curve('Latency of served searches, by when they were sent', {...timeline, format: time, xs}, lines, height);
 }

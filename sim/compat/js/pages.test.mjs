@@ -275,7 +275,7 @@ const boxOf = (locator) => locator.evaluate((e) => e.getBoundingClientRect().toJ
 
 for (const [kind, count, rows, title, legend] of [
   ['load', /^\d checks? failed$/, undefined, /^Latency/, /p99 of quiet/],
-  ['many', /^7 checks failed$/, 3, /^Latency/, /^\s*p99 of most\s+p50 of (long_name_)+\s*$/],
+  ['many', /^7 checks failed/, 3, /^Latency/, /^\s*p99 of most\s+p50 of (long_name_)+\s*$/],
   ['count', /^1 check failed$/, 1, /^Searches of all loads/, /throttled/],
 ]) {
   test(`the first screen of a failed run has its failed checks and their chart: ${kind}`, async (t) => {
@@ -288,6 +288,75 @@ for (const [kind, count, rows, title, legend] of [
     assert.ok(failures.bottom <= figure.top && figure.bottom <= 900, `the checks end at ${failures.bottom}, and the chart at ${figure.bottom}`);
   });
 }
+
+/** Draws the page again, after a script has changed its result r. */
+const redraw = (page, script) => page.evaluate(`{ const [r] = results; ${script}; shown = undefined; draw() }`);
+const latencyLegend = async (page) => {
+  await page.locator('#overview figure:last-of-type .u-legend').waitFor();
+  return page.locator('#overview figure', { hasText: /^Latency/ }).locator('.u-label').allInnerTexts();
+};
+
+test('a latency is drawn only if the served searches of its load can show it', async (t) => {
+  const page = await open(t, 'many', '', desktop);
+  const failOnly = (name) => `r.checks = [{name: ${JSON.stringify(`expect ${name} < 1ms`)}, verdict: 'failed', message: ''}]`;
+  for (const [name, legend, edit = ''] of [
+    ['load["few"].from(duration("1s")).latency.max', ['max of few']],
+    ['load.few.latency_all.p50', []],
+    ['load.few.latency_all.p50', ['p50 of few'], 'r.loads.few = {sent: 1, served: 1, refused: 0, latency_ms: {p50: 500}}'],
+    ['load.most.sent > 0 and let l = load.few; l.latency.p50', []],
+    ['let l = load.few; l.latency.p50', ['p50 of few'], 'r.load_details.length = 1'],
+  ]) {
+    await redraw(page, `${failOnly(name)}; ${edit}`);
+    assert.deepEqual(await latencyLegend(page), legend, name);
+  }
+});
+
+test('the latency of a file of version 1 is not drawn if it includes 429s', async (t) => {
+  assert.deepEqual(await latencyLegend(await open(t, 'v1')), []);
+});
+
+test('the duration of a step draws no latency', async (t) => {
+  const page = await open(t, 'took');
+  assert.match(await page.innerText('#failures'), /a0\.took/);
+  assert.deepEqual(await latencyLegend(page), []);
+});
+
+test('a long failure is cut only above a chart, and is whole in print, on focus or after a click', async (t) => {
+  const failWith = (count, lines) => `r.checks = new Array(${count}).fill({name: 'deadlock', verdict: 'failed', message: new Array(${lines}).fill('waits').join('\\n')})`;
+  const messages = (page) => page.locator('#failures td:last-child > div');
+  const cut = (page) => messages(page).evaluateAll((all) => all.map((e) => e.scrollHeight > e.clientHeight));
+  const page = await open(t, 'many', '', desktop);
+  await redraw(page, failWith(1, 8));
+  assert.deepEqual(await cut(page), [false]);
+  for (const count of [1, 2, 3]) {
+    await redraw(page, failWith(count, 30));
+    assert.deepEqual(await cut(page), new Array(count).fill(true));
+    await page.locator('#overview .u-legend').waitFor();
+    assert.ok((await boxOf(page.locator('#overview figure'))).bottom <= 900);
+  }
+  await page.emulateMedia({ media: 'print' });
+  const printed = await cut(page);
+  await page.emulateMedia({ media: null });
+  assert.deepEqual(printed, [false, false, false]);
+  const focusable = (i) => messages(page).nth(i).and(page.locator('[tabindex]'));
+  await focusable(0).click();
+  await focusable(1).focus();
+  assert.deepEqual(await cut(page), [false, false, true]);
+
+  const withoutChart = await open(t, 'raised', '', desktop);
+  await redraw(withoutChart, failWith(3, 30));
+  assert.deepEqual(await cut(withoutChart), [false, false, false]);
+});
+
+test('the first screen of a failed run links to its warnings', async (t) => {
+  const page = await open(t, 'many', '', desktop), link = page.getByRole('link', { name: '2 warnings' });
+  await redraw(page, `r.warnings = [{message: 'one'}, {message: 'two'}]`);
+  await page.locator('#overview .u-legend').last().waitFor();
+  assert.ok((await boxOf(link)).bottom <= 900);
+  await link.click();
+  const { top } = await boxOf(page.locator('.warning').first());
+  assert.ok(top >= 0 && top < 100, `the warnings begin at ${top}`);
+});
 
 test('the two largest causes follow the chart, and one click shows the other causes or failures', async (t) => {
   const page = await open(t, 'many', '', desktop), counts = page.locator('#holders td:nth-child(2):visible');
@@ -426,7 +495,7 @@ test('a retried search counts once, a leave is one fault, and a filter shows att
 
 test('the letters of close events do not overprint', async (t) => {
   const page = await open(t, 'hang');
-  const places = await page.evaluate('placeLetters([0, 8, 16, 24, 24, 24, 24, 25], 12, 3)');
+  const places = await page.evaluate('placeLetters([0, 8, 16, 24, 24, 24, 24, 25], 12, 3, 500)');
   for (const a of places) {
     assert.ok(a.line < 3);
     assert.deepEqual(places.filter((b) => b.line === a.line && Math.abs(b.x - a.x) < 12), [a]);
