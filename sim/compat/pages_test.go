@@ -93,13 +93,6 @@ expect:
   - load.some.served == 3
 `, strings.Repeat("A <i>long</i> description. ", 60), strings.Repeat("long_name_", 6))
 
-// version1 fails on a latency that includes its 429s, as in every file of that version.
-const version1 = `version: 1
-groups: [{name: g, throttling: {node_limit: 1}}]
-load: [{name: a, group: g, via: [m1], arrive: {constant: 10/s}, service_time: 500ms, for: 2s}]
-expect: ['load.a.latency.p50 > duration("400ms")']
-`
-
 // writeStoppedPage interrupts a campaign as soon as it has reported two failures.
 func writeStoppedPage(t *testing.T, pages string) {
 	file := filepath.Join(pages, "stopped.yaml")
@@ -159,10 +152,7 @@ func TestThePages(t *testing.T) {
 	for i := range 20 {
 		manySearches += fmt.Sprintf("{at: %ds, search: a%[1]d}, ", i)
 	}
-	ofVersion1 := filepath.Join(pages, "version1.yaml")
-	require.NoError(t, os.WriteFile(ofVersion1, []byte(version1), 0o666))
 	for kind, args := range map[string][]string{
-		"v1":      {"run", ofVersion1},
 		"took":    {"run", withHang, "--set", "steps=[" + manySearches + "]", "--set", "load={}", "--set", "expect=[a0.took < 1ms]"},
 		"bounds":  {"explore", withHolders},
 		"by":      {"explore", withHolders, "--preemptions", "0", "--set", "groups.g.by=username", "--set", "explore.actors={admin: [{put_group: g, by: group}], a: [{search: a, user: al, group: g, hold: true}], b: [{search: b, user: al, group: g, hold: true}]}", "--set", "expect=[never: a == b]"},

@@ -15,36 +15,20 @@ const latencyMention = /(?:\bload(?:\.(?<name>[\w-]+)|\[["'](?<quoted>[^\]]+)["'
 /**
  * Returns the latencies that a failed check mentions and that the chart can show. A series has only
  * those of served searches, so it stands for all finished searches only if they were all served.
- * @param {{name: string, message: string}} check
+ * @param {{name: string}} check
  * @param {Run} r
  * @returns {Latency[]}
  */
 function latenciesIn(check, r) {
   const loads = loadsOf(r), onlyLoad = loads.length === 1 ? loads[0].name : '';
-  return [...check.name.matchAll(latencyMention)].flatMap(({0: mention, groups = {}}) => {
+  return [...check.name.matchAll(latencyMention)].flatMap(({groups = {}}) => {
     const name = groups.name ?? groups.quoted ?? onlyLoad, statistic = groups.word === 'median' ? 'p50' : groups.word;
-    const series = loads.find(l => l.name === name)?.series, tally = r.loads?.[name], servedMs = tally?.latency_ms?.[statistic];
-    if (!series || servedMs === undefined) return [];
+    const series = loads.find(l => l.name === name)?.series, tally = r.loads?.[name];
+    if (!series || tally?.latency_ms?.[statistic] === undefined) return [];
 
-    // In a file of version 1, latency means latency_all. A result has no version, but the check's value
-    // for a whole load then differs from that of the served searches by more than its rounding.
-    const differs = !mention.includes('(') && Math.abs(reportedMs(check.message, mention) - servedMs) > .1 + servedMs / 100;
     const allServed = metric('served', [tally]) === metric('sent', [tally]) - metric('in_flight', [tally]);
-    return allServed || groups.field === 'latency' && !differs ? {name, statistic, series} : [];
+    return allServed || groups.field === 'latency' ? {name, statistic, series} : [];
   });
-}
-
-/**
- * Returns the duration that a check's message gives an operand, or NaN if it gives none.
- * @param {string} message
- * @param {string} operand
- */
-function reportedMs(message, operand) {
-  /** @type {Record<string, number>} */
-  const unitMs = {'µs': .001, 'ms': 1, 's': 1000, 'm': 60_000, 'h': 3_600_000};
-  const [duration] = message.split(`${operand} is `)[1]?.split(' ') ?? [''];
-  const parts = [...duration.matchAll(/([\d.]+)(µs|ms|s|m|h)/g)];
-  return parts.length ? parts.reduce((sum, [, count, unit]) => sum + Number(count) * unitMs[unit], 0) : NaN;
 }
 
 /**
@@ -55,10 +39,11 @@ function reportedMs(message, operand) {
  */
 function latencyChart(all, timeline, height) {
   if (!all.length) return undefined;
-  const shown = [...new Map(all.map(l => [`${l.statistic} of ${l.name}`, l]))].slice(0, latencyStyles.length);
+  const distinct = [...new Map(all.map(l => [`${l.statistic} of ${l.name}`, l]))], shown = distinct.slice(0, latencyStyles.length);
+  const omission = shown.length < distinct.length ? ` (${shown.length} of ${distinct.length})` : '';
   const lines = shown.map(([label, {statistic, series}], i) => (
     {label, ...latencyStyles[i], values: series.points.map(p => p.latency_ms?.[statistic] ?? null), dots: true, gaps: true}));
   const {interval, points} = all[0].series; // All loads of a run have the same intervals.
   const xs = points.map((_, i) => (i + .5) * interval);
-  return curve('Latency of served searches, by when they were sent', {...timeline, format: time, xs}, lines, height);
+  return curve(`Latency of served searches, by when they were sent${omission}`, {...timeline, format: time, xs}, lines, height);
 }

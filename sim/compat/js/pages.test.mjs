@@ -311,10 +311,6 @@ test('a latency is drawn only if the served searches of its load can show it', a
   }
 });
 
-test('the latency of a file of version 1 is not drawn if it includes 429s', async (t) => {
-  assert.deepEqual(await latencyLegend(await open(t, 'v1')), []);
-});
-
 test('the duration of a step draws no latency', async (t) => {
   const page = await open(t, 'took');
   assert.match(await page.innerText('#failures'), /a0\.took/);
