@@ -1,4 +1,4 @@
-package check_test
+package linear_test
 
 import (
 	"fmt"
@@ -14,16 +14,10 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/internal/testenv"
-	"github.com/wlmsim/wlmsim/sim/check"
-	"github.com/wlmsim/wlmsim/sim/scenario"
-	"github.com/wlmsim/wlmsim/wlm"
+	"github.com/wlmsim/wlmsim/sim/check/internal/linear"
 )
 
-func checkLinearizable(ops []check.Operation) check.Result {
-	return runCheck(wlm.Switches{}, scenario.HistoryLinearizable, nil, operations(ops...))
-}
-
-func TestHistoryLinearizableDecidesManyConcurrentOperations(t *testing.T) {
+func TestLinearizableDecidesManyConcurrentOperations(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
@@ -35,11 +29,11 @@ func TestHistoryLinearizableDecidesManyConcurrentOperations(t *testing.T) {
 		c.UpdatedAt = int64(number)
 		return c
 	}
-	read := func(at, updateSeen time.Duration) check.Operation {
+	read := func(at, updateSeen time.Duration) linear.Operation {
 		return list(t, at, at+1, created, update(updateSeen))
 	}
 
-	queue := func(reads ...check.Operation) []check.Operation {
+	queue := func(reads ...linear.Operation) []linear.Operation {
 		ops := append(reads, op(0, 0, created))
 		for i := time.Duration(1); i <= count; i++ {
 			ops = append(ops, op(i, 2000+i, update(i)))
@@ -48,7 +42,7 @@ func TestHistoryLinearizableDecidesManyConcurrentOperations(t *testing.T) {
 	}
 
 	// No read's interval contains that of another, and every second one misses the write.
-	readers := func(more ...check.Operation) []check.Operation {
+	readers := func(more ...linear.Operation) []linear.Operation {
 		ops := append(more, op(0, 2000, created))
 		for i := time.Duration(1); i <= count; i += 2 {
 			ops = append(ops, list(t, i, 1000+i, created), list(t, i+1, 1001+i))
@@ -58,22 +52,21 @@ func TestHistoryLinearizableDecidesManyConcurrentOperations(t *testing.T) {
 
 	for _, row := range []struct {
 		name string
-		ops  []check.Operation
-		want check.Verdict
+		ops  []linear.Operation
+		want verdict
 	}{
-		{"reads overtake the queue", queue(read(1000, 2), read(1010, 40)), check.Passed},
-		{"the queue is reordered", queue(read(1000, 40), read(1010, 2), read(3000, 3)), check.Passed},
-		{"a read beside the queue misses the group", queue(list(t, 1000, 1001)), check.Failed},
-		{"a read misses a write after the queue", queue(op(3000, 3001, update(900)), read(3010, count)), check.Failed},
-		{"a read overlaps a write after the queue", queue(op(3000, 3010, update(900)), read(3010, count)), check.Passed},
-		{"a read goes back into the queue", queue(read(3000, count), read(3010, 40)), check.Failed},
-		{"a read misses a group that is deleted later", queue(list(t, 3000, 3001), op(4000, 4001, remove("g"))), check.Failed},
-		{"reads overlap one write", readers(), check.Passed},
-		{"one of those reads is stale", readers(list(t, 1500, 1501)), check.Failed},
+		{"reads overtake the queue", queue(read(1000, 2), read(1010, 40)), passed},
+		{"the queue is reordered", queue(read(1000, 40), read(1010, 2), read(3000, 3)), passed},
+		{"a read beside the queue misses the group", queue(list(t, 1000, 1001)), failed},
+		{"a read misses a write after the queue", queue(op(3000, 3001, update(900)), read(3010, count)), failed},
+		{"a read overlaps a write after the queue", queue(op(3000, 3010, update(900)), read(3010, count)), passed},
+		{"a read goes back into the queue", queue(read(3000, count), read(3010, 40)), failed},
+		{"a read misses a group that is deleted later", queue(list(t, 3000, 3001), op(4000, 4001, remove("g"))), failed},
+		{"reads overlap one write", readers(), passed},
+		{"one of those reads is stale", readers(list(t, 1500, 1501)), failed},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			r := checkLinearizable(row.ops)
-			require.Equal(t, row.want, r.Verdict, r.Message)
+			require.Equal(t, row.want, verdictOf(row.ops))
 		})
 	}
 }
@@ -88,7 +81,7 @@ type readStorm struct {
 // history returns linearizable operations, and the groups that a read sees before and after the updates.
 // The updates take effect in random order, and each read sees the state at a random time of its interval.
 // The reads take equally long, so none is implied by a shorter one.
-func (s readStorm) history(t *testing.T, r *rand.Rand) (ops []check.Operation, before, after []*cluster.Group) {
+func (s readStorm) history(t *testing.T, r *rand.Rand) (ops []linear.Operation, before, after []*cluster.Group) {
 	const reads, readTime = 4000, 3000
 	state := cluster.Empty()
 	commit := func(c cluster.Command) {
@@ -125,7 +118,7 @@ func (s readStorm) history(t *testing.T, r *rand.Rand) (ops []check.Operation, b
 
 	for call := 1; call <= reads; call++ {
 		seen := views[(call+r.IntN(readTime))*len(views)/(reads+readTime)]
-		ops = append(ops, check.Operation{Call: time.Duration(call), Return: time.Duration(call + readTime), Groups: seen})
+		ops = append(ops, linear.Operation{Call: time.Duration(call), Return: time.Duration(call + readTime), Groups: seen})
 	}
 
 	r.Shuffle(len(ops), func(i, j int) { ops[i], ops[j] = ops[j], ops[i] })
@@ -150,22 +143,23 @@ func TestConcurrentReadsDoNotExhaustTheSearch(t *testing.T) {
 	} {
 		t.Run(fmt.Sprintf("%+v", storm), func(t *testing.T) {
 			ops, before, after := storm.history(t, rand.New(rand.NewPCG(1, 0)))
-			r := checkLinearizable(ops)
-			assert.Equal(t, check.Passed, r.Verdict, r.Message)
+			assert.Equal(t, passed, verdictOf(ops))
 
 			// No update restores the first state, so no read may see it after another has seen the last.
-			r = checkLinearizable(append(ops,
-				check.Operation{Call: stormEnd - 4, Return: stormEnd - 3, Groups: after},
-				check.Operation{Call: stormEnd - 2, Return: stormEnd - 1, Groups: before, Node: "stale"}))
-			assert.Equal(t, check.Failed, r.Verdict, r.Message)
-			assert.Contains(t, r.Message, "is a read of the groups on node stale")
+			ops = append(ops,
+				linear.Operation{Call: stormEnd - 4, Return: stormEnd - 3, Groups: after},
+				linear.Operation{Call: stormEnd - 2, Return: stormEnd - 1, Groups: before, Node: "stale"})
+			assert.Equal(t, failed, verdictOf(ops))
+			culprit := linear.HistoryOf("g0", ops).Culprit(newBudget())
+			require.NotNil(t, culprit)
+			assert.Equal(t, "stale", culprit.Node)
 		})
 	}
 }
 
 // nearlyLinearizable executes random operations in sequence, and gives them overlapping intervals. Some
 // operations see an outdated state, which another order may or may not explain.
-func nearlyLinearizable(r *rand.Rand, length int) (ops []check.Operation) {
+func nearlyLinearizable(r *rand.Rand, length int) (ops []linear.Operation) {
 	states := []*cluster.State{cluster.Empty()}
 	for i := range length {
 		state := states[len(states)-1]
@@ -200,7 +194,7 @@ func nearlyLinearizable(r *rand.Rand, length int) (ops []check.Operation) {
 }
 
 // porcupineAccepts checks a history with a general search, which knows nothing of reads and revisions.
-func porcupineAccepts(initial *cluster.State, ops []check.Operation) bool {
+func porcupineAccepts(initial *cluster.State, ops []linear.Operation) bool {
 	var history []porcupine.Operation
 	for _, o := range ops {
 		end := int64(o.Return)
@@ -212,7 +206,7 @@ func porcupineAccepts(initial *cluster.State, ops []check.Operation) bool {
 	return porcupine.CheckOperations(porcupine.Model{
 		Init: func() any { return initial },
 		Step: func(state, input, _ any) (bool, any) {
-			o := input.(check.Operation)
+			o := input.(linear.Operation)
 			next, ok := try(state.(*cluster.State), o, o.Err == errGone)
 			return ok, next
 		},
@@ -222,10 +216,10 @@ func porcupineAccepts(initial *cluster.State, ops []check.Operation) bool {
 	}, history)
 }
 
-func TestHistoryLinearizableAgreesWithOtherSearches(t *testing.T) {
+func TestLinearizableAgreesWithOtherSearches(t *testing.T) {
 	for _, row := range []struct {
 		name          string
-		accepts       func(*cluster.State, []check.Operation) bool
+		accepts       func(*cluster.State, []linear.Operation) bool
 		length, seeds int
 	}{
 		{"brute force", bruteForce, 7, 1000},
@@ -241,9 +235,9 @@ func TestHistoryLinearizableAgreesWithOtherSearches(t *testing.T) {
 			for seed := range seeds {
 				ops := nearlyLinearizable(rand.New(rand.NewPCG(uint64(seed), 0)), row.length)
 				want := row.accepts(cluster.Empty(), ops)
-				r := checkLinearizable(ops)
-				require.NotEqual(t, check.Inconclusive, r.Verdict, "seed %d", seed)
-				require.Equal(t, want, r.Verdict != check.Failed, "seed %d: %s", seed, r.Message)
+				got := verdictOf(ops)
+				require.NotEqual(t, undecided, got, "seed %d", seed)
+				require.Equal(t, want, got == passed, "seed %d", seed)
 				if want {
 					valid++
 				}
@@ -256,7 +250,7 @@ func TestHistoryLinearizableAgreesWithOtherSearches(t *testing.T) {
 }
 
 // A leader that is lost leaves the outcome of every waiting write unknown.
-func TestHistoryLinearizableDecidesManyUnknownOutcomes(t *testing.T) {
+func TestLinearizableDecidesManyUnknownOutcomes(t *testing.T) {
 	const count = 200
 	first, second := create("g", "1"), create("g", "2")
 	second.Group.UpdatedAt = 500
@@ -265,10 +259,10 @@ func TestHistoryLinearizableDecidesManyUnknownOutcomes(t *testing.T) {
 		c.UpdatedAt = int64(number)
 		return c
 	}
-	withUnknown := func(ops ...check.Operation) []check.Operation {
-		ops = append(ops, fails(op(0, 1000, first), errGone))
+	withUnknown := func(ops ...linear.Operation) []linear.Operation {
+		ops = append(ops, unknown(0, 1000, first))
 		for i := time.Duration(1); i <= count; i++ {
-			ops = append(ops, fails(op(i, 1000, update(i)), errGone))
+			ops = append(ops, unknown(i, 1000, update(i)))
 		}
 		return ops
 	}
@@ -278,39 +272,38 @@ func TestHistoryLinearizableDecidesManyUnknownOutcomes(t *testing.T) {
 
 	for _, row := range []struct {
 		name string
-		ops  []check.Operation
-		want check.Verdict
+		ops  []linear.Operation
+		want verdict
 	}{
-		{"all are lost", withUnknown(op(2000, 2001, second), list(t, 3000, 3001, second)), check.Passed},
-		{"only the creation is made", withUnknown(list(t, 2000, 2001, first), op(3000, 3001, remove("g"))), check.Passed},
+		{"all are lost", withUnknown(op(2000, 2001, second), list(t, 3000, 3001, second)), passed},
+		{"only the creation is made", withUnknown(list(t, 2000, 2001, first), op(3000, 3001, remove("g"))), passed},
 		{
 			"only a later write of another field is made",
-			withUnknown(op(0, 0, second), fails(op(900, 1000, memory), errGone), list(t, 2000, 2001, second, memory)),
-			check.Passed,
+			withUnknown(op(0, 0, second), unknown(900, 1000, memory), list(t, 2000, 2001, second, memory)),
+			passed,
 		},
 		{
 			"all are made, but the list has another order",
 			withUnknown(
 				op(500, 3000, remove("g")), op(501, 3001, second), list(t, 2000, 2001, first, update(count)),
 				op(4000, 4001, update(4000)), list(t, 5000, 5001, second, update(4000))),
-			check.Passed,
+			passed,
 		},
-		{"a read among them misses the group", withUnknown(op(10, 11, second), list(t, 100, 101)), check.Failed},
+		{"a read among them misses the group", withUnknown(op(10, 11, second), list(t, 100, 101)), failed},
 		{
 			"a read among them misses an acknowledged update",
 			withUnknown(op(0, 0, second), op(50, 51, memory), list(t, 100, 101, second)),
-			check.Failed,
+			failed,
 		},
 		{
 			"a read goes back to one of them",
 			withUnknown(
 				list(t, 100, 101, first, update(5)), list(t, 110, 111, first, update(9)), list(t, 120, 121, first, update(5))),
-			check.Failed,
+			failed,
 		},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			r := checkLinearizable(row.ops)
-			require.Equal(t, row.want, r.Verdict, r.Message)
+			require.Equal(t, row.want, verdictOf(row.ops))
 		})
 	}
 }

@@ -1,4 +1,4 @@
-package check
+package linear
 
 import (
 	"cmp"
@@ -21,13 +21,13 @@ import (
 //  2. No write may replace a state of the group that an unplaced read has seen, unless an unplaced
 //     write can bring that state back.
 //
-// Reads are therefore never a choice, and cost none of the [MaxSearch] steps: however many there are, only
+// Reads are therefore never a choice, and cost no steps of the [Budget]: however many there are, only
 // writes can exhaust the search.
 type linearization struct {
 	name      string
-	history   []groupOperation // The operations are sorted by the times of their requests.
+	history   []GroupOperation // The operations are sorted by the times of their requests.
 	stepsLeft *int
-	// followsList makes the search try all writes in the order of [Facts.Operations], whatever their outcome.
+	// followsList makes the search try all writes in the order in which they were listed, whatever their outcome.
 	followsList bool
 
 	results  map[revision][]*readResult // This has each distinct result of the reads once.
@@ -63,7 +63,7 @@ func revisionOf(g *cluster.Group) revision {
 }
 
 // revision returns the revision that a write produces if it takes effect.
-func (s *groupOperation) revision() revision {
+func (s *GroupOperation) revision() revision {
 	switch c := s.Command.(type) {
 	case *cluster.CreateGroup:
 		return revisionOf(&c.Group)
@@ -73,9 +73,9 @@ func (s *groupOperation) revision() revision {
 	return revision{}
 }
 
-func (s *groupOperation) changesNothing() bool { return s.Command == nil || s.outcome == nameConflict }
+func (s *GroupOperation) changesNothing() bool { return s.Command == nil || s.outcome == nameConflict }
 
-func newLinearization(history []groupOperation, name string, stepsLeft *int) *linearization {
+func newLinearization(history []GroupOperation, name string, stepsLeft *int) *linearization {
 	l := &linearization{
 		name:      name,
 		history:   history,
@@ -89,7 +89,7 @@ func newLinearization(history []groupOperation, name string, stepsLeft *int) *li
 	for i := range history {
 		switch s := &history[i]; {
 		case s.Command == nil:
-			l.resultOf[i] = l.addResult(s.returned)
+			l.resultOf[i] = l.addResult(s.Returned)
 		case s.outcome != nameConflict:
 			l.writes[s.revision()] = append(l.writes[s.revision()], i)
 		}
@@ -216,8 +216,8 @@ func (l *linearization) nextWrites() (writes []int) {
 
 // candidates iterates over the unplaced operations that may come next, because no other one returned
 // before their request. If the caller places one, those that only it held back follow in the same pass.
-func (l *linearization) candidates() iter.Seq2[int, *groupOperation] {
-	return func(yield func(int, *groupOperation) bool) {
+func (l *linearization) candidates() iter.Seq2[int, *GroupOperation] {
+	return func(yield func(int, *GroupOperation) bool) {
 		firstReturn := forever
 		for i := range l.history {
 			if l.isPlaced(i) {
@@ -235,7 +235,7 @@ func (l *linearization) candidates() iter.Seq2[int, *groupOperation] {
 }
 
 // try applies a write with [groupState.after], at the cost of one step.
-func (l *linearization) try(now groupState, s *groupOperation) (groupState, bool) {
+func (l *linearization) try(now groupState, s *GroupOperation) (groupState, bool) {
 	if *l.stepsLeft == 0 {
 		return now, false
 	}

@@ -1,12 +1,12 @@
-package check
+package linear
 
 import "time"
 
 // hasStaleRead reports whether a read has seen a revision that did not exist yet, or that was replaced for good
 // before its request. That needs no search, which would first try every order of any earlier concurrent writes.
-func hasStaleRead(history []groupOperation) bool {
-	writes := map[revision][]*groupOperation{{}: {initialAbsence()}}
-	reads := map[revision][]*groupOperation{}
+func hasStaleRead(history []GroupOperation) bool {
+	writes := map[revision][]*GroupOperation{{}: {initialAbsence()}}
+	reads := map[revision][]*GroupOperation{}
 	for i := range history {
 		switch s := &history[i]; {
 		case s.Command == nil:
@@ -24,12 +24,12 @@ func hasStaleRead(history []groupOperation) bool {
 }
 
 // initialAbsence stands for a write that has removed the group before the run.
-func initialAbsence() *groupOperation {
-	return &groupOperation{Operation: &Operation{Call: -forever, Return: -forever}}
+func initialAbsence() *GroupOperation {
+	return &GroupOperation{Operation: &Operation{Call: -forever, Return: -forever}}
 }
 
 // anyIsStale is [hasStaleRead] for the reads of one revision, given the writes that can produce it.
-func anyIsStale(history []groupOperation, reads, writes []*groupOperation) bool {
+func anyIsStale(history []GroupOperation, reads, writes []*GroupOperation) bool {
 	// A revision with only one write was produced before any of its reads returned.
 	firstSeen := forever
 	if len(writes) == 1 {
@@ -56,7 +56,7 @@ func anyIsStale(history []groupOperation, reads, writes []*groupOperation) bool 
 
 // lastProduced returns the latest time at which a write that a read may have seen can have taken effect.
 // possible is false if all writes began after the read.
-func lastProduced(writes []*groupOperation, read *groupOperation) (at time.Duration, possible bool) {
+func lastProduced(writes []*GroupOperation, read *GroupOperation) (at time.Duration, possible bool) {
 	at = -forever
 	for _, write := range writes {
 		if write.Call <= read.latestEffect() {
@@ -68,7 +68,7 @@ func lastProduced(writes []*groupOperation, read *groupOperation) (at time.Durat
 
 // replacedBy returns the earliest response of an operation that began after a time and shows another
 // revision than old, or forever if there is none.
-func replacedBy(history []groupOperation, old revision, after time.Duration) time.Duration {
+func replacedBy(history []GroupOperation, old revision, after time.Duration) time.Duration {
 	earliest := forever
 	for i := 0; i < len(history) && history[i].Call < earliest; i++ {
 		if s := &history[i]; s.Call > after && s.outcome == succeeded && s.revisionAfter() != old {
@@ -79,15 +79,15 @@ func replacedBy(history []groupOperation, old revision, after time.Duration) tim
 }
 
 // revisionAfter returns the revision that the group has just after a successful operation.
-func (s *groupOperation) revisionAfter() revision {
+func (s *GroupOperation) revisionAfter() revision {
 	if s.Command == nil {
-		return revisionOf(s.returned)
+		return revisionOf(s.Returned)
 	}
 	return s.revision()
 }
 
 // latestEffect returns the last time at which an operation can have taken effect.
-func (s *groupOperation) latestEffect() time.Duration {
+func (s *GroupOperation) latestEffect() time.Duration {
 	if s.outcome == outcomeUnknown {
 		return forever
 	}

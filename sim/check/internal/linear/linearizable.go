@@ -1,0 +1,86 @@
+package linear
+
+import (
+	"errors"
+	"reflect"
+	"slices"
+
+	"github.com/wlmsim/wlmsim/cluster"
+)
+
+// Budget bounds the work of the searches. A step is one attempt to apply a write; reads do not count.
+type Budget struct {
+	// Steps is what is left for the full search. Each history uses up what it needs.
+	Steps int
+	// ListedOrderSteps is what each history gets besides, to try its writes in the order in which they were listed.
+	ListedOrderSteps int
+}
+
+// Linearizable reports whether some sequential order of the operations explains all their responses. If
+// b.Steps reaches 0 before an order is found, decided is false.
+func (h History) Linearizable(b *Budget) (ok, decided bool) {
+	if h.explainedByCallOrder() {
+		return true, true
+	}
+	if hasStaleRead(h.ops) {
+		return false, true
+	}
+	if h.explainedByListedOrder(b.ListedOrderSteps) {
+		return true, true
+	}
+	ok = newLinearization(h.ops, h.name, &b.Steps).complete(groupState{state: cluster.Empty()})
+	return ok, ok || b.Steps > 0
+}
+
+// explainedByCallOrder reports whether applying the operations in the order of their requests
+// explains all responses. It usually does, which saves the search for another order.
+func (h History) explainedByCallOrder() bool {
+	now, ok := groupState{state: cluster.Empty()}, true
+	for i := range h.ops {
+		if now, ok = now.after(&h.ops[i], h.name); !ok {
+			return false
+		}
+	}
+	return true
+}
+
+// explainedByListedOrder searches briefly for a valid order, trying the writes as they were listed.
+// It is for writes of unknown outcome: a deposed leader loses all that wait for it, and the full search would try
+// every subset of them before it left them all out.
+//
+// The list is only a hint, since each order is checked against the responses. A bad hint must not make the
+// full search inconclusive, so this one has its own steps.
+func (h History) explainedByListedOrder(steps int) bool {
+	if !slices.ContainsFunc(h.ops, func(s GroupOperation) bool { return s.outcome == outcomeUnknown }) {
+		return false
+	}
+	l := newLinearization(h.ops, h.name, &steps)
+	l.followsList = true
+	return l.complete(groupState{state: cluster.Empty()})
+}
+
+// groupState is the state of one group while the linearizability check replays operations one at a
+// time. group is the group, or nil while it does not exist. state is a cluster state that contains
+// no other group.
+type groupState struct {
+	state *cluster.State
+	group *cluster.Group
+}
+
+// after applies an operation to state n and returns the resulting state. It also reports whether
+// the operation, run in state n, could have given the response that its client really got.
+func (n groupState) after(s *GroupOperation, name string) (groupState, bool) {
+	if s.Command == nil {
+		return n, reflect.DeepEqual(n.group, s.Returned)
+	}
+	state, err := cluster.Apply(n.state, s.Command)
+	if err != nil {
+		clusterErr, _ := errors.AsType[*cluster.Error](err)
+		reported, _ := errors.AsType[*cluster.Error](s.Err)
+		sameConflict := s.outcome == nameConflict && clusterErr != nil && *clusterErr == *reported
+		return n, s.outcome == outcomeUnknown || sameConflict
+	}
+	next := groupState{state, state.GroupNamed(name)}
+	sameGroup := s.outcome == succeeded && (s.Returned == nil || reflect.DeepEqual(next.group, s.Returned))
+	return next, s.outcome == outcomeUnknown || sameGroup
+}
