@@ -1,17 +1,13 @@
 package world
 
 import (
-	"context"
 	"fmt"
 	"runtime"
 	"slices"
 	"sync"
 
 	"github.com/wlmsim/wlmsim/cluster/probe"
-	"github.com/wlmsim/wlmsim/coordinator"
-	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/internal/player"
-	"github.com/wlmsim/wlmsim/wlm"
 )
 
 // namesakes tells apart the searches that have the same X-Opaque-Id, [player.CommonOpaqueID]. A node
@@ -111,40 +107,4 @@ func goroutineID() (id uint64) {
 		panic(fmt.Sprintf("world: a stack trace begins with %q: %v", header, err))
 	}
 	return id
-}
-
-// namesakeWitness shows a node's requests to the checks under their unique names.
-type namesakeWitness struct {
-	*check.Witness
-	node      string
-	namesakes *namesakes
-}
-
-// Searching implements [node.Witness].
-func (w namesakeWitness) Searching(ctx context.Context, r coordinator.Request) func(*coordinator.Response, error) {
-	r.ID, _ = w.namesakes.uniqueName(r.ID)
-	return w.Witness.Searching(ctx, r)
-}
-
-// Sending implements [node.Witness]. A shard request with a timeout has a goroutine of its own. It
-// counts for every namesake on the node, so that none is blamed for a request that it did not send.
-func (w namesakeWitness) Sending(search, to string, message any) {
-	for _, name := range w.namesakes.candidates(w.node, search) {
-		w.Witness.Sending(name, to, message)
-	}
-}
-
-// SendingPermitMessage is [check.Witness.SendingPermitMessage] with the search's unique name.
-func (w namesakeWitness) SendingPermitMessage(owner string, r wlm.SharedRequest, release bool) (responded func()) {
-	if name, known := w.namesakes.uniqueName(r.Search); known {
-		r.Search = name
-		w.namesakes.recordSender(r.Permit, name)
-	}
-	return w.Witness.SendingPermitMessage(owner, r, release)
-}
-
-// TransportingPermitMessage is [check.Witness.TransportingPermitMessage] with the search's unique name.
-func (w namesakeWitness) TransportingPermitMessage(owner string, r wlm.SharedRequest, release bool) (ended func(error)) {
-	r.Search, _ = w.namesakes.uniqueName(r.Search)
-	return w.Witness.TransportingPermitMessage(owner, r, release)
 }

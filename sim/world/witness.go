@@ -1,0 +1,81 @@
+package world
+
+import (
+	"context"
+
+	"github.com/wlmsim/wlmsim/coordinator"
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/holders"
+	"github.com/wlmsim/wlmsim/sim/internal/witness"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// nodeWitness is the witness of one incarnation. It shows the node's requests to the checks, under the
+// unique names of their searches. It also tells the tracker of permit holders about owners, and the player
+// about lost requests.
+type nodeWitness struct {
+	*check.Witness
+	inc       *incarnation
+	holders   *holders.Tracker
+	namesakes *namesakes // nil if no searches share a name
+}
+
+// A node would silently skip an optional method that is missing or has another signature.
+var _ witness.Complete = (*nodeWitness)(nil)
+
+// newWitness returns the witness of a node that is about to start; see [check.Set.Witness].
+func (inc *incarnation) newWitness() *nodeWitness {
+	sc := inc.m.cluster
+	return &nodeWitness{
+		Witness: sc.checks.Witness(inc.m.name, inc.number), inc: inc, holders: sc.w.holders, namesakes: sc.namesakes,
+	}
+}
+
+// uniqueName is [namesakes.uniqueName], also for a cluster without namesakes.
+func (w *nodeWitness) uniqueName(search string) (string, bool) {
+	if w.namesakes == nil {
+		return search, false
+	}
+	return w.namesakes.uniqueName(search)
+}
+
+// Searching is [check.Witness.Searching] with the search's unique name.
+func (w *nodeWitness) Searching(ctx context.Context, r coordinator.Request) func(*coordinator.Response, error) {
+	r.ID, _ = w.uniqueName(r.ID)
+	return w.Witness.Searching(ctx, r)
+}
+
+// Sending is [check.Witness.Sending] with the search's unique name. A shard request with a timeout has a
+// goroutine of its own. It counts for every namesake on the node, so that none is blamed for a request that
+// it did not send.
+func (w *nodeWitness) Sending(search, to string, message any) {
+	if w.namesakes == nil {
+		w.Witness.Sending(search, to, message)
+		return
+	}
+	for _, name := range w.namesakes.candidates(w.inc.m.name, search) {
+		w.Witness.Sending(name, to, message)
+	}
+}
+
+// SendingPermitMessage is [check.Witness.SendingPermitMessage] with the search's unique name. It also shows
+// the tracker to which owner a search sends its request for a shared permit.
+func (w *nodeWitness) SendingPermitMessage(owner string, r wlm.SharedRequest, release bool) (responded func()) {
+	if !release {
+		w.holders.SawOwner(r.Node, r.Search, owner)
+	}
+	if name, known := w.uniqueName(r.Search); known {
+		r.Search = name
+		w.namesakes.recordSender(r.Permit, name)
+	}
+	return w.Witness.SendingPermitMessage(owner, r, release)
+}
+
+// TransportingPermitMessage is [check.Witness.TransportingPermitMessage] with the search's unique name.
+func (w *nodeWitness) TransportingPermitMessage(owner string, r wlm.SharedRequest, release bool) (ended func(error)) {
+	r.Search, _ = w.uniqueName(r.Search)
+	return w.Witness.TransportingPermitMessage(owner, r, release)
+}
+
+// RequestLost implements [witness.Losses].
+func (w *nodeWitness) RequestLost(to string, request any) { w.inc.sawLostRequest(to, request) }
