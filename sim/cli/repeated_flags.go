@@ -40,16 +40,23 @@ func noteRepeatedFlags(w io.Writer, flags *pflag.FlagSet, args []string) {
 // flag with assignments counts as such a flag, with a name like "set groups.g.node_limit".
 func singleValues(flags *pflag.FlagSet, args []string) map[string][]string {
 	given := map[string][]string{}
-	record := func(f *pflag.Flag, value string) error {
-		name := f.Name
-		if slices.Contains([]string{"set", "setting", "field"}, name) {
-			var key string
-			key, value, _ = strings.Cut(value, "=")
-			name += " " + key
-		} else if _, isList := f.Value.(pflag.SliceValue); isList {
-			return nil
-		}
+	recordAssignment := func(flag, assignment string) {
+		key, value, _ := strings.Cut(assignment, "=")
+		name := flag + " " + key
 		given[name] = append(given[name], value)
+	}
+	record := func(f *pflag.Flag, value string) error {
+		_, isList := f.Value.(pflag.SliceValue)
+		switch {
+		case f.Name == "field" && strings.Count(value, "=") > 1: // It is a list, as in user=a,index=b.
+			for assignment := range strings.SplitSeq(value, ",") {
+				recordAssignment(f.Name, assignment)
+			}
+		case f.Name == "field" || f.Name == "set" || f.Name == "setting":
+			recordAssignment(f.Name, value)
+		case !isList:
+			given[f.Name] = append(given[f.Name], value)
+		}
 		return nil
 	}
 

@@ -18,6 +18,8 @@ func TestRepeatedFlagGetsANoteIfAValueIsDropped(t *testing.T) {
 		"import ./absent -o a.yaml --output b.yaml":                       `--output takes one value, so only the last one, "b.yaml", counts`,
 		"run absent.yaml --set a.b=1 --set c=2 --set a.b=3":               `--set a.b takes one value, so only the last one, "3", counts`,
 		"run absent.yaml --set a=1 --set a=3 --jobs 0 --exit-with-parent": "",
+		"import ./absent --field user=a,index=b --field index=c":          `--field index takes one value, so only the last one, "c", counts`,
+		"import ./absent --field user=a,index=b --field user=a":           "",
 		"ctl limit --password s3cret --password t0p":                      "--password takes one value, so only the last one counts",
 		"ctl limit --control a --control u:t0p@host":                      "--control takes one value, so only the last one counts",
 		"ctl burst m1 m2 --role a --role a":                               "",
