@@ -51,5 +51,9 @@ func (s bucketSpace) nameBucketOf(principals []string) string {
 	case len(principals) == 1:
 		return fmt.Sprintf("group %s, %s %s", s.group, by.Noun, principals[0])
 	}
-	return fmt.Sprintf("group %s, %s %s", s.group, by.Plural, strings.Join(principals, ", "))
+	list := strings.Join(principals[:min(len(principals), maxBucketPrincipals)], ", ")
+	if len(principals) > maxBucketPrincipals {
+		list += " and others"
+	}
+	return fmt.Sprintf("group %s, %s %s", s.group, by.Plural, list)
 }
