@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/wlmsim/wlmsim/internal/throttleby"
+	"github.com/wlmsim/wlmsim/cluster"
 )
 
 // maxBucketPrincipals is how many users or roles of one bucket a message lists.
@@ -44,16 +44,22 @@ func (l bucketLabel) String() string {
 
 // nameBucketOf names the bucket that these users or roles have requested.
 func (s bucketSpace) nameBucketOf(principals []string) string {
-	by, isPerPrincipal := throttleby.Lookup(s.attribute)
-	switch {
-	case !isPerPrincipal:
+	var noun string
+	switch s.attribute {
+	case cluster.ByUsername:
+		noun = "user"
+	case cluster.ByRole:
+		noun = "role"
+	default:
 		return "group " + s.group
-	case len(principals) == 1:
-		return fmt.Sprintf("group %s, %s %s", s.group, by.Noun, principals[0])
 	}
+	if len(principals) > 1 {
+		noun += "s"
+	}
+
 	list := strings.Join(principals[:min(len(principals), maxBucketPrincipals)], ", ")
 	if len(principals) > maxBucketPrincipals {
 		list += " and others"
 	}
-	return fmt.Sprintf("group %s, %s %s", s.group, by.Plural, list)
+	return fmt.Sprintf("group %s, %s %s", s.group, noun, list)
 }
