@@ -21,11 +21,7 @@ func TestLivePage(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "load.yaml")
 	require.NoError(t, os.WriteFile(file, []byte("cluster: {managers: 1, data: 6}\nload: {victim: {via: d2, every: 200ms, for: 1h}}"), 0o666))
 	loaded := up(t, "--allow-faults", "--scenario", file)
-	run := command(t, "node", "--test", "--test-reporter=tap", "live.test.mjs")
-	run.Dir = js
-	run.Env = append(os.Environ(), "WLMSIM_URL="+c.urls[0], "WLMSIM_SUBMITTED_URL="+submitted.urls[0], "WLMSIM_SCENARIO_URL="+loaded.urls[0], "WLMSIM_CHROMIUM="+browser)
-	run.Env = append(run.Env, "WLMSIM_QUEUEING_URL="+queueing.urls[0])
-	out, err := run.CombinedOutput()
-	require.NoError(t, err, "%s", out)
-	require.Regexp(t, `(?m)^# pass [1-9]`, string(out), "no test ran")
+	runJSTests(t, "live.test.mjs", "WLMSIM_CHROMIUM="+browser,
+		"WLMSIM_URL="+c.urls[0], "WLMSIM_SUBMITTED_URL="+submitted.urls[0],
+		"WLMSIM_SCENARIO_URL="+loaded.urls[0], "WLMSIM_QUEUEING_URL="+queueing.urls[0])
 }

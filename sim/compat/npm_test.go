@@ -3,6 +3,7 @@ package compat_test
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -26,17 +27,27 @@ func installed(t *testing.T) {
 	}
 }
 
+// passedTest matches the lines that Node.js prints in the TAP format for a test that has passed.
+var passedTest = regexp.MustCompile(`(?m)^# Subtest: .*\nok .*\n(  .*\n)*`)
+
+// runJSTests runs a file of tests in js, with additional environment variables. Its report leaves out
+// the tests that have passed, so that a failure is still there if a CI service cuts the log.
+func runJSTests(t *testing.T, file string, env ...string) {
+	t.Helper()
+	run := command(t, "node", "--test", "--test-reporter=tap", file)
+	run.Dir = js
+	run.Env = append(os.Environ(), env...)
+	out, err := run.CombinedOutput()
+	require.NoError(t, err, "%s", passedTest.ReplaceAll(out, nil))
+	require.Regexp(t, `(?m)^# pass [1-9]`, string(out), "no test ran")
+}
+
 // TestTheNpmClient runs js/client.test.mjs against a live cluster. The client
 // comes from the lock file.
 func TestTheNpmClient(t *testing.T) {
 	installed(t)
 	c := up(t, "--query-group-alias")
-	run := command(t, "node", "--test", "--test-reporter=tap", "client.test.mjs")
-	run.Dir = js
-	run.Env = append(os.Environ(), "WLMSIM_URLS="+strings.Join(c.urls, ","))
-	out, err := run.CombinedOutput()
-	require.NoError(t, err, "%s", out)
-	require.Regexp(t, `(?m)^# pass [1-9]`, string(out), "no test ran")
+	runJSTests(t, "client.test.mjs", "WLMSIM_URLS="+strings.Join(c.urls, ","))
 }
 
 // A lock file that names hosts would send others to them for downloads.

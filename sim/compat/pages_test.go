@@ -187,10 +187,5 @@ func TestThePages(t *testing.T) {
 	gallery.Dir = root
 	out, err := gallery.CombinedOutput()
 	require.NoError(t, err, "%s", out)
-	run := command(t, "node", "--test", "--test-reporter=tap", "pages.test.mjs")
-	run.Dir = js
-	run.Env = append(os.Environ(), "WLMSIM_PAGES="+pages, "WLMSIM_CHROMIUM="+browser)
-	out, err = run.CombinedOutput()
-	require.NoError(t, err, "%s", out)
-	require.Regexp(t, `(?m)^# pass [1-9]`, string(out), "no test ran")
+	runJSTests(t, "pages.test.mjs", "WLMSIM_PAGES="+pages, "WLMSIM_CHROMIUM="+browser)
 }
