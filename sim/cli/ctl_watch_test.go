@@ -70,7 +70,7 @@ func TestNoCtlCommandWaitsInSilence(t *testing.T) {
 			require.Equal(t, "still waiting: the control API does not respond: wlmsim up may be suspended, or still be starting; see its log\n",
 				logOf(t, unresponsive, 7, verb+rest))
 			if verb != "status" {
-				require.Equal(t, "still waiting: the command is still running; ctl gives up after 2m0s\n",
+				require.Equal(t, "still waiting: the command is still running; ctl waits at most 2m0s\n",
 					logOf(t, stuckControlAPI{}, 7, verb+rest))
 			}
 		})
