@@ -3,6 +3,8 @@
 package exact_test
 
 import (
+	"os"
+	"os/exec"
 	"sync/atomic"
 	"testing"
 
@@ -14,6 +16,16 @@ func TestBusyGoroutineOutsideNeitherStopsNorChangesARun(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
+	// A busy goroutine changes the scheduler for good, and the other tests are about the ordinary one.
+	const child = "WLMSIM_TEST_BUSY"
+	if os.Getenv(child) == "" {
+		t.Setenv(child, "1")
+		out, err := exec.Command(os.Args[0], "-test.v", "-test.timeout=10m", "-test.run=^"+t.Name()+"$").CombinedOutput()
+		require.NoError(t, err, "%s", out)
+		require.Contains(t, string(out), "--- PASS: "+t.Name())
+		return
+	}
+
 	alone := wakeOrder(t, 0)
 
 	var stop atomic.Bool

@@ -72,13 +72,23 @@ func TestHolderInTheCollectorIsNoDeadlock(t *testing.T) {
 	defer runtime.KeepAlive(list)
 	defer debug.SetGCPercent(debug.SetGCPercent(0))
 
-	over := flagAfter(2 * severalDumps)
+	// The time counts from the holder's start, which the collections can delay for longer.
+	var over atomic.Bool
+	begun := make(chan struct{})
+	go func() {
+		<-begun
+		time.Sleep(2 * severalDumps)
+		over.Store(true)
+	}()
+
 	var garbage []*int
 	require.NoError(t, deadlock.Run(func(*deadlock.Watch) {
 		var m sync.Mutex
 		m.Lock()
 		go func() {
 			defer m.Unlock()
+			garbage = make([]*int, 1<<10)
+			close(begun)
 			for !over.Load() {
 				garbage = make([]*int, 1<<10)
 			}
