@@ -94,10 +94,10 @@ expect:
 `, strings.Repeat("A <i>long</i> description. ", 60), strings.Repeat("long_name_", 6))
 
 // writeStoppedPage interrupts a campaign as soon as it has reported two failures.
-func writeStoppedPage(t *testing.T, pages string) {
+func writeStoppedPage(t *testing.T, wlmsim, pages string) {
 	file := filepath.Join(pages, "stopped.yaml")
 	require.NoError(t, os.WriteFile(file, []byte(twoSymptoms), 0o666))
-	run := command(t, program(t), "run", file, "--seeds", "1..100000", "--jobs", "1", "--out", filepath.Join(pages, "stopped"))
+	run := command(t, wlmsim, "run", file, "--seeds", "1..100000", "--jobs", "1", "--out", filepath.Join(pages, "stopped"))
 	stderr, err := run.StderrPipe()
 	require.NoError(t, err)
 	require.NoError(t, run.Start())
@@ -128,11 +128,28 @@ func shippedWithLoads(t *testing.T) (paths []string) {
 	return paths
 }
 
+// deterministicProgram is like [program], but returns the deterministic build. The tests of the pages
+// assert what one seed does. In a normal build, that depends on Go's scheduler: an explored schedule
+// may not replay, for example, and its page then has no steps.
+func deterministicProgram(t *testing.T) string {
+	t.Helper()
+	if os.Getenv("WLMSIM_BINARY") != "" {
+		return program(t)
+	}
+	path := filepath.Join(t.TempDir(), "wlmsim")
+	build := command(t, "go", "run", "./sim/internal/tools/exactgo", "-fallback", "build", "-ldflags=-s", "-o", path, "./cmd/wlmsim")
+	build.Dir = root
+	out, err := build.CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	return path
+}
+
 // TestThePages writes pages of each kind and runs js/pages.test.mjs on them, in Chromium.
 func TestThePages(t *testing.T) {
 	installed(t)
 	browser, err := exec.LookPath("chromium")
 	require.NoError(t, err, "the pages are tested in Chromium: apt-get install chromium")
+	wlmsim := deterministicProgram(t)
 	pages := t.TempDir()
 	file := filepath.Join(pages, "large.yaml")
 	require.NoError(t, os.WriteFile(file, []byte(large), 0o666))
@@ -177,13 +194,13 @@ func TestThePages(t *testing.T) {
 		"large":   {"run", file},
 		"size":    {"size", "scenarios/load/a-noisy-neighbour-stays-outside.yaml", "--set", "groups.portal.node_limit=1,3,30", "--goal", "quiet.refused < 2%"},
 	} {
-		write := command(t, program(t), append(args, "--out", filepath.Join(pages, kind))...)
+		write := command(t, wlmsim, append(args, "--out", filepath.Join(pages, kind))...)
 		write.Dir = root
 		out, _ := write.CombinedOutput() // some fail, as they should
 		require.FileExists(t, filepath.Join(pages, kind, "index.html"), "%s", out)
 	}
-	writeStoppedPage(t, pages)
-	gallery := command(t, "go", "run", "./sim/internal/tools/gallery", program(t), filepath.Join(pages, "gallery"))
+	writeStoppedPage(t, wlmsim, pages)
+	gallery := command(t, "go", "run", "./sim/internal/tools/gallery", wlmsim, filepath.Join(pages, "gallery"))
 	gallery.Dir = root
 	out, err := gallery.CombinedOutput()
 	require.NoError(t, err, "%s", out)

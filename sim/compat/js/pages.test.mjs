@@ -29,6 +29,8 @@ const open = async (t, kind, hash = '', { colorScheme = 'light', viewport = { wi
   page.on('request', (r) => { if (r.url() !== url && !r.url().startsWith('data:')) wrong.push(`request to ${r.url()}`); });
   await page.goto(url + hash);
   await drawn(page, hash);
+  // Charts and scrollable tables are completed by a ResizeObserver, which runs within the first frame.
+  await page.evaluate(() => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done))));
   t.after(async () => {
     await page.removeAllListeners().goto('about:blank');
     idleTabs.push(page);
@@ -295,6 +297,19 @@ const latencyLegend = async (page) => {
   await page.locator('#overview figure:last-of-type .u-legend').waitFor();
   return page.locator('#overview figure', { hasText: /^Latency/ }).locator('.u-label').allInnerTexts();
 };
+
+test('an outcome whose schedule did not replay has its command instead of steps', async (t) => {
+  const page = await open(t, 'cluster');
+  await redraw(page, 'delete r.exploration.outcomes[0].steps');
+  await page.keyboard.press('ArrowRight');
+  assert.match(await page.innerText('#order'), /^The result does not include the steps.*--schedule '/s);
+});
+
+test('an exploration without the expressions of its columns, as from the first release, shows their names', async (t) => {
+  const page = await open(t, 'cluster');
+  await redraw(page, 'delete r.exploration.observes');
+  assert.deepEqual((await page.locator('#outcomes th').allInnerTexts()).slice(1, 5), ['second', 'group', 'default', 'uncounted']);
+});
 
 test('a latency is drawn only if the served searches of its load can show it', async (t) => {
   const page = await open(t, 'many', '', desktop);
