@@ -15,9 +15,19 @@ import (
 // process that it has lost the name, since only the leader could decide that, and the process no longer has one.
 // It runs on outside the cluster until an operator stops it. The end of a run plays that operator.
 
+// recordIfNamesake is called when a joining node has become ready. If another running node has its name, the check
+// settles requires a fault that explains why this one did not withdraw, whatever happens to either of them afterwards.
+func (inc *incarnation) recordIfNamesake() {
+	hasName := func(other *incarnation) bool {
+		return other != inc && other.m.name == inc.m.name && !other.joining.Load() && !other.leaving.Load()
+	}
+	if slices.ContainsFunc(running(inc.m.cluster.members.List()), hasName) {
+		inc.m.w.event(history.Event{Kind: history.NamesakeReady, Node: inc.m.name, Incarnation: inc.number})
+	}
+}
+
 // retireReplaced stops each node whose name the leader's state gives to another one that is ready and has not withdrawn,
-// and no longer expects it in the cluster. The check settles then requires a fault that explains why a running node
-// lost its name.
+// and no longer expects it in the cluster.
 func (sc *scenarioCluster) retireReplaced() {
 	leader := sc.leader()
 	if leader == nil {
@@ -32,6 +42,7 @@ func (sc *scenarioCluster) retireReplaced() {
 		for _, m := range members {
 			if m.name == keeper.m.name && m != keeper.m {
 				m.retire(keeper.m)
+				return // Closing a node takes time, in which the name can pass on. The next call looks again.
 			}
 		}
 	}
