@@ -113,6 +113,8 @@ func testVerdicts(t *testing.T, b build, binary string) {
 func testCases(t *testing.T, b build, binary string) {
 	const mayBeRunning = "a holder may still be running outside the simulation"
 	timeout := surroundings{flags: []string{"-test.timeout=30s"}}
+	// The wait takes three fifths of this. The rest must be enough for an overloaded machine.
+	longTimeout := surroundings{flags: []string{"-test.timeout=90s"}}
 	longStop := surroundings{stoppedFor: 35 * time.Second, runsFor: 2 * time.Second, stoppedOnce: true}
 	allocating := func(how string) surroundings {
 		return surroundings{env: []string{"BUSY=" + how}, flags: []string{"-test.timeout=50s"}}
@@ -123,7 +125,7 @@ func testCases(t *testing.T, b build, binary string) {
 		quick                       bool // It takes little CPU time.
 	}{
 		{"zero T", "TestExploreWithAZeroT", "PASS", "", surroundings{}, true},
-		{"long wait", "TestExploreAfterALongWait", "PASS", "", timeout, b == deterministic},
+		{"long wait", "TestExploreAfterALongWait", "PASS", "", longTimeout, b == deterministic},
 		{"slow explorations", "TestEndlessExplorations", "FAIL", "go test was about to time out", timeout, false},
 		{"running holder", "TestRunningHolder", "PASS", "", surroundings{}, false},
 		{"allocating holder", "TestAllocatingHolder", "PASS", "", surroundings{}, false},
