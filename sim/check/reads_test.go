@@ -23,7 +23,7 @@ func oneOf[T any](random *rand.Rand, values ...T) T { return values[random.IntN(
 func randomHistory(seed uint64) []history.Event {
 	random := rand.New(rand.NewPCG(seed, 0))
 	kinds := append(probe.Steps(),
-		history.NodeStarted, history.NodeCrashed, history.NodeStopped, history.Panicked, history.ReplicaEvent, history.FaultBegin, history.FaultEnd,
+		history.NodeStarted, history.NodeCrashed, history.NodeStopped, history.NamesakeReady, history.Panicked, history.ReplicaEvent, history.FaultBegin, history.FaultEnd,
 		history.Configured, history.RequestSent, history.RequestAnswered, history.Message, history.MessageLost, history.WriteBegin, history.WriteEnd,
 		history.LoadBegin, history.LoadEnd, history.TimePassed, history.Healed, history.Settled)
 	all := []history.Event{{Kind: history.ReplicaEvent, Node: "m1"}, {At: 1, Kind: history.NodeStarted, Node: "m1"}}

@@ -128,8 +128,8 @@ func shippedWithLoads(t *testing.T) (paths []string) {
 	return paths
 }
 
-// deterministicProgram is like [program], but returns the deterministic build. The tests of the pages
-// assert what one seed does. In a normal build, that depends on Go's scheduler: an explored schedule
+// deterministicProgram is like [program], but by default makes the deterministic build. The tests of the
+// pages assert what one seed does. In a normal build, that depends on Go's scheduler: an explored schedule
 // may not replay, for example, and its page then has no steps.
 func deterministicProgram(t *testing.T) string {
 	t.Helper()

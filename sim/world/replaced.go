@@ -15,11 +15,19 @@ import (
 // process that it has lost the name, since only the leader could decide that, and the process no longer has one.
 // It runs on outside the cluster until an operator stops it. The end of a run plays that operator.
 
-// recordIfNamesake is called when a joining node has become ready. If another running node has its name, the check
+// hasWithdrawn reports whether the node has left the cluster because it found its name taken. It runs on afterwards.
+func (inc *incarnation) hasWithdrawn() bool {
+	return errors.Is(context.Cause(inc.stalled), gossip.ErrNameTaken)
+}
+
+// recordIfNameIsShared is called when a joining node has become ready. If another running node has its name, the check
 // settles requires a fault that explains why this one did not withdraw, whatever happens to either of them afterwards.
-func (inc *incarnation) recordIfNamesake() {
+//
+// Only the nodes that had withdrawn before the join are exempt. One that withdraws meanwhile should have kept its name.
+func (inc *incarnation) recordIfNameIsShared(withdrawn []*incarnation) {
 	hasName := func(other *incarnation) bool {
-		return other != inc && other.m.name == inc.m.name && !other.joining.Load() && !other.leaving.Load()
+		isMember := !other.joining.Load() && !other.leaving.Load() && !slices.Contains(withdrawn, other)
+		return isMember && other != inc && other.m.name == inc.m.name
 	}
 	if slices.ContainsFunc(running(inc.m.cluster.members.List()), hasName) {
 		inc.m.w.event(history.Event{Kind: history.NamesakeReady, Node: inc.m.name, Incarnation: inc.number})
@@ -59,7 +67,7 @@ func (m *member) retire(keeper *member) {
 	m.absent.Store(true)
 	if inc := m.current.Load(); inc != nil {
 		fate = "ran on outside the cluster, until the end of the run stopped it"
-		if errors.Is(context.Cause(inc.stalled), gossip.ErrNameTaken) {
+		if inc.hasWithdrawn() {
 			fate = "withdrew"
 		}
 		_ = m.close() // The node is not used again, so an error changes nothing.
