@@ -77,3 +77,25 @@ func TestKeptConnectionsCarryOnlyBatchesAndAreEncrypted(t *testing.T) {
 		})
 	}
 }
+
+// A packet can be on its way when its receiver withdraws. If its delivery waited, a simulated network would stop.
+func TestWithdrawnNodeBlocksNoKeptConnection(t *testing.T) {
+	bubble(t, func(t *testing.T, f *fabric) {
+		mesh := &keptMesh{}
+		useMesh := func(c *gossip.Config) { c.Network.Kept = keptEnd{mesh, c.Self.Address} }
+		m1, m2, m3 := f.trio(t, useMesh)
+		impostor := f.start(t, "m2", "10.0.0.9:7946", useMesh)
+		defer closeAll(t, m1, m2, m3, impostor)
+		_, err := impostor.Join(t.Context(), []string{m1.address})
+		require.ErrorIs(t, err, gossip.ErrNameTaken)
+
+		sent := make(chan bool, 1)
+		go func() { sent <- keptEnd{mesh, m1.address}.Send(impostor.address, []byte("late"), time.Second) }()
+		select {
+		case open := <-sent:
+			require.True(t, open)
+		case <-time.After(time.Second):
+			t.Error("the delivery waits for a node that reads no more packets")
+		}
+	})
+}
