@@ -15,7 +15,7 @@ import (
 // process that it has lost the name, since only the leader could decide that, and the process no longer has one.
 // It runs on outside the cluster until an operator stops it. The end of a run plays that operator.
 
-// hasWithdrawn reports whether the node has left the cluster because it found its name taken. It runs on afterwards.
+// hasWithdrawn reports whether the node has left the cluster because it found its name taken. It may run on.
 func (inc *incarnation) hasWithdrawn() bool {
 	return errors.Is(context.Cause(inc.stalled), gossip.ErrNameTaken)
 }
@@ -23,7 +23,7 @@ func (inc *incarnation) hasWithdrawn() bool {
 // recordIfNameIsShared is called when a joining node has become ready. If another running node has its name, the check
 // settles requires a fault that explains why this one did not withdraw, whatever happens to either of them afterwards.
 //
-// Only the nodes that had withdrawn before the join are exempt. One that withdraws meanwhile should have kept its name.
+// withdrawn has the nodes that had withdrawn before the join. One that withdraws meanwhile should have kept its name.
 func (inc *incarnation) recordIfNameIsShared(withdrawn []*incarnation) {
 	hasName := func(other *incarnation) bool {
 		isMember := !other.joining.Load() && !other.leaving.Load() && !slices.Contains(withdrawn, other)
