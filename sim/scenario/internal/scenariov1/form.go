@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/goccy/go-yaml/token"
+
+	"github.com/wlmsim/wlmsim/sim/scenario/internal/swallowed"
 )
 
 // form describes the structure of a YAML value in version 1, and how to translate the value to the
@@ -22,6 +24,8 @@ type form struct {
 	required bool
 	// orScalar allows a scalar in place of the mapping, as in "service_time: 50ms".
 	orScalar bool
+	// prose marks a description, which may mention any key.
+	prose bool
 
 	// keys describes a mapping with fixed keys. At most one of keys, entries and items is set.
 	keys keys
@@ -116,6 +120,7 @@ func (t *translator) convert(n *node, f form, name string) {
 	}
 	before := len(t.Errors)
 	if f.keys != nil {
+		t.checkSwallowed(n, f.keys)
 		t.checkKeys(n, f.keys, name)
 		t.convertKeys(n, f.keys)
 	} else {
@@ -125,6 +130,20 @@ func (t *translator) convert(n *node, f form, name string) {
 	}
 	if f.rewrite != nil && len(t.Errors) == before {
 		f.rewrite(t, n)
+	}
+}
+
+// checkSwallowed records an error for each value of the mapping n that has swallowed another of its keys.
+func (t *translator) checkSwallowed(n *node, known keys) {
+	isMissing := func(key string) bool {
+		_, allowed := known[key]
+		return allowed && n.get(key) == nil
+	}
+	for _, c := range n.children {
+		err := swallowed.InValue(c.key, swallowed.Unquoted(c.value), isMissing)
+		if err != nil && !known[c.key].prose {
+			t.errorf(c.at, "%v", err)
+		}
 	}
 }
 

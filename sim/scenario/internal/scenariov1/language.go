@@ -5,8 +5,8 @@ package scenariov1
 var (
 	fileForm = form{keys: same("seed").with(keys{
 		"version":  {required: true, rewrite: checkVersion},
-		"name":     {rewrite: keepText},
-		"about":    {rewrite: keepText},
+		"name":     {prose: true, rewrite: keepText},
+		"about":    {prose: true, rewrite: keepText},
 		"profile":  {rewrite: renameProfile},
 		"switches": anyMapping,
 		"cluster":  {keys: clusterKeys},

@@ -5,6 +5,8 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/token"
+
+	"github.com/wlmsim/wlmsim/sim/scenario/internal/swallowed"
 )
 
 // shape is the kind of a YAML value, as error messages name it.
@@ -72,6 +74,9 @@ func (n *node) toAST() ast.Node {
 	return n.value
 }
 
+// IsTranslated reports whether a mapping was built by a translation. The parser's begin with a brace or a colon.
+func IsTranslated(mapping ast.Node) bool { return mapping.GetToken().Value == "" }
+
 func tokenAt(at *token.Position, text string) *token.Token { return token.String(text, text, at) }
 
 // derive returns a new node at the position of n.
@@ -109,7 +114,11 @@ func (n *node) text() string {
 	return n.value.GetToken().Value
 }
 
-func (n *node) setText(text string) { n.value = ast.String(tokenAt(n.at, text)) }
+// setText replaces the text of a scalar. It keeps what the user has typed, in which package scenario looks for
+// mistakes.
+func (n *node) setText(text string) {
+	n.value = ast.String(token.String(text, swallowed.Unquoted(n.value), n.at))
+}
 
 func (n *node) items() []*node {
 	if n == nil {
