@@ -74,11 +74,15 @@ func runReal(ctx context.Context, s streams, f *runFlags, seed *uint64, given *p
 		}
 	}
 
-	if f.Format != "text" {
-		f.Style.FailOnWarning = f.strict.enabled
-		if err := report.Write(s.out, f.Format, all, f.Style); err != nil {
-			return err
-		}
+	f.Style.FailOnWarning = f.strict.enabled
+	warnings := f.strict.forReport(f.Command)
+	if f.Format == "text" {
+		err = runner.WriteWarningVerdict(s.out, all, warnings)
+	} else {
+		err = runner.WriteReport(s.out, f.Format, all, f.Style, warnings)
+	}
+	if err != nil {
+		return err
 	}
 	if len(failures) > 0 {
 		return errors.Join(failures...)
@@ -101,7 +105,7 @@ func selectPlayable(
 		if obstacles, found := errors.AsType[scenario.Faults](build.Playable(file.parsed)); found {
 			notRun := fmt.Sprintf("not run      %s:%d: %s", file.path, obstacles[0].Line, obstacles[0].Message)
 			fmt.Fprintln(s.err, safetext.Line(notRun))
-			strict.count(file.path)
+			strict.found.Add(file.path, result.Warning{Line: obstacles[0].Line, Message: "not run: " + obstacles[0].Message})
 			continue
 		}
 		playable = append(playable, file)

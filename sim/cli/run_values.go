@@ -45,7 +45,7 @@ func (f *runFlags) readCompared(ctx context.Context, s streams, paths []string, 
 			warnings := shown.Add(warningsUnder(v.parsed, f.profiles))
 			if len(warnings) > 0 {
 				fmt.Fprintln(s.err, harmless(warnings.Error()))
-				f.strict.count(file.path)
+				f.strict.recordStatic(file, f.profiles)
 			}
 		}
 	}
