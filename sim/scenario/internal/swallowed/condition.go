@@ -1,10 +1,22 @@
 package swallowed
 
 import (
+	"fmt"
 	"net/http"
 	"regexp"
 	"strconv"
 	"strings"
+)
+
+var (
+	stringOrBlockComment = regexp.MustCompile(`"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|` + "`[^`]*`" + `|(?s:/\*.*?\*/)`)
+	// clauseEnd matches what ends a clause, which is one comparison or one chain of them.
+	clauseEnd  = regexp.MustCompile(`\s(and|or)\b|&&|\|\||[;:]|\?\s|$`)
+	comparison = regexp.MustCompile(`[<>]|[=!]=|\sin\b`)
+	// oneWayRange matches the clauses "0 < x <= y" and "1s > x > y".
+	oneWayRange = regexp.MustCompile(`^\s*[-+]?\.?\d[\w.%µ]*\s*(<=?[^<>=]+<=?|>=?[^<>=]+>=?)[^<>=]+$`)
+	// unlikeProse matches a list item with a comparison, a brace or the key of an expectation or a step.
+	unlikeProse = regexp.MustCompile(`[<>{]|[=!]=|^(never|sometimes|fails|at|after):\s`)
 )
 
 // InCondition returns an error if an expectation has swallowed the next item of its list. compiles reports
@@ -14,63 +26,97 @@ import (
 // comparisons. A subtraction that is merely wrapped does not have a whole condition on each side of its minus,
 // unless it is the middle of a range.
 func InCondition(typed string, compiles func(string) bool) error {
-	isCondition := func(text string) bool {
-		text = oneLine(text)
-		if number, err := strconv.Atoi(text); err == nil && !isStatus(number) {
-			return false
+	if !leadingDash.MatchString(typed) {
+		return nil
+	}
+	outline, _, _ := strings.Cut(stringOrBlockComment.ReplaceAllStringFunc(typed, blank), "//")
+	code, comment := typed[:len(outline)], typed[len(outline):]
+
+	// The joined text is one line, so a comment hides even an item that would not compile.
+	for _, item := range leadingDash.Split(comment, -1)[1:] {
+		bare, _, _ := strings.Cut(item, " #")
+		if unlikeProse.MatchString(item) || compiles(strings.Trim(oneLine(bare), `"'`)) {
+			return misaligned(item, "it is read as part of that item's comment", "value")
 		}
-		return compiles(text)
 	}
 
-	for _, dash := range leadingDash.FindAllStringIndex(typed, -1) {
-		before, after := typed[:dash[0]], typed[dash[1]:]
-		// The joined text is one line, so a comment hides whatever follows it, and not only a condition.
-		if strings.Contains(stringOrBlockComment.ReplaceAllString(before, ""), "//") && hasOwnSyntax.MatchString(after) {
-			return InName(typed[dash[0]:])
-		}
-		nextItem := leadingDash.Split(after, 2)[0]
-		isItem := isCondition(nextItem) || (nextItem != after && isCondition(after))
-		if isItem && !isRange(before, after) && isCondition(before) {
-			return misaligned(after, "its dash is read as a minus", "subtraction")
+	isCondition := func(text string) bool { return compiles(oneLine(text)) }
+	for _, dash := range suspectDashes(withoutBrackets(outline)) {
+		before, after := code[:dash.start], code[dash.end:]
+		item := leadingDash.Split(after, 2)[0]
+		isItem := isCondition(item) || (!isStatus(item) && isCondition(after))
+		if isItem && isCondition(before) {
+			return misaligned(item, "its dash is read as a minus", "subtraction")
 		}
 	}
 	return nil
 }
 
-// isStatus reports whether somebody might expect a number as the status of a response. 0 stands for no response.
-// Nodes send no informational responses and no redirects.
-func isStatus(number int) bool {
+// DashHint returns advice to append to the error of an invalid expectation, if one of its lines begins with a dash.
+func DashHint(typed string) string {
+	parts := leadingDash.Split(typed, 3)
+	if len(parts) < 2 {
+		return ""
+	}
+	return fmt.Sprintf("; if %q is an item of its own, it is indented further than the item above it: align the dashes",
+		"- "+oneLine(parts[1]))
+}
+
+// span has the offsets of a match of leadingDash.
+type span struct{ start, end int }
+
+// suspectDashes returns the leading dashes that have a comparison or a status on each side, within their clause.
+// Compiling both sides of every dash instead would take quadratic time.
+func suspectDashes(outline string) (suspects []span) {
+	next := 0
+	for _, end := range clauseEnd.FindAllStringIndex(outline, -1) {
+		offset, clause := next, outline[next:end[0]]
+		next = end[1]
+		isRange := oneWayRange.MatchString(clause)
+		comparisons := comparison.FindAllStringIndex(clause, -1)
+		parts := leadingDash.Split(clause, -1)
+
+		for i, dash := range leadingDash.FindAllStringIndex(clause, -1) {
+			comparesBefore := len(comparisons) > 0 && comparisons[0][0] < dash[0]
+			comparesAfter := len(comparisons) > 0 && comparisons[len(comparisons)-1][0] >= dash[1]
+			if isRange && comparesBefore && comparesAfter {
+				continue
+			}
+			if (comparesBefore || isStatus(parts[i])) && (comparesAfter || isStatus(parts[i+1])) {
+				suspects = append(suspects, span{offset + dash[0], offset + dash[1]})
+			}
+		}
+	}
+	return suspects
+}
+
+// isStatus reports whether a text is a number that somebody might expect as the status of a response. 0 stands for
+// no response. Nodes send no informational responses and no redirects.
+func isStatus(text string) bool {
+	number, err := strconv.Atoi(strings.TrimSpace(text))
+	if err != nil {
+		return false
+	}
 	class := number / 100
 	return number == 0 || (http.StatusText(number) != "" && class != 1 && class != 3)
 }
 
-var (
-	stringOrBlockComment = regexp.MustCompile(`"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|` + "`[^`]*`" + `|(?s:/\*.*?\*/)`)
-	// hasOwnSyntax matches an item that is no bare expression: one with a key, a brace, quotes or a YAML comment.
-	hasOwnSyntax = regexp.MustCompile(`^(\w+:\s|[{"'>|]|.*\s#)`)
-	innerBracket = regexp.MustCompile(`[(\[{][^()\[\]{}]*[)\]}]`)
-	// clauseEnd matches what ends a chain of comparisons.
-	clauseEnd = regexp.MustCompile(`\s(and|or)\s|&&|\|\||[;:]|\?\s|//`)
-	// oneWayRange matches "0 < x <= y" and "1s > x > y".
-	oneWayRange = regexp.MustCompile(`^\s*[-+]?\.?\d[\w.%µ]*\s*(<=?[^<>=]+<=?|>=?[^<>=]+>=?)[^<>=]+$`)
-)
+// blank returns a text of the same length that has no operators.
+func blank(text string) string { return strings.Repeat("~", len(text)) }
 
-// isRange reports whether the minus between two texts is in the middle of a range that begins with a number and
-// points one way, such as "0 < a - b < 5".
-func isRange(before, after string) bool {
-	before, after = topLevel(before), topLevel(after)
-	if strings.Contains(before, "//") {
-		return false
+// withoutBrackets blanks what is inside brackets, whose operators belong to no clause outside them.
+func withoutBrackets(text string) string {
+	outline := []byte(text)
+	depth := 0
+	for i, c := range outline {
+		switch {
+		case c == '(' || c == '[' || c == '{':
+			depth++
+		case c == ')' || c == ']' || c == '}':
+			depth--
+		case depth > 0:
+			outline[i] = '~'
+		}
 	}
-	earlier := clauseEnd.Split(before, -1)
-	return oneWayRange.MatchString(earlier[len(earlier)-1] + " - " + clauseEnd.Split(after, 2)[0])
-}
-
-// topLevel replaces the strings and brackets of an expression, whose operators belong to no chain outside them.
-func topLevel(text string) string {
-	text = stringOrBlockComment.ReplaceAllString(text, " x ")
-	for innerBracket.MatchString(text) {
-		text = innerBracket.ReplaceAllString(text, " x ")
-	}
-	return text
+	return string(outline)
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/token"
@@ -18,13 +20,16 @@ func Unquoted(n ast.Node) string {
 	return ""
 }
 
-// insteadOfComma has the characters that can stand where a comma was meant. Others belong to a name, as in
-// "ldap-group: ops".
-const insteadOfComma = " \t\r\n\u00a0;.，、"
+// insteadOfComma has the characters that a correction replaces with the comma.
+const insteadOfComma = " \t\r\n\u00a0\u3000;./<，、"
+
+// maxKeyBytes is more than the length of any key. It bounds the work for a long word with many dots.
+const maxKeyBytes = 100
 
 var (
-	// possibleKey matches a word and its colon. The second group is the space after them, if there is one.
-	possibleKey = regexp.MustCompile(`["']?(\w[\w.]{0,200})["']?[ \t]*:([\s\x{a0}]?)`)
+	// possibleKey matches a word that ends with a colon. The word includes what joins the parts of a name, so
+	// "ldap-group: ops" and "ad:group: ops" do not have the key "group".
+	possibleKey = regexp.MustCompile(`["']?([\pL\pN_.:-]+)["']?[ \t]*:`)
 	// leadingDash matches a dash at the start of a line, and the space around it.
 	leadingDash = regexp.MustCompile(`[\r\n][ \t]*-[ \t]*`)
 )
@@ -39,13 +44,15 @@ func InValue(key, typed string, isMissing func(key string) bool) error {
 		return nil
 	}
 	if dash := leadingDash.FindStringIndex(typed); dash != nil && strings.Contains(typed[dash[1]:], ": ") {
-		return InName(typed)
+		return InListItem(typed)
 	}
 
 	entries, first := splitAtKeys(typed, isMissing)
 	switch {
 	case first == "":
 		return nil
+	case strings.Contains(typed, "\n") && !strings.Contains(typed, ": "): // This can be in block style too.
+		return fmt.Errorf("%s is read as part of %s: put a space after its colon, and check the indentation and commas", first, key)
 	case entries[0] == "":
 		return fmt.Errorf("%s has no value before %s: write %[1]s: VALUE, %[3]s (or quote the value)",
 			key, first, strings.Join(entries[1:], ", "))
@@ -64,36 +71,41 @@ func splitAtKeys(typed string, isMissing func(string) bool) (entries []string, f
 			start = at[3] - len(key)
 		}
 
-		// Names have colons without a space, as in "ldap group:ops". None has "expect:", whose loss is the worst.
-		hasSpace := at[5] > at[4]
-		if key == "" || (!hasSpace && key != "expect") {
-			continue
-		}
-		before := strings.TrimRight(typed[from:start], insteadOfComma)
-		if beginsWord := start == 0 || from+len(before) < start; !beginsWord {
+		if key == "" || !startsValue(key, typed[:start], typed[at[1]:]) {
 			continue
 		}
 
 		if entries == nil {
 			first = key
 		}
-		entries = append(entries, oneLine(before))
+		entries = append(entries, oneLine(strings.TrimRight(typed[from:start], insteadOfComma)))
 		from = start
 	}
 	return append(entries, oneLine(typed[from:])), first
 }
 
+// startsValue reports whether the colon of a key is followed by its value, given the text around them.
+//
+// Inside braces the parser needs no space after a colon, but neither does a name such as "ldap group:ops". So a
+// colon without a space counts only for an expectation or a limit, which are the worst to lose.
+func startsValue(key, before, after string) bool {
+	last, _ := utf8.DecodeLastRuneInString(before)
+	next, _ := utf8.DecodeRuneInString(after)
+	isVital := key == "expect" || strings.HasSuffix(key, "_limit")
+	return unicode.IsSpace(next) || (isVital && unicode.IsSpace(last))
+}
+
 // missingSuffix returns the missing key with which a word ends, or "". A dot can be part of a key, as in
 // "principal.role", or stand for the comma, as in "bob.expect".
 func missingSuffix(word string, isMissing func(string) bool) string {
-	for word != "" && !isMissing(word) {
+	for word != "" && (len(word) > maxKeyBytes || !isMissing(word)) {
 		_, word, _ = strings.Cut(word, ".")
 	}
 	return word
 }
 
-// InName returns an error if a name in a list has swallowed the next item.
-func InName(typed string) error {
+// InListItem returns an error if a name in a list has swallowed the next item.
+func InListItem(typed string) error {
 	dash := leadingDash.FindStringIndex(typed)
 	if dash == nil {
 		return nil
