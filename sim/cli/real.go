@@ -75,7 +75,7 @@ func runReal(ctx context.Context, s streams, f *runFlags, seed *uint64, given *p
 	}
 
 	f.Style.FailOnWarning = f.strict.enabled
-	warnings := f.strict.forReport(f.Command)
+	warnings := f.strict.forReport()
 	if f.Format == "text" {
 		err = runner.WriteWarningVerdict(s.out, all, warnings)
 	} else {
@@ -105,7 +105,7 @@ func selectPlayable(
 		if obstacles, found := errors.AsType[scenario.Faults](build.Playable(file.parsed)); found {
 			notRun := fmt.Sprintf("not run      %s:%d: %s", file.path, obstacles[0].Line, obstacles[0].Message)
 			fmt.Fprintln(s.err, safetext.Line(notRun))
-			strict.found.Add(file.path, result.Warning{Line: obstacles[0].Line, Message: "not run: " + obstacles[0].Message})
+			strict.outsideRuns.Add(file.path, result.Warning{Line: obstacles[0].Line, Message: "not run: " + obstacles[0].Message})
 			continue
 		}
 		playable = append(playable, file)

@@ -45,9 +45,9 @@ func (c *Campaign) Stray(runs []*result.Result) []*result.Result {
 	return c.resultWith(slices.DeleteFunc(stray, func(w result.Warning) bool { return inRuns[w] }))
 }
 
-// ForPeople is [Campaign.Stray] for a report whose reader goes by its title or its last line. If all runs have
+// StrayOrFirst is [Campaign.Stray] for a report whose reader goes by its title or its last line. If all runs have
 // passed, the first of their own warnings is enough for a result.
-func (c *Campaign) ForPeople(runs []*result.Result) []*result.Result {
+func (c *Campaign) StrayOrFirst(runs []*result.Result) []*result.Result {
 	stray := c.Stray(runs)
 	notPassed := func(r *result.Result) bool { return r.Verdict != check.Passed }
 	if c == nil || stray != nil || slices.ContainsFunc(runs, notPassed) {
