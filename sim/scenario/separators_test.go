@@ -30,9 +30,12 @@ func TestMistypedSeparatorIsNeverMisread(t *testing.T) {
 		{"line break", `\w(\n *)\w`, []string{" "}},
 		{"one space more", `(?m)^() *\S`, []string{" "}},
 		{"one space less", `(?m)^( )`, []string{""}},
-		{"indentation of an item", `(?m)^( +)- `, []string{"", "      ", "            "}},
+		// At another list's indentation, an item would be a valid item of that list.
+		{"indentation of an item", `(?m)^( +)- `, []string{"", "     ", "             "}},
 		{"indentation of a comparison", `[<>].*\n +()- [^{:\n]*[<>]`, []string{" ", "  "}},
-		{"dash", `(?m)^ +(- )`, []string{"", "  ", "-"}},
+		{"dash", `(?m)^ +(- )[^-]`, []string{"", "-"}},
+		// A name without its dash continues the name above, which is as valid as [reader writer].
+		{"space for a dash", `(?m)^ +(- )[^-\n]*[:<>=]`, []string{"  "}},
 		{"document markers", `(?m)^()\w`, []string{"---\n", "---\n# heading\n---\n", "...\n"}},
 	} {
 		t.Run(row.name, func(t *testing.T) {

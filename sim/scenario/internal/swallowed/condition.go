@@ -91,9 +91,9 @@ func suspectDashes(outline string) (suspects []span) {
 }
 
 // isStatus reports whether a text is a number that somebody might expect as the status of a response. 0 stands for
-// no response. Nodes send no informational responses and no redirects.
+// no response. Nodes send no informational responses and no redirects. "-200" is an item whose dash lacks its space.
 func isStatus(text string) bool {
-	number, err := strconv.Atoi(strings.TrimSpace(text))
+	number, err := strconv.Atoi(strings.TrimPrefix(strings.TrimSpace(text), "-"))
 	if err != nil {
 		return false
 	}
