@@ -10,8 +10,8 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/replica"
 )
 
-// ifForeign is the advice about a file that cannot be decoded, which may be a damaged one of ours, or the user's.
-const ifForeign = "if the file is not wlmsim's, keep it and choose another data directory"
+// foreignFileAdvice is for a file that cannot be decoded, which may be a damaged one of ours, or the user's.
+const foreignFileAdvice = "if the file is not wlmsim's, keep it and choose another data directory"
 
 // storedKeys tells a cluster.json or node.json of any release from a user's file of the same name. Every release
 // has written these files whole, by renaming, so a failed or killed start has left the same keys as any other.
@@ -66,5 +66,5 @@ func checkOwnIdentity(dir string) error {
 }
 
 func undecodableIdentity(path string, err error) error {
-	return fmt.Errorf("%w; %s", &replica.DamagedError{Path: path, Err: err}, ifForeign)
+	return fmt.Errorf("%w; %s", &replica.DamagedError{Path: path, Err: err}, foreignFileAdvice)
 }
