@@ -90,7 +90,6 @@ func TestFailedCommandLeavesItsDirectoryAsItWas(t *testing.T) {
 		{"bad name for the certificate", up + "--tls-name é", 2, "x509", true},
 		{"no space for the users", "ulimit -f 0; " + up, 2, "file too large", true},
 		{"no space for raft", "ulimit -f 8; " + up, 3, "file too large", true},
-		{"unwritable output", up + "1<log.csv", 3, "stdout", true},
 		{"own cluster.json", up + "--data-dir .", 2, "cluster.json was not written by wlmsim", false},
 		{"own node.json of a later node", "exec wlmsim up --http 127.0.0.1:0 --data-dir mine", 2, "m2/node.json was not", false},
 		{"own node.json", node + "--data-dir .", 2, "node.json was not written by wlmsim", false},
@@ -140,6 +139,20 @@ func TestSuccessfulStartLeavesNoOldSecret(t *testing.T) {
 	require.Equal(t, []string{".", "ca.pem", "node.key", "node.pem", "password", "wlmsim-users.json"},
 		slices.Sorted(maps.Keys(after)))
 	require.NotContains(t, after["node.key"], string(oldKey))
+}
+
+// The output fails, so the directory stays as it was when the nodes were printed.
+func TestOldSecretsAreGoneBeforeTheNodesArePrinted(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	dir := t.TempDir()
+	writeFiles(t, dir, map[string]string{"wlmsim-users.json": "old secret", "password": "old secret"})
+	shell := exec.Command("sh", "-c", "exec wlmsim up --nodes 1 --http 127.0.0.1:0 --secure . 1</dev/null")
+	shell.Dir = dir
+	output, err := shell.CombinedOutput()
+	require.Error(t, err)
+	require.Contains(t, string(output), "stdout")
+	require.NotContains(t, fmt.Sprint(treeOf(t, dir)), "old secret")
 }
 
 // On a busy machine the kill may come late, but what it leaves must be right at any time.

@@ -1,7 +1,6 @@
 package securedir
 
 import (
-	"bytes"
 	"crypto/rand"
 	"errors"
 	"io/fs"
@@ -28,7 +27,7 @@ type Dir struct {
 	created bool   // by Open
 	used    bool   // by an earlier start
 
-	files          []file // those that Close must restore; the users file is first
+	files          []file // those that Close must restore
 	users          []byte // content of the users file, once it is written
 	wrotePasswords bool
 }
@@ -38,7 +37,7 @@ type Dir struct {
 func Open(path string) (*Dir, error) {
 	_, err := os.Lstat(path)
 	d := &Dir{path: path, id: rand.Text(), created: err != nil}
-	d.used = d.isMarked()
+	d.used = d.hasUsersFile()
 	if !d.used && d.hasFiles() {
 		return nil, errors.New("the directory has other files, which could be overwritten: choose a new one")
 	}
@@ -51,11 +50,11 @@ func Open(path string) (*Dir, error) {
 // Used reports whether Open has found the files of an earlier start.
 func (d *Dir) Used() bool { return d.used }
 
-// isMarked reports whether the directory has a users file. A killed start may have left only its backup.
-func (d *Dir) isMarked() bool {
-	users := file{path: filepath.Join(d.path, Users)}
-	_, err := os.Lstat(users.path)
-	return err == nil || len(users.backupIDs()) > 0
+func (d *Dir) usersFile() file { return file{d.path, Users} }
+
+func (d *Dir) hasUsersFile() bool {
+	_, err := os.Lstat(d.usersFile().path(current))
+	return err == nil
 }
 
 // hasFiles ignores hidden entries, like .DS_Store and .gitignore, and those that the operating system adds.
@@ -67,18 +66,16 @@ func (d *Dir) hasFiles() bool {
 	})
 }
 
-// Replace turns the old files into backups, writes the users file and calls writeCertificates. The directory then
+// Replace backs up the old files, writes the users file and calls writeCertificates. The directory then
 // has no password file, because health checks take one as a sign of readiness.
 func (d *Dir) Replace(users []byte, writeCertificates func() error) error {
-	for _, name := range []string{Users, CA, Cert, Key, Password, Passwords} {
-		f := locate(d.path, name)
+	// Close restores in this order. The users file is last, so that it still marks the directory after a kill.
+	for _, name := range []string{Password, Passwords, CA, Cert, Key, Users} {
+		f := file{d.path, name}
 		if err := f.backUp(d.id); err != nil {
 			return err
 		}
 		d.files = append(d.files, f)
-		if err := f.inheritPermissions(d.id); err != nil {
-			return err
-		}
 	}
 	if err := os.WriteFile(filepath.Join(d.path, Users), users, 0o600); err != nil {
 		return err
@@ -96,13 +93,15 @@ func (d *Dir) WritePassword(name string, text []byte) error {
 // Commit makes a successful Replace final, even if it returns an error. It removes the backups, also those of
 // killed starts. If a later start has replaced the files, it leaves the backups of others, which that one may need.
 func (d *Dir) Commit() error {
-	latest := d.ownsVersion(current)
+	latest := d.wroteVersion(current)
 	var errs []error
 	for _, f := range d.files {
-		for _, id := range f.backupIDs() {
-			if latest || id == d.id {
-				errs = append(errs, os.RemoveAll(f.version(id)))
-			}
+		ids := []string{d.id}
+		if latest {
+			ids = append(ids, f.backupIDs()...)
+		}
+		for _, id := range ids {
+			errs = append(errs, os.RemoveAll(f.path(id)))
 		}
 	}
 	d.files, d.created = nil, false
@@ -116,7 +115,7 @@ func (d *Dir) Close() error {
 			return err
 		}
 		// A --data-dir inside a new directory must not make Open refuse the next start.
-		if d.hasFiles() && !d.isMarked() {
+		if d.hasFiles() && !d.hasUsersFile() {
 			return os.WriteFile(filepath.Join(d.path, Users), nil, 0o600)
 		}
 	}
@@ -129,34 +128,32 @@ func (d *Dir) Close() error {
 // restore puts the backups in the place of this start's files. If a later start has replaced those, they are now
 // its backups, and are exchanged there: should it fail too, it then restores the files from before both.
 func (d *Dir) restore() error {
-	versions := append([]string{current}, d.files[0].backupIDs()...)
-	own := slices.IndexFunc(versions, d.ownsVersion)
+	versions := append([]string{current}, d.usersFile().backupIDs()...)
+	own := slices.IndexFunc(versions, d.wroteVersion)
 	if own < 0 { // A later start has succeeded.
 		return nil
 	}
 
 	var errs []error
-	for _, f := range slices.Backward(d.files) { // The users file goes last, in case this process is killed.
-		target := f.version(versions[own])
-		err := os.Rename(f.version(d.id), target)
-		if !errors.Is(err, fs.ErrNotExist) {
-			errs = append(errs, err)
-			continue
-		}
-		// There was no old file. A password may come from an earlier start that has become ready meanwhile.
-		written := !f.isPassword || d.wrotePasswords
-		if written && isRegular(target) {
-			errs = append(errs, os.Remove(target))
+	for _, f := range d.files {
+		backup, target := f.path(d.id), f.path(versions[own])
+		_, err := os.Lstat(backup)
+		switch {
+		case !errors.Is(err, fs.ErrNotExist):
+			errs = append(errs, f.restore(backup, target))
+		case f.isPassword() && !d.wrotePasswords:
+			// If there is one, it comes from an earlier start that has become ready meanwhile.
+		default:
+			errs = append(errs, removeCreated(target))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// ownsVersion reports whether this start has written that version of the files.
-func (d *Dir) ownsVersion(id string) bool {
+// wroteVersion reports whether this start has written what is in the [current] files, or in another's backups.
+func (d *Dir) wroteVersion(id string) bool {
 	if d.users == nil { // Replace has only just failed.
 		return id == current
 	}
-	text, err := os.ReadFile(d.files[0].version(id))
-	return err == nil && bytes.Equal(text, d.users)
+	return hasContent(d.usersFile().path(id), d.users)
 }

@@ -1,6 +1,7 @@
 package securedir_test
 
 import (
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -73,14 +74,6 @@ func TestOverlappingStartsLeaveOnlyTheFilesOfTheOneThatSucceeded(t *testing.T) {
 	}
 }
 
-func TestStartThatIsKilledAfterItsFirstRenameDoesNotBlockTheNext(t *testing.T) {
-	dir := t.TempDir()
-	play(t, dir, "a starts, a succeeds")
-	require.NoError(t, os.Rename(filepath.Join(dir, securedir.Users), filepath.Join(dir, ".wlmsim-users.json.wlmsim-old-B")))
-	play(t, dir, "c starts, c succeeds")
-	require.Equal(t, "ccc", contents(t, dir))
-}
-
 func TestDataDirectoryOfAFailedFirstStartDoesNotBlockTheNext(t *testing.T) {
 	dir := t.TempDir()
 	d, err := securedir.Open(dir)
@@ -91,24 +84,85 @@ func TestDataDirectoryOfAFailedFirstStartDoesNotBlockTheNext(t *testing.T) {
 	play(t, dir, "b starts, b succeeds")
 }
 
-func TestLinkedKeyKeepsItsPlaceAndMode(t *testing.T) {
-	dir, elsewhere := t.TempDir(), t.TempDir()
-	play(t, dir, "a starts, a succeeds")
-	link, key := filepath.Join(dir, securedir.Key), filepath.Join(elsewhere, "key")
-	require.NoError(t, os.Rename(link, key))
-	require.NoError(t, os.Symlink(key, link))
-	require.NoError(t, os.Chmod(key, 0o640))
+// The owner, the ACL and the mounts belong to the inode, as a hard link does.
+func TestKeyKeepsItsInodeAndMode(t *testing.T) {
+	for _, link := range []func(string, string) error{os.Link, os.Symlink} {
+		dir, elsewhere := t.TempDir(), t.TempDir()
+		play(t, dir, "a starts, a succeeds")
+		inside, key := filepath.Join(dir, securedir.Key), filepath.Join(elsewhere, "key")
+		require.NoError(t, os.Rename(inside, key))
+		require.NoError(t, link(key, inside))
+		require.NoError(t, os.Chmod(key, 0o640))
+		restrict(t, elsewhere, 0o500)
 
-	play(t, dir, "b starts, b fails, c starts")
-	require.Equal(t, "ac", contents(t, elsewhere), "the backup and the new key")
-	entries, err := os.ReadDir(elsewhere)
-	require.NoError(t, err)
-	for _, entry := range entries {
-		info, err := entry.Info()
+		play(t, dir, "longer starts, longer fails")
+		require.Equal(t, "a", contents(t, elsewhere))
+
+		play(t, dir, "killed starts")
+		backups, err := filepath.Glob(filepath.Join(dir, ".node.key*"))
 		require.NoError(t, err)
-		require.EqualValues(t, 0o640, info.Mode(), entry.Name())
-	}
+		require.Len(t, backups, 1)
+		require.EqualValues(t, 0o600, modeOf(t, backups[0]))
 
-	play(t, dir, "d starts, d succeeds")
-	require.Equal(t, "d", contents(t, elsewhere))
+		play(t, dir, "d starts, d succeeds")
+		require.Equal(t, "d", contents(t, elsewhere))
+		require.EqualValues(t, 0o640, modeOf(t, inside))
+	}
+}
+
+func modeOf(t *testing.T, path string) fs.FileMode {
+	info, err := os.Stat(path)
+	require.NoError(t, err)
+	return info.Mode()
+}
+
+// restrict sets a mode that would keep the test's directory from being removed. It does not bind root.
+func restrict(t *testing.T, path string, mode fs.FileMode) {
+	require.NoError(t, os.Chmod(path, mode))
+	t.Cleanup(func() { require.NoError(t, os.Chmod(path, 0o700)) })
+}
+
+func TestFailedStartLeavesADanglingLinkDangling(t *testing.T) {
+	dir, elsewhere := t.TempDir(), t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, securedir.Users), nil, 0o600))
+	require.NoError(t, os.Symlink(filepath.Join(elsewhere, "key"), filepath.Join(dir, securedir.Key)))
+	play(t, dir, "a starts, a fails")
+	require.Empty(t, contents(t, elsewhere))
+	play(t, dir, "b starts, b succeeds")
+	require.Equal(t, "b", contents(t, elsewhere))
+}
+
+func TestBackupThatCannotBeWrittenBackIsRenamed(t *testing.T) {
+	dir := t.TempDir()
+	play(t, dir, "a starts, a succeeds")
+	d, err := securedir.Open(dir)
+	require.NoError(t, err)
+	require.NoError(t, d.Replace([]byte("b"), func() error { return os.Remove(filepath.Join(dir, securedir.Key)) }))
+	require.NoError(t, d.Close())
+	require.FileExists(t, filepath.Join(dir, securedir.Key))
+	require.Equal(t, "aaa", contents(t, dir))
+}
+
+func TestUnlistableDirectoryKeepsNoBackup(t *testing.T) {
+	dir := t.TempDir()
+	restrict(t, dir, 0o300)
+	play(t, dir, "a starts, a succeeds, b starts, b succeeds, c starts, c fails")
+	require.NoError(t, os.Chmod(dir, 0o700))
+	require.Equal(t, "bbb", contents(t, dir))
+}
+
+func TestReadOnlyKeyIsNotReplaced(t *testing.T) {
+	if os.Geteuid() == 0 {
+		t.Skip("root can write any file")
+	}
+	dir := t.TempDir()
+	play(t, dir, "a starts, a succeeds")
+	restrict(t, filepath.Join(dir, securedir.Key), 0o400)
+	d, err := securedir.Open(dir)
+	require.NoError(t, err)
+	err = d.Replace([]byte("b"), func() error { return nil })
+	require.ErrorIs(t, err, fs.ErrPermission)
+	require.NotErrorIs(t, err, securedir.ErrBackup)
+	require.NoError(t, d.Close())
+	require.Equal(t, "aaa", contents(t, dir))
 }

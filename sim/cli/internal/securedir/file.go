@@ -1,44 +1,41 @@
 package securedir
 
 import (
+	"bytes"
 	"errors"
+	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 )
 
-// file is a generated file with its backups. A start removes a password file, whatever it is, and creates it anew.
-// The other files keep their permissions, and are written through symbolic links.
-type file struct {
-	path       string
-	isPassword bool
-}
+// ErrBackup means that an old file could be replaced, but its backup could not be written, as on a full disk.
+var ErrBackup = errors.New("back up the old files")
+
+// file is a generated file with its backups. A start creates a password file anew, and overwrites the others.
+type file struct{ dir, name string }
 
 // current stands for the file itself, where the ID of a start stands for its backup.
 const current = ""
 
-func locate(dir, name string) file {
-	f := file{path: filepath.Join(dir, name), isPassword: name == Password || name == Passwords}
-	if target, err := filepath.EvalSymlinks(f.path); err == nil && !f.isPassword {
-		f.path = target
-	}
-	return f
-}
+func (f file) isPassword() bool { return f.name == Password || f.name == Passwords }
 
-func (f file) backupPrefix() string { return "." + filepath.Base(f.path) + ".wlmsim-old-" }
+func (f file) backupPrefix() string { return "." + f.name + ".wlmsim-old-" }
 
-// version returns the path of a start's backup, or of the [current] file.
-func (f file) version(id string) string {
+// path returns the path of a start's backup, or of the [current] file.
+func (f file) path(id string) string {
 	if id == current {
-		return f.path
+		return filepath.Join(f.dir, f.name)
 	}
-	return filepath.Join(filepath.Dir(f.path), f.backupPrefix()+id)
+	return filepath.Join(f.dir, f.backupPrefix()+id)
 }
 
-// backupIDs returns the starts that have a backup of the file.
+// backupIDs returns the starts that have a backup of the file, or none if the directory cannot be listed.
 func (f file) backupIDs() (ids []string) {
-	entries, _ := os.ReadDir(filepath.Dir(f.path)) // A directory that does not exist yet has none.
+	entries, _ := os.ReadDir(f.dir)
 	for _, entry := range entries {
 		if id, ok := strings.CutPrefix(entry.Name(), f.backupPrefix()); ok && id != current {
 			ids = append(ids, id)
@@ -47,32 +44,90 @@ func (f file) backupIDs() (ids []string) {
 	return ids
 }
 
-// backUp renames the file, if it exists. A directory named ca.pem is the user's: it stays, and the write fails.
+// backUp renames a password file, and copies any other. A file that does not exist gets no backup.
 func (f file) backUp(id string) error {
-	if !f.isPassword && !isRegular(f.path) {
+	path, backup := f.path(current), f.path(id)
+	if f.isPassword() {
+		if err := os.Rename(path, backup); !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
 		return nil
 	}
-	if err := os.Rename(f.path, f.version(id)); !errors.Is(err, fs.ErrNotExist) {
+	if !isRegular(path) {
+		return nil
+	}
+
+	// Opening for writing finds a read-only file before any other is overwritten.
+	old, err := os.OpenFile(path, os.O_RDWR, 0)
+	if err != nil {
 		return err
 	}
+	defer old.Close()
+	text, err := io.ReadAll(old)
+	if err != nil {
+		return err
+	}
+	if err := os.WriteFile(backup, text, 0o600); err != nil {
+		return errors.Join(fmt.Errorf("%w: %w", ErrBackup, err), os.RemoveAll(backup))
+	}
+	copyModTime(path, backup)
 	return nil
 }
 
-// inheritPermissions creates an empty file with the mode and the owner of its backup, if it has one.
-func (f file) inheritPermissions(id string) error {
-	old, err := os.Stat(f.version(id))
-	if err != nil || f.isPassword {
-		return nil
+// restore moves a backup to target. If a copy cannot be written back, it is renamed, which needs no free space.
+func (f file) restore(backup, target string) error {
+	if !f.isPassword() && writeBack(backup, target) == nil {
+		return os.Remove(backup)
 	}
-	if err := os.WriteFile(f.path, nil, 0o600); err != nil {
+	return os.Rename(backup, target)
+}
+
+// writeBack overwrites target with its backup. It truncates last, so that the file keeps its blocks on a full disk.
+func writeBack(backup, target string) error {
+	old, err := os.ReadFile(backup)
+	if err != nil {
 		return err
 	}
-	copyOwner(f.path, old)
-	_ = os.Chmod(f.path, old.Mode()) // Some file systems have no modes.
+	if hasContent(target, old) {
+		return nil
+	}
+
+	f, err := os.OpenFile(target, os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	_, writeErr := f.Write(old)
+	if err := errors.Join(writeErr, f.Truncate(int64(len(old))), f.Close()); err != nil {
+		return err
+	}
+	copyModTime(backup, target)
 	return nil
+}
+
+func copyModTime(from, to string) {
+	if info, err := os.Stat(from); err == nil {
+		_ = os.Chtimes(to, time.Time{}, info.ModTime()) // Only the owner may, and no node reads the time.
+	}
+}
+
+// removeCreated removes the file that a write to path has created, if any. A symbolic link to it stays.
+func removeCreated(path string) error {
+	if !isRegular(path) {
+		return nil
+	}
+	target, err := filepath.EvalSymlinks(path)
+	if err != nil {
+		return err
+	}
+	return os.Remove(target)
+}
+
+func hasContent(path string, want []byte) bool {
+	text, err := os.ReadFile(path)
+	return err == nil && bytes.Equal(text, want)
 }
 
 func isRegular(path string) bool {
-	info, err := os.Lstat(path)
+	info, err := os.Stat(path)
 	return err == nil && info.Mode().IsRegular()
 }
