@@ -33,13 +33,18 @@ type Dir struct {
 }
 
 // Open creates the directory if necessary, and changes no file. It fails if the directory has files, but no start
-// has used it.
+// has used it, or if a file cannot be overwritten.
 func Open(path string) (*Dir, error) {
 	_, err := os.Lstat(path)
 	d := &Dir{path: path, id: rand.Text(), created: err != nil}
 	d.used = d.hasUsersFile()
 	if !d.used && d.hasFiles() {
 		return nil, errors.New("the directory has other files, which could be overwritten: choose a new one")
+	}
+	for _, name := range []string{Users, CA, Cert, Key} {
+		if err := checkAccess(filepath.Join(path, name)); err != nil {
+			return nil, err
+		}
 	}
 	if err := os.MkdirAll(path, 0o755); err != nil {
 		return nil, err

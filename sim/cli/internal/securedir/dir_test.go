@@ -158,11 +158,7 @@ func TestReadOnlyKeyIsNotReplaced(t *testing.T) {
 	dir := t.TempDir()
 	play(t, dir, "a starts, a succeeds")
 	restrict(t, filepath.Join(dir, securedir.Key), 0o400)
-	d, err := securedir.Open(dir)
-	require.NoError(t, err)
-	err = d.Replace([]byte("b"), func() error { return nil })
+	_, err := securedir.Open(dir)
 	require.ErrorIs(t, err, fs.ErrPermission)
-	require.NotErrorIs(t, err, securedir.ErrBackup)
-	require.NoError(t, d.Close())
 	require.Equal(t, "aaa", contents(t, dir))
 }

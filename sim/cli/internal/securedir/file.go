@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -57,13 +56,7 @@ func (f file) backUp(id string) error {
 		return nil
 	}
 
-	// Opening for writing finds a read-only file before any other is overwritten.
-	old, err := os.OpenFile(path, os.O_RDWR, 0)
-	if err != nil {
-		return err
-	}
-	defer old.Close()
-	text, err := io.ReadAll(old)
+	text, err := os.ReadFile(path)
 	if err != nil {
 		return err
 	}
@@ -120,6 +113,18 @@ func removeCreated(path string) error {
 		return err
 	}
 	return os.Remove(target)
+}
+
+// checkAccess returns an error if a file exists, but cannot be both copied and overwritten.
+func checkAccess(path string) error {
+	if !isRegular(path) {
+		return nil
+	}
+	f, err := os.OpenFile(path, os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	return f.Close()
 }
 
 func hasContent(path string, want []byte) bool {
