@@ -26,8 +26,8 @@ func recordKeys() storedKeys {
 
 func identityKeys() storedKeys {
 	return storedKeys{
-		always:   []string{"name", "id", "roles", "raft", "gossip"},
-		optional: []string{"format", "pid", "peers", "members", "join", "started"},
+		always:   []string{"raft"}, // A file that only chooses this port is meant for wlmsim too.
+		optional: []string{"name", "id", "roles", "gossip", "format", "pid", "peers", "members", "join", "started"},
 	}
 }
 
