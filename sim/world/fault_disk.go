@@ -20,6 +20,23 @@ type diskFault struct {
 	full   player.InForce[player.Effect]
 	slow   player.InForce[slowDisk] // If several of these faults are in force, the newest one applies.
 	writes atomic.Uint64            // writes counts the delayed writes. The count seeds each write's random delay.
+
+	freedAt atomic.Pointer[time.Time] // freedAt is when a fault in full last ended, or nil.
+}
+
+// free ends one of the faults that make the disk full.
+func (d *diskFault) free(fault *player.Effect) {
+	d.freedAt.Store(new(time.Now()))
+	d.full.Remove(fault)
+}
+
+// wasFullSince reports whether the disk was full at any time from t until now.
+func (d *diskFault) wasFullSince(t time.Time) bool {
+	if len(d.full.List()) > 0 {
+		return true
+	}
+	freedAt := d.freedAt.Load()
+	return freedAt != nil && !freedAt.Before(t)
 }
 
 // slowDisk is a fault that delays each disk write by a random duration in the range by. effect

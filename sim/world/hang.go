@@ -96,6 +96,9 @@ func (w *world) overdueRequests(bound time.Duration) []history.Event {
 func (w *world) noteHang(pending []history.Event, bound time.Duration) error {
 	w.hangsSince = w.firstSent(pending)
 	err := fmt.Errorf("requests without a response within the bound of %v: %s", bound, w.listRequests(pending))
+	if leaves := w.hungLeaves(); leaves != nil && len(pending) == 0 {
+		err = leaves
+	}
 	if w.watch == nil {
 		return err
 	}

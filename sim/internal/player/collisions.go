@@ -46,7 +46,7 @@ func (p *Player) collisionNote(a *scenario.Action, step string) (result.Warning,
 	note := func(subject, what, why string) (result.Warning, bool) {
 		return result.Warning{Message: fmt.Sprintf("%s %s: %s", a, what, why), Subject: subject}, true
 	}
-	switch partly := cmp.Or(e.partly, e.impossible); {
+	switch partly := joinReasons(e.partly, e.impossible); {
 	case effect.WasHit() && partly != "":
 		return note("partial effect: "+step, "had only part of its effect", partly)
 	case effect.WasHit():
@@ -55,8 +55,18 @@ func (p *Player) collisionNote(a *scenario.Action, step string) (result.Warning,
 		return note("partial effect: "+step, "had only part of its effect", cmp.Or(e.missed, unfinishedAtEnd))
 	case e.uncertain != "":
 		return note("uncertain effect: "+step, "may have had no effect", e.uncertain)
+	case e.impossible != "" && p.hasInjected(a):
+		return note(draws.NoEffectSubject(step), "had no effect", joinReasons(e.missed, partly))
 	case e.impossible != "":
 		return note(draws.NoEffectSubject(step), "could not start", e.impossible)
 	}
 	return note(draws.NoEffectSubject(step), "had no effect", cmp.Or(e.partly, e.missed, unfinishedAtEnd))
+}
+
+// joinReasons joins two reasons, either of which may be "".
+func joinReasons(first, second string) string {
+	if first == "" || second == "" {
+		return first + second
+	}
+	return first + "; " + second
 }

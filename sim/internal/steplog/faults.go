@@ -1,6 +1,7 @@
 package steplog
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -23,10 +24,12 @@ type Injection struct {
 
 // faults sums the injections of one step.
 type faults struct {
-	targets  []string // nodes on which a fault was injected
-	active   int
-	last     faultEnd
-	cutShort []faultEnd // for each node, the first injection that a crash or a release ended
+	targets    []string // nodes on which a fault was injected
+	active     int
+	last       faultEnd
+	cutShort   []faultEnd // for each node, the first injection that a crash or a release ended
+	leftOut    []string   // nodes that were down when a hold began
+	incomplete string     // the first reason why the step did less than it says, or ""
 }
 
 type faultEnd struct {
@@ -47,6 +50,22 @@ func (l *Log) FaultBegan(of *scenario.Lasting, fault history.Fault, inProcess bo
 		}
 	})
 	return one
+}
+
+// LeftOut records that a step has skipped some of its nodes.
+func (l *Log) LeftOut(a *scenario.Action, nodes []string) {
+	l.update(func() {
+		f := &l.byAction[a].faults
+		f.leftOut = slices.Compact(slices.Sorted(slices.Values(append(f.leftOut, nodes...))))
+	})
+}
+
+// Incomplete is like [Log.Impossible] for a step that has injected some of its faults.
+func (l *Log) Incomplete(a *scenario.Action, why error) {
+	l.update(func() {
+		f := &l.byAction[a].faults
+		f.incomplete = cmp.Or(f.incomplete, why.Error())
+	})
 }
 
 // Healing records that the run is over, and is about to end the remaining faults.
@@ -100,7 +119,7 @@ func (l *Log) endLocked(one *Injection, cause string) {
 	}
 }
 
-// describe says when the last fault ended, and which others ended early.
+// describe says when the last fault ended, which nodes had none, and which faults ended early.
 func (f *faults) describe(repeated, unfinished bool) string {
 	text := join("until "+filetime.Format(f.last.at), f.last.cause)
 	switch {
@@ -111,6 +130,11 @@ func (f *faults) describe(repeated, unfinished bool) string {
 	case repeated:
 		text = "the last " + text
 	}
+	if f.leftOut != nil {
+		text = join(text, "not on "+safetext.List(f.leftOut, maxNames))
+	}
+	text = join(text, f.incomplete)
+
 	var early []string
 	for _, e := range f.cutShort {
 		if f.active > 0 || e.at < f.last.at {

@@ -1,0 +1,123 @@
+package world_test
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/internal/testenv"
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/sim/world"
+)
+
+// endingSoon interrupts a run after a simulated quarter of an hour, so that an endless one fails its test.
+func endingSoon(t *testing.T) func(*world.Options) {
+	return func(o *world.Options) {
+		ctx, stop := context.WithCancel(t.Context())
+		t.Cleanup(stop)
+		o.Context = ctx
+		o.ProgressValues = func(at, _ time.Duration, _ string) {
+			if at > 15*time.Minute {
+				stop()
+			}
+		}
+	}
+}
+
+// Every fault of a generated test has a duration, and none begins while a node leaves or joins. This test has the
+// other cases. Since each cluster keeps a majority, each run must pass.
+func TestEachFaultMeetsEachChangeOfMembers(t *testing.T) {
+	faults := []string{"delay: applier.published, node: all"}
+	for _, fault := range []string{
+		"crash: %s", "pause: %s", "link: [%s, rest], loss: 1", "fail: disk, node: %s", "delay: gossip, node: %s",
+	} {
+		faults = append(faults, fmt.Sprintf(fault, "m1"), fmt.Sprintf(fault, "m3"))
+	}
+	var files []string
+	for _, detection := range []string{"fast", "opensearch"} {
+		for _, change := range []string{"leave: m3", "leave: m3, id: away", "leave: m3, for: 2s", "join: m4"} {
+			for _, fault := range faults {
+				for _, at := range []string{"1900ms", "2001ms", "5s"} {
+					files = append(files, fmt.Sprintf(
+						"cluster: {nodes: 3, failure_detection: %s}\nsteps: [{at: 2s, %s}, {at: %s, %s}]", detection, change, at, fault))
+				}
+			}
+		}
+	}
+
+	for _, text := range testenv.Sample(testenv.Sample(files)) {
+		t.Run("", func(t *testing.T) {
+			t.Log(text)
+			holds(t, run(t, text, endingSoon(t)))
+		})
+	}
+}
+
+func TestLeaveBesideAFaultPasses(t *testing.T) {
+	const (
+		fast       = "managers: 3, data: 2, coordinators: 1"
+		patient    = "failure_detection: opensearch"
+		oneManager = "managers: 1, data: 2, coordinators: 1, " + patient
+		noWarning  = "^$"
+		noLeader   = "leave d2 had no effect: no cluster manager was found"
+		nameInUse  = "leave c1 had no effect: another node is named c1, and the leader removes no name that is in use;"
+	)
+	for _, row := range testenv.Sample([]struct{ name, cluster, steps, warnings string }{
+		{"paused leader", fast, "{at: 3s, pause: leader, for: 5s}, {at: 3100ms, leave: d2}", noWarning},
+		{"an id that no step ends", fast, "{at: 3s, pause: leader, for: 5s}, {at: 3100ms, leave: d2, id: away}", noWarning},
+		{"leader cut off", patient, "{at: 1s, link: [leader, rest], loss: 1, for: 1m}, {at: 5s, leave: d1}", noWarning},
+		{"drawn partition", "", "{at: 2s, leave: d1}, {at: 1s..3s, link: [leader, rest], loss: 1, for: 10s}", noWarning},
+		{"node cut off", fast, "{at: 3s, link: [d2, rest], loss: 1, for: 60s}, {at: 10s, leave: d2}", noLeader},
+		{"crash", "nodes: 3", "{at: 1s, leave: m2}, {at: 1100ms, crash: m2, for: 3s}", "^$|leave m2 had no effect"},
+		{"instant restart", "nodes: 3", "{at: 1s, leave: m2}, {at: 1001ms, crash: m2, for: 1ns}", "leave m2 had no effect"},
+		{"no quorum", oneManager, "{at: 1s, crash: m1, for: 1m}, {at: 5s, leave: d2}", noLeader},
+		{"full disk", oneManager, "{at: 1s, fail: disk, node: m1, for: 10s}, {at: 2s, leave: d2}", "no space left on device"},
+		{"endless pause", oneManager, "{at: 1s, leave: d1, id: away}, {at: 1s, pause: m1}", noWarning},
+		{"two leaves and an endless pause", oneManager, "{at: 1s, leave: d1, for: 1s}, {at: 1s, leave: d2, id: away}, {at: 1s, pause: m1}", noWarning},
+		{"replaced", oneManager, "{at: 1s, pause: c1, for: 80s}, {at: 40s, join: c1}, {at: 95s, leave: c1, for: 5s}", nameInUse},
+		{"replaced meanwhile", oneManager, "{at: 1s, pause: c1, for: 80s}, {at: 2s, leave: c1, for: 5s}, {at: 40s, join: c1}", nameInUse},
+	}) {
+		t.Run(row.name, func(t *testing.T) {
+			r := run(t, fmt.Sprintf("cluster: {%s}\nsteps: [%s]", row.cluster, row.steps), endingSoon(t))
+			holds(t, r)
+			require.Regexp(t, row.warnings, warningsOf(r))
+		})
+	}
+}
+
+// The leader is held just after the run has lifted all faults and holds, which stands for a leader that hangs.
+func TestLeaveThatHangsFailsSettles(t *testing.T) {
+	const file = "cluster: {managers: 1, data: 1, latency: 10ms, failure_detection: opensearch}"
+	for _, end := range testenv.Sample([]string{"for: 2s", "id: away"}) {
+		r, err := drive(t, file, func(c *world.Cluster) {
+			leader, err := c.Node("m1")
+			require.NoError(t, err)
+			for _, step := range []string{"pause: d1", "leave: d1, " + end} {
+				_, err := c.Begin(step)
+				require.NoError(t, err)
+			}
+			time.AfterFunc(time.Minute+time.Millisecond, func() {
+				assert.NoError(t, leader.Holds().Hold(probe.ClusterProposed, probe.Filter{}))
+			})
+		})
+		require.NoError(t, err)
+		require.Equal(t, check.Failed, r.Verdict, end)
+		require.Contains(t, messageOfCheck(r, string(scenario.Settles)), "the leave of d1 did not end", end)
+	}
+}
+
+func TestLeaveBehindATestsHoldEnds(t *testing.T) {
+	r, err := drive(t, "cluster: {managers: 1, data: 1}", func(c *world.Cluster) {
+		require.NoError(t, c.Hold("m1", probe.ClusterProposed, probe.Filter{}))
+		_, err := c.Begin("leave: d1, id: away")
+		require.NoError(t, err)
+	})
+	require.NoError(t, err)
+	holds(t, r)
+}
