@@ -51,7 +51,7 @@ func TestEachFaultMeetsEachChangeOfMembers(t *testing.T) {
 		}
 	}
 
-	for _, text := range testenv.Sample(testenv.Sample(files)) {
+	for _, text := range testenv.Sample(files) {
 		t.Run("", func(t *testing.T) {
 			t.Log(text)
 			holds(t, run(t, text, endingSoon(t)))
