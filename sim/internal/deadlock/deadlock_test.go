@@ -3,6 +3,7 @@ package deadlock_test
 import (
 	"errors"
 	"fmt"
+	"iter"
 	"os"
 	"runtime"
 	stdsync "sync"
@@ -93,6 +94,39 @@ func TestSlowHolderIsNoDeadlock(t *testing.T) {
 		for !over.Load() {
 			runtime.Gosched()
 		}
+		m.Unlock()
+		waiter.Wait()
+	}))
+}
+
+func TestOpenIteratorHidesNoDeadlock(t *testing.T) {
+	waiter := below(6)
+	text := deadlockOf(t, func(*deadlock.Watch) {
+		next, _ := iter.Pull(func(yield func(int) bool) { yield(1) })
+		next()
+		var m stdsync.Mutex
+		m.Lock()
+		m.Lock()
+	})
+	require.Regexp(t, "^deadlock: .*\nwaiting for a mutex: "+waiter+"$", text)
+}
+
+func TestHolderThatWaitsForABusyIteratorIsNoDeadlock(t *testing.T) {
+	var over atomic.Bool
+	time.AfterFunc(700*time.Millisecond, func() { over.Store(true) })
+	compute := func(func(int) bool) {
+		for !over.Load() {
+			runtime.Gosched()
+		}
+	}
+	require.NoError(t, deadlock.Run(func(*deadlock.Watch) {
+		next, stop := iter.Pull(compute)
+		defer stop()
+		var m sync.Mutex
+		var waiter sync.WaitGroup
+		m.Lock()
+		waiter.Go(m.Lock)
+		next()
 		m.Unlock()
 		waiter.Wait()
 	}))

@@ -73,7 +73,9 @@ func suspect(g bubble.Goroutine) bool {
 		"sim/bubble.", "sim/explore.", "sim/world.", "sim/netsim.", "sim/internal/player.", "sim/internal/load.")
 	idle := g.At == g.Entry && hasPrefix(g.State, "select", "sleep", "chan receive") ||
 		hasPrefix(name, "sim/node.(*Node).await", "cluster/replica.(*transport).sleep")
-	return !library && !simulator && !idle && !active(g)
+	// An iterator waits for its caller, or the caller for it. If that side is stuck, it is listed itself.
+	inIterator := hasPrefix(g.State, "coroutine")
+	return !library && !simulator && !idle && !inIterator && !active(g)
 }
 
 // position returns a function with its file and line. The file of one of this module's functions
