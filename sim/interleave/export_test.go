@@ -1,6 +1,10 @@
 package interleave
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/wlmsim/wlmsim/sim/internal/gotest"
+)
 
 // HasHooks reports whether the test was built with the overlay.
 func HasHooks() bool { return hooks != nil }
@@ -38,6 +42,11 @@ func ExploreWithFreeYields(t testing.TB, o Options, yields int, body func(testin
 // UseUpTimeout has the effect of a body that takes all of Options.Timeout. Call it from a body.
 func UseUpTimeout() {
 	callController(func(x *execution) { x.began = x.began.Add(-x.Timeout) })
+}
+
+// UseUpProgressInterval has the effect of a body that takes until the next progress line. Call it from a body.
+func UseUpProgressInterval() {
+	callController(func(x *execution) { x.progressLog = gotest.NewProgress(x.began.Add(-gotest.ProgressInterval)) })
 }
 
 // FunctionStyleAtomics lists the uses in a source file.

@@ -39,6 +39,7 @@ func TestPassSaysWhetherItLeftOutSinglePreemptions(t *testing.T) {
 
 	bounded := explore(t, interleave.Options{Schedules: 150}, body)
 	require.Contains(t, bounded.log, "deviation bound of 1", bounded.failure)
+	require.Contains(t, bounded.log, "not explored: single preemptions that take more deviations")
 	require.NotContains(t, bounded.log, gap)
 
 	exhausted := explore(t, interleave.Options{Schedules: 100}, func(testing.TB) {
@@ -46,5 +47,5 @@ func TestPassSaysWhetherItLeftOutSinglePreemptions(t *testing.T) {
 		together(func() { count.Add(1) })
 	})
 	require.Contains(t, exhausted.log, "is covered", exhausted.failure)
-	require.NotContains(t, exhausted.log, gap)
+	require.NotContains(t, exhausted.log, "single preemption")
 }

@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"strings"
 	"sync"
+	"testing"
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/internal/gotest"
@@ -30,6 +31,10 @@ type progress struct {
 // watchdog fails the test if a goroutine never reaches its next preemption point, for example because
 // it loops forever or waits for I/O.
 type watchdog struct {
+	// lines and logged carry the request and the response of [watchdog.log].
+	lines  chan string
+	logged chan struct{}
+
 	mu   sync.Mutex
 	last progress
 	// moved is true if a new step has begun since the watchdog's last check.
@@ -61,10 +66,19 @@ func (w *watchdog) forget() {
 	w.result = nil
 }
 
+// log has the test's goroutine log a line, and waits for that. If the exploration logged it itself, a blocked
+// standard output would look like a hang, and an abandoned exploration could log after the end of its test.
+func (w *watchdog) log(line string) {
+	w.lines <- line
+	<-w.logged
+}
+
 // watch calls explore in another goroutine and returns its result. If no new step begins for
 // hangSeconds, watch abandons that goroutine and returns a failure. It never does under a debugger,
 // where a step takes as long as its user likes.
-func (w *watchdog) watch(explore func() result) result {
+func (w *watchdog) watch(t testing.TB, explore func() result) result {
+	t.Helper()
+	w.lines, w.logged = make(chan string), make(chan struct{})
 	done := make(chan result, 1)
 	go func() { done <- explore() }()
 
@@ -77,6 +91,9 @@ func (w *watchdog) watch(explore func() result) result {
 		select {
 		case r := <-done:
 			return r
+		case line := <-w.lines:
+			t.Log(line)
+			w.logged <- struct{}{}
 		case <-ticks:
 		}
 

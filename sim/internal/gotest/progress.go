@@ -1,0 +1,41 @@
+package gotest
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/wlmsim/wlmsim/internal/safetext"
+)
+
+// ProgressInterval is the real time between two progress lines of a search.
+const ProgressInterval = 15 * time.Second
+
+// Progress decides when a long search logs that it is still running. The zero value never does.
+type Progress struct{ next time.Time }
+
+// NewProgress returns the Progress of a search that began at the given time. Without -v, it is the zero value:
+// go test would hold the lines back, and then print them in front of a failure.
+func NewProgress(began time.Time) Progress {
+	// testing.Verbose would panic in a program that is no test.
+	if v := testFlag("v"); v == "" || v == "false" {
+		return Progress{}
+	}
+	return Progress{next: began.Add(ProgressInterval)}
+}
+
+// Due reports whether it is time for a line. If so, the next interval begins.
+func (p *Progress) Due(now time.Time) bool {
+	if p.next.IsZero() || now.Before(p.next) {
+		return false
+	}
+	p.next = now.Add(ProgressInterval)
+	return true
+}
+
+// ProgressLine describes a search that has run some schedules. It leaves out a budget that is 0 or exceeded.
+func ProgressLine(schedules, budget int) string {
+	if budget == 0 || schedules > budget {
+		return "still exploring, after " + safetext.Count(schedules, "schedule")
+	}
+	return fmt.Sprintf("still exploring, after %s of up to %s schedules", safetext.Thousands(schedules), safetext.Thousands(budget))
+}
