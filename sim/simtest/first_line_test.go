@@ -89,6 +89,42 @@ func TestFailureBeginsWithTheInvariantInTheTestsNames(t *testing.T) {
 	}
 }
 
+func TestFailureEscapesControlCharactersInAGroupsName(t *testing.T) {
+	const name, quoted = "a\x1b[2J\nb", `"a\x1b[2J\nb"`
+	const groups = "groups: {" + quoted + ": {node_limit: 1}}\n"
+	o := limitedBy("group", grantsAll)
+	o.Scenario = groups
+	search := simtest.Search{Group: name, Takes: time.Second}
+	requireEscaped := func(text string) {
+		require.Contains(t, text, "group "+quoted)
+		require.NotContains(t, text, "\x1b")
+	}
+
+	r, _ := recorded(o, func(c *simtest.Cluster) {
+		c.PutGroup("m1", simtest.Group{Name: name, NodeLimit: 1}).Wait()
+		c.Search(search)
+		c.Search(search).Wait()
+		c.Begin("delete_group: " + quoted)
+		c.Begin("delete_group: " + quoted)
+	})
+	requireEscaped(r.text.String() + r.log.String())
+
+	requireEscaped(interleaved(t, few, o, func(_ testing.TB, n *simtest.SingleNode) {
+		n.Search(search)
+		n.Search(search)
+	}))
+
+	r, _ = exploredBy(simtest.Exploration{Failures: t.TempDir(), FailOnExpectedFailure: true, Preemptions: new(0), Scenario: `
+		switches: {principal_join: comma}
+		groups: {` + quoted + `: {node_limit: 1, by: username}}
+		explore:
+		  node: m1
+		  actors:
+		    one: [{search: a, group: ` + quoted + `, user: "a,b"}, {search: b, group: ` + quoted + `, user: "a,c"}]
+		`, Profile: "reviewed"})
+	requireEscaped(r.text.String() + r.log.String())
+}
+
 func TestExplorationBeginsWithTheInvariantInTheTestsNames(t *testing.T) {
 	r, _ := exploredBy(simtest.Exploration{Failures: t.TempDir(), FailOnExpectedFailure: true, Preemptions: new(0), Scenario: `
 		profile: reviewed

@@ -3,7 +3,6 @@ package simtest_test
 import (
 	"context"
 	"math/rand/v2"
-	"regexp"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -20,7 +19,6 @@ import (
 // exploreWithoutSamples explores a node with a limiter and a limit of one. It leaves the body out of each
 // sampled schedule, which it knows by its other random numbers. Only those depend on the test's name.
 func exploreWithoutSamples(t *testing.T, bounds interleave.Options, limiter func() limiterFunc, actors func(*simtest.SingleNode)) *fatal {
-	needOverlay(t)
 	var unsampled uint64
 	body := func(t testing.TB) {
 		drawn := rand.Uint64()
@@ -31,12 +29,7 @@ func exploreWithoutSamples(t *testing.T, bounds interleave.Options, limiter func
 			actors(simtest.Node(t, withLimiter(limitOfOne, limiter)))
 		}
 	}
-
-	f := &fatal{TB: t}
-	var test sync.WaitGroup
-	test.Go(func() { interleave.Test(f, bounds, body) })
-	test.Wait()
-	return f
+	return interleavedBody(t, bounds, body)
 }
 
 // newDraining drops its counter when that is zero, although another search may already have it.
@@ -179,7 +172,6 @@ func TestNodeFindsOnePreemptionInALimiterWithoutSamples(t *testing.T) {
 		time.Sleep(slow.Takes)
 		waiting.Cancel()
 	}
-	replayed := regexp.MustCompile(`WLMSIM_SCHEDULE='(.+?)'`)
 
 	for _, row := range []struct {
 		name    string
@@ -199,6 +191,42 @@ func TestNodeFindsOnePreemptionInALimiterWithoutSamples(t *testing.T) {
 			t.Setenv(gotest.ScheduleVariable, replayed.FindStringSubmatch(failure)[1])
 			require.Contains(t, exploreWithoutSamples(t, interleave.Options{Schedules: 1}, row.limiter, row.actors).text, row.want)
 		})
+	}
+}
+
+// newFreeList keeps two permits on a lock-free stack. It has the ABA problem: a slot can be acquired and released
+// between the load of its successor and the swap. That takes one preemption, but two deviations.
+func newFreeList() limiterFunc {
+	type slot struct{ next atomic.Pointer[slot] }
+	var head atomic.Pointer[slot]
+	push := func(s *slot) {
+		for pushed := false; !pushed; {
+			top := head.Load()
+			s.next.Store(top)
+			pushed = head.CompareAndSwap(top, s)
+		}
+	}
+	push(new(slot))
+	push(new(slot))
+	return func(context.Context, wlm.Bucket, int) (func(), bool) {
+		for s := head.Load(); s != nil; s = head.Load() {
+			if head.CompareAndSwap(s, s.next.Load()) {
+				return func() { push(s) }, true
+			}
+		}
+		return nil, false
+	}
+}
+
+func TestPluginSearchRunsUnderEveryBudget(t *testing.T) {
+	o := withLimiter("groups: {g: {node_limit: 2}}", newFreeList)
+	for _, bounds := range []interleave.Options{{Schedules: 200}, {}, {Timeout: time.Hour}} {
+		failure := interleaved(t, bounds, o, func(_ testing.TB, n *simtest.SingleNode) {
+			for _, takes := range []time.Duration{0, 0, time.Second} {
+				n.Search(simtest.Search{Group: "g", Takes: takes})
+			}
+		})
+		require.Regexp(t, `(?s)^permits_\w+ failed.*found in schedule \d\d?\n`, failure, "%+v", bounds)
 	}
 }
 
