@@ -10,7 +10,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/interleave"
 )
 
@@ -32,7 +31,9 @@ func randomValueAndOrder() string {
 
 // The bounded search gives up under the smallest budget, which must not change the samples.
 func TestLargerBudgetIncludesTheSchedulesOfASmallOne(t *testing.T) {
-	testenv.Slow(t)
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	var smaller map[string]bool
 	for _, budget := range []int{20, 200, 0} {
 		tried := map[string]bool{}
