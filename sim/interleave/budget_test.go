@@ -3,6 +3,7 @@ package interleave_test
 import (
 	"flag"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"sync/atomic"
 	"testing"
@@ -45,6 +46,16 @@ func TestLargerBudgetIncludesTheSchedulesOfASmallOne(t *testing.T) {
 		}
 		smaller = tried
 	}
+}
+
+func TestEachSampleHasItsOwnRandomValues(t *testing.T) {
+	uses := map[int]int{}
+	explore(t, interleave.Options{Schedules: 50}, func(testing.TB) {
+		uses[rand.Int()]++
+		randomValueAndOrder()
+	})
+	maps.DeleteFunc(uses, func(_, n int) bool { return n == 1 })
+	require.Len(t, uses, 1, "only the systematic strategies share a seed")
 }
 
 // setVerbose sets -v until the test ends.
