@@ -9,44 +9,52 @@ import (
 )
 
 var (
-	stringOrBlockComment = regexp.MustCompile(`"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|` + "`[^`]*`" + `|(?s:/\*.*?\*/)`)
 	// clauseEnd matches what ends a clause, which is one comparison or one chain of them.
 	clauseEnd  = regexp.MustCompile(`\s(and|or)\b|&&|\|\||[;:]|\?\s|$`)
 	comparison = regexp.MustCompile(`[<>]|[=!]=|\sin\b`)
 	// oneWayRange matches the clauses "0 < x <= y" and "1s > x > y".
 	oneWayRange = regexp.MustCompile(`^\s*[-+]?\.?\d[\w.%µ]*\s*(<=?[^<>=]+<=?|>=?[^<>=]+>=?)[^<>=]+$`)
 	// unlikeProse matches a list item with a comparison, a brace or the key of an expectation or a step.
-	unlikeProse = regexp.MustCompile(`[<>{]|[=!]=|^(never|sometimes|fails|at|after):\s`)
+	unlikeProse = regexp.MustCompile(`[<{]|[^=-]>|[=!]=|^(never|sometimes|fails|at|after):\s`)
 )
 
-// InCondition returns an error if an expectation has swallowed the next item of its list. compiles reports
-// whether a text would be a valid expectation in the same place.
+// InCondition returns an error if an expectation has swallowed the next item of its list. parsed is the value
+// that YAML has made of typed. compiles reports whether a text would be a valid expectation in the same place.
 //
 // YAML joins an item that is indented too far to the one above it, and "a > 0 - b < 5" is a valid chain of
 // comparisons. A subtraction that is merely wrapped does not have a whole condition on each side of its minus,
 // unless it is the middle of a range.
-func InCondition(typed string, compiles func(string) bool) error {
+func InCondition(typed, parsed string, compiles func(string) bool) error {
 	if !leadingDash.MatchString(typed) {
 		return nil
 	}
-	outline, _, _ := strings.Cut(stringOrBlockComment.ReplaceAllStringFunc(typed, blank), "//")
-	code, comment := typed[:len(outline)], typed[len(outline):]
-
-	// The joined text is one line, so a comment hides even an item that would not compile.
-	for _, item := range leadingDash.Split(comment, -1)[1:] {
-		bare, _, _ := strings.Cut(item, " #")
-		if unlikeProse.MatchString(item) || compiles(strings.Trim(oneLine(bare), `"'`)) {
-			return misaligned(item, "it is read as part of that item's comment", "value")
+	code, comments := splitComments(typed, parsed)
+	for _, comment := range comments {
+		if err := inComment(comment, compiles); err != nil {
+			return err
 		}
 	}
 
+	// The outline has the offsets of the code, but only its top-level operators.
+	outline := withoutBrackets(stringOrComment.ReplaceAllStringFunc(code, blank))
 	isCondition := func(text string) bool { return compiles(oneLine(text)) }
-	for _, dash := range suspectDashes(withoutBrackets(outline)) {
+	for _, dash := range suspectDashes(outline) {
 		before, after := code[:dash.start], code[dash.end:]
 		item := leadingDash.Split(after, 2)[0]
 		isItem := isCondition(item) || (!isStatus(item) && isCondition(after))
 		if isItem && isCondition(before) {
 			return misaligned(item, "its dash is read as a minus", "subtraction")
+		}
+	}
+	return nil
+}
+
+// inComment returns an error if a comment runs on into a list item. It would hide even one that does not compile.
+func inComment(comment string, compiles func(string) bool) error {
+	for _, item := range leadingDash.Split(comment, -1)[1:] {
+		bare, _, _ := strings.Cut(item, " #")
+		if unlikeProse.MatchString(item) || compiles(strings.Trim(oneLine(bare), `"'`)) {
+			return misaligned(item, "it is read as part of that item's comment", "value")
 		}
 	}
 	return nil
@@ -58,7 +66,7 @@ func DashHint(typed string) string {
 	if len(parts) < 2 {
 		return ""
 	}
-	return fmt.Sprintf("; if %q is an item of its own, it is indented further than the item above it: align the dashes",
+	return fmt.Sprintf(" (if %q is an item of its own, it is indented further than the item above it: align the dashes)",
 		"- "+oneLine(parts[1]))
 }
 

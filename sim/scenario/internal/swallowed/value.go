@@ -29,7 +29,7 @@ const maxKeyBytes = 100
 var (
 	// possibleKey matches a word that ends with a colon. The word includes what joins the parts of a name, so
 	// "ldap-group: ops" and "ad:group: ops" do not have the key "group".
-	possibleKey = regexp.MustCompile(`["']?([\pL\pN_.:-]+)["']?[ \t]*:`)
+	possibleKey = regexp.MustCompile(`["']?([\pL\pN_.:-]*[\pL\pN_])["']?[ \t]*:+`)
 	// leadingDash matches a dash at the start of a line, and the space around it.
 	leadingDash = regexp.MustCompile(`[\r\n][ \t]*-[ \t]*`)
 )
@@ -86,13 +86,16 @@ func splitAtKeys(typed string, isMissing func(string) bool) (entries []string, f
 
 // startsValue reports whether the colon of a key is followed by its value, given the text around them.
 //
-// Inside braces the parser needs no space after a colon, but neither does a name such as "ldap group:ops". So a
-// colon without a space counts only for an expectation or a limit, which are the worst to lose.
+// Inside braces the parser needs no space after a colon, but neither does a name such as "ldap group:ops". And nobody
+// types a bracket for a comma, as in "ann (group: ops)". So those forms count only for an expectation or a limit,
+// which are the worst to lose.
 func startsValue(key, before, after string) bool {
 	last, _ := utf8.DecodeLastRuneInString(before)
 	next, _ := utf8.DecodeRuneInString(after)
-	isVital := key == "expect" || strings.HasSuffix(key, "_limit")
-	return unicode.IsSpace(next) || (isVital && unicode.IsSpace(last))
+	if key == "expect" || strings.HasSuffix(key, "_limit") {
+		return unicode.IsSpace(next) || last != '.'
+	}
+	return unicode.IsSpace(next) && !strings.ContainsRune(`(\=@`, last)
 }
 
 // missingSuffix returns the missing key with which a word ends, or "". A dot can be part of a key, as in
