@@ -298,3 +298,37 @@ func TestNodeSuspensionInASpinLockIsNoLivelock(t *testing.T) {
 	require.Contains(t, f.log, "not explored: some schedules with a single preemption (raise Options.Schedules)")
 	require.NotContains(t, f.log, "warning")
 }
+
+// The first schedule decides whether there is a plugin search. Only that one starts a node, since thousands of
+// nodes would take minutes. The plugin search then preempts the test's own steps. No strategy finishes, so each
+// has 5,000 turns, except that the search ends before the reduction's last.
+func TestPluginSearchTakesNothingFromTheDefaultBudget(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	var unsampled uint64
+	samples := 0
+	f := interleavedBody(t, interleave.Options{}, func(t testing.TB) {
+		drawn := rand.Uint64()
+		if unsampled == 0 {
+			unsampled = drawn
+			simtest.Node(t, withLimiter(limitOfOne, newWaiting)).Search(slow).Wait()
+		}
+		if drawn != unsampled {
+			samples++
+			return
+		}
+		var steps atomic.Int32
+		var all sync.WaitGroup
+		for range 4 {
+			all.Go(func() {
+				for range 5 {
+					steps.Add(1)
+				}
+			})
+		}
+		all.Wait()
+	})
+	require.Contains(t, f.log, "no failure found in 15999 schedules (1000 sampled", f.text)
+	require.Greater(t, samples, 5000+1000, "the plugin search owes further samples")
+}
