@@ -73,7 +73,7 @@ func TestProgressNeedsVerboseAndChangesNoSchedule(t *testing.T) {
 			interleave.UseUpProgressInterval()
 			tried = append(tried, randomValueAndOrder())
 		})
-		return o.log, tried
+		return o.progress + o.log, tried
 	}
 	quiet, want := search("false")
 	require.NotContains(t, quiet, "still exploring")
@@ -90,6 +90,6 @@ func TestProgressNamesTheDefaultBudgetAndGoesOnAfterAFailure(t *testing.T) {
 		interleave.UseUpProgressInterval()
 		lostUpdate(t, false)
 	})
-	require.Contains(t, o.log, "after 1 of up to 16,000 schedules (Options.Timeout is 1h0m0s)\n")
-	require.Regexp(t, `still examining schedule \d+, which has failed\n`, o.log)
+	require.Contains(t, o.progress, "after 1 of up to 16,000 schedules (Options.Timeout is 1h0m0s)\n")
+	require.Regexp(t, `still examining schedule \d+, which has failed\n`, o.progress)
 }
