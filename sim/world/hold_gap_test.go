@@ -42,6 +42,7 @@ func TestHoldOnAllNodesHoldsThoseThatItCan(t *testing.T) {
 		{"a new one joins", "{at: 6s, join: c4}", check.Passed, "^$", "^until 8s$"},
 		{"one returns", "{at: 1s, crash: c1, for: 5s}", check.Inconclusive, "^node c1 returned at 6s, and is not held", "c1 returned"},
 		{"its name returns", "{at: 1s, leave: c1}, {at: 6s, join: c1}", check.Inconclusive, "^node c1 returned at 6s", "c1 returned"},
+		{"one returns after its successor", "{at: 1s, crash: c1, for: 6500ms}, {at: 3s, join: c1}, {at: 6s, crash: c1}", check.Inconclusive, "^node c1 returned at 7.5s", "c1 returned"},
 		{"one is held", "{at: 1s, " + held + "}", check.Inconclusive, "left out c1: .*already held", "^until 8s; it left out c1"},
 		{"drawn, and down", "{at: 1s..2s, crash: c1}", check.Passed, note + "down, and so not held: c1", "not on c1$"},
 		{"drawn, and returns", "{at: 1s..2s, crash: c1, for: 5s}", check.Passed, note + ".*c1 returned", "c1 returned"},
