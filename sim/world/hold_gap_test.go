@@ -26,7 +26,7 @@ func messageOfCheck(r *result.Result, name string) (text string) {
 // The second search is throttled only if the last node, c3, is held.
 func TestHoldOnAllNodesHoldsThoseThatItCan(t *testing.T) {
 	const (
-		warning = "warning: .*only part of its effect: down, and so not held: "
+		warning = "warning: .*left out some nodes: down, and so not held: "
 		note    = "note: .*only part of its effect: "
 		held    = "delay: wlm.acquired, node: c1, for: 9s, allow_no_effect: true"
 	)
@@ -76,6 +76,23 @@ steps: [`+row.steps+`,
 			}
 			require.Regexp(t, row.row, results["delay wlm.acquired on all"])
 		})
+	}
+}
+
+func TestLeftOutNodeHidesNothingElseAboutAHold(t *testing.T) {
+	for _, row := range []struct {
+		steps, warning string
+		verdict        check.Verdict
+	}{
+		{"{at: 1s, crash: d1}", "nothing reached this step", check.Passed},
+		{"{at: 1s, crash: d1}, {at: 3s, crash: m1, for: 1s}, {at: 10s, search: s}", "the restart of m1 ended it early", check.Passed},
+		{"{at: 1s, crash: d1, for: 6s}, {at: 3s, crash: m1, for: 1s}, {at: 10s, search: s}", "the restart of m1 ended it early", check.Inconclusive},
+	} {
+		r := run(t, "cluster: {managers: 1, data: 1}\nsteps: [{at: 2s, delay: coordinator.merge, node: all, for: 9s}, "+row.steps+"]")
+		require.Equal(t, row.verdict, r.Verdict, row.steps)
+		require.Len(t, r.Warnings, 2, row.steps)
+		require.Contains(t, r.Warnings[0].Message, row.warning)
+		require.Contains(t, r.Warnings[1].Message, "not held: d1")
 	}
 }
 

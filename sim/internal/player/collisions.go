@@ -3,6 +3,8 @@ package player
 import (
 	"cmp"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/wlmsim/wlmsim/sim/internal/draws"
 	"github.com/wlmsim/wlmsim/sim/result"
@@ -46,7 +48,7 @@ func (p *Player) collisionNote(a *scenario.Action, step string) (result.Warning,
 	note := func(subject, what, why string) (result.Warning, bool) {
 		return result.Warning{Message: fmt.Sprintf("%s %s: %s", a, what, why), Subject: subject}, true
 	}
-	switch partly := joinReasons(e.partly, e.impossible); {
+	switch partly := joinReasons(e.partly, e.leftOut, e.impossible); {
 	case effect.WasHit() && partly != "":
 		return note("partial effect: "+step, "had only part of its effect", partly)
 	case effect.WasHit():
@@ -60,13 +62,10 @@ func (p *Player) collisionNote(a *scenario.Action, step string) (result.Warning,
 	case e.impossible != "":
 		return note(draws.NoEffectSubject(step), "could not start", e.impossible)
 	}
-	return note(draws.NoEffectSubject(step), "had no effect", cmp.Or(e.partly, e.missed, unfinishedAtEnd))
+	return note(draws.NoEffectSubject(step), "had no effect", joinReasons(cmp.Or(e.partly, e.missed, unfinishedAtEnd), e.leftOut))
 }
 
-// joinReasons joins two reasons, either of which may be "".
-func joinReasons(first, second string) string {
-	if first == "" || second == "" {
-		return first + second
-	}
-	return first + "; " + second
+// joinReasons joins those reasons that are not "".
+func joinReasons(all ...string) string {
+	return strings.Join(slices.DeleteFunc(all, func(reason string) bool { return reason == "" }), "; ")
 }

@@ -25,9 +25,9 @@ type Effect struct {
 }
 
 // reasons holds the explanations for a warning about a step: why it had no effect or may have had none, why its
-// request failed, why it could not start, or why it worked only partly. If a field is given several texts, it
-// keeps the alphabetically first, so that the output does not depend on goroutine scheduling.
-type reasons struct{ missed, uncertain, failure, impossible, partly string }
+// request failed, why it could not start, why it worked only partly, or which nodes it left out. If a field is
+// given several texts, it keeps the alphabetically first, so that the output does not depend on goroutine scheduling.
+type reasons struct{ missed, uncertain, failure, impossible, partly, leftOut string }
 
 // Hit records that the step took effect. It does nothing if e is nil.
 func (e *Effect) Hit() {
@@ -49,6 +49,9 @@ func (e *Effect) Uncertain(why string) { e.note(&e.uncertain, why) }
 // Partly records why a part of the step had no effect. This causes a warning even if the rest of the
 // step took effect.
 func (e *Effect) Partly(format string, args ...any) { e.note(&e.partly, fmt.Sprintf(format, args...)) }
+
+// LeftOut is like [Effect.Partly] for nodes that the step has skipped. It hides no reason about the other nodes.
+func (e *Effect) LeftOut(why string) { e.note(&e.leftOut, why) }
 
 // Impossible records that the step could not start. A run reports that as an inconclusive check.
 func (e *Effect) Impossible(err error) { e.note(&e.impossible, err.Error()) }

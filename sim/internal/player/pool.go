@@ -41,6 +41,7 @@ func (e *Effect) include(other *Effect) {
 		&e.failure:    given.failure,
 		&e.impossible: given.impossible,
 		&e.partly:     given.partly,
+		&e.leftOut:    given.leftOut,
 	} {
 		if text != "" {
 			e.note(reason, text)
