@@ -49,7 +49,9 @@ func (l *limiterCalls) report(t testing.TB) {
 	t.Helper()
 	switch {
 	case l.strict.called < l.strict.created:
-		t.Fatal("simtest: warning: " + gotest.UnusedLimiter + "\nthat holds for every schedule that ran, and FailOnWarning is set")
+		t.Fatal("simtest: warning: " + gotest.UnusedLimiter +
+			"\nevery schedule that ran left some node's limiter unused, and FailOnWarning is set; " +
+			"if the limit comes from an update, wait for it or raise Options.Schedules")
 	case l.all.called < l.all.created:
 		warn(t, gotest.UnusedLimiter)
 	}
