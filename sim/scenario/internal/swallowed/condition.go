@@ -15,7 +15,7 @@ var (
 	// oneWayRange matches the clauses "0 < x <= y" and "1s > x > y".
 	oneWayRange = regexp.MustCompile(`^\s*[-+]?\.?\d[\w.%µ]*\s*(<=?[^<>=]+<=?|>=?[^<>=]+>=?)[^<>=]+$`)
 	// unlikeProse matches a list item with a comparison, a brace or the key of an expectation or a step.
-	unlikeProse = regexp.MustCompile(`[<{]|[^=-]>|[=!]=|^(never|sometimes|fails|at|after):\s`)
+	unlikeProse = regexp.MustCompile(`[<{]|[^-]>|[=!]=|^(never|sometimes|fails|at|after):\s`)
 )
 
 // InCondition returns an error if an expectation has swallowed the next item of its list. parsed is the value

@@ -87,13 +87,14 @@ func splitAtKeys(typed string, isMissing func(string) bool) (entries []string, f
 // startsValue reports whether the colon of a key is followed by its value, given the text around them.
 //
 // Inside braces the parser needs no space after a colon, but neither does a name such as "ldap group:ops". And nobody
-// types a bracket for a comma, as in "ann (group: ops)". So those forms count only for an expectation or a limit,
-// which are the worst to lose.
+// types the punctuation of "ann (group: ops)" or "ou=group: ops" for a comma. So those forms count only for an
+// expectation or a limit, which are the worst to lose.
 func startsValue(key, before, after string) bool {
 	last, _ := utf8.DecodeLastRuneInString(before)
 	next, _ := utf8.DecodeRuneInString(after)
 	if key == "expect" || strings.HasSuffix(key, "_limit") {
-		return unicode.IsSpace(next) || last != '.'
+		standsAlone := before == "" || last == ';' || unicode.IsSpace(last)
+		return unicode.IsSpace(next) || standsAlone
 	}
 	return unicode.IsSpace(next) && !strings.ContainsRune(`(\=@`, last)
 }
