@@ -91,6 +91,41 @@ func TestLeaveBesideAFaultPasses(t *testing.T) {
 	}
 }
 
+// In each row, the crash interrupts a leave, and must keep the node down until 10s.
+func TestOnlyTheCrashRestartsALeavingNode(t *testing.T) {
+	const crash = "{at: 2001ms, crash: m3, for: 7999ms, disk: lost}"
+	for _, row := range []struct{ name, leaveFor, crashes string }{
+		{"the leave ends first", "2s", crash},
+		{"both end at once", "8s", crash},
+		{"the crash ends first", "12s", crash},
+		{"the leave ends during a later crash", "6s", "{at: 2001ms, crash: m3, for: 1s}, {at: 6s, crash: m3, for: 4s, disk: lost}"},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			file := fmt.Sprintf("cluster: {nodes: 3}\nsteps: [{at: 2s, leave: m3, for: %s, new_address: true}, %s]", row.leaveFor, row.crashes)
+			r, err := drive(t, file, func(c *world.Cluster) {
+				m1, err := c.Node("m1")
+				require.NoError(t, err)
+				oldID := m1.State().Node("m3").ID
+
+				time.Sleep(9 * time.Second)
+				_, err = c.Node("m3")
+				assert.ErrorContains(t, err, "down")
+
+				time.Sleep(2 * time.Second)
+				m3, err := c.Node("m3")
+				require.NoError(t, err)
+				require.NoError(t, m3.Ready(c.Context()))
+				assert.NotEqual(t, oldID, m3.State().Node("m3").ID, "a new disk has a new ID")
+				address, err := c.Address("m3")
+				require.NoError(t, err)
+				assert.Equal(t, "m3:9300", address)
+			})
+			require.NoError(t, err)
+			holds(t, r)
+		})
+	}
+}
+
 // The leader is held just after the run has lifted all faults and holds, which stands for a leader that hangs.
 func TestLeaveThatHangsFailsSettles(t *testing.T) {
 	const file = "cluster: {managers: 1, data: 1, latency: 10ms, failure_detection: opensearch}"
