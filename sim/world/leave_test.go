@@ -94,14 +94,16 @@ func TestLeaveBesideAFaultPasses(t *testing.T) {
 // In each row, the crash interrupts a leave, and must keep the node down until 10s.
 func TestOnlyTheCrashRestartsALeavingNode(t *testing.T) {
 	const crash = "{at: 2001ms, crash: m3, for: 7999ms, disk: lost}"
-	for _, row := range []struct{ name, leaveFor, crashes string }{
-		{"the leave ends first", "2s", crash},
-		{"both end at once", "8s", crash},
-		{"the crash ends first", "12s", crash},
-		{"the leave ends during a later crash", "6s", "{at: 2001ms, crash: m3, for: 1s}, {at: 6s, crash: m3, for: 4s, disk: lost}"},
+	for _, row := range []struct{ name, leave, later string }{
+		{"the leave ends first", "m3, for: 2s", crash},
+		{"both end at once", "m3, for: 8s", crash},
+		{"the crash ends first", "m3, for: 12s", crash},
+		{"the leave has no end", "m3", crash},
+		{"a step ends the leave", "m3, id: away", crash + ", {at: 5s, end: away}"},
+		{"the leave ends during a later crash", "m3, for: 6s", "{at: 2001ms, crash: m3, for: 1s}, {at: 6s, crash: m3, for: 4s, disk: lost}"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			file := fmt.Sprintf("cluster: {nodes: 3}\nsteps: [{at: 2s, leave: m3, for: %s, new_address: true}, %s]", row.leaveFor, row.crashes)
+			file := fmt.Sprintf("cluster: {nodes: 3}\nsteps: [{at: 2s, leave: %s, new_address: true}, %s]", row.leave, row.later)
 			r, err := drive(t, file, func(c *world.Cluster) {
 				m1, err := c.Node("m1")
 				require.NoError(t, err)
@@ -124,6 +126,27 @@ func TestOnlyTheCrashRestartsALeavingNode(t *testing.T) {
 			holds(t, r)
 		})
 	}
+}
+
+func TestNodeThatCrashedWhileLeavingIsNotForgottenBesideANamesake(t *testing.T) {
+	const file = `
+cluster: {managers: 1, data: 2, coordinators: 1}
+steps:
+  - {at: 2s, leave: c1, for: %s}
+  - {at: 2001ms, crash: c1, for: 6s}
+  - {at: 5s, join: c1, expect: 200}
+`
+	for _, leaveFor := range []string{"2s", "10s"} {
+		r := run(t, fmt.Sprintf(file, leaveFor))
+		holds(t, r)
+		require.Contains(t, fmt.Sprint(r.Notes), "the earlier one was down, and was not restarted", leaveFor)
+	}
+
+	// The name is free again when the first leave ends.
+	holds(t, run(t, fmt.Sprintf(file, "10s")+`
+  - {at: 9s, leave: c1}
+  - {at: 30s, search: back, via: c1, expect: 200}
+`))
 }
 
 // The leader is held just after the run has lifted all faults and holds, which stands for a leader that hangs.
