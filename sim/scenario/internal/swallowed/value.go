@@ -94,7 +94,7 @@ func startsValue(key, before, after string) bool {
 	next, _ := utf8.DecodeRuneInString(after)
 	if key == "expect" || strings.HasSuffix(key, "_limit") {
 		standsAlone := before == "" || last == ';' || unicode.IsSpace(last)
-		return unicode.IsSpace(next) || standsAlone
+		return unicode.IsSpace(next) || standsAlone || unicode.IsDigit(next) || next == '['
 	}
 	return unicode.IsSpace(next) && !strings.ContainsRune(`(\=@`, last)
 }
