@@ -106,6 +106,11 @@ func TestOptionsDoNotChangeARun(t *testing.T) {
 			return !o.appliesTo(s.command) || isRace && o.flags == "--print"
 		})
 		chosen := pairs(usable, rounds[s.command])
+		// The first two subjects of a command get every option. Except in a soak, the others take turns.
+		if round := rounds[s.command]; round >= 2 && !testenv.Soak() {
+			third := round % 3
+			chosen = chosen[third*len(chosen)/3 : (third+1)*len(chosen)/3]
+		}
 		rounds[s.command]++
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
