@@ -221,6 +221,16 @@ test('a cause from a release without the times of 429s is dated by its period', 
   assert.match(await page.evaluate(old), /^Period.*8 to 30 s7full$/);
 });
 
+test('without a timeline, a crash ends the leave that it interrupts', async (t) => {
+  const page = await open(t, 'hang');
+  const events = [
+    { seq: 1, at: 1e9, kind: 'fault.begin', node: 'm3', detail: 'm3 leaves' },
+    { seq: 2, at: 2e9, kind: 'node.crashed', node: 'm3' },
+    { seq: 3, at: 9e9, kind: 'node.started', node: 'm3' },
+  ];
+  assert.equal(await page.evaluate(`faultsOf(${JSON.stringify(events)})[0].to`), 2);
+});
+
 test('a cause that recurs says so', async (t) => {
   const page = await open(t, 'hang');
   const cause = `{from: 0, to: 30, first: 1, last: 20, throttled: 7, after: 'd1 paused', intermittent: true, description: 'full'}`;
