@@ -89,7 +89,7 @@ func splitAtKeys(typed string, isMissing func(string) bool) (entries []string, f
 // Inside braces the parser needs no space after a colon, but neither does a name such as "ldap group:ops". And nobody
 // types the punctuation of "ann (group: ops)" or "ou=group: ops" for a comma. So those forms count only for an
 // expectation or a limit, which are the worst to lose. Even then, "team/expect:prod" is a name, since neither a
-// number nor a list follows its colon.
+// digit nor a bracket follows its colon.
 func startsValue(key, before, after string) bool {
 	last, _ := utf8.DecodeLastRuneInString(before)
 	next, _ := utf8.DecodeRuneInString(after)
