@@ -32,6 +32,8 @@ func (all *outages) observe(e *history.Event, at time.Duration) {
 		if i := slices.IndexFunc(*all, func(o outage) bool { return o.inForce && o.fault == e.Fault }); i >= 0 {
 			(*all)[i].end(at)
 		}
+	case history.NodeJoined:
+		all.endStalls(e.Node, at)
 	default: // A node has started, crashed or stopped.
 		all.endStalls(e.Node, at)
 		*all = append(*all, outage{fault: history.NodeDown.On(e.Node), from: at, to: at})
@@ -39,7 +41,7 @@ func (all *outages) observe(e *history.Event, at time.Duration) {
 }
 
 // endStalls ends the outages in which a node applied no cluster states. If an error such as a full
-// disk caused one, it has no end event, and lasts as long as the node's process.
+// disk caused one, it has no end event, and lasts until the node's process ends, or another has kept the name.
 func (all outages) endStalls(node string, at time.Duration) {
 	for i := range all {
 		if o := &all[i]; o.inForce && o.fault == history.NodeStalled.On(node) {

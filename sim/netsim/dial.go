@@ -22,6 +22,15 @@ func (h *Host) DialPooled(ctx context.Context, address string) (net.Conn, error)
 	return h.dial(ctx, "tcp", address, true)
 }
 
+// HasPooled reports whether this host's connection pool is ready for a port of another: [Host.DialPooled] would take no
+// round trip, and no earlier call for that host is still waiting for one.
+func (h *Host) HasPooled(to *Host, port int) bool {
+	h.net.mu.Lock()
+	defer h.net.mu.Unlock()
+	l := h.links[to]
+	return l != nil && l.pooledLocked(port) && l.dialing == 0
+}
+
 // DialContext is Dial with the signature that net/http needs. network must be "tcp" or
 // "tcp4".
 func (h *Host) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
@@ -102,6 +111,10 @@ func (c *conn) connect(ctx context.Context, pooled bool) error {
 	if pooled && ctx.Err() == nil && c.out.link.pooledLocked(c.stream.port) && c.stream.server.offerLocked() {
 		c.opened = true
 		return nil
+	}
+	if l := c.out.link; pooled {
+		l.dialing++
+		defer func() { l.dialing-- }()
 	}
 	c.out.sendLocked(Dialled, 0)
 	for {

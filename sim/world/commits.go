@@ -2,6 +2,7 @@ package world
 
 import (
 	"context"
+	"reflect"
 	"sync"
 	"sync/atomic"
 
@@ -24,6 +25,8 @@ type commit struct {
 	state   *cluster.State
 	next    *commit     // readable without the lock once a later commit is the newest
 	claimed atomic.Bool // It is known which step's write has produced it.
+	// membersVersion is the latest version so far that has changed the entry of a node.
+	membersVersion uint64
 }
 
 // sawCommit is the node's [node.Config.OnCommit].
@@ -38,7 +41,10 @@ func (inc *incarnation) sawCommit(state *cluster.State) {
 	if state.Version() <= previous.state.Version() {
 		return
 	}
-	l.newest = &commit{state: state}
+	l.newest = &commit{state: state, membersVersion: previous.membersVersion}
+	if !reflect.DeepEqual(previous.state.Nodes(), state.Nodes()) {
+		l.newest.membersVersion = state.Version()
+	}
 	previous.next = l.newest
 	inc.m.w.player.IDs.Committed(previous.state, state)
 }

@@ -57,9 +57,6 @@ func (n *socketNetwork) build(w *world) (err error) {
 	if w.wiretap, err = netsim.NewSearch([]byte(player.Mark), nil); err != nil {
 		return err
 	}
-	// This event tells the invariant checks that any message may be slow, as it can be on a busy
-	// machine.
-	w.local.checks.Observe(history.Event{Kind: history.Configured})
 	var origin atomic.Pointer[time.Time]
 	w.record.now = func() time.Duration {
 		if at := origin.Load(); at != nil {
@@ -67,6 +64,9 @@ func (n *socketNetwork) build(w *world) (err error) {
 		}
 		return 0
 	}
+	// This event tells the invariant checks that any message may be slow, as it can be on a busy
+	// machine.
+	w.local.tellChecks(history.Event{Kind: history.Configured})
 	w.local.addMembers(w.file.NodeNames())
 	if err := w.local.startMembers(); err != nil {
 		return err

@@ -68,6 +68,9 @@ func (w *nodeWitness) SendingPermitMessage(owner string, r wlm.SharedRequest, re
 		r.Search = name
 		w.namesakes.recordSender(r.Permit, name)
 	}
+	if !release {
+		w.inc.m.tellIfUnconnected(r.Search, owner)
+	}
 	return w.Witness.SendingPermitMessage(owner, r, release)
 }
 

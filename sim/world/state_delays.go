@@ -1,0 +1,96 @@
+package world
+
+import (
+	"slices"
+	"time"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/internal/runlimit"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// stateDelays sums up those of "cluster.delays" that hold up cluster states. A starting node waits in each version that
+// it replays, so they can outlast any fixed bound. The zero value has none.
+type stateDelays struct {
+	// perVersion is the longest time for which they hold up one version on one node.
+	perVersion time.Duration
+	// hangs is true if one of them reaches [SettleBound]. It then stands for a hang, for which nothing waits, and
+	// perVersion is 0.
+	hangs bool
+}
+
+func stateDelaysOf(f *scenario.File) (d stateDelays) {
+	for step, by := range f.Cluster.Delays {
+		if !holdsUpState(probe.Step(step)) {
+			continue
+		}
+		if time.Duration(by.Max) >= SettleBound(f) {
+			return stateDelays{hangs: true}
+		}
+		d.perVersion += time.Duration(by.Max)
+	}
+	return d
+}
+
+func holdsUpState(step probe.Step) bool {
+	switch step {
+	case probe.ClusterProposed, probe.ApplierReceived, probe.ApplierApply, probe.ApplierPublished, probe.ApplierNotify,
+		probe.MapWriteBegin, probe.MapWriteEnd, probe.ApplierNotified:
+		return true
+	}
+	return false
+}
+
+// replayBound returns how long "cluster.delays" can keep a starting node from catching up. It waits in every version so
+// far, and in those that are committed meanwhile: at most as many again, and two to remove and admit each node.
+func (w *world) replayBound() time.Duration {
+	bound := 0.0 // The products can overflow a Duration.
+	for _, sc := range w.clusters() {
+		if sc.stateDelays.perVersion == 0 {
+			continue
+		}
+		versions := 2 * uint64(len(sc.members.List()))
+		if latest := sc.commits.latest(); latest != nil {
+			versions += 2 * latest.state.Version()
+		}
+		bound += float64(versions) * float64(sc.stateDelays.perVersion)
+	}
+	return time.Duration(min(bound, float64(runlimit.Length)))
+}
+
+// tellDelay tells the checks of a wait in "cluster.delays" that begins now, if it holds up a cluster state.
+func (inc *incarnation) tellDelay(step probe.Step, wait time.Duration) {
+	sc := inc.m.cluster
+	if wait == 0 || !holdsUpState(step) || sc.stateDelays.hangs || inc.hasEnded() {
+		return
+	}
+	kind := history.MembersDelayed
+	if inc.knowsMembers() {
+		kind = history.StateDelayed
+	}
+	sc.tellChecks(history.Event{Kind: kind, Node: inc.m.name, Fault: history.Fault{Latency: wait}})
+}
+
+// knowsMembers reports whether this node has applied the last change of members, and no other change is due. Its lag
+// then excuses nothing. Otherwise a steady stream of updates could keep the excuse of one join open for a whole run.
+func (inc *incarnation) knowsMembers() bool {
+	sc := inc.m.cluster
+	latest := sc.commits.latest()
+	// A node that is still starting is not current yet, and inc.node may not be set.
+	if latest == nil || inc.m.current.Load() != inc || inc.node.Applied() < latest.membersVersion {
+		return false
+	}
+	isDue := func(m *member) bool { return !sc.w.member(m.name).matches(latest.state.Node(m.name)) }
+	return !slices.ContainsFunc(sc.members.List(), isDue)
+}
+
+// matches reports whether a node's entry in the cluster state, which may be nil, is right about whether it is up.
+func (m *member) matches(entry *cluster.Node) bool {
+	listed := entry != nil && !entry.Left
+	if inc := m.current.Load(); inc != nil {
+		return listed && inc.node.CaughtUp()
+	}
+	return !listed
+}
