@@ -3,6 +3,7 @@ package simtest_test
 import (
 	"context"
 	"log/slog"
+	"regexp"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/wlmsim/wlmsim/sim/interleave"
+	"github.com/wlmsim/wlmsim/sim/internal/gotest"
 	"github.com/wlmsim/wlmsim/sim/simtest"
 	"github.com/wlmsim/wlmsim/wlm"
 )
@@ -102,6 +104,58 @@ func TestPluginTableShowsAReadWhileASearchIsPreempted(t *testing.T) {
 		}
 	})
 	require.Regexp(t, `(?s)preempted before .*SingleNode.Permits at `, failure)
+}
+
+func TestPluginTableLabelsAcquireAndRelease(t *testing.T) {
+	// The limiter acquires and releases on the same line, so only the label tells its rows apart.
+	add := func(held *atomic.Int32, n int32) { held.Add(n) }
+	var held *atomic.Int32
+	acquire := func(context.Context, wlm.Bucket, int) (func(), bool) {
+		go func() { held.Load() }()
+		add(held, 1)
+		return func() { add(held, -1) }, true
+	}
+	o := simtest.Options{Scenario: limitOfOne, Plugin: func(context.Context, string) simtest.Plugin {
+		held = new(atomic.Int32)
+		return simtest.Plugin{Limiter: limiterFunc(acquire)}
+	}}
+	failure := interleaved(t, interleave.Options{}, o, failsAfterOneSearch)
+
+	var labelled []string
+	for _, m := range regexp.MustCompile(`(\S+) at \S+ (\(Acquire\)|\(release\))`).FindAllStringSubmatch(failure, -1) {
+		labelled = append(labelled, m[1]+" "+m[2])
+	}
+	require.Equal(t, []string{"atomic.Int32.Add (Acquire)", "atomic.Int32.Add (release)"}, labelled, failure)
+	require.Regexp(t, `(?s)starts, from go at \S+\n.*Int32.Load at \S+\n`, failure, "the limiter's own goroutine")
+}
+
+func TestPluginTableLabelsAPreemptionOnlyInTheLimiter(t *testing.T) {
+	for _, row := range []struct {
+		name     string
+		acquired bool
+		want     string
+	}{
+		{"in the limiter", false, `preempted before atomic.Bool.CompareAndSwap at\s+\S+\s+\(Acquire\)\n`},
+		{"in its caller", true, `preempted before \S+ at wlm/limiter.go:\d+\n`},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			body := func(t testing.TB) {
+				var called atomic.Bool
+				l := &oneSlot{wait: func() { called.Store(true) }}
+				plugin := func(context.Context, string) simtest.Plugin { return simtest.Plugin{Limiter: l} }
+				n := simtest.Node(t, simtest.Options{Scenario: limitOfOne, Plugin: plugin})
+				n.Search(slow)
+				if called.Load() && l.held.Load() == row.acquired && n.Permits("g").Held == 0 {
+					t.Fail()
+				}
+			}
+			failure := interleavedBody(t, interleave.Options{}, body).text
+			require.Regexp(t, row.want, failure)
+
+			t.Setenv(gotest.ScheduleVariable, replayed.FindStringSubmatch(failure)[1])
+			require.Regexp(t, row.want, interleavedBody(t, interleave.Options{}, body).text)
+		})
+	}
 }
 
 // lockingHandler is a log handler that takes a step whenever the node considers logging.
