@@ -166,13 +166,18 @@ func TestExcuseBeginsWithItsCauseAndEnds(t *testing.T) {
 	}
 }
 
-// The appliers never rest here, but the join is long applied.
-func TestSteadyUpdatesDoNotProlongTheExcuseOfAJoin(t *testing.T) {
+func TestLaterLagDoesNotReviveAnExcuse(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
-	steps := []string{"at: 1s, join: d3", "at: 5s, put_group: h, node_limit: 2, every: 500ms, times: 90"}
-	requireCaught(t, runWithBugs(t, "managers: 1, delays: {applier.published: 500ms}", steps, nil, 40))
+	t.Run("steady updates after a join", func(t *testing.T) {
+		steps := []string{"at: 1s, join: d3", "at: 5s, put_group: h, node_limit: 2, every: 500ms, times: 90"}
+		requireCaught(t, runWithBugs(t, "managers: 1, delays: {applier.published: 500ms}", steps, nil, 40))
+	})
+	t.Run("a delay long after a crash", func(t *testing.T) {
+		steps := []string{"at: 1s, crash: d2, for: 1s", "at: 130s, delay: applier.published, node: d2, by: 1ms, for: 1s"}
+		requireCaught(t, runWithBugs(t, "managers: 1", steps, nil, 200))
+	})
 }
 
 func TestGoTestsHoldExcusesNothingOnceItIsOver(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 // exploration, whose events reach the checks later, and whose excuses never run out.
 func (sc *scenarioCluster) tellChecks(e history.Event) {
 	if !sc.w.mode.scheduled {
-		sc.w.record.show(sc.checks, e)
+		sc.w.record.showChecks(sc.checks, e)
 	}
 }
 
@@ -62,9 +62,15 @@ func (m *member) tellIfUnconnected(search, ownerName string) {
 	}
 }
 
-// tellHoldBegins opens the excuse of a hold. The checks do not get a hold's events from the history, which has the
+// addHold registers a hold, and opens its excuse. The checks do not get a hold's events from the history, which has the
 // steps and calls that name it: one call can release several holds, and none is needed if the node's process ends.
-func (d *delay) tellHoldBegins() { d.tellHold(history.FaultBegin) }
+func (sc *scenarioCluster) addHold(d *delay) {
+	d.tellHold(history.FaultBegin)
+	sc.delays.Add(d)
+	if d.heldOn.hasEnded() { // A leave stops its node on another goroutine.
+		d.tellHoldEnds()
+	}
+}
 
 // tellHoldEnds closes the excuse of a hold. Only the first call counts.
 func (d *delay) tellHoldEnds() {
@@ -77,11 +83,15 @@ func (d *delay) tellHold(kind string) {
 	d.heldOn.m.cluster.tellChecks(history.Event{Kind: kind, Node: d.node, Fault: history.FaultKind(d.step).On(d.node)})
 }
 
-// tellHoldsEnd is called when this process has ended, and its holds with it.
-func (inc *incarnation) tellHoldsEnd() {
-	for _, d := range inc.m.cluster.delays.List() {
+// noteEnd is called when this process has ended. Its holds end with it, and its removal is due.
+func (inc *incarnation) noteEnd() {
+	sc := inc.m.cluster
+	for _, d := range sc.delays.List() {
 		if d.heldOn == inc {
 			d.tellHoldEnds()
 		}
+	}
+	if latest := sc.commits.latest(); latest != nil {
+		inc.m.versionAtStop.Store(latest.state.Version())
 	}
 }

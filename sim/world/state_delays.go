@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/sim/history"
 	"github.com/wlmsim/wlmsim/sim/internal/runlimit"
@@ -14,7 +13,7 @@ import (
 // stateDelays sums up those of "cluster.delays" that hold up cluster states. A starting node waits in each version that
 // it replays, so they can outlast any fixed bound. The zero value has none.
 type stateDelays struct {
-	// perVersion is the longest time for which they hold up one version on one node.
+	// perVersion is the sum of their longest waits. A node without a plugin waits once in each for a version.
 	perVersion time.Duration
 	// hangs is true if one of them reaches [SettleBound]. It then stands for a hang, for which nothing waits, and
 	// perVersion is 0.
@@ -73,8 +72,8 @@ func (inc *incarnation) tellDelay(step probe.Step, wait time.Duration) {
 	sc.tellChecks(history.Event{Kind: kind, Node: inc.m.name, Fault: history.Fault{Latency: wait}})
 }
 
-// knowsMembers reports whether this node has applied the last change of members, and no other change is due. Its lag
-// then excuses nothing. Otherwise a steady stream of updates could keep the excuse of one join open for a whole run.
+// knowsMembers reports whether this node has applied the last change of members, and no other change is under way. Its
+// lag then excuses nothing. Otherwise a steady stream of updates could keep the excuse of one join open for a whole run.
 func (inc *incarnation) knowsMembers() bool {
 	sc := inc.m.cluster
 	latest := sc.commits.latest()
@@ -82,15 +81,20 @@ func (inc *incarnation) knowsMembers() bool {
 	if latest == nil || inc.m.current.Load() != inc || inc.node.Applied() < latest.membersVersion {
 		return false
 	}
-	isDue := func(m *member) bool { return !sc.w.member(m.name).matches(latest.state.Node(m.name)) }
-	return !slices.ContainsFunc(sc.members.List(), isDue)
+	return !slices.ContainsFunc(sc.members.List(), func(m *member) bool { return sc.w.member(m.name).awaitsChange(latest) })
 }
 
-// matches reports whether a node's entry in the cluster state, which may be nil, is right about whether it is up.
-func (m *member) matches(entry *cluster.Node) bool {
+// updatesBeforeRemoval is how many other updates may hold up the removal of a stopped node. Without a bound, a leader
+// that never removes it would keep its own excuse open. A node that is never admitted needs none, since it fails settles.
+const updatesBeforeRemoval = 3
+
+// awaitsChange reports whether a running node has yet to be admitted, or a stopped one is about to be removed.
+func (m *member) awaitsChange(latest *commit) bool {
+	entry := latest.state.Node(m.name)
 	listed := entry != nil && !entry.Left
 	if inc := m.current.Load(); inc != nil {
-		return listed && inc.node.CaughtUp()
+		return !listed || !inc.node.CaughtUp()
 	}
-	return !listed
+	dueSince := max(m.versionAtStop.Load(), latest.membersVersion)
+	return listed && latest.state.Version() <= dueSince+updatesBeforeRemoval
 }
