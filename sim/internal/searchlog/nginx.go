@@ -37,6 +37,10 @@ func (r *reader) addNginxLine(line string) {
 		return
 	}
 
+	if holdsNginxRecord(rest) {
+		r.noteJoined(r.line)
+	}
+
 	user := ""
 	if dash := strings.LastIndex(prefix[:bracket], " - "); dash >= 0 { // the last, since syslog's header has dashes too
 		user = prefix[dash+len(" - ") : bracket]
@@ -60,7 +64,7 @@ func (r *reader) addNginxLine(line string) {
 	}
 	for _, w := range words {
 		if !w.ignored {
-			rec.set(r.fieldNamed(w.name), withoutPlaceholder(w.value))
+			rec.set(r.exactField(w.name), withoutPlaceholder(w.value))
 		}
 	}
 

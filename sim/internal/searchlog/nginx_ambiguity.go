@@ -63,7 +63,7 @@ func (r *reader) preferLabels(words []nginxWord) {
 		if mayLackUpstream(*w) {
 			w.value = "-"
 		}
-		if r.fieldNamed(w.name) == nil { // The label is known only here, as in RT=0.400 or ua=unix:/run/a.
+		if r.exactField(w.name) == nil { // The label is known only here, as in RT=0.400 or ua=unix:/run/a.
 			w.name = variable
 		}
 		if !slices.Contains(labelled, variable) {
@@ -124,7 +124,7 @@ func (r *reader) takeUAForUpstream() {
 }
 
 func (r *reader) labelMeans(w *nginxWord, m meaning) bool {
-	f := r.fieldNamed(w.label)
+	f := r.exactField(w.label)
 	return f != nil && f.meaning == m
 }
 

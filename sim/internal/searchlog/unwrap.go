@@ -50,20 +50,27 @@ func hasShape(text, shape string) bool {
 func (rec *record) isWrapper() bool {
 	message := rec[messageField].text
 	_, syntax := findRecord(message)
+	carriesLog := syntax != noSyntax || rec.hasExact(streamField, partField) || strings.Contains(message, "took_millis")
+	has := func(anyOf ...meaning) bool {
+		if carriesLog { // A collector's own indexName or userId must not turn its record into a search.
+			return rec.hasExact(anyOf...)
+		}
+		return rec.has(anyOf...)
+	}
 	switch {
-	case message == "":
+	case message == "", rec[messageField].isRespelled() && rec.hasExact(searchMarks...):
 		return false
 	case syntax == log4jSyntax, syntax == nginxSyntax: // unless a pipeline has parsed it and added the user
-		return !rec.has(durationField) || !rec.has(userField)
+		return !has(durationField) || !has(userField)
 	case strings.Contains(message, "took_millis"), strings.Contains(message, `"audit_category"`):
-		return !rec.has(durationField, categoryField)
-	case rec.marksSearch(), rec.has(userField, loggerField):
+		return !has(durationField, categoryField)
+	case has(searchMarks...), has(userField, loggerField):
 		return false
 	case syntax == jsonSyntax && (strings.Contains(message, "time") || strings.Contains(message, `"log"`)):
 		// Without one of these words, the JSON may be just a query.
 		return true
 	}
-	return rec.has(streamField, partField) || !rec.has(timeField, dateField)
+	return rec.hasExact(streamField, partField) || !has(timeField, dateField)
 }
 
 const (

@@ -1,0 +1,60 @@
+package searchlog
+
+import (
+	"regexp"
+	"strings"
+)
+
+// cutAtTab cuts a line before its next record, if a tab precedes that. The text output of the AWS CLI joins records
+// in this way. A quoted record is safe, since OpenSearch and nginx escape the tabs in what they quote.
+func cutAtTab(line string, of syntax) (record, rest string) {
+	end, seen := 0, false
+	for part := range strings.SplitSeq(line, "\t") {
+		if _, syntax := findRecord(part); syntax == of && seen {
+			return line[:end-1], line[end:]
+		} else if syntax == of {
+			seen = true
+		}
+		end += len(part) + 1
+	}
+	return line, ""
+}
+
+// nginxRequest matches the end of the time in an nginx record, and the start of its request.
+var nginxRequest = regexp.MustCompile(`\d\d\] "[A-Z]+ `)
+
+// holdsNginxRecord reports whether the end of a line has a further record of nginx.
+func holdsNginxRecord(rest string) bool {
+	return strings.Contains(rest, `] "`) && nginxRequest.MatchString(rest)
+}
+
+// holdsSlowLogRecord reports whether a further record follows the query with which rest starts. One in a string
+// is part of that query.
+func holdsSlowLogRecord(rest string) bool {
+	const mark = " took_millis["
+	if !strings.Contains(rest, mark) {
+		return false
+	}
+	quoted := false
+	for i := 0; i < len(rest); i++ {
+		switch {
+		case rest[i] == '\\':
+			i++
+		case rest[i] == '"':
+			quoted = !quoted
+		case rest[i] == '\t': // A long query is truncated, even within a string.
+			quoted = false
+		case !quoted && strings.HasPrefix(rest[i:], mark):
+			return true
+		}
+	}
+	return false
+}
+
+// noteJoined records that a line has a further record, which is not read.
+func (r *reader) noteJoined(line int) {
+	if r.Joined.Lines == 0 {
+		r.Joined.First = line
+	}
+	r.Joined.Lines++
+}

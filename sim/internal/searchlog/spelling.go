@@ -1,0 +1,99 @@
+package searchlog
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// A field is respelled if its name differs from one of [knownNames] only in where its words are separated, as
+// durationMs, TookMillis and responsetime do. Any other field is exact.
+//
+// Files that work without their respelled fields must go on working. So such a field never replaces an exact
+// one, and it stays unused if its values are invalid. retry.go ensures that for an import, and
+// spare_durations.go for a file that can be read only once.
+
+// respelledRank is added to the rank of a respelled field, which puts it behind all exact ones.
+const respelledRank = 1000
+
+// endsInSeconds tells durationS and responseTime_s from a plural such as durations.
+var endsInSeconds = regexp.MustCompile(`(\p{Ll}S|\PL[sS])\PL*$`)
+
+func isSeparator(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) }
+
+// knownSpelling returns duration_ms for durationMs, or "" if the name spells no known one.
+func knownSpelling(name string) string {
+	bare := bareName(name)
+	if strings.HasPrefix(bare, "_") {
+		return ""
+	}
+	letters := strings.Join(strings.FieldsFunc(bare, isSeparator), "")
+	for m, names := range knownNames {
+		mayHaveUnit := slices.Contains([]meaning{timeField, dateField, durationField, takesField}, meaning(m))
+		for known := range strings.FieldsSeq(names) {
+			rest, found := cutWords(letters, known)
+			if !found {
+				continue
+			}
+			unit := strings.TrimPrefix(rest, "in")
+			isUnit := unitOf[unit] != "" && (unit != "s" || endsInSeconds.MatchString(name))
+			switch {
+			case rest == "":
+				return known
+			case mayHaveUnit && (isUnit || rest == "utc"):
+				return known + "_" + unit
+			}
+		}
+	}
+	return ""
+}
+
+// cutWords is [strings.CutPrefix] for a prefix whose underscores do not count.
+func cutWords(letters, prefix string) (rest string, found bool) {
+	for word := range strings.SplitSeq(prefix, "_") {
+		if letters, found = strings.CutPrefix(letters, word); !found {
+			return "", false
+		}
+	}
+	return letters, true
+}
+
+// newRespelledField returns nil if the name spells no known one, or if another name was chosen for its meaning.
+func newRespelledField(name string, chosen map[string]string) *field {
+	name = strings.TrimSpace(name)
+	known := knownSpelling(name)
+	if known == "" {
+		return nil
+	}
+	f := newField(known, nil)
+	if f.meaning == statusField { // statusRank already ignores separators, and has turned this name down.
+		return nil
+	}
+	if int(f.meaning) < len(choosable) && chosen[choosable[f.meaning]] != "" {
+		return nil
+	}
+	f.name, f.respelling = name, known
+	f.rank += respelledRank
+	return f
+}
+
+// isRespelled is false for nil.
+func (f *field) isRespelled() bool { return f != nil && f.respelling != "" }
+
+// knownName returns the name of an exact field, and the known spelling of a respelled one.
+func (f *field) knownName() string { return cmp.Or(f.respelling, f.name) }
+
+// exactField is [reader.fieldNamed] without respelled fields.
+func (r *reader) exactField(name string) *field {
+	if f := r.fieldNamed(name); !f.isRespelled() {
+		return f
+	}
+	return nil
+}
+
+// hasExact is [record.has] without respelled fields.
+func (rec *record) hasExact(anyOf ...meaning) bool {
+	return slices.ContainsFunc(anyOf, func(m meaning) bool { return rec[m].text != "" && !rec[m].isRespelled() })
+}
