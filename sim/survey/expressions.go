@@ -77,8 +77,8 @@ func (t *polledTrace) findExpressions(w *watcher) {
 			selected := c.Resolve(text)
 			// In OpenSearch a wildcard does not match hidden indices, so system indices count only if the
 			// expression names them.
-			if !isSystemIndex(text) {
-				selected = slices.DeleteFunc(selected, isSystemIndex)
+			if !searchlog.IsSystemIndex(text) {
+				selected = slices.DeleteFunc(selected, searchlog.IsSystemIndex)
 			}
 			t.expressions[s.index] = &seenExpression{indices: selected, group: groupFor(text)}
 		}

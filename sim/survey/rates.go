@@ -10,6 +10,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/cluster"
 	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/sim/internal/searchlog"
 )
 
 // increase is how much a set of counters grew between two readings, and the time between those readings.
@@ -81,7 +82,7 @@ func (w *watcher) measure() {
 	maps.Copy(all, w.indicesAtEnd)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		switch x := w.measureIndex(all[name], peak); {
-		case isSystemIndex(name):
+		case searchlog.IsSystemIndex(name):
 			w.excludeSystemIndex(x)
 		case x.Rate > 0:
 			w.Indices = append(w.Indices, x)
@@ -135,7 +136,7 @@ func (w *watcher) measureIndex(x Index, peak float64) Index {
 	}
 	intervals := withoutJumps(w.indexStats.increases(x.Name), peak*float64(x.Shards))
 	sum := sumOf(intervals)
-	if len(intervals) == 0 && last.counts[x.Name].total > 0 && !isSystemIndex(x.Name) {
+	if len(intervals) == 0 && last.counts[x.Name].total > 0 && !searchlog.IsSystemIndex(x.Name) {
 		w.warnings = append(w.warnings, fmt.Sprintf(
 			"index %s has fewer than two consistent readings, so its searches were not measured: increase --for",
 			x.Name))

@@ -111,7 +111,7 @@ func (t *polledTrace) countUnseen(indices map[string]Index) {
 		)
 	})
 	unresolved := slices.ContainsFunc(claimOrder, func(expression searchlog.Name) bool {
-		return len(t.expressions[expression].indices) == 0 && !isSystemIndex(t.names.Text(expression))
+		return len(t.expressions[expression].indices) == 0 && !searchlog.IsSystemIndex(t.names.Text(expression))
 	})
 
 	perSearch := t.queriesPerSearch(indices)
@@ -148,7 +148,7 @@ func (t *polledTrace) countUnseen(indices map[string]Index) {
 			}
 		}
 		for _, name := range slices.Sorted(maps.Keys(w.queries)) {
-			if n := balance.claim(name); n > 0 && (!unresolved || isSystemIndex(name)) {
+			if n := balance.claim(name); n > 0 && (!unresolved || searchlog.IsSystemIndex(name)) {
 				w.unseen[t.names.Of(name)] += n
 			}
 		}
