@@ -4,7 +4,7 @@
 // [Parse] returns a syntax tree, and [Unmarshal] fills a Go value:
 //
 //	var roles map[string][]string
-//	err := safeyaml.Unmarshal(text, 600_000, &roles)
+//	unreadLine, err := safeyaml.Unmarshal(text, 600_000, &roles)
 //
 // The caller bounds the size of the text. Everything is safe for concurrent use.
 package safeyaml

@@ -29,14 +29,16 @@ func TestUnmarshalAgreesWithTheLibrary(t *testing.T) {
 	for _, text := range ordinary {
 		var want, got users
 		require.NoError(t, yaml.UnmarshalWithOptions([]byte(text), &want, yaml.Strict()), text)
-		require.NoError(t, safeyaml.Unmarshal([]byte(text), maxMarks, &got), text)
+		_, err := safeyaml.Unmarshal([]byte(text), maxMarks, &got)
+		require.NoError(t, err, text)
 		require.Equal(t, want, got, text)
 	}
 }
 
 func TestKeysOfDifferentMappingsAreNotDuplicates(t *testing.T) {
 	text := strings.Repeat("- a:\n    a: {a: [a: 1, a: 2]}\n  b:\n  - a: 1\n", 1002)
-	require.NoError(t, safeyaml.Unmarshal([]byte(text), maxMarks, new(any)))
+	_, err := safeyaml.Unmarshal([]byte(text), maxMarks, new(any))
+	require.NoError(t, err)
 }
 
 func TestPathologicalYAMLIsInvalid(t *testing.T) {
@@ -61,7 +63,8 @@ func TestPathologicalYAMLIsInvalid(t *testing.T) {
 		{strings.Repeat("a\n---\n", 101), "document markers"},
 		{strings.Repeat(",", maxMarks+1), "the maximum is 50000"},
 	} {
-		require.ErrorContains(t, safeyaml.Unmarshal([]byte(row.text), maxMarks, new(users)), row.want)
+		_, err := safeyaml.Unmarshal([]byte(row.text), maxMarks, new(users))
+		require.ErrorContains(t, err, row.want)
 	}
 }
 
@@ -70,8 +73,30 @@ func FuzzUnmarshal(f *testing.F) {
 		f.Add([]byte(text))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		if err := safeyaml.Unmarshal(text, maxMarks, new(users)); err != nil {
+		if _, err := safeyaml.Unmarshal(text, maxMarks, new(users)); err != nil {
 			require.IsType(t, &safeyaml.Error{}, err)
 		}
 	})
+}
+
+func TestSecondDocumentIsReported(t *testing.T) {
+	for _, row := range []struct {
+		text string
+		line int
+	}{
+		{"# users\n---\na: 1\n...\n# end\n", 0},
+		{"%YAML 1.2\n---\na: 1\n---\n# none\n", 0},
+		{"a: |\n  ---\n  b\n", 0},
+		{"---\na: 1\n---\nb: 1\nc: 1\n", 4},
+		{"a: 1\n...\nb: 1\n", 3},
+		{"a: 1\n---\n---\nb: 1\n", 4},
+		{"a: 1\n---\n# none\n---\nb: 1\n", 5},
+		{"{a: 1}\n--- {b: 1}\n", 2},
+	} {
+		var got map[string]any
+		line, err := safeyaml.Unmarshal([]byte(row.text), maxMarks, &got)
+		require.NoError(t, err, row.text)
+		require.Len(t, got, 1, row.text)
+		require.Equal(t, row.line, line, row.text)
+	}
 }

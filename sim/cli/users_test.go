@@ -23,8 +23,17 @@ func TestPathologicalUsersFilesGetShortErrors(t *testing.T) {
 		{withoutHashes.String(), "900 more users were not checked"},
 	} {
 		require.NoError(t, os.WriteFile(path, []byte(row.text), 0o600))
-		_, err := readUsers(path)
+		_, err := readUsers(path, t.Output())
 		require.ErrorContains(t, err, row.want)
 		require.Less(t, len(err.Error()), 20_000)
 	}
+}
+
+func TestSecondDocumentOfUsersGetsAWarning(t *testing.T) {
+	const user = `: {hash: "$2b$04$0YjFbkfv1MCzOD6SEJUOfOmsB5YLq2hGut7hLUKKxUD/WhBJ57pzK"}` + "\n"
+	var warnings strings.Builder
+	users, err := parseUsers("users.yaml", strings.NewReader("ines"+user+"---\notto"+user), &warnings)
+	require.NoError(t, err)
+	require.Len(t, users, 1)
+	require.Regexp(t, "^warning: --users users.yaml: .* from line 3 on cannot log in", warnings.String())
 }
