@@ -110,3 +110,14 @@ func skipUnderNohup(t *testing.T) {
 		t.Skip("the command would inherit nohup")
 	}
 }
+
+func TestImportChecksItsDirectoryBeforeItPolls(t *testing.T) {
+	url, _ := startPolledNode(t, 1)
+	notADirectory := filepath.Join(t.TempDir(), "file") // Permissions would not stop root.
+	require.NoError(t, os.WriteFile(notADirectory, nil, 0o600))
+
+	out, err := exec.Command("wlmsim", "import", url, "--poll", "--for=1s", "-o", notADirectory+"/a.yaml").CombinedOutput()
+	require.EqualError(t, err, fmt.Sprint("exit status ", exitInconclusive), "%s", out)
+	require.Contains(t, string(out), "want a file in a writable directory")
+	require.NotContains(t, string(out), "polling")
+}
