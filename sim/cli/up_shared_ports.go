@@ -1,0 +1,69 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/wlmsim/wlmsim/sim/live"
+)
+
+// loopbackTimeout bounds the delay of a start if a firewall drops connections. Otherwise, the kernel accepts or
+// refuses them at once.
+const loopbackTimeout = 200 * time.Millisecond
+
+// localhostAddresses returns both addresses of localhost for each node's HTTP port. It returns nil if the nodes
+// pick free ports, or do not listen on localhost.
+func localhostAddresses(firstNode string, nodes int) (all []netip.AddrPort) {
+	first, err := netip.ParseAddrPort(firstNode)
+	if err != nil { // live.Up reports it.
+		return nil
+	}
+	localhost := []netip.Addr{netip.AddrFrom4([4]byte{127, 0, 0, 1}), netip.IPv6Loopback()}
+	servesLocalhost := first.Addr().IsUnspecified() || slices.Contains(localhost, first.Addr().Unmap())
+	if first.Port() == 0 || !servesLocalhost || nodes > live.MaxNodes {
+		return nil
+	}
+	for i := range min(nodes, 1<<16-int(first.Port())) {
+		for _, ip := range localhost {
+			all = append(all, netip.AddrPortFrom(ip, first.Port()+uint16(i)))
+		}
+	}
+	return all
+}
+
+// acceptingAddresses returns the addresses at which a server accepts connections. It sends nothing. Listening does
+// not show such a server: localhost has two addresses, and macOS and Windows let a program listen on one of them
+// while another listens on all.
+func acceptingAddresses(
+	ctx context.Context, dial func(ctx context.Context, network, address string) (net.Conn, error), addresses []netip.AddrPort,
+) []string {
+	ctx, cancel := context.WithTimeout(ctx, loopbackTimeout)
+	defer cancel()
+	accepting := make([]string, len(addresses))
+	var dials sync.WaitGroup
+	for i, at := range addresses {
+		dials.Go(func() {
+			if conn, err := dial(ctx, "tcp", at.String()); err == nil {
+				_ = conn.Close() // No data can be lost.
+				accepting[i] = at.String()
+			}
+		})
+	}
+	dials.Wait()
+	return slices.DeleteFunc(accepting, func(address string) bool { return address == "" })
+}
+
+// warnOfSharedPorts names the addresses of other servers. That is no error, since a numeric address can still work.
+func warnOfSharedPorts(w io.Writer, others []string) {
+	if len(others) > 0 {
+		fmt.Fprintf(w, "warning: another server listens on %s, so requests to localhost can reach it instead of this cluster: "+
+			"stop it, or choose other ports with --http\n", strings.Join(others, ", "))
+	}
+}
