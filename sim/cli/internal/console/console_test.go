@@ -78,6 +78,7 @@ func TestInvalidRequestsSayWhy(t *testing.T) {
 		{"hold", `{"node": "m1", "step": "wlm.acquired", "group": "g"}`, "group named"},
 		{"slow", `{"sides": [["m1"]], "latency": "2h"}`, "at most 1m"},
 		{"heal", `{"id": "f1"}`, "no active fault"},
+		{"burst", `{"searches": 1, "node": "all"}`, "a burst goes to one node"},
 		{"burst", `{"searches": 1000000}`, "1 to 500"},
 		{"limit", `{"group": "g"}`, "node_limit"},
 		{"limit", `{"group": "g", "node_limit": 1, "by": "color"}`, "color"},
