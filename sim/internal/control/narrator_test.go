@@ -36,3 +36,22 @@ func TestSearchesThatHangAreCountedAsInFlight(t *testing.T) {
 		require.Equal(t, control.Searches{InFlight: 15}, samples[len(samples)-1].Loads["l"].Searches)
 	})
 }
+
+func TestFullSlotsAreShownAndLoggedOncePerStall(t *testing.T) {
+	withCluster(t, func(t *testing.T, f fixture) {
+		slots, lines := make(chan struct{}, 2), make(chan string, 100)
+		control.ShowSlots(f.Controller, slots)
+		go f.Watch(t.Context(), func(line string) { lines <- line })()
+		slots <- struct{}{}
+		for range 2 {
+			require.Empty(t, f.Status(t.Context()).Stalled)
+			slots <- struct{}{}
+			time.Sleep(11 * time.Second)
+			require.Contains(t, f.Status(t.Context()).Stalled, "2 requests in flight, which is wlmsim's own limit")
+			require.Len(t, lines, 1)
+			require.Equal(t, f.Status(t.Context()).Stalled, <-lines)
+			<-slots
+			time.Sleep(11 * time.Second)
+		}
+	})
+}
