@@ -65,8 +65,9 @@ func TestLeaveBesideAFaultPasses(t *testing.T) {
 		patient    = "failure_detection: opensearch"
 		oneManager = "managers: 1, data: 2, coordinators: 1, " + patient
 		noWarning  = "^$"
-		noLeader   = "leave d2 had no effect: no cluster manager was found"
-		nameInUse  = "leave c1 had no effect: another node is named c1, and the leader removes no name that is in use;"
+		stopped    = " had only part of its effect: the node stopped, and may still be in the cluster state: "
+		noLeader   = "leave d2" + stopped + "no cluster manager was found"
+		nameInUse  = "leave c1" + stopped + "another node is named c1, and the leader removes no name that is in use;"
 	)
 	for _, row := range testenv.Sample([]struct{ name, cluster, steps, warnings string }{
 		{"paused leader", fast, "{at: 3s, pause: leader, for: 5s}, {at: 3100ms, leave: d2}", noWarning},
@@ -74,8 +75,8 @@ func TestLeaveBesideAFaultPasses(t *testing.T) {
 		{"leader cut off", patient, "{at: 1s, link: [leader, rest], loss: 1, for: 1m}, {at: 5s, leave: d1}", noWarning},
 		{"drawn partition", "", "{at: 2s, leave: d1}, {at: 1s..3s, link: [leader, rest], loss: 1, for: 10s}", noWarning},
 		{"node cut off", fast, "{at: 3s, link: [d2, rest], loss: 1, for: 60s}, {at: 10s, leave: d2}", noLeader},
-		{"crash", "nodes: 3", "{at: 1s, leave: m2}, {at: 1100ms, crash: m2, for: 3s}", "^$|leave m2 had no effect"},
-		{"instant restart", "nodes: 3", "{at: 1s, leave: m2}, {at: 1001ms, crash: m2, for: 1ns}", "leave m2 had no effect"},
+		{"crash", "nodes: 3", "{at: 1s, leave: m2}, {at: 1100ms, crash: m2, for: 3s}", "^$|leave m2" + stopped},
+		{"instant restart", "nodes: 3", "{at: 1s, leave: m2}, {at: 1001ms, crash: m2, for: 1ns}", "leave m2" + stopped},
 		{"no quorum", oneManager, "{at: 1s, crash: m1, for: 1m}, {at: 5s, leave: d2}", noLeader},
 		{"full disk", oneManager, "{at: 1s, fail: disk, node: m1, for: 10s}, {at: 2s, leave: d2}", "no space left on device"},
 		{"endless pause", oneManager, "{at: 1s, leave: d1, id: away}, {at: 1s, pause: m1}", noWarning},

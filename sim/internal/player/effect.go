@@ -25,9 +25,10 @@ type Effect struct {
 }
 
 // reasons holds the explanations for a warning about a step: why it had no effect or may have had none, why its
-// request failed, why it could not start, why it worked only partly, or which nodes it left out. If a field is
-// given several texts, it keeps the alphabetically first, so that the output does not depend on goroutine scheduling.
-type reasons struct{ missed, uncertain, failure, impossible, partly, leftOut string }
+// request failed, why it could not start, why it worked only partly, which nodes it left out, or why a leaving node's
+// removal was not confirmed. If a field is given several texts, it keeps the alphabetically first, so that the output
+// does not depend on goroutine scheduling.
+type reasons struct{ missed, uncertain, failure, impossible, partly, leftOut, unconfirmed string }
 
 // Hit records that the step took effect. It does nothing if e is nil.
 func (e *Effect) Hit() {
@@ -52,6 +53,14 @@ func (e *Effect) Partly(format string, args ...any) { e.note(&e.partly, fmt.Spri
 
 // LeftOut is like [Effect.Partly] for nodes that the step has skipped. It hides no reason about the other nodes.
 func (e *Effect) LeftOut(why string) { e.note(&e.leftOut, why) }
+
+// Left is like [Effect.Done] for a leave, whose node stops even if its removal fails.
+func (e *Effect) Left(err error) {
+	e.Done(err)
+	if err != nil {
+		e.note(&e.unconfirmed, err.Error())
+	}
+}
 
 // Impossible records that the step could not start. A run reports that as an inconclusive check.
 func (e *Effect) Impossible(err error) { e.note(&e.impossible, err.Error()) }

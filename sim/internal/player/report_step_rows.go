@@ -31,6 +31,7 @@ func (p *Player) StepRows(r *result.Result) []result.StepRow {
 	for _, a := range p.StepLog.Actions() {
 		// Some faults only record their effect when they end, which those of an unfinished run have not.
 		summary := steplog.Summary{Text: p.rowText(a), NoEffect: finished && !p.EffectOf(a).WasHit()}
+		summary.Unconfirmed = p.EffectOf(a).reasonsSoFar().unconfirmed != ""
 		summary.MayNotStart = p.script.mayCollide[a]
 		if p.repeated[a] != nil {
 			summary.Subject = failedRepetitionsOf(a)
