@@ -24,13 +24,16 @@ type agenda struct {
 	end time.Duration
 	// started counts, by index, the repetitions of each step that have started without an error.
 	started []int
+	// timetable has the part of timed that other goroutines need.
+	timetable *timetable
 }
 
 func (p *Player) planSteps() {
 	p.agenda = agenda{
-		after:   map[string][]int{},
-		end:     load.End(p.script.file),
-		started: make([]int, len(p.script.file.Steps)),
+		after:     map[string][]int{},
+		end:       load.End(p.script.file),
+		started:   make([]int, len(p.script.file.Steps)),
+		timetable: &p.timetable,
 	}
 	a := &p.agenda
 	for i := range p.script.file.Steps {
@@ -98,6 +101,7 @@ func (a *agenda) add(number int, s *scenario.Step, begin time.Duration) {
 	for k := range max(s.Times, 1) {
 		at := begin + time.Duration(s.At) + time.Duration(k)*time.Duration(s.Every)
 		a.timed.Push(at, uint64(number), number)
+		a.timetable.plan(at, &s.Action)
 		a.end = max(a.end, at+length)
 	}
 }

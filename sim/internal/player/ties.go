@@ -1,0 +1,126 @@
+package player
+
+import (
+	"slices"
+	"time"
+
+	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+// A tie is an instant at which one fault ends and another starts, as when a crash lasts until 15s and a hold begins at
+// 15s. The first fault is then "due". Neither order suits all ties: a hold needs the restarted node, but must be in
+// place before another hold releases the goroutine that it is to catch. So there are two rules:
+//
+//  1. An end waits until the faults of its instant have started.
+//  2. A starting fault first ends the due faults that are in its way, with [Player.EndDue].
+//
+// The end of a "for" follows the first rule only if it could defeat one of those faults. Otherwise the seed decides
+// which comes first, so that both orders are tested.
+
+// liveEndTimeout is how long a step waits for faults of a live cluster to be undone.
+const liveEndTimeout = 5 * time.Second
+
+// awaitTiedStarts is called when a fault's duration has elapsed. It waits for the faults that its end could defeat.
+func (p *Player) awaitTiedStarts(f *Fault, due time.Duration) {
+	if p.script.explored {
+		return
+	}
+	tie := p.timetable.at(due)
+	if slices.ContainsFunc(tie.unstarted, func(a *scenario.Action) bool { return p.couldDefeat(f, a) }) {
+		<-tie.started
+	}
+}
+
+// couldDefeat reports whether a is a hold that could miss a goroutine which the end of f releases or starts.
+func (p *Player) couldDefeat(f *Fault, a *scenario.Action) bool {
+	resumesNode := f.InProcess || f.Type.Kind == history.NodeDown
+	return resumesNode && IsHold(a) && (a.TargetsRole() || p.covers(a.Delay.Node, f))
+}
+
+// IsHold reports whether a step blocks goroutines at a named point in the node's code.
+func IsHold(a *scenario.Action) bool {
+	return a.Delay != nil && a.Delay.By == nil && a.Delay.Step != scenario.GossipReceived
+}
+
+// covers reports whether target is the node of a fault, that node's remote cluster, or "all".
+func (p *Player) covers(target string, f *Fault) bool {
+	node := string(f.Type.Nodes)
+	return target != "" && slices.Contains([]string{node, scenario.All, p.script.file.RemoteOf(node)}, target)
+}
+
+// InjectNow is [Player.InDriver] for a fault that a Go test injects without a step.
+func (p *Player) InjectNow(inject func() error) error {
+	return p.InDriver(func() error {
+		p.beginInstant(p.Now())
+		return inject()
+	})
+}
+
+func (p *Player) beginInstant(at time.Duration) {
+	if !p.script.explored {
+		p.timetable.setCurrent(at)
+	}
+}
+
+// Due returns the faults of one type that are still in effect, although their time is over or an "end" step has named
+// them. Only the driver may call it, while it injects a fault. An exploration has no times, so it gets none.
+func (p *Player) Due(of history.Fault) (due []*Fault) {
+	if p.script.explored {
+		return nil
+	}
+	now := p.timetable.currentTime()
+	for _, f := range p.inEffect.List() {
+		if f.Type == of && f.due <= now {
+			due = append(due, f)
+		}
+	}
+	return due
+}
+
+// EndDue ends faults that [Player.Due] has returned, and waits for that. An end that takes time must not delay the
+// next steps. So a simulation waits only within the instant, and no run waits twice for one fault, or for a node that
+// is still leaving.
+func (p *Player) EndDue(faults []*Fault) {
+	var ending []*Fault
+	for _, f := range faults {
+		takesTime := !p.config.RealTime && f.due < p.timetable.currentTime()
+		if takesTime || f.wasAwaited || f.isStillLeaving() {
+			continue
+		}
+		f.wasAwaited = true
+		ending = append(ending, f)
+		if f.InProcess {
+			p.endFault(f) // This never blocks.
+		} else {
+			p.Background.Go(func() { p.endExpired(f) })
+		}
+	}
+
+	deadline := time.Now().Add(time.Nanosecond)
+	if p.config.RealTime {
+		deadline = deadline.Add(liveEndTimeout)
+	}
+	for _, f := range ending {
+		await(f.undone, time.Until(deadline))
+	}
+}
+
+// WatchEnd is called while a fault starts. The returned function reports whether the driver has reached the instant
+// of that fault's end, even if the fault is still in force.
+func (p *Player) WatchEnd(l *scenario.Lasting) (isDue func() bool) {
+	if p.script.explored {
+		return func() bool { return false }
+	}
+	began := p.timetable.currentTime()
+	return func() bool {
+		now := p.timetable.currentTime()
+		expired := l.For > 0 && now-began >= time.Duration(l.For)
+		return expired || (now > began && slices.Contains(p.timetable.at(now).endedIDs, l.ID))
+	}
+}
+
+// NoteLateRestart reports that a fault has missed a node which, by the file's times, should have been running.
+func (p *Player) NoteLateRestart(a *scenario.Action, node string) {
+	p.noteStep(a, "missed node "+node+", whose restart was due but had not finished")
+}
