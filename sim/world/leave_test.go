@@ -12,6 +12,8 @@ import (
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/player"
+	"github.com/wlmsim/wlmsim/sim/node"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/sim/world"
 )
@@ -169,6 +171,28 @@ func TestLeaveThatHangsFailsSettles(t *testing.T) {
 		require.Equal(t, check.Failed, r.Verdict, end)
 		require.Contains(t, messageOfCheck(r, string(scenario.Settles)), "the leave of d1 did not end", end)
 	}
+}
+
+// No correct node hangs in a leave once all faults are lifted, so a goroutine stands in for one. Like a leave, it is no
+// request, and ends when it is cancelled. The partition is not lifted, and keeps the cluster from settling.
+func TestLeaveThatHangsIsNoDeadlock(t *testing.T) {
+	watchForDeadlocks := func(o *world.Options) {
+		o.Plugin = func(context.Context, string) node.Plugin { return node.Plugin{} }
+	}
+	r, err := drive(t, "cluster: {managers: 1, data: 1}", func(c *world.Cluster) {
+		_, err := c.Network().Partition([]string{"m1"}, []string{"d1"})
+		require.NoError(t, err)
+		player.Of(c.Context()).Clients.Go(func() { <-c.Context().Done() })
+	}, watchForDeadlocks)
+	require.NoError(t, err)
+	require.Equal(t, check.Failed, r.Verdict)
+	require.Contains(t, messageOfCheck(r, string(scenario.Settles)), "not settled after")
+}
+
+func TestFailedLeaveSaysThatItsNodeStopped(t *testing.T) {
+	r := run(t, "{cluster: {managers: 1, data: 1}, steps: [{at: 1s, crash: m1, for: 40s}, {at: 5s, leave: d1}]}")
+	require.Contains(t, warningsOf(r), "the node stopped, and may still be in the cluster state")
+	require.Equal(t, []string{"stopped; removal not confirmed"}, r.StepRows[1].Results)
 }
 
 func TestLeaveBehindATestsHoldEnds(t *testing.T) {

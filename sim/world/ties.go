@@ -34,34 +34,25 @@ func (w *world) restartTargets(a *scenario.Action) {
 		return
 	}
 	members, _ := w.resolve(target) // The step resolves its target again, and reports the error.
-	w.restartDue(members)
+	var outages []*player.Fault
+	for _, m := range members {
+		outages = append(outages, w.dueOutages(m.name)...)
+	}
+	w.player.EndDue(outages)
 
 	for _, m := range members {
 		inc := w.member(m.name).current.Load()
 		missed := inc == nil || (a.Leave != nil && inc.leaving.Load())
-		if missed && len(m.dueOutages())+len(m.dueDiskFaults()) > 0 {
+		if missed && len(w.dueOutages(m.name)) > 0 {
 			w.player.NoteLateRestart(a, m.name)
 		}
 	}
 }
 
-// restartDue restarts the members whose outage ends now. The end of a full disk also restarts a node, if that has
-// stalled, and may have taken it down already.
-func (w *world) restartDue(members []*member) {
-	var diskFaults, outages []*player.Fault
-	for _, m := range members {
-		if inc := m.current.Load(); inc == nil || inc.stalled.Err() != nil {
-			diskFaults = append(diskFaults, m.dueDiskFaults()...)
-		}
-		outages = append(outages, m.dueOutages()...)
-	}
-	w.player.EndDue(diskFaults)
-	w.player.EndDue(outages)
+// dueOutages returns the crashes and leaves of a node that should be over by now.
+func (w *world) dueOutages(node string) []*player.Fault {
+	return w.player.Due(history.NodeDown.On(node))
 }
-
-func (m *member) dueOutages() []*player.Fault { return m.w.player.Due(history.NodeDown.On(m.name)) }
-
-func (m *member) dueDiskFaults() []*player.Fault { return m.w.player.Due(history.DiskFault.On(m.name)) }
 
 // endDueHolds makes room for next, by ending the due holds of its step on its node. The goroutines that they release
 // stay at that step until the caller has started next and calls resume. An applier with a second update in its queue

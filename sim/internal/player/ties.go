@@ -18,8 +18,9 @@ import (
 // The end of a "for" follows the first rule only if it could defeat one of those faults. Otherwise the seed decides
 // which comes first, so that both orders are tested.
 
-// liveEndTimeout is how long a step waits for faults of a live cluster to be undone.
-const liveEndTimeout = 5 * time.Second
+// liveEndTimeout is how long a step waits for faults of a live cluster to be undone. A restart takes
+// milliseconds, but a busy machine should not make a fault miss its node.
+const liveEndTimeout = 30 * time.Second
 
 // awaitTiedStarts is called when a fault's duration has elapsed. It waits for the faults that its end could defeat.
 func (p *Player) awaitTiedStarts(f *Fault, due time.Duration) {
