@@ -9,6 +9,7 @@ test-plain: ## tests the node and simtest without exact seeds
 	$(SEEDS) WLMSIM_STARTUP_SEED=random $(EXACT_GO) -fallback $(TEST) -count=1 -skip Interleaved \
 		$(NODE) ./internal/gate ./internal/periodic
 	$(SEEDS) $(GO) $(TEST) -skip '^TestManual' ./sim/simtest ./sim/campaign
+	$(SEEDS) $(GO) $(TEST) -count=1 -cpu 4 ./sim/simtest/internal/threads
 	$(SEEDS) $(GO) $(TEST) -run '^TestScripts$$/^(run|guard)$$' ./sim/cli
 
 check-patch-sample: ## runs each stage of check-patch on a few fixed inputs

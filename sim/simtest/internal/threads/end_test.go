@@ -1,0 +1,75 @@
+package threads_test
+
+import (
+	"context"
+	"os"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/internal/synctest"
+	"github.com/wlmsim/wlmsim/internal/testenv"
+	"github.com/wlmsim/wlmsim/sim/simtest"
+)
+
+func sharedLimit(latency string) simtest.Options {
+	return simtest.Options{Scenario: "{cluster: {managers: 1, data: 1, latency: " + latency + "}, groups: {g: {shared_limit: 1}}}"}
+}
+
+// Guards against a history that ends between an owner's release of a permit and the event that says so.
+func TestLastReleaseIsInTheHistory(t *testing.T) {
+	search := simtest.Search{Group: "g", Takes: time.Second}
+	for range testenv.Iterations(1, 1000) {
+		simtest.Run(t, sharedLimit("1ms"), func(c *simtest.Cluster) {
+			require.Equal(t, 200, c.Search(search).Wait().Status)
+		})
+	}
+}
+
+// Guards against an end of the run that sleeps, or waits for an idle bubble. Each row would then hang or panic.
+func TestRunEndsBesideBackgroundGoroutines(t *testing.T) {
+	reader, writer, err := os.Pipe()
+	require.NoError(t, err)
+	defer reader.Close()
+
+	for _, row := range []struct {
+		name string
+		body func(ctx context.Context)
+	}{
+		{"last sample", func(ctx context.Context) {
+			ctx, cancel := context.WithCancel(ctx)
+			defer cancel()
+			context.AfterFunc(ctx, synctest.Wait)
+			time.Sleep(time.Second)
+		}},
+		{"sampler", func(ctx context.Context) {
+			go func() {
+				for {
+					select {
+					case <-ctx.Done():
+						return
+					case <-time.After(100 * time.Millisecond):
+						synctest.Wait()
+					}
+				}
+			}()
+			time.Sleep(time.Second)
+		}},
+		{"mutex", func(ctx context.Context) {
+			var mu sync.Mutex
+			mu.Lock()
+			context.AfterFunc(ctx, mu.Unlock)
+			go mu.Lock()
+		}},
+		{"pipe", func(ctx context.Context) {
+			context.AfterFunc(ctx, func() { _ = writer.Close() })
+			go func() { _, _ = reader.Read(make([]byte, 1)) }()
+		}},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			simtest.Run(t, sharedLimit("1ms"), func(c *simtest.Cluster) { row.body(c.Context()) })
+		})
+	}
+}
