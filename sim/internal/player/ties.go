@@ -24,13 +24,18 @@ const liveEndTimeout = 30 * time.Second
 
 // awaitTiedStarts is called when a fault's duration has elapsed. It waits for the faults that its end could defeat.
 func (p *Player) awaitTiedStarts(f *Fault, due time.Duration) {
-	if p.script.explored {
-		return
-	}
-	tie := p.timetable.at(due)
+	tie := p.plannedAt(due)
 	if slices.ContainsFunc(tie.unstarted, func(a *scenario.Action) bool { return p.couldDefeat(f, a) }) {
 		<-tie.started
 	}
+}
+
+// plannedAt returns what is planned for an instant. An exploration plans nothing, and a lock would add schedules to it.
+func (p *Player) plannedAt(at time.Duration) instant {
+	if p.script.explored {
+		return instant{}
+	}
+	return p.timetable.at(at)
 }
 
 // couldDefeat reports whether a is a hold that could miss a goroutine which the end of f releases or starts.
