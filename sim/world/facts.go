@@ -21,7 +21,7 @@ func (sc *scenarioCluster) tellChecks(e history.Event) {
 // [history.NodeJoined]. It must be called whenever that may have changed.
 func (sc *scenarioCluster) tellIfJoined(name string) {
 	inc, latest := sc.w.member(name).current.Load(), sc.commits.latest()
-	if inc == nil || latest == nil || !inc.node.CaughtUp() || inc.leaving.Load() || inc.stalled.Err() != nil {
+	if inc == nil || latest == nil || !inc.node.CaughtUp() || inc.isLeaving() || inc.stalled.Err() != nil {
 		return
 	}
 	if entry := latest.state.Node(name); entry != nil && entry.ID == inc.id && !inc.m.hasActiveNamesake() {

@@ -10,35 +10,35 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/player"
 )
 
-// namesakes tells apart the searches that have the same X-Opaque-Id, [player.CommonOpaqueID]. A node
+// searchNames tells apart the searches that have the same X-Opaque-Id, [player.CommonOpaqueID]. A node
 // names a search after that header, but the checks need unique names. To give the node unique ones
 // would hide every bug in which it takes the name for an identity. So the node gets the common name,
-// and namesakes restores the unique one in whatever the node reports.
+// and searchNames restores the unique one in whatever the node reports.
 //
 // A coordinator reports the steps of a search on the goroutine that called it, which identifies the
 // search. The owner of a shared bucket reports on another, so its grant or release is identified by
-// the permit's ID. A namesake must have no nested or cross-cluster search.
+// the permit's ID. Such a search must have no nested or cross-cluster search.
 //
 // The zero value is ready to use, and is safe for concurrent use.
-type namesakes struct {
+type searchNames struct {
 	mu       sync.Mutex
-	running  map[uint64]namesake // The key is the ID of the search's goroutine.
-	byPermit map[string]string   // This has the unique name of the search that requested each shared permit.
+	running  map[uint64]runningSearch // The key is the ID of the search's goroutine.
+	byPermit map[string]string        // This has the unique name of the search that requested each shared permit.
 }
 
-// namesake is a running search, with its coordinator and its unique name.
-type namesake struct{ node, name string }
+// runningSearch has the coordinator and the unique name of a search.
+type runningSearch struct{ node, name string }
 
 // begin records that the calling goroutine runs a search, until it calls end.
-func (n *namesakes) begin(node, name string) (end func()) {
+func (n *searchNames) begin(node, name string) (end func()) {
 	id := goroutineID()
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.running == nil {
-		n.running = map[uint64]namesake{}
+		n.running = map[uint64]runningSearch{}
 		n.byPermit = map[string]string{}
 	}
-	n.running[id] = namesake{node, name}
+	n.running[id] = runningSearch{node, name}
 	return func() {
 		n.mu.Lock()
 		defer n.mu.Unlock()
@@ -47,8 +47,8 @@ func (n *namesakes) begin(node, name string) (end func()) {
 }
 
 // uniqueName returns the unique name of the search that the calling goroutine runs, given the name
-// that the node has for it. If the goroutine runs no namesake, it returns the given name and false.
-func (n *namesakes) uniqueName(name string) (string, bool) {
+// that the node has for it. If the goroutine runs no such search, it returns the given name and false.
+func (n *searchNames) uniqueName(name string) (string, bool) {
 	if name != player.CommonOpaqueID {
 		return name, false
 	}
@@ -63,7 +63,7 @@ func (n *namesakes) uniqueName(name string) (string, bool) {
 
 // uniqueNameAt returns the unique name of the search for which the calling goroutine has reached
 // the named step e.
-func (n *namesakes) uniqueNameAt(e *probe.Event) string {
+func (n *searchNames) uniqueNameAt(e *probe.Event) string {
 	name, _ := n.uniqueName(e.Search)
 	if name != player.CommonOpaqueID {
 		return name
@@ -77,7 +77,7 @@ func (n *namesakes) uniqueNameAt(e *probe.Event) string {
 }
 
 // candidates returns the unique names of the searches for which the calling goroutine may work.
-func (n *namesakes) candidates(node, name string) (names []string) {
+func (n *searchNames) candidates(node, name string) (names []string) {
 	name, _ = n.uniqueName(name)
 	if name != player.CommonOpaqueID {
 		return []string{name}
@@ -94,7 +94,7 @@ func (n *namesakes) candidates(node, name string) (names []string) {
 }
 
 // recordSender records that a search sends a message about its shared permit.
-func (n *namesakes) recordSender(permit, name string) {
+func (n *searchNames) recordSender(permit, name string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.byPermit[permit] = name

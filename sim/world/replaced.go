@@ -26,7 +26,7 @@ func (inc *incarnation) hasWithdrawn() bool {
 // withdrawn has the nodes that had withdrawn before the join. One that withdraws meanwhile should have kept its name.
 func (inc *incarnation) recordIfNameIsShared(withdrawn []*incarnation) {
 	hasName := func(other *incarnation) bool {
-		isMember := !other.joining.Load() && !other.leaving.Load() && !slices.Contains(withdrawn, other)
+		isMember := !other.joining.Load() && !other.isLeaving() && !slices.Contains(withdrawn, other)
 		return isMember && other != inc && other.m.name == inc.m.name
 	}
 	if slices.ContainsFunc(running(inc.m.cluster.members.List()), hasName) {
@@ -64,7 +64,7 @@ func (m *member) retire(keeper *member) {
 		lost, kept = kept, lost
 	}
 	fate := "was down, and was not restarted"
-	m.absent.Store(true)
+	m.standing.Store(absent)
 	if inc := m.current.Load(); inc != nil {
 		fate = "ran on outside the cluster, until the end of the run stopped it"
 		if inc.hasWithdrawn() {

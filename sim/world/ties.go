@@ -42,7 +42,7 @@ func (w *world) restartTargets(a *scenario.Action) {
 
 	for _, m := range members {
 		inc := w.member(m.name).current.Load()
-		missed := inc == nil || (a.Leave != nil && inc.leaving.Load())
+		missed := inc == nil || (a.Leave != nil && inc.isLeaving())
 		if missed && len(w.dueOutages(m.name)) > 0 {
 			w.player.NoteLateRestart(a, m.name)
 		}

@@ -15,9 +15,9 @@ import (
 // about lost requests.
 type nodeWitness struct {
 	*check.Witness
-	inc       *incarnation
-	holders   *holders.Tracker
-	namesakes *namesakes // nil if no searches share a name
+	inc         *incarnation
+	holders     *holders.Tracker
+	searchNames *searchNames // nil if no searches share a name
 }
 
 // A node would silently skip an optional method that is missing or has another signature.
@@ -27,16 +27,16 @@ var _ witness.Complete = (*nodeWitness)(nil)
 func (inc *incarnation) newWitness() *nodeWitness {
 	sc := inc.m.cluster
 	return &nodeWitness{
-		Witness: sc.checks.Witness(inc.m.name, inc.number), inc: inc, holders: sc.w.holders, namesakes: sc.namesakes,
+		Witness: sc.checks.Witness(inc.m.name, inc.number), inc: inc, holders: sc.w.holders, searchNames: sc.searchNames,
 	}
 }
 
-// uniqueName is [namesakes.uniqueName], also for a cluster without namesakes.
+// uniqueName is [searchNames.uniqueName], also for a cluster whose searches share no name.
 func (w *nodeWitness) uniqueName(search string) (string, bool) {
-	if w.namesakes == nil {
+	if w.searchNames == nil {
 		return search, false
 	}
-	return w.namesakes.uniqueName(search)
+	return w.searchNames.uniqueName(search)
 }
 
 // Searching is [check.Witness.Searching] with the search's unique name.
@@ -46,14 +46,14 @@ func (w *nodeWitness) Searching(ctx context.Context, r coordinator.Request) func
 }
 
 // Sending is [check.Witness.Sending] with the search's unique name. A shard request with a timeout has a
-// goroutine of its own. It counts for every namesake on the node, so that none is blamed for a request that
+// goroutine of its own. It counts for every search of that name on the node, so that none is blamed for a request that
 // it did not send.
 func (w *nodeWitness) Sending(search, to string, message any) {
-	if w.namesakes == nil {
+	if w.searchNames == nil {
 		w.Witness.Sending(search, to, message)
 		return
 	}
-	for _, name := range w.namesakes.candidates(w.inc.m.name, search) {
+	for _, name := range w.searchNames.candidates(w.inc.m.name, search) {
 		w.Witness.Sending(name, to, message)
 	}
 }
@@ -66,7 +66,7 @@ func (w *nodeWitness) SendingPermitMessage(owner string, r wlm.SharedRequest, re
 	}
 	if name, known := w.uniqueName(r.Search); known {
 		r.Search = name
-		w.namesakes.recordSender(r.Permit, name)
+		w.searchNames.recordSender(r.Permit, name)
 	}
 	if !release {
 		w.inc.m.tellIfUnconnected(r.Search, owner)
