@@ -111,3 +111,21 @@ func TestIsolationLosesNoKeptPacket(t *testing.T) {
 		})
 	}
 }
+
+func TestPoolIsReadyInOneDirectionOnceNoDialWaits(t *testing.T) {
+	inBubble(t, netsim.Config{Link: exactly(time.Second)}, func(n *netsim.Network) {
+		a, b := n.Host("a"), n.Host("b")
+		must(a.Listen(1))
+		must(b.Listen(1))
+		dial := func() { must(a.DialPooled(context.Background(), "b:1")) }
+		assert.False(t, a.HasPooled(b, 1))
+
+		time.AfterFunc(time.Second, dial)
+		dial()
+		assert.False(t, a.HasPooled(b, 1), "the second dial still waits")
+
+		time.Sleep(2 * time.Second)
+		assert.True(t, a.HasPooled(b, 1))
+		assert.False(t, b.HasPooled(a, 1))
+	})
+}
