@@ -150,6 +150,35 @@ func TestWholeSecondDurationsAreMissingDurations(t *testing.T) {
 	}
 }
 
+func TestRespelledColumnStaysUnusedIfItPreventsAMerge(t *testing.T) {
+	const (
+		table = "time,nodeName,durationMs\n1s,a,900\n2s,b,900\n"
+		dated = `{"time":"2026-10-26T07:33:20.1Z","durationMs":900}` + "\n"
+	)
+	for _, row := range []struct {
+		name     string
+		files    []string
+		searches int
+	}{
+		{"two copies", []string{table, table}, 2},
+		{"over a year", []string{dated + `{"startTime":"2020-01-01T00:00:00.1Z","durationMs":5}`}, 1},
+		{"two formats", []string{
+			`{"time":"1s","took":900}` + "\n" + `{"time":"9s","took":900}`,
+			`{"time":"5s","requestTime":0.9,"path":"/a/_search"}`,
+		}, 3},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			trace := importFiles(t, row.files...).Trace("requests")
+			require.Len(t, trace, row.searches)
+			require.Equal(t, 900*time.Millisecond, trace[0].Duration)
+		})
+	}
+
+	exact := strings.Replace(table, "nodeName", "node_name", 1)
+	_, err := survey.ReadLogs([]string{writeFile(t, exact), writeFile(t, exact)}, survey.LogOptions{})
+	require.ErrorContains(t, err, "seem to record the same searches")
+}
+
 func TestUpstreamsThatNameNoNode(t *testing.T) {
 	log := func(user string) string {
 		return lines(9, func(i int) string { return access(user, "/logs/_search", 200, 1+100*i, int(user[0])) })

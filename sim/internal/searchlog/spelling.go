@@ -15,6 +15,21 @@ import (
 // one, and it stays unused if its values are invalid. retry.go ensures that for an import, and
 // spare_durations.go for a file that can be read only once.
 
+// Respellings says which respelled fields an import may read. The zero value allows all.
+type Respellings int
+
+// Each of these allows fewer fields than the one before.
+const (
+	AllRespellings Respellings = iota
+	NoRespelledTimeOrNode
+	NoRespellings
+)
+
+func (s Respellings) allow(m meaning) bool {
+	isTimeOrNode := m == timeField || m == dateField || m == nodeField
+	return s == AllRespellings || (s == NoRespelledTimeOrNode && !isTimeOrNode)
+}
+
 // respelledRank is added to the rank of a respelled field, which puts it behind all exact ones.
 const respelledRank = 1000
 
