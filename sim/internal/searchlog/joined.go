@@ -20,6 +20,17 @@ func cutAtTab(line string, of syntax) (record, rest string) {
 	return line, ""
 }
 
+// recordFollowsJSON reports whether the rest of a line has a further record after a JSON object. Another object
+// counts only if it has that one's first key, unlike a suffix such as tags={"pod":"a"}.
+func recordFollowsJSON(object, rest string) bool {
+	next, syntax := findRecord(rest)
+	if syntax != jsonSyntax {
+		return syntax != noSyntax
+	}
+	firstKey, _, _ := strings.Cut(object, ":")
+	return strings.Contains(next, strings.Trim(firstKey, "{ \t"))
+}
+
 // nginxRequest matches the end of the time in an nginx record, and the start of its request.
 var nginxRequest = regexp.MustCompile(`\d\d\] "[A-Z]+ `)
 
