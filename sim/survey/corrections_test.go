@@ -2,6 +2,7 @@ package survey_test
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -173,6 +174,17 @@ func TestRespelledColumnStaysUnusedIfItPreventsAMerge(t *testing.T) {
 			require.Equal(t, 900*time.Millisecond, trace[0].Duration)
 		})
 	}
+
+	t.Run("a pipe", func(t *testing.T) {
+		out, in, err := os.Pipe()
+		require.NoError(t, err)
+		defer out.Close()
+		_, err = in.WriteString(table)
+		require.NoError(t, err)
+		require.NoError(t, in.Close())
+		_, err = survey.ReadLogs([]string{fmt.Sprintf("/dev/fd/%d", out.Fd()), writeFile(t, table)}, survey.LogOptions{})
+		require.NoError(t, err)
+	})
 
 	exact := strings.Replace(table, "nodeName", "node_name", 1)
 	_, err := survey.ReadLogs([]string{writeFile(t, exact), writeFile(t, exact)}, survey.LogOptions{})

@@ -31,8 +31,8 @@ func recordFollowsJSON(object, rest string) bool {
 	return strings.Contains(next, strings.Trim(firstKey, "{ \t"))
 }
 
-// nginxRequest matches the end of the time in an nginx record, and the start of its request.
-var nginxRequest = regexp.MustCompile(`\d\d\] "[A-Z]+ `)
+// nginxRequest matches an nginx record from the dash before its user to the start of its request.
+var nginxRequest = regexp.MustCompile(` - [^"]+ \[[^]]+\d\d\] "[A-Z]+ `)
 
 // holdsNginxRecord reports whether the end of a line has a further record of nginx.
 func holdsNginxRecord(rest string) bool {

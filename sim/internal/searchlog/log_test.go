@@ -40,7 +40,7 @@ type textSearch struct {
 
 func parse(in io.Reader, o searchlog.Options) (*textLog, error) {
 	var names searchlog.Names
-	log, err := searchlog.Read(in, o, &names)
+	log, err := readFileOrPipe(in, o, &names)
 	if err != nil {
 		return nil, err
 	}
@@ -218,4 +218,15 @@ func TestDurationsInScientificNotation(t *testing.T) {
 		require.Equal(t, want, log.Searches[0].Duration, text)
 		require.Equal(t, 3*ms/2, log.Searches[1].Duration, text)
 	}
+}
+
+func readFileOrPipe(in io.Reader, o searchlog.Options, names *searchlog.Names) (*searchlog.Log, error) {
+	if file, ok := in.(io.ReadSeeker); ok {
+		return searchlog.Read(file, o, names, searchlog.AllRespellings)
+	}
+	short, long, err := searchlog.BufferOrRead(in, o, names)
+	if short == nil {
+		return long, err
+	}
+	return readFileOrPipe(short, o, names)
 }

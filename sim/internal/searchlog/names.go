@@ -1,6 +1,8 @@
 package searchlog
 
 import (
+	"maps"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -40,6 +42,9 @@ func (n *Names) Of(text string) Name {
 	n.byText[text] = name
 	return name
 }
+
+// Clone returns a copy to which names can be added separately.
+func (n *Names) Clone() Names { return Names{slices.Clone(n.texts), maps.Clone(n.byText)} }
 
 // Text returns the text that a name stands for.
 func (n *Names) Text(name Name) string {
