@@ -56,7 +56,8 @@ func (w *world) dueOutages(node string) []*player.Fault {
 
 // endDueHolds makes room for next, by ending the due holds of its step on its node. The goroutines that they release
 // stay at that step until the caller has started next and calls resume. An applier with a second update in its queue
-// could otherwise pass the step again between the two holds.
+// could otherwise pass the step again between the two holds. They also wait for the instant's other faults, one of
+// which may be a hold of their next step.
 func (next *delay) endDueHolds() (resume func()) {
 	m := next.heldOn.m
 	due := m.w.player.Due(history.FaultKind(next.step).On(m.name))
@@ -73,7 +74,9 @@ func (next *delay) endDueHolds() (resume func()) {
 	m.cluster.delays.Add(handover)
 	m.w.player.EndDue(due)
 	return func() {
-		m.cluster.delays.Remove(handover)
-		close(handover.until)
+		m.w.player.AfterTiedStarts(func() {
+			m.cluster.delays.Remove(handover)
+			close(handover.until)
+		})
 	}
 }

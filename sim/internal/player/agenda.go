@@ -67,6 +67,7 @@ func (p *Player) planSteps() {
 // that would end a lifted fault is inconclusive, because the file means that fault to last until then.
 func (p *Player) scheduleAfter(id string) {
 	a := &p.agenda
+	endedAt := p.Now() // A live clock moves on, and steps with the same "at" must get the same instant.
 	for _, number := range a.after[id] {
 		s := &p.script.file.Steps[number]
 		if s.End != nil && slices.ContainsFunc(p.lifted, func(f *Fault) bool { return f.isEndedBy(s.End) }) {
@@ -74,7 +75,7 @@ func (p *Player) scheduleAfter(id string) {
 				"which has not ended during the fault; end %s at a fixed time", id, s.End.Of))
 			continue
 		}
-		a.add(number, s, p.Now())
+		a.add(number, s, endedAt)
 	}
 	delete(a.after, id)
 	p.plannedEnd.Store(int64(a.end))

@@ -30,6 +30,20 @@ func (p *Player) awaitTiedStarts(f *Fault, due time.Duration) {
 	}
 }
 
+// AfterTiedStarts calls do when the file's faults of this instant have started, without waiting for that. Only the
+// driver may call it, while it injects a fault.
+func (p *Player) AfterTiedStarts(do func()) {
+	tie := p.plannedAt(p.timetable.currentTime())
+	if len(tie.unstarted) == 0 {
+		do()
+		return
+	}
+	p.Background.Go(func() {
+		<-tie.started
+		do()
+	})
+}
+
 // plannedAt returns what is planned for an instant. An exploration plans nothing, and a lock would add schedules to it.
 func (p *Player) plannedAt(at time.Duration) instant {
 	if p.script.explored {

@@ -73,6 +73,14 @@ func TestFaultStartsAsAnotherEnds(t *testing.T) {
 			"at: 4s, pause: d2, for: 1s",
 			"at: 4s, delay: coordinator.fanned_out, node: d1, for: 4s",
 		}},
+		{"next step, below a second hold of the first", []string{
+			"at: 1s, delay: wlm.acquired, node: d1, for: 3s",
+			"at: 1s, crash: d2, for: 3s",
+			"at: 2s, search: s, group: g, via: d1, expect: took > 5s",
+			"at: 4s, delay: wlm.acquired, node: d1, for: 1s, allow_no_effect: true",
+			"at: 4s, pause: d2, for: 1s",
+			"at: 4s, delay: coordinator.fanned_out, node: d1, for: 4s",
+		}},
 		{"next step below an end", []string{"at: 1s, id: h, " + lag, update, "at: 5s, end: h", nextStep}},
 		{"next step after a duration", []string{"at: 1s, for: 4s, " + lag, update, nextStep}},
 		{"a hold that left the node out ends too", []string{
@@ -111,6 +119,17 @@ func TestLiveFaultStartsAsAnotherEnds(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, check.Passed, r.Verdict, r.Summary)
 	require.NotContains(t, fmt.Sprint(r.Notes), "missed node")
+}
+
+// Steps that follow the same step share their instants, whichever is written first.
+func TestLiveTieAfterAStep(t *testing.T) {
+	testenv.Slow(t)
+	text := withSteps("at: 0s, search: s", "after: s, at: 50ms, for: 50ms, "+lag, "after: s, crash: d1, for: 50ms").Scenario
+	f, err := scenario.Parse("test.yaml", []byte(text), "cluster.failure_detection=opensearch")
+	require.NoError(t, err)
+	r, err := world.RunLive(t.Context(), f, world.Options{})
+	require.NoError(t, err)
+	require.Equal(t, check.Passed, r.Verdict, r.Summary)
 }
 
 func TestGoTestHoldsAsAFaultEnds(t *testing.T) {
