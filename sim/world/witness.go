@@ -71,7 +71,17 @@ func (w *nodeWitness) SendingPermitMessage(owner string, r wlm.SharedRequest, re
 	if !release {
 		w.inc.m.tellIfUnconnected(r.Search, owner)
 	}
-	return w.Witness.SendingPermitMessage(owner, r, release)
+	tellChecks := w.Witness.SendingPermitMessage(owner, r, release)
+	if release {
+		return tellChecks
+	}
+
+	unanswered := &w.inc.m.w.unansweredPermitRequests
+	unanswered.Add(1)
+	return func() {
+		unanswered.Add(-1)
+		tellChecks()
+	}
 }
 
 // TransportingPermitMessage is [check.Witness.TransportingPermitMessage] with the search's unique name.
