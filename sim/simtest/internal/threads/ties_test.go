@@ -64,6 +64,7 @@ func TestFaultStartsAsAnotherEnds(t *testing.T) {
 		{"crash of all", []string{"at: 1s, crash: d1", "at: 5s, end: all crashes", "at: 5s, crash: all, for: 4s", d1IsDown}},
 		{"pause of all", []string{outage, "at: 5s, pause: all, for: 4s", d1IsSlow}},
 		{"leave", []string{outage, "at: 5s, leave: d1, for: 4s", d1IsDown}},
+		{"leave after a leave", []string{"at: 1s, leave: d1, for: 4s", "at: 5s, leave: d1, for: 4s", d1IsDown}},
 		{"next step, while a pause waits for a restart", []string{
 			"at: 1s, delay: wlm.acquired, node: d1, id: h",
 			"at: 1s, crash: d2, id: c",
