@@ -71,23 +71,22 @@ func (w *nodeWitness) SendingPermitMessage(owner string, r wlm.SharedRequest, re
 	if !release {
 		w.inc.m.tellIfUnconnected(r.Search, owner)
 	}
-	tellChecks := w.Witness.SendingPermitMessage(owner, r, release)
-	if release {
-		return tellChecks
-	}
-
-	unanswered := &w.inc.m.w.unansweredPermitRequests
-	unanswered.Add(1)
-	return func() {
-		unanswered.Add(-1)
-		tellChecks()
-	}
+	return w.Witness.SendingPermitMessage(owner, r, release)
 }
 
 // TransportingPermitMessage is [check.Witness.TransportingPermitMessage] with the search's unique name.
 func (w *nodeWitness) TransportingPermitMessage(owner string, r wlm.SharedRequest, release bool) (ended func(error)) {
 	r.Search, _ = w.uniqueName(r.Search)
-	return w.Witness.TransportingPermitMessage(owner, r, release)
+	recordEnd := w.Witness.TransportingPermitMessage(owner, r, release)
+	world := w.inc.m.w
+	if release || !world.mode.unscripted {
+		return recordEnd
+	}
+	world.pendingPermitRequests.Add(1)
+	return func(err error) {
+		world.pendingPermitRequests.Add(-1)
+		recordEnd(err)
+	}
 }
 
 // RequestLost implements [witness.Losses].
