@@ -156,7 +156,7 @@ func TestTableNamesASearchWhoseStartIsOmitted(t *testing.T) {
 		time.Sleep(time.Second)
 		t.Fail()
 	})
-	require.Regexp(t, `wakes from time.Sleep at \S+ \(search-17\)\n`, text)
+	require.Regexp(t, `wakes from time.Sleep at \S+ \(Acquire\) \(search-17\)\n`, text)
 }
 
 func TestRunThatFailsAnAssertionLogsNoUncheckedInvariants(t *testing.T) {
