@@ -21,18 +21,24 @@ func cutAtTab(line string, of syntax) (record, rest string) {
 }
 
 // recordFollowsJSON reports whether the rest of a line has a further record after a JSON object. Another object
-// counts only if it has that one's first key, unlike a suffix such as tags={"pod":"a"}.
+// counts only if it has that one's first key, or follows it directly and begins with one of its keys. That leaves out
+// a suffix such as tags={"pod":"a"}.
 func recordFollowsJSON(object, rest string) bool {
 	next, syntax := findRecord(rest)
 	if syntax != jsonSyntax {
 		return syntax != noSyntax
 	}
-	firstKey, _, _ := strings.Cut(object, ":")
-	return strings.Contains(next, strings.Trim(firstKey, "{ \t"))
+	followsDirectly := strings.HasPrefix(strings.TrimLeft(rest, ",; \t"), "{")
+	return strings.Contains(next, firstKey(object)) || (followsDirectly && strings.Contains(object, firstKey(next)))
 }
 
-// nginxRequest matches an nginx record from the dash before its user to the start of its request.
-var nginxRequest = regexp.MustCompile(` - [^"]+ \[[^]]+\d\d\] "[A-Z]+ `)
+func firstKey(object string) string {
+	key, _, _ := strings.Cut(object, ":")
+	return strings.Trim(key, "{ \t")
+}
+
+// nginxRequest matches an nginx record from its address, or the dash before its user, to the start of its request.
+var nginxRequest = regexp.MustCompile(`( -|\d(\.\d+){3}) [^"]+ \[[^]]+\d\d\] "[A-Z]+ `)
 
 // holdsNginxRecord reports whether the end of a line has a further record of nginx.
 func holdsNginxRecord(rest string) bool {

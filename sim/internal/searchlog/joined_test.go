@@ -29,6 +29,8 @@ func TestJoinedRecordsAreReadOrReported(t *testing.T) {
 		{object + `\n` + object, 2, 1},
 		{object + `, {"took":9,"time":"2s"}`, 2, 1},
 		{access + ` upstream [26/Oct/2026:07:33:20 +0000] "POST /a/_search HTTP/1.1" 200`, 1, 1},
+		{`{"user":"a","time":"1s","took":9}, ` + object, 2, 1},
+		{strings.ReplaceAll(access+";"+access, " - a", " a"), 2, 1},
 		{object + ",", 1, 1},
 		{object + ` tags={"pod":"a"}`, 1, 1},
 		{"EVENTS\t1\t" + slow + "\t2", 1, 1},
