@@ -78,13 +78,13 @@ func (w *nodeWitness) SendingPermitMessage(owner string, r wlm.SharedRequest, re
 func (w *nodeWitness) TransportingPermitMessage(owner string, r wlm.SharedRequest, release bool) (ended func(error)) {
 	r.Search, _ = w.uniqueName(r.Search)
 	recordEnd := w.Witness.TransportingPermitMessage(owner, r, release)
-	world := w.inc.m.w
-	if release || !world.mode.unscripted {
+	run := w.inc.m.w
+	if release || !run.mode.unscripted {
 		return recordEnd
 	}
-	world.pendingPermitRequests.Add(1)
+	run.pendingPermitRequests.Add(1)
 	return func(err error) {
-		world.pendingPermitRequests.Add(-1)
+		run.pendingPermitRequests.Add(-1)
 		recordEnd(err)
 	}
 }

@@ -30,7 +30,7 @@ func (p *Player) awaitTiedStarts(f *Fault, due time.Duration) {
 	}
 }
 
-// AfterTiedStarts calls do when the file's faults of this instant have started, without waiting for that. Only the
+// AfterTiedStarts calls do when the file's faults of this instant have started. It returns at once. Only the
 // driver may call it, while it injects a fault.
 func (p *Player) AfterTiedStarts(do func()) {
 	tie := p.plannedAt(p.timetable.currentTime())
