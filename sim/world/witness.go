@@ -77,16 +77,7 @@ func (w *nodeWitness) SendingPermitMessage(owner string, r wlm.SharedRequest, re
 // TransportingPermitMessage is [check.Witness.TransportingPermitMessage] with the search's unique name.
 func (w *nodeWitness) TransportingPermitMessage(owner string, r wlm.SharedRequest, release bool) (ended func(error)) {
 	r.Search, _ = w.uniqueName(r.Search)
-	recordEnd := w.Witness.TransportingPermitMessage(owner, r, release)
-	run := w.inc.m.w
-	if release || !run.mode.unscripted {
-		return recordEnd
-	}
-	run.pendingPermitRequests.Add(1)
-	return func(err error) {
-		run.pendingPermitRequests.Add(-1)
-		recordEnd(err)
-	}
+	return w.Witness.TransportingPermitMessage(owner, r, release)
 }
 
 // RequestLost implements [witness.Losses].

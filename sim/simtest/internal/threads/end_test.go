@@ -11,7 +11,6 @@ import (
 
 	"github.com/wlmsim/wlmsim/internal/synctest"
 	"github.com/wlmsim/wlmsim/internal/testenv"
-	"github.com/wlmsim/wlmsim/sim/exact"
 	"github.com/wlmsim/wlmsim/sim/simtest"
 )
 
@@ -29,26 +28,23 @@ func TestLastReleaseIsInTheHistory(t *testing.T) {
 	}
 }
 
-// The request for a permit has timed out, and reaches its owner as the test ends. If the run ended at that instant, the
-// grant could be in the history, and missing from the owner's final count.
-func TestRunOutlastsAGrantAtItsLastInstant(t *testing.T) {
-	if exact.Enabled {
-		t.Skip("the deterministic build has one thread")
-	}
-	const arrival = 2001 * time.Millisecond
+// Guards against an end of the run that waits for a permit request in flight. The locked mutex stops the clock.
+func TestRunEndsBesideARequestInFlight(t *testing.T) {
 	search := simtest.Search{Group: "g", Via: "m1"}
 	o := sharedLimit("1ms")
 	o.Set = []string{"cluster.failure_detection=opensearch"}
-	for range testenv.Iterations(10, 1000) {
-		r := simtest.Run(t, o, func(c *simtest.Cluster) {
-			c.Search(search).Wait() // This opens the connections.
-			time.Sleep(time.Second - c.Now())
-			c.Begin("pause: d1, for: 1s")
-			require.Equal(t, 429, c.Search(search).Wait().Status)
-			time.Sleep(arrival - c.Now())
-		})
-		require.Greater(t, r.SimulatedSeconds, arrival.Seconds())
-	}
+	simtest.Run(t, o, func(c *simtest.Cluster) {
+		c.Search(search).Wait() // This opens the connections.
+		time.Sleep(time.Second - c.Now())
+		c.Begin("pause: d1, for: 1s")
+		require.Equal(t, 429, c.Search(search).Wait().Status)
+		time.Sleep(2*time.Second + time.Millisecond/2 - c.Now())
+
+		var mu sync.Mutex
+		mu.Lock()
+		context.AfterFunc(c.Context(), mu.Unlock)
+		go mu.Lock()
+	})
 }
 
 // Guards against an end of the run that sleeps, or waits for an idle bubble. Each row would then hang or panic.
