@@ -61,7 +61,7 @@ func (a *Alone) Judge() *result.Result {
 	unsettled := a.w.settle()
 	took := time.Since(began)
 	a.w.probeLimiters()
-	a.w.judge(a.result, a.w.local.facts(took, unsettled))
+	a.w.judge(a.result, a.w.readFacts(took, unsettled))
 	return a.result
 }
 

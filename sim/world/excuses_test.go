@@ -16,11 +16,11 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/wlmsim/wlmsim/cluster/gossip"
 	"github.com/wlmsim/wlmsim/cluster/probe"
 	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/history"
+	"github.com/wlmsim/wlmsim/sim/node"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 	"github.com/wlmsim/wlmsim/sim/world"
@@ -40,7 +40,8 @@ func (c buggyConn) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-func plantBugs(n *gossip.Network) {
+func plantBugs(config *node.Config) {
+	n := &config.Gossip.Network
 	dial := n.Dial
 	n.Kept = nil
 	n.Dial = func(ctx context.Context, address string) (net.Conn, error) {

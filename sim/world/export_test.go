@@ -1,15 +1,14 @@
 package world
 
 import (
-	"github.com/wlmsim/wlmsim/cluster/gossip"
 	"github.com/wlmsim/wlmsim/sim/node"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
 )
 
-// RunTampered is like [Drive], or like [Run] if body is nil, but tamper changes the gossip network of each starting
+// RunTampered is like [Drive], or like [Run] if body is nil, but tamper changes the configuration of each starting
 // node. The checks do not learn of that, so to them it is a bug of the node.
-func RunTampered(f *scenario.File, o Options, body func(*Cluster), tamper func(*gossip.Network)) (*result.Result, error) {
+func RunTampered(f *scenario.File, o Options, body func(*Cluster), tamper func(*node.Config)) (*result.Result, error) {
 	m := simulatedMode()
 	if body != nil {
 		m = drivenMode(o, body)
@@ -20,13 +19,13 @@ func RunTampered(f *scenario.File, o Options, body func(*Cluster), tamper func(*
 
 type tamperedNetwork struct {
 	network
-	tamper func(*gossip.Network)
+	tamper func(*node.Config)
 }
 
 func (n tamperedNetwork) connect(c *node.Config, inc *incarnation) error {
 	if err := n.network.connect(c, inc); err != nil {
 		return err
 	}
-	n.tamper(&c.Gossip.Network)
+	n.tamper(c)
 	return nil
 }

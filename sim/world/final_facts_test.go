@@ -1,0 +1,136 @@
+package world_test
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/wlmsim/wlmsim/cluster/probe"
+	"github.com/wlmsim/wlmsim/internal/synctest"
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/node"
+	"github.com/wlmsim/wlmsim/sim/result"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+	"github.com/wlmsim/wlmsim/sim/world"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+const oneSharedSearch = `
+cluster: {managers: 1, data: 1, latency: 1ms, failure_detection: opensearch}
+groups: {g: {shared_limit: 1}, local: {node_limit: 1}}
+steps:
+  - {at: 0s, search: first, group: g, via: m1, expect: 200}
+`
+
+// lateGrant ends at 2s. The request for a permit has timed out by then, and reaches its owner at 2.001s.
+const lateGrant = oneSharedSearch + `
+  - {at: 0s, search: limited, group: local, via: m1, expect: 200}
+  - {at: 1s, pause: d1, for: 1s}
+  - {at: 1s, search: late, group: g, via: m1, expect: 429}
+`
+
+// An interception decides when one event of a search gets into the history, if at all.
+type interception struct {
+	search string
+	step   probe.Step
+	handle func(record func())
+}
+
+func (i interception) run(t *testing.T, text string, o world.Options, body func(*world.Cluster)) *result.Result {
+	t.Helper()
+	f, err := scenario.Parse("test.yaml", []byte(text))
+	require.NoError(t, err)
+	r, err := world.RunTampered(f, o, body, func(c *node.Config) {
+		recorder := c.Hooks[0]
+		c.Hooks[0] = probe.Observer(func(e probe.Event) {
+			if e.Search == i.search && e.Step == i.step {
+				i.handle(func() { recorder.Reach(e) })
+			} else {
+				recorder.Reach(e)
+			}
+		})
+	})
+	require.NoError(t, err)
+	return r
+}
+
+// requirePermitsAddUp does not even allow an expected failure, since no message is lost.
+func requirePermitsAddUp(t *testing.T, r *result.Result) {
+	t.Helper()
+	holds(t, r)
+	require.Empty(t, messageOfCheck(r, string(scenario.PermitsReturn)))
+}
+
+// With synctest.Wait, the owner is the slowest thread of its instant.
+func TestRunEndsAfterTheReportOfItsLastRelease(t *testing.T) {
+	var freed chan struct{}
+	slowOwner := interception{"first", probe.SharedReturn, func(record func()) {
+		close(freed)
+		synctest.Wait()
+		record()
+	}}
+	requirePermitsAddUp(t, slowOwner.run(t, oneSharedSearch, world.Options{}, func(*world.Cluster) {
+		freed = make(chan struct{})
+		<-freed
+	}))
+}
+
+// gatedLimiter allows one permit. Its second caller waits until the gate is closed.
+type gatedLimiter struct {
+	gate  chan struct{}
+	calls atomic.Int32
+	held  atomic.Bool
+}
+
+func (l *gatedLimiter) Acquire(context.Context, wlm.Bucket, int) (func(), bool) {
+	if l.calls.Add(1) == 2 {
+		<-l.gate
+	}
+	return func() { l.held.Store(false) }, !l.held.Swap(true)
+}
+
+// The run probes a plugin's limiter after the cluster has settled, so the limiter can hold it there until the owner acts.
+func TestOwnerActsAfterTheClusterHasSettled(t *testing.T) {
+	for _, row := range []struct {
+		name     string
+		step     probe.Step
+		reported bool
+	}{
+		{"reported grant", probe.SharedGrant, true},
+		{"unreported grant", probe.SharedGrant, false},
+		{"unreported release", probe.SharedReturn, false},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			var limiter gatedLimiter
+			o := world.Options{Plugin: func(_ context.Context, name string) node.Plugin {
+				if name != "m1" {
+					return node.Plugin{}
+				}
+				limiter.gate = make(chan struct{})
+				return node.Plugin{Limiter: &limiter}
+			}}
+			owner := interception{"late", row.step, func(record func()) {
+				if row.reported {
+					record()
+					close(limiter.gate)
+					return
+				}
+				close(limiter.gate)
+				synctest.Wait()
+				record()
+			}}
+			requirePermitsAddUp(t, owner.run(t, lateGrant, o, func(*world.Cluster) {}))
+		})
+	}
+}
+
+// Guards against a wait for the owner's report that excuses a missing one.
+func TestOwnerThatDropsAPermitFailsGrantsMatch(t *testing.T) {
+	silentOwner := interception{"first", probe.SharedReturn, func(func()) {}}
+	r := silentOwner.run(t, oneSharedSearch, world.Options{}, func(*world.Cluster) { time.Sleep(time.Second) })
+	require.Equal(t, check.Failed, r.Verdict)
+	require.Contains(t, messageOfCheck(r, string(scenario.GrantsMatch)), "an owner lost track of a shared permit")
+}
