@@ -2,6 +2,7 @@ package threads_test
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"sync"
 	"testing"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/wlmsim/wlmsim/internal/synctest"
 	"github.com/wlmsim/wlmsim/internal/testenv"
+	"github.com/wlmsim/wlmsim/sim/exact"
 	"github.com/wlmsim/wlmsim/sim/simtest"
 )
 
@@ -25,6 +27,29 @@ func TestLastReleaseIsInTheHistory(t *testing.T) {
 		simtest.Run(t, sharedLimit("1ms"), func(c *simtest.Cluster) {
 			require.Equal(t, 200, c.Search(search).Wait().Status)
 		})
+	}
+}
+
+// The run waits for releases from 2s to 4s. At 4s, the release of a late grant either arrives or is about to be sent.
+func TestMessageArrivesAsTheWaitForReleasesEnds(t *testing.T) {
+	if testing.Short() || exact.Enabled {
+		t.Skip("slow, and needs several threads")
+	}
+	const text = `
+cluster: {managers: 1, data: 1, latency: 1ms, failure_detection: opensearch}
+groups: {g: {shared_limit: 1}}
+steps:
+  - {at: 0s, search: first, group: g, via: m1}
+  - {at: 900ms, link: [d1, m1], one_way: true, latency: 3s, for: 200ms}
+  - {at: %s, search: late, group: g, via: m1, expect: 429}
+  - {at: 2s, expect: first == 200}
+`
+	for range testenv.Iterations(20, 500) {
+		for _, sent := range []string{"997ms", "998ms"} {
+			o := simtest.Options{Scenario: fmt.Sprintf(text, sent)}
+			simtest.Run(t, o, nil)
+			simtest.Run(t, o, func(*simtest.Cluster) {})
+		}
 	}
 }
 
