@@ -75,6 +75,26 @@ steps:
 	})
 }
 
+// In the other order, the end of one hold would remove the next.
+func TestHTTPReleasesAHoldBeforeTheNextStarts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, nodes := start(t.Context(), t, `steps:
+  - {at: 1s, delay: applier.notify, node: d1, id: first}
+  - {at: 2s, end: first}
+  - {at: 2s, delay: applier.notify, node: d1, for: 1s, every: 1s, times: 2}
+`)
+		defer p.Close()
+		require.NoError(t, p.Play(player.Body{}))
+		require.True(t, p.Drain(time.Second, nil))
+		const hold = " https://d1/_wlmsim/holds/applier.notify"
+		require.Equal(t, []string{
+			"1s PUT" + hold, "2s DELETE" + hold,
+			"2s PUT" + hold, "3s DELETE" + hold,
+			"3s PUT" + hold, "4s DELETE" + hold,
+		}, nodes.log)
+	})
+}
+
 func TestInterruptedPlayerStopsAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)

@@ -104,8 +104,8 @@ func (p *Player) Due(of history.Fault) (due []*Fault) {
 func (p *Player) EndDue(faults []*Fault) {
 	var ending []*Fault
 	for _, f := range faults {
-		takesTime := !p.config.RealTime && f.due < p.timetable.currentTime()
-		if takesTime || f.wasAwaited || f.isStillLeaving() {
+		wasDueEarlier := !p.config.RealTime && f.due < p.timetable.currentTime()
+		if wasDueEarlier || f.wasAwaited || f.isStillLeaving() {
 			continue
 		}
 		f.wasAwaited = true

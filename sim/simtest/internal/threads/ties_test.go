@@ -133,6 +133,18 @@ func TestLiveTieAfterAStep(t *testing.T) {
 	require.Equal(t, check.Passed, r.Verdict, r.Summary)
 }
 
+// On a very busy machine, the first leave can outlast its duration. The second is then skipped, and the test shows less.
+func TestLiveNodeLeavesAsItReturns(t *testing.T) {
+	testenv.Slow(t)
+	text := withSteps("at: 0s, leave: d1, for: 2s", "at: 2s, leave: d1, for: 100ms").Scenario
+	f, err := scenario.Parse("test.yaml", []byte(text), "cluster.failure_detection=opensearch")
+	require.NoError(t, err)
+	r, err := world.RunLive(t.Context(), f, world.Options{})
+	require.NoError(t, err)
+	require.Equal(t, check.Passed, r.Verdict, r.Summary)
+	require.NotContains(t, fmt.Sprint(r.Warnings), "may still be in the cluster state")
+}
+
 func TestGoTestHoldsAsAFaultEnds(t *testing.T) {
 	for _, first := range []string{"crash: d1", lag} {
 		simtest.Run(t, withSteps(update, "at: 3s, put_group: b, node_limit: 1"), func(c *simtest.Cluster) {
