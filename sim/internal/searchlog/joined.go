@@ -1,6 +1,7 @@
 package searchlog
 
 import (
+	"encoding/json"
 	"regexp"
 	"strings"
 )
@@ -29,7 +30,22 @@ func recordFollowsJSON(object, rest string) bool {
 		return syntax != noSyntax
 	}
 	followsDirectly := strings.HasPrefix(strings.TrimLeft(rest, ",; \t"), "{")
-	return strings.Contains(next, firstKey(object)) || (followsDirectly && strings.Contains(object, firstKey(next)))
+	return strings.Contains(next, firstKey(object)) || (followsDirectly && hasKey(object, firstKey(next)))
+}
+
+// hasKey reports whether any of a sequence of JSON objects has a key, given with its quotes, at its top level.
+func hasKey(objects, quotedKey string) bool {
+	if !strings.Contains(objects, quotedKey) {
+		return false
+	}
+	decoder := json.NewDecoder(strings.NewReader(objects))
+	var fields map[string]json.RawMessage
+	for decoder.Decode(&fields) == nil {
+		if fields[strings.Trim(quotedKey, `"`)] != nil {
+			return true
+		}
+	}
+	return false
 }
 
 func firstKey(object string) string {

@@ -31,6 +31,8 @@ func TestJoinedRecordsAreReadOrReported(t *testing.T) {
 		{access + ` upstream [26/Oct/2026:07:33:20 +0000] "POST /a/_search HTTP/1.1" 200`, 1, 1},
 		{`{"user":"a","time":"1s","took":9}, ` + object, 2, 1},
 		{strings.ReplaceAll(access+";"+access, " - a", " a"), 2, 1},
+		{`{"time":"1s","took":9,"kind":"pod"}, {"pod":"a"}`, 1, 1},
+		{`{"time":"1s","took":9,"k8s":{"pod":"a"}}, {"pod":"a"}`, 1, 1},
 		{object + ",", 1, 1},
 		{object + ` tags={"pod":"a"}`, 1, 1},
 		{"EVENTS\t1\t" + slow + "\t2", 1, 1},
@@ -43,4 +45,7 @@ func TestJoinedRecordsAreReadOrReported(t *testing.T) {
 		require.Len(t, replayed.Searches, 1, row.line)
 		require.Equal(t, row.records > 1, replayed.Joined.Lines == 1, row.line)
 	}
+
+	lastOfThreeIsUnread := `{"user":"a","time":"1s","took":9}` + object + ", " + object
+	require.Equal(t, 1, read(t, lastOfThreeIsUnread, searchlog.Options{}).Joined.Lines)
 }
