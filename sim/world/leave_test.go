@@ -204,3 +204,14 @@ func TestLeaveBehindATestsHoldEnds(t *testing.T) {
 	require.NoError(t, err)
 	holds(t, r)
 }
+
+func TestNewAddressAvoidsThePortForRemoteClusters(t *testing.T) {
+	const file = "{cluster: {managers: 1, data: 1}, remotes: {far: {}}, steps: [{at: 0s, crash: d1, new_address: true, for: 1s}]}"
+	r, err := drive(t, file, func(c *world.Cluster) {
+		time.Sleep(10 * time.Second)
+		status, body := ask(t, c, "d1", "GET", "/far:logs/_search", "")
+		require.Equal(t, 200, status, body)
+	})
+	require.NoError(t, err)
+	holds(t, r)
+}
