@@ -29,3 +29,11 @@ func (n tamperedNetwork) connect(c *node.Config, inc *incarnation) error {
 	n.tamper(c)
 	return nil
 }
+
+// JudgeAfter ends the history of a test's cluster, and judges it only after meanwhile has returned. That widens the
+// moment in which other threads go on beside the checks.
+func (c *Cluster) JudgeAfter(meanwhile func()) []Check {
+	facts := c.w.endWithFacts(0, c.w.settle())
+	meanwhile()
+	return c.w.judgeInvariants(facts)
+}

@@ -10,14 +10,14 @@ import (
 type finalFacts map[*scenarioCluster]*check.Facts
 
 // maxRereads bounds how often the facts are read again, in case a test's goroutines never stop searching.
-const maxRereads = 10
+const maxRereads = 100
 
 // endWithFacts ends the history, and returns facts that describe the same moment.
 //
-// The checks compare an owner's count of shared permits with its events. That count can change even in a settled
-// cluster, as when a request that has timed out arrives after all. A sleep would let the other threads finish, but a
-// test's own goroutines can keep the clock from advancing. So the run sleeps only if it has seen a permit, and otherwise
-// reads as with a seqlock: if an owner has granted or freed one since [world.settle], it settles and reads again.
+// The checks compare the nodes' counters with their events. A counter can change even in a settled cluster, when a
+// request arrives whose sender has given up. A sleep would let the other threads finish, but a test's own goroutines can
+// keep the clock from advancing. So the run sleeps only if it has seen a search or a permit. It reads as with a
+// seqlock: if the [quietPeriod] that [world.settle] began is disturbed, it settles and reads again.
 func (w *world) endWithFacts(took time.Duration, unsettled error) finalFacts {
 	facts := w.readFacts(took, unsettled)
 	for range maxRereads {
@@ -26,10 +26,10 @@ func (w *world) endWithFacts(took time.Duration, unsettled error) finalFacts {
 		}
 		// An owner changes its count first, and reports that afterwards. If no report follows, the difference is a bug,
 		// and the checks get these facts.
-		if w.record.grantsDifferFrom(facts) {
+		if w.record.lacksEvents(facts) {
 			time.Sleep(w.reportBound())
 		}
-		if w.record.endUnlessGrantsChanged() {
+		if w.record.endIfQuiet() {
 			return facts
 		}
 		unsettled = w.settle()
@@ -39,7 +39,7 @@ func (w *world) endWithFacts(took time.Duration, unsettled error) finalFacts {
 	return facts
 }
 
-// reportBound is how long an owner may take to report a change of its count. A simulated clock advances only after
+// reportBound is how long a node may take to report what it has done. A simulated clock advances only after
 // it has done so.
 func (w *world) reportBound() time.Duration {
 	if w.mode.realTime {

@@ -2,6 +2,7 @@ package world_test
 
 import (
 	"context"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -92,6 +93,14 @@ func (l *gatedLimiter) Acquire(context.Context, wlm.Bucket, int) (func(), bool) 
 	return func() { l.held.Store(false) }, !l.held.Swap(true)
 }
 
+func (l *gatedLimiter) onManager(_ context.Context, name string) node.Plugin {
+	if name != "m1" {
+		return node.Plugin{}
+	}
+	l.gate = make(chan struct{})
+	return node.Plugin{Limiter: l}
+}
+
 // The run probes a plugin's limiter after the cluster has settled, so the limiter can hold it there until the owner acts.
 func TestOwnerActsAfterTheClusterHasSettled(t *testing.T) {
 	for _, row := range []struct {
@@ -105,13 +114,6 @@ func TestOwnerActsAfterTheClusterHasSettled(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			var limiter gatedLimiter
-			o := world.Options{Plugin: func(_ context.Context, name string) node.Plugin {
-				if name != "m1" {
-					return node.Plugin{}
-				}
-				limiter.gate = make(chan struct{})
-				return node.Plugin{Limiter: &limiter}
-			}}
 			owner := interception{"late", row.step, func(record func()) {
 				if row.reported {
 					record()
@@ -122,9 +124,29 @@ func TestOwnerActsAfterTheClusterHasSettled(t *testing.T) {
 				synctest.Wait()
 				record()
 			}}
-			requirePermitsAddUp(t, owner.run(t, lateGrant, o, func(*world.Cluster) {}))
+			requirePermitsAddUp(t, owner.run(t, lateGrant, world.Options{Plugin: limiter.onManager}, func(*world.Cluster) {}))
 		})
 	}
+}
+
+func TestAbandonedSearchArrivesAfterTheClusterHasSettled(t *testing.T) {
+	const text = oneSharedSearch + "  - {at: 0s, search: limited, group: local, via: m1}"
+	var limiter gatedLimiter
+	arrival := interception{"abandoned", probe.CoordinatorRead, func(record func()) {
+		close(limiter.gate)
+		synctest.Wait()
+		record()
+	}}
+	requirePermitsAddUp(t, arrival.run(t, text, world.Options{HTTP: true, Plugin: limiter.onManager}, func(c *world.Cluster) {
+		time.Sleep(time.Second)
+		address, err := c.Address("m1")
+		require.NoError(t, err)
+		conn, err := c.Client().Dial(c.Context(), address)
+		require.NoError(t, err)
+		defer conn.Close()
+		_, err = conn.Write([]byte("GET /_search HTTP/1.1\r\nHost: m1\r\nX-Opaque-Id: abandoned\r\n\r\n"))
+		require.NoError(t, err)
+	}))
 }
 
 // Guards against a wait for the owner's report that excuses a missing one.
@@ -133,4 +155,20 @@ func TestOwnerThatDropsAPermitFailsGrantsMatch(t *testing.T) {
 	r := silentOwner.run(t, oneSharedSearch, world.Options{}, func(*world.Cluster) { time.Sleep(time.Second) })
 	require.Equal(t, check.Failed, r.Verdict)
 	require.Contains(t, messageOfCheck(r, string(scenario.GrantsMatch)), "an owner lost track of a shared permit")
+}
+
+func TestShardTaskThatEndsAfterTheHistoryIsNotExpected(t *testing.T) {
+	var checks []world.Check
+	_, err := drive(t, "cluster: {managers: 1, data: 1, latency: 5ms}", func(c *world.Cluster) {
+		for _, step := range []string{"search: s, via: m1, takes: 1ms", "end: s"} {
+			time.Sleep(time.Millisecond)
+			_, err := c.Begin(step)
+			require.NoError(t, err)
+		}
+		synctest.Wait() // The search has ended, and its shard request is still on the way to d1.
+		checks = c.JudgeAfter(func() { time.Sleep(time.Second) })
+	})
+	require.NoError(t, err)
+	stats := checks[slices.IndexFunc(checks, func(c world.Check) bool { return c.Name == string(scenario.StatsMatch) })]
+	require.Equal(t, check.Passed, stats.Verdict, stats.Message)
 }

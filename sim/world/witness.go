@@ -80,5 +80,8 @@ func (w *nodeWitness) TransportingPermitMessage(owner string, r wlm.SharedReques
 	return w.Witness.TransportingPermitMessage(owner, r, release)
 }
 
+// ShardCompleted is [check.Witness.ShardCompleted] until the history ends.
+func (w *nodeWitness) ShardCompleted(group string) { w.inc.m.w.record.showCompletion(w.Witness, group) }
+
 // RequestLost implements [witness.Losses].
 func (w *nodeWitness) RequestLost(to string, request any) { w.inc.sawLostRequest(to, request) }
