@@ -1,6 +1,7 @@
 package world
 
 import (
+	"slices"
 	"time"
 
 	"github.com/wlmsim/wlmsim/sim/check"
@@ -26,13 +27,19 @@ func (w *world) endWithFacts(took time.Duration, unsettled error) finalFacts {
 		}
 		// An owner changes its count first, and reports that afterwards. If no report follows, the difference is a bug,
 		// and the checks get these facts.
-		if w.record.lacksEvents(facts) {
+		wasBusy := facts.haveRunningSearch() || w.record.lacksEvents(facts)
+		if wasBusy {
 			time.Sleep(w.reportBound())
 		}
 		if w.record.endIfQuiet() {
 			return facts
 		}
 		unsettled = w.settle()
+		// A running search spoils the probe, and can leak a permit itself. Other disturbances repeat no probe, because
+		// a probe takes time, and a test's periodic searches would disturb each one.
+		if wasBusy {
+			w.probeLimiters()
+		}
 		facts = w.readFacts(took, unsettled)
 	}
 	w.record.end()
@@ -54,4 +61,27 @@ func (w *world) readFacts(took time.Duration, unsettled error) finalFacts {
 		facts[r] = r.facts(0, nil)
 	}
 	return facts
+}
+
+func (facts finalFacts) haveRunningSearch() bool {
+	for _, f := range facts {
+		if slices.ContainsFunc(f.Incarnations, func(inc check.Incarnation) bool { return inc.Running > 0 }) {
+			return true
+		}
+	}
+	return false
+}
+
+func (facts finalFacts) sharedPermits() map[ownedGroup]int {
+	counted := map[ownedGroup]int{}
+	for _, f := range facts {
+		for _, inc := range f.Incarnations {
+			for _, g := range inc.Permits {
+				if g.Shared > 0 {
+					counted[ownedGroup{inc.Node, inc.Number, g.Group}] = g.Shared
+				}
+			}
+		}
+	}
+	return counted
 }

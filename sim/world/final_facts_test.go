@@ -3,6 +3,7 @@ package world_test
 import (
 	"context"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -21,7 +22,7 @@ import (
 
 const oneSharedSearch = `
 cluster: {managers: 1, data: 1, latency: 1ms, failure_detection: opensearch}
-groups: {g: {shared_limit: 1}, local: {node_limit: 1}}
+groups: {g: {shared_limit: 1}, local: {node_limit: 1}, other: {node_limit: 1}}
 steps:
   - {at: 0s, search: first, group: g, via: m1, expect: 200}
 `
@@ -79,18 +80,26 @@ func TestRunEndsAfterTheReportOfItsLastRelease(t *testing.T) {
 	}))
 }
 
-// gatedLimiter allows one permit. Its second caller waits until the gate is closed.
+// gatedLimiter allows one permit per bucket. Its calls are numbered from 1.
 type gatedLimiter struct {
+	waitingCall int32 // This call waits for the gate.
+	leakingCall int32 // This call's permit is never released.
+
 	gate  chan struct{}
 	calls atomic.Int32
-	held  atomic.Bool
+	held  sync.Map
 }
 
-func (l *gatedLimiter) Acquire(context.Context, wlm.Bucket, int) (func(), bool) {
-	if l.calls.Add(1) == 2 {
+func (l *gatedLimiter) Acquire(_ context.Context, b wlm.Bucket, _ int) (func(), bool) {
+	release := func() { l.held.Delete(b) }
+	switch l.calls.Add(1) {
+	case l.waitingCall:
 		<-l.gate
+	case l.leakingCall:
+		release = func() {}
 	}
-	return func() { l.held.Store(false) }, !l.held.Swap(true)
+	_, full := l.held.Swap(b, true)
+	return release, !full
 }
 
 func (l *gatedLimiter) onManager(_ context.Context, name string) node.Plugin {
@@ -113,7 +122,7 @@ func TestOwnerActsAfterTheClusterHasSettled(t *testing.T) {
 		{"unreported release", probe.SharedReturn, false},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			var limiter gatedLimiter
+			limiter := gatedLimiter{waitingCall: 2}
 			owner := interception{"late", row.step, func(record func()) {
 				if row.reported {
 					record()
@@ -129,15 +138,18 @@ func TestOwnerActsAfterTheClusterHasSettled(t *testing.T) {
 	}
 }
 
-func TestAbandonedSearchArrivesAfterTheClusterHasSettled(t *testing.T) {
-	const text = oneSharedSearch + "  - {at: 0s, search: limited, group: local, via: m1}"
-	var limiter gatedLimiter
+// runWithAbandonedSearch lets a search without a client arrive while the first of two buckets is being probed.
+func runWithAbandonedSearch(t *testing.T, limiter *gatedLimiter) *result.Result {
+	const text = oneSharedSearch + `
+  - {at: 0s, search: limited, group: local, via: m1}
+  - {at: 500ms, search: second, group: other, via: m1}
+`
 	arrival := interception{"abandoned", probe.CoordinatorRead, func(record func()) {
 		close(limiter.gate)
 		synctest.Wait()
 		record()
 	}}
-	requirePermitsAddUp(t, arrival.run(t, text, world.Options{HTTP: true, Plugin: limiter.onManager}, func(c *world.Cluster) {
+	return arrival.run(t, text, world.Options{HTTP: true, Plugin: limiter.onManager}, func(c *world.Cluster) {
 		time.Sleep(time.Second)
 		address, err := c.Address("m1")
 		require.NoError(t, err)
@@ -146,7 +158,17 @@ func TestAbandonedSearchArrivesAfterTheClusterHasSettled(t *testing.T) {
 		defer conn.Close()
 		_, err = conn.Write([]byte("GET /_search HTTP/1.1\r\nHost: m1\r\nX-Opaque-Id: abandoned\r\n\r\n"))
 		require.NoError(t, err)
-	}))
+	})
+}
+
+func TestAbandonedSearchArrivesAfterTheClusterHasSettled(t *testing.T) {
+	requirePermitsAddUp(t, runWithAbandonedSearch(t, &gatedLimiter{waitingCall: 3}))
+}
+
+func TestAbandonedSearchHidesNoLeakOfALimiter(t *testing.T) {
+	r := runWithAbandonedSearch(t, &gatedLimiter{waitingCall: 3, leakingCall: 2})
+	require.Equal(t, check.Failed, r.Verdict)
+	require.Contains(t, messageOfCheck(r, string(scenario.PermitsReturn)), "the limiter has lost a permit")
 }
 
 // Guards against a wait for the owner's report that excuses a missing one.
@@ -157,15 +179,16 @@ func TestOwnerThatDropsAPermitFailsGrantsMatch(t *testing.T) {
 	require.Contains(t, messageOfCheck(r, string(scenario.GrantsMatch)), "an owner lost track of a shared permit")
 }
 
+// The cancelled search gives up its shard request, which arrives just after 9s.
 func TestShardTaskThatEndsAfterTheHistoryIsNotExpected(t *testing.T) {
+	const text = oneSharedSearch + `
+  - {at: 1s, link: [m1, d1], latency: 8s, for: 10ms}
+  - {at: 1s, search: cancelled, via: m1, takes: 1ms}
+  - {at: 1100ms, end: cancelled}
+`
 	var checks []world.Check
-	_, err := drive(t, "cluster: {managers: 1, data: 1, latency: 5ms}", func(c *world.Cluster) {
-		for _, step := range []string{"search: s, via: m1, takes: 1ms", "end: s"} {
-			time.Sleep(time.Millisecond)
-			_, err := c.Begin(step)
-			require.NoError(t, err)
-		}
-		synctest.Wait() // The search has ended, and its shard request is still on the way to d1.
+	_, err := drive(t, text, func(c *world.Cluster) {
+		time.Sleep(9 * time.Second)
 		checks = c.JudgeAfter(func() { time.Sleep(time.Second) })
 	})
 	require.NoError(t, err)

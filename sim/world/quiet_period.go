@@ -11,11 +11,11 @@ import (
 // A quietPeriod lasts from the last look at a settled cluster to the end of the history. If no node changes a counter
 // in that time, the counters that were read in it match the history. The recorder's mutex guards it.
 type quietPeriod struct {
-	disturbed bool // A node has reported a change of a counter in this period.
+	disturbed bool // A search, a shard task or a shared permit has begun or ended in this period.
 
-	// These two cover the whole history.
-	openSearches int                // searches that were sent and have no response
-	openGrants   map[ownedGroup]int // shared permits that were granted and not freed; no entry is 0
+	// These two cover the whole history. They show that a disturbance has yet to be reported.
+	unanswered int                // searches that were sent and have no response
+	openGrants map[ownedGroup]int // shared permits that were granted and not freed; no entry is 0
 }
 
 // ownedGroup identifies the shared permits that one instance of a node has granted for one group.
@@ -31,9 +31,10 @@ func (q *quietPeriod) observe(e *history.Event) {
 	}
 	switch e.Kind {
 	case history.RequestSent:
-		q.openSearches++
+		q.unanswered++
+	case string(probe.CoordinatorRead): // A search that was sent before the period can begin in it.
 	case history.RequestAnswered:
-		q.openSearches--
+		q.unanswered--
 	case string(probe.SharedGrant):
 		q.countGrant(e, 1)
 	case string(probe.SharedReturn):
@@ -77,12 +78,12 @@ func (r *recorder) showCompletion(witness *check.Witness, group string) {
 	}
 }
 
-// endIfQuiet is like [recorder.end], but does nothing if the quiet period was disturbed or a search has no response.
-// It reports whether the history has ended.
+// endIfQuiet is like [recorder.end], but does nothing if the quiet period was disturbed. It reports whether the
+// history has ended.
 func (r *recorder) endIfQuiet() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.quiet == nil || (!r.quiet.disturbed && r.quiet.openSearches == 0) {
+	if r.quiet == nil || !r.quiet.disturbed {
 		r.ended = true
 	}
 	return r.ended
@@ -96,19 +97,5 @@ func (r *recorder) lacksEvents(facts finalFacts) bool {
 	counted := facts.sharedPermits()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.quiet.openSearches > 0 || !maps.Equal(r.quiet.openGrants, counted)
-}
-
-func (facts finalFacts) sharedPermits() map[ownedGroup]int {
-	counted := map[ownedGroup]int{}
-	for _, f := range facts {
-		for _, inc := range f.Incarnations {
-			for _, g := range inc.Permits {
-				if g.Shared > 0 {
-					counted[ownedGroup{inc.Node, inc.Number, g.Group}] = g.Shared
-				}
-			}
-		}
-	}
-	return counted
+	return r.quiet.unanswered > 0 || !maps.Equal(r.quiet.openGrants, counted)
 }
