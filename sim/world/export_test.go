@@ -37,3 +37,6 @@ func (c *Cluster) JudgeAfter(meanwhile func()) []Check {
 	meanwhile()
 	return c.w.judgeInvariants(facts)
 }
+
+// ProbeLimiters probes the plugins' limiters, as the end of a run does.
+func (c *Cluster) ProbeLimiters() { c.w.probeLimiters() }

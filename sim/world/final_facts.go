@@ -25,8 +25,7 @@ func (w *world) endWithFacts(took time.Duration, unsettled error) finalFacts {
 		if unsettled != nil {
 			break
 		}
-		// An owner changes its count first, and reports that afterwards. If no report follows, the difference is a bug,
-		// and the checks get these facts.
+		// A node acts first, and reports that afterwards. If no report follows, it has a bug, and the checks get these facts.
 		wasBusy := facts.haveRunningSearch() || w.record.lacksEvents(facts)
 		if wasBusy {
 			time.Sleep(w.reportBound())
@@ -35,7 +34,7 @@ func (w *world) endWithFacts(took time.Duration, unsettled error) finalFacts {
 			return facts
 		}
 		unsettled = w.settle()
-		// A running search spoils the probe, and can leak a permit itself. Other disturbances repeat no probe, because
+		// A running search spoils the probe, and can leak a permit itself. Idle nodes are not probed again, because
 		// a probe takes time, and a test's periodic searches would disturb each one.
 		if wasBusy {
 			w.probeLimiters()

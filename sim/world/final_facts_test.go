@@ -2,6 +2,7 @@ package world_test
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -194,4 +195,23 @@ func TestShardTaskThatEndsAfterTheHistoryIsNotExpected(t *testing.T) {
 	require.NoError(t, err)
 	stats := checks[slices.IndexFunc(checks, func(c world.Check) bool { return c.Name == string(scenario.StatsMatch) })]
 	require.Equal(t, check.Passed, stats.Verdict, stats.Message)
+}
+
+func TestSkippedProbeKeepsTheLeakThatAnEarlierOneFound(t *testing.T) {
+	const text = oneSharedSearch + `
+  - {at: 0s, search: leaks, group: local, via: m1}
+  - {at: 1500ms, search: running, via: m1, takes: 1s}
+`
+	limiter := gatedLimiter{leakingCall: 1}
+	var checks []world.Check
+	_, err := drive(t, text, func(c *world.Cluster) {
+		for range 2 {
+			time.Sleep(time.Second)
+			c.ProbeLimiters()
+		}
+		time.Sleep(time.Second)
+		checks = c.JudgeAfter(func() {})
+	}, func(o *world.Options) { o.Plugin = limiter.onManager })
+	require.NoError(t, err)
+	require.Contains(t, fmt.Sprint(checks), "the limiter has lost a permit")
 }

@@ -32,7 +32,8 @@ func (q *quietPeriod) observe(e *history.Event) {
 	switch e.Kind {
 	case history.RequestSent:
 		q.unanswered++
-	case string(probe.CoordinatorRead): // A search that was sent before the period can begin in it.
+	case string(probe.CoordinatorRead):
+		// This changes no count, but disturbs the period: the search may have been sent before it.
 	case history.RequestAnswered:
 		q.unanswered--
 	case string(probe.SharedGrant):
