@@ -69,15 +69,14 @@ func requirePermitsAddUp(t *testing.T, r *result.Result) {
 
 // With synctest.Wait, the owner is the slowest thread of its instant.
 func TestRunEndsAfterTheReportOfItsLastRelease(t *testing.T) {
-	var freed chan struct{}
+	freed := sync.OnceValue(func() chan struct{} { return make(chan struct{}) }) // It must be made in the bubble.
 	slowOwner := interception{"first", probe.SharedReturn, func(record func()) {
-		close(freed)
+		close(freed())
 		synctest.Wait()
 		record()
 	}}
 	requirePermitsAddUp(t, slowOwner.run(t, oneSharedSearch, world.Options{}, func(*world.Cluster) {
-		freed = make(chan struct{})
-		<-freed
+		<-freed()
 	}))
 }
 
