@@ -196,12 +196,17 @@ func TestShardTaskThatEndsAfterTheHistoryIsNotExpected(t *testing.T) {
 	require.Equal(t, check.Passed, stats.Verdict, stats.Message)
 }
 
-func TestSkippedProbeKeepsTheLeakThatAnEarlierOneFound(t *testing.T) {
+func TestSkippedProbeKeepsALeakButNoPass(t *testing.T) {
+	require.Contains(t, checksAfterASkippedProbe(t, &gatedLimiter{leakingCall: 1}), "the limiter has lost a permit")
+	require.Contains(t, checksAfterASkippedProbe(t, &gatedLimiter{}), "searches are still running")
+}
+
+// checksAfterASkippedProbe probes a limiter while its node is idle, and again while a search runs.
+func checksAfterASkippedProbe(t *testing.T, limiter *gatedLimiter) string {
 	const text = oneSharedSearch + `
-  - {at: 0s, search: leaks, group: local, via: m1}
+  - {at: 0s, search: limited, group: local, via: m1}
   - {at: 1500ms, search: running, via: m1, takes: 1s}
 `
-	limiter := gatedLimiter{leakingCall: 1}
 	var checks []world.Check
 	_, err := drive(t, text, func(c *world.Cluster) {
 		for range 2 {
@@ -212,5 +217,5 @@ func TestSkippedProbeKeepsTheLeakThatAnEarlierOneFound(t *testing.T) {
 		checks = c.JudgeAfter(func() {})
 	}, func(o *world.Options) { o.Plugin = limiter.onManager })
 	require.NoError(t, err)
-	require.Contains(t, fmt.Sprint(checks), "the limiter has lost a permit")
+	return fmt.Sprint(checks)
 }

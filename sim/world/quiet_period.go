@@ -11,7 +11,7 @@ import (
 // A quietPeriod lasts from the last look at a settled cluster to the end of the history. If no node changes a counter
 // in that time, the counters that were read in it match the history. The recorder's mutex guards it.
 type quietPeriod struct {
-	disturbed bool // A search, a shard task or a shared permit has begun or ended in this period.
+	disturbed bool // In this period, a search or a shared permit has begun or ended, or a shard task has ended.
 
 	// These two cover the whole history. They show that a disturbance has yet to be reported.
 	unanswered int                // searches that were sent and have no response
