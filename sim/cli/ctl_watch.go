@@ -43,7 +43,7 @@ func watchCommand(
 			var obstacles []string
 			select {
 			case obstacles = <-found:
-				unexplained = fmt.Sprintf("the command is still running; ctl waits at most %v", ctlTimeout)
+				unexplained = fmt.Sprintf("the command is still running; ctl waits at most %v", client.HTTP.Timeout)
 			case <-silence:
 				if len(named) == 0 {
 					obstacles = []string{unexplained}

@@ -44,6 +44,8 @@ func logOf(t *testing.T, api http.RoundTripper, seconds time.Duration, line stri
 		switch words[0] {
 		case "burst":
 			require.Error(t, f.sendBurst(ctx, s, clientOf(api), words[1:]))
+		case "load":
+			require.Error(t, f.sendLoad(ctx, s, clientOf(api), words[1:]))
 		case "limit":
 			require.Error(t, f.setLimit(ctx, s, clientOf(api), words[1:]))
 		default:
@@ -59,7 +61,7 @@ func TestNoCtlCommandWaitsInSilence(t *testing.T) {
 		<-r.Context().Done()
 		return nil, r.Context().Err()
 	})
-	arguments := map[string]string{"status": "", "heal": "", "limit": " g 1"}
+	arguments := map[string]string{"status": "", "heal": "", "load": "", "limit": " g 1"}
 	for _, v := range ctlVerbs {
 		verb, _, _ := strings.Cut(v.use, " ")
 		rest, special := arguments[verb]

@@ -13,7 +13,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/internal/control"
 )
 
-var liveScripts = []string{"uplot/uPlot.iife.min.js", "elements.js", "metrics.js", "curve.js", "live/api.js", "live/start.js", "live/watch.js", "live/charts.js", "live/controls.js", "live/tour.js", "live/main.js"}
+var liveScripts = []string{"uplot/uPlot.iife.min.js", "elements.js", "metrics.js", "curve.js", "live/api.js", "live/start.js", "live/watch.js", "live/charts.js", "live/controls.js", "live/load.js", "live/tour.js", "live/main.js"}
 
 // Live serves the page of a running cluster, whose control API must have the same origin.
 // curl is how the commands that it shows begin, such as "curl -u admin".

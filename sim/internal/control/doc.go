@@ -13,7 +13,7 @@
 // A command that did not achieve its purpose returns an error, see [IncompleteError].
 //
 // A [Meter] in each node counts its searches. [Controller.Watch] samples those counts, and
-// those of a scenario's clients, into the [History] that the live page draws, and logs what changes.
+// those of the loads' clients, into the [History] that the live page draws, and logs what changes.
 // [Narrate] writes the log of a node that runs without a controller. Before there is a controller,
 // a [Barrier] keeps clients waiting until the cluster is set up.
 package control

@@ -4,6 +4,7 @@
 const pollMs = 250;
 const historyMs = 1000;
 let charts = new Charts();
+let loadsRun = false;                                         // as of the latest status
 
 async function poll() {
   const status = await fetchStatus().catch(() => undefined);
@@ -13,6 +14,7 @@ async function poll() {
     replaceIfChanged('headline', h('span', {class: 'fault'}, 'No response from wlmsim up: retrying'));
     return;
   }
+  loadsRun = Boolean(status.loads);
   drawStatus(status);
   refreshControls(status);
 }
@@ -20,7 +22,7 @@ async function poll() {
 async function pollHistory() {
   const history = await fetchHistory().catch(() => undefined);  // poll reports the failure
   setTimeout(pollHistory, historyMs);
-  if (history) charts.draw(history);
+  if (history) charts.draw(history, loadsRun);
 }
 
 matchMedia('(prefers-color-scheme: dark)').addEventListener('change', () => { charts = new Charts(); });

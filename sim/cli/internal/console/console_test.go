@@ -35,7 +35,7 @@ func start(t *testing.T, profile string) fixture {
 	require.NoError(t, c.CreateIndex(t.Context(), cluster.CreateIndex{Name: "logs", UUID: strings.Repeat("x", 22), Shards: 1}))
 	controller, err := c.Control()
 	require.NoError(t, err)
-	config := console.Config{Controller: controller, Switches: switches, Nodes: &http.Client{}, Index: "logs"}
+	config := console.Config{Controller: controller, Switches: switches, Nodes: &http.Client{}, Loads: &http.Client{}, Index: "logs"}
 	return fixture{controller, console.New(config).Handler}
 }
 
@@ -60,6 +60,7 @@ func TestOtherOriginsAreForbidden(t *testing.T) {
 		{"Sec-Fetch-Site": {"same-origin"}, "Host": {"rebound.example:1"}},
 	} {
 		require.Equal(t, 403, f.request("POST", "kill", `{"node": "m1"}`, header).Code, header)
+		require.Equal(t, 403, f.request("POST", "load", `{"for": "1ms"}`, header).Code, header)
 		require.Equal(t, 403, f.request("GET", "status", "", header).Code, header)
 	}
 	require.Contains(t, f.request("POST", "heal", "", http.Header{"Origin": {"http://localhost:1"}}).Body.String(), `"state":"running"`)
@@ -80,6 +81,13 @@ func TestInvalidRequestsSayWhy(t *testing.T) {
 		{"heal", `{"id": "f1"}`, "no active fault"},
 		{"burst", `{"searches": 1, "node": "all"}`, "a burst goes to one node"},
 		{"burst", `{"searches": 1000000}`, "1 to 500"},
+		{"load", `{"retry": 3}`, "unknown field"},
+		{"load", `{"rate": "60001/m"}`, "at most 1000/s"},
+		{"load", `{"for": "61m"}`, "at most 1h"},
+		{"load", `{"takes": "61s"}`, "at most 1m"},
+		{"load", `{"cancel_after": "soon"}`, "cancel_after"},
+		{"load", `{"via": "m7"}`, "one of m1, leader or all"},
+		{"load", `{"group": "g"}`, "group named"},
 		{"limit", `{"group": "g"}`, "node_limit"},
 		{"limit", `{"group": "g", "node_limit": 1, "by": "color"}`, "color"},
 	} {

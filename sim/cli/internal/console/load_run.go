@@ -1,0 +1,192 @@
+package console
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/wlmsim/wlmsim/internal/periodic"
+	"github.com/wlmsim/wlmsim/internal/throttleby"
+	"github.com/wlmsim/wlmsim/sim/internal/control"
+	"github.com/wlmsim/wlmsim/sim/internal/load"
+	"github.com/wlmsim/wlmsim/sim/internal/outcome"
+	"github.com/wlmsim/wlmsim/sim/live"
+	"github.com/wlmsim/wlmsim/sim/scenario"
+)
+
+const (
+	// maxLateness is how late a search may be before its load skips the backlog, as after a pause of the process.
+	maxLateness = time.Second
+	// lastCall is how long after the end of a load a search that is due may still be sent. Without it, a search
+	// that is due in the last instant would race with the end.
+	lastCall = 250 * time.Millisecond
+	// grace is how long a load that has ended waits for its last searches, beyond their service time.
+	grace = 5 * time.Second
+	// refreshInterval is how often a load reads the status. It is short enough for the first row to have a warning.
+	refreshInterval = 500 * time.Millisecond
+)
+
+// loadRun is a load that a client has started.
+type loadRun struct {
+	spec    scenario.Load
+	began   time.Time
+	runner  load.Runner
+	urls    map[string]string // by node name
+	send    func(ctx context.Context, nodeURL string, m load.Message) load.Reply
+	watch   *loadWatch
+	failure atomic.Pointer[string] // describes the first error
+}
+
+// sendLoad sends a load until its time is over or the caller disconnects. It passes each [LoadLine] to progress.
+func (s *server) sendLoad(r *http.Request, l Load, progress func(any)) (any, error) {
+	run, err := s.newLoadRun(r, l)
+	if err != nil {
+		return nil, err
+	}
+	description, reportedUntil := l.describe(run.spec.Via.Nodes), time.Now().UnixMilli()
+	name, end, err := control.AddLoad(s.Controller, description, &run.runner.Tally)
+	if err != nil {
+		return nil, err
+	}
+	run.spec.Name, run.began = name, time.Now()
+	started, soFar := control.LoadStarted(name, description), run.result()
+
+	// This goroutine never writes to the caller, so the load ends on time even if the caller stops reading.
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		defer end()
+		refresh := func() { run.watch.refresh(r.Context(), s.Controller) }
+		stopRefreshing := periodic.Every(refreshInterval, refresh)
+		run.sendAll(r.Context())
+		stopRefreshing()
+		refresh()
+	}()
+
+	ticks := time.NewTicker(time.Second)
+	defer ticks.Stop()
+	progress(LoadLine{LoadResult: soFar, Events: []string{started}})
+	for ended := false; !ended; {
+		var line LoadLine
+		select {
+		case <-ticks.C:
+			line.ElapsedMs = time.Since(run.began).Milliseconds()
+		case <-done:
+			ended = true
+		}
+
+		history := s.Controller.History()
+		line.LoadResult = run.result()
+		line.Second = new(control.Between(soFar.Totals, line.Totals))
+		line.Events = slices.DeleteFunc(control.EventsSince(history, reportedUntil), func(e string) bool { return e == started })
+		progress(line)
+		soFar, reportedUntil = line.LoadResult, history.Now
+	}
+	return soFar, nil
+}
+
+// newLoadRun checks a load against the cluster. The result still lacks its name.
+func (s *server) newLoadRun(r *http.Request, l Load) (*loadRun, error) {
+	spec, err := l.Parse(func(field string) string { return field })
+	if err != nil {
+		return nil, err
+	}
+	status := s.Controller.Status(r.Context())
+	spec.Index = s.Index
+	spec.Via.Nodes, err = l.nodes(status)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := status.Group(l.Group); err != nil && l.Group != "" {
+		return nil, err
+	}
+
+	run := &loadRun{
+		spec: spec,
+		runner: load.Runner{
+			RealTime: true, Slots: control.SharedSlots(s.Controller, live.MaxInFlight), MaxLateness: maxLateness,
+			Tally: load.Tally{CountOnly: true},
+		},
+		urls:  map[string]string{},
+		send:  senderAs(r, s.Loads),
+		watch: newLoadWatch(l, s.Switches, status),
+	}
+	for _, n := range status.Nodes {
+		run.urls[n.Name] = n.URL
+	}
+	return run, nil
+}
+
+// plan returns the plan that the load would have in a scenario with the seed 0.
+func (l *loadRun) plan() *load.Plan {
+	f := (&scenario.File{Load: []scenario.Load{l.spec}}).Filled()
+	return load.NewPlan(f, &f.Load[0], 0)
+}
+
+// sendAll sends searches until the load's time is over or ctx ends, and then waits for the last ones.
+func (l *loadRun) sendAll(ctx context.Context) {
+	// The searches in flight outlive ctx, because the nodes would count cancelled ones as errors.
+	waiting, giveUp := context.WithCancel(context.WithoutCancel(ctx))
+	defer giveUp()
+	l.runner.NewSender = func(throttleby.Principal) load.Sender { return load.Sender{Context: waiting, Attempt: l.attempt} }
+
+	end := l.began.Add(time.Duration(l.spec.For))
+	sending, stop := context.WithDeadline(ctx, end.Add(lastCall))
+	defer stop()
+	l.runner.Run(sending, l.plan(), l.began)
+	select {
+	case <-time.After(time.Until(end)):
+	case <-ctx.Done():
+	}
+
+	patience := grace
+	if l.spec.Takes != nil {
+		patience += time.Duration(l.spec.Takes.Fixed)
+	}
+	timer := time.AfterFunc(patience, giveUp)
+	defer timer.Stop()
+	l.runner.Wait()
+
+	// The runner has not counted the searches that were still waiting for a slot at the end.
+	if ctx.Err() == nil {
+		l.runner.Skipped.Store(countSearches(l.plan()) - uint64(l.runner.Tally.Counts().Sent))
+	}
+}
+
+func countSearches(plan *load.Plan) (count uint64) {
+	for _, more := plan.Next(); more; _, more = plan.Next() {
+		count++
+	}
+	return count
+}
+
+// attempt sends one search. It has no ID of a burst, which would overwrite the group's [control.Group.LastBurst].
+func (l *loadRun) attempt(ctx context.Context, search *load.Request) load.Response {
+	group := l.watch.group.Load()
+	m := search.Encode(group.id)
+	m.Roles = l.watch.who.Roles
+	reply := l.send(ctx, l.urls[search.Node()], m)
+
+	response := reply.Response()
+	group.observe(reply, response)
+	if outcome.IsError(response.Outcome()) && ctx.Err() == nil && l.failure.Load() == nil {
+		err := reply.Err
+		if err == nil {
+			err = errorOfReply(reply)
+		}
+		l.failure.CompareAndSwap(nil, new(search.Node()+": "+err.Error()))
+	}
+	return response
+}
+
+// result returns the result so far.
+func (l *loadRun) result() LoadResult {
+	r := LoadResult{Totals: control.TotalsOf(l.spec.Name, &l.runner.Tally), Skipped: l.runner.Skipped.Load()}
+	l.watch.addWarningsTo(&r)
+	if failure := l.failure.Load(); failure != nil {
+		r.Failure = *failure
+	}
+	return r
+}

@@ -1,0 +1,107 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/wlmsim/wlmsim/coordinator/rest"
+	"github.com/wlmsim/wlmsim/sim/internal/control"
+	"github.com/wlmsim/wlmsim/sim/internal/load"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// loadWatch follows the cluster while a load runs, since users change the cluster to see what the load does then.
+// It knows the current ID of the load's group, which changes if the group is deleted and created again, and what
+// the user should be warned of. It is safe for concurrent use.
+type loadWatch struct {
+	groupName string // "": by the rules
+	who       wlm.Principal
+	switches  wlm.Switches
+	group     atomic.Pointer[groupState]
+
+	mu        sync.Mutex
+	unlimited string // why the latest searches met no limit, or ""
+	stalled   string
+	injected  string
+}
+
+// groupState is a load's group between two changes. Each search reports its response to the state in which it was
+// sent. So a slow search that began before a limit was set cannot cause a warning about that limit.
+type groupState struct {
+	id           string
+	whyUnlimited string // explains searches that meet no limit, in case there are any
+	// notEnforced says that a permit is no sign of a limit: in monitor mode, some searches hold one.
+	notEnforced bool
+
+	// These say which responses have arrived since the last refresh.
+	sawLimited, sawUnlimited atomic.Bool
+}
+
+func (g *groupState) observe(reply load.Reply, response load.Response) {
+	heldPermit := reply.Header.Get(rest.HeaderPermit) == "true"
+	if response.Throttled || (heldPermit && !g.notEnforced) {
+		g.sawLimited.Store(true)
+	} else if reply.Status == http.StatusOK {
+		g.sawUnlimited.Store(true)
+	}
+}
+
+func newLoadWatch(l Load, switches wlm.Switches, status *control.Status) *loadWatch {
+	w := &loadWatch{groupName: l.Group, who: principalOf(l.User, l.Role), switches: switches}
+	w.group.Store(&groupState{})
+	w.update(status)
+	return w
+}
+
+// refresh reads the cluster's status, unless ctx ends first.
+func (w *loadWatch) refresh(ctx context.Context, c *control.Controller) {
+	if status := c.Status(ctx); ctx.Err() == nil {
+		w.update(status)
+	}
+}
+
+func (w *loadWatch) update(status *control.Status) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.stalled = cmp.Or(w.stalled, status.Stalled)
+	w.injected = status.Injected
+
+	old := w.group.Load()
+	current := w.stateIn(status, old.id)
+	sawLimited, sawUnlimited := old.sawLimited.Swap(false), old.sawUnlimited.Swap(false)
+	switch {
+	case current.id != old.id || current.whyUnlimited != old.whyUnlimited:
+		w.group.Store(current)
+		w.unlimited = ""
+	case sawLimited:
+		w.unlimited = ""
+	case sawUnlimited:
+		w.unlimited = old.whyUnlimited
+	}
+}
+
+// stateIn returns the state of the load's group. If the group is gone, the load keeps its last ID, as a client would.
+func (w *loadWatch) stateIn(status *control.Status, lastID string) *groupState {
+	g, err := status.Group(w.groupName)
+	if err != nil && w.groupName != "" {
+		return &groupState{id: lastID, whyUnlimited: "no search held a permit: " + err.Error()}
+	}
+	if notes := control.NotEnforced(control.NewestOf(status), g); notes != nil {
+		return &groupState{id: g.ID, whyUnlimited: strings.Join(notes, "; "), notEnforced: true}
+	}
+	why := whyUnlimited("load", w.who, g, w.switches)
+	if w.groupName == "" {
+		why += "; give the load a group, or add a rule"
+	}
+	return &groupState{id: g.ID, whyUnlimited: why}
+}
+
+func (w *loadWatch) addWarningsTo(r *LoadResult) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	r.Warning, r.Stalled, r.Injected = w.unlimited, w.stalled, w.injected
+}

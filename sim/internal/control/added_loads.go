@@ -1,0 +1,91 @@
+package control
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"sync"
+
+	"github.com/wlmsim/wlmsim/sim/internal/load"
+)
+
+// maxAddedLoads bounds the loads of clients. A browser has six connections, and each of its loads takes one.
+const maxAddedLoads = 4
+
+// addedLoads lists the loads that clients of the control API are running. Unlike the loads of a scenario, they
+// come and go. It is safe for concurrent use.
+type addedLoads struct {
+	mu      sync.Mutex
+	lastID  int
+	running []addedLoad // oldest first
+}
+
+type addedLoad struct {
+	name  string
+	tally *load.Tally
+}
+
+// add returns the name of a new load. It never uses a name twice, nor one of the scenario's, because the
+// history subtracts the earlier totals of the same name.
+func (a *addedLoads) add(tally *load.Tally, ofScenario []Totals) (name string, err error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if len(a.running) == maxAddedLoads {
+		return "", fmt.Errorf("at most %d loads can run at once: stop one where it was started, or wait for its end",
+			maxAddedLoads)
+	}
+	for name == "" || hasLoad(ofScenario, name) {
+		a.lastID++
+		name = "ctl-" + strconv.Itoa(a.lastID)
+	}
+	a.running = append(a.running, addedLoad{name, tally})
+	return name, nil
+}
+
+func (a *addedLoads) remove(name string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.running = slices.DeleteFunc(a.running, func(l addedLoad) bool { return l.name == name })
+}
+
+func (a *addedLoads) totals() (all []Totals) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, l := range a.running {
+		all = append(all, TotalsOf(l.name, l.tally))
+	}
+	return all
+}
+
+func hasLoad(loads []Totals, name string) bool {
+	return slices.ContainsFunc(loads, func(t Totals) bool { return t.Name == name })
+}
+
+// AddLoad names a load, and shows it in the status, the history and the log until end is called. It fails if too
+// many loads are running. Like [ShowSlots], it is no method, so that it stays out of the public API.
+func AddLoad(c *Controller, description string, tally *load.Tally) (name string, end func(), err error) {
+	name, err = c.added.add(tally, (*c.loads.Load())())
+	if err != nil {
+		return "", nil, err
+	}
+	started := LoadStarted(name, description)
+	c.history.mark(started)
+	c.logf("%s", started)
+
+	return name, func() {
+		// The load leaves the status first. Otherwise a sample could meet it after its final totals, and count it anew.
+		c.added.remove(name)
+		final := TotalsOf(name, tally)
+		c.history.endLoad(final)
+		c.logf("load %s ended: %v", name, final.Searches)
+	}, nil
+}
+
+// LoadStarted returns the event with which the history and the log announce an added load.
+func LoadStarted(name, description string) string { return "load " + name + " started: " + description }
+
+// SharedSlots returns the slots that all loads share. Without a scenario's loads, the first call creates count of them.
+func SharedSlots(c *Controller, count int) chan struct{} {
+	c.slots.CompareAndSwap(nil, new(make(chan struct{}, count)))
+	return *c.slots.Load()
+}
