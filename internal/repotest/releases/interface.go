@@ -64,10 +64,17 @@ func (b Build) describeCommands() (lines []string, err error) {
 	for _, described := range commandInHelp.FindAllStringSubmatch(string(overview), -1) {
 		commands = append(commands, described[1])
 	}
-	for _, command := range commands {
-		help, err := b.output(command, "--help")
+	for i := 0; i < len(commands); i++ { // The loop appends the subcommands of ctl.
+		command := commands[i]
+		help, err := b.output(append(strings.Fields(command), "--help")...)
 		if err != nil {
 			return nil, err
+		}
+		if command == "ctl" {
+			_, verbs, _ := strings.Cut(string(help), "Commands:\n")
+			for _, described := range commandInHelp.FindAllStringSubmatch(verbs, -1) {
+				commands = append(commands, "ctl "+described[1])
+			}
 		}
 		lines = append(lines, "command "+command)
 		for _, names := range flagInHelp.FindAllStringSubmatch(string(help), -1) {
