@@ -132,6 +132,7 @@ func (p *printer) compared(of *part) {
 		from = to
 	}
 	fmt.Fprintf(p, "  %s\n", p.coloured(p.wrapped(c.Identical, 2)))
+	p.comparedBugs(of)
 }
 
 // labelRoom is how many characters a comparison keeps for the labels of its rows. That suits "verdict"

@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/wlmsim/wlmsim/internal/safetext"
 	"github.com/wlmsim/wlmsim/sim/check"
 	"github.com/wlmsim/wlmsim/sim/columns"
 	"github.com/wlmsim/wlmsim/sim/internal/entries"
+	"github.com/wlmsim/wlmsim/sim/internal/repeat"
 	"github.com/wlmsim/wlmsim/sim/result"
 )
 
@@ -15,25 +17,32 @@ import (
 // they come last, as one line per bug. They are written in full if the report is verbose, or if the
 // exploration has executed only one schedule, as a replay does, so that its details are what the reader is after.
 func (p *printer) checks(r *result.Result, checks []result.Check) {
-	inFull := p.Verbose || (r.Exploration != nil && r.Exploration.Schedules == 1)
-	var bugs []string
-	broken := map[string][]string{} // the names of the invariants, by bug
+	isReplay := r.Exploration != nil && r.Exploration.Schedules == 1
+	var brief result.Result
 	for _, c := range checks {
-		known := c.KnownBugs.Items()
-		if c.Verdict != check.ExpectedFailure || known == nil || inFull {
+		switch {
+		case c.Verdict != check.ExpectedFailure || c.KnownBugs.Items() == nil || isReplay:
 			p.check(r.File, &c)
-			continue
-		}
-		for _, why := range known {
-			bug := entries.BugSentence(&c, why, r.Profile)
-			if broken[bug] == nil {
-				bugs = append(bugs, bug)
-			}
-			broken[bug] = append(broken[bug], c.Name)
+		case p.Verbose:
+			p.check(r.File, &c)
+			p.replayCommand(r, c.Schedule)
+		default:
+			brief.Checks = append(brief.Checks, c)
 		}
 	}
-	for _, bug := range bugs {
-		p.knownBug(bug, broken[bug]...)
+	for _, bug := range brief.KnownBugs() {
+		p.knownBug(entries.BugSentence(bug, r.Profile), bug.Invariants...)
+		if bug.Schedules != nil {
+			p.replayCommand(r, bug.Schedules[0])
+		}
+	}
+}
+
+// replayCommand says how to see an explored schedule step by step. The command is not wrapped, so that it can
+// be copied.
+func (p *printer) replayCommand(r *result.Result, schedule string) {
+	if command, ok := repeat.OfSchedule(r, schedule); ok {
+		fmt.Fprintf(p, "    to see its steps: %s\n", clean(command))
 	}
 }
 
@@ -42,12 +51,26 @@ func (p *printer) knownBug(sentence string, invariants ...string) {
 	fmt.Fprintf(p, "  %s\n", columns.Indent(clean(line), "    ", cmp.Or(p.Width, lineWidth)))
 }
 
-// provokedChecks returns the checks with a known bug that fast failure detection may have provoked.
-func provokedChecks(r *result.Result) (checks []result.Check) {
-	for _, c := range r.Checks {
-		if c.FastDetectionBugs != (check.List{}) {
-			checks = append(checks, c)
+// comparedBugs states each known bug of a comparison once, with the columns that have reproduced it. It leaves out
+// the results whose bugs the report states anyway: explorations, runs that did not pass, and several seeds.
+func (p *printer) comparedBugs(of *part) {
+	type statement struct{ sentence, invariants string }
+	var all []statement
+	columnsOf := map[statement][]string{}
+	for _, column := range of.columns {
+		r := of.under[column][0]
+		if len(of.under[column]) > 1 || r.Exploration != nil || r.Verdict != check.Passed {
+			continue
+		}
+		for _, bug := range r.KnownBugs() {
+			s := statement{entries.BugSentence(bug, r.Profile), strings.Join(bug.Invariants, ", ")}
+			if columnsOf[s] == nil {
+				all = append(all, s)
+			}
+			columnsOf[s] = append(columnsOf[s], column)
 		}
 	}
-	return checks
+	for _, s := range all {
+		p.knownBug(s.sentence, s.invariants+" under "+safetext.Enumerate(columnsOf[s]))
+	}
 }

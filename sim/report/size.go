@@ -150,72 +150,13 @@ func valueColumns(s *result.Sizing) (all []column) {
 	return all
 }
 
-// metricColumns returns the columns that the table of wlmsim size shows for the named load, group or
-// user. The throttled percentage and p95 are always shown. Most other metrics appear only if a goal
-// refers to them, or if they reveal lost searches.
-func metricColumns(s *result.Sizing, name string) []column {
-	m := &outcome.Metrics
-	wanted := func(metric string) bool {
-		return slices.ContainsFunc(s.Targets, func(t result.Target) bool {
-			return t.Name == name && t.Metric == metric
-		})
+// metricColumns returns the columns that the table of wlmsim size shows for the named load, group or user.
+func metricColumns(s *result.Sizing, name string) (all []column) {
+	for _, c := range outcome.SizeColumns(s, name) {
+		all = append(all, append(column{"", c.Label}, c.Cells...))
 	}
-	throttled := func(l *result.Line) string { return throttledCell(l.Runs(name)) }
-	all := []column{columnOf(s, "", m.Throttled.Label, throttled)}
-
-	// These outcomes get a column even if no goal refers to them, provided that they affect more than
-	// 0.05% of the searches in some row.
-	losses := slices.DeleteFunc(outcome.AllColumns(), func(metric outcome.Metric) bool {
-		return metric.In([]outcome.Metric{m.Sent, m.Served, m.Throttled})
-	})
-	for _, metric := range slices.Concat(losses, []outcome.Metric{m.Failed, m.Status429, m.Served}) {
-		share := func(l *result.Line) float64 { return metric.Share(outcome.Of(l.Runs(name)...)) }
-		visible := func(l result.Line) bool { return share(&l) > 0.0005 }
-		if wanted(metric.Name) || metric.In(losses) && slices.ContainsFunc(s.Lines, visible) {
-			percent := func(l *result.Line) string { return result.Percent(share(l)) }
-			all = append(all, columnOf(s, "", metric.Label, percent))
-		}
-	}
-
-	isShownByDefault := func(latency outcome.Latency) bool {
-		return latency.IsUsual() && (latency.Name != "median" || len(s.Goals) == 0 || s.Wanted(name))
-	}
-	for _, latency := range outcome.Latencies() {
-		if wanted(latency.Name) || isShownByDefault(latency) {
-			cell := func(l *result.Line) string { return latencyCell(latency, l.Runs(name)) }
-			all = append(all, columnOf(s, "", latency.Name, cell))
-		}
-	}
-
-	if _, ok := s.Lines[0].Counted[name]; ok {
-		counted := columnOf(s, "", m.Throttled.Label, func(l *result.Line) string {
-			return throttledCell([]result.Searches{l.Counted[name]})
-		})
-		if !slices.Equal(counted, all[0]) {
-			all[0][1] = "simulated"
-			all = slices.Insert(all, 0, counted)
-		}
-	}
-
 	all[0][0] = shortened(name)
 	return all
-}
-
-// throttledCell formats the percentage of searches that were throttled, with its standard deviation
-// between the runs, as in "12% ±1".
-func throttledCell(runs []result.Searches) string {
-	text := result.Percent(outcome.Metrics.Throttled.Share(outcome.Of(runs...)))
-	if spread := result.Percent(result.Spread(runs)); spread != "0%" {
-		text += " ±" + strings.TrimSuffix(spread, "%")
-	}
-	return text
-}
-
-func latencyCell(latency outcome.Latency, runs []result.Searches) string {
-	if s := result.Together(runs); s.Latency != nil {
-		return result.Milliseconds(latency.Of(s.Latency))
-	}
-	return absent
 }
 
 // mostThrottledUser describes the most throttled user and, for comparison, the median user, as in "alice 40%,
