@@ -150,6 +150,7 @@ func TestThePages(t *testing.T) {
 	browser, err := exec.LookPath("chromium")
 	require.NoError(t, err, "the pages are tested in Chromium: apt-get install chromium")
 	wlmsim := deterministicProgram(t)
+	t.Run("headlines", func(t *testing.T) { testHeadlines(t, wlmsim) })
 	pages := t.TempDir()
 	file := filepath.Join(pages, "large.yaml")
 	require.NoError(t, os.WriteFile(file, []byte(large), 0o666))

@@ -45,11 +45,11 @@ const step = async (page) => Number(await parameter(page, 'step'));
 
 for (const [kind, hash, text] of [
   ['race', '', 'Failed: a throttled search is counted against the wrong group'],
-  ['cluster', '', 'Passed: the lag race of three nodes'],
+  ['cluster', '', 'Passed'],
   ['load', '', 'Failed: p99 latency of quiet is'],
   ['many', '', 'Failed: '],
   ['folder', '', 'All 9 passed'],
-  ['folder', '#run=5', 'Passed: a minority keeps the old limit'],
+  ['folder', '#run=5', 'Passed: \\d+ of \\d+ searches'],
   ['drawn', '', '✕ 12 of 20 did not pass'],
   ['size', '', 'Start with node_limit 3 for each user in group "portal"'],
   ['gallery', '', 'How search throttling affects users'],
@@ -244,7 +244,7 @@ for (const kind of ['commas', 'live']) {
     await page.locator('#permits h3').first().waitFor();
     assert.deepEqual(await page.locator('#permits h3').allInnerTexts(), ['admin on c1: 3 attempts throttled', 'Lee on c1: 2 attempts throttled']);
     assert.equal(await page.locator('.causes').innerText(), '429s by cause: 5 node limit.');
-    assert.match(await page.innerText('main'), /known bugs reproduced: a user name leaves its node; two users share a limit/i);
+    assert.match(await page.innerText('main'), /reproduced 2 known bugs:\s+A user or role name leaves its node, .*\s+A search counts against the limit of another user/);
   });
 }
 
@@ -391,7 +391,7 @@ test('the two largest causes follow the chart, and one click shows the other cau
 });
 
 test('the subtitle of a failed run is the about of its file', async (t) => {
-  assert.match(await (await open(t, 'many')).innerText('#subtitle'), /^A <i>long<\/i> description/);
+  assert.match(await (await open(t, 'many')).innerText('#subtitle'), /^The file’s description: A <i>long<\/i> description/);
   assert.equal(await (await open(t, 'count')).locator('#subtitle').count(), 0);
 });
 

@@ -1,0 +1,133 @@
+package page
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/entries"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// maxHeadlineBytes bounds the text of a page's distinct headlines. A result beyond it shows its summary instead.
+const maxHeadlineBytes = MaxBytes / 20
+
+// headline states the expected failures of a result, as page.js reads them. It is made from the checks, because
+// the summaries of earlier releases call every expected failure a known bug.
+type headline struct {
+	// Lead introduces Statements. In a result that passed, it is the beginning of the headline.
+	Lead       string      `json:"lead"`
+	Statements []statement `json:"statements"`
+	// Summary replaces the summary of a result that passed, in the list.
+	Summary string `json:"summary,omitempty"`
+	// KnownBug is true if Statements are known bugs, and false if only the file expects these failures.
+	KnownBug bool `json:"known_bug,omitempty"`
+	// Remark has the invariants that only the file expects to be violated, if Statements are known bugs.
+	Remark string `json:"remark,omitempty"`
+}
+
+type statement struct {
+	Text      string   `json:"text"`
+	Schedules []string `json:"schedules,omitempty"` // the explored schedules that show it
+}
+
+// headlines has the headlines of the listed results. Many seeds of a campaign share one.
+type headlines struct {
+	Distinct []json.RawMessage `json:"distinct"`
+	// Of has an index into Distinct for the place of each result that has an expected failure.
+	Of map[int]int `json:"of"`
+}
+
+func headlinesOf(listed []*result.Result) (headlines, error) {
+	all, indexes, room := headlines{Of: map[int]int{}}, map[string]int{}, maxHeadlineBytes
+	for i, r := range listed {
+		h, ok := newHeadline(r)
+		if !ok {
+			continue
+		}
+		text, err := json.Marshal(h)
+		if err != nil {
+			return headlines{}, err
+		}
+
+		index, isKnown := indexes[string(text)]
+		if !isKnown && len(text) > room {
+			continue
+		}
+		if !isKnown {
+			index = len(all.Distinct)
+			indexes[string(text)] = index
+			all.Distinct = append(all.Distinct, text)
+			room -= len(text)
+		}
+		all.Of[i+1] = index
+	}
+	return all, nil
+}
+
+// newHeadline returns false for a result whose summary says everything.
+func newHeadline(r *result.Result) (h headline, ok bool) {
+	bugs, others := r.KnownBugs(), otherExpectedFailures(r.Checks)
+	switch {
+	case r.Verdict != check.Passed && bugs != nil:
+		h.Lead = "It also reproduced " + some(len(bugs), "known bug")
+	case bugs != nil:
+		h.Lead = "Passed, and reproduced " + some(len(bugs), "known bug")
+	case r.Verdict == check.Passed && others != nil:
+		h.Lead = "Passed, with " + some(len(others), "failure") + " that the file expects"
+	default:
+		return headline{}, false
+	}
+
+	if r.Verdict == check.Passed {
+		current := result.Result{Checks: r.Checks}
+		current.Add()
+		h.Summary = current.Summary
+	}
+	if bugs == nil {
+		for _, text := range others {
+			h.Statements = append(h.Statements, statement{Text: text})
+		}
+		return h, true
+	}
+
+	h.KnownBug = true
+	for _, bug := range bugs {
+		h.Statements = append(h.Statements, statement{bugText(bug), bug.Schedules})
+	}
+	// An expectation that is marked with "fails" usually observes one of the bugs, so only the checks list it.
+	invariants := slices.DeleteFunc(slices.Clone(r.Checks), result.Check.FromScenario)
+	if violated := otherExpectedFailures(invariants); violated != nil {
+		h.Remark = "As the file expects, " + safetext.Enumerate(violated) + "."
+	}
+	return h, true
+}
+
+// bugText states a known bug without saying whose it is, since the page names the profile.
+func bugText(bug result.KnownBug) string {
+	if bug.Provoked {
+		return bug.Sentence + "; " + entries.ProvokedCaveat
+	}
+	return bug.Sentence
+}
+
+// otherExpectedFailures describes the failures that only the file expects, with "fails" or "breaks".
+func otherExpectedFailures(checks []result.Check) (texts []string) {
+	for _, c := range checks {
+		if c.Verdict == check.ExpectedFailure && c.KnownBugs.Items() == nil {
+			texts = append(texts, cmp.Or(c.Violation(), c.Name))
+		}
+	}
+	return texts
+}
+
+// some returns a text such as "a known bug" or "2 known bugs".
+func some(n int, noun string) string {
+	if n == 1 {
+		return "a " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}

@@ -1,0 +1,144 @@
+package page
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/entries"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// overview has the sentences and figures that head a page, as page.js, list.js, profiles.js and size.js read them.
+// Whatever it counts, it counts in all results, even if the page has room for only some of them.
+type overview struct {
+	Title     string               `json:"title"` // the headline of the list
+	SeedRows  []seedRow            `json:"seed_rows,omitempty"`
+	Profiles  profileTables        `json:"profiles"`
+	Headlines headlines            `json:"headlines"`
+	Sizes     map[int]*sizeFigures `json:"sizes"`
+}
+
+func newOverview(results, listed []*result.Result, places map[*result.Result]int) (overview, error) {
+	heads, err := headlinesOf(listed)
+	if err != nil {
+		return overview{}, err
+	}
+	profiles, err := profileTablesOf(results, places)
+	if err != nil {
+		return overview{}, err
+	}
+	return overview{listTitle(results), seedRows(results, places), profiles, heads, sizesOf(listed)}, nil
+}
+
+// listTitle counts the verdicts, and then the known bugs. A result that was only stopped is no finding, and is
+// not counted.
+func listTitle(results []*result.Result) string {
+	counted := entries.Counted(results)
+	failed := countOf(results, func(r *result.Result) bool { return r.Verdict == check.Failed })
+	notPassed := countOf(results, func(r *result.Result) bool { return r.Verdict != check.Passed && !entries.IsOnlyStopped(r) })
+
+	var title string
+	switch {
+	case counted == 0 && len(results) > 0:
+		return "The campaign was stopped before anything had finished"
+	case notPassed > 0:
+		title = fmt.Sprintf("%s of %s did not pass", safetext.Thousands(notPassed), safetext.Thousands(counted))
+	case counted < len(results):
+		title = safetext.Thousands(counted) + " passed"
+	default:
+		title = "All " + safetext.Thousands(counted) + " passed"
+	}
+
+	if failed < notPassed {
+		title += fmt.Sprintf(" (%s failed, %s inconclusive)", safetext.Thousands(failed), safetext.Thousands(notPassed-failed))
+	}
+	if n := countOf(results, hasKnownBug); n > 0 {
+		title += "; " + safetext.Thousands(n) + " reproduced a known bug"
+	}
+	if counted < len(results) {
+		title += "; the campaign was stopped"
+	}
+	return title
+}
+
+// seedRow is a row of the list that stands for several seeds of one file, profile and compared value.
+type seedRow struct {
+	Places   []int  `json:"places"` // those of its results that the page has
+	Text     string `json:"text"`
+	Warned   int    `json:"warned,omitempty"` // the number of runs with warnings
+	KnownBug bool   `json:"known_bug,omitempty"`
+}
+
+// seedRows groups the seeds that have the same verdict. Runs that passed with warnings get a row of their own.
+func seedRows(results []*result.Result, places map[*result.Result]int) (rows []seedRow) {
+	type kind struct {
+		verdict check.Verdict
+		isClean bool
+	}
+	for _, variant := range entries.ByVariant(results) {
+		var kinds []kind
+		runsOf := map[kind][]*result.Result{}
+		for _, r := range slices.DeleteFunc(variant, entries.StandsAlone) {
+			k := kind{r.Verdict, r.Verdict == check.Passed && len(r.Warnings) == 0}
+			if runsOf[k] == nil {
+				kinds = append(kinds, k)
+			}
+			runsOf[k] = append(runsOf[k], r)
+		}
+		for _, k := range kinds {
+			if row := newSeedRow(runsOf[k], places); len(runsOf[k]) > 1 && row.Places != nil {
+				rows = append(rows, row)
+			}
+		}
+	}
+	return rows
+}
+
+func newSeedRow(runs []*result.Result, places map[*result.Result]int) seedRow {
+	row := seedRow{Text: safetext.Thousands(len(runs)) + " runs"}
+	for _, r := range runs {
+		if places[r] > 0 {
+			row.Places = append(row.Places, places[r])
+		}
+	}
+	row.Warned = countOf(runs, func(r *result.Result) bool { return len(r.Warnings) > 0 })
+
+	withBug := countOf(runs, hasKnownBug)
+	withOther := countOf(runs, func(r *result.Result) bool { return !hasKnownBug(r) && otherExpectedFailures(r.Checks) != nil })
+	row.KnownBug = withBug > 0
+	switch {
+	case runs[0].Verdict != check.Passed:
+		row.Text += ", each in one or more entries above"
+	case withBug+withOther == 0:
+		// One seed does not speak for the others, so the row quotes the worst.
+		worst := slices.MaxFunc(runs, func(a, b *result.Result) int { return slices.Compare(losses(a), losses(b)) })
+		row.Text += fmt.Sprintf("; in seed %d, %s", worst.Seed, worst.Summary)
+	default:
+		if withBug > 0 {
+			row.Text += ", " + safetext.Thousands(withBug) + " with a known bug"
+		}
+		if withOther > 0 {
+			row.Text += ", " + safetext.Thousands(withOther) + " with a failure that the file expects"
+		}
+	}
+	return row
+}
+
+// losses counts the searches of a run that were not served in full, the worst outcome first.
+func losses(r *result.Result) []int {
+	s := &r.Searches
+	return []int{s.Errors(), s.Rejected, s.Throttled(), s.GaveUp, s.Partial, s.TimedOut}
+}
+
+func hasKnownBug(r *result.Result) bool { return r.KnownBugs() != nil }
+
+func countOf(results []*result.Result, matches func(*result.Result) bool) (n int) {
+	for _, r := range results {
+		if matches(r) {
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,249 @@
+package page
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/internal/entries"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// These bounds keep the list of results within reach below the tables that compare profiles.
+const (
+	maxProfileTables = 8
+	maxProfileBytes  = MaxBytes / 50
+	maxStepsAlone    = 24 // steps in the table of a page's only file
+	maxStepsAmong    = 6  // steps in each of several tables
+	maxPrelude       = 2  // equal steps that such a table shows before its first difference
+)
+
+// profileTables shows the files that ran under several profiles, as profiles.js reads them.
+type profileTables struct {
+	Tables  []json.RawMessage `json:"tables,omitempty"`
+	Omitted int               `json:"omitted,omitempty"` // the number of tables that did not fit
+}
+
+// profileTable has a column for each profile of one file, so that a bug stands beside its fix.
+type profileTable struct {
+	File    string          `json:"file"`
+	Detail  string          `json:"detail,omitempty"` // the compared values, and the seed if there are several
+	Columns []profileColumn `json:"columns"`
+	Bugs    []profileRow    `json:"bugs,omitempty"`
+	// Rows has the steps. A file without step rows has the summaries of its results instead.
+	Rows   []profileRow `json:"rows,omitempty"`
+	Footer string       `json:"footer,omitempty"`
+}
+
+type profileColumn struct {
+	Profile string        `json:"profile"`
+	Verdict check.Verdict `json:"verdict"`
+	Place   int           `json:"place"` // 0 if the result did not fit into the page
+}
+
+type profileRow struct {
+	At    string        `json:"at,omitempty"`
+	Label string        `json:"label"`
+	Cells []profileCell `json:"cells"` // one for each column, or a single one if the row is the same in all
+
+	start     float64 // in seconds; infinite for a step that never started
+	beginsLag bool
+}
+
+type profileCell struct {
+	Text string `json:"text"`
+	Bad  bool   `json:"bad,omitempty"`
+}
+
+func (r profileRow) differs() bool { return len(r.Cells) > 1 }
+
+// profileTablesOf compares the profiles of each file. Among several files, it leaves out those in which nothing
+// differs. Failures come first, and then the bugs that only some of the profiles have.
+func profileTablesOf(results []*result.Result, places map[*result.Result]int) (profileTables, error) {
+	sets := profileSets(results)
+	alone := len(sets) == 1
+	sets = slices.DeleteFunc(sets, func(s profileSet) bool { return !alone && s.rank == nothingDiffers })
+	slices.SortStableFunc(sets, func(a, b profileSet) int { return cmp.Compare(a.rank, b.rank) })
+
+	var tables []profileTable
+	stated := map[string]bool{}
+	for _, s := range sets[:min(len(sets), maxProfileTables)] {
+		tables = append(tables, s.table(places, stated, alone))
+	}
+	texts, err := fittingJSON(tables, maxProfileBytes)
+	return profileTables{texts, len(sets) - len(texts)}, err
+}
+
+// profileSet has the results that differ only in their profiles.
+type profileSet struct {
+	runs       []*result.Result
+	rank       interest
+	amongSeeds bool // true if the file also ran with other seeds
+}
+
+// interest says why a reader would look at a [profileSet]. The most urgent reason is the lowest.
+type interest int
+
+const (
+	someFailed interest = iota
+	someInconclusive
+	bugsDiffer
+	stepsDiffer
+	nothingDiffers
+)
+
+// profileSets returns a set for each file and choice of compared values that ran under several profiles. Of
+// several seeds, it takes the first of the most interesting ones.
+func profileSets(results []*result.Result) (sets []profileSet) {
+	type key struct {
+		variant string
+		seed    uint64
+	}
+	var keys []key
+	runsOf := map[key][]*result.Result{}
+	for _, r := range results {
+		k := key{fmt.Sprintf("%q %q %t", path.Clean(r.File), r.Compared, r.Exploration != nil), r.Seed}
+		if runsOf[k] == nil {
+			keys = append(keys, k)
+		}
+		isRepeated := slices.ContainsFunc(runsOf[k], func(other *result.Result) bool { return other.Profile == r.Profile })
+		if !isRepeated {
+			runsOf[k] = append(runsOf[k], r)
+		}
+	}
+
+	indexes := map[string]int{}
+	for _, k := range keys {
+		runs := slices.DeleteFunc(runsOf[k], entries.IsOnlyStopped)
+		if len(runs) < 2 {
+			continue
+		}
+		s := profileSet{runs: runs, rank: interestIn(runs)}
+		i, isKnown := indexes[k.variant]
+		if !isKnown {
+			indexes[k.variant] = len(sets)
+			sets = append(sets, s)
+			continue
+		}
+		if s.rank < sets[i].rank {
+			sets[i] = s
+		}
+		sets[i].amongSeeds = true
+	}
+	return sets
+}
+
+func interestIn(runs []*result.Result) interest {
+	has := func(v check.Verdict) bool {
+		return slices.ContainsFunc(runs, func(r *result.Result) bool { return r.Verdict == v })
+	}
+	otherBugs := func(r *result.Result) bool {
+		return !slices.EqualFunc(r.KnownBugs(), runs[0].KnownBugs(), func(a, b result.KnownBug) bool { return a.Why == b.Why })
+	}
+	switch {
+	case has(check.Failed):
+		return someFailed
+	case has(check.Inconclusive):
+		return someInconclusive
+	case slices.ContainsFunc(runs, otherBugs):
+		return bugsDiffer
+	case slices.ContainsFunc(alignedSteps(runs), profileRow.differs):
+		return stepsDiffer
+	}
+	return nothingDiffers
+}
+
+// table lays out a set. stated has the bugs of the earlier tables, and gains those of this one.
+func (s profileSet) table(places map[*result.Result]int, stated map[string]bool, alone bool) profileTable {
+	first := s.runs[0]
+	details := slices.Clone(first.Compared)
+	if s.amongSeeds {
+		details = append(details, fmt.Sprintf("seed %d", first.Seed))
+	}
+	t := profileTable{File: first.File, Detail: strings.Join(details, ", "), Bugs: bugRows(s.runs, stated)}
+	for _, r := range s.runs {
+		t.Columns = append(t.Columns, profileColumn{r.Profile, r.Verdict, places[r]})
+	}
+
+	steps := alignedSteps(s.runs)
+	if steps == nil || s.rank <= someInconclusive {
+		t.Rows = summaryRows(s.runs)
+	}
+	shown, footer := shownSteps(steps, alone)
+	t.Rows, t.Footer = append(t.Rows, shown...), footer
+	return t
+}
+
+// bugRows has a row for each known bug of some runs. A bug that an earlier table has stated comes last, since the
+// file is more likely to be about another one.
+func bugRows(runs []*result.Result, stated map[string]bool) []profileRow {
+	var all result.Result
+	for _, r := range runs {
+		all.Checks = append(all.Checks, r.Checks...)
+	}
+	var fresh, repeated []profileRow
+	for _, bug := range all.KnownBugs() {
+		row := profileRow{Label: bug.Sentence}
+		for _, r := range runs {
+			row.Cells = append(row.Cells, bugCell(bug, r))
+		}
+		if stated[bug.Why] {
+			repeated = append(repeated, row)
+		} else {
+			fresh = append(fresh, row)
+		}
+		stated[bug.Why] = true
+	}
+	return append(fresh, repeated...)
+}
+
+// bugCell says whether a run has reproduced a bug. It has a tick only if the bug's invariants were checked and held.
+func bugCell(bug result.KnownBug, r *result.Result) profileCell {
+	for _, own := range r.KnownBugs() {
+		if own.Why == bug.Why && own.Provoked {
+			return profileCell{"! reproduced; " + entries.ProvokedCaveat, true}
+		}
+		if own.Why == bug.Why {
+			return profileCell{"! reproduced", true}
+		}
+	}
+
+	worst, found := result.Check{}, false
+	for _, c := range r.Checks {
+		if slices.Contains(bug.Invariants, c.Name) && (!found || check.Worse(c.Verdict, worst.Verdict)) {
+			worst, found = c, true
+		}
+	}
+	switch {
+	case worst.Verdict == check.Passed:
+		return profileCell{Text: "✓ not reproduced"}
+	case worst.Idle:
+		return profileCell{Text: "not reproduced: " + worst.Message}
+	case worst.Verdict == check.Failed || worst.Verdict == check.ExpectedFailure:
+		return profileCell{"! " + worst.Violation() + ", but this bug does not explain it", true}
+	}
+	return profileCell{Text: "– not checked"}
+}
+
+// summaryRows says what happened in runs that have no steps, or that did not all pass. For a run that passed, it says
+// how the searches ended, since the known bugs have their own rows.
+func summaryRows(runs []*result.Result) []profileRow {
+	row := profileRow{Label: "result"}
+	for _, r := range runs {
+		summary := r.Summary
+		if r.Verdict == check.Passed {
+			current := result.Result{Searches: r.Searches, Loads: r.Loads, Seed: r.Seed, Migrated: r.Migrated}
+			if r.Exploration != nil {
+				current.Exploration = new(*r.Exploration) // Add writes to it.
+			}
+			current.Add()
+			summary = current.Summary
+		}
+		row.Cells = append(row.Cells, profileCell{summary, r.Verdict != check.Passed})
+	}
+	return []profileRow{row.merged()}
+}

@@ -1,0 +1,115 @@
+package page
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/internal/safetext"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// alignedSteps puts the step rows of several runs side by side, in the order of their times. Rows belong together
+// if they have the same action, and as many earlier rows of their runs have that action too.
+func alignedSteps(runs []*result.Result) (rows []profileRow) {
+	type key struct {
+		action string
+		nth    int
+	}
+	var keys []key
+	stepsOf := map[key][]*result.StepRow{}
+	for column, r := range runs {
+		seen := map[string]int{}
+		for i := range r.StepRows {
+			step := &r.StepRows[i]
+			k := key{step.Action, seen[step.Action]}
+			seen[step.Action]++
+			if stepsOf[k] == nil {
+				keys = append(keys, k)
+				stepsOf[k] = make([]*result.StepRow, len(runs))
+			}
+			stepsOf[k][column] = step
+		}
+	}
+
+	for _, k := range keys {
+		rows = append(rows, alignedRow(k.action, stepsOf[k]))
+	}
+	slices.SortStableFunc(rows, func(a, b profileRow) int { return cmp.Compare(a.start, b.start) })
+	return rows
+}
+
+// alignedRow joins the rows that some runs have for one step. An element of steps is nil if its run has none.
+func alignedRow(action string, steps []*result.StepRow) profileRow {
+	row := profileRow{At: "–", Label: action, start: math.Inf(1)}
+	var times []string
+	for _, step := range steps {
+		if step == nil {
+			row.Cells = append(row.Cells, profileCell{Text: "–"})
+			continue
+		}
+		text := strings.Join(step.Results, "\n")
+		if text == "" && slices.Contains(steps, nil) {
+			text = "yes"
+		}
+		if step.Unmet {
+			text = "✕ " + text
+		}
+		row.Cells = append(row.Cells, profileCell{text, step.Unmet})
+		row.beginsLag = row.beginsLag || step.Lag > 0
+		if step.At != nil && !slices.Contains(times, secondsText(*step.At)) {
+			row.start, times = min(row.start, *step.At), append(times, secondsText(*step.At))
+		}
+	}
+
+	if times != nil {
+		row.At = strings.Join(times, " or ")
+	}
+	return row.merged()
+}
+
+func secondsText(seconds float64) string {
+	return strconv.FormatFloat(math.Round(seconds*1000)/1000, 'f', -1, 64) + "\u00a0s"
+}
+
+// merged returns the row with a single cell if all its cells are equal.
+func (r profileRow) merged() profileRow {
+	if len(slices.Compact(slices.Clone(r.Cells))) == 1 {
+		r.Cells = r.Cells[:1]
+	}
+	return r
+}
+
+// shownSteps returns all steps of a page's only file, if they are few. Otherwise it returns the first ones that
+// differ. If there is room, it adds the registration lags, and the steps before an early difference. The footer
+// counts the differences that are left out.
+func shownSteps(steps []profileRow, alone bool) (shown []profileRow, footer string) {
+	room := maxStepsAmong
+	if alone {
+		room = maxStepsAlone
+	}
+	if alone && len(steps) <= room {
+		return steps, ""
+	}
+
+	first := slices.IndexFunc(steps, profileRow.differs)
+	for i, r := range steps {
+		isShortPrelude := i < first && first <= maxPrelude
+		if r.differs() || r.beginsLag || isShortPrelude {
+			shown = append(shown, r)
+		}
+	}
+	if len(shown) > room {
+		shown = slices.DeleteFunc(shown, func(r profileRow) bool { return !r.differs() })
+	}
+	switch {
+	case len(shown) > room:
+		return shown[:room], fmt.Sprintf("The profiles differ in %s.", safetext.Count(len(shown)-room, "more step"))
+	case steps != nil && !slices.ContainsFunc(shown, profileRow.differs):
+		return shown, "Every step has the same result under these profiles."
+	}
+	return shown, ""
+}
