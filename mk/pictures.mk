@@ -10,3 +10,4 @@ picture: gallery ## regenerates the README's charts
 screenshot: build ## retakes the manual's pictures; needs Node.js and Chromium
 	cd sim/compat/js && npm ci && node screenshot.mjs "$(CURDIR)/bin/wlmsim" "$$(command -v chromium)" "$(CURDIR)/docs/live.png"
 	cd sim/compat/js && node strip.mjs "$(CURDIR)/bin/wlmsim" "$$(command -v chromium)" "$(CURDIR)/docs/scenarios.md" "$(CURDIR)/docs/strip.png"
+	cd sim/compat/js && node profiles.mjs "$(CURDIR)/bin/wlmsim" "$$(command -v chromium)" "$(CURDIR)/docs/profiles.md" "$(CURDIR)/docs/profiles.png"
