@@ -31,8 +31,11 @@ func testHeadlines(t *testing.T, wlmsim string) {
 			"scenarios/principal/a-principal-stays-on-its-coordinator.yaml",
 			"scenarios/principal/a-comma-does-not-merge-users.yaml",
 		},
-		"explored": {"explore", "scenarios/explore/the-registration-lag.yaml", "--profile", "submitted", "--preemptions", "1", "--preemptions-anywhere", "0"},
-		"size":     {"size", withPool, "--set", "groups.g.node_limit=1,3,none"},
+		"explored": {
+			"explore", "scenarios/explore/the-registration-lag.yaml", "--profile", "submitted",
+			"--preemptions", "1", "--preemptions-anywhere", "0", "--set", "expect=[]", "--set", "under={}",
+		},
+		"size": {"size", withPool, "--set", "groups.g.node_limit=1,3,none"},
 	} {
 		write := command(t, wlmsim, append(args, "--out", filepath.Join(pages, kind))...)
 		write.Dir = root
