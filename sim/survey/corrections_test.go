@@ -205,6 +205,25 @@ func TestUpstreamsThatNameNoNode(t *testing.T) {
 	require.Contains(t, fmt.Sprint(f.Imported.Warnings), "the same upstream")
 }
 
+func TestNodesOfBothIPVersionsGetAWarning(t *testing.T) {
+	for _, row := range []struct {
+		first, second string
+		want          bool
+	}{
+		{"192.0.2.1:9200", "[2001:db8::1]:9200", true},
+		{"192.0.2.1", "2001:db8::1", true},
+		{"192.0.2.1:9200", "[::ffff:192.0.2.1]:9200", true},
+		{"192.0.2.1:9200", "192.0.2.2:9200", false},
+		{"[2001:db8::1]:9200", "[2001:db8::2]:9200", false},
+		{"127.0.0.1:9200", "[::1]:9201", false},
+		{"127.0.0.1:9200", "[2001:db8::1]:9200", false},
+		{"n1:9200", "[2001:db8::1]:9200", false},
+	} {
+		f := importFiles(t, fmt.Sprintf("start,took,upstream_addr\n0s,9,%s\n1s,9,%s\n", row.first, row.second))
+		require.Equal(t, row.want, strings.Contains(fmt.Sprint(f.Imported.Warnings), "both IPv4 and IPv6"), row)
+	}
+}
+
 func TestSearchesWithoutAUserGetAWarning(t *testing.T) {
 	f := importFiles(t, access("ann", "/logs/_search", 200, 1, 50)+access("-", "/logs/_search", 200, 9, 50))
 	require.Contains(t, fmt.Sprint(f.Imported.Warnings), "50% of the searches have no user")

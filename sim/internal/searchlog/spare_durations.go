@@ -81,6 +81,7 @@ func (r *reader) settleSpareDurations() {
 		c.gaveValue = true
 		r.used[durationField] = cmp.Or(r.used[durationField], c.field)
 		r.UnitAssumed = r.UnitAssumed || trial.UnitAssumed
+		r.UnclearUnit = cmp.Or(r.UnclearUnit, trial.UnclearUnit)
 		r.TimeOnly = false
 	}
 }

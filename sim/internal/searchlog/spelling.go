@@ -13,7 +13,8 @@ import (
 //
 // Files that work without their respelled fields must go on working. So such a field never replaces an exact
 // one, and it stays unused if its values are invalid. retry.go ensures that for an import, and
-// spare_durations.go for a file that can be read only once.
+// spare_durations.go for a file that can be read only once. loggers.go keeps such a field from turning other
+// records into searches.
 
 // Respellings says which respelled fields an import may read. The zero value allows all.
 type Respellings int

@@ -1,0 +1,79 @@
+package searchlog
+
+import (
+	"cmp"
+	"math"
+	"strconv"
+	"strings"
+)
+
+// nginx's request_time and upstream_response_time are seconds with three decimals, such as 0.120. Dropwizard and
+// other programs use the same names for milliseconds, such as 120. Only the values can tell the two apart.
+
+// UnclearUnit describes durations that have one of nginx's names for seconds, but may be milliseconds.
+type UnclearUnit struct {
+	Field  string // as written; "" if the unit is clear
+	ReadAs string // "seconds" or "milliseconds"
+}
+
+// nginxDurationName returns request_time or upstream_response_time for any spelling of these names, and "" for
+// other fields and for nil.
+func (f *field) nginxDurationName() string {
+	if f == nil {
+		return ""
+	}
+	if name := cmp.Or(f.respelling, f.normalized); name == "request_time" || name == "upstream_response_time" {
+		return name
+	}
+	return ""
+}
+
+// judgeNginxUnit returns the zero value unless a column with one of nginx's names may be in milliseconds. An exact
+// name stays in seconds even then, so that a scenario replays its trace as it always has.
+func judgeNginxUnit(f *field, values *column) UnclearUnit {
+	isNginxVariable := strings.HasPrefix(f.name, "$")
+	if f.nginxDurationName() == "" || isNginxVariable {
+		return UnclearUnit{}
+	}
+
+	const nginxTimeout = 60  // seconds, by default
+	var likely, possible int // values such as 120 or 120.25, and such as 3 or 120.250
+	var largeIntegers, largest int
+	for _, c := range values.all {
+		n, decimals := splitAtMark(c.text)
+		switch {
+		case n >= 10 && decimals != 3:
+			likely++
+		case n >= 2 && decimals == 0, n > nginxTimeout:
+			possible++
+		}
+		if n >= 10 && decimals == 0 {
+			largeIntegers++
+			largest = max(largest, n)
+		}
+	}
+
+	// If most values are 0 or 1, or are written like 1,200, only the other integers hint at milliseconds.
+	total := len(values.cells)
+	integersHint := largeIntegers > total/10 && (largeIntegers > 1 || largest > nginxTimeout)
+	switch {
+	case likely > total/2 && f.isRespelled():
+		return UnclearUnit{f.name, "milliseconds"}
+	case likely+possible > total/2, integersHint:
+		return UnclearUnit{f.name, "seconds"}
+	}
+	return UnclearUnit{}
+}
+
+// splitAtMark returns the number before the first point or comma, and how many characters follow that mark. It
+// gives 12 and 3 for 12.480, and 1200 and 0 for 1.2E+03 or 1 200.
+func splitAtMark(number string) (whole, decimals int) {
+	number = strings.Replace(number, ",", ".", 1)
+	if isScientific(number) {
+		v, _ := parseNumber(number, '.')
+		number = strconv.FormatFloat(v, 'f', -1, 64)
+	}
+	before, after, _ := strings.Cut(number, ".")
+	v, _ := parseNumber(before, '.') // An invalid number counts as 0, which raises no doubt.
+	return int(min(v, math.MaxInt32)), len(after)
+}
