@@ -14,8 +14,14 @@ func newDiff(s streams) *cobra.Command {
 		Long: `Compare two directories written by "run --out" or "explore --out", for example before and
 after a change. The report covers verdicts, expectation values, per-load metrics, responses
 to named searches and race outcomes. For two runs with the same seed, it also shows the
-first event at which they diverge. The last line is a summary. If --set listed several
-values, runs with the same values are compared.
+first event at which they diverge.
+
+Give the earlier directory first. Up to ten results that differ are shown in detail,
+beginning with those that now fail. The last line is a summary of all results.
+
+Runs are compared if they have the same file, seed and listed --set values. A run is compared
+with one of another profile only if it has no partner of its own profile. If each directory
+has only one result, those two are always compared.
 
 As with diff(1), the exit code is 0 if the results are the same, 1 if they differ, and 2 if
 they cannot be compared, as when a timeout or an interrupt has stopped a run.`,

@@ -1,0 +1,86 @@
+package compare
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/wlmsim/wlmsim/sim/check"
+	"github.com/wlmsim/wlmsim/sim/result"
+)
+
+// change says what has become of a result in the second folder. The constants are in the order of the report.
+type change int
+
+const (
+	nowFails change = iota
+	failsAnotherCheck
+	nowInconclusive
+	hasNewExpectedFailure
+	stillFails
+	stillInconclusive
+	nowPasses
+	stillPasses
+)
+
+// isRegression reports whether a result has a problem that it did not have in the first folder.
+func (c change) isRegression() bool { return c < stillFails }
+
+// words returns what a summary says of n results with this change, as in "2 now fail".
+func (c change) words(n int) string {
+	forms := [...]struct{ singular, plural string }{
+		nowFails:              {"now fails", "now fail"},
+		failsAnotherCheck:     {"now fails another check", "now fail another check"},
+		nowInconclusive:       {"is now inconclusive", "are now inconclusive"},
+		hasNewExpectedFailure: {"has a new expected failure", "have a new expected failure"},
+		stillFails:            {"still fails", "still fail"},
+		stillInconclusive:     {"is still inconclusive", "are still inconclusive"},
+		nowPasses:             {"now passes", "now pass"},
+		stillPasses:           {"still passes", "still pass"},
+	}[c]
+	if n == 1 {
+		return forms.singular
+	}
+	return forms.plural
+}
+
+// change classifies a pair. If it is a single check that has become worse, and not the verdict, change also returns
+// the label of that check.
+func (p *pair) change() (c change, worseCheck string) {
+	before, now := p.a.Verdict, p.b.Verdict
+	switch {
+	case now == check.Failed && before != now:
+		return nowFails, ""
+	case now == check.Inconclusive && before != now:
+		return nowInconclusive, ""
+	case before != now:
+		return nowPasses, ""
+	case now == check.Inconclusive:
+		return stillInconclusive, ""
+	case now == check.Failed:
+		if label := p.checkThatBecame(check.Failed); label != "" {
+			return failsAnotherCheck, label
+		}
+		return stillFails, ""
+	}
+	if label := p.checkThatBecame(check.ExpectedFailure); label != "" {
+		return hasNewExpectedFailure, label
+	}
+	return stillPasses, ""
+}
+
+// checkThatBecame returns the label of a check that has a verdict only in the second result, or "".
+func (p *pair) checkThatBecame(verdict check.Verdict) string {
+	hasVerdict := func(c result.Check) bool { return c.Verdict == verdict }
+	if !slices.ContainsFunc(p.b.Checks, hasVerdict) {
+		return ""
+	}
+	before, now := checksOf(p.a), checksOf(p.b)
+	for _, label := range slices.Sorted(maps.Keys(now)) {
+		earlier, isInBoth := before[label]
+		mayBeRenamed := !isInBoth && p.a.Migrated != p.b.Migrated // Format 1 spells expectations differently.
+		if hasVerdict(now[label]) && !hasVerdict(earlier) && !mayBeRenamed {
+			return label
+		}
+	}
+	return ""
+}

@@ -1,0 +1,87 @@
+package compare
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/wlmsim/wlmsim/sim/history"
+)
+
+// responses returns the statuses of each search of a step, such as "429, 200" for a search with two repetitions.
+// They are in the order in which the repetitions were sent.
+func (p *pair) responses(r one, events []history.Event) map[string]string {
+	statuses := map[string][]int{} // by the name of the step's search
+	type repetition struct {
+		name  string
+		index int
+	}
+	inFlight := map[string]repetition{} // by the name in the history
+	for _, e := range events {
+		isRequestOrResponse := e.Kind == history.RequestSent || e.Kind == history.RequestAnswered
+		if !isRequestOrResponse || p.isOfLoad(r, e.Search) {
+			continue
+		}
+		sent, isInFlight := inFlight[e.Search]
+		if e.Kind == history.RequestSent || !isInFlight {
+			// The history calls a repetition "b#2" if it is sent while search "b" is in flight. That need not be so in
+			// both runs.
+			name := e.Search
+			if stem, isNumbered := strings.CutSuffix(withoutNumber(name), "#"); isNumbered && statuses[stem] != nil {
+				name = stem
+			}
+			sent = repetition{name, len(statuses[name])}
+			inFlight[e.Search] = sent
+			statuses[name] = append(statuses[name], 0)
+		}
+		if e.Kind == history.RequestAnswered {
+			statuses[sent.name][sent.index] = e.Status
+			delete(inFlight, e.Search)
+		}
+	}
+
+	all := map[string]string{}
+	for name := range statuses {
+		all[name] = statusList(statuses[name])
+	}
+	return all
+}
+
+// isOfLoad reports whether a load has sent the search with this name, such as "web-17".
+func (p *pair) isOfLoad(r one, search string) bool {
+	if p.a.Migrated || p.b.Migrated { // A migrated result does not name its loads.
+		return strings.HasSuffix(withoutNumber(search), "-")
+	}
+	_, isLoad := r.Loads[search[:max(0, strings.LastIndex(search, "-"))]]
+	return isLoad
+}
+
+func withoutNumber(name string) string { return strings.TrimRight(name, "0123456789") }
+
+// maxRepeatedStatus is how often a list of statuses repeats one, before it counts it instead.
+const maxRepeatedStatus = 3
+
+// statusList returns a text such as "200 ×12, 429, no response".
+func statusList(statuses []int) string {
+	var texts []string
+	for len(statuses) > 0 {
+		status := statuses[0]
+		n := slices.IndexFunc(statuses, func(other int) bool { return other != status })
+		if n < 0 {
+			n = len(statuses)
+		}
+		statuses = statuses[n:]
+
+		text := strconv.Itoa(status)
+		if status == 0 {
+			text = "no response"
+		}
+		if n > maxRepeatedStatus {
+			texts = append(texts, fmt.Sprintf("%s ×%d", text, n))
+		} else {
+			texts = append(texts, slices.Repeat([]string{text}, n)...)
+		}
+	}
+	return strings.Join(texts, ", ")
+}
