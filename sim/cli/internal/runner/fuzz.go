@@ -18,6 +18,7 @@ import (
 	"github.com/wlmsim/wlmsim/sim/cli/internal/fuzz"
 	"github.com/wlmsim/wlmsim/sim/columns"
 	"github.com/wlmsim/wlmsim/sim/explore"
+	"github.com/wlmsim/wlmsim/sim/internal/entries"
 	"github.com/wlmsim/wlmsim/sim/report"
 	"github.com/wlmsim/wlmsim/sim/result"
 	"github.com/wlmsim/wlmsim/sim/scenario"
@@ -77,7 +78,7 @@ type fuzzed struct {
 
 // runSeeds runs up to z.Jobs tests concurrently, and calls done with each result. It starts no more
 // tests when the seeds or the time run out, after an error, or, with StopAtFirst, once a test has not
-// passed. If several tests fail the same check, only the first is kept for reporting and shrinking.
+// passed. A test is kept for reporting and shrinking only if no earlier one has its problems; see [problemsOf].
 func (z *fuzzer) runSeeds(ctx context.Context, done func(*result.Result)) (finished outcome, err error) {
 	finished.generated = true
 	ticks := time.Tick(time.Second)
@@ -119,23 +120,32 @@ func (z *fuzzer) runSeeds(ctx context.Context, done func(*result.Result)) (finis
 func (o *outcome) add(test fuzzed) {
 	r := test.result
 	o.results = append(o.results, r)
-	alike := func(other *result.Result) bool { return firstProblem(other) == firstProblem(r) }
-	if r.Verdict != check.Passed && !slices.ContainsFunc(o.kept, alike) {
+	isNew := func(problem string) bool {
+		return !slices.ContainsFunc(o.kept, func(other *result.Result) bool {
+			return other.Verdict == r.Verdict && slices.Contains(problemsOf(other), problem)
+		})
+	}
+	if r.Verdict != check.Passed && slices.ContainsFunc(problemsOf(r), isNew) {
 		o.page = true
 		o.kept = append(o.kept, r)
 		o.tasks = append(o.tasks, test.task)
+		slices.SortStableFunc(o.kept, func(a, b *result.Result) int { return entries.CompareVerdicts(a.Verdict, b.Verdict) })
 	}
 }
 
-// firstProblem returns the name of the first failed check of a failed result, or of the first
-// inconclusive check of an inconclusive result.
-func firstProblem(r *result.Result) string {
-	for i := range r.Checks {
-		if r.Checks[i].Verdict == r.Verdict {
-			return r.Checks[i].Name
+// problemsOf returns the names of the checks that tell a test that did not pass from other such tests. They are the
+// first check with the test's verdict, and all invariants with it. Further expectations are left out, since one bug
+// can fail dozens, with other names in each test. If no check has the verdict, the only name is "".
+func problemsOf(r *result.Result) (names []string) {
+	for _, c := range r.Checks {
+		if c.Verdict == r.Verdict && (names == nil || !c.FromScenario()) {
+			names = append(names, c.Name)
 		}
 	}
-	return ""
+	if names == nil {
+		return []string{""}
+	}
+	return names
 }
 
 func (z *fuzzer) runSeed(ctx context.Context, seed uint64) fuzzed {
