@@ -78,12 +78,13 @@ func (o NodeOptions) addNetworks(c *node.Config, s *sockets, raftTLS, httpTLS *t
 	return host
 }
 
-// addCallbacks makes the node that c starts report to n's verdicts, meter and channel of failures.
+// addCallbacks makes the node that c starts report to n's verdicts, mode changes, meter and channel of failures.
 func (n *Node) addCallbacks(c *node.Config, o NodeOptions) {
 	if o.FailureDetection != node.DetectOpenSearch {
 		c.OnVerdict = n.verdicts.Add
 	}
 
+	c.OnCommit = n.modeChanges.Add
 	c.Front = n.meter.Front
 	if o.observer != nil {
 		c.Front = func(c rest.Cluster, s rest.Searcher) (rest.Cluster, rest.Searcher) {

@@ -110,7 +110,7 @@ func (c *LiveCluster) runningURL() string {
 	status := c.Status()
 	url := c.URLs[0]
 	for _, n := range status.Nodes {
-		if n.Name == status.Leader {
+		if n.Name == control.ResolveLeader(status) {
 			return n.URL
 		} else if n.State == control.Running {
 			url = n.URL

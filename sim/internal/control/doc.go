@@ -12,6 +12,9 @@
 // never waits for a command. A node that restarts during a partition starts behind it.
 // A command that did not achieve its purpose returns an error, see [IncompleteError].
 //
+// A [Status] compares the nodes' reports, and has the texts that the terminal, the page and the log display,
+// such as a [GroupStatus] for each group.
+//
 // A [Meter] in each node counts its searches. [Controller.Watch] samples those counts, and
 // those of the loads' clients, into the [History] that the live page draws, and logs what changes.
 // [Narrate] writes the log of a node that runs without a controller. Before there is a controller,

@@ -30,7 +30,7 @@ func (a Agent) whyIgnored(g *cluster.Group) string {
 // NotEnforced says in sentences why the node that made a report enforces no limit at all, and why it does
 // not enforce those of some groups. It returns nil if the configuration has no such cause.
 func NotEnforced(r *Report, groups ...Group) (notes []string) {
-	if r.Mode != "" && r.Mode != cluster.Enabled { // The report of an earlier release has no mode.
+	if r.enforcesNothing() {
 		notes = append(notes, fmt.Sprintf("no limit is enforced: the setting %s is %s, not %s",
 			cluster.SettingMode, r.Mode, cluster.Enabled))
 	}
@@ -41,3 +41,7 @@ func NotEnforced(r *Report, groups ...Group) (notes []string) {
 	}
 	return notes
 }
+
+// enforcesNothing reports whether the node's WLM mode turns all limits off. The report of an earlier release
+// has no mode.
+func (r *Report) enforcesNothing() bool { return r.Mode != "" && r.Mode != cluster.Enabled }

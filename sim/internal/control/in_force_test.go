@@ -2,6 +2,7 @@ package control_test
 
 import (
 	"context"
+	"fmt"
 	"sync"
 	"testing"
 	"time"
@@ -116,11 +117,151 @@ func TestInjectedFailureRunsOutWhileItsNodesArePaused(t *testing.T) {
 	})
 }
 
+func TestInjectedFailureThatANodeKeepsIsLogged(t *testing.T) {
+	withScripted(t, func(t *testing.T, c *scripted) {
+		c.publish(inject(&control.InjectedFailure{ID: "a", Kind: "pool", Share: 1}), allNodes...)
+		c.publish(inject(nil), "m1")
+		require.Equal(t, []string{"An injected failure that has ended is still in the outdated cluster state of m2 and m3."},
+			c.logAfter(time.Minute))
+		c.publish(inject(nil), allNodes...)
+		require.Equal(t, []string{"no node that is up still has the injected failure that has ended"}, c.logAfter(time.Second))
+	})
+}
+
 func TestInjectedFailureDoesNotEndWithItsNodes(t *testing.T) {
 	withScripted(t, func(t *testing.T, c *scripted) {
 		c.publish(inject(&control.InjectedFailure{ID: "a", Kind: "pool", Share: 1}), allNodes...)
 		require.Len(t, c.logAfter(time.Second), 1)
 		c.do("kill", control.Request{Node: "all"})
 		require.NotContains(t, c.logAfter(time.Second), `the injected failure of kind "pool" has ended`)
+	})
+}
+
+func setGroups(groups ...control.Group) func(*control.Report) {
+	return func(r *control.Report) { r.Groups = groups }
+}
+
+func limited(id string, limit int) control.Group {
+	return control.Group{ID: id, Name: "g", By: cluster.ByGroup, NodeLimit: limit, Rules: 1}
+}
+
+func (c *scripted) groupLines() (lines []string) {
+	for _, g := range c.status().Groups {
+		lines = append(lines, g.String())
+	}
+	return lines
+}
+
+func TestGroupsSayWhatEachNodeHasInForce(t *testing.T) {
+	two := limited("a", 2)
+	byUser, monitored, throttlingMonitor := two, two, two
+	byUser.By = "username"
+	monitored.Monitor, monitored.NotEnforced = true, "it has resiliency_mode monitor"
+	throttlingMonitor.Monitor = true // under a profile in which that mode throttles too
+	disable := func(r *control.Report) { r.Mode = cluster.Disabled }
+	const off = "not enforced, since wlm.workload_group.mode is disabled"
+
+	for _, row := range []struct {
+		name   string
+		before control.Group
+		change func(*control.Report)
+		on     []string
+		want   []string
+	}{
+		{"equal limits", two, setGroups(limited("a", 5)), allNodes, []string{"group g: 5 per node"}},
+		{"an unrelated change", two, func(*control.Report) {}, []string{"m2"}, []string{"group g: 2 per node"}},
+		{"outdated limit", byUser, setGroups(limited("a", 5)), []string{"m1", "m3"},
+			[]string{"group g: 5 per node; m2 still has 2 per node, by username"}},
+		{"removed limit", two, setGroups(limited("a", 0)), []string{"m3"},
+			[]string{"group g: no limit; m1 and m2 still have 2 per node"}},
+		{"deleted", two, setGroups(), []string{"m1", "m2"}, []string{"group g: deleted; m3 still has it, with 2 per node"}},
+		{"deleted everywhere", two, setGroups(), allNodes, nil},
+		{"created again", two, setGroups(limited("b", 3)), []string{"m1", "m2"},
+			[]string{"group g: 3 per node; not published on m3", "group g: deleted; m3 still has it, with 2 per node"}},
+		{"disabled", two, disable, allNodes, []string{"group g: 2 per node; " + off}},
+		{"disabled without a limit", limited("a", 0), disable, allNodes, []string{"group g: no limit"}},
+		{"disabled on some nodes", two, disable, []string{"m1", "m2"},
+			[]string{"group g: 2 per node; " + off + "; m3 still enforces 2 per node"}},
+		{"monitor", two, setGroups(monitored), allNodes, []string{"group g: 2 per node, resiliency_mode monitor; not enforced"}},
+		{"monitor that throttles", two, setGroups(throttlingMonitor), allNodes,
+			[]string{"group g: 2 per node, resiliency_mode monitor"}},
+		{"outdated monitor", monitored, setGroups(two), []string{"m1", "m2"},
+			[]string{"group g: 2 per node; m3 still has 2 per node, resiliency_mode monitor (not enforced)"}},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			withScripted(t, func(t *testing.T, c *scripted) {
+				c.publish(setGroups(row.before), allNodes...)
+				c.publish(row.change, row.on...)
+				require.Equal(t, row.want, c.groupLines())
+			})
+		})
+	}
+}
+
+func TestLogNamesOnlyNodesThatStayOutdated(t *testing.T) {
+	withScripted(t, func(t *testing.T, c *scripted) {
+		c.publish(setGroups(limited("a", 2)), "m1")
+		require.Equal(t, []string{"group g: 2 per node"}, c.logAfter(time.Second))
+		c.publish(setGroups(limited("a", 2)), allNodes...)
+		require.Empty(t, c.logAfter(time.Minute))
+
+		c.publish(setGroups(limited("a", 5)), "m1", "m3")
+		require.Equal(t, []string{"group g: 5 per node", "group g: 5 per node; m2 still has 2 per node"}, c.logAfter(time.Minute))
+		c.publish(setGroups(limited("a", 5)), allNodes...)
+		require.Equal(t, []string{"group g: all nodes that are up now agree on it"}, c.logAfter(time.Minute))
+
+		c.publish(setGroups(), "m1", "m2")
+		require.Equal(t, []string{"group g: deleted", "group g: deleted; m3 still has it, with 5 per node"}, c.logAfter(time.Minute))
+
+		// The outdated node does not become right by being the only one.
+		c.do("kill", control.Request{Node: "m1"})
+		c.do("kill", control.Request{Node: "m2"})
+		require.NotContains(t, fmt.Sprint(c.logAfter(time.Minute)), "group g")
+	})
+}
+
+// follow sets the leader that some nodes report.
+func (c *scripted) follow(leader string, nodes ...string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, name := range nodes {
+		r := c.reports[name]
+		r.Leader = leader
+		c.reports[name] = r
+	}
+}
+
+func TestPausedLeaderWithoutAQuorumIsNoLeader(t *testing.T) {
+	const noQuorum = "m1 and m2 are paused, so the cluster has no leader. An election needs 2 of the voters (m1, m2, m3)."
+	for name, leaderOfM3 := range map[string]string{"m3 has given it up": "", "m3 still waits for it": "m1"} {
+		t.Run(name, func(t *testing.T) {
+			withScripted(t, func(t *testing.T, c *scripted) {
+				require.Equal(t, "m1", c.do("pause", control.Request{Node: "leader"}).Leader, "its followers still have it")
+				c.do("pause", control.Request{Node: "m2"})
+				c.follow(leaderOfM3, "m3")
+				s := c.status()
+				require.Empty(t, s.Leader)
+				require.Equal(t, noQuorum, s.Quorum)
+				require.False(t, s.Node("m3").CutOff)
+				require.Contains(t, c.logAfter(time.Second), noQuorum)
+
+				require.Equal(t, "m1", s.DefaultNode().Name)
+				require.Equal(t, control.Killed, c.do("kill", control.Request{Node: "leader"}).Node("m1").State)
+			})
+		})
+	}
+}
+
+func TestPausedLeaderIsNoLeaderDuringTheElectionOfItsSuccessor(t *testing.T) {
+	withScripted(t, func(t *testing.T, c *scripted) {
+		c.do("pause", control.Request{Node: "m1"})
+		c.follow("", "m2", "m3")
+		s := c.status()
+		require.Equal(t, "m1 is paused. The other two still have a quorum. An election is under way.", s.Quorum)
+		require.Equal(t, []string{"", "m1"}, []string{s.Leader, control.ResolveLeader(s)})
+
+		c.publish(func(r *control.Report) { r.Leader, r.Term = "m2", 2 }, "m2", "m3")
+		s = c.status()
+		require.Equal(t, []string{"m2", "m2"}, []string{s.Leader, control.ResolveLeader(s)})
 	})
 }

@@ -1,0 +1,75 @@
+package cli
+
+import (
+	"net/http"
+	"regexp"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// write sends a change to the first node, which must accept it.
+func (c *controlled) write(method, path, body string) {
+	c.t.Helper()
+	status, text := c.send(method, c.Nodes[0].URL+path, body)
+	require.Equal(c.t, http.StatusOK, status, text)
+}
+
+// printed returns the standard output of a ctl command that must succeed.
+func (c *controlled) printed(line string) string {
+	c.t.Helper()
+	code, out, errs := c.try(line)
+	require.Zero(c.t, code, errs)
+	return out
+}
+
+func TestLeftoverInjectedFailureIsShownAlsoAfterARestart(t *testing.T) {
+	t.Parallel()
+	const note = `An injected failure of kind "throttle" is in force`
+	flags := []string{"--nodes", "1", "--allow-faults", stableLeader, "--data-dir", t.TempDir()}
+	c := startControlled(t, flags...)
+	require.NotContains(t, c.printed("status")+c.printed("heal"), "injected")
+	c.write(http.MethodPut, "/_wlmsim/throttle", "{}")
+	c.awaitLogged(note)
+	c.interrupt()
+
+	c = startControlled(t, append(flags, "--processes")...)
+	c.awaitLogged(note)
+	require.Contains(t, c.printed("heal"), note)
+	require.Contains(t, c.printed("status"), "send DELETE /_wlmsim/throttle")
+	require.Contains(t, c.printed("burst --takes 1ms"), "10 throttled")
+
+	c.write(http.MethodDelete, "/_wlmsim/throttle", "")
+	c.awaitLogged(`the injected failure of kind "throttle" has ended`)
+	require.NotContains(t, c.printed("status")+c.printed("heal"), "injected")
+}
+
+func TestLogHasEachChangeOfAModeHoweverBrief(t *testing.T) {
+	t.Parallel()
+	c := startControlled(t, "--nodes", "1", stableLeader, "--processes")
+	c.printed("limit g 2")
+	setMode := func(mode string) {
+		c.write(http.MethodPut, "/_cluster/settings", `{"persistent": {"wlm.workload_group.mode": "`+mode+`"}}`)
+	}
+	for _, mode := range []string{"monitor", "enforced", "soft"} {
+		c.write(http.MethodPut, "/_wlm/workload_group/g", `{"resiliency_mode": "`+mode+`"}`)
+	}
+	for _, mode := range []string{"disabled", "enabled", "enabled", "monitor_only"} {
+		setMode(mode)
+	}
+
+	c.awaitLogged("is now monitor_only")
+	want := []string{
+		"group g: resiliency_mode is now monitor, in which a limit is not enforced",
+		"group g: resiliency_mode is now enforced instead of monitor",
+		"the setting wlm.workload_group.mode is now disabled, so no limit is enforced",
+		"the setting wlm.workload_group.mode is now enabled",
+		"the setting wlm.workload_group.mode is now monitor_only, so no limit is enforced",
+	}
+	require.Equal(t, want, regexp.MustCompile(`(group g: resiliency_|the setting wlm).*`).FindAllString(c.log(), -1))
+	_, history := c.send(http.MethodGet, c.Control+"/_wlmsim/ctl/history", "")
+	for _, change := range want {
+		require.Contains(t, history, change)
+	}
+	require.Contains(t, c.printed("status"), "group g: 2 per node; not enforced, since wlm.workload_group.mode is monitor_only\n")
+}

@@ -1,0 +1,94 @@
+package control
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/wlmsim/wlmsim/cluster"
+	"github.com/wlmsim/wlmsim/wlm"
+)
+
+// ModeChange is a change that turns limits off or on: one of the setting wlm.workload_group.mode, or of a
+// group's resiliency_mode to or from monitor.
+type ModeChange struct {
+	Version uint64 `json:"version"`        // of the first state with the new mode
+	Group   string `json:"group,omitzero"` // name; "": the cluster's setting
+	Mode    string `json:"mode"`
+}
+
+// maxModeChanges keeps a report small. It is far more than clients can make between two polls.
+const maxModeChanges = 64
+
+// ModeChanges keeps the latest mode changes that a node has committed. Comparing two of its reports would miss
+// a change that a script undoes at once. The zero value is ready to use, and it is safe for concurrent use.
+type ModeChanges struct {
+	mu     sync.Mutex
+	state  *cluster.State // the newest so far
+	latest []ModeChange   // oldest first
+}
+
+// Add is for node.Config.OnCommit.
+func (m *ModeChanges) Add(next *cluster.State) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	previous := m.state
+	if previous != nil && next.Version() <= previous.Version() {
+		return
+	}
+	m.state = next
+	if previous == nil {
+		return
+	}
+
+	if next.Mode() != previous.Mode() {
+		m.latest = append(m.latest, ModeChange{next.Version(), "", string(next.Mode())})
+	}
+	for _, g := range next.Groups() {
+		old := previous.Group(g.ID)
+		if old != nil && (old.ResiliencyMode == cluster.Monitor) != (g.ResiliencyMode == cluster.Monitor) {
+			m.latest = append(m.latest, ModeChange{next.Version(), g.Name, string(g.ResiliencyMode)})
+		}
+	}
+	m.latest = m.latest[max(0, len(m.latest)-maxModeChanges):]
+}
+
+// upTo returns the changes that a state version includes.
+func (m *ModeChanges) upTo(version uint64) []ModeChange {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(m.latest), func(c ModeChange) bool { return c.Version > version })
+}
+
+// describe returns the change as a line of the log, for nodes with the given switches.
+func (c ModeChange) describe(switches wlm.Switches) string {
+	if c.Group == "" {
+		text := fmt.Sprintf("the setting %s is now %s", cluster.SettingMode, c.Mode)
+		if c.Mode != string(cluster.Enabled) {
+			text += ", so no limit is enforced"
+		}
+		return text
+	}
+
+	text := fmt.Sprintf("group %s: resiliency_mode is now %s", c.Group, c.Mode)
+	switch {
+	case c.Mode != string(cluster.Monitor):
+		text += " instead of monitor"
+	case switches.Monitor == wlm.MonitorObserves:
+		text += ", in which a limit is not enforced"
+	}
+	return text
+}
+
+// logModes logs and marks the mode changes of a report that came after a state version.
+func (n *narrator) logModes(newest *Report, after uint64) {
+	for _, change := range newest.ModeChanges {
+		if change.Version <= after {
+			continue
+		}
+		n.logAndMark(change.describe(n.nodeSwitches))
+		for _, note := range NotEnforced(newest) { // It would repeat what the change has said.
+			n.loggedNotes[note] = true
+		}
+	}
+}

@@ -1,0 +1,69 @@
+package control
+
+import (
+	"maps"
+	"slices"
+	"time"
+)
+
+// outdatedAfter is how long a node must have been outdated before that is logged. Every update leaves some
+// node outdated for a moment.
+const outdatedAfter = 2 * time.Second
+
+// outdatedLog decides when to log that nodes have missed a change, and when to log the end of that. Its keys
+// name a subject, such as a group.
+type outdatedLog map[string]*outdatedSubject
+
+type outdatedSubject struct {
+	since  time.Time
+	logged outdatedLines // the zero value until the first line
+}
+
+// outdatedLines are the line that says which nodes are outdated, and the one for when none is any more.
+type outdatedLines struct{ during, after string }
+
+// update returns the lines that are due, given the subjects on which nodes are outdated now.
+func (l outdatedLog) update(outdated map[string]outdatedLines, now time.Time) (due []string) {
+	for key := range outdated {
+		if l[key] == nil {
+			l[key] = &outdatedSubject{since: now}
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(l)) {
+		subject := l[key]
+		lines, lasts := outdated[key]
+		switch {
+		case !lasts:
+			if subject.logged.after != "" {
+				due = append(due, subject.logged.after)
+			}
+			delete(l, key)
+		case now.Sub(subject.since) >= outdatedAfter && lines != subject.logged:
+			subject.logged = lines
+			due = append(due, lines.during)
+		}
+	}
+	return due
+}
+
+// logOutdated logs the nodes that keep an outdated limit, a deleted group or an ended injected failure.
+func (n *narrator) logOutdated(s *Status) {
+	now, outdated := time.Now(), map[string]outdatedLines{}
+	hasStarted := func(name string) bool { return s.Node(name).State != Starting } // A new node lacks all groups.
+	for _, g := range s.Groups {
+		if g.Outdated == nil && !slices.ContainsFunc(g.Unpublished, hasStarted) {
+			continue
+		}
+		after := "group " + g.Name + ": all nodes that are up now agree on it"
+		if g.Deleted {
+			after = "group " + g.Name + ": no node that is up still has the deleted group"
+		}
+		outdated["group "+g.ID] = outdatedLines{g.String(), after}
+	}
+	if text := s.describeOutdatedInjection(now); text != "" {
+		outdated["injected failure"] = outdatedLines{text + ".", "no node that is up still has the injected failure that has ended"}
+	}
+	for _, line := range n.outdated.update(outdated, now) {
+		n.logf("%s", line)
+	}
+}

@@ -1,0 +1,28 @@
+package control
+
+import (
+	"cmp"
+	"slices"
+)
+
+// checkPausedLeader moves a paused leader that has lost the cluster from Leader to PausedLeader. Its own
+// report is from before the pause, and so claims the lead for as long as the pause lasts.
+//
+// Followers can take half a minute to give up a leader, so the lack of a quorum counts at once. The only voter
+// of a cluster is a quorum by itself.
+func (s *Status) checkPausedLeader() {
+	if leader := s.Node(s.Leader); leader == nil || leader.State != Paused {
+		return
+	}
+	running := slices.DeleteFunc(slices.Clone(s.Nodes), func(n NodeStatus) bool { return n.State != Running })
+	follows := func(n NodeStatus) bool { return n.Leader == s.Leader }
+	isGivenUp := len(running) > 0 && !slices.ContainsFunc(running, follows)
+	lacksQuorum := len(s.Voters) > 1 && !s.canElect()
+	if isGivenUp || lacksQuorum {
+		s.Leader, s.PausedLeader = "", s.Leader
+	}
+}
+
+// ResolveLeader returns the node that the word "leader" names in a command, or "". A paused leader keeps that
+// name until another node is elected. It is no method, because package simtest exports Status.
+func ResolveLeader(s *Status) string { return cmp.Or(s.Leader, s.PausedLeader) }
