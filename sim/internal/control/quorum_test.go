@@ -47,3 +47,26 @@ func TestQuorumIsDescribedInSentences(t *testing.T) {
 		})
 	}
 }
+
+func TestPausedOnlyVoterLeadsUntilItsFollowersGiveItUp(t *testing.T) {
+	paused := NodeStatus{Name: "m1", State: Paused, Report: &Report{Leader: "m1"}}
+	follower := func(leader string) NodeStatus {
+		return NodeStatus{Name: "d1", State: Running, Report: &Report{Leader: leader}}
+	}
+	for _, row := range []struct {
+		name  string
+		nodes []NodeStatus
+		want  string
+	}{
+		{"alone", []NodeStatus{paused}, "m1"},
+		{"followed", []NodeStatus{paused, follower("m1")}, "m1"},
+		{"given up", []NodeStatus{paused, follower("")}, ""},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			s := &Status{Voters: []string{"m1"}, Leader: "m1", Nodes: row.nodes}
+			s.checkPausedLeader()
+			require.Equal(t, row.want, s.Leader)
+			require.Equal(t, "m1", ResolveLeader(s))
+		})
+	}
+}
