@@ -1,6 +1,7 @@
 package searchlog
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"net/http"
@@ -35,7 +36,8 @@ type loggerJudge struct {
 type evidence int
 
 const (
-	weakEvidence  evidence = iota // for example, only a userId, or only an elapsedMs
+	noEvidence    evidence = iota // for example, only a userId
+	weakEvidence                  // for example, only an elapsedMs
 	someEvidence                  // for example, a userId with a tookMs, or only an exact took
 	clearEvidence                 // a search's path, a duration with an index, or an exact duration with a user
 )
@@ -63,8 +65,10 @@ func evidenceOf(rec *record, req request) evidence {
 		return clearEvidence
 	case rec.hasExact(searchMarks...), rec.marksSearch() && rec.has(userField):
 		return someEvidence
+	case rec.marksSearch():
+		return weakEvidence
 	}
-	return weakEvidence
+	return noEvidence
 }
 
 // isDoubtful reports whether only respelled fields make a record look like a search. format is the one that the
@@ -79,8 +83,12 @@ func isSearchOfAnyLogger(rec *record) bool {
 	return !rec.has(loggerField) || rec.hasExact(userField) || rec.status() == http.StatusTooManyRequests
 }
 
-// countSearch takes note of a record that is read as a search.
+// countSearch takes note of a record that is read as a search. An import drops the searches of system indices later,
+// so these must not displace any others.
 func (j *loggerJudge) countSearch(rec *record, req request, format string) {
+	if OnlySystemIndices(cmp.Or(indexList(rec[indexField].text), req.index)) {
+		return
+	}
 	logger := rec[loggerField].text
 	j.evidence[logger] = max(j.evidence[logger], evidenceOf(rec, req))
 	j.searches[logger]++
@@ -125,11 +133,14 @@ func (j *loggerJudge) decide(r *reader) bool {
 // not searches.
 func isOutweighed(own evidence, doubtful int, searches [clearEvidence + 1]int) bool {
 	strays := min(doubtful/strayRatio, maxStrays)
+	byClear, bySome := searches[clearEvidence] > strays, searches[someEvidence] > max(1, strays)
 	switch own {
+	case noEvidence:
+		return searches[clearEvidence] > 0 || bySome
 	case weakEvidence:
-		return searches[clearEvidence] > 0 || searches[someEvidence] > max(1, strays)
+		return byClear || bySome
 	case someEvidence:
-		return searches[clearEvidence] > strays
+		return byClear
 	}
 	return false
 }
@@ -154,4 +165,13 @@ func (j *loggerJudge) skips(rec *record, req request, format string) bool {
 		return true
 	}
 	return !isSearchOfAnyLogger(rec) && j.skipped[rec[loggerField].text]
+}
+
+// whySkipped returns the reason for a record that the verdict applies to. A request to SQL or Dashboards keeps its
+// own reason, because an import warns that the log lacks the searches behind it.
+func (j *loggerJudge) whySkipped(rec *record) string {
+	if reason := otherRequest(rec[requestField].text); reason != notSearches {
+		return reason
+	}
+	return cmp.Or(rec.otherLog(), j.reason)
 }

@@ -26,7 +26,7 @@ func TestRespelledFieldsDoNotMakeSearchesOfOtherRecords(t *testing.T) {
 	auth := logged(3, "auth", `"userId":"ann"`)
 	for _, row := range []struct{ name, searches, others string }{
 		{"only a user", logged(1, "search", `"userId":"ben","took":9`), logged(50, "auth", `"userId":"ann"`)},
-		{"only a duration", logged(1, "search", `"indexName":"a","tookMs":9`), logged(50, "db", `"elapsedMs":3`)},
+		{"only a duration", logged(3, "search", `"indexName":"a","tookMs":9`), logged(50, "db", `"elapsedMs":3`)},
 		{"a user and a duration", logged(1, "search", `"userId":"ben","took":9`), logged(10, "db", `"userId":"ann","elapsedMs":3`)},
 		{"far more timed work than searches", logged(11, "search", `"userId":"ben","took":9`), logged(400, "db", `"userId":"ann","elapsedMs":3`)},
 		{"a user and an index", logged(1, "search", `"index":"a","took":9`), logged(3, "cache", `"userId":"ann","indexName":"a"`)},
@@ -77,6 +77,10 @@ func TestRespelledSearchesCountBesideOtherSearches(t *testing.T) {
 		{"a stray duration without a unit", camel, logged(1, "boot", `"duration":900`)},
 		{"stray durations with a user", camel, logged(2, "export", `"userId":"ben","duration":900`)},
 		{"stray durations with an index", camel, logged(2, "reindex", `"indexName":"a","tookMs":900`)},
+		{"a stray index beside searches without a user", logged(40, "shop", `"tookMs":9`), logged(1, "reindex", `"indexName":"a","tookMs":900`)},
+		{"a stray path beside searches without a user", logged(40, "shop", `"tookMs":9`), logged(1, "probe", `"requestUri":"/a/_count"`)},
+		{"searches of a system index", camel, logged(30, "dashboards", `"indexName":".kibana","tookMs":9`)},
+		{"paths of a system index", camel, logged(30, "dashboards", `"requestUri":"/.kibana/_search"`)},
 		{"nginx without a duration", `{"time":"1s","requestUri":"/a/_search","requestTime":0.009}` + "\n", logged(1, "nginx", `"requestUri":"/a/_search"`)},
 	} {
 		t.Run(row.name, func(t *testing.T) {
@@ -99,4 +103,12 @@ func TestSkippedLoggersAreNamed(t *testing.T) {
 		require.Equal(t, map[string]int{`from loggers that do not seem to log searches: "auth", "db"`: 3}, log.Ignored)
 		slices.Reverse(records)
 	}
+}
+
+func TestSkippedRequestToSQLKeepsItsReason(t *testing.T) {
+	log := read(t, `{"time":"1s","requestUri":"/a/_search","requestTime":0.009}
+{"time":"2s","requestUri":"/a/_search","status":429}
+{"time":"3s","requestUri":"/_plugins/_sql"}
+`, searchlog.Options{})
+	require.Equal(t, map[string]int{searchlog.SQLRequests: 1}, log.Ignored)
 }

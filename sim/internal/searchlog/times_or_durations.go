@@ -4,23 +4,28 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 )
 
 // minForStatistics is the number of searches from which a pattern in their times is unlikely to be chance.
 const minForStatistics = 40
 
 // hasDurationAsTime reports whether the time is a respelled field such as timeMs that seems to hold durations
-// instead. Its numbers are then not dates, and neither rise nor fall through the file. If another field has
-// durations, the numbers must also follow those, as a client's measurement follows the server's took.
+// instead. Its numbers are then mostly below a minute, and neither rise nor fall through the file. If another field
+// has durations, the numbers must also follow those, as a client's measurement follows the server's took.
 func (r *reader) hasDurationAsTime() bool {
 	f := r.used[timeField]
-	mayNameDuration := f.isRespelled() && strings.HasPrefix(f.respelling, "time_")
-	if !mayNameDuration || r.Dated {
+	mayNameDuration := f.isRespelled() && strings.HasPrefix(f.respelling, "time_") && f.unit != ""
+	if !mayNameDuration {
+		return false
+	}
+
+	searches := WithoutDropped(slices.Clone(r.Searches))
+	if mostStartAfter(searches, time.Minute) {
 		return false
 	}
 
 	// Starts that are listed in the order of their ends go up and down between neighbours, but rise over a distance.
-	searches := WithoutDropped(slices.Clone(r.Searches))
 	isLong := len(searches) >= minForStatistics
 	isOrdered := shareAgainstTrend(searches, 1) <= 0.25
 	hasTrend := isLong && shareAgainstTrend(searches, len(searches)/2) <= 0.05
@@ -30,6 +35,16 @@ func (r *reader) hasDurationAsTime() bool {
 
 	hasDurations := r.used[durationField] != nil || r.used[takesField] != nil
 	return !hasDurations || (isLong && startsFollowDurations(searches))
+}
+
+func mostStartAfter(searches []Search, offset time.Duration) bool {
+	later := 0
+	for i := range searches {
+		if searches[i].Start > offset {
+			later++
+		}
+	}
+	return later > len(searches)/2
 }
 
 // shareAgainstTrend compares the start of each search with the start that is distance positions earlier. It returns
