@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -21,6 +22,7 @@ import (
 	"github.com/wlmsim/wlmsim/internal/testenv"
 	"github.com/wlmsim/wlmsim/sim/cli/internal/console"
 	"github.com/wlmsim/wlmsim/sim/internal/control"
+	"github.com/wlmsim/wlmsim/sim/live"
 )
 
 const loadStartLine = `{"name": "ctl-1", "events": ["load ctl-1 started"]}` + "\n"
@@ -96,6 +98,7 @@ func TestCtlLoadRefusesBadInputBeforeItSendsAnything(t *testing.T) {
 		{"load --cancel-after -1s", "--cancel-after"},
 		{"burst --cancel-after soon", "--cancel-after"},
 		{"load --searches 3", "does not take --searches"},
+		{"--for 5s -- load", `load cannot come after "--"`},
 		{"load m1", "--via"},
 		{"load a.yaml", "wlmsim run --live FILE"},
 		{"status --rate 5/s", "--rate"},
@@ -162,6 +165,30 @@ func TestCtlBurstGivesUpAfterCancelAfter(t *testing.T) {
 		require.Equal(t, exitInconclusive, exitCode(err, true))
 		require.Equal(t, 5*time.Second, time.Since(began))
 	})
+}
+
+// A connection for each search would use up the ports.
+func TestLoadReusesItsConnections(t *testing.T) {
+	ctx, stopLoad := context.WithCancel(t.Context())
+	defer stopLoad()
+	var connections sync.Map
+	node := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		if _, reused := connections.LoadOrStore(r.RemoteAddr, true); reused {
+			stopLoad()
+		}
+	}))
+	defer node.Close()
+
+	report := func(context.Context, control.Call) (*control.Report, error) { return &control.Report{Ready: true}, nil }
+	running := &control.Instance{Addresses: []string{"m1"}, Call: report, Kill: func() {}, Close: func() error { return nil }}
+	controller := control.New([]control.Node{{Name: "m1", URL: node.URL, First: running}}, false)
+	defer controller.Close()
+	server, err := newConsole(controller, live.NodeOptions{}, "logs")
+	require.NoError(t, err)
+
+	response, body := httptest.NewRecorder(), strings.NewReader(`{"for": "1m"}`)
+	server.Handler.ServeHTTP(response, httptest.NewRequestWithContext(ctx, http.MethodPost, "http://localhost/_wlmsim/ctl/load", body))
+	require.Error(t, ctx.Err(), "no connection had a second search: %s", response.Body)
 }
 
 func TestCtlLoadEndsWithItsProcessOrItsCluster(t *testing.T) {
